@@ -33,8 +33,11 @@ static bool kernel_thread_may_hurry(void)
 static uint64_t overruns;
 static uint64_t buffer_bytes;
 #define BUFFER_GROWTH 8
-/* Kernels that have something to ask have found a new daemon by then. */
-#define RECONNECTED_NS (15ULL * 1000 * 1000 * 1000)
+/*
+ * Kernels that have something to ask have found a new daemon by then. They repeat a request that the last daemon took along
+ * after 15 s, and reconnect 2 s later (dm-log-userspace-transfer.c, -base.c); their timers may be an eighth late.
+ */
+#define RECONNECTED_NS (20ULL * 1000 * 1000 * 1000)
 
 static int open_netlink(struct runtime *runtime)
 {

@@ -7,8 +7,8 @@ from typing import NamedTuple, Sequence
 from lablib.cluster import Lab
 from lablib.clustered import ClusterMirror, assert_replicas_agree, fill_legs, start_daemons, wait_until
 from lablib.effort import Rounds
-from lablib.host.channel import SIGKILL
-from lablib.load import VerifiedLoad, requests_asked_again, start_loads, stop_loads
+from lablib.host.channel import SIGKILL, Handle
+from lablib.load import SIGSTOP, VerifiedLoad, requests_asked_again, start_loads, stop_loads
 from lablib.node import Node
 from lablib.programs.clogd import SIGTERM
 from lablib.scenario import scenario
@@ -17,6 +17,7 @@ TAGS = ("restart",)
 PROBE_MB = 60           # no load writes there
 BACK_S = 5              # wanted where no request was lost; a kernel looks for a daemon every 2 s
 BACK_AFTER_LOSS_S = 20  # wanted where one was: a kernel asks again after 15 s
+SETTLED_S = 24          # by then a new daemon has asked for its mirrors' errors, and a kernel has reconnected for that
 WAIT_S = 60
 
 
@@ -44,22 +45,37 @@ class Restart(NamedTuple):
         return self.back_s > (BACK_AFTER_LOSS_S if self.lost else BACK_S)
 
 
+def wait_for_helpers(node: Node) -> None:
+    """One that is just asking device-mapper would find the next daemon by a CTR of its own."""
+    wait_until(lambda: node.run("pgrep -f ^clogd-device", check=False).status, "no helper runs")
+
+
+def start_probe(node: Node, path: str) -> Handle:
+    """Writes a block of its own, for what is under way to the legs already ends without a daemon."""
+    return node.start(f"dd if=/dev/zero of={path} bs=4k count=1 oflag=direct conv=notrunc "
+                      f"seek={(PROBE_MB + node.ident) * 256} 2>&1")
+
+
+def count_constructors(node: Node) -> int:
+    return node.clogctl("status", "--json")["node"]["counters"]["kernel_constructors"]
+
+
 def restart(lab: Lab, loads: Sequence[VerifiedLoad], way: Way) -> list[Restart]:
     """Ends the daemons of these loads' nodes, all at once, and starts new ones."""
     nodes = [load.node for load in loads]
     if way.idle:
         for load in loads:
             load.pause()
-    # One that is just asking device-mapper would find the new daemon by a CTR of its own.
-    for node in nodes:
-        wait_until(lambda node=node: node.run("pgrep -f ^clogd-device", check=False).status, "no helper runs")
     before = {node: requests_asked_again(node) for node in nodes}
-    lab.each(lambda node: node.kill_clogd(way.signal), nodes)
+
+    def end(node: Node) -> None:
+        wait_for_helpers(node)
+        node.kill_clogd(way.signal)
+
+    lab.each(end, nodes)
     for load in loads:
         load.go_on()
-    # Of a block of its own, for what is under way to the legs already ends without a daemon.
-    probes = {load.node: load.node.start(f"dd if=/dev/zero of={load.path} bs=4k count=1 oflag=direct conv=notrunc "
-                                         f"seek={(PROBE_MB + load.node.ident) * 256} 2>&1") for load in loads}
+    probes = {load.node: start_probe(load.node, load.path) for load in loads}
 
     def come_back(node: Node) -> Restart:
         started = time.monotonic()
@@ -67,9 +83,7 @@ def restart(lab: Lab, loads: Sequence[VerifiedLoad], way: Way) -> list[Restart]:
         probes[node].wait(WAIT_S)
         back_s = time.monotonic() - started
         node.wait_clogd()
-        counters = node.clogctl("status", "--json")["node"]["counters"]
-        return Restart(way, len(loads), back_s, counters["kernel_constructors"],
-                       requests_asked_again(node) - before[node])
+        return Restart(way, len(loads), back_s, count_constructors(node), requests_asked_again(node) - before[node])
 
     return lab.each(come_back, nodes)
 
@@ -97,6 +111,27 @@ def daemons_end_in_every_way(lab: Lab, rounds: int) -> None:
 def daemons_end(lab: Lab, rounds: int, way: Way) -> None:
     """Each daemon in turn, then all at once, under verified writes: no error, no lost write, one CTR a reconnect."""
     end_daemons(lab, rounds, [way] * lab.node_count, way)
+
+
+@scenario(tags=TAGS)
+def daemon_takes_a_request_along(lab: Lab) -> None:
+    """Its kernel is as late as it can be, and the next daemon's own questions do not make it reconnect twice."""
+    start_daemons(lab)
+    mirror = ClusterMirror(lab).create()
+    mirror.wait_in_sync()
+    node = lab[2]
+    wait_for_helpers(node)
+    lost_before = requests_asked_again(node)
+    node.clogd.kill(SIGSTOP)
+    probe = start_probe(node, mirror.path)
+    wait_until(lambda: node.has_io_under_way(mirror.name), "the write waits for the daemon")
+    node.kill_clogd()
+    node.start_clogd()
+    time.sleep(SETTLED_S)
+    probe.wait(WAIT_S)
+    assert requests_asked_again(node) == lost_before + 1
+    assert count_constructors(node) == 1
+    mirror.end()
 
 
 def end_daemons(lab: Lab, rounds: int, ways: Sequence[Way], way_of_all: Way) -> None:
