@@ -15,7 +15,8 @@ noinst_PROGRAMS =
 EXTRA_PROGRAMS =
 check_PROGRAMS =
 TESTS =
-EXTRA_DIST = autogen.sh .clang-format .clang-tidy .ci CONTRIBUTING.md docs module scripts tests/.clang-tidy tests/bench tests/lab
+EXTRA_DIST = autogen.sh .clang-format .clang-tidy .ci .gitignore CONTRIBUTING.md docs module scripts \
+	tests/.clang-tidy tests/bench tests/lab
 CLEANFILES =
 dist_man5_MANS = man/clogd.conf.5
 dist_man8_MANS = man/clogd.8
