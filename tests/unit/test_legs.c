@@ -292,6 +292,52 @@ static void to_a_spare_everything_is_copied(void **state)
 	legs_book_free(&book);
 }
 
+/* A node that was cut off takes the next change that it hears for its record, and a change does not say what is stale. */
+static void check_spare_of_latecomer(bool came_before_the_failure)
+{
+	struct legs_book book = {0};
+	struct regionset *none = regionset_new();
+	struct legs_entry whole = entry_of(55, ID, 2);
+	struct legs_entry drop = entry_of(ID, 77, 1);
+	struct legs_entry spare = entry_of(77, 99, 2);
+
+	whole.configured = drop.configured = spare.configured = 3;
+	whole.spares = drop.spares = spare.spares = 1;
+	whole.layout.places[1] = 1;
+	spare.layout.places[1] = 2;
+	if (came_before_the_failure) {
+		assert_true(legs_book_recall(&book, UUID, &whole, NULL, 0));
+		assert_true(legs_book_change(&book, UUID, &drop, none, 100));
+	} else {
+		assert_true(legs_book_recall(&book, UUID, &drop, NULL, 0));
+		drop.stale = 1 << 2;
+		assert_true(legs_book_recall(&book, UUID, &drop, none, 100));
+	}
+	assert_int_equal(legs_book_find(&book, UUID)->missed_from, 100);
+	assert_true(legs_book_change(&book, UUID, &spare, none, 100));
+	assert_int_equal(legs_book_find(&book, UUID)->missed_from, 0);
+	regionset_free(none);
+	legs_book_free(&book);
+}
+
+static void a_node_that_missed_a_change_knows_that_a_spare_is_blank(void **state)
+{
+	(void)state;
+	check_spare_of_latecomer(true);
+	check_spare_of_latecomer(false);
+}
+
+static void a_change_says_that_the_log_device_is_old(void **state)
+{
+	struct legs_entry change;
+
+	(void)state;
+	begin(2);
+	record.entry.layout.log_in_memory = true;
+	assert_int_equal(legs_decide(&question, &change), LEGS_LOG_BACK);
+	assert_true(change.log_is_old);
+}
+
 static void the_later_of_two_records_counts(void **state)
 {
 	struct legs_book book = {0};
@@ -348,6 +394,8 @@ int main(void)
 		cmocka_unit_test(a_leg_that_keeps_failing_is_taken_back_ever_later),
 		cmocka_unit_test(what_is_written_without_a_leg_was_missed),
 		cmocka_unit_test(to_a_spare_everything_is_copied),
+		cmocka_unit_test(a_node_that_missed_a_change_knows_that_a_spare_is_blank),
+		cmocka_unit_test(a_change_says_that_the_log_device_is_old),
 		cmocka_unit_test(the_later_of_two_records_counts),
 		cmocka_unit_test(news_are_read_as_they_were_written),
 	};

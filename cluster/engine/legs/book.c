@@ -97,6 +97,11 @@ uint8_t legs_lost(const struct legs_entry *entry)
 	return count < legs_wanted(entry) ? legs_wanted(entry) - count : 0;
 }
 
+bool legs_log_lacks_marks(const struct legs_entry *entry)
+{
+	return entry->layout.log_in_memory || entry->log_is_old;
+}
+
 #define SPARES_SHIFT 4
 
 uint8_t legs_pack_count(uint8_t configured, uint8_t spares)
@@ -189,10 +194,24 @@ static uint16_t places_of_spares(const struct legs_entry *entry)
 	return (uint16_t)((1U << entry->configured) - (1U << legs_wanted(entry)));
 }
 
-/* Before the first change, spares have no data. */
-static uint16_t stale_before(const struct legs_record *record, const struct legs_entry *entry)
+static uint16_t places_in_use(const struct legs_layout *layout)
 {
-	return record ? record->entry.stale : places_of_spares(entry);
+	uint16_t places = 0;
+
+	for (uint8_t i = 0; i < layout->count; i++)
+		places |= (uint16_t)(1U << layout->places[i]);
+	return places;
+}
+
+static uint16_t places_not_in_use(const struct legs_entry *entry)
+{
+	return (uint16_t)(((1U << entry->configured) - 1) & ~places_in_use(&entry->layout));
+}
+
+/* While nobody counts what is written, all that is not in use lacks everything, whatever the record was told. */
+static uint16_t stale_places(const struct legs_record *record)
+{
+	return legs_counts_missed(record) ? record->entry.stale : places_not_in_use(&record->entry);
 }
 
 void legs_book_name_spares(struct legs_record *record, uint8_t spares)
@@ -206,18 +225,10 @@ void legs_book_name_spares(struct legs_record *record, uint8_t spares)
 /* Of a leg that was stale and is in use now, all regions are still to be said. */
 static void follow_stale(struct legs_record *record, uint16_t before)
 {
-	const struct legs_layout *layout = &record->entry.layout;
-
-	record->entry.stale = before;
-	for (uint8_t i = 0; i < layout->count; i++)
-		record->entry.stale &= (uint16_t) ~(1U << layout->places[i]);
+	record->entry.stale = before & places_not_in_use(&record->entry);
 	if (record->entry.stale != before)
 		record->missed_from = 0;
-	/* From here on nobody counts what the others miss. */
-	for (uint8_t place = 0; !legs_counts_missed(record) && place < record->entry.configured;
-	     place++)
-		if (!legs_uses(layout, place))
-			record->entry.stale |= (uint16_t)(1U << place);
+	record->entry.stale = stale_places(record);
 }
 
 void legs_book_said(struct legs_record *record)
@@ -232,15 +243,6 @@ bool legs_brings_back(const struct legs_record *record, const struct legs_layout
 		if (!legs_uses(&record->entry.layout, layout->places[i]))
 			return true;
 	return false;
-}
-
-static uint16_t places_in_use(const struct legs_layout *layout)
-{
-	uint16_t places = 0;
-
-	for (uint8_t i = 0; i < layout->count; i++)
-		places |= (uint16_t)(1U << layout->places[i]);
-	return places;
 }
 
 /*
@@ -263,10 +265,9 @@ bool legs_book_change(struct legs_book *book, const char *uuid, const struct leg
 	/* An administrator may have spoken since this was decided. */
 	uint16_t held = record ? record->entry.held : entry->held;
 	uint16_t called = record ? still_called(&record->entry, entry) : entry->called;
-	uint16_t stale = stale_before(record, entry);
-	/* Until it was in use again, a further change leaves it as old as it is. */
-	bool log_is_old =
-		record && (record->entry.layout.log_in_memory || record->entry.log_is_old);
+	/* Before the first change, spares have no data. */
+	uint16_t stale = record ? stale_places(record) : places_of_spares(entry);
+	bool log_is_old = record && legs_log_lacks_marks(&record->entry);
 
 	if (record && record->entry.layout.devices_id != entry->previous_id)
 		return false;
@@ -305,6 +306,8 @@ bool legs_book_recall(struct legs_book *book, const char *uuid, const struct leg
 			return false;
 		regionset_add_all(record->missed, missed);
 		record->missed_from = missed_from;
+		/* The count says nothing of these. */
+		record->entry.stale |= entry->stale & places_not_in_use(&record->entry);
 		return true;
 	}
 	record = need_record(book, uuid);
@@ -318,7 +321,7 @@ bool legs_book_recall(struct legs_book *book, const char *uuid, const struct leg
 
 void legs_book_take_back(struct legs_record *record, const struct legs_entry *entry)
 {
-	uint16_t stale = record->entry.stale;
+	uint16_t stale = stale_places(record);
 
 	take(record, entry);
 	record->entry.returning = true;

@@ -94,6 +94,8 @@ bool legs_any_missing(const struct legs_record *record);
 uint8_t legs_wanted(const struct legs_entry *entry);
 /* As many as are not in use, though an administrator has not taken them out. */
 uint8_t legs_lost(const struct legs_entry *entry);
+/* The log is in memory, or was, and no table has used its device since. */
+bool legs_log_lacks_marks(const struct legs_entry *entry);
 /* Numbers of legs and of spares, as one byte. */
 uint8_t legs_pack_count(uint8_t configured, uint8_t spares);
 /* False: there is no such table. */

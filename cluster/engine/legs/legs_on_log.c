@@ -46,7 +46,7 @@ static bool is_news(const struct legs_record *record, const struct logargs *tabl
 	if (known->configured_id != noted->configured_id)
 		return table->devices_id == noted->configured_id;
 	/* The device has missed what came after. */
-	if (known->layout.log_in_memory || known->log_is_old)
+	if (legs_log_lacks_marks(known))
 		return false;
 	return noted->epoch >= known->epoch &&
 	       noted->layout.devices_id != known->layout.devices_id &&
