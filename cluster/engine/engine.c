@@ -274,6 +274,8 @@ void engine_quorum(struct engine *engine, uint64_t now_ms, enum quorum quorum, u
 	engine->cluster_node_count = node_count < VIEW_NODES_MAX ? node_count : VIEW_NODES_MAX;
 	if (node_count > 0)
 		memcpy(engine->cluster_nodes, nodes, engine->cluster_node_count * sizeof(nodes[0]));
+	if (quorum == QUORUM_YES)
+		legs_follow_nodes(engine);
 	if (rivals_quorum(engine, quorum, ring))
 		progress_all_logs(engine);
 	housekeeping_run(engine);

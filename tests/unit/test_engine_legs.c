@@ -636,6 +636,19 @@ static void return_kernel(uint32_t node)
 	settle();
 }
 
+/* As return_kernel(), but it is not suspended and resumed. */
+static void reconnect(uint32_t node)
+{
+	const struct machine *machine = &lab.machines[node];
+	char text[128];
+
+	harness_run(lab.harness);
+	harness_send_ctr(lab.harness, node, machine->luid,
+			 constructor(machine->table_id, false, text), true);
+	harness_run(lab.harness);
+	harness_resume(lab.harness, node, machine->luid);
+}
+
 static void restart_daemon(uint32_t node)
 {
 	harness_kill(lab.harness, node);
@@ -877,6 +890,62 @@ static void legs_are_kept_while_an_unheard_kernel_has_them(void **state)
 	check_legs_of_unheard(false, false);
 	check_legs_of_unheard(true, false);
 	check_legs_of_unheard(false, true);
+}
+
+/* Node 3 has suspended its mirror in passing when its daemon dies, and resumes it unheard. Then the first leg fails. */
+static void fail_leg_beside_unattended(void)
+{
+	start(DISK);
+	harness_suspend(lab.harness, 3, lab.machines[3].luid);
+	harness_kill(lab.harness, 3);
+	settle();
+	fail_leg(0, 1);
+	wait_ms(10000);
+	assert_true(lab.machines[1].suspended && lab.machines[2].suspended);
+	assert_int_equal(harness_log(lab.harness, 1).changing_count, 1);
+}
+
+static void a_suspended_node_whose_daemon_dies_is_waited_for(void **state)
+{
+	(void)state;
+	fail_leg_beside_unattended();
+	lab.busy = true;
+	start_daemon(3);
+	wait_ms(2000);
+	assert_true(lab.machines[1].suspended);
+	reconnect(3);
+	lab.busy = false;
+	wait_ms(3000);
+	assert_all_have(1, 1, false);
+	finish();
+}
+
+static void it_is_not_waited_for_when_it_leaves_the_cluster(void **state)
+{
+	(void)state;
+	fail_leg_beside_unattended();
+	harness_node_down(lab.harness, 3);
+	wait_ms(500);
+	assert_false(lab.machines[1].suspended || lab.machines[2].suspended);
+	assert_int_equal(lab.machines[1].layout.count, 1);
+	finish();
+}
+
+static void a_leg_that_returns_stops_no_writes_while_a_daemon_is_down(void **state)
+{
+	(void)state;
+	start(types[0]);
+	fail_leg(1, 1);
+	write_region(2, MISSED);
+	harness_kill(lab.harness, 3);
+	mend_legs();
+	wait_ms(60000);
+	assert_false(lab.machines[1].suspended || lab.machines[2].suspended);
+	start_daemon(3);
+	return_kernel(3);
+	wait_ms(40000);
+	assert_all_have(2, 0, false);
+	finish();
 }
 
 static unsigned int count_wakes(uint32_t node, uint64_t ms)
@@ -1738,19 +1807,6 @@ static void a_kernel_that_met_such_a_place_writes_only_what_is_copied(void **sta
 	finish();
 }
 
-/* As return_kernel(), but it is not suspended and resumed. */
-static void reconnect(uint32_t node)
-{
-	const struct machine *machine = &lab.machines[node];
-	char text[128];
-
-	harness_run(lab.harness);
-	harness_send_ctr(lab.harness, node, machine->luid,
-			 constructor(machine->table_id, false, text), true);
-	harness_run(lab.harness);
-	harness_resume(lab.harness, node, machine->luid);
-}
-
 /* It goes by what an earlier daemon has told it, which nobody knows, until it has another table. */
 static void a_kernel_that_reconnects_reads_no_leg_that_lacks_data(void **state)
 {
@@ -1871,6 +1927,9 @@ int main(void)
 		cmocka_unit_test(but_not_when_it_is_resumed_meanwhile),
 		cmocka_unit_test(a_kernel_that_no_daemon_has_heard_is_waited_for),
 		cmocka_unit_test(legs_are_kept_while_an_unheard_kernel_has_them),
+		cmocka_unit_test(a_suspended_node_whose_daemon_dies_is_waited_for),
+		cmocka_unit_test(it_is_not_waited_for_when_it_leaves_the_cluster),
+		cmocka_unit_test(a_leg_that_returns_stops_no_writes_while_a_daemon_is_down),
 		cmocka_unit_test(an_unheard_kernel_costs_its_daemon_nothing),
 		cmocka_unit_test(a_table_that_was_only_loaded_is_not_taken_for_the_live_one),
 		cmocka_unit_test(tables_that_were_only_loaded_do_not_wait_for_each_other),

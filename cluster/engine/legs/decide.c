@@ -114,10 +114,11 @@ static bool drop_failing(const struct legs_question *question, const struct legs
 
 static bool works_everywhere(const struct legs_question *question, uint8_t place)
 {
-	uint64_t patience_ms = question->record->entry.called & (1U << place)
-				       ? 0
-				       : legs_patience_ms(question->record->entry.returns);
+	bool is_called = question->record->entry.called & (1U << place);
+	uint64_t patience_ms = is_called ? 0 : legs_patience_ms(question->record->entry.returns);
 
+	if (question->daemon_is_missing && !is_called)
+		return false;
 	for (size_t i = 0; i < question->view_count; i++)
 		if (fails_at(&question->views[i], place) ||
 		    question->now_ms < question->views[i].good_ms + patience_ms)
@@ -272,6 +273,8 @@ static enum legs_reason next_step(const struct legs_question *question,
 		complete(next, wanted(question));
 		return LEGS_COMPLETE;
 	}
+	if (question->daemon_is_missing)
+		return LEGS_STAY;
 	return reads_use_any_leg(question) && question->copy_ms >= LONG_COPY_MS ? LEGS_SPLIT
 										: LEGS_STAY;
 }

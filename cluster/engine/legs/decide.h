@@ -31,6 +31,8 @@ struct legs_question {
 	uint64_t
 		copy_ms; /* how long it will have taken until that is so again, as far as can be said */
 	bool log_failed; /* the log device cannot be written */
+	/* A node has the mirror and no daemon: after a change, all writes would wait for it. */
+	bool daemon_is_missing;
 	const struct legs_view *views;
 	size_t view_count; /* at least 1 */
 };

@@ -100,6 +100,10 @@ void legs_lost_track(struct engine *engine);
 void legs_tell_others(struct engine *engine);
 /* Another daemon has got it: one tells it what is known, and each how it sees legs that are not in use. */
 void legs_other_came(struct engine *engine);
+/* That node's daemon has ended, and its kernel lives. To be called before the state forgets it. */
+void legs_daemon_ends(struct engine *engine, uint32_t node);
+/* Nodes may have left the cluster, or daemons have come. */
+void legs_follow_nodes(struct engine *engine);
 
 /* --- what others ask --- */
 enum legs_verdict {
@@ -173,7 +177,7 @@ uint32_t legs_former_id(const struct engine *engine, const char *uuid, uint32_t 
 /* Fills at most LEGS_MAX entries, and how many regions a leg that is not in use lacks. Returns how many legs there are. */
 size_t legs_status(const struct engine *engine, const char *uuid, struct engine_leg_status *legs,
 		   uint64_t *missed);
-/* The nodes whose tables do not have the legs yet that all are to use, ascending. Returns how many there are. */
+/* The nodes whose tables do not have the legs yet that all are to use. Returns how many there are. */
 size_t legs_changing(const struct engine *engine, const char *uuid, uint32_t nodes[VIEW_NODES_MAX]);
 bool legs_log_is_in_memory(const struct engine *engine, const char *uuid);
 /* The nodes on which the log device fails, of those that have said so. Returns how many there are. */

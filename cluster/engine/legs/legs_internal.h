@@ -8,6 +8,7 @@
 
 #include "cluster/engine/legs/decide.h"
 #include "cluster/engine/node/ports.h"
+#include "cluster/state/nodelist.h"
 #include "common/logargs.h"
 
 struct engine;
@@ -18,6 +19,8 @@ struct regionlog;
 #define LEGS_LOOK_MS  5000 /* between two looks at a leg that is not in use */
 #define LEGS_AGAIN_MS 1000 /* between two tries to change a table */
 #define LEGS_PAST_IDS 16
+/* A kernel whose log is unknown here tries again after 2 s (drivers/md/dm-log-userspace-base.c). */
+#define LEGS_RECONNECT_MS 3000
 
 /*
  * The epoch in a change that leaves the legs as they are. Older daemons take it for a change like any other, and come to
@@ -29,6 +32,13 @@ struct legs_heard {
 	struct legs_view view;
 	uint8_t configured; /* in the table there */
 	uint64_t heard_ms;
+};
+
+/* Nodes whose daemon ended while their mirror was suspended; owned by legs_unattended.c. */
+struct legs_unattended {
+	struct nodelist nodes; /* in the cluster, and still without a daemon */
+	uint32_t next_id;      /* of the table that all of them had loaded; 0: there is none */
+	uint64_t until_ms;     /* a mirror that was resumed has met its next daemon by then */
 };
 
 struct legs_watch {
@@ -74,6 +84,7 @@ struct legs_watch {
 	uint64_t found_at, found_generation;
 	bool found_is_kept;
 	bool uncounted; /* an administrator's word changed the record, and not its epoch yet */
+	struct legs_unattended unattended;
 
 	/* --- this node's table --- */
 	bool renew; /* load it anew as it is */
@@ -164,6 +175,11 @@ void legs_follow_table(struct engine *engine, struct legs_watch *watch);
 
 /* This node's device goes on without a part in the log, and the others do not know it, or not any more. */
 bool legs_must_say_live(const struct engine *engine, const struct legs_watch *watch);
+
+/* --- legs_unattended.c --- */
+/* Such a node may be reading other legs than this table has, which no node uses yet. */
+bool legs_wait_for_unattended(const struct engine *engine, const struct legs_watch *watch,
+			      uint32_t table_id);
 
 /* --- legs_query.c --- */
 /* The nodes that use the mirror have these legs, or are about to change from them. */

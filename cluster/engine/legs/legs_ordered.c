@@ -468,6 +468,7 @@ void legs_other_came(struct engine *engine)
 {
 	struct legs_watch *watch = engine->legs ? engine->legs->watches : NULL;
 
+	legs_follow_nodes(engine);
 	for (; watch; watch = watch->next) {
 		if (!has_much_to_say(engine, watch))
 			continue;

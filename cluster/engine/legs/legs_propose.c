@@ -41,6 +41,15 @@ static void collect_views(const struct engine *engine, const struct legs_watch *
 	}
 }
 
+static bool is_daemon_missing(const struct engine *engine, const struct legs_watch *watch,
+			      const struct regionlog *state)
+{
+	for (size_t i = 0; i < state->node_count; i++)
+		if (!membership_is_member(engine->membership, state->nodes[i].node))
+			return true;
+	return watch->unattended.nodes.count > 0;
+}
+
 /* None of the legs that go has failed. */
 static bool is_by_hand(const struct engine *engine, const struct legs_watch *watch,
 		       const struct legs_entry *change)
@@ -178,6 +187,7 @@ void legs_propose(struct engine *engine, struct legs_watch *watch)
 					 state->region_count -
 						 regionlog_sync_count(state, state->region_count)),
 		.log_failed = state->failed,
+		.daemon_is_missing = is_daemon_missing(engine, watch, state),
 		.views = views.list,
 		.view_count = views.count,
 	};

@@ -411,11 +411,19 @@ size_t legs_changing(const struct engine *engine, const char *uuid, uint32_t nod
 {
 	const struct legs_record *record = legs_find_record(engine, uuid);
 	const struct regionlog *state = replica_find(engine->replica, uuid);
+	const struct legs_watch *watch = legs_find_watch(engine, uuid);
 	size_t count = 0;
 	bool begun;
 
 	if (!record || !state)
 		return 0;
+	/* All others wait for these. */
+	if (watch && watch->unattended.nodes.count > 0 &&
+	    legs_wait_for_unattended(engine, watch, record->entry.layout.devices_id)) {
+		for (; count < watch->unattended.nodes.count; count++)
+			nodes[count] = watch->unattended.nodes.nodes[count];
+		return count;
+	}
 	/* The first node that uses the new legs does so when all others have let go of the old ones. */
 	begun = state->devices_id == record->entry.layout.devices_id;
 	for (size_t i = 0; i < state->node_count && count < VIEW_NODES_MAX; i++) {

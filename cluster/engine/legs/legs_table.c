@@ -11,9 +11,7 @@
 #include "common/planted.h"
 
 #define FIND_AGAIN_MS 5000
-/* A kernel whose log is unknown here tries again after 2 s (drivers/md/dm-log-userspace-base.c). */
-#define RECONNECT_MS 3000
-#define GO_ON_MS     100 /* for what was said to come back */
+#define GO_ON_MS      100 /* for what was said to come back */
 
 /* All nodes have changed to yet other legs since it was loaded. */
 static bool is_outdated(const struct engine *engine, const struct legs_watch *watch)
@@ -34,6 +32,7 @@ static bool may_use(const struct engine *engine, const struct legs_watch *watch)
 	uint32_t node = engine->settings.node;
 
 	if (node_is_frozen(engine) || legs_may_be_mixed(engine, watch->uuid, watch->ready_id) ||
+	    legs_wait_for_unattended(engine, watch, watch->ready_id) ||
 	    (state && regionlog_has_other_devices(state, node, watch->ready_id) &&
 	     !PLANTED(EARLY_LEGS)))
 		return false;
@@ -223,8 +222,8 @@ static void say_going_on(struct engine *engine, struct legs_watch *watch)
 	if (can_say(engine))
 		say_live(engine, watch->uuid);
 	/* It turns to this daemon by itself: to suspend it once more before would be of no use. */
-	if (engine->wake_kernels_ms < engine->now_ms + RECONNECT_MS)
-		engine->wake_kernels_ms = engine->now_ms + RECONNECT_MS;
+	if (engine->wake_kernels_ms < engine->now_ms + LEGS_RECONNECT_MS)
+		engine->wake_kernels_ms = engine->now_ms + LEGS_RECONNECT_MS;
 }
 
 void legs_go_on(struct engine *engine, const char *uuid, uint64_t luid)

@@ -290,3 +290,31 @@ def power_fails_while_a_leg_is_missing(lab: Lab, rounds: int) -> None:
         take_back(mirror, lab[1], failing + 1)
         verify_on_another_node(lab, stripes)
     finish(lab, mirror)
+
+
+@scenario(tags=TAGS, modules=MODULES, timeout=120)
+def mirror_is_resumed_without_its_daemon(lab: Lab) -> None:
+    """The daemon died while the mirror was suspended. Nobody gives up the leg that it reads before a daemon is back."""
+    prepare(lab)
+    mirror = create(lab)
+    *others, unattended = lab.nodes
+    unattended.dm_suspend(mirror.name)
+    unattended.kill_clogd()
+    unattended.dm_resume(mirror.name)
+    loads = start_loads(others, mirror.path)
+    await_more_writes(loads, 10)
+    fail_disk(lab, LEGS[0], others)
+    wait_until(lambda: all(mirror.status(node)["changing_legs"] == [unattended.ident] for node in others),
+               "the others name the node that they wait for")
+    nap(CHANGE_S)
+    before = [load.writes_done() for load in loads]
+    time.sleep(HELD_S)
+    assert [load.writes_done() for load in loads] == before, "they write without the leg that the third node reads"
+    lab.note(lab[1].clogctl_run("status").out)
+    start_daemon(unattended)
+    await_more_writes(loads, 4 * DEPTH)
+    for load in loads:
+        load.stop().verify(unattended)
+    mend_disk(lab, LEGS[0], others)
+    take_back(mirror, lab[1], 1)
+    finish(lab, mirror)

@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Nodes whose daemon has ended while their mirror was suspended. The replicated
+ * state forgets them, because their kernels write nothing without a daemon. But
+ * the mirror may be resumed meanwhile, by that daemon's helper for one, and then
+ * it reads the legs of that time. So the daemons that saw the end use no others.
+ */
+#include "cluster/engine/legs/legs.h"
+#include "cluster/engine/legs/legs_internal.h"
+#include "cluster/engine/node/node.h"
+
+static struct legs_watch *first_watch(const struct engine *engine)
+{
+	return engine->legs ? engine->legs->watches : NULL;
+}
+
+static bool is_any(const struct engine *engine, const struct legs_unattended *unattended)
+{
+	return unattended->nodes.count > 0 || engine->now_ms < unattended->until_ms;
+}
+
+static void note_node(const struct engine *engine, struct legs_watch *watch, uint32_t node)
+{
+	const struct regionlog *state = replica_find(engine->replica, watch->uuid);
+	const struct regionlog_node *part = state ? regionlog_find_node(state, node) : NULL;
+	const struct legs_record *record = legs_find_record(engine, watch->uuid);
+	struct legs_unattended *unattended = &watch->unattended;
+	uint32_t next_id;
+
+	if (!part || !part->holds || regionlog_may_write(part))
+		return;
+	next_id = record && part->replaces ? record->entry.layout.devices_id : 0;
+	if (is_any(engine, unattended) && unattended->next_id != next_id)
+		next_id = 0;
+	unattended->next_id = next_id;
+	nodelist_add(&unattended->nodes, node);
+}
+
+void legs_daemon_ends(struct engine *engine, uint32_t node)
+{
+	for (struct legs_watch *watch = first_watch(engine); watch; watch = watch->next)
+		note_node(engine, watch, node);
+}
+
+void legs_follow_nodes(struct engine *engine)
+{
+	for (struct legs_watch *watch = first_watch(engine); watch; watch = watch->next) {
+		struct legs_unattended *unattended = &watch->unattended;
+
+		for (uint32_t i = unattended->nodes.count; i-- > 0;) {
+			uint32_t node = unattended->nodes.nodes[i];
+
+			if (replica_is_present(engine->replica, node))
+				unattended->until_ms = engine->now_ms + LEGS_RECONNECT_MS;
+			else if (node_sees(engine, node))
+				continue;
+			nodelist_drop(&unattended->nodes, node);
+		}
+	}
+}
+
+bool legs_wait_for_unattended(const struct engine *engine, const struct legs_watch *watch,
+			      uint32_t table_id)
+{
+	const struct regionlog *state = replica_find(engine->replica, watch->uuid);
+
+	return is_any(engine, &watch->unattended) && table_id != watch->unattended.next_id &&
+	       state && table_id != state->devices_id;
+}
