@@ -3,6 +3,7 @@
 #include "tests/unit/unit.h"
 
 #include <errno.h>
+#include <string.h>
 
 #include "tests/lib/engine_harness.h"
 
@@ -127,6 +128,28 @@ static void what_is_known_of_other_legs_counts_for_nothing(void **state)
 		assert_int_equal(harness_recover(harness, 1, LUID2), 128);
 		harness_end(harness);
 	}
+}
+
+static void only_the_first_node_says_that_the_log_is_of_other_legs(void **state)
+{
+	struct harness *harness = harness_new_active(2, LUID, DISK OLD);
+
+	(void)state;
+	for (uint32_t node = 1; node <= 2; node++) {
+		harness_construct(harness, node, LUID2, DISK NEW);
+		harness_suspend(harness, node, LUID);
+	}
+	harness->hold_disk = true;
+	for (uint32_t node = 1; node <= 2; node++)
+		harness_send(harness, node, ULOG_RESUME, LUID2);
+	harness_run(harness);
+	assert_true(harness_step_disk(harness));
+	harness_run(harness);
+	harness->hold_disk = false;
+	harness_run(harness);
+	assert_non_null(strstr(harness_node(harness, 1)->reports, "full resync"));
+	assert_null(strstr(harness_node(harness, 2)->reports, "full resync"));
+	harness_end(harness);
 }
 
 /* Two mirrors made by the same example have the same number; the second one gets the log device of the first. */
@@ -411,6 +434,7 @@ int main(void)
 		cmocka_unit_test(nor_while_the_others_are_suspended_in_passing),
 		cmocka_unit_test(tables_that_do_not_say_it_go_together),
 		cmocka_unit_test(what_is_known_of_other_legs_counts_for_nothing),
+		cmocka_unit_test(only_the_first_node_says_that_the_log_is_of_other_legs),
 		cmocka_unit_test(nor_when_the_end_of_the_old_table_was_lost),
 		cmocka_unit_test(the_log_of_another_mirror_counts_for_nothing),
 		cmocka_unit_test(nor_does_one_with_regions_of_another_size),

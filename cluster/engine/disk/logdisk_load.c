@@ -90,6 +90,7 @@ void logdisk_make_fit(struct engine *engine, const struct locallog *log, struct 
 static void take_header(struct engine *engine, struct locallog *log, const uint8_t *bytes)
 {
 	const struct logargs *args = &log->active->args;
+	const struct regionlog *state = locallog_state(engine, log);
 	struct disklog_header header;
 
 	disklog_header_decode(bytes, &header);
@@ -114,6 +115,9 @@ static void take_header(struct engine *engine, struct locallog *log, const uint8
 	/* Until the header is written anew it may name the legs before a change that all nodes made together. */
 	if (logargs_devices_differ(header.devices_id, args->devices_id) &&
 	    header.devices_id != legs_former_id(engine, log->uuid, args->devices_id)) {
+		/* Another node was quicker to attach: its state counts, not what is read here. */
+		if (state && regionlog_any_attached(state))
+			return;
 		node_report(engine, REPORT_WARNING,
 			    "%s: log device %s has another device-set number: full resync",
 			    node_log_name(log->uuid), args->device);
