@@ -36,7 +36,7 @@ def _configuration(version: str) -> bytes:
 def _prepare(path: str) -> None:
     missing = [tool for tool in TOOLS if not shutil.which(tool)]
     if missing:
-        raise LabError(f"to build a kernel module, install {' '.join(missing)}")
+        raise LabError(f"to build a kernel module, run scripts/deps first; missing: {' '.join(missing)}")
     version = kernel_version()
     package = f"linux-source-{version.rpartition('.')[0]}"
     part = path + ".part"
