@@ -64,6 +64,16 @@ int client_ask(const char *line, struct answer *answer)
 	return 0;
 }
 
+/* Only sleep takes time, however slow this machine is. */
+int clock_gettime(clockid_t clock, struct timespec *now)
+{
+	uint64_t ms = lab ? lab->slept_ms : 0;
+
+	(void)clock;
+	*now = (struct timespec){(time_t)(ms / 1000), (long)(ms % 1000) * 1000000};
+	return 0;
+}
+
 int nanosleep(const struct timespec *time, struct timespec *left)
 {
 	(void)left;
