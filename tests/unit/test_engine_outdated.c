@@ -335,6 +335,26 @@ static void one_that_cannot_be_suspended_goes_on_as_before(void **state)
 	harness_end(harness);
 }
 
+/* The suspend that an earlier daemon began waits for the kernel's reconnect, and all have this table by then. */
+static void a_suspend_that_is_no_longer_needed_is_ended(void **state)
+{
+	struct harness *harness = begin(2);
+
+	(void)state;
+	seen.held_id = 1;
+	restart_daemon(harness);
+	harness_advance(harness, 1000);
+	answer(harness, -EBUSY);
+	harness_send_ctr(harness, 2, LUID, FIRST, true);
+	harness_run(harness);
+	harness_resume(harness, 2, LUID);
+	harness_suspend(harness, 2, LUID);
+	seen.resumes = 0;
+	harness_advance(harness, 2000);
+	assert_int_equal(seen.resumes, 1);
+	harness_end(harness);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -348,6 +368,7 @@ int main(void)
 		cmocka_unit_test(nor_when_the_first_answer_of_the_daemon_is_lost),
 		cmocka_unit_test(one_that_was_removed_while_no_daemon_ran_is_forgotten),
 		cmocka_unit_test(one_that_cannot_be_suspended_goes_on_as_before),
+		cmocka_unit_test(a_suspend_that_is_no_longer_needed_is_ended),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -111,7 +111,9 @@ void outdated_attached(struct engine *engine, const struct locallog *log)
 	    (log->active->reconnect && livetable_is_another(engine, log->uuid, log->active->luid)))
 		return;
 	known = need(engine, log->uuid);
-	begin_anew(engine, known);
+	/* A kernel reconnects also in the middle of the suspend that was asked for: follow_held() ends that. */
+	if (!log->active->reconnect || known->held_id != devices_id)
+		begin_anew(engine, known);
 	if (known->used_id == devices_id && known->changeovers == state->changeovers)
 		return;
 	known->used_id = devices_id;
