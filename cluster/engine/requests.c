@@ -100,9 +100,11 @@ static void clear_region(struct engine *engine, struct locallog *log, struct ins
 
 	/*
 	 * The worker runs on for a moment after a suspend; what it clears then is not marked any more. Or the next table
-	 * has marked it: a request that was lost comes again after 15 s.
+	 * has marked it: a request that was lost comes again after 15 s, and a former table that reconnects for it counts as
+	 * active beside the live one.
 	 */
-	if (log->active && instance->state == INSTANCE_ACTIVE) {
+	if (log->active && instance->state == INSTANCE_ACTIVE &&
+	    (!log->live_luid || log->live_luid == instance->luid)) {
 		if (holds_any(log, request))
 			silentfailure_cleared(instance);
 		result = retained_clear(engine, log, request->regions, request->region_count);

@@ -197,6 +197,53 @@ static void nobody_joins_a_node_without_a_daemon(void **state)
 	harness_free(harness);
 }
 
+static void restart_daemon_of(struct harness *harness, uint32_t node)
+{
+	harness_kill(harness, node);
+	harness_run(harness);
+	harness_start(harness, node);
+	harness_run(harness);
+}
+
+static void reconnect_table(struct harness *harness, uint32_t node, uint64_t luid,
+			    const char *constructor)
+{
+	harness_send_ctr(harness, node, luid, constructor, true);
+	harness_run(harness);
+	harness_resume(harness, node, luid);
+}
+
+/* The daemon meets it only after the former table is destroyed. */
+static void a_segment_that_an_earlier_daemon_saw_loaded_is_copied(void **state)
+{
+	struct harness *harness = in_sync(2, CORE);
+
+	(void)state;
+	load_and_suspend(harness, 1, LUID2, LUID, CORE);
+	restart_daemon_of(harness, 1);
+	take(harness, 1, LUID2, LUID);
+	assert_int_equal(harness_ask(harness, 1, ULOG_GET_RESYNC_WORK, LUID2)->error, -ESRCH);
+	reconnect_table(harness, 1, LUID2, CORE);
+	assert_int_equal(harness_log(harness, 1).in_sync, 0);
+	harness_end(harness);
+}
+
+/* Its worker has to reconnect first, and the next table writes the same region by then. */
+static void a_late_clear_of_the_former_table_ends_no_mark(void **state)
+{
+	struct harness *harness = in_sync(2, CORE " devices:1");
+
+	(void)state;
+	restart_daemon_of(harness, 1);
+	reconnect_table(harness, 1, LUID2, CORE " devices:1");
+	harness_mark_flush(harness, 1, LUID2, 5);
+	reconnect_table(harness, 1, LUID, CORE " devices:1");
+	harness_clear(harness, 1, LUID, 5);
+	harness_advance(harness, 120000);
+	assert_false(harness_value(harness_ask_region(harness, 2, ULOG_IS_CLEAN, LUID, 5), 0));
+	harness_end(harness);
+}
+
 static void who_was_not_suspended_when_others_went_on_starts_anew(void **state)
 {
 	struct harness *harness = in_sync(3, CORE);
@@ -442,6 +489,8 @@ int main(void)
 		cmocka_unit_test(nosync_says_that_it_is_in_sync),
 		cmocka_unit_test(a_node_that_comes_to_it_takes_the_clusters_state),
 		cmocka_unit_test(nobody_joins_a_node_without_a_daemon),
+		cmocka_unit_test(a_segment_that_an_earlier_daemon_saw_loaded_is_copied),
+		cmocka_unit_test(a_late_clear_of_the_former_table_ends_no_mark),
 		cmocka_unit_test(who_was_not_suspended_when_others_went_on_starts_anew),
 		cmocka_unit_test(nobody_joins_a_node_that_has_gone_on),
 		cmocka_unit_test(a_daemon_that_is_restarted_in_between_knows_which_table_was_live),

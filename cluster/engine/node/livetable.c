@@ -125,14 +125,17 @@ uint64_t livetable_asker(const struct engine *engine, const char *uuid)
 	return table ? table->asked : 0;
 }
 
-bool livetable_is_another(const struct engine *engine, const char *uuid, uint64_t luid)
+bool livetable_was_another(const struct engine *engine, const char *uuid, uint64_t luid)
 {
 	const struct livetable *known = find(engine, uuid);
 
-	if (!known || known->luid == luid)
-		return false;
-	/* It has asked since what only a live one asks. */
-	return known->luid != DESTROYED || livetable_asker(engine, uuid) != luid;
+	return known && known->luid != luid;
+}
+
+bool livetable_is_another(const struct engine *engine, const char *uuid, uint64_t luid)
+{
+	return livetable_was_another(engine, uuid, luid) &&
+	       !(livetable_is_destroyed(engine, uuid) && livetable_asker(engine, uuid) == luid);
 }
 
 void livetable_destroyed(struct engine *engine, const char *uuid)

@@ -28,7 +28,9 @@ void livetable_asked(struct engine *engine, const char *uuid, uint64_t luid);
 void livetable_asks_no_more(struct engine *engine, const char *uuid, uint64_t luid);
 /* The last one that did; 0: none. */
 uint64_t livetable_asker(const struct engine *engine, const char *uuid);
-/* Another table than this one was live when this node last heard of one. */
+/* Another table than this one was live when this node last heard of one: the log's state describes that one. */
+bool livetable_was_another(const struct engine *engine, const char *uuid, uint64_t luid);
+/* The same, unless that one is destroyed and this one has asked what only a live table asks. */
 bool livetable_is_another(const struct engine *engine, const char *uuid, uint64_t luid);
 /*
  * The one that was live is destroyed, and no other is known. The kernel resumes a table before it destroys the one that was

@@ -39,7 +39,7 @@ static bool joins_others(const struct engine *engine, const struct locallog *log
 	if (log->tables->has_ended)
 		return log->tables->ahead.count > 0;
 	/* No end of the last one was heard here: what others took since is not known. One that is made after it was removed joins. */
-	if (livetable_is_another(engine, log->uuid, instance->luid) &&
+	if (livetable_was_another(engine, log->uuid, instance->luid) &&
 	    (instance->reconnect || !livetable_is_destroyed(engine, log->uuid)))
 		return false;
 	return state && is_shared(state, engine->settings.node);

@@ -219,7 +219,7 @@ static void construct(struct engine *engine, const struct ulog_request *request,
 	instance->count.is_unproven = request->reconnect;
 	instance->generation = replica_generation(engine->replica, log->uuid);
 	instance->is_new =
-		!request->reconnect || livetable_is_another(engine, log->uuid, request->luid);
+		!request->reconnect || livetable_was_another(engine, log->uuid, request->luid);
 	recovery_constructed(instance, request->reconnect);
 	if (args->type == LOG_TYPE_CORE) {
 		become_inactive(engine, log, instance);
