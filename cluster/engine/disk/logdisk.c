@@ -76,7 +76,9 @@ void logdisk_owe_header(struct logdisk *disk)
 	if (disk->rewrite_first < header->first_dirty)
 		header->first_dirty = disk->rewrite_first;
 	if (disk->rewrite_last > header->last)
-		header->last = header->last_dirty = disk->rewrite_last;
+		header->last = disk->rewrite_last;
+	if (disk->rewrite_last > header->last_dirty)
+		header->last_dirty = disk->rewrite_last;
 }
 
 void logdisk_changed(struct engine *engine, struct locallog *log, uint32_t region, bool dirty)
