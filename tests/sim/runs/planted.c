@@ -12,6 +12,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "tests/sim/base/clock.h"
 #include "tests/sim/runs/batch.h"
 #include "tests/sim/settings.h"
 
@@ -73,12 +74,15 @@ static bool try_seeds(struct hunt *hunt, const uint64_t *seeds, size_t count)
 	return hunt->failed_seed && is_fine_without(hunt->failed_seed);
 }
 
-/* Most clusters cannot show that bug: their quorum takes a majority. */
+/* Most clusters cannot show these: their quorum takes a majority, or no node is back before it is missed. */
 static bool can_show(enum planted bug, uint64_t seed)
 {
 	struct settings settings;
 
 	settings_draw(&settings, seed);
+	if (bug == PLANTED_FORGET_RETURNED)
+		return settings.fault_weights[FAULT_POWER_OFF] > 0 && settings.node_count > 1 &&
+		       settings.late_join_us >= 60 * US_PER_S && !settings.fencing;
 	return bug != PLANTED_TRUST_FEW || settings.fault_weights[FAULT_VOTES] > 0;
 }
 
