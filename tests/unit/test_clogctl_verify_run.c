@@ -28,6 +28,7 @@
 
 static struct {
 	const char *logs;
+	const char *later_logs; /* after a pause */
 	uint64_t now_ms;
 	uint64_t differs_at; /* a byte of the second leg */
 	char read[256];      /* whose legs were looked for */
@@ -115,6 +116,13 @@ int sigtimedwait(const sigset_t *set, siginfo_t *info, const struct timespec *ti
 	lab.now_ms += (uint64_t)time->tv_sec * 1000 + (uint64_t)time->tv_nsec / 1000000;
 	errno = EAGAIN;
 	return -1;
+}
+
+int nanosleep(const struct timespec *time, struct timespec *left)
+{
+	(void)time, (void)left;
+	lab.logs = lab.later_logs;
+	return 0;
 }
 
 int isatty(int descriptor)
@@ -235,6 +243,20 @@ static void a_terminal_shows_how_far_it_is_how_fast_and_how_long_it_takes(void *
 	assert_silent(text, "left");
 }
 
+static void a_suspend_in_passing_is_waited_for(void **state)
+{
+	char text[4096];
+
+	(void)state;
+	lab.logs = lab.later_logs =
+		SAMPLE_STATUS(SAMPLE_LOG("m", "uuid-m", "suspended", "it is suspended", 128, ""));
+	assert_int_equal(run("m", text, sizeof(text)), CTL_ATTENTION);
+	assert_string_equal(text, "m: not verified: it is suspended\n");
+	lab.later_logs = SAMPLE_STATUS(LOG("m", "[2]", 0));
+	assert_int_equal(run("m", text, sizeof(text)), CTL_FINE);
+	assert_string_equal(lab.read, "uuid-m ");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -246,6 +268,7 @@ int main(void)
 						begin, end),
 		cmocka_unit_test_setup_teardown(
 			a_terminal_shows_how_far_it_is_how_fast_and_how_long_it_takes, begin, end),
+		cmocka_unit_test_setup_teardown(a_suspend_in_passing_is_waited_for, begin, end),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

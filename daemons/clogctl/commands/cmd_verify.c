@@ -9,6 +9,10 @@
 #include "daemons/clogctl/commands/verify_log.h"
 #include "daemons/clogctl/print/text.h"
 #include "daemons/clogctl/verify/result.h"
+#include "daemons/clogd/process/clock.h"
+
+#define CHANGE_MS 10000 /* clogd changes the tables of all nodes within seconds */
+#define POLL_MS   200
 
 enum { OPTION_LIMIT = 256, OPTION_FOR, OPTION_JSON, OPTION_COPY, OPTION_COPY_FROM, OPTION_ALL };
 
@@ -134,6 +138,32 @@ static int parse(const struct command *command, int argc, char **argv, struct wh
 	return 0;
 }
 
+static bool is_any_changing(const struct status *status)
+{
+	for (size_t i = 0; i < status->log_count; i++) {
+		const struct log_status *log = &status->logs[i];
+
+		if (log->instances &&
+		    (log->changing.count > 0 || strcmp(log->state, "suspended") == 0))
+			return true;
+	}
+	return false;
+}
+
+/* clogd suspends a mirror for a moment, for example at the end of a resync, which is when people compare its legs. */
+static int ask_settled(const struct command *command, char **names, int count,
+		       struct status *status)
+{
+	for (unsigned int waited_ms = 0;; waited_ms += POLL_MS) {
+		int failed = command_ask_logs(command, COMMAND_BRIEF, names, count, status);
+
+		if (failed || waited_ms >= CHANGE_MS || !is_any_changing(status))
+			return failed;
+		status_free(status);
+		clock_pause_ms(POLL_MS);
+	}
+}
+
 static int run(const struct command *command, int argc, char **argv)
 {
 	struct what what = {.how.end_ms = UINT64_MAX};
@@ -142,8 +172,7 @@ static int run(const struct command *command, int argc, char **argv)
 	int failed = parse(command, argc, argv, &what);
 
 	if (!failed)
-		failed = command_ask_logs(command, COMMAND_BRIEF, argv + optind, argc - optind,
-					  &status);
+		failed = ask_settled(command, argv + optind, argc - optind, &status);
 	if (failed)
 		return failed;
 	failed = check_daemon();
