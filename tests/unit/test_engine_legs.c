@@ -1686,6 +1686,30 @@ static void a_log_in_memory_gets_another_device(void **state)
 	harness_free(harness);
 }
 
+/* Told by an earlier daemon that the log device failed, a kernel marks regions, and holds their writes. */
+static void writes_that_are_held_after_a_restart_get_another_table(void **state)
+{
+	(void)state;
+	for (unsigned int held = 0; held <= 1; held++) {
+		start(DISK);
+		harness_kill(lab.harness, 3);
+		settle();
+		start_daemon(3);
+		reconnect(3);
+		write_region(3, MISSED);
+		harness_suspend(lab.harness, 3, lab.machines[3].luid);
+		harness_resume(lab.harness, 3, lab.machines[3].luid);
+		engine_device_cycled(harness_node(lab.harness, 3)->engine, lab.harness->now_ms,
+				     HARNESS_UUID, 0);
+		harness_mark_flush(lab.harness, 3, lab.machines[3].luid, MISSED);
+		if (!held)
+			harness_clear(lab.harness, 3, lab.machines[3].luid, MISSED);
+		wait_ms(8000);
+		assert_int_equal(harness_node(lab.harness, 3)->renewals, held);
+		finish();
+	}
+}
+
 /* Writes that it holds since then go on with the same table, loaded anew. */
 static void an_error_that_has_passed_costs_no_leg(void **state)
 {
@@ -1956,6 +1980,7 @@ int main(void)
 		cmocka_unit_test(devices_with_a_new_number_are_those_of_the_table),
 		cmocka_unit_test(a_log_goes_on_in_memory_while_its_device_fails),
 		cmocka_unit_test(a_log_in_memory_gets_another_device),
+		cmocka_unit_test(writes_that_are_held_after_a_restart_get_another_table),
 		cmocka_unit_test(an_error_that_has_passed_costs_no_leg),
 		cmocka_unit_test(an_error_that_no_look_finds_costs_a_table),
 		cmocka_unit_test(a_place_that_cannot_be_read_costs_its_region_only),

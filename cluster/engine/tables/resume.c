@@ -19,6 +19,7 @@
 #include "cluster/engine/tables/refusal.h"
 #include "cluster/engine/tables/rejoin.h"
 #include "cluster/engine/tables/resume.h"
+#include "cluster/engine/tables/silentfailure.h"
 #include "cluster/engine/tables/suspend.h"
 #include "cluster/engine/tables/tables_internal.h"
 #include "cluster/engine/tables/tablestate.h"
@@ -186,6 +187,7 @@ static void become_active(struct engine *engine, struct locallog *log, struct in
 		livetable_set(engine, log, instance->luid);
 	instance->constructed_again = false;
 	instance->is_new = false;
+	silentfailure_resumed(engine, instance);
 	instance->unheard_until_ms = logfailure_unheard_until(engine, instance);
 	instance->was_resumed = true;
 	instance->suspending = false;

@@ -55,7 +55,21 @@ void silentfailure_noticed(struct engine *engine, const struct locallog *log,
 		    node_log_name(log->uuid));
 }
 
-static void follow_silence(const struct engine *engine, const struct locallog *log,
+/* An earlier daemon may have told it that the log device failed, and ended before it gave it another table. */
+static bool may_hold_writes(const struct engine *engine, const struct instance *instance)
+{
+	return instance->reconnect && instance->args.type == LOG_TYPE_DISK &&
+	       legs_are_watched(engine, &instance->args);
+}
+
+void silentfailure_resumed(const struct engine *engine, struct instance *instance)
+{
+	/* The suspend has put held writes back and cleared their marks, which proves nothing. */
+	if (may_hold_writes(engine, instance))
+		instance->count.is_unproven = true;
+}
+
+static void follow_silence(struct engine *engine, const struct locallog *log,
 			   struct instance *instance)
 {
 	/* A write that waits for its mark has not begun. */
@@ -66,6 +80,14 @@ static void follow_silence(const struct engine *engine, const struct locallog *l
 		instance->count.silent_since_ms = engine->now_ms;
 	instance->count.must_prove = instance->count.silent_since_ms > 0 &&
 				     engine->now_ms >= instance->count.silent_since_ms + SILENT_MS;
+	if (!instance->count.must_prove || instance->needs_table ||
+	    !may_hold_writes(engine, instance))
+		return;
+	instance->needs_table = true;
+	node_report(engine, REPORT_NOTICE,
+		    "%s: the kernel may be holding writes since clogd was restarted: reloading its "
+		    "table",
+		    node_log_name(log->uuid));
 }
 
 /*

@@ -11,6 +11,8 @@
  *
  * During a resync the worker asks anyway. So a kernel that holds marks after one, and clears none for some seconds, has
  * to suspend: it may write to a few regions without a pause, or have met a failure. The same after a daemon's restart.
+ * Then it may also be holding its writes for a log device that had failed (`log_failure` in dm-raid1.c), which looks the
+ * same and ends only with another table.
  */
 #ifndef CLOGD_CLUSTER_SILENTFAILURE_H
 #define CLOGD_CLUSTER_SILENTFAILURE_H
@@ -25,6 +27,8 @@ struct locallog;
 void silentfailure_counted(const struct engine *engine, struct instance *instance, bool all);
 /* It has cleared regions that it had marked, as it never does after a failure. */
 void silentfailure_cleared(struct instance *instance);
+/* The table has become active. */
+void silentfailure_resumed(const struct engine *engine, struct instance *instance);
 /* STATUS_INFO came: the GET_SYNC_COUNT before it was not the worker's, and says nothing of a failure. */
 void silentfailure_status(struct instance *instance);
 /* SET_REGION_SYNC(0) came: the kernel tells of this failure itself, and its worker has a reason to ask. */
