@@ -28,6 +28,10 @@
 	SAMPLE_STATUS(LOG(state, in_sync, legs, set, changes))
 #define TWO     IN_USE "," IN_USE
 #define AT_REST STATUS("active", 128, TWO, 5, 3)
+/* With the next table loaded; of two members with one name the later counts. */
+#define WAITING                                                       \
+	SAMPLE_STATUS(SAMPLE_LOG("m", "uuid-m", "suspended", "", 128, \
+				 "\"instances\":[{},{}],\"devices_id\":5,\"changeovers\":3,"))
 
 #define TABLE                                                                                  \
 	"userspace 7 uuid-m clustered-disk 253:9 1024 block_on_error devices:5 spare:253:3 2 " \
@@ -115,6 +119,13 @@ int replace_mirror_suspend(const struct replace_mirror *mirror, const char *para
 	lab->length_sectors = mirror->table.length_sectors;
 	text_append(lab->done, sizeof(lab->done), "suspend %s\n", parameters);
 	return lab->suspend_error;
+}
+
+int replace_mirror_load(const struct replace_mirror *mirror, const char *parameters)
+{
+	(void)mirror;
+	text_append(lab->done, sizeof(lab->done), "load %s\n", parameters);
+	return 0;
 }
 
 int replace_mirror_go_on(const struct replace_mirror *mirror)
@@ -238,7 +249,7 @@ static void all_change_when_all_can(void **state)
 {
 	const char *const statuses[70] = {
 		[0 ... 64] = AT_REST,
-		[65] = STATUS("suspended", 128, TWO, 5, 3),
+		[65] = WAITING,
 		[66] = STATUS("suspended", 128, TWO, 5, 4),
 		[67] = STATUS("active", 0, TWO, 6, 4),
 	};
@@ -448,8 +459,7 @@ static int change(char *table, char *seconds, const char *const *statuses, char 
 static void the_agents_table_is_taken_as_it_is(void **state)
 {
 #define AGENTS "userspace 6 uuid-m clustered-disk /dev/log 1024 sync devices:99 2 8:16 0 253:1 0"
-	static const char *const follow[] = {AT_REST, STATUS("suspended", 128, TWO, 5, 3),
-					     STATUS("suspended", 128, TWO, 5, 4),
+	static const char *const follow[] = {AT_REST, WAITING, STATUS("suspended", 128, TWO, 5, 4),
 					     STATUS("active", 0, TWO, 99, 4), NULL};
 	static const char *const refuses[] = {AT_REST, STATUS("suspended", 128, TWO, 5, 4),
 					      STATUS("refused", 0, TWO, 7, 4), NULL};
@@ -476,6 +486,23 @@ static void the_agents_table_is_taken_as_it_is(void **state)
 		assert_string_equal(lab->done, "");
 	}
 	assert_int_equal(change("0 4096 mirror " AGENTS, "soon", stays, text), CTL_USAGE);
+}
+
+/* They have heard only of the former table, and count changes from 0. */
+static void a_change_goes_on_under_new_daemons(void **state)
+{
+	static const char *const restarted[] = {AT_REST,
+						AT_REST,
+						AT_REST,
+						STATUS("suspended", 128, TWO, 5, 0),
+						STATUS("suspended", 128, TWO, 5, 1),
+						STATUS("active", 0, TWO, 6, 1),
+						NULL};
+	char text[2048];
+
+	(void)state;
+	assert_int_equal(change("0 4096 mirror " AGENTS, "60", restarted, text), 0);
+	assert_string_equal(lab->done, "suspend " AGENTS "\nload " AGENTS "\ngo on\n");
 }
 
 static void it_is_named_first(void **state)
@@ -551,6 +578,7 @@ int main(void)
 		cmocka_unit_test(a_complete_leg_is_copied_to_the_others),
 		cmocka_unit_test(the_log_device_is_replaced_like_a_leg),
 		cmocka_unit_test(the_agents_table_is_taken_as_it_is),
+		cmocka_unit_test(a_change_goes_on_under_new_daemons),
 		cmocka_unit_test(it_is_named_first),
 		cmocka_unit_test(a_node_that_was_killed_offers_nothing),
 		cmocka_unit_test(pacemakers_mirrors_are_known),

@@ -52,9 +52,24 @@ struct change {
 	struct progress *progress;
 };
 
-static bool have_all_changed(const struct change *change)
+static void follow_restarts(struct change *change)
 {
-	return replace_status_look(change->status) && change->status->changeovers > change->before;
+	/* When all daemons have ended, the next ones count from 0. */
+	if (change->status->changeovers < change->before)
+		change->before = change->status->changeovers;
+	/* One that knows only the former table tells the others that this node keeps its devices. */
+	if (replace_status_is(change->status, "suspended") && change->status->log->instances == 1)
+		(void)replace_mirror_load(change->mirror, change->parameters);
+}
+
+static bool have_all_changed(struct change *change)
+{
+	if (!replace_status_look(change->status))
+		return false;
+	if (change->status->changeovers > change->before)
+		return true;
+	follow_restarts(change);
+	return false;
 }
 
 /* --- the steps: each may be broken off, and is done once more then, but for the first --- */

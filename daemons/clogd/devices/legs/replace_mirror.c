@@ -116,8 +116,16 @@ static int check_idle(const char *name)
 	return error ? error : state.suspended || state.has_loaded ? -EBUSY : 0;
 }
 
+int replace_mirror_load(const struct replace_mirror *mirror, const char *parameters)
+{
+	struct dm_table table = {.type = "mirror", .length_sectors = mirror->table.length_sectors};
+
+	(void)snprintf(table.parameters, sizeof(table.parameters), "%s", parameters);
+	return dm_table_load(mirror->names.user, &table);
+}
+
 /* Not while clogd suspends the mirror: its resume would put the new table into use. */
-static int load(const struct replace_mirror *mirror, const struct dm_table *table)
+static int load(const struct replace_mirror *mirror, const char *parameters)
 {
 	int lock = device_lock_open(mirror->names.user);
 	int error;
@@ -128,21 +136,19 @@ static int load(const struct replace_mirror *mirror, const struct dm_table *tabl
 	if (!error && mirror->is_split)
 		error = check_idle(mirror->names.write);
 	if (!error)
-		error = dm_table_load(mirror->names.user, table);
+		error = replace_mirror_load(mirror, parameters);
 	close(lock);
 	return error;
 }
 
 int replace_mirror_suspend(const struct replace_mirror *mirror, const char *parameters)
 {
-	struct dm_table table = {.type = "mirror", .length_sectors = mirror->table.length_sectors};
 	int error = -EBUSY;
 
-	(void)snprintf(table.parameters, sizeof(table.parameters), "%s", parameters);
 	for (int i = 0; i < TRIES && error == -EBUSY; i++) {
 		if (i > 0)
 			clock_pause_ms(TRY_MS);
-		error = load(mirror, &table);
+		error = load(mirror, parameters);
 	}
 	if (error)
 		return error;

@@ -33,6 +33,8 @@ bool replace_mirror_has_leg(const struct replace_mirror *mirror, size_t place);
  * errno, and then all is as it was.
  */
 int replace_mirror_suspend(const struct replace_mirror *mirror, const char *parameters);
+/* Only loads it: for a mirror that the call above has suspended. After an error, what was loaded stays. */
+int replace_mirror_load(const struct replace_mirror *mirror, const char *parameters);
 /*
  * With the new table, or with the one that it had. Either may be done again when it was broken off, or when nothing is left
  * to do. 0 or a negative errno: -ENOTRECOVERABLE when the mirror cannot be resumed.
