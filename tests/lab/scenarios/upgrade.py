@@ -14,7 +14,7 @@ from lablib.host.channel import SIGKILL
 from lablib.load import VerifiedLoad, await_more_writes, start_loads, stop_loads
 from lablib.node import Node
 from lablib.programs.clogd import LOG_LINE, SIGTERM
-from lablib.programs.debian import made_once, run_tool
+from lablib.programs.debian import RELEASE, made_once, run_tool
 from lablib.scenario import scenario
 
 SOURCE = os.path.join(os.path.dirname(__file__), "../../released/source")
@@ -26,7 +26,7 @@ WRITES = 50         # of each node, between two steps: the mirrors go on
 def released() -> str:
     """The directory of the released programs; makes it where it is missing, in a minute."""
     commit = run_tool([SOURCE, "--commit"]).strip()
-    return made_once(f"clogd-{commit}", _make)
+    return made_once(f"clogd-{commit}-{RELEASE}", _make)
 
 
 def _make(path: str) -> None:

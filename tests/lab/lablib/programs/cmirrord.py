@@ -18,7 +18,7 @@ CONFIGURE = ("--enable-cmirrord", "--with-default-pid-dir=/run", "--with-default
 
 def cmirrord() -> str:
     """Where the program is; makes it where it is missing, in a few minutes, with a network."""
-    return made_once("cmirrord-1", _make)
+    return made_once(f"cmirrord-{RELEASE}", _make)
 
 
 def _make(path: str) -> None:
