@@ -195,6 +195,20 @@ static void what_was_copied_is_marked_until_the_flush(void **state)
 	harness_end(harness);
 }
 
+/* Once the mirror is being removed they cannot be found, and what was copied would count for nothing. */
+static void the_legs_are_found_before_the_first_copy_is_reported(void **state)
+{
+	struct harness *harness = with_caches(CORE);
+
+	(void)state;
+	assert_int_equal(harness_get_work(harness, 1, LUID), 0);
+	harness_advance(harness, 1000);
+	answer(harness, 0);
+	harness_advance(harness, 5000);
+	assert_int_equal(flushes, 0);
+	harness_end(harness);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -207,6 +221,7 @@ int main(void)
 		cmocka_unit_test(legs_that_hang_hold_no_suspend_for_ever),
 		cmocka_unit_test(what_a_mirror_had_marked_that_is_gone_is_out_of_sync),
 		cmocka_unit_test(what_was_copied_is_marked_until_the_flush),
+		cmocka_unit_test(the_legs_are_found_before_the_first_copy_is_reported),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -56,13 +56,22 @@ uint64_t unflushed_count(const struct unflushed *unflushed)
 	return regionset_count(unflushed->waiting) + regionset_count(unflushed->begun);
 }
 
-/* The first one only finds the legs, and whether they have such caches: who removes a mirror gives no time for that. */
-static bool is_wanted(const struct marks *marks)
+/* What this node resyncs it marks only later, when it reports the copies. */
+static bool may_write(const struct engine *engine, const struct locallog *log)
 {
-	const struct unflushed *unflushed = &marks->unflushed;
+	const struct regionlog_node *own = locallog_own_node(engine, log);
+
+	return !regionset_is_empty(log->marks->claimed) ||
+	       (own && !regionset_is_empty(own->working));
+}
+
+/* The first one only finds the legs, and whether they have such caches: who removes a mirror gives no time for that. */
+static bool is_wanted(const struct engine *engine, const struct locallog *log)
+{
+	const struct unflushed *unflushed = &log->marks->unflushed;
 
 	return !regionset_is_empty(unflushed->waiting) || unflushed->last == LAST_FLUSH_WANTED ||
-	       (unflushed->safe_ms == 0 && !regionset_is_empty(marks->claimed));
+	       (unflushed->safe_ms == 0 && may_write(engine, log));
 }
 
 void unflushed_follow(struct engine *engine, struct locallog *log)
@@ -71,7 +80,7 @@ void unflushed_follow(struct engine *engine, struct locallog *log)
 	bool hurries = unflushed->last == LAST_FLUSH_WANTED || engine->quiescing;
 
 	if (!engine->ports.flush_legs || unflushed->flushing || !log->active ||
-	    !is_wanted(log->marks) || (!hurries && engine->now_ms < unflushed->again_ms))
+	    !is_wanted(engine, log) || (!hurries && engine->now_ms < unflushed->again_ms))
 		return;
 	regionset_move(unflushed->begun, unflushed->waiting);
 	if (unflushed->last == LAST_FLUSH_WANTED)
