@@ -173,6 +173,21 @@ static void found(struct membership *membership)
 	membership->cut_off = membership->quorum == QUORUM_NO;
 }
 
+/*
+ * A node without a daemon can give quorum first to one partition and then to the other, and the first need not notice that
+ * it has lost it. Then both are live when they meet, with one lineage and different states. Older daemons do not notice
+ * that, and all must decide alike: so it takes another census, in which this node no longer says that it is live.
+ */
+static void doubt_if_both_went_on(struct membership *membership)
+{
+	for (size_t i = 0; i < membership->member_count; i++)
+		if (membership->members[i].merged && membership->members[i].state == HELLO_LIVE) {
+			membership->cut_off = true;
+			census_call(membership);
+			return;
+		}
+}
+
 static void decide(struct membership *membership)
 {
 	const struct member *self = membership_find(membership, membership->node);
@@ -184,6 +199,10 @@ static void decide(struct membership *membership)
 		found(membership);
 	else if (self->state != HELLO_LIVE)
 		settle_own_state(membership);
+	else
+		doubt_if_both_went_on(membership);
+	for (size_t i = 0; i < membership->member_count; i++)
+		membership->members[i].merged = false;
 	if (membership->quorum == QUORUM_YES)
 		membership->parted = false;
 	/* Its join came to nothing since it answered: nobody has heard of the new one. */
@@ -250,7 +269,7 @@ void membership_hello(struct membership *membership, uint32_t node, const struct
 	member->version_min = hello->version_min;
 	member->version_max = hello->version_max;
 	member->capabilities = hello->capabilities;
-	if (hello->state == HELLO_LIVE && membership_is_live(membership) &&
+	if (hello->state == HELLO_LIVE && membership_is_live(membership) && !member->merged &&
 	    hello->era > membership->era)
 		membership->era = hello->era;
 	if (!hello->unasked)

@@ -116,6 +116,17 @@ static void take_members(struct membership *membership, const struct view *view)
 	memcpy(membership->members, kept, view->member_count * sizeof(kept[0]));
 }
 
+static void note_merged(struct membership *membership, const struct view *view)
+{
+	for (size_t i = 0; i < view->change_count; i++) {
+		struct member *member = membership_find(membership, view->changes[i].node);
+
+		if (member && member->node != membership->node &&
+		    view->changes[i].change == VIEW_JOINED)
+			member->merged = view->changes[i].with_ring;
+	}
+}
+
 static bool has_joins(const struct view *view)
 {
 	for (size_t i = 0; i < view->change_count; i++)
@@ -209,6 +220,7 @@ void membership_view(struct membership *membership, const struct view *view)
 	note_parting(membership, view);
 	drop_leavers(membership, view);
 	take_members(membership, view);
+	note_merged(membership, view);
 	follow_view(membership, view);
 	/* The one that was to ask, or to answer, may have left: ask again. */
 	if (has_joins(view) || !census_lowest_live(membership) ||

@@ -11,6 +11,7 @@ struct member {
 	uint32_t node;
 	bool counted; /* answered the census that goes on */
 	bool vouching; /* was no further behind than the last quorum it took part in, when the state was founded anew */
+	bool merged; /* came from another partition after the last census had ended */
 	enum hello_state state;
 	uint64_t join_id;
 	uint64_t lineage, era;

@@ -13,18 +13,24 @@
 #include <string.h>
 
 #include "cluster/engine/engine.h"
+#include "cluster/state/nodelist.h"
 #include "cluster/state/wire.h"
 #include "common/memory.h"
 #include "tests/released/door.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/node/daemon.h"
+#include "tests/sim/node/node.h"
 #include "tests/sim/settings.h"
+#include "tests/sim/world.h"
 
 /* The simulator holds it as a struct engine *, with the lowest bit set. */
 struct released {
 	struct released_engine *engine;
 	struct engine_ports ports; /* their context is the simulator's daemon */
 	uint32_t node;
+	uint64_t lineage; /* in its last HELLO */
+	struct nodelist
+		merged; /* came from another partition, and have not answered a census since */
 };
 
 static struct released *released_of(const struct engine *engine)
@@ -362,6 +368,35 @@ static void end_at_wrong_legs(const struct released *released, const void *bytes
 	}
 }
 
+/*
+ * Two released daemons whose partitions were quorate in turn both keep their state when they meet. Today's daemon gives its
+ * own up (census.c), but cannot make them do so. So the run ends there.
+ */
+static void end_at_two_states(struct released *released, uint32_t node, const void *bytes,
+			      size_t size)
+{
+	struct world *world = ((const struct daemon *)released->ports.context)->world;
+	const struct daemon *other = world->nodes[node]->daemon;
+	struct released_engine_status status;
+	struct bytes_reader reader;
+	struct wire_hello hello;
+	enum wire_kind kind;
+
+	bytes_reader_init(&reader, bytes, size);
+	if (wire_open(&reader, &kind) < 0 || kind != WIRE_HELLO ||
+	    wire_hello_decode(&reader, &hello) < 0)
+		return;
+	if (node == released->node)
+		released->lineage = hello.lineage;
+	if (hello.unasked || !nodelist_has(&released->merged, node))
+		return;
+	nodelist_drop(&released->merged, node);
+	released_engine_status(released->engine, &status);
+	if (status.joined && hello.state == HELLO_LIVE && hello.lineage == released->lineage &&
+	    other && released_of(other->engine))
+		check_spoil(world);
+}
+
 WRAP(void, engine_message, struct engine *engine, uint64_t now_ms, uint32_t node, const void *bytes,
      size_t size)
 {
@@ -371,6 +406,7 @@ WRAP(void, engine_message, struct engine *engine, uint64_t now_ms, uint32_t node
 		__real_engine_message(engine, now_ms, node, bytes, size);
 		return;
 	}
+	end_at_two_states(released, node, bytes, size);
 	released_engine_message(released->engine, now_ms, node, bytes, size);
 	if (node == released->node)
 		end_at_wrong_legs(released, bytes, size);
@@ -422,6 +458,8 @@ WRAP(void, engine_view, struct engine *engine, uint64_t now_ms, const struct vie
 		view.changes[i].node = from->changes[i].node;
 		view.changes[i].change = (enum released_view_change)from->changes[i].change;
 		view.changes[i].with_ring = from->changes[i].with_ring;
+		if (from->changes[i].change == VIEW_JOINED && from->changes[i].with_ring)
+			nodelist_add(&released->merged, from->changes[i].node);
 	}
 	released_engine_view(released->engine, now_ms, &view);
 }

@@ -281,6 +281,7 @@ static void show_sides(struct world *world, struct world_node *node, const unsig
 		if (is == was)
 			continue;
 		view.changes[view.change_count].node = other->id;
+		view.changes[view.change_count].with_ring = is;
 		view.changes[view.change_count++].change = is ? VIEW_JOINED : VIEW_NODEDOWN;
 	}
 	membership_view(node->membership, &view);

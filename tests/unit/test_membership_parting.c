@@ -474,6 +474,30 @@ static void a_daemon_that_was_started_meanwhile_knows_it_as_well(void **state)
 	}
 }
 
+/* Node 3 has no daemon, and gives quorum first to node 1, then to node 2. Node 1 never hears that it has lost it. */
+static void two_that_were_quorate_in_turn_do_not_both_keep_their_state(void **state)
+{
+	struct world world;
+
+	(void)state;
+	world_init(&world);
+	world_join(&world, (const uint32_t[]){1, 2, 0});
+	world_run(&world);
+	world_part(&world, 2);
+	for (uint32_t node = 1; node <= 2; node++) {
+		membership_quorum(world_node(&world, node)->membership, QUORUM_YES, 10 + node,
+				  (const uint32_t[]){node, 3}, 2);
+		world_op(&world, node);
+		world_run(&world);
+	}
+	world_merge(&world, QUORUM_YES);
+	world_run(&world);
+	assert_true(world_is_equal(&world));
+	assert_int_equal(world_node(&world, 1)->foundings, 0);
+	assert_int_equal(world_node(&world, 2)->foundings, 1);
+	world_fini(&world);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -494,6 +518,7 @@ int main(void)
 		cmocka_unit_test(it_is_known_who_may_have_had_a_quorum_meanwhile),
 		cmocka_unit_test(nodes_that_an_earlier_daemon_met_are_missing_too),
 		cmocka_unit_test(a_daemon_that_was_started_meanwhile_knows_it_as_well),
+		cmocka_unit_test(two_that_were_quorate_in_turn_do_not_both_keep_their_state),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
