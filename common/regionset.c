@@ -225,6 +225,11 @@ uint32_t regionset_list(const struct regionset *set, uint64_t from, uint32_t *re
 	return roaring_read_uint32_iterator(&iterator, regions, capacity);
 }
 
+bool regionset_overlaps(const struct regionset *one, const struct regionset *other)
+{
+	return roaring_bitmap_intersect(one->bitmap, other->bitmap);
+}
+
 bool regionset_equal(const struct regionset *one, const struct regionset *other)
 {
 	return roaring_bitmap_equals(one->bitmap, other->bitmap);

@@ -52,6 +52,7 @@ uint64_t regionset_next(const struct regionset *set, uint64_t from);
 /* Members that are at least `from`, ascending, into an array of `capacity`; returns how many. */
 uint32_t regionset_list(const struct regionset *set, uint64_t from, uint32_t *regions,
 			uint32_t capacity);
+bool regionset_overlaps(const struct regionset *one, const struct regionset *other);
 bool regionset_equal(const struct regionset *one, const struct regionset *other);
 
 /* Packs the run-length forms; worth calling after bulk changes. */

@@ -156,11 +156,26 @@ static bool is_left_alone(const struct engine *engine, const struct locallog *lo
 	       legs_are_watched(engine, &log->active->args);
 }
 
+/* Nobody may copy a region that two kernels write to one leg only. The node with the lower number keeps it. */
+static bool blocks_another(const struct engine *engine, const struct locallog *log)
+{
+	const struct regionlog *state = locallog_state(engine, log);
+
+	if (regionset_is_empty(log->active->one_leg) ||
+	    engine->now_ms < log->recovery->missed_ms + MISSED_MS)
+		return false;
+	for (size_t i = 0; i < state->node_count; i++)
+		if (state->nodes[i].node < engine->settings.node &&
+		    regionset_overlaps(state->nodes[i].primary_only, log->active->one_leg))
+			return recovery_may_copy(engine, log, log->active);
+	return false;
+}
+
 /* Each write leaves a region on one leg until its kernel has another table. A leg may go on failing under that, too. */
 static bool needs_table(const struct engine *engine, const struct locallog *log)
 {
 	return (log->active->needs_table || holds_writes(engine, log) ||
-		is_left_alone(engine, log)) &&
+		is_left_alone(engine, log) || blocks_another(engine, log)) &&
 	       engine->ports.renew_device && engine->now_ms >= log->recovery->renew_again_ms;
 }
 
