@@ -1929,6 +1929,41 @@ static void a_place_that_cannot_be_read_is_copied_after_a_write(void **state)
 	}
 }
 
+/* The others have taken the log device back. Nobody can tell whether that node wrote without it afterwards. */
+static void a_log_device_is_not_trusted_if_a_node_last_had_its_log_in_memory(void **state)
+{
+	(void)state;
+	for (uint32_t node = 1; node <= NODES; node++) {
+		struct legs_entry entry;
+
+		start(DISK);
+		wait_ms(10000);
+		entry = read_kept(&lab.machines[node]);
+		entry.epoch += 2;
+		for (uint32_t other = 1; other <= NODES; other++)
+			write_kept(&lab.machines[other], &entry);
+		entry.epoch--;
+		entry.layout.log_in_memory = true;
+		entry.previous_id = ++entry.layout.devices_id;
+		write_kept(&lab.machines[node], &entry);
+		start_all_again(CONFIGURED);
+		assert_int_equal(harness_log(lab.harness, 1).in_sync, 0);
+		finish();
+	}
+}
+
+/* Neither may copy it while the other one writes it to one leg only. */
+static void of_two_kernels_that_keep_a_region_out_of_sync_one_gets_another_table(void **state)
+{
+	(void)state;
+	start_with_unreadable(types[0], 40);
+	harness_set_sync(lab.harness, 3, lab.machines[3].luid, 40, false);
+	wait_ms(7000);
+	assert_int_equal(harness_node(lab.harness, 1)->renewals, 0);
+	assert_int_equal(harness_node(lab.harness, 3)->renewals, 1);
+	finish();
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -1990,6 +2025,9 @@ int main(void)
 		cmocka_unit_test(one_that_reconnects_writes_all_legs_that_have_had_all_data),
 		cmocka_unit_test(a_kernel_that_reconnects_beside_such_a_place_gets_another_table),
 		cmocka_unit_test(a_place_that_cannot_be_read_is_copied_after_a_write),
+		cmocka_unit_test(a_log_device_is_not_trusted_if_a_node_last_had_its_log_in_memory),
+		cmocka_unit_test(
+			of_two_kernels_that_keep_a_region_out_of_sync_one_gets_another_table),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -187,4 +187,7 @@ bool legs_entry_is_in_use(const struct regionlog *state, const struct legs_entry
 /* An administrator's table with legs that nothing is known of, which are to be copied. */
 bool legs_is_others_table(const struct legs_record *record, uint32_t table_id, enum log_sync sync);
 
+/* legs_on_log.c: the log device may lack marks, so its next user rewrites it. That is saved. */
+void legs_distrust_log(struct engine *engine, const char *uuid);
+
 #endif

@@ -194,7 +194,22 @@ static bool keep_ours(struct engine *engine, const char *uuid, const struct legs
 	return true;
 }
 
-static void hear_known(struct engine *engine, struct legs_watch *watch,
+/*
+ * With a quorum device one node can take the log device back and die, and the other can then continue with its log in memory.
+ * So a later record does not show that the device has all marks. If the cluster has a state, that tells (legs_judge()).
+ */
+static bool log_may_lack_marks(const struct engine *engine, const char *uuid,
+			       const struct legs_entry *other)
+{
+	const struct regionlog *state = replica_find(engine->replica, uuid);
+	const struct legs_record *record = legs_find_record(engine, uuid);
+
+	return record && record->entry.configured_id == other->configured_id &&
+	       !(state && state->region_count > 0) &&
+	       (legs_log_lacks_marks(&record->entry) || legs_log_lacks_marks(other));
+}
+
+static void take_known(struct engine *engine, struct legs_watch *watch,
 		       const struct legs_news *news)
 {
 	uint16_t before = legs_in_use(engine, watch);
@@ -222,6 +237,16 @@ static void hear_known(struct engine *engine, struct legs_watch *watch,
 	legs_want_change(engine, watch);
 	/* What this node said of them may be from before it was cut off. */
 	legs_look_at(engine, watch, engine->now_ms);
+}
+
+static void hear_known(struct engine *engine, struct legs_watch *watch,
+		       const struct legs_news *news)
+{
+	bool may_lack_marks = log_may_lack_marks(engine, watch->uuid, &news->entry);
+
+	take_known(engine, watch, news);
+	if (may_lack_marks)
+		legs_distrust_log(engine, watch->uuid);
 }
 
 static void hear_said(struct engine *engine, struct legs_watch *watch, uint64_t epoch)

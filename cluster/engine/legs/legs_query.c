@@ -237,6 +237,12 @@ static bool has_nobody_changed(const struct engine *engine, const char *uuid,
 
 enum legs_verdict legs_judge(struct engine *engine, const char *uuid, const struct logargs *table)
 {
+	const struct regionlog *state = replica_find(engine->replica, uuid);
+
+	/* Whatever this node has saved, the last ones to use the mirror had their log in memory. */
+	if (table->type == LOG_TYPE_DISK && state && state->devices_id &&
+	    state->type == LOG_TYPE_CORE && legs_are_agreed(engine, uuid, table->devices_id))
+		legs_distrust_log(engine, uuid);
 	if (!legs_are_outdated(engine, uuid, table))
 		return LEGS_FIT;
 	legs_want_change(engine, legs_need_watch(engine, uuid));

@@ -37,7 +37,10 @@ static enum log_sync sync_of_memory(const struct engine *engine, const struct lo
 
 	if (state && regionlog_any_attached(state))
 		return LOG_SYNC_DEFAULT;
-	return state && regionlog_sync_count(state, state->region_count) == state->region_count
+	/* A state without regions only names the nodes that are expected. */
+	return state && state->region_count > 0 &&
+			       regionlog_sync_count(state, state->region_count) ==
+				       state->region_count
 		       ? LOG_SYNC_NONE
 		       : LOG_SYNC_FORCE;
 }
