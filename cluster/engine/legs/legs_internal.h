@@ -133,6 +133,10 @@ void legs_want_change(struct engine *engine, struct legs_watch *watch);
 void legs_send_news(struct engine *engine, const char *uuid, const struct legs_news *news);
 /* The mirror's tables had that number, or were to have it, since this daemon started. */
 bool legs_had_id(const struct legs_watch *watch, uint32_t devices_id);
+/* The log device may lack marks, so its next user rewrites it. That is saved. */
+void legs_distrust_log(struct engine *engine, const char *uuid);
+/* The list of all; NULL: there is none. */
+struct legs_watch *legs_first_watch(const struct engine *engine);
 /* For the next daemon of this node, also after a reboot. */
 void legs_keep(struct engine *engine, const struct legs_record *record);
 
@@ -186,8 +190,5 @@ bool legs_wait_for_unattended(const struct engine *engine, const struct legs_wat
 bool legs_entry_is_in_use(const struct regionlog *state, const struct legs_entry *entry);
 /* An administrator's table with legs that nothing is known of, which are to be copied. */
 bool legs_is_others_table(const struct legs_record *record, uint32_t table_id, enum log_sync sync);
-
-/* legs_on_log.c: the log device may lack marks, so its next user rewrites it. That is saved. */
-void legs_distrust_log(struct engine *engine, const char *uuid);
 
 #endif

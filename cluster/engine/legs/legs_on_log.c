@@ -18,16 +18,6 @@ void legs_note_on_log(const struct engine *engine, const struct regionlog *state
 	bytes_free(&buffer);
 }
 
-void legs_distrust_log(struct engine *engine, const char *uuid)
-{
-	struct legs_record *record = legs_find_record(engine, uuid);
-
-	if (!record || legs_log_lacks_marks(&record->entry))
-		return;
-	record->entry.log_is_old = true;
-	legs_keep(engine, record);
-}
-
 static bool read_note(const char *uuid, const uint8_t *block, struct legs_entry *entry)
 {
 	struct disklog_header header;

@@ -460,8 +460,7 @@ void legs_lost_track(struct engine *engine)
 	for (; record; record = record->next)
 		record->missed_from = 0;
 	/* How nodes see their legs, they say again. */
-	for (struct legs_watch *watch = engine->legs ? engine->legs->watches : NULL; watch;
-	     watch = watch->next) {
+	for (struct legs_watch *watch = legs_first_watch(engine); watch; watch = watch->next) {
 		watch->heard_count = 0;
 		watch->alarm_ms = LEGS_NEVER;
 		watch->found_at = 0;
@@ -491,7 +490,7 @@ static void tell_all(struct engine *engine)
 
 void legs_other_came(struct engine *engine)
 {
-	struct legs_watch *watch = engine->legs ? engine->legs->watches : NULL;
+	struct legs_watch *watch = legs_first_watch(engine);
 
 	legs_follow_nodes(engine);
 	for (; watch; watch = watch->next) {
@@ -506,7 +505,7 @@ void legs_other_came(struct engine *engine)
 
 void legs_tell_others(struct engine *engine)
 {
-	struct legs_watch *watch = engine->legs ? engine->legs->watches : NULL;
+	struct legs_watch *watch = legs_first_watch(engine);
 
 	for (; watch; watch = watch->next)
 		legs_look_at(engine, watch, engine->now_ms);

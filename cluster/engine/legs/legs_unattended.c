@@ -9,11 +9,6 @@
 #include "cluster/engine/legs/legs_internal.h"
 #include "cluster/engine/node/node.h"
 
-static struct legs_watch *first_watch(const struct engine *engine)
-{
-	return engine->legs ? engine->legs->watches : NULL;
-}
-
 static bool is_any(const struct engine *engine, const struct legs_unattended *unattended)
 {
 	return unattended->nodes.count > 0 || engine->now_ms < unattended->until_ms;
@@ -23,12 +18,13 @@ static void note_node(const struct engine *engine, struct legs_watch *watch, uin
 {
 	const struct regionlog *state = replica_find(engine->replica, watch->uuid);
 	const struct regionlog_node *part = state ? regionlog_find_node(state, node) : NULL;
-	const struct legs_record *record = legs_find_record(engine, watch->uuid);
+	const struct legs_record *record;
 	struct legs_unattended *unattended = &watch->unattended;
 	uint32_t next_id;
 
 	if (!part || !part->holds || regionlog_may_write(part))
 		return;
+	record = legs_find_record(engine, watch->uuid);
 	next_id = record && part->replaces ? record->entry.layout.devices_id : 0;
 	if (is_any(engine, unattended) && unattended->next_id != next_id)
 		next_id = 0;
@@ -38,13 +34,13 @@ static void note_node(const struct engine *engine, struct legs_watch *watch, uin
 
 void legs_daemon_ends(struct engine *engine, uint32_t node)
 {
-	for (struct legs_watch *watch = first_watch(engine); watch; watch = watch->next)
+	for (struct legs_watch *watch = legs_first_watch(engine); watch; watch = watch->next)
 		note_node(engine, watch, node);
 }
 
 void legs_follow_nodes(struct engine *engine)
 {
-	for (struct legs_watch *watch = first_watch(engine); watch; watch = watch->next) {
+	for (struct legs_watch *watch = legs_first_watch(engine); watch; watch = watch->next) {
 		struct legs_unattended *unattended = &watch->unattended;
 
 		for (uint32_t i = unattended->nodes.count; i-- > 0;) {

@@ -28,6 +28,11 @@ static struct legs_watch **place_of(struct legs *legs, const char *uuid)
 	return at;
 }
 
+struct legs_watch *legs_first_watch(const struct engine *engine)
+{
+	return engine->legs ? engine->legs->watches : NULL;
+}
+
 struct legs_watch *legs_find_watch(const struct engine *engine, const char *uuid)
 {
 	struct legs_watch *watch = engine->legs ? *place_of(engine->legs, uuid) : NULL;
@@ -139,4 +144,14 @@ void legs_send_news(struct engine *engine, const char *uuid, const struct legs_n
 	op.bytes = buffer.data;
 	op.byte_count = (uint32_t)buffer.size;
 	node_send(engine, NULL, &op);
+}
+
+void legs_distrust_log(struct engine *engine, const char *uuid)
+{
+	struct legs_record *record = legs_find_record(engine, uuid);
+
+	if (!record || legs_log_lacks_marks(&record->entry))
+		return;
+	record->entry.log_is_old = true;
+	legs_keep(engine, record);
 }
