@@ -10,6 +10,9 @@
 #define FOLLOW_MS       500  /* between two looks at a copy */
 #define MEASURE_COPY_MS 1000 /* before its speed says how long it will take */
 
+/* Until then: the kernel copies one region at a time, which hard disks do about this fast. */
+#define ASSUMED_SECTORS_PER_MS 200
+
 struct views {
 	struct legs_view list[VIEW_NODES_MAX];
 	size_t count;
@@ -116,14 +119,16 @@ static void order_change(struct engine *engine, struct legs_watch *watch, enum l
 }
 
 /* The whole copy, as fast as it goes. What is found out of sync meanwhile is not expected. */
-static uint64_t copy_takes_ms(const struct engine *engine, struct legs_watch *watch, uint64_t left)
+static uint64_t copy_takes_ms(const struct engine *engine, struct legs_watch *watch,
+			      const struct regionlog *state)
 {
+	uint64_t left = state->region_count - regionlog_sync_count(state, state->region_count);
 	uint64_t elapsed = engine->now_ms - watch->unsynced_ms;
 
 	if (left == 0 || watch->unsynced_ms == 0) {
 		watch->unsynced_ms = left ? engine->now_ms : 0;
 		watch->unsynced = left;
-		return 0;
+		return left * state->region_size_sectors / ASSUMED_SECTORS_PER_MS;
 	}
 	if (elapsed < MEASURE_COPY_MS || left >= watch->unsynced)
 		return elapsed;
@@ -183,9 +188,7 @@ void legs_propose(struct engine *engine, struct legs_watch *watch)
 		.in_sync = is_in_sync(state) &&
 			   (!record || record->entry.layout.devices_id == state->devices_id),
 		.lost_ms = lost_for_ms(engine, watch, record),
-		.copy_ms = copy_takes_ms(engine, watch,
-					 state->region_count -
-						 regionlog_sync_count(state, state->region_count)),
+		.copy_ms = copy_takes_ms(engine, watch, state),
 		.log_failed = state->failed,
 		.daemon_is_missing = is_daemon_missing(engine, watch, state),
 		.views = views.list,
