@@ -50,6 +50,8 @@
 	    "a node uses other legs before all have given up the old ones")                       \
 	BUG(FORGET_MISSED, "forget-missed",                                                       \
 	    "what a leg missed while it was not in use is forgotten")                             \
+	BUG(WRITE_UNDER_COPY, "write-under-copy",                                                 \
+	    "a write does not wait for a resync of complete legs")                                \
 	BUG(TRUST_OLD_LOG, "trust-old-log", "a log device is believed that was not in use")       \
 	BUG(LATE_CLEAR, "late-clear", "a kept mark ends behind the mark of the next write")       \
 	BUG(STALE_MARK, "stale-mark", "a kept mark outlives the suspend that ended it")           \

@@ -14,6 +14,7 @@
 #include "cluster/engine/engine_membership.h"
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/marks/activity.h"
+#include "cluster/engine/marks/copywait.h"
 #include "cluster/engine/marks/marks.h"
 #include "cluster/engine/marks/retained.h"
 #include "cluster/engine/node/comparisons.h"
@@ -507,6 +508,9 @@ static void tick_log(struct engine *engine, struct locallog *log)
 		suspend_advance(engine, log);
 	if (!due)
 		return;
+	/* A MARK may have waited long enough for a resync. */
+	if (copywait_applies(engine, log))
+		activity_settle(engine, log);
 	logdisk_tell_written(engine, log);
 	silentfailure_follow(engine, log);
 	progress_table(engine, log);

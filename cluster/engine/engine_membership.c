@@ -112,6 +112,7 @@ static void apply_change(struct engine *engine, uint32_t node, enum view_change 
 		break;
 	case VIEW_LEFT:
 	case VIEW_PROCDOWN:
+		engine->daemon_ended_ms = engine->now_ms;
 		legs_daemon_ends(engine, node);
 		replica_daemon_gone(engine->replica, node);
 		node_report(engine, change == VIEW_LEFT ? REPORT_NOTICE : REPORT_WARNING,

@@ -1964,6 +1964,116 @@ static void of_two_kernels_that_keep_a_region_out_of_sync_one_gets_another_table
 	finish();
 }
 
+/* Node 3 dies while it writes regions 10 to 69. */
+static void start_after_death(const char *type)
+{
+	start(type);
+	for (uint64_t region = 10; region < 70; region++)
+		harness_mark_flush(lab.harness, 3, lab.machines[3].luid, region);
+	harness_node_down(lab.harness, 3);
+	wait_ms(1000);
+}
+
+static uint64_t get_work(uint32_t node)
+{
+	return harness_get_work(lab.harness, node, lab.machines[node].luid);
+}
+
+static uint32_t send_mark(uint32_t node, uint64_t region)
+{
+	uint32_t seq = harness_send_regions(lab.harness, node, ULOG_MARK_REGION,
+					    lab.machines[node].luid, &region, 1);
+
+	settle();
+	return seq;
+}
+
+static void after_a_death_a_write_waits_only_for_the_copy_of_its_region(void **state)
+{
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(types); i++) {
+		uint64_t copied;
+		uint32_t mark;
+
+		start_after_death(types[i]);
+		assert_true(is_written_at_once(2, 60));
+		copied = get_work(1);
+		assert_true(harness_is_answered(lab.harness, 2, send_mark(2, copied + 1)));
+		mark = send_mark(2, copied);
+		wait_ms(12000);
+		assert_false(harness_is_answered(lab.harness, 2, mark));
+		harness_set_sync(lab.harness, 1, lab.machines[1].luid, copied, true);
+		assert_true(harness_is_answered(lab.harness, 2, mark));
+		assert_int_equal(get_work(1), copied + 2);
+		finish();
+	}
+}
+
+static void a_write_does_not_wait_long_for_a_node_without_a_daemon(void **state)
+{
+	uint64_t copied;
+	uint32_t mark;
+
+	(void)state;
+	start_after_death(types[0]);
+	assert_true(is_written_at_once(2, 60));
+	copied = get_work(1);
+	harness_kill(lab.harness, 1);
+	mark = send_mark(2, copied);
+	wait_ms(2000);
+	assert_false(harness_is_answered(lab.harness, 2, mark));
+	wait_ms(2000);
+	assert_true(harness_is_answered(lab.harness, 2, mark));
+	assert_true(harness_is_answered(lab.harness, 2, send_mark(2, copied + 1)));
+	finish();
+}
+
+/* Each could wait for the other's copy, in the thread that reports its own. */
+static void two_nodes_that_write_do_not_resync_complete_legs_at_once(void **state)
+{
+	uint64_t copied;
+
+	(void)state;
+	start_after_death(types[0]);
+	assert_true(is_written_at_once(1, 60));
+	assert_int_not_equal(get_work(1), REGION_NONE);
+	copied = get_work(2);
+	assert_int_not_equal(copied, REGION_NONE);
+	assert_true(has_to_wait(2, 60));
+	harness_set_sync(lab.harness, 2, lab.machines[2].luid, copied, true);
+	assert_int_equal(get_work(2), REGION_NONE);
+	assert_true(is_written_at_once(2, 60));
+	finish();
+}
+
+/* The hint that a node gets when it keeps writing the last region. */
+static uint64_t write_the_end(uint32_t node)
+{
+	uint64_t hint = 0;
+
+	for (int i = 0; i < 20 && hint < REGIONS; i++) {
+		hint = harness_value(ask_to_write(node, REGIONS - 1), 1);
+		wait_ms(250);
+	}
+	return hint;
+}
+
+static void a_node_that_keeps_writing_the_last_region_leaves_the_resync_to_others(void **state)
+{
+	(void)state;
+	start_copy(types[0], CONFIGURED);
+	wait_ms(7000);
+	assert_true(has_to_wait(2, REGIONS - 1));
+	copy_one(1);
+	assert_int_equal(write_the_end(2), REGIONS);
+	assert_int_equal(write_the_end(1), REGIONS - 1);
+	assert_int_equal(harness_node(lab.harness, 2)->cycles, 0);
+	harness_suspend(lab.harness, 1, lab.machines[1].luid);
+	wait_ms(4000);
+	assert_int_equal(harness_node(lab.harness, 2)->cycles, 1);
+	finish();
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -2028,6 +2138,11 @@ int main(void)
 		cmocka_unit_test(a_log_device_is_not_trusted_if_a_node_last_had_its_log_in_memory),
 		cmocka_unit_test(
 			of_two_kernels_that_keep_a_region_out_of_sync_one_gets_another_table),
+		cmocka_unit_test(after_a_death_a_write_waits_only_for_the_copy_of_its_region),
+		cmocka_unit_test(a_write_does_not_wait_long_for_a_node_without_a_daemon),
+		cmocka_unit_test(two_nodes_that_write_do_not_resync_complete_legs_at_once),
+		cmocka_unit_test(
+			a_node_that_keeps_writing_the_last_region_leaves_the_resync_to_others),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -149,6 +149,8 @@ bool legs_are_agreed(const struct engine *engine, const char *uuid, uint32_t tab
  * meanwhile, and no read may use one: that is so where the others lack data anyway, and reads do not go through the mirror.
  */
 bool legs_writes_may_pass(const struct engine *engine, const char *uuid, uint32_t table_id);
+/* Such a table has several legs, and each has all data: they differ at most by writes that were never completed. */
+bool legs_are_complete(const struct engine *engine, const char *uuid, uint32_t table_id);
 /* False: such a table has a leg that lacks data, or only one leg. Reads do not go through the mirror then. */
 bool legs_have_all(const struct engine *engine, const char *uuid, uint32_t table_id);
 /*

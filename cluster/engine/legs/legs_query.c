@@ -280,6 +280,14 @@ bool legs_writes_may_pass(const struct engine *engine, const char *uuid, uint32_
 	return entry && !entry->outgrown && entry->layout.complete < entry->layout.count;
 }
 
+bool legs_are_complete(const struct engine *engine, const char *uuid, uint32_t table_id)
+{
+	const struct legs_record *record = legs_find_record(engine, uuid);
+
+	return record && record->entry.layout.devices_id == table_id && !record->entry.outgrown &&
+	       !record->entry.returning && !legs_is_split(&record->entry.layout);
+}
+
 bool legs_log_was_in_memory(const struct engine *engine, const char *uuid, uint32_t table_id)
 {
 	return legs_are_agreed(engine, uuid, table_id) && !PLANTED(TRUST_OLD_LOG) &&

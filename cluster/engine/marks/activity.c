@@ -12,6 +12,7 @@
 
 #include "cluster/engine/disk/logdisk.h"
 #include "cluster/engine/marks/activity.h"
+#include "cluster/engine/marks/copywait.h"
 #include "cluster/engine/marks/giveway.h"
 #include "cluster/engine/marks/marks_internal.h"
 #include "cluster/engine/marks/retained.h"
@@ -184,7 +185,9 @@ static void answer_when_settled(struct engine *engine, struct locallog *log,
 {
 	/* A ticket that is never sent would hold the request for ever. */
 	assert(log->marks->flush_ticket <= log->ticket);
-	if (log->marks->flush_ticket <= log->marks->settled_ticket || PLANTED(MARK_BEFORE_ORDER))
+	if ((log->marks->flush_ticket <= log->marks->settled_ticket &&
+	     !copywait_holds(engine, log, request, engine->now_ms)) ||
+	    PLANTED(MARK_BEFORE_ORDER))
 		reply_error(engine, request, 0);
 	else
 		pending_add(engine, log, request, WAIT_SETTLED, log->marks->flush_ticket);
@@ -234,7 +237,8 @@ static void answer_settled(struct engine *engine, struct locallog *log)
 	for (struct pending **at = &log->pending; *at;) {
 		struct pending *pending = *at;
 
-		if (pending->wait != WAIT_SETTLED || pending->ticket > log->marks->settled_ticket) {
+		if (pending->wait != WAIT_SETTLED || pending->ticket > log->marks->settled_ticket ||
+		    copywait_holds(engine, log, &pending->request, pending->since_ms)) {
 			at = &pending->next;
 			continue;
 		}

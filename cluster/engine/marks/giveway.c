@@ -14,6 +14,17 @@
 /* So many operations make a turn of regionlog_copier(): some seconds of many writes. */
 #define TURN_OPERATIONS 8192
 
+/* Under other tables writes wait for the copy before they are marked. */
+static bool gives_way(const struct engine *engine, const struct locallog *log)
+{
+	const struct regionlog_node *own = locallog_own_node(engine, log);
+
+	/* While it has regions to resync, no other node that writes copies any: recovery_yield.c. */
+	if (log->active->writes_beside_resync)
+		return own && regionset_is_empty(own->working);
+	return legs_writes_may_pass(engine, log->uuid, log->active->args.devices_id);
+}
+
 /* The region that another node is to copy now, while this one does not write it; REGION_NONE: there is none. */
 static uint64_t copied_elsewhere(const struct engine *engine, const struct locallog *log)
 {
@@ -22,9 +33,8 @@ static uint64_t copied_elsewhere(const struct engine *engine, const struct local
 	uint64_t region = state ? regionlog_contested(state) : REGION_NONE;
 	uint32_t copier;
 
-	/* Under other tables writes wait for the copy before they are marked. A suspend waits for the write, and ends all copies. */
-	if (region == REGION_NONE || !instance || instance->suspending ||
-	    !legs_writes_may_pass(engine, log->uuid, instance->args.devices_id))
+	/* A suspend waits for the write, and ends all copies. */
+	if (region == REGION_NONE || !instance || instance->suspending || !gives_way(engine, log))
 		return REGION_NONE;
 	copier = regionlog_copier(state, (uint32_t)region,
 				  replica_position(engine->replica) / TURN_OPERATIONS);

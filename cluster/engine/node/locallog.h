@@ -73,7 +73,9 @@ struct instance {
 	bool hint_in_doubt; /* told "all" before its RESUME came: before or after its kernel forgot */
 	bool was_in_sync;   /* told "all" once; a RESUME does not change that */
 	bool gave_up;       /* a copy failed: no more work until the next resume */
-	bool wants_work;    /* was told that there is none for now */
+	bool writes_beside_resync; /* of legs that have all data, until its suspend: recovery_yield.c */
+	bool leaves_resync;        /* to other nodes, though not all is in sync: recovery_last.c */
+	bool wants_work;           /* was told that there is none for now */
 	/* These are "not being recovered": IN_SYNC must stay 1 until the write is marked. */
 	struct regionset *told_clear;
 

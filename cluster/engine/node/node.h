@@ -68,6 +68,7 @@ struct engine {
 	struct compared *compared;
 	uint64_t last_job;
 	uint64_t housekeeping_ms, wake_kernels_ms;
+	uint64_t daemon_ended_ms; /* when that of another node last ended */
 	bool quiescing;
 	bool hands_back; /* requests go back to the kernel, for the next daemon */
 	bool held_seen;  /* some request waits for a state */

@@ -90,6 +90,7 @@ void recovery_constructed(struct instance *instance, bool reconnects)
 void recovery_suspended(struct instance *instance)
 {
 	instance->hint = 0;
+	instance->writes_beside_resync = instance->leaves_resync = false;
 }
 
 void recovery_resumed(struct instance *instance, bool reconnects)
@@ -109,6 +110,7 @@ void recovery_told_count(struct instance *instance, uint64_t count)
 		return;
 	instance->hint = count;
 	instance->hint_in_doubt = false;
+	instance->leaves_resync = false;
 	instance->was_in_sync = true;
 }
 
@@ -124,12 +126,6 @@ bool recovery_may_copy(const struct engine *engine, const struct locallog *log,
 {
 	return !recovery_may_have_another_source(engine, log, instance) &&
 	       legs_may_copy(engine, log->uuid, &instance->args);
-}
-
-bool recovery_is_copying(const struct locallog *log)
-{
-	return log->recovery->started != REGION_NONE ||
-	       !regionset_is_empty(log->recovery->inherited);
 }
 
 void recovery_collect_copying(const struct locallog *log, struct regionset *into)
@@ -155,8 +151,10 @@ bool recovery_may_rest(const struct locallog *log)
 static bool give_work(struct engine *engine, struct locallog *log, struct instance *instance,
 		      const struct ulog_request *request)
 {
-	uint64_t region = recovery_next(engine, log);
+	uint64_t region;
 
+	recovery_yield(engine, log);
+	region = recovery_next(engine, log);
 	if (region == REGION_NONE || region >= instance->args.region_count ||
 	    (recovery_is_over_limit(engine, log) &&
 	     !regionlog_is_wanted(locallog_state(engine, log), (uint32_t)region)))
@@ -197,7 +195,7 @@ void recovery_get_work(struct engine *engine, struct locallog *log, struct insta
 	/* The kernel asks in the thread that does all its work: reads would wait for this answer too, so it comes at once. */
 	if (instance != log->active || instance->state != INSTANCE_ACTIVE || instance->suspending ||
 	    instance->gave_up || instance->needs_table || !state || node_is_frozen(engine) ||
-	    !recovery_may_copy(engine, log, instance)) {
+	    !recovery_may_copy(engine, log, instance) || recovery_must_yield(engine, log)) {
 		no_work(engine, instance, request);
 		return;
 	}
@@ -261,6 +259,7 @@ static void copied(struct engine *engine, struct locallog *log, struct instance 
 	regionset_add(log->recovery->copied, region);
 	if (state && regionlog_is_wanted(state, region))
 		recovery_report(engine, log);
+	recovery_yield(engine, log);
 }
 
 /* The request is answered when all know it. */
@@ -417,6 +416,27 @@ void recovery_hold_write(struct engine *engine, struct instance *instance,
 	reply_pair(engine, request, waits, instance->hint);
 }
 
+/* The hint for a kernel that asks about `region`. */
+static uint64_t first_to_ask_about(const struct engine *engine, struct locallog *log,
+				   struct instance *instance, uint32_t region)
+{
+	const struct regionlog *state = locallog_state(engine, log);
+	uint64_t count = instance->args.region_count;
+	uint64_t first = regionlog_first_unsynced(state, count);
+
+	/* From one leg there is nothing to copy. */
+	if (legs_is_only_one(engine, log->uuid, instance->args.devices_id))
+		return count;
+	if (!legs_writes_may_pass(engine, log->uuid, instance->args.devices_id) &&
+	    (first == count || !recovery_let_writes_pass(engine, log, instance)))
+		return first;
+	if (region == count - 1 && instance == log->active && regionlog_in_sync(state, region) &&
+	    recovery_leave_to_others(engine, log))
+		return count;
+	/* About the last region it goes on to ask: else it would copy nothing more. */
+	return count - 1;
+}
+
 void recovery_answer_remote(struct engine *engine, struct locallog *log, struct instance *instance,
 			    const struct ulog_request *request)
 {
@@ -438,12 +458,7 @@ void recovery_answer_remote(struct engine *engine, struct locallog *log, struct 
 		reply_pair(engine, request, 1, instance->hint);
 		return;
 	}
-	first = regionlog_first_unsynced(state, instance->args.region_count);
-	/* About the last region it goes on to ask: else it would copy nothing more. From one leg there is nothing to copy. */
-	if (legs_is_only_one(engine, log->uuid, instance->args.devices_id))
-		first = instance->args.region_count;
-	else if (legs_writes_may_pass(engine, log->uuid, instance->args.devices_id))
-		first = instance->args.region_count - 1;
+	first = first_to_ask_about(engine, log, instance, (uint32_t)region);
 	if (first > instance->hint)
 		instance->hint = first;
 	if (region < instance->hint) {

@@ -81,5 +81,7 @@ void recovery_set_limit(struct engine *engine, const char *uuid, uint64_t bytes_
 void recovery_hear_limit(struct engine *engine, uint32_t origin, const struct wire_op *op);
 /* An OP_WANT was ordered: the kernel is not left asleep for the limit. */
 void recovery_wanted(const struct engine *engine, struct locallog *log);
+/* Gives back the regions to resync that other nodes wait for. Call it whenever the state of the log has changed. */
+void recovery_yield(struct engine *engine, struct locallog *log);
 
 #endif

@@ -35,10 +35,10 @@ void recovery_report(struct engine *engine, struct locallog *log)
 	updates_send(engine, log, &op);
 }
 
-/* What was handed to this node, but for what it reports as copied in `op`, goes back in it. */
-static void hand_back(struct locallog *log, const struct regionlog_node *own, struct wire_op *op)
+/* The regions go back in `op`, but for those that it reports as copied. */
+static void hand_back(struct locallog *log, const struct regionset *regions, struct wire_op *op)
 {
-	struct regionset *left = regionset_copy(own->working);
+	struct regionset *left = regionset_copy(regions);
 
 	for (uint32_t i = 0; i < op->region_count; i++)
 		regionset_remove(left, op->regions[i]);
@@ -46,6 +46,15 @@ static void hand_back(struct locallog *log, const struct regionlog_node *own, st
 	if (op->other_count > 0)
 		regionset_add_many(log->recovery->reported, op->others, op->other_count);
 	regionset_free(left);
+}
+
+void recovery_give_back(struct engine *engine, struct locallog *log,
+			const struct regionset *regions)
+{
+	struct wire_op op = work_op(engine, log);
+
+	hand_back(log, regions, &op);
+	updates_send(engine, log, &op);
 }
 
 void recovery_stop(struct engine *engine, struct locallog *log)
@@ -56,11 +65,17 @@ void recovery_stop(struct engine *engine, struct locallog *log)
 	log->recovery->started = REGION_NONE;
 	regionset_clear(log->recovery->inherited);
 	if (own)
-		hand_back(log, own, &op);
+		hand_back(log, own->working, &op);
 	if (op.region_count + op.other_count > 0)
 		updates_send(engine, log, &op);
 	else
 		wire_op_free(&op);
+}
+
+bool recovery_is_copying(const struct locallog *log)
+{
+	return log->recovery->started != REGION_NONE ||
+	       !regionset_is_empty(log->recovery->inherited);
 }
 
 bool recovery_is_copied(const struct locallog *log, uint32_t region)

@@ -20,14 +20,6 @@
 #define RENEW_PAUSE_MAX_MS 60000
 #define MISSED_MS          5000 /* most paths that fail for a moment are back by then */
 
-static bool a_leg_failed(const struct regionlog *state)
-{
-	for (size_t i = 0; i < state->node_count; i++)
-		if (!regionset_is_empty(state->nodes[i].primary_only))
-			return true;
-	return false;
-}
-
 /* An earlier daemon made these marks, most of them in its window, and the kernel neither repeats nor clears them. A suspend ends them. */
 static bool has_old_marks(const struct engine *engine, const struct locallog *log)
 {
@@ -83,11 +75,14 @@ static bool never_asks(const struct engine *engine, struct locallog *log,
 	const struct logargs *args = &log->active->args;
 	uint64_t first = regionset_next(state->unsynced, 0);
 
-	if (a_leg_failed(state) || legs_is_only_one(engine, log->uuid, args->devices_id) ||
+	if (log->active->leaves_resync)
+		return recovery_is_needed_again(engine, log);
+	if (recovery_a_leg_failed(state) || legs_is_only_one(engine, log->uuid, args->devices_id) ||
 	    !log->recovery->cycle_wanted)
 		return false;
 	log->recovery->cycle_wanted = false;
-	if (legs_writes_may_pass(engine, log->uuid, args->devices_id))
+	if (legs_writes_may_pass(engine, log->uuid, args->devices_id) ||
+	    legs_are_complete(engine, log->uuid, args->devices_id))
 		return first < args->region_count && log->active->hint >= args->region_count;
 	return first < args->region_count && first < log->active->hint;
 }
@@ -152,7 +147,8 @@ static bool holds_writes(const struct engine *engine, const struct locallog *log
  */
 static bool is_left_alone(const struct engine *engine, const struct locallog *log)
 {
-	return log->recovery->is_hint_guessed && a_leg_failed(locallog_state(engine, log)) &&
+	return log->recovery->is_hint_guessed &&
+	       recovery_a_leg_failed(locallog_state(engine, log)) &&
 	       legs_are_watched(engine, &log->active->args);
 }
 

@@ -13,6 +13,14 @@
 #define PAUSE_MAX_MS 3600000
 #define USED_MAX_MS  60000 /* when somebody has written to one of them */
 
+bool recovery_a_leg_failed(const struct regionlog *state)
+{
+	for (size_t i = 0; i < state->node_count; i++)
+		if (!regionset_is_empty(state->nodes[i].primary_only))
+			return true;
+	return false;
+}
+
 void recovery_count_failed(const struct engine *engine, struct locallog *log, uint32_t region)
 {
 	struct recovery *recovery = log->recovery;

@@ -26,6 +26,11 @@ struct recovery {
 	struct regionset *want_sent; /* writes wait for these, as the cluster was told */
 	uint64_t wake_again_ms;      /* the kernel is not woken for work before */
 
+	/* recovery_last.c */
+	uint32_t last_questions; /* about the last region, in a row */
+	uint64_t last_asked_ms;
+	uint64_t others_copied_ms; /* when another node last had regions to resync */
+
 	/* recovery_limit.c */
 	bool has_own_limit; /* else that of the settings counts */
 	uint64_t own_limit; /* bytes per second of all nodes together; 0: none */
@@ -58,13 +63,33 @@ uint64_t recovery_count_left(const struct engine *engine, const struct locallog 
 /* It is still in the hands of this node, which waits for its report: given to the kernel again, it would be copied for nobody. */
 bool recovery_is_copied(const struct locallog *log, uint32_t region);
 void recovery_report(struct engine *engine, struct locallog *log);
+/* Reports what is copied, and gives back the rest of these regions. The kernel must not be copying any of them. */
+void recovery_give_back(struct engine *engine, struct locallog *log,
+			const struct regionset *regions);
 /* Reports what is copied, and asks for more. */
 void recovery_ask(struct engine *engine, struct locallog *log);
 /* The same, but not before more is needed soon, and if there is more. */
 void recovery_ask_in_time(struct engine *engine, struct locallog *log);
 
+/* recovery_yield.c: resyncs beside writes, where each leg has all data */
+/* Another node with a daemon has regions to resync. */
+bool recovery_others_have_work(const struct engine *engine, const struct regionlog *state);
+/* This node begins no copy, because it writes and another node resyncs. */
+bool recovery_must_yield(const struct engine *engine, const struct locallog *log);
+/* The kernel wants to write during a resync. True: it need not ask any more, because its MARKs wait instead. */
+bool recovery_let_writes_pass(const struct engine *engine, struct locallog *log,
+			      struct instance *instance);
+
+/* recovery_last.c: writes to the last region */
+/* The active table asks about that region, which is in sync. True: it is to ask no more, and so resyncs no more. */
+bool recovery_leave_to_others(const struct engine *engine, struct locallog *log);
+/* After that: the others do not resync either, so the mirror has to suspend. Ask again and again. */
+bool recovery_is_needed_again(const struct engine *engine, struct locallog *log);
+
 /* recovery_failed.c: regions that could not be copied */
 void recovery_count_failed(const struct engine *engine, struct locallog *log, uint32_t region);
+/* Some kernel writes regions to one leg only. */
+bool recovery_a_leg_failed(const struct regionlog *state);
 /* Lets the kernel have them again, when it is time. */
 void recovery_retry_failed(const struct engine *engine, struct locallog *log);
 

@@ -12,7 +12,7 @@ static bool misses_work(const struct engine *engine, const struct locallog *log)
 	const struct instance *instance = log->active;
 
 	return instance->wants_work && instance->hint < instance->args.region_count &&
-	       recovery_may_copy(engine, log, instance) &&
+	       recovery_may_copy(engine, log, instance) && !recovery_must_yield(engine, log) &&
 	       (recovery_count_left(engine, log) > 0 ||
 		regionlog_has_work(locallog_state(engine, log), engine->settings.node));
 }
@@ -63,6 +63,7 @@ void recovery_tick(struct engine *engine, struct locallog *log)
 	if (!may_copy(engine, log))
 		return;
 	recovery_retry_failed(engine, log);
+	recovery_yield(engine, log);
 	/* An idle kernel does not ask again by itself: what it has copied would not be reported. */
 	if (!regionset_is_empty(log->recovery->copied) && log->recovery->started == REGION_NONE &&
 	    !log->recovery->work_asked)

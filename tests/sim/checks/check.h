@@ -18,6 +18,7 @@ struct kernel;
 struct kernel_log;
 struct mapped_device;
 struct mirror;
+struct mirror_set;
 struct node;
 struct receiving_package;
 struct world;
@@ -54,6 +55,8 @@ void check_blackout(struct world *world);
 /* check_legs.c: what clogd has in use has all data, and what a leg that is not in use lacks is known. */
 /* Now and then, and whenever clogd has a node use other legs. */
 void check_first_legs(const struct mirror *mirror);
+/* A resync has written that block: a leg that could take the place of the first has lost no acknowledged write. */
+void check_copied(const struct mirror_set *set, uint32_t leg, uint32_t block);
 /* Of a daemon that has heard all that was ordered. */
 void check_missing_legs(struct daemon *daemon);
 /* After errors of legs that have passed, no request of a program fails. */

@@ -69,6 +69,21 @@ void check_first_legs(const struct mirror *mirror)
 				   mirror->uuid, id);
 }
 
+void check_copied(const struct mirror_set *set, uint32_t leg, uint32_t block)
+{
+	const struct mirror *mirror = set->mirror;
+	const struct node *node = set->kernel->node;
+	uint32_t acked = mirror->blocks[block].acked;
+
+	if (mirror->world->settings.replaces_legs && node->daemon &&
+	    !nodes_may_diverge(mirror->world) && mirror->legs.content[leg][block] < acked &&
+	    legs_are_complete(node->daemon->engine, mirror->uuid, set->devices_id))
+		check_fail(mirror->world,
+			   "node %u has copied old data over number %x in block %u of %s, on leg "
+			   "%u, which counts as complete",
+			   node->id, acked, block, mirror->uuid, leg);
+}
+
 static bool is_same(const struct mirror *mirror, uint32_t region, size_t leg, size_t other)
 {
 	const uint32_t first = region * BLOCKS_PER_REGION;

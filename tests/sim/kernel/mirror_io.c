@@ -265,6 +265,8 @@ static void piece_written(void *context, uint32_t leg, int error, uint32_t value
 	count_write(copy->set, copy->region->key, -1);
 	if (error)
 		copy->failed |= 1U << index_of_leg(copy->set, leg);
+	else
+		check_copied(copy->set, leg, piece->block);
 	if (--piece->writes_left == 0)
 		end_piece(piece);
 }

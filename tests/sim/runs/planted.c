@@ -143,6 +143,7 @@ static uint64_t first_fresh(enum planted bug, uint64_t first)
 		return first | KEPT_SEEDS;
 	case PLANTED_EARLY_LEGS:
 	case PLANTED_FORGET_MISSED:
+	case PLANTED_WRITE_UNDER_COPY:
 		return first | LEGS_SEEDS;
 	case PLANTED_TRUST_OLD_LOG:
 		return first | LOG_SEEDS;

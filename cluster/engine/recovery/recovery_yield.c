@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Resyncs beside writes, where each leg has all data: the other side of marks/copywait.h.
+ *
+ * The kernel's thread that waits for a MARK is also the one that reports a copy. So two nodes that both write and resync
+ * could wait for each other. To prevent that, a node that writes begins a copy only while no other node has regions to
+ * resync. Nodes that do not write resync side by side.
+ */
+#include "cluster/engine/legs/legs.h"
+#include "cluster/engine/marks/copywait.h"
+#include "cluster/engine/recovery/recovery_internal.h"
+
+/* Regions whose copy has failed do not count: nobody waits for them. */
+static bool has_work(const struct regionlog_node *node)
+{
+	uint64_t region = regionset_next(node->working, 0);
+
+	while (region != REGION_NONE && regionset_contains(node->primary_only, (uint32_t)region))
+		region = regionset_next(node->working, region + 1);
+	return region != REGION_NONE;
+}
+
+bool recovery_others_have_work(const struct engine *engine, const struct regionlog *state)
+{
+	for (size_t i = 0; i < state->node_count; i++) {
+		const struct regionlog_node *other = &state->nodes[i];
+
+		if (other->node != engine->settings.node && !other->absent && has_work(other))
+			return true;
+	}
+	return false;
+}
+
+bool recovery_must_yield(const struct engine *engine, const struct locallog *log)
+{
+	const struct regionlog *state = locallog_state(engine, log);
+
+	return state && log->active &&
+	       (log->active->writes_beside_resync || log->active->hint > 0) &&
+	       recovery_others_have_work(engine, state) && copywait_applies(engine, log);
+}
+
+bool recovery_let_writes_pass(const struct engine *engine, struct locallog *log,
+			      struct instance *instance)
+{
+	if (instance != log->active ||
+	    !legs_are_complete(engine, log->uuid, instance->args.devices_id) ||
+	    recovery_a_leg_failed(locallog_state(engine, log)))
+		return false;
+	instance->writes_beside_resync = true;
+	return !recovery_is_copying(log) || !recovery_must_yield(engine, log);
+}
+
+void recovery_yield(struct engine *engine, struct locallog *log)
+{
+	const struct regionlog_node *own = locallog_own_node(engine, log);
+	const struct recovery *recovery = log->recovery;
+	struct regionset *regions;
+
+	if (!own || regionset_is_empty(own->working) || node_is_frozen(engine) ||
+	    !copywait_applies(engine, log) || log->active->state != INSTANCE_ACTIVE)
+		return;
+	regions = regionset_copy(recovery_must_yield(engine, log) ? own->working : own->tainted);
+	if (recovery->started != REGION_NONE)
+		regionset_remove(regions, (uint32_t)recovery->started);
+	regionset_remove_all(regions, recovery->inherited);
+	regionset_remove_all(regions, recovery->reported);
+	regionset_remove_all(regions, recovery->failed);
+	if (!regionset_is_empty(regions))
+		recovery_give_back(engine, log, regions);
+	regionset_free(regions);
+}

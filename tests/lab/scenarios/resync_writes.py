@@ -1,0 +1,95 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Writes that the kernel would delay during a resync: after a node's death, and in the last region."""
+import time
+from typing import Sequence
+
+from lablib.cluster import Lab
+from lablib.clustered import ClusterMirror, Stripe, assert_replicas_agree, fill_legs, wait_until
+from lablib.legs import LEGS, ManagedMirror, fail_disk, helpers, prepare, start_daemons_anew, wait_degraded, wait_well
+from lablib.node import Node
+from lablib.scenario import scenario
+
+ENDLESS_S = 600
+WRITE_MS = 10
+LARGE_MB = 384      # fewer regions than a node retains
+LARGE = {"leg0": f"{LARGE_MB}M", "leg1": f"{LARGE_MB}M", "log": "1M"}
+QUESTIONS_PER_S = 4     # at most, of a kernel that asks before each write
+
+
+def out_of_sync(mirror: ClusterMirror, node: Node) -> int:
+    status = mirror.status(node)
+    return int(status["regions"] - status["in_sync"])
+
+
+def die_writing_everywhere(mirror: ClusterMirror, victim: Node, survivors: Sequence[Node]) -> None:
+    victim.start_fio(mirror.path, rw="randwrite", numjobs=8, norandommap=1, runtime=ENDLESS_S)
+    wait_until(lambda: (status := mirror.status(victim))["retained"] > 0.9 * status["regions"], "most regions are dirty", 60)
+    victim.power_off()
+    mirror.lab.wait_quorate([node.ident for node in survivors])
+    wait_until(lambda: out_of_sync(mirror, survivors[0]) > 0, "the resync begins")
+
+
+def writes_per_second(mirror: ClusterMirror, nodes: Sequence[Node], runtime: int) -> float:
+    """Of all nodes together, each in its own part."""
+    part_mb = LARGE_MB // len(nodes)
+    writers = [node.start_fio(mirror.path, rw="randwrite", offset=f"{at * part_mb}M", size=f"{part_mb}M", runtime=runtime)
+               for at, node in enumerate(nodes)]
+    results = [writer.wait() for writer in writers]
+    assert not any(result.error for result in results), "an I/O error"
+    return sum(result.write_iops for result in results)
+
+
+@scenario(tags=("recovery", "death"), timeout=240, disks=LARGE, variants={"disk": {"logdev": "log"}, "core": {"logdev": ""}})
+def writes_pass_the_resync_after_a_death(lab: Lab, logdev: str) -> None:
+    """The survivors write where the dead node did. The first leg fails before the resync ends: the second has it all."""
+    prepare(lab)
+    mirror = ManagedMirror(lab, logdev=logdev).create()
+    mirror.wait_in_sync()
+    wait_well(mirror)
+    for leg in LEGS:
+        lab.each(lambda node, leg=leg: node.dm_slow_down(f"d{leg}", leg, WRITE_MS))
+    *survivors, victim = lab.nodes
+    in_sync = writes_per_second(mirror, survivors, 3)
+    lab[1].clogctl("resync-limit", "1M")
+    die_writing_everywhere(mirror, victim, survivors)
+
+    before = out_of_sync(mirror, lab[1])
+    lab[1].clogctl("resync-limit", "none")
+    beside = writes_per_second(mirror, survivors, 3)
+    lab[1].clogctl("resync-limit", "4M")
+    lab.note(f"{beside:.0f} writes a second while {before - out_of_sync(mirror, lab[1])} of {before} regions were resynced, "
+             f"{in_sync:.0f} in sync")
+    assert beside > 2 * QUESTIONS_PER_S * len(survivors), "the kernels ask before they write"
+
+    # A resync goes upwards: these are the regions that it copies next.
+    next_mb = LARGE_MB - out_of_sync(mirror, lab[1]) // 2
+    stripes = {node.ident: Stripe(mirror.path, node.ident, next_mb + 4 * at, 4) for at, node in enumerate(survivors)}
+    lab.each(lambda node: stripes[node.ident].write(node), survivors)
+    assert out_of_sync(mirror, lab[1]) > 0, "the resync has ended: this proves nothing"
+    fail_disk(lab, "leg0", survivors)
+    wait_degraded(mirror, survivors)
+    for node, other in zip(survivors, reversed(survivors)):
+        stripes[node.ident].verify(other)
+    assert_replicas_agree(lab, survivors)
+
+
+@scenario(tags=("recovery",), timeout=180)
+def last_region_is_written_during_a_resync(lab: Lab) -> None:
+    """Two nodes keep writing the end of a new mirror: their kernels stop asking, and the third one resyncs."""
+    fill_legs(lab, LEGS)
+    start_daemons_anew(lab)
+    lab[1].clogctl("resync-limit", "1M")
+    mirror = ClusterMirror(lab, words=["devices:5"]).create()
+    wait_until(lambda: all(helpers(node) for node in lab.nodes), "writes do not wait for the resync", 60)
+    size_kib = mirror.status(lab[1])["regions"] * 512
+    begun = time.monotonic()
+    writers = [node.start_fio(mirror.path, rw="randwrite", offset=f"{size_kib - 128 * node.ident}k", size="128k", loops=100)
+               for node in lab.nodes[:2]]
+    assert not any(writer.wait().error for writer in writers), "an I/O error"
+    lab.note(f"3,200 writes of each node took {time.monotonic() - begun:.1f} s")
+    assert out_of_sync(mirror, lab[1]) > 0, "the writes have waited for the end of the resync"
+    lab[1].clogctl("resync-limit", "none")
+    mirror.wait_in_sync()
+    wait_well(mirror)
+    mirror.end()
+    assert_replicas_agree(lab)
