@@ -2074,6 +2074,25 @@ static void a_node_that_keeps_writing_the_last_region_leaves_the_resync_to_other
 	finish();
 }
 
+static void marks_are_retained_until_the_resync_comes_near(void **state)
+{
+	(void)state;
+	start_copy(types[0], CONFIGURED);
+	lab.harness->settings.window_regions = 64;
+	lab.harness->settings.mark_ahead_regions = 0;
+	restart_daemon(2);
+	wait_ms(7000);
+	assert_true(is_written_at_once(2, 90));
+	write_region(2, 5);
+	write_region(2, 90);
+	wait_ms(500);
+	assert_int_equal(harness_log(lab.harness, 2).retained, 1);
+	assert_int_equal(harness_recover(lab.harness, 1, lab.machines[1].luid), REGIONS - 1);
+	wait_ms(500);
+	assert_int_equal(get_work(1), 90);
+	finish();
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -2143,6 +2162,7 @@ int main(void)
 		cmocka_unit_test(two_nodes_that_write_do_not_resync_complete_legs_at_once),
 		cmocka_unit_test(
 			a_node_that_keeps_writing_the_last_region_leaves_the_resync_to_others),
+		cmocka_unit_test(marks_are_retained_until_the_resync_comes_near),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

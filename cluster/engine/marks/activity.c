@@ -117,14 +117,9 @@ static struct wire_op staged_op(struct locallog *log)
 static bool worth_marking_ahead(const struct engine *engine, const struct locallog *log,
 				uint64_t region)
 {
-	const struct regionlog *state;
-
-	if (regionset_contains(log->marks->claimed, (uint32_t)region) ||
-	    heldset_contains(&log->marks->kernel_marked, (uint32_t)region))
-		return false;
-	state = locallog_state(engine, log);
-	return retained_is_worth_keeping(engine, state, (uint32_t)region) &&
-	       !regionset_contains(state->unsynced, (uint32_t)region);
+	return !regionset_contains(log->marks->claimed, (uint32_t)region) &&
+	       !heldset_contains(&log->marks->kernel_marked, (uint32_t)region) &&
+	       retained_is_worth_marking(engine, log, (uint32_t)region);
 }
 
 /*

@@ -19,6 +19,7 @@ struct marks *marks_new(uint32_t window_regions)
 	marks->unsettled = regionset_new();
 	marks->window = window_new(window_regions ? window_regions : 1);
 	neighbours_init(&marks->neighbours);
+	marks->resync_front = REGION_NONE;
 	unflushed_init(&marks->unflushed);
 	unconfirmed_init(&marks->unconfirmed);
 	marks->last_update = &marks->updates;

@@ -49,6 +49,9 @@ struct marks {
 	struct unconfirmed unconfirmed;
 	bool settling_stopped; /* marks_stop_settling() */
 
+	/* retained.c: regions behind this one are resynced so late that their marks are kept; REGION_NONE: none are. */
+	uint64_t resync_front;
+
 	/* giveway.c */
 	uint64_t give_way_again_ms; /* no MARK waits for a copy before */
 	uint64_t blocked;           /* the kernel holds it marked, and another node is to copy it */

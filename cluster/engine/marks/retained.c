@@ -8,11 +8,15 @@
 #include <assert.h>
 #include <errno.h>
 
+#include "cluster/engine/legs/legs.h"
 #include "cluster/engine/marks/marks_internal.h"
 #include "cluster/engine/marks/updates.h"
 #include "cluster/engine/node/node.h"
 #include "common/memory.h"
 #include "common/planted.h"
+
+/* Of the window: so many regions before a resync are not retained. It gets through a full window in as many steps. */
+#define RESYNC_SHARE 4
 
 static void give_back(struct locallog *log, struct clears *clears, uint32_t region)
 {
@@ -45,11 +49,42 @@ static bool others_copy(const struct engine *engine, const struct regionlog *sta
 	return !own || !regionset_contains(own->working, region);
 }
 
-bool retained_is_worth_keeping(const struct engine *engine, const struct regionlog *state,
-			       uint32_t region)
+/* The last region that the resync reaches soon. Where writes wait for it, it goes wherever they are. */
+static uint64_t find_resync_front(const struct engine *engine, const struct locallog *log,
+				  const struct regionlog *state)
+{
+	uint64_t region = state ? regionlog_contested(state) : REGION_NONE;
+
+	if (region == REGION_NONE ||
+	    (!log->active->writes_beside_resync &&
+	     !legs_writes_may_pass(engine, log->uuid, log->active->args.devices_id)))
+		return REGION_NONE;
+	for (uint32_t i = 0;
+	     i < engine->settings.window_regions / RESYNC_SHARE && region != REGION_NONE; i++)
+		region = regionset_next(state->unsynced, region + 1);
+	return region;
+}
+
+static bool is_copied_soon(const struct locallog *log, const struct regionlog *state,
+			   uint32_t region)
+{
+	return regionset_contains(state->unsynced, region) &&
+	       (region <= log->marks->resync_front || regionlog_is_wanted(state, region));
+}
+
+static bool is_worth_keeping(const struct engine *engine, const struct locallog *log,
+			     const struct regionlog *state, uint32_t region)
 {
 	return engine->settings.window_regions > 0 && !engine->quiescing && state &&
-	       !others_copy(engine, state, region);
+	       !(is_copied_soon(log, state, region) && others_copy(engine, state, region));
+}
+
+bool retained_is_worth_marking(const struct engine *engine, const struct locallog *log,
+			       uint32_t region)
+{
+	const struct regionlog *state = locallog_state(engine, log);
+
+	return is_worth_keeping(engine, log, state, region) && !is_copied_soon(log, state, region);
 }
 
 /* Its writes had ended at that time, and it is not kept any longer. */
@@ -122,7 +157,7 @@ static void clear(struct engine *engine, struct locallog *log, const struct regi
 	/* Room for the regions before this one may have filled the message. */
 	if (clears->count == WIRE_REGIONS_MAX)
 		send_clears(engine, log, clears);
-	if (!retained_is_worth_keeping(engine, state, region)) {
+	if (!is_worth_keeping(engine, log, state, region)) {
 		let_go(engine, log, clears, region, engine->now_ms);
 		return;
 	}
@@ -160,6 +195,7 @@ void retained_let_go(struct engine *engine, struct locallog *log, bool everythin
 		take_oldest(engine, log, &clears, 0, UINT64_MAX);
 	else if (retained_deadline(engine, log) <= engine->now_ms)
 		retained_take_old(engine, log, &clears);
+	log->marks->resync_front = find_resync_front(engine, log, state);
 	/* Somebody waits to copy what is out of sync: that is let go at once. */
 	for (uint64_t wanted = state && window_count(log->marks->window)
 				       ? regionset_next(state->unsynced, 0)
@@ -173,7 +209,8 @@ void retained_let_go(struct engine *engine, struct locallog *log, bool everythin
 			wanted = regionset_next(state->unsynced, claimed);
 			continue;
 		}
-		if (others_copy(engine, state, (uint32_t)wanted) &&
+		if (is_copied_soon(log, state, (uint32_t)wanted) &&
+		    others_copy(engine, state, (uint32_t)wanted) &&
 		    window_remove(log->marks->window, (uint32_t)wanted))
 			give_back(log, &clears, (uint32_t)wanted);
 		wanted = regionset_next(state->unsynced, wanted + 1);

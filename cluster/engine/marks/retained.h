@@ -11,7 +11,6 @@
 
 struct engine;
 struct locallog;
-struct regionlog;
 
 /* Regions for the `others` of one OP_UPDATE, at most WIRE_REGIONS_MAX; the operation takes the array over. */
 struct clears {
@@ -22,8 +21,8 @@ struct clears {
 /* CLEAR of the kernel. 0, or -EINVAL: a region is beyond the mirror's end, none is cleared. */
 int retained_clear(struct engine *engine, struct locallog *log, const uint64_t *regions,
 		   uint32_t count);
-/* A region that others wait to copy is not kept. */
-bool retained_is_worth_keeping(const struct engine *engine, const struct regionlog *state,
+/* Ahead of the kernel: not if it is about to be resynced. */
+bool retained_is_worth_marking(const struct engine *engine, const struct locallog *log,
 			       uint32_t region);
 /* Lets the oldest go until `wanted` more fit. Many go at once: each message is the same work, whatever it carries. */
 void retained_make_room(struct engine *engine, struct locallog *log, struct clears *clears,
