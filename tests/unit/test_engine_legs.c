@@ -44,6 +44,7 @@ static struct {
 		uint32_t table_id, loaded_id;
 		struct legs_layout layout, loaded;
 		bool suspended;
+		bool suspended_by_hand;
 		unsigned int looks, changes;
 		uint16_t touched; /* legs that a look read from or wrote to */
 		/* On its disk. */
@@ -229,7 +230,8 @@ static void run_job(const struct job *job)
 	    (job->call == CHANGE && job->node == lab.unchanged))
 		return;
 	if (job->call == FIND) {
-		engine_live_found(engine, lab.harness->now_ms, HARNESS_UUID, !machine->suspended);
+		engine_live_found(engine, lab.harness->now_ms, HARNESS_UUID,
+				  !machine->suspended && !machine->suspended_by_hand);
 		return;
 	}
 	if (job->call == CHANGE && lab.busy) {
@@ -2093,6 +2095,26 @@ static void marks_are_retained_until_the_resync_comes_near(void **state)
 	finish();
 }
 
+/* As clogctl leaves it while it waits for the other nodes, and asks for its status. */
+static void a_suspended_table_that_reconnects_does_not_stay_attached(void **state)
+{
+	(void)state;
+	for (unsigned int suspended = 0; suspended <= 1; suspended++) {
+		start(DISK);
+		lab.harness->add_ports = add_all_ports;
+		if (suspended)
+			harness_suspend(lab.harness, 3, lab.machines[3].luid);
+		lab.machines[3].suspended_by_hand = suspended;
+		harness_kill(lab.harness, 3);
+		settle();
+		start_daemon(3);
+		reconnect(3);
+		wait_ms(5000);
+		assert_int_equal(harness_log(lab.harness, 1).attached_count, NODES - suspended);
+		finish();
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -2163,6 +2185,7 @@ int main(void)
 		cmocka_unit_test(
 			a_node_that_keeps_writing_the_last_region_leaves_the_resync_to_others),
 		cmocka_unit_test(marks_are_retained_until_the_resync_comes_near),
+		cmocka_unit_test(a_suspended_table_that_reconnects_does_not_stay_attached),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -44,8 +44,8 @@ void legs_free(struct engine *engine);
 void legs_recall(struct engine *engine, const char *uuid, const void *bytes, size_t size);
 
 /* --- what happens --- */
-/* This node uses the log now: its legs are looked at from here on. */
-void legs_attached(struct engine *engine, const char *uuid);
+/* This node uses the log now, after a resume or a reconnect: its legs are looked at from here on. */
+void legs_attached(struct engine *engine, const char *uuid, bool reconnects);
 /* The kernel had an error of a leg: has them all looked at. */
 void legs_had_error(struct engine *engine, const char *uuid);
 /*
@@ -135,6 +135,8 @@ uint8_t legs_first(const struct engine *engine, const char *uuid, uint32_t table
  * be asked of a table that the kernel had under an earlier daemon, for that may be one of before.
  */
 bool legs_are_new(const struct engine *engine, const char *uuid, const struct logargs *table);
+/* clogd has suspended the mirror, and loaded its next table: the former one will not be live again. */
+bool legs_have_next_table(const struct engine *engine, const char *uuid);
 /* The table has not the legs that all nodes use: it is being changed, or will be. */
 bool legs_are_outdated(const struct engine *engine, const char *uuid, const struct logargs *table);
 /* Asked of a table that is about to be used. An outdated one is changed soon. */

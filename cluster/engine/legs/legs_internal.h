@@ -95,15 +95,16 @@ struct legs_watch {
 	uint64_t change_ms; /* not before that */
 	uint32_t
 		ready_id; /* the device is suspended, with a table of this number loaded; 0: it is not */
-	uint64_t give_up_ms; /* when to say next that its devices are given up */
-	uint64_t probe_ms;   /* when to find out next whether this node has heard everything */
-	bool goes_on;        /* its device is live, with a table that has no part in the log */
-	uint64_t live_luid;  /* that table; 0: not known */
-	uint64_t go_on_ms;   /* when to say so again, if nobody knows */
-	bool finding;        /* whether its device is live */
-	bool find_is_old;    /* since that was asked, the device was resumed */
-	uint64_t find_ms;    /* when to ask that next */
-	uint32_t seen_id;    /* of the table that it had at the last look */
+	uint64_t give_up_ms;   /* when to say next that its devices are given up */
+	uint64_t probe_ms;     /* when to find out next whether this node has heard everything */
+	bool goes_on;          /* its device is live, with a table that has no part in the log */
+	uint64_t live_luid;    /* that table; 0: not known */
+	uint64_t go_on_ms;     /* when to say so again, if nobody knows */
+	bool may_be_suspended; /* its table has reconnected, perhaps only for a status */
+	bool finding;          /* whether its device is live */
+	bool find_is_old;      /* since that was asked, the device was resumed */
+	uint64_t find_ms;      /* when to ask that next */
+	uint32_t seen_id;      /* of the table that it had at the last look */
 	uint32_t
 		live_id; /* and was live with: no node has changed to other legs since; 0: not known */
 };

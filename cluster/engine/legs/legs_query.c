@@ -214,6 +214,13 @@ bool legs_are_new(const struct engine *engine, const char *uuid, const struct lo
 	       !(state && regionlog_others_have_devices(state, engine->settings.node));
 }
 
+bool legs_have_next_table(const struct engine *engine, const char *uuid)
+{
+	const struct legs_watch *watch = legs_find_watch(engine, uuid);
+
+	return watch && watch->ready_id;
+}
+
 bool legs_are_outdated(const struct engine *engine, const char *uuid, const struct logargs *table)
 {
 	const struct legs_record *record = legs_find_record(engine, uuid);

@@ -100,14 +100,15 @@ static bool is_unheard(const struct engine *engine, const struct legs_watch *wat
 }
 
 /*
- * The device is suspended for other legs, and a table of it is attached: the others wait for that one's end, which was lost,
- * or came before a thread turned to this daemon that only asks for a status.
+ * The device may be suspended for other legs, by clogd or an administrator, and a table of it is attached: the others wait for
+ * that one's end, which was lost, or came before a thread turned to this daemon that only asks for a status.
  */
 static bool is_end_unheard(const struct engine *engine, const struct legs_watch *watch)
 {
 	const struct locallog *log = locallog_find(engine, watch->uuid);
 
-	return watch->ready_id && log && log->active && log->active->state == INSTANCE_ACTIVE;
+	return (watch->ready_id || watch->may_be_suspended) && log && log->active &&
+	       log->active->state == INSTANCE_ACTIVE;
 }
 
 /*
@@ -164,6 +165,8 @@ bool legs_live_found(struct engine *engine, const char *uuid, int result)
 		return false;
 	if (is_unheard(engine, watch))
 		take_unheard(engine, watch, result > 0);
+	if (result > 0)
+		watch->may_be_suspended = false;
 	return result == 0 && is_end_unheard(engine, watch);
 }
 
@@ -171,8 +174,10 @@ void legs_device_resumed(struct engine *engine, const char *uuid)
 {
 	struct legs_watch *watch = legs_find_watch(engine, uuid);
 
-	if (watch)
-		watch->find_is_old = watch->finding;
+	if (!watch)
+		return;
+	watch->find_is_old = watch->finding;
+	watch->may_be_suspended = false;
 }
 
 static void say_live(struct engine *engine, const char *uuid)

@@ -11,7 +11,10 @@
 
 #define RENEW_MS 10000 /* errors that come back within this have not passed */
 
-void legs_attached(struct engine *engine, const char *uuid)
+/* Most mirrors are suspended and resumed by then, which shows that they are live. */
+#define AFTER_RECONNECT_MS 3000
+
+void legs_attached(struct engine *engine, const char *uuid, bool reconnects)
 {
 	struct legs_watch *watch;
 
@@ -20,6 +23,9 @@ void legs_attached(struct engine *engine, const char *uuid)
 	watch = legs_need_watch(engine, uuid);
 	watch->live_id = 0;
 	watch->goes_on = false;
+	watch->may_be_suspended = reconnects;
+	if (reconnects)
+		watch->find_ms = engine->now_ms + AFTER_RECONNECT_MS;
 	watch->find_is_old = watch->finding;
 	legs_look_at(engine, watch, engine->now_ms);
 }

@@ -154,7 +154,7 @@ void resume_table(struct engine *engine, struct locallog *log, struct instance *
 	if (legs_judge(engine, log->uuid, &instance->args) == LEGS_OUTDATED ||
 	    outdated_stays_refused(engine, log, instance)) {
 		/* Its suspend, if this daemon asked for one, has ended what its node had in the log. */
-		if (instance->reconnect)
+		if (instance->reconnect && !legs_have_next_table(engine, log->uuid))
 			legs_go_on(engine, log->uuid, instance->luid);
 		log->active = instance;
 		refusal_begin(engine, log, ATTACH_OTHER_DEVICES);
@@ -216,6 +216,7 @@ static void attached(struct engine *engine, struct locallog *log, enum log_sync 
 		     const struct replica_outcome *outcome)
 {
 	struct instance *instance = log->active;
+	bool reconnects = instance_is_reconnecting(instance);
 
 	newtable_attached(engine, log, instance, said);
 	marks_adopt(engine, log);
@@ -226,7 +227,7 @@ static void attached(struct engine *engine, struct locallog *log, enum log_sync 
 	become_active(engine, log, instance);
 	outdated_attached(engine, log);
 	if (instance->args.devices_id)
-		legs_attached(engine, log->uuid);
+		legs_attached(engine, log->uuid, reconnects);
 	node_report(engine, REPORT_INFO, "%s: active on this node, %llu of %llu regions in sync",
 		    node_log_name(log->uuid),
 		    (unsigned long long)regionlog_sync_count(outcome->log,
