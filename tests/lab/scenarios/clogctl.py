@@ -129,6 +129,7 @@ def commands_on_a_resync(lab: Lab) -> None:
     assert len(lines) == len(set(lines)) and ESCAPE not in "".join(lines), lines
     mirror.wait_in_sync()
     assert check(node) == (OK, "2 logs in sync, quorate")
+    wait_until(lambda: mirror.status(node)["dirty"] == 0, "the last copies are flushed, and clean", 5)
     assert set(letters(node.clogctl("map", "m"))) == {"."}
     node.fio(mirror.path, rw="write", bs="4k", size="1M")
     text = node.clogctl("status", "m")
