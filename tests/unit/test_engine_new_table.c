@@ -197,7 +197,7 @@ static void nobody_joins_a_node_without_a_daemon(void **state)
 	harness_free(harness);
 }
 
-static void restart_daemon_of(struct harness *harness, uint32_t node)
+static void restart(struct harness *harness, uint32_t node)
 {
 	harness_kill(harness, node);
 	harness_run(harness);
@@ -205,11 +205,13 @@ static void restart_daemon_of(struct harness *harness, uint32_t node)
 	harness_run(harness);
 }
 
-static void reconnect_table(struct harness *harness, uint32_t node, uint64_t luid,
-			    const char *constructor)
+static void reconnect(struct harness *harness, uint32_t node, uint64_t luid,
+		      const char *constructor)
 {
-	harness_send_ctr(harness, node, luid, constructor, true);
+	uint32_t seq = harness_send_ctr(harness, node, luid, constructor, true);
+
 	harness_run(harness);
+	assert_int_equal(harness_answer(harness, node, seq)->error, 0);
 	harness_resume(harness, node, luid);
 }
 
@@ -220,10 +222,10 @@ static void a_segment_that_an_earlier_daemon_saw_loaded_is_copied(void **state)
 
 	(void)state;
 	load_and_suspend(harness, 1, LUID2, LUID, CORE);
-	restart_daemon_of(harness, 1);
+	restart(harness, 1);
 	take(harness, 1, LUID2, LUID);
 	assert_int_equal(harness_ask(harness, 1, ULOG_GET_RESYNC_WORK, LUID2)->error, -ESRCH);
-	reconnect_table(harness, 1, LUID2, CORE);
+	reconnect(harness, 1, LUID2, CORE);
 	assert_int_equal(harness_log(harness, 1).in_sync, 0);
 	harness_end(harness);
 }
@@ -234,10 +236,10 @@ static void a_late_clear_of_the_former_table_ends_no_mark(void **state)
 	struct harness *harness = in_sync(2, CORE " devices:1");
 
 	(void)state;
-	restart_daemon_of(harness, 1);
-	reconnect_table(harness, 1, LUID2, CORE " devices:1");
+	restart(harness, 1);
+	reconnect(harness, 1, LUID2, CORE " devices:1");
 	harness_mark_flush(harness, 1, LUID2, 5);
-	reconnect_table(harness, 1, LUID, CORE " devices:1");
+	reconnect(harness, 1, LUID, CORE " devices:1");
 	harness_clear(harness, 1, LUID, 5);
 	harness_advance(harness, 120000);
 	assert_false(harness_value(harness_ask_region(harness, 2, ULOG_IS_CLEAN, LUID, 5), 0));
@@ -275,23 +277,6 @@ static void nobody_joins_a_node_that_has_gone_on(void **state)
 	harness_end(harness);
 }
 
-static void restart(struct harness *harness, uint32_t node)
-{
-	harness_kill(harness, node);
-	harness_run(harness);
-	harness_start(harness, node);
-	harness_run(harness);
-}
-
-static void reconnect(struct harness *harness, uint32_t node, uint64_t luid)
-{
-	uint32_t seq = harness_send_ctr(harness, node, luid, CORE, true);
-
-	harness_run(harness);
-	assert_int_equal(harness_answer(harness, node, seq)->error, 0);
-	harness_resume(harness, node, luid);
-}
-
 enum end { END_IS_HEARD, END_IS_LOST };
 
 /* The kernel's RESUME is answered 0 by a daemon that does not know the table; the next request makes it reconnect. */
@@ -313,13 +298,13 @@ static void take_under_another_daemon(size_t nodes, enum end end, bool destroyed
 		take(harness, 2, LUID2, LUID);
 		assert_int_equal(harness_log(harness, 2).in_sync, 0);
 	}
-	reconnect(harness, 1, LUID2);
+	reconnect(harness, 1, LUID2, CORE);
 	assert_int_equal(harness_log(harness, 1).in_sync, 0);
 	assert_int_equal(harness_sync_count(harness, 1, LUID2), 0);
 	harness_recover(harness, 1, LUID2);
 	/* it is the live one from here on */
 	restart(harness, 1);
-	reconnect(harness, 1, LUID2);
+	reconnect(harness, 1, LUID2, CORE);
 	assert_int_equal(harness_log(harness, 1).in_sync, nodes > 1 ? REGIONS : 0);
 	harness_end(harness);
 }
@@ -349,7 +334,7 @@ static void also_when_the_old_table_is_destroyed_first(void **state)
 	assert_int_equal(harness_ask(harness, 1, ULOG_RESUME, LUID2)->error, 0);
 	assert_int_equal(harness_ask(harness, 1, ULOG_DTR, LUID)->error, 0);
 	restart(harness, 1);
-	reconnect(harness, 1, LUID2);
+	reconnect(harness, 1, LUID2, CORE);
 	assert_int_equal(harness_sync_count(harness, 1, LUID2), 0);
 	harness_end(harness);
 }
@@ -360,7 +345,7 @@ static void a_kernel_that_reconnects_with_its_live_table_keeps_what_is_in_sync(v
 
 	(void)state;
 	restart(harness, 1);
-	reconnect(harness, 1, LUID);
+	reconnect(harness, 1, LUID, CORE);
 	assert_int_equal(harness_log(harness, 1).in_sync, REGIONS);
 	harness_end(harness);
 }
@@ -377,7 +362,7 @@ static struct harness *suspended_by_another_daemon(void)
 	harness_ask(harness, 2, ULOG_DTR, LUID);
 	harness_construct(harness, 1, LUID2, CORE);
 	restart(harness, 1);
-	reconnect(harness, 1, LUID);
+	reconnect(harness, 1, LUID, CORE);
 	harness_suspend(harness, 1, LUID);
 	return harness;
 }
@@ -400,12 +385,12 @@ static void nor_one_whose_old_table_comes_again(void **state)
 	(void)state;
 	assert_int_equal(harness_ask(harness, 1, ULOG_RESUME, LUID2)->error, 0);
 	assert_int_equal(harness_ask(harness, 1, ULOG_GET_RESYNC_WORK, LUID2)->error, -ESRCH);
-	reconnect(harness, 1, LUID);
+	reconnect(harness, 1, LUID, CORE);
 	assert_int_equal(harness_log(harness, 1).attached_count, 0);
 	harness_activate(harness, 2, LUID3, CORE);
 	assert_int_equal(harness_log(harness, 2).in_sync, 0);
 	assert_int_equal(harness_ask(harness, 1, ULOG_DTR, LUID)->error, 0);
-	reconnect(harness, 1, LUID2);
+	reconnect(harness, 1, LUID2, CORE);
 	assert_int_equal(harness_log(harness, 1).attached_count, 2);
 	harness_end(harness);
 }
@@ -465,7 +450,7 @@ static void one_that_is_suspended_in_passing_keeps_what_is_in_sync_under_any_dae
 	(void)state;
 	for (uint32_t node = 1; node <= 2; node++) {
 		restart(harness, node);
-		reconnect(harness, node, LUID);
+		reconnect(harness, node, LUID, CORE);
 	}
 	for (unsigned int times = 0; times < 2; times++) {
 		for (uint32_t node = 1; node <= 2; node++)
