@@ -37,6 +37,8 @@ class Contender:
     goes_on_without_a_leg = True        # with no help
     limits_resync = False
     path = "/dev/mapper/m"
+    # Ends when the resync does. One process: to start one for each look would take the node's processor from the writers.
+    wait_command = "dmsetup wait m 0"
 
     def __init__(self, lab: Lab) -> None:
         self.lab = lab
@@ -76,6 +78,10 @@ class Clogd(Contender):
     limits_resync = True
     kernel_log = "userspace"
     mirrors = 0
+
+    def __init__(self, lab: Lab) -> None:
+        super().__init__(lab)
+        self.wait_command = f"{lab.binary('clogctl')} watch --until-in-sync --interval 0.5 m"
 
     def start(self) -> None:
         self.lab.each(start_daemon, self.nodes)
@@ -125,6 +131,7 @@ class OldCmirrord(Contender):
 class ClusterMd(Contender):
     name, label = "md", "Cluster MD"
     path = "/dev/md0"
+    wait_command = f"mdadm --wait {path}"
 
     def start(self) -> None:
         self.lab.each(lambda node: (node.run("modprobe -a dlm raid1 md-cluster"), node.start_dlm()), self.nodes)

@@ -18,7 +18,6 @@ DISKS = {"leg0": f"{LEG_MB}M", "leg1": f"{LEG_MB}M", "log": "1M"}
 HOT_MB = 20             # of each node, its own
 WRITE_MS = 10           # of the legs that are copied: as slow as disks, so that it takes a while
 COPY_TIMEOUT_S = 180
-POLL_S = 0.2
 SETTLE_S = 10           # after a leg has failed
 
 
@@ -149,13 +148,13 @@ class Contest:
         begun = time.monotonic()
         contender.create(in_sync=False)
         writers = Writers(contender, load, part_mb, 2 * COPY_TIMEOUT_S) if load else None
-        while not contender.is_in_sync() and time.monotonic() < begun + COPY_TIMEOUT_S:
-            time.sleep(POLL_S)
+        contender.nodes[0].run(f"timeout {COPY_TIMEOUT_S} {contender.wait_command}", timeout=2 * COPY_TIMEOUT_S, check=False)
         seconds = time.monotonic() - begun
         if load and writers:
             writes, late_ms = writers.end(early=True)
             self.results.add("slow legs, resync: writes per second", contender, load.name, writes)
             self.results.add("slow legs, resync: 99th percentile, ms", contender, load.name, late_ms)
+        assert seconds >= COPY_TIMEOUT_S or contender.is_in_sync(), f"`{contender.wait_command}` ended before the resync"
         self._remove(contender)
         return seconds
 
