@@ -509,7 +509,7 @@ static void tick_log(struct engine *engine, struct locallog *log)
 	if (!due)
 		return;
 	/* A MARK may have waited long enough for a resync. */
-	if (copywait_applies(engine, log))
+	if (log->pending && copywait_applies(engine, log))
 		activity_settle(engine, log);
 	logdisk_tell_written(engine, log);
 	silentfailure_follow(engine, log);

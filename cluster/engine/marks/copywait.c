@@ -43,7 +43,7 @@ static bool is_worth_waiting(const struct engine *engine, const struct locallog 
 bool copywait_holds(const struct engine *engine, const struct locallog *log,
 		    const struct ulog_request *request, uint64_t since_ms)
 {
-	const struct regionlog *state = locallog_state(engine, log);
+	const struct regionlog *state = request->region_count ? locallog_state(engine, log) : NULL;
 
 	if (!state || PLANTED(WRITE_UNDER_COPY) || regionset_is_empty(state->unsynced) ||
 	    (request->type != ULOG_MARK_REGION && request->type != ULOG_FLUSH))

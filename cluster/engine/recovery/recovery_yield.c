@@ -55,12 +55,16 @@ void recovery_yield(struct engine *engine, struct locallog *log)
 {
 	const struct regionlog_node *own = locallog_own_node(engine, log);
 	const struct recovery *recovery = log->recovery;
+	const struct regionset *unwanted;
 	struct regionset *regions;
 
 	if (!own || regionset_is_empty(own->working) || node_is_frozen(engine) ||
 	    !copywait_applies(engine, log) || log->active->state != INSTANCE_ACTIVE)
 		return;
-	regions = regionset_copy(recovery_must_yield(engine, log) ? own->working : own->tainted);
+	unwanted = recovery_must_yield(engine, log) ? own->working : own->tainted;
+	if (regionset_is_empty(unwanted))
+		return;
+	regions = regionset_copy(unwanted);
 	if (recovery->started != REGION_NONE)
 		regionset_remove(regions, (uint32_t)recovery->started);
 	regionset_remove_all(regions, recovery->inherited);
