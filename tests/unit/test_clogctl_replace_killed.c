@@ -195,7 +195,9 @@ static int end_replacement(void)
 {
 	uint32_t ignored;
 
-	return replace_note_end(directory, "m", 3 + world->has_changed, &ignored);
+	return replace_note_end(directory, "m",
+				(struct replace_cluster){.changeovers = 3 + world->has_changed},
+				&ignored);
 }
 
 int client_ask(const char *line, struct answer *answer)
@@ -450,6 +452,22 @@ static void what_clogd_does_meanwhile_is_left_alone(void **state)
 	assert_string_equal(user->loaded, CLOGDS);
 }
 
+/* They count changeovers from 0 again. */
+static void new_daemons_follow_the_devices_of_the_other_nodes(void **state)
+{
+	uint32_t used;
+
+	(void)state;
+	assert_int_equal(kill_both(4, false, true), 4);
+	assert_int_equal(replace_note_end(directory, "m", (struct replace_cluster){.devices_id = 5},
+					  &used),
+			 -EAGAIN);
+	assert_int_equal(replace_note_end(directory, "m", (struct replace_cluster){.devices_id = 6},
+					  &used),
+			 0);
+	assert_runs(NEW);
+}
+
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
@@ -460,6 +478,7 @@ int main(void)
 		cmocka_unit_test(clogd_ends_it_at_the_second_try),
 		cmocka_unit_test(nothing_is_waited_for_when_the_mirror_is_removed),
 		cmocka_unit_test(what_clogd_does_meanwhile_is_left_alone),
+		cmocka_unit_test(new_daemons_follow_the_devices_of_the_other_nodes),
 	};
 	int failed;
 

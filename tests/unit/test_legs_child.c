@@ -175,12 +175,12 @@ int legs_child_errors(void)
 	return -ENOSYS;
 }
 
-int replace_note_end(const char *directory, const char *name, uint64_t changeovers,
+int replace_note_end(const char *directory, const char *name, struct replace_cluster cluster,
 		     uint32_t *devices_id)
 {
 	(void)directory;
 	(void)name;
-	(void)changeovers;
+	(void)cluster;
 	(void)devices_id;
 	return -ENOSYS;
 }

@@ -178,15 +178,15 @@ void legs_link_recall(struct runtime *runtime)
 
 struct wanted {
 	const char *uuid;
-	uint64_t changeovers;
+	struct replace_cluster cluster;
 };
 
-static void take_changeovers(void *context, const struct engine_log_status *log)
+static void take_cluster(void *context, const struct engine_log_status *log)
 {
 	struct wanted *wanted = context;
 
 	if (strcmp(log->uuid, wanted->uuid) == 0)
-		wanted->changeovers = log->changeovers;
+		wanted->cluster = (struct replace_cluster){log->changeovers, log->devices_id};
 }
 
 static void end_replacement(void *context, const char *name, const char *uuid)
@@ -194,8 +194,8 @@ static void end_replacement(void *context, const char *name, const char *uuid)
 	struct runtime *runtime = context;
 	struct wanted wanted = {.uuid = uuid};
 
-	engine_status_logs(runtime->engine, &wanted, take_changeovers);
-	leg_tasks_end_replacement(&runtime->legs, name, wanted.changeovers);
+	engine_status_logs(runtime->engine, &wanted, take_cluster);
+	leg_tasks_end_replacement(&runtime->legs, name, wanted.cluster);
 }
 
 /* Until this daemon has heard from the others, it cannot tell whether they have gone on. */

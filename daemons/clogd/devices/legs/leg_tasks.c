@@ -181,7 +181,7 @@ struct ending {
 	struct work work; /* first */
 	struct lane lane;
 	char name[DEVICE_NAME_SIZE];
-	char changeovers[24];
+	char cluster[32];
 	uint32_t devices_id;
 	int result;
 };
@@ -194,7 +194,7 @@ static void take_devices(void *into, const char *answer)
 static void run_ending(struct work *work)
 {
 	struct ending *ending = (struct ending *)work;
-	const char *words[] = {LEGS_CHILD_END, ending->name, ending->changeovers, NULL};
+	const char *words[] = {LEGS_CHILD_END, ending->name, ending->cluster, NULL};
 
 	ending->result = device_helper_ask(words, ending, take_devices);
 }
@@ -214,12 +214,14 @@ static void done_ending(struct work *work)
 	free(ending);
 }
 
-void leg_tasks_end_replacement(struct leg_tasks *tasks, const char *name, uint64_t changeovers)
+void leg_tasks_end_replacement(struct leg_tasks *tasks, const char *name,
+			       struct replace_cluster cluster)
 {
 	struct ending *ending = memory_new(1, sizeof(*ending));
 
 	(void)snprintf(ending->name, sizeof(ending->name), "%s", name);
-	(void)snprintf(ending->changeovers, sizeof(ending->changeovers), "%" PRIu64, changeovers);
+	(void)snprintf(ending->cluster, sizeof(ending->cluster), "%" PRIu64 ":%" PRIu32,
+		       cluster.changeovers, cluster.devices_id);
 	ending->work.run = run_ending;
 	ending->work.done = done_ending;
 	workers_submit(tasks->workers, &ending->lane, &ending->work);

@@ -12,6 +12,7 @@
 #include "cluster/engine/legs/book.h"
 #include "cluster/engine/node/ports.h"
 #include "daemons/clogd/devices/legs/leg_saves.h"
+#include "daemons/clogd/devices/legs/replace_note.h"
 #include "daemons/clogd/process/workers.h"
 
 struct leg_tasks {
@@ -35,6 +36,7 @@ void leg_tasks_start(const struct leg_tasks *tasks, enum leg_task what, const ch
 /* Looks for mirrors with errors, or left in the middle of a change; `failed` is called for each. */
 void leg_tasks_find_errors(struct leg_tasks *tasks);
 /* Resumes a mirror that a killed command has left suspended (replace_note.h), and says so. No answer. */
-void leg_tasks_end_replacement(struct leg_tasks *tasks, const char *name, uint64_t changeovers);
+void leg_tasks_end_replacement(struct leg_tasks *tasks, const char *name,
+			       struct replace_cluster cluster);
 
 #endif

@@ -60,14 +60,16 @@ static int act(char *const *words)
 }
 
 /* As the command would do it. Should this process be killed too, the next one does. */
-static int end_replacement(const char *name, const char *changeovers)
+static int end_replacement(const char *name, const char *word)
 {
+	struct replace_cluster cluster;
 	uint32_t devices_id;
 	int error;
 
+	if (sscanf(word, "%" SCNu64 ":%" SCNu32, &cluster.changeovers, &cluster.devices_id) != 2)
+		return -EINVAL;
 	(void)mlockall(MCL_CURRENT);
-	error = replace_note_end(PROCESS_RUN_DIR, name, strtoull(changeovers, NULL, 10),
-				 &devices_id);
+	error = replace_note_end(PROCESS_RUN_DIR, name, cluster, &devices_id);
 	if (error)
 		return error;
 	printf("%" PRIu32 "\n", devices_id);

@@ -16,7 +16,7 @@
 #define LEGS_CHILD_ERRORS \
 	"legs-errors" /* nothing; prints the uuids of mirrors whose kernel had errors of a leg */
 #define LEGS_CHILD_END \
-	"legs-end" /* NAME CHANGEOVERS; ends what replace_note.h tells of, and prints the device-set number */
+	"legs-end" /* NAME CHANGEOVERS:ID; ends what replace_note.h tells of, and prints the device-set number */
 
 /*
  * LAYOUT: CONFIGURED-ID, of the administrator's table (0: that is in use), then for other legs

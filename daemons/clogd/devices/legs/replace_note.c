@@ -191,7 +191,15 @@ static int clean_up(const struct note *note)
 	return error;
 }
 
-static int end(const struct note *note, uint64_t changeovers, uint32_t *devices_id)
+/* When all daemons have ended, the next ones count changeovers from 0. Then only a new device-set number tells. */
+static bool have_others_gone_on(const struct note *note, struct replace_cluster cluster)
+{
+	return cluster.changeovers > note->changeovers ||
+	       (cluster.devices_id == note->line.devices_id &&
+		cluster.devices_id != devices_of(note, false));
+}
+
+static int end(const struct note *note, struct replace_cluster cluster, uint32_t *devices_id)
 {
 	struct dm_state state;
 	int error = dm_table_state(note->mirror.names.user, &state);
@@ -200,7 +208,7 @@ static int end(const struct note *note, uint64_t changeovers, uint32_t *devices_
 		return error;
 	if (!state.suspended && !state.has_loaded)
 		return clean_up(note);
-	if (state.suspended && changeovers > note->changeovers &&
+	if (state.suspended && have_others_gone_on(note, cluster) &&
 	    devices_of(note, true) == note->line.devices_id)
 		error = replace_mirror_go_on(&note->mirror);
 	else if (state.suspended && clock_now_ms() < note->until_ms)
@@ -214,7 +222,7 @@ static int end(const struct note *note, uint64_t changeovers, uint32_t *devices_
 	return error;
 }
 
-int replace_note_end(const char *directory, const char *name, uint64_t changeovers,
+int replace_note_end(const char *directory, const char *name, struct replace_cluster cluster,
 		     uint32_t *devices_id)
 {
 	char path[PATH_MAX];
@@ -230,7 +238,7 @@ int replace_note_end(const char *directory, const char *name, uint64_t changeove
 		return descriptor == -EBUSY ? -EAGAIN : descriptor;
 	error = read_note(descriptor, name, &note);
 	if (!error)
-		error = end(&note, changeovers, devices_id);
+		error = end(&note, cluster, devices_id);
 	if (!error)
 		(void)unlink(path);
 	close(descriptor);

@@ -28,12 +28,19 @@ void replace_note_remove(const char *directory, const struct replace_mirror *mir
 /* Calls `visit` for each note, whoever is at work: with the name of the mirror, and the UUID of its log. */
 void replace_note_find(const char *directory, void *context,
 		       void (*visit)(void *context, const char *name, const char *uuid));
+
+/* What the daemon knows of the mirror's log; all 0 if it knows nothing. */
+struct replace_cluster {
+	uint64_t changeovers;
+	uint32_t devices_id; /* of the nodes that have the mirror */
+};
+
 /*
  * For the helper process: ends the change as the command would have, and removes the note. 0 with the device-set number of
  * the table that is in use then, 0: there was nothing to do; -EAGAIN: somebody is at work, or other nodes may follow yet; or
  * another negative errno.
  */
-int replace_note_end(const char *directory, const char *name, uint64_t changeovers,
+int replace_note_end(const char *directory, const char *name, struct replace_cluster cluster,
 		     uint32_t *devices_id);
 
 #endif
