@@ -51,6 +51,7 @@ struct marks {
 
 	/* retained.c: regions behind this one are resynced so late that their marks are kept; REGION_NONE: none are. */
 	uint64_t resync_front;
+	uint64_t resync_left; /* regions out of sync when the front was last moved */
 
 	/* giveway.c */
 	uint64_t give_way_again_ms; /* no MARK waits for a copy before */

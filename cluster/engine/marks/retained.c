@@ -15,8 +15,8 @@
 #include "common/memory.h"
 #include "common/planted.h"
 
-/* Of the window: so many regions before a resync are not retained. It gets through a full window in as many steps. */
-#define RESYNC_SHARE 4
+/* So many regions before a resync are not retained, even if it stands still. */
+#define RESYNC_LEAD 16
 
 static void give_back(struct locallog *log, struct clears *clears, uint32_t region)
 {
@@ -49,9 +49,21 @@ static bool others_copy(const struct engine *engine, const struct regionlog *sta
 	return !own || !regionset_contains(own->working, region);
 }
 
+/* How many regions the resync may copy until the next call: more than since the last one, so that it can gain speed. */
+static uint64_t measure_resync_lead(const struct engine *engine, struct marks *marks,
+				    const struct regionlog *state)
+{
+	uint64_t left = state ? regionset_count(state->unsynced) : 0;
+	uint64_t copied = marks->resync_left > left ? marks->resync_left - left : 0;
+	uint64_t most = engine->settings.window_regions;
+
+	marks->resync_left = left;
+	return RESYNC_LEAD + (copied < most ? copied : most);
+}
+
 /* The last region that the resync reaches soon. Where writes wait for it, it goes wherever they are. */
 static uint64_t find_resync_front(const struct engine *engine, const struct locallog *log,
-				  const struct regionlog *state)
+				  const struct regionlog *state, uint64_t lead)
 {
 	uint64_t region = state ? regionlog_contested(state) : REGION_NONE;
 
@@ -59,8 +71,7 @@ static uint64_t find_resync_front(const struct engine *engine, const struct loca
 	    (!log->active->writes_beside_resync &&
 	     !legs_writes_may_pass(engine, log->uuid, log->active->args.devices_id)))
 		return REGION_NONE;
-	for (uint32_t i = 0;
-	     i < engine->settings.window_regions / RESYNC_SHARE && region != REGION_NONE; i++)
+	for (uint64_t i = 0; i < lead && region != REGION_NONE; i++)
 		region = regionset_next(state->unsynced, region + 1);
 	return region;
 }
@@ -195,7 +206,8 @@ void retained_let_go(struct engine *engine, struct locallog *log, bool everythin
 		take_oldest(engine, log, &clears, 0, UINT64_MAX);
 	else if (retained_deadline(engine, log) <= engine->now_ms)
 		retained_take_old(engine, log, &clears);
-	log->marks->resync_front = find_resync_front(engine, log, state);
+	log->marks->resync_front = find_resync_front(
+		engine, log, state, measure_resync_lead(engine, log->marks, state));
 	/* Somebody waits to copy what is out of sync: that is let go at once. */
 	for (uint64_t wanted = state && window_count(log->marks->window)
 				       ? regionset_next(state->unsynced, 0)
