@@ -9,6 +9,7 @@
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/node/regionwatch.h"
 #include "cluster/engine/peers/peers.h"
+#include "cluster/engine/peers/rivals.h"
 #include "cluster/engine/progress.h"
 #include "cluster/engine/recovery/recovery.h"
 #include "cluster/engine/tables/attach.h"
@@ -203,6 +204,8 @@ static void node_operation(struct engine *engine, uint32_t origin, const struct 
 	bool unproven = replica_is_unproven(engine->replica);
 
 	node_touch_all(engine);
+	if (op->kind == OP_FOUNDED && op->doubtful && unproven && rivals_may_have_gone_on(engine))
+		legs_doubt_logs(engine);
 	apply_one(engine, origin, op);
 	if (op->kind == OP_FOUNDED && unproven)
 		membership_proven(engine->membership);

@@ -2115,6 +2115,49 @@ static void a_suspended_table_that_reconnects_does_not_stay_attached(void **stat
 	}
 }
 
+static void a_faster_resync_ends_retained_marks_further_ahead(void **state)
+{
+	(void)state;
+	start_copy(types[0], CONFIGURED);
+	lab.harness->settings.mark_ahead_regions = 0;
+	lab.harness->settings.recovery_batch = 4;
+	restart_daemon(1);
+	restart_daemon(2);
+	wait_ms(7000);
+	assert_true(is_written_at_once(2, 80));
+	write_region(2, 80);
+	write_region(2, 120);
+	wait_ms(500);
+	assert_int_equal(harness_log(lab.harness, 2).retained, 2);
+	while (harness_log(lab.harness, 1).in_sync < 34)
+		harness_set_sync(lab.harness, 1, lab.machines[1].luid, get_work(1), true);
+	assert_in_range(harness_log(lab.harness, 1).in_sync, 34, 50);
+	wait_ms(500);
+	assert_int_equal(harness_log(lab.harness, 2).retained, 1);
+	finish();
+}
+
+/* The others may have continued without the log device. Only they could tell, and they are dead. */
+static void a_log_device_is_not_trusted_after_a_quorum_of_other_nodes(void **state)
+{
+	(void)state;
+	start(DISK);
+	harness_cut_off(lab.harness, 3);
+	wait_ms(1000);
+	harness_heal(lab.harness);
+	wait_ms(3000);
+	assert_int_equal(harness_log(lab.harness, 3).in_sync, REGIONS);
+	harness_cut_off(lab.harness, 3);
+	wait_ms(1000);
+	harness_node_down(lab.harness, 1);
+	harness_node_down(lab.harness, 2);
+	harness_quorum(lab.harness, 3, QUORUM_YES);
+	wait_ms(3000);
+	assert_string_equal(harness_log(lab.harness, 3).state, "active");
+	assert_int_equal(harness_log(lab.harness, 3).in_sync, 0);
+	finish();
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -2186,6 +2229,8 @@ int main(void)
 			a_node_that_keeps_writing_the_last_region_leaves_the_resync_to_others),
 		cmocka_unit_test(marks_are_retained_until_the_resync_comes_near),
 		cmocka_unit_test(a_suspended_table_that_reconnects_does_not_stay_attached),
+		cmocka_unit_test(a_faster_resync_ends_retained_marks_further_ahead),
+		cmocka_unit_test(a_log_device_is_not_trusted_after_a_quorum_of_other_nodes),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

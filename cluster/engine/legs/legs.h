@@ -96,6 +96,11 @@ uint64_t legs_awaited_position(const struct engine *engine, const char *uuid);
 void legs_are_on_log(struct engine *engine, const char *uuid);
 /* The state is another's, so this node has not heard all that was written: it does not know what a leg missed, until it is told. */
 void legs_lost_track(struct engine *engine);
+/*
+ * A quorum that had none of these nodes may have continued without its log devices. Nobody here would know, and the devices
+ * cannot tell: legs_log_is_in_doubt() for each mirror that these nodes have.
+ */
+void legs_doubt_logs(struct engine *engine);
 /* This node has got the state: tells all daemons what is known here of legs, and how it sees them. */
 void legs_tell_others(struct engine *engine);
 /* Another daemon has got it: one tells it what is known, and each how it sees legs that are not in use. */
@@ -175,6 +180,8 @@ bool legs_is_only_one(const struct engine *engine, const char *uuid, uint32_t ta
 bool legs_may_copy(const struct engine *engine, const char *uuid, const struct logargs *table);
 /* The layout before this table's had the log in memory: the log device has missed what was marked since. */
 bool legs_log_was_in_memory(const struct engine *engine, const char *uuid, uint32_t table_id);
+/* Neither the log device nor the state is known to have all marks: the first node that attaches has everything resynced. */
+bool legs_log_is_in_doubt(const struct engine *engine, const char *uuid, uint32_t table_id);
 /* The number that the log device may still have for the devices of such a table; 0: none but the table's own. */
 uint32_t legs_former_id(const struct engine *engine, const char *uuid, uint32_t table_id);
 

@@ -83,7 +83,8 @@ struct legs_watch {
 	 */
 	uint64_t found_at, found_generation;
 	bool found_is_kept;
-	bool uncounted; /* an administrator's word changed the record, and not its epoch yet */
+	bool uncounted;    /* an administrator's word changed the record, and not its epoch yet */
+	bool log_in_doubt; /* legs_doubt_logs(), until a node attaches */
 	struct legs_unattended unattended;
 
 	/* --- this node's table --- */

@@ -427,6 +427,7 @@ void legs_table_used(struct engine *engine, const char *uuid, const struct regio
 
 	/* While nobody used the mirror there was nothing to decide. */
 	if (watch) {
+		watch->log_in_doubt = false;
 		watch->decide_ms = engine->now_ms;
 		legs_wake(engine);
 	}
@@ -451,6 +452,22 @@ void legs_table_used(struct engine *engine, const char *uuid, const struct regio
 	watch->ready_id = 0;
 	watch->change_wanted = false;
 	legs_look_at(engine, watch, engine->now_ms);
+}
+
+void legs_doubt_logs(struct engine *engine)
+{
+	for (size_t i = 0; engine->ports.look_at_legs && i < replica_log_count(engine->replica);
+	     i++) {
+		const struct regionlog *state = replica_log(engine->replica, i);
+
+		if (state->type != LOG_TYPE_DISK || !state->devices_id)
+			continue;
+		legs_need_watch(engine, state->uuid)->log_in_doubt = true;
+		node_report(engine, REPORT_WARNING,
+			    "%s: other nodes may have had quorum and continued without the log "
+			    "device: resyncing everything",
+			    node_log_name(state->uuid));
+	}
 }
 
 void legs_lost_track(struct engine *engine)

@@ -302,6 +302,14 @@ bool legs_log_was_in_memory(const struct engine *engine, const char *uuid, uint3
 	       !legs_find_record(engine, uuid)->entry.layout.log_in_memory;
 }
 
+bool legs_log_is_in_doubt(const struct engine *engine, const char *uuid, uint32_t table_id)
+{
+	const struct legs_watch *watch = legs_find_watch(engine, uuid);
+
+	return watch && watch->log_in_doubt &&
+	       (!legs_find_record(engine, uuid) || legs_are_agreed(engine, uuid, table_id));
+}
+
 bool legs_have_all(const struct engine *engine, const char *uuid, uint32_t table_id)
 {
 	return !legs_are_agreed(engine, uuid, table_id) ||

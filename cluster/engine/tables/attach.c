@@ -69,6 +69,8 @@ static void send_attach(struct engine *engine, struct locallog *log, struct inst
 	log->tables->attach_ticket = op.ticket;
 	if (legs_is_only_one(engine, log->uuid, instance->args.devices_id))
 		sync = LOG_SYNC_NONE;
+	else if (legs_log_is_in_doubt(engine, log->uuid, instance->args.devices_id))
+		sync = LOG_SYNC_FORCE;
 	else if (legs_log_was_in_memory(engine, log->uuid, instance->args.devices_id))
 		sync = sync_of_memory(engine, log);
 	op.attach.sync = sync;
