@@ -154,6 +154,26 @@ static void random_histories_agree_with_a_plain_list(void **state)
 	window_free(window);
 }
 
+static void a_window_shrinks_only_as_far_as_it_is_empty(void **state)
+{
+	struct window *window = window_new(1);
+
+	(void)state;
+	window_resize(window, 5000);
+	for (uint32_t i = 0; i < 3000; i++)
+		window_add(window, 7 * i, WINDOW_CLEARED, i);
+	window_resize(window, 10);
+	assert_int_equal(window_capacity(window), 3000);
+	assert_true(window_is_full(window));
+	for (uint32_t i = 0; i < 3000; i++) {
+		assert_oldest(window, 7 * i, i);
+		assert_true(window_remove(window, 7 * i));
+	}
+	window_resize(window, 10);
+	assert_int_equal(window_capacity(window), 10);
+	window_free(window);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -163,6 +183,7 @@ int main(void)
 		cmocka_unit_test(removing_in_the_middle_and_at_the_end_keeps_the_order),
 		cmocka_unit_test(a_window_of_one_region_works),
 		cmocka_unit_test(random_histories_agree_with_a_plain_list),
+		cmocka_unit_test(a_window_shrinks_only_as_far_as_it_is_empty),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

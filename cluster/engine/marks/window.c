@@ -7,7 +7,8 @@
 
 #include "common/memory.h"
 
-#define NO_SLOT UINT32_MAX
+#define NO_SLOT     UINT32_MAX
+#define FIRST_SLOTS 4
 
 struct slot {
 	uint32_t region;
@@ -19,29 +20,48 @@ struct slot {
 
 struct window {
 	uint32_t capacity, count;
-	uint32_t mask;
+	uint32_t slot_count; /* a power of two; there are twice as many buckets */
 	uint32_t oldest, newest, free;
 	uint32_t *buckets;
-	struct slot slots[];
+	struct slot *slots;
 };
 
-struct window *window_new(uint32_t capacity)
+static uint32_t *bucket_of(const struct window *window, uint32_t region)
 {
-	struct window *window = memory_new(1, sizeof(*window) + capacity * sizeof(struct slot));
-	uint32_t buckets = 1;
+	return &window->buckets[(region * 2654435769U >> 7) & (2 * window->slot_count - 1)];
+}
 
-	while (buckets < 2 * capacity)
-		buckets *= 2;
-	window->capacity = capacity;
-	window->mask = buckets - 1;
-	window->buckets = memory_new(buckets, sizeof(uint32_t));
-	for (uint32_t i = 0; i < buckets; i++)
+static void chain(struct window *window, uint32_t index)
+{
+	uint32_t *bucket = bucket_of(window, window->slots[index].region);
+
+	window->slots[index].chain = *bucket;
+	*bucket = index;
+}
+
+static void grow(struct window *window, uint32_t slot_count)
+{
+	assert(window->count == window->slot_count);
+	window->slot_count = slot_count;
+	window->slots = memory_resize(window->slots, slot_count * sizeof(struct slot));
+	window->buckets = memory_resize(window->buckets, sizeof(uint32_t) * 2 * slot_count);
+	for (uint32_t i = 0; i < 2 * slot_count; i++)
 		window->buckets[i] = NO_SLOT;
-	window->oldest = window->newest = window->free = NO_SLOT;
-	for (uint32_t i = 0; i < capacity; i++) {
+	for (uint32_t i = 0; i < window->count; i++)
+		chain(window, i);
+	for (uint32_t i = window->count; i < slot_count; i++) {
 		window->slots[i].older = window->free;
 		window->free = i;
 	}
+}
+
+struct window *window_new(uint32_t capacity)
+{
+	struct window *window = memory_new(1, sizeof(*window));
+
+	window->capacity = capacity;
+	window->oldest = window->newest = window->free = NO_SLOT;
+	grow(window, FIRST_SLOTS);
 	return window;
 }
 
@@ -49,13 +69,19 @@ void window_free(struct window *window)
 {
 	if (!window)
 		return;
+	free(window->slots);
 	free(window->buckets);
 	free(window);
 }
 
-static uint32_t *bucket_of(const struct window *window, uint32_t region)
+uint32_t window_capacity(const struct window *window)
 {
-	return &window->buckets[(region * 2654435769U >> 7) & window->mask];
+	return window->capacity;
+}
+
+void window_resize(struct window *window, uint32_t capacity)
+{
+	window->capacity = capacity > window->count ? capacity : window->count;
 }
 
 static uint32_t find(const struct window *window, uint32_t region)
@@ -69,19 +95,19 @@ static uint32_t find(const struct window *window, uint32_t region)
 
 void window_add(struct window *window, uint32_t region, enum window_place place, uint64_t now_ms)
 {
-	uint32_t index = window->free;
-	uint32_t *bucket = bucket_of(window, region);
-	struct slot *slot = &window->slots[index];
+	uint32_t index;
 
-	assert(index != NO_SLOT && find(window, region) == NO_SLOT);
-	window->free = slot->older;
-	*slot = (struct slot){.region = region,
-			      .older = window->newest,
-			      .newer = NO_SLOT,
-			      .chain = *bucket,
-			      .since_ms = now_ms,
-			      .place = place};
-	*bucket = index;
+	assert(!window_is_full(window) && find(window, region) == NO_SLOT);
+	if (window->free == NO_SLOT)
+		grow(window, 2 * window->slot_count);
+	index = window->free;
+	window->free = window->slots[index].older;
+	window->slots[index] = (struct slot){.region = region,
+					     .older = window->newest,
+					     .newer = NO_SLOT,
+					     .since_ms = now_ms,
+					     .place = place};
+	chain(window, index);
 	if (window->newest != NO_SLOT)
 		window->slots[window->newest].newer = index;
 	else
@@ -129,7 +155,7 @@ bool window_contains(const struct window *window, uint32_t region)
 
 bool window_is_full(const struct window *window)
 {
-	return window->free == NO_SLOT;
+	return window->count == window->capacity;
 }
 
 uint32_t window_count(const struct window *window)

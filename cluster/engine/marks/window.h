@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The activity window: regions whose mark is kept after the kernel cleared
- * them, or made before it asks, oldest first out. Fixed memory, no allocation after window_new.
+ * them, or made before it asks, oldest first out. It allocates only when it has more regions than ever before.
  */
 #ifndef CLOGD_CLUSTER_WINDOW_H
 #define CLOGD_CLUSTER_WINDOW_H
@@ -20,8 +20,11 @@ enum window_place {
 	WINDOW_AHEAD, /* not written yet */
 };
 
-struct window *window_new(uint32_t capacity); /* at least 1 */
+struct window *window_new(uint32_t capacity);
 void window_free(struct window *window);
+uint32_t window_capacity(const struct window *window);
+/* It does not shrink below the number of regions that it has. */
+void window_resize(struct window *window, uint32_t capacity);
 /* Adds a region as the newest; it must not be in, and the window must not be full. */
 void window_add(struct window *window, uint32_t region, enum window_place place, uint64_t now_ms);
 /* Returns the place that it had. */
