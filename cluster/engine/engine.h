@@ -163,6 +163,7 @@ struct engine_log_status {
 	uint64_t in_sync;
 	uint64_t dirty;           /* marked anywhere, retained included */
 	uint64_t retained;        /* of this node */
+	uint32_t window_regions;  /* how many it may retain */
 	const uint32_t *attached; /* node ids, ascending */
 	size_t attached_count;
 	uint32_t writer;      /* 0: none */

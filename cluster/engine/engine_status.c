@@ -240,6 +240,7 @@ static void describe_local(const struct engine *engine, const struct locallog *l
 		}
 	}
 	status->retained = marks_retained_count(log);
+	status->window_regions = marks_window_regions(log);
 	status->resting = log->resting;
 	status->resync_rate = trend_bytes_per_second(engine, log);
 	status->changing_ms = trend_changing_ms(engine, log);

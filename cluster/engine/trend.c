@@ -28,6 +28,8 @@ static void follow_sync(const struct engine *engine, struct locallog *log)
 		moments[0] = moments[1] = now;
 	if (now.ms < moments[1].ms + PERIOD_MS)
 		return;
+	if (now.in_sync > moments[1].in_sync)
+		log->trend.last_rate = trend_bytes_per_second(engine, log);
 	moments[0] = moments[1];
 	moments[1] = now;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* For the status: how fast a log gets in sync, and since when it is not as it should be. */
+/* For the status and the window: how fast a log gets in sync, and since when it is not as it should be. */
 #ifndef CLOGD_CLUSTER_TREND_H
 #define CLOGD_CLUSTER_TREND_H
 

@@ -278,6 +278,42 @@ static void writes_that_are_scattered_over_a_part_share_messages(void **state)
 	harness_end(harness);
 }
 
+static void the_window_is_as_large_as_a_resync_is_fast(void **state)
+{
+	struct engine_settings settings;
+	struct harness *harness;
+
+	(void)state;
+	engine_settings_init(&settings);
+	settings.window_regions = 4;
+	settings.crash_resync_ms = 2000;
+	settings.hold_ms = 60000;
+	settings.mark_ahead_regions = 0;
+	settings.recovery_batch = 1;
+	harness = harness_new(2, &settings);
+	harness_activate(harness, 1, LUID, LONG_DISK);
+	harness_activate(harness, 2, LUID, LONG_DISK);
+	harness_advance(harness, 500);
+	/* 200 MiB */
+	assert_int_equal(harness_log(harness, 1).window_regions, 400);
+	for (uint64_t region = 0; region < 400; region++) {
+		harness_mark_flush(harness, 1, LUID, region);
+		harness_clear(harness, 1, LUID, region);
+		harness_mark_flush(harness, 2, LUID, 1000 + region);
+	}
+	assert_int_equal(retained(harness, 1), 400);
+	harness_node_down(harness, 2);
+	harness_run(harness);
+	/* Ten regions a second. */
+	for (int i = 0; i < 70; i++) {
+		harness_set_sync(harness, 1, LUID, harness_get_work(harness, 1, LUID), true);
+		harness_advance(harness, 100);
+	}
+	assert_in_range(harness_log(harness, 1).window_regions, 18, 22);
+	assert_in_range(retained(harness, 1), 18, 22);
+	harness_end(harness);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -292,6 +328,7 @@ int main(void)
 		cmocka_unit_test(streams_with_a_full_window_wait_for_no_message),
 		cmocka_unit_test(a_big_full_window_makes_room_in_more_than_one_message),
 		cmocka_unit_test(writes_that_are_scattered_over_a_part_share_messages),
+		cmocka_unit_test(the_window_is_as_large_as_a_resync_is_fast),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

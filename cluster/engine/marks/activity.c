@@ -59,7 +59,7 @@ static void stage_ahead(struct locallog *log, uint64_t first, uint64_t end)
 
 static void stage_neighbours(struct engine *engine, struct locallog *log, uint32_t region)
 {
-	uint32_t most = engine->settings.window_regions / NEIGHBOURS_SHARE;
+	uint32_t most = window_capacity(log->marks->window) / NEIGHBOURS_SHARE;
 	uint64_t first, end;
 
 	if (most > engine->settings.mark_ahead_regions)
@@ -76,7 +76,7 @@ static void mark(struct engine *engine, struct locallog *log, uint32_t region)
 	/* A region that was marked ahead stays in the window until it is written; meanwhile as many come in behind it. */
 	const struct stream_limits limits = {
 		.each = engine->settings.mark_ahead_regions,
-		.all = engine->settings.window_regions / 8 * 3,
+		.all = window_capacity(log->marks->window) / 8 * 3,
 	};
 	enum window_place place = window_remove(log->marks->window, region);
 	uint64_t first, end;
@@ -128,7 +128,7 @@ static bool worth_marking_ahead(const struct engine *engine, const struct locall
  */
 static void add_ahead(struct engine *engine, struct locallog *log, struct wire_op *op)
 {
-	uint32_t most = engine->settings.window_regions / 2;
+	uint32_t most = window_capacity(log->marks->window) / 2;
 	uint64_t wanted = regionset_count(log->marks->staged_ahead);
 	struct clears clears = {0};
 

@@ -17,7 +17,7 @@ struct marks *marks_new(uint32_t window_regions)
 	marks->staged = regionset_new();
 	marks->staged_ahead = regionset_new();
 	marks->unsettled = regionset_new();
-	marks->window = window_new(window_regions ? window_regions : 1);
+	marks->window = window_new(window_regions);
 	neighbours_init(&marks->neighbours);
 	marks->resync_front = REGION_NONE;
 	unflushed_init(&marks->unflushed);
@@ -209,6 +209,11 @@ bool marks_has_inherited(const struct locallog *log)
 bool marks_is_held(const struct locallog *log, uint32_t region)
 {
 	return heldset_contains(&log->marks->kernel_marked, region);
+}
+
+uint32_t marks_window_regions(const struct locallog *log)
+{
+	return window_capacity(log->marks->window);
 }
 
 uint64_t marks_retained_count(const struct locallog *log)

@@ -65,6 +65,8 @@ void marks_declare_missed(struct engine *engine, struct locallog *log);
 bool marks_has_inherited(const struct locallog *log);
 bool marks_is_held(const struct locallog *log, uint32_t region); /* by its kernel */
 uint64_t marks_retained_count(const struct locallog *log);
+/* How many regions may be retained now. */
+uint32_t marks_window_regions(const struct locallog *log);
 /* Nothing here waits for time to pass. */
 bool marks_may_rest(const struct locallog *log);
 

@@ -17,6 +17,8 @@
 
 /* So many regions before a resync are not retained, even if it stands still. */
 #define RESYNC_LEAD 16
+/* Bytes per second, until this daemon has seen a resync: a hard disk. */
+#define ASSUMED_RESYNC_RATE (100ULL << 20)
 
 static void give_back(struct locallog *log, struct clears *clears, uint32_t region)
 {
@@ -50,12 +52,11 @@ static bool others_copy(const struct engine *engine, const struct regionlog *sta
 }
 
 /* How many regions the resync may copy until the next call: more than since the last one, so that it can gain speed. */
-static uint64_t measure_resync_lead(const struct engine *engine, struct marks *marks,
-				    const struct regionlog *state)
+static uint64_t measure_resync_lead(struct marks *marks, const struct regionlog *state)
 {
 	uint64_t left = state ? regionset_count(state->unsynced) : 0;
 	uint64_t copied = marks->resync_left > left ? marks->resync_left - left : 0;
-	uint64_t most = engine->settings.window_regions;
+	uint64_t most = window_capacity(marks->window);
 
 	marks->resync_left = left;
 	return RESYNC_LEAD + (copied < most ? copied : most);
@@ -129,7 +130,7 @@ static void take_oldest(struct engine *engine, struct locallog *log, struct clea
 void retained_make_room(struct engine *engine, struct locallog *log, struct clears *clears,
 			uint32_t wanted)
 {
-	uint32_t capacity = engine->settings.window_regions;
+	uint32_t capacity = window_capacity(log->marks->window);
 	uint32_t keep = capacity - capacity / 8 - 1;
 
 	if (window_count(log->marks->window) + wanted <= capacity)
@@ -195,6 +196,21 @@ static bool may_let_go(const struct engine *engine, const struct locallog *log)
 	return !node_is_frozen(engine) && log->active && log->active->state == INSTANCE_ACTIVE;
 }
 
+/* As large as the settings allow, at the speed of the last resync. */
+static void fit_window(struct engine *engine, struct locallog *log, struct clears *clears)
+{
+	uint64_t rate = log->trend.last_rate ? log->trend.last_rate : ASSUMED_RESYNC_RATE;
+	uint64_t sectors = rate / 512 * engine->settings.crash_resync_ms / 1000;
+	uint64_t regions = sectors / log->active->args.region_size_sectors;
+
+	if (regions < engine->settings.window_regions || engine->settings.window_regions == 0)
+		regions = engine->settings.window_regions;
+	if (regions > ENGINE_WINDOW_MAX)
+		regions = ENGINE_WINDOW_MAX;
+	take_oldest(engine, log, clears, (uint32_t)regions, UINT64_MAX);
+	window_resize(log->marks->window, (uint32_t)regions);
+}
+
 void retained_let_go(struct engine *engine, struct locallog *log, bool everything)
 {
 	const struct regionlog *state = locallog_state(engine, log);
@@ -202,12 +218,13 @@ void retained_let_go(struct engine *engine, struct locallog *log, bool everythin
 
 	if (!may_let_go(engine, log))
 		return;
+	fit_window(engine, log, &clears);
 	if (everything)
 		take_oldest(engine, log, &clears, 0, UINT64_MAX);
 	else if (retained_deadline(engine, log) <= engine->now_ms)
 		retained_take_old(engine, log, &clears);
-	log->marks->resync_front = find_resync_front(
-		engine, log, state, measure_resync_lead(engine, log->marks, state));
+	log->marks->resync_front =
+		find_resync_front(engine, log, state, measure_resync_lead(log->marks, state));
 	/* Somebody waits to copy what is out of sync: that is let go at once. */
 	for (uint64_t wanted = state && window_count(log->marks->window)
 				       ? regionset_next(state->unsynced, 0)

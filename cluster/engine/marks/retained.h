@@ -29,7 +29,7 @@ void retained_make_room(struct engine *engine, struct locallog *log, struct clea
 			uint32_t wanted);
 /* What is older than the hold time: for a message that is sent anyway. */
 void retained_take_old(struct engine *engine, struct locallog *log, struct clears *clears);
-/* What others wait to copy and, when it is time, what is older than the hold time; or all. */
+/* What others wait to copy, what no longer fits and, when it is time, what is older than the hold time; or all. */
 void retained_let_go(struct engine *engine, struct locallog *log, bool everything);
 /*
  * This node has copied these regions, and reports it with its next message: until the legs are flushed they are marked, so

@@ -185,10 +185,11 @@ struct locallog {
 	struct {
 		struct moment {
 			uint64_t ms;
-			uint64_t in_sync;    /* regions */
-		} moments[2];                /* the older one first; ms 0: there is none */
-		uint64_t changing_since_ms;  /* its legs; 0: they are not */
-		bool had_log_device;         /* since this daemon uses the log */
+			uint64_t in_sync;   /* regions */
+		} moments[2];               /* the older one first; ms 0: there is none */
+		uint64_t last_rate;         /* of a resync, in bytes per second; 0: none was seen */
+		uint64_t changing_since_ms; /* its legs; 0: they are not */
+		bool had_log_device;        /* since this daemon uses the log */
 		uint64_t in_memory_since_ms; /* 0: it is not, or was before */
 	} trend;
 

@@ -192,11 +192,14 @@ struct engine_ports {
 	void (*met)(void *context, const uint32_t *nodes, size_t count);
 };
 
+#define ENGINE_WINDOW_MAX (1U << 20) /* regions */
+
 struct engine_settings {
 	uint32_t node; /* own id, not 0 */
 	/* differs between two starts of a daemon (join ids are drawn from it) */
 	uint64_t join_seed;
 	uint32_t window_regions;     /* retained marks a log and node: 0 retains nothing */
+	uint32_t crash_resync_ms;    /* or more, as many as are resynced in this time */
 	uint32_t hold_ms;            /* a retained mark is let go after this */
 	uint32_t mark_ahead_regions; /* 0: none */
 	uint32_t recovery_batch;     /* regions handed out at once, 1 .. 1024 */

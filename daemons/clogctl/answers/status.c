@@ -158,6 +158,7 @@ static void parse_log(struct json_object *object, struct log_status *log)
 		.in_sync = json_number(object, "in_sync"),
 		.dirty = json_number(object, "dirty"),
 		.retained = json_number(object, "retained"),
+		.window_regions = json_number(object, "window"),
 		.writer = json_number(object, "writer"),
 		.attached = parse_ids(json_member(object, "attached")),
 		.lost = parse_ids(json_member(object, "lost")),

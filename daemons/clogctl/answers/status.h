@@ -75,7 +75,8 @@ struct log_status {
 	uint64_t in_sync;
 	uint64_t dirty;
 	uint64_t retained;
-	uint64_t writer; /* node; 0: none */
+	uint64_t window_regions; /* 0: as the node's */
+	uint64_t writer;         /* node; 0: none */
 	struct id_list attached;
 	struct id_list lost;    /* dead nodes that wait to be fenced */
 	struct id_list unheard; /* nodes whose kernels may hold marks that no clogd knows */

@@ -152,7 +152,7 @@ static void print_window(const struct node_status *node, const struct log_status
 		return;
 	}
 	text_append(text, sizeof(text), "%" PRIu64 " on this node; up to ", log->retained);
-	append_regions(text, log, node->window_regions);
+	append_regions(text, log, log->window_regions ? log->window_regions : node->window_regions);
 	text_append(text, sizeof(text),
 		    " stay dirty for %" PRIu64 ".%" PRIu64 " s after their last write",
 		    node->hold_ms / 1000, node->hold_ms % 1000 / 100);

@@ -50,6 +50,7 @@ static struct json_object *make_settings(const struct engine_settings *settings)
 
 	json_add_number(object, "window", settings->window_regions);
 	json_add_number(object, "hold_ms", settings->hold_ms);
+	json_add_number(object, "crash_resync_ms", settings->crash_resync_ms);
 	json_add_number(object, "mark_ahead", settings->mark_ahead_regions);
 	json_add_number(object, "recovery_batch", settings->recovery_batch);
 	json_add_number(object, "resync_limit", settings->resync_limit);
@@ -242,6 +243,7 @@ static void add_log(void *context, const struct engine_log_status *log)
 	json_add_number(object, "in_sync", log->in_sync);
 	json_add_number(object, "dirty", log->dirty);
 	json_add_number(object, "retained", log->retained);
+	json_add_number(object, "window", log->window_regions);
 	json_add_ids(object, "active_on", log->attached, log->attached_count);
 	json_add_number(object, "log_writer", log->writer);
 	json_add_number(object, "device_set", log->devices_id);
