@@ -10,7 +10,7 @@
 #include "common/memory.h"
 
 #define IDLE_SECONDS 10                   /* a thread without work ends after this */
-#define FAREWELL_NS  (200L * 1000 * 1000) /* and gets this long to end when all is over */
+#define FAREWELL_NS  (200L * 1000 * 1000) /* and a run gets this long to end when all is over */
 #define SECOND_NS    1000000000L
 
 struct thread {
@@ -26,6 +26,7 @@ struct workers {
 	int descriptor;
 	unsigned threads;
 	unsigned idle;
+	unsigned running; /* threads in a run, which may never return */
 	bool closing;
 	struct thread *ended;     /* to be joined */
 	struct lane *ready_first; /* lanes with work and no thread */
@@ -98,6 +99,9 @@ void workers_free(struct workers *workers)
 	pthread_cond_broadcast(&workers->wake);
 	while (workers->threads && !error)
 		error = pthread_cond_timedwait(&workers->left, &workers->lock, &until);
+	/* The others only lack a processor, however long that takes. */
+	while (workers->threads > workers->running)
+		pthread_cond_wait(&workers->left, &workers->lock);
 	all_left = workers->threads == 0;
 	pthread_mutex_unlock(&workers->lock);
 	if (!all_left)
@@ -147,9 +151,11 @@ static void run_lane(struct workers *workers, struct lane *lane)
 		struct work *work = lane->first;
 
 		lane->first = work->next;
+		workers->running++;
 		pthread_mutex_unlock(&workers->lock);
 		work->run(work);
 		pthread_mutex_lock(&workers->lock);
+		workers->running--;
 		/* The lane may be gone once its last work is reported. */
 		if (!lane->first)
 			lane->busy = false;

@@ -32,7 +32,10 @@ struct lane {
 
 /* NULL, with errno set, when the system has no descriptor to give. */
 struct workers *workers_new(void);
-/* Waits a moment for threads to end; one that is stuck in the kernel keeps what it needs. */
+/*
+ * Ends the threads. For a `run` it waits only a moment: one that is stuck in the
+ * kernel keeps what it needs.
+ */
 void workers_free(struct workers *workers);
 
 int workers_descriptor(const struct workers *workers);

@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The end of the threads for what may block. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <pthread.h>
+#include <semaphore.h>
+#include <signal.h>
+#include <unistd.h>
+
+#include "daemons/clogd/process/workers.h"
+
+#define DELAY_MS 600 /* longer than a run is waited for */
+
+static pthread_t worker;
+static sem_t is_delayed;
+
+static void note_thread(struct work *work)
+{
+	(void)work;
+	worker = pthread_self();
+}
+
+static void do_nothing(struct work *work)
+{
+	(void)work;
+}
+
+static void delay(int number)
+{
+	(void)number;
+	sem_post(&is_delayed);
+	poll(NULL, 0, DELAY_MS);
+}
+
+/* On a busy machine, a thread may get no processor for a long time. */
+static void an_idle_thread_is_waited_for_however_late_it_is(void **state)
+{
+	struct workers *workers = workers_new();
+	struct pollfd polled = {.fd = workers_descriptor(workers), .events = POLLIN};
+	struct work work = {.run = note_thread, .done = do_nothing};
+	struct sigaction action = {.sa_handler = delay};
+	struct lane lane = {0};
+
+	(void)state;
+	assert_int_equal(sem_init(&is_delayed, 0, 0), 0);
+	assert_int_equal(sigaction(SIGUSR1, &action, NULL), 0);
+	workers_submit(workers, &lane, &work);
+	assert_int_equal(poll(&polled, 1, -1), 1);
+	workers_dispatch(workers);
+	assert_int_equal(pthread_kill(worker, SIGUSR1), 0);
+	assert_int_equal(sem_wait(&is_delayed), 0);
+
+	workers_free(workers);
+	/* It is closed last, and only if no thread is left. */
+	assert_int_equal(fcntl(polled.fd, F_GETFD), -1);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(an_idle_thread_is_waited_for_however_late_it_is),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
