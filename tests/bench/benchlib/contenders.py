@@ -7,6 +7,7 @@ from lablib.clustered import ClusterMirror, wait_until
 from lablib.legs import LEGS, start_daemon
 from lablib.node import Node
 from lablib.programs.cmirrord import Cmirrord
+from lablib.programs.dm import UDEVLESS
 from lablib.programs.gfs2 import CLUSTER
 from lablib.programs.kernel_module import load_module
 
@@ -23,10 +24,18 @@ def make_legs(node: Node, write_ms: int) -> None:
             node.dm_linear(f"bench-{leg}", leg)
 
 
+def make_wide_legs(node: Node, size_mb: int) -> None:
+    """Larger than memory: only the beginning, where Cluster MD has its bitmaps, keeps what is written."""
+    for leg in LEGS:
+        kept = node.device_sectors(leg)
+        table = f"0 {kept} linear {node.device(leg)} 0\n{kept} {size_mb * 2048 - kept} zero"
+        node.run(f"echo '{table}' | dmsetup create {UDEVLESS} bench-{leg} && dmsetup mknodes bench-{leg}")
+
+
 def remove_legs(node: Node) -> None:
     """After the mirror: clogd removes what it had put below it some seconds later."""
     for path in PATHS:
-        remove = f"dmsetup remove --noudevsync --noudevrules {path} && rm -f {path}"
+        remove = f"dmsetup remove {UDEVLESS} {path} && rm -f {path}"
         wait_until(lambda command=remove: node.run(command, check=False).status == 0, f"{path} is not in use", 60)
 
 
@@ -35,7 +44,7 @@ class Contender:
     label = ""
     idents: Sequence[int] = (1, 2, 3)   # of the nodes that have the mirror
     goes_on_without_a_leg = True        # with no help
-    limits_resync = False
+    parts: Sequence[str] = ("hot", "wide", "copying")   # of contest.PARTS, in which it is measured
     path = "/dev/mapper/m"
     # Ends when the resync does. One process: to start one for each look would take the node's processor from the writers.
     wait_command = "dmsetup wait m 0"
@@ -75,7 +84,10 @@ class CoreLog(Contender):
 
 class Clogd(Contender):
     name, label = "clogd", "clogd"
-    limits_resync = True
+    parts: Sequence[str] = (*Contender.parts, "neighbor")
+    options = ""
+    log = "clustered-disk"
+    region_sectors = 1024
     kernel_log = "userspace"
     mirrors = 0
 
@@ -84,7 +96,7 @@ class Clogd(Contender):
         self.wait_command = f"{lab.binary('clogctl')} watch --until-in-sync --interval 0.5 m"
 
     def start(self) -> None:
-        self.lab.each(start_daemon, self.nodes)
+        self.lab.each(lambda node: start_daemon(node, options=self.options), self.nodes)
 
     def stop(self) -> None:
         self.lab.each(lambda node: node.check_clogd(), self.nodes)
@@ -93,6 +105,7 @@ class Clogd(Contender):
         Clogd.mirrors += 1      # each a new one, so that nothing is known of it
         words = ["nosync"] if in_sync else []
         self.mirror = ClusterMirror(self.lab, uuid=f"bench-{self.mirrors}", legs=PATHS, kernel_log=self.kernel_log,
+                                    log=self.log, region_size=self.region_sectors,
                                     words=[*words, f"devices:{self.mirrors}"]).create()
 
     def is_in_sync(self) -> bool:
@@ -102,12 +115,28 @@ class Clogd(Contender):
 
 class ClogdWithModule(Clogd):
     name, label = "module", "clogd with dm-log-clogd"
-    limits_resync = False           # as above
+    parts = Contender.parts
     kernel_log = "clogd"
 
     def start(self) -> None:
         load_module(self.lab, self.nodes)
         super().start()
+
+
+class ClogdWithoutLogDevice(Clogd):
+    """A first write waits for one message only: no other way to write the log device could be faster."""
+    name, label, parts = "memory", "clogd, log in memory", ("wide",)
+    log = "clustered-core"
+
+
+class ClogdWithLargeWindow(Clogd):
+    name, label, parts = "window", "clogd, crash-resync = hold = 60s", ("wide",)
+    options = "--crash-resync 60s --hold 60s"
+
+
+class ClogdWithLargeRegions(ClogdWithModule):
+    name, label, parts = "regions", "clogd with dm-log-clogd, regions of 128 MiB", ("wide",)
+    region_sectors = 128 * 2048
 
 
 class OldCmirrord(Contender):
@@ -157,4 +186,5 @@ class ClusterMd(Contender):
             self.nodes[0].run(f"mdadm --zero-superblock {path}", check=False)     # a leg that has failed keeps it
 
 
-CONTENDERS = (CoreLog, Clogd, ClogdWithModule, ClusterMd, OldCmirrord)
+CONTENDERS = (CoreLog, Clogd, ClogdWithModule, ClogdWithoutLogDevice, ClogdWithLargeWindow, ClogdWithLargeRegions,
+              ClusterMd, OldCmirrord)

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Random 4 KiB writes to cluster mirrors: in sync, during a complete resync, and with a leg missing."""
+"""4 KiB reads and writes of cluster mirrors: in sync, during a complete resync, and with a leg missing."""
+import math
 import time
 from dataclasses import dataclass, field
 from typing import Callable, Sequence
@@ -9,58 +10,38 @@ from lablib.clustered import ClusterMirror
 from lablib.host.errors import LabError
 from lablib.legs import LEGS
 
-from .contenders import Contender, make_legs, remove_legs
+from .contenders import Contender, make_legs, make_wide_legs, remove_legs
 from .neighbor import LIMITS, Neighbors
+from .reference import create_reference, remove_reference
 from .report import middle, spread, table
+from .writers import Load, PausedWriters, PreparedWriters, Writers
 
 LEG_MB = 1024
 DISKS = {"leg0": f"{LEG_MB}M", "leg1": f"{LEG_MB}M", "log": "1M"}
 HOT_MB = 20             # of each node, its own
+WIDE_GB = (4, 100)      # the same
+WARM_S = 1              # not counted: first writes are another matter
+TURN_S = 0.25           # of a mirror, and of the reference; shorter than any mirror retains marks
 WRITE_MS = 10           # of the legs that are copied: as slow as disks, so that it takes a while
 COPY_TIMEOUT_S = 180
 SETTLE_S = 10           # after a leg has failed
 
-
-@dataclass(frozen=True)
-class Load:
-    nodes: int
-    jobs: int
-
-    @property
-    def name(self) -> str:
-        return f"{self.nodes} node{'s' if self.nodes > 1 else ''} x {self.jobs}"
-
-
-# What is written all the time, writes during a resync, and writes during that of another mirror on the same disks.
-PARTS = ("hot", "copying", "neighbor")
+# What is used all the time, scattered writes, writes during a resync, and during that of another mirror on the same disks.
+PARTS = ("hot", "wide", "copying", "neighbor")
 LOADS = (Load(1, 1), Load(1, 8), Load(3, 1), Load(3, 8))
+SEQUENTIAL = (Load(1, 1, "write"), Load(1, 8, "write"))
+READING = (Load(1, 1, "randread"), Load(1, 8, "randread"))
+LEAST_AND_MOST = (LOADS[0], LOADS[-1])
 
 
 @dataclass
 class Results:
-    """cells[what][contender][load] has a figure for each round."""
+    """cells[what][contender][load] has a figure for each round, or for each turn of each."""
     cells: dict[str, dict[str, dict[str, list[float]]]] = field(default_factory=dict)
     left_out: dict[str, str] = field(default_factory=dict)
 
     def add(self, what: str, contender: Contender, load: str, value: float) -> None:
         self.cells.setdefault(what, {}).setdefault(contender.label, {}).setdefault(load, []).append(value)
-
-
-class Writers:
-    """Each node has a part of the mirror: nobody says which of two writes to one block at one time is the last."""
-
-    def __init__(self, contender: Contender | ClusterMirror, load: Load, size_mb: int, runtime_s: float) -> None:
-        self.handles = [node.start_fio(contender.path, rw="randwrite", numjobs=load.jobs, thread=1, norandommap=1,
-                                       offset=f"{place * size_mb}M", size=f"{size_mb}M", runtime=runtime_s)
-                        for place, node in enumerate(contender.nodes[:load.nodes])]
-
-    def end(self, early: bool = False) -> tuple[float, float]:
-        """Writes per second of all, and the 99th percentile in ms of the node that has it worst."""
-        results = [handle.stop(60) if early else handle.wait() for handle in self.handles]
-        assert not any(result.error for result in results), "a write failed"
-        writes = [result.job["write"] for result in results]
-        return (sum(write["iops"] for write in writes),
-                max(write["clat_ns"]["percentile"]["99.000000"] for write in writes) / 1e6)
 
 
 class Contest:
@@ -80,40 +61,67 @@ class Contest:
         return self.results
 
     def _run_one(self, contender: Contender) -> None:
+        parts = set(self.parts) & set(contender.parts)
+        if not parts:
+            return
         try:
             contender.start()
         except LabError as error:
             self.results.left_out[contender.name] = str(error)
             return
-        if "hot" in self.parts:
+        if "hot" in parts:
             self._write_hot_data(contender)
-        if "copying" in self.parts:
+        if "wide" in parts:
+            self._write_widely(contender)
+        if "copying" in parts:
             self._write_while_copying(contender)
-        if "neighbor" in self.parts and contender.limits_resync:
+        if "neighbor" in parts:
             self._write_beside_a_resync(contender)
         contender.stop()
         self.say(f"{contender.label} is done")
 
     @staticmethod
-    def _loads(contender: Contender) -> list[Load]:
-        return [load for load in LOADS if load.nodes <= len(contender.nodes)]
+    def _loads(contender: Contender, loads: Sequence[Load] = LOADS) -> list[Load]:
+        return [load for load in loads if load.nodes <= len(contender.nodes)]
 
-    def _measure(self, what: str, contender: Contender, size_mb: int) -> None:
-        for load in self._loads(contender):
-            Writers(contender, load, size_mb, 1).end()      # first writes are another matter
-            writes, late_ms = Writers(contender, load, size_mb, self.seconds).end()
+    def _measure(self, what: str, contender: Contender, size_mb: int, loads: Sequence[Load] = LOADS) -> None:
+        for load in self._loads(contender, loads):
+            writes, late_ms = Writers(contender, load, size_mb, self.seconds, WARM_S).end()
             self.results.add(f"{what}: writes per second", contender, load.name, writes)
             self.results.add(f"{what}: 99th percentile, ms", contender, load.name, late_ms)
+
+    def _take_turns(self, what: str, contender: Contender, reference: ClusterMirror, loads: Sequence[Load]) -> None:
+        for load in self._loads(contender, loads):
+            other = PausedWriters(reference, load, HOT_MB)
+            own = PausedWriters(contender, load, HOT_MB)
+            for _ in range(math.ceil(self.seconds / TURN_S)):
+                done = own.turn(TURN_S)
+                self.results.add(f"{what}, core log = 1", contender, load.name, done / other.turn(TURN_S))
+                self.results.add(f"{what} per second", contender, load.name, done)
+            own.stop()
+            other.stop()
 
     def _write_hot_data(self, contender: Contender) -> None:
         self.lab.each(lambda node: make_legs(node, 0), contender.nodes)
         contender.create(in_sync=True)
-        self._measure("in sync", contender, HOT_MB)
+        reference = create_reference(self.lab)
+        self._take_turns("random writes", contender, reference, LOADS)
+        self._take_turns("sequential writes", contender, reference, SEQUENTIAL)
+        self._take_turns("random reads", contender, reference, READING)
         if contender.goes_on_without_a_leg:
             writers = Writers(contender, LOADS[-1], HOT_MB, SETTLE_S)
             self.lab.each(lambda node: node.dm_fail(f"bench-{LEGS[1]}"), contender.nodes)
             writers.end()
-            self._measure("a leg is missing", contender, HOT_MB)
+            self._take_turns("without a leg: random writes", contender, reference, LEAST_AND_MOST)
+        remove_reference(reference)
+        self._remove(contender)
+
+    def _write_widely(self, contender: Contender) -> None:
+        size_mb = self.lab.node_count * max(WIDE_GB) * 1024 + LEG_MB
+        self.lab.each(lambda node: make_wide_legs(node, size_mb), contender.nodes)
+        contender.create(in_sync=True)
+        for gigabytes in WIDE_GB:
+            self._measure(f"across {gigabytes} GB", contender, gigabytes * 1024, LEAST_AND_MOST)
         self._remove(contender)
 
     def _remove(self, contender: Contender) -> None:
@@ -145,15 +153,18 @@ class Contest:
     def _copy(self, contender: Contender, load: Load | None = None, part_mb: int = 0) -> float:
         """Seconds for all of it."""
         self.lab.each(lambda node: make_legs(node, WRITE_MS), contender.nodes)
+        writers = PreparedWriters(contender, load, part_mb, 2 * COPY_TIMEOUT_S) if load else None
         begun = time.monotonic()
         contender.create(in_sync=False)
-        writers = Writers(contender, load, part_mb, 2 * COPY_TIMEOUT_S) if load else None
+        if writers:
+            writers.begin()
         contender.nodes[0].run(f"timeout {COPY_TIMEOUT_S} {contender.wait_command}", timeout=2 * COPY_TIMEOUT_S, check=False)
         seconds = time.monotonic() - begun
         if load and writers:
             writes, late_ms = writers.end(early=True)
             self.results.add("slow legs, resync: writes per second", contender, load.name, writes)
             self.results.add("slow legs, resync: 99th percentile, ms", contender, load.name, late_ms)
+            self.results.add("slow legs, resync: all nodes wrote for, s", contender, load.name, writers.least_runtime_s)
         assert seconds >= COPY_TIMEOUT_S or contender.is_in_sync(), f"`{contender.wait_command}` ended before the resync"
         self._remove(contender)
         return seconds

@@ -22,8 +22,8 @@ def lasting_state(node: Node) -> str:
     return directory
 
 
-def start_daemon(node: Node, state: Callable[[Node], str] = passing_state) -> None:
-    node.start_clogd("--replace-legs on", env=f"STATE_DIRECTORY={state(node)}")
+def start_daemon(node: Node, state: Callable[[Node], str] = passing_state, options: str = "") -> None:
+    node.start_clogd(f"--replace-legs on {options}", env=f"STATE_DIRECTORY={state(node)}")
 
 
 def start_daemons_anew(lab: Lab, state: Callable[[Node], str] = passing_state) -> None:

@@ -12,9 +12,6 @@ from lablib.scenario import scenario
 TAGS = ("module",)
 WRITES = 400
 AFTER_LEASE_S = 1
-HOT_MB = 20
-RUNTIME_S = 3
-ROUNDS = 2
 
 
 def create(lab: Lab, **options) -> ClusterMirror:
@@ -84,30 +81,3 @@ def module_stops_without_quorum(lab: Lab) -> None:
         lab.heal()
         lab.wait_quorate()
         end(lab, mirror, loads)
-
-
-def measure(mirror: ClusterMirror, node: Node) -> str:
-    """Reads and writes per second; each region has been written before."""
-    hot = {"size": f"{HOT_MB}M", "runtime": RUNTIME_S}
-    node.fio(mirror.path, rw="write", bs="512k", size=f"{HOT_MB}M")
-    figures = []
-    for jobs in (1, 8):
-        for workload in ("randwrite", "randread"):
-            result = node.fio(mirror.path, rw=workload, numjobs=jobs, **hot)
-            figures.append(f"{workload} {result.read_iops + result.write_iops:.0f}")
-    return ", ".join(figures)
-
-
-@scenario(default=False, timeout=600, tags=("bench",))
-def bench_module(lab: Lab) -> None:
-    """4 KiB O_DIRECT, one job and eight, on one of three nodes: the kernel's core log, clogd, clogd with the module."""
-    start_daemons(lab)
-    with module_loaded(lab):
-        for number in range(ROUNDS):
-            for what, nodes, options in (("core log, one node", lab.nodes[:1], {"log": "core"}),
-                                         ("clogd", lab.nodes, {}),
-                                         ("clogd with the module", lab.nodes, {"kernel_log": "clogd"})):
-                mirror = ClusterMirror(lab, nodes=nodes, words=["nosync"], **options).create()
-                mirror.wait_in_sync()
-                lab.note(f"{number + 1}. {what}: {measure(mirror, lab[1])}")
-                mirror.remove()

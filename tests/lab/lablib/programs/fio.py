@@ -39,9 +39,9 @@ class FioHandle:
 
 
 def fio_command(filename: str, **options) -> str:
-    """Options are fio's own, a dash written as an underscore; runtime implies time_based."""
+    """Options are fio's own, a dash written as an underscore; runtime implies time_based; None leaves one out."""
     options = DEFAULTS | {"name": "job", "filename": filename} | options
     if "runtime" in options:
         options.setdefault("time_based", 1)
-    words = [f"--{name}={value}" for name, value in options.items()]
+    words = [f"--{name}={value}" for name, value in options.items() if value is not None]
     return " ".join(["fio --output-format=json --group_reporting", *words])

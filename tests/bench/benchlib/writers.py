@@ -1,0 +1,102 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""fio with blocks of 4 KiB, on one node of a mirror or on several."""
+import signal
+import time
+from dataclasses import dataclass
+
+from lablib.clustered import ClusterMirror, wait_until
+from lablib.node import Node
+from lablib.programs.fio import FioHandle, fio_command
+
+from .contenders import Contender
+
+JOB_PIPE = "/run/fio-job"
+LOAD_S = 3              # for fio to load its libraries
+
+
+@dataclass(frozen=True)
+class Load:
+    nodes: int
+    jobs: int
+    pattern: str = "randwrite"
+
+    @property
+    def name(self) -> str:
+        return f"{self.nodes} node{'s' if self.nodes > 1 else ''} x {self.jobs}"
+
+
+class Writers:
+    """Each node has a part of the mirror: nobody says which of two writes to one block at one time is the last."""
+
+    def __init__(self, mirror: Contender | ClusterMirror, load: Load, size_mb: int, runtime_s: float, warm_s: int = 0) -> None:
+        self.lab = mirror.lab
+        self.path = mirror.path
+        self.nodes = mirror.nodes[:load.nodes]
+        self.handles = [self._start(node, rw=load.pattern, numjobs=load.jobs, thread=1, norandommap=1, ramp_time=warm_s,
+                                    offset=f"{place * size_mb}M", size=f"{size_mb}M", runtime=runtime_s)
+                        for place, node in enumerate(self.nodes)]
+
+    def _start(self, node: Node, **options) -> FioHandle:
+        return node.start_fio(self.path, **options)
+
+    def end(self, early: bool = False) -> tuple[float, float]:
+        """Writes per second of all, and the 99th percentile in ms of the node that has it worst."""
+        results = [handle.stop(60) if early else handle.wait() for handle in self.handles]
+        assert not any(result.error for result in results), "a read or write failed"
+        jobs = [result.job["write"] for result in results]
+        self.least_runtime_s = min(job["runtime"] for job in jobs) / 1000
+        return (sum(job["iops"] for job in jobs),
+                max(job["clat_ns"].get("percentile", {}).get("99.000000", 0) for job in jobs) / 1e6)
+
+
+class PreparedWriters(Writers):
+    """Of a mirror that does not exist yet. Beside a resync, a node of the lab needs up to half of its time to start fio."""
+
+    def __init__(self, mirror: Contender, load: Load, size_mb: int, runtime_s: float) -> None:
+        super().__init__(mirror, load, size_mb, runtime_s)
+        time.sleep(LOAD_S)
+
+    def _start(self, node: Node, **options) -> FioHandle:
+        command = fio_command(self.path, name=None, **options)
+        return FioHandle(node.start(f"rm -f {JOB_PIPE} && mkfifo {JOB_PIPE} && exec {command} {JOB_PIPE}"))
+
+    def begin(self) -> None:
+        self.lab.each(lambda node: node.run(f"echo '[job]' >{JOB_PIPE}"), self.nodes)
+
+
+class PausedWriters(Writers):
+    """They read or write only in turn()."""
+
+    def __init__(self, mirror: Contender | ClusterMirror, load: Load, size_mb: int) -> None:
+        super().__init__(mirror, load, size_mb, runtime_s=3600)
+        self.numbers = {node.ident: node.run(f"stat -L -c %Hr:%Lr {self.path}").out.strip() for node in self.nodes}
+        at_first = self._counts()
+        wait_until(lambda: all(now > before + 10 * load.jobs for now, before in zip(self._counts(), at_first)), "fio has begun")
+        self._send(signal.SIGSTOP)
+        self.done = sum(self._counts())
+
+    def _send(self, number: int) -> None:
+        for handle in self.handles:
+            handle.handle.kill(number)
+
+    def _counts(self) -> list[int]:
+        """Of each node's reads and writes."""
+        def count(node: Node) -> int:
+            stat = node.run(f"read -r stat </sys/dev/block/{self.numbers[node.ident]}/stat && echo $stat").out.split()
+            return int(stat[0]) + int(stat[4])
+
+        return self.lab.each(count, self.nodes)
+
+    def turn(self, seconds: float) -> float:
+        """Reads and writes per second of all."""
+        begun = time.monotonic()
+        self._send(signal.SIGCONT)
+        time.sleep(seconds)
+        self._send(signal.SIGSTOP)
+        taken = time.monotonic() - begun
+        before, self.done = self.done, sum(self._counts())
+        return (self.done - before) / taken
+
+    def stop(self) -> None:
+        self._send(signal.SIGCONT)
+        self.end(early=True)
