@@ -195,6 +195,57 @@ static void what_was_copied_is_marked_until_the_flush(void **state)
 	harness_end(harness);
 }
 
+/* Copies a region every half second, and optionally writes one. Returns how often the legs were flushed. */
+static unsigned int flushes_of_a_resync(struct harness *harness, unsigned int seconds, bool writes)
+{
+	unsigned int count = 0;
+
+	for (unsigned int i = 0; i < 2 * seconds; i++) {
+		uint64_t region = harness_get_work(harness, 1, LUID);
+
+		assert_true(region < 128);
+		harness_set_sync(harness, 1, LUID, region, true);
+		if (writes) {
+			harness_mark_flush(harness, 1, LUID, i);
+			harness_clear(harness, 1, LUID, i);
+		}
+		harness_advance(harness, 500);
+		count += flushes;
+		if (flushes)
+			answer(harness, 0);
+	}
+	return count;
+}
+
+static void a_resync_has_the_legs_flushed_every_five_seconds(void **state)
+{
+	struct harness *harness = with_caches(CORE);
+
+	(void)state;
+	assert_in_range(flushes_of_a_resync(harness, 20, false), 4, 5);
+	harness_end(harness);
+}
+
+/* They would pile up beyond the window. */
+static void written_regions_do_not_wait_so_long(void **state)
+{
+	struct engine_settings settings;
+	struct harness *harness;
+
+	(void)state;
+	engine_settings_init(&settings);
+	settings.window_regions = 0;
+	flushes = 0;
+	harness = harness_new_stopped(1, &settings);
+	harness->add_ports = add_ports;
+	harness_start(harness, 1);
+	harness_quorum(harness, 1, QUORUM_YES);
+	harness_run(harness);
+	harness_activate(harness, 1, LUID, CORE);
+	assert_in_range(flushes_of_a_resync(harness, 20, true), 19, 20);
+	harness_end(harness);
+}
+
 /* Once the mirror is being removed they cannot be found, and what was copied would count for nothing. */
 static void the_legs_are_found_before_the_first_copy_is_reported(void **state)
 {
@@ -221,6 +272,8 @@ int main(void)
 		cmocka_unit_test(legs_that_hang_hold_no_suspend_for_ever),
 		cmocka_unit_test(what_a_mirror_had_marked_that_is_gone_is_out_of_sync),
 		cmocka_unit_test(what_was_copied_is_marked_until_the_flush),
+		cmocka_unit_test(a_resync_has_the_legs_flushed_every_five_seconds),
+		cmocka_unit_test(written_regions_do_not_wait_so_long),
 		cmocka_unit_test(the_legs_are_found_before_the_first_copy_is_reported),
 	};
 

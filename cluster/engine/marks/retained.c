@@ -107,7 +107,7 @@ static void let_go(struct engine *engine, struct locallog *log, struct clears *c
 
 	if (unflushed_may_lose(engine, log, ended_ms) && state &&
 	    !others_copy(engine, state, region))
-		regionset_add(log->marks->unflushed.waiting, region);
+		unflushed_add_written(&log->marks->unflushed, region);
 	else
 		give_back(log, clears, region);
 }

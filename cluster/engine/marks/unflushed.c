@@ -9,6 +9,8 @@
 /* Between the beginnings of two: while a window is too small for all that is written, marks are let go all the time. */
 #define PAUSE_MS  1000
 #define FAILED_MS 5000
+/* The same for copies alone. Each flush takes a process and the disks' time from writers; a crash repeats so much of a resync. */
+#define RESYNC_PAUSE_MS 5000
 /* How long legs without a volatile cache are taken to have none. */
 #define NO_CACHE_MS 60000
 
@@ -28,7 +30,7 @@ void unflushed_forget(struct unflushed *unflushed)
 	regionset_clear(unflushed->waiting);
 	regionset_clear(unflushed->begun);
 	unflushed->outdated = unflushed->flushing;
-	unflushed->failing = false;
+	unflushed->failing = unflushed->has_writes = false;
 	unflushed->safe_ms = unflushed->again_ms = 0;
 	unflushed->last = LAST_FLUSH_NONE;
 }
@@ -45,6 +47,12 @@ bool unflushed_contains(const struct unflushed *unflushed, uint32_t region)
 	       regionset_contains(unflushed->begun, region);
 }
 
+void unflushed_add_written(struct unflushed *unflushed, uint32_t region)
+{
+	regionset_add(unflushed->waiting, region);
+	unflushed->has_writes = true;
+}
+
 bool unflushed_remove(struct unflushed *unflushed, uint32_t region)
 {
 	return regionset_remove(unflushed->waiting, region) ||
@@ -56,13 +64,29 @@ uint64_t unflushed_count(const struct unflushed *unflushed)
 	return regionset_count(unflushed->waiting) + regionset_count(unflushed->begun);
 }
 
-/* What this node resyncs it marks only later, when it reports the copies. */
-static bool may_write(const struct engine *engine, const struct locallog *log)
+static bool resyncs(const struct engine *engine, const struct locallog *log)
 {
 	const struct regionlog_node *own = locallog_own_node(engine, log);
 
-	return !regionset_is_empty(log->marks->claimed) ||
-	       (own && !regionset_is_empty(own->working));
+	return own && !regionset_is_empty(own->working);
+}
+
+/* What this node resyncs it marks only later, when it reports the copies. */
+static bool may_write(const struct engine *engine, const struct locallog *log)
+{
+	return !regionset_is_empty(log->marks->claimed) || resyncs(engine, log);
+}
+
+static bool is_due(const struct engine *engine, const struct locallog *log)
+{
+	const struct unflushed *unflushed = &log->marks->unflushed;
+
+	if (unflushed->last == LAST_FLUSH_WANTED || engine->quiescing)
+		return true;
+	if (unflushed->safe_ms != 0 && !unflushed->has_writes && resyncs(engine, log) &&
+	    engine->now_ms < unflushed->begun_ms + RESYNC_PAUSE_MS)
+		return false;
+	return engine->now_ms >= unflushed->again_ms;
 }
 
 /* The first one only finds the legs, and whether they have such caches: who removes a mirror gives no time for that. */
@@ -77,14 +101,14 @@ static bool is_wanted(const struct engine *engine, const struct locallog *log)
 void unflushed_follow(struct engine *engine, struct locallog *log)
 {
 	struct unflushed *unflushed = &log->marks->unflushed;
-	bool hurries = unflushed->last == LAST_FLUSH_WANTED || engine->quiescing;
 
 	if (!engine->ports.flush_legs || unflushed->flushing || !log->active ||
-	    !is_wanted(engine, log) || (!hurries && engine->now_ms < unflushed->again_ms))
+	    !is_wanted(engine, log) || !is_due(engine, log))
 		return;
 	regionset_move(unflushed->begun, unflushed->waiting);
 	if (unflushed->last == LAST_FLUSH_WANTED)
 		unflushed->last = LAST_FLUSH_BEGUN;
+	unflushed->has_writes = false;
 	unflushed->flushing = true;
 	unflushed->begun_ms = engine->now_ms;
 	unflushed->again_ms = engine->now_ms + PAUSE_MS;

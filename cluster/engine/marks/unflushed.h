@@ -25,6 +25,7 @@ enum last_flush {
 struct unflushed {
 	struct regionset *waiting; /* for the next flush */
 	struct regionset *begun;   /* for the one that is under way */
+	bool has_writes;           /* `waiting` has more than copies of a resync */
 	bool flushing;
 	bool outdated; /* the one that is under way was begun for another table */
 	bool failing;
@@ -42,6 +43,8 @@ void unflushed_forget(struct unflushed *unflushed);
 /* Might a write that ended at that time be lost? */
 bool unflushed_may_lose(const struct engine *engine, const struct locallog *log, uint64_t ended_ms);
 bool unflushed_contains(const struct unflushed *unflushed, uint32_t region);
+/* Its writes have ended. */
+void unflushed_add_written(struct unflushed *unflushed, uint32_t region);
 /* True when it was there. */
 bool unflushed_remove(struct unflushed *unflushed, uint32_t region);
 uint64_t unflushed_count(const struct unflushed *unflushed);
