@@ -42,7 +42,8 @@ class Writers:
     def end(self, early: bool = False) -> tuple[float, float]:
         """Writes per second of all, and the 99th percentile in ms of the node that has it worst."""
         results = [handle.stop(60) if early else handle.wait() for handle in self.handles]
-        assert not any(result.error for result in results), "a read or write failed"
+        for result, handle in zip(results, self.handles):
+            assert not result.error, f"fio failed with error {result.error}: {handle.handle.wait(check=False).err}"
         jobs = [result.job["write"] for result in results]
         self.least_runtime_s = min(job["runtime"] for job in jobs) / 1000
         return (sum(job["iops"] for job in jobs),
@@ -57,11 +58,12 @@ class PreparedWriters(Writers):
         time.sleep(LOAD_S)
 
     def _start(self, node: Node, **options) -> FioHandle:
-        command = fio_command(self.path, name=None, **options)
+        command = fio_command(None, name=None, **options)
         return FioHandle(node.start(f"rm -f {JOB_PIPE} && mkfifo {JOB_PIPE} && exec {command} {JOB_PIPE}"))
 
     def begin(self) -> None:
-        self.lab.each(lambda node: node.run(f"echo '[job]' >{JOB_PIPE}"), self.nodes)
+        """fio looks at a file as soon as it is told the name."""
+        self.lab.each(lambda node: node.run(f"echo '[job]\nfilename={self.path}' >{JOB_PIPE}"), self.nodes)
 
 
 class PausedWriters(Writers):

@@ -38,7 +38,7 @@ class FioHandle:
         return FioResult(job["read"]["iops"], job["write"]["iops"], job["error"], job)
 
 
-def fio_command(filename: str, **options) -> str:
+def fio_command(filename: str | None, **options) -> str:
     """Options are fio's own, a dash written as an underscore; runtime implies time_based; None leaves one out."""
     options = DEFAULTS | {"name": "job", "filename": filename} | options
     if "runtime" in options:
