@@ -10,6 +10,8 @@
 #define REGIONS 128
 #define HOT     7
 #define TABLE   "131072 clustered-core 1024 devices:6"
+#define LARGE   "33554432 clustered-core 262144 devices:6"   /* regions of 128 MiB */
+#define LARGEST "268435456 clustered-core 2097152 devices:6" /* of 1 GiB */
 #define LUID    0xffff888012340000ULL
 
 /* The second leg lacks data, so reads use the first one, and writes need not wait. */
@@ -30,13 +32,13 @@ static void recall_legs(struct engine *engine)
 	bytes_free(&buffer);
 }
 
-static struct harness *start(void)
+static struct harness *start(const char *table)
 {
 	struct harness *harness = harness_new(NODES, NULL);
 
 	for (uint32_t node = 1; node <= NODES; node++) {
 		recall_legs(harness_node(harness, node)->engine);
-		harness_activate(harness, node, LUID, TABLE);
+		harness_activate(harness, node, LUID, table);
 	}
 	return harness;
 }
@@ -87,13 +89,13 @@ static void write_until_synced(struct harness *harness, uint32_t nodes)
 static void a_region_that_all_write_all_the_time_is_copied(void **state)
 {
 	(void)state;
-	write_until_synced(start(), NODES);
+	write_until_synced(start(TABLE), NODES);
 }
 
 /* Those that write it had it in their windows when a node died that was writing it too. */
 static void so_is_one_whose_marks_were_retained(void **state)
 {
-	struct harness *harness = start();
+	struct harness *harness = start(TABLE);
 
 	(void)state;
 	assert_int_equal(harness_recover(harness, 1, LUID), REGIONS);
@@ -109,9 +111,9 @@ static void so_is_one_whose_marks_were_retained(void **state)
 }
 
 /* Node 1 is to copy the region, and does not come to it. */
-static struct harness *start_hanging_copy(void)
+static struct harness *start_hanging_copy(const char *table)
 {
-	struct harness *harness = start();
+	struct harness *harness = start(table);
 
 	assert_int_equal(harness_ask_region(harness, 2, ULOG_MARK_REGION, LUID, HOT)->error, 0);
 	assert_int_equal(harness_recover(harness, 1, LUID), REGIONS - 1);
@@ -120,13 +122,12 @@ static struct harness *start_hanging_copy(void)
 	return harness;
 }
 
-static void a_copier_that_hangs_holds_a_write_for_a_second(void **state)
+static void expect_write_held(const char *table, uint64_t ms)
 {
-	struct harness *harness = start_hanging_copy();
+	struct harness *harness = start_hanging_copy(table);
 	uint32_t mark = send_mark(harness, 2);
 
-	(void)state;
-	harness_advance(harness, 999);
+	harness_advance(harness, ms - 1);
 	assert_false(harness_is_answered(harness, 2, mark));
 	harness_advance(harness, 1);
 	assert_int_equal(harness_answer(harness, 2, mark)->error, 0);
@@ -139,11 +140,25 @@ static void a_copier_that_hangs_holds_a_write_for_a_second(void **state)
 	harness_end(harness);
 }
 
+static void a_copier_that_hangs_holds_a_write_for_a_second(void **state)
+{
+	(void)state;
+	expect_write_held(TABLE, 1000);
+}
+
+/* No copy of it would ever count, and the resync would not end. */
+static void a_large_region_gets_more_time(void **state)
+{
+	(void)state;
+	expect_write_held(LARGE, 9000);
+	expect_write_held(LARGEST, 11000);
+}
+
 static void a_write_goes_on_when_the_copy_ends_or_the_copier_dies(void **state)
 {
 	(void)state;
 	for (int dies = 0; dies <= 1; dies++) {
-		struct harness *harness = start_hanging_copy();
+		struct harness *harness = start_hanging_copy(TABLE);
 		uint32_t mark = send_mark(harness, 2);
 
 		assert_false(harness_is_answered(harness, 2, mark));
@@ -160,7 +175,7 @@ static void a_write_goes_on_when_the_copy_ends_or_the_copier_dies(void **state)
 
 static void a_suspend_does_not_wait_for_a_copy(void **state)
 {
-	struct harness *harness = start_hanging_copy();
+	struct harness *harness = start_hanging_copy(TABLE);
 	uint32_t mark = send_mark(harness, 2);
 
 	(void)state;
@@ -173,7 +188,7 @@ static void a_suspend_does_not_wait_for_a_copy(void **state)
 /* Its writes there overlap, so it neither clears the mark nor makes it again. */
 static void a_kernel_that_never_clears_its_mark_is_suspended(void **state)
 {
-	struct harness *harness = start();
+	struct harness *harness = start(TABLE);
 
 	(void)state;
 	for (uint32_t node = 1; node <= 2; node++)
@@ -200,6 +215,7 @@ int main(void)
 		cmocka_unit_test(a_region_that_all_write_all_the_time_is_copied),
 		cmocka_unit_test(so_is_one_whose_marks_were_retained),
 		cmocka_unit_test(a_copier_that_hangs_holds_a_write_for_a_second),
+		cmocka_unit_test(a_large_region_gets_more_time),
 		cmocka_unit_test(a_write_goes_on_when_the_copy_ends_or_the_copier_dies),
 		cmocka_unit_test(a_suspend_does_not_wait_for_a_copy),
 		cmocka_unit_test(a_kernel_that_never_clears_its_mark_is_suspended),

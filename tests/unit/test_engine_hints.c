@@ -195,6 +195,21 @@ static void a_write_during_a_suspend_waits_for_a_copy_that_is_under_way(void **s
 	harness_end(harness);
 }
 
+static void it_waits_longer_for_a_large_region(void **state)
+{
+	struct harness *harness = harness_new_active(2, LUID, "33554432 clustered-core 262144");
+	uint64_t region = harness_get_work(harness, 2, LUID);
+	uint64_t hint;
+
+	(void)state;
+	assert_int_equal(harness_ask(harness, 1, ULOG_PRESUSPEND, LUID)->error, 0);
+	harness_advance(harness, 10500);
+	assert_true(is_remote(harness, 1, region, &hint));
+	harness_advance(harness, 500);
+	assert_false(is_remote(harness, 1, region, &hint));
+	harness_end(harness);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -207,6 +222,7 @@ int main(void)
 		cmocka_unit_test(only_the_node_that_wrote_one_leg_may_copy_it),
 		cmocka_unit_test(a_write_during_a_suspend_does_not_wait_for_a_copy),
 		cmocka_unit_test(a_write_during_a_suspend_waits_for_a_copy_that_is_under_way),
+		cmocka_unit_test(it_waits_longer_for_a_large_region),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -58,6 +58,9 @@ static struct {
 	bool busy;           /* somebody else is about all devices */
 } lab;
 
+/* Of all tables; a test that changes it sets it back. */
+static unsigned int region_sectors = 1024;
+
 static void queue(struct harness_node *node, enum call call, uint32_t configured_id,
 		  const struct legs_layout *layout, uint16_t held)
 {
@@ -150,8 +153,8 @@ static void add_all_ports(struct engine_ports *ports)
 
 static const char *constructor(uint32_t id, bool log_in_memory, char text[128])
 {
-	int length =
-		snprintf(text, 128, "131072 %s 1024", log_in_memory ? "clustered-core" : lab.type);
+	int length = snprintf(text, 128, "%u %s %u", REGIONS * region_sectors,
+			      log_in_memory ? "clustered-core" : lab.type, region_sectors);
 
 	if (id)
 		(void)snprintf(text + length, 128 - (size_t)length, " devices:%u", id);
@@ -2011,23 +2014,31 @@ static void after_a_death_a_write_waits_only_for_the_copy_of_its_region(void **s
 	}
 }
 
-static void a_write_does_not_wait_long_for_a_node_without_a_daemon(void **state)
+static void expect_wait_for_a_node_without_a_daemon(uint64_t ms)
 {
 	uint64_t copied;
 	uint32_t mark;
 
-	(void)state;
 	start_after_death(types[0]);
 	assert_true(is_written_at_once(2, 60));
 	copied = get_work(1);
 	harness_kill(lab.harness, 1);
 	mark = send_mark(2, copied);
-	wait_ms(2000);
+	wait_ms(ms - 1000);
 	assert_false(harness_is_answered(lab.harness, 2, mark));
 	wait_ms(2000);
 	assert_true(harness_is_answered(lab.harness, 2, mark));
 	assert_true(harness_is_answered(lab.harness, 2, send_mark(2, copied + 1)));
 	finish();
+}
+
+static void a_write_does_not_wait_long_for_a_node_without_a_daemon(void **state)
+{
+	(void)state;
+	expect_wait_for_a_node_without_a_daemon(3000);
+	region_sectors = 128 * 2048;
+	expect_wait_for_a_node_without_a_daemon(11000);
+	region_sectors = 1024;
 }
 
 /* Each could wait for the other's copy, in the thread that reports its own. */

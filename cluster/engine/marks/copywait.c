@@ -30,13 +30,14 @@ static bool is_worth_waiting(const struct engine *engine, const struct locallog 
 			     const struct regionlog_node *other, uint64_t since_ms)
 {
 	const struct regionlog_node *own = locallog_own_node(engine, log);
+	uint64_t unreported_ms = UNREPORTED_MS + instance_long_copy_ms(log->active);
 
 	/* Without a daemon its kernel ends the copy that it has begun, and begins no other. */
 	if (other->absent)
-		return engine->now_ms < engine->daemon_ended_ms + UNREPORTED_MS;
+		return engine->now_ms < engine->daemon_ended_ms + unreported_ms;
 	/* The other node may be waiting itself, for what is to be repaired behind this suspend. */
 	if (log->active->suspending || locallog_state(engine, log)->failed)
-		return engine->now_ms < since_ms + UNREPORTED_MS;
+		return engine->now_ms < since_ms + unreported_ms;
 	return !own || regionset_is_empty(own->working) || engine->now_ms < since_ms + MUTUAL_MS;
 }
 

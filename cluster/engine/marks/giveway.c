@@ -14,6 +14,11 @@
 /* So many operations make a turn of regionlog_copier(): some seconds of many writes. */
 #define TURN_OPERATIONS 8192
 
+static uint64_t wait_ms(const struct locallog *log)
+{
+	return WAIT_MS + instance_long_copy_ms(log->active);
+}
+
 /* Under other tables writes wait for the copy before they are marked. */
 static bool gives_way(const struct engine *engine, const struct locallog *log)
 {
@@ -55,7 +60,7 @@ bool giveway_must_wait(const struct engine *engine, const struct locallog *log,
 	uint64_t region;
 
 	if ((request->type != ULOG_MARK_REGION && request->type != ULOG_FLUSH) ||
-	    request->region_count == 0 || engine->now_ms >= since_ms + WAIT_MS ||
+	    request->region_count == 0 || engine->now_ms >= since_ms + wait_ms(log) ||
 	    engine->now_ms < log->marks->give_way_again_ms)
 		return false;
 	region = copied_elsewhere(engine, log);
@@ -68,8 +73,9 @@ uint64_t giveway_deadline(const struct engine *engine, const struct locallog *lo
 {
 	/* The first that waits has come first. */
 	for (const struct pending *pending = log->pending; pending; pending = pending->next)
-		if (pending->wait == WAIT_STATE && engine->now_ms < pending->since_ms + WAIT_MS)
-			return pending->since_ms + WAIT_MS;
+		if (pending->wait == WAIT_STATE &&
+		    engine->now_ms < pending->since_ms + wait_ms(log))
+			return pending->since_ms + wait_ms(log);
 	return UINT64_MAX;
 }
 
@@ -89,7 +95,7 @@ bool giveway_begin(struct engine *engine, struct locallog *log, const struct ulo
 		hurry_copy(engine, log);
 		return true;
 	}
-	if (engine->now_ms >= engine->asked_ms + WAIT_MS)
+	if (engine->now_ms >= engine->asked_ms + wait_ms(log))
 		log->marks->give_way_again_ms = engine->now_ms + PAUSE_MS;
 	/* It was cleared in between. */
 	if (names(request, log->marks->blocked))

@@ -119,6 +119,18 @@ void locallog_free(struct engine *engine, struct locallog *log)
 	free(log);
 }
 
+/* A hard disk that serves others too: 16 MiB per second. */
+#define SLOW_SECTORS_PER_S 32768
+/* With the limits themselves, less than the 15 s after which a kernel repeats a request, and its wait would start over. */
+#define LONG_COPY_MAX_S 10
+
+uint64_t instance_long_copy_ms(const struct instance *instance)
+{
+	uint64_t seconds = instance ? instance->args.region_size_sectors / SLOW_SECTORS_PER_S : 0;
+
+	return 1000 * (seconds < LONG_COPY_MAX_S ? seconds : LONG_COPY_MAX_S);
+}
+
 bool locallog_has_regions(const struct locallog *log, const uint64_t *regions, uint32_t count)
 {
 	for (uint32_t i = 0; i < count; i++)

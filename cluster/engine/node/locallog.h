@@ -206,6 +206,11 @@ struct locallog *locallog_new(struct engine *engine, const char *uuid);
 void locallog_free(struct engine *engine, struct locallog *log);
 /* The table that is attached has all of these regions. */
 bool locallog_has_regions(const struct locallog *log, const uint64_t *regions, uint32_t count);
+/*
+ * To be added to each limit for the copy of one region: the time in ms that large regions need on slow disks. 0 for regions
+ * below 16 MiB, and without a table.
+ */
+uint64_t instance_long_copy_ms(const struct instance *instance);
 struct instance *instance_find(const struct locallog *log, uint64_t luid);
 /* A table was loaded for the log, and is not used yet. */
 bool locallog_has_new_table(const struct locallog *log);

@@ -367,7 +367,8 @@ static bool may_stay_uncopied(const struct engine *engine, const struct locallog
 static bool is_copied_elsewhere(const struct engine *engine, const struct instance *instance,
 				const struct regionlog *state, uint32_t region)
 {
-	if (state->failed || engine->now_ms >= instance->suspending_ms + COPY_MS)
+	if (state->failed ||
+	    engine->now_ms >= instance->suspending_ms + COPY_MS + instance_long_copy_ms(instance))
 		return false;
 	for (size_t i = 0; i < state->node_count; i++) {
 		const struct regionlog_node *node = &state->nodes[i];
