@@ -1691,12 +1691,14 @@ static void a_log_in_memory_gets_another_device(void **state)
 	harness_free(harness);
 }
 
-/* Told by an earlier daemon that the log device failed, a kernel marks regions, and holds their writes. */
+/* After an earlier daemon has failed a mark, with either log, a kernel marks regions, and holds their writes. */
 static void writes_that_are_held_after_a_restart_get_another_table(void **state)
 {
 	(void)state;
-	for (unsigned int held = 0; held <= 1; held++) {
-		start(DISK);
+	for (unsigned int i = 0; i < 2 * ARRAY_SIZE(types); i++) {
+		bool held = i % 2;
+
+		start(types[i / 2]);
 		harness_kill(lab.harness, 3);
 		settle();
 		start_daemon(3);

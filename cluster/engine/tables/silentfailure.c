@@ -55,11 +55,10 @@ void silentfailure_noticed(struct engine *engine, const struct locallog *log,
 		    node_log_name(log->uuid));
 }
 
-/* An earlier daemon may have told it that the log device failed, and ended before it gave it another table. */
+/* An earlier daemon may have failed a mark, for the log device or a refused table, and ended before it renewed the table. */
 static bool may_hold_writes(const struct engine *engine, const struct instance *instance)
 {
-	return instance->reconnect && instance->args.type == LOG_TYPE_DISK &&
-	       legs_are_watched(engine, &instance->args);
+	return instance->reconnect && legs_are_watched(engine, &instance->args);
 }
 
 void silentfailure_resumed(const struct engine *engine, struct instance *instance)

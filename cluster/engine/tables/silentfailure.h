@@ -11,7 +11,7 @@
  *
  * During a resync the worker asks anyway. So a kernel that holds marks after one, and clears none for some seconds, has
  * to suspend: it may write to a few regions without a pause, or have met a failure. The same after a daemon's restart.
- * Then it may also be holding its writes for a log device that had failed (`log_failure` in dm-raid1.c), which looks the
+ * Then it may also be holding its writes for a mark that had failed (`log_failure` in dm-raid1.c), which looks the
  * same and ends only with another table.
  */
 #ifndef CLOGD_CLUSTER_SILENTFAILURE_H
