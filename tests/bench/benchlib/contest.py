@@ -14,7 +14,7 @@ from .contenders import Contender, make_legs, make_wide_legs, remove_legs
 from .neighbor import LIMITS, Neighbors
 from .reference import create_reference, remove_reference
 from .report import middle, spread, table
-from .writers import Load, PausedWriters, PreparedWriters, Writers
+from .writers import Load, PausedWriters, PreparedWriters, Writers, Written
 
 LEG_MB = 1024
 DISKS = {"leg0": f"{LEG_MB}M", "leg1": f"{LEG_MB}M", "log": "1M"}
@@ -84,11 +84,13 @@ class Contest:
     def _loads(contender: Contender, loads: Sequence[Load] = LOADS) -> list[Load]:
         return [load for load in loads if load.nodes <= len(contender.nodes)]
 
+    def _note(self, what: str, contender: Contender, load: Load, written: Written) -> None:
+        self.results.add(f"{what}: writes per second", contender, load.name, written.per_second)
+        self.results.add(f"{what}: 99th percentile, ms", contender, load.name, written.p99_ms)
+
     def _measure(self, what: str, contender: Contender, size_mb: int, loads: Sequence[Load] = LOADS) -> None:
         for load in self._loads(contender, loads):
-            writes, late_ms = Writers(contender, load, size_mb, self.seconds, WARM_S).end()
-            self.results.add(f"{what}: writes per second", contender, load.name, writes)
-            self.results.add(f"{what}: 99th percentile, ms", contender, load.name, late_ms)
+            self._note(what, contender, load, Writers(contender, load, size_mb, self.seconds, WARM_S).end())
 
     def _take_turns(self, what: str, contender: Contender, reference: ClusterMirror, loads: Sequence[Load]) -> None:
         for load in self._loads(contender, loads):
@@ -141,11 +143,11 @@ class Contest:
     def _write_beside_a_resync(self, contender: Contender) -> None:
         neighbors = Neighbors(self.lab, WRITE_MS)
         for load in self._loads(contender):
-            writes, _ = Writers(neighbors.written, load, HOT_MB, self.seconds).end()
+            writes = Writers(neighbors.written, load, HOT_MB, self.seconds).end().per_second
             self.results.add("another mirror in sync: writes per second", contender, load.name, writes)
             for limit in LIMITS:
                 resynced = neighbors.begin_resync(limit)
-                writes, _ = Writers(neighbors.written, load, HOT_MB, self.seconds).end()
+                writes = Writers(neighbors.written, load, HOT_MB, self.seconds).end().per_second
                 neighbors.end_resync(resynced)
                 self.results.add(f"another mirror's resync, limit {limit}: writes per second", contender, load.name, writes)
         neighbors.remove()
@@ -161,10 +163,9 @@ class Contest:
         contender.nodes[0].run(f"timeout {COPY_TIMEOUT_S} {contender.wait_command}", timeout=2 * COPY_TIMEOUT_S, check=False)
         seconds = time.monotonic() - begun
         if load and writers:
-            writes, late_ms = writers.end(early=True)
-            self.results.add("slow legs, resync: writes per second", contender, load.name, writes)
-            self.results.add("slow legs, resync: 99th percentile, ms", contender, load.name, late_ms)
-            self.results.add("slow legs, resync: all nodes wrote for, s", contender, load.name, writers.least_runtime_s)
+            written = writers.end(early=True)
+            self._note("slow legs, resync", contender, load, written)
+            self.results.add("slow legs, resync: all nodes wrote for, s", contender, load.name, written.seconds)
         assert seconds >= COPY_TIMEOUT_S or contender.is_in_sync(), f"`{contender.wait_command}` ended before the resync"
         self._remove(contender)
         return seconds

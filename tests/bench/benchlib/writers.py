@@ -3,10 +3,11 @@
 import signal
 import time
 from dataclasses import dataclass
+from typing import NamedTuple
 
 from lablib.clustered import ClusterMirror, wait_until
 from lablib.node import Node
-from lablib.programs.fio import FioHandle, fio_command
+from lablib.programs.fio import FioHandle, FioResult, fio_command
 
 from .contenders import Contender
 
@@ -25,6 +26,12 @@ class Load:
         return f"{self.nodes} node{'s' if self.nodes > 1 else ''} x {self.jobs}"
 
 
+class Written(NamedTuple):
+    per_second: float   # of all nodes together
+    p99_ms: float       # of the node that has it worst
+    seconds: float      # for so long all nodes wrote
+
+
 class Writers:
     """Each node has a part of the mirror: nobody says which of two writes to one block at one time is the last."""
 
@@ -39,19 +46,21 @@ class Writers:
     def _start(self, node: Node, **options) -> FioHandle:
         return node.start_fio(self.path, **options)
 
-    def end(self, early: bool = False) -> tuple[float, float]:
-        """Writes per second of all, and the 99th percentile in ms of the node that has it worst."""
+    def _wait(self, early: bool) -> list[FioResult]:
         results = [handle.stop(60) if early else handle.wait() for handle in self.handles]
         for result, handle in zip(results, self.handles):
             assert not result.error, f"fio failed with error {result.error}: {handle.handle.wait(check=False).err}"
-        jobs = [result.job["write"] for result in results]
-        self.least_runtime_s = min(job["runtime"] for job in jobs) / 1000
-        return (sum(job["iops"] for job in jobs),
-                max(job["clat_ns"].get("percentile", {}).get("99.000000", 0) for job in jobs) / 1e6)
+        return results
+
+    def end(self, early: bool = False) -> Written:
+        jobs = [result.job["write"] for result in self._wait(early)]
+        return Written(per_second=sum(job["iops"] for job in jobs),
+                       p99_ms=max(job["clat_ns"]["percentile"]["99.000000"] for job in jobs) / 1e6,
+                       seconds=min(job["runtime"] for job in jobs) / 1000)
 
 
 class PreparedWriters(Writers):
-    """Of a mirror that does not exist yet. Beside a resync, a node of the lab needs up to half of its time to start fio."""
+    """Of a mirror that does not exist yet. On a node of the lab, fio may need half of a resync to start."""
 
     def __init__(self, mirror: Contender, load: Load, size_mb: int, runtime_s: float) -> None:
         super().__init__(mirror, load, size_mb, runtime_s)
@@ -101,4 +110,4 @@ class PausedWriters(Writers):
 
     def stop(self) -> None:
         self._send(signal.SIGCONT)
-        self.end(early=True)
+        self._wait(early=True)
