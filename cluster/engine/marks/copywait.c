@@ -5,8 +5,6 @@
 #include "cluster/engine/node/node.h"
 #include "common/planted.h"
 
-/* For a copy whose end may never be reported. All I/O of the mirror waits behind the MARK. */
-#define UNREPORTED_MS 3000
 /* Two nodes that resync and wait for each other: recovery_yield.c prevents that, except after a reconnect. */
 #define MUTUAL_MS 10000
 
@@ -26,11 +24,12 @@ static bool may_copy_any(const struct regionlog_node *other, const struct ulog_r
 	return false;
 }
 
+/* All I/O of the mirror waits behind the MARK. */
 static bool is_worth_waiting(const struct engine *engine, const struct locallog *log,
 			     const struct regionlog_node *other, uint64_t since_ms)
 {
 	const struct regionlog_node *own = locallog_own_node(engine, log);
-	uint64_t unreported_ms = UNREPORTED_MS + instance_long_copy_ms(log->active);
+	uint64_t unreported_ms = instance_unreported_copy_ms(log->active);
 
 	/* Without a daemon its kernel ends the copy that it has begun, and begins no other. */
 	if (other->absent)

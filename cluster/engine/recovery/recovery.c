@@ -359,16 +359,14 @@ static bool may_stay_uncopied(const struct engine *engine, const struct locallog
 
 /*
  * That copy may put old data over a write, on all legs but the first. Should the first one fail before the region is copied
- * once more, the write is lost. A copy ends within this, unless its node waits for something itself: the log device, say,
+ * once more, the write is lost. The wait is limited, because that node may wait for something itself: the log device, say,
  * which is to be replaced behind this suspend.
  */
-#define COPY_MS 3000
-
 static bool is_copied_elsewhere(const struct engine *engine, const struct instance *instance,
 				const struct regionlog *state, uint32_t region)
 {
 	if (state->failed ||
-	    engine->now_ms >= instance->suspending_ms + COPY_MS + instance_long_copy_ms(instance))
+	    engine->now_ms >= instance->suspending_ms + instance_unreported_copy_ms(instance))
 		return false;
 	for (size_t i = 0; i < state->node_count; i++) {
 		const struct regionlog_node *node = &state->nodes[i];
