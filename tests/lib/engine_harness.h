@@ -195,6 +195,8 @@ struct harness *harness_new_active(size_t node_count, uint64_t luid, const char 
 /* The same, whose daemons have more ports. */
 struct harness *harness_new_active_with(size_t node_count, uint64_t luid, const char *constructor,
 					void (*add_ports)(struct engine_ports *ports));
+/* After harness_new_stopped(): all daemons start, and all nodes activate that table. */
+void harness_start_active(struct harness *harness, uint64_t luid, const char *constructor);
 /* Everything that was asked has its answer, all nodes agree, and the harness goes. */
 void harness_end(struct harness *harness);
 

@@ -176,19 +176,24 @@ struct harness *harness_new_active(size_t node_count, uint64_t luid, const char 
 	return harness;
 }
 
+void harness_start_active(struct harness *harness, uint64_t luid, const char *constructor)
+{
+	for (uint32_t node = 1; node <= harness->node_count; node++)
+		harness_start(harness, node);
+	for (uint32_t node = 1; node <= harness->node_count; node++)
+		harness_quorum(harness, node, QUORUM_YES);
+	harness_run(harness);
+	for (uint32_t node = 1; node <= harness->node_count; node++)
+		harness_activate(harness, node, luid, constructor);
+}
+
 struct harness *harness_new_active_with(size_t node_count, uint64_t luid, const char *constructor,
 					void (*add_ports)(struct engine_ports *ports))
 {
 	struct harness *harness = harness_new_stopped(node_count, NULL);
 
 	harness->add_ports = add_ports;
-	for (uint32_t node = 1; node <= node_count; node++)
-		harness_start(harness, node);
-	for (uint32_t node = 1; node <= node_count; node++)
-		harness_quorum(harness, node, QUORUM_YES);
-	harness_run(harness);
-	for (uint32_t node = 1; node <= node_count; node++)
-		harness_activate(harness, node, luid, constructor);
+	harness_start_active(harness, luid, constructor);
 	return harness;
 }
 

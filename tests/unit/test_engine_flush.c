@@ -238,10 +238,7 @@ static void written_regions_do_not_wait_so_long(void **state)
 	flushes = 0;
 	harness = harness_new_stopped(1, &settings);
 	harness->add_ports = add_ports;
-	harness_start(harness, 1);
-	harness_quorum(harness, 1, QUORUM_YES);
-	harness_run(harness);
-	harness_activate(harness, 1, LUID, CORE);
+	harness_start_active(harness, LUID, CORE);
 	assert_in_range(flushes_of_a_resync(harness, 20, true), 19, 20);
 	harness_end(harness);
 }
