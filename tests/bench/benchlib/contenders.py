@@ -28,8 +28,7 @@ def make_wide_legs(node: Node, size_mb: int) -> None:
     """Larger than memory: only the beginning, where Cluster MD has its bitmaps, keeps what is written."""
     for leg in LEGS:
         kept = node.device_sectors(leg)
-        table = f"0 {kept} linear {node.device(leg)} 0\n{kept} {size_mb * 2048 - kept} zero"
-        node.run(f"echo '{table}' | dmsetup create {UDEVLESS} bench-{leg} && dmsetup mknodes bench-{leg}")
+        node.dm_create(f"bench-{leg}", f"0 {kept} linear {node.device(leg)} 0\n{kept} {size_mb * 2048 - kept} zero")
 
 
 def remove_legs(node: Node) -> None:

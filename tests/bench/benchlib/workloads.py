@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from typing import Callable
 
 from lablib.node import Node
-from lablib.programs.fio import FioHandle, fio_command
+from lablib.programs.fio import FioHandle, fio_command, fio_time
 
 REGION_SECTORS = 1024
 REGION_KB = REGION_SECTORS // 2
@@ -65,7 +65,7 @@ def first_touch(cell: Cell, jobs: int) -> dict:
     # A quarter for one job at a time, the rest for eight.
     regions = regions[:TOUCH_REGIONS // 8] if jobs == 1 else regions[TOUCH_REGIONS // 8:]
     words = ["fio --output-format=json --group_reporting --name=global --thread --direct=1 --ioengine=psync",
-             f"--runtime={cell.runtime_s}"]
+             f"--runtime={fio_time(cell.runtime_s)}"]
     for number in range(jobs):
         lines = ["fio version 2 iolog", f"{cell.path} add", f"{cell.path} open"]
         lines += [f"{cell.path} write {(HOT_MB << 20) + region * (REGION_KB << 10)} 4096"

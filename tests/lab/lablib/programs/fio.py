@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """fio's command line and what its JSON says."""
 import json
+import math
 import signal
 from typing import NamedTuple
 
@@ -38,10 +39,16 @@ class FioHandle:
         return FioResult(job["read"]["iops"], job["write"]["iops"], job["error"], job)
 
 
+def fio_time(seconds: float) -> str:
+    """fio drops the fraction of a number, and takes 0 for no limit."""
+    return f"{math.ceil(1000 * seconds)}ms"
+
+
 def fio_command(filename: str | None, **options) -> str:
     """Options are fio's own, a dash written as an underscore; runtime implies time_based; None leaves one out."""
     options = DEFAULTS | {"name": "job", "filename": filename} | options
     if "runtime" in options:
+        options["runtime"] = fio_time(options["runtime"])
         options.setdefault("time_based", 1)
     words = [f"--{name}={value}" for name, value in options.items() if value is not None]
     return " ".join(["fio --output-format=json --group_reporting", *words])
