@@ -363,9 +363,16 @@ void bus_partition(struct bus *bus, uint32_t nodes)
 {
 	uint32_t side = bus->next_side++;
 
-	for (uint32_t id = 1; id <= NODES_MAX; id++)
-		if (nodes & NODE_BIT(id))
-			bus->nodes[id].side = side;
+	for (uint32_t id = 1; id <= NODES_MAX; id++) {
+		struct bus_node *node = &bus->nodes[id];
+
+		if (!(nodes & NODE_BIT(id)))
+			continue;
+		node->side = side;
+		/* This cut does not break its ring, which was to form anew on the side that it leaves. */
+		if (node->is_up && node->ring->stalled && !(node->ring->nodes & ~nodes))
+			bus_form_later(bus, side, 3000 * US_PER_MS);
+	}
 	bus_cut(bus);
 }
 
