@@ -11,10 +11,16 @@ from .processors import confine
 from .reaper import Reaper, kill_group
 from .rundir import RunDir
 
-KERNEL = "/usr/bin/linux.uml"
+PACKAGED_KERNEL = "/usr/bin/linux.uml"
+# A built source tree, whose kernel the nodes run instead.
+KERNEL_TREE = os.environ.get("CLOGD_LAB_KERNEL", "")
+KERNEL = os.path.join(KERNEL_TREE, "linux") if KERNEL_TREE else PACKAGED_KERNEL
+# A slow kernel may drop a timer's signal (unblock_signals() in arch/um/os-Linux/signal.c). Its clock then stops for good,
+# unless the timer is periodic.
+KERNEL_WORDS = ["nohz=off", "highres=off"] if KERNEL_TREE else []
 MODULE_TREES = "/usr/lib/uml/modules"
 BOOT_TIMEOUT_S = 600     # a whole Debian takes two minutes where a system call is dear
-COMPLAINT = re.compile(r"^.*(?:BUG: |Oops|Kernel panic|WARNING: CPU).*$", re.MULTILINE)
+COMPLAINT = re.compile(r"^.*(?:BUG: |Oops|Kernel panic|WARNING: (?:CPU|possible|inconsistent)).*$", re.MULTILINE)
 LAB_FILES = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 NODE_FILES = os.path.join(LAB_FILES, "node")
 
@@ -83,7 +89,7 @@ class Kernel:
                  "rootfstype=hostfs", "rootflags=/", "ro", f"init={NODE_FILES}/{self.init}",
                  f"lab.agent={NODE_FILES}/agent.py", f"umid={self.name}", f"uml_dir={self.rundir.images}/",
                  "con=null", "con0=null,fd:1", "ssl=null", f"ssl0=fd:{line}", "loglevel=5", "log_buf_len=2M", "panic=-1",
-                 "noreboot"]
+                 "noreboot", *KERNEL_WORDS]
         words += [f"ssl{number}=null,fd:{log.fileno()}" for number, log in enumerate(log_files, 1)]
         self.process = subprocess.Popen(
             words + self.arguments, stdin=subprocess.DEVNULL, stdout=console, stderr=console,

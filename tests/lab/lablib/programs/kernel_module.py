@@ -10,20 +10,20 @@ import gzip
 import os
 import shutil
 import subprocess
-from typing import Iterator, Sequence
+from typing import Callable, Iterator, Sequence
 
 from ..host.errors import LabError
-from ..host.uml import KERNEL, LAB_FILES, MODULE_TREES
+from ..host.uml import KERNEL_TREE, LAB_FILES, MODULE_TREES, PACKAGED_KERNEL
 from .debian import made_once, run_tool
 
 SOURCE = os.path.join(LAB_FILES, "..", "..", "module")
 TOOLS = ("flex", "bison", "bc")
-# Of no use for a module, and most of the sources.
-LEFT_OUT = ("*/drivers/gpu/*.[ch]", "*/drivers/net/*.c", "*/drivers/staging/*.[ch]", "*/sound/*.c", "*.dts*", "*.rst")
+# Of no use for the nodes, and most of the sources.
+LEFT_OUT = ("*/drivers/gpu/*.[ch]", "*/drivers/net/*/*.c", "*/drivers/staging/*.[ch]", "*/sound/*.c", "*.dts*", "*.rst")
 
 
 def kernel_version() -> str:
-    return subprocess.run([KERNEL, "--version"], capture_output=True, text=True, check=True).stdout.strip()
+    return subprocess.run([PACKAGED_KERNEL, "--version"], capture_output=True, text=True, check=True).stdout.strip()
 
 
 def _configuration(version: str) -> bytes:
@@ -33,7 +33,8 @@ def _configuration(version: str) -> bytes:
     return gzip.decompress(content[content.index(b"IKCFG_ST") + 8:content.index(b"IKCFG_ED")])
 
 
-def _prepare(path: str) -> None:
+def build_from_sources(path: str, build: Callable[[str], object]) -> None:
+    """Fetches the nodes' kernel with its configuration, has `build` work in its directory, and moves that to `path`."""
     missing = [tool for tool in TOOLS if not shutil.which(tool)]
     if missing:
         raise LabError(f"to build a kernel module, run scripts/deps first; missing: {' '.join(missing)}")
@@ -48,16 +49,20 @@ def _prepare(path: str) -> None:
     source = os.path.join(part, package)
     with open(os.path.join(source, ".config"), "wb") as config:
         config.write(_configuration(version))
-    run_tool(["make", "ARCH=um", "olddefconfig", "modules_prepare"], source)
+    build(source)
     os.rename(source, path)
     shutil.rmtree(part)
+
+
+def _prepare(path: str) -> None:
+    build_from_sources(path, lambda source: run_tool(["make", "ARCH=um", "olddefconfig", "modules_prepare"], source))
 
 
 def build_module(lab) -> str:
     """Where the module is; built once a run."""
     module = lab.rundir.file("dm-log-clogd.ko")
     if not os.path.exists(module):
-        sources = made_once(f"linux-{kernel_version()}", _prepare)
+        sources = KERNEL_TREE or made_once(f"linux-{kernel_version()}", _prepare)
         work = lab.rundir.file("module")
         shutil.copytree(SOURCE, work)
         # The kernel was built elsewhere: nobody here knows its symbols.
