@@ -16,6 +16,7 @@
 #include "cluster/engine/recovery/recovery.h"
 #include "cluster/engine/tables/suspend.h"
 #include "cluster/engine/tables/synccount.h"
+#include "cluster/engine/tables/unmarked.h"
 
 #define SEND_AGAIN_MS 5
 
@@ -76,7 +77,8 @@ bool deadline_log_may_rest(const struct engine *engine, const struct locallog *l
 	    log->active->needs_table || log->active->count.asked_all > 0 ||
 	    !regionset_is_empty(log->active->one_leg) || log->pending)
 		return false;
-	return marks_may_rest(log) && recovery_may_rest(log) && logdisk_may_rest(engine, log);
+	return marks_may_rest(log) && recovery_may_rest(log) && logdisk_may_rest(engine, log) &&
+	       unmarked_may_rest(log);
 }
 
 uint64_t engine_deadline_ms(const struct engine *engine)

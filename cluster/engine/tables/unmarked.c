@@ -188,7 +188,13 @@ void unmarked_tell(struct engine *engine, struct locallog *log)
 void unmarked_follow(struct engine *engine)
 {
 	for (struct locallog *log = engine->logs; log; log = log->next)
-		unmarked_tell(engine, log);
+		if (!log->resting)
+			unmarked_tell(engine, log);
+}
+
+bool unmarked_may_rest(const struct locallog *log)
+{
+	return regionset_is_empty(log->tables->unmarked);
 }
 
 void unmarked_told(struct locallog *log, const struct wire_op *op, const struct regionlog *state)

@@ -9,6 +9,7 @@
 #ifndef CLOGD_CLUSTER_UNMARKED_H
 #define CLOGD_CLUSTER_UNMARKED_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct engine;
@@ -28,6 +29,8 @@ void unmarked_hear(struct engine *engine, struct locallog *log, struct instance 
 void unmarked_tell(struct engine *engine, struct locallog *log);
 /* The same for all logs; with each housekeeping. */
 void unmarked_follow(struct engine *engine);
+/* There is nothing to tell. */
+bool unmarked_may_rest(const struct locallog *log);
 /* In any case: with an ATTACH, or because the log is about to be forgotten here. It has so many regions of that size (sectors). */
 void unmarked_tell_now(struct engine *engine, struct locallog *log, uint64_t region_count,
 		       uint32_t region_size);
