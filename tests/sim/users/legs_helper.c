@@ -205,9 +205,10 @@ static void port_change(void *context, const char *uuid, uint32_t configured_id,
 
 /*
  * Not promised (docs/reliability.md): a suspended device is resumed with its former table just before another node uses the
- * next legs, which has heard of the suspend and not of the resume yet.
+ * next legs, which has heard of the suspend and not of the resume yet. Nor do the others wait for the fencing of a node that
+ * is cut off and has no marks: it keeps its table until it is back.
  */
-static void leave_out_just_resumed(const struct mirror *mirror)
+static void leave_out_unheard(const struct mirror *mirror)
 {
 	const struct world *world = mirror->world;
 
@@ -217,7 +218,8 @@ static void leave_out_just_resumed(const struct mirror *mirror)
 
 		if (device && device->live && !device->suspended &&
 		    legs_were_replaced(&mirror->legs, device->live->devices_id) &&
-		    world->clock.now_us - device->resumed_us < UNHEARD_US)
+		    (world->clock.now_us - device->resumed_us < UNHEARD_US ||
+		     !bus_is_quorate(&world->bus, id)))
 			device->live->is_outdated = true;
 	}
 }
@@ -234,7 +236,7 @@ static int use_if_wanted(const struct command *command, struct mapped_device *de
 		return -EBUSY;
 	if (layout) {
 		legs->used = layout;
-		leave_out_just_resumed(command->mirror);
+		leave_out_unheard(command->mirror);
 	}
 	mapped_device_resume(device, false);
 	device->has_new_legs = false;
