@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster/state/wire.h"
 #include "common/memory.h"
 #include "tests/unit/unit.h"
 
@@ -348,4 +349,16 @@ void harness_heal(struct harness *harness)
 
 	change_sides(harness, sides);
 	quorum_of_sides(harness);
+}
+
+void harness_order(struct harness *harness, uint32_t node, struct wire_op *op)
+{
+	struct bytes_buffer message = {0};
+
+	ulog_uuid_copy(op->uuid, harness->uuid);
+	wire_begin(&message, WIRE_OPS, WIRE_VERSION_MIN);
+	wire_op_encode(op, &message);
+	harness_bus_send(harness, node, message.data, message.size);
+	bytes_free(&message);
+	wire_op_free(op);
 }

@@ -82,6 +82,7 @@ struct harness_device {
 };
 
 struct harness_event;
+struct wire_op;
 struct harness_job;
 
 struct harness {
@@ -117,6 +118,8 @@ void harness_quorum(struct harness *harness, uint32_t node, enum quorum quorum);
 /* The nodes from `node` on are cut off without quorum, and come back. The bus must be empty. */
 void harness_cut_off(struct harness *harness, uint32_t node);
 void harness_heal(struct harness *harness);
+/* Puts an operation on the log of `uuid` on the bus, as if that node had sent it, and frees it. */
+void harness_order(struct harness *harness, uint32_t node, struct wire_op *op);
 
 /* --- engine_harness_run.c: time and steps --- */
 void harness_run(struct harness *harness);

@@ -4,7 +4,9 @@
 
 #include <errno.h>
 
+#include "cluster/state/wire.h"
 #include "common/disklog.h"
+#include "common/regionset.h"
 #include "tests/lib/engine_harness.h"
 
 #define DISK  "131072 clustered-disk " HARNESS_DEVICE " 1024"
@@ -206,6 +208,26 @@ static void nor_does_a_table_that_is_used_late(void **state)
 	harness_end(harness);
 }
 
+/* The log still has its device when that change is ordered, and nobody will ever write it. */
+static void a_log_that_moves_to_memory_does_not_wait_for_the_device(void **state)
+{
+	struct harness *harness = harness_new(2, NULL);
+	struct wire_op found = {
+		.kind = OP_FOUND, .marked = regionset_new(), .attach.region_count = 128};
+	uint32_t resume;
+
+	(void)state;
+	harness_activate(harness, 1, LUID, DISK);
+	harness_suspend(harness, 1, LUID);
+	harness_construct(harness, 2, LUID, "131072 clustered-core 1024");
+	regionset_add(found.marked, 5);
+	harness_order(harness, 1, &found);
+	resume = harness_send(harness, 2, ULOG_RESUME, LUID);
+	harness_run(harness);
+	assert_int_equal(harness_answer(harness, 2, resume)->error, 0);
+	harness_end(harness);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -216,6 +238,7 @@ int main(void)
 		cmocka_unit_test(resume_is_answered_when_the_device_says_what_the_log_says),
 		cmocka_unit_test(nosync_does_not_make_a_log_forget_what_was_being_written),
 		cmocka_unit_test(nor_does_a_table_that_is_used_late),
+		cmocka_unit_test(a_log_that_moves_to_memory_does_not_wait_for_the_device),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -200,6 +200,8 @@ static void take_device(struct engine *engine, struct locallog *log,
 	if (log->active->args.type == LOG_TYPE_DISK)
 		logdisk_attached(engine, log, outcome->attach == ATTACH_FIRST,
 				 outcome->changed_from);
+	else /* what was ordered before the ATTACH may have been meant for a device */
+		logdisk_reset(log);
 }
 
 /* Its kernel has used it all the time: what it has marked is said to the others, not taken from them. */
