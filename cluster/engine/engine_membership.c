@@ -33,7 +33,11 @@ static uint64_t port_position(void *context)
 
 static void port_save(void *context, struct bytes_buffer *buffer)
 {
-	replica_encode(((struct engine *)context)->replica, buffer);
+	struct engine *engine = context;
+
+	replica_encode(engine->replica, buffer);
+	/* Ordered before the snapshot's first piece, so the joiner knows the legs before it lets a table use them. */
+	legs_tell_all(engine);
 }
 
 static int port_load(void *context, const void *bytes, size_t size)

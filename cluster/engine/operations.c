@@ -29,7 +29,11 @@ static void own_operation(struct engine *engine, struct locallog *log, const str
 			  const struct replica_outcome *outcome)
 {
 	/* A REJOIN that is refused brought nothing: what waits for it waits for the next. */
-	if (op->ticket != 0 && !(op->kind == OP_REJOIN && outcome->refused))
+	if (op->kind == OP_REJOIN && (outcome->refused || rejoin_is_outdated(engine, log))) {
+		rejoin_by_attach(engine, log);
+		return;
+	}
+	if (op->ticket != 0)
 		activity_ordered(engine, log, op);
 	switch (op->kind) {
 	case OP_ATTACH:
@@ -52,9 +56,7 @@ static void own_operation(struct engine *engine, struct locallog *log, const str
 		unmarked_told(log, op, outcome->log);
 		break;
 	case OP_REJOIN:
-		if (outcome->refused)
-			rejoin_by_attach(engine, log);
-		else if (outcome->log->type == LOG_TYPE_DISK)
+		if (outcome->log->type == LOG_TYPE_DISK)
 			logdisk_rewrite_unseen(engine, log);
 		break;
 	default:
@@ -78,6 +80,10 @@ static void local_effects(struct engine *engine, struct locallog *log, uint32_t 
 		own_operation(engine, log, op, outcome);
 	else if (!outcome->refused)
 		newtable_heard(log, origin, op);
+	/* A node that joins later may be the one that knows. */
+	if (op->kind == OP_LEGS && membership_is_live(engine->membership) &&
+	    rejoin_is_outdated(engine, log))
+		rejoin_by_attach(engine, log);
 	if (op->kind == OP_WANT)
 		recovery_wanted(engine, log);
 	if (may_unsync(op->kind))

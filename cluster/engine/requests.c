@@ -15,7 +15,6 @@
 #include "cluster/engine/recovery/recovery.h"
 #include "cluster/engine/requests.h"
 #include "cluster/engine/tables/logfailure.h"
-#include "cluster/engine/tables/refusal.h"
 #include "cluster/engine/tables/rejoin.h"
 #include "cluster/engine/tables/resume.h"
 #include "cluster/engine/tables/silentfailure.h"
@@ -274,7 +273,7 @@ static bool take_live_table(struct engine *engine, struct locallog *log, struct 
 	if (!log->live_luid || log->live_luid == instance->luid)
 		livetable_set(engine, log, instance->luid);
 	else if (instance->refused == ATTACH_OK)
-		refusal_of_other_mirror(engine, log, instance);
+		resume_refuse_second(engine, log, instance);
 	return true;
 }
 

@@ -7,6 +7,8 @@
 #include <string.h>
 
 #include "cluster/engine/legs/book.h"
+#include "cluster/engine/legs/news.h"
+#include "cluster/state/wire.h"
 #include "common/memory.h"
 #include "tests/lib/engine_harness.h"
 
@@ -1995,6 +1997,241 @@ static uint32_t send_mark(uint32_t node, uint64_t region)
 	return seq;
 }
 
+static void remove_mirror(uint32_t node)
+{
+	harness_suspend(lab.harness, node, lab.machines[node].luid);
+	harness_ask(lab.harness, node, ULOG_DTR, lab.machines[node].luid);
+	discard_jobs();
+}
+
+/* Node 3 was cut off when the first leg failed. No other node is attached when it is back, so no state refuses it. */
+static void expect_no_write_to_former_legs(void)
+{
+	uint32_t mark;
+
+	lab.machines[3].failing = 0;
+	lab.busy = true;
+	settle();
+	mark = send_mark(3, MISSED);
+	assert_int_not_equal(harness_answer(lab.harness, 3, mark)->error, 0);
+	lab.busy = false;
+	wait_ms(3000);
+	for (uint32_t node = 1; node <= NODES; node++) {
+		assert_int_equal(read_kept(&lab.machines[node]).layout.complete, 1);
+		assert_int_equal(read_kept(&lab.machines[node]).layout.places[0], 1);
+	}
+	assert_int_equal(lab.machines[3].loaded.complete, 1);
+	assert_int_equal(lab.machines[3].loaded.places[0], 1);
+	finish();
+}
+
+static void a_node_that_returns_after_the_others_have_stopped_gets_their_legs(void **state)
+{
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(types); i++) {
+		start(types[i]);
+		harness_cut_off(lab.harness, 3);
+		fail_leg(0, 1);
+		write_region(1, MISSED);
+		remove_mirror(1);
+		remove_mirror(2);
+		harness_heal(lab.harness);
+		expect_no_write_to_former_legs();
+	}
+}
+
+/* With the log in memory the state takes a REJOIN although no other node is attached. */
+static void a_node_that_returns_during_a_change_gets_the_legs_of_the_others(void **state)
+{
+	(void)state;
+	start(types[0]);
+	harness_cut_off(lab.harness, 3);
+	fail_leg(0, 1);
+	write_region(1, MISSED);
+	mend_legs();
+	lab.forgets_uses = true;
+	wait_ms(40000);
+	assert_true(lab.machines[1].suspended && lab.machines[2].suspended);
+	harness_heal(lab.harness);
+	expect_no_write_to_former_legs();
+}
+
+/* The others' word reaches it before the census has found that its own state does not count. */
+static void a_node_that_was_cut_off_does_not_insist_on_its_legs(void **state)
+{
+	struct legs_news news = {.kind = LEGS_NEWS_KNOWN};
+	struct bytes_buffer buffer = {0};
+
+	(void)state;
+	start(types[0]);
+	harness_cut_off(lab.harness, 3);
+	fail_leg(0, 1);
+	remove_mirror(1);
+	remove_mirror(2);
+	news.entry = read_kept(&lab.machines[1]);
+	legs_news_encode(&news, &buffer);
+	harness_heal(lab.harness);
+	harness_order(lab.harness, 1,
+		      &(struct wire_op){.kind = OP_LEGS,
+					.bytes = buffer.data,
+					.byte_count = (uint32_t)buffer.size});
+	expect_no_write_to_former_legs();
+}
+
+/* Node 1 gives quorum to node 3 while it has no daemon, so node 3 founds a state with the legs that it had. */
+static void a_daemon_that_starts_late_tells_of_a_change_that_all_others_missed(void **state)
+{
+	(void)state;
+	start(types[0]);
+	harness_cut_off(lab.harness, 3);
+	fail_leg(0, 1);
+	lab.machines[3].failing = 0;
+	lab.busy = true;
+	harness_kill(lab.harness, 1);
+	harness_node_down(lab.harness, 2);
+	settle();
+	harness_heal(lab.harness);
+	wait_ms(1000);
+	assert_string_equal(harness_log(lab.harness, 3).state, "active");
+	start_daemon(1);
+	expect_no_write_to_former_legs();
+}
+
+static void port_never_hold(void *context, const char *uuid, uint32_t devices_id, bool held)
+{
+	(void)context;
+	(void)uuid;
+	(void)held;
+	fail_msg("the table with the number %u is held", devices_id);
+}
+
+static void add_hold_port(struct engine_ports *ports)
+{
+	add_ports(ports);
+	ports->hold_device = port_never_hold;
+}
+
+/* Held as outdated, it would wait for a node that attaches with these legs, and all nodes might be waiting like that. */
+static void a_table_with_the_next_legs_is_not_taken_for_a_replaced_one(void **state)
+{
+	char text[128];
+
+	(void)state;
+	start(types[0]);
+	harness_node_down(lab.harness, 3);
+	settle();
+	fail_leg(1, 1);
+	mend_legs();
+	wait_ms(40000);
+	lab.unchanged = 2;
+	harness_recover(lab.harness, 1, lab.machines[1].luid);
+	wait_ms(2000);
+	assert_int_equal(lab.machines[1].loaded_id, CONFIGURED);
+	lab.busy = true;
+	lab.harness->add_ports = add_hold_port;
+	start_daemon(3);
+	engine_recall_devices(harness_node(lab.harness, 3)->engine, HARNESS_UUID, CONFIGURED, 0);
+	settle();
+	harness_construct(lab.harness, 3, 1001, constructor(CONFIGURED, false, text));
+	assert_int_equal(harness_ask(lab.harness, 3, ULOG_RESUME, 1001)->error, -EINVAL);
+	wait_ms(5000);
+	finish();
+}
+
+/* A kernel that was told of the failure holds its writes until it has another table. */
+static void a_log_device_that_works_after_a_suspend_of_all_costs_a_table(void **state)
+{
+	struct harness_device *device;
+	unsigned int changes;
+
+	(void)state;
+	start(types[1]);
+	wait_ms(10000);
+	device = harness_device(lab.harness, HARNESS_DEVICE);
+	device->fails = true;
+	assert_int_equal(
+		harness_ask_region(lab.harness, 2, ULOG_FLUSH, lab.machines[2].luid, 8)->error,
+		-EIO);
+	for (uint32_t node = 1; node <= NODES; node++)
+		harness_suspend(lab.harness, node, lab.machines[node].luid);
+	device->fails = false;
+	changes = lab.machines[2].changes;
+	for (uint32_t node = 1; node <= NODES; node++)
+		harness_resume(lab.harness, node, lab.machines[node].luid);
+	wait_ms(3000);
+	assert_int_equal(lab.machines[2].changes, changes + 1);
+	finish();
+}
+
+static void a_table_that_is_refused_during_its_suspend_leaves_no_deadline(void **state)
+{
+	uint32_t suspend;
+
+	(void)state;
+	start(types[0]);
+	harness_mark_flush(lab.harness, 3, lab.machines[3].luid, MISSED);
+	harness_cut_off(lab.harness, 3);
+	fail_leg(0, 1);
+	lab.busy = true;
+	lab.harness->keeps_marks = true;
+	harness_ask(lab.harness, 3, ULOG_PRESUSPEND, lab.machines[3].luid);
+	suspend = harness_send(lab.harness, 3, ULOG_POSTSUSPEND, lab.machines[3].luid);
+	assert_false(harness_is_answered(lab.harness, 3, suspend));
+	harness_heal(lab.harness);
+	settle();
+	wait_ms(250);
+	assert_true(harness_is_answered(lab.harness, 3, suspend));
+	lab.harness->now_ms += 6000;
+	engine_tick(harness_node(lab.harness, 3)->engine, lab.harness->now_ms);
+	assert_true(engine_deadline_ms(harness_node(lab.harness, 3)->engine) > lab.harness->now_ms);
+	finish();
+}
+
+/* The new daemon cannot change the table before the helper of the former one has its answer. */
+static void a_table_that_an_earlier_daemon_is_loading_does_not_wait(void **state)
+{
+	char text[128];
+	uint32_t request;
+
+	(void)state;
+	start(types[0]);
+	fail_leg(1, 1);
+	kill_all_daemons();
+	lab.busy = true;
+	lab.machines[1].suspended = true;
+	for (uint32_t node = 1; node <= NODES; node++)
+		start_daemon(node);
+	wait_ms(2000);
+	request = harness_send_ctr(lab.harness, 1, 1001,
+				   constructor(lab.machines[1].table_id, false, text), false);
+	settle();
+	assert_int_equal(harness_answer(lab.harness, 1, request)->error, 0);
+	finish();
+}
+
+/* Its table waits in the kernel until the daemon has joined, and must not get ahead of what the others know. */
+static void a_node_that_boots_knows_the_legs_of_a_stopped_mirror(void **state)
+{
+	char text[128];
+	uint32_t request;
+
+	(void)state;
+	start(types[0]);
+	harness_node_down(lab.harness, 3);
+	settle();
+	fail_leg(0, 1);
+	remove_mirror(1);
+	remove_mirror(2);
+	start_daemon(3);
+	request =
+		harness_send_ctr(lab.harness, 3, 1001, constructor(CONFIGURED, false, text), false);
+	harness_run(lab.harness);
+	discard_jobs();
+	assert_int_equal(harness_answer(lab.harness, 3, request)->error, -EBUSY);
+	assert_non_null(strstr(harness_node(lab.harness, 3)->reports, "its first leg failed"));
+	finish();
+}
+
 static void after_a_death_a_write_waits_only_for_the_copy_of_its_region(void **state)
 {
 	(void)state;
@@ -2235,6 +2472,16 @@ int main(void)
 		cmocka_unit_test(a_log_device_is_not_trusted_if_a_node_last_had_its_log_in_memory),
 		cmocka_unit_test(
 			of_two_kernels_that_keep_a_region_out_of_sync_one_gets_another_table),
+		cmocka_unit_test(a_node_that_returns_after_the_others_have_stopped_gets_their_legs),
+		cmocka_unit_test(a_node_that_returns_during_a_change_gets_the_legs_of_the_others),
+		cmocka_unit_test(a_node_that_was_cut_off_does_not_insist_on_its_legs),
+		cmocka_unit_test(
+			a_daemon_that_starts_late_tells_of_a_change_that_all_others_missed),
+		cmocka_unit_test(a_table_with_the_next_legs_is_not_taken_for_a_replaced_one),
+		cmocka_unit_test(a_log_device_that_works_after_a_suspend_of_all_costs_a_table),
+		cmocka_unit_test(a_table_that_is_refused_during_its_suspend_leaves_no_deadline),
+		cmocka_unit_test(a_table_that_an_earlier_daemon_is_loading_does_not_wait),
+		cmocka_unit_test(a_node_that_boots_knows_the_legs_of_a_stopped_mirror),
 		cmocka_unit_test(after_a_death_a_write_waits_only_for_the_copy_of_its_region),
 		cmocka_unit_test(a_write_does_not_wait_long_for_a_node_without_a_daemon),
 		cmocka_unit_test(two_nodes_that_write_do_not_resync_complete_legs_at_once),

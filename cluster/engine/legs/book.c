@@ -78,6 +78,11 @@ bool legs_uses(const struct legs_layout *layout, uint8_t place)
 	return memchr(layout->places, place, layout->count) != NULL;
 }
 
+bool legs_is_complete(const struct legs_layout *layout, uint8_t place)
+{
+	return memchr(layout->places, place, layout->complete) != NULL;
+}
+
 uint8_t legs_wanted(const struct legs_entry *entry)
 {
 	return entry->configured - entry->spares;

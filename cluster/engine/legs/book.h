@@ -89,6 +89,8 @@ void legs_book_forget(struct legs_book *book, const char *uuid);
  */
 bool legs_is_split(const struct legs_layout *layout);
 bool legs_uses(const struct legs_layout *layout, uint8_t place);
+/* That leg is in use, and has all data. */
+bool legs_is_complete(const struct legs_layout *layout, uint8_t place);
 bool legs_any_missing(const struct legs_record *record);
 /* How many legs are to be in use. */
 uint8_t legs_wanted(const struct legs_entry *entry);

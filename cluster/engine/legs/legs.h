@@ -81,6 +81,8 @@ bool legs_suspended(struct engine *engine, const char *uuid, uint64_t luid);
 void legs_table_destroyed(struct engine *engine, const char *uuid, uint64_t luid);
 /* An administrator wants a leg not to be used, or to be taken back when it works. */
 enum engine_hold legs_hold(struct engine *engine, const char *uuid, unsigned int place, bool held);
+/* The log device has failed, or works again. A first attach or a snapshot may change that without an OP_HEALTH. */
+void legs_log_health_changed(struct engine *engine, const char *uuid);
 /* An OP_LEGS was ordered. */
 void legs_heard(struct engine *engine, uint32_t node, const struct wire_op *op);
 /* An operation was applied to a log: what it marked or found out of sync is missed by a leg that is not in use. */
@@ -101,6 +103,8 @@ void legs_lost_track(struct engine *engine);
  * cannot tell: legs_log_is_in_doubt() for each mirror that these nodes have.
  */
 void legs_doubt_logs(struct engine *engine);
+/* Tells all daemons what is known here of the legs of each mirror. */
+void legs_tell_all(struct engine *engine);
 /* This node has got the state: tells all daemons what is known here of legs, and how it sees them. */
 void legs_tell_others(struct engine *engine);
 /* Another daemon has got it: one tells it what is known, and each how it sees legs that are not in use. */
@@ -144,12 +148,16 @@ bool legs_are_new(const struct engine *engine, const char *uuid, const struct lo
 bool legs_have_next_table(const struct engine *engine, const char *uuid);
 /* The table has not the legs that all nodes use: it is being changed, or will be. */
 bool legs_are_outdated(const struct engine *engine, const char *uuid, const struct logargs *table);
+/* Other nodes may have used those legs already: the table must not be used any more. */
+bool legs_are_given_up(const struct engine *engine, const char *uuid, const struct logargs *table);
 /* Asked of a table that is about to be used. An outdated one is changed soon. */
 enum legs_verdict legs_judge(struct engine *engine, const char *uuid, const struct logargs *table);
 /* The log is in memory because its device failed, and this is an administrator's table with another one. */
 bool legs_has_new_log(const struct engine *engine, const char *uuid, const struct logargs *table);
 /* All nodes use the legs of the table with this number, or are about to. */
 bool legs_are_agreed(const struct engine *engine, const char *uuid, uint32_t table_id);
+/* The same, and clogd has chosen them to follow the legs that the state speaks of. */
+bool legs_are_next(const struct engine *engine, const char *uuid, uint32_t table_id);
 /*
  * Writes need not wait for a resync under such a table. Where a node writes to a region that another one copies, the copy
  * may leave old data on all legs but the first, until it is made again. So no other leg may take the place of the first

@@ -174,18 +174,33 @@ static uint32_t first_attached(const struct regionlog *state)
 }
 
 /*
- * Nodes that were cut off used other legs then, which they tell now that they are back. The state is not theirs, so the
- * legs that it speaks of stay, and count as later. A state that was founded anew may itself be of one that was cut off.
+ * That node had no daemon when it gave quorum to nodes that had been cut off, and knows of a change that they missed. Nothing
+ * was copied while it was unheard, and what was written since is on the first leg of that change too.
  */
-static bool keep_ours(struct engine *engine, const char *uuid, const struct legs_entry *others)
+static bool was_missed(const struct engine *engine, uint32_t node, const struct legs_entry *ours,
+		       const struct legs_entry *others)
+{
+	return replica_is_unheard(engine->replica, node) && others->epoch > ours->epoch &&
+	       others->configured_id == ours->configured_id &&
+	       legs_is_complete(&ours->layout, others->layout.places[0]);
+}
+
+/*
+ * Nodes that were cut off used other legs then, which they tell now that they are back. The state is not theirs, so the
+ * legs that it speaks of stay, and count as later. But this node may itself have been cut off, and a state that was founded
+ * anew may be that of such a node.
+ */
+static bool keep_ours(struct engine *engine, const char *uuid, uint32_t node,
+		      const struct legs_entry *others)
 {
 	const struct regionlog *state = replica_find(engine->replica, uuid);
 	struct legs_record *record = legs_find_record(engine, uuid);
 
 	if (!record || !state || !regionlog_any_attached(state) ||
-	    replica_is_unproven(engine->replica) ||
+	    replica_is_unproven(engine->replica) || !membership_is_live(engine->membership) ||
 	    state->devices_id != record->entry.layout.devices_id ||
-	    others->epoch < record->entry.epoch || is_next(state, &record->entry, others))
+	    others->epoch < record->entry.epoch || is_next(state, &record->entry, others) ||
+	    was_missed(engine, node, &record->entry, others))
 		return false;
 	record->entry.epoch = others->epoch + 1;
 	legs_keep(engine, record);
@@ -209,13 +224,13 @@ static bool log_may_lack_marks(const struct engine *engine, const char *uuid,
 	       (legs_log_lacks_marks(&record->entry) || legs_log_lacks_marks(other));
 }
 
-static void take_known(struct engine *engine, struct legs_watch *watch,
+static void take_known(struct engine *engine, struct legs_watch *watch, uint32_t node,
 		       const struct legs_news *news)
 {
 	uint16_t before = legs_in_use(engine, watch);
 	bool is_back;
 
-	if (keep_ours(engine, watch->uuid, &news->entry))
+	if (keep_ours(engine, watch->uuid, node, &news->entry))
 		return;
 	is_back = brings_leg_back(engine, watch->uuid, &news->entry);
 
@@ -239,12 +254,12 @@ static void take_known(struct engine *engine, struct legs_watch *watch,
 	legs_look_at(engine, watch, engine->now_ms);
 }
 
-static void hear_known(struct engine *engine, struct legs_watch *watch,
+static void hear_known(struct engine *engine, struct legs_watch *watch, uint32_t node,
 		       const struct legs_news *news)
 {
 	bool may_lack_marks = log_may_lack_marks(engine, watch->uuid, &news->entry);
 
-	take_known(engine, watch, news);
+	take_known(engine, watch, node, news);
 	if (may_lack_marks)
 		legs_distrust_log(engine, watch->uuid);
 }
@@ -283,7 +298,7 @@ void legs_heard(struct engine *engine, uint32_t node, const struct wire_op *op)
 			hear_change(engine, watch, &news.entry);
 		break;
 	case LEGS_NEWS_KNOWN:
-		hear_known(engine, watch, &news);
+		hear_known(engine, watch, node, &news);
 		if (node == engine->settings.node)
 			tell_missed(engine, watch, &news);
 		break;
@@ -327,6 +342,15 @@ static void hear_health(struct engine *engine, struct legs_watch *watch, bool fa
 		renew_table(engine, watch);
 	}
 	watch->log_failed = failed;
+}
+
+void legs_log_health_changed(struct engine *engine, const char *uuid)
+{
+	const struct regionlog *state = replica_find(engine->replica, uuid);
+	struct legs_watch *watch = legs_find_watch(engine, uuid);
+
+	if (watch && watch->log_failed != state->failed)
+		hear_health(engine, watch, state->failed);
 }
 
 /* That a leg lacks something. Other such operations have a ticket, or are of logs in memory that clogd changes no legs of. */
@@ -497,7 +521,7 @@ static bool has_much_to_say(const struct engine *engine, const struct legs_watch
 	return record && (legs_any_missing(record) || record->entry.layout.log_in_memory);
 }
 
-static void tell_all(struct engine *engine)
+void legs_tell_all(struct engine *engine)
 {
 	struct legs_record *record = engine->legs ? engine->legs->book.first : NULL;
 
@@ -517,7 +541,7 @@ void legs_other_came(struct engine *engine)
 		legs_look_at(engine, watch, engine->now_ms);
 	}
 	if (membership_is_server(engine->membership))
-		tell_all(engine);
+		legs_tell_all(engine);
 }
 
 void legs_tell_others(struct engine *engine)
@@ -526,5 +550,5 @@ void legs_tell_others(struct engine *engine)
 
 	for (; watch; watch = watch->next)
 		legs_look_at(engine, watch, engine->now_ms);
-	tell_all(engine);
+	legs_tell_all(engine);
 }

@@ -92,14 +92,6 @@ bool legs_may_be_mixed(const struct engine *engine, const char *uuid, uint32_t t
 	       regionlog_others_have_devices(state, engine->settings.node);
 }
 
-static bool is_complete(const struct legs_layout *layout, uint8_t place)
-{
-	for (uint8_t i = 0; i < layout->complete; i++)
-		if (layout->places[i] == place)
-			return true;
-	return false;
-}
-
 static bool matters(const struct engine *engine, const struct logargs *table)
 {
 	return engine->ports.look_at_legs && table->devices_id && table->sync != LOG_SYNC_FORCE;
@@ -143,12 +135,16 @@ static bool may_be_in_use(const struct engine *engine, const struct regionlog *s
 	return false;
 }
 
-/* clogd gives the mirror another table: that one waits for the other nodes before it is used (legs_table.c). */
-static bool is_changing(const struct engine *engine, const char *uuid)
+/*
+ * clogd gives the mirror another table: that one waits for the other nodes before it is used (legs_table.c). The helper of
+ * an earlier daemon may still be loading it, and holds the device until it is answered.
+ */
+static bool is_changing(const struct engine *engine, const char *uuid, const struct logargs *table)
 {
 	const struct legs_watch *watch = legs_find_watch(engine, uuid);
 
-	return watch && watch->changing;
+	return watch && (watch->changing ||
+			 (watch->was_changing && is_ours(legs_find_record(engine, uuid), table)));
 }
 
 bool legs_are_unheard(const struct engine *engine, const char *uuid, const struct logargs *table)
@@ -159,7 +155,7 @@ bool legs_are_unheard(const struct engine *engine, const char *uuid, const struc
 	if (!matters(engine, table))
 		return false;
 	return node_is_frozen(engine) || !are_known(engine, table, uuid, false) ||
-	       (!is_changing(engine, uuid) &&
+	       (!is_changing(engine, uuid, table) &&
 		(has_former_part(engine, uuid) || may_be_in_use(engine, state, table) ||
 		 (is_behind(state, record) && table->devices_id != state->devices_id &&
 		  !is_ours(record, table))));
@@ -177,7 +173,7 @@ const char *legs_why_not_load(const struct engine *engine, const char *uuid,
 		       "again when it runs on most of them";
 	if (record && table->devices_id == record->entry.configured_id &&
 	    table->devices_id != record->entry.layout.devices_id &&
-	    !is_complete(&record->entry.layout, table->first_leg))
+	    !legs_is_complete(&record->entry.layout, table->first_leg))
 		return "its first leg failed and lacks data: name a complete one first, as clogctl "
 		       "table does";
 	return NULL;
@@ -188,7 +184,7 @@ uint8_t legs_first(const struct engine *engine, const char *uuid, uint32_t table
 	const struct legs_record *record = legs_find_record(engine, uuid);
 
 	if (!record || table_id != record->entry.configured_id ||
-	    is_complete(&record->entry.layout, 0))
+	    legs_is_complete(&record->entry.layout, 0))
 		return 0;
 	return record->entry.layout.places[0];
 }
@@ -239,7 +235,14 @@ static bool has_nobody_changed(const struct engine *engine, const char *uuid,
 {
 	const struct regionlog *state = replica_find(engine->replica, uuid);
 
-	return state && state->devices_id == table->devices_id;
+	/* A state that was founded by a node that had been cut off may be behind the record. */
+	return state && state->devices_id == table->devices_id &&
+	       legs_find_record(engine, uuid)->entry.previous_id == table->devices_id;
+}
+
+bool legs_are_given_up(const struct engine *engine, const char *uuid, const struct logargs *table)
+{
+	return legs_are_outdated(engine, uuid, table) && !has_nobody_changed(engine, uuid, table);
 }
 
 enum legs_verdict legs_judge(struct engine *engine, const char *uuid, const struct logargs *table)
@@ -276,6 +279,14 @@ bool legs_are_agreed(const struct engine *engine, const char *uuid, uint32_t tab
 	const struct legs_record *record = legs_find_record(engine, uuid);
 
 	return record && record->entry.layout.devices_id == table_id;
+}
+
+bool legs_are_next(const struct engine *engine, const char *uuid, uint32_t table_id)
+{
+	const struct regionlog *state = replica_find(engine->replica, uuid);
+
+	return state && legs_are_agreed(engine, uuid, table_id) &&
+	       legs_find_record(engine, uuid)->entry.previous_id == state->devices_id;
 }
 
 bool legs_writes_may_pass(const struct engine *engine, const char *uuid, uint32_t table_id)

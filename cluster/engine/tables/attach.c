@@ -8,6 +8,7 @@
 #include "cluster/engine/marks/updates.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/tables/newtable.h"
+#include "cluster/engine/tables/refusal.h"
 #include "cluster/engine/tables/statepieces.h"
 #include "cluster/engine/tables/tables_internal.h"
 #include "cluster/engine/tables/tablestate.h"
@@ -89,6 +90,17 @@ static void send_attach(struct engine *engine, struct locallog *log, struct inst
 			  instance->args.region_size_sectors);
 }
 
+/* Since its RESUME the node may have learnt of other legs: from the log device, or after a partition. */
+static void attach_if_fit(struct engine *engine, struct locallog *log, struct instance *instance)
+{
+	if (instance->ends_early || legs_judge(engine, log->uuid, &instance->args) == LEGS_FIT) {
+		send_attach(engine, log, instance);
+		return;
+	}
+	statepieces_abandon(engine, log);
+	refusal_of_outdated(engine, log);
+}
+
 static bool must_load(const struct engine *engine, const struct locallog *log,
 		      const struct instance *instance)
 {
@@ -110,14 +122,14 @@ void attach_begin(struct engine *engine, struct locallog *log, struct instance *
 	if (must_load(engine, log, instance))
 		logdisk_load(engine, log);
 	else
-		send_attach(engine, log, instance);
+		attach_if_fit(engine, log, instance);
 }
 
 void attach_loaded(struct engine *engine, struct locallog *log)
 {
 	if (log->active && instance_is_attaching(log->active) &&
 	    !statepieces_begin(engine, log, logdisk_take_content(log)))
-		send_attach(engine, log, log->active);
+		attach_if_fit(engine, log, log->active);
 }
 
 void attach_piece_ordered(struct engine *engine, struct locallog *log, const struct wire_op *op,
@@ -127,7 +139,7 @@ void attach_piece_ordered(struct engine *engine, struct locallog *log, const str
 	case PIECES_UNDER_WAY:
 		break;
 	case PIECES_ORDERED:
-		send_attach(engine, log, log->active);
+		attach_if_fit(engine, log, log->active);
 		break;
 	case PIECES_IN_VAIN:
 		attach_begin(engine, log, log->active);

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "cluster/engine/legs/legs.h"
 #include "cluster/engine/marks/marks.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/recovery/recovery.h"
@@ -67,16 +68,18 @@ void logfailure_answer_unheld(struct engine *engine, struct locallog *log)
 void logfailure_follow(struct engine *engine, struct locallog *log)
 {
 	const struct regionlog *state = locallog_state(engine, log);
-	bool had_failed = log->tables->has_failed;
 
-	log->tables->has_failed = state && state->failed;
-	if (log->tables->has_failed && !had_failed) {
+	if (!state || state->failed == log->tables->has_failed)
+		return;
+	log->tables->has_failed = state->failed;
+	legs_log_health_changed(engine, log->uuid);
+	if (state->failed) {
 		log->tables->failed_ms = engine->now_ms;
 		node_report(engine, REPORT_ERROR,
 			    "%s: log device failed: reload its table; writes may wait until then",
 			    node_log_name(log->uuid));
 		logfailure_answer_unheld(engine, log);
-	} else if (had_failed && state && !state->failed) {
+	} else {
 		node_report(engine, REPORT_NOTICE, "%s: log device works again",
 			    node_log_name(log->uuid));
 	}

@@ -131,11 +131,13 @@ void outdated_table_gone(struct engine *engine, const char *uuid)
 		begin_anew(engine, known);
 }
 
+/* Or are changing to them. */
 static bool have_others_the_same(const struct engine *engine, const char *uuid, uint32_t devices_id)
 {
 	const struct regionlog *state = replica_find(engine->replica, uuid);
 
-	return state && state->devices_id == devices_id;
+	return (state && state->devices_id == devices_id) ||
+	       legs_are_next(engine, uuid, devices_id);
 }
 
 bool outdated_stays_refused(const struct engine *engine, const struct locallog *log,
@@ -157,7 +159,7 @@ static bool is_outdated(const struct engine *engine, const struct outdated *know
 
 	if (known->held_id == devices_id)
 		return true;
-	return known->used_id && state &&
+	return known->used_id && state && !legs_are_next(engine, known->uuid, devices_id) &&
 	       regionlog_has_other_devices(state, engine->settings.node, devices_id) &&
 	       (devices_id == known->used_id || state->changeovers > known->changeovers);
 }

@@ -13,11 +13,11 @@
 #include <stdlib.h>
 
 #include "cluster/engine/disk/logdisk.h"
+#include "cluster/engine/legs/legs.h"
 #include "cluster/engine/marks/marks.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/recovery/recovery.h"
 #include "cluster/engine/tables/refusal.h"
-#include "cluster/engine/tables/rejoin.h"
 #include "cluster/engine/tables/tables_internal.h"
 #include "cluster/engine/tables/tablestate.h"
 #include "cluster/engine/tables/unmarked.h"
@@ -68,12 +68,8 @@ static void refuse(struct locallog *log, struct instance *instance, enum attach_
 
 void refusal_of_other_mirror(struct engine *engine, struct locallog *log, struct instance *instance)
 {
-	bool was_attaching = instance_is_attaching(instance);
-	bool was_writing = !logdisk_is_quiet(log);
-
 	node_report(engine, REPORT_ERROR, "%s: table refused: %s", log->uuid, OTHER_MIRROR);
 	refuse(log, instance, ATTACH_OTHER_MIRROR);
-	rejoin_with_other_table(engine, log, was_attaching, was_writing);
 }
 
 void refusal_begin(struct engine *engine, struct locallog *log, enum attach_result result)
@@ -96,4 +92,15 @@ void refusal_begin(struct engine *engine, struct locallog *log, enum attach_resu
 	answer_all(engine, log, instance);
 	/* What it is writing still, others copy after that. */
 	engine->wake_kernels_ms = 0;
+}
+
+void refusal_of_outdated(struct engine *engine, struct locallog *log)
+{
+	const struct instance *instance = log->active;
+	bool is_live = instance->reconnect || instance->state == INSTANCE_REATTACHING;
+
+	/* Its suspend, if this daemon asked for one, has ended what its node had in the log. */
+	if (is_live && !legs_have_next_table(engine, log->uuid))
+		legs_go_on(engine, log->uuid, instance->luid);
+	refusal_begin(engine, log, ATTACH_OTHER_DEVICES);
 }

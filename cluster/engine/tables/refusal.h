@@ -11,10 +11,9 @@ struct locallog;
 
 /* The log has an active instance, and this came of its attach. */
 void refusal_begin(struct engine *engine, struct locallog *log, enum attach_result result);
-/*
- * The table is live, and so is another one of this log that nobody suspended: no reload, but two mirrors with one UUID.
- * The first one goes on.
- */
+/* The active instance has legs that the nodes have given up. While no node is attached, the state would accept it. */
+void refusal_of_outdated(struct engine *engine, struct locallog *log);
+/* See resume_refuse_second(). */
 void refusal_of_other_mirror(struct engine *engine, struct locallog *log,
 			     struct instance *instance);
 /* Why, for people. */

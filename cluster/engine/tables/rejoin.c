@@ -63,6 +63,12 @@ static void attach_anew(struct engine *engine, struct locallog *log)
 	attach_begin(engine, log, log->active);
 }
 
+bool rejoin_is_outdated(const struct engine *engine, const struct locallog *log)
+{
+	return log->active && log->active->state == INSTANCE_ACTIVE &&
+	       legs_are_given_up(engine, log->uuid, &log->active->args);
+}
+
 void rejoin_by_attach(struct engine *engine, struct locallog *log)
 {
 	if (log->active && instance_is_releasing(log->active)) {
@@ -72,7 +78,9 @@ void rejoin_by_attach(struct engine *engine, struct locallog *log)
 	}
 	if (!log->active || log->active->state != INSTANCE_ACTIVE)
 		return;
-	end_marks(engine, log);
+	/* No rejoin follows the attach of such a table: its marks end with its suspend. */
+	if (!rejoin_is_outdated(engine, log))
+		end_marks(engine, log);
 	attach_anew(engine, log);
 }
 

@@ -14,6 +14,8 @@ struct locallog;
  * that was not ordered begins anew.
  */
 void rejoin_cluster(struct engine *engine, struct locallog *log);
+/* The nodes have given up the legs of the table that is attached. rejoin_by_attach() refuses it then. */
+bool rejoin_is_outdated(const struct engine *engine, const struct locallog *log);
 /* Everybody has let the log go, or its state is in doubt: it starts from its device. */
 void rejoin_by_attach(struct engine *engine, struct locallog *log);
 /* Two tables met this daemon, and that one turns out to be live: the node is attached with it. */

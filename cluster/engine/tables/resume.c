@@ -87,10 +87,19 @@ static bool is_former(const struct engine *engine, const struct locallog *log)
 	       (active->may_be_suspended && log->live_luid != active->luid);
 }
 
+void resume_refuse_second(struct engine *engine, struct locallog *log, struct instance *instance)
+{
+	bool was_attaching = instance_is_attaching(instance);
+	bool was_writing = !logdisk_is_quiet(log);
+
+	refusal_of_other_mirror(engine, log, instance);
+	rejoin_with_other_table(engine, log, was_attaching, was_writing);
+}
+
 static void refuse_second(struct engine *engine, struct locallog *log, struct instance *instance,
 			  const struct ulog_request *request)
 {
-	refusal_of_other_mirror(engine, log, instance);
+	resume_refuse_second(engine, log, instance);
 	reply_error(engine, request, instance->reconnect ? 0 : -EINVAL);
 }
 
@@ -153,11 +162,8 @@ void resume_table(struct engine *engine, struct locallog *log, struct instance *
 		instance->args.sync = LOG_SYNC_FORCE;
 	if (legs_judge(engine, log->uuid, &instance->args) == LEGS_OUTDATED ||
 	    outdated_stays_refused(engine, log, instance)) {
-		/* Its suspend, if this daemon asked for one, has ended what its node had in the log. */
-		if (instance->reconnect && !legs_have_next_table(engine, log->uuid))
-			legs_go_on(engine, log->uuid, instance->luid);
 		log->active = instance;
-		refusal_begin(engine, log, ATTACH_OTHER_DEVICES);
+		refusal_of_outdated(engine, log);
 		return;
 	}
 	attach_begin(engine, log, instance);

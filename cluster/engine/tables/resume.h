@@ -12,6 +12,11 @@ struct wire_op;
 
 void resume_table(struct engine *engine, struct locallog *log, struct instance *instance,
 		  const struct ulog_request *request);
+/*
+ * The table is live, and so is another one of this log that nobody suspended: no reload, but two mirrors with one UUID.
+ * The first one goes on.
+ */
+void resume_refuse_second(struct engine *engine, struct locallog *log, struct instance *instance);
 /* An OP_ATTACH of this node was ordered. */
 void resume_attached(struct engine *engine, struct locallog *log, const struct wire_op *op,
 		     const struct replica_outcome *outcome);

@@ -154,6 +154,13 @@ static void give_up(struct engine *engine, const char *uuid)
 	node_send_of(engine, uuid, OP_STATE);
 }
 
+void statepieces_abandon(struct engine *engine, struct locallog *log)
+{
+	statepieces_reset(log);
+	if (replica_drafting_node(engine->replica, log->uuid) == engine->settings.node)
+		give_up(engine, log->uuid);
+}
+
 static bool is_drafted_elsewhere(const struct engine *engine, const char *uuid)
 {
 	uint32_t node = replica_drafting_node(engine->replica, uuid);

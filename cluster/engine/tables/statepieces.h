@@ -17,6 +17,8 @@ struct statepieces *statepieces_new(void);
 void statepieces_free(struct statepieces *pieces);
 /* Forgets what was read and sent: the attach begins anew. */
 void statepieces_reset(struct locallog *log);
+/* The same when no ATTACH follows: pieces that were ordered are given up, so that no other node waits. */
+void statepieces_abandon(struct engine *engine, struct locallog *log);
 /* Takes over what the log device says. True: it is on its way in pieces. */
 bool statepieces_begin(struct engine *engine, struct locallog *log, struct logdisk_content content);
 /* This mirror's own log, as clogd wrote it, has regions whose legs may differ. */

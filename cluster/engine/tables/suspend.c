@@ -290,6 +290,8 @@ static void try_again(struct engine *engine, struct locallog *log)
 		if (log->tables->ending_ms > 0)
 			return;
 	}
+	/* The table that was coming to rest may have been refused or destroyed meanwhile. */
+	log->tables->ending_ms = 0;
 }
 
 void suspend_detached(struct engine *engine, struct locallog *log)
