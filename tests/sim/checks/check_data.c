@@ -87,6 +87,8 @@ static void lose_power(struct mirror *mirror)
 		struct block *block = &mirror->blocks[i];
 
 		block->acked = block->synced;
+		if (block->former > block->synced)
+			block->former = block->synced;
 	}
 }
 
