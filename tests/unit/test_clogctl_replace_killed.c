@@ -143,6 +143,12 @@ static bool is_suspended(void)
 	return devices[USER].suspended && (!devices[WRITE].exists || devices[WRITE].suspended);
 }
 
+int dm_table_suspend_above(const char *name, unsigned int seconds)
+{
+	(void)seconds;
+	return dm_table_suspend(name);
+}
+
 int dm_table_suspend(const char *name)
 {
 	step();

@@ -26,6 +26,7 @@ static struct device {
 } devices[] = {{.name = "m"}, {.name = "m-clogd-read"}, {.name = "m-clogd-write"}};
 
 static bool is_changing;
+static bool holds_writes;         /* the mirror below, until it has another table */
 static bool is_removed_meanwhile; /* by an administrator, right before its next table is loaded */
 static struct dm_table kept;
 
@@ -82,6 +83,18 @@ int dm_table_load_own(const char *name, const struct dm_table *table)
 int dm_table_suspend(const char *name)
 {
 	find(name)->suspended = true;
+	return 0;
+}
+
+int dm_table_suspend_above(const char *name, unsigned int seconds)
+{
+	(void)seconds;
+	return holds_writes ? -ETIMEDOUT : dm_table_suspend(name);
+}
+
+int dm_table_clear(const char *name)
+{
+	find(name)->loaded = (struct dm_table){0};
 	return 0;
 }
 
@@ -288,6 +301,30 @@ static void below_a_device_with_two_ways_the_mirror_counts(void **state)
 	assert_false(find("m")->suspended || find("m-clogd-write")->suspended);
 }
 
+static void writes_that_are_held_below_get_the_new_table_before_the_ways_are_joined(void **state)
+{
+	struct dm_table ways = {.type = "delay", .length_sectors = 1024, .parameters = WAYS};
+	struct dm_table usual = mirror_of(1);
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(devices); i++)
+		devices[i] = (struct device){.name = devices[i].name};
+	find("m")->live = ways;
+	find("m-clogd-write")->live = mirror_of(7);
+	kept = usual;
+	holds_writes = true;
+	assert_int_equal(call(LEGS_CHILD_CHANGE, "1:1:2:0,1"), 0);
+	assert_true(find("m-clogd-write")->suspended && !find("m")->suspended);
+	assert_int_equal(use("1:1:2:0,1"), 0);
+	assert_string_equal(find("m")->live.type, "delay");
+	assert_string_equal(find("m-clogd-write")->live.parameters, usual.parameters);
+	holds_writes = false;
+	assert_int_equal(call(LEGS_CHILD_CHANGE, "1:1:2:0,1"), 0);
+	assert_int_equal(use("1:1:2:0,1"), 0);
+	assert_string_equal(find("m")->live.parameters, usual.parameters);
+	assert_string_equal(find("m-clogd-write")->live.type, "");
+}
+
 static bool is_anything_left(void)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(devices); i++)
@@ -333,6 +370,8 @@ int main(void)
 		cmocka_unit_test(the_same_table_is_used_anew),
 		cmocka_unit_test(a_table_of_somebody_else_is_not_used),
 		cmocka_unit_test(below_a_device_with_two_ways_the_mirror_counts),
+		cmocka_unit_test(
+			writes_that_are_held_below_get_the_new_table_before_the_ways_are_joined),
 		cmocka_unit_test(a_mirror_that_is_removed_meanwhile_is_not_made_anew),
 	};
 

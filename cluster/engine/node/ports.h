@@ -59,7 +59,7 @@ struct legs_sight {
 	uint8_t spares;     /* of them */
 	uint16_t failing;   /* they do not answer, or answer with errors */
 	uint16_t errors;    /* the kernel had errors of them under its present table */
-	bool is_changing;   /* suspended for other legs, by this daemon or an earlier one */
+	bool is_changing; /* by this daemon or an earlier one: it is suspended for other legs, or half done */
 	/* Not in use, and another disk than when they were: it lacks everything. One that is in `failing` too is somebody else's. */
 	uint16_t replaced;
 };

@@ -9,8 +9,8 @@ from lablib.clustered import assert_replicas_agree, stripes_for, verify_on_anoth
 from lablib.effort import Rounds
 from lablib.host.channel import Handle
 from lablib.host.patience import nap
-from lablib.legs import (LEGS, ManagedMirror, copied, fail_disk, lasting_state, leg_of, mend_disk, prepare, start_daemon,
-                         take_back, wait_degraded, wait_well)
+from lablib.legs import (LEGS, ManagedMirror, copied, fail_disk, helpers, lasting_state, leg_of, mend_disk, prepare,
+                         start_daemon, take_back, wait_degraded, wait_well)
 from lablib.load import DEPTH, VerifiedLoad, await_more_writes, start_loads, stop_loads
 from lablib.node import Node
 from lablib.scenario import scenario
@@ -289,6 +289,57 @@ def power_fails_while_a_leg_is_missing(lab: Lab, rounds: int) -> None:
         verify_on_another_node(lab, stripes)
         take_back(mirror, lab[1], failing + 1)
         verify_on_another_node(lab, stripes)
+    finish(lab, mirror)
+
+
+def cut_off(lab: Lab, node: Node, others: list[Node]) -> None:
+    lab.partition([other.ident for other in others], [node.ident])
+    lab.wait_inquorate([node.ident])
+    lab.wait_quorate([other.ident for other in others])
+
+
+@scenario(tags=TAGS, modules=MODULES, timeout=180, rounds=Rounds(default=1, full=20, anew=True))
+def node_returns_after_the_others_have_stopped(lab: Lab) -> None:
+    """It was cut off when their first leg failed. Its waiting writes go to their leg, and it reads what they wrote."""
+    prepare(lab)
+    mirror = create(lab, logdev="")
+    *others, away = lab.nodes
+    stripes = stripes_for(lab, mirror.path, STRIPE_MB)
+    cut_off(lab, away, others)
+    writer = stripes[away.ident].start_write(away)
+    fail_disk(lab, LEGS[0], others)
+    lab.each(lambda node: stripes[node.ident].write(node), others)
+    wait_degraded(mirror, others)
+    lab.each(mirror.remove_on, others)
+    mend_disk(lab, LEGS[0], others)
+    lab.heal()
+    assert not writer.wait().error, "an I/O error"
+    for stripe in stripes.values():
+        stripe.verify(away)
+    lab.each(mirror.create_on, others)
+    take_back(mirror, lab[1], 1)
+    verify_on_another_node(lab, stripes)
+    finish(lab, mirror)
+
+
+@scenario(tags=TAGS, modules=MODULES, timeout=180, rounds=Rounds(default=1, full=20, anew=True))
+def node_returns_after_the_resync_has_ended(lab: Lab) -> None:
+    """Its reads still go past the mirror, and its writes wait below. It changes to the plain mirror of the others."""
+    prepare(lab)
+    lab[1].clogctl("resync-limit", "1M")
+    mirror = ManagedMirror(lab).create()
+    *others, away = lab.nodes
+    wait_until(lambda: all(helpers(node) for node in lab.nodes), "reads go to the complete leg only", 60)
+    stripes = stripes_for(lab, mirror.path, STRIPE_MB)
+    cut_off(lab, away, others)
+    writer = stripes[away.ident].start_write(away)
+    lab[1].clogctl("resync-limit", "none")
+    wait_until(lambda: not any(helpers(node) for node in others), "the others have a plain mirror", 60)
+    lab.each(lambda node: stripes[node.ident].write(node), others)
+    lab.heal()
+    assert not writer.wait(60).error, "an I/O error"
+    wait_well(mirror)
+    verify_on_another_node(lab, stripes)
     finish(lab, mirror)
 
 

@@ -3,8 +3,10 @@
 
 #include <errno.h>
 #include <libdevmapper.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/time.h>
 
 #define HIDDEN                                                                    \
 	(DM_UDEV_DISABLE_SUBSYSTEM_RULES_FLAG | DM_UDEV_DISABLE_DISK_RULES_FLAG | \
@@ -151,6 +153,31 @@ int dm_table_suspend(const char *name)
 		return -ENOMEM;
 	}
 	return run(task, false);
+}
+
+static void interrupt(int number)
+{
+	(void)number;
+}
+
+int dm_table_suspend_above(const char *name, unsigned int seconds)
+{
+	const struct sigaction action = {.sa_handler = interrupt};
+	/* It repeats, for the first signal may come before the kernel waits. */
+	const struct itimerval timer = {.it_value.tv_sec = seconds, .it_interval.tv_sec = 1};
+	sigset_t alarm;
+	sigset_t before;
+	int error;
+
+	sigemptyset(&alarm);
+	sigaddset(&alarm, SIGALRM);
+	if (sigaction(SIGALRM, &action, NULL) || setitimer(ITIMER_REAL, &timer, NULL))
+		return -errno;
+	(void)sigprocmask(SIG_UNBLOCK, &alarm, &before);
+	error = dm_table_suspend(name);
+	(void)setitimer(ITIMER_REAL, &(struct itimerval){0}, NULL);
+	(void)sigprocmask(SIG_SETMASK, &before, NULL);
+	return error == -EINTR ? -ETIMEDOUT : error;
 }
 
 int dm_table_resume(const char *name, bool hidden)

@@ -42,6 +42,12 @@ int dm_table_load_own(const char *name, const struct dm_table *table);
 int dm_table_clear(const char *name);
 /* Without a flush: what the mirror holds is kept for the next table. */
 int dm_table_suspend(const char *name);
+/*
+ * The same for the users' device above a mirror (legs_plan.h). It waits for writes that the mirror may hold until it has
+ * another table, so it gives up after that time, with -ETIMEDOUT. Uses SIGALRM. Never for a mirror: one whose suspend was
+ * interrupted cannot be suspended again.
+ */
+int dm_table_suspend_above(const char *name, unsigned int seconds);
 int dm_table_resume(const char *name, bool hidden);
 /*
  * Nothing of worth may be under way in it. Where somebody has it open though it is suspended (a program that looks at all

@@ -131,14 +131,27 @@ static int change_ways(const struct legs_request *request, const struct legs_mir
 	return error ? error : dm_table_suspend(mirror->names.write);
 }
 
-/* From two ways to a mirror. Only when all legs are well: the first suspend waits for all writes that are under way. */
-static int join(const struct legs_mirror *mirror, const struct dm_table *table)
+/* For the writes that are under way. The other nodes wait for the first try only. */
+#define FIRST_JOIN_S 2
+#define LATER_JOIN_S 20
+
+/*
+ * From two ways to a mirror. If the mirror below holds writes, because its table was refused or a leg has just failed, it
+ * gets the new table first. The next look then finds that the ways are still to be joined.
+ */
+static int join(const struct legs_request *request, const struct legs_mirror *mirror,
+		const struct dm_table *table)
 {
+	unsigned int seconds =
+		legs_child_is_to_be_joined(request, mirror) ? LATER_JOIN_S : FIRST_JOIN_S;
 	int error = dm_table_load(mirror->names.user, table);
 
 	if (!error)
-		error = dm_table_suspend(mirror->names.user);
-	return error ? error : dm_table_suspend(mirror->names.write);
+		error = dm_table_suspend_above(mirror->names.user, seconds);
+	if (error != -ETIMEDOUT)
+		return error ? error : dm_table_suspend(mirror->names.write);
+	error = dm_table_clear(mirror->names.user);
+	return error ? error : change_ways(request, mirror, table);
 }
 
 static int load_and_suspend(const struct legs_request *request, const struct legs_mirror *mirror)
@@ -154,7 +167,7 @@ static int load_and_suspend(const struct legs_request *request, const struct leg
 	if (to_split)
 		return change_ways(request, mirror, &table);
 	if (mirror->is_split)
-		return join(mirror, &table);
+		return join(request, mirror, &table);
 	error = dm_table_load(mirror->name, &table);
 	return error ? error : dm_table_suspend(mirror->name);
 }
@@ -174,6 +187,7 @@ static bool is_in_place(const struct legs_request *request, const struct legs_mi
 	struct dm_state state;
 
 	return request->has_layout && mirror->live.devices_id == request->layout.devices_id &&
+	       !legs_child_is_to_be_joined(request, mirror) &&
 	       dm_table_state(mirror->name, &state) == 0 && !state.suspended &&
 	       !(state.has_loaded && legs_kept_is_changing(request->uuid));
 }

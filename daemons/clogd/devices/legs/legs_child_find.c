@@ -71,6 +71,13 @@ int legs_child_find(const struct legs_request *request, struct legs_mirror *mirr
 	return error ? error : find_configured(request, mirror);
 }
 
+bool legs_child_is_to_be_joined(const struct legs_request *request,
+				const struct legs_mirror *mirror)
+{
+	return request->has_layout && mirror->live.devices_id == request->layout.devices_id &&
+	       mirror->is_split && !legs_is_split(&request->layout);
+}
+
 int legs_child_remove(const char *name)
 {
 	struct dm_state state;

@@ -36,6 +36,9 @@ struct legs_mirror {
 /* --- legs_child_find.c --- */
 /* 0 or a negative errno; -ENODATA: the administrator's table is not in use, and was not kept. */
 int legs_child_find(const struct legs_request *request, struct legs_mirror *mirror);
+/* The mirror has the wanted legs, and reads still go past it although all of them are complete. */
+bool legs_child_is_to_be_joined(const struct legs_request *request,
+				const struct legs_mirror *mirror);
 /* Removes a device, if there is one of this name. */
 int legs_child_remove(const char *name);
 /*

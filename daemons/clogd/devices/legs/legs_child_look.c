@@ -146,7 +146,8 @@ int legs_child_look(const struct legs_request *request)
 		replaced |= 1U << LEGS_LOG_PLACE;
 	printf("%" PRIu32 " %zu %zu %u %u %d %u\n", mirror.live.devices_id, count,
 	       mirror.configured.spare_count, failing, read_errors(request, &mirror),
-	       legs_kept_is_changing(request->uuid), replaced);
+	       legs_kept_is_changing(request->uuid) || legs_child_is_to_be_joined(request, &mirror),
+	       replaced);
 	return fflush(stdout) ? -EIO : 0;
 }
 

@@ -14,6 +14,7 @@
 #define TRIES        40 /* clogd suspends the mirror itself now and then, for less than a second */
 #define RESUME_TRIES 40
 #define TRY_MS       250
+#define WRITES_END_S 20
 
 /* --- finding it --- */
 
@@ -152,10 +153,11 @@ int replace_mirror_suspend(const struct replace_mirror *mirror, const char *para
 	}
 	if (error)
 		return error;
-	/* Without a time-out: a suspend that is broken off leaves a mirror that can never be suspended again. */
-	error = dm_table_suspend(mirror->names.user);
-	if (!error && mirror->is_split)
-		error = dm_table_suspend(mirror->names.write);
+	if (mirror->is_split)
+		error = dm_table_suspend_above(mirror->names.user, WRITES_END_S);
+	if (!error)
+		error = dm_table_suspend(mirror->is_split ? mirror->names.write
+							  : mirror->names.user);
 	if (error)
 		(void)replace_mirror_go_back(mirror, parameters);
 	return error;
