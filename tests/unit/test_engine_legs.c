@@ -1237,6 +1237,28 @@ static void the_legs_of_the_state_hold_after_a_parting(void **state)
 	finish();
 }
 
+/* As if it had counted a change that left its legs as they were, while it was parted from the others. */
+static void a_change_that_is_under_way_holds_after_a_parting(void **state)
+{
+	struct machine *machine = &lab.machines[3];
+	struct legs_entry entry;
+
+	(void)state;
+	start(types[0]);
+	harness_node_down(lab.harness, 3);
+	settle();
+	lab.forgets_uses = true;
+	fail_leg(1, 2);
+	entry = read_kept(machine);
+	entry.epoch = read_kept(&lab.machines[1]).epoch;
+	write_kept(machine, &entry);
+	start_daemon(3);
+	harness_run(lab.harness);
+	discard_jobs();
+	assert_int_equal(read_kept(machine).layout.devices_id, lab.machines[1].loaded_id);
+	finish();
+}
+
 /* Nodes that were cut off at that moment went on without it. */
 static void what_a_leg_missed_is_known_to_those_that_did_not_take_it_back(void **state)
 {
@@ -2441,6 +2463,7 @@ int main(void)
 		cmocka_unit_test(the_legs_of_the_state_hold_after_a_parting),
 		cmocka_unit_test(a_daemon_that_knows_nothing_of_the_legs_changes_nothing),
 		cmocka_unit_test(nor_does_one_that_knows_former_legs),
+		cmocka_unit_test(a_change_that_is_under_way_holds_after_a_parting),
 		cmocka_unit_test(what_a_leg_missed_is_known_to_those_that_did_not_take_it_back),
 		cmocka_unit_test(an_error_during_a_look_has_the_legs_looked_at_again),
 		cmocka_unit_test(an_idle_kernel_gets_a_reason_to_ask_again),

@@ -124,6 +124,14 @@ static void tell_missed(struct engine *engine, const struct legs_watch *watch,
 		legs_tell(engine, record, true);
 }
 
+/* Nodes may have suspended for that change already, and would wait for this one. */
+static bool leaves_ours(const struct regionlog *state, const struct legs_entry *ours,
+			const struct legs_entry *other)
+{
+	return state && state->devices_id == ours->layout.devices_id &&
+	       state->devices_id == other->previous_id;
+}
+
 /*
  * Parted from each other, nodes have decided for different legs. The state is that of one side, whose legs hold; what the
  * other side wrote, nobody has counted here.
@@ -137,7 +145,8 @@ static void settle_parting(struct engine *engine, const char *uuid, const struct
 	    record->entry.layout.devices_id == other->layout.devices_id)
 		return;
 	record->missed_from = 0;
-	if (legs_entry_is_in_use(state, other) && !legs_entry_is_in_use(state, &record->entry))
+	if ((legs_entry_is_in_use(state, other) && !legs_entry_is_in_use(state, &record->entry)) ||
+	    leaves_ours(state, &record->entry, other))
 		legs_book_forget(&engine->legs->book, uuid);
 }
 
