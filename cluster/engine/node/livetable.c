@@ -11,6 +11,7 @@
 
 /* A table that was resumed asks for work at once, and again after 15 s if that is lost. */
 #define DESTROYED_MS (UINT64_C(5) * 60 * 1000)
+#define TIDY_MS      10000
 
 struct livetable {
 	struct livetable *next;
@@ -155,6 +156,9 @@ bool livetable_is_destroyed(const struct engine *engine, const char *uuid)
 
 void livetable_tidy(struct engine *engine)
 {
+	if (engine->now_ms < engine->tidy_tables_ms)
+		return;
+	engine->tidy_tables_ms = engine->now_ms + TIDY_MS;
 	for (struct livetable **at = &engine->live_tables; *at;) {
 		struct livetable *table = *at;
 

@@ -56,6 +56,7 @@ struct engine {
 	struct peers *peers;
 	struct oneleg *oneleg;
 	struct livetable *live_tables;
+	uint64_t tidy_tables_ms; /* when to look for those that are too old */
 	struct orphan *orphans;
 	struct outdated *outdated;
 	struct legs *legs;       /* NULL: it never had to do with any */

@@ -228,7 +228,8 @@ void outdated_follow(struct engine *engine)
 	if (!engine->ports.hold_device || node_is_frozen(engine))
 		return;
 	for (const struct locallog *log = engine->logs; log; log = log->next)
-		follow_table(engine, log);
+		if (!log->resting)
+			follow_table(engine, log);
 	for (struct outdated *known = engine->outdated; known; known = known->next)
 		follow_held(engine, known);
 }
