@@ -2185,6 +2185,45 @@ static void a_log_device_that_works_after_a_suspend_of_all_costs_a_table(void **
 	finish();
 }
 
+/* The others are still copying to the new devices, so they have no record yet that could be the later one. */
+static void a_record_of_devices_that_were_replaced_changes_nothing(void **state)
+{
+	char text[128];
+
+	(void)state;
+	start(types[0]);
+	harness_node_down(lab.harness, 3);
+	settle();
+	remove_mirror(1);
+	remove_mirror(2);
+	for (uint32_t node = 1; node <= 2; node++) {
+		struct machine *machine = &lab.machines[node];
+
+		machine->luid = ++lab.last_luid;
+		machine->table_id = CONFIGURED + 1;
+		machine->changes = 0;
+		harness_activate(lab.harness, node, machine->luid,
+				 constructor(CONFIGURED + 1, false, text));
+	}
+	settle();
+	start_daemon(3);
+	harness_run(lab.harness);
+	wait_ms(500);
+	for (uint32_t node = 1; node <= 2; node++) {
+		assert_int_equal(lab.machines[node].changes, 0);
+		assert_string_equal(harness_log(lab.harness, node).state, "active");
+	}
+	lab.busy = true;
+	harness_activate(lab.harness, 3, 1001, text);
+	wait_ms(500);
+	assert_string_equal(harness_log(lab.harness, 3).state, "active");
+	harness_recover(lab.harness, 1, lab.machines[1].luid);
+	wait_ms(2000);
+	for (uint32_t node = 1; node <= NODES; node++)
+		assert_int_equal(read_kept(&lab.machines[node]).configured_id, CONFIGURED + 1);
+	finish();
+}
+
 static void a_table_that_is_refused_during_its_suspend_leaves_no_deadline(void **state)
 {
 	uint32_t suspend;
@@ -2502,6 +2541,7 @@ int main(void)
 			a_daemon_that_starts_late_tells_of_a_change_that_all_others_missed),
 		cmocka_unit_test(a_table_with_the_next_legs_is_not_taken_for_a_replaced_one),
 		cmocka_unit_test(a_log_device_that_works_after_a_suspend_of_all_costs_a_table),
+		cmocka_unit_test(a_record_of_devices_that_were_replaced_changes_nothing),
 		cmocka_unit_test(a_table_that_is_refused_during_its_suspend_leaves_no_deadline),
 		cmocka_unit_test(a_table_that_an_earlier_daemon_is_loading_does_not_wait),
 		cmocka_unit_test(a_node_that_boots_knows_the_legs_of_a_stopped_mirror),

@@ -62,6 +62,8 @@ struct legs_watch {
 	 */
 	uint32_t past_ids[LEGS_PAST_IDS];
 	size_t last_past_id;
+	uint32_t
+		replaced_id; /* of the administrator's table before the present one; 0: not known */
 
 	/* --- how all nodes see them --- */
 	uint8_t configured, spares; /* as in struct legs_entry; 0: not known */
@@ -135,6 +137,7 @@ void legs_want_change(struct engine *engine, struct legs_watch *watch);
 void legs_send_news(struct engine *engine, const char *uuid, const struct legs_news *news);
 /* The mirror's tables had that number, or were to have it, since this daemon started. */
 bool legs_had_id(const struct legs_watch *watch, uint32_t devices_id);
+void legs_note_id(struct legs_watch *watch, uint32_t devices_id);
 /* The log device may lack marks, so its next user rewrites it. That is saved. */
 void legs_distrust_log(struct engine *engine, const char *uuid);
 /* The list of all; NULL: there is none. */

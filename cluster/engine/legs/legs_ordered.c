@@ -233,13 +233,23 @@ static bool log_may_lack_marks(const struct engine *engine, const char *uuid,
 	       (legs_log_lacks_marks(&record->entry) || legs_log_lacks_marks(other));
 }
 
+/* That node was away when an administrator replaced these devices. The new ones have no record before their first change. */
+static bool is_of_replaced_devices(const struct engine *engine, const struct legs_watch *watch,
+				   const struct legs_entry *entry)
+{
+	return watch->replaced_id == entry->configured_id &&
+	       !legs_find_record(engine, watch->uuid) &&
+	       !legs_entry_is_in_use(replica_find(engine->replica, watch->uuid), entry);
+}
+
 static void take_known(struct engine *engine, struct legs_watch *watch, uint32_t node,
 		       const struct legs_news *news)
 {
 	uint16_t before = legs_in_use(engine, watch);
 	bool is_back;
 
-	if (keep_ours(engine, watch->uuid, node, &news->entry))
+	if (keep_ours(engine, watch->uuid, node, &news->entry) ||
+	    is_of_replaced_devices(engine, watch, &news->entry))
 		return;
 	is_back = brings_leg_back(engine, watch->uuid, &news->entry);
 
@@ -266,8 +276,12 @@ static void take_known(struct engine *engine, struct legs_watch *watch, uint32_t
 static void hear_known(struct engine *engine, struct legs_watch *watch, uint32_t node,
 		       const struct legs_news *news)
 {
+	const struct legs_record *record = legs_find_record(engine, watch->uuid);
 	bool may_lack_marks = log_may_lack_marks(engine, watch->uuid, &news->entry);
 
+	/* The record may be that of an earlier daemon, and is about to be replaced. */
+	if (record)
+		legs_note_id(watch, record->entry.layout.devices_id);
 	take_known(engine, watch, node, news);
 	if (may_lack_marks)
 		legs_distrust_log(engine, watch->uuid);
@@ -475,11 +489,11 @@ void legs_table_used(struct engine *engine, const char *uuid, const struct regio
 			legs_tell(engine, record, false);
 		return;
 	}
+	watch = legs_need_watch(engine, uuid);
+	watch->replaced_id = record->entry.configured_id;
 	legs_book_forget(&engine->legs->book, uuid);
 	if (engine->ports.keep_legs)
 		engine->ports.keep_legs(engine->ports.context, uuid, NULL, 0);
-	if (!watch)
-		return;
 	watch->heard_count = 0;
 	watch->configured = watch->spares = 0;
 	watch->ready_id = 0;

@@ -227,6 +227,19 @@ bool legs_are_outdated(const struct engine *engine, const char *uuid, const stru
 }
 
 /*
+ * Nodes have used later legs than these, whatever a state says that was founded by one that had been cut off. A number that
+ * is not known may be an administrator's, and later than the record.
+ */
+static bool was_left(const struct engine *engine, const char *uuid, uint32_t table_id)
+{
+	const struct legs_entry *entry = &legs_find_record(engine, uuid)->entry;
+	const struct legs_watch *watch = legs_find_watch(engine, uuid);
+
+	return table_id != entry->previous_id &&
+	       (table_id == entry->configured_id || (watch && legs_had_id(watch, table_id)));
+}
+
+/*
  * A device that was suspended in passing, while all are about to change, goes on with the legs it had until then. Refused,
  * it would hold its writes, and where those come through a device above, that one could never be suspended for the change.
  */
@@ -235,9 +248,8 @@ static bool has_nobody_changed(const struct engine *engine, const char *uuid,
 {
 	const struct regionlog *state = replica_find(engine->replica, uuid);
 
-	/* A state that was founded by a node that had been cut off may be behind the record. */
 	return state && state->devices_id == table->devices_id &&
-	       legs_find_record(engine, uuid)->entry.previous_id == table->devices_id;
+	       !was_left(engine, uuid, table->devices_id);
 }
 
 bool legs_are_given_up(const struct engine *engine, const char *uuid, const struct logargs *table)

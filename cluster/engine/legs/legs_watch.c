@@ -81,7 +81,7 @@ struct legs_record *legs_find_record(const struct engine *engine, const char *uu
 	return engine->legs ? legs_book_find(&engine->legs->book, uuid) : NULL;
 }
 
-static void note_id(struct legs_watch *watch, uint32_t devices_id)
+void legs_note_id(struct legs_watch *watch, uint32_t devices_id)
 {
 	if (watch->past_ids[watch->last_past_id] == devices_id)
 		return;
@@ -101,7 +101,7 @@ void legs_keep(struct engine *engine, const struct legs_record *record)
 {
 	struct bytes_buffer buffer = {0};
 
-	note_id(legs_need_watch(engine, record->uuid), record->entry.layout.devices_id);
+	legs_note_id(legs_need_watch(engine, record->uuid), record->entry.layout.devices_id);
 	if (!engine->ports.keep_legs)
 		return;
 	legs_entry_encode(&record->entry, &buffer);
