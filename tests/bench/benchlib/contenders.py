@@ -150,6 +150,8 @@ class OldCmirrord(Contender):
         self.daemons.end()
 
     def create(self, in_sync: bool) -> None:
+        # cmirrord believes a valid log even if the table says "sync".
+        self.lab.disks.write("log", 0, bytes(self.lab.disks.sizes["log"]))
         self.mirror = ClusterMirror(self.lab, uuid="bench", legs=PATHS, words=["nosync" if in_sync else "sync"]).create()
 
     def is_in_sync(self) -> bool:
