@@ -47,6 +47,11 @@ enum ulog_type {
 #define ULOG_TYPE_MAX ULOG_IS_REMOTE_RECOVERING
 /* Beside the type, of the bits that the kernel's protocol reserves: module/main.c waits for no answer. */
 #define ULOG_UNANSWERED 0x100U
+/*
+ * An answer to IS_REMOTE_RECOVERING. The module lets this write pass, and all further ones until the next suspend
+ * (module/kept.h). A kernel without it takes every answer but 0 for "wait", and asks again.
+ */
+#define ULOG_ASK_NO_MORE 2
 
 /* A request whose shape is right: sizes fit the type, the uuid is NUL-terminated and not empty. */
 struct ulog_request {

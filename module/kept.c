@@ -70,10 +70,15 @@ static struct kept_mark *make_place(struct kept *kept, struct kept_mark *set)
 	return free_place(set);
 }
 
-void kept_write(struct kept *kept, uint64_t region)
+bool kept_may_write(struct kept *kept, uint64_t region, int answer)
 {
+	if (answer == KEPT_ASK_NO_MORE)
+		kept->writes_pass = true;
+	else if (answer)
+		return false;
 	kept->writes = true;
 	kept->written = region;
+	return true;
 }
 
 bool kept_mark(struct kept *kept, uint64_t region)
@@ -193,6 +198,7 @@ void kept_end(struct kept *kept)
 	int i;
 
 	kept->is_on = false;
+	kept->writes_pass = false;
 	kept->asks = false;
 	kept->lease_until_ms = 0;
 	kept->ends++;

@@ -28,6 +28,9 @@
 #define KEPT_IDLE_MS    1000 /* a mark is kept so long after the last write */
 #define KEPT_ROUND_MS   250  /* reads go past the mirror's worker if it ran within this */
 
+/* Beside 0 and 1, an answer of the daemon to IS_REMOTE_RECOVERING: see kept_may_write(). */
+#define KEPT_ASK_NO_MORE 2
+
 enum kept_state {
 	KEPT_FREE,
 	KEPT_WRITTEN, /* the mirror has it marked, too */
@@ -56,6 +59,8 @@ struct kept {
 	uint64_t count_again_ms;
 	uint32_t round_ms; /* when the mirror's worker ran last */
 
+	/* Until kept_end(), the daemon is not asked whether another node resyncs a region. */
+	bool writes_pass;
 	bool writes; /* to `written`, since the last flush */
 	uint64_t written;
 	bool asks; /* the next flush has new marks */
@@ -65,8 +70,12 @@ struct kept {
 	struct kept_mark marks[KEPT_SETS * KEPT_WAYS];
 };
 
-/* The mirror is about to write this region: for kept_must_ask(). */
-void kept_write(struct kept *kept, uint64_t region);
+/*
+ * The mirror wants to write this region. `answer`: to IS_REMOTE_RECOVERING, or 0
+ * if writes pass. The kernel's own log can be told to stop asking as well, but
+ * then it also stops resyncing; this one goes on.
+ */
+bool kept_may_write(struct kept *kept, uint64_t region, int answer);
 /* The mirror marks a region. True: the daemon has that mark already. */
 bool kept_mark(struct kept *kept, uint64_t region);
 /* The mirror clears a region. False: the daemon is to be told, as ever. */

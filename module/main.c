@@ -302,14 +302,15 @@ static int clogd_status(struct dm_dirty_log *log, status_type_t type, char *resu
 static int clogd_is_remote_recovering(struct dm_dirty_log *log, region_t region)
 {
 	struct clogd_log *own = log->context;
-	int result = own->asked->type->is_remote_recovering(own->asked, region);
+	int answer = 0;
+	bool may_write;
 
-	if (result)
-		return result;
+	if (!READ_ONCE(own->kept.writes_pass))
+		answer = own->asked->type->is_remote_recovering(own->asked, region);
 	spin_lock(&own->lock);
-	kept_write(&own->kept, region);
+	may_write = kept_may_write(&own->kept, region, answer);
 	spin_unlock(&own->lock);
-	return 0;
+	return !may_write;
 }
 
 static struct dm_dirty_log_type clogd_type = {

@@ -61,6 +61,7 @@
 	X(PROBED_CLEAN, "regions seen clean in a replica, legs compared")      \
 	X(PROMISES, "promises compared with a log device")                     \
 	X(KEPT_MARKS, "writes below a mark that a kernel had kept")            \
+	X(UNASKED, "writes of a module that was told to ask no more")          \
 	X(VERIFIED, "clean regions read from all legs while others write")     \
 	X(DIFFERED, "of these, regions that differed at that moment")          \
 	X(SPOILED, "runs ended early: beyond what a daemon can mend")

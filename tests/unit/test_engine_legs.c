@@ -2387,6 +2387,52 @@ static void a_node_that_keeps_writing_the_last_region_leaves_the_resync_to_other
 	finish();
 }
 
+static uint64_t ask_about_the_end(uint32_t node)
+{
+	return harness_value(ask_to_write(node, REGIONS - 1), 0);
+}
+
+/* Without the module that answer delays a write. */
+static void only_who_keeps_writing_the_last_region_is_told_to_ask_no_more_and_once(void **state)
+{
+	(void)state;
+	start_after_death(types[0]);
+	for (int i = 0; i < 3; i++) {
+		assert_int_equal(ask_about_the_end(1), 0);
+		wait_ms(1500);
+	}
+	for (int suspends = 0; suspends < 2; suspends++) {
+		assert_int_equal(ask_about_the_end(1), 0);
+		assert_int_equal(ask_about_the_end(1), ULOG_ASK_NO_MORE);
+		for (int i = 0; i < 10; i++)
+			assert_int_equal(ask_about_the_end(1), 0);
+		harness_suspend(lab.harness, 1, lab.machines[1].luid);
+		harness_resume(lab.harness, 1, lab.machines[1].luid);
+		wait_ms(1500);
+	}
+	finish();
+}
+
+/* Told otherwise, it would write the region to one leg, unmarked. */
+static void who_asks_no_more_finds_the_last_region_in_sync_and_resyncs_on(void **state)
+{
+	uint64_t in_sync;
+
+	(void)state;
+	start_after_death(types[0]);
+	in_sync = harness_sync_count(lab.harness, 1, lab.machines[1].luid);
+	assert_int_equal(ask_about_the_end(1), 0);
+	assert_int_equal(ask_about_the_end(1), ULOG_ASK_NO_MORE);
+	write_region(1, REGIONS - 1);
+	harness_mark_flush(lab.harness, 2, lab.machines[2].luid, REGIONS - 1);
+	harness_node_down(lab.harness, 2);
+	wait_ms(1000);
+	assert_int_equal(harness_sync_count(lab.harness, 1, lab.machines[1].luid), in_sync - 1);
+	assert_true(harness_in_sync(lab.harness, 1, lab.machines[1].luid, REGIONS - 1));
+	assert_int_not_equal(get_work(1), REGION_NONE);
+	finish();
+}
+
 static void marks_are_retained_until_the_resync_comes_near(void **state)
 {
 	(void)state;
@@ -2550,6 +2596,9 @@ int main(void)
 		cmocka_unit_test(two_nodes_that_write_do_not_resync_complete_legs_at_once),
 		cmocka_unit_test(
 			a_node_that_keeps_writing_the_last_region_leaves_the_resync_to_others),
+		cmocka_unit_test(
+			only_who_keeps_writing_the_last_region_is_told_to_ask_no_more_and_once),
+		cmocka_unit_test(who_asks_no_more_finds_the_last_region_in_sync_and_resyncs_on),
 		cmocka_unit_test(marks_are_retained_until_the_resync_comes_near),
 		cmocka_unit_test(a_suspended_table_that_reconnects_does_not_stay_attached),
 		cmocka_unit_test(a_faster_resync_ends_retained_marks_further_ahead),

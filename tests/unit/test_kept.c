@@ -2,6 +2,7 @@
 /* The memory of the module dm-log-clogd (module/kept.c). */
 #include "tests/unit/unit.h"
 
+#include "common/ulog.h"
 #include "module/kept.h"
 
 struct daemon {
@@ -43,7 +44,7 @@ static bool write_region(uint64_t region, uint64_t now_ms)
 	uint64_t asked;
 	bool is_marked, must_ask;
 
-	kept_write(&kept, region);
+	assert_true(kept_may_write(&kept, region, 0));
 	is_marked = kept_mark(&kept, region);
 	must_ask = kept_must_ask(&kept, now_ms, &asked);
 	if (must_ask)
@@ -88,11 +89,11 @@ static void a_region_that_is_written_all_the_time_is_asked_about_as_well(void **
 	uint64_t region;
 
 	(void)state;
-	kept_write(&kept, 7);
+	assert_true(kept_may_write(&kept, 7, 0));
 	assert_false(kept_mark(&kept, 7));
 	kept_flushed(&kept, 1000, true);
 	/* The next write begins before the last one ends: the mirror marks nothing. */
-	kept_write(&kept, 7);
+	assert_true(kept_may_write(&kept, 7, 0));
 	assert_true(kept_must_ask(&kept, 1000 + KEPT_LEASE_MS, &region));
 	assert_int_equal(region, 7);
 	/* A flush without a write lets none begin. */
@@ -216,6 +217,23 @@ static void reads_leave_the_worker_some(void **state)
 	assert_false(kept_may_read(&kept, 2000));
 }
 
+static void writes_pass_from_that_answer_until_a_suspend(void **state)
+{
+	(void)state;
+	kept_end(&kept);
+	assert_false(kept_may_write(&kept, 7, 1));
+	assert_true(kept_may_write(&kept, 7, 0));
+	assert_false(kept.writes_pass);
+	assert_true(kept_may_write(&kept, 7, ULOG_ASK_NO_MORE));
+	assert_true(kept.writes_pass);
+	/* Not all is in sync, so each write is marked. */
+	assert_false(write_region(7, 1000));
+	assert_false(write_region(7, 1001));
+	assert_true(kept.writes_pass);
+	kept_end(&kept);
+	assert_false(kept.writes_pass);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -233,6 +251,7 @@ int main(void)
 		cmocka_unit_test_setup(a_failure_is_for_good, begin),
 		cmocka_unit_test_setup(a_mirror_that_asks_again_has_a_failed_leg, begin),
 		cmocka_unit_test_setup(reads_leave_the_worker_some, begin),
+		cmocka_unit_test_setup(writes_pass_from_that_answer_until_a_suspend, begin),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

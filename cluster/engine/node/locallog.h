@@ -75,6 +75,7 @@ struct instance {
 	bool gave_up;       /* a copy failed: no more work until the next resume */
 	bool writes_beside_resync; /* of legs that have all data, until its suspend: recovery_yield.c */
 	bool leaves_resync;        /* to other nodes, though not all is in sync: recovery_last.c */
+	bool may_not_ask;          /* at all, until its suspend: it was told ULOG_ASK_NO_MORE */
 	bool wants_work;           /* was told that there is none for now */
 	/* These are "not being recovered": IN_SYNC must stay 1 until the write is marked. */
 	struct regionset *told_clear;

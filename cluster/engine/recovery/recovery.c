@@ -90,7 +90,12 @@ void recovery_constructed(struct instance *instance, bool reconnects)
 void recovery_suspended(struct instance *instance)
 {
 	instance->hint = 0;
-	instance->writes_beside_resync = instance->leaves_resync = false;
+	instance->writes_beside_resync = instance->leaves_resync = instance->may_not_ask = false;
+}
+
+uint64_t recovery_first_asked(const struct instance *instance)
+{
+	return instance->may_not_ask ? instance->args.region_count : instance->hint;
 }
 
 void recovery_resumed(struct instance *instance, bool reconnects)
@@ -415,25 +420,29 @@ void recovery_hold_write(struct engine *engine, struct instance *instance,
 	reply_pair(engine, request, waits, instance->hint);
 }
 
-/* The hint for a kernel that asks about `region`. */
-static uint64_t first_to_ask_about(const struct engine *engine, struct locallog *log,
-				   struct instance *instance, uint32_t region)
+/* Raises the hint of a kernel that asks about `region`. True: the answer is to be ULOG_ASK_NO_MORE. */
+static bool spare_questions(const struct engine *engine, struct locallog *log,
+			    struct instance *instance, uint32_t region)
 {
 	const struct regionlog *state = locallog_state(engine, log);
 	uint64_t count = instance->args.region_count;
 	uint64_t first = regionlog_first_unsynced(state, count);
+	enum last_relief relief = LAST_ASKS_ON;
 
-	/* From one leg there is nothing to copy. */
-	if (legs_is_only_one(engine, log->uuid, instance->args.devices_id))
-		return count;
-	if (!legs_writes_may_pass(engine, log->uuid, instance->args.devices_id) &&
-	    (first == count || !recovery_let_writes_pass(engine, log, instance)))
-		return first;
-	if (region == count - 1 && instance == log->active && regionlog_in_sync(state, region) &&
-	    recovery_leave_to_others(engine, log))
-		return count;
-	/* About the last region it goes on to ask: else it would copy nothing more. */
-	return count - 1;
+	if (legs_is_only_one(engine, log->uuid, instance->args.devices_id)) {
+		/* From one leg there is nothing to copy. */
+		first = count;
+	} else if (legs_writes_may_pass(engine, log->uuid, instance->args.devices_id) ||
+		   (first < count && recovery_let_writes_pass(engine, log, instance))) {
+		if (region == count - 1 && instance == log->active &&
+		    regionlog_in_sync(state, region))
+			relief = recovery_relieve_last(engine, log);
+		/* Else it goes on to ask about the last region, or it would copy nothing more. */
+		first = relief == LAST_LEAVES_RESYNC ? count : count - 1;
+	}
+	if (first > instance->hint)
+		instance->hint = first;
+	return relief == LAST_ASKS_NO_MORE;
 }
 
 void recovery_answer_remote(struct engine *engine, struct locallog *log, struct instance *instance,
@@ -441,7 +450,6 @@ void recovery_answer_remote(struct engine *engine, struct locallog *log, struct 
 {
 	const struct regionlog *state = locallog_state(engine, log);
 	uint64_t region = request->regions[0];
-	uint64_t first;
 
 	if (region >= instance->args.region_count) {
 		reply_error(engine, request, -EINVAL);
@@ -457,9 +465,10 @@ void recovery_answer_remote(struct engine *engine, struct locallog *log, struct 
 		reply_pair(engine, request, 1, instance->hint);
 		return;
 	}
-	first = first_to_ask_about(engine, log, instance, (uint32_t)region);
-	if (first > instance->hint)
-		instance->hint = first;
+	if (spare_questions(engine, log, instance, (uint32_t)region)) {
+		reply_pair(engine, request, ULOG_ASK_NO_MORE, instance->hint);
+		return;
+	}
 	if (region < instance->hint) {
 		reply_pair(engine, request, 0, instance->hint);
 		return;
@@ -524,7 +533,8 @@ bool recovery_in_sync(struct engine *engine, struct locallog *log, struct instan
 	if (regionset_contains(log->recovery->failed, region))
 		log->recovery->failed_used = true;
 	if ((instance->state == INSTANCE_ACTIVE || is_refused) && !PLANTED(HINT_FALLS) &&
-	    (region < instance->hint || regionset_contains(instance->told_clear, region)))
+	    (region < recovery_first_asked(instance) ||
+	     regionset_contains(instance->told_clear, region)))
 		return true;
 	if (is_refused)
 		return false;

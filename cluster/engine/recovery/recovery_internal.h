@@ -45,6 +45,8 @@ struct recovery {
 	uint64_t missed_ms;      /* when a write first missed a leg under its table */
 };
 
+/* Its kernel may write the regions below this one without asking whether another node resyncs them. */
+uint64_t recovery_first_asked(const struct instance *instance);
 /*
  * Its kernel may copy from another leg than the other nodes read, and put old data over what they write just now. Once told
  * that all is in sync, it does so after any error of its first leg, until it has another table (fail_mirror() in
@@ -81,9 +83,14 @@ bool recovery_let_writes_pass(const struct engine *engine, struct locallog *log,
 			      struct instance *instance);
 
 /* recovery_last.c: writes to the last region */
-/* The active table asks about that region, which is in sync. True: it is to ask no more, and so resyncs no more. */
-bool recovery_leave_to_others(const struct engine *engine, struct locallog *log);
-/* After that: the others do not resync either, so the mirror has to suspend. Ask again and again. */
+enum last_relief {
+	LAST_ASKS_ON,
+	LAST_ASKS_NO_MORE,  /* if it has the module: ULOG_ASK_NO_MORE */
+	LAST_LEAVES_RESYNC, /* it gets the highest hint */
+};
+/* The active table asks about that region, which is in sync, while writes to all others pass. */
+enum last_relief recovery_relieve_last(const struct engine *engine, struct locallog *log);
+/* After LAST_LEAVES_RESYNC: the others do not resync either, so the mirror has to suspend. Ask again and again. */
 bool recovery_is_needed_again(const struct engine *engine, struct locallog *log);
 
 /* recovery_failed.c: regions that could not be copied */

@@ -7,6 +7,8 @@ from lablib.cluster import Lab
 from lablib.clustered import ClusterMirror, Stripe, assert_replicas_agree, fill_legs, wait_until
 from lablib.legs import LEGS, ManagedMirror, fail_disk, helpers, prepare, start_daemons_anew, wait_degraded, wait_well
 from lablib.node import Node
+from lablib.programs.fio import FioHandle
+from lablib.programs.kernel_module import module_loaded
 from lablib.scenario import scenario
 
 ENDLESS_S = 600
@@ -73,23 +75,46 @@ def writes_pass_the_resync_after_a_death(lab: Lab, logdev: str) -> None:
     assert_replicas_agree(lab, survivors)
 
 
-@scenario(tags=("recovery",), timeout=180)
-def last_region_is_written_during_a_resync(lab: Lab) -> None:
-    """Two nodes keep writing the end of a new mirror: their kernels stop asking, and the third one resyncs."""
+def write_the_end_during_a_resync(lab: Lab, nodes: Sequence[Node], unused_regions: int = 0, kernel_log: str = "") -> None:
+    """At four a second, their writes would take longer than the resync does at its limit."""
     fill_legs(lab, LEGS)
     start_daemons_anew(lab)
     lab[1].clogctl("resync-limit", "1M")
-    mirror = ClusterMirror(lab, words=["devices:5"]).create()
+    mirror = ClusterMirror(lab, words=["devices:5"], kernel_log=kernel_log).create()
     wait_until(lambda: all(helpers(node) for node in lab.nodes), "writes do not wait for the resync", 60)
-    size_kib = mirror.status(lab[1])["regions"] * 512
+    end_kib = (mirror.status(lab[1])["regions"] - unused_regions) * 512
+
+    def start_writers(**how: int) -> list[FioHandle]:
+        return [node.start_fio(mirror.path, rw="randwrite", offset=f"{end_kib - 128 * node.ident}k", size="128k", **how)
+                for node in nodes]
+
     begun = time.monotonic()
-    writers = [node.start_fio(mirror.path, rw="randwrite", offset=f"{size_kib - 128 * node.ident}k", size="128k", loops=100)
-               for node in lab.nodes[:2]]
-    assert not any(writer.wait().error for writer in writers), "an I/O error"
+    assert not any(writer.wait().error for writer in start_writers(loops=100)), "an I/O error"
     lab.note(f"3,200 writes of each node took {time.monotonic() - begun:.1f} s")
     assert out_of_sync(mirror, lab[1]) > 0, "the writes have waited for the end of the resync"
+    writers = start_writers(runtime=ENDLESS_S)
     lab[1].clogctl("resync-limit", "none")
     mirror.wait_in_sync()
     wait_well(mirror)
+    assert not any(writer.poll() or writer.stop().error for writer in writers), "an I/O error"
     mirror.end()
     assert_replicas_agree(lab)
+
+
+@scenario(tags=("recovery",), timeout=180)
+def last_region_is_written_during_a_resync(lab: Lab) -> None:
+    """Two nodes keep writing the end of a new mirror: their kernels stop asking, and the third one resyncs."""
+    write_the_end_during_a_resync(lab, lab.nodes[:2])
+
+
+@scenario(tags=("recovery",), timeout=180)
+def last_region_is_left_unused(lab: Lab) -> None:
+    """All nodes keep writing the region before it during a resync, and none is slow."""
+    write_the_end_during_a_resync(lab, lab.nodes, unused_regions=1)
+
+
+@scenario(default=False, tags=("module",), timeout=180)
+def module_writes_the_last_region_during_a_resync(lab: Lab) -> None:
+    """All nodes keep writing the end of a new mirror, none is slow, and the resync ends."""
+    with module_loaded(lab):
+        write_the_end_during_a_resync(lab, lab.nodes, kernel_log="clogd")

@@ -93,10 +93,17 @@ bool kernel_kept_may_read(const struct kernel_log *log)
 	return log->kept && kept_may_read(log->kept, now_ms(log));
 }
 
-void kernel_kept_write(struct kernel_log *log, uint32_t region)
+bool kernel_kept_lets_writes_pass(const struct kernel_log *log)
 {
-	if (log->kept)
-		kept_write(log->kept, region);
+	if (!log->kept || !log->kept->writes_pass)
+		return false;
+	COUNT(log->kernel->world, UNASKED);
+	return true;
+}
+
+bool kernel_kept_may_write(struct kernel_log *log, uint32_t region, int answer)
+{
+	return log->kept ? kept_may_write(log->kept, region, answer) : answer == 0;
 }
 
 bool kernel_kept_mark(struct kernel_log *log, uint32_t region)

@@ -246,7 +246,7 @@ uint64_t kernel_log_get_sync_count(struct kernel_log *log, bool by_mirror)
 	return count;
 }
 
-static bool is_remote_recovering(struct kernel_log *log, uint32_t region)
+static int is_remote_recovering(struct kernel_log *log, uint32_t region)
 {
 	struct {
 		int64_t is_recovering;
@@ -256,22 +256,21 @@ static bool is_remote_recovering(struct kernel_log *log, uint32_t region)
 	uint64_t key = region;
 
 	if (region < log->in_sync_hint)
-		return false;
+		return 0;
 	if (log->kernel->recovering_limit > kernel_jiffies(log->kernel))
-		return true;
+		return 1;
 	log->kernel->recovering_limit = kernel_jiffies(log->kernel) + KERNEL_HZ / 4;
 	if (kernel_log_request(log, ULOG_IS_REMOTE_RECOVERING, &key, 1, false, &answer, &size))
-		return true;
+		return 1;
 	log->in_sync_hint = answer.in_sync_hint;
-	return answer.is_recovering != 0;
+	return (int)answer.is_recovering;
 }
 
 bool kernel_log_is_remote_recovering(struct kernel_log *log, uint32_t region)
 {
-	if (is_remote_recovering(log, region))
-		return true;
-	kernel_kept_write(log, region);
-	return false;
+	int answer = kernel_kept_lets_writes_pass(log) ? 0 : is_remote_recovering(log, region);
+
+	return !kernel_kept_may_write(log, region, answer);
 }
 
 int kernel_log_status(struct kernel_log *log)

@@ -347,8 +347,31 @@ static void tell_endless_writers(struct world *world)
 	resync_under_writers(world, 30);
 }
 
+/* Without the module the node that resyncs would write there four times a second. */
+static void tell_endless_writers_at_the_end(struct world *world)
+{
+	struct daemon *daemon;
+	uint64_t put_back;
+
+	world_start(world);
+	run_start_checks(world);
+	story_run_ms(world, 5000);
+	for (uint32_t node = 1; node <= 3; node++)
+		start_endless_writer(world, node, REGION(63) + node - 1, US_PER_MS);
+	/* Until the tables have changed, and that region is copied. */
+	story_run_ms(world, 8000);
+	put_back = world->counts.of[COUNT_PUT_BACK];
+	story_run_ms(world, 2000);
+	story_expect(world, !check_all_resynced(world), "the resync is still under way");
+	story_expect(world, world->counts.of[COUNT_PUT_BACK] == put_back,
+		     "no write waits for its turn to ask");
+	daemon = world->nodes[1]->daemon;
+	(void)engine_limit_resync(daemon->engine, daemon_now_ms(daemon), "", 0);
+	resync_under_writers(world, 60);
+}
+
 /*
- * The same with writes that overlap, so that the kernels hardly ever clear their marks. On such slow legs a copy may take
+ * Endless writes that overlap, so that the kernels hardly ever clear their marks. On such slow legs a copy may take
  * longer than a write waits for it: then it is made again.
  */
 static void tell_endless_marks(struct world *world)
@@ -683,6 +706,13 @@ static void keeps_marks(struct settings *settings)
 	settings->keeps_marks = true;
 }
 
+static void limited_and_keeps_marks(struct settings *settings)
+{
+	replaces_legs_alone(settings);
+	settings->resync_limit = 64 * 1024;
+	settings->keeps_marks = true;
+}
+
 static void busy_and_keeps_marks(struct settings *settings)
 {
 	busy(settings);
@@ -722,6 +752,8 @@ const struct story stories[] = {
 	 LOG_TYPE_DISK, tell_endless_writers, slow_copies},
 	{"endless_writers_core", "the same without a log device", 3, LOG_TYPE_CORE,
 	 tell_endless_writers, slow_copies},
+	{"endless_writers_at_the_end", "with the module, all write the last region and resync", 3,
+	 LOG_TYPE_DISK, tell_endless_writers_at_the_end, limited_and_keeps_marks},
 	{"endless_marks", "a resync ends while nodes hold the same region marked all the time", 3,
 	 LOG_TYPE_DISK, tell_endless_marks, limited_and_slow_legs},
 	{"comparisons", "all nodes know what the last comparison has found", 3, LOG_TYPE_DISK,
