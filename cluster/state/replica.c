@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* All logs at one position: finding, adding and dropping them. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "cluster/state/replica_internal.h"
 #include "common/memory.h"
@@ -11,13 +10,16 @@ struct replica *replica_new(void)
 	return memory_new(1, sizeof(struct replica));
 }
 
+static void free_log(void *log)
+{
+	regionlog_free(log);
+}
+
 void replica_free(struct replica *replica)
 {
 	if (!replica)
 		return;
-	for (size_t i = 0; i < replica->log_count; i++)
-		regionlog_free(replica->logs[i]);
-	free(replica->logs);
+	uuidmap_clear(&replica->logs, free_log);
 	drafts_free(&replica->drafts);
 	free(replica->changed.bits);
 	free(replica);
@@ -33,66 +35,31 @@ void replica_advance(struct replica *replica)
 	replica->position++;
 }
 
-size_t replica_place_of(const struct replica *replica, const char *uuid, bool *found)
-{
-	size_t low = 0;
-	size_t high = replica->log_count;
-
-	*found = false;
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
-		int order = strcmp(replica->logs[middle]->uuid, uuid);
-
-		if (order == 0) {
-			*found = true;
-			return middle;
-		}
-		if (order < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
-}
-
 struct regionlog *replica_find(const struct replica *replica, const char *uuid)
 {
-	bool found;
-	size_t at = replica_place_of(replica, uuid, &found);
-
-	return found ? replica->logs[at] : NULL;
+	return uuidmap_find(&replica->logs, uuid);
 }
 
 size_t replica_log_count(const struct replica *replica)
 {
-	return replica->log_count;
+	return replica->logs.count;
 }
 
 struct regionlog *replica_log(const struct replica *replica, size_t index)
 {
-	return replica->logs[index];
-}
-
-void replica_insert(struct replica *replica, size_t at, struct regionlog *log)
-{
-	replica->logs =
-		memory_resize(replica->logs, (replica->log_count + 1) * sizeof(struct regionlog *));
-	memmove(&replica->logs[at + 1], &replica->logs[at],
-		(replica->log_count - at) * sizeof(struct regionlog *));
-	replica->logs[at] = log;
-	replica->log_count++;
+	return uuidmap_at(&replica->logs, index);
 }
 
 struct regionlog *replica_need_log(struct replica *replica, const char *uuid)
 {
-	bool found;
-	size_t at = replica_place_of(replica, uuid, &found);
+	struct regionlog *log = replica_find(replica, uuid);
 
-	if (!found) {
-		replica_insert(replica, at, regionlog_new(uuid));
-		replica->logs[at]->generation = replica->generation;
+	if (!log) {
+		log = regionlog_new(uuid);
+		log->generation = replica->generation;
+		uuidmap_add(&replica->logs, log->uuid, log);
 	}
-	return replica->logs[at];
+	return log;
 }
 
 uint64_t replica_generation(const struct replica *replica, const char *uuid)
@@ -107,42 +74,21 @@ uint32_t replica_drafting_node(const struct replica *replica, const char *uuid)
 	return drafts_owner(&replica->drafts, uuid);
 }
 
-static void dispose(struct replica *replica, struct regionlog *log)
-{
-	if (log->generation >= replica->generation)
-		replica->generation = log->generation + 1;
-	regionlog_free(log);
-}
-
-void replica_remove_at(struct replica *replica, size_t at)
-{
-	replica->log_count--;
-	memmove(&replica->logs[at], &replica->logs[at + 1],
-		(replica->log_count - at) * sizeof(struct regionlog *));
-}
-
 void replica_drop_if_unused(struct replica *replica, const char *uuid)
 {
-	bool found;
-	size_t at = replica_place_of(replica, uuid, &found);
+	struct regionlog *log = replica_find(replica, uuid);
 
-	if (!found || !regionlog_is_unused(replica->logs[at]))
+	if (!log || !regionlog_is_unused(log))
 		return;
-	dispose(replica, replica->logs[at]);
-	replica_remove_at(replica, at);
+	if (log->generation >= replica->generation)
+		replica->generation = log->generation + 1;
+	regionlog_free(uuidmap_remove(&replica->logs, uuid));
 }
 
 void replica_drop_unused(struct replica *replica)
 {
-	size_t kept = 0;
-
-	for (size_t i = 0; i < replica->log_count; i++) {
-		if (regionlog_is_unused(replica->logs[i]))
-			dispose(replica, replica->logs[i]);
-		else
-			replica->logs[kept++] = replica->logs[i];
-	}
-	replica->log_count = kept;
+	for (size_t i = replica->logs.count; i-- > 0;)
+		replica_drop_if_unused(replica, replica_log(replica, i)->uuid);
 }
 
 void replica_set_unproven(struct replica *replica, uint64_t lineage)
@@ -170,8 +116,9 @@ bool replica_is_present(const struct replica *replica, uint32_t node)
 
 bool replica_went_down(const struct replica *replica, uint32_t node)
 {
-	for (size_t i = 0; i < replica->log_count; i++) {
-		const struct regionlog_node *entry = regionlog_find_node(replica->logs[i], node);
+	for (size_t i = 0; i < replica->logs.count; i++) {
+		const struct regionlog_node *entry =
+			regionlog_find_node(replica_log(replica, i), node);
 
 		if (entry && entry->lost)
 			return true;
@@ -183,8 +130,9 @@ bool replica_is_unheard(const struct replica *replica, uint32_t node)
 {
 	if (attendance_is_stranger(&replica->attendance, node))
 		return true;
-	for (size_t i = 0; i < replica->log_count; i++) {
-		const struct regionlog_node *entry = regionlog_find_node(replica->logs[i], node);
+	for (size_t i = 0; i < replica->logs.count; i++) {
+		const struct regionlog_node *entry =
+			regionlog_find_node(replica_log(replica, i), node);
 
 		if (entry && !entry->lost && regionlog_awaits_fencing(entry))
 			return true;
@@ -196,8 +144,9 @@ bool replica_awaits_fencing(const struct replica *replica, uint32_t node)
 {
 	if (attendance_is_stranger(&replica->attendance, node))
 		return true;
-	for (size_t i = 0; i < replica->log_count; i++) {
-		const struct regionlog_node *entry = regionlog_find_node(replica->logs[i], node);
+	for (size_t i = 0; i < replica->logs.count; i++) {
+		const struct regionlog_node *entry =
+			regionlog_find_node(replica_log(replica, i), node);
 
 		if (entry && regionlog_awaits_fencing(entry))
 			return true;

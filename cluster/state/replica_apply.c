@@ -5,8 +5,7 @@
 static void apply_attach(struct replica *replica, uint32_t origin, const struct wire_op *op,
 			 struct replica_outcome *outcome)
 {
-	bool known;
-	size_t at = replica_place_of(replica, op->uuid, &known);
+	bool known = replica_find(replica, op->uuid) != NULL;
 	struct regionlog *log = replica_need_log(replica, op->uuid);
 	uint64_t old_count = log->region_count;
 	struct regionset *drafted = drafts_take(&replica->drafts, op->uuid, origin, &op->attach);
@@ -22,8 +21,7 @@ static void apply_attach(struct replica *replica, uint32_t origin, const struct 
 	outcome->refused = outcome->attach != ATTACH_OK && outcome->attach != ATTACH_FIRST;
 	if (outcome->refused && !known) {
 		/* Never was: no generation is used up, or attachers would make each other read again. */
-		replica_remove_at(replica, at);
-		regionlog_free(log);
+		regionlog_free(uuidmap_remove(&replica->logs, op->uuid));
 		return;
 	}
 	outcome->log = log;
@@ -145,10 +143,10 @@ static void apply_founded(struct replica *replica, const struct wire_op *op)
 	/* Those who sent them may be gone, unseen; those who are not begin anew. */
 	drafts_drop(&replica->drafts, NULL, 0);
 	attendance_set_strangers(&replica->attendance, op->regions, op->region_count);
-	for (size_t i = 0; op->doubtful && i < replica->log_count; i++) {
-		regionlog_invalidate(replica->logs[i]);
+	for (size_t i = 0; op->doubtful && i < replica->logs.count; i++) {
+		regionlog_invalidate(replica_log(replica, i));
 		for (uint32_t j = 0; j < replica->attendance.strangers.count; j++)
-			regionlog_make_opaque(replica->logs[i],
+			regionlog_make_opaque(replica_log(replica, i),
 					      replica->attendance.strangers.nodes[j]);
 	}
 }
@@ -156,8 +154,8 @@ static void apply_founded(struct replica *replica, const struct wire_op *op)
 static void apply_fenced(struct replica *replica, uint32_t node)
 {
 	attendance_node_gone(&replica->attendance, node);
-	for (size_t i = 0; i < replica->log_count; i++)
-		regionlog_fenced(replica->logs[i], node);
+	for (size_t i = 0; i < replica->logs.count; i++)
+		regionlog_fenced(replica_log(replica, i), node);
 	replica_drop_unused(replica);
 }
 
@@ -165,8 +163,8 @@ void replica_daemon_gone(struct replica *replica, uint32_t node)
 {
 	attendance_daemon_gone(&replica->attendance, node);
 	drafts_drop(&replica->drafts, NULL, node);
-	for (size_t i = 0; i < replica->log_count; i++)
-		regionlog_daemon_gone(replica->logs[i], node);
+	for (size_t i = 0; i < replica->logs.count; i++)
+		regionlog_daemon_gone(replica_log(replica, i), node);
 	replica_drop_unused(replica);
 }
 
@@ -174,8 +172,8 @@ void replica_node_down(struct replica *replica, uint32_t node)
 {
 	attendance_node_gone(&replica->attendance, node);
 	drafts_drop(&replica->drafts, NULL, node);
-	for (size_t i = 0; i < replica->log_count; i++)
-		regionlog_node_down(replica->logs[i], node);
+	for (size_t i = 0; i < replica->logs.count; i++)
+		regionlog_node_down(replica_log(replica, i), node);
 	replica_drop_unused(replica);
 }
 

@@ -11,9 +11,9 @@ void replica_encode(const struct replica *replica, struct bytes_buffer *buffer)
 	bytes_put_u64(buffer, replica->lineage);
 	bytes_put_u8(buffer, replica->unproven);
 	attendance_encode(&replica->attendance, buffer);
-	bytes_put_u32(buffer, (uint32_t)replica->log_count);
-	for (size_t i = 0; i < replica->log_count; i++)
-		regionlog_encode(replica->logs[i], buffer);
+	bytes_put_u32(buffer, (uint32_t)replica->logs.count);
+	for (size_t i = 0; i < replica->logs.count; i++)
+		regionlog_encode(replica_log(replica, i), buffer);
 	drafts_encode(&replica->drafts, buffer);
 }
 
@@ -32,13 +32,15 @@ struct replica *replica_decode(const void *bytes, size_t size)
 	count = bytes_get_u32(&reader);
 	for (uint32_t i = 0; i < count && !reader.failed; i++) {
 		struct regionlog *log = regionlog_decode(&reader);
-		size_t last = replica->log_count;
 
 		if (!log)
 			break;
-		if (last > 0 && strcmp(replica->logs[last - 1]->uuid, log->uuid) >= 0)
+		if (i > 0 && strcmp(replica_log(replica, i - 1)->uuid, log->uuid) >= 0) {
 			reader.failed = true;
-		replica_insert(replica, last, log);
+			regionlog_free(log);
+			break;
+		}
+		uuidmap_add(&replica->logs, log->uuid, log);
 	}
 	if (!reader.failed)
 		drafts_decode(&replica->drafts, &reader);

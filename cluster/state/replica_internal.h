@@ -11,6 +11,7 @@
 #include "cluster/state/changedbits.h"
 #include "cluster/state/drafts.h"
 #include "cluster/state/replica.h"
+#include "common/uuidmap.h"
 
 struct replica {
 	uint64_t position;
@@ -18,21 +19,14 @@ struct replica {
 	uint64_t lineage;    /* a random number from when it was founded */
 	bool unproven;       /* founded, and OP_FOUNDED has not come yet */
 	struct attendance attendance;
-	struct regionlog **logs; /* ascending by uuid */
-	size_t log_count;
+	struct uuidmap logs; /* struct regionlog */
 	struct drafts drafts;
 	struct changedbits
 		changed; /* by the last operation on a log; not part of the replicated state */
 };
 
-/* The index of the log in `logs`, or the one where it has to be inserted. */
-size_t replica_place_of(const struct replica *replica, const char *uuid, bool *found);
-/* Takes the log over. */
-void replica_insert(struct replica *replica, size_t at, struct regionlog *log);
 /* The log, made where there is none. */
 struct regionlog *replica_need_log(struct replica *replica, const char *uuid);
-/* Takes the log out of the list, without freeing it. */
-void replica_remove_at(struct replica *replica, size_t at);
 /* Both free logs in which no node has a part; a core log's state is lost with that. */
 void replica_drop_if_unused(struct replica *replica, const char *uuid);
 void replica_drop_unused(struct replica *replica);

@@ -7,64 +7,42 @@
 
 #include "common/memory.h"
 
-static void free_record(struct legs_record *record)
+static void free_record(void *value)
 {
+	struct legs_record *record = value;
+
 	regionset_free(record->missed);
 	free(record);
 }
 
 void legs_book_free(struct legs_book *book)
 {
-	while (book->first) {
-		struct legs_record *record = book->first;
-
-		book->first = record->next;
-		free_record(record);
-	}
-}
-
-/* Where the record is, or would have to be. */
-static struct legs_record **place_of(struct legs_book *book, const char *uuid)
-{
-	struct legs_record **at = &book->first;
-
-	while (*at && strcmp((*at)->uuid, uuid) < 0)
-		at = &(*at)->next;
-	return at;
+	uuidmap_clear(&book->records, free_record);
 }
 
 struct legs_record *legs_book_find(const struct legs_book *book, const char *uuid)
 {
-	struct legs_record *record = book->first;
-
-	while (record && strcmp(record->uuid, uuid) != 0)
-		record = record->next;
-	return record;
+	return uuidmap_find(&book->records, uuid);
 }
 
 void legs_book_forget(struct legs_book *book, const char *uuid)
 {
-	struct legs_record **at = place_of(book, uuid);
-	struct legs_record *record = *at;
+	struct legs_record *record = uuidmap_remove(&book->records, uuid);
 
-	if (!record || strcmp(record->uuid, uuid) != 0)
-		return;
-	*at = record->next;
-	free_record(record);
+	if (record)
+		free_record(record);
 }
 
 static struct legs_record *need_record(struct legs_book *book, const char *uuid)
 {
-	struct legs_record **at = place_of(book, uuid);
-	struct legs_record *record = *at;
+	struct legs_record *record = legs_book_find(book, uuid);
 
-	if (record && strcmp(record->uuid, uuid) == 0)
+	if (record)
 		return record;
 	record = memory_new(1, sizeof(*record));
 	ulog_uuid_copy(record->uuid, uuid);
 	record->missed = regionset_new();
-	record->next = *at;
-	*at = record;
+	uuidmap_add(&book->records, record->uuid, record);
 	return record;
 }
 

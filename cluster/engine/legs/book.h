@@ -23,6 +23,7 @@
 #include "common/bytes.h"
 #include "common/regionset.h"
 #include "common/ulog.h"
+#include "common/uuidmap.h"
 
 #define LEGS_MAX 9 /* that a kernel's mirror can have: DM_KCOPYD_MAX_REGIONS + 1 */
 
@@ -60,16 +61,15 @@ struct legs_entry {
 };
 
 struct legs_record {
-	struct legs_record *next;
 	char uuid[ULOG_UUID_SIZE];
 	struct legs_entry entry;
 	struct regionset *missed; /* written while a leg was not in use; never NULL */
 	uint64_t missed_from;     /* and all regions from this one on */
 };
 
-/* Ascending by uuid. All zero: empty. */
+/* All zero: empty. */
 struct legs_book {
-	struct legs_record *first;
+	struct uuidmap records;
 };
 
 void legs_book_free(struct legs_book *book);

@@ -30,7 +30,9 @@ void legs_follow(struct engine *engine)
 	if (!legs || engine->now_ms < legs->due_ms)
 		return;
 	legs->due_ms = LEGS_NEVER;
-	for (struct legs_watch *watch = legs->watches; watch; watch = watch->next) {
+	for (size_t i = 0; i < legs->watches.count; i++) {
+		struct legs_watch *watch = legs_watch_at(engine, i);
+
 		legs_follow_looks(engine, watch);
 		if (engine->now_ms >= watch->decide_ms) {
 			legs_propose(engine, watch);

@@ -42,7 +42,6 @@ struct legs_unattended {
 };
 
 struct legs_watch {
-	struct legs_watch *next; /* ascending by uuid */
 	char uuid[ULOG_UUID_SIZE];
 
 	/* --- how this node sees the legs --- */
@@ -114,7 +113,7 @@ struct legs_watch {
 
 struct legs {
 	struct legs_book book;
-	struct legs_watch *watches;
+	struct uuidmap watches;
 	uint64_t due_ms; /* when a watch wants to be looked at */
 	bool any_found;  /* some watch may wait for the log device */
 };
@@ -140,8 +139,9 @@ bool legs_had_id(const struct legs_watch *watch, uint32_t devices_id);
 void legs_note_id(struct legs_watch *watch, uint32_t devices_id);
 /* The log device may lack marks, so its next user rewrites it. That is saved. */
 void legs_distrust_log(struct engine *engine, const char *uuid);
-/* The list of all; NULL: there is none. */
-struct legs_watch *legs_first_watch(const struct engine *engine);
+/* All of them, ascending by uuid; NULL after the last one. */
+struct legs_watch *legs_watch_at(const struct engine *engine, size_t index);
+struct legs_record *legs_record_at(const struct engine *engine, size_t index);
 /* For the next daemon of this node, also after a reboot. */
 void legs_keep(struct engine *engine, const struct legs_record *record);
 

@@ -519,12 +519,13 @@ void legs_doubt_logs(struct engine *engine)
 
 void legs_lost_track(struct engine *engine)
 {
-	struct legs_record *record = engine->legs ? engine->legs->book.first : NULL;
+	struct legs_record *record;
+	struct legs_watch *watch;
 
-	for (; record; record = record->next)
+	for (size_t i = 0; (record = legs_record_at(engine, i)); i++)
 		record->missed_from = 0;
 	/* How nodes see their legs, they say again. */
-	for (struct legs_watch *watch = legs_first_watch(engine); watch; watch = watch->next) {
+	for (size_t i = 0; (watch = legs_watch_at(engine, i)); i++) {
 		watch->heard_count = 0;
 		watch->alarm_ms = LEGS_NEVER;
 		watch->found_at = 0;
@@ -546,18 +547,18 @@ static bool has_much_to_say(const struct engine *engine, const struct legs_watch
 
 void legs_tell_all(struct engine *engine)
 {
-	struct legs_record *record = engine->legs ? engine->legs->book.first : NULL;
+	struct legs_record *record;
 
-	for (; record && legs_can_agree(engine); record = record->next)
+	for (size_t i = 0; (record = legs_record_at(engine, i)) && legs_can_agree(engine); i++)
 		legs_tell(engine, record, false);
 }
 
 void legs_other_came(struct engine *engine)
 {
-	struct legs_watch *watch = legs_first_watch(engine);
+	struct legs_watch *watch;
 
 	legs_follow_nodes(engine);
-	for (; watch; watch = watch->next) {
+	for (size_t i = 0; (watch = legs_watch_at(engine, i)); i++) {
 		if (!has_much_to_say(engine, watch))
 			continue;
 		watch->asked = true;
@@ -569,9 +570,9 @@ void legs_other_came(struct engine *engine)
 
 void legs_tell_others(struct engine *engine)
 {
-	struct legs_watch *watch = legs_first_watch(engine);
+	struct legs_watch *watch;
 
-	for (; watch; watch = watch->next)
+	for (size_t i = 0; (watch = legs_watch_at(engine, i)); i++)
 		legs_look_at(engine, watch, engine->now_ms);
 	legs_tell_all(engine);
 }

@@ -34,13 +34,17 @@ static void note_node(const struct engine *engine, struct legs_watch *watch, uin
 
 void legs_daemon_ends(struct engine *engine, uint32_t node)
 {
-	for (struct legs_watch *watch = legs_first_watch(engine); watch; watch = watch->next)
+	struct legs_watch *watch;
+
+	for (size_t i = 0; (watch = legs_watch_at(engine, i)); i++)
 		note_node(engine, watch, node);
 }
 
 void legs_follow_nodes(struct engine *engine)
 {
-	for (struct legs_watch *watch = legs_first_watch(engine); watch; watch = watch->next) {
+	struct legs_watch *watch;
+
+	for (size_t at = 0; (watch = legs_watch_at(engine, at)); at++) {
 		struct legs_unattended *unattended = &watch->unattended;
 
 		for (uint32_t i = unattended->nodes.count; i-- > 0;) {

@@ -3,7 +3,6 @@
 #include "cluster/engine/legs/legs_internal.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/legs/news.h"
@@ -19,30 +18,18 @@ struct legs *legs_need(struct engine *engine)
 	return engine->legs;
 }
 
-static struct legs_watch **place_of(struct legs *legs, const char *uuid)
+struct legs_watch *legs_watch_at(const struct engine *engine, size_t index)
 {
-	struct legs_watch **at = &legs->watches;
-
-	while (*at && strcmp((*at)->uuid, uuid) < 0)
-		at = &(*at)->next;
-	return at;
-}
-
-struct legs_watch *legs_first_watch(const struct engine *engine)
-{
-	return engine->legs ? engine->legs->watches : NULL;
+	return engine->legs ? uuidmap_at(&engine->legs->watches, index) : NULL;
 }
 
 struct legs_watch *legs_find_watch(const struct engine *engine, const char *uuid)
 {
-	struct legs_watch *watch = engine->legs ? *place_of(engine->legs, uuid) : NULL;
-
-	return watch && strcmp(watch->uuid, uuid) == 0 ? watch : NULL;
+	return engine->legs ? uuidmap_find(&engine->legs->watches, uuid) : NULL;
 }
 
 struct legs_watch *legs_need_watch(struct engine *engine, const char *uuid)
 {
-	struct legs_watch **at = place_of(legs_need(engine), uuid);
 	struct legs_watch *watch = legs_find_watch(engine, uuid);
 
 	if (watch)
@@ -50,13 +37,14 @@ struct legs_watch *legs_need_watch(struct engine *engine, const char *uuid)
 	watch = memory_new(1, sizeof(*watch));
 	ulog_uuid_copy(watch->uuid, uuid);
 	watch->look_ms = watch->decide_ms = watch->alarm_ms = watch->find_ms = LEGS_NEVER;
-	watch->next = *at;
-	*at = watch;
+	uuidmap_add(&legs_need(engine)->watches, watch->uuid, watch);
 	return watch;
 }
 
-static void free_watch(struct legs_watch *watch)
+static void free_watch(void *value)
 {
+	struct legs_watch *watch = value;
+
 	free(watch->heard);
 	free(watch);
 }
@@ -65,15 +53,15 @@ void legs_free(struct engine *engine)
 {
 	if (!engine->legs)
 		return;
-	while (engine->legs->watches) {
-		struct legs_watch *watch = engine->legs->watches;
-
-		engine->legs->watches = watch->next;
-		free_watch(watch);
-	}
+	uuidmap_clear(&engine->legs->watches, free_watch);
 	legs_book_free(&engine->legs->book);
 	free(engine->legs);
 	engine->legs = NULL;
+}
+
+struct legs_record *legs_record_at(const struct engine *engine, size_t index)
+{
+	return engine->legs ? uuidmap_at(&engine->legs->book.records, index) : NULL;
 }
 
 struct legs_record *legs_find_record(const struct engine *engine, const char *uuid)

@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "cluster/engine/node/node.h"
 #include "common/memory.h"
@@ -13,24 +12,14 @@
 #define ORDERED_MS 5000 /* what has not come back by then was lost */
 
 struct compared {
-	struct compared *next;
 	char uuid[ULOG_UUID_SIZE];
 	struct comparison last;
 	uint64_t tell_ms; /* when this node says it; TOLD: all have heard it */
 };
 
-static struct compared *find(const struct engine *engine, const char *uuid)
-{
-	struct compared *record = engine->compared;
-
-	while (record && strcmp(record->uuid, uuid) != 0)
-		record = record->next;
-	return record;
-}
-
 const struct comparison *comparisons_find(const struct engine *engine, const char *uuid)
 {
-	const struct compared *record = find(engine, uuid);
+	const struct compared *record = uuidmap_find(&engine->compared, uuid);
 
 	return record ? &record->last : NULL;
 }
@@ -38,16 +27,14 @@ const struct comparison *comparisons_find(const struct engine *engine, const cha
 /* NULL: there are too many. */
 static struct compared *need(struct engine *engine, const char *uuid)
 {
-	struct compared **at = &engine->compared;
+	struct compared *record = uuidmap_find(&engine->compared, uuid);
 
-	for (size_t count = 0; *at && strcmp((*at)->uuid, uuid) != 0; at = &(*at)->next)
-		if (++count == COMPARISONS_MAX)
-			return NULL;
-	if (!*at) {
-		*at = memory_new(1, sizeof(**at));
-		ulog_uuid_copy((*at)->uuid, uuid);
-	}
-	return *at;
+	if (record || engine->compared.count == COMPARISONS_MAX)
+		return record;
+	record = memory_new(1, sizeof(*record));
+	ulog_uuid_copy(record->uuid, uuid);
+	uuidmap_add(&engine->compared, record->uuid, record);
+	return record;
 }
 
 static bool is_later(const struct comparison *one, const struct comparison *other)
@@ -110,10 +97,11 @@ void comparisons_hear(struct engine *engine, const struct wire_op *op)
 void comparisons_tell_again(struct engine *engine)
 {
 	uint64_t tell_ms = engine->now_ms;
+	struct compared *record;
 
 	if (!membership_is_server(engine->membership))
 		tell_ms += SERVER_MS;
-	for (struct compared *record = engine->compared; record; record = record->next)
+	for (size_t i = 0; (record = uuidmap_at(&engine->compared, i)); i++)
 		record->tell_ms = tell_ms;
 }
 
@@ -127,10 +115,12 @@ static void tell(struct engine *engine, const struct compared *record)
 
 void comparisons_follow(struct engine *engine)
 {
+	struct compared *record;
+
 	if (node_is_frozen(engine) ||
 	    !(membership_capabilities(engine->membership) & wire_capability(OP_COMPARED)))
 		return;
-	for (struct compared *record = engine->compared; record; record = record->next) {
+	for (size_t i = 0; (record = uuidmap_at(&engine->compared, i)); i++) {
 		if (engine->now_ms < record->tell_ms)
 			continue;
 		tell(engine, record);
@@ -140,10 +130,5 @@ void comparisons_follow(struct engine *engine)
 
 void comparisons_free(struct engine *engine)
 {
-	while (engine->compared) {
-		struct compared *record = engine->compared;
-
-		engine->compared = record->next;
-		free(record);
-	}
+	uuidmap_clear(&engine->compared, free);
 }

@@ -14,7 +14,6 @@
 #define TIDY_MS      10000
 
 struct livetable {
-	struct livetable *next;
 	char uuid[ULOG_UUID_SIZE];
 	uint64_t luid;     /* 0: not known */
 	uint64_t asked;    /* this one was live before this daemon knew it; 0: none was */
@@ -23,11 +22,7 @@ struct livetable {
 
 static struct livetable *find_any(const struct engine *engine, const char *uuid)
 {
-	struct livetable *table = engine->live_tables;
-
-	while (table && strcmp(table->uuid, uuid) != 0)
-		table = table->next;
-	return table;
+	return uuidmap_find(&engine->live_tables, uuid);
 }
 
 static const struct livetable *find(const struct engine *engine, const char *uuid)
@@ -44,8 +39,7 @@ static struct livetable *need(struct engine *engine, const char *uuid)
 	if (!table) {
 		table = memory_new(1, sizeof(*table));
 		ulog_uuid_copy(table->uuid, uuid);
-		table->next = engine->live_tables;
-		engine->live_tables = table;
+		uuidmap_add(&engine->live_tables, table->uuid, table);
 	}
 	table->since_ms = engine->now_ms;
 	return table;
@@ -55,20 +49,6 @@ void livetable_recall(struct engine *engine, const char *uuid, uint64_t luid)
 {
 	if (strlen(uuid) < ULOG_UUID_SIZE)
 		need(engine, uuid)->luid = luid;
-}
-
-static void drop(struct engine *engine, const char *uuid)
-{
-	for (struct livetable **at = &engine->live_tables; *at;) {
-		struct livetable *table = *at;
-
-		if (strcmp(table->uuid, uuid) != 0) {
-			at = &table->next;
-			continue;
-		}
-		*at = table->next;
-		free(table);
-	}
 }
 
 static void keep(struct engine *engine, const char *uuid, uint64_t luid)
@@ -159,18 +139,15 @@ void livetable_tidy(struct engine *engine)
 	if (engine->now_ms < engine->tidy_tables_ms)
 		return;
 	engine->tidy_tables_ms = engine->now_ms + TIDY_MS;
-	for (struct livetable **at = &engine->live_tables; *at;) {
-		struct livetable *table = *at;
+	for (size_t i = engine->live_tables.count; i-- > 0;) {
+		const struct livetable *table = uuidmap_at(&engine->live_tables, i);
 
 		if ((table->luid && table->luid != DESTROYED) ||
-		    engine->now_ms < table->since_ms + DESTROYED_MS) {
-			at = &table->next;
+		    engine->now_ms < table->since_ms + DESTROYED_MS)
 			continue;
-		}
-		*at = table->next;
 		if (table->luid)
 			keep(engine, table->uuid, 0);
-		free(table);
+		free(uuidmap_remove(&engine->live_tables, table->uuid));
 	}
 }
 
@@ -178,17 +155,12 @@ void livetable_forget(struct engine *engine, const char *uuid)
 {
 	bool was_known = find(engine, uuid) != NULL;
 
-	drop(engine, uuid);
+	free(uuidmap_remove(&engine->live_tables, uuid));
 	if (was_known)
 		keep(engine, uuid, 0);
 }
 
 void livetable_free(struct engine *engine)
 {
-	while (engine->live_tables) {
-		struct livetable *table = engine->live_tables;
-
-		engine->live_tables = table->next;
-		free(table);
-	}
+	uuidmap_clear(&engine->live_tables, free);
 }

@@ -12,14 +12,11 @@
 #include "cluster/membership/membership.h"
 #include "cluster/state/nodelist.h"
 #include "cluster/state/replica.h"
+#include "common/uuidmap.h"
 
 struct carried;   /* carried.c */
-struct compared;  /* comparisons.c */
 struct oneleg;    /* oneleg.c */
-struct livetable; /* livetable.c */
 struct orphan;    /* tables/orphan.c */
-struct outdated;  /* tables/outdated.c */
-struct peers;     /* who is attached to a log; peers.c */
 struct disk_wait; /* a job that is out; logdisk.c */
 struct legs;      /* which legs mirrors use; legs/legs_internal.h */
 struct watches;   /* regionwatch.c */
@@ -53,20 +50,20 @@ struct engine {
 	const struct locallog *touched;
 	bool touched_all;
 	struct disk_wait *jobs;
-	struct peers *peers;
+	struct uuidmap peers; /* who is attached to a log; peers.c */
 	struct oneleg *oneleg;
-	struct livetable *live_tables;
-	uint64_t tidy_tables_ms; /* when to look for those that are too old */
+	struct uuidmap live_tables; /* livetable.c */
+	uint64_t tidy_tables_ms;    /* when to look for those that are too old */
 	struct orphan *orphans;
-	struct outdated *outdated;
+	struct uuidmap outdated; /* tables/outdated.c */
 	struct legs *legs;       /* NULL: it never had to do with any */
 	struct watches *watches; /* NULL: there are none */
 	uint64_t
 		last_watch; /* its number: never that of an earlier daemon's, whose watch has ended */
 	struct carried *
 		carried; /* own marks of an earlier daemon, over a change of the state; carried.c */
-	struct nodelist met; /* nodes on which a clogd was ever seen */
-	struct compared *compared;
+	struct nodelist met;     /* nodes on which a clogd was ever seen */
+	struct uuidmap compared; /* comparisons.c */
 	uint64_t last_job;
 	uint64_t housekeeping_ms, wake_kernels_ms;
 	uint64_t daemon_ended_ms; /* when that of another node last ended */

@@ -18,50 +18,22 @@
 
 /* What the next daemon of this node is told of a log. */
 struct peers {
-	struct peers *next; /* ascending by uuid */
 	char uuid[ULOG_UUID_SIZE];
 	uint32_t nodes[VIEW_NODES_MAX];
 	uint32_t node_count;
 	bool recalled; /* of an earlier daemon, and the cluster has not heard of it yet */
 };
 
-static struct peers **place_of(struct engine *engine, const char *uuid)
-{
-	struct peers **at = &engine->peers;
-
-	while (*at && strcmp((*at)->uuid, uuid) < 0)
-		at = &(*at)->next;
-	return at;
-}
-
-static struct peers *find(struct engine *engine, const char *uuid)
-{
-	struct peers *peers = *place_of(engine, uuid);
-
-	return peers && strcmp(peers->uuid, uuid) == 0 ? peers : NULL;
-}
-
 static struct peers *need(struct engine *engine, const char *uuid)
 {
-	struct peers **at = place_of(engine, uuid);
-	struct peers *peers = find(engine, uuid);
+	struct peers *peers = uuidmap_find(&engine->peers, uuid);
 
 	if (peers)
 		return peers;
 	peers = memory_new(1, sizeof(*peers));
 	ulog_uuid_copy(peers->uuid, uuid);
-	peers->next = *at;
-	*at = peers;
+	uuidmap_add(&engine->peers, peers->uuid, peers);
 	return peers;
-}
-
-static void drop(struct engine *engine, const char *uuid)
-{
-	struct peers **at = place_of(engine, uuid);
-	struct peers *peers = *at;
-
-	*at = peers->next;
-	free(peers);
 }
 
 void peers_recall(struct engine *engine, const char *uuid, const uint32_t *nodes, size_t count)
@@ -88,7 +60,7 @@ static uint32_t list_nodes(const struct regionlog *state, uint32_t *nodes)
 
 void peers_follow(struct engine *engine, const char *uuid)
 {
-	struct peers *peers = find(engine, uuid);
+	struct peers *peers = uuidmap_find(&engine->peers, uuid);
 	uint32_t nodes[VIEW_NODES_MAX];
 	uint32_t count = list_nodes(replica_find(engine->replica, uuid), nodes);
 
@@ -103,15 +75,14 @@ void peers_follow(struct engine *engine, const char *uuid)
 	if (engine->ports.remember)
 		engine->ports.remember(engine->ports.context, uuid, nodes, count);
 	if (count == 0)
-		drop(engine, uuid);
+		free(uuidmap_remove(&engine->peers, uuid));
 }
 
 void peers_follow_all(struct engine *engine)
 {
-	struct peers *next;
+	for (size_t i = engine->peers.count; i-- > 0;) {
+		const struct peers *peers = uuidmap_at(&engine->peers, i);
 
-	for (struct peers *peers = engine->peers; peers; peers = next) {
-		next = peers->next;
 		/* The others come below. */
 		if (!replica_find(engine->replica, peers->uuid))
 			peers_follow(engine, peers->uuid);
@@ -143,7 +114,8 @@ static bool has_own_node(const struct engine *engine, const struct peers *peers)
  */
 void peers_deny_death(struct engine *engine)
 {
-	for (const struct peers *peers = engine->peers; peers; peers = peers->next) {
+	for (size_t i = 0; i < engine->peers.count; i++) {
+		const struct peers *peers = uuidmap_at(&engine->peers, i);
 		const struct regionlog_node *own = node_own_part(engine, peers->uuid);
 		const struct locallog *log = locallog_find(engine, peers->uuid);
 
@@ -158,7 +130,9 @@ void peers_deny_death(struct engine *engine)
 
 void peers_expect(struct engine *engine)
 {
-	for (struct peers *peers = engine->peers; peers; peers = peers->next)
+	struct peers *peers;
+
+	for (size_t i = 0; (peers = uuidmap_at(&engine->peers, i)); i++)
 		if (peers->recalled)
 			expect(engine, peers);
 	peers_follow_all(engine);
@@ -166,7 +140,7 @@ void peers_expect(struct engine *engine)
 
 void peers_expected(struct engine *engine, const char *uuid)
 {
-	struct peers *peers = find(engine, uuid);
+	struct peers *peers = uuidmap_find(&engine->peers, uuid);
 
 	if (peers)
 		peers->recalled = false;
@@ -174,7 +148,9 @@ void peers_expected(struct engine *engine, const char *uuid)
 
 void peers_expect_again(struct engine *engine)
 {
-	for (struct peers *peers = engine->peers; peers; peers = peers->next)
+	struct peers *peers;
+
+	for (size_t i = 0; (peers = uuidmap_at(&engine->peers, i)); i++)
 		peers->recalled = true;
 }
 
@@ -250,10 +226,5 @@ void peers_device_gone(struct engine *engine, const char *uuid)
 
 void peers_free(struct engine *engine)
 {
-	while (engine->peers) {
-		struct peers *peers = engine->peers;
-
-		engine->peers = peers->next;
-		free(peers);
-	}
+	uuidmap_clear(&engine->peers, free);
 }

@@ -15,7 +15,6 @@
 #define AGAIN_MS      1000
 
 struct outdated {
-	struct outdated *next;
 	char uuid[ULOG_UUID_SIZE];
 	/* With which devices this node used the log last (0: it never did), and how often all nodes had changed them then. */
 	uint32_t used_id;
@@ -31,11 +30,7 @@ struct outdated {
 
 static struct outdated *find(const struct engine *engine, const char *uuid)
 {
-	struct outdated *known = engine->outdated;
-
-	while (known && strcmp(known->uuid, uuid) != 0)
-		known = known->next;
-	return known;
+	return uuidmap_find(&engine->outdated, uuid);
 }
 
 static struct outdated *need(struct engine *engine, const char *uuid)
@@ -46,19 +41,13 @@ static struct outdated *need(struct engine *engine, const char *uuid)
 		return known;
 	known = memory_new(1, sizeof(*known));
 	ulog_uuid_copy(known->uuid, uuid);
-	known->next = engine->outdated;
-	engine->outdated = known;
+	uuidmap_add(&engine->outdated, known->uuid, known);
 	return known;
 }
 
 void outdated_free(struct engine *engine)
 {
-	while (engine->outdated) {
-		struct outdated *known = engine->outdated;
-
-		engine->outdated = known->next;
-		free(known);
-	}
+	uuidmap_clear(&engine->outdated, free);
 }
 
 void outdated_recall_devices(struct engine *engine, const char *uuid, uint32_t devices_id,
@@ -230,8 +219,8 @@ void outdated_follow(struct engine *engine)
 	for (const struct locallog *log = engine->logs; log; log = log->next)
 		if (!log->resting)
 			follow_table(engine, log);
-	for (struct outdated *known = engine->outdated; known; known = known->next)
-		follow_held(engine, known);
+	for (size_t i = 0; i < engine->outdated.count; i++)
+		follow_held(engine, uuidmap_at(&engine->outdated, i));
 }
 
 static void is_suspended(struct engine *engine, const struct outdated *known)
