@@ -38,6 +38,12 @@ static struct device *find(const char *name)
 	return NULL;
 }
 
+static void forget_tables(bool suspended)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(devices); i++)
+		devices[i] = (struct device){.name = devices[i].name, .suspended = suspended};
+}
+
 /* --- what the helper calls --- */
 
 int dm_table_state(const char *name, struct dm_state *state)
@@ -239,8 +245,7 @@ static int use(const char *layout)
 /* All are suspended, and the users' device has that table loaded. */
 static void suspend_with(const struct dm_table *live, const struct dm_table *loaded)
 {
-	for (size_t i = 0; i < ARRAY_SIZE(devices); i++)
-		devices[i] = (struct device){.name = devices[i].name, .suspended = true};
+	forget_tables(true);
 	find("m")->live = *live;
 	find("m")->loaded = *loaded;
 	is_changing = true;
@@ -307,8 +312,7 @@ static void writes_that_are_held_below_get_the_new_table_before_the_ways_are_joi
 	struct dm_table usual = mirror_of(1);
 
 	(void)state;
-	for (size_t i = 0; i < ARRAY_SIZE(devices); i++)
-		devices[i] = (struct device){.name = devices[i].name};
+	forget_tables(false);
 	find("m")->live = ways;
 	find("m-clogd-write")->live = mirror_of(7);
 	kept = usual;
@@ -350,8 +354,7 @@ static void a_mirror_that_is_removed_meanwhile_is_not_made_anew(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(changes); i++) {
-		for (size_t j = 0; j < ARRAY_SIZE(devices); j++)
-			devices[j] = (struct device){.name = devices[j].name};
+		forget_tables(false);
 		find("m")->live = *changes[i].user;
 		if (changes[i].write)
 			find("m-clogd-write")->live = *changes[i].write;

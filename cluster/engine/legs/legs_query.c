@@ -241,7 +241,7 @@ static bool was_left(const struct engine *engine, const char *uuid, uint32_t tab
 
 /*
  * A device that was suspended in passing, while all are about to change, goes on with the legs it had until then. Refused,
- * it would hold its writes, and where those come through a device above, that one could never be suspended for the change.
+ * it would hold its writes, and where those come through a device above, its suspend for the change would time out.
  */
 static bool has_nobody_changed(const struct engine *engine, const char *uuid,
 			       const struct logargs *table)
@@ -268,7 +268,7 @@ enum legs_verdict legs_judge(struct engine *engine, const char *uuid, const stru
 	if (!legs_are_outdated(engine, uuid, table))
 		return LEGS_FIT;
 	legs_want_change(engine, legs_need_watch(engine, uuid));
-	return has_nobody_changed(engine, uuid, table) ? LEGS_FIT : LEGS_OUTDATED;
+	return legs_are_given_up(engine, uuid, table) ? LEGS_OUTDATED : LEGS_FIT;
 }
 
 uint32_t legs_former_id(const struct engine *engine, const char *uuid, uint32_t table_id)

@@ -131,6 +131,13 @@ class Lab:
             commands += [(self[ident], neighbour_command([i for i in side if i != ident], others)) for ident in side]
         self._run_all(commands)
 
+    def cut_off(self, node: Node) -> None:
+        """From all others. Returns when it has lost quorum, and they go on without it."""
+        others = [other.ident for other in self.nodes if other is not node]
+        self.partition(others, [node.ident])
+        self.wait_inquorate([node.ident])
+        self.wait_quorate(others)
+
     def heal(self) -> None:
         idents = [node.ident for node in self.nodes]
         self._run_all([(node, neighbour_command([ident for ident in idents if ident != node.ident], []))

@@ -148,8 +148,7 @@ def commands_without_quorum(lab: Lab) -> None:
     """A node that is cut off says that its logs are frozen and why; with the others again all is well."""
     start_daemons(lab)
     mirror = ClusterMirror(lab, words=["nosync"]).create()
-    lab.partition([1, 2], [3])
-    lab.wait_inquorate([3])
+    lab.cut_off(lab[3])
     wait_until(lambda: mirror.status(lab[3])["state"] == "frozen", "node 3 is frozen")
     text = lab[3].clogctl("status")
     assert "NOT quorate" in text and "m: frozen: the cluster has no quorum; writes wait until it has" in text, text

@@ -292,12 +292,6 @@ def power_fails_while_a_leg_is_missing(lab: Lab, rounds: int) -> None:
     finish(lab, mirror)
 
 
-def cut_off(lab: Lab, node: Node, others: list[Node]) -> None:
-    lab.partition([other.ident for other in others], [node.ident])
-    lab.wait_inquorate([node.ident])
-    lab.wait_quorate([other.ident for other in others])
-
-
 @scenario(tags=TAGS, modules=MODULES, timeout=180, rounds=Rounds(default=1, full=20, anew=True))
 def node_returns_after_the_others_have_stopped(lab: Lab) -> None:
     """It was cut off when their first leg failed. Its waiting writes go to their leg, and it reads what they wrote."""
@@ -305,7 +299,7 @@ def node_returns_after_the_others_have_stopped(lab: Lab) -> None:
     mirror = create(lab, logdev="")
     *others, away = lab.nodes
     stripes = stripes_for(lab, mirror.path, STRIPE_MB)
-    cut_off(lab, away, others)
+    lab.cut_off(away)
     writer = stripes[away.ident].start_write(away)
     fail_disk(lab, LEGS[0], others)
     lab.each(lambda node: stripes[node.ident].write(node), others)
@@ -331,7 +325,7 @@ def node_returns_after_the_resync_has_ended(lab: Lab) -> None:
     *others, away = lab.nodes
     wait_until(lambda: all(helpers(node) for node in lab.nodes), "reads go to the complete leg only", 60)
     stripes = stripes_for(lab, mirror.path, STRIPE_MB)
-    cut_off(lab, away, others)
+    lab.cut_off(away)
     writer = stripes[away.ident].start_write(away)
     lab[1].clogctl("resync-limit", "none")
     wait_until(lambda: not any(helpers(node) for node in others), "the others have a plain mirror", 60)

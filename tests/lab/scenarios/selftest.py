@@ -120,9 +120,7 @@ def killed_node_leaves_quorum(lab: Lab) -> None:
 @scenario(nodes=3, tags=TAGS)
 def partition_splits_and_heals(lab: Lab) -> None:
     """The side of two keeps quorum, the node alone loses it; after the cut all are one again."""
-    lab.partition([1], [2, 3])
-    lab.wait_quorate([2, 3])
-    lab.wait_inquorate([1])
+    lab.cut_off(lab[1])
     assert lab[1].quorum().members == [1]
     lab.heal()
     lab.wait_quorate()

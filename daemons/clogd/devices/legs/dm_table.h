@@ -48,6 +48,8 @@ int dm_table_suspend(const char *name);
  * interrupted cannot be suspended again.
  */
 int dm_table_suspend_above(const char *name, unsigned int seconds);
+/* Long enough for writes that nothing holds. */
+#define DM_TABLE_WRITES_END_S 20
 int dm_table_resume(const char *name, bool hidden);
 /*
  * Nothing of worth may be under way in it. Where somebody has it open though it is suspended (a program that looks at all

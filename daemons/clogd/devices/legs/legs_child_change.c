@@ -133,7 +133,6 @@ static int change_ways(const struct legs_request *request, const struct legs_mir
 
 /* For the writes that are under way. The other nodes wait for the first try only. */
 #define FIRST_JOIN_S 2
-#define LATER_JOIN_S 20
 
 /*
  * From two ways to a mirror. If the mirror below holds writes, because its table was refused or a leg has just failed, it
@@ -143,7 +142,7 @@ static int join(const struct legs_request *request, const struct legs_mirror *mi
 		const struct dm_table *table)
 {
 	unsigned int seconds =
-		legs_child_is_to_be_joined(request, mirror) ? LATER_JOIN_S : FIRST_JOIN_S;
+		legs_child_is_to_be_joined(request, mirror) ? DM_TABLE_WRITES_END_S : FIRST_JOIN_S;
 	int error = dm_table_load(mirror->names.user, table);
 
 	if (!error)

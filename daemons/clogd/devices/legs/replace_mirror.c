@@ -14,7 +14,6 @@
 #define TRIES        40 /* clogd suspends the mirror itself now and then, for less than a second */
 #define RESUME_TRIES 40
 #define TRY_MS       250
-#define WRITES_END_S 20
 
 /* --- finding it --- */
 
@@ -154,7 +153,7 @@ int replace_mirror_suspend(const struct replace_mirror *mirror, const char *para
 	if (error)
 		return error;
 	if (mirror->is_split)
-		error = dm_table_suspend_above(mirror->names.user, WRITES_END_S);
+		error = dm_table_suspend_above(mirror->names.user, DM_TABLE_WRITES_END_S);
 	if (!error)
 		error = dm_table_suspend(mirror->is_split ? mirror->names.write
 							  : mirror->names.user);
