@@ -177,7 +177,7 @@ static void port_outdated(void *context)
 struct membership_ports engine_membership_ports(struct engine *engine)
 {
 	/* With one node that leaves its legs alone all do. */
-	uint32_t legs = engine->ports.look_at_legs ? 0 : wire_capability(OP_LEGS);
+	uint32_t legs = legs_are_switched_on(engine) ? 0 : wire_capability(OP_LEGS);
 
 	return (struct membership_ports){
 		.context = engine,

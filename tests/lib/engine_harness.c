@@ -142,8 +142,15 @@ struct harness *harness_new_stopped(size_t node_count, const struct engine_setti
 
 struct harness *harness_new(size_t node_count, const struct engine_settings *settings)
 {
+	return harness_new_with(node_count, settings, NULL);
+}
+
+struct harness *harness_new_with(size_t node_count, const struct engine_settings *settings,
+				 void (*add_ports)(struct engine_ports *ports))
+{
 	struct harness *harness = harness_new_stopped(node_count, settings);
 
+	harness->add_ports = add_ports;
 	for (uint32_t node = 1; node <= node_count; node++)
 		harness_start(harness, node);
 	harness_run(harness);
@@ -181,6 +188,24 @@ static size_t nodes_up(const struct harness *harness, uint32_t *nodes)
 		if (harness->nodes[i].up)
 			nodes[count++] = harness->nodes[i].id;
 	return count;
+}
+
+static void port_look(void *context, const char *uuid, uint32_t configured_id,
+		      const struct legs_layout *layout, uint16_t held)
+{
+	(void)context, (void)uuid, (void)configured_id, (void)layout, (void)held;
+}
+
+static void port_change(void *context, const char *uuid, uint32_t configured_id,
+			const struct legs_layout *layout)
+{
+	(void)context, (void)uuid, (void)configured_id, (void)layout;
+}
+
+void harness_add_silent_legs(struct engine_ports *ports)
+{
+	ports->look_at_legs = port_look;
+	ports->change_legs = ports->use_legs = port_change;
 }
 
 void harness_start(struct harness *harness, uint32_t node)

@@ -105,8 +105,12 @@ struct harness {
 /* --- engine_harness.c: the cluster --- */
 /* Nodes 1 .. node_count with daemons in one quorate group; `settings` may be NULL. */
 struct harness *harness_new(size_t node_count, const struct engine_settings *settings);
+struct harness *harness_new_with(size_t node_count, const struct engine_settings *settings,
+				 void (*add_ports)(struct engine_ports *ports));
 /* The same, but no daemon runs. */
 struct harness *harness_new_stopped(size_t node_count, const struct engine_settings *settings);
+/* For `add_ports`: helpers for legs that never answer. */
+void harness_add_silent_legs(struct engine_ports *ports);
 void harness_free(struct harness *harness);
 struct harness_node *harness_node(struct harness *harness, uint32_t node);
 /* What happens to daemons and nodes; ordered behind what is on the bus already. */

@@ -34,11 +34,13 @@ static void recall_legs(struct engine *engine)
 
 static struct harness *start(const char *table)
 {
-	struct harness *harness = harness_new(NODES, NULL);
+	struct harness *harness = harness_new_with(NODES, NULL, harness_add_silent_legs);
 
 	for (uint32_t node = 1; node <= NODES; node++) {
 		recall_legs(harness_node(harness, node)->engine);
 		harness_activate(harness, node, LUID, table);
+		engine_legs_seen(harness_node(harness, node)->engine, harness->now_ms, HARNESS_UUID,
+				 0, &(struct legs_sight){0});
 	}
 	return harness;
 }

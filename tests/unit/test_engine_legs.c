@@ -1386,7 +1386,7 @@ static void an_order_that_cannot_be_followed_is_refused(void **state)
 	/* One that leaves legs alone joins. */
 	harness_kill(lab.harness, 3);
 	settle();
-	lab.harness->add_ports = NULL;
+	lab.harness->settings.leaves_legs_alone = true;
 	harness_start(lab.harness, 3);
 	return_kernel(3);
 	assert_int_equal(hold(1, 1, true), ENGINE_HOLD_OFF_ELSEWHERE);
@@ -1394,6 +1394,96 @@ static void an_order_that_cannot_be_followed_is_refused(void **state)
 	wait_ms(10000);
 	assert_all_have(0, 0, true);
 	finish();
+}
+
+static void switch_off_everywhere(void)
+{
+	lab.harness->settings.leaves_legs_alone = true;
+	for (uint32_t node = 1; node <= NODES; node++) {
+		restart_daemon(node);
+		wait_ms(1000);
+	}
+}
+
+static void remove_mirror(uint32_t node)
+{
+	harness_suspend(lab.harness, node, lab.machines[node].luid);
+	harness_ask(lab.harness, node, ULOG_DTR, lab.machines[node].luid);
+	discard_jobs();
+}
+
+/* As an administrator makes it: `words` follow those of a table with that number. */
+static void make_mirror(uint32_t node, uint32_t table_id, const char *words)
+{
+	struct machine *machine = &lab.machines[node];
+	char text[128];
+
+	machine->luid = ++lab.last_luid;
+	machine->table_id = table_id;
+	machine->layout = (struct legs_layout){0};
+	(void)constructor(table_id, false, text);
+	assert_int_equal(construct(node, machine->luid, strcat(text, words)), 0);
+	harness_send(lab.harness, node, ULOG_RESUME, machine->luid);
+	harness_run(lab.harness);
+}
+
+static void switched_off_it_leaves_a_leg_that_fails_alone(void **state)
+{
+	unsigned int looks;
+
+	(void)state;
+	start(types[0]);
+	switch_off_everywhere();
+	looks = lab.machines[1].looks;
+	fail_leg(1, 1);
+	wait_ms(4000);
+	assert_int_equal(lab.machines[1].looks, looks);
+	for (uint32_t node = 1; node <= NODES; node++)
+		assert_int_equal(lab.machines[node].table_id, CONFIGURED);
+	assert_int_equal(hold(1, 1, true), ENGINE_HOLD_OFF);
+	finish();
+}
+
+/* Kept, they would count again when it is switched on. */
+static void switched_off_it_forgets_legs_that_an_administrator_replaces(void **state)
+{
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(types); i++) {
+		start(types[i]);
+		switch_off_everywhere();
+		for (uint32_t node = 1; node <= NODES; node++)
+			remove_mirror(node);
+		for (uint32_t node = 1; node <= NODES; node++)
+			make_mirror(node, CONFIGURED + 1, " sync");
+		wait_ms(2000);
+		for (uint32_t node = 1; node <= NODES; node++) {
+			assert_string_equal(harness_log(lab.harness, node).state, "active");
+			assert_int_equal(lab.machines[node].kept_size, 0);
+		}
+		finish();
+	}
+}
+
+/* With the administrator's table the mirror would read old data, and copy it to the other leg. */
+static void switched_off_it_keeps_a_leg_out_of_use_that_lacks_data(void **state)
+{
+	char text[128];
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(types); i++) {
+		start(types[i]);
+		fail_leg(0, 1);
+		switch_off_everywhere();
+		mend_legs();
+		for (uint32_t node = 1; node <= NODES; node++)
+			remove_mirror(node);
+		assert_int_equal(construct(1, 1001, constructor(CONFIGURED, false, text)), -EBUSY);
+		for (uint32_t node = 1; node <= NODES; node++)
+			make_mirror(node, CONFIGURED, " first:2");
+		wait_ms(60000);
+		assert_all_have(1, 1, false);
+		finish();
+	}
 }
 
 /* Nobody has looked at it while it was out. */
@@ -2019,13 +2109,6 @@ static uint32_t send_mark(uint32_t node, uint64_t region)
 	return seq;
 }
 
-static void remove_mirror(uint32_t node)
-{
-	harness_suspend(lab.harness, node, lab.machines[node].luid);
-	harness_ask(lab.harness, node, ULOG_DTR, lab.machines[node].luid);
-	discard_jobs();
-}
-
 /* Node 3 was cut off when the first leg failed. No other node is attached when it is back, so no state refuses it. */
 static void expect_no_write_to_former_legs(void)
 {
@@ -2554,6 +2637,9 @@ int main(void)
 		cmocka_unit_test(an_idle_kernel_gets_a_reason_to_ask_again),
 		cmocka_unit_test(a_leg_can_be_taken_out_by_hand),
 		cmocka_unit_test(an_order_that_cannot_be_followed_is_refused),
+		cmocka_unit_test(switched_off_it_leaves_a_leg_that_fails_alone),
+		cmocka_unit_test(switched_off_it_forgets_legs_that_an_administrator_replaces),
+		cmocka_unit_test(switched_off_it_keeps_a_leg_out_of_use_that_lacks_data),
 		cmocka_unit_test(a_leg_that_does_not_work_is_given_back_later),
 		cmocka_unit_test(a_leg_in_use_that_is_called_back_waits_after_its_next_failure),
 		cmocka_unit_test(a_leg_that_is_called_back_while_it_is_taken_out_does_not_wait),

@@ -19,16 +19,6 @@ static struct {
 } wanted;
 
 /* Helpers that were asked answer when the test says so. */
-static void port_look(void *context, const char *uuid, uint32_t configured_id,
-		      const struct legs_layout *layout, uint16_t held)
-{
-	(void)context;
-	(void)uuid;
-	(void)configured_id;
-	(void)layout;
-	(void)held;
-}
-
 static void port_change(void *context, const char *uuid, uint32_t configured_id,
 			const struct legs_layout *layout)
 {
@@ -44,7 +34,7 @@ static void port_change(void *context, const char *uuid, uint32_t configured_id,
 
 static void add_ports(struct engine_ports *ports)
 {
-	ports->look_at_legs = port_look;
+	harness_add_silent_legs(ports);
 	ports->change_legs = ports->use_legs = port_change;
 }
 

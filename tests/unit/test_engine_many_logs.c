@@ -48,7 +48,7 @@ static void recall_other_mirrors(struct engine *engine)
 
 static void a_write_does_not_search_all_other_mirrors(void **state)
 {
-	struct harness *harness = harness_new_active(2, LUID, TABLE);
+	struct harness *harness = harness_new_active_with(2, LUID, TABLE, harness_add_silent_legs);
 
 	(void)state;
 	recall_other_mirrors(harness_node(harness, 1)->engine);

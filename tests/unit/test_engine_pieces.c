@@ -2,6 +2,7 @@
 /* A log whose state is too much for one message: it is ordered in pieces, before the attach. */
 #include "tests/unit/unit.h"
 
+#include "cluster/engine/legs/book.h"
 #include "common/disklog.h"
 #include "tests/lib/engine_harness.h"
 
@@ -19,7 +20,7 @@ static struct harness *harness_of_pieces(size_t node_count)
 
 	engine_settings_init(&settings);
 	settings.state_piece_bytes = 32;
-	harness = harness_new(node_count, &settings);
+	harness = harness_new_with(node_count, &settings, harness_add_silent_legs);
 	device = harness_device(harness, HARNESS_DEVICE);
 	harness_device_set_header(device, DISKLOG_MAGIC, 2, REGIONS);
 	harness_device_set_bits(device, 0, REGIONS, true);
@@ -146,6 +147,33 @@ static void a_state_that_nobody_wants_any_more_is_given_up(void **state)
 	harness_end(harness);
 }
 
+/* No ATTACH follows the last piece, and a node with the right legs must not wait for one. */
+static void the_state_of_a_table_whose_legs_were_given_up_meanwhile_is_given_up(void **state)
+{
+	const struct legs_entry later = {.configured_id = 5,
+					 .configured = 2,
+					 .epoch = 1,
+					 .layout = {.devices_id = 6, .count = 1, .complete = 1}};
+	struct harness *harness = harness_of_pieces(2);
+	struct bytes_buffer legs = {0};
+	uint32_t seq;
+
+	(void)state;
+	harness_construct(harness, 1, LUID + 1, DISK " devices:5");
+	harness_construct(harness, 2, LUID + 1, DISK " devices:6");
+	harness_count_from_here(harness);
+	harness_send(harness, 1, ULOG_RESUME, LUID + 1);
+	run_until_sent(harness, 1, 3);
+	legs_entry_encode(&later, &legs);
+	engine_recall_legs(harness_node(harness, 1)->engine, HARNESS_UUID, legs.data, legs.size);
+	bytes_free(&legs);
+	seq = harness_send(harness, 2, ULOG_RESUME, LUID + 1);
+	harness_run(harness);
+	assert_true(harness_is_answered(harness, 2, seq));
+	assert_int_equal(harness_log(harness, 2).in_sync, REGIONS - DIRTY);
+	harness_end(harness);
+}
+
 static void a_daemon_that_ends_does_not_send_the_rest(void **state)
 {
 	struct harness *harness = harness_of_pieces(2);
@@ -188,6 +216,8 @@ int main(void)
 		cmocka_unit_test(one_node_sends_the_state_for_all),
 		cmocka_unit_test(a_sender_that_is_gone_keeps_nobody_waiting),
 		cmocka_unit_test(a_state_that_nobody_wants_any_more_is_given_up),
+		cmocka_unit_test(
+			the_state_of_a_table_whose_legs_were_given_up_meanwhile_is_given_up),
 		cmocka_unit_test(a_daemon_that_ends_does_not_send_the_rest),
 		cmocka_unit_test(a_daemon_that_joins_in_the_middle_has_the_pieces),
 	};

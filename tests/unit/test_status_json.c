@@ -215,7 +215,8 @@ static void recall_a_missing_leg(struct engine *engine, uint16_t held)
 
 static void a_leg_that_is_out_is_in_the_status(void **state)
 {
-	struct harness *harness = harness_new_active(2, LUID, DISK " devices:7");
+	struct harness *harness =
+		harness_new_active_with(2, LUID, DISK " devices:7", harness_add_silent_legs);
 	struct outages outages = {0};
 	struct outages kept = {0};
 	struct bytes_buffer buffer = {0};

@@ -48,7 +48,7 @@ static void a_mirror_that_is_well_is_in_sync(void **state)
 /* The second of two legs is out of use, as an earlier daemon has kept it. */
 static void a_leg_that_is_missing_is_told(void **state)
 {
-	struct harness *harness = harness_new_active(1, LUID, CORE);
+	struct harness *harness = harness_new_active_with(1, LUID, CORE, harness_add_silent_legs);
 	struct legs_entry entry = {.configured_id = 5,
 				   .configured = 2,
 				   .epoch = 3,
@@ -64,24 +64,9 @@ static void a_leg_that_is_missing_is_told(void **state)
 	harness_free(harness);
 }
 
-static void ignore_look(void *context, const char *uuid, uint32_t configured_id,
-			const struct legs_layout *layout, uint16_t held)
-{
-	(void)context;
-	(void)uuid;
-	(void)configured_id;
-	(void)layout;
-	(void)held;
-}
-
-static void add_ports(struct engine_ports *ports)
-{
-	ports->look_at_legs = ignore_look;
-}
-
 static void writes_that_wait_for_a_leg_are_told(void **state)
 {
-	struct harness *harness = harness_new_active_with(1, LUID, CORE, add_ports);
+	struct harness *harness = harness_new_active_with(1, LUID, CORE, harness_add_silent_legs);
 	struct legs_sight sight = {.table_id = 7, .configured = 2, .failing = 3};
 
 	(void)state;

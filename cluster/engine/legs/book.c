@@ -51,6 +51,11 @@ bool legs_is_split(const struct legs_layout *layout)
 	return layout->count == 1 || layout->complete < layout->count;
 }
 
+bool legs_is_as_configured(const struct legs_entry *entry)
+{
+	return entry->layout.devices_id == entry->configured_id;
+}
+
 bool legs_uses(const struct legs_layout *layout, uint8_t place)
 {
 	return memchr(layout->places, place, layout->count) != NULL;

@@ -88,6 +88,8 @@ void legs_book_forget(struct legs_book *book, const char *uuid);
  * had it, or make the kernel give up the only leg.
  */
 bool legs_is_split(const struct legs_layout *layout);
+/* The layout is that of the administrator's table. */
+bool legs_is_as_configured(const struct legs_entry *entry);
 bool legs_uses(const struct legs_layout *layout, uint8_t place);
 /* That leg is in use, and has all data. */
 bool legs_is_complete(const struct legs_layout *layout, uint8_t place);

@@ -181,7 +181,9 @@ bool legs_may_lack(const struct engine *engine, const char *uuid, uint32_t regio
 /* Some leg lacks this region, or may: it was written while the leg was not in use. */
 bool legs_is_missed(const struct engine *engine, const char *uuid, uint32_t region);
 /* This daemon looks at the legs of such a table, and has it loaded anew when one works again that had an error. */
-bool legs_are_watched(const struct engine *engine, const struct logargs *table);
+bool legs_are_watched(const struct engine *engine, const char *uuid, const struct logargs *table);
+/* This daemon takes part in decisions on legs. */
+bool legs_are_switched_on(const struct engine *engine);
 /* Only one leg is in use, so there is nothing to copy to. */
 bool legs_is_only_one(const struct engine *engine, const char *uuid, uint32_t table_id);
 /* There is another leg to copy to, and the table's first leg is known to have all data. */

@@ -23,7 +23,7 @@ enum engine_hold legs_hold(struct engine *engine, const char *uuid, unsigned int
 	const struct regionlog *state = replica_find(engine->replica, uuid);
 	struct legs_news news = {.kind = LEGS_NEWS_HELD, .place = (uint8_t)place, .held = held};
 
-	if (!engine->ports.look_at_legs)
+	if (!legs_are_switched_on(engine))
 		return ENGINE_HOLD_OFF;
 	if (node_is_frozen(engine))
 		return ENGINE_HOLD_NO_QUORUM;

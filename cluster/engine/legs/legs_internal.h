@@ -127,7 +127,9 @@ struct legs_watch *legs_find_watch(const struct engine *engine, const char *uuid
 struct legs_record *legs_find_record(const struct engine *engine, const char *uuid);
 /* The watches are looked at when this input is done, not only when their time has come. */
 void legs_wake(struct engine *engine);
-/* Whether this daemon can look at legs, and all daemons know OP_LEGS. */
+/* This daemon keeps that mirror's table in line with its record. Switched off, only where the administrator's would not do. */
+bool legs_are_followed(const struct engine *engine, const char *uuid);
+/* All daemons know OP_LEGS, and are switched on. */
 bool legs_can_agree(const struct engine *engine);
 /* Has the helper look at the legs at that time, or earlier where that was planned. */
 void legs_look_at(struct engine *engine, struct legs_watch *watch, uint64_t when_ms);

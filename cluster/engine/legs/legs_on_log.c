@@ -63,6 +63,8 @@ void legs_learn_from_log(struct engine *engine, const char *uuid, const struct l
 	if (!engine->ports.look_at_legs || !table->devices_id || !read_note(uuid, block, &entry) ||
 	    !is_news(record, table, &entry))
 		return;
+	if (legs_is_as_configured(&entry) && !legs_are_followed(engine, uuid))
+		return;
 	/* Nodes that were parted have changed to different legs: these were used last. */
 	if (record && record->entry.epoch >= entry.epoch)
 		entry.epoch = record->entry.epoch + 1;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What the order of operations changes of the legs that are known, and what is told to daemons that join. */
+#include <assert.h>
 #include <string.h>
 
 #include "cluster/engine/legs/legs.h"
@@ -13,6 +14,7 @@ void legs_recall(struct engine *engine, const char *uuid, const void *bytes, siz
 	struct bytes_reader reader;
 	struct legs_entry entry;
 
+	assert(engine->ports.look_at_legs);
 	bytes_reader_init(&reader, bytes, size);
 	legs_entry_decode(&reader, &entry);
 	if (strlen(uuid) < ULOG_UUID_SIZE && bytes_reader_done(&reader))
@@ -503,11 +505,11 @@ void legs_table_used(struct engine *engine, const char *uuid, const struct regio
 
 void legs_doubt_logs(struct engine *engine)
 {
-	for (size_t i = 0; engine->ports.look_at_legs && i < replica_log_count(engine->replica);
-	     i++) {
+	for (size_t i = 0; i < replica_log_count(engine->replica); i++) {
 		const struct regionlog *state = replica_log(engine->replica, i);
 
-		if (state->type != LOG_TYPE_DISK || !state->devices_id)
+		if (state->type != LOG_TYPE_DISK || !state->devices_id ||
+		    !legs_are_followed(engine, state->uuid))
 			continue;
 		legs_need_watch(engine, state->uuid)->log_in_doubt = true;
 		node_report(engine, REPORT_WARNING,

@@ -56,8 +56,7 @@ static bool are_known(const struct engine *engine, const struct logargs *table, 
 	const uint32_t *members = membership_members(engine->membership, &count);
 
 	/* Not legs_can_agree(), which is false in a census: and that is when a daemon comes that knows more. */
-	if (!table->devices_id || !engine->ports.look_at_legs ||
-	    (state && regionlog_any_attached(state)))
+	if (!legs_are_watched(engine, uuid, table) || (state && regionlog_any_attached(state)))
 		return true;
 	for (size_t i = 0; i < count; i++)
 		if (!replica_is_present(engine->replica, members[i]))
@@ -92,9 +91,9 @@ bool legs_may_be_mixed(const struct engine *engine, const char *uuid, uint32_t t
 	       regionlog_others_have_devices(state, engine->settings.node);
 }
 
-static bool matters(const struct engine *engine, const struct logargs *table)
+static bool matters(const struct engine *engine, const char *uuid, const struct logargs *table)
 {
-	return engine->ports.look_at_legs && table->devices_id && table->sync != LOG_SYNC_FORCE;
+	return legs_are_watched(engine, uuid, table) && table->sync != LOG_SYNC_FORCE;
 }
 
 /* This daemon was away while the others changed the legs, and they have not told it yet. */
@@ -152,7 +151,7 @@ bool legs_are_unheard(const struct engine *engine, const char *uuid, const struc
 	const struct regionlog *state = replica_find(engine->replica, uuid);
 	const struct legs_record *record = legs_find_record(engine, uuid);
 
-	if (!matters(engine, table))
+	if (!matters(engine, uuid, table))
 		return false;
 	return node_is_frozen(engine) || !are_known(engine, table, uuid, false) ||
 	       (!is_changing(engine, uuid, table) &&
@@ -166,7 +165,7 @@ const char *legs_why_not_load(const struct engine *engine, const char *uuid,
 {
 	const struct legs_record *record = legs_find_record(engine, uuid);
 
-	if (!matters(engine, table))
+	if (!matters(engine, uuid, table))
 		return NULL;
 	if (legs_are_unheard(engine, uuid, table))
 		return "clogd has not heard from the other nodes yet which legs have all data: try "
@@ -343,7 +342,7 @@ bool legs_may_be_blank(const struct engine *engine, const char *uuid, const stru
 {
 	const struct legs_record *record = legs_find_record(engine, uuid);
 
-	if (!legs_are_watched(engine, table))
+	if (!legs_are_watched(engine, uuid, table))
 		return false;
 	/* Reads are about to use that leg, but this node's table is still the one from before. */
 	return !record || record->entry.outgrown ||
@@ -351,9 +350,9 @@ bool legs_may_be_blank(const struct engine *engine, const char *uuid, const stru
 		record->entry.layout.places[0] == table->first_leg);
 }
 
-bool legs_are_watched(const struct engine *engine, const struct logargs *table)
+bool legs_are_watched(const struct engine *engine, const char *uuid, const struct logargs *table)
 {
-	return engine->ports.look_at_legs && table->devices_id != 0;
+	return table->devices_id != 0 && legs_are_followed(engine, uuid);
 }
 
 bool legs_is_only_one(const struct engine *engine, const char *uuid, uint32_t table_id)

@@ -18,7 +18,7 @@ void legs_attached(struct engine *engine, const char *uuid, bool reconnects)
 {
 	struct legs_watch *watch;
 
-	if (!engine->ports.look_at_legs)
+	if (!legs_are_followed(engine, uuid))
 		return;
 	watch = legs_need_watch(engine, uuid);
 	watch->live_id = 0;
@@ -32,7 +32,7 @@ void legs_attached(struct engine *engine, const char *uuid, bool reconnects)
 
 void legs_had_error(struct engine *engine, const char *uuid)
 {
-	if (engine->ports.look_at_legs)
+	if (legs_are_followed(engine, uuid))
 		legs_look_at(engine, legs_need_watch(engine, uuid), engine->now_ms);
 }
 

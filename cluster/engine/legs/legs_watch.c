@@ -102,10 +102,24 @@ void legs_wake(struct engine *engine)
 	legs_need(engine)->due_ms = engine->now_ms;
 }
 
+bool legs_are_switched_on(const struct engine *engine)
+{
+	return engine->ports.look_at_legs && !engine->settings.leaves_legs_alone;
+}
+
+bool legs_are_followed(const struct engine *engine, const char *uuid)
+{
+	const struct legs_record *record;
+
+	if (legs_are_switched_on(engine))
+		return true;
+	record = legs_find_record(engine, uuid);
+	return record && !legs_is_as_configured(&record->entry);
+}
+
 bool legs_can_agree(const struct engine *engine)
 {
-	return engine->ports.look_at_legs &&
-	       (membership_capabilities(engine->membership) & wire_capability(OP_LEGS));
+	return membership_capabilities(engine->membership) & wire_capability(OP_LEGS);
 }
 
 void legs_want_change(struct engine *engine, struct legs_watch *watch)

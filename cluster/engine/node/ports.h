@@ -162,7 +162,8 @@ struct engine_ports {
 			     uint64_t changeovers);
 	/*
 	 * Legs of mirrors. Each call is about this node's device that has the log; `layout` are the legs that all nodes should
-	 * use, NULL for the administrator's, whose table has the number `configured_id`. NULL ports: legs are left alone.
+	 * use, NULL for the administrator's, whose table has the number `configured_id`. NULL ports, for tests that have
+	 * no legs: engine_recall_legs must not be called.
 	 *
 	 * look_at_legs is answered by engine_legs_seen, the others by engine_legs_changed: change_legs loads a table with
 	 * these legs (without a layout: the same one, anew) and suspends the device, use_legs resumes it. Legs that are `held`,
@@ -205,6 +206,11 @@ struct engine_settings {
 	uint32_t recovery_batch;     /* regions handed out at once, 1 .. 1024 */
 	uint64_t resync_limit; /* of a log on all nodes together, in bytes per second; 0: none */
 	bool fencing;          /* a dead node's regions wait for engine_fenced */
+	/*
+	 * No node decides on other legs while this one is a member. What was decided before still holds: a leg that is out of use
+	 * lacks data.
+	 */
+	bool leaves_legs_alone;
 	/* A log's state is ordered in pieces of this size when it is larger; at least 32. */
 	uint32_t state_piece_bytes;
 	uint32_t snapshot_piece_bytes; /* of what a daemon that joins is sent, in one message */

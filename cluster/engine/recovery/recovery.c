@@ -358,7 +358,7 @@ static bool may_stay_uncopied(const struct engine *engine, const struct locallog
 			      const struct instance *instance, uint32_t region)
 {
 	return instance->gave_up || (regionset_contains(log->recovery->failed, region) &&
-				     (!legs_are_watched(engine, &instance->args) ||
+				     (!legs_are_watched(engine, log->uuid, &instance->args) ||
 				      engine->now_ms >= log->recovery->missed_ms + SPLIT_MS));
 }
 

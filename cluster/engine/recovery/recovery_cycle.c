@@ -120,7 +120,7 @@ bool recovery_holds_writes(const struct engine *engine, const struct locallog *l
 	struct regionset *missed;
 	bool any;
 
-	if (!log->active || legs_are_watched(engine, &log->active->args))
+	if (!log->active || legs_are_watched(engine, log->uuid, &log->active->args))
 		return false;
 	missed = regionset_copy(log->active->one_leg);
 	regionset_remove_all(missed, log->recovery->failed);
@@ -136,7 +136,7 @@ bool recovery_holds_writes(const struct engine *engine, const struct locallog *l
 static bool holds_writes(const struct engine *engine, const struct locallog *log)
 {
 	return !regionset_is_empty(log->active->one_leg) &&
-	       (!legs_are_watched(engine, &log->active->args) ||
+	       (!legs_are_watched(engine, log->uuid, &log->active->args) ||
 		recovery_may_have_another_source(engine, log, log->active)) &&
 	       engine->now_ms >= log->recovery->missed_ms + MISSED_MS;
 }
@@ -149,7 +149,7 @@ static bool is_left_alone(const struct engine *engine, const struct locallog *lo
 {
 	return log->recovery->is_hint_guessed &&
 	       recovery_a_leg_failed(locallog_state(engine, log)) &&
-	       legs_are_watched(engine, &log->active->args);
+	       legs_are_watched(engine, log->uuid, &log->active->args);
 }
 
 /* Nobody may copy a region that two kernels write to one leg only. The node with the lower number keeps it. */

@@ -54,7 +54,8 @@ void recovery_retry_failed(const struct engine *engine, struct locallog *log)
 	uint64_t again_ms = recovery->failed_again_ms;
 
 	/* Others get another table soon, and begin anew with it (recovery_cycle.c). */
-	if (regionset_is_empty(recovery->failed) || !legs_are_watched(engine, &log->active->args))
+	if (regionset_is_empty(recovery->failed) ||
+	    !legs_are_watched(engine, log->uuid, &log->active->args))
 		return;
 	if (recovery->failed_pause_ms > USED_MAX_MS && is_written(engine, log))
 		again_ms -= recovery->failed_pause_ms - USED_MAX_MS;

@@ -193,7 +193,7 @@ static void become_active(struct engine *engine, struct locallog *log, struct in
 		livetable_set(engine, log, instance->luid);
 	instance->constructed_again = false;
 	instance->is_new = false;
-	silentfailure_resumed(engine, instance);
+	silentfailure_resumed(engine, log, instance);
 	instance->unheard_until_ms = logfailure_unheard_until(engine, instance);
 	instance->was_resumed = true;
 	instance->suspending = false;

@@ -56,15 +56,17 @@ void silentfailure_noticed(struct engine *engine, const struct locallog *log,
 }
 
 /* An earlier daemon may have failed a mark, for the log device or a refused table, and ended before it renewed the table. */
-static bool may_hold_writes(const struct engine *engine, const struct instance *instance)
+static bool may_hold_writes(const struct engine *engine, const struct locallog *log,
+			    const struct instance *instance)
 {
-	return instance->reconnect && legs_are_watched(engine, &instance->args);
+	return instance->reconnect && legs_are_watched(engine, log->uuid, &instance->args);
 }
 
-void silentfailure_resumed(const struct engine *engine, struct instance *instance)
+void silentfailure_resumed(const struct engine *engine, const struct locallog *log,
+			   struct instance *instance)
 {
 	/* The suspend has put held writes back and cleared their marks, which proves nothing. */
-	if (may_hold_writes(engine, instance))
+	if (may_hold_writes(engine, log, instance))
 		instance->count.is_unproven = true;
 }
 
@@ -80,7 +82,7 @@ static void follow_silence(struct engine *engine, const struct locallog *log,
 	instance->count.must_prove = instance->count.silent_since_ms > 0 &&
 				     engine->now_ms >= instance->count.silent_since_ms + SILENT_MS;
 	if (!instance->count.must_prove || instance->needs_table ||
-	    !may_hold_writes(engine, instance))
+	    !may_hold_writes(engine, log, instance))
 		return;
 	instance->needs_table = true;
 	node_report(engine, REPORT_NOTICE,
@@ -96,7 +98,7 @@ static void follow_silence(struct engine *engine, const struct locallog *log,
 static void have_it_ask(const struct engine *engine, const struct locallog *log,
 			const struct instance *instance)
 {
-	if (legs_are_watched(engine, &instance->args))
+	if (legs_are_watched(engine, log->uuid, &instance->args))
 		engine->ports.wake_device(engine->ports.context, log->uuid);
 }
 

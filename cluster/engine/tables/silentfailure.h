@@ -28,7 +28,8 @@ void silentfailure_counted(const struct engine *engine, struct instance *instanc
 /* It has cleared regions that it had marked, as it never does after a failure. */
 void silentfailure_cleared(struct instance *instance);
 /* The table has become active. */
-void silentfailure_resumed(const struct engine *engine, struct instance *instance);
+void silentfailure_resumed(const struct engine *engine, const struct locallog *log,
+			   struct instance *instance);
 /* STATUS_INFO came: the GET_SYNC_COUNT before it was not the worker's, and says nothing of a failure. */
 void silentfailure_status(struct instance *instance);
 /* SET_REGION_SYNC(0) came: the kernel tells of this failure itself, and its worker has a reason to ask. */

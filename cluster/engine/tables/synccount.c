@@ -94,7 +94,7 @@ static void found_errors(struct engine *engine, struct locallog *log, struct ins
 {
 	instance->errors.has_any = true;
 	/* All regions are in sync, so the kernel has told of no write that missed a leg. */
-	if (legs_are_watched(engine, &instance->args))
+	if (legs_are_watched(engine, log->uuid, &instance->args))
 		legs_had_error(engine, log->uuid);
 	else
 		silentfailure_noticed(engine, log, instance);

@@ -111,6 +111,7 @@ static void start_engine(struct runtime *runtime)
 	uint32_t met[VIEW_NODES_MAX];
 
 	settings.node = group_node(runtime->group);
+	settings.leaves_legs_alone = !runtime->options->replace_legs;
 	if (getrandom(&settings.join_seed, sizeof(settings.join_seed), 0) !=
 	    sizeof(settings.join_seed))
 		settings.join_seed = clock_now_ms() << 20 ^ (uint64_t)getpid();
@@ -128,8 +129,7 @@ static void start_engine(struct runtime *runtime)
 	}
 	log_info("serving the kernel as node %u, log devices by %s", settings.node,
 		 blockio_engine(runtime->blockio));
-	if (runtime->options->replace_legs)
-		find_errors_of_before(runtime);
+	find_errors_of_before(runtime);
 	legs_link_watch_replacements(runtime);
 	lifecycle_ready(runtime);
 }

@@ -177,6 +177,5 @@ void runtime_ports_init(struct runtime *runtime, struct engine_ports *ports)
 		.keep_comparison = port_keep_comparison,
 		.met = port_met,
 	};
-	if (runtime->options->replace_legs)
-		legs_link_ports(ports);
+	legs_link_ports(ports);
 }

@@ -3,14 +3,16 @@
 import time
 
 from lablib.cluster import Lab
-from lablib.clustered import ClusterMirror, assert_replicas_agree, fill_legs, start_daemons, wait_until
+from lablib.clustered import (ClusterMirror, assert_replicas_agree, fill_legs, start_daemons, stripes_for,
+                              verify_on_another_node, wait_until)
 from lablib.effort import Rounds
-from lablib.legs import LEGS, helpers, prepare
+from lablib.legs import LEGS, ManagedMirror, fail_disk, helpers, mend_disk, prepare, start_daemon, wait_degraded, wait_well
 from lablib.load import await_more_writes, start_loads, stop_loads
 from lablib.node import Node
 from lablib.programs.dm import UDEVLESS
 from lablib.scenario import scenario
 from scenarios.legs import TAKEN_BACK_S, create
+from scenarios.upgrade import await_active
 
 DISKS = {"leg0": "64M", "leg1": "64M", "leg2": "64M", "log": "4M"}
 SIGTERM = 15
@@ -111,6 +113,48 @@ def leg_is_not_replaced(lab: Lab) -> None:
     assert all(device_set(mirror, each) == 5 and mirror.status(each)["state"] == "active" for each in lab.nodes)
     stop_loads(loads)
     mirror.end()
+    assert_replicas_agree(lab)
+
+
+def restart_daemons(mirror: ClusterMirror, options: str) -> None:
+    for node in mirror.nodes:
+        assert node.kill_clogd(SIGTERM).status == 0
+        start_daemon(node, options=options)
+        await_active(mirror, node)
+
+
+@scenario(disks=DISKS, tags=("legs", "leg-replace"), modules=("dm_zero",), timeout=300,
+          variants={"": {"fails": False}, "while-a-leg-is-missing": {"fails": True}})
+def replace_legs_is_switched_off(lab: Lab, fails: bool) -> None:
+    """The mirror starts anew with all its data, its first leg is replaced by hand, and that holds when it is on again."""
+    prepare(lab, LEGS)
+    lab.disks.write("leg2", 0, bytes(1 << 20))
+    mirror = ManagedMirror(lab).create()
+    mirror.wait_in_sync()
+    wait_well(mirror)
+    stripes = stripes_for(lab, mirror.path, 2)
+    if fails:
+        fail_disk(lab, LEGS[0])
+    lab.each(lambda node: stripes[node.ident].write(node))
+    if fails:
+        wait_degraded(mirror)
+    restart_daemons(mirror, "--replace-legs off")
+    mirror.remove()
+    mend_disk(lab, LEGS[0])
+    mirror.create()
+    verify_on_another_node(lab, stripes)
+    lab.each(lambda node: await_active(mirror, node))
+    assert all(mirror.status(node)["degraded"] == fails for node in lab.nodes)
+
+    for command in [node.start_replace_leg("m", 1, node.device("leg2")) for node in lab.nodes]:
+        assert "is a leg of m now" in command.wait(90).out
+    wait_well(mirror)
+    restart_daemons(mirror, "--replace-legs on")
+    wait_well(mirror)
+    assert all(device_set(mirror, node) == NEW_SET for node in lab.nodes)
+    verify_on_another_node(lab, stripes)
+    mirror.remove()
+    lab.assert_same("leg1", "leg2")
     assert_replicas_agree(lab)
 
 
