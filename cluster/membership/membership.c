@@ -415,6 +415,11 @@ uint32_t membership_capabilities(const struct membership *membership)
 	return membership->census ? 0 : membership->capabilities;
 }
 
+bool membership_is_in_census(const struct membership *membership)
+{
+	return membership->census;
+}
+
 uint8_t membership_version(const struct membership *membership)
 {
 	return membership->version;

@@ -106,6 +106,8 @@ bool membership_is_server(const struct membership *membership);
 uint8_t membership_version(const struct membership *membership);
 /* What all members are able to (wire.h says how to use it); nothing while it is not known of each. */
 uint32_t membership_capabilities(const struct membership *membership);
+/* That is the case: some members have not answered the census yet. */
+bool membership_is_in_census(const struct membership *membership);
 const uint32_t *membership_members(const struct membership *membership, size_t *count);
 
 #endif

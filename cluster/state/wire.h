@@ -78,8 +78,8 @@ enum wire_op_kind {
  * able to, and membership_capabilities() is what all members have in common.
  * How to use a new kind:
  *
- *  - Send it only while membership_capabilities() has wire_capability(kind). Be
- *    able to do without: an older daemon may join at any time.
+ *  - It is ordered only while all members have wire_capability(kind); node_send() sees
+ *    to that. Be able to do without: an older daemon may join at any time.
  *  - What was sent while all were able, and is ordered after an older daemon came,
  *    is ordered before its snapshot: all who have the state apply it, and the older
  *    one is given the outcome. Only out of another partition can it reach an older

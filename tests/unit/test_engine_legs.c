@@ -8,6 +8,7 @@
 
 #include "cluster/engine/legs/book.h"
 #include "cluster/engine/legs/news.h"
+#include "cluster/engine/node/node.h"
 #include "cluster/state/wire.h"
 #include "common/memory.h"
 #include "tests/lib/engine_harness.h"
@@ -1486,6 +1487,43 @@ static void switched_off_it_keeps_a_leg_out_of_use_that_lacks_data(void **state)
 	}
 }
 
+/* All drop the rest of a message from an operation on that one member cannot read. */
+static void word_of_legs_that_a_member_cannot_read_takes_nothing_along(void **state)
+{
+	(void)state;
+	for (int in_census = 0; in_census <= 1; in_census++) {
+		struct wire_op legs = {.kind = OP_LEGS, .uuid = HARNESS_UUID};
+		struct wire_op limit = {.kind = OP_LIMIT, .uuid = HARNESS_UUID, .rate = 4096};
+		struct bytes_buffer buffer = {0};
+		struct engine *engine;
+
+		start(types[0]);
+		engine = harness_node(lab.harness, 1)->engine;
+		harness_kill(lab.harness, 3);
+		settle();
+		lab.harness->settings.leaves_legs_alone = true;
+		harness_start(lab.harness, 3);
+		while (!membership_is_in_census(engine->membership))
+			assert_true(harness_step_bus(lab.harness));
+		/* Until this node has answered it. */
+		assert_true(harness_step_bus(lab.harness));
+		if (!in_census)
+			settle();
+		assert_int_equal(membership_is_in_census(engine->membership), in_census);
+		legs_news_encode(&(struct legs_news){.kind = LEGS_NEWS_KNOWN,
+						     .entry = read_kept(&lab.machines[1])},
+				 &buffer);
+		legs.bytes = buffer.data;
+		legs.byte_count = (uint32_t)buffer.size;
+		node_send(engine, NULL, &legs);
+		node_send(engine, NULL, &limit);
+		engine_tick(engine, lab.harness->now_ms);
+		settle();
+		assert_int_equal(harness_log(lab.harness, 2).resync_limit, 4096);
+		finish();
+	}
+}
+
 /* Nobody has looked at it while it was out. */
 static void a_leg_that_does_not_work_is_given_back_later(void **state)
 {
@@ -2640,6 +2678,7 @@ int main(void)
 		cmocka_unit_test(switched_off_it_leaves_a_leg_that_fails_alone),
 		cmocka_unit_test(switched_off_it_forgets_legs_that_an_administrator_replaces),
 		cmocka_unit_test(switched_off_it_keeps_a_leg_out_of_use_that_lacks_data),
+		cmocka_unit_test(word_of_legs_that_a_member_cannot_read_takes_nothing_along),
 		cmocka_unit_test(a_leg_that_does_not_work_is_given_back_later),
 		cmocka_unit_test(a_leg_in_use_that_is_called_back_waits_after_its_next_failure),
 		cmocka_unit_test(a_leg_that_is_called_back_while_it_is_taken_out_does_not_wait),

@@ -43,11 +43,21 @@ const struct regionlog_node *node_own_part(const struct engine *engine, const ch
 
 void node_send(struct engine *engine, struct locallog *log, struct wire_op *op)
 {
+	bool all_read_it =
+		!(wire_capability(op->kind) & ~membership_capabilities(engine->membership));
+
+	if (!all_read_it && !membership_is_in_census(engine->membership)) {
+		wire_op_free(op);
+		return;
+	}
 	if (log) {
 		ulog_uuid_copy(op->uuid, log->uuid);
 		log->counters[COUNTER_OPERATIONS]++;
 	}
 	outbox_operation(engine->outbox, op, membership_version(engine->membership));
+	/* If the census finds a member that cannot read it, all drop it, and what follows it in its message. */
+	if (!all_read_it)
+		outbox_end_message(engine->outbox);
 	wire_op_free(op);
 }
 

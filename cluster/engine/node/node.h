@@ -81,7 +81,10 @@ void node_report(struct engine *engine, enum report_level level, const char *for
 	__attribute__((format(printf, 3, 4)));
 /* What the state says of this node's part in a log; NULL: it has none. */
 const struct regionlog_node *node_own_part(const struct engine *engine, const char *uuid);
-/* Puts an operation in the order; of a log it gets the uuid (NULL: it has what it needs). Frees what the op holds. */
+/*
+ * Puts an operation in the order; of a log it gets the uuid (NULL: it has what it needs). Frees what the op holds. One that
+ * some member cannot read (wire.h) is lost, but no other one with it.
+ */
 void node_send(struct engine *engine, struct locallog *log, struct wire_op *op);
 /* An operation that has nothing but its kind and a ticket. */
 void node_send_simple(struct engine *engine, struct locallog *log, enum wire_op_kind kind,

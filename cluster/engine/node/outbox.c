@@ -85,6 +85,11 @@ void outbox_operation(struct outbox *outbox, const struct wire_op *op, uint8_t v
 	wire_op_encode(op, &outbox->packing->message);
 }
 
+void outbox_end_message(struct outbox *outbox)
+{
+	outbox->packing = NULL;
+}
+
 void outbox_delivered(struct outbox *outbox)
 {
 	if (outbox->in_flight > 0)

@@ -22,6 +22,8 @@ void outbox_free(struct outbox *outbox);
 void outbox_message(struct outbox *outbox, struct bytes_buffer *message);
 /* One operation; encoded now. */
 void outbox_operation(struct outbox *outbox, const struct wire_op *op, uint8_t version);
+/* The next operation begins another message. */
+void outbox_end_message(struct outbox *outbox);
 /* One of our own messages with operations came back in the order. */
 void outbox_delivered(struct outbox *outbox);
 /* Sends what may be sent. True when something is refused for now (-EAGAIN) and must be tried again later. */
