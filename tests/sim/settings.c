@@ -267,6 +267,10 @@ static void draw_legs(struct settings *settings, uint64_t seed)
 		settings->mirrors[i].handle_errors = true;
 	settings->fault_weights[FAULT_LEG] = (uint32_t)random_between(&random, 2, 10);
 	settings->spares = random_chance(&random, 300);
+	if (!(seed & SWITCHED_SEEDS))
+		return;
+	settings->switched_off_s = (uint32_t)random_between(&random, 1, settings->hurt_s);
+	settings->fault_weights[FAULT_DAEMON_STOP] += 5;
 }
 
 /* Also of a stream of its own. The daemons then keep the log in memory, until the device works again. */
@@ -383,6 +387,8 @@ void settings_describe(const struct settings *settings, FILE *out)
 	if (settings->replaces_legs)
 		fprintf(out, "  clogd replaces legs that fail%s\n",
 			settings->spares ? ", by a spare too" : "");
+	if (settings->switched_off_s)
+		fprintf(out, "  but not daemons that start after %u s\n", settings->switched_off_s);
 	if (settings->keeps_marks)
 		fprintf(out, "  kernels keep marks\n");
 	for (uint32_t i = 0; i < settings->mirror_count; i++)

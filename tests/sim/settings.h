@@ -113,8 +113,10 @@ struct settings {
 	bool plants;   /* in the end a leg is changed past its mirror, and they must find it */
 	bool tells_comparisons; /* nodes tell each other what a comparison of the legs has found */
 	bool replaces_legs;     /* clogd's setting replace-legs */
-	uint32_t spares;        /* for the legs of each mirror */
-	bool keeps_marks;       /* kernels have the module dm-log-clogd */
+	uint32_t
+		switched_off_s; /* it is off for daemons that start from then until all is healed; 0: never */
+	uint32_t spares;  /* for the legs of each mirror */
+	bool keeps_marks; /* kernels have the module dm-log-clogd */
 
 	uint32_t hurt_s;
 	uint64_t fault_interval_us;          /* between two faults, typically */
@@ -128,6 +130,8 @@ struct settings {
 #define LOG_SEEDS (UINT64_C(1) << 51)
 /* Those with this bit, too; and nodes that compare the legs. */
 #define COMPARED_SEEDS (UINT64_C(1) << 52)
+/* Those with this bit, too; and an administrator who sets replace-legs = off for a while. */
+#define SWITCHED_SEEDS (UINT64_C(1) << 48)
 /* Those with this bit have kernels with the module dm-log-clogd. */
 #define KEPT_SEEDS (UINT64_C(1) << 49)
 

@@ -208,6 +208,12 @@ static void recall(struct daemon *daemon)
 	}
 }
 
+static bool is_switched_off(const struct world *world)
+{
+	return world->settings.switched_off_s && !world->is_healing &&
+	       world->clock.now_us >= world->settings.switched_off_s * US_PER_S;
+}
+
 struct daemon *daemon_start(struct node *node)
 {
 	struct daemon *daemon = arena_new(&node->world->arena, sizeof(*daemon));
@@ -223,6 +229,7 @@ struct daemon *daemon_start(struct node *node)
 	for (int i = 0; i < SOURCES; i++)
 		daemon->queues[i].last = &daemon->queues[i].first;
 	fill_settings(daemon, &settings);
+	settings.leaves_legs_alone = daemon->leaves_legs_alone = is_switched_off(node->world);
 	if (node->world->settings.replaces_legs)
 		legs_helper_add_ports(&ports);
 	ports.context = daemon;

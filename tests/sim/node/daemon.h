@@ -78,9 +78,10 @@ struct daemon {
 	uint64_t tick_at_ms; /* of the newest tick asked for */
 	uint64_t clock_offset_ms;
 	uint32_t disk_writes; /* under way */
-	bool stopping;        /* asked to stop: quiescing, and deaf to its kernel */
-	bool overrun; /* its socket was full: until it has read all, the kernel drops what comes */
-	bool again;   /* then another one starts */
+	bool leaves_legs_alone;
+	bool stopping; /* asked to stop: quiescing, and deaf to its kernel */
+	bool overrun;  /* its socket was full: until it has read all, the kernel drops what comes */
+	bool again;    /* then another one starts */
 	uint64_t last_entry; /* the newest of the group's entries it was given */
 	uint64_t last_history;
 	uint32_t probe_answer;

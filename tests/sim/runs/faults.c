@@ -148,6 +148,8 @@ void faults_heal(struct world *world)
 		}
 		if (!node->is_on)
 			node_power_on(node);
+		if (node->daemon && node->daemon->leaves_legs_alone)
+			daemon_kill(node->daemon);
 		node_start_daemon(node);
 	}
 }
