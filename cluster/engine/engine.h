@@ -191,7 +191,8 @@ struct engine_log_status {
 	/* None where clogd leaves the legs alone, or does not know them yet. */
 	const struct engine_leg_status *legs;
 	size_t leg_count;
-	bool degraded;   /* not all legs, or not the log device, are in use with all data */
+	bool degraded; /* not all legs, or not the log device, are in use with all data */
+	bool left_alone; /* no disk is taken out of use, or back: some daemon is older, or switched off */
 	uint64_t missed; /* regions that a leg that is not in use lacks */
 	/* The daemons keep the log in memory, for its device failed: on these nodes it still does. */
 	bool log_in_memory;

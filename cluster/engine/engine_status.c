@@ -265,6 +265,7 @@ static void describe_legs(const struct engine *engine, struct lists *lists,
 
 	status->leg_count = legs_status(engine, status->uuid, lists->legs, &status->missed);
 	status->legs = lists->legs;
+	status->left_alone = legs_are_left_alone(engine);
 	status->changing_count = legs_changing(engine, status->uuid, lists->changing);
 	status->changing = lists->changing;
 	for (size_t i = 0; i < status->leg_count; i++) {
@@ -282,7 +283,13 @@ static void describe_legs(const struct engine *engine, struct lists *lists,
 	status->degraded = unused || copying || status->log_in_memory || bad_spare;
 	if (strcmp(status->state, "active") != 0 || !status->degraded)
 		return;
-	if (unused && lists->legs[unused - 1].held)
+	if (status->left_alone && (unused || status->log_in_memory))
+		(void)snprintf(
+			lists->legs_reason, sizeof(lists->legs_reason),
+			"%s is not in use, and stays so while a node has 'replace-legs = off' "
+			"or an older clogd",
+			unused ? "a leg" : "the log device");
+	else if (unused && lists->legs[unused - 1].held)
 		(void)snprintf(lists->legs_reason, sizeof(lists->legs_reason),
 			       "leg %zu of %zu was taken out of use: the mirror continues without "
 			       "it until 'clogctl leg' returns it",

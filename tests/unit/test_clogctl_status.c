@@ -264,6 +264,16 @@ static void a_leg_that_is_out_is_told_with_all_that_is_known(void **state)
 		    "and lacks 12.0 MiB; clogd uses it again after 'clogctl leg degraded return "
 		    "3'\n");
 	free(text);
+	text = print_table(
+		SAMPLE_STATUS(SAMPLE_LOG(
+			"off", "u", "active", "", 128,
+			"\"degraded\":true,\"disks_left_alone\":true,\"missed\":24,"
+			"\"legs\":[{\"state\":\"in use\"},{\"state\":\"not in use\"}],")),
+		false);
+	assert_says(text,
+		    "\noff: leg 2 of 2 is not in use, and lacks 12.0 MiB; it stays out of use "
+		    "while a node has 'replace-legs = off' or an older clogd\n");
+	free(text);
 	/* An older daemon says less. */
 	text = print_table(SAMPLE_STATUS(SAMPLE_LOG("old", "u", "active", "leg 2 of 2 failed", 128,
 						    "\"degraded\":true,")),

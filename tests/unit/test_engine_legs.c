@@ -1392,6 +1392,7 @@ static void an_order_that_cannot_be_followed_is_refused(void **state)
 	return_kernel(3);
 	assert_int_equal(hold(1, 1, true), ENGINE_HOLD_OFF_ELSEWHERE);
 	assert_int_equal(hold(3, 1, true), ENGINE_HOLD_OFF);
+	assert_true(harness_log(lab.harness, 1).left_alone);
 	wait_ms(10000);
 	assert_all_have(0, 0, true);
 	finish();
@@ -1474,6 +1475,7 @@ static void switched_off_it_keeps_a_leg_out_of_use_that_lacks_data(void **state)
 	for (size_t i = 0; i < ARRAY_SIZE(types); i++) {
 		start(types[i]);
 		fail_leg(0, 1);
+		assert_false(harness_log(lab.harness, 1).left_alone);
 		switch_off_everywhere();
 		mend_legs();
 		for (uint32_t node = 1; node <= NODES; node++)

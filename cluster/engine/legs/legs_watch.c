@@ -122,6 +122,13 @@ bool legs_can_agree(const struct engine *engine)
 	return membership_capabilities(engine->membership) & wire_capability(OP_LEGS);
 }
 
+bool legs_are_left_alone(const struct engine *engine)
+{
+	return !legs_are_switched_on(engine) ||
+	       (membership_is_live(engine->membership) &&
+		!membership_is_in_census(engine->membership) && !legs_can_agree(engine));
+}
+
 void legs_want_change(struct engine *engine, struct legs_watch *watch)
 {
 	watch->change_wanted = true;

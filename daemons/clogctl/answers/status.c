@@ -174,6 +174,7 @@ static void parse_log(struct json_object *object, struct log_status *log)
 		.log_failing_on = parse_ids(json_member(device, "failing_on")),
 		.degraded = json_flag(object, "degraded"),
 		.missed = json_number(object, "missed"),
+		.left_alone = json_flag(object, "disks_left_alone"),
 		.changing = parse_ids(json_member(object, "changing_legs")),
 		.changing_s = json_number(object, "changing_legs_s"),
 		.waits_for_fencing = json_flag(object, "waits_for_fencing"),

@@ -93,6 +93,7 @@ struct log_status {
 	bool degraded;            /* it works, but not on all its disks */
 	struct leg_status *legs;  /* none where clogd does not replace them */
 	size_t leg_count;
+	bool left_alone;         /* clogd takes no disk back */
 	uint64_t missed;         /* regions that legs lack which are not in use */
 	struct id_list changing; /* nodes that still use other legs than all are to use */
 	uint64_t changing_s;     /* for how long there have been any */

@@ -42,7 +42,9 @@ static void say_next(const struct log_status *log, size_t number, char *text, si
 	char duration[TEXT_NUMBER];
 
 	text_duration(duration, sizeof(duration), leg->returns_after_s);
-	if (leg->taken_out)
+	if (log->left_alone)
+		text_append(text, size, "; " LEGS_TEXT_LEFT_ALONE);
+	else if (leg->taken_out)
 		text_append(text, size, "; clogd uses it again after 'clogctl leg %s return %zu'",
 			    log->title, number);
 	else if (leg->returns_after_s)

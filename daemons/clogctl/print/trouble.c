@@ -95,8 +95,9 @@ static void say_log_device(const struct log_status *log, struct trouble *trouble
 		text_append(trouble->text, sizeof(trouble->text), " %s ago", duration);
 	if (log->log_failing_on.count)
 		text_append(trouble->text, sizeof(trouble->text), ", and still fails on %s", nodes);
-	text_append(trouble->text, sizeof(trouble->text),
-		    ": the daemons keep the log in memory, and use the device again when it works");
+	text_append(trouble->text, sizeof(trouble->text), ": the daemons keep the log in memory%s",
+		    log->left_alone ? "; " LEGS_TEXT_LEFT_ALONE
+				    : ", and use the device again when it works");
 }
 
 /* Within a second, as a rule; for long where a node cannot change its table. */

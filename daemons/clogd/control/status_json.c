@@ -257,6 +257,7 @@ static void add_log(void *context, const struct engine_log_status *log)
 	json_add(object, "legs", make_legs(log, visit->sources->outages));
 	json_add_bool(object, "degraded", log->degraded);
 	json_add_number(object, "missed", log->missed);
+	json_add_bool(object, "disks_left_alone", log->left_alone);
 	json_add_ids(object, "changing_legs", log->changing, log->changing_count);
 	json_add_number(object, "changing_legs_s", log->changing_ms / 1000);
 	json_add_bool(object, "waits_for_fencing", log->waits_for_fencing);

@@ -145,6 +145,8 @@ def replace_legs_is_switched_off(lab: Lab, fails: bool) -> None:
     verify_on_another_node(lab, stripes)
     lab.each(lambda node: await_active(mirror, node))
     assert all(mirror.status(node)["degraded"] == fails for node in lab.nodes)
+    told = lab[1].clogctl_run("status")
+    assert ("stays out of use while a node has 'replace-legs = off'" in told.out) == fails, told
 
     for command in [node.start_replace_leg("m", 1, node.device("leg2")) for node in lab.nodes]:
         assert "is a leg of m now" in command.wait(90).out
