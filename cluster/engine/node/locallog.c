@@ -119,6 +119,11 @@ void locallog_free(struct engine *engine, struct locallog *log)
 	free(log);
 }
 
+uint64_t instance_first_asked(const struct instance *instance)
+{
+	return instance->may_not_ask ? instance->args.region_count : instance->hint;
+}
+
 /* A hard disk that serves others too: 16 MiB per second. */
 #define SLOW_SECTORS_PER_S 32768
 /* With the limits themselves, less than the 15 s after which a kernel repeats a request, and its wait would start over. */

@@ -207,6 +207,8 @@ struct locallog *locallog_new(struct engine *engine, const char *uuid);
 void locallog_free(struct engine *engine, struct locallog *log);
 /* The table that is attached has all of these regions. */
 bool locallog_has_regions(const struct locallog *log, const uint64_t *regions, uint32_t count);
+/* Its kernel may write the regions below this one without asking whether another node resyncs them. */
+uint64_t instance_first_asked(const struct instance *instance);
 /*
  * To be added to each limit for the copy of one region: the time in ms that large regions need on slow disks. 0 for regions
  * below 16 MiB, and without a table.

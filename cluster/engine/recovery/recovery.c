@@ -93,11 +93,6 @@ void recovery_suspended(struct instance *instance)
 	instance->writes_beside_resync = instance->leaves_resync = instance->may_not_ask = false;
 }
 
-uint64_t recovery_first_asked(const struct instance *instance)
-{
-	return instance->may_not_ask ? instance->args.region_count : instance->hint;
-}
-
 void recovery_resumed(struct instance *instance, bool reconnects)
 {
 	/* Its kernel forgot its hint before it sent this RESUME, perhaps for the second time: told "all" since then? */
@@ -533,7 +528,7 @@ bool recovery_in_sync(struct engine *engine, struct locallog *log, struct instan
 	if (regionset_contains(log->recovery->failed, region))
 		log->recovery->failed_used = true;
 	if ((instance->state == INSTANCE_ACTIVE || is_refused) && !PLANTED(HINT_FALLS) &&
-	    (region < recovery_first_asked(instance) ||
+	    (region < instance_first_asked(instance) ||
 	     regionset_contains(instance->told_clear, region)))
 		return true;
 	if (is_refused)

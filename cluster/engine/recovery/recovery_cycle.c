@@ -84,7 +84,7 @@ static bool never_asks(const struct engine *engine, struct locallog *log,
 	if (legs_writes_may_pass(engine, log->uuid, args->devices_id) ||
 	    legs_are_complete(engine, log->uuid, args->devices_id))
 		return first < args->region_count && log->active->hint >= args->region_count;
-	return first < args->region_count && first < recovery_first_asked(log->active);
+	return first < args->region_count && first < instance_first_asked(log->active);
 }
 
 /* Why the mirror has to suspend; NULL: it has not. */

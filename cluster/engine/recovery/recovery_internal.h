@@ -45,8 +45,6 @@ struct recovery {
 	uint64_t missed_ms;      /* when a write first missed a leg under its table */
 };
 
-/* Its kernel may write the regions below this one without asking whether another node resyncs them. */
-uint64_t recovery_first_asked(const struct instance *instance);
 /*
  * Its kernel may copy from another leg than the other nodes read, and put old data over what they write just now. Once told
  * that all is in sync, it does so after any error of its first leg, until it has another table (fail_mirror() in

@@ -36,7 +36,7 @@ bool recovery_must_yield(const struct engine *engine, const struct locallog *log
 	const struct regionlog *state = locallog_state(engine, log);
 
 	return state && log->active &&
-	       (log->active->writes_beside_resync || recovery_first_asked(log->active) > 0) &&
+	       (log->active->writes_beside_resync || instance_first_asked(log->active) > 0) &&
 	       recovery_others_have_work(engine, state) && copywait_applies(engine, log);
 }
 
