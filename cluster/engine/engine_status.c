@@ -283,12 +283,13 @@ static void describe_legs(const struct engine *engine, struct lists *lists,
 	status->degraded = unused || copying || status->log_in_memory || bad_spare;
 	if (strcmp(status->state, "active") != 0 || !status->degraded)
 		return;
-	if (status->left_alone && (unused || status->log_in_memory))
+	if (status->left_alone && (unused || copying || status->log_in_memory))
 		(void)snprintf(
 			lists->legs_reason, sizeof(lists->legs_reason),
-			"%s is not in use, and stays so while a node has 'replace-legs = off' "
-			"or an older clogd",
-			unused ? "a leg" : "the log device");
+			"%s, and stays so while a node has 'replace-legs = off' or an older clogd",
+			unused    ? "a leg is not in use"
+			: copying ? "a leg is listed as incomplete"
+				  : "the log device is not in use");
 	else if (unused && lists->legs[unused - 1].held)
 		(void)snprintf(lists->legs_reason, sizeof(lists->legs_reason),
 			       "leg %zu of %zu was taken out of use: the mirror continues without "

@@ -1466,6 +1466,12 @@ static void switched_off_it_forgets_legs_that_an_administrator_replaces(void **s
 	}
 }
 
+static void assert_says_it_is_off(void *context, const struct engine_log_status *log)
+{
+	(void)context;
+	assert_non_null(strstr(log->reason, "and stays so while a node has 'replace-legs = off'"));
+}
+
 /* With the administrator's table the mirror would read old data, and copy it to the other leg. */
 static void switched_off_it_keeps_a_leg_out_of_use_that_lacks_data(void **state)
 {
@@ -1485,6 +1491,8 @@ static void switched_off_it_keeps_a_leg_out_of_use_that_lacks_data(void **state)
 			make_mirror(node, CONFIGURED, " first:2");
 		wait_ms(60000);
 		assert_all_have(1, 1, false);
+		engine_status_logs(harness_node(lab.harness, 1)->engine, NULL,
+				   assert_says_it_is_off);
 		finish();
 	}
 }

@@ -13,7 +13,6 @@
 
 static unsigned long comparisons;
 
-/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names */
 int __real_strcmp(const char *one, const char *other);
 int __wrap_strcmp(const char *one, const char *other);
 
@@ -22,7 +21,6 @@ int __wrap_strcmp(const char *one, const char *other)
 	comparisons++;
 	return __real_strcmp(one, other);
 }
-/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
 static void recall_other_mirrors(struct engine *engine)
 {
