@@ -4,8 +4,9 @@ import time
 from typing import Sequence
 
 from lablib.cluster import Lab
-from lablib.clustered import ClusterMirror, Stripe, assert_replicas_agree, fill_legs, wait_until
-from lablib.legs import LEGS, ManagedMirror, fail_disk, helpers, prepare, start_daemons_anew, wait_degraded, wait_well
+from lablib.clustered import SECTORS_PER_MB, ClusterMirror, Stripe, assert_replicas_agree, fill_legs, wait_until
+from lablib.legs import (LEGS, ManagedMirror, copied, fail_disk, helpers, prepare, start_daemons_anew, wait_degraded,
+                         wait_well)
 from lablib.node import Node
 from lablib.programs.fio import FioHandle
 from lablib.programs.kernel_module import module_loaded
@@ -118,3 +119,40 @@ def module_writes_the_last_region_during_a_resync(lab: Lab) -> None:
     """All nodes keep writing the end of a new mirror, none is slow, and the resync ends."""
     with module_loaded(lab):
         write_the_end_during_a_resync(lab, lab.nodes, kernel_log="clogd")
+
+
+@scenario(tags=("recovery", "death"), timeout=240, variants={"one-region": {"regions": 1}, "two-regions": {"regions": 2}})
+def writes_are_not_slow_on_a_mirror_of(lab: Lab, regions: int) -> None:
+    """All nodes write its last region from its creation on, and through the resync after one of them has died."""
+    fill_legs(lab, LEGS)
+    start_daemons_anew(lab)
+    mirror = ClusterMirror(lab, region_size=64 * SECTORS_PER_MB // regions, words=["devices:5"]).create()
+
+    def start_writer(node: Node, **how: int) -> FioHandle:
+        return node.start_fio(mirror.path, rw="randwrite", offset=f"{64 - node.ident}M", size="128k", **how)
+
+    def write(nodes: Sequence[Node], when: str) -> None:
+        """At four a second, that takes longer than the scenario may."""
+        results = [writer.wait() for writer in [start_writer(node, loops=100) for node in nodes]]
+        assert not any(result.error for result in results), "an I/O error"
+        longest_s = max(result.job["write"]["clat_ns"]["max"] for result in results) / 1e9
+        lab.note(f"{when}: {min(result.write_iops for result in results):.0f} writes a second on the slowest node, "
+                 f"the longest took {longest_s:.1f} s")
+
+    write(lab.nodes, "new")
+    mirror.wait_in_sync()
+    *survivors, victim = lab.nodes
+    marks = mirror.status(victim)["counters"]["marks"]
+    start_writer(victim, runtime=ENDLESS_S)
+    writers = [start_writer(node, runtime=ENDLESS_S) for node in survivors]
+    wait_until(lambda: mirror.status(victim)["counters"]["marks"] > marks, "the node that is to die writes")
+    mirror.nodes = survivors
+    before = copied(mirror)
+    victim.power_off()
+    wait_until(lambda: copied(mirror) > before, "its region is resynced", 60)
+    mirror.wait_in_sync()
+    assert not any(writer.poll() or writer.stop().error for writer in writers), "an I/O error"
+    write(survivors, "after a death")
+    wait_well(mirror)
+    mirror.end()
+    assert_replicas_agree(lab, survivors)
