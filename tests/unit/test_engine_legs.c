@@ -1497,6 +1497,22 @@ static void switched_off_it_keeps_a_leg_out_of_use_that_lacks_data(void **state)
 	}
 }
 
+/* As after a change from a log device that had failed, beside a table that still counted as attached. */
+static void a_log_in_memory_does_not_stay_failed(void **state)
+{
+	(void)state;
+	start(types[0]);
+	harness_order(lab.harness, 1,
+		      &(struct wire_op){.kind = OP_HEALTH, .uuid = HARNESS_UUID, .failed = true});
+	harness_run(lab.harness);
+	assert_string_equal(harness_log(lab.harness, 3).state, "failed");
+	harness_suspend(lab.harness, 2, lab.machines[2].luid);
+	harness_resume(lab.harness, 2, lab.machines[2].luid);
+	assert_string_equal(harness_log(lab.harness, 3).state, "active");
+	write_region(2, MISSED);
+	finish();
+}
+
 /* All drop the rest of a message from an operation on that one member cannot read. */
 static void word_of_legs_that_a_member_cannot_read_takes_nothing_along(void **state)
 {
@@ -2688,6 +2704,7 @@ int main(void)
 		cmocka_unit_test(switched_off_it_leaves_a_leg_that_fails_alone),
 		cmocka_unit_test(switched_off_it_forgets_legs_that_an_administrator_replaces),
 		cmocka_unit_test(switched_off_it_keeps_a_leg_out_of_use_that_lacks_data),
+		cmocka_unit_test(a_log_in_memory_does_not_stay_failed),
 		cmocka_unit_test(word_of_legs_that_a_member_cannot_read_takes_nothing_along),
 		cmocka_unit_test(a_leg_that_does_not_work_is_given_back_later),
 		cmocka_unit_test(a_leg_in_use_that_is_called_back_waits_after_its_next_failure),

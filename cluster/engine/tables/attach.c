@@ -29,6 +29,20 @@ static void take_over_devices(struct engine *engine, struct locallog *log,
 }
 
 /*
+ * Only the first attach forgets that the log device has failed, and a former table of this node may still count as attached
+ * when the log moves to memory. No log writer would ever say that it works again, and each mark would fail.
+ */
+static void leave_failed_device(struct engine *engine, struct locallog *log,
+				const struct instance *instance)
+{
+	const struct regionlog *state = locallog_state(engine, log);
+
+	if (state && state->failed && instance->args.type == LOG_TYPE_CORE &&
+	    legs_are_agreed(engine, log->uuid, instance->args.devices_id))
+		node_send(engine, log, &(struct wire_op){.kind = OP_HEALTH, .failed = false});
+}
+
+/*
  * The log device was out of use, and what it says is old: the first node that uses it again has it written anew. That
  * all is in sync is why it is used again; a node that died since is the exception, and costs a whole copy.
  */
@@ -79,6 +93,7 @@ static void send_attach(struct engine *engine, struct locallog *log, struct inst
 		instance->state == INSTANCE_REATTACHING || instance_is_reconnecting(instance);
 	statepieces_finish(log, &op.attach);
 	node_send(engine, log, &op);
+	leave_failed_device(engine, log, instance);
 	newtable_declare(engine, log, instance, sync);
 	/*
 	 * The kernel's region hash outlives a suspend: these are still written to one
