@@ -221,6 +221,8 @@ def commands_are_killed_while_the_mirror_is_suspended(lab: Lab, follows: bool = 
     lock = lab[3].start("flock /run/clogd/m.lock sleep 600")
     commands = [node.start_replace_leg("m", 2, node.device("leg2")) for node in lab.nodes]
     wait_until(lambda: all(is_suspended(node) for node in lab.nodes[:2]), "they wait for the third node", 60)
+    # Each command notices for itself that all can change. Killed before that, it has begun nothing that could go on.
+    wait_until(lambda: lab[3].run("pgrep -x replace-disk", check=False).status == 0, "the third node has begun")
     # The third node has not suspended it: without its processes, it could not follow.
     for command in commands[:2] if helpers_die else commands:
         command.kill()
