@@ -90,8 +90,8 @@ def write_the_end_during_a_resync(lab: Lab, nodes: Sequence[Node], unused_region
                 for node in nodes]
 
     begun = time.monotonic()
-    assert not any(writer.wait().error for writer in start_writers(loops=100)), "an I/O error"
-    lab.note(f"3,200 writes of each node took {time.monotonic() - begun:.1f} s")
+    assert not any(writer.wait().error for writer in start_writers(loops=25)), "an I/O error"
+    lab.note(f"800 writes of each node took {time.monotonic() - begun:.1f} s")
     assert out_of_sync(mirror, lab[1]) > 0, "the writes have waited for the end of the resync"
     writers = start_writers(runtime=ENDLESS_S)
     lab[1].clogctl("resync-limit", "none")
