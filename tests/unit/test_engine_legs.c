@@ -1497,6 +1497,50 @@ static void switched_off_it_keeps_a_leg_out_of_use_that_lacks_data(void **state)
 	}
 }
 
+/* Node 3 may have had quorum with node 4 before this one noticed that it was gone. */
+static void a_leg_lacks_everything_if_nodes_go_and_come_in_one_step(void **state)
+{
+	static const uint32_t steps[][4] = {{1, 2, 3, 4}, {1, 2, 3}, {1, 2, 4}};
+
+	(void)state;
+	start(types[0]);
+	fail_leg(1, 1);
+	for (size_t i = 0; i < ARRAY_SIZE(steps); i++) {
+		assert_in_range(harness_log(lab.harness, 1).missed, 1, REGIONS / 2);
+		engine_quorum(harness_node(lab.harness, 1)->engine, lab.harness->now_ms, QUORUM_YES,
+			      0, steps[i], steps[i][3] ? 4 : 3);
+	}
+	assert_int_equal(harness_log(lab.harness, 1).missed, REGIONS);
+	finish();
+}
+
+/* Node 3 alone has saved the last change. Untold, it would suspend the mirror for that, and wait for ever. */
+static void a_daemon_that_joins_during_a_census_tells_of_its_legs_afterwards(void **state)
+{
+	struct engine *engine;
+
+	(void)state;
+	start(types[0]);
+	fail_leg(1, 1);
+	for (uint32_t node = 1; node <= NODES; node++)
+		remove_mirror(node);
+	kill_all_daemons();
+	lab.machines[1].kept_size = lab.machines[2].kept_size = 0;
+	start_daemon(1);
+	settle();
+	start_daemon(3);
+	engine = harness_node(lab.harness, 3)->engine;
+	while (!membership_is_in_census(engine->membership))
+		assert_true(harness_step_bus(lab.harness));
+	while (membership_is_in_census(engine->membership))
+		assert_true(harness_step_bus(lab.harness));
+	start_daemon(2);
+	settle();
+	for (uint32_t node = 1; node <= NODES; node++)
+		assert_int_equal(read_kept(&lab.machines[node]).layout.count, 1);
+	finish();
+}
+
 /* As after a change from a log device that had failed, beside a table that still counted as attached. */
 static void a_log_in_memory_does_not_stay_failed(void **state)
 {
@@ -2704,6 +2748,8 @@ int main(void)
 		cmocka_unit_test(switched_off_it_leaves_a_leg_that_fails_alone),
 		cmocka_unit_test(switched_off_it_forgets_legs_that_an_administrator_replaces),
 		cmocka_unit_test(switched_off_it_keeps_a_leg_out_of_use_that_lacks_data),
+		cmocka_unit_test(a_leg_lacks_everything_if_nodes_go_and_come_in_one_step),
+		cmocka_unit_test(a_daemon_that_joins_during_a_census_tells_of_its_legs_afterwards),
 		cmocka_unit_test(a_log_in_memory_does_not_stay_failed),
 		cmocka_unit_test(word_of_legs_that_a_member_cannot_read_takes_nothing_along),
 		cmocka_unit_test(a_leg_that_does_not_work_is_given_back_later),

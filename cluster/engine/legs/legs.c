@@ -27,6 +27,9 @@ void legs_follow(struct engine *engine)
 {
 	struct legs *legs = engine->legs;
 
+	/* This node may be the only one that knows of a change. */
+	if (legs && legs->are_untold && membership_is_live(engine->membership))
+		legs_tell_all(engine);
 	if (!legs || engine->now_ms < legs->due_ms)
 		return;
 	legs->due_ms = LEGS_NEVER;

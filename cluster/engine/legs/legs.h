@@ -99,6 +99,11 @@ void legs_are_on_log(struct engine *engine, const char *uuid);
 /* The state is another's, so this node has not heard all that was written: it does not know what a leg missed, until it is told. */
 void legs_lost_track(struct engine *engine);
 /*
+ * Before these become the nodes of the cluster. If some go and others come in one step, those may have had quorum together
+ * meanwhile, and what they wrote was not counted here: a leg that is not in use lacks everything then.
+ */
+void legs_nodes_change(struct engine *engine, const uint32_t *nodes, size_t count);
+/*
  * A quorum that had none of these nodes may have continued without its log devices. Nobody here would know, and the devices
  * cannot tell: legs_log_is_in_doubt() for each mirror that these nodes have.
  */

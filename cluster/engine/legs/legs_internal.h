@@ -115,6 +115,7 @@ struct legs {
 	struct legs_book book;
 	struct uuidmap watches;
 	uint64_t due_ms; /* when a watch wants to be looked at */
+	bool are_untold; /* legs_tell_all() was called while not all could hear it */
 	bool any_found;  /* some watch may wait for the log device */
 };
 

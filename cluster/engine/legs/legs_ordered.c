@@ -519,13 +519,29 @@ void legs_doubt_logs(struct engine *engine)
 	}
 }
 
-void legs_lost_track(struct engine *engine)
+static void forget_what_was_missed(struct engine *engine)
 {
 	struct legs_record *record;
-	struct legs_watch *watch;
 
 	for (size_t i = 0; (record = legs_record_at(engine, i)); i++)
 		record->missed_from = 0;
+}
+
+void legs_nodes_change(struct engine *engine, const uint32_t *nodes, size_t count)
+{
+	size_t staying = 0;
+
+	for (size_t i = 0; i < count; i++)
+		staying += node_sees(engine, nodes[i]);
+	if (staying < count && staying < engine->cluster_node_count)
+		forget_what_was_missed(engine);
+}
+
+void legs_lost_track(struct engine *engine)
+{
+	struct legs_watch *watch;
+
+	forget_what_was_missed(engine);
 	/* How nodes see their legs, they say again. */
 	for (size_t i = 0; (watch = legs_watch_at(engine, i)); i++) {
 		watch->heard_count = 0;
@@ -551,7 +567,10 @@ void legs_tell_all(struct engine *engine)
 {
 	struct legs_record *record;
 
-	for (size_t i = 0; (record = legs_record_at(engine, i)) && legs_can_agree(engine); i++)
+	if (!engine->legs)
+		return;
+	engine->legs->are_untold = !legs_can_agree(engine);
+	for (size_t i = 0; !engine->legs->are_untold && (record = legs_record_at(engine, i)); i++)
 		legs_tell(engine, record, false);
 }
 
