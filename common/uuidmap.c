@@ -72,6 +72,10 @@ void *uuidmap_remove(struct uuidmap *map, const char *uuid)
 	map->count--;
 	memmove(&map->entries[at], &map->entries[at + 1],
 		(map->count - at) * sizeof(*map->entries));
+	if (map->count == 0) {
+		free(map->entries);
+		map->entries = NULL;
+	}
 	return value;
 }
 

@@ -10,7 +10,7 @@
 
 struct uuidmap_entry;
 
-/* All zero: empty. */
+/* All zero: empty. An empty one holds no memory. */
 struct uuidmap {
 	struct uuidmap_entry *entries;
 	size_t count;
