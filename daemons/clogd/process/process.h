@@ -7,7 +7,9 @@
 #define CLOGD_DAEMONS_PROCESS_H
 
 #define PROCESS_PID_FILE "/run/cmirrord.pid" /* where LVM looks, and for a POSIX lock on it */
-#define PROCESS_RUN_DIR  "/run/clogd"
+#ifndef PROCESS_RUN_DIR
+#define PROCESS_RUN_DIR "/run/clogd"
+#endif
 #define PROCESS_BLACKBOX PROCESS_RUN_DIR "/blackbox" /* where the flight recorder is written */
 /* For the name of a mirror: locked (flock) by whoever suspends it or loads a table for it. */
 #define PROCESS_TABLE_LOCK PROCESS_RUN_DIR "/%s.lock"

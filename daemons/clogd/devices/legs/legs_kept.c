@@ -16,7 +16,7 @@
 #include "daemons/clogd/process/process.h"
 
 #define DIRECTORY PROCESS_RUN_DIR "/legs"
-#define PATH_SIZE (sizeof(DIRECTORY) + 32)
+#define PATH_SIZE (sizeof(DIRECTORY) + 48)
 
 #define CHANGING ".changing"
 #define DISKS    ".disks"
@@ -29,24 +29,26 @@ static void path_of(const char *uuid, const char *ending, char path[PATH_SIZE])
 	(void)snprintf(path, PATH_SIZE, DIRECTORY "/%s%s", name, ending);
 }
 
-/* The file is there whole or as it was. */
+/* The file is there whole or as it was. Several helpers write at the same time, so each has its own draft. */
 static void write_file(const char *uuid, const char *ending, const char *text)
 {
 	char path[PATH_SIZE];
 	char fresh[PATH_SIZE];
+	char draft[16];
 	FILE *file;
 	bool written;
 
 	path_of(uuid, ending, path);
-	path_of(uuid, ".new", fresh);
+	(void)snprintf(draft, sizeof(draft), ".%d", (int)getpid());
+	path_of(uuid, draft, fresh);
 	(void)mkdir(PROCESS_RUN_DIR, 0755);
 	(void)mkdir(DIRECTORY, 0700);
 	file = fopen(fresh, "we");
 	if (!file)
 		return;
 	written = fputs(text, file) >= 0;
-	if (fclose(file) == 0 && written)
-		(void)rename(fresh, path);
+	if (fclose(file) != 0 || !written || rename(fresh, path) < 0)
+		(void)unlink(fresh);
 }
 
 void legs_kept_store(const char *uuid, const struct dm_table *table)
