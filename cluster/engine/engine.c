@@ -48,6 +48,9 @@ void engine_settings_init(struct engine_settings *settings)
 		.hold_ms = 5000,
 		.mark_ahead_regions = 384,
 		.recovery_batch = 256,
+		.return_after_ms = 30 * 1000,
+		/* Most disks that come back at all are back by then. A spare is copied whole. */
+		.spare_after_ms = 60 * 1000,
 		.state_piece_bytes = 32 * 1024,
 		.snapshot_piece_bytes = 64 * 1024,
 	};

@@ -29,6 +29,8 @@ static void begin(uint8_t legs)
 	for (uint32_t i = 0; i < ARRAY_SIZE(views); i++)
 		views[i].node = i + 1;
 	question = (struct legs_question){.now_ms = HOUR,
+					  .return_after_ms = 30000,
+					  .spare_after_ms = 60000,
 					  .present_id = ID,
 					  .configured_id = ID,
 					  .configured = legs,
@@ -217,13 +219,38 @@ static void a_leg_that_comes_back_in_time_needs_no_spare(void **state)
 	assert_layout(&change, 1, "01");
 }
 
+static void both_times_are_as_they_are_set(void **state)
+{
+	struct legs_entry change;
+
+	(void)state;
+	begin_with_spare();
+	question.return_after_ms = 2 * HOUR;
+	question.spare_after_ms = 3 * HOUR;
+	fail_everywhere(1 << 1);
+	assert_int_equal(legs_decide(&question, &change), LEGS_DROP);
+	follow(&change);
+	fail_everywhere(0);
+	question.now_ms = 2 * HOUR - 1;
+	assert_int_equal(legs_decide(&question, &change), LEGS_STAY);
+	question.now_ms++;
+	assert_int_equal(legs_decide(&question, &change), LEGS_TAKE_BACK);
+
+	fail_everywhere(1 << 1);
+	question.lost_ms = 3 * HOUR - 1;
+	assert_int_equal(legs_decide(&question, &change), LEGS_STAY);
+	question.lost_ms++;
+	assert_int_equal(legs_decide(&question, &change), LEGS_SPARE);
+}
+
 static void a_leg_that_keeps_failing_is_taken_back_ever_later(void **state)
 {
 	(void)state;
-	assert_int_equal(legs_patience_ms(0), 30000);
-	assert_int_equal(legs_patience_ms(1), 60000);
-	assert_int_equal(legs_patience_ms(7), legs_patience_ms(200));
-	assert_true(legs_patience_ms(200) > HOUR);
+	assert_int_equal(legs_patience_ms(30000, 0), 30000);
+	assert_int_equal(legs_patience_ms(30000, 1), 60000);
+	assert_int_equal(legs_patience_ms(5000, 2), 20000);
+	assert_int_equal(legs_patience_ms(30000, 7), legs_patience_ms(30000, 200));
+	assert_true(legs_patience_ms(30000, 200) > HOUR);
 }
 
 /* --- the book --- */
@@ -391,6 +418,7 @@ int main(void)
 		cmocka_unit_test(a_leg_that_works_again_is_taken_back_and_copied),
 		cmocka_unit_test(a_spare_takes_the_place_of_a_leg_that_does_not_come_back),
 		cmocka_unit_test(a_leg_that_comes_back_in_time_needs_no_spare),
+		cmocka_unit_test(both_times_are_as_they_are_set),
 		cmocka_unit_test(a_leg_that_keeps_failing_is_taken_back_ever_later),
 		cmocka_unit_test(what_is_written_without_a_leg_was_missed),
 		cmocka_unit_test(to_a_spare_everything_is_copied),

@@ -3,18 +3,15 @@
 
 #include <string.h>
 
-#define PATIENCE_MS      30000
-#define PATIENCE_DOUBLES 7 /* times at most: about an hour */
-
-/* Most disks that come back at all are back by then. A spare is copied whole. */
-#define SPARE_MS 60000
+#define PATIENCE_DOUBLES 7 /* times at most: about an hour by default */
 
 /* A copy that takes less is not worth two changes of tables. */
 #define LONG_COPY_MS 5000
 
-uint64_t legs_patience_ms(uint8_t returns)
+uint64_t legs_patience_ms(uint32_t return_after_ms, uint8_t returns)
 {
-	return (uint64_t)PATIENCE_MS << (returns < PATIENCE_DOUBLES ? returns : PATIENCE_DOUBLES);
+	return (uint64_t)return_after_ms
+	       << (returns < PATIENCE_DOUBLES ? returns : PATIENCE_DOUBLES);
 }
 
 static bool fails_at(const struct legs_view *view, uint8_t place)
@@ -115,7 +112,9 @@ static bool drop_failing(const struct legs_question *question, const struct legs
 static bool works_everywhere(const struct legs_question *question, uint8_t place)
 {
 	bool is_called = question->record->entry.called & (1U << place);
-	uint64_t patience_ms = is_called ? 0 : legs_patience_ms(question->record->entry.returns);
+	uint64_t patience_ms = is_called ? 0
+					 : legs_patience_ms(question->return_after_ms,
+							    question->record->entry.returns);
 
 	if (question->daemon_is_missing && !is_called)
 		return false;
@@ -152,8 +151,9 @@ static enum legs_reason take_back(const struct legs_question *question, struct l
 		return LEGS_STAY;
 	if (add_working(question, false, layout))
 		return LEGS_TAKE_BACK;
-	return question->lost_ms >= SPARE_MS && add_working(question, true, layout) ? LEGS_SPARE
-										    : LEGS_STAY;
+	if (question->lost_ms >= question->spare_after_ms && add_working(question, true, layout))
+		return LEGS_SPARE;
+	return LEGS_STAY;
 }
 
 /* All legs have all data: so they can stand in the administrator's order again. */

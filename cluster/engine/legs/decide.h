@@ -21,7 +21,8 @@ struct legs_view {
 
 struct legs_question {
 	uint64_t now_ms;
-	uint32_t present_id; /* of the tables in use */
+	uint32_t return_after_ms, spare_after_ms; /* as in struct engine_settings */
+	uint32_t present_id;                      /* of the tables in use */
 	uint32_t configured_id;
 	uint8_t configured, spares;
 	/* NULL: the administrator's table is in use, and only its first leg is known to have all data. */
@@ -59,6 +60,6 @@ enum legs_reason {
 enum legs_reason legs_decide(const struct legs_question *question, struct legs_entry *change);
 
 /* How long a leg must have worked on all nodes before it is taken back. */
-uint64_t legs_patience_ms(uint8_t returns);
+uint64_t legs_patience_ms(uint32_t return_after_ms, uint8_t returns);
 
 #endif

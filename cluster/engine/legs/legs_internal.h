@@ -16,7 +16,6 @@ struct legs_news;
 struct regionlog;
 
 #define LEGS_NEVER    UINT64_MAX
-#define LEGS_LOOK_MS  5000 /* between two looks at a leg that is not in use */
 #define LEGS_AGAIN_MS 1000 /* between two tries to change a table */
 #define LEGS_PAST_IDS 16
 /* A kernel whose log is unknown here tries again after 2 s (drivers/md/dm-log-userspace-base.c). */

@@ -98,7 +98,7 @@ static void hear_change(struct engine *engine, struct legs_watch *watch,
 		watch->renew = watch->log_failed = false;
 		legs_want_change(engine, watch);
 	}
-	legs_look_at(engine, watch, engine->now_ms + LEGS_LOOK_MS);
+	legs_look_at(engine, watch, engine->now_ms + ENGINE_LOOK_AT_LEGS_MS);
 }
 
 void legs_tell(struct engine *engine, const struct legs_record *record, bool with_missed)

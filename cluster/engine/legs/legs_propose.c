@@ -179,6 +179,8 @@ void legs_propose(struct engine *engine, struct legs_watch *watch)
 	}
 	question = (struct legs_question){
 		.now_ms = engine->now_ms,
+		.return_after_ms = engine->settings.return_after_ms,
+		.spare_after_ms = engine->settings.spare_after_ms,
 		.present_id = record ? record->entry.layout.devices_id : state->devices_id,
 		.configured_id = record ? record->entry.configured_id : state->devices_id,
 		.configured = record ? record->entry.configured : watch->configured,

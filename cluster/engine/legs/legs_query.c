@@ -438,9 +438,9 @@ size_t legs_status(const struct engine *engine, const char *uuid, struct engine_
 		if (record) {
 			leg->state = leg_state(record, place);
 			leg->held = record->entry.held & (1U << place);
-			leg->patience_ms = record->entry.called & (1U << place)
-						   ? 0
-						   : legs_patience_ms(record->entry.returns);
+			if (!(record->entry.called & (1U << place)))
+				leg->patience_ms = legs_patience_ms(
+					engine->settings.return_after_ms, record->entry.returns);
 		}
 		for (size_t i = 0; !leg->held && watch && i < watch->heard_count; i++)
 			if (watch->heard[i].view.failing & (1U << place) &&

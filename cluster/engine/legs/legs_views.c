@@ -156,11 +156,11 @@ void legs_seen(struct engine *engine, const char *uuid, int result, const struct
 			say_view(engine, watch, sight, failing);
 		if (LEGS_PLACES(failing) ||
 		    (record && (legs_any_missing(record) || record->entry.layout.log_in_memory)))
-			legs_look_at(engine, watch, engine->now_ms + LEGS_LOOK_MS);
+			legs_look_at(engine, watch, engine->now_ms + ENGINE_LOOK_AT_LEGS_MS);
 	}
 	/* It goes on when its first leg works here. */
 	if (watch->ready_id)
-		legs_look_at(engine, watch, engine->now_ms + LEGS_LOOK_MS);
+		legs_look_at(engine, watch, engine->now_ms + ENGINE_LOOK_AT_LEGS_MS);
 	/* Another look may have been asked for meanwhile. */
 	legs_wake(engine);
 }

@@ -194,6 +194,8 @@ struct engine_ports {
 };
 
 #define ENGINE_WINDOW_MAX (1U << 20) /* regions */
+/* Between two looks at a disk that is not in use: for less than that, nobody can tell that it works or is missing. */
+#define ENGINE_LOOK_AT_LEGS_MS 5000
 
 struct engine_settings {
 	uint32_t node; /* own id, not 0 */
@@ -211,6 +213,9 @@ struct engine_settings {
 	 * lacks data.
 	 */
 	bool leaves_legs_alone;
+	/* These two count on the node that decides for all. */
+	uint32_t return_after_ms; /* how long a disk must work again after its first failure */
+	uint32_t spare_after_ms;  /* how long a leg is missing before a spare is used; not 0 */
 	/* A log's state is ordered in pieces of this size when it is larger; at least 32. */
 	uint32_t state_piece_bytes;
 	uint32_t snapshot_piece_bytes; /* of what a daemon that joins is sent, in one message */

@@ -55,6 +55,8 @@ static struct json_object *make_settings(const struct engine_settings *settings)
 	json_add_number(object, "recovery_batch", settings->recovery_batch);
 	json_add_number(object, "resync_limit", settings->resync_limit);
 	json_add_bool(object, "fencing", settings->fencing);
+	json_add_number(object, "return_after_ms", settings->return_after_ms);
+	json_add_number(object, "spare_after_ms", settings->spare_after_ms);
 	return object;
 }
 

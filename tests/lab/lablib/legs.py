@@ -8,6 +8,11 @@ from .clustered import ClusterMirror, fill_legs, wait_until
 from .node import Node
 
 LEGS = ("leg0", "leg1")
+# For scenarios that wait for these times in every round. The demo and the agent's scenarios have the defaults.
+RETURN_AFTER_S = 5
+SPARE_AFTER_S = 10
+SOON = f"--return-after {RETURN_AFTER_S}s --spare-after {SPARE_AFTER_S}s"
+TAKEN_BACK_S = RETURN_AFTER_S + 5       # with SOON a disk would be by then: clogd looks at it every five seconds
 
 
 def passing_state(_node: Node) -> str:
@@ -26,16 +31,16 @@ def start_daemon(node: Node, state: Callable[[Node], str] = passing_state, optio
     node.start_clogd(f"--replace-legs on {options}", env=f"STATE_DIRECTORY={state(node)}")
 
 
-def start_daemons_anew(lab: Lab, state: Callable[[Node], str] = passing_state) -> None:
+def start_daemons_anew(lab: Lab, state: Callable[[Node], str] = passing_state, options: str = "") -> None:
     """They know nothing of a mirror of the same name, on which a leg may have been missing."""
     lab.each(lambda node: node.run(f"rm -rf {state(node)}/legs"))
-    lab.each(lambda node: start_daemon(node, state))
+    lab.each(lambda node: start_daemon(node, state, options))
 
 
-def prepare(lab: Lab, legs: Sequence[str] = LEGS, state: Callable[[Node], str] = passing_state) -> None:
+def prepare(lab: Lab, legs: Sequence[str] = LEGS, state: Callable[[Node], str] = passing_state, options: str = "") -> None:
     """Legs that can be made to fail on each node, as "d" and their name."""
     fill_legs(lab, legs)
-    start_daemons_anew(lab, state)
+    start_daemons_anew(lab, state, options)
     for leg in legs:
         lab.each(lambda node, leg=leg: node.dm_linear(f"d{leg}", leg))
 

@@ -9,8 +9,8 @@ from lablib.clustered import assert_replicas_agree, stripes_for, verify_on_anoth
 from lablib.effort import Rounds
 from lablib.host.channel import Handle
 from lablib.host.patience import nap
-from lablib.legs import (LEGS, ManagedMirror, copied, fail_disk, helpers, lasting_state, leg_of, mend_disk, prepare,
-                         start_daemon, take_back, wait_degraded, wait_well)
+from lablib.legs import (LEGS, SOON, ManagedMirror, copied, fail_disk, helpers, lasting_state, leg_of, mend_disk,
+                         prepare, start_daemon, take_back, wait_degraded, wait_well)
 from lablib.load import DEPTH, VerifiedLoad, await_more_writes, start_loads, stop_loads
 from lablib.node import Node
 from lablib.scenario import scenario
@@ -67,7 +67,7 @@ def longest_first_write_s(lab: Lab, mirror: ManagedMirror) -> float:
 @scenario(tags=TAGS, modules=MODULES, timeout=60, rounds=Rounds(default=1, full=20, timeout_s=120))
 def log_device_fails_and_returns(lab: Lab, rounds: int) -> None:
     """All write on without it. It comes back empty, and is written anew."""
-    prepare(lab)
+    prepare(lab, options=SOON)
     lab.each(lambda node: node.dm_linear("dlog", "log"))
     mirror = create(lab, logdev=LOG_DEVICE)
     pauses = []

@@ -6,12 +6,13 @@ from lablib.cluster import Lab
 from lablib.clustered import (ClusterMirror, assert_replicas_agree, fill_legs, start_daemons, stripes_for,
                               verify_on_another_node, wait_until)
 from lablib.effort import Rounds
-from lablib.legs import LEGS, ManagedMirror, fail_disk, helpers, mend_disk, prepare, start_daemon, wait_degraded, wait_well
+from lablib.legs import (LEGS, SOON, TAKEN_BACK_S, ManagedMirror, fail_disk, helpers, mend_disk, prepare, start_daemon,
+                         wait_degraded, wait_well)
 from lablib.load import await_more_writes, start_loads, stop_loads
 from lablib.node import Node
 from lablib.programs.dm import UDEVLESS
 from lablib.scenario import scenario
-from scenarios.legs import TAKEN_BACK_S, create
+from scenarios.legs import create
 from scenarios.upgrade import await_active
 
 DISKS = {"leg0": "64M", "leg1": "64M", "leg2": "64M", "log": "4M"}
@@ -258,7 +259,7 @@ def put_log(node: Node, disk: str) -> None:
 @scenario(disks=DISKS, tags=("legs", "leg-replace"), modules=("dm_zero",), timeout=300)
 def other_disk_is_in_the_place_of_the_log_device(lab: Lab) -> None:
     """With a file system or the like it is left alone; an empty one gets the log."""
-    prepare(lab, LEGS)
+    prepare(lab, LEGS, options=SOON)
     lab.each(lambda node: node.dm_linear("dlog", "log"))
     mirror = create(lab, logdev="/dev/mapper/dlog")
     loads = start_loads(lab.nodes, mirror.path)

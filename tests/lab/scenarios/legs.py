@@ -10,13 +10,13 @@ from lablib.clustered import (ClusterMirror, assert_replicas_agree, fill_legs, s
                               verify_on_another_node, wait_until)
 from lablib.effort import Rounds
 from lablib.host.patience import nap
-from lablib.legs import (LEGS, ManagedMirror, copied, fail_disk, helpers, leg_of, mend_disk, prepare, start_daemon,
-                         take_back, wait_degraded, wait_well)
+from lablib.legs import (LEGS, RETURN_AFTER_S, SOON, TAKEN_BACK_S, ManagedMirror, copied, fail_disk, helpers, leg_of,
+                         mend_disk, prepare, start_daemon, take_back, wait_degraded, wait_well)
 from lablib.load import await_more_writes, start_loads, stop_loads
 from lablib.node import Node
 from lablib.scenario import scenario
 
-TAKEN_BACK_S = 35       # a leg that failed would be, once it has worked that long
+RETURNS = 3             # after so many, a leg must work for much longer than TAKEN_BACK_S
 ENDLESS_S = 600
 BEFORE_AND_AFTER_S = 3
 PAUSE_WANTED_S = 5      # median
@@ -31,7 +31,7 @@ def create(lab: Lab, legs: Sequence[str] = LEGS, **options) -> ClusterMirror:
 
 def fail_and_return(lab: Lab, failing: int, nodes: list[Node]) -> None:
     """All go on without that leg, and only what it missed is copied back."""
-    prepare(lab, LEGS)
+    prepare(lab, LEGS, options=SOON)
     mirror = create(lab)
     table = lab[1].run("dmsetup table m").out
     loads = start_loads(lab.nodes, mirror.path)
@@ -67,21 +67,21 @@ def leg_fails_and_returns(lab: Lab) -> None:
 
 @scenario(tags=("legs",), modules=("dm_zero",), timeout=240, rounds=Rounds(default=1, full=20, timeout_s=90))
 def disk_keeps_failing_and_returning(lab: Lab, rounds: int) -> None:
-    """After its second failure it must work for twice as long as after the first. Until it does, it disturbs nobody."""
-    prepare(lab, LEGS)
+    """After each failure it must work for twice as long as after the one before. Until it does, it disturbs nobody."""
+    prepare(lab, LEGS, options=SOON)
     mirror = create(lab)
     wait_well(mirror)
     loads = start_loads(lab.nodes, mirror.path)
     await_more_writes(loads, 10)
     fail_disk(lab, "leg1")
     wait_degraded(mirror)
-    first_s = leg_of(mirror, lab[1], 2)["returns_after_s"]
-    assert first_s < TAKEN_BACK_S < 2 * first_s, first_s
-    mend_disk(lab, "leg1")
-    wait_well(mirror)
-    fail_disk(lab, "leg1")
-    wait_degraded(mirror)
-    assert leg_of(mirror, lab[1], 2)["returns_after_s"] == 2 * first_s
+    assert leg_of(mirror, lab[1], 2)["returns_after_s"] == RETURN_AFTER_S
+    for returns in range(1, RETURNS + 1):
+        mend_disk(lab, "leg1")
+        wait_well(mirror)
+        fail_disk(lab, "leg1")
+        wait_degraded(mirror)
+        assert leg_of(mirror, lab[1], 2)["returns_after_s"] == RETURN_AFTER_S << returns
     await_more_writes(loads, 10)
     changes = mirror.status(lab[1])["device_set_changes"]
     for _ in range(rounds):
@@ -105,10 +105,10 @@ def put_disk(node: Node, number: str, disk: str) -> None:
 
 
 @scenario(disks={"leg0": "64M", "leg1": "64M", "leg2": "64M", "log": "4M"}, tags=("legs",), modules=("dm_zero",),
-          timeout=300)
-def other_disk_is_in_the_place_of_a_leg(lab: Lab) -> None:
+          timeout=240, rounds=Rounds(default=1, full=20, timeout_s=90))
+def other_disk_is_in_the_place_of_a_leg(lab: Lab, rounds: int) -> None:
     """With a file system or the like it is left alone; an empty one gets all that the mirror holds, not only what was missed."""
-    prepare(lab, LEGS)
+    prepare(lab, LEGS, options=SOON)
     mirror = create(lab)
     stripes = stripes_for(lab, mirror.path, size_mb=4)
     lab.each(lambda node: stripes[node.ident].write(node))
@@ -124,12 +124,17 @@ def other_disk_is_in_the_place_of_a_leg(lab: Lab) -> None:
     lab[1].run("wipefs --all --force /dev/mapper/dleg1")    # clogd may just look at it
     wait_until(lambda: all(leg_of(mirror, node, 2)["state"] == "in use" for node in lab.nodes), "the disk has all", 180)
     # It has no name of its own: removed and put in again it is known by its data, and nobody knows what was written to it.
-    before = copied(mirror)
-    lab.each(lambda node: node.dm_fail("dleg1"))
-    wait_until(lambda: all(mirror.status(node)["degraded"] for node in lab.nodes), "the leg is out of use again", 60)
-    lab.each(lambda node: put_disk(node, number, "leg2"))
-    wait_until(lambda: all(leg_of(mirror, node, 2)["state"] == "in use" for node in lab.nodes), "the disk has all", 180)
-    assert copied(mirror) - before >= mirror.status(lab[1])["regions"], "more may differ than was copied"
+    for turn in range(rounds):
+        before = copied(mirror)
+        fail_disk(lab, "leg1")
+        wait_degraded(mirror)
+        if turn % 2:
+            lab.disks.write("leg2", 0, bytes(lab.disks.sizes["leg2"]))
+        lab.each(lambda node: put_disk(node, number, "leg2"))
+        if turn:        # it would have to work for longer each time
+            take_back(mirror, lab[1], 2)
+        wait_well(mirror, 180)
+        assert copied(mirror) - before >= mirror.status(lab[1])["regions"], "more may differ than was copied"
     stop_loads(loads)
     mirror.assert_equal_legs()
     mirror.remove()
@@ -251,8 +256,8 @@ def mirror_is_removed_while_its_legs_change(lab: Lab) -> None:
 @scenario(tags=("legs",), modules=("dm_zero",), disks={"leg0": "64M", "leg1": "64M", "leg2": "64M", "log": "4M"},
           timeout=300, rounds=Rounds(default=1, full=20, anew=True))
 def spare_takes_the_place_of_a_leg(lab: Lab) -> None:
-    """A disk does not come back: a minute later all is copied to the spare, which stays, also when the mirror is made anew."""
-    prepare(lab, (*LEGS, "leg2"))
+    """A disk does not come back: all is copied to the spare, which stays, also when the mirror is made anew."""
+    prepare(lab, (*LEGS, "leg2"), options=SOON)
     mirror = ManagedMirror(lab, spares=["leg2"]).create()
     mirror.wait_in_sync()
     assert leg_of(mirror, lab[1], 3)["state"] == "spare" and lab[1].clogctl_run("status").status == 0
@@ -286,7 +291,7 @@ def open_count(node: Node, name: str) -> int:
 def restart_daemon(mirror: ClusterMirror, node: Node) -> None:
     """The others tell the new one what the leg has missed."""
     node.kill_clogd()
-    start_daemon(node)
+    start_daemon(node, options=SOON)
     wait_until(lambda: mirror.status(node)["state"] == "active", "its kernel has met the new daemon")
     wait_until(lambda: mirror.status(node)["missed"] < mirror.status(node)["regions"] // 2, "it knows what is missed")
 
@@ -323,7 +328,7 @@ def take_out_and_return(lab: Lab, mirror: ClusterMirror) -> None:
 @scenario(tags=("legs",), modules=("dm_zero",), timeout=120, rounds=Rounds(default=1, full=20, timeout_s=180))
 def leg_is_taken_out_by_hand(lab: Lab, rounds: int) -> None:
     """Nobody uses its disk until it is returned, whatever is started anew; then only what it missed is copied."""
-    prepare(lab, LEGS)
+    prepare(lab, LEGS, options=SOON)
     mirror = create(lab)
     for _ in range(rounds):
         take_out_and_return(lab, mirror)
