@@ -66,6 +66,12 @@ class ManagedMirror(ClusterMirror):
     def create_on(self, node: Node) -> None:
         node.dm_create(self.name, node.clogctl(*self.table_words(node)).strip())
 
+    def reload_on(self, node: Node) -> None:
+        """As the manual says, whatever clogd is doing to the mirror."""
+        node.dm_reload(self.name, node.clogctl(*self.table_words(node)).strip())
+        node.run(f"dmsetup suspend --noflush --nolockfs {self.name}")
+        node.dm_resume(self.name)
+
 
 def copied(mirror: ClusterMirror) -> int:
     """Regions, since the daemons have started."""

@@ -178,11 +178,20 @@ def lose_daemon(_lab: Lab, _mirror: ManagedMirror, victim: Node, _loads: list[Ve
     start_daemon(victim, lasting_state)
 
 
+def reload_table(_lab: Lab, mirror: ManagedMirror, victim: Node, _loads: list[VerifiedLoad], _failing: str) -> None:
+    mirror.reload_on(victim)
+
+
+def reload_all_tables(lab: Lab, mirror: ManagedMirror, _victim: Node, _loads: list[VerifiedLoad], _failing: str) -> None:
+    lab.each(mirror.reload_on)
+
+
 @scenario(tags=TAGS, modules=MODULES, timeout=60, rounds=Rounds(default=1, full=20, timeout_s=180),
           variants={"a-node-dies": {"lose": lose_node}, "a-daemon-is-killed": {"lose": lose_daemon},
-                    "most-nodes-die": {"lose": lose_most_nodes}, "the-network-fails": {"lose": lose_network}})
+                    "most-nodes-die": {"lose": lose_most_nodes}, "the-network-fails": {"lose": lose_network},
+                    "a-table-is-reloaded": {"lose": reload_table}, "all-tables-are-reloaded": {"lose": reload_all_tables}})
 def legs_change_while(lab: Lab, lose, rounds: int) -> None:
-    """A leg fails, and a node, a daemon or quorum is lost while all change to the other leg: all go on, and take it back."""
+    """A leg fails, and something else fails or tables are reloaded while all change legs: all go on, and take it back."""
     prepare(lab, state=lasting_state)
     mirror = create(lab)
     chance = random.Random(rounds)
