@@ -396,8 +396,7 @@ enum engine_limit engine_limit_resync(struct engine *engine, uint64_t now_ms, co
 				      uint64_t bytes_per_second)
 {
 	struct wire_op op = {.kind = OP_LIMIT, .rate = bytes_per_second};
-	bool is_heard = !node_is_frozen(engine) &&
-			(membership_capabilities(engine->membership) & wire_capability(OP_LIMIT));
+	bool is_heard = !node_is_frozen(engine) && node_all_read(engine, OP_LIMIT);
 
 	arrive(engine, now_ms);
 	if (*uuid && !locallog_find(engine, uuid) && !replica_find(engine->replica, uuid))

@@ -188,7 +188,7 @@ struct engine_log_status {
 	/* Nodes whose kernels may hold marks that no daemon knows, ascending: until they have suspended, nobody else copies. */
 	const uint32_t *unheard;
 	size_t unheard_count;
-	/* None where clogd leaves the legs alone, or does not know them yet. */
+	/* None where clogd has never handled the legs of this mirror, or does not know them yet. */
 	const struct engine_leg_status *legs;
 	size_t leg_count;
 	bool degraded; /* not all legs, or not the log device, are in use with all data */

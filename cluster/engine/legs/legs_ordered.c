@@ -570,7 +570,9 @@ void legs_tell_all(struct engine *engine)
 	if (!engine->legs)
 		return;
 	engine->legs->are_untold = !legs_can_agree(engine);
-	for (size_t i = 0; !engine->legs->are_untold && (record = legs_record_at(engine, i)); i++)
+	if (engine->legs->are_untold)
+		return;
+	for (size_t i = 0; (record = legs_record_at(engine, i)); i++)
 		legs_tell(engine, record, false);
 }
 

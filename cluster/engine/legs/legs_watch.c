@@ -119,14 +119,13 @@ bool legs_are_followed(const struct engine *engine, const char *uuid)
 
 bool legs_can_agree(const struct engine *engine)
 {
-	return membership_capabilities(engine->membership) & wire_capability(OP_LEGS);
+	return node_all_read(engine, OP_LEGS);
 }
 
 bool legs_are_left_alone(const struct engine *engine)
 {
 	return !legs_are_switched_on(engine) ||
-	       (membership_is_live(engine->membership) &&
-		!membership_is_in_census(engine->membership) && !legs_can_agree(engine));
+	       (membership_is_live(engine->membership) && node_some_cannot_read(engine, OP_LEGS));
 }
 
 void legs_want_change(struct engine *engine, struct legs_watch *watch)

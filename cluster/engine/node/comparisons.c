@@ -117,8 +117,7 @@ void comparisons_follow(struct engine *engine)
 {
 	struct compared *record;
 
-	if (node_is_frozen(engine) ||
-	    !(membership_capabilities(engine->membership) & wire_capability(OP_COMPARED)))
+	if (node_is_frozen(engine) || !node_all_read(engine, OP_COMPARED))
 		return;
 	for (size_t i = 0; (record = uuidmap_at(&engine->compared, i)); i++) {
 		if (engine->now_ms < record->tell_ms)

@@ -41,12 +41,19 @@ const struct regionlog_node *node_own_part(const struct engine *engine, const ch
 	return state ? regionlog_find_node(state, engine->settings.node) : NULL;
 }
 
+bool node_all_read(const struct engine *engine, enum wire_op_kind kind)
+{
+	return !(wire_capability(kind) & ~membership_capabilities(engine->membership));
+}
+
+bool node_some_cannot_read(const struct engine *engine, enum wire_op_kind kind)
+{
+	return !node_all_read(engine, kind) && !membership_is_in_census(engine->membership);
+}
+
 void node_send(struct engine *engine, struct locallog *log, struct wire_op *op)
 {
-	bool all_read_it =
-		!(wire_capability(op->kind) & ~membership_capabilities(engine->membership));
-
-	if (!all_read_it && !membership_is_in_census(engine->membership)) {
+	if (node_some_cannot_read(engine, op->kind)) {
 		wire_op_free(op);
 		return;
 	}
@@ -56,7 +63,7 @@ void node_send(struct engine *engine, struct locallog *log, struct wire_op *op)
 	}
 	outbox_operation(engine->outbox, op, membership_version(engine->membership));
 	/* If the census finds a member that cannot read it, all drop it, and what follows it in its message. */
-	if (!all_read_it)
+	if (!node_all_read(engine, op->kind))
 		outbox_end_message(engine->outbox);
 	wire_op_free(op);
 }

@@ -81,6 +81,9 @@ void node_report(struct engine *engine, enum report_level level, const char *for
 	__attribute__((format(printf, 3, 4)));
 /* What the state says of this node's part in a log; NULL: it has none. */
 const struct regionlog_node *node_own_part(const struct engine *engine, const char *uuid);
+/* Whether the members can read operations of that kind (wire.h). During a census both may be false: it is not known yet. */
+bool node_all_read(const struct engine *engine, enum wire_op_kind kind);
+bool node_some_cannot_read(const struct engine *engine, enum wire_op_kind kind);
 /*
  * Puts an operation in the order; of a log it gets the uuid (NULL: it has what it needs). Frees what the op holds. One that
  * some member cannot read (wire.h) is lost, but no other one with it.

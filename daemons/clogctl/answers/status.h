@@ -91,7 +91,7 @@ struct log_status {
 	struct id_list log_failing_on;
 	uint64_t log_in_memory_s; /* for how long; 0: not known */
 	bool degraded;            /* it works, but not on all its disks */
-	struct leg_status *legs;  /* none where clogd does not replace them */
+	struct leg_status *legs;  /* none where clogd has never handled them */
 	size_t leg_count;
 	bool left_alone;         /* clogd takes no disk back */
 	uint64_t missed;         /* regions that legs lack which are not in use */
