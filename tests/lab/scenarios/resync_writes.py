@@ -76,7 +76,8 @@ def writes_pass_the_resync_after_a_death(lab: Lab, logdev: str) -> None:
     assert_replicas_agree(lab, survivors)
 
 
-def write_the_end_during_a_resync(lab: Lab, nodes: Sequence[Node], unused_regions: int = 0, kernel_log: str = "") -> None:
+def write_the_end_during_a_resync(lab: Lab, nodes: Sequence[Node], unused_regions: int = 0, kernel_log: str = "",
+                                  writes: int = 3200) -> None:
     """At four a second, their writes would take longer than the resync does at its limit."""
     fill_legs(lab, LEGS)
     start_daemons_anew(lab)
@@ -90,8 +91,8 @@ def write_the_end_during_a_resync(lab: Lab, nodes: Sequence[Node], unused_region
                 for node in nodes]
 
     begun = time.monotonic()
-    assert not any(writer.wait().error for writer in start_writers(loops=25)), "an I/O error"
-    lab.note(f"800 writes of each node took {time.monotonic() - begun:.1f} s")
+    assert not any(writer.wait().error for writer in start_writers(loops=writes // 32)), "an I/O error"
+    lab.note(f"{writes} writes of each node took {time.monotonic() - begun:.1f} s")
     assert out_of_sync(mirror, lab[1]) > 0, "the writes have waited for the end of the resync"
     writers = start_writers(runtime=ENDLESS_S)
     lab[1].clogctl("resync-limit", "none")
@@ -118,7 +119,8 @@ def last_region_is_left_unused(lab: Lab) -> None:
 def module_writes_the_last_region_during_a_resync(lab: Lab) -> None:
     """All nodes keep writing the end of a new mirror, none is slow, and the resync ends."""
     with module_loaded(lab):
-        write_the_end_during_a_resync(lab, lab.nodes, kernel_log="clogd")
+        # Fewer, for it also runs on a kernel with KASAN, where all writes are several times slower.
+        write_the_end_during_a_resync(lab, lab.nodes, kernel_log="clogd", writes=800)
 
 
 @scenario(tags=("recovery", "death"), timeout=240, variants={"one-region": {"regions": 1}, "two-regions": {"regions": 2}})
