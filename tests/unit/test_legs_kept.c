@@ -33,6 +33,7 @@ static void the_disks_never_take_the_place_of_the_table(void **state)
 	const struct leg_disk disk = {.device = "8:16"};
 	char directory[] = "/tmp/clogd-legs-kept.XXXXXX";
 	unsigned int wrong = 0;
+	pid_t parent = getpid();
 	pid_t other;
 
 	(void)state;
@@ -40,9 +41,11 @@ static void the_disks_never_take_the_place_of_the_table(void **state)
 	assert_int_equal(chdir(directory), 0);
 	other = fork();
 	assert_true(other >= 0);
-	if (other == 0)
-		for (;;)
+	if (other == 0) {
+		while (getppid() == parent)
 			legs_kept_store_disks(UUID, &disk, 1);
+		_exit(0);
+	}
 	for (int i = 0; i < STORES; i++) {
 		struct dm_table kept;
 
