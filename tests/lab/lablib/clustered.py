@@ -61,6 +61,14 @@ class ClusterMirror:
         for node in self.nodes:
             node.wait_in_sync(self.name, timeout)
 
+    def wait_active(self, node: Node) -> None:
+        """What an administrator waits for after a daemon's restart, before the next node."""
+        def is_active() -> bool:
+            status = self.status(node)
+            return status["state"] == "active" and node.ident in status["attached"]
+
+        wait_until(is_active, f"{self.name} is active on {node}", 60)
+
     def assert_equal_legs(self, node: Node | None = None) -> None:
         """As `clogctl verify` sees them while the mirror is in use; Lab.assert_same() sees them from outside."""
         status, said = (node or self.nodes[0]).verify(self.name)

@@ -13,7 +13,6 @@ from lablib.node import Node
 from lablib.programs.dm import UDEVLESS
 from lablib.scenario import scenario
 from scenarios.legs import create
-from scenarios.upgrade import await_active
 
 DISKS = {"leg0": "64M", "leg1": "64M", "leg2": "64M", "log": "4M"}
 SIGTERM = 15
@@ -121,7 +120,7 @@ def restart_daemons(mirror: ClusterMirror, options: str) -> None:
     for node in mirror.nodes:
         assert node.kill_clogd(SIGTERM).status == 0
         start_daemon(node, options=options)
-        await_active(mirror, node)
+        mirror.wait_active(node)
 
 
 @scenario(disks=DISKS, tags=("legs", "leg-replace"), modules=("dm_zero",), timeout=300,
@@ -144,7 +143,7 @@ def replace_legs_is_switched_off(lab: Lab, fails: bool) -> None:
     mend_disk(lab, LEGS[0])
     mirror.create()
     verify_on_another_node(lab, stripes)
-    lab.each(lambda node: await_active(mirror, node))
+    lab.each(mirror.wait_active)
     assert all(mirror.status(node)["degraded"] == fails for node in lab.nodes)
     told = lab[1].clogctl_run("status")
     assert ("stays out of use while a node has 'replace-legs = off'" in told.out) == fails, told

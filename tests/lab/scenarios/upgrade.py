@@ -9,7 +9,7 @@ import time
 from typing import Sequence
 
 from lablib.cluster import Lab
-from lablib.clustered import ClusterMirror, assert_replicas_agree, fill_legs, wait_until
+from lablib.clustered import ClusterMirror, assert_replicas_agree, fill_legs
 from lablib.host.channel import SIGKILL
 from lablib.load import VerifiedLoad, await_more_writes, start_loads, stop_loads
 from lablib.node import Node
@@ -52,15 +52,6 @@ def start_version(node: Node, version: str) -> None:
     node.wait_clogd()
 
 
-def await_active(mirror: ClusterMirror, node: Node) -> None:
-    """What an administrator waits for before the next node."""
-    def is_active() -> bool:
-        status = mirror.status(node)
-        return status["state"] == "active" and node.ident in status["attached"]
-
-    wait_until(is_active, f"{mirror.name} is active on {node}", 60)
-
-
 class Upgrade:
     """A cluster whose nodes are at different versions, and write all the time."""
 
@@ -77,7 +68,7 @@ class Upgrade:
         status = node.kill_clogd(signal).status
         assert status == (0 if signal == SIGTERM else -signal), f"{node}: {self.version[node]} clogd: status {status}"
         start_version(node, version)
-        await_active(self.mirror, node)
+        self.mirror.wait_active(node)
         self.version[node] = version
         self.lab.note(f"{node} has {version} clogd, active after {time.monotonic() - started:.1f} s")
         self.go_on()
@@ -109,7 +100,7 @@ class Upgrade:
         self.lab.boot()
         start_version(node, self.version[node])
         self.mirror.create_on(node)
-        await_active(self.mirror, node)
+        self.mirror.wait_active(node)
         self.loads[node.ident - 1] = VerifiedLoad(node, self.mirror.path, 20 * (node.ident - 1)).start()
         self.go_on()
 
