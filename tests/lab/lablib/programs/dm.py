@@ -20,6 +20,17 @@ def table_lock(name: str) -> str:
     return f"mkdir -p /run/clogd; exec 9>/run/clogd/{name}.lock; flock --timeout {TABLE_LOCK_S} 9;"
 
 
+def counting_writes(name: str) -> str:
+    """Before a command that calls `count`, which sets $complete to the writes to this device that are. No program is started.
+
+    The device's stat counts writes when they begin (block/blk-core.c of 6.1).
+    """
+    return (f'for at in /sys/block/dm-* none; do read -r name <$at/dm/name && [ "$name" = {name} ] && break; done\n'
+            f'[ $at != none ] || {{ echo "no device {name}" >&2; exit 1; }}\n'
+            "count() { read -r _ _ _ _ begun _ <$at/stat && read -r _ under_way <$at/inflight && "
+            "complete=$((begun - under_way)); }\n")
+
+
 class DeviceMapper:
     """The part of a node that knows dmsetup. A device is named as in dmsetup, a disk as in the lab."""
 
@@ -84,15 +95,12 @@ class DeviceMapper:
         self._dm_become(name, f"0 {self.device_sectors(disk)} flakey {self.device(disk)} 0 0 1 1 error_writes")
 
     def _dm_become(self, name: str, table: str) -> None:
-        self.dm_reload(name, table)
-        self.dm_suspend(name, flush=False)
-        self.dm_resume(name)
+        """In one command: under load each takes a node tenths of a second."""
+        self.run(f"dmsetup load {name} --table {shlex.quote(table)} && dmsetup resume {UDEVLESS} --noflush --nolockfs {name}")
 
     def writes_done(self, name: str) -> int:
-        """Writes to a device that are complete. Its stat counts them when they begin (block/blk-core.c of 6.1)."""
-        directory = self.sysfs_directory(name)
-        stat, under_way = self.run(f"cat {directory}/stat {directory}/inflight").out.splitlines()
-        return int(stat.split()[4]) - int(under_way.split()[1])
+        """Writes to a device that are complete."""
+        return int(self.run(f"{counting_writes(name)} count && echo $complete").out)
 
     def has_io_under_way(self, name: str) -> bool:
         """Whether a device has reads or writes that are not complete."""
@@ -100,9 +108,7 @@ class DeviceMapper:
 
     def start_await_writes(self, name: str, count: int) -> Handle:
         """A command that ends when so many writes to the device are complete."""
-        directory = self.sysfs_directory(name)
-        return self.start(f"until read -r _ _ _ _ begun _ <{directory}/stat && read -r _ under_way <{directory}/inflight && "
-                          f"[ $((begun - under_way)) -ge {count} ]; do sleep {STAT_POLL_S}; done")
+        return self.start(f"{counting_writes(name)} until count && [ $complete -ge {count} ]; do sleep {STAT_POLL_S}; done")
 
     def dm_number(self, name: str) -> str:
         """MAJOR:MINOR"""
