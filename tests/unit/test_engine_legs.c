@@ -63,6 +63,8 @@ static struct {
 
 /* Of all tables; a test that changes it sets it back. */
 static unsigned int region_sectors = 1024;
+/* The first daemons, too, can ask whether a device is live; the same. */
+static bool finds_live;
 
 static void queue(struct harness_node *node, enum call call, uint32_t configured_id,
 		  const struct legs_layout *layout, uint16_t held)
@@ -315,7 +317,7 @@ static void start_copy(const char *type, uint32_t table_id)
 	lab.type = type;
 	lab.last = &lab.first;
 	lab.harness = harness_new_stopped(NODES, NULL);
-	lab.harness->add_ports = add_ports;
+	lab.harness->add_ports = finds_live ? add_all_ports : add_ports;
 	for (uint32_t node = 1; node <= NODES; node++)
 		harness_start(lab.harness, node);
 	harness_run(lab.harness);
@@ -889,6 +891,49 @@ static void check_legs_of_unheard(bool all_are_new, bool another_is_suspended)
 	harness_ask(lab.harness, 3, ULOG_POSTSUSPEND, last->luid);
 	wait_ms(2000);
 	assert_false(lab.machines[1].suspended || lab.machines[2].suspended);
+	finish();
+}
+
+/* An administrator's table takes the place of the one that clogd has loaded, and is resumed. */
+static void reload_by_hand(uint32_t node)
+{
+	struct machine *machine = &lab.machines[node];
+
+	harness_ask(lab.harness, node, ULOG_DTR, machine->loaded_luid);
+	change_table(machine, &(struct job){.node = node});
+	use_table(machine, node);
+}
+
+/* Each of the two would wait until the other one has given up its legs. */
+static void mirrors_that_were_resumed_by_hand_are_changed_again(void **state)
+{
+	struct job late = {.call = CHANGE, .node = 3, .has_layout = true};
+
+	(void)state;
+	finds_live = true;
+	start(DISK);
+	finds_live = false;
+	lab.unchanged = 3;
+	fail_leg(1, 1);
+	assert_true(lab.machines[1].suspended && lab.machines[2].suspended);
+	late.layout = lab.machines[1].loaded;
+	reload_by_hand(1);
+	/* Until its resume has ended, device-mapper calls it suspended. */
+	answer_searches(1);
+	lab.unchanged = 1;
+	/* Here the administrator is faster than the word of clogd's helper. */
+	change_table(&lab.machines[3], &late);
+	reload_by_hand(3);
+	engine_legs_changed(harness_node(lab.harness, 3)->engine, lab.harness->now_ms, HARNESS_UUID,
+			    0, late.layout.devices_id);
+	settle();
+	assert_true(lab.machines[3].suspended);
+	assert_int_equal(harness_log(lab.harness, 1).attached_count, 1);
+	lab.unchanged = 0;
+	late.node = 1;
+	run_job(&late);
+	wait_ms(1000);
+	assert_all_have(1, 0, false);
 	finish();
 }
 
@@ -2727,6 +2772,7 @@ int main(void)
 		cmocka_unit_test(also_when_somebody_looks_at_suspended_tables),
 		cmocka_unit_test(but_not_when_it_is_resumed_meanwhile),
 		cmocka_unit_test(a_kernel_that_no_daemon_has_heard_is_waited_for),
+		cmocka_unit_test(mirrors_that_were_resumed_by_hand_are_changed_again),
 		cmocka_unit_test(legs_are_kept_while_an_unheard_kernel_has_them),
 		cmocka_unit_test(a_suspended_node_whose_daemon_dies_is_waited_for),
 		cmocka_unit_test(it_is_not_waited_for_when_it_leaves_the_cluster),

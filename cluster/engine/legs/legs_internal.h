@@ -135,6 +135,11 @@ bool legs_can_agree(const struct engine *engine);
 void legs_look_at(struct engine *engine, struct legs_watch *watch, uint64_t when_ms);
 /* Has this node's table changed, as soon as that may be. */
 void legs_want_change(struct engine *engine, struct legs_watch *watch);
+/*
+ * The device is live. If clogd had suspended it for other legs, and somebody else has resumed it with the former ones, the
+ * change is made again, or two such nodes would wait for each other.
+ */
+void legs_undo_ready(struct engine *engine, struct legs_watch *watch);
 void legs_send_news(struct engine *engine, const char *uuid, const struct legs_news *news);
 /* The mirror's tables had that number, or were to have it, since this daemon started. */
 bool legs_had_id(const struct legs_watch *watch, uint32_t devices_id);

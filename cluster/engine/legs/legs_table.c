@@ -165,8 +165,10 @@ bool legs_live_found(struct engine *engine, const char *uuid, int result)
 		return false;
 	if (is_unheard(engine, watch))
 		take_unheard(engine, watch, result > 0);
-	if (result > 0)
+	if (result > 0) {
 		watch->may_be_suspended = false;
+		legs_undo_ready(engine, watch);
+	}
 	return result == 0 && is_end_unheard(engine, watch);
 }
 

@@ -26,6 +26,8 @@ void legs_attached(struct engine *engine, const char *uuid, bool reconnects)
 	watch->may_be_suspended = reconnects;
 	if (reconnects)
 		watch->find_ms = engine->now_ms + AFTER_RECONNECT_MS;
+	else
+		legs_undo_ready(engine, watch);
 	watch->find_is_old = watch->finding;
 	legs_look_at(engine, watch, engine->now_ms);
 }

@@ -135,6 +135,17 @@ void legs_want_change(struct engine *engine, struct legs_watch *watch)
 	legs_wake(engine);
 }
 
+void legs_undo_ready(struct engine *engine, struct legs_watch *watch)
+{
+	const struct locallog *log = locallog_find(engine, watch->uuid);
+
+	if (!watch->ready_id ||
+	    (log && log->active && log->active->args.devices_id == watch->ready_id))
+		return;
+	watch->ready_id = 0;
+	legs_want_change(engine, watch);
+}
+
 void legs_look_at(struct engine *engine, struct legs_watch *watch, uint64_t when_ms)
 {
 	if (when_ms < watch->look_ms)
