@@ -43,6 +43,7 @@ static struct {
 	struct machine {
 		uint16_t failing, errors;
 		uint16_t replaced; /* other disks are there now */
+		uint8_t spares;    /* in the administrator's table */
 		uint64_t luid, loaded_luid;
 		uint32_t table_id, loaded_id;
 		struct legs_layout layout, loaded;
@@ -227,7 +228,8 @@ static void run_job(const struct job *job)
 	struct machine *machine = &lab.machines[job->node];
 	struct engine *engine = harness_node(lab.harness, job->node)->engine;
 	struct legs_sight sight = {.table_id = machine->table_id,
-				   .configured = LEGS,
+				   .configured = LEGS + machine->spares,
+				   .spares = machine->spares,
 				   .failing = machine->failing & (uint16_t)~job->held,
 				   .errors = machine->errors,
 				   .is_changing = machine->suspended,
@@ -398,6 +400,51 @@ static void all_nodes_go_on_without_a_leg_that_fails(void **state)
 			assert_true(harness_in_sync(lab.harness, 1, lab.machines[1].luid, 9));
 			finish();
 		}
+}
+
+/* The administrator's new table is noticed when the legs are looked at. */
+static void name_spare(uint32_t node)
+{
+	lab.machines[node].spares = 1;
+	engine_leg_failed(harness_node(lab.harness, node)->engine, lab.harness->now_ms,
+			  HARNESS_UUID);
+	settle();
+}
+
+static void name_spare_but_on(uint32_t last)
+{
+	for (uint32_t node = 1; node <= NODES; node++)
+		if (node != last)
+			name_spare(node);
+}
+
+static void check_spare(uint32_t last, bool in_advance)
+{
+	start(DISK);
+	if (in_advance)
+		name_spare_but_on(last);
+	wait_ms(1000);
+	fail_leg(1, last % NODES + 1);
+	write_region(3, MISSED);
+	name_spare_but_on(last);
+	wait_ms(70000);
+	assert_all_have(1, 0, false);
+	name_spare(last);
+	wait_ms(35000);
+	assert_all_have(2, 0, false);
+	assert_int_equal(lab.machines[1].layout.places[1], 2);
+	assert_int_equal(harness_recover(lab.harness, 1, lab.machines[1].luid), REGIONS);
+	finish();
+}
+
+/* A node whose table lacks it could not follow, and all writes would wait. */
+static void a_spare_is_used_when_all_nodes_have_it(void **state)
+{
+	(void)state;
+	for (uint32_t last = 1; last <= NODES; last++) {
+		check_spare(last, true);
+		check_spare(last, false);
+	}
 }
 
 static void only_what_it_missed_is_copied_to_a_leg_that_returns(void **state)
@@ -2755,6 +2802,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(all_nodes_go_on_without_a_leg_that_fails),
+		cmocka_unit_test(a_spare_is_used_when_all_nodes_have_it),
 		cmocka_unit_test(only_what_it_missed_is_copied_to_a_leg_that_returns),
 		cmocka_unit_test(
 			a_leg_that_is_back_is_not_compared_before_it_is_known_what_it_lacks),

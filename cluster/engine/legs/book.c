@@ -210,6 +210,14 @@ void legs_book_name_spares(struct legs_record *record, uint8_t spares)
 	record->entry.held &= (uint16_t)((1U << record->entry.configured) - 1);
 }
 
+void legs_entry_add_spares(struct legs_entry *entry, uint8_t count)
+{
+	assert(entry->configured + count <= LEGS_MAX);
+	entry->stale |= (uint16_t)(((1U << count) - 1) << entry->configured);
+	entry->configured += count;
+	entry->spares += count;
+}
+
 /* Of a leg that was stale and is in use now, all regions are still to be said. */
 static void follow_stale(struct legs_record *record, uint16_t before)
 {

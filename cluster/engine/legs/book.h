@@ -130,6 +130,8 @@ bool legs_book_recall(struct legs_book *book, const char *uuid, const struct leg
 void legs_book_take_back(struct legs_record *record, const struct legs_entry *entry);
 /* All legs are in use, and the administrator's table has so many spares now. */
 void legs_book_name_spares(struct legs_record *record, uint8_t spares);
+/* Whichever legs are in use: the administrator's table has so many further spares, behind those that it had. */
+void legs_entry_add_spares(struct legs_entry *entry, uint8_t count);
 /* What a leg that came back has missed was said to be out of sync. */
 void legs_book_said(struct legs_record *record);
 /* A leg is not in use, or came back and was not yet told to lack anything: what is written meanwhile is noted. */

@@ -16,19 +16,21 @@
 struct views {
 	struct legs_view list[VIEW_NODES_MAX];
 	size_t count;
-	bool complete; /* of each attached node, and none older than the alarm */
+	bool complete;      /* of each attached node, and none older than the alarm */
+	uint8_t configured; /* legs and spares that the tables of all these nodes have */
 };
 
-/* A node that has not spoken yet is taken to reach what is in use, and nothing else. */
+/* A node that has not spoken yet is taken to reach what is in use, and nothing else. None reaches a spare that its table lacks. */
 static void collect_views(const struct engine *engine, const struct legs_watch *watch,
 			  const struct regionlog *state, struct views *views)
 {
 	uint16_t unknown = (uint16_t)~legs_in_use(engine, watch);
 
-	*views = (struct views){.complete = true};
+	*views = (struct views){.complete = true, .configured = LEGS_MAX};
 	for (size_t i = 0; i < state->node_count && views->count < VIEW_NODES_MAX; i++) {
 		uint32_t node = state->nodes[i].node;
 		struct legs_view view = {.node = node, .failing = unknown};
+		uint8_t configured = 0;
 		bool heard = false;
 
 		if (!state->nodes[i].holds || !membership_is_member(engine->membership, node))
@@ -36,10 +38,14 @@ static void collect_views(const struct engine *engine, const struct legs_watch *
 		for (size_t j = 0; j < watch->heard_count; j++)
 			if (watch->heard[j].view.node == node) {
 				view = watch->heard[j].view;
+				configured = watch->heard[j].configured;
+				view.failing |= LEGS_PLACES(unknown) >> configured << configured;
 				heard = watch->alarm_ms == LEGS_NEVER ||
 					watch->heard[j].heard_ms >= watch->alarm_ms;
 			}
 		views->complete = views->complete && heard;
+		if (configured < views->configured)
+			views->configured = configured;
 		views->list[views->count++] = view;
 	}
 }
@@ -145,6 +151,24 @@ static uint64_t lost_for_ms(const struct engine *engine, struct legs_watch *watc
 	return watch->lost_ms ? engine->now_ms - watch->lost_ms : 0;
 }
 
+/*
+ * All nodes have loaded a table with further spares while a leg is missing. That is told as a later record, which older
+ * daemons take too: they must know that a spare lacks everything. So nobody knows any more what the missing leg lacks.
+ */
+static void add_spares(struct engine *engine, const struct legs_watch *watch,
+		       const struct legs_record *record, uint8_t configured)
+{
+	struct legs_news news = {.kind = LEGS_NEWS_KNOWN};
+
+	if (!record || !legs_lost(&record->entry) || configured <= record->entry.configured ||
+	    watch->configured - watch->spares != legs_wanted(&record->entry))
+		return;
+	news.entry = record->entry;
+	news.entry.epoch++;
+	legs_entry_add_spares(&news.entry, configured - record->entry.configured);
+	legs_send_news(engine, watch->uuid, &news);
+}
+
 void legs_propose(struct engine *engine, struct legs_watch *watch)
 {
 	const struct regionlog *state = replica_find(engine->replica, watch->uuid);
@@ -209,6 +233,7 @@ void legs_propose(struct engine *engine, struct legs_watch *watch)
 	watch->hopeless = reason == LEGS_NONE_WORKS || reason == LEGS_CANNOT_REMEMBER;
 	if (reason == LEGS_STAY || watch->hopeless) {
 		legs_order_count(engine, watch);
+		add_spares(engine, watch, record, views.configured);
 		return;
 	}
 	order_change(engine, watch, reason, &change);

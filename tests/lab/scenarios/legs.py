@@ -12,7 +12,7 @@ from lablib.effort import Rounds
 from lablib.host.patience import nap
 from lablib.legs import (LEGS, RETURN_AFTER_S, SOON, TAKEN_BACK_S, ManagedMirror, copied, fail_disk, helpers, leg_of,
                          mend_disk, prepare, start_daemon, take_back, wait_degraded, wait_well)
-from lablib.load import await_more_writes, start_loads, stop_loads
+from lablib.load import DEPTH, await_more_writes, start_loads, stop_loads
 from lablib.node import Node
 from lablib.scenario import scenario
 
@@ -280,6 +280,37 @@ def spare_takes_the_place_of_a_leg(lab: Lab) -> None:
     lab.each(lambda node: stripes[node.ident].write(node))
     verify_on_another_node(lab, stripes)
     assert leg_of(mirror, lab[2], 2)["state"] == "spare"
+    mirror.remove()
+    lab.assert_same("leg0", "leg2")
+
+
+@scenario(tags=("legs",), modules=("dm_zero",), disks={"leg0": "64M", "leg1": "64M", "leg2": "64M", "log": "4M"},
+          timeout=240, variants={"while-a-leg-is-missing": {"is_missing": True}, "during-a-resync": {"is_missing": False}})
+def spare_is_named(lab: Lab, is_missing: bool) -> None:
+    """Its table takes the place of the three devices that clogd has made of the mirror: writes go on, and the spare is used."""
+    prepare(lab, (*LEGS, "leg2"), options=SOON)
+    if not is_missing:
+        lab[1].clogctl("resync-limit", "256K")      # it would take four minutes
+    mirror = ManagedMirror(lab).create()
+    loads = start_loads(lab.nodes, mirror.path)
+    if is_missing:
+        wait_well(mirror)
+        fail_disk(lab, "leg1")
+        wait_degraded(mirror)
+    wait_until(lambda: all(helpers(node) for node in lab.nodes), "reads go to the complete leg only", 60)
+    await_more_writes(loads, 10)
+    mirror.spares = ["/dev/mapper/dleg2"]
+    for node in lab.nodes:
+        mirror.reload_on(node)
+        await_more_writes(loads, 4 * DEPTH, 30)
+    if not is_missing:
+        lab[1].clogctl("resync-limit", "none")
+        wait_well(mirror)
+        fail_disk(lab, "leg1")
+    wait_until(lambda: all([leg["state"] for leg in mirror.status(node)["legs"]] == ["in use", "spare", "in use"]
+                           for node in lab.nodes), "the spare has all", 60)
+    stop_loads(loads)
+    mirror.assert_equal_legs()
     mirror.remove()
     lab.assert_same("leg0", "leg2")
 
