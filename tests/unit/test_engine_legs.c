@@ -402,6 +402,20 @@ static void all_nodes_go_on_without_a_leg_that_fails(void **state)
 		}
 }
 
+static void a_reload_above_the_devices_of_clogd_is_not_called_a_mistake(void **state)
+{
+	char text[128];
+
+	(void)state;
+	start(DISK);
+	fail_leg(1, 1);
+	harness_construct(lab.harness, 2, ++lab.last_luid, constructor(CONFIGURED, false, text));
+	assert_int_equal(harness_ask(lab.harness, 2, ULOG_RESUME, lab.last_luid)->error, -EINVAL);
+	assert_non_null(strstr(harness_node(lab.harness, 2)->reports, "if you have reloaded"));
+	assert_null(strstr(harness_node(lab.harness, 2)->reports, "two mirrors"));
+	finish();
+}
+
 /* The administrator's new table is noticed when the legs are looked at. */
 static void name_spare(uint32_t node)
 {
@@ -2802,6 +2816,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(all_nodes_go_on_without_a_leg_that_fails),
+		cmocka_unit_test(a_reload_above_the_devices_of_clogd_is_not_called_a_mistake),
 		cmocka_unit_test(a_spare_is_used_when_all_nodes_have_it),
 		cmocka_unit_test(only_what_it_missed_is_copied_to_a_leg_that_returns),
 		cmocka_unit_test(

@@ -31,6 +31,9 @@
 #define OTHER_MIRROR                                                  \
 	"two mirrors on this node have this log UUID; writes to the " \
 	"second one wait until it is loaded with a UUID of its own"
+#define OWN_MIRROR                                                                  \
+	"clogd's own devices have this log UUID; if you have reloaded the mirror, " \
+	"writes continue within seconds, but a second mirror needs another UUID"
 
 const char *refusal_reason(enum attach_result result)
 {
@@ -68,7 +71,12 @@ static void refuse(struct locallog *log, struct instance *instance, enum attach_
 
 void refusal_of_other_mirror(struct engine *engine, struct locallog *log, struct instance *instance)
 {
-	node_report(engine, REPORT_ERROR, "%s: table refused: %s", log->uuid, OTHER_MIRROR);
+	/* Below a mirror that is reloaded they stay in use for a moment. With another UUID it would leave the other nodes. */
+	bool is_split =
+		log->active && !legs_have_all(engine, log->uuid, log->active->args.devices_id);
+
+	node_report(engine, REPORT_ERROR, "%s: table refused: %s", log->uuid,
+		    is_split ? OWN_MIRROR : OTHER_MIRROR);
 	refuse(log, instance, ATTACH_OTHER_MIRROR);
 }
 
