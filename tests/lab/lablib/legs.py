@@ -49,18 +49,20 @@ class ManagedMirror(ClusterMirror):
     """Made as an administrator does, with a table from clogctl: a leg that has all data comes first."""
 
     def __init__(self, lab: Lab, name: str = "m", uuid: str = "", legs: Sequence[str] = LEGS, logdev: str = "log",
-                 spares: Sequence[str] = (), devices_id: int = 5) -> None:
+                 spares: Sequence[str] = (), devices_id: int = 5, size_mb: int = 0) -> None:
         """Legs and spares are disks that were prepared, or paths. Without `logdev` the log is in memory."""
         super().__init__(lab, name, uuid)
         self.legs, self.spares = ([disk if disk.startswith("/") else f"/dev/mapper/d{disk}" for disk in disks]
                                   for disks in (legs, spares))
         self.logdev = logdev
         self.devices_id = devices_id
+        self.size_mb = size_mb      # 0: that of the legs
 
     def table_words(self, node: Node) -> list[str]:
         """What clogctl is asked."""
         log = ["--log", node.device(self.logdev)] if self.logdev else []
-        return ["table", "--uuid", self.uuid, "--devices-id", str(self.devices_id), *log,
+        size = ["--size", f"{self.size_mb}M"] if self.size_mb else []
+        return ["table", "--uuid", self.uuid, "--devices-id", str(self.devices_id), *log, *size,
                 *(word for spare in self.spares for word in ("--spare", spare)), *self.legs]
 
     def create_on(self, node: Node) -> None:

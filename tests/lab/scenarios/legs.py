@@ -6,13 +6,13 @@ import time
 from typing import Sequence
 
 from lablib.cluster import Lab
-from lablib.clustered import (ClusterMirror, assert_replicas_agree, fill_legs, start_daemons, stripes_for,
+from lablib.clustered import (SECTORS_PER_MB, ClusterMirror, assert_replicas_agree, fill_legs, start_daemons, stripes_for,
                               verify_on_another_node, wait_until)
 from lablib.effort import Rounds
 from lablib.host.patience import nap
 from lablib.legs import (LEGS, RETURN_AFTER_S, SOON, TAKEN_BACK_S, ManagedMirror, copied, fail_disk, helpers, leg_of,
                          mend_disk, prepare, start_daemon, take_back, wait_degraded, wait_well)
-from lablib.load import DEPTH, await_more_writes, start_loads, stop_loads
+from lablib.load import DEPTH, VerifiedLoad, await_more_writes, start_loads, stop_loads
 from lablib.node import Node
 from lablib.scenario import scenario
 
@@ -284,25 +284,38 @@ def spare_takes_the_place_of_a_leg(lab: Lab) -> None:
     lab.assert_same("leg0", "leg2")
 
 
-@scenario(tags=("legs",), modules=("dm_zero",), disks={"leg0": "64M", "leg1": "64M", "leg2": "64M", "log": "4M"},
-          timeout=240, variants={"while-a-leg-is-missing": {"is_missing": True}, "during-a-resync": {"is_missing": False}})
-def spare_is_named(lab: Lab, is_missing: bool) -> None:
-    """Its table takes the place of the three devices that clogd has made of the mirror: writes go on, and the spare is used."""
-    prepare(lab, (*LEGS, "leg2"), options=SOON)
+def make_three_devices(lab: Lab, mirror: ManagedMirror, is_missing: bool) -> list[VerifiedLoad]:
+    """All nodes write to the new mirror, whose second leg is missing, or is copied slowly."""
     if not is_missing:
-        lab[1].clogctl("resync-limit", "256K")      # it would take four minutes
-    mirror = ManagedMirror(lab).create()
-    loads = start_loads(lab.nodes, mirror.path)
+        lab[1].clogctl("resync-limit", "256K")      # it would take minutes
+    loads = start_loads(lab.nodes, mirror.create().path)
     if is_missing:
         wait_well(mirror)
         fail_disk(lab, "leg1")
         wait_degraded(mirror)
     wait_until(lambda: all(helpers(node) for node in lab.nodes), "reads go to the complete leg only", 60)
     await_more_writes(loads, 10)
-    mirror.spares = ["/dev/mapper/dleg2"]
-    for node in lab.nodes:
+    return loads
+
+
+def reload_in_turn(mirror: ManagedMirror, loads: list[VerifiedLoad]) -> None:
+    for node in mirror.nodes:
         mirror.reload_on(node)
         await_more_writes(loads, 4 * DEPTH, 30)
+
+
+WITH_THREE_DEVICES = {"while-a-leg-is-missing": {"is_missing": True}, "during-a-resync": {"is_missing": False}}
+
+
+@scenario(tags=("legs",), modules=("dm_zero",), disks={"leg0": "64M", "leg1": "64M", "leg2": "64M", "log": "4M"},
+          timeout=240, variants=WITH_THREE_DEVICES)
+def spare_is_named(lab: Lab, is_missing: bool) -> None:
+    """Its table takes the place of the three devices that clogd has made of the mirror: writes go on, and the spare is used."""
+    prepare(lab, (*LEGS, "leg2"), options=SOON)
+    mirror = ManagedMirror(lab)
+    loads = make_three_devices(lab, mirror, is_missing)
+    mirror.spares = ["/dev/mapper/dleg2"]
+    reload_in_turn(mirror, loads)
     if not is_missing:
         lab[1].clogctl("resync-limit", "none")
         wait_well(mirror)
@@ -313,6 +326,27 @@ def spare_is_named(lab: Lab, is_missing: bool) -> None:
     mirror.assert_equal_legs()
     mirror.remove()
     lab.assert_same("leg0", "leg2")
+
+
+@scenario(tags=("legs",), modules=("dm_zero",), timeout=240, variants=WITH_THREE_DEVICES)
+def mirror_is_enlarged(lab: Lab, is_missing: bool) -> None:
+    """One node after the other loads a longer table: all keep that length, and in the end the new part is on both legs."""
+    prepare(lab, LEGS, options=SOON)
+    mirror = ManagedMirror(lab, size_mb=48)
+    loads = make_three_devices(lab, mirror, is_missing)
+    mirror.size_mb = 64
+    reload_in_turn(mirror, loads)
+    stripes = stripes_for(lab, mirror.path, 2, at_mb=lambda ident: 48 + 4 * ident, first_number=10)
+    lab.each(lambda node: stripes[node.ident].write(node))
+    verify_on_another_node(lab, stripes)
+    lab[1].clogctl("resync-limit", "none")
+    mend_disk(lab, "leg1")
+    wait_well(mirror)
+    assert all(node.device_sectors(mirror.path) == 64 * SECTORS_PER_MB for node in lab.nodes)
+    verify_on_another_node(lab, stripes)
+    stop_loads(loads)
+    mirror.end()
+    assert_replicas_agree(lab)
 
 
 def open_count(node: Node, name: str) -> int:
