@@ -998,6 +998,22 @@ static void mirrors_that_were_resumed_by_hand_are_changed_again(void **state)
 	finish();
 }
 
+/* The helper has found the right table, but in a device that an administrator's reload has just left behind. */
+static void a_table_that_stays_outdated_is_changed_again(void **state)
+{
+	(void)state;
+	start(DISK);
+	lab.unchanged = 3;
+	fail_leg(1, 1);
+	lab.unchanged = 0;
+	engine_legs_changed(harness_node(lab.harness, 3)->engine, lab.harness->now_ms, HARNESS_UUID,
+			    0, 0);
+	wait_ms(6000);
+	assert_all_have(1, 0, false);
+	assert_int_equal(lab.machines[3].changes, 1);
+	finish();
+}
+
 static void legs_are_kept_while_an_unheard_kernel_has_them(void **state)
 {
 	(void)state;
@@ -2836,6 +2852,7 @@ int main(void)
 		cmocka_unit_test(but_not_when_it_is_resumed_meanwhile),
 		cmocka_unit_test(a_kernel_that_no_daemon_has_heard_is_waited_for),
 		cmocka_unit_test(mirrors_that_were_resumed_by_hand_are_changed_again),
+		cmocka_unit_test(a_table_that_stays_outdated_is_changed_again),
 		cmocka_unit_test(legs_are_kept_while_an_unheard_kernel_has_them),
 		cmocka_unit_test(a_suspended_node_whose_daemon_dies_is_waited_for),
 		cmocka_unit_test(it_is_not_waited_for_when_it_leaves_the_cluster),

@@ -56,6 +56,10 @@ int dm_table_state(const char *name, struct dm_state *state)
 	state->exists = true;
 	state->suspended = device->suspended;
 	state->has_loaded = device->loaded.type[0];
+	/* A table keeps its devices open, whether it is live or loaded. */
+	if (device != find("m"))
+		state->open_count = (strcmp(find("m")->live.type, "delay") == 0) +
+				    (strcmp(find("m")->loaded.type, "delay") == 0);
 	return 0;
 }
 
@@ -163,7 +167,7 @@ int device_dm_scan(struct device_list *list)
 	static struct device_entry entry = {.uuid = UUID};
 
 	(void)snprintf(entry.name, sizeof(entry.name), "%s",
-		       strcmp(find("m")->live.type, "mirror") == 0 ? "m" : "m-clogd-write");
+		       find("m-clogd-write")->live.type[0] ? "m-clogd-write" : "m");
 	*list = (struct device_list){.entries = &entry, .count = 1};
 	return 0;
 }
@@ -329,6 +333,20 @@ static void writes_that_are_held_below_get_the_new_table_before_the_ways_are_joi
 	assert_string_equal(find("m-clogd-write")->live.type, "");
 }
 
+/* An administrator has reloaded the mirror. What was below it has the legs that are asked for, but no user. */
+static void a_mirror_that_was_left_behind_does_not_count(void **state)
+{
+	(void)state;
+	forget_tables(false);
+	is_changing = false;
+	kept = find("m")->live = mirror_of(1);
+	find("m-clogd-write")->live = mirror_of(7);
+	assert_int_equal(call(LEGS_CHILD_CHANGE, "1:7:1:0,1"), 0);
+	assert_true(find("m")->suspended);
+	assert_int_equal(use("1:7:1:0,1"), 0);
+	assert_string_equal(find("m")->live.type, "delay");
+}
+
 static bool is_anything_left(void)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(devices); i++)
@@ -375,6 +393,7 @@ int main(void)
 		cmocka_unit_test(below_a_device_with_two_ways_the_mirror_counts),
 		cmocka_unit_test(
 			writes_that_are_held_below_get_the_new_table_before_the_ways_are_joined),
+		cmocka_unit_test(a_mirror_that_was_left_behind_does_not_count),
 		cmocka_unit_test(a_mirror_that_is_removed_meanwhile_is_not_made_anew),
 	};
 

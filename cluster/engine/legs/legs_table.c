@@ -10,8 +10,9 @@
 #include "common/memory.h"
 #include "common/planted.h"
 
-#define FIND_AGAIN_MS 5000
-#define GO_ON_MS      100 /* for what was said to come back */
+#define FIND_AGAIN_MS   5000
+#define CHANGE_AGAIN_MS 5000 /* seldom, for the table may be gone, and only its end was not heard */
+#define GO_ON_MS        100  /* for what was said to come back */
 
 /* All nodes have changed to yet other legs since it was loaded. */
 static bool is_outdated(const struct engine *engine, const struct legs_watch *watch)
@@ -289,6 +290,18 @@ static void tell_refused(const struct engine *engine, const struct legs_watch *w
 		instance->gets_other_legs = legs_are_outdated(engine, watch->uuid, &instance->args);
 }
 
+/* Others change tables too, so a helper may have found nothing to do. All nodes would wait for this one. */
+static void change_what_stays_outdated(struct engine *engine, struct legs_watch *watch)
+{
+	const struct locallog *log = locallog_find(engine, watch->uuid);
+
+	if (watch->ready_id || watch->change_wanted || !log || !log->active ||
+	    !legs_are_outdated(engine, watch->uuid, &log->active->args))
+		return;
+	watch->change_wanted = true;
+	watch->change_ms = engine->now_ms + CHANGE_AGAIN_MS;
+}
+
 void legs_follow_table(struct engine *engine, struct legs_watch *watch)
 {
 	const struct legs_record *record = legs_find_record(engine, watch->uuid);
@@ -304,6 +317,7 @@ void legs_follow_table(struct engine *engine, struct legs_watch *watch)
 		watch->renew = false;
 		watch->change_wanted = true;
 	}
+	change_what_stays_outdated(engine, watch);
 	if (watch->ready_id)
 		say_devices_given_up(engine, watch);
 	find_whether_live(engine, watch);

@@ -203,6 +203,17 @@ static bool clear_up_removed(const struct legs_request *request, const struct le
 	return true;
 }
 
+/* After a reload by somebody else, the mirror that was below has the right legs still, but nobody uses it. */
+static int find_in_use(const struct legs_request *request, struct legs_mirror *mirror)
+{
+	int error = legs_child_find(request, mirror);
+
+	if (error || !legs_child_remove_abandoned(mirror->name))
+		return error;
+	legs_kept_set_changing(request->uuid, false);
+	return legs_child_find(request, mirror);
+}
+
 static int change(const struct legs_request *request, struct legs_mirror *mirror,
 		  uint32_t *ready_id)
 {
@@ -210,7 +221,7 @@ static int change(const struct legs_request *request, struct legs_mirror *mirror
 
 	/* Whoever held the lock may have changed it. */
 	if (!error)
-		error = legs_child_find(request, mirror);
+		error = find_in_use(request, mirror);
 	if (!error && is_in_place(request, mirror)) {
 		legs_kept_set_changing(request->uuid, false);
 		return 0;
@@ -232,7 +243,7 @@ int legs_child_change(const struct legs_request *request)
 {
 	struct legs_mirror mirror;
 	uint32_t ready_id = 0;
-	int error = legs_child_find(request, &mirror);
+	int error = find_in_use(request, &mirror);
 
 	/* What began and came to nothing is not to be taken for a change that is under way. */
 	if (!error && (!is_in_place(request, &mirror) || legs_kept_is_changing(request->uuid)))
