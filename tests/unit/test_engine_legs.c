@@ -1014,6 +1014,27 @@ static void a_table_that_stays_outdated_is_changed_again(void **state)
 	finish();
 }
 
+/* Say by a table that somebody has loaded, and forgotten. */
+static void a_device_that_stays_busy_is_reported_once(void **state)
+{
+	const char *told;
+
+	(void)state;
+	start(DISK);
+	lab.busy = true;
+	fail_leg(1, 1);
+	wait_ms(2000);
+	assert_null(strstr(harness_node(lab.harness, 2)->reports, "dmsetup clear"));
+	wait_ms(20000);
+	told = strstr(harness_node(lab.harness, 2)->reports, "dmsetup clear");
+	assert_non_null(told);
+	assert_null(strstr(told + 1, "dmsetup clear"));
+	lab.busy = false;
+	wait_ms(2000);
+	assert_all_have(1, 0, false);
+	finish();
+}
+
 static void legs_are_kept_while_an_unheard_kernel_has_them(void **state)
 {
 	(void)state;
@@ -2853,6 +2874,7 @@ int main(void)
 		cmocka_unit_test(a_kernel_that_no_daemon_has_heard_is_waited_for),
 		cmocka_unit_test(mirrors_that_were_resumed_by_hand_are_changed_again),
 		cmocka_unit_test(a_table_that_stays_outdated_is_changed_again),
+		cmocka_unit_test(a_device_that_stays_busy_is_reported_once),
 		cmocka_unit_test(legs_are_kept_while_an_unheard_kernel_has_them),
 		cmocka_unit_test(a_suspended_node_whose_daemon_dies_is_waited_for),
 		cmocka_unit_test(it_is_not_waited_for_when_it_leaves_the_cluster),

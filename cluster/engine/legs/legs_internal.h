@@ -93,7 +93,8 @@ struct legs_watch {
 	bool change_wanted; /* it may have other legs than the record says */
 	bool changing;      /* the helper is about it */
 	bool was_changing; /* that was begun before, say by an earlier daemon, and is not done yet */
-	uint64_t change_ms; /* not before that */
+	uint64_t change_ms;  /* not before that */
+	uint32_t busy_tries; /* in a row, at which somebody else was about the device */
 	uint32_t
 		ready_id; /* the device is suspended, with a table of this number loaded; 0: it is not */
 	uint64_t give_up_ms;   /* when to say next that its devices are given up */

@@ -14,6 +14,9 @@
 #define CHANGE_AGAIN_MS 5000 /* seldom, for the table may be gone, and only its end was not heard */
 #define GO_ON_MS        100  /* for what was said to come back */
 
+/* Tries in a row that find the device busy. Whoever reloads it has finished sooner. */
+#define BUSY_TRIES 5
+
 /* All nodes have changed to yet other legs since it was loaded. */
 static bool is_outdated(const struct engine *engine, const struct legs_watch *watch)
 {
@@ -347,6 +350,12 @@ void legs_changed(struct engine *engine, const char *uuid, int result, uint32_t 
 	watch->goes_on = watch->goes_on && !watch->ready_id && result != -ENOENT;
 	if (result == 0 || result == -ENOENT)
 		watch->was_changing = false;
+	watch->busy_tries = result == -EBUSY ? watch->busy_tries + 1 : 0;
+	if (watch->busy_tries == BUSY_TRIES)
+		node_report(engine, REPORT_WARNING,
+			    "%s: its table cannot be changed, because the mirror was suspended by "
+			    "hand or a table was loaded: run 'dmsetup resume', or 'dmsetup clear'",
+			    node_log_name(uuid));
 	if (result < 0 && result != -ENOENT) {
 		watch->change_wanted = true;
 		watch->change_ms = engine->now_ms + LEGS_AGAIN_MS;

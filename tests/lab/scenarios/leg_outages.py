@@ -241,6 +241,26 @@ def different_legs_fail_on_different_nodes(lab: Lab, rounds: int) -> None:
     finish(lab, mirror)
 
 
+@scenario(tags=TAGS, modules=MODULES, timeout=180)
+def leg_fails_beside_a_forgotten_table(lab: Lab) -> None:
+    """Somebody has loaded one and never resumed: writes wait, status and journal say where and why, and then all go on."""
+    prepare(lab)
+    mirror = create(lab)
+    node = lab[2]
+    node.dm_reload(mirror.name, node.clogctl(*mirror.table_words(node)).strip())
+    loads = start_loads(lab.nodes, mirror.path)
+    await_more_writes(loads, 10)
+    fail_disk(lab, LEGS[1])
+    wait_until(lambda: "'dmsetup clear'" in node.clogd_log(), "its journal says what to do", 60)
+    assert re.search(rf"writes (wait|have waited) for node {node.ident}\b", lab[1].clogctl_run("status").out)
+    node.run(f"dmsetup clear {mirror.name}")
+    await_more_writes(loads, 4 * DEPTH)
+    mend_disk(lab, LEGS[1])
+    take_back(mirror, lab[1], 2)
+    stop_loads(loads)
+    finish(lab, mirror)
+
+
 def says_that_writes_wait(node: Node) -> bool:
     """To people, and to a monitoring system."""
     return all(told.status == status and NO_LEG in told.out

@@ -54,12 +54,6 @@ def exit_statuses_of_clogd(lab: Lab) -> None:
     node.run("modprobe -a cn dm-log-userspace && echo /sbin/modprobe >/proc/sys/kernel/modprobe")
 
 
-def said_by(node: Node) -> str:
-    """What its daemon has logged since it serves the kernel."""
-    log = pathlib.Path(node.logs["clogd"]).read_text(encoding="utf-8", errors="replace")
-    return log.rsplit("serving the kernel", 1)[1]
-
-
 @scenario(tags=TAGS)
 def signals_of_clogd(lab: Lab) -> None:
     """TERM and INT end it with what is marked let go of, without quorum at once. USR1 dumps; HUP does nothing."""
@@ -84,7 +78,7 @@ def signals_of_clogd(lab: Lab) -> None:
     node.fio(mirror.path, rw="randwrite", runtime=1)
     lab.partition([1], [2, 3])
     wait_until(lambda: mirror.status(node)["state"] == "frozen", "it is frozen")
-    assert node.kill_clogd(SIGTERM).status == FINE and LATE not in said_by(node), said_by(node)
+    assert node.kill_clogd(SIGTERM).status == FINE and LATE not in node.clogd_log(), node.clogd_log()
     lab.heal()
     lab.wait_quorate()
     node.start_clogd()
@@ -106,9 +100,9 @@ def clogd_ends_though_its_log_device_hangs(lab: Lab) -> None:
         gate.close()
         writer.clogd_signalled = True
         writer.clogd.kill(SIGTERM)
-        wait_until(lambda: "stopping" in said_by(writer), "it to hear the first signal")
+        wait_until(lambda: "stopping" in writer.clogd_log(), "it to hear the first signal")
         ended = writer.kill_clogd(SIGTERM) if urged else writer.clogd.wait()
-        assert ended.status == FINE and (LATE in said_by(writer)) is not urged, said_by(writer)
+        assert ended.status == FINE and (LATE in writer.clogd_log()) is not urged, writer.clogd_log()
         gate.open()
         writer.start_clogd("--hold 60000")
         wait_until(lambda: mirror.status(writer)["state"] == "active", "its kernel")

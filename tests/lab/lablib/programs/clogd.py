@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """clogd and clogctl on a node."""
 import json
+import pathlib
 import time
 
 from ..host.channel import SIGKILL, Handle, Result
@@ -63,6 +64,11 @@ class Clogd:
         elif self.is_up and self.clogd is not None and not self.clogd_signalled:
             raise AssertionError(f"{self.name}: clogd ended by itself with status {self.clogd.poll().status}")
         self.clogd = None
+
+    def clogd_log(self) -> str:
+        """What its daemon has logged since it serves the kernel."""
+        log = pathlib.Path(self.logs["clogd"]).read_text(encoding="utf-8", errors="replace")
+        return log.rsplit("serving the kernel", 1)[1]
 
     def clogctl_run(self, *words: str, timeout: float = 30) -> Result:
         return self.run(" ".join([self.lab.binary("clogctl"), *words]), timeout, check=False)
