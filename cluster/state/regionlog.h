@@ -93,10 +93,11 @@ bool regionlog_any_attached(const struct regionlog *log);
 /* May the kernel of that node be writing to the mirror? */
 bool regionlog_may_write(const struct regionlog_node *entry);
 /*
- * Does a node other than this one (0: any node) keep the devices it has? It does
- * while its kernel may be writing to them, and while it is suspended without
- * another table loaded.
+ * Does that node keep the devices it has? It does while its kernel may be writing
+ * to them, and while it is suspended without another table loaded.
  */
+bool regionlog_has_its_devices(const struct regionlog_node *entry);
+/* That is so of a node other than this one (0: of any node). */
 bool regionlog_others_have_devices(const struct regionlog *log, uint32_t node);
 /* No node has a part in the log. */
 bool regionlog_is_unused(const struct regionlog *log);

@@ -88,7 +88,7 @@ static enum attach_result attach_first(struct regionlog *log, const struct regio
 }
 
 /* A lost node may be writing to them, one that is suspended will. */
-static bool has_its_devices(const struct regionlog_node *entry)
+bool regionlog_has_its_devices(const struct regionlog_node *entry)
 {
 	return regionlog_may_write(entry) || (entry->holds && !entry->replaces);
 }
@@ -96,7 +96,7 @@ static bool has_its_devices(const struct regionlog_node *entry)
 bool regionlog_others_have_devices(const struct regionlog *log, uint32_t node)
 {
 	for (size_t i = 0; i < log->node_count; i++)
-		if (log->nodes[i].node != node && has_its_devices(&log->nodes[i]))
+		if (log->nodes[i].node != node && regionlog_has_its_devices(&log->nodes[i]))
 			return true;
 	return false;
 }

@@ -1035,6 +1035,17 @@ static void a_device_that_stays_busy_is_reported_once(void **state)
 	finish();
 }
 
+static void the_status_names_only_the_node_that_all_wait_for(void **state)
+{
+	(void)state;
+	start(DISK);
+	lab.unchanged = 3;
+	fail_leg(1, 1);
+	for (uint32_t node = 1; node <= NODES; node++)
+		assert_int_equal(harness_log(lab.harness, node).changing_count, 1);
+	finish();
+}
+
 static void legs_are_kept_while_an_unheard_kernel_has_them(void **state)
 {
 	(void)state;
@@ -2875,6 +2886,7 @@ int main(void)
 		cmocka_unit_test(mirrors_that_were_resumed_by_hand_are_changed_again),
 		cmocka_unit_test(a_table_that_stays_outdated_is_changed_again),
 		cmocka_unit_test(a_device_that_stays_busy_is_reported_once),
+		cmocka_unit_test(the_status_names_only_the_node_that_all_wait_for),
 		cmocka_unit_test(legs_are_kept_while_an_unheard_kernel_has_them),
 		cmocka_unit_test(a_suspended_node_whose_daemon_dies_is_waited_for),
 		cmocka_unit_test(it_is_not_waited_for_when_it_leaves_the_cluster),

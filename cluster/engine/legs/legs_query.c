@@ -477,9 +477,15 @@ size_t legs_changing(const struct engine *engine, const char *uuid, uint32_t nod
 	}
 	/* The first node that uses the new legs does so when all others have let go of the old ones. */
 	begun = state->devices_id == record->entry.layout.devices_id;
+	for (size_t i = 0; !begun && i < state->node_count && count < VIEW_NODES_MAX; i++)
+		if (regionlog_has_its_devices(&state->nodes[i]))
+			nodes[count++] = state->nodes[i].node;
+	if (count > 0)
+		return count;
+	/* None is in the way: these have still to resume. */
 	for (size_t i = 0; i < state->node_count && count < VIEW_NODES_MAX; i++) {
 		const struct regionlog_node *node = &state->nodes[i];
-		bool is_behind = begun ? node->replaces : node->holds || regionlog_may_write(node);
+		bool is_behind = begun ? node->replaces : node->holds;
 
 		if (is_behind ||
 		    (node->node == engine->settings.node && is_changing_here(engine, uuid)))
