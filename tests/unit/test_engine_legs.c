@@ -18,6 +18,7 @@
 #define CONFIGURED 5
 #define LEGS       2
 #define MISSED     9 /* a region that is written while a leg fails */
+#define LOG_FAILS  (1U << LEGS_LOG_PLACE)
 
 static const char DISK[] = "clustered-disk " HARNESS_DEVICE;
 static const char *const types[] = {"clustered-core", DISK};
@@ -246,6 +247,11 @@ static void run_job(const struct job *job)
 	}
 	if (job->call == CHANGE && lab.busy) {
 		engine_legs_changed(engine, lab.harness->now_ms, HARNESS_UUID, -EBUSY, 0);
+		return;
+	}
+	if (job->call == CHANGE && (machine->failing & LOG_FAILS) && job->has_layout &&
+	    !job->layout.log_in_memory) {
+		engine_legs_changed(engine, lab.harness->now_ms, HARNESS_UUID, -EINVAL, 0);
 		return;
 	}
 	if (job->call == LOOK) {
@@ -1043,6 +1049,45 @@ static void the_status_names_only_the_node_that_all_wait_for(void **state)
 	fail_leg(1, 1);
 	for (uint32_t node = 1; node <= NODES; node++)
 		assert_int_equal(harness_log(lab.harness, node).changing_count, 1);
+	finish();
+}
+
+/*
+ * Node 3 loses its path to the array that has a leg and the log device. The log's writer has no error, but that node can load
+ * no table that has the device.
+ */
+static void a_node_that_cannot_read_the_log_device_follows_without_it(void **state)
+{
+	(void)state;
+	for (int fails_later = 0; fails_later < 2; fails_later++) {
+		start(DISK);
+		lab.machines[3].failing = fails_later ? 0 : LOG_FAILS;
+		lab.busy = fails_later;
+		fail_leg(1, 3);
+		lab.machines[3].failing |= LOG_FAILS;
+		lab.busy = false;
+		wait_ms(fails_later ? 1500 : 0);
+		assert_all_have(1, 0, false);
+		assert_true(lab.machines[1].layout.log_in_memory);
+		assert_int_equal(lab.machines[3].changes, 1);
+		finish();
+	}
+}
+
+/* While no table has to be loaded, the others write it for that node. */
+static void else_the_log_stays_on_its_device(void **state)
+{
+	(void)state;
+	start(DISK);
+	lab.machines[3].failing = LOG_FAILS;
+	engine_leg_failed(harness_node(lab.harness, 3)->engine, lab.harness->now_ms, HARNESS_UUID);
+	wait_ms(10000);
+	assert_int_equal(lab.machines[1].changes, 0);
+	lab.machines[3].failing = 0;
+	wait_ms(10000);
+	fail_leg(1, 1);
+	assert_all_have(1, 0, false);
+	assert_false(lab.machines[1].layout.log_in_memory);
 	finish();
 }
 
@@ -2887,6 +2932,8 @@ int main(void)
 		cmocka_unit_test(a_table_that_stays_outdated_is_changed_again),
 		cmocka_unit_test(a_device_that_stays_busy_is_reported_once),
 		cmocka_unit_test(the_status_names_only_the_node_that_all_wait_for),
+		cmocka_unit_test(a_node_that_cannot_read_the_log_device_follows_without_it),
+		cmocka_unit_test(else_the_log_stays_on_its_device),
 		cmocka_unit_test(legs_are_kept_while_an_unheard_kernel_has_them),
 		cmocka_unit_test(a_suspended_node_whose_daemon_dies_is_waited_for),
 		cmocka_unit_test(it_is_not_waited_for_when_it_leaves_the_cluster),

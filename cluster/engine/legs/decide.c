@@ -231,12 +231,14 @@ static bool all_can_keep(const struct legs_question *question)
  * Back only when nothing is out of sync: the device is written anew, and a table that begins to use it begins with what
  * it says.
  */
-static enum legs_reason follow_log(const struct legs_question *question, struct legs_layout *next)
+static enum legs_reason follow_log(const struct legs_question *question, bool loads_tables,
+				   struct legs_layout *next)
 {
+	bool failed = question->log_failed || (loads_tables && question->log_is_unreachable);
 	bool back = next->log_in_memory && question->in_sync &&
 		    works_everywhere(question, LEGS_LOG_PLACE);
 
-	if (!back && (next->log_in_memory || !question->log_failed))
+	if (!back && (next->log_in_memory || !failed))
 		return LEGS_STAY;
 	next->log_in_memory = !back;
 	return back ? LEGS_LOG_BACK : LEGS_LOG_DROP;
@@ -253,14 +255,16 @@ static enum legs_reason next_step(const struct legs_question *question,
 {
 	enum legs_reason log;
 	enum legs_reason back;
+	bool drops_leg;
 
 	if (!drop_failing(question, layout, next))
 		return LEGS_NONE_WORKS;
-	log = follow_log(question, next);
+	drops_leg = next->count < layout->count || next->places[0] != layout->places[0];
+	log = follow_log(question, drops_leg || question->is_changing, next);
 	if ((next->places[0] != layout->places[0] || log == LEGS_LOG_DROP) &&
 	    !all_can_keep(question))
 		return LEGS_CANNOT_REMEMBER;
-	if (next->count < layout->count || next->places[0] != layout->places[0])
+	if (drops_leg)
 		return LEGS_DROP;
 	if (log != LEGS_STAY)
 		return log;

@@ -18,6 +18,7 @@ struct views {
 	size_t count;
 	bool complete;      /* of each attached node, and none older than the alarm */
 	uint8_t configured; /* legs and spares that the tables of all these nodes have */
+	bool lacks_log;     /* one of them has said that the log device fails there */
 };
 
 /* A node that has not spoken yet is taken to reach what is in use, and nothing else. None reaches a spare that its table lacks. */
@@ -39,6 +40,8 @@ static void collect_views(const struct engine *engine, const struct legs_watch *
 			if (watch->heard[j].view.node == node) {
 				view = watch->heard[j].view;
 				configured = watch->heard[j].configured;
+				if (view.failing & (1U << LEGS_LOG_PLACE))
+					views->lacks_log = true;
 				view.failing |= LEGS_PLACES(unknown) >> configured << configured;
 				heard = watch->alarm_ms == LEGS_NEVER ||
 					watch->heard[j].heard_ms >= watch->alarm_ms;
@@ -216,6 +219,8 @@ void legs_propose(struct engine *engine, struct legs_watch *watch)
 		.lost_ms = lost_for_ms(engine, watch, record),
 		.copy_ms = copy_takes_ms(engine, watch, state),
 		.log_failed = state->failed,
+		.log_is_unreachable = views.lacks_log,
+		.is_changing = record && record->entry.layout.devices_id != state->devices_id,
 		.daemon_is_missing = is_daemon_missing(engine, watch, state),
 		.views = views.list,
 		.view_count = views.count,

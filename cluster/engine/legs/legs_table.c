@@ -362,8 +362,9 @@ void legs_changed(struct engine *engine, const char *uuid, int result, uint32_t 
 		if (result != -EBUSY)
 			node_report(engine, REPORT_ERROR, "%s: its table cannot be changed: %s",
 				    node_log_name(uuid), strerror(-result));
-	} else if (result == 0) {
-		legs_look_at(engine, watch, engine->now_ms);
 	}
+	/* Also after a failure, which may be that of a disk that the table has. */
+	if (result != -EBUSY && result != -ENOENT)
+		legs_look_at(engine, watch, engine->now_ms);
 	legs_wake(engine);
 }

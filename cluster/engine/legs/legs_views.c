@@ -156,7 +156,7 @@ void legs_seen(struct engine *engine, const char *uuid, int result, const struct
 		if (legs_can_agree(engine) &&
 		    (watch->asked || !has_said(engine, watch, sight, failing)))
 			say_view(engine, watch, sight, failing);
-		if (LEGS_PLACES(failing) ||
+		if ((failing & ~LEGS_CANNOT_KEEP) ||
 		    (record && (legs_any_missing(record) || record->entry.layout.log_in_memory)))
 			legs_look_at(engine, watch, engine->now_ms + ENGINE_LOOK_AT_LEGS_MS);
 	}

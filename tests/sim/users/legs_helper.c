@@ -9,6 +9,7 @@
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
+#include "tests/sim/shared/disk.h"
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/users/admin_internal.h"
 #include "tests/sim/world.h"
@@ -75,6 +76,7 @@ static void run_look(void *context)
 	const struct command *command = context;
 	const struct mapped_device *device;
 	const struct legs *legs = &command->mirror->legs;
+	const struct disk *disk;
 	struct legs_sight sight = {.configured = (uint8_t)(legs->count + legs->spares),
 				   .spares = (uint8_t)legs->spares};
 
@@ -89,6 +91,9 @@ static void run_look(void *context)
 	for (uint32_t leg = 0; leg < sight.configured; leg++)
 		if (legs->broken[command->node->id][leg])
 			sight.failing |= (uint16_t)(1U << leg);
+	disk = command->mirror->log_disk;
+	if (disk && (disk->bad[command->node->id] || disk->bad_open[command->node->id]))
+		sight.failing |= 1U << LEGS_LOG_PLACE;
 	sight.errors = read_errors(device->live);
 	sight.table_id = device->live->devices_id;
 	sight.is_changing = device->has_new_legs;
