@@ -1074,8 +1074,23 @@ static void a_node_that_cannot_read_the_log_device_follows_without_it(void **sta
 	}
 }
 
+static void a_log_in_memory_is_not_called_a_device_that_works(void **state)
+{
+	(void)state;
+	start(DISK);
+	wait_ms(10000);
+	harness_device(lab.harness, HARNESS_DEVICE)->fails = true;
+	assert_int_equal(
+		harness_ask_region(lab.harness, 2, ULOG_FLUSH, lab.machines[2].luid, 8)->error,
+		-EIO);
+	wait_ms(3000);
+	assert_true(lab.machines[1].layout.log_in_memory);
+	assert_null(strstr(harness_node(lab.harness, 1)->reports, "works again"));
+	finish();
+}
+
 /* While no table has to be loaded, the others write it for that node. */
-static void else_the_log_stays_on_its_device(void **state)
+static void the_log_stays_on_a_device_that_one_node_cannot_read(void **state)
 {
 	(void)state;
 	start(DISK);
@@ -2933,7 +2948,8 @@ int main(void)
 		cmocka_unit_test(a_device_that_stays_busy_is_reported_once),
 		cmocka_unit_test(the_status_names_only_the_node_that_all_wait_for),
 		cmocka_unit_test(a_node_that_cannot_read_the_log_device_follows_without_it),
-		cmocka_unit_test(else_the_log_stays_on_its_device),
+		cmocka_unit_test(a_log_in_memory_is_not_called_a_device_that_works),
+		cmocka_unit_test(the_log_stays_on_a_device_that_one_node_cannot_read),
 		cmocka_unit_test(legs_are_kept_while_an_unheard_kernel_has_them),
 		cmocka_unit_test(a_suspended_node_whose_daemon_dies_is_waited_for),
 		cmocka_unit_test(it_is_not_waited_for_when_it_leaves_the_cluster),

@@ -79,7 +79,7 @@ void logfailure_follow(struct engine *engine, struct locallog *log)
 			    "%s: log device failed: reload its table; writes may wait until then",
 			    node_log_name(log->uuid));
 		logfailure_answer_unheld(engine, log);
-	} else {
+	} else if (state->type == LOG_TYPE_DISK) {
 		node_report(engine, REPORT_NOTICE, "%s: log device works again",
 			    node_log_name(log->uuid));
 	}
