@@ -110,6 +110,9 @@ def log_device_that_missed_writes_is_not_trusted(lab: Lab, rounds: int) -> None:
     mirror = create(lab, logdev=LOG_DEVICE)
     for turn in range(rounds):
         wait_until(lambda: mirror.status(lab[1])["dirty"] == 0, "nothing is marked")
+        regions = mirror.status(lab[1])["regions"]
+        # Nothing waits for clean bits, so they are written up to a second later.
+        wait_until(lambda count=regions: len(lab.read_log().clean) == count, "the log device says so")
         fail_disk(lab, "log")
         stripes = stripes_for(lab, mirror.path, STRIPE_MB, first_number=10 * turn)
         lab.each(lambda node: stripes[node.ident].write(node))
@@ -120,7 +123,6 @@ def log_device_that_missed_writes_is_not_trusted(lab: Lab, rounds: int) -> None:
         mirror.create()
         verify_on_another_node(lab, stripes)
         wait_well(mirror)
-        regions = mirror.status(lab[1])["regions"]
         assert copied(mirror) >= regions, f"only {copied(mirror)} of {regions} regions were copied"
         verify_on_another_node(lab, stripes)
     finish(lab, mirror)
