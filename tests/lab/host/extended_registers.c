@@ -10,8 +10,6 @@
  *
  * Unchanged: the host takes them through memory that it maps and unmaps each time, and restores all of them then.
  * What is as it was read, with no run in between, is not written.
- *
- * Build: cc -O2 -shared -fPIC -o extended_registers.so extended_registers.c
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>

@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The lab itself, without clogd: what every other scenario relies on."""
+import signal
 import time
 
 from lablib.cluster import Lab
 from lablib.host.errors import CommandFailed, LabTimeout, NodeDown
 from lablib.host.patience import deadline
+from lablib.host.signals import losing
 from lablib.scenario import scenario
 
 TAGS = ("selftest",)
@@ -47,6 +49,18 @@ def commands_run_side_by_side(lab: Lab) -> None:
     assert node.run(f"echo {text}").out == text + "\n"
     assert len(node.run("head -c 1000000 /dev/zero | tr '\\0' y").out) == 1000000
     assert raises(LabTimeout, lambda: node.run("sleep 60", timeout=0.2))
+
+
+@scenario(nodes=1, tags=TAGS, variants={"timer": {"lost": signal.SIGALRM}, "io": {"lost": signal.SIGIO}})
+def node_outlives_a_lost_interrupt(lab: Lab, lost: signal.Signals) -> None:
+    """A command that depends on an interrupt ends although the kernel has lost it (host/lost_signals.c)."""
+    node = lab[1]
+    assert node.kernel.process
+    with losing(node.kernel.process.pid, lost) as taken:
+        sleeper = node.start("sleep 0.2")
+        time.sleep(1.5)
+    assert taken
+    sleeper.wait(10)
 
 
 @scenario(tags=TAGS)

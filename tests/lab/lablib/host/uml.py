@@ -15,8 +15,7 @@ PACKAGED_KERNEL = "/usr/bin/linux.uml"
 # A built source tree, whose kernel the nodes run instead.
 KERNEL_TREE = os.environ.get("CLOGD_LAB_KERNEL", "")
 KERNEL = os.path.join(KERNEL_TREE, "linux") if KERNEL_TREE else PACKAGED_KERNEL
-# A slow kernel may drop a timer's signal (unblock_signals() in arch/um/os-Linux/signal.c). Its clock then stops for good,
-# unless the timer is periodic.
+# A slow kernel loses signals more often (host/lost_signals.c); a periodic timer makes up for one at the next tick.
 KERNEL_WORDS = ["nohz=off", "highres=off"] if KERNEL_TREE else []
 MODULE_TREES = "/usr/lib/uml/modules"
 BOOT_TIMEOUT_S = 600     # a whole Debian takes two minutes where a system call is dear
@@ -38,12 +37,12 @@ def prepare_modules() -> None:
             subprocess.run(["depmod", version], check=True)
 
 
-def build_extended_registers(rundir: RunDir) -> str:
-    """What lets the kernel run on any processor, and sooner; built once a run."""
-    library = rundir.file("extended_registers.so")
+def build_preloaded(rundir: RunDir) -> str:
+    """What lets the kernel run on any processor, sooner, and without hanging; built once a run."""
+    library = rundir.file("preloaded.so")
     if not os.path.exists(library):
-        source = os.path.join(LAB_FILES, "host", "extended_registers.c")
-        subprocess.run(["cc", "-O2", "-shared", "-fPIC", "-o", library, source], check=True)
+        sources = [os.path.join(LAB_FILES, "host", name) for name in ("extended_registers.c", "lost_signals.c")]
+        subprocess.run(["cc", "-O2", "-shared", "-fPIC", "-o", library, *sources], check=True)
     return library
 
 
@@ -95,7 +94,7 @@ class Kernel:
             words + self.arguments, stdin=subprocess.DEVNULL, stdout=console, stderr=console,
             start_new_session=True, pass_fds=[line] + [log.fileno() for log in log_files],
             env={"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "TMPDIR": self.rundir.images,
-                 "LD_PRELOAD": build_extended_registers(self.rundir)})
+                 "LD_PRELOAD": build_preloaded(self.rundir)})
         self.reaper.add_group(self.process.pid)
         self.channel.start()
         for opened in [console, *log_files]:
