@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A node of the lab: what scenarios work with."""
+import contextlib
+
 from .host.channel import Handle, Result
 from .host.errors import LabError, NodeDown
 from .host.network import address
@@ -16,6 +18,7 @@ from .programs.pacemaker import Pacemaker
 STATE_COMMANDS = ("dmsetup table", "timeout 20 dmsetup status", "dmsetup info -c",
                   "timeout 20 corosync-quorumtool -s -i", "ps -eLo pid,tid,stat,wchan:32,args",
                   "grep -sH . /sys/block/dm-*/inflight /sys/block/dm-*/stat", "dmesg | tail -n 200")
+LOG_LINES = 10      # of the daemon's log, among the last words
 CLEAN_TIMEOUT_S = 20
 CLEAN_COMMAND = """
 pkill -KILL -x fio
@@ -113,6 +116,14 @@ class Node(Corosync, Clogd, DeviceMapper, Gfs2, Lvm, Pacemaker):
         except LabError:
             self.power_off()
         self.check_clogd()
+
+    def last_words(self) -> list[str]:
+        """What still runs, and how the daemon's log ends: where only the output is kept, it has to explain a failure."""
+        running = list(self.kernel.channel.handles.values()) if self.kernel.channel else []
+        lines = [f"still running: {' '.join(handle.command.split())}" for handle in running if handle is not self.clogd]
+        with contextlib.suppress(FileNotFoundError), open(self.logs["clogd"], encoding="utf-8", errors="replace") as log:
+            lines += log.read().splitlines()[-LOG_LINES:]
+        return [f"{self.name}: {line}" for line in lines]
 
     def save_state(self, path: str) -> None:
         """For whoever looks into a failure. Never raises for what the node does."""

@@ -18,8 +18,6 @@ from .host.rundir import RunDir
 from .programs.debian import tree
 from .scenario import DEFAULT_NODES, Needs, Scenario, make_needs
 
-LOG_LINES = 12      # that are printed of each daemon's log when a scenario fails
-
 
 class Runner:
     def __init__(self, rundir: RunDir, build: str, nodes: int = DEFAULT_NODES,
@@ -87,10 +85,11 @@ class Runner:
         except Exception as error:
             self.failed += 1
             taken_s = time.monotonic() - started
+            last_words = [line for node in self.lab.nodes for line in node.last_words()] if self.lab else []
             place = self._save_failure(number, scenario)
             reason = (str(error) or type(error).__name__).partition("\n")[0]
             print(f"FAIL {number}  {scenario.name} ({taken_s:.1f} s) {place}: {reason}", flush=True)
-            print_logs(place)
+            print("".join(f"     {line[:200]}\n" for line in last_words), end="", flush=True)
         else:
             self.passed += 1
             print(f"ok {number}  {scenario.name} ({time.monotonic() - started:.1f} s, "
@@ -127,15 +126,6 @@ class Runner:
                 if name.endswith(".log") or name.startswith("core."):
                     os.rename(self.rundir.file(name), os.path.join(place, name))
         return place
-
-
-def print_logs(place: str) -> None:
-    """How the daemons' logs end: where only the output is kept, it has to explain the failure."""
-    for name in sorted(os.listdir(place)):
-        if name.endswith(".clogd.log"):
-            with open(os.path.join(place, name), encoding="utf-8", errors="replace") as file:
-                for line in file.readlines()[-LOG_LINES:]:
-                    print(f"     {name.partition('.')[0]}: {line.rstrip()[:200]}", flush=True)
 
 
 @contextlib.contextmanager
