@@ -99,7 +99,11 @@ static const char *state_reason(const struct engine *engine, const struct locall
 			       ? refusal_reason(locallog_refused_table(log)->refused)
 			       : "";
 	if (strcmp(name, "failed") == 0)
-		return "the log device cannot be written; reload the table with a working one";
+		return legs_are_handled(engine, uuid_of(log, state))
+			       ? "the log device cannot be written; clogd is moving the log to "
+				 "memory"
+			       : "the log device cannot be written; reload the table with a "
+				 "working one";
 	if (strcmp(name, "refused") == 0 && outdated)
 		return outdated;
 	if (strcmp(name, "refused") == 0)

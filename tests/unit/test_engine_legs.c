@@ -65,8 +65,6 @@ static struct {
 
 /* Of all tables; a test that changes it sets it back. */
 static unsigned int region_sectors = 1024;
-/* The first daemons, too, can ask whether a device is live; the same. */
-static bool finds_live;
 
 static void queue(struct harness_node *node, enum call call, uint32_t configured_id,
 		  const struct legs_layout *layout, uint16_t held)
@@ -249,8 +247,8 @@ static void run_job(const struct job *job)
 		engine_legs_changed(engine, lab.harness->now_ms, HARNESS_UUID, -EBUSY, 0);
 		return;
 	}
-	if (job->call == CHANGE && (machine->failing & LOG_FAILS) && job->has_layout &&
-	    !job->layout.log_in_memory) {
+	if (job->call == CHANGE && (machine->failing & LOG_FAILS) &&
+	    !(job->has_layout ? job->layout : machine->layout).log_in_memory) {
 		engine_legs_changed(engine, lab.harness->now_ms, HARNESS_UUID, -EINVAL, 0);
 		return;
 	}
@@ -317,7 +315,8 @@ static void wait_ms(uint64_t ms)
 	}
 }
 
-static void start_copy(const char *type, uint32_t table_id)
+static void start_with_ports(const char *type, uint32_t table_id,
+			     void (*add)(struct engine_ports *ports))
 {
 	char text[128];
 
@@ -325,7 +324,7 @@ static void start_copy(const char *type, uint32_t table_id)
 	lab.type = type;
 	lab.last = &lab.first;
 	lab.harness = harness_new_stopped(NODES, NULL);
-	lab.harness->add_ports = finds_live ? add_all_ports : add_ports;
+	lab.harness->add_ports = add;
 	for (uint32_t node = 1; node <= NODES; node++)
 		harness_start(lab.harness, node);
 	harness_run(lab.harness);
@@ -340,12 +339,22 @@ static void start_copy(const char *type, uint32_t table_id)
 	settle();
 }
 
-static void start(const char *type)
+static void start_copy(const char *type, uint32_t table_id)
 {
-	start_copy(type, CONFIGURED);
+	start_with_ports(type, table_id, add_ports);
+}
+
+static void end_first_copy(void)
+{
 	harness_recover(lab.harness, 1, lab.machines[1].luid);
 	settle();
 	wait_ms(2000);
+}
+
+static void start(const char *type)
+{
+	start_copy(type, CONFIGURED);
+	end_first_copy();
 }
 
 static void finish(void)
@@ -977,9 +986,8 @@ static void mirrors_that_were_resumed_by_hand_are_changed_again(void **state)
 	struct job late = {.call = CHANGE, .node = 3, .has_layout = true};
 
 	(void)state;
-	finds_live = true;
-	start(DISK);
-	finds_live = false;
+	start_with_ports(DISK, CONFIGURED, add_all_ports);
+	end_first_copy();
 	lab.unchanged = 3;
 	fail_leg(1, 1);
 	assert_true(lab.machines[1].suspended && lab.machines[2].suspended);
@@ -1086,6 +1094,18 @@ static void a_log_in_memory_is_not_called_a_device_that_works(void **state)
 	wait_ms(3000);
 	assert_true(lab.machines[1].layout.log_in_memory);
 	assert_null(strstr(harness_node(lab.harness, 1)->reports, "works again"));
+	finish();
+}
+
+static void no_reload_is_advised_for_a_log_device_that_clogd_gives_up(void **state)
+{
+	(void)state;
+	start(DISK);
+	wait_ms(10000);
+	harness_device(lab.harness, HARNESS_DEVICE)->fails = true;
+	(void)harness_ask_region(lab.harness, 2, ULOG_FLUSH, lab.machines[2].luid, 8);
+	assert_non_null(strstr(harness_log(lab.harness, 1).reason, "to memory"));
+	assert_non_null(strstr(harness_node(lab.harness, 1)->reports, "log device failed: clogd"));
 	finish();
 }
 
@@ -2174,6 +2194,26 @@ static void an_error_that_has_passed_costs_no_leg(void **state)
 	finish();
 }
 
+/* That node cannot load its table again, and its kernel holds writes until it has another one. */
+static void an_error_that_has_passed_holds_no_writes_without_the_log_device(void **state)
+{
+	(void)state;
+	for (int leg_is_missing = 0; leg_is_missing < 2; leg_is_missing++) {
+		start(DISK);
+		if (leg_is_missing)
+			fail_leg(1, 1);
+		lab.machines[3].failing |= LOG_FAILS;
+		lab.machines[3].errors = leg_is_missing ? 1 : 2;
+		engine_leg_failed(harness_node(lab.harness, 3)->engine, lab.harness->now_ms,
+				  HARNESS_UUID);
+		wait_ms(2000);
+		assert_int_equal(lab.machines[3].errors, 0);
+		assert_all_have(LEGS - leg_is_missing, 0, false);
+		assert_true(lab.machines[3].layout.log_in_memory);
+		finish();
+	}
+}
+
 /* The look finds nothing, as with a read that failed. Its kernel may copy from another leg now, so it copies nothing. */
 static void an_error_that_no_look_finds_costs_a_table(void **state)
 {
@@ -2949,6 +2989,7 @@ int main(void)
 		cmocka_unit_test(the_status_names_only_the_node_that_all_wait_for),
 		cmocka_unit_test(a_node_that_cannot_read_the_log_device_follows_without_it),
 		cmocka_unit_test(a_log_in_memory_is_not_called_a_device_that_works),
+		cmocka_unit_test(no_reload_is_advised_for_a_log_device_that_clogd_gives_up),
 		cmocka_unit_test(the_log_stays_on_a_device_that_one_node_cannot_read),
 		cmocka_unit_test(legs_are_kept_while_an_unheard_kernel_has_them),
 		cmocka_unit_test(a_suspended_node_whose_daemon_dies_is_waited_for),
@@ -2990,6 +3031,7 @@ int main(void)
 		cmocka_unit_test(a_log_in_memory_gets_another_device),
 		cmocka_unit_test(writes_that_are_held_after_a_restart_get_another_table),
 		cmocka_unit_test(an_error_that_has_passed_costs_no_leg),
+		cmocka_unit_test(an_error_that_has_passed_holds_no_writes_without_the_log_device),
 		cmocka_unit_test(an_error_that_no_look_finds_costs_a_table),
 		cmocka_unit_test(a_place_that_cannot_be_read_costs_its_region_only),
 		cmocka_unit_test(a_kernel_that_met_such_a_place_writes_only_what_is_copied),

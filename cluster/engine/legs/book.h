@@ -77,9 +77,11 @@ struct legs_record *legs_book_find(const struct legs_book *book, const char *uui
 /* The administrator has other legs now. */
 void legs_book_forget(struct legs_book *book, const char *uuid);
 
-/* Beside the legs, in a view: the log device fails there; what legs are in use cannot be kept over a reboot there. */
-#define LEGS_LOG_PLACE    15
-#define LEGS_CANNOT_KEEP  (1U << 14)
+/* Beside the legs, in a view. */
+#define LEGS_LOG_PLACE   15         /* the log device fails there */
+#define LEGS_CANNOT_KEEP (1U << 14) /* which legs are in use cannot be saved there */
+/* That node has to load a table, and cannot while the log device is in it. Older daemons ignore this. */
+#define LEGS_LOG_BLOCKS   (1U << 13)
 #define LEGS_PLACES(mask) ((mask) & ((1U << LEGS_MAX) - 1))
 
 /*

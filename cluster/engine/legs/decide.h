@@ -31,7 +31,7 @@ struct legs_question {
 	uint64_t lost_ms; /* how long a leg has been missing that nobody took out */
 	uint64_t
 		copy_ms; /* how long it will have taken until that is so again, as far as can be said */
-	bool log_failed;         /* the log device cannot be written */
+	bool log_failed; /* the log device cannot be written, or keeps a node from writing */
 	bool log_is_unreachable; /* some node cannot read it, and so can load no table that has it */
 	bool is_changing;        /* no node has used the present layout yet */
 	/* A node has the mirror and no daemon: after a change, all writes would wait for it. */

@@ -191,6 +191,8 @@ bool legs_are_watched(const struct engine *engine, const char *uuid, const struc
 bool legs_are_switched_on(const struct engine *engine);
 /* Some member does not: nothing is taken out of use, or back. False while that is not known. */
 bool legs_are_left_alone(const struct engine *engine);
+/* The daemons know the disks of that mirror, and take one that fails out of use. */
+bool legs_are_handled(const struct engine *engine, const char *uuid);
 /* Only one leg is in use, so there is nothing to copy to. */
 bool legs_is_only_one(const struct engine *engine, const char *uuid, uint32_t table_id);
 /* There is another leg to copy to, and the table's first leg is known to have all data. */

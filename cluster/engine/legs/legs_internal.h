@@ -142,6 +142,8 @@ void legs_want_change(struct engine *engine, struct legs_watch *watch);
  */
 void legs_undo_ready(struct engine *engine, struct legs_watch *watch);
 void legs_send_news(struct engine *engine, const char *uuid, const struct legs_news *news);
+/* This replaces the record of all daemons, older ones too. Legs that are not in use lack everything from then on. */
+void legs_send_later(struct engine *engine, const char *uuid, const struct legs_entry *entry);
 /* The mirror's tables had that number, or were to have it, since this daemon started. */
 bool legs_had_id(const struct legs_watch *watch, uint32_t devices_id);
 void legs_note_id(struct legs_watch *watch, uint32_t devices_id);
@@ -160,6 +162,8 @@ void legs_tell(struct engine *engine, const struct legs_record *record, bool wit
 /* --- legs_views.c --- */
 /* A bit for each place whose leg the tables of all nodes have. */
 uint16_t legs_in_use(const struct engine *engine, const struct legs_watch *watch);
+/* NULL: that node has not said what fails there. */
+const struct legs_heard *legs_find_heard(const struct legs_watch *watch, uint32_t node);
 /* A node has said what fails there. */
 void legs_hear_view(struct engine *engine, struct legs_watch *watch, uint32_t node,
 		    const struct legs_news *news);

@@ -555,12 +555,10 @@ void legs_lost_track(struct engine *engine)
 static bool has_much_to_say(const struct engine *engine, const struct legs_watch *watch)
 {
 	const struct legs_record *record = legs_find_record(engine, watch->uuid);
+	const struct legs_heard *own = legs_find_heard(watch, engine->settings.node);
 
-	for (size_t i = 0; i < watch->heard_count; i++)
-		if (watch->heard[i].view.node == engine->settings.node &&
-		    watch->heard[i].view.failing)
-			return true;
-	return record && (legs_any_missing(record) || record->entry.layout.log_in_memory);
+	return (own && own->view.failing) ||
+	       (record && (legs_any_missing(record) || record->entry.layout.log_in_memory));
 }
 
 void legs_tell_all(struct engine *engine)

@@ -18,38 +18,42 @@ struct views {
 	size_t count;
 	bool complete;      /* of each attached node, and none older than the alarm */
 	uint8_t configured; /* legs and spares that the tables of all these nodes have */
-	bool lacks_log;     /* one of them has said that the log device fails there */
+	uint16_t said;      /* to fail, by any of them */
 };
 
-/* A node that has not spoken yet is taken to reach what is in use, and nothing else. None reaches a spare that its table lacks. */
+/*
+ * A node that has not spoken yet (`heard` is NULL) is taken to reach what is in use, and nothing else. None reaches a spare
+ * that its table lacks.
+ */
+static void add_view(const struct legs_watch *watch, uint32_t node, const struct legs_heard *heard,
+		     uint16_t unused, struct views *views)
+{
+	struct legs_view view = {.node = node, .failing = unused};
+	uint8_t configured = heard ? heard->configured : 0;
+
+	if (heard) {
+		view = heard->view;
+		views->said |= view.failing;
+		view.failing |= LEGS_PLACES(unused) >> configured << configured;
+	}
+	if (!heard || (watch->alarm_ms != LEGS_NEVER && heard->heard_ms < watch->alarm_ms))
+		views->complete = false;
+	if (configured < views->configured)
+		views->configured = configured;
+	views->list[views->count++] = view;
+}
+
 static void collect_views(const struct engine *engine, const struct legs_watch *watch,
 			  const struct regionlog *state, struct views *views)
 {
-	uint16_t unknown = (uint16_t)~legs_in_use(engine, watch);
+	uint16_t unused = (uint16_t)~legs_in_use(engine, watch);
 
 	*views = (struct views){.complete = true, .configured = LEGS_MAX};
 	for (size_t i = 0; i < state->node_count && views->count < VIEW_NODES_MAX; i++) {
 		uint32_t node = state->nodes[i].node;
-		struct legs_view view = {.node = node, .failing = unknown};
-		uint8_t configured = 0;
-		bool heard = false;
 
-		if (!state->nodes[i].holds || !membership_is_member(engine->membership, node))
-			continue;
-		for (size_t j = 0; j < watch->heard_count; j++)
-			if (watch->heard[j].view.node == node) {
-				view = watch->heard[j].view;
-				configured = watch->heard[j].configured;
-				if (view.failing & (1U << LEGS_LOG_PLACE))
-					views->lacks_log = true;
-				view.failing |= LEGS_PLACES(unknown) >> configured << configured;
-				heard = watch->alarm_ms == LEGS_NEVER ||
-					watch->heard[j].heard_ms >= watch->alarm_ms;
-			}
-		views->complete = views->complete && heard;
-		if (configured < views->configured)
-			views->configured = configured;
-		views->list[views->count++] = view;
+		if (state->nodes[i].holds && membership_is_member(engine->membership, node))
+			add_view(watch, node, legs_find_heard(watch, node), unused, views);
 	}
 }
 
@@ -154,22 +158,18 @@ static uint64_t lost_for_ms(const struct engine *engine, struct legs_watch *watc
 	return watch->lost_ms ? engine->now_ms - watch->lost_ms : 0;
 }
 
-/*
- * All nodes have loaded a table with further spares while a leg is missing. That is told as a later record, which older
- * daemons take too: they must know that a spare lacks everything. So nobody knows any more what the missing leg lacks.
- */
+/* All nodes have loaded a table with further spares while a leg is missing. Older daemons, too, must know that they are empty. */
 static void add_spares(struct engine *engine, const struct legs_watch *watch,
 		       const struct legs_record *record, uint8_t configured)
 {
-	struct legs_news news = {.kind = LEGS_NEWS_KNOWN};
+	struct legs_entry entry;
 
 	if (!record || !legs_lost(&record->entry) || configured <= record->entry.configured ||
 	    watch->configured - watch->spares != legs_wanted(&record->entry))
 		return;
-	news.entry = record->entry;
-	news.entry.epoch++;
-	legs_entry_add_spares(&news.entry, configured - record->entry.configured);
-	legs_send_news(engine, watch->uuid, &news);
+	entry = record->entry;
+	legs_entry_add_spares(&entry, configured - entry.configured);
+	legs_send_later(engine, watch->uuid, &entry);
 }
 
 void legs_propose(struct engine *engine, struct legs_watch *watch)
@@ -218,8 +218,8 @@ void legs_propose(struct engine *engine, struct legs_watch *watch)
 			   (!record || record->entry.layout.devices_id == state->devices_id),
 		.lost_ms = lost_for_ms(engine, watch, record),
 		.copy_ms = copy_takes_ms(engine, watch, state),
-		.log_failed = state->failed,
-		.log_is_unreachable = views.lacks_log,
+		.log_failed = state->failed || (views.said & LEGS_LOG_BLOCKS),
+		.log_is_unreachable = views.said & (1U << LEGS_LOG_PLACE),
 		.is_changing = record && record->entry.layout.devices_id != state->devices_id,
 		.daemon_is_missing = is_daemon_missing(engine, watch, state),
 		.views = views.list,

@@ -458,40 +458,60 @@ static bool is_changing_here(const struct engine *engine, const char *uuid)
 	return watch && (watch->change_wanted || watch->changing || watch->ready_id);
 }
 
+static size_t list_unattended(const struct engine *engine, const struct legs_record *record,
+			      uint32_t nodes[VIEW_NODES_MAX])
+{
+	const struct legs_watch *watch = legs_find_watch(engine, record->uuid);
+	size_t count = 0;
+
+	if (!watch || !legs_wait_for_unattended(engine, watch, record->entry.layout.devices_id))
+		return 0;
+	for (; count < watch->unattended.nodes.count; count++)
+		nodes[count] = watch->unattended.nodes.nodes[count];
+	return count;
+}
+
+static size_t list_with_former_legs(const struct regionlog *state, uint32_t nodes[VIEW_NODES_MAX])
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < state->node_count && count < VIEW_NODES_MAX; i++)
+		if (regionlog_has_its_devices(&state->nodes[i]))
+			nodes[count++] = state->nodes[i].node;
+	return count;
+}
+
+static size_t list_not_resumed(const struct engine *engine, const struct regionlog *state,
+			       bool begun, uint32_t nodes[VIEW_NODES_MAX])
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < state->node_count && count < VIEW_NODES_MAX; i++) {
+		const struct regionlog_node *node = &state->nodes[i];
+
+		if ((begun ? node->replaces : node->holds) ||
+		    (node->node == engine->settings.node && is_changing_here(engine, state->uuid)))
+			nodes[count++] = node->node;
+	}
+	return count;
+}
+
+/* The nodes of each list wait for those of the one before. */
 size_t legs_changing(const struct engine *engine, const char *uuid, uint32_t nodes[VIEW_NODES_MAX])
 {
 	const struct legs_record *record = legs_find_record(engine, uuid);
 	const struct regionlog *state = replica_find(engine->replica, uuid);
-	const struct legs_watch *watch = legs_find_watch(engine, uuid);
-	size_t count = 0;
+	size_t count;
 	bool begun;
 
 	if (!record || !state)
 		return 0;
-	/* All others wait for these. */
-	if (watch && watch->unattended.nodes.count > 0 &&
-	    legs_wait_for_unattended(engine, watch, record->entry.layout.devices_id)) {
-		for (; count < watch->unattended.nodes.count; count++)
-			nodes[count] = watch->unattended.nodes.nodes[count];
-		return count;
-	}
 	/* The first node that uses the new legs does so when all others have let go of the old ones. */
 	begun = state->devices_id == record->entry.layout.devices_id;
-	for (size_t i = 0; !begun && i < state->node_count && count < VIEW_NODES_MAX; i++)
-		if (regionlog_has_its_devices(&state->nodes[i]))
-			nodes[count++] = state->nodes[i].node;
-	if (count > 0)
-		return count;
-	/* None is in the way: these have still to resume. */
-	for (size_t i = 0; i < state->node_count && count < VIEW_NODES_MAX; i++) {
-		const struct regionlog_node *node = &state->nodes[i];
-		bool is_behind = begun ? node->replaces : node->holds;
-
-		if (is_behind ||
-		    (node->node == engine->settings.node && is_changing_here(engine, uuid)))
-			nodes[count++] = node->node;
-	}
-	return count;
+	count = list_unattended(engine, record, nodes);
+	if (count == 0 && !begun)
+		count = list_with_former_legs(state, nodes);
+	return count ? count : list_not_resumed(engine, state, begun, nodes);
 }
 
 bool legs_log_is_in_memory(const struct engine *engine, const char *uuid)

@@ -34,16 +34,15 @@ static bool may_use(const struct engine *engine, const struct legs_watch *watch)
 	const struct regionlog *state = replica_find(engine->replica, watch->uuid);
 	const struct legs_record *record = legs_find_record(engine, watch->uuid);
 	uint32_t node = engine->settings.node;
+	const struct legs_heard *own = legs_find_heard(watch, node);
 
 	if (node_is_frozen(engine) || legs_may_be_mixed(engine, watch->uuid, watch->ready_id) ||
 	    legs_wait_for_unattended(engine, watch, watch->ready_id) ||
 	    (state && regionlog_has_other_devices(state, node, watch->ready_id) &&
 	     !PLANTED(EARLY_LEGS)))
 		return false;
-	for (size_t i = 0; record && i < watch->heard_count; i++)
-		if (watch->heard[i].view.node == node)
-			return !(watch->heard[i].view.failing &
-				 (1U << record->entry.layout.places[0]));
+	if (record && own)
+		return !(own->view.failing & (1U << record->entry.layout.places[0]));
 	/* It is being looked at. */
 	return !record || !legs_can_agree(engine);
 }
@@ -354,7 +353,8 @@ void legs_changed(struct engine *engine, const char *uuid, int result, uint32_t 
 	if (watch->busy_tries == BUSY_TRIES)
 		node_report(engine, REPORT_WARNING,
 			    "%s: its table cannot be changed, because the mirror was suspended by "
-			    "hand or a table was loaded: run 'dmsetup resume', or 'dmsetup clear'",
+			    "hand or a table was loaded: unless a disk is being replaced, run "
+			    "'dmsetup resume' or 'dmsetup clear'",
 			    node_log_name(uuid));
 	if (result < 0 && result != -ENOENT) {
 		watch->change_wanted = true;

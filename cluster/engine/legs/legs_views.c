@@ -62,34 +62,27 @@ static bool gets_other_table(const struct engine *engine, const char *uuid, uint
 /*
  * The kernel had errors of legs that work now. It holds what missed a leg until
  * its table is replaced, so the same one is loaded anew, on this node only. An
- * error that comes back at once has not passed.
+ * error that comes back at once has not passed. A table whose log device cannot
+ * be read is not loaded: then all nodes have to give that up.
  */
 static uint16_t take_errors(struct engine *engine, struct legs_watch *watch,
 			    const struct legs_sight *sight)
 {
 	uint16_t passed = sight->errors & (uint16_t)~sight->failing;
+	uint16_t blocks = sight->failing & (1U << LEGS_LOG_PLACE) ? LEGS_LOG_BLOCKS : 0;
 
 	if (!passed || watch->look_is_old || sight->is_changing ||
 	    gets_other_table(engine, watch->uuid, sight->table_id))
 		return sight->failing;
 	if (watch->renewed_ms && engine->now_ms < watch->renewed_ms + RENEW_MS)
-		return sight->failing | passed;
+		return sight->failing | blocks | passed;
 	node_report(engine, REPORT_WARNING,
 		    "%s: a leg had errors and works again: repeating its writes",
 		    node_log_name(watch->uuid));
 	watch->renewed_ms = engine->now_ms;
 	watch->renew = true;
 	legs_want_change(engine, watch);
-	return sight->failing;
-}
-
-/* What the legs that are not in use have missed is all: a later record without that replaces what is known. */
-static void say_all_missed(struct engine *engine, const struct legs_record *record)
-{
-	struct legs_news news = {.kind = LEGS_NEWS_KNOWN, .entry = record->entry};
-
-	news.entry.epoch++;
-	legs_send_news(engine, record->uuid, &news);
+	return sight->failing | blocks;
 }
 
 /*
@@ -117,19 +110,25 @@ static uint16_t take_replaced(struct engine *engine, struct legs_watch *watch,
 	replaced &= (uint16_t)~sight->failing;
 	if (!record || !legs_any_missing(record) || record->missed_from == 0 || !replaced)
 		return 0;
-	say_all_missed(engine, record);
+	legs_send_later(engine, watch->uuid, &record->entry);
 	return replaced;
+}
+
+const struct legs_heard *legs_find_heard(const struct legs_watch *watch, uint32_t node)
+{
+	for (size_t i = 0; i < watch->heard_count; i++)
+		if (watch->heard[i].view.node == node)
+			return &watch->heard[i];
+	return NULL;
 }
 
 /* A message may be lost with the cluster that it was sent to: what came back was said. */
 static bool has_said(const struct engine *engine, const struct legs_watch *watch,
 		     const struct legs_sight *sight, uint16_t failing)
 {
-	for (size_t i = 0; i < watch->heard_count; i++)
-		if (watch->heard[i].view.node == engine->settings.node)
-			return watch->heard[i].view.failing == failing &&
-			       watch->heard[i].configured == sight->configured;
-	return false;
+	const struct legs_heard *own = legs_find_heard(watch, engine->settings.node);
+
+	return own && own->view.failing == failing && own->configured == sight->configured;
 }
 
 void legs_seen(struct engine *engine, const char *uuid, int result, const struct legs_sight *sight)

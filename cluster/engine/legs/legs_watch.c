@@ -128,6 +128,13 @@ bool legs_are_left_alone(const struct engine *engine)
 	       (membership_is_live(engine->membership) && node_some_cannot_read(engine, OP_LEGS));
 }
 
+bool legs_are_handled(const struct engine *engine, const char *uuid)
+{
+	const struct legs_watch *watch = legs_find_watch(engine, uuid);
+
+	return watch && watch->configured && !legs_are_left_alone(engine);
+}
+
 void legs_want_change(struct engine *engine, struct legs_watch *watch)
 {
 	watch->change_wanted = true;
@@ -163,6 +170,14 @@ void legs_send_news(struct engine *engine, const char *uuid, const struct legs_n
 	op.bytes = buffer.data;
 	op.byte_count = (uint32_t)buffer.size;
 	node_send(engine, NULL, &op);
+}
+
+void legs_send_later(struct engine *engine, const char *uuid, const struct legs_entry *entry)
+{
+	struct legs_news news = {.kind = LEGS_NEWS_KNOWN, .entry = *entry};
+
+	news.entry.epoch++;
+	legs_send_news(engine, uuid, &news);
 }
 
 void legs_distrust_log(struct engine *engine, const char *uuid)

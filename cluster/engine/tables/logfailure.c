@@ -76,8 +76,11 @@ void logfailure_follow(struct engine *engine, struct locallog *log)
 	if (state->failed) {
 		log->tables->failed_ms = engine->now_ms;
 		node_report(engine, REPORT_ERROR,
-			    "%s: log device failed: reload its table; writes may wait until then",
-			    node_log_name(log->uuid));
+			    "%s: log device failed: %s; writes may wait until then",
+			    node_log_name(log->uuid),
+			    legs_are_handled(engine, log->uuid)
+				    ? "clogd is going to move the log to memory"
+				    : "reload its table");
 		logfailure_answer_unheld(engine, log);
 	} else if (state->type == LOG_TYPE_DISK) {
 		node_report(engine, REPORT_NOTICE, "%s: log device works again",
