@@ -3,7 +3,7 @@
 from lablib.cluster import Lab
 from lablib.clustered import SECTORS_PER_MB, Stripe, assert_replicas_agree, verify_on_another_node, wait_until
 from lablib.host.patience import nap
-from lablib.legs import LEGS, SOON, ManagedMirror, prepare, wait_well
+from lablib.legs import LEGS, SOON, ManagedMirror, fail_disk, mend_disk, prepare, wait_well
 from lablib.node import Node
 from lablib.scenario import scenario
 
@@ -52,15 +52,17 @@ def array_fails(lab: Lab, failing: str, on_all: bool) -> None:
     nap(BEFORE_S)
     # The first node to attach is a log's writer: this one has no reason to notice that the log devices are gone.
     losers = lab.nodes if on_all else lab.nodes[-1:]
-    lab.each(lambda node: (node.dm_fail("dlog"), node.dm_fail(f"d{failing}")), losers)
+    fail_disk(lab, "log", losers)
+    fail_disk(lab, failing, losers)
     wait_until(lambda: all(lab.each(lacks_leg_and_log)), "all mirrors go on without the array", 60)
     lab.each(lambda node: cold[node.ident].write(node))
     results = [writer.stop() for writer in writers]
     assert not any(result.error for result in results), "an I/O error"
-    lab.note(f"a write waited {max(result.job['write']['clat_ns']['max'] for result in results) / 1e9:.1f} s at most")
+    lab.note(f"a write waited {max(result.longest_write_s for result in results):.1f} s at most")
     verify_on_another_node(lab, cold)
 
-    lab.each(lambda node: (node.dm_undelay(f"d{failing}", failing), node.dm_undelay("dlog", "log")), losers)
+    mend_disk(lab, failing, losers)
+    mend_disk(lab, "log", losers)
     wait_well(mirrors[0])
     verify_on_another_node(lab, hot)
     verify_on_another_node(lab, cold)

@@ -29,7 +29,7 @@ def resync_under_writes(lab: Lab, jobs: int, region_kib: int, hot_region: int) -
     assert not any(writer.poll() for writer in writers), "the writers have ended"
     results = [writer.stop() for writer in writers]
     assert not any(result.error for result in results), "an I/O error"
-    longest = max(result.job["write"]["clat_ns"]["max"] for result in results) / 1e9
+    longest = max(result.longest_write_s for result in results)
     lab.note(f"{sum(result.write_iops for result in results):.0f} writes a second, the longest {longest:.2f} s")
     mirror.end()
     assert_replicas_agree(lab)

@@ -2,6 +2,7 @@
 """Disks of a mirror fail, and something else fails as well: a node, a daemon, quorum, another disk, or the power of all."""
 import random
 import re
+import statistics
 import time
 
 from lablib.cluster import Lab
@@ -26,6 +27,7 @@ HELD_S = 5
 WRITES_PER_S = 20       # a stripe takes 25 s: its disk fails meanwhile
 SAID_S = 10             # all nodes say by then that writes wait
 NO_LEG = "no leg with all data works"
+PASSED = "a leg had errors and works again"
 CRITICAL = 2
 
 
@@ -52,16 +54,16 @@ def power_on(lab: Lab, disks: tuple[str, ...], failing: str = "") -> None:
         fail_disk(lab, failing, off)
 
 
-def assert_log_says_clean(lab: Lab) -> None:
+def log_says_clean(lab: Lab) -> bool:
     log = lab.read_log()
-    assert log.clean and len(log.clean) == log.region_count, f"{len(log.clean)} of {log.region_count} regions are clean"
+    return 0 < len(log.clean) == log.region_count
 
 
 def longest_first_write_s(lab: Lab, mirror: ManagedMirror) -> float:
     """All nodes write to regions that nobody has marked: the log device has to be told."""
     results = lab.each(lambda node: node.fio(mirror.path, offset=f"{20 * (node.ident - 1) + FREE_MB}M", size="1M"))
     assert not any(result.error for result in results), "an I/O error"
-    return max(result.job["write"]["clat_ns"]["max"] for result in results) / 1e9
+    return max(result.longest_write_s for result in results)
 
 
 @scenario(tags=TAGS, modules=MODULES, timeout=60, rounds=Rounds(default=1, full=20, timeout_s=120))
@@ -88,7 +90,7 @@ def log_device_fails_and_returns(lab: Lab, rounds: int) -> None:
         stop_loads(loads)
     lab.note(f"a write waited {max(pauses):.2f} s at most")
     finish(lab, mirror)
-    assert_log_says_clean(lab)
+    assert log_says_clean(lab)
 
 
 def write_unequal_legs(lab: Lab, mirror: ManagedMirror) -> None:
@@ -112,13 +114,13 @@ def log_device_that_missed_writes_is_not_trusted(lab: Lab, rounds: int) -> None:
         wait_until(lambda: mirror.status(lab[1])["dirty"] == 0, "nothing is marked")
         regions = mirror.status(lab[1])["regions"]
         # Nothing waits for clean bits, so they are written up to a second later.
-        wait_until(lambda count=regions: len(lab.read_log().clean) == count, "the log device says so")
+        wait_until(lambda: log_says_clean(lab), "the log device says so")
         fail_disk(lab, "log")
         stripes = stripes_for(lab, mirror.path, STRIPE_MB, first_number=10 * turn)
         lab.each(lambda node: stripes[node.ident].write(node))
         wait_degraded(mirror)
         write_unequal_legs(lab, mirror)
-        assert_log_says_clean(lab)
+        assert log_says_clean(lab)
         power_on(lab, (*LEGS, "log"))
         mirror.create()
         verify_on_another_node(lab, stripes)
@@ -241,6 +243,45 @@ def different_legs_fail_on_different_nodes(lab: Lab, rounds: int) -> None:
         take_back(mirror, lab[1], missing + 1)
         stop_loads(loads)
     finish(lab, mirror)
+
+
+@scenario(tags=TAGS, modules=MODULES, timeout=60, rounds=Rounds(default=1, full=20, timeout_s=120),
+          variants={"": {"lost": ()}, "without-the-log-device": {"lost": ("log",)},
+                    "without-the-other-disks": {"lost": (LEGS[1], "log")}})
+def leg_fails_for_a_moment(lab: Lab, lost: tuple[str, ...], rounds: int) -> None:
+    """On one node, which may have lost other disks before: its kernel holds writes until it has another table."""
+    prepare(lab, options=SOON)
+    lab.each(lambda node: node.dm_linear("dlog", "log"))
+    node = lab.nodes[-1]        # not the log's writer, which would notice that the device is gone
+    pauses = []
+    for turn in range(rounds):  # each time another mirror: a disk that keeps failing is taken back later and later
+        lab.disks.write("log", 0, bytes(lab.disks.sizes["log"]))
+        mirror = ManagedMirror(lab, uuid=f"lab-{turn}", logdev=LOG_DEVICE)
+        for each in lab.nodes:
+            mirror.create_on(each)
+        wait_well(mirror)
+        stripes = stripes_for(lab, mirror.path, STRIPE_MB, first_number=10 * turn)
+        lab.each(lambda node, stripes=stripes: stripes[node.ident].write(node))
+        writers = [stripes[each.ident].start_write(each, runtime=600, rate_iops=200) for each in lab.nodes]
+        for disk in lost:
+            fail_disk(lab, disk, [node])
+            if disk in LEGS:
+                wait_degraded(mirror)
+        told = node.clogd_log().count(PASSED)
+        node.dm_fail_a_write("dleg0", "leg0", mirror.name)
+        wait_until(lambda told=told: node.clogd_log().count(PASSED) > told, "clogd finds that the leg works")
+        for each in lab.nodes:
+            each.start_await_writes(mirror.name, each.writes_done(mirror.name) + 4 * DEPTH).wait(60)
+        results = [writer.stop() for writer in writers]
+        assert not any(result.error for result in results), "an I/O error"
+        pauses.append(max(result.longest_write_s for result in results))
+        assert mirror.status(node)["log_device"]["in_memory"] == ("log" in lost)
+        for disk in lost:
+            mend_disk(lab, disk, [node])
+        wait_well(mirror)
+        verify_on_another_node(lab, stripes)
+        finish(lab, mirror)
+    lab.note(f"a write waited {statistics.median(pauses):.2f} s (median), {max(pauses):.2f} s at most")
 
 
 @scenario(tags=TAGS, modules=MODULES, timeout=180)

@@ -199,7 +199,7 @@ def longest_pause_s(lab: Lab, mirror: ClusterMirror, leg: str, nodes: list[Node]
     results = [writer.stop() for writer in writers]
     assert not any(result.error for result in results), "an I/O error"
     verify_on_another_node(lab, stripes)
-    return max(result.job["write"]["clat_ns"]["max"] for result in results) / 1e9
+    return max(result.longest_write_s for result in results)
 
 
 @scenario(tags=("legs",), modules=("dm_zero",), disks={"leg0": "64M", "leg1": "64M", "leg2": "64M", "log": "4M"},
@@ -372,14 +372,14 @@ def take_out_and_return(lab: Lab, mirror: ClusterMirror) -> None:
     wait_until(lambda: not any(open_count(node, "dleg1") for node in lab.nodes), "the disk is closed", 5)
     last = lab[1].clogctl_run("leg", "m", "fail", "1")
     assert last.status == 1 and "the only complete leg" in last.err, last
-    untouched = [node.run(f"cat {node.sysfs_directory('dleg1')}/stat").out for node in lab.nodes]
+    untouched = [node.sysfs_line("dleg1", "stat") for node in lab.nodes]
     for node in lab.nodes:
         restart_daemon(mirror, node)
     before = copied(mirror)
     await_more_writes(loads, 10)
     time.sleep(TAKEN_BACK_S)
     assert all(leg_of(mirror, node, 2)["state"] == "not in use" for node in lab.nodes)
-    assert [node.run(f"cat {node.sysfs_directory('dleg1')}/stat").out for node in lab.nodes] == untouched
+    assert [node.sysfs_line("dleg1", "stat") for node in lab.nodes] == untouched
     told = lab[3].clogctl_run("status")
     assert told.status == 1 and "taken out by hand" in told.out and "'clogctl leg m return 2'" in told.out, told
     back = lab[3].clogctl_run("leg", "m", "return", "2", timeout=60)

@@ -125,7 +125,7 @@ def dead_log_device_without_handle_errors(lab: Lab, rounds: int) -> None:
 
 
 def slowest_ms(result: FioResult) -> float:
-    return result.job["write"]["clat_ns"]["max"] / 1e6
+    return 1000 * result.longest_write_s
 
 
 def p99_ms(result: FioResult) -> float:

@@ -137,7 +137,7 @@ def writes_are_not_slow_on_a_mirror_of(lab: Lab, regions: int) -> None:
         """At four a second, that takes longer than the scenario may."""
         results = [writer.wait() for writer in [start_writer(node, loops=100) for node in nodes]]
         assert not any(result.error for result in results), "an I/O error"
-        longest_s = max(result.job["write"]["clat_ns"]["max"] for result in results) / 1e9
+        longest_s = max(result.longest_write_s for result in results)
         lab.note(f"{when}: {min(result.write_iops for result in results):.0f} writes a second on the slowest node, "
                  f"the longest took {longest_s:.1f} s")
 

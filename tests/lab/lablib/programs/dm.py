@@ -20,15 +20,25 @@ def table_lock(name: str) -> str:
     return f"mkdir -p /run/clogd; exec 9>/run/clogd/{name}.lock; flock --timeout {TABLE_LOCK_S} 9;"
 
 
+def in_sysfs(name: str) -> str:
+    """Before a command that needs the directory of this device, as $at. No program is started."""
+    return (f'for at in /sys/block/dm-* none; do read -r name <$at/dm/name && [ "$name" = {name} ] && break; done\n'
+            f'[ $at != none ] || {{ echo "no device {name}" >&2; exit 1; }}\n')
+
+
 def counting_writes(name: str) -> str:
-    """Before a command that calls `count`, which sets $complete to the writes to this device that are. No program is started.
+    """Before a command that calls `count`, which sets $complete to the writes to this device that are.
 
     The device's stat counts writes when they begin (block/blk-core.c of 6.1).
     """
-    return (f'for at in /sys/block/dm-* none; do read -r name <$at/dm/name && [ "$name" = {name} ] && break; done\n'
-            f'[ $at != none ] || {{ echo "no device {name}" >&2; exit 1; }}\n'
+    return (in_sysfs(name) +
             "count() { read -r _ _ _ _ begun _ <$at/stat && read -r _ under_way <$at/inflight && "
             "complete=$((begun - under_way)); }\n")
+
+
+def becoming(name: str, table: str) -> str:
+    """In one command: under load each takes a node tenths of a second."""
+    return f"dmsetup load {name} --table {shlex.quote(table)} && dmsetup resume {UDEVLESS} --noflush --nolockfs {name}"
 
 
 class DeviceMapper:
@@ -74,7 +84,7 @@ class DeviceMapper:
 
     def dm_undelay(self, name: str, disk: str) -> None:
         """From now on it is as fast, and as well, as the disk below."""
-        self._dm_become(name, f"0 {self.device_sectors(disk)} linear {self.device(disk)} 0")
+        self._dm_become(name, self._linear(disk))
 
     def dm_slow_down(self, name: str, disk: str, write_ms: int) -> None:
         """From now on its writes are late."""
@@ -83,7 +93,7 @@ class DeviceMapper:
 
     def dm_linear(self, name: str, disk: str) -> str:
         """A disk above a disk, whose table can later be reloaded to "error". Returns its path."""
-        return self.dm_create(name, f"0 {self.device_sectors(disk)} linear {self.device(disk)} 0")
+        return self.dm_create(name, self._linear(disk))
 
     def dm_fail(self, name: str) -> None:
         """Makes a device fail all I/O from now on."""
@@ -92,11 +102,22 @@ class DeviceMapper:
 
     def dm_fail_writes(self, name: str, disk: str) -> None:
         """Reads go on, writes and cache flushes fail from now on."""
-        self._dm_become(name, f"0 {self.device_sectors(disk)} flakey {self.device(disk)} 0 0 1 1 error_writes")
+        self._dm_become(name, self._unwritable(disk))
+
+    def dm_fail_a_write(self, name: str, disk: str, mirror: str) -> None:
+        """Fails writes until the mirror above, or clogd's device for it, has met that. clogd changes no table meanwhile."""
+        has_met = f"dmsetup status --target mirror | grep -qE '^{mirror}(-clogd-write)?: .* 1 [A-Z]*D[A-Z]* '"
+        self.run(f"{table_lock(mirror)} {becoming(name, self._unwritable(disk))} && until {has_met}; do :; done && "
+                 f"{becoming(name, self._linear(disk))}")
+
+    def _linear(self, disk: str) -> str:
+        return f"0 {self.device_sectors(disk)} linear {self.device(disk)} 0"
+
+    def _unwritable(self, disk: str) -> str:
+        return f"0 {self.device_sectors(disk)} flakey {self.device(disk)} 0 0 1 1 error_writes"
 
     def _dm_become(self, name: str, table: str) -> None:
-        """In one command: under load each takes a node tenths of a second."""
-        self.run(f"dmsetup load {name} --table {shlex.quote(table)} && dmsetup resume {UDEVLESS} --noflush --nolockfs {name}")
+        self.run(becoming(name, table))
 
     def writes_done(self, name: str) -> int:
         """Writes to a device that are complete."""
@@ -104,7 +125,7 @@ class DeviceMapper:
 
     def has_io_under_way(self, name: str) -> bool:
         """Whether a device has reads or writes that are not complete."""
-        return any(map(int, self.run(f"cat {self.sysfs_directory(name)}/inflight").out.split()))
+        return any(map(int, self.sysfs_line(name, "inflight").split()))
 
     def start_await_writes(self, name: str, count: int) -> Handle:
         """A command that ends when so many writes to the device are complete."""
@@ -114,8 +135,8 @@ class DeviceMapper:
         """MAJOR:MINOR"""
         return self.run(f"dmsetup info -c --noheadings -o major,minor {name}").out.strip()
 
-    def sysfs_directory(self, name: str) -> str:
-        return f"/sys/dev/block/{self.dm_number(name)}"
+    def sysfs_line(self, name: str, file: str) -> str:
+        return self.run(f"{in_sysfs(name)} read -r line <$at/{file} && echo $line").out
 
     def mirror_line(self, uuid: str = "", log: str = "clustered-disk", region_size: int = 1024,
                     legs: Sequence[str] = ("leg0", "leg1"), logdev: str = "log", length_sectors: int | None = None,

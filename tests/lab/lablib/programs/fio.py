@@ -16,6 +16,10 @@ class FioResult(NamedTuple):
     error: int
     job: dict               # fio's own words on the job
 
+    @property
+    def longest_write_s(self) -> float:
+        return self.job["write"]["clat_ns"]["max"] / 1e9
+
 
 class FioHandle:
     def __init__(self, handle: Handle) -> None:
