@@ -159,6 +159,14 @@ void kept_counted(struct kept *kept, uint32_t ends, bool all, bool by_mirror)
 		kept->is_on = true;
 }
 
+void kept_no_work(struct kept *kept, uint32_t ends, uint64_t region)
+{
+	if (region != KEPT_ONLY_LEG || ends != kept->ends || kept->has_failed)
+		return;
+	kept->is_on = true;
+	kept->has_one_leg = true;
+}
+
 bool kept_wants_count(struct kept *kept, uint64_t now_ms)
 {
 	if (kept->is_on || kept->has_failed || !kept->mirror_knows || now_ms < kept->count_again_ms)
@@ -198,6 +206,7 @@ void kept_end(struct kept *kept)
 	int i;
 
 	kept->is_on = false;
+	kept->has_one_leg = false;
 	kept->writes_pass = false;
 	kept->asks = false;
 	kept->lease_until_ms = 0;

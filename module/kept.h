@@ -30,6 +30,8 @@
 
 /* Beside 0 and 1, an answer of the daemon to IS_REMOTE_RECOVERING: see kept_may_write(). */
 #define KEPT_ASK_NO_MORE 2
+/* The region of the daemon's answer "none" to GET_RESYNC_WORK: see kept_no_work(). */
+#define KEPT_ONLY_LEG 0x6f6e6c79206c6567ULL
 
 enum kept_state {
 	KEPT_FREE,
@@ -51,8 +53,9 @@ struct kept {
 	bool (*clear)(void *context, const uint64_t *regions, unsigned int count);
 	void *context;
 
-	/* The kernel was told that all regions are in sync: marks are kept. */
+	/* The kernel was told that all regions are in sync, or that there is one leg: marks are kept. */
 	bool is_on;
+	bool has_one_leg; /* then the mirror is not told "all", and need not ask the daemon for that */
 	bool has_failed;   /* a leg or the log: nothing is kept until the next table */
 	bool mirror_knows; /* that all is in sync; it asks no more, unless a leg fails */
 	uint32_t ends;     /* how often kept_end() was called */
@@ -95,7 +98,13 @@ void kept_flushed(struct kept *kept, uint64_t begun_ms, bool success);
  * before it was asked; `by_mirror`: the mirror itself asked, and no status.
  */
 void kept_counted(struct kept *kept, uint32_t ends, bool all, bool by_mirror);
-/* The mirror has no reason to ask that again, but this log has. */
+/*
+ * The daemon has no region to resync, and has named this one instead. `ends` is as
+ * above. While one leg is left nothing can be out of sync, but the mirror must
+ * never be told so: it would read from the device that stands in for the others.
+ */
+void kept_no_work(struct kept *kept, uint32_t ends, uint64_t region);
+/* The mirror has no reason to ask for the count again, but this log has. */
 bool kept_wants_count(struct kept *kept, uint64_t now_ms);
 
 /* The mirror's worker begins a round. */
@@ -109,7 +118,7 @@ bool kept_may_read(const struct kept *kept, uint64_t now_ms);
 
 /* Gives up the marks of regions that were not written for a while. */
 void kept_tidy(struct kept *kept, uint64_t now_ms);
-/* Gives up all marks, and keeps none until the next kept_counted(). */
+/* Gives up all marks, and keeps none until the daemon allows it again. */
 void kept_end(struct kept *kept);
 /* The same for good. */
 void kept_fail(struct kept *kept);

@@ -170,7 +170,7 @@ static int clogd_is_clean(struct dm_dirty_log *log, region_t region)
 }
 
 /*
- * Once clogd has told the kernel that all is in sync, it says so of each region
+ * Once clogd has let the kernel keep marks, it says that each region is in sync
  * until the next resume. Known here, reads go to a leg past the mirror's worker.
  * May be called by any context.
  */
@@ -254,10 +254,16 @@ static void look_whether_all_is_in_sync(struct clogd_log *own)
 static int clogd_get_resync_work(struct dm_dirty_log *log, region_t *region)
 {
 	struct clogd_log *own = log->context;
-	int result = own->asked->type->get_resync_work(own->asked, region);
+	uint32_t ends = READ_ONCE(own->kept.ends);
 	bool wants_count;
+	int result;
 
+	/* The log below leaves it as it is if it does not ask. */
+	*region = 0;
+	result = own->asked->type->get_resync_work(own->asked, region);
 	spin_lock(&own->lock);
+	if (!result)
+		kept_no_work(&own->kept, ends, *region);
 	kept_round(&own->kept, now_ms());
 	wants_count = !result && kept_wants_count(&own->kept, now_ms());
 	spin_unlock(&own->lock);
@@ -280,7 +286,13 @@ static void clogd_set_region_sync(struct dm_dirty_log *log, region_t region, int
 
 static region_t clogd_get_sync_count(struct dm_dirty_log *log)
 {
-	return get_sync_count(log->context, current->flags & PF_WQ_WORKER);
+	struct clogd_log *own = log->context;
+	bool by_mirror = current->flags & PF_WQ_WORKER;
+
+	/* Until the answer is "all", the mirror's worker asks in each round. */
+	if (by_mirror && READ_ONCE(own->kept.has_one_leg))
+		return own->region_count - 1;
+	return get_sync_count(own, by_mirror);
 }
 
 /* "userspace WORDS" becomes "clogd WORDS". */

@@ -234,6 +234,24 @@ static void writes_pass_from_that_answer_until_a_suspend(void **state)
 	assert_false(kept.writes_pass);
 }
 
+static void marks_are_kept_beside_the_only_leg_until_a_suspend(void **state)
+{
+	(void)state;
+	kept_end(&kept);
+	kept_no_work(&kept, kept.ends, 0);
+	kept_no_work(&kept, kept.ends - 1, ULOG_ONLY_LEG);
+	assert_false(kept.is_on);
+	kept_no_work(&kept, kept.ends, ULOG_ONLY_LEG);
+	assert_false(write_region(7, 1000));
+	assert_true(write_region(7, 1001));
+	assert_true(kept.has_one_leg);
+	kept_end(&kept);
+	assert_false(kept.has_one_leg);
+	kept_fail(&kept);
+	kept_no_work(&kept, kept.ends, ULOG_ONLY_LEG);
+	assert_false(kept.is_on);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -252,6 +270,7 @@ int main(void)
 		cmocka_unit_test_setup(a_mirror_that_asks_again_has_a_failed_leg, begin),
 		cmocka_unit_test_setup(reads_leave_the_worker_some, begin),
 		cmocka_unit_test_setup(writes_pass_from_that_answer_until_a_suspend, begin),
+		cmocka_unit_test_setup(marks_are_kept_beside_the_only_leg_until_a_suspend, begin),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -184,6 +184,15 @@ static void hint_is_forgotten(struct instance *instance)
 	instance->hint = 0;
 }
 
+/* From one leg there is nothing to copy. The module asks for no IN_SYNC from now on, as if its hint covered all. */
+static void tell_only_leg(struct engine *engine, struct instance *instance,
+			  const struct ulog_request *request)
+{
+	instance->hint = instance->args.region_count;
+	instance->hint_in_doubt = false;
+	reply_pair(engine, request, 0, ULOG_ONLY_LEG);
+}
+
 void recovery_get_work(struct engine *engine, struct locallog *log, struct instance *instance,
 		       const struct ulog_request *request)
 {
@@ -194,8 +203,15 @@ void recovery_get_work(struct engine *engine, struct locallog *log, struct insta
 		regionset_clear(log->recovery->inherited);
 	/* The kernel asks in the thread that does all its work: reads would wait for this answer too, so it comes at once. */
 	if (instance != log->active || instance->state != INSTANCE_ACTIVE || instance->suspending ||
-	    instance->gave_up || instance->needs_table || !state || node_is_frozen(engine) ||
-	    !recovery_may_copy(engine, log, instance) || recovery_must_yield(engine, log)) {
+	    instance->gave_up || instance->needs_table || !state || node_is_frozen(engine)) {
+		no_work(engine, instance, request);
+		return;
+	}
+	if (legs_is_only_one(engine, log->uuid, instance->args.devices_id)) {
+		tell_only_leg(engine, instance, request);
+		return;
+	}
+	if (!recovery_may_copy(engine, log, instance) || recovery_must_yield(engine, log)) {
 		no_work(engine, instance, request);
 		return;
 	}

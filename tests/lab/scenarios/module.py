@@ -4,6 +4,7 @@ import time
 
 from lablib.cluster import Lab
 from lablib.clustered import ClusterMirror, assert_replicas_agree, fill_legs, start_daemons, wait_until
+from lablib.legs import LEGS, ManagedMirror, fail_disk, mend_disk, prepare, start_daemon, take_back, wait_degraded, wait_well
 from lablib.load import DEPTH, VerifiedLoad, assert_no_writes, await_more_writes, start_loads, stop_loads
 from lablib.node import Node
 from lablib.programs.kernel_module import module_loaded
@@ -80,4 +81,28 @@ def module_stops_without_quorum(lab: Lab) -> None:
         assert_no_writes(mirror, loads[:1], lambda: await_more_writes(loads[1:], WRITES))
         lab.heal()
         lab.wait_quorate()
+        end(lab, mirror, loads)
+
+
+@scenario(default=False, timeout=300, tags=TAGS, modules=("dm_zero",))
+def module_keeps_marks_while_a_leg_is_missing(lab: Lab) -> None:
+    """Also after the death of a daemon. What was written below them is copied to the leg when it is back."""
+    with module_loaded(lab):
+        prepare(lab)
+        mirror = ManagedMirror(lab).create()
+        wait_well(mirror)
+        loads = start_loads(lab.nodes, mirror.path)
+        for number, leg in enumerate(LEGS, 1):
+            await_more_writes(loads, WRITES)
+            fail_disk(lab, leg)
+            wait_degraded(mirror)
+            await_more_writes(loads, WRITES)
+            asked = requests_for(loads[0], WRITES)
+            lab.note(f"{asked} requests for {WRITES} writes")
+            assert asked < WRITES, "without kept marks it is several for each write"
+            lab[number].kill_clogd()
+            start_daemon(lab[number])
+            await_more_writes(loads, WRITES)
+            mend_disk(lab, leg)
+            take_back(mirror, lab[3], number)
         end(lab, mirror, loads)

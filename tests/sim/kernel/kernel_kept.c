@@ -187,6 +187,17 @@ void kernel_kept_counted(struct kernel_log *log, uint32_t ends, bool all, bool b
 		kept_counted(log->kept, ends, all, by_mirror);
 }
 
+void kernel_kept_no_work(struct kernel_log *log, uint32_t ends, uint64_t region)
+{
+	if (log->kept)
+		kept_no_work(log->kept, ends, region);
+}
+
+bool kernel_kept_has_one_leg(const struct kernel_log *log)
+{
+	return log->kept && log->kept->has_one_leg;
+}
+
 void kernel_kept_round(struct kernel_log *log)
 {
 	if (!log->kept)

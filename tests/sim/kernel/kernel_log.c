@@ -193,6 +193,7 @@ static int ask_for_work(struct kernel_log *log, uint32_t *region)
 		uint64_t region;
 	} answer = {0};
 	size_t size = sizeof(answer);
+	uint32_t ends = kernel_kept_ends(log);
 	int result;
 
 	if (log->in_sync_hint >= log->region_count)
@@ -206,6 +207,8 @@ static int ask_for_work(struct kernel_log *log, uint32_t *region)
 			   (unsigned long long)log->region_count);
 		return 0;
 	}
+	if (!answer.work)
+		kernel_kept_no_work(log, ends, answer.region);
 	*region = (uint32_t)answer.region;
 	return (int)answer.work;
 }
@@ -235,6 +238,8 @@ uint64_t kernel_log_get_sync_count(struct kernel_log *log, bool by_mirror)
 	size_t size = sizeof(count);
 	uint32_t ends = kernel_kept_ends(log);
 
+	if (by_mirror && kernel_kept_has_one_leg(log))
+		return log->region_count - 1;
 	if (kernel_log_request(log, ULOG_GET_SYNC_COUNT, NULL, 0, false, &count, &size))
 		return 0;
 	if (count > log->region_count)

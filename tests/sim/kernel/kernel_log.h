@@ -78,6 +78,8 @@ void kernel_kept_end(struct kernel_log *log);
 void kernel_kept_fail(struct kernel_log *log);
 uint32_t kernel_kept_ends(const struct kernel_log *log);
 void kernel_kept_counted(struct kernel_log *log, uint32_t ends, bool all, bool by_mirror);
+void kernel_kept_no_work(struct kernel_log *log, uint32_t ends, uint64_t region);
+bool kernel_kept_has_one_leg(const struct kernel_log *log);
 void kernel_kept_round(struct kernel_log *log);
 
 /* userspace_do_request(): with the reconnect loop. */

@@ -583,6 +583,27 @@ static void tell_leg_is_taken_out(struct world *world)
 	check_legs_equal(world);
 }
 
+/* A kernel keeps marks while a leg is out of use, too. What it writes below them is copied to that leg when it is back. */
+static void tell_kept_marks_without_a_leg(struct world *world)
+{
+	struct kernel *kernel;
+	uint32_t asked;
+
+	story_start(world);
+	kernel = world->nodes[1]->kernel;
+	hold_leg(world, 2, 1, true);
+	story_expect(world, all_use_legs(world, 1), "the leg is out of use on all nodes");
+	story_write(world, 1, REGION(5));
+	story_write(world, 1, REGION(5));
+	asked = kernel->ulog_seq;
+	story_write(world, 1, REGION(5) + 1);
+	story_expect(world, kernel->ulog_seq == asked, "a further write asks nothing");
+	hold_leg(world, 2, 1, false);
+	story_expect(world, all_use_legs(world, 2), "the leg is in use again");
+	story_settle(world);
+	check_legs_equal(world);
+}
+
 /*
  * A disk has changed data: the legs differ, and the first one, which all read, is wrong. It goes; the region is said to be
  * out of sync; it comes back, and gets what the other leg has (clogctl verify --copy-from).
@@ -706,11 +727,16 @@ static void keeps_marks(struct settings *settings)
 	settings->keeps_marks = true;
 }
 
-static void limited_and_keeps_marks(struct settings *settings)
+static void replaces_legs_and_keeps_marks(struct settings *settings)
 {
 	replaces_legs_alone(settings);
-	settings->resync_limit = 64 * 1024;
 	settings->keeps_marks = true;
+}
+
+static void limited_and_keeps_marks(struct settings *settings)
+{
+	replaces_legs_and_keeps_marks(settings);
+	settings->resync_limit = 64 * 1024;
 }
 
 static void busy_and_keeps_marks(struct settings *settings)
@@ -776,6 +802,8 @@ const struct story stories[] = {
 	{"partition", "a minority comes back", 3, LOG_TYPE_DISK, tell_partition, busy},
 	{"kept_marks", "a kernel keeps marks, and no longer than it may", 3, LOG_TYPE_DISK,
 	 tell_kept_marks, keeps_marks},
+	{"kept_marks_without_a_leg", "a kernel keeps marks while one leg is left", 3, LOG_TYPE_DISK,
+	 tell_kept_marks_without_a_leg, replaces_legs_and_keeps_marks},
 	{"kept_marks_and_daemon_restarts", "daemons die under load, and kernels keep marks", 3,
 	 LOG_TYPE_DISK, tell_daemon_restarts, busy_and_keeps_marks},
 	{"kept_marks_and_partition", "a minority comes back, and kernels keep marks", 3,
