@@ -344,7 +344,7 @@ static void start_copy(const char *type, uint32_t table_id)
 	start_with_ports(type, table_id, add_ports);
 }
 
-static void end_first_copy(void)
+static void end_copy(void)
 {
 	harness_recover(lab.harness, 1, lab.machines[1].luid);
 	settle();
@@ -354,7 +354,7 @@ static void end_first_copy(void)
 static void start(const char *type)
 {
 	start_copy(type, CONFIGURED);
-	end_first_copy();
+	end_copy();
 }
 
 static void finish(void)
@@ -415,6 +415,29 @@ static void all_nodes_go_on_without_a_leg_that_fails(void **state)
 			assert_true(harness_in_sync(lab.harness, 1, lab.machines[1].luid, 9));
 			finish();
 		}
+}
+
+/* The module then clears no region that is written all the time, and each look at the legs asks for the count. */
+static void marks_may_be_kept_beside_the_only_leg(void **state)
+{
+	const struct ulog_reply *reply;
+	unsigned int cycles;
+
+	(void)state;
+	start(DISK);
+	reply = harness_ask(lab.harness, 2, ULOG_GET_RESYNC_WORK, lab.machines[2].luid);
+	assert_int_equal(harness_value(reply, 1), 0);
+	fail_leg(1, 1);
+	reply = harness_ask(lab.harness, 2, ULOG_GET_RESYNC_WORK, lab.machines[2].luid);
+	assert_int_equal(harness_value(reply, 0), 0);
+	assert_int_equal(harness_value(reply, 1), ULOG_ONLY_LEG);
+	cycles = harness_node(lab.harness, 2)->cycles;
+	harness_mark_flush(lab.harness, 2, lab.machines[2].luid, MISSED);
+	harness_ask(lab.harness, 2, ULOG_GET_SYNC_COUNT, lab.machines[2].luid);
+	harness_ask(lab.harness, 2, ULOG_STATUS_INFO, lab.machines[2].luid);
+	wait_ms(20000);
+	assert_int_equal(harness_node(lab.harness, 2)->cycles, cycles);
+	finish();
 }
 
 static void a_reload_above_the_devices_of_clogd_is_not_called_a_mistake(void **state)
@@ -987,7 +1010,7 @@ static void mirrors_that_were_resumed_by_hand_are_changed_again(void **state)
 
 	(void)state;
 	start_with_ports(DISK, CONFIGURED, add_all_ports);
-	end_first_copy();
+	end_copy();
 	lab.unchanged = 3;
 	fail_leg(1, 1);
 	assert_true(lab.machines[1].suspended && lab.machines[2].suspended);
@@ -2546,11 +2569,8 @@ static void a_node_that_was_cut_off_does_not_insist_on_its_legs(void **state)
 }
 
 /* Node 1 gives quorum to node 3 while it has no daemon, so node 3 founds a state with the legs that it had. */
-static void a_daemon_that_starts_late_tells_of_a_change_that_all_others_missed(void **state)
+static void expect_late_word_of_a_change(void)
 {
-	(void)state;
-	start(types[0]);
-	harness_cut_off(lab.harness, 3);
 	fail_leg(0, 1);
 	lab.machines[3].failing = 0;
 	lab.busy = true;
@@ -2562,6 +2582,28 @@ static void a_daemon_that_starts_late_tells_of_a_change_that_all_others_missed(v
 	assert_string_equal(harness_log(lab.harness, 3).state, "active");
 	start_daemon(1);
 	expect_no_write_to_former_legs();
+}
+
+static void a_daemon_that_starts_late_tells_of_a_change_that_all_others_missed(void **state)
+{
+	(void)state;
+	start(types[0]);
+	harness_cut_off(lab.harness, 3);
+	expect_late_word_of_a_change();
+}
+
+/* The table of node 3 is neither the administrator's nor the one before the latest: only its own record shows its age. */
+static void a_daemon_that_starts_late_tells_of_several_changes(void **state)
+{
+	(void)state;
+	start(types[0]);
+	fail_leg(0, 1);
+	harness_cut_off(lab.harness, 3);
+	mend_legs();
+	wait_ms(40000);
+	end_copy();
+	assert_int_equal(lab.machines[1].table_id, CONFIGURED);
+	expect_late_word_of_a_change();
 }
 
 static void port_never_hold(void *context, const char *uuid, uint32_t devices_id, bool held)
@@ -2964,6 +3006,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(all_nodes_go_on_without_a_leg_that_fails),
+		cmocka_unit_test(marks_may_be_kept_beside_the_only_leg),
 		cmocka_unit_test(a_reload_above_the_devices_of_clogd_is_not_called_a_mistake),
 		cmocka_unit_test(a_spare_is_used_when_all_nodes_have_it),
 		cmocka_unit_test(only_what_it_missed_is_copied_to_a_leg_that_returns),
@@ -3048,6 +3091,7 @@ int main(void)
 		cmocka_unit_test(a_node_that_was_cut_off_does_not_insist_on_its_legs),
 		cmocka_unit_test(
 			a_daemon_that_starts_late_tells_of_a_change_that_all_others_missed),
+		cmocka_unit_test(a_daemon_that_starts_late_tells_of_several_changes),
 		cmocka_unit_test(a_table_with_the_next_legs_is_not_taken_for_a_replaced_one),
 		cmocka_unit_test(a_log_device_that_works_after_a_suspend_of_all_costs_a_table),
 		cmocka_unit_test(a_record_of_devices_that_were_replaced_changes_nothing),

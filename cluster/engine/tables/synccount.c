@@ -32,14 +32,16 @@ static uint64_t count_in_sync(const struct engine *engine, const struct locallog
 	return count;
 }
 
-static void answer(struct engine *engine, struct instance *instance,
+static void answer(struct engine *engine, const struct locallog *log, struct instance *instance,
 		   const struct ulog_request *request, uint64_t count)
 {
 	bool all = count == instance->args.region_count;
 
 	instance->errors.was_asked = instance->state != INSTANCE_INACTIVE;
 	recovery_told_count(instance, count);
-	silentfailure_counted(engine, instance, all);
+	/* Never told "all", that kernel forgets no error, and the looks at its legs find each. Its marks may be kept ones. */
+	if (!legs_is_only_one(engine, log->uuid, instance->args.devices_id))
+		silentfailure_counted(engine, instance, all);
 	reply_u64(engine, request, count);
 }
 
@@ -63,12 +65,12 @@ void synccount_get(struct engine *engine, struct locallog *log, struct instance 
 	if (PLANTED(FORGET_ERRORS) || PLANTED(FORGET_UNCLEARED))
 		is_first = true;
 	if (count < instance->args.region_count || is_first || !engine->ports.read_errors) {
-		answer(engine, instance, request, count);
+		answer(engine, log, instance, request, count);
 		return;
 	}
 	/* Who reads them asks this too, and is not interested in the answer. */
 	if (instance->errors.has_any || instance->errors.are_being_read) {
-		answer(engine, instance, request, count - 1);
+		answer(engine, log, instance, request, count - 1);
 		return;
 	}
 	if (!instance->errors.check_ms)
@@ -84,7 +86,7 @@ static void answer_waiting(struct engine *engine, struct locallog *log, struct i
 	while ((pending = pending_take(log, WAIT_ERRORS, instance->luid))) {
 		uint64_t count = count_in_sync(engine, log, instance);
 
-		answer(engine, instance, &pending->request,
+		answer(engine, log, instance, &pending->request,
 		       count - (!has_none && count == instance->args.region_count));
 		free(pending);
 	}
