@@ -2606,6 +2606,47 @@ static void a_daemon_that_starts_late_tells_of_several_changes(void **state)
 	expect_late_word_of_a_change();
 }
 
+/* All nodes have used the second leg alone, and have stopped. One comes back with another record, as late as theirs. */
+static void expect_all_keep_the_second_leg(struct legs_layout layout, bool was_used)
+{
+	for (uint32_t other = 1; other <= NODES; other++) {
+		struct legs_entry entry;
+		uint32_t id;
+
+		start(DISK);
+		fail_leg(0, 1);
+		for (uint32_t node = 1; node <= NODES; node++)
+			remove_mirror(node);
+		for (uint32_t node = 1; node <= NODES; node++)
+			harness_kill(lab.harness, node);
+		entry = read_kept(&lab.machines[other]);
+		id = entry.layout.devices_id;
+		entry.layout = layout;
+		entry.layout.devices_id = id - 2;
+		entry.previous_id = was_used ? id - 2 : CONFIGURED;
+		write_kept(&lab.machines[other], &entry);
+		for (uint32_t node = 1; node <= NODES; node++)
+			start_daemon(node);
+		harness_run(lab.harness);
+		for (uint32_t node = 1; node <= NODES; node++)
+			assert_int_equal(read_kept(&lab.machines[node]).layout.devices_id, id);
+		discard_jobs();
+		finish();
+	}
+}
+
+static void of_two_equally_late_records_all_take_the_one_with_all_writes(void **state)
+{
+	(void)state;
+	/* It was being cut off when it decided for the first leg. */
+	expect_all_keep_the_second_leg((struct legs_layout){.count = 1, .complete = 1}, false);
+	/* A quorum device let it write on, without the log device. */
+	expect_all_keep_the_second_leg(
+		(struct legs_layout){
+			.count = 2, .complete = 2, .places = {0, 1}, .log_in_memory = true},
+		true);
+}
+
 static void port_never_hold(void *context, const char *uuid, uint32_t devices_id, bool held)
 {
 	(void)context;
@@ -3092,6 +3133,7 @@ int main(void)
 		cmocka_unit_test(
 			a_daemon_that_starts_late_tells_of_a_change_that_all_others_missed),
 		cmocka_unit_test(a_daemon_that_starts_late_tells_of_several_changes),
+		cmocka_unit_test(of_two_equally_late_records_all_take_the_one_with_all_writes),
 		cmocka_unit_test(a_table_with_the_next_legs_is_not_taken_for_a_replaced_one),
 		cmocka_unit_test(a_log_device_that_works_after_a_suspend_of_all_costs_a_table),
 		cmocka_unit_test(a_record_of_devices_that_were_replaced_changes_nothing),

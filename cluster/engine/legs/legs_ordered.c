@@ -134,6 +134,27 @@ static bool leaves_ours(const struct regionlog *state, const struct legs_entry *
 	       state->devices_id == other->previous_id;
 }
 
+static bool was_used(const struct legs_entry *entry)
+{
+	return entry->previous_id == entry->layout.devices_id;
+}
+
+/*
+ * No node uses the mirror, and all daemons must choose the same legs. Those that were only decided on have no writes of their
+ * own. If both were used, and one side's complete legs are among the other's, these have the writes of both.
+ */
+static bool is_safer(const struct regionlog *state, const struct legs_entry *ours,
+		     const struct legs_entry *other)
+{
+	if ((state && state->devices_id) || ours->configured_id != other->configured_id)
+		return false;
+	if (was_used(ours) != was_used(other))
+		return was_used(other);
+	if (ours->layout.complete != other->layout.complete)
+		return other->layout.complete < ours->layout.complete;
+	return other->layout.devices_id < ours->layout.devices_id;
+}
+
 /*
  * Parted from each other, nodes have decided for different legs. The state is that of one side, whose legs hold; what the
  * other side wrote, nobody has counted here.
@@ -148,7 +169,7 @@ static void settle_parting(struct engine *engine, const char *uuid, const struct
 		return;
 	record->missed_from = 0;
 	if ((legs_entry_is_in_use(state, other) && !legs_entry_is_in_use(state, &record->entry)) ||
-	    leaves_ours(state, &record->entry, other))
+	    leaves_ours(state, &record->entry, other) || is_safer(state, &record->entry, other))
 		legs_book_forget(&engine->legs->book, uuid);
 }
 
@@ -462,7 +483,7 @@ static void take_use(struct engine *engine, struct legs_record *record, enum log
 	/* Its first user has the log device written anew. */
 	bool log_is_old = entry->log_is_old && type != LOG_TYPE_DISK;
 
-	if (entry->previous_id == entry->layout.devices_id && entry->log_is_old == log_is_old)
+	if (was_used(entry) && entry->log_is_old == log_is_old)
 		return;
 	entry->previous_id = entry->layout.devices_id;
 	entry->log_is_old = log_is_old;
