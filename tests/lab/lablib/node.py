@@ -120,7 +120,8 @@ class Node(Corosync, Clogd, DeviceMapper, Gfs2, Lvm, Pacemaker):
     def last_words(self) -> list[str]:
         """What still runs, and how the daemon's log ends: where only the output is kept, it has to explain a failure."""
         running = list(self.kernel.channel.handles.values()) if self.kernel.channel else []
-        lines = [f"still running: {' '.join(handle.command.split())}" for handle in running if handle is not self.clogd]
+        lines = [f"still running: {' '.join(handle.command.split())}" for handle in running
+                 if handle not in (self.clogd, self.corosync)]
         with contextlib.suppress(FileNotFoundError), open(self.logs["clogd"], encoding="utf-8", errors="replace") as log:
             lines += log.read().splitlines()[-LOG_LINES:]
         return [f"{self.name}: {line}" for line in lines]

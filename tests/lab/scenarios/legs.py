@@ -20,6 +20,9 @@ RETURNS = 3             # after so many, a leg must work for much longer than TA
 ENDLESS_S = 600
 BEFORE_AND_AFTER_S = 3
 PAUSE_WANTED_S = 5      # median
+# A leg also counts as lacking what is marked ahead of a writer, which may be most of so small a mirror.
+EXACT = f"{SOON} --mark-ahead 0"
+REGIONS_PER_LOAD = 4
 
 
 def create(lab: Lab, legs: Sequence[str] = LEGS, **options) -> ClusterMirror:
@@ -31,7 +34,7 @@ def create(lab: Lab, legs: Sequence[str] = LEGS, **options) -> ClusterMirror:
 
 def fail_and_return(lab: Lab, failing: int, nodes: list[Node]) -> None:
     """All go on without that leg, and only what it missed is copied back."""
-    prepare(lab, LEGS, options=SOON)
+    prepare(lab, LEGS, options=EXACT)
     mirror = create(lab)
     table = lab[1].run("dmsetup table m").out
     loads = start_loads(lab.nodes, mirror.path)
@@ -43,7 +46,7 @@ def fail_and_return(lab: Lab, failing: int, nodes: list[Node]) -> None:
     await_more_writes(loads, 10)
     status = mirror.status(lab[3])
     missed = status["missed"]
-    assert 0 < missed < status["regions"] // 2, f"{missed} regions are missed"
+    assert 0 < missed <= REGIONS_PER_LOAD * len(loads), f"{missed} regions are missed"
     told = lab[3].clogctl_run("status")
     assert told.status == 1 and f"leg {failing + 1} of 2" in told.out, told
     for node in nodes:
@@ -356,9 +359,9 @@ def open_count(node: Node, name: str) -> int:
 def restart_daemon(mirror: ClusterMirror, node: Node) -> None:
     """The others tell the new one what the leg has missed."""
     node.kill_clogd()
-    start_daemon(node, options=SOON)
+    start_daemon(node, options=EXACT)
     wait_until(lambda: mirror.status(node)["state"] == "active", "its kernel has met the new daemon")
-    wait_until(lambda: mirror.status(node)["missed"] < mirror.status(node)["regions"] // 2, "it knows what is missed")
+    wait_until(lambda: mirror.status(node)["missed"] == REGIONS_PER_LOAD * len(mirror.nodes), "it knows what is missed")
 
 
 def take_out_and_return(lab: Lab, mirror: ClusterMirror) -> None:
@@ -393,7 +396,7 @@ def take_out_and_return(lab: Lab, mirror: ClusterMirror) -> None:
 @scenario(tags=("legs",), modules=("dm_zero",), timeout=120, rounds=Rounds(default=1, full=20, timeout_s=180))
 def leg_is_taken_out_by_hand(lab: Lab, rounds: int) -> None:
     """Nobody uses its disk until it is returned, whatever is started anew; then only what it missed is copied."""
-    prepare(lab, LEGS, options=SOON)
+    prepare(lab, LEGS, options=EXACT)
     mirror = create(lab)
     for _ in range(rounds):
         take_out_and_return(lab, mirror)
