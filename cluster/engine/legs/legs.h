@@ -67,6 +67,11 @@ bool legs_live_found(struct engine *engine, const char *uuid, int result);
 /* A table that is attached has sent a RESUME: what is being found may be from before. */
 void legs_device_resumed(struct engine *engine, const char *uuid);
 /*
+ * A table that is not attached has sent a RESUME, and not to reconnect. If clogd is putting it into use, the former one is
+ * suspended, although it may have looked live when it reconnected for a status.
+ */
+void legs_table_begins(struct engine *engine, const char *uuid, uint32_t table_id);
+/*
  * This node's device was suspended, which ended its part in the log, and resumed with the same legs, without a part: the
  * others may not use other legs before it is suspended again. `luid`: of its table; 0: not known.
  */

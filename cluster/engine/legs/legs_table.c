@@ -175,6 +175,16 @@ bool legs_live_found(struct engine *engine, const char *uuid, int result)
 	return result == 0 && is_end_unheard(engine, watch);
 }
 
+/* While the helper waits for that RESUME, nothing else finds it out: two such nodes would wait for each other. */
+void legs_table_begins(struct engine *engine, const char *uuid, uint32_t table_id)
+{
+	struct legs_watch *watch = legs_find_watch(engine, uuid);
+
+	if (watch && watch->changing && legs_are_agreed(engine, uuid, table_id) &&
+	    !node_is_frozen(engine) && (watch->goes_on || is_unheard(engine, watch)))
+		take_unheard(engine, watch, false);
+}
+
 void legs_device_resumed(struct engine *engine, const char *uuid)
 {
 	struct legs_watch *watch = legs_find_watch(engine, uuid);

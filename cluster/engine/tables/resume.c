@@ -143,6 +143,8 @@ void resume_table(struct engine *engine, struct locallog *log, struct instance *
 		}
 		suspend_begin(engine, log, log->active);
 	}
+	if (!instance->reconnect)
+		legs_table_begins(engine, log->uuid, instance->args.devices_id);
 	/* Another instance is still on its way out, or this one from an earlier RESUME: that end must be ordered first. */
 	if (node_is_frozen(engine) || instance_is_ending(instance) ||
 	    (log->active && log->active != instance) ||
