@@ -2217,6 +2217,23 @@ static void an_error_that_has_passed_costs_no_leg(void **state)
 	finish();
 }
 
+/* Its adapter is at fault, so the legs stay in use. */
+static void a_node_on_which_the_legs_fail_copies_nothing(void **state)
+{
+	struct machine *machine = &lab.machines[2];
+
+	(void)state;
+	start_copy(types[0], CONFIGURED);
+	machine->failing = 3;
+	engine_leg_failed(harness_node(lab.harness, 2)->engine, lab.harness->now_ms, HARNESS_UUID);
+	wait_ms(500);
+	assert_int_equal(harness_get_work(lab.harness, 2, machine->luid), REGION_NONE);
+	mend_legs();
+	wait_ms(6000);
+	assert_int_not_equal(harness_get_work(lab.harness, 2, machine->luid), REGION_NONE);
+	finish();
+}
+
 /* That node cannot load its table again, and its kernel holds writes until it has another one. */
 static void an_error_that_has_passed_holds_no_writes_without_the_log_device(void **state)
 {
@@ -3115,6 +3132,7 @@ int main(void)
 		cmocka_unit_test(a_log_in_memory_gets_another_device),
 		cmocka_unit_test(writes_that_are_held_after_a_restart_get_another_table),
 		cmocka_unit_test(an_error_that_has_passed_costs_no_leg),
+		cmocka_unit_test(a_node_on_which_the_legs_fail_copies_nothing),
 		cmocka_unit_test(an_error_that_has_passed_holds_no_writes_without_the_log_device),
 		cmocka_unit_test(an_error_that_no_look_finds_costs_a_table),
 		cmocka_unit_test(a_place_that_cannot_be_read_costs_its_region_only),

@@ -51,6 +51,7 @@ struct legs_watch {
 		renewed_ms; /* when this node last loaded its table anew, for errors that had passed; 0: never */
 	bool asked;         /* others wait for what this node sees */
 	uint16_t untouched; /* legs that the last look left out */
+	uint16_t failing;   /* at the last look, or with errors that have not passed */
 	uint16_t
 		strangers; /* disks in the places of legs that are not meant for the mirror: said once */
 

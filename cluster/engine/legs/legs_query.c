@@ -390,9 +390,20 @@ static bool may_copy_from_another(const struct engine *engine, const char *uuid)
 			 watch->change_wanted || watch->changing);
 }
 
+/*
+ * Legs stay in use if all of them fail on one node. The writes of other nodes do not wait for the copy of a region
+ * that has missed one there (copywait.c), so that copy could put old data over them.
+ */
+static bool uses_failing_leg(const struct engine *engine, const char *uuid)
+{
+	const struct legs_watch *watch = legs_find_watch(engine, uuid);
+
+	return watch && (watch->failing & legs_in_use(engine, watch));
+}
+
 bool legs_may_copy(const struct engine *engine, const char *uuid, const struct logargs *table)
 {
-	return !may_copy_from_another(engine, uuid) &&
+	return !may_copy_from_another(engine, uuid) && !uses_failing_leg(engine, uuid) &&
 	       !legs_is_only_one(engine, uuid, table->devices_id) &&
 	       !legs_are_outdated(engine, uuid, table);
 }

@@ -140,6 +140,7 @@ void legs_seen(struct engine *engine, const char *uuid, int result, const struct
 	if (!watch)
 		return;
 	watch->looking = false;
+	watch->failing = 0;
 	watch->seen_id = result == 0 && !watch->look_is_old ? sight->table_id : 0;
 	if (result == 0 && sight->table_id) {
 		/* An earlier daemon began to change it, and its kernel has no reason to speak to this one. */
@@ -147,7 +148,7 @@ void legs_seen(struct engine *engine, const char *uuid, int result, const struct
 			watch->was_changing = true;
 			legs_want_change(engine, watch);
 		}
-		failing = take_errors(engine, watch, sight);
+		failing = watch->failing = take_errors(engine, watch, sight);
 		/* A leg that nobody touched has to be looked at before it is used again. */
 		failing |= watch->untouched;
 		failing |= take_replaced(engine, watch, sight);
