@@ -111,7 +111,7 @@ static uint8_t *put_room(struct bytes_buffer *buffer, size_t size)
 	return room;
 }
 
-static void store_little_endian(uint8_t *out, uint64_t value, size_t size)
+void bytes_store(uint8_t *out, uint64_t value, size_t size)
 {
 	for (size_t i = 0; i < size; i++)
 		out[i] = (uint8_t)(value >> (8 * i));
@@ -124,17 +124,17 @@ void bytes_put_u8(struct bytes_buffer *buffer, uint8_t value)
 
 void bytes_put_u16(struct bytes_buffer *buffer, uint16_t value)
 {
-	store_little_endian(put_room(buffer, 2), value, 2);
+	bytes_store(put_room(buffer, 2), value, 2);
 }
 
 void bytes_put_u32(struct bytes_buffer *buffer, uint32_t value)
 {
-	store_little_endian(put_room(buffer, 4), value, 4);
+	bytes_store(put_room(buffer, 4), value, 4);
 }
 
 void bytes_put_u64(struct bytes_buffer *buffer, uint64_t value)
 {
-	store_little_endian(put_room(buffer, 8), value, 8);
+	bytes_store(put_room(buffer, 8), value, 8);
 }
 
 void bytes_put_raw(struct bytes_buffer *buffer, const void *bytes, size_t size)
@@ -155,7 +155,7 @@ void bytes_put_string(struct bytes_buffer *buffer, const char *string)
 void bytes_set_u32(struct bytes_buffer *buffer, size_t offset, uint32_t value)
 {
 	assert(buffer->size >= 4 && offset <= buffer->size - 4);
-	store_little_endian(buffer->data + offset, value, 4);
+	bytes_store(buffer->data + offset, value, 4);
 }
 
 void bytes_reset(struct bytes_buffer *buffer)

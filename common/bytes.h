@@ -31,6 +31,9 @@ size_t bytes_left(const struct bytes_reader *reader);
 /* True when nothing failed and nothing is left over. */
 bool bytes_reader_done(const struct bytes_reader *reader);
 
+/* Writes the lowest `size` bytes of the value, where there is room for them. */
+void bytes_store(uint8_t *out, uint64_t value, size_t size);
+
 /* A growing buffer; owns its memory. All zero is a valid empty buffer. */
 struct bytes_buffer {
 	uint8_t *data;

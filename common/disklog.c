@@ -31,28 +31,22 @@ void disklog_header_decode(const uint8_t *bytes, struct disklog_header *header)
 	header->region_size_sectors = bytes_get_u32(&reader);
 }
 
-static void store(uint8_t *out, uint64_t value, unsigned int size)
-{
-	for (unsigned int i = 0; i < size; i++)
-		out[i] = (uint8_t)(value >> (8 * i));
-}
-
 void disklog_header_encode(const struct disklog_header *header, uint8_t *bytes)
 {
-	store(bytes, header->magic, 4);
-	store(bytes + 4, header->version, 4);
-	store(bytes + 8, header->region_count, 8);
-	store(bytes + 16, header->devices_id ? DEVICES_MAGIC : 0, 4);
-	store(bytes + 20, header->devices_id, 4);
-	store(bytes + 24, header->devices_id ? header->owner : 0, 4);
-	store(bytes + 28, header->devices_id ? header->region_size_sectors : 0, 4);
+	bytes_store(bytes, header->magic, 4);
+	bytes_store(bytes + 4, header->version, 4);
+	bytes_store(bytes + 8, header->region_count, 8);
+	bytes_store(bytes + 16, header->devices_id ? DEVICES_MAGIC : 0, 4);
+	bytes_store(bytes + 20, header->devices_id, 4);
+	bytes_store(bytes + 24, header->devices_id ? header->owner : 0, 4);
+	bytes_store(bytes + 28, header->devices_id ? header->region_size_sectors : 0, 4);
 }
 
 void disklog_note_encode(const void *note, size_t size, uint8_t *block)
 {
 	assert(size > 0 && size <= DISKLOG_NOTE_MAX);
-	store(block + NOTE_OFFSET, size, 4);
-	store(block + NOTE_OFFSET + 4, bytes_hash(BYTES_HASH_START, note, size), 8);
+	bytes_store(block + NOTE_OFFSET, size, 4);
+	bytes_store(block + NOTE_OFFSET + 4, bytes_hash(BYTES_HASH_START, note, size), 8);
 	memcpy(block + NOTE_OFFSET + 12, note, size);
 }
 

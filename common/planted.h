@@ -55,7 +55,13 @@
 	BUG(TRUST_OLD_LOG, "trust-old-log", "a log device is believed that was not in use")       \
 	BUG(LATE_CLEAR, "late-clear", "a kept mark ends behind the mark of the next write")       \
 	BUG(STALE_MARK, "stale-mark", "a kept mark outlives the suspend that ended it")           \
-	BUG(NO_LEASE, "no-lease", "writes below kept marks go on without quorum")
+	BUG(NO_LEASE, "no-lease", "writes below kept marks go on without quorum")                 \
+	BUG(SLOT_UNREAD, "slot-unread", "the slot of a dead node or daemon is not read")          \
+	BUG(SLOTS_UNLOADED, "slots-unloaded", "no slot is read after all nodes were down")        \
+	BUG(SLOT_BEFORE_HEADER, "slot-before-header", "a slot is used while the header is plain") \
+	BUG(SLOTS_END_EARLY, "slots-end-early",                                                   \
+	    "the header is plain before the bitmap has the marks")                                \
+	BUG(WATCH_BESIDE_SLOTS, "watch-beside-slots", "legs are compared while marks may come late")
 
 #define PLANTED_ENUM(name, option, effect) PLANTED_##name,
 enum planted { PLANTED_NONE, PLANTED_BUGS(PLANTED_ENUM) PLANTED_COUNT };

@@ -3,6 +3,7 @@
 
 #include "cluster/engine/disk/diskjob.h"
 #include "cluster/engine/disk/logdisk.h"
+#include "cluster/engine/marks/slot.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/progress.h"
 #include "cluster/engine/tables/attach.h"
@@ -37,6 +38,14 @@ void completions_take(struct engine *engine, const struct disk_result *result)
 		break;
 	case DISK_FOR_LOAD:
 		loaded(engine, &job);
+		break;
+	case DISK_FOR_SLOTS:
+		logdisk_slots_were_read(engine, job.log, &job.result);
+		progress_log(engine, job.log);
+		break;
+	case DISK_FOR_OWN_SLOT:
+		slot_written(engine, job.log, job.result.result);
+		progress_log(engine, job.log);
 		break;
 	case DISK_FOR_WRITE:
 		if (logdisk_round_done(engine, job.log, job.result.result))

@@ -22,25 +22,16 @@
 
 static void take_log(struct engine *engine, const struct locallog *log)
 {
-	uint64_t window_ms = retained_deadline(engine, log);
-	uint64_t disk_ms = logdisk_deadline(engine, log);
-	uint64_t recovery_ms = recovery_deadline(engine, log);
-	uint64_t rest_ms = suspend_deadline(engine, log);
-	uint64_t count_ms = synccount_deadline(log);
-	uint64_t mark_ms = giveway_deadline(engine, log);
+	const uint64_t deadlines_ms[] = {
+		retained_deadline(engine, log),      logdisk_deadline(engine, log),
+		logdisk_slots_deadline(engine, log), recovery_deadline(engine, log),
+		suspend_deadline(engine, log),       synccount_deadline(log),
+		giveway_deadline(engine, log),
+	};
 
-	if (window_ms < engine->logs_deadline_ms)
-		engine->logs_deadline_ms = window_ms;
-	if (disk_ms < engine->logs_deadline_ms)
-		engine->logs_deadline_ms = disk_ms;
-	if (recovery_ms < engine->logs_deadline_ms)
-		engine->logs_deadline_ms = recovery_ms;
-	if (rest_ms < engine->logs_deadline_ms)
-		engine->logs_deadline_ms = rest_ms;
-	if (count_ms < engine->logs_deadline_ms)
-		engine->logs_deadline_ms = count_ms;
-	if (mark_ms < engine->logs_deadline_ms)
-		engine->logs_deadline_ms = mark_ms;
+	for (size_t i = 0; i < sizeof(deadlines_ms) / sizeof(deadlines_ms[0]); i++)
+		if (deadlines_ms[i] < engine->logs_deadline_ms)
+			engine->logs_deadline_ms = deadlines_ms[i];
 }
 
 void deadline_recount(struct engine *engine)
@@ -69,8 +60,8 @@ bool deadline_log_may_rest(const struct engine *engine, const struct locallog *l
 	const struct regionlog *state = locallog_state(engine, log);
 	const struct regionlog_node *own = locallog_own_node(engine, log);
 
-	if (!state || state->failed || !regionset_is_empty(state->unsynced) || !own ||
-	    own->opaque || !regionset_is_empty(own->primary_only) ||
+	if (!state || state->failed || state->slots.epoch || !regionset_is_empty(state->unsynced) ||
+	    !own || own->opaque || !regionset_is_empty(own->primary_only) ||
 	    !regionset_is_empty(own->working))
 		return false;
 	if (!log->active || log->active->state != INSTANCE_ACTIVE || log->active->suspending ||
@@ -85,7 +76,10 @@ bool deadline_log_may_rest(const struct engine *engine, const struct locallog *l
 uint64_t engine_deadline_ms(const struct engine *engine)
 {
 	uint64_t deadline = housekeeping_deadline(engine);
+	uint64_t send_ms = outbox_due_ms(engine->outbox);
 
+	if (send_ms > engine->now_ms && send_ms < deadline)
+		deadline = send_ms;
 	if (engine->send_refused && engine->now_ms + SEND_AGAIN_MS < deadline)
 		deadline = engine->now_ms + SEND_AGAIN_MS;
 	if (legs_deadline_ms(engine) < deadline)

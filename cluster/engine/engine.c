@@ -17,6 +17,7 @@
 #include "cluster/engine/marks/copywait.h"
 #include "cluster/engine/marks/marks.h"
 #include "cluster/engine/marks/retained.h"
+#include "cluster/engine/marks/slot.h"
 #include "cluster/engine/node/comparisons.h"
 #include "cluster/engine/node/livetable.h"
 #include "cluster/engine/node/node.h"
@@ -47,6 +48,8 @@ void engine_settings_init(struct engine_settings *settings)
 		.window_regions = 1024,
 		.hold_ms = 5000,
 		.mark_ahead_regions = 384,
+		/* Taking it and giving it up costs about as much as three first writes. */
+		.slot_after_writes = 8,
 		.recovery_batch = 256,
 		.return_after_ms = 30 * 1000,
 		/* Most disks that come back at all are back by then. A spare is copied whole. */
@@ -69,6 +72,7 @@ struct engine *engine_new(const struct engine_settings *settings, const struct e
 	engine->now_ms = now_ms;
 	engine->logs_deadline_ms = UINT64_MAX;
 	engine->last_watch = settings->join_seed >> 1;
+	diskjob_rest_slots(engine);
 	engine->replica = replica_new();
 	engine->outbox = outbox_new();
 	membership_ports = engine_membership_ports(engine);
@@ -151,6 +155,7 @@ static void finish(struct engine *engine)
 	if (outbox_is_empty(engine->outbox))
 		membership_pump(engine->membership);
 	engine->send_refused =
+		engine->now_ms >= outbox_due_ms(engine->outbox) &&
 		outbox_flush(engine->outbox, engine->ports.send, engine->ports.context);
 	deadline_settle(engine);
 }
@@ -260,6 +265,9 @@ void engine_view(struct engine *engine, uint64_t now_ms, const struct view *view
 {
 	arrive(engine, now_ms);
 	regionwatch_doubt(engine);
+	/* Ahead of this node's HELLO, so that the state has no slots when an older daemon is to get it. */
+	for (struct locallog *log = engine->logs; log; log = log->next)
+		slot_end(engine, log);
 	rivals_view(engine, view);
 	membership_view(engine->membership, view);
 	peers_add_members(engine);

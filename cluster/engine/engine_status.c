@@ -29,6 +29,7 @@ static const char *const counter_names[COUNTER_COUNT] = {
 	[COUNTER_RECOVERED] = "regions_recovered",
 	[COUNTER_HELD] = "requests_held",
 	[COUNTER_LEG_FLUSHES] = "leg_flushes",
+	[COUNTER_SLOT_WRITES] = "slot_writes",
 };
 
 void engine_status(const struct engine *engine, struct engine_status *status)

@@ -5,6 +5,7 @@
 #include "cluster/engine/disk/logdisk.h"
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/marks/activity.h"
+#include "cluster/engine/marks/slot.h"
 #include "cluster/engine/node/comparisons.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/node/regionwatch.h"
@@ -65,10 +66,11 @@ static void own_operation(struct engine *engine, struct locallog *log, const str
 }
 
 /* Regions that a kernel was told to be in sync may not be so any more. */
-static bool may_unsync(enum wire_op_kind kind)
+static bool may_unsync(const struct wire_op *op)
 {
-	return kind == OP_ATTACH || kind == OP_RELEASE || kind == OP_DETACH || kind == OP_FORGET ||
-	       kind == OP_REJOIN || kind == OP_FOUND;
+	return op->kind == OP_ATTACH || op->kind == OP_RELEASE || op->kind == OP_DETACH ||
+	       op->kind == OP_FORGET || op->kind == OP_REJOIN || op->kind == OP_FOUND ||
+	       op->kind == OP_SLOT_READ || op->slot_news == SLOT_LOST;
 }
 
 static void local_effects(struct engine *engine, struct locallog *log, uint32_t origin,
@@ -86,7 +88,9 @@ static void local_effects(struct engine *engine, struct locallog *log, uint32_t 
 		rejoin_by_attach(engine, log);
 	if (op->kind == OP_WANT)
 		recovery_wanted(engine, log);
-	if (may_unsync(op->kind))
+	if (regionwatch_is_end(op))
+		slot_end(engine, log);
+	if (may_unsync(op))
 		recovery_hint_may_fall(log);
 	logfailure_follow(engine, log);
 	progress_log(engine, log);
@@ -96,7 +100,7 @@ static void local_effects(struct engine *engine, struct locallog *log, uint32_t 
 static bool is_waited_for(const struct wire_op *op)
 {
 	return (op->kind == OP_UPDATE && op->region_count > 0) || op->kind == OP_ATTACH ||
-	       op->kind == OP_UNSYNC || op->kind == OP_REJOIN;
+	       op->kind == OP_UNSYNC || op->kind == OP_REJOIN || op->kind == OP_SLOT;
 }
 
 /* Before anybody is answered: this daemon may not live to do it later. */
@@ -155,14 +159,27 @@ static void follow_disk(struct engine *engine, struct locallog *log, uint32_t or
 			const struct wire_op *op, const struct replica_outcome *outcome)
 {
 	bool foreign = origin != engine->settings.node;
+	bool is_found = op->kind == OP_FOUND || op->slot_news == SLOT_LOST;
+	bool in_slot =
+		op->kind == OP_UPDATE && outcome->log && regionlog_uses_slot(outcome->log, origin);
 
-	for (uint32_t i = 0; i < outcome->changed_count; i++)
-		logdisk_changed(engine, log, outcome->changed[i].region, outcome->changed[i].dirty);
-	if ((foreign || op->kind == OP_FOUND) && outcome->bits_changed)
+	for (uint32_t i = 0; i < outcome->changed_count; i++) {
+		const struct changed_bit *bit = &outcome->changed[i];
+
+		if (in_slot && bit->dirty)
+			logdisk_changed_in_slot(engine, log, bit->region);
+		else
+			logdisk_changed(engine, log, bit->region, bit->dirty);
+	}
+	if (!in_slot && op->kind != OP_WRITTEN)
+		logdisk_end_delay(log);
+	if (outcome->slots_changed)
+		logdisk_slots_changed(engine, log, outcome->log);
+	if ((foreign || is_found) && outcome->bits_changed)
 		logdisk_rewrite(engine, log, outcome->changed_from);
 	if (foreign && is_waited_for(op))
 		logdisk_others_wait(engine, log, op->kind == OP_ATTACH || op->kind == OP_REJOIN);
-	if (op->kind == OP_FOUND)
+	if (is_found)
 		logdisk_others_wait(engine, log, true);
 }
 

@@ -35,7 +35,7 @@ static void is_clean(struct engine *engine, struct locallog *log, struct instanc
 		return;
 	}
 	clean = state && instance_knows_its_legs(instance) && region < state->region_count &&
-		regionlog_in_sync(state, (uint32_t)region) &&
+		!state->slots.epoch && regionlog_in_sync(state, (uint32_t)region) &&
 		!regionlog_is_marked(state, (uint32_t)region) &&
 		!marks_is_held(log, (uint32_t)region);
 	reply_u64(engine, request, clean);

@@ -42,6 +42,7 @@ void changedbits_before(struct changedbits *changed, const struct regionlog *log
 	case OP_UPDATE:
 	case OP_WORK:
 	case OP_UNSYNC:
+	case OP_SLOT_READ:
 		add_list(changed, log, op->regions, op->region_count);
 		add_list(changed, log, op->others, op->other_count);
 		break;

@@ -15,6 +15,7 @@
 #include <stdint.h>
 
 #include "common/bytes.h"
+#include "common/diskslots.h"
 #include "common/logargs.h"
 #include "common/regionset.h"
 #include "common/ulog.h"
@@ -62,6 +63,14 @@ struct regionlog {
 	uint32_t wanted
 		[REGIONLOG_WANTED_MAX]; /* unsynced regions that a node waits to write, longest waiting first */
 	size_t wanted_count;
+	/*
+	 * While the slots have an epoch, kernels may write regions that are not marked here yet, and nothing is copied. It lasts as
+	 * long as one of these sets of diskslots_bit() has a node. A node is in both while its kernel lives without the daemon
+	 * that used the slot.
+	 */
+	struct diskslots slots;
+	uint32_t slot_users;   /* attached nodes whose marks may come late */
+	uint32_t unread_slots; /* these may have marks that will never come */
 };
 
 /* What a node says of its table in OP_ATTACH; OP_REJOIN uses some of it. */
@@ -225,6 +234,21 @@ uint32_t regionlog_hand_out(struct regionlog *log, uint32_t node, uint32_t count
 /* Would regionlog_hand_out() give this node a region? And one that a node waits to write? */
 bool regionlog_has_work(const struct regionlog *log, uint32_t node);
 bool regionlog_has_wanted_work(const struct regionlog *log, uint32_t node);
+
+/* --- slots (regionlog_slots.c) --- */
+bool regionlog_uses_slot(const struct regionlog *log, uint32_t node);
+bool regionlog_has_unread_slot(const struct regionlog *log, uint32_t node);
+/* The log device works, all is in sync, and the bitmap ends before these slots. */
+bool regionlog_allows_slots(const struct regionlog *log, const struct diskslots *slots);
+/* The node uses its slot from here on, if it may. The first one to do so chooses the epoch and the place. */
+void regionlog_take_slot(struct regionlog *log, uint32_t node, const struct diskslots *proposed);
+/* All marks of the node have been ordered, and its next ones will be before they count. */
+void regionlog_end_slot(struct regionlog *log, uint32_t node);
+/* What an unread slot names: marks of its node, or out of sync if those have ended since. */
+void regionlog_slot_read(struct regionlog *log, uint32_t node, const uint32_t *regions,
+			 uint32_t count);
+/* An unread slot cannot be read, so nothing is in sync. False: it was not unread. */
+bool regionlog_slot_lost(struct regionlog *log, uint32_t node);
 
 /* --- snapshot (regionlog_codec.c) --- */
 void regionlog_encode(const struct regionlog *log, struct bytes_buffer *buffer);

@@ -155,6 +155,10 @@ enum attach_result regionlog_attach(struct regionlog *log, uint32_t node,
 		regionlog_give_up_marks(log, entry);
 	if (!entry->attached)
 		entry->opaque = attach->reconnect;
+	/* Its daemon takes over the marks that the state has now, and those of the slot are not among them. */
+	if (log->slot_users & diskslots_bit(node))
+		entry->opaque = entry->opaque || attach->reconnect;
+	regionlog_doubt_slot(log, node, false);
 	entry->holds = true;
 	entry->attached = true;
 	entry->released = false;
@@ -184,6 +188,7 @@ void regionlog_release(struct regionlog *log, uint32_t node)
 	regionset_clear(entry->marked);
 	regionset_clear(entry->working);
 	regionset_clear(entry->tainted);
+	regionlog_drop_slot_user(log, node);
 	entry->opaque = false;
 	entry->released = entry->attached;
 }

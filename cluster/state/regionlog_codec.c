@@ -19,6 +19,9 @@ enum {
 	NODE_FLAGS = 127
 };
 
+/* Beside the type, so that an older daemon rejects the snapshot, and asks for another one. */
+#define HAS_SLOTS 128U
+
 static void encode_node(const struct regionlog_node *node, struct bytes_buffer *buffer)
 {
 	uint8_t flags = 0;
@@ -42,7 +45,7 @@ static void encode_node(const struct regionlog_node *node, struct bytes_buffer *
 void regionlog_encode(const struct regionlog *log, struct bytes_buffer *buffer)
 {
 	bytes_put_string(buffer, log->uuid);
-	bytes_put_u8(buffer, (uint8_t)log->type);
+	bytes_put_u8(buffer, (uint8_t)(log->type | (log->slots.epoch ? HAS_SLOTS : 0)));
 	bytes_put_u32(buffer, log->region_size_sectors);
 	bytes_put_u32(buffer, log->devices_id);
 	bytes_put_u64(buffer, log->region_count);
@@ -57,6 +60,12 @@ void regionlog_encode(const struct regionlog *log, struct bytes_buffer *buffer)
 	bytes_put_u16(buffer, (uint16_t)log->node_count);
 	for (size_t i = 0; i < log->node_count; i++)
 		encode_node(&log->nodes[i], buffer);
+	if (!log->slots.epoch)
+		return;
+	bytes_put_u64(buffer, log->slots.epoch);
+	bytes_put_u64(buffer, log->slots.offset_bytes);
+	bytes_put_u32(buffer, log->slot_users);
+	bytes_put_u32(buffer, log->unread_slots);
 }
 
 /* Fills every set, with an empty one where the bytes are bad, so that freeing needs no cases. */
@@ -125,15 +134,29 @@ static void decode_wanted(struct bytes_reader *reader, struct regionlog *log)
 	log->wanted_count = count;
 }
 
+static void decode_slots(struct bytes_reader *reader, struct regionlog *log)
+{
+	log->slots.epoch = bytes_get_u64(reader);
+	log->slots.offset_bytes = bytes_get_u64(reader);
+	log->slot_users = bytes_get_u32(reader);
+	log->unread_slots = bytes_get_u32(reader);
+	if (!log->slots.epoch || !diskslots_are_within(&log->slots, UINT64_MAX) ||
+	    !(log->slot_users | log->unread_slots))
+		reader->failed = true;
+}
+
 struct regionlog *regionlog_decode(struct bytes_reader *reader)
 {
 	char uuid[ULOG_UUID_SIZE];
 	struct regionlog *log;
 	uint8_t type;
+	bool has_slots;
 
 	bytes_get_string(reader, uuid, sizeof(uuid));
 	log = regionlog_new(uuid);
 	type = bytes_get_u8(reader);
+	has_slots = type & HAS_SLOTS;
+	type &= (uint8_t)~HAS_SLOTS;
 	log->type = type == LOG_TYPE_DISK ? LOG_TYPE_DISK : LOG_TYPE_CORE;
 	log->region_size_sectors = bytes_get_u32(reader);
 	log->devices_id = bytes_get_u32(reader);
@@ -148,6 +171,8 @@ struct regionlog *regionlog_decode(struct bytes_reader *reader)
 	decode_set(reader, log->region_count, &log->unsynced);
 	decode_wanted(reader, log);
 	decode_nodes(reader, log);
+	if (has_slots)
+		decode_slots(reader, log);
 	if (reader->failed) {
 		regionlog_free(log);
 		return NULL;

@@ -21,5 +21,9 @@ void regionlog_end_attachment(struct regionlog *log, struct regionlog_node *entr
 void regionlog_count_changeover(struct regionlog *log);
 /* What a lost node had marked is out of sync, and the node is not lost any more. */
 void regionlog_give_up_marks(struct regionlog *log, struct regionlog_node *entry);
+/* If the node used its slot, that is unread now. `is_absent`: only its daemon is gone. */
+void regionlog_doubt_slot(struct regionlog *log, uint32_t node, bool is_absent);
+/* The node's kernel writes nothing that only its slot names. The slot may still be unread. */
+void regionlog_drop_slot_user(struct regionlog *log, uint32_t node);
 
 #endif

@@ -49,6 +49,7 @@ void regionlog_rejoin(struct regionlog *log, uint32_t node, const struct regionl
 	struct regionlog_node *entry = regionlog_need_node(log, node);
 	uint64_t region;
 
+	regionlog_doubt_slot(log, node, false);
 	entry->holds = true;
 	entry->attached = true;
 	entry->released = false;
@@ -97,6 +98,8 @@ static void doubt_node(struct regionlog_node *entry)
 
 void regionlog_invalidate(struct regionlog *log)
 {
+	for (size_t i = 0; i < log->node_count; i++)
+		regionlog_doubt_slot(log, log->nodes[i].node, false);
 	if (log->type == LOG_TYPE_CORE) {
 		regionset_add_range(log->unsynced, 0, log->region_count);
 		return;
@@ -128,6 +131,7 @@ void regionlog_daemon_gone(struct regionlog *log, uint32_t node)
 		return;
 	if (PLANTED(FORGET_DAEMON))
 		regionset_clear(entry->marked);
+	regionlog_doubt_slot(log, node, true);
 	if (entry->attached)
 		entry->absent = true;
 	else if (!entry->opaque && !entry->lost)
@@ -148,7 +152,9 @@ void regionlog_node_down(struct regionlog *log, uint32_t node)
 	regionset_clear(entry->working);
 	regionset_clear(entry->tainted);
 	entry->holds = false;
-	entry->lost = entry->opaque || !regionset_is_empty(entry->marked);
+	regionlog_doubt_slot(log, node, false);
+	entry->lost = entry->opaque || !regionset_is_empty(entry->marked) ||
+		      regionlog_has_unread_slot(log, node);
 	regionlog_end_attachment(log, entry);
 	regionlog_drop_idle_node(log, node);
 	regionlog_count_changeover(log);

@@ -52,9 +52,16 @@ bool regionlog_recovered(struct regionlog *log, uint32_t node, uint32_t region, 
 	return true;
 }
 
+static bool marks_may_come_late(const struct regionlog *log)
+{
+	return log->slots.epoch != 0;
+}
+
 /* A copy is safe only when no other node writes the region, or may do so without saying. */
 static bool may_work_on(const struct regionlog *log, uint32_t node, uint32_t region)
 {
+	if (marks_may_come_late(log))
+		return false;
 	for (size_t i = 0; i < log->node_count; i++) {
 		const struct regionlog_node *other = &log->nodes[i];
 
@@ -94,7 +101,9 @@ static bool is_kept(const struct regionlog *log, uint32_t region)
 
 uint64_t regionlog_contested(const struct regionlog *log)
 {
-	uint64_t region = any_opaque(log) ? REGION_NONE : regionset_next(log->unsynced, 0);
+	uint64_t region = any_opaque(log) || marks_may_come_late(log)
+				  ? REGION_NONE
+				  : regionset_next(log->unsynced, 0);
 
 	while (region != REGION_NONE && is_kept(log, (uint32_t)region))
 		region = regionset_next(log->unsynced, region + 1);
@@ -130,6 +139,8 @@ uint32_t regionlog_copier(const struct regionlog *log, uint32_t region, uint64_t
 static uint64_t next_candidate(const struct regionlog *log, const struct regionlog_node *entry,
 			       uint64_t from)
 {
+	if (marks_may_come_late(log))
+		return REGION_NONE;
 	for (size_t i = 0; i < log->node_count; i++)
 		if (log->nodes[i].opaque && log->nodes[i].node != entry->node)
 			return REGION_NONE;

@@ -45,7 +45,8 @@ struct replica_outcome {
 	uint32_t changed_count;
 	bool bits_changed; /* besides, all bits from region `changed_from` on may have changed */
 	uint64_t changed_from;
-	bool refused; /* the operation does not fit the state; its sender has to act */
+	bool slots_changed; /* they count from here on, or no longer */
+	bool refused;       /* the operation does not fit the state; its sender has to act */
 };
 /* Applies an operation that node `origin` sent. It stays the caller's, but regionlog_attach() may empty attach.unsynced. */
 void replica_apply(struct replica *replica, uint32_t origin, const struct wire_op *op,

@@ -63,6 +63,8 @@ static void apply_update(struct regionlog *log, uint32_t origin, const struct wi
 		regionlog_clear(log, origin, op->others[i]);
 	for (uint32_t i = 0; i < op->region_count; i++)
 		regionlog_mark(log, origin, op->regions[i]);
+	if (op->slot_news == SLOT_ENDED)
+		regionlog_end_slot(log, origin);
 }
 
 static void apply_work(struct regionlog *log, uint32_t origin, const struct wire_op *op)
@@ -117,6 +119,12 @@ static void apply_to_log(struct regionlog *log, uint32_t origin, const struct wi
 		break;
 	case OP_DEVICES:
 		regionlog_take_over_devices(log, origin, op->attach.devices_id, op->attach.type);
+		break;
+	case OP_SLOT:
+		regionlog_take_slot(log, origin, &op->slots);
+		break;
+	case OP_SLOT_READ:
+		regionlog_slot_read(log, op->node, op->regions, op->region_count);
 		break;
 	case OP_LEGS:     /* the same */
 	case OP_COMPARED: /* the same */
@@ -181,7 +189,7 @@ void replica_apply(struct replica *replica, uint32_t origin, const struct wire_o
 		   struct replica_outcome *outcome)
 {
 	struct regionlog *log;
-	uint64_t old_count;
+	uint64_t old_count, old_epoch;
 
 	*outcome = (struct replica_outcome){0};
 	if (op->kind == OP_NODE_DOWN) {
@@ -231,11 +239,15 @@ void replica_apply(struct replica *replica, uint32_t origin, const struct wire_o
 		return;
 	}
 	old_count = log->region_count;
+	old_epoch = log->slots.epoch;
+	if (op->slot_news == SLOT_LOST)
+		outcome->bits_changed = regionlog_slot_lost(log, op->node);
 	changedbits_before(&replica->changed, log, origin, op);
 	apply_to_log(log, origin, op);
 	replica_drop_if_unused(replica, op->uuid);
 	outcome->log = replica_find(replica, op->uuid);
 	changedbits_after(&replica->changed, outcome->log);
+	outcome->slots_changed = outcome->log && outcome->log->slots.epoch != old_epoch;
 	outcome->changed = replica->changed.bits;
 	outcome->changed_count = replica->changed.count;
 	/* What is found may have been made coarse, so that it goes into one message: more than the device calls dirty. */

@@ -68,8 +68,21 @@ enum wire_op_kind {
 	/* Of a log, or of all with the uuid "": */
 	OP_LIMIT =
 		24, /* an administrator limits how fast daemons have it copied; changes no state */
+	/* Of a log again: */
+	OP_SLOT = 25,      /* the node wants to use its slot on the log device */
+	OP_SLOT_READ = 26, /* what the slot of a dead node or daemon names */
 };
-#define OP_KIND_MAX OP_LIMIT
+#define OP_KIND_MAX OP_SLOT_READ
+
+/*
+ * What an UPDATE without regions says of a node's slot, in a field that older daemons ignore. It is no kind of its own because
+ * it has to be ordered when such a daemon is a member: that one gets no snapshot while slots count.
+ */
+enum slot_news {
+	SLOT_NO_NEWS = 0,
+	SLOT_ENDED = 1, /* regionlog_end_slot() */
+	SLOT_LOST = 2,  /* regionlog_slot_lost() */
+};
 
 /*
  * A cluster is upgraded node by node. Every daemon reads the kinds up to
@@ -87,7 +100,8 @@ enum wire_op_kind {
  *    its sender, whose state is replaced, says anew what its kernel holds.
  *  - It may lead only to states that the snapshot of an older daemon expresses, for
  *    such a one may join, and may serve others. What more a feature has to know is
- *    each node's own, and is said again by whoever knows it.
+ *    each node's own, and is said again by whoever knows it. (Slots are the exception:
+ *    they end within a moment when an older daemon comes, and it waits for that.)
  */
 #define OP_KIND_BASE OP_REPLACE
 /* The abilities of this daemon. Those that are not kinds of operations take bits from the highest down. */
@@ -107,14 +121,14 @@ struct wire_op {
 	uint64_t ticket; /* the sender's, given back to it at delivery; 0 when nobody waits */
 	struct regionlog_attach attach; /* DEVICES: only devices_id and type */
 	uint32_t *
-		regions; /* UPDATE: marked; WORK: recovered; WANT, UNSYNC; EXPECT, FOUNDED: nodes */
+		regions; /* UPDATE: marked; WORK: recovered; WANT, UNSYNC, SLOT_READ; EXPECT, FOUNDED: nodes */
 	uint32_t region_count;
 	uint32_t *others; /* UPDATE: cleared; WORK: failed */
 	uint32_t other_count;
 	uint32_t want;       /* WORK: regions to be handed out, at most WIRE_REGIONS_MAX */
 	uint64_t position;   /* WRITTEN */
 	bool failed;         /* HEALTH */
-	uint32_t node;       /* NODE_DOWN, DAEMON_GONE, FENCED */
+	uint32_t node;       /* NODE_DOWN, DAEMON_GONE, FENCED; SLOT_READ, and with `slot_news` */
 	bool doubtful;       /* FOUNDED: others may have gone on */
 	uint64_t first, end; /* STATE: all that was read of these regions is in attach.unsynced */
 	struct regionset *marked; /* REJOIN, FOUND; both say the count of regions in `attach` */
@@ -124,6 +138,8 @@ struct wire_op {
 	uint32_t byte_count;
 	struct comparison comparison; /* COMPARED */
 	uint64_t rate;                /* LIMIT: bytes per second; 0: none */
+	struct diskslots slots;       /* SLOT */
+	enum slot_news slot_news;     /* UPDATE */
 };
 
 void wire_op_free(struct wire_op *op);

@@ -154,7 +154,8 @@ static void put_body(struct bytes_buffer *buffer, const struct wire_op *op)
 	case OP_WORK:
 		put_numbers(buffer, op->regions, op->region_count);
 		put_numbers(buffer, op->others, op->other_count);
-		bytes_put_u32(buffer, op->want);
+		bytes_put_u32(buffer,
+			      op->slot_news ? (uint32_t)op->slot_news << 8 | op->node : op->want);
 		break;
 	case OP_WANT:
 	case OP_UNSYNC:
@@ -203,6 +204,14 @@ static void put_body(struct bytes_buffer *buffer, const struct wire_op *op)
 	case OP_LIMIT:
 		bytes_put_u64(buffer, op->rate);
 		break;
+	case OP_SLOT:
+		bytes_put_u64(buffer, op->slots.epoch);
+		bytes_put_u64(buffer, op->slots.offset_bytes);
+		break;
+	case OP_SLOT_READ:
+		bytes_put_u32(buffer, op->node);
+		put_numbers(buffer, op->regions, op->region_count);
+		break;
 	case OP_RELEASE:
 	case OP_DETACH:
 	case OP_FORGET:
@@ -210,6 +219,19 @@ static void put_body(struct bytes_buffer *buffer, const struct wire_op *op)
 	case OP_PRESENT:
 		break;
 	}
+}
+
+static void get_slot_news(struct bytes_reader *reader, struct wire_op *op)
+{
+	uint32_t news = op->want >> 8;
+
+	op->node = op->want & 0xff;
+	op->want = 0;
+	if ((news != SLOT_ENDED && news != SLOT_LOST) || !diskslots_bit(op->node) ||
+	    op->region_count + op->other_count > 0)
+		reader->failed = true;
+	else
+		op->slot_news = (enum slot_news)news;
 }
 
 static void get_body(struct bytes_reader *reader, struct wire_op *op)
@@ -224,6 +246,8 @@ static void get_body(struct bytes_reader *reader, struct wire_op *op)
 		get_numbers(reader, &op->others, &op->other_count);
 		op->want = bytes_get_u32(reader);
 		reader->failed = reader->failed || op->want > WIRE_REGIONS_MAX;
+		if (op->kind == OP_UPDATE && op->want)
+			get_slot_news(reader, op);
 		break;
 	case OP_WANT:
 	case OP_UNSYNC:
@@ -275,6 +299,17 @@ static void get_body(struct bytes_reader *reader, struct wire_op *op)
 		break;
 	case OP_LIMIT:
 		op->rate = bytes_get_u64(reader);
+		break;
+	case OP_SLOT:
+		op->slots.epoch = bytes_get_u64(reader);
+		op->slots.offset_bytes = bytes_get_u64(reader);
+		if (!op->slots.epoch || !diskslots_are_within(&op->slots, UINT64_MAX))
+			reader->failed = true;
+		break;
+	case OP_SLOT_READ:
+		op->node = bytes_get_u32(reader);
+		get_numbers(reader, &op->regions, &op->region_count);
+		reader->failed = reader->failed || !diskslots_bit(op->node);
 		break;
 	case OP_RELEASE:
 	case OP_DETACH:

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A log device's header, and the arithmetic on what stands in it. */
+/* A log device's header, the arithmetic on what stands in it, and its slots. */
 #include <assert.h>
 #include <string.h>
 
 #include "common/bytes.h"
 #include "common/disklog.h"
+#include "common/diskslots.h"
+#include "common/regionset.h"
 #include "tests/fuzz/fuzz.h"
 
 static void check_block(uint64_t block, uint32_t block_bytes, uint64_t region_count)
@@ -23,6 +25,27 @@ static void check_block(uint64_t block, uint32_t block_bytes, uint64_t region_co
 	assert((block + 1) * block_bytes <= disklog_size_bytes(region_count, block_bytes));
 }
 
+/* The same bytes as a header, and as the beginning of a slot. */
+static void check_slots(const uint8_t *data, size_t size)
+{
+	static uint8_t bytes[2 * DISKSLOTS_BLOCK_BYTES];
+	struct regionset *regions = regionset_new();
+	struct diskslots slots = {0};
+	struct bytes_reader reader;
+	uint64_t count;
+
+	memset(bytes, 0, sizeof(bytes));
+	memcpy(bytes, data, size < sizeof(bytes) ? size : sizeof(bytes));
+	if (diskslots_header_decode(bytes, &slots, &count) &&
+	    diskslots_are_within(&slots, UINT64_MAX))
+		assert(diskslots_regions_before(&slots) > 0 &&
+		       diskslots_block_offset(&slots, DISKSLOTS_NODES, 1) > slots.offset_bytes);
+	bytes_reader_init(&reader, bytes + 8, 8);
+	diskslots_collect(bytes, bytes_get_u64(&reader), 1, regions);
+	assert(regionset_count(regions) <= 2 * (uint64_t)DISKSLOTS_REGIONS_MAX);
+	regionset_free(regions);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	uint8_t bytes[DISKLOG_HEADER_BYTES];
@@ -32,6 +55,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	if (size < DISKLOG_HEADER_BYTES)
 		return 0;
+	check_slots(data, size);
 	disklog_header_decode(data, &header);
 	disklog_header_encode(&header, bytes);
 	disklog_header_decode(bytes, &again);

@@ -60,6 +60,8 @@
 	X(DIGESTS, "states compared")                                          \
 	X(PROBED_CLEAN, "regions seen clean in a replica, legs compared")      \
 	X(PROMISES, "promises compared with a log device")                     \
+	X(IN_SLOT, "of these, kept only by a slot")                            \
+	X(SLOTS_READ, "reads of the slots")                                    \
 	X(KEPT_MARKS, "writes below a mark that a kernel had kept")            \
 	X(UNASKED, "writes of a module that was told to ask no more")          \
 	X(VERIFIED, "clean regions read from all legs while others write")     \

@@ -19,6 +19,7 @@
 #define LEGS_STREAM     10300
 #define KEPT_STREAM     10310
 #define LOG_STREAM      10320
+#define SLOT_STREAM     10330
 
 static const char *const fault_names[FAULT_KINDS] = {
 	[FAULT_POWER_OFF] = "power-off",
@@ -294,6 +295,19 @@ static void draw_kept(struct settings *settings, uint64_t seed)
 	settings->think_us = PICK(&random, 5, 20, 100, 400) * US_PER_MS;
 }
 
+/* Also of a stream of its own. Slots are for first writes that follow each other quickly. */
+static void draw_slots(struct settings *settings, uint64_t seed)
+{
+	struct random random;
+
+	random_init(&random, seed, SLOT_STREAM);
+	settings->slot_after_writes = (uint32_t)PICK(&random, 1, 1, 2, 8);
+	settings->mirrors[0].type = LOG_TYPE_DISK;
+	settings->think_us = PICK(&random, 10, 30, 100, 300) * US_PER_MS;
+	settings->window_regions = (uint32_t)PICK(&random, 0, 4, 8, 16);
+	settings->fault_interval_us = PICK(&random, 3, 8, 15) * US_PER_S;
+}
+
 void settings_draw(struct settings *settings, uint64_t seed)
 {
 	struct random random;
@@ -327,6 +341,8 @@ void settings_draw(struct settings *settings, uint64_t seed)
 		draw_logs(settings, seed);
 	if (seed & KEPT_SEEDS)
 		draw_kept(settings, seed);
+	if (seed & SLOT_SEEDS)
+		draw_slots(settings, seed);
 }
 
 void settings_calm(struct settings *settings, uint64_t seed, uint32_t node_count,
@@ -391,6 +407,8 @@ void settings_describe(const struct settings *settings, FILE *out)
 		fprintf(out, "  but not daemons that start after %u s\n", settings->switched_off_s);
 	if (settings->keeps_marks)
 		fprintf(out, "  kernels keep marks\n");
+	if (settings->slot_after_writes)
+		fprintf(out, "  slots after %u first writes\n", settings->slot_after_writes);
 	for (uint32_t i = 0; i < settings->mirror_count; i++)
 		describe_mirror(&settings->mirrors[i], out);
 	fprintf(out,

@@ -115,8 +115,9 @@ struct settings {
 	bool replaces_legs;     /* clogd's setting replace-legs */
 	uint32_t
 		switched_off_s; /* it is off for daemons that start from then until all is healed; 0: never */
-	uint32_t spares;  /* for the legs of each mirror */
-	bool keeps_marks; /* kernels have the module dm-log-clogd */
+	uint32_t spares;            /* for the legs of each mirror */
+	bool keeps_marks;           /* kernels have the module dm-log-clogd */
+	uint32_t slot_after_writes; /* 0: log devices have no room for slots */
 
 	uint32_t hurt_s;
 	uint64_t fault_interval_us;          /* between two faults, typically */
@@ -134,6 +135,8 @@ struct settings {
 #define SWITCHED_SEEDS (UINT64_C(1) << 48)
 /* Those with this bit have kernels with the module dm-log-clogd. */
 #define KEPT_SEEDS (UINT64_C(1) << 49)
+/* Those with this bit have log devices with slots. */
+#define SLOT_SEEDS (UINT64_C(1) << 47)
 
 /* Everything from the seed. */
 void settings_draw(struct settings *settings, uint64_t seed);

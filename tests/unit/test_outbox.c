@@ -33,7 +33,7 @@ static void put_detach(struct outbox *outbox, uint64_t ticket)
 {
 	struct wire_op op = {.kind = OP_DETACH, .uuid = "log", .ticket = ticket};
 
-	outbox_operation(outbox, &op, 1);
+	outbox_operation(outbox, &op, 1, 0);
 }
 
 static void put_census(struct outbox *outbox, uint64_t number)
@@ -152,7 +152,7 @@ static void a_message_does_not_grow_without_end(void **state)
 				     .regions = regions,
 				     .region_count = WIRE_REGIONS_MAX};
 
-		outbox_operation(outbox, &op, 1);
+		outbox_operation(outbox, &op, 1, 0);
 	}
 	assert_false(outbox_flush(outbox, wire_send, &wire));
 	assert_true(wire.count > 1);

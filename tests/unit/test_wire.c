@@ -66,6 +66,8 @@ static void assert_same_op(const struct wire_op *one, const struct wire_op *othe
 	assert_int_equal(one->comparison.unreadable, other->comparison.unreadable);
 	assert_int_equal(one->comparison.discarded, other->comparison.discarded);
 	assert_int_equal(one->rate, other->rate);
+	assert_memory_equal(&one->slots, &other->slots, sizeof(one->slots));
+	assert_int_equal(one->slot_news, other->slot_news);
 }
 
 /* Exactly as long as given, so that the sanitizers see each byte too many. */
@@ -215,6 +217,20 @@ static void an_operation_of_an_unknown_kind_is_refused(void **state)
 	assert_int_equal(decode_made(255, "u", NULL, 0), -EBADMSG);
 }
 
+static void only_slots_that_can_be_are_named(void **state)
+{
+	(void)state;
+	assert_int_equal(decode_made(OP_UPDATE, "u", (uint8_t[8]){[4] = 1, SLOT_ENDED}, 8), 0);
+	assert_int_equal(decode_made(OP_UPDATE, "u", (uint8_t[8]){[4] = 33, SLOT_ENDED}, 8),
+			 -EBADMSG);
+	assert_int_equal(decode_made(OP_UPDATE, "u", (uint8_t[8]){[4] = 1, 3}, 8), -EBADMSG);
+	assert_int_equal(decode_made(OP_SLOT_READ, "u", (uint8_t[6]){32}, 6), 0);
+	assert_int_equal(decode_made(OP_SLOT_READ, "u", (uint8_t[6]){33}, 6), -EBADMSG);
+	assert_int_equal(decode_made(OP_SLOT, "u", (uint8_t[16]){1, [9] = 0x10}, 16), 0);
+	assert_int_equal(decode_made(OP_SLOT, "u", (uint8_t[16]){0, [9] = 0x10}, 16), -EBADMSG);
+	assert_int_equal(decode_made(OP_SLOT, "u", (uint8_t[16]){1, [9] = 0x02}, 16), -EBADMSG);
+}
+
 static void an_operation_on_a_log_needs_a_uuid_and_one_on_a_node_has_none(void **state)
 {
 	const uint8_t node[4] = {3};
@@ -311,6 +327,7 @@ int main(void)
 		cmocka_unit_test(every_truncated_operation_is_refused),
 		cmocka_unit_test(an_operation_with_bytes_behind_it_is_refused),
 		cmocka_unit_test(an_operation_of_an_unknown_kind_is_refused),
+		cmocka_unit_test(only_slots_that_can_be_are_named),
 		cmocka_unit_test(an_operation_on_a_log_needs_a_uuid_and_one_on_a_node_has_none),
 		cmocka_unit_test(more_regions_than_the_limit_are_refused),
 		cmocka_unit_test(an_attach_that_makes_no_sense_is_refused),

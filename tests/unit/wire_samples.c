@@ -218,6 +218,27 @@ static void limit_of_all(struct wire_op *op)
 	op->kind = OP_LIMIT;
 }
 
+static void slot(struct wire_op *op)
+{
+	op->kind = OP_SLOT;
+	op->slots = (struct diskslots){.epoch = 0x0102030405060708ULL, .offset_bytes = 0x3c0000};
+}
+
+static void slot_read(struct wire_op *op)
+{
+	op->kind = OP_SLOT_READ;
+	op->node = 3;
+	op->regions = regions(2, 5);
+	op->region_count = 2;
+}
+
+static void slot_lost(struct wire_op *op)
+{
+	op->kind = OP_UPDATE;
+	op->slot_news = SLOT_LOST;
+	op->node = 32;
+}
+
 static void attach_of_pieces(struct wire_op *op)
 {
 	attach_of_disk(op);
@@ -271,6 +292,9 @@ static void (*const makers[])(struct wire_op *op) = {
 	compared,
 	limit,
 	limit_of_all,
+	slot,
+	slot_read,
+	slot_lost,
 };
 
 const size_t wire_sample_op_count = sizeof(makers) / sizeof(makers[0]);

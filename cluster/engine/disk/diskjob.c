@@ -10,6 +10,8 @@
 #include "common/disklog.h"
 #include "common/memory.h"
 
+#define LATE_WRITE_MS 10000
+
 struct disk_wait {
 	struct disk_wait *next;
 	uint64_t id;
@@ -33,7 +35,24 @@ void diskjob_start(struct engine *engine, struct locallog *log, struct instance 
 	wait->instance = instance;
 	wait->next = engine->jobs;
 	engine->jobs = wait;
+	if (purpose == DISK_FOR_OWN_SLOT)
+		log->disk->writes_slot = true;
 	engine->ports.disk(engine->ports.context, job);
+}
+
+bool diskjob_writes_slot(const struct locallog *log)
+{
+	return log->disk->writes_slot;
+}
+
+bool diskjob_slot_is_free(const struct engine *engine, const struct locallog *log)
+{
+	return !log->disk->writes_slot && engine->now_ms >= engine->slots_rest_ms;
+}
+
+void diskjob_rest_slots(struct engine *engine)
+{
+	engine->slots_rest_ms = engine->now_ms + LATE_WRITE_MS;
 }
 
 void diskjob_forget_instance(struct engine *engine, const struct instance *instance)
@@ -44,6 +63,9 @@ void diskjob_forget_instance(struct engine *engine, const struct instance *insta
 		if (wait->purpose == DISK_FOR_WRITE) {
 			assert(wait->log->disk->round_jobs > 0);
 			wait->log->disk->round_jobs--;
+		} else if (wait->purpose == DISK_FOR_OWN_SLOT) {
+			wait->log->disk->writes_slot = false;
+			diskjob_rest_slots(engine);
 		}
 		wait->log = NULL;
 		wait->instance = NULL;
@@ -130,6 +152,8 @@ bool diskjob_finish(struct engine *engine, const struct disk_result *result,
 	if (is_wanted) {
 		*finished =
 			(struct disk_finished){wait->log, wait->instance, wait->purpose, *result};
+		if (wait->purpose == DISK_FOR_OWN_SLOT)
+			wait->log->disk->writes_slot = false;
 		if (wait->kind == DISK_OPEN && wait->purpose != DISK_FOR_OPEN)
 			finished->result = (struct disk_result){
 				.id = result->id,

@@ -9,6 +9,9 @@
 
 /* A bit that only became clean can wait: being late costs no more than a copy after a crash. */
 #define LAZY_WRITE_MS 1000
+/* Marks that are in a slot wait this long for others, or until there are so many: a slot has room for four times as many. */
+#define DELAY_MS   80
+#define DELAY_BITS (DISKSLOTS_REGIONS_MAX / 4)
 
 struct logdisk *logdisk_new(void)
 {
@@ -23,6 +26,7 @@ struct logdisk *logdisk_new(void)
 void logdisk_free(struct logdisk *disk)
 {
 	regionset_free(disk->loaded.unsynced);
+	regionset_free(disk->in_slots);
 	regionset_free(disk->repeated);
 	free(disk->changed);
 	free(disk);
@@ -86,6 +90,31 @@ void logdisk_changed(struct engine *engine, struct locallog *log, uint32_t regio
 	changed_block(engine, log, disklog_block_of_region(region, LOGDISK_BLOCK_BYTES),
 		      replica_position(engine->replica), dirty);
 	plan_write(engine, log, dirty);
+}
+
+void logdisk_changed_in_slot(struct engine *engine, struct locallog *log, uint32_t region)
+{
+	struct logdisk *disk = log->disk;
+
+	changed_block(engine, log, disklog_block_of_region(region, LOGDISK_BLOCK_BYTES),
+		      replica_position(engine->replica), true);
+	if (++disk->delayed_bits >= DELAY_BITS)
+		disk->urgent = true;
+	if (disk->write_at_ms > engine->now_ms + DELAY_MS)
+		disk->write_at_ms = engine->now_ms + DELAY_MS;
+}
+
+void logdisk_end_delay(struct locallog *log)
+{
+	if (log->disk->delayed_bits > 0)
+		log->disk->urgent = true;
+	log->disk->delayed_bits = 0;
+}
+
+void logdisk_header_changed(struct engine *engine, struct locallog *log)
+{
+	changed_block(engine, log, 0, replica_position(engine->replica), true);
+	plan_write(engine, log, true);
 }
 
 void logdisk_others_wait(struct engine *engine, struct locallog *log, bool always)
@@ -225,7 +254,7 @@ void logdisk_written(struct locallog *log, uint64_t position)
 		return;
 	if (disk->rewrite_last <= position) {
 		disk->rewrite_block = disk->rewrite_end;
-		disk->header_is_last = false;
+		disk->header_is_last = disk->header_is_last && disk->slots_ended > position;
 	} else if (disk->rewrite_first <= position) {
 		disk->rewrite_first = position + 1;
 	}
@@ -245,7 +274,8 @@ bool logdisk_is_settled(const struct locallog *log, uint64_t position)
 
 bool logdisk_is_written(const struct locallog *log)
 {
-	return log->disk->changed_count == 0 && log->disk->rewrite_block >= log->disk->rewrite_end;
+	return log->disk->changed_count == 0 &&
+	       log->disk->rewrite_block >= log->disk->rewrite_end && !log->disk->unread_slots;
 }
 
 bool logdisk_is_quiet(const struct locallog *log)
@@ -270,15 +300,36 @@ void logdisk_reset(struct locallog *log)
 	disk->recheck = RECHECK_NONE;
 	disk->writer = 0;
 	disk->region_count = 0;
+	disk->slots_ended = disk->regions_before_slots = disk->slots_job = 0;
+	disk->delayed_bits = disk->unread_slots = 0;
+}
+
+/*
+ * The bitmap lacks what the slots name. The state may lack it too: a table with one leg has all in sync, and what the other
+ * leg misses is counted from the operations.
+ */
+static void take_slots(struct engine *engine, struct locallog *log)
+{
+	struct regionset *regions = log->disk->in_slots;
+
+	log->disk->in_slots = NULL;
+	if (!regions || regionset_is_empty(regions)) {
+		regionset_free(regions);
+		return;
+	}
+	logdisk_rewrite(engine, log, regionset_next(regions, 0));
+	logdisk_order_found(engine, log, regions, log->active->args.region_count);
 }
 
 void logdisk_attached(struct engine *engine, struct locallog *log, bool is_first,
 		      uint64_t changed_from)
 {
-	if (is_first)
+	if (is_first) {
 		logdisk_rewrite(engine, log, changed_from);
-	else
+		take_slots(engine, log);
+	} else {
 		logdisk_rewrite_unseen(engine, log);
+	}
 	log->disk->told_position = log->disk->heard_position = replica_position(engine->replica);
 }
 

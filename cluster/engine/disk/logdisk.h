@@ -10,6 +10,7 @@
 struct disk_result;
 struct engine;
 struct locallog;
+struct regionlog;
 struct regionset;
 
 #define LOGDISK_BLOCK_BYTES 4096U
@@ -21,6 +22,10 @@ void logdisk_free(struct logdisk *disk);
 
 /* A bit changed. One that became dirty is written at once. */
 void logdisk_changed(struct engine *engine, struct locallog *log, uint32_t region, bool dirty);
+/* The same of a bit that became dirty by a mark that its node has in its slot: it is written soon, with others. */
+void logdisk_changed_in_slot(struct engine *engine, struct locallog *log, uint32_t region);
+/* Somebody may wait for those bits. */
+void logdisk_end_delay(struct locallog *log);
 /* All blocks from that of `region` on, and the header. */
 void logdisk_rewrite(struct engine *engine, struct locallog *log, uint64_t region);
 /* The writer says that the device holds everything up to a position. */
@@ -57,6 +62,19 @@ bool logdisk_may_rest(const struct engine *engine, const struct locallog *log);
 bool logdisk_round_done(struct engine *engine, struct locallog *log, int64_t result);
 /* The writer tells the others what the device holds (WRITTEN), when that is due. */
 void logdisk_tell_written(struct engine *engine, struct locallog *log);
+
+/* logdisk_slots.c: the slots */
+
+/* So long after it sent a message that came back may a node answer marks that are not ordered. Its slot is read later. */
+#define LOGDISK_SLOT_LEASE_MS 250
+/* They count from this position on, or no longer. */
+void logdisk_slots_changed(struct engine *engine, struct locallog *log,
+			   const struct regionlog *state);
+/* The read of the unread ones has ended: has their marks ordered. */
+void logdisk_slots_were_read(struct engine *engine, struct locallog *log,
+			     const struct disk_result *result);
+/* When they are to be read; UINT64_MAX: never. */
+uint64_t logdisk_slots_deadline(const struct engine *engine, const struct locallog *log);
 
 /* What a log device says. */
 struct logdisk_content {

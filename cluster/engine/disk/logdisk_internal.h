@@ -41,6 +41,17 @@ struct logdisk {
 	 * is there. One that came first would vouch for bits of before.
 	 */
 	bool header_is_last;
+	uint32_t delayed_bits; /* logdisk_changed_in_slot(), since the last round began */
+
+	/* The slots. */
+	uint64_t
+		slots_ended; /* position: a plain header voids them, so it waits for all that was changed before */
+	uint64_t
+		regions_before_slots; /* the bitmap on the device ends here, while they may count; 0: they do not */
+	uint32_t unread_slots;  /* as last seen */
+	uint64_t read_slots_ms; /* not before */
+	uint64_t slots_job;     /* that reads them; 0: none */
+	bool writes_slot;       /* a write of this node's is out */
 
 	/* The writer's rounds: one at a time, of all that differs when it starts. */
 	uint32_t writer;          /* node id, as last seen */
@@ -69,12 +80,23 @@ struct logdisk {
 	uint64_t recheck_ticket;
 	struct logdisk_content loaded; /* as far as it was read */
 	uint64_t load_offset;
+	struct diskslots loaded_slots; /* as its header says */
+	struct regionset *in_slots;    /* what they name; NULL: they were not read */
 };
 
 /* The old writer is gone, this node is the new one. */
 void logdisk_take_over(struct engine *engine, struct locallog *log, bool lost_writer);
 /* All that it vouches for is on the device: now the header is to be written. */
 void logdisk_owe_header(struct logdisk *disk);
+/* The header is to say something else, and what is ordered from here on waits for that. */
+void logdisk_header_changed(struct engine *engine, struct locallog *log);
+/* How many regions the log has on the device: fewer than in the state, if it has grown into slots that may count. */
+uint64_t logdisk_written_regions(const struct logdisk *disk, const struct regionlog *state);
+/* Keeps the bitmap out of the slots while they may count, and has the rest of it written afterwards. */
+void logdisk_spare_slots(struct engine *engine, struct locallog *log,
+			 const struct regionlog *state);
+/* Has the log writer read the slots that are unread, when it is time. */
+void logdisk_read_slots(struct engine *engine, struct locallog *log, const struct regionlog *state);
 /* Writes once more what the last writer may have had under way. */
 void logdisk_repeat(struct engine *engine, struct locallog *log);
 /* Makes a set so coarse that it fits one message. */

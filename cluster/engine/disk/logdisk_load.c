@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reading a log, at the first attach and at a recheck: header, then the bitmap piece by piece. */
+/* Reading a log, at the first attach and at a recheck: header, then the bitmap piece by piece, then the slots. */
 #include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -11,6 +11,7 @@
 #include "cluster/engine/node/node.h"
 #include "cluster/group/group.h"
 #include "common/disklog.h"
+#include "common/planted.h"
 
 static void read_piece(struct engine *engine, struct locallog *log)
 {
@@ -25,7 +26,11 @@ static void read_piece(struct engine *engine, struct locallog *log)
 	};
 
 	/* Another table may be smaller: then it is read from the start. */
-	assert(log->disk->load_offset < size);
+	assert(log->disk->load_offset < size || log->disk->in_slots);
+	if (log->disk->in_slots) {
+		job.offset_bytes = log->disk->loaded_slots.offset_bytes;
+		job.length_bytes = DISKSLOTS_BYTES;
+	}
 	diskjob_start(engine, log, instance, DISK_FOR_LOAD, &job);
 }
 
@@ -34,6 +39,9 @@ void logdisk_stop_loading(struct engine *engine, struct locallog *log)
 	diskjob_forget_loads(engine, log);
 	regionset_free(log->disk->loaded.unsynced);
 	log->disk->loaded = (struct logdisk_content){0};
+	log->disk->loaded_slots = (struct diskslots){0};
+	regionset_free(log->disk->in_slots);
+	log->disk->in_slots = NULL;
 }
 
 struct logdisk_content logdisk_take_content(struct locallog *log)
@@ -87,6 +95,25 @@ void logdisk_make_fit(struct engine *engine, const struct locallog *log, struct 
 	bytes_free(&buffer);
 }
 
+/* The count of regions that the header vouches for, together with the slots that it names. */
+static uint64_t take_slots_header(const struct engine *engine, struct locallog *log,
+				  const uint8_t *bytes, uint64_t region_count)
+{
+	const struct regionlog *state = locallog_state(engine, log);
+	struct diskslots slots;
+
+	if (!diskslots_header_decode(bytes, &slots, &region_count))
+		return region_count;
+	if (!slots.epoch || !diskslots_are_within(&slots, log->active->size_bytes))
+		return 0;
+	/* A new log writer: the state says which of these slots are unread. */
+	if (log->disk->recheck == RECHECK_READING && state && state->slots.epoch == slots.epoch)
+		return region_count;
+	if (!PLANTED(SLOTS_UNLOADED))
+		log->disk->loaded_slots = slots;
+	return region_count;
+}
+
 static void take_header(struct engine *engine, struct locallog *log, const uint8_t *bytes)
 {
 	const struct logargs *args = &log->active->args;
@@ -123,6 +150,7 @@ static void take_header(struct engine *engine, struct locallog *log, const uint8
 			    node_log_name(log->uuid), args->device);
 		return;
 	}
+	header.region_count = take_slots_header(engine, log, bytes, header.region_count);
 	log->disk->loaded.is_own = header.owner != 0;
 	log->disk->loaded.valid_count =
 		header.region_count < args->region_count ? header.region_count : args->region_count;
@@ -146,6 +174,33 @@ static void take_piece(struct engine *engine, struct locallog *log,
 		regionset_add_zero_bits(log->disk->loaded.unsynced,
 					result->data + (bits_start - start), first, last);
 	log->disk->load_offset = end;
+}
+
+static void take_slots(struct logdisk *disk, const uint8_t *bytes)
+{
+	for (uint32_t node = 1; node <= DISKSLOTS_NODES; node++)
+		diskslots_collect(bytes, disk->loaded_slots.epoch, node, disk->in_slots);
+	regionset_remove_range(disk->in_slots, disk->loaded.valid_count, UINT64_C(1) << 32);
+	regionset_add_all(disk->loaded.unsynced, disk->in_slots);
+}
+
+/* True when there is more to read. */
+static bool take_result(struct engine *engine, struct locallog *log,
+			const struct disk_result *result)
+{
+	struct logdisk *disk = log->disk;
+
+	if (disk->in_slots) {
+		take_slots(disk, result->data);
+		return false;
+	}
+	take_piece(engine, log, result);
+	if (disk->load_offset <
+	    disklog_size_bytes(log->active->args.region_count, log->active->block_bytes))
+		return true;
+	if (disk->loaded_slots.epoch)
+		disk->in_slots = regionset_new();
+	return disk->in_slots != NULL;
 }
 
 enum load_step logdisk_load_piece(struct engine *engine, struct locallog *log,
@@ -172,9 +227,7 @@ enum load_step logdisk_load_piece(struct engine *engine, struct locallog *log,
 		log->disk->loaded.valid_count = 0;
 		return LOAD_FOR_ATTACH;
 	}
-	take_piece(engine, log, result);
-	if (log->disk->load_offset <
-	    disklog_size_bytes(instance->args.region_count, instance->block_bytes)) {
+	if (take_result(engine, log, result)) {
 		read_piece(engine, log);
 		return LOAD_GOES_ON;
 	}

@@ -21,13 +21,13 @@
 #define ROUND_JOBS_MAX         32
 #define REWRITE_BLOCKS_PER_JOB 16
 
-static void render_block(const struct engine *engine, const struct regionlog *state, uint64_t block,
-			 uint8_t *bytes)
+static void render_block(const struct engine *engine, const struct regionlog *state,
+			 uint64_t region_count, uint64_t block, uint8_t *bytes)
 {
 	struct disklog_header header = {
 		.magic = DISKLOG_MAGIC,
 		.version = DISKLOG_VERSION,
-		.region_count = state->region_count,
+		.region_count = region_count,
 		.devices_id = state->devices_id,
 		.owner = disklog_owner(state->uuid),
 		.region_size_sectors = state->region_size_sectors,
@@ -38,9 +38,11 @@ static void render_block(const struct engine *engine, const struct regionlog *st
 	memset(bytes, 0, LOGDISK_BLOCK_BYTES);
 	if (block == 0) {
 		disklog_header_encode(&header, bytes);
+		if (state->slots.epoch)
+			diskslots_header_encode(&state->slots, bytes);
 		legs_note_on_log(engine, state, bytes);
 	}
-	disklog_block_regions(block, LOGDISK_BLOCK_BYTES, state->region_count, &first, &end);
+	disklog_block_regions(block, LOGDISK_BLOCK_BYTES, region_count, &first, &end);
 	if (first >= end)
 		return;
 	bit = disklog_bit_in_block((uint32_t)first, LOGDISK_BLOCK_BYTES);
@@ -52,10 +54,10 @@ static void render_block(const struct engine *engine, const struct regionlog *st
 }
 
 /* The last block may reach beyond the end of the log, where the device may end too. */
-static uint32_t trimmed(const struct instance *instance, const struct regionlog *state,
-			uint64_t offset, uint32_t length)
+static uint32_t trimmed(const struct instance *instance, uint64_t region_count, uint64_t offset,
+			uint32_t length)
 {
-	uint64_t size = disklog_size_bytes(state->region_count, instance->block_bytes);
+	uint64_t size = disklog_size_bytes(region_count, instance->block_bytes);
 
 	assert(offset < size);
 	return offset + length > size ? (uint32_t)(size - offset) : length;
@@ -68,7 +70,8 @@ static void write_blocks(struct engine *engine, struct locallog *log, const stru
 	/* The device writes one of its own blocks whole or not at all, and several in any order. */
 	uint32_t spared =
 		first == 0 && log->disk->round_spares_header ? log->active->block_bytes : 0;
-	uint32_t length = trimmed(log->active, state, first * LOGDISK_BLOCK_BYTES,
+	uint64_t region_count = logdisk_written_regions(log->disk, state);
+	uint32_t length = trimmed(log->active, region_count, first * LOGDISK_BLOCK_BYTES,
 				  count * LOGDISK_BLOCK_BYTES);
 	struct disk_job job = {
 		.kind = DISK_WRITE,
@@ -81,18 +84,24 @@ static void write_blocks(struct engine *engine, struct locallog *log, const stru
 	if (length == spared)
 		return;
 	for (uint32_t i = 0; i < count; i++)
-		render_block(engine, state, first + i, bytes + (size_t)i * LOGDISK_BLOCK_BYTES);
+		render_block(engine, state, region_count, first + i,
+			     bytes + (size_t)i * LOGDISK_BLOCK_BYTES);
 	log->disk->round_jobs++;
 	log->counters[COUNTER_DISK_WRITES]++;
 	diskjob_start(engine, log, log->active, DISK_FOR_WRITE, &job);
+}
+
+static uint64_t count_blocks(const struct logdisk *disk, const struct regionlog *state)
+{
+	return disklog_size_bytes(logdisk_written_regions(disk, state), LOGDISK_BLOCK_BYTES) /
+	       LOGDISK_BLOCK_BYTES;
 }
 
 static void write_changed(struct engine *engine, struct locallog *log,
 			  const struct regionlog *state)
 {
 	struct logdisk *disk = log->disk;
-	uint64_t blocks =
-		disklog_size_bytes(state->region_count, LOGDISK_BLOCK_BYTES) / LOGDISK_BLOCK_BYTES;
+	uint64_t blocks = count_blocks(disk, state);
 
 	for (size_t i = 0; i < disk->changed_count && disk->round_jobs < ROUND_JOBS_MAX; i++) {
 		disk->changed[i].writing = true;
@@ -104,8 +113,7 @@ static void write_changed(struct engine *engine, struct locallog *log,
 static void write_rest(struct engine *engine, struct locallog *log, const struct regionlog *state)
 {
 	struct logdisk *disk = log->disk;
-	uint64_t blocks =
-		disklog_size_bytes(state->region_count, LOGDISK_BLOCK_BYTES) / LOGDISK_BLOCK_BYTES;
+	uint64_t blocks = count_blocks(disk, state);
 
 	if (disk->rewrite_end > blocks)
 		disk->rewrite_end = blocks;
@@ -127,10 +135,13 @@ static void finish_round(struct engine *engine, struct locallog *log)
 	size_t kept = 0;
 
 	bool is_done = !disk->round_failed && !disk->round_again;
+	bool owes_slots = false; /* the bitmap may still lack marks that they have */
 
 	for (size_t i = 0; i < disk->changed_count; i++) {
 		bool is_spared = disk->round_spares_header && disk->changed[i].block == 0;
 
+		if (!disk->changed[i].writing && disk->changed[i].first_dirty <= disk->slots_ended)
+			owes_slots = true;
 		if (disk->changed[i].writing && is_done && !is_spared)
 			continue;
 		disk->changed[kept] = disk->changed[i];
@@ -141,7 +152,7 @@ static void finish_round(struct engine *engine, struct locallog *log)
 		disk->rewrite_block = disk->rewrite_writing;
 	if (is_done && disk->round_spares_header) {
 		logdisk_owe_header(disk);
-		disk->header_is_last = disk->rewrite_block < disk->rewrite_end;
+		disk->header_is_last = disk->rewrite_block < disk->rewrite_end || owes_slots;
 	}
 	if (disk->changed_count > 0 || disk->rewrite_block < disk->rewrite_end)
 		disk->urgent = !disk->round_failed;
@@ -256,6 +267,7 @@ static bool start_round(struct engine *engine, struct locallog *log, const struc
 	assert(state->writer == engine->settings.node && disk->round_jobs == 0 &&
 	       disk->recheck == RECHECK_NONE);
 	disk->urgent = false;
+	disk->delayed_bits = 0;
 	disk->write_at_ms = UINT64_MAX;
 	disk->round_failed = disk->round_again = false;
 	disk->round_spares_header = disk->header_is_last;
@@ -373,7 +385,7 @@ bool logdisk_follow(struct engine *engine, struct locallog *log)
 	const struct regionlog *state = locallog_state(engine, log);
 	bool ended;
 
-	if (!state || state->type != LOG_TYPE_DISK || node_is_frozen(engine))
+	if (!state || node_is_frozen(engine))
 		return false;
 	/* The state that was fetched is from before what this node has sent: that may make another one the writer. */
 	if (!replica_is_present(engine->replica, engine->settings.node))
@@ -381,6 +393,10 @@ bool logdisk_follow(struct engine *engine, struct locallog *log)
 	/* An earlier daemon of this node attached it: until this one does, it has no account of the device. */
 	if (!log->active || instance_is_attaching(log->active))
 		return false;
+	logdisk_read_slots(engine, log, state);
+	if (state->type != LOG_TYPE_DISK)
+		return false;
+	logdisk_spare_slots(engine, log, state);
 	/* A smaller table shrank the log. Bits behind its new end must not count when it grows again. */
 	if (state->region_count < log->disk->region_count)
 		logdisk_rewrite(engine, log, state->region_count);

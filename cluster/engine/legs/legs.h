@@ -188,6 +188,8 @@ bool legs_may_be_blank(const struct engine *engine, const char *uuid, const stru
  * was said what it missed, or one that all are about to give up.
  */
 bool legs_may_lack(const struct engine *engine, const char *uuid, uint32_t region);
+/* Some leg is not in use, or has just come back, and what it misses is counted. */
+bool legs_are_missing_writes(const struct engine *engine, const char *uuid);
 /* Some leg lacks this region, or may: it was written while the leg was not in use. */
 bool legs_is_missed(const struct engine *engine, const char *uuid, uint32_t region);
 /* This daemon looks at the legs of such a table, and has it loaded anew when one works again that had an error. */

@@ -453,7 +453,9 @@ void legs_operation_applied(struct engine *engine, const struct wire_op *op)
 		return;
 	if (op->kind == OP_FOUND && op->ticket == 0 && record->entry.returning)
 		hear_found(engine, legs_need_watch(engine, op->uuid));
-	if (op->kind == OP_UPDATE || op->kind == OP_UNSYNC)
+	if (op->slot_news == SLOT_LOST)
+		record->missed_from = 0;
+	if (op->kind == OP_UPDATE || op->kind == OP_UNSYNC || op->kind == OP_SLOT_READ)
 		legs_book_miss(record, op->regions, op->region_count);
 	if (op->marked)
 		regionset_add_all(record->missed, op->marked);

@@ -361,6 +361,13 @@ bool legs_is_only_one(const struct engine *engine, const char *uuid, uint32_t ta
 	       legs_find_record(engine, uuid)->entry.layout.count == 1;
 }
 
+bool legs_are_missing_writes(const struct engine *engine, const char *uuid)
+{
+	const struct legs_record *record = legs_find_record(engine, uuid);
+
+	return record && legs_counts_missed(record);
+}
+
 bool legs_is_missed(const struct engine *engine, const char *uuid, uint32_t region)
 {
 	const struct legs_record *record = legs_find_record(engine, uuid);

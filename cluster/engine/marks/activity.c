@@ -91,8 +91,11 @@ static void mark(struct engine *engine, struct locallog *log, uint32_t region)
 	if (!claimed) {
 		regionset_add(log->marks->staged, region);
 		stage_neighbours(engine, log, region);
-	} else if (regionset_contains(log->marks->unsettled, region))
+		slot_mark(log, region);
+	} else if (regionset_contains(log->marks->unsettled, region)) {
 		flush_waits_for(log, unsettled_ticket(log, region));
+		slot_mark(log, region);
+	}
 	if (!streams_follow(&log->marks->streams, region, log->marks->claimed, &limits, &first,
 			    &end))
 		return;
@@ -168,10 +171,20 @@ static void send_staged(struct engine *engine, struct locallog *log)
 		}
 		if (op.region_count > 0)
 			updates_claim(log, &op);
-		ticket = updates_send(engine, log, &op);
+		ticket = updates_send_by(engine, log, &op,
+					 waits ? slot_update_due_ms(engine, log) : 0);
 		if (waits)
 			flush_waits_for(log, ticket);
 	} while (!regionset_is_empty(log->marks->staged));
+}
+
+/* Only marks are in a slot: other requests wait for what the state says. */
+static bool is_safe(const struct engine *engine, const struct locallog *log,
+		    const struct ulog_request *request, uint64_t ticket)
+{
+	return ticket <= log->marks->settled_ticket ||
+	       ((request->type == ULOG_MARK_REGION || request->type == ULOG_FLUSH) &&
+		slot_covers_marks(engine, log));
 }
 
 /* All that the kernel holds marked is claimed by now. It is settled, or some ticket stands for it. */
@@ -180,12 +193,15 @@ static void answer_when_settled(struct engine *engine, struct locallog *log,
 {
 	/* A ticket that is never sent would hold the request for ever. */
 	assert(log->marks->flush_ticket <= log->ticket);
-	if ((log->marks->flush_ticket <= log->marks->settled_ticket &&
+	if ((is_safe(engine, log, request, log->marks->flush_ticket) &&
 	     !copywait_holds(engine, log, request, engine->now_ms)) ||
-	    PLANTED(MARK_BEFORE_ORDER))
+	    PLANTED(MARK_BEFORE_ORDER)) {
 		reply_error(engine, request, 0);
-	else
-		pending_add(engine, log, request, WAIT_SETTLED, log->marks->flush_ticket);
+		return;
+	}
+	pending_add(engine, log, request, WAIT_SETTLED, log->marks->flush_ticket);
+	slot_count_wait(engine, log);
+	slot_follow(engine, log);
 }
 
 /*
@@ -213,7 +229,7 @@ void activity_mark(struct engine *engine, struct locallog *log, const struct ulo
 	if (request->type == ULOG_FLUSH) {
 		log->counters[COUNTER_FLUSHES]++;
 		log->counters[COUNTER_FLUSHES_AT_ONCE] +=
-			log->marks->flush_ticket <= log->marks->settled_ticket;
+			is_safe(engine, log, request, log->marks->flush_ticket);
 	}
 	answer_when_settled(engine, log, request);
 }
@@ -224,6 +240,7 @@ void activity_ordered(struct engine *engine, struct locallog *log, const struct 
 		if (update->ticket <= op->ticket && update->position == 0)
 			update->position = replica_position(engine->replica);
 	unconfirmed_ordered(&log->marks->unconfirmed, op->ticket);
+	slot_ordered(engine, log, op->ticket);
 	activity_settle(engine, log);
 }
 
@@ -232,7 +249,8 @@ static void answer_settled(struct engine *engine, struct locallog *log)
 	for (struct pending **at = &log->pending; *at;) {
 		struct pending *pending = *at;
 
-		if (pending->wait != WAIT_SETTLED || pending->ticket > log->marks->settled_ticket ||
+		if (pending->wait != WAIT_SETTLED ||
+		    !is_safe(engine, log, &pending->request, pending->ticket) ||
 		    copywait_holds(engine, log, &pending->request, pending->since_ms)) {
 			at = &pending->next;
 			continue;
@@ -275,5 +293,6 @@ bool activity_follow_device(struct engine *engine, struct locallog *log)
 
 	if (ended)
 		activity_settle(engine, log);
+	slot_follow(engine, log);
 	return ended;
 }

@@ -11,7 +11,7 @@ struct locallog;
 struct ulog_request;
 struct wire_op;
 
-/* Answers when all regions that the kernel has marked by then are marked in the order, and on the log device. */
+/* Answers when all regions that the kernel has marked by then are marked in the order, and on the log device; or are in this node's slot there. */
 void activity_mark(struct engine *engine, struct locallog *log, const struct ulog_request *request);
 /* An operation of this node with a ticket has come back in the order. */
 void activity_ordered(struct engine *engine, struct locallog *log, const struct wire_op *op);

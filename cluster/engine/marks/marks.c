@@ -17,6 +17,7 @@ struct marks *marks_new(uint32_t window_regions)
 	marks->staged = regionset_new();
 	marks->staged_ahead = regionset_new();
 	marks->unsettled = regionset_new();
+	marks->slot.written = regionset_new();
 	marks->window = window_new(window_regions);
 	neighbours_init(&marks->neighbours);
 	marks->resync_front = REGION_NONE;
@@ -41,6 +42,7 @@ void marks_free(struct marks *marks)
 	regionset_free(marks->staged);
 	regionset_free(marks->staged_ahead);
 	regionset_free(marks->unsettled);
+	regionset_free(marks->slot.written);
 	window_free(marks->window);
 	unflushed_free(&marks->unflushed);
 	unconfirmed_free(&marks->unconfirmed);
@@ -57,6 +59,7 @@ static void forget_updates(struct locallog *log)
 	}
 	log->marks->last_update = &log->marks->updates;
 	regionset_clear(log->marks->unsettled);
+	slot_forget(log);
 }
 
 /* All that waits, waits for this ticket now, and all that is claimed is unsettled until then. */
@@ -115,6 +118,7 @@ void marks_end(struct engine *engine, struct locallog *log)
 void marks_stop_settling(struct locallog *log)
 {
 	log->marks->settling_stopped = true;
+	slot_forget(log);
 }
 
 void marks_inherit(struct locallog *log, const struct regionset *regions)
@@ -227,7 +231,7 @@ bool marks_may_rest(const struct locallog *log)
 
 	return regionset_is_empty(marks->claimed) && regionset_is_empty(marks->inherited) &&
 	       regionset_is_empty(marks->missed) && regionset_is_empty(marks->staged) &&
-	       !marks->updates && !marks->settling_stopped;
+	       !marks->updates && !marks->settling_stopped && !marks->slot.ticket;
 }
 
 void marks_collect(const struct locallog *log, struct regionset *into)

@@ -6,6 +6,7 @@
 #include "cluster/engine/marks/heldset.h"
 #include "cluster/engine/marks/marks.h"
 #include "cluster/engine/marks/neighbours.h"
+#include "cluster/engine/marks/slot.h"
 #include "cluster/engine/marks/stream.h"
 #include "cluster/engine/marks/unconfirmed.h"
 #include "cluster/engine/marks/unflushed.h"
@@ -48,6 +49,7 @@ struct marks {
 	struct update **last_update;
 	struct unconfirmed unconfirmed;
 	bool settling_stopped; /* marks_stop_settling() */
+	struct slot slot;
 
 	/* retained.c: regions behind this one are resynced so late that their marks are kept; REGION_NONE: none are. */
 	uint64_t resync_front;

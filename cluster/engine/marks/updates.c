@@ -8,12 +8,18 @@
 #include "cluster/engine/node/node.h"
 #include "common/memory.h"
 
-uint64_t updates_send(struct engine *engine, struct locallog *log, struct wire_op *op)
+uint64_t updates_send_by(struct engine *engine, struct locallog *log, struct wire_op *op,
+			 uint64_t due_ms)
 {
 	op->ticket = ++log->ticket;
 	unconfirmed_sent(&log->marks->unconfirmed, op);
-	node_send(engine, log, op);
+	node_send_by(engine, log, op, due_ms);
 	return log->ticket;
+}
+
+uint64_t updates_send(struct engine *engine, struct locallog *log, struct wire_op *op)
+{
+	return updates_send_by(engine, log, op, 0);
 }
 
 void updates_await(struct locallog *log, uint64_t ticket, uint64_t position,

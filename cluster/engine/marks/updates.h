@@ -12,6 +12,9 @@ struct wire_op;
 
 /* An OP_UPDATE or OP_WORK; returns its ticket. */
 uint64_t updates_send(struct engine *engine, struct locallog *log, struct wire_op *op);
+/* The same as node_send_by(). */
+uint64_t updates_send_by(struct engine *engine, struct locallog *log, struct wire_op *op,
+			 uint64_t due_ms);
 /*
  * What waits for this ticket, or for one of these regions, goes on when the operation is ordered and on the device.
  * `position`: where it was ordered; 0: not yet.

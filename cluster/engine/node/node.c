@@ -51,7 +51,7 @@ bool node_some_cannot_read(const struct engine *engine, enum wire_op_kind kind)
 	return !node_all_read(engine, kind) && !membership_is_in_census(engine->membership);
 }
 
-void node_send(struct engine *engine, struct locallog *log, struct wire_op *op)
+void node_send_by(struct engine *engine, struct locallog *log, struct wire_op *op, uint64_t due_ms)
 {
 	if (node_some_cannot_read(engine, op->kind)) {
 		wire_op_free(op);
@@ -61,11 +61,16 @@ void node_send(struct engine *engine, struct locallog *log, struct wire_op *op)
 		ulog_uuid_copy(op->uuid, log->uuid);
 		log->counters[COUNTER_OPERATIONS]++;
 	}
-	outbox_operation(engine->outbox, op, membership_version(engine->membership));
+	outbox_operation(engine->outbox, op, membership_version(engine->membership), due_ms);
 	/* If the census finds a member that cannot read it, all drop it, and what follows it in its message. */
 	if (!node_all_read(engine, op->kind))
 		outbox_end_message(engine->outbox);
 	wire_op_free(op);
+}
+
+void node_send(struct engine *engine, struct locallog *log, struct wire_op *op)
+{
+	node_send_by(engine, log, op, 0);
 }
 
 void node_send_simple(struct engine *engine, struct locallog *log, enum wire_op_kind kind,

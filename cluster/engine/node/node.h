@@ -65,6 +65,7 @@ struct engine {
 	struct nodelist met;     /* nodes on which a clogd was ever seen */
 	struct uuidmap compared; /* comparisons.c */
 	uint64_t last_job;
+	uint64_t slots_rest_ms; /* diskjob_slot_is_free() */
 	uint64_t housekeeping_ms, wake_kernels_ms;
 	uint64_t daemon_ended_ms; /* when that of another node last ended */
 	bool quiescing;
@@ -89,6 +90,8 @@ bool node_some_cannot_read(const struct engine *engine, enum wire_op_kind kind);
  * some member cannot read (wire.h) is lost, but no other one with it.
  */
 void node_send(struct engine *engine, struct locallog *log, struct wire_op *op);
+/* The same of one that nobody waits for: unless something else is sent before, its message leaves at `due_ms`. */
+void node_send_by(struct engine *engine, struct locallog *log, struct wire_op *op, uint64_t due_ms);
 /* An operation that has nothing but its kind and a ticket. */
 void node_send_simple(struct engine *engine, struct locallog *log, enum wire_op_kind kind,
 		      uint64_t ticket);

@@ -13,6 +13,7 @@
 struct entry {
 	struct entry *next;
 	bool operations;
+	uint64_t due_ms;
 	struct bytes_buffer message;
 };
 
@@ -75,14 +76,23 @@ void outbox_message(struct outbox *outbox, struct bytes_buffer *message)
 	outbox->packing = NULL;
 }
 
-void outbox_operation(struct outbox *outbox, const struct wire_op *op, uint8_t version)
+void outbox_operation(struct outbox *outbox, const struct wire_op *op, uint8_t version,
+		      uint64_t due_ms)
 {
 	if (!outbox->packing || outbox->packing->message.size > PACK_BYTES) {
 		outbox->packing = append(outbox);
 		outbox->packing->operations = true;
+		outbox->packing->due_ms = due_ms;
 		wire_begin(&outbox->packing->message, WIRE_OPS, version);
 	}
+	if (due_ms < outbox->packing->due_ms)
+		outbox->packing->due_ms = due_ms;
 	wire_op_encode(op, &outbox->packing->message);
+}
+
+uint64_t outbox_due_ms(const struct outbox *outbox)
+{
+	return outbox->first && !outbox->first->next ? outbox->first->due_ms : 0;
 }
 
 void outbox_end_message(struct outbox *outbox)

@@ -20,8 +20,11 @@ struct outbox *outbox_new(void);
 void outbox_free(struct outbox *outbox);
 /* A message of its own; the buffer is taken over. */
 void outbox_message(struct outbox *outbox, struct bytes_buffer *message);
-/* One operation; encoded now. */
-void outbox_operation(struct outbox *outbox, const struct wire_op *op, uint8_t version);
+/* One operation; encoded now. It may wait for others until `due_ms`; 0: not at all. */
+void outbox_operation(struct outbox *outbox, const struct wire_op *op, uint8_t version,
+		      uint64_t due_ms);
+/* When outbox_flush() is to be called, in ms: 0 unless all that is there may wait, and fits one message. */
+uint64_t outbox_due_ms(const struct outbox *outbox);
 /* The next operation begins another message. */
 void outbox_end_message(struct outbox *outbox);
 /* One of our own messages with operations came back in the order. */

@@ -205,7 +205,9 @@ struct engine_settings {
 	uint32_t crash_resync_ms;    /* or more, as many as are resynced in this time */
 	uint32_t hold_ms;            /* a retained mark is let go after this */
 	uint32_t mark_ahead_regions; /* 0: none */
-	uint32_t recovery_batch;     /* regions handed out at once, 1 .. 1024 */
+	uint32_t
+		slot_after_writes; /* first writes in a row, until the node uses its slot; 0: never */
+	uint32_t recovery_batch;   /* regions handed out at once, 1 .. 1024 */
 	uint64_t resync_limit; /* of a log on all nodes together, in bytes per second; 0: none */
 	bool fencing;          /* a dead node's regions wait for engine_fenced */
 	/*

@@ -17,7 +17,13 @@ struct regionwatch {
 	bool disturbed;  /* the region may have been written */
 	uint64_t ticket; /* of the message that ends it; 0: not sent yet */
 	uint64_t call;
+	/* That message has come back, at this time; and these nodes may still have marks to send. */
+	uint64_t ordered_ms;
+	uint32_t slot_users;
 };
+
+/* For nodes to give up their slots: a daemon may hang. */
+#define SLOT_USERS_MS 2000
 
 /* There only while there is a watch. */
 struct watches {
@@ -71,7 +77,7 @@ static int judge(const struct engine *engine, const char *uuid, uint32_t region)
 
 	if (!log || !log->active)
 		return -ENOENT;
-	if (node_is_frozen(engine) || !state || state->failed)
+	if (node_is_frozen(engine) || !state || state->failed || state->unread_slots)
 		return -EAGAIN;
 	for (size_t i = 0; i < state->node_count; i++)
 		if (is_unaccountable(&state->nodes[i]))
@@ -141,14 +147,37 @@ int regionwatch_end(struct engine *engine, uint64_t watch, uint64_t call)
 /* These leave a region that is in sync and unmarked as it is. */
 static bool spares(const struct wire_op *op, uint32_t region)
 {
-	if (op->kind == OP_UPDATE) {
+	if (op->kind == OP_UPDATE && op->slot_news != SLOT_LOST) {
 		for (uint32_t i = 0; i < op->region_count; i++)
 			if (op->regions[i] == region)
 				return false;
 		return true;
 	}
 	return op->kind == OP_WORK || op->kind == OP_WANT || op->kind == OP_WRITTEN ||
-	       op->kind == OP_LEGS || op->kind == OP_COMPARED || op->kind == OP_LIMIT;
+	       op->kind == OP_LEGS || op->kind == OP_COMPARED || op->kind == OP_LIMIT ||
+	       op->kind == OP_SLOT;
+}
+
+bool regionwatch_is_end(const struct wire_op *op)
+{
+	return op->kind == OP_UPDATE && op->ticket && op->region_count + op->other_count == 0;
+}
+
+/* True when all marks that had been answered before the watch ended are ordered. */
+static bool has_heard_all(const struct engine *engine, struct regionwatch *watch, uint32_t origin,
+			  const struct wire_op *op)
+{
+	const struct regionlog *state = replica_find(engine->replica, watch->uuid);
+
+	if (origin == engine->settings.node && op->kind == OP_UPDATE && watch->ticket &&
+	    op->ticket == watch->ticket) {
+		watch->ordered_ms = engine->now_ms;
+		watch->slot_users = UINT32_MAX;
+	}
+	if (!watch->slot_users)
+		return false;
+	watch->slot_users &= state && !PLANTED(WATCH_BESIDE_SLOTS) ? state->slot_users : 0;
+	return !watch->slot_users || watch->disturbed;
 }
 
 void regionwatch_hear(struct engine *engine, uint32_t origin, const struct wire_op *op)
@@ -159,10 +188,22 @@ void regionwatch_hear(struct engine *engine, uint32_t origin, const struct wire_
 		if (!watch->number || (op->uuid[0] && strcmp(op->uuid, watch->uuid) != 0))
 			continue;
 		watch->disturbed = watch->disturbed || !spares(op, watch->region);
-		if (origin == engine->settings.node && op->kind == OP_UPDATE && watch->ticket &&
-		    op->ticket == watch->ticket)
+		if (has_heard_all(engine, watch, origin, op))
 			end(engine, watch, !watch->disturbed && !node_is_frozen(engine));
 		else if (engine->now_ms >= watch->begun_ms + REGIONWATCH_MS)
+			end(engine, watch, false);
+	}
+	free_if_unused(engine);
+}
+
+void regionwatch_follow(struct engine *engine)
+{
+	if (!engine->watches)
+		return;
+	for (size_t i = 0; i < REGIONWATCH_MAX; i++) {
+		struct regionwatch *watch = &engine->watches->places[i];
+
+		if (watch->slot_users && engine->now_ms >= watch->ordered_ms + SLOT_USERS_MS)
 			end(engine, watch, false);
 	}
 	free_if_unused(engine);

@@ -8,11 +8,13 @@
  *     under way while it was read: what differs, differs for good.
  *
  * The message is needed: a node gets its own mark first, and writes before this one has heard of it. It is an UPDATE of
- * nothing, which every released daemon takes.
+ * nothing, which every released daemon takes. Nodes that use their slots give these up when they hear it, and the watch
+ * waits for that, because their marks come late.
  */
 #ifndef CLOGD_CLUSTER_REGIONWATCH_H
 #define CLOGD_CLUSTER_REGIONWATCH_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct engine;
@@ -29,6 +31,10 @@ int regionwatch_end(struct engine *engine, uint64_t watch, uint64_t call);
 
 /* An operation was applied. Only to be called while there are any: engine->watches. */
 void regionwatch_hear(struct engine *engine, uint32_t origin, const struct wire_op *op);
+/* It is the message that ends a watch, of any node. */
+bool regionwatch_is_end(const struct wire_op *op);
+/* Gives up those that have waited too long for other nodes; to be called now and then. */
+void regionwatch_follow(struct engine *engine);
 /* The order of events may have had a gap: nothing that is watched now can be vouched for. */
 void regionwatch_doubt(struct engine *engine);
 void regionwatch_free(struct engine *engine);

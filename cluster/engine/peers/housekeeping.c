@@ -3,6 +3,7 @@
 #include "cluster/engine/node/comparisons.h"
 #include "cluster/engine/node/livetable.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/engine/node/regionwatch.h"
 #include "cluster/engine/peers/peers.h"
 #include "cluster/engine/peers/rivals.h"
 #include "common/memory.h"
@@ -149,6 +150,17 @@ static void check_nodes(struct engine *engine)
 	}
 }
 
+/* An older daemon gets no state while a slot is unread, and what a log writer reads cannot be ordered beside it. */
+static void check_slots(struct engine *engine)
+{
+	if (!node_some_cannot_read(engine, OP_SLOT_READ))
+		return;
+	for (size_t i = 0; i < replica_log_count(engine->replica); i++)
+		if (replica_log(engine->replica, i)->unread_slots)
+			peers_give_up_slots(engine, replica_log(engine->replica, i),
+					    "an older clogd has joined");
+}
+
 /* Another node's word that this one was fenced may be from before it came back, and have reached all only now. */
 static void say_present_again(struct engine *engine)
 {
@@ -168,6 +180,9 @@ void housekeeping_run(struct engine *engine)
 	membership_thawed(engine->membership);
 	wake_own_kernel(engine);
 	comparisons_follow(engine);
-	if (membership_is_server(engine->membership))
-		check_nodes(engine);
+	regionwatch_follow(engine);
+	if (!membership_is_server(engine->membership))
+		return;
+	check_nodes(engine);
+	check_slots(engine);
 }

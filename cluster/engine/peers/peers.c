@@ -228,3 +228,19 @@ void peers_free(struct engine *engine)
 {
 	uuidmap_clear(&engine->peers, free);
 }
+
+void peers_give_up_slots(struct engine *engine, const struct regionlog *state, const char *why)
+{
+	for (uint32_t node = 1; node <= DISKSLOTS_NODES; node++) {
+		struct wire_op op = {.kind = OP_UPDATE, .slot_news = SLOT_LOST, .node = node};
+
+		if (!regionlog_has_unread_slot(state, node))
+			continue;
+		node_report(engine, REPORT_WARNING,
+			    "%s: cannot read the last marks of node %u from the log device: %s; "
+			    "full resync",
+			    node_log_name(state->uuid), node, why);
+		ulog_uuid_copy(op.uuid, state->uuid);
+		node_send(engine, NULL, &op);
+	}
+}

@@ -9,6 +9,7 @@
 #include "cluster/group/view.h"
 
 struct engine;
+struct regionlog;
 
 /* What an earlier daemon of this node kept: a log's nodes, and those that it ever met. */
 void peers_recall(struct engine *engine, const char *uuid, const uint32_t *nodes, size_t count);
@@ -41,5 +42,7 @@ void peers_unsync_own(struct engine *engine, const char *uuid);
 /* The device of that log is gone, so its kernel holds nothing. */
 void peers_device_gone(struct engine *engine, const char *uuid);
 void peers_free(struct engine *engine);
+/* The unread slots of that log cannot be read, for this reason: has everything resynced. */
+void peers_give_up_slots(struct engine *engine, const struct regionlog *state, const char *why);
 
 #endif

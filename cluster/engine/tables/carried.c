@@ -42,7 +42,7 @@ static void take(struct engine *engine, const struct regionlog *state,
 			   .region_size_sectors = state->region_size_sectors,
 			   .region_count = own->region_count,
 			   .devices_id = state->devices_id,
-			   .reconnect = own->opaque},
+			   .reconnect = own->opaque || regionlog_has_unread_slot(state, own->node)},
 		.marked = regionset_copy(own->marked),
 		.primary_only = regionset_copy(own->primary_only),
 	};

@@ -133,6 +133,7 @@ static const struct {
 	{"regions_recovered", "Regions resynced by this node."},
 	{"requests_held", "Requests that waited for quorum or for the cluster's state."},
 	{"leg_flushes", "Flushes of the write caches of the legs."},
+	{"slot_writes", "Writes to this node's slot on the log device."},
 };
 
 static const char *counter_help(const char *name)

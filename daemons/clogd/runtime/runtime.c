@@ -112,6 +112,8 @@ static void start_engine(struct runtime *runtime)
 
 	settings.node = group_node(runtime->group);
 	settings.leaves_legs_alone = !runtime->options->replace_legs;
+	if (!runtime->options->slots)
+		settings.slot_after_writes = 0;
 	if (getrandom(&settings.join_seed, sizeof(settings.join_seed), 0) !=
 	    sizeof(settings.join_seed))
 		settings.join_seed = clock_now_ms() << 20 ^ (uint64_t)getpid();

@@ -16,6 +16,7 @@ struct options {
 	uint32_t socket_buffer_bytes;
 	bool realtime;
 	bool replace_legs; /* take legs that fail out of use, and back */
+	bool slots;
 	bool io_uring;
 	int log_priority; /* syslog's */
 	char group[64];   /* may use the control socket, besides root */

@@ -34,6 +34,9 @@ const struct setting settings[SETTINGS_COUNT] = {
 	 MEMBER(engine.crash_resync_ms), .kind = SETTING_MS, .most = 3600 * 1000},
 	{"mark-ahead", "N", "regions marked ahead of a sequential writer;\n0: none",
 	 MEMBER(engine.mark_ahead_regions), .kind = SETTING_NUMBER, .most = 1024},
+	{"slots", "on|off",
+	 "use this node's slot on the log device, so that\nfirst writes wait for no message",
+	 MEMBER(slots), .kind = SETTING_SWITCH},
 	{"recovery-batch", "N", "regions a node resyncs at a time", MEMBER(engine.recovery_batch),
 	 .kind = SETTING_NUMBER, .least = 1, .most = 1024},
 	{"resync-limit", "RATE",
@@ -71,6 +74,7 @@ void settings_set_defaults(struct options *options)
 	options->socket_buffer_bytes = NETLINK_BUFFER_DEFAULT;
 	options->realtime = true;
 	options->replace_legs = true;
+	options->slots = true;
 	options->io_uring = true;
 	options->log_priority = LOG_INFO;
 	(void)snprintf(options->group, sizeof(options->group), "root");

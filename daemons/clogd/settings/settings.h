@@ -35,7 +35,7 @@ struct setting {
 	bool bare; /* a switch: the option alone means on */
 };
 
-#define SETTINGS_COUNT    18
+#define SETTINGS_COUNT    19
 #define SETTING_WHY_SIZE  256
 #define SETTING_TEXT_SIZE 256
 

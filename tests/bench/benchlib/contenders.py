@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Mirrors of the same two legs, made, copied and removed by the same calls: clogd's, and what people could use instead."""
+import time
 from typing import Sequence
 
 from lablib.cluster import Lab
-from lablib.clustered import ClusterMirror, wait_until
+from lablib.clustered import SLOTS_REST_S, ClusterMirror, wait_until
 from lablib.legs import LEGS, start_daemon
 from lablib.node import Node
 from lablib.programs.cmirrord import Cmirrord
@@ -96,6 +97,7 @@ class Clogd(Contender):
 
     def start(self) -> None:
         self.lab.each(lambda node: start_daemon(node, options=self.options), self.nodes)
+        time.sleep(SLOTS_REST_S)
 
     def stop(self) -> None:
         self.lab.each(lambda node: node.check_clogd(), self.nodes)
@@ -123,9 +125,14 @@ class ClogdWithModule(Clogd):
 
 
 class ClogdWithoutLogDevice(Clogd):
-    """A first write waits for one message only: no other way to write the log device could be faster."""
+    """A first write waits for one message."""
     name, label, parts = "memory", "clogd, log in memory", ("wide",)
     log = "clustered-core"
+
+
+class ClogdWithoutSlots(Clogd):
+    name, label, parts = "no-slots", "clogd, slots = off", ("wide",)
+    options = "--slots off"
 
 
 class ClogdWithLargeWindow(Clogd):
@@ -187,5 +194,5 @@ class ClusterMd(Contender):
             self.nodes[0].run(f"mdadm --zero-superblock {path}", check=False)     # a leg that has failed keeps it
 
 
-CONTENDERS = (CoreLog, Clogd, ClogdWithModule, ClogdWithoutLogDevice, ClogdWithLargeWindow, ClogdWithLargeRegions,
-              ClusterMd, OldCmirrord)
+CONTENDERS = (CoreLog, Clogd, ClogdWithModule, ClogdWithoutSlots, ClogdWithoutLogDevice, ClogdWithLargeWindow,
+              ClogdWithLargeRegions, ClusterMd, OldCmirrord)

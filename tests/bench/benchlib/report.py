@@ -4,11 +4,9 @@ import statistics
 from typing import Sequence
 
 from .measure import Samples
-from .rows import Row
+from .rows import FIRST_WRITES, Row
 from .whole import WHOLE
 from .workloads import WORKLOADS, Workload
-
-FIRST_WRITES = ("touch-1", "touch-8")
 
 
 def middle(values: Sequence[float]) -> dict:
@@ -38,7 +36,17 @@ def summarize(samples: Samples, rows: Sequence[Row]) -> dict:
     one, eight = (samples.cells.get(workload, {}) for workload in FIRST_WRITES)
     result["eight_to_one"] = {row.name: multiple for row in rows
                               if (multiple := quotients(eight.get(row.name), one.get(row.name), "iops"))}
+    result["first_write"] = {row.name: first_write(one[row.name], one[row.floor], samples.cluster) for row in rows
+                             if row.is_clogd and row.name in one and row.floor in one}
     return result
+
+
+def first_write(samples: Sequence[dict], floors: Sequence[dict], clusters: Sequence[dict]) -> dict:
+    """What the log adds to the floor's median time, and that as a multiple of what it may have to wait for."""
+    added = [sample["p50_ms"] - base["p50_ms"] for sample, base in zip(samples, floors)]
+    return {"ms": middle(added),
+            "messages": middle([ms / cluster["cpg_p50_ms"] for ms, cluster in zip(added, clusters)]),
+            "log writes": middle([ms / cluster["log_write_p50_ms"] for ms, cluster in zip(added, clusters)])}
 
 
 def number(value: float) -> str:
@@ -78,6 +86,9 @@ def workload_tables(summary: dict, rows: Sequence[Row], workloads: Sequence[Work
         table("First writes, eight jobs to one", ["median (least-most)", " to ".join(reversed(FIRST_WRITES))],
               [[row.label, spread(summary["eight_to_one"][row.name])] for row in rows
                if row.name in summary["eight_to_one"]]),
+        table("A first write takes longer than the floor's by", ["median (least-most)", "ms", "messages", "log writes"],
+              [[row.label, *map(spread, summary["first_write"][row.name].values())] for row in rows
+               if row.name in summary["first_write"]]),
         table("Operations that clogd sent through Corosync, for one of the mirror's", head,
               lines(lambda cell, _: cell.get("operations_sent"))),
     ]

@@ -7,13 +7,14 @@ from dataclasses import dataclass
 from typing import Sequence
 
 WRITER, OTHER = 1, 2        # ids of nodes: the first that attaches writes the log device
+FIRST_WRITES = ("touch-1", "touch-8")
 
 
 @dataclass(frozen=True)
 class Row:
     name: str
     label: str
-    stage: str                  # bare, floor, floors (on three nodes), ordered, alone (clogd --standalone), cluster
+    stage: str                  # bare, floor, floors (on three nodes), ordered, alone (clogd --standalone), cluster, no-slots
     log: str                    # a kernel's or clustered type; "" is no mirror at all
     integrated_flush: bool = False
     node: int = WRITER
@@ -23,7 +24,7 @@ class Row:
 
     @property
     def nodes(self) -> list[int]:
-        return [1, 2, 3] if self.stage in ("cluster", "floors") else [1]
+        return [1, 2, 3] if self.stage in ("cluster", "no-slots", "floors") else [1]
 
     @property
     def table(self) -> tuple:
@@ -31,11 +32,11 @@ class Row:
 
     @property
     def is_clogd(self) -> bool:
-        return self.stage in ("alone", "cluster")
+        return self.stage in ("alone", "cluster", "no-slots")
 
     @property
     def keeps_a_log(self) -> bool:
-        return self.is_clogd or self.stage == "bare" and self.log != ""
+        return self.is_clogd and not self.workloads or self.stage == "bare" and self.log != ""
 
     @property
     def copies(self) -> bool:
@@ -53,7 +54,7 @@ ROWS = (
     Row("disk", "kernel's disk log", "bare", "disk"),
     Row("floor", "floor", "floor", "clustered-disk"),
     Row("floor-flush", "floor, integrated flush", "floor", "clustered-disk", True),
-    Row("ordered", "floor, a message a mark", "ordered", "clustered-disk", workloads=("touch-1", "touch-8")),
+    Row("ordered", "floor, a message a mark", "ordered", "clustered-disk", workloads=FIRST_WRITES),
     Row("floors", "floor, 3 nodes", "floors", "clustered-disk", workloads=("resync",)),
     Row("one", "clogd, 1 node", "alone", "clustered-disk"),
     Row("one-flush", "clogd, 1 node, i. flush", "alone", "clustered-disk", True),
@@ -63,6 +64,8 @@ ROWS = (
     Row("writer-module", "clogd, 3 nodes, writer, module", "cluster", "clustered-disk", kernel_log="clogd"),
     Row("other", "clogd, 3 nodes, other", "cluster", "clustered-disk", False, OTHER),
     Row("other-flush", "clogd, 3 nodes, other, i. flush", "cluster", "clustered-disk", True, OTHER),
+    Row("writer-no-slots", "clogd, 3 nodes, writer, no slots", "no-slots", "clustered-disk", workloads=FIRST_WRITES),
+    Row("other-no-slots", "clogd, 3 nodes, other, no slots", "no-slots", "clustered-disk", False, OTHER, FIRST_WRITES),
 )
 
 

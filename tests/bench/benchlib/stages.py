@@ -3,9 +3,11 @@
 import contextlib
 import os
 import subprocess
+import time
 from typing import Iterator
 
 from lablib.cluster import Lab
+from lablib.clustered import SLOTS_REST_S
 
 HERE = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 PROGRAMS = {"floor": ["floor.c"],
@@ -38,9 +40,10 @@ def floor(lab: Lab, program: str, parts: dict[int, str]) -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def daemons(lab: Lab, idents: list[int], arguments: str) -> Iterator[None]:
+def daemons(lab: Lab, idents: list[int], arguments: str, rest_s: float = 0) -> Iterator[None]:
     nodes = [lab[ident] for ident in idents]
     lab.each(lambda node: node.start_clogd(arguments), nodes)
+    time.sleep(rest_s)
     yield
     lab.each(lambda node: node.check_clogd(), nodes)
 
@@ -55,4 +58,6 @@ def stage(lab: Lab, name: str, arguments: str = ""):
         return floor(lab, "floor", PARTS)
     if name == "alone":
         return daemons(lab, [1], f"--standalone {arguments}")
-    return daemons(lab, [1, 2, 3], arguments)
+    if name == "no-slots":
+        return daemons(lab, [1, 2, 3], f"--slots off {arguments}")
+    return daemons(lab, [1, 2, 3], arguments, SLOTS_REST_S)

@@ -12,6 +12,7 @@ from .programs.fio import FioHandle
 
 AGREE_TIMEOUT_S = 20
 AGREE_POLL_S = 0.1
+SLOTS_REST_S = 10       # a new daemon uses no slot for so long
 SECTORS_PER_MB = 2048
 NOISE_BYTES = 16 << 20
 STREAM = {"bs": "4k", "ioengine": "libaio", "iodepth": 8, "verify": "pattern", "verify_fatal": 1,

@@ -54,16 +54,18 @@ static void check_bits(const struct disk *disk, const struct kernel_log *log, ui
 	/* A node that has not left the former legs yet may go on marking. */
 	if (disk->is_of_one_leg)
 		return;
-	for (uint32_t region = 0; region < log->region_count; region++)
-		if (log->promised[region])
-			COUNT(disk->world, PROMISES);
-	for (uint32_t region = 0; region < log->region_count; region++)
-		if (log->promised[region] && disk_says_clean(disk, region) &&
-		    !disk_is_late(disk, region))
+	for (uint32_t region = 0; region < log->region_count; region++) {
+		if (!log->promised[region])
+			continue;
+		COUNT(disk->world, PROMISES);
+		if (disk_has_in_slot(disk, region))
+			COUNT(disk->world, IN_SLOT);
+		if (disk_says_clean(disk, region) && !disk_is_late(disk, region))
 			check_fail(disk->world,
 				   "%s: region %u of %s is clean on the log device, node %u has it "
 				   "marked",
 				   when, region, disk->mirror->uuid, node);
+	}
 }
 
 void check_flushed(struct kernel_log *log)

@@ -171,6 +171,7 @@ static void fill_settings(const struct daemon *daemon, struct engine_settings *s
 	settings->window_regions = from->window_regions;
 	settings->hold_ms = from->hold_ms;
 	settings->mark_ahead_regions = from->mark_ahead_regions;
+	settings->slot_after_writes = from->slot_after_writes;
 	settings->recovery_batch = from->recovery_batch;
 	settings->resync_limit = from->resync_limit;
 	settings->state_piece_bytes = from->state_piece_bytes;

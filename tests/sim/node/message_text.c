@@ -19,6 +19,7 @@ static const char *const op_names[OP_KIND_MAX + 1] = {
 	[OP_FENCED] = "FENCED",   [OP_FOUNDED] = "FOUNDED",     [OP_PRESENT] = "PRESENT",
 	[OP_REPLACE] = "REPLACE", [OP_STATE] = "STATE",         [OP_LEGS] = "LEGS",
 	[OP_DEVICES] = "DEVICES", [OP_COMPARED] = "COMPARED",   [OP_LIMIT] = "LIMIT",
+	[OP_SLOT] = "SLOT",       [OP_SLOT_READ] = "SLOT_READ",
 };
 
 static void add_regions(char *text, const char *sign, const uint32_t *regions, uint32_t count)
@@ -75,6 +76,9 @@ static void add_op(char *text, const struct wire_op *op)
 {
 	text_append(text, MESSAGE_TEXT_SIZE, "%s%s%s", op_names[op->kind], *op->uuid ? " " : "",
 		    op->uuid);
+	if (op->slot_news)
+		text_append(text, MESSAGE_TEXT_SIZE, " slot %s of",
+			    op->slot_news == SLOT_ENDED ? "ended" : "lost");
 	if (op->node)
 		text_append(text, MESSAGE_TEXT_SIZE, " node %" PRIu32, op->node);
 	if (op->kind == OP_WRITTEN)

@@ -133,7 +133,7 @@ struct arguments {
 	bool traced;
 };
 
-/* What is built into the module needs kernels that have it, and what replaces legs needs legs that are replaced. */
+/* What is built into the module needs kernels that have it; the same goes for legs that are replaced, and for slots. */
 static uint64_t first_fresh(enum planted bug, uint64_t first)
 {
 	switch (bug) {
@@ -147,6 +147,12 @@ static uint64_t first_fresh(enum planted bug, uint64_t first)
 		return first | LEGS_SEEDS;
 	case PLANTED_TRUST_OLD_LOG:
 		return first | LOG_SEEDS;
+	case PLANTED_SLOT_UNREAD:
+	case PLANTED_SLOTS_UNLOADED:
+	case PLANTED_SLOT_BEFORE_HEADER:
+	case PLANTED_SLOTS_END_EARLY:
+	case PLANTED_WATCH_BESIDE_SLOTS:
+		return first | SLOT_SEEDS;
 	default:
 		return first;
 	}

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/disklog.h"
+#include "common/regionset.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/kernel.h"
 #include "tests/sim/kernel/mapped_device.h"
@@ -43,10 +44,10 @@ static void fill_new(struct disk *disk, struct random *random)
 	bool is_synced = disk->mirror->settings.sync == LOG_SYNC_NONE;
 
 	if (random_chance(random, 300)) {
-		memset(disk->bytes, random_chance(random, 500) ? 0 : 0xa5, DISK_BYTES);
+		memset(disk->bytes, random_chance(random, 500) ? 0 : 0xa5, disk->size_bytes);
 		return;
 	}
-	memset(disk->bytes, is_synced ? 0xff : 0, DISK_BYTES);
+	memset(disk->bytes, is_synced ? 0xff : 0, disk->size_bytes);
 	disklog_header_encode(&header, disk->bytes);
 }
 
@@ -59,6 +60,8 @@ struct disk *disk_new(struct world *world, struct mirror *mirror, uint32_t minor
 	disk->minor = minor;
 	disk->block_bytes = mirror->settings.block_bytes;
 	disk->slow_factor = 1;
+	disk->size_bytes = world->settings.slot_after_writes ? DISK_BYTES_MAX : DISK_BYTES;
+	disk->bytes = arena_new(&world->arena, disk->size_bytes);
 	fill_new(disk, &world->random_io);
 	return disk;
 }
@@ -71,13 +74,44 @@ bool disk_has_log(const struct disk *disk)
 	return disklog_header_kind(&header) == DISKLOG_VALID;
 }
 
-bool disk_says_clean(const struct disk *disk, uint32_t region)
+static bool bitmap_says_clean(const struct disk *disk, uint32_t region)
 {
 	struct disklog_header header;
+	struct diskslots slots;
 
 	disklog_header_decode(disk->bytes, &header);
+	(void)diskslots_header_decode(disk->bytes, &slots, &header.region_count);
 	return region < header.region_count &&
 	       disk->bytes[DISKLOG_BITMAP_OFFSET + region / 8] & (1U << (region % 8));
+}
+
+bool disk_has_in_slot(const struct disk *disk, uint32_t region)
+{
+	return disk->in_slots[region / 8] & (1U << (region % 8)) && bitmap_says_clean(disk, region);
+}
+
+bool disk_says_clean(const struct disk *disk, uint32_t region)
+{
+	return bitmap_says_clean(disk, region) && !disk_has_in_slot(disk, region);
+}
+
+static void read_slots(struct disk *disk)
+{
+	struct regionset *regions;
+	struct diskslots slots;
+	uint64_t count;
+
+	memset(disk->in_slots, 0, sizeof(disk->in_slots));
+	if (!diskslots_header_decode(disk->bytes, &slots, &count))
+		return;
+	assert(diskslots_are_within(&slots, disk->size_bytes));
+	regions = regionset_new();
+	for (uint32_t node = 1; node <= disk->world->settings.node_count; node++)
+		diskslots_collect(disk->bytes + slots.offset_bytes, slots.epoch, node, regions);
+	for (uint64_t region = regionset_next(regions, 0); region < REGIONS_MAX;
+	     region = regionset_next(regions, region + 1))
+		disk->in_slots[region / 8] |= (uint8_t)(1U << (region % 8));
+	regionset_free(regions);
 }
 
 static bool is_dropped(const struct disk_access *access)
@@ -91,7 +125,8 @@ static bool is_dropped(const struct disk_access *access)
 
 bool disk_is_late(const struct disk *disk, uint32_t region)
 {
-	return disk->is_late[(DISKLOG_BITMAP_OFFSET + region / 8) / disk->block_bytes];
+	return (disk->is_late[0] && disk->world->settings.slot_after_writes) ||
+	       disk->is_late[(DISKLOG_BITMAP_OFFSET + region / 8) / disk->block_bytes];
 }
 
 bool disk_hangs(const struct disk *disk)
@@ -153,6 +188,7 @@ static void land_block(void *context, uint64_t offset)
 {
 	struct disk_access *access = context;
 	struct disk *disk = access->disk;
+	bool is_slot = access->offset >= DISK_BYTES;
 
 	if (is_dropped(access))
 		return;
@@ -161,12 +197,19 @@ static void land_block(void *context, uint64_t offset)
 		access->result = -EIO;
 		return;
 	}
-	if (access->node->daemon != access->daemon && takes_marks(access, offset) &&
+	/* Most of a slot's block is zeros, before and after. */
+	if (is_slot && !memcmp(disk->bytes + access->offset + offset, access->data + offset,
+			       disk->block_bytes))
+		return;
+	if (!is_slot && access->node->daemon != access->daemon && takes_marks(access, offset) &&
 	    !is_known_since(disk->world, access->daemon))
 		check_spoil(disk->world);
 	memcpy(disk->bytes + access->offset + offset, access->data + offset, disk->block_bytes);
-	disk->is_of_one_leg = has_one_leg(access);
-	note_late(disk, access, (access->offset + offset) / disk->block_bytes);
+	read_slots(disk);
+	if (!is_slot) {
+		disk->is_of_one_leg = has_one_leg(access);
+		note_late(disk, access, (access->offset + offset) / disk->block_bytes);
+	}
 	check_disk(disk, access->node->id);
 }
 
@@ -188,7 +231,7 @@ static void finish(void *context, uint64_t argument)
 		bool bad = disk->bad_open[access->node->id];
 
 		result.result = bad ? -ENXIO : HANDLE_BASE + (int64_t)disk->minor;
-		result.size_bytes = DISK_BYTES;
+		result.size_bytes = disk->size_bytes;
 		result.block_bytes = disk->block_bytes;
 		result.major = DISK_MAJOR;
 		result.minor = disk->minor;
@@ -225,7 +268,7 @@ static void check_job(const struct disk *disk, const struct disk_job *job)
 {
 	if (job->offset_bytes % disk->block_bytes || job->length_bytes % disk->block_bytes ||
 	    job->length_bytes == 0 || job->length_bytes > DISK_JOB_BYTES_MAX ||
-	    job->offset_bytes + job->length_bytes > DISK_BYTES)
+	    job->offset_bytes + job->length_bytes > disk->size_bytes)
 		check_fail(disk->world, "a disk job of %u bytes at %llu (block %u)",
 			   job->length_bytes, (unsigned long long)job->offset_bytes,
 			   disk->block_bytes);
@@ -292,6 +335,8 @@ void disk_submit(struct world *world, struct daemon *daemon, const struct disk_j
 		delay = DISK_DELAY_MAX_US;
 	if (job->kind == DISK_WRITE)
 		start_write(access, job, delay);
+	if (job->kind == DISK_READ && job->offset_bytes >= DISK_BYTES)
+		COUNT(world, SLOTS_READ);
 	TRACE(world, daemon->node->id, "disk %s %u bytes at %llu", names[job->kind],
 	      job->length_bytes, (unsigned long long)job->offset_bytes);
 	clock_after(&world->clock, delay, finish, access, 0);
