@@ -19,6 +19,7 @@ static void loaded(struct engine *engine, const struct disk_finished *job)
 		break;
 	case LOAD_FOR_RECHECK:
 		logdisk_recheck_loaded(engine, job->log, &job->result);
+		logdisk_void_loaded_slots(engine, job->log);
 		progress_log(engine, job->log);
 		break;
 	}

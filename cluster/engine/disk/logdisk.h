@@ -70,6 +70,8 @@ void logdisk_tell_written(struct engine *engine, struct locallog *log);
 /* They count from this position on, or no longer. */
 void logdisk_slots_changed(struct engine *engine, struct locallog *log,
 			   const struct regionlog *state);
+/* A new writer has read the device. If slots count there of which the state knows nothing, has the header written anew. */
+void logdisk_void_loaded_slots(struct engine *engine, struct locallog *log);
 /* The read of the unread ones has ended: has their marks ordered. */
 void logdisk_slots_were_read(struct engine *engine, struct locallog *log,
 			     const struct disk_result *result);

@@ -60,9 +60,6 @@ void logdisk_recheck_loaded(struct engine *engine, struct locallog *log,
 		log->disk->recheck = RECHECK_NONE;
 		return;
 	}
-	/* Slots of which the state knows nothing: it has their marks when the header is written. */
-	if (log->disk->loaded_slots.epoch)
-		logdisk_rewrite(engine, log, state->region_count);
 	found = take_unexplained(log, state);
 	if (regionset_is_empty(found)) {
 		regionset_free(found);

@@ -32,6 +32,12 @@ void logdisk_slots_changed(struct engine *engine, struct locallog *log,
 	disk->header_is_last = true;
 }
 
+void logdisk_void_loaded_slots(struct engine *engine, struct locallog *log)
+{
+	if (log->disk->loaded_slots.epoch)
+		logdisk_rewrite(engine, log, log->active->args.region_count);
+}
+
 uint64_t logdisk_written_regions(const struct logdisk *disk, const struct regionlog *state)
 {
 	return disk->regions_before_slots && disk->regions_before_slots < state->region_count
