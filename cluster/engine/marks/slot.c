@@ -78,7 +78,7 @@ void slot_count_wait(struct engine *engine, struct locallog *log)
 	if (engine->now_ms >= slot->waited_ms + IN_A_ROW_MS)
 		slot->waits = 0;
 	slot->waited_ms = engine->now_ms;
-	if (slot->ticket || engine->settings.slot_after_writes == 0 ||
+	if (slot->ticket || !log->active || engine->settings.slot_after_writes == 0 ||
 	    ++slot->waits < engine->settings.slot_after_writes)
 		return;
 	if (engine->now_ms >= slot->again_ms && diskslots_bit(engine->settings.node) &&
