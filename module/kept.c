@@ -83,18 +83,15 @@ bool kept_may_write(struct kept *kept, uint64_t region, int answer)
 
 bool kept_mark(struct kept *kept, uint64_t region)
 {
-	struct kept_mark *mark;
+	struct kept_mark *mark = kept->is_on ? find(kept, region) : NULL;
 
-	if (!kept->is_on)
-		return false;
-	mark = find(kept, region);
 	if (mark && mark->state == KEPT_IDLE) {
 		mark->state = KEPT_WRITTEN;
 		kept->idle_count--;
 		return true;
 	}
 	kept->asks = true;
-	if (mark || region != (uint32_t)region)
+	if (!kept->is_on || mark || region != (uint32_t)region)
 		return false;
 	mark = free_place(set_of(kept, region));
 	if (!mark)

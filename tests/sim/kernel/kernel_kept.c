@@ -154,12 +154,11 @@ bool kernel_kept_must_ask(struct kernel_log *log, uint32_t *region)
 	return true;
 }
 
-void kernel_kept_flushed(struct kernel_log *log, uint64_t begun_us, bool had_marks, int result)
+void kernel_kept_flushed(struct kernel_log *log, uint64_t begun_us, int result)
 {
 	if (!log->kept)
 		return;
-	/* A status may have switched it on while the flush was waiting for its answers. */
-	log->is_unasked = log->kept->is_on && !log->kept->asks && !had_marks;
+	log->is_unasked = log->kept->is_on && !log->kept->asks;
 	kept_flushed(log->kept, begun_us / US_PER_MS, result == 0);
 	if (log->is_unasked)
 		check_flushed(log);

@@ -73,7 +73,7 @@ bool kernel_kept_mark(struct kernel_log *log, uint32_t region);
 bool kernel_kept_clear(struct kernel_log *log, uint32_t region);
 void kernel_kept_tidy_later(struct kernel_log *log);
 bool kernel_kept_must_ask(struct kernel_log *log, uint32_t *region);
-void kernel_kept_flushed(struct kernel_log *log, uint64_t begun_us, bool had_marks, int result);
+void kernel_kept_flushed(struct kernel_log *log, uint64_t begun_us, int result);
 void kernel_kept_end(struct kernel_log *log);
 void kernel_kept_fail(struct kernel_log *log);
 uint32_t kernel_kept_ends(const struct kernel_log *log);

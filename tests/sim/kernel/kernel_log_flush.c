@@ -178,13 +178,12 @@ static int flush(struct kernel_log *log)
 int kernel_log_flush(struct kernel_log *log)
 {
 	uint64_t begun_us = log->kernel->world->clock.now_us;
-	bool has_marks = !list_is_empty(&log->mark_list);
 	uint32_t region;
 	int result;
 
 	if (kernel_kept_must_ask(log, &region))
 		queue(log, &log->mark_list, ULOG_MARK_REGION, region);
 	result = flush(log);
-	kernel_kept_flushed(log, begun_us, has_marks, result);
+	kernel_kept_flushed(log, begun_us, result);
 	return result;
 }
