@@ -122,8 +122,8 @@ class Node(Corosync, Clogd, DeviceMapper, Gfs2, Lvm, Pacemaker):
         running = list(self.kernel.channel.handles.values()) if self.kernel.channel else []
         lines = [f"still running: {' '.join(handle.command.split())}" for handle in running
                  if handle not in (self.clogd, self.corosync)]
-        with contextlib.suppress(FileNotFoundError), open(self.logs["clogd"], encoding="utf-8", errors="replace") as log:
-            lines += log.read().splitlines()[-LOG_LINES:]
+        with contextlib.suppress(FileNotFoundError):
+            lines += self.all_clogd_logs().splitlines()[-LOG_LINES:]
         return [f"{self.name}: {line}" for line in lines]
 
     def save_state(self, path: str) -> None:

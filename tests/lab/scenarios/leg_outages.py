@@ -90,7 +90,7 @@ def log_device_fails_and_returns(lab: Lab, rounds: int) -> None:
         stop_loads(loads)
     lab.note(f"a write waited {max(pauses):.2f} s at most")
     finish(lab, mirror)
-    assert log_says_clean(lab)
+    assert log_says_clean(lab), f"{len(lab.read_log().clean)} regions are clean"
 
 
 def write_unequal_legs(lab: Lab, mirror: ManagedMirror) -> None:
@@ -120,7 +120,7 @@ def log_device_that_missed_writes_is_not_trusted(lab: Lab, rounds: int) -> None:
         lab.each(lambda node: stripes[node.ident].write(node))
         wait_degraded(mirror)
         write_unequal_legs(lab, mirror)
-        assert log_says_clean(lab)
+        assert log_says_clean(lab), f"{len(lab.read_log().clean)} regions are clean"
         power_on(lab, (*LEGS, "log"))
         mirror.create()
         verify_on_another_node(lab, stripes)

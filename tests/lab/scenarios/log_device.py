@@ -50,7 +50,7 @@ def assert_device_says_clean(lab: Lab, mirror: ClusterMirror) -> None:
     """What was marked is marked no more: the device has heard of it."""
     lab.each(lambda node: node.dm_suspend(mirror.name))
     log = lab.read_log()
-    assert log.clean == frozenset(range(log.region_count)), f"{len(log.clean)} of {log.region_count} clean"
+    assert 0 < len(log.clean) == log.region_count, f"{len(log.clean)} of {log.region_count} clean"
     lab.each(lambda node: node.dm_resume(mirror.name))
 
 

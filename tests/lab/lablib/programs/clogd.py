@@ -65,10 +65,13 @@ class Clogd:
             raise AssertionError(f"{self.name}: clogd ended by itself with status {self.clogd.poll().status}")
         self.clogd = None
 
+    def all_clogd_logs(self) -> str:
+        """What its daemons have logged; FileNotFoundError if none has run."""
+        return pathlib.Path(self.logs["clogd"]).read_text(encoding="utf-8", errors="replace")
+
     def clogd_log(self) -> str:
         """What its daemon has logged since it serves the kernel."""
-        log = pathlib.Path(self.logs["clogd"]).read_text(encoding="utf-8", errors="replace")
-        return log.rsplit("serving the kernel", 1)[1]
+        return self.all_clogd_logs().rsplit("serving the kernel", 1)[1]
 
     def clogctl_run(self, *words: str, timeout: float = 30) -> Result:
         return self.run(" ".join([self.lab.binary("clogctl"), *words]), timeout, check=False)
