@@ -263,29 +263,6 @@ static void a_slot_that_cannot_be_written_fails_no_write(void **state)
 	harness_end(harness);
 }
 
-static void a_bitmap_that_grows_into_the_slots_waits_for_their_end(void **state)
-{
-	struct engine_settings settings = settings_of_test();
-	struct harness *harness = start_with(&settings, 512, DISKSLOTS_BYTES + 4 * 4096);
-	uint8_t *slot = device(harness)->bytes + 6 * 4096; /* of node 2 */
-	uint8_t before[2 * 4096];
-
-	(void)state;
-	harness_suspend(harness, 3, LUID);
-	harness_construct(harness, 3, LUID + 1, "409600000 clustered-disk " HARNESS_DEVICE " 1024");
-	write_late(harness, 2);
-	memcpy(before, slot, sizeof(before));
-	harness_send(harness, 3, ULOG_RESUME, LUID + 1);
-	while (harness_step_bus(harness) || harness_step_disk(harness))
-		if (slots_count(harness))
-			assert_memory_equal(slot, before, sizeof(before));
-	assert_int_equal(harness_device_region_count(device(harness)), 4 * REGIONS);
-	assert_false(harness_device_is_clean(device(harness), LATE));
-	assert_int_equal(harness_device_count_clean(device(harness), 4 * REGIONS),
-			 REGIONS - IN_A_ROW - 1);
-	harness_end(harness);
-}
-
 /* --- marks that come late --- */
 
 static void nothing_is_copied_before_all_marks_are_ordered(void **state)
@@ -471,27 +448,68 @@ static void a_node_that_is_cut_off_stops_answering_from_its_slot(void **state)
 	harness_end(harness);
 }
 
-static void after_a_total_outage_the_first_node_reads_the_slots(void **state)
+static void lose_all_power(struct harness *harness)
 {
-	struct harness *harness = start();
-
-	(void)state;
-	write_late(harness, 2);
 	harness->hold_bus = harness->hold_disk = true;
 	for (uint32_t node = 1; node <= 3; node++)
 		harness_node_down(harness, node);
 	harness->hold_bus = harness->hold_disk = false;
 	harness_run(harness);
 	assert_true(harness_device_is_clean(device(harness), LATE));
-
 	for (uint32_t node = 1; node <= 3; node++)
 		harness_start(harness, node);
 	harness_run(harness);
+}
+
+static void after_a_total_outage_the_first_node_reads_the_slots(void **state)
+{
+	struct harness *harness = start();
+
+	(void)state;
+	write_late(harness, 2);
+	lose_all_power(harness);
 	harness_activate(harness, 3, LUID, DISK);
 	assert_int_equal(harness_device_region_count(device(harness)), REGIONS);
 	assert_false(harness_device_is_clean(device(harness), LATE));
 	assert_int_equal(harness_log(harness, 3).in_sync, REGIONS - IN_A_ROW - 1);
 	harness_end(harness);
+}
+
+/* Node 3 resumes a table of four times the size. Node 2 has written late. */
+static void grow_into_slots(struct harness *harness)
+{
+	uint8_t *slot = device(harness)->bytes + (size_t)6 * 4096;
+	uint8_t before[2 * 4096];
+
+	memcpy(before, slot, sizeof(before));
+	harness_send(harness, 3, ULOG_RESUME, LUID + 1);
+	while (harness_step_bus(harness) || harness_step_disk(harness))
+		if (slots_count(harness))
+			assert_memory_equal(slot, before, sizeof(before));
+	assert_int_equal(harness_device_region_count(device(harness)), 4 * REGIONS);
+	assert_false(harness_device_is_clean(device(harness), LATE));
+	assert_int_equal(harness_device_count_clean(device(harness), UINT64_C(4) * REGIONS),
+			 REGIONS - IN_A_ROW - 1);
+}
+
+static void a_bitmap_that_grows_into_the_slots_waits_for_their_end(void **state)
+{
+	struct engine_settings settings = settings_of_test();
+
+	(void)state;
+	for (int after_outage = 0; after_outage < 2; after_outage++) {
+		struct harness *harness =
+			start_with(&settings, 512, DISKSLOTS_BYTES + UINT64_C(4) * 4096);
+
+		harness_suspend(harness, 3, LUID);
+		write_late(harness, 2);
+		if (after_outage)
+			lose_all_power(harness);
+		harness_construct(harness, 3, LUID + 1,
+				  "409600000 clustered-disk " HARNESS_DEVICE " 1024");
+		grow_into_slots(harness);
+		harness_end(harness);
+	}
 }
 
 int main(void)
@@ -505,7 +523,6 @@ int main(void)
 		cmocka_unit_test(the_header_is_plain_only_when_the_bitmap_has_the_marks),
 		cmocka_unit_test(slots_are_not_used_if_they_must_not_be),
 		cmocka_unit_test(a_slot_that_cannot_be_written_fails_no_write),
-		cmocka_unit_test(a_bitmap_that_grows_into_the_slots_waits_for_their_end),
 		cmocka_unit_test(nothing_is_copied_before_all_marks_are_ordered),
 		cmocka_unit_test(a_comparison_of_the_legs_waits_for_late_marks),
 		cmocka_unit_test(the_slot_of_a_dead_node_is_read_when_its_lease_is_over),
@@ -516,6 +533,7 @@ int main(void)
 		cmocka_unit_test(a_slot_that_cannot_be_read_costs_a_full_resync),
 		cmocka_unit_test(a_node_that_is_cut_off_stops_answering_from_its_slot),
 		cmocka_unit_test(after_a_total_outage_the_first_node_reads_the_slots),
+		cmocka_unit_test(a_bitmap_that_grows_into_the_slots_waits_for_their_end),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -10,6 +10,7 @@
 #include "common/disklog.h"
 #include "common/memory.h"
 
+/* As long as a new log writer reckons with late writes of the last one. */
 #define LATE_WRITE_MS 10000
 
 struct disk_wait {

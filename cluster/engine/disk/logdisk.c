@@ -310,13 +310,14 @@ void logdisk_reset(struct locallog *log)
  */
 static void take_slots(struct engine *engine, struct locallog *log)
 {
-	struct regionset *regions = log->disk->in_slots;
+	struct logdisk *disk = log->disk;
+	struct regionset *regions = disk->in_slots;
 
-	log->disk->in_slots = NULL;
-	if (!regions || regionset_is_empty(regions)) {
-		regionset_free(regions);
+	if (!regions || regionset_is_empty(regions))
 		return;
-	}
+	disk->in_slots = NULL;
+	disk->regions_before_slots = diskslots_regions_before(&disk->loaded_slots);
+	disk->slots_ended = replica_position(engine->replica);
 	logdisk_rewrite(engine, log, regionset_next(regions, 0));
 	logdisk_order_found(engine, log, regions, log->active->args.region_count);
 }

@@ -43,11 +43,10 @@ struct logdisk {
 	bool header_is_last;
 	uint32_t delayed_bits; /* logdisk_changed_in_slot(), since the last round began */
 
-	/* The slots. */
-	uint64_t
-		slots_ended; /* position: a plain header voids them, so it waits for all that was changed before */
-	uint64_t
-		regions_before_slots; /* the bitmap on the device ends here, while they may count; 0: they do not */
+	/* The position at which slots last ended. A plain header voids them, so it waits for all that was changed before. */
+	uint64_t slots_ended;
+	/* While they may count, the bitmap on the device ends here; 0: they do not. */
+	uint64_t regions_before_slots;
 	uint32_t unread_slots;  /* as last seen */
 	uint64_t read_slots_ms; /* not before */
 	uint64_t slots_job;     /* that reads them; 0: none */
