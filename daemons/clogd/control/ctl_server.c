@@ -9,6 +9,7 @@
 
 #include "common/memory.h"
 #include "daemons/clogd/control/ctl_access.h"
+#include "daemons/clogd/process/clock.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/process/turn.h"
 
@@ -263,6 +264,21 @@ static int start_service(struct ctl_server *server)
 	return qb_ipcs_run(server->service);
 }
 
+#define BIND_TRIES    20
+#define BIND_PAUSE_MS 250
+
+/* A helper that the last daemon was just starting has a copy of its socket, until it has executed its program. */
+static int start_when_free(struct ctl_server *server)
+{
+	int error = start_service(server);
+
+	for (int i = 0; i < BIND_TRIES && error == -EADDRINUSE; i++) {
+		clock_pause_ms(BIND_PAUSE_MS);
+		error = start_service(server);
+	}
+	return error;
+}
+
 struct ctl_server *ctl_server_new(const struct ctl_server_settings *settings)
 {
 	struct ctl_server *server = memory_new(1, sizeof(*server));
@@ -275,7 +291,7 @@ struct ctl_server *ctl_server_new(const struct ctl_server_settings *settings)
 		return NULL;
 	}
 	the_server = server;
-	error = start_service(server);
+	error = start_when_free(server);
 	if (error) {
 		server->service = NULL; /* qb_ipcs_run() has destroyed it */
 		ctl_server_free(server);
