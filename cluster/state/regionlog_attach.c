@@ -156,8 +156,8 @@ enum attach_result regionlog_attach(struct regionlog *log, uint32_t node,
 	if (!entry->attached)
 		entry->opaque = attach->reconnect;
 	/* Its daemon takes over the marks that the state has now, and those of the slot are not among them. */
-	if (log->slot_users & diskslots_bit(node))
-		entry->opaque = entry->opaque || attach->reconnect;
+	if (attach->reconnect && log->slot_users & diskslots_bit(node))
+		entry->opaque = true;
 	regionlog_doubt_slot(log, node, false);
 	entry->holds = true;
 	entry->attached = true;

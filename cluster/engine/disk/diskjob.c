@@ -10,7 +10,7 @@
 #include "common/disklog.h"
 #include "common/memory.h"
 
-/* As long as a new log writer reckons with late writes of the last one. */
+/* A write that nobody waits for any more is assumed to have landed by then. */
 #define LATE_WRITE_MS 10000
 
 struct disk_wait {

@@ -308,7 +308,7 @@ void logdisk_reset(struct locallog *log)
  * The bitmap lacks what the slots name. The state may lack it too: a table with one leg has all in sync, and what the other
  * leg misses is counted from the operations.
  */
-static void take_slots(struct engine *engine, struct locallog *log)
+static void adopt_loaded_slots(struct engine *engine, struct locallog *log)
 {
 	struct logdisk *disk = log->disk;
 	struct regionset *regions = disk->in_slots;
@@ -327,7 +327,7 @@ void logdisk_attached(struct engine *engine, struct locallog *log, bool is_first
 {
 	if (is_first) {
 		logdisk_rewrite(engine, log, changed_from);
-		take_slots(engine, log);
+		adopt_loaded_slots(engine, log);
 	} else {
 		logdisk_rewrite_unseen(engine, log);
 	}

@@ -110,8 +110,8 @@ void slot_end(struct engine *engine, struct locallog *log)
 
 void slot_ordered(struct engine *engine, struct locallog *log, uint64_t ticket)
 {
-	const struct regionlog *state = locallog_state(engine, log);
 	struct slot *slot = &log->marks->slot;
+	const struct regionlog *state;
 
 	if (slot->probe_ticket && ticket >= slot->probe_ticket) {
 		slot->lease_ms = slot->probe_ms + LOGDISK_SLOT_LEASE_MS;
@@ -119,6 +119,7 @@ void slot_ordered(struct engine *engine, struct locallog *log, uint64_t ticket)
 	}
 	if (!slot->ticket || slot->slots.epoch || ticket < slot->ticket)
 		return;
+	state = locallog_state(engine, log);
 	if (state && regionlog_uses_slot(state, engine->settings.node))
 		slot->slots = state->slots;
 	else
