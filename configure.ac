@@ -39,6 +39,7 @@ if test -z "$PKG_CONFIG"; then
 fi
 dnl quorum_model_initialize() came with Corosync 3.1.0, qb_ipcc_connect_async() with libqb 2.0.5.
 CLOGD_PKG([CPG], [libcpg >= 3.1.0], [libcpg-dev, of Corosync])
+CLOGD_PKG([CMAP], [libcmap >= 3.1.0], [libcmap-dev, of Corosync])
 CLOGD_PKG([QUORUM], [libquorum >= 3.1.0], [libquorum-dev, of Corosync])
 CLOGD_PKG([QB], [libqb >= 2.0.5], [libqb-dev])
 CLOGD_PKG([URING], [liburing >= 2.0], [liburing-dev])

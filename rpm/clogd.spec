@@ -8,7 +8,7 @@ License:        GPL-2.0-or-later
 Source0:        clogd-%{version}.tar.gz
 
 BuildRequires:  gcc, make, pkgconfig
-BuildRequires:  pkgconfig(libcpg) >= 3.1.0, pkgconfig(libquorum) >= 3.1.0
+BuildRequires:  pkgconfig(libcpg) >= 3.1.0, pkgconfig(libcmap) >= 3.1.0, pkgconfig(libquorum) >= 3.1.0
 BuildRequires:  pkgconfig(libqb) >= 2.0.5, pkgconfig(liburing) >= 2.0
 BuildRequires:  pkgconfig(libmnl), pkgconfig(devmapper), pkgconfig(blkid), pkgconfig(json-c), pkgconfig(cmocka)
 BuildRequires:  roaring-devel, kernel-headers
