@@ -73,7 +73,7 @@ int device_node_open(const char *directory, unsigned major_number, unsigned mino
 		return descriptor;
 	if (descriptor >= 0) /* a stale link: another device took its target's name */
 		close(descriptor);
-	else if (errno != ENOENT && errno != ENOTDIR && errno != ENXIO)
+	else if (errno != ENOENT && errno != ENOTDIR && errno != ENXIO && errno != EACCES)
 		return -errno;
 	return open_own_node(directory, number, flags);
 }

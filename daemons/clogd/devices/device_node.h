@@ -9,8 +9,9 @@
 bool device_node_parse(const char *text, unsigned *major_number, unsigned *minor_number);
 
 /*
- * Opens /dev/block/MAJOR:MINOR, or, where that is missing, a node made for the
- * purpose in `directory` and removed again. Returns a descriptor or a negative errno.
+ * Opens /dev/block/MAJOR:MINOR. Where that is missing, or belongs to another user (under systemd the daemon has CAP_MKNOD, but
+ * not CAP_DAC_OVERRIDE), opens a node made for the purpose in `directory` and removed again. Returns a descriptor or a
+ * negative errno.
  */
 int device_node_open(const char *directory, unsigned major_number, unsigned minor_number,
 		     int flags);
