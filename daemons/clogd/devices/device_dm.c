@@ -2,14 +2,17 @@
 #include "daemons/clogd/devices/device_dm.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <libdevmapper.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/random.h>
 #include <sys/sysmacros.h>
 
 #include "common/memory.h"
 #include "daemons/clogd/devices/device_node.h"
+#include "daemons/clogd/devices/legs_plan.h"
 
 /* Errors come back as numbers. */
 __attribute__((format(printf, 5, 6))) static void library_log(int level, const char *file, int line,
@@ -26,6 +29,33 @@ void device_dm_init(void)
 {
 	dm_log_with_errno_init(library_log);
 	(void)dm_udev_set_sync_support(0);
+}
+
+void device_dm_hide_from_udev(struct dm_task *task)
+{
+	uint32_t cookie = 0;
+
+	(void)dm_task_set_cookie(
+		task, &cookie,
+		DM_UDEV_DISABLE_SUBSYSTEM_RULES_FLAG | DM_UDEV_DISABLE_DISK_RULES_FLAG |
+			DM_UDEV_DISABLE_OTHER_RULES_FLAG | DM_UDEV_DISABLE_LIBRARY_FALLBACK);
+}
+
+/*
+ * LVM (lib/activate/dev_manager.c) and libblkid (lib/sysfs.c) have no mark for the internal devices of other programs. Both
+ * skip a UUID in the form of LVM's own internal volumes: "LVM-", 32 characters each for the group and the volume, and a suffix.
+ * No group has this ID. The volume's is random, because the kernel refuses a UUID that is in use, also by a renamed device.
+ */
+bool device_dm_set_internal_uuid(struct dm_task *task)
+{
+	uint64_t id[2];
+	char uuid[80];
+
+	if (getrandom(id, sizeof(id), 0) != (ssize_t)sizeof(id))
+		return false;
+	(void)snprintf(uuid, sizeof(uuid), "LVM-clogd%027d%016" PRIx64 "%016" PRIx64 "-clogd", 0,
+		       id[0], id[1]);
+	return dm_task_set_uuid(task, uuid);
 }
 
 static int run_task(struct dm_task *task)
@@ -154,6 +184,22 @@ int device_dm_scan(struct device_list *list)
 	dm_task_destroy(task);
 	device_list_sort(list);
 	return error;
+}
+
+bool device_dm_lacks_target(const char *type)
+{
+	struct dm_task *task = dm_task_create(DM_DEVICE_LIST_VERSIONS);
+	const struct dm_versions *target =
+		task && run_task(task) == 0 ? dm_task_get_versions(task) : NULL;
+	bool lacks;
+
+	while (target && target->next && strcmp(target->name, type) != 0)
+		target = (const struct dm_versions *)(const void *)((const char *)target +
+								    target->next);
+	lacks = target && strcmp(target->name, type) != 0;
+	if (task)
+		dm_task_destroy(task);
+	return lacks;
 }
 
 void device_list_free(struct device_list *list)
@@ -298,13 +344,28 @@ int device_dm_suspend(const struct device_entry *entry)
 	return error;
 }
 
+/* By its name: the devices that a daemon of version 0.2.0 has made have no UUID. */
+static bool is_internal(const struct device_entry *entry)
+{
+	struct device_state state;
+	struct legs_names names;
+	bool is_split = false;
+
+	return device_dm_state(entry, &state) == 0 &&
+	       legs_names_of(state.name, &names, &is_split) == 0 && is_split;
+}
+
 int device_dm_resume(const struct device_entry *entry)
 {
 	struct dm_task *task = new_task(DM_DEVICE_RESUME, entry);
-	int error = task ? run_task(task) : -ENOMEM;
+	int error;
 
-	if (task)
-		dm_task_destroy(task);
+	if (!task)
+		return -ENOMEM;
+	if (is_internal(entry))
+		device_dm_hide_from_udev(task);
+	error = run_task(task);
+	dm_task_destroy(task);
 	return error;
 }
 

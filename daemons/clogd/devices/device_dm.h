@@ -34,6 +34,16 @@ struct device_list {
 /* Once, before any other call. */
 void device_dm_init(void);
 
+/* For clogd's internal devices (legs_plan.h), which show the mirror's data a second time. */
+struct dm_task;
+/* For each create and resume: udev only makes the name in /dev/mapper. It forgets these flags at a resume that lacks them. */
+void device_dm_hide_from_udev(struct dm_task *task);
+/* For the create: LVM and blkid do not ask udev, but skip the device by this UUID. False if that fails. */
+bool device_dm_set_internal_uuid(struct dm_task *task);
+
+/* Whether the kernel is known not to have this target. Loads no module: ask after a table was refused. */
+bool device_dm_lacks_target(const char *type);
+
 /* All such devices. Fills an empty list; 0 or a negative errno. */
 int device_dm_scan(struct device_list *list);
 void device_list_free(struct device_list *list);
