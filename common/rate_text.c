@@ -1,70 +1,52 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "common/rate_text.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "common/size_text.h"
 
-/* The length of the text without a "/s" or " / s" at its end. */
-static size_t size_length(const char *text)
+static bool is_per_second(const char *text)
 {
-	size_t length = strlen(text);
+	text += strspn(text, " ");
+	return *text == '/' && quantity_is_word(text + 1 + strspn(text + 1, " "), "s sec second");
+}
 
-	if (length < 2 || (text[length - 1] | 0x20) != 's')
-		return length;
-	length -= text[length - 2] == ' ' ? 2 : 1;
-	if (length < 1 || text[length - 1] != '/')
-		return strlen(text);
-	length--;
-	return length > 0 && text[length - 1] == ' ' ? length - 1 : length;
+/* "Mb", but not "mb", whose writer does not care about case. */
+static bool is_in_bits(const struct quantity *quantity)
+{
+	return quantity->unit_length == 2 && strchr("KMGT", quantity->unit[0]) &&
+	       quantity->unit[1] == 'b';
 }
 
 bool rate_parse(const char *text, uint64_t *rate)
 {
-	char size[RATE_TEXT_SIZE];
-	uint64_t bytes;
+	struct quantity quantity;
+	const char *rest = quantity_read(text, &quantity);
+	uint64_t bytes = 0;
 
-	/* What is cut off is no rate either. */
-	(void)snprintf(size, sizeof(size), "%.*s", (int)size_length(text), text);
-	if (size_length(text) >= sizeof(size) || size_parse(size, &bytes) != SIZE_BYTES || !bytes)
+	if (!quantity_is_word(text, "none off no unlimited") &&
+	    (!rest || (*rest && !is_per_second(rest)) || is_in_bits(&quantity) ||
+	     size_of_quantity(&quantity, &bytes) != SIZE_BYTES || !bytes))
 		return false;
 	*rate = bytes;
 	return true;
 }
 
-/* In capitals or not. */
-static bool is_none(const char *text)
-{
-	static const char none[] = "none";
-	size_t at = 0;
-
-	while (none[at] && (text[at] | 0x20) == none[at])
-		at++;
-	return !none[at] && !text[at];
-}
-
 bool rate_parse_limit(const char *text, uint64_t *rate)
 {
-	uint64_t limit = 0;
+	uint64_t limit;
 
-	if (!is_none(text) && (!rate_parse(text, &limit) || limit < RATE_LIMIT_LEAST))
+	if (!rate_parse(text, &limit) || (limit && limit < RATE_LIMIT_LEAST))
 		return false;
-	*rate = limit;
+	*rate = limit - limit % 1024;
 	return true;
 }
 
-void rate_show_limit(char *text, uint64_t rate)
+void rate_show_limit(char text[RATE_TEXT_SIZE], uint64_t rate)
 {
-	static const char units[] = "KMGT";
-	size_t unit = 0;
-
-	if (!rate) {
+	if (rate)
+		size_show(text, rate - rate % 1024);
+	else
 		(void)snprintf(text, RATE_TEXT_SIZE, "none");
-		return;
-	}
-	for (rate /= 1024; units[unit + 1] && rate % 1024 == 0; rate /= 1024)
-		unit++;
-	(void)snprintf(text, RATE_TEXT_SIZE, "%" PRIu64 "%c", rate, units[unit]);
 }

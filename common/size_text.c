@@ -1,44 +1,64 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "common/size_text.h"
 
-#include <errno.h>
-#include <stdbool.h>
-#include <stdlib.h>
-#include <string.h>
+#include <inttypes.h>
+#include <stdio.h>
 
-/* Capitals or not. */
-static bool is_letter(char character, char letter)
-{
-	return (character | 0x20) == letter;
-}
+#define SECTOR_BYTES 512
 
-static bool is_end_of_unit(const char *text)
+/* Each is 1024 times the one before. */
+static const struct {
+	const char *shown;
+	const char *typed;
+} units[] = {
+	{"", "b byte bytes"}, {"K", "k ki kb kib"}, {"M", "m mi mb mib"},
+	{"G", "g gi gb gib"}, {"T", "t ti tb tib"},
+};
+#define UNIT_COUNT (sizeof(units) / sizeof(units[0]))
+
+enum size_kind size_of_quantity(const struct quantity *quantity, uint64_t *number)
 {
-	return !*text || (is_letter(text[0], 'i') && is_letter(text[1], 'b') && !text[2]);
+	if (!quantity->unit_length)
+		return !quantity->decimal_count && quantity_scale(quantity, 1, number) ? SIZE_PLAIN
+										       : SIZE_WRONG;
+	for (size_t i = 0; i < UNIT_COUNT; i++)
+		if (quantity_has_unit(quantity, units[i].typed) &&
+		    quantity_scale(quantity, UINT64_C(1) << (10 * i), number))
+			return SIZE_BYTES;
+	return SIZE_WRONG;
 }
 
 enum size_kind size_parse(const char *text, uint64_t *number)
 {
-	static const char units[] = "kmgt";
-	const char *unit;
-	unsigned int shift;
-	char *end;
+	struct quantity quantity;
+	const char *rest = quantity_read(text, &quantity);
 
-	if (*text < '0' || *text > '9')
-		return SIZE_WRONG;
-	errno = 0;
-	*number = strtoull(text, &end, 10);
-	if (errno)
-		return SIZE_WRONG;
-	if (!*end)
-		return SIZE_PLAIN;
-	end += *end == ' ';
-	unit = *end ? strchr(units, *end | 0x20) : NULL;
-	if (!unit || !is_end_of_unit(end + 1))
-		return SIZE_WRONG;
-	shift = 10 * (unsigned int)(unit - units + 1);
-	if (*number > UINT64_MAX >> shift)
-		return SIZE_WRONG;
-	*number <<= shift;
-	return SIZE_BYTES;
+	return rest && !*rest ? size_of_quantity(&quantity, number) : SIZE_WRONG;
+}
+
+bool size_parse_sectors(const char *text, uint64_t *sectors)
+{
+	struct quantity quantity;
+	const char *rest = quantity_read(text, &quantity);
+	enum size_kind kind;
+	uint64_t number;
+
+	if (!rest || *rest)
+		return false;
+	if (quantity_has_unit(&quantity, "s sector sectors"))
+		return quantity_scale(&quantity, 1, sectors);
+	kind = size_of_quantity(&quantity, &number);
+	if (kind == SIZE_WRONG || (kind == SIZE_BYTES && number % SECTOR_BYTES))
+		return false;
+	*sectors = kind == SIZE_BYTES ? number / SECTOR_BYTES : number;
+	return true;
+}
+
+void size_show(char text[QUANTITY_TEXT_SIZE], uint64_t bytes)
+{
+	size_t unit = 0;
+
+	for (; bytes && bytes % 1024 == 0 && unit + 1 < UNIT_COUNT; unit++)
+		bytes /= 1024;
+	(void)snprintf(text, QUANTITY_TEXT_SIZE, "%" PRIu64 "%s", bytes, units[unit].shown);
 }

@@ -12,7 +12,8 @@
 #include "daemons/clogd/settings/config_file.h"
 #include "daemons/clogd/settings/options.h"
 
-#define PATH "test_config_file.conf"
+#define PATH      "test_config_file.conf"
+#define TIME_HINT ", with ms, s, min, h or d; a number alone means milliseconds\n"
 
 /* In the place of libc's, whose name service keeps memory that valgrind would show. */
 struct group *getgrnam(const char *name)
@@ -74,7 +75,7 @@ static void each_kind_of_setting_is_taken(void **state)
 	read_text("# a comment\n"
 		  "\n"
 		  "window = 7\n"
-		  "\thold=250\t # behind a value\r\n"
+		  "\thold=250ms\t # behind a value\r\n"
 		  "fencing = on\n"
 		  "log-level = debug\n"
 		  "group = root\n"
@@ -98,14 +99,24 @@ static void what_is_wrong_is_told_with_its_line(void **state)
 		       "clogd: " PATH ":2: window: '1048577' is not a number from 0 to 1048576\n");
 	assert_refused("recovery-batch = 0\n",
 		       "clogd: " PATH ":1: recovery-batch: '0' is not a number from 1 to 1024\n");
-	assert_refused("hold = -1\n", "clogd: " PATH ":1: hold: '-1' is not a number from 0 to "
-				      "3600000, or one of seconds with s\n");
-	assert_refused("Socket_Buffer = 64KB\n",
-		       "clogd: " PATH ":1: socket-buffer: '64KB' is not a number from 65536 to "
-		       "536870912, or one with K or M\n");
+	assert_refused("hold = -1\n",
+		       "clogd: " PATH ":1: hold: '-1' is not a time from 0 to 1h" TIME_HINT);
+	assert_refused("return-after = 300\n",
+		       "clogd: " PATH
+		       ":1: return-after: '300' is not a time from 5s to 1h" TIME_HINT);
+	assert_refused("spare-after = off\n",
+		       "clogd: " PATH
+		       ":1: spare-after: 'off' is not a time from 5s to 24h" TIME_HINT);
+	/* It would be 5 s in 32 bits. */
+	assert_refused("hold = 4294972296\n",
+		       "clogd: " PATH
+		       ":1: hold: '4294972296' is not a time from 0 to 1h" TIME_HINT);
+	assert_refused("Socket_Buffer = 1GB\n",
+		       "clogd: " PATH ":1: socket-buffer: '1GB' is not a size from 64K to 512M; a "
+		       "number alone means bytes\n");
 	assert_refused("resync-limit = 100\n",
 		       "clogd: " PATH ":1: resync-limit: '100' is not 'none' or a rate from 64K, "
-		       "such as 100M or 100MiB/s\n");
+		       "in bytes with a unit, such as 100M or 100MB/s\n");
 	assert_refused("window = 1K\n",
 		       "clogd: " PATH ":1: window: '1K' is not a number from 0 to 1048576\n");
 	assert_refused("fencing = maybe\n",
@@ -169,6 +180,53 @@ static void numbers_have_units_where_they_are_of_something(void **state)
 	assert_int_equal(reading.options.engine.hold_ms, 250);
 	assert_int_equal(reading.options.socket_buffer_bytes, 512 * 1024);
 	free(reading.errors);
+	read_text("spare-after = 2h\nreturn-after = 10min\nhold = off\nresync-limit = 1.5G\n"
+		  "log-level = warn\n",
+		  &reading);
+	assert_string_equal(reading.errors, "");
+	assert_int_equal(reading.options.engine.spare_after_ms, 7200000);
+	assert_int_equal(reading.options.engine.return_after_ms, 600000);
+	assert_int_equal(reading.options.engine.hold_ms, 0);
+	assert_int_equal(reading.options.engine.resync_limit, 1536 * 1024 * 1024);
+	assert_int_equal(reading.options.log_priority, LOG_WARNING);
+	free(reading.errors);
+}
+
+static void a_number_that_looks_like_seconds_keeps_its_meaning_with_a_warning(void **state)
+{
+	static const struct {
+		const char *name;
+		const char *value;
+		bool doubtful;
+	} cases[] = {
+		{"hold", "5", true},
+		{"hold", "5000", false},
+		{"hold", "5ms", false},
+		{"hold", "0", false},
+		{"crash-resync", "60", true},
+		{"return-after", "7200", false},
+		{"spare-after", "60000", false},
+		{"spare-after", "36000", true},
+		{"spare-after", "86400", true},
+		{"spare-after", "90500", false},
+		{"window", "5", false},
+	};
+	char why[SETTING_WHY_SIZE];
+	struct reading reading;
+
+	(void)state;
+	read_text("spare-after = 7200\n", &reading);
+	assert_int_equal(reading.result, 0);
+	assert_int_equal(reading.options.engine.spare_after_ms, 7200);
+	assert_string_equal(
+		reading.errors,
+		"clogd: " PATH ":1: warning: spare-after: 7200 without a unit means 7200 "
+		"milliseconds; write 7200ms if you mean that, or 2h if you mean seconds\n");
+	free(reading.errors);
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
+		assert_int_equal(setting_is_doubtful(settings_find(cases[i].name), cases[i].value,
+						     why),
+				 cases[i].doubtful);
 }
 
 static void an_unknown_setting_is_told_what_there_is(void **state)
@@ -189,8 +247,7 @@ static void all_that_is_wrong_is_told_at_once(void **state)
 {
 	(void)state;
 	assert_refused("hold = x\nwindow = 1\nwindow = 2\n",
-		       "clogd: " PATH ":1: hold: 'x' is not a number from 0 to 3600000, or one of "
-		       "seconds with s\n"
+		       "clogd: " PATH ":1: hold: 'x' is not a time from 0 to 1h" TIME_HINT
 		       "clogd: " PATH ":3: window: already set in line 2\n");
 }
 
@@ -276,6 +333,7 @@ int main(void)
 		cmocka_unit_test(what_is_wrong_is_told_with_its_line),
 		cmocka_unit_test(a_file_is_read_as_people_save_it),
 		cmocka_unit_test(numbers_have_units_where_they_are_of_something),
+		cmocka_unit_test(a_number_that_looks_like_seconds_keeps_its_meaning_with_a_warning),
 		cmocka_unit_test(an_unknown_setting_is_told_what_there_is),
 		cmocka_unit_test(all_that_is_wrong_is_told_at_once),
 		cmocka_unit_test(a_binary_file_is_refused),

@@ -7,9 +7,10 @@
 
 static void rates_are_read_as_people_type_them(void **state)
 {
-	static const char *const texts[] = {"100M",     "100m",      "100MiB",      "100 MiB",
-					    "100M/s",   "100MiB/s",  "100 MiB/s",   "100MiB / s",
-					    "100mib/S", "102400K/s", "102400 KiB/s"};
+	static const char *const texts[] = {"100M",     "100m",      "100MiB",       "100 MiB",
+					    "100M/s",   "100MiB/s",  "100 MiB/s",    "100MiB / s",
+					    "100mib/S", "102400K/s", "102400 KiB/s", "100MB",
+					    "100mb",    "100MB/s",   "100 MB/sec",   "0.09765625G"};
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(texts); i++) {
@@ -23,25 +24,14 @@ static void rates_are_read_as_people_type_them(void **state)
 static void other_texts_are_refused_and_change_nothing(void **state)
 {
 	static const char *const texts[] = {
-		"",
-		"100",
-		"100/s",
-		"0M",
-		"-1M",
-		"M",
-		"/s",
-		"s",
-		"100MB",
-		"100Mb",
-		"100M/m",
-		"100Ms",
-		"100M/s/s",
-		"1.5G",
-		"100M s",
-		"none ",
-		"nones",
-		"99999999999999999999M",
-		"100M                                 /s",
+		"",         "100",     "100/s",
+		"0M",       "-1M",     "M",
+		"/s",       "s",       "1Gb/s",
+		"100Mbit",  "100Mbps", "0",
+		"100Mb",    "100M/m",  "100Ms",
+		"100M/s/s", "1,5G",    "100M s",
+		"none ",    "nones",   "99999999999999999999M",
+		"100M/",
 	};
 
 	(void)state;
@@ -63,6 +53,10 @@ static void a_limit_is_none_or_large_enough_and_is_shown_as_it_is_read(void **st
 	} cases[] = {
 		{"none", 0, "none"},
 		{"None", 0, "none"},
+		{"off", 0, "none"},
+		{"unlimited", 0, "none"},
+		{"1.5G", 1536 * MIB, "1536M"},
+		{"1.1M", 1126 * 1024, "1126K"},
 		{"64K", 65536, "64K"},
 		{"100 MiB/s", 100 * MIB, "100M"},
 		{"1536M", 1536 * MIB, "1536M"},

@@ -1,24 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <stdio.h>
-#include <strings.h>
 
+#include "common/level_text.h"
 #include "daemons/clogctl/commands/command.h"
 
 static const struct option no_options[] = {{NULL, 0, NULL, 0}};
 
-static bool is_level(const char *word)
-{
-	static const char *const levels[] = {"error", "warning", "notice", "info", "debug"};
-
-	for (size_t i = 0; i < sizeof(levels) / sizeof(levels[0]); i++)
-		if (strcasecmp(word, levels[i]) == 0)
-			return true;
-	return false;
-}
-
 static int run(const struct command *command, int argc, char **argv)
 {
 	char line[CTL_LINE_SIZE];
+	int priority;
 
 	if (command_option(command, argc, argv, no_options) != -1)
 		return CTL_USAGE;
@@ -26,11 +17,10 @@ static int run(const struct command *command, int argc, char **argv)
 		return command_run_plain("log-level");
 	if (argc - optind > 1)
 		return command_fail(command, "one level at a time");
-	if (!is_level(argv[optind]))
-		return command_fail(command,
-				    "'%s' is not one of error, warning, notice, info, debug",
-				    argv[optind]);
-	(void)snprintf(line, sizeof(line), "log-level %s", argv[optind]);
+	priority = level_parse(argv[optind]);
+	if (priority < 0)
+		return command_fail(command, "'%s' is not " LEVEL_WORDS, argv[optind]);
+	(void)snprintf(line, sizeof(line), "log-level %s", level_word(priority));
 	return command_run_plain(line);
 }
 

@@ -20,6 +20,14 @@ static int run(const struct command *command, int argc, char **argv)
 	argc -= optind;
 	if (argc == 0)
 		return command_run_plain("resync-limit");
+	/* "100 MB/s" without quotes. */
+	if (argc > 1 && !rate_parse_limit(argv[0], &rate)) {
+		(void)snprintf(line, sizeof(line), "%s %s", argv[0], argv[1]);
+		if (rate_parse_limit(line, &rate)) {
+			*++argv = line;
+			argc--;
+		}
+	}
 	if (argc > 2)
 		return command_fail(command, "expected a rate and at most one log");
 	if (!rate_parse_limit(argv[0], &rate))
@@ -45,7 +53,9 @@ const struct command resync_limit_command = {
 		"mirrors on the same disks their speed. Regions that a write waits for are\n"
 		"resynced at once.\n"
 		"\n"
-		"RATE is in bytes per second with K, M, G or T (powers of 1024), at least 64K.\n"
+		"RATE is in bytes per second with K, M, G or T (powers of 1024), at least 64K:\n"
+		"100M, 100MB/s, 1.5G. 'none' or 'off' removes the limit.\n"
+		"\n"
 		"With LOG, the limit is that of this mirror, until it is deactivated; without,\n"
 		"that of all mirrors. It holds on all nodes; where clogd is started later, the\n"
 		"setting 'resync-limit' holds, which is permanent.\n"

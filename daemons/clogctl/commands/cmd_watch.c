@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "common/memory.h"
+#include "common/time_text.h"
 #include "daemons/clogctl/answers/find_log.h"
 #include "daemons/clogctl/commands/command.h"
 #include "daemons/clogctl/print/terminal.h"
@@ -295,18 +296,17 @@ static int run_watch(struct watch *watch)
 	return error ? command_fail_ask(error) : CTL_FINE;
 }
 
+/* A number alone means seconds, in any notation of strtod(3). */
 static bool parse_interval(const char *text, uint64_t *ms)
 {
-	double seconds;
 	char *end;
+	double plain_ms = strtod(text, &end) * TIME_SECOND;
 
-	errno = 0;
-	seconds = strtod(text, &end);
-	if (end == text || *end || errno || !(seconds * 1000 >= INTERVAL_MIN_MS) ||
-	    seconds * 1000 > INTERVAL_MAX_MS)
+	if (!*end && plain_ms >= 0 && plain_ms <= INTERVAL_MAX_MS)
+		*ms = (uint64_t)plain_ms;
+	else if (time_parse(text, TIME_SECOND, ms) == TIME_WRONG)
 		return false;
-	*ms = (uint64_t)(seconds * 1000);
-	return true;
+	return *ms >= INTERVAL_MIN_MS && *ms <= INTERVAL_MAX_MS;
 }
 
 static int run(const struct command *command, int argc, char **argv)
@@ -322,10 +322,11 @@ static int run(const struct command *command, int argc, char **argv)
 		if (option == OPTION_UNTIL)
 			watch.until_in_sync = true;
 		else if (!parse_interval(optarg, &watch.interval_ms))
-			return command_fail(command,
-					    "--interval: '%s' is not a number of seconds from "
-					    "0.1 to 3600",
-					    optarg);
+			return command_fail(
+				command,
+				"--interval: '%s' is not a time from 100ms to 1h, with " TIME_UNITS
+				"; a number alone means seconds",
+				optarg);
 	}
 	watch.words = argv + optind;
 	watch.word_count = (size_t)(argc - optind);
@@ -339,15 +340,16 @@ static int run(const struct command *command, int argc, char **argv)
 
 const struct command watch_command = {
 	.name = "watch",
-	.arguments = "[--interval SECONDS] [--until-in-sync] [LOG...]",
+	.arguments = "[--interval TIME] [--until-in-sync] [LOG...]",
 	.summary = "follow all logs, or some, live",
 	.help = "On a terminal: a page that is refreshed, with a progress bar, the resync rate\n"
 		"(over ten seconds), the time left, the number of dirty regions, and the requests\n"
 		"of this node's kernel per second. Otherwise: a line with a timestamp per change.\n"
 		"Ctrl-C ends the command. While clogd is restarted, it waits.\n"
 		"\n"
-		"  --interval SECONDS  refresh interval, 0.1 to 3600; default 1\n"
-		"  --until-in-sync     exit when all logs shown are in sync\n"
+		"  --interval TIME  refresh interval, 100ms to 1h; default 1s. A number alone\n"
+		"                   means seconds\n"
+		"  --until-in-sync  exit when all logs shown are in sync\n"
 		"\n"
 		"Exit status: 0; 2 no daemon at the start, no such log, or wrong usage.\n"
 		"\n"

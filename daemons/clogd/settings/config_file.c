@@ -113,6 +113,9 @@ static void set(struct reader *reader, const char *name, const char *value)
 		refuse(reader, setting->name, why);
 	} else if (!setting_set(setting, value, reader->options, why)) {
 		refuse(reader, setting->name, why);
+	} else if (setting_is_doubtful(setting, value, why)) {
+		fprintf(reader->errors, "clogd: %s:%u: warning: %s: %s\n", reader->path,
+			reader->line, setting->name, why);
 	}
 	*line = reader->line;
 }

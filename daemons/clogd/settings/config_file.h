@@ -21,8 +21,9 @@ struct config_lines {
 
 /*
  * Sets what the file says. Each line that is wrong is told of on `errors`, with
- * file, line number and what is allowed. 0; -EINVAL when there was one; or why
- * the file cannot be read, which is left to the caller to tell.
+ * file, line number and what is allowed; warnings go there too.
+ * 0; -EINVAL when a line was wrong; or why the file cannot be read, which is left
+ * to the caller to tell.
  */
 int config_file_read(const char *path, struct options *options, struct config_lines *lines,
 		     FILE *errors);

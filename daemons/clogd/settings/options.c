@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/size_text.h"
+#include "common/time_text.h"
 #include "config.h"
 #include "daemons/clogd/settings/config_file.h"
 #include "daemons/clogd/settings/settings.h"
@@ -73,6 +75,8 @@ static void print_help(const struct options *defaults)
 	       CONFIG_FILE_DEFAULT);
 	for (size_t i = 0; i < SETTINGS_COUNT; i++)
 		print_setting(&settings[i], defaults);
+	printf("\nA TIME has the unit " TIME_UNITS "; a number alone means milliseconds.\n"
+	       "A SIZE or RATE has the unit " SIZE_UNITS ".\n");
 	printf("\nExit status: 0 stopped on request, 1 failed, 2 invalid option or setting.\n");
 }
 
@@ -105,6 +109,25 @@ static void make_long_options(struct option *all)
 	all[OWN_COUNT + SETTINGS_COUNT] = (struct option){0};
 }
 
+static bool take_config(const char *path, struct command *command)
+{
+	if (command->config && strcmp(command->config, path) != 0) {
+		fprintf(stderr, "clogd: --config is given twice, but only one file is read\n");
+		return false;
+	}
+	command->config = path;
+	return true;
+}
+
+/* The last value counts: the Pacemaker agent puts the administrator's options after its own. */
+static void take_value(size_t index, const char *value, struct command *command)
+{
+	if (command->values[index] && strcmp(command->values[index], value) != 0)
+		fprintf(stderr, "clogd: warning: --%s is given twice; the last value counts\n",
+			settings[index].name);
+	command->values[index] = value;
+}
+
 static bool take_option(int option, const char *value, struct command *command)
 {
 	switch (option) {
@@ -118,15 +141,14 @@ static bool take_option(int option, const char *value, struct command *command)
 		command->version = true;
 		return true;
 	case OPT_CONFIG:
-		command->config = value;
-		return true;
+		return take_config(value, command);
 	case OPT_CHECK_CONFIG:
 		command->check = true;
 		return true;
 	default:
 		if (option < OPT_SETTING)
 			return false; /* getopt_long() has said why */
-		command->values[option - OPT_SETTING] = value ? value : "on";
+		take_value((size_t)(option - OPT_SETTING), value ? value : "on", command);
 		return true;
 	}
 }
@@ -172,12 +194,16 @@ static bool apply_values(const struct command *command, struct options *options)
 	char why[SETTING_WHY_SIZE];
 	bool good = true;
 
-	for (size_t i = 0; i < SETTINGS_COUNT; i++)
-		if (command->values[i] &&
-		    !setting_set(&settings[i], command->values[i], options, why)) {
+	for (size_t i = 0; i < SETTINGS_COUNT; i++) {
+		if (!command->values[i])
+			continue;
+		if (!setting_set(&settings[i], command->values[i], options, why)) {
 			fprintf(stderr, "clogd: --%s: %s\n", settings[i].name, why);
 			good = false;
+		} else if (setting_is_doubtful(&settings[i], command->values[i], why)) {
+			fprintf(stderr, "clogd: warning: --%s: %s\n", settings[i].name, why);
 		}
+	}
 	return good;
 }
 

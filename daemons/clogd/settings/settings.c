@@ -9,13 +9,16 @@
 #include <strings.h>
 #include <syslog.h>
 
+#include "common/level_text.h"
 #include "common/printable.h"
 #include "common/rate_text.h"
 #include "common/size_text.h"
+#include "common/time_text.h"
 #include "daemons/clogd/kernel/netlink.h"
-#include "daemons/clogd/process/log.h"
 #include "daemons/clogd/process/process.h"
 #include "daemons/clogd/settings/options.h"
+
+#define ALLOWED_SIZE 176
 
 #define MEMBER(member) .offset = offsetof(struct options, member)
 #define SIZE(member)   .most = sizeof(((struct options *)NULL)->member)
@@ -28,9 +31,9 @@ const struct setting settings[SETTINGS_COUNT] = {
 	{"window", "N",
 	 "regions per log kept dirty after their last write\n(retained regions); 0: none",
 	 MEMBER(engine.window_regions), .kind = SETTING_NUMBER, .most = ENGINE_WINDOW_MAX},
-	{"hold", "MS", "how long they are retained, in ms", MEMBER(engine.hold_ms),
-	 .kind = SETTING_MS, .most = 3600 * 1000},
-	{"crash-resync", "MS", "retain more regions: as many as are resynced in\nthis time",
+	{"hold", "TIME", "how long they are retained", MEMBER(engine.hold_ms), .kind = SETTING_MS,
+	 .most = 3600 * 1000},
+	{"crash-resync", "TIME", "retain more regions: as many as are resynced in\nthis time",
 	 MEMBER(engine.crash_resync_ms), .kind = SETTING_MS, .most = 3600 * 1000},
 	{"mark-ahead", "N", "regions marked ahead of a sequential writer;\n0: none",
 	 MEMBER(engine.mark_ahead_regions), .kind = SETTING_NUMBER, .most = 1024},
@@ -50,15 +53,15 @@ const struct setting settings[SETTINGS_COUNT] = {
 	{"group", "NAME", "group whose members may use clogctl, besides\nroot", MEMBER(group),
 	 SIZE(group), .kind = SETTING_GROUP},
 	{"pid-file", "PATH", "PID file", MEMBER(pid_file), SIZE(pid_file), .kind = SETTING_PATH},
-	{"socket-buffer", "BYTES", "buffer for kernel requests", MEMBER(socket_buffer_bytes),
+	{"socket-buffer", "SIZE", "buffer for kernel requests", MEMBER(socket_buffer_bytes),
 	 .kind = SETTING_BYTES, .least = 64 * 1024, .most = NETLINK_BUFFER_MAX},
 	{"replace-legs", "on|off",
 	 "stop using failed disks of mirrors, and use them\nagain when they work",
 	 MEMBER(replace_legs), .kind = SETTING_SWITCH},
-	{"return-after", "MS", "how long a disk that failed must work before it is\nused again",
+	{"return-after", "TIME", "how long a disk that failed must work before it is\nused again",
 	 MEMBER(engine.return_after_ms), .kind = SETTING_MS, .least = ENGINE_LOOK_AT_LEGS_MS,
 	 .most = 3600 * 1000},
-	{"spare-after", "MS", "how long a leg must be missing before a spare\ntakes its place",
+	{"spare-after", "TIME", "how long a leg must be missing before a spare\ntakes its place",
 	 MEMBER(engine.spare_after_ms), .kind = SETTING_MS, .least = ENGINE_LOOK_AT_LEGS_MS,
 	 .most = 24 * 3600 * 1000},
 	{"realtime", "on|off", "run with real-time priority", MEMBER(realtime),
@@ -135,50 +138,51 @@ static bool wrong(const char *text, const char *allowed, char *why)
 	return false;
 }
 
-/* "5000", "5000ms", "5s" */
-static bool parse_ms(const char *text, uint64_t *value)
-{
-	const char *unit = text + strspn(text, "0123456789");
-	char digits[16];
-	enum size_kind kind;
-
-	(void)snprintf(digits, sizeof(digits), "%.*s", (int)(unit - text), text);
-	kind = size_parse(digits, value);
-	unit += *unit == ' ';
-	if (strcasecmp(unit, "s") == 0)
-		*value *= 1000;
-	else if (*unit && strcasecmp(unit, "ms") != 0)
-		return false;
-	return kind == SIZE_PLAIN;
-}
-
 static bool parse_number(const struct setting *setting, const char *text, uint64_t *value)
 {
 	enum size_kind kind;
 
+	/* Refused later where 0 is out of range. */
+	*value = 0;
+	if (quantity_is_word(text, "off none"))
+		return true;
 	if (setting->kind == SETTING_MS)
-		return parse_ms(text, value);
+		return time_parse(text, 1, value) != TIME_WRONG;
 	kind = size_parse(text, value);
 	return kind == SIZE_PLAIN || (kind == SIZE_BYTES && setting->kind == SETTING_BYTES);
 }
 
+static bool wrong_number(const struct setting *setting, const char *text, char *why)
+{
+	char least[QUANTITY_TEXT_SIZE];
+	char most[QUANTITY_TEXT_SIZE];
+	char allowed[ALLOWED_SIZE];
+
+	if (setting->kind == SETTING_MS) {
+		time_show(least, setting->least, TIME_HOUR);
+		time_show(most, setting->most, TIME_HOUR);
+		(void)snprintf(allowed, sizeof(allowed),
+			       "a time from %s to %s, with " TIME_UNITS
+			       "; a number alone means milliseconds",
+			       least, most);
+	} else if (setting->kind == SETTING_BYTES) {
+		size_show(least, setting->least);
+		size_show(most, setting->most);
+		(void)snprintf(allowed, sizeof(allowed),
+			       "a size from %s to %s; a number alone means bytes", least, most);
+	} else {
+		(void)snprintf(allowed, sizeof(allowed), "a number from %" PRIu32 " to %" PRIu32,
+			       setting->least, setting->most);
+	}
+	return wrong(text, allowed, why);
+}
+
 static bool set_number(const struct setting *setting, const char *text, uint32_t *number, char *why)
 {
-	static const char *const units[] = {
-		[SETTING_BYTES] = ", or one with K or M",
-		[SETTING_MS] = ", or one of seconds with s",
-	};
-	char allowed[96];
 	uint64_t value;
 
-	if (!parse_number(setting, text, &value) || value < setting->least ||
-	    value > setting->most) {
-		(void)snprintf(allowed, sizeof(allowed),
-			       "a number from %" PRIu32 " to %" PRIu32 "%s", setting->least,
-			       setting->most,
-			       setting->kind == SETTING_NUMBER ? "" : units[setting->kind]);
-		return wrong(text, allowed, why);
-	}
+	if (!parse_number(setting, text, &value) || value < setting->least || value > setting->most)
+		return wrong_number(setting, text, why);
 	*number = (uint32_t)value;
 	return true;
 }
@@ -198,10 +202,10 @@ static bool set_switch(const char *text, bool *on, char *why)
 
 static bool set_level(const char *text, int *priority, char *why)
 {
-	int value = log_priority(text);
+	int value = level_parse(text);
 
 	if (value < 0)
-		return wrong(text, "one of error, warning, notice, info and debug", why);
+		return wrong(text, LEVEL_WORDS, why);
 	*priority = value;
 	return true;
 }
@@ -247,15 +251,39 @@ bool setting_set(const struct setting *setting, const char *text, struct options
 	return wrong(text, "known", why);
 }
 
+bool setting_is_doubtful(const struct setting *setting, const char *text, char *why)
+{
+	char as_seconds[QUANTITY_TEXT_SIZE];
+	uint64_t number;
+
+	if (setting->kind != SETTING_MS || time_parse(text, 1, &number) != TIME_PLAIN || !number ||
+	    number > setting->most / TIME_SECOND)
+		return false;
+	/* Who means milliseconds mostly writes whole seconds, such as 30000; but 36000 is more likely ten hours. */
+	if (number % TIME_SECOND == 0 && number * TIME_SECOND % TIME_HOUR != 0)
+		return false;
+	time_show(as_seconds, number * TIME_SECOND, TIME_HOUR);
+	(void)snprintf(why, SETTING_WHY_SIZE,
+		       "%" PRIu64 " without a unit means %" PRIu64 " milliseconds; write %" PRIu64
+		       "ms if you mean that, or %s if you mean seconds",
+		       number, number, number, as_seconds);
+	return true;
+}
+
 void setting_show(const struct setting *setting, const struct options *options, char *text)
 {
 	const void *value = value_of(setting, options);
 
 	switch (setting->kind) {
 	case SETTING_NUMBER:
-	case SETTING_BYTES:
-	case SETTING_MS:
 		(void)snprintf(text, SETTING_TEXT_SIZE, "%" PRIu32, *(const uint32_t *)value);
+		break;
+	case SETTING_BYTES:
+		size_show(text, *(const uint32_t *)value);
+		break;
+	case SETTING_MS:
+		/* The Pacemaker agent may give this text to an older daemon, which knows no larger unit. */
+		time_show(text, *(const uint32_t *)value, TIME_SECOND);
 		break;
 	case SETTING_RATE:
 		rate_show_limit(text, *(const uint64_t *)value);
@@ -264,7 +292,7 @@ void setting_show(const struct setting *setting, const struct options *options, 
 		(void)snprintf(text, SETTING_TEXT_SIZE, "%s", *(const bool *)value ? "on" : "off");
 		break;
 	case SETTING_LEVEL:
-		(void)snprintf(text, SETTING_TEXT_SIZE, "%s", log_word(*(const int *)value));
+		(void)snprintf(text, SETTING_TEXT_SIZE, "%s", level_word(*(const int *)value));
 		break;
 	case SETTING_GROUP:
 	case SETTING_PATH:
