@@ -371,7 +371,11 @@ void legs_changed(struct engine *engine, const char *uuid, int result, uint32_t 
 		watch->change_ms = engine->now_ms + LEGS_AGAIN_MS;
 		if (result != -EBUSY)
 			node_report(engine, REPORT_ERROR, "%s: its table cannot be changed: %s",
-				    node_log_name(uuid), strerror(-result));
+				    node_log_name(uuid),
+				    result == -ENOPKG
+					    ? "the kernel lacks the module dm-delay or dm-zero; "
+					      "run 'modprobe -a dm-delay dm-zero'"
+					    : strerror(-result));
 	}
 	/* Also after a failure, which may be that of a disk that the table has. */
 	if (result != -EBUSY && result != -ENOENT)

@@ -8,9 +8,7 @@
 #include <string.h>
 #include <sys/time.h>
 
-#define HIDDEN                                                                    \
-	(DM_UDEV_DISABLE_SUBSYSTEM_RULES_FLAG | DM_UDEV_DISABLE_DISK_RULES_FLAG | \
-	 DM_UDEV_DISABLE_OTHER_RULES_FLAG | DM_UDEV_DISABLE_LIBRARY_FALLBACK)
+#include "daemons/clogd/devices/device_dm.h"
 
 static struct dm_task *new_task(int type, const char *name)
 {
@@ -105,37 +103,40 @@ int dm_table_status(const char *name, struct dm_table *table)
 	return read_target(new_task(DM_DEVICE_STATUS, name), table);
 }
 
-static void hide(struct dm_task *task)
-{
-	uint32_t cookie = 0;
-
-	(void)dm_task_set_cookie(task, &cookie, HIDDEN);
-}
-
 int dm_table_load(const char *name, const struct dm_table *table)
 {
 	struct dm_task *task = new_task(DM_DEVICE_RELOAD, name);
+	int error;
 
 	if (task &&
 	    !dm_task_add_target(task, 0, table->length_sectors, table->type, table->parameters)) {
 		dm_task_destroy(task);
 		return -ENOMEM;
 	}
+	error = run(task, false);
+	return error == -EINVAL && device_dm_lacks_target(table->type) ? -ENOPKG : error;
+}
+
+static int create_own(const char *name)
+{
+	struct dm_task *task = new_task(DM_DEVICE_CREATE, name);
+
+	if (task && !device_dm_set_internal_uuid(task)) {
+		dm_task_destroy(task);
+		return -ENOMEM;
+	}
+	if (task)
+		device_dm_hide_from_udev(task);
 	return run(task, false);
 }
 
 int dm_table_load_own(const char *name, const struct dm_table *table)
 {
 	struct dm_state state;
-	struct dm_task *task;
 	int error = dm_table_state(name, &state);
 
-	if (!error && !state.exists) {
-		task = new_task(DM_DEVICE_CREATE, name);
-		if (task)
-			hide(task);
-		error = run(task, false);
-	}
+	if (!error && !state.exists)
+		error = create_own(name);
 	return error ? error : dm_table_load(name, table);
 }
 
@@ -185,7 +186,7 @@ int dm_table_resume(const char *name, bool hidden)
 	struct dm_task *task = new_task(DM_DEVICE_RESUME, name);
 
 	if (task && hidden)
-		hide(task);
+		device_dm_hide_from_udev(task);
 	return run(task, false);
 }
 

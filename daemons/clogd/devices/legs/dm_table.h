@@ -31,11 +31,11 @@ int dm_table_state(const char *name, struct dm_state *state);
 int dm_table_read(const char *name, bool loaded, struct dm_table *table);
 /* The status line of the live table. */
 int dm_table_status(const char *name, struct dm_table *table);
-/* -ENXIO: there is no such device (any more). */
+/* -ENXIO: there is no such device (any more). -ENOPKG: the kernel lacks the target. */
 int dm_table_load(const char *name, const struct dm_table *table);
 /*
  * The same for a device of clogd's own: made, without a table in use, if it is not there. udev makes no links for it, and
- * looks for nothing on it, nor if it is resumed as `hidden`.
+ * looks for nothing on it, nor if it is resumed as `hidden`. LVM and blkid skip it.
  */
 int dm_table_load_own(const char *name, const struct dm_table *table);
 /* Forgets the loaded table. */
