@@ -301,47 +301,6 @@ static void the_log_must_fit_its_device(void **state)
 			      "/dev/a 0 /dev/b 0 1 handle_errors");
 }
 
-static void sizes_have_units(void **state)
-{
-	static const struct {
-		const char *text;
-		bool good;
-		uint64_t sectors;
-	} cases[] = {
-		{"0", true, 0},
-		{"1024", true, 1024},
-		{"512K", true, 1024},
-		{"2M", true, 4096},
-		{"1G", true, 2097152},
-		{"4K", true, 8},
-		{"512k", true, 1024},
-		{"512KiB", true, 1024},
-		{"512 kib", true, 1024},
-		{"2m", true, 4096},
-		{"1T", true, 2147483648},
-		{"", false, 0},
-		{"K", false, 0},
-		{"-1", false, 0},
-		{" 1", false, 0},
-		{"1KB", false, 0},
-		{"1Kib ", false, 0},
-		{"1.5G", false, 0},
-		{"1P", false, 0},
-		{"0x10", false, 0},
-		{"18446744073709551616", false, 0},
-		{"18446744073709551615G", false, 0},
-	};
-
-	(void)state;
-	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		uint64_t sectors;
-
-		assert_int_equal(table_parse_size(cases[i].text, &sectors), cases[i].good);
-		if (cases[i].good)
-			assert_int_equal(sectors, cases[i].sectors);
-	}
-}
-
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
@@ -354,7 +313,6 @@ int main(void)
 		cmocka_unit_test(what_a_device_lies_on_is_found),
 		cmocka_unit_test(sizes_are_checked),
 		cmocka_unit_test(the_log_must_fit_its_device),
-		cmocka_unit_test(sizes_have_units),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -410,28 +410,6 @@ static void it_rests_as_long_as_it_reads_or_keeps_the_limit(void **state)
 	assert_int_equal(pace_rate(5000, 20), 0);
 }
 
-static void times_are_numbers_with_a_unit(void **state)
-{
-	static const struct {
-		const char *text;
-		uint64_t seconds; /* 0: refused */
-	} cases[] = {{"90", 90},    {"90s", 90},   {"2m", 120},
-		     {"6h", 21600}, {"1d", 86400}, {"366d", 366 * 86400},
-		     {"367d", 0},   {"0", 0},      {"", 0},
-		     {"h", 0},      {"6 h", 0},    {"-1", 0},
-		     {"1w", 0},     {"1.5h", 0}};
-
-	(void)state;
-	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		uint64_t seconds = 0;
-
-		assert_int_equal(text_parse_duration(cases[i].text, &seconds),
-				 cases[i].seconds > 0);
-		if (cases[i].seconds)
-			assert_int_equal(seconds, cases[i].seconds);
-	}
-}
-
 /* --- results --- */
 
 static void fill(struct result *result)
@@ -662,7 +640,6 @@ int main(void)
 		cmocka_unit_test(the_rest_is_read_while_regions_are_busy),
 		cmocka_unit_test(what_cannot_be_read_is_said_of_its_region_only),
 		cmocka_unit_test(it_rests_as_long_as_it_reads_or_keeps_the_limit),
-		cmocka_unit_test(times_are_numbers_with_a_unit),
 		cmocka_unit_test(results_are_read_as_they_were_written),
 		cmocka_unit_test(what_a_broken_leg_did_not_give_is_read_again),
 		cmocka_unit_test(damaged_results_are_refused),

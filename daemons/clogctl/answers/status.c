@@ -122,6 +122,7 @@ static void parse_legs(struct json_object *array, struct log_status *log)
 		log->legs[i] = (struct leg_status){
 			.state = json_string(leg, "state"),
 			.taken_out = json_flag(leg, "taken_out"),
+			.obstacle = json_string(leg, "obstacle"),
 			.failing_on = parse_ids(json_member(leg, "failing_on")),
 			.since_s = json_number(leg, "since"),
 			.failed_on = parse_ids(json_member(leg, "failed_on")),

@@ -51,8 +51,9 @@ struct verified_status {
 
 /* A leg of the administrator's table. */
 struct leg_status {
-	const char *state; /* "in use", "copying", "not in use" */
-	bool taken_out;    /* an administrator wants it out of use */
+	const char *state;    /* "in use", "copying", "not in use" */
+	bool taken_out;       /* an administrator wants it out of use */
+	const char *obstacle; /* why this node does not use a disk that answers; or "" */
 	struct id_list failing_on;
 	/* Of one that is not in use: */
 	uint64_t since_s; /* Unix time; 0: not known */

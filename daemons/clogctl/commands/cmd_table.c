@@ -61,10 +61,11 @@ static int add_device(const struct command *command, const char *what, const cha
 static int parse_size(const struct command *command, const char *name, const char *text,
 		      uint64_t *sectors)
 {
-	if (table_parse_size(text, sectors) && *sectors)
+	if (size_parse_sectors(text, sectors) && *sectors)
 		return 0;
 	return command_fail(command,
-			    "--%s: '%s' is neither a number of sectors nor one with " SIZE_UNITS,
+			    "--%s: '%s' is not a whole number of 512-byte sectors: give a number "
+			    "of sectors, or a size with " SIZE_UNITS,
 			    name, text);
 }
 

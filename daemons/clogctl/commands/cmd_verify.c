@@ -5,9 +5,9 @@
 
 #include "common/memory.h"
 #include "common/rate_text.h"
+#include "common/time_text.h"
 #include "daemons/clogctl/commands/command.h"
 #include "daemons/clogctl/commands/verify_log.h"
-#include "daemons/clogctl/print/text.h"
 #include "daemons/clogctl/verify/result.h"
 #include "daemons/clogd/process/clock.h"
 
@@ -106,23 +106,33 @@ static int check_daemon(void)
 	return is_old ? CTL_USAGE : 0;
 }
 
+static bool parse_end(const char *text, uint64_t *end_ms)
+{
+	uint64_t ms;
+
+	if (time_parse(text, TIME_SECOND, &ms) == TIME_WRONG || !ms || ms > 366 * TIME_DAY)
+		return false;
+	*end_ms = verify_log_now_ms() + ms;
+	return true;
+}
+
 static int parse(const struct command *command, int argc, char **argv, struct what *what)
 {
-	uint64_t seconds;
 	int option;
 
 	while ((option = command_option(command, argc, argv, options)) != -1) {
 		if (option == '?')
 			return CTL_USAGE;
 		if (option == OPTION_LIMIT && !rate_parse(optarg, &what->how.limit))
-			return command_fail(command, "'%s' is not " RATE_WORDS, optarg);
-		if (option == OPTION_FOR) {
-			if (!text_parse_duration(optarg, &seconds))
-				return command_fail(command,
-						    "'%s' is not a time such as 90s, 30m or 6h",
-						    optarg);
-			what->how.end_ms = verify_log_now_ms() + seconds * 1000;
-		}
+			return command_fail(command, "--limit: '%s' is not " RATE_WORDS, optarg);
+		if (option == OPTION_FOR && !parse_end(optarg, &what->how.end_ms))
+			return command_fail(
+				command,
+				"--for: '%s' is not a time of up to 366d, such as 90s, 30min or 6h",
+				optarg);
+		if (option == OPTION_COPY_FROM && what->how.source &&
+		    strcmp(what->how.source, optarg) != 0)
+			return command_fail(command, "'--copy-from' is given twice: name one leg");
 		what->as_json = what->as_json || option == OPTION_JSON;
 		what->how.copies =
 			what->how.copies || option == OPTION_COPY || option == OPTION_COPY_FROM;

@@ -9,7 +9,6 @@
 #include <sys/sysmacros.h>
 
 #include "common/disklog.h"
-#include "common/size_text.h"
 #include "common/text_append.h"
 #include "daemons/clogctl/print/text.h"
 
@@ -29,15 +28,6 @@ refuse(const struct reason *reason, const char *format, ...)
 	(void)vsnprintf(reason->text, reason->size, format, values);
 	va_end(values);
 	return -EINVAL;
-}
-
-bool table_parse_size(const char *text, uint64_t *sectors)
-{
-	enum size_kind kind = size_parse(text, sectors);
-
-	if (kind == SIZE_BYTES)
-		*sectors /= SECTOR_BYTES; /* the smallest unit is two of them */
-	return kind != SIZE_WRONG;
 }
 
 /*

@@ -46,7 +46,4 @@ struct table_request {
 int table_line(const struct table_request *request, char *line, size_t line_size, char *reason,
 	       size_t reason_size);
 
-/* "1024" sectors, or bytes with a unit (size_text.h). False when it is neither. */
-bool table_parse_size(const char *text, uint64_t *sectors);
-
 #endif

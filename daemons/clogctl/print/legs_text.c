@@ -58,7 +58,7 @@ static void say_next(const struct log_status *log, size_t number, char *text, si
 /* A spare may well be out of use, but should work. */
 static bool is_worth_telling(const struct leg_status *leg)
 {
-	return strcmp(leg->state, "not in use") == 0 ||
+	return strcmp(leg->state, "not in use") == 0 || *leg->obstacle ||
 	       (strcmp(leg->state, "spare") == 0 && leg->failing_on.count);
 }
 
@@ -92,6 +92,10 @@ bool legs_text(const struct log_status *log, char *text, size_t size)
 		text_append(text, size, "%sleg %zu of %zu is %s", *text ? "; " : "", i + 1,
 			    log->leg_count,
 			    strcmp(log->legs[i].state, "spare") == 0 ? "a spare" : "not in use");
+		if (*log->legs[i].obstacle) {
+			text_append(text, size, ", and cannot be used: %s", log->legs[i].obstacle);
+			continue;
+		}
 		say_since(&log->legs[i], text, size);
 		say_why(&log->legs[i], text, size);
 		if (strcmp(log->legs[i].state, "spare") == 0) {

@@ -144,24 +144,3 @@ bool text_parse_id(const char *text, uint32_t *id)
 	return *text >= '0' && *text <= '9' && !*end && !errno && number > 0 &&
 	       number <= UINT32_MAX;
 }
-
-bool text_parse_duration(const char *text, uint64_t *seconds)
-{
-	static const struct {
-		const char *unit;
-		uint64_t seconds;
-	} units[] = {{"", 1}, {"s", 1}, {"m", MINUTE}, {"h", HOUR}, {"d", DAY}};
-	uint32_t number;
-	char digits[TEXT_NUMBER];
-	size_t length = strspn(text, "0123456789");
-
-	(void)snprintf(digits, sizeof(digits), "%.*s", (int)length, text);
-	if (!text_parse_id(digits, &number))
-		return false;
-	for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++)
-		if (strcmp(text + length, units[i].unit) == 0) {
-			*seconds = number * units[i].seconds;
-			return *seconds <= 366 * (uint64_t)DAY;
-		}
-	return false;
-}

@@ -41,7 +41,4 @@ void text_fold(FILE *out, const char *text, int start, int indent, int width);
 /* A number from 1 to 2^32 - 1, and nothing else. */
 bool text_parse_id(const char *text, uint32_t *id);
 
-/* "90", "45m", "6h", "2d": seconds, or minutes, hours and days; more than 0, at most a year. */
-bool text_parse_duration(const char *text, uint64_t *seconds);
-
 #endif

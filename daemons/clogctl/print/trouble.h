@@ -14,7 +14,7 @@ enum severity {
 struct trouble {
 	enum severity severity;
 	bool in_table;  /* a line of the status table shows it by itself */
-	char text[600]; /* one line, without the name of the log */
+	char text[800]; /* one line, without the name of the log */
 };
 
 #define TROUBLES_MAX 10
