@@ -13,6 +13,7 @@ from .host.errors import LabError, LabTimeout
 from .host.network import Switch, neighbour_command
 from .host.patience import deadline
 from .host.rundir import RunDir
+from .host.san import Array, San
 from .host.uml import prepare_modules
 from .node import Node
 
@@ -26,7 +27,7 @@ class Lab:
     def __init__(self, rundir: RunDir, nodes: int = 3, disks: dict[str, str] | None = None, memory: str = "256M",
                  corosync: bool = True, token_ms: int = DEFAULT_TOKEN_MS, modules: Sequence[str] = DEFAULT_MODULES,
                  build: str = ".",
-                 tree: str = "", kernel_log: str = "userspace") -> None:
+                 tree: str = "", kernel_log: str = "userspace", san: San | None = None) -> None:
         """`build` is where clogd and clogctl are found; `tree` the root file system of whole Debian nodes; `kernel_log`
         the kernel's type of the mirrors' logs, where a scenario does not name it."""
         prepare_modules()
@@ -41,8 +42,12 @@ class Lab:
         self.tree = tree
         self.kernel_log = kernel_log
         self.disks = Disks(rundir, disks or DEFAULT_DISKS)
+        self.san = san
+        self.attached_disks = [disk for disk in self.disks.names if not san or disk not in san.disks]
         self.switch = Switch(rundir)
         self.nodes = [Node(self, ident) for ident in range(1, nodes + 1)]
+        self.arrays = [Array(san, index, nodes + 1 + index, rundir, self.disks, self.switch)
+                       for index in range(len(san.arrays))] if san else []
 
     def __getitem__(self, ident: int) -> Node:
         """lab[1] is the node whose id is 1."""
@@ -53,10 +58,14 @@ class Lab:
     def boot(self) -> "Lab":
         """Boots what is off, all at once, and waits for quorum where the lab has corosync."""
         off = [node for node in self.nodes if not node.is_up]
-        for node in off:
-            node.boot(wait=False)
-        for node in off:
-            node.wait_ready()
+        machines = [*(array for array in self.arrays if not array.is_up), *off]
+        for machine in machines:
+            machine.boot(wait=False)
+        for machine in machines:
+            machine.wait_ready()
+        if self.san:
+            self.each(Node.start_initiator, off)
+            self.each(lambda node: node.log_in(*self.arrays), off)
         if self.with_corosync:
             for node in self.nodes:
                 if not node.corosync_is_up():
@@ -70,6 +79,8 @@ class Lab:
 
     def close(self) -> None:
         self.power_off()
+        for array in self.arrays:
+            array.power_off()
         self.switch.close()
         self.disks.remove()
 
@@ -79,11 +90,16 @@ class Lab:
         self.each(Node.clean)
         cores = glob.glob(self.rundir.file("core.*"))
         assert not cores, f"something crashed: {cores}"
-        complaints = [f"{node}: {line}" for node in self.nodes for line in node.kernel.complaints()]
+        complaints = [f"{machine}: {line}" for machine in (*self.nodes, *self.arrays) for line in machine.kernel.complaints()]
         assert not complaints, f"a kernel is not well: {complaints[:3]}"
 
     def reset(self) -> "Lab":
         """Before the next scenario, after finish(): zeroed disks, all nodes up, joined and quorate."""
+        if self.san:
+            # Sessions, multipath devices and udev's database all remember the last scenario.
+            self.power_off()
+            for array in self.arrays:
+                array.reset()
         self.disks.clear()
         return self.boot()
 

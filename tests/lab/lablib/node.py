@@ -11,6 +11,7 @@ from .programs.corosync import Corosync
 from .programs.dm import DeviceMapper
 from .programs.fio import FioHandle, FioResult, fio_command
 from .programs.gfs2 import Gfs2
+from .programs.initiator import Initiator
 from .programs.kernel_module import load_module
 from .programs.lvm import Lvm
 from .programs.pacemaker import Pacemaker
@@ -23,7 +24,7 @@ CLEAN_TIMEOUT_S = 20
 CLEAN_COMMAND = """
 pkill -KILL -x fio
 for pass in 1 2 3 4; do
-	names=$(dmsetup ls | awk -F'\\t' 'NF > 1 {print $1}')
+	names=$(dmsetup info -c --noheadings -o name,uuid | awk -F: 'NF > 1 && $2 !~ /^mpath-/ {print $1}')
 	[ -z "$names" ] && break
 	for name in $names; do
 		dmsetup resume --noudevsync --noudevrules "$name"
@@ -34,13 +35,13 @@ done 2>/dev/null
 [ -z "$names" ]"""
 
 
-class Node(Corosync, Clogd, DeviceMapper, Gfs2, Lvm, Pacemaker):
+class Node(Corosync, Clogd, DeviceMapper, Gfs2, Initiator, Lvm, Pacemaker):
     def __init__(self, lab, ident: int) -> None:
         self.lab = lab
         self.ident = ident
         self.name = f"node{ident}"
         self.address = address(ident)
-        self.logs = {kind: lab.rundir.file(f"{self.name}.{kind}.log") for kind in ("console", "corosync", "clogd")}
+        self.logs = {kind: lab.rundir.file(f"{self.name}.{kind}.log") for kind in ("console", "corosync", "clogd", "san")}
         self.kernel = Kernel(self.name, processor_for(ident), lab.rundir, self._kernel_arguments(),
                              [self.logs["corosync"], self.logs["clogd"]], "init-debian" if lab.tree else "init")
 
@@ -94,7 +95,9 @@ class Node(Corosync, Clogd, DeviceMapper, Gfs2, Lvm, Pacemaker):
 
     def device(self, disk: str) -> str:
         """The device of one of the lab's disks; a path stays itself."""
-        return disk if disk.startswith("/") else self.lab.disks.device(disk)
+        if disk.startswith("/"):
+            return disk
+        return self.lab.disks.device(disk) if disk in self.lab.attached_disks else self.lun_device(disk)
 
     def device_sectors(self, disk: str) -> int:
         if disk.startswith("/"):
@@ -110,9 +113,10 @@ class Node(Corosync, Clogd, DeviceMapper, Gfs2, Lvm, Pacemaker):
         """
         if not self.is_up:
             return
-        devices = " ".join(self.lab.disks.device(name) for name in self.lab.disks.names)
+        devices = " ".join(self.device(disk) for disk in self.lab.attached_disks)
+        flush = f"blockdev --flushbufs {devices}" if devices else "true"
         try:
-            self.run(f"{CLEAN_COMMAND} && sync && blockdev --flushbufs {devices}", CLEAN_TIMEOUT_S)
+            self.run(f"{CLEAN_COMMAND} && sync && {flush}", CLEAN_TIMEOUT_S)
         except LabError:
             self.power_off()
         self.check_clogd()
@@ -139,7 +143,7 @@ class Node(Corosync, Clogd, DeviceMapper, Gfs2, Lvm, Pacemaker):
 
     def _kernel_arguments(self) -> list[str]:
         lab = self.lab
-        return [f"mem={lab.memory}", lab.switch.port(self.ident), f"lab.node={self.ident}",
+        return [f"mem={lab.memory}", lab.switch.port(self.ident), f"lab.name={self.name}",
                 f"lab.address={self.address}", *(f"lab.module={module}" for module in lab.modules),
                 f"lab.cores={lab.rundir.path}", f"lab.writable={lab.rundir.path}", f"lab.writable={lab.build}",
-                *([f"lab.tree={lab.tree}"] if lab.tree else []), *lab.disks.arguments()]
+                *([f"lab.tree={lab.tree}"] if lab.tree else []), *lab.disks.arguments(lab.attached_disks)]

@@ -103,7 +103,7 @@ class Runner:
         self.lab_needs = needs
         self.lab = Lab(self.rundir, needs.nodes, dict(needs.disks), needs.memory, needs.corosync,
                        needs.token_ms, DEFAULT_MODULES + needs.modules, self.build, tree() if needs.debian else "",
-                       self.kernel_log)
+                       self.kernel_log, needs.san)
         return self.lab.boot()
 
     def _close_lab(self) -> None:

@@ -10,6 +10,7 @@ from typing import Callable
 
 from .cluster import DEFAULT_DISKS, DEFAULT_TOKEN_MS, Lab
 from .effort import Effort, Rounds
+from .host.san import San
 
 DEFAULT_NODES = 3
 
@@ -24,6 +25,7 @@ class Needs:
     token_ms: int
     modules: tuple[str, ...]                    # beyond the default ones
     debian: bool                                # whole Debian systems: see debian.py
+    san: San | None                             # None: all disks are attached to the nodes
 
 
 @dataclass
@@ -68,8 +70,8 @@ REGISTER: dict[str, Scenario] = {}
 
 def make_needs(nodes: int | None = None, disks: dict[str, str] | None = None, memory: str = "256M",
                corosync: bool = True, token_ms: int = DEFAULT_TOKEN_MS, modules: tuple[str, ...] = (),
-               debian: bool = False) -> Needs:
-    return Needs(nodes, tuple((disks or DEFAULT_DISKS).items()), memory, corosync, token_ms, tuple(modules), debian)
+               debian: bool = False, san: San | None = None) -> Needs:
+    return Needs(nodes, tuple((disks or DEFAULT_DISKS).items()), memory, corosync, token_ms, tuple(modules), debian, san)
 
 
 def scenario(*, timeout: float = 120, default: bool = True, in_full: bool = False,

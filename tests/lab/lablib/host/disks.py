@@ -8,7 +8,7 @@ import os
 import string
 import struct
 import subprocess
-from typing import NamedTuple
+from typing import NamedTuple, Sequence
 
 from .errors import LabError
 from .rundir import RunDir
@@ -58,15 +58,15 @@ class Disks:
         return self.rundir.image(f"{name}.disk")
 
     def device(self, name: str) -> str:
-        """The device in a node."""
+        """The device in a kernel that has the disk."""
         return f"/dev/ubd{string.ascii_lowercase[self.names.index(name)]}"
 
     def device_number(self, name: str) -> str:
         return f"98:{16 * self.names.index(name)}"
 
-    def arguments(self) -> list[str]:
-        """c: shared, that is without a lock of the host on the file; d: never a copy-on-write file."""
-        return [f"ubd{number}cd={self.path(name)}" for number, name in enumerate(self.names)]
+    def arguments(self, names: Sequence[str]) -> list[str]:
+        """For a kernel with these disks. c: shared, that is without a lock of the host on the file; d: never a copy-on-write file."""
+        return [f"ubd{self.names.index(name)}cd={self.path(name)}" for name in names]
 
     def clear(self) -> None:
         """All zeros. Nodes must have no dirty or cached blocks of them."""

@@ -44,9 +44,14 @@ def becoming(name: str, table: str) -> str:
 class DeviceMapper:
     """The part of a node that knows dmsetup. A device is named as in dmsetup, a disk as in the lab."""
 
+    @property
+    def _udev_options(self) -> str:
+        """On a SAN udev runs, and dmsetup works with it as on any server."""
+        return "" if self.lab.san else UDEVLESS
+
     def dm_create(self, name: str, table: str, timeout: float = 30) -> str:
         """Creates and activates; returns the path of the new device."""
-        self.run(f"dmsetup create {UDEVLESS} {name} --table {shlex.quote(table)} && dmsetup mknodes {name}",
+        self.run(f"dmsetup create {self._udev_options} {name} --table {shlex.quote(table)} && dmsetup mknodes {name}",
                  timeout)
         return f"/dev/mapper/{name}"
 
@@ -58,10 +63,11 @@ class DeviceMapper:
         self.run(f"{table_lock(name)} dmsetup suspend {'' if flush else '--noflush'} --nolockfs {name}", timeout)
 
     def dm_resume(self, name: str, timeout: float = 30) -> None:
-        self.run(f"dmsetup resume {UDEVLESS} {name}", timeout)
+        self.run(f"dmsetup resume {self._udev_options} {name}", timeout)
 
     def dm_remove(self, name: str, timeout: float = 30) -> None:
-        self.run(f"dmsetup remove {UDEVLESS} {name} && rm -f /dev/mapper/{name}", timeout)
+        retry = "--retry" if self.lab.san else ""       # udev opens a device after each writer has closed it
+        self.run(f"dmsetup remove {self._udev_options} {retry} {name} && rm -f /dev/mapper/{name}", timeout)
 
     def dm_names(self) -> list[str]:
         lines = self.run("dmsetup ls").out.splitlines()
