@@ -236,6 +236,36 @@ void ulog_reply_set_pair(struct ulog_reply *reply, uint64_t first, uint64_t seco
 	reply->data_size = sizeof(first) + sizeof(second);
 }
 
+/*
+ * The kernel takes the size of what came with -ESRCH for the room it has when it
+ * asks again. Were that none, IN_SYNC would fail then, which counts as 0: the
+ * write would go to one leg, unmarked.
+ */
+static uint32_t room_for_answer(enum ulog_type type)
+{
+	switch (type) {
+	case ULOG_GET_REGION_SIZE:
+	case ULOG_IS_CLEAN:
+	case ULOG_IN_SYNC:
+	case ULOG_GET_SYNC_COUNT:
+		return sizeof(uint64_t);
+	case ULOG_GET_RESYNC_WORK:
+	case ULOG_IS_REMOTE_RECOVERING:
+		return 2 * sizeof(uint64_t);
+	case ULOG_STATUS_INFO:
+	case ULOG_STATUS_TABLE:
+		return ULOG_STATUS_SIZE;
+	default:
+		return 0;
+	}
+}
+
+void ulog_reply_set_no_server(struct ulog_reply *reply)
+{
+	reply->error = -ESRCH;
+	reply->data_size = room_for_answer(reply->type);
+}
+
 int ulog_reply_set_string(struct ulog_reply *reply, const char *string, bool count_nul)
 {
 	size_t size = strlen(string) + (count_nul ? 1 : 0);

@@ -118,6 +118,9 @@ int ulog_request_decode(const void *bytes, size_t size, struct ulog_request *req
 void ulog_reply_init(struct ulog_reply *reply, const struct ulog_request *request);
 void ulog_reply_set_u64(struct ulog_reply *reply, uint64_t value);
 void ulog_reply_set_pair(struct ulog_reply *reply, uint64_t first, uint64_t second);
+/* -ESRCH: the kernel acts as if nobody had listened to the request. */
+void ulog_reply_set_no_server(struct ulog_reply *reply);
+#define ULOG_STATUS_SIZE 80 /* of the longest line of a status; device-mapper offers more */
 /* The string, with its NUL when `count_nul` (CTR's device name; the status lines do not count it). -ENOSPC when too long. */
 int ulog_reply_set_string(struct ulog_reply *reply, const char *string, bool count_nul);
 

@@ -31,6 +31,7 @@
 #include "cluster/engine/recovery/recovery.h"
 #include "cluster/engine/requests.h"
 #include "cluster/engine/tables/carried.h"
+#include "cluster/engine/tables/interrupted.h"
 #include "cluster/engine/tables/orphan.h"
 #include "cluster/engine/tables/othermirror.h"
 #include "cluster/engine/tables/outdated.h"
@@ -116,6 +117,11 @@ void engine_recall_one_leg(struct engine *engine, const char *uuid, uint64_t lui
 			   const uint32_t *regions, size_t count)
 {
 	oneleg_recall(engine, uuid, luid, regions, count);
+}
+
+void engine_recall_interrupted(struct engine *engine, const char *uuid)
+{
+	interrupted_recall(engine, uuid);
 }
 
 void engine_recall_held(struct engine *engine, const char *uuid, uint32_t devices_id)
@@ -538,6 +544,7 @@ void engine_tick(struct engine *engine, uint64_t now_ms)
 	if (housekeeping_is_due(engine)) {
 		housekeeping_run(engine);
 		outdated_follow(engine);
+		tables_follow(engine);
 		unmarked_follow(engine);
 	}
 	deadline_recount(engine);

@@ -41,6 +41,8 @@ void engine_recall_one_leg(struct engine *engine, const char *uuid, uint64_t lui
 			   const uint32_t *regions, size_t count);
 /* What was given to `remember_table`; before any input. */
 void engine_recall_table(struct engine *engine, const char *uuid, uint64_t luid);
+/* A log whose reconnect was still open when the daemon and its guard died (`guard_reconnect`); before any input. */
+void engine_recall_interrupted(struct engine *engine, const char *uuid);
 /* What was given to `remember_held` and to `keep_devices`; before any input. */
 void engine_recall_held(struct engine *engine, const char *uuid, uint32_t devices_id);
 void engine_recall_devices(struct engine *engine, const char *uuid, uint32_t devices_id,

@@ -15,6 +15,7 @@
 #include "cluster/engine/recovery/recovery.h"
 #include "cluster/engine/requests.h"
 #include "cluster/engine/tables/logfailure.h"
+#include "cluster/engine/tables/reconnect.h"
 #include "cluster/engine/tables/rejoin.h"
 #include "cluster/engine/tables/resume.h"
 #include "cluster/engine/tables/silentfailure.h"
@@ -59,7 +60,7 @@ static void status_info(struct engine *engine, struct locallog *log, struct inst
 {
 	const struct regionlog *state = locallog_state(engine, log);
 	struct ulog_reply reply;
-	char line[REPLY_STATUS_SIZE];
+	char line[ULOG_STATUS_SIZE];
 
 	if (instance->args.type == LOG_TYPE_CORE)
 		snprintf(line, sizeof(line), "1 clustered-core");
@@ -299,6 +300,9 @@ void requests_dispatch(struct engine *engine, const struct ulog_request *request
 	case ULOG_POSTSUSPEND:
 		suspend_table(engine, request);
 		return;
+	case ULOG_RESUME:
+		reconnect_resumes(engine, request->uuid);
+		break;
 	default:
 		break;
 	}

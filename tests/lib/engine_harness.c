@@ -115,6 +115,23 @@ static void port_remember_table(void *context, const char *uuid, uint64_t luid)
 	node->live_table = luid;
 }
 
+static bool port_guard_reconnect(void *context, const char *uuid, bool open)
+{
+	struct harness_node *node = context;
+
+	if (!node->cannot_guard)
+		strcpy(node->reconnecting, open ? uuid : "");
+	return !node->cannot_guard;
+}
+
+static void port_forget_interrupted(void *context, const char *uuid)
+{
+	struct harness_node *node = context;
+
+	assert_string_equal(node->interrupted, uuid);
+	node->interrupted[0] = '\0';
+}
+
 /* --- the cluster --- */
 
 struct harness *harness_new_stopped(size_t node_count, const struct engine_settings *settings)
@@ -225,6 +242,8 @@ void harness_start(struct harness *harness, uint32_t node)
 		.remember = port_remember,
 		.remember_one_leg = port_remember_one_leg,
 		.remember_table = port_remember_table,
+		.guard_reconnect = port_guard_reconnect,
+		.forget_interrupted = port_forget_interrupted,
 	};
 	bool was_up = it->up;
 
@@ -244,6 +263,9 @@ void harness_start(struct harness *harness, uint32_t node)
 				      it->one_leg.regions, it->one_leg.count);
 	if (it->live_table)
 		engine_recall_table(it->engine, it->live_uuid, it->live_table);
+	it->reconnecting[0] = '\0';
+	if (it->interrupted[0])
+		engine_recall_interrupted(it->engine, it->interrupted);
 	if (was_up)
 		harness_quorum(harness, node, QUORUM_YES);
 	else
@@ -280,6 +302,7 @@ void harness_node_down(struct harness *harness, uint32_t node)
 	memset(harness_node(harness, node)->memory, 0, sizeof(harness_node(harness, node)->memory));
 	harness_node(harness, node)->one_leg.count = 0;
 	harness_node(harness, node)->live_table = 0;
+	harness_node(harness, node)->interrupted[0] = '\0';
 	if (harness_node(harness, node)->engine)
 		lose_daemon(harness, node, VIEW_NODEDOWN);
 	else

@@ -350,39 +350,15 @@ void reply_pair(struct engine *engine, const struct ulog_request *request, uint6
 	engine->ports.reply(engine->ports.context, &reply);
 }
 
-/*
- * The kernel takes the size of what came with -ESRCH for the room it has when it
- * asks again. Were that none, IN_SYNC would fail then, which counts as 0: the
- * write would go to one leg, unmarked.
- */
-static uint32_t room_for_answer(enum ulog_type type)
-{
-	switch (type) {
-	case ULOG_GET_REGION_SIZE:
-	case ULOG_IS_CLEAN:
-	case ULOG_IN_SYNC:
-	case ULOG_GET_SYNC_COUNT:
-		return sizeof(uint64_t);
-	case ULOG_GET_RESYNC_WORK:
-	case ULOG_IS_REMOTE_RECOVERING:
-		return 2 * sizeof(uint64_t);
-	case ULOG_STATUS_INFO:
-	case ULOG_STATUS_TABLE:
-		return REPLY_STATUS_SIZE;
-	default:
-		return 0;
-	}
-}
-
 void reply_unknown(struct engine *engine, const struct ulog_request *request)
 {
 	bool let_go = request->type == ULOG_PRESUSPEND || request->type == ULOG_RESUME;
 	struct ulog_reply reply;
 
 	ulog_reply_init(&reply, request);
-	if (!let_go) {
-		reply.error = -ESRCH;
-		reply.data_size = PLANTED(NO_ROOM) ? 0 : room_for_answer(request->type);
-	}
+	if (!let_go)
+		ulog_reply_set_no_server(&reply);
+	if (PLANTED(NO_ROOM))
+		reply.data_size = 0;
 	engine->ports.reply(engine->ports.context, &reply);
 }

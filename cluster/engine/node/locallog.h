@@ -259,7 +259,6 @@ void reply_settled(struct engine *engine, const struct ulog_request *request);
 void reply_u64(struct engine *engine, const struct ulog_request *request, uint64_t value);
 void reply_pair(struct engine *engine, const struct ulog_request *request, uint64_t first,
 		uint64_t second);
-#define REPLY_STATUS_SIZE 80 /* of the longest line of a status; device-mapper offers more */
 /*
  * -ESRCH makes a running kernel construct its log here. A suspend only has to
  * end. A RESUME may be the second half of a reconnect that an earlier daemon saw

@@ -54,6 +54,8 @@ struct engine {
 	struct oneleg *oneleg;
 	struct uuidmap live_tables; /* livetable.c */
 	uint64_t tidy_tables_ms;    /* when to look for those that are too old */
+	struct uuidmap reconnects;  /* tables/reconnect.c */
+	struct uuidmap interrupted; /* tables/interrupted.c */
 	struct orphan *orphans;
 	struct uuidmap outdated; /* tables/outdated.c */
 	struct legs *legs;       /* NULL: it never had to do with any */

@@ -191,6 +191,14 @@ struct engine_ports {
 				const struct comparison *comparison);
 	/* Keep, over reboots too, the nodes on which a clogd was ever met. NULL: nothing is kept. */
 	void (*met)(void *context, const uint32_t *nodes, size_t count);
+	/*
+	 * While a reconnect of that log is `open`, the kernel's RESUME must find a listener and get its answer, even if this
+	 * daemon ends. Where that fails after all, the next daemon is told: engine_recall_interrupted. False: the reconnect
+	 * cannot be opened. NULL: nobody guards it.
+	 */
+	bool (*guard_reconnect)(void *context, const char *uuid, bool open);
+	/* Until this is called, each daemon of this boot is to be given engine_recall_interrupted. */
+	void (*forget_interrupted)(void *context, const char *uuid);
 };
 
 #define ENGINE_WINDOW_MAX (1U << 20) /* regions */

@@ -20,7 +20,7 @@ bool housekeeping_is_due(const struct engine *engine)
 uint64_t housekeeping_deadline(const struct engine *engine)
 {
 	bool needed = engine->logs || replica_log_count(engine->replica) > 0 ||
-		      replica_is_unproven(engine->replica);
+		      replica_is_unproven(engine->replica) || engine->reconnects.count > 0;
 
 	return needed ? engine->housekeeping_ms : UINT64_MAX;
 }

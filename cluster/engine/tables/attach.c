@@ -7,6 +7,7 @@
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/marks/updates.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/engine/tables/interrupted.h"
 #include "cluster/engine/tables/newtable.h"
 #include "cluster/engine/tables/refusal.h"
 #include "cluster/engine/tables/statepieces.h"
@@ -77,6 +78,7 @@ static void send_attach(struct engine *engine, struct locallog *log, struct inst
 	struct wire_op op = {
 		.kind = OP_ATTACH, .ticket = ++log->ticket, .attach = instance_shape(instance)};
 	enum log_sync sync = newtable_sync(engine, log, instance);
+	bool was_interrupted = interrupted_attaches(engine, log, instance);
 
 	if (sync == LOG_SYNC_NONE && was_used_since(engine, log, instance))
 		sync = LOG_SYNC_DEFAULT;
@@ -84,7 +86,8 @@ static void send_attach(struct engine *engine, struct locallog *log, struct inst
 	log->tables->attach_ticket = op.ticket;
 	if (legs_is_only_one(engine, log->uuid, instance->args.devices_id))
 		sync = LOG_SYNC_NONE;
-	else if (legs_log_is_in_doubt(engine, log->uuid, instance->args.devices_id))
+	else if (was_interrupted ||
+		 legs_log_is_in_doubt(engine, log->uuid, instance->args.devices_id))
 		sync = LOG_SYNC_FORCE;
 	else if (legs_log_was_in_memory(engine, log->uuid, instance->args.devices_id))
 		sync = sync_of_memory(engine, log);

@@ -14,10 +14,12 @@
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/node/oneleg.h"
 #include "cluster/engine/recovery/recovery.h"
+#include "cluster/engine/tables/interrupted.h"
 #include "cluster/engine/tables/logfailure.h"
 #include "cluster/engine/tables/newtable.h"
 #include "cluster/engine/tables/othermirror.h"
 #include "cluster/engine/tables/outdated.h"
+#include "cluster/engine/tables/reconnect.h"
 #include "cluster/engine/tables/rejoin.h"
 #include "cluster/engine/tables/statepieces.h"
 #include "cluster/engine/tables/suspend.h"
@@ -72,6 +74,14 @@ void tables_free_all(struct engine *engine)
 {
 	while (engine->logs)
 		free_log(engine, engine->logs);
+	reconnect_free_all(engine);
+	interrupted_free_all(engine);
+}
+
+void tables_follow(struct engine *engine)
+{
+	reconnect_follow(engine);
+	interrupted_follow(engine, need_log, drop_log_if_unused);
 }
 
 /* Its kernel side is gone, but a thread of it may still wait for an answer. No write may begin by it. */
@@ -132,6 +142,10 @@ static void answer_ctr(struct engine *engine, const struct instance *instance,
 	struct ulog_reply reply;
 	char device[32];
 
+	if (request->reconnect && !reconnect_begin(engine, request->uuid)) {
+		reply_error(engine, request, -EIO);
+		return;
+	}
 	ulog_reply_init(&reply, request);
 	/* Registered with device-mapper, the log device shows in `dmsetup deps`; a reconnecting kernel has no room for it. */
 	if (request->version >= 2 && !request->reconnect && instance->args.type == LOG_TYPE_DISK &&

@@ -33,6 +33,8 @@ bool tables_is_early(const struct engine *engine, const struct ulog_request *req
 void tables_opened(struct engine *engine, struct locallog *log, struct instance *instance,
 		   const struct disk_result *result);
 void tables_destroy(struct engine *engine, const struct ulog_request *request);
+/* With each housekeeping. */
+void tables_follow(struct engine *engine);
 
 /* The end of the daemon: all logs, without a word to anybody. */
 void tables_free_all(struct engine *engine);

@@ -66,6 +66,16 @@ void unmarked_from_here(struct engine *engine, struct locallog *log,
 	log->tables->unmarked_ticket = log->tables->unmarked_told_ms = 0;
 }
 
+void unmarked_everywhere(struct locallog *log, uint64_t region_count, uint32_t region_size)
+{
+	struct tables *tables = log->tables;
+
+	regionset_clear(tables->unmarked);
+	regionset_add_range(tables->unmarked, 0, region_count);
+	tables->unmarked_region_size = region_size;
+	tables->unmarked_ticket = tables->unmarked_told_ms = 0;
+}
+
 static void mark(struct engine *engine, struct locallog *log, const struct regionset *regions)
 {
 	for (uint64_t from = 0;;) {

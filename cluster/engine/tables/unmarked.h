@@ -22,6 +22,8 @@ struct wire_op;
 /* The table is refused from here on. What it had marked is its own matter now, while it goes on writing that. */
 void unmarked_from_here(struct engine *engine, struct locallog *log,
 			const struct instance *instance);
+/* Any of so many regions of that size (sectors) may have been written without a mark. */
+void unmarked_everywhere(struct locallog *log, uint64_t region_count, uint32_t region_size);
 /* Of any table: what it says of its writes, if it is refused, or was until its suspend. */
 void unmarked_hear(struct engine *engine, struct locallog *log, struct instance *instance,
 		   const struct ulog_request *request);

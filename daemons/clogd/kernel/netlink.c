@@ -284,7 +284,7 @@ void netlink_stop(struct netlink *netlink)
 
 /* --- life --- */
 
-int netlink_open(const struct netlink_settings *settings, struct netlink **netlink_out)
+static int open_listening(const struct netlink_settings *settings, struct netlink **netlink_out)
 {
 	struct netlink *netlink;
 	int error;
@@ -304,15 +304,43 @@ int netlink_open(const struct netlink_settings *settings, struct netlink **netli
 		error = -errno;
 		goto failed;
 	}
-	error = start_thread(netlink);
-	if (error)
-		goto failed;
 	*netlink_out = netlink;
 	return 0;
 
 failed:
 	netlink_close(netlink);
 	return error;
+}
+
+int netlink_open(const struct netlink_settings *settings, struct netlink **netlink_out)
+{
+	struct netlink *netlink = NULL;
+	int error = open_listening(settings, &netlink);
+
+	if (!error)
+		error = start_thread(netlink);
+	if (error) {
+		netlink_close(netlink);
+		return error;
+	}
+	*netlink_out = netlink;
+	return 0;
+}
+
+int netlink_open_for_child(const struct netlink_settings *settings, struct netlink **netlink)
+{
+	const struct log_limit never = {.next_ms = UINT64_MAX};
+	int error = open_listening(settings, netlink);
+
+	if (!error)
+		(*netlink)->malformed_limit = (*netlink)->receive_limit = (*netlink)->send_limit =
+			never;
+	return error;
+}
+
+int netlink_descriptor(const struct netlink *netlink)
+{
+	return netlink->descriptor;
 }
 
 void netlink_stop_listening(struct netlink *netlink)

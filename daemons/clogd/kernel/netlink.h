@@ -60,6 +60,12 @@ struct netlink_counters {
 int netlink_probe(void);
 /* Sets *netlink, or returns as netlink_probe(). From here on the kernel finds a log server, and requests come. */
 int netlink_open(const struct netlink_settings *settings, struct netlink **netlink);
+/*
+ * The same for a forked process, which must neither log nor take the turn: there is no thread and no `lost`. Requests come
+ * from netlink_drain(), when the descriptor is readable.
+ */
+int netlink_open_for_child(const struct netlink_settings *settings, struct netlink **netlink);
+int netlink_descriptor(const struct netlink *netlink);
 /* The kernel finds no log server any more; what it has sent is still answered. */
 void netlink_stop_listening(struct netlink *netlink);
 /* Ends the thread; what is left comes from netlink_drain(). Not while the caller has the turn. */

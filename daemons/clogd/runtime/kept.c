@@ -23,6 +23,8 @@ static const char *const directories[] = {
 	[KEPT_ONE_LEG] = PARENT "/one-leg",
 	[KEPT_LIVE] = PARENT "/live",
 	[KEPT_HELD] = PARENT "/held",
+	[KEPT_RECONNECTING] = PARENT "/reconnecting",
+	[KEPT_INTERRUPTED] = PARENT "/interrupted",
 };
 
 /* The uuid is the first line. */
@@ -59,7 +61,7 @@ static int write_numbers(const char *path, const char *title, const uint32_t *nu
 	return result;
 }
 
-void kept_store(enum kept_of_log what, const char *uuid, const uint32_t *numbers, size_t count)
+bool kept_store(enum kept_of_log what, const char *uuid, const uint32_t *numbers, size_t count)
 {
 	char path[PATH_MAX];
 	int result;
@@ -67,7 +69,7 @@ void kept_store(enum kept_of_log what, const char *uuid, const uint32_t *numbers
 	path_of(what, uuid, path);
 	if (count == 0) {
 		unlink(path);
-		return;
+		return true;
 	}
 	mkdir(PARENT, 0755);
 	mkdir(directories[what], 0700);
@@ -75,6 +77,7 @@ void kept_store(enum kept_of_log what, const char *uuid, const uint32_t *numbers
 	if (result < 0)
 		log_warning("%s: cannot save its state for the next clogd in %s: %s", uuid, path,
 			    strerror(-result));
+	return result == 0;
 }
 
 void kept_store_one_leg(const char *uuid, uint64_t luid, const uint32_t *regions, size_t count)
@@ -163,6 +166,27 @@ void kept_load(enum kept_of_log what, void *context, kept_fn *take)
 		load_file(path, context, take);
 	}
 	closedir(directory);
+}
+
+static void move_one(void *context, const char *uuid, const uint32_t *numbers, size_t count)
+{
+	const enum kept_of_log *kinds = context;
+	char from[PATH_MAX];
+	char to[PATH_MAX];
+
+	(void)numbers, (void)count;
+	path_of(kinds[0], uuid, from);
+	path_of(kinds[1], uuid, to);
+	mkdir(directories[kinds[1]], 0700);
+	if (rename(from, to) < 0)
+		log_error("%s: cannot move %s to %s: %s", uuid, from, to, strerror(errno));
+}
+
+void kept_move_all(enum kept_of_log from, enum kept_of_log to)
+{
+	enum kept_of_log kinds[] = {from, to};
+
+	kept_load(from, kinds, move_one);
 }
 
 static bool path_of_met(char path[PATH_MAX])

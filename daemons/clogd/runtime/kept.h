@@ -19,10 +19,12 @@ enum kept_of_log {
 	KEPT_ONE_LEG,  /* a table, and regions that this kernel writes to one leg only */
 	KEPT_LIVE,     /* the table that this kernel had live last */
 	KEPT_HELD,     /* clogd left the device suspended: the number of its table's devices */
+	KEPT_RECONNECTING, /* its kernel may be between the CTR and the RESUME of a reconnect; no number counts */
+	KEPT_INTERRUPTED, /* nobody was left to listen to that RESUME; the same */
 };
 
-/* Count 0 removes the log's file. */
-void kept_store(enum kept_of_log what, const char *uuid, const uint32_t *numbers, size_t count);
+/* Count 0 removes the log's file. False: it was not stored. */
+bool kept_store(enum kept_of_log what, const char *uuid, const uint32_t *numbers, size_t count);
 
 /* The table's number goes in front, in two halves. */
 void kept_store_one_leg(const char *uuid, uint64_t luid, const uint32_t *regions, size_t count);
@@ -37,6 +39,8 @@ uint64_t kept_live(const uint32_t *numbers, size_t count);
 typedef void kept_fn(void *context, const char *uuid, const uint32_t *numbers, size_t count);
 /* All that an earlier daemon stored; what cannot be read is left out. */
 void kept_load(enum kept_of_log what, void *context, kept_fn *take);
+/* All files of one kind become those of another. That takes no space. */
+void kept_move_all(enum kept_of_log from, enum kept_of_log to);
 
 /*
  * Nodes on which a clogd was ever met: the file "nodes" of $STATE_DIRECTORY

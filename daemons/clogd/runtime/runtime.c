@@ -83,7 +83,13 @@ static void recall_held(void *context, const char *uuid, const uint32_t *numbers
 	engine_recall_held(context, uuid, numbers[0]);
 }
 
-/* Once, when the node's id is known. Only then does the kernel find a log server. */
+static void recall_interrupted(void *context, const char *uuid, const uint32_t *numbers,
+			       size_t count)
+{
+	(void)numbers, (void)count;
+	engine_recall_interrupted(context, uuid);
+}
+
 static void find_errors_late(void *context)
 {
 	leg_tasks_find_errors(&((struct runtime *)context)->legs);
@@ -104,6 +110,7 @@ static void find_errors_of_before(struct runtime *runtime)
 					find_errors_late, &ignored);
 }
 
+/* Once, when the node's id is known. Only then does the kernel find a log server. */
 static void start_engine(struct runtime *runtime)
 {
 	struct engine_settings settings = runtime->options->engine;
@@ -123,6 +130,7 @@ static void start_engine(struct runtime *runtime)
 	kept_load(KEPT_ONE_LEG, runtime->engine, recall_one_leg);
 	kept_load(KEPT_LIVE, runtime->engine, recall_live);
 	kept_load(KEPT_HELD, runtime->engine, recall_held);
+	standby_find_interrupted(runtime->engine, recall_interrupted);
 	legs_link_recall(runtime);
 	engine_recall_met(runtime->engine, met, kept_load_met(met, VIEW_NODES_MAX));
 	if (open_netlink(runtime)) {
@@ -334,6 +342,7 @@ static void close_netlink(struct runtime *runtime)
 		buffer_bytes = NETLINK_BUFFER_MAX;
 	netlink_close(runtime->netlink);
 	runtime->netlink = NULL;
+	standby_take_over(&runtime->standby);
 }
 
 static void close_all(struct runtime *runtime)

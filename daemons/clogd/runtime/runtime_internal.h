@@ -17,6 +17,7 @@
 #include "daemons/clogd/process/clock.h"
 #include "daemons/clogd/process/turn.h"
 #include "daemons/clogd/process/workers.h"
+#include "daemons/clogd/runtime/standby.h"
 #include "daemons/clogd/runtime/verbs.h"
 #include "daemons/clogd/settings/options.h"
 
@@ -37,6 +38,7 @@ struct runtime {
 	struct group *group;
 	struct netlink *netlink; /* NULL until the node's id is known, and once stopping is done */
 	struct engine *engine;   /* likewise */
+	struct standby standby;
 	struct ctl_server *ctl;
 	struct verbs verbs;
 	struct outages outages;

@@ -152,6 +152,22 @@ static void port_met(void *context, const uint32_t *nodes, size_t count)
 	kept_store_met(nodes, count);
 }
 
+static bool port_guard_reconnect(void *context, const char *uuid, bool open)
+{
+	struct standby *standby = &((struct runtime *)context)->standby;
+
+	if (open)
+		return standby_open(standby, uuid);
+	standby_close(standby, uuid);
+	return true;
+}
+
+static void port_forget_interrupted(void *context, const char *uuid)
+{
+	(void)context;
+	standby_forget_interrupted(uuid);
+}
+
 void runtime_ports_init(struct runtime *runtime, struct engine_ports *ports)
 {
 	*ports = (struct engine_ports){
@@ -176,6 +192,8 @@ void runtime_ports_init(struct runtime *runtime, struct engine_ports *ports)
 		.keep_devices = port_keep_devices,
 		.keep_comparison = port_keep_comparison,
 		.met = port_met,
+		.guard_reconnect = port_guard_reconnect,
+		.forget_interrupted = port_forget_interrupted,
 	};
 	legs_link_ports(ports);
 }

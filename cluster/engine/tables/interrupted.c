@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cluster/engine/tables/interrupted.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster/engine/node/livetable.h"
+#include "cluster/engine/node/node.h"
+#include "cluster/engine/tables/unmarked.h"
+#include "common/memory.h"
+
+struct interrupted {
+	char uuid[ULOG_UUID_SIZE];
+	enum {
+		TABLE_MAY_EXIST,
+		LAST_RESYNC_QUEUED, /* with unmarked.h, which repeats it until it is ordered */
+	} state;
+};
+
+void interrupted_recall(struct engine *engine, const char *uuid)
+{
+	struct interrupted *entry;
+
+	if (strlen(uuid) >= ULOG_UUID_SIZE || uuidmap_find(&engine->interrupted, uuid))
+		return;
+	entry = memory_new(1, sizeof(*entry));
+	ulog_uuid_copy(entry->uuid, uuid);
+	uuidmap_add(&engine->interrupted, entry->uuid, entry);
+	node_report(
+		engine, REPORT_WARNING,
+		"%s: clogd was killed while the kernel was reconnecting, which may have written "
+		"to one leg only since: reloading the table and resyncing everything",
+		node_log_name(uuid));
+}
+
+bool interrupted_attaches(struct engine *engine, struct locallog *log, struct instance *instance)
+{
+	struct interrupted *entry = uuidmap_find(&engine->interrupted, log->uuid);
+
+	if (!entry)
+		return false;
+	if (instance->reconnect)
+		instance->needs_table = true;
+	entry->state = instance->reconnect ? TABLE_MAY_EXIST : LAST_RESYNC_QUEUED;
+	unmarked_everywhere(log, instance->args.region_count, instance->args.region_size_sectors);
+	return true;
+}
+
+/* The mirror is gone from this node, and others use it. */
+static bool was_removed(const struct engine *engine, const struct regionlog *state)
+{
+	return state && regionlog_any_attached(state) && !node_is_frozen(engine) &&
+	       !locallog_find(engine, state->uuid) && !livetable_luid(engine, state->uuid) &&
+	       !regionlog_find_node(state, engine->settings.node);
+}
+
+void interrupted_follow(struct engine *engine,
+			struct locallog *(*need_log)(struct engine *engine, const char *uuid),
+			void (*drop_log)(struct engine *engine, struct locallog *log))
+{
+	for (size_t i = engine->interrupted.count; i-- > 0;) {
+		struct interrupted *entry = uuidmap_at(&engine->interrupted, i);
+		const struct regionlog *state = replica_find(engine->replica, entry->uuid);
+		struct locallog *log = locallog_find(engine, entry->uuid);
+
+		if (was_removed(engine, state)) {
+			entry->state = LAST_RESYNC_QUEUED;
+			unmarked_everywhere(need_log(engine, entry->uuid), state->region_count,
+					    state->region_size_sectors);
+		} else if (!log) {
+			/* What was queued has gone with it. */
+			entry->state = TABLE_MAY_EXIST;
+		} else if (entry->state == LAST_RESYNC_QUEUED && unmarked_may_rest(log)) {
+			engine->ports.forget_interrupted(engine->ports.context, entry->uuid);
+			free(uuidmap_remove(&engine->interrupted, entry->uuid));
+			drop_log(engine, log);
+		}
+	}
+}
+
+void interrupted_free_all(struct engine *engine)
+{
+	uuidmap_clear(&engine->interrupted, free);
+}

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Logs whose kernel was reconnecting when an earlier daemon died, and nobody was left to listen to its RESUME (reconnect.h).
+ * The table that reconnected may write any region to the first leg only, without a mark, for as long as it exists. So it is
+ * reloaded, and everything is resynced: when it attaches, and once more when it is gone.
+ */
+#ifndef CLOGD_CLUSTER_INTERRUPTED_H
+#define CLOGD_CLUSTER_INTERRUPTED_H
+
+#include <stdbool.h>
+
+struct engine;
+struct instance;
+struct locallog;
+
+/* What an earlier daemon of this node left; before any input. */
+void interrupted_recall(struct engine *engine, const char *uuid);
+/* The table's ATTACH is about to be sent. True: only its first leg can be trusted, and unmarked.h has all regions to tell. */
+bool interrupted_attaches(struct engine *engine, struct locallog *log, struct instance *instance);
+/*
+ * With each housekeeping: forgets the logs whose last resync is ordered. A mirror that was removed on this node attaches no
+ * more, so its resync is ordered through a log without tables, which `need_log` makes and `drop_log` frees if it is unused.
+ */
+void interrupted_follow(struct engine *engine,
+			struct locallog *(*need_log)(struct engine *engine, const char *uuid),
+			void (*drop_log)(struct engine *engine, struct locallog *log));
+void interrupted_free_all(struct engine *engine);
+
+#endif

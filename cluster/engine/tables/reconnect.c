@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cluster/engine/tables/reconnect.h"
+
+#include <stdlib.h>
+
+#include "cluster/engine/node/node.h"
+#include "common/memory.h"
+
+/*
+ * In rounds of housekeeping, not in time: a daemon that stood still has not read what came meanwhile. No RESUME follows an
+ * answer that came too late for its CTR, so that wait has an end, after 20 s.
+ */
+#define ROUNDS_FOR_RESUME 40
+/* The answer to RESUME may have crossed its repetition, and another thread of the kernel may be reconnecting too. */
+#define ROUNDS_AFTER_RESUME 2
+
+struct reconnect {
+	char uuid[ULOG_UUID_SIZE];
+	unsigned int rounds_left;
+};
+
+static bool guard(const struct engine *engine, const char *uuid, bool open)
+{
+	return !engine->ports.guard_reconnect ||
+	       engine->ports.guard_reconnect(engine->ports.context, uuid, open);
+}
+
+bool reconnect_begin(struct engine *engine, const char *uuid)
+{
+	struct reconnect *reconnect = uuidmap_find(&engine->reconnects, uuid);
+
+	if (!reconnect) {
+		if (!guard(engine, uuid, true))
+			return false;
+		reconnect = memory_new(1, sizeof(*reconnect));
+		ulog_uuid_copy(reconnect->uuid, uuid);
+		uuidmap_add(&engine->reconnects, reconnect->uuid, reconnect);
+	}
+	reconnect->rounds_left = ROUNDS_FOR_RESUME;
+	return true;
+}
+
+void reconnect_resumes(struct engine *engine, const char *uuid)
+{
+	struct reconnect *reconnect = uuidmap_find(&engine->reconnects, uuid);
+
+	if (reconnect)
+		reconnect->rounds_left = ROUNDS_AFTER_RESUME;
+}
+
+static bool holds_resume(const struct locallog *log)
+{
+	for (const struct pending *pending = log ? log->pending : NULL; pending;
+	     pending = pending->next)
+		if (pending->request.type == ULOG_RESUME)
+			return true;
+	return false;
+}
+
+void reconnect_follow(struct engine *engine)
+{
+	/* A daemon that stops does not listen any more, so it cannot tell. */
+	if (engine->quiescing)
+		return;
+	for (size_t i = engine->reconnects.count; i-- > 0;) {
+		struct reconnect *reconnect = uuidmap_at(&engine->reconnects, i);
+
+		if (holds_resume(locallog_find(engine, reconnect->uuid))) {
+			if (reconnect->rounds_left < ROUNDS_AFTER_RESUME)
+				reconnect->rounds_left = ROUNDS_AFTER_RESUME;
+		} else if (--reconnect->rounds_left == 0) {
+			(void)guard(engine, reconnect->uuid, false);
+			free(uuidmap_remove(&engine->reconnects, reconnect->uuid));
+		}
+	}
+}
+
+void reconnect_free_all(struct engine *engine)
+{
+	uuidmap_clear(&engine->reconnects, free);
+}

@@ -1,0 +1,309 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemons/clogd/runtime/standby.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/memory.h"
+#include "common/uuidmap.h"
+#include "daemons/clogd/kernel/netlink.h"
+#include "daemons/clogd/process/clock.h"
+#include "daemons/clogd/process/log.h"
+#include "daemons/clogd/process/process.h"
+
+/* Locked for the life of a standby. Not a name that ends in .lock: those belong to mirrors. */
+#define LOCK_PATH PROCESS_RUN_DIR "/standby"
+
+/* The kernel repeats a request after 15 s under a new number, and its timers may be an eighth late. */
+#define REPEATED_MS 20000
+/* After the daemon's end: a thread whose CTR was answered last sends its RESUME within the first, unless it is held up. */
+#define LISTEN_MIN_MS 100
+#define LISTEN_MAX_MS 2000
+#define POLL_MS       10
+
+static const uint32_t note = 1;
+
+/* --- the process: forked from a daemon with threads, so it must not log --- */
+
+struct resume {
+	struct resume *next; /* an older one */
+	uint64_t heard_ms;
+	struct ulog_request request;
+};
+
+struct listener {
+	struct netlink *netlink;
+	struct resume *resumes; /* which of them the daemon has answered is not known */
+	bool is_alone;          /* the daemon has ended */
+	struct uuidmap noted;   /* then: the logs that have a note */
+	size_t notes_left;
+};
+
+struct noted {
+	char uuid[ULOG_UUID_SIZE];
+	bool is_answered;
+};
+
+static void remember(struct listener *listener, const struct ulog_request *request)
+{
+	struct resume *resume = memory_new(1, sizeof(*resume));
+	struct resume **at = &listener->resumes;
+
+	*resume = (struct resume){*at, clock_now_ms(), *request};
+	*at = resume;
+	while (*at && (*at)->heard_ms + REPEATED_MS > resume->heard_ms)
+		at = &(*at)->next;
+	while (*at) {
+		struct resume *old = *at;
+
+		*at = old->next;
+		free(old);
+	}
+}
+
+/* The kernel ignores an answer to a request that has had one. */
+static void answer(struct listener *listener, const struct ulog_request *request)
+{
+	struct noted *noted = uuidmap_find(&listener->noted, request->uuid);
+	bool resumes = noted && request->type == ULOG_RESUME;
+	struct ulog_reply reply;
+
+	ulog_reply_init(&reply, request);
+	if (!resumes)
+		ulog_reply_set_no_server(&reply);
+	netlink_reply(listener->netlink, &reply);
+	if (resumes && !noted->is_answered) {
+		noted->is_answered = true;
+		listener->notes_left--;
+	}
+}
+
+static void hear(void *context, const struct ulog_request *request)
+{
+	struct listener *listener = context;
+
+	if (listener->is_alone)
+		answer(listener, request);
+	else if (request->type == ULOG_RESUME)
+		remember(listener, request);
+}
+
+static void add_note(void *context, const char *uuid, const uint32_t *numbers, size_t count)
+{
+	struct listener *listener = context;
+	struct noted *noted;
+
+	(void)numbers, (void)count;
+	if (strlen(uuid) >= ULOG_UUID_SIZE || uuidmap_find(&listener->noted, uuid))
+		return;
+	noted = memory_new(1, sizeof(*noted));
+	ulog_uuid_copy(noted->uuid, uuid);
+	uuidmap_add(&listener->noted, noted->uuid, noted);
+	listener->notes_left++;
+}
+
+static void listen_beside_daemon(struct listener *listener, int lifeline)
+{
+	struct pollfd waits[] = {{.fd = lifeline, .events = POLLIN},
+				 {.fd = netlink_descriptor(listener->netlink), .events = POLLIN}};
+
+	while (!waits[0].revents) {
+		(void)poll(waits, 2, -1);
+		netlink_drain(listener->netlink);
+	}
+}
+
+static void listen_alone(struct listener *listener)
+{
+	uint64_t begun_ms = clock_now_ms();
+	const struct noted *noted;
+
+	kept_load(KEPT_RECONNECTING, listener, add_note);
+	listener->is_alone = true;
+	for (const struct resume *resume = listener->resumes; resume; resume = resume->next)
+		if (uuidmap_find(&listener->noted, resume->request.uuid))
+			answer(listener, &resume->request);
+	while (clock_now_ms() < begun_ms + (listener->notes_left ? LISTEN_MAX_MS : LISTEN_MIN_MS)) {
+		clock_pause_ms(POLL_MS);
+		netlink_drain(listener->netlink);
+	}
+	netlink_stop_listening(listener->netlink);
+	netlink_drain(listener->netlink);
+	for (size_t i = 0; (noted = uuidmap_at(&listener->noted, i)); i++)
+		if (noted->is_answered)
+			(void)kept_store(KEPT_RECONNECTING, noted->uuid, NULL, 0);
+}
+
+static int compare_descriptors(const void *one, const void *other)
+{
+	return *(const int *)one - *(const int *)other;
+}
+
+/* The daemon's sockets and log devices must go with the daemon. */
+static void close_all_but(int *kept, size_t count)
+{
+	unsigned int first = 0;
+
+	qsort(kept, count, sizeof(*kept), compare_descriptors);
+	for (size_t i = 0; i < count; first = (unsigned int)kept[i++] + 1)
+		if (first < (unsigned int)kept[i])
+			(void)close_range(first, (unsigned int)kept[i] - 1, 0);
+	closefrom((int)first);
+}
+
+static _Noreturn void run(struct listener *listener, int lifeline, int lock)
+{
+	int kept[] = {netlink_descriptor(listener->netlink), lifeline, lock};
+	sigset_t all;
+
+	/* Signals that are meant for the daemon's process group. */
+	(void)setpgid(0, 0);
+	sigfillset(&all);
+	(void)sigprocmask(SIG_BLOCK, &all, NULL);
+	(void)prctl(PR_SET_NAME, "clogd-standby");
+	close_all_but(kept, sizeof(kept) / sizeof(kept[0]));
+	(void)!write(lifeline, "", 1);
+	listen_beside_daemon(listener, lifeline);
+	listen_alone(listener);
+	_exit(EXIT_SUCCESS);
+}
+
+/* --- the daemon --- */
+
+/* A descriptor, or a negative errno. */
+static int lock(void)
+{
+	int descriptor = open(LOCK_PATH, O_RDONLY | O_CREAT | O_CLOEXEC, 0600);
+	int error;
+
+	if (descriptor < 0)
+		return -errno;
+	if (flock(descriptor, LOCK_EX | LOCK_NB) == 0)
+		return descriptor;
+	error = -errno;
+	close(descriptor);
+	return error;
+}
+
+/* No program is executed: it might have to be read from the very mirror that waits for this. */
+static int fork_process(struct standby *standby, struct listener *listener)
+{
+	int locked = lock();
+	int ends[2];
+	int error = 0;
+	char ready;
+
+	if (locked < 0)
+		return locked;
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends)) {
+		error = -errno;
+		close(locked);
+		return error;
+	}
+	standby->pid = fork();
+	if (standby->pid == 0)
+		run(listener, ends[1], locked);
+	if (standby->pid < 0)
+		error = -errno;
+	close(locked);
+	close(ends[1]);
+	if (error) {
+		standby->pid = 0;
+		close(ends[0]);
+		return error;
+	}
+	standby->lifeline = ends[0];
+	(void)!TEMP_FAILURE_RETRY(read(standby->lifeline, &ready, 1));
+	return 0;
+}
+
+static void start(struct standby *standby)
+{
+	struct listener listener = {0};
+	struct netlink_settings settings = {
+		.buffer_bytes = NETLINK_BUFFER_DEFAULT, .context = &listener, .request = hear};
+	int error = netlink_open_for_child(&settings, &listener.netlink);
+
+	if (!error)
+		error = fork_process(standby, &listener);
+	netlink_close(listener.netlink);
+	if (error)
+		log_warning("cannot start clogd-standby: %s; if clogd dies while the kernel "
+			    "reconnects, a full resync follows",
+			    strerror(-error));
+}
+
+static void reap(struct standby *standby)
+{
+	close(standby->lifeline);
+	(void)TEMP_FAILURE_RETRY(waitpid(standby->pid, NULL, 0));
+	standby->pid = 0;
+}
+
+/* It says nothing after its first byte, so the lifeline is readable only when it is dead. */
+static bool has_died(const struct standby *standby)
+{
+	return poll(&(struct pollfd){.fd = standby->lifeline, .events = POLLIN}, 1, 0) > 0;
+}
+
+bool standby_open(struct standby *standby, const char *uuid)
+{
+	if (!kept_store(KEPT_RECONNECTING, uuid, &note, 1))
+		return false;
+	standby->open_count++;
+	if (standby->pid && has_died(standby))
+		reap(standby);
+	if (!standby->pid)
+		start(standby);
+	return true;
+}
+
+void standby_close(struct standby *standby, const char *uuid)
+{
+	(void)kept_store(KEPT_RECONNECTING, uuid, NULL, 0);
+	if (--standby->open_count > 0 || !standby->pid)
+		return;
+	(void)kill(standby->pid, SIGKILL);
+	reap(standby);
+}
+
+void standby_take_over(struct standby *standby)
+{
+	if (standby->pid)
+		reap(standby);
+	standby->open_count = 0;
+}
+
+/* --- the next daemon --- */
+
+static void wait_for_last_standby(void)
+{
+	uint64_t until_ms = clock_now_ms() + 2 * LISTEN_MAX_MS;
+	int descriptor;
+
+	while ((descriptor = lock()) == -EWOULDBLOCK && clock_now_ms() < until_ms)
+		clock_pause_ms(POLL_MS);
+	if (descriptor >= 0)
+		close(descriptor);
+}
+
+void standby_find_interrupted(void *context, kept_fn *take)
+{
+	wait_for_last_standby();
+	kept_move_all(KEPT_RECONNECTING, KEPT_INTERRUPTED);
+	kept_load(KEPT_INTERRUPTED, context, take);
+}
+
+void standby_forget_interrupted(const char *uuid)
+{
+	(void)kept_store(KEPT_INTERRUPTED, uuid, NULL, 0);
+}

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The guard of the kernel's reconnects (`guard_reconnect` in cluster/engine/node/ports.h): a process, clogd-standby, that
+ * listens to the kernel beside the daemon while any reconnect is open, and a note in /run for each of them.
+ *
+ * When the daemon ends, the standby answers the RESUME of these reconnects, removes their notes, and ends too. The kernel
+ * then begins its reconnect anew. A note that is left means that both processes died.
+ */
+#ifndef CLOGD_DAEMONS_STANDBY_H
+#define CLOGD_DAEMONS_STANDBY_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <sys/types.h>
+
+#include "daemons/clogd/runtime/kept.h"
+
+/* All zero: no reconnect is open. */
+struct standby {
+	size_t open_count;
+	pid_t pid;    /* 0: there is no process */
+	int lifeline; /* with a process: it takes over when this is closed */
+};
+
+/*
+ * Before this daemon listens to the kernel. Waits for the standby of the last daemon, for a few seconds at most. Then gives
+ * `take` each log whose reconnect was interrupted, now or earlier, until standby_forget_interrupted().
+ */
+void standby_find_interrupted(void *context, kept_fn *take);
+void standby_forget_interrupted(const char *uuid);
+
+/* False: the note cannot be stored, which is logged. Without a process, for lack of memory say, the note has to do. */
+bool standby_open(struct standby *standby, const char *uuid);
+void standby_close(struct standby *standby, const char *uuid);
+/* When the daemon does not listen any more: lets the process finish the reconnects that are open, and waits for it. */
+void standby_take_over(struct standby *standby);
+
+#endif

@@ -1,0 +1,226 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Between the CTR and the RESUME of a kernel's reconnect somebody has to listen; and what follows if nobody did. */
+#include "tests/unit/unit.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "tests/lib/engine_harness.h"
+
+#define DISK    "131072 clustered-disk " HARNESS_DEVICE " 1024"
+#define REGIONS 128
+#define LUID    0xffff888012340000ULL
+#define LUID2   0xffff888056780000ULL
+#define NODE    2
+
+static bool is_guarded(struct harness *harness)
+{
+	return strcmp(harness_node(harness, NODE)->reconnecting, HARNESS_UUID) == 0;
+}
+
+static bool is_interrupted(struct harness *harness)
+{
+	return harness_node(harness, NODE)->interrupted[0] != '\0';
+}
+
+static int construct_again(struct harness *harness)
+{
+	uint32_t seq = harness_send_ctr(harness, NODE, LUID, DISK, true);
+
+	harness_run(harness);
+	return harness_answer(harness, NODE, seq)->error;
+}
+
+static void restart(struct harness *harness)
+{
+	harness_kill(harness, NODE);
+	harness_run(harness);
+	harness_start(harness, NODE);
+	harness_run(harness);
+}
+
+/* All is in sync, and the daemon of NODE is new. */
+static struct harness *restarted(void)
+{
+	struct harness *harness = harness_new_active(3, LUID, DISK);
+
+	assert_int_equal(harness_recover(harness, 1, LUID), REGIONS);
+	restart(harness);
+	return harness;
+}
+
+/* The daemon and its guard died behind the answer to CTR. */
+static struct harness *interrupted(void)
+{
+	struct harness *harness = restarted();
+
+	assert_int_equal(construct_again(harness), 0);
+	strcpy(harness_node(harness, NODE)->interrupted, harness_node(harness, NODE)->reconnecting);
+	restart(harness);
+	return harness;
+}
+
+static void reconnect(struct harness *harness)
+{
+	assert_int_equal(construct_again(harness), 0);
+	harness_resume(harness, NODE, LUID);
+}
+
+static void a_new_table_needs_no_guard(void **state)
+{
+	struct harness *harness = harness_new_active(3, LUID, DISK);
+
+	(void)state;
+	assert_false(is_guarded(harness));
+	harness_end(harness);
+}
+
+static void the_guard_lasts_from_ctr_to_resume(void **state)
+{
+	struct harness *harness = restarted();
+
+	(void)state;
+	assert_int_equal(construct_again(harness), 0);
+	assert_true(is_guarded(harness));
+	harness_advance(harness, 5000);
+	assert_true(is_guarded(harness));
+	harness_resume(harness, NODE, LUID);
+	harness_advance(harness, 1500);
+	assert_false(is_guarded(harness));
+	assert_int_equal(harness_log(harness, 1).in_sync, REGIONS);
+	assert_int_equal(harness_node(harness, NODE)->renewals, 0);
+	harness_end(harness);
+}
+
+static void the_guard_lasts_while_resume_waits_for_quorum(void **state)
+{
+	struct harness *harness = restarted();
+	uint32_t resume;
+
+	(void)state;
+	harness_quorum(harness, NODE, QUORUM_NO);
+	assert_int_equal(construct_again(harness), 0);
+	resume = harness_send(harness, NODE, ULOG_RESUME, LUID);
+	harness_advance(harness, 60000);
+	assert_false(harness_is_answered(harness, NODE, resume));
+	assert_true(is_guarded(harness));
+	harness_quorum(harness, NODE, QUORUM_YES);
+	harness_advance(harness, 1500);
+	assert_int_equal(harness_answer(harness, NODE, resume)->error, 0);
+	assert_false(is_guarded(harness));
+	harness_end(harness);
+}
+
+static void the_guard_ends_if_no_resume_ever_comes(void **state)
+{
+	struct harness *harness = restarted();
+
+	(void)state;
+	assert_int_equal(construct_again(harness), 0);
+	harness_advance(harness, 21000);
+	assert_false(is_guarded(harness));
+	harness_end(harness);
+}
+
+static void a_daemon_that_stops_leaves_the_guard_in_place(void **state)
+{
+	struct harness *harness = restarted();
+
+	(void)state;
+	assert_int_equal(construct_again(harness), 0);
+	harness_quiesce(harness, NODE);
+	harness_advance(harness, 21000);
+	assert_true(is_guarded(harness));
+	harness_end(harness);
+}
+
+static void a_reconnect_that_cannot_be_guarded_has_to_try_again(void **state)
+{
+	struct harness *harness = restarted();
+
+	(void)state;
+	harness_node(harness, NODE)->cannot_guard = true;
+	assert_int_equal(construct_again(harness), -EIO);
+	harness_node(harness, NODE)->cannot_guard = false;
+	reconnect(harness);
+	assert_true(is_guarded(harness));
+	harness_mark_flush(harness, NODE, LUID, 9);
+	harness_end(harness);
+}
+
+static void nothing_is_in_sync_when_an_interrupted_kernel_goes_on(void **state)
+{
+	struct harness *harness = interrupted();
+
+	(void)state;
+	reconnect(harness);
+	assert_int_equal(harness_log(harness, 1).in_sync, 0);
+	harness_advance(harness, 1000);
+	assert_int_equal(harness_node(harness, NODE)->renewals, 1);
+	harness_end(harness);
+}
+
+/* Until then it may write to one leg what has been copied already. */
+static void the_resync_is_repeated_when_its_table_is_replaced(void **state)
+{
+	struct harness *harness = interrupted();
+
+	(void)state;
+	reconnect(harness);
+	harness_suspend(harness, 1, LUID);
+	harness_resume(harness, 1, LUID);
+	assert_int_equal(harness_recover(harness, 1, LUID), REGIONS);
+	harness_advance(harness, 5000);
+	assert_true(is_interrupted(harness));
+	harness_construct(harness, NODE, LUID2, DISK);
+	harness_suspend(harness, NODE, LUID);
+	harness_resume(harness, NODE, LUID2);
+	assert_int_equal(harness_ask(harness, NODE, ULOG_DTR, LUID)->error, 0);
+	assert_int_equal(harness_log(harness, 1).in_sync, 0);
+	harness_advance(harness, 1000);
+	assert_false(is_interrupted(harness));
+	harness_end(harness);
+}
+
+/* The kernel's region hash outlives a suspend. */
+static void a_suspend_does_not_end_the_doubt(void **state)
+{
+	struct harness *harness = interrupted();
+
+	(void)state;
+	harness_suspend(harness, NODE, LUID);
+	harness_advance(harness, 5000);
+	assert_true(is_interrupted(harness));
+	harness_end(harness);
+}
+
+static void the_others_resync_a_mirror_that_was_removed_without_a_daemon(void **state)
+{
+	struct harness *harness = interrupted();
+
+	(void)state;
+	engine_device_cycled(harness_node(harness, NODE)->engine, harness->now_ms, HARNESS_UUID,
+			     -ENOENT);
+	harness_advance(harness, 2000);
+	assert_int_equal(harness_log(harness, 1).in_sync, 0);
+	assert_false(is_interrupted(harness));
+	harness_end(harness);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_new_table_needs_no_guard),
+		cmocka_unit_test(the_guard_lasts_from_ctr_to_resume),
+		cmocka_unit_test(the_guard_lasts_while_resume_waits_for_quorum),
+		cmocka_unit_test(the_guard_ends_if_no_resume_ever_comes),
+		cmocka_unit_test(a_daemon_that_stops_leaves_the_guard_in_place),
+		cmocka_unit_test(a_reconnect_that_cannot_be_guarded_has_to_try_again),
+		cmocka_unit_test(nothing_is_in_sync_when_an_interrupted_kernel_goes_on),
+		cmocka_unit_test(the_resync_is_repeated_when_its_table_is_replaced),
+		cmocka_unit_test(a_suspend_does_not_end_the_doubt),
+		cmocka_unit_test(the_others_resync_a_mirror_that_was_removed_without_a_daemon),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
