@@ -90,7 +90,7 @@ class Array:
                   f"echo 1 >{group}/enable", *(f"mkdir {group}/np/{portal}" for portal in self.portals))
 
     def power_off(self) -> None:
-        """Pulls the plug. It has no write cache."""
+        """Pulls the plug. No write that has completed is lost."""
         self.kernel.power_off()
 
     def reset(self) -> None:

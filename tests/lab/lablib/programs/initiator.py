@@ -21,7 +21,9 @@ class Initiator:
 
     def load_udev_rules(self) -> None:
         """Those of this project. They apply to the events from now on, until the node is switched off."""
-        self.run(f"mkdir -p /run/udev/rules.d && cp {PROJECT_RULES}/*.rules /run/udev/rules.d && udevadm control --reload")
+        self.run(f"mkdir -p /run/udev/rules.d && cd {PROJECT_RULES} && for rules in *.rules.in; do "
+                 f"sed 's|@sbindir@|{PROJECT_RULES}|' $rules >/run/udev/rules.d/${{rules%.in}} || exit; done && "
+                 "udevadm control --reload")
 
     def log_in(self, *arrays: Array) -> None:
         """Returns when their LUNs can be used, on all paths."""
