@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "daemons/clogctl/commands/command.h"
-#include "daemons/clogctl/print/text.h"
+#include "daemons/clogctl/commands/node_name.h"
 
 static const struct option no_options[] = {{NULL, 0, NULL, 0}};
 
@@ -11,16 +11,16 @@ static int run(const struct command *command, int argc, char **argv)
 {
 	char line[CTL_LINE_SIZE];
 	uint32_t node;
+	int failed;
 
 	if (command_option(command, argc, argv, no_options) != -1)
 		return CTL_USAGE;
 	if (argc - optind != 1)
 		return command_fail(command, optind == argc ? "which node? See 'clogctl status'"
 							    : "one node at a time");
-	if (!text_parse_id(argv[optind], &node))
-		return command_fail(command,
-				    "'%s' is not a node ID; corosync-quorumtool lists them",
-				    argv[optind]);
+	failed = node_name_find(command, argv[optind], &node);
+	if (failed)
+		return failed;
 	(void)snprintf(line, sizeof(line), "fenced %" PRIu32, node);
 	return command_run_plain(line);
 }
@@ -32,7 +32,7 @@ const struct command fenced_command = {
 	.help = "With 'fencing = on', regions that a dead node may have been writing are resynced\n"
 		"only after the node is confirmed as fenced. The Pacemaker agents do that. If you\n"
 		"do not use them, or fencing failed, power the node off, check that it is off,\n"
-		"and run this command. NODE is the node's ID in Corosync.\n"
+		"and run this command. NODE is the node's ID or name in Corosync.\n"
 		"\n"
 		"Never confirm a node that still runs: its writes would make the legs differ,\n"
 		"unnoticed.\n"

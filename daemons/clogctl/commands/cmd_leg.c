@@ -2,32 +2,29 @@
 #include <string.h>
 
 #include "daemons/clogctl/commands/leg_change.h"
+#include "daemons/clogctl/commands/leg_name.h"
 #include "daemons/clogctl/commands/leg_order.h"
 #include "daemons/clogctl/commands/leg_replace.h"
 #include "daemons/clogctl/commands/replace_disk.h"
-#include "daemons/clogctl/print/text.h"
 
 static const struct option no_options[] = {{NULL, 0, NULL, 0}};
 
 static int replace(const struct command *command, char **words)
 {
 	uint32_t number;
+	int failed = leg_name_find(command, words[0], words[2], &number);
 
-	if (strcmp(words[2], "log") == 0)
-		return leg_replace_run(command, words[0], REPLACE_LOG_PLACE, words[3]);
-	if (!text_parse_id(words[2], &number))
-		return command_fail(
-			command,
-			"'%s' is neither 'log' nor the number of a leg: the first in the "
-			"table is 1",
-			words[2]);
-	return leg_replace_run(command, words[0], number - 1, words[3]);
+	if (failed)
+		return failed;
+	return leg_replace_run(command, words[0],
+			       number == LEG_NAME_LOG ? REPLACE_LOG_PLACE : number - 1, words[3]);
 }
 
 static int run(const struct command *command, int argc, char **argv)
 {
 	struct leg_order order = {.command = command, .done = stdout};
 	bool is_replaced;
+	int failed;
 
 	if (command_option(command, argc, argv, no_options) != -1)
 		return CTL_USAGE;
@@ -38,27 +35,30 @@ static int run(const struct command *command, int argc, char **argv)
 		return leg_change_run(command, argv[1], argv[2]);
 	is_replaced = argc > 1 && strcmp(argv[1], "replace") == 0;
 	if (is_replaced && argc != 4)
-		return command_fail(command, "expected a log, 'replace', the number of a leg or "
+		return command_fail(command, "expected a log, 'replace', a leg or "
 					     "'log', and the device that takes its place");
 	if (is_replaced)
 		return replace(command, argv);
 	if (argc != 3)
-		return command_fail(command, "expected LOG fail NUMBER, LOG return NUMBER, or "
-					     "LOG replace NUMBER|log DEVICE");
+		return command_fail(command, "expected LOG fail LEG, LOG return LEG, or "
+					     "LOG replace LEG|log DEVICE");
 	order.out = strcmp(argv[1], "fail") == 0;
 	if (!order.out && strcmp(argv[1], "return") != 0)
 		return command_fail(command, "'%s' is neither 'fail' nor 'return' nor 'replace'",
 				    argv[1]);
-	if (!text_parse_id(argv[2], &order.number))
+	failed = leg_name_find(command, argv[0], argv[2], &order.number);
+	if (failed)
+		return failed;
+	if (order.number == LEG_NAME_LOG)
 		return command_fail(command,
-				    "'%s' is not the number of a leg: the first in the table is 1",
+				    "'%s' is the log device, not a leg: it can only be replaced",
 				    argv[2]);
 	return leg_order_run(&order, argv[0]);
 }
 
 const struct command leg_command = {
 	.name = "leg",
-	.arguments = "LOG fail|return NUMBER | LOG replace NUMBER|log DEVICE",
+	.arguments = "LOG fail|return LEG | LOG replace LEG|log DEVICE",
 	.summary = "take a leg of a mirror out of use, use it again, or replace it",
 	.help = "Takes a leg out of use on all nodes, for example to check, move or back up its\n"
 		"disk, and puts it back into use, or puts another disk in its place. All nodes\n"
@@ -70,7 +70,8 @@ const struct command leg_command = {
 		"          meanwhile is copied to it\n"
 		"  replace use DEVICE instead, which must be empty, and copy everything to it\n"
 		"\n"
-		"NUMBER is the leg's position in the mirror's table, starting with 1.\n"
+		"LEG is the leg's position in the mirror's table, starting with 1, or its device\n"
+		"on this node.\n"
 		"\n"
 		"'fail' and 'return' require the setting 'replace-legs = on' on all nodes. They\n"
 		"wait up to 30 seconds until all nodes have changed over. Do not remove a disk\n"
@@ -83,8 +84,8 @@ const struct command leg_command = {
 		"nodes change together, or none does. It says what the mirror's table must be\n"
 		"when the node starts again: change that at once.\n"
 		"\n"
-		"With 'log' instead of a number, DEVICE becomes the log device. Afterwards, a\n"
-		"complete leg is copied to the others.\n"
+		"With 'log' or the present log device as LEG, DEVICE becomes the log device.\n"
+		"Afterwards, a complete leg is copied to the others.\n"
 		"\n"
 		"Exit status: 0 done; data may still be copied; 1 refused, with the reason, or\n"
 		"not done yet, with what is waited for; 2 no daemon, no such log, or wrong usage.\n"
