@@ -6,23 +6,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/level_text.h"
 #include "common/printable.h"
 #include "daemons/clogd/process/clock.h"
 
 #define BLACKBOX_BYTES (256 * 1024)
 #define LIMIT_MS       10000
-
-static const struct {
-	const char *word;
-	int priority;
-} priorities[] = {
-	{"error", LOG_ERR}, {"warning", LOG_WARNING}, {"notice", LOG_NOTICE},
-	{"info", LOG_INFO}, {"debug", LOG_DEBUG},
-};
 
 static int current_priority;
 
@@ -37,28 +29,9 @@ void log_format(char text[QB_LOG_MAX_LEN], const char *format, ...)
 	printable_copy(text, QB_LOG_MAX_LEN, raw);
 }
 
-int log_priority(const char *word)
-{
-	for (size_t i = 0; i < sizeof(priorities) / sizeof(priorities[0]); i++)
-		if (strcasecmp(priorities[i].word, word) == 0)
-			return priorities[i].priority;
-	return -1;
-}
-
-const char *log_word(int priority)
-{
-	for (size_t i = 0; i < sizeof(priorities) / sizeof(priorities[0]); i++)
-		if (priorities[i].priority == priority)
-			return priorities[i].word;
-	return "";
-}
-
 const char *log_level(void)
 {
-	for (size_t i = 0; i < sizeof(priorities) / sizeof(priorities[0]); i++)
-		if (priorities[i].priority == current_priority)
-			return priorities[i].word;
-	return "?";
+	return level_word(current_priority);
 }
 
 static void add_filter(int32_t target, enum qb_log_filter_type type, const char *files,

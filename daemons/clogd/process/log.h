@@ -49,11 +49,6 @@ int log_dump(const char *path);
 void log_set_priority(int priority);
 const char *log_level(void); /* the word for it */
 
-/* "error", "warning", "notice", "info", "debug" to syslog's numbers; -1 for other words. */
-int log_priority(const char *word);
-/* The other way round. */
-const char *log_word(int priority);
-
 /* For lines that an outsider can cause at will: one in ten seconds. All zero to begin with. */
 struct log_limit {
 	uint64_t next_ms;

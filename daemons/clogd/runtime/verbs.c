@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/level_text.h"
 #include "common/memory.h"
 #include "common/printable.h"
 #include "common/rate_text.h"
@@ -157,17 +158,15 @@ static void run_dump(struct runtime *runtime, uint64_t call, const char *words)
 
 static void run_log_level(struct runtime *runtime, uint64_t call, const char *words)
 {
-	int priority = log_priority(words);
+	int priority = level_parse(words);
 
 	if (*words && priority < 0) {
-		answer(runtime, call, CTL_USAGE,
-		       "log-level: '%s' is not one of error, warning, notice, info, debug\n",
-		       words);
+		answer(runtime, call, CTL_USAGE, "log-level: '%s' is not " LEVEL_WORDS "\n", words);
 		return;
 	}
 	if (*words) {
 		log_set_priority(priority);
-		log_notice("the log level is now '%s'", words);
+		log_notice("the log level is now '%s'", log_level());
 	}
 	answer(runtime, call, CTL_FINE, "%s\n", log_level());
 }
