@@ -94,6 +94,7 @@ int replace_mirror_find(const char *uuid, uint32_t configured_id, struct replace
 	assert_string_equal(uuid, "uuid-m");
 	assert_int_equal(configured_id, 5);
 	mirror->table.length_sectors = 131072;
+	mirror->sector_bytes = 512;
 	return mirror_line_parse(lab->has_no_log ? IN_MEMORY : TABLE, &mirror->configured);
 }
 
@@ -161,12 +162,13 @@ void replace_note_remove(const char *directory, const struct replace_mirror *mir
 }
 
 int replace_disk_open(const char *path, const struct mirror_line *configured, size_t place,
-		      uint64_t length_sectors, uint64_t region_bytes, struct replace_disk *disk,
-		      char *reason, size_t size)
+		      uint64_t length_sectors, uint64_t region_bytes, uint32_t sector_bytes,
+		      struct replace_disk *disk, char *reason, size_t size)
 {
 	assert_true(place < configured->leg_count || place == REPLACE_LOG_PLACE);
 	assert_int_equal(length_sectors, 131072);
 	assert_int_equal(region_bytes, 524288);
+	assert_int_equal(sector_bytes, 512);
 	*disk = (struct replace_disk){path, "8:16", dup(fileno(lab->disk))};
 	(void)snprintf(reason, size, "%s is in use", path);
 	return strcmp(path, "/dev/used") == 0 ? -EBUSY : 0;

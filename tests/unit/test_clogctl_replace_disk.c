@@ -11,6 +11,7 @@
 #include "common/disklog.h"
 #include "daemons/clogctl/commands/block_device.h"
 #include "daemons/clogctl/commands/replace_disk.h"
+#include "daemons/clogctl/commands/replace_offers.h"
 #include "tests/unit/clogctl_samples.h"
 
 #define TABLE                                                                                \
@@ -19,7 +20,8 @@
 #define SECTORS      131072 /* of the mirror */
 #define REGION_BYTES 524288
 
-static struct table_device disk; /* what is said of the next one */
+static struct table_device disk;    /* what is said of the next one */
+static uint32_t sector_bytes = 512; /* of the mirror */
 
 int block_device_look_up(const char *path, struct table_device *device)
 {
@@ -43,7 +45,8 @@ static int open_disk(size_t place, const char *path, char reason[512])
 
 	*reason = '\0';
 	assert_int_equal(mirror_line_parse(TABLE, &line), 0);
-	error = replace_disk_open(path, &line, place, SECTORS, REGION_BYTES, &opened, reason, 512);
+	error = replace_disk_open(path, &line, place, SECTORS, REGION_BYTES, sector_bytes, &opened,
+				  reason, 512);
 	if (!error)
 		close(opened.descriptor);
 	return error;
@@ -100,6 +103,44 @@ static void a_disk_with_data_is_refused(void **state)
 	(void)unlink(path);
 }
 
+static void data_without_a_signature_is_refused(void **state)
+{
+	char path[32];
+	char reason[512];
+	int descriptor = make_file(path);
+	struct replace_offers other = {.descriptor = descriptor, .own = {.node = 3}};
+
+	(void)state;
+	/* Another node has the command running already. */
+	assert_int_equal(replace_offers_meet(&other, 2), 0);
+	assert_int_equal(open_disk(1, path, reason), 0);
+	assert_int_equal(pwrite(descriptor, "x", 1, 20000), 1);
+	assert_int_equal(open_disk(1, path, reason), -EEXIST);
+	assert_says(reason, "data without a signature. If nobody needs that: 'blkdiscard -zf");
+	close(descriptor);
+	(void)unlink(path);
+}
+
+static void a_leg_with_larger_sectors_is_refused(void **state)
+{
+	char path[32];
+	char reason[512];
+	int descriptor = make_file(path);
+
+	(void)state;
+	disk.block_bytes = 4096;
+	assert_int_equal(open_disk(1, path, reason), -EINVAL);
+	assert_says(reason, "has sectors of 4096 bytes, and the mirror of 512");
+	assert_int_equal(open_disk(REPLACE_LOG_PLACE, path, reason), 0);
+	sector_bytes = 4096;
+	assert_int_equal(open_disk(1, path, reason), 0);
+	disk.block_bytes = 512;
+	assert_int_equal(open_disk(1, path, reason), 0);
+	sector_bytes = 512;
+	close(descriptor);
+	(void)unlink(path);
+}
+
 static void it_must_be_large_enough(void **state)
 {
 	char path[32];
@@ -146,6 +187,8 @@ int main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_disk_with_data_is_refused),
+		cmocka_unit_test(data_without_a_signature_is_refused),
+		cmocka_unit_test(a_leg_with_larger_sectors_is_refused),
 		cmocka_unit_test(it_must_be_large_enough),
 		cmocka_unit_test(the_mirrors_own_disks_are_refused),
 	};

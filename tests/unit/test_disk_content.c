@@ -39,40 +39,86 @@ static void fill(const struct disk_area *disk, uint64_t first, uint64_t end, uns
 	}
 }
 
-static void only_what_libblkid_does_not_know_is_empty(void **state)
+/* The superblock of ext2: a size in blocks, the magic number, and a UUID. */
+static void format(const struct disk_area *disk, const char uuid[16])
+{
+	write_at(disk, 1024 + 4, "\x00\x08", 2);
+	write_at(disk, 1024 + 56, "\x53\xef", 2);
+	write_at(disk, 1024 + 104, uuid, 16);
+}
+
+static void a_signature_or_a_log_is_not_empty(void **state)
+{
+	FILE *file;
+	struct disk_area disk = make_disk(&file);
+	struct disk_signature signature;
+	uint8_t log[512] = {0};
+
+	(void)state;
+	assert_true(disk_content_is_empty(&disk));
+	format(&disk, "0123456789abcdef");
+	assert_false(disk_content_is_empty(&disk));
+	assert_int_equal(disk_content_signature(&disk, &signature), 0);
+	assert_string_equal(signature.type, "ext2");
+	/* As wipefs does it. */
+	write_at(&disk, 1024 + 56, "\0\0", 2);
+	assert_true(disk_content_is_empty(&disk));
+	disklog_header_encode(
+		&(struct disklog_header){.magic = DISKLOG_MAGIC, .version = DISKLOG_VERSION}, log);
+	write_at(&disk, 0, log, sizeof(log));
+	assert_false(disk_content_is_empty(&disk));
+	(void)fclose(file);
+}
+
+static void data_without_a_signature_is_not_empty(void **state)
+{
+	/* Near the start, in the middle, and the last block. */
+	static const uint64_t blocks[][2] = {{1, 2}, {255, 256}, {1000, 1032}, {2047, 2048}};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(blocks); i++) {
+		FILE *file;
+		struct disk_area disk = make_disk(&file);
+		uint64_t digest = disk_content_digest(&disk);
+
+		fill(&disk, blocks[i][0], blocks[i][1], 1);
+		assert_false(disk_content_is_empty(&disk));
+		assert_int_not_equal(disk_content_digest(&disk), digest);
+		disk.length_sectors = 0;
+		assert_false(disk_content_is_empty(&disk));
+		(void)fclose(file);
+	}
+}
+
+static void what_cannot_be_read_is_not_empty(void **state)
 {
 	FILE *file;
 	struct disk_area disk = make_disk(&file);
 
 	(void)state;
-	assert_true(disk_content_is_empty(&disk));
-	fill(&disk, 100, 200, 1);
-	assert_true(disk_content_is_empty(&disk));
-	/* ext2's magic number, and a size in blocks */
-	write_at(&disk, 1024 + 4, "\x00\x08", 2);
-	write_at(&disk, 1024 + 56, "\x53\xef", 2);
+	disk.length_sectors += 8;
 	assert_false(disk_content_is_empty(&disk));
+	assert_int_equal(disk_content_digest(&disk), 0);
 	(void)fclose(file);
 }
 
-static void a_former_leg_is_known_by_its_data(void **state)
+static void a_former_leg_is_known_by_its_uuid(void **state)
 {
 	FILE *files[2];
 	struct disk_area leg = make_disk(&files[0]);
 	struct disk_area other = make_disk(&files[1]);
 
 	(void)state;
-	/* Nothing says whose it is. */
-	assert_false(disk_content_is_alike(&other, &leg));
-	fill(&leg, 0, 1500, 1);
-	assert_false(disk_content_is_alike(&other, &leg));
-	fill(&other, 0, 1500, 1);
-	assert_true(disk_content_is_alike(&other, &leg));
-	/* The mirror was written meanwhile. */
-	fill(&leg, 500, 1000, 2);
-	assert_true(disk_content_is_alike(&other, &leg));
-	fill(&other, 0, 1500, 3);
-	assert_false(disk_content_is_alike(&other, &leg));
+	fill(&leg, 1, 1500, 1);
+	fill(&other, 1, 1500, 1);
+	assert_false(disk_content_same_identity(&other, &leg));
+	/* Two runs of mkfs differ in little else. */
+	format(&leg, "0123456789abcdef");
+	format(&other, "0123456789abcdeF");
+	assert_false(disk_content_same_identity(&other, &leg));
+	format(&other, "0123456789abcdef");
+	fill(&leg, 1, 1500, 2);
+	assert_true(disk_content_same_identity(&other, &leg));
 	for (size_t i = 0; i < 2; i++)
 		(void)fclose(files[i]);
 }
@@ -122,8 +168,10 @@ static void an_older_log_is_known_by_its_number(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(only_what_libblkid_does_not_know_is_empty),
-		cmocka_unit_test(a_former_leg_is_known_by_its_data),
+		cmocka_unit_test(a_signature_or_a_log_is_not_empty),
+		cmocka_unit_test(data_without_a_signature_is_not_empty),
+		cmocka_unit_test(what_cannot_be_read_is_not_empty),
+		cmocka_unit_test(a_former_leg_is_known_by_its_uuid),
 		cmocka_unit_test(a_log_says_whose_it_is),
 		cmocka_unit_test(an_older_log_is_known_by_its_number),
 	};

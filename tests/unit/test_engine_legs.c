@@ -43,8 +43,9 @@ static struct {
 	struct job *first, **last;
 	struct machine {
 		uint16_t failing, errors;
-		uint16_t replaced; /* other disks are there now */
-		uint8_t spares;    /* in the administrator's table */
+		uint16_t replaced;           /* other disks are there now */
+		enum disk_obstacle obstacle; /* on the second leg */
+		uint8_t spares;              /* in the administrator's table */
 		uint64_t luid, loaded_luid;
 		uint32_t table_id, loaded_id;
 		struct legs_layout layout, loaded;
@@ -232,7 +233,8 @@ static void run_job(const struct job *job)
 				   .failing = machine->failing & (uint16_t)~job->held,
 				   .errors = machine->errors,
 				   .is_changing = machine->suspended,
-				   .replaced = machine->replaced};
+				   .replaced = machine->replaced,
+				   .obstacles[1] = machine->obstacle};
 	uint32_t ready_id = 0;
 
 	if (!engine || (job->call == USE && lab.forgets_uses) ||
@@ -584,8 +586,9 @@ static void a_disk_with_other_data_is_not_used(void **state)
 	(void)state;
 	start(types[0]);
 	fail_leg(1, 1);
-	for (uint32_t node = 1; node <= NODES; node++)
-		lab.machines[node].replaced = 1U << 1;
+	lab.machines[1].replaced = 1U << 1;
+	lab.machines[1].obstacle = OBSTACLE_DATA;
+	mend_legs();
 	wait_ms(60000);
 	assert_all_have(1, 0, false);
 	assert_non_null(

@@ -79,6 +79,34 @@ static void a_disk_that_comes_again_is_known_by_its_own_name(void **state)
 	assert_same(&before, &after, false);
 }
 
+/* A rescan finds another LUN behind the same number. */
+static void another_wwid_wins_over_the_same_sequence_number(void **state)
+{
+	struct leg_disk before, after;
+
+	(void)state;
+	write_file("8:16/diskseq", "7\n");
+	write_file("8:16/device/wwid", "naa.1\n");
+	before = identify("8:16");
+	write_file("8:16/device/wwid", "naa.2\n");
+	after = identify("8:16");
+	assert_same(&before, &after, false);
+}
+
+static void a_mirror_has_the_largest_sectors_of_its_legs(void **state)
+{
+	struct mirror_line mirror = {.legs = {{.device = "8:0"}, {.device = "sdb/sdb1"}},
+				     .leg_count = 1};
+
+	(void)state;
+	write_file("8:0/queue/logical_block_size", "512\n");
+	write_file("sdb/queue/logical_block_size", "4096\n");
+	write_file("sdb/sdb1/partition", "1\n");
+	assert_int_equal(leg_disk_mirror_sector_bytes(sysfs, &mirror), 512);
+	mirror.leg_count = 2;
+	assert_int_equal(leg_disk_mirror_sector_bytes(sysfs, &mirror), 4096);
+}
+
 static void one_without_a_name_is_another_when_it_comes_again(void **state)
 {
 	struct leg_disk before, after;
@@ -124,7 +152,8 @@ static void a_partition_has_the_name_of_its_disk_and_a_number(void **state)
 static void it_is_read_as_it_was_written(void **state)
 {
 	char line[LEG_DISK_LINE_SIZE];
-	struct leg_disk disk = {.device = "8:16", .sequence = 7, .replaced = true};
+	struct leg_disk disk = {
+		.device = "8:16", .sequence = 7, .replaced = true, .digest = 0xabc1};
 	struct leg_disk read;
 
 	(void)state;
@@ -136,7 +165,11 @@ static void it_is_read_as_it_was_written(void **state)
 		assert_string_equal(read.id, disk.id);
 		assert_int_equal(read.sequence, 7);
 		assert_true(read.replaced);
+		assert_int_equal(read.digest, 0xabc1);
 	}
+	/* As version 0.2.0 wrote it. */
+	assert_true(leg_disk_read("8:16 7 0 naa.1\n", &read));
+	assert_int_equal(read.digest, 0);
 	assert_false(leg_disk_read("", &read));
 	assert_false(leg_disk_read("8:16 x", &read));
 }
@@ -145,6 +178,10 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(a_disk_that_comes_again_is_known_by_its_own_name,
+						make_sysfs, remove_sysfs),
+		cmocka_unit_test_setup_teardown(another_wwid_wins_over_the_same_sequence_number,
+						make_sysfs, remove_sysfs),
+		cmocka_unit_test_setup_teardown(a_mirror_has_the_largest_sectors_of_its_legs,
 						make_sysfs, remove_sysfs),
 		cmocka_unit_test_setup_teardown(one_without_a_name_is_another_when_it_comes_again,
 						make_sysfs, remove_sysfs),

@@ -177,12 +177,12 @@ static void take(struct legs_record *record, const struct legs_entry *entry)
 	record->entry = *entry;
 }
 
-static uint16_t places_of_spares(const struct legs_entry *entry)
+uint16_t legs_places_of_spares(const struct legs_entry *entry)
 {
 	return (uint16_t)((1U << entry->configured) - (1U << legs_wanted(entry)));
 }
 
-static uint16_t places_in_use(const struct legs_layout *layout)
+uint16_t legs_places_in_use(const struct legs_layout *layout)
 {
 	uint16_t places = 0;
 
@@ -193,11 +193,11 @@ static uint16_t places_in_use(const struct legs_layout *layout)
 
 static uint16_t places_not_in_use(const struct legs_entry *entry)
 {
-	return (uint16_t)(((1U << entry->configured) - 1) & ~places_in_use(&entry->layout));
+	return (uint16_t)(((1U << entry->configured) - 1) & ~legs_places_in_use(&entry->layout));
 }
 
 /* While nobody counts what is written, all that is not in use lacks everything, whatever the record was told. */
-static uint16_t stale_places(const struct legs_record *record)
+uint16_t legs_stale_places(const struct legs_record *record)
 {
 	return legs_counts_missed(record) ? record->entry.stale : places_not_in_use(&record->entry);
 }
@@ -206,7 +206,7 @@ void legs_book_name_spares(struct legs_record *record, uint8_t spares)
 {
 	record->entry.configured = legs_wanted(&record->entry) + spares;
 	record->entry.spares = spares;
-	record->entry.stale = places_of_spares(&record->entry);
+	record->entry.stale = legs_places_of_spares(&record->entry);
 	record->entry.held &= (uint16_t)((1U << record->entry.configured) - 1);
 }
 
@@ -224,7 +224,7 @@ static void follow_stale(struct legs_record *record, uint16_t before)
 	record->entry.stale = before & places_not_in_use(&record->entry);
 	if (record->entry.stale != before)
 		record->missed_from = 0;
-	record->entry.stale = stale_places(record);
+	record->entry.stale = legs_stale_places(record);
 }
 
 void legs_book_said(struct legs_record *record)
@@ -247,7 +247,7 @@ bool legs_brings_back(const struct legs_record *record, const struct legs_layout
  */
 static uint16_t still_called(const struct legs_entry *present, const struct legs_entry *change)
 {
-	return present->called & (uint16_t)(~places_in_use(&present->layout) | change->held);
+	return present->called & (uint16_t)(~legs_places_in_use(&present->layout) | change->held);
 }
 
 bool legs_book_change(struct legs_book *book, const char *uuid, const struct legs_entry *entry,
@@ -262,7 +262,7 @@ bool legs_book_change(struct legs_book *book, const char *uuid, const struct leg
 	uint16_t held = record ? record->entry.held : entry->held;
 	uint16_t called = record ? still_called(&record->entry, entry) : entry->called;
 	/* Before the first change, spares have no data. */
-	uint16_t stale = record ? stale_places(record) : places_of_spares(entry);
+	uint16_t stale = record ? legs_stale_places(record) : legs_places_of_spares(entry);
 	bool log_is_old = record && legs_log_lacks_marks(&record->entry);
 
 	if (record && record->entry.layout.devices_id != entry->previous_id)
@@ -274,7 +274,7 @@ bool legs_book_change(struct legs_book *book, const char *uuid, const struct leg
 	record->entry.returning = returning;
 	record->entry.region_count = region_count;
 	record->entry.held = held;
-	record->entry.called = called & (uint16_t)~places_in_use(&entry->layout);
+	record->entry.called = called & (uint16_t)~legs_places_in_use(&entry->layout);
 	if (was_complete && legs_any_missing(record) && !returning) {
 		regionset_clear(record->missed);
 		record->missed_from = region_count;
@@ -317,7 +317,7 @@ bool legs_book_recall(struct legs_book *book, const char *uuid, const struct leg
 
 void legs_book_take_back(struct legs_record *record, const struct legs_entry *entry)
 {
-	uint16_t stale = stale_places(record);
+	uint16_t stale = legs_stale_places(record);
 
 	take(record, entry);
 	record->entry.returning = true;

@@ -81,8 +81,10 @@ void legs_book_forget(struct legs_book *book, const char *uuid);
 #define LEGS_LOG_PLACE   15         /* the log device fails there */
 #define LEGS_CANNOT_KEEP (1U << 14) /* which legs are in use cannot be saved there */
 /* That node has to load a table, and cannot while the log device is in it. Older daemons ignore this. */
-#define LEGS_LOG_BLOCKS   (1U << 13)
-#define LEGS_PLACES(mask) ((mask) & ((1U << LEGS_MAX) - 1))
+#define LEGS_LOG_BLOCKS (1U << 13)
+/* The spares that the mirror has taken are visibly not empty there (legs_spares.c). Older daemons ignore this too. */
+#define LEGS_SPARES_SHOW_DATA (1U << 12)
+#define LEGS_PLACES(mask)     ((mask) & ((1U << LEGS_MAX) - 1))
 
 /*
  * Some leg lacks data, or there is only one: reads go past the mirror to the
@@ -93,6 +95,10 @@ bool legs_is_split(const struct legs_layout *layout);
 /* The layout is that of the administrator's table. */
 bool legs_is_as_configured(const struct legs_entry *entry);
 bool legs_uses(const struct legs_layout *layout, uint8_t place);
+/* A bit for each place: those in use, those that the table names as spares, and those that would get everything copied. */
+uint16_t legs_places_in_use(const struct legs_layout *layout);
+uint16_t legs_places_of_spares(const struct legs_entry *entry);
+uint16_t legs_stale_places(const struct legs_record *record);
 /* That leg is in use, and has all data. */
 bool legs_is_complete(const struct legs_layout *layout, uint8_t place);
 bool legs_any_missing(const struct legs_record *record);

@@ -33,6 +33,7 @@ void legs_follow(struct engine *engine)
 	if (!legs || engine->now_ms < legs->due_ms)
 		return;
 	legs->due_ms = LEGS_NEVER;
+	legs_spares_follow(engine);
 	for (size_t i = 0; i < legs->watches.count; i++) {
 		struct legs_watch *watch = legs_watch_at(engine, i);
 

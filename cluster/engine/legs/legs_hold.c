@@ -53,6 +53,8 @@ void legs_hear_held(struct engine *engine, struct legs_watch *watch, uint8_t pla
 	record->entry.held = held ? record->entry.held | leg : record->entry.held & (uint16_t)~leg;
 	record->entry.called =
 		held ? record->entry.called & (uint16_t)~leg : record->entry.called | leg;
+	if (!held && legs_lost(&record->entry))
+		watch->shared.vouched_for |= leg;
 	legs_keep(engine, record);
 	watch->uncounted = true;
 	watch->decide_ms = engine->now_ms;

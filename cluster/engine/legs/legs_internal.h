@@ -31,6 +31,23 @@ struct legs_heard {
 	struct legs_view view;
 	uint8_t configured; /* in the table there */
 	uint64_t heard_ms;
+	uint8_t early_views; /* so many more may be from before another mirror wrote to its spare */
+};
+
+/* A disk of a mirror, beyond whether it answers; owned by legs_obstacles.c. */
+struct legs_disk {
+	enum disk_obstacle obstacle; /* at the last look, if it matters */
+	uint64_t returned_ms;   /* when it was put into use; 0: long ago, or it has failed since */
+	uint8_t failed_returns; /* in a row: it could be read, and writes failed at once */
+	uint64_t retry_ms;      /* after these it counts as failing until then */
+};
+
+/* Owned by legs_spares.c. Bits are places. */
+struct legs_spares {
+	uint16_t
+		show_data; /* this mirror has taken them, and a node has seen that they are not empty */
+	uint16_t vouched_for; /* an administrator has said that no other mirror has them */
+	bool is_taking; /* this node has ordered that one is used, and that has not come back */
 };
 
 /* Nodes whose daemon ended while their mirror was suspended; owned by legs_unattended.c. */
@@ -52,8 +69,7 @@ struct legs_watch {
 	bool asked;         /* others wait for what this node sees */
 	uint16_t untouched; /* legs that the last look left out */
 	uint16_t failing;   /* at the last look, or with errors that have not passed */
-	uint16_t
-		strangers; /* disks in the places of legs that are not meant for the mirror: said once */
+	struct legs_disk disks[LEGS_SIGHT_PLACES];
 
 	/*
 	 * Numbers of layouts that clogd has changed to, also where no table has used them. Somebody else's resume may put into
@@ -87,6 +103,7 @@ struct legs_watch {
 	bool uncounted;    /* an administrator's word changed the record, and not its epoch yet */
 	bool log_in_doubt; /* legs_doubt_logs(), until a node attaches */
 	struct legs_unattended unattended;
+	struct legs_spares shared;
 
 	/* --- this node's table --- */
 	bool renew; /* load it anew as it is */
@@ -170,6 +187,35 @@ void legs_hear_view(struct engine *engine, struct legs_watch *watch, uint32_t no
 		    const struct legs_news *news);
 /* Has the helper look, when it is time. */
 void legs_follow_looks(struct engine *engine, struct legs_watch *watch);
+
+/* --- legs_obstacles.c: disks that answer, and are not to be used all the same; bits are places --- */
+/* Returns those that count as failing on this node. */
+uint16_t legs_find_obstacles(struct engine *engine, struct legs_watch *watch,
+			     const struct legs_sight *sight);
+/* These were put into use just now. */
+void legs_disks_returned(const struct engine *engine, struct legs_watch *watch, uint16_t places);
+/* Writes to these have failed, although they can be read. */
+void legs_disks_refuse_writes(struct engine *engine, struct legs_watch *watch, uint16_t places);
+/* As engine_leg_status.obstacle. */
+void legs_describe_obstacle(const struct engine *engine, const struct legs_watch *watch,
+			    uint8_t place, char *text, size_t size);
+
+/* --- legs_spares.c: mirrors that may share a spare --- */
+/* LEGS_SPARES_SHOW_DATA or 0, for this node's view. */
+uint16_t legs_spares_seen(struct engine *engine, struct legs_watch *watch,
+			  const struct legs_sight *sight);
+void legs_spares_hear_view(struct engine *engine, struct legs_watch *watch,
+			   struct legs_heard *heard, const struct legs_news *news);
+/* The mirror has other legs. */
+void legs_spares_changed(struct engine *engine, struct legs_watch *watch);
+/* To be called before anything is decided. */
+void legs_spares_follow(struct engine *engine);
+/* The places that the mirror must not take on the word of this view. */
+uint16_t legs_spares_in_doubt(const struct engine *engine, const struct legs_watch *watch,
+			      const struct legs_heard *heard);
+/* The uuid of another mirror that may have taken the disk in that place, which this one needs; or NULL. */
+const char *legs_spares_rival(const struct engine *engine, const struct legs_watch *watch,
+			      uint8_t place);
 
 /* --- legs_went.c --- */
 /* Tells the status of the legs that were in use `before`, and are not any more. `seen`: when that was decided, this daemon was there. */

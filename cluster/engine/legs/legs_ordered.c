@@ -69,17 +69,40 @@ static bool refuse_ignorance(struct engine *engine, const char *uuid,
 	return true;
 }
 
+/* All nodes could read the log device when they last looked. */
+static bool is_log_readable(const struct engine *engine, const struct legs_watch *watch)
+{
+	uint32_t nodes[VIEW_NODES_MAX];
+
+	return legs_log_fails_on(engine, watch->uuid, nodes) == 0;
+}
+
+static void follow_disks(struct engine *engine, struct legs_watch *watch, uint16_t before,
+			 bool was_in_memory)
+{
+	bool is_in_memory = legs_log_is_in_memory(engine, watch->uuid);
+
+	legs_disks_returned(engine, watch, legs_in_use(engine, watch) & (uint16_t)~before);
+	if (was_in_memory && !is_in_memory)
+		legs_disks_returned(engine, watch, 1U << LEGS_LOG_PLACE);
+	if (!was_in_memory && is_in_memory && is_log_readable(engine, watch))
+		legs_disks_refuse_writes(engine, watch, 1U << LEGS_LOG_PLACE);
+	legs_spares_changed(engine, watch);
+}
+
 static void hear_change(struct engine *engine, struct legs_watch *watch,
 			const struct legs_entry *entry)
 {
 	const struct regionlog *state = replica_find(engine->replica, watch->uuid);
 	struct regionset *dirty = state ? dirty_regions(state) : regionset_new();
 	uint16_t before = legs_in_use(engine, watch);
+	bool was_in_memory = legs_log_is_in_memory(engine, watch->uuid);
 	bool refused = refuse_ignorance(engine, watch->uuid, entry);
 	bool taken = !refused && legs_book_change(&engine->legs->book, watch->uuid, entry, dirty,
 						  state ? state->region_count : 0);
 
 	regionset_free(dirty);
+	watch->shared.is_taking = false;
 	watch->sent_ms = 0;
 	watch->decide_ms = engine->now_ms;
 	legs_wake(engine);
@@ -89,6 +112,7 @@ static void hear_change(struct engine *engine, struct legs_watch *watch,
 	if (taken && state && state->devices_id)
 		legs_find_record(engine, watch->uuid)->entry.previous_id = state->devices_id;
 	legs_tell_went(engine, watch, before, true);
+	follow_disks(engine, watch, before, was_in_memory);
 	watch->uncounted = false;
 	watch->alarm_ms = LEGS_NEVER;
 	/* A server that came later has not heard how all see the leg that is to be taken back. */
@@ -289,6 +313,7 @@ static void take_known(struct engine *engine, struct legs_watch *watch, uint32_t
 	    !is_back)
 		return;
 	legs_tell_went(engine, watch, before, false);
+	legs_spares_changed(engine, watch);
 	legs_keep(engine, legs_find_record(engine, watch->uuid));
 	watch->renew = false;
 	legs_want_change(engine, watch);
@@ -571,6 +596,7 @@ void legs_lost_track(struct engine *engine)
 		watch->alarm_ms = LEGS_NEVER;
 		watch->found_at = 0;
 		watch->live_id = 0;
+		watch->shared = (struct legs_spares){0};
 	}
 }
 

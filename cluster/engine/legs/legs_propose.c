@@ -25,8 +25,8 @@ struct views {
  * A node that has not spoken yet (`heard` is NULL) is taken to reach what is in use, and nothing else. None reaches a spare
  * that its table lacks.
  */
-static void add_view(const struct legs_watch *watch, uint32_t node, const struct legs_heard *heard,
-		     uint16_t unused, struct views *views)
+static void add_view(const struct engine *engine, const struct legs_watch *watch, uint32_t node,
+		     const struct legs_heard *heard, uint16_t unused, struct views *views)
 {
 	struct legs_view view = {.node = node, .failing = unused};
 	uint8_t configured = heard ? heard->configured : 0;
@@ -35,6 +35,7 @@ static void add_view(const struct legs_watch *watch, uint32_t node, const struct
 		view = heard->view;
 		views->said |= view.failing;
 		view.failing |= LEGS_PLACES(unused) >> configured << configured;
+		view.failing |= legs_spares_in_doubt(engine, watch, heard);
 	}
 	if (!heard || (watch->alarm_ms != LEGS_NEVER && heard->heard_ms < watch->alarm_ms))
 		views->complete = false;
@@ -53,7 +54,7 @@ static void collect_views(const struct engine *engine, const struct legs_watch *
 		uint32_t node = state->nodes[i].node;
 
 		if (state->nodes[i].holds && membership_is_member(engine->membership, node))
-			add_view(watch, node, legs_find_heard(watch, node), unused, views);
+			add_view(engine, watch, node, legs_find_heard(watch, node), unused, views);
 	}
 }
 
@@ -128,6 +129,7 @@ static void order_change(struct engine *engine, struct legs_watch *watch, enum l
 	if (reason != LEGS_COMPLETE || change->previous_id != change->layout.devices_id)
 		report_decision(engine, watch, reason, change);
 	watch->sent_ms = engine->now_ms;
+	watch->shared.is_taking = watch->shared.is_taking || reason == LEGS_SPARE;
 	legs_send_news(engine, watch->uuid, &news);
 }
 

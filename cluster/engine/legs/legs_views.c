@@ -74,8 +74,10 @@ static uint16_t take_errors(struct engine *engine, struct legs_watch *watch,
 	if (!passed || watch->look_is_old || sight->is_changing ||
 	    gets_other_table(engine, watch->uuid, sight->table_id))
 		return sight->failing;
-	if (watch->renewed_ms && engine->now_ms < watch->renewed_ms + RENEW_MS)
+	if (watch->renewed_ms && engine->now_ms < watch->renewed_ms + RENEW_MS) {
+		legs_disks_refuse_writes(engine, watch, passed);
 		return sight->failing | blocks | passed;
+	}
 	node_report(engine, REPORT_WARNING,
 		    "%s: a leg had errors and works again: repeating its writes",
 		    node_log_name(watch->uuid));
@@ -90,24 +92,11 @@ static uint16_t take_errors(struct engine *engine, struct legs_watch *watch,
  * says what to copy: so it counts as failing until all know that it lacks everything.
  */
 static uint16_t take_replaced(struct engine *engine, struct legs_watch *watch,
-			      const struct legs_sight *sight)
+			      const struct legs_sight *sight, uint16_t failing)
 {
 	const struct legs_record *record = legs_find_record(engine, watch->uuid);
-	uint16_t replaced = sight->replaced & (uint16_t)~legs_in_use(engine, watch);
-	uint16_t others = replaced & sight->failing;
+	uint16_t replaced = sight->replaced & (uint16_t) ~(legs_in_use(engine, watch) | failing);
 
-	if (LEGS_PLACES(others & (uint16_t)~watch->strangers))
-		node_report(engine, REPORT_WARNING,
-			    "%s: another disk is in the place of a leg, and is in use or has other "
-			    "data: clogd uses it after 'wipefs --all'",
-			    node_log_name(watch->uuid));
-	if (others & (uint16_t)~watch->strangers & (1U << LEGS_LOG_PLACE))
-		node_report(engine, REPORT_WARNING,
-			    "%s: another disk is in the place of the log device, and is in use or "
-			    "has other data: clogd uses it when it has been erased",
-			    node_log_name(watch->uuid));
-	watch->strangers = others;
-	replaced &= (uint16_t)~sight->failing;
 	if (!record || !legs_any_missing(record) || record->missed_from == 0 || !replaced)
 		return 0;
 	legs_send_later(engine, watch->uuid, &record->entry);
@@ -151,12 +140,14 @@ void legs_seen(struct engine *engine, const char *uuid, int result, const struct
 		failing = watch->failing = take_errors(engine, watch, sight);
 		/* A leg that nobody touched has to be looked at before it is used again. */
 		failing |= watch->untouched;
-		failing |= take_replaced(engine, watch, sight);
+		failing |= legs_find_obstacles(engine, watch, sight);
+		failing |= take_replaced(engine, watch, sight, failing);
+		failing |= legs_spares_seen(engine, watch, sight);
 		/* Whoever has to decide wants to hear from each node once. */
 		if (legs_can_agree(engine) &&
 		    (watch->asked || !has_said(engine, watch, sight, failing)))
 			say_view(engine, watch, sight, failing);
-		if ((failing & ~LEGS_CANNOT_KEEP) ||
+		if ((failing & ~(LEGS_CANNOT_KEEP | LEGS_SPARES_SHOW_DATA)) ||
 		    (record && (legs_any_missing(record) || record->entry.layout.log_in_memory)))
 			legs_look_at(engine, watch, engine->now_ms + ENGINE_LOOK_AT_LEGS_MS);
 	}
@@ -208,13 +199,9 @@ static struct legs_heard *need_heard(struct legs_watch *watch, uint32_t node)
 uint16_t legs_in_use(const struct engine *engine, const struct legs_watch *watch)
 {
 	const struct legs_record *record = legs_find_record(engine, watch->uuid);
-	uint16_t all = 0;
 
-	if (!record)
-		return (uint16_t)((1U << (watch->configured - watch->spares)) - 1);
-	for (uint8_t i = 0; i < record->entry.layout.count; i++)
-		all |= (uint16_t)(1U << record->entry.layout.places[i]);
-	return all;
+	return record ? legs_places_in_use(&record->entry.layout)
+		      : (uint16_t)((1U << (watch->configured - watch->spares)) - 1);
 }
 
 /* Spares can be named, or left out, while all legs are in use: a table with the same number for its devices is enough. */
@@ -237,7 +224,7 @@ void legs_hear_view(struct engine *engine, struct legs_watch *watch, uint32_t no
 	struct legs_heard *heard = need_heard(watch, node);
 	bool alarms;
 
-	if (heard->heard_ms == 0 || (heard->view.failing & ~news->failing))
+	if (heard->heard_ms == 0 || (heard->view.failing & ~news->failing & ~LEGS_SPARES_SHOW_DATA))
 		heard->view.good_ms = engine->now_ms;
 	heard->view.failing = news->failing;
 	heard->heard_ms = engine->now_ms;
@@ -246,6 +233,7 @@ void legs_hear_view(struct engine *engine, struct legs_watch *watch, uint32_t no
 	watch->spares = news->spares;
 	watch->present_id = news->table_id;
 	follow_spares(engine, watch);
+	legs_spares_hear_view(engine, watch, heard, news);
 	alarms = news->failing & legs_in_use(engine, watch);
 	if (alarms && watch->alarm_ms == LEGS_NEVER) {
 		watch->alarm_ms = engine->now_ms;

@@ -51,6 +51,16 @@ enum report_level {
 	REPORT_DEBUG = 7,
 };
 
+/* Why a disk that works and is not in use must not be overwritten. */
+enum disk_obstacle {
+	OBSTACLE_NONE,
+	OBSTACLE_BUSY,    /* it is mounted, or part of another device */
+	OBSTACLE_DATA,    /* it is not empty, and its data is not known to be this mirror's */
+	OBSTACLE_SECTORS, /* its sectors are larger than the mirror's */
+	OBSTACLE_UNEXAMINED,
+};
+#define LEGS_SIGHT_PLACES 16 /* legs and spares, and in the last place the log device */
+
 /* How the legs of one mirror look from this node. Bits are places in the administrator's table, the first is 0. */
 struct legs_sight {
 	uint32_t
@@ -60,8 +70,11 @@ struct legs_sight {
 	uint16_t failing;   /* they do not answer, or answer with errors */
 	uint16_t errors;    /* the kernel had errors of them under its present table */
 	bool is_changing; /* by this daemon or an earlier one: it is suspended for other legs, or half done */
-	/* Not in use, and another disk than when they were: it lacks everything. One that is in `failing` too is somebody else's. */
+	/* Not in use, and another disk than when they were: it lacks everything. */
 	uint16_t replaced;
+	uint16_t
+		may_be_empty; /* spares on which no data was seen, whether they are in use or not */
+	enum disk_obstacle obstacles[LEGS_SIGHT_PLACES];
 };
 /* A leg of the administrator's table. */
 struct engine_leg_status {
@@ -71,6 +84,8 @@ struct engine_leg_status {
 	bool held; /* an administrator has taken it out of use */
 	/* Not in use: how long it has to work on all nodes until it is taken back; 0: it is as soon as it works. */
 	uint64_t patience_ms;
+	char obstacle
+		[256]; /* why this node does not use the disk although it answers, with advice; or "" */
 };
 /* What becomes of an administrator's order to take a leg out of use, or back. */
 enum engine_hold {

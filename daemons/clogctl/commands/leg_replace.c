@@ -182,7 +182,8 @@ static int check(struct replacement *replacement, const char *device)
 		return failed;
 	return replace_disk_open(device, &replacement->mirror.configured, replacement->plan.place,
 				 replacement->mirror.table.length_sectors,
-				 replacement->status.log->region_bytes, &replacement->disk, reason,
+				 replacement->status.log->region_bytes,
+				 replacement->mirror.sector_bytes, &replacement->disk, reason,
 				 sizeof(reason))
 		       ? refuse(replacement, reason)
 		       : 0;

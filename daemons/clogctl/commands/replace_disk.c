@@ -105,46 +105,56 @@ static int check_log_size(const struct table_device *device, uint64_t length_sec
 }
 
 static int check_leg_size(const struct table_device *device, uint64_t length_sectors,
-			  uint64_t region_bytes, const struct reason *reason)
+			  uint32_t sector_bytes, const struct reason *reason)
 {
 	if (device->bytes / SECTOR_BYTES < length_sectors)
 		return refuse(reason, -ENOSPC,
 			      "%s has %" PRIu64 " sectors, and the mirror %" PRIu64
 			      ": name a disk that is at least as large",
 			      device->path, device->bytes / SECTOR_BYTES, length_sectors);
-	if (region_bytes < device->block_bytes)
-		return refuse(reason, -EINVAL,
-			      "%s has blocks of %" PRIu32 " bytes, which are larger than the "
-			      "mirror's regions: name a disk with smaller ones",
-			      device->path, device->block_bytes);
+	if (device->block_bytes > sector_bytes)
+		return refuse(
+			reason, -EINVAL,
+			"%s has sectors of %" PRIu32 " bytes, and the mirror of %" PRIu32
+			", which its users may rely on: name a disk with sectors of that size",
+			device->path, device->block_bytes, sector_bytes);
 	return 0;
 }
 
 /* Nobody has a log device open as a mirror has its legs, and libblkid does not know it. */
-static bool has_others_log(const struct disk_area *area, const struct mirror_line *configured)
+static enum disk_log find_log(const struct disk_area *area, const struct mirror_line *configured)
 {
 	uint8_t block[SECTOR_BYTES];
 
-	return pread(area->descriptor, block, sizeof(block), 0) == sizeof(block) &&
-	       disk_content_log(block, configured->uuid, configured->devices_id) == DISK_LOG_OTHERS;
+	return pread(area->descriptor, block, sizeof(block), 0) == sizeof(block)
+		       ? disk_content_log(block, configured->uuid, configured->devices_id)
+		       : DISK_LOG_NONE;
 }
 
 static int check_content(const char *path, const struct disk_area *area,
 			 const struct mirror_line *configured, const struct reason *reason)
 {
+	struct disk_signature signature;
+	enum disk_log log;
+
 	/* Another node may have written to it since this one has read it. */
 	(void)ioctl(area->descriptor, BLKFLSBUF, 0);
-	if (!disk_content_is_empty(area))
-		return refuse(reason, -EEXIST,
-			      "%s is not empty: it has a file system, a partition table or the "
-			      "like. If nobody needs that: 'wipefs --all %s'",
-			      path, path);
-	if (has_others_log(area, configured))
+	if (disk_content_signature(area, &signature) < 0)
+		return refuse(reason, -EIO, "%s cannot be read", path);
+	log = find_log(area, configured);
+	if (log == DISK_LOG_OTHERS)
 		return refuse(reason, -EEXIST,
 			      "%s has the log of another mirror. If nobody needs that: "
-			      "'dd if=/dev/zero of=%s bs=4096 count=1'",
+			      "'" DISK_CONTENT_ERASE " %s'",
 			      path, path);
-	return 0;
+	if ((log == DISK_LOG_OWN && !signature.type[0]) ||
+	    disk_content_is_empty_except(area, replace_offers_is_offer))
+		return 0;
+	return refuse(reason, -EEXIST,
+		      "%s is not empty: it has %s%s. If nobody needs that: '" DISK_CONTENT_ERASE
+		      " %s'",
+		      path, signature.type[0] ? "the signature of " : "data without a signature",
+		      signature.type, path);
 }
 
 /* A file system that is mounted, a volume, another mirror; or one that is not, just now or on this node. */
@@ -165,8 +175,8 @@ static int check_use(const char *path, const struct mirror_line *configured,
 }
 
 int replace_disk_open(const char *path, const struct mirror_line *configured, size_t place,
-		      uint64_t length_sectors, uint64_t region_bytes, struct replace_disk *disk,
-		      char *reason_text, size_t size)
+		      uint64_t length_sectors, uint64_t region_bytes, uint32_t sector_bytes,
+		      struct replace_disk *disk, char *reason_text, size_t size)
 {
 	const struct reason reason = {reason_text, size};
 	struct table_device device;
@@ -176,9 +186,10 @@ int replace_disk_open(const char *path, const struct mirror_line *configured, si
 		return refuse(&reason, error, "%s: %s; name a disk that this node has", path,
 			      error == -ENOTBLK ? "not a block device" : strerror(-error));
 	error = check_mirror(&device, configured, place, &reason);
-	if (!error)
-		error = (place == REPLACE_LOG_PLACE ? check_log_size : check_leg_size)(
-			&device, length_sectors, region_bytes, &reason);
+	if (!error && place == REPLACE_LOG_PLACE)
+		error = check_log_size(&device, length_sectors, region_bytes, &reason);
+	else if (!error)
+		error = check_leg_size(&device, length_sectors, sector_bytes, &reason);
 	if (!error)
 		error = check_use(path, configured, &reason);
 	if (error)

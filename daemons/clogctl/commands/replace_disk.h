@@ -18,11 +18,12 @@ struct replace_disk {
 };
 
 /*
- * Opens it when it exists, is large enough, is used by nobody, not by this mirror either, and is empty. `place`: of the
+ * Opens it when it exists, is large enough, is used by nobody, not by this mirror either, and is empty. A leg's
+ * sectors must not be larger than the mirror's `sector_bytes`. `place`: of the
  * leg, the first being 0, or REPLACE_LOG_PLACE. 0, or a negative errno with a sentence: what is wrong and what is allowed.
  */
 int replace_disk_open(const char *path, const struct mirror_line *configured, size_t place,
-		      uint64_t length_sectors, uint64_t region_bytes, struct replace_disk *disk,
-		      char *reason, size_t size);
+		      uint64_t length_sectors, uint64_t region_bytes, uint32_t sector_bytes,
+		      struct replace_disk *disk, char *reason, size_t size);
 
 #endif

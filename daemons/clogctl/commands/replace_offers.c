@@ -45,6 +45,11 @@ static struct replace_offer decode(const uint8_t *block)
 	return offer;
 }
 
+bool replace_offers_is_offer(const uint8_t *block)
+{
+	return decode(block).node != 0;
+}
+
 static int write_block(const struct replace_offers *offers, size_t place,
 		       const struct replace_offer *offer)
 {

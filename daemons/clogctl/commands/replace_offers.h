@@ -39,6 +39,8 @@ int replace_offers_meet(struct replace_offers *offers, size_t place);
 bool replace_offers_has(const struct replace_offers *offers, uint64_t node);
 /* One of the others has begun since this node came. */
 bool replace_offers_begun(const struct replace_offers *offers);
+/* That block of the disk was written by a node that waits, or waited, for the others. */
+bool replace_offers_is_offer(const uint8_t *block);
 void replace_offers_withdraw(struct replace_offers *offers, size_t place);
 
 #endif

@@ -158,6 +158,8 @@ static struct json_object *make_legs(const struct engine_log_status *log,
 		json_add_ids(entry, "failing_on", log->legs[i].failing_on,
 			     log->legs[i].failing_count);
 		json_add_bool(entry, "taken_out", log->legs[i].held);
+		if (*log->legs[i].obstacle)
+			json_add_string(entry, "obstacle", log->legs[i].obstacle);
 		if (strcmp(log->legs[i].state, "not in use") == 0 ||
 		    (strcmp(log->legs[i].state, "spare") == 0 && log->legs[i].failing_count))
 			add_outage(entry, &log->legs[i], outages_find(outages, log->uuid, i));

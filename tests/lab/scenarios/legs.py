@@ -126,13 +126,12 @@ def other_disk_is_in_the_place_of_a_leg(lab: Lab, rounds: int) -> None:
     assert all(leg_of(mirror, node, 2)["state"] == "not in use" for node in lab.nodes), "it belongs to somebody else"
     lab[1].run("wipefs --all --force /dev/mapper/dleg1")    # clogd may just look at it
     wait_until(lambda: all(leg_of(mirror, node, 2)["state"] == "in use" for node in lab.nodes), "the disk has all", 180)
-    # It has no name of its own: removed and put in again it is known by its data, and nobody knows what was written to it.
+    # It has no name of its own: removed and put in again, it counts as another disk.
     for turn in range(rounds):
         before = copied(mirror)
         fail_disk(lab, "leg1")
         wait_degraded(mirror)
-        if turn % 2:
-            lab.disks.write("leg2", 0, bytes(lab.disks.sizes["leg2"]))
+        lab.disks.write("leg2", 0, bytes(lab.disks.sizes["leg2"]))
         lab.each(lambda node: put_disk(node, number, "leg2"))
         if turn:        # it would have to work for longer each time
             take_back(mirror, lab[1], 2)
@@ -256,11 +255,17 @@ def mirror_is_removed_while_its_legs_change(lab: Lab) -> None:
         wait_until(lambda: not any(helpers(node) for node in lab.nodes), "nothing is left", 30)
 
 
+def prepare_with_spare(lab: Lab) -> None:
+    """The third disk stays empty, as a spare must be."""
+    prepare(lab, LEGS, options=SOON)
+    lab.each(lambda node: node.dm_linear("dleg2", "leg2"))
+
+
 @scenario(tags=("legs",), modules=("dm_zero",), disks={"leg0": "64M", "leg1": "64M", "leg2": "64M", "log": "4M"},
           timeout=300, rounds=Rounds(default=1, full=20, anew=True))
 def spare_takes_the_place_of_a_leg(lab: Lab) -> None:
     """A disk does not come back: all is copied to the spare, which stays, also when the mirror is made anew."""
-    prepare(lab, (*LEGS, "leg2"), options=SOON)
+    prepare_with_spare(lab)
     mirror = ManagedMirror(lab, spares=["leg2"]).create()
     mirror.wait_in_sync()
     assert leg_of(mirror, lab[1], 3)["state"] == "spare" and lab[1].clogctl_run("status").status == 0
@@ -314,7 +319,7 @@ WITH_THREE_DEVICES = {"while-a-leg-is-missing": {"is_missing": True}, "during-a-
           timeout=240, variants=WITH_THREE_DEVICES)
 def spare_is_named(lab: Lab, is_missing: bool) -> None:
     """Its table takes the place of the three devices that clogd has made of the mirror: writes go on, and the spare is used."""
-    prepare(lab, (*LEGS, "leg2"), options=SOON)
+    prepare_with_spare(lab)
     mirror = ManagedMirror(lab)
     loads = make_three_devices(lab, mirror, is_missing)
     mirror.spares = ["/dev/mapper/dleg2"]

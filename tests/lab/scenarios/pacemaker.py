@@ -417,7 +417,7 @@ def new_legs_wait_for_nodes_that_are_suspended_in_passing(lab: Lab) -> None:
 @scenario(disks={"leg0": "64M", "leg1": "64M", "leg2": "64M", "log": "4M"}, **NEEDS, timeout=300, tags=TAGS)
 def agent_leaves_a_spare_in_the_place_of_a_leg(lab: Lab) -> None:
     """A spare of the parameters takes the place of a leg that fails. Monitors and reloads change nothing then."""
-    fill_legs(lab, ["leg0", "leg1", "leg2"])
+    fill_legs(lab)
     lab.each(lambda node: node.install_agents())
     lab.each(lambda node: node.dm_linear("failing", "leg1"))
     lab.each(lambda node: node.start_clogd(env=KEPT))

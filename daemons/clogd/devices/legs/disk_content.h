@@ -6,16 +6,41 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* A leg on a disk that is open for reading. */
+/* What refusals advise: after it disk_content_is_empty() is true. It writes zeros where the disk cannot discard. */
+#define DISK_CONTENT_ERASE "blkdiscard -zf"
+
+#define DISK_CONTENT_BLOCK_BYTES 4096
+
+/* A leg on a disk that is open for reading, without O_DIRECT. */
 struct disk_area {
 	int descriptor;
 	uint64_t offset_sectors, length_sectors; /* a length of 0: up to its end */
 };
 
-/* Nothing that libblkid knows: no file system, no partition table, no volume. */
+/* The file system, volume or partition table that libblkid finds. */
+struct disk_signature {
+	char type[32];  /* "": there is none */
+	char uuid[128]; /* with that of the member, in an array or a pool; "": it has none */
+};
+
+/* 0, or -EIO. */
+int disk_content_signature(const struct disk_area *area, struct disk_signature *signature);
+/* Both have a signature of the same type, with the same UUID. */
+bool disk_content_same_identity(const struct disk_area *area, const struct disk_area *other);
+
+/*
+ * Reading a whole disk takes hours, so these functions read samples: the first and the last MiB, and 64 pieces of 64 KiB
+ * in between.
+ *
+ * Empty: no signature, no mirror log, and only zeros in the samples, because encrypted volumes and databases may have no
+ * signature. The first block need not be zero: wipefs leaves the rest of a header there. False if it cannot be read.
+ */
 bool disk_content_is_empty(const struct disk_area *area);
-/* Most of what samples of it have is in the same places of the other area: it was a leg of the same mirror. */
-bool disk_content_is_alike(const struct disk_area *area, const struct disk_area *other);
+/* The same, where blocks for which `is_own` is true count as zeros. */
+bool disk_content_is_empty_except(const struct disk_area *area,
+				  bool (*is_own)(const uint8_t *block));
+/* A hash of the samples, to notice that a disk was written to. 0: it cannot be read. */
+uint64_t disk_content_digest(const struct disk_area *area);
 
 enum disk_log {
 	DISK_LOG_NONE,

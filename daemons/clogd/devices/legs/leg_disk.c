@@ -60,19 +60,44 @@ void leg_disk_identify(const char *sysfs, const char *device, struct leg_disk *d
 	read_id(folder, disk->id);
 }
 
+uint32_t leg_disk_sector_bytes(const char *sysfs, const char *device)
+{
+	char folder[PATH_MAX];
+	char word[LEG_DISK_ID_SIZE];
+
+	(void)snprintf(folder, sizeof(folder), "%s/%s", sysfs, device);
+	return read_word(folder, "queue/logical_block_size", word) ||
+			       read_word(folder, "../queue/logical_block_size", word)
+		       ? (uint32_t)strtoul(word, NULL, 10)
+		       : 0;
+}
+
+uint32_t leg_disk_mirror_sector_bytes(const char *sysfs, const struct mirror_line *mirror)
+{
+	uint32_t largest = 512;
+
+	for (size_t i = 0; i < mirror->leg_count; i++) {
+		uint32_t bytes = leg_disk_sector_bytes(sysfs, mirror->legs[i].device);
+
+		if (bytes > largest)
+			largest = bytes;
+	}
+	return largest;
+}
+
 bool leg_disk_is_same(const struct leg_disk *one, const struct leg_disk *other)
 {
-	if (one->sequence && one->sequence == other->sequence)
-		return true;
+	/* A rescan gives a SCSI device the WWID of another LUN, and leaves its sequence number as it is. */
 	if (one->id[0] && other->id[0])
 		return strcmp(one->id, other->id) == 0;
-	return !one->sequence || !other->sequence;
+	return !one->sequence || !other->sequence || one->sequence == other->sequence;
 }
 
 void leg_disk_write(const struct leg_disk *disk, char line[LEG_DISK_LINE_SIZE])
 {
-	(void)snprintf(line, LEG_DISK_LINE_SIZE, "%s %" PRIu64 " %d %s", disk->device,
-		       disk->sequence, disk->replaced, disk->id[0] ? disk->id : NO_ID);
+	(void)snprintf(line, LEG_DISK_LINE_SIZE, "%s %" PRIu64 " %d %s %" PRIx64 " %" PRIx64,
+		       disk->device, disk->sequence, disk->replaced, disk->id[0] ? disk->id : NO_ID,
+		       disk->digest, disk->mirror);
 }
 
 bool leg_disk_read(const char *line, struct leg_disk *disk)
@@ -80,8 +105,9 @@ bool leg_disk_read(const char *line, struct leg_disk *disk)
 	int replaced;
 
 	*disk = (struct leg_disk){0};
-	if (sscanf(line, "%23s %" SCNu64 " %d %159s", disk->device, &disk->sequence, &replaced,
-		   disk->id) != 4)
+	/* Older daemons end the line after the id. */
+	if (sscanf(line, "%23s %" SCNu64 " %d %159s %" SCNx64 " %" SCNx64, disk->device,
+		   &disk->sequence, &replaced, disk->id, &disk->digest, &disk->mirror) < 4)
 		return false;
 	disk->replaced = replaced != 0;
 	if (strcmp(disk->id, NO_ID) == 0)

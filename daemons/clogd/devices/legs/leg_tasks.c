@@ -55,9 +55,13 @@ static void take_sight(void *into, const char *answer)
 	unsigned errors;
 	unsigned changing;
 	unsigned replaced;
+	unsigned may_be_empty = UINT16_MAX;
+	char obstacles[LEGS_SIGHT_PLACES + 1] = "";
 
-	if (sscanf(answer, "%" SCNu32 " %u %u %u %u %u %u", &task->sight.table_id, &configured,
-		   &spares, &failing, &errors, &changing, &replaced) != 7)
+	/* After a downgrade of the package, the helper of a running daemon prints only seven words. */
+	if (sscanf(answer, "%" SCNu32 " %u %u %u %u %u %u %u %16s", &task->sight.table_id,
+		   &configured, &spares, &failing, &errors, &changing, &replaced, &may_be_empty,
+		   obstacles) < 7)
 		return;
 	task->sight.configured = (uint8_t)configured;
 	task->sight.spares = (uint8_t)spares;
@@ -65,6 +69,12 @@ static void take_sight(void *into, const char *answer)
 	task->sight.errors = (uint16_t)errors;
 	task->sight.is_changing = changing != 0;
 	task->sight.replaced = (uint16_t)replaced;
+	task->sight.may_be_empty = (uint16_t)may_be_empty;
+	for (size_t i = 0; i < LEGS_SIGHT_PLACES; i++)
+		task->sight.obstacles[i] =
+			obstacles[i] >= '0' && obstacles[i] < '0' + OBSTACLE_UNEXAMINED
+				? (enum disk_obstacle)(obstacles[i] - '0')
+				: OBSTACLE_UNEXAMINED;
 }
 
 static void take_id(void *into, const char *answer)

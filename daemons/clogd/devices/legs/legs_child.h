@@ -9,8 +9,8 @@
 
 /* Each action of this process begins with the prefix. */
 #define LEGS_CHILD_PREFIX "legs-"
-#define LEGS_CHILD_LOOK \
-	"legs-look" /* UUID LAYOUT DIRECTORY HELD; prints TABLE-ID LEGS SPARES FAILING ERRORS CHANGING */
+/* UUID LAYOUT DIRECTORY HELD; prints the members of struct legs_sight in their order, the obstacles as a digit each. */
+#define LEGS_CHILD_LOOK   "legs-look"
 #define LEGS_CHILD_CHANGE "legs-change" /* the same; prints the id that is ready, 0: it is in use */
 #define LEGS_CHILD_USE    "legs-use"    /* the same */
 #define LEGS_CHILD_ERRORS \

@@ -9,6 +9,7 @@
 #include "cluster/engine/legs/book.h"
 #include "daemons/clogd/devices/legs/dm_table.h"
 #include "daemons/clogd/devices/legs/leg_disk.h"
+#include "daemons/clogd/devices/legs/legs_probe.h"
 #include "daemons/clogd/devices/legs_plan.h"
 #include "daemons/clogd/devices/mirror_line.h"
 
@@ -52,13 +53,17 @@ bool legs_child_remove_abandoned(const char *mirror);
 struct legs_disks {
 	struct leg_disk known[MIRROR_LEGS_MAX], now[MIRROR_LEGS_MAX];
 	size_t count;
-	uint16_t
-		strangers; /* not in use, and others than those that were: to be probed as such (legs_probe.h) */
+	uint16_t strangers; /* other disks than those that were there */
 };
-void legs_disks_find(const char *uuid, const struct legs_mirror *mirror, uint16_t in_use,
-		     uint16_t held, struct legs_disks *disks);
-/* Strangers that do not fail can be used. Returns the places of all that were replaced, and are not in use since. */
-uint16_t legs_disks_take(const char *uuid, struct legs_disks *disks, uint16_t failing);
+/* `live`: the legs of this node's table; `agreed`: those that all nodes are to use. */
+void legs_disks_find(const char *uuid, const struct legs_mirror *mirror, uint16_t live,
+		     uint16_t agreed, uint16_t held, struct legs_disks *disks);
+/*
+ * Strangers that work and may be overwritten take the place of what was there. Returns the places of all disks that were
+ * replaced, and are not in use since.
+ */
+uint16_t legs_disks_take(const char *uuid, struct legs_disks *disks,
+			 const struct legs_finding *findings);
 
 /* --- what the helper is called for (legs_child.h); each 0 or a negative errno --- */
 int legs_child_look(const struct legs_request *request);

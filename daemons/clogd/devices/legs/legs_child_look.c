@@ -96,58 +96,99 @@ static bool find_log_device(const struct legs_mirror *mirror, char number[24])
 	return true;
 }
 
+static uint16_t find_agreed(const struct legs_request *request, uint16_t live)
+{
+	return request->has_layout ? legs_places_in_use(&request->layout) : live;
+}
+
+static uint16_t find_spares(const struct legs_mirror *mirror)
+{
+	size_t count = mirror->configured.leg_count;
+
+	return (uint16_t)((1U << count) - (1U << (count - mirror->configured.spare_count)));
+}
+
+static struct legs_probe probe_of_leg(const struct legs_mirror *mirror,
+				      const struct legs_disks *disks, size_t place, bool is_unused)
+{
+	const struct mirror_leg *leg = &mirror->configured.legs[place];
+	bool is_stranger = disks->strangers & (1U << place);
+
+	return (struct legs_probe){
+		.device = is_stranger && is_own_device(mirror, leg->device) ? "" : leg->device,
+		.offset_sectors = strtoull(leg->offset, NULL, 10),
+		.length_sectors = mirror->table.length_sectors,
+		.is_unused = is_unused,
+		.is_spare = find_spares(mirror) & (1U << place),
+		.digest = is_stranger ? 0 : disks->known[place].digest,
+		.leg_in_use = mirror->live.legs[0].device,
+		.leg_offset_sectors = strtoull(mirror->live.legs[0].offset, NULL, 10),
+	};
+}
+
 #define LOG_PROBE_SECTORS 16
+
+static void probe_disks(const struct legs_request *request, const struct legs_mirror *mirror,
+			const struct legs_disks *disks, uint16_t in_use,
+			struct legs_finding findings[LEGS_SIGHT_PLACES])
+{
+	struct legs_probe probes[LEGS_SIGHT_PLACES] = {0};
+	uint32_t sector_bytes = leg_disk_mirror_sector_bytes(LEG_DISK_SYSFS, &mirror->live);
+	char log[24];
+
+	for (size_t i = 0; i < disks->count; i++) {
+		probes[i] = probe_of_leg(mirror, disks, i, !(in_use & (1U << i)));
+		if (request->held & (1U << i))
+			probes[i].device = NULL;
+	}
+	probes[LEGS_LOG_PLACE] = (struct legs_probe){
+		.device = find_log_device(mirror, log) ? log : NULL,
+		.length_sectors = LOG_PROBE_SECTORS,
+		.is_unused = request->layout.log_in_memory,
+		.log_of = request->uuid,
+		.devices_id = mirror->configured.devices_id,
+	};
+	legs_probe_all(probes, LEGS_SIGHT_PLACES, request->node_directory, findings);
+	for (size_t i = 0; i < disks->count; i++)
+		if (probes[i].device && probes[i].is_unused &&
+		    leg_disk_sector_bytes(LEG_DISK_SYSFS, probes[i].device) > sector_bytes)
+			findings[i].obstacle = OBSTACLE_SECTORS;
+	if (!probes[LEGS_LOG_PLACE].device)
+		findings[LEGS_LOG_PLACE].obstacle = OBSTACLE_NONE;
+}
 
 int legs_child_look(const struct legs_request *request)
 {
 	struct legs_mirror mirror;
-	struct legs_probe probes[MIRROR_LEGS_MAX + 1];
+	struct legs_finding findings[LEGS_SIGHT_PLACES];
 	struct legs_disks disks;
-	char log[24];
-	size_t count;
-	uint16_t used;
+	char obstacles[LEGS_SIGHT_PLACES + 1] = "";
+	uint16_t live;
+	uint16_t agreed;
 	uint16_t failing;
-	uint16_t replaced;
-	uint16_t others;
+	uint16_t may_be_empty;
 	int error = legs_child_find(request, &mirror);
 
 	if (error || legs_child_remove_abandoned(mirror.name))
 		return error;
-	count = mirror.configured.leg_count;
-	used = find_used(&mirror);
-	legs_disks_find(request->uuid, &mirror, used, request->held, &disks);
-	for (size_t i = 0; i < count; i++) {
-		bool stranger = disks.strangers & (1U << i);
-
-		probes[i] = (struct legs_probe){
-			.device = mirror.configured.legs[i].device,
-			.offset_sectors = strtoull(mirror.configured.legs[i].offset, NULL, 10),
-			.length_sectors = mirror.table.length_sectors,
-			.writes = !(used & (1U << i)),
-			.leg_in_use = stranger ? mirror.live.legs[0].device : NULL,
-			.leg_offset_sectors = strtoull(mirror.live.legs[0].offset, NULL, 10),
-			.is_held = request->held & (1U << i),
-		};
-		if (stranger && is_own_device(&mirror, probes[i].device))
-			probes[i].device = "";
+	live = find_used(&mirror);
+	agreed = find_agreed(request, live);
+	legs_disks_find(request->uuid, &mirror, live, agreed, request->held, &disks);
+	probe_disks(request, &mirror, &disks, live | agreed, findings);
+	/* A disk that has another WWID while it is in use has none of the data. */
+	failing = disks.strangers & agreed;
+	may_be_empty = find_spares(&mirror);
+	for (size_t i = 0; i < LEGS_SIGHT_PLACES; i++) {
+		obstacles[i] = (char)('0' + findings[i].obstacle);
+		if (!findings[i].works)
+			failing |= (uint16_t)(1U << i);
+		if (findings[i].has_data)
+			may_be_empty &= (uint16_t) ~(1U << i);
 	}
-	probes[count] =
-		(struct legs_probe){.device = log,
-				    .length_sectors = LOG_PROBE_SECTORS,
-				    .writes = request->layout.log_in_memory,
-				    .log_of = request->layout.log_in_memory ? request->uuid : NULL,
-				    .devices_id = mirror.configured.devices_id};
-	failing = legs_probe_all(probes, count + find_log_device(&mirror, log),
-				 request->node_directory, &others);
-	replaced = legs_disks_take(request->uuid, &disks, failing);
-	if (failing >> count)
-		failing = (uint16_t)((failing & ((1U << count) - 1)) | 1U << LEGS_LOG_PLACE);
-	if (others >> count)
-		replaced |= 1U << LEGS_LOG_PLACE;
-	printf("%" PRIu32 " %zu %zu %u %u %d %u\n", mirror.live.devices_id, count,
+	printf("%" PRIu32 " %zu %zu %u %u %d %u %u %s\n", mirror.live.devices_id, disks.count,
 	       mirror.configured.spare_count, failing, read_errors(request, &mirror),
 	       legs_kept_is_changing(request->uuid) || legs_child_is_to_be_joined(request, &mirror),
-	       replaced);
+	       legs_disks_take(request->uuid, &disks, findings), may_be_empty, obstacles);
 	return fflush(stdout) ? -EIO : 0;
 }
 

@@ -5,41 +5,24 @@
 #include <fcntl.h>
 #include <linux/fs.h>
 #include <poll.h>
-#include <stdlib.h>
+#include <signal.h>
 #include <sys/ioctl.h>
 #include <sys/types.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "daemons/clogd/devices/device_node.h"
 #include "daemons/clogd/devices/legs/disk_content.h"
+#include "daemons/clogd/devices/legs/leg_disk.h"
+#include "daemons/clogd/process/clock.h"
 
-#define BLOCK_BYTES 4096
+#define BLOCK_BYTES DISK_CONTENT_BLOCK_BYTES
 #define PATIENCE_MS 2000
+#define EXAMINE_MS  5000
+#define END_MS      500
 
-#define LOG_HEADER_BYTES 512
-
-/* What a process says of its disk; one that is not well says nothing. */
-#define WELL   'w'
-#define OTHERS 'o'
-
-/* First, middle and last block: a path that is dead fails at each, a table that lost a part of a disk at one. */
-static int read_blocks(int descriptor, const struct legs_probe *probe, void *buffer)
-{
-	uint64_t first = probe->offset_sectors * 512;
-	uint64_t blocks = probe->length_sectors * 512 / BLOCK_BYTES;
-	uint64_t places[] = {0, blocks / 2, blocks ? blocks - 1 : 0};
-	off_t at = 0;
-
-	for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++) {
-		at = (off_t)(first + places[i] * BLOCK_BYTES);
-		if (pread(descriptor, buffer, BLOCK_BYTES, at) != BLOCK_BYTES)
-			return -EIO;
-	}
-	if (probe->writes && pwrite(descriptor, buffer, BLOCK_BYTES, at) != BLOCK_BYTES)
-		return -EIO;
-	return 0;
-}
+/* The probe of another mirror may have the same spare open for an instant. */
+#define BUSY_TRIES    3
+#define BUSY_PAUSE_MS 50
 
 static int open_device(const char *device, const char *directory, int flags)
 {
@@ -47,150 +30,255 @@ static int open_device(const char *device, const char *directory, int flags)
 	unsigned minor_number;
 
 	return device_node_parse(device, &major_number, &minor_number)
-		       ? device_node_open(directory, major_number, minor_number, flags)
+		       ? device_node_open(directory, major_number, minor_number,
+					  O_RDONLY | O_CLOEXEC | flags)
 		       : -EINVAL;
 }
 
-static bool was_leg(const struct legs_probe *probe, const struct disk_area *area,
-		    const char *directory)
+/* First, middle and last block: a path that is dead fails at each, a table that lost a part of a disk at one. */
+static bool can_be_read(int descriptor, const struct legs_probe *probe)
 {
-	struct disk_area leg = {open_device(probe->leg_in_use, directory, O_RDONLY | O_CLOEXEC),
+	static _Alignas(BLOCK_BYTES) uint8_t buffer[BLOCK_BYTES];
+	uint64_t first = probe->offset_sectors * 512;
+	uint64_t blocks = probe->length_sectors * 512 / BLOCK_BYTES;
+	uint64_t places[] = {0, blocks / 2, blocks ? blocks - 1 : 0};
+
+	for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++)
+		if (pread(descriptor, buffer, BLOCK_BYTES,
+			  (off_t)(first + places[i] * BLOCK_BYTES)) != BLOCK_BYTES)
+			return false;
+	return true;
+}
+
+/* As far as that shows without a write. */
+static bool seems_writable(int descriptor)
+{
+	int is_read_only = 0;
+
+	(void)ioctl(descriptor, BLKROGET, &is_read_only);
+	return !is_read_only && fsync(descriptor) == 0;
+}
+
+static bool works(const struct legs_probe *probe, const char *directory)
+{
+	int descriptor = open_device(probe->device, directory, O_DIRECT);
+	bool is_well;
+
+	if (descriptor < 0)
+		return false;
+	is_well =
+		can_be_read(descriptor, probe) && (!probe->is_unused || seems_writable(descriptor));
+	close(descriptor);
+	return is_well;
+}
+
+/* Other nodes may have written to it since this one has read it. */
+static int open_uncached(const char *device, const char *directory)
+{
+	int descriptor = open_device(device, directory, 0);
+
+	if (descriptor >= 0) {
+		(void)ioctl(descriptor, BLKFLSBUF, 0);
+		(void)posix_fadvise(descriptor, 0, 0, POSIX_FADV_RANDOM);
+	}
+	return descriptor;
+}
+
+/* It is mounted on this node, or part of another device. */
+static bool is_busy(const struct legs_probe *probe, const char *directory)
+{
+	for (int i = 0; i < BUSY_TRIES; i++) {
+		int descriptor = open_device(probe->device, directory, O_EXCL);
+
+		if (descriptor >= 0)
+			close(descriptor);
+		if (descriptor != -EBUSY)
+			return false;
+		clock_pause_ms(BUSY_PAUSE_MS);
+	}
+	return true;
+}
+
+static bool has_mirrors_identity(const struct legs_probe *probe, const struct disk_area *area,
+				 const char *directory)
+{
+	struct disk_area leg = {open_uncached(probe->leg_in_use, directory),
 				probe->leg_offset_sectors, probe->length_sectors};
-	bool alike;
+	bool is_same;
 
 	if (leg.descriptor < 0)
 		return false;
-	alike = disk_content_is_alike(area, &leg);
+	is_same = disk_content_same_identity(area, &leg);
 	close(leg.descriptor);
-	return alike;
+	return is_same;
 }
 
-/* Somebody's file system, or what else he did not mean for this mirror, is not written over. */
-static bool may_be_taken(const struct legs_probe *probe, const char *directory)
+/*
+ * The disk was in use here and has not been written to since, or it has the UUID of the mirror's file system. The UUID is
+ * not enough for a spare: a clone of the mirror may have taken it.
+ */
+static bool has_mirrors_data(const struct legs_probe *probe, const struct disk_area *area,
+			     const char *directory, uint64_t *digest)
 {
-	struct disk_area area = {open_device(probe->device, directory, O_RDWR | O_EXCL | O_CLOEXEC),
-				 probe->offset_sectors, probe->log_of ? 0 : probe->length_sectors};
-	bool may;
+	struct disk_signature signature;
+	bool has_identity;
 
-	if (area.descriptor < 0)
+	if (disk_content_signature(area, &signature) < 0)
 		return false;
-	/* Another node may have written to it since this one has read it. */
-	(void)ioctl(area.descriptor, BLKFLSBUF, 0);
-	may = disk_content_is_empty(&area) ||
-	      (probe->leg_in_use && was_leg(probe, &area, directory));
-	close(area.descriptor);
-	return may;
+	has_identity = signature.type[0] && has_mirrors_identity(probe, area, directory);
+	if (probe->digest == LEG_DISK_NOT_READ && (has_identity || !signature.type[0])) {
+		uint64_t first = disk_content_digest(area);
+
+		*digest = first ? first : probe->digest;
+		return first != 0;
+	}
+	return (has_identity && !probe->is_spare) ||
+	       (probe->digest && probe->digest == disk_content_digest(area));
+}
+
+static enum disk_obstacle examine_leg(const struct legs_probe *probe, int descriptor,
+				      const char *directory, struct legs_finding *finding)
+{
+	struct disk_area area = {descriptor, probe->offset_sectors, probe->length_sectors};
+	/* All mirrors that share a spare must read the same samples of it, whatever their size. */
+	bool is_empty = disk_content_is_empty(
+		probe->is_spare ? &(struct disk_area){descriptor, 0, 0} : &area);
+
+	/* An error is no proof of data. */
+	finding->has_data = probe->is_spare && !is_empty && works(probe, directory);
+	if (!probe->is_unused)
+		return OBSTACLE_UNEXAMINED;
+	if (is_busy(probe, directory))
+		return OBSTACLE_BUSY;
+	if (is_empty)
+		finding->digest = 0;
+	return is_empty || has_mirrors_data(probe, &area, directory, &finding->digest)
+		       ? OBSTACLE_NONE
+		       : OBSTACLE_DATA;
 }
 
 /* A table that is loaded to use it again may hold a device that has this mirror's log. */
-static int check_log(const struct legs_probe *probe, const char *directory)
+static enum disk_obstacle examine_log(const struct legs_probe *probe, int descriptor,
+				      const char *directory)
 {
-	uint8_t header[LOG_HEADER_BYTES];
-	int descriptor = open_device(probe->device, directory, O_RDONLY | O_CLOEXEC);
-	bool is_read;
+	uint8_t header[BLOCK_BYTES];
+
+	if (pread(descriptor, header, sizeof(header), 0) != sizeof(header))
+		return OBSTACLE_UNEXAMINED;
+	if (disk_content_log(header, probe->log_of, probe->devices_id) == DISK_LOG_OWN)
+		return OBSTACLE_NONE;
+	if (is_busy(probe, directory))
+		return OBSTACLE_BUSY;
+	return disk_content_is_empty(&(struct disk_area){descriptor, 0, 0}) ? OBSTACLE_NONE
+									    : OBSTACLE_DATA;
+}
+
+static void examine(const struct legs_probe *probe, const char *directory,
+		    struct legs_finding *finding)
+{
+	int descriptor = open_uncached(probe->device, directory);
 
 	if (descriptor < 0)
-		return descriptor;
-	(void)ioctl(descriptor, BLKFLSBUF, 0);
-	is_read = pread(descriptor, header, sizeof(header), 0) == sizeof(header);
+		return;
+	finding->obstacle = probe->log_of ? examine_log(probe, descriptor, directory)
+					  : examine_leg(probe, descriptor, directory, finding);
 	close(descriptor);
-	if (!is_read)
-		return -EIO;
-	switch (disk_content_log(header, probe->log_of, probe->devices_id)) {
-	case DISK_LOG_OWN:
-		return 0;
-	case DISK_LOG_NONE:
-		return may_be_taken(probe, directory) ? 0 : -EBUSY;
-	case DISK_LOG_OTHERS:
-		break;
-	}
-	return -EBUSY;
 }
 
-static int probe_one(const struct legs_probe *probe, const char *directory)
+static struct legs_finding first_finding(const struct legs_probe *probe, bool is_well)
 {
-	void *buffer = aligned_alloc(BLOCK_BYTES, BLOCK_BYTES);
-	int flags = (probe->writes ? O_RDWR | O_DSYNC : O_RDONLY) | O_DIRECT | O_CLOEXEC;
-	int descriptor;
-	int error = 0;
-
-	if (!buffer)
-		return -ENOMEM;
-	if (probe->leg_in_use && !may_be_taken(probe, directory))
-		return -EBUSY;
-	if (probe->log_of)
-		error = check_log(probe, directory);
-	if (error)
-		return error;
-	descriptor = open_device(probe->device, directory, flags);
-	return descriptor < 0 ? descriptor : read_blocks(descriptor, probe, buffer);
+	return (struct legs_finding){
+		.works = is_well, .obstacle = OBSTACLE_UNEXAMINED, .digest = probe->digest};
 }
 
-/* Writes a byte when the disk works, and ends; what reads the pipe sees its end else. */
-static int start(const struct legs_probe *probe, const char *directory)
+/* Reports twice: whether the disk works, and later what is on it. */
+static void probe_one(const struct legs_probe *probe, const char *directory, int output)
+{
+	struct legs_finding finding = first_finding(probe, works(probe, directory));
+
+	(void)!write(output, &finding, sizeof(finding));
+	if (finding.works && (probe->is_unused || probe->is_spare))
+		examine(probe, directory, &finding);
+	(void)!write(output, &finding, sizeof(finding));
+}
+
+struct child {
+	pid_t pid; /* 0: there is none */
+	int input;
+};
+
+static struct child start(const struct legs_probe *probe, const char *directory)
 {
 	int ends[2];
-	pid_t child;
+	pid_t pid;
 
-	if (pipe2(ends, O_CLOEXEC))
-		return -1;
-	child = fork();
-	if (child == 0) {
-		int error;
-
+	if (!probe->device || pipe2(ends, O_CLOEXEC))
+		return (struct child){0};
+	pid = fork();
+	if (pid == 0) {
 		/* Whoever reads what this program prints must not wait for a disk. */
 		close(STDIN_FILENO);
 		close(STDOUT_FILENO);
 		close(STDERR_FILENO);
 		close(ends[0]);
-		error = probe_one(probe, directory);
-		if (error == 0 || error == -EBUSY)
-			(void)!write(ends[1], &(char){error ? OTHERS : WELL}, 1);
+		probe_one(probe, directory, ends[1]);
 		_exit(0);
 	}
 	close(ends[1]);
-	if (child < 0) {
-		close(ends[0]);
-		return -1;
-	}
-	return ends[0];
+	if (pid > 0)
+		return (struct child){pid, ends[0]};
+	close(ends[0]);
+	return (struct child){0};
 }
 
-static int left_ms(const struct timespec *begun)
+static int left_ms(uint64_t until_ms)
 {
-	struct timespec now;
-	int64_t passed_ms;
+	uint64_t now_ms = clock_now_ms();
 
-	(void)clock_gettime(CLOCK_MONOTONIC, &now);
-	passed_ms = (now.tv_sec - begun->tv_sec) * 1000 + (now.tv_nsec - begun->tv_nsec) / 1000000;
-	return passed_ms < PATIENCE_MS ? (int)(PATIENCE_MS - passed_ms) : 0;
+	return now_ms < until_ms ? (int)(until_ms - now_ms) : 0;
 }
 
-uint16_t legs_probe_all(const struct legs_probe *probes, size_t count, const char *directory,
-			uint16_t *others)
+/* The finding stays as it is if no report comes in time. */
+static void await(const struct child *child, int ms, struct legs_finding *finding)
 {
-	int ends[16];
-	uint16_t failing = 0;
-	struct timespec begun;
+	struct pollfd waits = {.fd = child->input, .events = POLLIN};
 
-	*others = 0;
-	(void)clock_gettime(CLOCK_MONOTONIC, &begun);
-	for (size_t i = 0; i < count; i++)
-		ends[i] = probes[i].is_held ? -1 : start(&probes[i], directory);
+	if (child->pid && poll(&waits, 1, ms) == 1)
+		(void)!read(child->input, finding, sizeof(*finding));
+}
+
+/* The pipe is closed when the child ends, as is its disk. Nobody waits for a disk that does not answer. */
+static void end(const struct child *child, bool disk_works)
+{
+	struct pollfd closed = {.fd = child->input};
+
+	(void)kill(child->pid, SIGKILL);
+	if (disk_works)
+		(void)poll(&closed, 1, END_MS);
+	close(child->input);
+}
+
+void legs_probe_all(const struct legs_probe *probes, size_t count, const char *directory,
+		    struct legs_finding *findings)
+{
+	struct child children[LEGS_SIGHT_PLACES];
+	uint64_t begun_ms = clock_now_ms();
+	bool writes_wait = false;
+
 	for (size_t i = 0; i < count; i++) {
-		struct pollfd waits = {.fd = ends[i], .events = POLLIN};
-		char byte = 0;
-
-		if (probes[i].is_held)
-			continue;
-		if (ends[i] >= 0 && poll(&waits, 1, left_ms(&begun)) == 1)
-			(void)!read(ends[i], &byte, 1);
-		if (byte != WELL)
-			failing |= (uint16_t)(1U << i);
-		if (byte == OTHERS)
-			*others |= (uint16_t)(1U << i);
-		if (ends[i] >= 0)
-			close(ends[i]);
+		findings[i] = first_finding(&probes[i], !probes[i].device);
+		children[i] = start(&probes[i], directory);
 	}
-	return failing;
+	for (size_t i = 0; i < count; i++) {
+		await(&children[i], left_ms(begun_ms + PATIENCE_MS), &findings[i]);
+		writes_wait = writes_wait || (!findings[i].works && !probes[i].is_unused);
+	}
+	for (size_t i = 0; i < count; i++) {
+		if (!children[i].pid)
+			continue;
+		if (findings[i].works)
+			await(&children[i], writes_wait ? 0 : left_ms(begun_ms + EXAMINE_MS),
+			      &findings[i]);
+		end(&children[i], findings[i].works);
+	}
 }

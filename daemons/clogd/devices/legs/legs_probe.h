@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Does a disk answer? Asked in a process for each, for one that hangs cannot be
- * broken off: it is left behind, and ends when its disk does.
+ * Does a disk answer, and may it be overwritten? Asked in a process for each, for one that hangs cannot be broken off: it
+ * is left behind, and ends when its disk does.
+ *
+ * A probe never writes. Other nodes, or another mirror, may have begun to use the disk without this node knowing. It does
+ * not open a disk for writing either, which would make udev examine it each time.
  */
 #ifndef CLOGD_DAEMONS_LEGS_PROBE_H
 #define CLOGD_DAEMONS_LEGS_PROBE_H
@@ -10,30 +13,31 @@
 #include <stddef.h>
 #include <stdint.h>
 
-struct legs_probe {
-	const char *device;                      /* MAJOR:MINOR */
-	uint64_t offset_sectors, length_sectors; /* of the part that is the leg */
-	bool writes; /* the last block is written as it was read: only for a leg that nobody uses */
-	/*
-	 * MAJOR:MINOR of a leg in use, for another disk than the one that was there; else NULL. Such a one is well only if nobody
-	 * uses it, and it is empty or has data of this mirror.
-	 */
-	const char *leg_in_use;
-	uint64_t leg_offset_sectors;
-	/*
-	 * The mirror's uuid, for a log device that nobody uses; else NULL. It is well only if it has this mirror's log, or is empty
-	 * and nobody else uses it. And the number of the administrator's table.
-	 */
-	const char *log_of;
-	uint32_t devices_id;
-	bool is_held; /* somebody else has the disk: it is left alone, and counts as well */
+#include "cluster/engine/node/ports.h"
+
+struct legs_finding {
+	bool works; /* it answered well within 2 s */
+	enum disk_obstacle
+		obstacle; /* OBSTACLE_UNEXAMINED unless it is unused, and was read in time */
+	bool has_data;    /* of a spare: it was read, and is not empty */
+	uint64_t digest;  /* as in the probe, and computed if that had LEG_DISK_NOT_READ */
 };
 
-/*
- * The disks that do not answer well within 2 s, a bit each. `others`: those of them that work, but are somebody else's.
- * `directory`: where device nodes may be made.
- */
-uint16_t legs_probe_all(const struct legs_probe *probes, size_t count, const char *directory,
-			uint16_t *others);
+struct legs_probe {
+	const char *device; /* MAJOR:MINOR; NULL: it is left alone, and counts as working */
+	uint64_t offset_sectors, length_sectors; /* of the part that is the leg */
+	bool is_unused;  /* it must also accept a cache flush, and its contents are examined */
+	bool is_spare;   /* the table names it as one, and so may the tables of other mirrors */
+	uint64_t digest; /* as in struct leg_disk; 0 for another disk than the one that was there */
+	const char *leg_in_use; /* MAJOR:MINOR of a leg that has the mirror's data */
+	uint64_t leg_offset_sectors;
+	/* For the log device: the mirror's uuid, and the number of the administrator's table. Else NULL. */
+	const char *log_of;
+	uint32_t devices_id;
+};
+
+/* One finding for each of at most LEGS_SIGHT_PLACES probes. `directory`: where device nodes may be made. */
+void legs_probe_all(const struct legs_probe *probes, size_t count, const char *directory,
+		    struct legs_finding *findings);
 
 #endif

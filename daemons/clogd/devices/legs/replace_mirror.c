@@ -8,6 +8,7 @@
 
 #include "common/printable.h"
 #include "daemons/clogd/devices/device_lock.h"
+#include "daemons/clogd/devices/legs/leg_disk.h"
 #include "daemons/clogd/devices/legs/legs_kept.h"
 #include "daemons/clogd/process/clock.h"
 
@@ -62,6 +63,9 @@ int replace_mirror_find(const char *uuid, uint32_t configured_id, struct replace
 		error = dm_table_read(device.name, false, &mirror->table);
 	if (!error)
 		error = mirror_line_parse(mirror->table.parameters, &mirror->configured);
+	if (!error)
+		mirror->sector_bytes =
+			leg_disk_mirror_sector_bytes(LEG_DISK_SYSFS, &mirror->configured);
 	if (!error && mirror->configured.devices_id != configured_id) {
 		uint64_t length_sectors = mirror->table.length_sectors;
 

@@ -17,6 +17,7 @@ struct replace_mirror {
 	struct legs_names names;
 	bool is_split; /* those devices are there */
 	struct dm_table table;
+	uint32_t sector_bytes;         /* its logical sector size */
 	struct mirror_line configured; /* the administrator's, with its legs in their usual order */
 };
 

@@ -1,0 +1,152 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Disks that answer, and are not to be used all the same. To the other nodes they count as failing here. */
+#include "cluster/engine/legs/legs_internal.h"
+
+#include <stdio.h>
+
+#include "cluster/engine/node/node.h"
+
+/* A disk that returns is written to at once: it gets what it missed, or the log. */
+#define ON_TRIAL_MS 60000
+
+#define FAILED_RETURNS_MAX 12 /* centuries, and no overflow */
+
+static const char *const texts[] = {
+	[OBSTACLE_NONE] = "",
+	[OBSTACLE_BUSY] = "it is mounted, or belongs to another mirror or device",
+	[OBSTACLE_DATA] = "it is not empty, and may belong to another mirror; if nobody needs its "
+			  "data, erase it with 'blkdiscard -zf'",
+	[OBSTACLE_SECTORS] = "its sectors are larger than the mirror's; replace it",
+	[OBSTACLE_UNEXAMINED] = "clogd has not read yet what is on it",
+};
+
+/* All but the legs in use, and those that are missing and still the same disks. */
+static uint16_t would_be_overwritten(const struct engine *engine, const struct legs_watch *watch,
+				     const struct legs_sight *sight)
+{
+	const struct legs_record *record = legs_find_record(engine, watch->uuid);
+	uint16_t all = (uint16_t)((1U << sight->configured) - 1);
+	uint16_t own;
+
+	if (!record)
+		return all & (uint16_t) ~(all >> sight->spares);
+	own = (uint16_t)(((1U << record->entry.configured) - 1) & ~legs_stale_places(record) &
+			 ~sight->replaced);
+	return (uint16_t)((all & ~own & ~legs_places_in_use(&record->entry.layout)) |
+			  (record->entry.layout.log_in_memory ? 1U << LEGS_LOG_PLACE : 0));
+}
+
+static void report(struct engine *engine, const struct legs_watch *watch, uint8_t place,
+		   bool is_replaced, const char *text)
+{
+	const char *name = node_log_name(watch->uuid);
+
+	if (place == LEGS_LOG_PLACE)
+		node_report(engine, REPORT_WARNING, "%s: the log device is not used again: %s",
+			    name, text);
+	else if (is_replaced)
+		node_report(engine, REPORT_WARNING,
+			    "%s: another disk is in the place of leg %u, and cannot be used: %s",
+			    name, place + 1, text);
+	else
+		node_report(engine, REPORT_WARNING, "%s: leg %u cannot be used: %s", name,
+			    place + 1, text);
+}
+
+static bool awaits_retry(const struct engine *engine, const struct legs_watch *watch, uint8_t place)
+{
+	const struct legs_record *record = legs_find_record(engine, watch->uuid);
+
+	if (!record || engine->now_ms >= watch->disks[place].retry_ms)
+		return false;
+	return place == LEGS_LOG_PLACE ? record->entry.layout.log_in_memory
+				       : !legs_uses(&record->entry.layout, place) &&
+						 !(record->entry.called & (1U << place));
+}
+
+uint16_t legs_find_obstacles(struct engine *engine, struct legs_watch *watch,
+			     const struct legs_sight *sight)
+{
+	uint16_t examined = would_be_overwritten(engine, watch, sight) &
+			    (uint16_t) ~(sight->failing | watch->untouched);
+	uint16_t failing = 0;
+
+	for (uint8_t place = 0; place < LEGS_SIGHT_PLACES; place++) {
+		struct legs_disk *disk = &watch->disks[place];
+		uint16_t bit = (uint16_t)(1U << place);
+		enum disk_obstacle obstacle =
+			examined & bit ? sight->obstacles[place] : OBSTACLE_NONE;
+
+		/* Somebody may be repairing it, and the next look that succeeds tells when that is done. */
+		if (sight->failing & bit)
+			*disk = (struct legs_disk){0};
+		if (obstacle != disk->obstacle && obstacle != OBSTACLE_NONE &&
+		    obstacle != OBSTACLE_UNEXAMINED)
+			report(engine, watch, place, sight->replaced & bit, texts[obstacle]);
+		disk->obstacle = obstacle;
+		if (obstacle != OBSTACLE_NONE || awaits_retry(engine, watch, place))
+			failing |= bit;
+	}
+	return failing;
+}
+
+void legs_disks_returned(const struct engine *engine, struct legs_watch *watch, uint16_t places)
+{
+	for (uint8_t place = 0; place < LEGS_SIGHT_PLACES; place++)
+		if (places & (1U << place)) {
+			watch->disks[place].returned_ms = engine->now_ms;
+			watch->disks[place].retry_ms = 0;
+		}
+}
+
+#define UNWRITABLE "it can be read, but writes to it failed; clogd tries again in %llu minutes"
+
+static unsigned long long minutes_left(const struct engine *engine, const struct legs_disk *disk)
+{
+	return (disk->retry_ms - engine->now_ms + 59999) / 60000;
+}
+
+/*
+ * Only the mirror can find out whether a disk takes writes, and each try pauses it twice. So the time until the next one
+ * grows fourfold, without a limit.
+ */
+void legs_disks_refuse_writes(struct engine *engine, struct legs_watch *watch, uint16_t places)
+{
+	for (uint8_t place = 0; place < LEGS_SIGHT_PLACES; place++) {
+		struct legs_disk *disk = &watch->disks[place];
+		char text[sizeof(UNWRITABLE) + 20];
+
+		if (!(places & (1U << place)) || engine->now_ms < disk->retry_ms)
+			continue;
+		if (!disk->returned_ms || engine->now_ms > disk->returned_ms + ON_TRIAL_MS) {
+			disk->failed_returns = 0;
+			continue;
+		}
+		if (disk->failed_returns < FAILED_RETURNS_MAX)
+			disk->failed_returns++;
+		disk->returned_ms = 0;
+		disk->retry_ms = engine->now_ms + ((uint64_t)engine->settings.return_after_ms
+						   << 2 * disk->failed_returns);
+		(void)snprintf(text, sizeof(text), UNWRITABLE, minutes_left(engine, disk));
+		report(engine, watch, place, false, text);
+	}
+}
+
+void legs_describe_obstacle(const struct engine *engine, const struct legs_watch *watch,
+			    uint8_t place, char *text, size_t size)
+{
+	const struct legs_disk *disk = &watch->disks[place];
+	const char *rival = disk->obstacle == OBSTACLE_NONE && !(watch->failing & (1U << place))
+				    ? legs_spares_rival(engine, watch, place)
+				    : NULL;
+
+	if (rival)
+		(void)snprintf(text, size,
+			       "mirror %s has taken a spare, which may be this disk; if it is not, "
+			       "run 'clogctl leg %s return %u'",
+			       node_log_name(rival), watch->uuid, place + 1);
+	else if (awaits_retry(engine, watch, place))
+		(void)snprintf(text, size, UNWRITABLE, minutes_left(engine, disk));
+	else
+		(void)snprintf(text, size, "%s", texts[disk->obstacle]);
+}

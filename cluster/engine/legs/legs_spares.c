@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Several mirrors may name the same spare. Which ones do is not known: disks have other numbers on each node, not all have
+ * a WWID, and a leg has no room for a label. What keeps a second mirror away is that a spare must be empty. That leaves
+ * the time from a mirror's decision until its data shows on the disk, which is unlimited if the resync is slow, the mirror
+ * is stopped, or it holds only zeros.
+ *
+ * So a mirror takes a spare only while all spares that other mirrors have taken are known to show data, and only if its
+ * own nodes have found the disk empty after that. Then it is none of theirs. Every daemon saves the records of all mirrors,
+ * so this holds over restarts, and for mirrors that have no node in common.
+ */
+#include "cluster/engine/legs/legs_internal.h"
+
+#include <string.h>
+
+#include "cluster/engine/legs/news.h"
+#include "cluster/engine/node/node.h"
+
+/* The look for the next view may have begun already, and one view may be on its way. */
+#define EARLY_VIEWS 2
+
+/* They are in use, or are missing and would get only what they missed. */
+static uint16_t taken_spares(const struct legs_record *record)
+{
+	return record && record->entry.spares ? legs_places_of_spares(&record->entry) &
+							(uint16_t)~legs_stale_places(record)
+					      : 0;
+}
+
+static bool may_hide_spare(const struct engine *engine, const struct legs_record *record)
+{
+	const struct legs_watch *watch =
+		taken_spares(record) ? legs_find_watch(engine, record->uuid) : NULL;
+
+	return taken_spares(record) & ~(watch ? watch->shared.show_data : 0);
+}
+
+static bool needs_spare(const struct legs_record *record)
+{
+	return record && legs_lost(&record->entry) && legs_stale_places(record);
+}
+
+static uint16_t unvouched(const struct engine *engine, const struct legs_watch *watch)
+{
+	const struct legs_record *record = legs_find_record(engine, watch->uuid);
+
+	return needs_spare(record)
+		       ? legs_stale_places(record) & (uint16_t)~watch->shared.vouched_for
+		       : 0;
+}
+
+uint16_t legs_spares_seen(struct engine *engine, struct legs_watch *watch,
+			  const struct legs_sight *sight)
+{
+	const struct legs_record *record = legs_find_record(engine, watch->uuid);
+	uint16_t taken = taken_spares(record);
+
+	/* The server counts views. */
+	watch->asked = watch->asked || needs_spare(record);
+	if (!taken)
+		return 0;
+	if (sight->table_id == record->entry.layout.devices_id &&
+	    sight->configured >= record->entry.configured &&
+	    !(taken & (sight->may_be_empty | sight->failing)))
+		return LEGS_SPARES_SHOW_DATA;
+	legs_look_at(engine, watch, engine->now_ms + ENGINE_LOOK_AT_LEGS_MS);
+	return 0;
+}
+
+static void look_at_other_spares(struct engine *engine, const struct legs_watch *watch)
+{
+	struct legs_watch *other;
+
+	for (size_t i = 0; (other = legs_watch_at(engine, i)); i++)
+		if (other != watch && other->spares)
+			legs_look_at(engine, other, engine->now_ms);
+}
+
+void legs_spares_hear_view(struct engine *engine, struct legs_watch *watch,
+			   struct legs_heard *heard, const struct legs_news *news)
+{
+	const struct legs_record *record = legs_find_record(engine, watch->uuid);
+	uint16_t shown = news->failing & LEGS_SPARES_SHOW_DATA ? taken_spares(record) : 0;
+
+	if (heard->early_views)
+		heard->early_views--;
+	if (!record || news->table_id != record->entry.layout.devices_id)
+		return;
+	/* Their status then says that the spare is gone. */
+	if (shown & ~watch->shared.show_data)
+		look_at_other_spares(engine, watch);
+	watch->shared.show_data = shown;
+}
+
+void legs_spares_changed(struct engine *engine, struct legs_watch *watch)
+{
+	const struct legs_record *record = legs_find_record(engine, watch->uuid);
+
+	watch->shared.show_data &= taken_spares(record);
+	watch->shared.vouched_for = 0;
+	/* A mirror that has taken a spare may have been erased since. */
+	if (needs_spare(record))
+		look_at_other_spares(engine, watch);
+}
+
+static void distrust_views(struct engine *engine, const char *but_uuid)
+{
+	struct legs_watch *watch;
+
+	for (size_t i = 0; (watch = legs_watch_at(engine, i)); i++)
+		for (size_t j = 0; j < watch->heard_count && strcmp(watch->uuid, but_uuid) != 0;
+		     j++)
+			watch->heard[j].early_views = EARLY_VIEWS;
+}
+
+void legs_spares_follow(struct engine *engine)
+{
+	const struct legs_record *record;
+
+	for (size_t i = 0; (record = legs_record_at(engine, i)); i++)
+		if (may_hide_spare(engine, record))
+			distrust_views(engine, record->uuid);
+}
+
+static bool is_another_taking(const struct engine *engine, const struct legs_watch *watch)
+{
+	const struct legs_watch *other;
+
+	for (size_t i = 0; (other = legs_watch_at(engine, i)); i++)
+		if (other != watch && other->shared.is_taking)
+			return true;
+	return false;
+}
+
+uint16_t legs_spares_in_doubt(const struct engine *engine, const struct legs_watch *watch,
+			      const struct legs_heard *heard)
+{
+	const struct legs_record *record = legs_find_record(engine, watch->uuid);
+
+	if (!needs_spare(record))
+		return 0;
+	if (is_another_taking(engine, watch))
+		return legs_stale_places(record);
+	return heard->early_views ? unvouched(engine, watch) : 0;
+}
+
+const char *legs_spares_rival(const struct engine *engine, const struct legs_watch *watch,
+			      uint8_t place)
+{
+	const struct legs_record *record;
+
+	if (!(unvouched(engine, watch) & (1U << place)))
+		return NULL;
+	for (size_t i = 0; (record = legs_record_at(engine, i)); i++)
+		if (strcmp(record->uuid, watch->uuid) != 0 && may_hide_spare(engine, record))
+			return record->uuid;
+	return NULL;
+}
