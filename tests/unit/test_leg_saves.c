@@ -4,9 +4,11 @@
 
 #include <errno.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include "daemons/clogd/devices/legs/leg_saves.h"
@@ -92,6 +94,7 @@ struct change {
 	struct work work; /* first */
 	struct lane lane;
 	char found; /* what was saved when it ran */
+	int save_error;
 	bool done;
 };
 
@@ -115,7 +118,8 @@ static void a_change_comes_after_what_is_to_be_saved(void **state)
 		if (pending)
 			for (const char *at = "abcdefgh"; *at; at++)
 				leg_saves_add(place->saves, LEGS_FILE_USE, UUID, at, 1);
-		leg_saves_submit_after(place->saves, &change.lane, &change.work);
+		leg_saves_submit_after(place->saves, UUID, &change.save_error, &change.lane,
+				       &change.work);
 		while (!change.done)
 			dispatch(place);
 		assert_int_equal(change.found, pending ? 'h' : '-');
@@ -124,18 +128,59 @@ static void a_change_comes_after_what_is_to_be_saved(void **state)
 	save_all(place);
 }
 
-static void what_cannot_be_saved_holds_nothing_up(void **state)
+/* As a full file system: files can be made, but not written. */
+static void set_full(bool is_full)
+{
+	struct rlimit limit;
+
+	(void)signal(SIGXFSZ, SIG_IGN);
+	assert_int_equal(getrlimit(RLIMIT_FSIZE, &limit), 0);
+	limit.rlim_cur = is_full ? 0 : limit.rlim_max;
+	assert_int_equal(setrlimit(RLIMIT_FSIZE, &limit), 0);
+}
+
+static void a_failed_save_is_told_to_the_change_and_repeated(void **state)
 {
 	struct place *place = *state;
 	struct change change = {.work = {.run = run_change, .done = change_done}};
 
-	assert_int_equal(setenv("STATE_DIRECTORY", "/proc/nowhere", 1), 0);
-	assert_int_equal(legs_file_store(LEGS_FILE_USE, UUID, "a", 1), -ENOENT);
+	set_full(true);
 	leg_saves_add(place->saves, LEGS_FILE_USE, UUID, "a", 1);
-	leg_saves_submit_after(place->saves, &change.lane, &change.work);
+	leg_saves_add(place->saves, LEGS_FILE_USE, UUID, "b", 1);
+	leg_saves_submit_after(place->saves, UUID, &change.save_error, &change.lane, &change.work);
 	while (!change.done)
 		dispatch(place);
-	assert_false(leg_saves_are_pending(place->saves));
+	set_full(false);
+	assert_int_equal(change.save_error, -EFBIG);
+	assert_int_equal(leg_saves_error(place->saves, "another"), 0);
+	leg_saves_retry(place->saves);
+	save_all(place);
+	assert_int_equal(leg_saves_error(place->saves, UUID), 0);
+	assert_int_equal(saved(), 'b');
+	leg_saves_add(place->saves, LEGS_FILE_USE, UUID, NULL, 0);
+	save_all(place);
+}
+
+static void the_first_leg_and_a_log_in_memory_have_to_be_saved(void **state)
+{
+	const struct legs_layout first = {.devices_id = 7, .count = 1, .complete = 1};
+	struct legs_entry entry = {.configured_id = 5, .configured = 2, .layout = first};
+	struct legs_layout in_memory = first;
+	struct bytes_buffer buffer = {0};
+
+	(void)state;
+	in_memory.log_in_memory = true;
+	entry.layout.places[0] = 1;
+	assert_true(leg_saves_suffice(UUID, 5, &first));
+	assert_false(leg_saves_suffice(UUID, 5, &in_memory));
+	assert_false(leg_saves_suffice(UUID, 5, &entry.layout));
+	legs_entry_encode(&entry, &buffer);
+	assert_int_equal(legs_file_store(LEGS_FILE_USE, UUID, buffer.data, buffer.size), 0);
+	assert_true(leg_saves_suffice(UUID, 5, &entry.layout));
+	assert_false(leg_saves_suffice(UUID, 5, &first));
+	assert_false(leg_saves_suffice(UUID, 6, &entry.layout));
+	assert_int_equal(legs_file_store(LEGS_FILE_USE, UUID, NULL, 0), 0);
+	bytes_free(&buffer);
 }
 
 int main(void)
@@ -144,8 +189,10 @@ int main(void)
 		cmocka_unit_test_setup_teardown(the_last_one_stays, make_place, remove_place),
 		cmocka_unit_test_setup_teardown(a_change_comes_after_what_is_to_be_saved,
 						make_place, remove_place),
-		cmocka_unit_test_setup_teardown(what_cannot_be_saved_holds_nothing_up, make_place,
-						remove_place),
+		cmocka_unit_test_setup_teardown(the_first_leg_and_a_log_in_memory_have_to_be_saved,
+						make_place, remove_place),
+		cmocka_unit_test_setup_teardown(a_failed_save_is_told_to_the_change_and_repeated,
+						make_place, remove_place),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -157,11 +157,10 @@ static enum legs_reason take_back(const struct legs_question *question, struct l
 }
 
 /* All legs have all data: so they can stand in the administrator's order again. */
-static void complete(struct legs_layout *layout, uint8_t legs)
+static void put_in_order(struct legs_layout *layout, uint8_t legs)
 {
 	bool all = layout->count == legs;
 
-	layout->complete = layout->count;
 	for (uint8_t place = 0; place < legs; place++)
 		all = all && legs_uses(layout, place);
 	for (uint8_t i = 0; all && i < legs; i++)
@@ -274,7 +273,10 @@ static enum legs_reason next_step(const struct legs_question *question,
 	if (layout->complete == layout->count)
 		return LEGS_STAY;
 	if (question->in_sync && !(question->record && question->record->entry.returning)) {
-		complete(next, wanted(question));
+		next->complete = next->count;
+		/* Another first leg has to be saved. */
+		if (next->places[0] == 0 || all_can_keep(question))
+			put_in_order(next, wanted(question));
 		return LEGS_COMPLETE;
 	}
 	if (question->daemon_is_missing)

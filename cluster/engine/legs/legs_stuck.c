@@ -35,6 +35,19 @@ static enum legs_reason decide(const struct engine *engine, const struct legs_wa
 	return count && question.configured ? legs_decide(&question, &ignored) : LEGS_STAY;
 }
 
+/* The change was decided before a node's save failed. That node does not follow, and the others wait for it. */
+static bool is_change_unsaved(const struct engine *engine, const struct legs_watch *watch,
+			      uint32_t node)
+{
+	uint32_t changing[VIEW_NODES_MAX];
+	size_t count = legs_changing(engine, watch->uuid, changing);
+
+	for (size_t i = 0; i < count; i++)
+		if (changing[i] == node)
+			return true;
+	return false;
+}
+
 enum legs_reason legs_stuck(const struct engine *engine, const char *uuid, uint32_t *node)
 {
 	const struct legs_watch *watch = legs_find_watch(engine, uuid);
@@ -49,8 +62,11 @@ enum legs_reason legs_stuck(const struct engine *engine, const char *uuid, uint3
 			return LEGS_NONE_WORKS;
 		if (!membership_is_member(engine->membership, view->node))
 			continue;
-		if (view->failing & LEGS_CANNOT_KEEP)
+		if (view->failing & LEGS_CANNOT_KEEP) {
 			*node = view->node;
+			if (is_change_unsaved(engine, watch, *node))
+				return LEGS_CANNOT_REMEMBER;
+		}
 		views[count++] = *view;
 	}
 	return watch && decide(engine, watch, views, count) == LEGS_CANNOT_REMEMBER

@@ -351,6 +351,9 @@ static int replace(struct replacement *replacement)
 	else if (!failed)
 		printf("%s is a leg of %s now, and everything is being copied to it\n",
 		       replacement->disk.path, replacement->title);
+	if (!failed)
+		printf("udev keeps hiding the old disk. To use it otherwise, erase it and run "
+		       "'clogd-disks release DISK'\n");
 	return failed;
 }
 

@@ -75,11 +75,8 @@ void legs_link_ports(struct engine_ports *ports)
 static void seen(void *context, const char *uuid, int result, const struct legs_sight *sight)
 {
 	struct runtime *runtime = context;
-	struct legs_sight whole = *sight;
 
-	if (!legs_file_works())
-		whole.failing |= LEGS_CANNOT_KEEP;
-	engine_legs_seen(runtime->engine, runtime_now_ms(runtime), uuid, result, &whole);
+	engine_legs_seen(runtime->engine, runtime_now_ms(runtime), uuid, result, sight);
 }
 
 static void changed(void *context, const char *uuid, int result, uint32_t ready_id)

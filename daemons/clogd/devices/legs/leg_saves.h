@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "cluster/engine/legs/book.h"
 #include "daemons/clogd/devices/legs/legs_file.h"
 #include "daemons/clogd/process/workers.h"
 
@@ -21,8 +22,21 @@ void leg_saves_free(struct leg_saves *saves);
 /* As legs_file_store(); `bytes` are copied. A failure is logged. */
 void leg_saves_add(struct leg_saves *saves, enum legs_file what, const char *uuid,
 		   const void *bytes, size_t size);
-/* Submits the work to that lane when all that was added before is saved. */
-void leg_saves_submit_after(struct leg_saves *saves, struct lane *lane, struct work *work);
+/* Tries the saves that have failed again, unless others are under way. */
+void leg_saves_retry(struct leg_saves *saves);
+/* The negative errno with which the latest save of the legs that this mirror uses has failed, or 0. */
+int leg_saves_error(struct leg_saves *saves, const char *uuid);
+/*
+ * Submits the work to that lane when all that was added before is saved or has failed, and first sets `error` to
+ * leg_saves_error(). `uuid` is borrowed until then.
+ */
+void leg_saves_submit_after(struct leg_saves *saves, const char *uuid, int *error,
+			    struct lane *lane, struct work *work);
+/*
+ * The mirror may use these legs although they were not saved: after a power failure of all nodes, what is saved leads to the
+ * same first leg, and to a full resync if the log is in memory. Reads files, so it may block.
+ */
+bool leg_saves_suffice(const char *uuid, uint32_t configured_id, const struct legs_layout *layout);
 /* Whether something is still to be saved. */
 bool leg_saves_are_pending(const struct leg_saves *saves);
 

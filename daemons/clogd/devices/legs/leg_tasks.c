@@ -20,8 +20,10 @@ struct task {
 	const struct leg_tasks *tasks;
 	enum leg_task what;
 	char uuid[ULOG_UUID_SIZE];
-	char layout[LAYOUT_SIZE];
+	uint32_t configured_id;
+	struct legs_layout layout; /* without legs: the table that is in use */
 	char held[8];
+	int save_error;
 	int result;
 	struct legs_sight sight;
 	uint32_t ready_id;
@@ -90,9 +92,16 @@ static void run(struct work *work)
 		[LEG_USE] = LEGS_CHILD_USE,
 	};
 	struct task *task = (struct task *)work;
-	const char *words[] = {commands[task->what],        task->uuid, task->layout,
+	char layout[LAYOUT_SIZE];
+	const char *words[] = {commands[task->what],        task->uuid, layout,
 			       task->tasks->node_directory, task->held, NULL};
 
+	write_layout(layout, task->configured_id, task->layout.count ? &task->layout : NULL);
+	if (task->save_error && task->layout.count &&
+	    !leg_saves_suffice(task->uuid, task->configured_id, &task->layout)) {
+		task->result = task->save_error;
+		return;
+	}
 	task->result =
 		device_helper_ask(words, task, task->what == LEG_LOOK ? take_sight : take_id);
 }
@@ -102,6 +111,9 @@ static void done(struct work *work)
 	struct task *task = (struct task *)work;
 	const struct leg_tasks *tasks = task->tasks;
 
+	if (task->what == LEG_LOOK &&
+	    (leg_saves_error(tasks->saves, task->uuid) || !legs_file_works()))
+		task->sight.failing |= LEGS_CANNOT_KEEP;
 	if (task->what == LEG_LOOK)
 		tasks->seen(tasks->context, task->uuid, task->result, &task->sight);
 	else
@@ -117,15 +129,19 @@ void leg_tasks_start(const struct leg_tasks *tasks, enum leg_task what, const ch
 	task->tasks = tasks;
 	task->what = what;
 	ulog_uuid_copy(task->uuid, uuid);
-	write_layout(task->layout, configured_id, layout);
+	task->configured_id = configured_id;
+	if (layout)
+		task->layout = *layout;
 	(void)snprintf(task->held, sizeof(task->held), "%u", held);
 	task->work.run = run;
 	task->work.done = done;
+	leg_saves_retry(tasks->saves);
 	/* After a power failure a leg that was out of use must not be taken for whole. */
 	if (what == LEG_LOOK)
 		workers_submit(tasks->workers, &task->lane, &task->work);
 	else
-		leg_saves_submit_after(tasks->saves, &task->lane, &task->work);
+		leg_saves_submit_after(tasks->saves, task->uuid, &task->save_error, &task->lane,
+				       &task->work);
 }
 
 /* --- errors --- */

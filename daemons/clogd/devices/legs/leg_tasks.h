@@ -30,7 +30,10 @@ struct leg_tasks {
 
 enum leg_task { LEG_LOOK, LEG_CHANGE, LEG_USE };
 
-/* `layout`: NULL for the administrator's table; `held`: only for LEG_LOOK, as the port has it. One answer comes for each call. */
+/*
+ * `layout`: NULL for the administrator's table; `held`: only for LEG_LOOK, as the port has it. One answer comes for each call.
+ * A change that depends on a save which has failed ends with the error of that save.
+ */
 void leg_tasks_start(const struct leg_tasks *tasks, enum leg_task what, const char *uuid,
 		     uint32_t configured_id, const struct legs_layout *layout, uint16_t held);
 /* Looks for mirrors with errors, or left in the middle of a change; `failed` is called for each. */

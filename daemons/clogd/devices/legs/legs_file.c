@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "common/ulog.h"
@@ -42,12 +43,17 @@ static bool directory(char path[PATH_MAX])
 	return snprintf(path, PATH_MAX, "%s/legs", parent) < PATH_MAX - 32;
 }
 
+/* Without a write, which would wait if the file system lies on a mirror whose writes are held. */
 bool legs_file_works(void)
 {
 	char path[PATH_MAX];
+	struct statvfs space;
 
-	return directory(path) && (mkdir(path, 0700) == 0 || errno == EEXIST) &&
-	       access(path, W_OK) == 0;
+	if (!directory(path) || (mkdir(path, 0700) < 0 && errno != EEXIST) ||
+	    access(path, W_OK) < 0 || statvfs(path, &space) < 0)
+		return false;
+	return (space.f_bfree > 0 || space.f_blocks == 0) &&
+	       (space.f_ffree > 0 || space.f_files == 0);
 }
 
 /* The uuid, a NUL, and the bytes: written whole, then put in place. */
@@ -62,9 +68,10 @@ static int write_file(int parent, const char *name, const char *uuid, const void
 	descriptor = openat(parent, fresh, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
 	if (descriptor < 0)
 		return -errno;
+	errno = 0;
 	if (write(descriptor, uuid, strlen(uuid) + 1) != (ssize_t)strlen(uuid) + 1 ||
 	    write(descriptor, bytes, size) != (ssize_t)size || fsync(descriptor) < 0)
-		error = errno ? -errno : -EIO;
+		error = errno ? -errno : -ENOSPC;
 	close(descriptor);
 	if (!error && (renameat(parent, fresh, parent, name) < 0 || fsync(parent) < 0))
 		error = -errno;

@@ -19,7 +19,7 @@ enum legs_file {
 
 /* The directory that should have it. */
 const char *legs_file_parent(void);
-/* False: nothing can be kept there. */
+/* False: nothing can be kept there, as the file system is full or read-only. True promises nothing. */
 bool legs_file_works(void);
 /* On stable storage when it returns; size 0 removes it. 0 or a negative errno. */
 int legs_file_store(enum legs_file what, const char *uuid, const void *bytes, size_t size);
