@@ -281,6 +281,49 @@ static void a_log_in_memory_is_told_with_the_nodes_that_made_it_so(void **state)
 	harness_free(harness);
 }
 
+static void count_failures(void *context, const struct engine_log_status *log)
+{
+	*(size_t *)context = log->legs[1].failing_count + log->log_failing_count;
+}
+
+static size_t failures_known_to(struct harness *harness, uint32_t node)
+{
+	size_t count = 0;
+
+	engine_status_logs(harness_node(harness, node)->engine, &count, count_failures);
+	return count;
+}
+
+/* Such a node never reports that the disks work again. */
+static void failures_on_a_node_that_died_are_not_listed(void **state)
+{
+	struct harness *harness = start(DISK);
+
+	(void)state;
+	fail_legs(harness, 2, 1U << LEGS_LOG_PLACE | 2);
+	fail_log(harness);
+	assert_int_equal(failures_known_to(harness, 1), 2);
+	harness_node_down(harness, 2);
+	harness_run(harness);
+	assert_int_equal(failures_known_to(harness, 1), 0);
+	harness_free(harness);
+}
+
+static void failures_on_a_node_that_removed_the_mirror_are_not_listed(void **state)
+{
+	struct harness *harness = start(CORE);
+
+	(void)state;
+	fail_legs(harness, 2, 2);
+	assert_int_equal(failures_known_to(harness, 1), 1);
+	harness_suspend(harness, 2, LUID);
+	assert_int_equal(failures_known_to(harness, 1), 1);
+	harness_send(harness, 2, ULOG_DTR, LUID);
+	harness_run(harness);
+	assert_int_equal(failures_known_to(harness, 1), 0);
+	harness_free(harness);
+}
+
 static void a_log_device_that_cannot_go_is_one_too(void **state)
 {
 	struct harness *harness = start(DISK);
@@ -328,6 +371,8 @@ int main(void)
 		cmocka_unit_test(a_log_device_that_cannot_go_is_one_too),
 		cmocka_unit_test(a_log_in_memory_is_told_with_the_nodes_that_made_it_so),
 		cmocka_unit_test(a_change_of_legs_is_told_with_its_age),
+		cmocka_unit_test(failures_on_a_node_that_died_are_not_listed),
+		cmocka_unit_test(failures_on_a_node_that_removed_the_mirror_are_not_listed),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

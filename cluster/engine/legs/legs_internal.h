@@ -182,6 +182,9 @@ void legs_tell(struct engine *engine, const struct legs_record *record, bool wit
 uint16_t legs_in_use(const struct engine *engine, const struct legs_watch *watch);
 /* NULL: that node has not said what fails there. */
 const struct legs_heard *legs_find_heard(const struct legs_watch *watch, uint32_t node);
+/* The nodes that have the mirror and have said that the disk in this place fails. Returns how many there are. */
+size_t legs_failing_on(const struct engine *engine, const struct legs_watch *watch, uint8_t place,
+		       uint32_t nodes[VIEW_NODES_MAX]);
 /* A node has said what fails there. */
 void legs_hear_view(struct engine *engine, struct legs_watch *watch, uint32_t node,
 		    const struct legs_news *news);

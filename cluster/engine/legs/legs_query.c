@@ -460,13 +460,10 @@ size_t legs_status(const struct engine *engine, const char *uuid, struct engine_
 				leg->patience_ms = legs_patience_ms(
 					engine->settings.return_after_ms, record->entry.returns);
 		}
-		if (watch && !leg->held)
-			legs_describe_obstacle(engine, watch, place, leg->obstacle,
-					       sizeof(leg->obstacle));
-		for (size_t i = 0; !leg->held && watch && i < watch->heard_count; i++)
-			if (watch->heard[i].view.failing & (1U << place) &&
-			    leg->failing_count < VIEW_NODES_MAX)
-				leg->failing_on[leg->failing_count++] = watch->heard[i].view.node;
+		if (!watch || leg->held)
+			continue;
+		legs_describe_obstacle(engine, watch, place, leg->obstacle, sizeof(leg->obstacle));
+		leg->failing_count = legs_failing_on(engine, watch, place, leg->failing_on);
 	}
 	return count;
 }

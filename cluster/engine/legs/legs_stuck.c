@@ -8,12 +8,8 @@ size_t legs_log_fails_on(const struct engine *engine, const char *uuid,
 			 uint32_t nodes[VIEW_NODES_MAX])
 {
 	const struct legs_watch *watch = legs_find_watch(engine, uuid);
-	size_t count = 0;
 
-	for (size_t i = 0; watch && i < watch->heard_count && count < VIEW_NODES_MAX; i++)
-		if (watch->heard[i].view.failing & (1U << LEGS_LOG_PLACE))
-			nodes[count++] = watch->heard[i].view.node;
-	return count;
+	return watch ? legs_failing_on(engine, watch, LEGS_LOG_PLACE, nodes) : 0;
 }
 
 /* What the server would do (legs_propose.c), if these views were all. */

@@ -111,6 +111,30 @@ const struct legs_heard *legs_find_heard(const struct legs_watch *watch, uint32_
 	return NULL;
 }
 
+/* A node that has died or removed the mirror never takes back its last report. */
+static bool is_report_current(const struct engine *engine, const struct legs_watch *watch,
+			      uint32_t node)
+{
+	const struct regionlog *state = replica_find(engine->replica, watch->uuid);
+	const struct regionlog_node *entry = state ? regionlog_find_node(state, node) : NULL;
+
+	return node == engine->settings.node || (entry && entry->holds);
+}
+
+size_t legs_failing_on(const struct engine *engine, const struct legs_watch *watch, uint8_t place,
+		       uint32_t nodes[VIEW_NODES_MAX])
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < watch->heard_count && count < VIEW_NODES_MAX; i++) {
+		const struct legs_view *view = &watch->heard[i].view;
+
+		if (view->failing & (1U << place) && is_report_current(engine, watch, view->node))
+			nodes[count++] = view->node;
+	}
+	return count;
+}
+
 /* A message may be lost with the cluster that it was sent to: what came back was said. */
 static bool has_said(const struct engine *engine, const struct legs_watch *watch,
 		     const struct legs_sight *sight, uint16_t failing)

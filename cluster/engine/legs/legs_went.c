@@ -3,17 +3,6 @@
 #include "cluster/engine/legs/legs_internal.h"
 #include "cluster/engine/node/node.h"
 
-static size_t find_failing(const struct legs_watch *watch, uint8_t place,
-			   uint32_t nodes[VIEW_NODES_MAX])
-{
-	size_t count = 0;
-
-	for (size_t i = 0; i < watch->heard_count && count < VIEW_NODES_MAX; i++)
-		if (watch->heard[i].view.failing & (1U << place))
-			nodes[count++] = watch->heard[i].view.node;
-	return count;
-}
-
 void legs_tell_went(struct engine *engine, const struct legs_watch *watch, uint16_t before,
 		    bool seen)
 {
@@ -24,8 +13,9 @@ void legs_tell_went(struct engine *engine, const struct legs_watch *watch, uint1
 		return;
 	for (uint8_t place = 0; place < record->entry.configured; place++) {
 		uint32_t nodes[VIEW_NODES_MAX];
-		size_t count =
-			record->entry.held & (1U << place) ? 0 : find_failing(watch, place, nodes);
+		size_t count = record->entry.held & (1U << place)
+				       ? 0
+				       : legs_failing_on(engine, watch, place, nodes);
 
 		if (went & (1U << place))
 			engine->ports.leg_went(engine->ports.context, watch->uuid, place,
