@@ -324,7 +324,7 @@ static bool is_changing_legs(const struct engine *engine, const struct engine_lo
 	for (size_t i = 0; i < status->changing_count; i++)
 		if (status->changing[i] == engine->settings.node)
 			return true;
-	return false;
+	return legs_have_next_table(engine, status->uuid);
 }
 
 static bool has_failure(const struct engine_log_status *status)

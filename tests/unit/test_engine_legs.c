@@ -2220,6 +2220,62 @@ static void an_error_that_has_passed_costs_no_leg(void **state)
 	finish();
 }
 
+/* Each try pauses the mirror twice. At the longest return-after there would be one every hour. */
+static void a_leg_that_cannot_be_written_is_tried_ever_more_rarely(void **state)
+{
+	struct machine *machine = &lab.machines[2];
+	unsigned int tries = 0;
+	bool was_used = true;
+
+	(void)state;
+	start(types[0]);
+	for (unsigned int second = 0; second < 6 * 3600; second++) {
+		bool is_used = machine->table_id == CONFIGURED || machine->layout.count == 2;
+
+		tries += is_used && !was_used;
+		was_used = is_used;
+		if (is_used) {
+			machine->errors = 2;
+			engine_leg_failed(harness_node(lab.harness, 2)->engine, lab.harness->now_ms,
+					  HARNESS_UUID);
+		}
+		harness_advance(lab.harness, 1000);
+		settle();
+	}
+	assert_int_equal(tries, 5);
+	assert_non_null(strstr(harness_node(lab.harness, 2)->reports, "writes to it failed"));
+	/* An administrator need not wait. */
+	engine_hold_leg(harness_node(lab.harness, 1)->engine, lab.harness->now_ms, HARNESS_UUID, 1,
+			false);
+	wait_ms(2000);
+	assert_all_have(2, 0, true);
+	finish();
+}
+
+static void keep_reason(void *context, const struct engine_log_status *log)
+{
+	strcpy(context, log->reason);
+}
+
+/* The change was ordered before the save failed: the others have suspended the mirror, and wait. */
+static void a_node_that_cannot_save_a_change_is_named(void **state)
+{
+	struct engine_log_status status;
+	char reason[256] = "";
+
+	(void)state;
+	start(types[0]);
+	lab.unchanged = 2;
+	fail_leg(0, 1);
+	lab.machines[2].failing |= LEGS_CANNOT_KEEP;
+	wait_ms(6000);
+	assert_true(harness_status(lab.harness, 1, &status) && status.writes_wait);
+	engine_status_logs(harness_node(lab.harness, 1)->engine, reason, keep_reason);
+	assert_non_null(strstr(reason, "node 2 cannot save"));
+	discard_jobs();
+	harness_free(lab.harness);
+}
+
 /* Its adapter is at fault, so the legs stay in use. */
 static void a_node_on_which_the_legs_fail_copies_nothing(void **state)
 {
@@ -3135,6 +3191,8 @@ int main(void)
 		cmocka_unit_test(a_log_in_memory_gets_another_device),
 		cmocka_unit_test(writes_that_are_held_after_a_restart_get_another_table),
 		cmocka_unit_test(an_error_that_has_passed_costs_no_leg),
+		cmocka_unit_test(a_leg_that_cannot_be_written_is_tried_ever_more_rarely),
+		cmocka_unit_test(a_node_that_cannot_save_a_change_is_named),
 		cmocka_unit_test(a_node_on_which_the_legs_fail_copies_nothing),
 		cmocka_unit_test(an_error_that_has_passed_holds_no_writes_without_the_log_device),
 		cmocka_unit_test(an_error_that_no_look_finds_costs_a_table),

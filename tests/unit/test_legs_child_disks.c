@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The helper notices another disk behind the device number of a leg. */
+#include "tests/unit/unit.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "daemons/clogd/devices/legs/legs_child_internal.h"
+#include "daemons/clogd/devices/legs/legs_kept.h"
+#include "daemons/clogd/devices/sysfs.h"
+
+static const char *wwid;            /* of the leg, whose sequence number never changes */
+static const char *mirror_sequence; /* of the mirror's device */
+static struct leg_disk kept;
+
+bool sysfs_read_line(const char *folder, const char *name, char *line, size_t size)
+{
+	bool is_leg = strstr(folder, "8:16");
+
+	if (strcmp(name, "diskseq") == 0)
+		return snprintf(line, size, "%s", is_leg ? "7" : mirror_sequence) > 0;
+	return is_leg && strcmp(name, "device/wwid") == 0 && snprintf(line, size, "%s", wwid) > 0;
+}
+
+int dm_table_state(const char *name, struct dm_state *state)
+{
+	(void)name;
+	*state = (struct dm_state){.exists = true, .number = "253:0"};
+	return 0;
+}
+
+void legs_kept_store_disks(const char *uuid, const struct leg_disk *disks, size_t count)
+{
+	(void)uuid;
+	(void)count;
+	kept = *disks;
+}
+
+void legs_kept_load_disks(const char *uuid, struct leg_disk *disks, size_t count)
+{
+	(void)uuid;
+	(void)count;
+	*disks = kept;
+}
+
+/* Returns whether the disk is reported as replaced. */
+static bool look(bool in_use)
+{
+	static const struct legs_mirror mirror = {
+		.configured = {.legs = {{.device = "8:16"}}, .leg_count = 1, .devices_id = 5}};
+	struct legs_finding finding = {.works = true,
+				       .obstacle = in_use ? OBSTACLE_UNEXAMINED : OBSTACLE_NONE};
+	struct legs_disks disks;
+
+	legs_disks_find("mirror-1", &mirror, in_use, in_use, 0, &disks);
+	return legs_disks_take("mirror-1", &disks, &finding);
+}
+
+static int use_first_disk(void **state)
+{
+	(void)state;
+	kept = (struct leg_disk){0};
+	wwid = "naa.1";
+	mirror_sequence = "20";
+	return look(true);
+}
+
+static void a_rescan_before_the_leg_is_dropped_is_noticed(void **state)
+{
+	(void)state;
+	wwid = "naa.2";
+	assert_true(look(true));
+	assert_true(look(false));
+	assert_true(look(false));
+	/* It has been taken into use. */
+	assert_false(look(true));
+}
+
+static void a_mirror_that_is_made_anew_may_have_other_disks(void **state)
+{
+	(void)state;
+	wwid = "naa.2";
+	mirror_sequence = "21";
+	assert_false(look(true));
+	assert_false(look(false));
+}
+
+int main(void)
+{
+	static const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(a_rescan_before_the_leg_is_dropped_is_noticed,
+				       use_first_disk),
+		cmocka_unit_test_setup(a_mirror_that_is_made_anew_may_have_other_disks,
+				       use_first_disk),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
