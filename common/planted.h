@@ -37,6 +37,9 @@
 	BUG(NO_ROOM, "no-room", "-ESRCH leaves no room for the repeated answer")                  \
 	BUG(MISS_OVERRUN, "miss-overrun",                                                         \
 	    "a daemon goes on after its kernel had to drop requests")                             \
+	BUG(NO_STANDBY, "no-standby", "nobody listens to a reconnect whose daemon has ended")     \
+	BUG(FORGET_INTERRUPTED, "forget-interrupted",                                             \
+	    "the note of an interrupted reconnect is not read")                                   \
 	BUG(MIXED_LEGS, "mixed-legs", "a node with other legs than the others is not refused")    \
 	BUG(KEEP_BITS, "keep-bits", "a new table of a core log believes the old one's bits")      \
 	BUG(SAME_UUID, "same-uuid",                                                               \

@@ -16,6 +16,7 @@
 	X(UNHEARD, "requests while no daemon listened")                        \
 	X(RECONNECTS, "reconnects begun")                                      \
 	X(RECONNECT_FAILED, "reconnects whose RESUME failed")                  \
+	X(STANDBY_ANSWERS, "RESUMEs that a standby process answered")          \
 	X(ERRORS, "requests answered with an error, but ESRCH")                \
 	X(PUT_BACK, "writes put back for a remote recovery")                   \
 	X(PRIMARY_ONLY, "writes to one leg only")                              \
@@ -45,7 +46,6 @@
 	X(HOLDS, "devices suspended or resumed for an outdated table")         \
 	X(WAKES, "reads asked for by a daemon")                                \
 	X(TORN_DEATHS, "power-offs between the legs of a write")               \
-	X(OUTDATED_READS, "old reads of tables that were resumed too late")    \
 	X(BLACKOUTS, "moments with all nodes off")                             \
 	X(VIEWS_NODEDOWN, "views of a lost node")                              \
 	X(VIEWS_PROCDOWN, "views of a dead daemon")                            \
@@ -65,8 +65,7 @@
 	X(KEPT_MARKS, "writes below a mark that a kernel had kept")            \
 	X(UNASKED, "writes of a module that was told to ask no more")          \
 	X(VERIFIED, "clean regions read from all legs while others write")     \
-	X(DIFFERED, "of these, regions that differed at that moment")          \
-	X(SPOILED, "runs ended early: beyond what a daemon can mend")
+	X(DIFFERED, "of these, regions that differed at that moment")
 
 enum count {
 #define X(name, text) COUNT_##name,

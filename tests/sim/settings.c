@@ -20,6 +20,7 @@
 #define KEPT_STREAM     10310
 #define LOG_STREAM      10320
 #define SLOT_STREAM     10330
+#define FEATURE_STREAM  10340
 
 static const char *const fault_names[FAULT_KINDS] = {
 	[FAULT_POWER_OFF] = "power-off",
@@ -49,6 +50,7 @@ static const char *const fault_names[FAULT_KINDS] = {
 	[FAULT_BAD_FLUSH] = "bad-flush",
 	[FAULT_OVERRUN] = "overrun",
 	[FAULT_LEG] = "leg",
+	[FAULT_RECONNECT] = "reconnect",
 };
 
 const char *fault_name(enum fault_kind kind)
@@ -250,7 +252,7 @@ static void draw_limit(struct settings *settings, uint64_t seed)
 }
 
 /* Administrators who change tables themselves are another matter: none does here. */
-static void draw_legs(struct settings *settings, uint64_t seed)
+static void draw_legs(struct settings *settings, uint64_t seed, uint64_t features)
 {
 	static const enum fault_kind others[] = {FAULT_RELOAD,  FAULT_GROW,    FAULT_SHRINK,
 						 FAULT_REPLACE, FAULT_SEGMENT, FAULT_TWIN,
@@ -259,7 +261,7 @@ static void draw_legs(struct settings *settings, uint64_t seed)
 
 	random_init(&random, seed, LEGS_STREAM);
 	settings->replaces_legs = true;
-	settings->verifies = seed & COMPARED_SEEDS;
+	settings->verifies = features & COMPARED_SEEDS;
 	/* What it plants would be on a leg that is not in use. */
 	settings->plants = false;
 	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
@@ -268,7 +270,7 @@ static void draw_legs(struct settings *settings, uint64_t seed)
 		settings->mirrors[i].handle_errors = true;
 	settings->fault_weights[FAULT_LEG] = (uint32_t)random_between(&random, 2, 10);
 	settings->spares = random_chance(&random, 300);
-	if (!(seed & SWITCHED_SEEDS))
+	if (!(features & SWITCHED_SEEDS))
 		return;
 	settings->switched_off_s = (uint32_t)random_between(&random, 1, settings->hurt_s);
 	settings->fault_weights[FAULT_DAEMON_STOP] += 5;
@@ -308,18 +310,55 @@ static void draw_slots(struct settings *settings, uint64_t seed)
 	settings->fault_interval_us = PICK(&random, 3, 8, 15) * US_PER_S;
 }
 
+/* Returns the bits that a recorded seed would have. Follows draw_engine(), whose choice of fencing it may replace. */
+static uint64_t draw_features(struct settings *settings, uint64_t seed)
+{
+	struct random random;
+	uint64_t features = 0;
+	bool is_recommended;
+
+	random_init(&random, seed, FEATURE_STREAM);
+	is_recommended = random_chance(&random, 600);
+	if (is_recommended) {
+		settings->fencing = true;
+		if (settings->node_count == 1)
+			settings->node_count = 2;
+	}
+	if (is_recommended || random_chance(&random, 400))
+		features |= LEGS_SEEDS | COMPARED_SEEDS |
+			    (is_recommended || random_chance(&random, 300) ? LOG_SEEDS : 0);
+	if (is_recommended || random_chance(&random, 500))
+		features |= SLOT_SEEDS;
+	if (!is_recommended && random_chance(&random, 250))
+		features |= SWITCHED_SEEDS;
+	if (random_chance(&random, 250))
+		features |= KEPT_SEEDS;
+	if (random_chance(&random, 300))
+		settings->fault_weights[FAULT_RECONNECT] = (uint32_t)random_between(&random, 1, 10);
+	return features;
+}
+
 void settings_draw(struct settings *settings, uint64_t seed)
 {
+	const bool is_recorded = seed >= PLAIN_SEEDS;
+	uint64_t features = seed;
 	struct random random;
 
 	memset(settings, 0, sizeof(*settings));
-	random_init(&random, seed, 1);
 	settings->seed = seed;
+	if (is_recorded && seed < SLOT_SEEDS)
+		seed -= PLAIN_SEEDS;
+	settings->chance = seed;
+	settings->spares_first_leg = is_recorded;
+	settings->bus_agreed_loss = !is_recorded;
+	random_init(&random, seed, 1);
 	settings->node_count = (uint32_t)PICK(&random, 1, 2, 3, 3, 3, 3, 4, 5);
 	settings->mirror_count = random_chance(&random, 250) ? 2 : 1;
 	for (uint32_t i = 0; i < MIRRORS_MAX; i++)
 		draw_mirror(&settings->mirrors[i], &random);
 	draw_engine(settings, &random);
+	if (!is_recorded)
+		features = draw_features(settings, seed);
 	draw_world(settings, &random);
 	draw_load(settings, &random);
 	draw_faults(settings, &random);
@@ -335,13 +374,13 @@ void settings_draw(struct settings *settings, uint64_t seed)
 	draw_overrun(settings, seed);
 	draw_limit(settings, seed);
 	settings->verifies = settings->plants = true;
-	if (seed >= LEGS_SEEDS)
-		draw_legs(settings, seed);
-	if (seed & LOG_SEEDS)
+	if (features >= LEGS_SEEDS)
+		draw_legs(settings, seed, features);
+	if (features & LOG_SEEDS)
 		draw_logs(settings, seed);
-	if (seed & KEPT_SEEDS)
+	if (features & KEPT_SEEDS)
 		draw_kept(settings, seed);
-	if (seed & SLOT_SEEDS)
+	if (features & SLOT_SEEDS)
 		draw_slots(settings, seed);
 }
 
@@ -349,7 +388,8 @@ void settings_calm(struct settings *settings, uint64_t seed, uint32_t node_count
 		   enum log_type type)
 {
 	memset(settings, 0, sizeof(*settings));
-	settings->seed = seed;
+	settings->seed = settings->chance = seed;
+	settings->bus_agreed_loss = true;
 	settings->node_count = node_count;
 	settings->mirror_count = 1;
 	settings->mirrors[0] = (struct mirror_settings){

@@ -46,6 +46,7 @@ enum fault_kind {
 	FAULT_BAD_FLUSH, /* one node's flushes of one leg's cache */
 	FAULT_OVERRUN,   /* a daemon stands still, and has no room for its kernel's requests */
 	FAULT_LEG,       /* any leg, also the first, on one node or on all */
+	FAULT_RECONNECT, /* a daemon ends, and the next one too, between its kernel's CTR and RESUME */
 	FAULT_KINDS,
 };
 
@@ -65,6 +66,7 @@ struct mirror_settings {
 
 struct settings {
 	uint64_t seed;
+	uint64_t chance; /* what all random numbers of the run start from */
 	uint32_t node_count;
 	uint32_t mirror_count;
 	struct mirror_settings mirrors[MIRRORS_MAX];
@@ -88,10 +90,7 @@ struct settings {
 	uint64_t first_quorum_us; /* from a joiner's view to what it hears of quorum */
 	uint64_t late_join_us; /* at most, from a node's return to that of its clogd; 0: at once */
 	bool absent_member;    /* Corosync names a process whose node is not in the ring */
-	/*
-	 * The sender may deliver what nobody else ever gets ("agreed", not "safe" delivery). Never drawn: a mark that
-	 * dies with its sender is not promised (docs/reliability.md), but for what a story tells of the log device.
-	 */
+	/* The sender may deliver what nobody else ever gets, as with Corosync ("agreed", not "safe" delivery). */
 	bool bus_agreed_loss;
 	/* A killed daemon's disk writes may still land. */
 	bool late_disk_writes;
@@ -112,9 +111,11 @@ struct settings {
 	bool verifies; /* nodes compare the legs all the time */
 	bool plants;   /* in the end a leg is changed past its mirror, and they must find it */
 	bool tells_comparisons; /* nodes tell each other what a comparison of the legs has found */
+	bool released_daemons;  /* tests/released: some have no standby process */
 	bool replaces_legs;     /* clogd's setting replace-legs */
 	uint32_t
 		switched_off_s; /* it is off for daemons that start from then until all is healed; 0: never */
+	bool spares_first_leg;      /* it does not begin to fail while the legs differ */
 	uint32_t spares;            /* for the legs of each mirror */
 	bool keeps_marks;           /* kernels have the module dm-log-clogd */
 	uint32_t slot_after_writes; /* 0: log devices have no room for slots */
@@ -125,6 +126,14 @@ struct settings {
 	uint32_t netlink_loss_per_mille;     /* while that fault is on */
 };
 
+/*
+ * A seed below PLAIN_SEEDS draws its features: more than half of them have all that is recommended (fencing, slots, and clogd
+ * replaces legs and log devices that fail), and the others some of it.
+ *
+ * A larger seed names its features by the bits below. These are for replaying recorded seeds, and so keep the milder faults
+ * that they were recorded with: see spares_first_leg and bus_agreed_loss.
+ */
+#define PLAIN_SEEDS (UINT64_C(1) << 46) /* none of the features */
 /* Seeds from here on have mirrors whose legs clogd replaces. */
 #define LEGS_SEEDS (UINT64_C(1) << 50)
 /* Those with this bit, too; and log devices that fail. */

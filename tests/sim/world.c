@@ -35,11 +35,11 @@ struct world *world_new(const struct settings *settings, const struct trace *tra
 
 	world->settings = *settings;
 	world->trace = *trace;
-	random_init(&world->random_io, settings->seed, 2);
-	random_init(&world->random_bus, settings->seed, 3);
-	random_init(&world->random_load, settings->seed, 4);
-	random_init(&world->random_fault, settings->seed, 5);
-	random_init(&world->random_verify, settings->seed, 6);
+	random_init(&world->random_io, settings->chance, 2);
+	random_init(&world->random_bus, settings->chance, 3);
+	random_init(&world->random_load, settings->chance, 4);
+	random_init(&world->random_fault, settings->chance, 5);
+	random_init(&world->random_verify, settings->chance, 6);
 	bus_init(&world->bus, world);
 	for (uint32_t id = 1; id <= settings->node_count; id++) {
 		world->nodes[id] = node_new(world, id);
@@ -76,12 +76,11 @@ bool world_run_us(struct world *world, uint64_t duration_us)
 {
 	uint64_t end_us = world->clock.now_us + duration_us, next_us;
 
-	while (!world->failed && !world->spoiled && clock_next(&world->clock, &next_us) &&
-	       next_us <= end_us)
+	while (!world->failed && clock_next(&world->clock, &next_us) && next_us <= end_us)
 		clock_step(&world->clock);
 	if (!world->failed)
 		world->clock.now_us = end_us;
-	return !world->failed && !world->spoiled;
+	return !world->failed;
 }
 
 bool world_run_until(struct world *world, uint64_t duration_us,
@@ -89,10 +88,10 @@ bool world_run_until(struct world *world, uint64_t duration_us,
 {
 	uint64_t end_us = world->clock.now_us + duration_us;
 
-	while (!world->failed && !world->spoiled && !condition(world)) {
+	while (!world->failed && !condition(world)) {
 		if (world->clock.now_us >= end_us)
 			return false;
 		world_run_us(world, 100 * US_PER_MS);
 	}
-	return !world->failed && !world->spoiled;
+	return !world->failed;
 }

@@ -6,6 +6,7 @@
 #include "tests/sim/base/arena.h"
 #include "tests/sim/base/clock.h"
 #include "tests/sim/base/random.h"
+#include "tests/sim/checks/excuses.h"
 #include "tests/sim/counts.h"
 #include "tests/sim/settings.h"
 #include "tests/sim/shared/bus.h"
@@ -47,7 +48,9 @@ struct world {
 	uint64_t next_bio;
 	struct counts counts;
 	uint64_t operations;
-	bool spoiled; /* what happened is beyond what a daemon can make good: the run ends */
+	uint32_t excused; /* bits: the excuses for checks that have failed (checks/excuses.h) */
+	uint32_t excused_kinds[EXCUSE_COUNT]; /* of these checks, as bits */
+	char first_excused[512];
 	bool failed;
 	char failure[512];
 };

@@ -4,6 +4,7 @@
 #include <stdarg.h>
 
 #include "tests/sim/checks/check_internal.h"
+#include "tests/sim/checks/exposure.h"
 #include "tests/sim/world.h"
 
 void check_init(struct world *world)
@@ -24,8 +25,30 @@ void check_fail(struct world *world, const char *format, ...)
 	TRACE(world, 0, "FAILED: %s", world->failure);
 }
 
+void check_violated(struct world *world, const struct violation *violation, const char *format, ...)
+{
+	uint32_t excuses =
+		excuses_for(exposure_of(violation) | world->checks->excuses, violation->kind);
+	char text[sizeof(world->failure)];
+	enum excuse excuse;
+	va_list arguments;
+
+	va_start(arguments, format);
+	vsnprintf(text, sizeof(text), format, arguments);
+	va_end(arguments);
+	if (!excuses) {
+		check_fail(world, "%s", text);
+		return;
+	}
+	excuse = (enum excuse)__builtin_ctz(excuses);
+	TRACE(world, 0, "EXCUSED (%s): %s", excuse_name(excuse), text);
+	if (!world->excused)
+		snprintf(world->first_excused, sizeof(world->first_excused), "%s", text);
+	world->excused |= 1U << excuse;
+	world->excused_kinds[excuse] |= violation->kind;
+}
+
 void check_spoil(struct world *world)
 {
-	world->spoiled = true;
-	COUNT(world, SPOILED);
+	exposure_to_old_release(world);
 }

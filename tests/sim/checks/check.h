@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The promises (DESIGN 5), each watched by its own file; the first one broken
- * ends the run.
+ * The promises (docs/protocol.md, "Invariants"), each watched by its own file. The first one that is broken ends the run,
+ * unless a documented case excuses it (excuses.h).
  */
 #ifndef CLOGD_SIM_CHECK_H
 #define CLOGD_SIM_CHECK_H
@@ -10,6 +10,8 @@
 #include <stdint.h>
 
 #include "common/ulog.h"
+
+#include "tests/sim/checks/excuses.h"
 
 struct bio;
 struct daemon;
@@ -23,10 +25,24 @@ struct node;
 struct receiving_package;
 struct world;
 
+/* Where a check has failed. Each kind has only the members that make sense for it. */
+struct violation {
+	enum violation_kind kind;
+	const struct mirror *mirror;
+	const struct mirror_set *set; /* the table that reads, or has the mark */
+	uint32_t region;
+	uint32_t leg;           /* the device that was read */
+	bool is_first_leg_only; /* no other may be read there, because of a resync */
+};
+
 /* check.c */
 void check_init(struct world *world);
-/* What has happened is beyond what is promised: the run ends here. */
+/* For tests/released, until it calls exposure_to_old_release(). */
 void check_spoil(struct world *world);
+/* Fails the run, unless a documented case applies to that place at this time. */
+void check_violated(struct world *world, const struct violation *violation, const char *format, ...)
+	__attribute__((format(printf, 3, 4)));
+/* Fails the run: nothing excuses this. */
 void check_fail(struct world *world, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 /* check_answers.c: each request is answered once, and soon when all is well (5). */
@@ -49,6 +65,8 @@ void check_replicas(struct world *world);
 /* `acked`: the last write of that block that was acknowledged when the read began. */
 void check_read(const struct bio *bio, uint32_t acked);
 void check_legs_equal(struct world *world);
+/* The legs differ in the region, although `what`. */
+void check_legs_differ(const struct mirror *mirror, uint32_t region, const char *what);
 /* All nodes are off: what the log device calls clean must be equal. */
 void check_blackout(struct world *world);
 
@@ -59,7 +77,7 @@ void check_first_legs(const struct mirror *mirror);
 void check_copied(const struct mirror_set *set, uint32_t leg, uint32_t block);
 /* Of a daemon that has heard all that was ordered. */
 void check_missing_legs(struct daemon *daemon);
-/* After errors of legs that have passed, no request of a program fails. */
+/* No request of a program fails while a leg with all data works on its node. */
 void check_no_error(const struct mapped_device *device, const struct bio *bio);
 
 /* check_waits.c: no dead node is waited for without fencing (4). */
@@ -68,7 +86,7 @@ void check_waits(struct world *world);
 /* check_digest.c: replicas at the same position are equal (3). */
 void check_position(struct daemon *daemon);
 
-/* check_founding.c: a state that is founded without knowing who writes is beyond what is promised. */
+/* check_founding.c: notes what a state is founded without (exposure.h). */
 void check_founding(struct daemon *daemon);
 
 /* check_converge.c: once nothing hurts any more, all comes to be well. */

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <errno.h>
 
+#include <errno.h>
+
 #include "module/kept.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/checks/check_internal.h"
+#include "tests/sim/checks/exposure.h"
 #include "tests/sim/kernel/kernel_log.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
-#include "tests/sim/shared/disk.h"
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/world.h"
 
@@ -81,35 +83,31 @@ void check_answers_in_time(struct world *world)
 				continue;
 			if (now_us - package->sent_us > ANSWER_LIMIT_US &&
 			    now_us - world->healthy_since_us > ANSWER_LIMIT_US)
-				check_fail(world,
-					   "node %u: %s (request %u, luid %llx) waits since %llu "
-					   "ms while all is well",
-					   id, ulog_type_name(package->type), package->seq,
-					   (unsigned long long)package->luid,
-					   (unsigned long long)((now_us - package->sent_us) /
-								US_PER_MS));
+				check_violated(
+					world, &(struct violation){.kind = VIOLATION_NO_PROGRESS},
+					"node %u: %s (request %u, luid %llx) waits since %llu "
+					"ms while all is well",
+					id, ulog_type_name(package->type), package->seq,
+					(unsigned long long)package->luid,
+					(unsigned long long)((now_us - package->sent_us) /
+							     US_PER_MS));
 		}
 	}
 }
 
 /*
- * A RESUME that fails in a reconnect fails the request behind it: a write may
- * then go to one leg, unmarked. No daemon may say so. When nobody listens at
- * that moment the kernel does it to itself, and all promises end.
+ * A RESUME that fails in a reconnect fails the request behind it: a write may then go to one leg, unmarked. So no daemon
+ * may answer it with an error, and the standby process must answer if the daemon ends.
  */
 void check_resume_refused(struct kernel_log *log, int result)
 {
 	struct world *world = log->kernel->world;
-	struct disk *disk = log->mirror->log_disk;
-	const struct daemon *daemon = log->kernel->node->daemon;
 	uint32_t node = log->kernel->node->id;
 
 	log->failures++;
 	COUNT(world, RECONNECT_FAILED);
 	TRACE(world, node, "the log is lost to the kernel: RESUME answered %d", result);
-	if (!daemon || daemon->stopping || daemon->overrun)
-		check_spoil(world);
-	else if (!(disk && disk->was_bad))
+	if (result != -ESRCH || !exposure_resume_is_unheard(log))
 		check_fail(world, "node %u: RESUME in a reconnect is answered %d", node, result);
 }
 

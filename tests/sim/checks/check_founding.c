@@ -1,16 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Not promised (docs/reliability.md): whoever founds the state without having met another node's daemon since that node
+ * Two documented cases begin when a state is founded (exposure.h). Whoever founds the state without having met another node's daemon since that node
  * was last fenced cannot know that a kernel there, left without a daemon, writes; nor, if few can be quorate and it never heard
  * of that node, that the other half of the cluster is quorate as well; nor, where quorum moved to nodes that were away,
  * which legs the others have given up since.
  */
 #include "cluster/engine/legs/book.h"
 #include "tests/sim/checks/check.h"
+#include "tests/sim/checks/exposure.h"
 #include "tests/sim/kernel/kernel.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
+#include "tests/sim/shared/disk.h"
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/world.h"
 
@@ -74,26 +76,31 @@ static struct legs_entry latest_legs(const struct node *node, uint32_t mirror, b
 	return latest;
 }
 
-/* Nodes that are away changed the legs last, and no log device tells. */
-static bool lacks_legs(const struct node *node, uint32_t mirror)
+static uint32_t complete_places(const struct legs_entry *entry, const struct mirror *mirror)
 {
-	const struct legs_entry others = latest_legs(node, mirror, false);
+	uint32_t places = 0;
 
-	return others.epoch > latest_legs(node, mirror, true).epoch &&
-	       (!node->world->mirrors[mirror]->log_disk || others.layout.log_in_memory);
+	if (!entry->epoch)
+		return (1U << mirror->legs.count) - 1;
+	for (uint8_t i = 0; i < entry->layout.complete; i++)
+		places |= 1U << entry->layout.places[i];
+	return places;
 }
 
-static void check_legs(const struct daemon *daemon)
+/* Nodes that are away changed the legs last, and no log device tells. */
+static void check_legs(const struct node *node, const struct mirror *mirror)
 {
-	struct world *world = daemon->world;
+	const struct legs_entry ours = latest_legs(node, mirror->index, true);
+	const struct legs_entry theirs = latest_legs(node, mirror->index, false);
+	const struct disk *disk = mirror->log_disk;
 
-	for (uint32_t i = 0; i < world->settings.mirror_count; i++) {
-		if (!lacks_legs(daemon->node, i))
-			continue;
-		TRACE(world, daemon->node->id, "knows an older state of the legs of %s",
-		      world->mirrors[i]->uuid);
-		check_spoil(world);
-	}
+	if (theirs.epoch <= ours.epoch ||
+	    (disk && !disk->bad[node->id] && !theirs.layout.log_in_memory))
+		return;
+	TRACE(node->world, node->id, "knows an older state of the legs of %s", mirror->uuid);
+	exposure_change_is_forgotten(
+		mirror, node->world->all_nodes & ~node->world->bus.nodes[node->id].ring->nodes,
+		complete_places(&ours, mirror) & ~complete_places(&theirs, mirror));
 }
 
 void check_founding(struct daemon *daemon)
@@ -113,12 +120,12 @@ void check_founding(struct daemon *daemon)
 		    bus_in_one_ring(&world->bus, id, daemon->node->id))
 			return;
 	}
-	if (world->settings.replaces_legs)
-		check_legs(daemon);
+	for (uint32_t i = 0; i < world->settings.mirror_count; i++)
+		check_legs(daemon->node, world->mirrors[i]);
 	for (uint32_t id = 1; id <= world->settings.node_count; id++) {
 		if (!may_write_unknown(daemon, id))
 			continue;
 		TRACE(world, daemon->node->id, "knows nothing of the mirrors of node %u", id);
-		check_spoil(world);
+		exposure_node_is_unseen(world->nodes[id], daemon->node);
 	}
 }

@@ -16,7 +16,30 @@ struct digest_slot {
 	uint32_t node;
 };
 
+/* For exposure.c. Excuses and nodes are sets of bits. */
+struct region_exposure {
+	uint32_t excuses;             /* until the region is sound */
+	uint32_t unfenced_writers;    /* nodes, each until it is back */
+	uint32_t unheard_markers;     /* the same */
+	uint32_t interrupted_writers; /* nodes, each until its daemon has had everything resynced */
+};
+
+struct mirror_exposure {
+	struct region_exposure regions[REGIONS_MAX];
+	uint64_t leg_errors;  /* their count when a reconnect was last interrupted */
+	uint32_t know_of_leg; /* absent nodes, which alone know that a leg was given up */
+	uint64_t untold_us;   /* when all of them were last seen to be absent */
+};
+
+struct node_exposure {
+	uint32_t excuses;   /* for what it marks and writes */
+	uint32_t strangers; /* nodes that do not know of that */
+};
+
 struct checks {
+	struct mirror_exposure mirrors[MIRRORS_MAX];
+	struct node_exposure nodes[NODES_MAX + 1];
+	uint32_t excuses; /* that apply to everything */
 	struct digest_slot digests[DIGEST_SLOTS];
 	struct {
 		uint32_t power_epoch;

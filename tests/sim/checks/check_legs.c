@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "cluster/engine/legs/book.h"
 #include "cluster/engine/legs/legs.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/bio.h"
@@ -45,14 +46,12 @@ static bool waits_for_daemon(const struct node *node, const struct mirror_set *s
 	return !met.is_answered;
 }
 
-/* Not promised: of a node that is cut off, and of a table that somebody resumed after its legs were given up (check_data.c). */
 static bool reads_given_up(const struct node *node, const struct mirror *mirror)
 {
 	const struct mapped_device *device =
 		node->is_on ? node->kernel->devices[mirror->index] : NULL;
 
-	return device && device->live && !device->suspended && !device->live->is_outdated &&
-	       !node->may_diverge && bus_is_quorate(&node->world->bus, node->id) &&
+	return device && device->live && !device->block_io &&
 	       legs_have_given_up(&mirror->legs, device->live->leg_order[0]) &&
 	       !waits_for_daemon(node, device->live);
 }
@@ -63,10 +62,15 @@ void check_first_legs(const struct mirror *mirror)
 
 	for (uint32_t id = 1; id <= world->settings.node_count; id++)
 		if (reads_given_up(world->nodes[id], mirror))
-			check_fail(world,
-				   "the first leg of %s on node %u is one that others have given "
-				   "up or that lacks data",
-				   mirror->uuid, id);
+			check_violated(
+				world,
+				&(struct violation){.kind = VIOLATION_OLD_FIRST_LEG,
+						    .set = world->nodes[id]
+								   ->kernel->devices[mirror->index]
+								   ->live},
+				"the first leg of %s on node %u is one that others have given "
+				"up or that lacks data",
+				mirror->uuid, id);
 }
 
 void check_copied(const struct mirror_set *set, uint32_t leg, uint32_t block)
@@ -76,12 +80,16 @@ void check_copied(const struct mirror_set *set, uint32_t leg, uint32_t block)
 	uint32_t acked = mirror->blocks[block].acked;
 
 	if (mirror->world->settings.replaces_legs && node->daemon &&
-	    !nodes_may_diverge(mirror->world) && mirror->legs.content[leg][block] < acked &&
+	    mirror->legs.content[leg][block] < acked &&
 	    legs_are_complete(node->daemon->engine, mirror->uuid, set->devices_id))
-		check_fail(mirror->world,
-			   "node %u has copied old data over number %x in block %u of %s, on leg "
-			   "%u, which counts as complete",
-			   node->id, acked, block, mirror->uuid, leg);
+		check_violated(
+			mirror->world,
+			&(struct violation){.kind = VIOLATION_LOST_WRITE,
+					    .mirror = mirror,
+					    .region = block / BLOCKS_PER_REGION},
+			"node %u has copied old data over number %x in block %u of %s, on leg "
+			"%u, which counts as complete",
+			node->id, acked, block, mirror->uuid, leg);
 }
 
 static bool is_same(const struct mirror *mirror, uint32_t region, size_t leg, size_t other)
@@ -98,10 +106,14 @@ static void check_missed(const struct daemon *daemon, const struct mirror *mirro
 	for (uint32_t region = 0; region < mirror->region_count; region++)
 		if (!is_same(mirror, region, leg, complete) &&
 		    !legs_is_missed(daemon->engine, mirror->uuid, region))
-			check_fail(daemon->world,
-				   "leg %zu of %s is not in use and differs from leg %zu in region "
-				   "%u, which node %u does not know",
-				   leg, mirror->uuid, complete, region, daemon->node->id);
+			check_violated(
+				daemon->world,
+				&(struct violation){.kind = VIOLATION_LEGS_DIFFER,
+						    .mirror = mirror,
+						    .region = region},
+				"leg %zu of %s is not in use and differs from leg %zu in region "
+				"%u, which node %u does not know",
+				leg, mirror->uuid, complete, region, daemon->node->id);
 }
 
 static void visit(void *context, const struct engine_log_status *log)
@@ -121,19 +133,36 @@ static void visit(void *context, const struct engine_log_status *log)
 
 void check_missing_legs(struct daemon *daemon)
 {
-	if (daemon->world->settings.replaces_legs && !nodes_may_diverge(daemon->world))
+	if (daemon->world->settings.replaces_legs)
 		engine_status_logs(daemon->engine, daemon, visit);
+}
+
+static bool has_working_leg(const struct mirror_set *set, const struct bio *bio)
+{
+	const struct legs *legs = &set->mirror->legs;
+	uint32_t complete = set->layout ? set->layout->complete : set->leg_count;
+	uint32_t node = set->kernel->node->id;
+
+	for (uint32_t i = 0; i < complete; i++)
+		if (!legs->broken[node][set->leg_order[i]] &&
+		    !(bio->is_flush && legs->bad_flush[node][set->leg_order[i]]))
+			return true;
+	return false;
 }
 
 void check_no_error(const struct mapped_device *device, const struct bio *bio)
 {
 	struct world *world = device->kernel->world;
 
-	if (bio->status && world->settings.replaces_legs && world->healthy_since_us)
-		check_fail(world, "node %u: a %s of block %u ends with %d while all is well",
-			   device->kernel->node->id,
-			   bio->is_flush   ? "flush"
-			   : bio->is_write ? "write"
-					   : "read",
-			   bio->block, bio->status);
+	if (bio->status && world->settings.replaces_legs && has_working_leg(bio->set, bio))
+		check_violated(world,
+			       &(struct violation){.kind = VIOLATION_IO_ERROR,
+						   .set = bio->set,
+						   .is_first_leg_only = bio->is_first_leg_only},
+			       "node %u: a %s of block %u ends with %d although a leg works",
+			       device->kernel->node->id,
+			       bio->is_flush   ? "flush"
+			       : bio->is_write ? "write"
+					       : "read",
+			       bio->block, bio->status);
 }

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * A FLUSH that was answered is a promise: the marked regions are dirty on the
- * log device and in every replica until the CLEAR is sent. Not for a node that
- * was cut off without fencing: what it marked is the others' to give away.
+ * log device and in every replica until the CLEAR is sent.
  */
 #include <string.h>
 
@@ -36,16 +35,24 @@ static const struct kernel_log *log_on_disk(const struct node *node, uint32_t mi
 											 : NULL;
 }
 
-/* A node that was promised the region dirty, or 0. */
-static uint32_t promised_to(const struct world *world, uint32_t mirror, uint32_t region)
+/* The daemon takes the region for clean. */
+static void check_unmarked(const struct daemon *daemon, const struct mirror *mirror,
+			   uint32_t region)
 {
-	for (uint32_t id = 1; id <= world->settings.node_count; id++) {
-		const struct kernel_log *log = live_log(world->nodes[id], mirror);
+	struct world *world = daemon->world;
 
-		if (log && !world->nodes[id]->may_diverge && log->promised[region])
-			return id;
+	for (uint32_t id = 1; id <= world->settings.node_count; id++) {
+		const struct kernel_log *log = live_log(world->nodes[id], mirror->index);
+
+		if (log && log->promised[region])
+			check_violated(world,
+				       &(struct violation){
+					       .kind = VIOLATION_MARK_UNKNOWN,
+					       .set = log->kernel->devices[mirror->index]->live,
+					       .region = region},
+				       "region %u of %s is clean to node %u, node %u has it marked",
+				       region, mirror->uuid, daemon->node->id, id);
 	}
-	return 0;
 }
 
 static void check_bits(const struct disk *disk, const struct kernel_log *log, uint32_t node,
@@ -60,18 +67,22 @@ static void check_bits(const struct disk *disk, const struct kernel_log *log, ui
 		COUNT(disk->world, PROMISES);
 		if (disk_has_in_slot(disk, region))
 			COUNT(disk->world, IN_SLOT);
-		if (disk_says_clean(disk, region) && !disk_is_late(disk, region))
-			check_fail(disk->world,
-				   "%s: region %u of %s is clean on the log device, node %u has it "
-				   "marked",
-				   when, region, disk->mirror->uuid, node);
+		if (disk_says_clean(disk, region))
+			check_violated(
+				disk->world,
+				&(struct violation){
+					.kind = VIOLATION_MARK_NOT_ON_DISK,
+					.set = log->kernel->devices[log->mirror->index]->live,
+					.region = region},
+				"%s: region %u of %s is clean on the log device, node %u has it "
+				"marked",
+				when, region, disk->mirror->uuid, node);
 	}
 }
 
 void check_flushed(struct kernel_log *log)
 {
-	if (log->mirror->log_disk && !log->kernel->node->may_diverge &&
-	    log_on_disk(log->kernel->node, log->mirror->index))
+	if (log->mirror->log_disk && log_on_disk(log->kernel->node, log->mirror->index))
 		check_bits(log->mirror->log_disk, log, log->kernel->node->id, "FLUSH answered");
 }
 
@@ -82,7 +93,7 @@ void check_disk(struct disk *disk, uint32_t node)
 			log_on_disk(disk->world->nodes[id], disk->mirror->index);
 		char when[40];
 
-		if (!log || disk->world->nodes[id]->may_diverge)
+		if (!log)
 			continue;
 		snprintf(when, sizeof(when), "write of node %u landed", node);
 		check_bits(disk, log, id, when);
@@ -113,29 +124,27 @@ static void check_region(struct world *world, struct daemon *daemon, const struc
 			 uint32_t region)
 {
 	const struct mirror *mirror = log->mirror;
-	uint32_t holder;
 
 	if (daemon_probe_clean(daemon, mirror->uuid, log->luid, region) != 1)
 		return;
-	holder = promised_to(world, mirror->index, region);
-	if (holder)
-		check_fail(world, "region %u of %s is clean to node %u, node %u has it marked",
-			   region, mirror->uuid, daemon->node->id, holder);
+	check_unmarked(daemon, mirror, region);
 	COUNT(world, PROBED_CLEAN);
-	if (nodes_may_diverge(world))
-		return;
+
 	if (legs_differ(&mirror->legs, region)) {
 		char what[96];
 
 		snprintf(what, sizeof(what), "region %u of %s is clean to node %u", region,
 			 mirror->uuid, daemon->node->id);
-		legs_fail(&mirror->legs, region, what);
+		check_legs_differ(mirror, region, what);
 	}
 	if (legs_would_differ(&mirror->legs, region))
-		check_fail(world,
-			   "region %u of %s is clean to node %u, and would not be the same on all "
-			   "legs had they lost their power",
-			   region, mirror->uuid, daemon->node->id);
+		check_violated(
+			world,
+			&(struct violation){
+				.kind = VIOLATION_LEGS_DIFFER, .mirror = mirror, .region = region},
+			"region %u of %s is clean to node %u, and would not be the same on all "
+			"legs had they lost their power",
+			region, mirror->uuid, daemon->node->id);
 }
 
 struct served {

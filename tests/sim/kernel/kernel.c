@@ -7,6 +7,7 @@
 #include "tests/sim/checks/check.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
+#include "tests/sim/node/standby.h"
 #include "tests/sim/world.h"
 
 #define RETRY_TIMEOUT_US (15 * US_PER_S)
@@ -88,6 +89,14 @@ void kernel_answer(struct kernel *kernel, const uint8_t *bytes, size_t size)
 	check_stray_answer(kernel, &reply);
 }
 
+void kernel_standby_answers(struct receiving_package *package)
+{
+	COUNT(package->kernel->world, STANDBY_ANSWERS);
+	TRACE(package->kernel->world, package->kernel->node->id,
+	      "clogd's standby answers RESUME seq %u", package->seq);
+	fill_package(package, &(struct ulog_reply){0});
+}
+
 void kernel_lose_answer(struct kernel *kernel, uint32_t seq)
 {
 	for (struct list *at = kernel->receiving.next; at != &kernel->receiving; at = at->next) {
@@ -126,7 +135,7 @@ static int send_to_server(struct kernel *kernel, struct ulog_request *request,
 {
 	uint8_t bytes[ULOG_REQUEST_BYTES + ULOG_PAYLOAD_MAX];
 	struct daemon *daemon = kernel->node->daemon;
-	bool others_listen = kernel->world->settings.foreign_listener;
+	bool others_listen = kernel->world->settings.foreign_listener || standby_listens(kernel);
 	int size = ulog_request_encode(request, bytes, sizeof(bytes)), result;
 
 	if (size < 0) {
@@ -134,6 +143,13 @@ static int send_to_server(struct kernel *kernel, struct ulog_request *request,
 		return -EINVAL;
 	}
 	package->lost = true;
+	if (standby_answers_for_us(kernel)) {
+		trace_request(kernel, request, " (to the standby)");
+		if (request->type != ULOG_RESUME)
+			return -ESRCH;
+		kernel_standby_answers(package);
+		return 0;
+	}
 	if (!daemon) {
 		COUNT(kernel->world, UNHEARD);
 		trace_request(kernel, request, others_listen ? " (unheard)" : " (nobody listens)");
@@ -162,6 +178,7 @@ int kernel_consult(struct kernel *kernel, struct ulog_request *request, void *da
 			.kernel = kernel,
 			.seq = kernel->ulog_seq++,
 			.type = request->type,
+			.uuid = request->uuid,
 			.luid = request->luid,
 			.sent_us = kernel->world->clock.now_us,
 			.capacity = data_size ? *data_size : 0,

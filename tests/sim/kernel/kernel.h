@@ -28,6 +28,7 @@ struct receiving_package {
 	struct kernel *kernel;
 	uint32_t seq;
 	enum ulog_type type;
+	const char *uuid;
 	uint64_t luid;
 	uint64_t sent_us;
 	bool lost; /* the daemon never got it, or its answer never came */
@@ -60,9 +61,17 @@ struct kernel {
 		uint32_t regions[REGIONS_MAX];
 		size_t count;
 		uint64_t luid;
-	} one_leg[MIRRORS_MAX];                        /* also in /run */
-	uint64_t live_luid[MIRRORS_MAX];               /* also in /run */
-	uint32_t held_id[MIRRORS_MAX];                 /* also in /run */
+	} one_leg[MIRRORS_MAX];          /* also in /run */
+	uint64_t live_luid[MIRRORS_MAX]; /* also in /run */
+	uint32_t held_id[MIRRORS_MAX];   /* also in /run */
+	uint32_t interrupted; /* also in /run: mirrors (bits) whose standby process was killed */
+	uint32_t guarded;     /* mirrors (bits) whose reconnect that process listens to */
+	uint64_t standby_until_us; /* it answers in place of the daemon */
+	/* Called once, just before the next request of that type that may start or finish a reconnect. */
+	struct {
+		enum ulog_type type;
+		void (*act)(struct node *node);
+	} trap;
 	uint16_t leg_writes[MIRRORS_MAX][REGIONS_MAX]; /* on their way to the legs */
 };
 
@@ -70,6 +79,8 @@ struct kernel *kernel_new(struct node *node);
 uint64_t kernel_jiffies(const struct kernel *kernel);
 /* A reply of the daemon. */
 void kernel_answer(struct kernel *kernel, const uint8_t *bytes, size_t size);
+/* The standby process answers that RESUME with success. */
+void kernel_standby_answers(struct receiving_package *package);
 /* That request's answer never comes. */
 void kernel_lose_answer(struct kernel *kernel, uint32_t seq);
 

@@ -34,6 +34,16 @@ int kernel_log_request_once(struct kernel_log *log, enum ulog_type type)
 	return result;
 }
 
+static void spring_trap(struct kernel *kernel, enum ulog_type type)
+{
+	void (*act)(struct node * node) = kernel->trap.act;
+
+	if (!act || kernel->trap.type != type)
+		return;
+	kernel->trap.act = NULL;
+	act(kernel->node);
+}
+
 /* The daemon went away, or does not know us: CTR every 2 s until it takes it, then RESUME. */
 static int reconnect(struct kernel_log *log)
 {
@@ -48,6 +58,7 @@ static int reconnect(struct kernel_log *log)
 		strcpy(request.constructor, log->constructor);
 		result = kernel_consult(log->kernel, &request, NULL, NULL);
 	} while (result);
+	spring_trap(log->kernel, ULOG_RESUME);
 	result = kernel_log_request_once(log, ULOG_RESUME);
 	if (!result)
 		return 0;
@@ -67,6 +78,7 @@ int kernel_log_request(struct kernel_log *log, enum ulog_type type, const uint64
 		if (count)
 			memcpy(request.regions, regions, count * sizeof(*regions));
 		request.in_sync = in_sync;
+		spring_trap(log->kernel, type);
 		result = kernel_consult(log->kernel, &request, data, data_size);
 		if (result != -ESRCH)
 			return result;

@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "tests/sim/checks/check.h"
+#include "tests/sim/checks/excuses.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/world.h"
@@ -104,9 +105,13 @@ void mapped_device_resume(struct mapped_device *device, bool drop_first)
 	if (device->suspended && device->live) {
 		trace(device, "resume");
 		mirror_set_resume(device->live);
-		device->live->is_outdated =
-			device->live->resumed == -EINVAL ||
-			legs_were_replaced(&device->mirror->legs, device->live->devices_id);
+		if (device->live->resumed == -EINVAL ||
+		    legs_were_replaced(&device->mirror->legs, device->live->devices_id))
+			device->live->excuses |= EXCUSE_BIT(OUTDATED_TABLE);
+		else
+			device->live->excuses &=
+				~(EXCUSE_BIT(OUTDATED_TABLE) | EXCUSE_BIT(RESUMED_DURING_CHANGE) |
+				  EXCUSE_BIT(PARTITIONED_READER));
 		queue_flush(device);
 		device->suspended = false;
 		device->resumed_us = device->kernel->world->clock.now_us;

@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "tests/sim/checks/check.h"
+#include "tests/sim/checks/exposure.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/kernel/mirror_set.h"
 #include "tests/sim/node/node.h"
@@ -27,18 +28,6 @@ bool mirror_set_any_valid(const struct mirror_set *set)
 	return mirror_set_choose(set) != TABLE_LEGS_MAX;
 }
 
-/*
- * Not promised (docs/reliability.md): this node goes on to read another leg, which lacks what some other node could not
- * write there.
- */
-static bool lacks_data(const struct mirror_set *set, uint32_t device)
-{
-	for (uint32_t id = 1; id <= set->kernel->world->settings.node_count; id++)
-		if (set->mirror->legs.broken[id][device])
-			return true;
-	return false;
-}
-
 static void fail_mirror(struct mirror_set *set, uint32_t index, bool is_read)
 {
 	bool first = set->error_count[index] == 0;
@@ -54,9 +43,7 @@ static void fail_mirror(struct mirror_set *set, uint32_t index, bool is_read)
 	for (uint32_t i = 0; i < set->leg_count; i++)
 		if (!set->error_count[i]) {
 			set->default_mirror = i;
-			if (!set->kernel->world->settings.replaces_legs &&
-			    lacks_data(set, set->leg_order[i]))
-				check_spoil(set->kernel->world);
+
 			return;
 		}
 }
@@ -75,6 +62,7 @@ static void count_write(struct mirror_set *set, uint32_t region, int change)
 	uint16_t *count = &set->kernel->leg_writes[set->mirror->index][region];
 
 	*count = (uint16_t)(*count + change);
+	exposure_write(set, region);
 }
 
 void mirror_set_hold(struct mirror_set *set, struct bio *bio)
@@ -196,6 +184,7 @@ static void read_first_done(void *context, uint32_t leg, int error, uint32_t val
 
 void mirror_set_read_first(struct mirror_set *set, struct bio *bio)
 {
+	bio->is_first_leg_only = true;
 	legs_read(&set->mirror->legs, set->kernel->node, set->leg_order[0], bio->block,
 		  read_first_done, bio);
 }
@@ -263,10 +252,12 @@ static void piece_written(void *context, uint32_t leg, int error, uint32_t value
 
 	(void)value;
 	count_write(copy->set, copy->region->key, -1);
-	if (error)
+	if (error) {
 		copy->failed |= 1U << index_of_leg(copy->set, leg);
-	else
+	} else {
+		exposure_copied(copy->set, copy->set->leg_order[copy->source], leg, piece->block);
 		check_copied(copy->set, leg, piece->block);
+	}
 	if (--piece->writes_left == 0)
 		end_piece(piece);
 }

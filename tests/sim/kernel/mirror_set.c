@@ -4,7 +4,7 @@
 #include <errno.h>
 
 #include "cluster/engine/legs/book.h"
-#include "tests/sim/checks/check.h"
+#include "tests/sim/checks/exposure.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/shared/mirror.h"
@@ -129,7 +129,8 @@ static void do_reads(struct mirror_set *set, struct list *reads)
 		enum region_state state = region_hash_state(&set->hash, bio->region);
 		uint32_t index = set->default_mirror;
 
-		if (state == REGION_CLEAN || state == REGION_DIRTY)
+		bio->is_first_leg_only = state != REGION_CLEAN && state != REGION_DIRTY;
+		if (!bio->is_first_leg_only)
 			index = mirror_set_choose(set);
 		else if (set->error_count[index])
 			index = TABLE_LEGS_MAX;
@@ -414,9 +415,8 @@ void mirror_set_presuspend(struct mirror_set *set)
 
 void mirror_set_postsuspend(struct mirror_set *set)
 {
-	/* Not promised (docs/reliability.md): nobody learns which writes have missed a leg. */
-	if (kernel_log_postsuspend(set->log) < 0 && set->hash.flush_failure)
-		check_spoil(set->log->kernel->world);
+	if (kernel_log_postsuspend(set->log) < 0)
+		exposure_flush_is_unnoticed(set);
 }
 
 bool mirror_set_has_one_leg(const struct mirror_set *set)

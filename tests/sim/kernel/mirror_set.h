@@ -22,7 +22,7 @@ struct mirror_set {
 	uint32_t devices_id;
 	const struct legs_layout *layout; /* of the table; NULL: the administrator's legs */
 	uint8_t first_leg;
-	bool is_outdated; /* when it was resumed, clogd had other legs used already, or refused it */
+	uint32_t excuses; /* bits: the documented cases that it is exposed to (checks/exposure.h) */
 	int resumed;      /* what its RESUME was answered; the kernel goes on in any case */
 	bool reads_pass_by;                 /* to the first leg: the others may lack data */
 	uint32_t leg_order[TABLE_LEGS_MAX]; /* device of the table's n-th mirror */

@@ -3,6 +3,7 @@
 
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/mirror_set.h"
+#include "tests/sim/node/node.h"
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/world.h"
 
@@ -129,6 +130,17 @@ void region_hash_inc_pending(struct region_hash *hash, const struct list *bios)
 	}
 }
 
+/* The region was to be copied after its last write. Now that copy never ends, nor does the next suspend. */
+static void lose_copy(struct region_hash *hash, uint32_t key)
+{
+	const struct kernel *kernel = hash->log->kernel;
+
+	hash->has_lost_copy = true;
+	check_violated(kernel->world,
+		       &(struct violation){.kind = VIOLATION_LOST_COPY, .set = hash->set},
+		       "node %u never finishes the resync of region %u", kernel->node->id, key);
+}
+
 void region_hash_dec(struct region_hash *hash, uint32_t key)
 {
 	struct region *region = hash->regions[key];
@@ -137,9 +149,8 @@ void region_hash_dec(struct region_hash *hash, uint32_t key)
 	if (!region || --region->pending > 0)
 		return;
 	if (hash->flush_failure) {
-		/* The kernel never ends such a copy, nor the next suspend: no log can do anything about that. */
 		if (region->state == REGION_RECOVERING)
-			check_spoil(hash->log->kernel->world);
+			lose_copy(hash, key);
 		region->state = REGION_NOSYNC;
 	} else if (region->state == REGION_RECOVERING) {
 		list_append(&hash->quiesced, &region->list);

@@ -5,9 +5,11 @@
 
 #include "common/planted.h"
 #include "tests/sim/checks/check.h"
+#include "tests/sim/checks/exposure.h"
 #include "tests/sim/kernel/kernel.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/node/node.h"
+#include "tests/sim/node/standby.h"
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/users/legs_helper.h"
 #include "tests/sim/world.h"
@@ -47,29 +49,14 @@ static void tick(void *context, uint64_t at_ms)
 	settle(daemon);
 }
 
-/*
- * Not promised (docs/reliability.md): only the daemon that is there when a leg fails a cache flush can notice, and its
- * kernel writes to one leg from then on.
- */
-static bool is_only_witness(const struct daemon *daemon)
-{
-	const struct kernel *kernel = daemon->node->kernel;
-
-	for (uint32_t i = 0; daemon->node->is_on && i < daemon->world->settings.mirror_count; i++)
-		if (kernel->devices[i] && kernel->devices[i]->live &&
-		    kernel->devices[i]->live->hash.flush_failure)
-			return true;
-	return false;
-}
-
 static void end(struct daemon *daemon)
 {
-	if (is_only_witness(daemon))
-		check_spoil(daemon->world);
 	daemon->ended_us = daemon->world->clock.now_us;
 	engine_free(daemon->engine);
 	daemon->engine = NULL;
 	daemon->node->daemon = NULL;
+	standby_daemon_ended(daemon->node->kernel);
+	exposure_daemon_ended(daemon->node);
 }
 
 /* What was asked and not answered is asked again, of the next one. */
@@ -184,6 +171,7 @@ static void recall(struct daemon *daemon)
 	const struct kernel *kernel = daemon->node->kernel;
 
 	legs_helper_recall(daemon);
+	standby_recall(daemon);
 	engine_recall_met(daemon->engine, daemon->node->met, daemon->node->met_count);
 	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++) {
 		if (kernel->remembered[i].count)

@@ -6,6 +6,7 @@
 #include "tests/sim/kernel/kernel.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
+#include "tests/sim/node/standby.h"
 #include "tests/sim/shared/disk.h"
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/users/admin.h"
@@ -233,4 +234,6 @@ const struct engine_ports daemon_ports = {
 	.keep_devices = port_keep_devices,
 	.keep_comparison = port_keep_comparison,
 	.met = port_met,
+	.guard_reconnect = standby_guard,
+	.forget_interrupted = standby_forget,
 };

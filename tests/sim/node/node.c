@@ -2,9 +2,11 @@
 #include "tests/sim/node/node.h"
 
 #include "tests/sim/checks/check.h"
+#include "tests/sim/checks/exposure.h"
 #include "tests/sim/kernel/kernel.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/moments.h"
+#include "tests/sim/node/standby.h"
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/users/admin.h"
 #include "tests/sim/users/client.h"
@@ -67,6 +69,7 @@ void node_power_off(struct node *node)
 	bus_stop(&world->bus, node->id);
 	if (node->daemon)
 		daemon_kill(node->daemon);
+	exposure_power_fails(node);
 	fiber_set_kill(node->kernel->fibers);
 	node->kernel = NULL;
 	check_blackout(world);
@@ -79,39 +82,42 @@ void node_kill_daemon(struct node *node)
 	daemon_kill(node->daemon);
 }
 
-void node_start_daemon(struct node *node)
+void node_kill_daemon_and_standby(struct node *node)
 {
-	if (node->is_on && !node->daemon)
-		daemon_start(node);
+	if (node->daemon)
+		standby_kill(node->kernel);
+	node_kill_daemon(node);
 }
 
-static bool is_writing(const struct node *node)
+static void standby_has_ended(void *context, uint64_t power_epoch)
 {
-	for (uint32_t i = 0; node->kernel && i < node->world->settings.mirror_count; i++)
-		for (uint32_t region = 0; region < node->world->mirrors[i]->region_count; region++)
-			if (node->kernel->leg_writes[i][region])
-				return true;
-	return false;
+	struct node *node = context;
+
+	if (node->power_epoch == power_epoch)
+		node_start_daemon(node);
+}
+
+void node_start_daemon(struct node *node)
+{
+	if (!node->is_on || node->daemon)
+		return;
+	if (standby_answers_for_us(node->kernel))
+		clock_after(&node->world->clock, standby_answers_for_us(node->kernel),
+			    standby_has_ended, node, node->power_epoch);
+	else
+		daemon_start(node);
 }
 
 void node_cut_off(struct node *node)
 {
 	node->may_diverge = true;
-	node->has_diverged = node->has_diverged || is_writing(node);
+	exposure_node_is_cut_off(node);
 }
 
 void node_is_back(struct node *node)
 {
 	node->may_diverge = false;
-	node->has_diverged = false;
-}
-
-bool nodes_may_diverge(const struct world *world)
-{
-	for (uint32_t id = 1; id <= world->settings.node_count; id++)
-		if (world->nodes[id]->is_on && world->nodes[id]->may_diverge)
-			return true;
-	return false;
+	exposure_node_is_back(node);
 }
 
 static void corosync_returns(void *context, uint64_t power_epoch)

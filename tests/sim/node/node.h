@@ -35,8 +35,7 @@ struct node {
 		uint32_t id;
 		uint64_t changeovers;
 	} used_devices[MIRRORS_MAX]; /* also on its disk */
-	bool may_diverge;  /* it was cut off unfenced: what it writes is its own until it is back */
-	bool has_diverged; /* and it has written, or may have: only its daemon can tell */
+	bool may_diverge; /* it was cut off unfenced: what it writes is its own until it is back */
 };
 
 struct node *node_new(struct world *world, uint32_t id);
@@ -44,12 +43,13 @@ struct node *node_new(struct world *world, uint32_t id);
 void node_power_on(struct node *node);
 void node_power_off(struct node *node);
 void node_kill_daemon(struct node *node);
+/* killall -9 */
+void node_kill_daemon_and_standby(struct node *node);
 void node_start_daemon(struct node *node);
 /* The others take it for dead, and it lives. */
 void node_cut_off(struct node *node);
 void node_is_back(struct node *node);
-/* Does any node that is on write what is its own? */
-bool nodes_may_diverge(const struct world *world);
+
 /* Corosync crashes, and comes back after `down_us`. */
 void node_crash_corosync(struct node *node, uint64_t down_us);
 

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "tests/sim/base/fiber.h"
+#include "tests/sim/runs/story.h"
 
 /* A seed takes a tenth of a second; with sanitizers, on a slow and busy machine, two minutes. */
 #define SEED_CPU_SECONDS_MAX 900
@@ -37,12 +38,17 @@ double batch_cpu_seconds(void)
 	return seconds_of(RUSAGE_SELF) + seconds_of(RUSAGE_CHILDREN);
 }
 
-void batch_run_here(uint64_t seed, const struct trace *trace, struct run_result *result)
+void batch_run_here(const struct story *story, uint64_t seed, const struct trace *trace,
+		    struct run_result *result)
 {
 	struct settings settings;
 
-	settings_draw(&settings, seed);
-	run_seed(&settings, trace, result);
+	if (story) {
+		story_tell(story, seed, trace, result);
+	} else {
+		settings_draw(&settings, seed);
+		run_seed(&settings, trace, result);
+	}
 	fiber_cleanup();
 }
 
@@ -65,7 +71,7 @@ static void keep_memory(void)
 }
 
 /* The child: seed after seed until it is told to stop by the count. */
-static void child_main(int out, const uint64_t *seeds, size_t count)
+static void child_main(int out, const struct story *story, const uint64_t *seeds, size_t count)
 {
 	keep_memory();
 	for (size_t i = 0; i < count; i++) {
@@ -74,7 +80,7 @@ static void child_main(int out, const uint64_t *seeds, size_t count)
 		limit_cpu();
 		if (write(out, &note, sizeof(note)) != sizeof(note))
 			_exit(2);
-		batch_run_here(seeds[i], &(struct trace){0}, &note.result);
+		batch_run_here(story, seeds[i], &(struct trace){0}, &note.result);
 		note.is_over = true;
 		if (write(out, &note, sizeof(note)) != sizeof(note))
 			_exit(2);
@@ -82,7 +88,7 @@ static void child_main(int out, const uint64_t *seeds, size_t count)
 	_exit(0);
 }
 
-static pid_t start_child(const uint64_t *seeds, size_t count, int *from)
+static pid_t start_child(const struct story *story, const uint64_t *seeds, size_t count, int *from)
 {
 	int ends[2];
 	pid_t child;
@@ -94,7 +100,7 @@ static pid_t start_child(const uint64_t *seeds, size_t count, int *from)
 	}
 	if (child == 0) {
 		close(ends[0]);
-		child_main(ends[1], seeds, count);
+		child_main(ends[1], story, seeds, count);
 	}
 	close(ends[1]);
 	*from = ends[0];
@@ -102,14 +108,15 @@ static pid_t start_child(const uint64_t *seeds, size_t count, int *from)
 }
 
 /* Returns how many were dealt with, all unless the child crashed. */
-static size_t run_child(const uint64_t *seeds, size_t count, batch_seen seen, void *context)
+static size_t run_child(const struct story *story, const uint64_t *seeds, size_t count,
+			batch_seen seen, void *context)
 {
 	struct run_result crash = {.failed = true};
 	struct note note;
 	size_t done = 0;
 	bool running = false;
 	int from;
-	pid_t child = start_child(seeds, count, &from);
+	pid_t child = start_child(story, seeds, count, &from);
 
 	while (read(from, &note, sizeof(note)) == sizeof(note)) {
 		running = !note.is_over;
@@ -129,19 +136,21 @@ static size_t run_child(const uint64_t *seeds, size_t count, batch_seen seen, vo
 	return done;
 }
 
-void batch_run(const uint64_t *seeds, size_t count, batch_seen seen, void *context)
+void batch_run(const struct story *story, const uint64_t *seeds, size_t count, batch_seen seen,
+	       void *context)
 {
 	for (size_t done = 0; done < count;)
-		done += run_child(seeds + done, count - done, seen, context);
+		done += run_child(story, seeds + done, count - done, seen, context);
 }
 
-void batch_run_range(uint64_t first, size_t count, batch_seen seen, void *context)
+void batch_run_range(const struct story *story, uint64_t first, size_t count, batch_seen seen,
+		     void *context)
 {
 	uint64_t *seeds = malloc(count * sizeof(*seeds));
 
 	for (size_t i = 0; seeds && i < count; i++)
 		seeds[i] = first + i;
 	if (seeds)
-		batch_run(seeds, count, seen, context);
+		batch_run(story, seeds, count, seen, context);
 	free(seeds);
 }

@@ -36,18 +36,11 @@ static void prepare(struct settings *settings, uint32_t node_count, enum log_typ
 	settings->bus_deliver_us = DELIVER_US;
 }
 
-static void take_writer(void *context, const struct engine_log_status *log)
-{
-	*(uint32_t *)context = log->writer;
-}
-
 /* The writer is who came first. */
-static uint32_t choose(const struct world *world, enum from from)
+static uint32_t choose(struct world *world, enum from from)
 {
 	uint32_t last = world->settings.node_count;
-	uint32_t writer = last;
-
-	engine_status_logs(world->nodes[1]->daemon->engine, &writer, take_writer);
+	uint32_t writer = story_log_writer(world);
 	if (from == FROM_WRITER)
 		return writer;
 	return from == FROM_OTHER && writer == last ? last - 1 : last;
@@ -77,7 +70,7 @@ static struct cost write_some(uint32_t node_count, enum log_type type, enum from
 		cost.us += world->clock.now_us - started_us;
 	}
 	cost.messages = world->bus.next_entry - messages;
-	cost.failed = world->failed;
+	cost.failed = world->failed || world->excused;
 	world_free(world);
 	fiber_cleanup();
 	return cost;
@@ -148,7 +141,7 @@ static int resync_line(FILE *out, uint32_t clients_per_node)
 	fprintf(out, "%7u  %6.1f  %6.2f  %8.0f  %8.2f\n", clients_per_node, s,
 		(double)copies / REGIONS_MAX, (double)world->operations / s,
 		(double)world->bus.next_entry / (double)(world->operations + 1));
-	failed = !is_over || world->failed || copies > 2 * REGIONS_MAX;
+	failed = !is_over || world->failed || world->excused || copies > 2 * REGIONS_MAX;
 	world_free(world);
 	fiber_cleanup();
 	return failed;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* One function a kind of trouble. Each comes with its end. */
 #include "tests/sim/checks/check.h"
+#include "tests/sim/kernel/kernel.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/moments.h"
@@ -41,7 +42,7 @@ static void cut_power(struct node *node)
 {
 	struct world *world = node->world;
 
-	if (!node->is_on || (node->may_diverge && !world->settings.fencing))
+	if (!node->is_on)
 		return;
 	node_power_off(node);
 	clock_after(&world->clock, between_ms(world, 4000, 40000), power_returns, node, 0);
@@ -68,9 +69,6 @@ static void power_off(struct world *world)
 static void blackout(struct world *world)
 {
 	for (uint32_t id = 1; id <= world->settings.node_count; id++)
-		if (world->nodes[id]->may_diverge)
-			return;
-	for (uint32_t id = 1; id <= world->settings.node_count; id++)
 		cut_power(world->nodes[id]);
 }
 
@@ -86,9 +84,11 @@ static void daemon_returns(void *context, uint64_t power_epoch)
 
 static void kill_daemon(struct node *node, uint64_t down_us)
 {
-	if (node->has_diverged)
-		return;
-	node_kill_daemon(node);
+	if (node->world->settings.fault_weights[FAULT_RECONNECT] &&
+	    random_chance(&node->world->random_fault, 300))
+		node_kill_daemon_and_standby(node);
+	else
+		node_kill_daemon(node);
 	clock_after(&node->world->clock, down_us, daemon_returns, node, node->power_epoch);
 }
 
@@ -120,17 +120,48 @@ static void wait_for_stop(void *context, uint64_t power_epoch)
 		daemon_returns(node, power_epoch);
 }
 
-static void daemon_stop_one(struct world *world)
+static void stop_daemon(struct node *node)
 {
-	struct node *node = any_node(world);
+	struct world *world = node->world;
 
-	if (!node->daemon || node->daemon->stopping || node->has_diverged)
+	if (!node->daemon || node->daemon->stopping)
 		return;
 	daemon_stop(node->daemon);
 	clock_after(&world->clock, between_ms(world, 100, 5000), wait_for_stop, node,
 		    node->power_epoch);
 	/* systemd's patience */
 	clock_after(&world->clock, 30 * US_PER_S, daemon_returns, node, node->power_epoch);
+}
+
+static void daemon_stop_one(struct world *world)
+{
+	stop_daemon(any_node(world));
+}
+
+static void end_in_reconnect(struct node *node)
+{
+	struct world *world = node->world;
+	uint64_t how = random_below(&world->random_fault, 5);
+
+	if (world->is_healing || !node->daemon)
+		return;
+	if (how == 0)
+		stop_daemon(node);
+	else if (how == 1)
+		daemon_overrun(node->daemon, between_ms(world, 100, 8000));
+	else
+		kill_daemon(node, down_time(world));
+}
+
+static void break_reconnect(struct world *world)
+{
+	struct node *node = any_node(world);
+
+	if (!node->daemon)
+		return;
+	kill_daemon(node, between_ms(world, 10, 1500));
+	node->kernel->trap.type = ULOG_RESUME;
+	node->kernel->trap.act = end_in_reconnect;
 }
 
 static void daemon_pause_one(struct world *world)
@@ -148,8 +179,7 @@ static void overrun_one(struct world *world)
 	struct node *node = any_node(world);
 	uint32_t mirror = any_mirror(world);
 
-	/* It restarts itself for that. */
-	if (!node->daemon || node->has_diverged)
+	if (!node->daemon)
 		return;
 	daemon_overrun(node->daemon, between_ms(world, 100, 8000));
 	/* What is lost for good is of tables that come and go. */
@@ -352,7 +382,7 @@ static void bad_disk(struct world *world)
 
 	if (!disk || !mirror->settings.handle_errors)
 		return;
-	disk->was_bad = true;
+
 	for (uint32_t id = 1; id <= NODES_MAX; id++)
 		if (nodes & NODE_BIT(id)) {
 			disk->bad[id] = true;
@@ -370,35 +400,37 @@ static void path_is_good_again(void *context, uint64_t argument)
 	faults_repair(legs->world);
 }
 
-/* Never the first leg: a node that then reads another one than the rest is beyond what a log can mend. */
+/* Where clogd replaces no legs, a node that loses the first leg reads another one than the rest (docs/reliability.md). */
 static void bad_path(struct world *world)
 {
 	struct mirror *mirror = world->mirrors[any_mirror(world)];
+	uint32_t leg = 1;
 
 	if (!mirror->settings.handle_errors)
 		return;
-	mirror->legs.broken[any_node(world)->id][1] = true;
+	if (!world->settings.spares_first_leg)
+		leg = (uint32_t)random_below(&world->random_fault, mirror->legs.count);
+	mirror->legs.broken[any_node(world)->id][leg] = true;
 	clock_after(&world->clock, outage(world), path_is_good_again, &mirror->legs, 0);
 }
 
-static bool any_differs(const struct mirror *mirror)
+static bool is_first_leg_spared(const struct mirror *mirror)
 {
+	if (!mirror->world->settings.spares_first_leg)
+		return false;
 	for (uint32_t region = 0; region < mirror->region_count; region++)
 		if (legs_differ(&mirror->legs, region))
 			return true;
 	return false;
 }
 
-/*
- * clogd gives it up on all nodes, and takes it back. The first one only when the others have all data: a kernel that
- * knew of a daemon before this one takes any leg after an error (recovery_in_sync()).
- */
+/* clogd gives it up on all nodes, and takes it back. */
 static void leg_fails(struct world *world)
 {
 	struct mirror *mirror = world->mirrors[any_mirror(world)];
 	uint32_t disks = mirror->legs.count + mirror->legs.spares;
 	uint32_t leg = (uint32_t)random_below(&world->random_fault, disks);
-	uint32_t first = any_differs(mirror);
+	uint32_t first = is_first_leg_spared(mirror);
 	uint32_t nodes = random_chance(&world->random_fault, 500) ? world->all_nodes
 								  : NODE_BIT(any_node(world)->id);
 
@@ -412,11 +444,12 @@ static void leg_fails(struct world *world)
 		    path_is_good_again, &mirror->legs, 0);
 }
 
-/* The first leg as in leg_fails(); nor where a node may still have a table with a leg that the others have replaced. */
 static void bad_flush(struct world *world)
 {
 	struct mirror *mirror = world->mirrors[any_mirror(world)];
-	bool spares_first = any_differs(mirror) || world->settings.fault_weights[FAULT_REPLACE] > 0;
+	bool spares_first =
+		is_first_leg_spared(mirror) || (world->settings.spares_first_leg &&
+						world->settings.fault_weights[FAULT_REPLACE] > 0);
 	uint32_t leg =
 		spares_first ? 1 : (uint32_t)random_below(&world->random_io, mirror->legs.count);
 
@@ -542,6 +575,7 @@ static void (*const kinds[FAULT_KINDS])(struct world *world) = {
 	[FAULT_BAD_FLUSH] = bad_flush,
 	[FAULT_OVERRUN] = overrun_one,
 	[FAULT_LEG] = leg_fails,
+	[FAULT_RECONNECT] = break_reconnect,
 };
 
 void faults_run_kind(struct world *world, enum fault_kind kind)

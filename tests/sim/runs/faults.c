@@ -33,15 +33,6 @@ void fault_make(struct world *world, enum fault_kind kind)
 	faults_run_kind(world, kind);
 }
 
-/* Some seconds after a late write the log device may lack marks: a second failure then is beyond what is promised. */
-static bool is_device_late(const struct world *world)
-{
-	for (uint32_t i = 0; i < world->settings.mirror_count; i++)
-		if (world->mirrors[i]->log_disk && world->mirrors[i]->log_disk->late_count > 0)
-			return true;
-	return false;
-}
-
 static void next_fault(void *context, uint64_t argument)
 {
 	struct world *world = context;
@@ -53,8 +44,8 @@ static void next_fault(void *context, uint64_t argument)
 	kind = draw_kind(world);
 	if (kind == FAULT_KINDS)
 		return;
-	if (!is_device_late(world))
-		fault_make(world, kind);
+
+	fault_make(world, kind);
 	clock_after(&world->clock,
 		    1000 + random_delay(&world->random_fault, world->settings.fault_interval_us),
 		    next_fault, world, 0);
@@ -82,10 +73,22 @@ static bool wants_new_table(const struct mirror *mirror, const struct mirror_set
 	       !list_is_empty(&set->holds) || set->region_count != mirror->region_count;
 }
 
+static void reboot(struct node *node)
+{
+	node_power_off(node);
+	node_power_on(node);
+	if (node->world->healthy_since_us)
+		node->world->healthy_since_us = node->world->clock.now_us;
+}
+
 static bool repair(struct node *node, uint32_t index)
 {
 	struct mapped_device *device = node->kernel->devices[index];
 
+	if (device && device->live && device->live->hash.has_lost_copy) {
+		reboot(node);
+		return true;
+	}
 	if (!device || !device->live || node->world->settings.replaces_legs)
 		return false;
 	if (device->is_changing)
@@ -127,13 +130,18 @@ static void heal_mirror(struct world *world, struct mirror *mirror)
 		mirror->log_disk->slow_factor = 1;
 }
 
+void faults_mend_disks(struct world *world)
+{
+	for (uint32_t i = 0; i < world->settings.mirror_count; i++)
+		heal_mirror(world, world->mirrors[i]);
+}
+
 void faults_heal(struct world *world)
 {
 	TRACE(world, 0, "nothing hurts any more");
 	world->is_healing = true;
 	world->netlink_loss_per_mille = 0;
-	for (uint32_t i = 0; i < world->settings.mirror_count; i++)
-		heal_mirror(world, world->mirrors[i]);
+	faults_mend_disks(world);
 	bus_heal(&world->bus);
 	votes_show(&world->bus);
 	for (uint32_t id = 1; id <= world->settings.node_count; id++) {

@@ -6,15 +6,19 @@
 #include <time.h>
 
 #include "tests/sim/base/clock.h"
+#include "tests/sim/checks/excuses.h"
 #include "tests/sim/runs/batch.h"
 #include "tests/sim/runs/cost.h"
 #include "tests/sim/runs/scenarios.h"
+#include "tests/sim/runs/story.h"
 
-#define SEEDS_AT_ONCE 32
+#define SEEDS_AT_ONCE 8
 
 struct totals {
 	uint64_t seeds;
 	uint64_t failed;
+	uint64_t excused;
+	uint64_t excused_by[EXCUSE_COUNT];
 	uint64_t virtual_us;
 	uint64_t operations;
 	struct counts counts;
@@ -29,6 +33,14 @@ static void print_failure(uint64_t seed, const char *what)
 	fflush(stdout);
 }
 
+static void print_excused(uint64_t seed, const struct run_result *result)
+{
+	char names[EXCUSES_TEXT_SIZE];
+
+	printf("seed %llu: excused (%s): %s\n", (unsigned long long)seed,
+	       excuses_text(result->excused, names), result->failure);
+}
+
 static void count_result(void *context, uint64_t seed, const struct run_result *result)
 {
 	struct totals *totals = context;
@@ -40,6 +52,11 @@ static void count_result(void *context, uint64_t seed, const struct run_result *
 	if (result->failed) {
 		totals->failed++;
 		print_failure(seed, result->failure);
+	} else if (result->excused) {
+		totals->excused++;
+		for (int i = 0; i < EXCUSE_COUNT; i++)
+			totals->excused_by[i] += result->excused >> i & 1;
+		print_excused(seed, result);
 	}
 }
 
@@ -48,10 +65,8 @@ static void run_for(double seconds, uint64_t first, struct totals *totals)
 	double end = batch_cpu_seconds() + seconds;
 
 	printf("fresh seeds from %llu on\n", (unsigned long long)first);
-	/* In a quarter of them kernels keep marks. */
-	for (uint64_t batch = 1; batch_cpu_seconds() < end; batch++, first += SEEDS_AT_ONCE)
-		batch_run_range(batch % 4 ? first : first | KEPT_SEEDS, SEEDS_AT_ONCE, count_result,
-				totals);
+	for (; batch_cpu_seconds() < end; first += SEEDS_AT_ONCE)
+		batch_run_range(NULL, first, SEEDS_AT_ONCE, count_result, totals);
 }
 
 /* One seed a line; what follows the number is a remark. */
@@ -76,7 +91,7 @@ static void run_file(const char *path, struct totals *totals)
 		seeds[count++] = seed;
 	}
 	fclose(file);
-	batch_run(seeds, count, count_result, totals);
+	batch_run(NULL, seeds, count, count_result, totals);
 	free(seeds);
 }
 
@@ -84,9 +99,11 @@ static int run_traced(uint64_t seed, bool traced)
 {
 	struct run_result result;
 
-	batch_run_here(seed, &(struct trace){traced ? stdout : NULL, stdout}, &result);
+	batch_run_here(NULL, seed, &(struct trace){traced ? stdout : NULL, stdout}, &result);
 	if (result.failed)
 		print_failure(seed, result.failure);
+	else if (result.excused)
+		print_excused(seed, &result);
 	else
 		printf("seed %llu: fine, %llu cluster-seconds, %llu reads and writes, %llu "
 		       "events\n",
@@ -107,7 +124,9 @@ static void usage(FILE *out)
 		"  --first        the first of the fresh seeds; else it comes from the clock\n"
 		"  --seed         that one; with --trace, tell all that happens\n"
 		"  --scenario     that story; with --trace, tell all that happens\n"
+		"  --tellings     how often each story is told, with other delays (8)\n"
 		"  --counts       what the seeds have reached\n"
+		"  --excuses      the documented cases that excuse a failed check\n"
 		"  --cost         messages and time of a write, for clusters of different size\n",
 		program);
 }
@@ -116,11 +135,17 @@ static int summarise(const struct totals *totals, double started)
 {
 	double seconds = batch_cpu_seconds() - started;
 
-	printf("%llu seeds, %llu cluster-seconds, %llu failed (%llu reads and writes, %.0f "
-	       "cluster-seconds a CPU second)\n",
+	for (int i = 0; i < EXCUSE_COUNT; i++)
+		if (totals->excused_by[i])
+			printf("%8llu excused by %s\n", (unsigned long long)totals->excused_by[i],
+			       excuse_name((enum excuse)i));
+	printf("%llu seeds, %llu fine, %llu excused, %llu failed (%llu cluster-seconds, %llu reads "
+	       "and writes, %.0f cluster-seconds a CPU second)\n",
 	       (unsigned long long)totals->seeds,
+	       (unsigned long long)(totals->seeds - totals->excused - totals->failed),
+	       (unsigned long long)totals->excused, (unsigned long long)totals->failed,
 	       (unsigned long long)(totals->virtual_us / US_PER_S),
-	       (unsigned long long)totals->failed, (unsigned long long)totals->operations,
+	       (unsigned long long)totals->operations,
 	       seconds > 0 ? (double)totals->virtual_us / 1e6 / seconds : 0);
 	return totals->failed ? 1 : 0;
 }
@@ -131,10 +156,12 @@ struct arguments {
 	const char *seconds;
 	const char *scenario;
 	uint64_t first;
+	uint32_t tellings;
 	bool traced;
 	bool stories;
 	bool counts;
 	bool cost;
+	bool excuses;
 };
 
 /* 0 to go on, or the exit status plus one. */
@@ -148,8 +175,10 @@ static int parse(int argc, char **argv, struct arguments *arguments)
 		{"first", required_argument, NULL, '1'},
 		{"scenarios", no_argument, NULL, 'S'},
 		{"scenario", required_argument, NULL, 'c'},
+		{"tellings", required_argument, NULL, 'T'},
 		{"counts", no_argument, NULL, 'C'},
 		{"cost", no_argument, NULL, 'K'},
+		{"excuses", no_argument, NULL, 'E'},
 		{"help", no_argument, NULL, 'h'},
 		{0},
 	};
@@ -170,10 +199,14 @@ static int parse(int argc, char **argv, struct arguments *arguments)
 			arguments->stories = true;
 		else if (option == 'c')
 			arguments->scenario = optarg;
+		else if (option == 'T')
+			arguments->tellings = (uint32_t)strtoul(optarg, NULL, 10);
 		else if (option == 'C')
 			arguments->counts = true;
 		else if (option == 'K')
 			arguments->cost = true;
+		else if (option == 'E')
+			arguments->excuses = true;
 		else {
 			usage(option == 'h' ? stdout : stderr);
 			return option == 'h' ? 1 : 3;
@@ -184,7 +217,8 @@ static int parse(int argc, char **argv, struct arguments *arguments)
 
 int main(int argc, char **argv)
 {
-	struct arguments arguments = {.first = (uint64_t)time(NULL) * 1000};
+	struct arguments arguments = {.first = (uint64_t)time(NULL) * 1000,
+				      .tellings = STORY_TELLINGS};
 	struct totals totals = {0};
 	double started = batch_cpu_seconds();
 	int failed = 0, status;
@@ -193,10 +227,17 @@ int main(int argc, char **argv)
 	status = parse(argc, argv, &arguments);
 	if (status)
 		return status - 1;
+	if (!arguments.tellings) {
+		fprintf(stderr, "%s: --tellings needs a number above 0\n", program);
+		return 2;
+	}
+	if (arguments.excuses)
+		excuses_print(stdout);
 	if (arguments.seed)
 		return run_traced(strtoull(arguments.seed, NULL, 10), arguments.traced);
 	if (arguments.stories || arguments.scenario)
-		failed = scenarios_run(arguments.scenario, arguments.traced ? stdout : NULL);
+		failed = scenarios_run(arguments.scenario, arguments.tellings,
+				       arguments.traced ? stdout : NULL);
 	if (arguments.cost)
 		failed += cost_print(stdout);
 	if (arguments.file)

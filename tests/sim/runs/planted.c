@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * clogd-planted: has the simulator teeth? For each bug of common/planted.h it
- * looks for a seed that fails with the bug and does not without it: the seeds
- * that found it before, then fresh ones until the time is up.
+ * clogd-planted: does the simulator find bugs? Each bug of common/planted.h needs a story or a seed that fails with it, and
+ * does not fail without it. A file lists them, so the result depends on neither the clock nor chance. --search finds new ones.
  */
 #include "common/planted.h"
 
@@ -10,14 +9,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
-#include "tests/sim/base/clock.h"
 #include "tests/sim/runs/batch.h"
-#include "tests/sim/settings.h"
+#include "tests/sim/runs/scenarios.h"
+#include "tests/sim/runs/story.h"
 
-#define SEEDS_AT_ONCE   8
-#define SEEDS_KNOWN_MAX 16
+/* A change of the engine changes what a seed does, so a search collects some in reserve. */
+#define WITNESSES_WANTED 3
 
 enum planted planted_bug;
 
@@ -30,11 +28,12 @@ struct bug {
 static const struct bug bugs[PLANTED_COUNT] = {PLANTED_BUGS(BUG_TEXT)};
 #undef BUG_TEXT
 
-struct hunt {
-	enum planted bug;
-	uint64_t failed_seed; /* 0: none of the batch failed */
-	struct run_result failure;
-	uint64_t looked_at;
+struct arguments {
+	const char *seed_file;
+	const char *seed;
+	uint64_t search; /* that many seeds */
+	uint64_t first;
+	bool traced;
 };
 
 static enum planted bug_by_name(const char *name)
@@ -45,166 +44,135 @@ static enum planted bug_by_name(const char *name)
 	return PLANTED_NONE;
 }
 
-static void note_failure(void *context, uint64_t seed, const struct run_result *result)
+static void keep_result(void *context, uint64_t seed, const struct run_result *result)
 {
-	struct hunt *hunt = context;
-
-	hunt->looked_at++;
-	if (hunt->failed_seed || !result->failed)
-		return;
-	hunt->failed_seed = seed;
-	hunt->failure = *result;
+	(void)seed;
+	*(struct run_result *)context = *result;
 }
 
-/* A seed that fails without the bug says nothing about it. */
-static bool is_fine_without(uint64_t seed)
+/* A run that fails without the bug says nothing about it. Nor does one that is only excused. */
+static bool shows(enum planted bug, const struct story *story, uint64_t seed,
+		  struct run_result *with)
 {
-	struct hunt clean = {0};
+	struct run_result without;
 
+	planted_bug = bug;
+	batch_run(story, &seed, 1, keep_result, with);
+	if (!with->failed)
+		return false;
 	planted_bug = PLANTED_NONE;
-	batch_run(&seed, 1, note_failure, &clean);
-	return !clean.failed_seed;
+	batch_run(story, &seed, 1, keep_result, &without);
+	return !without.failed;
 }
 
-static bool try_seeds(struct hunt *hunt, const uint64_t *seeds, size_t count)
+/* `witness` is a seed, or the name of a story. */
+static bool try_witness(enum planted bug, const char *witness, struct run_result *result)
 {
-	hunt->failed_seed = 0;
-	planted_bug = hunt->bug;
-	batch_run(seeds, count, note_failure, hunt);
-	return hunt->failed_seed && is_fine_without(hunt->failed_seed);
-}
+	const struct story *story = scenarios_find(witness);
+	char *end;
+	uint64_t seed = strtoull(witness, &end, 10);
 
-/* Most clusters cannot show these: their quorum takes a majority, or no node is back before it is missed. */
-static bool can_show(enum planted bug, uint64_t seed)
-{
-	struct settings settings;
-
-	settings_draw(&settings, seed);
-	if (bug == PLANTED_FORGET_RETURNED)
-		return settings.fault_weights[FAULT_POWER_OFF] > 0 && settings.node_count > 1 &&
-		       settings.late_join_us >= 60 * US_PER_S && !settings.fencing;
-	return bug != PLANTED_TRUST_FEW || settings.fault_weights[FAULT_VOTES] > 0;
-}
-
-static bool try_fresh(struct hunt *hunt, uint64_t first, double seconds)
-{
-	double end = batch_cpu_seconds() + seconds;
-	uint64_t seeds[SEEDS_AT_ONCE];
-
-	while (batch_cpu_seconds() < end) {
-		for (size_t i = 0; i < SEEDS_AT_ONCE; first++)
-			if (can_show(hunt->bug, first))
-				seeds[i++] = first;
-		if (try_seeds(hunt, seeds, SEEDS_AT_ONCE))
-			return true;
+	if (!story && *end) {
+		fprintf(stderr, "%s: '%s' is neither a story nor a seed\n", bugs[bug].name,
+			witness);
+		exit(2);
 	}
+	if (!story)
+		return shows(bug, NULL, seed, result);
+	for (uint64_t telling = 1; telling <= STORY_TELLINGS; telling++)
+		if (shows(bug, story, telling, result))
+			return true;
 	return false;
 }
 
-/* Lines of a bug's name and the seeds that found it. */
-static size_t known_seeds(const char *path, const char *name, uint64_t *seeds)
+/* Leaves the rest of the bug's line to strtok(). */
+static bool read_line_of(const char *path, enum planted bug, char *line, int size)
 {
-	FILE *file = path ? fopen(path, "r") : NULL;
-	size_t count = 0;
-	char line[512];
+	FILE *file = fopen(path, "r");
+	bool found = false;
 
-	if (path && !file) {
+	if (!file) {
 		perror(path);
 		exit(2);
 	}
-	while (file && fgets(line, sizeof(line), file)) {
-		char *word = strtok(line, " \n");
+	while (!found && fgets(line, size, file)) {
+		const char *name = strtok(line, " \n");
 
-		if (!word || strcmp(word, name) != 0)
-			continue;
-		while ((word = strtok(NULL, " \n")) && count < SEEDS_KNOWN_MAX)
-			seeds[count++] = strtoull(word, NULL, 10);
+		found = name && strcmp(name, bugs[bug].name) == 0;
 	}
-	if (file)
-		fclose(file);
-	return count;
-}
-
-struct arguments {
-	const char *seed_file;
-	const char *seed;
-	double seconds;
-	uint64_t first;
-	bool traced;
-};
-
-/* What is built into the module needs kernels that have it; the same goes for legs that are replaced, and for slots. */
-static uint64_t first_fresh(enum planted bug, uint64_t first)
-{
-	switch (bug) {
-	case PLANTED_LATE_CLEAR:
-	case PLANTED_STALE_MARK:
-	case PLANTED_NO_LEASE:
-		return first | KEPT_SEEDS;
-	case PLANTED_EARLY_LEGS:
-	case PLANTED_FORGET_MISSED:
-	case PLANTED_WRITE_UNDER_COPY:
-		return first | LEGS_SEEDS;
-	case PLANTED_TRUST_OLD_LOG:
-		return first | LOG_SEEDS;
-	case PLANTED_SLOT_UNREAD:
-	case PLANTED_SLOTS_UNLOADED:
-	case PLANTED_SLOT_BEFORE_HEADER:
-	case PLANTED_SLOTS_END_EARLY:
-	case PLANTED_WATCH_BESIDE_SLOTS:
-		return first | SLOT_SEEDS;
-	default:
-		return first;
-	}
+	fclose(file);
+	return found;
 }
 
 static bool find(enum planted bug, const struct arguments *arguments)
 {
-	struct hunt hunt = {.bug = bug};
 	double started = batch_cpu_seconds();
-	uint64_t seeds[SEEDS_KNOWN_MAX];
-	size_t count = known_seeds(arguments->seed_file, bugs[bug].name, seeds);
-	bool found = false;
+	struct run_result result;
+	const char *witness;
+	char line[512];
+	bool is_listed = read_line_of(arguments->seed_file, bug, line, sizeof(line));
 
-	for (size_t i = 0; i < count && !found; i++)
-		found = try_seeds(&hunt, &seeds[i], 1);
-	found = found || try_fresh(&hunt, first_fresh(bug, arguments->first), arguments->seconds);
-	printf("%-20s %s after %llu seeds, %.1f s of CPU", bugs[bug].name,
-	       found ? "found" : "NOT FOUND", (unsigned long long)hunt.looked_at,
-	       batch_cpu_seconds() - started);
-	if (found)
-		printf(", by seed %llu: %s", (unsigned long long)hunt.failed_seed,
-		       hunt.failure.failure);
-	else
-		printf(" (fresh ones from %llu on): %s", (unsigned long long)arguments->first,
-		       bugs[bug].effect);
+	while (is_listed && (witness = strtok(NULL, " \n")))
+		if (try_witness(bug, witness, &result)) {
+			printf("%-20s found by %s in %.1f s of CPU: %s\n", bugs[bug].name, witness,
+			       batch_cpu_seconds() - started, result.failure);
+			return true;
+		}
+	printf("%-20s NOT FOUND (%s); --search looks for other stories and seeds\n", bugs[bug].name,
+	       bugs[bug].effect);
+	return false;
+}
+
+/* Prints a line for the file. */
+static bool search(enum planted bug, const struct arguments *arguments)
+{
+	struct run_result result;
+	int found = 0;
+
+	printf("%s", bugs[bug].name);
+	for (size_t i = 0; i < story_count && found < WITNESSES_WANTED; i++)
+		if (shows(bug, &stories[i], 1, &result)) {
+			printf(" %s", stories[i].name);
+			found++;
+		}
+	for (uint64_t i = 0; i < arguments->search && found < WITNESSES_WANTED; i++)
+		if (shows(bug, NULL, arguments->first + i, &result)) {
+			printf(" %llu", (unsigned long long)(arguments->first + i));
+			found++;
+		}
 	printf("\n");
-	fflush(stdout);
-	return found;
+	return found > 0;
 }
 
 static int replay(enum planted bug, const struct arguments *arguments)
 {
+	const struct story *story = scenarios_find(arguments->seed);
+	char names[EXCUSES_TEXT_SIZE];
 	struct run_result result;
 
 	planted_bug = bug;
-	batch_run_here(strtoull(arguments->seed, NULL, 10),
+	batch_run_here(story, story ? arguments->first : strtoull(arguments->seed, NULL, 10),
 		       &(struct trace){arguments->traced ? stdout : NULL, stdout}, &result);
-	printf("%s\n", result.failed ? result.failure : "fine");
+	if (!result.failed && result.excused)
+		printf("excused (%s): ", excuses_text(result.excused, names));
+	printf("%s\n", result.failed || result.excused ? result.failure : "fine");
 	return result.failed;
 }
 
 static void usage(FILE *out, const char *program)
 {
 	fprintf(out,
-		"usage: %s [--seed-file FILE] [--seconds S] [--first N] [BUG...]\n"
-		"       %s --seed N [--trace] BUG\n"
-		"  --seed-file    known seeds, lines of BUG SEED...\n"
-		"  --seconds      of CPU for fresh seeds, for each bug (60)\n"
-		"  --first        the first of the fresh seeds; else it comes from the clock\n"
+		"usage: %s [--seed-file FILE] [BUG...]\n"
+		"       %s --search COUNT [--first N] [BUG...]\n"
+		"       %s --seed SEED|STORY [--first N] [--trace] BUG\n"
+		"  --seed-file    lines of a BUG and the stories and seeds that find it "
+		"(tests/sim/planted-seeds)\n"
+		"  --search       try all stories and COUNT seeds, and print new lines for that "
+		"file\n"
+		"  --first        the first of these seeds, or the telling of STORY (1)\n"
 		"  --seed         that one with BUG built in; with --trace, tell all that happens\n"
 		"BUG is one of these; none means all of them:\n",
-		program, program);
+		program, program, program);
 	for (int bug = PLANTED_NONE + 1; bug < PLANTED_COUNT; bug++)
 		fprintf(out, "  %-20s %s\n", bugs[bug].name, bugs[bug].effect);
 }
@@ -214,7 +182,7 @@ static int parse(int argc, char **argv, struct arguments *arguments)
 {
 	static const struct option options[] = {
 		{"seed-file", required_argument, NULL, 'f'},
-		{"seconds", required_argument, NULL, 's'},
+		{"search", required_argument, NULL, 's'},
 		{"first", required_argument, NULL, '1'},
 		{"seed", required_argument, NULL, 'n'},
 		{"trace", no_argument, NULL, 't'},
@@ -227,7 +195,7 @@ static int parse(int argc, char **argv, struct arguments *arguments)
 		if (option == 'f')
 			arguments->seed_file = optarg;
 		else if (option == 's')
-			arguments->seconds = strtod(optarg, NULL);
+			arguments->search = strtoull(optarg, NULL, 10);
 		else if (option == '1')
 			arguments->first = strtoull(optarg, NULL, 10);
 		else if (option == 'n')
@@ -249,7 +217,7 @@ static int parse(int argc, char **argv, struct arguments *arguments)
 
 int main(int argc, char **argv)
 {
-	struct arguments arguments = {.seconds = 60, .first = (uint64_t)time(NULL) * 1000};
+	struct arguments arguments = {.seed_file = "tests/sim/planted-seeds", .first = 1};
 	int found = 0, count = 0;
 	int status = parse(argc, argv, &arguments);
 
@@ -265,7 +233,7 @@ int main(int argc, char **argv)
 		if (!wanted)
 			continue;
 		count++;
-		found += find((enum planted)bug, &arguments);
+		found += (arguments.search ? search : find)((enum planted)bug, &arguments);
 	}
 	printf("%d planted bugs, %d found, %.0f s of CPU\n", count, found, batch_cpu_seconds());
 	return found < count;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "tests/sim/checks/check.h"
+#include "tests/sim/checks/exposure.h"
 #include "tests/sim/runs/faults.h"
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/users/verifier.h"
@@ -26,6 +27,7 @@ static void look_around(void *context, uint64_t argument)
 	if (!world->planted.mirror)
 		check_replicas(world);
 	check_waits(world);
+	exposure_expire(world);
 	if (world->healthy_since_us)
 		check_answers_in_time(world);
 	clock_after(&world->clock, CHECK_PERIOD_US, look_around, world, 0);
@@ -66,10 +68,10 @@ static bool is_resynced(struct world *world)
 
 static void fail_unless(struct world *world, bool condition, const char *what)
 {
-	if (condition || world->failed || world->spoiled)
+	if (condition || world->failed)
 		return;
 	check_explain(world);
-	check_fail(world, "%s", what);
+	check_violated(world, &(struct violation){.kind = VIOLATION_NO_PROGRESS}, "%s", what);
 }
 
 void run_converge(struct world *world)
@@ -96,7 +98,7 @@ void run_converge(struct world *world)
 		(void)world_run_until(world, SYNC_LIMIT_US, check_all_in_sync);
 	fail_unless(world, check_all_in_sync(world),
 		    "in sync, and out of it again without a reason");
-	if (!world->failed && !world->spoiled)
+	if (!world->failed)
 		check_legs_equal(world);
 }
 
@@ -106,13 +108,29 @@ static void find_and_repair_what_is_changed(struct world *world)
 	verifier_plant(world);
 	fail_unless(world, world_run_until(world, FIND_LIMIT_US, verifier_has_found_it),
 		    "a leg was changed past its mirror, and no comparison finds it");
-	if (world->failed || world->spoiled)
+	if (world->failed)
 		return;
 	verifier_copy(world);
 	fail_unless(world, world_run_until(world, SYNC_LIMIT_US, verifier_has_copied),
 		    "a region whose legs differ is not copied");
-	if (!world->failed && !world->spoiled)
+	if (!world->failed)
 		check_legs_equal(world);
+}
+
+void run_end(struct world *world, struct run_result *result)
+{
+	*result = (struct run_result){
+		.failed = world->failed,
+		.excused = world->excused,
+		.virtual_us = world->clock.now_us,
+		.operations = world->operations,
+		.steps = world->clock.steps,
+		.counts = world->counts,
+	};
+	memcpy(result->failure, world->failed ? world->failure : world->first_excused,
+	       sizeof(result->failure));
+	memcpy(result->excused_kinds, world->excused_kinds, sizeof(result->excused_kinds));
+	world_free(world);
 }
 
 void run_seed(const struct settings *settings, const struct trace *trace, struct run_result *result)
@@ -127,15 +145,7 @@ void run_seed(const struct settings *settings, const struct trace *trace, struct
 	faults_start(world);
 	if (world_run_us(world, settings->hurt_s * US_PER_S))
 		run_converge(world);
-	if (settings->plants && !world->failed && !world->spoiled)
+	if (settings->plants && !world->failed)
 		find_and_repair_what_is_changed(world);
-	*result = (struct run_result){
-		.failed = world->failed,
-		.virtual_us = world->clock.now_us,
-		.operations = world->operations,
-		.steps = world->clock.steps,
-		.counts = world->counts,
-	};
-	memcpy(result->failure, world->failure, sizeof(result->failure));
-	world_free(world);
+	run_end(world, result);
 }

@@ -6,6 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "tests/sim/checks/excuses.h"
 #include "tests/sim/counts.h"
 #include "tests/sim/settings.h"
 #include "tests/sim/trace.h"
@@ -14,7 +15,9 @@ struct world;
 
 struct run_result {
 	bool failed;
-	char failure[512];
+	uint32_t excused; /* bits (checks/excuses.h) */
+	uint32_t excused_kinds[EXCUSE_COUNT];
+	char failure[512]; /* or else the first check that was excused */
 	uint64_t virtual_us;
 	uint64_t operations;
 	uint64_t steps;
@@ -23,6 +26,8 @@ struct run_result {
 
 void run_seed(const struct settings *settings, const struct trace *trace,
 	      struct run_result *result);
+/* Says how the run went, and frees its world. */
+void run_end(struct world *world, struct run_result *result);
 /* The checkers that look at the whole world now and then. */
 void run_start_checks(struct world *world);
 /* No more faults; fails the world unless all comes to be well. */

@@ -3,55 +3,104 @@
 
 #include <string.h>
 
-#include "tests/sim/base/fiber.h"
+#include "tests/sim/checks/excuses.h"
+#include "tests/sim/runs/batch.h"
 #include "tests/sim/runs/story.h"
 
-#define SEEDS_PER_STORY 8
+struct verdict {
+	const struct known_failure *known; /* NULL: the story must be fine */
+	uint64_t wrong_telling;            /* the first; 0: none */
+	uint64_t known_telling;            /* the first that has failed as expected; 0: none */
+	struct run_result wrong, expected;
+};
 
-/* Delays are drawn, so a story is told several times. True when it ends well. */
-static bool tell(const struct story *story, uint64_t seed, const struct trace *trace)
+static void judge(void *context, uint64_t telling, const struct run_result *result)
 {
-	struct settings settings;
-	struct world *world;
-	bool fine;
+	struct verdict *verdict = context;
+	const struct known_failure *known = verdict->known;
+	uint32_t allowed = known ? 1U << known->excuse | known->side_effects : 0;
 
-	settings_calm(&settings, seed, story->node_count, story->type);
-	settings.verifies = true;
-	if (story->prepare)
-		story->prepare(&settings);
-	world = world_new(&settings, trace);
-	story->tell(world);
-	fine = !world->failed;
-	if (!fine)
-		printf("FAILED story %s (told the %llu. time): %s\n", story->name,
-		       (unsigned long long)seed, world->failure);
-	world_free(world);
-	fiber_cleanup();
-	return fine;
+	if ((result->failed || result->excused & ~allowed) && !verdict->wrong_telling) {
+		verdict->wrong_telling = telling;
+		verdict->wrong = *result;
+	}
+	if (known && result->excused_kinds[known->excuse] & known->violation &&
+	    !verdict->known_telling) {
+		verdict->known_telling = telling;
+		verdict->expected = *result;
+	}
 }
 
-int scenarios_run(const char *name, FILE *trace)
+static bool report(const struct story *story, const struct verdict *verdict)
 {
-	int failed = 0, told = 0;
+	char names[EXCUSES_TEXT_SIZE];
 
-	for (size_t i = 0; i < story_count; i++) {
-		uint64_t seed = 1;
+	if (verdict->wrong_telling && verdict->wrong.failed)
+		printf("FAILED story %s, telling %llu: %s\n", story->name,
+		       (unsigned long long)verdict->wrong_telling, verdict->wrong.failure);
+	else if (verdict->wrong_telling)
+		printf("FAILED story %s, telling %llu: unexpectedly excused (%s): %s\n",
+		       story->name, (unsigned long long)verdict->wrong_telling,
+		       excuses_text(verdict->wrong.excused, names), verdict->wrong.failure);
+	else if (verdict->known && !verdict->known_telling)
+		printf("FAILED story %s: it does not fail as expected any more. If its case is "
+		       "fixed, remove it from "
+		       "the known failures, and lower their number in check-sim\n",
+		       story->name);
+	else if (verdict->known)
+		printf("known failure %s: %s\n  excused (%s): %s\n", story->name, story->tells,
+		       excuses_text(verdict->expected.excused, names), verdict->expected.failure);
+	else
+		printf("ok %s: %s\n", story->name, story->tells);
+	return !verdict->wrong_telling && (!verdict->known || verdict->known_telling);
+}
 
-		if (name && strcmp(name, stories[i].name) != 0)
-			continue;
-		told++;
-		while (seed <= SEEDS_PER_STORY &&
-		       tell(&stories[i], seed, &(struct trace){.out = NULL, .explain = trace}))
-			seed++;
-		if (seed <= SEEDS_PER_STORY && trace)
-			tell(&stories[i], seed, &(struct trace){.out = trace, .explain = trace});
-		if (seed <= SEEDS_PER_STORY)
-			failed++;
-		else
-			printf("ok %s: %s\n", stories[i].name, stories[i].tells);
+static bool tell(const struct story *story, const struct known_failure *known, uint32_t tellings,
+		 FILE *trace)
+{
+	struct verdict verdict = {.known = known};
+	struct run_result result;
+	uint64_t traced;
+
+	/* A known failure may need a certain order of events, so it gets all tellings that it takes. */
+	for (uint64_t telling = 1; !verdict.wrong_telling &&
+				   (telling <= tellings ||
+				    (known && !verdict.known_telling && telling <= STORY_TELLINGS));
+	     telling++)
+		batch_run_range(story, telling, 1, judge, &verdict);
+	traced = verdict.wrong_telling ? verdict.wrong_telling : verdict.known_telling;
+	if (trace)
+		batch_run_here(story, traced ? traced : 1, &(struct trace){trace, trace}, &result);
+	return report(story, &verdict);
+}
+
+const struct story *scenarios_find(const char *name)
+{
+	for (size_t i = 0; i < story_count; i++)
+		if (strcmp(name, stories[i].name) == 0)
+			return &stories[i];
+	return NULL;
+}
+
+int scenarios_run(const char *name, uint32_t tellings, FILE *trace)
+{
+	int fine = 0, known = 0, failed = 0;
+
+	for (size_t i = 0; i < story_count; i++)
+		if (!name || strcmp(name, stories[i].name) == 0)
+			++*(tell(&stories[i], NULL, tellings, trace) ? &fine : &failed);
+	for (size_t i = 0; i < known_failure_count; i++) {
+		const struct known_failure *failure = &known_failures[i];
+
+		if (!name || strcmp(name, failure->story.name) == 0)
+			++*(tell(&failure->story, failure, tellings, trace) ? &known : &failed);
 	}
-	if (told == 0)
+	if (fine + known + failed == 0) {
 		printf("no story %s\n", name);
+		return 1;
+	}
+	printf("%d stories, %d fine, %d known failures, %d failed\n", fine + known + failed, fine,
+	       known, failed);
 	fflush(stdout);
-	return told ? failed : 1;
+	return failed;
 }

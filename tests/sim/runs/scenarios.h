@@ -3,9 +3,14 @@
 #ifndef CLOGD_SIM_SCENARIOS_H
 #define CLOGD_SIM_SCENARIOS_H
 
+#include <stdint.h>
 #include <stdio.h>
 
-/* One story by its name, or all of them with NULL. The number of failed ones. */
-int scenarios_run(const char *name, FILE *trace);
+struct story;
+
+/* One story by its name, or all of them with NULL; known failures too. Returns the number of those that went wrong. */
+int scenarios_run(const char *name, uint32_t tellings, FILE *trace);
+/* NULL if there is none, or it is a known failure. */
+const struct story *scenarios_find(const char *name);
 
 #endif

@@ -14,13 +14,6 @@
 #include "tests/sim/users/admin.h"
 #include "tests/sim/users/client.h"
 
-#define REGION(region) ((region)*BLOCKS_PER_REGION)
-
-static struct legs *legs_of(struct world *world)
-{
-	return &world->mirrors[0]->legs;
-}
-
 /* --- what broke earlier implementations --- */
 
 /*
@@ -62,17 +55,17 @@ static void tell_lost_write(struct world *world)
 	for (uint32_t id = 1; id <= world->settings.node_count; id++)
 		story_write(world, id, REGION(id)); /* its kernel hears that all is in sync */
 	story_settle(world);
-	legs_of(world)->broken[1][0] = true;
+	story_legs(world)->broken[1][0] = true;
 	held = story_start_write(world, 1, REGION(5));
 	story_run_ms(world, 200);
 	story_expect(world, !held->is_over, "a write that failed on one leg is held");
 	story_write(world, 2, REGION(5) + 1);
 	story_expect(world,
-		     legs_of(world)->content[1][REGION(5) + 1] ==
+		     story_legs(world)->content[1][REGION(5) + 1] ==
 			     mirror->blocks[REGION(5) + 1].acked,
 		     "the other node's write reaches both legs");
-	legs_of(world)->primary = 1;
-	legs_of(world)->broken[1][0] = false;
+	story_legs(world)->primary = 1;
+	story_legs(world)->broken[1][0] = false;
 	story_reload_in_step(world);
 	story_wait(held, 5000);
 	story_settle(world);
@@ -120,7 +113,7 @@ static void tell_node_dies_writing(struct world *world)
 	for (uint32_t i = 0; i < 8; i++)
 		story_start_write(world, 3, REGION(10 + i));
 	world_run_us(world, 6500);
-	for (uint32_t region = 0; region < 64 && !legs_differ(legs_of(world), region); region++)
+	for (uint32_t region = 0; region < 64 && !legs_differ(story_legs(world), region); region++)
 		world_run_us(world, 20);
 	node_power_off(world->nodes[3]);
 	story_run_ms(world, 15000);
@@ -231,6 +224,46 @@ static void tell_all_daemons_die(struct world *world)
 	check_legs_equal(world);
 }
 
+static void stop_daemon(struct node *node)
+{
+	daemon_stop(node->daemon);
+}
+
+/* A kernel whose RESUME nobody hears gives up the request that made it reconnect. It takes a lost IN_SYNC for a no. */
+static void tell_daemon_ends_in_reconnect(struct world *world)
+{
+	static const enum ulog_type types[] = {ULOG_IN_SYNC, ULOG_MARK_REGION, ULOG_FLUSH,
+					       ULOG_CLEAR_REGION};
+
+	story_start(world);
+	for (uint32_t i = 0; i < 8 && !world->failed; i++) {
+		story_write(world, 1, REGION(63)); /* its kernel hears that all is in sync */
+		story_settle(world);
+		story_wait(story_break_reconnect(world, REGION(i), types[i % 4],
+						 i < 4 ? node_kill_daemon : stop_daemon),
+			   40000);
+		story_run_ms(world, 10000);
+		story_settle(world);
+		check_legs_equal(world);
+	}
+}
+
+/* The next daemon is there before the write has got its mark. */
+static void tell_standby_dies_in_reconnect(struct world *world)
+{
+	story_start(world);
+	story_write(world, 1, REGION(63));
+	story_settle(world);
+	story_wait(story_break_reconnect(world, REGION(5), ULOG_IN_SYNC,
+					 node_kill_daemon_and_standby),
+		   40000);
+	story_expect(world, world->counts.of[COUNT_RECONNECT_FAILED] > 0,
+		     "the kernel's RESUME fails");
+	story_run_ms(world, 10000);
+	story_settle(world);
+	check_legs_equal(world);
+}
+
 /* --- tables --- */
 
 static void tell_grow(struct world *world)
@@ -292,37 +325,6 @@ static void tell_limited_recovery(struct world *world)
 	check_legs_equal(world);
 }
 
-struct writer {
-	struct world *world;
-	struct kernel *kernel;
-	uint32_t block;
-	uint64_t pause_us;
-};
-
-static void write_endlessly(void *context)
-{
-	const struct writer *writer = context;
-
-	for (;;) {
-		struct mapped_device *device = writer->kernel->devices[0];
-
-		if (!device || !device->live || writer->world->load_stopped ||
-		    client_write(device, writer->block) != 0)
-			fiber_sleep_us(US_PER_MS);
-		else if (writer->pause_us)
-			fiber_sleep_us(random_delay(&writer->world->random_load, writer->pause_us));
-	}
-}
-
-static void start_endless_writer(struct world *world, uint32_t node, uint32_t block,
-				 uint64_t pause_us)
-{
-	struct writer *writer = arena_new(&world->arena, sizeof(*writer));
-
-	*writer = (struct writer){world, world->nodes[node]->kernel, block, pause_us};
-	fiber_spawn(writer->kernel->fibers, write_endlessly, writer);
-}
-
 static void resync_under_writers(struct world *world, uint64_t limit_s)
 {
 	story_expect(world, world_run_until(world, limit_s * US_PER_S, check_all_resynced),
@@ -343,21 +345,21 @@ static void tell_endless_writers(struct world *world)
 	run_start_checks(world);
 	story_run_ms(world, 5000);
 	for (uint32_t i = 0; i < 12; i++)
-		start_endless_writer(world, 1 + i % 3, REGION(regions[i / 3]) + i % 3, US_PER_MS);
+		story_start_endless_writer(world, 1 + i % 3, REGION(regions[i / 3]) + i % 3,
+					   US_PER_MS);
 	resync_under_writers(world, 30);
 }
 
 /* Without the module the node that resyncs would write there four times a second. */
 static void tell_endless_writers_at_the_end(struct world *world)
 {
-	struct daemon *daemon;
 	uint64_t put_back;
 
 	world_start(world);
 	run_start_checks(world);
 	story_run_ms(world, 5000);
 	for (uint32_t node = 1; node <= 3; node++)
-		start_endless_writer(world, node, REGION(63) + node - 1, US_PER_MS);
+		story_start_endless_writer(world, node, REGION(63) + node - 1, US_PER_MS);
 	/* Until the tables have changed, and that region is copied. */
 	story_run_ms(world, 8000);
 	put_back = world->counts.of[COUNT_PUT_BACK];
@@ -365,8 +367,7 @@ static void tell_endless_writers_at_the_end(struct world *world)
 	story_expect(world, !check_all_resynced(world), "the resync is still under way");
 	story_expect(world, world->counts.of[COUNT_PUT_BACK] == put_back,
 		     "no write waits for its turn to ask");
-	daemon = world->nodes[1]->daemon;
-	(void)engine_limit_resync(daemon->engine, daemon_now_ms(daemon), "", 0);
+	story_limit_resync(world, 0);
 	resync_under_writers(world, 60);
 }
 
@@ -376,15 +377,12 @@ static void tell_endless_writers_at_the_end(struct world *world)
  */
 static void tell_endless_marks(struct world *world)
 {
-	struct daemon *daemon;
-
 	world_start(world);
 	run_start_checks(world);
 	story_run_ms(world, 5000);
 	for (uint32_t i = 0; i < 4; i++)
-		start_endless_writer(world, 1 + i % 2, REGION(60) + i, 0);
-	daemon = world->nodes[1]->daemon;
-	(void)engine_limit_resync(daemon->engine, daemon_now_ms(daemon), "", 0);
+		story_start_endless_writer(world, 1 + i % 2, REGION(60) + i, 0);
+	story_limit_resync(world, 0);
 	resync_under_writers(world, 120);
 }
 
@@ -394,7 +392,6 @@ static void log_device_dies(struct world *world)
 {
 	struct disk *disk = world->mirrors[0]->log_disk;
 
-	disk->was_bad = true;
 	for (uint32_t id = 1; id <= world->settings.node_count; id++)
 		disk->bad[id] = disk->bad_open[id] = true;
 }
@@ -545,7 +542,7 @@ static bool all_use_legs(struct world *world, uint8_t count)
 			device && device->live ? device->live->layout : NULL;
 
 		if (!device || !device->live || device->suspended ||
-		    (layout ? layout->count : legs_of(world)->count) != count)
+		    (layout ? layout->count : story_legs(world)->count) != count)
 			return false;
 	}
 	return true;
@@ -553,14 +550,7 @@ static bool all_use_legs(struct world *world, uint8_t count)
 
 static void hold_leg(struct world *world, uint32_t id, unsigned int place, bool held)
 {
-	struct daemon *daemon = world->nodes[id]->daemon;
-
-	/* That a first copy is done, all daemons know a little later. */
-	story_run_ms(world, 1000);
-	story_expect(world,
-		     engine_hold_leg(daemon->engine, daemon_now_ms(daemon), world->mirrors[0]->uuid,
-				     place, held) == ENGINE_HOLD_ORDERED,
-		     "an administrator's order is taken");
+	story_hold_leg(world, id, place, held);
 	story_run_ms(world, 20000);
 }
 
@@ -632,31 +622,6 @@ static void tell_first_leg_is_wrong(struct world *world)
 		     "the first leg has what was written");
 }
 
-/*
- * One leg cannot be read for a moment, and later the other one. A kernel reads no leg again that it had an error of: clogd
- * gives it a new table, and then it reads both.
- */
-static void tell_each_leg_had_an_error(struct world *world)
-{
-	struct legs *legs = legs_of(world);
-
-	story_start(world);
-	story_write(world, 1, REGION(20)); /* its kernel hears that all is in sync */
-	for (uint32_t leg = 0; leg < 2; leg++) {
-		struct story_io *io = story_start_read(world, 1, REGION(20));
-
-		legs->broken[1][leg] = true;
-		/* Not so long that a look at the legs meets it. */
-		for (uint32_t i = 0; !io->is_over && i < 1000; i++)
-			world_run_us(world, 20);
-		legs->broken[1][leg] = false;
-		story_expect(world, io->is_over && (io->status == 0) == (leg == 0),
-			     "the second error ends the read, and not the first one");
-		story_run_ms(world, 5000);
-	}
-	story_wait(story_start_read(world, 1, REGION(21)), 1000);
-}
-
 static void replaces_legs_alone(struct settings *settings)
 {
 	settings->clients_per_node = 0;
@@ -694,13 +659,6 @@ static void limited(struct settings *settings)
 {
 	no_clients(settings);
 	settings->resync_limit = 64 * 1024;
-}
-
-static void agreed_loss(struct settings *settings)
-{
-	settings->clients_per_node = 0;
-	settings->leg_delay_us = 20000;
-	settings->bus_agreed_loss = true;
 }
 
 static void slow_legs(struct settings *settings)
@@ -746,6 +704,18 @@ static void busy_and_keeps_marks(struct settings *settings)
 	settings->think_us = 10 * US_PER_MS;
 }
 
+static void busy_with_fencing(struct settings *settings)
+{
+	busy(settings);
+	settings->fencing = true;
+}
+
+static void keeps_marks_with_fencing(struct settings *settings)
+{
+	busy_and_keeps_marks(settings);
+	settings->fencing = true;
+}
+
 const struct story stories[] = {
 	{"stale_snapshot", "an old snapshot is not taken", 3, LOG_TYPE_DISK, tell_stale_snapshot,
 	 no_clients},
@@ -758,7 +728,7 @@ const struct story stories[] = {
 	{"node_dies_writing_core", "the same without a log device", 3, LOG_TYPE_CORE,
 	 tell_node_dies_writing, slow_legs},
 	{"marks_die_with_their_writer", "what only a dead writer had marked is on the log device",
-	 3, LOG_TYPE_DISK, tell_marks_die_with_their_writer, agreed_loss},
+	 3, LOG_TYPE_DISK, tell_marks_die_with_their_writer, slow_legs},
 	{"late_joiner", "a node joins a mirror in use", 3, LOG_TYPE_DISK, tell_late_joiner,
 	 no_clients},
 	{"blackout", "all nodes lose power", 3, LOG_TYPE_DISK, tell_blackout, slow_legs},
@@ -767,6 +737,13 @@ const struct story stories[] = {
 	 tell_daemon_restarts, busy},
 	{"all_daemons_die", "and all of them at once", 3, LOG_TYPE_DISK, tell_all_daemons_die,
 	 busy},
+	{"daemon_ends_in_reconnect", "the standby process answers the kernel's RESUME", 2,
+	 LOG_TYPE_DISK, tell_daemon_ends_in_reconnect, no_clients},
+	{"daemon_ends_in_reconnect_core",
+	 "the same without a log device, and with legs that clogd replaces", 2, LOG_TYPE_CORE,
+	 tell_daemon_ends_in_reconnect, replaces_legs_alone},
+	{"standby_dies_in_reconnect", "the next daemon reloads the table and resyncs everything", 2,
+	 LOG_TYPE_DISK, tell_standby_dies_in_reconnect, replaces_legs_alone},
 	{"grow", "a larger table under load", 3, LOG_TYPE_DISK, tell_grow, busy},
 	{"suspend_in_recovery", "suspends while all is copied", 3, LOG_TYPE_DISK,
 	 tell_suspend_in_recovery, busy},
@@ -797,9 +774,8 @@ const struct story stories[] = {
 	 LOG_TYPE_DISK, tell_leg_is_taken_out, replaces_legs},
 	{"leg_is_taken_out_core", "the same without a log device", 3, LOG_TYPE_CORE,
 	 tell_leg_is_taken_out, replaces_legs},
-	{"each_leg_had_an_error", "a kernel that reads no leg any more gets a new table", 3,
-	 LOG_TYPE_DISK, tell_each_leg_had_an_error, replaces_legs_alone},
-	{"partition", "a minority comes back", 3, LOG_TYPE_DISK, tell_partition, busy},
+
+	{"partition", "a minority comes back", 3, LOG_TYPE_DISK, tell_partition, busy_with_fencing},
 	{"kept_marks", "a kernel keeps marks, and no longer than it may", 3, LOG_TYPE_DISK,
 	 tell_kept_marks, keeps_marks},
 	{"kept_marks_without_a_leg", "a kernel keeps marks while one leg is left", 3, LOG_TYPE_DISK,
@@ -807,6 +783,6 @@ const struct story stories[] = {
 	{"kept_marks_and_daemon_restarts", "daemons die under load, and kernels keep marks", 3,
 	 LOG_TYPE_DISK, tell_daemon_restarts, busy_and_keeps_marks},
 	{"kept_marks_and_partition", "a minority comes back, and kernels keep marks", 3,
-	 LOG_TYPE_DISK, tell_partition, busy_and_keeps_marks},
+	 LOG_TYPE_DISK, tell_partition, keeps_marks_with_fencing},
 };
 const size_t story_count = sizeof(stories) / sizeof(stories[0]);

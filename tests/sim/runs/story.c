@@ -3,16 +3,26 @@
 
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/kernel.h"
+#include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/runs/run.h"
 #include "tests/sim/shared/mirror.h"
+#include "tests/sim/users/admin.h"
 #include "tests/sim/users/client.h"
 
 #define SETTLE_LIMIT_US (120 * US_PER_S)
+#define AWAIT_LIMIT_US  (60 * US_PER_S)
 
 void story_run_ms(struct world *world, uint64_t duration_ms)
 {
 	world_run_us(world, duration_ms * US_PER_MS);
+}
+
+bool story_step(struct world *world, uint64_t since_us, const char *awaited)
+{
+	if (world->clock.now_us - since_us > AWAIT_LIMIT_US || !clock_step(&world->clock))
+		check_fail(world, "the story waits in vain for %s", awaited);
+	return !world->failed;
 }
 
 void story_expect(struct world *world, bool condition, const char *what)
@@ -45,12 +55,37 @@ struct mapped_device *story_device(struct world *world, uint32_t node)
 	return world->nodes[node]->kernel->devices[0];
 }
 
+struct legs *story_legs(struct world *world)
+{
+	return &world->mirrors[0]->legs;
+}
+
+static void take_writer(void *context, const struct engine_log_status *log)
+{
+	*(uint32_t *)context = log->writer;
+}
+
+uint32_t story_log_writer(struct world *world)
+{
+	uint32_t writer = world->settings.node_count;
+
+	engine_status_logs(world->nodes[1]->daemon->engine, &writer, take_writer);
+	return writer;
+}
+
+void story_power_off_all(struct world *world)
+{
+	for (uint32_t id = 1; id <= world->settings.node_count; id++)
+		node_power_off(world->nodes[id]);
+}
+
 static void run_io(void *context)
 {
 	struct story_io *io = context;
 
-	io->status = io->is_write ? client_write(io->device, io->block)
-				  : client_read(io->device, io->block, &io->value);
+	io->status = io->is_flush   ? client_sync(io->device)
+		     : io->is_write ? client_write(io->device, io->block)
+				    : client_read(io->device, io->block, &io->value);
 	if (io->is_write)
 		io->value = io->device->mirror->blocks[io->block].issued;
 	io->is_over = true;
@@ -76,6 +111,45 @@ struct story_io *story_start_write(struct world *world, uint32_t node, uint32_t 
 struct story_io *story_start_read(struct world *world, uint32_t node, uint32_t block)
 {
 	return start_io(world, node, block, false);
+}
+
+struct story_io *story_start_flush(struct world *world, uint32_t node)
+{
+	struct story_io *io = start_io(world, node, 0, false);
+
+	io->is_flush = true;
+	return io;
+}
+
+struct writer {
+	struct world *world;
+	struct kernel *kernel;
+	uint32_t block;
+	uint64_t pause_us;
+};
+
+static void write_endlessly(void *context)
+{
+	const struct writer *writer = context;
+
+	for (;;) {
+		struct mapped_device *device = writer->kernel->devices[0];
+
+		if (!device || !device->live || writer->world->load_stopped ||
+		    client_write(device, writer->block) != 0)
+			fiber_sleep_us(US_PER_MS);
+		else if (writer->pause_us)
+			fiber_sleep_us(random_delay(&writer->world->random_load, writer->pause_us));
+	}
+}
+
+void story_start_endless_writer(struct world *world, uint32_t node, uint32_t block,
+				uint64_t pause_us)
+{
+	struct writer *writer = arena_new(&world->arena, sizeof(*writer));
+
+	*writer = (struct writer){world, world->nodes[node]->kernel, block, pause_us};
+	fiber_spawn(writer->kernel->fibers, write_endlessly, writer);
 }
 
 void story_wait(struct story_io *io, uint64_t limit_ms)
@@ -153,4 +227,91 @@ void story_reload_in_step(struct world *world)
 	take_step(world, load);
 	take_step(world, suspend);
 	take_step(world, resume);
+}
+
+/* --- an administrator on one node --- */
+
+void story_hold_leg(struct world *world, uint32_t node, unsigned int place, bool held)
+{
+	struct daemon *daemon = world->nodes[node]->daemon;
+
+	/* That a first copy is done, all daemons know a little later. */
+	story_run_ms(world, 1000);
+	story_expect(world,
+		     engine_hold_leg(daemon->engine, daemon_now_ms(daemon), world->mirrors[0]->uuid,
+				     place, held) == ENGINE_HOLD_ORDERED,
+		     "an administrator's order is taken");
+}
+
+void story_limit_resync(struct world *world, uint64_t rate)
+{
+	struct daemon *daemon = world->nodes[1]->daemon;
+
+	(void)engine_limit_resync(daemon->engine, daemon_now_ms(daemon), "", rate);
+}
+
+static void suspend_by_hand(void *context)
+{
+	struct mapped_device *device = context;
+
+	fiber_lock(&device->administration);
+	mapped_device_suspend(device, true);
+	fiber_unlock(&device->administration);
+}
+
+void story_suspend(struct world *world, uint32_t node)
+{
+	struct mapped_device *device = story_device(world, node);
+
+	fiber_spawn(device->kernel->fibers, suspend_by_hand, device);
+	STORY_AWAIT(world, device->suspended && !device->administration.held);
+}
+
+static void resume_by_hand(void *context)
+{
+	struct mapped_device *device = context;
+
+	fiber_lock(&device->administration);
+
+	admin_resume(device);
+	fiber_unlock(&device->administration);
+}
+
+void story_resume(struct world *world, uint32_t node)
+{
+	fiber_spawn(world->nodes[node]->kernel->fibers, resume_by_hand, story_device(world, node));
+}
+
+struct story_io *story_break_reconnect(struct world *world, uint32_t block, enum ulog_type type,
+				       void (*end)(struct node *node))
+{
+	struct node *node = world->nodes[1];
+	struct story_io *io = story_start_write(world, 1, block);
+
+	node->kernel->trap.type = type;
+	node->kernel->trap.act = node_kill_daemon;
+	STORY_AWAIT(world, !node->daemon);
+	story_run_ms(world, 500);
+	node->kernel->trap.type = ULOG_RESUME;
+	node->kernel->trap.act = end;
+	node_start_daemon(node);
+	STORY_AWAIT(world, !node->kernel->trap.act);
+	story_run_ms(world, 500);
+	node_start_daemon(node);
+	return io;
+}
+
+void story_tell(const struct story *story, uint64_t telling, const struct trace *trace,
+		struct run_result *result)
+{
+	struct settings settings;
+	struct world *world;
+
+	settings_calm(&settings, telling, story->node_count, story->type);
+	settings.verifies = true;
+	if (story->prepare)
+		story->prepare(&settings);
+	world = world_new(&settings, trace);
+	story->tell(world);
+	run_end(world, result);
 }

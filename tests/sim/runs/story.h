@@ -6,9 +6,24 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "common/ulog.h"
 #include "tests/sim/world.h"
 
+struct legs;
 struct mapped_device;
+struct node;
+struct run_result;
+
+/* Delays are drawn, so a story is told several times. */
+#define STORY_TELLINGS 8
+
+/* The first block of a region. */
+#define REGION(region) ((region)*BLOCKS_PER_REGION)
+
+/* Lets time pass in small steps until the condition holds; the story fails if that takes a minute. */
+#define STORY_AWAIT(world, condition)                   \
+	for (uint64_t since_us = (world)->clock.now_us; \
+	     !(condition) && story_step(world, since_us, #condition);)
 
 /* A read or write that a story has started. */
 struct story_io {
@@ -16,11 +31,14 @@ struct story_io {
 	struct mapped_device *device;
 	uint32_t block;
 	bool is_write;
+	bool is_flush;
 	bool is_over;
 	int status;
 	uint32_t value; /* read, or written */
 };
 
+/* For STORY_AWAIT(): runs the next event. False when the story has failed. */
+bool story_step(struct world *world, uint64_t since_us, const char *awaited);
 void story_run_ms(struct world *world, uint64_t duration_ms);
 /* All nodes on, all devices made, everything in sync and quiet. */
 void story_start(struct world *world);
@@ -28,6 +46,24 @@ void story_settle(struct world *world);
 void story_expect(struct world *world, bool condition, const char *what);
 struct mapped_device *story_device(struct world *world, uint32_t node);
 
+struct legs *story_legs(struct world *world);
+uint32_t story_log_writer(struct world *world);
+void story_power_off_all(struct world *world);
+/* clogctl leg fail, or return: the change has only been ordered when this returns. */
+void story_hold_leg(struct world *world, uint32_t node, unsigned int place, bool held);
+/* In bytes per second; 0: no limit. */
+void story_limit_resync(struct world *world, uint64_t rate);
+/* dmsetup suspend --noflush */
+void story_suspend(struct world *world, uint32_t node);
+/* Writes a block on node 1, whose daemon is killed just before that write's request of this type. `end` ends the next one between CTR and RESUME. */
+struct story_io *story_break_reconnect(struct world *world, uint32_t block, enum ulog_type type,
+				       void (*end)(struct node *node));
+/* Starts dmsetup resume. */
+void story_resume(struct world *world, uint32_t node);
+/* Writes that block again and again, with such pauses, until the load is stopped. */
+void story_start_endless_writer(struct world *world, uint32_t node, uint32_t block,
+				uint64_t pause_us);
+struct story_io *story_start_flush(struct world *world, uint32_t node);
 struct story_io *story_start_write(struct world *world, uint32_t node, uint32_t block);
 struct story_io *story_start_read(struct world *world, uint32_t node, uint32_t block);
 /* Until it is over; the story fails when it takes too long. */
@@ -37,7 +73,6 @@ void story_write(struct world *world, uint32_t node, uint32_t block);
 /* As LVM repairs and converts: all nodes load the newest table, all suspend, all resume. */
 void story_reload_in_step(struct world *world);
 
-/* stories.c */
 struct story {
 	const char *name;
 	const char *tells;
@@ -46,7 +81,21 @@ struct story {
 	void (*tell)(struct world *world);
 	void (*prepare)(struct settings *settings); /* or NULL */
 };
+void story_tell(const struct story *story, uint64_t telling, const struct trace *trace,
+		struct run_result *result);
+
+/* stories.c */
 extern const struct story stories[];
 extern const size_t story_count;
+
+/* known_failures.c */
+struct known_failure {
+	struct story story;
+	enum excuse excuse;
+	uint32_t violation;    /* bits: in some telling, it must excuse one of these checks */
+	uint32_t side_effects; /* bits: other excuses that the story may need */
+};
+extern const struct known_failure known_failures[];
+extern const size_t known_failure_count;
 
 #endif

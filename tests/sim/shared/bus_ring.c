@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "tests/sim/checks/check.h"
+#include "tests/sim/checks/exposure.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/shared/bus.h"
@@ -97,10 +98,12 @@ static void break_off(struct bus *bus, struct ring *ring, uint32_t part)
 				node_cut_off(bus->nodes[id].node);
 		}
 	for (size_t i = 0; i < ring->count; i++)
-		if (i < cut || (part & NODE_BIT(ring->entries[i]->node)))
+		if (i < cut || (part & NODE_BIT(ring->entries[i]->node))) {
 			bus_append(bus, fragment, ring->entries[i]);
-		else
+		} else {
 			COUNT(bus->world, MESSAGES_DROPPED);
+			exposure_message_is_lost(bus->world, ring->entries[i]);
+		}
 }
 
 static uint32_t live_part(const struct bus *bus, const struct ring *ring, uint32_t side)

@@ -9,6 +9,7 @@
 #include "common/disklog.h"
 #include "common/regionset.h"
 #include "tests/sim/checks/check.h"
+#include "tests/sim/checks/exposure.h"
 #include "tests/sim/kernel/kernel.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/node/daemon.h"
@@ -123,10 +124,22 @@ static bool is_dropped(const struct disk_access *access)
 	return !settings->late_disk_writes && access->node->daemon != access->daemon;
 }
 
+static uint32_t block_of(const struct disk *disk, uint32_t region)
+{
+	return (DISKLOG_BITMAP_OFFSET + region / 8) / disk->block_bytes;
+}
+
 bool disk_is_late(const struct disk *disk, uint32_t region)
 {
-	return (disk->is_late[0] && disk->world->settings.slot_after_writes) ||
-	       disk->is_late[(DISKLOG_BITMAP_OFFSET + region / 8) / disk->block_bytes];
+	return disk->late_hides_slots || disk->lost_to_late[region];
+}
+
+uint32_t disk_devices_id(const struct disk *disk)
+{
+	struct disklog_header header;
+
+	disklog_header_decode(disk->bytes, &header);
+	return header.devices_id;
 }
 
 bool disk_hangs(const struct disk *disk)
@@ -134,45 +147,72 @@ bool disk_hangs(const struct disk *disk)
 	return disk->writes && disk->world->clock.now_us - disk->writing_since_us > DISK_HANGS_US;
 }
 
-/* Who knew the log when that daemon ended writes the block again, unless none is left (docs/reliability.md). */
-static bool is_known_since(const struct world *world, const struct daemon *ended)
+bool disk_awaits_rewrite_in_vain(const struct disk *disk)
 {
-	for (uint32_t id = 1; id <= world->settings.node_count; id++) {
-		const struct daemon *daemon = world->nodes[id]->daemon;
+	for (uint32_t id = 1; id <= disk->world->settings.node_count; id++) {
+		const struct daemon *daemon = disk->world->nodes[id]->daemon;
 
-		if (daemon && daemon->started_us < ended->ended_us)
-			return true;
+		if (daemon && daemon->started_us < disk->late_since_us)
+			return false;
 	}
-	return false;
+	return true;
 }
 
-/* Not promised (docs/reliability.md): it was under way when its daemon died or its node was cut off, or another may have become the writer. */
-static void note_late(struct disk *disk, const struct disk_access *access, uint64_t block)
+/* It was under way when its daemon died or its node was cut off, or another may have become the writer. */
+static bool is_late(const struct disk_access *access)
 {
-	const struct bus *bus = &disk->world->bus;
-	bool late = access->node->daemon != access->daemon ||
-		    !bus_is_quorate(bus, access->node->id) ||
-		    bus->nodes[access->node->id].cut_offs != access->cut_offs ||
-		    access->daemon->decisions != access->decisions;
+	const struct bus *bus = &access->disk->world->bus;
 
-	disk->late_count += late;
-	disk->late_count -= disk->is_late[block];
-	disk->is_late[block] = late;
-	if (!late)
-		return;
+	return access->node->daemon != access->daemon || !bus_is_quorate(bus, access->node->id) ||
+	       bus->nodes[access->node->id].cut_offs != access->cut_offs ||
+	       access->daemon->decisions != access->decisions;
+}
+
+static uint64_t slots_epoch(const struct disk *disk)
+{
+	struct diskslots slots = {0};
+	uint64_t count;
+
+	(void)diskslots_header_decode(disk->bytes, &slots, &count);
+	return slots.epoch;
+}
+
+static void put_block(const struct disk_access *access, uint64_t offset)
+{
+	struct disk *disk = access->disk;
+
+	memcpy(disk->bytes + access->offset + offset, access->data + offset, disk->block_bytes);
+	read_slots(disk);
+}
+
+static void put_block_late(const struct disk_access *access, uint64_t offset)
+{
+	struct disk *disk = access->disk;
+	uint64_t epoch = slots_epoch(disk);
+	bool was_clean[REGIONS_MAX];
+
 	COUNT(disk->world, DISK_LATE);
 	TRACE(disk->world, access->node->id, "a late write lands on the log device");
+	for (uint32_t region = 0; region < REGIONS_MAX; region++)
+		was_clean[region] = bitmap_says_clean(disk, region);
+	put_block(access, offset);
+	for (uint32_t region = 0; region < REGIONS_MAX; region++)
+		if (!was_clean[region] && bitmap_says_clean(disk, region))
+			disk->lost_to_late[region] = true;
+	disk->late_hides_slots = disk->late_hides_slots || slots_epoch(disk) != epoch;
+	disk->late_since_us =
+		access->daemon->engine ? disk->world->clock.now_us : access->daemon->ended_us;
+	if (disk_awaits_rewrite_in_vain(disk))
+		exposure_late_write_stays(disk);
 }
 
-/* Does it call regions clean that are dirty on the device? */
-static bool takes_marks(const struct disk_access *access, uint64_t offset)
+static void forget_late(struct disk *disk, uint64_t block)
 {
-	const uint8_t *old = access->disk->bytes + access->offset + offset;
-
-	for (uint32_t i = 0; i < access->disk->block_bytes; i++)
-		if (access->data[offset + i] & ~old[i])
-			return true;
-	return false;
+	for (uint32_t region = 0; region < REGIONS_MAX; region++)
+		if (block_of(disk, region) == block)
+			disk->lost_to_late[region] = false;
+	if (block == 0)
+		disk->late_hides_slots = false;
 }
 
 static bool has_one_leg(const struct disk_access *access)
@@ -201,15 +241,16 @@ static void land_block(void *context, uint64_t offset)
 	if (is_slot && !memcmp(disk->bytes + access->offset + offset, access->data + offset,
 			       disk->block_bytes))
 		return;
-	if (!is_slot && access->node->daemon != access->daemon && takes_marks(access, offset) &&
-	    !is_known_since(disk->world, access->daemon))
-		check_spoil(disk->world);
-	memcpy(disk->bytes + access->offset + offset, access->data + offset, disk->block_bytes);
-	read_slots(disk);
-	if (!is_slot) {
-		disk->is_of_one_leg = has_one_leg(access);
-		note_late(disk, access, (access->offset + offset) / disk->block_bytes);
+	if (is_slot) {
+		put_block(access, offset);
+	} else if (is_late(access)) {
+		put_block_late(access, offset);
+	} else {
+		put_block(access, offset);
+		forget_late(disk, (access->offset + offset) / disk->block_bytes);
 	}
+	if (!is_slot)
+		disk->is_of_one_leg = has_one_leg(access);
 	check_disk(disk, access->node->id);
 }
 

@@ -35,14 +35,15 @@ struct disk {
 	uint8_t in_slots[REGIONS_MAX / 8];
 	bool bad[NODES_MAX + 1];      /* by node: every access fails */
 	bool bad_open[NODES_MAX + 1]; /* it cannot even be opened */
-	bool was_bad;                 /* for some node, at some time */
-	uint32_t slow_factor;         /* 1: as usual */
-	bool is_of_one_leg;           /* whoever wrote it last uses no other */
-	uint32_t writes;              /* under way */
-	uint64_t writing_since_us;    /* when the first of them was begun */
-	/* What a dead or cut-off daemon wrote landed last; its successor writes the block once more in some seconds. */
-	bool is_late[DISK_BYTES / 512];
-	uint32_t late_count;
+
+	uint32_t slow_factor;      /* 1: as usual */
+	bool is_of_one_leg;        /* whoever wrote it last uses no other */
+	uint32_t writes;           /* under way */
+	uint64_t writing_since_us; /* when the first of them was begun */
+	/* Of a write of a dead or cut-off daemon that landed last; its successor repeats the block within seconds. */
+	uint64_t late_since_us; /* daemons that started later do not know what it has overwritten */
+	bool lost_to_late[REGIONS_MAX]; /* regions that it has made clean */
+	bool late_hides_slots;          /* it has changed which slots count */
 };
 
 #define DISK_MAJOR 253
@@ -57,7 +58,11 @@ bool disk_has_in_slot(const struct disk *disk, uint32_t region);
 bool disk_has_log(const struct disk *disk);
 /* Does a write take so long that marks of before may still wait for it? */
 bool disk_hangs(const struct disk *disk);
-/* Is the region's bit, or what says whether slots count, in a block that a late write has overwritten? */
+/* Has a late write removed the region's mark, or made the slots void, and was that not written again since? */
 bool disk_is_late(const struct disk *disk, uint32_t region);
+/* No daemon is left that would repeat its writes after the last late one. */
+bool disk_awaits_rewrite_in_vain(const struct disk *disk);
+/* The device-set number in its header. */
+uint32_t disk_devices_id(const struct disk *disk);
 
 #endif

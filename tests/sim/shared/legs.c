@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "cluster/engine/legs/book.h"
-#include "tests/sim/checks/check.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/world.h"
 
@@ -106,7 +105,6 @@ void legs_read(struct legs *legs, struct node *node, uint32_t leg, uint32_t bloc
 void legs_write(struct legs *legs, struct node *node, uint32_t leg, uint32_t block, uint32_t value,
 		leg_done done, void *context)
 {
-	node->has_diverged = node->has_diverged || node->may_diverge;
 	start(legs, &(struct leg_access){.legs = legs,
 					 .node = node,
 					 .power_epoch = node->power_epoch,
@@ -252,7 +250,8 @@ uint32_t legs_would_differ(const struct legs *legs, uint32_t region)
 	return legs->is_volatile ? find_difference(legs, legs->stable, region) : 0;
 }
 
-void legs_fail(const struct legs *legs, uint32_t region, const char *what)
+void legs_describe_difference(const struct legs *legs, uint32_t region,
+			      char text[LEGS_DIFFERENCE_SIZE])
 {
 	uint32_t leg = legs_differ(legs, region), block = region * BLOCKS_PER_REGION;
 	uint32_t devices[TABLE_LEGS_MAX] = {0}, first;
@@ -261,11 +260,25 @@ void legs_fail(const struct legs *legs, uint32_t region, const char *what)
 	first = devices[0];
 	while (legs->content[leg][block] == legs->content[first][block])
 		block++;
-	check_fail(legs->world,
-		   "%s, and its legs differ: block %u: leg %u has %x (node %u, %.6f s), leg %u has "
-		   "%x (node %u, %.6f s)",
-		   what, block, first, legs->content[first][block], legs->writer[first][block],
-		   (double)legs->written_us[first][block] / US_PER_S, leg,
-		   legs->content[leg][block], legs->writer[leg][block],
-		   (double)legs->written_us[leg][block] / US_PER_S);
+	snprintf(text, LEGS_DIFFERENCE_SIZE,
+		 "block %u: leg %u has %x (node %u, %.6f s), leg %u has %x (node %u, %.6f s)",
+		 block, first, legs->content[first][block], legs->writer[first][block],
+		 (double)legs->written_us[first][block] / US_PER_S, leg, legs->content[leg][block],
+		 legs->writer[leg][block], (double)legs->written_us[leg][block] / US_PER_S);
+}
+
+bool legs_all_have(const struct legs *legs, uint32_t block, uint32_t value)
+{
+	uint32_t devices[TABLE_LEGS_MAX] = {0}, count = list_complete(legs, devices);
+	uint32_t first = legs->content[devices[0]][block];
+
+	if (count < legs->count || (legs->used && legs->used->complete < legs->count) ||
+	    first < value)
+		return false;
+	for (uint32_t i = 1; i < count; i++)
+		if (legs->content[devices[i]][block] != first ||
+		    (legs->is_volatile &&
+		     legs->stable[devices[i]][block] != legs->stable[devices[0]][block]))
+			return false;
+	return true;
 }

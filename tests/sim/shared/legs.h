@@ -35,6 +35,7 @@ struct legs {
 	const struct legs_layout *layouts[LAYOUTS_MAX];
 	uint32_t layout_count;
 	const struct legs_layout *used; /* the last of them that clogd had a node use; NULL: none */
+	const struct legs_layout *accepted; /* the last of these whose RESUME was not refused */
 	uint32_t content[LEG_DEVICES][BLOCKS_MAX];
 	uint32_t writer[LEG_DEVICES][BLOCKS_MAX]; /* node that wrote it last */
 	uint64_t written_us[LEG_DEVICES][BLOCKS_MAX];
@@ -76,7 +77,11 @@ uint32_t legs_source(const struct legs *legs);
 uint32_t legs_differ(const struct legs *legs, uint32_t region);
 /* The same, had they lost power just now: of what they would have then. */
 uint32_t legs_would_differ(const struct legs *legs, uint32_t region);
-/* Fails the run, and says which block differs and who wrote it when. */
-void legs_fail(const struct legs *legs, uint32_t region, const char *what);
+/* Of a region in which they differ: which block does, and who wrote it when. */
+#define LEGS_DIFFERENCE_SIZE 160
+void legs_describe_difference(const struct legs *legs, uint32_t region,
+			      char text[LEGS_DIFFERENCE_SIZE]);
+/* Are all legs complete and equal in this block, also below their caches, and is it no older than `value`? */
+bool legs_all_have(const struct legs *legs, uint32_t block, uint32_t value);
 
 #endif

@@ -18,9 +18,7 @@ struct block {
 	uint32_t issued;
 	uint32_t acked;
 	uint32_t synced; /* newest that an fsync() has saved */
-	/* While the newest is of a node that was cut off, unfenced: the last one before. Others may read that. */
-	uint32_t former;
-	bool is_apart;
+
 	uint32_t owner; /* node that has the lock, 0 none */
 	bool busy;      /* a write of the owner is under way */
 	uint32_t owner_epoch;

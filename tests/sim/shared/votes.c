@@ -4,7 +4,7 @@
  * one node. It votes when each node that it reaches has told in which ring it is now. When the ring that has its votes is
  * gone, or out of its reach, another one gets them that may share no node with it.
  */
-#include "tests/sim/checks/check.h"
+#include "tests/sim/checks/exposure.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/shared/bus.h"
 #include "tests/sim/world.h"
@@ -80,7 +80,7 @@ static void check_moved(const struct bus *bus, const struct ring *ring)
 		return;
 	COUNT(bus->world, QUORUM_MOVED);
 	if (!bus->world->settings.fencing && is_majority(bus, ring) && !bus->votes.majority_refused)
-		check_spoil(bus->world);
+		exposure_quorum_moved(bus->world);
 }
 
 static void refuse(struct bus *bus, struct ring *ring)

@@ -123,8 +123,8 @@ void admin_remove(struct node *node, uint32_t mirror, bool again)
 
 /* --- suspend and resume, reload --- */
 
-/* Whether another node's device has a table with other legs, live or loaded by clogd. */
-static bool any_other_has(const struct node *node, const struct mapped_device *device, bool loaded)
+/* Whether clogd has loaded a table with other legs on another node. */
+static bool is_changing_elsewhere(const struct node *node, const struct mapped_device *device)
 {
 	const struct world *world = node->world;
 
@@ -132,10 +132,9 @@ static bool any_other_has(const struct node *node, const struct mapped_device *d
 		const struct kernel *kernel = world->nodes[id]->kernel;
 		const struct mapped_device *other =
 			kernel ? kernel->devices[device->mirror->index] : NULL;
-		const struct mirror_set *set = other ? loaded ? other->loaded : other->live : NULL;
 
-		if (set && other != device && (loaded ? other->has_new_legs : !other->suspended) &&
-		    set->devices_id != device->live->devices_id)
+		if (other && other != device && other->loaded && other->has_new_legs &&
+		    other->loaded->devices_id != device->live->devices_id)
 			return true;
 	}
 	return false;
@@ -145,15 +144,16 @@ static bool any_other_has(const struct node *node, const struct mapped_device *d
  * Not promised (docs/reliability.md): somebody resumes a device by hand while clogd has all nodes change to other legs. Its
  * table is the former one, which the others need not wait for any more; or the next one, and no daemon has heard of that.
  */
-static void resume_by_hand(const struct node *node, struct mapped_device *device)
+void admin_resume(struct mapped_device *device)
 {
+	const struct node *node = device->kernel->node;
+	const struct daemon *daemon = node->daemon;
 	bool is_next = device->loaded && device->has_new_legs;
 
 	mapped_device_resume(device, false);
-	if (is_next && device->live->resumed && any_other_has(node, device, false))
-		check_spoil(node->world);
-	else if (!is_next && any_other_has(node, device, true))
-		device->live->is_outdated = true;
+	if (is_next ? device->live->resumed != 0 || !daemon || !daemon->engine
+		    : is_changing_elsewhere(node, device))
+		device->live->excuses |= EXCUSE_BIT(RESUMED_DURING_CHANGE);
 }
 
 /*
@@ -174,7 +174,7 @@ static void run_cycle(void *context)
 		mapped_device_suspend(device, command->flag);
 		sleep_ms(command, 0,
 			 random_chance(&command->kernel->world->random_io, 200) ? 5000 : 50);
-		resume_by_hand(command->node, device);
+		admin_resume(device);
 	}
 	fiber_unlock(&device->administration);
 }

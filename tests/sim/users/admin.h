@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 struct daemon;
+struct mapped_device;
 struct node;
 
 /* Makes the device, trying again until the daemon takes it. */
@@ -15,6 +16,8 @@ void admin_create(struct node *node, uint32_t mirror);
 void admin_remove(struct node *node, uint32_t mirror, bool again);
 /* Suspends it for a while. */
 void admin_cycle(struct node *node, uint32_t mirror, bool noflush);
+/* dmsetup resume; from a fiber that has the device's lock. */
+void admin_resume(struct mapped_device *device);
 /* Loads the newest table and takes it into use. */
 void admin_reload(struct node *node, uint32_t mirror);
 /* dmsetup status */

@@ -78,18 +78,6 @@ static void submit_and_wait(struct mapped_device *device, struct bio *bio)
 	check_no_error(device, bio);
 }
 
-/*
- * Without fencing a node that is cut off may write to what the others copy meanwhile, and a leg lacks that write until its
- * daemon is back and tells them (docs/reliability.md).
- */
-static void acknowledge(const struct node *node, struct block *block, uint32_t value)
-{
-	if (node->may_diverge && !block->is_apart)
-		block->former = block->acked;
-	block->is_apart = node->may_diverge;
-	block->acked = value;
-}
-
 int client_write(struct mapped_device *device, uint32_t number)
 {
 	struct block *block = &device->mirror->blocks[number];
@@ -103,7 +91,7 @@ int client_write(struct mapped_device *device, uint32_t number)
 	bio->value = ++block->issued;
 	submit_and_wait(device, bio);
 	if (!bio->status)
-		acknowledge(device->kernel->node, block, bio->value);
+		block->acked = bio->value;
 	block->busy = false;
 	return bio->status;
 }
@@ -111,9 +99,7 @@ int client_write(struct mapped_device *device, uint32_t number)
 int client_read(struct mapped_device *device, uint32_t number, uint32_t *value)
 {
 	struct bio *bio = arena_new(&device->kernel->world->arena, sizeof(*bio));
-	const struct block *block = &device->mirror->blocks[number];
-	bool is_apart = block->is_apart && !device->kernel->node->may_diverge;
-	uint32_t acked = is_apart ? block->former : block->acked;
+	uint32_t acked = device->mirror->blocks[number].acked;
 
 	bio->block = number;
 	submit_and_wait(device, bio);

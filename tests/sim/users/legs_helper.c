@@ -213,7 +213,7 @@ static void port_change(void *context, const char *uuid, uint32_t configured_id,
  * next legs, which has heard of the suspend and not of the resume yet. Nor do the others wait for the fencing of a node that
  * is cut off and has no marks: it keeps its table until it is back.
  */
-static void leave_out_unheard(const struct mirror *mirror)
+static void expose_unheard(const struct mirror *mirror)
 {
 	const struct world *world = mirror->world;
 
@@ -221,12 +221,26 @@ static void leave_out_unheard(const struct mirror *mirror)
 		const struct kernel *kernel = world->nodes[id]->kernel;
 		const struct mapped_device *device = kernel ? kernel->devices[mirror->index] : NULL;
 
-		if (device && device->live && !device->suspended &&
-		    legs_were_replaced(&mirror->legs, device->live->devices_id) &&
-		    (world->clock.now_us - device->resumed_us < UNHEARD_US ||
-		     !bus_is_quorate(&world->bus, id)))
-			device->live->is_outdated = true;
+		if (!device || !device->live || device->suspended ||
+		    !legs_were_replaced(&mirror->legs, device->live->devices_id))
+			continue;
+		if (world->clock.now_us - device->resumed_us < UNHEARD_US)
+			device->live->excuses |= EXCUSE_BIT(OUTDATED_TABLE);
+		if (!bus_is_quorate(&world->bus, id))
+			device->live->excuses |= EXCUSE_BIT(PARTITIONED_READER);
 	}
+}
+
+static bool is_any_taking_legs(const struct mirror *mirror)
+{
+	for (uint32_t id = 1; id <= mirror->world->settings.node_count; id++) {
+		const struct kernel *kernel = mirror->world->nodes[id]->kernel;
+
+		if (kernel && kernel->devices[mirror->index] &&
+		    kernel->devices[mirror->index]->is_taking_legs)
+			return true;
+	}
+	return false;
 }
 
 /* Somebody else may have loaded another table since: legs_child_change.c, check_next(). */
@@ -235,21 +249,30 @@ static int use_if_wanted(const struct command *command, struct mapped_device *de
 	const struct legs_layout *layout = command->daemon->wanted_legs[command->index];
 	const struct mirror_set *next = device->loaded ? device->loaded : device->live;
 	struct legs *legs = &command->mirror->legs;
-	const struct legs_layout *former = legs->used;
 
 	if (next->devices_id != (layout ? layout->devices_id : device->live->devices_id))
 		return -EBUSY;
 	if (layout) {
 		legs->used = layout;
-		leave_out_unheard(command->mirror);
+		expose_unheard(command->mirror);
 	}
+	device->is_taking_legs = layout;
 	mapped_device_resume(device, false);
-	device->has_new_legs = false;
-	/* Refused, it waits: another node has begun to use the former legs just before. */
-	if (device->live->resumed == -EINVAL && legs->used == layout)
-		legs->used = former;
-	else if (layout)
+	device->is_taking_legs = device->has_new_legs = false;
+	if (!layout)
+		return 0;
+	/* The daemon has not heard the RESUME, so the others may change the legs again without waiting. */
+	if (device->live->resumed == -ESRCH || !command->daemon->engine)
+		device->live->excuses |= EXCUSE_BIT(RESUMED_DURING_CHANGE);
+	/* A refused table waits: another node has begun to use the former legs just before. */
+	if (device->live->resumed != -EINVAL) {
+		if (layout->devices_id == legs->used->devices_id)
+			legs->accepted = layout;
 		check_first_legs(command->mirror);
+	} else if (layout->devices_id == legs->used->devices_id &&
+		   !is_any_taking_legs(command->mirror)) {
+		legs->used = legs->accepted;
+	}
 	return 0;
 }
 

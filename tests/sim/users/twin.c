@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "tests/sim/checks/check.h"
+#include "tests/sim/checks/exposure.h"
 #include "tests/sim/kernel/kernel_log.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/node/daemon.h"
@@ -53,7 +54,7 @@ static void live(const struct command *command, const struct daemon *daemon, str
 			   command->mirror->uuid);
 	/* Not promised (docs/reliability.md): to the next daemon this table may have been live for long. */
 	else if (result == 0)
-		check_spoil(command->node->world);
+		exposure_table_is_displaced(command->kernel->devices[command->index]->live);
 	fiber_sleep_us(random_below(&command->node->world->random_io, 2000) * US_PER_MS);
 	(void)kernel_log_request_once(log, ULOG_PRESUSPEND);
 	(void)kernel_log_request_once(log, ULOG_POSTSUSPEND);

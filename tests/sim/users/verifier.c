@@ -58,19 +58,6 @@ static bool is_the_same(const struct reading *reading)
 	       !reading->device->suspended;
 }
 
-/* That kernel writes to one leg, and no daemon has noticed yet (docs/reliability.md). */
-static bool any_flush_has_failed(const struct world *world, uint32_t mirror)
-{
-	for (uint32_t id = 1; id <= world->settings.node_count; id++) {
-		const struct kernel *kernel = world->nodes[id]->kernel;
-
-		if (kernel && kernel->devices[mirror] && kernel->devices[mirror]->live &&
-		    kernel->devices[mirror]->live->hash.flush_failure)
-			return true;
-	}
-	return false;
-}
-
 static void find(const struct reading *reading)
 {
 	struct world *world = reading->node->world;
@@ -78,9 +65,13 @@ static void find(const struct reading *reading)
 
 	if (world->planted.mirror == mirror && world->planted.region == reading->region)
 		world->planted.is_found = true;
-	else if (!any_flush_has_failed(world, mirror->index) && !nodes_may_diverge(world))
-		check_fail(world, "node %u: the legs of %s are said to differ in region %u",
-			   reading->node->id, mirror->uuid, reading->region);
+	else
+		check_violated(world,
+			       &(struct violation){.kind = VIOLATION_COMPARISON,
+						   .mirror = mirror,
+						   .region = reading->region},
+			       "node %u: the legs of %s are said to differ in region %u",
+			       reading->node->id, mirror->uuid, reading->region);
 }
 
 /* As if all regions had been read. */

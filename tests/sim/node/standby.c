@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tests/sim/node/standby.h"
+
+#include <string.h>
+
+#include "common/planted.h"
+#include "tests/sim/kernel/kernel.h"
+#include "tests/sim/node/daemon.h"
+#include "tests/sim/node/node.h"
+#include "tests/sim/shared/mirror.h"
+#include "tests/sim/world.h"
+
+#define WAKE_US   10
+#define LINGER_US (100 * US_PER_MS)
+
+static uint32_t bit_of(const struct world *world, const char *uuid)
+{
+	for (uint32_t i = 0; i < world->settings.mirror_count; i++)
+		if (strcmp(world->mirrors[i]->uuid, uuid) == 0)
+			return 1U << i;
+	return 0;
+}
+
+bool standby_guard(void *context, const char *uuid, bool open)
+{
+	const struct daemon *daemon = context;
+	struct kernel *kernel = daemon->node->kernel;
+
+	if (!open)
+		kernel->guarded &= ~bit_of(daemon->world, uuid);
+	else if (!PLANTED(NO_STANDBY))
+		kernel->guarded |= bit_of(daemon->world, uuid);
+	return true;
+}
+
+void standby_forget(void *context, const char *uuid)
+{
+	const struct daemon *daemon = context;
+
+	daemon->node->kernel->interrupted &= ~bit_of(daemon->world, uuid);
+}
+
+void standby_recall(struct daemon *daemon)
+{
+	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++)
+		if (daemon->node->kernel->interrupted & 1U << i && !PLANTED(FORGET_INTERRUPTED))
+			engine_recall_interrupted(daemon->engine, daemon->world->mirrors[i]->uuid);
+}
+
+bool standby_listens(const struct kernel *kernel)
+{
+	return kernel->guarded;
+}
+
+uint64_t standby_answers_for_us(const struct kernel *kernel)
+{
+	uint64_t now_us = kernel->world->clock.now_us;
+
+	return kernel->standby_until_us > now_us ? kernel->standby_until_us - now_us : 0;
+}
+
+static void answer_resumes(void *context, uint64_t guarded)
+{
+	struct kernel *kernel = context;
+
+	if (kernel->fibers->killed)
+		return;
+	for (struct list *at = kernel->receiving.next; at != &kernel->receiving; at = at->next) {
+		struct receiving_package *package = list_entry(at, struct receiving_package, list);
+
+		if (package->type == ULOG_RESUME && !package->complete &&
+		    guarded & bit_of(kernel->world, package->uuid))
+			kernel_standby_answers(package);
+	}
+}
+
+void standby_daemon_ended(struct kernel *kernel)
+{
+	if (!kernel->guarded)
+		return;
+	clock_after(&kernel->world->clock, WAKE_US, answer_resumes, kernel, kernel->guarded);
+	kernel->standby_until_us = kernel->world->clock.now_us + LINGER_US;
+	kernel->guarded = 0;
+}
+
+void standby_kill(struct kernel *kernel)
+{
+	if (kernel->guarded)
+		TRACE(kernel->world, kernel->node->id, "clogd's standby is killed");
+	kernel->interrupted |= kernel->guarded;
+	kernel->guarded = 0;
+}
