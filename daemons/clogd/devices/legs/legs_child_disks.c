@@ -38,10 +38,10 @@ void legs_disks_find(const char *uuid, const struct legs_mirror *mirror, uint16_
 		leg_disk_identify(LEG_DISK_SYSFS, mirror->configured.legs[i].device, now);
 		if (!is_there(now) || (held & place))
 			continue;
-		if (strcmp(known->device, now->device) != 0) {
+		/* The legs of a mirror that was made anew are whatever its table says. */
+		if (strcmp(known->device, now->device) != 0 || ((agreed & place) && !was_live))
 			*known = *now;
-		} else if (!leg_disk_is_same(known, now) &&
-			   (was_live || !(live & agreed & place))) {
+		if (!leg_disk_is_same(known, now)) {
 			disks->strangers |= place;
 			continue;
 		}
