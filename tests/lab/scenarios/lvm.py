@@ -7,6 +7,7 @@ from lablib.clustered import ClusterMirror, Stripe, assert_replicas_agree, start
 from lablib.host.channel import Result
 from lablib.host.disks import parse_log
 from lablib.host.errors import LabTimeout
+from lablib.legs import fail_disk, start_daemons_anew, wait_degraded, wait_well
 from lablib.node import Node
 from lablib.programs import gfs2, pacemaker
 from lablib.programs.mirror import parse_mirror_status
@@ -178,6 +179,41 @@ def lvm_log_is_replaced(lab: Lab) -> None:
     stripe.verify(lab[3])
     unmarked.verify(lab[2])
     finish(lab, mirror, "leg0", "leg1")
+
+
+@scenario(**NEEDS, variants={"leg": {"lost": "leg1", "disk": "pv1"}, "log": {"lost": "log", "disk": "pv3"}})
+def lvm_disk_is_gone(lab: Lab, lost: str, disk: str) -> None:
+    """A physical volume fails for good under a writer. It leaves the group as docs/lvm.md says, and its volume is replaced."""
+    start_lock_managers(lab)
+    paths = {name: lab.each(lambda node, name=name: node.dm_linear(f"d{name}", name))[0] for name in lab.disks.names}
+    lab.each(lambda node: node.run("sed -i 's,a|^/dev/ubd|,a|^/dev/mapper/dpv|,' /etc/lvm/lvm.conf"))
+    lab[1].lvm(f"vgcreate --shared {VG} {' '.join(paths.values())}")
+    lab.each(lambda node: node.lvm(f"vgchange --lock-start {VG}"), lab.nodes[1:])
+    for name, size_mb, place in (("leg0", LEG_MB, "pv0"), ("leg1", LEG_MB, "pv1"), ("log", 4, "pv3")):
+        create_volume(lab, name, size_mb, paths[place])
+    start_daemons_anew(lab)
+    mirror = LvmMirror(lab).start()
+    wait_well(mirror)
+    stripe = Stripe(mirror.path, 1, 0, 4)
+    stripe.write(lab[2])
+    writer = stripe.start_write(lab[2], runtime=600)
+    fail_disk(lab, disk)
+    wait_degraded(mirror)
+    assert "while PVs are missing" in lab[1].lvm(f"lvcreate -an -L 4M {VG}", check=False).err
+
+    if lost == "leg1":
+        assert lab[1].clogctl_run("leg", NAME, "fail", "2").status == 0
+    lab.each(lambda node: node.lvm(f"lvchange -an {VG}/{NAME}_{lost}"))
+    lab[1].lvm(f"lvremove -y {VG}/{NAME}_{lost} && vgreduce --removemissing {VG}")
+    create_volume(lab, "new", LEG_MB if lost == "leg1" else 4, paths["pv2"])
+    if lost == "leg1":
+        mirror.change("legs", f"{volume('leg0')} {volume('new')}")
+    else:
+        mirror.change("log", volume("new"))
+    wait_well(mirror)
+    assert writer.stop().error == 0, "a write failed"
+    stripe.verify(lab[3])
+    finish(lab, mirror, "leg0", "new" if lost == "leg1" else "leg1")
 
 
 OLD_NAME = f"{VG}-{NAME}"
