@@ -18,6 +18,7 @@ TESTS =
 EXTRA_DIST = autogen.sh .clang-format .clang-tidy .ci .gitignore CONTRIBUTING.md docs module scripts \
 	tests/.clang-tidy tests/bench tests/lab
 CLEANFILES =
+FROM_TEMPLATES =
 dist_man5_MANS = man/clogd.conf.5
 dist_man8_MANS = man/clogd.8
 
@@ -28,6 +29,7 @@ include cluster/sources.am
 include daemons/clogd/sources.am
 include daemons/clogctl/sources.am
 include systemd/sources.am
+include udev/sources.am
 include tests/agents/sources.am
 include tests/unit/sources.am
 include tests/sim/sources.am
@@ -39,6 +41,15 @@ include tests/bench/sources.am
 
 # For programs that set no _LDADD of their own: unit tests, mostly.
 LDADD = $(CLUSTER_LIB) $(COMMON_LIB) $(CMOCKA_LIBS) $(ROARING_LIBS)
+
+# Files that name the directories of the installation.
+EXTRA_DIST += $(FROM_TEMPLATES:=.in)
+CLEANFILES += $(FROM_TEMPLATES)
+$(FROM_TEMPLATES): %: %.in Makefile
+	$(AM_V_GEN)$(MKDIR_P) $(@D) && \
+		sed -e 's|@sbindir[@]|$(sbindir)|g' -e 's|@libexecdir[@]|$(libexecdir)|g' \
+			-e 's|@udevrulesdir[@]|$(udevrulesdir)|g' $< >$@.new && \
+		mv $@.new $@
 
 # An administrator's settings are neither overwritten nor removed.
 EXTRA_DIST += etc/clogd.conf rpm/clogd.spec

@@ -12,7 +12,7 @@ BuildRequires:  pkgconfig(libcpg) >= 3.1.0, pkgconfig(libcmap) >= 3.1.0, pkgconf
 BuildRequires:  pkgconfig(libqb) >= 2.0.5, pkgconfig(liburing) >= 2.0
 BuildRequires:  pkgconfig(libmnl), pkgconfig(devmapper), pkgconfig(blkid), pkgconfig(json-c), pkgconfig(cmocka)
 BuildRequires:  roaring-devel, kernel-headers
-Requires:       corosync >= 3.1.0, device-mapper
+Requires:       corosync >= 3.1.0, device-mapper, kmod
 Recommends:     pacemaker
 Provides:       cmirrord
 Conflicts:      cmirror
@@ -35,6 +35,11 @@ make install DESTDIR=%{buildroot}
 
 %post
 [ ! -d /run/systemd/system ] || systemctl daemon-reload
+# udev has had no event for the mirrors that are active already.
+if [ -d /run/udev ]; then
+	udevadm control --reload || :
+	/usr/libexec/clogd/live-mirrors 2>/dev/null | xargs -r -d '\n' clogd-disks hide || :
+fi
 
 %preun
 # A removal, not an upgrade.
@@ -62,11 +67,15 @@ fi
 %config(noreplace) /etc/clogd/clogd.conf
 %dir /etc/clogd
 /usr/sbin/clogd
+/usr/sbin/clogd-disks
 /usr/sbin/clogctl
 /usr/sbin/cmirrord
 /usr/lib/systemd/system/*.service
 /usr/lib/systemd/system/*.timer
 /usr/lib/systemd/system/corosync.service.wants
+/usr/lib/udev/rules.d/*.rules
+/usr/lib/dracut/dracut.conf.d/50-clogd.conf
+%exclude /usr/share/initramfs-tools
 /usr/libexec/clogd
 /usr/lib/ocf/lib/clogd
 /usr/lib/ocf/resource.d/clogd
