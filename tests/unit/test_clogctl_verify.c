@@ -44,7 +44,7 @@ static void odd_legs_are_those_that_most_are_not_like(void **state)
 	differences_free(&differences);
 }
 
-static void zeroes_on_some_legs_are_a_discard(void **state)
+static void zeros_on_some_legs_are_a_difference_of_their_own(void **state)
 {
 	uint8_t data[LEGS][BLOCK] = {{0}, {3}, {3}};
 	const uint8_t *const legs[LEGS] = {data[0], data[1], data[2]};
@@ -52,13 +52,13 @@ static void zeroes_on_some_legs_are_a_discard(void **state)
 
 	(void)state;
 	differences_find(&differences, legs, LEGS, BLOCK, 0);
-	assert_true(differences_are_discarded(&differences));
+	assert_int_equal(differences_zero_legs(&differences), 1);
 	data[2][BLOCK - 1] = 1;
 	differences_find(&differences, legs, LEGS, BLOCK, 1);
-	assert_false(differences.entries[1].is_discarded);
-	assert_false(differences_are_discarded(&differences));
+	assert_int_equal(differences.entries[1].zero_legs, 0);
+	assert_int_equal(differences_zero_legs(&differences), 0);
 	differences_free(&differences);
-	assert_false(differences_are_discarded(&differences));
+	assert_int_equal(differences_zero_legs(&differences), 0);
 }
 
 static void only_what_stays_as_it_is_is_steady(void **state)
@@ -350,7 +350,7 @@ static void after_a_minute_it_remains_unproven(void **state)
 		{VERIFIER_WRITTEN, 1, FINDING_UNPROVEN},
 		{VERIFIER_UNSURE, 1, FINDING_UNPROVEN},
 		{VERIFIER_UNSYNCED, 1, FINDING_UNSYNCED},
-		{VERIFIER_WRITTEN, 0, FINDING_DISCARDED},
+		{VERIFIER_WRITTEN, 0, FINDING_UNPROVEN},
 	};
 
 	(void)state;
@@ -602,7 +602,7 @@ static void places_are_named(void **state)
 		json_object_to_json_string_ext(json_object_array_get_idx(array, 0),
 					       JSON_C_TO_STRING_PLAIN),
 		"{\"region\":3,\"sector\":3080,\"sectors\":16,\"legs\":[\"\\/dev\\/b\"],"
-		"\"differ_from\":\"\\/dev\\/a\",\"proven\":false}");
+		"\"differ_from\":\"\\/dev\\/a\",\"proven\":false,\"zeroed\":false}");
 	json_object_put(array);
 }
 
@@ -628,7 +628,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(odd_legs_are_those_that_most_are_not_like),
-		cmocka_unit_test(zeroes_on_some_legs_are_a_discard),
+		cmocka_unit_test(zeros_on_some_legs_are_a_difference_of_their_own),
 		cmocka_unit_test(only_what_stays_as_it_is_is_steady),
 		cmocka_unit_test(differences_anywhere_on_any_leg_are_found),
 		cmocka_unit_test(equal_legs_need_no_word_of_the_daemon),

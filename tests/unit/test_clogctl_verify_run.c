@@ -13,6 +13,7 @@
 #include "common/text_append.h"
 #include "daemons/clogctl/commands/command.h"
 #include "daemons/clogctl/verify/leg_reader.h"
+#include "daemons/clogctl/verify/result.h"
 #include "daemons/clogctl/verify/verifier.h"
 #include "tests/unit/clogctl_samples.h"
 
@@ -23,7 +24,7 @@
 	"\"attached\":" attached ",\"instances\":[{\"luid\":1,\"state\":\"active\"}],"   \
 	"\"verified\":{\"node\":1,\"ended\":" #ended ",\"regions\":128,\"differing\":0}}"
 #define REGION_BYTES (512 * 1024)
-#define DATA         7 /* zeroes on one leg only would be a discard */
+#define DATA         7
 #define LEG_BYTES    (UINT64_C(128) * REGION_BYTES)
 
 static struct {
@@ -31,8 +32,12 @@ static struct {
 	const char *later_logs; /* after a pause */
 	uint64_t now_ms;
 	uint64_t differs_at; /* a byte of the second leg */
-	char read[256];      /* whose legs were looked for */
-	char said[1024];     /* to the daemon, of results */
+	size_t zero_leg;     /* has zeros from byte `zeros_from` up to `zeros_to` */
+	uint64_t zeros_from, zeros_to;
+	uint64_t discarded_bytes;
+	char copied[256]; /* regions, as the daemon was asked */
+	char read[256];   /* whose legs were looked for */
+	char said[1024];  /* to the daemon, of results */
 	uint8_t legs[2][VERIFIER_PIECE_BYTES];
 } lab;
 
@@ -44,6 +49,8 @@ int client_ask(const char *line, struct answer *answer)
 
 	if (strncmp(line, "verify done ", 12) == 0)
 		text_append(lab.said, sizeof(lab.said), "%s\n", line + 12);
+	if (strncmp(line, "verify copy ", 12) == 0)
+		text_append(lab.copied, sizeof(lab.copied), "%s", line + 12);
 	*answer = (struct answer){.status = CTL_FINE, .text = memory_string(text)};
 	answer->size = strlen(answer->text);
 	return 0;
@@ -68,14 +75,19 @@ void leg_reader_free(struct leg_reader *reader)
 
 size_t leg_reader_find_leg(const struct leg_reader *reader, const char *path)
 {
-	(void)path;
-	return reader->count;
+	return strcmp(path, "/dev/a") == 0 ? 0 : reader->count;
 }
 
 bool leg_reader_is_current(const struct leg_reader *reader)
 {
 	(void)reader;
 	return true;
+}
+
+uint64_t leg_reader_discarded_bytes(const struct leg_reader *reader)
+{
+	(void)reader;
+	return lab.discarded_bytes;
 }
 
 int leg_reader_open(struct leg_reader *reader)
@@ -92,8 +104,13 @@ void leg_reader_close(struct leg_reader *reader)
 /* A millisecond for each read. */
 const uint8_t *const *leg_reader_read(struct leg_reader *reader, uint64_t offset, size_t bytes)
 {
+	uint64_t from = lab.zeros_from > offset ? lab.zeros_from : offset;
+	uint64_t to = lab.zeros_to < offset + bytes ? lab.zeros_to : offset + bytes;
+
 	lab.now_ms++;
 	memset(lab.legs, DATA, sizeof(lab.legs));
+	if (from < to)
+		memset(lab.legs[lab.zero_leg] + (from - offset), 0, to - from);
 	if (lab.differs_at >= offset && lab.differs_at < offset + bytes)
 		lab.legs[1][lab.differs_at - offset]++;
 	for (size_t leg = 0; leg < 2; leg++)
@@ -145,7 +162,7 @@ static int run(const char *words, char *text, size_t size)
 	(void)snprintf(line, sizeof(line), "verify %s", words);
 	for (char *word = strtok(line, " "); word; word = strtok(NULL, " "))
 		arguments[count++] = word;
-	lab.read[0] = lab.said[0] = '\0';
+	lab.read[0] = lab.said[0] = lab.copied[0] = '\0';
 	printed_begin(&printed);
 	stdout = stderr = printed.out;
 	optind = 1;
@@ -167,6 +184,7 @@ static int begin(void **state)
 	strcpy(directory + sizeof(directory) - 7, "XXXXXX");
 	lab.now_ms = 5000;
 	lab.differs_at = LEG_BYTES;
+	lab.zeros_to = lab.discarded_bytes = 0;
 	return mkdtemp(directory) ? setenv("STATE_DIRECTORY", directory, 1) : -1;
 }
 
@@ -257,6 +275,105 @@ static void a_suspend_in_passing_is_waited_for(void **state)
 	assert_string_equal(lab.read, "uuid-m ");
 }
 
+static void put_zeros(size_t leg, uint64_t first_region, uint64_t regions)
+{
+	lab.logs = SAMPLE_STATUS(LOG("m", "[2]", 0));
+	lab.zero_leg = leg;
+	lab.zeros_from = first_region * REGION_BYTES;
+	lab.zeros_to = (first_region + regions) * REGION_BYTES;
+}
+
+static void zeros_without_discards_are_reported_and_repaired(void **state)
+{
+	char text[4096];
+
+	(void)state;
+	put_zeros(1, 5, 2);
+	assert_int_equal(run("m", text, sizeof(text)), CTL_ATTENTION);
+	assert_says(text,
+		    "m: region 5, sector 5120, 512.0 KiB: /dev/b has only zeros, unlike /dev/a\n");
+	assert_says(text, "m: 128 regions read, 2 with zeros in place of data\n");
+	assert_says(lab.said, " 128 2 0 0 0 uuid-m\n");
+	assert_int_equal(run("--json m", text, sizeof(text)), CTL_ATTENTION);
+	assert_says(text, "\"zeroed\":2,\"discarded\":0,");
+	assert_says(text, "\"proven\":true,\"zeroed\":true}");
+	assert_int_equal(run("--copy m", text, sizeof(text)), CTL_ATTENTION);
+	assert_string_equal(lab.copied, "5-6 uuid-m");
+	assert_says(lab.said, " 128 0 0 0 0 uuid-m\n");
+}
+
+static void discards_explain_as_many_zeros_as_they_cover(void **state)
+{
+	char text[4096];
+
+	(void)state;
+	put_zeros(1, 5, 3);
+	lab.discarded_bytes = 2 * REGION_BYTES;
+	assert_int_equal(run("m", text, sizeof(text)), CTL_ATTENTION);
+	assert_says(text, "1 with zeros in place of data, 2 equal but for discarded blocks\n");
+	lab.discarded_bytes = 3 * REGION_BYTES;
+	assert_int_equal(run("m", text, sizeof(text)), CTL_FINE);
+	/* After a reboot the kernel has counted none. */
+	lab.discarded_bytes = 0;
+	assert_int_equal(run("m", text, sizeof(text)), CTL_FINE);
+	assert_says(text, "128 regions read, 3 equal but for discarded blocks\n");
+	put_zeros(1, 5, 4);
+	assert_int_equal(run("m", text, sizeof(text)), CTL_ATTENTION);
+}
+
+static void an_erased_leg_is_reported_whatever_was_discarded(void **state)
+{
+	char text[16384];
+
+	(void)state;
+	lab.discarded_bytes = 2 * LEG_BYTES;
+	put_zeros(1, 1, 127);
+	assert_int_equal(run("m", text, sizeof(text)), CTL_FINE);
+	put_zeros(1, 0, 4);
+	assert_int_equal(run("m", text, sizeof(text)), CTL_FINE);
+	put_zeros(1, 0, 120);
+	assert_int_equal(run("m", text, sizeof(text)), CTL_ATTENTION);
+	assert_says(text, "128 regions read, 120 with zeros in place of data\n");
+}
+
+static void zeros_on_the_first_leg_are_copied_only_if_it_is_named(void **state)
+{
+	char text[4096];
+
+	(void)state;
+	put_zeros(0, 5, 2);
+	lab.differs_at = 9 * REGION_BYTES;
+	assert_int_equal(run("m", text, sizeof(text)), CTL_ATTENTION);
+	assert_says(text, "/dev/a has only zeros, unlike /dev/b\n");
+	assert_int_equal(run("--copy m", text, sizeof(text)), CTL_ATTENTION);
+	assert_string_equal(lab.copied, "9-9 uuid-m");
+	assert_says(text, "m: 2 regions are not copied, because the zeros are on the first leg");
+	assert_says(lab.said, " 128 2 0 0 0 uuid-m\n");
+	assert_int_equal(run("--copy-from /dev/a m", text, sizeof(text)), CTL_ATTENTION);
+	assert_string_equal(lab.copied, "5-6 uuid-m");
+}
+
+static void what_an_older_version_excused_is_read_again(void **state)
+{
+	struct result result;
+	char text[4096];
+
+	(void)state;
+	put_zeros(1, 5, 2);
+	result_init(&result);
+	assert_int_equal(
+		result_decode("clogctl verify 1\nsummary 9 64 0 0 0 2 uuid-m\nuuid uuid-m\n"
+			      "legs 1\nregions 128\nplace 64\nbegun 8\nended 9\ndiffers\n"
+			      "discarded 5-6\nunproven\nunsynced\nunreadable\n",
+			      &result),
+		0);
+	assert_int_equal(result_store(&result), 0);
+	result_free(&result);
+	assert_int_equal(run("m", text, sizeof(text)), CTL_ATTENTION);
+	assert_says(text, "m: continues at region 5\n");
+	assert_says(text, "m: 128 regions read, 2 with zeros in place of data\n");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -269,6 +386,16 @@ int main(void)
 		cmocka_unit_test_setup_teardown(
 			a_terminal_shows_how_far_it_is_how_fast_and_how_long_it_takes, begin, end),
 		cmocka_unit_test_setup_teardown(a_suspend_in_passing_is_waited_for, begin, end),
+		cmocka_unit_test_setup_teardown(zeros_without_discards_are_reported_and_repaired,
+						begin, end),
+		cmocka_unit_test_setup_teardown(discards_explain_as_many_zeros_as_they_cover, begin,
+						end),
+		cmocka_unit_test_setup_teardown(an_erased_leg_is_reported_whatever_was_discarded,
+						begin, end),
+		cmocka_unit_test_setup_teardown(
+			zeros_on_the_first_leg_are_copied_only_if_it_is_named, begin, end),
+		cmocka_unit_test_setup_teardown(what_an_older_version_excused_is_read_again, begin,
+						end),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

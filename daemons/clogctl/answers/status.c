@@ -154,6 +154,7 @@ static void parse_log(struct json_object *object, struct log_status *log)
 		.state = json_string(object, "state"),
 		.reason = json_string(object, "reason"),
 		.writes_wait = json_flag(object, "writes_wait"),
+		.devices_id = json_number(object, "devices_id"),
 		.region_bytes = json_number(object, "region_size") * SECTOR_BYTES,
 		.regions = json_number(object, "regions"),
 		.in_sync = json_number(object, "in_sync"),

@@ -68,9 +68,10 @@ struct log_status {
 	const char *title;      /* what people call it: the name as they typed it, or the uuid */
 	const char *type;       /* "clustered-disk" or "clustered-core" */
 	const char *kernel_log; /* "userspace", "clogd" with the module dm-log-clogd, or "" */
-	const char *state;  /* "active", "joining", "suspended", "frozen", "refused", "failed" */
-	const char *reason; /* why it is not active */
-	bool writes_wait;   /* on this node, for that reason */
+	const char *state;   /* "active", "joining", "suspended", "frozen", "refused", "failed" */
+	const char *reason;  /* why it is not active */
+	bool writes_wait;    /* on this node, for that reason */
+	uint64_t devices_id; /* the device-set number of the administrator's table; 0: none */
 	uint64_t region_bytes;
 	uint64_t regions;
 	uint64_t in_sync;

@@ -10,6 +10,7 @@
 #include "daemons/clogctl/answers/client.h"
 #include "daemons/clogctl/commands/block_device.h"
 #include "daemons/clogctl/commands/command.h"
+#include "daemons/clogctl/commands/table_doubts.h"
 #include "daemons/clogctl/commands/table_line.h"
 #include "daemons/clogctl/print/text.h"
 
@@ -29,6 +30,8 @@ enum {
 	OPTION_DEVICES_ID,
 	OPTION_KERNEL_LOG,
 	OPTION_SPARE,
+	OPTION_FORCE,
+	OPTION_END,
 };
 
 static const struct option options[] = {
@@ -43,7 +46,21 @@ static const struct option options[] = {
 	{"devices-id", required_argument, NULL, OPTION_DEVICES_ID},
 	{"kernel-log", required_argument, NULL, OPTION_KERNEL_LOG},
 	{"spare", required_argument, NULL, OPTION_SPARE},
+	{"force", no_argument, NULL, OPTION_FORCE},
 	{NULL, 0, NULL, 0},
+};
+
+/* Which options have been seen. */
+struct given {
+	const char *values[OPTION_END - OPTION_UUID]; /* the last one of each option */
+	char conflict[REASON_SIZE]; /* an option has two different values; or "" */
+	bool force;
+};
+
+struct verdict {
+	const struct command *command;
+	bool force;
+	bool is_refused;
 };
 
 static int add_device(const struct command *command, const char *what, const char *path,
@@ -106,7 +123,6 @@ static int add_spare(const struct command *command, const char *path, struct tab
 	if (access(path, F_OK) == 0 || errno != ENOENT)
 		return add_device(command, "spare", path, spare);
 	/* The mirror has to start without it too. Legs keep their numbers, which are the same on all nodes. */
-	fprintf(stderr, "clogctl table: spare '%s' does not exist, and cannot be used\n", path);
 	*spare = (struct table_device){.path = path, .bytes = UINT64_MAX};
 	return 0;
 }
@@ -139,9 +155,29 @@ static int set_option(const struct command *command, int option, struct table_re
 		return set_kernel_log(command, optarg, request);
 	case OPTION_SPARE:
 		return add_spare(command, optarg, request);
+	case OPTION_FORCE:
+		return 0;
 	default:
 		return CTL_USAGE;
 	}
+}
+
+static void note_option(int option, struct given *given)
+{
+	const struct option *known = options;
+	const char **value = &given->values[option - OPTION_UUID];
+
+	while (known->val != option)
+		known++;
+	if (option == OPTION_FORCE)
+		given->force = true;
+	if (!known->has_arg || option == OPTION_SPARE)
+		return;
+	if (*value && strcmp(*value, optarg) != 0)
+		(void)snprintf(given->conflict, sizeof(given->conflict),
+			       "'--%s' is given twice, as '%s' and as '%s'", known->name, *value,
+			       optarg);
+	*value = optarg;
 }
 
 static int add_legs(const struct command *command, char **paths, int count,
@@ -191,10 +227,55 @@ static void name_complete_leg_first(struct table_request *request)
 	request->legs[0] = leg;
 }
 
+static void say_refusal(void *context, const struct table_doubt *doubt)
+{
+	struct verdict *verdict = context;
+
+	if (!doubt->advice || verdict->force)
+		return;
+	verdict->is_refused = true;
+	(void)command_fail_to(verdict->command, "%s: %s, or use --force", doubt->cause,
+			      doubt->advice);
+}
+
+static void say_warning(void *context, const struct table_doubt *doubt)
+{
+	const struct verdict *verdict = context;
+
+	(void)command_fail_to(verdict->command, "warning: %s", doubt->cause);
+}
+
+/* Warnings come only with a table: the resource agent takes the first line for the reason of a refusal. */
+static bool is_accepted(const struct command *command, const struct table_request *request,
+			const struct given *given)
+{
+	struct verdict verdict = {.command = command, .force = given->force};
+	struct table_survey survey;
+	struct table_doubt conflict = {.cause = given->conflict};
+
+	table_survey_take(request, &survey);
+	if (*given->conflict && !survey.exists)
+		conflict.advice = "give it once";
+	say_refusal(&verdict, &conflict);
+	table_doubts_find(request, &survey, &verdict, say_refusal);
+	if (verdict.is_refused)
+		return false;
+	if (*given->conflict)
+		say_warning(&verdict, &conflict);
+	table_doubts_find(request, &survey, &verdict, say_warning);
+	for (size_t i = 0; i < request->spare_count; i++)
+		if (!request->spares[i].number)
+			(void)command_fail_to(command,
+					      "spare '%s' does not exist, and cannot be used",
+					      request->spares[i].path);
+	return true;
+}
+
 static int run(const struct command *command, int argc, char **argv)
 {
 	struct table_request request = {.region_size_sectors = TABLE_REGION_SIZE,
 					.keeps_marks = access(MODULE_PATH, F_OK) == 0};
+	struct given given = {0};
 	char line[TABLE_LINE_SIZE];
 	char reason[REASON_SIZE];
 	int failed;
@@ -204,6 +285,7 @@ static int run(const struct command *command, int argc, char **argv)
 		failed = set_option(command, option, &request);
 		if (failed)
 			return failed;
+		note_option(option, &given);
 	}
 	if (!request.uuid)
 		return command_fail(command, "'--uuid' is missing: a name that is the same on all "
@@ -214,6 +296,8 @@ static int run(const struct command *command, int argc, char **argv)
 	name_complete_leg_first(&request);
 	if (table_line(&request, line, sizeof(line), reason, sizeof(reason)))
 		return command_fail(command, "%s", reason);
+	if (!is_accepted(command, &request, &given))
+		return CTL_USAGE;
 	printf("%s\n", line);
 	return CTL_FINE;
 }
@@ -222,18 +306,22 @@ const struct command table_command = {
 	.name = "table",
 	.arguments = "--uuid UUID [--log DEVICE] [OPTION]... LEG LEG...",
 	.summary = "print the device-mapper table of a mirror",
-	.help = "Prints the table for 'dmsetup create', after checking that the devices exist,\n"
-		"differ and are large enough. It changes nothing and needs no daemon. The first\n"
-		"leg is the one that is copied to the others. UUID, sizes and the order of the\n"
-		"legs must be the same on all nodes; device names may differ. If clogd has taken\n"
-		"the first leg out of use, a complete leg comes first, with the word first:LEG.\n"
+	.help = "Prints the table for 'dmsetup create'. It changes nothing and needs no daemon.\n"
+		"The first leg is copied to the others. UUID, sizes and the order of the legs\n"
+		"must be the same on all nodes; device names may differ. If clogd has taken the\n"
+		"first leg out of use, a complete leg comes first, with the word first:LEG.\n"
+		"\n"
+		"The devices must exist, differ and be large enough. A disk that is new to the\n"
+		"mirror is also refused if it is in use, if its data would be overwritten or cut\n"
+		"off, or if it seems to be in the wrong place.\n"
 		"\n"
 		"  --uuid UUID         name of the log: the same on all nodes, used by no other\n"
 		"                      mirror; 1 to 128 bytes without blanks or backslashes\n"
 		"  --log DEVICE        keep the log on DEVICE; otherwise it is in memory,\n"
 		"                      and lost when the mirror is stopped on all nodes\n"
 		"  --devices-id NUMBER device-set number: stands for these legs and log device.\n"
-		"                      Nodes whose number differs are refused. Recommended\n"
+		"                      Nodes whose number differs are refused. Without it, clogd\n"
+		"                      does not handle failed disks\n"
 		"  --spare DEVICE      replaces a leg that has been missing for a minute;\n"
 		"                      may be repeated, and needs '--devices-id'\n"
 		"  --region-size SIZE  a power of two, at least 2 sectors; default 1024 (512K)\n"
@@ -245,6 +333,8 @@ const struct command table_command = {
 		"  --integrated-flush  fewer requests from the kernel to clogd\n"
 		"  --kernel-log TYPE   clogd: that of the module dm-log-clogd, the default where\n"
 		"                      it is loaded; userspace: the kernel's own\n"
+		"  --force             print the table even if it would destroy data; use it\n"
+		"                      for the first start only, and never leave it in a unit\n"
 		"\n"
 		"SIZE is a number of 512-byte sectors, or of bytes with K, M, G or T (powers of\n"
 		"1024: 512K, 512k and 512KiB are the same).\n"

@@ -14,6 +14,7 @@
 #include "daemons/clogctl/commands/verify_copy.h"
 #include "daemons/clogctl/print/text.h"
 #include "daemons/clogctl/print/verify_text.h"
+#include "daemons/clogctl/verify/discards.h"
 #include "daemons/clogctl/verify/leg_reader.h"
 #include "daemons/clogctl/verify/pace.h"
 #include "daemons/clogctl/verify/result.h"
@@ -32,6 +33,7 @@ struct session {
 	size_t source; /* the leg that is right where others differ */
 	const char *names[MIRROR_LEGS_MAX];
 	struct result result;
+	struct discards discards;
 	struct verifier *verifier;
 	uint64_t bytes_read; /* of each leg */
 	uint64_t begun_ms;
@@ -210,10 +212,16 @@ static void port_found(void *context, const struct finding *finding)
 		.failed_leg = session->names[session->legs.failed],
 		.error = strerror(-session->legs.error),
 	};
+	bool differs = finding->kind == FINDING_ZEROED || finding->kind == FINDING_UNPROVEN;
+	uint16_t zero_legs = differs ? differences_zero_legs(finding->differences) : 0;
 
+	if (zero_legs &&
+	    discards_explain(&session->discards, &session->legs, finding, &session->result))
+		return;
 	(void)regionset_add(session->result.found[finding->kind], finding->region);
-	if (finding->kind == FINDING_DISCARDED || finding->kind == FINDING_UNSYNCED ||
-	    session->findings > FINDINGS_MAX)
+	if (zero_legs & 1)
+		(void)regionset_add(session->result.zeroed_first, finding->region);
+	if (finding->kind == FINDING_UNSYNCED || session->findings > FINDINGS_MAX)
 		return;
 	clear_progress(session);
 	if (session->findings++ == FINDINGS_MAX)
@@ -278,15 +286,18 @@ static int prepare(struct session *session)
 }
 
 /* False, and the result is empty: there is none, or the mirror is not the same any more. */
-static bool load(struct session *session, enum result_file file, uint64_t regions)
+static bool load(const struct session *session, enum result_file file, uint64_t regions,
+		 struct result *result)
 {
-	struct result *result = &session->result;
-
 	result_init(result);
 	if (!result_load(file, session->legs.uuid, result) &&
 	    strcmp(result->uuid, session->legs.uuid) == 0 && result->legs == session->legs.digest &&
-	    result->regions == regions)
+	    result->regions == regions) {
+		/* Version 0.2.0 took all zeros for discards, without evidence: those regions are read again. */
+		if (result_count(result, FINDING_DISCARDED) && !result->discarded_bytes)
+			result_go_back(result, regionset_next(result->found[FINDING_DISCARDED], 0));
 		return true;
+	}
 	result_free(result);
 	result_init(result);
 	return false;
@@ -299,10 +310,11 @@ static void recall(struct session *session)
 	uint64_t region_bytes = session->log->region_bytes;
 	uint64_t regions = (session->legs.bytes + region_bytes - 1) / region_bytes;
 
-	if (load(session, RESULT_UNFINISHED, regions))
+	if (load(session, RESULT_UNFINISHED, regions, result))
 		return;
-	if (session->options->copies && load(session, RESULT_FINISHED, regions) &&
-	    (result_count(result, FINDING_DIFFERS) || result_count(result, FINDING_UNPROVEN)))
+	result_free(result);
+	if (load(session, RESULT_FINISHED, regions, result) && session->options->copies &&
+	    (result_count_differing(result) || result_count(result, FINDING_UNPROVEN)))
 		return;
 	result_free(result);
 	result_init(result);
@@ -381,13 +393,8 @@ static bool compare(struct session *session)
 /* --- the end --- */
 
 /* Once, at the end: each node suspends and resumes the mirror for it. */
-static void copy_differences(struct session *session)
+static void copy_regions(struct session *session, const struct regionset *regions)
 {
-	struct regionset *regions = session->result.found[FINDING_DIFFERS];
-
-	regionset_add_all(regions, session->result.found[FINDING_UNPROVEN]);
-	if (regionset_is_empty(regions))
-		return;
 	clear_progress(session);
 	if (!leg_reader_is_current(&session->legs) ||
 	    !verify_copy(session->legs.uuid, regions, session->source,
@@ -399,8 +406,31 @@ static void copy_differences(struct session *session)
 	say(session, "%" PRIu64 " region%s copied from %s to the other legs now",
 	    regionset_count(regions), regionset_count(regions) == 1 ? " is" : "s are",
 	    session->names[session->source]);
-	regionset_clear(regions);
-	regionset_clear(session->result.found[FINDING_UNPROVEN]);
+	for (size_t kind = 0; kind < FINDING_KINDS; kind++)
+		regionset_remove_all(session->result.found[kind], regions);
+	regionset_remove_all(session->result.zeroed_first, regions);
+}
+
+/* Zeros on the first leg are what an erased disk looks like: they replace data only if that leg was asked for by name. */
+static void copy_differences(struct session *session)
+{
+	const struct result *result = &session->result;
+	struct regionset *regions = regionset_new();
+	uint64_t spared = session->options->source ? 0 : regionset_count(result->zeroed_first);
+
+	regionset_add_all(regions, result->found[FINDING_DIFFERS]);
+	regionset_add_all(regions, result->found[FINDING_ZEROED]);
+	regionset_add_all(regions, result->found[FINDING_UNPROVEN]);
+	if (spared)
+		regionset_remove_all(regions, result->zeroed_first);
+	if (!regionset_is_empty(regions))
+		copy_regions(session, regions);
+	regionset_free(regions);
+	if (spared)
+		say(session,
+		    "%" PRIu64 " region%s not copied, because the zeros are on the first leg, %s: "
+		    "name the right leg with '--copy-from'",
+		    spared, spared == 1 ? " is" : "s are", session->names[0]);
 }
 
 /* For the status, and for the next time. */
@@ -419,8 +449,7 @@ static void keep(struct session *session)
 		fprintf(stderr, "clogctl verify: cannot save the result: %s\n", strerror(-error));
 	}
 	/* Until all is read, only what was found is news. */
-	if (!result_is_finished(&session->result) &&
-	    !result_count(&session->result, FINDING_DIFFERS))
+	if (!result_is_finished(&session->result) && !result_count_differing(&session->result))
 		return;
 	result_summary(&session->result, summary, sizeof(summary));
 	(void)snprintf(line, sizeof(line), "verify done %s", summary);
@@ -430,7 +459,7 @@ static void keep(struct session *session)
 
 static bool is_equal(const struct result *result)
 {
-	return !result_count(result, FINDING_DIFFERS) && !result_count(result, FINDING_UNPROVEN) &&
+	return !result_count_differing(result) && !result_count(result, FINDING_UNPROVEN) &&
 	       !result_count(result, FINDING_UNREADABLE) && !result_count(result, FINDING_UNSYNCED);
 }
 
@@ -451,10 +480,13 @@ static bool read_on(struct session *session)
 		.region_bytes = session->log->region_bytes,
 		.first_region = (uint32_t)session->result.place,
 	};
+	struct result last;
 	bool is_done;
 
 	if (session->result.place && !session->object)
 		say(session, "continues at region %" PRIu64, session->result.place);
+	(void)load(session, RESULT_FINISHED, session->result.regions, &last);
+	session->discards = (struct discards){.known = last.found[FINDING_DISCARDED]};
 	session->verifier = verifier_new(&settings, &ports);
 	session->begun_ms = verify_log_now_ms();
 	session->begun_at = verifier_position(session->verifier);
@@ -463,6 +495,7 @@ static bool read_on(struct session *session)
 	result_go_back(&session->result, verifier_place(session->verifier));
 	session->result.ended_s = (uint64_t)time(NULL);
 	verifier_free(session->verifier);
+	result_free(&last);
 	return is_done;
 }
 

@@ -18,6 +18,20 @@ struct place {
 	uint16_t odd_legs;
 };
 
+/* Zeros are odd even on most legs, or on the first of two. */
+static uint16_t odd_legs_of(const struct finding *finding, size_t entry)
+{
+	const struct difference *difference = &finding->differences->entries[entry];
+
+	return finding->kind == FINDING_ZEROED ? difference->zero_legs : difference->odd_legs;
+}
+
+static bool has_places(const struct finding *finding)
+{
+	return finding->kind == FINDING_DIFFERS || finding->kind == FINDING_ZEROED ||
+	       finding->kind == FINDING_UNPROVEN;
+}
+
 /* The place that begins with that entry; moves *next behind it. */
 static struct place take_place(const struct verify_subject *subject, const struct finding *finding,
 			       size_t *next)
@@ -26,13 +40,13 @@ static struct place take_place(const struct verify_subject *subject, const struc
 	size_t first = *next;
 	uint64_t region = finding->region * subject->region_sectors;
 	struct place place = {.sector = region + (uint64_t)entries[first].block * BLOCK_SECTORS,
-			      .odd_legs = entries[first].odd_legs};
+			      .odd_legs = odd_legs_of(finding, first)};
 
 	do
 		++*next;
 	while (*next < finding->differences->count &&
 	       entries[*next].block == entries[*next - 1].block + 1 &&
-	       entries[*next].odd_legs == place.odd_legs);
+	       odd_legs_of(finding, *next) == place.odd_legs);
 	place.sectors = (*next - first) * BLOCK_SECTORS;
 	if (place.sectors > subject->region_sectors)
 		place.sectors = subject->region_sectors;
@@ -67,12 +81,15 @@ static void print_place(const struct verify_subject *subject, const struct findi
 	bool one = !(place->odd_legs & (place->odd_legs - 1));
 	char legs[LEGS_TEXT_SIZE];
 	char size[TEXT_NUMBER];
+	const char *verb = one ? "differs from" : "differ from";
 
+	if (finding->kind == FINDING_ZEROED)
+		verb = one ? "has only zeros, unlike" : "have only zeros, unlike";
 	list_legs(subject, place->odd_legs, legs);
 	text_bytes(size, sizeof(size), place->sectors * SECTOR_BYTES);
-	fprintf(out, "%s: region %" PRIu32 ", sector %" PRIu64 ", %s: %s %s from %s%s\n",
-		subject->title, finding->region, place->sector, size, legs,
-		one ? "differs" : "differ", like_most(subject, place->odd_legs),
+	fprintf(out, "%s: region %" PRIu32 ", sector %" PRIu64 ", %s: %s %s %s%s\n", subject->title,
+		finding->region, place->sector, size, legs, verb,
+		like_most(subject, place->odd_legs),
 		finding->kind == FINDING_UNPROVEN ? " (not proven: the region is in use)" : "");
 }
 
@@ -84,7 +101,7 @@ void verify_print_finding(const struct verify_subject *subject, const struct fin
 	if (finding->kind == FINDING_UNREADABLE)
 		fprintf(out, "%s: region %" PRIu32 ": cannot read %s: %s\n", subject->title,
 			finding->region, subject->failed_leg, subject->error);
-	if (finding->kind != FINDING_DIFFERS && finding->kind != FINDING_UNPROVEN)
+	if (!has_places(finding))
 		return;
 	for (size_t places = 0; next < finding->differences->count; places++) {
 		struct place place = take_place(subject, finding, &next);
@@ -121,7 +138,7 @@ void verify_add_finding(const struct verify_subject *subject, const struct findi
 {
 	size_t next = 0;
 
-	if (finding->kind != FINDING_DIFFERS && finding->kind != FINDING_UNPROVEN)
+	if (!has_places(finding))
 		return;
 	while (next < finding->differences->count) {
 		struct place place = take_place(subject, finding, &next);
@@ -134,7 +151,9 @@ void verify_add_finding(const struct verify_subject *subject, const struct findi
 		json_object_object_add(object, "differ_from",
 				       json_object_new_string(like_most(subject, place.odd_legs)));
 		json_object_object_add(object, "proven",
-				       json_object_new_boolean(finding->kind == FINDING_DIFFERS));
+				       json_object_new_boolean(finding->kind != FINDING_UNPROVEN));
+		json_object_object_add(object, "zeroed",
+				       json_object_new_boolean(finding->kind == FINDING_ZEROED));
 		json_object_array_add(array, object);
 	}
 }
@@ -149,6 +168,7 @@ void verify_summary(const struct result *result, char *text, size_t size)
 		const char *many;
 	} kinds[] = {
 		{FINDING_DIFFERS, "differs", "differ"},
+		{FINDING_ZEROED, "with zeros in place of data", "with zeros in place of data"},
 		{FINDING_UNPROVEN, "seems to differ", "seem to differ"},
 		{FINDING_UNREADABLE, "unreadable", "unreadable"},
 		{FINDING_UNSYNCED, "out of sync", "out of sync"},
@@ -177,7 +197,7 @@ void verify_add_result(const struct result *result, struct json_object *object)
 	static const char *const names[FINDING_KINDS] = {
 		[FINDING_DIFFERS] = "differing",     [FINDING_DISCARDED] = "discarded",
 		[FINDING_UNPROVEN] = "unproven",     [FINDING_UNSYNCED] = "unsynced",
-		[FINDING_UNREADABLE] = "unreadable",
+		[FINDING_UNREADABLE] = "unreadable", [FINDING_ZEROED] = "zeroed",
 	};
 
 	add_number(object, "regions", result->regions);

@@ -65,16 +65,19 @@ static uint16_t find_odd_legs(const struct place *place)
 	return odd;
 }
 
-static bool is_discarded(const struct place *place)
+static uint16_t find_zero_legs(const struct place *place)
 {
+	uint16_t zero_legs = 0;
 	size_t written = 0;
 
 	while (is_zero(place, written))
 		written++;
 	for (size_t leg = 0; leg < place->leg_count; leg++)
-		if (!is_zero(place, leg) && !are_equal(place, written, leg))
-			return false;
-	return true;
+		if (is_zero(place, leg))
+			zero_legs |= (uint16_t)(1U << leg);
+		else if (!are_equal(place, written, leg))
+			return 0;
+	return zero_legs;
 }
 
 static uint64_t digest(const struct place *place)
@@ -93,7 +96,7 @@ static void add(struct differences *differences, const struct place *place, uint
 	differences->entries[differences->count++] = (struct difference){
 		.block = block,
 		.odd_legs = find_odd_legs(place),
-		.is_discarded = is_discarded(place),
+		.zero_legs = find_zero_legs(place),
 		.contents = digest(place),
 	};
 }
@@ -135,12 +138,16 @@ void differences_keep_steady(struct differences *differences, const struct diffe
 	differences->count = kept;
 }
 
-bool differences_are_discarded(const struct differences *differences)
+uint16_t differences_zero_legs(const struct differences *differences)
 {
-	for (size_t i = 0; i < differences->count; i++)
-		if (!differences->entries[i].is_discarded)
-			return false;
-	return differences->count > 0;
+	uint16_t zero_legs = 0;
+
+	for (size_t i = 0; i < differences->count; i++) {
+		if (!differences->entries[i].zero_legs)
+			return 0;
+		zero_legs |= differences->entries[i].zero_legs;
+	}
+	return zero_legs;
 }
 
 void differences_free(struct differences *differences)

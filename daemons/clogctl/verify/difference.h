@@ -14,7 +14,8 @@ struct difference {
 	uint32_t block; /* of its region; the last of a mirror may be shorter */
 	uint16_t
 		odd_legs; /* bits: they have something else than most, or than the first of as many */
-	bool is_discarded; /* the only difference is that some legs have nothing but zeroes there */
+	/* Bits: the legs that have only zeros there, if all others are equal. Otherwise 0. */
+	uint16_t zero_legs;
 	uint64_t contents; /* a digest of what all legs have: another write, another digest */
 };
 
@@ -29,8 +30,8 @@ void differences_find(struct differences *differences, const uint8_t *const *leg
 		      size_t bytes, uint32_t first_block);
 /* Keeps those that are in `again` with the same contents: the others were written meanwhile, and a write goes to all legs. */
 void differences_keep_steady(struct differences *differences, const struct differences *again);
-/* There are some, and the only difference is what legs make of a discard. */
-bool differences_are_discarded(const struct differences *differences);
+/* The legs that have zeros in place of the others' data, as bits. 0 if there is any other difference, or none at all. */
+uint16_t differences_zero_legs(const struct differences *differences);
 void differences_free(struct differences *differences);
 
 #endif

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <libgen.h>
 #include <limits.h>
 #include <pthread.h>
@@ -129,6 +130,8 @@ static int find_device(const char *printable_uuid, struct leg_reader *reader)
 			continue;
 		ulog_uuid_copy(reader->uuid, entry->uuid);
 		memcpy(reader->device, entry->name, sizeof(reader->device));
+		reader->major_number = entry->major_number;
+		reader->minor_number = entry->minor_number;
 	}
 	device_list_free(&list);
 	return error ? error : *reader->device ? 0 : -ENOENT;
@@ -184,6 +187,22 @@ bool leg_reader_is_current(const struct leg_reader *reader)
 
 	return read_line(reader->device, &table, &line) == 0 &&
 	       strcmp(line.uuid, reader->uuid) == 0 && digest_of(&table, &line) == reader->digest;
+}
+
+/* The 14th field of "stat" is the sectors that were discarded (the kernel's Documentation/block/stat.rst). */
+uint64_t leg_reader_discarded_bytes(const struct leg_reader *reader)
+{
+	char folder[64];
+	char line[512];
+	uint64_t sectors;
+
+	(void)snprintf(folder, sizeof(folder), "/sys/dev/block/%u:%u", reader->major_number,
+		       reader->minor_number);
+	if (!sysfs_read_line(folder, "stat", line, sizeof(line)) ||
+	    sscanf(line, "%*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %" SCNu64,
+		   &sectors) != 1)
+		return 0;
+	return sectors * SECTOR;
 }
 
 /* --- reading --- */

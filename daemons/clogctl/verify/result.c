@@ -10,13 +10,14 @@
 
 #include "common/memory.h"
 
-#define FIRST_LINE "clogctl verify 1"
-#define WORD_SIZE  32
+#define FIRST_LINE   "clogctl verify 1"
+#define ZEROED_FIRST "zeroed-first"
+#define WORD_SIZE    32
 
 static const char *const kind_names[FINDING_KINDS] = {
 	[FINDING_DIFFERS] = "differs",       [FINDING_DISCARDED] = "discarded",
 	[FINDING_UNPROVEN] = "unproven",     [FINDING_UNSYNCED] = "unsynced",
-	[FINDING_UNREADABLE] = "unreadable",
+	[FINDING_UNREADABLE] = "unreadable", [FINDING_ZEROED] = "zeroed",
 };
 
 void result_init(struct result *result)
@@ -24,12 +25,14 @@ void result_init(struct result *result)
 	*result = (struct result){0};
 	for (size_t kind = 0; kind < FINDING_KINDS; kind++)
 		result->found[kind] = regionset_new();
+	result->zeroed_first = regionset_new();
 }
 
 void result_free(struct result *result)
 {
 	for (size_t kind = 0; kind < FINDING_KINDS; kind++)
 		regionset_free(result->found[kind]);
+	regionset_free(result->zeroed_first);
 	*result = (struct result){0};
 }
 
@@ -43,11 +46,17 @@ uint64_t result_count(const struct result *result, enum finding_kind kind)
 	return regionset_count(result->found[kind]);
 }
 
+uint64_t result_count_differing(const struct result *result)
+{
+	return result_count(result, FINDING_DIFFERS) + result_count(result, FINDING_ZEROED);
+}
+
 void result_go_back(struct result *result, uint64_t place)
 {
 	result->place = place;
 	for (size_t kind = 0; kind < FINDING_KINDS; kind++)
 		regionset_remove_range(result->found[kind], place, UINT64_C(1) << 32);
+	regionset_remove_range(result->zeroed_first, place, UINT64_C(1) << 32);
 }
 
 void result_read_again(struct result *result, uint64_t place)
@@ -93,7 +102,7 @@ void result_summary(const struct result *result, char *text, size_t size)
 {
 	(void)snprintf(text, size,
 		       "%" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " %s",
-		       result->ended_s, result->place, result_count(result, FINDING_DIFFERS),
+		       result->ended_s, result->place, result_count_differing(result),
 		       result_count(result, FINDING_UNPROVEN),
 		       result_count(result, FINDING_UNREADABLE),
 		       result_count(result, FINDING_DISCARDED), result->uuid);
@@ -112,11 +121,15 @@ void result_encode(const struct result *result, struct bytes_buffer *text)
 	put(text, "place %" PRIu64 "\n", result->place);
 	put(text, "begun %" PRIu64 "\n", result->begun_s);
 	put(text, "ended %" PRIu64 "\n", result->ended_s);
+	put(text, "discarded-bytes %" PRIu64 "\n", result->discarded_bytes);
 	for (size_t kind = 0; kind < FINDING_KINDS; kind++) {
 		put(text, "%s", kind_names[kind]);
 		put_regions(text, result->found[kind]);
 		put(text, "\n");
 	}
+	put(text, ZEROED_FIRST);
+	put_regions(text, result->zeroed_first);
+	put(text, "\n");
 }
 
 /* A number and what follows it. */
@@ -158,6 +171,11 @@ static bool take_regions(const char *text, uint64_t limit, struct regionset *reg
 	return !*text;
 }
 
+static bool is_named(const char *line, const char *name)
+{
+	return strcspn(line, " ") == strlen(name) && strncmp(line, name, strlen(name)) == 0;
+}
+
 /* What is not known is of a later version, and left out. */
 static bool take_line(char *line, struct result *result)
 {
@@ -167,7 +185,7 @@ static bool take_line(char *line, struct result *result)
 	} numbers[] = {
 		{"legs", &result->legs},     {"regions", &result->regions},
 		{"place", &result->place},   {"begun", &result->begun_s},
-		{"ended", &result->ended_s},
+		{"ended", &result->ended_s}, {"discarded-bytes", &result->discarded_bytes},
 	};
 	size_t length = strcspn(line, " ");
 	const char *rest = line + length + (line[length] ? 1 : 0);
@@ -179,13 +197,13 @@ static bool take_line(char *line, struct result *result)
 		return true;
 	}
 	for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++)
-		if (strlen(numbers[i].name) == length &&
-		    strncmp(line, numbers[i].name, length) == 0)
+		if (is_named(line, numbers[i].name))
 			return take_number(&rest, numbers[i].number) && !*rest;
 	for (size_t kind = 0; kind < FINDING_KINDS; kind++)
-		if (strlen(kind_names[kind]) == length &&
-		    strncmp(line, kind_names[kind], length) == 0)
+		if (is_named(line, kind_names[kind]))
 			return take_regions(line + length, result->regions, result->found[kind]);
+	if (is_named(line, ZEROED_FIRST))
+		return take_regions(line + length, result->regions, result->zeroed_first);
 	return true;
 }
 

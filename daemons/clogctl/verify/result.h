@@ -19,6 +19,9 @@ struct result {
 	uint64_t begun_s;                       /* Unix time */
 	uint64_t ended_s;                       /* of its last part */
 	struct regionset *found[FINDING_KINDS]; /* owned */
+	/* Owned. Of the zeroed and unproven regions, those that differ only by zeros and have some of these on the first leg. */
+	struct regionset *zeroed_first;
+	uint64_t discarded_bytes; /* the zeros in the discarded regions */
 };
 
 void result_init(struct result *result);
@@ -31,7 +34,13 @@ void result_go_back(struct result *result, uint64_t place);
 /* A leg has failed since that place: what it did not give is read again, for it may work by then. */
 void result_read_again(struct result *result, uint64_t place);
 
-/* What the daemon is told of it, and finds in the file: "ENDED REGIONS DIFFERING UNPROVEN UNREADABLE DISCARDED UUID". */
+/* The regions that are proven to differ, by zeros or otherwise. */
+uint64_t result_count_differing(const struct result *result);
+
+/*
+ * What the daemon is told of it, and finds in the file: "ENDED REGIONS DIFFERING UNPROVEN UNREADABLE DISCARDED UUID". Zeroed
+ * regions count as differing, so that daemons of all versions warn of them.
+ */
 void result_summary(const struct result *result, char *text, size_t size);
 
 /* As text, without a NUL. */

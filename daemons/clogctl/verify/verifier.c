@@ -143,13 +143,6 @@ static bool remains_suspect(struct suspect *suspect, struct differences *seen)
 	return true;
 }
 
-static enum finding_kind kind_after_all(const struct suspect *suspect, enum verifier_word word)
-{
-	if (word == VERIFIER_UNSYNCED)
-		return FINDING_UNSYNCED;
-	return differences_are_discarded(&suspect->steady) ? FINDING_DISCARDED : FINDING_UNPROVEN;
-}
-
 static bool is_late(const struct verifier *verifier, const struct suspect *suspect)
 {
 	return verifier->ports.now_ms(verifier->ports.context) >=
@@ -167,15 +160,15 @@ static bool judge(const struct verifier *verifier, struct suspect *suspect, enum
 		  struct differences *seen)
 {
 	if (word == VERIFIER_QUIET) {
-		report(verifier,
-		       differences_are_discarded(seen) ? FINDING_DISCARDED : FINDING_DIFFERS,
+		report(verifier, differences_zero_legs(seen) ? FINDING_ZEROED : FINDING_DIFFERS,
 		       suspect->region, seen);
 		return true;
 	}
 	if (!remains_suspect(suspect, seen))
 		return true;
 	if (is_late(verifier, suspect)) {
-		report(verifier, kind_after_all(suspect, word), suspect->region, &suspect->steady);
+		report(verifier, word == VERIFIER_UNSYNCED ? FINDING_UNSYNCED : FINDING_UNPROVEN,
+		       suspect->region, &suspect->steady);
 		return true;
 	}
 	postpone(verifier, suspect);
