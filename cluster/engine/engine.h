@@ -225,6 +225,8 @@ void engine_status(const struct engine *engine, struct engine_status *status);
 /* Each log, ordered by uuid; everything is borrowed for the call. */
 void engine_status_logs(const struct engine *engine, void *context,
 			void (*visit)(void *context, const struct engine_log_status *log));
+/* This node's kernel has a table of that log, live or not, as far as this daemon knows. */
+bool engine_has_table(const struct engine *engine, const char *uuid);
 /* Ordered events seen so far. */
 uint64_t engine_position(const struct engine *engine);
 /*

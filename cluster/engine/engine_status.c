@@ -427,6 +427,13 @@ void engine_status_logs(const struct engine *engine, void *context,
 	}
 }
 
+bool engine_has_table(const struct engine *engine, const char *uuid)
+{
+	const struct locallog *log = locallog_find(engine, uuid);
+
+	return log && log->instances;
+}
+
 uint64_t engine_position(const struct engine *engine)
 {
 	return replica_position(engine->replica);

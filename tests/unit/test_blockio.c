@@ -13,6 +13,7 @@
 
 #define FILE_BYTES (1024 * 1024)
 #define JOBS       600 /* more than the ring of io_uring takes */
+#define UUID       "log"
 #define WAIT_MS    10000
 
 /* A file to work on, and what has been completed. */
@@ -68,7 +69,7 @@ static void submit(struct bench *bench, struct disk_job job)
 static int open_file(struct bench *bench)
 {
 	bench->done = 0;
-	submit(bench, (struct disk_job){.kind = DISK_OPEN, .device = bench->path});
+	submit(bench, (struct disk_job){.kind = DISK_OPEN, .uuid = UUID, .device = bench->path});
 	wait_for(bench, 1);
 	bench->done = 0;
 	return (int)bench->last.result;
@@ -165,13 +166,14 @@ static void what_cannot_be_opened_says_why(void **state)
 {
 	struct bench *bench = bench_of(state);
 
-	submit(bench, (struct disk_job){.kind = DISK_OPEN, .device = "/nonexistent/device"});
+	submit(bench,
+	       (struct disk_job){.kind = DISK_OPEN, .uuid = UUID, .device = "/nonexistent/device"});
 	wait_for(bench, 1);
 	assert_int_equal(bench->last.result, -ENOENT);
-	submit(bench, (struct disk_job){.kind = DISK_OPEN, .device = "/tmp"});
+	submit(bench, (struct disk_job){.kind = DISK_OPEN, .uuid = UUID, .device = "/tmp"});
 	wait_for(bench, 2);
 	assert_int_equal(bench->last.result, -ENOTBLK);
-	submit(bench, (struct disk_job){.kind = DISK_OPEN, .device = "/dev/null"});
+	submit(bench, (struct disk_job){.kind = DISK_OPEN, .uuid = UUID, .device = "/dev/null"});
 	wait_for(bench, 3);
 	assert_int_equal(bench->last.result, -ENOTBLK);
 }
@@ -208,7 +210,7 @@ static void many_jobs_all_end_once(void **state)
 						.data = data});
 	}
 	submit(bench, (struct disk_job){.kind = DISK_CLOSE, .handle = handle});
-	submit(bench, (struct disk_job){.kind = DISK_OPEN, .device = bench->path});
+	submit(bench, (struct disk_job){.kind = DISK_OPEN, .uuid = UUID, .device = bench->path});
 	wait_for(bench, JOBS + 1);
 	for (uint64_t id = 1; id <= JOBS; id++)
 		assert_int_equal(bench->results[id], sizeof(data));
@@ -226,6 +228,38 @@ static void many_jobs_all_end_once(void **state)
 	submit(bench, (struct disk_job){.kind = DISK_CLOSE, .handle = handle});
 }
 
+static int lowest_free_descriptor(void)
+{
+	int descriptor = open("/dev/null", O_RDONLY | O_CLOEXEC);
+
+	close(descriptor);
+	return descriptor;
+}
+
+static void a_device_is_closing_until_its_descriptor_is_gone(void **state)
+{
+	static const uint8_t data[512];
+	struct bench *bench = bench_of(state);
+	int descriptor = lowest_free_descriptor();
+	int handle;
+
+	submit(bench, (struct disk_job){.kind = DISK_OPEN, .uuid = UUID, .device = bench->path});
+	assert_true(blockio_is_opening_or_closing(bench->blockio, UUID));
+	wait_for(bench, 1);
+	handle = (int)bench->last.result;
+	assert_false(blockio_is_opening_or_closing(bench->blockio, UUID));
+	assert_int_not_equal(lowest_free_descriptor(), descriptor);
+	submit(bench, (struct disk_job){.kind = DISK_WRITE,
+					.handle = handle,
+					.length_bytes = sizeof(data),
+					.data = data});
+	submit(bench, (struct disk_job){.kind = DISK_CLOSE, .handle = handle});
+	assert_false(blockio_is_opening_or_closing(bench->blockio, "another"));
+	while (blockio_is_opening_or_closing(bench->blockio, UUID))
+		run_once(bench);
+	assert_int_equal(lowest_free_descriptor(), descriptor);
+}
+
 #define ON_BOTH(test)                                                    \
 	{#test " (threads)", test, set_up_threads, tear_down, NULL},     \
 	{                                                                \
@@ -239,6 +273,7 @@ int main(void)
 		ON_BOTH(what_cannot_be_opened_says_why),
 		ON_BOTH(reading_past_the_end_is_an_error),
 		ON_BOTH(many_jobs_all_end_once),
+		ON_BOTH(a_device_is_closing_until_its_descriptor_is_gone),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -29,6 +29,7 @@ void diskjob_start(struct engine *engine, struct locallog *log, struct instance 
 
 	if (instance->handle < 0)
 		*job = (struct disk_job){.kind = DISK_OPEN, .device = instance->args.device};
+	job->uuid = log->uuid;
 	wait->id = job->id = ++engine->last_job;
 	wait->purpose = purpose;
 	wait->kind = job->kind;

@@ -30,6 +30,7 @@ struct disk_job {
 	uint64_t offset_bytes;
 	uint32_t length_bytes; /* at most DISK_JOB_BYTES_MAX */
 	const uint8_t *data;   /* WRITE; borrowed for the call only: the port copies */
+	const char *uuid; /* OPEN: of the log that the device is for; borrowed for the call only */
 };
 #define DISK_JOB_BYTES_MAX (256U * 1024U)
 

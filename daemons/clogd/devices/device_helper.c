@@ -13,6 +13,7 @@
 
 #include "common/memory.h"
 #include "daemons/clogd/devices/legs_plan.h"
+#include "daemons/clogd/process/descriptors.h"
 
 #define PROGRAM  "/proc/self/exe"
 #define MY_NAME  "clogd-device" /* in lists of processes */
@@ -43,8 +44,13 @@ static int spawn(char *const *arguments, int output, pid_t *child)
 	(void)posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETPGROUP);
 	if (output >= 0)
 		error = posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO);
+	/* Close-on-exec would close them only after posix_spawn() has returned. */
+	if (!error)
+		error = posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
+	descriptors_lend();
 	if (!error)
 		error = posix_spawn(child, PROGRAM, &actions, &attributes, arguments, environ);
+	descriptors_returned();
 	(void)posix_spawn_file_actions_destroy(&actions);
 	(void)posix_spawnattr_destroy(&attributes);
 	return -error;

@@ -10,6 +10,7 @@
 #include "common/memory.h"
 #include "daemons/clogd/logio/blockio_internal.h"
 #include "daemons/clogd/logio/buffers.h"
+#include "daemons/clogd/process/descriptors.h"
 
 struct blockio {
 	struct blockio_settings settings;
@@ -18,7 +19,8 @@ struct blockio {
 	struct buffers *buffers;
 	struct blockio_file **files; /* by handle; NULL: free */
 	size_t file_count;
-	size_t jobs; /* under way, of any kind */
+	size_t jobs;                    /* under way, of any kind */
+	struct blockio_file *unsettled; /* those that are being opened or closed */
 };
 
 struct blockio *blockio_new(const struct blockio_settings *settings)
@@ -109,9 +111,31 @@ static void free_job(struct blockio_job *job)
 
 /* --- open and close --- */
 
-static int add_file(struct blockio *blockio, int descriptor)
+static void add_unsettled(struct blockio *blockio, struct blockio_file *file)
 {
-	struct blockio_file *file = memory_new(1, sizeof(*file));
+	file->next = blockio->unsettled;
+	blockio->unsettled = file;
+}
+
+static void remove_unsettled(struct blockio *blockio, const struct blockio_file *file)
+{
+	struct blockio_file **at = &blockio->unsettled;
+
+	while (*at != file)
+		at = &(*at)->next;
+	*at = file->next;
+}
+
+bool blockio_is_opening_or_closing(const struct blockio *blockio, const char *uuid)
+{
+	for (const struct blockio_file *file = blockio->unsettled; file; file = file->next)
+		if (strcmp(file->uuid, uuid) == 0)
+			return true;
+	return false;
+}
+
+static int add_file(struct blockio *blockio, struct blockio_file *file, int descriptor)
+{
 	size_t handle = 0;
 
 	file->descriptor = descriptor;
@@ -137,9 +161,14 @@ static void run_open(struct work *work)
 static void done_open(struct work *work)
 {
 	struct blockio_job *job = (struct blockio_job *)work;
+	struct blockio_file *file = job->file;
 
+	job->file = NULL;
+	remove_unsettled(job->blockio, file);
 	if (job->result.result >= 0)
-		job->result.result = add_file(job->blockio, (int)job->result.result);
+		job->result.result = add_file(job->blockio, file, (int)job->result.result);
+	else
+		free(file);
 	blockio_job_done(job);
 }
 
@@ -149,6 +178,9 @@ static void submit_open(struct blockio *blockio, const struct disk_job *request)
 
 	job->length_bytes = 0;
 	job->device = memory_string(request->device);
+	job->file = memory_new(1, sizeof(*job->file));
+	ulog_uuid_copy(job->file->uuid, request->uuid);
+	add_unsettled(blockio, job->file);
 	job->work.run = run_open;
 	job->work.done = done_open;
 	workers_submit(blockio->settings.workers, &job->lane, &job->work);
@@ -157,13 +189,14 @@ static void submit_open(struct blockio *blockio, const struct disk_job *request)
 /* Closing the last descriptor of a device waits for it: so in a thread. */
 static void run_close(struct work *work)
 {
-	close(((struct blockio_job *)work)->file->descriptor);
+	descriptors_close(((struct blockio_job *)work)->file->descriptor);
 }
 
 static void done_close(struct work *work)
 {
 	struct blockio_job *job = (struct blockio_job *)work;
 
+	remove_unsettled(job->blockio, job->file);
 	free(job->file);
 	free_job(job);
 }
@@ -191,6 +224,7 @@ static void submit_close(struct blockio *blockio, int handle)
 
 	blockio->files[handle] = NULL;
 	file->closing = true;
+	add_unsettled(blockio, file);
 	if (!file->in_flight)
 		close_file(blockio, file);
 }

@@ -38,6 +38,8 @@ struct blockio_settings {
 struct blockio *blockio_new(const struct blockio_settings *settings);
 /* Whether no job is under way, the closes included. */
 bool blockio_is_idle(const struct blockio *blockio);
+/* A device of that log may be open without a handle for it: its OPEN or its CLOSE has not ended. */
+bool blockio_is_opening_or_closing(const struct blockio *blockio, const char *uuid);
 /* Jobs under way are given up; their completions do not come. */
 void blockio_free(struct blockio *blockio);
 

@@ -6,6 +6,8 @@
 #include "daemons/clogd/logio/blockio.h"
 
 struct blockio_file {
+	struct blockio_file *next; /* while it is being opened or closed */
+	char uuid[ULOG_UUID_SIZE];
 	int descriptor;
 	unsigned in_flight; /* reads and writes */
 	bool closing;       /* once nothing is in flight */

@@ -16,8 +16,10 @@
 static void port_look(void *context, const char *uuid, uint32_t configured_id,
 		      const struct legs_layout *layout, uint16_t held)
 {
-	leg_tasks_start(&((struct runtime *)context)->legs, LEG_LOOK, uuid, configured_id, layout,
-			held);
+	struct runtime *runtime = context;
+
+	removals_helper_begins(&runtime->removals, uuid);
+	leg_tasks_start(&runtime->legs, LEG_LOOK, uuid, configured_id, layout, held);
 }
 
 static void port_change(void *context, const char *uuid, uint32_t configured_id,
@@ -76,6 +78,7 @@ static void seen(void *context, const char *uuid, int result, const struct legs_
 {
 	struct runtime *runtime = context;
 
+	removals_helper_ended(&runtime->removals, uuid);
 	engine_legs_seen(runtime->engine, runtime_now_ms(runtime), uuid, result, sight);
 }
 
@@ -98,6 +101,7 @@ static void flushed(void *context, const char *uuid, int result)
 {
 	struct runtime *runtime = context;
 
+	removals_helper_ended(&runtime->removals, uuid);
 	engine_legs_flushed(runtime->engine, runtime_now_ms(runtime), uuid, result);
 }
 

@@ -336,6 +336,7 @@ static void close_netlink(struct runtime *runtime)
 	netlink_stop(runtime->netlink);
 	engine_hand_back(runtime->engine, runtime_now_ms(runtime));
 	netlink_drain(runtime->netlink);
+	removals_end(&runtime->removals);
 	overruns = netlink_counters(runtime->netlink)->overruns;
 	buffer_bytes *= BUFFER_GROWTH;
 	if (buffer_bytes > NETLINK_BUFFER_MAX)

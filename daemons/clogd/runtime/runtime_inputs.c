@@ -60,6 +60,7 @@ void runtime_after_input(struct runtime *runtime)
 	    !leg_saves_are_pending(runtime->leg_saves))
 		lifecycle_stop(runtime, EXIT_SUCCESS);
 	blockio_start(runtime->blockio);
+	set_timer(runtime, removals_follow(&runtime->removals, runtime->told_ms));
 	set_timer(runtime, engine_deadline_ms(runtime->engine));
 }
 
@@ -67,6 +68,7 @@ void runtime_after_input(struct runtime *runtime)
 static void after_request(struct runtime *runtime)
 {
 	blockio_start(runtime->blockio);
+	set_timer(runtime, removals_follow(&runtime->removals, runtime->told_ms));
 	set_timer(runtime, runtime->stopping ? 0 : engine_deadline_ms(runtime->engine));
 }
 

@@ -17,6 +17,7 @@
 #include "daemons/clogd/process/clock.h"
 #include "daemons/clogd/process/turn.h"
 #include "daemons/clogd/process/workers.h"
+#include "daemons/clogd/runtime/removals.h"
 #include "daemons/clogd/runtime/standby.h"
 #include "daemons/clogd/runtime/verbs.h"
 #include "daemons/clogd/settings/options.h"
@@ -38,6 +39,7 @@ struct runtime {
 	struct group *group;
 	struct netlink *netlink; /* NULL until the node's id is known, and once stopping is done */
 	struct engine *engine;   /* likewise */
+	struct removals removals;
 	struct standby standby;
 	struct ctl_server *ctl;
 	struct verbs verbs;
@@ -72,7 +74,7 @@ void runtime_tick(struct runtime *runtime);
 /* For each call of the engine: frequent requests are told the last time anew, and time never goes back. */
 uint64_t runtime_now_ms(struct runtime *runtime);
 
-/* runtime_ports.c: the engine's ports, with this runtime as their context. */
+/* runtime_ports.c: the engine's ports and the callbacks of `removals`, with this runtime as their context. */
 void runtime_ports_init(struct runtime *runtime, struct engine_ports *ports);
 /* After each batch of inputs to the engine, in the loop: starts what it asked for, and sets the timer. */
 void runtime_after_input(struct runtime *runtime);

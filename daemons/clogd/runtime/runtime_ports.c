@@ -7,12 +7,29 @@
 #include "daemons/clogd/runtime/legs_link.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
 
-static void port_reply(void *context, const struct ulog_reply *reply)
+static void send_reply(void *context, const struct ulog_reply *reply)
 {
 	struct runtime *runtime = context;
 
 	if (runtime->netlink)
 		netlink_reply(runtime->netlink, reply);
+}
+
+static bool has_table(void *context, const char *uuid)
+{
+	return engine_has_table(((struct runtime *)context)->engine, uuid);
+}
+
+static bool is_closing(void *context, const char *uuid)
+{
+	return blockio_is_opening_or_closing(((struct runtime *)context)->blockio, uuid);
+}
+
+static void port_reply(void *context, const struct ulog_reply *reply)
+{
+	struct runtime *runtime = context;
+
+	removals_reply(&runtime->removals, reply, runtime->told_ms);
 }
 
 static int port_send(void *context, const void *bytes, size_t size)
@@ -42,7 +59,10 @@ static void port_hold_device(void *context, const char *uuid, uint32_t devices_i
 
 static void port_flush_legs(void *context, const char *uuid)
 {
-	leg_flush_start(&((struct runtime *)context)->leg_flush, uuid);
+	struct runtime *runtime = context;
+
+	removals_helper_begins(&runtime->removals, uuid);
+	leg_flush_start(&runtime->leg_flush, uuid);
 }
 
 static void port_read_errors(void *context, const char *uuid)
@@ -170,6 +190,10 @@ static void port_forget_interrupted(void *context, const char *uuid)
 
 void runtime_ports_init(struct runtime *runtime, struct engine_ports *ports)
 {
+	runtime->removals = (struct removals){.context = runtime,
+					      .has_table = has_table,
+					      .is_closing = is_closing,
+					      .send = send_reply};
 	*ports = (struct engine_ports){
 		.context = runtime,
 		.reply = port_reply,
