@@ -162,6 +162,8 @@ static void data_on_another_leg_is_not_overwritten(void **state)
 	(void)state;
 	put_data(&b);
 	assert_refused("the first leg A is blank, and would be copied over B, which has data");
+	request.sync = LOG_SYNC_NONE;
+	assert_accepted();
 	put_signature(&b, "gpt", "1");
 	assert_refused("B, which has a partition table");
 	put_data(&a);

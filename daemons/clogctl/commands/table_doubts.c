@@ -287,8 +287,9 @@ static void check_blank_source(const struct review *review, const struct table_d
 	const struct table_survey *survey = review->survey;
 	bool are_known = is_known(review, review->legs) && is_known(review, leg);
 
-	if (are_known && (!has_signature(leg) || review->legs->in_mirror || survey->is_in_use ||
-			  survey->legs_changed))
+	if (!has_signature(leg) && (are_known || review->request->sync == LOG_SYNC_NONE))
+		return;
+	if (are_known && (review->legs->in_mirror || survey->is_in_use || survey->legs_changed))
 		return;
 	doubt(review, "name the leg with the data first",
 	      "the first %s is blank, and would be copied over %s, which has %s",
