@@ -386,6 +386,30 @@ static size_t wrap_reply(struct netlink *netlink, const struct ulog_reply *reply
 	return header->nlmsg_len;
 }
 
+static bool try_send(const struct netlink *netlink, size_t size)
+{
+	for (int i = 0; i < SEND_TRIES; i++)
+		if (send(netlink->descriptor, netlink->reply, size, MSG_DONTWAIT) == (ssize_t)size)
+			return true;
+	return false;
+}
+
+/*
+ * Whoever has answered a RESUME takes its reconnect for finished, and a repetition that finds no listener loses the request
+ * behind it. So this answer is tried until the kernel has repeated the RESUME anyway.
+ */
+static bool insist_on_send(const struct netlink *netlink, size_t size)
+{
+	uint64_t until_ms = clock_now_ms() + NETLINK_REPEATED_MS;
+
+	while (!try_send(netlink, size)) {
+		if (clock_now_ms() >= until_ms)
+			return false;
+		clock_pause_ms(10);
+	}
+	return true;
+}
+
 /* The kernel takes a reply in within the call; only its memory can be short. */
 void netlink_reply(struct netlink *netlink, const struct ulog_reply *reply)
 {
@@ -394,12 +418,11 @@ void netlink_reply(struct netlink *netlink, const struct ulog_reply *reply)
 
 	if (reply->unanswered)
 		return;
-	for (int i = 0; size && i < SEND_TRIES; i++)
-		if (send(netlink->descriptor, netlink->reply, size, MSG_DONTWAIT) ==
-		    (ssize_t)size) {
-			netlink->counters.replies++;
-			return;
-		}
+	if (size && (try_send(netlink, size) ||
+		     (reply->type == ULOG_RESUME && insist_on_send(netlink, size)))) {
+		netlink->counters.replies++;
+		return;
+	}
 	netlink->counters.replies_lost++;
 	if (log_limit_pass(&netlink->send_limit, &skipped))
 		log_error("a reply to the kernel is lost: %s; it repeats the request in 15 s (%u "

@@ -14,7 +14,7 @@
 #include "common/uuidmap.h"
 
 /* Longer than a probe waits for a disk. */
-#define REMOVALS_WAIT_MS 5000
+#define REMOVALS_WAIT_MS 7000
 /* While the log has another table, writes may be waiting for whoever has replaced this one. */
 #define REMOVALS_RELOAD_WAIT_MS 1000
 

@@ -23,8 +23,6 @@
 /* Locked for the life of a standby. Not a name that ends in .lock: those belong to mirrors. */
 #define LOCK_PATH PROCESS_RUN_DIR "/standby"
 
-/* The kernel repeats a request after 15 s under a new number, and its timers may be an eighth late. */
-#define REPEATED_MS 20000
 /* After the daemon's end: a thread whose CTR was answered last sends its RESUME within the first, unless it is held up. */
 #define LISTEN_MIN_MS 100
 #define LISTEN_MAX_MS 2000
@@ -60,7 +58,7 @@ static void remember(struct listener *listener, const struct ulog_request *reque
 
 	*resume = (struct resume){*at, clock_now_ms(), *request};
 	*at = resume;
-	while (*at && (*at)->heard_ms + REPEATED_MS > resume->heard_ms)
+	while (*at && (*at)->heard_ms + NETLINK_REPEATED_MS > resume->heard_ms)
 		at = &(*at)->next;
 	while (*at) {
 		struct resume *old = *at;
