@@ -1,59 +1,79 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the released version has stored, read by today's: the files under stored/, which it wrote itself. (Its messages:
- * tests/unit/wire_golden.h.)
+ * What released versions have stored, read by today's: the files under COMMIT/stored, which they wrote themselves. (Their
+ * messages: tests/unit/wire_golden.h.)
  */
 #include "tests/unit/unit.h"
 
 #include <dirent.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "cluster/state/regionlog.h"
 #include "cluster/state/replica.h"
 #include "daemons/clogd/runtime/kept.h"
 #include "tests/lib/engine_harness.h"
 
-#define STORED   SOURCES_DIR "/tests/released/stored"
 #define UUID     "LVM-stored"
 #define LUID     0xffff888012340000ULL
 #define KEPT_DIR "/run/clogd"
 
-/* The linker leads kept.c here: what is kept of this machine's mirrors is not touched. */
-static const char *moved(const char *path, char to[256])
+/* The directory of the release whose test runs. */
+static char stored[PATH_MAX / 2];
+
+static const char *stored_path(const char *directory, const char *name)
 {
-	if (strncmp(path, KEPT_DIR, strlen(KEPT_DIR)) != 0)
-		return path;
-	(void)snprintf(to, 256, "%s%s", STORED, path + strlen(KEPT_DIR));
-	return to;
+	static char path[PATH_MAX];
+
+	(void)snprintf(path, sizeof(path), "%s/%s%s", stored, directory, name);
+	return path;
+}
+
+/* The state of a test is the commit of its release. */
+static int choose_release(void **state)
+{
+	(void)snprintf(stored, sizeof(stored), SOURCES_DIR "/tests/released/%s/stored",
+		       (const char *)*state);
+	return setenv("STATE_DIRECTORY", stored_path("state", ""), 1);
+}
+
+/* The linker leads the readers here: what is kept of this machine's mirrors is not touched. */
+static const char *moved(const char *path)
+{
+	return strncmp(path, KEPT_DIR, strlen(KEPT_DIR)) == 0
+		       ? stored_path("run", path + strlen(KEPT_DIR))
+		       : path;
+}
+
+int __real_access(const char *path, int mode);
+int __wrap_access(const char *path, int mode);
+int __wrap_access(const char *path, int mode)
+{
+	return __real_access(moved(path), mode);
 }
 
 DIR *__real_opendir(const char *path);
 DIR *__wrap_opendir(const char *path);
 DIR *__wrap_opendir(const char *path)
 {
-	char to[256];
-
-	return __real_opendir(moved(path, to));
+	return __real_opendir(moved(path));
 }
 
 FILE *__real_fopen(const char *path, const char *mode);
 FILE *__wrap_fopen(const char *path, const char *mode);
 FILE *__wrap_fopen(const char *path, const char *mode)
 {
-	char to[256];
-
-	return __real_fopen(moved(path, to), mode);
+	return __real_fopen(moved(path), mode);
 }
 
 static size_t read_hex(const char *name, uint8_t *bytes, size_t capacity)
 {
-	char path[256];
+	FILE *file = fopen(stored_path("", name), "re");
 	unsigned int byte;
 	size_t size = 0;
-	FILE *file;
 
-	(void)snprintf(path, sizeof(path), "%s/%s", STORED, name);
-	file = fopen(path, "re");
 	assert_non_null(file);
 	while (fscanf(file, "%2x", &byte) == 1) {
 		assert_true(size < capacity);
@@ -114,7 +134,6 @@ static void the_nodes_that_were_met_are_read(void **state)
 	uint32_t nodes[8];
 
 	(void)state;
-	assert_int_equal(setenv("STATE_DIRECTORY", STORED "/state", 1), 0);
 	assert_int_equal(kept_load_met(nodes, ARRAY_SIZE(nodes)), 3);
 	assert_int_equal(nodes[0], 1);
 	assert_int_equal(nodes[2], 3);
@@ -138,6 +157,27 @@ static void a_snapshot_means_the_same(void **state)
 	replica_free(replica);
 }
 
+/* Node 3 has died while it used its slot, which nobody has read yet. */
+static void a_snapshot_with_slots_means_the_same(void **state)
+{
+	uint8_t bytes[1024];
+	size_t size = read_hex("snapshot.hex", bytes, sizeof(bytes));
+	struct replica *replica = replica_decode(bytes, size);
+	const struct regionlog *log;
+
+	(void)state;
+	assert_non_null(replica);
+	assert_int_equal(replica_position(replica), 66);
+	assert_true(replica_awaits_fencing(replica, 3));
+	log = replica_find(replica, HARNESS_UUID);
+	assert_non_null(log);
+	assert_int_equal(log->slots.epoch, 0xfa0a20d2bce4e4a5ULL);
+	assert_int_equal(log->slots.offset_bytes, 786432);
+	assert_int_equal(log->unread_slots, diskslots_bit(3));
+	assert_int_equal(replica_digest(replica), 0x738f2e67651bce1ULL);
+	replica_free(replica);
+}
+
 /* It was in use: regions 3, 9, 100 and 127 of 128 were marked. */
 static void a_log_device_says_what_is_in_sync(void **state)
 {
@@ -156,14 +196,22 @@ static void a_log_device_says_what_is_in_sync(void **state)
 	harness_end(harness);
 }
 
+#define OF_RELEASE(commit, test)                                      \
+	{                                                             \
+		commit ": " #test, test, choose_release, NULL, commit \
+	}
+
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
-		cmocka_unit_test(the_nodes_of_a_log_are_read),
-		cmocka_unit_test(regions_on_one_leg_are_read),
-		cmocka_unit_test(the_nodes_that_were_met_are_read),
-		cmocka_unit_test(a_snapshot_means_the_same),
-		cmocka_unit_test(a_log_device_says_what_is_in_sync),
+		OF_RELEASE("49797c4", the_nodes_of_a_log_are_read),
+		OF_RELEASE("49797c4", regions_on_one_leg_are_read),
+		OF_RELEASE("49797c4", the_nodes_that_were_met_are_read),
+		OF_RELEASE("49797c4", a_snapshot_means_the_same),
+		OF_RELEASE("49797c4", a_log_device_says_what_is_in_sync),
+
+		OF_RELEASE("9bfa518", regions_on_one_leg_are_read),
+		OF_RELEASE("9bfa518", a_snapshot_with_slots_means_the_same),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -10,14 +10,13 @@ from lablib.load import VerifiedLoad, await_more_writes, start_loads, stop_loads
 from lablib.node import Node
 from lablib.scenario import scenario
 from scenarios.node_death import LATE_LEG, REPAIR_S, TRIES_PER_KILL
-from scenarios.upgrade import RELEASED, released, start_version
+from scenarios.upgrade import FIRST_RELEASE, await_slot_writes, released, start_version
 
 TAGS = ("slots",)
 OPTIONS = "--mark-ahead 0 --window 16"      # so that nearly every write is a first one
 REGION_BYTES = 16384
 REGIONS = 4096
 LEG_DELAY_MS = 20                           # less than marks may be late
-SLOT_WRITES = 30
 
 
 def create(lab: Lab, **options) -> ClusterMirror:
@@ -29,14 +28,6 @@ def create(lab: Lab, **options) -> ClusterMirror:
     mirror.wait_in_sync()
     time.sleep(max(0.0, rested - time.monotonic()))
     return mirror
-
-
-def await_slot_writes(mirror: ClusterMirror, nodes: Sequence[Node]) -> None:
-    def count(node: Node) -> int:
-        return mirror.status(node)["counters"]["slot_writes"]
-
-    wanted = {node: count(node) + SLOT_WRITES for node in nodes}
-    wait_until(lambda: all(count(node) >= wanted[node] for node in nodes), f"{nodes} use their slots", 60)
 
 
 def write_and_die(lab: Lab, mirror: ClusterMirror, nodes: Sequence[Node]) -> int:
@@ -119,8 +110,8 @@ def writes_go_on(mirror: ClusterMirror, loads: list[VerifiedLoad], node: Node) -
 
 @scenario(tags=(*TAGS, "upgrade"), timeout=300)
 def daemons_end_while_slots_are_used(lab: Lab) -> None:
-    """One is killed and stays away, one is back at once, and one is replaced by the released version."""
-    released()
+    """One is killed and stays away, one is back at once, and one is replaced by a release without slots."""
+    released(FIRST_RELEASE)
     mirror = create(lab)
     writer, second, third = lab.nodes
     loads = start_loads(lab.nodes, mirror.path, size_mb=8)
@@ -143,9 +134,9 @@ def daemons_end_while_slots_are_used(lab: Lab) -> None:
 
     await_slot_writes(mirror, [second, third])
     writer.check_clogd()
-    start_version(writer, RELEASED)
+    start_version(writer, FIRST_RELEASE)
     writes_go_on(mirror, loads, writer)
-    wait_until(lambda: lab.read_log().region_count == REGIONS, "a header that the released version trusts")
+    wait_until(lambda: lab.read_log().region_count == REGIONS, "a header that a release without slots trusts")
     assert "snapshot" not in writer.clogd_log()
     stop_loads(loads)
     assert_replicas_agree(lab)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A cluster is upgraded node by node from the released version, and goes back (docs/upgrade.md).
+"""A cluster is upgraded node by node from a released version, and goes back (docs/upgrade.md).
 
-The released daemons are built from their own sources, once a machine; tests/released/source says where these are from.
+The released programs are built from their own sources, once a machine; tests/released/source says where these are from.
 """
 import os
 import shutil
@@ -9,31 +9,43 @@ import time
 from typing import Sequence
 
 from lablib.cluster import Lab
-from lablib.clustered import ClusterMirror, assert_replicas_agree, fill_legs
+from lablib.clustered import ClusterMirror, Stripe, assert_replicas_agree, fill_legs, wait_until
 from lablib.host.channel import SIGKILL
+from lablib.legs import (LEGS, ManagedMirror, fail_disk, lasting_state, leg_of, mend_disk, take_back, wait_degraded,
+                         wait_well)
 from lablib.load import VerifiedLoad, await_more_writes, start_loads, stop_loads
 from lablib.node import Node
 from lablib.programs.clogd import LOG_LINE, SIGTERM
 from lablib.programs.debian import RELEASE, made_once, run_tool
+from lablib.programs.kernel_module import build_module, load_module
 from lablib.scenario import scenario
 
+TAGS = ("upgrade",)
 SOURCE = os.path.join(os.path.dirname(__file__), "../../released/source")
 PROGRAMS = ("clogd", "clogctl")
-TODAY, RELEASED = "today's", "released"
+TODAY = "today"     # a version is this, or the commit of a release
+FIRST_RELEASE, *LATER_RELEASES = run_tool([SOURCE, "--list"]).split()     # the first has no failing legs, slots or module
+FIRST_WRITES = "--mark-ahead 0 --window 0"      # every write is a first one, so that nodes use their slots
 WRITES = 50         # of each node, between two steps: the mirrors go on
+SLOT_WRITES = 30
+REGIONS = 128
 
 
-def released() -> str:
-    """The directory of the released programs; makes it where it is missing, in a minute."""
-    commit = run_tool([SOURCE, "--commit"]).strip()
-    return made_once(f"clogd-{commit}-{RELEASE}", _make)
+def variants(releases: Sequence[str]) -> dict[str, dict]:
+    return {release: {"release": release} for release in releases}
 
 
-def _make(path: str) -> None:
+def released(release: str) -> str:
+    """The directory of its programs; makes it where it is missing, in a minute."""
+    return made_once(f"clogd-{release}-{RELEASE}", lambda path: _make(release, path))
+
+
+def _make(release: str, path: str) -> None:
     part = path + ".part"
     shutil.rmtree(part, ignore_errors=True)
-    run_tool([SOURCE, part])
-    run_tool(["sh", "-c", "./autogen.sh && ./configure"], part)
+    run_tool([SOURCE, release, part])
+    # Compiling takes longer than the scenarios do, so it is optimized less.
+    run_tool(["sh", "-c", "./autogen.sh && ./configure --disable-dependency-tracking CFLAGS='-Og -g1'"], part)
     run_tool(["make", f"-j{os.cpu_count()}", *PROGRAMS], part)
     os.mkdir(path + ".new")
     for program in PROGRAMS:
@@ -42,35 +54,69 @@ def _make(path: str) -> None:
     shutil.rmtree(part)
 
 
-def start_version(node: Node, version: str) -> None:
-    """As Node.start_clogd; of either version."""
+def start_version(node: Node, version: str, options: str = "") -> None:
+    """As Node.start_clogd; of any version. What it saves outlives the node's power."""
+    env = f"STATE_DIRECTORY={lasting_state(node)}"
     if version == TODAY:
-        node.start_clogd()
+        node.start_clogd(options, env)
         return
     node.clogd_signalled = False
-    node.clogd = node.start(f"exec {released()}/clogd -f >{LOG_LINE} 2>&1")
+    node.clogd = node.start(f"exec env {env} {released(version)}/clogd -f {options} >{LOG_LINE} 2>&1")
     node.wait_clogd()
+
+
+def await_slot_writes(mirror: ClusterMirror, nodes: Sequence[Node]) -> None:
+    def count(node: Node) -> int:
+        return mirror.status(node)["counters"]["slot_writes"]
+
+    wanted = {node: count(node) + SLOT_WRITES for node in nodes}
+    wait_until(lambda: all(count(node) >= wanted[node] for node in nodes), f"{nodes} use their slots", 60)
+
+
+def make_legs(lab: Lab) -> None:
+    """Legs that can be made to fail."""
+    lab.each(lambda node: [node.dm_linear(f"d{leg}", leg) for leg in LEGS])
+
+
+class ReleasedMirror(ManagedMirror):
+    """Its table is from the clogctl of a release."""
+
+    def __init__(self, lab: Lab, release: str) -> None:
+        super().__init__(lab)
+        self.clogctl = f"{released(release)}/clogctl"
+        fill_legs(lab)
+        make_legs(lab)
+
+    def create_on(self, node: Node) -> None:
+        node.dm_create(self.name, node.run(" ".join([self.clogctl, *self.table_words(node)])).out.strip())
 
 
 class Upgrade:
     """A cluster whose nodes are at different versions, and write all the time."""
 
-    def __init__(self, lab: Lab) -> None:
-        self.lab = lab
-        self.version = dict.fromkeys(lab.nodes, RELEASED)
-        lab.each(lambda node: start_version(node, RELEASED))
-        self.mirror = ClusterMirror(lab).create()
+    def __init__(self, mirror: ClusterMirror, version: str, options: str = "") -> None:
+        self.lab = lab = mirror.lab
+        self.version = dict.fromkeys(lab.nodes, version)
+        self.options = options
+        released(version)
+        for node in lab.nodes:
+            shutil.rmtree(lasting_state(node))
+        lab.each(self.start)
+        self.mirror = mirror.create()
         self.loads = start_loads(lab.nodes, self.mirror.path)
+
+    def start(self, node: Node) -> None:
+        start_version(node, self.version[node], self.options)
 
     def replace(self, node: Node, version: str, signal: int = SIGTERM) -> None:
         """As a package does it: the daemon is stopped under live mirrors, and the next one started. Or it is killed."""
         started = time.monotonic()
         status = node.kill_clogd(signal).status
         assert status == (0 if signal == SIGTERM else -signal), f"{node}: {self.version[node]} clogd: status {status}"
-        start_version(node, version)
-        self.mirror.wait_active(node)
         self.version[node] = version
-        self.lab.note(f"{node} has {version} clogd, active after {time.monotonic() - started:.1f} s")
+        self.start(node)
+        self.mirror.wait_active(node)
+        self.lab.note(f"{node} has the clogd of {version}, active after {time.monotonic() - started:.1f} s")
         self.go_on()
 
     def go_on(self) -> None:
@@ -98,7 +144,7 @@ class Upgrade:
         for load in survivors:
             load.node.wait_in_sync(self.mirror.name)
         self.lab.boot()
-        start_version(node, self.version[node])
+        self.start(node)
         self.mirror.create_on(node)
         self.mirror.wait_active(node)
         self.loads[node.ident - 1] = VerifiedLoad(node, self.mirror.path, 20 * (node.ident - 1)).start()
@@ -107,7 +153,7 @@ class Upgrade:
     def kill(self, nodes: Sequence[Node]) -> None:
         """Their daemons die, all at once."""
         self.lab.each(Node.kill_clogd, nodes)
-        self.lab.each(lambda node: start_version(node, self.version[node]), nodes)
+        self.lab.each(self.start, nodes)
         self.go_on()
 
     def end(self) -> None:
@@ -118,13 +164,13 @@ class Upgrade:
         self.lab.assert_same("leg0", "leg1")
 
 
-@scenario(tags=("upgrade",), timeout=400)
-def cluster_is_upgraded_and_goes_back(lab: Lab) -> None:
+@scenario(tags=TAGS, timeout=400, variants=variants([FIRST_RELEASE, *LATER_RELEASES]))
+def cluster_is_upgraded_and_goes_back(lab: Lab, release: str) -> None:
     """Node by node under verified writes, with suspends, copies and deaths while versions are mixed: nothing is lost."""
     fill_legs(lab)
     first, second, third = lab.nodes
-    upgrade = Upgrade(lab)
-    for version in (TODAY, RELEASED):
+    upgrade = Upgrade(ClusterMirror(lab), release)
+    for version in (TODAY, release):
         upgrade.replace(first, version)
         upgrade.suspend()
         upgrade.lose(third)
@@ -133,3 +179,69 @@ def cluster_is_upgraded_and_goes_back(lab: Lab) -> None:
         upgrade.kill([first, third])
         upgrade.replace(third, version)
     upgrade.end()
+
+
+@scenario(tags=TAGS, timeout=400, variants=variants(LATER_RELEASES))
+def upgrade_with_a_failed_leg_and_slots(lab: Lab, release: str) -> None:
+    """Up and down again under verified writes. Each way, a leg fails and returns while versions are mixed and use slots."""
+    first, second, third = lab.nodes
+    mirror = ReleasedMirror(lab, release)
+    upgrade = Upgrade(mirror, release, FIRST_WRITES)
+    wait_well(mirror)
+    for version, number in ((TODAY, 2), (release, 1)):
+        upgrade.replace(first, version)
+        fail_disk(lab, LEGS[number - 1])
+        wait_degraded(mirror)
+        await_slot_writes(mirror, lab.nodes)
+        # Its successor reads what the other version has saved about the legs, and the others read its slot.
+        upgrade.replace(second, version, SIGKILL)
+        assert all(leg_of(mirror, node, number)["state"] == "not in use" for node in lab.nodes)
+        mend_disk(lab, LEGS[number - 1])
+        take_back(mirror, third, number)
+        upgrade.replace(third, version)
+    upgrade.end()
+
+
+@scenario(tags=TAGS, timeout=400, variants=variants(LATER_RELEASES))
+def upgrade_after_a_power_failure(lab: Lab, release: str) -> None:
+    """The first leg lacks data, and slots are in use. Today's daemons learn both from what the release has stored."""
+    mirror = ReleasedMirror(lab, release)
+    upgrade = Upgrade(mirror, release, FIRST_WRITES)
+    wait_well(mirror)
+    fail_disk(lab, "leg0")
+    wait_degraded(mirror)
+    missed = Stripe(mirror.path, 1, 10, 4)
+    missed.write(lab[1])
+    await_slot_writes(mirror, lab.nodes)
+    lab.each(Node.power_off)
+    assert lab.read_log(regions=REGIONS).region_count == 0, "the slots count"
+
+    lab.boot()
+    make_legs(lab)
+    lab.each(lambda node: start_version(node, TODAY))
+    mirror = ManagedMirror(lab).create()
+    lab.each(missed.verify)
+    take_back(mirror, lab[1], 1)
+    missed.verify(lab[2])
+    mirror.end()
+
+
+@scenario(tags=(*TAGS, "module"), timeout=400, variants=variants(LATER_RELEASES))
+def released_module_works_with_todays_daemon(lab: Lab, release: str) -> None:
+    """A module stays loaded when the package is upgraded: verified writes, restarts of the daemon, a suspend, a resync."""
+    sources = lab.rundir.file(f"sources-{release}")
+    run_tool([SOURCE, release, sources])
+    module = build_module(lab, os.path.join(sources, "module"), f"dm-log-clogd-{release}")
+    lab.each(lambda node: node.run(f"! grep -q ^dm_log_clogd /proc/modules || rmmod dm_log_clogd; insmod {module}"))
+    fill_legs(lab)
+    upgrade = Upgrade(ClusterMirror(lab, kernel_log="clogd"), release)
+    assert upgrade.mirror.status(lab[1])["kernel_log"] == "clogd"
+    for node in lab.nodes:
+        upgrade.replace(node, TODAY)
+    upgrade.suspend()
+    upgrade.copy_all()
+    upgrade.kill([lab[1]])
+    upgrade.end()
+    lab.each(lambda node: node.run("rmmod dm_log_clogd"))
+    if lab.kernel_log == "clogd":
+        load_module(lab, lab.nodes)

@@ -1,0 +1,415 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Between the simulator and released daemons. The simulator calls engine_*() as ever; the linker leads these calls here
+ * (wrap-options), and those for a released daemon go on to its core.
+ *
+ * Structs are copied by the names of the members that the release has, so a new member, port or call of today's engine needs
+ * nothing here: a released daemon does without it.
+ */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster/engine/legs/book.h"
+#include "cluster/engine/legs/legs.h"
+#include "common/memory.h"
+#include "tests/released/mixed.h"
+
+/* The second release brought the handling of legs, comparisons and limits. */
+#define KNOWS_LEGS (RELEASED_NUMBER >= 2)
+
+#define LIST_MAX 64 /* entries of a list in a status */
+
+static struct released *running;
+
+struct released *released_of(const struct engine *engine)
+{
+	struct released *released = running;
+
+	while (released && released->stand_in != engine)
+		released = released->next;
+	return released;
+}
+
+/* --- types --- */
+
+#define SAME_VALUE(name) \
+	static_assert((int)(name) == (int)(RELEASED_##name), #name " has changed: translate it");
+
+MEMBERS_OF_disk_job_kind(SAME_VALUE);
+MEMBERS_OF_log_type(SAME_VALUE);
+MEMBERS_OF_quorum(SAME_VALUE);
+MEMBERS_OF_report_level(SAME_VALUE);
+MEMBERS_OF_ulog_type(SAME_VALUE);
+MEMBERS_OF_view_change(SAME_VALUE);
+#if KNOWS_LEGS
+MEMBERS_OF_engine_hold(SAME_VALUE);
+MEMBERS_OF_engine_limit(SAME_VALUE);
+#endif
+
+#define COPY_MEMBER(name)                                                                          \
+	static_assert(sizeof(to->name) == sizeof(from->name), #name " has changed: translate it"); \
+	memcpy(&to->name, &from->name, sizeof(to->name));
+
+/* Defines old_TYPE() or new_TYPE(), which return `to`, or NULL for NULL. Members that point to structs are the caller's job. */
+#define CONVERSION(function, to_type, from_type, members)                                 \
+	static struct to_type *function(struct to_type *to, const struct from_type *from) \
+	{                                                                                 \
+		if (!from)                                                                \
+			return NULL;                                                      \
+		memset(to, 0, sizeof(*to));                                               \
+		members(COPY_MEMBER);                                                     \
+		return to;                                                                \
+	}
+#define TO_OLD(type) CONVERSION(old_##type, released_##type, type, MEMBERS_OF_##type)
+#define TO_NEW(type) CONVERSION(new_##type, type, released_##type, MEMBERS_OF_##type)
+
+/* A converted copy that lasts until the end of the block. */
+#define OLD(type, from) old_##type(&(struct released_##type){0}, from)
+#define NEW(type, from) new_##type(&(struct type){0}, from)
+
+TO_OLD(disk_result);
+TO_OLD(engine_settings);
+TO_OLD(ulog_request);
+TO_OLD(view);
+TO_NEW(disk_job);
+TO_NEW(engine_counter);
+TO_NEW(engine_instance_status);
+TO_NEW(engine_log_status);
+TO_NEW(engine_marks);
+TO_NEW(engine_recovering);
+TO_NEW(engine_status);
+TO_NEW(ulog_reply);
+#if KNOWS_LEGS
+TO_OLD(comparison);
+TO_OLD(legs_sight);
+TO_NEW(comparison);
+TO_NEW(engine_leg_status);
+TO_NEW(legs_layout);
+#endif
+
+/* --- ports: from the released daemon into today's world --- */
+
+static const struct engine_ports *ports_of(const void *context)
+{
+	const struct released *released = running;
+
+	while (released->ports.context != context)
+		released = released->next;
+	return &released->ports;
+}
+
+static void port_reply(void *context, const struct released_ulog_reply *reply)
+{
+	ports_of(context)->reply(context, NEW(ulog_reply, reply));
+}
+
+static void port_disk(void *context, const struct released_disk_job *job)
+{
+	ports_of(context)->disk(context, NEW(disk_job, job));
+}
+
+static void port_report(void *context, enum released_report_level level, const char *text)
+{
+	ports_of(context)->report(context, (enum report_level)level, text);
+}
+
+#if KNOWS_LEGS
+static void port_look_at_legs(void *context, const char *uuid, uint32_t configured_id,
+			      const struct released_legs_layout *layout, uint16_t held)
+{
+	ports_of(context)->look_at_legs(context, uuid, configured_id, NEW(legs_layout, layout),
+					held);
+}
+
+static void port_change_legs(void *context, const char *uuid, uint32_t configured_id,
+			     const struct released_legs_layout *layout)
+{
+	ports_of(context)->change_legs(context, uuid, configured_id, NEW(legs_layout, layout));
+}
+
+static void port_use_legs(void *context, const char *uuid, uint32_t configured_id,
+			  const struct released_legs_layout *layout)
+{
+	ports_of(context)->use_legs(context, uuid, configured_id, NEW(legs_layout, layout));
+}
+
+static void port_keep_comparison(void *context, const char *uuid,
+				 const struct released_comparison *comparison)
+{
+	ports_of(context)->keep_comparison(context, uuid, NEW(comparison, comparison));
+}
+#endif
+
+/* A port whose type is the same in both versions is called directly. */
+#define SHARE_PORT(name) \
+	to.name = _Generic(from->name, __typeof__(to.name) : from->name, default : NULL);
+#define TRANSLATE_PORT(name) to.name = from->name ? port_##name : NULL
+#define CHECK_PORT(name)     assert(!to.name == !from->name);
+
+static struct released_engine_ports old_ports(const struct engine_ports *from)
+{
+	struct released_engine_ports to;
+
+	MEMBERS_OF_engine_ports(SHARE_PORT);
+	TRANSLATE_PORT(reply);
+	TRANSLATE_PORT(disk);
+	TRANSLATE_PORT(report);
+#if KNOWS_LEGS
+	TRANSLATE_PORT(look_at_legs);
+	TRANSLATE_PORT(change_legs);
+	TRANSLATE_PORT(use_legs);
+	TRANSLATE_PORT(keep_comparison);
+#endif
+	MEMBERS_OF_engine_ports(CHECK_PORT);
+	return to;
+}
+
+/* --- start and end --- */
+
+static void report_nothing(void *context, enum report_level level, const char *text)
+{
+	(void)context;
+	(void)level;
+	(void)text;
+}
+
+WRAP(struct engine *, engine_new, const struct engine_settings *settings,
+     const struct engine_ports *ports, uint64_t now_ms)
+{
+	struct released_engine_ports released_ports = old_ports(ports);
+	struct released *released;
+
+	if (!mixed_starts_released(settings))
+		return __real_engine_new(settings, ports, now_ms);
+	released = memory_new(1, sizeof(*released));
+	*released = (struct released){.ports = *ports, .settings = *settings, .next = running};
+	released->stand_in = __real_engine_new(
+		settings, &(struct engine_ports){.report = report_nothing}, now_ms);
+	running = released;
+	released->engine =
+		released_engine_new(OLD(engine_settings, settings), &released_ports, now_ms);
+	ports->report(ports->context, REPORT_INFO,
+		      "this daemon is of the release " RELEASED_COMMIT);
+	return released->stand_in;
+}
+
+WRAP(void, engine_free, struct engine *engine)
+{
+	struct released *released = released_of(engine);
+	struct released **link = &running;
+
+	if (released) {
+		released_engine_free(released->engine);
+		while (*link != released)
+			link = &(*link)->next;
+		*link = released->next;
+		free(released);
+	}
+	__real_engine_free(engine);
+}
+
+/* --- calls: from today's world into the released daemon --- */
+
+#define EACH(...) __VA_ARGS__
+#define PASS_ON(result, name, self, parameters, arguments, old_arguments)                     \
+	WRAP(result, name, self, EACH parameters)                                             \
+	{                                                                                     \
+		struct released *released = released_of(engine);                              \
+                                                                                              \
+		if (released)                                                                 \
+			return (result)released_##name(released->engine, EACH old_arguments); \
+		return __real_##name(engine, EACH arguments);                                 \
+	}
+/* `arguments` for today's engine, `old_arguments` for the released one. */
+#define TRANSLATE(result, name, parameters, arguments, old_arguments) \
+	PASS_ON(result, name, struct engine *engine, parameters, arguments, old_arguments)
+/* A call that both versions take alike. */
+#define FORWARD(result, name, parameters, arguments) \
+	TRANSLATE(result, name, parameters, arguments, arguments)
+/* The same with a constant engine. */
+#define QUERY(result, name, parameters, arguments) \
+	PASS_ON(result, name, const struct engine *engine, parameters, arguments, arguments)
+/* The answer of a port that has only a result. */
+#define FORWARD_RESULT(name) \
+	FORWARD(void, name, (uint64_t now_ms, const char *uuid, int result), (now_ms, uuid, result))
+
+FORWARD(void, engine_recall, (const char *uuid, const uint32_t *nodes, size_t count),
+	(uuid, nodes, count))
+FORWARD(void, engine_recall_one_leg,
+	(const char *uuid, uint64_t luid, const uint32_t *regions, size_t count),
+	(uuid, luid, regions, count))
+FORWARD(void, engine_recall_met, (const uint32_t *nodes, size_t count), (nodes, count))
+FORWARD(void, engine_disconnected, (uint64_t now_ms), (now_ms))
+FORWARD_RESULT(engine_device_cycled)
+FORWARD(int, engine_fenced, (uint64_t now_ms, uint32_t node), (now_ms, node))
+FORWARD(void, engine_tick, (uint64_t now_ms), (now_ms))
+FORWARD(bool, engine_quiesce, (uint64_t now_ms), (now_ms))
+FORWARD(void, engine_hand_back, (uint64_t now_ms), (now_ms))
+TRANSLATE(void, engine_request, (uint64_t now_ms, const struct ulog_request *request),
+	  (now_ms, request), (now_ms, OLD(ulog_request, request)))
+TRANSLATE(void, engine_disk_done, (uint64_t now_ms, const struct disk_result *result),
+	  (now_ms, result), (now_ms, OLD(disk_result, result)))
+TRANSLATE(void, engine_quorum,
+	  (uint64_t now_ms, enum quorum quorum, uint64_t ring, const uint32_t *nodes, size_t count),
+	  (now_ms, quorum, ring, nodes, count),
+	  (now_ms, (enum released_quorum)quorum, ring, nodes, count))
+
+WRAP(void, engine_view, struct engine *engine, uint64_t now_ms, const struct view *view)
+{
+	struct released *released = released_of(engine);
+
+	if (!released) {
+		__real_engine_view(engine, now_ms, view);
+		return;
+	}
+	mixed_view(released, view);
+	released_engine_view(released->engine, now_ms, OLD(view, view));
+}
+
+WRAP(void, engine_message, struct engine *engine, uint64_t now_ms, uint32_t node, const void *bytes,
+     size_t size)
+{
+	struct released *released = released_of(engine);
+
+	if (!released) {
+		__real_engine_message(engine, now_ms, node, bytes, size);
+		return;
+	}
+	mixed_before_message(released, node, bytes, size);
+	released_engine_message(released->engine, now_ms, node, bytes, size);
+	mixed_after_message(released, node, bytes, size);
+}
+
+#if KNOWS_LEGS
+FORWARD(void, engine_recall_table, (const char *uuid, uint64_t luid), (uuid, luid))
+FORWARD(void, engine_recall_held, (const char *uuid, uint32_t id), (uuid, id))
+FORWARD(void, engine_recall_devices, (const char *uuid, uint32_t id, uint64_t changeovers),
+	(uuid, id, changeovers))
+FORWARD(void, engine_recall_legs, (const char *uuid, const void *bytes, size_t size),
+	(uuid, bytes, size))
+FORWARD_RESULT(engine_device_held)
+FORWARD_RESULT(engine_legs_flushed)
+FORWARD_RESULT(engine_errors_read)
+FORWARD_RESULT(engine_live_found)
+FORWARD(void, engine_legs_changed,
+	(uint64_t now_ms, const char *uuid, int result, uint32_t ready_id),
+	(now_ms, uuid, result, ready_id))
+FORWARD(void, engine_leg_failed, (uint64_t now_ms, const char *uuid), (now_ms, uuid))
+FORWARD(enum engine_hold, engine_hold_leg,
+	(uint64_t now_ms, const char *uuid, unsigned int place, bool held),
+	(now_ms, uuid, place, held))
+FORWARD(enum engine_limit, engine_limit_resync, (uint64_t now_ms, const char *uuid, uint64_t rate),
+	(now_ms, uuid, rate))
+FORWARD(int, engine_watch_region,
+	(uint64_t now_ms, const char *uuid, uint32_t region, uint64_t *watch),
+	(now_ms, uuid, region, watch))
+FORWARD(int, engine_end_watch, (uint64_t now_ms, uint64_t watch, uint64_t call),
+	(now_ms, watch, call))
+TRANSLATE(void, engine_recall_comparison, (const char *uuid, const struct comparison *comparison),
+	  (uuid, comparison), (uuid, OLD(comparison, comparison)))
+TRANSLATE(int, engine_compared,
+	  (uint64_t now_ms, const char *uuid, const struct comparison *comparison),
+	  (now_ms, uuid, comparison), (now_ms, uuid, OLD(comparison, comparison)))
+TRANSLATE(void, engine_legs_seen,
+	  (uint64_t now_ms, const char *uuid, int result, const struct legs_sight *sight),
+	  (now_ms, uuid, result, sight), (now_ms, uuid, result, OLD(legs_sight, sight)))
+
+WRAP(int, engine_resync_regions, struct engine *engine, uint64_t now_ms, const char *uuid,
+     const struct regionset *regions)
+{
+	struct released *released = released_of(engine);
+	struct released_regionset *old_regions;
+	int result;
+
+	if (!released)
+		return __real_engine_resync_regions(engine, now_ms, uuid, regions);
+	old_regions = released_regionset_new();
+	for (uint64_t region = regionset_next(regions, 0); region != REGION_NONE;
+	     region = regionset_next(regions, region + 1))
+		released_regionset_add(old_regions, (uint32_t)region);
+	result = released_engine_resync_regions(released->engine, now_ms, uuid, old_regions);
+	released_regionset_free(old_regions);
+	return result;
+}
+
+QUERY(uint8_t, engine_first_leg, (const char *uuid, uint32_t devices_id), (uuid, devices_id))
+QUERY(bool, legs_are_complete, (const char *uuid, uint32_t table_id), (uuid, table_id))
+QUERY(bool, legs_is_missed, (const char *uuid, uint32_t region), (uuid, region))
+#endif
+
+/* --- what can be seen --- */
+
+WRAP(uint64_t, engine_deadline_ms, const struct engine *engine)
+{
+	struct released *released = released_of(engine);
+
+	return released ? released_engine_deadline_ms(released->engine)
+			: __real_engine_deadline_ms(engine);
+}
+
+QUERY(uint64_t, engine_digest, (uint64_t * position), (position))
+
+/* Converts the list `from->list` into the array `list`, and points `to->list` there. */
+#define NEW_LIST(type, list, count)                             \
+	do {                                                    \
+		assert(from->count <= LIST_MAX);                \
+		for (size_t i = 0; i < from->count; i++)        \
+			new_##type(&(list)[i], &from->list[i]); \
+		to->list = list;                                \
+	} while (0)
+
+/* The counters are good until the next call. */
+WRAP(void, engine_status, const struct engine *engine, struct engine_status *to)
+{
+	static struct engine_counter counters[LIST_MAX];
+	struct released *released = released_of(engine);
+	struct released_engine_status *from = &(struct released_engine_status){0};
+
+	if (!released) {
+		__real_engine_status(engine, to);
+		return;
+	}
+	released_engine_status(released->engine, from);
+	new_engine_status(to, from);
+	NEW_LIST(engine_counter, counters, counter_count);
+	to->settings = &released->settings;
+}
+
+struct visit {
+	void *context;
+	void (*log)(void *context, const struct engine_log_status *log);
+};
+
+static void visit_released(void *context, const struct released_engine_log_status *from)
+{
+	const struct visit *visit = context;
+	struct engine_log_status *to = NEW(engine_log_status, from);
+	struct engine_instance_status instances[LIST_MAX];
+	struct engine_recovering recovering[LIST_MAX];
+	struct engine_counter counters[LIST_MAX];
+	struct engine_marks marked[LIST_MAX];
+#if KNOWS_LEGS
+	struct engine_leg_status legs[LIST_MAX];
+
+	NEW_LIST(engine_leg_status, legs, leg_count);
+	to->comparison = NEW(comparison, from->comparison);
+#endif
+	NEW_LIST(engine_instance_status, instances, instance_count);
+	NEW_LIST(engine_recovering, recovering, recovering_count);
+	NEW_LIST(engine_counter, counters, counter_count);
+	NEW_LIST(engine_marks, marked, marked_count);
+	visit->log(visit->context, to);
+}
+
+WRAP(void, engine_status_logs, const struct engine *engine, void *context,
+     void (*visit)(void *context, const struct engine_log_status *log))
+{
+	struct released *released = released_of(engine);
+
+	if (released)
+		released_engine_status_logs(released->engine, &(struct visit){context, visit},
+					    visit_released);
+	else
+		__real_engine_status_logs(engine, context, visit);
+}
