@@ -243,7 +243,7 @@ static void one_mirror_gets_a_shared_spare(void **state)
 	lab.mirrors[0].sees_data = lab.mirrors[1].sees_data = true;
 	wait_ms(LONG_MS);
 	assert_false(has_spare(loser));
-	assert_obstacle(loser, "it is not empty");
+	assert_obstacle(loser, "it is not empty, and may be the spare that mirror");
 	harness_free(lab.harness);
 }
 

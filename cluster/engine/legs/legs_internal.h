@@ -219,6 +219,8 @@ uint16_t legs_spares_in_doubt(const struct engine *engine, const struct legs_wat
 /* The uuid of another mirror that may have taken the disk in that place, which this one needs; or NULL. */
 const char *legs_spares_rival(const struct engine *engine, const struct legs_watch *watch,
 			      uint8_t place);
+/* The uuid of any other mirror that has taken a spare, or NULL. */
+const char *legs_spares_other_taker(const struct engine *engine, const struct legs_watch *watch);
 
 /* --- legs_went.c --- */
 /* Tells the status of the legs that were in use `before`, and are not any more. `seen`: when that was decided, this daemon was there. */

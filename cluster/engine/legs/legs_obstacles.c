@@ -11,11 +11,13 @@
 
 #define FAILED_RETURNS_MAX 12 /* centuries, and no overflow */
 
+#define ERASE "erase it with 'blkdiscard -zf'"
+
 static const char *const texts[] = {
 	[OBSTACLE_NONE] = "",
 	[OBSTACLE_BUSY] = "it is mounted, or belongs to another mirror or device",
 	[OBSTACLE_DATA] = "it is not empty, and may belong to another mirror; if nobody needs its "
-			  "data, erase it with 'blkdiscard -zf'",
+			  "data, " ERASE,
 	[OBSTACLE_SECTORS] = "its sectors are larger than the mirror's; replace it",
 	[OBSTACLE_UNEXAMINED] = "clogd has not read yet what is on it",
 };
@@ -99,7 +101,7 @@ void legs_disks_returned(const struct engine *engine, struct legs_watch *watch, 
 		}
 }
 
-#define UNWRITABLE "it can be read, but writes to it failed; clogd tries again in %llu minutes"
+#define UNWRITABLE "it can be read, but writes to it failed; clogd tries again in %llu min"
 
 static unsigned long long minutes_left(const struct engine *engine, const struct legs_disk *disk)
 {
@@ -139,8 +141,15 @@ void legs_describe_obstacle(const struct engine *engine, const struct legs_watch
 	const char *rival = disk->obstacle == OBSTACLE_NONE && !(watch->failing & (1U << place))
 				    ? legs_spares_rival(engine, watch, place)
 				    : NULL;
+	const char *taker =
+		disk->obstacle == OBSTACLE_DATA ? legs_spares_other_taker(engine, watch) : NULL;
 
-	if (rival)
+	if (taker)
+		(void)snprintf(text, size,
+			       "it is not empty, and may be the spare that mirror %s has taken; if "
+			       "it is not, and nobody needs its data, " ERASE,
+			       node_log_name(taker));
+	else if (rival)
 		(void)snprintf(text, size,
 			       "mirror %s has taken a spare, which may be this disk; if it is not, "
 			       "run 'clogctl leg %s return %u'",

@@ -156,3 +156,13 @@ const char *legs_spares_rival(const struct engine *engine, const struct legs_wat
 			return record->uuid;
 	return NULL;
 }
+
+const char *legs_spares_other_taker(const struct engine *engine, const struct legs_watch *watch)
+{
+	const struct legs_record *record;
+
+	for (size_t i = 0; (record = legs_record_at(engine, i)); i++)
+		if (strcmp(record->uuid, watch->uuid) != 0 && taken_spares(record))
+			return record->uuid;
+	return NULL;
+}

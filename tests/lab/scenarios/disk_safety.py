@@ -77,7 +77,7 @@ def compete_for_spare(lab: Lab, first: Sequence[Node], second: Sequence[Node]) -
 def assert_spare_is_the_winners(lab: Lab, winner: ManagedMirror, loser: ManagedMirror) -> None:
     for number, mirror in enumerate((winner, loser)):
         Stripe(mirror.path, number, 0, 2).write(mirror.nodes[0])
-    await_obstacle(loser, 3, "belongs to another mirror", "may belong to another mirror")
+    await_obstacle(loser, 3, "belongs to another mirror", f"may be the spare that mirror {winner.uuid} has taken")
     lab.note(loser.nodes[0].clogctl_run("status").out)
     time.sleep(TAKEN_BACK_S)
     assert not uses(loser, 3), "both mirrors use the spare"
@@ -117,6 +117,13 @@ def await_closed(node: Node, disk: str) -> None:
     wait_until(lambda: open_count(node, f"d{disk}") == 0, f"{disk} is out of use")
 
 
+class ForcedMirror(ManagedMirror):
+    """Its spares are such that clogctl refuses the table without --force."""
+
+    def table_words(self, node: Node) -> list[str]:
+        return [*super().table_words(node), "--force"]
+
+
 def create_alone(lab: Lab, **options) -> ManagedMirror:
     mirror = ManagedMirror(lab, **options).create()
     mirror.wait_in_sync()
@@ -136,7 +143,8 @@ def spares_that_are_not_free_are_left_alone(lab: Lab) -> None:
     fill_legs(lab, ["other1"])
     node.dm_linear("dother1", "other1")
     before = [lab.disks.read(disk) for disk in OTHERS]
-    mirror = create_alone(lab, spares=[node.device("other0"), "other1", with_large_sectors(node, "other2")])
+    mirror = ForcedMirror(lab, spares=[node.device("other0"), "other1", with_large_sectors(node, "other2")])
+    mirror.create().wait_in_sync()
     for number, text in ((3, "erase it with 'blkdiscard -zf'"), (4, "is not empty"), (5, "its sectors are larger")):
         wait_until(lambda at=number, text=text: text in obstacle(mirror, node, at), f"leg {number}: {text}")
     lab.note(node.clogctl_run("status").out)
