@@ -16,8 +16,8 @@
 static const char *const texts[] = {
 	[OBSTACLE_NONE] = "",
 	[OBSTACLE_BUSY] = "it is mounted, or belongs to another mirror or device",
-	[OBSTACLE_DATA] = "it is not empty, and may belong to another mirror; if nobody needs its "
-			  "data, " ERASE,
+	[OBSTACLE_DATA] = ("it is not empty, and may belong to another mirror; if nobody needs its "
+			   "data, " ERASE),
 	[OBSTACLE_SECTORS] = "its sectors are larger than the mirror's; replace it",
 	[OBSTACLE_UNEXAMINED] = "clogd has not read yet what is on it",
 };

@@ -67,13 +67,17 @@ uint16_t legs_spares_seen(struct engine *engine, struct legs_watch *watch,
 	return 0;
 }
 
+/* Those that have taken one at once. The others later, so that many changes cost them one look. */
 static void look_at_other_spares(struct engine *engine, const struct legs_watch *watch)
 {
 	struct legs_watch *other;
 
 	for (size_t i = 0; (other = legs_watch_at(engine, i)); i++)
 		if (other != watch && other->spares)
-			legs_look_at(engine, other, engine->now_ms);
+			legs_look_at(engine, other,
+				     engine->now_ms + (other->shared.show_data
+							       ? 0
+							       : ENGINE_LOOK_AT_LEGS_MS));
 }
 
 void legs_spares_hear_view(struct engine *engine, struct legs_watch *watch,
@@ -116,10 +120,14 @@ static void distrust_views(struct engine *engine, const char *but_uuid)
 void legs_spares_follow(struct engine *engine)
 {
 	const struct legs_record *record;
+	unsigned int found = 0;
 
-	for (size_t i = 0; (record = legs_record_at(engine, i)); i++)
-		if (may_hide_spare(engine, record))
+	/* Each of two such mirrors covers the other one, so further ones add nothing. */
+	for (size_t i = 0; found < 2 && (record = legs_record_at(engine, i)); i++)
+		if (may_hide_spare(engine, record)) {
 			distrust_views(engine, record->uuid);
+			found++;
+		}
 }
 
 static bool is_another_taking(const struct engine *engine, const struct legs_watch *watch)
