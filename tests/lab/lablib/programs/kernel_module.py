@@ -58,13 +58,13 @@ def _prepare(path: str) -> None:
     build_from_sources(path, lambda source: run_tool(["make", "ARCH=um", "olddefconfig", "modules_prepare"], source))
 
 
-def build_module(lab) -> str:
-    """Where the module is; built once a run."""
-    module = lab.rundir.file("dm-log-clogd.ko")
+def build_module(lab, source: str = SOURCE, name: str = "dm-log-clogd") -> str:
+    """Where the module is; built once a run. Other sources need another name."""
+    module = lab.rundir.file(f"{name}.ko")
     if not os.path.exists(module):
         sources = KERNEL_TREE or made_once(f"linux-{kernel_version()}", _prepare)
-        work = lab.rundir.file("module")
-        shutil.copytree(SOURCE, work)
+        work = lab.rundir.file(name)
+        shutil.copytree(source, work)
         # The kernel was built elsewhere: nobody here knows its symbols.
         run_tool(["make", "ARCH=um", "KBUILD_MODPOST_WARN=1", f"M={work}", "modules"], sources)
         os.rename(os.path.join(work, "dm-log-clogd.ko"), module)
