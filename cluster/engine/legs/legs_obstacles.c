@@ -11,13 +11,12 @@
 
 #define FAILED_RETURNS_MAX 12 /* centuries, and no overflow */
 
-#define ERASE "erase it with 'blkdiscard -zf'"
+#define ERASE "its data is no longer needed, erase it with 'blkdiscard -zf'"
 
 static const char *const texts[] = {
 	[OBSTACLE_NONE] = "",
 	[OBSTACLE_BUSY] = "it is mounted, or belongs to another mirror or device",
-	[OBSTACLE_DATA] = ("it is not empty, and may belong to another mirror; if nobody needs its "
-			   "data, " ERASE),
+	[OBSTACLE_DATA] = ("it is not empty, and may belong to another mirror; if " ERASE),
 	[OBSTACLE_SECTORS] = "its sectors are larger than the mirror's; replace it",
 	[OBSTACLE_UNEXAMINED] = "clogd has not read yet what is on it",
 };
@@ -147,7 +146,7 @@ void legs_describe_obstacle(const struct engine *engine, const struct legs_watch
 	if (taker)
 		(void)snprintf(text, size,
 			       "it is not empty, and may be the spare that mirror %s has taken; if "
-			       "it is not, and nobody needs its data, " ERASE,
+			       "it is not, and " ERASE,
 			       node_log_name(taker));
 	else if (rival)
 		(void)snprintf(text, size,

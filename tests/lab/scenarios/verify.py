@@ -104,6 +104,7 @@ def no_false_alarm(lab: Lab) -> None:
 
 def replace_leg(mirror: ClusterMirror, device: str) -> None:
     """The second leg, as an administrator does it: the command on each node. Then all is copied to the new one."""
+    mirror.nodes[0].run(f"blkdiscard -zf {device}")
     commands = [node.start_replace_leg(mirror.name, 2, device) for node in mirror.nodes]
     for command in commands:
         command.wait(90)
