@@ -2,6 +2,7 @@
 """clogctl notices a table that would destroy data, and a leg that has lost its data."""
 from lablib.cluster import Lab
 from lablib.clustered import ClusterMirror, fill_legs, start_daemons, wait_until
+from lablib.legs import helpers
 from lablib.node import Node
 from lablib.programs.clogd import FULL_SPEED
 from lablib.scenario import scenario
@@ -27,6 +28,11 @@ def accepted(node: Node, words: str, warning: str = "") -> str:
 
 def zero(node: Node, device: str, first_mb: int, count_mb: int) -> None:
     node.run(f"dd if=/dev/zero of={device} bs=1M seek={first_mb} count={count_mb} oflag=direct")
+
+
+def readers(node: Node) -> int:
+    """Processes that clogctl has left behind."""
+    return sum(not state.startswith("Z") for state in node.run("ps -C clogctl -o stat=", check=False).out.split())
 
 
 def make_mistakes(node: Node, a: str, b: str, c: str, log: str) -> None:
@@ -66,7 +72,7 @@ def table_refuses_mistakes(lab: Lab) -> None:
     table = accepted(node, unit)
     node.dm_create("m", table)
     assert accepted(node, unit) == table
-    node.wait_in_sync("m")
+    wait_until(lambda: node.clogctl_run("status").status == 0 and not helpers(node), "the first resync has ended", 60)
     refused(node, f"--log {a} {log} {b}", f"leg {log} has a mirror log")
     node.dm_remove("m")
     assert accepted(node, unit) == table
@@ -77,9 +83,9 @@ def table_refuses_mistakes(lab: Lab) -> None:
     node.dm_suspend("b")
     for _ in range(2):
         assert accepted(node, unit, f"leg {b} was not checked: it does not answer") == table
-    wait_until(lambda: len(node.run("pidof clogctl").out.split()) == 1, "only one reader waits for the disk")
+    wait_until(lambda: readers(node) == 1, "only one reader waits for the disk")
     node.dm_resume("b")
-    wait_until(lambda: node.run("pidof clogctl", check=False).status != 0, "the reader has ended")
+    wait_until(lambda: readers(node) == 0, "the reader has ended")
     node.dm_fail("b")
     assert accepted(node, unit, f"leg {b} was not checked: Input/output error") == table
 
@@ -96,8 +102,8 @@ def verify_reports_zeros(lab: Lab) -> None:
 
     def verify() -> tuple[int, int, int]:
         status, said = node.verify("m")
-        assert not said["differing"] and not said["unproven"], said
-        return status, said["zeroed"], said["discarded"]
+        assert not said.get("differing") and not said.get("unproven"), said
+        return status, said.get("zeroed", 0), said.get("discarded", 0)
 
     def copy() -> str:
         said = node.start_verify("m", "--copy", FULL_SPEED).wait(check=False).out
