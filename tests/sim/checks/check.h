@@ -32,7 +32,7 @@ struct violation {
 	const struct mirror_set *set; /* the table that reads, or has the mark */
 	uint32_t region;
 	uint32_t leg;           /* the device that was read */
-	bool is_first_leg_only; /* no other may be read there, because of a resync */
+	bool is_first_leg_only; /* no other may be used there, because of a resync */
 };
 
 /* check.c */

@@ -21,25 +21,28 @@ struct region_exposure {
 	uint32_t excuses;             /* until the region is sound */
 	uint32_t unfenced_writers;    /* nodes, each until it is back */
 	uint32_t unheard_markers;     /* the same */
-	uint32_t interrupted_writers; /* nodes, each until its daemon has had everything resynced */
+	uint32_t interrupted_writers; /* the same */
 };
 
 struct mirror_exposure {
 	struct region_exposure regions[REGIONS_MAX];
-	uint64_t leg_errors;  /* their count when a reconnect was last interrupted */
+
 	uint32_t know_of_leg; /* absent nodes, which alone know that a leg was given up */
 	uint64_t untold_us;   /* when all of them were last seen to be absent */
 };
 
 struct node_exposure {
-	uint32_t excuses;   /* for what it marks and writes */
-	uint32_t strangers; /* nodes that do not know of that */
+	uint32_t excuses;     /* for what it marks and writes */
+	uint32_t strangers;   /* nodes that do not know of that */
+	bool is_left_behind;  /* it is cut off without fencing, and others have noticed */
+	bool has_lost_daemon; /* since it was cut off */
 };
 
 struct checks {
 	struct mirror_exposure mirrors[MIRRORS_MAX];
 	struct node_exposure nodes[NODES_MAX + 1];
-	uint32_t excuses; /* that apply to everything */
+	uint32_t excuses;    /* that apply to everything */
+	uint64_t leg_errors; /* their count when a reconnect was last interrupted */
 	struct digest_slot digests[DIGEST_SLOTS];
 	struct {
 		uint32_t power_epoch;

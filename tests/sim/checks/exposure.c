@@ -131,7 +131,7 @@ bool exposure_resume_is_unheard(const struct kernel_log *log)
 
 	if (log->kernel->interrupted & 1U << log->mirror->index) {
 		excuses = EXCUSE_BIT(STANDBY_KILLED);
-		of_mirror(log->mirror)->leg_errors = world->counts.of[COUNT_LEG_ERRORS];
+		world->checks->leg_errors = world->counts.of[COUNT_LEG_ERRORS];
 	} else if (world->settings.released_daemons) {
 		excuses = EXCUSE_BIT(OLD_RELEASE);
 	}
@@ -145,6 +145,14 @@ bool exposure_resume_is_unheard(const struct kernel_log *log)
 void exposure_node_is_cut_off(const struct node *node)
 {
 	expose_marked(node);
+}
+
+void exposure_nodes_are_missed(const struct world *world, uint32_t nodes)
+{
+	for (uint32_t id = 1; id <= world->settings.node_count; id++)
+		if (nodes & NODE_BIT(id) && world->nodes[id]->is_on &&
+		    world->nodes[id]->may_diverge)
+			of_node(world->nodes[id])->is_left_behind = true;
 }
 
 static void hide_from(const struct node *node, const struct node *other)
@@ -172,20 +180,6 @@ static bool has_strangers(const struct node *node)
 	return false;
 }
 
-void exposure_node_is_back(const struct node *node)
-{
-	if (!node->kernel || !has_strangers(node))
-		*of_node(node) = (struct node_exposure){0};
-	for (uint32_t i = 0; i < node->world->settings.mirror_count; i++)
-		for (uint32_t region = 0; region < REGIONS_MAX; region++) {
-			struct region_exposure *exposure =
-				&node->world->checks->mirrors[i].regions[region];
-
-			exposure->unfenced_writers &= ~NODE_BIT(node->id);
-			exposure->unheard_markers &= ~NODE_BIT(node->id);
-		}
-}
-
 /* The node cannot tell the others any more what it has written, so its return does not end the exposure. */
 static void keep_exposed(const struct node *node, uint32_t excuses)
 {
@@ -203,11 +197,40 @@ static void keep_exposed(const struct node *node, uint32_t excuses)
 		}
 }
 
+void exposure_node_is_back(const struct node *node)
+{
+	const struct world *world = node->world;
+	struct node_exposure *own = of_node(node);
+
+	/* The resync after an interrupted reconnect repairs everything, unless a leg has failed before. */
+	if (world->counts.of[COUNT_LEG_ERRORS] != world->checks->leg_errors)
+		keep_exposed(node, EXCUSE_BIT(STANDBY_KILLED));
+	if (own->is_left_behind && own->has_lost_daemon)
+		keep_exposed(node, EXCUSE_BIT(UNFENCED_WRITER));
+	own->is_left_behind = own->has_lost_daemon = false;
+	if (!node->kernel || !has_strangers(node))
+		own->excuses = own->strangers = 0;
+	for (uint32_t i = 0; i < world->settings.mirror_count; i++) {
+		struct mirror_set *set = live_table(node, i);
+
+		if (set)
+			set->excuses &= ~EXCUSE_BIT(STANDBY_KILLED);
+		for (uint32_t region = 0; region < REGIONS_MAX; region++) {
+			struct region_exposure *exposure =
+				&world->checks->mirrors[i].regions[region];
+
+			exposure->unfenced_writers &= ~NODE_BIT(node->id);
+			exposure->unheard_markers &= ~NODE_BIT(node->id);
+			exposure->interrupted_writers &= ~NODE_BIT(node->id);
+		}
+	}
+}
+
 void exposure_daemon_ended(const struct node *node)
 {
 	const struct world *world = node->world;
 
-	keep_exposed(node, EXCUSE_BIT(UNFENCED_WRITER));
+	of_node(node)->has_lost_daemon = node->may_diverge;
 	for (uint32_t i = 0; i < world->settings.mirror_count; i++) {
 		const struct disk *disk = world->mirrors[i]->log_disk;
 		struct mirror_set *set = live_table(node, i);
@@ -221,8 +244,8 @@ void exposure_daemon_ended(const struct node *node)
 
 void exposure_power_fails(const struct node *node)
 {
-	keep_exposed(node, EXCUSE_BIT(UNFENCED_WRITER) | EXCUSE_BIT(UNHEARD_MARK) |
-				   EXCUSE_BIT(STANDBY_KILLED));
+	of_node(node)->has_lost_daemon = true;
+	keep_exposed(node, EXCUSE_BIT(UNHEARD_MARK) | EXCUSE_BIT(STANDBY_KILLED));
 	exposure_node_is_back(node);
 }
 
@@ -335,34 +358,16 @@ static void expire_forgotten_leg(const struct mirror *mirror)
 		exposure->know_of_leg = 0;
 }
 
-/* The resync that the next daemon orders repairs everything, unless the node has died or a leg has failed before. */
-static void expire_interrupted(const struct mirror *mirror, struct region_exposure *exposure)
-{
-	const struct world *world = mirror->world;
-
-	if (world->counts.of[COUNT_LEG_ERRORS] != of_mirror(mirror)->leg_errors)
-		exposure->excuses |= EXCUSE_BIT(STANDBY_KILLED);
-	for (uint32_t id = 1; id <= world->settings.node_count; id++) {
-		const struct kernel *kernel = world->nodes[id]->kernel;
-
-		if (!kernel || !(kernel->interrupted & 1U << mirror->index))
-			exposure->interrupted_writers &= ~NODE_BIT(id);
-	}
-}
-
 void exposure_expire(struct world *world)
 {
 	for (uint32_t i = 0; i < world->settings.mirror_count; i++) {
 		struct mirror_exposure *exposure = of_mirror(world->mirrors[i]);
 
 		expire_forgotten_leg(world->mirrors[i]);
-		for (uint32_t region = 0; region < REGIONS_MAX; region++) {
-			if (exposure->regions[region].interrupted_writers)
-				expire_interrupted(world->mirrors[i], &exposure->regions[region]);
+		for (uint32_t region = 0; region < REGIONS_MAX; region++)
 			if (exposure->regions[region].excuses &&
 			    is_sound(world->mirrors[i], region))
 				exposure->regions[region].excuses = 0;
-		}
 	}
 }
 
@@ -408,7 +413,7 @@ static uint32_t of_mark(const struct violation *violation)
 	const struct node *node = set->kernel->node;
 	uint32_t excuses = of_node(node)->excuses | (set->excuses & EXCUSE_BIT(SAME_UUID));
 
-	if (node->may_diverge)
+	if (of_node(node)->is_left_behind)
 		excuses |= EXCUSE_BIT(UNFENCED_WRITER);
 	if (of_mirror(set->mirror)->regions[violation->region].unheard_markers & NODE_BIT(node->id))
 		excuses |= EXCUSE_BIT(UNHEARD_MARK);

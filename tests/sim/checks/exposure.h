@@ -36,6 +36,8 @@ void exposure_table_is_displaced(struct mirror_set *set);
 /* Nobody has heard the RESUME of a reconnect. False if no documented case allows that. */
 bool exposure_resume_is_unheard(const struct kernel_log *log);
 
+/* Others have taken these nodes (bits) for dead. */
+void exposure_nodes_are_missed(const struct world *world, uint32_t nodes);
 /* The others may continue without the node, and do not fence it. */
 void exposure_node_is_cut_off(const struct node *node);
 /* `founder` has founded the cluster's state without knowing that `node` uses a mirror. */

@@ -20,7 +20,7 @@ struct bio {
 	bool is_write;
 	bool is_flush;          /* of the legs' caches; it writes nothing */
 	bool is_wake;           /* a read of the mirror itself, for its worker */
-	bool is_first_leg_only; /* a read that may use no other, because of a resync */
+	bool is_first_leg_only; /* it may use no other, because of a resync */
 	uint32_t region;
 	uint32_t block; /* of the mirror */
 	uint32_t value; /* number of the write, or what was read */

@@ -135,6 +135,7 @@ static void write_default_done(void *context, uint32_t leg, int error, uint32_t 
 void mirror_set_write_default(struct mirror_set *set, struct bio *bio)
 {
 	COUNT(set->kernel->world, PRIMARY_ONLY);
+	bio->is_first_leg_only = true;
 	count_write(set, bio->region, 1);
 	legs_write(&set->mirror->legs, set->kernel->node, set->leg_order[set->default_mirror],
 		   bio->block, bio->value, write_default_done, bio);

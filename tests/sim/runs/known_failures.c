@@ -28,8 +28,7 @@ static void tell_flush_fails_during_resync(struct world *world)
 	run_start_checks(world);
 	STORY_AWAIT(world, story_device(world, 1) && !story_device(world, 1)->suspended);
 	set = story_device(world, 1)->live;
-	for (uint32_t i = 0; i < BLOCKS_PER_REGION; i++)
-		story_start_endless_writer(world, 1, REGION(20) + i, 0);
+	story_keep_writing(world, 1, 20);
 	story_legs(world)->bad_flush[1][1] = true;
 	STORY_AWAIT(world,
 		    set->hash.regions[20] && set->hash.regions[20]->state == REGION_RECOVERING);
@@ -174,8 +173,7 @@ static void tell_partitioned_node_reads(struct world *world)
 static void tell_unfenced_node_dies(struct world *world)
 {
 	story_start(world);
-	for (uint32_t i = 0; i < BLOCKS_PER_REGION; i++)
-		story_start_endless_writer(world, 3, REGION(5) + i, 0);
+	story_keep_writing(world, 3, 5);
 	story_run_ms(world, 1000);
 	bus_partition(&world->bus, NODE_BIT(3));
 	story_run_ms(world, 6000);
@@ -188,8 +186,7 @@ static void tell_unfenced_node_dies(struct world *world)
 static void tell_unfenced_node_returns(struct world *world)
 {
 	story_start(world);
-	for (uint32_t i = 0; i < BLOCKS_PER_REGION; i++)
-		story_start_endless_writer(world, 3, REGION(5) + i, 0);
+	story_keep_writing(world, 3, 5);
 	story_run_ms(world, 1000);
 	bus_partition(&world->bus, NODE_BIT(3));
 	story_run_ms(world, 8000);
@@ -244,8 +241,7 @@ static void tell_node_was_never_seen(struct world *world)
 	node_kill_daemon(world->nodes[1]);
 	run_start_checks(world);
 	story_run_ms(world, 15000);
-	for (uint32_t i = 0; i < BLOCKS_PER_REGION; i++)
-		story_start_endless_writer(world, 2, REGION(5) + i, 0);
+	story_keep_writing(world, 2, 5);
 	story_run_ms(world, 1000);
 	bus_partition(&world->bus, NODE_BIT(1));
 	story_run_ms(world, 4000);

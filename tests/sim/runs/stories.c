@@ -13,6 +13,8 @@
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/users/admin.h"
 #include "tests/sim/users/client.h"
+#include "tests/sim/users/segment.h"
+#include "tests/sim/users/twin.h"
 
 /* --- what broke earlier implementations --- */
 
@@ -190,7 +192,78 @@ static void tell_blackout(struct world *world)
 	check_legs_equal(world);
 }
 
+/* The others never miss the node itself, only its daemon. Without fencing they must not wait for that. */
+static void tell_node_returns_without_daemon(struct world *world)
+{
+	struct node *node = world->nodes[3];
+
+	story_start(world);
+	story_keep_writing(world, 3, 5);
+	story_run_ms(world, 200);
+	node_power_off(node);
+	node_power_on(node);
+	node_kill_daemon(node);
+	story_run_ms(world, 30000);
+	run_converge(world);
+}
+
+/* While a ring forms, Corosync names a process on a node that is gone again. */
+static void tell_member_without_a_node(struct world *world)
+{
+	story_start(world);
+	for (uint32_t i = 0; i < 6 && !world->failed; i++) {
+		node_power_off(world->nodes[3]);
+		story_run_ms(world, 4000);
+		node_power_on(world->nodes[3]);
+		story_run_ms(world, 4000);
+		story_settle(world);
+	}
+}
+
+/* So many scattered regions are dirty that the log's state travels in pieces. */
+static void tell_blackout_with_many_marks(struct world *world)
+{
+	story_start(world);
+	for (uint32_t region = 0; region < REGIONS_MAX; region += 3)
+		story_start_write(world, 1, REGION(region));
+	STORY_AWAIT(world, legs_differ(story_legs(world), REGIONS_MAX - 1));
+	story_power_off_all(world);
+	run_converge(world);
+}
+
 /* --- daemons --- */
+
+/* A kernel writes on below its mark while all daemons are restarted, and its own comes last. */
+static void tell_kernel_outlives_all_daemons(struct world *world)
+{
+	story_start(world);
+	story_keep_writing(world, 3, 5);
+	story_run_ms(world, 200);
+	for (uint32_t id = 1; id <= 3; id++)
+		node_kill_daemon(world->nodes[id]);
+	story_run_ms(world, 300);
+	for (uint32_t id = 1; id <= 2; id++)
+		node_start_daemon(world->nodes[id]);
+	story_run_ms(world, 15000);
+	node_start_daemon(world->nodes[3]);
+	story_run_ms(world, 20000);
+	story_settle(world);
+	check_legs_equal(world);
+}
+
+/* The kernel never repeats a RESUME that found no room in the daemon's socket. */
+static void tell_resume_is_dropped(struct world *world)
+{
+	story_start(world);
+	story_suspend(world, 2);
+	story_run_ms(world, 100);
+	daemon_overrun(world->nodes[2]->daemon, US_PER_S);
+	story_resume(world, 2);
+	story_run_ms(world, 2000);
+	story_wait(story_start_write(world, 2, REGION(5)), 30000);
+	story_settle(world);
+	check_legs_equal(world);
+}
 
 static void tell_daemon_restarts(struct world *world)
 {
@@ -274,6 +347,41 @@ static void tell_grow(struct world *world)
 	story_run_ms(world, 4000);
 	story_write(world, 1, REGION(99));
 	story_write(world, 2, REGION(70));
+	story_settle(world);
+	check_legs_equal(world);
+}
+
+/* LVM's pvmove: the same words, on other extents. */
+static void tell_next_segment(struct world *world)
+{
+	story_start(world);
+	segment_move(world, 0);
+	story_run_ms(world, 2000);
+	story_expect(world, world->counts.of[COUNT_SEGMENTS_MOVED] == 1,
+		     "the mirror is on other extents");
+	story_settle(world);
+	check_legs_equal(world);
+}
+
+static void tell_second_mirror(struct world *world)
+{
+	story_start(world);
+	story_write(world, 1, REGION(5));
+	twin_make(world->nodes[1], 0);
+	story_run_ms(world, 5000);
+	story_expect(world, world->counts.of[COUNT_TWINS] == 1, "the second mirror is resumed");
+	story_write(world, 1, REGION(6));
+	story_settle(world);
+}
+
+/* Programs write all over the mirror, and do not wait for its slow resync. */
+static void tell_load_beside_resync(struct world *world)
+{
+	world_start(world);
+	run_start_checks(world);
+	story_run_ms(world, 5000);
+	story_expect(world, world_run_until(world, 120 * US_PER_S, check_all_resynced),
+		     "the resync ends");
 	story_settle(world);
 	check_legs_equal(world);
 }
@@ -475,6 +583,19 @@ static void tell_partition(struct world *world)
 	check_legs_equal(world);
 }
 
+/* One of two nodes has the quorum device's votes, and dies between the legs of a write. Then the other one gets them. */
+static void tell_votes_move(struct world *world)
+{
+	story_start(world);
+	bus_partition(&world->bus, NODE_BIT(2));
+	story_run_ms(world, 12000);
+	story_start_write(world, 1, REGION(5));
+	STORY_AWAIT(world, legs_differ(story_legs(world), 5));
+	node_power_off(world->nodes[1]);
+	story_run_ms(world, 20000);
+	run_converge(world);
+}
+
 /* --- comparisons of the legs --- */
 
 static bool compare(struct world *world, uint32_t id, uint64_t differing)
@@ -554,6 +675,40 @@ static void hold_leg(struct world *world, uint32_t id, unsigned int place, bool 
 	story_run_ms(world, 20000);
 }
 
+/* What is written stays in the caches of the legs until somebody flushes them. */
+static void tell_volatile_caches(struct world *world)
+{
+	story_start(world);
+	for (uint32_t i = 0; i < 8; i++)
+		story_write(world, 1, REGION(5 * i));
+	story_run_ms(world, 10000);
+	story_power_off_all(world);
+	run_converge(world);
+}
+
+/* After a failed flush the kernel writes a busy region to one leg, as soon as it is told that all is in sync. */
+static void tell_flush_fails(struct world *world)
+{
+	const struct mirror_set *set;
+
+	story_start(world);
+	set = story_device(world, 1)->live;
+	story_start_endless_writer(world, 1, REGION(5), 10 * US_PER_MS);
+	story_run_ms(world, 100);
+	story_legs(world)->bad_flush[1][1] = true;
+	story_start_flush(world, 1);
+	STORY_AWAIT(world, set->hash.flush_failure);
+	legs_mend(story_legs(world));
+	story_run_ms(world, 200);
+	story_expect(world,
+		     story_legs(world)->content[1][REGION(5)] >=
+			     world->mirrors[0]->blocks[REGION(5)].acked,
+		     "no write is acknowledged that is on one leg only");
+	story_run_ms(world, 3000);
+	story_settle(world);
+	check_legs_equal(world);
+}
+
 /* For maintenance: neither new daemons nor a loss of power at all nodes bring it back. */
 static void tell_leg_is_taken_out(struct world *world)
 {
@@ -620,6 +775,76 @@ static void tell_first_leg_is_wrong(struct world *world)
 	check_legs_equal(world);
 	story_expect(world, mirror->legs.content[first][block] == mirror->blocks[block].acked,
 		     "the first leg has what was written");
+}
+
+/* The log is in memory, and its device works again. All nodes lose power just as they begin to change back to it. */
+static void tell_blackout_while_log_returns(struct world *world)
+{
+	const struct mapped_device *device;
+
+	story_start(world);
+	device = story_device(world, 1);
+	log_device_dies(world);
+	story_wait(story_start_write(world, 1, REGION(9)), 20000);
+	for (uint32_t i = 0; i < 16; i++)
+		story_start_endless_writer(world, 3, REGION(20 + i), 0);
+	faults_mend_disks(world);
+	STORY_AWAIT(world, device->loaded && !mirror_set_has_log_in_memory(device->loaded));
+	story_power_off_all(world);
+	run_converge(world);
+}
+
+/* --- slots --- */
+
+/* Stops at a moment when legs differ in a region that only a slot names. Returns the node that writes it. */
+static uint32_t write_with_slot(struct world *world)
+{
+	uint32_t node;
+
+	story_start(world);
+	story_run_ms(world, 2000);
+	node = story_log_writer(world) % 3 + 1;
+
+	for (uint32_t i = 1; i < 64 && !world->failed; i++) {
+		uint32_t region = 7 * i % 64;
+		const struct story_io *io = story_start_write(world, node, REGION(region));
+
+		STORY_AWAIT(world, io->is_over || legs_differ(story_legs(world), region));
+		if (!io->is_over && disk_has_in_slot(world->mirrors[0]->log_disk, region))
+			return node;
+		STORY_AWAIT(world, io->is_over);
+	}
+	check_fail(world, "no write is marked in the slot only");
+	return node;
+}
+
+static void tell_node_dies_with_its_slot(struct world *world)
+{
+	node_power_off(world->nodes[write_with_slot(world)]);
+	story_run_ms(world, 15000);
+	run_converge(world);
+}
+
+static void tell_blackout_with_slots(struct world *world)
+{
+	(void)write_with_slot(world);
+	story_power_off_all(world);
+	run_converge(world);
+}
+
+/* Slots end whenever a daemon joins, and are used again after a few first writes. */
+static void tell_slots_come_and_go(struct world *world)
+{
+	story_start(world);
+	for (uint32_t i = 0; i < 6 && !world->failed; i++) {
+		story_run_ms(world, 1500);
+		node_kill_daemon(world->nodes[3]);
+		story_run_ms(world, 100);
+		node_start_daemon(world->nodes[3]);
+	}
+	story_run_ms(world, 20000);
+	story_settle(world);
+	check_legs_equal(world);
 }
 
 static void replaces_legs_alone(struct settings *settings)
@@ -716,6 +941,64 @@ static void keeps_marks_with_fencing(struct settings *settings)
 	settings->fencing = true;
 }
 
+static void replaces_slow_legs(struct settings *settings)
+{
+	replaces_legs_alone(settings);
+	settings->leg_delay_us = 100 * US_PER_MS;
+}
+
+static void slots(struct settings *settings)
+{
+	no_clients(settings);
+	settings->slot_after_writes = 1;
+}
+
+static void busy_with_slots(struct settings *settings)
+{
+	settings->slot_after_writes = 1;
+	settings->window_regions = 4;
+	settings->clients_per_node = 2;
+	settings->think_us = 60 * US_PER_MS;
+	settings->leg_delay_us = 20 * US_PER_MS;
+	settings->bus_order_us = 3 * US_PER_MS;
+}
+
+static void absent_member(struct settings *settings)
+{
+	no_clients(settings);
+	settings->absent_member = true;
+}
+
+static void small_pieces(struct settings *settings)
+{
+	slow_legs(settings);
+	settings->mirrors[0].region_count = REGIONS_MAX;
+	settings->window_regions = REGIONS_MAX;
+	settings->state_piece_bytes = 32;
+}
+
+static void busy_and_slow_copies(struct settings *settings)
+{
+	replaces_legs(settings);
+	settings->mirrors[0].region_count = 32;
+	settings->pattern = LOAD_SEQUENTIAL;
+	settings->resync_limit = 1024 * 1024;
+	settings->leg_delay_us = 50 * US_PER_MS;
+	settings->copy_pause_us = 200 * US_PER_MS;
+}
+
+static void quorum_device(struct settings *settings)
+{
+	slow_legs(settings);
+	settings->quorum_device = true;
+}
+
+static void volatile_legs(struct settings *settings)
+{
+	no_clients(settings);
+	settings->volatile_legs = true;
+}
+
 const struct story stories[] = {
 	{"stale_snapshot", "an old snapshot is not taken", 3, LOG_TYPE_DISK, tell_stale_snapshot,
 	 no_clients},
@@ -732,6 +1015,16 @@ const struct story stories[] = {
 	{"late_joiner", "a node joins a mirror in use", 3, LOG_TYPE_DISK, tell_late_joiner,
 	 no_clients},
 	{"blackout", "all nodes lose power", 3, LOG_TYPE_DISK, tell_blackout, slow_legs},
+	{"blackout_with_many_marks", "the same with a state that needs several messages", 2,
+	 LOG_TYPE_DISK, tell_blackout_with_many_marks, small_pieces},
+	{"node_returns_without_daemon", "a node that has rebooted is not waited for", 3,
+	 LOG_TYPE_DISK, tell_node_returns_without_daemon, slow_legs},
+	{"member_without_a_node", "a member whose node is not there is not waited for", 3,
+	 LOG_TYPE_DISK, tell_member_without_a_node, absent_member},
+	{"kernel_outlives_all_daemons", "new daemons expect marks that they do not know", 3,
+	 LOG_TYPE_DISK, tell_kernel_outlives_all_daemons, slow_legs},
+	{"resume_is_dropped", "a daemon starts anew after its kernel had to drop a request", 2,
+	 LOG_TYPE_DISK, tell_resume_is_dropped, no_clients},
 	{"daemon_restarts", "daemons die under load", 3, LOG_TYPE_DISK, tell_daemon_restarts, busy},
 	{"daemon_restarts_core", "the same without a log device", 3, LOG_TYPE_CORE,
 	 tell_daemon_restarts, busy},
@@ -745,6 +1038,12 @@ const struct story stories[] = {
 	{"standby_dies_in_reconnect", "the next daemon reloads the table and resyncs everything", 2,
 	 LOG_TYPE_DISK, tell_standby_dies_in_reconnect, replaces_legs_alone},
 	{"grow", "a larger table under load", 3, LOG_TYPE_DISK, tell_grow, busy},
+	{"next_segment", "other extents under a core log are resynced completely", 2, LOG_TYPE_CORE,
+	 tell_next_segment, no_clients},
+	{"second_mirror", "a second mirror with a UUID in use is refused", 2, LOG_TYPE_DISK,
+	 tell_second_mirror, no_clients},
+	{"load_beside_resync", "a copy does not count if others write its region", 3, LOG_TYPE_DISK,
+	 tell_load_beside_resync, busy_and_slow_copies},
 	{"suspend_in_recovery", "suspends while all is copied", 3, LOG_TYPE_DISK,
 	 tell_suspend_in_recovery, busy},
 	{"writes_in_recovery", "writes while all is copied", 3, LOG_TYPE_CORE,
@@ -775,6 +1074,20 @@ const struct story stories[] = {
 	{"leg_is_taken_out_core", "the same without a log device", 3, LOG_TYPE_CORE,
 	 tell_leg_is_taken_out, replaces_legs},
 
+	{"blackout_while_log_returns", "a log device that was out of use is not believed", 3,
+	 LOG_TYPE_DISK, tell_blackout_while_log_returns, replaces_slow_legs},
+	{"node_dies_with_its_slot", "what only its slot names is resynced", 3, LOG_TYPE_DISK,
+	 tell_node_dies_with_its_slot, slots},
+	{"blackout_with_slots", "the same when all nodes lose power", 3, LOG_TYPE_DISK,
+	 tell_blackout_with_slots, slots},
+	{"slots_come_and_go", "a daemon restarts again and again while the others use their slots",
+	 3, LOG_TYPE_DISK, tell_slots_come_and_go, busy_with_slots},
+	{"volatile_caches", "a region is clean only after its legs are flushed", 2, LOG_TYPE_DISK,
+	 tell_volatile_caches, volatile_legs},
+	{"flush_fails", "a kernel that has failed a flush does not write to one leg", 2,
+	 LOG_TYPE_DISK, tell_flush_fails, no_clients},
+	{"votes_move", "a second quorum expects that the first has written", 2, LOG_TYPE_DISK,
+	 tell_votes_move, quorum_device},
 	{"partition", "a minority comes back", 3, LOG_TYPE_DISK, tell_partition, busy_with_fencing},
 	{"kept_marks", "a kernel keeps marks, and no longer than it may", 3, LOG_TYPE_DISK,
 	 tell_kept_marks, keeps_marks},

@@ -152,6 +152,12 @@ void story_start_endless_writer(struct world *world, uint32_t node, uint32_t blo
 	fiber_spawn(writer->kernel->fibers, write_endlessly, writer);
 }
 
+void story_keep_writing(struct world *world, uint32_t node, uint32_t region)
+{
+	for (uint32_t i = 0; i < BLOCKS_PER_REGION; i++)
+		story_start_endless_writer(world, node, REGION(region) + i, 0);
+}
+
 void story_wait(struct story_io *io, uint64_t limit_ms)
 {
 	for (uint64_t waited = 0; !io->is_over && waited < limit_ms && !io->world->failed; waited++)

@@ -63,6 +63,8 @@ void story_resume(struct world *world, uint32_t node);
 /* Writes that block again and again, with such pauses, until the load is stopped. */
 void story_start_endless_writer(struct world *world, uint32_t node, uint32_t block,
 				uint64_t pause_us);
+/* Writes that overlap, so that the kernel keeps its mark on the region and asks nothing. */
+void story_keep_writing(struct world *world, uint32_t node, uint32_t region);
 struct story_io *story_start_flush(struct world *world, uint32_t node);
 struct story_io *story_start_write(struct world *world, uint32_t node, uint32_t block);
 struct story_io *story_start_read(struct world *world, uint32_t node, uint32_t block);

@@ -178,6 +178,7 @@ static void enter_ring(struct bus *bus, struct bus_node *node, struct ring *ring
 	bus_deliver_rest(bus, node);
 	if (node->node->daemon)
 		daemon_push_quorum(node->node->daemon, QUORUM_UNSURE, ring);
+	exposure_nodes_are_missed(bus->world, ~(node->joined ? fragment : ring->nodes));
 	leaving = node->group & ~fragment;
 	node->group &= fragment;
 	push_changes(node, leaving, VIEW_NODEDOWN, entry_id++);

@@ -66,6 +66,7 @@ static void go_on_without(struct bus *bus, uint32_t nodes)
 		if (!bus->world->settings.fencing)
 			node_cut_off(bus->world->nodes[id]);
 	}
+	exposure_nodes_are_missed(bus->world, nodes);
 }
 
 static bool is_majority(const struct bus *bus, const struct ring *ring)
