@@ -255,8 +255,7 @@ static void draw_limit(struct settings *settings, uint64_t seed)
 static void draw_legs(struct settings *settings, uint64_t seed, uint64_t features)
 {
 	static const enum fault_kind others[] = {FAULT_RELOAD,  FAULT_GROW,    FAULT_SHRINK,
-						 FAULT_REPLACE, FAULT_SEGMENT, FAULT_TWIN,
-						 FAULT_BAD_DISK};
+						 FAULT_REPLACE, FAULT_SEGMENT, FAULT_BAD_DISK};
 	struct random random;
 
 	random_init(&random, seed, LEGS_STREAM);
@@ -268,6 +267,8 @@ static void draw_legs(struct settings *settings, uint64_t seed, uint64_t feature
 		settings->fault_weights[others[i]] = 0;
 	for (uint32_t i = 0; i < MIRRORS_MAX; i++)
 		settings->mirrors[i].handle_errors = true;
+	if (settings->has_mild_faults)
+		settings->fault_weights[FAULT_TWIN] = 0;
 	settings->fault_weights[FAULT_LEG] = (uint32_t)random_between(&random, 2, 10);
 	settings->spares = random_chance(&random, 300);
 	if (!(features & SWITCHED_SEEDS))
@@ -335,6 +336,7 @@ static uint64_t draw_features(struct settings *settings, uint64_t seed)
 		features |= KEPT_SEEDS;
 	if (random_chance(&random, 300))
 		settings->fault_weights[FAULT_RECONNECT] = (uint32_t)random_between(&random, 1, 10);
+	settings->compares_always = random_chance(&random, 100);
 	return features;
 }
 
@@ -349,7 +351,7 @@ void settings_draw(struct settings *settings, uint64_t seed)
 	if (is_recorded && seed < SLOT_SEEDS)
 		seed -= PLAIN_SEEDS;
 	settings->chance = seed;
-	settings->spares_first_leg = is_recorded;
+	settings->has_mild_faults = is_recorded;
 	settings->bus_agreed_loss = !is_recorded;
 	random_init(&random, seed, 1);
 	settings->node_count = (uint32_t)PICK(&random, 1, 2, 3, 3, 3, 3, 4, 5);

@@ -111,15 +111,18 @@ struct settings {
 	bool verifies; /* nodes compare the legs all the time */
 	bool plants;   /* in the end a leg is changed past its mirror, and they must find it */
 	bool tells_comparisons; /* nodes tell each other what a comparison of the legs has found */
+	bool compares_always;   /* the replicas, after each message and not only some */
 	bool released_daemons;  /* tests/released: some have no standby process */
 	bool replaces_legs;     /* clogd's setting replace-legs */
 	uint32_t
 		switched_off_s; /* it is off for daemons that start from then until all is healed; 0: never */
-	bool spares_first_leg;      /* it does not begin to fail while the legs differ */
+
 	uint32_t spares;            /* for the legs of each mirror */
 	bool keeps_marks;           /* kernels have the module dm-log-clogd */
 	uint32_t slot_after_writes; /* 0: log devices have no room for slots */
 
+	/* Recorded seeds: the first leg does not begin to fail while the legs differ, nor a log device without handle_errors. */
+	bool has_mild_faults;
 	uint32_t hurt_s;
 	uint64_t fault_interval_us;          /* between two faults, typically */
 	uint32_t fault_weights[FAULT_KINDS]; /* 0: not in this seed */
@@ -131,7 +134,7 @@ struct settings {
  * replaces legs and log devices that fail), and the others some of it.
  *
  * A larger seed names its features by the bits below. These are for replaying recorded seeds, and so keep the milder faults
- * that they were recorded with: see spares_first_leg and bus_agreed_loss.
+ * that they were recorded with: see has_mild_faults and bus_agreed_loss.
  */
 #define PLAIN_SEEDS (UINT64_C(1) << 46) /* none of the features */
 /* Seeds from here on have mirrors whose legs clogd replaces. */

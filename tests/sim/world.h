@@ -41,8 +41,8 @@ struct world {
 		bool is_found;
 	} planted;
 	bool load_stopped;
-	bool is_healing;     /* no more faults */
-	bool compare_always; /* replicas, at each message */
+	bool is_healing; /* no more faults */
+
 	uint64_t healthy_since_us;
 	uint64_t renewed_us; /* when a daemon last had a table loaded anew; 0: never */
 	uint64_t next_bio;

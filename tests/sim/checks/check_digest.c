@@ -5,7 +5,7 @@
 #include "tests/sim/node/node.h"
 #include "tests/sim/world.h"
 
-/* A digest costs as much as the state is large, so only some of the messages are looked at: all nodes look at the same. */
+/* A digest costs as much as the state is large, so in most runs only some of the messages are looked at: all nodes look at the same. */
 #define EVERY 16
 void check_position(struct daemon *daemon)
 {
@@ -14,7 +14,7 @@ void check_position(struct daemon *daemon)
 	struct engine_status status;
 	uint64_t digest, position;
 
-	if (daemon->last_entry % EVERY && !world->compare_always)
+	if (daemon->last_entry % EVERY && !world->settings.compares_always)
 		return;
 	engine_status(daemon->engine, &status);
 	if (!status.joined)

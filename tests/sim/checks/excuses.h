@@ -39,14 +39,18 @@ enum violation_kind {
 	  "If the flush fails during a resync")                                                     \
 	X(OTHER_LEG, "other-leg", VIOLATIONS_OF_DATA, "reliability.md",                             \
 	  "Legs that fail on different nodes at the same time")                                     \
-	X(FIRST_LEG_IN_RESYNC, "first-leg-in-resync", VIOLATION_IO_ERROR, "disks.md",               \
-	  "fail to read regions that are not resynced")                                             \
+	X(FIRST_LEG_IN_RESYNC, "first-leg-in-resync", VIOLATION_IO_ERROR, "reliability.md",         \
+	  "The first leg fails during a resync")                                                    \
+	X(SLOW_COPY, "slow-copy", VIOLATION_LOST_WRITE | VIOLATION_STALE_READ, "reliability.md",    \
+	  "A write that does not wait for a copy")                                                  \
 	X(EACH_LEG_FAILED, "each-leg-failed", VIOLATION_IO_ERROR, "reliability.md",                 \
 	  "Legs that fail one after the other on a node")                                           \
 	X(OUTDATED_TABLE, "outdated-table", VIOLATIONS_OF_READS, "reliability.md",                  \
 	  "An outdated table that is resumed")                                                      \
 	X(RESUMED_DURING_CHANGE, "resumed-during-change", VIOLATIONS_OF_READS, "reliability.md",    \
 	  "administrator resumes a mirror while clogd changes its legs")                            \
+	X(ERRORS_IGNORED, "errors-ignored", VIOLATIONS_OF_DATA, "reliability.md",                   \
+	  "A table without `handle_errors`")                                                        \
 	X(LATE_LOG_WRITE, "late-log-write", VIOLATION_MARK_NOT_ON_DISK | VIOLATIONS_OF_LEGS,        \
 	  "reliability.md", "A log device that completes writes late")                              \
 	X(PARTITIONED_READER, "partitioned-reader", VIOLATIONS_OF_READS, "disks.md",                \

@@ -40,6 +40,11 @@ static bool is_in_state(const struct mirror_set *set, uint32_t region, enum regi
 	return set && set->hash.regions[region] && set->hash.regions[region]->state == state;
 }
 
+static bool writes_without_log(const struct mirror_set *set)
+{
+	return set->log_failure && !set->errors_handled;
+}
+
 static bool is_busy_on(const struct node *node, uint32_t mirror, uint32_t region)
 {
 	return node->kernel && (node->kernel->leg_writes[mirror][region] ||
@@ -85,6 +90,8 @@ void exposure_write(const struct mirror_set *set, uint32_t region)
 
 	exposure->excuses |= of_node(node)->excuses |
 			     (set->excuses & (EXCUSE_BIT(SAME_UUID) | EXCUSE_BIT(OLD_RELEASE)));
+	if (writes_without_log(set))
+		exposure->excuses |= EXCUSE_BIT(ERRORS_IGNORED);
 	if (set->excuses & EXCUSE_BIT(STANDBY_KILLED))
 		exposure->interrupted_writers |= NODE_BIT(node->id);
 	if (is_in_state(set, region, REGION_NOSYNC))
@@ -103,6 +110,11 @@ void exposure_copied(const struct mirror_set *set, uint32_t source, uint32_t leg
 	if (set->kernel->node->may_diverge && legs_have_given_up(&mirror->legs, source) &&
 	    mirror->legs.content[leg][block] < mirror->blocks[block].acked)
 		*excuses |= EXCUSE_BIT(UNFENCED_COPY);
+}
+
+void exposure_copy_is_overdue(const struct mirror_set *set, uint32_t region)
+{
+	of_mirror(set->mirror)->regions[region].excuses |= EXCUSE_BIT(SLOW_COPY);
 }
 
 /* --- tables --- */

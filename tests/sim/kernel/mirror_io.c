@@ -196,6 +196,8 @@ struct copy {
 	struct mirror_set *set;
 	struct region *region;
 	uint32_t source; /* index */
+	uint64_t begun_us;
+	const struct daemon *daemon; /* that ran then */
 	uint32_t pieces_left;
 	bool read_failed;
 	bool raced;      /* another node wrote to the region meanwhile */
@@ -246,6 +248,15 @@ static void end_piece(struct copy_piece *piece)
 		end_copy(piece->copy);
 }
 
+/* For so long a write waits for it (docs/reliability.md). */
+static bool is_overdue(const struct copy *copy)
+{
+	const struct kernel *kernel = copy->set->kernel;
+	uint64_t limit_s = kernel->node->daemon == copy->daemon ? 10 : 3;
+
+	return kernel->world->clock.now_us - copy->begun_us > limit_s * US_PER_S;
+}
+
 static void piece_written(void *context, uint32_t leg, int error, uint32_t value)
 {
 	struct copy_piece *piece = context;
@@ -256,6 +267,8 @@ static void piece_written(void *context, uint32_t leg, int error, uint32_t value
 	if (error) {
 		copy->failed |= 1U << index_of_leg(copy->set, leg);
 	} else {
+		if (is_overdue(copy))
+			exposure_copy_is_overdue(copy->set, copy->region->key);
 		exposure_copied(copy->set, copy->set->leg_order[copy->source], leg, piece->block);
 		check_copied(copy->set, leg, piece->block);
 	}
@@ -310,6 +323,8 @@ void mirror_set_recover(struct mirror_set *set, struct region *region)
 	*copy = (struct copy){.set = set,
 			      .region = region,
 			      .source = set->default_mirror,
+			      .begun_us = set->kernel->world->clock.now_us,
+			      .daemon = set->kernel->node->daemon,
 			      .pieces_left = BLOCKS_PER_REGION};
 	for (uint32_t i = 0; i < BLOCKS_PER_REGION; i++) {
 		struct copy_piece *piece = arena_new(arena, sizeof(*piece));

@@ -51,8 +51,8 @@ static void port_reply(void *context, const struct ulog_reply *reply)
 		check_fail(world, "a reply that cannot be encoded: %d", size);
 		return;
 	}
-	/* The kernel had no memory for it (daemons/clogd/kernel/netlink.c). */
-	if (world->netlink_loss_per_mille &&
+	/* The kernel had no memory for it. The answer to a RESUME is sent until it arrives (daemons/clogd/kernel/netlink.c). */
+	if (world->netlink_loss_per_mille && reply->type != ULOG_RESUME &&
 	    random_chance(&world->random_io, world->netlink_loss_per_mille)) {
 		kernel_lose_answer(daemon->node->kernel, reply->seq);
 		return;

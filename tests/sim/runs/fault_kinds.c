@@ -371,7 +371,6 @@ static uint64_t outage(struct world *world)
 	return between_ms(world, 100, 8000) * world->settings.outage_factor;
 }
 
-/* A kernel that does not handle errors writes on without a log: nothing can be promised then. */
 static void bad_disk(struct world *world)
 {
 	struct mirror *mirror = world->mirrors[any_mirror(world)];
@@ -380,7 +379,7 @@ static void bad_disk(struct world *world)
 								  : NODE_BIT(any_node(world)->id);
 	bool open_too = random_chance(&world->random_fault, 500);
 
-	if (!disk || !mirror->settings.handle_errors)
+	if (!disk || (world->settings.has_mild_faults && !mirror->settings.handle_errors))
 		return;
 
 	for (uint32_t id = 1; id <= NODES_MAX; id++)
@@ -400,7 +399,7 @@ static void path_is_good_again(void *context, uint64_t argument)
 	faults_repair(legs->world);
 }
 
-/* Where clogd replaces no legs, a node that loses the first leg reads another one than the rest (docs/reliability.md). */
+/* A kernel without handle_errors does not report writes that miss a leg, so no log could keep its legs equal. */
 static void bad_path(struct world *world)
 {
 	struct mirror *mirror = world->mirrors[any_mirror(world)];
@@ -408,7 +407,7 @@ static void bad_path(struct world *world)
 
 	if (!mirror->settings.handle_errors)
 		return;
-	if (!world->settings.spares_first_leg)
+	if (!world->settings.has_mild_faults)
 		leg = (uint32_t)random_below(&world->random_fault, mirror->legs.count);
 	mirror->legs.broken[any_node(world)->id][leg] = true;
 	clock_after(&world->clock, outage(world), path_is_good_again, &mirror->legs, 0);
@@ -416,7 +415,7 @@ static void bad_path(struct world *world)
 
 static bool is_first_leg_spared(const struct mirror *mirror)
 {
-	if (!mirror->world->settings.spares_first_leg)
+	if (!mirror->world->settings.has_mild_faults)
 		return false;
 	for (uint32_t region = 0; region < mirror->region_count; region++)
 		if (legs_differ(&mirror->legs, region))
@@ -448,7 +447,7 @@ static void bad_flush(struct world *world)
 {
 	struct mirror *mirror = world->mirrors[any_mirror(world)];
 	bool spares_first =
-		is_first_leg_spared(mirror) || (world->settings.spares_first_leg &&
+		is_first_leg_spared(mirror) || (world->settings.has_mild_faults &&
 						world->settings.fault_weights[FAULT_REPLACE] > 0);
 	uint32_t leg =
 		spares_first ? 1 : (uint32_t)random_below(&world->random_io, mirror->legs.count);

@@ -97,6 +97,49 @@ static void tell_late_write_and_blackout(struct world *world)
 	run_converge(world);
 }
 
+/* The kernel writes on without a log, and its node dies between the legs of such a write. */
+static void tell_log_fails_without_handle_errors(struct world *world)
+{
+	story_start(world);
+	for (uint32_t id = 1; id <= 3; id++)
+		world->mirrors[0]->log_disk->bad[id] = true;
+	story_start_write(world, 1, REGION(5));
+	STORY_AWAIT(world, moment_is_torn(world->nodes[1]));
+	story_power_off_all(world);
+	run_converge(world);
+}
+
+static bool is_copying(const struct mapped_device *device, uint32_t region)
+{
+	const struct region *entry = device->live->hash.regions[region];
+
+	return entry && entry->state == REGION_RECOVERING;
+}
+
+/* A node resyncs after a death, and its daemon is restarted during a slow copy. The other's write waits for three seconds only. */
+static void tell_write_overtakes_copy(struct world *world)
+{
+	const struct mapped_device *device;
+
+	story_start(world);
+	fencer_start(world);
+	device = story_device(world, 1);
+	story_keep_writing(world, 3, 5);
+	story_run_ms(world, 1000);
+	world->settings.copy_pause_us = 15 * US_PER_S;
+	node_power_off(world->nodes[3]);
+	STORY_AWAIT(world, is_copying(device, 5) || is_copying(story_device(world, 2), 5));
+	if (!is_copying(device, 5))
+		device = story_device(world, 2);
+	story_run_ms(world, 500);
+	world->settings.copy_pause_us = 0;
+	node_kill_daemon(device->kernel->node);
+	for (uint32_t i = 0; i < BLOCKS_PER_REGION; i++)
+		story_start_write(world, 3 - device->kernel->node->id, REGION(5) + i);
+	story_run_ms(world, 4000);
+	run_converge(world);
+}
+
 /* --- changes of legs --- */
 
 static void first_leg_fails(struct world *world)
@@ -334,6 +377,12 @@ static void with_two_node(struct settings *settings)
 	settings->two_node = true;
 }
 
+static void without_handle_errors(struct settings *settings)
+{
+	alone(settings);
+	settings->mirrors[0].handle_errors = false;
+}
+
 static void with_late_writes(struct settings *settings)
 {
 	alone(settings);
@@ -362,6 +411,16 @@ const struct known_failure known_failures[] = {
 	  LOG_TYPE_DISK, tell_late_write_and_blackout, with_late_writes},
 	 EXCUSE_LATE_LOG_WRITE,
 	 VIOLATION_LEGS_DIFFER,
+	 0},
+	{{"log_fails_without_handle_errors", "the legs differ in a clean region", 3, LOG_TYPE_DISK,
+	  tell_log_fails_without_handle_errors, without_handle_errors},
+	 EXCUSE_ERRORS_IGNORED,
+	 VIOLATION_LEGS_DIFFER,
+	 0},
+	{{"write_overtakes_copy", "a copy puts old data on a leg that counts as complete", 3,
+	  LOG_TYPE_DISK, tell_write_overtakes_copy, with_fencing},
+	 EXCUSE_SLOW_COPY,
+	 VIOLATION_LOST_WRITE,
 	 0},
 	{{"outdated_table_is_resumed", "a node reads a leg that the others have given up", 3,
 	  LOG_TYPE_DISK, tell_outdated_table_is_resumed, with_fencing},

@@ -28,7 +28,7 @@ static void tell_stale_snapshot(struct world *world)
 	struct node *joiner = world->nodes[3];
 
 	story_start(world);
-	world->compare_always = true;
+	world->settings.compares_always = true;
 	for (uint32_t i = 0; i < 60 && !world->failed; i++) {
 		node_kill_daemon(joiner);
 		story_start_write(world, 1, REGION(i % 64));
@@ -104,6 +104,51 @@ static void tell_kept_marks(struct world *world)
 	node_power_on(world->nodes[1]);
 	story_run_ms(world, 10000);
 	story_settle(world);
+}
+
+/* Without another table. */
+static void tell_kept_marks_and_suspend(struct world *world)
+{
+	const struct kernel *kernel;
+	uint32_t asked;
+
+	story_start(world);
+	kernel = world->nodes[1]->kernel;
+	story_write(world, 1, REGION(5));
+	story_write(world, 1, REGION(5));
+	story_suspend(world, 1);
+	story_resume(world, 1);
+	STORY_AWAIT(world, !story_device(world, 1)->suspended);
+	asked = kernel->ulog_seq;
+	story_write(world, 1, REGION(5));
+	story_expect(world, kernel->ulog_seq > asked, "a suspend ends what is kept");
+	story_run_ms(world, 5000);
+	story_settle(world);
+}
+
+/* A region is written again at the very moment when its kept mark has ended. */
+static void tell_kept_mark_ends(struct world *world)
+{
+	const struct kernel_log *log;
+
+	story_start(world);
+	log = story_device(world, 1)->live->log;
+	story_write(world, 1, REGION(5));
+	STORY_AWAIT(world, !log->promised[5]);
+	story_start_endless_writer(world, 1, REGION(5), 20 * US_PER_MS);
+	story_run_ms(world, 5000);
+	story_settle(world);
+}
+
+/* A kernel that asks nothing for its writes must still notice that its node has lost quorum. */
+static void tell_kept_mark_without_quorum(struct world *world)
+{
+	story_start(world);
+	story_start_endless_writer(world, 3, REGION(5), 20 * US_PER_MS);
+	story_run_ms(world, 1000);
+	bus_partition(&world->bus, NODE_BIT(3));
+	story_run_ms(world, 10000);
+	run_converge(world);
 }
 
 /* --- nodes --- */
@@ -251,15 +296,18 @@ static void tell_kernel_outlives_all_daemons(struct world *world)
 	check_legs_equal(world);
 }
 
-/* The kernel never repeats a RESUME that found no room in the daemon's socket. */
+/* The kernel never repeats a suspend or a resume that found no room in the daemon's socket. */
 static void tell_resume_is_dropped(struct world *world)
 {
 	story_start(world);
-	story_suspend(world, 2);
-	story_run_ms(world, 100);
-	daemon_overrun(world->nodes[2]->daemon, US_PER_S);
-	story_resume(world, 2);
-	story_run_ms(world, 2000);
+	story_write(world, 2, REGION(4));
+	admin_reload(world->nodes[2], 0);
+	STORY_AWAIT(world, story_device(world, 2)->suspended);
+	daemon_pause(world->nodes[2]->daemon, US_PER_MS);
+	world_run_us(world, 500);
+	daemon_overrun(world->nodes[2]->daemon, 4 * US_PER_S);
+	story_run_ms(world, 5000);
+	story_expect(world, world->counts.of[COUNT_OVERRUNS] == 1, "the daemon starts anew");
 	story_wait(story_start_write(world, 2, REGION(5)), 30000);
 	story_settle(world);
 	check_legs_equal(world);
@@ -709,6 +757,37 @@ static void tell_flush_fails(struct world *world)
 	check_legs_equal(world);
 }
 
+/* Node 3's daemon stands still, so its kernel goes on reading the first leg. The others stay suspended until it has changed too. */
+static void tell_change_waits_for_all(struct world *world)
+{
+	story_start(world);
+	daemon_pause(world->nodes[3]->daemon, 5 * US_PER_S);
+	story_hold_leg(world, 1, 0, true);
+	story_run_ms(world, 3000);
+	story_expect(world,
+		     story_device(world, 1)->suspended && world->counts.of[COUNT_ERRORS] == 0,
+		     "no node resumes with the next legs");
+	story_run_ms(world, 5000);
+	story_expect(world, all_use_legs(world, 1), "the leg is out of use on all nodes");
+}
+
+/* After a node's death all legs are complete, and must stay so: a copy must not put old data over the others' writes. */
+static void tell_writes_in_resync_after_death(struct world *world)
+{
+	story_start(world);
+	for (uint32_t i = 0; i < 16; i++)
+		story_start_endless_writer(world, 3, REGION(2 * i), 100 * US_PER_MS);
+	story_run_ms(world, 1000);
+	node_power_off(world->nodes[3]);
+	for (uint32_t i = 0; i < 32; i++)
+		story_start_endless_writer(world, 1 + i % 2, REGION(i / 2 * 2) + 1 + i % 2,
+					   200 * US_PER_MS);
+	story_run_ms(world, 12000);
+	node_power_on(world->nodes[3]);
+	story_settle(world);
+	check_legs_equal(world);
+}
+
 /* For maintenance: neither new daemons nor a loss of power at all nodes bring it back. */
 static void tell_leg_is_taken_out(struct world *world)
 {
@@ -796,21 +875,31 @@ static void tell_blackout_while_log_returns(struct world *world)
 
 /* --- slots --- */
 
+/* A new daemon leaves its slot alone for some time, because a write of the one before may still land there. */
+static void start_with_slots(struct world *world)
+{
+	world->load_stopped = true;
+	story_start(world);
+	story_run_ms(world, 20000);
+	world->load_stopped = false;
+}
+
 /* Stops at a moment when legs differ in a region that only a slot names. Returns the node that writes it. */
 static uint32_t write_with_slot(struct world *world)
 {
 	uint32_t node;
 
-	story_start(world);
-	story_run_ms(world, 2000);
+	start_with_slots(world);
 	node = story_log_writer(world) % 3 + 1;
 
 	for (uint32_t i = 1; i < 64 && !world->failed; i++) {
 		uint32_t region = 7 * i % 64;
+		uint64_t messages = world->bus.next_entry;
 		const struct story_io *io = story_start_write(world, node, REGION(region));
 
 		STORY_AWAIT(world, io->is_over || legs_differ(story_legs(world), region));
-		if (!io->is_over && disk_has_in_slot(world->mirrors[0]->log_disk, region))
+		if (!io->is_over && world->bus.next_entry == messages &&
+		    disk_has_in_slot(world->mirrors[0]->log_disk, region))
 			return node;
 		STORY_AWAIT(world, io->is_over);
 	}
@@ -835,7 +924,7 @@ static void tell_blackout_with_slots(struct world *world)
 /* Slots end whenever a daemon joins, and are used again after a few first writes. */
 static void tell_slots_come_and_go(struct world *world)
 {
-	story_start(world);
+	start_with_slots(world);
 	for (uint32_t i = 0; i < 6 && !world->failed; i++) {
 		story_run_ms(world, 1500);
 		node_kill_daemon(world->nodes[3]);
@@ -843,6 +932,7 @@ static void tell_slots_come_and_go(struct world *world)
 		node_start_daemon(world->nodes[3]);
 	}
 	story_run_ms(world, 20000);
+	story_expect(world, world->counts.of[COUNT_IN_SLOT] > 0, "slots are used");
 	story_settle(world);
 	check_legs_equal(world);
 }
@@ -999,6 +1089,24 @@ static void volatile_legs(struct settings *settings)
 	settings->volatile_legs = true;
 }
 
+static void late_daemons(struct settings *settings)
+{
+	slow_legs(settings);
+	settings->late_join_us = 60 * US_PER_S;
+}
+
+static void keeps_marks_alone_with_fencing(struct settings *settings)
+{
+	keeps_marks(settings);
+	settings->fencing = true;
+}
+
+static void only_kernels_keep_marks(struct settings *settings)
+{
+	keeps_marks(settings);
+	settings->window_regions = 0;
+}
+
 const struct story stories[] = {
 	{"stale_snapshot", "an old snapshot is not taken", 3, LOG_TYPE_DISK, tell_stale_snapshot,
 	 no_clients},
@@ -1018,7 +1126,7 @@ const struct story stories[] = {
 	{"blackout_with_many_marks", "the same with a state that needs several messages", 2,
 	 LOG_TYPE_DISK, tell_blackout_with_many_marks, small_pieces},
 	{"node_returns_without_daemon", "a node that has rebooted is not waited for", 3,
-	 LOG_TYPE_DISK, tell_node_returns_without_daemon, slow_legs},
+	 LOG_TYPE_DISK, tell_node_returns_without_daemon, late_daemons},
 	{"member_without_a_node", "a member whose node is not there is not waited for", 3,
 	 LOG_TYPE_DISK, tell_member_without_a_node, absent_member},
 	{"kernel_outlives_all_daemons", "new daemons expect marks that they do not know", 3,
@@ -1088,9 +1196,19 @@ const struct story stories[] = {
 	 LOG_TYPE_DISK, tell_flush_fails, no_clients},
 	{"votes_move", "a second quorum expects that the first has written", 2, LOG_TYPE_DISK,
 	 tell_votes_move, quorum_device},
+	{"change_waits_for_all", "no node uses other legs before all have given up the old ones", 3,
+	 LOG_TYPE_DISK, tell_change_waits_for_all, replaces_legs_alone},
+	{"writes_in_resync_after_death", "a write waits for the copy of its region", 3,
+	 LOG_TYPE_DISK, tell_writes_in_resync_after_death, slow_copies},
 	{"partition", "a minority comes back", 3, LOG_TYPE_DISK, tell_partition, busy_with_fencing},
 	{"kept_marks", "a kernel keeps marks, and no longer than it may", 3, LOG_TYPE_DISK,
 	 tell_kept_marks, keeps_marks},
+	{"kept_marks_and_suspend", "a suspend ends the kept marks", 2, LOG_TYPE_DISK,
+	 tell_kept_marks_and_suspend, keeps_marks},
+	{"kept_mark_ends", "the end of a kept mark does not overtake the next mark", 2,
+	 LOG_TYPE_DISK, tell_kept_mark_ends, only_kernels_keep_marks},
+	{"kept_mark_without_quorum", "writes below a kept mark stop without quorum", 3,
+	 LOG_TYPE_DISK, tell_kept_mark_without_quorum, keeps_marks_alone_with_fencing},
 	{"kept_marks_without_a_leg", "a kernel keeps marks while one leg is left", 3, LOG_TYPE_DISK,
 	 tell_kept_marks_without_a_leg, replaces_legs_and_keeps_marks},
 	{"kept_marks_and_daemon_restarts", "daemons die under load, and kernels keep marks", 3,
