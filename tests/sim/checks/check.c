@@ -47,8 +47,3 @@ void check_violated(struct world *world, const struct violation *violation, cons
 	world->excused |= 1U << excuse;
 	world->excused_kinds[excuse] |= violation->kind;
 }
-
-void check_spoil(struct world *world)
-{
-	exposure_to_old_release(world);
-}

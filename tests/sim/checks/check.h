@@ -37,8 +37,7 @@ struct violation {
 
 /* check.c */
 void check_init(struct world *world);
-/* For tests/released, until it calls exposure_to_old_release(). */
-void check_spoil(struct world *world);
+
 /* Fails the run, unless a documented case applies to that place at this time. */
 void check_violated(struct world *world, const struct violation *violation, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
