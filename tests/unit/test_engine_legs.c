@@ -2144,6 +2144,36 @@ static void a_log_goes_on_in_memory_while_its_device_fails(void **state)
 	finish();
 }
 
+/* Its header has the number of legs that were in use two changes ago. */
+static void a_log_device_that_returns_announces_no_full_resync(void **state)
+{
+	(void)state;
+	start(types[1]);
+	wait_ms(10000);
+	fail_leg(1, 1);
+	wait_ms(3000);
+	harness_device(lab.harness, HARNESS_DEVICE)->fails = true;
+	for (uint32_t node = 1; node <= NODES; node++)
+		lab.machines[node].failing |= 1U << LEGS_LOG_PLACE;
+	(void)harness_ask_region(lab.harness, 2, ULOG_FLUSH, lab.machines[2].luid, 8);
+	settle();
+	wait_ms(3000);
+	assert_int_equal(harness_log(lab.harness, 1).type, LOG_TYPE_CORE);
+	/* check_forgets() looks at the device, although the log is in memory when the leg returns. */
+	harness_device_set_bits(harness_device(lab.harness, HARNESS_DEVICE), 0, REGIONS, false);
+	harness_device(lab.harness, HARNESS_DEVICE)->fails = false;
+	mend_legs();
+	harness_count_from_here(lab.harness);
+	for (int i = 0; i < 10; i++) {
+		wait_ms(15000);
+		(void)harness_recover(lab.harness, 1, lab.machines[1].luid);
+	}
+	assert_int_equal(harness_log(lab.harness, 1).type, LOG_TYPE_DISK);
+	for (uint32_t node = 1; node <= NODES; node++)
+		assert_null(strstr(harness_node(lab.harness, node)->reports, "full resync"));
+	finish();
+}
+
 /* All load its table, suspend the mirror, and resume it: then everything is copied. */
 static void a_log_in_memory_gets_another_device(void **state)
 {
@@ -3188,6 +3218,7 @@ int main(void)
 		cmocka_unit_test(nor_is_one_that_an_earlier_daemon_had_loaded),
 		cmocka_unit_test(devices_with_a_new_number_are_those_of_the_table),
 		cmocka_unit_test(a_log_goes_on_in_memory_while_its_device_fails),
+		cmocka_unit_test(a_log_device_that_returns_announces_no_full_resync),
 		cmocka_unit_test(a_log_in_memory_gets_another_device),
 		cmocka_unit_test(writes_that_are_held_after_a_restart_get_another_table),
 		cmocka_unit_test(an_error_that_has_passed_costs_no_leg),

@@ -145,6 +145,9 @@ static void take_header(struct engine *engine, struct locallog *log, const uint8
 		/* Another node was quicker to attach: its state counts, not what is read here. */
 		if (state && regionlog_any_attached(state))
 			return;
+		/* The device was out of use, and is written anew from the daemons' state. */
+		if (legs_log_was_in_memory(engine, log->uuid, args->devices_id))
+			return;
 		node_report(engine, REPORT_WARNING,
 			    "%s: log device %s has another device-set number: full resync",
 			    node_log_name(log->uuid), args->device);
