@@ -206,7 +206,7 @@ def upgrade_with_a_failed_leg_and_slots(lab: Lab, release: str) -> None:
 def upgrade_after_a_power_failure(lab: Lab, release: str) -> None:
     """The first leg lacks data, and slots are in use. Today's daemons learn both from what the release has stored."""
     mirror = ReleasedMirror(lab, release)
-    upgrade = Upgrade(mirror, release, FIRST_WRITES)
+    Upgrade(mirror, release, FIRST_WRITES)
     wait_well(mirror)
     fail_disk(lab, "leg0")
     wait_degraded(mirror)
