@@ -11,8 +11,8 @@ from typing import Sequence
 from lablib.cluster import Lab
 from lablib.clustered import ClusterMirror, Stripe, assert_replicas_agree, fill_legs, wait_until
 from lablib.host.channel import SIGKILL
-from lablib.legs import (LEGS, ManagedMirror, fail_disk, lasting_state, leg_of, mend_disk, take_back, wait_degraded,
-                         wait_well)
+from lablib.legs import (LEGS, ManagedMirror, copied, fail_disk, lasting_state, leg_of, mend_disk, take_back,
+                         wait_degraded, wait_well)
 from lablib.load import VerifiedLoad, await_more_writes, start_loads, stop_loads
 from lablib.node import Node
 from lablib.programs.clogd import LOG_LINE, SIGTERM
@@ -190,21 +190,45 @@ def upgrade_with_a_failed_leg_and_slots(lab: Lab, release: str) -> None:
     wait_well(mirror)
     for version, number in ((TODAY, 2), (release, 1)):
         upgrade.replace(first, version)
+        await_slot_writes(mirror, lab.nodes)
         fail_disk(lab, LEGS[number - 1])
         wait_degraded(mirror)
-        await_slot_writes(mirror, lab.nodes)
-        # Its successor reads what the other version has saved about the legs, and the others read its slot.
-        upgrade.replace(second, version, SIGKILL)
+        # Its successor reads what the other version has saved about the legs.
+        upgrade.replace(second, version)
         assert all(leg_of(mirror, node, number)["state"] == "not in use" for node in lab.nodes)
         mend_disk(lab, LEGS[number - 1])
         take_back(mirror, third, number)
-        upgrade.replace(third, version)
+        # Daemons of the other version read its slot.
+        await_slot_writes(mirror, [third])
+        upgrade.replace(third, version, SIGKILL)
     upgrade.end()
 
 
+def upgrade_without_power(lab: Lab) -> ManagedMirror:
+    lab.boot()
+    make_legs(lab)
+    lab.each(lambda node: start_version(node, TODAY))
+    return ManagedMirror(lab).create()
+
+
 @scenario(tags=TAGS, timeout=400, variants=variants(LATER_RELEASES))
-def upgrade_after_a_power_failure(lab: Lab, release: str) -> None:
-    """The first leg lacks data, and slots are in use. Today's daemons learn both from what the release has stored."""
+def upgrade_after_a_crash_with_slots(lab: Lab, release: str) -> None:
+    """Today's daemons read the slots that the release has written, and need not resync everything."""
+    mirror = ReleasedMirror(lab, release)
+    Upgrade(mirror, release, FIRST_WRITES)
+    await_slot_writes(mirror, lab.nodes)
+    lab.each(Node.power_off)
+    assert lab.read_log(regions=REGIONS).region_count == 0, "the slots count"
+
+    mirror = upgrade_without_power(lab)
+    mirror.wait_in_sync()
+    assert 0 < copied(mirror) < REGIONS // 2, copied(mirror)
+    mirror.end()
+
+
+@scenario(tags=TAGS, timeout=400, variants=variants(LATER_RELEASES))
+def upgrade_after_a_crash_with_a_failed_leg(lab: Lab, release: str) -> None:
+    """The first leg lacks data. Today's daemons learn that from what the release has stored."""
     mirror = ReleasedMirror(lab, release)
     Upgrade(mirror, release, FIRST_WRITES)
     wait_well(mirror)
@@ -212,14 +236,9 @@ def upgrade_after_a_power_failure(lab: Lab, release: str) -> None:
     wait_degraded(mirror)
     missed = Stripe(mirror.path, 1, 10, 4)
     missed.write(lab[1])
-    await_slot_writes(mirror, lab.nodes)
     lab.each(Node.power_off)
-    assert lab.read_log(regions=REGIONS).region_count == 0, "the slots count"
 
-    lab.boot()
-    make_legs(lab)
-    lab.each(lambda node: start_version(node, TODAY))
-    mirror = ManagedMirror(lab).create()
+    mirror = upgrade_without_power(lab)
     lab.each(missed.verify)
     take_back(mirror, lab[1], 1)
     missed.verify(lab[2])
