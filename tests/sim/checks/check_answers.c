@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <errno.h>
 
-#include <errno.h>
-
 #include "module/kept.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/checks/check_internal.h"

@@ -135,9 +135,10 @@ static bool search(enum planted bug, const struct arguments *arguments)
 			printf(" %s", stories[i].name);
 			found++;
 		}
-	for (uint64_t i = 0; i < arguments->search && found < WITNESSES_WANTED; i++)
-		if (shows(bug, NULL, arguments->first + i, &result)) {
-			printf(" %llu", (unsigned long long)(arguments->first + i));
+	for (uint64_t seed = arguments->first;
+	     seed - arguments->first < arguments->search && found < WITNESSES_WANTED; seed++)
+		if (shows(bug, NULL, seed, &result)) {
+			printf(" %llu", (unsigned long long)seed);
 			found++;
 		}
 	printf("\n");

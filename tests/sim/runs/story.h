@@ -21,9 +21,12 @@ struct run_result;
 #define REGION(region) ((region)*BLOCKS_PER_REGION)
 
 /* Lets time pass in small steps until the condition holds; the story fails if that takes a minute. */
-#define STORY_AWAIT(world, condition)                   \
-	for (uint64_t since_us = (world)->clock.now_us; \
-	     !(condition) && story_step(world, since_us, #condition);)
+#define STORY_AWAIT(world, condition)                                             \
+	do {                                                                      \
+		uint64_t since_us = (world)->clock.now_us;                        \
+		while (!(condition) && story_step(world, since_us, #condition)) { \
+		}                                                                 \
+	} while (0)
 
 /* A read or write that a story has started. */
 struct story_io {
