@@ -32,6 +32,8 @@ static const char SYSFS[] =
 	"device sdc 8:32 1000; put sdc/device/wwid naa.2\n"
 	"device sdd 8:48 2000; put sdd/device/wwid naa.2\n"
 	"device sde 8:64 1000; device sdf 8:80 1000\n"
+	"device ubda 98:0 1000; device ubdb 98:16 1000\n"
+	"put ubda/serial '(null)'; put ubdb/serial '(null)'\n"
 	"device dm-0 253:0 1000; put dm-0/dm/uuid mpath-31; put dm-0/dm/name mpatha\n"
 	"mkdir dm-0/slaves sda/holders sdc/holders sdc/holders/md0\n"
 	"ln -s ../../sda dm-0/slaves; ln -s ../../dm-0 sda/holders\n"
@@ -81,6 +83,7 @@ static void other_sectors_and_other_disks_do_not(void **state)
 	assert_false(overlap(makedev(8, 0), makedev(8, 32)));
 	assert_false(overlap(makedev(8, 32), makedev(8, 48)));
 	assert_false(overlap(makedev(8, 64), makedev(8, 80)));
+	assert_false(overlap(makedev(98, 0), makedev(98, 16)));
 	assert_false(overlap(makedev(7, 0), makedev(7, 2)));
 }
 
