@@ -39,6 +39,8 @@ enum violation_kind {
 	  "If the flush fails during a resync")                                                     \
 	X(OTHER_LEG, "other-leg", VIOLATIONS_OF_DATA, "reliability.md",                             \
 	  "Legs that fail on different nodes at the same time")                                     \
+	X(RESTART_IN_RESYNC, "restart-in-resync", VIOLATION_STALE_READ, "reliability.md",           \
+	  "after a daemon has been restarted in")                                                   \
 	X(FIRST_LEG_IN_RESYNC, "first-leg-in-resync", VIOLATION_IO_ERROR, "reliability.md",         \
 	  "The first leg fails during a resync")                                                    \
 	X(SLOW_COPY, "slow-copy", VIOLATION_LOST_WRITE | VIOLATION_STALE_READ, "reliability.md",    \

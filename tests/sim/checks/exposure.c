@@ -414,8 +414,12 @@ static uint32_t of_read(const struct violation *violation)
 
 	if (legs_have_given_up(&set->mirror->legs, violation->leg))
 		excuses |= of_old_leg(set);
-	if (!set->devices_id && violation->leg != set->leg_order[0])
+	if (violation->leg == set->leg_order[0])
+		return excuses;
+	if (!set->devices_id)
 		excuses |= EXCUSE_BIT(OTHER_LEG);
+	else if (set->log->has_reconnected && !set->in_sync)
+		excuses |= EXCUSE_BIT(RESTART_IN_RESYNC);
 	return excuses;
 }
 

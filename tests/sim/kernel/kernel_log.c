@@ -58,6 +58,7 @@ static int reconnect(struct kernel_log *log)
 		strcpy(request.constructor, log->constructor);
 		result = kernel_consult(log->kernel, &request, NULL, NULL);
 	} while (result);
+	log->has_reconnected = true;
 	spring_trap(log->kernel, ULOG_RESUME);
 	result = kernel_log_request_once(log, ULOG_RESUME);
 	if (!result)
@@ -180,6 +181,7 @@ int kernel_log_resume(struct kernel_log *log)
 
 	kernel_kept_end(log);
 	log->in_sync_hint = 0;
+	log->has_reconnected = false;
 	result = kernel_log_request_once(log, ULOG_RESUME);
 	kernel_kept_end(log);
 	return result;

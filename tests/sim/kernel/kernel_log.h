@@ -24,6 +24,7 @@ struct kernel_log {
 	struct list clear_list;
 	uint64_t in_sync_hint;
 	bool was_resumed; /* a daemon has answered its RESUME */
+	bool has_reconnected; /* since it was resumed: the daemon does not know what an earlier one has answered */
 	bool integrated_flush;
 	bool flush_scheduled;  /* sched_flush */
 	uint64_t flush_number; /* tells a delayed flush that it was cancelled */

@@ -37,6 +37,22 @@ static void tell_flush_fails_during_resync(struct world *world)
 	run_converge(world);
 }
 
+/* A new daemon says "in sync" of every region until the next suspend. So a read that fails on the first leg goes to the other. */
+static void tell_restart_during_resync(struct world *world)
+{
+	world_start(world);
+	run_start_checks(world);
+	story_run_ms(world, 5000);
+	node_kill_daemon(world->nodes[1]);
+	story_legs(world)->broken[1][0] = true;
+	story_start_read(world, 1, REGION(40));
+	story_run_ms(world, 500);
+	node_start_daemon(world->nodes[1]);
+	story_run_ms(world, 20000);
+	story_limit_resync(world, 0);
+	run_converge(world);
+}
+
 /* A node has died. The first leg fails during the resync, and a region that is still out of sync is read. */
 static void tell_first_leg_fails_during_resync(struct world *world)
 {
@@ -377,6 +393,14 @@ static void with_two_node(struct settings *settings)
 	settings->two_node = true;
 }
 
+/* The table has a device-set number, but clogd replaces no legs, and so does not split it for a resync. */
+static void with_number(struct settings *settings)
+{
+	alone(settings);
+	settings->fault_weights[FAULT_REPLACE] = 1;
+	settings->resync_limit = 64 * 1024;
+}
+
 static void without_handle_errors(struct settings *settings)
 {
 	alone(settings);
@@ -397,6 +421,11 @@ const struct known_failure known_failures[] = {
 	 VIOLATION_LOST_COPY,
 	 0},
 
+	{{"restart_during_resync", "a node reads a leg that is not resynced yet", 2, LOG_TYPE_DISK,
+	  tell_restart_during_resync, with_number},
+	 EXCUSE_RESTART_IN_RESYNC,
+	 VIOLATION_STALE_READ,
+	 0},
 	{{"first_leg_fails_during_resync", "a read fails although a complete leg works", 3,
 	  LOG_TYPE_DISK, tell_first_leg_fails_during_resync, with_fencing},
 	 EXCUSE_FIRST_LEG_IN_RESYNC,
