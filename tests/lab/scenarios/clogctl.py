@@ -314,6 +314,7 @@ def table_lines(lab: Lab) -> None:
     for words, said in refused.items():
         result = node.clogctl_run("table", words)
         assert result.status == 2 and said in result.err and not result.out, (words, result)
+    node.dm_remove("tiny")
     node.start_clogd("--standalone")
     clogctl = lab.binary("clogctl")
     node.run(f"table=$({clogctl} table --uuid lab-made --log {node.device('log')} {' '.join(legs)}) && "
