@@ -112,9 +112,6 @@ void disk_extent_find(const char *sysfs, uint64_t number, struct disk_extent *ex
 	if (*extent->disk)
 		return;
 	leg_disk_identify(sysfs, device, &disk);
-	/* What a driver prints for a serial number that was never set, as User-Mode Linux does. */
-	if (strcmp(disk.id, "(null)") == 0)
-		*disk.id = '\0';
 	(void)snprintf(extent->disk, sizeof(extent->disk), "%s", *disk.id ? disk.id : device);
 	extent->disk_sectors = read_number(folder, "size");
 }

@@ -42,6 +42,9 @@ static void read_id(const char *folder, char id[LEG_DISK_ID_SIZE])
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
 		if (read_word(folder, names[i], id))
 			break;
+	/* What a driver prints for a serial number that was never set, as User-Mode Linux does. */
+	if (strcmp(id, "(null)") == 0)
+		id[0] = '\0';
 	length = strlen(id);
 	if (length > 0 && read_word(folder, "partition", partition))
 		(void)snprintf(id + length, LEG_DISK_ID_SIZE - length, "/%.8s", partition);
