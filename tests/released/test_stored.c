@@ -11,8 +11,17 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster/engine/legs/book.h"
 #include "cluster/state/regionlog.h"
 #include "cluster/state/replica.h"
+#include "common/disklog.h"
+#include "common/memory.h"
+#include "daemons/clogctl/verify/result.h"
+#include "daemons/clogd/control/outages.h"
+#include "daemons/clogd/control/verified.h"
+#include "daemons/clogd/devices/legs/legs_file.h"
+#include "daemons/clogd/devices/legs/legs_kept.h"
+#include "daemons/clogd/devices/legs/replace_note.h"
 #include "daemons/clogd/runtime/kept.h"
 #include "tests/lib/engine_harness.h"
 
@@ -68,6 +77,7 @@ FILE *__wrap_fopen(const char *path, const char *mode)
 	return __real_fopen(moved(path), mode);
 }
 
+/* Pairs of hexadecimal digits; "@OFFSET", in decimal, skips to that byte. Returns where the last byte ends. */
 static size_t read_hex(const char *name, uint8_t *bytes, size_t capacity)
 {
 	FILE *file = fopen(stored_path("", name), "re");
@@ -75,10 +85,11 @@ static size_t read_hex(const char *name, uint8_t *bytes, size_t capacity)
 	size_t size = 0;
 
 	assert_non_null(file);
-	while (fscanf(file, "%2x", &byte) == 1) {
+	while (fscanf(file, " @%zu", &size) != EOF && fscanf(file, "%2x", &byte) == 1) {
 		assert_true(size < capacity);
 		bytes[size++] = (uint8_t)byte;
 	}
+	assert_true(feof(file));
 	(void)fclose(file);
 	return size;
 }
@@ -139,6 +150,163 @@ static void the_nodes_that_were_met_are_read(void **state)
 	assert_int_equal(nodes[2], 3);
 }
 
+/*
+ * The story of the following files: three nodes used the mirror "m", of 128 regions, with the device-set number 5. Its legs
+ * were compared, and differ in region 9; a second comparison was stopped. A change to the number 6 was begun. Then the first
+ * leg failed on all nodes. The files in held/ and one-leg/ and the one that ends in .changing are from direct calls of the
+ * release's functions.
+ */
+#define DEGRADED_ID 347043855U /* the number that clogd chose for the table without that leg */
+
+static void a_held_table_and_the_live_one_are_read(void **state)
+{
+	struct seen seen = {0};
+
+	(void)state;
+	kept_load(KEPT_HELD, &seen, take);
+	assert_int_equal(seen.logs, 1);
+	assert_int_equal(seen.numbers[0], 5);
+	kept_load(KEPT_LIVE, &seen, take);
+	assert_int_equal(seen.logs, 2);
+	assert_int_equal(kept_live(seen.numbers, seen.count), 2527654400U);
+}
+
+static void the_configured_table_and_its_disks_are_read(void **state)
+{
+	struct leg_disk disks[2] = {0};
+	struct mirror_line line;
+	struct dm_table table;
+
+	(void)state;
+	assert_int_equal(legs_kept_load(UUID, &table), 0);
+	assert_int_equal(table.length_sectors, 131072);
+	assert_int_equal(mirror_line_parse(table.parameters, &line), 0);
+	assert_int_equal(line.devices_id, 5);
+	assert_int_equal(line.leg_count, 2);
+	legs_kept_load_disks(UUID, disks, ARRAY_SIZE(disks));
+	for (size_t i = 0; i < ARRAY_SIZE(disks); i++) {
+		assert_string_equal(disks[i].device, line.legs[i].device);
+		assert_int_not_equal(disks[i].sequence, 0);
+		assert_false(disks[i].replaced);
+	}
+	assert_true(legs_kept_is_changing(UUID));
+}
+
+static void take_note(void *context, const char *name, const char *uuid)
+{
+	assert_string_equal(name, "m");
+	take(context, uuid, &(uint32_t){0}, 0);
+}
+
+static void the_note_of_a_replacement_is_read(void **state)
+{
+	struct seen seen = {0};
+
+	(void)state;
+	replace_note_find(KEPT_DIR, &seen, take_note);
+	assert_int_equal(seen.logs, 1);
+}
+
+static void take_record(void *context, const char *uuid, const void *bytes, size_t size)
+{
+	assert_string_equal(uuid, UUID);
+	bytes_put_raw(context, bytes, size);
+}
+
+/* For the caller to free. */
+static struct bytes_buffer load_record(enum legs_file what, struct bytes_reader *reader)
+{
+	struct bytes_buffer record = {0};
+
+	legs_file_load(what, &record, take_record);
+	assert_int_not_equal(record.size, 0);
+	bytes_reader_init(reader, record.data, record.size);
+	return record;
+}
+
+static void assert_first_leg_is_out(struct bytes_reader *reader)
+{
+	struct legs_entry entry;
+
+	legs_entry_decode(reader, &entry);
+	assert_true(bytes_reader_done(reader));
+	assert_int_equal(entry.configured_id, 5);
+	assert_int_equal(entry.configured, 2);
+	assert_int_equal(entry.region_count, 128);
+	assert_int_equal(entry.layout.devices_id, DEGRADED_ID);
+	assert_false(legs_uses(&entry.layout, 0));
+	assert_true(legs_is_complete(&entry.layout, 1));
+}
+
+static void the_records_of_legs_are_read(void **state)
+{
+	struct bytes_reader reader;
+	struct bytes_buffer record = load_record(LEGS_FILE_USE, &reader);
+	struct harness *harness = harness_new_with(1, NULL, harness_add_silent_legs);
+	struct engine *engine = harness_node(harness, 1)->engine;
+	struct outages outages = {0};
+
+	(void)state;
+	assert_first_leg_is_out(&reader);
+	engine_recall_legs(engine, UUID, record.data, record.size);
+	assert_int_equal(engine_first_leg(engine, UUID, 5), 1);
+	harness_free(harness);
+	bytes_free(&record);
+
+	record = load_record(LEGS_FILE_OUTAGES, &reader);
+	outages_decode(&outages, UUID, record.data, record.size);
+	assert_non_null(outages_find(&outages, UUID, 0));
+	assert_int_equal(outages_find(&outages, UUID, 0)->node_count, 3);
+	outages_free(&outages);
+	bytes_free(&record);
+
+	record = load_record(LEGS_FILE_DEVICES, &reader);
+	assert_int_equal(bytes_get_u32(&reader), DEGRADED_ID);
+	assert_int_equal(bytes_get_u64(&reader), 1);
+	assert_true(bytes_reader_done(&reader));
+	bytes_free(&record);
+}
+
+static void take_comparison(void *context, const char *uuid, const struct comparison *comparison)
+{
+	assert_string_equal(uuid, UUID);
+	*(struct comparison *)context = *comparison;
+}
+
+static void assert_result(enum result_file file, uint64_t place)
+{
+	struct result result;
+
+	result_init(&result);
+	assert_int_equal(result_load(file, UUID, &result), 0);
+	assert_int_equal(result.regions, 128);
+	assert_int_equal(result.place, place);
+	assert_int_equal(result_count(&result, FINDING_DIFFERS), 1);
+	assert_int_equal(regionset_next(result.found[FINDING_DIFFERS], 0), 9);
+	result_free(&result);
+}
+
+static void the_records_of_comparisons_are_read(void **state)
+{
+	struct bytes_reader reader;
+	struct bytes_buffer record = load_record(LEGS_FILE_COMPARISON, &reader);
+	struct comparison comparison;
+
+	(void)state;
+	comparison_decode(&reader, &comparison);
+	assert_true(bytes_reader_done(&reader));
+	assert_int_equal(comparison.node, 1);
+	assert_int_equal(comparison.differing, 1);
+	bytes_free(&record);
+
+	comparison = (struct comparison){0};
+	verified_load(&comparison, take_comparison);
+	assert_int_equal(comparison.regions, 128);
+	assert_int_equal(comparison.differing, 1);
+	assert_result(RESULT_FINISHED, 128);
+	assert_result(RESULT_UNFINISHED, 16);
+}
+
 /* --- what the cluster knows --- */
 
 /* Two logs with marks, a dead node that waits for fencing, and a region that is being copied. */
@@ -196,6 +364,46 @@ static void a_log_device_says_what_is_in_sync(void **state)
 	harness_end(harness);
 }
 
+/* Three nodes lost power while they used their slots. The bitmap calls 3604 of the 4096 regions clean. */
+static void the_slots_of_a_log_device_are_read(void **state)
+{
+	static const uint64_t only_in_slots[] = {2,   38,  46,  71,  85,   88,
+						 151, 173, 176, 251, 2619, 2628};
+	struct harness *harness = harness_new(2, NULL);
+	struct harness_device *device = harness_device(harness, HARNESS_DEVICE);
+
+	(void)state;
+	free(device->bytes);
+	device->size_bytes = 4 << 20;
+	device->bytes = memory_new(1, device->size_bytes);
+	(void)read_hex("log-device-slots.hex", device->bytes, device->size_bytes);
+	harness->uuid = "lab-m";
+	harness_activate(harness, 1, LUID, "131072 clustered-disk " HARNESS_DEVICE " 32 devices:5");
+	assert_int_equal(harness_sync_count(harness, 1, LUID), 3604 - ARRAY_SIZE(only_in_slots));
+	for (size_t i = 0; i < ARRAY_SIZE(only_in_slots); i++)
+		assert_false(harness_in_sync(harness, 1, LUID, only_in_slots[i]));
+	harness_end(harness);
+}
+
+static void the_note_of_legs_on_a_log_device_is_read(void **state)
+{
+	uint8_t bytes[4096] = {0};
+	struct disklog_header header;
+	struct bytes_reader reader;
+	const uint8_t *note;
+	size_t size;
+
+	(void)state;
+	(void)read_hex("log-device-degraded.hex", bytes, sizeof(bytes));
+	disklog_header_decode(bytes, &header);
+	assert_int_equal(header.devices_id, DEGRADED_ID);
+	assert_int_equal(header.owner, disklog_owner(UUID));
+	note = disklog_note_decode(bytes, &size);
+	assert_non_null(note);
+	bytes_reader_init(&reader, note, size);
+	assert_first_leg_is_out(&reader);
+}
+
 #define OF_RELEASE(commit, test)                                      \
 	{                                                             \
 		commit ": " #test, test, choose_release, NULL, commit \
@@ -210,7 +418,16 @@ int main(void)
 		OF_RELEASE("49797c4", a_snapshot_means_the_same),
 		OF_RELEASE("49797c4", a_log_device_says_what_is_in_sync),
 
+		OF_RELEASE("9bfa518", the_nodes_of_a_log_are_read),
 		OF_RELEASE("9bfa518", regions_on_one_leg_are_read),
+		OF_RELEASE("9bfa518", the_nodes_that_were_met_are_read),
+		OF_RELEASE("9bfa518", a_held_table_and_the_live_one_are_read),
+		OF_RELEASE("9bfa518", the_configured_table_and_its_disks_are_read),
+		OF_RELEASE("9bfa518", the_note_of_a_replacement_is_read),
+		OF_RELEASE("9bfa518", the_records_of_legs_are_read),
+		OF_RELEASE("9bfa518", the_records_of_comparisons_are_read),
+		OF_RELEASE("9bfa518", the_slots_of_a_log_device_are_read),
+		OF_RELEASE("9bfa518", the_note_of_legs_on_a_log_device_is_read),
 		OF_RELEASE("9bfa518", a_snapshot_with_slots_means_the_same),
 	};
 

@@ -25,10 +25,10 @@ SOURCE = os.path.join(os.path.dirname(__file__), "../../released/source")
 PROGRAMS = ("clogd", "clogctl")
 TODAY = "today"     # a version is this, or the commit of a release
 FIRST_RELEASE, *LATER_RELEASES = run_tool([SOURCE, "--list"]).split()     # the first has no failing legs, slots or module
-FIRST_WRITES = "--mark-ahead 0 --window 0"      # every write is a first one, so that nodes use their slots
+FIRST_WRITES = "--mark-ahead 0 --window 16"     # nearly every write is a first one, so that nodes use their slots
+REGIONS = 4096      # small ones, for the same reason
 WRITES = 50         # of each node, between two steps: the mirrors go on
 SLOT_WRITES = 30
-REGIONS = 128
 
 
 def variants(releases: Sequence[str]) -> dict[str, dict]:
@@ -73,28 +73,23 @@ def await_slot_writes(mirror: ClusterMirror, nodes: Sequence[Node]) -> None:
     wait_until(lambda: all(count(node) >= wanted[node] for node in nodes), f"{nodes} use their slots", 60)
 
 
-def make_legs(lab: Lab) -> None:
-    """Legs that can be made to fail."""
-    lab.each(lambda node: [node.dm_linear(f"d{leg}", leg) for leg in LEGS])
+class VersionMirror(ManagedMirror):
+    """Its table is from the clogctl of that version. Its legs can be made to fail."""
 
-
-class ReleasedMirror(ManagedMirror):
-    """Its table is from the clogctl of a release."""
-
-    def __init__(self, lab: Lab, release: str) -> None:
+    def __init__(self, lab: Lab, version: str) -> None:
         super().__init__(lab)
-        self.clogctl = f"{released(release)}/clogctl"
-        fill_legs(lab)
-        make_legs(lab)
+        self.clogctl = lab.binary("clogctl") if version == TODAY else f"{released(version)}/clogctl"
+        lab.each(lambda node: [node.dm_linear(f"d{leg}", leg) for leg in LEGS])
 
     def create_on(self, node: Node) -> None:
-        node.dm_create(self.name, node.run(" ".join([self.clogctl, *self.table_words(node)])).out.strip())
+        words = [self.clogctl, *self.table_words(node), f"--region-size={self.lab.disks.sizes['leg0'] // REGIONS // 512}"]
+        node.dm_create(self.name, node.run(" ".join(words)).out.strip())
 
 
 class Upgrade:
     """A cluster whose nodes are at different versions, and write all the time."""
 
-    def __init__(self, mirror: ClusterMirror, version: str, options: str = "") -> None:
+    def __init__(self, mirror: ClusterMirror, version: str, options: str = "", size_mb: int = 2) -> None:
         self.lab = lab = mirror.lab
         self.version = dict.fromkeys(lab.nodes, version)
         self.options = options
@@ -103,7 +98,7 @@ class Upgrade:
             shutil.rmtree(lasting_state(node))
         lab.each(self.start)
         self.mirror = mirror.create()
-        self.loads = start_loads(lab.nodes, self.mirror.path)
+        self.loads = start_loads(lab.nodes, self.mirror.path, size_mb)
 
     def start(self, node: Node) -> None:
         start_version(node, self.version[node], self.options)
@@ -185,8 +180,9 @@ def cluster_is_upgraded_and_goes_back(lab: Lab, release: str) -> None:
 def upgrade_with_a_failed_leg_and_slots(lab: Lab, release: str) -> None:
     """Up and down again under verified writes. Each way, a leg fails and returns while versions are mixed and use slots."""
     first, second, third = lab.nodes
-    mirror = ReleasedMirror(lab, release)
-    upgrade = Upgrade(mirror, release, FIRST_WRITES)
+    fill_legs(lab)
+    mirror = VersionMirror(lab, release)
+    upgrade = Upgrade(mirror, release, FIRST_WRITES, size_mb=4)
     wait_well(mirror)
     for version, number in ((TODAY, 2), (release, 1)):
         upgrade.replace(first, version)
@@ -206,16 +202,16 @@ def upgrade_with_a_failed_leg_and_slots(lab: Lab, release: str) -> None:
 
 def upgrade_without_power(lab: Lab) -> ManagedMirror:
     lab.boot()
-    make_legs(lab)
     lab.each(lambda node: start_version(node, TODAY))
-    return ManagedMirror(lab).create()
+    return VersionMirror(lab, TODAY).create()
 
 
 @scenario(tags=TAGS, timeout=400, variants=variants(LATER_RELEASES))
 def upgrade_after_a_crash_with_slots(lab: Lab, release: str) -> None:
     """Today's daemons read the slots that the release has written, and need not resync everything."""
-    mirror = ReleasedMirror(lab, release)
-    Upgrade(mirror, release, FIRST_WRITES)
+    fill_legs(lab)
+    mirror = VersionMirror(lab, release)
+    Upgrade(mirror, release, FIRST_WRITES, size_mb=4)
     await_slot_writes(mirror, lab.nodes)
     lab.each(Node.power_off)
     assert lab.read_log(regions=REGIONS).region_count == 0, "the slots count"
@@ -229,8 +225,9 @@ def upgrade_after_a_crash_with_slots(lab: Lab, release: str) -> None:
 @scenario(tags=TAGS, timeout=400, variants=variants(LATER_RELEASES))
 def upgrade_after_a_crash_with_a_failed_leg(lab: Lab, release: str) -> None:
     """The first leg lacks data. Today's daemons learn that from what the release has stored."""
-    mirror = ReleasedMirror(lab, release)
-    Upgrade(mirror, release, FIRST_WRITES)
+    fill_legs(lab)
+    mirror = VersionMirror(lab, release)
+    Upgrade(mirror, release, FIRST_WRITES, size_mb=4)
     wait_well(mirror)
     fail_disk(lab, "leg0")
     wait_degraded(mirror)
