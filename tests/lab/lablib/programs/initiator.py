@@ -22,7 +22,7 @@ class Initiator:
     def load_udev_rules(self) -> None:
         """Those of this project. They apply to the events from now on, until the node is switched off."""
         self.run(f"mkdir -p /run/udev/rules.d && cd {PROJECT_RULES} && for rules in *.rules.in; do "
-                 f"sed 's|@sbindir@|{PROJECT_RULES}|' $rules >/run/udev/rules.d/${{rules%.in}} || exit; done && "
+                 f"sed 's|@sbindir@|{PROJECT_RULES}|g' $rules >/run/udev/rules.d/${{rules%.in}} || exit; done && "
                  "udevadm control --reload")
 
     def log_in(self, *arrays: Array) -> None:
