@@ -226,6 +226,15 @@ static bool all_can_keep(const struct legs_question *question)
 	return true;
 }
 
+/* A node that has not spoken yet does not count: no later decision would make up for that. */
+static bool any_has_failed_to_keep(const struct legs_question *question)
+{
+	for (size_t i = 0; i < question->view_count; i++)
+		if (!question->views[i].is_assumed && question->views[i].failing & LEGS_CANNOT_KEEP)
+			return true;
+	return false;
+}
+
 /*
  * Back only when nothing is out of sync: the device is written anew, and a table that begins to use it begins with what
  * it says.
@@ -275,7 +284,7 @@ static enum legs_reason next_step(const struct legs_question *question,
 	if (question->in_sync && !(question->record && question->record->entry.returning)) {
 		next->complete = next->count;
 		/* Another first leg has to be saved. */
-		if (next->places[0] == 0 || all_can_keep(question))
+		if (next->places[0] == 0 || !any_has_failed_to_keep(question))
 			put_in_order(next, wanted(question));
 		return LEGS_COMPLETE;
 	}

@@ -16,6 +16,7 @@
 struct legs_view {
 	uint32_t node;
 	uint16_t failing; /* errors, or no answer */
+	bool is_assumed;  /* that node has not spoken yet */
 	uint64_t good_ms; /* since when nothing but what is in `failing` failed there */
 };
 

@@ -28,7 +28,7 @@ struct views {
 static void add_view(const struct engine *engine, const struct legs_watch *watch, uint32_t node,
 		     const struct legs_heard *heard, uint16_t unused, struct views *views)
 {
-	struct legs_view view = {.node = node, .failing = unused};
+	struct legs_view view = {.node = node, .failing = unused, .is_assumed = true};
 	uint8_t configured = heard ? heard->configured : 0;
 
 	if (heard) {

@@ -788,6 +788,24 @@ static void tell_writes_in_resync_after_death(struct world *world)
 	check_legs_equal(world);
 }
 
+/* The daemon that decides is restarted while the first leg is resynced, so it has not heard what the other nodes see. */
+static void tell_first_leg_returns_to_its_place(struct world *world)
+{
+	story_start(world);
+	hold_leg(world, 1, 0, true);
+	for (uint32_t i = 0; i < 32; i++)
+		story_write(world, 1, REGION(2 * i));
+	story_limit_resync(world, 256 * 1024);
+	story_hold_leg(world, 1, 0, false);
+	story_run_ms(world, 10000);
+	node_kill_daemon(world->nodes[1]);
+	story_run_ms(world, 500);
+	node_start_daemon(world->nodes[1]);
+	story_run_ms(world, 20000);
+	story_limit_resync(world, 0);
+	run_converge(world);
+}
+
 /* For maintenance: neither new daemons nor a loss of power at all nodes bring it back. */
 static void tell_leg_is_taken_out(struct world *world)
 {
@@ -1200,6 +1218,8 @@ const struct story stories[] = {
 	 LOG_TYPE_DISK, tell_change_waits_for_all, replaces_legs_alone},
 	{"writes_in_resync_after_death", "a write waits for the copy of its region", 3,
 	 LOG_TYPE_DISK, tell_writes_in_resync_after_death, slow_copies},
+	{"first_leg_returns_to_its_place", "the legs get the administrator's order again", 3,
+	 LOG_TYPE_DISK, tell_first_leg_returns_to_its_place, replaces_legs_alone},
 	{"partition", "a minority comes back", 3, LOG_TYPE_DISK, tell_partition, busy_with_fencing},
 	{"kept_marks", "a kernel keeps marks, and no longer than it may", 3, LOG_TYPE_DISK,
 	 tell_kept_marks, keeps_marks},
