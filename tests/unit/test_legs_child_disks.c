@@ -5,7 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "daemons/clogd/devices/legs/legs_child_internal.h"
+#include "daemons/clogd/devices/legs/dm_table.h"
+#include "daemons/clogd/devices/legs/legs_child_disks.h"
 #include "daemons/clogd/devices/legs/legs_kept.h"
 #include "daemons/clogd/devices/sysfs.h"
 
@@ -46,13 +47,13 @@ void legs_kept_load_disks(const char *uuid, struct leg_disk *disks, size_t count
 /* Returns whether the disk is reported as replaced. */
 static bool look(bool in_use)
 {
-	static const struct legs_mirror mirror = {
-		.configured = {.legs = {{.device = "8:16"}}, .leg_count = 1, .devices_id = 5}};
+	static const struct mirror_line table = {
+		.legs = {{.device = "8:16"}}, .leg_count = 1, .devices_id = 5};
 	struct legs_finding finding = {.works = true,
 				       .obstacle = in_use ? OBSTACLE_UNEXAMINED : OBSTACLE_NONE};
 	struct legs_disks disks;
 
-	legs_disks_find("mirror-1", &mirror, in_use, in_use, 0, &disks);
+	legs_disks_find("mirror-1", "mirror-1", &table, in_use, in_use, 0, &disks);
 	return legs_disks_take("mirror-1", &disks, &finding);
 }
 

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Whether the disks of the legs are still those that were in use: what the helper found is kept for the next look. */
+#include "daemons/clogd/devices/legs/legs_child_disks.h"
+
 #include <string.h>
 
-#include "daemons/clogd/devices/legs/legs_child_internal.h"
+#include "daemons/clogd/devices/legs/dm_table.h"
 #include "daemons/clogd/devices/legs/legs_kept.h"
 
 static bool is_there(const struct leg_disk *disk)
@@ -11,23 +12,23 @@ static bool is_there(const struct leg_disk *disk)
 }
 
 /* Changes when the mirror is made anew or gets other devices; 0 on kernels that do not count disks. */
-static uint64_t identify_mirror(const struct legs_mirror *mirror)
+static uint64_t identify_mirror(const char *name, uint32_t devices_id)
 {
 	struct dm_state state;
 	struct leg_disk device;
 
-	if (dm_table_state(mirror->names.user, &state) < 0 || !state.exists)
+	if (dm_table_state(name, &state) < 0 || !state.exists)
 		return 0;
 	leg_disk_identify(LEG_DISK_SYSFS, state.number, &device);
-	return device.sequence ? device.sequence << 32 | mirror->configured.devices_id : 0;
+	return device.sequence ? device.sequence << 32 | devices_id : 0;
 }
 
-void legs_disks_find(const char *uuid, const struct legs_mirror *mirror, uint16_t live,
-		     uint16_t agreed, uint16_t held, struct legs_disks *disks)
+void legs_disks_find(const char *uuid, const char *name, const struct mirror_line *configured,
+		     uint16_t live, uint16_t agreed, uint16_t held, struct legs_disks *disks)
 {
-	uint64_t this_mirror = identify_mirror(mirror);
+	uint64_t this_mirror = identify_mirror(name, configured->devices_id);
 
-	*disks = (struct legs_disks){.count = mirror->configured.leg_count};
+	*disks = (struct legs_disks){.count = configured->leg_count};
 	legs_kept_load_disks(uuid, disks->known, disks->count);
 	for (size_t i = 0; i < disks->count; i++) {
 		struct leg_disk *known = &disks->known[i];
@@ -35,7 +36,7 @@ void legs_disks_find(const char *uuid, const struct legs_mirror *mirror, uint16_
 		uint16_t place = (uint16_t)(1U << i);
 		bool was_live = this_mirror && known->mirror == this_mirror;
 
-		leg_disk_identify(LEG_DISK_SYSFS, mirror->configured.legs[i].device, now);
+		leg_disk_identify(LEG_DISK_SYSFS, configured->legs[i].device, now);
 		if (!is_there(now) || (held & place))
 			continue;
 		/* The legs of a mirror that was made anew are whatever its table says. */

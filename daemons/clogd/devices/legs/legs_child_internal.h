@@ -8,8 +8,6 @@
 
 #include "cluster/engine/legs/book.h"
 #include "daemons/clogd/devices/legs/dm_table.h"
-#include "daemons/clogd/devices/legs/leg_disk.h"
-#include "daemons/clogd/devices/legs/legs_probe.h"
 #include "daemons/clogd/devices/legs_plan.h"
 #include "daemons/clogd/devices/mirror_line.h"
 
@@ -48,22 +46,6 @@ int legs_child_remove(const char *name);
  * users' device is there. False: it is not so.
  */
 bool legs_child_remove_abandoned(const char *mirror);
-
-/* --- legs_child_disks.c; bits are places --- */
-struct legs_disks {
-	struct leg_disk known[MIRROR_LEGS_MAX], now[MIRROR_LEGS_MAX];
-	size_t count;
-	uint16_t strangers; /* other disks than those that were there */
-};
-/* `live`: the legs of this node's table; `agreed`: those that all nodes are to use. */
-void legs_disks_find(const char *uuid, const struct legs_mirror *mirror, uint16_t live,
-		     uint16_t agreed, uint16_t held, struct legs_disks *disks);
-/*
- * Strangers that work and may be overwritten take the place of what was there. Returns the places of all disks that were
- * replaced, and are not in use since.
- */
-uint16_t legs_disks_take(const char *uuid, struct legs_disks *disks,
-			 const struct legs_finding *findings);
 
 /* --- what the helper is called for (legs_child.h); each 0 or a negative errno --- */
 int legs_child_look(const struct legs_request *request);

@@ -9,6 +9,7 @@
 #include <sys/sysmacros.h>
 
 #include "daemons/clogd/devices/legs/leg_errors.h"
+#include "daemons/clogd/devices/legs/legs_child_disks.h"
 #include "daemons/clogd/devices/legs/legs_child_internal.h"
 #include "daemons/clogd/devices/legs/legs_kept.h"
 #include "daemons/clogd/devices/legs/legs_probe.h"
@@ -173,7 +174,8 @@ int legs_child_look(const struct legs_request *request)
 		return error;
 	live = find_used(&mirror);
 	agreed = find_agreed(request, live);
-	legs_disks_find(request->uuid, &mirror, live, agreed, request->held, &disks);
+	legs_disks_find(request->uuid, mirror.names.user, &mirror.configured, live, agreed,
+			request->held, &disks);
 	probe_disks(request, &mirror, &disks, live | agreed, findings);
 	/* A disk that has another WWID while it is in use has none of the data. */
 	failing = disks.strangers & agreed;
