@@ -284,58 +284,54 @@ void netlink_stop(struct netlink *netlink)
 
 /* --- life --- */
 
-static int open_listening(const struct netlink_settings *settings, struct netlink **netlink_out)
+static struct netlink *new_netlink(const struct netlink_settings *settings)
 {
-	struct netlink *netlink;
-	int error;
+	struct netlink *netlink = memory_new(1, sizeof(*netlink));
 
-	netlink = memory_new(1, sizeof(*netlink));
 	netlink->settings = *settings;
 	netlink->counters.overruns = settings->overruns;
+	return netlink;
+}
+
+static int start_listening(struct netlink *netlink)
+{
 	netlink->socket = open_socket();
-	if (!netlink->socket) {
-		error = -errno;
-		goto failed;
-	}
+	if (!netlink->socket)
+		return -errno;
 	netlink->descriptor = mnl_socket_get_fd(netlink->socket);
 	set_buffer(netlink);
 	/* Last, when all is ready for what it brings. */
-	if (mnl_socket_bind(netlink->socket, 1U << (CN_IDX_DM - 1), MNL_SOCKET_AUTOPID) < 0) {
-		error = -errno;
-		goto failed;
-	}
-	*netlink_out = netlink;
+	if (mnl_socket_bind(netlink->socket, 1U << (CN_IDX_DM - 1), MNL_SOCKET_AUTOPID) < 0)
+		return -errno;
 	return 0;
+}
 
-failed:
-	netlink_close(netlink);
+static int end_open(struct netlink *netlink, int error, struct netlink **netlink_out)
+{
+	if (error)
+		netlink_close(netlink);
+	else
+		*netlink_out = netlink;
 	return error;
 }
 
 int netlink_open(const struct netlink_settings *settings, struct netlink **netlink_out)
 {
-	struct netlink *netlink = NULL;
-	int error = open_listening(settings, &netlink);
+	struct netlink *netlink = new_netlink(settings);
+	int error = start_listening(netlink);
 
 	if (!error)
 		error = start_thread(netlink);
-	if (error) {
-		netlink_close(netlink);
-		return error;
-	}
-	*netlink_out = netlink;
-	return 0;
+	return end_open(netlink, error, netlink_out);
 }
 
-int netlink_open_for_child(const struct netlink_settings *settings, struct netlink **netlink)
+int netlink_open_for_child(const struct netlink_settings *settings, struct netlink **netlink_out)
 {
 	const struct log_limit never = {.next_ms = UINT64_MAX};
-	int error = open_listening(settings, netlink);
+	struct netlink *netlink = new_netlink(settings);
 
-	if (!error)
-		(*netlink)->malformed_limit = (*netlink)->receive_limit = (*netlink)->send_limit =
-			never;
-	return error;
+	netlink->malformed_limit = netlink->receive_limit = netlink->send_limit = never;
+	return end_open(netlink, start_listening(netlink), netlink_out);
 }
 
 int netlink_descriptor(const struct netlink *netlink)
