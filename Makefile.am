@@ -103,11 +103,14 @@ endif
 # One file a run: the analyzer takes what it saw in one file for another's. `make
 # tidy TIDY="cluster/state/wire.c"` looks at some files only, named from the top.
 TIDY = $(sort $(filter %.c,$(SOURCES)))
+# How far the analyzer follows the paths through one function; this is clang's default.
+TIDY_NODES = 225000
 
 tidy:
 	@test -n "$(CLANG_TIDY)" || { echo "tidy: install clang-tidy and configure again"; exit 1; }
 	printf '%s\n' $(addprefix $(srcdir)/,$(TIDY)) | xargs -P2 -I{} \
-		$(CLANG_TIDY) --quiet {} -- -std=gnu11 $(DEFS) -DCLOGD_PLANTED_BUGS $(tests_unit_test_traces_CPPFLAGS) $(tests_unit_test_config_file_CPPFLAGS) $(WARNING_CFLAGS)
+		$(CLANG_TIDY) --quiet {} -- -Xclang -analyzer-config -Xclang max-nodes=$(TIDY_NODES) \
+		-std=gnu11 $(DEFS) -DCLOGD_PLANTED_BUGS $(tests_unit_test_traces_CPPFLAGS) $(tests_unit_test_config_file_CPPFLAGS) $(WARNING_CFLAGS)
 
 # Style of the files that are in the index; format-check changes nothing.
 format format-check:
