@@ -383,7 +383,7 @@ static void quorum_of_sides(struct harness *harness)
 
 void harness_cut_off(struct harness *harness, uint32_t node)
 {
-	unsigned int sides[HARNESS_NODES_MAX];
+	unsigned int sides[HARNESS_NODES_MAX] = {0};
 
 	for (size_t i = 0; i < harness->node_count; i++)
 		sides[i] = i + 1 >= node;
