@@ -76,7 +76,7 @@ const struct command leg_command = {
 		"'fail' and 'return' require the setting 'replace-legs = on' on all nodes. They\n"
 		"wait up to 30 seconds until all nodes have changed over. Do not remove a disk\n"
 		"unless the command has ended with 0. If something else has written to the disk,\n"
-		"replace the leg, with the same or another disk, after 'wipefs --all'.\n"
+		"replace the leg, with the same or another disk, after 'blkdiscard -zf'.\n"
 		"\n"
 		"Run 'replace' on each node that uses the mirror, at the same time: for example\n"
 		"in a terminal for each. DEVICE may have another name on each node, but must be\n"
