@@ -26,6 +26,7 @@ include agents/sources.am
 include tools/sources.am
 include common/sources.am
 include cluster/sources.am
+include daemons/shared/sources.am
 include daemons/clogd/sources.am
 include daemons/clogctl/sources.am
 include systemd/sources.am

@@ -60,7 +60,7 @@ enum wire_op_kind {
 	/* Of a log again: */
 	OP_REPLACE = 20, /* after DETACH: the node will go on with another table */
 	OP_LEGS =
-		21, /* what daemons tell each other of a mirror's legs (engine/legs/news.h); changes no state */
+		21, /* what daemons tell each other of a mirror's legs (wire_legs.h); changes no state */
 	OP_DEVICES =
 		22, /* the devices that the next ATTACH names have the data of those that the log had */
 	OP_COMPARED =

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "daemons/clogd/devices/device_helper.h"
-#include "daemons/clogd/devices/legs/legs_child.h"
+#include "daemons/clogd/devices/legs_child.h"
 #include "daemons/clogd/kernel/netlink.h"
 #include "daemons/clogd/process/blackbox.h"
 #include "daemons/clogd/process/log.h"

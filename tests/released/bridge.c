@@ -10,8 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/engine/legs/book.h"
 #include "cluster/engine/legs/legs.h"
+#include "cluster/state/mirror_record.h"
 #include "common/memory.h"
 #include "tests/released/mixed.h"
 

@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cluster/engine/legs/book.h"
+#include "cluster/state/mirror_record.h"
 #include "cluster/state/regionlog.h"
 #include "cluster/state/replica.h"
 #include "common/disklog.h"
@@ -19,10 +19,10 @@
 #include "daemons/clogctl/verify/result.h"
 #include "daemons/clogd/control/outages.h"
 #include "daemons/clogd/control/verified.h"
-#include "daemons/clogd/devices/legs/legs_file.h"
-#include "daemons/clogd/devices/legs/legs_kept.h"
-#include "daemons/clogd/devices/legs/replace_note.h"
-#include "daemons/clogd/runtime/kept.h"
+#include "daemons/clogd/store/run_state.h"
+#include "daemons/shared/legs_file.h"
+#include "daemons/shared/replace_note.h"
+#include "daemons/shared/table_cache.h"
 #include "tests/lib/engine_harness.h"
 
 #define UUID     "LVM-stored"
@@ -178,18 +178,18 @@ static void the_configured_table_and_its_disks_are_read(void **state)
 	struct dm_table table;
 
 	(void)state;
-	assert_int_equal(legs_kept_load(UUID, &table), 0);
+	assert_int_equal(table_cache_load(UUID, &table), 0);
 	assert_int_equal(table.length_sectors, 131072);
 	assert_int_equal(mirror_line_parse(table.parameters, &line), 0);
 	assert_int_equal(line.devices_id, 5);
 	assert_int_equal(line.leg_count, 2);
-	legs_kept_load_disks(UUID, disks, ARRAY_SIZE(disks));
+	table_cache_load_disks(UUID, disks, ARRAY_SIZE(disks));
 	for (size_t i = 0; i < ARRAY_SIZE(disks); i++) {
 		assert_string_equal(disks[i].device, line.legs[i].device);
 		assert_int_not_equal(disks[i].sequence, 0);
 		assert_false(disks[i].replaced);
 	}
-	assert_true(legs_kept_is_changing(UUID));
+	assert_true(table_cache_is_changing(UUID));
 }
 
 static void take_note(void *context, const char *name, const char *uuid)

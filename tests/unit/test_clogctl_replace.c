@@ -16,7 +16,7 @@
 #include "daemons/clogctl/commands/replace_disk.h"
 #include "daemons/clogctl/commands/replace_offers.h"
 #include "daemons/clogctl/commands/replace_plan.h"
-#include "daemons/clogd/devices/legs/replace_note.h"
+#include "daemons/shared/replace_note.h"
 #include "tests/unit/clogctl_samples.h"
 
 #define LEG(state, rest) "{\"state\":\"" state "\"" rest "}"

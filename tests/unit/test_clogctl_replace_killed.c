@@ -19,8 +19,8 @@
 
 #include "common/memory.h"
 #include "daemons/clogctl/commands/replace_change.h"
-#include "daemons/clogd/devices/device_lock.h"
-#include "daemons/clogd/devices/legs/replace_note.h"
+#include "daemons/shared/device_lock.h"
+#include "daemons/shared/replace_note.h"
 #include "tests/unit/clogctl_samples.h"
 
 #define OLD    "userspace 5 uuid-m clustered-disk 253:9 1024 devices:5 2 253:1 0 253:2 0"

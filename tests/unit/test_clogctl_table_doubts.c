@@ -7,11 +7,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/engine/legs/book.h"
+#include "cluster/state/mirror_record.h"
 #include "common/disklog.h"
 #include "common/text_append.h"
 #include "daemons/clogctl/commands/table_doubts.h"
-#include "daemons/clogd/devices/legs/legs_file.h"
+#include "daemons/shared/legs_file.h"
 #include "tests/unit/clogctl_samples.h"
 
 #define MIB    (UINT64_C(1) << 20)

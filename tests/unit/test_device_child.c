@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "common/text_append.h"
-#include "daemons/clogd/devices/device_dm.h"
 #include "daemons/clogd/devices/device_helper.h"
-#include "daemons/clogd/devices/device_lock.h"
+#include "daemons/shared/device_dm.h"
+#include "daemons/shared/device_lock.h"
 
 /* As /dev/mapper has it, and as dmsetup and the Pacemaker agent were given it. */
 #define MANGLED "gr\\xc3\\xb6\\xc3\\x9fe"

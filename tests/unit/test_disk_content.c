@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "common/disklog.h"
-#include "daemons/clogd/devices/legs/disk_content.h"
+#include "daemons/shared/disk_content.h"
 
 #define SECTORS     16384
 #define OFFSET      64 /* sectors before the leg */

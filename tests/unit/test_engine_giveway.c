@@ -2,7 +2,7 @@
 /* Nodes write the same region all the time, under a table whose writes do not wait for copies: it is copied all the same. */
 #include "tests/unit/unit.h"
 
-#include "cluster/engine/legs/book.h"
+#include "cluster/state/mirror_record.h"
 #include "common/regionset.h"
 #include "tests/lib/engine_harness.h"
 

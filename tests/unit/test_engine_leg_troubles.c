@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "cluster/engine/legs/book.h"
+#include "cluster/state/mirror_record.h"
 #include "tests/lib/engine_harness.h"
 
 #define NODES 3

@@ -6,10 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/engine/legs/book.h"
-#include "cluster/engine/legs/news.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/state/mirror_record.h"
 #include "cluster/state/wire.h"
+#include "cluster/state/wire_legs.h"
 #include "common/memory.h"
 #include "tests/lib/engine_harness.h"
 
@@ -1840,9 +1840,9 @@ static void word_of_legs_that_a_member_cannot_read_takes_nothing_along(void **st
 		if (!in_census)
 			settle();
 		assert_int_equal(membership_is_in_census(engine->membership), in_census);
-		legs_news_encode(&(struct legs_news){.kind = LEGS_NEWS_KNOWN,
-						     .entry = read_kept(&lab.machines[1])},
-				 &buffer);
+		legs_message_encode(&(struct legs_message){.kind = LEGS_MESSAGE_KNOWN,
+							   .entry = read_kept(&lab.machines[1])},
+				    &buffer);
 		legs.bytes = buffer.data;
 		legs.byte_count = (uint32_t)buffer.size;
 		node_send(engine, NULL, &legs);
@@ -2655,7 +2655,7 @@ static void a_node_that_returns_during_a_change_gets_the_legs_of_the_others(void
 /* The others' word reaches it before the census has found that its own state does not count. */
 static void a_node_that_was_cut_off_does_not_insist_on_its_legs(void **state)
 {
-	struct legs_news news = {.kind = LEGS_NEWS_KNOWN};
+	struct legs_message news = {.kind = LEGS_MESSAGE_KNOWN};
 	struct bytes_buffer buffer = {0};
 
 	(void)state;
@@ -2665,7 +2665,7 @@ static void a_node_that_was_cut_off_does_not_insist_on_its_legs(void **state)
 	remove_mirror(1);
 	remove_mirror(2);
 	news.entry = read_kept(&lab.machines[1]);
-	legs_news_encode(&news, &buffer);
+	legs_message_encode(&news, &buffer);
 	harness_heal(lab.harness);
 	harness_order(lab.harness, 1,
 		      &(struct wire_op){.kind = OP_LEGS,

@@ -11,7 +11,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "daemons/clogd/devices/legs/leg_saves.h"
+#include "daemons/clogd/store/leg_saves.h"
 
 #define UUID    "LVM-saved"
 #define WAIT_MS 60000

@@ -5,26 +5,26 @@
 #include <string.h>
 
 #include "cluster/engine/legs/decide.h"
-#include "cluster/engine/legs/news.h"
+#include "cluster/state/wire_legs.h"
 
 #define ID   5
 #define UUID "mirror-1"
 #define HOUR UINT64_C(3600000)
 
 /* A mirror of three legs with all data, as the administrator made it. */
-static struct legs_record record;
+static struct mirror_record record;
 static struct legs_question question;
 static struct legs_view views[3];
 
 static void begin(uint8_t legs)
 {
-	record = (struct legs_record){.entry = {.configured_id = ID,
-						.configured = legs,
-						.epoch = 7,
-						.layout = {.devices_id = ID,
-							   .count = legs,
-							   .complete = legs,
-							   .places = {0, 1, 2}}}};
+	record = (struct mirror_record){.entry = {.configured_id = ID,
+						  .configured = legs,
+						  .epoch = 7,
+						  .layout = {.devices_id = ID,
+							     .count = legs,
+							     .complete = legs,
+							     .places = {0, 1, 2}}}};
 	memset(views, 0, sizeof(views));
 	for (uint32_t i = 0; i < ARRAY_SIZE(views); i++)
 		views[i].node = i + 1;
@@ -269,11 +269,11 @@ static struct legs_entry entry_of(uint32_t previous_id, uint32_t id, uint8_t cou
 
 static void what_is_written_without_a_leg_was_missed(void **state)
 {
-	struct legs_book book = {0};
+	struct record_table book = {0};
 	struct regionset *dirty = regionset_new();
 	struct legs_entry drop = entry_of(ID, 77, 1);
 	struct legs_entry back = entry_of(77, 99, 2);
-	struct legs_record *known;
+	struct mirror_record *known;
 
 	(void)state;
 	back.layout.places[1] = 1;
@@ -281,7 +281,7 @@ static void what_is_written_without_a_leg_was_missed(void **state)
 	assert_true(legs_book_change(&book, UUID, &drop, dirty, 100));
 	/* Decided for legs that are not in use any more. */
 	assert_false(legs_book_change(&book, UUID, &drop, dirty, 100));
-	known = legs_book_find(&book, UUID);
+	known = record_table_find(&book, UUID);
 	legs_book_miss(known, (const uint32_t[]){8, 9}, 2);
 	assert_int_equal(regionset_count(known->missed), 3);
 	assert_int_equal(known->missed_from, 100);
@@ -289,29 +289,29 @@ static void what_is_written_without_a_leg_was_missed(void **state)
 	assert_true(known->entry.returning);
 	assert_int_equal(known->entry.epoch, 2);
 	regionset_free(dirty);
-	legs_book_free(&book);
+	record_table_free(&book);
 }
 
 static void to_a_spare_everything_is_copied(void **state)
 {
-	struct legs_book book = {0};
+	struct record_table book = {0};
 	struct regionset *dirty = regionset_new();
 	struct legs_entry drop = entry_of(ID, 77, 1);
 	struct legs_entry spare = entry_of(77, 99, 2);
-	struct legs_record *known;
+	struct mirror_record *known;
 
 	(void)state;
 	drop.configured = spare.configured = 3;
 	drop.spares = spare.spares = 1;
 	spare.layout.places[1] = 2;
 	assert_true(legs_book_change(&book, UUID, &drop, dirty, 100));
-	known = legs_book_find(&book, UUID);
+	known = record_table_find(&book, UUID);
 	assert_int_equal(known->entry.stale, 1 << 2);
 	assert_int_equal(known->missed_from, 100);
 	assert_int_equal(legs_lost(&known->entry), 1);
-	known->entry.held = 1 << 1;
+	known->entry.offline = 1 << 1;
 	assert_int_equal(legs_lost(&known->entry), 0);
-	known->entry.held = 0;
+	known->entry.offline = 0;
 	assert_true(legs_book_change(&book, UUID, &spare, dirty, 100));
 	assert_true(known->entry.returning);
 	assert_int_equal(known->missed_from, 0);
@@ -320,13 +320,13 @@ static void to_a_spare_everything_is_copied(void **state)
 	legs_book_said(known);
 	assert_int_equal(known->entry.stale, 1 << 1);
 	regionset_free(dirty);
-	legs_book_free(&book);
+	record_table_free(&book);
 }
 
 /* A node that was cut off takes the next change that it hears for its record, and a change does not say what is stale. */
 static void check_spare_of_latecomer(bool came_before_the_failure)
 {
-	struct legs_book book = {0};
+	struct record_table book = {0};
 	struct regionset *none = regionset_new();
 	struct legs_entry whole = entry_of(55, ID, 2);
 	struct legs_entry drop = entry_of(ID, 77, 1);
@@ -344,11 +344,11 @@ static void check_spare_of_latecomer(bool came_before_the_failure)
 		drop.stale = 1 << 2;
 		assert_true(legs_book_recall(&book, UUID, &drop, none, 100));
 	}
-	assert_int_equal(legs_book_find(&book, UUID)->missed_from, 100);
+	assert_int_equal(record_table_find(&book, UUID)->missed_from, 100);
 	assert_true(legs_book_change(&book, UUID, &spare, none, 100));
-	assert_int_equal(legs_book_find(&book, UUID)->missed_from, 0);
+	assert_int_equal(record_table_find(&book, UUID)->missed_from, 0);
 	regionset_free(none);
-	legs_book_free(&book);
+	record_table_free(&book);
 }
 
 static void a_node_that_missed_a_change_knows_that_a_spare_is_blank(void **state)
@@ -371,7 +371,7 @@ static void a_change_says_that_the_log_device_is_old(void **state)
 
 static void the_later_of_two_records_counts(void **state)
 {
-	struct legs_book book = {0};
+	struct record_table book = {0};
 	struct legs_entry early = entry_of(ID, 77, 1);
 	struct legs_entry late = entry_of(77, 99, 1);
 
@@ -380,35 +380,35 @@ static void the_later_of_two_records_counts(void **state)
 	late.epoch = 2;
 	assert_true(legs_book_recall(&book, UUID, &late, NULL, 0));
 	assert_false(legs_book_recall(&book, UUID, &early, NULL, 0));
-	assert_int_equal(legs_book_find(&book, UUID)->entry.layout.devices_id, 99);
+	assert_int_equal(record_table_find(&book, UUID)->entry.layout.devices_id, 99);
 	/* Nobody knows what was written meanwhile. */
-	assert_int_equal(legs_book_find(&book, UUID)->missed_from, 0);
-	legs_book_forget(&book, UUID);
-	assert_null(legs_book_find(&book, UUID));
+	assert_int_equal(record_table_find(&book, UUID)->missed_from, 0);
+	record_table_forget(&book, UUID);
+	assert_null(record_table_find(&book, UUID));
 }
 
 static void news_are_read_as_they_were_written(void **state)
 {
-	struct legs_news news = {.kind = LEGS_NEWS_KNOWN,
-				 .entry = entry_of(ID, 77, 1),
-				 .missed = regionset_new(),
-				 .missed_from = 12};
+	struct legs_message news = {.kind = LEGS_MESSAGE_KNOWN,
+				    .entry = entry_of(ID, 77, 1),
+				    .missed = regionset_new(),
+				    .missed_from = 12};
 	struct bytes_buffer buffer = {0};
-	struct legs_news read;
+	struct legs_message read;
 
 	(void)state;
 	regionset_add(news.missed, 4);
-	legs_news_encode(&news, &buffer);
-	assert_int_equal(legs_news_decode(buffer.data, buffer.size, &read), 0);
+	legs_message_encode(&news, &buffer);
+	assert_int_equal(legs_message_decode(buffer.data, buffer.size, &read), 0);
 	assert_int_equal(read.entry.layout.devices_id, 77);
 	assert_int_equal(read.missed_from, 12);
 	assert_true(regionset_contains(read.missed, 4));
-	legs_news_free(&read);
+	legs_message_free(&read);
 	/* Cut off anywhere it is refused. */
 	for (size_t size = 0; size < buffer.size; size++)
-		assert_true(legs_news_decode(buffer.data, size, &read) < 0);
+		assert_true(legs_message_decode(buffer.data, size, &read) < 0);
 	bytes_free(&buffer);
-	legs_news_free(&news);
+	legs_message_free(&news);
 }
 
 int main(void)

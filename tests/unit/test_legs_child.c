@@ -6,13 +6,13 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "daemons/clogd/devices/device_dm.h"
 #include "daemons/clogd/devices/device_helper.h"
-#include "daemons/clogd/devices/device_lock.h"
-#include "daemons/clogd/devices/legs/legs_child.h"
-#include "daemons/clogd/devices/legs/legs_kept.h"
-#include "daemons/clogd/devices/legs/replace_note.h"
-#include "daemons/clogd/devices/legs_plan.h"
+#include "daemons/clogd/devices/legs_child.h"
+#include "daemons/shared/device_dm.h"
+#include "daemons/shared/device_lock.h"
+#include "daemons/shared/legs_plan.h"
+#include "daemons/shared/replace_note.h"
+#include "daemons/shared/table_cache.h"
 
 #define UUID   "LVM-log"
 #define WAYS   "253:1 0 0 253:2 0 0"
@@ -126,25 +126,25 @@ int device_lock_name(const char *name)
 	return 0;
 }
 
-void legs_kept_set_changing(const char *uuid, bool changing)
+void table_cache_set_changing(const char *uuid, bool changing)
 {
 	(void)uuid;
 	is_changing = changing;
 }
 
-bool legs_kept_is_changing(const char *uuid)
+bool table_cache_is_changing(const char *uuid)
 {
 	(void)uuid;
 	return is_changing;
 }
 
-void legs_kept_store(const char *uuid, const struct dm_table *table)
+void table_cache_store(const char *uuid, const struct dm_table *table)
 {
 	(void)uuid;
 	kept = *table;
 }
 
-int legs_kept_load(const char *uuid, struct dm_table *table)
+int table_cache_load(const char *uuid, struct dm_table *table)
 {
 	(void)uuid;
 	*table = kept;

@@ -5,10 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "daemons/clogd/devices/legs/dm_table.h"
-#include "daemons/clogd/devices/legs/legs_child_disks.h"
-#include "daemons/clogd/devices/legs/legs_kept.h"
-#include "daemons/clogd/devices/sysfs.h"
+#include "daemons/clogd/devices/legs_child_disks.h"
+#include "daemons/shared/dm_table.h"
+#include "daemons/shared/sysfs.h"
+#include "daemons/shared/table_cache.h"
 
 static const char *wwid;            /* of the leg, whose sequence number never changes */
 static const char *mirror_sequence; /* of the mirror's device */
@@ -30,14 +30,14 @@ int dm_table_state(const char *name, struct dm_state *state)
 	return 0;
 }
 
-void legs_kept_store_disks(const char *uuid, const struct leg_disk *disks, size_t count)
+void table_cache_store_disks(const char *uuid, const struct leg_disk *disks, size_t count)
 {
 	(void)uuid;
 	(void)count;
 	kept = *disks;
 }
 
-void legs_kept_load_disks(const char *uuid, struct leg_disk *disks, size_t count)
+void table_cache_load_disks(const char *uuid, struct leg_disk *disks, size_t count)
 {
 	(void)uuid;
 	(void)count;

@@ -5,7 +5,7 @@
 #include <json-c/json.h>
 #include <string.h>
 
-#include "cluster/engine/legs/book.h"
+#include "cluster/state/mirror_record.h"
 #include "common/printable.h"
 #include "daemons/clogctl/answers/region_map.h"
 #include "daemons/clogctl/answers/status.h"
@@ -204,7 +204,7 @@ static void recall_a_missing_leg(struct engine *engine, uint16_t held)
 	struct legs_entry entry = {.configured_id = 5,
 				   .configured = 2,
 				   .epoch = 3,
-				   .held = held,
+				   .offline = held,
 				   .layout = {.devices_id = 7, .count = 1, .complete = 1}};
 	struct bytes_buffer buffer = {0};
 

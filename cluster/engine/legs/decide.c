@@ -31,7 +31,7 @@ static struct legs_layout present_layout(const struct legs_question *question)
 
 	if (question->record) {
 		layout = question->record->entry.layout;
-		if (question->record->entry.outgrown)
+		if (question->record->entry.only_first_leg_valid)
 			layout.complete = 1;
 		return layout;
 	}
@@ -42,7 +42,7 @@ static struct legs_layout present_layout(const struct legs_question *question)
 
 static bool is_held(const struct legs_question *question, uint8_t place)
 {
-	return question->record && question->record->entry.held & (1U << place);
+	return question->record && question->record->entry.offline & (1U << place);
 }
 
 /* A node that reaches no leg with all data has no say in which of them stay: its adapter is dead, not the disks. */
@@ -111,7 +111,7 @@ static bool drop_failing(const struct legs_question *question, const struct legs
 
 static bool works_everywhere(const struct legs_question *question, uint8_t place)
 {
-	bool is_called = question->record->entry.called & (1U << place);
+	bool is_called = question->record->entry.readd & (1U << place);
 	uint64_t patience_ms = is_called ? 0
 					 : legs_patience_ms(question->return_after_ms,
 							    question->record->entry.returns);
@@ -206,13 +206,13 @@ static void fill_change(const struct legs_question *question, const struct legs_
 		.layout = *layout,
 		.previous_id = question->present_id,
 		.returns = question->record ? question->record->entry.returns : 0,
-		.held = question->record ? question->record->entry.held : 0,
+		.offline = question->record ? question->record->entry.offline : 0,
 		/* For a node that has missed the change before, and so knows only this one. */
 		.log_is_old = question->record && legs_log_lacks_marks(&question->record->entry),
 	};
 	for (uint8_t place = 0; question->record && place < question->configured; place++)
 		if (!legs_uses(layout, place))
-			change->called |= question->record->entry.called & (uint16_t)(1U << place);
+			change->readd |= question->record->entry.readd & (uint16_t)(1U << place);
 	change->layout.devices_id = is_as_configured(layout, wanted(question))
 					    ? question->configured_id
 					    : draw_id(question, layout, change->epoch);
@@ -255,7 +255,7 @@ static enum legs_reason follow_log(const struct legs_question *question, bool lo
 /* The present tables are from before anybody knew that a leg lacks data. */
 static bool reads_use_any_leg(const struct legs_question *question)
 {
-	return !question->record || question->record->entry.outgrown;
+	return !question->record || question->record->entry.only_first_leg_valid;
 }
 
 static enum legs_reason next_step(const struct legs_question *question,
@@ -300,7 +300,7 @@ static bool has_failed(const struct legs_question *question, const struct legs_l
 {
 	for (uint8_t i = 0; i < next->count; i++)
 		if (!legs_uses(layout, next->places[i]) &&
-		    !(question->record->entry.called & (1U << next->places[i])))
+		    !(question->record->entry.readd & (1U << next->places[i])))
 			return true;
 	return false;
 }

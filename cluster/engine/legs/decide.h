@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "cluster/engine/legs/book.h"
+#include "cluster/state/mirror_record.h"
 
 /* One node's view. Bits are places in the administrator's table. */
 struct legs_view {
@@ -27,7 +27,7 @@ struct legs_question {
 	uint32_t configured_id;
 	uint8_t configured, spares;
 	/* NULL: the administrator's table is in use, and only its first leg is known to have all data. */
-	const struct legs_record *record;
+	const struct mirror_record *record;
 	bool in_sync;     /* no region is out of sync */
 	uint64_t lost_ms; /* how long a leg has been missing that nobody took out */
 	uint64_t

@@ -26,9 +26,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "cluster/engine/legs/book.h"
 #include "cluster/engine/legs/decide.h"
 #include "cluster/engine/node/ports.h"
+#include "cluster/state/mirror_record.h"
 
 struct engine;
 struct instance;

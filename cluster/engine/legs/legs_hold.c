@@ -2,26 +2,27 @@
 /* An administrator takes a leg out of use, for maintenance, and back. */
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/legs/legs_internal.h"
-#include "cluster/engine/legs/news.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/state/wire_legs.h"
 
 /* Nothing would be left that has all data and may be used. */
 static bool is_last(const struct legs_entry *entry, uint8_t place)
 {
-	uint8_t complete = entry->outgrown ? 1 : entry->layout.complete;
+	uint8_t complete = entry->only_first_leg_valid ? 1 : entry->layout.complete;
 
 	for (uint8_t i = 0; i < complete; i++)
 		if (entry->layout.places[i] != place &&
-		    !(entry->held & (1U << entry->layout.places[i])))
+		    !(entry->offline & (1U << entry->layout.places[i])))
 			return false;
 	return true;
 }
 
 enum engine_hold legs_hold(struct engine *engine, const char *uuid, unsigned int place, bool held)
 {
-	const struct legs_record *record = legs_find_record(engine, uuid);
+	const struct mirror_record *record = legs_find_record(engine, uuid);
 	const struct regionlog *state = replica_find(engine->replica, uuid);
-	struct legs_news news = {.kind = LEGS_NEWS_HELD, .place = (uint8_t)place, .held = held};
+	struct legs_message news = {
+		.kind = LEGS_MESSAGE_OFFLINE, .place = (uint8_t)place, .held = held};
 
 	if (!legs_are_switched_on(engine))
 		return ENGINE_HOLD_OFF;
@@ -37,22 +38,23 @@ enum engine_hold legs_hold(struct engine *engine, const char *uuid, unsigned int
 		return ENGINE_HOLD_NO_LEG;
 	if (held && is_last(&record->entry, news.place))
 		return ENGINE_HOLD_LAST;
-	legs_send_news(engine, uuid, &news);
+	legs_send_message(engine, uuid, &news);
 	return ENGINE_HOLD_ORDERED;
 }
 
 /* Two administrators may each have taken the last leg but one. */
 void legs_hear_held(struct engine *engine, struct legs_watch *watch, uint8_t place, bool held)
 {
-	struct legs_record *record = legs_find_record(engine, watch->uuid);
+	struct mirror_record *record = legs_find_record(engine, watch->uuid);
 	uint16_t leg = (uint16_t)(1U << place);
 
 	if (!record || place >= record->entry.configured ||
 	    (held && is_last(&record->entry, place)))
 		return;
-	record->entry.held = held ? record->entry.held | leg : record->entry.held & (uint16_t)~leg;
-	record->entry.called =
-		held ? record->entry.called & (uint16_t)~leg : record->entry.called | leg;
+	record->entry.offline =
+		held ? record->entry.offline | leg : record->entry.offline & (uint16_t)~leg;
+	record->entry.readd =
+		held ? record->entry.readd & (uint16_t)~leg : record->entry.readd | leg;
 	if (!held && legs_lost(&record->entry))
 		watch->shared.vouched_for |= leg;
 	legs_keep(engine, record);
@@ -66,8 +68,8 @@ void legs_hear_held(struct engine *engine, struct legs_watch *watch, uint8_t pla
 
 void legs_order_count(struct engine *engine, struct legs_watch *watch)
 {
-	const struct legs_record *record = legs_find_record(engine, watch->uuid);
-	struct legs_news news = {.kind = LEGS_NEWS_CHANGE};
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
+	struct legs_message news = {.kind = LEGS_MESSAGE_CHANGE};
 
 	if (!watch->uncounted || !record)
 		return;
@@ -75,13 +77,13 @@ void legs_order_count(struct engine *engine, struct legs_watch *watch)
 	news.entry.epoch = LEGS_EPOCH_COUNTS;
 	news.entry.previous_id = record->entry.layout.devices_id;
 	watch->sent_ms = engine->now_ms;
-	legs_send_news(engine, watch->uuid, &news);
+	legs_send_message(engine, watch->uuid, &news);
 }
 
 void legs_hear_count(struct engine *engine, struct legs_watch *watch,
 		     const struct legs_entry *entry)
 {
-	struct legs_record *record = legs_find_record(engine, watch->uuid);
+	struct mirror_record *record = legs_find_record(engine, watch->uuid);
 
 	watch->sent_ms = 0;
 	watch->uncounted = false;

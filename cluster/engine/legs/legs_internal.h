@@ -12,7 +12,7 @@
 #include "common/logargs.h"
 
 struct engine;
-struct legs_news;
+struct legs_message;
 struct regionlog;
 
 #define LEGS_NEVER    UINT64_MAX
@@ -115,22 +115,22 @@ struct legs_watch {
 	uint32_t busy_tries; /* in a row, at which somebody else was about the device */
 	uint32_t
 		ready_id; /* the device is suspended, with a table of this number loaded; 0: it is not */
-	uint64_t give_up_ms;   /* when to say next that its devices are given up */
-	uint64_t probe_ms;     /* when to find out next whether this node has heard everything */
-	bool goes_on;          /* its device is live, with a table that has no part in the log */
-	uint64_t live_luid;    /* that table; 0: not known */
-	uint64_t go_on_ms;     /* when to say so again, if nobody knows */
-	bool may_be_suspended; /* its table has reconnected, perhaps only for a status */
-	bool finding;          /* whether its device is live */
-	bool find_is_old;      /* since that was asked, the device was resumed */
-	uint64_t find_ms;      /* when to ask that next */
-	uint32_t seen_id;      /* of the table that it had at the last look */
+	uint64_t give_up_ms;    /* when to say next that its devices are given up */
+	uint64_t probe_ms;      /* when to find out next whether this node has heard everything */
+	bool live_but_detached; /* its device is live, with a table that has no part in the log */
+	uint64_t live_luid;     /* that table; 0: not known */
+	uint64_t go_on_ms;      /* when to say so again, if nobody knows */
+	bool may_be_suspended;  /* its table has reconnected, perhaps only for a status */
+	bool finding;           /* whether its device is live */
+	bool find_is_old;       /* since that was asked, the device was resumed */
+	uint64_t find_ms;       /* when to ask that next */
+	uint32_t seen_id;       /* of the table that it had at the last look */
 	uint32_t
 		live_id; /* and was live with: no node has changed to other legs since; 0: not known */
 };
 
 struct legs {
-	struct legs_book book;
+	struct record_table book;
 	struct uuidmap watches;
 	uint64_t due_ms; /* when a watch wants to be looked at */
 	bool are_untold; /* legs_tell_all() was called while not all could hear it */
@@ -143,7 +143,7 @@ struct legs *legs_need(struct engine *engine);
 struct legs_watch *legs_need_watch(struct engine *engine, const char *uuid);
 /* NULL: there is none. */
 struct legs_watch *legs_find_watch(const struct engine *engine, const char *uuid);
-struct legs_record *legs_find_record(const struct engine *engine, const char *uuid);
+struct mirror_record *legs_find_record(const struct engine *engine, const char *uuid);
 /* The watches are looked at when this input is done, not only when their time has come. */
 void legs_wake(struct engine *engine);
 /* This daemon keeps that mirror's table in line with its record. Switched off, only where the administrator's would not do. */
@@ -159,7 +159,7 @@ void legs_want_change(struct engine *engine, struct legs_watch *watch);
  * change is made again, or two such nodes would wait for each other.
  */
 void legs_undo_ready(struct engine *engine, struct legs_watch *watch);
-void legs_send_news(struct engine *engine, const char *uuid, const struct legs_news *news);
+void legs_send_message(struct engine *engine, const char *uuid, const struct legs_message *news);
 /* This replaces the record of all daemons, older ones too. Legs that are not in use lack everything from then on. */
 void legs_send_later(struct engine *engine, const char *uuid, const struct legs_entry *entry);
 /* The mirror's tables had that number, or were to have it, since this daemon started. */
@@ -169,13 +169,13 @@ void legs_note_id(struct legs_watch *watch, uint32_t devices_id);
 void legs_distrust_log(struct engine *engine, const char *uuid);
 /* All of them, ascending by uuid; NULL after the last one. */
 struct legs_watch *legs_watch_at(const struct engine *engine, size_t index);
-struct legs_record *legs_record_at(const struct engine *engine, size_t index);
+struct mirror_record *legs_record_at(const struct engine *engine, size_t index);
 /* For the next daemon of this node, also after a reboot. */
-void legs_keep(struct engine *engine, const struct legs_record *record);
+void legs_keep(struct engine *engine, const struct mirror_record *record);
 
 /* --- legs_ordered.c --- */
 /* What is known here, to all daemons; `with_missed`: also what a leg has missed. */
-void legs_tell(struct engine *engine, const struct legs_record *record, bool with_missed);
+void legs_tell(struct engine *engine, const struct mirror_record *record, bool with_missed);
 
 /* --- legs_views.c --- */
 /* A bit for each place whose leg the tables of all nodes have. */
@@ -187,7 +187,7 @@ size_t legs_failing_on(const struct engine *engine, const struct legs_watch *wat
 		       uint32_t nodes[VIEW_NODES_MAX]);
 /* A node has said what fails there. */
 void legs_hear_view(struct engine *engine, struct legs_watch *watch, uint32_t node,
-		    const struct legs_news *news);
+		    const struct legs_message *news);
 /* Has the helper look, when it is time. */
 void legs_follow_looks(struct engine *engine, struct legs_watch *watch);
 
@@ -208,7 +208,7 @@ void legs_describe_obstacle(const struct engine *engine, const struct legs_watch
 uint16_t legs_spares_seen(struct engine *engine, struct legs_watch *watch,
 			  const struct legs_sight *sight);
 void legs_spares_hear_view(struct engine *engine, struct legs_watch *watch,
-			   struct legs_heard *heard, const struct legs_news *news);
+			   struct legs_heard *heard, const struct legs_message *news);
 /* The mirror has other legs. */
 void legs_spares_changed(struct engine *engine, struct legs_watch *watch);
 /* To be called before anything is decided. */
@@ -224,8 +224,8 @@ const char *legs_spares_other_taker(const struct engine *engine, const struct le
 
 /* --- legs_went.c --- */
 /* Tells the status of the legs that were in use `before`, and are not any more. `seen`: when that was decided, this daemon was there. */
-void legs_tell_went(struct engine *engine, const struct legs_watch *watch, uint16_t before,
-		    bool seen);
+void legs_report_dropped(struct engine *engine, const struct legs_watch *watch, uint16_t before,
+			 bool seen);
 
 /* --- legs_hold.c: legs that an administrator has taken out of use --- */
 void legs_hear_held(struct engine *engine, struct legs_watch *watch, uint8_t place, bool held);
@@ -258,6 +258,7 @@ bool legs_wait_for_unattended(const struct engine *engine, const struct legs_wat
 /* The nodes that use the mirror have these legs, or are about to change from them. */
 bool legs_entry_is_in_use(const struct regionlog *state, const struct legs_entry *entry);
 /* An administrator's table with legs that nothing is known of, which are to be copied. */
-bool legs_is_others_table(const struct legs_record *record, uint32_t table_id, enum log_sync sync);
+bool legs_is_others_table(const struct mirror_record *record, uint32_t table_id,
+			  enum log_sync sync);
 
 #endif

@@ -25,7 +25,7 @@ static const char *const texts[] = {
 static uint16_t would_be_overwritten(const struct engine *engine, const struct legs_watch *watch,
 				     const struct legs_sight *sight)
 {
-	const struct legs_record *record = legs_find_record(engine, watch->uuid);
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 	uint16_t all = (uint16_t)((1U << sight->configured) - 1);
 	uint16_t own;
 
@@ -56,13 +56,13 @@ static void report(struct engine *engine, const struct legs_watch *watch, uint8_
 
 static bool awaits_retry(const struct engine *engine, const struct legs_watch *watch, uint8_t place)
 {
-	const struct legs_record *record = legs_find_record(engine, watch->uuid);
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 
 	if (!record || engine->now_ms >= watch->disks[place].retry_ms)
 		return false;
 	return place == LEGS_LOG_PLACE ? record->entry.layout.log_in_memory
 				       : !legs_uses(&record->entry.layout, place) &&
-						 !(record->entry.called & (1U << place));
+						 !(record->entry.readd & (1U << place));
 }
 
 uint16_t legs_find_obstacles(struct engine *engine, struct legs_watch *watch,

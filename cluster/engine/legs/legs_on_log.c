@@ -7,7 +7,7 @@
 
 void legs_note_on_log(const struct engine *engine, const struct regionlog *state, uint8_t *block)
 {
-	const struct legs_record *record = legs_find_record(engine, state->uuid);
+	const struct mirror_record *record = legs_find_record(engine, state->uuid);
 	struct bytes_buffer buffer = {0};
 
 	/* A change that was agreed on, and not made yet, is not what the bits speak of. */
@@ -35,7 +35,7 @@ static bool read_note(const char *uuid, const uint8_t *block, struct legs_entry 
 }
 
 /* Is the log's word later than what is known here? */
-static bool is_news(const struct legs_record *record, const struct logargs *table,
+static bool is_news(const struct mirror_record *record, const struct logargs *table,
 		    const struct legs_entry *noted)
 {
 	const struct legs_entry *known = record ? &record->entry : NULL;
@@ -56,8 +56,8 @@ static bool is_news(const struct legs_record *record, const struct logargs *tabl
 void legs_learn_from_log(struct engine *engine, const char *uuid, const struct logargs *table,
 			 const uint8_t *block)
 {
-	const struct legs_record *record = legs_find_record(engine, uuid);
-	struct legs_book *book = &legs_need(engine)->book;
+	const struct mirror_record *record = legs_find_record(engine, uuid);
+	struct record_table *book = &legs_need(engine)->book;
 	struct legs_entry entry;
 
 	if (!engine->ports.look_at_legs || !table->devices_id || !read_note(uuid, block, &entry) ||
@@ -68,7 +68,7 @@ void legs_learn_from_log(struct engine *engine, const char *uuid, const struct l
 	/* Nodes that were parted have changed to different legs: these were used last. */
 	if (record && record->entry.epoch >= entry.epoch)
 		entry.epoch = record->entry.epoch + 1;
-	legs_book_forget(book, uuid);
+	record_table_forget(book, uuid);
 	legs_book_recall(book, uuid, &entry, NULL, 0);
 	record = legs_find_record(engine, uuid);
 	legs_keep(engine, record);

@@ -5,8 +5,8 @@
 
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/legs/legs_internal.h"
-#include "cluster/engine/legs/news.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/state/wire_legs.h"
 #include "common/planted.h"
 
 void legs_recall(struct engine *engine, const char *uuid, const void *bytes, size_t size)
@@ -38,7 +38,7 @@ static struct regionset *dirty_regions(const struct regionlog *state)
 static bool follow_others(struct engine *engine, const char *uuid, const struct legs_entry *entry)
 {
 	const struct regionlog *state = replica_find(engine->replica, uuid);
-	const struct legs_record *record = legs_find_record(engine, uuid);
+	const struct mirror_record *record = legs_find_record(engine, uuid);
 	struct legs_entry others = *entry;
 
 	if (!record || !state || entry->previous_id != state->devices_id ||
@@ -46,7 +46,7 @@ static bool follow_others(struct engine *engine, const char *uuid, const struct 
 		return false;
 	others.returning = entry->layout.complete < entry->layout.count;
 	others.region_count = state->region_count;
-	legs_book_forget(&engine->legs->book, uuid);
+	record_table_forget(&engine->legs->book, uuid);
 	return legs_book_recall(&engine->legs->book, uuid, &others, NULL, 0);
 }
 
@@ -54,10 +54,10 @@ static bool follow_others(struct engine *engine, const char *uuid, const struct 
  * Decided by a daemon that had just come, and took the table in use for the administrator's, with all its legs. Older daemons
  * follow it, so what all are told now has to count as later than that.
  */
-static bool refuse_ignorance(struct engine *engine, const char *uuid,
-			     const struct legs_entry *entry)
+static bool reject_stale_proposal(struct engine *engine, const char *uuid,
+				  const struct legs_entry *entry)
 {
-	struct legs_record *record = legs_find_record(engine, uuid);
+	struct mirror_record *record = legs_find_record(engine, uuid);
 
 	if (!record || entry->previous_id != record->entry.layout.devices_id ||
 	    entry->configured_id == record->entry.configured_id ||
@@ -97,7 +97,7 @@ static void hear_change(struct engine *engine, struct legs_watch *watch,
 	struct regionset *dirty = state ? dirty_regions(state) : regionset_new();
 	uint16_t before = legs_in_use(engine, watch);
 	bool was_in_memory = legs_log_is_in_memory(engine, watch->uuid);
-	bool refused = refuse_ignorance(engine, watch->uuid, entry);
+	bool refused = reject_stale_proposal(engine, watch->uuid, entry);
 	bool taken = !refused && legs_book_change(&engine->legs->book, watch->uuid, entry, dirty,
 						  state ? state->region_count : 0);
 
@@ -111,7 +111,7 @@ static void hear_change(struct engine *engine, struct legs_watch *watch,
 	/* Legs that were agreed on before, and that nobody has used yet, the log device has never heard of. */
 	if (taken && state && state->devices_id)
 		legs_find_record(engine, watch->uuid)->entry.previous_id = state->devices_id;
-	legs_tell_went(engine, watch, before, true);
+	legs_report_dropped(engine, watch, before, true);
 	follow_disks(engine, watch, before, was_in_memory);
 	watch->uncounted = false;
 	watch->alarm_ms = LEGS_NEVER;
@@ -125,15 +125,15 @@ static void hear_change(struct engine *engine, struct legs_watch *watch,
 	legs_look_at(engine, watch, engine->now_ms + ENGINE_LOOK_AT_LEGS_MS);
 }
 
-void legs_tell(struct engine *engine, const struct legs_record *record, bool with_missed)
+void legs_tell(struct engine *engine, const struct mirror_record *record, bool with_missed)
 {
-	struct legs_news news = {.kind = LEGS_NEWS_KNOWN, .entry = record->entry};
+	struct legs_message news = {.kind = LEGS_MESSAGE_KNOWN, .entry = record->entry};
 
 	if (with_missed) {
 		news.missed = record->missed;
 		news.missed_from = record->missed_from;
 	}
-	legs_send_news(engine, record->uuid, &news);
+	legs_send_message(engine, record->uuid, &news);
 }
 
 /*
@@ -141,9 +141,9 @@ void legs_tell(struct engine *engine, const struct legs_record *record, bool wit
  * written; the second, sent when the first has come back, has all from before.
  */
 static void tell_missed(struct engine *engine, const struct legs_watch *watch,
-			const struct legs_news *news)
+			const struct legs_message *news)
 {
-	const struct legs_record *record = legs_find_record(engine, watch->uuid);
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 
 	if (!news->missed && record && record->missed_from > 0 &&
 	    record->entry.epoch == news->entry.epoch && legs_any_missing(record))
@@ -186,7 +186,7 @@ static bool is_safer(const struct regionlog *state, const struct legs_entry *our
 static void settle_parting(struct engine *engine, const char *uuid, const struct legs_entry *other)
 {
 	const struct regionlog *state = replica_find(engine->replica, uuid);
-	struct legs_record *record = legs_find_record(engine, uuid);
+	struct mirror_record *record = legs_find_record(engine, uuid);
 
 	if (!record || record->entry.epoch != other->epoch ||
 	    record->entry.layout.devices_id == other->layout.devices_id)
@@ -194,7 +194,7 @@ static void settle_parting(struct engine *engine, const char *uuid, const struct
 	record->missed_from = 0;
 	if ((legs_entry_is_in_use(state, other) && !legs_entry_is_in_use(state, &record->entry)) ||
 	    leaves_ours(state, &record->entry, other) || is_safer(state, &record->entry, other))
-		legs_book_forget(&engine->legs->book, uuid);
+		record_table_forget(&engine->legs->book, uuid);
 }
 
 /*
@@ -205,7 +205,7 @@ static bool brings_leg_back(const struct engine *engine, const char *uuid,
 			    const struct legs_entry *entry)
 {
 	const struct regionlog *state = replica_find(engine->replica, uuid);
-	const struct legs_record *record = legs_find_record(engine, uuid);
+	const struct mirror_record *record = legs_find_record(engine, uuid);
 
 	return record && state && record->entry.epoch < entry->epoch &&
 	       record->entry.layout.devices_id == state->devices_id &&
@@ -250,7 +250,7 @@ static bool keep_ours(struct engine *engine, const char *uuid, uint32_t node,
 		      const struct legs_entry *others)
 {
 	const struct regionlog *state = replica_find(engine->replica, uuid);
-	struct legs_record *record = legs_find_record(engine, uuid);
+	struct mirror_record *record = legs_find_record(engine, uuid);
 
 	if (!record || !state || !regionlog_any_attached(state) ||
 	    replica_is_unproven(engine->replica) || !membership_is_live(engine->membership) ||
@@ -273,7 +273,7 @@ static bool log_may_lack_marks(const struct engine *engine, const char *uuid,
 			       const struct legs_entry *other)
 {
 	const struct regionlog *state = replica_find(engine->replica, uuid);
-	const struct legs_record *record = legs_find_record(engine, uuid);
+	const struct mirror_record *record = legs_find_record(engine, uuid);
 
 	return record && record->entry.configured_id == other->configured_id &&
 	       !(state && state->region_count > 0) &&
@@ -290,7 +290,7 @@ static bool is_of_replaced_devices(const struct engine *engine, const struct leg
 }
 
 static void take_known(struct engine *engine, struct legs_watch *watch, uint32_t node,
-		       const struct legs_news *news)
+		       const struct legs_message *news)
 {
 	uint16_t before = legs_in_use(engine, watch);
 	bool is_back;
@@ -301,7 +301,7 @@ static void take_known(struct engine *engine, struct legs_watch *watch, uint32_t
 	is_back = brings_leg_back(engine, watch->uuid, &news->entry);
 
 	if (is_back) {
-		struct legs_record *record = legs_find_record(engine, watch->uuid);
+		struct mirror_record *record = legs_find_record(engine, watch->uuid);
 
 		legs_book_take_back(record, &news->entry);
 		/* Those that took it back believe that it lacks nothing any more. */
@@ -312,7 +312,7 @@ static void take_known(struct engine *engine, struct legs_watch *watch, uint32_t
 			      news->missed_from) &&
 	    !is_back)
 		return;
-	legs_tell_went(engine, watch, before, false);
+	legs_report_dropped(engine, watch, before, false);
 	legs_spares_changed(engine, watch);
 	legs_keep(engine, legs_find_record(engine, watch->uuid));
 	watch->renew = false;
@@ -322,9 +322,9 @@ static void take_known(struct engine *engine, struct legs_watch *watch, uint32_t
 }
 
 static void hear_known(struct engine *engine, struct legs_watch *watch, uint32_t node,
-		       const struct legs_news *news)
+		       const struct legs_message *news)
 {
-	const struct legs_record *record = legs_find_record(engine, watch->uuid);
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 	bool may_lack_marks = log_may_lack_marks(engine, watch->uuid, &news->entry);
 
 	/* The record may be that of an earlier daemon, and is about to be replaced. */
@@ -337,7 +337,7 @@ static void hear_known(struct engine *engine, struct legs_watch *watch, uint32_t
 
 static void hear_said(struct engine *engine, struct legs_watch *watch, uint64_t epoch)
 {
-	struct legs_record *record = legs_find_record(engine, watch->uuid);
+	struct mirror_record *record = legs_find_record(engine, watch->uuid);
 
 	watch->sent_ms = watch->found_at = 0;
 	if (!record || record->entry.epoch != epoch)
@@ -351,36 +351,36 @@ static void hear_said(struct engine *engine, struct legs_watch *watch, uint64_t 
 void legs_heard(struct engine *engine, uint32_t node, const struct wire_op *op)
 {
 	struct legs_watch *watch = legs_need_watch(engine, op->uuid);
-	struct legs_news news;
+	struct legs_message news;
 
-	if (legs_news_decode(op->bytes, op->byte_count, &news) < 0) {
+	if (legs_message_decode(op->bytes, op->byte_count, &news) < 0) {
 		node_report(engine, REPORT_ERROR, "%s: node %u reports impossible legs",
 			    node_log_name(op->uuid), node);
 		return;
 	}
 	switch (news.kind) {
-	case LEGS_NEWS_VIEW:
+	case LEGS_MESSAGE_VIEW:
 		legs_hear_view(engine, watch, node, &news);
 		break;
-	case LEGS_NEWS_CHANGE:
+	case LEGS_MESSAGE_CHANGE:
 		if (news.entry.epoch == LEGS_EPOCH_COUNTS)
 			legs_hear_count(engine, watch, &news.entry);
 		else
 			hear_change(engine, watch, &news.entry);
 		break;
-	case LEGS_NEWS_KNOWN:
+	case LEGS_MESSAGE_KNOWN:
 		hear_known(engine, watch, node, &news);
 		if (node == engine->settings.node)
 			tell_missed(engine, watch, &news);
 		break;
-	case LEGS_NEWS_HELD:
+	case LEGS_MESSAGE_OFFLINE:
 		legs_hear_held(engine, watch, news.place, news.held);
 		break;
-	case LEGS_NEWS_SAID:
+	case LEGS_MESSAGE_RESYNC_QUEUED:
 		hear_said(engine, watch, news.entry.epoch);
 		break;
 	}
-	legs_news_free(&news);
+	legs_message_free(&news);
 }
 
 static void renew_table(struct engine *engine, struct legs_watch *watch)
@@ -466,7 +466,7 @@ static bool may_end_part(const struct wire_op *op)
 
 void legs_operation_applied(struct engine *engine, const struct wire_op *op)
 {
-	struct legs_record *record = legs_find_record(engine, op->uuid);
+	struct mirror_record *record = legs_find_record(engine, op->uuid);
 	struct legs_watch *watch = op->kind == OP_HEALTH ? legs_find_watch(engine, op->uuid) : NULL;
 
 	if (watch)
@@ -489,7 +489,7 @@ void legs_operation_applied(struct engine *engine, const struct wire_op *op)
 }
 
 /* Regions that were never copied: only the first leg has data there. */
-static void take_size(struct engine *engine, struct legs_record *record,
+static void take_size(struct engine *engine, struct mirror_record *record,
 		      const struct regionlog_attach *attach)
 {
 	bool grew = record->entry.region_count && attach->region_count > record->entry.region_count;
@@ -499,12 +499,12 @@ static void take_size(struct engine *engine, struct legs_record *record,
 	if (attach->region_count > record->entry.region_count)
 		record->entry.region_count = attach->region_count;
 	if ((grew && attach->sync != LOG_SYNC_NONE) || attach->sync == LOG_SYNC_FORCE)
-		record->entry.outgrown = true;
+		record->entry.only_first_leg_valid = true;
 	legs_keep(engine, record);
 }
 
 /* The layout is not only agreed on, but in use. */
-static void take_use(struct engine *engine, struct legs_record *record, enum log_type type)
+static void take_use(struct engine *engine, struct mirror_record *record, enum log_type type)
 {
 	struct legs_entry *entry = &record->entry;
 	/* Its first user has the log device written anew. */
@@ -519,7 +519,7 @@ static void take_use(struct engine *engine, struct legs_record *record, enum log
 
 void legs_table_used(struct engine *engine, const char *uuid, const struct regionlog_attach *attach)
 {
-	struct legs_record *record = legs_find_record(engine, uuid);
+	struct mirror_record *record = legs_find_record(engine, uuid);
 	struct legs_watch *watch = legs_find_watch(engine, uuid);
 
 	/* While nobody used the mirror there was nothing to decide. */
@@ -541,7 +541,7 @@ void legs_table_used(struct engine *engine, const char *uuid, const struct regio
 	}
 	watch = legs_need_watch(engine, uuid);
 	watch->replaced_id = record->entry.configured_id;
-	legs_book_forget(&engine->legs->book, uuid);
+	record_table_forget(&engine->legs->book, uuid);
 	if (engine->ports.keep_legs)
 		engine->ports.keep_legs(engine->ports.context, uuid, NULL, 0);
 	watch->heard_count = 0;
@@ -569,7 +569,7 @@ void legs_doubt_logs(struct engine *engine)
 
 static void forget_what_was_missed(struct engine *engine)
 {
-	struct legs_record *record;
+	struct mirror_record *record;
 
 	for (size_t i = 0; (record = legs_record_at(engine, i)); i++)
 		record->missed_from = 0;
@@ -603,7 +603,7 @@ void legs_lost_track(struct engine *engine)
 /* A leg fails here, or is not in use: who decides must know how it does. */
 static bool has_much_to_say(const struct engine *engine, const struct legs_watch *watch)
 {
-	const struct legs_record *record = legs_find_record(engine, watch->uuid);
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 	const struct legs_heard *own = legs_find_heard(watch, engine->settings.node);
 
 	return (own && own->view.failing) ||
@@ -612,7 +612,7 @@ static bool has_much_to_say(const struct engine *engine, const struct legs_watch
 
 void legs_tell_all(struct engine *engine)
 {
-	struct legs_record *record;
+	struct mirror_record *record;
 
 	if (!engine->legs)
 		return;

@@ -2,8 +2,8 @@
 /* The server has other legs used: from all views to the change that is ordered. decide.c says which. */
 #include "cluster/engine/legs/legs_internal.h"
 
-#include "cluster/engine/legs/news.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/state/wire_legs.h"
 
 #define ALL_VIEWS_MS    1500 /* for the other nodes to say how they see the legs */
 #define ORDERED_MS      5000 /* a change that has not come back by then was lost */
@@ -75,7 +75,7 @@ static bool is_by_hand(const struct engine *engine, const struct legs_watch *wat
 
 	for (uint8_t i = 0; i < change->layout.count; i++)
 		gone &= (uint16_t) ~(1U << change->layout.places[i]);
-	return gone && (gone & ~change->held) == 0;
+	return gone && (gone & ~change->offline) == 0;
 }
 
 static void report_decision(struct engine *engine, const struct legs_watch *watch,
@@ -109,9 +109,9 @@ static bool is_in_sync(const struct regionlog *state)
 
 /* When the same question may have another answer, though nobody says anything. */
 static uint64_t next_decision_ms(const struct engine *engine, const struct legs_watch *watch,
-				 const struct legs_record *record)
+				 const struct mirror_record *record)
 {
-	if (!record || record->entry.outgrown ||
+	if (!record || record->entry.only_first_leg_valid ||
 	    record->entry.layout.complete < record->entry.layout.count)
 		return engine->now_ms + FOLLOW_MS;
 	if (legs_any_missing(record) || record->entry.layout.log_in_memory ||
@@ -123,14 +123,14 @@ static uint64_t next_decision_ms(const struct engine *engine, const struct legs_
 static void order_change(struct engine *engine, struct legs_watch *watch, enum legs_reason reason,
 			 const struct legs_entry *change)
 {
-	struct legs_news news = {.kind = LEGS_NEWS_CHANGE, .entry = *change};
+	struct legs_message news = {.kind = LEGS_MESSAGE_CHANGE, .entry = *change};
 
 	/* A mirror whose first copy is done and that never had another layout: only noted. */
 	if (reason != LEGS_COMPLETE || change->previous_id != change->layout.devices_id)
 		report_decision(engine, watch, reason, change);
 	watch->sent_ms = engine->now_ms;
 	watch->shared.is_taking = watch->shared.is_taking || reason == LEGS_SPARE;
-	legs_send_news(engine, watch->uuid, &news);
+	legs_send_message(engine, watch->uuid, &news);
 }
 
 /* The whole copy, as fast as it goes. What is found out of sync meanwhile is not expected. */
@@ -151,7 +151,7 @@ static uint64_t copy_takes_ms(const struct engine *engine, struct legs_watch *wa
 }
 
 static uint64_t lost_for_ms(const struct engine *engine, struct legs_watch *watch,
-			    const struct legs_record *record)
+			    const struct mirror_record *record)
 {
 	if (!record || !legs_lost(&record->entry))
 		watch->lost_ms = 0;
@@ -162,7 +162,7 @@ static uint64_t lost_for_ms(const struct engine *engine, struct legs_watch *watc
 
 /* All nodes have loaded a table with further spares while a leg is missing. Older daemons, too, must know that they are empty. */
 static void add_spares(struct engine *engine, const struct legs_watch *watch,
-		       const struct legs_record *record, uint8_t configured)
+		       const struct mirror_record *record, uint8_t configured)
 {
 	struct legs_entry entry;
 
@@ -177,7 +177,7 @@ static void add_spares(struct engine *engine, const struct legs_watch *watch,
 void legs_propose(struct engine *engine, struct legs_watch *watch)
 {
 	const struct regionlog *state = replica_find(engine->replica, watch->uuid);
-	const struct legs_record *record = legs_find_record(engine, watch->uuid);
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 	struct views views;
 	struct legs_question question;
 	struct legs_entry change;
@@ -247,7 +247,7 @@ void legs_propose(struct engine *engine, struct legs_watch *watch)
 }
 
 static void send_found(struct engine *engine, const struct regionlog *state,
-		       const struct legs_record *record)
+		       const struct mirror_record *record)
 {
 	struct wire_op op = {.kind = OP_FOUND, .attach.region_count = state->region_count};
 
@@ -266,8 +266,8 @@ static void send_found(struct engine *engine, const struct regionlog *state,
 void legs_say_missed(struct engine *engine, struct legs_watch *watch)
 {
 	const struct regionlog *state = replica_find(engine->replica, watch->uuid);
-	const struct legs_record *record = legs_find_record(engine, watch->uuid);
-	struct legs_news news = {.kind = LEGS_NEWS_SAID};
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
+	struct legs_message news = {.kind = LEGS_MESSAGE_RESYNC_QUEUED};
 	bool was_found;
 
 	if (!record || !record->entry.returning || !state || !regionlog_any_attached(state) ||
@@ -284,5 +284,5 @@ void legs_say_missed(struct engine *engine, struct legs_watch *watch)
 		return;
 	}
 	news.entry.epoch = record->entry.epoch;
-	legs_send_news(engine, watch->uuid, &news);
+	legs_send_message(engine, watch->uuid, &news);
 }

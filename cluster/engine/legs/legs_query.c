@@ -8,7 +8,7 @@
 #include "common/planted.h"
 
 /* An administrator's table with legs that nothing is known of, which are to be copied. */
-bool legs_is_others_table(const struct legs_record *record, uint32_t table_id, enum log_sync sync)
+bool legs_is_others_table(const struct mirror_record *record, uint32_t table_id, enum log_sync sync)
 {
 	return table_id && sync == LOG_SYNC_FORCE && table_id != record->entry.layout.devices_id &&
 	       table_id != record->entry.previous_id && table_id != record->entry.configured_id;
@@ -97,14 +97,14 @@ static bool matters(const struct engine *engine, const char *uuid, const struct 
 }
 
 /* This daemon was away while the others changed the legs, and they have not told it yet. */
-static bool is_behind(const struct regionlog *state, const struct legs_record *record)
+static bool is_behind(const struct regionlog *state, const struct mirror_record *record)
 {
 	return state && regionlog_any_attached(state) &&
 	       !(record && legs_entry_is_in_use(state, &record->entry));
 }
 
 /* It has the legs that this daemon knows, and the administrator did not make it. */
-static bool is_ours(const struct legs_record *record, const struct logargs *table)
+static bool is_ours(const struct mirror_record *record, const struct logargs *table)
 {
 	return record && table->devices_id == record->entry.layout.devices_id &&
 	       table->devices_id != record->entry.configured_id;
@@ -149,7 +149,7 @@ static bool is_changing(const struct engine *engine, const char *uuid, const str
 bool legs_are_unheard(const struct engine *engine, const char *uuid, const struct logargs *table)
 {
 	const struct regionlog *state = replica_find(engine->replica, uuid);
-	const struct legs_record *record = legs_find_record(engine, uuid);
+	const struct mirror_record *record = legs_find_record(engine, uuid);
 
 	if (!matters(engine, uuid, table))
 		return false;
@@ -163,7 +163,7 @@ bool legs_are_unheard(const struct engine *engine, const char *uuid, const struc
 const char *legs_why_not_load(const struct engine *engine, const char *uuid,
 			      const struct logargs *table)
 {
-	const struct legs_record *record = legs_find_record(engine, uuid);
+	const struct mirror_record *record = legs_find_record(engine, uuid);
 
 	if (!matters(engine, uuid, table))
 		return NULL;
@@ -180,7 +180,7 @@ const char *legs_why_not_load(const struct engine *engine, const char *uuid,
 
 uint8_t legs_first(const struct engine *engine, const char *uuid, uint32_t table_id)
 {
-	const struct legs_record *record = legs_find_record(engine, uuid);
+	const struct mirror_record *record = legs_find_record(engine, uuid);
 
 	if (!record || table_id != record->entry.configured_id ||
 	    legs_is_complete(&record->entry.layout, 0))
@@ -200,7 +200,7 @@ static bool may_be_ours(const struct legs_watch *watch, uint32_t table_id)
 
 bool legs_are_new(const struct engine *engine, const char *uuid, const struct logargs *table)
 {
-	const struct legs_record *record = legs_find_record(engine, uuid);
+	const struct mirror_record *record = legs_find_record(engine, uuid);
 	const struct legs_watch *watch = legs_find_watch(engine, uuid);
 	const struct regionlog *state = replica_find(engine->replica, uuid);
 
@@ -218,7 +218,7 @@ bool legs_have_next_table(const struct engine *engine, const char *uuid)
 
 bool legs_are_outdated(const struct engine *engine, const char *uuid, const struct logargs *table)
 {
-	const struct legs_record *record = legs_find_record(engine, uuid);
+	const struct mirror_record *record = legs_find_record(engine, uuid);
 
 	return record && table->devices_id &&
 	       table->devices_id != record->entry.layout.devices_id &&
@@ -279,7 +279,7 @@ uint32_t legs_former_id(const struct engine *engine, const char *uuid, uint32_t 
 
 bool legs_has_new_log(const struct engine *engine, const char *uuid, const struct logargs *table)
 {
-	const struct legs_record *record = legs_find_record(engine, uuid);
+	const struct mirror_record *record = legs_find_record(engine, uuid);
 
 	return record && record->entry.layout.log_in_memory && table->type == LOG_TYPE_DISK &&
 	       legs_is_others_table(record, table->devices_id, table->sync);
@@ -287,7 +287,7 @@ bool legs_has_new_log(const struct engine *engine, const char *uuid, const struc
 
 bool legs_are_agreed(const struct engine *engine, const char *uuid, uint32_t table_id)
 {
-	const struct legs_record *record = legs_find_record(engine, uuid);
+	const struct mirror_record *record = legs_find_record(engine, uuid);
 
 	return record && record->entry.layout.devices_id == table_id;
 }
@@ -306,15 +306,17 @@ bool legs_writes_may_pass(const struct engine *engine, const char *uuid, uint32_
 						 ? &legs_find_record(engine, uuid)->entry
 						 : NULL;
 
-	return entry && !entry->outgrown && entry->layout.complete < entry->layout.count;
+	return entry && !entry->only_first_leg_valid &&
+	       entry->layout.complete < entry->layout.count;
 }
 
 bool legs_are_complete(const struct engine *engine, const char *uuid, uint32_t table_id)
 {
-	const struct legs_record *record = legs_find_record(engine, uuid);
+	const struct mirror_record *record = legs_find_record(engine, uuid);
 
-	return record && record->entry.layout.devices_id == table_id && !record->entry.outgrown &&
-	       !record->entry.returning && !legs_is_split(&record->entry.layout);
+	return record && record->entry.layout.devices_id == table_id &&
+	       !record->entry.only_first_leg_valid && !record->entry.returning &&
+	       !legs_is_split(&record->entry.layout);
 }
 
 bool legs_log_was_in_memory(const struct engine *engine, const char *uuid, uint32_t table_id)
@@ -340,12 +342,12 @@ bool legs_have_all(const struct engine *engine, const char *uuid, uint32_t table
 
 bool legs_may_be_blank(const struct engine *engine, const char *uuid, const struct logargs *table)
 {
-	const struct legs_record *record = legs_find_record(engine, uuid);
+	const struct mirror_record *record = legs_find_record(engine, uuid);
 
 	if (!legs_are_watched(engine, uuid, table))
 		return false;
 	/* Reads are about to use that leg, but this node's table is still the one from before. */
-	return !record || record->entry.outgrown ||
+	return !record || record->entry.only_first_leg_valid ||
 	       (record->entry.layout.complete == 1 && record->entry.layout.count > 1 &&
 		record->entry.layout.places[0] == table->first_leg);
 }
@@ -363,14 +365,14 @@ bool legs_is_only_one(const struct engine *engine, const char *uuid, uint32_t ta
 
 bool legs_are_missing_writes(const struct engine *engine, const char *uuid)
 {
-	const struct legs_record *record = legs_find_record(engine, uuid);
+	const struct mirror_record *record = legs_find_record(engine, uuid);
 
 	return record && legs_counts_missed(record);
 }
 
 bool legs_is_missed(const struct engine *engine, const char *uuid, uint32_t region)
 {
-	const struct legs_record *record = legs_find_record(engine, uuid);
+	const struct mirror_record *record = legs_find_record(engine, uuid);
 
 	return record && legs_counts_missed(record) &&
 	       (region >= record->missed_from || regionset_contains(record->missed, region));
@@ -379,7 +381,7 @@ bool legs_is_missed(const struct engine *engine, const char *uuid, uint32_t regi
 bool legs_may_lack(const struct engine *engine, const char *uuid, uint32_t region)
 {
 	const struct regionlog *state = replica_find(engine->replica, uuid);
-	const struct legs_record *record = legs_find_record(engine, uuid);
+	const struct mirror_record *record = legs_find_record(engine, uuid);
 
 	return state && legs_is_missed(engine, uuid, region) &&
 	       (state->devices_id != record->entry.layout.devices_id || record->entry.returning);
@@ -415,20 +417,20 @@ bool legs_may_copy(const struct engine *engine, const char *uuid, const struct l
 	       !legs_are_outdated(engine, uuid, table);
 }
 
-static const char *leg_state(const struct legs_record *record, uint8_t place)
+static const char *leg_state(const struct mirror_record *record, uint8_t place)
 {
 	const struct legs_layout *layout = &record->entry.layout;
 
 	for (uint8_t i = 0; i < layout->count; i++)
 		if (layout->places[i] == place)
 			return i < layout->complete ? "in use" : "copying";
-	if (record->entry.held & (1U << place))
+	if (record->entry.offline & (1U << place))
 		return "not in use";
 	return !legs_any_missing(record) || record->entry.stale & (1U << place) ? "spare"
 										: "not in use";
 }
 
-static uint64_t count_missed(const struct engine *engine, const struct legs_record *record)
+static uint64_t count_missed(const struct engine *engine, const struct mirror_record *record)
 {
 	const struct regionlog *state = replica_find(engine->replica, record->uuid);
 	uint64_t count = state ? state->region_count : 0;
@@ -443,7 +445,7 @@ size_t legs_status(const struct engine *engine, const char *uuid, struct engine_
 		   uint64_t *missed)
 {
 	const struct legs_watch *watch = legs_find_watch(engine, uuid);
-	const struct legs_record *record = legs_find_record(engine, uuid);
+	const struct mirror_record *record = legs_find_record(engine, uuid);
 	uint8_t count = record ? record->entry.configured : watch ? watch->configured : 0;
 
 	*missed = record ? count_missed(engine, record) : 0;
@@ -455,8 +457,8 @@ size_t legs_status(const struct engine *engine, const char *uuid, struct engine_
 			leg->state = "spare";
 		if (record) {
 			leg->state = leg_state(record, place);
-			leg->held = record->entry.held & (1U << place);
-			if (!(record->entry.called & (1U << place)))
+			leg->held = record->entry.offline & (1U << place);
+			if (!(record->entry.readd & (1U << place)))
 				leg->patience_ms = legs_patience_ms(
 					engine->settings.return_after_ms, record->entry.returns);
 		}
@@ -476,7 +478,7 @@ static bool is_changing_here(const struct engine *engine, const char *uuid)
 	return watch && (watch->change_wanted || watch->changing || watch->ready_id);
 }
 
-static size_t list_unattended(const struct engine *engine, const struct legs_record *record,
+static size_t list_unattended(const struct engine *engine, const struct mirror_record *record,
 			      uint32_t nodes[VIEW_NODES_MAX])
 {
 	const struct legs_watch *watch = legs_find_watch(engine, record->uuid);
@@ -517,7 +519,7 @@ static size_t list_not_resumed(const struct engine *engine, const struct regionl
 /* The nodes of each list wait for those of the one before. */
 size_t legs_changing(const struct engine *engine, const char *uuid, uint32_t nodes[VIEW_NODES_MAX])
 {
-	const struct legs_record *record = legs_find_record(engine, uuid);
+	const struct mirror_record *record = legs_find_record(engine, uuid);
 	const struct regionlog *state = replica_find(engine->replica, uuid);
 	size_t count;
 	bool begun;
@@ -534,14 +536,14 @@ size_t legs_changing(const struct engine *engine, const char *uuid, uint32_t nod
 
 bool legs_log_is_in_memory(const struct engine *engine, const char *uuid)
 {
-	const struct legs_record *record = legs_find_record(engine, uuid);
+	const struct mirror_record *record = legs_find_record(engine, uuid);
 
 	return record && record->entry.layout.log_in_memory;
 }
 
 uint32_t legs_configured_id(const struct engine *engine, const char *uuid, uint32_t present_id)
 {
-	const struct legs_record *record = legs_find_record(engine, uuid);
+	const struct mirror_record *record = legs_find_record(engine, uuid);
 
 	return record && record->entry.layout.devices_id == present_id ? record->entry.configured_id
 								       : present_id;

@@ -13,21 +13,21 @@
 
 #include <string.h>
 
-#include "cluster/engine/legs/news.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/state/wire_legs.h"
 
 /* The look for the next view may have begun already, and one view may be on its way. */
 #define EARLY_VIEWS 2
 
 /* They are in use, or are missing and would get only what they missed. */
-static uint16_t taken_spares(const struct legs_record *record)
+static uint16_t taken_spares(const struct mirror_record *record)
 {
 	return record && record->entry.spares ? legs_places_of_spares(&record->entry) &
 							(uint16_t)~legs_stale_places(record)
 					      : 0;
 }
 
-static bool may_hide_spare(const struct engine *engine, const struct legs_record *record)
+static bool may_hide_spare(const struct engine *engine, const struct mirror_record *record)
 {
 	const struct legs_watch *watch =
 		taken_spares(record) ? legs_find_watch(engine, record->uuid) : NULL;
@@ -35,14 +35,14 @@ static bool may_hide_spare(const struct engine *engine, const struct legs_record
 	return taken_spares(record) & ~(watch ? watch->shared.show_data : 0);
 }
 
-static bool needs_spare(const struct legs_record *record)
+static bool needs_spare(const struct mirror_record *record)
 {
 	return record && legs_lost(&record->entry) && legs_stale_places(record);
 }
 
 static uint16_t unvouched(const struct engine *engine, const struct legs_watch *watch)
 {
-	const struct legs_record *record = legs_find_record(engine, watch->uuid);
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 
 	return needs_spare(record)
 		       ? legs_stale_places(record) & (uint16_t)~watch->shared.vouched_for
@@ -52,7 +52,7 @@ static uint16_t unvouched(const struct engine *engine, const struct legs_watch *
 uint16_t legs_spares_seen(struct engine *engine, struct legs_watch *watch,
 			  const struct legs_sight *sight)
 {
-	const struct legs_record *record = legs_find_record(engine, watch->uuid);
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 	uint16_t taken = taken_spares(record);
 
 	/* The server counts views. */
@@ -81,9 +81,9 @@ static void look_at_other_spares(struct engine *engine, const struct legs_watch 
 }
 
 void legs_spares_hear_view(struct engine *engine, struct legs_watch *watch,
-			   struct legs_heard *heard, const struct legs_news *news)
+			   struct legs_heard *heard, const struct legs_message *news)
 {
-	const struct legs_record *record = legs_find_record(engine, watch->uuid);
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 	uint16_t shown = news->failing & LEGS_SPARES_SHOW_DATA ? taken_spares(record) : 0;
 
 	if (heard->early_views)
@@ -98,7 +98,7 @@ void legs_spares_hear_view(struct engine *engine, struct legs_watch *watch,
 
 void legs_spares_changed(struct engine *engine, struct legs_watch *watch)
 {
-	const struct legs_record *record = legs_find_record(engine, watch->uuid);
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 
 	watch->shared.show_data &= taken_spares(record);
 	watch->shared.vouched_for = 0;
@@ -119,7 +119,7 @@ static void distrust_views(struct engine *engine, const char *but_uuid)
 
 void legs_spares_follow(struct engine *engine)
 {
-	const struct legs_record *record;
+	const struct mirror_record *record;
 	unsigned int found = 0;
 
 	/* Each of two such mirrors covers the other one, so further ones add nothing. */
@@ -143,7 +143,7 @@ static bool is_another_taking(const struct engine *engine, const struct legs_wat
 uint16_t legs_spares_in_doubt(const struct engine *engine, const struct legs_watch *watch,
 			      const struct legs_heard *heard)
 {
-	const struct legs_record *record = legs_find_record(engine, watch->uuid);
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 
 	if (!needs_spare(record))
 		return 0;
@@ -155,7 +155,7 @@ uint16_t legs_spares_in_doubt(const struct engine *engine, const struct legs_wat
 const char *legs_spares_rival(const struct engine *engine, const struct legs_watch *watch,
 			      uint8_t place)
 {
-	const struct legs_record *record;
+	const struct mirror_record *record;
 
 	if (!(unvouched(engine, watch) & (1U << place)))
 		return NULL;
@@ -167,7 +167,7 @@ const char *legs_spares_rival(const struct engine *engine, const struct legs_wat
 
 const char *legs_spares_other_taker(const struct engine *engine, const struct legs_watch *watch)
 {
-	const struct legs_record *record;
+	const struct mirror_record *record;
 
 	for (size_t i = 0; (record = legs_record_at(engine, i)); i++)
 		if (strcmp(record->uuid, watch->uuid) != 0 && taken_spares(record))

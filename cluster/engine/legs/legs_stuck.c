@@ -17,7 +17,7 @@ static enum legs_reason decide(const struct engine *engine, const struct legs_wa
 			       const struct legs_view *views, size_t count)
 {
 	const struct regionlog *state = replica_find(engine->replica, watch->uuid);
-	const struct legs_record *record = legs_find_record(engine, watch->uuid);
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 	struct legs_question question = {
 		.configured = record ? record->entry.configured : watch->configured,
 		.spares = record ? record->entry.spares : watch->spares,

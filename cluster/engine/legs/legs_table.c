@@ -20,7 +20,7 @@
 /* All nodes have changed to yet other legs since it was loaded. */
 static bool is_outdated(const struct engine *engine, const struct legs_watch *watch)
 {
-	const struct legs_record *record = legs_find_record(engine, watch->uuid);
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 
 	return record && record->entry.layout.devices_id != watch->ready_id;
 }
@@ -32,7 +32,7 @@ static bool is_outdated(const struct engine *engine, const struct legs_watch *wa
 static bool may_use(const struct engine *engine, const struct legs_watch *watch)
 {
 	const struct regionlog *state = replica_find(engine->replica, watch->uuid);
-	const struct legs_record *record = legs_find_record(engine, watch->uuid);
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 	uint32_t node = engine->settings.node;
 	const struct legs_heard *own = legs_find_heard(watch, node);
 
@@ -145,7 +145,7 @@ static void take_unheard(struct engine *engine, struct legs_watch *watch, bool i
 	watch->live_id = is_live ? watch->seen_id : 0;
 	if (is_live)
 		return;
-	watch->goes_on = false;
+	watch->live_but_detached = false;
 	peers_unsync_own(engine, watch->uuid);
 	node_send_of(engine, watch->uuid, OP_DETACH);
 	node_send_of(engine, watch->uuid, OP_REPLACE);
@@ -181,7 +181,7 @@ void legs_table_begins(struct engine *engine, const char *uuid, uint32_t table_i
 	struct legs_watch *watch = legs_find_watch(engine, uuid);
 
 	if (watch && watch->changing && legs_are_agreed(engine, uuid, table_id) &&
-	    !node_is_frozen(engine) && (watch->goes_on || is_unheard(engine, watch)))
+	    !node_is_frozen(engine) && (watch->live_but_detached || is_unheard(engine, watch)))
 		take_unheard(engine, watch, false);
 }
 
@@ -215,7 +215,7 @@ bool legs_must_say_live(const struct engine *engine, const struct legs_watch *wa
 	const struct regionlog_node *own = node_own_part(engine, watch->uuid);
 	const struct locallog *log = locallog_find(engine, watch->uuid);
 
-	return watch->goes_on && !(log && log->active) &&
+	return watch->live_but_detached && !(log && log->active) &&
 	       !(own && (regionlog_may_write(own) || state->node_count == 1));
 }
 
@@ -254,8 +254,8 @@ void legs_go_on(struct engine *engine, const char *uuid, uint64_t luid)
 		return;
 	watch = legs_need_watch(engine, uuid);
 	/* The next table, or a second mirror's: any suspend may be the one that counts. */
-	watch->live_luid = watch->goes_on && watch->live_luid != luid ? 0 : luid;
-	watch->goes_on = true;
+	watch->live_luid = watch->live_but_detached && watch->live_luid != luid ? 0 : luid;
+	watch->live_but_detached = true;
 	watch->find_is_old = watch->finding;
 	say_going_on(engine, watch);
 }
@@ -264,7 +264,7 @@ void legs_part_forgotten(struct engine *engine, const char *uuid)
 {
 	struct legs_watch *watch = legs_find_watch(engine, uuid);
 
-	if (watch && watch->goes_on)
+	if (watch && watch->live_but_detached)
 		say_going_on(engine, watch);
 }
 
@@ -272,16 +272,16 @@ bool legs_go_on_without_part(const struct engine *engine, const char *uuid)
 {
 	const struct legs_watch *watch = legs_find_watch(engine, uuid);
 
-	return watch && watch->goes_on;
+	return watch && watch->live_but_detached;
 }
 
 bool legs_suspended(struct engine *engine, const char *uuid, uint64_t luid)
 {
 	struct legs_watch *watch = legs_find_watch(engine, uuid);
 
-	if (!watch || !watch->goes_on || (watch->live_luid && watch->live_luid != luid))
+	if (!watch || !watch->live_but_detached || (watch->live_luid && watch->live_luid != luid))
 		return false;
-	watch->goes_on = false;
+	watch->live_but_detached = false;
 	return true;
 }
 
@@ -316,7 +316,7 @@ static void change_what_stays_outdated(struct engine *engine, struct legs_watch 
 
 void legs_follow_table(struct engine *engine, struct legs_watch *watch)
 {
-	const struct legs_record *record = legs_find_record(engine, watch->uuid);
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 	uint32_t configured_id = record ? record->entry.configured_id : 0;
 	const struct legs_layout *layout = record && !watch->renew ? &record->entry.layout : NULL;
 
@@ -356,7 +356,8 @@ void legs_changed(struct engine *engine, const char *uuid, int result, uint32_t 
 	watch->seen_id = watch->live_id = 0;
 	watch->ready_id = result == 0 ? ready_id : 0;
 	/* The kernel's word that it is suspended may be lost. */
-	watch->goes_on = watch->goes_on && !watch->ready_id && result != -ENOENT;
+	watch->live_but_detached =
+		watch->live_but_detached && !watch->ready_id && result != -ENOENT;
 	if (result == 0 || result == -ENOENT)
 		watch->was_changing = false;
 	watch->busy_tries = result == -EBUSY ? watch->busy_tries + 1 : 0;

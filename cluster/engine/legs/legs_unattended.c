@@ -18,7 +18,7 @@ static void note_node(const struct engine *engine, struct legs_watch *watch, uin
 {
 	const struct regionlog *state = replica_find(engine->replica, watch->uuid);
 	const struct regionlog_node *part = state ? regionlog_find_node(state, node) : NULL;
-	const struct legs_record *record;
+	const struct mirror_record *record;
 	struct legs_unattended *unattended = &watch->unattended;
 	uint32_t next_id;
 

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "cluster/engine/legs/legs.h"
-#include "cluster/engine/legs/news.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/state/wire_legs.h"
 #include "common/memory.h"
 
 #define RENEW_MS 10000 /* errors that come back within this have not passed */
@@ -22,7 +22,7 @@ void legs_attached(struct engine *engine, const char *uuid, bool reconnects)
 		return;
 	watch = legs_need_watch(engine, uuid);
 	watch->live_id = 0;
-	watch->goes_on = false;
+	watch->live_but_detached = false;
 	watch->may_be_suspended = reconnects;
 	if (reconnects)
 		watch->find_ms = engine->now_ms + AFTER_RECONNECT_MS;
@@ -41,20 +41,20 @@ void legs_had_error(struct engine *engine, const char *uuid)
 static void say_view(struct engine *engine, struct legs_watch *watch,
 		     const struct legs_sight *sight, uint16_t failing)
 {
-	struct legs_news news = {.kind = LEGS_NEWS_VIEW,
-				 .table_id = sight->table_id,
-				 .configured = sight->configured,
-				 .spares = sight->spares,
-				 .failing = failing};
+	struct legs_message news = {.kind = LEGS_MESSAGE_VIEW,
+				    .table_id = sight->table_id,
+				    .configured = sight->configured,
+				    .spares = sight->spares,
+				    .failing = failing};
 
 	watch->asked = false;
-	legs_send_news(engine, watch->uuid, &news);
+	legs_send_message(engine, watch->uuid, &news);
 }
 
 /* The table in use has legs that all nodes give up: the next one repeats what this one holds. */
 static bool gets_other_table(const struct engine *engine, const char *uuid, uint32_t table_id)
 {
-	const struct legs_record *record = legs_find_record(engine, uuid);
+	const struct mirror_record *record = legs_find_record(engine, uuid);
 
 	return record && record->entry.layout.devices_id != table_id;
 }
@@ -94,7 +94,7 @@ static uint16_t take_errors(struct engine *engine, struct legs_watch *watch,
 static uint16_t take_replaced(struct engine *engine, struct legs_watch *watch,
 			      const struct legs_sight *sight, uint16_t failing)
 {
-	const struct legs_record *record = legs_find_record(engine, watch->uuid);
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 	uint16_t replaced = sight->replaced & (uint16_t) ~(legs_in_use(engine, watch) | failing);
 
 	if (!record || !legs_any_missing(record) || record->missed_from == 0 || !replaced)
@@ -147,7 +147,7 @@ static bool has_said(const struct engine *engine, const struct legs_watch *watch
 void legs_seen(struct engine *engine, const char *uuid, int result, const struct legs_sight *sight)
 {
 	struct legs_watch *watch = legs_find_watch(engine, uuid);
-	const struct legs_record *record = legs_find_record(engine, uuid);
+	const struct mirror_record *record = legs_find_record(engine, uuid);
 	uint16_t failing;
 
 	if (!watch)
@@ -184,7 +184,7 @@ void legs_seen(struct engine *engine, const char *uuid, int result, const struct
 
 void legs_follow_looks(struct engine *engine, struct legs_watch *watch)
 {
-	const struct legs_record *record = legs_find_record(engine, watch->uuid);
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 	struct legs_layout layout = {0};
 
 	if (watch->looking || engine->now_ms < watch->look_ms)
@@ -192,12 +192,12 @@ void legs_follow_looks(struct engine *engine, struct legs_watch *watch)
 	if (record)
 		layout = record->entry.layout;
 	/* Where the mirror grew, only the first leg has data. */
-	if (record && record->entry.outgrown)
+	if (record && record->entry.only_first_leg_valid)
 		layout.complete = 1;
 	watch->looking = true;
 	watch->look_is_old = watch->changing || watch->ready_id;
 	watch->look_ms = LEGS_NEVER;
-	watch->untouched = record ? record->entry.held : 0;
+	watch->untouched = record ? record->entry.offline : 0;
 	engine->ports.look_at_legs(engine->ports.context, watch->uuid,
 				   record ? record->entry.configured_id : 0,
 				   record ? &layout : NULL, watch->untouched);
@@ -222,7 +222,7 @@ static struct legs_heard *need_heard(struct legs_watch *watch, uint32_t node)
 
 uint16_t legs_in_use(const struct engine *engine, const struct legs_watch *watch)
 {
-	const struct legs_record *record = legs_find_record(engine, watch->uuid);
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 
 	return record ? legs_places_in_use(&record->entry.layout)
 		      : (uint16_t)((1U << (watch->configured - watch->spares)) - 1);
@@ -231,7 +231,7 @@ uint16_t legs_in_use(const struct engine *engine, const struct legs_watch *watch
 /* Spares can be named, or left out, while all legs are in use: a table with the same number for its devices is enough. */
 static void follow_spares(struct engine *engine, const struct legs_watch *watch)
 {
-	struct legs_record *record = legs_find_record(engine, watch->uuid);
+	struct mirror_record *record = legs_find_record(engine, watch->uuid);
 
 	if (!record || watch->present_id != record->entry.configured_id ||
 	    watch->present_id != record->entry.layout.devices_id ||
@@ -243,7 +243,7 @@ static void follow_spares(struct engine *engine, const struct legs_watch *watch)
 }
 
 void legs_hear_view(struct engine *engine, struct legs_watch *watch, uint32_t node,
-		    const struct legs_news *news)
+		    const struct legs_message *news)
 {
 	struct legs_heard *heard = need_heard(watch, node);
 	bool alarms;

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 
 #include "cluster/engine/legs/legs.h"
-#include "cluster/engine/legs/news.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/state/wire_legs.h"
 #include "common/memory.h"
 
 struct legs *legs_need(struct engine *engine)
@@ -54,19 +54,19 @@ void legs_free(struct engine *engine)
 	if (!engine->legs)
 		return;
 	uuidmap_clear(&engine->legs->watches, free_watch);
-	legs_book_free(&engine->legs->book);
+	record_table_free(&engine->legs->book);
 	free(engine->legs);
 	engine->legs = NULL;
 }
 
-struct legs_record *legs_record_at(const struct engine *engine, size_t index)
+struct mirror_record *legs_record_at(const struct engine *engine, size_t index)
 {
 	return engine->legs ? uuidmap_at(&engine->legs->book.records, index) : NULL;
 }
 
-struct legs_record *legs_find_record(const struct engine *engine, const char *uuid)
+struct mirror_record *legs_find_record(const struct engine *engine, const char *uuid)
 {
-	return engine->legs ? legs_book_find(&engine->legs->book, uuid) : NULL;
+	return engine->legs ? record_table_find(&engine->legs->book, uuid) : NULL;
 }
 
 void legs_note_id(struct legs_watch *watch, uint32_t devices_id)
@@ -85,7 +85,7 @@ bool legs_had_id(const struct legs_watch *watch, uint32_t devices_id)
 	return false;
 }
 
-void legs_keep(struct engine *engine, const struct legs_record *record)
+void legs_keep(struct engine *engine, const struct mirror_record *record)
 {
 	struct bytes_buffer buffer = {0};
 
@@ -109,7 +109,7 @@ bool legs_are_switched_on(const struct engine *engine)
 
 bool legs_are_followed(const struct engine *engine, const char *uuid)
 {
-	const struct legs_record *record;
+	const struct mirror_record *record;
 
 	if (legs_are_switched_on(engine))
 		return true;
@@ -160,12 +160,12 @@ void legs_look_at(struct engine *engine, struct legs_watch *watch, uint64_t when
 	legs_wake(engine);
 }
 
-void legs_send_news(struct engine *engine, const char *uuid, const struct legs_news *news)
+void legs_send_message(struct engine *engine, const char *uuid, const struct legs_message *news)
 {
 	struct wire_op op = {.kind = OP_LEGS};
 	struct bytes_buffer buffer = {0};
 
-	legs_news_encode(news, &buffer);
+	legs_message_encode(news, &buffer);
 	ulog_uuid_copy(op.uuid, uuid);
 	op.bytes = buffer.data;
 	op.byte_count = (uint32_t)buffer.size;
@@ -174,15 +174,15 @@ void legs_send_news(struct engine *engine, const char *uuid, const struct legs_n
 
 void legs_send_later(struct engine *engine, const char *uuid, const struct legs_entry *entry)
 {
-	struct legs_news news = {.kind = LEGS_NEWS_KNOWN, .entry = *entry};
+	struct legs_message news = {.kind = LEGS_MESSAGE_KNOWN, .entry = *entry};
 
 	news.entry.epoch++;
-	legs_send_news(engine, uuid, &news);
+	legs_send_message(engine, uuid, &news);
 }
 
 void legs_distrust_log(struct engine *engine, const char *uuid)
 {
-	struct legs_record *record = legs_find_record(engine, uuid);
+	struct mirror_record *record = legs_find_record(engine, uuid);
 
 	if (!record || legs_log_lacks_marks(&record->entry))
 		return;

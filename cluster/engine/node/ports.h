@@ -105,7 +105,7 @@ enum engine_limit {
 	ENGINE_LIMIT_HERE, /* there is no quorum, or some daemon is older or just joins */
 	ENGINE_LIMIT_NO_LOG,
 };
-struct legs_layout; /* legs/book.h */
+struct legs_layout; /* state/mirror_record.h */
 
 /* Answer of flush_legs: there was nothing to flush, and will not be soon. */
 #define LEGS_WITHOUT_CACHE 1

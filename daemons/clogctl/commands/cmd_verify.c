@@ -9,7 +9,7 @@
 #include "daemons/clogctl/commands/command.h"
 #include "daemons/clogctl/commands/verify_log.h"
 #include "daemons/clogctl/verify/result.h"
-#include "daemons/clogd/process/clock.h"
+#include "daemons/shared/clock.h"
 
 #define CHANGE_MS 10000 /* clogd changes the tables of all nodes within seconds */
 #define POLL_MS   200

@@ -11,9 +11,9 @@
 #include <sys/sysmacros.h>
 
 #include "daemons/clogctl/answers/status.h"
-#include "daemons/clogd/devices/device_dm.h"
-#include "daemons/clogd/devices/legs/dm_table.h"
-#include "daemons/clogd/devices/sysfs.h"
+#include "daemons/shared/device_dm.h"
+#include "daemons/shared/dm_table.h"
+#include "daemons/shared/sysfs.h"
 
 #define NUMBER_SIZE 24 /* of MAJOR:MINOR */
 #define FOLDER_SIZE (PATH_MAX / 2)

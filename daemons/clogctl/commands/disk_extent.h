@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "daemons/clogd/devices/legs/leg_disk.h"
+#include "daemons/shared/leg_disk.h"
 
 struct disk_extent {
 	/* The disk: its WWID or serial number, or else its device number, or the inode of a file. */

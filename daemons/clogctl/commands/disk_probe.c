@@ -18,7 +18,7 @@
 
 #include "common/bytes.h"
 #include "common/memory.h"
-#include "daemons/clogd/process/clock.h"
+#include "daemons/shared/clock.h"
 
 #define DIRECT_IO_ALIGNMENT 4096
 

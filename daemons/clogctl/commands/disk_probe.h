@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "daemons/clogd/devices/legs/disk_content.h"
+#include "daemons/shared/disk_content.h"
 
 /* The start of a disk: every file system, partition table and volume manager in common use writes something there. */
 #define DISK_PROBE_START_BYTES (1024U * 1024U)

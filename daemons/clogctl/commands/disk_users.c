@@ -11,7 +11,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-#include "daemons/clogd/devices/sysfs.h"
+#include "daemons/shared/sysfs.h"
 
 static void find_mount(const char *mounts, uint64_t number, struct disk_users *users)
 {

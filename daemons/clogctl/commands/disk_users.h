@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "daemons/clogd/devices/device_dm.h"
+#include "daemons/shared/device_dm.h"
 
 #define DISK_HOLDERS_MAX 8
 

@@ -8,7 +8,7 @@
 #include "common/printable.h"
 #include "daemons/clogctl/commands/replace_change.h"
 #include "daemons/clogctl/print/text.h"
-#include "daemons/clogd/process/process.h"
+#include "daemons/shared/paths.h"
 
 #define TEXT_SIZE 1024
 

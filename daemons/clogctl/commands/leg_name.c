@@ -10,9 +10,9 @@
 #include "common/text_append.h"
 #include "daemons/clogctl/commands/replace_status.h"
 #include "daemons/clogctl/print/text.h"
-#include "daemons/clogd/devices/device_node.h"
-#include "daemons/clogd/devices/legs/replace_mirror.h"
-#include "daemons/clogd/devices/sysfs.h"
+#include "daemons/shared/device_node.h"
+#include "daemons/shared/replace_mirror.h"
+#include "daemons/shared/sysfs.h"
 
 #define SYSFS_BLOCK "/sys/dev/block/"
 #define LINE_SIZE   160

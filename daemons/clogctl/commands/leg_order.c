@@ -7,7 +7,7 @@
 
 #include "common/text_append.h"
 #include "daemons/clogctl/print/text.h"
-#include "daemons/clogd/process/clock.h"
+#include "daemons/shared/clock.h"
 
 #define LOOK_MS  250
 #define WAIT_MS  30000

@@ -18,9 +18,9 @@
 #include "daemons/clogctl/commands/replace_plan.h"
 #include "daemons/clogctl/commands/replace_status.h"
 #include "daemons/clogctl/print/text.h"
-#include "daemons/clogd/devices/legs/replace_mirror.h"
-#include "daemons/clogd/process/clock.h"
-#include "daemons/clogd/process/process.h"
+#include "daemons/shared/clock.h"
+#include "daemons/shared/paths.h"
+#include "daemons/shared/replace_mirror.h"
 
 #define MEET_MS   1000
 #define SURE      3

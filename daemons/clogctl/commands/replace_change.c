@@ -13,8 +13,8 @@
 #include <unistd.h>
 
 #include "daemons/clogctl/commands/command.h"
-#include "daemons/clogd/devices/legs/replace_note.h"
-#include "daemons/clogd/process/clock.h"
+#include "daemons/shared/clock.h"
+#include "daemons/shared/replace_note.h"
 
 #ifndef PR_SET_IO_FLUSHER /* Linux 5.6 */
 #define PR_SET_IO_FLUSHER 57

@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #include "daemons/clogctl/commands/replace_status.h"
-#include "daemons/clogd/devices/legs/replace_mirror.h"
+#include "daemons/shared/replace_mirror.h"
 
 /*
  * 0: the new table is in use, and clogd may still refuse it; or a negative errno: the old one is. -ETIME: not all nodes have

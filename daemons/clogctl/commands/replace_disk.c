@@ -17,8 +17,8 @@
 #include "daemons/clogctl/answers/status.h"
 #include "daemons/clogctl/commands/block_device.h"
 #include "daemons/clogctl/commands/replace_offers.h"
-#include "daemons/clogd/devices/device_node.h"
-#include "daemons/clogd/devices/legs/disk_content.h"
+#include "daemons/shared/device_node.h"
+#include "daemons/shared/disk_content.h"
 
 struct reason {
 	char *text;

@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "daemons/clogd/devices/mirror_line.h"
+#include "daemons/shared/mirror_line.h"
 
 #define REPLACE_DISK_NUMBER_SIZE 24
 #define REPLACE_LOG_PLACE        SIZE_MAX /* the log device's, where legs have theirs */

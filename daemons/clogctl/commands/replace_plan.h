@@ -8,7 +8,7 @@
 
 #include "daemons/clogctl/answers/status.h"
 #include "daemons/clogctl/commands/replace_disk.h"
-#include "daemons/clogd/devices/mirror_line.h"
+#include "daemons/shared/mirror_line.h"
 
 struct replace_plan {
 	size_t place; /* of the leg in the administrator's table, the first being 0; or REPLACE_LOG_PLACE */

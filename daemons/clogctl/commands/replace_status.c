@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "daemons/clogctl/answers/json_read.h"
-#include "daemons/clogd/process/clock.h"
+#include "daemons/shared/clock.h"
 
 #define LOOK_MS   250
 #define SETTLE_MS 10000 /* for clogd to take, or to refuse, a table that was resumed */

@@ -5,13 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/engine/legs/book.h"
+#include "cluster/state/mirror_record.h"
 #include "common/disklog.h"
 #include "common/printable.h"
 #include "daemons/clogctl/answers/client.h"
-#include "daemons/clogd/devices/legs/legs_file.h"
-#include "daemons/clogd/devices/legs_plan.h"
-#include "daemons/clogd/process/process.h"
+#include "daemons/shared/legs_file.h"
+#include "daemons/shared/legs_plan.h"
+#include "daemons/shared/paths.h"
 
 #define TIMEOUT_MS 3000 /* for the disks, and again for the daemon */
 

@@ -18,10 +18,10 @@
 #include "common/memory.h"
 #include "common/printable.h"
 #include "daemons/clogctl/verify/verifier.h"
-#include "daemons/clogd/devices/device_node.h"
-#include "daemons/clogd/devices/legs/dm_table.h"
-#include "daemons/clogd/devices/legs_plan.h"
-#include "daemons/clogd/devices/sysfs.h"
+#include "daemons/shared/device_node.h"
+#include "daemons/shared/dm_table.h"
+#include "daemons/shared/legs_plan.h"
+#include "daemons/shared/sysfs.h"
 
 #define SECTOR          512
 #define NODE_DIRECTORY  "/dev"

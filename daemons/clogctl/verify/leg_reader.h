@@ -7,8 +7,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "daemons/clogd/devices/device_dm.h"
-#include "daemons/clogd/devices/mirror_line.h"
+#include "daemons/shared/device_dm.h"
+#include "daemons/shared/mirror_line.h"
 
 #define LEG_NAME_SIZE 256
 

@@ -9,9 +9,9 @@
 
 #include "common/memory.h"
 #include "daemons/clogd/control/ctl_access.h"
-#include "daemons/clogd/process/clock.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/process/turn.h"
+#include "daemons/shared/clock.h"
 
 #define CLIENTS_MAX 32
 #define REPLY_ID    1

@@ -9,8 +9,8 @@
 
 #include "common/memory.h"
 #include "daemons/clogd/devices/device_helper.h"
-#include "daemons/clogd/process/clock.h"
 #include "daemons/clogd/process/log.h"
+#include "daemons/shared/clock.h"
 
 #define RENAMED_MS 5000 /* how old names may be that no new table has made stale */
 

@@ -10,11 +10,11 @@
 #include <unistd.h>
 
 #include "daemons/clogd/devices/device_helper.h"
-#include "daemons/clogd/devices/device_lock.h"
-#include "daemons/clogd/devices/device_node.h"
-#include "daemons/clogd/devices/legs_plan.h"
 #include "daemons/clogd/devices/system_disk.h"
-#include "daemons/clogd/process/clock.h"
+#include "daemons/shared/clock.h"
+#include "daemons/shared/device_lock.h"
+#include "daemons/shared/device_node.h"
+#include "daemons/shared/legs_plan.h"
 
 #define RESUME_TRIES    100
 #define RESUME_PAUSE_MS 100

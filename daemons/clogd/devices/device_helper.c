@@ -12,8 +12,8 @@
 #include <unistd.h>
 
 #include "common/memory.h"
-#include "daemons/clogd/devices/legs_plan.h"
 #include "daemons/clogd/process/descriptors.h"
+#include "daemons/shared/legs_plan.h"
 
 #define PROGRAM  "/proc/self/exe"
 #define MY_NAME  "clogd-device" /* in lists of processes */

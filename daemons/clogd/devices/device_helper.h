@@ -12,7 +12,7 @@
 #ifndef CLOGD_DAEMONS_DEVICE_HELPER_H
 #define CLOGD_DAEMONS_DEVICE_HELPER_H
 
-#include "daemons/clogd/devices/device_dm.h"
+#include "daemons/shared/device_dm.h"
 
 enum device_action {
 	DEVICE_CYCLE,

@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
-#include "daemons/clogd/devices/sysfs.h"
+#include "daemons/shared/sysfs.h"
 
 #define DEPTH_MAX 16 /* of stacks */
 #define LINE_SIZE 8192

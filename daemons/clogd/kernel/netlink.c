@@ -15,10 +15,10 @@
 #include <unistd.h>
 
 #include "common/memory.h"
-#include "daemons/clogd/process/clock.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/process/process.h"
 #include "daemons/clogd/process/turn.h"
+#include "daemons/shared/clock.h"
 
 #define SEND_TRIES    3
 #define STACK_BYTES   (512 * 1024)

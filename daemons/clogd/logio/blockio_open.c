@@ -10,8 +10,8 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-#include "daemons/clogd/devices/device_node.h"
 #include "daemons/clogd/logio/blockio_internal.h"
+#include "daemons/shared/device_node.h"
 
 #define FILE_BLOCK_BYTES 512
 #define BLOCK_BYTES_MIN  512

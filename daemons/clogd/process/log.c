@@ -11,7 +11,7 @@
 
 #include "common/level_text.h"
 #include "common/printable.h"
-#include "daemons/clogd/process/clock.h"
+#include "daemons/shared/clock.h"
 
 #define BLACKBOX_BYTES (256 * 1024)
 #define LIMIT_MS       10000

@@ -6,14 +6,9 @@
 #ifndef CLOGD_DAEMONS_PROCESS_H
 #define CLOGD_DAEMONS_PROCESS_H
 
+#include "daemons/shared/paths.h"
+
 #define PROCESS_PID_FILE "/run/cmirrord.pid" /* where LVM looks, and for a POSIX lock on it */
-#ifndef PROCESS_RUN_DIR
-#define PROCESS_RUN_DIR "/run/clogd"
-#endif
-#define PROCESS_BLACKBOX PROCESS_RUN_DIR "/blackbox" /* where the flight recorder is written */
-/* For the name of a mirror: locked (flock) by whoever suspends it or loads a table for it. */
-#define PROCESS_TABLE_LOCK PROCESS_RUN_DIR "/%s.lock"
-#define PROCESS_NODE_DIR   "/dev" /* device nodes that udev has not made yet: /run is mounted nodev */
 
 /*
  * Forks. Returns in the child, 0 or a negative errno. The parent stays until

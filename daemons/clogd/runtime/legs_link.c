@@ -5,11 +5,11 @@
 #include <time.h>
 
 #include "daemons/clogd/control/verified.h"
-#include "daemons/clogd/devices/legs/legs_file.h"
-#include "daemons/clogd/devices/legs/replace_note.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/process/process.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
+#include "daemons/shared/legs_file.h"
+#include "daemons/shared/replace_note.h"
 
 /* --- ports --- */
 

@@ -4,7 +4,7 @@
 #define CLOGD_DAEMONS_LEGS_LINK_H
 
 #include "cluster/engine/engine.h"
-#include "daemons/clogd/devices/legs/leg_tasks.h"
+#include "daemons/clogd/devices/leg_tasks.h"
 
 struct runtime;
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemons/clogd/runtime/runtime.h"
-#include "daemons/clogd/runtime/kept.h"
+#include "daemons/clogd/store/run_state.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -11,13 +11,13 @@
 #include <unistd.h>
 
 #include "common/memory.h"
-#include "daemons/clogd/devices/legs/dm_events.h"
-#include "daemons/clogd/devices/legs/legs_kept.h"
+#include "daemons/clogd/devices/dm_events.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/process/process.h"
 #include "daemons/clogd/runtime/legs_link.h"
 #include "daemons/clogd/runtime/lifecycle.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
+#include "daemons/shared/table_cache.h"
 
 #define CLUSTER_GROUP_NAME "clogd"
 
@@ -103,7 +103,7 @@ static void find_errors_of_before(struct runtime *runtime)
 {
 	qb_loop_timer_handle ignored;
 
-	if (legs_kept_any_changing())
+	if (table_cache_any_changing())
 		leg_tasks_find_errors(&runtime->legs);
 	else
 		(void)qb_loop_timer_add(runtime->loop, QB_LOOP_LOW, RECONNECTED_NS, runtime,

@@ -10,17 +10,17 @@
 #include "daemons/clogd/control/ctl_server.h"
 #include "daemons/clogd/control/outages.h"
 #include "daemons/clogd/devices/device.h"
-#include "daemons/clogd/devices/legs/leg_flush.h"
-#include "daemons/clogd/devices/legs/leg_tasks.h"
+#include "daemons/clogd/devices/leg_flush.h"
+#include "daemons/clogd/devices/leg_tasks.h"
 #include "daemons/clogd/kernel/netlink.h"
 #include "daemons/clogd/logio/blockio.h"
-#include "daemons/clogd/process/clock.h"
 #include "daemons/clogd/process/turn.h"
 #include "daemons/clogd/process/workers.h"
 #include "daemons/clogd/runtime/removals.h"
 #include "daemons/clogd/runtime/standby.h"
 #include "daemons/clogd/runtime/verbs.h"
 #include "daemons/clogd/settings/options.h"
+#include "daemons/shared/clock.h"
 
 struct runtime {
 	const struct options *options;

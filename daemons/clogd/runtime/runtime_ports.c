@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What the engine asks for, and where it goes. Nothing here calls back into the engine. */
-#include "daemons/clogd/devices/legs/dm_events.h"
-#include "daemons/clogd/devices/legs/legs_file.h"
+#include "daemons/clogd/devices/dm_events.h"
 #include "daemons/clogd/process/log.h"
-#include "daemons/clogd/runtime/kept.h"
 #include "daemons/clogd/runtime/legs_link.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
+#include "daemons/clogd/store/run_state.h"
+#include "daemons/shared/legs_file.h"
 
 static void send_reply(void *context, const struct ulog_reply *reply)
 {

@@ -16,9 +16,9 @@
 #include "common/memory.h"
 #include "common/uuidmap.h"
 #include "daemons/clogd/kernel/netlink.h"
-#include "daemons/clogd/process/clock.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/process/process.h"
+#include "daemons/shared/clock.h"
 
 /* Locked for the life of a standby. Not a name that ends in .lock: those belong to mirrors. */
 #define LOCK_PATH PROCESS_RUN_DIR "/standby"

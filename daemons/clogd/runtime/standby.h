@@ -13,7 +13,7 @@
 #include <stddef.h>
 #include <sys/types.h>
 
-#include "daemons/clogd/runtime/kept.h"
+#include "daemons/clogd/store/run_state.h"
 
 /* All zero: no reconnect is open. */
 struct standby {

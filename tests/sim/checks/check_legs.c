@@ -5,8 +5,8 @@
  */
 #include <string.h>
 
-#include "cluster/engine/legs/book.h"
 #include "cluster/engine/legs/legs.h"
+#include "cluster/state/mirror_record.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/bio.h"
 #include "tests/sim/kernel/mapped_device.h"

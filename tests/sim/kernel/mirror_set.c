@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-#include "cluster/engine/legs/book.h"
+#include "cluster/state/mirror_record.h"
 #include "tests/sim/checks/exposure.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/node/node.h"
@@ -332,7 +332,7 @@ static void name_first(struct mirror_set *set, uint8_t first)
 	uint32_t device;
 
 	set->first_leg = first;
-	/* A spare stands in the place of the usual one (daemons/clogd/devices/mirror_line.c). */
+	/* A spare stands in the place of the usual one (daemons/shared/mirror_line.c). */
 	if (first >= set->leg_count) {
 		set->leg_order[0] = first;
 		return;

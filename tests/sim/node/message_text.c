@@ -4,8 +4,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "cluster/engine/legs/news.h"
 #include "cluster/state/wire.h"
+#include "cluster/state/wire_legs.h"
 #include "common/text_append.h"
 
 #define REGIONS_NAMED 8
@@ -55,21 +55,21 @@ static void add_layout(char *text, const struct legs_entry *entry)
 static void add_legs(char *text, const struct wire_op *op)
 {
 	static const char *const kinds[] = {
-		[LEGS_NEWS_VIEW] = "view",   [LEGS_NEWS_CHANGE] = "change",
-		[LEGS_NEWS_KNOWN] = "known", [LEGS_NEWS_SAID] = "said",
-		[LEGS_NEWS_HELD] = "held",
+		[LEGS_MESSAGE_VIEW] = "view",    [LEGS_MESSAGE_CHANGE] = "change",
+		[LEGS_MESSAGE_KNOWN] = "known",  [LEGS_MESSAGE_RESYNC_QUEUED] = "said",
+		[LEGS_MESSAGE_OFFLINE] = "held",
 	};
-	struct legs_news news;
+	struct legs_message news;
 
-	if (legs_news_decode(op->bytes, op->byte_count, &news) < 0)
+	if (legs_message_decode(op->bytes, op->byte_count, &news) < 0)
 		return;
 	text_append(text, MESSAGE_TEXT_SIZE, " %s", kinds[news.kind]);
-	if (news.kind == LEGS_NEWS_VIEW)
+	if (news.kind == LEGS_MESSAGE_VIEW)
 		text_append(text, MESSAGE_TEXT_SIZE, " %x fail of number %" PRIu32, news.failing,
 			    news.table_id);
-	if (news.kind == LEGS_NEWS_CHANGE || news.kind == LEGS_NEWS_KNOWN)
+	if (news.kind == LEGS_MESSAGE_CHANGE || news.kind == LEGS_MESSAGE_KNOWN)
 		add_layout(text, &news.entry);
-	legs_news_free(&news);
+	legs_message_free(&news);
 }
 
 static void add_op(char *text, const struct wire_op *op)

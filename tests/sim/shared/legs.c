@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "cluster/engine/legs/book.h"
+#include "cluster/state/mirror_record.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/world.h"
 

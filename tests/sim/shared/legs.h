@@ -31,7 +31,7 @@ struct legs {
 	uint32_t spares;     /* the devices behind those of the legs */
 	uint32_t primary;    /* leg that tables name first */
 	uint32_t devices_id; /* of the nodes that have the log: which devices are compared */
-	/* What clogd has tables have, newest first (cluster/engine/legs/book.h). */
+	/* What clogd has tables have, newest first (cluster/state/mirror_record.h). */
 	const struct legs_layout *layouts[LAYOUTS_MAX];
 	uint32_t layout_count;
 	const struct legs_layout *used; /* the last of them that clogd had a node use; NULL: none */

@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "cluster/engine/legs/book.h"
+#include "cluster/state/mirror_record.h"
 #include "common/text_append.h"
 #include "tests/sim/shared/disk.h"
 #include "tests/sim/world.h"

@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "cluster/engine/legs/book.h"
+#include "cluster/state/mirror_record.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/node/daemon.h"

@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "cluster/engine/legs/book.h"
+#include "cluster/state/mirror_record.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/node/daemon.h"
@@ -151,7 +151,7 @@ static int load_and_suspend(const struct command *command, struct mapped_device 
 }
 
 /*
- * The helper does not wait for the lock (daemons/clogd/devices/device_lock.h): it may be that of a daemon that has died
+ * The helper does not wait for the lock (daemons/shared/device_lock.h): it may be that of a daemon that has died
  * since, and what it was to do then is not what all nodes want now.
  */
 static int lock_if_free(struct mapped_device *device)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The daemon's helper for legs (daemons/clogd/devices/legs): it looks at them, and gives a node's mirror others. What is
+ * The daemon's helper for legs (daemons/clogd/devices): it looks at them, and gives a node's mirror others. What is
  * two devices below a third while a leg is missing is one here, whose reads pass the mirror by.
  */
 #ifndef CLOGD_SIM_LEGS_HELPER_H

@@ -1,0 +1,267 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cluster/state/disk_set.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/memory.h"
+
+void disk_set_free(struct disk_set *set)
+{
+	free(set->ids);
+	*set = (struct disk_set){0};
+}
+
+void disk_set_copy(struct disk_set *to, const struct disk_set *from)
+{
+	*to = *from;
+	to->ids = from->id_count ? memory_copy(from->ids, from->id_count * sizeof(*from->ids))
+				 : NULL;
+}
+
+uint16_t mirror_shape_places(const struct mirror_shape *shape)
+{
+	return (uint16_t)(((1U << shape->count) - 1) | (shape->has_log ? 1U << LEGS_LOG_PLACE : 0));
+}
+
+bool disk_set_is_former(const struct disk_set *set, uint32_t devices_id)
+{
+	for (size_t i = 0; i < DISK_SET_FORMER_MAX && set->former_ids[i]; i++)
+		if (set->former_ids[i] == devices_id)
+			return true;
+	return false;
+}
+
+/* --- comparing identities --- */
+
+static bool is_same_kind(const char *one, const char *other)
+{
+	return strncmp(one, other, strcspn(one, ".") + 1) == 0;
+}
+
+static bool is_global(const char *id)
+{
+	static const char *const kinds[] = {"naa.", "eui.", "uuid.", "lvm.", "md."};
+
+	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
+		if (is_same_kind(kinds[i], id))
+			return true;
+	return false;
+}
+
+static bool has_id(const struct disk_set *set, uint8_t place, const char *id)
+{
+	for (size_t i = 0; i < set->id_count; i++)
+		if (set->ids[i].place == place && strcmp(set->ids[i].id, id) == 0)
+			return true;
+	return false;
+}
+
+int disk_set_place_of(const struct disk_set *set, const char *id)
+{
+	for (size_t i = 0; i < set->id_count; i++)
+		if (strcmp(set->ids[i].id, id) == 0)
+			return set->ids[i].place;
+	return -1;
+}
+
+const char *disk_set_id_at(const struct disk_set *set, uint8_t place, const char *like)
+{
+	const char *any = "";
+
+	for (size_t i = 0; i < set->id_count; i++) {
+		if (set->ids[i].place != place)
+			continue;
+		if (is_same_kind(set->ids[i].id, like))
+			return set->ids[i].id;
+		if (!*any)
+			any = set->ids[i].id;
+	}
+	return any;
+}
+
+/* One disk of the list is known by an identity of this kind, so this node does not have its own identities of that kind. */
+static bool is_kind_shared(const struct disk_set *set, const struct disk_list *list, const char *id)
+{
+	for (uint8_t place = 0; place < DISK_PLACES; place++)
+		if (is_same_kind(id, list->ids[place]) &&
+		    disk_set_place_of(set, list->ids[place]) >= 0)
+			return true;
+	return false;
+}
+
+enum disk_match disk_set_match(const struct disk_set *set, uint32_t node,
+			       const struct disk_list *list, uint8_t place)
+{
+	const char *id = list->ids[place];
+
+	if (!*id)
+		return DISK_UNVERIFIED;
+	if (has_id(set, place, id))
+		return DISK_MATCHES;
+	if (disk_set_place_of(set, id) >= 0)
+		return DISK_MISPLACED;
+	for (size_t i = 0; i < set->id_count; i++) {
+		const struct disk_set_id *known = &set->ids[i];
+
+		if (known->place == place && is_same_kind(known->id, id) &&
+		    (is_global(id) || known->node == node || is_kind_shared(set, list, id)))
+			return DISK_FOREIGN;
+	}
+	return DISK_UNVERIFIED;
+}
+
+uint16_t disk_set_matching(const struct disk_set *set, uint32_t node, const struct disk_list *list,
+			   enum disk_match match)
+{
+	uint16_t places = 0;
+
+	for (uint8_t place = 0; place < DISK_PLACES; place++)
+		if (disk_set_match(set, node, list, place) == match)
+			places |= (uint16_t)(1U << place);
+	return places & mirror_shape_places(&list->shape);
+}
+
+/* Legs that are parts of one disk have the same identity, which therefore tells neither of them. */
+static bool is_id_of(const struct disk_set *set, uint8_t place, const char *id)
+{
+	for (size_t i = 0; i < set->id_count; i++)
+		if (set->ids[i].place != place && strcmp(set->ids[i].id, id) == 0)
+			return false;
+	return has_id(set, place, id);
+}
+
+static bool find_disk(const struct disk_set *set, uint8_t place, const char *const *visible,
+		      size_t visible_count, size_t *found)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < visible_count; i++)
+		if (is_id_of(set, place, visible[i])) {
+			*found = i;
+			count++;
+		}
+	return count == 1;
+}
+
+bool disk_set_choose(const struct disk_set *set, uint32_t node, const struct disk_list *named,
+		     const char *const *visible, size_t visible_count,
+		     struct disk_choice choices[DISK_PLACES])
+{
+	uint16_t foreign = disk_set_matching(set, node, named, DISK_FOREIGN);
+	uint16_t wrong = foreign | disk_set_matching(set, node, named, DISK_MISPLACED) |
+			 (named->absent & mirror_shape_places(&named->shape));
+
+	for (uint8_t place = 0; place < DISK_PLACES; place++) {
+		struct disk_choice *choice = &choices[place];
+
+		*choice = (struct disk_choice){.source = DISK_AS_NAMED};
+		if (!(wrong & (1U << place)))
+			continue;
+		if (find_disk(set, place, visible, visible_count, &choice->found))
+			choice->source = DISK_FOUND;
+		else
+			choice->source = foreign & (1U << place) ? DISK_STRANGER : DISK_ABSENT;
+	}
+	return !wrong;
+}
+
+/* --- changes --- */
+
+static void add_id(struct disk_set *set, uint8_t place, uint32_t node, const char *id)
+{
+	size_t count = 0;
+
+	assert(strlen(id) < DISK_ID_SIZE);
+	for (size_t i = 0; i < set->id_count; i++)
+		count += set->ids[i].place == place;
+	if (!*id || count == DISK_SET_IDS_MAX || has_id(set, place, id))
+		return;
+	set->ids = memory_resize(set->ids, (set->id_count + 1) * sizeof(*set->ids));
+	set->ids[set->id_count] = (struct disk_set_id){.place = place, .node = node};
+	memcpy(set->ids[set->id_count++].id, id, strlen(id));
+}
+
+static void drop_ids(struct disk_set *set, uint16_t places)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < set->id_count; i++)
+		if (!(places & (1U << set->ids[i].place)))
+			set->ids[count++] = set->ids[i];
+	set->id_count = count;
+}
+
+static void renumber(struct disk_set *next, const struct disk_set *set, uint32_t devices_id)
+{
+	size_t count = 1;
+
+	memset(next->former_ids, 0, sizeof(next->former_ids));
+	next->former_ids[0] = set->shape.devices_id;
+	for (size_t i = 0; count < DISK_SET_FORMER_MAX && set->former_ids[i]; i++)
+		if (set->former_ids[i] != devices_id)
+			next->former_ids[count++] = set->former_ids[i];
+}
+
+/* By their encodings: as memcmp(). */
+static int compare(const struct disk_set *one, const struct disk_set *other)
+{
+	struct bytes_buffer first = {0};
+	struct bytes_buffer second = {0};
+	int order;
+
+	disk_set_encode(one, &first);
+	disk_set_encode(other, &second);
+	if (first.size != second.size)
+		order = first.size < second.size ? -1 : 1;
+	else
+		order = memcmp(first.data, second.data, first.size);
+	bytes_free(&first);
+	bytes_free(&second);
+	return order;
+}
+
+bool disk_set_learn(const struct disk_set *set, uint32_t node, const struct disk_list *list,
+		    uint16_t replaced, uint16_t trusted, struct disk_set *next)
+{
+	uint16_t places = mirror_shape_places(&list->shape);
+	uint16_t added;
+
+	disk_set_copy(next, set);
+	next->shape = list->shape;
+	if (set->shape.devices_id != list->shape.devices_id) {
+		renumber(next, set, list->shape.devices_id);
+		replaced = UINT16_MAX;
+	}
+	drop_ids(next, replaced | (uint16_t)~places);
+	added = disk_set_matching(next, node, list, DISK_UNVERIFIED) |
+		(disk_set_matching(next, node, list, DISK_FOREIGN) & trusted);
+	for (uint8_t place = 0; place < DISK_PLACES; place++)
+		if (added & (1U << place))
+			add_id(next, place, node, list->ids[place]);
+	if (compare(set, next) == 0) {
+		disk_set_free(next);
+		return false;
+	}
+	next->generation++;
+	return true;
+}
+
+bool disk_set_yields_to(const struct disk_set *ours, const struct disk_set *theirs,
+			uint32_t used_id)
+{
+	uint32_t our_id = ours->shape.devices_id;
+	uint32_t their_id = theirs->shape.devices_id;
+
+	if (!our_id)
+		return true;
+	if (our_id != their_id && (our_id == used_id || their_id == used_id))
+		return their_id == used_id;
+	/* A node that has lost its files counts from the start, so descent is the better evidence. */
+	if (disk_set_is_former(theirs, our_id) != disk_set_is_former(ours, their_id))
+		return disk_set_is_former(theirs, our_id);
+	if (ours->generation != theirs->generation)
+		return ours->generation < theirs->generation;
+	return compare(ours, theirs) < 0;
+}

@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Disk sets and lists as bytes, for messages and for files. Nodes and later versions depend on this format. */
+#include "cluster/state/disk_set.h"
+
+#include <string.h>
+
+#include "common/memory.h"
+
+static void put_shape(const struct mirror_shape *shape, struct bytes_buffer *buffer)
+{
+	bytes_put_u32(buffer, shape->devices_id);
+	bytes_put_u8(buffer, shape->count);
+	bytes_put_u8(buffer, shape->spares);
+	bytes_put_u8(buffer, shape->has_log);
+	bytes_put_u64(buffer, shape->size_sectors);
+	bytes_put_u32(buffer, shape->sector_bytes);
+}
+
+static void get_shape(struct bytes_reader *reader, struct mirror_shape *shape)
+{
+	shape->devices_id = bytes_get_u32(reader);
+	shape->count = bytes_get_u8(reader);
+	shape->spares = bytes_get_u8(reader);
+	shape->has_log = bytes_get_u8(reader) != 0;
+	shape->size_sectors = bytes_get_u64(reader);
+	shape->sector_bytes = bytes_get_u32(reader);
+	if (!shape->devices_id || shape->count > LEGS_MAX || shape->spares + 2 > shape->count) {
+		*shape = (struct mirror_shape){0};
+		reader->failed = true;
+	}
+}
+
+static void put_id(const char *id, struct bytes_buffer *buffer)
+{
+	bytes_put_u8(buffer, (uint8_t)strlen(id));
+	bytes_put_raw(buffer, id, strlen(id));
+}
+
+/* `id` is all zero. */
+static void get_id(struct bytes_reader *reader, char id[DISK_ID_SIZE])
+{
+	uint8_t length = bytes_get_u8(reader);
+	const uint8_t *bytes = bytes_get_raw(reader, length);
+
+	if (length >= DISK_ID_SIZE)
+		reader->failed = true;
+	for (uint8_t i = 0; i < length && !reader->failed; i++) {
+		id[i] = (char)bytes[i];
+		reader->failed = bytes[i] <= ' ' || bytes[i] > '~';
+	}
+}
+
+void disk_set_encode(const struct disk_set *set, struct bytes_buffer *buffer)
+{
+	uint8_t former_count = 0;
+
+	while (former_count < DISK_SET_FORMER_MAX && set->former_ids[former_count])
+		former_count++;
+	put_shape(&set->shape, buffer);
+	bytes_put_u64(buffer, set->generation);
+	bytes_put_u8(buffer, former_count);
+	for (uint8_t i = 0; i < former_count; i++)
+		bytes_put_u32(buffer, set->former_ids[i]);
+	bytes_put_u8(buffer, (uint8_t)set->id_count);
+	for (size_t i = 0; i < set->id_count; i++) {
+		bytes_put_u8(buffer, set->ids[i].place);
+		bytes_put_u32(buffer, set->ids[i].node);
+		put_id(set->ids[i].id, buffer);
+	}
+}
+
+static void get_former_ids(struct bytes_reader *reader, struct disk_set *set)
+{
+	uint8_t count = bytes_get_u8(reader);
+
+	if (count > DISK_SET_FORMER_MAX)
+		reader->failed = true;
+	for (uint8_t i = 0; i < count && !reader->failed; i++) {
+		set->former_ids[i] = bytes_get_u32(reader);
+		if (!set->former_ids[i] || set->former_ids[i] == set->shape.devices_id)
+			reader->failed = true;
+	}
+}
+
+void disk_set_decode(struct bytes_reader *reader, struct disk_set *set)
+{
+	uint8_t counts[DISK_PLACES] = {0};
+
+	*set = (struct disk_set){0};
+	get_shape(reader, &set->shape);
+	set->generation = bytes_get_u64(reader);
+	get_former_ids(reader, set);
+	set->id_count = bytes_get_u8(reader);
+	if (set->id_count)
+		set->ids = memory_new(set->id_count, sizeof(*set->ids));
+	for (size_t i = 0; i < set->id_count && !reader->failed; i++) {
+		struct disk_set_id *known = &set->ids[i];
+
+		known->place = bytes_get_u8(reader);
+		known->node = bytes_get_u32(reader);
+		get_id(reader, known->id);
+		if (known->place >= DISK_PLACES || !*known->id ||
+		    !(mirror_shape_places(&set->shape) & (1U << known->place)) ||
+		    ++counts[known->place] > DISK_SET_IDS_MAX)
+			reader->failed = true;
+	}
+	if (reader->failed)
+		disk_set_free(set);
+}
+
+void disk_list_encode(const struct disk_list *list, struct bytes_buffer *buffer)
+{
+	put_shape(&list->shape, buffer);
+	bytes_put_u16(buffer, list->absent);
+	for (uint8_t place = 0; place < DISK_PLACES; place++)
+		if (mirror_shape_places(&list->shape) & (1U << place))
+			put_id(list->ids[place], buffer);
+}
+
+void disk_list_decode(struct bytes_reader *reader, struct disk_list *list)
+{
+	*list = (struct disk_list){0};
+	get_shape(reader, &list->shape);
+	list->absent = bytes_get_u16(reader);
+	for (uint8_t place = 0; place < DISK_PLACES; place++)
+		if (mirror_shape_places(&list->shape) & (1U << place))
+			get_id(reader, list->ids[place]);
+}

@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemons/clogd/devices/leg_flush.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster/engine/node/ports.h"
+#include "common/memory.h"
+#include "daemons/clogd/devices/device_helper.h"
+#include "daemons/shared/mirror_line.h"
+
+#define NUMBER_SIZE 24 /* MAJOR:MINOR, with NUL */
+
+/* The mirror's own number first. */
+struct numbers {
+	char text[1 + MIRROR_LEGS_MAX][NUMBER_SIZE];
+	size_t count;
+};
+
+struct leg_flush_known {
+	struct leg_flush_known *next;
+	char uuid[ULOG_UUID_SIZE];
+	struct numbers numbers;
+};
+
+struct task {
+	struct work work; /* first */
+	struct lane lane;
+	struct leg_flush *flush;
+	char uuid[ULOG_UUID_SIZE];
+	struct numbers known, found;
+	int result;
+};
+
+static void add_number(void *into, const char *line)
+{
+	struct numbers *numbers = into;
+
+	if (numbers->count <= MIRROR_LEGS_MAX &&
+	    sscanf(line, "%23s", numbers->text[numbers->count]) == 1)
+		numbers->count++;
+}
+
+static void run(struct work *work)
+{
+	struct task *task = (struct task *)work;
+	const char *words[4 + MIRROR_LEGS_MAX + 1] = {
+		DEVICE_HELPER_FLUSH,
+		task->uuid,
+		task->known.count > 0 ? task->known.text[0] : "-",
+		task->flush->node_directory,
+	};
+
+	for (size_t i = 1; i < task->known.count; i++)
+		words[3 + i] = task->known.text[i];
+	task->result = device_helper_ask(words, &task->found, add_number);
+	if (task->result == -ENODATA)
+		task->result = LEGS_WITHOUT_CACHE;
+}
+
+static struct leg_flush_known **find(struct leg_flush *flush, const char *uuid)
+{
+	struct leg_flush_known **at = &flush->known;
+
+	while (*at && strcmp((*at)->uuid, uuid) != 0)
+		at = &(*at)->next;
+	return at;
+}
+
+/* One that was not found any more is forgotten. */
+static void remember(struct leg_flush *flush, const struct task *task)
+{
+	struct leg_flush_known **at = find(flush, task->uuid);
+	struct leg_flush_known *known = *at;
+
+	if (task->found.count < 2) {
+		if (known)
+			*at = known->next;
+		free(known);
+		return;
+	}
+	if (!known) {
+		known = *at = memory_new(1, sizeof(*known));
+		ulog_uuid_copy(known->uuid, task->uuid);
+	}
+	known->numbers = task->found;
+}
+
+static void done(struct work *work)
+{
+	struct task *task = (struct task *)work;
+
+	remember(task->flush, task);
+	task->flush->flushed(task->flush->context, task->uuid, task->result);
+	free(task);
+}
+
+void leg_flush_start(struct leg_flush *flush, const char *uuid)
+{
+	struct task *task = memory_new(1, sizeof(*task));
+	const struct leg_flush_known *known = *find(flush, uuid);
+
+	task->flush = flush;
+	ulog_uuid_copy(task->uuid, uuid);
+	if (known)
+		task->known = known->numbers;
+	task->work.run = run;
+	task->work.done = done;
+	workers_submit(flush->workers, &task->lane, &task->work);
+}
+
+void leg_flush_free(struct leg_flush *flush)
+{
+	while (flush->known) {
+		struct leg_flush_known *known = flush->known;
+
+		flush->known = known->next;
+		free(known);
+	}
+}

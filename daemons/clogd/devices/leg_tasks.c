@@ -1,0 +1,254 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemons/clogd/devices/leg_tasks.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/memory.h"
+#include "daemons/clogd/devices/device_helper.h"
+#include "daemons/clogd/devices/legs_child.h"
+#include "daemons/clogd/process/log.h"
+
+#define LAYOUT_SIZE 96
+
+struct task {
+	struct work work; /* first */
+	struct lane lane;
+	const struct leg_tasks *tasks;
+	enum leg_task what;
+	char uuid[ULOG_UUID_SIZE];
+	uint32_t configured_id;
+	struct legs_layout layout; /* without legs: the table that is in use */
+	char held[8];
+	int save_error;
+	int result;
+	struct legs_sight sight;
+	uint32_t ready_id;
+};
+
+static void write_layout(char text[LAYOUT_SIZE], uint32_t configured_id,
+			 const struct legs_layout *layout)
+{
+	int length;
+
+	if (!layout) {
+		(void)snprintf(text, LAYOUT_SIZE, "%" PRIu32, configured_id);
+		return;
+	}
+	length = snprintf(text, LAYOUT_SIZE, "%" PRIu32 ":%" PRIu32 ":%u:", configured_id,
+			  layout->devices_id, layout->complete);
+	for (uint8_t i = 0; i < layout->count; i++)
+		length += snprintf(text + length, LAYOUT_SIZE - (size_t)length, "%s%u",
+				   i ? "," : "", layout->places[i]);
+	if (layout->log_in_memory)
+		(void)snprintf(text + length, LAYOUT_SIZE - (size_t)length, "%s",
+			       LEGS_CHILD_IN_MEMORY);
+}
+
+static void take_sight(void *into, const char *answer)
+{
+	struct task *task = into;
+	unsigned configured;
+	unsigned spares;
+	unsigned failing;
+	unsigned errors;
+	unsigned changing;
+	unsigned replaced;
+	unsigned may_be_empty = UINT16_MAX;
+	char obstacles[LEGS_SIGHT_PLACES + 1] = "";
+
+	/* After a downgrade of the package, the helper of a running daemon prints only seven words. */
+	if (sscanf(answer, "%" SCNu32 " %u %u %u %u %u %u %u %16s", &task->sight.table_id,
+		   &configured, &spares, &failing, &errors, &changing, &replaced, &may_be_empty,
+		   obstacles) < 7)
+		return;
+	task->sight.configured = (uint8_t)configured;
+	task->sight.spares = (uint8_t)spares;
+	task->sight.failing = (uint16_t)failing;
+	task->sight.errors = (uint16_t)errors;
+	task->sight.is_changing = changing != 0;
+	task->sight.replaced = (uint16_t)replaced;
+	task->sight.may_be_empty = (uint16_t)may_be_empty;
+	for (size_t i = 0; i < LEGS_SIGHT_PLACES; i++)
+		task->sight.obstacles[i] =
+			obstacles[i] >= '0' && obstacles[i] < '0' + OBSTACLE_UNEXAMINED
+				? (enum disk_obstacle)(obstacles[i] - '0')
+				: OBSTACLE_UNEXAMINED;
+}
+
+static void take_id(void *into, const char *answer)
+{
+	((struct task *)into)->ready_id = (uint32_t)strtoul(answer, NULL, 10);
+}
+
+static void run(struct work *work)
+{
+	static const char *const commands[] = {
+		[LEG_LOOK] = LEGS_CHILD_LOOK,
+		[LEG_CHANGE] = LEGS_CHILD_CHANGE,
+		[LEG_USE] = LEGS_CHILD_USE,
+	};
+	struct task *task = (struct task *)work;
+	char layout[LAYOUT_SIZE];
+	const char *words[] = {commands[task->what],        task->uuid, layout,
+			       task->tasks->node_directory, task->held, NULL};
+
+	write_layout(layout, task->configured_id, task->layout.count ? &task->layout : NULL);
+	if (task->save_error && task->layout.count &&
+	    !leg_saves_suffice(task->uuid, task->configured_id, &task->layout)) {
+		task->result = task->save_error;
+		return;
+	}
+	task->result =
+		device_helper_ask(words, task, task->what == LEG_LOOK ? take_sight : take_id);
+}
+
+static void done(struct work *work)
+{
+	struct task *task = (struct task *)work;
+	const struct leg_tasks *tasks = task->tasks;
+
+	if (task->what == LEG_LOOK &&
+	    (leg_saves_error(tasks->saves, task->uuid) || !legs_file_works()))
+		task->sight.failing |= LEGS_CANNOT_KEEP;
+	if (task->what == LEG_LOOK)
+		tasks->seen(tasks->context, task->uuid, task->result, &task->sight);
+	else
+		tasks->changed(tasks->context, task->uuid, task->result, task->ready_id);
+	free(task);
+}
+
+void leg_tasks_start(const struct leg_tasks *tasks, enum leg_task what, const char *uuid,
+		     uint32_t configured_id, const struct legs_layout *layout, uint16_t held)
+{
+	struct task *task = memory_new(1, sizeof(*task));
+
+	task->tasks = tasks;
+	task->what = what;
+	ulog_uuid_copy(task->uuid, uuid);
+	task->configured_id = configured_id;
+	if (layout)
+		task->layout = *layout;
+	(void)snprintf(task->held, sizeof(task->held), "%u", held);
+	task->work.run = run;
+	task->work.done = done;
+	leg_saves_retry(tasks->saves);
+	/* After a power failure a leg that was out of use must not be taken for whole. */
+	if (what == LEG_LOOK)
+		workers_submit(tasks->workers, &task->lane, &task->work);
+	else
+		leg_saves_submit_after(tasks->saves, task->uuid, &task->save_error, &task->lane,
+				       &task->work);
+}
+
+/* --- errors --- */
+
+struct scan {
+	struct work work; /* first */
+	struct lane lane;
+	struct leg_tasks *tasks;
+	struct device_list found; /* only uuids */
+};
+
+static void take_uuid(void *into, const char *line)
+{
+	struct device_list *list = into;
+	struct device_entry entry = {0};
+
+	if (sscanf(line, "%128s", entry.uuid) != 1)
+		return;
+	list->entries = memory_resize(list->entries, (list->count + 1) * sizeof(entry));
+	list->entries[list->count++] = entry;
+}
+
+static void run_scan(struct work *work)
+{
+	struct scan *scan = (struct scan *)work;
+	const char *words[] = {LEGS_CHILD_ERRORS, NULL};
+
+	(void)device_helper_ask(words, &scan->found, take_uuid);
+}
+
+static void done_scan(struct work *work)
+{
+	struct scan *scan = (struct scan *)work;
+	struct leg_tasks *tasks = scan->tasks;
+
+	for (size_t i = 0; i < scan->found.count; i++)
+		tasks->failed(tasks->context, scan->found.entries[i].uuid);
+	device_list_free(&scan->found);
+	free(scan);
+	tasks->scanning = false;
+	if (tasks->scan_again)
+		leg_tasks_find_errors(tasks);
+}
+
+void leg_tasks_find_errors(struct leg_tasks *tasks)
+{
+	struct scan *scan;
+
+	tasks->scan_again = tasks->scanning;
+	if (tasks->scanning)
+		return;
+	tasks->scanning = true;
+	scan = memory_new(1, sizeof(*scan));
+	scan->tasks = tasks;
+	scan->work.run = run_scan;
+	scan->work.done = done_scan;
+	workers_submit(tasks->workers, &scan->lane, &scan->work);
+}
+
+/* --- replacements that nobody ends --- */
+
+struct ending {
+	struct work work; /* first */
+	struct lane lane;
+	char name[DEVICE_NAME_SIZE];
+	char cluster[32];
+	uint32_t devices_id;
+	int result;
+};
+
+static void take_devices(void *into, const char *answer)
+{
+	((struct ending *)into)->devices_id = (uint32_t)strtoul(answer, NULL, 10);
+}
+
+static void run_ending(struct work *work)
+{
+	struct ending *ending = (struct ending *)work;
+	const char *words[] = {LEGS_CHILD_END, ending->name, ending->cluster, NULL};
+
+	ending->result = device_helper_ask(words, ending, take_devices);
+}
+
+static void done_ending(struct work *work)
+{
+	struct ending *ending = (struct ending *)work;
+
+	if (ending->devices_id)
+		log_warning("%s: what was replacing a device was killed while the mirror was "
+			    "suspended; it continues with device set %" PRIu32,
+			    ending->name, ending->devices_id);
+	else if (ending->result && ending->result != -EAGAIN && ending->result != -ENOENT)
+		log_error("%s: what was replacing a device was killed, and the mirror cannot be "
+			  "resumed: %s",
+			  ending->name, strerror(-ending->result));
+	free(ending);
+}
+
+void leg_tasks_end_replacement(struct leg_tasks *tasks, const char *name,
+			       struct replace_cluster cluster)
+{
+	struct ending *ending = memory_new(1, sizeof(*ending));
+
+	(void)snprintf(ending->name, sizeof(ending->name), "%s", name);
+	(void)snprintf(ending->cluster, sizeof(ending->cluster), "%" PRIu64 ":%" PRIu32,
+		       cluster.changeovers, cluster.devices_id);
+	ending->work.run = run_ending;
+	ending->work.done = done_ending;
+	workers_submit(tasks->workers, &ending->lane, &ending->work);
+}

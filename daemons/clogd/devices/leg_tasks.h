@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * What the engine asks about the legs of this node's mirrors (cluster/engine/ports.h),
+ * done by helper processes (legs_child.h) that threads wait for.
+ */
+#ifndef CLOGD_DAEMONS_LEG_TASKS_H
+#define CLOGD_DAEMONS_LEG_TASKS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "cluster/engine/node/ports.h"
+#include "cluster/state/mirror_record.h"
+#include "daemons/clogd/process/workers.h"
+#include "daemons/clogd/store/leg_saves.h"
+#include "daemons/shared/replace_note.h"
+
+struct leg_tasks {
+	struct workers *workers;    /* borrowed; answers come from its dispatch */
+	struct leg_saves *saves;    /* borrowed: no mirror changes before what was to be saved is */
+	const char *node_directory; /* borrowed: where device nodes may be made that /dev lacks */
+	void *context;
+	/* Answers, as engine_legs_seen and engine_legs_changed take them. */
+	void (*seen)(void *context, const char *uuid, int result, const struct legs_sight *sight);
+	void (*changed)(void *context, const char *uuid, int result, uint32_t ready_id);
+	/* The kernel has had errors of a leg of that mirror. */
+	void (*failed)(void *context, const char *uuid);
+	bool scanning, scan_again; /* its own; false at first */
+};
+
+enum leg_task { LEG_LOOK, LEG_CHANGE, LEG_USE };
+
+/*
+ * `layout`: NULL for the administrator's table; `held`: only for LEG_LOOK, as the port has it. One answer comes for each call.
+ * A change that depends on a save which has failed ends with the error of that save.
+ */
+void leg_tasks_start(const struct leg_tasks *tasks, enum leg_task what, const char *uuid,
+		     uint32_t configured_id, const struct legs_layout *layout, uint16_t held);
+/* Looks for mirrors with errors, or left in the middle of a change; `failed` is called for each. */
+void leg_tasks_find_errors(struct leg_tasks *tasks);
+/* Resumes a mirror that a killed command has left suspended (replace_note.h), and says so. No answer. */
+void leg_tasks_end_replacement(struct leg_tasks *tasks, const char *name,
+			       struct replace_cluster cluster);
+
+#endif

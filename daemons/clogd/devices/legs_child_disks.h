@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Whether the disks of the legs are still those that were in use: what the helper found is kept for the next look. Bits are
+ * places in the administrator's table.
+ */
+#ifndef CLOGD_DAEMONS_LEGS_CHILD_DISKS_H
+#define CLOGD_DAEMONS_LEGS_CHILD_DISKS_H
+
+#include "daemons/clogd/devices/legs_probe.h"
+#include "daemons/shared/leg_disk.h"
+#include "daemons/shared/mirror_line.h"
+
+struct legs_disks {
+	struct leg_disk known[MIRROR_LEGS_MAX], now[MIRROR_LEGS_MAX];
+	size_t count;
+	uint16_t strangers; /* other disks than those that were there */
+};
+/*
+ * `name`: of the device that users have. `configured`: the administrator's table, with the spares as its last legs.
+ * `live`: the legs of this node's table; `agreed`: those that all nodes are to use.
+ */
+void legs_disks_find(const char *uuid, const char *name, const struct mirror_line *configured,
+		     uint16_t live, uint16_t agreed, uint16_t held, struct legs_disks *disks);
+/*
+ * Strangers that work and may be overwritten take the place of what was there. Returns the places of all disks that were
+ * replaced, and are not in use since.
+ */
+uint16_t legs_disks_take(const char *uuid, struct legs_disks *disks,
+			 const struct legs_finding *findings);
+
+#endif

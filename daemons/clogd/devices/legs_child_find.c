@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Finds a mirror by its uuid: its devices, its table, and the administrator's. */
+#include "daemons/clogd/devices/legs_child_internal.h"
+
+#include <errno.h>
+
+#include "daemons/shared/table_cache.h"
+
+/* As the administrator means it: another leg comes first only while the usual one lacks data. */
+static int put_in_order(const struct legs_mirror *mirror, struct dm_table *table)
+{
+	struct mirror_line line;
+	int error;
+
+	*table = mirror->table;
+	if (!mirror->live.first_leg)
+		return 0;
+	error = mirror_line_parse(mirror->table.parameters, &line);
+	if (error)
+		return error;
+	mirror_line_put_in_order(&line);
+	return mirror_line_render(&line, line.devices_id, false, line.legs, line.leg_count,
+				  table->parameters);
+}
+
+/* From here on they have places like legs. */
+static void add_spares(struct mirror_line *line)
+{
+	for (size_t i = 0; i < line->spare_count; i++)
+		line->legs[line->leg_count++] =
+			(struct mirror_leg){.device = line->spares[i], .offset = "0"};
+}
+
+/* The administrator's table is in use when nobody says otherwise, and is kept for when it is not. */
+static int find_configured(const struct legs_request *request, struct legs_mirror *mirror)
+{
+	int error;
+
+	if (!request->configured_id || mirror->live.devices_id == request->configured_id) {
+		error = put_in_order(mirror, &mirror->configured_table);
+		if (error)
+			return error;
+		table_cache_store(request->uuid, &mirror->configured_table);
+	} else if (table_cache_load(request->uuid, &mirror->configured_table) < 0) {
+		return -ENODATA;
+	}
+	error = mirror_line_parse(mirror->configured_table.parameters, &mirror->configured);
+	if (!error)
+		add_spares(&mirror->configured);
+	return error;
+}
+
+int legs_child_find(const struct legs_request *request, struct legs_mirror *mirror)
+{
+	struct device_list list = {0};
+	const struct device_entry *found;
+	int error = device_dm_scan(&list);
+
+	found = device_list_find(&list, request->uuid);
+	if (!error && !found)
+		error = -ENOENT;
+	if (!error)
+		error = legs_names_of(found->name, &mirror->names, &mirror->is_split);
+	device_list_free(&list);
+	if (error)
+		return error;
+	mirror->name = mirror->is_split ? mirror->names.write : mirror->names.user;
+	error = dm_table_read(mirror->name, false, &mirror->table);
+	if (!error)
+		error = mirror_line_parse(mirror->table.parameters, &mirror->live);
+	return error ? error : find_configured(request, mirror);
+}
+
+bool legs_child_is_to_be_joined(const struct legs_request *request,
+				const struct legs_mirror *mirror)
+{
+	return request->has_layout && mirror->live.devices_id == request->layout.devices_id &&
+	       mirror->is_split && !legs_is_split(&request->layout);
+}
+
+int legs_child_remove(const char *name)
+{
+	struct dm_state state;
+	int error = dm_table_state(name, &state);
+
+	return error || !state.exists ? error : dm_table_remove(name);
+}
+
+bool legs_child_remove_abandoned(const char *name)
+{
+	struct legs_names names;
+	struct dm_state write;
+	struct dm_state user;
+	bool is_split;
+
+	if (legs_names_of(name, &names, &is_split) < 0 || !is_split ||
+	    dm_table_state(names.write, &write) < 0 || !write.exists || write.open_count > 0 ||
+	    dm_table_state(names.user, &user) < 0 || (write.suspended && user.exists))
+		return false;
+	(void)legs_child_remove(names.write);
+	(void)legs_child_remove(names.read);
+	return true;
+}

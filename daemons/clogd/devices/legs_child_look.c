@@ -1,0 +1,218 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What fails of a mirror: each leg and the log device is tried, and the kernel is asked for its errors. */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+
+#include "daemons/clogd/devices/leg_errors.h"
+#include "daemons/clogd/devices/legs_child_disks.h"
+#include "daemons/clogd/devices/legs_child_internal.h"
+#include "daemons/clogd/devices/legs_probe.h"
+#include "daemons/shared/table_cache.h"
+
+static bool is_same_leg(const struct mirror_leg *one, const struct mirror_leg *other)
+{
+	return strcmp(one->device, other->device) == 0 && strcmp(one->offset, other->offset) == 0;
+}
+
+/* Where a leg of the live table stands in the administrator's; -1: it is a device of ours. */
+static int place_of(const struct legs_mirror *mirror, const struct mirror_leg *leg)
+{
+	for (size_t i = 0; i < mirror->configured.leg_count; i++)
+		if (is_same_leg(&mirror->configured.legs[i], leg))
+			return (int)i;
+	return -1;
+}
+
+static bool read_letters(const char *name, char letters[MIRROR_LETTERS_SIZE])
+{
+	struct dm_table status;
+
+	return dm_table_status(name, &status) == 0 &&
+	       mirror_line_letters(status.parameters, letters);
+}
+
+static uint16_t read_errors(const struct legs_request *request, const struct legs_mirror *mirror)
+{
+	/* Until the first copy is done nobody has said which. */
+	size_t complete = request->has_layout ? request->layout.complete : 1;
+	uint16_t errors = 0;
+	char letters[MIRROR_LETTERS_SIZE];
+
+	if (!read_letters(mirror->name, letters))
+		return 0;
+	for (size_t i = 0; i < mirror->live.leg_count && letters[i]; i++) {
+		int place = place_of(mirror, &mirror->live.legs[i]);
+
+		if (place >= 0 && leg_errors_count(letters, i, complete))
+			errors |= (uint16_t)(1U << place);
+	}
+	return errors;
+}
+
+static uint16_t find_used(const struct legs_mirror *mirror)
+{
+	uint16_t used = 0;
+
+	for (size_t i = 0; i < mirror->live.leg_count; i++) {
+		int place = place_of(mirror, &mirror->live.legs[i]);
+
+		if (place >= 0)
+			used |= (uint16_t)(1U << place);
+	}
+	return used;
+}
+
+/* The kernel may have given the number of a leg that is gone to one of the mirror's own devices. */
+static bool is_own_device(const struct legs_mirror *mirror, const char *device)
+{
+	const char *names[] = {mirror->names.user, mirror->names.read, mirror->names.write};
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+		struct dm_state state;
+
+		if (dm_table_state(names[i], &state) == 0 && state.exists &&
+		    strcmp(state.number, device) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* A kernel that lost its log device still says where it is, by number or by path. */
+static bool find_log_device(const struct legs_mirror *mirror, char number[24])
+{
+	const char *device = mirror_line_log_device(&mirror->configured);
+	struct stat status;
+
+	if (!device || (*device == '/' && stat(device, &status) < 0))
+		return false;
+	if (*device == '/')
+		(void)snprintf(number, 24, "%u:%u", major(status.st_rdev), minor(status.st_rdev));
+	else
+		(void)snprintf(number, 24, "%s", device);
+	return true;
+}
+
+static uint16_t find_agreed(const struct legs_request *request, uint16_t live)
+{
+	return request->has_layout ? legs_places_in_use(&request->layout) : live;
+}
+
+static uint16_t find_spares(const struct legs_mirror *mirror)
+{
+	size_t count = mirror->configured.leg_count;
+
+	return (uint16_t)((1U << count) - (1U << (count - mirror->configured.spare_count)));
+}
+
+static struct legs_probe probe_of_leg(const struct legs_mirror *mirror,
+				      const struct legs_disks *disks, size_t place, bool is_unused)
+{
+	const struct mirror_leg *leg = &mirror->configured.legs[place];
+	bool is_stranger = disks->strangers & (1U << place);
+
+	return (struct legs_probe){
+		.device = is_stranger && is_own_device(mirror, leg->device) ? "" : leg->device,
+		.offset_sectors = strtoull(leg->offset, NULL, 10),
+		.length_sectors = mirror->table.length_sectors,
+		.is_unused = is_unused,
+		.is_spare = find_spares(mirror) & (1U << place),
+		.digest = is_stranger ? 0 : disks->known[place].digest,
+		.leg_in_use = mirror->live.legs[0].device,
+		.leg_offset_sectors = strtoull(mirror->live.legs[0].offset, NULL, 10),
+	};
+}
+
+#define LOG_PROBE_SECTORS 16
+
+static void probe_disks(const struct legs_request *request, const struct legs_mirror *mirror,
+			const struct legs_disks *disks, uint16_t in_use,
+			struct legs_finding findings[LEGS_SIGHT_PLACES])
+{
+	struct legs_probe probes[LEGS_SIGHT_PLACES] = {0};
+	uint32_t sector_bytes = leg_disk_mirror_sector_bytes(LEG_DISK_SYSFS, &mirror->live);
+	char log[24];
+
+	for (size_t i = 0; i < disks->count; i++) {
+		probes[i] = probe_of_leg(mirror, disks, i, !(in_use & (1U << i)));
+		if (request->held & (1U << i))
+			probes[i].device = NULL;
+	}
+	probes[LEGS_LOG_PLACE] = (struct legs_probe){
+		.device = find_log_device(mirror, log) ? log : NULL,
+		.length_sectors = LOG_PROBE_SECTORS,
+		.is_unused = request->layout.log_in_memory,
+		.log_of = request->uuid,
+		.devices_id = mirror->configured.devices_id,
+	};
+	legs_probe_all(probes, LEGS_SIGHT_PLACES, request->node_directory, findings);
+	for (size_t i = 0; i < disks->count; i++)
+		if (probes[i].device && probes[i].is_unused &&
+		    leg_disk_sector_bytes(LEG_DISK_SYSFS, probes[i].device) > sector_bytes)
+			findings[i].obstacle = OBSTACLE_SECTORS;
+	if (!probes[LEGS_LOG_PLACE].device)
+		findings[LEGS_LOG_PLACE].obstacle = OBSTACLE_NONE;
+}
+
+int legs_child_look(const struct legs_request *request)
+{
+	struct legs_mirror mirror;
+	struct legs_finding findings[LEGS_SIGHT_PLACES];
+	struct legs_disks disks;
+	char obstacles[LEGS_SIGHT_PLACES + 1] = "";
+	uint16_t live;
+	uint16_t agreed;
+	uint16_t failing;
+	uint16_t may_be_empty;
+	int error = legs_child_find(request, &mirror);
+
+	if (error || legs_child_remove_abandoned(mirror.name))
+		return error;
+	live = find_used(&mirror);
+	agreed = find_agreed(request, live);
+	legs_disks_find(request->uuid, mirror.names.user, &mirror.configured, live, agreed,
+			request->held, &disks);
+	probe_disks(request, &mirror, &disks, live | agreed, findings);
+	/* A disk that has another WWID while it is in use has none of the data. */
+	failing = disks.strangers & agreed;
+	may_be_empty = find_spares(&mirror);
+	for (size_t i = 0; i < LEGS_SIGHT_PLACES; i++) {
+		obstacles[i] = (char)('0' + findings[i].obstacle);
+		if (!findings[i].works)
+			failing |= (uint16_t)(1U << i);
+		if (findings[i].has_data)
+			may_be_empty &= (uint16_t) ~(1U << i);
+	}
+	printf("%" PRIu32 " %zu %zu %u %u %d %u %u %s\n", mirror.live.devices_id, disks.count,
+	       mirror.configured.spare_count, failing, read_errors(request, &mirror),
+	       table_cache_is_changing(request->uuid) ||
+		       legs_child_is_to_be_joined(request, &mirror),
+	       legs_disks_take(request->uuid, &disks, findings), may_be_empty, obstacles);
+	return fflush(stdout) ? -EIO : 0;
+}
+
+/*
+ * Any letter but A: after an error that has passed, too, the kernel may hold writes. And what an earlier daemon has
+ * suspended for other legs.
+ */
+int legs_child_errors(void)
+{
+	struct device_list list = {0};
+	int error = device_dm_scan(&list);
+
+	for (size_t i = 0; i < list.count; i++) {
+		char letters[MIRROR_LETTERS_SIZE];
+
+		if (!legs_child_remove_abandoned(list.entries[i].name) &&
+		    (table_cache_is_changing(list.entries[i].uuid) ||
+		     (read_letters(list.entries[i].name, letters) &&
+		      letters[strspn(letters, "A")])))
+			printf("%s\n", list.entries[i].uuid);
+	}
+	device_list_free(&list);
+	return fflush(stdout) ? -EIO : error;
+}

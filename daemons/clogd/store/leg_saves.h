@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Saves what is known of mirrors' legs (legs_file.h) in a thread, one after the other: a disk may take seconds, or be the
+ * one that fails, and all writes of this node wait for the loop.
+ */
+#ifndef CLOGD_DAEMONS_LEG_SAVES_H
+#define CLOGD_DAEMONS_LEG_SAVES_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "cluster/state/mirror_record.h"
+#include "daemons/clogd/process/workers.h"
+#include "daemons/shared/legs_file.h"
+
+struct leg_saves;
+
+/* `workers` is borrowed. To be freed after them: what a stuck thread still uses stays. */
+struct leg_saves *leg_saves_new(struct workers *workers);
+void leg_saves_free(struct leg_saves *saves);
+
+/* As legs_file_store(); `bytes` are copied. A failure is logged. */
+void leg_saves_add(struct leg_saves *saves, enum legs_file what, const char *uuid,
+		   const void *bytes, size_t size);
+/* Tries the saves that have failed again, unless others are under way. */
+void leg_saves_retry(struct leg_saves *saves);
+/* The negative errno with which the latest save of the legs that this mirror uses has failed, or 0. */
+int leg_saves_error(struct leg_saves *saves, const char *uuid);
+/*
+ * Submits the work to that lane when all that was added before is saved or has failed, and first sets `error` to
+ * leg_saves_error(). `uuid` is borrowed until then.
+ */
+void leg_saves_submit_after(struct leg_saves *saves, const char *uuid, int *error,
+			    struct lane *lane, struct work *work);
+/*
+ * The mirror may use these legs although they were not saved: after a power failure of all nodes, what is saved leads to the
+ * same first leg, and to a full resync if the log is in memory. Reads files, so it may block.
+ */
+bool leg_saves_suffice(const char *uuid, uint32_t configured_id, const struct legs_layout *layout);
+/* Whether something is still to be saved. */
+bool leg_saves_are_pending(const struct leg_saves *saves);
+
+#endif

@@ -1,0 +1,437 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemons/shared/device_dm.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <libdevmapper.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+#include <sys/sysmacros.h>
+
+#include "common/memory.h"
+#include "daemons/shared/device_node.h"
+#include "daemons/shared/legs_plan.h"
+
+/* Errors come back as numbers. */
+__attribute__((format(printf, 5, 6))) static void library_log(int level, const char *file, int line,
+							      int error, const char *format, ...)
+{
+	(void)level;
+	(void)file;
+	(void)line;
+	(void)error;
+	(void)format;
+}
+
+void device_dm_init(void)
+{
+	dm_log_with_errno_init(library_log);
+	(void)dm_udev_set_sync_support(0);
+}
+
+void device_dm_hide_from_udev(struct dm_task *task)
+{
+	uint32_t cookie = 0;
+
+	(void)dm_task_set_cookie(
+		task, &cookie,
+		DM_UDEV_DISABLE_SUBSYSTEM_RULES_FLAG | DM_UDEV_DISABLE_DISK_RULES_FLAG |
+			DM_UDEV_DISABLE_OTHER_RULES_FLAG | DM_UDEV_DISABLE_LIBRARY_FALLBACK);
+}
+
+/*
+ * LVM (lib/activate/dev_manager.c) and libblkid (lib/sysfs.c) have no mark for the internal devices of other programs. Both
+ * skip a UUID in the form of LVM's own internal volumes: "LVM-", 32 characters each for the group and the volume, and a suffix.
+ * No group has this ID. The volume's is random, because the kernel refuses a UUID that is in use, also by a renamed device.
+ */
+bool device_dm_set_internal_uuid(struct dm_task *task)
+{
+	uint64_t id[2];
+	char uuid[80];
+
+	if (getrandom(id, sizeof(id), 0) != (ssize_t)sizeof(id))
+		return false;
+	(void)snprintf(uuid, sizeof(uuid), "LVM-clogd%027d%016" PRIx64 "%016" PRIx64 "-clogd", 0,
+		       id[0], id[1]);
+	return dm_task_set_uuid(task, uuid);
+}
+
+static int run_task(struct dm_task *task)
+{
+	if (dm_task_run(task))
+		return 0;
+	return dm_task_get_errno(task) ? -dm_task_get_errno(task) : -EIO;
+}
+
+static struct dm_task *new_task(int type, const struct device_entry *entry)
+{
+	struct dm_task *task = dm_task_create(type);
+
+	if (task && dm_task_set_major(task, (int)entry->major_number) &&
+	    dm_task_set_minor(task, (int)entry->minor_number))
+		return task;
+	if (task)
+		dm_task_destroy(task);
+	return NULL;
+}
+
+/* The first and the third word of a mirror's parameters, if the log is clogd's. */
+static bool parse_log(const char *parameters, struct device_entry *entry)
+{
+	size_t length = mirror_line_type_length(parameters);
+	const char *word = parameters + length + 1;
+
+	if (length == 0 || parameters[length] != ' ')
+		return false;
+	word += strspn(word, "0123456789");
+	if (*word != ' ')
+		return false;
+	word++;
+	length = strcspn(word, " ");
+	if (length == 0 || length >= ULOG_UUID_SIZE)
+		return false;
+	memcpy(entry->uuid, word, length);
+	entry->uuid[length] = '\0';
+	(void)snprintf(entry->kernel_log, sizeof(entry->kernel_log), "%.*s",
+		       (int)mirror_line_type_length(parameters), parameters);
+	return true;
+}
+
+/* The mirrors among the targets of a task that has run. */
+struct mirrors {
+	struct dm_task *task;
+	void *next;
+	bool ended;
+};
+
+/* The parameters of the next one, or NULL. */
+static const char *next_mirror(struct mirrors *mirrors)
+{
+	while (!mirrors->ended) {
+		uint64_t start;
+		uint64_t length;
+		char *type = NULL;
+		char *parameters = NULL;
+
+		mirrors->next = dm_get_next_target(mirrors->task, mirrors->next, &start, &length,
+						   &type, &parameters);
+		mirrors->ended = !mirrors->next;
+		if (type && parameters && strcmp(type, "mirror") == 0)
+			return parameters;
+	}
+	return NULL;
+}
+
+static bool find_log(struct dm_task *table, struct device_entry *entry)
+{
+	struct mirrors mirrors = {.task = table};
+	const char *parameters;
+
+	while ((parameters = next_mirror(&mirrors)))
+		if (parse_log(parameters, entry))
+			return true;
+	return false;
+}
+
+/* Reads the live table of a device. 0 with what it says of the log, -ENOENT when it has none. */
+static int read_log(struct device_entry *entry)
+{
+	struct dm_task *task = new_task(DM_DEVICE_TABLE, entry);
+	int error;
+
+	if (!task)
+		return -ENOMEM;
+	error = run_task(task);
+	if (!error && !find_log(task, entry))
+		error = -ENOENT;
+	dm_task_destroy(task);
+	return error;
+}
+
+static void add_entry(struct device_list *list, const struct dm_names *device)
+{
+	struct device_entry entry = {
+		.major_number = major(device->dev),
+		.minor_number = minor(device->dev),
+	};
+
+	if (read_log(&entry))
+		return;
+	(void)snprintf(entry.name, sizeof(entry.name), "%s", device->name);
+	list->entries = memory_resize(list->entries, (list->count + 1) * sizeof(entry));
+	list->entries[list->count++] = entry;
+}
+
+int device_dm_scan(struct device_list *list)
+{
+	struct dm_task *task = dm_task_create(DM_DEVICE_LIST);
+	const struct dm_names *device;
+	int error;
+
+	if (!task)
+		return -ENOMEM;
+	error = run_task(task);
+	device = error ? NULL : dm_task_get_names(task);
+	while (device && device->dev) {
+		add_entry(list, device);
+		if (!device->next)
+			break;
+		device = (const struct dm_names *)(const void *)((const char *)device +
+								 device->next);
+	}
+	dm_task_destroy(task);
+	device_list_sort(list);
+	return error;
+}
+
+bool device_dm_lacks_target(const char *type)
+{
+	struct dm_task *task = dm_task_create(DM_DEVICE_LIST_VERSIONS);
+	const struct dm_versions *target =
+		task && run_task(task) == 0 ? dm_task_get_versions(task) : NULL;
+	bool lacks;
+
+	while (target && target->next && strcmp(target->name, type) != 0)
+		target = (const struct dm_versions *)(const void *)((const char *)target +
+								    target->next);
+	lacks = target && strcmp(target->name, type) != 0;
+	if (task)
+		dm_task_destroy(task);
+	return lacks;
+}
+
+void device_list_free(struct device_list *list)
+{
+	free(list->entries);
+	memset(list, 0, sizeof(*list));
+}
+
+static int compare_entries(const void *one, const void *other)
+{
+	return strcmp(((const struct device_entry *)one)->uuid,
+		      ((const struct device_entry *)other)->uuid);
+}
+
+static int compare_uuid(const void *uuid, const void *entry)
+{
+	return strcmp(uuid, ((const struct device_entry *)entry)->uuid);
+}
+
+void device_list_sort(struct device_list *list)
+{
+	if (list->count)
+		qsort(list->entries, list->count, sizeof(*list->entries), compare_entries);
+}
+
+const struct device_entry *device_list_find(const struct device_list *list, const char *uuid)
+{
+	if (!list->count)
+		return NULL;
+	return bsearch(uuid, list->entries, list->count, sizeof(*list->entries), compare_uuid);
+}
+
+static void take_legs(const char *parameters, const char *uuid, struct device_legs *legs)
+{
+	struct mirror_line line;
+
+	if (mirror_line_parse(parameters, &line) || strcmp(line.uuid, uuid) != 0)
+		return;
+	for (size_t i = 0; i < line.leg_count && legs->count < MIRROR_LEGS_MAX; i++) {
+		struct write_cache_device *leg = &legs->devices[legs->count];
+
+		legs->count += device_node_parse(line.legs[i].device, &leg->major_number,
+						 &leg->minor_number);
+	}
+}
+
+int device_dm_legs(const struct device_entry *entry, struct device_legs *legs)
+{
+	struct dm_task *task = new_task(DM_DEVICE_TABLE, entry);
+	struct mirrors mirrors = {.task = task};
+	int error = task ? run_task(task) : -ENOMEM;
+	const char *parameters;
+
+	legs->count = 0;
+	while (!error && (parameters = next_mirror(&mirrors)))
+		take_legs(parameters, entry->uuid, legs);
+	if (task)
+		dm_task_destroy(task);
+	return error || legs->count > 0 ? error : -ENOENT;
+}
+
+bool device_dm_has_devices(const struct device_entry *entry, uint32_t devices_id)
+{
+	struct dm_task *task = new_task(DM_DEVICE_TABLE, entry);
+	struct mirrors mirrors = {.task = task};
+	const char *parameters = task && run_task(task) == 0 ? next_mirror(&mirrors) : NULL;
+	struct mirror_line line;
+	bool has_them = parameters && mirror_line_parse(parameters, &line) == 0 &&
+			line.devices_id == devices_id;
+
+	if (task)
+		dm_task_destroy(task);
+	return has_them;
+}
+
+int device_dm_errors(const struct device_entry *entry)
+{
+	struct dm_task *task = new_task(DM_DEVICE_STATUS, entry);
+	struct mirrors mirrors = {.task = task};
+	int error = task ? run_task(task) : -ENOMEM;
+	const char *parameters;
+
+	while (!error && (parameters = next_mirror(&mirrors))) {
+		char letters[MIRROR_LETTERS_SIZE];
+
+		if (mirror_line_letters(parameters, letters) &&
+		    strpbrk(letters, MIRROR_LETTERS_OF_WRITES))
+			error = -EREMOTEIO;
+	}
+	if (task)
+		dm_task_destroy(task);
+	return error;
+}
+
+bool device_dm_has_log(const struct device_entry *entry)
+{
+	struct device_entry found = *entry;
+
+	return !read_log(&found) && strcmp(found.uuid, entry->uuid) == 0;
+}
+
+/* libdevmapper gives the kernel "gr\xc3\xbcn" for a name with other letters than udev's. */
+static void find_typed_name(const struct dm_task *task, struct device_state *state)
+{
+	char *typed = dm_task_get_name_unmangled(task);
+	bool is_name = typed && *typed && !strchr(typed, '/');
+
+	(void)snprintf(state->typed, sizeof(state->typed), "%s", is_name ? typed : state->name);
+	dm_free(typed);
+}
+
+int device_dm_state(const struct device_entry *entry, struct device_state *state)
+{
+	struct dm_task *task = new_task(DM_DEVICE_INFO, entry);
+	struct dm_info info;
+	int error = task ? run_task(task) : -ENOMEM;
+
+	if (!error && (!dm_task_get_info(task, &info) || !info.exists))
+		error = -ENXIO;
+	if (!error) {
+		*state = (struct device_state){
+			.suspended = info.suspended,
+			.has_inactive_table = info.inactive_table,
+		};
+		(void)snprintf(state->name, sizeof(state->name), "%s", dm_task_get_name(task));
+		find_typed_name(task, state);
+	}
+	if (task)
+		dm_task_destroy(task);
+	return error;
+}
+
+int device_dm_suspend(const struct device_entry *entry)
+{
+	struct dm_task *task = new_task(DM_DEVICE_SUSPEND, entry);
+	int error = task ? -EINVAL : -ENOMEM;
+
+	if (task && dm_task_no_flush(task) && dm_task_skip_lockfs(task))
+		error = run_task(task);
+	if (task)
+		dm_task_destroy(task);
+	return error;
+}
+
+/* By its name: the devices that a daemon of version 0.2.0 has made have no UUID. */
+static bool is_internal(const struct device_entry *entry)
+{
+	struct device_state state;
+	struct legs_names names;
+	bool is_split = false;
+
+	return device_dm_state(entry, &state) == 0 &&
+	       legs_names_of(state.name, &names, &is_split) == 0 && is_split;
+}
+
+int device_dm_resume(const struct device_entry *entry)
+{
+	struct dm_task *task = new_task(DM_DEVICE_RESUME, entry);
+	int error;
+
+	if (!task)
+		return -ENOMEM;
+	if (is_internal(entry))
+		device_dm_hide_from_udev(task);
+	error = run_task(task);
+	dm_task_destroy(task);
+	return error;
+}
+
+int device_dm_clear(const struct device_entry *entry)
+{
+	struct dm_task *task = new_task(DM_DEVICE_CLEAR, entry);
+	int error = task ? run_task(task) : -ENOMEM;
+
+	if (task)
+		dm_task_destroy(task);
+	return error;
+}
+
+/* Of a mirror with such a log the line is rewritten; all else stays as it is. */
+static int add_again(struct dm_task *load, uint64_t start, uint64_t length, const char *type,
+		     const char *parameters)
+{
+	struct mirror_line line;
+	char text[MIRROR_LINE_SIZE];
+	int error;
+
+	if (strcmp(type, "mirror") == 0 && mirror_line_parse(parameters, &line) == 0) {
+		error = mirror_line_render(&line, line.devices_id, false, line.legs, line.leg_count,
+					   text);
+		if (error)
+			return error;
+		parameters = text;
+	}
+	return dm_task_add_target(load, start, length, type, parameters) ? 0 : -ENOMEM;
+}
+
+static int add_all_again(struct dm_task *load, struct dm_task *live)
+{
+	void *next = NULL;
+	int error = 0;
+
+	do {
+		uint64_t start;
+		uint64_t length;
+		char *type = NULL;
+		char *parameters = NULL;
+
+		next = dm_get_next_target(live, next, &start, &length, &type, &parameters);
+		if (!type || !parameters)
+			return -ENODATA;
+		error = add_again(load, start, length, type, parameters);
+	} while (next && !error);
+	return error;
+}
+
+int device_dm_load_again(const struct device_entry *entry)
+{
+	struct dm_task *live = new_task(DM_DEVICE_TABLE, entry);
+	struct dm_task *load = new_task(DM_DEVICE_RELOAD, entry);
+	struct dm_info info;
+	int error = live && load ? run_task(live) : -ENOMEM;
+
+	if (!error && dm_task_get_info(live, &info) && info.read_only)
+		(void)dm_task_set_ro(load);
+	if (!error)
+		error = add_all_again(load, live);
+	if (!error)
+		error = run_task(load);
+	if (live)
+		dm_task_destroy(live);
+	if (load)
+		dm_task_destroy(load);
+	return error;
+}

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Which disk stands behind a device number. The kernel gives the number of a disk that is gone to the next one that comes:
+ * what a leg has missed would be copied to a disk that has nothing of the rest.
+ */
+#ifndef CLOGD_DAEMONS_LEG_DISK_H
+#define CLOGD_DAEMONS_LEG_DISK_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "daemons/shared/mirror_line.h"
+
+#define LEG_DISK_SYSFS     "/sys/dev/block"
+#define LEG_DISK_ID_SIZE   160
+#define LEG_DISK_LINE_SIZE (LEG_DISK_ID_SIZE + 96)
+
+struct leg_disk {
+	char device[24]; /* MAJOR:MINOR; "": none is known */
+	uint64_t
+		sequence; /* which disk it is since the kernel booted: diskseq, from Linux 5.15 on; 0: not known */
+	char id[LEG_DISK_ID_SIZE]; /* its own name, a word: WWID, serial number, or uuid of device-mapper; "": it has none */
+	bool replaced; /* it is not the one that was in use in this place, and has nothing of the mirror */
+	/* Of the data that the mirror has left on it (disk_content_digest()); 0: it was not in use since the kernel booted. */
+	uint64_t digest;
+	uint64_t mirror; /* stands for the device and the table that used it last; 0: not known */
+};
+
+#define LEG_DISK_NOT_READ 2 /* instead of a digest: it was in use, and has not been read since */
+
+/* `sysfs` is LEG_DISK_SYSFS. A device that is not there has neither a sequence nor an id. */
+void leg_disk_identify(const char *sysfs, const char *device, struct leg_disk *disk);
+/* Its logical sector size; 0: it is not there. */
+uint32_t leg_disk_sector_bytes(const char *sysfs, const char *device);
+/*
+ * That of a mirror with these legs: the largest of theirs. A leg with larger sectors would raise it, and break file systems
+ * and programs that use the present size. The log device does not count.
+ */
+uint32_t leg_disk_mirror_sector_bytes(const char *sysfs, const struct mirror_line *mirror);
+/* The ids decide where both have one, else the sequence numbers. True if neither can be compared. */
+bool leg_disk_is_same(const struct leg_disk *one, const struct leg_disk *other);
+
+/* As a line of text, without a newline. */
+void leg_disk_write(const struct leg_disk *disk, char line[LEG_DISK_LINE_SIZE]);
+/* False: there is nothing of the kind in it. */
+bool leg_disk_read(const char *line, struct leg_disk *disk);
+
+#endif

@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemons/shared/legs_file.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "common/ulog.h"
+
+#define BYTES_MAX 512
+
+static const char DEFAULT_DIRECTORY[] = "/var/lib/clogd";
+
+/* Behind the 16 letters that stand for the uuid. */
+static const char *const endings[] = {
+	[LEGS_FILE_USE] = "",
+	[LEGS_FILE_OUTAGES] = ".out",
+	[LEGS_FILE_COMPARISON] = ".equal",
+	[LEGS_FILE_DEVICES] = ".used",
+};
+
+const char *legs_file_parent(void)
+{
+	const char *state = getenv("STATE_DIRECTORY");
+
+	return state ? state : DEFAULT_DIRECTORY;
+}
+
+static bool directory(char path[PATH_MAX])
+{
+	const char *parent = legs_file_parent();
+
+	if (parent == DEFAULT_DIRECTORY)
+		(void)mkdir(parent, 0700);
+	return snprintf(path, PATH_MAX, "%s/legs", parent) < PATH_MAX - 32;
+}
+
+/* Without a write, which would wait if the file system lies on a mirror whose writes are held. */
+bool legs_file_works(void)
+{
+	char path[PATH_MAX];
+	struct statvfs space;
+
+	if (!directory(path) || (mkdir(path, 0700) < 0 && errno != EEXIST) ||
+	    access(path, W_OK) < 0 || statvfs(path, &space) < 0)
+		return false;
+	return (space.f_bfree > 0 || space.f_blocks == 0) &&
+	       (space.f_ffree > 0 || space.f_files == 0);
+}
+
+/* The uuid, a NUL, and the bytes: written whole, then put in place. */
+static int write_file(int parent, const char *name, const char *uuid, const void *bytes,
+		      size_t size)
+{
+	char fresh[40];
+	int descriptor;
+	int error = 0;
+
+	(void)snprintf(fresh, sizeof(fresh), "%s.new", name);
+	descriptor = openat(parent, fresh, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	if (descriptor < 0)
+		return -errno;
+	errno = 0;
+	if (write(descriptor, uuid, strlen(uuid) + 1) != (ssize_t)strlen(uuid) + 1 ||
+	    write(descriptor, bytes, size) != (ssize_t)size || fsync(descriptor) < 0)
+		error = errno ? -errno : -ENOSPC;
+	close(descriptor);
+	if (!error && (renameat(parent, fresh, parent, name) < 0 || fsync(parent) < 0))
+		error = -errno;
+	return error;
+}
+
+int legs_file_store(enum legs_file what, const char *uuid, const void *bytes, size_t size)
+{
+	char path[PATH_MAX];
+	char file[ULOG_UUID_FILE_SIZE];
+	char name[sizeof(file) + 8];
+	int parent;
+	int error;
+
+	if (!directory(path))
+		return -ENAMETOOLONG;
+	(void)mkdir(path, 0700);
+	parent = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	ulog_uuid_file(uuid, file);
+	(void)snprintf(name, sizeof(name), "%s%s", file, endings[what]);
+	if (parent < 0)
+		error = -errno;
+	else if (size == 0)
+		error = unlinkat(parent, name, 0) < 0 && errno != ENOENT ? -errno : 0;
+	else
+		error = write_file(parent, name, uuid, bytes, size);
+	if (parent >= 0)
+		close(parent);
+	return error;
+}
+
+void legs_file_load(enum legs_file what, void *context,
+		    void (*take)(void *context, const char *uuid, const void *bytes, size_t size))
+{
+	char path[PATH_MAX];
+	char bytes[ULOG_UUID_SIZE + BYTES_MAX];
+	const struct dirent *entry;
+	DIR *files = directory(path) ? opendir(path) : NULL;
+
+	while (files && (entry = readdir(files))) {
+		int descriptor;
+		ssize_t size;
+		size_t uuid_size;
+
+		/* Anything longer was never finished. */
+		if (strlen(entry->d_name) != 16 + strlen(endings[what]) ||
+		    strcmp(entry->d_name + 16, endings[what]) != 0)
+			continue;
+		descriptor = openat(dirfd(files), entry->d_name, O_RDONLY | O_CLOEXEC);
+		size = descriptor < 0 ? -1 : read(descriptor, bytes, sizeof(bytes));
+		if (descriptor >= 0)
+			close(descriptor);
+		uuid_size = size > 0 ? strnlen(bytes, (size_t)size) + 1 : 0;
+		if (uuid_size > 1 && uuid_size < (size_t)size)
+			take(context, bytes, bytes + uuid_size, (size_t)size - uuid_size);
+	}
+	if (files)
+		(void)closedir(files);
+}

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Left by clogctl while it changes a mirror's table, for clogd: should all its processes be killed while the mirror is
+ * suspended, clogd ends the change. It knows by a lock on the note, which the kernel releases with the last of them.
+ *
+ * A note is the file NAME.replace with the line
+ *     CHANGEOVERS UNTIL SPLIT PARAMETERS
+ * that is, how many changeovers there were; when the other nodes will have followed or gone back, in milliseconds of the
+ * monotonic clock; 1 if clogd had put devices below the mirror (legs_plan.h), else 0; and the new table's parameters.
+ */
+#ifndef CLOGD_DAEMONS_REPLACE_NOTE_H
+#define CLOGD_DAEMONS_REPLACE_NOTE_H
+
+#include <stdint.h>
+
+#include "daemons/shared/replace_mirror.h"
+
+/*
+ * Before the mirror is changed. `changeovers`: how many there were; with one more, all nodes have suspended it. `limit_ms`:
+ * how long each node waits for that. Returns the descriptor that has the lock, for this process and those that it forks, or
+ * a negative errno: -EBUSY: another one is at it.
+ */
+int replace_note_write(const char *directory, const struct replace_mirror *mirror,
+		       const char *parameters, uint64_t changeovers, uint64_t limit_ms);
+/* When nothing is left to do. */
+void replace_note_remove(const char *directory, const struct replace_mirror *mirror);
+
+/* Calls `visit` for each note, whoever is at work: with the name of the mirror, and the UUID of its log. */
+void replace_note_find(const char *directory, void *context,
+		       void (*visit)(void *context, const char *name, const char *uuid));
+
+/* What the daemon knows of the mirror's log; all 0 if it knows nothing. */
+struct replace_cluster {
+	uint64_t changeovers;
+	uint32_t devices_id; /* of the nodes that have the mirror */
+};
+
+/*
+ * For the helper process: ends the change as the command would have, and removes the note. 0 with the device-set number of
+ * the table that is in use then, 0: there was nothing to do; -EAGAIN: somebody is at work, or other nodes may follow yet; or
+ * another negative errno.
+ */
+int replace_note_end(const char *directory, const char *name, struct replace_cluster cluster,
+		     uint32_t *devices_id);
+
+#endif

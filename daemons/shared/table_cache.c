@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemons/shared/table_cache.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/text_append.h"
+#include "common/ulog.h"
+#include "daemons/shared/paths.h"
+
+#define DIRECTORY PROCESS_RUN_DIR "/legs"
+#define PATH_SIZE (sizeof(DIRECTORY) + 48)
+
+#define CHANGING ".changing"
+#define DISKS    ".disks"
+
+static void path_of(const char *uuid, const char *ending, char path[PATH_SIZE])
+{
+	char name[ULOG_UUID_FILE_SIZE];
+
+	ulog_uuid_file(uuid, name);
+	(void)snprintf(path, PATH_SIZE, DIRECTORY "/%s%s", name, ending);
+}
+
+/* The file is there whole or as it was. Several helpers write at the same time, so each has its own draft. */
+static void write_file(const char *uuid, const char *ending, const char *text)
+{
+	char path[PATH_SIZE];
+	char fresh[PATH_SIZE];
+	char draft[16];
+	FILE *file;
+	bool written;
+
+	path_of(uuid, ending, path);
+	(void)snprintf(draft, sizeof(draft), ".%d", (int)getpid());
+	path_of(uuid, draft, fresh);
+	(void)mkdir(PROCESS_RUN_DIR, 0755);
+	(void)mkdir(DIRECTORY, 0700);
+	file = fopen(fresh, "we");
+	if (!file)
+		return;
+	written = fputs(text, file) >= 0;
+	if (fclose(file) != 0 || !written || rename(fresh, path) < 0)
+		(void)unlink(fresh);
+}
+
+void table_cache_store(const char *uuid, const struct dm_table *table)
+{
+	char text[MIRROR_LINE_SIZE + 32];
+
+	(void)snprintf(text, sizeof(text), "%" PRIu64 " %s\n", table->length_sectors,
+		       table->parameters);
+	write_file(uuid, "", text);
+}
+
+void table_cache_store_disks(const char *uuid, const struct leg_disk *disks, size_t count)
+{
+	char text[MIRROR_LEGS_MAX * (LEG_DISK_LINE_SIZE + 8)];
+
+	*text = '\0';
+	for (size_t i = 0; i < count; i++) {
+		char line[LEG_DISK_LINE_SIZE];
+
+		leg_disk_write(&disks[i], line);
+		if (disks[i].device[0])
+			text_append(text, sizeof(text), "%zu %s\n", i, line);
+	}
+	write_file(uuid, DISKS, text);
+}
+
+void table_cache_load_disks(const char *uuid, struct leg_disk *disks, size_t count)
+{
+	char path[PATH_SIZE];
+	char line[LEG_DISK_LINE_SIZE + 8];
+	FILE *file;
+
+	path_of(uuid, DISKS, path);
+	file = fopen(path, "re");
+	while (file && fgets(line, sizeof(line), file)) {
+		char *rest;
+		unsigned long place = strtoul(line, &rest, 10);
+
+		if (place < count)
+			(void)leg_disk_read(rest, &disks[place]);
+	}
+	if (file)
+		(void)fclose(file);
+}
+
+int table_cache_load(const char *uuid, struct dm_table *table)
+{
+	char path[PATH_SIZE];
+	char line[MIRROR_LINE_SIZE + 32];
+	char *end;
+	FILE *file;
+
+	path_of(uuid, "", path);
+	file = fopen(path, "re");
+	if (!file)
+		return -ENODATA;
+	*table = (struct dm_table){.type = "mirror"};
+	if (!fgets(line, sizeof(line), file))
+		line[0] = '\0';
+	(void)fclose(file);
+	line[strcspn(line, "\n")] = '\0';
+	table->length_sectors = strtoull(line, &end, 10);
+	if (*end != ' ' || strlen(end + 1) >= sizeof(table->parameters))
+		return -ENODATA;
+	memcpy(table->parameters, end + 1, strlen(end + 1) + 1);
+	return 0;
+}
+
+void table_cache_set_changing(const char *uuid, bool changing)
+{
+	char path[PATH_SIZE];
+	int descriptor;
+
+	path_of(uuid, CHANGING, path);
+	if (!changing) {
+		(void)unlink(path);
+		return;
+	}
+	descriptor = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+	if (descriptor >= 0)
+		close(descriptor);
+}
+
+bool table_cache_is_changing(const char *uuid)
+{
+	char path[PATH_SIZE];
+
+	path_of(uuid, CHANGING, path);
+	return access(path, F_OK) == 0;
+}
+
+bool table_cache_any_changing(void)
+{
+	DIR *directory = opendir(DIRECTORY);
+	const struct dirent *entry;
+	bool any = false;
+
+	while (directory && !any && (entry = readdir(directory))) {
+		const char *ending = strrchr(entry->d_name, '.');
+
+		any = ending && strcmp(ending, CHANGING) == 0;
+	}
+	if (directory)
+		(void)closedir(directory);
+	return any;
+}

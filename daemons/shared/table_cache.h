@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * What the helper processes leave to each other about a mirror, under
+ * /run/clogd/legs: it ends with the kernel that it is about.
+ */
+#ifndef CLOGD_DAEMONS_TABLE_CACHE_H
+#define CLOGD_DAEMONS_TABLE_CACHE_H
+
+#include <stdbool.h>
+
+#include "daemons/shared/dm_table.h"
+#include "daemons/shared/leg_disk.h"
+
+/* The administrator's table: it names all legs, also those that are not in use. A failure costs the next change. */
+void table_cache_store(const char *uuid, const struct dm_table *table);
+/* 0, or -ENODATA. */
+int table_cache_load(const char *uuid, struct dm_table *table);
+
+/* The disks of its legs, by place. What was never stored stays as it is. */
+void table_cache_store_disks(const char *uuid, const struct leg_disk *disks, size_t count);
+void table_cache_load_disks(const char *uuid, struct leg_disk *disks, size_t count);
+
+/* We have suspended the mirror, or loaded tables for it, and will resume it. */
+void table_cache_set_changing(const char *uuid, bool changing);
+bool table_cache_is_changing(const char *uuid);
+bool table_cache_any_changing(void);
+
+#endif

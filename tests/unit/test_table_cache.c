@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What helper processes leave to each other. Built with the working directory for PROCESS_RUN_DIR. */
+#include "tests/unit/unit.h"
+
+#include <dirent.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "daemons/shared/table_cache.h"
+
+#define UUID   "LVM-log"
+#define STORES 2000
+
+static void remove_files(void)
+{
+	DIR *directory = opendir("legs");
+	const struct dirent *entry;
+
+	assert_non_null(directory);
+	while ((entry = readdir(directory)))
+		(void)unlinkat(dirfd(directory), entry->d_name, 0);
+	assert_int_equal(closedir(directory), 0);
+	assert_int_equal(rmdir("legs"), 0);
+}
+
+/* One helper looks at the legs while another one changes them. */
+static void the_disks_never_take_the_place_of_the_table(void **state)
+{
+	const struct dm_table table = {.length_sectors = 1024, .parameters = "userspace"};
+	const struct leg_disk disk = {.device = "8:16"};
+	char directory[] = "/tmp/clogd-legs-kept.XXXXXX";
+	unsigned int wrong = 0;
+	pid_t parent = getpid();
+	pid_t other;
+
+	(void)state;
+	assert_non_null(mkdtemp(directory));
+	assert_int_equal(chdir(directory), 0);
+	other = fork();
+	assert_true(other >= 0);
+	if (other == 0) {
+		while (getppid() == parent)
+			table_cache_store_disks(UUID, &disk, 1);
+		_exit(0);
+	}
+	for (int i = 0; i < STORES; i++) {
+		struct dm_table kept;
+
+		table_cache_store(UUID, &table);
+		wrong += table_cache_load(UUID, &kept) < 0 ||
+			 strcmp(kept.parameters, table.parameters) != 0;
+	}
+	assert_int_equal(kill(other, SIGKILL), 0);
+	assert_int_equal(waitpid(other, NULL, 0), other);
+	remove_files();
+	assert_int_equal(rmdir(directory), 0);
+	assert_int_equal(wrong, 0);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(the_disks_never_take_the_place_of_the_table),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
