@@ -13,10 +13,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "daemons/shared/atomic_file.h"
 #include "daemons/shared/clock.h"
 #include "daemons/shared/device_lock.h"
 
 #define ENDING    ".replace"
+#define NOTE_SIZE (MIRROR_LINE_SIZE + 64)
 #define OTHERS_MS 10000 /* the other nodes begin within seconds of this one */
 
 struct note {
@@ -27,11 +29,10 @@ struct note {
 	struct mirror_line line;
 };
 
-static int path_of(const char *directory, const char *name, const char *ending, char path[PATH_MAX])
+static int path_of(const char *directory, const char *name, char path[PATH_MAX])
 {
-	return snprintf(path, PATH_MAX, "%s/%s%s", directory, name, ending) < PATH_MAX
-		       ? 0
-		       : -ENAMETOOLONG;
+	return snprintf(path, PATH_MAX, "%s/%s" ENDING, directory, name) < PATH_MAX ? 0
+										    : -ENAMETOOLONG;
 }
 
 /* -EBUSY: somebody has the lock, or another note is there now. */
@@ -52,41 +53,23 @@ static int open_locked(const char *path)
 
 /* --- the command --- */
 
-static int write_new(const char *path, const struct replace_mirror *mirror, const char *parameters,
-		     uint64_t changeovers, uint64_t limit_ms)
-{
-	int descriptor = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
-
-	if (descriptor < 0)
-		return -errno;
-	if (dprintf(descriptor, "%" PRIu64 " %" PRIu64 " %d %s\n", changeovers,
-		    clock_now_ms() + limit_ms + OTHERS_MS, mirror->is_split, parameters) > 0 &&
-	    flock(descriptor, LOCK_EX | LOCK_NB) == 0)
-		return descriptor;
-	close(descriptor);
-	return -EBUSY;
-}
-
 /* The note appears whole, and locked. One that a killed command has left is in nobody's way while the mirror is in use. */
 int replace_note_write(const char *directory, const struct replace_mirror *mirror,
 		       const char *parameters, uint64_t changeovers, uint64_t limit_ms)
 {
 	char path[PATH_MAX];
-	char fresh[PATH_MAX];
+	char text[NOTE_SIZE];
 	int former;
 	int descriptor;
 
-	if (path_of(directory, mirror->names.user, ENDING, path) ||
-	    path_of(directory, mirror->names.user, ENDING "-new", fresh))
+	if (path_of(directory, mirror->names.user, path))
 		return -ENAMETOOLONG;
 	former = open_locked(path);
 	if (former < 0 && former != -ENOENT)
 		return former;
-	descriptor = write_new(fresh, mirror, parameters, changeovers, limit_ms);
-	if (descriptor >= 0 && rename(fresh, path)) {
-		close(descriptor);
-		descriptor = -EIO;
-	}
+	(void)snprintf(text, sizeof(text), "%" PRIu64 " %" PRIu64 " %d %s\n", changeovers,
+		       clock_now_ms() + limit_ms + OTHERS_MS, mirror->is_split, parameters);
+	descriptor = atomic_file_write_locked(path, text, strlen(text), ATOMIC_FILE_SHARED);
 	if (former >= 0)
 		close(former);
 	return descriptor;
@@ -96,7 +79,7 @@ void replace_note_remove(const char *directory, const struct replace_mirror *mir
 {
 	char path[PATH_MAX];
 
-	if (path_of(directory, mirror->names.user, ENDING, path) == 0)
+	if (path_of(directory, mirror->names.user, path) == 0)
 		(void)unlink(path);
 }
 
@@ -124,7 +107,7 @@ static int parse(const char *text, const char *name, struct note *note)
 
 static int read_note(int descriptor, const char *name, struct note *note)
 {
-	char text[MIRROR_LINE_SIZE + 64];
+	char text[NOTE_SIZE];
 	ssize_t size = pread(descriptor, text, sizeof(text) - 1, 0);
 
 	if (size < 0)
@@ -231,7 +214,7 @@ int replace_note_end(const char *directory, const char *name, struct replace_clu
 	int error;
 
 	*devices_id = 0;
-	if (path_of(directory, name, ENDING, path))
+	if (path_of(directory, name, path))
 		return -ENAMETOOLONG;
 	descriptor = open_locked(path);
 	if (descriptor < 0)

@@ -15,6 +15,7 @@
 #include "common/memory.h"
 #include "common/ulog.h"
 #include "daemons/clogd/process/log.h"
+#include "daemons/shared/atomic_file.h"
 
 #define PARENT "/run/clogd"
 
@@ -36,29 +37,19 @@ static void path_of(enum kept_of_log what, const char *uuid, char path[PATH_MAX]
 	snprintf(path, PATH_MAX, "%s/%s", directories[what], name);
 }
 
-/* `title`: a first line, or NULL. The file is there whole or as it was. */
+/* `title`: a first line, or NULL. */
 static int write_numbers(const char *path, const char *title, const uint32_t *numbers, size_t count)
 {
-	char fresh[PATH_MAX];
-	FILE *file;
-	int result = 0;
+	size_t capacity = (title ? strlen(title) : 0) + 2 + count * strlen("4294967295\n");
+	char *text = memory_new(capacity, 1);
+	size_t size = title ? (size_t)snprintf(text, capacity, "%s\n", title) : 0;
+	int error;
 
-	if (snprintf(fresh, sizeof(fresh), "%s.new", path) >= (int)sizeof(fresh))
-		return -ENAMETOOLONG;
-	file = fopen(fresh, "we");
-	if (!file)
-		return -errno;
-	if (title)
-		fprintf(file, "%s\n", title);
 	for (size_t i = 0; i < count; i++)
-		fprintf(file, "%" PRIu32 "\n", numbers[i]);
-	if (ferror(file))
-		result = -EIO;
-	if (fclose(file) != 0 && result == 0)
-		result = -errno;
-	if (result == 0 && rename(fresh, path) < 0)
-		result = -errno;
-	return result;
+		size += (size_t)snprintf(text + size, capacity - size, "%" PRIu32 "\n", numbers[i]);
+	error = atomic_file_write(path, text, size, ATOMIC_FILE_PUBLIC);
+	free(text);
+	return error;
 }
 
 bool kept_store(enum kept_of_log what, const char *uuid, const uint32_t *numbers, size_t count)
