@@ -8,16 +8,18 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/text_append.h"
+#include "daemons/shared/disk_id.h"
 #include "daemons/shared/sysfs.h"
 
 #define NO_ID "-"
 
-/* A line as one word: blanks at its end are dropped, others replaced. False: there is none. */
-static bool read_word(const char *folder, const char *name, char word[LEG_DISK_ID_SIZE])
+/* Reads a line as one word: trailing blanks are dropped, others replaced. False: it is missing or empty. */
+static bool read_word(const char *folder, const char *name, char *word, size_t size)
 {
 	size_t length;
 
-	if (!sysfs_read_line(folder, name, word, LEG_DISK_ID_SIZE))
+	if (!sysfs_read_line(folder, name, word, size))
 		word[0] = '\0';
 	length = strlen(word);
 	while (length > 0 && isspace((unsigned char)word[length - 1]))
@@ -29,50 +31,64 @@ static bool read_word(const char *folder, const char *name, char word[LEG_DISK_I
 	return length > 0;
 }
 
-static void read_id(const char *folder, char id[LEG_DISK_ID_SIZE])
+static uint64_t read_number(const char *folder, const char *name)
 {
-	/* That of a partition is the disk's, one level up, with the partition's number. */
-	static const char *const names[] = {"dm/uuid",   "wwid",           "device/wwid",
-					    "serial",    "device/cid",     "../wwid",
-					    "../serial", "../device/wwid", "../device/cid",
-					    "../dm/uuid"};
-	char partition[LEG_DISK_ID_SIZE];
-	size_t length;
+	char word[24];
 
-	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
-		if (read_word(folder, names[i], id))
-			break;
-	/* What a driver prints for a serial number that was never set, as User-Mode Linux does. */
-	if (strcmp(id, "(null)") == 0)
-		id[0] = '\0';
-	length = strlen(id);
-	if (length > 0 && read_word(folder, "partition", partition))
-		(void)snprintf(id + length, LEG_DISK_ID_SIZE - length, "/%.8s", partition);
+	return read_word(folder, name, word, sizeof(word)) ? strtoull(word, NULL, 10) : 0;
+}
+
+static void read_ids(const char *folder, struct leg_disk *disk)
+{
+	static const struct {
+		const char *file;
+		enum disk_id_source source;
+	} files[] = {
+		{"dm/uuid", DISK_ID_DM_UUID},   {"wwid", DISK_ID_WWID},
+		{"device/wwid", DISK_ID_WWID},  {"serial", DISK_ID_SERIAL},
+		{"device/cid", DISK_ID_SERIAL}, {"md/uuid", DISK_ID_MD_UUID},
+	};
+	unsigned partition = (unsigned)read_number(folder, "partition");
+	char value[DISK_ID_VALUE_SIZE];
+	char name[32];
+
+	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
+		/* A partition has the attributes of its disk one level up. */
+		(void)snprintf(name, sizeof(name), "%s%s", partition ? "../" : "", files[i].file);
+		if (!read_word(folder, name, value, sizeof(value)))
+			continue;
+		/* What a driver prints for a serial number that was never set, as User-Mode Linux does. */
+		if (strcmp(value, "(null)") == 0)
+			return;
+		disk_id_make(files[i].source, value, partition, disk->identity);
+		text_append(disk->id, sizeof(disk->id), "%s", value);
+		if (partition)
+			text_append(disk->id, sizeof(disk->id), "/%u", partition);
+		return;
+	}
 }
 
 void leg_disk_identify(const char *sysfs, const char *device, struct leg_disk *disk)
 {
 	char folder[PATH_MAX];
-	char word[LEG_DISK_ID_SIZE];
 
 	*disk = (struct leg_disk){0};
 	(void)snprintf(disk->device, sizeof(disk->device), "%s", device);
 	(void)snprintf(folder, sizeof(folder), "%s/%s", sysfs, device);
-	if (read_word(folder, "diskseq", word) || read_word(folder, "../diskseq", word))
-		disk->sequence = strtoull(word, NULL, 10);
-	read_id(folder, disk->id);
+	disk->sequence = read_number(folder, "diskseq");
+	if (!disk->sequence)
+		disk->sequence = read_number(folder, "../diskseq");
+	read_ids(folder, disk);
 }
 
 uint32_t leg_disk_sector_bytes(const char *sysfs, const char *device)
 {
 	char folder[PATH_MAX];
-	char word[LEG_DISK_ID_SIZE];
+	uint64_t bytes;
 
 	(void)snprintf(folder, sizeof(folder), "%s/%s", sysfs, device);
-	return read_word(folder, "queue/logical_block_size", word) ||
-			       read_word(folder, "../queue/logical_block_size", word)
-		       ? (uint32_t)strtoul(word, NULL, 10)
-		       : 0;
+	bytes = read_number(folder, "queue/logical_block_size");
+	return (uint32_t)(bytes ? bytes : read_number(folder, "../queue/logical_block_size"));
 }
 
 uint32_t leg_disk_mirror_sector_bytes(const char *sysfs, const struct mirror_line *mirror)

@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "cluster/state/disk_set.h"
 #include "daemons/shared/mirror_line.h"
 
 #define LEG_DISK_SYSFS     "/sys/dev/block"
@@ -19,7 +20,10 @@ struct leg_disk {
 	char device[24]; /* MAJOR:MINOR; "": none is known */
 	uint64_t
 		sequence; /* which disk it is since the kernel booted: diskseq, from Linux 5.15 on; 0: not known */
-	char id[LEG_DISK_ID_SIZE]; /* its own name, a word: WWID, serial number, or uuid of device-mapper; "": it has none */
+	/* Its WWID, serial number or UUID as sysfs has it, which helpers of all releases compare; "": it has none. */
+	char id[LEG_DISK_ID_SIZE];
+	char identity
+		[DISK_ID_SIZE]; /* the same in the form that nodes compare (disk_id.h); not saved */
 	bool replaced; /* it is not the one that was in use in this place, and has nothing of the mirror */
 	/* Of the data that the mirror has left on it (disk_content_digest()); 0: it was not in use since the kernel booted. */
 	uint64_t digest;

@@ -15,8 +15,6 @@
 
 #include "common/ulog.h"
 
-#define BYTES_MAX 512
-
 static const char DEFAULT_DIRECTORY[] = "/var/lib/clogd";
 
 /* Behind the 16 letters that stand for the uuid. */
@@ -25,6 +23,8 @@ static const char *const endings[] = {
 	[LEGS_FILE_OUTAGES] = ".out",
 	[LEGS_FILE_COMPARISON] = ".equal",
 	[LEGS_FILE_DEVICES] = ".used",
+	[LEGS_FILE_DISK_SET] = ".set",
+	[LEGS_FILE_WITNESS] = ".node",
 };
 
 const char *legs_file_parent(void)
@@ -107,7 +107,7 @@ void legs_file_load(enum legs_file what, void *context,
 		    void (*take)(void *context, const char *uuid, const void *bytes, size_t size))
 {
 	char path[PATH_MAX];
-	char bytes[ULOG_UUID_SIZE + BYTES_MAX];
+	char bytes[ULOG_UUID_SIZE + LEGS_FILE_BYTES_MAX];
 	const struct dirent *entry;
 	DIR *files = directory(path) ? opendir(path) : NULL;
 

@@ -15,7 +15,12 @@ enum legs_file {
 	LEGS_FILE_OUTAGES,    /* for the status: since when the others are not */
 	LEGS_FILE_COMPARISON, /* likewise: whether they differ */
 	LEGS_FILE_DEVICES,    /* with which devices this node used the mirror last */
+	LEGS_FILE_DISK_SET,   /* the identities of its disks: disk_set_file.h */
+	LEGS_FILE_WITNESS,    /* one for the node, under LEGS_FILE_NODE instead of a uuid */
 };
+
+#define LEGS_FILE_NODE      "node"
+#define LEGS_FILE_BYTES_MAX (20 * 1024)
 
 /* The directory that should have it. */
 const char *legs_file_parent(void);

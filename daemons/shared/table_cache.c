@@ -30,13 +30,14 @@ static void path_of(const char *uuid, const char *ending, char path[PATH_SIZE])
 }
 
 /* The file is there whole or as it was. Several helpers write at the same time, so each has its own draft. */
-static void write_file(const char *uuid, const char *ending, const char *text)
+int table_cache_write(const char *uuid, const char *ending, const void *bytes, size_t size)
 {
 	char path[PATH_SIZE];
 	char fresh[PATH_SIZE];
 	char draft[16];
 	FILE *file;
 	bool written;
+	int error;
 
 	path_of(uuid, ending, path);
 	(void)snprintf(draft, sizeof(draft), ".%d", (int)getpid());
@@ -45,10 +46,36 @@ static void write_file(const char *uuid, const char *ending, const char *text)
 	(void)mkdir(DIRECTORY, 0700);
 	file = fopen(fresh, "we");
 	if (!file)
-		return;
-	written = fputs(text, file) >= 0;
-	if (fclose(file) != 0 || !written || rename(fresh, path) < 0)
-		(void)unlink(fresh);
+		return -errno;
+	written = fwrite(bytes, 1, size, file) == size;
+	if (fclose(file) == 0 && written && rename(fresh, path) == 0)
+		return 0;
+	error = -errno;
+	(void)unlink(fresh);
+	return error;
+}
+
+size_t table_cache_read(const char *uuid, const char *ending, void *bytes, size_t capacity)
+{
+	char path[PATH_SIZE];
+	FILE *file;
+	size_t size;
+
+	path_of(uuid, ending, path);
+	file = fopen(path, "re");
+	if (!file)
+		return 0;
+	size = fread(bytes, 1, capacity, file);
+	(void)fclose(file);
+	return size;
+}
+
+void table_cache_remove(const char *uuid, const char *ending)
+{
+	char path[PATH_SIZE];
+
+	path_of(uuid, ending, path);
+	(void)unlink(path);
 }
 
 void table_cache_store(const char *uuid, const struct dm_table *table)
@@ -57,7 +84,7 @@ void table_cache_store(const char *uuid, const struct dm_table *table)
 
 	(void)snprintf(text, sizeof(text), "%" PRIu64 " %s\n", table->length_sectors,
 		       table->parameters);
-	write_file(uuid, "", text);
+	(void)table_cache_write(uuid, "", text, strlen(text));
 }
 
 void table_cache_store_disks(const char *uuid, const struct leg_disk *disks, size_t count)
@@ -72,7 +99,7 @@ void table_cache_store_disks(const char *uuid, const struct leg_disk *disks, siz
 		if (disks[i].device[0])
 			text_append(text, sizeof(text), "%zu %s\n", i, line);
 	}
-	write_file(uuid, DISKS, text);
+	(void)table_cache_write(uuid, DISKS, text, strlen(text));
 }
 
 void table_cache_load_disks(const char *uuid, struct leg_disk *disks, size_t count)
@@ -96,19 +123,11 @@ void table_cache_load_disks(const char *uuid, struct leg_disk *disks, size_t cou
 
 int table_cache_load(const char *uuid, struct dm_table *table)
 {
-	char path[PATH_SIZE];
 	char line[MIRROR_LINE_SIZE + 32];
 	char *end;
-	FILE *file;
 
-	path_of(uuid, "", path);
-	file = fopen(path, "re");
-	if (!file)
-		return -ENODATA;
 	*table = (struct dm_table){.type = "mirror"};
-	if (!fgets(line, sizeof(line), file))
-		line[0] = '\0';
-	(void)fclose(file);
+	line[table_cache_read(uuid, "", line, sizeof(line) - 1)] = '\0';
 	line[strcspn(line, "\n")] = '\0';
 	table->length_sectors = strtoull(line, &end, 10);
 	if (*end != ' ' || strlen(end + 1) >= sizeof(table->parameters))

@@ -11,6 +11,12 @@
 #include "daemons/shared/dm_table.h"
 #include "daemons/shared/leg_disk.h"
 
+/* A file of the mirror, named by an ending of at most 24 characters. It is replaced atomically. 0 or a negative errno. */
+int table_cache_write(const char *uuid, const char *ending, const void *bytes, size_t size);
+/* Returns the number of bytes; 0 if there is no such file. */
+size_t table_cache_read(const char *uuid, const char *ending, void *bytes, size_t capacity);
+void table_cache_remove(const char *uuid, const char *ending);
+
 /* The administrator's table: it names all legs, also those that are not in use. A failure costs the next change. */
 void table_cache_store(const char *uuid, const struct dm_table *table);
 /* 0, or -ENODATA. */
