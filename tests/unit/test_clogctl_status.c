@@ -290,6 +290,43 @@ static void a_leg_that_is_out_is_told_with_all_that_is_known(void **state)
 	free(text);
 }
 
+#define ONE_LEG(in_sync)                              \
+	SAMPLE_LOG("one", "u", "active", "", in_sync, \
+		   "\"degraded\":true,\"missed\":96," \
+		   "\"legs\":[{\"state\":\"not in use\"},{\"state\":\"in use\"}],")
+
+static char *print_log(const char *text)
+{
+	struct status status = sample_status(text);
+	struct printed printed;
+
+	printed_begin(&printed);
+	status_print_log(&status, &status.logs[0], &plain, printed.out);
+	printed_end(&printed);
+	status_free(&status);
+	return printed.text;
+}
+
+/* How many regions count as in sync depends on whether the log device went with the leg. */
+static void one_leg_looks_the_same_however_the_other_one_went(void **state)
+{
+	char *texts[] = {print_table(SAMPLE_STATUS(ONE_LEG(128)), false),
+			 print_table(SAMPLE_STATUS(ONE_LEG(33)), false),
+			 print_log(SAMPLE_STATUS(ONE_LEG(128))),
+			 print_log(SAMPLE_STATUS(ONE_LEG(33)))};
+
+	(void)state;
+	assert_string_equal(texts[0], texts[1]);
+	assert_says(texts[0], "active  degraded  1,2,3");
+	assert_string_equal(texts[2], texts[3]);
+	assert_says(texts[2], "in sync       only 1 of 2 legs\n");
+	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+		assert_silent(texts[i], "%");
+		assert_says(texts[i], "leg 1 of 2 is not in use, and lacks 48.0 MiB");
+		free(texts[i]);
+	}
+}
+
 /* What one of them says does not hide the others. */
 static void all_that_fails_is_told(void **state)
 {
@@ -445,6 +482,7 @@ int main(void)
 		cmocka_unit_test(the_worst_log_decides),
 		cmocka_unit_test(the_table_has_a_line_a_log_and_says_what_to_do),
 		cmocka_unit_test(a_leg_that_is_out_is_told_with_all_that_is_known),
+		cmocka_unit_test(one_leg_looks_the_same_however_the_other_one_went),
 		cmocka_unit_test(all_that_fails_is_told),
 		cmocka_unit_test(one_log_is_told_in_full),
 		cmocka_unit_test(a_resync_is_told_with_its_speed_and_end),

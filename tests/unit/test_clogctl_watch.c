@@ -252,7 +252,9 @@ static void a_line_is_new_when_something_changed(void **state)
 	assert_says(line, "lost: active, 93.7% in sync, on nodes 1,2,3; dead node 3 not confirmed");
 	assert_silent(line, "\n");
 	watch_line(line, sizeof(line), &status.logs[2], rates);
-	assert_says(line, "degraded: active, 100.0% in sync, on nodes 1,2,3; leg 2 of 3 is not in");
+	assert_says(
+		line,
+		"degraded: active, only 1 of 3 legs in sync, on nodes 1,2,3; leg 2 of 3 is not in");
 	rates_free(rates);
 	status_free(&status);
 }

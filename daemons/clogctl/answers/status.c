@@ -233,6 +233,26 @@ void status_free(struct status *status)
 	*status = (struct status){NULL};
 }
 
+static size_t count_legs(const struct log_status *log, const char *state)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < log->leg_count; i++)
+		count += strcmp(log->legs[i].state, state) == 0;
+	return count;
+}
+
+size_t log_legs_in_use(const struct log_status *log)
+{
+	return count_legs(log, "in use") + count_legs(log, "copying");
+}
+
+bool log_lacks_leg(const struct log_status *log)
+{
+	return log_legs_in_use(log) == 1 ||
+	       (count_legs(log, "not in use") && log->in_sync == log->regions);
+}
+
 uint64_t log_unsynced_bytes(const struct log_status *log)
 {
 	return log->in_sync < log->regions ? (log->regions - log->in_sync) * log->region_bytes : 0;

@@ -132,6 +132,13 @@ struct status {
 int status_parse(const char *text, struct status *status);
 void status_free(struct status *status);
 
+/* Those that get writes, complete or not; 0: the daemon does not tell. */
+size_t log_legs_in_use(const struct log_status *log);
+/*
+ * The mirror lacks a leg, and nothing is left to copy between the others. `in_sync` says nothing about its redundancy then:
+ * with one leg it stays at whatever it was when the other one went.
+ */
+bool log_lacks_leg(const struct log_status *log);
 uint64_t log_unsynced_bytes(const struct log_status *log);
 /* Until all is in sync, at that many bytes a second; 0: never. */
 uint64_t log_seconds_left(const struct log_status *log, uint64_t bytes_per_second);

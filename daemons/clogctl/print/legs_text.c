@@ -2,6 +2,7 @@
 #include "daemons/clogctl/print/legs_text.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 #include <time.h>
 
@@ -106,4 +107,9 @@ bool legs_text(const struct log_status *log, char *text, size_t size)
 		say_next(log, i + 1, text, size);
 	}
 	return *text;
+}
+
+void legs_text_in_use(const struct log_status *log, char *text, size_t size)
+{
+	(void)snprintf(text, size, "only %zu of %zu legs", log_legs_in_use(log), log->leg_count);
 }

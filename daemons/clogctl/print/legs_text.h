@@ -17,4 +17,7 @@ bool legs_text(const struct log_status *log, char *text, size_t size);
 /* The same of legs in use that fail: for a moment, or because no other one can replace them. */
 bool legs_text_failing(const struct log_status *log, char *text, size_t size);
 
+/* "only 1 of 2 legs", in the place of a percentage if log_lacks_leg(). */
+void legs_text_in_use(const struct log_status *log, char *text, size_t size);
+
 #endif

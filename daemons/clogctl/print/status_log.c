@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "common/text_append.h"
+#include "daemons/clogctl/print/legs_text.h"
 #include "daemons/clogctl/print/status_table.h"
 #include "daemons/clogctl/print/text.h"
 #include "daemons/clogctl/print/trouble.h"
@@ -91,6 +92,11 @@ static void print_sync(const struct log_status *log, const struct page *page)
 	char limit[TEXT_NUMBER];
 	char text[LINE_SIZE];
 
+	if (log_lacks_leg(log)) {
+		legs_text_in_use(log, text, sizeof(text));
+		print_subject(page, "in sync", text);
+		return;
+	}
 	text_percent(text, sizeof(text), log->in_sync, log->regions);
 	if (log->in_sync < log->regions) {
 		text_append(text, sizeof(text), ", left to resync: ");

@@ -145,7 +145,8 @@ size_t log_troubles(const struct log_status *log, struct trouble *troubles)
 			 is_stuck(log),
 		 SEVERITY_CRITICAL, say_reason, false},
 		/* It works, and the next failure may be one too many. */
-		{is_in_state(log, "active") && log->degraded, SEVERITY_WARNING, say_legs, false},
+		{(is_in_state(log, "active") && log->degraded) || log_lacks_leg(log),
+		 SEVERITY_WARNING, say_legs, false},
 		{is_in_state(log, "active"), SEVERITY_WARNING, say_failing_legs, false},
 		{is_in_state(log, "active") && log->log_in_memory, SEVERITY_WARNING, say_log_device,
 		 false},
@@ -158,7 +159,8 @@ size_t log_troubles(const struct log_status *log, struct trouble *troubles)
 		{is_in_state(log, "joining"), SEVERITY_WARNING, say_reason, true},
 		{log->unheard.count > 0 && log->in_sync < log->regions, SEVERITY_WARNING,
 		 say_unheard, false},
-		{log->in_sync < log->regions, SEVERITY_WARNING, say_unsynced, true},
+		{log->in_sync < log->regions && !log_lacks_leg(log), SEVERITY_WARNING, say_unsynced,
+		 true},
 		{log->verified.differing > 0, SEVERITY_WARNING, say_difference, false},
 	};
 	size_t count = 0;

@@ -8,6 +8,7 @@
 #include "common/memory.h"
 #include "common/printable.h"
 #include "common/text_append.h"
+#include "daemons/clogctl/print/legs_text.h"
 #include "daemons/clogctl/print/status_table.h"
 #include "daemons/clogctl/print/text.h"
 #include "daemons/clogctl/print/trouble.h"
@@ -15,6 +16,7 @@
 #define NAME_MAX_WIDTH 24
 #define BAR_MIN        12
 #define BAR_MAX        42
+#define PERCENT_WIDTH  7 /* behind the bar, with a blank */
 #define NAME_MIN_WIDTH 8
 #define FIXED_WIDTH    57 /* of all but the name and the bar */
 #define FRAME_LINES    4  /* node, empty, titles, and the shell's line below */
@@ -49,7 +51,7 @@ static void describe_rate(char *rate, char *left, size_t size, const struct log_
 	}
 	(void)snprintf(rate, size, "-");
 	(void)snprintf(left, size, "-");
-	if (!of.known || log->in_sync >= log->regions)
+	if (!of.known || log->in_sync >= log->regions || log_lacks_leg(log))
 		return;
 	text_bytes(rate, size, of.sync_bytes_per_second);
 	text_append(rate, size, "/s");
@@ -70,6 +72,19 @@ static void print_title(const struct log_status *log, int width, FILE *out)
 		 fits ? width : width - 2);
 }
 
+static void describe_progress(char *text, size_t size, int bar_width, const struct log_status *log)
+{
+	char percent[TEXT_NUMBER];
+
+	if (log_lacks_leg(log)) {
+		legs_text_in_use(log, text, size);
+		return;
+	}
+	watch_bar(text, size, bar_width, log->in_sync, log->regions);
+	text_percent(percent, sizeof(percent), log->in_sync, log->regions);
+	text_append(text, size, " %*s", PERCENT_WIDTH - 1, percent);
+}
+
 static void print_row(const struct watch_page *page, const struct log_status *log,
 		      const struct rates *rates, int name_width, int bar_width, FILE *out)
 {
@@ -78,18 +93,16 @@ static void print_row(const struct watch_page *page, const struct log_status *lo
 	const char *paint = severity == SEVERITY_CRITICAL  ? TEXT_RED
 			    : severity == SEVERITY_WARNING ? TEXT_YELLOW
 							   : TEXT_GREEN;
-	char bar[BAR_MAX + 8];
-	char percent[TEXT_NUMBER];
+	char progress[BAR_MAX + TEXT_NUMBER];
 	char rate[TEXT_NUMBER];
 	char left[TEXT_NUMBER];
 
-	watch_bar(bar, sizeof(bar), bar_width, log->in_sync, log->regions);
-	text_percent(percent, sizeof(percent), log->in_sync, log->regions);
+	describe_progress(progress, sizeof(progress), bar_width, log);
 	describe_rate(rate, left, sizeof(rate), log, rates);
 	print_title(log, name_width, out);
-	fprintf(out, "  %s%-9s %s %6s%s %12s %11s %6" PRIu64 " %5.0f\n", page->colour ? paint : "",
-		log->state, bar, percent, page->colour ? TEXT_PLAIN : "", rate, left, log->dirty,
-		of.requests_per_second);
+	fprintf(out, "  %s%-9s %-*s%s %12s %11s %6" PRIu64 " %5.0f\n", page->colour ? paint : "",
+		log->state, bar_width + PERCENT_WIDTH, progress, page->colour ? TEXT_PLAIN : "",
+		rate, left, log->dirty, of.requests_per_second);
 }
 
 static int compare_worst(const void *one, const void *other)
@@ -197,7 +210,7 @@ void watch_print_page(const struct watch_page *page, const struct status *status
 		return;
 	}
 	fprintf(out, "\n%-*s  %-9s %-*s %12s %11s %6s %5s\n", name_width, "NAME", "STATE",
-		bar_width + 7, "IN SYNC", "RESYNC RATE", "TIME LEFT", "DIRTY", "REQ/s");
+		bar_width + PERCENT_WIDTH, "IN SYNC", "RESYNC RATE", "TIME LEFT", "DIRTY", "REQ/s");
 	logs = order_logs(status, rows);
 	for (size_t i = 0; i < rows; i++)
 		print_row(page, &logs[i], rates, name_width, bar_width, out);
@@ -214,15 +227,18 @@ void watch_line(char *text, size_t size, const struct log_status *log, const str
 {
 	struct trouble troubles[TROUBLES_MAX];
 	size_t count = log_troubles(log, troubles);
-	char percent[TEXT_NUMBER];
+	char share[TEXT_NUMBER];
 	char nodes[280];
 	char rate[TEXT_NUMBER];
 	char left[TEXT_NUMBER];
 
-	text_percent(percent, sizeof(percent), log->in_sync, log->regions);
+	if (log_lacks_leg(log))
+		legs_text_in_use(log, share, sizeof(share));
+	else
+		text_percent(share, sizeof(share), log->in_sync, log->regions);
 	text_nodes(nodes, sizeof(nodes), &log->attached);
 	describe_rate(rate, left, sizeof(rate), log, rates);
-	(void)snprintf(text, size, "%s: %s, %s in sync", log->title, log->state, percent);
+	(void)snprintf(text, size, "%s: %s, %s in sync", log->title, log->state, share);
 	if (*rate != '-')
 		text_append(text, size, ", %s", rate);
 	if (*left != '-')
