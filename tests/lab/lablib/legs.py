@@ -22,9 +22,8 @@ def passing_state(_node: Node) -> str:
 
 def lasting_state(node: Node) -> str:
     """A directory of the host, for nodes that lose their power and come back."""
-    directory = node.lab.rundir.file(f"{node.name}.state.d")
-    os.makedirs(directory, exist_ok=True)
-    return directory
+    os.makedirs(node.lasting_state, exist_ok=True)
+    return node.lasting_state
 
 
 def start_daemon(node: Node, state: Callable[[Node], str] = passing_state, options: str = "") -> None:
@@ -37,12 +36,13 @@ def start_daemons_anew(lab: Lab, state: Callable[[Node], str] = passing_state, o
     lab.each(lambda node: start_daemon(node, state, options))
 
 
-def prepare(lab: Lab, legs: Sequence[str] = LEGS, state: Callable[[Node], str] = passing_state, options: str = "") -> None:
-    """Legs that can be made to fail on each node, as "d" and their name."""
+def prepare(lab: Lab, legs: Sequence[str] = LEGS, state: Callable[[Node], str] = passing_state, options: str = "",
+            wwids: bool = False) -> None:
+    """Legs that can be made to fail on each node, as "d" and their name. Without `wwids` they have no identity."""
     fill_legs(lab, legs)
     start_daemons_anew(lab, state, options)
     for leg in legs:
-        lab.each(lambda node, leg=leg: node.dm_linear(f"d{leg}", leg))
+        lab.each(lambda node, leg=leg: (node.dm_lun if wwids else node.dm_linear)(f"d{leg}", leg))
 
 
 class ManagedMirror(ClusterMirror):

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A node of the lab: what scenarios work with."""
 import contextlib
+import os
+import shutil
 
 from .host.channel import Handle, Result
 from .host.errors import LabError, NodeDown
@@ -24,7 +26,7 @@ CLEAN_TIMEOUT_S = 20
 CLEAN_COMMAND = """
 pkill -KILL -x fio
 for pass in 1 2 3 4; do
-	names=$(dmsetup info -c --noheadings -o name,uuid | awk -F: 'NF > 1 && $2 !~ /^mpath-/ {print $1}')
+	names=$(dmsetup info -c --noheadings -o name,uuid | awk -F: -v san="$san" 'NF > 1 && !(san && $2 ~ /^mpath-/) {print $1}')
 	[ -z "$names" ] && break
 	for name in $names; do
 		dmsetup resume --noudevsync --noudevrules "$name"
@@ -42,6 +44,7 @@ class Node(Corosync, Clogd, DeviceMapper, Gfs2, Initiator, Lvm, Pacemaker):
         self.name = f"node{ident}"
         self.address = address(ident)
         self.logs = {kind: lab.rundir.file(f"{self.name}.{kind}.log") for kind in ("console", "corosync", "clogd", "san")}
+        self.lasting_state = lab.rundir.file(f"{self.name}.state.d")    # on the host: see legs.lasting_state()
         self.kernel = Kernel(self.name, processor_for(ident), lab.rundir, self._kernel_arguments(),
                              [self.logs["corosync"], self.logs["clogd"]], "init-debian" if lab.tree else "init")
 
@@ -112,14 +115,22 @@ class Node(Corosync, Clogd, DeviceMapper, Gfs2, Initiator, Lvm, Pacemaker):
         Raises AssertionError if clogd ended by itself or does not end well, which is a finding.
         """
         if not self.is_up:
+            self.forget_mirrors()
             return
         devices = " ".join(self.device(disk) for disk in self.lab.attached_disks)
         flush = f"blockdev --flushbufs {devices}" if devices else "true"
         try:
-            self.run(f"{CLEAN_COMMAND} && sync && {flush}", CLEAN_TIMEOUT_S)
+            self.run(f"san={'yes' if self.lab.san else ''}{CLEAN_COMMAND} && sync && {flush}", CLEAN_TIMEOUT_S)
         except LabError:
             self.power_off()
         self.check_clogd()
+        self.forget_mirrors()
+
+    def forget_mirrors(self) -> None:
+        """As a new installation: it has saved nothing of any mirror's disks. Its daemon must not run."""
+        shutil.rmtree(os.path.join(self.lasting_state, "legs"), ignore_errors=True)
+        if self.is_up:
+            self.run("rm -rf /run/clogd/legs /var/log/legs /run/lab/legs")
 
     def last_words(self) -> list[str]:
         """What still runs, and how the daemon's log ends: where only the output is kept, it has to explain a failure."""

@@ -48,6 +48,11 @@ def wwn(disk: str) -> str:
     return WWN_PREFIX + serial_number(disk)
 
 
+def disk_identity(disk: str) -> str:
+    """As clogd prints it."""
+    return f"naa.{wwn(disk)}"
+
+
 class Array:
     def __init__(self, san: San, index: int, ident: int, rundir: RunDir, images: Disks, switch: Switch) -> None:
         """It has the disks san.arrays[index]. `ident` gives its address, and must be that of no node."""

@@ -7,6 +7,7 @@ from typing import Sequence
 from ..host.channel import Handle
 from ..host.errors import LabTimeout
 from ..host.patience import deadline, nap
+from ..host.san import wwn
 from .mirror import MirrorStatus, log_words, mirror_table, parse_mirror_status
 
 UDEVLESS = "--noudevsync --noudevrules"
@@ -49,10 +50,10 @@ class DeviceMapper:
         """On a SAN udev runs, and dmsetup works with it as on any server."""
         return "" if self.lab.san else UDEVLESS
 
-    def dm_create(self, name: str, table: str, timeout: float = 30) -> str:
+    def dm_create(self, name: str, table: str, timeout: float = 30, uuid: str = "") -> str:
         """Creates and activates; returns the path of the new device."""
-        self.run(f"dmsetup create {self._udev_options} {name} --table {shlex.quote(table)} && dmsetup mknodes {name}",
-                 timeout)
+        options = f"{self._udev_options} --uuid {uuid}" if uuid else self._udev_options
+        self.run(f"dmsetup create {options} {name} --table {shlex.quote(table)} && dmsetup mknodes {name}", timeout)
         return f"/dev/mapper/{name}"
 
     def dm_reload(self, name: str, table: str, timeout: float = 30) -> None:
@@ -100,6 +101,10 @@ class DeviceMapper:
     def dm_linear(self, name: str, disk: str) -> str:
         """A disk above a disk, whose table can later be reloaded to "error". Returns its path."""
         return self.dm_create(name, self._linear(disk))
+
+    def dm_lun(self, name: str, disk: str) -> str:
+        """As dm_linear(), but it looks like a multipath device. Its WWID is the disk's, whatever the name: disk_identity()."""
+        return self.dm_create(name, self._linear(disk), uuid=f"mpath-3{wwn(disk)}")
 
     def dm_fail(self, name: str) -> None:
         """Makes a device fail all I/O from now on."""
