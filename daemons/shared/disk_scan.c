@@ -180,13 +180,23 @@ void disk_scan_free(struct disk_scan *scan)
 	*scan = (struct disk_scan){0};
 }
 
+static bool is_worth_scanning(const struct disk_set *set,
+			      const struct disk_choice choices[DISK_PLACES])
+{
+	for (uint8_t place = 0; place < DISK_PLACES; place++)
+		if (choices[place].source != DISK_AS_NAMED && *disk_set_id_at(set, place, ""))
+			return true;
+	return false;
+}
+
 void disk_scan_choose(const struct disk_roots *roots, const struct disk_set *set, uint32_t node,
 		      struct disk_devices *disks, enum disk_source sources[DISK_PLACES])
 {
 	struct disk_choice choices[DISK_PLACES];
 	struct disk_scan scan = {0};
 
-	if (!disk_set_choose(set, node, &disks->list, NULL, 0, choices)) {
+	if (!disk_set_choose(set, node, &disks->list, NULL, 0, choices) &&
+	    is_worth_scanning(set, choices)) {
 		disk_scan_all(roots, &scan);
 		(void)disk_set_choose(set, node, &disks->list, (const char *const *)scan.ids,
 				      scan.count, choices);

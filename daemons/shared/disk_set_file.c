@@ -47,6 +47,11 @@ int disk_set_file_publish(const char *uuid, const void *bytes, size_t size)
 	return error;
 }
 
+void disk_set_file_withdraw_all(void)
+{
+	table_cache_remove_all(SET_ENDING);
+}
+
 bool disk_set_file_load(const char *uuid, struct disk_set *set, uint32_t *node)
 {
 	uint8_t bytes[LEGS_FILE_BYTES_MAX];

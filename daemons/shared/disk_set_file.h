@@ -16,6 +16,8 @@ void disk_set_file_encode(const struct disk_set *set, uint32_t node, struct byte
 bool disk_set_file_decode(const void *bytes, size_t size, struct disk_set *set, uint32_t *node);
 /* 0, or a negative errno: then the former set is withdrawn. */
 int disk_set_file_publish(const char *uuid, const void *bytes, size_t size);
+/* For a daemon that starts: what an earlier one has published does not hold unless it was saved. */
+void disk_set_file_withdraw_all(void);
 /* False, with an empty set: none is known. Else the caller frees it. */
 bool disk_set_file_load(const char *uuid, struct disk_set *set, uint32_t *node);
 

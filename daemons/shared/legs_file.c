@@ -13,7 +13,10 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "common/bytes.h"
+#include "common/text_append.h"
 #include "common/ulog.h"
+#include "daemons/shared/atomic_file.h"
 
 static const char DEFAULT_DIRECTORY[] = "/var/lib/clogd";
 
@@ -56,50 +59,26 @@ bool legs_file_works(void)
 	       (space.f_ffree > 0 || space.f_files == 0);
 }
 
-/* The uuid, a NUL, and the bytes: written whole, then put in place. */
-static int write_file(int parent, const char *name, const char *uuid, const void *bytes,
-		      size_t size)
-{
-	char fresh[40];
-	int descriptor;
-	int error = 0;
-
-	(void)snprintf(fresh, sizeof(fresh), "%s.new", name);
-	descriptor = openat(parent, fresh, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-	if (descriptor < 0)
-		return -errno;
-	errno = 0;
-	if (write(descriptor, uuid, strlen(uuid) + 1) != (ssize_t)strlen(uuid) + 1 ||
-	    write(descriptor, bytes, size) != (ssize_t)size || fsync(descriptor) < 0)
-		error = errno ? -errno : -ENOSPC;
-	close(descriptor);
-	if (!error && (renameat(parent, fresh, parent, name) < 0 || fsync(parent) < 0))
-		error = -errno;
-	return error;
-}
-
+/* A file has the uuid, a NUL, and the bytes. */
 int legs_file_store(enum legs_file what, const char *uuid, const void *bytes, size_t size)
 {
+	struct bytes_buffer contents = {0};
 	char path[PATH_MAX];
 	char file[ULOG_UUID_FILE_SIZE];
-	char name[sizeof(file) + 8];
-	int parent;
 	int error;
 
 	if (!directory(path))
 		return -ENAMETOOLONG;
-	(void)mkdir(path, 0700);
-	parent = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (mkdir(path, 0700) < 0 && errno != EEXIST)
+		return -errno;
 	ulog_uuid_file(uuid, file);
-	(void)snprintf(name, sizeof(name), "%s%s", file, endings[what]);
-	if (parent < 0)
-		error = -errno;
-	else if (size == 0)
-		error = unlinkat(parent, name, 0) < 0 && errno != ENOENT ? -errno : 0;
-	else
-		error = write_file(parent, name, uuid, bytes, size);
-	if (parent >= 0)
-		close(parent);
+	text_append(path, sizeof(path), "/%s%s", file, endings[what]);
+	if (size == 0)
+		return unlink(path) < 0 && errno != ENOENT ? -errno : 0;
+	bytes_put_raw(&contents, uuid, strlen(uuid) + 1);
+	bytes_put_raw(&contents, bytes, size);
+	error = atomic_file_write(path, contents.data, contents.size, ATOMIC_FILE_DURABLE);
+	bytes_free(&contents);
 	return error;
 }
 

@@ -13,6 +13,7 @@
 
 #include "common/text_append.h"
 #include "common/ulog.h"
+#include "daemons/shared/atomic_file.h"
 #include "daemons/shared/paths.h"
 
 #define DIRECTORY PROCESS_RUN_DIR "/legs"
@@ -29,30 +30,14 @@ static void path_of(const char *uuid, const char *ending, char path[PATH_SIZE])
 	(void)snprintf(path, PATH_SIZE, DIRECTORY "/%s%s", name, ending);
 }
 
-/* The file is there whole or as it was. Several helpers write at the same time, so each has its own draft. */
 int table_cache_write(const char *uuid, const char *ending, const void *bytes, size_t size)
 {
 	char path[PATH_SIZE];
-	char fresh[PATH_SIZE];
-	char draft[16];
-	FILE *file;
-	bool written;
-	int error;
 
 	path_of(uuid, ending, path);
-	(void)snprintf(draft, sizeof(draft), ".%d", (int)getpid());
-	path_of(uuid, draft, fresh);
 	(void)mkdir(PROCESS_RUN_DIR, 0755);
 	(void)mkdir(DIRECTORY, 0700);
-	file = fopen(fresh, "we");
-	if (!file)
-		return -errno;
-	written = fwrite(bytes, 1, size, file) == size;
-	if (fclose(file) == 0 && written && rename(fresh, path) == 0)
-		return 0;
-	error = -errno;
-	(void)unlink(fresh);
-	return error;
+	return atomic_file_write(path, bytes, size, ATOMIC_FILE_SHARED);
 }
 
 size_t table_cache_read(const char *uuid, const char *ending, void *bytes, size_t capacity)
@@ -159,17 +144,33 @@ bool table_cache_is_changing(const char *uuid)
 	return access(path, F_OK) == 0;
 }
 
+static bool has_ending(const char *name, const char *ending)
+{
+	const char *last = strrchr(name, '.');
+
+	return last && strcmp(last, ending) == 0;
+}
+
+void table_cache_remove_all(const char *ending)
+{
+	DIR *directory = opendir(DIRECTORY);
+	const struct dirent *entry;
+
+	while (directory && (entry = readdir(directory)))
+		if (has_ending(entry->d_name, ending))
+			(void)unlinkat(dirfd(directory), entry->d_name, 0);
+	if (directory)
+		(void)closedir(directory);
+}
+
 bool table_cache_any_changing(void)
 {
 	DIR *directory = opendir(DIRECTORY);
 	const struct dirent *entry;
 	bool any = false;
 
-	while (directory && !any && (entry = readdir(directory))) {
-		const char *ending = strrchr(entry->d_name, '.');
-
-		any = ending && strcmp(ending, CHANGING) == 0;
-	}
+	while (directory && !any && (entry = readdir(directory)))
+		any = has_ending(entry->d_name, CHANGING);
 	if (directory)
 		(void)closedir(directory);
 	return any;

@@ -16,6 +16,8 @@ int table_cache_write(const char *uuid, const char *ending, const void *bytes, s
 /* Returns the number of bytes; 0 if there is no such file. */
 size_t table_cache_read(const char *uuid, const char *ending, void *bytes, size_t capacity);
 void table_cache_remove(const char *uuid, const char *ending);
+/* Those of all mirrors. */
+void table_cache_remove_all(const char *ending);
 
 /* The administrator's table: it names all legs, also those that are not in use. A failure costs the next change. */
 void table_cache_store(const char *uuid, const struct dm_table *table);

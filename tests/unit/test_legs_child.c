@@ -8,6 +8,7 @@
 
 #include "daemons/clogd/devices/device_helper.h"
 #include "daemons/clogd/devices/legs_child.h"
+#include "daemons/clogd/devices/legs_child_internal.h"
 #include "daemons/shared/device_dm.h"
 #include "daemons/shared/device_lock.h"
 #include "daemons/shared/legs_plan.h"
@@ -183,15 +184,27 @@ void device_list_free(struct device_list *list)
 }
 
 /* The other things that this program can do. */
-struct legs_request;
-int legs_child_look(const struct legs_request *request);
-int legs_child_errors(void);
-
 int legs_child_look(const struct legs_request *request)
 {
 	(void)request;
 	return -ENOSYS;
 }
+
+int legs_child_identify(const struct legs_request *request)
+{
+	(void)request;
+	return -ENOSYS;
+}
+
+void legs_child_choose(const struct disk_roots *roots, const struct legs_request *request,
+		       struct legs_mirror *mirror)
+{
+	(void)roots;
+	(void)request;
+	mirror->unusable = 0;
+}
+
+const struct disk_roots DISK_ROOTS;
 
 int legs_child_errors(void)
 {

@@ -53,7 +53,8 @@ static bool look(bool in_use)
 				       .obstacle = in_use ? OBSTACLE_UNEXAMINED : OBSTACLE_NONE};
 	struct legs_disks disks;
 
-	legs_disks_find("mirror-1", "mirror-1", &table, in_use, in_use, 0, &disks);
+	legs_disks_find("mirror-1", "mirror-1", &table,
+			&(struct legs_places){.live = in_use, .agreed = in_use}, &disks);
 	return legs_disks_take("mirror-1", &disks, &finding);
 }
 

@@ -52,6 +52,8 @@ static int act(char *const *words)
 		return EINVAL;
 	if (strcmp(words[0], LEGS_CHILD_LOOK) == 0)
 		return -legs_child_look(&request);
+	if (strcmp(words[0], LEGS_CHILD_IDENTIFY) == 0)
+		return -legs_child_identify(&request);
 	if (strcmp(words[0], LEGS_CHILD_CHANGE) == 0)
 		return -legs_child_change(&request);
 	if (strcmp(words[0], LEGS_CHILD_USE) == 0)

@@ -9,8 +9,13 @@
 
 /* Each action of this process begins with the prefix. */
 #define LEGS_CHILD_PREFIX "legs-"
-/* UUID LAYOUT DIRECTORY HELD; prints the members of struct legs_sight in their order, the obstacles as a digit each. */
-#define LEGS_CHILD_LOOK   "legs-look"
+/*
+ * UUID LAYOUT DIRECTORY HELD; prints a line with the members of struct legs_sight in their order, the obstacles as a digit
+ * each, and then the disks.
+ */
+#define LEGS_CHILD_LOOK "legs-look"
+#define LEGS_CHILD_IDENTIFY \
+	"legs-identify" /* the same; prints the disks as the live table names them */
 #define LEGS_CHILD_CHANGE "legs-change" /* the same; prints the id that is ready, 0: it is in use */
 #define LEGS_CHILD_USE    "legs-use"    /* the same */
 #define LEGS_CHILD_ERRORS \
@@ -24,6 +29,13 @@
  * HELD: the legs that are not to be touched, as a number with a bit each.
  */
 #define LEGS_CHILD_IN_MEMORY ":memory"
+
+/*
+ * The disks of a table with a device-set number are printed as a line with the members of struct mirror_shape, then a line
+ * PLACE MAJOR:MINOR [IDENTITY] for each that is not absent. These lines begin with a word, so that older daemons skip them.
+ */
+#define LEGS_CHILD_SHAPE "shape"
+#define LEGS_CHILD_DISK  "disk"
 
 /* As device_child_main(), which gets the calls that are not about legs. */
 int legs_child_main(int argc, char **argv);

@@ -23,12 +23,33 @@ static uint64_t identify_mirror(const char *name, uint32_t devices_id)
 	return device.sequence ? device.sequence << 32 | devices_id : 0;
 }
 
+/* Under another device number it takes proof. */
+static bool is_known_disk(const struct leg_disk *known, const struct leg_disk *now)
+{
+	if (strcmp(known->device, now->device) == 0)
+		return leg_disk_is_same(known, now);
+	return known->id[0] && strcmp(known->id, now->id) == 0;
+}
+
+/* The disks of a mirror that was made anew or reloaded are whatever its table says. */
+static bool is_named_anew(const struct leg_disk *known, const struct leg_disk *now,
+			  const struct legs_places *places, uint16_t place, bool was_live)
+{
+	bool is_renumbered = strcmp(known->device, now->device) != 0;
+
+	if ((places->doubtful | places->foreign) & place)
+		return false;
+	if (was_live)
+		return is_renumbered && (places->live & place);
+	return (places->agreed & place) || (is_renumbered && !is_known_disk(known, now));
+}
+
 void legs_disks_find(const char *uuid, const char *name, const struct mirror_line *configured,
-		     uint16_t live, uint16_t agreed, uint16_t held, struct legs_disks *disks)
+		     const struct legs_places *places, struct legs_disks *disks)
 {
 	uint64_t this_mirror = identify_mirror(name, configured->devices_id);
 
-	*disks = (struct legs_disks){.count = configured->leg_count};
+	*disks = (struct legs_disks){.count = configured->leg_count, .foreign = places->foreign};
 	table_cache_load_disks(uuid, disks->known, disks->count);
 	for (size_t i = 0; i < disks->count; i++) {
 		struct leg_disk *known = &disks->known[i];
@@ -37,16 +58,16 @@ void legs_disks_find(const char *uuid, const char *name, const struct mirror_lin
 		bool was_live = this_mirror && known->mirror == this_mirror;
 
 		leg_disk_identify(LEG_DISK_SYSFS, configured->legs[i].device, now);
-		if (!is_there(now) || (held & place))
+		if (!is_there(now) || (places->skipped & place))
 			continue;
-		/* The legs of a mirror that was made anew are whatever its table says. */
-		if (strcmp(known->device, now->device) != 0 || ((agreed & place) && !was_live))
+		if (is_named_anew(known, now, places, place, was_live))
 			*known = *now;
-		if (!leg_disk_is_same(known, now)) {
+		if (!is_known_disk(known, now) || (places->foreign & place)) {
 			disks->strangers |= place;
 			continue;
 		}
-		if (live & agreed & place) {
+		memcpy(known->device, now->device, sizeof(known->device));
+		if (places->live & places->agreed & place) {
 			*known = *now;
 			known->digest = LEG_DISK_NOT_READ;
 			known->mirror = this_mirror;
@@ -64,7 +85,7 @@ uint16_t legs_disks_take(const char *uuid, struct legs_disks *disks,
 
 		if (!(disks->strangers & place)) {
 			disks->known[i].digest = findings[i].digest;
-		} else if (findings[i].obstacle == OBSTACLE_NONE) {
+		} else if (findings[i].obstacle == OBSTACLE_NONE && !(disks->foreign & place)) {
 			disks->known[i] = disks->now[i];
 			disks->known[i].replaced = true;
 		}

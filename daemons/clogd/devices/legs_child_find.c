@@ -23,8 +23,7 @@ static int put_in_order(const struct legs_mirror *mirror, struct dm_table *table
 				  table->parameters);
 }
 
-/* From here on they have places like legs. */
-static void add_spares(struct mirror_line *line)
+void legs_child_add_spares(struct mirror_line *line)
 {
 	for (size_t i = 0; i < line->spare_count; i++)
 		line->legs[line->leg_count++] =
@@ -45,23 +44,32 @@ static int find_configured(const struct legs_request *request, struct legs_mirro
 		return -ENODATA;
 	}
 	error = mirror_line_parse(mirror->configured_table.parameters, &mirror->configured);
-	if (!error)
-		add_spares(&mirror->configured);
-	return error;
+	if (error)
+		return error;
+	legs_child_add_spares(&mirror->configured);
+	legs_child_choose(&DISK_ROOTS, request, mirror);
+	return 0;
 }
 
-int legs_child_find(const struct legs_request *request, struct legs_mirror *mirror)
+int legs_child_find_names(const char *uuid, struct legs_names *names, bool *is_split)
 {
 	struct device_list list = {0};
 	const struct device_entry *found;
 	int error = device_dm_scan(&list);
 
-	found = device_list_find(&list, request->uuid);
+	found = device_list_find(&list, uuid);
 	if (!error && !found)
 		error = -ENOENT;
 	if (!error)
-		error = legs_names_of(found->name, &mirror->names, &mirror->is_split);
+		error = legs_names_of(found->name, names, is_split);
 	device_list_free(&list);
+	return error;
+}
+
+int legs_child_find(const struct legs_request *request, struct legs_mirror *mirror)
+{
+	int error = legs_child_find_names(request->uuid, &mirror->names, &mirror->is_split);
+
 	if (error)
 		return error;
 	mirror->name = mirror->is_split ? mirror->names.write : mirror->names.user;

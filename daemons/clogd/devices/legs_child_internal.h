@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include "cluster/state/mirror_record.h"
+#include "daemons/shared/disk_scan.h"
 #include "daemons/shared/dm_table.h"
 #include "daemons/shared/legs_plan.h"
 #include "daemons/shared/mirror_line.h"
@@ -28,13 +29,25 @@ struct legs_mirror {
 	struct dm_table table;
 	struct mirror_line live;
 	struct dm_table configured_table;
-	struct mirror_line
-		configured; /* as the administrator made it; its legs end with the spares */
+	/* The administrator's table, with the devices of `disks`. Its legs end with the spares. */
+	struct mirror_line configured;
+	struct disk_devices disks; /* those that this node would use now */
+
+	/* Masks of places, with LEGS_LOG_PLACE. */
+	uint16_t unusable;    /* the disk is absent or foreign */
+	uint16_t foreign;     /* the device is not a disk of this mirror */
+	uint16_t doubtful;    /* the device has only taken over a name such as /dev/sdb */
+	uint16_t live_places; /* the live table has a device for them */
+	uint16_t displaced;   /* of these: that device is not the one of `disks` */
 };
 
 /* --- legs_child_find.c --- */
 /* 0 or a negative errno; -ENODATA: the administrator's table is not in use, and was not kept. */
 int legs_child_find(const struct legs_request *request, struct legs_mirror *mirror);
+/* Only its names. `is_split`: the device that has the log is names->write. */
+int legs_child_find_names(const char *uuid, struct legs_names *names, bool *is_split);
+/* Appends the spares to the legs, so that both are indexed by place. */
+void legs_child_add_spares(struct mirror_line *line);
 /* The mirror has the wanted legs, and reads still go past it although all of them are complete. */
 bool legs_child_is_to_be_joined(const struct legs_request *request,
 				const struct legs_mirror *mirror);
@@ -47,8 +60,23 @@ int legs_child_remove(const char *name);
  */
 bool legs_child_remove_abandoned(const char *mirror);
 
+/* --- legs_child_choose.c --- */
+/* The disks of a line whose legs end with the spares, as it names them. The sector size is left out. */
+void legs_child_name_disks(const struct disk_roots *roots, struct mirror_line *line,
+			   uint64_t size_sectors, struct disk_devices *disks);
+/* Given both tables of the mirror, fills `disks` and the masks, and puts the chosen devices into `configured`. */
+void legs_child_choose(const struct disk_roots *roots, const struct legs_request *request,
+		       struct legs_mirror *mirror);
+/* The place of a leg of the live table; -1: it has none, as a device of clogd's. */
+int legs_child_place_of(const struct legs_mirror *mirror, const struct mirror_leg *leg);
+
+/* --- legs_child_identify.c --- */
+/* In the lines that legs_child.h describes. */
+void legs_child_print_disks(const struct disk_devices *disks, uint16_t unusable);
+
 /* --- what the helper is called for (legs_child.h); each 0 or a negative errno --- */
 int legs_child_look(const struct legs_request *request);
+int legs_child_identify(const struct legs_request *request);
 int legs_child_errors(void);
 int legs_child_change(const struct legs_request *request);
 int legs_child_use(const struct legs_request *request);

@@ -5,28 +5,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <sys/sysmacros.h>
 
 #include "daemons/clogd/devices/leg_errors.h"
 #include "daemons/clogd/devices/legs_child_disks.h"
 #include "daemons/clogd/devices/legs_child_internal.h"
 #include "daemons/clogd/devices/legs_probe.h"
 #include "daemons/shared/table_cache.h"
-
-static bool is_same_leg(const struct mirror_leg *one, const struct mirror_leg *other)
-{
-	return strcmp(one->device, other->device) == 0 && strcmp(one->offset, other->offset) == 0;
-}
-
-/* Where a leg of the live table stands in the administrator's; -1: it is a device of ours. */
-static int place_of(const struct legs_mirror *mirror, const struct mirror_leg *leg)
-{
-	for (size_t i = 0; i < mirror->configured.leg_count; i++)
-		if (is_same_leg(&mirror->configured.legs[i], leg))
-			return (int)i;
-	return -1;
-}
 
 static bool read_letters(const char *name, char letters[MIRROR_LETTERS_SIZE])
 {
@@ -46,25 +30,12 @@ static uint16_t read_errors(const struct legs_request *request, const struct leg
 	if (!read_letters(mirror->name, letters))
 		return 0;
 	for (size_t i = 0; i < mirror->live.leg_count && letters[i]; i++) {
-		int place = place_of(mirror, &mirror->live.legs[i]);
+		int place = legs_child_place_of(mirror, &mirror->live.legs[i]);
 
 		if (place >= 0 && leg_errors_count(letters, i, complete))
 			errors |= (uint16_t)(1U << place);
 	}
 	return errors;
-}
-
-static uint16_t find_used(const struct legs_mirror *mirror)
-{
-	uint16_t used = 0;
-
-	for (size_t i = 0; i < mirror->live.leg_count; i++) {
-		int place = place_of(mirror, &mirror->live.legs[i]);
-
-		if (place >= 0)
-			used |= (uint16_t)(1U << place);
-	}
-	return used;
 }
 
 /* The kernel may have given the number of a leg that is gone to one of the mirror's own devices. */
@@ -82,24 +53,28 @@ static bool is_own_device(const struct legs_mirror *mirror, const char *device)
 	return false;
 }
 
-/* A kernel that lost its log device still says where it is, by number or by path. */
-static bool find_log_device(const struct legs_mirror *mirror, char number[24])
+static struct legs_places find_places(const struct legs_request *request,
+				      const struct legs_mirror *mirror)
 {
-	const char *device = mirror_line_log_device(&mirror->configured);
-	struct stat status;
+	uint16_t legs = mirror->live_places & (uint16_t) ~(1U << LEGS_LOG_PLACE);
 
-	if (!device || (*device == '/' && stat(device, &status) < 0))
-		return false;
-	if (*device == '/')
-		(void)snprintf(number, 24, "%u:%u", major(status.st_rdev), minor(status.st_rdev));
-	else
-		(void)snprintf(number, 24, "%s", device);
-	return true;
+	return (struct legs_places){
+		.live = legs & (uint16_t)~mirror->displaced,
+		.agreed = request->has_layout ? legs_places_in_use(&request->layout) : legs,
+		.skipped = request->held | mirror->disks.list.absent,
+		.doubtful = mirror->doubtful,
+		.foreign = mirror->foreign,
+	};
 }
 
-static uint16_t find_agreed(const struct legs_request *request, uint16_t live)
+/* The live table has the agreed layout, but another device than the right one in these places. */
+static uint16_t find_wrongly_used(const struct legs_request *request,
+				  const struct legs_mirror *mirror)
 {
-	return request->has_layout ? legs_places_in_use(&request->layout) : live;
+	bool is_agreed =
+		!request->has_layout || mirror->live.devices_id == request->layout.devices_id;
+
+	return is_agreed ? mirror->displaced | (mirror->foreign & mirror->live_places) : 0;
 }
 
 static uint16_t find_spares(const struct legs_mirror *mirror)
@@ -135,7 +110,6 @@ static void probe_disks(const struct legs_request *request, const struct legs_mi
 {
 	struct legs_probe probes[LEGS_SIGHT_PLACES] = {0};
 	uint32_t sector_bytes = leg_disk_mirror_sector_bytes(LEG_DISK_SYSFS, &mirror->live);
-	char log[24];
 
 	for (size_t i = 0; i < disks->count; i++) {
 		probes[i] = probe_of_leg(mirror, disks, i, !(in_use & (1U << i)));
@@ -143,7 +117,8 @@ static void probe_disks(const struct legs_request *request, const struct legs_mi
 			probes[i].device = NULL;
 	}
 	probes[LEGS_LOG_PLACE] = (struct legs_probe){
-		.device = find_log_device(mirror, log) ? log : NULL,
+		.device = mirror->disks.list.shape.has_log ? mirror->disks.numbers[LEGS_LOG_PLACE]
+							   : NULL,
 		.length_sectors = LOG_PROBE_SECTORS,
 		.is_unused = request->layout.log_in_memory,
 		.log_of = request->uuid,
@@ -164,21 +139,18 @@ int legs_child_look(const struct legs_request *request)
 	struct legs_finding findings[LEGS_SIGHT_PLACES];
 	struct legs_disks disks;
 	char obstacles[LEGS_SIGHT_PLACES + 1] = "";
-	uint16_t live;
-	uint16_t agreed;
+	struct legs_places places;
 	uint16_t failing;
 	uint16_t may_be_empty;
 	int error = legs_child_find(request, &mirror);
 
 	if (error || legs_child_remove_abandoned(mirror.name))
 		return error;
-	live = find_used(&mirror);
-	agreed = find_agreed(request, live);
-	legs_disks_find(request->uuid, mirror.names.user, &mirror.configured, live, agreed,
-			request->held, &disks);
-	probe_disks(request, &mirror, &disks, live | agreed, findings);
+	places = find_places(request, &mirror);
+	legs_disks_find(request->uuid, mirror.names.user, &mirror.configured, &places, &disks);
+	probe_disks(request, &mirror, &disks, places.live | places.agreed, findings);
 	/* A disk that has another WWID while it is in use has none of the data. */
-	failing = disks.strangers & agreed;
+	failing = (disks.strangers & places.agreed) | find_wrongly_used(request, &mirror);
 	may_be_empty = find_spares(&mirror);
 	for (size_t i = 0; i < LEGS_SIGHT_PLACES; i++) {
 		obstacles[i] = (char)('0' + findings[i].obstacle);
@@ -192,6 +164,7 @@ int legs_child_look(const struct legs_request *request)
 	       table_cache_is_changing(request->uuid) ||
 		       legs_child_is_to_be_joined(request, &mirror),
 	       legs_disks_take(request->uuid, &disks, findings), may_be_empty, obstacles);
+	legs_child_print_disks(&mirror.disks, mirror.unusable);
 	return fflush(stdout) ? -EIO : 0;
 }
 
