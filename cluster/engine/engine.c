@@ -12,6 +12,7 @@
 #include "cluster/engine/disk/diskjob.h"
 #include "cluster/engine/disk/logdisk.h"
 #include "cluster/engine/engine_membership.h"
+#include "cluster/engine/identity/identity.h"
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/marks/activity.h"
 #include "cluster/engine/marks/copywait.h"
@@ -95,6 +96,7 @@ void engine_free(struct engine *engine)
 	outdated_free(engine);
 	regionwatch_free(engine);
 	comparisons_free(engine);
+	identity_free(engine);
 	legs_free(engine);
 	peers_free(engine);
 	membership_free(engine->membership);
@@ -155,6 +157,7 @@ static void finish(struct engine *engine)
 		progress_all_logs(engine);
 	if (engine->carried)
 		carried_settle(engine);
+	identity_follow(engine);
 	if (engine->held_seen)
 		requests_start_over(engine);
 	legs_follow(engine);
@@ -270,6 +273,7 @@ void engine_message(struct engine *engine, uint64_t now_ms, uint32_t node, const
 void engine_view(struct engine *engine, uint64_t now_ms, const struct view *view)
 {
 	arrive(engine, now_ms);
+	identity_begin(engine);
 	regionwatch_doubt(engine);
 	/* Ahead of this node's HELLO, so that the state has no slots when an older daemon is to get it. */
 	for (struct locallog *log = engine->logs; log; log = log->next)
@@ -382,8 +386,41 @@ void engine_recall_legs(struct engine *engine, const char *uuid, const void *byt
 void engine_legs_seen(struct engine *engine, uint64_t now_ms, const char *uuid, int result,
 		      const struct legs_sight *sight)
 {
+	struct legs_sight judged = {0};
+
 	arrive(engine, now_ms);
-	legs_seen(engine, uuid, result, sight);
+	if (result == 0) {
+		judged = *sight;
+		identity_judge_sight(engine, uuid, &judged);
+	}
+	legs_seen(engine, uuid, result, &judged);
+	finish(engine);
+}
+
+void engine_recall_disk_set(struct engine *engine, const char *uuid, const struct disk_set *set)
+{
+	identity_recall_set(engine, uuid, set);
+}
+
+void engine_recall_witness(struct engine *engine, const void *bytes, size_t size)
+{
+	identity_recall_witness(engine, bytes, size);
+}
+
+void engine_disks_identified(struct engine *engine, uint64_t now_ms, const char *uuid, int result,
+			     const struct disk_list *list)
+{
+	arrive(engine, now_ms);
+	identity_identified(engine, uuid, result, list);
+	finish(engine);
+}
+
+void engine_start_mirror(struct engine *engine, uint64_t now_ms, const char *uuid,
+			 uint32_t devices_id, uint16_t absent, bool force,
+			 struct engine_start *answer)
+{
+	arrive(engine, now_ms);
+	identity_start(engine, uuid, devices_id, absent, force, answer);
 	finish(engine);
 }
 

@@ -51,6 +51,9 @@ void engine_recall_devices(struct engine *engine, const char *uuid, uint32_t dev
 void engine_recall_met(struct engine *engine, const uint32_t *nodes, size_t count);
 /* What was given to `keep_legs`; before any input. */
 void engine_recall_legs(struct engine *engine, const char *uuid, const void *bytes, size_t size);
+/* What was given to `keep_disk_set` and to `keep_witness`; before any input. */
+void engine_recall_disk_set(struct engine *engine, const char *uuid, const struct disk_set *set);
+void engine_recall_witness(struct engine *engine, const void *bytes, size_t size);
 
 /* What was given to `keep_comparison`, or kept by this node's clogctl (`node` 0); before any input. */
 void engine_recall_comparison(struct engine *engine, const char *uuid,
@@ -84,6 +87,17 @@ void engine_legs_seen(struct engine *engine, uint64_t now_ms, const char *uuid, 
 /* `ready_id`: the device is suspended, and a table with this number is loaded; 0: it is in use. */
 void engine_legs_changed(struct engine *engine, uint64_t now_ms, const char *uuid, int result,
 			 uint32_t ready_id);
+/* Answer of identify_disks: 0, or a negative errno if the table cannot be read. */
+void engine_disks_identified(struct engine *engine, uint64_t now_ms, const char *uuid, int result,
+			     const struct disk_list *list);
+/*
+ * An administrator is about to make a table with this number, and lacks the disks in the places `absent`. Those that are in
+ * use are taken out of use on all nodes, if a leg with all data is left. `force`: he accepts that nodes which are away may
+ * know better, and vouches for the foreign disks of the next table.
+ */
+void engine_start_mirror(struct engine *engine, uint64_t now_ms, const char *uuid,
+			 uint32_t devices_id, uint16_t absent, bool force,
+			 struct engine_start *answer);
 /*
  * An administrator takes a leg of a mirror out of use on all nodes, until he gives it back. The status tells when it has
  * come to that: engine_leg_status, and `changing` of the log.
@@ -204,8 +218,11 @@ struct engine_log_status {
 	/* Nodes whose tables do not have the legs yet that all are to use, ascending. */
 	const uint32_t *changing;
 	size_t changing_count;
-	uint64_t changing_ms;                /* for how long there have been such nodes */
+	uint64_t changing_ms; /* for how long there have been such nodes */
+	/* What the change of this node's table waits for, half a sentence; NULL: nothing. */
+	const char *change_waits_for;
 	const struct comparison *comparison; /* the last one, of any node; NULL: none is known */
+	bool sizes_differ;                   /* the attached nodes have tables of different sizes */
 	bool resting;                        /* ticks pass it over until an input is about it */
 };
 struct engine_status {

@@ -5,6 +5,7 @@
 #include <errno.h>
 
 #include "cluster/engine/disk/logdisk.h"
+#include "cluster/engine/identity/identity.h"
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/marks/marks.h"
 #include "cluster/engine/node/node.h"
@@ -38,6 +39,7 @@ static void port_save(void *context, struct bytes_buffer *buffer)
 	replica_encode(engine->replica, buffer);
 	/* Ordered before the snapshot's first piece, so the joiner knows the legs before it lets a table use them. */
 	legs_tell_all(engine);
+	identity_tell_all(engine);
 }
 
 static int port_load(void *context, const void *bytes, size_t size)
@@ -157,6 +159,7 @@ static void port_live(void *context)
 	}
 	peers_expect(engine);
 	legs_tell_others(engine);
+	identity_tell_all(engine);
 	/* After all that this daemon knows of its kernel. */
 	node_send(engine, NULL, &(struct wire_op){.kind = OP_PRESENT});
 	housekeeping_run(engine);
@@ -178,10 +181,11 @@ struct membership_ports engine_membership_ports(struct engine *engine)
 {
 	/* With one node that leaves its legs alone all do. */
 	uint32_t legs = legs_are_switched_on(engine) ? 0 : wire_capability(OP_LEGS);
+	uint32_t disks = engine->ports.identify_disks ? 0 : wire_capability(OP_DISKS);
 
 	return (struct membership_ports){
 		.context = engine,
-		.capabilities = WIRE_CAPABILITIES & ~legs,
+		.capabilities = WIRE_CAPABILITIES & ~legs & ~disks,
 		.piece_bytes = engine->settings.snapshot_piece_bytes,
 		.send = port_send,
 		.position = port_position,

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cluster/engine/engine.h"
+#include "cluster/engine/identity/identity.h"
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/marks/marks.h"
 #include "cluster/engine/node/comparisons.h"
@@ -97,7 +98,7 @@ static const char *state_reason(const struct engine *engine, const struct locall
 
 	if (strcmp(name, "active") == 0)
 		return log && locallog_refused_table(log)
-			       ? refusal_reason(locallog_refused_table(log)->refused)
+			       ? refusal_reason(engine, log->uuid, locallog_refused_table(log))
 			       : "";
 	if (strcmp(name, "failed") == 0)
 		return legs_are_handled(engine, uuid_of(log, state))
@@ -108,7 +109,7 @@ static const char *state_reason(const struct engine *engine, const struct locall
 	if (strcmp(name, "refused") == 0 && outdated)
 		return outdated;
 	if (strcmp(name, "refused") == 0)
-		return refusal_reason(locallog_refused_table(log)->refused);
+		return refusal_reason(engine, log->uuid, locallog_refused_table(log));
 	if (strcmp(name, "suspended") == 0)
 		return log ? "the device is suspended on this node" : "not in use on this node";
 	if (node_is_frozen(engine))
@@ -204,6 +205,9 @@ static void list_nodes(const struct engine *engine, const struct regionlog *stat
 		if (!node->attached)
 			continue;
 		lists->attached[status->attached_count++] = node->node;
+		if (state->devices_id && node->region_count &&
+		    node->region_count != state->region_count)
+			status->sizes_differ = true;
 		if (regionset_is_empty(node->working))
 			continue;
 		lists->recovering[status->recovering_count++] =
@@ -269,6 +273,7 @@ static void describe_legs(const struct engine *engine, struct lists *lists,
 	size_t bad_spare = 0;
 
 	status->leg_count = legs_status(engine, status->uuid, lists->legs, &status->missed);
+	identity_describe_legs(engine, status->uuid, lists->legs, status->leg_count);
 	status->legs = lists->legs;
 	status->left_alone = legs_are_left_alone(engine);
 	status->changing_count = legs_changing(engine, status->uuid, lists->changing);

@@ -3,6 +3,7 @@
 #include "cluster/engine/operations.h"
 
 #include "cluster/engine/disk/logdisk.h"
+#include "cluster/engine/identity/identity.h"
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/marks/activity.h"
 #include "cluster/engine/marks/slot.h"
@@ -195,6 +196,7 @@ static void apply_one(struct engine *engine, uint32_t origin, const struct wire_
 	if (engine->watches)
 		regionwatch_hear(engine, origin, op);
 	follow_legs(engine, origin, op, &outcome);
+	identity_hear(engine, origin, op);
 	follow_news(engine, origin, op);
 	follow_peers(engine, origin, op);
 	if (op->kind == OP_STATE && origin == engine->settings.node)

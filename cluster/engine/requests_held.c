@@ -2,6 +2,7 @@
 /* Requests that wait for quorum, the cluster's state or their instance: started over when it is there. */
 #include <stdlib.h>
 
+#include "cluster/engine/identity/identity.h"
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/marks/giveway.h"
 #include "cluster/engine/node/node.h"
@@ -23,6 +24,7 @@ static bool is_ready(const struct engine *engine, const struct pending *pending)
 	if (pending->request.type == ULOG_RESUME)
 		return legs_may_begin(engine, log->uuid, instance) &&
 		       !othermirror_is_awaited(engine, instance) &&
+		       !identity_is_awaited(engine, instance) &&
 		       instance->state != INSTANCE_OPENING && !instance_is_ending(instance) &&
 		       (!log->active || log->active == instance ||
 			log->active->state == INSTANCE_ACTIVE);

@@ -82,7 +82,9 @@ void record_table_forget(struct record_table *book, const char *uuid);
 #define LEGS_LOG_BLOCKS (1U << 13)
 /* The spares that the mirror has taken are visibly not empty there (legs_spares.c). Older daemons ignore this too. */
 #define LEGS_SPARES_SHOW_DATA (1U << 12)
-#define LEGS_PLACES(mask)     ((mask) & ((1U << LEGS_MAX) - 1))
+/* That node is about to start the mirror, and has no table yet. Older daemons ignore this too. */
+#define LEGS_STARTING     (1U << 11)
+#define LEGS_PLACES(mask) ((mask) & ((1U << LEGS_MAX) - 1))
 
 /*
  * Some leg lacks data, or there is only one: reads go past the mirror to the

@@ -137,6 +137,7 @@ enum attach_result {
 	ATTACH_MISMATCH,      /* refused: attached nodes use another type or region size */
 	ATTACH_OTHER_DEVICES, /* refused: another node has other legs, or another log device */
 	ATTACH_OTHER_MIRROR,  /* never ordered: this node has another live mirror with that UUID */
+	ATTACH_OTHER_DISKS, /* never ordered: the table has the right number, but not the mirror's disks */
 };
 enum attach_result regionlog_attach(struct regionlog *log, uint32_t node,
 				    const struct regionlog_attach *attach);

@@ -71,8 +71,10 @@ enum wire_op_kind {
 	/* Of a log again: */
 	OP_SLOT = 25,      /* the node wants to use its slot on the log device */
 	OP_SLOT_READ = 26, /* what the slot of a dead node or daemon names */
+	/* Of a log, or of the sender with the uuid "": */
+	OP_DISKS = 27, /* which disks a mirror has (wire_disks.h); changes no state */
 };
-#define OP_KIND_MAX OP_SLOT_READ
+#define OP_KIND_MAX OP_DISKS
 
 /*
  * What an UPDATE without regions says of a node's slot, in a field that older daemons ignore. It is no kind of its own because
@@ -134,7 +136,7 @@ struct wire_op {
 	struct regionset *marked; /* REJOIN, FOUND; both say the count of regions in `attach` */
 	struct regionset *primary_only; /* REJOIN */
 	bool absent;                    /* REJOIN: for a kernel that has not met this daemon */
-	uint8_t *bytes;                 /* LEGS */
+	uint8_t *bytes;                 /* LEGS, DISKS */
 	uint32_t byte_count;
 	struct comparison comparison; /* COMPARED */
 	uint64_t rate;                /* LIMIT: bytes per second; 0: none */

@@ -191,6 +191,7 @@ static void put_body(struct bytes_buffer *buffer, const struct wire_op *op)
 		put_state(buffer, op);
 		break;
 	case OP_LEGS:
+	case OP_DISKS:
 		bytes_put_u32(buffer, op->byte_count);
 		bytes_put_raw(buffer, op->bytes, op->byte_count);
 		break;
@@ -288,6 +289,7 @@ static void get_body(struct bytes_reader *reader, struct wire_op *op)
 		get_state(reader, op);
 		break;
 	case OP_LEGS:
+	case OP_DISKS:
 		get_bytes(reader, op);
 		break;
 	case OP_DEVICES:
@@ -328,7 +330,8 @@ static bool is_of_node(enum wire_op_kind kind)
 /* Others would drop what does not, and all that comes behind it in the same message. */
 static bool names_its_log(const struct wire_op *op)
 {
-	return op->kind == OP_LIMIT || is_of_node(op->kind) == (op->uuid[0] == '\0');
+	return op->kind == OP_LIMIT || op->kind == OP_DISKS ||
+	       is_of_node(op->kind) == (op->uuid[0] == '\0');
 }
 
 void wire_op_encode(const struct wire_op *op, struct bytes_buffer *buffer)

@@ -184,6 +184,13 @@ static void legs(struct wire_op *op)
 	op->byte_count = 4;
 }
 
+static void disks(struct wire_op *op)
+{
+	op->kind = OP_DISKS;
+	op->bytes = memory_copy("sets", 4);
+	op->byte_count = 4;
+}
+
 static void devices(struct wire_op *op)
 {
 	op->kind = OP_DEVICES;
@@ -295,6 +302,7 @@ static void (*const makers[])(struct wire_op *op) = {
 	slot,
 	slot_read,
 	slot_lost,
+	disks,
 };
 
 const size_t wire_sample_op_count = sizeof(makers) / sizeof(makers[0]);

@@ -124,7 +124,27 @@ void legs_daemon_ends(struct engine *engine, uint32_t node);
 /* Nodes may have left the cluster, or daemons have come. */
 void legs_follow_nodes(struct engine *engine);
 
+/*
+ * This node is about to start the mirror, and the disks `absent` are not here: asks that they be taken out of use. To be
+ * repeated until they are. False: no leg with all data would be left on this node.
+ */
+bool legs_start_without(struct engine *engine, const char *uuid, const struct mirror_shape *shape,
+			uint16_t absent);
+/* Orders that the legs which are out of use lack everything. */
+void legs_forget_missed(struct engine *engine, const char *uuid);
+
 /* --- what others ask --- */
+/* The places of the administrator's table whose disks all nodes are to use, with that of the log device. */
+uint16_t legs_places_used(const struct engine *engine, const char *uuid,
+			  const struct mirror_shape *shape);
+/* The places of its spares that have none of the mirror's data. */
+uint16_t legs_empty_spares(const struct engine *engine, const char *uuid,
+			   const struct mirror_shape *shape);
+/* The table's number is not one that clogd has chosen for other legs. */
+bool legs_is_administrators(const struct engine *engine, const char *uuid,
+			    const struct logargs *table);
+/* This daemon has the record of some mirror. */
+bool legs_know_any(const struct engine *engine);
 enum legs_verdict {
 	LEGS_FIT,      /* the table has the legs that all nodes use */
 	LEGS_OUTDATED, /* it has not, and must not be used */

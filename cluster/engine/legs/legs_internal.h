@@ -31,6 +31,7 @@ struct legs_heard {
 	struct legs_view view;
 	uint8_t configured; /* in the table there */
 	uint64_t heard_ms;
+	uint64_t starting_until_ms; /* the view counts until then even if that node has no table */
 	uint8_t early_views; /* so many more may be from before another mirror wrote to its spare */
 };
 
@@ -102,6 +103,7 @@ struct legs_watch {
 	bool found_is_kept;
 	bool uncounted;    /* an administrator's word changed the record, and not its epoch yet */
 	bool log_in_doubt; /* legs_doubt_logs(), until a node attaches */
+	uint64_t start_again_ms; /* legs_start_without() sends nothing before that */
 	struct legs_unattended unattended;
 	struct legs_spares shared;
 

@@ -56,6 +56,18 @@ static void collect_views(const struct engine *engine, const struct legs_watch *
 		if (state->nodes[i].holds && membership_is_member(engine->membership, node))
 			add_view(engine, watch, node, legs_find_heard(watch, node), unused, views);
 	}
+	for (size_t i = 0; i < watch->heard_count && views->count < VIEW_NODES_MAX; i++) {
+		const struct legs_heard *heard = &watch->heard[i];
+		const struct regionlog_node *part = regionlog_find_node(state, heard->view.node);
+
+		if (engine->now_ms >= heard->starting_until_ms || (part && part->holds) ||
+		    !membership_is_member(engine->membership, heard->view.node))
+			continue;
+		add_view(engine, watch, heard->view.node, heard, unused, views);
+		/* That node cannot load a table that names the log device. */
+		if (heard->view.failing & (1U << LEGS_LOG_PLACE))
+			views->said |= LEGS_LOG_BLOCKS;
+	}
 }
 
 static bool is_daemon_missing(const struct engine *engine, const struct legs_watch *watch,

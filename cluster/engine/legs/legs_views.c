@@ -11,6 +11,9 @@
 
 #define RENEW_MS 10000 /* errors that come back within this have not passed */
 
+/* For a node that starts the mirror to attach its table. Until then a disk that it lacks must not be taken back. */
+#define STARTING_MS 30000
+
 /* Most mirrors are suspended and resumed by then, which shows that they are live. */
 #define AFTER_RECONNECT_MS 3000
 
@@ -250,7 +253,9 @@ void legs_hear_view(struct engine *engine, struct legs_watch *watch, uint32_t no
 
 	if (heard->heard_ms == 0 || (heard->view.failing & ~news->failing & ~LEGS_SPARES_SHOW_DATA))
 		heard->view.good_ms = engine->now_ms;
-	heard->view.failing = news->failing;
+	heard->view.failing = news->failing & (uint16_t)~LEGS_STARTING;
+	if (news->failing & LEGS_STARTING)
+		heard->starting_until_ms = engine->now_ms + STARTING_MS;
 	heard->heard_ms = engine->now_ms;
 	heard->configured = news->configured;
 	watch->configured = news->configured;

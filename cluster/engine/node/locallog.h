@@ -44,6 +44,15 @@ enum other_mirror {
 };
 
 /* One kernel table: (uuid, luid). */
+/* How far the comparison of a table's disks with the mirror's has come: identity/identity_check.c. */
+enum disk_check {
+	DISK_CHECK_DUE,        /* at its next RESUME; also after it has failed */
+	DISK_CHECK_ASKED,      /* a helper reads the table */
+	DISK_CHECK_IDENTIFIED, /* its disks are known */
+	DISK_CHECK_PROPOSED, /* what they add to the disk set is being ordered; then it is IDENTIFIED again */
+	DISK_CHECK_PASSED,
+};
+
 struct instance {
 	struct instance *next;
 	uint64_t luid;
@@ -66,6 +75,8 @@ struct instance {
 	bool ends_early; /* POSTSUSPEND came before its ATTACH was ordered: it is released right after */
 	enum other_mirror other_mirror;
 	uint64_t other_asked_ms;
+	enum disk_check disk_check;
+	uint64_t disk_check_ms;    /* when it began */
 	uint64_t unheard_until_ms; /* a suspend of which no daemon heard may last until then */
 
 	/* What its kernel was told of copies: recovery/. */

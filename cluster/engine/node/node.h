@@ -19,6 +19,7 @@ struct oneleg;    /* oneleg.c */
 struct orphan;    /* tables/orphan.c */
 struct disk_wait; /* a job that is out; logdisk.c */
 struct legs;      /* which legs mirrors use; legs/legs_internal.h */
+struct identity;  /* which disks mirrors have; identity/identity_internal.h */
 struct watches;   /* regionwatch.c */
 
 struct engine {
@@ -57,9 +58,10 @@ struct engine {
 	struct uuidmap reconnects;  /* tables/reconnect.c */
 	struct uuidmap interrupted; /* tables/interrupted.c */
 	struct orphan *orphans;
-	struct uuidmap outdated; /* tables/outdated.c */
-	struct legs *legs;       /* NULL: it never had to do with any */
-	struct watches *watches; /* NULL: there are none */
+	struct uuidmap outdated;   /* tables/outdated.c */
+	struct legs *legs;         /* NULL: it never had to do with any */
+	struct identity *identity; /* NULL: the same */
+	struct watches *watches;   /* NULL: there are none */
 	uint64_t
 		last_watch; /* its number: never that of an earlier daemon's, whose watch has ended */
 	struct carried *

@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "cluster/group/view.h"
+#include "cluster/state/disk_set.h"
 #include "common/comparison.h"
 #include "common/ulog.h"
 
@@ -76,6 +77,8 @@ struct legs_sight {
 	uint16_t
 		may_be_empty; /* spares on which no data was seen, whether they are in use or not */
 	enum disk_obstacle obstacles[LEGS_SIGHT_PLACES];
+	/* The devices that disk_set_choose() leads to, strangers included. Without a device-set number: they are not known. */
+	struct disk_list disks;
 };
 /* A leg of the administrator's table. */
 struct engine_leg_status {
@@ -87,6 +90,22 @@ struct engine_leg_status {
 	uint64_t patience_ms;
 	char obstacle
 		[256]; /* why this node does not use the disk although it answers, with advice; or "" */
+	char id[DISK_ID_SIZE]; /* an identity under which the cluster knows the disk; or "" */
+	bool verified;         /* this node's disk has one of these */
+};
+/* Whether this node may start a mirror, and how. */
+enum start_verdict {
+	START_READY,
+	START_WAITS, /* ask again soon */
+	START_REFUSED,
+};
+struct engine_start {
+	enum start_verdict verdict;
+	uint8_t first_leg; /* the place of the leg that the table has to name first */
+	/* Those whose disks the table needs, with LEGS_LOG_PLACE; 0: the number has no disk set. */
+	uint16_t places_in_use;
+	bool used_by_others, used_here;
+	char reason[512]; /* unless it is ready: why, and what to do */
 };
 /* What becomes of an administrator's order to take a leg out of use, or back. */
 enum engine_hold {
@@ -202,6 +221,15 @@ struct engine_ports {
 	 */
 	void (*leg_went)(void *context, const char *uuid, uint8_t place, const uint32_t *nodes,
 			 size_t count);
+	/*
+	 * The RESUME of this node's device waits: read which disks its table names, in their usual order and without I/O to
+	 * them. Answered by engine_disks_identified. NULL, like the next two: disks are not known by their identities.
+	 */
+	void (*identify_disks)(void *context, const char *uuid, uint32_t devices_id);
+	/* Keep, over reboots too, what engine_recall_disk_set takes. Whatever a later call starts chooses disks by this set. */
+	void (*keep_disk_set)(void *context, const char *uuid, const struct disk_set *set);
+	/* Keep what engine_recall_witness takes, at most 512 bytes: over reboots too, and in order with keep_legs. */
+	void (*keep_witness)(void *context, const void *bytes, size_t size);
 	/* Keep, over reboots too, what engine_recall_comparison() takes. NULL: nothing is kept. */
 	void (*keep_comparison)(void *context, const char *uuid,
 				const struct comparison *comparison);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/engine/identity/identity.h"
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/livetable.h"
 #include "cluster/engine/node/node.h"
@@ -21,11 +22,12 @@ struct outdated {
 	uint64_t changeovers;
 	/* The device is suspended with a table of this number, or is about to be; 0: it is not. */
 	uint32_t held_id;
-	bool asked;          /* the helper is about to suspend it */
-	bool is_unsure;      /* that was an earlier daemon's, or somebody else is changing it */
-	bool resumes;        /* the helper is about to resume it */
-	uint64_t refused_ms; /* since when its table is refused; 0: it is not */
-	uint64_t again_ms;   /* not to be tried before */
+	bool has_other_disks; /* that table has the right number, but not the mirror's disks */
+	bool asked;           /* the helper is about to suspend it */
+	bool is_unsure;       /* that was an earlier daemon's, or somebody else is changing it */
+	bool resumes;         /* the helper is about to resume it */
+	uint64_t refused_ms;  /* since when its table is refused; 0: it is not */
+	uint64_t again_ms;    /* not to be tried before */
 };
 
 static struct outdated *find(const struct engine *engine, const char *uuid)
@@ -86,6 +88,7 @@ static void set_held(struct engine *engine, struct outdated *known, uint32_t dev
 static void begin_anew(struct engine *engine, struct outdated *known)
 {
 	known->refused_ms = known->again_ms = 0;
+	known->has_other_disks = false;
 	set_held(engine, known, 0);
 }
 
@@ -158,8 +161,9 @@ static struct instance *find_refused(const struct locallog *log)
 {
 	struct instance *instance = log->instances;
 
-	while (instance &&
-	       (instance->refused != ATTACH_OTHER_DEVICES || instance->is_left_suspended))
+	while (instance && ((instance->refused != ATTACH_OTHER_DEVICES &&
+			     instance->refused != ATTACH_OTHER_DISKS) ||
+			    instance->is_left_suspended))
 		instance = instance->next;
 	return instance;
 }
@@ -173,19 +177,31 @@ static void ask(struct engine *engine, struct outdated *known, bool held)
 	engine->ports.hold_device(engine->ports.context, known->uuid, known->held_id, held);
 }
 
+static bool stays_outdated(const struct engine *engine, struct outdated *known,
+			   const struct instance *instance)
+{
+	/* Legs that clogd itself has changed it changes here as well. */
+	if (legs_are_outdated(engine, known->uuid, &instance->args) ||
+	    !is_outdated(engine, known, instance))
+		return false;
+	if (known->refused_ms == 0)
+		known->refused_ms = engine->now_ms;
+	return engine->now_ms >= known->refused_ms + HOLD_AFTER_MS;
+}
+
 static void follow_table(struct engine *engine, const struct locallog *log)
 {
 	const struct instance *instance = find_refused(log);
-	struct outdated *known = instance ? find(engine, log->uuid) : NULL;
+	struct outdated *known;
 
-	/* Legs that clogd itself has changed it changes here as well. */
-	if (!known || known->asked || known->resumes ||
-	    legs_are_outdated(engine, log->uuid, &instance->args) ||
-	    !is_outdated(engine, known, instance))
+	if (!instance)
 		return;
-	if (known->refused_ms == 0)
-		known->refused_ms = engine->now_ms;
-	if (engine->now_ms < known->refused_ms + HOLD_AFTER_MS || engine->now_ms < known->again_ms)
+	known = need(engine, log->uuid);
+	if (known->asked || known->resumes)
+		return;
+	known->has_other_disks = instance->refused == ATTACH_OTHER_DISKS;
+	if (!(known->has_other_disks || stays_outdated(engine, known, instance)) ||
+	    engine->now_ms < known->again_ms)
 		return;
 	/* Should this daemon end now, the next one knows. */
 	set_held(engine, known, instance->args.devices_id);
@@ -197,6 +213,8 @@ static bool may_go_on(const struct engine *engine, const struct outdated *known)
 {
 	const struct logargs table = {.devices_id = known->held_id};
 
+	if (known->has_other_disks)
+		return false;
 	return have_others_the_same(engine, known->uuid, known->held_id) ||
 	       legs_are_outdated(engine, known->uuid, &table);
 }
@@ -223,6 +241,17 @@ void outdated_follow(struct engine *engine)
 		follow_held(engine, uuidmap_at(&engine->outdated, i));
 }
 
+static const char *cause(const struct outdated *known)
+{
+	return known->has_other_disks ? "its table does not have the mirror's disks"
+				      : "the other nodes have replaced devices of its table";
+}
+
+static const char *remedy(const struct outdated *known)
+{
+	return known->has_other_disks ? "'clogctl table' makes" : "they have";
+}
+
 static void is_suspended(struct engine *engine, const struct outdated *known)
 {
 	const struct locallog *log = locallog_find(engine, known->uuid);
@@ -234,9 +263,8 @@ static void is_suspended(struct engine *engine, const struct outdated *known)
 	if (instance)
 		instance->is_left_suspended = true;
 	node_report(engine, REPORT_ERROR,
-		    "%s: suspended, because the other nodes have replaced devices of its table, "
-		    "and it would read old data: load the table that they have",
-		    node_log_name(known->uuid));
+		    "%s: suspended, because %s, and it would read old data: load the table that %s",
+		    node_log_name(known->uuid), cause(known), remedy(known));
 }
 
 static void is_not_suspended(struct engine *engine, struct outdated *known, int error)
@@ -249,13 +277,13 @@ static void is_not_suspended(struct engine *engine, struct outdated *known, int 
 	if (error == -ENOENT)
 		return;
 	known->again_ms = UINT64_MAX;
-	node_report(engine, REPORT_ERROR,
-		    "%s: the other nodes have replaced devices of its table, and it reads old "
-		    "data: load the table that they have. It is not suspended: %s",
-		    node_log_name(known->uuid),
-		    error == -EPERM        ? "this system runs from it"
-		    : error == -EOPNOTSUPP ? "a leg is not in use"
-					   : strerror(-error));
+	node_report(
+		engine, REPORT_ERROR,
+		"%s: %s, and it reads old data: load the table that %s. It is not suspended: %s",
+		node_log_name(known->uuid), cause(known), remedy(known),
+		error == -EPERM        ? "this system runs from it"
+		: error == -EOPNOTSUPP ? "a leg is not in use"
+				       : strerror(-error));
 }
 
 void outdated_answered(struct engine *engine, const char *uuid, int result)
@@ -280,6 +308,8 @@ const char *outdated_reason(const struct engine *engine, const char *uuid)
 
 	if (!known || !known->held_id)
 		return NULL;
+	if (known->has_other_disks)
+		return identity_refusal(engine, uuid);
 	return "the other nodes have replaced devices of this table; the mirror is suspended until "
 	       "it has their table";
 }

@@ -13,6 +13,7 @@
 #include <stdlib.h>
 
 #include "cluster/engine/disk/logdisk.h"
+#include "cluster/engine/identity/identity.h"
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/marks/marks.h"
 #include "cluster/engine/node/node.h"
@@ -25,6 +26,8 @@
 #define OTHER_DEVICES                                                     \
 	"this table's device-set number is not that of the other nodes; " \
 	"writes wait until all have the same"
+#define OTHER_LEGS \
+	"the mirror uses other disks than this table; writes wait until clogd has changed it"
 #define OTHER_SHAPE                                                  \
 	"other nodes use the log with another type or region size; " \
 	"writes wait until the table is replaced"
@@ -35,11 +38,27 @@
 	"clogd's own devices have this log UUID; if you have reloaded the mirror, " \
 	"writes continue within seconds, but a second mirror needs another UUID"
 
-const char *refusal_reason(enum attach_result result)
+/* That is how each start of a degraded mirror begins. */
+static bool gets_other_legs(const struct engine *engine, const char *uuid,
+			    const struct instance *instance)
 {
-	if (result == ATTACH_OTHER_MIRROR)
+	return instance->refused == ATTACH_OTHER_DEVICES &&
+	       legs_are_outdated(engine, uuid, &instance->args);
+}
+
+const char *refusal_reason(const struct engine *engine, const char *uuid,
+			   const struct instance *instance)
+{
+	switch (instance->refused) {
+	case ATTACH_OTHER_DISKS:
+		return identity_refusal(engine, uuid);
+	case ATTACH_OTHER_MIRROR:
 		return OTHER_MIRROR;
-	return result == ATTACH_OTHER_DEVICES ? OTHER_DEVICES : OTHER_SHAPE;
+	case ATTACH_OTHER_DEVICES:
+		return gets_other_legs(engine, uuid, instance) ? OTHER_LEGS : OTHER_DEVICES;
+	default:
+		return OTHER_SHAPE;
+	}
 }
 
 /* A kernel that was cut off has more under way than its RESUME. */
@@ -84,9 +103,12 @@ void refusal_begin(struct engine *engine, struct locallog *log, enum attach_resu
 {
 	struct instance *instance = log->active;
 
-	node_report(engine, REPORT_ERROR, "%s: table refused: %s", node_log_name(log->uuid),
-		    refusal_reason(result));
 	refuse(log, instance, result);
+	if (gets_other_legs(engine, log->uuid, instance))
+		node_report(engine, REPORT_NOTICE, "%s: " OTHER_LEGS, node_log_name(log->uuid));
+	else
+		node_report(engine, REPORT_ERROR, "%s: table refused: %s", node_log_name(log->uuid),
+			    refusal_reason(engine, log->uuid, instance));
 	instance->constructed_again = false;
 	/* One attachment was to serve these too. */
 	for (struct instance *other = log->instances; other; other = other->next)

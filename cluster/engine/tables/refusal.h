@@ -17,6 +17,7 @@ void refusal_of_outdated(struct engine *engine, struct locallog *log);
 void refusal_of_other_mirror(struct engine *engine, struct locallog *log,
 			     struct instance *instance);
 /* Why, for people. */
-const char *refusal_reason(enum attach_result result);
+const char *refusal_reason(const struct engine *engine, const char *uuid,
+			   const struct instance *instance);
 
 #endif

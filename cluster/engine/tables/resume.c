@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "cluster/engine/disk/logdisk.h"
+#include "cluster/engine/identity/identity.h"
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/marks/marks.h"
 #include "cluster/engine/node/livetable.h"
@@ -103,6 +104,31 @@ static void refuse_second(struct engine *engine, struct locallog *log, struct in
 	reply_error(engine, request, instance->reconnect ? 0 : -EINVAL);
 }
 
+static void attach_or_refuse(struct engine *engine, struct locallog *log, struct instance *instance,
+			     const struct ulog_request *request)
+{
+	enum identity_verdict disks = identity_check(engine, log->uuid, instance);
+
+	pending_add(engine, log, request, disks == IDENTITY_PENDING ? WAIT_STATE : WAIT_RESUME, 0);
+	if (disks == IDENTITY_PENDING)
+		return;
+	if (disks == IDENTITY_WRONG) {
+		log->active = instance;
+		refusal_begin(engine, log, ATTACH_OTHER_DISKS);
+		return;
+	}
+	/* Nothing is known of these: all is to be copied, whether or not the table says so. */
+	if (!instance->reconnect && legs_are_new(engine, log->uuid, &instance->args))
+		instance->args.sync = LOG_SYNC_FORCE;
+	if (legs_judge(engine, log->uuid, &instance->args) == LEGS_OUTDATED ||
+	    outdated_stays_refused(engine, log, instance)) {
+		log->active = instance;
+		refusal_of_outdated(engine, log);
+		return;
+	}
+	attach_begin(engine, log, instance);
+}
+
 void resume_table(struct engine *engine, struct locallog *log, struct instance *instance,
 		  const struct ulog_request *request)
 {
@@ -158,17 +184,7 @@ void resume_table(struct engine *engine, struct locallog *log, struct instance *
 		refuse_second(engine, log, instance, request);
 		return;
 	}
-	pending_add(engine, log, request, WAIT_RESUME, 0);
-	/* Nothing is known of these: all is to be copied, whether or not the table says so. */
-	if (!instance->reconnect && legs_are_new(engine, log->uuid, &instance->args))
-		instance->args.sync = LOG_SYNC_FORCE;
-	if (legs_judge(engine, log->uuid, &instance->args) == LEGS_OUTDATED ||
-	    outdated_stays_refused(engine, log, instance)) {
-		log->active = instance;
-		refusal_of_outdated(engine, log);
-		return;
-	}
-	attach_begin(engine, log, instance);
+	attach_or_refuse(engine, log, instance, request);
 }
 
 static void become_active(struct engine *engine, struct locallog *log, struct instance *instance)

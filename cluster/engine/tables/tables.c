@@ -8,6 +8,7 @@
 
 #include "cluster/engine/disk/diskjob.h"
 #include "cluster/engine/disk/logdisk.h"
+#include "cluster/engine/identity/identity.h"
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/marks/marks.h"
 #include "cluster/engine/node/livetable.h"
@@ -31,6 +32,7 @@
 #include "common/memory.h"
 
 #define LOAD_WAITS_MS 10000
+#define REASON_SIZE   400
 
 static struct locallog *need_log(struct engine *engine, const char *uuid)
 {
@@ -165,17 +167,26 @@ static void refuse_ctr(struct engine *engine, const struct ulog_request *request
 	reply_error(engine, request, error);
 }
 
+/* By what is known of the mirror's legs and disks. */
+static bool is_unfit(const struct engine *engine, const char *uuid, const struct logargs *args,
+		     char reason[REASON_SIZE])
+{
+	const char *legs = legs_why_not_load(engine, uuid, args);
+
+	if (legs)
+		snprintf(reason, REASON_SIZE, "%s", legs);
+	return legs || identity_refuses_load(engine, uuid, args, reason, REASON_SIZE);
+}
+
 /* A log has one shape in the whole cluster as long as somebody uses it. */
 static bool fits_cluster(struct engine *engine, const struct ulog_request *request,
 			 const struct logargs *args)
 {
 	const struct regionlog *state = replica_find(engine->replica, request->uuid);
-	const char *legs =
-		request->reconnect ? NULL : legs_why_not_load(engine, request->uuid, args);
-	char reason[160];
+	char reason[REASON_SIZE];
 
-	if (legs) {
-		refuse_ctr(engine, request, -EBUSY, legs);
+	if (!request->reconnect && is_unfit(engine, request->uuid, args, reason)) {
+		refuse_ctr(engine, request, -EBUSY, reason);
 		return false;
 	}
 	if (!state || !regionlog_any_attached(state))
@@ -206,7 +217,8 @@ bool tables_is_early(const struct engine *engine, const struct ulog_request *req
 
 	return !request->reconnect && engine->now_ms < asked_ms + LOAD_WAITS_MS &&
 	       logargs_parse(request->constructor, &args, reason, sizeof(reason)) == 0 &&
-	       legs_are_unheard(engine, request->uuid, &args);
+	       (legs_are_unheard(engine, request->uuid, &args) ||
+		identity_is_early(engine, request->uuid, &args));
 }
 
 /* It is there for good: one that cannot open its device takes nothing with it when it goes. */
@@ -217,6 +229,16 @@ static void become_inactive(struct engine *engine, struct locallog *log, struct 
 		oneleg_restore(engine, log->uuid, instance);
 	suspend_next_table_loaded(engine, log);
 	logfailure_answer_unheld(engine, log);
+}
+
+/* A log device that is out of use may be absent. Its table only lasts until clogd has loaded one with the log in memory. */
+static bool needs_log_device(const struct engine *engine, const char *uuid,
+			     const struct logargs *args)
+{
+	return args->type == LOG_TYPE_DISK &&
+	       !(legs_log_is_in_memory(engine, uuid) &&
+		 legs_is_administrators(engine, uuid, args) && !legs_are_new(engine, uuid, args) &&
+		 legs_are_outdated(engine, uuid, args));
 }
 
 static void construct(struct engine *engine, const struct ulog_request *request,
@@ -235,7 +257,7 @@ static void construct(struct engine *engine, const struct ulog_request *request,
 	instance->is_new =
 		!request->reconnect || livetable_was_another(engine, log->uuid, request->luid);
 	recovery_constructed(instance, request->reconnect);
-	if (args->type == LOG_TYPE_CORE) {
+	if (!needs_log_device(engine, log->uuid, args)) {
 		become_inactive(engine, log, instance);
 		answer_ctr(engine, instance, request);
 		return;
@@ -394,8 +416,7 @@ static void take_header(struct engine *engine, struct locallog *log, struct inst
 			const struct disk_result *result)
 {
 	struct disklog_header header;
-	char reason[LOGARGS_DEVICE_SIZE + 80];
-	const char *legs;
+	char reason[REASON_SIZE];
 
 	disklog_header_decode(result->data, &header);
 	if (disklog_header_kind(&header) == DISKLOG_UNSUPPORTED) {
@@ -406,9 +427,8 @@ static void take_header(struct engine *engine, struct locallog *log, struct inst
 		return;
 	}
 	legs_learn_from_log(engine, log->uuid, &instance->args, result->data);
-	legs = instance->reconnect ? NULL : legs_why_not_load(engine, log->uuid, &instance->args);
-	if (legs)
-		open_failed(engine, log, instance, -EBUSY, legs);
+	if (!instance->reconnect && is_unfit(engine, log->uuid, &instance->args, reason))
+		open_failed(engine, log, instance, -EBUSY, reason);
 	else
 		open_ended(engine, log, instance);
 }

@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Messages about disks go to the files that they concern, and all is told to daemons that join. */
+#include "cluster/engine/identity/identity_internal.h"
+
+#include <stdlib.h>
+
+#include "cluster/engine/node/node.h"
+
+static void free_mirror(void *value)
+{
+	struct identity_mirror *mirror = value;
+
+	identity_drop_offers(mirror);
+	disk_set_free(&mirror->set);
+	free(mirror->table);
+	free(mirror->refusal);
+	free(mirror);
+}
+
+void identity_free(struct engine *engine)
+{
+	if (!engine->identity)
+		return;
+	uuidmap_clear(&engine->identity->mirrors, free_mirror);
+	free(engine->identity);
+	engine->identity = NULL;
+}
+
+void identity_tell_all(struct engine *engine)
+{
+	struct identity *identity;
+	const struct identity_mirror *mirror;
+
+	if (!engine->ports.identify_disks)
+		return;
+	identity = identity_need(engine);
+	identity->is_untold = !node_all_read(engine, OP_DISKS);
+	if (identity->is_untold)
+		return;
+	for (size_t i = 0; (mirror = uuidmap_at(&identity->mirrors, i)); i++)
+		if (mirror->set.shape.devices_id)
+			identity_send(engine, mirror->uuid,
+				      &(struct disks_message){.kind = DISKS_KNOWN,
+							      .set = mirror->set});
+	witness_tell(engine);
+}
+
+void identity_follow(struct engine *engine)
+{
+	if (!engine->ports.identify_disks || !engine->identity ||
+	    !membership_is_live(engine->membership))
+		return;
+	if (engine->identity->is_untold || node_some_cannot_read(engine, OP_DISKS))
+		identity_tell_all(engine);
+	witness_follow(engine);
+}
+
+static void hear_message(struct engine *engine, uint32_t node, const char *uuid,
+			 const struct disks_message *message)
+{
+	switch (message->kind) {
+	case DISKS_CHANGE:
+	case DISKS_KNOWN:
+		identity_hear_set(engine, identity_need_mirror(engine, uuid), node, message);
+		if (message->kind == DISKS_CHANGE && node == engine->settings.node)
+			identity_change_ordered(engine, uuid);
+		break;
+	case DISKS_OFFER:
+		identity_hear_offer(engine, identity_need_mirror(engine, uuid), node, message);
+		break;
+	case DISKS_WITNESS:
+		witness_hear(engine, node, message);
+		break;
+	case DISKS_OVERRULE:
+		node_report(engine, REPORT_WARNING,
+			    "an administrator on node %u starts mirrors without the nodes that are "
+			    "away",
+			    node);
+		witness_become(engine);
+		break;
+	}
+}
+
+void identity_hear(struct engine *engine, uint32_t node, const struct wire_op *op)
+{
+	struct disks_message message;
+
+	if (!engine->ports.identify_disks)
+		return;
+	if (op->kind == OP_PRESENT && node != engine->settings.node) {
+		if (membership_is_server(engine->membership))
+			identity_tell_all(engine);
+		else
+			witness_tell(engine);
+	}
+	if (op->kind != OP_DISKS)
+		return;
+	if (disks_message_decode(op->bytes, op->byte_count, *op->uuid != '\0', &message) < 0) {
+		node_report(engine, REPORT_ERROR,
+			    "malformed message about disks from node %u dropped", node);
+		return;
+	}
+	hear_message(engine, node, op->uuid, &message);
+	disks_message_free(&message);
+}

@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Whether this node has the right disks for a mirror.
+ *
+ * All daemons keep the same disk set (state/disk_set.h) for each mirror that has a device-set number. The first table with
+ * a new number defines it. Each later table is compared with it before it is attached, and so is each observation of the
+ * legs. While an older daemon is a member, the set is obeyed and does not change.
+ */
+#ifndef CLOGD_CLUSTER_IDENTITY_H
+#define CLOGD_CLUSTER_IDENTITY_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "cluster/engine/node/ports.h"
+
+struct engine;
+struct instance;
+struct logargs;
+struct wire_op;
+
+void identity_free(struct engine *engine);
+/* What an earlier daemon has saved; before any input. */
+void identity_recall_set(struct engine *engine, const char *uuid, const struct disk_set *set);
+void identity_recall_witness(struct engine *engine, const void *bytes, size_t size);
+
+/* --- the other daemons --- */
+/* To be called before each change of the membership, and so before anything is heard. */
+void identity_begin(struct engine *engine);
+/* Sends all that is known here, for a daemon that joins. If not all members can read it now, identity_follow() does. */
+void identity_tell_all(struct engine *engine);
+/* Every ordered operation. */
+void identity_hear(struct engine *engine, uint32_t node, const struct wire_op *op);
+/* To be called after each input. */
+void identity_follow(struct engine *engine);
+
+/* --- tables --- */
+/* It will be known in a moment whether this table may be loaded. */
+bool identity_is_early(const struct engine *engine, const char *uuid, const struct logargs *table);
+/* Fills `reason` if the table must not be loaded. */
+bool identity_refuses_load(const struct engine *engine, const char *uuid,
+			   const struct logargs *table, char *reason, size_t size);
+
+enum identity_verdict {
+	IDENTITY_PENDING, /* ask again when identity_is_awaited() is false */
+	IDENTITY_FITS,    /* nothing speaks against the table's disks */
+	IDENTITY_WRONG,   /* identity_refusal() says why */
+};
+/* For the RESUME of a table that is about to be attached. */
+enum identity_verdict identity_check(struct engine *engine, const char *uuid,
+				     struct instance *instance);
+bool identity_is_awaited(const struct engine *engine, const struct instance *instance);
+/* The answer of ports->identify_disks. */
+void identity_identified(struct engine *engine, const char *uuid, int result,
+			 const struct disk_list *list);
+/* Why the mirror's table was last found wrong, naming the disk. Borrowed until the next input. */
+const char *identity_refusal(const struct engine *engine, const char *uuid);
+
+/* --- mirrors in use --- */
+/* Adds the disks that are not the mirror's to those that are `failing` or `replaced`. */
+void identity_judge_sight(struct engine *engine, const char *uuid, struct legs_sight *sight);
+/* Fills in `id` and `verified`, and the `obstacle` of a disk that is not the mirror's. */
+void identity_describe_legs(const struct engine *engine, const char *uuid,
+			    struct engine_leg_status *legs, size_t count);
+
+/* As engine_start_mirror(). */
+void identity_start(struct engine *engine, const char *uuid, uint32_t devices_id, uint16_t absent,
+		    bool force, struct engine_start *answer);
+
+#endif

@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Private to this directory; identity.h explains its purpose. Masks have a bit for each place (state/disk_set.h). */
+#ifndef CLOGD_CLUSTER_IDENTITY_INTERNAL_H
+#define CLOGD_CLUSTER_IDENTITY_INTERNAL_H
+
+#include "cluster/engine/identity/identity.h"
+#include "cluster/state/nodelist.h"
+#include "cluster/state/wire_disks.h"
+#include "common/uuidmap.h"
+
+/* Foreign disks that a node could use instead of some that are out of use. */
+struct identity_offer {
+	struct identity_offer *next;
+	uint32_t node;
+	uint64_t heard_ms;
+	uint16_t places;
+	struct disk_list list;
+};
+
+struct identity_mirror {
+	char uuid[ULOG_UUID_SIZE];
+
+	/* identity_set.c */
+	struct disk_set set;
+	uint16_t replaced; /* got other disks, which have not been in use yet */
+
+	/* identity_check.c */
+	unsigned int identifying; /* calls of ports->identify_disks that have no answer yet */
+	struct disk_list *table;  /* owned: the disks of the table that is being checked, or NULL */
+	char *refusal;            /* owned, or NULL */
+	uint64_t forced_ms;       /* when the administrator vouched for the next table; 0: never */
+
+	/* identity_sight.c: as this node saw them last, and on the server what all nodes offer */
+	uint16_t verified, offered;
+	struct identity_offer *offers;
+};
+
+/* Owned by identity_witness.c. */
+struct identity_witness {
+	bool is_decided;           /* `is_witness` was recalled or worked out */
+	bool is_witness;           /* this node has not forgotten a change that it took part in */
+	bool is_untold;            /* what this node has said may have been dropped */
+	struct nodelist known;     /* all nodes that ever ran a daemon in this cluster */
+	struct nodelist heard;     /* members that have said whether they are witnesses */
+	struct nodelist witnesses; /* those that are */
+};
+
+struct identity {
+	struct uuidmap mirrors;
+	struct identity_witness witness;
+	bool is_untold; /* identity_tell_all() was called while not all members could read it */
+};
+
+/* --- identity_set.c --- */
+/* These two create what is not there yet. */
+struct identity *identity_need(struct engine *engine);
+struct identity_mirror *identity_need_mirror(struct engine *engine, const char *uuid);
+/* NULL: there is none. */
+struct identity_mirror *identity_find_mirror(const struct engine *engine, const char *uuid);
+/* All members read OP_DISKS, and what is ordered now holds. */
+bool identity_can_agree(const struct engine *engine);
+void identity_send(struct engine *engine, const char *uuid, const struct disks_message *message);
+/* Proposes what disk_set_learn() makes of the set. False: nothing was sent. */
+bool identity_propose(struct engine *engine, const struct identity_mirror *mirror,
+		      const struct disk_list *list, uint16_t replaced, uint16_t trusted);
+/* Proposes `next`, which has the next generation, and frees it. */
+void identity_propose_set(struct engine *engine, const char *uuid, struct disk_set *next,
+			  uint16_t replaced);
+/*
+ * Blanks the identities of the disks that are out of use, unless they are `replaced` or the set has none for their place. That
+ * the mirror is running says nothing about such a disk.
+ */
+void identity_hide_unused(const struct engine *engine, const struct identity_mirror *mirror,
+			  uint16_t replaced, struct disk_list *list);
+/* A DISKS_CHANGE or DISKS_KNOWN was ordered. */
+void identity_hear_set(struct engine *engine, struct identity_mirror *mirror, uint32_t node,
+		       const struct disks_message *message);
+
+/* --- identity_check.c --- */
+/* A DISKS_CHANGE of this node was ordered. */
+void identity_change_ordered(struct engine *engine, const char *uuid);
+
+/* --- identity_sight.c --- */
+void identity_hear_offer(struct engine *engine, struct identity_mirror *mirror, uint32_t node,
+			 const struct disks_message *message);
+void identity_drop_offers(struct identity_mirror *mirror);
+
+/* --- identity_witness.c --- */
+enum witness_verdict {
+	WITNESS_UNHEARD, /* not all members have spoken */
+	WITNESS_PROVEN,  /* the latest record of each mirror is known here */
+	WITNESS_USUAL, /* no member has lost its memory, so quorum is as good a proof as it ever is */
+	WITNESS_LACKING, /* nodes that are away may know better */
+};
+enum witness_verdict witness_judge(const struct engine *engine);
+/* Fills `text` with the nodes that could end the doubt, such as "node 2". */
+void witness_name_missing(const struct engine *engine, char *text, size_t size);
+/* What is known here counts as complete from now on. */
+void witness_become(struct engine *engine);
+/* The same on all members. */
+void witness_overrule(struct engine *engine);
+bool witness_is_any_present(const struct engine *engine);
+void witness_tell(struct engine *engine);
+void witness_hear(struct engine *engine, uint32_t node, const struct disks_message *message);
+/* Forgets what daemons have said that are not members any more. */
+void witness_follow(struct engine *engine);
+
+#endif

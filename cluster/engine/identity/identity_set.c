@@ -1,0 +1,123 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The disk set of each mirror: proposed by any node, changed in the common order, and saved by every daemon. */
+#include "cluster/engine/identity/identity_internal.h"
+
+#include <string.h>
+
+#include "cluster/engine/legs/legs.h"
+#include "cluster/engine/node/node.h"
+#include "common/memory.h"
+
+struct identity *identity_need(struct engine *engine)
+{
+	if (!engine->identity)
+		engine->identity = memory_new(1, sizeof(*engine->identity));
+	return engine->identity;
+}
+
+struct identity_mirror *identity_find_mirror(const struct engine *engine, const char *uuid)
+{
+	return engine->identity ? uuidmap_find(&engine->identity->mirrors, uuid) : NULL;
+}
+
+struct identity_mirror *identity_need_mirror(struct engine *engine, const char *uuid)
+{
+	struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
+
+	if (mirror)
+		return mirror;
+	mirror = memory_new(1, sizeof(*mirror));
+	ulog_uuid_copy(mirror->uuid, uuid);
+	uuidmap_add(&identity_need(engine)->mirrors, mirror->uuid, mirror);
+	return mirror;
+}
+
+void identity_recall_set(struct engine *engine, const char *uuid, const struct disk_set *set)
+{
+	struct identity_mirror *mirror;
+
+	if (!*uuid || strlen(uuid) >= ULOG_UUID_SIZE)
+		return;
+	mirror = identity_need_mirror(engine, uuid);
+	disk_set_free(&mirror->set);
+	disk_set_copy(&mirror->set, set);
+}
+
+bool identity_can_agree(const struct engine *engine)
+{
+	return !node_is_frozen(engine) && node_all_read(engine, OP_DISKS);
+}
+
+void identity_send(struct engine *engine, const char *uuid, const struct disks_message *message)
+{
+	struct wire_op op = {.kind = OP_DISKS};
+	struct bytes_buffer buffer = {0};
+
+	disks_message_encode(message, &buffer);
+	ulog_uuid_copy(op.uuid, uuid);
+	op.bytes = buffer.data;
+	op.byte_count = (uint32_t)buffer.size;
+	node_send(engine, NULL, &op);
+}
+
+void identity_propose_set(struct engine *engine, const char *uuid, struct disk_set *next,
+			  uint16_t replaced)
+{
+	identity_send(
+		engine, uuid,
+		&(struct disks_message){.kind = DISKS_CHANGE, .set = *next, .places = replaced});
+	disk_set_free(next);
+}
+
+bool identity_propose(struct engine *engine, const struct identity_mirror *mirror,
+		      const struct disk_list *list, uint16_t replaced, uint16_t trusted)
+{
+	struct disk_set next;
+
+	if (!identity_can_agree(engine) ||
+	    !disk_set_learn(&mirror->set, engine->settings.node, list, replaced, trusted, &next))
+		return false;
+	identity_propose_set(engine, mirror->uuid, &next, 0);
+	return true;
+}
+
+/* The number of the administrator's table that nodes are attached with; 0: none are. */
+static uint32_t id_in_use(const struct engine *engine, const char *uuid)
+{
+	const struct regionlog *state = replica_find(engine->replica, uuid);
+
+	return state && regionlog_any_attached(state)
+		       ? legs_configured_id(engine, uuid, state->devices_id)
+		       : 0;
+}
+
+void identity_hear_set(struct engine *engine, struct identity_mirror *mirror, uint32_t node,
+		       const struct disks_message *message)
+{
+	const struct locallog *log = locallog_find(engine, mirror->uuid);
+
+	/* Of two changes that were proposed for one generation, the first in the order holds. */
+	if (message->kind == DISKS_CHANGE ? message->set.generation <= mirror->set.generation
+					  : !disk_set_yields_to(&mirror->set, &message->set,
+								id_in_use(engine, mirror->uuid)))
+		return;
+	if (message->set.shape.devices_id != mirror->set.shape.devices_id)
+		mirror->replaced = mirror->verified = 0;
+	mirror->replaced |= message->places;
+	disk_set_free(&mirror->set);
+	disk_set_copy(&mirror->set, &message->set);
+	engine->ports.keep_disk_set(engine->ports.context, mirror->uuid, &mirror->set);
+	if (log && log->active && (node != engine->settings.node || message->places))
+		legs_had_error(engine, mirror->uuid);
+}
+
+void identity_hide_unused(const struct engine *engine, const struct identity_mirror *mirror,
+			  uint16_t replaced, struct disk_list *list)
+{
+	uint16_t used = legs_places_used(engine, mirror->uuid, &list->shape);
+
+	for (uint8_t place = 0; place < DISK_PLACES; place++)
+		if (!((used | replaced) & (1U << place)) &&
+		    *disk_set_id_at(&mirror->set, place, ""))
+			list->ids[place][0] = '\0';
+}

@@ -1,0 +1,203 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Whether this node may start a mirror: asked for the administrator before a table is made, and again when it is loaded. */
+#include "cluster/engine/identity/identity_internal.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "cluster/engine/legs/legs.h"
+#include "cluster/engine/node/node.h"
+
+#define NODES_TEXT_SIZE 128
+
+static bool is_in_use(const struct engine *engine, const char *uuid)
+{
+	const struct regionlog *state = replica_find(engine->replica, uuid);
+
+	return state && regionlog_any_attached(state);
+}
+
+static bool is_used_here(const struct engine *engine, const char *uuid)
+{
+	const struct regionlog_node *own = node_own_part(engine, uuid);
+
+	return own && own->holds && !own->lost;
+}
+
+/* A table with `sync` declares its first leg to be the newest. One of a mirror in use gets the legs that are in use. */
+static bool needs_witnesses(const struct engine *engine, const char *uuid,
+			    const struct logargs *table)
+{
+	return engine->ports.identify_disks && engine->identity && table->sync != LOG_SYNC_FORCE &&
+	       legs_are_watched(engine, uuid, table) && !is_in_use(engine, uuid) &&
+	       !is_used_here(engine, uuid);
+}
+
+bool identity_is_early(const struct engine *engine, const char *uuid, const struct logargs *table)
+{
+	return needs_witnesses(engine, uuid, table) && witness_judge(engine) == WITNESS_UNHEARD;
+}
+
+static void ask_for_nodes(const struct engine *engine, const char *cause, char *reason, size_t size)
+{
+	char nodes[NODES_TEXT_SIZE];
+
+	witness_name_missing(engine, nodes, sizeof(nodes));
+	(void)snprintf(
+		reason, size,
+		"%s, so only %s can tell which leg is the newest: start clogd there. If that "
+		"is impossible, 'clogctl table --force' goes on, and may lose recent writes",
+		cause, nodes);
+}
+
+/* In a new cluster nobody is a witness, and there is nothing to remember. */
+static bool lacks_witnesses(const struct engine *engine, const char *uuid,
+			    const struct logargs *table, char *reason, size_t size)
+{
+	const struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
+
+	if (!needs_witnesses(engine, uuid, table) || witness_judge(engine) != WITNESS_LACKING ||
+	    !(witness_is_any_present(engine) || legs_know_any(engine) ||
+	      (mirror && mirror->set.generation)))
+		return false;
+	ask_for_nodes(engine, "a node is new or has lost its files in /var/lib/clogd", reason,
+		      size);
+	return true;
+}
+
+static bool is_former(const struct engine *engine, const struct identity_mirror *mirror,
+		      const struct logargs *table, char *reason, size_t size)
+{
+	const struct regionlog *state = replica_find(engine->replica, mirror->uuid);
+
+	/* When a node fails to follow a replacement, the others go back to the table that they had. */
+	if (!disk_set_is_former(&mirror->set, table->devices_id) || table->sync == LOG_SYNC_FORCE ||
+	    (state && regionlog_others_have_devices(state, 0) &&
+	     legs_configured_id(engine, mirror->uuid, state->devices_id) == table->devices_id))
+		return false;
+	(void)snprintf(reason, size,
+		       "its device-set number is outdated, because a disk was replaced: use "
+		       "'--devices-id %" PRIu32 "' and the present disks",
+		       mirror->set.shape.devices_id);
+	return true;
+}
+
+/* Nodes that use the mirror may reload it with another size one after the other. A node that joins has to have one of these. */
+static bool has_other_size(const struct engine *engine, const struct identity_mirror *mirror,
+			   const struct logargs *table, char *reason, size_t size)
+{
+	const struct regionlog *state = replica_find(engine->replica, mirror->uuid);
+	const struct locallog *log = locallog_find(engine, mirror->uuid);
+
+	if (table->devices_id != mirror->set.shape.devices_id || !is_in_use(engine, mirror->uuid) ||
+	    is_used_here(engine, mirror->uuid) || (log && locallog_refused_table(log)) ||
+	    table->region_size_sectors != state->region_size_sectors)
+		return false;
+	for (size_t i = 0; i < state->node_count; i++)
+		if (state->nodes[i].region_count == table->region_count ||
+		    (state->nodes[i].attached && !state->nodes[i].region_count))
+			return false;
+	(void)snprintf(reason, size,
+		       "it has %" PRIu64
+		       " sectors, and the other nodes use the mirror with %" PRIu64
+		       ": start it with that size, then resize it on all nodes",
+		       table->length_sectors, mirror->set.shape.size_sectors);
+	return true;
+}
+
+bool identity_refuses_load(const struct engine *engine, const char *uuid,
+			   const struct logargs *table, char *reason, size_t size)
+{
+	const struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
+
+	if (identity_is_early(engine, uuid, table)) {
+		(void)snprintf(reason, size,
+			       "clogd has not heard from the other nodes yet: try again");
+		return true;
+	}
+	return lacks_witnesses(engine, uuid, table, reason, size) ||
+	       (mirror && table->devices_id &&
+		(is_former(engine, mirror, table, reason, size) ||
+		 has_other_size(engine, mirror, table, reason, size)));
+}
+
+static enum start_verdict say(struct engine_start *answer, enum start_verdict verdict,
+			      const char *reason)
+{
+	(void)snprintf(answer->reason, sizeof(answer->reason), "%s", reason);
+	return verdict;
+}
+
+/*
+ * Two quorums need not share a node if there are two nodes, or a quorum device. The log device then tells of changes that
+ * the nodes here have missed, unless it is not going to be read.
+ */
+static bool lacks_proof(const struct engine *engine, const char *uuid, uint16_t present)
+{
+	return !is_in_use(engine, uuid) && !(present & (1U << LEGS_LOG_PLACE)) &&
+	       witness_judge(engine) != WITNESS_PROVEN;
+}
+
+static enum start_verdict start_without(struct engine *engine, const struct identity_mirror *mirror,
+					uint16_t absent, bool force, struct engine_start *answer)
+{
+	if (!legs_are_switched_on(engine) || legs_are_left_alone(engine) ||
+	    node_some_cannot_read(engine, OP_DISKS))
+		return say(answer, START_REFUSED,
+			   "a disk in use is missing, and cannot be taken out of use while a node "
+			   "has 'replace-legs = off' or an older clogd");
+	if (!force &&
+	    lacks_proof(engine, mirror->uuid, answer->places_in_use & (uint16_t)~absent)) {
+		ask_for_nodes(engine, "a disk in use is missing, and no log device can be read",
+			      answer->reason, sizeof(answer->reason));
+		return START_REFUSED;
+	}
+	if (!legs_start_without(engine, mirror->uuid, &mirror->set.shape, absent))
+		return say(answer, START_REFUSED,
+			   "no leg that has all data is present on this node: connect one");
+	return say(answer, START_WAITS,
+		   "the other nodes have not taken the missing disk out of use yet: see "
+		   "'clogctl status' there");
+}
+
+static enum start_verdict start(struct engine *engine, const char *uuid, uint32_t devices_id,
+				uint16_t absent, bool force, struct engine_start *answer)
+{
+	struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
+	const struct regionlog *state = replica_find(engine->replica, uuid);
+	bool is_known = mirror && mirror->set.shape.devices_id == devices_id;
+	struct logargs table = {.devices_id = devices_id,
+				.type = is_known && !mirror->set.shape.has_log ? LOG_TYPE_CORE
+									       : LOG_TYPE_DISK};
+
+	answer->first_leg = legs_first(engine, uuid, devices_id);
+	answer->used_here = is_used_here(engine, uuid);
+	answer->used_by_others =
+		state && regionlog_others_have_devices(state, engine->settings.node);
+	if (is_known)
+		answer->places_in_use = legs_places_used(engine, uuid, &mirror->set.shape);
+	if (node_is_frozen(engine))
+		return say(answer, START_WAITS,
+			   "clogd has no quorum, or has not joined the cluster yet");
+	if (legs_are_unheard(engine, uuid, &table) || identity_is_early(engine, uuid, &table))
+		return say(answer, START_WAITS,
+			   "clogd has not heard from the other nodes yet which legs have all data");
+	if (force && mirror)
+		mirror->forced_ms = engine->now_ms;
+	if (lacks_witnesses(engine, uuid, &table, answer->reason, sizeof(answer->reason))) {
+		if (!force)
+			return START_REFUSED;
+		witness_overrule(engine);
+		return say(answer, START_WAITS, "the other nodes have not answered yet");
+	}
+	if (absent & answer->places_in_use)
+		return start_without(engine, mirror, absent, force, answer);
+	return START_READY;
+}
+
+void identity_start(struct engine *engine, const char *uuid, uint32_t devices_id, uint16_t absent,
+		    bool force, struct engine_start *answer)
+{
+	*answer = (struct engine_start){0};
+	answer->verdict = start(engine, uuid, devices_id, absent, force, answer);
+}

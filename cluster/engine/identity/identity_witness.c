@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Whether the nodes that are here know which legs are the newest.
+ *
+ * Every daemon of a quorum saves each change of legs, and two quorums have a node in common. That proves nothing if the
+ * common node has been reinstalled. So a node that starts without saved state is no witness, until it has heard from all
+ * nodes, or from witnesses that are a majority.
+ */
+#include "cluster/engine/identity/identity_internal.h"
+
+#include <stdio.h>
+
+#include "cluster/engine/legs/legs.h"
+#include "cluster/engine/node/node.h"
+#include "common/text_append.h"
+
+static struct disks_message own_message(const struct identity_witness *witness)
+{
+	return (struct disks_message){
+		.kind = DISKS_WITNESS, .is_witness = witness->is_witness, .nodes = witness->known};
+}
+
+static void save(const struct engine *engine)
+{
+	struct disks_message message = own_message(&engine->identity->witness);
+	struct bytes_buffer buffer = {0};
+
+	disks_message_encode(&message, &buffer);
+	engine->ports.keep_witness(engine->ports.context, buffer.data, buffer.size);
+	bytes_free(&buffer);
+}
+
+void identity_recall_witness(struct engine *engine, const void *bytes, size_t size)
+{
+	struct identity_witness *witness = &identity_need(engine)->witness;
+	struct disks_message message;
+
+	/* A damaged file is no better than none, but it shows that the other files are not those of an older version. */
+	witness->is_decided = true;
+	if (disks_message_decode(bytes, size, false, &message) < 0)
+		return;
+	witness->is_witness = message.is_witness;
+	witness->known = message.nodes;
+}
+
+void identity_begin(struct engine *engine)
+{
+	struct identity_witness *witness;
+
+	if (!engine->ports.identify_disks ||
+	    (engine->identity && engine->identity->witness.is_decided))
+		return;
+	witness = &identity_need(engine)->witness;
+	witness->is_decided = true;
+	/* Older versions save these, and nothing about witnesses. */
+	witness->is_witness = engine->met.count > 0 || legs_know_any(engine);
+	witness->known = engine->met;
+	save(engine);
+}
+
+void witness_tell(struct engine *engine)
+{
+	struct disks_message message = own_message(&identity_need(engine)->witness);
+
+	identity_send(engine, "", &message);
+}
+
+void witness_become(struct engine *engine)
+{
+	struct identity_witness *witness = &identity_need(engine)->witness;
+
+	if (witness->is_witness)
+		return;
+	witness->is_witness = true;
+	save(engine);
+	witness_tell(engine);
+}
+
+void witness_overrule(struct engine *engine)
+{
+	identity_send(engine, "", &(struct disks_message){.kind = DISKS_OVERRULE});
+}
+
+void witness_hear(struct engine *engine, uint32_t node, const struct disks_message *message)
+{
+	struct identity_witness *witness = &identity_need(engine)->witness;
+	uint32_t known = witness->known.count;
+
+	nodelist_add(&witness->heard, node);
+	if (message->is_witness)
+		nodelist_add(&witness->witnesses, node);
+	else
+		nodelist_drop(&witness->witnesses, node);
+	nodelist_add(&witness->known, node);
+	for (uint32_t i = 0; i < message->nodes.count; i++)
+		nodelist_add(&witness->known, message->nodes.nodes[i]);
+	if (witness->known.count > known)
+		save(engine);
+}
+
+bool witness_is_any_present(const struct engine *engine)
+{
+	return engine->identity && engine->identity->witness.witnesses.count > 0;
+}
+
+enum witness_verdict witness_judge(const struct engine *engine)
+{
+	const struct identity_witness *witness = &engine->identity->witness;
+	size_t member_count;
+
+	/* Older daemons do not say what they remember. */
+	if (node_some_cannot_read(engine, OP_DISKS))
+		return WITNESS_USUAL;
+	(void)membership_members(engine->membership, &member_count);
+	if (node_is_frozen(engine) || witness->heard.count < member_count)
+		return WITNESS_UNHEARD;
+	if (2 * witness->witnesses.count > witness->known.count)
+		return WITNESS_PROVEN;
+	/* A node that has lost its memory does not know who else belongs to the cluster, but Corosync shows some of them. */
+	if (witness->heard.count >= witness->known.count &&
+	    (witness->witnesses.count > 0 || 2 * member_count > engine->cluster_node_count))
+		return WITNESS_PROVEN;
+	return witness->witnesses.count == member_count ? WITNESS_USUAL : WITNESS_LACKING;
+}
+
+void witness_follow(struct engine *engine)
+{
+	struct identity_witness *witness = &engine->identity->witness;
+
+	for (uint32_t i = witness->heard.count; i-- > 0;) {
+		uint32_t node = witness->heard.nodes[i];
+
+		if (membership_is_member(engine->membership, node))
+			continue;
+		nodelist_drop(&witness->heard, node);
+		nodelist_drop(&witness->witnesses, node);
+	}
+	if (witness->is_untold && node_all_read(engine, OP_DISKS))
+		witness_tell(engine);
+	witness->is_untold = !node_all_read(engine, OP_DISKS);
+	if (!witness->is_witness && witness_judge(engine) == WITNESS_PROVEN)
+		witness_become(engine);
+}
+
+void witness_name_missing(const struct engine *engine, char *text, size_t size)
+{
+	struct nodelist missing = engine->identity->witness.known;
+
+	for (size_t i = 0; i < engine->cluster_node_count; i++)
+		nodelist_add(&missing, engine->cluster_nodes[i]);
+	for (uint32_t i = missing.count; i-- > 0;)
+		if (membership_is_member(engine->membership, missing.nodes[i]))
+			nodelist_drop(&missing, missing.nodes[i]);
+	(void)snprintf(text, size, "node%s", missing.count > 1 ? "s" : "");
+	for (uint32_t i = 0; i < missing.count; i++)
+		text_append(text, size, "%s %u", i ? "," : "", missing.nodes[i]);
+}

@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * A node that is about to start a mirror lacks a disk that is in use. It cannot load a table with that disk, so the disk is
+ * taken out of use first: by the server while other nodes use the mirror, else by this node.
+ */
+#include "cluster/engine/legs/legs.h"
+#include "cluster/engine/legs/legs_internal.h"
+#include "cluster/engine/node/node.h"
+#include "cluster/state/wire_legs.h"
+
+static struct legs_question ask_alone(const struct engine *engine, const char *uuid,
+				      const struct mirror_shape *shape,
+				      const struct legs_view *view)
+{
+	const struct mirror_record *record = legs_find_record(engine, uuid);
+
+	return (struct legs_question){
+		.now_ms = engine->now_ms,
+		.present_id = record ? record->entry.layout.devices_id : shape->devices_id,
+		.configured_id = shape->devices_id,
+		.configured = record ? record->entry.configured : shape->count,
+		.spares = record ? record->entry.spares : shape->spares,
+		.record = record,
+		.log_failed = shape->has_log && view->failing & (1U << LEGS_LOG_PLACE),
+		.views = view,
+		.view_count = 1,
+	};
+}
+
+bool legs_start_without(struct engine *engine, const char *uuid, const struct mirror_shape *shape,
+			uint16_t absent)
+{
+	const struct regionlog *state = replica_find(engine->replica, uuid);
+	struct legs_watch *watch = legs_need_watch(engine, uuid);
+	struct legs_view view = {.node = engine->settings.node};
+	struct legs_question question = ask_alone(engine, uuid, shape, &view);
+	struct mirror_shape known = *shape;
+	struct legs_message message = {.kind = LEGS_MESSAGE_CHANGE};
+	enum legs_reason reason;
+
+	/* Nobody has tried the disks that are out of use on this node. */
+	known.count = question.configured;
+	view.failing =
+		(absent | ~legs_places_used(engine, uuid, shape)) & mirror_shape_places(&known);
+	question = ask_alone(engine, uuid, shape, &view);
+	reason = legs_decide(&question, &message.entry);
+	if (reason != LEGS_DROP && reason != LEGS_LOG_DROP)
+		return reason != LEGS_NONE_WORKS;
+	if (!legs_can_agree(engine) || node_is_frozen(engine) ||
+	    engine->now_ms < watch->start_again_ms)
+		return true;
+	watch->start_again_ms = engine->now_ms + LEGS_AGAIN_MS;
+	if (state && regionlog_others_have_devices(state, 0))
+		message = (struct legs_message){.kind = LEGS_MESSAGE_VIEW,
+						.table_id = question.present_id,
+						.configured = question.configured,
+						.spares = question.spares,
+						.failing = view.failing | LEGS_STARTING};
+	else
+		node_report(engine, REPORT_WARNING,
+			    "%s: a disk is missing: the mirror starts without it (%u of %u legs in "
+			    "use)",
+			    node_log_name(uuid), message.entry.layout.count,
+			    legs_wanted(&message.entry));
+	legs_send_message(engine, uuid, &message);
+	return true;
+}
+
+uint16_t legs_places_used(const struct engine *engine, const char *uuid,
+			  const struct mirror_shape *shape)
+{
+	const struct mirror_record *record = legs_find_record(engine, uuid);
+	uint16_t log = shape->has_log ? 1U << LEGS_LOG_PLACE : 0;
+
+	if (!record || record->entry.configured_id != shape->devices_id)
+		return (uint16_t)(((1U << (shape->count - shape->spares)) - 1) | log);
+	return legs_places_in_use(&record->entry.layout) |
+	       (record->entry.layout.log_in_memory ? 0 : log);
+}
+
+uint16_t legs_empty_spares(const struct engine *engine, const char *uuid,
+			   const struct mirror_shape *shape)
+{
+	const struct mirror_record *record = legs_find_record(engine, uuid);
+	uint16_t spares = (uint16_t)((1U << shape->count) - (1U << (shape->count - shape->spares)));
+
+	return record && record->entry.configured_id == shape->devices_id
+		       ? spares & legs_stale_places(record)
+		       : spares;
+}
+
+bool legs_is_administrators(const struct engine *engine, const char *uuid,
+			    const struct logargs *table)
+{
+	const struct mirror_record *record = legs_find_record(engine, uuid);
+
+	return !record || record->entry.configured_id == table->devices_id ||
+	       legs_are_new(engine, uuid, table);
+}
+
+bool legs_know_any(const struct engine *engine)
+{
+	return legs_record_at(engine, 0) != NULL;
+}
+
+void legs_forget_missed(struct engine *engine, const char *uuid)
+{
+	const struct mirror_record *record = legs_find_record(engine, uuid);
+
+	if (record && legs_any_missing(record))
+		legs_send_later(engine, uuid, &record->entry);
+}
