@@ -263,6 +263,8 @@ void harness_start(struct harness *harness, uint32_t node)
 				      it->one_leg.regions, it->one_leg.count);
 	if (it->live_table)
 		engine_recall_table(it->engine, it->live_uuid, it->live_table);
+	if (harness->recall)
+		harness->recall(it);
 	it->reconnecting[0] = '\0';
 	if (it->interrupted[0])
 		engine_recall_interrupted(it->engine, it->interrupted);

@@ -91,6 +91,8 @@ struct harness_job;
 struct harness {
 	/* NULL, or what else the ports of a daemon that starts do; their context is the node. */
 	void (*add_ports)(struct engine_ports *ports);
+	/* NULL, or what else a daemon that starts recalls. */
+	void (*recall)(struct harness_node *node);
 	uint64_t now_ms;
 	struct engine_settings settings; /* of daemons that start from now on */
 	const char *uuid;                /* of the requests that the helpers send */

@@ -9,6 +9,7 @@
 #include "cluster/engine/identity/identity_internal.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/node.h"
@@ -142,6 +143,14 @@ void witness_follow(struct engine *engine)
 		witness_become(engine);
 }
 
+static int compare_nodes(const void *one, const void *other)
+{
+	uint32_t first = *(const uint32_t *)one;
+	uint32_t second = *(const uint32_t *)other;
+
+	return (first > second) - (first < second);
+}
+
 void witness_name_missing(const struct engine *engine, char *text, size_t size)
 {
 	struct nodelist missing = engine->identity->witness.known;
@@ -151,6 +160,7 @@ void witness_name_missing(const struct engine *engine, char *text, size_t size)
 	for (uint32_t i = missing.count; i-- > 0;)
 		if (membership_is_member(engine->membership, missing.nodes[i]))
 			nodelist_drop(&missing, missing.nodes[i]);
+	qsort(missing.nodes, missing.count, sizeof(missing.nodes[0]), compare_nodes);
 	(void)snprintf(text, size, "node%s", missing.count > 1 ? "s" : "");
 	for (uint32_t i = 0; i < missing.count; i++)
 		text_append(text, size, "%s %u", i ? "," : "", missing.nodes[i]);

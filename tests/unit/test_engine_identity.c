@@ -1,0 +1,545 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Nodes whose disks are not the mirror's, nodes that lack a disk, and nodes that have lost their memory. */
+#include "tests/unit/unit.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "cluster/state/mirror_record.h"
+#include "tests/lib/engine_harness.h"
+
+#define NODES   3
+#define LUID    0xffff888012340000ULL
+#define TABLE   "131072 clustered-disk " HARNESS_DEVICE " 1024 nosync devices:5"
+#define LOG_BIT (1U << LEGS_LOG_PLACE)
+
+/* A node's disks, helpers and saved files. Its tables are never changed. */
+static struct machine {
+	struct disk_list disks;
+	uint16_t failing;
+	enum disk_obstacle obstacle; /* of the second leg */
+	bool identifies, looks, holds, is_silent;
+	unsigned int suspensions;
+	struct disk_set set;
+	struct bytes_buffer witness, record;
+} machines[NODES + 1];
+
+static struct machine *machine_of(void *context)
+{
+	return &machines[((struct harness_node *)context)->id];
+}
+
+static void port_identify(void *context, const char *uuid, uint32_t devices_id)
+{
+	(void)uuid, (void)devices_id;
+	machine_of(context)->identifies = true;
+}
+
+static void port_look(void *context, const char *uuid, uint32_t configured_id,
+		      const struct legs_layout *layout, uint16_t offline)
+{
+	(void)uuid, (void)configured_id, (void)layout, (void)offline;
+	machine_of(context)->looks = true;
+}
+
+static void port_hold(void *context, const char *uuid, uint32_t devices_id, bool held)
+{
+	(void)uuid, (void)devices_id;
+	assert_true(held);
+	machine_of(context)->holds = true;
+	machine_of(context)->suspensions++;
+}
+
+static void port_keep_set(void *context, const char *uuid, const struct disk_set *set)
+{
+	(void)uuid;
+	disk_set_free(&machine_of(context)->set);
+	disk_set_copy(&machine_of(context)->set, set);
+}
+
+static void port_keep_witness(void *context, const void *bytes, size_t size)
+{
+	bytes_reset(&machine_of(context)->witness);
+	bytes_put_raw(&machine_of(context)->witness, bytes, size);
+}
+
+static void port_keep_legs(void *context, const char *uuid, const void *bytes, size_t size)
+{
+	(void)uuid;
+	bytes_reset(&machine_of(context)->record);
+	bytes_put_raw(&machine_of(context)->record, bytes, size);
+}
+
+static void add_ports(struct engine_ports *ports)
+{
+	harness_add_silent_legs(ports);
+	ports->look_at_legs = port_look;
+	ports->hold_device = port_hold;
+	ports->identify_disks = port_identify;
+	ports->keep_disk_set = port_keep_set;
+	ports->keep_witness = port_keep_witness;
+	ports->keep_legs = port_keep_legs;
+}
+
+static void recall(struct harness_node *node)
+{
+	const struct machine *machine = &machines[node->id];
+
+	if (machine->set.generation)
+		engine_recall_disk_set(node->engine, HARNESS_UUID, &machine->set);
+	if (machine->witness.size)
+		engine_recall_witness(node->engine, machine->witness.data, machine->witness.size);
+	if (machine->record.size)
+		engine_recall_legs(node->engine, HARNESS_UUID, machine->record.data,
+				   machine->record.size);
+}
+
+static void answer(struct harness *harness, uint32_t node)
+{
+	struct machine *machine = &machines[node];
+	struct engine *engine = harness_node(harness, node)->engine;
+	struct legs_sight sight = {.table_id = machine->disks.shape.devices_id,
+				   .configured = 2,
+				   .failing = machine->failing,
+				   .obstacles[1] = machine->obstacle,
+				   .disks = machine->disks};
+	struct machine asked = *machine;
+
+	if (!engine || machine->is_silent)
+		return;
+	machine->identifies = machine->looks = machine->holds = false;
+	if (asked.identifies)
+		engine_disks_identified(engine, harness->now_ms, HARNESS_UUID, 0, &machine->disks);
+	if (asked.looks)
+		engine_legs_seen(engine, harness->now_ms, HARNESS_UUID,
+				 engine_has_table(engine, HARNESS_UUID) ? 0 : -ENOENT, &sight);
+	if (asked.holds)
+		engine_device_held(engine, harness->now_ms, HARNESS_UUID, 0);
+}
+
+static void wait_ms(struct harness *harness, uint64_t ms)
+{
+	for (uint64_t passed = 0; passed < ms; passed += 250) {
+		for (uint32_t node = 1; node <= NODES; node++)
+			answer(harness, node);
+		harness_run(harness);
+		harness_advance(harness, 250);
+	}
+}
+
+static void give_disks(uint32_t node, const char *first, const char *second)
+{
+	strcpy(machines[node].disks.ids[0], first);
+	strcpy(machines[node].disks.ids[1], second);
+}
+
+static void reinstall(uint32_t node)
+{
+	disk_set_free(&machines[node].set);
+	bytes_free(&machines[node].witness);
+	bytes_free(&machines[node].record);
+}
+
+static int set_up(void **state)
+{
+	struct harness *harness = harness_new_stopped(NODES, NULL);
+
+	harness->add_ports = add_ports;
+	harness->recall = recall;
+	for (uint32_t node = 1; node <= NODES; node++) {
+		machines[node] = (struct machine){.disks.shape = {.devices_id = 5,
+								  .count = 2,
+								  .has_log = true,
+								  .size_sectors = 131072,
+								  .sector_bytes = 512}};
+		give_disks(node, "naa.a", "naa.b");
+		harness_start(harness, node);
+	}
+	harness_run(harness);
+	*state = harness;
+	return 0;
+}
+
+static int tear_down(void **state)
+{
+	for (uint32_t node = 1; node <= NODES; node++)
+		reinstall(node);
+	harness_free(*state);
+	return 0;
+}
+
+/* The error of the CTR. */
+static int load(struct harness *harness, uint32_t node, const char *table)
+{
+	uint32_t seq = harness_send_ctr(harness, node, LUID, table, false);
+
+	harness_run(harness);
+	return harness_answer(harness, node, seq)->error;
+}
+
+/* The error of the RESUME. */
+static int start(struct harness *harness, uint32_t node, const char *table)
+{
+	uint32_t seq;
+
+	assert_int_equal(load(harness, node, table), 0);
+	seq = harness_send(harness, node, ULOG_RESUME, LUID);
+	wait_ms(harness, 1000);
+	return harness_answer(harness, node, seq)->error;
+}
+
+static void stop(struct harness *harness, uint32_t node)
+{
+	harness_suspend(harness, node, LUID);
+	(void)harness_ask(harness, node, ULOG_DTR, LUID);
+}
+
+static void start_on(struct harness *harness, uint32_t count)
+{
+	for (uint32_t node = 1; node <= count; node++)
+		assert_int_equal(start(harness, node, TABLE), 0);
+	wait_ms(harness, 2000);
+}
+
+static struct engine_start ask_start(struct harness *harness, uint32_t node, uint16_t absent,
+				     bool force)
+{
+	struct engine_start result;
+
+	for (int tries = 0; tries < 20; tries++) {
+		engine_start_mirror(harness_node(harness, node)->engine, harness->now_ms,
+				    HARNESS_UUID, 5, absent, force, &result);
+		if (result.verdict != START_WAITS)
+			break;
+		wait_ms(harness, 250);
+	}
+	return result;
+}
+
+static void power_fails(struct harness *harness)
+{
+	for (uint32_t node = 1; node <= NODES; node++) {
+		struct harness_node *it = harness_node(harness, node);
+
+		if (it->up)
+			harness_node_down(harness, node);
+		memset(it->memory, 0, sizeof(it->memory));
+		it->live_table = 0;
+	}
+	harness_run(harness);
+}
+
+static void boot(struct harness *harness, uint32_t one, uint32_t other)
+{
+	harness_start(harness, one);
+	if (other)
+		harness_start(harness, other);
+	wait_ms(harness, 2000);
+}
+
+static void assert_said(struct harness *harness, uint32_t node, const char *words)
+{
+	if (!strstr(harness_node(harness, node)->reports, words))
+		fail_msg("node %u said: %s", node, harness_node(harness, node)->reports);
+}
+
+static void exchanged_legs_are_refused_and_suspended(void **state)
+{
+	struct harness *harness = *state;
+
+	start_on(harness, 2);
+	give_disks(3, "naa.b", "naa.a");
+	assert_int_equal(start(harness, 3, TABLE), -EINVAL);
+	assert_said(harness, 3, "leg 1 of this table is leg 2 of the mirror (naa.b)");
+	assert_string_equal(harness_log(harness, 3).state, "refused");
+	wait_ms(harness, 5000);
+	assert_int_equal(machines[3].suspensions, 1);
+	assert_int_equal(harness_log(harness, 1).attached_count, 2);
+	assert_false(harness_log(harness, 1).degraded);
+
+	stop(harness, 3);
+	give_disks(3, "naa.a", "naa.b");
+	assert_int_equal(start(harness, 3, TABLE), 0);
+}
+
+static void a_new_daemon_refuses_the_same_table_again(void **state)
+{
+	struct harness *harness = *state;
+
+	start_on(harness, 2);
+	give_disks(3, "naa.a", "naa.x");
+	assert_int_equal(start(harness, 3, TABLE), -EINVAL);
+	harness_kill(harness, 3);
+	boot(harness, 3, 0);
+	(void)harness_send_ctr(harness, 3, LUID, TABLE, true);
+	harness_run(harness);
+	(void)harness_send(harness, 3, ULOG_RESUME, LUID);
+	wait_ms(harness, 1000);
+	assert_string_equal(harness_log(harness, 3).state, "refused");
+	assert_int_equal(harness_log(harness, 1).attached_count, 2);
+}
+
+static void of_two_first_tables_that_differ_one_is_refused(void **state)
+{
+	struct harness *harness = *state;
+	uint32_t seqs[3];
+
+	give_disks(2, "naa.b", "naa.a");
+	for (uint32_t node = 1; node <= 2; node++) {
+		assert_int_equal(load(harness, node, TABLE), 0);
+		seqs[node] = harness_send(harness, node, ULOG_RESUME, LUID);
+	}
+	wait_ms(harness, 1000);
+	assert_int_equal(harness_answer(harness, 1, seqs[1])->error, 0);
+	assert_int_equal(harness_answer(harness, 2, seqs[2])->error, -EINVAL);
+}
+
+static void a_disk_exchanged_while_all_were_down_is_refused(void **state)
+{
+	struct harness *harness = *state;
+
+	start_on(harness, NODES);
+	power_fails(harness);
+	give_disks(2, "naa.x", "naa.b");
+	boot(harness, 2, 3);
+	assert_int_equal(start(harness, 2, TABLE), -EINVAL);
+	assert_said(harness, 2,
+		    "leg 1 of this table is another disk (naa.x) than the mirror's (naa.a)");
+}
+
+static void other_kinds_of_identity_are_accepted_and_remembered(void **state)
+{
+	struct harness *harness = *state;
+
+	give_disks(2, "serial.1", "serial.2");
+	give_disks(3, "", "");
+	start_on(harness, NODES);
+	assert_int_equal(disk_set_place_of(&machines[3].set, "serial.2"), 1);
+	stop(harness, 2);
+	give_disks(2, "serial.2", "serial.1");
+	assert_int_equal(start(harness, 2, TABLE), -EINVAL);
+}
+
+static void force_vouches_for_foreign_disks(void **state)
+{
+	struct harness *harness = *state;
+
+	start_on(harness, 2);
+	give_disks(3, "naa.x", "naa.y");
+	assert_int_equal(ask_start(harness, 3, 0, true).verdict, START_READY);
+	assert_int_equal(start(harness, 3, TABLE), 0);
+	assert_int_equal(disk_set_place_of(&machines[1].set, "naa.y"), 1);
+	assert_int_equal(disk_set_place_of(&machines[1].set, "naa.b"), 1);
+}
+
+static void larger_sectors_are_refused(void **state)
+{
+	struct harness *harness = *state;
+
+	start_on(harness, 2);
+	machines[3].disks.shape.sector_bytes = 4096;
+	assert_int_equal(start(harness, 3, TABLE), -EINVAL);
+	assert_said(harness, 3, "sectors of 4096 bytes, and the mirror has 512");
+}
+
+static void a_node_joins_only_with_the_size_in_use(void **state)
+{
+	struct harness *harness = *state;
+
+	start_on(harness, 2);
+	assert_int_equal(load(harness, 3,
+			      "196608 clustered-disk " HARNESS_DEVICE " 1024 devices:5"),
+			 -EBUSY);
+	assert_said(harness, 3,
+		    "it has 196608 sectors, and the other nodes use the mirror with 131072");
+	assert_int_equal(load(harness, 3, "65536 clustered-disk " HARNESS_DEVICE " 1024 devices:5"),
+			 -EBUSY);
+	assert_int_equal(start(harness, 3, TABLE), 0);
+}
+
+static void a_former_number_is_refused_unless_it_says_sync(void **state)
+{
+	struct harness *harness = *state;
+
+	start_on(harness, 1);
+	stop(harness, 1);
+	machines[1].disks.shape.devices_id = 6;
+	give_disks(1, "naa.b", "naa.c");
+	assert_int_equal(start(harness, 1,
+			       "131072 clustered-disk " HARNESS_DEVICE " 1024 sync devices:6"),
+			 0);
+	power_fails(harness);
+	boot(harness, 2, 3);
+	assert_int_equal(load(harness, 2, TABLE), -EBUSY);
+	assert_said(harness, 2, "use '--devices-id 6'");
+	assert_int_equal(load(harness, 2,
+			      "131072 clustered-disk " HARNESS_DEVICE " 1024 sync devices:5"),
+			 0);
+}
+
+static void a_node_that_lacks_a_disk_has_it_taken_out_of_use(void **state)
+{
+	struct harness *harness = *state;
+	struct engine_start result;
+
+	start_on(harness, 2);
+	assert_int_equal(ask_start(harness, 3, 3, false).verdict, START_REFUSED);
+	assert_false(harness_log(harness, 1).degraded);
+	result = ask_start(harness, 3, 1 | LOG_BIT, false);
+	assert_int_equal(result.verdict, START_READY);
+	assert_int_equal(result.places_in_use, 2);
+	assert_int_equal(result.first_leg, 1);
+	assert_true(result.used_by_others && !result.used_here);
+	assert_true(harness_log(harness, 1).log_in_memory);
+	/* The other nodes reach both disks, but must not take them back before that node has started. */
+	wait_ms(harness, 25000);
+	assert_int_equal(ask_start(harness, 3, 0, false).places_in_use, 2);
+}
+
+static void a_cluster_starts_without_an_array(void **state)
+{
+	struct harness *harness = *state;
+
+	start_on(harness, NODES);
+	power_fails(harness);
+	harness_device(harness, HARNESS_DEVICE)->is_gone = true;
+	boot(harness, 1, 2);
+	assert_int_equal(ask_start(harness, 1, 1 | LOG_BIT, false).verdict, START_READY);
+	assert_int_equal(load(harness, 1,
+			      "131072 clustered-disk " HARNESS_DEVICE " 1024 devices:5 first:2"),
+			 0);
+	/* From then on the first leg may lack data. */
+	assert_int_equal(ask_start(harness, 2, 2, false).verdict, START_REFUSED);
+}
+
+static void one_node_of_three_cannot_prove_a_leg_without_the_log(void **state)
+{
+	struct harness *harness = *state;
+	struct engine_start result;
+
+	start_on(harness, NODES);
+	power_fails(harness);
+	boot(harness, 1, 0);
+	result = ask_start(harness, 1, 1 | LOG_BIT, false);
+	assert_int_equal(result.verdict, START_REFUSED);
+	assert_non_null(strstr(result.reason, "nodes 2, 3"));
+	assert_int_equal(ask_start(harness, 1, 1 | LOG_BIT, true).verdict, START_READY);
+}
+
+/* Node 3 is off while the others drop the first leg and the log device. */
+static void lose_first_leg_and_memory(struct harness *harness)
+{
+	start_on(harness, 2);
+	harness_node_down(harness, 3);
+	machines[1].failing = machines[2].failing = 1 | LOG_BIT;
+	engine_leg_failed(harness_node(harness, 1)->engine, harness->now_ms, HARNESS_UUID);
+	wait_ms(harness, 3000);
+	power_fails(harness);
+	machines[1].failing = machines[2].failing = 0;
+	reinstall(1);
+	boot(harness, 1, 3);
+}
+
+static void a_reinstalled_node_is_no_witness(void **state)
+{
+	struct harness *harness = *state;
+	struct engine_start result;
+
+	lose_first_leg_and_memory(harness);
+	assert_int_equal(load(harness, 3, TABLE), -EBUSY);
+	assert_said(harness, 3, "only node 2 can tell which leg is the newest");
+	/* What it has learnt from node 3 does not make it one. */
+	power_fails(harness);
+	boot(harness, 1, 3);
+	assert_int_equal(ask_start(harness, 1, 0, false).verdict, START_REFUSED);
+	boot(harness, 2, 0);
+	result = ask_start(harness, 1, 0, false);
+	assert_int_equal(result.verdict, START_READY);
+	assert_int_equal(result.first_leg, 1);
+	/* Now it is. */
+	power_fails(harness);
+	boot(harness, 1, 3);
+	assert_int_equal(ask_start(harness, 1, 0, false).verdict, START_READY);
+}
+
+static void an_administrator_may_go_on_without_witnesses(void **state)
+{
+	struct harness *harness = *state;
+
+	lose_first_leg_and_memory(harness);
+	assert_int_equal(ask_start(harness, 3, 0, true).verdict, START_READY);
+	assert_int_equal(load(harness, 1, TABLE), 0);
+}
+
+static void give_second_leg(struct harness *harness, const char *on_first, const char *on_others)
+{
+	for (uint32_t node = 1; node <= NODES; node++) {
+		give_disks(node, "naa.a", node == 1 ? on_first : on_others);
+		engine_leg_failed(harness_node(harness, node)->engine, harness->now_ms,
+				  HARNESS_UUID);
+	}
+	wait_ms(harness, 20000);
+}
+
+static void a_stranger_replaces_a_leg_only_if_all_have_it(void **state)
+{
+	struct harness *harness = *state;
+
+	start_on(harness, NODES);
+	give_second_leg(harness, "naa.x", "naa.b");
+	assert_true(harness_log(harness, 2).degraded);
+	assert_int_equal(harness_log(harness, 2).missed, 0);
+	give_second_leg(harness, "naa.x", "naa.y");
+	machines[3].obstacle = OBSTACLE_DATA;
+	give_second_leg(harness, "naa.x", "naa.x");
+	assert_int_equal(disk_set_place_of(&machines[2].set, "naa.b"), 1);
+
+	machines[3].obstacle = OBSTACLE_NONE;
+	wait_ms(harness, 10000);
+	assert_int_equal(disk_set_place_of(&machines[2].set, "naa.x"), 1);
+	assert_int_equal(disk_set_place_of(&machines[2].set, "naa.b"), -1);
+	assert_int_equal(harness_log(harness, 2).missed, 128);
+}
+
+static void a_resume_is_answered_although_the_helper_hangs(void **state)
+{
+	struct harness *harness = *state;
+	uint32_t seq;
+
+	machines[1].is_silent = true;
+	assert_int_equal(load(harness, 1, TABLE), 0);
+	seq = harness_send(harness, 1, ULOG_RESUME, LUID);
+	wait_ms(harness, 9000);
+	assert_false(harness_is_answered(harness, 1, seq));
+	wait_ms(harness, 2000);
+	assert_int_equal(harness_answer(harness, 1, seq)->error, 0);
+	machines[1].is_silent = false;
+	wait_ms(harness, 1000);
+	assert_int_equal(disk_set_place_of(&machines[2].set, "naa.b"), 1);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(exchanged_legs_are_refused_and_suspended),
+		TEST(a_new_daemon_refuses_the_same_table_again),
+		TEST(of_two_first_tables_that_differ_one_is_refused),
+		TEST(a_disk_exchanged_while_all_were_down_is_refused),
+		TEST(other_kinds_of_identity_are_accepted_and_remembered),
+		TEST(force_vouches_for_foreign_disks),
+		TEST(larger_sectors_are_refused),
+		TEST(a_node_joins_only_with_the_size_in_use),
+		TEST(a_former_number_is_refused_unless_it_says_sync),
+		TEST(a_node_that_lacks_a_disk_has_it_taken_out_of_use),
+		TEST(a_cluster_starts_without_an_array),
+		TEST(one_node_of_three_cannot_prove_a_leg_without_the_log),
+		TEST(a_reinstalled_node_is_no_witness),
+		TEST(an_administrator_may_go_on_without_witnesses),
+		TEST(a_stranger_replaces_a_leg_only_if_all_have_it),
+		TEST(a_resume_is_answered_although_the_helper_hangs),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
