@@ -327,6 +327,58 @@ static void one_leg_looks_the_same_however_the_other_one_went(void **state)
 	}
 }
 
+static void assert_severity(const char *text, enum severity severity)
+{
+	struct status status = sample_status(text);
+
+	assert_int_equal(status_severity(&status), severity);
+	status_free(&status);
+}
+
+static void a_disk_that_cannot_be_verified_is_only_remarked_on(void **state)
+{
+	static const char json[] = SAMPLE_STATUS(
+		SAMPLE_LOG("m", "u", "active", "", 128,
+			   "\"legs\":[{\"state\":\"in use\",\"id\":\"naa.1\",\"verified\":true},"
+			   "{\"state\":\"in use\",\"id\":\"naa.2\",\"verified\":false},"
+			   "{\"state\":\"in use\",\"verified\":false},{\"state\":\"in use\"}],"));
+	char *text = print_log(json);
+
+	(void)state;
+	assert_says(text, "leg 1         in use, naa.1\n");
+	assert_says(text, "leg 2         in use, naa.2; clogd cannot verify this node's disk");
+	assert_says(text,
+		    "leg 3         in use; clogd cannot verify this node's disk: it has no WWID");
+	/* An older daemon does not tell. */
+	assert_says(text, "leg 4         in use\n");
+	assert_severity(json, SEVERITY_FINE);
+	free(text);
+}
+
+static void different_sizes_and_a_change_that_waits_are_warned_of(void **state)
+{
+	static const char *const cases[][2] = {
+		{SAMPLE_STATUS(SAMPLE_LOG("m", "u", "active", "", 128, "\"sizes_differ\":true,")),
+		 "\nm: the mirror has different sizes on its nodes"},
+		{SAMPLE_STATUS(SAMPLE_LOG("m", "u", "suspended", "", 128,
+					  "\"change_waits_for\":\"quorum\",")),
+		 "\nm: the change of legs waits for quorum\n"},
+		{SAMPLE_STATUS(
+			 SAMPLE_LOG("m", "u", "suspended", "", 128,
+				    "\"change_waits_for\":\"quorum\",\"changing_legs\":[2],")),
+		 "writes wait for node 2; this node waits for quorum\n"},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		char *text = print_table(cases[i][0], false);
+
+		assert_says(text, cases[i][1]);
+		assert_severity(cases[i][0], SEVERITY_WARNING);
+		free(text);
+	}
+}
+
 /* What one of them says does not hide the others. */
 static void all_that_fails_is_told(void **state)
 {
@@ -483,6 +535,8 @@ int main(void)
 		cmocka_unit_test(the_table_has_a_line_a_log_and_says_what_to_do),
 		cmocka_unit_test(a_leg_that_is_out_is_told_with_all_that_is_known),
 		cmocka_unit_test(one_leg_looks_the_same_however_the_other_one_went),
+		cmocka_unit_test(a_disk_that_cannot_be_verified_is_only_remarked_on),
+		cmocka_unit_test(different_sizes_and_a_change_that_waits_are_warned_of),
 		cmocka_unit_test(all_that_fails_is_told),
 		cmocka_unit_test(one_log_is_told_in_full),
 		cmocka_unit_test(a_resync_is_told_with_its_speed_and_end),

@@ -123,6 +123,9 @@ static void parse_legs(struct json_object *array, struct log_status *log)
 			.state = json_string(leg, "state"),
 			.taken_out = json_flag(leg, "taken_out"),
 			.obstacle = json_string(leg, "obstacle"),
+			.id = json_string(leg, "id"),
+			.is_unverified =
+				json_member(leg, "verified") && !json_flag(leg, "verified"),
 			.failing_on = parse_ids(json_member(leg, "failing_on")),
 			.since_s = json_number(leg, "since"),
 			.failed_on = parse_ids(json_member(leg, "failed_on")),
@@ -179,6 +182,8 @@ static void parse_log(struct json_object *object, struct log_status *log)
 		.left_alone = json_flag(object, "disks_left_alone"),
 		.changing = parse_ids(json_member(object, "changing_legs")),
 		.changing_s = json_number(object, "changing_legs_s"),
+		.change_waits_for = json_string(object, "change_waits_for"),
+		.sizes_differ = json_flag(object, "sizes_differ"),
 		.waits_for_fencing = json_flag(object, "waits_for_fencing"),
 		.instances = json_length(json_member(object, "instances")),
 		.verified = {.node = json_number(verified, "node"),
@@ -233,24 +238,26 @@ void status_free(struct status *status)
 	*status = (struct status){NULL};
 }
 
-static size_t count_legs(const struct log_status *log, const char *state)
+bool leg_is_in_use(const struct leg_status *leg)
 {
-	size_t count = 0;
-
-	for (size_t i = 0; i < log->leg_count; i++)
-		count += strcmp(log->legs[i].state, state) == 0;
-	return count;
+	return strcmp(leg->state, "in use") == 0 || strcmp(leg->state, "copying") == 0;
 }
 
 size_t log_legs_in_use(const struct log_status *log)
 {
-	return count_legs(log, "in use") + count_legs(log, "copying");
+	size_t count = 0;
+
+	for (size_t i = 0; i < log->leg_count; i++)
+		count += leg_is_in_use(&log->legs[i]);
+	return count;
 }
 
 bool log_lacks_leg(const struct log_status *log)
 {
-	return log_legs_in_use(log) == 1 ||
-	       (count_legs(log, "not in use") && log->in_sync == log->regions);
+	for (size_t i = 0; i < log->leg_count; i++)
+		if (strcmp(log->legs[i].state, "not in use") == 0 && log->in_sync == log->regions)
+			return true;
+	return log_legs_in_use(log) == 1;
 }
 
 uint64_t log_unsynced_bytes(const struct log_status *log)

@@ -54,6 +54,8 @@ struct leg_status {
 	const char *state;    /* "in use", "copying", "not in use" */
 	bool taken_out;       /* an administrator wants it out of use */
 	const char *obstacle; /* why this node does not use a disk that answers; or "" */
+	const char *id;       /* the identity under which the cluster knows the disk; or "" */
+	bool is_unverified;   /* this node cannot tell whether it has that disk */
 	struct id_list failing_on;
 	/* Of one that is not in use: */
 	uint64_t since_s; /* Unix time; 0: not known */
@@ -95,10 +97,12 @@ struct log_status {
 	bool degraded;            /* it works, but not on all its disks */
 	struct leg_status *legs;  /* none where clogd has never handled them */
 	size_t leg_count;
-	bool left_alone;         /* clogd takes no disk back */
-	uint64_t missed;         /* regions that legs lack which are not in use */
-	struct id_list changing; /* nodes that still use other legs than all are to use */
-	uint64_t changing_s;     /* for how long there have been any */
+	bool left_alone;              /* clogd takes no disk back */
+	uint64_t missed;              /* regions that legs lack which are not in use */
+	struct id_list changing;      /* nodes that still use other legs than all are to use */
+	uint64_t changing_s;          /* for how long there have been any */
+	const char *change_waits_for; /* what the change of this node's table waits for; or "" */
+	bool sizes_differ;            /* between the tables of the nodes */
 	bool waits_for_fencing;
 	size_t instances; /* tables on this node */
 	struct verified_status verified;
@@ -132,7 +136,9 @@ struct status {
 int status_parse(const char *text, struct status *status);
 void status_free(struct status *status);
 
-/* Those that get writes, complete or not; 0: the daemon does not tell. */
+/* It gets writes, whether or not it is complete. */
+bool leg_is_in_use(const struct leg_status *leg);
+/* 0: the daemon does not tell. */
 size_t log_legs_in_use(const struct log_status *log);
 /*
  * The mirror lacks a leg, and nothing is left to copy between the others. `in_sync` says nothing about its redundancy then:

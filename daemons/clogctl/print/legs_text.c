@@ -71,8 +71,7 @@ bool legs_text_failing(const struct log_status *log, char *text, size_t size)
 	for (size_t i = 0; i < log->leg_count; i++) {
 		const struct leg_status *leg = &log->legs[i];
 
-		if (!leg->failing_on.count ||
-		    (strcmp(leg->state, "in use") != 0 && strcmp(leg->state, "copying") != 0))
+		if (!leg->failing_on.count || !leg_is_in_use(leg))
 			continue;
 		text_nodes(nodes, sizeof(nodes), &leg->failing_on);
 		text_append(text, size, "%sleg %zu of %zu fails on %s", *text ? "; " : "", i + 1,

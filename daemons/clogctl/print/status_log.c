@@ -73,6 +73,26 @@ static void print_log_device(const struct log_status *log, const struct page *pa
 	print_subject(page, "log", text);
 }
 
+/* Whether a disk that is out of use is the right one is settled before it is used again. */
+static void print_legs(const struct log_status *log, const struct page *page)
+{
+	for (size_t i = 0; i < log->leg_count; i++) {
+		const struct leg_status *leg = &log->legs[i];
+		char subject[TEXT_NUMBER + sizeof("leg ")];
+		char text[LINE_SIZE];
+
+		(void)snprintf(subject, sizeof(subject), "leg %zu", i + 1);
+		(void)snprintf(text, sizeof(text), "%s%s%s", leg->state, *leg->id ? ", " : "",
+			       leg->id);
+		if (leg->is_unverified && leg_is_in_use(leg) && strcmp(log->state, "active") == 0)
+			text_append(text, sizeof(text),
+				    "; clogd cannot verify this node's disk: %s",
+				    *leg->id ? "it has no identity of that kind"
+					     : "it has no WWID or serial number");
+		print_subject(page, subject, text);
+	}
+}
+
 static void print_size(const struct log_status *log, const struct page *page)
 {
 	char region[TEXT_NUMBER];
@@ -226,6 +246,7 @@ void status_print_log(const struct status *status, const struct log_status *log,
 	print_state(log, &page);
 	print_size(log, &page);
 	print_sync(log, &page);
+	print_legs(log, &page);
 	print_log_device(log, &page);
 	if (strcmp(log->kernel_log, "clogd") == 0)
 		print_subject(&page, "kernel", "uses the module dm-log-clogd: fewer requests");

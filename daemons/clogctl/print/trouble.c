@@ -116,8 +116,27 @@ static void say_changing(const struct log_status *log, struct trouble *trouble)
 			    "the mirror changes to other legs, and writes have waited for %s for "
 			    "%s",
 			    nodes, duration);
+	if (*log->change_waits_for)
+		text_append(trouble->text, sizeof(trouble->text), "; this node waits for %s",
+			    log->change_waits_for);
+	else
+		text_append(trouble->text, sizeof(trouble->text),
+			    "; clogd must run there, and reach a complete leg");
+}
+
+/* No other node waits for this one, as when it starts the mirror. */
+static void say_changing_here(const struct log_status *log, struct trouble *trouble)
+{
+	text_append(trouble->text, sizeof(trouble->text), "the change of legs waits for %s",
+		    log->change_waits_for);
+}
+
+static void say_sizes(const struct log_status *log, struct trouble *trouble)
+{
+	(void)log;
 	text_append(trouble->text, sizeof(trouble->text),
-		    "; clogd must run there, and reach a complete leg");
+		    "the mirror has different sizes on its nodes: reload it where it is smaller, "
+		    "before you use the new space");
 }
 
 static void say_difference(const struct log_status *log, struct trouble *trouble)
@@ -153,6 +172,9 @@ size_t log_troubles(const struct log_status *log, struct trouble *troubles)
 		{log->changing.count > 0,
 		 log->changing_s < CHANGING_LONG_S ? SEVERITY_WARNING : SEVERITY_CRITICAL,
 		 say_changing, false},
+		{!log->changing.count && *log->change_waits_for, SEVERITY_WARNING,
+		 say_changing_here, false},
+		{log->sizes_differ, SEVERITY_WARNING, say_sizes, false},
 		/* To a node that is cut off all others look dead. */
 		{log->waits_for_fencing && !is_in_state(log, "frozen"), SEVERITY_CRITICAL,
 		 say_fencing, false},

@@ -268,6 +268,7 @@ void watch_key(char *text, size_t size, const struct log_status *log)
 		       log->state, log->reason, log->device_is_dead, log->log_in_memory,
 		       log->writes_wait, log->waits_for_fencing, log_severity(log), percent,
 		       log->in_sync < log->regions, log->verified.differing);
+	text_append(text, size, " %d %s", log->sizes_differ, log->change_waits_for);
 	add_nodes(text, size, &log->attached);
 	add_nodes(text, size, &log->lost);
 	add_nodes(text, size, &log->unheard);
