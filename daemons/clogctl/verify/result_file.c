@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Results in files, below clogd's directory for what outlives a reboot. */
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,6 +9,7 @@
 #include <unistd.h>
 
 #include "daemons/clogctl/verify/result.h"
+#include "daemons/shared/atomic_file.h"
 
 #define DEFAULT_DIRECTORY "/var/lib/clogd"
 #define FILE_MAX          (64U * 1024 * 1024)
@@ -75,29 +75,6 @@ int result_load(enum result_file file, const char *uuid, struct result *result)
 	return error;
 }
 
-/* The file is there whole, or as it was. */
-static int write_text(const char *path, const struct bytes_buffer *text)
-{
-	char fresh[PATH_MAX];
-	int error = 0;
-	int descriptor;
-
-	if (snprintf(fresh, sizeof(fresh), "%s.new", path) >= (int)sizeof(fresh))
-		return -ENAMETOOLONG;
-	descriptor = open(fresh, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-	if (descriptor < 0)
-		return -errno;
-	errno = 0;
-	if (write(descriptor, text->data, text->size) != (ssize_t)text->size ||
-	    fsync(descriptor) < 0)
-		error = errno ? -errno : -ENOSPC;
-	if (close(descriptor) < 0 && !error)
-		error = -errno;
-	if (!error && rename(fresh, path) < 0)
-		error = -errno;
-	return error;
-}
-
 int result_store(const struct result *result)
 {
 	enum result_file file = result_is_finished(result) ? RESULT_FINISHED : RESULT_UNFINISHED;
@@ -108,7 +85,7 @@ int result_store(const struct result *result)
 	if (error)
 		return error;
 	result_encode(result, &text);
-	error = write_text(path, &text);
+	error = atomic_file_write(path, text.data, text.size, ATOMIC_FILE_DURABLE);
 	bytes_free(&text);
 	if (!error && file == RESULT_FINISHED &&
 	    !path_of(RESULT_UNFINISHED, result->uuid, false, path))
