@@ -354,6 +354,36 @@ static void the_first_leg_may_be_blank_only_if_it_is_out_of_use(void **state)
 	assert_accepted();
 }
 
+/* B was the complete leg, so it comes first; `a` is the first disk of the table. */
+static void a_new_mirror_is_not_copied_the_way_of_a_removed_one(void **state)
+{
+	(void)state;
+	request.legs[0].path = "B";
+	request.legs[1].path = "A";
+	request.first_leg = 1;
+	record_first_leg_out(NULL);
+	record_first_leg_out(&log_disk);
+	put_signature(&b, "ext4", "new");
+	assert_refused("A has a file system or volume (ext4), but would be overwritten from B");
+	put_data(&a);
+	assert_accepted();
+	log_disk.probe = (struct disk_probe){.is_blank = true};
+	assert_refused("log device L was erased, and A would be overwritten from B");
+	status_text = IN_USE("m", 5, "", ",\"legs\":[{\"state\":\"not in use\"}]");
+	assert_accepted();
+}
+
+static void placeholders_are_not_doubted(void **state)
+{
+	(void)state;
+	put_signature(&a, "ext4", "1");
+	request.legs[1] = request.log =
+		(struct table_device){.path = "P", .bytes = UINT64_MAX, .is_placeholder = true};
+	b.probe = log_disk.probe = (struct disk_probe){.error = -ENXIO};
+	assert_accepted();
+	assert_string_equal(warnings, "");
+}
+
 static void a_reload_checks_only_new_disks(void **state)
 {
 	(void)state;
@@ -413,6 +443,8 @@ int main(void)
 		TEST(a_record_is_evidence_where_no_log_can_be_read),
 		TEST(equal_legs_need_no_evidence),
 		TEST(the_first_leg_may_be_blank_only_if_it_is_out_of_use),
+		TEST(a_new_mirror_is_not_copied_the_way_of_a_removed_one),
+		TEST(placeholders_are_not_doubted),
 		TEST(a_reload_checks_only_new_disks),
 		TEST(log_and_leg_are_never_exchanged),
 	};

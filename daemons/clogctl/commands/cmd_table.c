@@ -1,17 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "common/size_text.h"
-#include "daemons/clogctl/answers/client.h"
-#include "daemons/clogctl/commands/block_device.h"
 #include "daemons/clogctl/commands/command.h"
 #include "daemons/clogctl/commands/table_doubts.h"
 #include "daemons/clogctl/commands/table_line.h"
+#include "daemons/clogctl/commands/table_start.h"
 #include "daemons/clogctl/print/text.h"
 
 #define REASON_SIZE 512
@@ -63,18 +60,6 @@ struct verdict {
 	bool is_refused;
 };
 
-static int add_device(const struct command *command, const char *what, const char *path,
-		      struct table_device *device)
-{
-	int error = block_device_look_up(path, device);
-
-	if (error == -ENOTBLK)
-		return command_fail(command, "%s '%s' is not a block device", what, path);
-	if (error)
-		return command_fail(command, "%s '%s': %s", what, path, strerror(-error));
-	return 0;
-}
-
 static int parse_size(const struct command *command, const char *name, const char *text,
 		      uint64_t *sectors)
 {
@@ -114,16 +99,10 @@ static int set_kernel_log(const struct command *command, const char *name,
 
 static int add_spare(const struct command *command, const char *path, struct table_request *request)
 {
-	struct table_device *spare;
-
 	if (request->spare_count == TABLE_LEGS_MAX)
 		return command_fail(command, "a mirror has at most %d legs and spares",
 				    TABLE_LEGS_MAX);
-	spare = &request->spares[request->spare_count++];
-	if (access(path, F_OK) == 0 || errno != ENOENT)
-		return add_device(command, "spare", path, spare);
-	/* The mirror has to start without it too. Legs keep their numbers, which are the same on all nodes. */
-	*spare = (struct table_device){.path = path, .bytes = UINT64_MAX};
+	request->spares[request->spare_count++].path = path;
 	return 0;
 }
 
@@ -134,7 +113,8 @@ static int set_option(const struct command *command, int option, struct table_re
 		request->uuid = optarg;
 		return 0;
 	case OPTION_LOG:
-		return add_device(command, "log device", optarg, &request->log);
+		request->log.path = optarg;
+		return 0;
 	case OPTION_REGION_SIZE:
 		return parse_size(command, "region-size", optarg, &request->region_size_sectors);
 	case OPTION_SIZE:
@@ -183,48 +163,13 @@ static void note_option(int option, struct given *given)
 static int add_legs(const struct command *command, char **paths, int count,
 		    struct table_request *request)
 {
-	int failed = 0;
-
 	if (count > TABLE_LEGS_MAX)
 		return command_fail(command, "a mirror has 2 to %d legs, not %d", TABLE_LEGS_MAX,
 				    count);
-	for (int i = 0; i < count && !failed; i++)
-		failed = add_device(command, "leg", paths[i], &request->legs[i]);
+	for (int i = 0; i < count; i++)
+		request->legs[i].path = paths[i];
 	request->leg_count = (size_t)count;
-	return failed;
-}
-
-/*
- * The kernel reads from the leg that is named first, and copies it: where clogd goes on without the usual one, another
- * that has all data. Without a daemon, or one that knows, they stay as they are: such a table would be refused.
- */
-static void name_complete_leg_first(struct table_request *request)
-{
-	char question[CTL_LINE_SIZE];
-	struct table_device leg;
-	struct answer answer;
-	unsigned long first = 0;
-
-	if (!request->devices_id || request->sync != LOG_SYNC_DEFAULT ||
-	    snprintf(question, sizeof(question), "first-leg %" PRIu32 " %s", request->devices_id,
-		     request->uuid) >= (int)sizeof(question) ||
-	    client_ask(question, &answer))
-		return;
-	if (answer.status == CTL_FINE)
-		first = strtoul(answer.text, NULL, 10);
-	free(answer.text);
-	if (first < 2 || first > request->leg_count + request->spare_count)
-		return;
-	request->first_leg = (uint8_t)(first - 1);
-	if (first > request->leg_count) {
-		leg = request->legs[0];
-		request->legs[0] = request->spares[first - 1 - request->leg_count];
-		request->spares[first - 1 - request->leg_count] = leg;
-		return;
-	}
-	leg = request->legs[first - 1];
-	memmove(&request->legs[1], &request->legs[0], (first - 1) * sizeof(leg));
-	request->legs[0] = leg;
+	return 0;
 }
 
 static void say_refusal(void *context, const struct table_doubt *doubt)
@@ -271,11 +216,18 @@ static bool is_accepted(const struct command *command, const struct table_reques
 	return true;
 }
 
+static void say_corrections(const struct command *command, const char *lines)
+{
+	for (const char *end; (end = strchr(lines, '\n')); lines = end + 1)
+		(void)command_fail_to(command, "warning: %.*s", (int)(end - lines), lines);
+}
+
 static int run(const struct command *command, int argc, char **argv)
 {
 	struct table_request request = {.region_size_sectors = TABLE_REGION_SIZE,
 					.keeps_marks = access(MODULE_PATH, F_OK) == 0};
 	struct given given = {0};
+	struct table_start start;
 	char line[TABLE_LINE_SIZE];
 	char reason[REASON_SIZE];
 	int failed;
@@ -293,11 +245,16 @@ static int run(const struct command *command, int argc, char **argv)
 	failed = add_legs(command, argv + optind, argc - optind, &request);
 	if (failed)
 		return failed;
-	name_complete_leg_first(&request);
+	if (!table_start_prepare(&request, given.force, &start)) {
+		(void)command_fail_to(command, "%s", start.plan.text);
+		return CTL_USAGE;
+	}
 	if (table_line(&request, line, sizeof(line), reason, sizeof(reason)))
 		return command_fail(command, "%s", reason);
 	if (!is_accepted(command, &request, &given))
 		return CTL_USAGE;
+	say_corrections(command, start.plan.text);
+	table_start_keep_names(&request, &start);
 	printf("%s\n", line);
 	return CTL_FINE;
 }
@@ -306,14 +263,18 @@ const struct command table_command = {
 	.name = "table",
 	.arguments = "--uuid UUID [--log DEVICE] [OPTION]... LEG LEG...",
 	.summary = "print the device-mapper table of a mirror",
-	.help = "Prints the table for 'dmsetup create'. It changes nothing and needs no daemon.\n"
-		"The first leg is copied to the others. UUID, sizes and the order of the legs\n"
-		"must be the same on all nodes; device names may differ. If clogd has taken the\n"
-		"first leg out of use, a complete leg comes first, with the word first:LEG.\n"
+	.help = "Prints the table for 'dmsetup create'. The first leg is copied to the others.\n"
+		"UUID, sizes and the order of the legs must be the same on all nodes; device\n"
+		"names may differ.\n"
 		"\n"
-		"The devices must exist, differ and be large enough. A disk that is new to the\n"
-		"mirror is also refused if it is in use, if its data would be overwritten or cut\n"
-		"off, or if it seems to be in the wrong place.\n"
+		"For a new mirror, the devices must exist, differ and be large enough. A disk is\n"
+		"also refused if it is in use, if its data would be overwritten or cut off, or if\n"
+		"it seems to be in the wrong place.\n"
+		"\n"
+		"If clogd knows the device-set number, the table is corrected, with a warning:\n"
+		"disks are found by their identity, a complete leg comes first, and the size is\n"
+		"that of the other nodes. If a disk stays absent for 10 seconds and a complete\n"
+		"leg is here, all nodes stop using that disk, and the mirror starts without it.\n"
 		"\n"
 		"  --uuid UUID         name of the log: the same on all nodes, used by no other\n"
 		"                      mirror; 1 to 128 bytes without blanks or backslashes\n"
@@ -333,8 +294,8 @@ const struct command table_command = {
 		"  --integrated-flush  fewer requests from the kernel to clogd\n"
 		"  --kernel-log TYPE   clogd: that of the module dm-log-clogd, the default where\n"
 		"                      it is loaded; userspace: the kernel's own\n"
-		"  --force             print the table even if it would destroy data; use it\n"
-		"                      for the first start only, and never leave it in a unit\n"
+		"  --force             print the table even if it may destroy data or serve old\n"
+		"                      data; use it for one start, and never leave it in a unit\n"
 		"\n"
 		"SIZE is a number of 512-byte sectors, or of bytes with K, M, G or T (powers of\n"
 		"1024: 512K, 512k and 512KiB are the same).\n"

@@ -19,6 +19,7 @@
 #include "daemons/clogctl/commands/replace_status.h"
 #include "daemons/clogctl/print/text.h"
 #include "daemons/shared/clock.h"
+#include "daemons/shared/disk_set_file.h"
 #include "daemons/shared/paths.h"
 #include "daemons/shared/replace_mirror.h"
 
@@ -308,6 +309,24 @@ static const char *name_in_table(const struct replacement *replacement)
 		       : replacement->disk.number;
 }
 
+/* A disk that has no identity, or is absent now, is found again only by its name. Names are kept for each number. */
+static void keep_names(const struct replacement *replacement)
+{
+	const struct replace_plan *plan = &replacement->plan;
+	const char *names[DISK_PLACES];
+	struct disk_paths former;
+
+	disk_set_file_load_paths(replacement->status.uuid, replacement->status.devices_id, &former);
+	for (size_t place = 0; place < DISK_PLACES; place++) {
+		size_t from = replace_plan_former(plan, place);
+
+		names[place] = from == plan->place ? replacement->disk.path : former.paths[from];
+	}
+	if (is_log(replacement))
+		names[LEGS_LOG_PLACE] = replacement->disk.path;
+	(void)disk_set_file_store_paths(replacement->status.uuid, plan->devices_id, names);
+}
+
 static int change(struct replacement *replacement)
 {
 	char parameters[MIRROR_LINE_SIZE];
@@ -344,6 +363,7 @@ static int replace(struct replacement *replacement)
 	(void)replace_offers_meet(&replacement->offers, own_place(replacement));
 	/* Nothing must come there from here on but what the mirror writes. */
 	close(replacement->disk.descriptor);
+	keep_names(replacement);
 	failed = change(replacement);
 	if (!failed && is_log(replacement))
 		printf("%s has the log of %s now, and everything is being resynced\n",

@@ -254,7 +254,8 @@ static void check_users(const struct review *review, const struct table_disk *di
 static void check_overlap(const struct review *review, const struct table_disk *disk)
 {
 	for (const struct table_disk *other = review->legs; other < disk; other++)
-		if (disk_extents_overlap(&other->extent, &disk->extent))
+		if (!other->device->is_placeholder &&
+		    disk_extents_overlap(&other->extent, &disk->extent))
 			doubt(review,
 			      unless(is_known(review, other) && is_known(review, disk),
 				     "name separate disks"),
@@ -317,6 +318,39 @@ static void check_target(const struct review *review, const struct table_disk *d
 		      name_of(disk).text, content_of(disk).text);
 }
 
+/*
+ * clogd's record outlives its mirror. If the record has the administrator's first leg out of use, a new mirror with the same
+ * UUID and number would be copied the wrong way.
+ */
+static void check_former_mirror(const struct review *review)
+{
+	static const char advice[] = "give a new mirror another device-set number or UUID";
+	const struct table_request *request = review->request;
+	const struct table_disk *source = review->legs;
+	const struct table_disk *log = review->log;
+	const struct table_disk *usual = review->legs + 1;
+
+	if (!request->first_leg || review->survey->is_in_use)
+		return;
+	/* It has changed places with a spare. */
+	while (request->first_leg >= request->leg_count &&
+	       usual->device != &request->spares[request->first_leg - request->leg_count])
+		if (++usual == review->survey->disks + review->survey->count)
+			return;
+	if (usual->probe.error || is_blank(usual) || are_copies(source, usual))
+		return;
+	if (is_blank(source))
+		doubt(review, advice,
+		      "%s has %s, but would be overwritten from %s, which is blank and was the "
+		      "complete leg when this device-set number was last used",
+		      usual->device->path, content_of(usual).text, source->device->path);
+	else if (log && !log->probe.error && !has_any_log(log) && !review->survey->log_in_memory)
+		doubt(review, advice,
+		      "%s was erased, and %s would be overwritten from %s, which was the complete "
+		      "leg when this device-set number was last used",
+		      name_of(log).text, usual->device->path, source->device->path);
+}
+
 /* Where the size of the contents is not known, they may fill the first leg, unless they were written through the mirror. */
 static void check_cut_off(const struct review *review)
 {
@@ -354,11 +388,14 @@ void table_doubts_find(const struct table_request *request, const struct table_s
 		.take = take,
 	};
 
+	check_former_mirror(&review);
 	check_log_among_legs(&review);
 	check_log_forgotten(&review);
 	if (review.log)
 		check_log_device(&review);
 	for (const struct table_disk *disk = survey->disks; disk < end; disk++) {
+		if (disk->device->is_placeholder)
+			continue;
 		check_overlap(&review, disk);
 		check_users(&review, disk);
 		if (disk != review.legs && disk != review.log) {

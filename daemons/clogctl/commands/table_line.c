@@ -84,6 +84,11 @@ static int check_names(const struct table_request *request, const struct reason 
 	return error ? error : check_path(request->log.path, reason);
 }
 
+bool table_line_has_valid_names(const struct table_request *request)
+{
+	return check_names(request, &(struct reason){NULL, 0}) == 0;
+}
+
 static bool lies_on(const struct table_device *device, const struct table_device *other)
 {
 	for (size_t i = 0; i < device->below_count; i++)

@@ -23,6 +23,7 @@ struct table_device {
 	/* Numbers of all that it lies on: the disk of a partition, what a volume is made of, and so on. */
 	uint64_t below[TABLE_BELOW_MAX];
 	size_t below_count;
+	bool is_placeholder; /* it stands for a disk that is missing, and fails all I/O */
 };
 
 struct table_request {
@@ -42,6 +43,8 @@ struct table_request {
 	bool keeps_marks;  /* the kernel's log is that of the module dm-log-clogd */
 };
 
+/* The UUID, the paths and their number are such as table_line() accepts. */
+bool table_line_has_valid_names(const struct table_request *request);
 /* The line, without a newline, as the kernel reads it: a backslash in a path is there twice. 0, or -EINVAL with a sentence: what is wrong and what is allowed. */
 int table_line(const struct table_request *request, char *line, size_t line_size, char *reason,
 	       size_t reason_size);

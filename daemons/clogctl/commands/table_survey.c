@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemons/clogctl/commands/table_survey.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -183,6 +184,9 @@ void table_survey_find_mirror(const struct table_request *request, const struct 
 	if (log)
 		take_status(&search, log);
 	survey->exists |= survey->is_in_use;
+	/* Only a mirror that clogd knows starts without a disk. */
+	for (size_t i = 0; i < survey->count; i++)
+		survey->exists |= survey->disks[i].device->is_placeholder;
 	if (status)
 		find_log_user(&search, status, log);
 	if (log && *log->name)
@@ -204,6 +208,8 @@ static void add_disk(struct table_survey *survey, enum table_role role,
 	survey->count++;
 	disk->role = role;
 	disk->device = device;
+	if (device->is_placeholder)
+		return;
 	disk_extent_find(LEG_DISK_SYSFS, device->number, &disk->extent);
 	disk_users_find(LEG_DISK_SYSFS, "/proc/self/mountinfo", device->number, &disk->users);
 }
@@ -212,12 +218,16 @@ static void probe_disks(struct table_survey *survey)
 {
 	const char *paths[TABLE_DISKS_MAX] = {0};
 	struct disk_probe probes[TABLE_DISKS_MAX];
+	const struct disk_probe *next = probes;
+	size_t count = 0;
 
 	for (size_t i = 0; i < survey->count; i++)
-		paths[i] = survey->disks[i].device->path;
-	disk_probe_all(paths, survey->count, PROCESS_RUN_DIR, TIMEOUT_MS, probes);
-	for (size_t i = 0; i < survey->count; i++)
-		survey->disks[i].probe = probes[i];
+		if (!survey->disks[i].device->is_placeholder)
+			paths[count++] = survey->disks[i].device->path;
+	disk_probe_all(paths, count, PROCESS_RUN_DIR, TIMEOUT_MS, probes);
+	for (struct table_disk *disk = survey->disks; disk < survey->disks + survey->count; disk++)
+		disk->probe = disk->device->is_placeholder ? (struct disk_probe){.error = -ENXIO}
+							   : *next++;
 }
 
 static bool ask_status(struct status *status)
