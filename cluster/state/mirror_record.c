@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/state/mirror_record_internal.h"
+#include "cluster/state/regionlog.h"
 #include "common/memory.h"
 
 static void free_record(void *value)
@@ -15,34 +17,39 @@ static void free_record(void *value)
 	free(record);
 }
 
-void record_table_free(struct record_table *book)
+void record_table_free(struct record_table *table)
 {
-	uuidmap_clear(&book->records, free_record);
+	uuidmap_clear(&table->records, free_record);
 }
 
-struct mirror_record *record_table_find(const struct record_table *book, const char *uuid)
+const struct mirror_record *record_table_find(const struct record_table *table, const char *uuid)
 {
-	return uuidmap_find(&book->records, uuid);
+	return uuidmap_find(&table->records, uuid);
 }
 
-void record_table_forget(struct record_table *book, const char *uuid)
+const struct mirror_record *record_table_at(const struct record_table *table, size_t index)
 {
-	struct mirror_record *record = uuidmap_remove(&book->records, uuid);
+	return uuidmap_at(&table->records, index);
+}
+
+void record_table_remove(struct record_table *table, const char *uuid)
+{
+	struct mirror_record *record = uuidmap_remove(&table->records, uuid);
 
 	if (record)
 		free_record(record);
 }
 
-static struct mirror_record *need_record(struct record_table *book, const char *uuid)
+struct mirror_record *record_table_need(struct record_table *table, const char *uuid)
 {
-	struct mirror_record *record = record_table_find(book, uuid);
+	struct mirror_record *record = uuidmap_find(&table->records, uuid);
 
 	if (record)
 		return record;
 	record = memory_new(1, sizeof(*record));
 	ulog_uuid_copy(record->uuid, uuid);
 	record->missed = regionset_new();
-	uuidmap_add(&book->records, record->uuid, record);
+	uuidmap_add(&table->records, record->uuid, record);
 	return record;
 }
 
@@ -116,6 +123,12 @@ bool legs_layout_is_valid(const struct legs_layout *layout, uint8_t configured)
 	return true;
 }
 
+bool legs_entry_is_valid(const struct legs_entry *entry)
+{
+	return entry->configured_id != 0 && entry->spares + 2 <= entry->configured &&
+	       legs_layout_is_valid(&entry->layout, entry->configured);
+}
+
 void legs_entry_encode(const struct legs_entry *entry, struct bytes_buffer *buffer)
 {
 	bytes_put_u32(buffer, entry->configured_id);
@@ -166,15 +179,8 @@ void legs_entry_decode(struct bytes_reader *reader, struct legs_entry *entry)
 	entry->region_count = bytes_get_u64(reader);
 	if (entry->spares)
 		entry->stale = bytes_get_u16(reader);
-	if (reader->failed || entry->configured_id == 0 ||
-	    !legs_layout_is_valid(&entry->layout, entry->configured))
+	if (reader->failed || !legs_entry_is_valid(entry))
 		reader->failed = true;
-}
-
-static void take(struct mirror_record *record, const struct legs_entry *entry)
-{
-	assert(legs_layout_is_valid(&entry->layout, entry->configured));
-	record->entry = *entry;
 }
 
 uint16_t legs_places_of_spares(const struct legs_entry *entry)
@@ -191,23 +197,16 @@ uint16_t legs_places_in_use(const struct legs_layout *layout)
 	return places;
 }
 
-static uint16_t places_not_in_use(const struct legs_entry *entry)
+uint16_t legs_places_not_in_use(const struct legs_entry *entry)
 {
 	return (uint16_t)(((1U << entry->configured) - 1) & ~legs_places_in_use(&entry->layout));
 }
 
-/* While nobody counts what is written, all that is not in use lacks everything, whatever the record was told. */
+/* While writes are not tracked, every leg that is not in use needs a full copy, whatever the entry says. */
 uint16_t legs_stale_places(const struct mirror_record *record)
 {
-	return legs_counts_missed(record) ? record->entry.stale : places_not_in_use(&record->entry);
-}
-
-void legs_book_name_spares(struct mirror_record *record, uint8_t spares)
-{
-	record->entry.configured = legs_wanted(&record->entry) + spares;
-	record->entry.spares = spares;
-	record->entry.stale = legs_places_of_spares(&record->entry);
-	record->entry.offline &= (uint16_t)((1U << record->entry.configured) - 1);
+	return legs_counts_missed(record) ? record->entry.stale
+					  : legs_places_not_in_use(&record->entry);
 }
 
 void legs_entry_add_spares(struct legs_entry *entry, uint8_t count)
@@ -218,19 +217,12 @@ void legs_entry_add_spares(struct legs_entry *entry, uint8_t count)
 	entry->spares += count;
 }
 
-/* Of a leg that was stale and is in use now, all regions are still to be said. */
-static void follow_stale(struct mirror_record *record, uint16_t before)
+void record_update_stale(struct mirror_record *record, uint16_t before)
 {
-	record->entry.stale = before & places_not_in_use(&record->entry);
+	record->entry.stale = before & legs_places_not_in_use(&record->entry);
 	if (record->entry.stale != before)
 		record->missed_from = 0;
 	record->entry.stale = legs_stale_places(record);
-}
-
-void legs_book_said(struct mirror_record *record)
-{
-	record->entry.returning = false;
-	follow_stale(record, record->entry.stale);
 }
 
 bool legs_brings_back(const struct mirror_record *record, const struct legs_layout *layout)
@@ -241,96 +233,36 @@ bool legs_brings_back(const struct mirror_record *record, const struct legs_layo
 	return false;
 }
 
-/*
- * A leg that was called back while it was in use gets no favour when it fails later: unless it only goes now because it
- * was held when this change was decided.
- */
-static uint16_t still_called(const struct legs_entry *present, const struct legs_entry *change)
-{
-	return present->readd & (uint16_t)(~legs_places_in_use(&present->layout) | change->offline);
-}
-
-bool legs_book_change(struct record_table *book, const char *uuid, const struct legs_entry *entry,
-		      const struct regionset *dirty, uint64_t region_count)
-{
-	struct mirror_record *record = record_table_find(book, uuid);
-	bool was_complete = !record || !legs_any_missing(record);
-	bool returning =
-		record && (record->entry.returning || legs_brings_back(record, &entry->layout));
-	uint64_t epoch = record ? record->entry.epoch + 1 : 1;
-	/* An administrator may have spoken since this was decided. */
-	uint16_t held = record ? record->entry.offline : entry->offline;
-	uint16_t called = record ? still_called(&record->entry, entry) : entry->readd;
-	/* Before the first change, spares have no data. */
-	uint16_t stale = record ? legs_stale_places(record) : legs_places_of_spares(entry);
-	bool log_is_old = record && legs_log_lacks_marks(&record->entry);
-
-	if (record && record->entry.layout.devices_id != entry->previous_id)
-		return false;
-	record = need_record(book, uuid);
-	take(record, entry);
-	record->entry.epoch = epoch;
-	record->entry.log_is_old = log_is_old;
-	record->entry.returning = returning;
-	record->entry.region_count = region_count;
-	record->entry.offline = held;
-	record->entry.readd = called & (uint16_t)~legs_places_in_use(&entry->layout);
-	if (was_complete && legs_any_missing(record) && !returning) {
-		regionset_clear(record->missed);
-		record->missed_from = region_count;
-	}
-	if (legs_any_missing(record))
-		regionset_add_all(record->missed, dirty);
-	follow_stale(record, stale);
-	return true;
-}
-
-bool legs_book_recall(struct record_table *book, const char *uuid, const struct legs_entry *entry,
-		      const struct regionset *missed, uint64_t missed_from)
-{
-	struct mirror_record *record = record_table_find(book, uuid);
-
-	if (record && record->entry.epoch > entry->epoch)
-		return false;
-	if (record && record->entry.epoch == entry->epoch) {
-		if (entry->returning && !record->entry.returning) {
-			record->entry.returning = true;
-			return true;
-		}
-		/* It was there before this daemon was: what this one heard itself came later. */
-		if (!missed || record->missed_from >= missed_from)
-			return false;
-		regionset_add_all(record->missed, missed);
-		record->missed_from = missed_from;
-		/* The count says nothing of these. */
-		record->entry.stale |= entry->stale & places_not_in_use(&record->entry);
-		return true;
-	}
-	record = need_record(book, uuid);
-	take(record, entry);
-	regionset_clear(record->missed);
-	if (missed)
-		regionset_add_all(record->missed, missed);
-	record->missed_from = missed ? missed_from : 0;
-	return true;
-}
-
-void legs_book_take_back(struct mirror_record *record, const struct legs_entry *entry)
-{
-	uint16_t stale = legs_stale_places(record);
-
-	take(record, entry);
-	record->entry.returning = true;
-	follow_stale(record, stale);
-}
-
 bool legs_counts_missed(const struct mirror_record *record)
 {
 	return legs_any_missing(record) || record->entry.returning;
 }
 
-void legs_book_miss(struct mirror_record *record, const uint32_t *regions, uint32_t count)
+bool legs_is_others_table(const struct mirror_record *record, uint32_t table_id, enum log_sync sync)
 {
-	if (legs_counts_missed(record))
-		regionset_add_many(record->missed, regions, count);
+	return table_id && sync == LOG_SYNC_FORCE && table_id != record->entry.layout.devices_id &&
+	       table_id != record->entry.previous_id && table_id != record->entry.configured_id;
+}
+
+bool legs_entry_is_in_use(const struct regionlog *state, const struct legs_entry *entry)
+{
+	return state && regionlog_any_attached(state) &&
+	       (entry->layout.devices_id == state->devices_id ||
+		entry->previous_id == state->devices_id);
+}
+
+bool legs_is_last_complete(const struct legs_entry *entry, uint8_t place)
+{
+	uint8_t complete = entry->only_first_leg_valid ? 1 : entry->layout.complete;
+
+	for (uint8_t i = 0; i < complete; i++)
+		if (entry->layout.places[i] != place &&
+		    !(entry->offline & (1U << entry->layout.places[i])))
+			return false;
+	return true;
+}
+
+bool legs_entry_was_used(const struct legs_entry *entry)
+{
+	return entry->previous_id == entry->layout.devices_id;
 }

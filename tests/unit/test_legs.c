@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Which legs a mirror should use, and what is remembered of those that it does not. */
+/* Which legs a mirror should use, and the messages about that. */
 #include "tests/unit/unit.h"
 
 #include <string.h>
@@ -8,7 +8,6 @@
 #include "cluster/state/wire_legs.h"
 
 #define ID   5
-#define UUID "mirror-1"
 #define HOUR UINT64_C(3600000)
 
 /* A mirror of three legs with all data, as the administrator made it. */
@@ -257,105 +256,12 @@ static void a_leg_that_keeps_failing_is_taken_back_ever_later(void **state)
 	assert_true(legs_patience_ms(30000, 200) > HOUR);
 }
 
-/* --- the book --- */
-
 static struct legs_entry entry_of(uint32_t previous_id, uint32_t id, uint8_t count)
 {
 	return (struct legs_entry){.configured_id = ID,
 				   .configured = 2,
 				   .layout = {.devices_id = id, .count = count, .complete = 1},
 				   .previous_id = previous_id};
-}
-
-static void what_is_written_without_a_leg_was_missed(void **state)
-{
-	struct record_table book = {0};
-	struct regionset *dirty = regionset_new();
-	struct legs_entry drop = entry_of(ID, 77, 1);
-	struct legs_entry back = entry_of(77, 99, 2);
-	struct mirror_record *known;
-
-	(void)state;
-	back.layout.places[1] = 1;
-	regionset_add(dirty, 3);
-	assert_true(legs_book_change(&book, UUID, &drop, dirty, 100));
-	/* Decided for legs that are not in use any more. */
-	assert_false(legs_book_change(&book, UUID, &drop, dirty, 100));
-	known = record_table_find(&book, UUID);
-	legs_book_miss(known, (const uint32_t[]){8, 9}, 2);
-	assert_int_equal(regionset_count(known->missed), 3);
-	assert_int_equal(known->missed_from, 100);
-	assert_true(legs_book_change(&book, UUID, &back, dirty, 100));
-	assert_true(known->entry.returning);
-	assert_int_equal(known->entry.epoch, 2);
-	regionset_free(dirty);
-	record_table_free(&book);
-}
-
-static void to_a_spare_everything_is_copied(void **state)
-{
-	struct record_table book = {0};
-	struct regionset *dirty = regionset_new();
-	struct legs_entry drop = entry_of(ID, 77, 1);
-	struct legs_entry spare = entry_of(77, 99, 2);
-	struct mirror_record *known;
-
-	(void)state;
-	drop.configured = spare.configured = 3;
-	drop.spares = spare.spares = 1;
-	spare.layout.places[1] = 2;
-	assert_true(legs_book_change(&book, UUID, &drop, dirty, 100));
-	known = record_table_find(&book, UUID);
-	assert_int_equal(known->entry.stale, 1 << 2);
-	assert_int_equal(known->missed_from, 100);
-	assert_int_equal(legs_lost(&known->entry), 1);
-	known->entry.offline = 1 << 1;
-	assert_int_equal(legs_lost(&known->entry), 0);
-	known->entry.offline = 0;
-	assert_true(legs_book_change(&book, UUID, &spare, dirty, 100));
-	assert_true(known->entry.returning);
-	assert_int_equal(known->missed_from, 0);
-	assert_int_equal(known->entry.stale, 0);
-	/* From here on nobody counts what the former leg misses. */
-	legs_book_said(known);
-	assert_int_equal(known->entry.stale, 1 << 1);
-	regionset_free(dirty);
-	record_table_free(&book);
-}
-
-/* A node that was cut off takes the next change that it hears for its record, and a change does not say what is stale. */
-static void check_spare_of_latecomer(bool came_before_the_failure)
-{
-	struct record_table book = {0};
-	struct regionset *none = regionset_new();
-	struct legs_entry whole = entry_of(55, ID, 2);
-	struct legs_entry drop = entry_of(ID, 77, 1);
-	struct legs_entry spare = entry_of(77, 99, 2);
-
-	whole.configured = drop.configured = spare.configured = 3;
-	whole.spares = drop.spares = spare.spares = 1;
-	whole.layout.places[1] = 1;
-	spare.layout.places[1] = 2;
-	if (came_before_the_failure) {
-		assert_true(legs_book_recall(&book, UUID, &whole, NULL, 0));
-		assert_true(legs_book_change(&book, UUID, &drop, none, 100));
-	} else {
-		assert_true(legs_book_recall(&book, UUID, &drop, NULL, 0));
-		drop.stale = 1 << 2;
-		assert_true(legs_book_recall(&book, UUID, &drop, none, 100));
-	}
-	assert_int_equal(record_table_find(&book, UUID)->missed_from, 100);
-	assert_true(legs_book_change(&book, UUID, &spare, none, 100));
-	assert_int_equal(record_table_find(&book, UUID)->missed_from, 0);
-	regionset_free(none);
-	record_table_free(&book);
-}
-
-static void a_node_that_missed_a_change_knows_that_a_spare_is_blank(void **state)
-{
-	(void)state;
-	check_spare_of_latecomer(true);
-	check_spare_of_latecomer(false);
 }
 
 static void a_change_says_that_the_log_device_is_old(void **state)
@@ -369,25 +275,7 @@ static void a_change_says_that_the_log_device_is_old(void **state)
 	assert_true(change.log_is_old);
 }
 
-static void the_later_of_two_records_counts(void **state)
-{
-	struct record_table book = {0};
-	struct legs_entry early = entry_of(ID, 77, 1);
-	struct legs_entry late = entry_of(77, 99, 1);
-
-	(void)state;
-	early.epoch = 1;
-	late.epoch = 2;
-	assert_true(legs_book_recall(&book, UUID, &late, NULL, 0));
-	assert_false(legs_book_recall(&book, UUID, &early, NULL, 0));
-	assert_int_equal(record_table_find(&book, UUID)->entry.layout.devices_id, 99);
-	/* Nobody knows what was written meanwhile. */
-	assert_int_equal(record_table_find(&book, UUID)->missed_from, 0);
-	record_table_forget(&book, UUID);
-	assert_null(record_table_find(&book, UUID));
-}
-
-static void news_are_read_as_they_were_written(void **state)
+static void messages_are_read_as_they_were_written(void **state)
 {
 	struct legs_message news = {.kind = LEGS_MESSAGE_KNOWN,
 				    .entry = entry_of(ID, 77, 1),
@@ -424,12 +312,8 @@ int main(void)
 		cmocka_unit_test(a_leg_that_comes_back_in_time_needs_no_spare),
 		cmocka_unit_test(both_times_are_as_they_are_set),
 		cmocka_unit_test(a_leg_that_keeps_failing_is_taken_back_ever_later),
-		cmocka_unit_test(what_is_written_without_a_leg_was_missed),
-		cmocka_unit_test(to_a_spare_everything_is_copied),
-		cmocka_unit_test(a_node_that_missed_a_change_knows_that_a_spare_is_blank),
 		cmocka_unit_test(a_change_says_that_the_log_device_is_old),
-		cmocka_unit_test(the_later_of_two_records_counts),
-		cmocka_unit_test(news_are_read_as_they_were_written),
+		cmocka_unit_test(messages_are_read_as_they_were_written),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -5,18 +5,6 @@
 #include "cluster/engine/node/node.h"
 #include "cluster/state/wire_legs.h"
 
-/* Nothing would be left that has all data and may be used. */
-static bool is_last(const struct legs_entry *entry, uint8_t place)
-{
-	uint8_t complete = entry->only_first_leg_valid ? 1 : entry->layout.complete;
-
-	for (uint8_t i = 0; i < complete; i++)
-		if (entry->layout.places[i] != place &&
-		    !(entry->offline & (1U << entry->layout.places[i])))
-			return false;
-	return true;
-}
-
 enum engine_hold legs_hold(struct engine *engine, const char *uuid, unsigned int place, bool held)
 {
 	const struct mirror_record *record = legs_find_record(engine, uuid);
@@ -36,28 +24,20 @@ enum engine_hold legs_hold(struct engine *engine, const char *uuid, unsigned int
 		return ENGINE_HOLD_FIRST_COPY;
 	if (place >= record->entry.configured)
 		return ENGINE_HOLD_NO_LEG;
-	if (held && is_last(&record->entry, news.place))
+	if (held && legs_is_last_complete(&record->entry, news.place))
 		return ENGINE_HOLD_LAST;
 	legs_send_message(engine, uuid, &news);
 	return ENGINE_HOLD_ORDERED;
 }
 
-/* Two administrators may each have taken the last leg but one. */
 void legs_hear_held(struct engine *engine, struct legs_watch *watch, uint8_t place, bool held)
 {
-	struct mirror_record *record = legs_find_record(engine, watch->uuid);
-	uint16_t leg = (uint16_t)(1U << place);
+	struct record_op op = {.kind = held ? RECORD_OFFLINE : RECORD_READD, .place = place};
 
-	if (!record || place >= record->entry.configured ||
-	    (held && is_last(&record->entry, place)))
+	if (!legs_apply(engine, watch->uuid, &op))
 		return;
-	record->entry.offline =
-		held ? record->entry.offline | leg : record->entry.offline & (uint16_t)~leg;
-	record->entry.readd =
-		held ? record->entry.readd & (uint16_t)~leg : record->entry.readd | leg;
-	if (!held && legs_lost(&record->entry))
-		watch->shared.vouched_for |= leg;
-	legs_keep(engine, record);
+	if (!held && legs_lost(&legs_find_record(engine, watch->uuid)->entry))
+		watch->shared.vouched_for |= (uint16_t)(1U << place);
 	watch->uncounted = true;
 	watch->decide_ms = engine->now_ms;
 	/* While it was held nobody touched it. */
@@ -83,12 +63,8 @@ void legs_order_count(struct engine *engine, struct legs_watch *watch)
 void legs_hear_count(struct engine *engine, struct legs_watch *watch,
 		     const struct legs_entry *entry)
 {
-	struct mirror_record *record = legs_find_record(engine, watch->uuid);
-
 	watch->sent_ms = 0;
 	watch->uncounted = false;
-	if (!record || record->entry.layout.devices_id != entry->previous_id)
-		return;
-	record->entry.epoch++;
-	legs_keep(engine, record);
+	legs_apply(engine, watch->uuid,
+		   &(struct record_op){.kind = RECORD_NEXT_EPOCH, .change = entry});
 }

@@ -8,6 +8,8 @@
 
 #include "cluster/engine/legs/decide.h"
 #include "cluster/engine/node/ports.h"
+#include "cluster/state/mirror_apply.h"
+#include "cluster/state/mirror_merge.h"
 #include "cluster/state/nodelist.h"
 #include "common/logargs.h"
 
@@ -132,7 +134,7 @@ struct legs_watch {
 };
 
 struct legs {
-	struct record_table book;
+	struct record_table records;
 	struct uuidmap watches;
 	uint64_t due_ms; /* when a watch wants to be looked at */
 	bool are_untold; /* legs_tell_all() was called while not all could hear it */
@@ -145,7 +147,7 @@ struct legs *legs_need(struct engine *engine);
 struct legs_watch *legs_need_watch(struct engine *engine, const char *uuid);
 /* NULL: there is none. */
 struct legs_watch *legs_find_watch(const struct engine *engine, const char *uuid);
-struct mirror_record *legs_find_record(const struct engine *engine, const char *uuid);
+const struct mirror_record *legs_find_record(const struct engine *engine, const char *uuid);
 /* The watches are looked at when this input is done, not only when their time has come. */
 void legs_wake(struct engine *engine);
 /* This daemon keeps that mirror's table in line with its record. Switched off, only where the administrator's would not do. */
@@ -171,9 +173,11 @@ void legs_note_id(struct legs_watch *watch, uint32_t devices_id);
 void legs_distrust_log(struct engine *engine, const char *uuid);
 /* All of them, ascending by uuid; NULL after the last one. */
 struct legs_watch *legs_watch_at(const struct engine *engine, size_t index);
-struct mirror_record *legs_record_at(const struct engine *engine, size_t index);
-/* For the next daemon of this node, also after a reboot. */
-void legs_keep(struct engine *engine, const struct mirror_record *record);
+const struct mirror_record *legs_record_at(const struct engine *engine, size_t index);
+/* record_apply() and record_merge(), which also save the result. False: the operation was rejected. */
+bool legs_apply(struct engine *engine, const char *uuid, const struct record_op *op);
+struct merge_result legs_merge(struct engine *engine, const char *uuid,
+			       const struct merge_input *theirs);
 
 /* --- legs_ordered.c --- */
 /* What is known here, to all daemons; `with_missed`: also what a leg has missed. */
@@ -255,12 +259,5 @@ bool legs_must_say_live(const struct engine *engine, const struct legs_watch *wa
 /* Such a node may be reading other legs than this table has, which no node uses yet. */
 bool legs_wait_for_unattended(const struct engine *engine, const struct legs_watch *watch,
 			      uint32_t table_id);
-
-/* --- legs_query.c --- */
-/* The nodes that use the mirror have these legs, or are about to change from them. */
-bool legs_entry_is_in_use(const struct regionlog *state, const struct legs_entry *entry);
-/* An administrator's table with legs that nothing is known of, which are to be copied. */
-bool legs_is_others_table(const struct mirror_record *record, uint32_t table_id,
-			  enum log_sync sync);
 
 #endif

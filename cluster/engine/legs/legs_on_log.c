@@ -34,46 +34,24 @@ static bool read_note(const char *uuid, const uint8_t *block, struct legs_entry 
 	return bytes_reader_done(&reader) && entry->layout.devices_id == header.devices_id;
 }
 
-/* Is the log's word later than what is known here? */
-static bool is_news(const struct mirror_record *record, const struct logargs *table,
-		    const struct legs_entry *noted)
-{
-	const struct legs_entry *known = record ? &record->entry : NULL;
-
-	if (!known)
-		return true;
-	/* An administrator has given the mirror other legs while this node was away. */
-	if (known->configured_id != noted->configured_id)
-		return table->devices_id == noted->configured_id;
-	/* The device has missed what came after. */
-	if (legs_log_lacks_marks(known))
-		return false;
-	return noted->epoch >= known->epoch &&
-	       noted->layout.devices_id != known->layout.devices_id &&
-	       noted->layout.devices_id != known->previous_id;
-}
-
 void legs_learn_from_log(struct engine *engine, const char *uuid, const struct logargs *table,
 			 const uint8_t *block)
 {
-	const struct mirror_record *record = legs_find_record(engine, uuid);
-	struct record_table *book = &legs_need(engine)->book;
 	struct legs_entry entry;
+	struct merge_input theirs = {.source = MERGE_FROM_LOG,
+				     .entry = &entry,
+				     .table_id = table->devices_id,
+				     .follows_legs = legs_are_followed(engine, uuid)};
+	struct merge_result result;
 
-	if (!engine->ports.look_at_legs || !table->devices_id || !read_note(uuid, block, &entry) ||
-	    !is_news(record, table, &entry))
+	if (!engine->ports.look_at_legs || !table->devices_id || !read_note(uuid, block, &entry))
 		return;
-	if (legs_is_as_configured(&entry) && !legs_are_followed(engine, uuid))
+	result = legs_merge(engine, uuid, &theirs);
+	if (result.must_announce && membership_is_live(engine->membership) &&
+	    legs_can_agree(engine))
+		legs_tell(engine, legs_find_record(engine, uuid), false);
+	if (result.verdict != MERGE_THEIRS)
 		return;
-	/* Nodes that were parted have changed to different legs: these were used last. */
-	if (record && record->entry.epoch >= entry.epoch)
-		entry.epoch = record->entry.epoch + 1;
-	record_table_forget(book, uuid);
-	legs_book_recall(book, uuid, &entry, NULL, 0);
-	record = legs_find_record(engine, uuid);
-	legs_keep(engine, record);
-	if (membership_is_live(engine->membership) && legs_can_agree(engine))
-		legs_tell(engine, record, false);
 	/* The table may be in use already. Loaded anew, it would be refused. */
 	legs_need_watch(engine, uuid)->renew = false;
 	legs_want_change(engine, legs_need_watch(engine, uuid));

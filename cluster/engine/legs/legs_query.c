@@ -7,20 +7,6 @@
 #include "common/logargs.h"
 #include "common/planted.h"
 
-/* An administrator's table with legs that nothing is known of, which are to be copied. */
-bool legs_is_others_table(const struct mirror_record *record, uint32_t table_id, enum log_sync sync)
-{
-	return table_id && sync == LOG_SYNC_FORCE && table_id != record->entry.layout.devices_id &&
-	       table_id != record->entry.previous_id && table_id != record->entry.configured_id;
-}
-
-bool legs_entry_is_in_use(const struct regionlog *state, const struct legs_entry *entry)
-{
-	return state && regionlog_any_attached(state) &&
-	       (entry->layout.devices_id == state->devices_id ||
-		entry->previous_id == state->devices_id);
-}
-
 /*
  * The nodes have quorum, but too few of their daemons are there: one that is missing may have taken part in a change while
  * those that are here were cut off. With a daemon on most nodes one of them did, so the others need not be waited for. A

@@ -234,15 +234,13 @@ uint16_t legs_in_use(const struct engine *engine, const struct legs_watch *watch
 /* Spares can be named, or left out, while all legs are in use: a table with the same number for its devices is enough. */
 static void follow_spares(struct engine *engine, const struct legs_watch *watch)
 {
-	struct mirror_record *record = legs_find_record(engine, watch->uuid);
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 
 	if (!record || watch->present_id != record->entry.configured_id ||
-	    watch->present_id != record->entry.layout.devices_id ||
-	    watch->configured == record->entry.configured ||
 	    watch->configured - watch->spares != legs_wanted(&record->entry))
 		return;
-	legs_book_name_spares(record, watch->spares);
-	legs_keep(engine, record);
+	legs_apply(engine, watch->uuid,
+		   &(struct record_op){.kind = RECORD_SET_SPARES, .spares = watch->spares});
 }
 
 void legs_hear_view(struct engine *engine, struct legs_watch *watch, uint32_t node,

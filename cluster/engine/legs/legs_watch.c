@@ -54,19 +54,19 @@ void legs_free(struct engine *engine)
 	if (!engine->legs)
 		return;
 	uuidmap_clear(&engine->legs->watches, free_watch);
-	record_table_free(&engine->legs->book);
+	record_table_free(&engine->legs->records);
 	free(engine->legs);
 	engine->legs = NULL;
 }
 
-struct mirror_record *legs_record_at(const struct engine *engine, size_t index)
+const struct mirror_record *legs_record_at(const struct engine *engine, size_t index)
 {
-	return engine->legs ? uuidmap_at(&engine->legs->book.records, index) : NULL;
+	return engine->legs ? record_table_at(&engine->legs->records, index) : NULL;
 }
 
-struct mirror_record *legs_find_record(const struct engine *engine, const char *uuid)
+const struct mirror_record *legs_find_record(const struct engine *engine, const char *uuid)
 {
-	return engine->legs ? record_table_find(&engine->legs->book, uuid) : NULL;
+	return engine->legs ? record_table_find(&engine->legs->records, uuid) : NULL;
 }
 
 void legs_note_id(struct legs_watch *watch, uint32_t devices_id)
@@ -85,16 +85,62 @@ bool legs_had_id(const struct legs_watch *watch, uint32_t devices_id)
 	return false;
 }
 
-void legs_keep(struct engine *engine, const struct mirror_record *record)
+/* For the next daemon of this node, also after a reboot. */
+static void save_record(struct engine *engine, const char *uuid)
 {
+	const struct mirror_record *record = legs_find_record(engine, uuid);
 	struct bytes_buffer buffer = {0};
 
-	legs_note_id(legs_need_watch(engine, record->uuid), record->entry.layout.devices_id);
-	if (!engine->ports.keep_legs)
-		return;
-	legs_entry_encode(&record->entry, &buffer);
-	engine->ports.keep_legs(engine->ports.context, record->uuid, buffer.data, buffer.size);
+	if (record) {
+		legs_note_id(legs_need_watch(engine, uuid), record->entry.layout.devices_id);
+		legs_entry_encode(&record->entry, &buffer);
+	}
+	if (engine->ports.keep_legs)
+		engine->ports.keep_legs(engine->ports.context, uuid, buffer.data, buffer.size);
 	bytes_free(&buffer);
+}
+
+bool legs_apply(struct engine *engine, const char *uuid, const struct record_op *op)
+{
+	enum record_result result = record_apply(&legs_need(engine)->records, uuid, op);
+
+	if (result == RECORD_MUST_SAVE)
+		save_record(engine, uuid);
+	return result != RECORD_REJECTED;
+}
+
+static void report_merge(struct engine *engine, const char *uuid, const struct merge_input *theirs,
+			 const struct merge_result *result)
+{
+	static const char *const sources[] = {
+		[MERGE_FROM_FILE] = "the saved record",
+		[MERGE_FROM_PEER] = "a node's record",
+		[MERGE_FROM_LOG] = "the log device's record",
+		[MERGE_FROM_PROPOSAL] = "a change",
+	};
+	static const char *const verdicts[] = {
+		[MERGE_SAME] = "agrees with ours",  [MERGE_OURS] = "is ignored",
+		[MERGE_OVERRULED] = "is overruled", [MERGE_COMBINED] = "is combined with ours",
+		[MERGE_THEIRS] = "is adopted",      [MERGE_UNRELATED] = "does not apply",
+	};
+	bool is_routine = result->verdict == MERGE_SAME || theirs->source == MERGE_FROM_FILE;
+
+	node_report(engine, is_routine ? REPORT_DEBUG : REPORT_INFO,
+		    "%s: %s of the legs (devices:%u, epoch %llu) %s, by rule \"%s\"",
+		    node_log_name(uuid), sources[theirs->source], theirs->entry->layout.devices_id,
+		    (unsigned long long)theirs->entry->epoch, verdicts[result->verdict],
+		    result->rule);
+}
+
+struct merge_result legs_merge(struct engine *engine, const char *uuid,
+			       const struct merge_input *theirs)
+{
+	struct merge_result result = record_merge(&legs_need(engine)->records, uuid, theirs);
+
+	report_merge(engine, uuid, theirs, &result);
+	if (result.must_save)
+		save_record(engine, uuid);
+	return result;
 }
 
 void legs_wake(struct engine *engine)
@@ -182,10 +228,5 @@ void legs_send_later(struct engine *engine, const char *uuid, const struct legs_
 
 void legs_distrust_log(struct engine *engine, const char *uuid)
 {
-	struct mirror_record *record = legs_find_record(engine, uuid);
-
-	if (!record || legs_log_lacks_marks(&record->entry))
-		return;
-	record->entry.log_is_old = true;
-	legs_keep(engine, record);
+	legs_apply(engine, uuid, &(struct record_op){.kind = RECORD_DISTRUST_LOG});
 }
