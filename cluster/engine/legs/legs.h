@@ -208,6 +208,8 @@ bool legs_may_be_blank(const struct engine *engine, const char *uuid, const stru
  * was said what it missed, or one that all are about to give up.
  */
 bool legs_may_lack(const struct engine *engine, const char *uuid, uint32_t region);
+/* A node reports that a leg in use fails, so the leg is probably about to be dropped. */
+bool legs_are_failing(const struct engine *engine, const char *uuid);
 /* Some leg is not in use, or has just come back, and what it misses is counted. */
 bool legs_are_missing_writes(const struct engine *engine, const char *uuid);
 /* Some leg lacks this region, or may: it was written while the leg was not in use. */

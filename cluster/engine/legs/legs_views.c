@@ -138,6 +138,17 @@ size_t legs_failing_on(const struct engine *engine, const struct legs_watch *wat
 	return count;
 }
 
+bool legs_are_failing(const struct engine *engine, const char *uuid)
+{
+	const struct legs_watch *watch = legs_find_watch(engine, uuid);
+
+	for (size_t i = 0; watch && i < watch->heard_count; i++)
+		if (watch->heard[i].view.failing & legs_in_use(engine, watch) &&
+		    is_report_current(engine, watch, watch->heard[i].view.node))
+			return true;
+	return false;
+}
+
 /* A message may be lost with the cluster that it was sent to: what came back was said. */
 static bool has_said(const struct engine *engine, const struct legs_watch *watch,
 		     const struct legs_sight *sight, uint16_t failing)
