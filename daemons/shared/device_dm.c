@@ -2,19 +2,17 @@
 #include "daemons/shared/device_dm.h"
 
 #include <errno.h>
-#include <inttypes.h>
-#include <libdevmapper.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 #include <sys/sysmacros.h>
 
 #include "common/memory.h"
 #include "daemons/shared/device_node.h"
+#include "daemons/shared/dm.h"
 #include "daemons/shared/legs_plan.h"
 
-/* Errors come back as numbers. */
+/* Silences libdevmapper: the callers report errors themselves. */
 __attribute__((format(printf, 5, 6))) static void library_log(int level, const char *file, int line,
 							      int error, const char *format, ...)
 {
@@ -31,53 +29,12 @@ void device_dm_init(void)
 	(void)dm_udev_set_sync_support(0);
 }
 
-void device_dm_hide_from_udev(struct dm_task *task)
-{
-	uint32_t cookie = 0;
-
-	(void)dm_task_set_cookie(
-		task, &cookie,
-		DM_UDEV_DISABLE_SUBSYSTEM_RULES_FLAG | DM_UDEV_DISABLE_DISK_RULES_FLAG |
-			DM_UDEV_DISABLE_OTHER_RULES_FLAG | DM_UDEV_DISABLE_LIBRARY_FALLBACK);
-}
-
-/*
- * LVM (lib/activate/dev_manager.c) and libblkid (lib/sysfs.c) have no mark for the internal devices of other programs. Both
- * skip a UUID in the form of LVM's own internal volumes: "LVM-", 32 characters each for the group and the volume, and a suffix.
- * No group has this ID. The volume's is random, because the kernel refuses a UUID that is in use, also by a renamed device.
- */
-bool device_dm_set_internal_uuid(struct dm_task *task)
-{
-	uint64_t id[2];
-	char uuid[80];
-
-	if (getrandom(id, sizeof(id), 0) != (ssize_t)sizeof(id))
-		return false;
-	(void)snprintf(uuid, sizeof(uuid), "LVM-clogd%027d%016" PRIx64 "%016" PRIx64 "-clogd", 0,
-		       id[0], id[1]);
-	return dm_task_set_uuid(task, uuid);
-}
-
-static int run_task(struct dm_task *task)
-{
-	if (dm_task_run(task))
-		return 0;
-	return dm_task_get_errno(task) ? -dm_task_get_errno(task) : -EIO;
-}
-
 static struct dm_task *new_task(int type, const struct device_entry *entry)
 {
-	struct dm_task *task = dm_task_create(type);
-
-	if (task && dm_task_set_major(task, (int)entry->major_number) &&
-	    dm_task_set_minor(task, (int)entry->minor_number))
-		return task;
-	if (task)
-		dm_task_destroy(task);
-	return NULL;
+	return dm_call_by_number(type, entry->major_number, entry->minor_number);
 }
 
-/* The first and the third word of a mirror's parameters, if the log is clogd's. */
+/* Takes the log's type and UUID, the first and third word of a mirror's parameters. False: the log is not clogd's. */
 static bool parse_log(const char *parameters, struct device_entry *entry)
 {
 	size_t length = mirror_line_type_length(parameters);
@@ -139,14 +96,11 @@ static bool find_log(struct dm_task *table, struct device_entry *entry)
 static int read_log(struct device_entry *entry)
 {
 	struct dm_task *task = new_task(DM_DEVICE_TABLE, entry);
-	int error;
+	int error = dm_call_run(task);
 
-	if (!task)
-		return -ENOMEM;
-	error = run_task(task);
 	if (!error && !find_log(task, entry))
 		error = -ENOENT;
-	dm_task_destroy(task);
+	dm_call_free(task);
 	return error;
 }
 
@@ -168,11 +122,8 @@ int device_dm_scan(struct device_list *list)
 {
 	struct dm_task *task = dm_task_create(DM_DEVICE_LIST);
 	const struct dm_names *device;
-	int error;
+	int error = dm_call_run(task);
 
-	if (!task)
-		return -ENOMEM;
-	error = run_task(task);
 	device = error ? NULL : dm_task_get_names(task);
 	while (device && device->dev) {
 		add_entry(list, device);
@@ -181,25 +132,9 @@ int device_dm_scan(struct device_list *list)
 		device = (const struct dm_names *)(const void *)((const char *)device +
 								 device->next);
 	}
-	dm_task_destroy(task);
+	dm_call_free(task);
 	device_list_sort(list);
 	return error;
-}
-
-bool device_dm_lacks_target(const char *type)
-{
-	struct dm_task *task = dm_task_create(DM_DEVICE_LIST_VERSIONS);
-	const struct dm_versions *target =
-		task && run_task(task) == 0 ? dm_task_get_versions(task) : NULL;
-	bool lacks;
-
-	while (target && target->next && strcmp(target->name, type) != 0)
-		target = (const struct dm_versions *)(const void *)((const char *)target +
-								    target->next);
-	lacks = target && strcmp(target->name, type) != 0;
-	if (task)
-		dm_task_destroy(task);
-	return lacks;
 }
 
 void device_list_free(struct device_list *list)
@@ -250,14 +185,13 @@ int device_dm_legs(const struct device_entry *entry, struct device_legs *legs)
 {
 	struct dm_task *task = new_task(DM_DEVICE_TABLE, entry);
 	struct mirrors mirrors = {.task = task};
-	int error = task ? run_task(task) : -ENOMEM;
+	int error = dm_call_run(task);
 	const char *parameters;
 
 	legs->count = 0;
 	while (!error && (parameters = next_mirror(&mirrors)))
 		take_legs(parameters, entry->uuid, legs);
-	if (task)
-		dm_task_destroy(task);
+	dm_call_free(task);
 	return error || legs->count > 0 ? error : -ENOENT;
 }
 
@@ -265,13 +199,12 @@ bool device_dm_has_devices(const struct device_entry *entry, uint32_t devices_id
 {
 	struct dm_task *task = new_task(DM_DEVICE_TABLE, entry);
 	struct mirrors mirrors = {.task = task};
-	const char *parameters = task && run_task(task) == 0 ? next_mirror(&mirrors) : NULL;
+	const char *parameters = dm_call_run(task) == 0 ? next_mirror(&mirrors) : NULL;
 	struct mirror_line line;
 	bool has_them = parameters && mirror_line_parse(parameters, &line) == 0 &&
 			line.devices_id == devices_id;
 
-	if (task)
-		dm_task_destroy(task);
+	dm_call_free(task);
 	return has_them;
 }
 
@@ -279,7 +212,7 @@ int device_dm_errors(const struct device_entry *entry)
 {
 	struct dm_task *task = new_task(DM_DEVICE_STATUS, entry);
 	struct mirrors mirrors = {.task = task};
-	int error = task ? run_task(task) : -ENOMEM;
+	int error = dm_call_run(task);
 	const char *parameters;
 
 	while (!error && (parameters = next_mirror(&mirrors))) {
@@ -289,8 +222,7 @@ int device_dm_errors(const struct device_entry *entry)
 		    strpbrk(letters, MIRROR_LETTERS_OF_WRITES))
 			error = -EREMOTEIO;
 	}
-	if (task)
-		dm_task_destroy(task);
+	dm_call_free(task);
 	return error;
 }
 
@@ -315,7 +247,7 @@ int device_dm_state(const struct device_entry *entry, struct device_state *state
 {
 	struct dm_task *task = new_task(DM_DEVICE_INFO, entry);
 	struct dm_info info;
-	int error = task ? run_task(task) : -ENOMEM;
+	int error = dm_call_run(task);
 
 	if (!error && (!dm_task_get_info(task, &info) || !info.exists))
 		error = -ENXIO;
@@ -327,21 +259,13 @@ int device_dm_state(const struct device_entry *entry, struct device_state *state
 		(void)snprintf(state->name, sizeof(state->name), "%s", dm_task_get_name(task));
 		find_typed_name(task, state);
 	}
-	if (task)
-		dm_task_destroy(task);
+	dm_call_free(task);
 	return error;
 }
 
 int device_dm_suspend(const struct device_entry *entry)
 {
-	struct dm_task *task = new_task(DM_DEVICE_SUSPEND, entry);
-	int error = task ? -EINVAL : -ENOMEM;
-
-	if (task && dm_task_no_flush(task) && dm_task_skip_lockfs(task))
-		error = run_task(task);
-	if (task)
-		dm_task_destroy(task);
-	return error;
+	return dm_call_suspend(new_task(DM_DEVICE_SUSPEND, entry));
 }
 
 /* By its name: the devices that a daemon of version 0.2.0 has made have no UUID. */
@@ -357,29 +281,15 @@ static bool is_internal(const struct device_entry *entry)
 
 int device_dm_resume(const struct device_entry *entry)
 {
-	struct dm_task *task = new_task(DM_DEVICE_RESUME, entry);
-	int error;
-
-	if (!task)
-		return -ENOMEM;
-	if (is_internal(entry))
-		device_dm_hide_from_udev(task);
-	error = run_task(task);
-	dm_task_destroy(task);
-	return error;
+	return dm_call_resume(new_task(DM_DEVICE_RESUME, entry), is_internal(entry));
 }
 
 int device_dm_clear(const struct device_entry *entry)
 {
-	struct dm_task *task = new_task(DM_DEVICE_CLEAR, entry);
-	int error = task ? run_task(task) : -ENOMEM;
-
-	if (task)
-		dm_task_destroy(task);
-	return error;
+	return dm_call_finish(new_task(DM_DEVICE_CLEAR, entry), true);
 }
 
-/* Of a mirror with such a log the line is rewritten; all else stays as it is. */
+/* A mirror with clogd's log loses the words sync and nosync. Other targets stay as they are. */
 static int add_again(struct dm_task *load, uint64_t start, uint64_t length, const char *type,
 		     const char *parameters)
 {
@@ -421,17 +331,15 @@ int device_dm_load_again(const struct device_entry *entry)
 	struct dm_task *live = new_task(DM_DEVICE_TABLE, entry);
 	struct dm_task *load = new_task(DM_DEVICE_RELOAD, entry);
 	struct dm_info info;
-	int error = live && load ? run_task(live) : -ENOMEM;
+	int error = live && load ? dm_call_run(live) : -ENOMEM;
 
 	if (!error && dm_task_get_info(live, &info) && info.read_only)
 		(void)dm_task_set_ro(load);
 	if (!error)
 		error = add_all_again(load, live);
 	if (!error)
-		error = run_task(load);
-	if (live)
-		dm_task_destroy(live);
-	if (load)
-		dm_task_destroy(load);
+		error = dm_call_run(load);
+	dm_call_free(live);
+	dm_call_free(load);
 	return error;
 }

@@ -2,49 +2,18 @@
 #include "daemons/shared/dm_table.h"
 
 #include <errno.h>
-#include <libdevmapper.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/time.h>
 
-#include "daemons/shared/device_dm.h"
-
-static struct dm_task *new_task(int type, const char *name)
-{
-	struct dm_task *task = dm_task_create(type);
-
-	if (task && dm_task_set_name(task, name))
-		return task;
-	if (task)
-		dm_task_destroy(task);
-	return NULL;
-}
-
-/* Runs it, and frees it unless the caller wants to read what came. */
-static int run(struct dm_task *task, bool keep)
-{
-	int error = 0;
-
-	if (!task)
-		return -ENOMEM;
-	if (!dm_task_run(task))
-		error = dm_task_get_errno(task) ? -dm_task_get_errno(task) : -EIO;
-	if (!keep)
-		dm_task_destroy(task);
-	return error;
-}
-
-static int run_simple(int type, const char *name)
-{
-	return run(new_task(type, name), false);
-}
+#include "daemons/shared/dm.h"
 
 int dm_table_state(const char *name, struct dm_state *state)
 {
-	struct dm_task *task = new_task(DM_DEVICE_INFO, name);
+	struct dm_task *task = dm_call_by_name(DM_DEVICE_INFO, name);
 	struct dm_info info;
-	int error = run(task, true);
+	int error = dm_call_run(task);
 
 	*state = (struct dm_state){0};
 	if (error == -ENXIO)
@@ -52,13 +21,13 @@ int dm_table_state(const char *name, struct dm_state *state)
 	else if (!error && dm_task_get_info(task, &info) && info.exists) {
 		state->exists = true;
 		state->suspended = info.suspended;
+		state->has_live = info.live_table;
 		state->has_loaded = info.inactive_table;
 		state->open_count = info.open_count;
 		(void)snprintf(state->number, sizeof(state->number), "%u:%u", info.major,
 			       info.minor);
 	}
-	if (task)
-		dm_task_destroy(task);
+	dm_call_free(task);
 	return error;
 }
 
@@ -68,7 +37,7 @@ static int read_target(struct dm_task *task, struct dm_table *table)
 	char *type = NULL;
 	char *parameters = NULL;
 	void *next;
-	int error = run(task, true);
+	int error = dm_call_run(task);
 
 	*table = (struct dm_table){0};
 	if (!error) {
@@ -82,17 +51,16 @@ static int read_target(struct dm_task *task, struct dm_table *table)
 		(void)snprintf(table->type, sizeof(table->type), "%s", type);
 		(void)snprintf(table->parameters, sizeof(table->parameters), "%s", parameters);
 	}
-	if (task)
-		dm_task_destroy(task);
+	dm_call_free(task);
 	return error;
 }
 
 int dm_table_read(const char *name, bool loaded, struct dm_table *table)
 {
-	struct dm_task *task = new_task(DM_DEVICE_TABLE, name);
+	struct dm_task *task = dm_call_by_name(DM_DEVICE_TABLE, name);
 
 	if (task && loaded && !dm_task_query_inactive_table(task)) {
-		dm_task_destroy(task);
+		dm_call_free(task);
 		return -ENOMEM;
 	}
 	return read_target(task, table);
@@ -100,34 +68,38 @@ int dm_table_read(const char *name, bool loaded, struct dm_table *table)
 
 int dm_table_status(const char *name, struct dm_table *table)
 {
-	return read_target(new_task(DM_DEVICE_STATUS, name), table);
+	return read_target(dm_call_by_name(DM_DEVICE_STATUS, name), table);
+}
+
+/* Loads no module, so ask only after the kernel has refused a table. */
+static bool lacks_target(const char *type)
+{
+	struct dm_task *task = dm_task_create(DM_DEVICE_LIST_VERSIONS);
+	const struct dm_versions *target =
+		dm_call_run(task) == 0 ? dm_task_get_versions(task) : NULL;
+	bool lacks;
+
+	while (target && target->next && strcmp(target->name, type) != 0)
+		target = (const struct dm_versions *)(const void *)((const char *)target +
+								    target->next);
+	lacks = target && strcmp(target->name, type) != 0;
+	dm_call_free(task);
+	return lacks;
 }
 
 int dm_table_load(const char *name, const struct dm_table *table)
 {
-	struct dm_task *task = new_task(DM_DEVICE_RELOAD, name);
-	int error;
+	struct dm_task *task = dm_call_by_name(DM_DEVICE_RELOAD, name);
+	int error =
+		dm_call_finish(task, task && dm_task_add_target(task, 0, table->length_sectors,
+								table->type, table->parameters));
 
-	if (task &&
-	    !dm_task_add_target(task, 0, table->length_sectors, table->type, table->parameters)) {
-		dm_task_destroy(task);
-		return -ENOMEM;
-	}
-	error = run(task, false);
-	return error == -EINVAL && device_dm_lacks_target(table->type) ? -ENOPKG : error;
+	return error == -EINVAL && lacks_target(table->type) ? -ENOPKG : error;
 }
 
-static int create_own(const char *name)
+int dm_table_create_internal(const char *name)
 {
-	struct dm_task *task = new_task(DM_DEVICE_CREATE, name);
-
-	if (task && !device_dm_set_internal_uuid(task)) {
-		dm_task_destroy(task);
-		return -ENOMEM;
-	}
-	if (task)
-		device_dm_hide_from_udev(task);
-	return run(task, false);
+	return dm_call_create_internal(dm_call_by_name(DM_DEVICE_CREATE, name));
 }
 
 int dm_table_load_own(const char *name, const struct dm_table *table)
@@ -136,24 +108,18 @@ int dm_table_load_own(const char *name, const struct dm_table *table)
 	int error = dm_table_state(name, &state);
 
 	if (!error && !state.exists)
-		error = create_own(name);
+		error = dm_table_create_internal(name);
 	return error ? error : dm_table_load(name, table);
 }
 
 int dm_table_clear(const char *name)
 {
-	return run_simple(DM_DEVICE_CLEAR, name);
+	return dm_call_finish(dm_call_by_name(DM_DEVICE_CLEAR, name), true);
 }
 
 int dm_table_suspend(const char *name)
 {
-	struct dm_task *task = new_task(DM_DEVICE_SUSPEND, name);
-
-	if (task && !(dm_task_no_flush(task) && dm_task_skip_lockfs(task))) {
-		dm_task_destroy(task);
-		return -ENOMEM;
-	}
-	return run(task, false);
+	return dm_call_suspend(dm_call_by_name(DM_DEVICE_SUSPEND, name));
 }
 
 static void interrupt(int number)
@@ -181,16 +147,12 @@ int dm_table_suspend_above(const char *name, unsigned int seconds)
 	return error == -EINTR ? -ETIMEDOUT : error;
 }
 
-int dm_table_resume(const char *name, bool hidden)
+int dm_table_resume(const char *name, bool is_internal)
 {
-	struct dm_task *task = new_task(DM_DEVICE_RESUME, name);
-
-	if (task && hidden)
-		device_dm_hide_from_udev(task);
-	return run(task, false);
+	return dm_call_resume(dm_call_by_name(DM_DEVICE_RESUME, name), is_internal);
 }
 
-/* Whoever has it open gets errors from now on, also a reader that waits because it is suspended. */
+/* Gives it an error table, which also releases readers that wait because it is suspended. */
 static int fail_all(const char *name)
 {
 	struct dm_table table;
@@ -205,7 +167,7 @@ static int fail_all(const char *name)
 
 int dm_table_remove(const char *name)
 {
-	int error = run_simple(DM_DEVICE_REMOVE, name);
+	int error = dm_call_finish(dm_call_by_name(DM_DEVICE_REMOVE, name), true);
 	struct dm_state state;
 	struct dm_task *task;
 
@@ -217,10 +179,6 @@ int dm_table_remove(const char *name)
 	error = fail_all(name);
 	if (error)
 		return error;
-	task = new_task(DM_DEVICE_REMOVE, name);
-	if (task && !dm_task_deferred_remove(task)) {
-		dm_task_destroy(task);
-		return -ENOMEM;
-	}
-	return run(task, false);
+	task = dm_call_by_name(DM_DEVICE_REMOVE, name);
+	return dm_call_finish(task, task && dm_task_deferred_remove(task));
 }

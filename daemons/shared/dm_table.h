@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Tables of one target, of devices by name: what changing a mirror's legs asks
- * of device-mapper. For the helper process (device_helper.h) only. Errors are
- * negative errno.
+ * Reads and changes device-mapper devices by name. Their tables have a single target. Never call this in the daemon
+ * (device_helper.h says why). Errors are negative errno values.
  */
 #ifndef CLOGD_DAEMONS_DM_TABLE_H
 #define CLOGD_DAEMONS_DM_TABLE_H
@@ -18,12 +17,15 @@ struct dm_table {
 	char parameters[MIRROR_LINE_SIZE];
 };
 
+#define DM_NUMBER_SIZE 24
+
 struct dm_state {
 	bool exists;
 	bool suspended;
+	bool has_live;
 	bool has_loaded; /* a table that is not in use yet */
 	int open_count;
-	char number[24]; /* MAJOR:MINOR */
+	char number[DM_NUMBER_SIZE]; /* MAJOR:MINOR */
 };
 
 int dm_table_state(const char *name, struct dm_state *state);
@@ -33,27 +35,25 @@ int dm_table_read(const char *name, bool loaded, struct dm_table *table);
 int dm_table_status(const char *name, struct dm_table *table);
 /* -ENXIO: there is no such device (any more). -ENOPKG: the kernel lacks the target. */
 int dm_table_load(const char *name, const struct dm_table *table);
-/*
- * The same for a device of clogd's own: made, without a table in use, if it is not there. udev makes no links for it, and
- * looks for nothing on it, nor if it is resumed as `hidden`. LVM and blkid skip it.
- */
+/* A device of clogd's own, without a table. udev makes no links for it and does not probe it; LVM and blkid skip it. */
+int dm_table_create_internal(const char *name);
+/* Loads a table into such a device, which is created if it does not exist. */
 int dm_table_load_own(const char *name, const struct dm_table *table);
-/* Forgets the loaded table. */
+/* Drops the loaded table. */
 int dm_table_clear(const char *name);
-/* Without a flush: what the mirror holds is kept for the next table. */
+/* Without a flush: writes that a mirror holds back are kept for the next table. */
 int dm_table_suspend(const char *name);
 /*
- * The same for the users' device above a mirror (legs_plan.h). It waits for writes that the mirror may hold until it has
- * another table, so it gives up after that time, with -ETIMEDOUT. Uses SIGALRM. Never for a mirror: one whose suspend was
- * interrupted cannot be suspended again.
+ * The same for the top device of a split mirror (legs_plan.h). That waits for writes which the mirror below may hold until it
+ * has another table, so it gives up with -ETIMEDOUT after this time. Uses SIGALRM. Never use it for a mirror target: after an
+ * interrupted suspend that cannot be suspended again.
  */
 int dm_table_suspend_above(const char *name, unsigned int seconds);
-/* Long enough for writes that nothing holds. */
-#define DM_TABLE_WRITES_END_S 20
-int dm_table_resume(const char *name, bool hidden);
+/* `is_internal`: it was made by dm_table_create_internal(). */
+int dm_table_resume(const char *name, bool is_internal);
 /*
- * Nothing of worth may be under way in it. Where somebody has it open though it is suspended (a program that looks at all
- * disks, clogd's own read that wakes a kernel), reads fail from then on, and the last one that closes it removes it.
+ * Removes an internal device. If it is suspended and open, for example in a program that scans all disks, its reads fail from
+ * now on and it disappears at the last close. If it is open otherwise: -EBUSY.
  */
 int dm_table_remove(const char *name);
 

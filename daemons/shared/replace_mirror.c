@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster/state/stack.h"
 #include "common/printable.h"
 #include "daemons/shared/clock.h"
 #include "daemons/shared/device_lock.h"
@@ -157,7 +158,7 @@ int replace_mirror_suspend(const struct replace_mirror *mirror, const char *para
 	if (error)
 		return error;
 	if (mirror->is_split)
-		error = dm_table_suspend_above(mirror->names.user, DM_TABLE_WRITES_END_S);
+		error = dm_table_suspend_above(mirror->names.user, STACK_DRAIN_S);
 	if (!error)
 		error = dm_table_suspend(mirror->is_split ? mirror->names.write
 							  : mirror->names.user);

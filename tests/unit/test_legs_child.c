@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The helper resumes a mirror only with the legs that it was asked for. */
+/* The helper that changes legs, against a model of device-mapper. test_stack.c tests its decisions. */
 #include "tests/unit/unit.h"
 
 #include <errno.h>
@@ -24,12 +24,14 @@ static struct device {
 	const char *name;
 	struct dm_table live, loaded;
 	bool suspended;
+	bool is_empty; /* it exists without a table */
 } devices[] = {{.name = "m"}, {.name = "m-clogd-read"}, {.name = "m-clogd-write"}};
 
 static bool is_changing;
 static bool holds_writes;         /* the mirror below, until it has another table */
 static bool is_removed_meanwhile; /* by an administrator, right before its next table is loaded */
 static struct dm_table kept;
+static uint16_t displaced, unusable;
 
 static struct device *find(const char *name)
 {
@@ -52,10 +54,11 @@ int dm_table_state(const char *name, struct dm_state *state)
 	const struct device *device = find(name);
 
 	*state = (struct dm_state){0};
-	if (!device || (!device->live.type[0] && !device->loaded.type[0]))
+	if (!device || (!device->live.type[0] && !device->loaded.type[0] && !device->is_empty))
 		return 0;
 	state->exists = true;
 	state->suspended = device->suspended;
+	state->has_live = device->live.type[0];
 	state->has_loaded = device->loaded.type[0];
 	/* A table keeps its devices open, whether it is live or loaded. */
 	if (device != find("m"))
@@ -85,9 +88,9 @@ int dm_table_load(const char *name, const struct dm_table *table)
 	return 0;
 }
 
-int dm_table_load_own(const char *name, const struct dm_table *table)
+int dm_table_create_internal(const char *name)
 {
-	find(name)->loaded = *table;
+	*find(name) = (struct device){.name = find(name)->name, .is_empty = true};
 	return 0;
 }
 
@@ -109,11 +112,11 @@ int dm_table_clear(const char *name)
 	return 0;
 }
 
-int dm_table_resume(const char *name, bool hidden)
+int dm_table_resume(const char *name, bool is_internal)
 {
 	struct device *device = find(name);
 
-	(void)hidden;
+	(void)is_internal;
 	if (device->loaded.type[0])
 		device->live = device->loaded;
 	device->loaded = (struct dm_table){0};
@@ -154,8 +157,12 @@ int table_cache_load(const char *uuid, struct dm_table *table)
 
 int dm_table_remove(const char *name)
 {
-	find(name)->live = find(name)->loaded = (struct dm_table){0};
+	*find(name) = (struct device){.name = find(name)->name};
 	return 0;
+}
+
+void device_child_protect(void)
+{
 }
 
 void device_dm_init(void)
@@ -201,7 +208,8 @@ void legs_child_choose(const struct disk_roots *roots, const struct legs_request
 {
 	(void)roots;
 	(void)request;
-	mirror->unusable = 0;
+	mirror->displaced = displaced;
+	mirror->unusable = unusable;
 }
 
 const struct disk_roots DISK_ROOTS;
@@ -360,10 +368,52 @@ static void a_mirror_that_was_left_behind_does_not_count(void **state)
 	assert_string_equal(find("m")->live.type, "delay");
 }
 
+/* The mirror below was suspended for a change when an administrator put a longer table into use above it. */
+static void a_reload_in_the_middle_of_a_change_keeps_its_length(void **state)
+{
+	(void)state;
+	forget_tables(false);
+	is_changing = true;
+	kept = find("m")->live = mirror_of(1);
+	find("m")->live.length_sectors = 2048;
+	find("m-clogd-write")->live = mirror_of(5);
+	find("m-clogd-write")->loaded = mirror_of(7);
+	find("m-clogd-write")->suspended = true;
+	assert_int_equal(call(LEGS_CHILD_CHANGE, "1:7:1:0,1"), 0);
+	assert_int_equal(use("1:7:1:0,1"), 0);
+	assert_string_equal(find("m")->live.type, "delay");
+	assert_int_equal(kept.length_sectors, 2048);
+	for (size_t i = 0; i < ARRAY_SIZE(devices); i++) {
+		assert_int_equal(devices[i].live.length_sectors, 2048);
+		assert_false(devices[i].suspended);
+	}
+}
+
+/* The table has the wanted number, but the second leg has another device number by now. */
+static void a_table_with_other_disks_is_replaced(void **state)
+{
+	(void)state;
+	forget_tables(false);
+	is_changing = false;
+	kept = mirror_of(1);
+	find("m")->live = mirror_of(7);
+	assert_int_equal(call(LEGS_CHILD_CHANGE, WANTED), 0);
+	assert_false(find("m")->suspended);
+	memcpy(strstr(kept.parameters, "8:16"), "8:32", 4);
+	displaced = unusable = 1U << 1;
+	assert_int_equal(call(LEGS_CHILD_CHANGE, WANTED), ENXIO);
+	assert_false(find("m")->suspended || is_changing);
+	unusable = 0;
+	assert_int_equal(call(LEGS_CHILD_CHANGE, WANTED), 0);
+	assert_int_equal(use(WANTED), 0);
+	assert_non_null(strstr(find("m")->live.parameters, "devices:7 2 8:0 0 8:32 0"));
+	displaced = 0;
+}
+
 static bool is_anything_left(void)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(devices); i++)
-		if (devices[i].live.type[0] || devices[i].loaded.type[0])
+		if (devices[i].live.type[0] || devices[i].loaded.type[0] || devices[i].is_empty)
 			return true;
 	return false;
 }
@@ -407,6 +457,8 @@ int main(void)
 		cmocka_unit_test(
 			writes_that_are_held_below_get_the_new_table_before_the_ways_are_joined),
 		cmocka_unit_test(a_mirror_that_was_left_behind_does_not_count),
+		cmocka_unit_test(a_reload_in_the_middle_of_a_change_keeps_its_length),
+		cmocka_unit_test(a_table_with_other_disks_is_replaced),
 		cmocka_unit_test(a_mirror_that_is_removed_meanwhile_is_not_made_anew),
 	};
 

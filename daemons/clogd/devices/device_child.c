@@ -81,20 +81,18 @@ static int resume(const struct device_entry *entry)
 	return error;
 }
 
-/*
- * A signal amid the suspend makes the kernel give it up half-way: dm-mirror has
- * ended its recovery by then, takes nothing back, and the next suspend of this
- * device waits for ever. So whoever stops the daemon must spare this process
- * (KillMode in its unit).
- */
-static int suspend(const struct device_entry *entry)
+void device_child_protect(void)
 {
 	sigset_t all;
 
 	sigfillset(&all);
 	(void)sigprocmask(SIG_BLOCK, &all, NULL);
-	/* Our own code may lie on the mirror, and must be there for the resume. */
 	(void)mlockall(MCL_CURRENT);
+}
+
+static int suspend(const struct device_entry *entry)
+{
+	device_child_protect();
 	return device_dm_suspend(entry);
 }
 

@@ -51,6 +51,13 @@ int device_helper_ask(const char *const *words, void *into,
 	"flush" /* as cycle, then legs that are known; prints lines: MAJOR:MINOR of the mirror, of its legs */
 #define DEVICE_HELPER_LIST "list" /* prints lines: MAJOR MINOR NAME UUID */
 
+/*
+ * For the child, before it suspends a mirror. Blocks all signals, because one makes the kernel abandon the suspend: dm-mirror
+ * has stopped its recovery by then and does not restart it, and the next suspend waits forever. So whoever stops the daemon
+ * must spare the child (KillMode in the unit). Also locks its memory, because its code may be stored on the mirror.
+ */
+void device_child_protect(void);
+
 /* The child's main(), reached by `clogd --device-helper …`; never by hand. The exit status is an errno. */
 int device_child_main(int argc, char **argv);
 

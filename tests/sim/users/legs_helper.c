@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-#include "cluster/state/mirror_record.h"
+#include "cluster/state/stack.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/node/daemon.h"
@@ -14,8 +14,6 @@
 
 /* What a node says is with all others then, and their helpers are through with what they began before. */
 #define UNHEARD_US (50 * US_PER_MS)
-
-/* --- change --- */
 
 static struct table wanted_table(const struct command *command, const struct mapped_device *device)
 {
@@ -29,86 +27,56 @@ static struct table wanted_table(const struct command *command, const struct map
 	};
 }
 
-static int load_and_suspend(const struct command *command, struct mapped_device *device,
-			    uint32_t *ready_id)
+static struct stack_table describe(const struct mirror_set *set)
 {
-	struct table table = wanted_table(command, device);
-	int error;
+	return (struct stack_table){
+		.target = STACK_MIRROR,
+		.length_sectors = set->region_count,
+		.devices_id = set->devices_id,
+	};
+}
 
-	if (command->daemon->wanted_legs[command->index] &&
-	    device->live->devices_id == table.devices_id && !device->suspended &&
-	    !(device->loaded && device->has_new_legs)) {
-		device->has_new_legs = false;
-		return 0;
+static bool is_split(const struct mirror_set *set)
+{
+	return set->layout && legs_is_split(set->layout);
+}
+
+/* Which device of the stack the simulated one stands for, when this table is its live one. */
+static enum stack_role role_of(const struct mirror_set *set)
+{
+	return is_split(set) ? STACK_WRITE : STACK_TOP;
+}
+
+/* The devices around the mirror target exist only here: they follow from the layouts of its live and its loaded table. */
+static struct stack_observed observe(const struct command *command,
+				     const struct mapped_device *device)
+{
+	const struct legs_layout *layout = command->daemon->wanted_legs[command->index];
+	const struct mirror_set *loaded = device->loaded;
+	struct stack_observed observed = {.is_changing = device->has_new_legs};
+	struct stack_device *top = &observed.devices[STACK_TOP];
+	struct stack_device *mirror = &observed.devices[role_of(device->live)];
+	struct stack_table delay = {STACK_DELAY, .length_sectors = device->live->region_count};
+
+	*top = (struct stack_device){.exists = true, .live = delay};
+	*mirror = (struct stack_device){
+		.exists = true, .suspended = device->suspended, .live = describe(device->live)};
+	observed.devices[STACK_READ].exists = is_split(device->live);
+	if (!loaded)
+		return observed;
+	/* An administrator's table stays with the simulated device, for that is the one that he resumes. */
+	if (!device->has_new_legs || !layout || loaded->devices_id != layout->devices_id ||
+	    loaded->region_count != device->live->region_count ||
+	    is_split(loaded) == is_split(device->live)) {
+		mirror->loaded = describe(loaded);
+		return observed;
 	}
-	if ((device->suspended || device->loaded) && !device->has_new_legs)
-		return -EBUSY;
-	device->has_new_legs = true;
-	error = mapped_device_load(device, &table);
-	if (error)
-		return error;
-	mapped_device_suspend(device, true);
-	*ready_id = table.devices_id;
-	return 0;
+	top->suspended = device->suspended;
+	top->loaded = delay;
+	observed.devices[role_of(loaded)].loaded = describe(loaded);
+	observed.devices[STACK_READ].exists = observed.devices[STACK_WRITE].exists = true;
+	return observed;
 }
-
-/*
- * The helper does not wait for the lock (daemons/shared/device_lock.h): it may be that of a daemon that has died
- * since, and what it was to do then is not what all nodes want now.
- */
-static int lock_if_free(struct mapped_device *device)
-{
-	if (device->administration.held)
-		return -EBUSY;
-	fiber_lock(&device->administration);
-	return 0;
-}
-
-static void run_change(void *context)
-{
-	const struct command *command = context;
-	struct mapped_device *device;
-	uint32_t ready_id = 0;
-	int error = -ENOENT;
-
-	legs_look_take_time(command);
-	device = command->kernel->devices[command->index];
-	if (device && device->live)
-		error = lock_if_free(device);
-	if (!error) {
-		error = load_and_suspend(command, device, &ready_id);
-		fiber_unlock(&device->administration);
-	}
-	if (command->daemon->engine)
-		daemon_push_legs_changed(command->daemon, command->mirror->uuid, error, ready_id);
-}
-
-static void start(struct daemon *daemon, const char *uuid, const struct legs_layout *layout,
-		  void (*run)(void *context))
-{
-	uint32_t index = legs_look_index_of(daemon, uuid);
-	const struct legs_layout *copy =
-		layout ? arena_copy(&daemon->world->arena, layout, sizeof(*layout)) : NULL;
-
-	if (copy)
-		legs_learn_layout(&daemon->world->mirrors[index]->legs, copy);
-	daemon->wanted_legs[index] = copy;
-	admin_start(daemon->node, index, false, run);
-}
-
-static void port_change(void *context, const char *uuid, uint32_t configured_id,
-			const struct legs_layout *layout)
-{
-	struct daemon *daemon = context;
-
-	(void)configured_id;
-	COUNT(daemon->world, LEG_CHANGES);
-	TRACE(daemon->world, daemon->node->id, "clogd wants legs %u of %s",
-	      layout ? layout->devices_id : 0, uuid);
-	start(daemon, uuid, layout, run_change);
-}
-
-/* --- use --- */
 
 /*
  * Not promised (docs/reliability.md): a suspended device is resumed with its former table just before another node uses the
@@ -145,24 +113,20 @@ static bool is_any_taking_legs(const struct mirror *mirror)
 	return false;
 }
 
-/* Somebody else may have loaded another table since: legs_child_change.c, check_next(). */
-static int use_if_wanted(const struct command *command, struct mapped_device *device)
+static void resume(const struct command *command, struct mapped_device *device)
 {
 	const struct legs_layout *layout = command->daemon->wanted_legs[command->index];
-	const struct mirror_set *next = device->loaded ? device->loaded : device->live;
 	struct legs *legs = &command->mirror->legs;
 
-	if (next->devices_id != (layout ? layout->devices_id : device->live->devices_id))
-		return -EBUSY;
 	if (layout) {
 		legs->used = layout;
 		expose_unheard(command->mirror);
 	}
 	device->is_taking_legs = layout;
 	mapped_device_resume(device, false);
-	device->is_taking_legs = device->has_new_legs = false;
+	device->is_taking_legs = false;
 	if (!layout)
-		return 0;
+		return;
 	/* The daemon has not heard the RESUME, so the others may change the legs again without waiting. */
 	if (device->live->resumed == -ESRCH || !command->daemon->engine)
 		device->live->excuses |= EXCUSE_BIT(RESUMED_DURING_CHANGE);
@@ -175,13 +139,68 @@ static int use_if_wanted(const struct command *command, struct mapped_device *de
 		   !is_any_taking_legs(command->mirror)) {
 		legs->used = legs->accepted;
 	}
+}
+
+/* Only the steps that concern the mirror target have an effect. */
+static int apply(const struct command *command, struct mapped_device *device,
+		 struct stack_step step)
+{
+	struct table table = wanted_table(command, device);
+
+	if (step.action == STACK_LOAD && step.target == STACK_MIRROR)
+		return mapped_device_load(device, &table);
+	if (step.action == STACK_CLEAR)
+		mapped_device_clear(device);
+	else if (step.action == STACK_SUSPEND && step.role == role_of(device->live))
+		mapped_device_suspend(device, true);
+	else if (step.action == STACK_RESUME &&
+		 step.role == role_of(device->loaded ? device->loaded : device->live) &&
+		 (device->loaded || device->suspended))
+		resume(command, device);
 	return 0;
 }
 
-static void run_use(void *context)
+/* As daemons/clogd/devices/legs_child_change.c. */
+static int reconcile(const struct command *command, struct mapped_device *device,
+		     enum stack_barrier barrier, uint32_t *ready_id)
 {
-	const struct command *command = context;
+	struct stack_observed observed = observe(command, device);
+	struct stack_wanted wanted =
+		stack_wanted(command->daemon->wanted_legs[command->index], &observed);
+	struct stack_step step = stack_next(&wanted, &observed, barrier);
+
+	while (step.action != STACK_DONE && step.action != STACK_WAIT) {
+		int error;
+
+		device->has_new_legs = true;
+		error = stack_advance(&observed, &wanted, step, apply(command, device, step));
+		if (error)
+			return error;
+		step = stack_next(&wanted, &observed, barrier);
+	}
+	if (step.action == STACK_DONE)
+		device->has_new_legs = false;
+	if (step.reason == STACK_AT_BARRIER)
+		*ready_id = stack_wanted_id(&wanted);
+	return stack_result(step);
+}
+
+/*
+ * The helper does not wait for the lock (daemons/shared/device_lock.h): it may be that of a daemon that has died
+ * since, and what it was to do then is not what all nodes want now.
+ */
+static int lock_if_free(struct mapped_device *device)
+{
+	if (device->administration.held)
+		return -EBUSY;
+	fiber_lock(&device->administration);
+	return 0;
+}
+
+static void run_half(const struct command *command, enum stack_barrier barrier)
+{
 	struct mapped_device *device;
+	uint32_t ready_id = 0;
 	int error = -ENOENT;
 
 	legs_look_take_time(command);
@@ -189,11 +208,46 @@ static void run_use(void *context)
 	if (device && device->live)
 		error = lock_if_free(device);
 	if (!error) {
-		error = use_if_wanted(command, device);
+		error = reconcile(command, device, barrier, &ready_id);
 		fiber_unlock(&device->administration);
 	}
 	if (command->daemon->engine)
-		daemon_push_legs_changed(command->daemon, command->mirror->uuid, error, 0);
+		daemon_push_legs_changed(command->daemon, command->mirror->uuid, error, ready_id);
+}
+
+static void run_change(void *context)
+{
+	run_half(context, STACK_BARRIER_CLOSED);
+}
+
+static void run_use(void *context)
+{
+	run_half(context, STACK_BARRIER_OPEN);
+}
+
+static void start(struct daemon *daemon, const char *uuid, const struct legs_layout *layout,
+		  void (*run)(void *context))
+{
+	uint32_t index = legs_look_index_of(daemon, uuid);
+	const struct legs_layout *copy =
+		layout ? arena_copy(&daemon->world->arena, layout, sizeof(*layout)) : NULL;
+
+	if (copy)
+		legs_learn_layout(&daemon->world->mirrors[index]->legs, copy);
+	daemon->wanted_legs[index] = copy;
+	admin_start(daemon->node, index, false, run);
+}
+
+static void port_change(void *context, const char *uuid, uint32_t configured_id,
+			const struct legs_layout *layout)
+{
+	struct daemon *daemon = context;
+
+	(void)configured_id;
+	COUNT(daemon->world, LEG_CHANGES);
+	TRACE(daemon->world, daemon->node->id, "clogd wants legs %u of %s",
+	      layout ? layout->devices_id : 0, uuid);
+	start(daemon, uuid, layout, run_change);
 }
 
 static void port_use(void *context, const char *uuid, uint32_t configured_id,

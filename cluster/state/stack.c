@@ -1,0 +1,349 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cluster/state/stack.h"
+
+#include <assert.h>
+#include <errno.h>
+
+bool stack_is_split(const struct stack_observed *observed)
+{
+	return observed->devices[STACK_TOP].live.target == STACK_DELAY;
+}
+
+static const struct stack_device *mirror_device(const struct stack_observed *observed)
+{
+	return &observed->devices[stack_is_split(observed) ? STACK_WRITE : STACK_TOP];
+}
+
+static bool wants_split(const struct stack_wanted *wanted)
+{
+	return wanted->tables[STACK_TOP].target == STACK_DELAY;
+}
+
+static const struct stack_table *wanted_mirror(const struct stack_wanted *wanted)
+{
+	return &wanted->tables[wants_split(wanted) ? STACK_WRITE : STACK_TOP];
+}
+
+uint32_t stack_wanted_id(const struct stack_wanted *wanted)
+{
+	return wanted_mirror(wanted)->devices_id;
+}
+
+static uint16_t places_needed(const struct legs_layout *layout)
+{
+	return (uint16_t)(legs_places_in_use(layout) |
+			  (layout->log_in_memory ? 0 : 1U << LEGS_LOG_PLACE));
+}
+
+static struct stack_table table_of(const struct stack_observed *observed, enum stack_target target)
+{
+	return (struct stack_table){
+		.target = target,
+		.length_sectors = observed->devices[STACK_TOP].live.length_sectors,
+	};
+}
+
+struct stack_wanted stack_wanted(const struct legs_layout *layout,
+				 const struct stack_observed *observed)
+{
+	const struct stack_table *live = &mirror_device(observed)->live;
+	struct stack_table mirror = table_of(observed, STACK_MIRROR);
+	struct stack_wanted wanted = {
+		.is_reload = !layout,
+		.places = layout ? places_needed(layout) : 0,
+	};
+
+	mirror.devices_id = layout ? layout->devices_id : live->devices_id;
+	mirror.spares = live->spares;
+	if (layout ? legs_is_split(layout) : stack_is_split(observed)) {
+		wanted.tables[STACK_TOP] = table_of(observed, STACK_DELAY);
+		wanted.tables[STACK_READ] = table_of(observed, STACK_LINEAR);
+		wanted.tables[STACK_WRITE] = mirror;
+	} else {
+		wanted.tables[STACK_TOP] = mirror;
+	}
+	return wanted;
+}
+
+static struct stack_step step_of(enum stack_action action, enum stack_role role)
+{
+	return (struct stack_step){.action = action, .role = role};
+}
+
+static struct stack_step wait_because(enum stack_reason reason)
+{
+	return (struct stack_step){.action = STACK_WAIT, .reason = reason};
+}
+
+static bool has_live(const struct stack_device *device)
+{
+	return device->live.target != STACK_NO_TABLE;
+}
+
+static bool has_loaded(const struct stack_device *device)
+{
+	return device->loaded.target != STACK_NO_TABLE;
+}
+
+static bool is_idle(const struct stack_device *device)
+{
+	return !device->suspended && !has_loaded(device);
+}
+
+static bool is_wanted(const struct stack_wanted *wanted, const struct stack_table *table)
+{
+	return table->target == STACK_MIRROR && table->devices_id == stack_wanted_id(wanted) &&
+	       !(table->displaced & wanted->places);
+}
+
+/* --- the first half: load and suspend --- */
+
+/*
+ * Whether somebody else has loaded the top device. During a change of ours that shows only in what clogd never changes, the
+ * length and the spares.
+ */
+static bool has_foreign_table(const struct stack_observed *observed)
+{
+	const struct stack_device *top = &observed->devices[STACK_TOP];
+
+	if (!has_loaded(top) || top->was_loaded)
+		return false;
+	return !observed->is_changing || top->loaded.length_sectors != top->live.length_sectors ||
+	       (top->loaded.target == STACK_MIRROR &&
+		top->loaded.spares != mirror_device(observed)->live.spares);
+}
+
+/* The mirror target has the wanted table, and no change of ours is under way on it. */
+static bool has_wanted_mirror(const struct stack_wanted *wanted,
+			      const struct stack_observed *observed)
+{
+	const struct stack_device *mirror = mirror_device(observed);
+
+	if (wanted->is_reload || observed->has_begun || !is_wanted(wanted, &mirror->live))
+		return false;
+	if (!observed->is_changing)
+		return !mirror->suspended;
+	return is_idle(mirror) &&
+	       (!stack_is_split(observed) || is_idle(&observed->devices[STACK_READ]));
+}
+
+static bool is_in_place(const struct stack_wanted *wanted, const struct stack_observed *observed)
+{
+	return has_wanted_mirror(wanted, observed) &&
+	       stack_is_split(observed) == wants_split(wanted) &&
+	       (!observed->is_changing || is_idle(&observed->devices[STACK_TOP]) ||
+		has_foreign_table(observed));
+}
+
+/*
+ * Our resume would end a suspension that somebody else relies on, or put their table into use too early.
+ *
+ * The exception is an administrator's reload of a split mirror. Its suspend waits for the writes in the lower devices, and
+ * these may be held until the mirror target has the new layout. So the lower devices are changed, and the top one is not.
+ */
+static bool must_leave_alone(const struct stack_wanted *wanted,
+			     const struct stack_observed *observed)
+{
+	const struct stack_device *top = &observed->devices[STACK_TOP];
+
+	if (observed->has_begun)
+		return false;
+	if (!observed->is_changing && (top->suspended || !is_idle(mirror_device(observed))))
+		return true;
+	if (!has_foreign_table(observed))
+		return false;
+	if (!stack_is_split(observed) || has_wanted_mirror(wanted, observed))
+		return true;
+	return !observed->is_changing && top->loaded.devices_id != observed->configured_id;
+}
+
+static struct stack_step load(const struct stack_observed *observed, enum stack_role role,
+			      enum stack_target target)
+{
+	if (!observed->devices[role].exists)
+		return step_of(STACK_CREATE, role);
+	return (struct stack_step){.action = STACK_LOAD, .role = role, .target = target};
+}
+
+/* The lower devices are loaded first, because the top one's table names them. */
+static struct stack_step prepare_split(const struct stack_wanted *wanted,
+				       const struct stack_observed *observed)
+{
+	const struct stack_device *top = &observed->devices[STACK_TOP];
+
+	if (stack_is_split(observed) && has_loaded(top) && !has_foreign_table(observed))
+		return step_of(STACK_CLEAR, STACK_TOP);
+	if (!wanted->is_reload && !observed->devices[STACK_READ].was_loaded)
+		return load(observed, STACK_READ, STACK_LINEAR);
+	if (!observed->devices[STACK_WRITE].was_loaded)
+		return load(observed, STACK_WRITE, STACK_MIRROR);
+	if (!stack_is_split(observed) && !top->was_loaded)
+		return load(observed, STACK_TOP, STACK_DELAY);
+	for (enum stack_role role = STACK_TOP; role < STACK_ROLES; role++) {
+		const struct stack_device *device = &observed->devices[role];
+
+		if (device->was_loaded && has_live(device) && !device->suspended)
+			return step_of(STACK_SUSPEND, role);
+	}
+	return wait_because(STACK_AT_BARRIER);
+}
+
+/*
+ * Suspending the top of a split mirror waits for its writes. The mirror target holds them if its table was refused or a leg
+ * has just failed, hence the timeout.
+ */
+static struct stack_step prepare_single(const struct stack_wanted *wanted,
+					const struct stack_observed *observed)
+{
+	const struct stack_device *top = &observed->devices[STACK_TOP];
+	const struct stack_device *mirror = mirror_device(observed);
+	struct stack_step suspend = step_of(STACK_SUSPEND, STACK_TOP);
+
+	if (!top->was_loaded)
+		return load(observed, STACK_TOP, STACK_MIRROR);
+	if (stack_is_split(observed))
+		suspend.timeout_s = mirror->live.devices_id == stack_wanted_id(wanted)
+					    ? STACK_DRAIN_S
+					    : STACK_SHORT_DRAIN_S;
+	if (!top->suspended)
+		return suspend;
+	if (!mirror->suspended)
+		return step_of(STACK_SUSPEND, STACK_WRITE);
+	return wait_because(STACK_AT_BARRIER);
+}
+
+static struct stack_step prepare(const struct stack_wanted *wanted,
+				 const struct stack_observed *observed)
+{
+	if (is_in_place(wanted, observed))
+		return step_of(STACK_DONE, STACK_TOP);
+	if (must_leave_alone(wanted, observed))
+		return wait_because(STACK_BUSY);
+	if (wanted->places & observed->unusable)
+		return wait_because(STACK_LACKS_DISK);
+	/* If the top device cannot be changed now, the mirror stays split with the new layout, and a later change joins it. */
+	if (wants_split(wanted) || observed->top_timed_out || has_foreign_table(observed))
+		return prepare_split(wanted, observed);
+	return prepare_single(wanted, observed);
+}
+
+/* --- the second half: resume --- */
+
+static const struct stack_table *next_table(const struct stack_device *device)
+{
+	return has_loaded(device) ? &device->loaded : &device->live;
+}
+
+static bool stays_split(const struct stack_wanted *wanted, const struct stack_observed *observed)
+{
+	const struct stack_device *top = &observed->devices[STACK_TOP];
+
+	return top->loaded.target == STACK_DELAY ||
+	       (stack_is_split(observed) && !(top->suspended && is_wanted(wanted, &top->loaded)));
+}
+
+/* A table that is not the wanted one would read legs that the other nodes have given up. */
+static struct stack_step resume(const struct stack_wanted *wanted,
+				const struct stack_observed *observed)
+{
+	const struct stack_device *top = &observed->devices[STACK_TOP];
+	enum stack_role mirror = stays_split(wanted, observed) ? STACK_WRITE : STACK_TOP;
+
+	if (!is_wanted(wanted, next_table(&observed->devices[mirror])))
+		return wait_because(STACK_TABLE_REPLACED);
+	if (!is_idle(&observed->devices[mirror]))
+		return step_of(STACK_RESUME, mirror);
+	if (mirror == STACK_WRITE && !is_idle(&observed->devices[STACK_READ]))
+		return step_of(STACK_RESUME, STACK_READ);
+	/* Any other table that is loaded there is somebody else's, who will resume it. */
+	if (!is_idle(top) && next_table(top)->target == STACK_DELAY)
+		return step_of(STACK_RESUME, STACK_TOP);
+	return step_of(STACK_DONE, STACK_TOP);
+}
+
+/*
+ * No table of the top device names this lower one: the mirror was joined, or somebody removed or reloaded it. A mirror target
+ * that was left behind would keep the log and go on copying.
+ */
+static bool is_left_over(const struct stack_observed *observed, enum stack_role role)
+{
+	const struct stack_device *device = &observed->devices[role];
+
+	return device->exists && !device->was_created && !device->was_loaded &&
+	       !device->is_held_open && !stack_is_split(observed) &&
+	       observed->devices[STACK_TOP].loaded.target != STACK_DELAY;
+}
+
+struct stack_step stack_next(const struct stack_wanted *wanted,
+			     const struct stack_observed *observed, enum stack_barrier barrier)
+{
+	if (is_left_over(observed, STACK_WRITE))
+		return step_of(STACK_REMOVE, STACK_WRITE);
+	if (is_left_over(observed, STACK_READ))
+		return step_of(STACK_REMOVE, STACK_READ);
+	if (mirror_device(observed)->live.target != STACK_MIRROR)
+		return wait_because(STACK_GONE);
+	return barrier == STACK_BARRIER_OPEN ? resume(wanted, observed) : prepare(wanted, observed);
+}
+
+static int note_failure(struct stack_observed *observed, struct stack_step step, int error)
+{
+	struct stack_device *device = &observed->devices[step.role];
+
+	if (step.timeout_s && error == -ETIMEDOUT)
+		observed->top_timed_out = true;
+	else if (step.action == STACK_REMOVE && device->live.target != STACK_MIRROR)
+		device->is_held_open = true;
+	else
+		return error;
+	return 0;
+}
+
+int stack_advance(struct stack_observed *observed, const struct stack_wanted *wanted,
+		  struct stack_step step, int result)
+{
+	struct stack_device *device = &observed->devices[step.role];
+
+	if (result < 0)
+		return note_failure(observed, step, result);
+	switch (step.action) {
+	case STACK_CREATE:
+		device->exists = device->was_created = true;
+		break;
+	case STACK_LOAD:
+		device->loaded = step.target == STACK_MIRROR ? *wanted_mirror(wanted)
+							     : table_of(observed, step.target);
+		device->was_loaded = true;
+		break;
+	case STACK_SUSPEND:
+		device->suspended = true;
+		break;
+	case STACK_RESUME:
+		*device = (struct stack_device){.exists = true, .live = *next_table(device)};
+		break;
+	case STACK_CLEAR:
+		device->loaded = (struct stack_table){0};
+		device->was_loaded = false;
+		break;
+	case STACK_REMOVE:
+		*device = (struct stack_device){0};
+		return 0;
+	case STACK_DONE:
+	case STACK_WAIT:
+		assert(false);
+	}
+	observed->has_begun = true;
+	return 0;
+}
+
+int stack_result(struct stack_step step)
+{
+	static const int results[] = {
+		[STACK_BUSY] = -EBUSY,
+		[STACK_TABLE_REPLACED] = -EBUSY,
+		[STACK_LACKS_DISK] = -ENXIO,
+		[STACK_GONE] = -ENOENT,
+	};
+
+	return results[step.reason];
+}

@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Decides how a node gets from the device-mapper devices that it has for a mirror to those that the layout calls for.
+ *
+ * A mirror is either one device, the top one, which users open. Or it is split: the top device is a delay target that sends
+ * reads to the first leg and writes to the mirror target (daemons/shared/legs_plan.h says why).
+ *
+ * A change has two halves, with a barrier between them that the engine opens once no node uses the old layout. Before it,
+ * the new tables are loaded and the devices are suspended from the top down. After it, they are resumed from the bottom up.
+ * The caller observes the devices once for each half, and then loops:
+ *
+ *     step = stack_next(&wanted, &observed, barrier);
+ *     ... performs the step, unless it is STACK_DONE or STACK_WAIT ...
+ *     error = stack_advance(&observed, &wanted, step, result of the step);
+ *
+ * So a half that was interrupted anywhere, or made for a layout that is outdated by now, is simply run again.
+ */
+#ifndef CLOGD_CLUSTER_STACK_H
+#define CLOGD_CLUSTER_STACK_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "cluster/state/mirror_record.h"
+
+enum stack_role {
+	STACK_TOP,
+	STACK_READ,  /* only in a split mirror */
+	STACK_WRITE, /* the same */
+	STACK_ROLES,
+};
+
+enum stack_target {
+	STACK_NO_TABLE,
+	STACK_MIRROR, /* with this mirror's log */
+	STACK_DELAY,
+	STACK_LINEAR,
+	STACK_OTHER,
+};
+
+struct stack_table {
+	enum stack_target target;
+	uint64_t length_sectors;
+	/* The rest is for STACK_MIRROR only. */
+	uint32_t devices_id;
+	uint8_t spares;
+	uint16_t
+		displaced; /* places for which it has another device than this node would use now */
+};
+
+struct stack_device {
+	bool exists;
+	bool suspended;
+	struct stack_table live;
+	struct stack_table loaded;
+	/* Set by stack_advance(). */
+	bool was_created;
+	bool was_loaded;
+	bool is_held_open; /* it could not be removed */
+};
+
+struct stack_observed {
+	struct stack_device devices[STACK_ROLES];
+	/* clogd began a change earlier and has not finished it, so what is suspended or loaded may be its own doing. */
+	bool is_changing;
+	uint32_t configured_id; /* of the administrator's table */
+	uint16_t unusable;      /* places whose disk is absent or foreign on this node */
+	/* Set by stack_advance(). */
+	bool has_begun;
+	bool top_timed_out;
+};
+
+struct stack_wanted {
+	struct stack_table tables[STACK_ROLES]; /* STACK_NO_TABLE: there is to be no such device */
+	/* The mirror target gets the table that it has once more, so that its kernel forgets errors. */
+	bool is_reload;
+	uint16_t places; /* whose disks the layout needs, with LEGS_LOG_PLACE; 0 for a reload */
+};
+
+enum stack_barrier { STACK_BARRIER_CLOSED, STACK_BARRIER_OPEN };
+
+enum stack_action {
+	STACK_DONE,
+	STACK_WAIT,
+	STACK_CREATE,
+	STACK_LOAD,
+	STACK_SUSPEND,
+	STACK_RESUME,
+	STACK_CLEAR, /* the loaded table */
+	STACK_REMOVE,
+};
+
+enum stack_reason {
+	STACK_NO_REASON,
+	STACK_AT_BARRIER,     /* the first half is complete */
+	STACK_BUSY,           /* somebody else has suspended a device or loaded a table */
+	STACK_TABLE_REPLACED, /* by somebody else since the first half, which must be run again */
+	STACK_LACKS_DISK,     /* the layout needs a disk that is absent or foreign here */
+	STACK_GONE,           /* the top device was removed, or is no longer this mirror */
+};
+
+struct stack_step {
+	enum stack_action action;
+	enum stack_role role;
+	enum stack_target target; /* STACK_LOAD: what kind of table */
+	unsigned int
+		timeout_s; /* STACK_SUSPEND: give up with -ETIMEDOUT after this time; 0: never */
+	enum stack_reason reason; /* STACK_WAIT */
+};
+
+/* Long enough for the writes in flight to end, unless the mirror target holds them. */
+#define STACK_DRAIN_S 20
+/* The same while other nodes wait for this one. */
+#define STACK_SHORT_DRAIN_S 2
+
+bool stack_is_split(const struct stack_observed *observed);
+/* `layout` NULL asks for a reload. The length is always the one that users see now: clogd never changes it. */
+struct stack_wanted stack_wanted(const struct legs_layout *layout,
+				 const struct stack_observed *observed);
+struct stack_step stack_next(const struct stack_wanted *wanted,
+			     const struct stack_observed *observed, enum stack_barrier barrier);
+/*
+ * Notes the effect of a step that returned `result`, 0 or a negative errno. Returns 0 if stack_next() knows how to continue,
+ * and otherwise that error.
+ */
+int stack_advance(struct stack_observed *observed, const struct stack_wanted *wanted,
+		  struct stack_step step, int result);
+/* What the engine is told of a STACK_DONE or STACK_WAIT: 0, -EBUSY, -ENXIO or -ENOENT. */
+int stack_result(struct stack_step step);
+/* The device-set number that the mirror is to have. */
+uint32_t stack_wanted_id(const struct stack_wanted *wanted);
+
+#endif

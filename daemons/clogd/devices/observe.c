@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemons/clogd/devices/observe.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "daemons/clogd/devices/legs_child_internal.h"
+#include "daemons/shared/table_cache.h"
+
+const char *observe_name(const struct legs_names *names, enum stack_role role)
+{
+	if (role == STACK_TOP)
+		return names->user;
+	return role == STACK_READ ? names->read : names->write;
+}
+
+static struct stack_table describe(const char *uuid, const struct dm_table *table)
+{
+	struct stack_table described = {STACK_OTHER, .length_sectors = table->length_sectors};
+	struct mirror_line line;
+
+	if (strcmp(table->type, "delay") == 0)
+		described.target = STACK_DELAY;
+	if (strcmp(table->type, "mirror") != 0 || mirror_line_parse(table->parameters, &line) < 0 ||
+	    strcmp(line.uuid, uuid) != 0)
+		return described;
+	described.target = STACK_MIRROR;
+	described.devices_id = line.devices_id;
+	described.spares = (uint8_t)line.spare_count;
+	return described;
+}
+
+/* Writes wait while this runs, so it reads no table that is known already or decides nothing. */
+static int observe_table(const struct legs_request *request, const struct legs_mirror *mirror,
+			 enum stack_role role, bool loaded, struct stack_table *described)
+{
+	const char *name = observe_name(&mirror->names, role);
+	struct dm_table table;
+	int error;
+
+	if (role == STACK_READ) {
+		described->target = STACK_LINEAR;
+		return 0;
+	}
+	if (!loaded && strcmp(name, mirror->name) == 0) {
+		*described = describe(request->uuid, &mirror->table);
+		described->displaced = mirror->displaced;
+		return 0;
+	}
+	error = dm_table_read(name, loaded, &table);
+	/* A table of several targets has no type here, and so counts as STACK_OTHER. */
+	if (error && error != -ENODATA)
+		return error;
+	*described = describe(request->uuid, &table);
+	return 0;
+}
+
+static int observe_device(const struct legs_request *request, const struct legs_mirror *mirror,
+			  enum stack_role role, struct stack_device *device)
+{
+	struct dm_state state;
+	int error = dm_table_state(observe_name(&mirror->names, role), &state);
+
+	if (error)
+		return error;
+	device->exists = state.exists;
+	device->suspended = state.suspended;
+	if (state.has_live)
+		error = observe_table(request, mirror, role, false, &device->live);
+	if (!error && state.has_loaded)
+		error = observe_table(request, mirror, role, true, &device->loaded);
+	return error;
+}
+
+int observe_stack(const struct legs_request *request, const struct legs_mirror *mirror,
+		  struct stack_observed *observed)
+{
+	int error = 0;
+
+	*observed = (struct stack_observed){
+		.is_changing = table_cache_is_changing(request->uuid),
+		.configured_id = mirror->configured.devices_id,
+		.unusable = mirror->unusable,
+	};
+	for (enum stack_role role = STACK_TOP; !error && role < STACK_ROLES; role++)
+		error = observe_device(request, mirror, role, &observed->devices[role]);
+	return error;
+}

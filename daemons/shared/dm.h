@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Calls to device-mapper, for dm_table.c (devices by name) and device_dm.c (mirrors by number). Every function accepts the
+ * NULL that a failed allocation of a task gives. Errors are negative errno values.
+ */
+#ifndef CLOGD_DAEMONS_DM_H
+#define CLOGD_DAEMONS_DM_H
+
+#include <libdevmapper.h>
+#include <stdbool.h>
+
+/* `type`: one of libdevmapper's DM_DEVICE_*. */
+struct dm_task *dm_call_by_name(int type, const char *name);
+struct dm_task *dm_call_by_number(int type, unsigned major_number, unsigned minor_number);
+/* The caller can read the answer afterwards, and must free the task. */
+int dm_call_run(struct dm_task *task);
+void dm_call_free(struct dm_task *task);
+
+/* The following functions run the task and free it. With `is_set_up` false, setting an option has failed: -ENOMEM. */
+int dm_call_finish(struct dm_task *task, bool is_set_up);
+/* Creates one of clogd's internal devices, which udev, LVM and blkid are to ignore. */
+int dm_call_create_internal(struct dm_task *task);
+/* Waits for the I/O in flight. Writes that a mirror holds back stay queued, and no file system is frozen. */
+int dm_call_suspend(struct dm_task *task);
+/* udev forgets that a device is internal at a resume that does not say so again. */
+int dm_call_resume(struct dm_task *task, bool is_internal);
+
+#endif
