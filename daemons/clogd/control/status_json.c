@@ -147,8 +147,10 @@ static void add_outage(struct json_object *object, const struct engine_leg_statu
 }
 
 static struct json_object *make_legs(const struct engine_log_status *log,
-				     const struct outages *outages)
+				     const struct status_sources *sources)
 {
+	const struct leg_devices *devices =
+		sources->leg_devices ? uuidmap_find(sources->leg_devices, log->uuid) : NULL;
 	struct json_object *array = json_object_new_array_ext((int)log->leg_count);
 
 	for (size_t i = 0; i < log->leg_count; i++) {
@@ -158,11 +160,17 @@ static struct json_object *make_legs(const struct engine_log_status *log,
 		json_add_ids(entry, "failing_on", log->legs[i].failing_on,
 			     log->legs[i].failing_count);
 		json_add_bool(entry, "taken_out", log->legs[i].held);
+		if (*log->legs[i].id)
+			json_add_string(entry, "id", log->legs[i].id);
+		json_add_bool(entry, "verified", log->legs[i].verified);
+		if (devices)
+			json_add_string(entry, "device", devices->numbers[i]);
 		if (*log->legs[i].obstacle)
 			json_add_string(entry, "obstacle", log->legs[i].obstacle);
 		if (strcmp(log->legs[i].state, "not in use") == 0 ||
 		    (strcmp(log->legs[i].state, "spare") == 0 && log->legs[i].failing_count))
-			add_outage(entry, &log->legs[i], outages_find(outages, log->uuid, i));
+			add_outage(entry, &log->legs[i],
+				   outages_find(sources->outages, log->uuid, i));
 		json_object_array_add(array, entry);
 	}
 	return array;
@@ -258,11 +266,14 @@ static void add_log(void *context, const struct engine_log_status *log)
 	json_add(object, "log_device", make_log_device(log));
 	json_add(object, "instances", make_instances(log));
 	json_add(object, "marked", make_marked(log));
-	json_add(object, "legs", make_legs(log, visit->sources->outages));
+	json_add(object, "legs", make_legs(log, visit->sources));
 	json_add_bool(object, "degraded", log->degraded);
+	json_add_bool(object, "sizes_differ", log->sizes_differ);
 	json_add_number(object, "missed", log->missed);
 	json_add_bool(object, "disks_left_alone", log->left_alone);
 	json_add_ids(object, "changing_legs", log->changing, log->changing_count);
+	json_add_string(object, "change_waits_for",
+			log->change_waits_for ? log->change_waits_for : "");
 	json_add_number(object, "changing_legs_s", log->changing_ms / 1000);
 	json_add_bool(object, "waits_for_fencing", log->waits_for_fencing);
 	json_add_ids(object, "unfenced", log->lost, log->lost_count);

@@ -6,9 +6,11 @@
 #include <stdint.h>
 
 #include "cluster/engine/engine.h"
+#include "common/uuidmap.h"
 #include "daemons/clogd/control/outages.h"
 #include "daemons/clogd/devices/device.h"
 #include "daemons/clogd/kernel/netlink.h"
+#include "daemons/shared/disk_scan.h"
 
 enum status_detail {
 	STATUS_BRIEF, /* logs without counters: half as long */
@@ -16,11 +18,18 @@ enum status_detail {
 	STATUS_DIGESTS, /* digests of the replicated state too, which take time in proportion to it */
 };
 
+/* Which devices of this node the legs and spares of a mirror were, when they were last looked at. */
+struct leg_devices {
+	char uuid[ULOG_UUID_SIZE];
+	char numbers[LEGS_MAX][DISK_NUMBER_SIZE]; /* MAJOR:MINOR by place; "": absent */
+};
+
 struct status_sources {
 	const struct engine *engine;            /* NULL: the node's id is not known yet */
 	const struct netlink_counters *netlink; /* NULL: no socket yet */
 	const struct devices *devices;
-	const struct outages *outages; /* NULL: nothing is known */
+	const struct outages *outages;     /* NULL: nothing is known */
+	const struct uuidmap *leg_devices; /* likewise */
 	const char *version;
 	const char *log_level;
 	uint64_t uptime_seconds;

@@ -26,6 +26,7 @@ struct task {
 	int save_error;
 	int result;
 	struct legs_sight sight;
+	struct disk_devices disks;
 	uint32_t ready_id;
 };
 
@@ -48,6 +49,39 @@ static void write_layout(char text[LAYOUT_SIZE], uint32_t configured_id,
 			       LEGS_CHILD_IN_MEMORY);
 }
 
+static void take_shape(struct disk_list *list, const char *line)
+{
+	struct mirror_shape shape;
+	int has_log;
+
+	if (sscanf(line,
+		   LEGS_CHILD_SHAPE " %" SCNu32 " %" SCNu8 " %" SCNu8 " %d %" SCNu64 " %" SCNu32,
+		   &shape.devices_id, &shape.count, &shape.spares, &has_log, &shape.size_sectors,
+		   &shape.sector_bytes) != 6 ||
+	    shape.count > LEGS_MAX)
+		return;
+	shape.has_log = has_log;
+	list->shape = shape;
+	list->absent = mirror_shape_places(&shape);
+}
+
+static void take_disks(void *into, const char *line)
+{
+	struct disk_devices *disks = &((struct task *)into)->disks;
+	char number[DISK_NUMBER_SIZE];
+	char id[DISK_ID_SIZE] = "";
+	unsigned place;
+
+	_Static_assert(DISK_NUMBER_SIZE == 24 && DISK_ID_SIZE == 160, "the widths below");
+	take_shape(&disks->list, line);
+	if (sscanf(line, LEGS_CHILD_DISK " %u %23s %159s", &place, number, id) < 2 ||
+	    place >= DISK_PLACES)
+		return;
+	disks->list.absent &= (uint16_t) ~(1U << place);
+	memcpy(disks->numbers[place], number, strlen(number) + 1);
+	memcpy(disks->list.ids[place], id, sizeof(id));
+}
+
 static void take_sight(void *into, const char *answer)
 {
 	struct task *task = into;
@@ -60,6 +94,7 @@ static void take_sight(void *into, const char *answer)
 	unsigned may_be_empty = UINT16_MAX;
 	char obstacles[LEGS_SIGHT_PLACES + 1] = "";
 
+	take_disks(task, answer);
 	/* After a downgrade of the package, the helper of a running daemon prints only seven words. */
 	if (sscanf(answer, "%" SCNu32 " %u %u %u %u %u %u %u %16s", &task->sight.table_id,
 		   &configured, &spares, &failing, &errors, &changing, &replaced, &may_be_empty,
@@ -86,14 +121,18 @@ static void take_id(void *into, const char *answer)
 
 static void run(struct work *work)
 {
-	static const char *const commands[] = {
-		[LEG_LOOK] = LEGS_CHILD_LOOK,
-		[LEG_CHANGE] = LEGS_CHILD_CHANGE,
-		[LEG_USE] = LEGS_CHILD_USE,
+	static const struct {
+		const char *word;
+		void (*take)(void *into, const char *line);
+	} commands[] = {
+		[LEG_IDENTIFY] = {LEGS_CHILD_IDENTIFY, take_disks},
+		[LEG_LOOK] = {LEGS_CHILD_LOOK, take_sight},
+		[LEG_CHANGE] = {LEGS_CHILD_CHANGE, take_id},
+		[LEG_USE] = {LEGS_CHILD_USE, take_id},
 	};
 	struct task *task = (struct task *)work;
 	char layout[LAYOUT_SIZE];
-	const char *words[] = {commands[task->what],        task->uuid, layout,
+	const char *words[] = {commands[task->what].word,   task->uuid, layout,
 			       task->tasks->node_directory, task->held, NULL};
 
 	write_layout(layout, task->configured_id, task->layout.count ? &task->layout : NULL);
@@ -102,8 +141,10 @@ static void run(struct work *work)
 		task->result = task->save_error;
 		return;
 	}
-	task->result =
-		device_helper_ask(words, task, task->what == LEG_LOOK ? take_sight : take_id);
+	task->result = device_helper_ask(words, task, commands[task->what].take);
+	if (task->what == LEG_IDENTIFY && !task->result && !task->disks.list.shape.devices_id)
+		task->result = -ENODATA;
+	task->sight.disks = task->disks.list;
 }
 
 static void done(struct work *work)
@@ -114,7 +155,11 @@ static void done(struct work *work)
 	if (task->what == LEG_LOOK &&
 	    (leg_saves_error(tasks->saves, task->uuid) || !legs_file_works()))
 		task->sight.failing |= LEGS_CANNOT_KEEP;
-	if (task->what == LEG_LOOK)
+	if (task->disks.list.shape.devices_id)
+		tasks->located(tasks->context, task->uuid, &task->disks);
+	if (task->what == LEG_IDENTIFY)
+		tasks->identified(tasks->context, task->uuid, task->result, &task->disks.list);
+	else if (task->what == LEG_LOOK)
 		tasks->seen(tasks->context, task->uuid, task->result, &task->sight);
 	else
 		tasks->changed(tasks->context, task->uuid, task->result, task->ready_id);
@@ -136,8 +181,8 @@ void leg_tasks_start(const struct leg_tasks *tasks, enum leg_task what, const ch
 	task->work.run = run;
 	task->work.done = done;
 	leg_saves_retry(tasks->saves);
-	/* After a power failure a leg that was out of use must not be taken for whole. */
-	if (what == LEG_LOOK)
+	/* A change waits until its record is saved, or a stale leg could count as complete after a power failure. */
+	if (what == LEG_IDENTIFY || what == LEG_LOOK)
 		workers_submit(tasks->workers, &task->lane, &task->work);
 	else
 		leg_saves_submit_after(tasks->saves, task->uuid, &task->save_error, &task->lane,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the engine asks about the legs of this node's mirrors (cluster/engine/ports.h),
+ * What the engine asks about the legs of this node's mirrors (cluster/engine/node/ports.h),
  * done by helper processes (legs_child.h) that threads wait for.
  */
 #ifndef CLOGD_DAEMONS_LEG_TASKS_H
@@ -13,22 +13,28 @@
 #include "cluster/state/mirror_record.h"
 #include "daemons/clogd/process/workers.h"
 #include "daemons/clogd/store/leg_saves.h"
+#include "daemons/shared/disk_scan.h"
 #include "daemons/shared/replace_note.h"
 
 struct leg_tasks {
-	struct workers *workers;    /* borrowed; answers come from its dispatch */
-	struct leg_saves *saves;    /* borrowed: no mirror changes before what was to be saved is */
+	struct workers *workers; /* borrowed; answers come from its dispatch */
+	struct leg_saves
+		*saves; /* borrowed; a table is changed only after pending saves have ended */
 	const char *node_directory; /* borrowed: where device nodes may be made that /dev lacks */
 	void *context;
-	/* Answers, as engine_legs_seen and engine_legs_changed take them. */
+	/* Answers, as engine_disks_identified, engine_legs_seen and engine_legs_changed take them. */
+	void (*identified)(void *context, const char *uuid, int result,
+			   const struct disk_list *list);
 	void (*seen)(void *context, const char *uuid, int result, const struct legs_sight *sight);
 	void (*changed)(void *context, const char *uuid, int result, uint32_t ready_id);
+	/* Before an answer that tells of disks: which devices they are. */
+	void (*located)(void *context, const char *uuid, const struct disk_devices *disks);
 	/* The kernel has had errors of a leg of that mirror. */
 	void (*failed)(void *context, const char *uuid);
-	bool scanning, scan_again; /* its own; false at first */
+	bool scanning, scan_again; /* private; initially false */
 };
 
-enum leg_task { LEG_LOOK, LEG_CHANGE, LEG_USE };
+enum leg_task { LEG_IDENTIFY, LEG_LOOK, LEG_CHANGE, LEG_USE };
 
 /*
  * `layout`: NULL for the administrator's table; `held`: only for LEG_LOOK, as the port has it. One answer comes for each call.

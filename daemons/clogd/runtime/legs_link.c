@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemons/clogd/runtime/legs_link.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
+#include "common/memory.h"
 #include "daemons/clogd/control/verified.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/process/process.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
+#include "daemons/shared/disk_set_file.h"
 #include "daemons/shared/legs_file.h"
 #include "daemons/shared/replace_note.h"
 
@@ -41,6 +44,42 @@ static void port_keep(void *context, const char *uuid, const void *bytes, size_t
 	leg_saves_add(((struct runtime *)context)->leg_saves, LEGS_FILE_USE, uuid, bytes, size);
 }
 
+static void port_identify(void *context, const char *uuid, uint32_t devices_id)
+{
+	leg_tasks_start(&((struct runtime *)context)->legs, LEG_IDENTIFY, uuid, devices_id, NULL,
+			0);
+}
+
+/* For the helper and clogctl. Leaves the contents of the file in `buffer`. */
+static void publish_disk_set(const struct runtime *runtime, const char *uuid,
+			     const struct disk_set *set, struct bytes_buffer *buffer)
+{
+	int error;
+
+	disk_set_file_encode(set, group_node(runtime->group), buffer);
+	error = disk_set_file_publish(uuid, buffer->data, buffer->size);
+	if (error)
+		log_warning("%s: cannot write the identities of its disks to %s, so disks that get "
+			    "other names are not found: %s",
+			    uuid, PROCESS_RUN_DIR, strerror(-error));
+}
+
+static void port_keep_disk_set(void *context, const char *uuid, const struct disk_set *set)
+{
+	struct runtime *runtime = context;
+	struct bytes_buffer buffer = {0};
+
+	publish_disk_set(runtime, uuid, set, &buffer);
+	leg_saves_add(runtime->leg_saves, LEGS_FILE_DISK_SET, uuid, buffer.data, buffer.size);
+	bytes_free(&buffer);
+}
+
+static void port_keep_witness(void *context, const void *bytes, size_t size)
+{
+	leg_saves_add(((struct runtime *)context)->leg_saves, LEGS_FILE_WITNESS, LEGS_FILE_NODE,
+		      bytes, size);
+}
+
 static void port_went(void *context, const char *uuid, uint8_t place, const uint32_t *nodes,
 		      size_t count)
 {
@@ -69,10 +108,41 @@ void legs_link_ports(struct engine_ports *ports)
 	ports->change_legs = port_change;
 	ports->use_legs = port_use;
 	ports->keep_legs = port_keep;
+	ports->identify_disks = port_identify;
+	ports->keep_disk_set = port_keep_disk_set;
+	ports->keep_witness = port_keep_witness;
 	ports->leg_went = port_went;
 }
 
 /* --- answers --- */
+
+static void identified(void *context, const char *uuid, int result, const struct disk_list *list)
+{
+	struct runtime *runtime = context;
+
+	engine_disks_identified(runtime->engine, runtime_now_ms(runtime), uuid, result, list);
+}
+
+static void located(void *context, const char *uuid, const struct disk_devices *disks)
+{
+	struct runtime *runtime = context;
+	struct leg_devices *devices = uuidmap_find(&runtime->leg_devices, uuid);
+
+	if (!engine_has_table(runtime->engine, uuid))
+		return;
+	if (!devices) {
+		devices = memory_new(1, sizeof(*devices));
+		ulog_uuid_copy(devices->uuid, uuid);
+		uuidmap_add(&runtime->leg_devices, devices->uuid, devices);
+	}
+	memcpy(devices->numbers, disks->numbers, sizeof(devices->numbers));
+}
+
+void legs_link_table_removed(struct runtime *runtime, const char *uuid)
+{
+	if (runtime->engine && !engine_has_table(runtime->engine, uuid))
+		free(uuidmap_remove(&runtime->leg_devices, uuid));
+}
 
 static void seen(void *context, const char *uuid, int result, const struct legs_sight *sight)
 {
@@ -119,6 +189,8 @@ void legs_link_init(struct runtime *runtime)
 		.saves = runtime->leg_saves,
 		.node_directory = PROCESS_NODE_DIR,
 		.context = runtime,
+		.identified = identified,
+		.located = located,
 		.seen = seen,
 		.changed = changed,
 		.failed = failed,
@@ -164,12 +236,40 @@ static void recall_devices(void *context, const char *uuid, const void *bytes, s
 		engine_recall_devices(context, uuid, devices_id, changeovers);
 }
 
+static void recall_disk_set(void *context, const char *uuid, const void *bytes, size_t size)
+{
+	struct runtime *runtime = context;
+	struct bytes_buffer buffer = {0};
+	struct disk_set set;
+	uint32_t node;
+
+	if (!disk_set_file_decode(bytes, size, &set, &node)) {
+		log_warning("%s: the identities of its disks that are saved in %s cannot be read, "
+			    "and are learned again",
+			    uuid, legs_file_parent());
+		return;
+	}
+	publish_disk_set(runtime, uuid, &set, &buffer);
+	engine_recall_disk_set(runtime->engine, uuid, &set);
+	bytes_free(&buffer);
+	disk_set_free(&set);
+}
+
+static void recall_witness(void *context, const char *name, const void *bytes, size_t size)
+{
+	(void)name;
+	engine_recall_witness(context, bytes, size);
+}
+
 void legs_link_recall(struct runtime *runtime)
 {
 	legs_file_load(LEGS_FILE_USE, runtime->engine, recall);
 	legs_file_load(LEGS_FILE_OUTAGES, &runtime->outages, recall_outages);
 	legs_file_load(LEGS_FILE_COMPARISON, runtime->engine, recall_comparison);
 	legs_file_load(LEGS_FILE_DEVICES, runtime->engine, recall_devices);
+	disk_set_file_withdraw_all();
+	legs_file_load(LEGS_FILE_DISK_SET, runtime, recall_disk_set);
+	legs_file_load(LEGS_FILE_WITNESS, runtime->engine, recall_witness);
 	verified_load(runtime->engine, recall_result);
 }
 

@@ -14,6 +14,8 @@ void legs_link_ports(struct engine_ports *ports);
 void legs_link_init(struct runtime *runtime);
 /* What earlier daemons of this node kept, for the engine and for the status; before any input to the engine. */
 void legs_link_recall(struct runtime *runtime);
+/* Forgets what was seen of the mirror, unless it has another table. */
+void legs_link_table_removed(struct runtime *runtime, const char *uuid);
 /* From now on, looks for mirrors that a killed command has left suspended. Once, when there is an engine. */
 void legs_link_watch_replacements(struct runtime *runtime);
 

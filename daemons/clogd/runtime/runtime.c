@@ -382,6 +382,7 @@ static bool run_once(const struct options *options, int *exit_status)
 		qb_loop_run(runtime->loop);
 	close_all(runtime);
 	outages_free(&runtime->outages);
+	uuidmap_clear(&runtime->leg_devices, free);
 	*exit_status = runtime->exit_status;
 	again = runtime->again;
 	qb_loop_destroy(runtime->loop);

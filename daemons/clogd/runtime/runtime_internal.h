@@ -44,6 +44,8 @@ struct runtime {
 	struct ctl_server *ctl;
 	struct verbs verbs;
 	struct outages outages;
+	struct uuidmap
+		leg_devices; /* owns a struct leg_devices for each mirror that was looked at */
 
 	int timer;         /* a timerfd */
 	uint64_t told_ms;  /* the time that the engine was told last */

@@ -11,6 +11,8 @@ static void send_reply(void *context, const struct ulog_reply *reply)
 {
 	struct runtime *runtime = context;
 
+	if (reply->type == ULOG_DTR)
+		legs_link_table_removed(runtime, reply->uuid);
 	if (runtime->netlink)
 		netlink_reply(runtime->netlink, reply);
 }

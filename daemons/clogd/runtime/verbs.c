@@ -244,6 +244,7 @@ static const struct {
 	{"log-level", run_log_level}, {"stop", run_stop},
 	{"leg", verbs_leg},           {"resync-limit", run_resync_limit},
 	{"verify", verbs_verify},     {"first-leg", run_first_leg},
+	{"start", verbs_start},
 };
 
 void verbs_run(void *context, uint64_t call, const char *line)

@@ -8,6 +8,9 @@
  *   fenced NODE       that node cannot write any more
  *   leg fail|return NUMBER UUID
  *                     orders it; the status tells when it is done
+ *   start NUMBER ABSENT FORCE UUID
+ *                     JSON: struct engine_start, for a table with that device-set number. ABSENT is a mask of places, FORCE
+ *                     is 0 or 1: see engine_start_mirror()
  *   verify watch REGION UUID
  *                     begins to watch the region; the answer is the watch's number, or a word: unused, written, unsynced or
  *                     unsure (regionwatch.h)
@@ -63,6 +66,8 @@ void verbs_wait(struct runtime *runtime, const struct verbs_waiting *waiting);
 void verbs_verify(struct runtime *runtime, uint64_t call, const char *words);
 /* Of verbs_leg.c: likewise. */
 void verbs_leg(struct runtime *runtime, uint64_t call, const char *words);
+/* Of verbs_start.c: likewise. */
+void verbs_start(struct runtime *runtime, uint64_t call, const char *words);
 /* The answer to "verify end". */
 void verbs_watched(struct runtime *runtime, uint64_t call, bool quiet);
 /* Of verbs_stop.c: stops, or refuses, at once. */

@@ -18,6 +18,7 @@ static char *make_status(const struct runtime *runtime, enum status_detail detai
 		.netlink = runtime->netlink ? netlink_counters(runtime->netlink) : NULL,
 		.devices = runtime->devices,
 		.outages = &runtime->outages,
+		.leg_devices = &runtime->leg_devices,
 		.version = PACKAGE_VERSION,
 		.log_level = log_level(),
 		.uptime_seconds = (clock_now_ms() - runtime->started_ms) / 1000,
