@@ -287,7 +287,9 @@ def san_other_lun_has_the_number_of_a_leg(lab: Lab) -> None:
     fill_legs(lab)
     node = lab[1]
     start_daemon(node, options=f"{STANDALONE} --mark-ahead 0")
-    mirror = create_alone(lab, legs=[node.device(leg) for leg in LEGS])
+    # A name that stays with the LUN's number. One with the WWID would not lead to the other disk.
+    by_path = f"/dev/disk/by-path/ip-{lab.arrays[1].portals[0]}-iscsi-{lab.arrays[1].target}-lun-0"
+    mirror = create_alone(lab, legs=[node.device("leg0"), by_path])
     wait_well(mirror)
     before = copied(mirror)
     lab.arrays[1].export()
