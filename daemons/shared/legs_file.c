@@ -95,7 +95,7 @@ void legs_file_load(enum legs_file what, void *context,
 		ssize_t size;
 		size_t uuid_size;
 
-		/* Anything longer was never finished. */
+		/* This also skips temporary files that a crash has left. */
 		if (strlen(entry->d_name) != 16 + strlen(endings[what]) ||
 		    strcmp(entry->d_name + 16, endings[what]) != 0)
 			continue;

@@ -2,7 +2,7 @@
 /*
  * What is known of mirrors' legs, kept over reboots in the directory "legs" of
  * $STATE_DIRECTORY (systemd's StateDirectory=), or of /var/lib/clogd. Without it,
- * after all nodes were down at once, a leg that lacks data could be taken for whole.
+ * after all nodes were down at once, a leg that lacks data could count as complete.
  */
 #ifndef CLOGD_DAEMONS_LEGS_FILE_H
 #define CLOGD_DAEMONS_LEGS_FILE_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the helper processes leave to each other about a mirror, under
- * /run/clogd/legs: it ends with the kernel that it is about.
+ * What helper processes save about a mirror for later ones. It is under /run/clogd/legs, because it names devices by
+ * numbers that a reboot changes.
  */
 #ifndef CLOGD_DAEMONS_TABLE_CACHE_H
 #define CLOGD_DAEMONS_TABLE_CACHE_H
@@ -19,7 +19,7 @@ void table_cache_remove(const char *uuid, const char *ending);
 /* Those of all mirrors. */
 void table_cache_remove_all(const char *ending);
 
-/* The administrator's table: it names all legs, also those that are not in use. A failure costs the next change. */
+/* The administrator's table: it names all legs, also those that are not in use. Without it, legs cannot be changed. */
 void table_cache_store(const char *uuid, const struct dm_table *table);
 /* 0, or -ENODATA. */
 int table_cache_load(const char *uuid, struct dm_table *table);

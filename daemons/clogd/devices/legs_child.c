@@ -61,7 +61,7 @@ static int act(char *const *words)
 	return EINVAL;
 }
 
-/* As the command would do it. Should this process be killed too, the next one does. */
+/* Finishes a "clogctl leg replace" that was killed. If this process is killed too, the next one does it. */
 static int end_replacement(const char *name, const char *word)
 {
 	struct replace_cluster cluster;

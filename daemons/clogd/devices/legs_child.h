@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The helper process, where it is about legs (device_helper.h says why there is
- * one). Each call finds out for itself how things stand, so it can be made again
- * after any other one was broken off.
+ * The actions of the helper process that concern legs (device_helper.h says why there is such a process). Each of them
+ * reads the present state from the kernel, so it can be repeated after any other one was interrupted.
  */
 #ifndef CLOGD_DAEMONS_LEGS_CHILD_H
 #define CLOGD_DAEMONS_LEGS_CHILD_H

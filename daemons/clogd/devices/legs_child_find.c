@@ -6,7 +6,7 @@
 
 #include "daemons/shared/table_cache.h"
 
-/* As the administrator means it: another leg comes first only while the usual one lacks data. */
+/* Undoes the word first:N, which puts another leg first while the usual one lacks data. */
 static int put_in_order(const struct legs_mirror *mirror, struct dm_table *table)
 {
 	struct mirror_line line;
@@ -30,7 +30,7 @@ void legs_child_add_spares(struct mirror_line *line)
 			(struct mirror_leg){.device = line->spares[i], .offset = "0"};
 }
 
-/* The administrator's table is in use when nobody says otherwise, and is kept for when it is not. */
+/* The administrator's table is saved while it is live, because clogd's own tables name only the legs in use. */
 static int find_configured(const struct legs_request *request, struct legs_mirror *mirror)
 {
 	int error;

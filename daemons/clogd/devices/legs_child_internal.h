@@ -18,7 +18,7 @@ struct legs_request {
 	bool has_layout;
 	uint32_t configured_id;
 	struct legs_layout layout;
-	uint16_t held; /* an administrator has these legs: not to be touched */
+	uint16_t held; /* an administrator has taken these legs out of use: they are not probed */
 };
 
 /* What the helper finds. */
@@ -54,9 +54,8 @@ bool legs_child_is_to_be_joined(const struct legs_request *request,
 /* Removes a device, if there is one of this name. */
 int legs_child_remove(const char *name);
 /*
- * Somebody removed the users' device, or gave it a table of his own, and what clogd had put below it is left. It would go on
- * copying, under a mirror that is made anew on the same legs. While clogd changes the legs itself it is suspended, and the
- * users' device is there. False: it is not so.
+ * Removes clogd's internal devices if somebody has removed the users' device above them, or has given it another table. They
+ * would go on resyncing, even under a new mirror on the same legs. False: they are still needed.
  */
 bool legs_child_remove_abandoned(const char *mirror);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What fails of a mirror: each leg and the log device is tried, and the kernel is asked for its errors. */
+/* Finds out which disks of a mirror fail: probes each leg and the log device, and reads the errors that the kernel had. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -22,7 +22,7 @@ static bool read_letters(const char *name, char letters[MIRROR_LETTERS_SIZE])
 
 static uint16_t read_errors(const struct legs_request *request, const struct legs_mirror *mirror)
 {
-	/* Until the first copy is done nobody has said which. */
+	/* Without a layout the first resync has not ended, and only the first leg is complete. */
 	size_t complete = request->has_layout ? request->layout.complete : 1;
 	uint16_t errors = 0;
 	char letters[MIRROR_LETTERS_SIZE];
@@ -169,8 +169,8 @@ int legs_child_look(const struct legs_request *request)
 }
 
 /*
- * Any letter but A: after an error that has passed, too, the kernel may hold writes. And what an earlier daemon has
- * suspended for other legs.
+ * Lists the mirrors that have a leg with any status but A (alive), because the kernel may hold writes even after a transient
+ * error. Also those that an earlier daemon has suspended in order to change their legs.
  */
 int legs_child_errors(void)
 {

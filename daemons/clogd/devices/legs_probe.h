@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Does a disk answer, and may it be overwritten? Asked in a process for each, for one that hangs cannot be broken off: it
- * is left behind, and ends when its disk does.
+ * Finds out whether disks answer, and whether they may be overwritten. Each disk gets a process of its own, because a read
+ * that hangs cannot be interrupted. Such a process is left behind, and ends when the read does.
  *
  * A probe never writes. Other nodes, or another mirror, may have begun to use the disk without this node knowing. It does
  * not open a disk for writing either, which would make udev examine it each time.

@@ -26,7 +26,7 @@ struct save {
 	char bytes[];
 };
 
-/* Stands in the lane until all before it is saved. */
+/* Queued behind the pending saves; submits the waiting work when they have ended. */
 struct turnstile {
 	struct work work; /* first */
 	struct leg_saves *saves;
