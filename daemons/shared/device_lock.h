@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The lock that whoever suspends a device, or loads a table for it, holds
- * (clogd(8)): a file for each name of a device.
+ * Whoever suspends a device or loads a table for it holds this lock (clogd(8)). There is one lock file for each device
+ * name.
  */
 #ifndef CLOGD_DAEMONS_DEVICE_LOCK_H
 #define CLOGD_DAEMONS_DEVICE_LOCK_H

@@ -1,17 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A mirror's devices while some of its legs lack data, or are not in use. Then
- * the users' device NAME is no mirror any more, but sends reads and writes
- * different ways:
+ * The devices of a split mirror. While a leg lacks data, or only one leg is in use, the top device NAME sends reads and
+ * writes to different devices:
  *
  *     NAME            delay   reads -> NAME-clogd-read, writes -> NAME-clogd-write
  *     NAME-clogd-read   linear  the first leg: it has all data
  *     NAME-clogd-write  mirror  all legs in use, with the log
  *
- * So no read can reach a leg that lacks data, and an unreadable place costs
- * nothing but itself; a mirror would give up the only leg for it. Where one leg
- * is left, the mirror's other one is a device that takes writes and keeps
- * nothing (the kernel has no mirror of one).
+ * So no read reaches a leg that lacks data, and a bad sector fails only its own reads, where the mirror target would give
+ * up the only complete leg. The kernel has no mirror of one leg, so a device that discards writes stands in for the second.
  */
 #ifndef CLOGD_DAEMONS_LEGS_PLAN_H
 #define CLOGD_DAEMONS_LEGS_PLAN_H
@@ -32,11 +29,11 @@ struct legs_names {
 };
 
 /*
- * By the name of the device that is the mirror. `is_split`: it is the one below.
- * -ENAMETOOLONG: device-mapper has no names that long.
+ * The names of all three, from that of the device with the mirror target. `is_split`: that is the lower device.
+ * -ENAMETOOLONG: they would be too long for device-mapper.
  */
 int legs_names_of(const char *mirror, struct legs_names *names, bool *is_split);
-/* Makes of a mirror's name that of the users' device. */
+/* Turns the name of a split mirror's lower device into that of its top device. */
 void legs_cut_suffix(char *name);
 
 #endif

@@ -110,7 +110,7 @@ bool replace_mirror_has_leg(const struct replace_mirror *mirror, size_t place)
 
 /* --- changing it --- */
 
-/* A table that was loaded is forgotten by nobody but who loaded it. */
+/* A table that somebody else has loaded must not be overwritten. */
 static int check_idle(const char *name)
 {
 	struct dm_state state;
@@ -167,7 +167,7 @@ int replace_mirror_suspend(const struct replace_mirror *mirror, const char *para
 	return error;
 }
 
-/* A device left suspended is a node that hangs: this does not give up at once. */
+/* Retries, because a device that stays suspended hangs its users. */
 static int resume_if_suspended(const char *name, bool hidden)
 {
 	struct dm_state state;
@@ -211,7 +211,7 @@ static bool is_changed_by_others(const struct replace_mirror *mirror, const char
 		mirror_line_parse(parameters, &ours) || loaded.devices_id != ours.devices_id);
 }
 
-/* What is below goes first: the device above needs it. */
+/* The lower device is resumed first, because the top one sends its writes there. */
 int replace_mirror_go_back(const struct replace_mirror *mirror, const char *parameters)
 {
 	int error;

@@ -53,7 +53,7 @@ static int open_locked(const char *path)
 
 /* --- the command --- */
 
-/* The note appears whole, and locked. One that a killed command has left is in nobody's way while the mirror is in use. */
+/* A note that a killed command has left is unlocked, and is replaced. */
 int replace_note_write(const char *directory, const struct replace_mirror *mirror,
 		       const char *parameters, uint64_t changeovers, uint64_t limit_ms)
 {
@@ -160,7 +160,10 @@ static uint32_t devices_of(const struct note *note, bool loaded)
 		       : 0;
 }
 
-/* The command may have been killed before it removed what was below the mirror. clogd must not put it there just now. */
+/*
+ * The command may have been killed before it removed the lower devices. The lock keeps clogd from creating them
+ * meanwhile.
+ */
 static int clean_up(const struct note *note)
 {
 	int lock = device_lock_open(note->mirror.names.user);

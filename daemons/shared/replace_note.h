@@ -16,16 +16,16 @@
 #include "daemons/shared/replace_mirror.h"
 
 /*
- * Before the mirror is changed. `changeovers`: how many there were; with one more, all nodes have suspended it. `limit_ms`:
- * how long each node waits for that. Returns the descriptor that has the lock, for this process and those that it forks, or
- * a negative errno: -EBUSY: another one is at it.
+ * Call it before changing the mirror. `changeovers` is the present count; it rises by one when all nodes have suspended
+ * the mirror. `limit_ms` is how long each node waits for that. Returns the descriptor that holds the lock, also for
+ * forked processes, or a negative errno: -EBUSY if another replacement is running.
  */
 int replace_note_write(const char *directory, const struct replace_mirror *mirror,
 		       const char *parameters, uint64_t changeovers, uint64_t limit_ms);
 /* When nothing is left to do. */
 void replace_note_remove(const char *directory, const struct replace_mirror *mirror);
 
-/* Calls `visit` for each note, whoever is at work: with the name of the mirror, and the UUID of its log. */
+/* Calls `visit` for each note, locked or not, with the mirror's name and the UUID of its log. */
 void replace_note_find(const char *directory, void *context,
 		       void (*visit)(void *context, const char *name, const char *uuid));
 
@@ -36,9 +36,9 @@ struct replace_cluster {
 };
 
 /*
- * For the helper process: ends the change as the command would have, and removes the note. 0 with the device-set number of
- * the table that is in use then, 0: there was nothing to do; -EAGAIN: somebody is at work, or other nodes may follow yet; or
- * another negative errno.
+ * For the helper process: finishes or undoes the change as the command would have, and removes the note. Returns 0 and
+ * the device-set number that is in use then (0 if there was nothing to do); -EAGAIN if the command is still running or
+ * other nodes may yet follow; or another negative errno.
  */
 int replace_note_end(const char *directory, const char *name, struct replace_cluster cluster,
 		     uint32_t *devices_id);

@@ -12,18 +12,18 @@
 #include "daemons/clogd/process/log.h"
 #include "daemons/shared/clock.h"
 
-#define RENAMED_MS 5000 /* how old names may be that no new table has made stale */
+#define RENAMED_MS 5000 /* a rename loads no table, so names are read again after this time */
 
-/* Something done to one device, in a thread. */
+/* One run of the helper for one device, which a thread waits for. */
 struct task {
 	struct work work; /* first */
 	struct devices *devices;
 	struct lane lane;
 	struct task *next; /* in one of the lists of struct devices */
-	bool again;        /* asked for once more meanwhile */
+	bool again;        /* it was requested again while it ran */
 	enum device_action action;
 	char devices_id[16];       /* for DEVICE_HOLD and DEVICE_RELEASE */
-	struct device_entry entry; /* without a name: where it is is not known */
+	struct device_entry entry; /* the name is empty if the device must be searched for */
 	int result;
 };
 
@@ -40,15 +40,15 @@ struct devices {
 	struct devices_settings settings;
 	struct device_list known;
 	uint64_t known_ms;
-	uint64_t changes;       /* of tables */
+	uint64_t changes;       /* counts loads, resumes and removals of tables */
 	uint64_t known_changes; /* as of `known` */
 	bool scanning;
 	bool awaited;        /* somebody waits for fresh names */
-	struct task *wakes;  /* under way: at most one a log */
-	struct task *cycles; /* the same */
-	struct task *reads;  /* the same: of errors */
-	struct task *holds;  /* the same: one is suspended or resumed */
-	struct task *finds;  /* the same: live ones are searched for */
+	struct task *wakes;  /* running tasks; each list has at most one for each log */
+	struct task *cycles; /* suspend and resume */
+	struct task *reads;  /* read the errors of legs */
+	struct task *holds;  /* suspend or resume */
+	struct task *finds;  /* search for a live device */
 	struct devices_counters counters;
 };
 
@@ -236,7 +236,7 @@ static void submit_task(struct task *task, struct task **list, enum device_actio
 	workers_submit(task->devices->settings.workers, &task->lane, &task->work);
 }
 
-/* None is there yet. */
+/* The list must have no task for this log. */
 static void start_task(struct devices *devices, struct task **list, const char *uuid,
 		       enum device_action action, void (*done)(struct work *work))
 {
@@ -247,7 +247,7 @@ static void start_cycle(struct devices *devices, const char *uuid, enum device_a
 {
 	struct task *task = find_task(devices->cycles, uuid);
 
-	/* A suspend may last as long as a request that a dead daemon has taken along. */
+	/* No second helper beside the first: a suspend can wait long for a request that a dead daemon never answered. */
 	if (task)
 		task->again = true;
 	else

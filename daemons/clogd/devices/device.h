@@ -25,21 +25,21 @@ struct devices_settings {
 	 */
 	void (*cycled)(void *context, const char *uuid, int result);
 	/*
-	 * A device_hold() has ended: as `cycled`, and -ENOENT also: it has another table. -EPERM: it was not suspended, for this
-	 * system runs from it; -EOPNOTSUPP: nor was it, for a leg is not in use.
+	 * A device_hold() has ended. As `cycled`, but -ENOENT may also mean that the device has another table. It was
+	 * not suspended if the result is -EPERM (the system runs from it) or -EOPNOTSUPP (the mirror is split).
 	 */
 	void (*held)(void *context, const char *uuid, int result);
 	/* A device_read_errors() has ended: as device_dm_errors(). */
 	void (*errors_read)(void *context, const char *uuid, int result);
 	/* A device_find_live() has ended: -EEXIST: there is one; 0: there is none; or another negative errno. */
 	void (*live_found)(void *context, const char *uuid, int result);
-	/* Names are fresh: device_name() and devices_refresh(). */
+	/* Answers devices_refresh(): device_name() is up to date. */
 	void (*refreshed)(void *context);
 };
 
 struct devices_counters {
 	uint64_t cycled;
-	uint64_t cycles_busy;   /* left to who had suspended the device */
+	uint64_t cycles_busy;   /* skipped because somebody else had suspended the device */
 	uint64_t cycles_failed; /* for another reason */
 	uint64_t woken;
 };
@@ -48,28 +48,28 @@ struct devices *devices_new(const struct devices_settings *settings);
 void devices_free(struct devices *devices);
 
 /*
- * Suspends and resumes the device that has the log, without a flush. Asked for
- * while that is under way it is done once more, then `cycled` is called once.
+ * Suspends and resumes the device that has the log, without a flush. If it is called again meanwhile, the cycle is
+ * repeated, and `cycled` is called only at the end.
  */
 void device_cycle(struct devices *devices, const char *uuid);
-/* The same with the device's table loaded anew. Of both at a time only one is done, and `cycled` called once. */
+/* The same, but also reloads the table. If a cycle or reload is running already, that one is repeated instead. */
 void device_renew(struct devices *devices, const char *uuid);
 /*
- * Suspends the device that has the log, without a flush, and leaves it so; or resumes it. But only if its table has that
- * number for its devices. One at a time for each log.
+ * Suspends the device without a flush and leaves it suspended, or resumes it, provided that its table has this device-
+ * set number. Only one call may be outstanding for each log.
  */
 void device_hold(struct devices *devices, const char *uuid, uint32_t devices_id, bool held);
-/* Makes the worker of that mirror in the kernel run, by a read. No answer. */
+/* Reads from the mirror, which makes its kernel thread run. There is no callback. */
 void device_wake(struct devices *devices, const char *uuid);
-/* Has the kernel had errors of that mirror's legs? Asked for while that is being read it is answered once. */
+/* Asks whether the kernel has had errors of the legs. Overlapping calls get one answer. */
 void device_read_errors(struct devices *devices, const char *uuid);
-/* Does any device have that log that is not suspended? Asked for while that is being found out it is answered once. */
+/* Asks whether a device that is not suspended has this log. Overlapping calls get one answer. */
 void device_find_live(struct devices *devices, const char *uuid);
 /* A table was loaded, resumed or removed: names that were read before this may be wrong. */
 void devices_changed(struct devices *devices);
 /*
- * `refreshed`, at once when the names are fresh, else when they are. To read a name the kernel asks
- * this daemon, device by device; so one that was changed without a new table may show some seconds late.
+ * Calls `refreshed` as soon as the names are up to date, which may be at once. Reading them costs a request to this
+ * daemon for each device, so they are cached, and a rename may show some seconds late.
  */
 void devices_refresh(struct devices *devices);
 /* The name of the device that has the log, as of the last refresh, or "". */

@@ -20,7 +20,7 @@
 #define RESUME_PAUSE_MS 100
 #define READ_BYTES      4096
 
-/* Where the device was last, if it is still there; else among all. */
+/* Tries the last known device number first, and then searches all devices. */
 static int locate(struct device_entry *entry, bool has_hint)
 {
 	struct device_list list = {0};
@@ -40,8 +40,8 @@ static int locate(struct device_entry *entry, bool has_hint)
 }
 
 /*
- * A resume is everybody's: ours would end a suspension that LVM made to change
- * things under the device, or put a table into use before its time.
+ * The kernel does not count suspends. Our resume would end one that LVM made to change the devices underneath, or put a
+ * loaded table into use too early.
  */
 static int check_idle(const struct device_entry *entry)
 {
@@ -54,8 +54,8 @@ static int check_idle(const struct device_entry *entry)
 }
 
 /*
- * A table that comes while we suspend would be put into use by our resume, and the kernel refuses a second suspend. So
- * who changes tables holds this lock too (clogd(8)), of the name in either spelling. Ours last as long as this process.
+ * Our resume would put a table into use that is loaded during our suspend. So whoever loads tables holds this lock too
+ * (clogd(8)), under either spelling of the name. We hold both until the process ends.
  */
 static int lock_table(const struct device_entry *entry)
 {
@@ -69,7 +69,7 @@ static int lock_table(const struct device_entry *entry)
 	return error;
 }
 
-/* A device left suspended is a node that hangs: this does not give up at once. */
+/* Retries, because a device that stays suspended hangs its users. */
 static int resume(const struct device_entry *entry)
 {
 	int error = device_dm_resume(entry);
@@ -104,8 +104,8 @@ static int cycle(const struct device_entry *entry)
 }
 
 /*
- * While a leg is not in use, the users' device is another one above the mirror (legs/). It waits for all that is under way
- * before it takes another table, and with its reads held that would be for ever.
+ * The lower device of a split mirror (legs_plan.h) must not stay suspended: the top device could never take another
+ * table, because it first waits for its I/O in flight.
  */
 static int check_may_hold(const struct device_entry *entry, const struct device_state *state)
 {
@@ -122,7 +122,7 @@ static int check_may_hold(const struct device_entry *entry, const struct device_
 		       : 0;
 }
 
-/* Whoever has suspended it already: nobody reads from it. */
+/* It does not matter who has suspended it, as long as nobody can read from it. */
 static int hold(const struct device_entry *entry)
 {
 	struct device_state state;
@@ -179,7 +179,7 @@ static int wake(const struct device_entry *entry, const char *node_directory)
 	return error;
 }
 
-/* One that is being resumed counts as suspended until the daemon has answered. */
+/* A device that is being resumed shows as suspended until the daemon has answered. */
 static int find_live(const char *uuid)
 {
 	struct device_list list = {0};
@@ -250,7 +250,10 @@ static int find_legs(struct device_entry *entry, bool has_hint, char *const *kno
 		error = locate(entry, false);
 	if (!error && legs->count == 0)
 		error = device_dm_legs(entry, legs);
-	/* Who removes a mirror has taken it from device-mapper's list before it suspends it. */
+	/*
+	 * A mirror that is being removed is no longer listed when it is suspended, so use the legs that the daemon
+	 * knows.
+	 */
 	for (; error && *known && legs->count < MIRROR_LEGS_MAX; known++) {
 		struct write_cache_device *leg = &legs->devices[legs->count];
 

@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Asking device-mapper in a process of its own.
- *
- * Suspending and reading a mirror, and already listing its table, sleep in the
- * kernel until a clogd has answered the mirror's requests. A thread of ours
- * that sleeps so keeps a killed daemon's sockets open: the kernel would go on
- * talking to nobody, and no other daemon could start. A child without our
- * descriptors ends, or goes on, by itself: a device that it has suspended is
- * resumed though the daemon has died meanwhile.
+ * The daemon calls device-mapper only through a child process. Suspending a mirror, reading from it and even listing its
+ * table sleep in the kernel until a clogd has answered the mirror's requests. A thread that sleeps there would keep a
+ * killed daemon's sockets open: the kernel would wait for answers that never come, and no other daemon could start. The
+ * child has none of our descriptors, and finishes by itself. So a device that it has suspended is resumed even if the
+ * daemon has died.
  */
 #ifndef CLOGD_DAEMONS_DEVICE_HELPER_H
 #define CLOGD_DAEMONS_DEVICE_HELPER_H
@@ -25,8 +22,9 @@ enum device_action {
 };
 
 /*
- * These start the child and wait for it: for threads only. 0 or a negative errno.
- * `entry` says the log's uuid, and where the device was last (a name: it is known); `word` is the last one, as below.
+ * These start the child and wait for it, so they must not run in the main loop. They return 0 or a negative errno.
+ * `entry` has the log's uuid and, if its name is set, the device's last known number. `word` is the last argument; see
+ * below.
  */
 int device_helper_run(enum device_action action, const struct device_entry *entry,
 		      const char *word);
