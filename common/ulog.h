@@ -23,6 +23,11 @@
  * number: the headers of the machine that builds may be older than the kernel that asks.
  */
 #define ULOG_VERSION_MAX 3
+/*
+ * The kernel repeats an unanswered request after this time, under a new number (DM_ULOG_RETRY_TIMEOUT in
+ * dm-log-userspace-transfer.c). Its timers may be an eighth late.
+ */
+#define ULOG_REPEAT_MS 15000
 
 /* DM_ULOG_*; the numbers are the kernel's. */
 enum ulog_type {

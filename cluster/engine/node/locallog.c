@@ -247,8 +247,8 @@ struct regionlog_attach instance_shape(const struct instance *instance)
 	};
 }
 
-/* The kernel sends a request again after 15 s (DM_ULOG_RETRY_TIMEOUT): what comes earlier is another thread's. */
-#define RESENT_AFTER_MS 14000
+/* An equal request that comes earlier than the kernel would repeat it is another thread's. */
+#define RESENT_AFTER_MS (ULOG_REPEAT_MS - 1000)
 
 static bool is_repeated(const struct engine *engine, const struct pending *pending,
 			const struct ulog_request *request)

@@ -6,6 +6,7 @@
 
 #include "cluster/engine/node/livetable.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/engine/tables/logs.h"
 #include "cluster/engine/tables/unmarked.h"
 #include "common/memory.h"
 
@@ -54,9 +55,7 @@ static bool was_removed(const struct engine *engine, const struct regionlog *sta
 	       !regionlog_find_node(state, engine->settings.node);
 }
 
-void interrupted_follow(struct engine *engine,
-			struct locallog *(*need_log)(struct engine *engine, const char *uuid),
-			void (*drop_log)(struct engine *engine, struct locallog *log))
+void interrupted_follow(struct engine *engine)
 {
 	for (size_t i = engine->interrupted.count; i-- > 0;) {
 		struct interrupted *entry = uuidmap_at(&engine->interrupted, i);
@@ -65,7 +64,7 @@ void interrupted_follow(struct engine *engine,
 
 		if (was_removed(engine, state)) {
 			entry->state = LAST_RESYNC_QUEUED;
-			unmarked_everywhere(need_log(engine, entry->uuid), state->region_count,
+			unmarked_everywhere(logs_need(engine, entry->uuid), state->region_count,
 					    state->region_size_sectors);
 		} else if (!log) {
 			/* What was queued has gone with it. */
@@ -73,7 +72,7 @@ void interrupted_follow(struct engine *engine,
 		} else if (entry->state == LAST_RESYNC_QUEUED && unmarked_may_rest(log)) {
 			engine->ports.forget_interrupted(engine->ports.context, entry->uuid);
 			free(uuidmap_remove(&engine->interrupted, entry->uuid));
-			drop_log(engine, log);
+			logs_drop_if_unused(engine, log);
 		}
 	}
 }

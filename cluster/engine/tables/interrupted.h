@@ -19,11 +19,9 @@ void interrupted_recall(struct engine *engine, const char *uuid);
 bool interrupted_attaches(struct engine *engine, struct locallog *log, struct instance *instance);
 /*
  * With each housekeeping: forgets the logs whose last resync is ordered. A mirror that was removed on this node attaches no
- * more, so its resync is ordered through a log without tables, which `need_log` makes and `drop_log` frees if it is unused.
+ * more, so its resync is ordered through a log without tables.
  */
-void interrupted_follow(struct engine *engine,
-			struct locallog *(*need_log)(struct engine *engine, const char *uuid),
-			void (*drop_log)(struct engine *engine, struct locallog *log));
+void interrupted_follow(struct engine *engine);
 void interrupted_free_all(struct engine *engine);
 
 #endif

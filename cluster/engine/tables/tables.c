@@ -10,72 +10,31 @@
 #include "cluster/engine/disk/logdisk.h"
 #include "cluster/engine/identity/identity.h"
 #include "cluster/engine/legs/legs.h"
-#include "cluster/engine/marks/marks.h"
 #include "cluster/engine/node/livetable.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/node/oneleg.h"
 #include "cluster/engine/recovery/recovery.h"
 #include "cluster/engine/tables/interrupted.h"
 #include "cluster/engine/tables/logfailure.h"
+#include "cluster/engine/tables/logs.h"
 #include "cluster/engine/tables/newtable.h"
 #include "cluster/engine/tables/othermirror.h"
 #include "cluster/engine/tables/outdated.h"
 #include "cluster/engine/tables/reconnect.h"
 #include "cluster/engine/tables/rejoin.h"
-#include "cluster/engine/tables/statepieces.h"
 #include "cluster/engine/tables/suspend.h"
 #include "cluster/engine/tables/tables.h"
 #include "cluster/engine/tables/tables_internal.h"
 #include "cluster/engine/tables/tablestate.h"
-#include "cluster/engine/tables/unmarked.h"
 #include "common/disklog.h"
-#include "common/memory.h"
 
 #define LOAD_WAITS_MS 10000
 #define REASON_SIZE   400
 
-static struct locallog *need_log(struct engine *engine, const char *uuid)
-{
-	struct locallog *log = locallog_find(engine, uuid);
-
-	if (log)
-		return log;
-	log = locallog_new(engine, uuid);
-	log->disk = logdisk_new();
-	log->marks = marks_new(engine->settings.window_regions);
-	log->recovery = recovery_new();
-	log->tables = memory_new(1, sizeof(*log->tables));
-	log->tables->pieces = statepieces_new();
-	log->tables->unmarked = regionset_new();
-	return log;
-}
-
-static void free_log(struct engine *engine, struct locallog *log)
-{
-	logdisk_free(log->disk);
-	marks_free(log->marks);
-	recovery_free(log->recovery);
-	statepieces_free(log->tables->pieces);
-	regionset_free(log->tables->unmarked);
-	free(log->tables);
-	locallog_free(engine, log);
-}
-
-static void drop_log_if_unused(struct engine *engine, struct locallog *log)
-{
-	const struct regionlog *state = locallog_state(engine, log);
-
-	if (log->instances || log->pending)
-		return;
-	if (state)
-		unmarked_tell_now(engine, log, state->region_count, state->region_size_sectors);
-	free_log(engine, log);
-}
-
 void tables_free_all(struct engine *engine)
 {
 	while (engine->logs)
-		free_log(engine, engine->logs);
+		logs_free(engine, engine->logs);
 	reconnect_free_all(engine);
 	interrupted_free_all(engine);
 }
@@ -83,7 +42,7 @@ void tables_free_all(struct engine *engine)
 void tables_follow(struct engine *engine)
 {
 	reconnect_follow(engine);
-	interrupted_follow(engine, need_log, drop_log_if_unused);
+	interrupted_follow(engine);
 }
 
 /* Its kernel side is gone, but a thread of it may still wait for an answer. No write may begin by it. */
@@ -134,7 +93,7 @@ static void drop_luid_elsewhere(struct engine *engine, const struct ulog_request
 		if (!instance || strcmp(log->uuid, request->uuid) == 0)
 			continue;
 		instance_remove(engine, log, instance);
-		drop_log_if_unused(engine, log);
+		logs_drop_if_unused(engine, log);
 	}
 }
 
@@ -244,7 +203,7 @@ static bool needs_log_device(const struct engine *engine, const char *uuid,
 static void construct(struct engine *engine, const struct ulog_request *request,
 		      const struct logargs *args)
 {
-	struct locallog *log = need_log(engine, request->uuid);
+	struct locallog *log = logs_need(engine, request->uuid);
 	struct instance *instance = instance_new(log, request->luid);
 	struct disk_job job = {.kind = DISK_OPEN};
 
@@ -322,7 +281,7 @@ void tables_construct(struct engine *engine, const struct ulog_request *request)
 	if (logargs_parse(request->constructor, &args, reason, sizeof(reason)) < 0) {
 		refuse_ctr(engine, request, -EINVAL, reason);
 	} else if (tables_is_early(engine, request, engine->asked_ms)) {
-		log = need_log(engine, request->uuid);
+		log = logs_need(engine, request->uuid);
 		pending_add(engine, log, request, WAIT_STATE, 0);
 	} else {
 		drop_luid_elsewhere(engine, request);
@@ -330,7 +289,7 @@ void tables_construct(struct engine *engine, const struct ulog_request *request)
 			construct(engine, request, &args);
 	}
 	if (log)
-		drop_log_if_unused(engine, log);
+		logs_drop_if_unused(engine, log);
 }
 
 static void open_ended(struct engine *engine, struct locallog *log, struct instance *instance)
@@ -360,7 +319,7 @@ static void open_failed(struct engine *engine, struct locallog *log, struct inst
 		free(pending);
 	}
 	instance_remove(engine, log, instance);
-	drop_log_if_unused(engine, log);
+	logs_drop_if_unused(engine, log);
 }
 
 /*
@@ -497,7 +456,7 @@ void tables_destroy(struct engine *engine, const struct ulog_request *request)
 	else
 		oneleg_table_destroyed(engine, request->uuid, request->luid);
 	if (log)
-		drop_log_if_unused(engine, log);
+		logs_drop_if_unused(engine, log);
 	reply_error(engine, request, 0);
 	log = locallog_find(engine, request->uuid);
 	legs_table_destroyed(engine, request->uuid, request->luid);

@@ -31,8 +31,8 @@ struct netlink;
 #define NETLINK_BUFFER_DEFAULT (32U * 1024 * 1024)
 #define NETLINK_BUFFER_MAX     (512U * 1024 * 1024)
 
-/* The kernel repeats an unanswered request after 15 s under a new number, and its timers may be an eighth late. */
-#define NETLINK_REPEATED_MS 18000
+/* By then the kernel has repeated an unanswered request, however late its timer is. */
+#define NETLINK_REPEATED_MS (ULOG_REPEAT_MS + 3000)
 
 struct netlink_settings {
 	uint32_t buffer_bytes;

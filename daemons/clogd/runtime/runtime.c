@@ -34,10 +34,10 @@ static uint64_t overruns;
 static uint64_t buffer_bytes;
 #define BUFFER_GROWTH 8
 /*
- * Kernels that have something to ask have found a new daemon by then. They repeat a request that the last daemon took along
- * after 15 s, and reconnect 2 s later (dm-log-userspace-transfer.c, -base.c); their timers may be an eighth late.
+ * Kernels that have something to ask have found a new daemon by then. They repeat a request that the last daemon took along,
+ * and reconnect 2 s later (dm-log-userspace-base.c).
  */
-#define RECONNECTED_NS (20ULL * 1000 * 1000 * 1000)
+#define RECONNECTED_NS ((NETLINK_REPEATED_MS + 2000ULL) * 1000 * 1000)
 
 static int open_netlink(struct runtime *runtime)
 {
