@@ -191,15 +191,29 @@ static void a_single_path_is_not_used_before_its_multipath_device_appears(void *
 	assert_chosen("254:3", "8:32", 0);
 }
 
-static void a_live_table_with_the_wrong_device_is_noticed(void **state)
+/* It must be dropped and copied in full: loading the table with the right disks would hide what they have missed. */
+static void a_live_table_whose_devices_became_other_disks_is_noticed(void **state)
 {
 	(void)state;
 	fake_sysfs_disk("8:16", LOG);
 	fake_sysfs_disk("8:32", B);
 	for (int look = 0; look < 2; look++) {
 		choose(WHOLE);
-		assert_chosen("8:32", "8:16", 0);
-		assert_int_equal(mirror.displaced, LEG_2 | THE_LOG);
+		assert_chosen("8:32", "8:16", LEG_2 | THE_LOG);
+		assert_int_equal(mirror.misdirected, LEG_2 | THE_LOG);
+	}
+}
+
+static void a_live_leg_that_vanished_is_found_and_keeps_its_errors(void **state)
+{
+	(void)state;
+	fake_sysfs_unplug("8:16");
+	fake_sysfs_disk("8:48", B);
+	for (int look = 0; look < 2; look++) {
+		choose(WHOLE);
+		assert_chosen("8:48", "8:32", 0);
+		assert_int_equal(mirror.displaced, LEG_2);
+		assert_int_equal(mirror.place_of_leg[1], 1);
 	}
 }
 
@@ -250,7 +264,8 @@ int main(void)
 		FROM(start, a_new_disk_is_offered_only_if_the_name_leads_to_it),
 		FROM(start, the_right_disk_is_preferred_to_one_without_identity),
 		FROM(start, a_single_path_is_not_used_before_its_multipath_device_appears),
-		FROM(start, a_live_table_with_the_wrong_device_is_noticed),
+		FROM(start, a_live_table_whose_devices_became_other_disks_is_noticed),
+		FROM(start, a_live_leg_that_vanished_is_found_and_keeps_its_errors),
 		FROM(start_without_identities, a_disk_without_identity_is_found_by_its_name),
 		FROM(start_without_identities, a_disk_that_has_only_lost_its_name_stays),
 	};

@@ -112,6 +112,15 @@ static void a_foreign_disk_does_not_make_the_right_one_forgotten(void **state)
 	assert_false(look(false));
 }
 
+static void the_right_disk_gets_everything_after_writes_went_to_another(void **state)
+{
+	(void)state;
+	number = "8:32";
+	assert_true(look_at((struct legs_places){.agreed = 1, .misdirected = 1}));
+	assert_true(look(false));
+	assert_false(look(true));
+}
+
 /* The mirror has started without the leg, and some disk becomes /dev/sdb. */
 static void a_disk_that_only_has_the_kernels_name_is_another_one(void **state)
 {
@@ -134,6 +143,8 @@ int main(void)
 		cmocka_unit_test_setup(a_foreign_disk_does_not_make_the_right_one_forgotten,
 				       use_first_disk),
 		cmocka_unit_test_setup(a_disk_that_only_has_the_kernels_name_is_another_one,
+				       use_first_disk),
+		cmocka_unit_test_setup(the_right_disk_gets_everything_after_writes_went_to_another,
 				       use_first_disk),
 	};
 

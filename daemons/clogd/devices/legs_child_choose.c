@@ -66,7 +66,7 @@ void legs_child_name_disks(const struct disk_roots *roots, struct mirror_line *l
 	}
 }
 
-int legs_child_place_of(const struct legs_mirror *mirror, const struct mirror_leg *leg)
+static int place_of(const struct legs_mirror *mirror, const struct mirror_leg *leg)
 {
 	for (size_t i = 0; i < mirror->configured.leg_count; i++)
 		if (strcmp(mirror->configured.legs[i].device, leg->device) == 0 &&
@@ -75,17 +75,14 @@ int legs_child_place_of(const struct legs_mirror *mirror, const struct mirror_le
 	return -1;
 }
 
-static uint16_t find_live_places(const struct legs_mirror *mirror)
+static void find_live_places(struct legs_mirror *mirror)
 {
-	uint16_t places = mirror_line_log_device(&mirror->live) ? BIT(LEGS_LOG_PLACE) : 0;
-
+	mirror->live_places = mirror_line_log_device(&mirror->live) ? BIT(LEGS_LOG_PLACE) : 0;
 	for (size_t i = 0; i < mirror->live.leg_count; i++) {
-		int place = legs_child_place_of(mirror, &mirror->live.legs[i]);
-
-		if (place >= 0)
-			places |= BIT(place);
+		mirror->place_of_leg[i] = place_of(mirror, &mirror->live.legs[i]);
+		if (mirror->place_of_leg[i] >= 0)
+			mirror->live_places |= BIT(mirror->place_of_leg[i]);
 	}
-	return places;
 }
 
 /* The live table is more recent than the saved one, but only its layout tells which places its legs have. */
@@ -180,7 +177,6 @@ static void choose(struct choosing *choosing, uint16_t unproven)
 		if (matches(choosing, &mirror->disks, place))
 			mirror->doubtful &= (uint16_t)~BIT(place);
 	}
-	mirror->unusable = mirror->foreign | mirror->disks.list.absent;
 }
 
 /* Puts the chosen devices of these places into the administrator's table. Returns whether that has changed it. */
@@ -224,7 +220,9 @@ static void apply_choice(struct choosing *choosing, bool log_is_by_path)
 	/* The daemon has the log device open, and a path that leads nowhere now says nothing about that. */
 	if (log_is_by_path && (choosing->former.list.absent & BIT(LEGS_LOG_PLACE)))
 		mirror->displaced &= (uint16_t)~BIT(LEGS_LOG_PLACE);
-	if (rename_places(choosing, verified & (uint16_t)~choosing->open))
+	mirror->misdirected = mirror->displaced & choosing->open;
+	mirror->unusable = mirror->disks.list.absent | mirror->foreign | mirror->misdirected;
+	if (rename_places(choosing, verified & (uint16_t)~mirror->live_places))
 		save_table(mirror);
 	(void)rename_places(choosing, places);
 }
@@ -237,9 +235,10 @@ void legs_child_choose(const struct disk_roots *roots, const struct legs_request
 	uint32_t devices_id = mirror->configured.devices_id;
 	uint16_t unverified;
 
-	mirror->unusable = mirror->foreign = mirror->doubtful = mirror->displaced = 0;
+	mirror->unusable = mirror->foreign = mirror->doubtful = mirror->displaced =
+		mirror->misdirected = 0;
 	take_live_devices(request, mirror);
-	mirror->live_places = find_live_places(mirror);
+	find_live_places(mirror);
 	legs_child_name_disks(roots, &mirror->configured, mirror->table.length_sectors,
 			      &choosing.former);
 	mirror->disks = choosing.former;

@@ -58,6 +58,8 @@ void legs_disks_find(const char *uuid, const char *name, const struct mirror_lin
 		bool was_live = this_mirror && known->mirror == this_mirror;
 
 		leg_disk_identify(LEG_DISK_SYSFS, configured->legs[i].device, now);
+		if (places->misdirected & place)
+			known->replaced = true;
 		if (!is_there(now) || (places->skipped & place))
 			continue;
 		if (is_named_anew(known, now, places, place, was_live))

@@ -12,11 +12,12 @@
 
 /* What the helper knows of the places already. */
 struct legs_places {
-	uint16_t live;     /* this node's table has their disks */
-	uint16_t agreed;   /* all nodes are to use them */
-	uint16_t skipped;  /* absent, or taken out by an administrator */
-	uint16_t doubtful; /* a stranger unless it was seen in this place before */
-	uint16_t foreign;  /* a stranger by its identity, until the cluster accepts that */
+	uint16_t live;        /* this node's table has their disks */
+	uint16_t agreed;      /* all nodes are to use them */
+	uint16_t skipped;     /* absent, or taken out by an administrator */
+	uint16_t doubtful;    /* a stranger unless it was seen in this place before */
+	uint16_t foreign;     /* a stranger by its identity, until the cluster accepts that */
+	uint16_t misdirected; /* writes went to another disk, so the right one needs a full copy */
 };
 
 struct legs_disks {

@@ -34,11 +34,15 @@ struct legs_mirror {
 	struct disk_devices disks; /* those that this node would use now */
 
 	/* Masks of places, with LEGS_LOG_PLACE. */
-	uint16_t unusable;    /* the disk is absent or foreign */
+	uint16_t unusable;    /* the disk is absent or foreign, or the place is misdirected */
 	uint16_t foreign;     /* the device is not a disk of this mirror */
 	uint16_t doubtful;    /* the device has only taken over a name such as /dev/sdb */
 	uint16_t live_places; /* the live table has a device for them */
 	uint16_t displaced;   /* of these: that device is not the one of `disks` */
+	/* Of the live ones: that device exists, but belongs elsewhere, so writes may have missed the right disk unnoticed. */
+	uint16_t misdirected;
+	int place_of_leg
+		[MIRROR_LEGS_MAX]; /* for each leg of the live table; -1: it is a device of clogd's */
 };
 
 /* --- legs_child_find.c --- */
@@ -66,8 +70,6 @@ void legs_child_name_disks(const struct disk_roots *roots, struct mirror_line *l
 /* Given both tables of the mirror, fills `disks` and the masks, and puts the chosen devices into `configured`. */
 void legs_child_choose(const struct disk_roots *roots, const struct legs_request *request,
 		       struct legs_mirror *mirror);
-/* The place of a leg of the live table; -1: it has none, as a device of clogd's. */
-int legs_child_place_of(const struct legs_mirror *mirror, const struct mirror_leg *leg);
 
 /* --- legs_child_identify.c --- */
 /* In the lines that legs_child.h describes. */

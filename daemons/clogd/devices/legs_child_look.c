@@ -30,7 +30,7 @@ static uint16_t read_errors(const struct legs_request *request, const struct leg
 	if (!read_letters(mirror->name, letters))
 		return 0;
 	for (size_t i = 0; i < mirror->live.leg_count && letters[i]; i++) {
-		int place = legs_child_place_of(mirror, &mirror->live.legs[i]);
+		int place = mirror->place_of_leg[i];
 
 		if (place >= 0 && leg_errors_count(letters, i, complete))
 			errors |= (uint16_t)(1U << place);
@@ -63,18 +63,33 @@ static struct legs_places find_places(const struct legs_request *request,
 		.agreed = request->has_layout ? legs_places_in_use(&request->layout) : legs,
 		.skipped = request->held | mirror->disks.list.absent,
 		.doubtful = mirror->doubtful,
-		.foreign = mirror->foreign,
+		/* The engine judges those in use: it may accept the identities that a running node has. */
+		.foreign = mirror->foreign & (uint16_t)~legs,
+		.misdirected = mirror->misdirected,
 	};
 }
 
 /* The live table has the agreed layout, but another device than the right one in these places. */
-static uint16_t find_wrongly_used(const struct legs_request *request,
-				  const struct legs_mirror *mirror)
+static uint16_t find_displaced(const struct legs_request *request, const struct legs_mirror *mirror)
 {
 	bool is_agreed =
 		!request->has_layout || mirror->live.devices_id == request->layout.devices_id;
 
-	return is_agreed ? mirror->displaced | (mirror->foreign & mirror->live_places) : 0;
+	return is_agreed ? mirror->displaced : 0;
+}
+
+/*
+ * A leg that has vanished from the live table and is back as another device counts as failing: it is dropped, and then taken
+ * back. The last complete leg cannot be dropped, so the table has to be loaded again for it. Returns the legs that need this.
+ */
+static uint16_t find_legs_to_reload(const struct legs_request *request, uint16_t displaced,
+				    uint16_t failing)
+{
+	uint16_t complete = 0;
+
+	for (size_t i = 0; i < request->layout.complete; i++)
+		complete |= (uint16_t)(1U << request->layout.places[i]);
+	return complete & ~(displaced | failing) ? 0 : complete & (uint16_t)~failing;
 }
 
 static uint16_t find_spares(const struct legs_mirror *mirror)
@@ -141,6 +156,8 @@ int legs_child_look(const struct legs_request *request)
 	char obstacles[LEGS_SIGHT_PLACES + 1] = "";
 	struct legs_places places;
 	uint16_t failing;
+	uint16_t displaced;
+	uint16_t to_reload;
 	uint16_t may_be_empty;
 	int error = legs_child_find(request, &mirror);
 
@@ -150,7 +167,7 @@ int legs_child_look(const struct legs_request *request)
 	legs_disks_find(request->uuid, mirror.names.user, &mirror.configured, &places, &disks);
 	probe_disks(request, &mirror, &disks, places.live | places.agreed, findings);
 	/* A disk that has another WWID while it is in use has none of the data. */
-	failing = (disks.strangers & places.agreed) | find_wrongly_used(request, &mirror);
+	failing = (disks.strangers & places.agreed) | mirror.misdirected;
 	may_be_empty = find_spares(&mirror);
 	for (size_t i = 0; i < LEGS_SIGHT_PLACES; i++) {
 		obstacles[i] = (char)('0' + findings[i].obstacle);
@@ -159,9 +176,12 @@ int legs_child_look(const struct legs_request *request)
 		if (findings[i].has_data)
 			may_be_empty &= (uint16_t) ~(1U << i);
 	}
+	displaced = find_displaced(request, &mirror);
+	to_reload = find_legs_to_reload(request, displaced, failing);
+	failing |= displaced & (uint16_t)~to_reload;
 	printf("%" PRIu32 " %zu %zu %u %u %d %u %u %s\n", mirror.live.devices_id, disks.count,
 	       mirror.configured.spare_count, failing, read_errors(request, &mirror),
-	       table_cache_is_changing(request->uuid) ||
+	       to_reload || table_cache_is_changing(request->uuid) ||
 		       legs_child_is_to_be_joined(request, &mirror),
 	       legs_disks_take(request->uuid, &disks, findings), may_be_empty, obstacles);
 	legs_child_print_disks(&mirror.disks, mirror.unusable);

@@ -3,7 +3,7 @@
 import time
 
 from lablib.cluster import Lab
-from lablib.clustered import assert_replicas_agree, fill_legs, stripes_for, verify_on_another_node, wait_until
+from lablib.clustered import Stripe, assert_replicas_agree, fill_legs, stripes_for, verify_on_another_node, wait_until
 from lablib.host.san import Array, San, disk_identity
 from lablib.legs import LEGS, SOON, TAKEN_BACK_S, ManagedMirror, leg_of, start_daemons_anew, take_back, wait_well
 from lablib.load import VerifiedLoad, stop_loads
@@ -102,3 +102,30 @@ def san_luns_return_under_other_numbers(lab: Lab) -> None:
 def san_multipath_devices_return_under_other_numbers(lab: Lab) -> None:
     """The same behind multipath, where each LUN appears as a path first."""
     renumber_luns(lab)
+
+
+@scenario(**NEEDS | {"nodes": 1, "corosync": False}, san=San(arrays=ARRAYS, multipath=False, unexported=("empty",)))
+def san_last_leg_returns_as_another_device(lab: Lab) -> None:
+    """It cannot be dropped, so the table still has its dead device. Writes wait, and go on when the LUN is back."""
+    fill_legs(lab)
+    node = lab[1]
+    start_daemons_anew(lab, options=f"--standalone {SOON}")
+    mirror = ManagedMirror(lab, legs=[node.device(leg) for leg in LEGS]).create()
+    wait_well(mirror)
+    stripes = [Stripe(mirror.path, number, number, 1) for number in range(2)]
+    node.log_out(lab.arrays[0])
+    stripes[0].write(node)
+    wait_until(lambda: lacks_leg_and_log(mirror, node), "it goes on with one leg")
+    before = number_of(node, "leg1")
+    node.log_out(lab.arrays[1])
+    writer = stripes[1].start_write(node)
+    wait_until(lambda: leg_of(mirror, node, 2)["failing_on"], "the last leg fails")
+    lab.note(node.clogctl_run("status").out)
+    node.log_in(lab.arrays[1])
+    assert number_of(node, "leg1") != before, "this proves nothing"
+    assert not writer.wait(60).error, "an I/O error"
+    node.log_in(lab.arrays[0])
+    wait_well(mirror)
+    for stripe in stripes:
+        stripe.verify(node)
+    mirror.end()
