@@ -355,6 +355,21 @@ static void a_disk_that_cannot_be_verified_is_only_remarked_on(void **state)
 	free(text);
 }
 
+static void the_leg_that_keeps_a_mirror_suspended_is_named(void **state)
+{
+	char *text =
+		print_table(SAMPLE_STATUS(SAMPLE_LOG(
+				    "m", "u", "suspended", "no leg works", 0,
+				    "\"writes_wait\":true,\"legs\":[{\"state\":\"not in use\"},"
+				    "{\"state\":\"in use\",\"failing_on\":[2]}],")),
+			    false);
+
+	(void)state;
+	assert_says(text, "\nm: no leg works\n");
+	assert_says(text, "\nm: leg 2 of 2 fails on node 2\n");
+	free(text);
+}
+
 static void different_sizes_and_a_change_that_waits_are_warned_of(void **state)
 {
 	static const char *const cases[][2] = {
@@ -537,6 +552,7 @@ int main(void)
 		cmocka_unit_test(one_leg_looks_the_same_however_the_other_one_went),
 		cmocka_unit_test(a_disk_that_cannot_be_verified_is_only_remarked_on),
 		cmocka_unit_test(different_sizes_and_a_change_that_waits_are_warned_of),
+		cmocka_unit_test(the_leg_that_keeps_a_mirror_suspended_is_named),
 		cmocka_unit_test(all_that_fails_is_told),
 		cmocka_unit_test(one_log_is_told_in_full),
 		cmocka_unit_test(a_resync_is_told_with_its_speed_and_end),

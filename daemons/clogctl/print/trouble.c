@@ -166,7 +166,8 @@ size_t log_troubles(const struct log_status *log, struct trouble *troubles)
 		/* It works, and the next failure may be one too many. */
 		{(is_in_state(log, "active") && log->degraded) || log_lacks_leg(log),
 		 SEVERITY_WARNING, say_legs, false},
-		{is_in_state(log, "active"), SEVERITY_WARNING, say_failing_legs, false},
+		{is_in_state(log, "active") || is_stuck(log), SEVERITY_WARNING, say_failing_legs,
+		 false},
 		{is_in_state(log, "active") && log->log_in_memory, SEVERITY_WARNING, say_log_device,
 		 false},
 		{log->changing.count > 0,
