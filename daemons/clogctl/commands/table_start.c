@@ -21,6 +21,7 @@
 #include "daemons/shared/disk_placeholder.h"
 #include "daemons/shared/disk_set_file.h"
 #include "daemons/shared/paths.h"
+#include "daemons/shared/sysfs.h"
 
 #define AGAIN_US 300000
 #define PROBE_MS 3000
@@ -128,16 +129,28 @@ static void ask_cluster(const char *uuid, uint16_t absent, struct disk_set *set,
 
 /* --- the disks --- */
 
-/* The kernel's name, which exists without udev. sysfs writes its slashes as exclamation marks. */
+static bool is_path_of(const char *path, const char *number)
+{
+	char found[DISK_NUMBER_SIZE];
+
+	return disk_scan_resolve(path, found) && strcmp(found, number) == 0;
+}
+
+/* A map's name, which people know it by; else the kernel's, whose slashes are exclamation marks in sysfs. */
 static void find_path(const char *number, char path[TABLE_START_PATH_SIZE])
 {
-	char link[PATH_MAX];
-	char target[PATH_MAX] = "";
+	char folder[PATH_MAX];
+	char name[PATH_MAX] = "";
 
-	(void)snprintf(link, sizeof(link), "%s/%s", DISK_ROOTS.sysfs, number);
-	if (readlink(link, target, sizeof(target) - 1) < 0)
-		*target = '\0';
-	(void)snprintf(path, TABLE_START_PATH_SIZE, "/dev/%.100s", basename(target));
+	(void)snprintf(folder, sizeof(folder), "%s/%s", DISK_ROOTS.sysfs, number);
+	if (sysfs_read_line(folder, "dm/name", name, sizeof(name))) {
+		(void)snprintf(path, TABLE_START_PATH_SIZE, "/dev/mapper/%.100s", name);
+		if (is_path_of(path, number))
+			return;
+	}
+	if (!realpath(folder, name))
+		*name = '\0';
+	(void)snprintf(path, TABLE_START_PATH_SIZE, "/dev/%.100s", basename(name));
 	for (char *mark = path; (mark = strchr(mark, '!'));)
 		*mark = '/';
 }
