@@ -369,6 +369,9 @@ static void a_new_mirror_is_not_copied_the_way_of_a_removed_one(void **state)
 	assert_accepted();
 	log_disk.probe = (struct disk_probe){.is_blank = true};
 	assert_refused("log device L was erased, and A would be overwritten from B");
+	/* The same file system may differ anywhere behind its start. */
+	put_signature(&a, "ext4", "new");
+	assert_refused("log device L was erased");
 	status_text = IN_USE("m", 5, "", ",\"legs\":[{\"state\":\"not in use\"}]");
 	assert_accepted();
 }

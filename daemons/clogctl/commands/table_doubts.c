@@ -337,7 +337,7 @@ static void check_former_mirror(const struct review *review)
 	       usual->device != &request->spares[request->first_leg - request->leg_count])
 		if (++usual == review->survey->disks + review->survey->count)
 			return;
-	if (usual->probe.error || is_blank(usual) || are_copies(source, usual))
+	if (usual->probe.error || is_blank(usual))
 		return;
 	if (is_blank(source))
 		doubt(review, advice,
