@@ -1,0 +1,259 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The unit of docs/deploy.md starts a mirror, unchanged, after its disks have gone, changed their names or been exchanged."""
+import random
+from typing import Sequence
+
+from lablib.cluster import Lab
+from lablib.clustered import SECTORS_PER_MB, Stripe, fill_legs, wait_until
+from lablib.host.channel import Result
+from lablib.host.san import Array, San, disk_identity
+from lablib.legs import (LEGS, SOON, ManagedMirror, lasting_state, prepare, start_daemon, start_daemons_anew, take_back,
+                         wait_degraded, wait_well)
+from lablib.node import Node
+from lablib.scenario import scenario
+
+NAMES = "/run/names"    # as /dev/disk/by-id, but a scenario decides where they lead
+LEG_MB = 8
+DISKS = {"leg0": "12M", "leg1": "12M", "leg2": "12M", "other": "12M", "log": "1M"}
+SAN_DISKS = {"leg0": "8M", "leg1": "8M", "other": "8M", "log": "1M"}
+SAN = San(arrays=(("leg0", "log", "other"), ("leg1",)), unexported=("other",))
+START_S = 90
+REFUSED = 2
+
+
+class Unit(ManagedMirror):
+    def __init__(self, lab: Lab) -> None:
+        super().__init__(lab, legs=[f"{NAMES}/leg-a", f"{NAMES}/leg-b"], logdev=f"{NAMES}/log", devices_id=1)
+        self.written: list[Stripe] = []
+
+    def make_table(self, node: Node) -> Result:
+        words = " ".join(self.table_words(node))
+        return node.run(f"STATE_DIRECTORY={lasting_state(node)} {self.lab.binary('clogctl')} {words}", START_S, check=False)
+
+    def start_on(self, node: Node) -> str:
+        """At the first try, as the resource agent must. Returns the warnings."""
+        table = self.make_table(node)
+        assert table.status == 0, table
+        node.dm_create(self.name, table.out.strip())
+        self.wait_active(node)
+        return table.err
+
+    def start(self) -> str:
+        return "".join(self.lab.each(self.start_on))
+
+    def stop_on(self, node: Node) -> None:
+        node.dm_remove(self.name)
+        node.run(f"for way in write read; do dmsetup remove --retry {self.name}-clogd-$way; done", check=False)
+
+    def stop(self) -> None:
+        self.lab.each(self.stop_on)
+
+    def refusal_on(self, node: Node) -> str:
+        table = self.make_table(node)
+        assert table.status == REFUSED and not table.out, table
+        self.lab.note(table.err.strip())
+        return table.err
+
+    def write(self, node: Node) -> None:
+        """One more megabyte, which is never written again."""
+        self.written.append(Stripe(self.path, len(self.written), len(self.written), 1))
+        self.written[-1].write(node)
+
+    def verify(self, nodes: Sequence[Node] | None = None) -> None:
+        self.lab.each(lambda node: [stripe.verify(node) for stripe in self.written], nodes)
+
+    def show(self, node: Node, warnings: str = "") -> None:
+        for line in (warnings + node.clogctl("status")).splitlines():
+            self.lab.note(line)
+
+
+def name_disks(node: Node, leg_a: str = "leg0", leg_b: str = "leg1") -> None:
+    links = {"leg-a": leg_a, "leg-b": leg_b, "log": "log"}
+    paths = {name: node.device(disk) if node.lab.san else f"/dev/mapper/d{disk}" for name, disk in links.items()}
+    node.run(f"mkdir -p {NAMES} && " + " && ".join(f"ln -sfn {path} {NAMES}/{name}" for name, path in paths.items()))
+
+
+def restart_daemons(lab: Lab) -> None:
+    lab.each(Node.check_clogd)
+    lab.each(lambda node: start_daemon(node, lasting_state, SOON))
+
+
+# --- disks that are attached to the nodes ---
+
+def resize_legs(node: Node, size_mb: int) -> None:
+    node.run(" && ".join(f"dmsetup load d{leg} --table '0 {size_mb * SECTORS_PER_MB} linear {node.device(leg)} 0' && "
+                         f"dmsetup resume --noudevsync d{leg}" for leg in LEGS))
+
+
+def deploy(lab: Lab) -> Unit:
+    prepare(lab, state=lasting_state, options=SOON, wwids=True)
+    lab.each(lambda node: [node.dm_lun(f"d{disk}", disk) for disk in ("leg2", "other", "log")])
+    lab.each(lambda node: resize_legs(node, LEG_MB))
+    lab.each(name_disks)
+    unit = Unit(lab)
+    assert not unit.start()
+    wait_well(unit)
+    unit.write(lab[1])
+    return unit
+
+
+def start_with_exchanged_names(unit: Unit, node: Node) -> None:
+    unit.stop_on(node)
+    name_disks(node, "leg1", "leg0")
+    warnings = unit.start_on(node)
+    assert f"leg-a is leg 2 ({disk_identity('leg1')})" in warnings, warnings
+    unit.show(node, warnings)
+    assert node.clogctl_run("leg", unit.name, "fail", "2", timeout=60).status == 0
+    unit.write(node)
+    take_back(unit, node, 2)
+    unit.verify()
+
+
+def start_with_a_stranger(unit: Unit, node: Node) -> None:
+    unit.stop_on(node)
+    name_disks(node, leg_b="other")
+    node.dm_remove("dleg1")
+    assert "other nodes use the right one" in unit.refusal_on(node)
+    assert unit.lab[1].clogctl_run("status").status == 0, "the other nodes have given up the leg"
+    node.dm_lun("dleg1", "leg1")
+    resize_legs(node, LEG_MB)
+    assert f"leg-b is another disk ({disk_identity('other')}" in unit.start_on(node)
+    unit.write(node)
+
+
+def start_on_larger_legs(unit: Unit, node: Node) -> None:
+    lab = unit.lab
+    unit.stop_on(node)
+    name_disks(node)
+    lab.each(lambda each: resize_legs(each, LEG_MB + 4))
+    assert "sectors that other nodes use" in unit.start_on(node)
+    assert node.device_sectors(unit.path) == LEG_MB * SECTORS_PER_MB
+    unit.reload_on(lab[1])
+    wait_until(lambda: "different sizes" in node.clogctl("status"), "the status warns")
+    for other in lab.nodes[1:]:
+        unit.reload_on(other)
+    wait_well(unit)
+    assert node.device_sectors(unit.path) == (LEG_MB + 4) * SECTORS_PER_MB
+
+
+@scenario(tags=("legs", "start"), nodes=3, disks=DISKS, modules=("dm_zero",), timeout=300)
+def node_starts_with_other_names_and_sizes(lab: Lab) -> None:
+    """On one node the legs have each other's names, a name leads to a stranger's disk, and the legs have grown."""
+    strangers = random.Random(1).randbytes(lab.disks.sizes["other"])
+    lab.disks.write("other", 0, strangers)
+    unit = deploy(lab)
+    assert f"in use, {disk_identity('leg1')}\n" in lab[3].clogctl("status", unit.name)
+    start_with_exchanged_names(unit, lab[3])
+    start_with_a_stranger(unit, lab[3])
+    start_on_larger_legs(unit, lab[3])
+    unit.verify()
+    unit.end()
+    assert lab.disks.read("other") == strangers
+
+
+@scenario(tags=("legs", "start"), nodes=3, disks=DISKS, modules=("dm_zero",), timeout=300)
+def unit_is_not_edited_after_a_replacement(lab: Lab) -> None:
+    """All nodes start with the former number and the former first leg, which is neither read nor written."""
+    unit = deploy(lab)
+    for command in [node.start_replace_leg(unit.name, 1, "/dev/mapper/dleg2") for node in lab.nodes]:
+        command.wait(120)
+    wait_well(unit)
+    former = lab.disks.read("leg0")
+    unit.write(lab[2])
+    unit.stop()
+    restart_daemons(lab)
+    warnings = lab.each(unit.start_on)[0]
+    assert "number 1 was replaced by 2" in warnings, warnings
+    unit.show(lab[1], warnings)
+    unit.write(lab[3])
+    wait_well(unit)
+    unit.verify()
+    unit.stop()
+    lab.assert_same("leg1", "leg2", LEG_MB << 20)
+    assert lab.disks.read("leg0") == former
+
+
+@scenario(tags=("legs", "start"), nodes=3, disks=DISKS, modules=("dm_zero",), timeout=300)
+def agent_starts_without_an_array(lab: Lab) -> None:
+    """The first leg and the log device, which have no identity, vanish while the mirror is down. They return by their names."""
+    prepare(lab, (*LEGS, "log"), options=SOON)
+    lab.disks.write("log", 0, bytes(lab.disks.sizes["log"]))
+    lab.each(Node.install_agents)
+    unit = Unit(lab)
+    unit.uuid = "clogd-m"
+    parameters = {"name": unit.name, "legs": "/dev/mapper/dleg0 /dev/mapper/dleg1", "log": "/dev/mapper/dlog"}
+    lab.each(lambda node: node.agent_does("mirror", "start", parameters))
+    wait_well(unit)
+    assert "cannot verify" in lab[1].clogctl("status", unit.name)
+    unit.write(lab[1])
+    lab.each(lambda node: node.agent_does("mirror", "stop", parameters))
+    lab.each(lambda node: [node.dm_remove(name) for name in ("dleg0", "dlog")])
+    lab.each(lambda node: node.agent_does("mirror", "start", parameters))
+    unit.write(lab[2])
+    unit.verify()
+    monitor = lab[1].run_agent("mirror", "monitor", parameters)
+    assert "leg 1 of 2" in monitor.err, monitor
+    lab.each(lambda node: [node.dm_linear(f"d{disk}", disk) for disk in ("log", "leg0")])
+    wait_well(unit)
+    lab.each(lambda node: node.agent_does("mirror", "monitor", parameters))
+    unit.verify()
+    unit.end()
+
+
+# --- the SAN ---
+
+def deploy_on_san(lab: Lab) -> Unit:
+    fill_legs(lab)
+    start_daemons_anew(lab, lasting_state, SOON)
+    lab.each(name_disks)
+    unit = Unit(lab)
+    unit.start()
+    wait_well(unit)
+    unit.write(lab[1])
+    return unit
+
+
+def boot(lab: Lab, nodes: Sequence[Node], leg_a: str = "leg0") -> None:
+    """Up to where the unit starts. The nodes log in to the arrays that are on."""
+    def start_services(node: Node) -> None:
+        node.wait_ready()
+        node.start_initiator()
+        node.log_in(*(array for array in lab.arrays if array.is_up))
+        name_disks(node, leg_a)
+        node.start_corosync()
+
+    for node in nodes:
+        node.boot(wait=False)
+    lab.each(start_services, nodes)
+    lab.wait_quorate([node.ident for node in lab.nodes if node.is_up])
+    lab.each(lambda node: start_daemon(node, lasting_state, SOON), nodes)
+
+
+def switch_off_under_writes(unit: Unit, array: Array, nodes: Sequence[Node]) -> None:
+    array.power_off()
+    unit.write(nodes[0])
+    wait_degraded(unit, nodes)
+
+
+@scenario(tags=("san", "legs", "start"), nodes=3, disks=SAN_DISKS, san=SAN, modules=("dm_zero",), timeout=600)
+def san_nodes_start_without_an_array(lab: Lab) -> None:
+    """The array with the first leg and the log is off. A node reboots, then all do. The array returns, and is used again."""
+    unit = deploy_on_san(lab)
+    array = lab.arrays[0]
+    switch_off_under_writes(unit, array, lab.nodes)
+    lab[3].power_off()
+    lab.wait_quorate([1, 2])
+    boot(lab, [lab[3]])
+    unit.show(lab[3], unit.start_on(lab[3]))
+    unit.write(lab[3])
+    lab.power_off()
+    boot(lab, lab.nodes)
+    unit.start()
+    unit.verify()
+    unit.write(lab[2])
+    assert " degraded " in lab[1].clogctl("status")
+    array.boot()
+    lab.each(lambda node: node.log_in(array))
+    wait_well(unit)
+    unit.verify()
+    unit.end()
