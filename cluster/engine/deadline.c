@@ -7,7 +7,7 @@
 #include "cluster/engine/deadline.h"
 #include "cluster/engine/disk/logdisk.h"
 #include "cluster/engine/engine.h"
-#include "cluster/engine/legs/legs.h"
+#include "cluster/engine/legs/legs_input.h"
 #include "cluster/engine/marks/giveway.h"
 #include "cluster/engine/marks/marks.h"
 #include "cluster/engine/marks/retained.h"

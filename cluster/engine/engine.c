@@ -14,6 +14,7 @@
 #include "cluster/engine/engine_membership.h"
 #include "cluster/engine/identity/identity.h"
 #include "cluster/engine/legs/legs.h"
+#include "cluster/engine/legs/legs_input.h"
 #include "cluster/engine/marks/activity.h"
 #include "cluster/engine/marks/copywait.h"
 #include "cluster/engine/marks/marks.h"
@@ -31,6 +32,7 @@
 #include "cluster/engine/progress.h"
 #include "cluster/engine/recovery/recovery.h"
 #include "cluster/engine/requests.h"
+#include "cluster/engine/stack/reconciler.h"
 #include "cluster/engine/tables/carried.h"
 #include "cluster/engine/tables/interrupted.h"
 #include "cluster/engine/tables/orphan.h"
@@ -160,7 +162,7 @@ static void finish(struct engine *engine)
 	identity_follow(engine);
 	if (engine->held_seen)
 		requests_start_over(engine);
-	legs_follow(engine);
+	reconciler_follow(engine);
 	if (outbox_is_empty(engine->outbox))
 		membership_pump(engine->membership);
 	engine->send_refused =
@@ -298,7 +300,7 @@ void engine_quorum(struct engine *engine, uint64_t now_ms, enum quorum quorum, u
 	if (node_count > 0)
 		memcpy(engine->cluster_nodes, nodes, engine->cluster_node_count * sizeof(nodes[0]));
 	if (quorum == QUORUM_YES)
-		legs_follow_nodes(engine);
+		reconciler_follow_nodes(engine);
 	if (rivals_quorum(engine, quorum, ring))
 		progress_all_logs(engine);
 	housekeeping_run(engine);
@@ -373,7 +375,7 @@ void engine_live_found(struct engine *engine, uint64_t now_ms, const char *uuid,
 {
 	arrive(engine, now_ms);
 	othermirror_found(engine, uuid, result);
-	if (legs_live_found(engine, uuid, result))
+	if (reconciler_live_found(engine, uuid, result))
 		suspend_unheard(engine, uuid);
 	finish(engine);
 }
@@ -393,6 +395,7 @@ void engine_legs_seen(struct engine *engine, uint64_t now_ms, const char *uuid, 
 		judged = *sight;
 		identity_judge_sight(engine, uuid, &judged);
 	}
+	reconciler_seen(engine, uuid, result, &judged);
 	legs_seen(engine, uuid, result, &judged);
 	finish(engine);
 }
@@ -428,7 +431,7 @@ void engine_legs_changed(struct engine *engine, uint64_t now_ms, const char *uui
 			 uint32_t ready_id)
 {
 	arrive(engine, now_ms);
-	legs_changed(engine, uuid, result, ready_id);
+	reconciler_changed(engine, uuid, result, ready_id);
 	finish(engine);
 }
 
@@ -438,7 +441,7 @@ enum engine_hold engine_hold_leg(struct engine *engine, uint64_t now_ms, const c
 	enum engine_hold result;
 
 	arrive(engine, now_ms);
-	result = legs_hold(engine, uuid, place, held);
+	result = legs_set_offline(engine, uuid, place, held);
 	finish(engine);
 	return result;
 }

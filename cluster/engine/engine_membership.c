@@ -7,6 +7,7 @@
 #include "cluster/engine/disk/logdisk.h"
 #include "cluster/engine/identity/identity.h"
 #include "cluster/engine/legs/legs.h"
+#include "cluster/engine/legs/legs_input.h"
 #include "cluster/engine/marks/marks.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/node/regionwatch.h"
@@ -16,6 +17,7 @@
 #include "cluster/engine/peers/peers.h"
 #include "cluster/engine/progress.h"
 #include "cluster/engine/recovery/recovery.h"
+#include "cluster/engine/stack/reconciler.h"
 #include "cluster/engine/tables/carried.h"
 #include "cluster/engine/tables/newtable.h"
 #include "cluster/engine/tables/rejoin.h"
@@ -42,6 +44,12 @@ static void port_save(void *context, struct bytes_buffer *buffer)
 	identity_tell_all(engine);
 }
 
+static void lose_track(struct engine *engine)
+{
+	legs_lost_track(engine);
+	reconciler_lost_track(engine);
+}
+
 static int port_load(void *context, const void *bytes, size_t size)
 {
 	struct engine *engine = context;
@@ -58,7 +66,7 @@ static int port_load(void *context, const void *bytes, size_t size)
 		peers_expect_again(engine);
 	replica_free(engine->replica);
 	engine->replica = replica;
-	legs_lost_track(engine);
+	lose_track(engine);
 	for (struct locallog *log = engine->logs; log; log = log->next) {
 		logdisk_reset(log);
 		if (log->active && log->active->args.type == LOG_TYPE_DISK)
@@ -85,7 +93,7 @@ static void port_start_empty(void *context, uint64_t lineage)
 	replica_free(engine->replica);
 	engine->replica = replica_new();
 	replica_set_unproven(engine->replica, lineage);
-	legs_lost_track(engine);
+	lose_track(engine);
 }
 
 static void port_founded(void *context, uint64_t lineage)
@@ -94,7 +102,7 @@ static void port_founded(void *context, uint64_t lineage)
 
 	replica_set_unproven(engine->replica, lineage);
 	/* Others may have written meanwhile, and died since. */
-	legs_lost_track(engine);
+	lose_track(engine);
 }
 
 static void port_apply_ops(void *context, uint32_t node, const void *bytes, size_t size)
@@ -119,7 +127,7 @@ static void apply_change(struct engine *engine, uint32_t node, enum view_change 
 	case VIEW_LEFT:
 	case VIEW_PROCDOWN:
 		engine->daemon_ended_ms = engine->now_ms;
-		legs_daemon_ends(engine, node);
+		reconciler_daemon_ends(engine, node);
 		replica_daemon_gone(engine->replica, node);
 		node_report(engine, change == VIEW_LEFT ? REPORT_NOTICE : REPORT_WARNING,
 			    "clogd on node %u %s", node,

@@ -7,11 +7,13 @@
 #include "cluster/engine/engine.h"
 #include "cluster/engine/identity/identity.h"
 #include "cluster/engine/legs/legs.h"
+#include "cluster/engine/legs/legs_status.h"
 #include "cluster/engine/marks/marks.h"
 #include "cluster/engine/node/comparisons.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/rivals.h"
 #include "cluster/engine/recovery/recovery.h"
+#include "cluster/engine/stack/reconciler.h"
 #include "cluster/engine/tables/outdated.h"
 #include "cluster/engine/tables/refusal.h"
 #include "cluster/engine/trend.h"
@@ -151,6 +153,7 @@ struct lists {
 	uint32_t log_failing_on[VIEW_NODES_MAX];
 	char legs_reason[160];
 	char waiting_reason[160];
+	char change_waits_for[256];
 };
 
 static void add_lost(struct lists *lists, struct engine_log_status *status, uint32_t node)
@@ -276,7 +279,7 @@ static void describe_legs(const struct engine *engine, struct lists *lists,
 	identity_describe_legs(engine, status->uuid, lists->legs, status->leg_count);
 	status->legs = lists->legs;
 	status->left_alone = legs_are_left_alone(engine);
-	status->changing_count = legs_changing(engine, status->uuid, lists->changing);
+	status->changing_count = reconciler_changing_nodes(engine, status->uuid, lists->changing);
 	status->changing = lists->changing;
 	for (size_t i = 0; i < status->leg_count; i++) {
 		copying = copying || strcmp(lists->legs[i].state, "copying") == 0;
@@ -329,7 +332,7 @@ static bool is_changing_legs(const struct engine *engine, const struct engine_lo
 	for (size_t i = 0; i < status->changing_count; i++)
 		if (status->changing[i] == engine->settings.node)
 			return true;
-	return legs_have_next_table(engine, status->uuid);
+	return reconciler_has_next_table(engine, status->uuid);
 }
 
 static bool has_failure(const struct engine_log_status *status)
@@ -374,10 +377,23 @@ static void describe_waiting(const struct engine *engine, const struct locallog 
 	}
 	if (!has_failure(status))
 		return;
-	stuck = legs_stuck(engine, status->uuid, &node);
+	stuck = legs_stuck(engine, status->uuid, status->changing, status->changing_count, &node);
 	if (stuck == LEGS_STAY)
 		return;
 	say_stuck(status, stuck, node, lists->waiting_reason, sizeof(lists->waiting_reason));
+	status->reason = lists->waiting_reason;
+	status->writes_wait = true;
+}
+
+static void describe_change(const struct engine *engine, struct lists *lists,
+			    struct engine_log_status *status)
+{
+	if (reconciler_describe_wait(engine, status->uuid, lists->change_waits_for,
+				     sizeof(lists->change_waits_for)))
+		status->change_waits_for = lists->change_waits_for;
+	if (!reconciler_describe_unreadable(engine, status->uuid, lists->waiting_reason,
+					    sizeof(lists->waiting_reason)))
+		return;
 	status->reason = lists->waiting_reason;
 	status->writes_wait = true;
 }
@@ -405,6 +421,7 @@ static void visit_log(const struct engine *engine, const struct locallog *log,
 	list_rivals(engine, lists, &status);
 	describe_legs(engine, lists, &status);
 	describe_waiting(engine, log, lists, &status);
+	describe_change(engine, lists, &status);
 	visit(context, &status);
 	free(lists);
 }

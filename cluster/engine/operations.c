@@ -4,7 +4,7 @@
 
 #include "cluster/engine/disk/logdisk.h"
 #include "cluster/engine/identity/identity.h"
-#include "cluster/engine/legs/legs.h"
+#include "cluster/engine/legs/legs_input.h"
 #include "cluster/engine/marks/activity.h"
 #include "cluster/engine/marks/slot.h"
 #include "cluster/engine/node/comparisons.h"
@@ -14,6 +14,7 @@
 #include "cluster/engine/peers/rivals.h"
 #include "cluster/engine/progress.h"
 #include "cluster/engine/recovery/recovery.h"
+#include "cluster/engine/stack/reconciler.h"
 #include "cluster/engine/tables/attach.h"
 #include "cluster/engine/tables/logfailure.h"
 #include "cluster/engine/tables/newtable.h"
@@ -134,14 +135,17 @@ static void follow_peers(struct engine *engine, uint32_t origin, const struct wi
 static void follow_legs(struct engine *engine, uint32_t origin, const struct wire_op *op,
 			const struct replica_outcome *outcome)
 {
-	if (op->kind == OP_LEGS)
+	if (op->kind == OP_LEGS) {
 		legs_heard(engine, origin, op);
-	else if (op->kind == OP_ATTACH && !outcome->refused && outcome->attach != ATTACH_STALE)
-		legs_table_used(engine, op->uuid, &op->attach);
-	else if (op->kind == OP_PRESENT)
+	} else if (op->kind == OP_ATTACH && !outcome->refused && outcome->attach != ATTACH_STALE) {
+		if (legs_table_used(engine, op->uuid, &op->attach))
+			reconciler_cancel(engine, op->uuid);
+	} else if (op->kind == OP_PRESENT) {
+		reconciler_follow_nodes(engine);
 		legs_other_came(engine);
-	else
+	} else {
 		legs_operation_applied(engine, op);
+	}
 }
 
 /* What is no part of the state, and each daemon is to know. */

@@ -2,7 +2,7 @@
 #include "cluster/engine/progress.h"
 
 #include "cluster/engine/disk/logdisk.h"
-#include "cluster/engine/legs/legs.h"
+#include "cluster/engine/legs/legs_input.h"
 #include "cluster/engine/marks/activity.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/node/reports.h"

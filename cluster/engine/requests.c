@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/engine/legs/legs.h"
 #include "cluster/engine/marks/activity.h"
 #include "cluster/engine/marks/marks.h"
 #include "cluster/engine/marks/retained.h"
@@ -14,6 +13,7 @@
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/recovery/recovery.h"
 #include "cluster/engine/requests.h"
+#include "cluster/engine/stack/reconciler.h"
 #include "cluster/engine/tables/logfailure.h"
 #include "cluster/engine/tables/reconnect.h"
 #include "cluster/engine/tables/rejoin.h"
@@ -313,7 +313,7 @@ void requests_dispatch(struct engine *engine, const struct ulog_request *request
 			livetable_asked(engine, request->uuid, request->luid);
 		if (request->type == ULOG_RESUME) {
 			livetable_resumed_unknown(engine, request->uuid, request->luid);
-			legs_go_on(engine, request->uuid, request->luid);
+			reconciler_live_but_detached(engine, request->uuid, request->luid);
 		}
 		reply_unknown(engine, request);
 		return;

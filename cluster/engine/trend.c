@@ -3,6 +3,7 @@
 
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/engine/stack/reconciler.h"
 
 #define PERIOD_MS   5000 /* a speed is that of one to two periods */
 #define MEASURE_MS  1000 /* before there is one */
@@ -50,7 +51,7 @@ bool trend_follow(const struct engine *engine, struct locallog *log)
 
 	follow_sync(engine, log);
 	follow_log_device(engine, log);
-	if (legs_changing(engine, log->uuid, nodes) == 0)
+	if (reconciler_changing_nodes(engine, log->uuid, nodes) == 0)
 		log->trend.changing_since_ms = 0;
 	else if (log->trend.changing_since_ms == 0)
 		log->trend.changing_since_ms = engine->now_ms;

@@ -328,7 +328,7 @@ static const struct rule {
 /*
  * With a quorum device, one node can take the log device back and die, and the other can then continue with the log in
  * memory. So the later record does not prove that the device has all marks. Where the cluster has a state, that shows
- * which log was used last (legs_judge()).
+ * which log was used last (legs_admit()).
  */
 static bool log_may_lack_marks(const struct mirror_record *ours, const struct merge_input *theirs)
 {

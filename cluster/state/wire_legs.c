@@ -5,93 +5,93 @@
 
 #include "common/logargs.h"
 
-void legs_message_free(struct legs_message *news)
+void legs_message_free(struct legs_message *message)
 {
-	regionset_free(news->missed);
-	news->missed = NULL;
+	regionset_free(message->missed);
+	message->missed = NULL;
 }
 
-void legs_message_encode(const struct legs_message *news, struct bytes_buffer *buffer)
+void legs_message_encode(const struct legs_message *message, struct bytes_buffer *buffer)
 {
-	bytes_put_u8(buffer, (uint8_t)news->kind);
-	switch (news->kind) {
+	bytes_put_u8(buffer, (uint8_t)message->kind);
+	switch (message->kind) {
 	case LEGS_MESSAGE_VIEW:
-		bytes_put_u32(buffer, news->table_id);
-		bytes_put_u8(buffer, legs_pack_count(news->configured, news->spares));
-		bytes_put_u16(buffer, news->failing);
+		bytes_put_u32(buffer, message->table_id);
+		bytes_put_u8(buffer, legs_pack_count(message->configured, message->spares));
+		bytes_put_u16(buffer, message->failing);
 		break;
 	case LEGS_MESSAGE_CHANGE:
-		legs_entry_encode(&news->entry, buffer);
+		legs_entry_encode(&message->entry, buffer);
 		break;
 	case LEGS_MESSAGE_KNOWN:
-		legs_entry_encode(&news->entry, buffer);
-		bytes_put_u8(buffer, news->missed != NULL);
-		bytes_put_u64(buffer, news->missed_from);
-		if (news->missed)
-			regionset_encode(news->missed, buffer);
+		legs_entry_encode(&message->entry, buffer);
+		bytes_put_u8(buffer, message->missed != NULL);
+		bytes_put_u64(buffer, message->missed_from);
+		if (message->missed)
+			regionset_encode(message->missed, buffer);
 		break;
 	case LEGS_MESSAGE_OFFLINE:
-		bytes_put_u8(buffer, news->place);
-		bytes_put_u8(buffer, news->held);
+		bytes_put_u8(buffer, message->place);
+		bytes_put_u8(buffer, message->offline);
 		break;
 	case LEGS_MESSAGE_RESYNC_QUEUED:
-		bytes_put_u64(buffer, news->entry.epoch);
+		bytes_put_u64(buffer, message->entry.epoch);
 		break;
 	}
 }
 
-static void get_view(struct bytes_reader *reader, struct legs_message *news)
+static void get_view(struct bytes_reader *reader, struct legs_message *message)
 {
-	news->table_id = bytes_get_u32(reader);
-	if (!legs_unpack_count(bytes_get_u8(reader), &news->configured, &news->spares))
+	message->table_id = bytes_get_u32(reader);
+	if (!legs_unpack_count(bytes_get_u8(reader), &message->configured, &message->spares))
 		reader->failed = true;
-	news->failing = bytes_get_u16(reader);
-	if (news->table_id == 0 || LEGS_PLACES(news->failing) >> news->configured)
+	message->failing = bytes_get_u16(reader);
+	if (message->table_id == 0 || LEGS_PLACES(message->failing) >> message->configured)
 		reader->failed = true;
 }
 
-static void get_known(struct bytes_reader *reader, struct legs_message *news)
+static void get_known(struct bytes_reader *reader, struct legs_message *message)
 {
 	bool knows;
 
-	legs_entry_decode(reader, &news->entry);
+	legs_entry_decode(reader, &message->entry);
 	knows = bytes_get_u8(reader) != 0;
-	news->missed_from = bytes_get_u64(reader);
+	message->missed_from = bytes_get_u64(reader);
 	if (knows && !reader->failed)
-		news->missed = regionset_decode(reader, LOGARGS_REGIONS_MAX);
+		message->missed = regionset_decode(reader, LOGARGS_REGIONS_MAX);
 }
 
-int legs_message_decode(const void *bytes, size_t size, struct legs_message *news)
+int legs_message_decode(const void *bytes, size_t size, struct legs_message *message)
 {
 	struct bytes_reader reader;
 	uint8_t kind;
 
 	bytes_reader_init(&reader, bytes, size);
 	kind = bytes_get_u8(&reader);
-	*news = (struct legs_message){.kind = (enum legs_message_kind)kind};
+	*message = (struct legs_message){.kind = (enum legs_message_kind)kind};
 	switch (kind) {
 	case LEGS_MESSAGE_VIEW:
-		get_view(&reader, news);
+		get_view(&reader, message);
 		break;
 	case LEGS_MESSAGE_CHANGE:
-		legs_entry_decode(&reader, &news->entry);
+		legs_entry_decode(&reader, &message->entry);
 		break;
 	case LEGS_MESSAGE_KNOWN:
-		get_known(&reader, news);
+		get_known(&reader, message);
 		break;
 	case LEGS_MESSAGE_OFFLINE:
-		news->place = bytes_get_u8(&reader);
-		news->held = bytes_get_u8(&reader) != 0;
-		reader.failed = reader.failed || news->place >= LEGS_MAX;
+		message->place = bytes_get_u8(&reader);
+		message->offline = bytes_get_u8(&reader) != 0;
+		reader.failed = reader.failed || message->place >= LEGS_MAX;
 		break;
 	case LEGS_MESSAGE_RESYNC_QUEUED:
-		news->entry.epoch = bytes_get_u64(&reader);
+		message->entry.epoch = bytes_get_u64(&reader);
 		break;
 	default:
 		return -EBADMSG;
 	}
 	if (bytes_reader_done(&reader))
 		return 0;
-	legs_message_free(news);
+	legs_message_free(message);
 	return -EBADMSG;
 }

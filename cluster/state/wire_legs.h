@@ -13,18 +13,17 @@
 #include "cluster/state/mirror_record.h"
 
 enum legs_message_kind {
-	LEGS_MESSAGE_VIEW = 1,   /* how the legs look from the sender's node */
-	LEGS_MESSAGE_CHANGE = 2, /* the server has decided: all nodes use other legs */
-	LEGS_MESSAGE_KNOWN = 3,  /* for daemons that were not there when it was decided */
-	LEGS_MESSAGE_RESYNC_QUEUED =
-		4, /* what the returned leg missed is out of sync by now: it came in an operation before this */
-	LEGS_MESSAGE_OFFLINE =
-		5, /* an administrator's word: which legs are not to be used, and which are to be taken back */
+	LEGS_MESSAGE_VIEW = 1,   /* which disks fail on the sender's node */
+	LEGS_MESSAGE_CHANGE = 2, /* the server has decided on other legs */
+	LEGS_MESSAGE_KNOWN = 3,  /* the sender's record, for daemons that missed a change */
+	/* An earlier operation has put the regions that a returned leg missed out of sync. */
+	LEGS_MESSAGE_RESYNC_QUEUED = 4,
+	LEGS_MESSAGE_OFFLINE = 5, /* an administrator takes a leg out of use, or wants it back */
 };
 
 struct legs_message {
 	enum legs_message_kind kind;
-	struct legs_entry entry; /* CHANGE, KNOWN; SAID: its epoch */
+	struct legs_entry entry; /* CHANGE, KNOWN; RESYNC_QUEUED: only its epoch */
 	/* KNOWN: what was missed, owned; NULL: the sender does not know. */
 	struct regionset *missed;
 	uint64_t missed_from;
@@ -32,14 +31,14 @@ struct legs_message {
 	uint32_t table_id; /* devices_id of the live table there */
 	uint8_t configured, spares;
 	uint16_t failing; /* by place in the administrator's table */
-	/* HELD: one leg */
+	/* OFFLINE */
 	uint8_t place;
-	bool held;
+	bool offline;
 };
 
-void legs_message_free(struct legs_message *news);
-void legs_message_encode(const struct legs_message *news, struct bytes_buffer *buffer);
+void legs_message_free(struct legs_message *message);
+void legs_message_encode(const struct legs_message *message, struct bytes_buffer *buffer);
 /* 0, or -EBADMSG with nothing to free. */
-int legs_message_decode(const void *bytes, size_t size, struct legs_message *news);
+int legs_message_decode(const void *bytes, size_t size, struct legs_message *message);
 
 #endif

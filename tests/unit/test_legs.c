@@ -165,7 +165,7 @@ static void a_leg_that_works_again_is_taken_back_and_copied(void **state)
 	assert_layout(&change, 2, "01");
 	assert_int_equal(change.layout.devices_id, ID);
 	/* That node would still take the other leg for the first one after a power failure. */
-	views[1].failing = LEGS_CANNOT_KEEP;
+	question.save_has_failed = true;
 	assert_int_equal(legs_decide(&question, &change), LEGS_COMPLETE);
 	assert_layout(&change, 2, "10");
 }

@@ -141,12 +141,12 @@ static void take_header(struct engine *engine, struct locallog *log, const uint8
 	legs_learn_from_log(engine, log->uuid, args, bytes);
 	/* Until the header is written anew it may name the legs before a change that all nodes made together. */
 	if (logargs_devices_differ(header.devices_id, args->devices_id) &&
-	    header.devices_id != legs_former_id(engine, log->uuid, args->devices_id)) {
+	    header.devices_id != legs_of_table(engine, log->uuid, args).former_id) {
 		/* Another node was quicker to attach: its state counts, not what is read here. */
 		if (state && regionlog_any_attached(state))
 			return;
 		/* The device was out of use, and is written anew from the daemons' state. */
-		if (legs_log_was_in_memory(engine, log->uuid, args->devices_id))
+		if (legs_of_table(engine, log->uuid, args).log_was_in_memory)
 			return;
 		node_report(engine, REPORT_WARNING,
 			    "%s: log device %s has another device-set number: full resync",

@@ -40,13 +40,13 @@ static struct legs_layout present_layout(const struct legs_question *question)
 	return layout;
 }
 
-static bool is_held(const struct legs_question *question, uint8_t place)
+static bool is_offline(const struct legs_question *question, uint8_t place)
 {
 	return question->record && question->record->entry.offline & (1U << place);
 }
 
-/* A node that reaches no leg with all data has no say in which of them stay: its adapter is dead, not the disks. */
-static bool has_a_say(const struct legs_view *view, const struct legs_layout *layout)
+/* A node that reaches no complete leg has no vote on which legs stay: its adapter is dead, not the disks. */
+static bool has_a_vote(const struct legs_view *view, const struct legs_layout *layout)
 {
 	for (uint8_t i = 0; i < layout->complete; i++)
 		if (!fails_at(view, layout->places[i]))
@@ -57,15 +57,15 @@ static bool has_a_say(const struct legs_view *view, const struct legs_layout *la
 static size_t count_failing(const struct legs_question *question, const struct legs_layout *layout,
 			    uint8_t place)
 {
-	size_t count = is_held(question, place) ? question->view_count : 0;
+	size_t count = is_offline(question, place) ? question->view_count : 0;
 
 	for (size_t i = 0; i < question->view_count; i++)
-		if (has_a_say(&question->views[i], layout) && fails_at(&question->views[i], place))
+		if (has_a_vote(&question->views[i], layout) && fails_at(&question->views[i], place))
 			count++;
 	return count;
 }
 
-/* Where nodes miss different legs: the one that fails on the fewest stays. */
+/* Where different legs fail on different nodes, the one that fails on the fewest stays. */
 static uint8_t least_bad(const struct legs_question *question, const struct legs_layout *layout)
 {
 	uint8_t best = 0;
@@ -77,18 +77,15 @@ static uint8_t least_bad(const struct legs_question *question, const struct legs
 	return best;
 }
 
-/*
- * The legs that stay, in their order; the first has all data. False when no node
- * reaches one that has.
- */
+/* Fills `next` with the legs that stay, in their order; the first has all data. False: no node reaches a complete leg. */
 static bool drop_failing(const struct legs_question *question, const struct legs_layout *layout,
 			 struct legs_layout *next)
 {
-	bool any_has_a_say = false;
+	bool any_has_a_vote = false;
 
 	for (size_t i = 0; i < question->view_count; i++)
-		any_has_a_say = any_has_a_say || has_a_say(&question->views[i], layout);
-	if (!any_has_a_say)
+		any_has_a_vote = any_has_a_vote || has_a_vote(&question->views[i], layout);
+	if (!any_has_a_vote)
 		return false;
 	*next = (struct legs_layout){.devices_id = layout->devices_id,
 				     .log_in_memory = layout->log_in_memory};
@@ -111,12 +108,12 @@ static bool drop_failing(const struct legs_question *question, const struct legs
 
 static bool works_everywhere(const struct legs_question *question, uint8_t place)
 {
-	bool is_called = question->record->entry.readd & (1U << place);
-	uint64_t patience_ms = is_called ? 0
-					 : legs_patience_ms(question->return_after_ms,
-							    question->record->entry.returns);
+	bool is_readded = question->record->entry.readd & (1U << place);
+	uint64_t patience_ms = is_readded ? 0
+					  : legs_patience_ms(question->return_after_ms,
+							     question->record->entry.returns);
 
-	if (question->daemon_is_missing && !is_called)
+	if (question->daemon_is_missing && !is_readded)
 		return false;
 	for (size_t i = 0; i < question->view_count; i++)
 		if (fails_at(&question->views[i], place) ||
@@ -138,13 +135,13 @@ static bool add_working(const struct legs_question *question, bool stale,
 	for (uint8_t place = 0; place < question->configured && layout->count < wanted(question);
 	     place++)
 		if (!legs_uses(&question->record->entry.layout, place) &&
-		    is_stale(question, place) == stale && !is_held(question, place) &&
+		    is_stale(question, place) == stale && !is_offline(question, place) &&
 		    works_everywhere(question, place))
 			layout->places[layout->count++] = place;
 	return layout->count > before;
 }
 
-/* All that work come back together: each change makes all nodes suspend. */
+/* All legs that work come back together, because each change suspends the mirror on all nodes. */
 static enum legs_reason take_back(const struct legs_question *question, struct legs_layout *layout)
 {
 	if (!question->record)
@@ -156,7 +153,7 @@ static enum legs_reason take_back(const struct legs_question *question, struct l
 	return LEGS_STAY;
 }
 
-/* All legs have all data: so they can stand in the administrator's order again. */
+/* Restores the administrator's order, if exactly the legs of that table are in use. */
 static void put_in_order(struct legs_layout *layout, uint8_t legs)
 {
 	bool all = layout->count == legs;
@@ -176,8 +173,8 @@ static bool is_as_configured(const struct legs_layout *layout, uint8_t legs)
 }
 
 /*
- * A number that this mirror's tables did not have lately. Nodes that decide apart from each other draw the same one only
- * for the same legs.
+ * A number that this mirror's tables have not had lately. Partitions that decide separately get the same one only for
+ * the same legs.
  */
 static uint32_t draw_id(const struct legs_question *question, const struct legs_layout *layout,
 			uint64_t epoch)
@@ -218,7 +215,7 @@ static void fill_change(const struct legs_question *question, const struct legs_
 					    : draw_id(question, layout, change->epoch);
 }
 
-static bool all_can_keep(const struct legs_question *question)
+static bool all_can_save(const struct legs_question *question)
 {
 	for (size_t i = 0; i < question->view_count; i++)
 		if (question->views[i].failing & LEGS_CANNOT_KEEP)
@@ -226,18 +223,9 @@ static bool all_can_keep(const struct legs_question *question)
 	return true;
 }
 
-/* A node that has not spoken yet does not count: no later decision would make up for that. */
-static bool any_has_failed_to_keep(const struct legs_question *question)
-{
-	for (size_t i = 0; i < question->view_count; i++)
-		if (!question->views[i].is_assumed && question->views[i].failing & LEGS_CANNOT_KEEP)
-			return true;
-	return false;
-}
-
 /*
- * Back only when nothing is out of sync: the device is written anew, and a table that begins to use it begins with what
- * it says.
+ * The log device is taken back only while nothing is out of sync, because it is rewritten, and a table that starts to
+ * use it starts from its content.
  */
 static enum legs_reason follow_log(const struct legs_question *question, bool loads_tables,
 				   struct legs_layout *next)
@@ -252,7 +240,7 @@ static enum legs_reason follow_log(const struct legs_question *question, bool lo
 	return back ? LEGS_LOG_BACK : LEGS_LOG_DROP;
 }
 
-/* The present tables are from before anybody knew that a leg lacks data. */
+/* The present tables were loaded before anybody knew that a leg lacks data. */
 static bool reads_use_any_leg(const struct legs_question *question)
 {
 	return !question->record || question->record->entry.only_first_leg_valid;
@@ -270,7 +258,7 @@ static enum legs_reason next_step(const struct legs_question *question,
 	drops_leg = next->count < layout->count || next->places[0] != layout->places[0];
 	log = follow_log(question, drops_leg || question->is_changing, next);
 	if ((next->places[0] != layout->places[0] || log == LEGS_LOG_DROP) &&
-	    !all_can_keep(question))
+	    !all_can_save(question))
 		return LEGS_CANNOT_REMEMBER;
 	if (drops_leg)
 		return LEGS_DROP;
@@ -283,8 +271,8 @@ static enum legs_reason next_step(const struct legs_question *question,
 		return LEGS_STAY;
 	if (question->in_sync && !(question->record && question->record->entry.returning)) {
 		next->complete = next->count;
-		/* Another first leg has to be saved. */
-		if (next->places[0] == 0 || !any_has_failed_to_keep(question))
+		/* A change of the first leg has to be saved on all nodes. */
+		if (next->places[0] == 0 || !question->save_has_failed)
 			put_in_order(next, wanted(question));
 		return LEGS_COMPLETE;
 	}

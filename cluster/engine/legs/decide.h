@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Which legs a mirror should use, from what the nodes see of them. Only
- * computes; one node, the server, asks, and orders what comes out for all.
+ * Which legs a mirror should use, given what the nodes see of them. A pure function: the server calls it, and proposes
+ * the result to all nodes.
  */
 #ifndef CLOGD_CLUSTER_LEGS_DECIDE_H
 #define CLOGD_CLUSTER_LEGS_DECIDE_H
@@ -16,8 +16,7 @@
 struct legs_view {
 	uint32_t node;
 	uint16_t failing; /* errors, or no answer */
-	bool is_assumed;  /* that node has not spoken yet */
-	uint64_t good_ms; /* since when nothing but what is in `failing` failed there */
+	uint64_t good_ms; /* since when all other disks have worked there */
 };
 
 struct legs_question {
@@ -29,12 +28,12 @@ struct legs_question {
 	/* NULL: the administrator's table is in use, and only its first leg is known to have all data. */
 	const struct mirror_record *record;
 	bool in_sync;     /* no region is out of sync */
-	uint64_t lost_ms; /* how long a leg has been missing that nobody took out */
-	uint64_t
-		copy_ms; /* how long it will have taken until that is so again, as far as can be said */
-	bool log_failed; /* the log device cannot be written, or keeps a node from writing */
+	uint64_t lost_ms; /* how long a leg has been missing that is not offline */
+	uint64_t copy_ms; /* the predicted duration of the whole resync */
+	bool log_failed;  /* the log device cannot be written, or keeps a node from writing */
 	bool log_is_unreachable; /* some node cannot read it, and so can load no table that has it */
 	bool is_changing;        /* no node has used the present layout yet */
+	bool save_has_failed; /* some node has reported LEGS_CANNOT_KEEP, and is not merely assumed to */
 	/* A node has the mirror and no daemon: after a change, all writes would wait for it. */
 	bool daemon_is_missing;
 	const struct legs_view *views;
@@ -46,20 +45,20 @@ enum legs_reason {
 	LEGS_DROP,      /* a leg failed */
 	LEGS_TAKE_BACK, /* a leg that was not in use works again */
 	LEGS_SPARE,     /* a spare takes the place of a leg that has been missing for long */
-	/* A leg never had the data, and reads may still use any: from here on they go past the mirror, and writes need not wait. */
+	/* A leg never had the data, and a long copy is under way: from now on reads bypass the mirror, and writes need not wait. */
 	LEGS_SPLIT,
-	LEGS_COMPLETE, /* all have it now */
-	LEGS_LOG_DROP, /* the log device failed: the log goes on in memory */
+	LEGS_COMPLETE, /* all legs in use have all data now */
+	LEGS_LOG_DROP, /* the log device failed: the log continues in memory */
 	LEGS_LOG_BACK, /* it works again */
 	/*
-	 * The first leg, or the log device, would have to go, and some node could not remember it: after a power failure of
-	 * all it would be taken for good.
+	 * The first leg or the log device would have to be dropped, but some node cannot save the record: after a power
+	 * failure of all nodes it would trust that disk again.
 	 */
 	LEGS_CANNOT_REMEMBER,
 	LEGS_NONE_WORKS, /* no leg that has all data works anywhere: nothing can be done about that here */
 };
 
-/* Fills `change` unless the answer is to stay as it is, or that none works. */
+/* Fills `change`, except for LEGS_STAY, LEGS_CANNOT_REMEMBER and LEGS_NONE_WORKS. */
 enum legs_reason legs_decide(const struct legs_question *question, struct legs_entry *change);
 
 /* How long a leg must have worked on all nodes before it is taken back. */

@@ -1,29 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* When something is due for a mirror's legs, and in which order it is done. */
-#include "cluster/engine/legs/legs.h"
-
+/* What is done for the legs in a pass over all mirrors, and when. */
+#include "cluster/engine/legs/legs_input.h"
 #include "cluster/engine/legs/legs_internal.h"
 #include "cluster/engine/node/node.h"
 
-static uint64_t earliest(uint64_t one, uint64_t other)
-{
-	return one < other ? one : other;
-}
-
-static uint64_t watch_deadline(const struct legs_watch *watch)
-{
-	uint64_t deadline = watch->decide_ms;
-
-	if (!watch->looking)
-		deadline = earliest(deadline, watch->look_ms);
-	if (!watch->changing && watch->change_wanted && !watch->ready_id)
-		deadline = earliest(deadline, watch->change_ms);
-	if (!watch->changing)
-		deadline = earliest(deadline, watch->find_ms);
-	return deadline;
-}
-
-void legs_follow(struct engine *engine)
+bool legs_begin_pass(struct engine *engine)
 {
 	struct legs *legs = engine->legs;
 
@@ -31,23 +12,25 @@ void legs_follow(struct engine *engine)
 	if (legs && legs->are_untold && membership_is_live(engine->membership))
 		legs_tell_all(engine);
 	if (!legs || engine->now_ms < legs->due_ms)
-		return;
+		return false;
 	legs->due_ms = LEGS_NEVER;
 	legs_spares_follow(engine);
-	for (size_t i = 0; i < legs->watches.count; i++) {
-		struct legs_watch *watch = legs_watch_at(engine, i);
+	return true;
+}
 
-		legs_follow_looks(engine, watch);
-		if (engine->now_ms >= watch->decide_ms) {
-			legs_propose(engine, watch);
-			legs_say_missed(engine, watch);
-		}
-		legs_follow_table(engine, watch);
-		legs->due_ms = earliest(legs->due_ms, watch_deadline(watch));
-		/* It waits for other nodes, of which operations tell. */
-		if (watch->ready_id || legs_must_say_live(engine, watch))
-			legs->due_ms = earliest(legs->due_ms, engine->now_ms + 50);
-	}
+void legs_follow(struct engine *engine, struct legs_watch *watch)
+{
+	legs_follow_looks(engine, watch);
+	if (engine->now_ms < watch->decide_ms)
+		return;
+	legs_propose(engine, watch);
+	legs_queue_resync(engine, watch);
+}
+
+uint64_t legs_next_ms(const struct legs_watch *watch)
+{
+	return !watch->look.is_running && watch->look_ms < watch->decide_ms ? watch->look_ms
+									    : watch->decide_ms;
 }
 
 uint64_t legs_deadline_ms(const struct engine *engine)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Disks that answer, and are not to be used all the same. To the other nodes they count as failing here. */
+/* Disks that answer, but must not be used. This node reports them as failing. */
 #include "cluster/engine/legs/legs_internal.h"
 
 #include <stdio.h>
@@ -21,7 +21,10 @@ static const char *const texts[] = {
 	[OBSTACLE_UNEXAMINED] = "clogd has not read yet what is on it",
 };
 
-/* All but the legs in use, and those that are missing and still the same disks. */
+/*
+ * The disks whose content would be lost if they were put into use: all but the legs in use, and missing legs that are
+ * still the same disks.
+ */
 static uint16_t would_be_overwritten(const struct engine *engine, const struct legs_watch *watch,
 				     const struct legs_sight *sight)
 {
@@ -69,7 +72,7 @@ uint16_t legs_find_obstacles(struct engine *engine, struct legs_watch *watch,
 			     const struct legs_sight *sight)
 {
 	uint16_t examined = would_be_overwritten(engine, watch, sight) &
-			    (uint16_t) ~(sight->failing | watch->untouched);
+			    (uint16_t) ~(sight->failing | watch->look.skipped);
 	uint16_t failing = 0;
 
 	for (uint8_t place = 0; place < LEGS_SIGHT_PLACES; place++) {
@@ -137,9 +140,10 @@ void legs_describe_obstacle(const struct engine *engine, const struct legs_watch
 			    uint8_t place, char *text, size_t size)
 {
 	const struct legs_disk *disk = &watch->disks[place];
-	const char *rival = disk->obstacle == OBSTACLE_NONE && !(watch->failing & (1U << place))
-				    ? legs_spares_rival(engine, watch, place)
-				    : NULL;
+	const char *rival =
+		disk->obstacle == OBSTACLE_NONE && !(watch->look.failing & (1U << place))
+			? legs_spares_rival(engine, watch, place)
+			: NULL;
 	const char *taker =
 		disk->obstacle == OBSTACLE_DATA ? legs_spares_other_taker(engine, watch) : NULL;
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Which legs are in use, as the log device says it. */
+/* The copy of a mirror's record on its log device. */
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/legs/legs_internal.h"
 #include "cluster/engine/node/node.h"
@@ -10,7 +10,7 @@ void legs_note_on_log(const struct engine *engine, const struct regionlog *state
 	const struct mirror_record *record = legs_find_record(engine, state->uuid);
 	struct bytes_buffer buffer = {0};
 
-	/* A change that was agreed on, and not made yet, is not what the bits speak of. */
+	/* The bitmap beside it describes the layout in use, not one that was only agreed on. */
 	if (!record || record->entry.layout.devices_id != state->devices_id)
 		return;
 	legs_entry_encode(&record->entry, &buffer);
@@ -50,9 +50,6 @@ void legs_learn_from_log(struct engine *engine, const char *uuid, const struct l
 	if (result.must_announce && membership_is_live(engine->membership) &&
 	    legs_can_agree(engine))
 		legs_tell(engine, legs_find_record(engine, uuid), false);
-	if (result.verdict != MERGE_THEIRS)
-		return;
-	/* The table may be in use already. Loaded anew, it would be refused. */
-	legs_need_watch(engine, uuid)->renew = false;
-	legs_want_change(engine, legs_need_watch(engine, uuid));
+	if (result.verdict == MERGE_THEIRS)
+		legs_want_layout(engine, legs_need_watch(engine, uuid));
 }

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The server has other legs used: from all views to the change that is ordered. decide.c says which. */
+/* The server collects the views of all nodes, asks decide.c, and proposes the change that results. */
 #include "cluster/engine/legs/legs_internal.h"
 
 #include "cluster/engine/node/node.h"
 #include "cluster/state/wire_legs.h"
 
-#define ALL_VIEWS_MS    1500 /* for the other nodes to say how they see the legs */
+#define ALL_VIEWS_MS    1500 /* for the other nodes to report their views */
 #define ORDERED_MS      5000 /* a change that has not come back by then was lost */
-#define FOLLOW_MS       500  /* between two looks at a copy */
-#define MEASURE_COPY_MS 1000 /* before its speed says how long it will take */
+#define FOLLOW_MS       500  /* between two checks whether a copy is done */
+#define MEASURE_COPY_MS 1000 /* before a copy's speed is used to predict its duration */
 
 /* Until then: the kernel copies one region at a time, which hard disks do about this fast. */
 #define ASSUMED_SECTORS_PER_MS 200
@@ -16,28 +16,29 @@
 struct views {
 	struct legs_view list[VIEW_NODES_MAX];
 	size_t count;
-	bool complete;      /* of each attached node, and none older than the alarm */
+	bool complete;      /* each node has reported, and since the alarm */
 	uint8_t configured; /* legs and spares that the tables of all these nodes have */
-	uint16_t said;      /* to fail, by any of them */
+	uint16_t reported;  /* what any of them has really reported, not what is assumed */
 };
 
 /*
- * A node that has not spoken yet (`heard` is NULL) is taken to reach what is in use, and nothing else. None reaches a spare
- * that its table lacks.
+ * A node that has not reported yet (`heard` is NULL) is assumed to reach the legs in use and nothing else, and to be
+ * unable to save the record. No node reaches a spare that its table lacks.
  */
 static void add_view(const struct engine *engine, const struct legs_watch *watch, uint32_t node,
 		     const struct legs_heard *heard, uint16_t unused, struct views *views)
 {
-	struct legs_view view = {.node = node, .failing = unused, .is_assumed = true};
+	struct legs_view view = {.node = node, .failing = unused};
 	uint8_t configured = heard ? heard->configured : 0;
 
 	if (heard) {
 		view = heard->view;
-		views->said |= view.failing;
+		views->reported |= view.failing;
 		view.failing |= LEGS_PLACES(unused) >> configured << configured;
 		view.failing |= legs_spares_in_doubt(engine, watch, heard);
 	}
-	if (!heard || (watch->alarm_ms != LEGS_NEVER && heard->heard_ms < watch->alarm_ms))
+	if (!heard ||
+	    (watch->views.alarm_ms != LEGS_NEVER && heard->heard_ms < watch->views.alarm_ms))
 		views->complete = false;
 	if (configured < views->configured)
 		views->configured = configured;
@@ -56,8 +57,8 @@ static void collect_views(const struct engine *engine, const struct legs_watch *
 		if (state->nodes[i].holds && membership_is_member(engine->membership, node))
 			add_view(engine, watch, node, legs_find_heard(watch, node), unused, views);
 	}
-	for (size_t i = 0; i < watch->heard_count && views->count < VIEW_NODES_MAX; i++) {
-		const struct legs_heard *heard = &watch->heard[i];
+	for (size_t i = 0; i < watch->views.count && views->count < VIEW_NODES_MAX; i++) {
+		const struct legs_heard *heard = &watch->views.heard[i];
 		const struct regionlog_node *part = regionlog_find_node(state, heard->view.node);
 
 		if (engine->now_ms >= heard->starting_until_ms || (part && part->holds) ||
@@ -66,7 +67,7 @@ static void collect_views(const struct engine *engine, const struct legs_watch *
 		add_view(engine, watch, heard->view.node, heard, unused, views);
 		/* That node cannot load a table that names the log device. */
 		if (heard->view.failing & (1U << LEGS_LOG_PLACE))
-			views->said |= LEGS_LOG_BLOCKS;
+			views->reported |= LEGS_LOG_BLOCKS;
 	}
 }
 
@@ -79,7 +80,7 @@ static bool is_daemon_missing(const struct engine *engine, const struct legs_wat
 	return watch->unattended.nodes.count > 0;
 }
 
-/* None of the legs that go has failed. */
+/* All legs that the change drops are offline. */
 static bool is_by_hand(const struct engine *engine, const struct legs_watch *watch,
 		       const struct legs_entry *change)
 {
@@ -119,7 +120,7 @@ static bool is_in_sync(const struct regionlog *state)
 	return regionlog_first_unsynced(state, state->region_count) >= state->region_count;
 }
 
-/* When the same question may have another answer, though nobody says anything. */
+/* When the decision may come out differently without any new view. */
 static uint64_t next_decision_ms(const struct engine *engine, const struct legs_watch *watch,
 				 const struct mirror_record *record)
 {
@@ -127,59 +128,102 @@ static uint64_t next_decision_ms(const struct engine *engine, const struct legs_
 	    record->entry.layout.complete < record->entry.layout.count)
 		return engine->now_ms + FOLLOW_MS;
 	if (legs_any_missing(record) || record->entry.layout.log_in_memory ||
-	    watch->alarm_ms != LEGS_NEVER)
+	    watch->views.alarm_ms != LEGS_NEVER)
 		return engine->now_ms + LEGS_AGAIN_MS;
 	return LEGS_NEVER;
+}
+
+bool legs_may_propose(const struct engine *engine, const struct legs_watch *watch)
+{
+	return membership_is_server(engine->membership) &&
+	       (!watch->proposal.sent_ms || engine->now_ms >= watch->proposal.sent_ms + ORDERED_MS);
+}
+
+void legs_proposal_sent(const struct engine *engine, struct legs_watch *watch)
+{
+	watch->proposal.sent_ms = engine->now_ms;
+}
+
+void legs_proposal_ordered(struct legs_watch *watch)
+{
+	watch->proposal.sent_ms = 0;
+}
+
+void legs_set_needs_epoch(struct legs_watch *watch, bool needs_epoch)
+{
+	watch->proposal.needs_epoch = needs_epoch;
+}
+
+/*
+ * Otherwise a node that was away while an administrator took a leg offline would consider its own record as recent. A
+ * change of legs raises the epoch as well, so this is needed only where none follows.
+ */
+static void order_next_epoch(struct engine *engine, struct legs_watch *watch)
+{
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
+	struct legs_message message = {.kind = LEGS_MESSAGE_CHANGE};
+
+	if (!watch->proposal.needs_epoch || !record)
+		return;
+	message.entry = record->entry;
+	message.entry.epoch = LEGS_EPOCH_COUNTS;
+	message.entry.previous_id = record->entry.layout.devices_id;
+	legs_proposal_sent(engine, watch);
+	legs_send_message(engine, watch->uuid, &message);
 }
 
 static void order_change(struct engine *engine, struct legs_watch *watch, enum legs_reason reason,
 			 const struct legs_entry *change)
 {
-	struct legs_message news = {.kind = LEGS_MESSAGE_CHANGE, .entry = *change};
+	struct legs_message message = {.kind = LEGS_MESSAGE_CHANGE, .entry = *change};
 
-	/* A mirror whose first copy is done and that never had another layout: only noted. */
+	/* The end of a new mirror's first copy changes no table, and is not worth a message. */
 	if (reason != LEGS_COMPLETE || change->previous_id != change->layout.devices_id)
 		report_decision(engine, watch, reason, change);
-	watch->sent_ms = engine->now_ms;
-	watch->shared.is_taking = watch->shared.is_taking || reason == LEGS_SPARE;
-	legs_send_message(engine, watch->uuid, &news);
+	legs_proposal_sent(engine, watch);
+	if (reason == LEGS_SPARE)
+		legs_spares_set_taking(watch, true);
+	legs_send_message(engine, watch->uuid, &message);
 }
 
-/* The whole copy, as fast as it goes. What is found out of sync meanwhile is not expected. */
+/* Predicts how long the whole copy takes, from its speed so far. Regions that go out of sync later are not foreseen. */
 static uint64_t copy_takes_ms(const struct engine *engine, struct legs_watch *watch,
 			      const struct regionlog *state)
 {
 	uint64_t left = state->region_count - regionlog_sync_count(state, state->region_count);
-	uint64_t elapsed = engine->now_ms - watch->unsynced_ms;
+	uint64_t elapsed = engine->now_ms - watch->proposal.unsynced_ms;
 
-	if (left == 0 || watch->unsynced_ms == 0) {
-		watch->unsynced_ms = left ? engine->now_ms : 0;
-		watch->unsynced = left;
+	if (left == 0 || watch->proposal.unsynced_ms == 0) {
+		watch->proposal.unsynced_ms = left ? engine->now_ms : 0;
+		watch->proposal.unsynced = left;
 		return left * state->region_size_sectors / ASSUMED_SECTORS_PER_MS;
 	}
-	if (elapsed < MEASURE_COPY_MS || left >= watch->unsynced)
+	if (elapsed < MEASURE_COPY_MS || left >= watch->proposal.unsynced)
 		return elapsed;
-	return elapsed + left * elapsed / (watch->unsynced - left);
+	return elapsed + left * elapsed / (watch->proposal.unsynced - left);
 }
 
 static uint64_t lost_for_ms(const struct engine *engine, struct legs_watch *watch,
 			    const struct mirror_record *record)
 {
 	if (!record || !legs_lost(&record->entry))
-		watch->lost_ms = 0;
-	else if (watch->lost_ms == 0)
-		watch->lost_ms = engine->now_ms;
-	return watch->lost_ms ? engine->now_ms - watch->lost_ms : 0;
+		watch->proposal.lost_ms = 0;
+	else if (watch->proposal.lost_ms == 0)
+		watch->proposal.lost_ms = engine->now_ms;
+	return watch->proposal.lost_ms ? engine->now_ms - watch->proposal.lost_ms : 0;
 }
 
-/* All nodes have loaded a table with further spares while a leg is missing. Older daemons, too, must know that they are empty. */
+/*
+ * All nodes have loaded a table with more spares while a leg is missing. Older daemons must also learn that these are
+ * blank, so the whole record is sent.
+ */
 static void add_spares(struct engine *engine, const struct legs_watch *watch,
 		       const struct mirror_record *record, uint8_t configured)
 {
 	struct legs_entry entry;
 
 	if (!record || !legs_lost(&record->entry) || configured <= record->entry.configured ||
-	    watch->configured - watch->spares != legs_wanted(&record->entry))
+	    watch->views.configured - watch->views.spares != legs_wanted(&record->entry))
 		return;
 	entry = record->entry;
 	legs_entry_add_spares(&entry, configured - entry.configured);
@@ -196,26 +240,25 @@ void legs_propose(struct engine *engine, struct legs_watch *watch)
 	enum legs_reason reason;
 
 	watch->decide_ms = LEGS_NEVER;
-	if (!state || !state->devices_id || !watch->configured)
+	if (!state || !state->devices_id || !watch->views.configured)
 		return;
 	/* While all nodes change their tables nobody is attached. */
 	watch->decide_ms = next_decision_ms(engine, watch, record);
 	if (!legs_can_agree(engine) || node_is_frozen(engine) || !regionlog_any_attached(state))
 		return;
-	/* While this daemon was away the others have changed to legs that it is about to be told: its own may lack data. */
+	/* The others changed legs while this daemon was away. Until it gets their record, the legs in its own may lack data. */
 	if (record && !legs_entry_is_in_use(state, &record->entry)) {
 		watch->decide_ms = engine->now_ms + LEGS_AGAIN_MS;
 		return;
 	}
-	if (!membership_is_server(engine->membership) ||
-	    (watch->sent_ms && engine->now_ms < watch->sent_ms + ORDERED_MS))
+	if (!legs_may_propose(engine, watch))
 		return;
 	collect_views(engine, watch, state, &views);
 	if (views.count == 0)
 		return;
-	if (watch->alarm_ms != LEGS_NEVER && !views.complete &&
-	    engine->now_ms < watch->alarm_ms + ALL_VIEWS_MS) {
-		watch->decide_ms = watch->alarm_ms + ALL_VIEWS_MS;
+	if (watch->views.alarm_ms != LEGS_NEVER && !views.complete &&
+	    engine->now_ms < watch->views.alarm_ms + ALL_VIEWS_MS) {
+		watch->decide_ms = watch->views.alarm_ms + ALL_VIEWS_MS;
 		return;
 	}
 	question = (struct legs_question){
@@ -224,77 +267,37 @@ void legs_propose(struct engine *engine, struct legs_watch *watch)
 		.spare_after_ms = engine->settings.spare_after_ms,
 		.present_id = record ? record->entry.layout.devices_id : state->devices_id,
 		.configured_id = record ? record->entry.configured_id : state->devices_id,
-		.configured = record ? record->entry.configured : watch->configured,
-		.spares = record ? record->entry.spares : watch->spares,
+		.configured = record ? record->entry.configured : watch->views.configured,
+		.spares = record ? record->entry.spares : watch->views.spares,
 		.record = record,
-		/* Said of the legs that were in use before, it says nothing of one that is back. */
+		/* While the state is still about the former legs, it says nothing about one that is back. */
 		.in_sync = is_in_sync(state) &&
 			   (!record || record->entry.layout.devices_id == state->devices_id),
 		.lost_ms = lost_for_ms(engine, watch, record),
 		.copy_ms = copy_takes_ms(engine, watch, state),
-		.log_failed = state->failed || (views.said & LEGS_LOG_BLOCKS),
-		.log_is_unreachable = views.said & (1U << LEGS_LOG_PLACE),
+		.log_failed = state->failed || (views.reported & LEGS_LOG_BLOCKS),
+		.log_is_unreachable = views.reported & (1U << LEGS_LOG_PLACE),
+		.save_has_failed = views.reported & LEGS_CANNOT_KEEP,
 		.is_changing = record && record->entry.layout.devices_id != state->devices_id,
 		.daemon_is_missing = is_daemon_missing(engine, watch, state),
 		.views = views.list,
 		.view_count = views.count,
 	};
 	reason = legs_decide(&question, &change);
-	if (reason == LEGS_NONE_WORKS && !watch->hopeless)
+	if (reason == LEGS_NONE_WORKS && !watch->proposal.is_stuck)
 		node_report(engine, REPORT_ERROR,
 			    "%s: no leg with all data works: reads fail, and writes fail or wait",
 			    node_log_name(watch->uuid));
-	if (reason == LEGS_CANNOT_REMEMBER && !watch->hopeless)
+	if (reason == LEGS_CANNOT_REMEMBER && !watch->proposal.is_stuck)
 		node_report(engine, REPORT_ERROR,
 			    "%s: the first leg or the log device failed and stays in use, because "
 			    "a node cannot save which devices are in use: writes wait",
 			    node_log_name(watch->uuid));
-	watch->hopeless = reason == LEGS_NONE_WORKS || reason == LEGS_CANNOT_REMEMBER;
-	if (reason == LEGS_STAY || watch->hopeless) {
-		legs_order_count(engine, watch);
+	watch->proposal.is_stuck = reason == LEGS_NONE_WORKS || reason == LEGS_CANNOT_REMEMBER;
+	if (reason == LEGS_STAY || watch->proposal.is_stuck) {
+		order_next_epoch(engine, watch);
 		add_spares(engine, watch, record, views.configured);
 		return;
 	}
 	order_change(engine, watch, reason, &change);
-}
-
-static void send_found(struct engine *engine, const struct regionlog *state,
-		       const struct mirror_record *record)
-{
-	struct wire_op op = {.kind = OP_FOUND, .attach.region_count = state->region_count};
-
-	op.marked = regionset_copy(record->missed);
-	if (record->missed_from < state->region_count)
-		regionset_add_range(op.marked, record->missed_from, state->region_count);
-	regionset_remove_range(op.marked, state->region_count, LOGARGS_REGIONS_MAX);
-	ulog_uuid_copy(op.uuid, record->uuid);
-	node_send(engine, NULL, &op);
-}
-
-/*
- * What the returned leg missed: known to each daemon, said by one. They forget it when it is copied, or the log device has
- * it: the next one that uses the mirror after all have ended knows only what that says.
- */
-void legs_say_missed(struct engine *engine, struct legs_watch *watch)
-{
-	const struct regionlog *state = replica_find(engine->replica, watch->uuid);
-	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
-	struct legs_message news = {.kind = LEGS_MESSAGE_RESYNC_QUEUED};
-	bool was_found;
-
-	if (!record || !record->entry.returning || !state || !regionlog_any_attached(state) ||
-	    state->devices_id != record->entry.layout.devices_id || node_is_frozen(engine) ||
-	    !membership_is_server(engine->membership) ||
-	    (watch->sent_ms && engine->now_ms < watch->sent_ms + ORDERED_MS))
-		return;
-	was_found = watch->found_at && watch->found_generation == state->generation;
-	if (was_found && !watch->found_is_kept && !is_in_sync(state))
-		return;
-	watch->sent_ms = engine->now_ms;
-	if (!was_found) {
-		send_found(engine, state, record);
-		return;
-	}
-	news.entry.epoch = record->entry.epoch;
-	legs_send_message(engine, watch->uuid, &news);
 }

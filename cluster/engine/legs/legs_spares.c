@@ -19,7 +19,7 @@
 /* The look for the next view may have begun already, and one view may be on its way. */
 #define EARLY_VIEWS 2
 
-/* They are in use, or are missing and would get only what they missed. */
+/* The spares that are in use, or are missing and would get only the regions that they missed. */
 static uint16_t taken_spares(const struct mirror_record *record)
 {
 	return record && record->entry.spares ? legs_places_of_spares(&record->entry) &
@@ -32,10 +32,10 @@ static bool may_hide_spare(const struct engine *engine, const struct mirror_reco
 	const struct legs_watch *watch =
 		taken_spares(record) ? legs_find_watch(engine, record->uuid) : NULL;
 
-	return taken_spares(record) & ~(watch ? watch->shared.show_data : 0);
+	return taken_spares(record) & ~(watch ? watch->spares.show_data : 0);
 }
 
-static bool needs_spare(const struct mirror_record *record)
+bool legs_need_spare(const struct mirror_record *record)
 {
 	return record && legs_lost(&record->entry) && legs_stale_places(record);
 }
@@ -44,8 +44,8 @@ static uint16_t unvouched(const struct engine *engine, const struct legs_watch *
 {
 	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 
-	return needs_spare(record)
-		       ? legs_stale_places(record) & (uint16_t)~watch->shared.vouched_for
+	return legs_need_spare(record)
+		       ? legs_stale_places(record) & (uint16_t)~watch->spares.vouched_for
 		       : 0;
 }
 
@@ -55,8 +55,6 @@ uint16_t legs_spares_seen(struct engine *engine, struct legs_watch *watch,
 	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 	uint16_t taken = taken_spares(record);
 
-	/* The server counts views. */
-	watch->asked = watch->asked || needs_spare(record);
 	if (!taken)
 		return 0;
 	if (sight->table_id == record->entry.layout.devices_id &&
@@ -67,43 +65,58 @@ uint16_t legs_spares_seen(struct engine *engine, struct legs_watch *watch,
 	return 0;
 }
 
-/* Those that have taken one at once. The others later, so that many changes cost them one look. */
+/* Mirrors that have taken a spare look at once. The others look later, so that many changes cost them one look. */
 static void look_at_other_spares(struct engine *engine, const struct legs_watch *watch)
 {
 	struct legs_watch *other;
 
 	for (size_t i = 0; (other = legs_watch_at(engine, i)); i++)
-		if (other != watch && other->spares)
+		if (other != watch && other->views.spares)
 			legs_look_at(engine, other,
-				     engine->now_ms + (other->shared.show_data
+				     engine->now_ms + (other->spares.show_data
 							       ? 0
 							       : ENGINE_LOOK_AT_LEGS_MS));
 }
 
 void legs_spares_hear_view(struct engine *engine, struct legs_watch *watch,
-			   struct legs_heard *heard, const struct legs_message *news)
+			   struct legs_heard *heard, const struct legs_message *message)
 {
 	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
-	uint16_t shown = news->failing & LEGS_SPARES_SHOW_DATA ? taken_spares(record) : 0;
+	uint16_t shown = message->failing & LEGS_SPARES_SHOW_DATA ? taken_spares(record) : 0;
 
 	if (heard->early_views)
 		heard->early_views--;
-	if (!record || news->table_id != record->entry.layout.devices_id)
+	if (!record || message->table_id != record->entry.layout.devices_id)
 		return;
-	/* Their status then says that the spare is gone. */
-	if (shown & ~watch->shared.show_data)
+	/* So that their status shows that the spare is taken. */
+	if (shown & ~watch->spares.show_data)
 		look_at_other_spares(engine, watch);
-	watch->shared.show_data = shown;
+	watch->spares.show_data = shown;
+}
+
+void legs_spares_set_taking(struct legs_watch *watch, bool is_taking)
+{
+	watch->spares.is_taking = is_taking;
+}
+
+void legs_spares_vouch(struct legs_watch *watch, uint8_t place)
+{
+	watch->spares.vouched_for |= (uint16_t)(1U << place);
+}
+
+void legs_spares_forget(struct legs_watch *watch)
+{
+	watch->spares = (struct legs_spares){0};
 }
 
 void legs_spares_changed(struct engine *engine, struct legs_watch *watch)
 {
 	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 
-	watch->shared.show_data &= taken_spares(record);
-	watch->shared.vouched_for = 0;
-	/* A mirror that has taken a spare may have been erased since. */
-	if (needs_spare(record))
+	watch->spares.show_data &= taken_spares(record);
+	watch->spares.vouched_for = 0;
+	/* A spare that another mirror has taken may have been erased since. */
+	if (legs_need_spare(record))
 		look_at_other_spares(engine, watch);
 }
 
@@ -112,9 +125,9 @@ static void distrust_views(struct engine *engine, const char *but_uuid)
 	struct legs_watch *watch;
 
 	for (size_t i = 0; (watch = legs_watch_at(engine, i)); i++)
-		for (size_t j = 0; j < watch->heard_count && strcmp(watch->uuid, but_uuid) != 0;
+		for (size_t j = 0; j < watch->views.count && strcmp(watch->uuid, but_uuid) != 0;
 		     j++)
-			watch->heard[j].early_views = EARLY_VIEWS;
+			watch->views.heard[j].early_views = EARLY_VIEWS;
 }
 
 void legs_spares_follow(struct engine *engine)
@@ -122,7 +135,7 @@ void legs_spares_follow(struct engine *engine)
 	const struct mirror_record *record;
 	unsigned int found = 0;
 
-	/* Each of two such mirrors covers the other one, so further ones add nothing. */
+	/* Each call covers all mirrors but one, so two calls cover all. */
 	for (size_t i = 0; found < 2 && (record = legs_record_at(engine, i)); i++)
 		if (may_hide_spare(engine, record)) {
 			distrust_views(engine, record->uuid);
@@ -135,7 +148,7 @@ static bool is_another_taking(const struct engine *engine, const struct legs_wat
 	const struct legs_watch *other;
 
 	for (size_t i = 0; (other = legs_watch_at(engine, i)); i++)
-		if (other != watch && other->shared.is_taking)
+		if (other != watch && other->spares.is_taking)
 			return true;
 	return false;
 }
@@ -145,7 +158,7 @@ uint16_t legs_spares_in_doubt(const struct engine *engine, const struct legs_wat
 {
 	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 
-	if (!needs_spare(record))
+	if (!legs_need_spare(record))
 		return 0;
 	if (is_another_taking(engine, watch))
 		return legs_stale_places(record);

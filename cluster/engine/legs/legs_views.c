@@ -1,39 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* How the legs look: this node has its own looked at, tells the others, and hears theirs. */
+/* This node has its disks looked at, reports its view to the others, and collects theirs. */
 #include "cluster/engine/legs/legs_internal.h"
 
 #include <string.h>
 
 #include "cluster/engine/legs/legs.h"
+#include "cluster/engine/legs/legs_input.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/state/wire_legs.h"
 #include "common/memory.h"
 
-#define RENEW_MS 10000 /* errors that come back within this have not passed */
+#define RELOAD_MS 10000 /* errors that come back so soon after a reload are not transient */
 
 /* For a node that starts the mirror to attach its table. Until then a disk that it lacks must not be taken back. */
 #define STARTING_MS 30000
-
-/* Most mirrors are suspended and resumed by then, which shows that they are live. */
-#define AFTER_RECONNECT_MS 3000
-
-void legs_attached(struct engine *engine, const char *uuid, bool reconnects)
-{
-	struct legs_watch *watch;
-
-	if (!legs_are_followed(engine, uuid))
-		return;
-	watch = legs_need_watch(engine, uuid);
-	watch->live_id = 0;
-	watch->live_but_detached = false;
-	watch->may_be_suspended = reconnects;
-	if (reconnects)
-		watch->find_ms = engine->now_ms + AFTER_RECONNECT_MS;
-	else
-		legs_undo_ready(engine, watch);
-	watch->find_is_old = watch->finding;
-	legs_look_at(engine, watch, engine->now_ms);
-}
 
 void legs_had_error(struct engine *engine, const char *uuid)
 {
@@ -41,20 +21,20 @@ void legs_had_error(struct engine *engine, const char *uuid)
 		legs_look_at(engine, legs_need_watch(engine, uuid), engine->now_ms);
 }
 
-static void say_view(struct engine *engine, struct legs_watch *watch,
-		     const struct legs_sight *sight, uint16_t failing)
+static void send_view(struct engine *engine, struct legs_watch *watch,
+		      const struct legs_sight *sight, uint16_t failing)
 {
-	struct legs_message news = {.kind = LEGS_MESSAGE_VIEW,
-				    .table_id = sight->table_id,
-				    .configured = sight->configured,
-				    .spares = sight->spares,
-				    .failing = failing};
+	struct legs_message message = {.kind = LEGS_MESSAGE_VIEW,
+				       .table_id = sight->table_id,
+				       .configured = sight->configured,
+				       .spares = sight->spares,
+				       .failing = failing};
 
-	watch->asked = false;
-	legs_send_message(engine, watch->uuid, &news);
+	watch->look.must_report = false;
+	legs_send_message(engine, watch->uuid, &message);
 }
 
-/* The table in use has legs that all nodes give up: the next one repeats what this one holds. */
+/* The table is about to be replaced anyway, and the next one repeats the writes that this one holds. */
 static bool gets_other_table(const struct engine *engine, const char *uuid, uint32_t table_id)
 {
 	const struct mirror_record *record = legs_find_record(engine, uuid);
@@ -63,10 +43,9 @@ static bool gets_other_table(const struct engine *engine, const char *uuid, uint
 }
 
 /*
- * The kernel had errors of legs that work now. It holds what missed a leg until
- * its table is replaced, so the same one is loaded anew, on this node only. An
- * error that comes back at once has not passed. A table whose log device cannot
- * be read is not loaded: then all nodes have to give that up.
+ * The kernel had errors on legs that work now. It holds the failed writes until its table is replaced, so this node
+ * reloads the same table. If the errors come back at once, the leg counts as failing. A table cannot be loaded while
+ * its log device is unreadable, so all nodes must give that up then. Returns what counts as failing.
  */
 static uint16_t take_errors(struct engine *engine, struct legs_watch *watch,
 			    const struct legs_sight *sight)
@@ -74,25 +53,24 @@ static uint16_t take_errors(struct engine *engine, struct legs_watch *watch,
 	uint16_t passed = sight->errors & (uint16_t)~sight->failing;
 	uint16_t blocks = sight->failing & (1U << LEGS_LOG_PLACE) ? LEGS_LOG_BLOCKS : 0;
 
-	if (!passed || watch->look_is_old || sight->is_changing ||
+	if (!passed || !legs_look_is_current(watch) || sight->is_changing ||
 	    gets_other_table(engine, watch->uuid, sight->table_id))
 		return sight->failing;
-	if (watch->renewed_ms && engine->now_ms < watch->renewed_ms + RENEW_MS) {
+	if (watch->look.reloaded_ms && engine->now_ms < watch->look.reloaded_ms + RELOAD_MS) {
 		legs_disks_refuse_writes(engine, watch, passed);
 		return sight->failing | blocks | passed;
 	}
 	node_report(engine, REPORT_WARNING,
 		    "%s: a leg had errors and works again: repeating its writes",
 		    node_log_name(watch->uuid));
-	watch->renewed_ms = engine->now_ms;
-	watch->renew = true;
-	legs_want_change(engine, watch);
+	watch->look.reloaded_ms = engine->now_ms;
+	legs_want_reload(engine, watch);
 	return sight->failing | blocks;
 }
 
 /*
- * Another disk stands in the place of a leg. All daemons have counted what that one missed, and the one that takes it back
- * says what to copy: so it counts as failing until all know that it lacks everything.
+ * Another disk is in the place of a missing leg. Copying the missed regions would not be enough, so it counts as
+ * failing until all daemons know that it lacks everything.
  */
 static uint16_t take_replaced(struct engine *engine, struct legs_watch *watch,
 			      const struct legs_sight *sight, uint16_t failing)
@@ -104,14 +82,6 @@ static uint16_t take_replaced(struct engine *engine, struct legs_watch *watch,
 		return 0;
 	legs_send_later(engine, watch->uuid, &record->entry);
 	return replaced;
-}
-
-const struct legs_heard *legs_find_heard(const struct legs_watch *watch, uint32_t node)
-{
-	for (size_t i = 0; i < watch->heard_count; i++)
-		if (watch->heard[i].view.node == node)
-			return &watch->heard[i];
-	return NULL;
 }
 
 /* A node that has died or removed the mirror never takes back its last report. */
@@ -129,8 +99,8 @@ size_t legs_failing_on(const struct engine *engine, const struct legs_watch *wat
 {
 	size_t count = 0;
 
-	for (size_t i = 0; i < watch->heard_count && count < VIEW_NODES_MAX; i++) {
-		const struct legs_view *view = &watch->heard[i].view;
+	for (size_t i = 0; i < watch->views.count && count < VIEW_NODES_MAX; i++) {
+		const struct legs_view *view = &watch->views.heard[i].view;
 
 		if (view->failing & (1U << place) && is_report_current(engine, watch, view->node))
 			nodes[count++] = view->node;
@@ -142,16 +112,16 @@ bool legs_are_failing(const struct engine *engine, const char *uuid)
 {
 	const struct legs_watch *watch = legs_find_watch(engine, uuid);
 
-	for (size_t i = 0; watch && i < watch->heard_count; i++)
-		if (watch->heard[i].view.failing & legs_in_use(engine, watch) &&
-		    is_report_current(engine, watch, watch->heard[i].view.node))
+	for (size_t i = 0; watch && i < watch->views.count; i++)
+		if (watch->views.heard[i].view.failing & legs_in_use(engine, watch) &&
+		    is_report_current(engine, watch, watch->views.heard[i].view.node))
 			return true;
 	return false;
 }
 
-/* A message may be lost with the cluster that it was sent to: what came back was said. */
-static bool has_said(const struct engine *engine, const struct legs_watch *watch,
-		     const struct legs_sight *sight, uint16_t failing)
+/* A message may be lost in a partition, so only a view that has come back counts. */
+static bool was_reported(const struct engine *engine, const struct legs_watch *watch,
+			 const struct legs_sight *sight, uint16_t failing)
 {
 	const struct legs_heard *own = legs_find_heard(watch, engine->settings.node);
 
@@ -166,32 +136,24 @@ void legs_seen(struct engine *engine, const char *uuid, int result, const struct
 
 	if (!watch)
 		return;
-	watch->looking = false;
-	watch->failing = 0;
-	watch->seen_id = result == 0 && !watch->look_is_old ? sight->table_id : 0;
+	watch->look.is_running = false;
+	watch->look.failing = 0;
 	if (result == 0 && sight->table_id) {
-		/* An earlier daemon began to change it, and its kernel has no reason to speak to this one. */
-		if (sight->is_changing && !watch->look_is_old) {
-			watch->was_changing = true;
-			legs_want_change(engine, watch);
-		}
-		failing = watch->failing = take_errors(engine, watch, sight);
-		/* A leg that nobody touched has to be looked at before it is used again. */
-		failing |= watch->untouched;
+		failing = watch->look.failing = take_errors(engine, watch, sight);
+		/* A disk that was skipped has to be looked at before it is used again. */
+		failing |= watch->look.skipped;
 		failing |= legs_find_obstacles(engine, watch, sight);
 		failing |= take_replaced(engine, watch, sight, failing);
 		failing |= legs_spares_seen(engine, watch, sight);
-		/* Whoever has to decide wants to hear from each node once. */
+		/* Before it takes a spare, the server counts views (legs_spares.c). */
+		watch->look.must_report = watch->look.must_report || legs_need_spare(record);
 		if (legs_can_agree(engine) &&
-		    (watch->asked || !has_said(engine, watch, sight, failing)))
-			say_view(engine, watch, sight, failing);
+		    (watch->look.must_report || !was_reported(engine, watch, sight, failing)))
+			send_view(engine, watch, sight, failing);
 		if ((failing & ~(LEGS_CANNOT_KEEP | LEGS_SPARES_SHOW_DATA)) ||
 		    (record && (legs_any_missing(record) || record->entry.layout.log_in_memory)))
 			legs_look_at(engine, watch, engine->now_ms + ENGINE_LOOK_AT_LEGS_MS);
 	}
-	/* It goes on when its first leg works here. */
-	if (watch->ready_id)
-		legs_look_at(engine, watch, engine->now_ms + ENGINE_LOOK_AT_LEGS_MS);
 	/* Another look may have been asked for meanwhile. */
 	legs_wake(engine);
 }
@@ -201,85 +163,99 @@ void legs_follow_looks(struct engine *engine, struct legs_watch *watch)
 	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 	struct legs_layout layout = {0};
 
-	if (watch->looking || engine->now_ms < watch->look_ms)
+	if (watch->look.is_running || engine->now_ms < watch->look_ms)
 		return;
 	if (record)
 		layout = record->entry.layout;
 	/* Where the mirror grew, only the first leg has data. */
 	if (record && record->entry.only_first_leg_valid)
 		layout.complete = 1;
-	watch->looking = true;
-	watch->look_is_old = watch->changing || watch->ready_id;
+	watch->look.is_running = true;
+	watch->look.change_serial = watch->change.serial;
 	watch->look_ms = LEGS_NEVER;
-	watch->untouched = record ? record->entry.offline : 0;
+	watch->look.skipped = record ? record->entry.offline : 0;
 	engine->ports.look_at_legs(engine->ports.context, watch->uuid,
 				   record ? record->entry.configured_id : 0,
-				   record ? &layout : NULL, watch->untouched);
+				   record ? &layout : NULL, watch->look.skipped);
 }
 
 static struct legs_heard *need_heard(struct legs_watch *watch, uint32_t node)
 {
 	size_t at = 0;
 
-	while (at < watch->heard_count && watch->heard[at].view.node < node)
+	while (at < watch->views.count && watch->views.heard[at].view.node < node)
 		at++;
-	if (at < watch->heard_count && watch->heard[at].view.node == node)
-		return &watch->heard[at];
-	watch->heard =
-		memory_resize(watch->heard, (watch->heard_count + 1) * sizeof(*watch->heard));
-	memmove(&watch->heard[at + 1], &watch->heard[at],
-		(watch->heard_count - at) * sizeof(*watch->heard));
-	watch->heard_count++;
-	watch->heard[at] = (struct legs_heard){.view.node = node};
-	return &watch->heard[at];
+	if (at < watch->views.count && watch->views.heard[at].view.node == node)
+		return &watch->views.heard[at];
+	watch->views.heard = memory_resize(watch->views.heard,
+					   (watch->views.count + 1) * sizeof(*watch->views.heard));
+	memmove(&watch->views.heard[at + 1], &watch->views.heard[at],
+		(watch->views.count - at) * sizeof(*watch->views.heard));
+	watch->views.count++;
+	watch->views.heard[at] = (struct legs_heard){.view.node = node};
+	return &watch->views.heard[at];
 }
 
-uint16_t legs_in_use(const struct engine *engine, const struct legs_watch *watch)
+/* While all legs are in use, spares are added or removed by loading a table with the same device-set number. */
+static void follow_spares(struct engine *engine, const char *uuid, const struct legs_message *view)
 {
-	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
+	const struct mirror_record *record = legs_find_record(engine, uuid);
 
-	return record ? legs_places_in_use(&record->entry.layout)
-		      : (uint16_t)((1U << (watch->configured - watch->spares)) - 1);
-}
-
-/* Spares can be named, or left out, while all legs are in use: a table with the same number for its devices is enough. */
-static void follow_spares(struct engine *engine, const struct legs_watch *watch)
-{
-	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
-
-	if (!record || watch->present_id != record->entry.configured_id ||
-	    watch->configured - watch->spares != legs_wanted(&record->entry))
-		return;
-	legs_apply(engine, watch->uuid,
-		   &(struct record_op){.kind = RECORD_SET_SPARES, .spares = watch->spares});
+	if (record && view->table_id == record->entry.configured_id &&
+	    view->configured - view->spares == legs_wanted(&record->entry))
+		legs_apply(engine, uuid,
+			   &(struct record_op){.kind = RECORD_SET_SPARES, .spares = view->spares});
 }
 
 void legs_hear_view(struct engine *engine, struct legs_watch *watch, uint32_t node,
-		    const struct legs_message *news)
+		    const struct legs_message *message)
 {
 	struct legs_heard *heard = need_heard(watch, node);
 	bool alarms;
 
-	if (heard->heard_ms == 0 || (heard->view.failing & ~news->failing & ~LEGS_SPARES_SHOW_DATA))
+	if (heard->heard_ms == 0 ||
+	    (heard->view.failing & ~message->failing & ~LEGS_SPARES_SHOW_DATA))
 		heard->view.good_ms = engine->now_ms;
-	heard->view.failing = news->failing & (uint16_t)~LEGS_STARTING;
-	if (news->failing & LEGS_STARTING)
+	heard->view.failing = message->failing & (uint16_t)~LEGS_STARTING;
+	if (message->failing & LEGS_STARTING)
 		heard->starting_until_ms = engine->now_ms + STARTING_MS;
 	heard->heard_ms = engine->now_ms;
-	heard->configured = news->configured;
-	watch->configured = news->configured;
-	watch->spares = news->spares;
-	watch->present_id = news->table_id;
-	follow_spares(engine, watch);
-	legs_spares_hear_view(engine, watch, heard, news);
-	alarms = news->failing & legs_in_use(engine, watch);
-	if (alarms && watch->alarm_ms == LEGS_NEVER) {
-		watch->alarm_ms = engine->now_ms;
-		/* The others' legs may fail as well, without a write that has met it. */
-		watch->asked = node != engine->settings.node;
-		if (watch->asked)
+	heard->configured = message->configured;
+	watch->views.configured = message->configured;
+	watch->views.spares = message->spares;
+	follow_spares(engine, watch->uuid, message);
+	legs_spares_hear_view(engine, watch, heard, message);
+	alarms = message->failing & legs_in_use(engine, watch);
+	if (alarms && watch->views.alarm_ms == LEGS_NEVER) {
+		watch->views.alarm_ms = engine->now_ms;
+		/* The leg may fail on the other nodes too, even if no write has noticed that. */
+		watch->look.must_report = node != engine->settings.node;
+		if (watch->look.must_report)
 			legs_look_at(engine, watch, engine->now_ms);
 	}
-	watch->decide_ms = engine->now_ms;
-	legs_wake(engine);
+	legs_decide_now(engine, watch);
+}
+
+void legs_report_view(struct engine *engine, struct legs_watch *watch, uint64_t when_ms)
+{
+	watch->look.must_report = true;
+	legs_look_at(engine, watch, when_ms);
+}
+
+void legs_raise_alarm(struct engine *engine, struct legs_watch *watch)
+{
+	watch->views.alarm_ms = engine->now_ms;
+	legs_report_view(engine, watch, engine->now_ms);
+}
+
+void legs_end_alarm(struct legs_watch *watch)
+{
+	watch->views.alarm_ms = LEGS_NEVER;
+}
+
+void legs_forget_views(struct legs_watch *watch, bool of_table)
+{
+	watch->views.count = 0;
+	if (of_table)
+		watch->views.configured = watch->views.spares = 0;
 }

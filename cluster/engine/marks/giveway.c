@@ -27,7 +27,7 @@ static bool gives_way(const struct engine *engine, const struct locallog *log)
 	/* While it has regions to resync, no other node that writes copies any: recovery_yield.c. */
 	if (log->active->writes_beside_resync)
 		return own && regionset_is_empty(own->working);
-	return legs_writes_may_pass(engine, log->uuid, log->active->args.devices_id);
+	return legs_of_table(engine, log->uuid, &log->active->args).writes_may_pass;
 }
 
 /* The region that another node is to copy now, while this one does not write it; REGION_NONE: there is none. */

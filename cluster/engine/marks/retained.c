@@ -70,7 +70,7 @@ static uint64_t find_resync_front(const struct engine *engine, const struct loca
 
 	if (region == REGION_NONE ||
 	    (!log->active->writes_beside_resync &&
-	     !legs_writes_may_pass(engine, log->uuid, log->active->args.devices_id)))
+	     !legs_of_table(engine, log->uuid, &log->active->args).writes_may_pass))
 		return REGION_NONE;
 	for (uint64_t i = 0; i < lead && region != REGION_NONE; i++)
 		region = regionset_next(state->unsynced, region + 1);

@@ -118,7 +118,7 @@ bool recovery_may_have_another_source(const struct engine *engine, const struct 
 				      const struct instance *instance)
 {
 	return instance->was_in_sync && !regionset_is_empty(instance->one_leg) &&
-	       legs_have_all(engine, log->uuid, instance->args.devices_id);
+	       !legs_of_table(engine, log->uuid, &instance->args).is_split;
 }
 
 bool recovery_may_copy(const struct engine *engine, const struct locallog *log,
@@ -207,7 +207,7 @@ void recovery_get_work(struct engine *engine, struct locallog *log, struct insta
 		no_work(engine, instance, request);
 		return;
 	}
-	if (legs_is_only_one(engine, log->uuid, instance->args.devices_id)) {
+	if (legs_of_table(engine, log->uuid, &instance->args).is_only_one) {
 		tell_only_leg(engine, instance, request);
 		return;
 	}
@@ -352,7 +352,7 @@ static bool waits_in_vain(const struct engine *engine, const struct locallog *lo
 			  const struct instance *instance, const struct regionlog *state,
 			  uint32_t region)
 {
-	if (!legs_writes_may_pass(engine, log->uuid, instance->args.devices_id))
+	if (!legs_of_table(engine, log->uuid, &instance->args).writes_may_pass)
 		return false;
 	for (size_t i = 0; i < state->node_count; i++)
 		if (regionset_contains(state->nodes[i].primary_only, region))
@@ -440,10 +440,10 @@ static bool spare_questions(const struct engine *engine, struct locallog *log,
 	uint64_t first = regionlog_first_unsynced(state, count);
 	enum last_relief relief = LAST_ASKS_ON;
 
-	if (legs_is_only_one(engine, log->uuid, instance->args.devices_id)) {
+	if (legs_of_table(engine, log->uuid, &instance->args).is_only_one) {
 		/* From one leg there is nothing to copy. */
 		first = count;
-	} else if (legs_writes_may_pass(engine, log->uuid, instance->args.devices_id) ||
+	} else if (legs_of_table(engine, log->uuid, &instance->args).writes_may_pass ||
 		   (first < count && recovery_let_writes_pass(engine, log, instance))) {
 		if (region == count - 1 && instance == log->active &&
 		    regionlog_in_sync(state, region))

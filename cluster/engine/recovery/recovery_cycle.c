@@ -77,11 +77,11 @@ static bool never_asks(const struct engine *engine, struct locallog *log,
 
 	if (log->active->leaves_resync)
 		return recovery_is_needed_again(engine, log);
-	if (recovery_a_leg_failed(state) || legs_is_only_one(engine, log->uuid, args->devices_id) ||
+	if (recovery_a_leg_failed(state) || legs_of_table(engine, log->uuid, args).is_only_one ||
 	    !log->recovery->cycle_wanted)
 		return false;
 	log->recovery->cycle_wanted = false;
-	if (legs_writes_may_pass(engine, log->uuid, args->devices_id) ||
+	if (legs_of_table(engine, log->uuid, args).writes_may_pass ||
 	    legs_are_complete(engine, log->uuid, args->devices_id))
 		return first < args->region_count && log->active->hint >= args->region_count;
 	return first < args->region_count && first < instance_first_asked(log->active);
@@ -194,7 +194,7 @@ void recovery_check_hint(struct engine *engine, struct locallog *log)
 	    log->active->state != INSTANCE_ACTIVE || engine->now_ms < log->recovery->cycle_again_ms)
 		return;
 	/* It is being given a table with other legs, which does as much. */
-	if (legs_are_outdated(engine, log->uuid, &log->active->args))
+	if (legs_of_table(engine, log->uuid, &log->active->args).are_outdated)
 		return;
 	if (needs_table(engine, log)) {
 		log->recovery->cycling = true;

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What has to be done for copies as time passes: a kernel that was told that there is none asks no more by itself. */
-#include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/recovery/recovery_internal.h"
 

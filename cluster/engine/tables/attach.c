@@ -25,7 +25,7 @@ static void take_over_devices(struct engine *engine, struct locallog *log,
 					.type = instance->args.type}};
 
 	if (state && state->devices_id != instance->args.devices_id &&
-	    legs_are_agreed(engine, log->uuid, instance->args.devices_id))
+	    legs_of_table(engine, log->uuid, &instance->args).are_agreed)
 		node_send(engine, log, &op);
 }
 
@@ -39,7 +39,7 @@ static void leave_failed_device(struct engine *engine, struct locallog *log,
 	const struct regionlog *state = locallog_state(engine, log);
 
 	if (state && state->failed && instance->args.type == LOG_TYPE_CORE &&
-	    legs_are_agreed(engine, log->uuid, instance->args.devices_id))
+	    legs_of_table(engine, log->uuid, &instance->args).are_agreed)
 		node_send(engine, log, &(struct wire_op){.kind = OP_HEALTH, .failed = false});
 }
 
@@ -84,12 +84,12 @@ static void send_attach(struct engine *engine, struct locallog *log, struct inst
 		sync = LOG_SYNC_DEFAULT;
 	take_over_devices(engine, log, instance);
 	log->tables->attach_ticket = op.ticket;
-	if (legs_is_only_one(engine, log->uuid, instance->args.devices_id))
+	if (legs_of_table(engine, log->uuid, &instance->args).is_only_one)
 		sync = LOG_SYNC_NONE;
 	else if (was_interrupted ||
 		 legs_log_is_in_doubt(engine, log->uuid, instance->args.devices_id))
 		sync = LOG_SYNC_FORCE;
-	else if (legs_log_was_in_memory(engine, log->uuid, instance->args.devices_id))
+	else if (legs_of_table(engine, log->uuid, &instance->args).log_was_in_memory)
 		sync = sync_of_memory(engine, log);
 	op.attach.sync = sync;
 	op.attach.reconnect =
@@ -111,7 +111,7 @@ static void send_attach(struct engine *engine, struct locallog *log, struct inst
 /* Since its RESUME the node may have learnt of other legs: from the log device, or after a partition. */
 static void attach_if_fit(struct engine *engine, struct locallog *log, struct instance *instance)
 {
-	if (instance->ends_early || legs_judge(engine, log->uuid, &instance->args) == LEGS_FIT) {
+	if (instance->ends_early || legs_admit(engine, log->uuid, &instance->args)) {
 		send_attach(engine, log, instance);
 		return;
 	}

@@ -13,7 +13,7 @@ static bool is_on_known_devices(const struct engine *engine, const struct region
 {
 	return state && instance->args.devices_id != 0 &&
 	       (instance->args.devices_id == state->devices_id ||
-		legs_are_agreed(engine, state->uuid, instance->args.devices_id));
+		legs_of_table(engine, state->uuid, &instance->args).are_agreed);
 }
 
 /*

@@ -181,7 +181,7 @@ static bool stays_outdated(const struct engine *engine, struct outdated *known,
 			   const struct instance *instance)
 {
 	/* Legs that clogd itself has changed it changes here as well. */
-	if (legs_are_outdated(engine, known->uuid, &instance->args) ||
+	if (legs_of_table(engine, known->uuid, &instance->args).are_outdated ||
 	    !is_outdated(engine, known, instance))
 		return false;
 	if (known->refused_ms == 0)
@@ -216,7 +216,7 @@ static bool may_go_on(const struct engine *engine, const struct outdated *known)
 	if (known->has_other_disks)
 		return false;
 	return have_others_the_same(engine, known->uuid, known->held_id) ||
-	       legs_are_outdated(engine, known->uuid, &table);
+	       legs_of_table(engine, known->uuid, &table).are_outdated;
 }
 
 static void follow_held(struct engine *engine, struct outdated *known)

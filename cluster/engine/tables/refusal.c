@@ -18,6 +18,7 @@
 #include "cluster/engine/marks/marks.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/recovery/recovery.h"
+#include "cluster/engine/stack/reconciler.h"
 #include "cluster/engine/tables/refusal.h"
 #include "cluster/engine/tables/tables_internal.h"
 #include "cluster/engine/tables/tablestate.h"
@@ -43,7 +44,7 @@ static bool gets_other_legs(const struct engine *engine, const char *uuid,
 			    const struct instance *instance)
 {
 	return instance->refused == ATTACH_OTHER_DEVICES &&
-	       legs_are_outdated(engine, uuid, &instance->args);
+	       legs_of_table(engine, uuid, &instance->args).are_outdated;
 }
 
 const char *refusal_reason(const struct engine *engine, const char *uuid,
@@ -92,7 +93,7 @@ void refusal_of_other_mirror(struct engine *engine, struct locallog *log, struct
 {
 	/* Below a mirror that is reloaded they stay in use for a moment. With another UUID it would leave the other nodes. */
 	bool is_split =
-		log->active && !legs_have_all(engine, log->uuid, log->active->args.devices_id);
+		log->active && legs_of_table(engine, log->uuid, &log->active->args).is_split;
 
 	node_report(engine, REPORT_ERROR, "%s: table refused: %s", log->uuid,
 		    is_split ? OWN_MIRROR : OTHER_MIRROR);
@@ -130,7 +131,7 @@ void refusal_of_outdated(struct engine *engine, struct locallog *log)
 	bool is_live = instance->reconnect || instance->state == INSTANCE_REATTACHING;
 
 	/* Its suspend, if this daemon asked for one, has ended what its node had in the log. */
-	if (is_live && !legs_have_next_table(engine, log->uuid))
-		legs_go_on(engine, log->uuid, instance->luid);
+	if (is_live && !reconciler_has_next_table(engine, log->uuid))
+		reconciler_live_but_detached(engine, log->uuid, instance->luid);
 	refusal_begin(engine, log, ATTACH_OTHER_DEVICES);
 }

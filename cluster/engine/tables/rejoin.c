@@ -139,7 +139,7 @@ static bool brings_other_devices(const struct engine *engine, const struct local
 	return log->active->state == INSTANCE_ACTIVE && state &&
 	       logargs_devices_differ(table->devices_id, state->devices_id) &&
 	       !regionlog_others_have_devices(state, engine->settings.node) &&
-	       !legs_are_outdated(engine, log->uuid, table);
+	       !legs_of_table(engine, log->uuid, table).are_outdated;
 }
 
 /* The others use other devices by now: they only keep what it names, and take it for out of sync when its table has ended. */

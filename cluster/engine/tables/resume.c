@@ -12,6 +12,7 @@
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/node/oneleg.h"
 #include "cluster/engine/recovery/recovery.h"
+#include "cluster/engine/stack/reconciler.h"
 #include "cluster/engine/tables/attach.h"
 #include "cluster/engine/tables/logfailure.h"
 #include "cluster/engine/tables/newtable.h"
@@ -120,7 +121,7 @@ static void attach_or_refuse(struct engine *engine, struct locallog *log, struct
 	/* Nothing is known of these: all is to be copied, whether or not the table says so. */
 	if (!instance->reconnect && legs_are_new(engine, log->uuid, &instance->args))
 		instance->args.sync = LOG_SYNC_FORCE;
-	if (legs_judge(engine, log->uuid, &instance->args) == LEGS_OUTDATED ||
+	if (!legs_admit(engine, log->uuid, &instance->args) ||
 	    outdated_stays_refused(engine, log, instance)) {
 		log->active = instance;
 		refusal_of_outdated(engine, log);
@@ -138,7 +139,7 @@ void resume_table(struct engine *engine, struct locallog *log, struct instance *
 		assert(log->active);
 		instance->constructed_again = false;
 		pending_drop_repeated(engine, log, request);
-		legs_device_resumed(engine, log->uuid);
+		reconciler_device_resumed(engine, log->uuid);
 		reply_error(engine, request, 0);
 		return;
 	}
@@ -170,7 +171,7 @@ void resume_table(struct engine *engine, struct locallog *log, struct instance *
 		suspend_begin(engine, log, log->active);
 	}
 	if (!instance->reconnect)
-		legs_table_begins(engine, log->uuid, instance->args.devices_id);
+		reconciler_table_begins(engine, log->uuid, instance->args.devices_id);
 	/* Another instance is still on its way out, or this one from an earlier RESUME: that end must be ordered first. */
 	if (node_is_frozen(engine) || instance_is_ending(instance) ||
 	    (log->active && log->active != instance) ||
@@ -253,7 +254,7 @@ static void attached(struct engine *engine, struct locallog *log, enum log_sync 
 	become_active(engine, log, instance);
 	outdated_attached(engine, log);
 	if (instance->args.devices_id)
-		legs_attached(engine, log->uuid, reconnects);
+		reconciler_attached(engine, log->uuid, reconnects);
 	node_report(engine, REPORT_INFO, "%s: active on this node, %llu of %llu regions in sync",
 		    node_log_name(log->uuid),
 		    (unsigned long long)regionlog_sync_count(outcome->log,

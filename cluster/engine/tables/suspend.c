@@ -12,13 +12,13 @@
 #include <stdlib.h>
 
 #include "cluster/engine/disk/logdisk.h"
-#include "cluster/engine/legs/legs.h"
 #include "cluster/engine/marks/activity.h"
 #include "cluster/engine/marks/marks.h"
 #include "cluster/engine/node/livetable.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/node/oneleg.h"
 #include "cluster/engine/recovery/recovery.h"
+#include "cluster/engine/stack/reconciler.h"
 #include "cluster/engine/tables/carried.h"
 #include "cluster/engine/tables/logfailure.h"
 #include "cluster/engine/tables/newtable.h"
@@ -111,7 +111,8 @@ void suspend_next_table_loaded(struct engine *engine, struct locallog *log)
 	const struct regionlog_node *own = locallog_own_node(engine, log);
 
 	if (own && !regionlog_may_write(own) && !locallog_refused_table(log) &&
-	    !legs_go_on_without_part(engine, log->uuid) && gives_up_devices_now(engine, log))
+	    !reconciler_is_live_but_detached(engine, log->uuid) &&
+	    gives_up_devices_now(engine, log))
 		node_send_simple(engine, log, OP_REPLACE, 0);
 }
 
@@ -216,7 +217,7 @@ void suspend_table(struct engine *engine, const struct ulog_request *request)
 {
 	struct locallog *log = locallog_find(engine, request->uuid);
 	struct instance *instance = log ? instance_find(log, request->luid) : NULL;
-	bool went_on = legs_suspended(engine, request->uuid, request->luid);
+	bool went_on = reconciler_suspended(engine, request->uuid, request->luid);
 
 	if (!instance) {
 		if (ends_part_in_log(engine, request->uuid, request->luid))

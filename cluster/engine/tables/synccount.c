@@ -27,7 +27,7 @@ static uint64_t count_in_sync(const struct engine *engine, const struct locallog
 	 * take that one for the source of copies after an error of the first leg (fail_mirror() in dm-raid1.c).
 	 */
 	if (count == instance->args.region_count &&
-	    !legs_have_all(engine, log->uuid, instance->args.devices_id))
+	    legs_of_table(engine, log->uuid, &instance->args).is_split)
 		count--;
 	return count;
 }
@@ -40,7 +40,7 @@ static void answer(struct engine *engine, const struct locallog *log, struct ins
 	instance->errors.was_asked = instance->state != INSTANCE_INACTIVE;
 	recovery_told_count(instance, count);
 	/* Never told "all", that kernel forgets no error, and the looks at its legs find each. Its marks may be kept ones. */
-	if (!legs_is_only_one(engine, log->uuid, instance->args.devices_id))
+	if (!legs_of_table(engine, log->uuid, &instance->args).is_only_one)
 		silentfailure_counted(engine, instance, all);
 	reply_u64(engine, request, count);
 }

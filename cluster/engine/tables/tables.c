@@ -14,6 +14,7 @@
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/node/oneleg.h"
 #include "cluster/engine/recovery/recovery.h"
+#include "cluster/engine/stack/reconciler.h"
 #include "cluster/engine/tables/interrupted.h"
 #include "cluster/engine/tables/logfailure.h"
 #include "cluster/engine/tables/logs.h"
@@ -141,6 +142,7 @@ static bool is_unfit(const struct engine *engine, const char *uuid, const struct
 static bool fits_cluster(struct engine *engine, const struct ulog_request *request,
 			 const struct logargs *args)
 {
+	struct table_legs table = legs_of_table(engine, request->uuid, args);
 	const struct regionlog *state = replica_find(engine->replica, request->uuid);
 	char reason[REASON_SIZE];
 
@@ -154,9 +156,7 @@ static bool fits_cluster(struct engine *engine, const struct ulog_request *reque
 		return true;
 	/* All nodes are about to keep the log elsewhere. */
 	if (state->region_size_sectors == args->region_size_sectors &&
-	    (legs_are_agreed(engine, request->uuid, args->devices_id) ||
-	     legs_has_new_log(engine, request->uuid, args) ||
-	     legs_are_outdated(engine, request->uuid, args)))
+	    (table.are_agreed || table.has_new_log || table.are_outdated))
 		return true;
 	snprintf(reason, sizeof(reason), "the log is in use as %s with region size %" PRIu32,
 		 log_type_name(state->type), state->region_size_sectors);
@@ -197,7 +197,7 @@ static bool needs_log_device(const struct engine *engine, const char *uuid,
 	return args->type == LOG_TYPE_DISK &&
 	       !(legs_log_is_in_memory(engine, uuid) &&
 		 legs_is_administrators(engine, uuid, args) && !legs_are_new(engine, uuid, args) &&
-		 legs_are_outdated(engine, uuid, args));
+		 legs_of_table(engine, uuid, args).are_outdated);
 }
 
 static void construct(struct engine *engine, const struct ulog_request *request,
@@ -459,7 +459,7 @@ void tables_destroy(struct engine *engine, const struct ulog_request *request)
 		logs_drop_if_unused(engine, log);
 	reply_error(engine, request, 0);
 	log = locallog_find(engine, request->uuid);
-	legs_table_destroyed(engine, request->uuid, request->luid);
+	reconciler_table_destroyed(engine, request->uuid, request->luid);
 	livetable_asks_no_more(engine, request->uuid, request->luid);
 	if (!livetable_is_another(engine, request->uuid, request->luid))
 		live_table_is_gone(engine, log, request->uuid);
@@ -471,7 +471,7 @@ void tables_destroy(struct engine *engine, const struct ulog_request *request)
 	if (is_let_go(engine, request->uuid, suspended)) {
 		node_send_of(engine, request->uuid, OP_FORGET);
 		/* It was the former table of one that is live, which an earlier daemon knew. */
-		legs_part_forgotten(engine, request->uuid);
+		reconciler_part_forgotten(engine, request->uuid);
 	} else {
 		engine->wake_kernels_ms = 0;
 	}

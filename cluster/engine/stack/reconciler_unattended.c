@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Nodes whose daemon has ended while their mirror was suspended. The replicated
- * state forgets them, because their kernels write nothing without a daemon. But
- * the mirror may be resumed meanwhile, by that daemon's helper for one, and then
- * it reads the legs of that time. So the daemons that saw the end use no others.
+ * Nodes whose daemon has ended while their mirror was suspended. The replicated state forgets them, because their
+ * kernels write nothing without a daemon. But the mirror may be resumed meanwhile, for example by that daemon's helper,
+ * and then reads its former legs. So the daemons that saw the end do not start to use other legs.
  */
-#include "cluster/engine/legs/legs.h"
-#include "cluster/engine/legs/legs_internal.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/engine/stack/reconciler.h"
+#include "cluster/engine/stack/reconciler_internal.h"
 
-static bool is_any(const struct engine *engine, const struct legs_unattended *unattended)
+static bool is_any(const struct engine *engine, const struct reconciler_unattended *unattended)
 {
 	return unattended->nodes.count > 0 || engine->now_ms < unattended->until_ms;
 }
@@ -19,7 +18,7 @@ static void note_node(const struct engine *engine, struct legs_watch *watch, uin
 	const struct regionlog *state = replica_find(engine->replica, watch->uuid);
 	const struct regionlog_node *part = state ? regionlog_find_node(state, node) : NULL;
 	const struct mirror_record *record;
-	struct legs_unattended *unattended = &watch->unattended;
+	struct reconciler_unattended *unattended = &watch->unattended;
 	uint32_t next_id;
 
 	if (!part || !part->holds || regionlog_may_write(part))
@@ -32,7 +31,7 @@ static void note_node(const struct engine *engine, struct legs_watch *watch, uin
 	nodelist_add(&unattended->nodes, node);
 }
 
-void legs_daemon_ends(struct engine *engine, uint32_t node)
+void reconciler_daemon_ends(struct engine *engine, uint32_t node)
 {
 	struct legs_watch *watch;
 
@@ -40,18 +39,18 @@ void legs_daemon_ends(struct engine *engine, uint32_t node)
 		note_node(engine, watch, node);
 }
 
-void legs_follow_nodes(struct engine *engine)
+void reconciler_follow_nodes(struct engine *engine)
 {
 	struct legs_watch *watch;
 
 	for (size_t at = 0; (watch = legs_watch_at(engine, at)); at++) {
-		struct legs_unattended *unattended = &watch->unattended;
+		struct reconciler_unattended *unattended = &watch->unattended;
 
 		for (uint32_t i = unattended->nodes.count; i-- > 0;) {
 			uint32_t node = unattended->nodes.nodes[i];
 
 			if (replica_is_present(engine->replica, node))
-				unattended->until_ms = engine->now_ms + LEGS_RECONNECT_MS;
+				unattended->until_ms = engine->now_ms + KERNEL_RECONNECT_MS;
 			else if (node_sees(engine, node))
 				continue;
 			nodelist_drop(&unattended->nodes, node);
@@ -59,8 +58,8 @@ void legs_follow_nodes(struct engine *engine)
 	}
 }
 
-bool legs_wait_for_unattended(const struct engine *engine, const struct legs_watch *watch,
-			      uint32_t table_id)
+bool reconciler_waits_for_unattended(const struct engine *engine, const struct legs_watch *watch,
+				     uint32_t table_id)
 {
 	const struct regionlog *state = replica_find(engine->replica, watch->uuid);
 

@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Changes the records of mirrors, saves them, and sends them to other daemons. */
+#include <assert.h>
+#include <string.h>
+
+#include "cluster/engine/legs/legs.h"
+#include "cluster/engine/legs/legs_input.h"
+#include "cluster/engine/legs/legs_internal.h"
+#include "cluster/engine/node/node.h"
+#include "cluster/state/wire_legs.h"
+
+static void note_id(struct legs_watch *watch, uint32_t devices_id)
+{
+	if (watch->history.ids[watch->history.last] == devices_id)
+		return;
+	watch->history.last = (watch->history.last + 1) % LEGS_PAST_IDS;
+	watch->history.ids[watch->history.last] = devices_id;
+}
+
+bool legs_had_id(const struct legs_watch *watch, uint32_t devices_id)
+{
+	for (size_t i = 0; i < LEGS_PAST_IDS; i++)
+		if (watch->history.ids[i] == devices_id)
+			return true;
+	return false;
+}
+
+/* For the next daemon of this node, also after a reboot. */
+static void save_record(struct engine *engine, const char *uuid)
+{
+	const struct mirror_record *record = legs_find_record(engine, uuid);
+	struct bytes_buffer buffer = {0};
+
+	if (record) {
+		note_id(legs_need_watch(engine, uuid), record->entry.layout.devices_id);
+		legs_entry_encode(&record->entry, &buffer);
+	}
+	if (engine->ports.keep_legs)
+		engine->ports.keep_legs(engine->ports.context, uuid, buffer.data, buffer.size);
+	bytes_free(&buffer);
+}
+
+bool legs_apply(struct engine *engine, const char *uuid, const struct record_op *op)
+{
+	const struct mirror_record *forgotten =
+		op->kind == RECORD_FORGET ? legs_find_record(engine, uuid) : NULL;
+	enum record_result result;
+
+	if (forgotten)
+		legs_need_watch(engine, uuid)->history.replaced_id = forgotten->entry.configured_id;
+	result = record_apply(&legs_need(engine)->records, uuid, op);
+	if (result == RECORD_MUST_SAVE)
+		save_record(engine, uuid);
+	return result != RECORD_REJECTED;
+}
+
+static void report_merge(struct engine *engine, const char *uuid, const struct merge_input *theirs,
+			 const struct merge_result *result)
+{
+	static const char *const sources[] = {
+		[MERGE_FROM_FILE] = "the saved record",
+		[MERGE_FROM_PEER] = "a node's record",
+		[MERGE_FROM_LOG] = "the log device's record",
+		[MERGE_FROM_PROPOSAL] = "a change",
+	};
+	static const char *const verdicts[] = {
+		[MERGE_SAME] = "agrees with ours",  [MERGE_OURS] = "is ignored",
+		[MERGE_OVERRULED] = "is overruled", [MERGE_COMBINED] = "is combined with ours",
+		[MERGE_THEIRS] = "is adopted",      [MERGE_UNRELATED] = "does not apply",
+	};
+	bool is_routine = result->verdict == MERGE_SAME || theirs->source == MERGE_FROM_FILE;
+
+	node_report(engine, is_routine ? REPORT_DEBUG : REPORT_INFO,
+		    "%s: %s of the legs (devices:%u, epoch %llu) %s, by rule \"%s\"",
+		    node_log_name(uuid), sources[theirs->source], theirs->entry->layout.devices_id,
+		    (unsigned long long)theirs->entry->epoch, verdicts[result->verdict],
+		    result->rule);
+}
+
+struct merge_result legs_merge(struct engine *engine, const char *uuid,
+			       const struct merge_input *theirs)
+{
+	const struct mirror_record *ours = legs_find_record(engine, uuid);
+	struct merge_result result;
+
+	/* A record that an earlier daemon has saved is not in the history yet, and may be replaced now. */
+	if (ours && theirs->source == MERGE_FROM_PEER)
+		note_id(legs_need_watch(engine, uuid), ours->entry.layout.devices_id);
+	result = record_merge(&legs_need(engine)->records, uuid, theirs);
+	report_merge(engine, uuid, theirs, &result);
+	if (result.must_save)
+		save_record(engine, uuid);
+	return result;
+}
+
+void legs_recall(struct engine *engine, const char *uuid, const void *bytes, size_t size)
+{
+	struct bytes_reader reader;
+	struct legs_entry entry;
+
+	assert(engine->ports.look_at_legs);
+	bytes_reader_init(&reader, bytes, size);
+	legs_entry_decode(&reader, &entry);
+	if (strlen(uuid) < ULOG_UUID_SIZE && bytes_reader_done(&reader))
+		legs_merge(engine, uuid,
+			   &(struct merge_input){.source = MERGE_FROM_FILE, .entry = &entry});
+}
+
+void legs_send_message(struct engine *engine, const char *uuid, const struct legs_message *message)
+{
+	struct wire_op op = {.kind = OP_LEGS};
+	struct bytes_buffer buffer = {0};
+
+	legs_message_encode(message, &buffer);
+	ulog_uuid_copy(op.uuid, uuid);
+	op.bytes = buffer.data;
+	op.byte_count = (uint32_t)buffer.size;
+	node_send(engine, NULL, &op);
+}
+
+void legs_tell(struct engine *engine, const struct mirror_record *record, bool with_missed)
+{
+	struct legs_message message = {.kind = LEGS_MESSAGE_KNOWN, .entry = record->entry};
+
+	if (with_missed) {
+		message.missed = record->missed;
+		message.missed_from = record->missed_from;
+	}
+	legs_send_message(engine, record->uuid, &message);
+}
+
+void legs_tell_all(struct engine *engine)
+{
+	const struct mirror_record *record;
+
+	if (!engine->legs)
+		return;
+	engine->legs->are_untold = !legs_can_agree(engine);
+	if (engine->legs->are_untold)
+		return;
+	for (size_t i = 0; (record = legs_record_at(engine, i)); i++)
+		legs_tell(engine, record, false);
+}
+
+void legs_send_later(struct engine *engine, const char *uuid, const struct legs_entry *entry)
+{
+	struct legs_message message = {.kind = LEGS_MESSAGE_KNOWN, .entry = *entry};
+
+	message.entry.epoch++;
+	legs_send_message(engine, uuid, &message);
+}
+
+void legs_forget_missed(struct engine *engine, const char *uuid)
+{
+	const struct mirror_record *record = legs_find_record(engine, uuid);
+
+	if (record && legs_any_missing(record))
+		legs_send_later(engine, uuid, &record->entry);
+}

@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The state of each leg, and why writes wait, for the status. */
+#include "cluster/engine/legs/legs_status.h"
+
+#include "cluster/engine/legs/legs_internal.h"
+#include "cluster/engine/node/node.h"
+
+static const char *leg_state(const struct mirror_record *record, uint8_t place)
+{
+	const struct legs_layout *layout = &record->entry.layout;
+
+	for (uint8_t i = 0; i < layout->count; i++)
+		if (layout->places[i] == place)
+			return i < layout->complete ? "in use" : "copying";
+	if (record->entry.offline & (1U << place))
+		return "not in use";
+	return !legs_any_missing(record) || record->entry.stale & (1U << place) ? "spare"
+										: "not in use";
+}
+
+static uint64_t count_missed(const struct engine *engine, const struct mirror_record *record)
+{
+	const struct regionlog *state = replica_find(engine->replica, record->uuid);
+	uint64_t count = state ? state->region_count : 0;
+	uint64_t known = record->missed_from < count ? record->missed_from : count;
+
+	if (!legs_counts_missed(record))
+		return 0;
+	return regionset_count_range(record->missed, 0, known) + count - known;
+}
+
+size_t legs_status(const struct engine *engine, const char *uuid, struct engine_leg_status *legs,
+		   uint64_t *missed)
+{
+	const struct legs_watch *watch = legs_find_watch(engine, uuid);
+	const struct mirror_record *record = legs_find_record(engine, uuid);
+	uint8_t count = record ? record->entry.configured : watch ? watch->views.configured : 0;
+
+	*missed = record ? count_missed(engine, record) : 0;
+	for (uint8_t place = 0; place < count; place++) {
+		struct engine_leg_status *leg = &legs[place];
+
+		*leg = (struct engine_leg_status){.state = "in use"};
+		if (!record && place >= count - watch->views.spares)
+			leg->state = "spare";
+		if (record) {
+			leg->state = leg_state(record, place);
+			leg->held = record->entry.offline & (1U << place);
+			if (!(record->entry.readd & (1U << place)))
+				leg->patience_ms = legs_patience_ms(
+					engine->settings.return_after_ms, record->entry.returns);
+		}
+		if (!watch || leg->held)
+			continue;
+		legs_describe_obstacle(engine, watch, place, leg->obstacle, sizeof(leg->obstacle));
+		leg->failing_count = legs_failing_on(engine, watch, place, leg->failing_on);
+	}
+	return count;
+}
+
+void legs_report_dropped(struct engine *engine, const struct legs_watch *watch, uint16_t before,
+			 bool seen)
+{
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
+	uint16_t dropped = before & (uint16_t)~legs_in_use(engine, watch);
+
+	if (!engine->ports.leg_went || !record)
+		return;
+	for (uint8_t place = 0; place < record->entry.configured; place++) {
+		uint32_t nodes[VIEW_NODES_MAX];
+		size_t count = record->entry.offline & (1U << place)
+				       ? 0
+				       : legs_failing_on(engine, watch, place, nodes);
+
+		if (dropped & (1U << place))
+			engine->ports.leg_went(engine->ports.context, watch->uuid, place,
+					       seen ? nodes : NULL, count);
+	}
+}
+
+size_t legs_log_fails_on(const struct engine *engine, const char *uuid,
+			 uint32_t nodes[VIEW_NODES_MAX])
+{
+	const struct legs_watch *watch = legs_find_watch(engine, uuid);
+
+	return watch ? legs_failing_on(engine, watch, LEGS_LOG_PLACE, nodes) : 0;
+}
+
+/* What the server would do (legs_propose.c), if these views were all. */
+static enum legs_reason decide(const struct engine *engine, const struct legs_watch *watch,
+			       const struct legs_view *views, size_t count)
+{
+	const struct regionlog *state = replica_find(engine->replica, watch->uuid);
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
+	struct legs_question question = {
+		.configured = record ? record->entry.configured : watch->views.configured,
+		.spares = record ? record->entry.spares : watch->views.spares,
+		.record = record,
+		.log_failed = state && state->failed,
+		.views = views,
+		.view_count = count,
+	};
+	struct legs_entry ignored;
+
+	return count && question.configured ? legs_decide(&question, &ignored) : LEGS_STAY;
+}
+
+static bool contains(const uint32_t *nodes, size_t count, uint32_t node)
+{
+	for (size_t i = 0; i < count; i++)
+		if (nodes[i] == node)
+			return true;
+	return false;
+}
+
+enum legs_reason legs_stuck(const struct engine *engine, const char *uuid, const uint32_t *changing,
+			    size_t changing_count, uint32_t *node)
+{
+	const struct legs_watch *watch = legs_find_watch(engine, uuid);
+	struct legs_view views[VIEW_NODES_MAX];
+	size_t count = 0;
+
+	for (size_t i = 0; watch && i < watch->views.count && count < VIEW_NODES_MAX; i++) {
+		const struct legs_view *view = &watch->views.heard[i].view;
+
+		if (view->node == engine->settings.node &&
+		    decide(engine, watch, view, 1) == LEGS_NONE_WORKS)
+			return LEGS_NONE_WORKS;
+		if (!membership_is_member(engine->membership, view->node))
+			continue;
+		if (view->failing & LEGS_CANNOT_KEEP) {
+			*node = view->node;
+			/* Its save failed after the change was decided. It does not follow, and the others wait for it. */
+			if (contains(changing, changing_count, *node))
+				return LEGS_CANNOT_REMEMBER;
+		}
+		views[count++] = *view;
+	}
+	return watch && decide(engine, watch, views, count) == LEGS_CANNOT_REMEMBER
+		       ? LEGS_CANNOT_REMEMBER
+		       : LEGS_STAY;
+}

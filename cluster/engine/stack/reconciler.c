@@ -1,0 +1,279 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* One pass of the reconciler: compare the table with the record, and take the next step if nothing stands in its way. */
+#include "cluster/engine/stack/reconciler.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "cluster/engine/legs/legs.h"
+#include "cluster/engine/node/node.h"
+#include "cluster/engine/peers/peers.h"
+#include "cluster/engine/stack/reconciler_internal.h"
+#include "common/planted.h"
+
+#define RECHECK_MS 5000 /* seldom, because the table may be gone and only its DTR was lost */
+#define POLL_MS    50   /* while waiting for other nodes */
+
+/* Runs in a row that find the device busy, before that is logged. An ordinary reload is over sooner. */
+#define BUSY_TRIES 5
+
+static bool is_due_to_load(const struct table_change *change)
+{
+	return change->state == CHANGE_OUTDATED || change->state == CHANGE_UNFINISHED;
+}
+
+/* --- compare --- */
+
+static bool has_outdated_table(const struct engine *engine, const char *uuid)
+{
+	const struct locallog *log = locallog_find(engine, uuid);
+
+	return log && log->active && legs_of_table(engine, uuid, &log->active->args).are_outdated;
+}
+
+static void compare(struct engine *engine, struct legs_watch *watch)
+{
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
+	struct table_change *change = &watch->change;
+
+	if (change->state == CHANGE_SUSPENDED) {
+		if (!record || record->entry.layout.devices_id == change->ready_id)
+			return;
+		/* The cluster has changed legs again since that table was loaded. */
+		change->reloaded_serial = watch->target.serial;
+		reconciler_differs(change, engine->now_ms);
+	} else if (change->target_serial != watch->target.serial) {
+		reconciler_differs(change, engine->now_ms);
+	} else if (change->state == CHANGE_SETTLED && has_outdated_table(engine, watch->uuid)) {
+		/* Others change tables too, so the helper may have found nothing to do. All nodes would wait for this one. */
+		reconciler_differs(change, engine->now_ms + RECHECK_MS);
+	}
+	change->target_serial = watch->target.serial;
+}
+
+static void flag_outdated_tables(const struct engine *engine, const char *uuid)
+{
+	const struct locallog *log = locallog_find(engine, uuid);
+
+	for (struct instance *instance = log ? log->instances : NULL; instance;
+	     instance = instance->next)
+		instance->gets_other_legs =
+			legs_of_table(engine, uuid, &instance->args).are_outdated;
+}
+
+/* --- wait --- */
+
+/*
+ * The cluster learns from the POSTSUSPEND that the device is suspended. But if an earlier daemon got that, and all others
+ * have died since, this kernel counts as one that may be writing, and the other nodes would wait for it.
+ */
+static void release_former_devices(struct engine *engine, struct legs_watch *watch)
+{
+	const struct regionlog *state = replica_find(engine->replica, watch->uuid);
+	const struct regionlog_node *own = node_own_part(engine, watch->uuid);
+	const struct locallog *log = locallog_find(engine, watch->uuid);
+	struct wire_op op = {.kind = OP_REPLACE};
+
+	if (!own || (log && log->active) || node_is_frozen(engine) ||
+	    engine->now_ms < watch->change.release_ms)
+		return;
+	if (regionlog_may_write(own)) {
+		peers_unsync_own(engine, watch->uuid);
+		op.kind = OP_DETACH;
+	} else if (!own->holds || own->replaces || state->devices_id == watch->change.ready_id) {
+		return;
+	}
+	watch->change.release_ms = engine->now_ms + LEGS_AGAIN_MS;
+	ulog_uuid_copy(op.uuid, watch->uuid);
+	node_send(engine, NULL, &op);
+}
+
+static enum change_wait find_wait(const struct engine *engine, const struct legs_watch *watch)
+{
+	const struct regionlog *state = replica_find(engine->replica, watch->uuid);
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
+	uint32_t node = engine->settings.node;
+	uint32_t ready_id = watch->change.ready_id;
+	const struct legs_heard *own = legs_find_heard(watch, node);
+
+	if (node_is_frozen(engine))
+		return CHANGE_WAIT_QUORUM;
+	if (legs_may_be_mixed(engine, watch->uuid, ready_id))
+		return CHANGE_WAIT_UNHEARD;
+	if (reconciler_waits_for_unattended(engine, watch, ready_id))
+		return CHANGE_WAIT_UNATTENDED;
+	if (state && regionlog_has_other_devices(state, node, ready_id) && !PLANTED(EARLY_LEGS))
+		return CHANGE_WAIT_FORMER_LEGS;
+	if (record && !own && legs_can_agree(engine))
+		return CHANGE_WAIT_LOOK;
+	/* To stay suspended until the path is back, or the node is fenced, is better than to return errors. */
+	if (record && own && own->view.failing & (1U << record->entry.layout.places[0]))
+		return CHANGE_WAIT_FIRST_LEG;
+	/*
+	 * A stalled daemon reads what was ordered meanwhile one message at a time: first that it may use these legs, and only
+	 * then that the others have changed legs again, which did not wait for a suspended device.
+	 */
+	return engine->slept ? CHANGE_WAIT_CATCH_UP : CHANGE_WAIT_NONE;
+}
+
+/* When a message of its own comes back, the daemon has caught up. This one has no other effect. */
+static void send_probe(struct engine *engine, struct legs_watch *watch)
+{
+	struct wire_op op = {.kind = OP_WRITTEN, .position = 0};
+
+	if (engine->now_ms < watch->change.probe_ms)
+		return;
+	watch->change.probe_ms = engine->now_ms + LEGS_AGAIN_MS;
+	ulog_uuid_copy(op.uuid, watch->uuid);
+	node_send(engine, NULL, &op);
+}
+
+static bool must_wait(struct engine *engine, struct legs_watch *watch)
+{
+	enum change_wait before = watch->change.waits_for;
+	char text[256];
+
+	watch->change.waits_for = find_wait(engine, watch);
+	if (watch->change.waits_for == CHANGE_WAIT_CATCH_UP)
+		send_probe(engine, watch);
+	if (watch->change.waits_for != before &&
+	    reconciler_describe_unreadable(engine, watch->uuid, text, sizeof(text)))
+		node_report(engine, REPORT_ERROR, "%s: %s", node_log_name(watch->uuid), text);
+	return watch->change.waits_for != CHANGE_WAIT_NONE;
+}
+
+/* --- act --- */
+
+static void take_step(struct engine *engine, struct legs_watch *watch)
+{
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
+	struct table_change *change = &watch->change;
+	bool reloads = watch->target.reload_serial > change->reloaded_serial;
+	uint32_t configured_id = record ? record->entry.configured_id : 0;
+	const struct legs_layout *layout = record && !reloads ? &record->entry.layout : NULL;
+
+	if (change->state == CHANGE_SUSPENDED && !must_wait(engine, watch)) {
+		change->reloaded_serial = watch->target.serial;
+		reconciler_event(change, CHANGE_RESUME);
+		engine->ports.use_legs(engine->ports.context, watch->uuid, configured_id, layout);
+	} else if (is_due_to_load(change) && engine->now_ms >= change->load_ms) {
+		reconciler_event(change, CHANGE_LOAD);
+		engine->ports.change_legs(engine->ports.context, watch->uuid, configured_id,
+					  layout);
+	}
+}
+
+static void reconcile(struct engine *engine, struct legs_watch *watch)
+{
+	flag_outdated_tables(engine, watch->uuid);
+	reconciler_announce_live(engine, watch);
+	if (legs_helper_is_running(watch))
+		return;
+	compare(engine, watch);
+	if (watch->change.state == CHANGE_SUSPENDED)
+		release_former_devices(engine, watch);
+	reconciler_ask_if_live(engine, watch);
+	take_step(engine, watch);
+}
+
+static void plan_next_pass(struct engine *engine, const struct legs_watch *watch)
+{
+	legs_wake_at(engine, legs_next_ms(watch));
+	if (is_due_to_load(&watch->change))
+		legs_wake_at(engine, watch->change.load_ms);
+	if (!legs_helper_is_running(watch))
+		legs_wake_at(engine, watch->live.ask_ms);
+	if (watch->change.state == CHANGE_SUSPENDED || reconciler_must_announce_live(engine, watch))
+		legs_wake_at(engine, engine->now_ms + POLL_MS);
+}
+
+void reconciler_follow(struct engine *engine)
+{
+	struct legs_watch *watch;
+
+	if (!legs_begin_pass(engine))
+		return;
+	for (size_t i = 0; (watch = legs_watch_at(engine, i)); i++) {
+		legs_follow(engine, watch);
+		reconcile(engine, watch);
+		plan_next_pass(engine, watch);
+	}
+}
+
+/* --- observe --- */
+
+void reconciler_seen(struct engine *engine, const char *uuid, int result,
+		     const struct legs_sight *sight)
+{
+	struct legs_watch *watch = legs_find_watch(engine, uuid);
+	uint32_t table_id;
+
+	if (!watch)
+		return;
+	table_id = result == 0 && legs_look_is_current(watch) ? sight->table_id : 0;
+	reconciler_live_seen(watch, table_id);
+	/* A suspended kernel has no reason to contact a new daemon, so only a look finds this. */
+	if (table_id && sight->is_changing) {
+		reconciler_event(&watch->change, CHANGE_FOUND_UNFINISHED);
+		watch->change.load_ms = engine->now_ms;
+	}
+	/* It may be waiting for its first leg to work. */
+	if (watch->change.state == CHANGE_SUSPENDED)
+		legs_look_at(engine, watch, engine->now_ms + ENGINE_LOOK_AT_LEGS_MS);
+	legs_wake(engine);
+}
+
+static void report_failure(struct engine *engine, const struct legs_watch *watch, int result)
+{
+	if (watch->change.busy_tries == BUSY_TRIES)
+		node_report(engine, REPORT_WARNING,
+			    "%s: its table cannot be changed, because the mirror was suspended by "
+			    "hand or a table was loaded: unless a disk is being replaced, run "
+			    "'dmsetup resume' or 'dmsetup clear'",
+			    node_log_name(watch->uuid));
+	if (result != -EBUSY)
+		node_report(engine, REPORT_ERROR, "%s: its table cannot be changed: %s",
+			    node_log_name(watch->uuid),
+			    result == -ENOPKG ? "the kernel lacks the module dm-delay or dm-zero; "
+						"run 'modprobe -a dm-delay dm-zero'"
+					      : strerror(-result));
+}
+
+void reconciler_changed(struct engine *engine, const char *uuid, int result, uint32_t ready_id)
+{
+	struct legs_watch *watch = legs_find_watch(engine, uuid);
+	bool is_gone = result == -ENOENT;
+	struct table_change *change;
+
+	if (!watch || !legs_helper_is_running(watch))
+		return;
+	change = &watch->change;
+	change->error = is_gone ? 0 : result;
+	change->busy_tries = result == -EBUSY ? change->busy_tries + 1 : 0;
+	if (change->error) {
+		reconciler_event(change, CHANGE_FAILED);
+		change->load_ms = engine->now_ms + LEGS_AGAIN_MS;
+		change->target_serial = watch->target.serial;
+		report_failure(engine, watch, result);
+	} else if (!is_gone && ready_id) {
+		reconciler_event(change, CHANGE_READY);
+		change->ready_id = ready_id;
+	} else {
+		reconciler_event(change, CHANGE_DONE);
+	}
+	reconciler_live_changed(watch, is_gone || change->state == CHANGE_SUSPENDED);
+	/* Also after a failure, whose cause may be a disk in the table. */
+	if (result != -EBUSY && !is_gone)
+		legs_look_at(engine, watch, engine->now_ms);
+	legs_wake(engine);
+}
+
+void reconciler_cancel(struct engine *engine, const char *uuid)
+{
+	struct legs_watch *watch = legs_need_watch(engine, uuid);
+
+	watch->change.target_serial = watch->target.serial;
+	watch->change.error = 0;
+	if (!legs_helper_is_running(watch))
+		reconciler_event(&watch->change, CHANGE_CANCELLED);
+}

@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The reconciler: gives this node's device of each mirror the layout that the mirror's record has.
+ *
+ *  1. Load. The helper loads a table with the new legs and suspends the device (ports->change_legs). Writes that the
+ *     kernel has held since a failure are kept for the new table.
+ *  2. Wait until no other node uses the former legs, so that no node reads a leg that another one does not write.
+ *  3. Resume (ports->use_legs).
+ *
+ * No process waits between these steps, so a daemon that starts in the middle finds the suspended device and continues.
+ * The functions here only record what has happened. reconciler_follow() takes the next step.
+ */
+#ifndef CLOGD_CLUSTER_RECONCILER_H
+#define CLOGD_CLUSTER_RECONCILER_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "cluster/engine/node/ports.h"
+
+struct engine;
+
+/* Does what is due, here and in legs/; to be called after each input. */
+void reconciler_follow(struct engine *engine);
+
+/* --- answers of the helper --- */
+/* To ports->look_at_legs. */
+void reconciler_seen(struct engine *engine, const char *uuid, int result,
+		     const struct legs_sight *sight);
+/* To ports->change_legs and ports->use_legs. */
+void reconciler_changed(struct engine *engine, const char *uuid, int result, uint32_t ready_id);
+/* To ports->find_live, whoever has asked. True: the device is suspended, and a table of it counts as attached. */
+bool reconciler_live_found(struct engine *engine, const char *uuid, int result);
+
+/* --- this node's tables --- */
+/* One is attached now, after a resume or a reconnect. */
+void reconciler_attached(struct engine *engine, const char *uuid, bool reconnects);
+/* One that is attached has sent a RESUME. */
+void reconciler_device_resumed(struct engine *engine, const char *uuid);
+/* One that is not attached has sent a RESUME, and not to reconnect. */
+void reconciler_table_begins(struct engine *engine, const char *uuid, uint32_t table_id);
+/*
+ * The device is live with a table that is not attached, so other nodes must not use other legs until it is suspended.
+ * `luid`: of that table; 0: not known.
+ */
+void reconciler_live_but_detached(struct engine *engine, const char *uuid, uint64_t luid);
+bool reconciler_is_live_but_detached(const struct engine *engine, const char *uuid);
+/* After FORGET, announce again that the device is live but detached. */
+void reconciler_part_forgotten(struct engine *engine, const char *uuid);
+/* A table was suspended. True: it was live but detached until now. */
+bool reconciler_suspended(struct engine *engine, const char *uuid, uint64_t luid);
+void reconciler_table_destroyed(struct engine *engine, const char *uuid, uint64_t luid);
+
+/* --- the cluster --- */
+/* The mirror has no record any more: a change that waits is not made. */
+void reconciler_cancel(struct engine *engine, const char *uuid);
+/* This node has not seen all operations. */
+void reconciler_lost_track(struct engine *engine);
+/* That node's daemon has ended, and its kernel lives. To be called before the state forgets it. */
+void reconciler_daemon_ends(struct engine *engine, uint32_t node);
+/* Nodes may have left the cluster, or daemons have joined. */
+void reconciler_follow_nodes(struct engine *engine);
+
+/* --- status --- */
+/* clogd has suspended the device and loaded its next table: the former one will not be live again. */
+bool reconciler_has_next_table(const struct engine *engine, const char *uuid);
+/* The nodes that a change of legs is waiting for. Returns how many there are. */
+size_t reconciler_changing_nodes(const struct engine *engine, const char *uuid,
+				 uint32_t nodes[VIEW_NODES_MAX]);
+/* What the change of this node's table waits for, to follow the words "waits for". False, and no text: nothing. */
+bool reconciler_describe_wait(const struct engine *engine, const char *uuid, char *text,
+			      size_t size);
+/* A sentence if the device stays suspended because the leg that it would read fails here. False, and no text, if not. */
+bool reconciler_describe_unreadable(const struct engine *engine, const char *uuid, char *text,
+				    size_t size);
+
+#endif

@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What a change of legs is waiting for, in the cluster and on this node. */
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "cluster/engine/node/node.h"
+#include "cluster/engine/stack/reconciler.h"
+#include "cluster/engine/stack/reconciler_internal.h"
+
+bool reconciler_has_next_table(const struct engine *engine, const char *uuid)
+{
+	const struct legs_watch *watch = legs_find_watch(engine, uuid);
+
+	return watch && watch->change.state == CHANGE_SUSPENDED;
+}
+
+static size_t list_unattended(const struct engine *engine, const struct mirror_record *record,
+			      uint32_t nodes[VIEW_NODES_MAX])
+{
+	const struct legs_watch *watch = legs_find_watch(engine, record->uuid);
+	size_t count = 0;
+
+	if (!watch ||
+	    !reconciler_waits_for_unattended(engine, watch, record->entry.layout.devices_id))
+		return 0;
+	for (; count < watch->unattended.nodes.count; count++)
+		nodes[count] = watch->unattended.nodes.nodes[count];
+	return count;
+}
+
+static size_t list_with_former_legs(const struct regionlog *state, uint32_t nodes[VIEW_NODES_MAX])
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < state->node_count && count < VIEW_NODES_MAX; i++)
+		if (regionlog_has_its_devices(&state->nodes[i]))
+			nodes[count++] = state->nodes[i].node;
+	return count;
+}
+
+static size_t list_not_resumed(const struct engine *engine, const struct regionlog *state,
+			       bool begun, uint32_t nodes[VIEW_NODES_MAX])
+{
+	const struct legs_watch *watch = legs_find_watch(engine, state->uuid);
+	size_t count = 0;
+
+	for (size_t i = 0; i < state->node_count && count < VIEW_NODES_MAX; i++) {
+		const struct regionlog_node *node = &state->nodes[i];
+
+		if ((begun ? node->replaces : node->holds) ||
+		    (node->node == engine->settings.node && watch && !legs_table_is_settled(watch)))
+			nodes[count++] = node->node;
+	}
+	return count;
+}
+
+/* The nodes of each list wait for those of the list before, so only the first list that is not empty is to blame. */
+size_t reconciler_changing_nodes(const struct engine *engine, const char *uuid,
+				 uint32_t nodes[VIEW_NODES_MAX])
+{
+	const struct mirror_record *record = legs_find_record(engine, uuid);
+	const struct regionlog *state = replica_find(engine->replica, uuid);
+	size_t count;
+	bool begun;
+
+	if (!record || !state)
+		return 0;
+	/* The first node that uses the new legs does so only after all others have released the former ones. */
+	begun = state->devices_id == record->entry.layout.devices_id;
+	count = list_unattended(engine, record, nodes);
+	if (count == 0 && !begun)
+		count = list_with_former_legs(state, nodes);
+	return count ? count : list_not_resumed(engine, state, begun, nodes);
+}
+
+static const char *const waits[] = {
+	[CHANGE_WAIT_NONE] = NULL,
+	[CHANGE_WAIT_QUORUM] = "this node to be part of a cluster with quorum",
+	[CHANGE_WAIT_UNHEARD] = "clogd on other nodes to find out which legs their kernels use",
+	[CHANGE_WAIT_UNATTENDED] = "clogd to run again on a node where the mirror was suspended",
+	[CHANGE_WAIT_FORMER_LEGS] = "other nodes to stop using the former legs",
+	[CHANGE_WAIT_LOOK] = "the disks of this node to be checked",
+	[CHANGE_WAIT_FIRST_LEG] = "the leg that all reads use to work on this node",
+	[CHANGE_WAIT_CATCH_UP] = "clogd to catch up with the cluster after a stall",
+};
+
+/* NULL: nothing in particular. */
+static const char *cure_for_error(const struct engine *engine, const struct legs_watch *watch)
+{
+	const struct legs_heard *own = legs_find_heard(watch, engine->settings.node);
+
+	if (watch->change.error == -EBUSY)
+		return "the mirror to be resumed, or its loaded table cleared: somebody else has "
+		       "begun to change it";
+	if (watch->change.error == -ENOPKG)
+		return "the kernel modules dm-delay and dm-zero to be loaded";
+	if (own && own->view.failing & LEGS_CANNOT_KEEP)
+		return "this node to save which legs are in use";
+	if (watch->change.error == -ENXIO)
+		return "a disk that cannot be found on this node";
+	return NULL;
+}
+
+bool reconciler_describe_wait(const struct engine *engine, const char *uuid, char *text,
+			      size_t size)
+{
+	const struct legs_watch *watch = legs_find_watch(engine, uuid);
+	const char *wait;
+
+	if (!watch || watch->change.state == CHANGE_SETTLED)
+		return false;
+	if (watch->change.error)
+		wait = cure_for_error(engine, watch);
+	else if (legs_helper_is_running(watch))
+		wait = "device-mapper to change the table";
+	else
+		wait = waits[watch->change.waits_for];
+	if (wait)
+		(void)snprintf(text, size, "%s", wait);
+	else if (watch->change.error)
+		(void)snprintf(text, size, "another attempt, as the last one failed: %s",
+			       strerror(-watch->change.error));
+	return wait || watch->change.error;
+}
+
+bool reconciler_describe_unreadable(const struct engine *engine, const char *uuid, char *text,
+				    size_t size)
+{
+	const struct legs_watch *watch = legs_find_watch(engine, uuid);
+	const struct mirror_record *record = legs_find_record(engine, uuid);
+
+	if (!watch || !record || watch->change.waits_for != CHANGE_WAIT_FIRST_LEG)
+		return false;
+	(void)snprintf(text, size,
+		       "leg %u, %s, cannot be read on this node: the mirror stays suspended until "
+		       "it works",
+		       record->entry.layout.places[0] + 1,
+		       record->entry.layout.complete == 1 ? "the only one with all data"
+							  : "which reads would use");
+	return true;
+}
