@@ -651,6 +651,32 @@ static void a_suspend_during_a_long_copy_causes_no_other(void **state)
 	finish();
 }
 
+/* The log shrinks while the only node with the longer table is suspended, but the second leg still lacks the new part. */
+static void growth_is_not_complete_while_the_longer_table_is_suspended(void **state)
+{
+	struct machine *machine = &lab.machines[3];
+	char text[128];
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(types); i++) {
+		start(types[i]);
+		(void)snprintf(text, sizeof(text), "%u %s %u devices:%u",
+			       2 * REGIONS * region_sectors, types[i], region_sectors, CONFIGURED);
+		machine->loaded_luid = ++lab.last_luid;
+		machine->loaded_id = CONFIGURED;
+		harness_construct(lab.harness, 3, machine->loaded_luid, text);
+		harness_suspend(lab.harness, 3, machine->luid);
+		use_table(machine, 3);
+		harness_suspend(lab.harness, 3, machine->luid);
+		wait_ms(3000);
+		/* So it cannot stand in for the first. */
+		fail_leg(0, 1);
+		wait_ms(3000);
+		assert_int_equal(lab.machines[1].changes, 0);
+		finish();
+	}
+}
+
 static void copy_one(uint32_t node)
 {
 	uint64_t luid = lab.machines[node].luid;
@@ -3162,6 +3188,7 @@ int main(void)
 		cmocka_unit_test(all_is_copied_to_another_disk),
 		cmocka_unit_test(a_disk_with_other_data_is_not_used),
 		cmocka_unit_test(writes_do_not_wait_for_a_long_first_copy),
+		cmocka_unit_test(growth_is_not_complete_while_the_longer_table_is_suspended),
 		cmocka_unit_test(a_suspend_during_a_long_copy_causes_no_other),
 		cmocka_unit_test(the_speed_of_a_copy_says_whether_it_is_long),
 		cmocka_unit_test(no_kernel_copies_where_only_one_leg_is_left),

@@ -108,6 +108,8 @@ const char *legs_spares_other_taker(const struct engine *engine, const struct le
 /* --- legs_propose.c --- */
 /* Decides on the legs, if this node is the server. */
 void legs_propose(struct engine *engine, struct legs_watch *watch);
+/* No region is out of sync, up to the end of the longest table that any node has. */
+bool legs_is_in_sync(const struct regionlog *state);
 /* This node is the server, and its last message about the mirror is ordered or lost. */
 bool legs_may_propose(const struct engine *engine, const struct legs_watch *watch);
 void legs_proposal_sent(const struct engine *engine, struct legs_watch *watch);

@@ -115,9 +115,22 @@ static void report_decision(struct engine *engine, const struct legs_watch *watc
 		    change->layout.count, legs_wanted(change));
 }
 
-static bool is_in_sync(const struct regionlog *state)
+/* The log is only as long as the tables that are attached. A suspended node, as in each change of legs, may have a longer one. */
+static uint64_t longest_table(const struct regionlog *state)
 {
-	return regionlog_first_unsynced(state, state->region_count) >= state->region_count;
+	uint64_t regions = state->region_count;
+
+	for (size_t i = 0; i < state->node_count; i++)
+		if (state->nodes[i].holds && state->nodes[i].region_count > regions)
+			regions = state->nodes[i].region_count;
+	return regions;
+}
+
+bool legs_is_in_sync(const struct regionlog *state)
+{
+	uint64_t regions = longest_table(state);
+
+	return regionlog_first_unsynced(state, regions) >= regions;
 }
 
 /* When the decision may come out differently without any new view. */
@@ -271,7 +284,7 @@ void legs_propose(struct engine *engine, struct legs_watch *watch)
 		.spares = record ? record->entry.spares : watch->views.spares,
 		.record = record,
 		/* While the state is still about the former legs, it says nothing about one that is back. */
-		.in_sync = is_in_sync(state) &&
+		.in_sync = legs_is_in_sync(state) &&
 			   (!record || record->entry.layout.devices_id == state->devices_id),
 		.lost_ms = lost_for_ms(engine, watch, record),
 		.copy_ms = copy_takes_ms(engine, watch, state),
@@ -299,5 +312,6 @@ void legs_propose(struct engine *engine, struct legs_watch *watch)
 		add_spares(engine, watch, record, views.configured);
 		return;
 	}
+	change.region_count = longest_table(state);
 	order_change(engine, watch, reason, &change);
 }

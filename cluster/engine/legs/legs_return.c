@@ -34,8 +34,7 @@ void legs_queue_resync(struct engine *engine, struct legs_watch *watch)
 	    !legs_may_propose(engine, watch))
 		return;
 	was_found = watch->returned.position && watch->returned.generation == state->generation;
-	if (was_found && !watch->returned.is_on_log &&
-	    regionlog_first_unsynced(state, state->region_count) < state->region_count)
+	if (was_found && !watch->returned.is_on_log && !legs_is_in_sync(state))
 		return;
 	legs_proposal_sent(engine, watch);
 	if (!was_found) {
