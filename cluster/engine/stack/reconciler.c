@@ -223,6 +223,17 @@ void reconciler_seen(struct engine *engine, const char *uuid, int result,
 	legs_wake(engine);
 }
 
+static const char *error_text(int result)
+{
+	if (result == -ENOPKG)
+		return "the kernel lacks the module dm-delay or dm-zero; run 'modprobe -a dm-delay "
+		       "dm-zero'";
+	if (result == -ENXIO)
+		return "a disk that the mirror is to use is absent on this node, or is not the "
+		       "right one";
+	return strerror(-result);
+}
+
 static void report_failure(struct engine *engine, const struct legs_watch *watch, int result)
 {
 	if (watch->change.busy_tries == BUSY_TRIES)
@@ -233,10 +244,7 @@ static void report_failure(struct engine *engine, const struct legs_watch *watch
 			    node_log_name(watch->uuid));
 	if (result != -EBUSY)
 		node_report(engine, REPORT_ERROR, "%s: its table cannot be changed: %s",
-			    node_log_name(watch->uuid),
-			    result == -ENOPKG ? "the kernel lacks the module dm-delay or dm-zero; "
-						"run 'modprobe -a dm-delay dm-zero'"
-					      : strerror(-result));
+			    node_log_name(watch->uuid), error_text(result));
 }
 
 void reconciler_changed(struct engine *engine, const char *uuid, int result, uint32_t ready_id)

@@ -98,7 +98,7 @@ static const char *cure_for_error(const struct engine *engine, const struct legs
 	if (own && own->view.failing & LEGS_CANNOT_KEEP)
 		return "this node to save which legs are in use";
 	if (watch->change.error == -ENXIO)
-		return "a disk that cannot be found on this node";
+		return "a disk that is absent on this node, or is not the right one";
 	return NULL;
 }
 
