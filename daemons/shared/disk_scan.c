@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemons/shared/disk_scan.h"
 
+#include <assert.h>
 #include <dirent.h>
 #include <glob.h>
 #include <limits.h>
@@ -207,6 +208,7 @@ void disk_scan_choose(const struct disk_roots *roots, const struct disk_set *set
 			disk_scan_put(roots, disks, place, "");
 		if (sources[place] != DISK_FOUND)
 			continue;
+		assert(choices[place].found < scan.count && scan.numbers && scan.ids);
 		disks->list.absent &= (uint16_t) ~(1U << place);
 		memcpy(disks->numbers[place], scan.numbers[choices[place].found], DISK_NUMBER_SIZE);
 		(void)snprintf(disks->list.ids[place], DISK_ID_SIZE, "%s",
