@@ -24,6 +24,7 @@
 #define WHOLE    "userspace 5 m clustered-disk 8:32 1024 devices:5 2 8:0 0 8:16 0"
 #define DEGRADED "userspace 4 m clustered-core 1024 devices:77 2 8:0 0 254:9 0"
 
+static struct legs_request request;
 static struct legs_mirror mirror;
 static const char *name_leads_to; /* the administrator's name of the second leg; NULL: nowhere */
 static unsigned scans;
@@ -64,6 +65,7 @@ static int start_without_identities(void **state)
 		return -1;
 	name_leads_to = NULL;
 	scans = 0;
+	request = (struct legs_request){.uuid = "m", .configured_id = 5};
 	fake_sysfs_disk("8:0", "");
 	fake_sysfs_disk("8:16", "");
 	fake_sysfs_disk("8:32", "");
@@ -97,8 +99,6 @@ static int start(void **state)
 /* As legs_child_find() does with this live table. */
 static void choose(const char *live)
 {
-	static const struct legs_request request = {.uuid = "m", .configured_id = 5};
-
 	assert_int_equal(mirror_line_parse(live, &mirror.live), 0);
 	assert_int_equal(table_cache_load("m", &mirror.configured_table), 0);
 	assert_int_equal(mirror_line_parse(mirror.configured_table.parameters, &mirror.configured),
@@ -217,6 +217,20 @@ static void a_live_leg_that_vanished_is_found_and_keeps_its_errors(void **state)
 	}
 }
 
+static void a_live_leg_may_have_the_former_number_of_an_unused_one(void **state)
+{
+	(void)state;
+	request.has_layout = true;
+	request.layout =
+		(struct legs_layout){.devices_id = 77, .count = 1, .complete = 1, .places = {1}};
+	fake_sysfs_disk("8:0", B);
+	fake_sysfs_disk("8:16", A);
+	choose(DEGRADED);
+	assert_int_equal(mirror.place_of_leg[0], 1);
+	assert_int_equal(mirror.displaced | mirror.unusable, 0);
+	assert_string_equal(mirror.configured.legs[0].device, "8:16");
+}
+
 static void a_disk_without_identity_is_found_by_its_name(void **state)
 {
 	(void)state;
@@ -266,6 +280,7 @@ int main(void)
 		FROM(start, a_single_path_is_not_used_before_its_multipath_device_appears),
 		FROM(start, a_live_table_whose_devices_became_other_disks_is_noticed),
 		FROM(start, a_live_leg_that_vanished_is_found_and_keeps_its_errors),
+		FROM(start, a_live_leg_may_have_the_former_number_of_an_unused_one),
 		FROM(start_without_identities, a_disk_without_identity_is_found_by_its_name),
 		FROM(start_without_identities, a_disk_that_has_only_lost_its_name_stays),
 	};

@@ -66,8 +66,21 @@ void legs_child_name_disks(const struct disk_roots *roots, struct mirror_line *l
 	}
 }
 
-static int place_of(const struct legs_mirror *mirror, const struct mirror_leg *leg)
+/* The live table is one of clogd's own, and the request tells which places its legs have. */
+static bool is_layout_live(const struct legs_request *request, const struct legs_mirror *mirror)
 {
+	return request->has_layout && mirror->live.devices_id == request->layout.devices_id &&
+	       mirror->live.devices_id != mirror->configured.devices_id;
+}
+
+/* Numbers come second: an unused place may still have the one that a live leg has now. */
+static int place_of(const struct legs_request *request, const struct legs_mirror *mirror,
+		    size_t index)
+{
+	const struct mirror_leg *leg = &mirror->live.legs[index];
+
+	if (is_layout_live(request, mirror))
+		return index < request->layout.count ? request->layout.places[index] : -1;
 	for (size_t i = 0; i < mirror->configured.leg_count; i++)
 		if (strcmp(mirror->configured.legs[i].device, leg->device) == 0 &&
 		    strcmp(mirror->configured.legs[i].offset, leg->offset) == 0)
@@ -75,11 +88,11 @@ static int place_of(const struct legs_mirror *mirror, const struct mirror_leg *l
 	return -1;
 }
 
-static void find_live_places(struct legs_mirror *mirror)
+static void find_live_places(const struct legs_request *request, struct legs_mirror *mirror)
 {
 	mirror->live_places = mirror_line_log_device(&mirror->live) ? BIT(LEGS_LOG_PLACE) : 0;
 	for (size_t i = 0; i < mirror->live.leg_count; i++) {
-		mirror->place_of_leg[i] = place_of(mirror, &mirror->live.legs[i]);
+		mirror->place_of_leg[i] = place_of(request, mirror, i);
 		if (mirror->place_of_leg[i] >= 0)
 			mirror->live_places |= BIT(mirror->place_of_leg[i]);
 	}
@@ -93,8 +106,7 @@ static void take_live_devices(const struct legs_request *request, struct legs_mi
 
 	if (log && word_of(&mirror->configured, LEGS_LOG_PLACE))
 		name_device(&mirror->configured, LEGS_LOG_PLACE, log);
-	if (!request->has_layout || mirror->live.devices_id != layout->devices_id ||
-	    mirror->live.devices_id == mirror->configured.devices_id)
+	if (!is_layout_live(request, mirror))
 		return;
 	for (size_t i = 0; i < layout->count && i < mirror->live.leg_count; i++)
 		if (layout->places[i] < mirror->configured.leg_count)
@@ -238,7 +250,7 @@ void legs_child_choose(const struct disk_roots *roots, const struct legs_request
 	mirror->unusable = mirror->foreign = mirror->doubtful = mirror->displaced =
 		mirror->misdirected = 0;
 	take_live_devices(request, mirror);
-	find_live_places(mirror);
+	find_live_places(request, mirror);
 	legs_child_name_disks(roots, &mirror->configured, mirror->table.length_sectors,
 			      &choosing.former);
 	mirror->disks = choosing.former;
