@@ -137,6 +137,8 @@ static void add_ahead(struct engine *engine, struct locallog *log, struct wire_o
 
 	if (wanted > most)
 		wanted = most;
+	if (wanted > 0 && !retained_may_mark_ahead(engine, log))
+		wanted = 0;
 	if (wanted > 0) {
 		retained_make_room(engine, log, &clears, (uint32_t)wanted);
 		retained_take_old(engine, log, &clears);
@@ -294,5 +296,6 @@ bool activity_follow_device(struct engine *engine, struct locallog *log)
 	if (ended)
 		activity_settle(engine, log);
 	slot_follow(engine, log);
+	retained_withdraw_ahead(engine, log);
 	return ended;
 }

@@ -121,9 +121,13 @@ static void take_oldest(struct engine *engine, struct locallog *log, struct clea
 
 	while (window_count(log->marks->window) > keep && clears->count < WIRE_REGIONS_MAX &&
 	       window_oldest(log->marks->window, &oldest, &since) && since <= cleared_ms) {
-		if (window_remove(log->marks->window, oldest) == WINDOW_AHEAD)
+		if (window_remove(log->marks->window, oldest) == WINDOW_AHEAD) {
+			/* It was never written, so it need not wait for a flush of the legs. */
 			neighbours_ended(&log->marks->neighbours, false);
-		let_go(engine, log, clears, oldest, since);
+			give_back(log, clears, oldest);
+		} else {
+			let_go(engine, log, clears, oldest, since);
+		}
 	}
 }
 
@@ -194,6 +198,29 @@ int retained_clear(struct engine *engine, struct locallog *log, const uint64_t *
 static bool may_let_go(const struct engine *engine, const struct locallog *log)
 {
 	return !node_is_frozen(engine) && log->active && log->active->state == INSTANCE_ACTIVE;
+}
+
+bool retained_may_mark_ahead(const struct engine *engine, const struct locallog *log)
+{
+	return !legs_are_missing_writes(engine, log->uuid) && !legs_are_failing(engine, log->uuid);
+}
+
+void retained_withdraw_ahead(struct engine *engine, struct locallog *log)
+{
+	if (!window_has_ahead(log->marks->window) || !may_let_go(engine, log) ||
+	    retained_may_mark_ahead(engine, log))
+		return;
+	while (window_has_ahead(log->marks->window)) {
+		uint32_t regions[WIRE_REGIONS_MAX];
+		uint32_t count = window_list_ahead(log->marks->window, regions, WIRE_REGIONS_MAX);
+		struct clears clears = {0};
+
+		for (uint32_t i = 0; i < count; i++) {
+			window_remove(log->marks->window, regions[i]);
+			give_back(log, &clears, regions[i]);
+		}
+		send_clears(engine, log, &clears);
+	}
 }
 
 /* As large as the settings allow, at the speed of the last resync. */

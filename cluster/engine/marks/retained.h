@@ -21,6 +21,10 @@ struct clears {
 /* CLEAR of the kernel. 0, or -EINVAL: a region is beyond the mirror's end, none is cleared. */
 int retained_clear(struct engine *engine, struct locallog *log, const uint64_t *regions,
 		   uint32_t count);
+/* Not while a leg fails or is out of use: all that is marked then is copied to that leg when it returns. */
+bool retained_may_mark_ahead(const struct engine *engine, const struct locallog *log);
+/* Clears what was marked ahead, as soon as that is not allowed any more. */
+void retained_withdraw_ahead(struct engine *engine, struct locallog *log);
 /* Ahead of the kernel: not if it is about to be resynced. */
 bool retained_is_worth_marking(const struct engine *engine, const struct locallog *log,
 			       uint32_t region);

@@ -19,7 +19,7 @@ struct slot {
 };
 
 struct window {
-	uint32_t capacity, count;
+	uint32_t capacity, count, ahead_count;
 	uint32_t slot_count; /* a power of two; there are twice as many buckets */
 	uint32_t oldest, newest, free;
 	uint32_t *buckets;
@@ -114,6 +114,7 @@ void window_add(struct window *window, uint32_t region, enum window_place place,
 		window->oldest = index;
 	window->newest = index;
 	window->count++;
+	window->ahead_count += place == WINDOW_AHEAD;
 }
 
 static void unchain(struct window *window, uint32_t index)
@@ -145,6 +146,7 @@ enum window_place window_remove(struct window *window, uint32_t region)
 	slot->older = window->free;
 	window->free = index;
 	window->count--;
+	window->ahead_count -= slot->place == WINDOW_AHEAD;
 	return slot->place;
 }
 
@@ -167,6 +169,22 @@ void window_collect(const struct window *window, struct regionset *set)
 {
 	for (uint32_t slot = window->oldest; slot != NO_SLOT; slot = window->slots[slot].newer)
 		(void)regionset_add(set, window->slots[slot].region);
+}
+
+bool window_has_ahead(const struct window *window)
+{
+	return window->ahead_count > 0;
+}
+
+uint32_t window_list_ahead(const struct window *window, uint32_t *regions, uint32_t most)
+{
+	uint32_t count = 0;
+
+	for (uint32_t slot = window->oldest; slot != NO_SLOT && count < most;
+	     slot = window->slots[slot].newer)
+		if (window->slots[slot].place == WINDOW_AHEAD)
+			regions[count++] = window->slots[slot].region;
+	return count;
 }
 
 bool window_oldest(const struct window *window, uint32_t *region, uint64_t *since_ms)

@@ -34,6 +34,9 @@ bool window_is_full(const struct window *window);
 uint32_t window_count(const struct window *window);
 /* Adds all its regions to the set. */
 void window_collect(const struct window *window, struct regionset *set);
+bool window_has_ahead(const struct window *window);
+/* Lists up to `most` of the regions that are WINDOW_AHEAD; returns how many. */
+uint32_t window_list_ahead(const struct window *window, uint32_t *regions, uint32_t most);
 /* The oldest region and when it came in; false when empty. */
 bool window_oldest(const struct window *window, uint32_t *region, uint64_t *since_ms);
 

@@ -130,9 +130,9 @@ static bool search(enum planted bug, const struct arguments *arguments)
 	int found = 0;
 
 	printf("%s", bugs[bug].name);
-	for (size_t i = 0; i < story_count && found < WITNESSES_WANTED; i++)
-		if (shows(bug, &stories[i], 1, &result)) {
-			printf(" %s", stories[i].name);
+	for (size_t i = 0; scenarios_at(i) && found < WITNESSES_WANTED; i++)
+		if (shows(bug, scenarios_at(i), 1, &result)) {
+			printf(" %s", scenarios_at(i)->name);
 			found++;
 		}
 	for (uint64_t seed = arguments->first;

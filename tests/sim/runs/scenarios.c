@@ -74,21 +74,31 @@ static bool tell(const struct story *story, const struct known_failure *known, u
 	return report(story, &verdict);
 }
 
+const struct story *scenarios_at(size_t index)
+{
+	if (index < story_count)
+		return &stories[index];
+	return index - story_count < disk_story_count ? &disk_stories[index - story_count] : NULL;
+}
+
 const struct story *scenarios_find(const char *name)
 {
-	for (size_t i = 0; i < story_count; i++)
-		if (strcmp(name, stories[i].name) == 0)
-			return &stories[i];
+	const struct story *story;
+
+	for (size_t i = 0; (story = scenarios_at(i)); i++)
+		if (strcmp(name, story->name) == 0)
+			return story;
 	return NULL;
 }
 
 int scenarios_run(const char *name, uint32_t tellings, FILE *trace)
 {
 	int fine = 0, known = 0, failed = 0;
+	const struct story *story;
 
-	for (size_t i = 0; i < story_count; i++)
-		if (!name || strcmp(name, stories[i].name) == 0)
-			++*(tell(&stories[i], NULL, tellings, trace) ? &fine : &failed);
+	for (size_t i = 0; (story = scenarios_at(i)); i++)
+		if (!name || strcmp(name, story->name) == 0)
+			++*(tell(story, NULL, tellings, trace) ? &fine : &failed);
 	for (size_t i = 0; i < known_failure_count; i++) {
 		const struct known_failure *failure = &known_failures[i];
 

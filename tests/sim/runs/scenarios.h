@@ -10,6 +10,8 @@ struct story;
 
 /* One story by its name, or all of them with NULL; known failures too. Returns the number of those that went wrong. */
 int scenarios_run(const char *name, uint32_t tellings, FILE *trace);
+/* All stories but the known failures, from 0; NULL behind the last. */
+const struct story *scenarios_at(size_t index);
 /* NULL if there is none, or it is a known failure. */
 const struct story *scenarios_find(const char *name);
 

@@ -93,6 +93,10 @@ void story_tell(const struct story *story, uint64_t telling, const struct trace 
 extern const struct story stories[];
 extern const size_t story_count;
 
+/* disk_stories.c */
+extern const struct story disk_stories[];
+extern const size_t disk_story_count;
+
 /* known_failures.c */
 struct known_failure {
 	struct story story;
