@@ -16,8 +16,8 @@ void disk_set_free(struct disk_set *set)
 void disk_set_copy(struct disk_set *to, const struct disk_set *from)
 {
 	*to = *from;
-	to->ids = from->id_count ? memory_copy(from->ids, from->id_count * sizeof(*from->ids))
-				 : NULL;
+	to->ids =
+		from->id_count ? memory_copy(from->ids, from->id_count * sizeof(*from->ids)) : NULL;
 }
 
 uint16_t mirror_shape_places(const struct mirror_shape *shape)
@@ -81,13 +81,26 @@ const char *disk_set_id_at(const struct disk_set *set, uint8_t place, const char
 	return any;
 }
 
-/* One disk of the list is known by an identity of this kind, so this node does not have its own identities of that kind. */
-static bool is_kind_shared(const struct disk_set *set, const struct disk_list *list, const char *id)
+/* Whether `node` sees the disk of this identity under it too: it saw it first, or the disk has no other one of that kind. */
+static bool is_seen_by(const struct disk_set *set, const struct disk_set_id *known, uint32_t node)
+{
+	for (size_t i = 0; i < set->id_count && known->node != node; i++)
+		if (&set->ids[i] != known && set->ids[i].place == known->place &&
+		    is_same_kind(set->ids[i].id, known->id))
+			return false;
+	return true;
+}
+
+/* The node of the list and the one that saw `known` have the same identity of that kind for some disk, and so for all. */
+static bool is_kind_shared(const struct disk_set *set, const struct disk_list *list,
+			   const struct disk_set_id *known)
 {
 	for (uint8_t place = 0; place < DISK_PLACES; place++)
-		if (is_same_kind(id, list->ids[place]) &&
-		    disk_set_place_of(set, list->ids[place]) >= 0)
-			return true;
+		for (size_t i = 0; i < set->id_count; i++)
+			if (is_same_kind(known->id, list->ids[place]) &&
+			    strcmp(set->ids[i].id, list->ids[place]) == 0 &&
+			    is_seen_by(set, &set->ids[i], known->node))
+				return true;
 	return false;
 }
 
@@ -106,7 +119,7 @@ enum disk_match disk_set_match(const struct disk_set *set, uint32_t node,
 		const struct disk_set_id *known = &set->ids[i];
 
 		if (known->place == place && is_same_kind(known->id, id) &&
-		    (is_global(id) || known->node == node || is_kind_shared(set, list, id)))
+		    (is_global(id) || known->node == node || is_kind_shared(set, list, known)))
 			return DISK_FOREIGN;
 	}
 	return DISK_UNVERIFIED;
