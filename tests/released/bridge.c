@@ -333,10 +333,24 @@ WRAP(int, engine_resync_regions, struct engine *engine, uint64_t now_ms, const c
 	return result;
 }
 
-QUERY(uint8_t, engine_first_leg, (const char *uuid, uint32_t devices_id), (uuid, devices_id))
 QUERY(bool, legs_are_complete, (const char *uuid, uint32_t table_id), (uuid, table_id))
 QUERY(bool, legs_is_missed, (const char *uuid, uint32_t region), (uuid, region))
 #endif
+
+/* A released daemon tells clogctl only which leg to name first. */
+WRAP(void, engine_start_mirror, struct engine *engine, uint64_t now_ms, const char *uuid,
+     uint32_t devices_id, uint16_t absent, bool force, struct engine_start *answer)
+{
+	if (!released_of(engine)) {
+		__real_engine_start_mirror(engine, now_ms, uuid, devices_id, absent, force, answer);
+		return;
+	}
+	*answer = (struct engine_start){.verdict = START_READY};
+#if KNOWS_LEGS
+	answer->first_leg =
+		released_engine_first_leg(released_of(engine)->engine, uuid, devices_id);
+#endif
+}
 
 /* --- what can be seen --- */
 

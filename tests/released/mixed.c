@@ -156,6 +156,17 @@ WRAP(bool, exposure_resume_is_unheard, const struct kernel_log *log)
 	return __real_exposure_resume_is_unheard(log);
 }
 
+/* They know disks only by their device numbers, and take a node that has lost its files for a witness. */
+static void spare_disks(struct settings *settings)
+{
+	static const enum fault_kind accidents[] = {FAULT_VANISH, FAULT_NAMES, FAULT_EXCHANGE,
+						    FAULT_REINSTALL, FAULT_FULL_STORE};
+
+	for (size_t i = 0; i < sizeof(accidents) / sizeof(accidents[0]) && RELEASED_NUMBER <= 2;
+	     i++)
+		settings->fault_weights[accidents[i]] = 0;
+}
+
 /* --- all releases --- */
 
 bool mixed_starts_released(const struct engine_settings *settings)
@@ -187,6 +198,7 @@ void mixed_after_message(struct released *released, uint32_t node, const void *b
 WRAP(void, settings_draw, struct settings *settings, uint64_t seed)
 {
 	__real_settings_draw(settings, seed);
+	spare_disks(settings);
 	if (IS_FIRST_RELEASE)
 		spare_first_release(settings);
 }

@@ -41,6 +41,13 @@
 	X(CYCLES, "suspends asked for by a daemon")                            \
 	X(LEG_LOOKS, "looks at legs for a daemon")                             \
 	X(LEG_CHANGES, "tables with other legs for a daemon")                  \
+	X(STARTS_REFUSED, "tables that clogctl did not make")                  \
+	X(RAW_TABLES, "tables made without clogctl")                           \
+	X(PLACEHOLDERS, "tables that lacked a leg")                            \
+	X(WRONG_TABLES, "tables resumed with a wrong disk")                    \
+	X(NAMES_CONFUSED, "names that led to a wrong disk")                    \
+	X(DISKS_EXCHANGED, "disks exchanged for blank ones")                   \
+	X(STORES_LOST, "nodes that lost what they had saved")                  \
 	X(RENEWALS, "tables loaded anew for a daemon")                         \
 	X(SEARCHES, "searches for a live table that a daemon had not met")     \
 	X(HOLDS, "devices suspended or resumed for an outdated table")         \

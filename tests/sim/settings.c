@@ -21,6 +21,7 @@
 #define LOG_STREAM      10320
 #define SLOT_STREAM     10330
 #define FEATURE_STREAM  10340
+#define DISKS_STREAM    10350
 
 static const char *const fault_names[FAULT_KINDS] = {
 	[FAULT_POWER_OFF] = "power-off",
@@ -51,6 +52,11 @@ static const char *const fault_names[FAULT_KINDS] = {
 	[FAULT_OVERRUN] = "overrun",
 	[FAULT_LEG] = "leg",
 	[FAULT_RECONNECT] = "reconnect",
+	[FAULT_VANISH] = "vanish",
+	[FAULT_NAMES] = "names",
+	[FAULT_EXCHANGE] = "exchange",
+	[FAULT_REINSTALL] = "reinstall",
+	[FAULT_FULL_STORE] = "full-store",
 };
 
 const char *fault_name(enum fault_kind kind)
@@ -311,6 +317,30 @@ static void draw_slots(struct settings *settings, uint64_t seed)
 	settings->fault_interval_us = PICK(&random, 3, 8, 15) * US_PER_S;
 }
 
+/* Also of a stream of its own. In most clusters all nodes see the same kind of identity. */
+static void draw_disks(struct settings *settings, uint64_t seed)
+{
+	static const enum fault_kind accidents[] = {FAULT_VANISH, FAULT_NAMES, FAULT_EXCHANGE,
+						    FAULT_REINSTALL, FAULT_FULL_STORE};
+	enum identity_kind usual;
+	struct random random;
+	bool differ;
+
+	random_init(&random, seed, DISKS_STREAM);
+	usual = (enum identity_kind)PICK(&random, IDENTITY_WWID, IDENTITY_WWID, IDENTITY_WWID,
+					 IDENTITY_SERIAL, IDENTITY_LOCAL_SERIAL, IDENTITY_NONE);
+	differ = random_chance(&random, 300);
+	for (uint32_t node = 1; node <= settings->node_count; node++)
+		settings->identities[node] =
+			differ ? (enum identity_kind)random_below(&random, IDENTITY_NONE + 1)
+			       : usual;
+	settings->raw_table_per_mille = (uint32_t)PICK(&random, 0, 0, 200, 600);
+	for (size_t i = 0; i < sizeof(accidents) / sizeof(accidents[0]); i++)
+		if (random_chance(&random, 350))
+			settings->fault_weights[accidents[i]] =
+				(uint32_t)random_between(&random, 3, 15);
+}
+
 /* Returns the bits that a recorded seed would have. Follows draw_engine(), whose choice of fencing it may replace. */
 static uint64_t draw_features(struct settings *settings, uint64_t seed)
 {
@@ -378,6 +408,8 @@ void settings_draw(struct settings *settings, uint64_t seed)
 	settings->verifies = settings->plants = true;
 	if (features >= LEGS_SEEDS)
 		draw_legs(settings, seed, features);
+	if (features >= LEGS_SEEDS && !is_recorded)
+		draw_disks(settings, seed);
 	if (features & LOG_SEEDS)
 		draw_logs(settings, seed);
 	if (features & KEPT_SEEDS)
@@ -429,6 +461,16 @@ static void describe_mirror(const struct mirror_settings *mirror, FILE *out)
 		mirror->block_on_error ? ", block_on_error" : "");
 }
 
+static void describe_identities(const struct settings *settings, FILE *out)
+{
+	static const char *const names[] = {"WWID", "serial", "local serial", "none"};
+
+	fprintf(out, "  identities:");
+	for (uint32_t node = 1; node <= settings->node_count; node++)
+		fprintf(out, " %s,", names[settings->identities[node]]);
+	fprintf(out, " raw tables %u/1000\n", settings->raw_table_per_mille);
+}
+
 void settings_describe(const struct settings *settings, FILE *out)
 {
 	fprintf(out,
@@ -445,6 +487,8 @@ void settings_describe(const struct settings *settings, FILE *out)
 	if (settings->replaces_legs)
 		fprintf(out, "  clogd replaces legs that fail%s\n",
 			settings->spares ? ", by a spare too" : "");
+	if (settings->replaces_legs)
+		describe_identities(settings, out);
 	if (settings->switched_off_s)
 		fprintf(out, "  but not daemons that start after %u s\n", settings->switched_off_s);
 	if (settings->keeps_marks)

@@ -10,10 +10,12 @@
 #include "common/logargs.h"
 #include "tests/sim/base/random.h"
 
-#define NODES_MAX         16
-#define MIRRORS_MAX       2
-#define TABLE_LEGS_MAX    3
-#define LEG_DEVICES       (TABLE_LEGS_MAX + 1) /* one takes the place of the last leg */
+#define NODES_MAX      16
+#define MIRRORS_MAX    2
+#define TABLE_LEGS_MAX 3
+#define LEG_STRANGER \
+	(TABLE_LEGS_MAX + 1) /* not the mirror's; the one before takes the place of a leg */
+#define LEG_DEVICES       (LEG_STRANGER + 1)
 #define REGIONS_MAX       256
 #define BLOCKS_PER_REGION 4
 #define BLOCKS_MAX        (REGIONS_MAX * BLOCKS_PER_REGION)
@@ -47,7 +49,20 @@ enum fault_kind {
 	FAULT_OVERRUN,   /* a daemon stands still, and has no room for its kernel's requests */
 	FAULT_LEG,       /* any leg, also the first, on one node or on all */
 	FAULT_RECONNECT, /* a daemon ends, and the next one too, between its kernel's CTR and RESUME */
+	FAULT_VANISH,    /* a disk, perhaps with the log device; it returns under another number */
+	FAULT_NAMES, /* on one node the names of two disks are swapped, or one leads to a stranger */
+	FAULT_EXCHANGE,   /* a disk for a blank one, perhaps while all nodes are off */
+	FAULT_REINSTALL,  /* a node loses /var/lib/clogd */
+	FAULT_FULL_STORE, /* that is full */
 	FAULT_KINDS,
+};
+
+/* What a node sees of its disks. */
+enum identity_kind {
+	IDENTITY_WWID,
+	IDENTITY_SERIAL,       /* the same on all nodes that see such */
+	IDENTITY_LOCAL_SERIAL, /* made up by this node's hypervisor */
+	IDENTITY_NONE,
 };
 
 enum load_pattern { LOAD_RANDOM, LOAD_HOT, LOAD_SEQUENTIAL, LOAD_PATTERNS };
@@ -116,6 +131,9 @@ struct settings {
 	bool replaces_legs;     /* clogd's setting replace-legs */
 	uint32_t
 		switched_off_s; /* it is off for daemons that start from then until all is healed; 0: never */
+
+	enum identity_kind identities[NODES_MAX + 1];
+	uint32_t raw_table_per_mille; /* that a mirror is started without clogctl */
 
 	uint32_t spares;            /* for the legs of each mirror */
 	bool keeps_marks;           /* kernels have the module dm-log-clogd */

@@ -40,6 +40,7 @@ struct world {
 		uint32_t region;
 		bool is_found;
 	} planted;
+	uint32_t reinstalled; /* bits: nodes that have lost their files since all last met */
 	bool load_stopped;
 	bool is_healing; /* no more faults */
 

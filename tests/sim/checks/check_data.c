@@ -67,6 +67,8 @@ void check_legs_equal(struct world *world)
 		struct mirror *mirror = world->mirrors[i];
 
 		check_same_legs(world, mirror);
+		for (uint32_t device = 0; device < LEG_DEVICES; device++)
+			legs_show_exchange(&mirror->legs, device);
 		for (uint32_t region = 0; region < mirror->region_count; region++)
 			if (legs_differ(&mirror->legs, region))
 				check_legs_differ(mirror, region, "in the end all is in sync");

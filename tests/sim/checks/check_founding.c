@@ -12,7 +12,6 @@
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
-#include "tests/sim/shared/disk.h"
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/world.h"
 
@@ -53,7 +52,7 @@ static bool may_write_unknown(const struct daemon *daemon, uint32_t other)
 	       !(daemon->named & NODE_BIT(other));
 }
 
-/* Of the nodes that are in the ring of `node`, or are not: the latest change of legs that one has kept. */
+/* Of the nodes that are in the ring of `node`, or are not: the latest change of legs that one was to keep. */
 static struct legs_entry latest_legs(const struct node *node, uint32_t mirror, bool in_ring)
 {
 	const struct world *world = node->world;
@@ -64,11 +63,11 @@ static struct legs_entry latest_legs(const struct node *node, uint32_t mirror, b
 		struct bytes_reader reader;
 		struct legs_entry entry;
 
-		if (!other->kept_legs[mirror].size ||
+		if (!other->heard_legs[mirror].size ||
 		    (other == node || bus_in_one_ring(&world->bus, id, node->id)) != in_ring)
 			continue;
-		bytes_reader_init(&reader, other->kept_legs[mirror].bytes,
-				  other->kept_legs[mirror].size);
+		bytes_reader_init(&reader, other->heard_legs[mirror].bytes,
+				  other->heard_legs[mirror].size);
 		legs_entry_decode(&reader, &entry);
 		if (entry.epoch > latest.epoch)
 			latest = entry;
@@ -92,10 +91,9 @@ static void check_legs(const struct node *node, const struct mirror *mirror)
 {
 	const struct legs_entry ours = latest_legs(node, mirror->index, true);
 	const struct legs_entry theirs = latest_legs(node, mirror->index, false);
-	const struct disk *disk = mirror->log_disk;
 
 	if (theirs.epoch <= ours.epoch ||
-	    (disk && !disk->bad[node->id] && !theirs.layout.log_in_memory))
+	    (san_works(&mirror->san, node->id, SAN_LOG) && !theirs.layout.log_in_memory))
 		return;
 	TRACE(node->world, node->id, "knows an older state of the legs of %s", mirror->uuid);
 	exposure_change_is_forgotten(

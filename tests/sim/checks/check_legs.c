@@ -92,6 +92,14 @@ void check_copied(const struct mirror_set *set, uint32_t leg, uint32_t block)
 			node->id, acked, block, mirror->uuid, leg);
 }
 
+void check_written_disk(const struct mirror *mirror, uint32_t node, uint8_t place, uint32_t disk)
+{
+	if (disk != san_disk_of(place))
+		check_fail(mirror->world,
+			   "node %u writes to disk %u, which does not belong in place %u of %s",
+			   node, disk, place, mirror->uuid);
+}
+
 static bool is_same(const struct mirror *mirror, uint32_t region, size_t leg, size_t other)
 {
 	const uint32_t first = region * BLOCKS_PER_REGION;
@@ -144,7 +152,7 @@ static bool has_working_leg(const struct mirror_set *set, const struct bio *bio)
 	uint32_t node = set->kernel->node->id;
 
 	for (uint32_t i = 0; i < complete; i++)
-		if (!legs->broken[node][set->leg_order[i]] &&
+		if (legs_reach(legs, node, mirror_set_leg(set, i)) &&
 		    !(bio->is_flush && legs->bad_flush[node][set->leg_order[i]]))
 			return true;
 	return false;

@@ -15,6 +15,7 @@
 #include "tests/sim/base/list.h"
 #include "tests/sim/settings.h"
 
+struct disk_set;
 struct mapped_device;
 struct node;
 struct world;
@@ -61,9 +62,10 @@ struct kernel {
 		uint32_t regions[REGIONS_MAX];
 		size_t count;
 		uint64_t luid;
-	} one_leg[MIRRORS_MAX];          /* also in /run */
-	uint64_t live_luid[MIRRORS_MAX]; /* also in /run */
-	uint32_t held_id[MIRRORS_MAX];   /* also in /run */
+	} one_leg[MIRRORS_MAX];                        /* also in /run */
+	uint64_t live_luid[MIRRORS_MAX];               /* also in /run */
+	uint32_t held_id[MIRRORS_MAX];                 /* also in /run */
+	const struct disk_set *disk_sets[MIRRORS_MAX]; /* also in /run; or NULL */
 	uint32_t interrupted; /* also in /run: mirrors (bits) whose standby process was killed */
 	uint32_t guarded;     /* mirrors (bits) whose reconnect that process listens to */
 	uint64_t standby_until_us; /* it answers in place of the daemon */

@@ -141,7 +141,8 @@ struct kernel_log *kernel_log_new(struct kernel *kernel, struct mirror *mirror,
 	log->integrated_flush = mirror->settings.integrated_flush;
 	list_init(&log->mark_list);
 	list_init(&log->clear_list);
-	mirror_constructor(mirror, table, log->constructor, sizeof(log->constructor));
+	mirror_constructor(mirror, table, kernel->node->id, log->constructor,
+			   sizeof(log->constructor));
 	if (kernel->world->settings.keeps_marks)
 		kernel_kept_init(log);
 	*error = construct(log);

@@ -78,6 +78,18 @@ void mirror_set_hold(struct mirror_set *set, struct bio *bio)
 
 /* --- writes --- */
 
+static void write_leg(struct mirror_set *set, uint32_t index, uint32_t block, uint32_t value,
+		      leg_done done, void *context)
+{
+	struct node *node = set->kernel->node;
+
+	if (set->places[index] != LEG_NOTHING)
+		check_written_disk(set->mirror, node->id, (uint8_t)set->places[index],
+				   set->leg_order[index]);
+	legs_write(&set->mirror->legs, node, mirror_set_leg(set, index), block, value, done,
+		   context);
+}
+
 static void write_done(void *context, uint32_t leg, int error, uint32_t value)
 {
 	struct bio *bio = context;
@@ -111,13 +123,12 @@ void mirror_set_write_all(struct mirror_set *set, struct bio *bio)
 	bio->outstanding = set->leg_count;
 	for (uint32_t i = 0; i < set->leg_count; i++) {
 		if (bio->is_flush) {
-			legs_flush(&set->mirror->legs, set->kernel->node, set->leg_order[i],
+			legs_flush(&set->mirror->legs, set->kernel->node, mirror_set_leg(set, i),
 				   write_done, bio);
 			continue;
 		}
 		count_write(set, bio->region, 1);
-		legs_write(&set->mirror->legs, set->kernel->node, set->leg_order[i], bio->block,
-			   bio->value, write_done, bio);
+		write_leg(set, i, bio->block, bio->value, write_done, bio);
 	}
 }
 
@@ -137,8 +148,7 @@ void mirror_set_write_default(struct mirror_set *set, struct bio *bio)
 	COUNT(set->kernel->world, PRIMARY_ONLY);
 	bio->is_first_leg_only = true;
 	count_write(set, bio->region, 1);
-	legs_write(&set->mirror->legs, set->kernel->node, set->leg_order[set->default_mirror],
-		   bio->block, bio->value, write_default_done, bio);
+	write_leg(set, set->default_mirror, bio->block, bio->value, write_default_done, bio);
 }
 
 /* --- reads --- */
@@ -169,7 +179,7 @@ static void read_done(void *context, uint32_t leg, int error, uint32_t value)
 
 void mirror_set_read(struct mirror_set *set, struct bio *bio, uint32_t index)
 {
-	legs_read(&set->mirror->legs, set->kernel->node, set->leg_order[index], bio->block,
+	legs_read(&set->mirror->legs, set->kernel->node, mirror_set_leg(set, index), bio->block,
 		  read_done, bio);
 }
 
@@ -186,7 +196,7 @@ static void read_first_done(void *context, uint32_t leg, int error, uint32_t val
 void mirror_set_read_first(struct mirror_set *set, struct bio *bio)
 {
 	bio->is_first_leg_only = true;
-	legs_read(&set->mirror->legs, set->kernel->node, set->leg_order[0], bio->block,
+	legs_read(&set->mirror->legs, set->kernel->node, mirror_set_leg(set, 0), bio->block,
 		  read_first_done, bio);
 }
 
@@ -290,8 +300,7 @@ static void write_piece(void *context, uint64_t value)
 		if (i == copy->source)
 			continue;
 		count_write(set, copy->region->key, 1);
-		legs_write(&set->mirror->legs, set->kernel->node, set->leg_order[i], piece->block,
-			   (uint32_t)value, piece_written, piece);
+		write_leg(set, i, piece->block, (uint32_t)value, piece_written, piece);
 	}
 }
 
@@ -331,7 +340,7 @@ void mirror_set_recover(struct mirror_set *set, struct region *region)
 
 		piece->copy = copy;
 		piece->block = region->key * BLOCKS_PER_REGION + i;
-		legs_read(&set->mirror->legs, set->kernel->node, set->leg_order[copy->source],
+		legs_read(&set->mirror->legs, set->kernel->node, mirror_set_leg(set, copy->source),
 			  piece->block, piece_read, piece);
 	}
 }

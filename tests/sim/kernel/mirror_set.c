@@ -314,38 +314,76 @@ static void order_as_agreed(struct mirror_set *set, const struct legs_layout *la
 	set->leg_count = layout->count;
 	set->reads_pass_by = legs_is_split(layout);
 	for (uint32_t i = 0; i < layout->count; i++)
-		set->leg_order[i] = layout->places[i];
+		set->places[i] = layout->places[i];
 	if (layout->count == 1)
-		set->leg_order[set->leg_count++] = LEG_NOTHING;
+		set->places[set->leg_count++] = LEG_NOTHING;
 }
 
 static void order_legs(struct mirror_set *set)
 {
 	for (uint32_t i = 0; i < set->leg_count; i++)
-		set->leg_order[i] = legs_device(&set->mirror->legs,
-						(i + set->mirror->legs.primary) % set->leg_count,
-						set->devices_id);
+		set->places[i] = legs_device(&set->mirror->legs,
+					     (i + set->mirror->legs.primary) % set->leg_count,
+					     set->devices_id);
 }
 
 static void name_first(struct mirror_set *set, uint8_t first)
 {
-	uint32_t device;
+	uint32_t place;
 
 	set->first_leg = first;
 	/* A spare stands in the place of the usual one (daemons/shared/mirror_line.c). */
 	if (first >= set->leg_count) {
-		set->leg_order[0] = first;
+		set->places[0] = first;
 		return;
 	}
-	device = set->leg_order[first];
+	place = set->places[first];
 	for (uint8_t i = first; i > 0; i--)
-		set->leg_order[i] = set->leg_order[i - 1];
-	set->leg_order[0] = device;
+		set->places[i] = set->places[i - 1];
+	set->places[0] = place;
+}
+
+struct leg_device mirror_set_leg(const struct mirror_set *set, uint32_t index)
+{
+	uint32_t place = set->places[index];
+
+	return (struct leg_device){set->leg_order[index],
+				   place == LEG_NOTHING ? 0 : set->devices.numbers[place]};
+}
+
+bool mirror_set_has_wrong_disk(const struct mirror_set *set)
+{
+	for (uint32_t i = 0; i < set->leg_count; i++)
+		if (set->leg_order[i] != set->places[i])
+			return true;
+	return set->has_wrong_log;
+}
+
+/* False: a device has vanished since the table was written. A placeholder stands for the right disk, and never reaches it. */
+static bool open_legs(struct mirror_set *set)
+{
+	for (uint32_t i = 0; i < set->leg_count; i++) {
+		uint32_t number = mirror_set_leg(set, i).number;
+		uint32_t disk = san_disk_at(&set->mirror->san, set->kernel->node->id, number);
+
+		if (number && disk == SAN_NONE)
+			return false;
+		if (!number && set->places[i] != LEG_NOTHING)
+			COUNT(set->kernel->world, PLACEHOLDERS);
+		set->leg_order[i] = !number           ? set->places[i]
+				    : disk == SAN_LOG ? LEG_STRANGER
+						      : disk;
+	}
+	return true;
 }
 
 struct mirror_set *mirror_set_new(struct kernel *kernel, struct mirror *mirror,
 				  const struct table *table, int *error)
 {
+	const struct san_devices devices = mirror_devices(mirror, table, kernel->node->id);
+	const bool has_wrong_log =
+		!table->layout && san_disk_at(&mirror->san, kernel->node->id,
+					      devices.numbers[LEGS_LOG_PLACE]) < SAN_LOG;
 	struct kernel_log *log = kernel_log_new(kernel, mirror, table, error);
 	struct mirror_set *set;
 
@@ -364,6 +402,13 @@ struct mirror_set *mirror_set_new(struct kernel *kernel, struct mirror *mirror,
 	else
 		order_legs(set);
 	name_first(set, table->first_leg);
+	set->devices = devices;
+	set->has_wrong_log = has_wrong_log;
+	if (!open_legs(set)) {
+		kernel_log_destroy(log);
+		*error = -ENXIO;
+		return NULL;
+	}
 	region_hash_init(&set->hash, set, log);
 	list_init(&set->reads);
 	list_init(&set->writes);
@@ -432,6 +477,8 @@ bool mirror_set_has_log_in_memory(const struct mirror_set *set)
 void mirror_set_resume(struct mirror_set *set)
 {
 	set->suspending = false;
+	if (mirror_set_has_wrong_disk(set))
+		COUNT(set->kernel->world, WRONG_TABLES);
 	set->resumed = kernel_log_resume(set->log);
 	region_hash_start_recovery(&set->hash);
 }

@@ -8,6 +8,8 @@
 #define CLOGD_SIM_MIRROR_SET_H
 
 #include "tests/sim/kernel/region_hash.h"
+#include "tests/sim/shared/legs.h"
+#include "tests/sim/shared/san.h"
 
 struct legs_layout;
 struct table;
@@ -20,12 +22,16 @@ struct mirror_set {
 	uint32_t region_count;
 	uint32_t leg_count;
 	uint32_t devices_id;
+	uint32_t configured_id;           /* of the administrator's table that it was made from */
 	const struct legs_layout *layout; /* of the table; NULL: the administrator's legs */
 	uint8_t first_leg;
 	uint32_t excuses; /* bits: the documented cases that it is exposed to (checks/exposure.h) */
 	int resumed;      /* what its RESUME was answered; the kernel goes on in any case */
-	bool reads_pass_by;                 /* to the first leg: the others may lack data */
-	uint32_t leg_order[TABLE_LEGS_MAX]; /* device of the table's n-th mirror */
+	bool reads_pass_by; /* to the first leg: the others may lack data */
+	struct san_devices devices;
+	bool has_wrong_log;
+	uint32_t places[TABLE_LEGS_MAX];    /* of the table's n-th mirror; or LEG_NOTHING */
+	uint32_t leg_order[TABLE_LEGS_MAX]; /* the disks that it has there */
 	uint32_t default_mirror;            /* index into leg_order */
 	uint32_t error_count[TABLE_LEGS_MAX];
 	uint32_t write_errors; /* bits by index: a write, a flush or a copy failed */
@@ -57,6 +63,10 @@ struct mirror_set {
 struct mirror_set *mirror_set_new(struct kernel *kernel, struct mirror *mirror,
 				  const struct table *table, int *error);
 void mirror_set_destroy(struct mirror_set *set);
+/* The table's n-th mirror. */
+struct leg_device mirror_set_leg(const struct mirror_set *set, uint32_t index);
+/* A leg, or the log device, is not the disk that belongs there. */
+bool mirror_set_has_wrong_disk(const struct mirror_set *set);
 void mirror_set_map(struct mirror_set *set, struct bio *bio);
 /* Drops the region's pending count; the device ends the bio then. */
 void mirror_set_end_io(struct mirror_set *set, struct bio *bio);

@@ -27,8 +27,6 @@ uint64_t daemon_now_ms(const struct daemon *daemon)
 	return daemon->clock_offset_ms + daemon->world->clock.now_us / US_PER_MS;
 }
 
-static void settle(struct daemon *daemon);
-
 static void tick(void *context, uint64_t at_ms)
 {
 	struct daemon *daemon = context;
@@ -46,7 +44,7 @@ static void tick(void *context, uint64_t at_ms)
 	daemon->tick_at_ms = UINT64_MAX;
 	engine_tick(daemon->engine, now_ms);
 	check_ticked(daemon);
-	settle(daemon);
+	daemon_settle(daemon);
 }
 
 static void end(struct daemon *daemon)
@@ -84,8 +82,7 @@ static void stop_late(void *context, uint64_t argument)
 		leave(daemon);
 }
 
-/* After each input: when to come back, and whether a daemon that is asked to stop may. */
-static void settle(struct daemon *daemon)
+void daemon_settle(struct daemon *daemon)
 {
 	uint64_t deadline_ms, now_ms = daemon_now_ms(daemon);
 
@@ -125,7 +122,7 @@ static void drain(void *context, uint64_t argument)
 	for (int i = 0; i < INPUTS_AT_ONCE && (input = daemon_next_input(daemon)); i++) {
 		daemon_handle(daemon, input);
 		daemon_drop_input(daemon, input);
-		settle(daemon);
+		daemon_settle(daemon);
 		if (is_over(daemon))
 			return;
 	}
@@ -170,7 +167,7 @@ static void recall(struct daemon *daemon)
 {
 	const struct kernel *kernel = daemon->node->kernel;
 
-	legs_helper_recall(daemon);
+	store_recall(daemon);
 	standby_recall(daemon);
 	engine_recall_met(daemon->engine, daemon->node->met, daemon->node->met_count);
 	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++) {
@@ -229,7 +226,7 @@ struct daemon *daemon_start(struct node *node)
 	if (node->world->settings.replaces_legs)
 		legs_helper_find_errors(daemon);
 	bus_join(&node->world->bus, node->id);
-	settle(daemon);
+	daemon_settle(daemon);
 	return daemon;
 }
 
@@ -246,7 +243,7 @@ void daemon_stop(struct daemon *daemon)
 	daemon->stopping = true;
 	clock_after(&daemon->world->clock, STOP_WAIT_US, stop_late, daemon, 0);
 	daemon_wake(daemon);
-	settle(daemon);
+	daemon_settle(daemon);
 }
 
 void daemon_pause(struct daemon *daemon, uint64_t duration_us)

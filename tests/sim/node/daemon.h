@@ -12,6 +12,8 @@
 #include <stdint.h>
 
 #include "cluster/engine/engine.h"
+#include "cluster/state/mirror_record.h"
+#include "tests/sim/node/store.h"
 #include "tests/sim/shared/bus.h"
 
 struct node;
@@ -32,6 +34,7 @@ enum input_kind {
 	INPUT_LIVE_FOUND,
 	INPUT_ERRORS_READ,
 	INPUT_LEGS_SEEN,
+	INPUT_DISKS_IDENTIFIED,
 	INPUT_LEGS_CHANGED,
 	INPUT_LEG_FAILED,
 	INPUT_FENCED,
@@ -56,7 +59,8 @@ struct input {
 	int result;
 	uint64_t watch, call;
 	uint32_t region;
-	struct legs_sight sight;
+	const struct legs_sight *sight;
+	const struct disk_list *disks;
 	uint32_t ready_id;
 };
 
@@ -77,7 +81,8 @@ struct daemon {
 	uint64_t paused_until_us;
 	uint64_t tick_at_ms; /* of the newest tick asked for */
 	uint64_t clock_offset_ms;
-	uint32_t disk_writes; /* under way */
+	uint32_t disk_writes;  /* under way */
+	struct store to_store; /* what it has saved, or has yet to */
 	bool leaves_legs_alone;
 	bool stopping; /* asked to stop: quiescing, and deaf to its kernel */
 	bool overrun;  /* its socket was full: until it has read all, the kernel drops what comes */
@@ -97,8 +102,10 @@ struct daemon {
 	bool cycling[MIRRORS_MAX];
 	bool cycle_again[MIRRORS_MAX];
 	const struct legs_layout
-		*wanted_legs[MIRRORS_MAX];  /* by its other helper; NULL: as they are */
-	uint32_t held_devices[MIRRORS_MAX]; /* of the table that it wants suspended, or resumed */
+		*wanted_legs[MIRRORS_MAX];           /* by its other helper; NULL: as they are */
+	struct legs_layout looked_legs[MIRRORS_MAX]; /* of its last look; no legs: none was given */
+	uint32_t identified_ids[MIRRORS_MAX]; /* of the table whose disks it asked for last */
+	uint32_t held_devices[MIRRORS_MAX];   /* of the table that it wants suspended, or resumed */
 };
 
 #define DAEMON_SOCKET_MAX 64 /* requests that fit a paused daemon's socket */
@@ -112,6 +119,8 @@ void daemon_stop(struct daemon *daemon);
 void daemon_pause(struct daemon *daemon, uint64_t duration_us);
 /* It stands still, with its socket full. */
 void daemon_overrun(struct daemon *daemon, uint64_t duration_us);
+/* After each call of its engine: when to come back, and whether a daemon that is asked to stop may. */
+void daemon_settle(struct daemon *daemon);
 uint64_t daemon_now_ms(const struct daemon *daemon);
 /* Asks the replica itself whether the region is clean; -1 when it cannot tell. */
 int daemon_probe_clean(struct daemon *daemon, const char *uuid, uint64_t luid, uint32_t region);
@@ -131,6 +140,8 @@ void daemon_push_errors_read(struct daemon *daemon, const char *uuid, int result
 void daemon_push_flushed(struct daemon *daemon, const char *uuid, int result);
 void daemon_push_legs_seen(struct daemon *daemon, const char *uuid, int result,
 			   const struct legs_sight *sight);
+void daemon_push_disks_identified(struct daemon *daemon, const char *uuid, int result,
+				  const struct disk_list *list);
 void daemon_push_legs_changed(struct daemon *daemon, const char *uuid, int result,
 			      uint32_t ready_id);
 void daemon_push_leg_failed(struct daemon *daemon, const char *uuid);

@@ -117,8 +117,20 @@ void daemon_push_legs_seen(struct daemon *daemon, const char *uuid, int result,
 			   const struct legs_sight *sight)
 {
 	push(daemon, SOURCE_ADMIN,
-	     &(struct input){
-		     .kind = INPUT_LEGS_SEEN, .uuid = uuid, .result = result, .sight = *sight});
+	     &(struct input){.kind = INPUT_LEGS_SEEN,
+			     .uuid = uuid,
+			     .result = result,
+			     .sight = arena_copy(&daemon->world->arena, sight, sizeof(*sight))});
+}
+
+void daemon_push_disks_identified(struct daemon *daemon, const char *uuid, int result,
+				  const struct disk_list *list)
+{
+	push(daemon, SOURCE_ADMIN,
+	     &(struct input){.kind = INPUT_DISKS_IDENTIFIED,
+			     .uuid = uuid,
+			     .result = result,
+			     .disks = arena_copy(&daemon->world->arena, list, sizeof(*list))});
 }
 
 void daemon_push_legs_changed(struct daemon *daemon, const char *uuid, int result,
@@ -306,7 +318,11 @@ void daemon_handle(struct daemon *daemon, const struct input *input)
 		engine_legs_flushed(daemon->engine, now_ms, input->uuid, input->result);
 		break;
 	case INPUT_LEGS_SEEN:
-		engine_legs_seen(daemon->engine, now_ms, input->uuid, input->result, &input->sight);
+		engine_legs_seen(daemon->engine, now_ms, input->uuid, input->result, input->sight);
+		break;
+	case INPUT_DISKS_IDENTIFIED:
+		engine_disks_identified(daemon->engine, now_ms, input->uuid, input->result,
+					input->disks);
 		break;
 	case INPUT_LEGS_CHANGED:
 		engine_legs_changed(daemon->engine, now_ms, input->uuid, input->result,

@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include "common/comparison.h"
+#include "tests/sim/node/store.h"
 #include "tests/sim/settings.h"
 
 struct daemon;
@@ -26,10 +27,10 @@ struct node {
 	bool has_device[MIRRORS_MAX]; /* what is configured to be active here */
 	uint32_t met[NODES_MAX];      /* on its disk: nodes on which its daemons have met a clogd */
 	size_t met_count;
-	struct {
-		const void *bytes;
-		size_t size;
-	} kept_legs[MIRRORS_MAX]; /* also on its disk */
+	struct store store; /* also on its disk */
+	bool is_store_full;
+	struct store_file heard_legs
+		[MIRRORS_MAX]; /* what it would have there, had no save failed and nothing been lost */
 	struct comparison kept_comparisons[MIRRORS_MAX];
 	struct {
 		uint32_t id;

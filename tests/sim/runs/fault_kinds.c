@@ -6,7 +6,7 @@
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/moments.h"
 #include "tests/sim/node/node.h"
-#include "tests/sim/runs/faults.h"
+#include "tests/sim/runs/faults_internal.h"
 #include "tests/sim/shared/disk.h"
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/users/admin.h"
@@ -15,17 +15,17 @@
 #include "tests/sim/users/twin.h"
 #include "tests/sim/world.h"
 
-static struct node *any_node(struct world *world)
+struct node *faults_any_node(struct world *world)
 {
 	return world->nodes[1 + random_below(&world->random_fault, world->settings.node_count)];
 }
 
-static uint32_t any_mirror(struct world *world)
+uint32_t faults_any_mirror(struct world *world)
 {
 	return (uint32_t)random_below(&world->random_fault, world->settings.mirror_count);
 }
 
-static uint64_t between_ms(struct world *world, uint64_t low, uint64_t high)
+uint64_t faults_between_ms(struct world *world, uint64_t low, uint64_t high)
 {
 	return random_between(&world->random_fault, low, high) * US_PER_MS;
 }
@@ -38,20 +38,20 @@ static void power_returns(void *context, uint64_t argument)
 	node_power_on(context);
 }
 
-static void cut_power(struct node *node)
+void faults_cut_power(struct node *node)
 {
 	struct world *world = node->world;
 
 	if (!node->is_on)
 		return;
 	node_power_off(node);
-	clock_after(&world->clock, between_ms(world, 4000, 40000), power_returns, node, 0);
+	clock_after(&world->clock, faults_between_ms(world, 4000, 40000), power_returns, node, 0);
 }
 
 static void cut_power_now(struct world *world, struct node *node)
 {
 	(void)world;
-	cut_power(node);
+	faults_cut_power(node);
 }
 
 static enum moment any_moment(struct world *world, enum moment bad)
@@ -63,13 +63,13 @@ static void power_off(struct world *world)
 {
 	enum moment bad = random_chance(&world->random_fault, 700) ? MOMENT_TORN : MOMENT_UNEVEN;
 
-	moment_wait(world, any_node(world), any_moment(world, bad), cut_power_now);
+	moment_wait(world, faults_any_node(world), any_moment(world, bad), cut_power_now);
 }
 
 static void blackout(struct world *world)
 {
 	for (uint32_t id = 1; id <= world->settings.node_count; id++)
-		cut_power(world->nodes[id]);
+		faults_cut_power(world->nodes[id]);
 }
 
 /* --- the daemon --- */
@@ -94,8 +94,8 @@ static void kill_daemon(struct node *node, uint64_t down_us)
 
 static uint64_t down_time(struct world *world)
 {
-	return random_chance(&world->random_fault, 700) ? between_ms(world, 10, 1500)
-							: between_ms(world, 1500, 20000);
+	return random_chance(&world->random_fault, 700) ? faults_between_ms(world, 10, 1500)
+							: faults_between_ms(world, 1500, 20000);
 }
 
 static void kill_daemon_now(struct world *world, struct node *node)
@@ -105,7 +105,7 @@ static void kill_daemon_now(struct world *world, struct node *node)
 
 static void daemon_kill_one(struct world *world)
 {
-	moment_wait(world, any_node(world), any_moment(world, MOMENT_BUSY), kill_daemon_now);
+	moment_wait(world, faults_any_node(world), any_moment(world, MOMENT_BUSY), kill_daemon_now);
 }
 
 static void wait_for_stop(void *context, uint64_t power_epoch)
@@ -127,7 +127,7 @@ static void stop_daemon(struct node *node)
 	if (!node->daemon || node->daemon->stopping)
 		return;
 	daemon_stop(node->daemon);
-	clock_after(&world->clock, between_ms(world, 100, 5000), wait_for_stop, node,
+	clock_after(&world->clock, faults_between_ms(world, 100, 5000), wait_for_stop, node,
 		    node->power_epoch);
 	/* systemd's patience */
 	clock_after(&world->clock, 30 * US_PER_S, daemon_returns, node, node->power_epoch);
@@ -135,7 +135,7 @@ static void stop_daemon(struct node *node)
 
 static void daemon_stop_one(struct world *world)
 {
-	stop_daemon(any_node(world));
+	stop_daemon(faults_any_node(world));
 }
 
 static void end_in_reconnect(struct node *node)
@@ -148,40 +148,40 @@ static void end_in_reconnect(struct node *node)
 	if (how == 0)
 		stop_daemon(node);
 	else if (how == 1)
-		daemon_overrun(node->daemon, between_ms(world, 100, 8000));
+		daemon_overrun(node->daemon, faults_between_ms(world, 100, 8000));
 	else
 		kill_daemon(node, down_time(world));
 }
 
 static void break_reconnect(struct world *world)
 {
-	struct node *node = any_node(world);
+	struct node *node = faults_any_node(world);
 
 	if (!node->daemon)
 		return;
-	kill_daemon(node, between_ms(world, 10, 1500));
+	kill_daemon(node, faults_between_ms(world, 10, 1500));
 	node->kernel->trap.type = ULOG_RESUME;
 	node->kernel->trap.act = end_in_reconnect;
 }
 
 static void daemon_pause_one(struct world *world)
 {
-	struct node *node = any_node(world);
+	struct node *node = faults_any_node(world);
 
 	if (node->daemon)
 		daemon_pause(node->daemon, random_chance(&world->random_fault, 800)
-						   ? between_ms(world, 20, 3000)
-						   : between_ms(world, 3000, 20000));
+						   ? faults_between_ms(world, 20, 3000)
+						   : faults_between_ms(world, 3000, 20000));
 }
 
 static void overrun_one(struct world *world)
 {
-	struct node *node = any_node(world);
-	uint32_t mirror = any_mirror(world);
+	struct node *node = faults_any_node(world);
+	uint32_t mirror = faults_any_mirror(world);
 
 	if (!node->daemon)
 		return;
-	daemon_overrun(node->daemon, between_ms(world, 100, 8000));
+	daemon_overrun(node->daemon, faults_between_ms(world, 100, 8000));
 	/* What is lost for good is of tables that come and go. */
 	if (random_chance(&world->random_fault, 400))
 		admin_cycle(node, mirror, true);
@@ -203,10 +203,10 @@ static void storm_strikes(void *context, uint64_t strikes)
 
 	if (!node->daemon || node->world->is_healing)
 		return;
-	kill_daemon(node, between_ms(node->world, 1, 100));
+	kill_daemon(node, faults_between_ms(node->world, 1, 100));
 	if (strikes > 1)
-		clock_after(&node->world->clock, between_ms(node->world, 5, 500), storm_strikes,
-			    node, strikes - 1);
+		clock_after(&node->world->clock, faults_between_ms(node->world, 5, 500),
+			    storm_strikes, node, strikes - 1);
 }
 
 static void join_storm(struct world *world)
@@ -238,7 +238,7 @@ static void partition_now(struct world *world, struct node *node)
 		return;
 	bus_partition(&world->bus, nodes);
 	TRACE(world, 0, "nodes %x are cut off", nodes >> 1);
-	clock_after(&world->clock, between_ms(world, 500, 20000), wire_returns, world, 0);
+	clock_after(&world->clock, faults_between_ms(world, 500, 20000), wire_returns, world, 0);
 }
 
 static void partition(struct world *world)
@@ -265,13 +265,13 @@ static void strike_quorate(struct world *world, struct node *node)
 			nodes |= NODE_BIT(id);
 	if (random_chance(&world->random_fault, 300)) {
 		votes_hide(&world->bus, nodes);
-		clock_after(&world->clock, between_ms(world, 2000, 20000), device_is_reached, world,
-			    0);
+		clock_after(&world->clock, faults_between_ms(world, 2000, 20000), device_is_reached,
+			    world, 0);
 		return;
 	}
 	for (uint32_t id = 1; id <= world->settings.node_count; id++)
 		if (nodes & NODE_BIT(id))
-			cut_power(world->nodes[id]);
+			faults_cut_power(world->nodes[id]);
 }
 
 static void wait_for_writes(void *context, uint64_t argument)
@@ -299,18 +299,19 @@ static void votes_move(struct world *world)
 		return;
 	bus_partition(&world->bus, nodes);
 	TRACE(world, 0, "nodes %x are cut off", nodes >> 1);
-	clock_after(&world->clock, between_ms(world, 2000, 8000), wait_for_writes, world, 0);
-	clock_after(&world->clock, between_ms(world, 10000, 40000), wire_returns, world, 0);
+	clock_after(&world->clock, faults_between_ms(world, 2000, 8000), wait_for_writes, world, 0);
+	clock_after(&world->clock, faults_between_ms(world, 10000, 40000), wire_returns, world, 0);
 }
 
 static void crash_corosync_now(struct world *world, struct node *node)
 {
-	node_crash_corosync(node, between_ms(world, 500, 10000));
+	node_crash_corosync(node, faults_between_ms(world, 500, 10000));
 }
 
 static void corosync(struct world *world)
 {
-	moment_wait(world, any_node(world), any_moment(world, MOMENT_UNEVEN), crash_corosync_now);
+	moment_wait(world, faults_any_node(world), any_moment(world, MOMENT_UNEVEN),
+		    crash_corosync_now);
 }
 
 static void bus_is_quick_again(void *context, uint64_t argument)
@@ -323,10 +324,11 @@ static void bus_is_quick_again(void *context, uint64_t argument)
 
 static void slow_bus(struct world *world)
 {
-	struct bus_node *node = &world->bus.nodes[any_node(world)->id];
+	struct bus_node *node = &world->bus.nodes[faults_any_node(world)->id];
 
 	node->is_slow = true;
-	clock_after(&world->clock, between_ms(world, 500, 10000), bus_is_quick_again, node, 0);
+	clock_after(&world->clock, faults_between_ms(world, 500, 10000), bus_is_quick_again, node,
+		    0);
 }
 
 static void netlink_is_good_again(void *context, uint64_t argument)
@@ -340,7 +342,8 @@ static void netlink_is_good_again(void *context, uint64_t argument)
 static void netlink_loss(struct world *world)
 {
 	world->netlink_loss_per_mille = world->settings.netlink_loss_per_mille;
-	clock_after(&world->clock, between_ms(world, 500, 10000), netlink_is_good_again, world, 0);
+	clock_after(&world->clock, faults_between_ms(world, 500, 10000), netlink_is_good_again,
+		    world, 0);
 }
 
 /* --- disks --- */
@@ -358,25 +361,27 @@ static void disk_is_good_again(void *context, uint64_t argument)
 
 static void slow_disk(struct world *world)
 {
-	struct disk *disk = world->mirrors[any_mirror(world)]->log_disk;
+	struct disk *disk = world->mirrors[faults_any_mirror(world)]->log_disk;
 
 	if (!disk)
 		return;
 	disk->slow_factor = (uint32_t)random_between(&world->random_fault, 10, 3000);
-	clock_after(&world->clock, between_ms(world, 500, 10000), disk_is_good_again, disk, 0);
+	clock_after(&world->clock, faults_between_ms(world, 500, 10000), disk_is_good_again, disk,
+		    0);
 }
 
 static uint64_t outage(struct world *world)
 {
-	return between_ms(world, 100, 8000) * world->settings.outage_factor;
+	return faults_between_ms(world, 100, 8000) * world->settings.outage_factor;
 }
 
 static void bad_disk(struct world *world)
 {
-	struct mirror *mirror = world->mirrors[any_mirror(world)];
+	struct mirror *mirror = world->mirrors[faults_any_mirror(world)];
 	struct disk *disk = mirror->log_disk;
-	uint32_t nodes = random_chance(&world->random_fault, 500) ? world->all_nodes
-								  : NODE_BIT(any_node(world)->id);
+	uint32_t nodes = random_chance(&world->random_fault, 500)
+				 ? world->all_nodes
+				 : NODE_BIT(faults_any_node(world)->id);
 	bool open_too = random_chance(&world->random_fault, 500);
 
 	if (!disk || (world->settings.has_mild_faults && !mirror->settings.handle_errors))
@@ -402,14 +407,14 @@ static void path_is_good_again(void *context, uint64_t argument)
 /* A kernel without handle_errors does not report writes that miss a leg, so no log could keep its legs equal. */
 static void bad_path(struct world *world)
 {
-	struct mirror *mirror = world->mirrors[any_mirror(world)];
+	struct mirror *mirror = world->mirrors[faults_any_mirror(world)];
 	uint32_t leg = 1;
 
 	if (!mirror->settings.handle_errors)
 		return;
 	if (!world->settings.has_mild_faults)
 		leg = (uint32_t)random_below(&world->random_fault, mirror->legs.count);
-	mirror->legs.broken[any_node(world)->id][leg] = true;
+	mirror->legs.broken[faults_any_node(world)->id][leg] = true;
 	clock_after(&world->clock, outage(world), path_is_good_again, &mirror->legs, 0);
 }
 
@@ -426,12 +431,13 @@ static bool is_first_leg_spared(const struct mirror *mirror)
 /* clogd gives it up on all nodes, and takes it back. */
 static void leg_fails(struct world *world)
 {
-	struct mirror *mirror = world->mirrors[any_mirror(world)];
+	struct mirror *mirror = world->mirrors[faults_any_mirror(world)];
 	uint32_t disks = mirror->legs.count + mirror->legs.spares;
 	uint32_t leg = (uint32_t)random_below(&world->random_fault, disks);
 	uint32_t first = is_first_leg_spared(mirror);
-	uint32_t nodes = random_chance(&world->random_fault, 500) ? world->all_nodes
-								  : NODE_BIT(any_node(world)->id);
+	uint32_t nodes = random_chance(&world->random_fault, 500)
+				 ? world->all_nodes
+				 : NODE_BIT(faults_any_node(world)->id);
 
 	for (uint32_t id = 1; id <= world->settings.node_count; id++)
 		if (nodes & NODE_BIT(id)) {
@@ -439,13 +445,14 @@ static void leg_fails(struct world *world)
 			mirror->legs.broken[id][leg > first ? leg : first] = true;
 		}
 	/* Long enough for a spare, where there is one. */
-	clock_after(&world->clock, between_ms(world, 200, mirror->legs.spares ? 150000 : 60000),
+	clock_after(&world->clock,
+		    faults_between_ms(world, 200, mirror->legs.spares ? 150000 : 60000),
 		    path_is_good_again, &mirror->legs, 0);
 }
 
 static void bad_flush(struct world *world)
 {
-	struct mirror *mirror = world->mirrors[any_mirror(world)];
+	struct mirror *mirror = world->mirrors[faults_any_mirror(world)];
 	bool spares_first =
 		is_first_leg_spared(mirror) || (world->settings.has_mild_faults &&
 						world->settings.fault_weights[FAULT_REPLACE] > 0);
@@ -454,7 +461,7 @@ static void bad_flush(struct world *world)
 
 	if (!mirror->settings.handle_errors)
 		return;
-	mirror->legs.bad_flush[any_node(world)->id][leg] = true;
+	mirror->legs.bad_flush[faults_any_node(world)->id][leg] = true;
 	clock_after(&world->clock, outage(world), path_is_good_again, &mirror->legs, 0);
 }
 
@@ -463,22 +470,22 @@ static void bad_flush(struct world *world)
 static void cycle(struct world *world)
 {
 	/* noflush: else a held write is answered with an error */
-	admin_cycle(any_node(world), any_mirror(world), true);
+	admin_cycle(faults_any_node(world), faults_any_mirror(world), true);
 }
 
 static void reload(struct world *world)
 {
-	uint32_t mirror = any_mirror(world);
+	uint32_t mirror = faults_any_mirror(world);
 
 	if (random_chance(&world->random_fault, 500))
 		faults_reload_all(world, mirror);
 	else
-		admin_reload(any_node(world), mirror);
+		admin_reload(faults_any_node(world), mirror);
 }
 
 static void grow(struct world *world)
 {
-	uint32_t index = any_mirror(world);
+	uint32_t index = faults_any_mirror(world);
 	struct mirror *mirror = world->mirrors[index];
 	uint32_t more = (uint32_t)random_between(&world->random_fault, 1, 24);
 
@@ -490,7 +497,7 @@ static void grow(struct world *world)
 
 static void shrink(struct world *world)
 {
-	uint32_t index = any_mirror(world);
+	uint32_t index = faults_any_mirror(world);
 	struct mirror *mirror = world->mirrors[index];
 	uint32_t less = (uint32_t)random_between(&world->random_fault, 1, 24);
 
@@ -516,7 +523,7 @@ static bool is_on_its_legs(const struct world *world, const struct mirror *mirro
 /* The device that comes back was a leg before, so nobody may have it still. */
 static void replace_leg(struct world *world)
 {
-	uint32_t index = any_mirror(world);
+	uint32_t index = faults_any_mirror(world);
 	struct mirror *mirror = world->mirrors[index];
 
 	if (!mirror->devices_id || !is_on_its_legs(world, mirror))
@@ -528,22 +535,22 @@ static void replace_leg(struct world *world)
 
 static void remove_one(struct world *world)
 {
-	admin_remove(any_node(world), any_mirror(world), true);
+	admin_remove(faults_any_node(world), faults_any_mirror(world), true);
 }
 
 static void status(struct world *world)
 {
-	admin_status(any_node(world), any_mirror(world));
+	admin_status(faults_any_node(world), faults_any_mirror(world));
 }
 
 static void next_segment(struct world *world)
 {
-	segment_move(world, any_mirror(world));
+	segment_move(world, faults_any_mirror(world));
 }
 
 static void same_uuid(struct world *world)
 {
-	twin_make(any_node(world), any_mirror(world));
+	twin_make(faults_any_node(world), faults_any_mirror(world));
 }
 
 static void (*const kinds[FAULT_KINDS])(struct world *world) = {
@@ -575,6 +582,11 @@ static void (*const kinds[FAULT_KINDS])(struct world *world) = {
 	[FAULT_OVERRUN] = overrun_one,
 	[FAULT_LEG] = leg_fails,
 	[FAULT_RECONNECT] = break_reconnect,
+	[FAULT_VANISH] = faults_vanish,
+	[FAULT_NAMES] = faults_confuse_names,
+	[FAULT_EXCHANGE] = faults_exchange,
+	[FAULT_REINSTALL] = faults_reinstall,
+	[FAULT_FULL_STORE] = faults_fill_store,
 };
 
 void faults_run_kind(struct world *world, enum fault_kind kind)

@@ -81,6 +81,18 @@ static void reboot(struct node *node)
 		node->world->healthy_since_us = node->world->clock.now_us;
 }
 
+/* clogd repairs all that has failed. What is left is a table that it has refused, or that is too small. */
+static bool correct_table(struct node *node, const struct mapped_device *device)
+{
+	const struct mirror *mirror = device->mirror;
+
+	if (!mirror_set_has_wrong_disk(device->live) &&
+	    device->live->region_count == mirror->region_count)
+		return false;
+	admin_reload_corrected(node, mirror->index);
+	return true;
+}
+
 static bool repair(struct node *node, uint32_t index)
 {
 	struct mapped_device *device = node->kernel->devices[index];
@@ -89,10 +101,12 @@ static bool repair(struct node *node, uint32_t index)
 		reboot(node);
 		return true;
 	}
-	if (!device || !device->live || node->world->settings.replaces_legs)
+	if (!device || !device->live)
 		return false;
 	if (device->is_changing)
 		return true;
+	if (node->world->settings.replaces_legs)
+		return correct_table(node, device);
 	if (agent_is_needed(node, device)) {
 		agent_change_legs(node, index);
 		return true;
@@ -120,6 +134,8 @@ bool faults_repair(struct world *world)
 static void heal_mirror(struct world *world, struct mirror *mirror)
 {
 	legs_mend(&mirror->legs);
+	san_return(&mirror->san);
+	san_mend_names(&mirror->san);
 	for (uint32_t id = 1; id <= world->settings.node_count; id++) {
 		if (!mirror->log_disk)
 			continue;
@@ -149,6 +165,7 @@ void faults_heal(struct world *world)
 
 		world->bus.nodes[id].is_slow = false;
 		node->daemon_wanted = true;
+		node->is_store_full = false;
 		for (uint32_t i = 0; i < world->settings.mirror_count; i++) {
 			if (node->is_on && !node->has_device[i])
 				admin_create(node, i);

@@ -36,8 +36,11 @@ static void look_for_waiting(void *context, const struct engine_log_status *log)
 
 static void tell(struct world *world, struct daemon *daemon)
 {
-	bool waits = false;
+	struct engine_status status;
+	bool waits;
 
+	engine_status(daemon->engine, &status);
+	waits = status.rivals.count > 0;
 	engine_status_logs(daemon->engine, &waits, look_for_waiting);
 	for (uint32_t id = 1; waits && id <= world->settings.node_count; id++)
 		if (bus_is_fenced(&world->bus, id))

@@ -3,7 +3,7 @@
 
 #include <assert.h>
 #include <errno.h>
-#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/disklog.h"
@@ -20,13 +20,14 @@
 #define DISK_DELAY_US     500
 #define DISK_DELAY_MAX_US (15 * US_PER_S) /* a device that is slower fails */
 #define DISK_HANGS_US     US_PER_S
-#define HANDLE_BASE       100 /* handle = base + mirror index */
+#define HANDLE_BASE       100 /* handle = base + device number */
 
 struct disk_access {
 	struct disk *disk;
 	struct daemon *daemon;
 	struct node *node;
 	uint32_t power_epoch;
+	uint32_t number; /* of the device on that node */
 	/* When it was begun, of its node and of its daemon. */
 	uint32_t cut_offs, decisions;
 	enum disk_job_kind kind;
@@ -65,6 +66,12 @@ struct disk *disk_new(struct world *world, struct mirror *mirror, uint32_t minor
 	disk->bytes = arena_new(&world->arena, disk->size_bytes);
 	fill_new(disk, &world->random_io);
 	return disk;
+}
+
+void disk_erase(struct disk *disk)
+{
+	memset(disk->bytes, 0, disk->size_bytes);
+	memset(disk->in_slots, 0, sizeof(disk->in_slots));
 }
 
 bool disk_has_log(const struct disk *disk)
@@ -122,6 +129,21 @@ static bool is_dropped(const struct disk_access *access)
 	if (access->node->power_epoch != access->power_epoch)
 		return true;
 	return !settings->late_disk_writes && access->node->daemon != access->daemon;
+}
+
+/* SAN_LOG, another disk that is taken for the log device, or SAN_NONE: the device is gone. */
+static uint32_t reached_by(const struct disk_access *access)
+{
+	const struct mirror *mirror = access->disk->mirror;
+
+	return access->disk == mirror->log_disk
+		       ? san_disk_at(&mirror->san, access->node->id, access->number)
+		       : SAN_LOG;
+}
+
+static bool fails(const struct disk_access *access)
+{
+	return access->disk->bad[access->node->id] || reached_by(access) == SAN_NONE;
 }
 
 static uint32_t block_of(const struct disk *disk, uint32_t region)
@@ -232,11 +254,12 @@ static void land_block(void *context, uint64_t offset)
 
 	if (is_dropped(access))
 		return;
-	if (disk->bad[access->node->id]) {
+	if (fails(access)) {
 		COUNT(disk->world, DISK_ERRORS);
 		access->result = -EIO;
 		return;
 	}
+	check_written_disk(disk->mirror, access->node->id, LEGS_LOG_PLACE, reached_by(access));
 	/* Most of a slot's block is zeros, before and after. */
 	if (is_slot && !memcmp(disk->bytes + access->offset + offset, access->data + offset,
 			       disk->block_bytes))
@@ -269,17 +292,17 @@ static void finish(void *context, uint64_t argument)
 	if (access->kind == DISK_WRITE)
 		access->daemon->disk_writes--;
 	if (access->kind == DISK_OPEN) {
-		bool bad = disk->bad_open[access->node->id];
+		bool bad = disk->bad_open[access->node->id] || reached_by(access) == SAN_NONE;
 
-		result.result = bad ? -ENXIO : HANDLE_BASE + (int64_t)disk->minor;
+		result.result = bad ? -ENXIO : HANDLE_BASE + (int64_t)access->number;
 		result.size_bytes = disk->size_bytes;
 		result.block_bytes = disk->block_bytes;
 		result.major = DISK_MAJOR;
-		result.minor = disk->minor;
+		result.minor = access->number;
 	} else {
-		if (disk->bad[access->node->id])
+		if (fails(access))
 			access->result = -EIO;
-		if (access->kind == DISK_READ && access->result >= 0)
+		if (access->kind == DISK_READ && reached_by(access) == SAN_LOG)
 			memcpy(access->data, disk->bytes + access->offset, access->length);
 		result.result = access->result;
 		result.data = access->kind == DISK_READ ? access->data : NULL;
@@ -287,22 +310,24 @@ static void finish(void *context, uint64_t argument)
 	daemon_push_disk_done(access->daemon, &result, access->length);
 }
 
-static bool is_meant(const struct disk *disk, const struct disk_job *job)
+static uint32_t number_of(const struct disk_job *job)
 {
-	char name[32];
-
-	snprintf(name, sizeof(name), "%u:%u", DISK_MAJOR, disk->minor);
-	return job->kind == DISK_OPEN ? strcmp(job->device, name) == 0
-				      : job->handle == HANDLE_BASE + (int)disk->minor;
+	return job->kind == DISK_OPEN ? (uint32_t)strtoul(strchr(job->device, ':') + 1, NULL, 10)
+				      : (uint32_t)(job->handle - HANDLE_BASE);
 }
 
-static struct disk *find_disk(struct world *world, const struct disk_job *job)
+/* Whatever else a number leads to has the geometry of its mirror's log device. A placeholder is no mirror's. */
+static struct disk *find_disk(struct world *world, uint32_t number)
 {
+	struct disk *present = NULL;
+
 	for (uint32_t i = 0; i < world->settings.mirror_count; i++)
-		for (struct disk *disk = world->mirrors[i]->log_disk; disk; disk = disk->former)
-			if (is_meant(disk, job))
-				return disk;
-	return NULL;
+		if (world->mirrors[i]->log_disk && (!number || i == san_mirror_of(number)))
+			present = world->mirrors[i]->log_disk;
+	for (struct disk *disk = present; disk; disk = disk->former)
+		if (disk->minor == number)
+			return disk;
+	return present;
 }
 
 static void check_job(const struct disk *disk, const struct disk_job *job)
@@ -325,6 +350,7 @@ static struct disk_access *new_access(struct disk *disk, struct daemon *daemon,
 		.daemon = daemon,
 		.node = daemon->node,
 		.power_epoch = daemon->node->power_epoch,
+		.number = number_of(job),
 		.cut_offs = daemon->world->bus.nodes[daemon->node->id].cut_offs,
 		.decisions = daemon->decisions,
 		.kind = job->kind,
@@ -360,7 +386,7 @@ void disk_submit(struct world *world, struct daemon *daemon, const struct disk_j
 		[DISK_READ] = "read",
 		[DISK_WRITE] = "write",
 	};
-	struct disk *disk = find_disk(world, job);
+	struct disk *disk = find_disk(world, number_of(job));
 	struct disk_access *access;
 	uint64_t delay;
 

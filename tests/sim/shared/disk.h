@@ -46,9 +46,12 @@ struct disk {
 	bool late_hides_slots;          /* it has changed which slots count */
 };
 
-#define DISK_MAJOR 253
+#define DISK_MAJOR       253
+#define DISK_FIRST_MINOR 3
 
 struct disk *disk_new(struct world *world, struct mirror *mirror, uint32_t minor);
+/* It is a blank one from now on. */
+void disk_erase(struct disk *disk);
 /* The daemon's job; its end comes as an input of the daemon. */
 void disk_submit(struct world *world, struct daemon *daemon, const struct disk_job *job);
 /* Does the device call the region clean, to a reader that knows slots? One that does not believes no more than that. */

@@ -6,6 +6,7 @@
 
 #include "cluster/state/mirror_record.h"
 #include "tests/sim/node/node.h"
+#include "tests/sim/shared/san.h"
 #include "tests/sim/world.h"
 
 struct leg_access {
@@ -16,6 +17,7 @@ struct leg_access {
 	uint32_t *saved; /* a flush: what was there when it began */
 	uint64_t begun_us;
 	uint32_t leg;
+	uint32_t number;
 	uint32_t block;
 	uint32_t value;
 	leg_done done;
@@ -32,6 +34,7 @@ void legs_init(struct legs *legs, struct world *world, uint32_t count, bool equa
 		legs_fill(legs, leg);
 	for (uint32_t spare = 0; spare < legs->spares; spare++)
 		legs_fill(legs, count + spare);
+	legs_fill(legs, LEG_STRANGER);
 }
 
 void legs_fill(struct legs *legs, uint32_t device)
@@ -40,8 +43,22 @@ void legs_fill(struct legs *legs, uint32_t device)
 		legs->content[device][block] = legs->stable[device][block] = LEG_GARBAGE + device;
 }
 
+void legs_show_exchange(struct legs *legs, uint32_t device)
+{
+	if (legs->exchanged & (1U << device))
+		legs_fill(legs, device);
+	legs->exchanged &= ~(1U << device);
+}
+
+bool legs_reach(const struct legs *legs, uint32_t node, struct leg_device device)
+{
+	return !legs->broken[node][device.leg] &&
+	       san_disk_at(legs->san, node, device.number) != SAN_NONE;
+}
+
 static void put(struct legs *legs, const struct leg_access *access)
 {
+	legs_show_exchange(legs, access->leg);
 	legs->content[access->leg][access->block] = access->value;
 	legs->writer[access->leg][access->block] = access->node->id;
 	legs->written_us[access->leg][access->block] = legs->world->clock.now_us;
@@ -69,13 +86,15 @@ static void land(void *context, uint64_t argument)
 		access->done(access->context, access->leg, 0, access->value);
 		return;
 	}
-	if (legs->broken[access->node->id][access->leg] ||
+	if (!legs_reach(legs, access->node->id, (struct leg_device){access->leg, access->number}) ||
 	    (access->saved && legs->bad_flush[access->node->id][access->leg]))
 		error = -EIO;
 	else if (access->saved)
 		save(legs, access);
 	else if (access->is_write)
 		put(legs, access);
+	else if (legs->exchanged & (1U << access->leg))
+		access->value = LEG_GARBAGE + access->leg;
 	else
 		access->value = legs->content[access->leg][access->block];
 	access->done(access->context, access->leg, error, access->value);
@@ -90,47 +109,52 @@ static void start(struct legs *legs, const struct leg_access *access)
 		    arena_copy(&world->arena, access, sizeof(*access)), 0);
 }
 
-void legs_read(struct legs *legs, struct node *node, uint32_t leg, uint32_t block, leg_done done,
-	       void *context)
+void legs_read(struct legs *legs, struct node *node, struct leg_device device, uint32_t block,
+	       leg_done done, void *context)
 {
 	start(legs, &(struct leg_access){.legs = legs,
 					 .node = node,
 					 .power_epoch = node->power_epoch,
-					 .leg = leg,
+					 .leg = device.leg,
+					 .number = device.number,
 					 .block = block,
 					 .done = done,
 					 .context = context});
 }
 
-void legs_write(struct legs *legs, struct node *node, uint32_t leg, uint32_t block, uint32_t value,
-		leg_done done, void *context)
+void legs_write(struct legs *legs, struct node *node, struct leg_device device, uint32_t block,
+		uint32_t value, leg_done done, void *context)
 {
 	start(legs, &(struct leg_access){.legs = legs,
 					 .node = node,
 					 .power_epoch = node->power_epoch,
 					 .is_write = true,
-					 .leg = leg,
+					 .leg = device.leg,
+					 .number = device.number,
 					 .block = block,
 					 .value = value,
 					 .done = done,
 					 .context = context});
 }
 
-void legs_flush(struct legs *legs, struct node *node, uint32_t leg, leg_done done, void *context)
+void legs_flush(struct legs *legs, struct node *node, struct leg_device device, leg_done done,
+		void *context)
 {
-	start(legs, &(struct leg_access){
-			    .legs = legs,
-			    .node = node,
-			    .power_epoch = node->power_epoch,
-			    .saved = leg == LEG_NOTHING
-					     ? NULL
-					     : arena_copy(&legs->world->arena, legs->content[leg],
-							  sizeof(legs->content[leg])),
-			    .begun_us = legs->world->clock.now_us,
-			    .leg = leg,
-			    .done = done,
-			    .context = context,
-		    });
+	start(legs,
+	      &(struct leg_access){
+		      .legs = legs,
+		      .node = node,
+		      .power_epoch = node->power_epoch,
+		      .saved = device.leg == LEG_NOTHING
+				       ? NULL
+				       : arena_copy(&legs->world->arena, legs->content[device.leg],
+						    sizeof(legs->content[device.leg])),
+		      .begun_us = legs->world->clock.now_us,
+		      .leg = device.leg,
+		      .number = device.number,
+		      .done = done,
+		      .context = context,
+	      });
 }
 
 void legs_lose_power(struct legs *legs)

@@ -15,6 +15,7 @@
 
 struct legs_layout;
 struct node;
+struct san;
 struct world;
 
 /* Takes each write, and keeps none: beside the only leg that works. */
@@ -27,6 +28,7 @@ struct world;
 
 struct legs {
 	struct world *world;
+	const struct san *san;
 	uint32_t count;
 	uint32_t spares;     /* the devices behind those of the legs */
 	uint32_t primary;    /* leg that tables name first */
@@ -39,11 +41,22 @@ struct legs {
 	uint32_t content[LEG_DEVICES][BLOCKS_MAX];
 	uint32_t writer[LEG_DEVICES][BLOCKS_MAX]; /* node that wrote it last */
 	uint64_t written_us[LEG_DEVICES][BLOCKS_MAX];
+	/*
+	 * Bits: blank disks have taken their places. Until the first write their `content` stays that of the former disk, for
+	 * the checks treat that as any other leg that has failed.
+	 */
+	uint32_t exchanged;
 	bool is_volatile;                           /* they have such caches */
 	uint32_t stable[LEG_DEVICES][BLOCKS_MAX];   /* what a flush has saved from them */
 	uint64_t saved_us[LEG_DEVICES];             /* when the newest flush that has ended began */
 	bool broken[NODES_MAX + 1][LEG_DEVICES];    /* paths, by node */
 	bool bad_flush[NODES_MAX + 1][LEG_DEVICES]; /* flushes fail, the rest works */
+};
+
+/* A leg of a table on one node. */
+struct leg_device {
+	uint32_t leg;    /* the disk that it was when the table was loaded, or LEG_NOTHING */
+	uint32_t number; /* san.h */
 };
 
 /* Called when the access is over. `error` is 0 or -EIO; `value` for reads. */
@@ -52,12 +65,17 @@ typedef void (*leg_done)(void *context, uint32_t leg, int error, uint32_t value)
 void legs_init(struct legs *legs, struct world *world, uint32_t count, bool equal);
 /* Another device, or other extents: what was there before the mirror. */
 void legs_fill(struct legs *legs, uint32_t device);
-void legs_read(struct legs *legs, struct node *node, uint32_t leg, uint32_t block, leg_done done,
-	       void *context);
-void legs_write(struct legs *legs, struct node *node, uint32_t leg, uint32_t block, uint32_t value,
-		leg_done done, void *context);
+/* Its `content` becomes that of the blank disk, if it was exchanged. */
+void legs_show_exchange(struct legs *legs, uint32_t device);
+/* Neither its path nor the disk is gone. */
+bool legs_reach(const struct legs *legs, uint32_t node, struct leg_device device);
+void legs_read(struct legs *legs, struct node *node, struct leg_device device, uint32_t block,
+	       leg_done done, void *context);
+void legs_write(struct legs *legs, struct node *node, struct leg_device device, uint32_t block,
+		uint32_t value, leg_done done, void *context);
 /* The end of all writes that have ended before: on stable storage. */
-void legs_flush(struct legs *legs, struct node *node, uint32_t leg, leg_done done, void *context);
+void legs_flush(struct legs *legs, struct node *node, struct leg_device device, leg_done done,
+		void *context);
 void legs_lose_power(struct legs *legs);
 /* All of them work again on all nodes. */
 void legs_mend(struct legs *legs);

@@ -35,7 +35,9 @@ struct mirror *mirror_new(struct world *world, uint32_t index)
 	legs_init(&mirror->legs, world, mirror->settings.leg_count,
 		  mirror->settings.sync == LOG_SYNC_NONE);
 	if (mirror->settings.type == LOG_TYPE_DISK)
-		mirror->log_disk = disk_new(world, mirror, index + 3);
+		mirror->log_disk = disk_new(world, mirror, DISK_FIRST_MINOR + index);
+	san_init(&mirror->san, mirror);
+	mirror->legs.san = &mirror->san;
 	return mirror;
 }
 
@@ -55,6 +57,8 @@ void mirror_replace_log(struct mirror *mirror)
 
 	mirror->log_disk = disk_new(mirror->world, mirror, former->minor + MIRRORS_MAX);
 	mirror->log_disk->former = former;
+	for (uint32_t node = 1; node <= NODES_MAX; node++)
+		mirror->san.numbers[node][SAN_LOG] = mirror->log_disk->minor;
 	mirror->sync_now = LOG_SYNC_FORCE;
 }
 
@@ -75,8 +79,14 @@ struct table mirror_table(const struct mirror *mirror)
 	};
 }
 
-void mirror_constructor(const struct mirror *mirror, const struct table *table, char *out,
-			size_t size)
+struct san_devices mirror_devices(const struct mirror *mirror, const struct table *table,
+				  uint32_t node)
+{
+	return table->devices ? *table->devices : san_right_devices(&mirror->san, node);
+}
+
+void mirror_constructor(const struct mirror *mirror, const struct table *table, uint32_t node,
+			char *out, size_t size)
 {
 	static const char *const sync_words[] = {
 		[LOG_SYNC_DEFAULT] = "", [LOG_SYNC_FORCE] = " sync", [LOG_SYNC_NONE] = " nosync"};
@@ -86,7 +96,8 @@ void mirror_constructor(const struct mirror *mirror, const struct table *table, 
 	text_append(out, size, "%llu ",
 		    (unsigned long long)table->region_count * settings->region_size_sectors);
 	if (mirror->log_disk && !(table->layout && table->layout->log_in_memory))
-		text_append(out, size, "clustered-disk %u:%u", DISK_MAJOR, mirror->log_disk->minor);
+		text_append(out, size, "clustered-disk %u:%u", DISK_MAJOR,
+			    mirror_devices(mirror, table, node).numbers[LEGS_LOG_PLACE]);
 	else
 		text_append(out, size, "clustered-core");
 	text_append(out, size, " %u%s%s", settings->region_size_sectors, sync_words[table->sync],

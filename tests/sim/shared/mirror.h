@@ -8,6 +8,7 @@
 
 #include "tests/sim/settings.h"
 #include "tests/sim/shared/legs.h"
+#include "tests/sim/shared/san.h"
 
 struct disk;
 struct legs_layout;
@@ -29,8 +30,9 @@ struct table {
 	uint32_t region_count;
 	uint32_t devices_id; /* 0: it does not say */
 	enum log_sync sync;
-	const struct legs_layout *layout; /* NULL: the administrator's legs */
-	uint8_t first_leg;                /* of these, the one named first */
+	const struct legs_layout *layout;  /* NULL: the administrator's legs */
+	uint8_t first_leg;                 /* of these, the one named first */
+	const struct san_devices *devices; /* NULL: the mirror's own */
 };
 
 struct mirror {
@@ -45,6 +47,7 @@ struct mirror {
 	uint32_t devices_id, recorded_id;
 	struct legs legs;
 	struct disk *log_disk; /* NULL for a core log */
+	struct san san;
 	struct block blocks[BLOCKS_MAX];
 };
 
@@ -60,8 +63,11 @@ void mirror_replace_leg(struct mirror *mirror);
 struct table mirror_table(const struct mirror *mirror);
 /* Another log device, for the tables that are loaded from now on: with them all is copied. */
 void mirror_replace_log(struct mirror *mirror);
+/* The devices that a table has on that node. */
+struct san_devices mirror_devices(const struct mirror *mirror, const struct table *table,
+				  uint32_t node);
 /* The table's length, and the words after it for the log. */
-void mirror_constructor(const struct mirror *mirror, const struct table *table, char *out,
-			size_t size);
+void mirror_constructor(const struct mirror *mirror, const struct table *table, uint32_t node,
+			char *out, size_t size);
 
 #endif

@@ -13,6 +13,7 @@
 #include "tests/sim/users/admin_internal.h"
 #include "tests/sim/users/agent.h"
 #include "tests/sim/users/segment.h"
+#include "tests/sim/users/start.h"
 #include "tests/sim/world.h"
 
 void admin_start(struct node *node, uint32_t index, bool flag, void (*run)(void *context))
@@ -41,20 +42,24 @@ static void sleep_ms(struct command *command, uint64_t low, uint64_t high)
 
 /* --- make --- */
 
-/* clogctl table */
-static uint8_t choose_first(const struct command *command, const struct table *table)
+/* `is_raw`: without clogctl. False: there is no table for now. */
+static bool make_first_table(const struct command *command, bool is_raw, struct table *table)
 {
-	const struct daemon *daemon = command->node->daemon;
-
-	return daemon && command->node->world->settings.replaces_legs
-		       ? engine_first_leg(daemon->engine, command->mirror->uuid, table->devices_id)
-		       : 0;
+	*table = agent_first_table(command);
+	/* A new mirror's table with `sync` or `nosync` is loaded at once. */
+	if (!command->node->world->settings.replaces_legs || table->sync != LOG_SYNC_DEFAULT)
+		return true;
+	return is_raw ? start_raw_table(command, table)
+		      : start_correct_table(command, false, table);
 }
 
 static void run_create(void *context)
 {
 	struct command *command = context;
 	struct mapped_device *device;
+	struct world *world = command->node->world;
+	bool is_raw = world->settings.raw_table_per_mille && !world->is_healing &&
+		      random_chance(&world->random_fault, world->settings.raw_table_per_mille);
 	struct table table;
 
 	command->node->has_device[command->index] = true;
@@ -65,11 +70,10 @@ static void run_create(void *context)
 	fiber_lock(&device->administration);
 	while (segment_is_moving(command->node->world, command->index))
 		sleep_ms(command, 10, 100);
-	table = agent_first_table(command);
-	while (mapped_device_load(device, &table) != 0) {
+	while (!make_first_table(command, is_raw, &table) ||
+	       mapped_device_load(device, &table) != 0) {
 		sleep_ms(command, 500, 3000);
-		table = agent_first_table(command);
-		table.first_leg = choose_first(command, &table);
+		is_raw = false;
 	}
 	sleep_ms(command, 0, 50);
 	mapped_device_resume(device, false);
@@ -210,6 +214,35 @@ static void run_reload(void *context)
 	fiber_unlock(&device->administration);
 }
 
+static void run_reload_corrected(void *context)
+{
+	struct command *command = context;
+	struct mapped_device *device = command->kernel->devices[command->index];
+	struct table table = mirror_table(command->mirror);
+
+	if (!device || device->is_changing)
+		return;
+	device->is_changing = true;
+	if (start_correct_table(command, true, &table)) {
+		fiber_lock(&device->administration);
+		TRACE(command->node->world, command->node->id, "somebody reloads %s",
+		      command->mirror->uuid);
+		if (device->live && mapped_device_load(device, &table) == 0) {
+			mapped_device_suspend(device, true);
+			sleep_ms(command, 0, 20);
+			mapped_device_resume(device, false);
+		}
+		fiber_unlock(&device->administration);
+	}
+	sleep_ms(command, 500, 3000);
+	device->is_changing = false;
+}
+
+void admin_reload_corrected(struct node *node, uint32_t mirror)
+{
+	admin_start(node, mirror, false, run_reload_corrected);
+}
+
 void admin_reload(struct node *node, uint32_t mirror)
 {
 	/* Where clogd has other legs used, a table of the administrator's would not name them. */
@@ -263,6 +296,7 @@ static int cycle_if_idle(const struct command *command)
 		.devices_id = device->live->devices_id,
 		.layout = device->live->layout,
 		.first_leg = device->live->first_leg,
+		.devices = &device->live->devices,
 	};
 	if (command->flag) {
 		COUNT(command->node->world, RENEWALS);
@@ -435,7 +469,7 @@ void admin_flush_legs_for_daemon(struct daemon *daemon, const char *uuid)
 	}
 	flush->left = device->live->leg_count;
 	for (uint32_t i = 0; i < device->live->leg_count; i++)
-		legs_flush(&flush->mirror->legs, daemon->node, device->live->leg_order[i],
+		legs_flush(&flush->mirror->legs, daemon->node, mirror_set_leg(device->live, i),
 			   leg_flushed, flush);
 }
 

@@ -20,6 +20,8 @@ void admin_cycle(struct node *node, uint32_t mirror, bool noflush);
 void admin_resume(struct mapped_device *device);
 /* Loads the newest table and takes it into use. */
 void admin_reload(struct node *node, uint32_t mirror);
+/* The same with a table made by clogctl, whatever clogd is doing to the mirror. */
+void admin_reload_corrected(struct node *node, uint32_t mirror);
 /* dmsetup status */
 void admin_status(struct node *node, uint32_t mirror);
 /* `renew`: with the same table loaded anew. */

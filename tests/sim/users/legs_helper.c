@@ -18,12 +18,15 @@
 static struct table wanted_table(const struct command *command, const struct mapped_device *device)
 {
 	const struct legs_layout *layout = command->daemon->wanted_legs[command->index];
+	const struct san_devices devices =
+		layout ? legs_look_at_devices(device->live).chosen : device->live->devices;
 
 	return (struct table){
 		.region_count = device->live->region_count,
 		.devices_id = layout ? layout->devices_id : device->live->devices_id,
 		.layout = layout ? layout : device->live->layout,
 		.first_leg = layout ? 0 : device->live->first_leg,
+		.devices = arena_copy(&command->kernel->world->arena, &devices, sizeof(devices)),
 	};
 }
 
@@ -53,7 +56,10 @@ static struct stack_observed observe(const struct command *command,
 {
 	const struct legs_layout *layout = command->daemon->wanted_legs[command->index];
 	const struct mirror_set *loaded = device->loaded;
-	struct stack_observed observed = {.is_changing = device->has_new_legs};
+	const struct legs_devices devices = legs_look_at_devices(device->live);
+	struct stack_observed observed = {.is_changing = device->has_new_legs,
+					  .configured_id = device->live->configured_id,
+					  .unusable = devices.unusable};
 	struct stack_device *top = &observed.devices[STACK_TOP];
 	struct stack_device *mirror = &observed.devices[role_of(device->live)];
 	struct stack_table delay = {STACK_DELAY, .length_sectors = device->live->region_count};
@@ -61,6 +67,7 @@ static struct stack_observed observe(const struct command *command,
 	*top = (struct stack_device){.exists = true, .live = delay};
 	*mirror = (struct stack_device){
 		.exists = true, .suspended = device->suspended, .live = describe(device->live)};
+	mirror->live.displaced = devices.displaced;
 	observed.devices[STACK_READ].exists = is_split(device->live);
 	if (!loaded)
 		return observed;
@@ -145,10 +152,11 @@ static void resume(const struct command *command, struct mapped_device *device)
 static int apply(const struct command *command, struct mapped_device *device,
 		 struct stack_step step)
 {
-	struct table table = wanted_table(command, device);
+	if (step.action == STACK_LOAD && step.target == STACK_MIRROR) {
+		struct table table = wanted_table(command, device);
 
-	if (step.action == STACK_LOAD && step.target == STACK_MIRROR)
 		return mapped_device_load(device, &table);
+	}
 	if (step.action == STACK_CLEAR)
 		mapped_device_clear(device);
 	else if (step.action == STACK_SUSPEND && step.role == role_of(device->live))
@@ -199,13 +207,16 @@ static int lock_if_free(struct mapped_device *device)
 
 static void run_half(const struct command *command, enum stack_barrier barrier)
 {
+	const struct legs_layout *layout = command->daemon->wanted_legs[command->index];
 	struct mapped_device *device;
 	uint32_t ready_id = 0;
 	int error = -ENOENT;
 
 	legs_look_take_time(command);
 	device = command->kernel->devices[command->index];
-	if (device && device->live)
+	if (layout && !store_allows(command->daemon, command->index, layout))
+		error = -ENOSPC;
+	else if (device && device->live)
 		error = lock_if_free(device);
 	if (!error) {
 		error = reconcile(command, device, barrier, &ready_id);

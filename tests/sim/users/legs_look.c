@@ -8,7 +8,6 @@
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
-#include "tests/sim/shared/disk.h"
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/users/admin_internal.h"
 #include "tests/sim/world.h"
@@ -41,8 +40,8 @@ static uint16_t read_errors(const struct mirror_set *set)
 	if (!counted && !mirror_set_any_valid(set))
 		counted = ~0U;
 	for (uint32_t i = 0; i < set->leg_count; i++)
-		if (counted & (1U << i) && set->leg_order[i] != LEG_NOTHING)
-			errors |= (uint16_t)(1U << set->leg_order[i]);
+		if (counted & (1U << i) && set->places[i] != LEG_NOTHING)
+			errors |= (uint16_t)(1U << set->places[i]);
 	return errors;
 }
 
@@ -68,33 +67,88 @@ void legs_helper_read_errors(struct daemon *daemon, const char *uuid)
 	admin_start(daemon->node, legs_look_index_of(daemon, uuid), false, run_read_errors);
 }
 
+static struct mirror_shape shape_of(const struct mirror_set *live)
+{
+	return san_shape(&live->mirror->san, live->configured_id, live->region_count);
+}
+
+static uint16_t live_places(const struct mirror_set *live)
+{
+	uint16_t places = live->mirror->log_disk && !mirror_set_has_log_in_memory(live)
+				  ? 1U << LEGS_LOG_PLACE
+				  : 0;
+
+	for (uint32_t i = 0; i < live->leg_count; i++)
+		if (live->places[i] != LEG_NOTHING)
+			places |= (uint16_t)(1U << live->places[i]);
+	return places;
+}
+
+struct legs_devices legs_look_at_devices(const struct mirror_set *live)
+{
+	const struct mirror_shape shape = shape_of(live);
+	const struct san_choice choice =
+		san_choose(&live->mirror->san, live->kernel->node->id,
+			   live->kernel->disk_sets[live->mirror->index], &shape);
+	struct legs_devices devices = {.chosen = choice.devices,
+				       .unusable = choice.absent | choice.strangers};
+
+	for (uint8_t place = 0; place < DISK_PLACES; place++)
+		if (live->devices.numbers[place] != choice.devices.numbers[place])
+			devices.displaced |= (uint16_t)(1U << place) & live_places(live);
+	return devices;
+}
+
+static void probe(const struct mirror_set *live, const struct legs_layout *layout,
+		  struct legs_sight *sight)
+{
+	const struct san *san = &live->mirror->san;
+	const struct mirror_shape shape = shape_of(live);
+	const struct legs_devices devices = legs_look_at_devices(live);
+	uint32_t node = live->kernel->node->id;
+
+	san_describe(san, node, &devices.chosen, &shape, &sight->disks);
+	for (uint8_t place = 0; place < DISK_PLACES; place++) {
+		uint32_t disk = san_disk_at(san, node, devices.chosen.numbers[place]);
+
+		if (mirror_shape_places(&shape) & (1U << place) && !san_works(san, node, disk))
+			sight->failing |= (uint16_t)(1U << place);
+		if (disk == LEG_STRANGER && !san->stranger_is_empty)
+			sight->obstacles[place] = OBSTACLE_DATA;
+	}
+	if (layout->count && layout->devices_id != live->devices_id)
+		return;
+	if (!sight->is_changing)
+		sight->failing |= devices.displaced;
+	/* A disk that cannot be dropped needs a table with its new number. */
+	if (layout->count && devices.displaced && !(devices.unusable & live_places(live)))
+		sight->is_changing = true;
+}
+
 static void run_look(void *context)
 {
 	const struct command *command = context;
+	struct daemon *daemon = command->daemon;
 	const struct mapped_device *device;
 	const struct legs *legs = &command->mirror->legs;
-	const struct disk *disk;
 	struct legs_sight sight = {.configured = (uint8_t)(legs->count + legs->spares),
 				   .spares = (uint8_t)legs->spares};
 
 	legs_look_take_time(command);
 	device = command->kernel->devices[command->index];
-	if (!command->daemon->engine)
+	if (!daemon->engine)
 		return;
 	if (!device || !device->live) {
-		daemon_push_legs_seen(command->daemon, command->mirror->uuid, -ENOENT, &sight);
+		daemon_push_legs_seen(daemon, command->mirror->uuid, -ENOENT, &sight);
 		return;
 	}
-	for (uint32_t leg = 0; leg < sight.configured; leg++)
-		if (legs->broken[command->node->id][leg])
-			sight.failing |= (uint16_t)(1U << leg);
-	disk = command->mirror->log_disk;
-	if (disk && (disk->bad[command->node->id] || disk->bad_open[command->node->id]))
-		sight.failing |= 1U << LEGS_LOG_PLACE;
+	sight.is_changing = device->has_new_legs;
+	probe(device->live, &daemon->looked_legs[command->index], &sight);
+	if (!store_retry(daemon))
+		sight.failing |= LEGS_CANNOT_KEEP;
 	sight.errors = read_errors(device->live);
 	sight.table_id = device->live->devices_id;
-	sight.is_changing = device->has_new_legs;
-	daemon_push_legs_seen(command->daemon, command->mirror->uuid, 0, &sight);
+	daemon_push_legs_seen(daemon, command->mirror->uuid, 0, &sight);
 }
 
 static void port_look(void *context, const char *uuid, uint32_t configured_id,
@@ -103,38 +157,53 @@ static void port_look(void *context, const char *uuid, uint32_t configured_id,
 	struct daemon *daemon = context;
 
 	(void)configured_id;
-	(void)layout;
 	(void)held;
+	daemon->looked_legs[legs_look_index_of(daemon, uuid)] =
+		layout ? *layout : (struct legs_layout){0};
 	COUNT(daemon->world, LEG_LOOKS);
 	TRACE(daemon->world, daemon->node->id, "clogd looks at the legs of %s", uuid);
 	admin_start(daemon->node, legs_look_index_of(daemon, uuid), false, run_look);
 }
 
-/* --- keep --- */
+/* --- identify --- */
 
-static void port_keep(void *context, const char *uuid, const void *bytes, size_t size)
+static void run_identify(void *context)
+{
+	const struct command *command = context;
+	const struct mapped_device *device;
+	struct disk_list list = {0};
+	int result = -ENOENT;
+
+	legs_look_take_time(command);
+	device = command->kernel->devices[command->index];
+	if (!command->daemon->engine)
+		return;
+	if (device && device->live &&
+	    device->live->devices_id == command->daemon->identified_ids[command->index]) {
+		const struct mirror_shape shape = shape_of(device->live);
+
+		san_describe(&command->mirror->san, command->node->id, &device->live->devices,
+			     &shape, &list);
+		result = 0;
+	}
+	daemon_push_disks_identified(command->daemon, command->mirror->uuid, result, &list);
+}
+
+static void port_identify(void *context, const char *uuid, uint32_t devices_id)
 {
 	struct daemon *daemon = context;
 	uint32_t index = legs_look_index_of(daemon, uuid);
 
-	daemon->node->kept_legs[index].bytes =
-		size ? arena_copy(&daemon->world->arena, bytes, size) : NULL;
-	daemon->node->kept_legs[index].size = size;
-}
-
-void legs_helper_recall(struct daemon *daemon)
-{
-	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++)
-		if (daemon->node->kept_legs[i].size)
-			engine_recall_legs(daemon->engine, daemon->world->mirrors[i]->uuid,
-					   daemon->node->kept_legs[i].bytes,
-					   daemon->node->kept_legs[i].size);
+	TRACE(daemon->world, daemon->node->id, "clogd identifies the disks of %s", uuid);
+	daemon->identified_ids[index] = devices_id;
+	admin_start(daemon->node, index, false, run_identify);
 }
 
 void legs_look_add_ports(struct engine_ports *ports)
 {
 	ports->look_at_legs = port_look;
-	ports->keep_legs = port_keep;
+	ports->identify_disks = port_identify;
+	store_add_ports(ports);
 }
 
 /* --- events --- */

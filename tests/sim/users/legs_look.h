@@ -1,14 +1,24 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the daemon's helper (daemons/clogd/devices) sees of a node's legs, and what the daemon saves about them. */
+/* What the daemon's helper (daemons/clogd/devices) sees of a node's legs. */
 #ifndef CLOGD_SIM_LEGS_LOOK_H
 #define CLOGD_SIM_LEGS_LOOK_H
 
 #include <stdint.h>
 
+#include "tests/sim/shared/san.h"
+
 struct command;
 struct daemon;
 struct engine_ports;
 struct kernel;
+struct mirror_set;
+
+/* The devices that the helper would use on a node now. Masks are by place. */
+struct legs_devices {
+	struct san_devices chosen;
+	uint16_t unusable;  /* the disk is absent or foreign */
+	uint16_t displaced; /* the live table has another device */
+};
 
 /* The index of the mirror with this uuid in the world. */
 uint32_t legs_look_index_of(const struct daemon *daemon, const char *uuid);
@@ -16,8 +26,7 @@ uint32_t legs_look_index_of(const struct daemon *daemon, const char *uuid);
 void legs_look_take_time(const struct command *command);
 
 void legs_look_add_ports(struct engine_ports *ports);
-/* What was kept on the node's disk; before the daemon has any input. */
-void legs_helper_recall(struct daemon *daemon);
+struct legs_devices legs_look_at_devices(const struct mirror_set *live);
 /* For the port read_errors. */
 void legs_helper_read_errors(struct daemon *daemon, const char *uuid);
 /* A new daemon looks for errors, and for what an earlier one has left suspended. */

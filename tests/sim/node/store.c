@@ -1,0 +1,111 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tests/sim/node/store.h"
+
+#include <string.h>
+
+#include "cluster/state/mirror_record.h"
+#include "tests/sim/checks/check.h"
+#include "tests/sim/kernel/kernel.h"
+#include "tests/sim/node/daemon.h"
+#include "tests/sim/node/node.h"
+#include "tests/sim/shared/mirror.h"
+#include "tests/sim/users/legs_look.h"
+#include "tests/sim/world.h"
+
+bool store_retry(struct daemon *daemon)
+{
+	if (!daemon->node->is_store_full && daemon->engine)
+		daemon->node->store = daemon->to_store;
+	return !daemon->node->is_store_full;
+}
+
+static struct store_file copy_file(struct daemon *daemon, const void *bytes, size_t size)
+{
+	return (struct store_file){size ? arena_copy(&daemon->world->arena, bytes, size) : NULL,
+				   size};
+}
+
+static void port_keep_legs(void *context, const char *uuid, const void *bytes, size_t size)
+{
+	struct daemon *daemon = context;
+	uint32_t index = legs_look_index_of(daemon, uuid);
+
+	daemon->node->heard_legs[index] = daemon->to_store.legs[index] =
+		copy_file(daemon, bytes, size);
+	(void)store_retry(daemon);
+}
+
+static void port_keep_disk_set(void *context, const char *uuid, const struct disk_set *set)
+{
+	struct daemon *daemon = context;
+	struct arena *arena = &daemon->world->arena;
+	uint32_t index = legs_look_index_of(daemon, uuid);
+	struct disk_set *copy = arena_copy(arena, set, sizeof(*set));
+
+	TRACE(daemon->world, daemon->node->id, "clogd keeps disk set %llu of %s: %zu identities",
+	      (unsigned long long)set->generation, uuid, set->id_count);
+	if (set->id_count)
+		copy->ids = arena_copy(arena, set->ids, set->id_count * sizeof(*set->ids));
+	daemon->node->kernel->disk_sets[index] = daemon->to_store.disk_sets[index] = copy;
+	(void)store_retry(daemon);
+}
+
+static void port_keep_witness(void *context, const void *bytes, size_t size)
+{
+	struct daemon *daemon = context;
+
+	daemon->to_store.witness = copy_file(daemon, bytes, size);
+	(void)store_retry(daemon);
+}
+
+void store_add_ports(struct engine_ports *ports)
+{
+	ports->keep_legs = port_keep_legs;
+	ports->keep_disk_set = port_keep_disk_set;
+	ports->keep_witness = port_keep_witness;
+}
+
+void store_recall(struct daemon *daemon)
+{
+	const struct store *store = &daemon->node->store;
+
+	daemon->to_store = *store;
+	if (store->witness.size)
+		engine_recall_witness(daemon->engine, store->witness.bytes, store->witness.size);
+	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++) {
+		const char *uuid = daemon->world->mirrors[i]->uuid;
+
+		if (store->legs[i].size)
+			engine_recall_legs(daemon->engine, uuid, store->legs[i].bytes,
+					   store->legs[i].size);
+		if (!store->disk_sets[i])
+			continue;
+		daemon->node->kernel->disk_sets[i] = store->disk_sets[i];
+		engine_recall_disk_set(daemon->engine, uuid, store->disk_sets[i]);
+	}
+}
+
+bool store_allows(struct daemon *daemon, uint32_t mirror, const struct legs_layout *layout)
+{
+	const struct store_file *saved = &daemon->node->store.legs[mirror];
+	struct legs_entry entry = {0};
+	struct bytes_reader reader;
+
+	if (store_retry(daemon) || saved->bytes == daemon->to_store.legs[mirror].bytes)
+		return true;
+	if (saved->size) {
+		bytes_reader_init(&reader, saved->bytes, saved->size);
+		legs_entry_decode(&reader, &entry);
+	}
+	return entry.layout.places[0] == layout->places[0] &&
+	       (legs_log_lacks_marks(&entry) || !layout->log_in_memory);
+}
+
+void store_lose(struct node *node)
+{
+	TRACE(node->world, node->id, "/var/lib/clogd is lost");
+	node->store = (struct store){0};
+	node->met_count = 0;
+	memset(node->kept_comparisons, 0, sizeof(node->kept_comparisons));
+	memset(node->used_devices, 0, sizeof(node->used_devices));
+}

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What a node's daemons save about legs and disks in /var/lib/clogd, which may be full or get lost. */
+#ifndef CLOGD_SIM_STORE_H
+#define CLOGD_SIM_STORE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "tests/sim/settings.h"
+
+struct daemon;
+struct disk_set;
+struct engine_ports;
+struct legs_layout;
+struct node;
+
+struct store_file {
+	const void *bytes;
+	size_t size; /* 0: there is none */
+};
+
+struct store {
+	struct store_file legs[MIRRORS_MAX];
+	const struct disk_set *disk_sets[MIRRORS_MAX]; /* or NULL */
+	struct store_file witness;
+};
+
+void store_add_ports(struct engine_ports *ports);
+/* Before the daemon has any input. */
+void store_recall(struct daemon *daemon);
+/* Tries the saves that have failed again. False: the directory is still full. */
+bool store_retry(struct daemon *daemon);
+/* What is saved leads to the first leg of this layout, and distrusts the log device if it has to (store/leg_saves.h). */
+bool store_allows(struct daemon *daemon, uint32_t mirror, const struct legs_layout *layout);
+/* The node is reinstalled, while it is off. */
+void store_lose(struct node *node);
+
+#endif

@@ -1,0 +1,215 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Disks that are not where they were, and nodes that cannot remember. Each accident comes with its end. */
+#include "tests/sim/checks/check.h"
+#include "tests/sim/kernel/kernel.h"
+#include "tests/sim/node/daemon.h"
+#include "tests/sim/node/node.h"
+#include "tests/sim/runs/faults_internal.h"
+#include "tests/sim/shared/mirror.h"
+#include "tests/sim/users/admin.h"
+#include "tests/sim/world.h"
+
+/* From the moment when all daemons have joined until they have told each other all that they know. */
+#define TOLD_US (5 * US_PER_S)
+
+static uint8_t any_place(struct world *world, const struct mirror *mirror)
+{
+	uint32_t count = mirror->legs.count + mirror->legs.spares;
+	uint32_t place = (uint32_t)random_below(&world->random_fault, count + !!mirror->log_disk);
+
+	return place == count ? LEGS_LOG_PLACE : (uint8_t)place;
+}
+
+/* Most of these accidents show when a mirror is started. */
+static void perhaps_restart(struct world *world, struct node *node, const struct mirror *mirror)
+{
+	uint64_t how = random_below(&world->random_fault, 8);
+
+	if (how < 2)
+		faults_cut_power(node);
+	else if (how < 4)
+		admin_remove(node, mirror->index, true);
+	else if (how == 4)
+		faults_run_kind(world, FAULT_BLACKOUT);
+}
+
+/* --- absent disks --- */
+
+static void disks_return(void *context, uint64_t argument)
+{
+	struct mirror *mirror = context;
+
+	(void)argument;
+	TRACE(mirror->world, 0, "the disks of %s are back", mirror->uuid);
+	san_return(&mirror->san);
+}
+
+void faults_vanish(struct world *world)
+{
+	struct mirror *mirror = world->mirrors[faults_any_mirror(world)];
+	struct node *node = faults_any_node(world);
+	uint32_t nodes =
+		random_chance(&world->random_fault, 600) ? world->all_nodes : NODE_BIT(node->id);
+
+	san_vanish(&mirror->san, nodes, san_disk_of(any_place(world, mirror)));
+	if (mirror->log_disk && random_chance(&world->random_fault, 400))
+		san_vanish(&mirror->san, nodes, SAN_LOG);
+	clock_after(&world->clock, faults_between_ms(world, 200, 90000), disks_return, mirror, 0);
+	perhaps_restart(world, node, mirror);
+}
+
+/* --- wrong disks --- */
+
+/*
+ * All nodes have saved the identities under which this one sees the mirror's disks. Without that evidence nobody can tell a
+ * wrong disk from the right one (docs/disks.md).
+ */
+static bool can_be_verified(const struct mirror *mirror, uint32_t node)
+{
+	const struct world *world = mirror->world;
+	const struct mirror_shape shape = san_shape(&mirror->san, mirror->devices_id, 0);
+	char id[DISK_ID_SIZE];
+
+	for (uint8_t place = 0; place < DISK_PLACES; place++) {
+		if (!(mirror_shape_places(&shape) & (1U << place)))
+			continue;
+		san_identify(&mirror->san, node, san_disk_of(place), id);
+		for (uint32_t other = 1; other <= world->settings.node_count; other++) {
+			const struct disk_set *set =
+				world->nodes[other]->store.disk_sets[mirror->index];
+
+			if (!set || disk_set_place_of(set, id) != place)
+				return false;
+		}
+	}
+	return true;
+}
+
+static void names_are_mended(void *context, uint64_t argument)
+{
+	struct mirror *mirror = context;
+
+	(void)argument;
+	TRACE(mirror->world, 0, "all names of %s are right again", mirror->uuid);
+	san_mend_names(&mirror->san);
+	faults_repair(mirror->world);
+}
+
+void faults_confuse_names(struct world *world)
+{
+	struct mirror *mirror = world->mirrors[faults_any_mirror(world)];
+	struct node *node = faults_any_node(world);
+	uint8_t place = any_place(world, mirror);
+	uint8_t other = any_place(world, mirror);
+
+	if (!can_be_verified(mirror, node->id))
+		return;
+	COUNT(world, NAMES_CONFUSED);
+	if (place != other)
+		san_swap_names(&mirror->san, node->id, place, other);
+	else
+		san_name_stranger(&mirror->san, NODE_BIT(node->id), place);
+	clock_after(&world->clock, faults_between_ms(world, 5000, 90000), names_are_mended, mirror,
+		    0);
+	perhaps_restart(world, node, mirror);
+}
+
+static void look_for_trouble(void *context, const struct engine_log_status *log)
+{
+	bool *is_well = context;
+
+	*is_well = *is_well && log->in_sync == log->regions && !log->degraded &&
+		   !log->changing_count && log->attached_count;
+	for (size_t i = 0; i < log->leg_count; i++)
+		*is_well = *is_well && !log->legs[i].failing_count;
+}
+
+bool faults_can_lose_disk(struct mirror *mirror)
+{
+	struct world *world = mirror->world;
+	bool is_well = mirror->legs.used || world->nodes[1]->heard_legs[mirror->index].size;
+
+	for (uint32_t id = 1; id <= world->settings.node_count; id++) {
+		const struct node *node = world->nodes[id];
+
+		if (!node->daemon || !node->kernel->devices[mirror->index] ||
+		    !can_be_verified(mirror, id) || !san_is_in_order(&mirror->san, id) ||
+		    node->store.legs[mirror->index].bytes != node->heard_legs[mirror->index].bytes)
+			return false;
+		engine_status_logs(node->daemon->engine, &is_well, look_for_trouble);
+	}
+	return is_well && check_all_joined(world);
+}
+
+void faults_exchange(struct world *world)
+{
+	struct mirror *mirror = world->mirrors[faults_any_mirror(world)];
+
+	if (!faults_can_lose_disk(mirror))
+		return;
+	COUNT(world, DISKS_EXCHANGED);
+	if (random_chance(&world->random_fault, 500))
+		faults_run_kind(world, FAULT_BLACKOUT);
+	san_exchange(&mirror->san, san_disk_of(any_place(world, mirror)));
+}
+
+/* --- /var/lib/clogd --- */
+
+static bool all_have_joined(struct world *world)
+{
+	for (uint32_t id = 1; id <= world->settings.node_count; id++)
+		if (world->nodes[id]->is_store_full)
+			return false;
+	return check_all_joined(world);
+}
+
+/* `since_us`: since when all have been members; 0: they are not. */
+static void wait_for_all(void *context, uint64_t since_us)
+{
+	struct world *world = context;
+
+	if (!all_have_joined(world))
+		since_us = 0;
+	else if (!since_us)
+		since_us = world->clock.now_us;
+	if (since_us && world->clock.now_us >= since_us + TOLD_US)
+		world->reinstalled = 0;
+	else
+		clock_after(&world->clock, 100 * US_PER_MS, wait_for_all, world, since_us);
+}
+
+/* A minority of the nodes at most, until all have met again: otherwise nobody may be left who remembers. */
+void faults_reinstall(struct world *world)
+{
+	struct node *node = faults_any_node(world);
+	uint32_t nodes = world->reinstalled | NODE_BIT(node->id);
+
+	if (2 * (uint32_t)__builtin_popcount(nodes) >= world->settings.node_count)
+		return;
+	COUNT(world, STORES_LOST);
+	if (random_chance(&world->random_fault, 300))
+		faults_run_kind(world, FAULT_BLACKOUT);
+	faults_cut_power(node);
+	store_lose(node);
+	if (!world->reinstalled)
+		clock_after(&world->clock, 0, wait_for_all, world, 0);
+	world->reinstalled = nodes;
+}
+
+static void store_has_room(void *context, uint64_t argument)
+{
+	struct node *node = context;
+
+	(void)argument;
+	TRACE(node->world, node->id, "/var/lib/clogd has room again");
+	node->is_store_full = false;
+}
+
+void faults_fill_store(struct world *world)
+{
+	struct node *node = faults_any_node(world);
+
+	TRACE(world, node->id, "/var/lib/clogd is full");
+	node->is_store_full = true;
+	clock_after(&world->clock, faults_between_ms(world, 1000, 60000), store_has_room, node, 0);
+}

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What the files with the kinds of faults share. */
+#ifndef CLOGD_SIM_FAULTS_INTERNAL_H
+#define CLOGD_SIM_FAULTS_INTERNAL_H
+
+#include "tests/sim/runs/faults.h"
+
+struct mirror;
+
+/* fault_kinds.c */
+struct node *faults_any_node(struct world *world);
+uint32_t faults_any_mirror(struct world *world);
+/* In microseconds. */
+uint64_t faults_between_ms(struct world *world, uint64_t low, uint64_t high);
+/* For some time. */
+void faults_cut_power(struct node *node);
+
+/* disk_faults.c */
+/* All legs have all data, and all nodes have saved that: the mirror survives if one disk is destroyed now. */
+bool faults_can_lose_disk(struct mirror *mirror);
+void faults_vanish(struct world *world);
+void faults_confuse_names(struct world *world);
+void faults_exchange(struct world *world);
+void faults_reinstall(struct world *world);
+void faults_fill_store(struct world *world);
+
+#endif

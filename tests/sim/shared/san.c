@@ -1,0 +1,257 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tests/sim/shared/san.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "tests/sim/shared/disk.h"
+#include "tests/sim/shared/mirror.h"
+#include "tests/sim/world.h"
+
+#define FIRST_NUMBER 100 /* those below are the first ones of log devices */
+#define SECTOR_BYTES 512
+
+static uint32_t new_number(struct san *san)
+{
+	return FIRST_NUMBER + ++san->made * MIRRORS_MAX + san->mirror->index;
+}
+
+uint32_t san_mirror_of(uint32_t number)
+{
+	return (number - (number < FIRST_NUMBER ? DISK_FIRST_MINOR : FIRST_NUMBER)) % MIRRORS_MAX;
+}
+
+static bool exists(const struct san *san, uint32_t disk)
+{
+	return disk == SAN_LOG ? san->mirror->log_disk != NULL : disk < LEG_DEVICES;
+}
+
+void san_init(struct san *san, struct mirror *mirror)
+{
+	san->mirror = mirror;
+	for (uint32_t disk = 0; disk < SAN_DISKS; disk++)
+		san->serials[disk] = new_number(san);
+	for (uint32_t node = 1; node <= NODES_MAX && mirror->log_disk; node++)
+		san->numbers[node][SAN_LOG] = mirror->log_disk->minor;
+	san_return(san);
+	san_mend_names(san);
+}
+
+uint32_t san_disk_of(uint8_t place)
+{
+	if (place == LEGS_LOG_PLACE)
+		return SAN_LOG;
+	return place < LEG_STRANGER ? place : SAN_NONE;
+}
+
+uint32_t san_disk_at(const struct san *san, uint32_t node, uint32_t number)
+{
+	for (uint32_t disk = 0; number && disk < SAN_DISKS; disk++)
+		if (san->numbers[node][disk] == number)
+			return disk;
+	return SAN_NONE;
+}
+
+static uint32_t number_of(const struct san *san, uint32_t node, uint32_t disk)
+{
+	return disk == SAN_NONE ? 0 : san->numbers[node][disk];
+}
+
+bool san_works(const struct san *san, uint32_t node, uint32_t disk)
+{
+	const struct mirror *mirror = san->mirror;
+
+	if (!number_of(san, node, disk))
+		return false;
+	if (disk == SAN_LOG)
+		return !mirror->log_disk->bad[node] && !mirror->log_disk->bad_open[node];
+	return !mirror->legs.broken[node][disk];
+}
+
+bool san_is_in_order(const struct san *san, uint32_t node)
+{
+	const struct mirror_shape shape = san_shape(san, 0, 0);
+
+	for (uint8_t place = 0; place < DISK_PLACES; place++)
+		if (mirror_shape_places(&shape) & (1U << place) &&
+		    (san->names[node][place] != san_disk_of(place) ||
+		     !san_works(san, node, san_disk_of(place))))
+			return false;
+	return true;
+}
+
+void san_identify(const struct san *san, uint32_t node, uint32_t disk, char id[DISK_ID_SIZE])
+{
+	switch (san->mirror->world->settings.identities[node]) {
+	case IDENTITY_WWID:
+		snprintf(id, DISK_ID_SIZE, "naa.%u", san->serials[disk]);
+		break;
+	case IDENTITY_SERIAL:
+		snprintf(id, DISK_ID_SIZE, "serial.%u", san->serials[disk]);
+		break;
+	case IDENTITY_LOCAL_SERIAL:
+		snprintf(id, DISK_ID_SIZE, "serial.%u-of-node-%u", san->serials[disk], node);
+		break;
+	default:
+		*id = '\0';
+	}
+}
+
+/* --- the devices of tables --- */
+
+struct mirror_shape san_shape(const struct san *san, uint32_t devices_id, uint32_t region_count)
+{
+	const struct mirror *mirror = san->mirror;
+
+	return (struct mirror_shape){
+		.devices_id = devices_id,
+		.count = (uint8_t)(mirror->legs.count + mirror->legs.spares),
+		.spares = (uint8_t)mirror->legs.spares,
+		.has_log = mirror->log_disk,
+		.size_sectors = (uint64_t)region_count * mirror->settings.region_size_sectors,
+		.sector_bytes = SECTOR_BYTES,
+	};
+}
+
+struct san_devices san_right_devices(const struct san *san, uint32_t node)
+{
+	struct san_devices devices;
+
+	for (uint8_t place = 0; place < DISK_PLACES; place++)
+		devices.numbers[place] = number_of(san, node, san_disk_of(place));
+	return devices;
+}
+
+struct san_devices san_named_devices(const struct san *san, uint32_t node)
+{
+	struct san_devices devices;
+
+	for (uint8_t place = 0; place < DISK_PLACES; place++)
+		devices.numbers[place] = number_of(san, node, san->names[node][place]);
+	return devices;
+}
+
+void san_describe(const struct san *san, uint32_t node, const struct san_devices *devices,
+		  const struct mirror_shape *shape, struct disk_list *list)
+{
+	*list = (struct disk_list){.shape = *shape};
+	for (uint8_t place = 0; place < DISK_PLACES; place++) {
+		uint32_t disk = san_disk_at(san, node, devices->numbers[place]);
+
+		if (!(mirror_shape_places(shape) & (1U << place)))
+			continue;
+		if (disk == SAN_NONE)
+			list->absent |= (uint16_t)(1U << place);
+		else
+			san_identify(san, node, disk, list->ids[place]);
+	}
+}
+
+/* The disks of a node that have an identity. */
+struct scan {
+	char ids[SAN_DISKS][DISK_ID_SIZE];
+	const char *list[SAN_DISKS];
+	uint32_t numbers[SAN_DISKS];
+	size_t count;
+};
+
+static void scan_disks(const struct san *san, uint32_t node, struct scan *scan)
+{
+	scan->count = 0;
+	for (uint32_t disk = 0; disk < SAN_DISKS; disk++) {
+		char *id = scan->ids[scan->count];
+
+		san_identify(san, node, disk, id);
+		if (!san->numbers[node][disk] || !*id)
+			continue;
+		scan->list[scan->count] = id;
+		scan->numbers[scan->count++] = san->numbers[node][disk];
+	}
+}
+
+struct san_choice san_choose(const struct san *san, uint32_t node, const struct disk_set *set,
+			     const struct mirror_shape *shape)
+{
+	static const struct disk_set unknown;
+	struct san_choice choice = {.devices = san_named_devices(san, node)};
+	struct disk_choice choices[DISK_PLACES];
+	struct disk_list named;
+	struct scan scan;
+
+	if (!set || set->shape.devices_id != shape->devices_id)
+		set = &unknown;
+	san_describe(san, node, &choice.devices, shape, &named);
+	if (disk_set_choose(set, node, &named, NULL, 0, choices))
+		return choice;
+	scan_disks(san, node, &scan);
+	(void)disk_set_choose(set, node, &named, scan.list, scan.count, choices);
+	for (uint8_t place = 0; place < DISK_PLACES; place++)
+		if (choices[place].source == DISK_FOUND) {
+			choice.devices.numbers[place] = scan.numbers[choices[place].found];
+		} else if (choices[place].source == DISK_STRANGER) {
+			choice.strangers |= (uint16_t)(1U << place);
+		} else if (choices[place].source == DISK_ABSENT) {
+			choice.devices.numbers[place] = 0;
+			choice.absent |= (uint16_t)(1U << place);
+		}
+	return choice;
+}
+
+/* --- accidents --- */
+
+void san_vanish(struct san *san, uint32_t nodes, uint32_t disk)
+{
+	TRACE(san->mirror->world, 0, "disk %u of %s vanishes on nodes %x", disk, san->mirror->uuid,
+	      nodes >> 1);
+	for (uint32_t node = 1; node <= NODES_MAX; node++)
+		if (nodes & NODE_BIT(node))
+			san->numbers[node][disk] = 0;
+}
+
+void san_return(struct san *san)
+{
+	for (uint32_t node = 1; node <= san->mirror->world->settings.node_count; node++)
+		for (uint32_t disk = 0; disk < SAN_DISKS; disk++)
+			if (exists(san, disk) && !san->numbers[node][disk])
+				san->numbers[node][disk] = new_number(san);
+}
+
+void san_swap_names(struct san *san, uint32_t node, uint8_t place, uint8_t other)
+{
+	uint8_t disk = san->names[node][place];
+
+	TRACE(san->mirror->world, node, "places %u and %u of %s have each other's names", place,
+	      other, san->mirror->uuid);
+	san->names[node][place] = san->names[node][other];
+	san->names[node][other] = disk;
+}
+
+void san_name_stranger(struct san *san, uint32_t nodes, uint8_t place)
+{
+	TRACE(san->mirror->world, 0, "the name of place %u of %s leads to a stranger on nodes %x",
+	      place, san->mirror->uuid, nodes >> 1);
+	for (uint32_t node = 1; node <= NODES_MAX; node++)
+		if (nodes & NODE_BIT(node))
+			san->names[node][place] = LEG_STRANGER;
+}
+
+void san_mend_names(struct san *san)
+{
+	for (uint32_t node = 1; node <= NODES_MAX; node++)
+		for (uint8_t place = 0; place < DISK_PLACES; place++)
+			san->names[node][place] = (uint8_t)san_disk_of(place);
+}
+
+void san_exchange(struct san *san, uint32_t disk)
+{
+	struct mirror *mirror = san->mirror;
+
+	TRACE(mirror->world, 0, "disk %u of %s is exchanged for a blank one", disk, mirror->uuid);
+	san->serials[disk] = new_number(san);
+	for (uint32_t node = 1; node <= mirror->world->settings.node_count; node++)
+		san->numbers[node][disk] = new_number(san);
+	if (disk == SAN_LOG)
+		disk_erase(mirror->log_disk);
+	else
+		mirror->legs.exchanged |= 1U << disk;
+}

@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * How the nodes see the disks of one mirror. On each node the names that the administrator uses lead to disks, and a disk
+ * that is present has a device number and perhaps an identity. A table holds numbers. A number is never used twice, so a
+ * table does not reach a disk again that has vanished and returned.
+ *
+ * A disk is called by its role: a leg or spare by its place (legs.h), LEG_STRANGER, or SAN_LOG.
+ */
+#ifndef CLOGD_SIM_SAN_H
+#define CLOGD_SIM_SAN_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "cluster/state/disk_set.h"
+#include "tests/sim/settings.h"
+
+struct mirror;
+
+#define SAN_LOG   (LEG_DEVICES + 1)
+#define SAN_DISKS (SAN_LOG + 1)
+#define SAN_NONE  SAN_DISKS
+
+/* The devices of a table on one node, by place. 0: there is none; a table has a placeholder for such a leg. */
+struct san_devices {
+	uint32_t numbers[DISK_PLACES];
+};
+
+struct san {
+	struct mirror *mirror;
+	uint32_t serials[SAN_DISKS];
+	uint32_t numbers[NODES_MAX + 1][SAN_DISKS]; /* 0: it is absent there */
+	uint8_t names[NODES_MAX + 1][DISK_PLACES];  /* the disk that each leads to */
+	uint32_t made;                              /* serials and numbers so far */
+	bool stranger_is_empty;
+};
+
+/* After the mirror has got its log device. */
+void san_init(struct san *san, struct mirror *mirror);
+/* The disk that belongs in a place. */
+uint32_t san_disk_of(uint8_t place);
+/* The disk that has this number on that node, or SAN_NONE. */
+uint32_t san_disk_at(const struct san *san, uint32_t node, uint32_t number);
+/* The index of the mirror to whose disks a number was given. */
+uint32_t san_mirror_of(uint32_t number);
+/* The disk is present on that node, and answers. */
+bool san_works(const struct san *san, uint32_t node, uint32_t disk);
+/* All names lead to the right disks on that node, and these work. */
+bool san_is_in_order(const struct san *san, uint32_t node);
+/* "" if that node sees none. */
+void san_identify(const struct san *san, uint32_t node, uint32_t disk, char id[DISK_ID_SIZE]);
+
+/* What a table says of the mirror. */
+struct mirror_shape san_shape(const struct san *san, uint32_t devices_id, uint32_t region_count);
+/* The mirror's own disks, as somebody finds them who makes no mistakes. */
+struct san_devices san_right_devices(const struct san *san, uint32_t node);
+struct san_devices san_named_devices(const struct san *san, uint32_t node);
+void san_describe(const struct san *san, uint32_t node, const struct san_devices *devices,
+		  const struct mirror_shape *shape, struct disk_list *list);
+
+/* The devices that disk_set_choose() leads to, starting from the names. */
+struct san_choice {
+	struct san_devices devices; /* a stranger stays in its place */
+	uint16_t absent, strangers;
+};
+/* `set`: NULL, or of another device-set number: the names count. */
+struct san_choice san_choose(const struct san *san, uint32_t node, const struct disk_set *set,
+			     const struct mirror_shape *shape);
+
+/* --- accidents; `nodes` are bits --- */
+
+void san_vanish(struct san *san, uint32_t nodes, uint32_t disk);
+/* All disks that are absent come back, under new numbers. */
+void san_return(struct san *san);
+void san_swap_names(struct san *san, uint32_t node, uint8_t place, uint8_t other);
+void san_name_stranger(struct san *san, uint32_t nodes, uint8_t place);
+/* All names lead to the mirror's disks again. */
+void san_mend_names(struct san *san);
+/* The disk is gone for good. A blank one with another identity has its name on all nodes. */
+void san_exchange(struct san *san, uint32_t disk);
+
+#endif

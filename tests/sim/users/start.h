@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* clogctl table (daemons/clogctl), for a mirror whose legs clogd replaces. */
+#ifndef CLOGD_SIM_START_H
+#define CLOGD_SIM_START_H
+
+#include <stdbool.h>
+
+struct command;
+struct table;
+
+/*
+ * From a fiber. Corrects the administrator's table as the daemon and the disk set say: its disks, its first leg, its size and
+ * its number. `gives_size`: with --size. False: it is refused.
+ */
+bool start_correct_table(const struct command *command, bool gives_size, struct table *table);
+/* The same without clogctl: the disks that the names lead to. False: one of them is absent. */
+bool start_raw_table(const struct command *command, struct table *table);
+
+#endif
