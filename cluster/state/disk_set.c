@@ -7,22 +7,11 @@
 
 #include "common/memory.h"
 
-void disk_set_free(struct disk_set *set)
-{
-	free(set->ids);
-	*set = (struct disk_set){0};
-}
-
 void disk_set_copy(struct disk_set *to, const struct disk_set *from)
 {
 	*to = *from;
 	to->ids =
 		from->id_count ? memory_copy(from->ids, from->id_count * sizeof(*from->ids)) : NULL;
-}
-
-uint16_t mirror_shape_places(const struct mirror_shape *shape)
-{
-	return (uint16_t)(((1U << shape->count) - 1) | (shape->has_log ? 1U << LEGS_LOG_PLACE : 0));
 }
 
 bool disk_set_is_former(const struct disk_set *set, uint32_t devices_id)

@@ -2,9 +2,21 @@
 /* Disk sets and lists as bytes, for messages and for files. Nodes and later versions depend on this format. */
 #include "cluster/state/disk_set.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/memory.h"
+
+void disk_set_free(struct disk_set *set)
+{
+	free(set->ids);
+	*set = (struct disk_set){0};
+}
+
+uint16_t mirror_shape_places(const struct mirror_shape *shape)
+{
+	return (uint16_t)(((1U << shape->count) - 1) | (shape->has_log ? 1U << LEGS_LOG_PLACE : 0));
+}
 
 static void put_shape(const struct mirror_shape *shape, struct bytes_buffer *buffer)
 {

@@ -3,6 +3,7 @@
 #include "tests/unit/unit.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "cluster/state/mirror_record.h"
@@ -99,7 +100,8 @@ static void answer(struct harness *harness, uint32_t node)
 	struct machine *machine = &machines[node];
 	struct engine *engine = harness_node(harness, node)->engine;
 	struct legs_sight sight = {.table_id = machine->disks.shape.devices_id,
-				   .configured = 2,
+				   .configured = machine->disks.shape.count,
+				   .spares = machine->disks.shape.spares,
 				   .failing = machine->failing,
 				   .obstacles[1] = machine->obstacle,
 				   .disks = machine->disks};
@@ -412,6 +414,50 @@ static void a_cluster_starts_without_an_array(void **state)
 	assert_int_equal(ask_start(harness, 2, 2, false).verdict, START_REFUSED);
 }
 
+/* The table that clogd makes for the legs of that node's record. */
+static const char *table_of_record(uint32_t node)
+{
+	static char table[80];
+	struct bytes_reader reader;
+	struct legs_entry entry;
+
+	bytes_reader_init(&reader, machines[node].record.data, machines[node].record.size);
+	legs_entry_decode(&reader, &entry);
+	(void)snprintf(table, sizeof(table),
+		       "131072 clustered-disk " HARNESS_DEVICE " 1024 devices:%u",
+		       entry.layout.devices_id);
+	return table;
+}
+
+static void absent_disks_are_not_taken_back_on_old_views(void **state)
+{
+	struct harness *harness = *state;
+
+	start_on(harness, NODES);
+	wait_ms(harness, 40000);
+	for (uint32_t node = 1; node <= NODES; node++)
+		stop(harness, node);
+	assert_int_equal(ask_start(harness, 1, 2, false).verdict, START_READY);
+	machines[1].is_silent = true;
+	harness_activate(harness, 1, LUID, table_of_record(1));
+	wait_ms(harness, 5000);
+	assert_int_equal(ask_start(harness, 2, 0, false).places_in_use, 1 | LOG_BIT);
+}
+
+static void a_node_that_joins_does_not_redefine_the_spare(void **state)
+{
+	struct harness *harness = *state;
+
+	for (uint32_t node = 1; node <= NODES; node++) {
+		machines[node].disks.shape.count = 3;
+		machines[node].disks.shape.spares = 1;
+		strcpy(machines[node].disks.ids[2], node == 3 ? "naa.x" : "naa.s");
+	}
+	start_on(harness, NODES);
+	assert_int_equal(disk_set_place_of(&machines[1].set, "naa.s"), 2);
+	assert_int_equal(disk_set_place_of(&machines[1].set, "naa.x"), -1);
+}
+
 static void one_node_of_three_cannot_prove_a_leg_without_the_log(void **state)
 {
 	struct harness *harness = *state;
@@ -534,6 +580,8 @@ int main(void)
 		TEST(a_former_number_is_refused_unless_it_says_sync),
 		TEST(a_node_that_lacks_a_disk_has_it_taken_out_of_use),
 		TEST(a_cluster_starts_without_an_array),
+		TEST(absent_disks_are_not_taken_back_on_old_views),
+		TEST(a_node_that_joins_does_not_redefine_the_spare),
 		TEST(one_node_of_three_cannot_prove_a_leg_without_the_log),
 		TEST(a_reinstalled_node_is_no_witness),
 		TEST(an_administrator_may_go_on_without_witnesses),

@@ -8,7 +8,7 @@
 
 #include "daemons/clogd/devices/device_helper.h"
 #include "daemons/clogd/devices/legs_child.h"
-#include "daemons/clogd/devices/legs_child_internal.h"
+#include "daemons/clogd/devices/legs_child_request.h"
 #include "daemons/shared/device_dm.h"
 #include "daemons/shared/device_lock.h"
 #include "daemons/shared/legs_plan.h"

@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
-#include "daemons/clogd/devices/legs_child_internal.h"
+#include "daemons/clogd/devices/legs_child_request.h"
 #include "daemons/shared/disk_set_file.h"
 #include "daemons/shared/table_cache.h"
 #include "tests/unit/fake_sysfs.h"

@@ -171,12 +171,20 @@ static bool find_wrong(const struct engine *engine, const struct identity_mirror
 	return true;
 }
 
-/* A table may name other spares under the same number, as long as they have none of the mirror's data. */
+/*
+ * A table may name other spares under the same number, as long as they have none of the mirror's data. That of a node which
+ * joins others may not: one wrong name there would have all nodes overwrite a stranger.
+ */
 static uint16_t new_spares(const struct engine *engine, const struct identity_mirror *mirror)
 {
+	const struct regionlog *state = replica_find(engine->replica, mirror->uuid);
+	const struct regionlog_node *own = node_own_part(engine, mirror->uuid);
 	const struct disk_list *list = mirror->table;
 	uint32_t node = engine->settings.node;
 
+	if (state && regionlog_others_have_devices(state, node) &&
+	    !(own && own->holds && !own->lost))
+		return 0;
 	return legs_empty_spares(engine, mirror->uuid, &list->shape) &
 	       (disk_set_matching(&mirror->set, node, list, DISK_FOREIGN) |
 		disk_set_matching(&mirror->set, node, list, DISK_MISPLACED));

@@ -68,7 +68,9 @@ static void report_merge(struct engine *engine, const char *uuid, const struct m
 		[MERGE_OVERRULED] = "is overruled", [MERGE_COMBINED] = "is combined with ours",
 		[MERGE_THEIRS] = "is adopted",      [MERGE_UNRELATED] = "does not apply",
 	};
-	bool is_routine = result->verdict == MERGE_SAME || theirs->source == MERGE_FROM_FILE;
+	/* The log device has the former record whenever a table for other legs is loaded. */
+	bool is_routine = result->verdict == MERGE_SAME || theirs->source == MERGE_FROM_FILE ||
+			  (theirs->source == MERGE_FROM_LOG && result->verdict == MERGE_OURS);
 
 	node_report(engine, is_routine ? REPORT_DEBUG : REPORT_INFO,
 		    "%s: %s of the legs (devices:%u, epoch %llu) %s, by rule \"%s\"",

@@ -50,18 +50,18 @@ bool legs_start_without(struct engine *engine, const char *uuid, const struct mi
 	    engine->now_ms < watch->start_again_ms)
 		return true;
 	watch->start_again_ms = engine->now_ms + LEGS_AGAIN_MS;
+	/* Also if nobody uses the mirror: older views would have the disks taken back as soon as this node is attached. */
+	legs_send_message(engine, uuid,
+			  &(struct legs_message){.kind = LEGS_MESSAGE_VIEW,
+						 .table_id = question.present_id,
+						 .configured = question.configured,
+						 .spares = question.spares,
+						 .failing = view.failing | LEGS_STARTING});
 	if (state && regionlog_others_have_devices(state, 0))
-		message = (struct legs_message){.kind = LEGS_MESSAGE_VIEW,
-						.table_id = question.present_id,
-						.configured = question.configured,
-						.spares = question.spares,
-						.failing = view.failing | LEGS_STARTING};
-	else
-		node_report(engine, REPORT_WARNING,
-			    "%s: a disk is missing: the mirror starts without it (%u of %u legs in "
-			    "use)",
-			    node_log_name(uuid), message.entry.layout.count,
-			    legs_wanted(&message.entry));
+		return true;
+	node_report(engine, REPORT_WARNING,
+		    "%s: a disk is missing: the mirror starts without it (%u of %u legs in use)",
+		    node_log_name(uuid), message.entry.layout.count, legs_wanted(&message.entry));
 	legs_send_message(engine, uuid, &message);
 	return true;
 }

@@ -46,14 +46,18 @@ bool start_plan_knows(const struct disk_set *set, const struct mirror_shape *sha
 
 /* --- what is in each place --- */
 
-/* Spares can be changed without a new device-set number, so their names count, unless they lead to a disk that is needed. */
+/*
+ * Spares can be changed without a new device-set number, so their names count, unless they lead to a disk that is needed.
+ * A node that joins others does not change them: its names may just have changed with its boot.
+ */
 static bool is_free_spare(const struct start_facts *facts, const struct places *places,
 			  uint8_t place)
 {
 	uint16_t needed = places->legs | places->in_use | LOG_BIT;
 	int belongs_to = disk_set_place_of(facts->set, facts->named.ids[place]);
+	bool joins = facts->answer.used_by_others && !facts->answer.used_here;
 
-	return !is_former(facts) && !has(needed, place) &&
+	return !is_former(facts) && !joins && !has(needed, place) &&
 	       (belongs_to < 0 || !has(needed, (uint8_t)belongs_to));
 }
 

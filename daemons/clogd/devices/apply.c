@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "daemons/clogd/devices/legs_child_internal.h"
+#include "daemons/clogd/devices/legs_child_request.h"
 #include "daemons/clogd/devices/observe.h"
 
 static int number_of(const char *name, char number[DM_NUMBER_SIZE])

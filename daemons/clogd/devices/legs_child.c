@@ -9,7 +9,7 @@
 #include <sys/mman.h>
 
 #include "daemons/clogd/devices/device_helper.h"
-#include "daemons/clogd/devices/legs_child_internal.h"
+#include "daemons/clogd/devices/legs_child_request.h"
 #include "daemons/clogd/process/process.h"
 #include "daemons/shared/replace_note.h"
 

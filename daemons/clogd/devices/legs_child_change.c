@@ -6,7 +6,7 @@
 
 #include "daemons/clogd/devices/apply.h"
 #include "daemons/clogd/devices/device_helper.h"
-#include "daemons/clogd/devices/legs_child_internal.h"
+#include "daemons/clogd/devices/legs_child_request.h"
 #include "daemons/clogd/devices/observe.h"
 #include "daemons/shared/device_lock.h"
 #include "daemons/shared/table_cache.h"

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "daemons/clogd/devices/legs_child.h"
-#include "daemons/clogd/devices/legs_child_internal.h"
+#include "daemons/clogd/devices/legs_child_request.h"
 #include "daemons/shared/leg_disk.h"
 
 /* 0 unless all legs are here: an absent one may be the one with the larger sectors. */

@@ -8,7 +8,7 @@
 
 #include "daemons/clogd/devices/leg_errors.h"
 #include "daemons/clogd/devices/legs_child_disks.h"
-#include "daemons/clogd/devices/legs_child_internal.h"
+#include "daemons/clogd/devices/legs_child_request.h"
 #include "daemons/clogd/devices/legs_probe.h"
 #include "daemons/shared/table_cache.h"
 

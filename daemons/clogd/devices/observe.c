@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "daemons/clogd/devices/legs_child_internal.h"
+#include "daemons/clogd/devices/legs_child_request.h"
 #include "daemons/shared/table_cache.h"
 
 const char *observe_name(const struct legs_names *names, enum stack_role role)

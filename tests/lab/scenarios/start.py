@@ -173,6 +173,44 @@ def unit_is_not_edited_after_a_replacement(lab: Lab) -> None:
     assert lab.disks.read("leg0") == former
 
 
+def stop_without_first_leg(lab: Lab) -> Unit:
+    unit = deploy(lab)
+    assert lab[1].clogctl_run("leg", unit.name, "fail", "1", timeout=60).status == 0
+    unit.stop()
+    restart_daemons(lab)
+    return unit
+
+
+@scenario(tags=("legs", "start"), nodes=3, disks=DISKS, modules=("dm_zero",), timeout=300)
+def only_complete_leg_is_unreadable_at_the_start(lab: Lab) -> None:
+    """The status and the journal name that leg, and the mirror goes on when it works."""
+    unit, node = stop_without_first_leg(lab), lab[1]
+    node.dm_fail("dleg1")
+    node.dm_create(unit.name, unit.make_table(node).out.strip())
+    wait_until(lambda: "leg 2 of 2 fails" in node.clogctl("status"), "the leg is named", 10)
+    unit.show(node)
+    assert "leg 2" in node.clogd_log() and "device-set number" not in node.clogd_log(), node.clogd_log()
+    resize_legs(node, LEG_MB)
+    unit.wait_active(node)
+    unit.verify([node])
+
+
+@scenario(tags=("legs", "start"), nodes=3, disks=DISKS, modules=("dm_zero",), timeout=300)
+def new_mirror_has_the_number_of_a_removed_one(lab: Lab) -> None:
+    """The first leg of that one was out of use. The new mirror is refused, and copied the right way under another number."""
+    unit = stop_without_first_leg(lab)
+    lab.disks.write("log", 0, bytes(4096))
+    assert "was erased" in unit.refusal_on(lab[1])
+    lab.disks.write("leg1", 0, bytes(LEG_MB << 20))
+    assert "another device-set number" in unit.refusal_on(lab[2])
+    unit.devices_id += 1
+    unit.start()
+    wait_well(unit)
+    unit.verify()
+    unit.stop()
+    lab.assert_same(*LEGS, LEG_MB << 20)
+
+
 @scenario(tags=("legs", "start"), nodes=3, disks=DISKS, modules=("dm_zero",), timeout=300)
 def agent_starts_without_an_array(lab: Lab) -> None:
     """The first leg and the log device, which have no identity, vanish while the mirror is down. They return by their names."""
@@ -257,3 +295,47 @@ def san_nodes_start_without_an_array(lab: Lab) -> None:
     wait_well(unit)
     unit.verify()
     unit.end()
+
+
+def exchange_first_leg(unit: Unit) -> None:
+    lab, array = unit.lab, unit.lab.arrays[0]
+    unit.stop()
+    lab.each(lambda node: node.log_out(array))
+    array.export("other", "log")
+    lab.each(lambda node: node.log_in(array))
+    lab.each(lambda node: name_disks(node, "other"))
+    restart_daemons(lab)
+    unit.show(lab[1], lab.each(unit.start_on)[0])
+    unit.verify()
+    wait_well(unit)
+    unit.assert_equal_legs()
+
+
+def reinstall_a_witness(unit: Unit) -> None:
+    """Only nodes 1 and 2 know that the first leg is behind."""
+    lab, array = unit.lab, unit.lab.arrays[0]
+    unit.stop_on(lab[3])
+    lab[3].power_off()
+    lab.wait_quorate([1, 2])
+    switch_off_under_writes(unit, array, lab.nodes[:2])
+    lab.power_off()
+    array.boot()
+    lab[1].forget_mirrors()
+    boot(lab, [lab[1], lab[3]], "other")
+    for refusal in lab.each(unit.refusal_on, [lab[1], lab[3]]):
+        assert "node 2" in refusal, refusal
+    boot(lab, [lab[2]], "other")
+    unit.start()
+    unit.verify()
+
+
+@scenario(tags=("san", "legs", "start"), nodes=3, disks=SAN_DISKS, san=SAN, modules=("dm_zero",), timeout=600)
+def san_disk_is_exchanged_and_a_node_reinstalled(lab: Lab) -> None:
+    """No node reads a blank disk that has the first leg's name, or an old leg that only an absent node knows to be old."""
+    unit = deploy_on_san(lab)
+    exchange_first_leg(unit)
+    reinstall_a_witness(unit)
+    wait_well(unit)
+    unit.verify()
+    unit.stop()
+    lab.assert_same("other", "leg1")
