@@ -10,60 +10,64 @@
 #ifdef CLOGD_PLANTED_BUGS
 
 /* name in the code, name on the command line, what the daemon does then */
-#define PLANTED_BUGS(BUG)                                                                         \
-	BUG(SKIP_TAINT, "skip-taint", "a copy counts though others wrote the region meanwhile")   \
-	BUG(HAND_OUT_MARKED, "hand-out-marked", "a region that another node writes is copied")    \
-	BUG(DOUBLE_HAND_OUT, "double-hand-out", "two nodes copy the same region")                 \
-	BUG(BROKEN_OFF_COPY, "broken-off-copy", "a copy that a suspend broke off counts")         \
-	BUG(MARK_BEFORE_ORDER, "mark-before-order", "MARK is answered before it is ordered")      \
-	BUG(FLUSH_BEFORE_DISK, "flush-before-disk", "MARK and FLUSH do not wait for the device")  \
-	BUG(WRITTEN_TOO_MUCH, "written-too-much", "WRITTEN covers what is not written yet")       \
-	BUG(CLEAR_BEFORE_ORDER, "clear-before-order", "a mark ends before its end is ordered")    \
-	BUG(FORGET_DEAD, "forget-dead", "the marks of a dead node are forgotten")                 \
-	BUG(FORGET_DAEMON, "forget-daemon", "the marks of a node whose daemon died are dropped")  \
-	BUG(FORGET_OPAQUE, "forget-opaque", "kernels that outlived all daemons count as quiet")   \
-	BUG(FORGET_CUT_OFF, "forget-cut-off", "what a cut-off node wrote counts as in sync")      \
-	BUG(FORGET_RETURNED, "forget-returned", "a dead node that is back without clogd is kept") \
-	BUG(WAIT_FOR_ABSENT, "wait-for-absent",                                                   \
-	    "members whose nodes are not there are waited for")                                   \
-	BUG(TRUST_FEW, "trust-few", "a few that become quorate believe what they knew")           \
-	BUG(IGNORE_FENCING, "ignore-fencing", "a lost node's regions do not wait for fencing")    \
-	BUG(MARK_UNQUORATE, "mark-unquorate", "a retained mark is answered without quorum")       \
-	BUG(UNSURE_IS_QUORATE, "unsure-is-quorate", "unsure quorum is taken for quorum")          \
-	BUG(STALE_SNAPSHOT, "stale-snapshot", "a snapshot counts from its first piece on")        \
-	BUG(FIRST_PIECE, "first-piece", "of a log's state in pieces only the first counts")       \
-	BUG(DROP_KEPT, "drop-kept", "what was ordered beside a snapshot is dropped")              \
-	BUG(HINT_FALLS, "hint-falls", "IN_SYNC contradicts what the kernel was told")             \
-	BUG(NO_ROOM, "no-room", "-ESRCH leaves no room for the repeated answer")                  \
-	BUG(MISS_OVERRUN, "miss-overrun",                                                         \
-	    "a daemon goes on after its kernel had to drop requests")                             \
-	BUG(NO_STANDBY, "no-standby", "nobody listens to a reconnect whose daemon has ended")     \
-	BUG(FORGET_INTERRUPTED, "forget-interrupted",                                             \
-	    "the note of an interrupted reconnect is not read")                                   \
-	BUG(MIXED_LEGS, "mixed-legs", "a node with other legs than the others is not refused")    \
-	BUG(KEEP_BITS, "keep-bits", "a new table of a core log believes the old one's bits")      \
-	BUG(SAME_UUID, "same-uuid",                                                               \
-	    "a second mirror with a UUID in use takes the first one's log")                       \
-	BUG(FORGET_UNCLEARED, "forget-uncleared",                                                 \
-	    "what a kernel never cleared counts as in sync after a suspend")                      \
-	BUG(FORGET_ERRORS, "forget-errors", "a kernel hears that all is in sync after an error")  \
-	BUG(CLEAN_UNFLUSHED, "clean-unflushed", "a region is clean before its legs are flushed")  \
-	BUG(UNPROVEN_DIFFERENCE, "unproven-difference", "legs differ in the middle of a write")   \
-	BUG(EARLY_LEGS, "early-legs",                                                             \
-	    "a node uses other legs before all have given up the old ones")                       \
-	BUG(FORGET_MISSED, "forget-missed",                                                       \
-	    "what a leg missed while it was not in use is forgotten")                             \
-	BUG(WRITE_UNDER_COPY, "write-under-copy",                                                 \
-	    "a write does not wait for a resync of complete legs")                                \
-	BUG(TRUST_OLD_LOG, "trust-old-log", "a log device is believed that was not in use")       \
-	BUG(LATE_CLEAR, "late-clear", "a kept mark ends behind the mark of the next write")       \
-	BUG(STALE_MARK, "stale-mark", "a kept mark outlives the suspend that ended it")           \
-	BUG(NO_LEASE, "no-lease", "writes below kept marks go on without quorum")                 \
-	BUG(SLOT_UNREAD, "slot-unread", "the slot of a dead node or daemon is not read")          \
-	BUG(SLOTS_UNLOADED, "slots-unloaded", "no slot is read after all nodes were down")        \
-	BUG(SLOT_BEFORE_HEADER, "slot-before-header", "a slot is used while the header is plain") \
-	BUG(SLOTS_END_EARLY, "slots-end-early",                                                   \
-	    "the header is plain before the bitmap has the marks")                                \
+#define PLANTED_BUGS(BUG)                                                                          \
+	BUG(SKIP_TAINT, "skip-taint", "a copy counts though others wrote the region meanwhile")    \
+	BUG(HAND_OUT_MARKED, "hand-out-marked", "a region that another node writes is copied")     \
+	BUG(DOUBLE_HAND_OUT, "double-hand-out", "two nodes copy the same region")                  \
+	BUG(BROKEN_OFF_COPY, "broken-off-copy", "a copy that a suspend broke off counts")          \
+	BUG(MARK_BEFORE_ORDER, "mark-before-order", "MARK is answered before it is ordered")       \
+	BUG(FLUSH_BEFORE_DISK, "flush-before-disk", "MARK and FLUSH do not wait for the device")   \
+	BUG(WRITTEN_TOO_MUCH, "written-too-much", "WRITTEN covers what is not written yet")        \
+	BUG(CLEAR_BEFORE_ORDER, "clear-before-order", "a mark ends before its end is ordered")     \
+	BUG(FORGET_DEAD, "forget-dead", "the marks of a dead node are forgotten")                  \
+	BUG(FORGET_DAEMON, "forget-daemon", "the marks of a node whose daemon died are dropped")   \
+	BUG(FORGET_OPAQUE, "forget-opaque", "kernels that outlived all daemons count as quiet")    \
+	BUG(FORGET_CUT_OFF, "forget-cut-off", "what a cut-off node wrote counts as in sync")       \
+	BUG(FORGET_RETURNED, "forget-returned", "a dead node that is back without clogd is kept")  \
+	BUG(WAIT_FOR_ABSENT, "wait-for-absent",                                                    \
+	    "members whose nodes are not there are waited for")                                    \
+	BUG(TRUST_FEW, "trust-few", "a few that become quorate believe what they knew")            \
+	BUG(IGNORE_FENCING, "ignore-fencing", "a lost node's regions do not wait for fencing")     \
+	BUG(MARK_UNQUORATE, "mark-unquorate", "a retained mark is answered without quorum")        \
+	BUG(UNSURE_IS_QUORATE, "unsure-is-quorate", "unsure quorum is taken for quorum")           \
+	BUG(STALE_SNAPSHOT, "stale-snapshot", "a snapshot counts from its first piece on")         \
+	BUG(FIRST_PIECE, "first-piece", "of a log's state in pieces only the first counts")        \
+	BUG(DROP_KEPT, "drop-kept", "what was ordered beside a snapshot is dropped")               \
+	BUG(HINT_FALLS, "hint-falls", "IN_SYNC contradicts what the kernel was told")              \
+	BUG(NO_ROOM, "no-room", "-ESRCH leaves no room for the repeated answer")                   \
+	BUG(MISS_OVERRUN, "miss-overrun",                                                          \
+	    "a daemon goes on after its kernel had to drop requests")                              \
+	BUG(NO_STANDBY, "no-standby", "nobody listens to a reconnect whose daemon has ended")      \
+	BUG(FORGET_INTERRUPTED, "forget-interrupted",                                              \
+	    "the note of an interrupted reconnect is not read")                                    \
+	BUG(MIXED_LEGS, "mixed-legs", "a node with other legs than the others is not refused")     \
+	BUG(KEEP_BITS, "keep-bits", "a new table of a core log believes the old one's bits")       \
+	BUG(SAME_UUID, "same-uuid",                                                                \
+	    "a second mirror with a UUID in use takes the first one's log")                        \
+	BUG(FORGET_UNCLEARED, "forget-uncleared",                                                  \
+	    "what a kernel never cleared counts as in sync after a suspend")                       \
+	BUG(FORGET_ERRORS, "forget-errors", "a kernel hears that all is in sync after an error")   \
+	BUG(CLEAN_UNFLUSHED, "clean-unflushed", "a region is clean before its legs are flushed")   \
+	BUG(UNPROVEN_DIFFERENCE, "unproven-difference", "legs differ in the middle of a write")    \
+	BUG(EARLY_LEGS, "early-legs",                                                              \
+	    "a node uses other legs before all have given up the old ones")                        \
+	BUG(FORGET_MISSED, "forget-missed",                                                        \
+	    "what a leg missed while it was not in use is forgotten")                              \
+	BUG(WRITE_UNDER_COPY, "write-under-copy",                                                  \
+	    "a write does not wait for a resync of complete legs")                                 \
+	BUG(TRUST_OLD_LOG, "trust-old-log", "a log device is believed that was not in use")        \
+	BUG(LATE_CLEAR, "late-clear", "a kept mark ends behind the mark of the next write")        \
+	BUG(STALE_MARK, "stale-mark", "a kept mark outlives the suspend that ended it")            \
+	BUG(NO_LEASE, "no-lease", "writes below kept marks go on without quorum")                  \
+	BUG(SLOT_UNREAD, "slot-unread", "the slot of a dead node or daemon is not read")           \
+	BUG(SLOTS_UNLOADED, "slots-unloaded", "no slot is read after all nodes were down")         \
+	BUG(SLOT_BEFORE_HEADER, "slot-before-header", "a slot is used while the header is plain")  \
+	BUG(SLOTS_END_EARLY, "slots-end-early",                                                    \
+	    "the header is plain before the bitmap has the marks")                                 \
+	BUG(ANY_DISKS, "any-disks", "the disks of a new table are not compared with the mirror's") \
+	BUG(ANY_WITNESS, "any-witness", "a node that has lost its files counts as a witness")      \
+	BUG(NAMES_ONLY, "names-only", "a disk is never looked for under another name")             \
+	BUG(ONE_OFFER, "one-offer", "a stranger that one node has replaces a leg")                 \
 	BUG(WATCH_BESIDE_SLOTS, "watch-beside-slots", "legs are compared while marks may come late")
 
 #define PLANTED_ENUM(name, option, effect) PLANTED_##name,

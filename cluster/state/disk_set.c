@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/memory.h"
+#include "common/planted.h"
 
 void disk_set_copy(struct disk_set *to, const struct disk_set *from)
 {
@@ -144,7 +145,7 @@ static bool find_disk(const struct disk_set *set, uint8_t place, const char *con
 			*found = i;
 			count++;
 		}
-	return count == 1;
+	return count == 1 && !PLANTED(NAMES_ONLY);
 }
 
 bool disk_set_choose(const struct disk_set *set, uint32_t node, const struct disk_list *named,

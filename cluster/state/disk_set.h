@@ -48,7 +48,7 @@ struct mirror_shape {
 /* The disks of a table on one node. */
 struct disk_list {
 	struct mirror_shape shape;
-	uint16_t absent; /* there is no such device, or only a placeholder */
+	uint16_t absent;                     /* there is no such device, or only a placeholder */
 	char ids[DISK_PLACES][DISK_ID_SIZE]; /* "": absent, or it has no identity */
 };
 

@@ -347,3 +347,13 @@ int stack_result(struct stack_step step)
 
 	return results[step.reason];
 }
+
+uint16_t stack_legs_to_reload(const struct legs_layout *layout, uint16_t displaced,
+			      uint16_t failing)
+{
+	uint16_t complete = 0;
+
+	for (size_t i = 0; i < layout->complete; i++)
+		complete |= (uint16_t)(1U << layout->places[i]);
+	return complete & ~(displaced | failing) ? 0 : complete & (uint16_t)~failing;
+}

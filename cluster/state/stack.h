@@ -129,5 +129,11 @@ int stack_advance(struct stack_observed *observed, const struct stack_wanted *wa
 int stack_result(struct stack_step step);
 /* The device-set number that the mirror is to have. */
 uint32_t stack_wanted_id(const struct stack_wanted *wanted);
+/*
+ * A leg that has vanished from the live table and is back as another device is `displaced`. It counts as failing, so it is
+ * dropped and then taken back. The last complete leg cannot be dropped: returns the legs that need a reload instead.
+ */
+uint16_t stack_legs_to_reload(const struct legs_layout *layout, uint16_t displaced,
+			      uint16_t failing);
 
 #endif

@@ -11,6 +11,7 @@
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/node.h"
 #include "common/memory.h"
+#include "common/planted.h"
 
 /* A node repeats its offer whenever it has looked at the disks. */
 #define OFFER_MS (3 * ENGINE_LOOK_AT_LEGS_MS)
@@ -155,7 +156,7 @@ static void replace_disk(struct engine *engine, struct identity_mirror *mirror,
 	identity_hide_unused(engine, mirror, bit, &list);
 	if (!disk_set_learn(&mirror->set, offer->node, &list, bit, 0, &next))
 		return;
-	if (!offered_by_all(engine, mirror, &next, bit)) {
+	if (!offered_by_all(engine, mirror, &next, bit) && !PLANTED(ONE_OFFER)) {
 		disk_set_free(&next);
 		return;
 	}

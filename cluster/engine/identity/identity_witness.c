@@ -13,6 +13,7 @@
 
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/node.h"
+#include "common/planted.h"
 #include "common/text_append.h"
 
 static struct disks_message own_message(const struct identity_witness *witness)
@@ -88,7 +89,7 @@ void witness_hear(struct engine *engine, uint32_t node, const struct disks_messa
 	uint32_t known = witness->known.count;
 
 	nodelist_add(&witness->heard, node);
-	if (message->is_witness)
+	if (message->is_witness || PLANTED(ANY_WITNESS))
 		nodelist_add(&witness->witnesses, node);
 	else
 		nodelist_drop(&witness->witnesses, node);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/state/stack.h"
 #include "daemons/clogd/devices/leg_errors.h"
 #include "daemons/clogd/devices/legs_child_disks.h"
 #include "daemons/clogd/devices/legs_child_request.h"
@@ -76,20 +77,6 @@ static uint16_t find_displaced(const struct legs_request *request, const struct 
 		!request->has_layout || mirror->live.devices_id == request->layout.devices_id;
 
 	return is_agreed ? mirror->displaced : 0;
-}
-
-/*
- * A leg that has vanished from the live table and is back as another device counts as failing: it is dropped, and then taken
- * back. The last complete leg cannot be dropped, so the table has to be loaded again for it. Returns the legs that need this.
- */
-static uint16_t find_legs_to_reload(const struct legs_request *request, uint16_t displaced,
-				    uint16_t failing)
-{
-	uint16_t complete = 0;
-
-	for (size_t i = 0; i < request->layout.complete; i++)
-		complete |= (uint16_t)(1U << request->layout.places[i]);
-	return complete & ~(displaced | failing) ? 0 : complete & (uint16_t)~failing;
 }
 
 static uint16_t find_spares(const struct legs_mirror *mirror)
@@ -177,7 +164,7 @@ int legs_child_look(const struct legs_request *request)
 			may_be_empty &= (uint16_t) ~(1U << i);
 	}
 	displaced = find_displaced(request, &mirror);
-	to_reload = find_legs_to_reload(request, displaced, failing);
+	to_reload = stack_legs_to_reload(&request->layout, displaced, failing);
 	failing |= displaced & (uint16_t)~to_reload;
 	printf("%" PRIu32 " %zu %zu %u %u %d %u %u %s\n", mirror.live.devices_id, disks.count,
 	       mirror.configured.spare_count, failing, read_errors(request, &mirror),

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cluster/state/mirror_record.h"
+#include "cluster/state/stack.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
@@ -106,6 +107,7 @@ static void probe(const struct mirror_set *live, const struct legs_layout *layou
 	const struct mirror_shape shape = shape_of(live);
 	const struct legs_devices devices = legs_look_at_devices(live);
 	uint32_t node = live->kernel->node->id;
+	uint16_t to_reload;
 
 	san_describe(san, node, &devices.chosen, &shape, &sight->disks);
 	for (uint8_t place = 0; place < DISK_PLACES; place++) {
@@ -118,11 +120,9 @@ static void probe(const struct mirror_set *live, const struct legs_layout *layou
 	}
 	if (layout->count && layout->devices_id != live->devices_id)
 		return;
-	if (!sight->is_changing)
-		sight->failing |= devices.displaced;
-	/* A disk that cannot be dropped needs a table with its new number. */
-	if (layout->count && devices.displaced && !(devices.unusable & live_places(live)))
-		sight->is_changing = true;
+	to_reload = stack_legs_to_reload(layout, devices.displaced, sight->failing);
+	sight->failing |= devices.displaced & (uint16_t)~to_reload;
+	sight->is_changing = sight->is_changing || to_reload;
 }
 
 static void run_look(void *context)
