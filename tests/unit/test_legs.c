@@ -64,6 +64,22 @@ static void follow(const struct legs_entry *change)
 	question.present_id = change->layout.devices_id;
 }
 
+static void legs_return_to_their_order_when_all_nodes_can_save_it(void **state)
+{
+	struct legs_entry change;
+
+	(void)state;
+	begin(2);
+	record.entry.layout.devices_id = question.present_id = ID + 2;
+	memcpy(record.entry.layout.places, "\1\0", 2);
+	views[2].failing = LEGS_CANNOT_KEEP;
+	assert_int_equal(legs_decide(&question, &change), LEGS_STAY);
+	views[2].failing = 0;
+	assert_int_equal(legs_decide(&question, &change), LEGS_COMPLETE);
+	assert_layout(&change, 2, "01");
+	assert_int_equal(change.layout.devices_id, ID);
+}
+
 static void nothing_changes_while_all_is_well(void **state)
 {
 	struct legs_entry change;
@@ -303,6 +319,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(nothing_changes_while_all_is_well),
+		cmocka_unit_test(legs_return_to_their_order_when_all_nodes_can_save_it),
 		cmocka_unit_test(a_leg_that_fails_anywhere_is_dropped),
 		cmocka_unit_test(a_node_that_reaches_no_leg_has_no_say),
 		cmocka_unit_test(where_nodes_lose_different_legs_the_one_that_most_reach_stays),

@@ -246,6 +246,26 @@ static bool reads_use_any_leg(const struct legs_question *question)
 	return !question->record || question->record->entry.only_first_leg_valid;
 }
 
+bool legs_are_out_of_order(const struct legs_entry *entry)
+{
+	struct legs_layout ordered = entry->layout;
+
+	put_in_order(&ordered, legs_wanted(entry));
+	return memcmp(ordered.places, entry->layout.places, ordered.count) != 0;
+}
+
+/* When the legs became complete, a node could not save another first leg. */
+static enum legs_reason restore_order(const struct legs_question *question,
+				      struct legs_layout *next)
+{
+	if (!question->record || !legs_are_out_of_order(&question->record->entry) ||
+	    !question->in_sync || question->record->entry.returning ||
+	    question->daemon_is_missing || !all_can_save(question))
+		return LEGS_STAY;
+	put_in_order(next, wanted(question));
+	return LEGS_COMPLETE;
+}
+
 static enum legs_reason next_step(const struct legs_question *question,
 				  const struct legs_layout *layout, struct legs_layout *next)
 {
@@ -268,7 +288,7 @@ static enum legs_reason next_step(const struct legs_question *question,
 	if (back != LEGS_STAY)
 		return back;
 	if (layout->complete == layout->count)
-		return LEGS_STAY;
+		return restore_order(question, next);
 	if (question->in_sync && !(question->record && question->record->entry.returning)) {
 		next->complete = next->count;
 		/* A change of the first leg has to be saved on all nodes. */

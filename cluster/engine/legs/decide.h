@@ -63,5 +63,7 @@ enum legs_reason legs_decide(const struct legs_question *question, struct legs_e
 
 /* How long a leg must have worked on all nodes before it is taken back. */
 uint64_t legs_patience_ms(uint32_t return_after_ms, uint8_t returns);
+/* All legs of the administrator's table are in use, in another order than it has. */
+bool legs_are_out_of_order(const struct legs_entry *entry);
 
 #endif

@@ -141,7 +141,7 @@ static uint64_t next_decision_ms(const struct engine *engine, const struct legs_
 	    record->entry.layout.complete < record->entry.layout.count)
 		return engine->now_ms + FOLLOW_MS;
 	if (legs_any_missing(record) || record->entry.layout.log_in_memory ||
-	    watch->views.alarm_ms != LEGS_NEVER)
+	    legs_are_out_of_order(&record->entry) || watch->views.alarm_ms != LEGS_NEVER)
 		return engine->now_ms + LEGS_AGAIN_MS;
 	return LEGS_NEVER;
 }

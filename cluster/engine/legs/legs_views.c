@@ -151,7 +151,8 @@ void legs_seen(struct engine *engine, const char *uuid, int result, const struct
 		    (watch->look.must_report || !was_reported(engine, watch, sight, failing)))
 			send_view(engine, watch, sight, failing);
 		if ((failing & ~(LEGS_CANNOT_KEEP | LEGS_SPARES_SHOW_DATA)) ||
-		    (record && (legs_any_missing(record) || record->entry.layout.log_in_memory)))
+		    (record && (legs_any_missing(record) || record->entry.layout.log_in_memory ||
+				legs_are_out_of_order(&record->entry))))
 			legs_look_at(engine, watch, engine->now_ms + ENGINE_LOOK_AT_LEGS_MS);
 	}
 	/* Another look may have been asked for meanwhile. */
