@@ -86,6 +86,8 @@ static void recall(struct harness_node *node)
 {
 	const struct machine *machine = &machines[node->id];
 
+	if (node->starts > 1)
+		engine_recall_met(node->engine, (const uint32_t[]){1, 2, 3}, NODES);
 	if (machine->set.generation)
 		engine_recall_disk_set(node->engine, HARNESS_UUID, &machine->set);
 	if (machine->witness.size)
@@ -444,6 +446,36 @@ static void absent_disks_are_not_taken_back_on_old_views(void **state)
 	assert_int_equal(ask_start(harness, 2, 0, false).places_in_use, 1 | LOG_BIT);
 }
 
+static void a_former_table_reconnects_without_the_log_device(void **state)
+{
+	struct harness *harness = *state;
+	uint32_t seq;
+
+	start_on(harness, 1);
+	stop(harness, 1);
+	assert_int_equal(ask_start(harness, 1, LOG_BIT, false).verdict, START_READY);
+	harness_device(harness, HARNESS_DEVICE)->is_gone = true;
+	seq = harness_send_ctr(harness, 1, LUID,
+			       "131072 clustered-disk " HARNESS_DEVICE " 1024 devices:77", true);
+	harness_run(harness);
+	assert_int_equal(harness_answer(harness, 1, seq)->error, 0);
+}
+
+static void the_first_leg_is_dropped_when_another_node_can_save_again(void **state)
+{
+	struct harness *harness = *state;
+
+	start_on(harness, 2);
+	machines[1].failing = LEGS_CANNOT_KEEP;
+	machines[2].failing = 1;
+	engine_leg_failed(harness_node(harness, 2)->engine, harness->now_ms, HARNESS_UUID);
+	wait_ms(harness, 4000);
+	assert_int_equal(ask_start(harness, 3, 0, false).first_leg, 0);
+	machines[1].failing = 0;
+	wait_ms(harness, 7000);
+	assert_int_equal(ask_start(harness, 3, 0, false).first_leg, 1);
+}
+
 static void a_node_that_joins_does_not_redefine_the_spare(void **state)
 {
 	struct harness *harness = *state;
@@ -581,6 +613,8 @@ int main(void)
 		TEST(a_node_that_lacks_a_disk_has_it_taken_out_of_use),
 		TEST(a_cluster_starts_without_an_array),
 		TEST(absent_disks_are_not_taken_back_on_old_views),
+		TEST(a_former_table_reconnects_without_the_log_device),
+		TEST(the_first_leg_is_dropped_when_another_node_can_save_again),
 		TEST(a_node_that_joins_does_not_redefine_the_spare),
 		TEST(one_node_of_three_cannot_prove_a_leg_without_the_log),
 		TEST(a_reinstalled_node_is_no_witness),

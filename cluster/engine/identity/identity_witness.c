@@ -54,9 +54,10 @@ void identity_begin(struct engine *engine)
 		return;
 	witness = &identity_need(engine)->witness;
 	witness->is_decided = true;
-	/* Older versions save these, and nothing about witnesses. */
-	witness->is_witness = engine->met.count > 0 || legs_know_any(engine);
-	witness->known = engine->met;
+	/* Older versions save records, and nothing about witnesses. Other files do not show that the records have survived. */
+	witness->is_witness = legs_know_any(engine);
+	if (witness->is_witness)
+		witness->known = engine->met;
 	save(engine);
 }
 

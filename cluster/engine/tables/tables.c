@@ -191,13 +191,16 @@ static void become_inactive(struct engine *engine, struct locallog *log, struct 
 }
 
 /* A log device that is out of use may be absent. Its table only lasts until clogd has loaded one with the log in memory. */
-static bool needs_log_device(const struct engine *engine, const char *uuid,
+static bool needs_log_device(const struct engine *engine, const struct ulog_request *request,
 			     const struct logargs *args)
 {
+	const char *uuid = request->uuid;
+
 	return args->type == LOG_TYPE_DISK &&
 	       !(legs_log_is_in_memory(engine, uuid) &&
-		 legs_is_administrators(engine, uuid, args) && !legs_are_new(engine, uuid, args) &&
-		 legs_of_table(engine, uuid, args).are_outdated);
+		 legs_of_table(engine, uuid, args).are_outdated &&
+		 (request->reconnect || (legs_is_administrators(engine, uuid, args) &&
+					 !legs_are_new(engine, uuid, args))));
 }
 
 static void construct(struct engine *engine, const struct ulog_request *request,
@@ -216,7 +219,7 @@ static void construct(struct engine *engine, const struct ulog_request *request,
 	instance->is_new =
 		!request->reconnect || livetable_was_another(engine, log->uuid, request->luid);
 	recovery_constructed(instance, request->reconnect);
-	if (!needs_log_device(engine, log->uuid, args)) {
+	if (!needs_log_device(engine, request, args)) {
 		become_inactive(engine, log, instance);
 		answer_ctr(engine, instance, request);
 		return;
