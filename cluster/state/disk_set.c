@@ -11,8 +11,9 @@
 void disk_set_copy(struct disk_set *to, const struct disk_set *from)
 {
 	*to = *from;
-	to->ids =
-		from->id_count ? memory_copy(from->ids, from->id_count * sizeof(*from->ids)) : NULL;
+	to->ids = memory_new(from->id_count + 1, sizeof(*to->ids));
+	for (size_t i = 0; i < from->id_count; i++)
+		to->ids[i] = from->ids[i];
 }
 
 bool disk_set_is_former(const struct disk_set *set, uint32_t devices_id)
