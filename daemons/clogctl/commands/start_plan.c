@@ -272,10 +272,13 @@ static void choose_size(const struct start_facts *facts, const struct places *pl
 
 	if (!known || (!joins && (given || (room >= known && !(places->missing & places->legs)))))
 		return;
+	if (room < known && !joins && facts->force)
+		return;
 	plan->size_sectors = known;
 	if (room < known) {
 		uint8_t place = 0;
 
+		plan->is_too_small = true;
 		while (has(places->missing, place) || facts->disks[place].sectors != room)
 			place++;
 		refuse_after(0, facts, plan,
@@ -330,6 +333,7 @@ void start_plan_decide(const struct start_facts *facts, struct start_plan *plan)
 
 	plan->step = START_PRINT;
 	plan->size_sectors = 0;
+	plan->is_too_small = false;
 	*plan->text = '\0';
 	find_obstacle(facts, &places, plan);
 	forced = find_forced(facts, &places, plan);

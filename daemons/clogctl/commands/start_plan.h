@@ -69,6 +69,7 @@ struct start_plan {
 	uint64_t size_sectors; /* 0: that of the smallest leg */
 	/* A line for each correction, each with a newline. START_REFUSE: the reason, without one. */
 	char text[(DISK_PLACES + 1) * START_TEXT_SIZE];
+	bool is_too_small; /* it is refused only because of the size of a leg */
 };
 
 /* Whether a table of this shape means the mirror of this set: by its device-set number, or by a former one. */

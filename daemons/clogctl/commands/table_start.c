@@ -389,15 +389,15 @@ bool table_start_prepare(struct table_request *request, bool force, struct table
 		return false;
 	if (may_be_known(request))
 		first_leg = make_plan(request, force, start);
-	if (start->plan.step == START_REFUSE)
+	if (start->plan.step == START_REFUSE && !start->plan.is_too_small)
 		return false;
 	for (uint8_t place = 0; place < DISK_PLACES; place++)
 		if (!put_device(request, place, start))
 			return false;
-	if (start->plan.size_sectors)
+	if (start->plan.size_sectors && !start->plan.is_too_small)
 		request->size_sectors = start->plan.size_sectors;
 	put_first(first_leg, request);
-	return true;
+	return !start->plan.is_too_small;
 }
 
 /* Names that were given for a former number lead to disks that have been replaced. */
