@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The commands of docs/deploy.md and docs/disks.md, run as they stand on whole Debian systems, and what unit and
+"""The commands of docs/deploy.md and docs/tables.md, run as they stand on whole Debian systems, and what unit and
 package promise."""
 import json
 
@@ -81,10 +81,10 @@ def leaves_nothing(node: Node) -> None:
 
 
 def replace_disks(lab: Lab) -> None:
-    """docs/disks.md, pasted under a writer: the second leg and the log device are others, after a restart too."""
+    """docs/tables.md, pasted under a writer: the second leg and the log device are others, after a restart too."""
     stripe = Stripe(MIRROR, 2, 16, 8)
     writer = stripe.start_write(lab[3], runtime=600)
-    for where, commands in deploy_page.blocks("disks.md"):
+    for where, commands in deploy_page.blocks("tables.md"):
         deploy_page.paste(lab, where, commands)
     lab[1].wait_in_sync("mirror-1", COMMAND_S)
     assert writer.stop().error == 0
