@@ -10,7 +10,7 @@
 #include "daemons/clogd/control/outages.h"
 #include "daemons/clogd/devices/device.h"
 #include "daemons/clogd/kernel/netlink.h"
-#include "daemons/shared/disk_scan.h"
+#include "daemons/shared/disk_name.h"
 
 enum status_detail {
 	STATUS_BRIEF, /* logs without counters: half as long */
@@ -18,10 +18,11 @@ enum status_detail {
 	STATUS_DIGESTS, /* digests of the replicated state too, which take time in proportion to it */
 };
 
-/* Which devices of this node the legs and spares of a mirror were, when they were last looked at. */
+/* Which devices of this node the disks of a mirror were, when they were last looked at. */
 struct leg_devices {
 	char uuid[ULOG_UUID_SIZE];
-	char numbers[LEGS_MAX][DISK_NUMBER_SIZE]; /* MAJOR:MINOR by place; "": absent */
+	char numbers[DISK_PLACES][DISK_NUMBER_SIZE]; /* MAJOR:MINOR by place; "": absent */
+	char names[DISK_PLACES][DISK_NAME_SIZE];
 };
 
 struct status_sources {

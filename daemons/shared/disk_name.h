@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What an administrator calls a device of this node. Only sysfs is read, so a disk that hangs holds nothing up. */
+#ifndef CLOGD_DAEMONS_DISK_NAME_H
+#define CLOGD_DAEMONS_DISK_NAME_H
+
+#include "daemons/shared/disk_scan.h"
+
+#define DISK_NAME_SIZE \
+	144 /* with NUL: "/dev/mapper/" and the longest name that device-mapper allows */
+
+/* "/dev/sdb" or "/dev/mapper/mpatha" for MAJOR:MINOR; "" if there is no such device. */
+void disk_name(const struct disk_roots *roots, const char *number, char name[DISK_NAME_SIZE]);
+
+#endif
