@@ -27,12 +27,12 @@ def begin(lab: Lab, writers: list[Node]) -> tuple[ManagedMirror, list[VerifiedLo
 
 
 def command_to_enlarge(mirror: ManagedMirror, node: Node, size_mb: int) -> str:
-    """That of docs/lvm.md."""
+    """That of docs/tables.md."""
     mirror.size_mb = size_mb
     name = mirror.name
     table = node.clogctl(*mirror.table_words(node)).strip()
     return (f'flock --timeout 10 /run/clogd/{name}.lock dmsetup load {name} --table "{table}" && '
-            f"dmsetup suspend --nolockfs {name} && dmsetup resume {name}")
+            f"dmsetup suspend --noflush --nolockfs {name} && dmsetup resume {name}")
 
 
 def enlarge(mirror: ManagedMirror, node: Node, size_mb: int = NEW_MB) -> None:
