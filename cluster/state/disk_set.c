@@ -2,6 +2,7 @@
 #include "cluster/state/disk_set.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -169,6 +170,24 @@ bool disk_set_choose(const struct disk_set *set, uint32_t node, const struct dis
 			choice->source = foreign & (1U << place) ? DISK_STRANGER : DISK_ABSENT;
 	}
 	return !wrong;
+}
+
+struct disk_choice disk_set_choose_log(const struct disk_set *set, uint32_t node,
+				       const char *named_id, const char *const *visible,
+				       size_t visible_count)
+{
+	struct disk_list named = {.shape = set->shape,
+				  .absent = named_id ? 0 : 1U << LEGS_LOG_PLACE};
+	struct disk_choice choices[DISK_PLACES];
+	size_t found;
+
+	/* The legs show which kinds of identity this node shares with the others. */
+	for (uint8_t place = 0; place < set->shape.count; place++)
+		if (find_disk(set, place, visible, visible_count, &found))
+			(void)snprintf(named.ids[place], DISK_ID_SIZE, "%s", visible[found]);
+	(void)snprintf(named.ids[LEGS_LOG_PLACE], DISK_ID_SIZE, "%s", named_id ? named_id : "");
+	(void)disk_set_choose(set, node, &named, visible, visible_count, choices);
+	return choices[LEGS_LOG_PLACE];
 }
 
 /* --- changes --- */

@@ -110,6 +110,10 @@ struct disk_choice {
 bool disk_set_choose(const struct disk_set *set, uint32_t node, const struct disk_list *named,
 		     const char *const *visible, size_t visible_count,
 		     struct disk_choice choices[DISK_PLACES]);
+/* The same for the log device alone. `named_id`: of the device that the table names; NULL if that is absent. */
+struct disk_choice disk_set_choose_log(const struct disk_set *set, uint32_t node,
+				       const char *named_id, const char *const *visible,
+				       size_t visible_count);
 
 void disk_set_encode(const struct disk_set *set, struct bytes_buffer *buffer);
 /* Fails the reader if the bytes make no sense; then there is nothing to free. */

@@ -6,6 +6,7 @@
 
 #include "cluster/engine/disk/diskjob.h"
 #include "cluster/engine/disk/logdisk_internal.h"
+#include "cluster/engine/identity/identity.h"
 #include "cluster/engine/node/node.h"
 #include "common/disklog.h"
 #include "common/memory.h"
@@ -30,6 +31,8 @@ void diskjob_start(struct engine *engine, struct locallog *log, struct instance 
 	if (instance->handle < 0)
 		*job = (struct disk_job){.kind = DISK_OPEN, .device = instance->args.device};
 	job->uuid = log->uuid;
+	if (job->kind == DISK_OPEN)
+		identity_guide_open(engine, instance, job);
 	wait->id = job->id = ++engine->last_job;
 	wait->purpose = purpose;
 	wait->kind = job->kind;

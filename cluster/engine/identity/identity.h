@@ -15,6 +15,7 @@
 
 #include "cluster/engine/node/ports.h"
 
+struct disk_job;
 struct engine;
 struct instance;
 struct logargs;
@@ -56,6 +57,12 @@ void identity_identified(struct engine *engine, const char *uuid, int result,
 			 const struct disk_list *list);
 /* Why the mirror's table was last found wrong, naming the disk. Borrowed until the next input. */
 const char *identity_refusal(const struct engine *engine, const char *uuid);
+
+/* Fills in `set`, `node` and `may_search` of a job that opens the table's log device. */
+void identity_guide_open(const struct engine *engine, const struct instance *instance,
+			 struct disk_job *job);
+/* The mirror has a disk set, and the members know its newest legs without reading its log device. */
+bool identity_needs_no_log(const struct engine *engine, const char *uuid);
 
 /* --- mirrors in use --- */
 /* Adds the disks that are not the mirror's to those that are `failing` or `replaced`. */

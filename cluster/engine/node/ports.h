@@ -32,6 +32,14 @@ struct disk_job {
 	uint32_t length_bytes; /* at most DISK_JOB_BYTES_MAX */
 	const uint8_t *data;   /* WRITE; borrowed for the call only: the port copies */
 	const char *uuid; /* OPEN: of the log that the device is for; borrowed for the call only */
+	/*
+	 * OPEN, unless NULL; borrowed for the call only. `device` may have gone to another disk since the table was made: open
+	 * the one that disk_set_choose_log() gives for `node`, or fail with -ENXIO. A disk that was found under another name
+	 * counts only if `may_search`.
+	 */
+	const struct disk_set *set;
+	uint32_t node;
+	bool may_search;
 };
 #define DISK_JOB_BYTES_MAX (256U * 1024U)
 
