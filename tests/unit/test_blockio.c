@@ -10,6 +10,7 @@
 
 #include "common/memory.h"
 #include "daemons/clogd/logio/blockio.h"
+#include "tests/unit/fake_sysfs.h"
 
 #define FILE_BYTES (1024 * 1024)
 #define JOBS       600 /* more than the ring of io_uring takes */
@@ -81,6 +82,7 @@ static int set_up(void **state, enum blockio_kind kind)
 	struct blockio_settings settings = {
 		.kind = kind,
 		.node_directory = "/tmp",
+		.roots = &FAKE_ROOTS,
 		.context = bench,
 		.done = record,
 	};
@@ -260,6 +262,61 @@ static void a_device_is_closing_until_its_descriptor_is_gone(void **state)
 	assert_int_equal(lowest_free_descriptor(), descriptor);
 }
 
+static unsigned opened_minor;
+
+int __wrap_device_node_open(const char *directory, unsigned major_number, unsigned minor_number,
+			    int flags);
+int __wrap_device_node_open(const char *directory, unsigned major_number, unsigned minor_number,
+			    int flags)
+{
+	(void)directory, (void)major_number, (void)flags;
+	opened_minor = minor_number;
+	return -ENODEV;
+}
+
+/* The table names 8:32. Returns the minor number of the device that is opened, or 0. */
+static unsigned open_log(struct bench *bench, const struct disk_set *set, bool may_search)
+{
+	bench->done = opened_minor = 0;
+	submit(bench, (struct disk_job){.kind = DISK_OPEN,
+					.uuid = UUID,
+					.device = "8:32",
+					.set = set,
+					.node = 1,
+					.may_search = may_search});
+	wait_for(bench, 1);
+	assert_int_equal(bench->last.result, opened_minor ? -ENODEV : -ENXIO);
+	return opened_minor;
+}
+
+static void a_log_device_is_opened_by_its_identity(void **state)
+{
+	struct disk_set_id ids[] = {
+		{.place = 0, .node = 2, .id = "naa.5000c500000000aa"},
+		{.place = LEGS_LOG_PLACE, .node = 2, .id = "naa.5000c500000000cc"}};
+	const struct disk_set set = {
+		.shape = {.devices_id = 5, .count = 2, .has_log = true}, .ids = ids, .id_count = 2};
+	struct bench *bench = bench_of(state);
+
+	assert_int_equal(fake_sysfs_make(NULL), 0);
+	fake_sysfs_disk("8:32", ids[1].id);
+	assert_int_equal(open_log(bench, &set, false), 32);
+	fake_sysfs_disk("8:32", "");
+	assert_int_equal(open_log(bench, &set, true), 32);
+	fake_sysfs_disk("8:32", ids[0].id);
+	assert_int_equal(open_log(bench, &set, true), 0);
+	fake_sysfs_disk("8:32", "naa.5000c500000000dd");
+	assert_int_equal(open_log(bench, &set, true), 0);
+	assert_int_equal(open_log(bench, NULL, true), 32);
+
+	fake_sysfs_disk("8:48", ids[1].id);
+	assert_int_equal(open_log(bench, &set, true), 48);
+	assert_int_equal(open_log(bench, &set, false), 0);
+	fake_sysfs_unplug("8:32");
+	assert_int_equal(open_log(bench, &set, true), 48);
+	assert_int_equal(fake_sysfs_remove(NULL), 0);
+}
+
 #define ON_BOTH(test)                                                    \
 	{#test " (threads)", test, set_up_threads, tear_down, NULL},     \
 	{                                                                \
@@ -271,6 +328,7 @@ int main(void)
 	static const struct CMUnitTest tests[] = {
 		ON_BOTH(what_is_written_is_read),
 		ON_BOTH(what_cannot_be_opened_says_why),
+		ON_BOTH(a_log_device_is_opened_by_its_identity),
 		ON_BOTH(reading_past_the_end_is_an_error),
 		ON_BOTH(many_jobs_all_end_once),
 		ON_BOTH(a_device_is_closing_until_its_descriptor_is_gone),

@@ -327,15 +327,19 @@ static void open_failed(struct engine *engine, struct locallog *log, struct inst
 
 /*
  * A kernel that is refused in a reconnect asks until its device is back, with its writes and its suspend behind that. The
- * others' daemons have the state: it is served with that, and each access opens the device again (diskjob.c).
+ * others' daemons have the state: it is served with that, and each access opens the device again (diskjob.c). If they do
+ * not have it, but could start the mirror without the device, all regions count as out of sync and the log moves to memory.
  */
 static bool may_go_on_without_device(const struct engine *engine, const struct locallog *log,
 				     const struct instance *instance)
 {
 	const struct regionlog *state = replica_find(engine->replica, log->uuid);
 
-	return instance->reconnect && membership_is_live(engine->membership) && state &&
-	       regionlog_any_attached(state);
+	if (!instance->reconnect || !membership_is_live(engine->membership))
+		return false;
+	return (state && regionlog_any_attached(state)) ||
+	       (legs_are_watched(engine, log->uuid, &instance->args) &&
+		!legs_are_left_alone(engine) && identity_needs_no_log(engine, log->uuid));
 }
 
 static void go_on_without_device(struct engine *engine, struct locallog *log,

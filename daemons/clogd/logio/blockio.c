@@ -105,6 +105,7 @@ static void free_job(struct blockio_job *job)
 	if (job->buffer)
 		buffers_put(job->blockio->buffers, job->buffer, job->length_bytes);
 	free(job->device);
+	disk_set_free(&job->set);
 	job->blockio->jobs--;
 	free(job);
 }
@@ -154,8 +155,7 @@ static void run_open(struct work *work)
 {
 	struct blockio_job *job = (struct blockio_job *)work;
 
-	job->result.result =
-		blockio_open(job->device, job->blockio->settings.node_directory, &job->result);
+	job->result.result = blockio_open(job, &job->blockio->settings);
 }
 
 static void done_open(struct work *work)
@@ -178,6 +178,10 @@ static void submit_open(struct blockio *blockio, const struct disk_job *request)
 
 	job->length_bytes = 0;
 	job->device = memory_string(request->device);
+	if (request->set)
+		disk_set_copy(&job->set, request->set);
+	job->node = request->node;
+	job->may_search = request->may_search;
 	job->file = memory_new(1, sizeof(*job->file));
 	ulog_uuid_copy(job->file->uuid, request->uuid);
 	add_unsettled(blockio, job->file);

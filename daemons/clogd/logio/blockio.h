@@ -18,6 +18,7 @@
 #include "daemons/clogd/process/workers.h"
 
 struct blockio;
+struct disk_roots;
 
 enum blockio_kind {
 	BLOCKIO_BEST, /* io_uring if the kernel has it */
@@ -29,6 +30,7 @@ struct blockio_settings {
 	enum blockio_kind kind;
 	struct workers *workers;    /* borrowed; its dispatch delivers completions too */
 	const char *node_directory; /* borrowed: where device nodes may be made that /dev lacks */
+	const struct disk_roots *roots; /* where devices are described; NULL: those of this node */
 	void *context;
 	/* One call a job but CLOSE, from blockio_dispatch() or workers_dispatch(). */
 	void (*done)(void *context, const struct disk_result *result);

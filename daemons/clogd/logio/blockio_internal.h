@@ -27,6 +27,10 @@ struct blockio_job {
 	struct disk_result result;
 	struct lane lane; /* OPEN: its own */
 	char *device;     /* OPEN: owned */
+	struct disk_set
+		set; /* OPEN: owned; all zero if the job has none. With the next two as in struct disk_job */
+	uint32_t node;
+	bool may_search;
 };
 
 struct blockio_engine {
@@ -52,7 +56,7 @@ bool blockio_job_advance(struct blockio_job *job, int64_t transferred);
 /* The job is over: reports it and frees it. In the loop's thread. */
 void blockio_job_done(struct blockio_job *job);
 
-/* Opens job->device and fills the result in. Blocks. Returns the descriptor or a negative errno. */
-int blockio_open(const char *device, const char *node_directory, struct disk_result *result);
+/* Opens the job's device and fills its result in. Blocks. Returns the descriptor or a negative errno. */
+int blockio_open(struct blockio_job *job, const struct blockio_settings *settings);
 
 #endif

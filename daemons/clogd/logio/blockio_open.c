@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Opens a log device: by path, or by number, even where /dev does not list it. */
+/* Opens a log device: by path, by number even where /dev does not list it, or by its identity. */
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
@@ -12,6 +12,7 @@
 
 #include "daemons/clogd/logio/blockio_internal.h"
 #include "daemons/shared/device_node.h"
+#include "daemons/shared/disk_scan.h"
 
 #define FILE_BLOCK_BYTES 512
 #define BLOCK_BYTES_MIN  512
@@ -65,21 +66,59 @@ static int probe(int descriptor, struct disk_result *result)
 	return 0;
 }
 
-int blockio_open(const char *device, const char *node_directory, struct disk_result *result)
+/* Changes `number` to the device that is the mirror's log device now. False: there is none. */
+static bool choose(const struct blockio_job *job, const struct disk_roots *roots,
+		   char number[DISK_NUMBER_SIZE])
+{
+	struct disk_devices named = {0};
+	struct disk_choice choice;
+	struct disk_scan scan;
+	const char *id = named.list.ids[LEGS_LOG_PLACE];
+	bool is_found;
+
+	disk_scan_put(roots, &named, LEGS_LOG_PLACE, number);
+	if (disk_set_match(&job->set, job->node, &named.list, LEGS_LOG_PLACE) == DISK_MATCHES)
+		return true;
+	disk_scan_all(roots, &scan);
+	choice = disk_set_choose_log(&job->set, job->node, named.list.absent ? NULL : id,
+				     (const char *const *)scan.ids, scan.count);
+	is_found = choice.source == DISK_FOUND && job->may_search;
+	if (is_found)
+		memcpy(number, scan.numbers[choice.found], DISK_NUMBER_SIZE);
+	disk_scan_free(&scan);
+	return is_found || choice.source == DISK_AS_NAMED;
+}
+
+static int open_device(const char *device, const char *node_directory)
 {
 	unsigned major_number;
 	unsigned minor_number;
-	int descriptor;
+
+	if (!device_node_parse(device, &major_number, &minor_number))
+		return open_path(device);
+	return device_node_open(node_directory, major_number, minor_number, OPEN_FLAGS | O_DIRECT);
+}
+
+static int open_chosen(const struct blockio_job *job, const struct blockio_settings *settings)
+{
+	const struct disk_roots *roots = settings->roots ? settings->roots : &DISK_ROOTS;
+	char number[DISK_NUMBER_SIZE];
+
+	/* A path that leads to something else than a block device leads to a plain file, which has no identity. */
+	if (!job->set.id_count ||
+	    (!disk_scan_resolve(job->device, number) && access(job->device, F_OK) == 0))
+		return open_device(job->device, settings->node_directory);
+	return choose(job, roots, number) ? open_device(number, settings->node_directory) : -ENXIO;
+}
+
+int blockio_open(struct blockio_job *job, const struct blockio_settings *settings)
+{
+	int descriptor = open_chosen(job, settings);
 	int error;
 
-	if (device_node_parse(device, &major_number, &minor_number))
-		descriptor = device_node_open(node_directory, major_number, minor_number,
-					      OPEN_FLAGS | O_DIRECT);
-	else
-		descriptor = open_path(device);
 	if (descriptor < 0)
 		return descriptor;
-	error = probe(descriptor, result);
+	error = probe(descriptor, &job->result);
 	if (error) {
 		close(descriptor);
 		return error;

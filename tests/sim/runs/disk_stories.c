@@ -195,6 +195,40 @@ static void tell_newest_leg_is_absent(struct world *world)
 	run_converge(world);
 }
 
+/* Only the log device could tell node 1 what the other node knows, so its reconnect is refused until that is back. */
+static void tell_log_is_renumbered_in_reconnect(struct world *world)
+{
+	struct story_io *io;
+
+	start(world);
+	node_power_off(world->nodes[2]);
+	story_run_ms(world, 15000);
+	node_kill_daemon(world->nodes[1]);
+	san_stranger_takes_log_number(san_of(world), NODE_BIT(1));
+	node_start_daemon(world->nodes[1]);
+	io = story_start_read(world, 1, REGION(1));
+	story_run_ms(world, 15000);
+	story_expect(world, !io->is_over, "a read waits");
+	san_vanish(san_of(world), NODE_BIT(1), LEG_STRANGER);
+	san_return(san_of(world));
+	story_wait(io, 30000);
+	expect_write(world, 1);
+	run_converge(world);
+}
+
+static void tell_log_is_gone_in_reconnect(struct world *world)
+{
+	start(world);
+	expect_writes(world);
+	for (uint32_t id = 1; id <= world->settings.node_count; id++)
+		node_kill_daemon(world->nodes[id]);
+	san_vanish(san_of(world), world->all_nodes, SAN_LOG);
+	for (uint32_t id = 1; id <= world->settings.node_count; id++)
+		node_start_daemon(world->nodes[id]);
+	expect_writes(world);
+	run_converge(world);
+}
+
 /* --- wrong disks --- */
 
 /* The second leg is taken out, node 3 writes, and the leg returns: node 3 must have written the other one. */
@@ -380,6 +414,12 @@ static void different_identities(struct settings *settings)
 	settings->identities[3] = IDENTITY_LOCAL_SERIAL;
 }
 
+static void two_nodes(struct settings *settings)
+{
+	defaults(settings);
+	settings->two_node = true;
+}
+
 static void no_identities(struct settings *settings)
 {
 	defaults(settings);
@@ -405,6 +445,10 @@ const struct story disk_stories[] = {
 	 3, LOG_TYPE_DISK, tell_cluster_starts_without_array, defaults},
 	{"newest_leg_is_absent", "no node starts while only an old leg is there", 3, LOG_TYPE_DISK,
 	 tell_newest_leg_is_absent, defaults},
+	{"log_is_renumbered_in_reconnect", "a new daemon opens the log device by its identity", 2,
+	 LOG_TYPE_DISK, tell_log_is_renumbered_in_reconnect, two_nodes},
+	{"log_is_gone_in_reconnect", "all daemons restart, and go on without the log device", 3,
+	 LOG_TYPE_DISK, tell_log_is_gone_in_reconnect, defaults},
 	{"legs_are_swapped", "a node finds its legs under each other's names", 3, LOG_TYPE_DISK,
 	 tell_legs_are_swapped, defaults},
 	{"legs_are_swapped_with_local_serials", "the same where each node has other identities", 3,

@@ -359,6 +359,8 @@ static struct disk_access *new_access(struct disk *disk, struct daemon *daemon,
 		.length = job->length_bytes,
 		.result = job->length_bytes,
 	};
+	if (job->set)
+		access->number = san_choose_log(&disk->mirror->san, job, access->number);
 	if (job->kind != DISK_OPEN) {
 		check_job(disk, job);
 		access->data = arena_new(&disk->world->arena, job->length_bytes);

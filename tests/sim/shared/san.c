@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster/engine/node/ports.h"
 #include "tests/sim/shared/disk.h"
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/world.h"
@@ -197,6 +198,23 @@ struct san_choice san_choose(const struct san *san, uint32_t node, const struct 
 	return choice;
 }
 
+uint32_t san_choose_log(const struct san *san, const struct disk_job *job, uint32_t number)
+{
+	uint32_t disk = san_disk_at(san, job->node, number);
+	struct disk_choice choice;
+	char id[DISK_ID_SIZE];
+	struct scan scan;
+
+	if (disk != SAN_NONE)
+		san_identify(san, job->node, disk, id);
+	scan_disks(san, job->node, &scan);
+	choice = disk_set_choose_log(job->set, job->node, disk == SAN_NONE ? NULL : id, scan.list,
+				     scan.count);
+	if (choice.source == DISK_FOUND && job->may_search)
+		return scan.numbers[choice.found];
+	return choice.source == DISK_AS_NAMED ? number : 0;
+}
+
 /* --- accidents --- */
 
 void san_vanish(struct san *san, uint32_t nodes, uint32_t disk)
@@ -206,6 +224,14 @@ void san_vanish(struct san *san, uint32_t nodes, uint32_t disk)
 	for (uint32_t node = 1; node <= NODES_MAX; node++)
 		if (nodes & NODE_BIT(node))
 			san->numbers[node][disk] = 0;
+}
+
+void san_stranger_takes_log_number(struct san *san, uint32_t nodes)
+{
+	for (uint32_t node = 1; node <= NODES_MAX; node++)
+		if (nodes & NODE_BIT(node) && san->numbers[node][SAN_LOG])
+			san->numbers[node][LEG_STRANGER] = san->numbers[node][SAN_LOG];
+	san_vanish(san, nodes, SAN_LOG);
 }
 
 void san_return(struct san *san)

@@ -15,6 +15,7 @@
 #include "cluster/state/disk_set.h"
 #include "tests/sim/settings.h"
 
+struct disk_job;
 struct mirror;
 
 #define SAN_LOG   (LEG_DEVICES + 1)
@@ -67,9 +68,14 @@ struct san_choice {
 struct san_choice san_choose(const struct san *san, uint32_t node, const struct disk_set *set,
 			     const struct mirror_shape *shape);
 
+/* The number of the device that such a job opens if the table names `number`; 0: none. */
+uint32_t san_choose_log(const struct san *san, const struct disk_job *job, uint32_t number);
+
 /* --- accidents; `nodes` are bits --- */
 
 void san_vanish(struct san *san, uint32_t nodes, uint32_t disk);
+/* The log device vanishes, and what a table calls it leads to the stranger. Only while no daemon has it open. */
+void san_stranger_takes_log_number(struct san *san, uint32_t nodes);
 /* All disks that are absent come back, under new numbers. */
 void san_return(struct san *san);
 void san_swap_names(struct san *san, uint32_t node, uint8_t place, uint8_t other);
