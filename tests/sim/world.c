@@ -74,10 +74,10 @@ void world_start(struct world *world)
 
 bool world_run_us(struct world *world, uint64_t duration_us)
 {
-	uint64_t end_us = world->clock.now_us + duration_us, next_us;
+	uint64_t end_us = world->clock.now_us + duration_us;
 
-	while (!world->failed && clock_next(&world->clock, &next_us) && next_us <= end_us)
-		clock_step(&world->clock);
+	while (!world->failed && clock_step(&world->clock, end_us))
+		continue;
 	if (!world->failed)
 		world->clock.now_us = end_us;
 	return !world->failed;

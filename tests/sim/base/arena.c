@@ -43,7 +43,8 @@ void arena_return(struct arena *arena, void *piece, size_t size)
 	*at = spare;
 }
 
-void *arena_new(struct arena *arena, size_t size)
+/* Not zeroed. */
+static void *take(struct arena *arena, size_t size)
 {
 	struct arena_chunk *chunk = arena->chunks;
 	size_t rounded = round_up(size);
@@ -53,23 +54,27 @@ void *arena_new(struct arena *arena, size_t size)
 		struct arena_spare *spare = *at;
 
 		*at = spare->next;
-		return memset(spare, 0, rounded);
+		return spare;
 	}
 	if (!chunk || chunk->size - chunk->used < rounded) {
 		size_t bytes = rounded > CHUNK_BYTES ? rounded : CHUNK_BYTES;
 
-		chunk = memory_new(1, sizeof(*chunk) + bytes);
-		chunk->size = bytes;
-		chunk->next = arena->chunks;
+		chunk = memory_resize(NULL, sizeof(*chunk) + bytes);
+		*chunk = (struct arena_chunk){.next = arena->chunks, .size = bytes};
 		arena->chunks = chunk;
 	}
 	chunk->used += rounded;
 	return chunk->bytes + chunk->used - rounded;
 }
 
+void *arena_new(struct arena *arena, size_t size)
+{
+	return memset(take(arena, size), 0, size);
+}
+
 void *arena_copy(struct arena *arena, const void *bytes, size_t size)
 {
-	void *copy = arena_new(arena, size ? size : 1);
+	void *copy = take(arena, size ? size : 1);
 
 	if (size)
 		memcpy(copy, bytes, size);

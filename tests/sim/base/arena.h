@@ -13,7 +13,7 @@ struct arena_chunk;
 struct arena_spare;
 
 #define ARENA_ALIGNMENT   16
-#define ARENA_SPARE_KINDS 128 /* by size */
+#define ARENA_SPARE_KINDS 257 /* by size */
 
 struct arena {
 	struct arena_chunk *chunks;

@@ -7,13 +7,10 @@
 #include "common/memory.h"
 
 #define FIRST_EVENTS 1024
-/* Sooner ones come and go in the heap, which they keep small. */
-#define QUEUED_US (2 * US_PER_S)
+#define SOON_US      1000
 
 void clock_free(struct clock *clock)
 {
-	for (size_t i = 0; i < CLOCK_QUEUES; i++)
-		free(clock->queues[i].events);
 	free(clock->heap);
 	*clock = (struct clock){0};
 }
@@ -69,98 +66,58 @@ static void heap_pop(struct clock *clock)
 		sift_down(clock, 0);
 }
 
-/* The one whose last event is the latest that is not after this one; NULL: none. */
-static struct clock_queue *queue_for(struct clock *clock, const struct clock_event *event)
+static void soon_push(struct clock *clock, const struct clock_event *event)
 {
-	struct clock_queue *best = NULL;
-	uint64_t best_us = 0;
+	size_t at = clock->soon_count++;
 
-	for (size_t i = 0; i < CLOCK_QUEUES; i++) {
-		struct clock_queue *queue = &clock->queues[i];
-		uint64_t last_us =
-			queue->first < queue->end ? queue->events[queue->end - 1].at_us : 0;
-
-		if (last_us > event->at_us || (best && last_us <= best_us))
-			continue;
-		best = queue;
-		best_us = last_us;
-	}
-	return best;
+	for (; at > 0 && is_before(&clock->soon[at - 1], event); at--)
+		clock->soon[at] = clock->soon[at - 1];
+	clock->soon[at] = *event;
 }
 
-static void queue_push(struct clock_queue *queue, const struct clock_event *event)
+struct clock_event clock_reserve(struct clock *clock, uint64_t delay_us, clock_function run,
+				 void *context, uint64_t argument)
 {
-	if (queue->end == queue->capacity && queue->first > queue->capacity / 2) {
-		queue->end -= queue->first;
-		memmove(queue->events, queue->events + queue->first,
-			queue->end * sizeof(*queue->events));
-		queue->first = 0;
-	} else if (queue->end == queue->capacity) {
-		queue->capacity = queue->capacity ? 2 * queue->capacity : FIRST_EVENTS;
-		queue->events =
-			memory_resize(queue->events, queue->capacity * sizeof(*queue->events));
-	}
-	queue->events[queue->end++] = *event;
-}
-
-void clock_after(struct clock *clock, uint64_t delay_us, clock_function run, void *context,
-		 uint64_t argument)
-{
-	struct clock_event event = {
+	return (struct clock_event){
 		.at_us = clock->now_us + delay_us,
 		.sequence = clock->sequence++,
 		.run = run,
 		.context = context,
 		.argument = argument,
 	};
-	struct clock_queue *queue = delay_us >= QUEUED_US ? queue_for(clock, &event) : NULL;
+}
 
-	if (queue)
-		queue_push(queue, &event);
+void clock_add(struct clock *clock, const struct clock_event *event)
+{
+	if (event->at_us < clock->now_us + SOON_US && clock->soon_count < CLOCK_SOON_MAX)
+		soon_push(clock, event);
 	else
-		heap_push(clock, &event);
+		heap_push(clock, event);
 }
 
-/* NULL when there is none. `queue`: the one that it is in; CLOCK_QUEUES: the heap. */
-static const struct clock_event *next_event(const struct clock *clock, size_t *queue)
+void clock_after(struct clock *clock, uint64_t delay_us, clock_function run, void *context,
+		 uint64_t argument)
 {
-	const struct clock_event *next = clock->count ? &clock->heap[0] : NULL;
+	const struct clock_event event = clock_reserve(clock, delay_us, run, context, argument);
 
-	*queue = CLOCK_QUEUES;
-	for (size_t i = 0; i < CLOCK_QUEUES; i++) {
-		const struct clock_queue *at = &clock->queues[i];
-
-		if (at->first == at->end || (next && !is_before(&at->events[at->first], next)))
-			continue;
-		next = &at->events[at->first];
-		*queue = i;
-	}
-	return next;
+	clock_add(clock, &event);
 }
 
-bool clock_next(const struct clock *clock, uint64_t *at_us)
+bool clock_step(struct clock *clock, uint64_t limit_us)
 {
-	size_t queue;
-	const struct clock_event *next = next_event(clock, &queue);
-
-	if (next)
-		*at_us = next->at_us;
-	return next != NULL;
-}
-
-bool clock_step(struct clock *clock)
-{
-	size_t queue;
-	const struct clock_event *next = next_event(clock, &queue);
+	const struct clock_event *next =
+		clock->soon_count ? &clock->soon[clock->soon_count - 1] : NULL;
 	struct clock_event event;
 
-	if (!next)
+	if (clock->count && (!next || is_before(clock->heap, next)))
+		next = clock->heap;
+	if (!next || next->at_us > limit_us)
 		return false;
 	event = *next;
-	if (queue < CLOCK_QUEUES)
-		clock->queues[queue].first++;
-	else
+	if (next == clock->heap)
 		heap_pop(clock);
+	else
+		clock->soon_count--;
 	clock->now_us = event.at_us;
 	clock->steps++;
 	event.run(event.context, event.argument);

@@ -23,17 +23,14 @@ struct clock_event {
 	uint64_t argument;
 };
 
-/* Events that were asked for in the order of their time: most are timeouts of one length that never matter. */
-struct clock_queue {
-	struct clock_event *events;
-	size_t first, end, capacity;
-};
-#define CLOCK_QUEUES 4
+#define CLOCK_SOON_MAX 32
 
 struct clock {
 	uint64_t now_us;
 	uint64_t sequence;
-	struct clock_queue queues[CLOCK_QUEUES];
+	/* Most events are due within microseconds. These are sorted, with the next one last. */
+	struct clock_event soon[CLOCK_SOON_MAX];
+	size_t soon_count;
 	struct clock_event *heap; /* the rest */
 	size_t count;
 	size_t capacity;
@@ -44,9 +41,14 @@ void clock_free(struct clock *clock);
 /* There is no way back: who may change its mind gives an argument and compares it later. */
 void clock_after(struct clock *clock, uint64_t delay_us, clock_function run, void *context,
 		 uint64_t argument);
-/* When the next event is due; false when there is none. */
-bool clock_next(const struct clock *clock, uint64_t *at_us);
-/* Runs the next event; false when there is none. */
-bool clock_step(struct clock *clock);
+/*
+ * The same in two steps, for an event that will probably not be needed: clock_reserve() gives it its place among the events
+ * of the same time, and clock_add() may follow at any time before it is due.
+ */
+struct clock_event clock_reserve(struct clock *clock, uint64_t delay_us, clock_function run,
+				 void *context, uint64_t argument);
+void clock_add(struct clock *clock, const struct clock_event *event);
+/* Runs the next event; false when there is none that is due by `limit_us`. */
+bool clock_step(struct clock *clock, uint64_t limit_us);
 
 #endif

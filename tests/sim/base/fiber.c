@@ -48,6 +48,9 @@ struct fiber {
 	uint64_t wait_number;  /* tells this wait from earlier ones */
 	bool waiting;
 	bool timed_out;
+	/* Nearly all waits end in time, so the clock has only one timer for them, which is set again when it finds a later wait. */
+	struct clock_event timeout; /* of this wait; no function: it has none */
+	uint64_t timer_us;          /* when that timer is due; 0: there is none */
 	void (*run)(void *context);
 	void *argument;
 };
@@ -207,12 +210,25 @@ static void leave_list(struct fiber *fiber)
 		}
 }
 
+static void set_timer(struct fiber *fiber)
+{
+	fiber->timer_us = fiber->timeout.at_us;
+	clock_add(fiber->set->clock, &fiber->timeout);
+}
+
 static void time_out(void *context, uint64_t wait_number)
 {
 	struct fiber *fiber = context;
 
-	if (fiber->set->killed || fiber->wait_number != wait_number || !fiber->waiting)
+	if (fiber->set->killed || fiber->timer_us != fiber->set->clock->now_us)
 		return;
+	fiber->timer_us = 0;
+	if (!fiber->waiting || !fiber->timeout.run)
+		return;
+	if (fiber->wait_number != wait_number) {
+		set_timer(fiber);
+		return;
+	}
 	fiber->waiting = false;
 	fiber->timed_out = true;
 	leave_list(fiber);
@@ -229,8 +245,13 @@ bool waitlist_wait(struct waitlist *list, uint64_t timeout_us)
 	fiber->list = list;
 	fiber->next_waiting = list->first;
 	list->first = fiber;
-	if (timeout_us != FIBER_FOREVER)
-		clock_after(fiber->set->clock, timeout_us, time_out, fiber, fiber->wait_number);
+	fiber->timeout.run = NULL;
+	if (timeout_us != FIBER_FOREVER) {
+		fiber->timeout = clock_reserve(fiber->set->clock, timeout_us, time_out, fiber,
+					       fiber->wait_number);
+		if (!fiber->timer_us || fiber->timer_us > fiber->timeout.at_us)
+			set_timer(fiber);
+	}
 	yield();
 	return !fiber->timed_out;
 }

@@ -57,7 +57,7 @@ void check_ticked(struct daemon *daemon);
 
 /* check_marks.c: what a kernel was promised to be dirty is dirty, on the device and in each replica (1). */
 void check_flushed(struct kernel_log *log);
-void check_disk(struct disk *disk, uint32_t node);
+void check_disk(struct disk *disk);
 void check_replicas(struct world *world);
 
 /* check_data.c: reads return the truth, and what counts as in sync is equal (2, 4). */

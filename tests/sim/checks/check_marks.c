@@ -86,17 +86,14 @@ void check_flushed(struct kernel_log *log)
 		check_bits(log->mirror->log_disk, log, log->kernel->node->id, "FLUSH answered");
 }
 
-void check_disk(struct disk *disk, uint32_t node)
+void check_disk(struct disk *disk)
 {
 	for (uint32_t id = 1; id <= disk->world->settings.node_count; id++) {
 		const struct kernel_log *log =
 			log_on_disk(disk->world->nodes[id], disk->mirror->index);
-		char when[40];
 
-		if (!log)
-			continue;
-		snprintf(when, sizeof(when), "write of node %u landed", node);
-		check_bits(disk, log, id, when);
+		if (log)
+			check_bits(disk, log, id, "a write has landed");
 	}
 }
 

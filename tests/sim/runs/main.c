@@ -12,7 +12,7 @@
 #include "tests/sim/runs/scenarios.h"
 #include "tests/sim/runs/story.h"
 
-#define SEEDS_AT_ONCE 8
+#define SEEDS_AT_ONCE 32
 
 struct totals {
 	uint64_t seeds;

@@ -20,7 +20,8 @@ void story_run_ms(struct world *world, uint64_t duration_ms)
 
 bool story_step(struct world *world, uint64_t since_us, const char *awaited)
 {
-	if (world->clock.now_us - since_us > AWAIT_LIMIT_US || !clock_step(&world->clock))
+	if (world->clock.now_us - since_us > AWAIT_LIMIT_US ||
+	    !clock_step(&world->clock, UINT64_MAX))
 		check_fail(world, "the story waits in vain for %s", awaited);
 	return !world->failed;
 }

@@ -39,6 +39,16 @@ struct disk_access {
 	uint8_t *data;
 };
 
+static void read_header(struct disk *disk)
+{
+	struct disklog_header header;
+
+	disklog_header_decode(disk->bytes, &header);
+	disk->region_count = header.region_count;
+	disk->slots = (struct diskslots){0};
+	disk->has_slots = diskslots_header_decode(disk->bytes, &disk->slots, &disk->region_count);
+}
+
 /* Empty, what something else left, or as LVM makes it: 0x00 or, for a mirror in sync, 0xff under a header. */
 static void fill_new(struct disk *disk, struct random *random)
 {
@@ -65,6 +75,7 @@ struct disk *disk_new(struct world *world, struct mirror *mirror, uint32_t minor
 	disk->size_bytes = world->settings.slot_after_writes ? DISK_BYTES_MAX : DISK_BYTES;
 	disk->bytes = arena_new(&world->arena, disk->size_bytes);
 	fill_new(disk, &world->random_io);
+	read_header(disk);
 	return disk;
 }
 
@@ -72,6 +83,7 @@ void disk_erase(struct disk *disk)
 {
 	memset(disk->bytes, 0, disk->size_bytes);
 	memset(disk->in_slots, 0, sizeof(disk->in_slots));
+	read_header(disk);
 }
 
 bool disk_has_log(const struct disk *disk)
@@ -84,12 +96,7 @@ bool disk_has_log(const struct disk *disk)
 
 static bool bitmap_says_clean(const struct disk *disk, uint32_t region)
 {
-	struct disklog_header header;
-	struct diskslots slots;
-
-	disklog_header_decode(disk->bytes, &header);
-	(void)diskslots_header_decode(disk->bytes, &slots, &header.region_count);
-	return region < header.region_count &&
+	return region < disk->region_count &&
 	       disk->bytes[DISKLOG_BITMAP_OFFSET + region / 8] & (1U << (region % 8));
 }
 
@@ -106,16 +113,15 @@ bool disk_says_clean(const struct disk *disk, uint32_t region)
 static void read_slots(struct disk *disk)
 {
 	struct regionset *regions;
-	struct diskslots slots;
-	uint64_t count;
 
 	memset(disk->in_slots, 0, sizeof(disk->in_slots));
-	if (!diskslots_header_decode(disk->bytes, &slots, &count))
+	if (!disk->has_slots)
 		return;
-	assert(diskslots_are_within(&slots, disk->size_bytes));
+	assert(diskslots_are_within(&disk->slots, disk->size_bytes));
 	regions = regionset_new();
 	for (uint32_t node = 1; node <= disk->world->settings.node_count; node++)
-		diskslots_collect(disk->bytes + slots.offset_bytes, slots.epoch, node, regions);
+		diskslots_collect(disk->bytes + disk->slots.offset_bytes, disk->slots.epoch, node,
+				  regions);
 	for (uint64_t region = regionset_next(regions, 0); region < REGIONS_MAX;
 	     region = regionset_next(regions, region + 1))
 		disk->in_slots[region / 8] |= (uint8_t)(1U << (region % 8));
@@ -190,27 +196,21 @@ static bool is_late(const struct disk_access *access)
 	       access->daemon->decisions != access->decisions;
 }
 
-static uint64_t slots_epoch(const struct disk *disk)
-{
-	struct diskslots slots = {0};
-	uint64_t count;
-
-	(void)diskslots_header_decode(disk->bytes, &slots, &count);
-	return slots.epoch;
-}
-
 static void put_block(const struct disk_access *access, uint64_t offset)
 {
 	struct disk *disk = access->disk;
 
 	memcpy(disk->bytes + access->offset + offset, access->data + offset, disk->block_bytes);
-	read_slots(disk);
+	if (access->offset + offset == 0)
+		read_header(disk);
+	if (access->offset + offset == 0 || access->offset + offset >= disk->slots.offset_bytes)
+		read_slots(disk);
 }
 
 static void put_block_late(const struct disk_access *access, uint64_t offset)
 {
 	struct disk *disk = access->disk;
-	uint64_t epoch = slots_epoch(disk);
+	uint64_t epoch = disk->slots.epoch;
 	bool was_clean[REGIONS_MAX];
 
 	COUNT(disk->world, DISK_LATE);
@@ -221,7 +221,7 @@ static void put_block_late(const struct disk_access *access, uint64_t offset)
 	for (uint32_t region = 0; region < REGIONS_MAX; region++)
 		if (!was_clean[region] && bitmap_says_clean(disk, region))
 			disk->lost_to_late[region] = true;
-	disk->late_hides_slots = disk->late_hides_slots || slots_epoch(disk) != epoch;
+	disk->late_hides_slots = disk->late_hides_slots || disk->slots.epoch != epoch;
 	disk->late_since_us =
 		access->daemon->engine ? disk->world->clock.now_us : access->daemon->ended_us;
 	if (disk_awaits_rewrite_in_vain(disk))
@@ -274,16 +274,14 @@ static void land_block(void *context, uint64_t offset)
 	}
 	if (!is_slot)
 		disk->is_of_one_leg = has_one_leg(access);
-	check_disk(disk, access->node->id);
+	check_disk(disk);
 }
 
-static void finish(void *context, uint64_t argument)
+static void report(struct disk_access *access)
 {
-	struct disk_access *access = context;
 	struct disk *disk = access->disk;
 	struct disk_result result = {.id = access->id};
 
-	(void)argument;
 	if (access->kind == DISK_WRITE)
 		disk->writes--;
 	if (access->node->power_epoch != access->power_epoch ||
@@ -308,6 +306,19 @@ static void finish(void *context, uint64_t argument)
 		result.data = access->kind == DISK_READ ? access->data : NULL;
 	}
 	daemon_push_disk_done(access->daemon, &result, access->length);
+}
+
+/* All of its blocks have landed. */
+static void finish(void *context, uint64_t argument)
+{
+	struct disk_access *access = context;
+	struct arena *arena = &access->disk->world->arena;
+
+	(void)argument;
+	report(access);
+	if (access->data)
+		arena_return(arena, access->data, access->length);
+	arena_return(arena, access, sizeof(*access));
 }
 
 static uint32_t number_of(const struct disk_job *job)
@@ -361,10 +372,12 @@ static struct disk_access *new_access(struct disk *disk, struct daemon *daemon,
 	};
 	if (job->set)
 		access->number = san_choose_log(&disk->mirror->san, job, access->number);
-	if (job->kind != DISK_OPEN) {
-		check_job(disk, job);
-		access->data = arena_new(&disk->world->arena, job->length_bytes);
-	}
+	if (job->kind == DISK_OPEN)
+		return access;
+	check_job(disk, job);
+	access->data = job->kind == DISK_WRITE
+			       ? arena_copy(&disk->world->arena, job->data, job->length_bytes)
+			       : arena_new(&disk->world->arena, job->length_bytes);
 	return access;
 }
 
@@ -372,7 +385,6 @@ static void start_write(struct disk_access *access, const struct disk_job *job, 
 {
 	struct world *world = access->disk->world;
 
-	memcpy(access->data, job->data, job->length_bytes);
 	access->daemon->disk_writes++;
 	if (!access->disk->writes++)
 		access->disk->writing_since_us = world->clock.now_us;

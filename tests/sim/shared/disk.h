@@ -31,6 +31,10 @@ struct disk {
 	uint32_t block_bytes;
 	uint32_t size_bytes;
 	uint8_t *bytes;
+	/* What its header says, kept up to date as blocks land. */
+	uint64_t region_count;
+	bool has_slots;
+	struct diskslots slots;
 	/* What its slots name, a bit for each region; kept up to date as blocks land. */
 	uint8_t in_slots[REGIONS_MAX / 8];
 	bool bad[NODES_MAX + 1];      /* by node: every access fails */

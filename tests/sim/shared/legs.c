@@ -73,13 +73,11 @@ static void save(struct legs *legs, const struct leg_access *access)
 	memcpy(legs->stable[access->leg], access->saved, sizeof(legs->stable[access->leg]));
 }
 
-static void land(void *context, uint64_t argument)
+static void perform(struct leg_access *access)
 {
-	struct leg_access *access = context;
 	struct legs *legs = access->legs;
 	int error = 0;
 
-	(void)argument;
 	if (access->node->power_epoch != access->power_epoch)
 		return;
 	if (access->leg == LEG_NOTHING) {
@@ -98,6 +96,18 @@ static void land(void *context, uint64_t argument)
 	else
 		access->value = legs->content[access->leg][access->block];
 	access->done(access->context, access->leg, error, access->value);
+}
+
+static void land(void *context, uint64_t argument)
+{
+	struct leg_access *access = context;
+	struct arena *arena = &access->legs->world->arena;
+
+	(void)argument;
+	perform(access);
+	if (access->saved)
+		arena_return(arena, access->saved, sizeof(access->legs->content[0]));
+	arena_return(arena, access, sizeof(*access));
 }
 
 static void start(struct legs *legs, const struct leg_access *access)

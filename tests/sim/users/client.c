@@ -129,6 +129,7 @@ int client_sync(struct mapped_device *device)
 	submit_and_wait(device, bio);
 	if (!bio->status)
 		note_synced(device->mirror, acked);
+	arena_return(arena, acked, BLOCKS_MAX * sizeof(*acked));
 	return bio->status;
 }
 
