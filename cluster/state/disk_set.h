@@ -27,6 +27,7 @@
 
 #define LEGS_MAX       9 /* that a kernel's mirror can have: DM_KCOPYD_MAX_REGIONS + 1 */
 #define LEGS_LOG_PLACE 15
+#define LEGS_LOG_BIT   (1U << LEGS_LOG_PLACE)
 #define DISK_PLACES    16
 
 #define DISK_ID_SIZE 160 /* with NUL; printable ASCII without blanks */
@@ -118,6 +119,10 @@ struct disk_choice disk_set_choose_log(const struct disk_set *set, uint32_t node
 void disk_set_encode(const struct disk_set *set, struct bytes_buffer *buffer);
 /* Fails the reader if the bytes make no sense; then there is nothing to free. */
 void disk_set_decode(struct bytes_reader *reader, struct disk_set *set);
+void mirror_shape_encode(const struct mirror_shape *shape, struct bytes_buffer *buffer);
+void mirror_shape_decode(struct bytes_reader *reader, struct mirror_shape *shape);
+/* An identity or "", as bytes_put_string() writes it. */
+void disk_id_decode(struct bytes_reader *reader, char id[DISK_ID_SIZE]);
 void disk_list_encode(const struct disk_list *list, struct bytes_buffer *buffer);
 void disk_list_decode(struct bytes_reader *reader, struct disk_list *list);
 

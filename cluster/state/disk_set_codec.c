@@ -15,10 +15,10 @@ void disk_set_free(struct disk_set *set)
 
 uint16_t mirror_shape_places(const struct mirror_shape *shape)
 {
-	return (uint16_t)(((1U << shape->count) - 1) | (shape->has_log ? 1U << LEGS_LOG_PLACE : 0));
+	return (uint16_t)(((1U << shape->count) - 1) | (shape->has_log ? LEGS_LOG_BIT : 0));
 }
 
-static void put_shape(const struct mirror_shape *shape, struct bytes_buffer *buffer)
+void mirror_shape_encode(const struct mirror_shape *shape, struct bytes_buffer *buffer)
 {
 	bytes_put_u32(buffer, shape->devices_id);
 	bytes_put_u8(buffer, shape->count);
@@ -28,7 +28,7 @@ static void put_shape(const struct mirror_shape *shape, struct bytes_buffer *buf
 	bytes_put_u32(buffer, shape->sector_bytes);
 }
 
-static void get_shape(struct bytes_reader *reader, struct mirror_shape *shape)
+void mirror_shape_decode(struct bytes_reader *reader, struct mirror_shape *shape)
 {
 	shape->devices_id = bytes_get_u32(reader);
 	shape->count = bytes_get_u8(reader);
@@ -42,24 +42,11 @@ static void get_shape(struct bytes_reader *reader, struct mirror_shape *shape)
 	}
 }
 
-static void put_id(const char *id, struct bytes_buffer *buffer)
+void disk_id_decode(struct bytes_reader *reader, char id[DISK_ID_SIZE])
 {
-	bytes_put_u8(buffer, (uint8_t)strlen(id));
-	bytes_put_raw(buffer, id, strlen(id));
-}
-
-/* `id` is all zero. */
-static void get_id(struct bytes_reader *reader, char id[DISK_ID_SIZE])
-{
-	uint8_t length = bytes_get_u8(reader);
-	const uint8_t *bytes = bytes_get_raw(reader, length);
-
-	if (length >= DISK_ID_SIZE)
-		reader->failed = true;
-	for (uint8_t i = 0; i < length && !reader->failed; i++) {
-		id[i] = (char)bytes[i];
-		reader->failed = bytes[i] <= ' ' || bytes[i] > '~';
-	}
+	bytes_get_string(reader, id, DISK_ID_SIZE);
+	for (const char *at = id; *at && !reader->failed; at++)
+		reader->failed = *at <= ' ' || *at > '~';
 }
 
 void disk_set_encode(const struct disk_set *set, struct bytes_buffer *buffer)
@@ -68,7 +55,7 @@ void disk_set_encode(const struct disk_set *set, struct bytes_buffer *buffer)
 
 	while (former_count < DISK_SET_FORMER_MAX && set->former_ids[former_count])
 		former_count++;
-	put_shape(&set->shape, buffer);
+	mirror_shape_encode(&set->shape, buffer);
 	bytes_put_u64(buffer, set->generation);
 	bytes_put_u8(buffer, former_count);
 	for (uint8_t i = 0; i < former_count; i++)
@@ -77,7 +64,7 @@ void disk_set_encode(const struct disk_set *set, struct bytes_buffer *buffer)
 	for (size_t i = 0; i < set->id_count; i++) {
 		bytes_put_u8(buffer, set->ids[i].place);
 		bytes_put_u32(buffer, set->ids[i].node);
-		put_id(set->ids[i].id, buffer);
+		bytes_put_string(buffer, set->ids[i].id);
 	}
 }
 
@@ -99,7 +86,7 @@ void disk_set_decode(struct bytes_reader *reader, struct disk_set *set)
 	uint8_t counts[DISK_PLACES] = {0};
 
 	*set = (struct disk_set){0};
-	get_shape(reader, &set->shape);
+	mirror_shape_decode(reader, &set->shape);
 	set->generation = bytes_get_u64(reader);
 	get_former_ids(reader, set);
 	set->id_count = bytes_get_u8(reader);
@@ -110,7 +97,7 @@ void disk_set_decode(struct bytes_reader *reader, struct disk_set *set)
 
 		known->place = bytes_get_u8(reader);
 		known->node = bytes_get_u32(reader);
-		get_id(reader, known->id);
+		disk_id_decode(reader, known->id);
 		if (known->place >= DISK_PLACES || !*known->id ||
 		    !(mirror_shape_places(&set->shape) & (1U << known->place)) ||
 		    ++counts[known->place] > DISK_SET_IDS_MAX)
@@ -122,19 +109,19 @@ void disk_set_decode(struct bytes_reader *reader, struct disk_set *set)
 
 void disk_list_encode(const struct disk_list *list, struct bytes_buffer *buffer)
 {
-	put_shape(&list->shape, buffer);
+	mirror_shape_encode(&list->shape, buffer);
 	bytes_put_u16(buffer, list->absent);
 	for (uint8_t place = 0; place < DISK_PLACES; place++)
 		if (mirror_shape_places(&list->shape) & (1U << place))
-			put_id(list->ids[place], buffer);
+			bytes_put_string(buffer, list->ids[place]);
 }
 
 void disk_list_decode(struct bytes_reader *reader, struct disk_list *list)
 {
 	*list = (struct disk_list){0};
-	get_shape(reader, &list->shape);
+	mirror_shape_decode(reader, &list->shape);
 	list->absent = bytes_get_u16(reader);
 	for (uint8_t place = 0; place < DISK_PLACES; place++)
 		if (mirror_shape_places(&list->shape) & (1U << place))
-			get_id(reader, list->ids[place]);
+			disk_id_decode(reader, list->ids[place]);
 }

@@ -179,12 +179,11 @@ static bool find_wrong(const struct engine *engine, const struct identity_mirror
 static uint16_t new_spares(const struct engine *engine, const struct identity_mirror *mirror)
 {
 	const struct regionlog *state = replica_find(engine->replica, mirror->uuid);
-	const struct regionlog_node *own = node_own_part(engine, mirror->uuid);
 	const struct disk_list *list = mirror->table;
 	uint32_t node = engine->settings.node;
 
 	if (state && regionlog_others_have_devices(state, node) &&
-	    !(own && own->holds && !own->lost))
+	    !identity_is_used_here(engine, mirror->uuid))
 		return 0;
 	return legs_empty_spares(engine, mirror->uuid, &list->shape) &
 	       (disk_set_matching(&mirror->set, node, list, DISK_FOREIGN) |

@@ -35,10 +35,15 @@ struct identity_mirror {
 	struct identity_offer *offers;
 };
 
+enum witness_role {
+	WITNESS_UNDECIDED, /* it was neither recalled nor worked out yet */
+	WITNESS_NO,
+	WITNESS_YES, /* this node has not forgotten a change that it took part in */
+};
+
 /* Owned by identity_witness.c. */
 struct identity_witness {
-	bool is_decided;           /* `is_witness` was recalled or worked out */
-	bool is_witness;           /* this node has not forgotten a change that it took part in */
+	enum witness_role role;
 	bool is_untold;            /* what this node has said may have been dropped */
 	struct nodelist known;     /* all nodes that ever ran a daemon in this cluster */
 	struct nodelist heard;     /* members that have said whether they are witnesses */
@@ -57,6 +62,8 @@ struct identity *identity_need(struct engine *engine);
 struct identity_mirror *identity_need_mirror(struct engine *engine, const char *uuid);
 /* NULL: there is none. */
 struct identity_mirror *identity_find_mirror(const struct engine *engine, const char *uuid);
+/* This node has the mirror, live or suspended. */
+bool identity_is_used_here(const struct engine *engine, const char *uuid);
 /* All members read OP_DISKS, and what is ordered now holds. */
 bool identity_can_agree(const struct engine *engine);
 void identity_send(struct engine *engine, const char *uuid, const struct disks_message *message);

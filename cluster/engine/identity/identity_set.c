@@ -43,6 +43,13 @@ void identity_recall_set(struct engine *engine, const char *uuid, const struct d
 	disk_set_copy(&mirror->set, set);
 }
 
+bool identity_is_used_here(const struct engine *engine, const char *uuid)
+{
+	const struct regionlog_node *own = node_own_part(engine, uuid);
+
+	return own && own->holds && !own->lost;
+}
+
 bool identity_can_agree(const struct engine *engine)
 {
 	return !node_is_frozen(engine) && node_all_read(engine, OP_DISKS);
@@ -50,14 +57,10 @@ bool identity_can_agree(const struct engine *engine)
 
 void identity_send(struct engine *engine, const char *uuid, const struct disks_message *message)
 {
-	struct wire_op op = {.kind = OP_DISKS};
 	struct bytes_buffer buffer = {0};
 
 	disks_message_encode(message, &buffer);
-	ulog_uuid_copy(op.uuid, uuid);
-	op.bytes = buffer.data;
-	op.byte_count = (uint32_t)buffer.size;
-	node_send(engine, NULL, &op);
+	node_send_bytes(engine, uuid, OP_DISKS, &buffer);
 }
 
 void identity_propose_set(struct engine *engine, const char *uuid, struct disk_set *next,

@@ -17,20 +17,13 @@ static bool is_in_use(const struct engine *engine, const char *uuid)
 	return state && regionlog_any_attached(state);
 }
 
-static bool is_used_here(const struct engine *engine, const char *uuid)
-{
-	const struct regionlog_node *own = node_own_part(engine, uuid);
-
-	return own && own->holds && !own->lost;
-}
-
 /* A table with `sync` declares its first leg to be the newest. One of a mirror in use gets the legs that are in use. */
 static bool needs_witnesses(const struct engine *engine, const char *uuid,
 			    const struct logargs *table)
 {
 	return engine->ports.identify_disks && engine->identity && table->sync != LOG_SYNC_FORCE &&
 	       legs_are_watched(engine, uuid, table) && !is_in_use(engine, uuid) &&
-	       !is_used_here(engine, uuid);
+	       !identity_is_used_here(engine, uuid);
 }
 
 bool identity_is_early(const struct engine *engine, const char *uuid, const struct logargs *table)
@@ -90,7 +83,7 @@ static bool has_other_size(const struct engine *engine, const struct identity_mi
 	const struct locallog *log = locallog_find(engine, mirror->uuid);
 
 	if (table->devices_id != mirror->set.shape.devices_id || !is_in_use(engine, mirror->uuid) ||
-	    is_used_here(engine, mirror->uuid) || (log && locallog_refused_table(log)) ||
+	    identity_is_used_here(engine, mirror->uuid) || (log && locallog_refused_table(log)) ||
 	    table->region_size_sectors != state->region_size_sectors)
 		return false;
 	for (size_t i = 0; i < state->node_count; i++)
@@ -134,7 +127,7 @@ static enum start_verdict say(struct engine_start *answer, enum start_verdict ve
  */
 static bool lacks_proof(const struct engine *engine, const char *uuid, uint16_t present)
 {
-	return !is_in_use(engine, uuid) && !(present & (1U << LEGS_LOG_PLACE)) &&
+	return !is_in_use(engine, uuid) && !(present & LEGS_LOG_BIT) &&
 	       witness_judge(engine) != WITNESS_PROVEN;
 }
 
@@ -178,7 +171,7 @@ static enum start_verdict start(struct engine *engine, const char *uuid, uint32_
 									       : LOG_TYPE_DISK};
 
 	answer->first_leg = legs_first(engine, uuid, devices_id);
-	answer->used_here = is_used_here(engine, uuid);
+	answer->used_here = identity_is_used_here(engine, uuid);
 	answer->used_by_others =
 		state && regionlog_others_have_devices(state, engine->settings.node);
 	if (is_known)

@@ -18,8 +18,9 @@
 
 static struct disks_message own_message(const struct identity_witness *witness)
 {
-	return (struct disks_message){
-		.kind = DISKS_WITNESS, .is_witness = witness->is_witness, .nodes = witness->known};
+	return (struct disks_message){.kind = DISKS_WITNESS,
+				      .is_witness = witness->role == WITNESS_YES,
+				      .nodes = witness->known};
 }
 
 static void save(const struct engine *engine)
@@ -38,10 +39,10 @@ void identity_recall_witness(struct engine *engine, const void *bytes, size_t si
 	struct disks_message message;
 
 	/* A damaged file is no better than none, but it shows that the other files are not those of an older version. */
-	witness->is_decided = true;
+	witness->role = WITNESS_NO;
 	if (disks_message_decode(bytes, size, false, &message) < 0)
 		return;
-	witness->is_witness = message.is_witness;
+	witness->role = message.is_witness ? WITNESS_YES : WITNESS_NO;
 	witness->known = message.nodes;
 }
 
@@ -50,13 +51,12 @@ void identity_begin(struct engine *engine)
 	struct identity_witness *witness;
 
 	if (!engine->ports.identify_disks ||
-	    (engine->identity && engine->identity->witness.is_decided))
+	    (engine->identity && engine->identity->witness.role != WITNESS_UNDECIDED))
 		return;
 	witness = &identity_need(engine)->witness;
-	witness->is_decided = true;
 	/* Older versions save records, and nothing about witnesses. Other files do not show that the records have survived. */
-	witness->is_witness = legs_know_any(engine);
-	if (witness->is_witness)
+	witness->role = legs_know_any(engine) ? WITNESS_YES : WITNESS_NO;
+	if (witness->role == WITNESS_YES)
 		witness->known = engine->met;
 	save(engine);
 }
@@ -72,9 +72,9 @@ void witness_become(struct engine *engine)
 {
 	struct identity_witness *witness = &identity_need(engine)->witness;
 
-	if (witness->is_witness)
+	if (witness->role == WITNESS_YES)
 		return;
-	witness->is_witness = true;
+	witness->role = WITNESS_YES;
 	save(engine);
 	witness_tell(engine);
 }
@@ -141,7 +141,7 @@ void witness_follow(struct engine *engine)
 	if (witness->is_untold && node_all_read(engine, OP_DISKS))
 		witness_tell(engine);
 	witness->is_untold = !node_all_read(engine, OP_DISKS);
-	if (!witness->is_witness && witness_judge(engine) == WITNESS_PROVEN)
+	if (witness->role != WITNESS_YES && witness_judge(engine) == WITNESS_PROVEN)
 		witness_become(engine);
 }
 

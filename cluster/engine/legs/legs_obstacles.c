@@ -37,7 +37,7 @@ static uint16_t would_be_overwritten(const struct engine *engine, const struct l
 	own = (uint16_t)(((1U << record->entry.configured) - 1) & ~legs_stale_places(record) &
 			 ~sight->replaced);
 	return (uint16_t)((all & ~own & ~legs_places_in_use(&record->entry.layout)) |
-			  (record->entry.layout.log_in_memory ? 1U << LEGS_LOG_PLACE : 0));
+			  (record->entry.layout.log_in_memory ? LEGS_LOG_BIT : 0));
 }
 
 static void report(struct engine *engine, const struct legs_watch *watch, uint8_t place,
@@ -75,7 +75,7 @@ uint16_t legs_find_obstacles(struct engine *engine, struct legs_watch *watch,
 			    (uint16_t) ~(sight->failing | watch->look.skipped);
 	uint16_t failing = 0;
 
-	for (uint8_t place = 0; place < LEGS_SIGHT_PLACES; place++) {
+	for (uint8_t place = 0; place < DISK_PLACES; place++) {
 		struct legs_disk *disk = &watch->disks[place];
 		uint16_t bit = (uint16_t)(1U << place);
 		enum disk_obstacle obstacle =
@@ -96,7 +96,7 @@ uint16_t legs_find_obstacles(struct engine *engine, struct legs_watch *watch,
 
 void legs_disks_returned(const struct engine *engine, struct legs_watch *watch, uint16_t places)
 {
-	for (uint8_t place = 0; place < LEGS_SIGHT_PLACES; place++)
+	for (uint8_t place = 0; place < DISK_PLACES; place++)
 		if (places & (1U << place)) {
 			watch->disks[place].returned_ms = engine->now_ms;
 			watch->disks[place].retry_ms = 0;
@@ -116,7 +116,7 @@ static unsigned long long minutes_left(const struct engine *engine, const struct
  */
 void legs_disks_refuse_writes(struct engine *engine, struct legs_watch *watch, uint16_t places)
 {
-	for (uint8_t place = 0; place < LEGS_SIGHT_PLACES; place++) {
+	for (uint8_t place = 0; place < DISK_PLACES; place++) {
 		struct legs_disk *disk = &watch->disks[place];
 		char text[sizeof(UNWRITABLE) + 20];
 

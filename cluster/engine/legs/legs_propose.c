@@ -66,7 +66,7 @@ static void collect_views(const struct engine *engine, const struct legs_watch *
 			continue;
 		add_view(engine, watch, heard->view.node, heard, unused, views);
 		/* That node cannot load a table that names the log device. */
-		if (heard->view.failing & (1U << LEGS_LOG_PLACE))
+		if (heard->view.failing & LEGS_LOG_BIT)
 			views->reported |= LEGS_LOG_BLOCKS;
 	}
 }
@@ -289,7 +289,7 @@ void legs_propose(struct engine *engine, struct legs_watch *watch)
 		.lost_ms = lost_for_ms(engine, watch, record),
 		.copy_ms = copy_takes_ms(engine, watch, state),
 		.log_failed = state->failed || (views.reported & LEGS_LOG_BLOCKS),
-		.log_is_unreachable = views.reported & (1U << LEGS_LOG_PLACE),
+		.log_is_unreachable = views.reported & LEGS_LOG_BIT,
 		.save_has_failed = views.reported & LEGS_CANNOT_KEEP,
 		.is_changing = record && record->entry.layout.devices_id != state->devices_id,
 		.daemon_is_missing = is_daemon_missing(engine, watch, state),

@@ -212,7 +212,7 @@ uint16_t legs_places_used(const struct engine *engine, const char *uuid,
 			  const struct mirror_shape *shape)
 {
 	const struct mirror_record *record = legs_find_record(engine, uuid);
-	uint16_t log = shape->has_log ? 1U << LEGS_LOG_PLACE : 0;
+	uint16_t log = shape->has_log ? LEGS_LOG_BIT : 0;
 
 	if (!record || record->entry.configured_id != shape->devices_id)
 		return (uint16_t)(((1U << (shape->count - shape->spares)) - 1) | log);

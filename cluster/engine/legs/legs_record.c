@@ -110,14 +110,10 @@ void legs_recall(struct engine *engine, const char *uuid, const void *bytes, siz
 
 void legs_send_message(struct engine *engine, const char *uuid, const struct legs_message *message)
 {
-	struct wire_op op = {.kind = OP_LEGS};
 	struct bytes_buffer buffer = {0};
 
 	legs_message_encode(message, &buffer);
-	ulog_uuid_copy(op.uuid, uuid);
-	op.bytes = buffer.data;
-	op.byte_count = (uint32_t)buffer.size;
-	node_send(engine, NULL, &op);
+	node_send_bytes(engine, uuid, OP_LEGS, &buffer);
 }
 
 void legs_tell(struct engine *engine, const struct mirror_record *record, bool with_missed)

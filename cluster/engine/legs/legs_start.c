@@ -9,19 +9,25 @@
 #include "cluster/state/wire_legs.h"
 
 static struct legs_question ask_alone(const struct engine *engine, const char *uuid,
-				      const struct mirror_shape *shape,
-				      const struct legs_view *view)
+				      const struct mirror_shape *shape, uint16_t absent,
+				      struct legs_view *view)
 {
 	const struct mirror_record *record = legs_find_record(engine, uuid);
+	struct mirror_shape known = *shape;
 
+	if (record)
+		known.count = record->entry.configured;
+	/* Nobody has tried the disks that are out of use on this node. */
+	view->failing =
+		(absent | ~legs_places_used(engine, uuid, shape)) & mirror_shape_places(&known);
 	return (struct legs_question){
 		.now_ms = engine->now_ms,
 		.present_id = record ? record->entry.layout.devices_id : shape->devices_id,
 		.configured_id = shape->devices_id,
-		.configured = record ? record->entry.configured : shape->count,
+		.configured = known.count,
 		.spares = record ? record->entry.spares : shape->spares,
 		.record = record,
-		.log_failed = shape->has_log && view->failing & (1U << LEGS_LOG_PLACE),
+		.log_failed = shape->has_log && view->failing & LEGS_LOG_BIT,
 		.views = view,
 		.view_count = 1,
 	};
@@ -33,17 +39,10 @@ bool legs_start_without(struct engine *engine, const char *uuid, const struct mi
 	const struct regionlog *state = replica_find(engine->replica, uuid);
 	struct legs_watch *watch = legs_need_watch(engine, uuid);
 	struct legs_view view = {.node = engine->settings.node};
-	struct legs_question question = ask_alone(engine, uuid, shape, &view);
-	struct mirror_shape known = *shape;
+	struct legs_question question = ask_alone(engine, uuid, shape, absent, &view);
 	struct legs_message message = {.kind = LEGS_MESSAGE_CHANGE};
-	enum legs_reason reason;
+	enum legs_reason reason = legs_decide(&question, &message.entry);
 
-	/* Nobody has tried the disks that are out of use on this node. */
-	known.count = question.configured;
-	view.failing =
-		(absent | ~legs_places_used(engine, uuid, shape)) & mirror_shape_places(&known);
-	question = ask_alone(engine, uuid, shape, &view);
-	reason = legs_decide(&question, &message.entry);
 	if (reason != LEGS_DROP && reason != LEGS_LOG_DROP)
 		return reason != LEGS_NONE_WORKS;
 	if (!legs_can_agree(engine) || node_is_frozen(engine) ||

@@ -51,7 +51,7 @@ static uint16_t take_errors(struct engine *engine, struct legs_watch *watch,
 			    const struct legs_sight *sight)
 {
 	uint16_t passed = sight->errors & (uint16_t)~sight->failing;
-	uint16_t blocks = sight->failing & (1U << LEGS_LOG_PLACE) ? LEGS_LOG_BLOCKS : 0;
+	uint16_t blocks = sight->failing & LEGS_LOG_BIT ? LEGS_LOG_BLOCKS : 0;
 
 	if (!passed || !legs_look_is_current(watch) || sight->is_changing ||
 	    gets_other_table(engine, watch->uuid, sight->table_id))

@@ -166,7 +166,7 @@ struct legs_watch {
 	uint64_t start_again_ms; /* legs_start.c sends nothing before that */
 	struct legs_look look;
 	struct legs_views views;
-	struct legs_disk disks[LEGS_SIGHT_PLACES];
+	struct legs_disk disks[DISK_PLACES];
 	struct legs_spares spares;
 	struct legs_proposal proposal;
 	struct legs_return returned;

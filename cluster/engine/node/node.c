@@ -89,6 +89,16 @@ void node_send_of(struct engine *engine, const char *uuid, enum wire_op_kind kin
 	node_send(engine, NULL, &op);
 }
 
+void node_send_bytes(struct engine *engine, const char *uuid, enum wire_op_kind kind,
+		     struct bytes_buffer *body)
+{
+	struct wire_op op = {.kind = kind, .bytes = body->data, .byte_count = (uint32_t)body->size};
+
+	*body = (struct bytes_buffer){0};
+	ulog_uuid_copy(op.uuid, uuid);
+	node_send(engine, NULL, &op);
+}
+
 void node_send_unsynced(struct engine *engine, struct locallog *log, const char *uuid,
 			const struct regionset *regions)
 {

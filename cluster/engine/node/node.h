@@ -101,6 +101,9 @@ void node_send_simple(struct engine *engine, struct locallog *log, enum wire_op_
 		      uint64_t ticket);
 /* The same of a log that this node may have no table of. */
 void node_send_of(struct engine *engine, const char *uuid, enum wire_op_kind kind);
+/* An operation whose body is encoded already; takes over the buffer. `uuid` may be "". */
+void node_send_bytes(struct engine *engine, const char *uuid, enum wire_op_kind kind,
+		     struct bytes_buffer *body);
 /* Tells the cluster that these regions are out of sync. `log` is NULL where this node has no table of it. */
 void node_send_unsynced(struct engine *engine, struct locallog *log, const char *uuid,
 			const struct regionset *regions);
