@@ -227,24 +227,6 @@ static void renumber(struct disk_set *next, const struct disk_set *set, uint32_t
 			next->former_ids[count++] = set->former_ids[i];
 }
 
-/* By their encodings: as memcmp(). */
-static int compare(const struct disk_set *one, const struct disk_set *other)
-{
-	struct bytes_buffer first = {0};
-	struct bytes_buffer second = {0};
-	int order;
-
-	disk_set_encode(one, &first);
-	disk_set_encode(other, &second);
-	if (first.size != second.size)
-		order = first.size < second.size ? -1 : 1;
-	else
-		order = memcmp(first.data, second.data, first.size);
-	bytes_free(&first);
-	bytes_free(&second);
-	return order;
-}
-
 bool disk_set_learn(const struct disk_set *set, uint32_t node, const struct disk_list *list,
 		    uint16_t replaced, uint16_t trusted, struct disk_set *next)
 {
@@ -263,28 +245,10 @@ bool disk_set_learn(const struct disk_set *set, uint32_t node, const struct disk
 	for (uint8_t place = 0; place < DISK_PLACES; place++)
 		if (added & (1U << place))
 			add_id(next, place, node, list->ids[place]);
-	if (compare(set, next) == 0) {
+	if (disk_set_compare(set, next) == 0) {
 		disk_set_free(next);
 		return false;
 	}
 	next->generation++;
 	return true;
-}
-
-bool disk_set_yields_to(const struct disk_set *ours, const struct disk_set *theirs,
-			uint32_t used_id)
-{
-	uint32_t our_id = ours->shape.devices_id;
-	uint32_t their_id = theirs->shape.devices_id;
-
-	if (!our_id)
-		return true;
-	if (our_id != their_id && (our_id == used_id || their_id == used_id))
-		return their_id == used_id;
-	/* A node that has lost its files counts from the start, so descent is the better evidence. */
-	if (disk_set_is_former(theirs, our_id) != disk_set_is_former(ours, their_id))
-		return disk_set_is_former(theirs, our_id);
-	if (ours->generation != theirs->generation)
-		return ours->generation < theirs->generation;
-	return compare(ours, theirs) < 0;
 }

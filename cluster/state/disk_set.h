@@ -117,6 +117,8 @@ struct disk_choice disk_set_choose_log(const struct disk_set *set, uint32_t node
 				       size_t visible_count);
 
 void disk_set_encode(const struct disk_set *set, struct bytes_buffer *buffer);
+/* By their encodings: as memcmp(). */
+int disk_set_compare(const struct disk_set *one, const struct disk_set *other);
 /* Fails the reader if the bytes make no sense; then there is nothing to free. */
 void disk_set_decode(struct bytes_reader *reader, struct disk_set *set);
 void mirror_shape_encode(const struct mirror_shape *shape, struct bytes_buffer *buffer);
@@ -137,11 +139,5 @@ void disk_list_decode(struct bytes_reader *reader, struct disk_list *list);
 bool disk_set_learn(const struct disk_set *set, uint32_t node, const struct disk_list *list,
 		    uint16_t replaced, uint16_t trusted, struct disk_set *next);
 void disk_set_copy(struct disk_set *to, const struct disk_set *from);
-/*
- * Of two sets that nodes remember, whether theirs holds. `used_id`: the device-set number of the administrator's table that
- * nodes use now, or 0. Nodes that compare the same two sets from either side choose the same one.
- */
-bool disk_set_yields_to(const struct disk_set *ours, const struct disk_set *theirs,
-			uint32_t used_id);
 
 #endif

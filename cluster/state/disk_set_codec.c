@@ -68,6 +68,23 @@ void disk_set_encode(const struct disk_set *set, struct bytes_buffer *buffer)
 	}
 }
 
+int disk_set_compare(const struct disk_set *one, const struct disk_set *other)
+{
+	struct bytes_buffer first = {0};
+	struct bytes_buffer second = {0};
+	int order;
+
+	disk_set_encode(one, &first);
+	disk_set_encode(other, &second);
+	if (first.size != second.size)
+		order = first.size < second.size ? -1 : 1;
+	else
+		order = memcmp(first.data, second.data, first.size);
+	bytes_free(&first);
+	bytes_free(&second);
+	return order;
+}
+
 static void get_former_ids(struct bytes_reader *reader, struct disk_set *set)
 {
 	uint8_t count = bytes_get_u8(reader);

@@ -197,7 +197,10 @@ static enum record_result build(struct draft *draft, const struct mirror_record 
 	case RECORD_DISTRUST_LOG:
 		return distrust_log(entry);
 	case RECORD_FORGET:
+		*draft = (struct draft){.clears_missed = true};
 		return RECORD_MUST_SAVE;
+	case RECORD_SET_DISKS:
+		break;
 	}
 	return RECORD_REJECTED;
 }
@@ -237,6 +240,14 @@ static void commit(struct mirror_record *record, const struct draft *draft,
 		add_written(record->missed, op->ordered);
 }
 
+static enum record_result set_disks(struct mirror_record *record, const struct disk_set *disks)
+{
+	if (disks->generation <= record->disks.generation)
+		return RECORD_REJECTED;
+	record_set_disks(record, disks);
+	return RECORD_MUST_SAVE;
+}
+
 enum record_result record_apply(struct record_table *table, const char *uuid,
 				const struct record_op *op)
 {
@@ -244,16 +255,16 @@ enum record_result record_apply(struct record_table *table, const char *uuid,
 	struct draft draft = {0};
 	enum record_result result;
 
+	if (op->kind == RECORD_SET_DISKS)
+		return set_disks(record_table_need(table, uuid), op->disks);
 	if (present)
 		draft.record = *present;
 	else if (op->kind != RECORD_CHANGE)
 		return RECORD_REJECTED;
 	result = build(&draft, present, op);
-	if (result == RECORD_REJECTED || !legs_entry_is_valid(&draft.record.entry))
+	if (result == RECORD_REJECTED ||
+	    (op->kind != RECORD_FORGET && !legs_entry_is_valid(&draft.record.entry)))
 		return RECORD_REJECTED;
-	if (op->kind == RECORD_FORGET)
-		record_table_remove(table, uuid);
-	else
-		commit(record_table_need(table, uuid), &draft, op);
+	commit(record_table_need(table, uuid), &draft, op);
 	return result;
 }

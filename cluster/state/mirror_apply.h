@@ -10,9 +10,11 @@ struct wire_op;
 
 /* Each names the members of struct record_op that it takes. */
 enum record_op_kind {
+	/* `disks`: a node has proposed the next generation. Of two proposals for one generation, the second is rejected. */
+	RECORD_SET_DISKS,
 	/*
-	 * `change`, `state`: other legs were decided on. Rejected unless that was for the present layout. The only operation
-	 * that makes a record.
+	 * `change`, `state`: other legs were decided on. Rejected unless that was for the present layout. The operations
+	 * below are rejected until this one has made an entry.
 	 */
 	RECORD_CHANGE,
 	/* `change`: counts as a change, and leaves the legs as they are. Rejected in the same way. */
@@ -33,12 +35,13 @@ enum record_op_kind {
 	RECORD_RESYNC_QUEUED,
 	/* The log device may lack marks, so its next user has to rewrite it. */
 	RECORD_DISTRUST_LOG,
-	/* The administrator has given the mirror other devices: the record is removed. */
+	/* The administrator has given the mirror other devices: the entry is removed. */
 	RECORD_FORGET,
 };
 
 struct record_op {
 	enum record_op_kind kind;
+	const struct disk_set *disks;
 	const struct legs_entry *change;
 	const struct regionlog *state; /* at this position in the order; NULL: there is none */
 	const struct regionlog_attach *attach;
@@ -50,8 +53,8 @@ struct record_op {
 
 enum record_result {
 	RECORD_REJECTED,  /* nothing has changed */
-	RECORD_APPLIED,   /* the entry is as it was */
-	RECORD_MUST_SAVE, /* applied, and the entry is to be saved */
+	RECORD_APPLIED,   /* the disks and the entry are as they were */
+	RECORD_MUST_SAVE, /* applied, and what it has changed of these is to be saved */
 };
 
 enum record_result record_apply(struct record_table *table, const char *uuid,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The rules are in the table at the end. The first one that applies decides, so each may rely on those before it. */
+/* The rules for entries are in the table near the end. The first one that applies decides, so each may rely on those before it. */
 #include "cluster/state/mirror_merge.h"
 
 #include <assert.h>
@@ -337,6 +337,58 @@ static bool log_may_lack_marks(const struct mirror_record *ours, const struct me
 	       (legs_log_lacks_marks(&ours->entry) || legs_log_lacks_marks(theirs->entry));
 }
 
+/* --- disk sets: nodes that compare the same two from either side choose the same one --- */
+
+static struct merge_result choose(const char *rule, bool is_theirs)
+{
+	return (struct merge_result){.verdict = is_theirs ? MERGE_THEIRS : MERGE_OURS,
+				     .rule = rule};
+}
+
+/* The number of the administrator's table that nodes are attached with; 0: none are. */
+static uint32_t configured_id_in_use(const struct mirror_record *ours,
+				     const struct regionlog *state)
+{
+	if (!state || !regionlog_any_attached(state))
+		return 0;
+	return legs_entry_is_in_use(state, &ours->entry) && ours->entry.configured_id
+		       ? ours->entry.configured_id
+		       : state->devices_id;
+}
+
+static struct merge_result compare_disks(const struct disk_set *ours, const struct disk_set *theirs,
+					 uint32_t used_id)
+{
+	uint32_t our_id = ours->shape.devices_id;
+	uint32_t their_id = theirs->shape.devices_id;
+	int order;
+
+	if (!our_id)
+		return choose("no-disks", true);
+	if (our_id != their_id && (our_id == used_id || their_id == used_id))
+		return choose("disks-in-use", their_id == used_id);
+	/* A node that has lost its files counts from the start, so descent is the better evidence. */
+	if (disk_set_is_former(theirs, our_id) != disk_set_is_former(ours, their_id))
+		return choose("disks-replaced", disk_set_is_former(theirs, our_id));
+	if (ours->generation != theirs->generation)
+		return choose("later-generation", ours->generation < theirs->generation);
+	order = disk_set_compare(ours, theirs);
+	return order ? choose("disks-diverged", order < 0)
+		     : (struct merge_result){.verdict = MERGE_SAME, .rule = "same"};
+}
+
+static struct merge_result merge_disks(struct mirror_record *ours, const struct merge_input *theirs)
+{
+	struct merge_result result = compare_disks(&ours->disks, theirs->disks,
+						   configured_id_in_use(ours, theirs->state));
+
+	if (result.verdict == MERGE_THEIRS) {
+		record_set_disks(ours, theirs->disks);
+		result.must_save = theirs->source != MERGE_FROM_FILE;
+	}
+	return result;
+}
+
 struct merge_result record_merge(struct record_table *table, const char *uuid,
 				 const struct merge_input *theirs)
 {
@@ -344,6 +396,8 @@ struct merge_result record_merge(struct record_table *table, const char *uuid,
 	const struct rule *rule = rules;
 	struct merge_result result;
 
+	if (theirs->disks)
+		return merge_disks(record_table_need(table, uuid), theirs);
 	assert(legs_entry_is_valid(theirs->entry));
 	while (!(rule->sources & (1U << theirs->source)) || !rule->applies(ours, theirs))
 		rule++;

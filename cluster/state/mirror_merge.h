@@ -20,7 +20,9 @@ enum merge_source {
 /* The other version, and what this node knows that bears on it. */
 struct merge_input {
 	enum merge_source source;
-	const struct legs_entry *entry; /* valid, as legs_entry_decode() returns it */
+	/* One of these two, because they are saved and sent separately. Valid, as their decoders return them. */
+	const struct legs_entry *entry;
+	const struct disk_set *disks; /* from a file or a peer */
 
 	/* From a peer or a proposal: */
 	const struct regionlog *state; /* the replicated state of the log; NULL: there is none */

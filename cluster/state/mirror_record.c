@@ -13,6 +13,7 @@ static void free_record(void *value)
 {
 	struct mirror_record *record = value;
 
+	disk_set_free(&record->disks);
 	regionset_free(record->missed);
 	free(record);
 }
@@ -24,20 +25,30 @@ void record_table_free(struct record_table *table)
 
 const struct mirror_record *record_table_find(const struct record_table *table, const char *uuid)
 {
-	return uuidmap_find(&table->records, uuid);
+	const struct mirror_record *record = uuidmap_find(&table->records, uuid);
+
+	return record && record->entry.configured_id ? record : NULL;
 }
 
-const struct mirror_record *record_table_at(const struct record_table *table, size_t index)
+const struct mirror_record *record_table_next(const struct record_table *table, size_t *cursor)
 {
-	return uuidmap_at(&table->records, index);
+	const struct mirror_record *record;
+
+	do
+		record = uuidmap_at(&table->records, (*cursor)++);
+	while (record && !record->entry.configured_id);
+	return record;
 }
 
-void record_table_remove(struct record_table *table, const char *uuid)
+const struct disk_set *record_table_disks(struct record_table *table, const char *uuid)
 {
-	struct mirror_record *record = uuidmap_remove(&table->records, uuid);
+	return &record_table_need(table, uuid)->disks;
+}
 
-	if (record)
-		free_record(record);
+void record_set_disks(struct mirror_record *record, const struct disk_set *disks)
+{
+	disk_set_free(&record->disks);
+	disk_set_copy(&record->disks, disks);
 }
 
 struct mirror_record *record_table_need(struct record_table *table, const char *uuid)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The record of a mirror: which of its legs are in use, and what the others have missed.
+ * The record of a mirror: which disks it has, which of its legs are in use, and what the others have missed.
  *
  * Only record_apply() (mirror_apply.h) and record_merge() (mirror_merge.h) change a record. All daemons apply the same
  * operations in the same order, so those that were present have the same record. It is not part of the replicated state:
@@ -60,6 +60,8 @@ struct legs_entry {
 
 struct mirror_record {
 	char uuid[ULOG_UUID_SIZE];
+	struct disk_set disks;
+	/* All zero until the legs first change, or their first resync ends: only the first leg is known to have all data. */
 	struct legs_entry entry;
 	/* Not saved. A leg that is not in use lacks these regions, and all from `missed_from` on. */
 	struct regionset *missed; /* never NULL */
@@ -72,10 +74,12 @@ struct record_table {
 };
 
 void record_table_free(struct record_table *table);
-/* NULL: there is none. A record is valid until the next record_apply() or record_merge() for its mirror. */
+/* NULL: there is none, or it has no entry. */
 const struct mirror_record *record_table_find(const struct record_table *table, const char *uuid);
-/* Ascending by uuid; NULL after the last one. */
-const struct mirror_record *record_table_at(const struct record_table *table, size_t index);
+/* The next record that has an entry, ascending by uuid; NULL after the last one. `*cursor` begins at 0. */
+const struct mirror_record *record_table_next(const struct record_table *table, size_t *cursor);
+/* The mirror's disks, which are all zero while nothing is known. The pointer is valid as long as the table. */
+const struct disk_set *record_table_disks(struct record_table *table, const char *uuid);
 
 /* Flags in a node's view (wire_legs.h), beside the places of legs and LEGS_LOG_PLACE. */
 #define LEGS_CANNOT_KEEP (1U << 14) /* that node cannot save the record */

@@ -5,9 +5,9 @@
 
 #include "cluster/state/mirror_record.h"
 
-/* Adds an empty record if there is none; the caller must fill it. */
+/* Adds an empty record if there is none. */
 struct mirror_record *record_table_need(struct record_table *table, const char *uuid);
-void record_table_remove(struct record_table *table, const char *uuid);
+void record_set_disks(struct mirror_record *record, const struct disk_set *disks);
 
 bool legs_entry_is_valid(const struct legs_entry *entry);
 uint16_t legs_places_not_in_use(const struct legs_entry *entry);

@@ -6,6 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster/state/mirror_merge.h"
+#include "cluster/state/regionlog.h"
 #include "cluster/state/wire_disks.h"
 
 #define LOG_BIT (1U << LEGS_LOG_PLACE)
@@ -172,11 +174,32 @@ static void identities_and_former_numbers_are_bounded(void **state)
 	disk_set_free(&set);
 }
 
+/* `used`: the device-set number that a node is attached with, or 0. */
+static bool yields_to(const struct disk_set *ours, const struct disk_set *theirs, uint32_t used)
+{
+	struct regionlog_node node = {.attached = true};
+	struct regionlog log = {.devices_id = used, .nodes = &node, .node_count = used != 0};
+	struct record_table table = {0};
+	struct merge_result result;
+
+	record_merge(&table, "m", &(struct merge_input){.source = MERGE_FROM_FILE, .disks = ours});
+	result = record_merge(
+		&table, "m",
+		&(struct merge_input){.source = MERGE_FROM_PEER, .disks = theirs, .state = &log});
+	assert_int_equal(disk_set_compare(record_table_disks(&table, "m"),
+					  result.verdict == MERGE_THEIRS ? theirs : ours),
+			 0);
+	assert_int_equal(result.must_save, result.verdict == MERGE_THEIRS);
+	assert_null(record_table_find(&table, "m"));
+	record_table_free(&table);
+	return result.verdict == MERGE_THEIRS;
+}
+
 static void assert_yields(const struct disk_set *loser, const struct disk_set *winner,
 			  uint32_t used)
 {
-	assert_true(disk_set_yields_to(loser, winner, used));
-	assert_false(disk_set_yields_to(winner, loser, used));
+	assert_true(yields_to(loser, winner, used));
+	assert_false(yields_to(winner, loser, used));
 }
 
 static void two_nodes_choose_the_same_set(void **state)
@@ -186,8 +209,8 @@ static void two_nodes_choose_the_same_set(void **state)
 	struct disk_set replaced = set_of("naa.a", "naa.b", "");
 
 	(void)state;
-	assert_true(disk_set_yields_to(&(struct disk_set){0}, &old, 0));
-	assert_false(disk_set_yields_to(&old, &old, 0));
+	assert_true(yields_to(&(struct disk_set){0}, &old, 0));
+	assert_false(yields_to(&old, &old, 0));
 	assert_yields(&old, &other, 0);
 	old.generation = 9;
 	assert_yields(&other, &old, 0);
@@ -221,8 +244,8 @@ static void messages_keep_their_format(void **state)
 		assert_int_equal(disks_message_decode(buffer.data, size, true, &decoded), -EBADMSG);
 	assert_int_equal(disks_message_decode(buffer.data, buffer.size, false, &decoded), -EBADMSG);
 	assert_int_equal(disks_message_decode(buffer.data, buffer.size, true, &decoded), 0);
-	assert_false(disk_set_yields_to(&message.set, &decoded.set, 0));
-	assert_false(disk_set_yields_to(&decoded.set, &message.set, 0));
+	assert_false(yields_to(&message.set, &decoded.set, 0));
+	assert_false(yields_to(&decoded.set, &message.set, 0));
 	disks_message_free(&decoded);
 	buffer.data[buffer.size - 1] = ' ';
 	assert_int_equal(disks_message_decode(buffer.data, buffer.size, true, &decoded), -EBADMSG);

@@ -11,7 +11,6 @@ static void free_mirror(void *value)
 	struct identity_mirror *mirror = value;
 
 	identity_drop_offers(mirror);
-	disk_set_free(&mirror->set);
 	free(mirror->table);
 	free(mirror->refusal);
 	free(mirror);
@@ -38,10 +37,10 @@ void identity_tell_all(struct engine *engine)
 	if (identity->is_untold)
 		return;
 	for (size_t i = 0; (mirror = uuidmap_at(&identity->mirrors, i)); i++)
-		if (mirror->set.shape.devices_id)
+		if (mirror->set->shape.devices_id)
 			identity_send(engine, mirror->uuid,
 				      &(struct disks_message){.kind = DISKS_KNOWN,
-							      .set = mirror->set});
+							      .set = *mirror->set});
 	witness_tell(engine);
 }
 

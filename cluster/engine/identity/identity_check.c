@@ -72,7 +72,7 @@ const char *identity_refusal(const struct engine *engine, const char *uuid)
 
 static bool is_known(const struct identity_mirror *mirror, const struct logargs *table)
 {
-	return mirror && mirror->set.shape.devices_id == table->devices_id;
+	return mirror && mirror->set->shape.devices_id == table->devices_id;
 }
 
 /* Another node has other devices, so the table is refused whatever its disks are, and must not define the set. */
@@ -149,7 +149,7 @@ static bool is_forced(const struct engine *engine, const struct identity_mirror 
 static bool find_wrong(const struct engine *engine, const struct identity_mirror *mirror,
 		       const struct logargs *table, char *reason)
 {
-	const struct disk_set *set = &mirror->set;
+	const struct disk_set *set = mirror->set;
 	const struct disk_list *list = mirror->table;
 	uint32_t node = engine->settings.node;
 	uint16_t wrong = disk_set_matching(set, node, list, DISK_MISPLACED);
@@ -186,15 +186,15 @@ static uint16_t new_spares(const struct engine *engine, const struct identity_mi
 	    !identity_is_used_here(engine, mirror->uuid))
 		return 0;
 	return legs_empty_spares(engine, mirror->uuid, &list->shape) &
-	       (disk_set_matching(&mirror->set, node, list, DISK_FOREIGN) |
-		disk_set_matching(&mirror->set, node, list, DISK_MISPLACED));
+	       (disk_set_matching(mirror->set, node, list, DISK_FOREIGN) |
+		disk_set_matching(mirror->set, node, list, DISK_MISPLACED));
 }
 
 static bool learn(struct engine *engine, const struct identity_mirror *mirror,
 		  const struct logargs *table)
 {
 	const struct regionlog *state = replica_find(engine->replica, mirror->uuid);
-	const struct mirror_shape *known = &mirror->set.shape;
+	const struct mirror_shape *known = &mirror->set->shape;
 	struct disk_list list = *mirror->table;
 	uint16_t replaced;
 
@@ -245,7 +245,7 @@ static enum identity_verdict judge(struct engine *engine, struct identity_mirror
 	    !needs_check(engine, mirror->uuid, instance) || !learn(engine, mirror, table))
 		return conclude(mirror, instance, NULL);
 	/* Nobody here remembers any mirror, and this node creates one: the cluster's history begins now. */
-	if (!mirror->set.generation && !witness_is_any_present(engine))
+	if (!mirror->set->generation && !witness_is_any_present(engine))
 		witness_become(engine);
 	/* Another node may define the set first, with other disks. */
 	instance->disk_check = DISK_CHECK_PROPOSED;

@@ -21,8 +21,8 @@ struct identity_mirror {
 	char uuid[ULOG_UUID_SIZE];
 
 	/* identity_set.c */
-	struct disk_set set;
-	uint16_t replaced; /* got other disks, which have not been in use yet */
+	const struct disk_set *set; /* in the mirror's record */
+	uint16_t replaced;          /* got other disks, which have not been in use yet */
 
 	/* identity_check.c */
 	unsigned int identifying; /* calls of ports->identify_disks that have no answer yet */

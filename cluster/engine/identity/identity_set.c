@@ -28,19 +28,17 @@ struct identity_mirror *identity_need_mirror(struct engine *engine, const char *
 		return mirror;
 	mirror = memory_new(1, sizeof(*mirror));
 	ulog_uuid_copy(mirror->uuid, uuid);
+	mirror->set = legs_disks(engine, uuid);
 	uuidmap_add(&identity_need(engine)->mirrors, mirror->uuid, mirror);
 	return mirror;
 }
 
 void identity_recall_set(struct engine *engine, const char *uuid, const struct disk_set *set)
 {
-	struct identity_mirror *mirror;
-
 	if (!*uuid || strlen(uuid) >= ULOG_UUID_SIZE)
 		return;
-	mirror = identity_need_mirror(engine, uuid);
-	disk_set_free(&mirror->set);
-	disk_set_copy(&mirror->set, set);
+	(void)identity_need_mirror(engine, uuid);
+	(void)legs_merge_disks(engine, uuid, MERGE_FROM_FILE, set);
 }
 
 bool identity_is_used_here(const struct engine *engine, const char *uuid)
@@ -78,38 +76,25 @@ bool identity_propose(struct engine *engine, const struct identity_mirror *mirro
 	struct disk_set next;
 
 	if (!identity_can_agree(engine) ||
-	    !disk_set_learn(&mirror->set, engine->settings.node, list, replaced, trusted, &next))
+	    !disk_set_learn(mirror->set, engine->settings.node, list, replaced, trusted, &next))
 		return false;
 	identity_propose_set(engine, mirror->uuid, &next, 0);
 	return true;
-}
-
-/* The number of the administrator's table that nodes are attached with; 0: none are. */
-static uint32_t id_in_use(const struct engine *engine, const char *uuid)
-{
-	const struct regionlog *state = replica_find(engine->replica, uuid);
-
-	return state && regionlog_any_attached(state)
-		       ? legs_configured_id(engine, uuid, state->devices_id)
-		       : 0;
 }
 
 void identity_hear_set(struct engine *engine, struct identity_mirror *mirror, uint32_t node,
 		       const struct disks_message *message)
 {
 	const struct locallog *log = locallog_find(engine, mirror->uuid);
+	uint32_t former_id = mirror->set->shape.devices_id;
 
-	/* Of two changes that were proposed for one generation, the first in the order holds. */
-	if (message->kind == DISKS_CHANGE ? message->set.generation <= mirror->set.generation
-					  : !disk_set_yields_to(&mirror->set, &message->set,
-								id_in_use(engine, mirror->uuid)))
+	if (!(message->kind == DISKS_CHANGE
+		      ? legs_change_disks(engine, mirror->uuid, &message->set)
+		      : legs_merge_disks(engine, mirror->uuid, MERGE_FROM_PEER, &message->set)))
 		return;
-	if (message->set.shape.devices_id != mirror->set.shape.devices_id)
+	if (mirror->set->shape.devices_id != former_id)
 		mirror->replaced = mirror->verified = 0;
 	mirror->replaced |= message->places;
-	disk_set_free(&mirror->set);
-	disk_set_copy(&mirror->set, &message->set);
-	engine->ports.keep_disk_set(engine->ports.context, mirror->uuid, &mirror->set);
 	if (log && log->active && (node != engine->settings.node || message->places))
 		legs_had_error(engine, mirror->uuid);
 }
@@ -120,7 +105,6 @@ void identity_hide_unused(const struct engine *engine, const struct identity_mir
 	uint16_t used = legs_places_used(engine, mirror->uuid, &list->shape);
 
 	for (uint8_t place = 0; place < DISK_PLACES; place++)
-		if (!((used | replaced) & (1U << place)) &&
-		    *disk_set_id_at(&mirror->set, place, ""))
+		if (!((used | replaced) & (1U << place)) && *disk_set_id_at(mirror->set, place, ""))
 			list->ids[place][0] = '\0';
 }

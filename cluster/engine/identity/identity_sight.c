@@ -36,11 +36,11 @@ static uint16_t learn(struct engine *engine, const struct identity_mirror *mirro
 	struct disk_list list = sight->disks;
 	uint16_t trusted = 0;
 
-	if (mirror->set.shape.devices_id == list.shape.devices_id) {
+	if (mirror->set->shape.devices_id == list.shape.devices_id) {
 		if (!mirror->verified &&
-		    !disk_set_matching(&mirror->set, engine->settings.node, &list, DISK_MATCHES))
+		    !disk_set_matching(mirror->set, engine->settings.node, &list, DISK_MATCHES))
 			trusted = used & (uint16_t)~sight->failing;
-		list.shape = mirror->set.shape;
+		list.shape = mirror->set->shape;
 		identity_hide_unused(engine, mirror, 0, &list);
 	}
 	(void)identity_propose(engine, mirror, &list, 0, trusted);
@@ -67,7 +67,7 @@ static void report_absent(struct engine *engine, const struct identity_mirror *m
 	const struct instance *refused = log ? locallog_refused_table(log) : NULL;
 
 	if (refused && refused->refused == ATTACH_OTHER_DEVICES && (sight->failing & used))
-		(void)legs_start_without(engine, mirror->uuid, &mirror->set.shape, sight->failing);
+		(void)legs_start_without(engine, mirror->uuid, &mirror->set->shape, sight->failing);
 }
 
 void identity_judge_sight(struct engine *engine, const char *uuid, struct legs_sight *sight)
@@ -85,17 +85,17 @@ void identity_judge_sight(struct engine *engine, const char *uuid, struct legs_s
 	used = legs_places_used(engine, uuid, &list->shape);
 	if (is_attached_with(engine, uuid, sight))
 		trusted = learn(engine, mirror, sight, used);
-	if (mirror->set.shape.devices_id != list->shape.devices_id)
+	if (mirror->set->shape.devices_id != list->shape.devices_id)
 		return;
-	foreign = disk_set_matching(&mirror->set, node, list, DISK_FOREIGN) & (uint16_t)~trusted;
-	mirror->verified = disk_set_matching(&mirror->set, node, list, DISK_MATCHES);
+	foreign = disk_set_matching(mirror->set, node, list, DISK_FOREIGN) & (uint16_t)~trusted;
+	mirror->verified = disk_set_matching(mirror->set, node, list, DISK_MATCHES);
 	mirror->replaced &= (uint16_t)~used;
 	mirror->offered =
 		foreign & (uint16_t) ~(used | sight->failing | places_with_obstacles(sight));
 	/* A disk with an obstacle counts as failing anyway, and the status names the obstacle. */
 	sight->replaced |= LEGS_PLACES((foreign & ~used) | mirror->replaced);
 	sight->failing |= (foreign & used) | mirror->offered |
-			  disk_set_matching(&mirror->set, node, list, DISK_MISPLACED);
+			  disk_set_matching(mirror->set, node, list, DISK_MISPLACED);
 	report_absent(engine, mirror, sight, used);
 	if (mirror->offered && identity_can_agree(engine))
 		identity_send(engine, uuid,
@@ -152,9 +152,9 @@ static void replace_disk(struct engine *engine, struct identity_mirror *mirror,
 	struct disk_list list = offer->list;
 	struct disk_set next;
 
-	list.shape = mirror->set.shape;
+	list.shape = mirror->set->shape;
 	identity_hide_unused(engine, mirror, bit, &list);
-	if (!disk_set_learn(&mirror->set, offer->node, &list, bit, 0, &next))
+	if (!disk_set_learn(mirror->set, offer->node, &list, bit, 0, &next))
 		return;
 	if (!offered_by_all(engine, mirror, &next, bit) && !PLANTED(ONE_OFFER)) {
 		disk_set_free(&next);
@@ -163,7 +163,7 @@ static void replace_disk(struct engine *engine, struct identity_mirror *mirror,
 	node_report(engine, REPORT_NOTICE,
 		    "%s: all nodes have another disk (%s) in the place of %s",
 		    node_log_name(mirror->uuid), list.ids[place],
-		    disk_set_id_at(&mirror->set, place, list.ids[place]));
+		    disk_set_id_at(mirror->set, place, list.ids[place]));
 	if (place != LEGS_LOG_PLACE)
 		legs_forget_missed(engine, mirror->uuid);
 	identity_propose_set(engine, mirror->uuid, &next, bit);
@@ -177,7 +177,7 @@ void identity_hear_offer(struct engine *engine, struct identity_mirror *mirror, 
 	uint16_t places;
 
 	if (!membership_is_server(engine->membership) || !identity_can_agree(engine) ||
-	    message->list.shape.devices_id != mirror->set.shape.devices_id)
+	    message->list.shape.devices_id != mirror->set->shape.devices_id)
 		return;
 	if (!offer) {
 		offer = memory_new(1, sizeof(*offer));
@@ -187,9 +187,9 @@ void identity_hear_offer(struct engine *engine, struct identity_mirror *mirror, 
 	offer->heard_ms = engine->now_ms;
 	offer->list = message->list;
 	/* The set or the legs in use may have changed since it was sent. */
-	offer->places = message->places & mirror_shape_places(&mirror->set.shape) &
-			disk_set_matching(&mirror->set, node, &offer->list, DISK_FOREIGN) &
-			(uint16_t)~legs_places_used(engine, mirror->uuid, &mirror->set.shape);
+	offer->places = message->places & mirror_shape_places(&mirror->set->shape) &
+			disk_set_matching(mirror->set, node, &offer->list, DISK_FOREIGN) &
+			(uint16_t)~legs_places_used(engine, mirror->uuid, &mirror->set->shape);
 	places = offer->places;
 	for (uint8_t place = 0; place < DISK_PLACES && mirror->offers; place++)
 		if (places & (1U << place))
@@ -205,7 +205,7 @@ void identity_describe_legs(const struct engine *engine, const char *uuid,
 		struct engine_leg_status *leg = &legs[place];
 
 		(void)snprintf(leg->id, sizeof(leg->id), "%s",
-			       disk_set_id_at(&mirror->set, place, ""));
+			       disk_set_id_at(mirror->set, place, ""));
 		leg->verified = mirror->verified & (1U << place);
 		if (mirror->offered & (1U << place) && !leg->held)
 			(void)snprintf(leg->obstacle, sizeof(leg->obstacle),

@@ -51,7 +51,7 @@ static bool lacks_witnesses(const struct engine *engine, const char *uuid,
 
 	if (!needs_witnesses(engine, uuid, table) || witness_judge(engine) != WITNESS_LACKING ||
 	    !(witness_is_any_present(engine) || legs_know_any(engine) ||
-	      (mirror && mirror->set.generation)))
+	      (mirror && mirror->set->generation)))
 		return false;
 	ask_for_nodes(engine, "a node is new or has lost its files in /var/lib/clogd", reason,
 		      size);
@@ -64,14 +64,14 @@ static bool is_former(const struct engine *engine, const struct identity_mirror 
 	const struct regionlog *state = replica_find(engine->replica, mirror->uuid);
 
 	/* When a node fails to follow a replacement, the others go back to the table that they had. */
-	if (!disk_set_is_former(&mirror->set, table->devices_id) || table->sync == LOG_SYNC_FORCE ||
+	if (!disk_set_is_former(mirror->set, table->devices_id) || table->sync == LOG_SYNC_FORCE ||
 	    (state && regionlog_others_have_devices(state, 0) &&
 	     legs_configured_id(engine, mirror->uuid, state->devices_id) == table->devices_id))
 		return false;
 	(void)snprintf(reason, size,
 		       "its device-set number is outdated, because a disk was replaced: use "
 		       "'--devices-id %" PRIu32 "' and the present disks",
-		       mirror->set.shape.devices_id);
+		       mirror->set->shape.devices_id);
 	return true;
 }
 
@@ -82,8 +82,9 @@ static bool has_other_size(const struct engine *engine, const struct identity_mi
 	const struct regionlog *state = replica_find(engine->replica, mirror->uuid);
 	const struct locallog *log = locallog_find(engine, mirror->uuid);
 
-	if (table->devices_id != mirror->set.shape.devices_id || !is_in_use(engine, mirror->uuid) ||
-	    identity_is_used_here(engine, mirror->uuid) || (log && locallog_refused_table(log)) ||
+	if (table->devices_id != mirror->set->shape.devices_id ||
+	    !is_in_use(engine, mirror->uuid) || identity_is_used_here(engine, mirror->uuid) ||
+	    (log && locallog_refused_table(log)) ||
 	    table->region_size_sectors != state->region_size_sectors)
 		return false;
 	for (size_t i = 0; i < state->node_count; i++)
@@ -94,7 +95,7 @@ static bool has_other_size(const struct engine *engine, const struct identity_mi
 		       "it has %" PRIu64
 		       " sectors, and the other nodes use the mirror with %" PRIu64
 		       ": start it with that size, then resize it on all nodes",
-		       table->length_sectors, mirror->set.shape.size_sectors);
+		       table->length_sectors, mirror->set->shape.size_sectors);
 	return true;
 }
 
@@ -152,7 +153,7 @@ static enum start_verdict start_without(struct engine *engine, const struct iden
 			      answer->reason, sizeof(answer->reason));
 		return START_REFUSED;
 	}
-	if (!legs_start_without(engine, mirror->uuid, &mirror->set.shape, absent))
+	if (!legs_start_without(engine, mirror->uuid, &mirror->set->shape, absent))
 		return say(answer, START_REFUSED,
 			   "no leg that has all data is present on this node: connect one");
 	return say(answer, START_WAITS,
@@ -165,17 +166,17 @@ static enum start_verdict start(struct engine *engine, const char *uuid, uint32_
 {
 	struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
 	const struct regionlog *state = replica_find(engine->replica, uuid);
-	bool is_known = mirror && mirror->set.shape.devices_id == devices_id;
+	bool is_known = mirror && mirror->set->shape.devices_id == devices_id;
 	struct logargs table = {.devices_id = devices_id,
-				.type = is_known && !mirror->set.shape.has_log ? LOG_TYPE_CORE
-									       : LOG_TYPE_DISK};
+				.type = is_known && !mirror->set->shape.has_log ? LOG_TYPE_CORE
+										: LOG_TYPE_DISK};
 
 	answer->first_leg = legs_first(engine, uuid, devices_id);
 	answer->used_here = identity_is_used_here(engine, uuid);
 	answer->used_by_others =
 		state && regionlog_others_have_devices(state, engine->settings.node);
 	if (is_known)
-		answer->places_in_use = legs_places_used(engine, uuid, &mirror->set.shape);
+		answer->places_in_use = legs_places_used(engine, uuid, &mirror->set->shape);
 	if (node_is_frozen(engine))
 		return say(answer, START_WAITS,
 			   "clogd has no quorum, or has not joined the cluster yet");

@@ -19,7 +19,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "cluster/state/mirror_record.h"
+#include "cluster/state/mirror_merge.h"
 
 struct engine;
 struct instance;
@@ -111,6 +111,15 @@ bool legs_is_missed(const struct engine *engine, const char *uuid, uint32_t regi
 bool legs_may_lack(const struct engine *engine, const char *uuid, uint32_t region);
 /* The daemons know the disks of that mirror, and take one that fails out of use. */
 bool legs_are_handled(const struct engine *engine, const char *uuid);
+
+/* --- its disks --- */
+
+/* As record_table_disks(). */
+const struct disk_set *legs_disks(struct engine *engine, const char *uuid);
+/* RECORD_SET_DISKS and record_merge(), which also save the result. True: the record has these disks now. */
+bool legs_change_disks(struct engine *engine, const char *uuid, const struct disk_set *disks);
+bool legs_merge_disks(struct engine *engine, const char *uuid, enum merge_source source,
+		      const struct disk_set *disks);
 
 /* --- this daemon --- */
 

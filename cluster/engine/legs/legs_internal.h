@@ -26,8 +26,8 @@ struct legs {
 /* --- legs_watch.c --- */
 /* Makes it if there is none yet. */
 struct legs *legs_need(struct engine *engine);
-/* Ascending by uuid; NULL after the last one. */
-const struct mirror_record *legs_record_at(const struct engine *engine, size_t index);
+/* As record_table_next(). */
+const struct mirror_record *legs_next_record(const struct engine *engine, size_t *cursor);
 /* The legs that all nodes use. */
 uint16_t legs_in_use(const struct engine *engine, const struct legs_watch *watch);
 void legs_decide_now(struct engine *engine, struct legs_watch *watch);

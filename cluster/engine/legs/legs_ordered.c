@@ -283,7 +283,7 @@ static void forget_what_was_missed(struct engine *engine)
 {
 	const struct mirror_record *record;
 
-	for (size_t i = 0; (record = legs_record_at(engine, i)); i++)
+	for (size_t i = 0; (record = legs_next_record(engine, &i));)
 		legs_apply(engine, record->uuid, &(struct record_op){.kind = RECORD_MISS_ALL});
 }
 

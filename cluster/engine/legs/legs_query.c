@@ -204,8 +204,10 @@ uint32_t legs_configured_id(const struct engine *engine, const char *uuid, uint3
 {
 	const struct mirror_record *record = legs_find_record(engine, uuid);
 
-	return record && record->entry.layout.devices_id == present_id ? record->entry.configured_id
-								       : present_id;
+	return record && (record->entry.layout.devices_id == present_id ||
+			  record->entry.previous_id == present_id)
+		       ? record->entry.configured_id
+		       : present_id;
 }
 
 uint16_t legs_places_used(const struct engine *engine, const char *uuid,
@@ -242,5 +244,5 @@ bool legs_is_administrators(const struct engine *engine, const char *uuid,
 
 bool legs_know_any(const struct engine *engine)
 {
-	return legs_record_at(engine, 0) != NULL;
+	return legs_next_record(engine, &(size_t){0}) != NULL;
 }

@@ -40,6 +40,16 @@ static void save_record(struct engine *engine, const char *uuid)
 	bytes_free(&buffer);
 }
 
+static void save_disks(struct engine *engine, const char *uuid)
+{
+	engine->ports.keep_disk_set(engine->ports.context, uuid, legs_disks(engine, uuid));
+}
+
+const struct disk_set *legs_disks(struct engine *engine, const char *uuid)
+{
+	return record_table_disks(&legs_need(engine)->records, uuid);
+}
+
 bool legs_apply(struct engine *engine, const char *uuid, const struct record_op *op)
 {
 	const struct mirror_record *forgotten =
@@ -49,7 +59,9 @@ bool legs_apply(struct engine *engine, const char *uuid, const struct record_op 
 	if (forgotten)
 		legs_need_watch(engine, uuid)->history.replaced_id = forgotten->entry.configured_id;
 	result = record_apply(&legs_need(engine)->records, uuid, op);
-	if (result == RECORD_MUST_SAVE)
+	if (result == RECORD_MUST_SAVE && op->disks)
+		save_disks(engine, uuid);
+	if (result == RECORD_MUST_SAVE && op->kind != RECORD_SET_DISKS)
 		save_record(engine, uuid);
 	return result != RECORD_REJECTED;
 }
@@ -71,12 +83,15 @@ static void report_merge(struct engine *engine, const char *uuid, const struct m
 	/* The log device has the former record whenever a table for other legs is loaded. */
 	bool is_routine = result->verdict == MERGE_SAME || theirs->source == MERGE_FROM_FILE ||
 			  (theirs->source == MERGE_FROM_LOG && result->verdict == MERGE_OURS);
+	const struct disk_set *disks = theirs->disks;
 
 	node_report(engine, is_routine ? REPORT_DEBUG : REPORT_INFO,
-		    "%s: %s of the legs (devices:%u, epoch %llu) %s, by rule \"%s\"",
-		    node_log_name(uuid), sources[theirs->source], theirs->entry->layout.devices_id,
-		    (unsigned long long)theirs->entry->epoch, verdicts[result->verdict],
-		    result->rule);
+		    "%s: %s of the %s (devices:%u, %s %llu) %s, by rule \"%s\"",
+		    node_log_name(uuid), sources[theirs->source], disks ? "disks" : "legs",
+		    disks ? disks->shape.devices_id : theirs->entry->layout.devices_id,
+		    disks ? "generation" : "epoch",
+		    (unsigned long long)(disks ? disks->generation : theirs->entry->epoch),
+		    verdicts[result->verdict], result->rule);
 }
 
 struct merge_result legs_merge(struct engine *engine, const char *uuid,
@@ -90,9 +105,26 @@ struct merge_result legs_merge(struct engine *engine, const char *uuid,
 		note_id(legs_need_watch(engine, uuid), ours->entry.layout.devices_id);
 	result = record_merge(&legs_need(engine)->records, uuid, theirs);
 	report_merge(engine, uuid, theirs, &result);
-	if (result.must_save)
+	if (result.must_save && theirs->disks)
+		save_disks(engine, uuid);
+	else if (result.must_save)
 		save_record(engine, uuid);
 	return result;
+}
+
+bool legs_change_disks(struct engine *engine, const char *uuid, const struct disk_set *disks)
+{
+	return legs_apply(engine, uuid,
+			  &(struct record_op){.kind = RECORD_SET_DISKS, .disks = disks});
+}
+
+bool legs_merge_disks(struct engine *engine, const char *uuid, enum merge_source source,
+		      const struct disk_set *disks)
+{
+	struct merge_input theirs = {
+		.source = source, .disks = disks, .state = replica_find(engine->replica, uuid)};
+
+	return legs_merge(engine, uuid, &theirs).verdict == MERGE_THEIRS;
 }
 
 void legs_recall(struct engine *engine, const char *uuid, const void *bytes, size_t size)
@@ -136,7 +168,7 @@ void legs_tell_all(struct engine *engine)
 	engine->legs->are_untold = !legs_can_agree(engine);
 	if (engine->legs->are_untold)
 		return;
-	for (size_t i = 0; (record = legs_record_at(engine, i)); i++)
+	for (size_t i = 0; (record = legs_next_record(engine, &i));)
 		legs_tell(engine, record, false);
 }
 

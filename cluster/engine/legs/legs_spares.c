@@ -136,7 +136,7 @@ void legs_spares_follow(struct engine *engine)
 	unsigned int found = 0;
 
 	/* Each call covers all mirrors but one, so two calls cover all. */
-	for (size_t i = 0; found < 2 && (record = legs_record_at(engine, i)); i++)
+	for (size_t i = 0; found < 2 && (record = legs_next_record(engine, &i));)
 		if (may_hide_spare(engine, record)) {
 			distrust_views(engine, record->uuid);
 			found++;
@@ -172,7 +172,7 @@ const char *legs_spares_rival(const struct engine *engine, const struct legs_wat
 
 	if (!(unvouched(engine, watch) & (1U << place)))
 		return NULL;
-	for (size_t i = 0; (record = legs_record_at(engine, i)); i++)
+	for (size_t i = 0; (record = legs_next_record(engine, &i));)
 		if (strcmp(record->uuid, watch->uuid) != 0 && may_hide_spare(engine, record))
 			return record->uuid;
 	return NULL;
@@ -182,7 +182,7 @@ const char *legs_spares_other_taker(const struct engine *engine, const struct le
 {
 	const struct mirror_record *record;
 
-	for (size_t i = 0; (record = legs_record_at(engine, i)); i++)
+	for (size_t i = 0; (record = legs_next_record(engine, &i));)
 		if (strcmp(record->uuid, watch->uuid) != 0 && taken_spares(record))
 			return record->uuid;
 	return NULL;

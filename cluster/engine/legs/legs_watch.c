@@ -59,9 +59,9 @@ void legs_free(struct engine *engine)
 	engine->legs = NULL;
 }
 
-const struct mirror_record *legs_record_at(const struct engine *engine, size_t index)
+const struct mirror_record *legs_next_record(const struct engine *engine, size_t *cursor)
 {
-	return engine->legs ? record_table_at(&engine->legs->records, index) : NULL;
+	return engine->legs ? record_table_next(&engine->legs->records, cursor) : NULL;
 }
 
 const struct mirror_record *legs_find_record(const struct engine *engine, const char *uuid)
