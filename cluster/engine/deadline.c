@@ -13,6 +13,7 @@
 #include "cluster/engine/marks/retained.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/housekeeping.h"
+#include "cluster/engine/proposals/proposals.h"
 #include "cluster/engine/recovery/recovery.h"
 #include "cluster/engine/tables/suspend.h"
 #include "cluster/engine/tables/synccount.h"
@@ -84,5 +85,7 @@ uint64_t engine_deadline_ms(const struct engine *engine)
 		deadline = engine->now_ms + SEND_AGAIN_MS;
 	if (legs_deadline_ms(engine) < deadline)
 		deadline = legs_deadline_ms(engine);
+	if (proposals_deadline_ms(engine) < deadline)
+		deadline = proposals_deadline_ms(engine);
 	return engine->logs_deadline_ms < deadline ? engine->logs_deadline_ms : deadline;
 }

@@ -30,6 +30,7 @@
 #include "cluster/engine/peers/peers.h"
 #include "cluster/engine/peers/rivals.h"
 #include "cluster/engine/progress.h"
+#include "cluster/engine/proposals/proposals.h"
 #include "cluster/engine/recovery/recovery.h"
 #include "cluster/engine/requests.h"
 #include "cluster/engine/stack/reconciler.h"
@@ -98,6 +99,7 @@ void engine_free(struct engine *engine)
 	outdated_free(engine);
 	regionwatch_free(engine);
 	comparisons_free(engine);
+	proposals_free(engine);
 	identity_free(engine);
 	legs_free(engine);
 	peers_free(engine);
@@ -160,6 +162,7 @@ static void finish(struct engine *engine)
 	if (engine->carried)
 		carried_settle(engine);
 	identity_follow(engine);
+	proposals_follow(engine);
 	if (engine->held_seen)
 		requests_start_over(engine);
 	reconciler_follow(engine);
@@ -276,6 +279,7 @@ void engine_view(struct engine *engine, uint64_t now_ms, const struct view *view
 {
 	arrive(engine, now_ms);
 	identity_begin(engine);
+	proposals_cancel_all(engine);
 	regionwatch_doubt(engine);
 	/* Ahead of this node's HELLO, so that the state has no slots when an older daemon is to get it. */
 	for (struct locallog *log = engine->logs; log; log = log->next)
@@ -314,6 +318,7 @@ void engine_disconnected(struct engine *engine, uint64_t now_ms)
 	engine->quorum = engine->quorum_said = QUORUM_NO;
 	engine->cluster_node_count = 0;
 	engine->departed.count = 0;
+	proposals_cancel_all(engine);
 	outbox_reset(engine->outbox);
 	membership_disconnected(engine->membership);
 	node_touch_all(engine);
@@ -424,6 +429,28 @@ void engine_start_mirror(struct engine *engine, uint64_t now_ms, const char *uui
 {
 	arrive(engine, now_ms);
 	identity_start(engine, uuid, devices_id, absent, force, answer);
+	finish(engine);
+}
+
+void engine_propose(struct engine *engine, uint64_t now_ms, const char *uuid,
+		    const struct proposal *proposal, struct proposal_status *answer)
+{
+	arrive(engine, now_ms);
+	proposals_propose(engine, uuid, proposal, answer);
+	finish(engine);
+}
+
+void engine_proposal_status(const struct engine *engine, const char *uuid, uint64_t serial,
+			    struct proposal_status *status)
+{
+	proposals_status(engine, uuid, serial, status);
+}
+
+void engine_prepared(struct engine *engine, uint64_t now_ms, const char *uuid, uint64_t serial,
+		     const struct vote *vote)
+{
+	arrive(engine, now_ms);
+	proposals_prepared(engine, uuid, serial, vote);
 	finish(engine);
 }
 

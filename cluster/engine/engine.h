@@ -98,6 +98,15 @@ void engine_disks_identified(struct engine *engine, uint64_t now_ms, const char 
 void engine_start_mirror(struct engine *engine, uint64_t now_ms, const char *uuid,
 			 uint32_t devices_id, uint16_t absent, bool force,
 			 struct engine_start *answer);
+/* Asks all nodes for something (proposals/proposals.h). The answer is PROPOSAL_VOTING, or PROPOSAL_REFUSED with a reason. */
+void engine_propose(struct engine *engine, uint64_t now_ms, const char *uuid,
+		    const struct proposal *proposal, struct proposal_status *answer);
+/* Of the last proposal that this daemon has made for the mirror; PROPOSAL_NONE for any other. */
+void engine_proposal_status(const struct engine *engine, const char *uuid, uint64_t serial,
+			    struct proposal_status *status);
+/* The answer to ports->prepare. Identities must be valid (state/disk_set.h). */
+void engine_prepared(struct engine *engine, uint64_t now_ms, const char *uuid, uint64_t serial,
+		     const struct vote *vote);
 /*
  * An administrator takes a leg of a mirror out of use on all nodes, until he gives it back. The status tells when it has
  * come to that: engine_leg_status, and `changing` of the log.

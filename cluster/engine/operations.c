@@ -13,6 +13,7 @@
 #include "cluster/engine/peers/peers.h"
 #include "cluster/engine/peers/rivals.h"
 #include "cluster/engine/progress.h"
+#include "cluster/engine/proposals/proposals.h"
 #include "cluster/engine/recovery/recovery.h"
 #include "cluster/engine/stack/reconciler.h"
 #include "cluster/engine/tables/attach.h"
@@ -85,8 +86,8 @@ static void local_effects(struct engine *engine, struct locallog *log, uint32_t 
 	else if (!outcome->refused)
 		newtable_heard(log, origin, op);
 	/* A node that joins later may be the one that knows. */
-	if (op->kind == OP_LEGS && membership_is_live(engine->membership) &&
-	    rejoin_is_outdated(engine, log))
+	if ((op->kind == OP_LEGS || op->kind == OP_PROPOSAL) &&
+	    membership_is_live(engine->membership) && rejoin_is_outdated(engine, log))
 		rejoin_by_attach(engine, log);
 	if (op->kind == OP_WANT)
 		recovery_wanted(engine, log);
@@ -201,6 +202,7 @@ static void apply_one(struct engine *engine, uint32_t origin, const struct wire_
 		regionwatch_hear(engine, origin, op);
 	follow_legs(engine, origin, op, &outcome);
 	identity_hear(engine, origin, op);
+	proposals_hear(engine, origin, op);
 	follow_news(engine, origin, op);
 	follow_peers(engine, origin, op);
 	if (op->kind == OP_STATE && origin == engine->settings.node)

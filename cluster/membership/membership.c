@@ -415,6 +415,14 @@ uint32_t membership_capabilities(const struct membership *membership)
 	return membership->census ? 0 : membership->capabilities;
 }
 
+uint32_t membership_find_unable(const struct membership *membership, uint32_t capability)
+{
+	for (size_t i = 0; i < membership->member_count; i++)
+		if (capability & ~membership->members[i].capabilities)
+			return membership->members[i].node;
+	return 0;
+}
+
 bool membership_is_in_census(const struct membership *membership)
 {
 	return membership->census;

@@ -106,7 +106,9 @@ bool membership_is_server(const struct membership *membership);
 uint8_t membership_version(const struct membership *membership);
 /* What all members are able to (wire.h says how to use it); nothing while it is not known of each. */
 uint32_t membership_capabilities(const struct membership *membership);
-/* That is the case: some members have not answered the census yet. */
+/* After the census: a member that lacks this ability, or 0. */
+uint32_t membership_find_unable(const struct membership *membership, uint32_t capability);
+/* Some members have not answered the census yet. */
 bool membership_is_in_census(const struct membership *membership);
 const uint32_t *membership_members(const struct membership *membership, size_t *count);
 

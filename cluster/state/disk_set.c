@@ -34,7 +34,7 @@ static bool is_same_kind(const char *one, const char *other)
 
 static bool is_global(const char *id)
 {
-	static const char *const kinds[] = {"naa.", "eui.", "uuid.", "lvm.", "md."};
+	static const char *const kinds[] = {"naa.", "eui.", "uuid.", "lvm.", "md.", "label."};
 
 	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
 		if (is_same_kind(kinds[i], id))
@@ -192,7 +192,7 @@ struct disk_choice disk_set_choose_log(const struct disk_set *set, uint32_t node
 
 /* --- changes --- */
 
-static void add_id(struct disk_set *set, uint8_t place, uint32_t node, const char *id)
+void disk_set_add_id(struct disk_set *set, uint8_t place, uint32_t node, const char *id)
 {
 	size_t count = 0;
 
@@ -216,15 +216,17 @@ static void drop_ids(struct disk_set *set, uint16_t places)
 	set->id_count = count;
 }
 
-static void renumber(struct disk_set *next, const struct disk_set *set, uint32_t devices_id)
+void disk_set_add_former(struct disk_set *set, uint32_t devices_id)
 {
+	uint32_t ids[DISK_SET_FORMER_MAX] = {devices_id};
 	size_t count = 1;
 
-	memset(next->former_ids, 0, sizeof(next->former_ids));
-	next->former_ids[0] = set->shape.devices_id;
-	for (size_t i = 0; count < DISK_SET_FORMER_MAX && set->former_ids[i]; i++)
-		if (set->former_ids[i] != devices_id)
-			next->former_ids[count++] = set->former_ids[i];
+	if (devices_id == set->shape.devices_id)
+		return;
+	for (size_t i = 0; i < DISK_SET_FORMER_MAX && count < DISK_SET_FORMER_MAX; i++)
+		if (set->former_ids[i] != devices_id && set->former_ids[i] != set->shape.devices_id)
+			ids[count++] = set->former_ids[i];
+	memcpy(set->former_ids, ids, sizeof(ids));
 }
 
 bool disk_set_learn(const struct disk_set *set, uint32_t node, const struct disk_list *list,
@@ -236,7 +238,7 @@ bool disk_set_learn(const struct disk_set *set, uint32_t node, const struct disk
 	disk_set_copy(next, set);
 	next->shape = list->shape;
 	if (set->shape.devices_id != list->shape.devices_id) {
-		renumber(next, set, list->shape.devices_id);
+		disk_set_add_former(next, set->shape.devices_id);
 		replaced = UINT16_MAX;
 	}
 	drop_ids(next, replaced | (uint16_t)~places);
@@ -244,7 +246,7 @@ bool disk_set_learn(const struct disk_set *set, uint32_t node, const struct disk
 		(disk_set_matching(next, node, list, DISK_FOREIGN) & trusted);
 	for (uint8_t place = 0; place < DISK_PLACES; place++)
 		if (added & (1U << place))
-			add_id(next, place, node, list->ids[place]);
+			disk_set_add_id(next, place, node, list->ids[place]);
 	if (disk_set_compare(set, next) == 0) {
 		disk_set_free(next);
 		return false;

@@ -7,9 +7,10 @@
  *
  *     naa. eui. uuid.   a WWID, the same for a multipath device and for each of its paths
  *     lvm. md.          the UUID of a logical volume or of an MD array
+ *     label.            the ID in the label that clogd has given the disk
  *     t10. serial. dm.  a vendor's identifier, a serial number, any other device-mapper UUID
  *
- * The kinds of the first two lines are globally unique. Those of the last line may be assigned per node, for example by a
+ * The kinds of the first three lines are globally unique. Those of the last line may be assigned per node, for example by a
  * hypervisor. One disk may also have identities of different kinds on different nodes, or none. So a set lists all
  * identities under which a disk was seen, and a disk counts as the wrong one only on evidence.
  *
@@ -138,6 +139,10 @@ void disk_list_decode(struct bytes_reader *reader, struct disk_list *list);
  */
 bool disk_set_learn(const struct disk_set *set, uint32_t node, const struct disk_list *list,
 		    uint16_t replaced, uint16_t trusted, struct disk_set *next);
+/* Does nothing for "", for an identity that the place has, or if it has DISK_SET_IDS_MAX. */
+void disk_set_add_id(struct disk_set *set, uint8_t place, uint32_t node, const char *id);
+/* Makes it the latest of the former numbers, unless it is the present one. */
+void disk_set_add_former(struct disk_set *set, uint32_t devices_id);
 void disk_set_copy(struct disk_set *to, const struct disk_set *from);
 
 #endif

@@ -3,8 +3,12 @@
 #include "cluster/state/mirror_apply.h"
 
 #include "cluster/state/mirror_record_internal.h"
+#include "cluster/state/redefine.h"
 #include "cluster/state/regionlog.h"
 #include "cluster/state/wire.h"
+
+/* One more than an accepted redefinition adds to the epoch and to the generation. */
+#define ABANDON_STEP 2
 
 /* The set of missed regions can be large, so it is not copied: commit() changes it. */
 struct draft {
@@ -68,6 +72,28 @@ static enum record_result change_legs(struct draft *draft, const struct mirror_r
 	return RECORD_MUST_SAVE;
 }
 
+static enum record_result redefine(struct draft *draft, const struct record_op *op)
+{
+	struct mirror_record *next = &draft->record;
+	struct mirror_record moved = *next;
+
+	moved.entry = redefine_entry(next, op->redefinition);
+	if (change_legs(draft, &moved, op->change, op->state) == RECORD_REJECTED)
+		return RECORD_REJECTED;
+	/* Growth: the change has left only one leg complete, so the larger tables will be no news. */
+	if (op->change->region_count > next->entry.region_count)
+		next->entry.region_count = op->change->region_count;
+	/* An entry without spares is saved and sent without `stale`. */
+	if (!next->entry.spares && next->entry.stale)
+		next->missed_from = 0;
+	/* All legs are used as if they were complete, so the first attach has to ask for a full copy. */
+	if (op->change->returning) {
+		next->entry.returning = true;
+		next->missed_from = 0;
+	}
+	return RECORD_MUST_SAVE;
+}
+
 static enum record_result next_epoch(struct legs_entry *entry, const struct legs_entry *change)
 {
 	if (entry->layout.devices_id != change->previous_id)
@@ -116,6 +142,8 @@ static enum record_result use_layout(struct legs_entry *entry,
 
 	if (attach->devices_id != entry->layout.devices_id)
 		return RECORD_REJECTED;
+	if (legs_need_full_copy(entry) && attach->sync == LOG_SYNC_FORCE)
+		entry->returning = false;
 	if (legs_entry_was_used(entry) && entry->log_is_old == log_is_old)
 		return RECORD_APPLIED;
 	entry->previous_id = entry->layout.devices_id;
@@ -175,6 +203,11 @@ static enum record_result build(struct draft *draft, const struct mirror_record 
 	switch (op->kind) {
 	case RECORD_CHANGE:
 		return change_legs(draft, present, op->change, op->state);
+	case RECORD_REDEFINE:
+		return redefine(draft, op);
+	case RECORD_ABANDON:
+		entry->epoch += ABANDON_STEP;
+		return RECORD_MUST_SAVE;
 	case RECORD_NEXT_EPOCH:
 		return next_epoch(entry, op->change);
 	case RECORD_OFFLINE:
@@ -234,7 +267,14 @@ static void commit(struct mirror_record *record, const struct draft *draft,
 	record->missed_from = draft->record.missed_from;
 	if (draft->clears_missed)
 		regionset_clear(record->missed);
-	if (op->kind == RECORD_CHANGE && op->state && legs_any_missing(record))
+	if (op->kind == RECORD_REDEFINE)
+		record_set_disks(record, op->disks);
+	if (op->kind == RECORD_ABANDON) {
+		record->disks.generation += ABANDON_STEP;
+		disk_set_add_former(&record->disks, op->redefinition->shape.devices_id);
+	}
+	if ((op->kind == RECORD_CHANGE || op->kind == RECORD_REDEFINE) && op->state &&
+	    legs_any_missing(record))
 		add_dirty(record->missed, op->state);
 	if (op->kind == RECORD_MISS)
 		add_written(record->missed, op->ordered);
@@ -259,6 +299,8 @@ enum record_result record_apply(struct record_table *table, const char *uuid,
 		return set_disks(record_table_need(table, uuid), op->disks);
 	if (present)
 		draft.record = *present;
+	else if (op->redefinition)
+		draft.record.entry = legs_entry_of_shape(&record_table_disks(table, uuid)->shape);
 	else if (op->kind != RECORD_CHANGE)
 		return RECORD_REJECTED;
 	result = build(&draft, present, op);

@@ -5,6 +5,7 @@
 
 #include "cluster/state/mirror_record.h"
 
+struct redefinition;
 struct regionlog_attach;
 struct wire_op;
 
@@ -13,8 +14,18 @@ enum record_op_kind {
 	/* `disks`: a node has proposed the next generation. Of two proposals for one generation, the second is rejected. */
 	RECORD_SET_DISKS,
 	/*
+	 * `redefinition`, `disks`, `change`, `state`: all nodes have accepted a proposal, and the record gets these disks and
+	 * this entry. Rejected unless that was for the present layout.
+	 */
+	RECORD_REDEFINE,
+	/*
+	 * `redefinition`: it was cancelled because nodes were cut off, and these may have seen it accepted. The record stays as
+	 * it is, but counts as later than theirs.
+	 */
+	RECORD_ABANDON,
+	/*
 	 * `change`, `state`: other legs were decided on. Rejected unless that was for the present layout. The operations
-	 * below are rejected until this one has made an entry.
+	 * below are rejected until there is an entry.
 	 */
 	RECORD_CHANGE,
 	/* `change`: counts as a change, and leaves the legs as they are. Rejected in the same way. */
@@ -41,6 +52,7 @@ enum record_op_kind {
 
 struct record_op {
 	enum record_op_kind kind;
+	const struct redefinition *redefinition;
 	const struct disk_set *disks;
 	const struct legs_entry *change;
 	const struct regionlog *state; /* at this position in the order; NULL: there is none */

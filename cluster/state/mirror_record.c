@@ -277,3 +277,8 @@ bool legs_entry_was_used(const struct legs_entry *entry)
 {
 	return entry->previous_id == entry->layout.devices_id;
 }
+
+bool legs_need_full_copy(const struct legs_entry *entry)
+{
+	return entry->returning && legs_is_as_configured(entry) && !legs_entry_was_used(entry);
+}

@@ -110,6 +110,11 @@ bool legs_is_as_configured(const struct legs_entry *entry);
 bool legs_entry_was_used(const struct legs_entry *entry);
 /* Nodes are attached to `state`, which may be NULL, and use this layout or are about to change to it. */
 bool legs_entry_is_in_use(const struct regionlog *state, const struct legs_entry *entry);
+/*
+ * The mirror was given other disks while the daemons leave legs alone. Its layout is the administrator's table, and nobody
+ * will queue a resync: the attach that uses it first has to ask for a full copy.
+ */
+bool legs_need_full_copy(const struct legs_entry *entry);
 /* How many legs should be in use. */
 uint8_t legs_wanted(const struct legs_entry *entry);
 /* How many of them are missing, not counting those that are offline. */

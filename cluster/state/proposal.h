@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What a command on one node asks of all nodes, and how each of them answers: the body of OP_PROPOSAL (wire.h).
+ * What a command on one node asks of all nodes, and how each of them answers.
  *
  * A proposal is ordered, each member prepares for it and votes, and the votes are ordered too. So all members come to the
  * same outcome at the same position. Places and masks are as in disk_set.h.
@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "cluster/state/disk_set.h"
+#include "cluster/state/nodelist.h"
 
 #define PROPOSAL_TEXT_SIZE 4096 /* with NUL */
 #define VOTE_REASON_SIZE   512  /* with NUL */
@@ -26,6 +27,8 @@ struct redefinition {
 	struct mirror_shape shape;
 	/* For each place of `shape`: the place that its disk has now, or DISK_IS_NEW. Disks that are not named leave. */
 	uint8_t sources[DISK_PLACES];
+	/* Labels tell which legs have all data. Without them, the first leg of the new table has to be one that has. */
+	bool has_labels;
 };
 
 enum proposal_kind {
@@ -39,7 +42,8 @@ struct proposal {
 	enum proposal_kind kind;
 	uint32_t timeout_ms; /* for all votes */
 	struct redefinition redefinition;
-	char text[PROPOSAL_TEXT_SIZE]; /* for the helper of each node; the engine only passes it on */
+	char text
+		[PROPOSAL_TEXT_SIZE]; /* for the helper of each node; the engine only passes it on */
 };
 
 struct vote {
@@ -53,7 +57,18 @@ enum proposal_state {
 	PROPOSAL_NONE,
 	PROPOSAL_VOTING,
 	PROPOSAL_ACCEPTED, /* by all */
-	PROPOSAL_REFUSED,  /* a redefinition has changed nothing; a task may have been done on some nodes */
+	PROPOSAL_REFUSED, /* a redefinition has changed nothing; a task may have been done on some nodes */
+};
+
+struct proposal_status {
+	enum proposal_state state;
+	uint64_t serial; /* identifies the proposal; 0: it was refused before it was sent */
+	struct nodelist
+		waiting; /* PROPOSAL_VOTING: those that have not voted; empty until it is ordered */
+	/* PROPOSAL_REFUSED */
+	uint32_t refused_by; /* the first node that has voted against it; 0: none has */
+	bool is_transient;   /* the same proposal may be accepted in a moment */
+	char reason[VOTE_REASON_SIZE];
 };
 
 #endif

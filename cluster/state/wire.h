@@ -73,8 +73,10 @@ enum wire_op_kind {
 	OP_SLOT_READ = 26, /* what the slot of a dead node or daemon names */
 	/* Of a log, or of the sender with the uuid "": */
 	OP_DISKS = 27, /* which disks a mirror has (wire_disks.h); changes no state */
+	/* Of a log again: */
+	OP_PROPOSAL = 28, /* proposals and votes (wire_proposal.h); changes no state */
 };
-#define OP_KIND_MAX OP_DISKS
+#define OP_KIND_MAX OP_PROPOSAL
 
 /*
  * What an UPDATE without regions says of a node's slot, in a field that older daemons ignore. It is no kind of its own because

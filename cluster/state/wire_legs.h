@@ -28,7 +28,8 @@ struct legs_message {
 	struct regionset *missed;
 	uint64_t missed_from;
 	/* VIEW */
-	uint32_t table_id; /* devices_id of the live table there */
+	uint32_t
+		table_id; /* devices_id of the live table there, or of the layout that is about to replace it */
 	uint8_t configured, spares;
 	uint16_t failing; /* by place in the administrator's table */
 	/* OFFLINE */

@@ -192,6 +192,7 @@ static void put_body(struct bytes_buffer *buffer, const struct wire_op *op)
 		break;
 	case OP_LEGS:
 	case OP_DISKS:
+	case OP_PROPOSAL:
 		bytes_put_u32(buffer, op->byte_count);
 		bytes_put_raw(buffer, op->bytes, op->byte_count);
 		break;
@@ -290,6 +291,7 @@ static void get_body(struct bytes_reader *reader, struct wire_op *op)
 		break;
 	case OP_LEGS:
 	case OP_DISKS:
+	case OP_PROPOSAL:
 		get_bytes(reader, op);
 		break;
 	case OP_DEVICES:

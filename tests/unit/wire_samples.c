@@ -191,6 +191,13 @@ static void disks(struct wire_op *op)
 	op->byte_count = 4;
 }
 
+static void proposal(struct wire_op *op)
+{
+	op->kind = OP_PROPOSAL;
+	op->bytes = memory_copy("vote", 4);
+	op->byte_count = 4;
+}
+
 static void devices(struct wire_op *op)
 {
 	op->kind = OP_DEVICES;
@@ -303,6 +310,7 @@ static void (*const makers[])(struct wire_op *op) = {
 	slot_read,
 	slot_lost,
 	disks,
+	proposal,
 };
 
 const size_t wire_sample_op_count = sizeof(makers) / sizeof(makers[0]);

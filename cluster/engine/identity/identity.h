@@ -65,6 +65,8 @@ void identity_guide_open(const struct engine *engine, const struct instance *ins
 bool identity_needs_no_log(const struct engine *engine, const char *uuid);
 
 /* --- mirrors in use --- */
+/* The record has other disks in its places. */
+void identity_redefined(struct engine *engine, const char *uuid);
 /* Adds the disks that are not the mirror's to those that are `failing` or `replaced`. */
 void identity_judge_sight(struct engine *engine, const char *uuid, struct legs_sight *sight);
 /* Fills in `id` and `verified`, and the `obstacle` of a disk that is not the mirror's. */

@@ -114,6 +114,14 @@ void identity_drop_offers(struct identity_mirror *mirror)
 	}
 }
 
+void identity_redefined(struct engine *engine, const char *uuid)
+{
+	struct identity_mirror *mirror = identity_need_mirror(engine, uuid);
+
+	mirror->replaced = mirror->verified = mirror->offered = 0;
+	identity_drop_offers(mirror);
+}
+
 static struct identity_offer *find_offer(const struct identity_mirror *mirror, uint32_t node)
 {
 	struct identity_offer *offer = mirror->offers;

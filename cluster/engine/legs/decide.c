@@ -327,3 +327,22 @@ enum legs_reason legs_decide(const struct legs_question *question, struct legs_e
 		change->returns++;
 	return reason;
 }
+
+void legs_decide_redefinition(const struct legs_question *question, uint16_t fresh, bool grows,
+			      struct legs_entry *change)
+{
+	struct legs_layout next = question->record->entry.layout;
+
+	for (uint8_t place = 0; place < wanted(question) && next.count < wanted(question); place++)
+		if (fresh & (1U << place) && !is_offline(question, place))
+			next.places[next.count++] = place;
+	/* As in follow_log(), a log device comes into use only while nothing is out of sync. */
+	if (fresh & LEGS_LOG_BIT)
+		next.log_in_memory = !question->in_sync;
+	/* Beyond the old end, the other legs differ from the first. */
+	if (grows)
+		next.complete = 1;
+	if (next.complete == next.count && question->in_sync)
+		put_in_order(&next, wanted(question));
+	fill_change(question, &next, change);
+}

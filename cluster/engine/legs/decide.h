@@ -61,6 +61,14 @@ enum legs_reason {
 /* Fills `change`, except for LEGS_STAY, LEGS_CANNOT_REMEMBER and LEGS_NONE_WORKS. */
 enum legs_reason legs_decide(const struct legs_question *question, struct legs_entry *change);
 
+/*
+ * The change that gives a mirror other disks or a larger size. `question->record` has the entry from redefine_entry(), with
+ * a complete leg and no more legs than are wanted, and there need be no views. `fresh`: the places of legs and of a log
+ * device that are to be used at once.
+ */
+void legs_decide_redefinition(const struct legs_question *question, uint16_t fresh, bool grows,
+			      struct legs_entry *change);
+
 /* How long a leg must have worked on all nodes before it is taken back. */
 uint64_t legs_patience_ms(uint32_t return_after_ms, uint8_t returns);
 /* All legs of the administrator's table are in use, in another order than it has. */

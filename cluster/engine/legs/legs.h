@@ -42,6 +42,7 @@ struct table_legs {
 	 * the first, which is so where the others lack data anyway.
 	 */
 	bool writes_may_pass;
+	bool needs_full_copy;   /* legs_need_full_copy() */
 	bool log_was_in_memory; /* under the layout before, so the log device has missed marks */
 	uint32_t former_id;     /* the number that the log device may still have */
 };

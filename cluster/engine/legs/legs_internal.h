@@ -64,6 +64,8 @@ size_t legs_failing_on(const struct engine *engine, const struct legs_watch *wat
 /* A disk in use fails: the server waits for new views of all nodes before it decides. */
 void legs_raise_alarm(struct engine *engine, struct legs_watch *watch);
 void legs_end_alarm(struct legs_watch *watch);
+/* The record has other disks in its places, so what was found out about these is void. */
+void legs_start_afresh(struct engine *engine, struct legs_watch *watch);
 /* `of_table`: also how many legs and spares there are. */
 void legs_forget_views(struct legs_watch *watch, bool of_table);
 
@@ -75,6 +77,7 @@ uint16_t legs_find_obstacles(struct engine *engine, struct legs_watch *watch,
 void legs_disks_returned(const struct engine *engine, struct legs_watch *watch, uint16_t places);
 /* Writes to these have failed, although they can be read. */
 void legs_disks_refuse_writes(struct engine *engine, struct legs_watch *watch, uint16_t places);
+void legs_forget_obstacles(struct legs_watch *watch);
 /* As engine_leg_status.obstacle. */
 void legs_describe_obstacle(const struct engine *engine, const struct legs_watch *watch,
 			    uint8_t place, char *text, size_t size);

@@ -162,3 +162,9 @@ void legs_describe_obstacle(const struct engine *engine, const struct legs_watch
 	else
 		(void)snprintf(text, size, "%s", texts[disk->obstacle]);
 }
+
+void legs_forget_obstacles(struct legs_watch *watch)
+{
+	for (size_t place = 0; place < DISK_PLACES; place++)
+		watch->disks[place] = (struct legs_disk){0};
+}

@@ -24,6 +24,7 @@ struct table_legs legs_of_table(const struct engine *engine, const char *uuid,
 		.is_split = legs_is_split(&entry->layout),
 		.writes_may_pass = !entry->only_first_leg_valid &&
 				   entry->layout.complete < entry->layout.count,
+		.needs_full_copy = legs_need_full_copy(entry),
 		.log_was_in_memory = entry->log_is_old && !entry->layout.log_in_memory &&
 				     !PLANTED(TRUST_OLD_LOG),
 		.former_id = entry->previous_id,

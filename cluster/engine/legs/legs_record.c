@@ -59,7 +59,8 @@ bool legs_apply(struct engine *engine, const char *uuid, const struct record_op 
 	if (forgotten)
 		legs_need_watch(engine, uuid)->history.replaced_id = forgotten->entry.configured_id;
 	result = record_apply(&legs_need(engine)->records, uuid, op);
-	if (result == RECORD_MUST_SAVE && op->disks)
+	/* The disks first: under an entry for new disks, a table with the old number would pass for a new one. */
+	if (result == RECORD_MUST_SAVE && (op->disks || op->redefinition))
 		save_disks(engine, uuid);
 	if (result == RECORD_MUST_SAVE && op->kind != RECORD_SET_DISKS)
 		save_record(engine, uuid);

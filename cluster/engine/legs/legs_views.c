@@ -24,12 +24,16 @@ void legs_had_error(struct engine *engine, const char *uuid)
 static void send_view(struct engine *engine, struct legs_watch *watch,
 		      const struct legs_sight *sight, uint16_t failing)
 {
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 	struct legs_message message = {.kind = LEGS_MESSAGE_VIEW,
 				       .table_id = sight->table_id,
 				       .configured = sight->configured,
 				       .spares = sight->spares,
 				       .failing = failing};
 
+	/* That tells this view from one that was sent before a redefinition. */
+	if (record && record->entry.previous_id == sight->table_id)
+		message.table_id = record->entry.layout.devices_id;
 	watch->look.must_report = false;
 	legs_send_message(engine, watch->uuid, &message);
 }
@@ -128,6 +132,15 @@ static bool was_reported(const struct engine *engine, const struct legs_watch *w
 	return own && own->view.failing == failing && own->configured == sight->configured;
 }
 
+/* It was started before the mirror got other disks, and has the disks in their former places. */
+static bool is_look_void(const struct legs_watch *watch, const struct mirror_record *record,
+			 const struct legs_sight *sight)
+{
+	return record &&
+	       record->entry.configured_id !=
+		       (watch->look.configured_id ? watch->look.configured_id : sight->table_id);
+}
+
 void legs_seen(struct engine *engine, const char *uuid, int result, const struct legs_sight *sight)
 {
 	struct legs_watch *watch = legs_find_watch(engine, uuid);
@@ -138,7 +151,9 @@ void legs_seen(struct engine *engine, const char *uuid, int result, const struct
 		return;
 	watch->look.is_running = false;
 	watch->look.failing = 0;
-	if (result == 0 && sight->table_id) {
+	if (result == 0 && sight->table_id && is_look_void(watch, record, sight)) {
+		legs_look_at(engine, watch, engine->now_ms);
+	} else if (result == 0 && sight->table_id) {
 		failing = watch->look.failing = take_errors(engine, watch, sight);
 		/* A disk that was skipped has to be looked at before it is used again. */
 		failing |= watch->look.skipped;
@@ -175,10 +190,10 @@ void legs_follow_looks(struct engine *engine, struct legs_watch *watch)
 		layout.complete = 1;
 	watch->look.is_running = true;
 	watch->look.change_serial = watch->change.serial;
+	watch->look.configured_id = record ? record->entry.configured_id : 0;
 	watch->look_ms = LEGS_NEVER;
 	watch->look.skipped = record ? record->entry.offline : 0;
-	engine->ports.look_at_legs(engine->ports.context, watch->uuid,
-				   record ? record->entry.configured_id : 0,
+	engine->ports.look_at_legs(engine->ports.context, watch->uuid, watch->look.configured_id,
 				   record ? &layout : NULL, watch->look.skipped);
 }
 
@@ -213,9 +228,12 @@ static void follow_spares(struct engine *engine, const char *uuid, const struct 
 void legs_hear_view(struct engine *engine, struct legs_watch *watch, uint32_t node,
 		    const struct legs_message *message)
 {
-	struct legs_heard *heard = need_heard(watch, node);
+	struct legs_heard *heard;
 	bool alarms;
 
+	if (watch->views.void_id && message->table_id == watch->views.void_id)
+		return;
+	heard = need_heard(watch, node);
 	if (heard->heard_ms == 0 ||
 	    (heard->view.failing & ~message->failing & ~LEGS_SPARES_SHOW_DATA))
 		heard->view.good_ms = engine->now_ms;
@@ -259,6 +277,22 @@ void legs_end_alarm(struct legs_watch *watch)
 void legs_forget_views(struct legs_watch *watch, bool of_table)
 {
 	watch->views.count = 0;
+	watch->views.void_id = 0;
 	if (of_table)
 		watch->views.configured = watch->views.spares = 0;
+}
+
+void legs_start_afresh(struct engine *engine, struct legs_watch *watch)
+{
+	const struct legs_entry *entry = &legs_find_record(engine, watch->uuid)->entry;
+
+	watch->look.failing = 0;
+	watch->views.count = 0;
+	watch->views.configured = entry->configured;
+	watch->views.spares = entry->spares;
+	watch->views.void_id = entry->previous_id;
+	legs_end_alarm(watch);
+	legs_forget_obstacles(watch);
+	legs_spares_forget(watch);
+	legs_report_view(engine, watch, engine->now_ms);
 }

@@ -107,7 +107,8 @@ bool legs_are_followed(const struct engine *engine, const char *uuid)
 	if (legs_are_switched_on(engine))
 		return true;
 	record = legs_find_record(engine, uuid);
-	return record && !legs_is_as_configured(&record->entry);
+	return record &&
+	       (!legs_is_as_configured(&record->entry) || legs_need_full_copy(&record->entry));
 }
 
 bool legs_can_agree(const struct engine *engine)

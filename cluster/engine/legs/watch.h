@@ -23,6 +23,7 @@ struct engine;
 struct legs_look {
 	bool is_running;
 	uint64_t change_serial; /* when it started */
+	uint32_t configured_id; /* of the record then; 0: it had no entry */
 	bool must_report; /* the server waits for this node's view, even if that has not changed */
 	uint16_t skipped; /* disks that it leaves out, because they are offline */
 	uint16_t failing; /* at the last look, or with errors that keep coming back */
@@ -44,6 +45,8 @@ struct legs_views {
 	struct legs_heard *heard; /* ascending by node */
 	size_t count;
 	uint8_t configured, spares; /* as in struct legs_entry, from the last view; 0: not known */
+	/* The layout before the mirror last got other disks, or 0. Views of it have the disks in their former places. */
+	uint32_t void_id;
 	uint64_t alarm_ms; /* when a disk in use was first reported to fail; LEGS_NEVER: none was */
 };
 

@@ -20,6 +20,7 @@ struct orphan;    /* tables/orphan.c */
 struct disk_wait; /* a job that is out; logdisk.c */
 struct legs;      /* which legs mirrors use; legs/legs_internal.h */
 struct identity;  /* which disks mirrors have; identity/identity_internal.h */
+struct proposals; /* proposals/proposals.c */
 struct watches;   /* regionwatch.c */
 
 struct engine {
@@ -58,10 +59,11 @@ struct engine {
 	struct uuidmap reconnects;  /* tables/reconnect.c */
 	struct uuidmap interrupted; /* tables/interrupted.c */
 	struct orphan *orphans;
-	struct uuidmap outdated;   /* tables/outdated.c */
-	struct legs *legs;         /* NULL: it never had to do with any */
-	struct identity *identity; /* NULL: the same */
-	struct watches *watches;   /* NULL: there are none */
+	struct uuidmap outdated;     /* tables/outdated.c */
+	struct legs *legs;           /* NULL: it never had to do with any */
+	struct identity *identity;   /* NULL: the same */
+	struct proposals *proposals; /* NULL: the same */
+	struct watches *watches;     /* NULL: there are none */
 	uint64_t
 		last_watch; /* its number: never that of an earlier daemon's, whose watch has ended */
 	struct carried *

@@ -12,6 +12,7 @@
 
 #include "cluster/group/view.h"
 #include "cluster/state/disk_set.h"
+#include "cluster/state/proposal.h"
 #include "common/comparison.h"
 #include "common/ulog.h"
 
@@ -238,6 +239,12 @@ struct engine_ports {
 	void (*keep_disk_set)(void *context, const char *uuid, const struct disk_set *set);
 	/* Keep what engine_recall_witness takes, at most 512 bytes: over reboots too, and in order with keep_legs. */
 	void (*keep_witness)(void *context, const void *bytes, size_t size);
+	/*
+	 * Do this node's part of a proposal. Answered by engine_prepared, and not before this call has returned. NULL: this
+	 * daemon counts as an older one, which takes no proposals.
+	 */
+	void (*prepare)(void *context, const char *uuid, uint64_t serial,
+			const struct proposal *proposal);
 	/* Keep, over reboots too, what engine_recall_comparison() takes. NULL: nothing is kept. */
 	void (*keep_comparison)(void *context, const char *uuid,
 				const struct comparison *comparison);

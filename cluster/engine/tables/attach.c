@@ -87,6 +87,7 @@ static void send_attach(struct engine *engine, struct locallog *log, struct inst
 	if (legs_of_table(engine, log->uuid, &instance->args).is_only_one)
 		sync = LOG_SYNC_NONE;
 	else if (was_interrupted ||
+		 legs_of_table(engine, log->uuid, &instance->args).needs_full_copy ||
 		 legs_log_is_in_doubt(engine, log->uuid, instance->args.devices_id))
 		sync = LOG_SYNC_FORCE;
 	else if (legs_of_table(engine, log->uuid, &instance->args).log_was_in_memory)

@@ -11,15 +11,16 @@
 #define REGIONS_NAMED 8
 
 static const char *const op_names[OP_KIND_MAX + 1] = {
-	[OP_ATTACH] = "ATTACH",   [OP_RELEASE] = "RELEASE",     [OP_DETACH] = "DETACH",
-	[OP_FORGET] = "FORGET",   [OP_UPDATE] = "UPDATE",       [OP_WORK] = "WORK",
-	[OP_WANT] = "WANT",       [OP_UNSYNC] = "UNSYNC",       [OP_WRITTEN] = "WRITTEN",
-	[OP_HEALTH] = "HEALTH",   [OP_REJOIN] = "REJOIN",       [OP_EXPECT] = "EXPECT",
-	[OP_FOUND] = "FOUND",     [OP_NODE_DOWN] = "NODE_DOWN", [OP_DAEMON_GONE] = "DAEMON_GONE",
-	[OP_FENCED] = "FENCED",   [OP_FOUNDED] = "FOUNDED",     [OP_PRESENT] = "PRESENT",
-	[OP_REPLACE] = "REPLACE", [OP_STATE] = "STATE",         [OP_LEGS] = "LEGS",
-	[OP_DEVICES] = "DEVICES", [OP_COMPARED] = "COMPARED",   [OP_LIMIT] = "LIMIT",
-	[OP_SLOT] = "SLOT",       [OP_SLOT_READ] = "SLOT_READ", [OP_DISKS] = "DISKS",
+	[OP_ATTACH] = "ATTACH",     [OP_RELEASE] = "RELEASE",     [OP_DETACH] = "DETACH",
+	[OP_FORGET] = "FORGET",     [OP_UPDATE] = "UPDATE",       [OP_WORK] = "WORK",
+	[OP_WANT] = "WANT",         [OP_UNSYNC] = "UNSYNC",       [OP_WRITTEN] = "WRITTEN",
+	[OP_HEALTH] = "HEALTH",     [OP_REJOIN] = "REJOIN",       [OP_EXPECT] = "EXPECT",
+	[OP_FOUND] = "FOUND",       [OP_NODE_DOWN] = "NODE_DOWN", [OP_DAEMON_GONE] = "DAEMON_GONE",
+	[OP_FENCED] = "FENCED",     [OP_FOUNDED] = "FOUNDED",     [OP_PRESENT] = "PRESENT",
+	[OP_REPLACE] = "REPLACE",   [OP_STATE] = "STATE",         [OP_LEGS] = "LEGS",
+	[OP_DEVICES] = "DEVICES",   [OP_COMPARED] = "COMPARED",   [OP_LIMIT] = "LIMIT",
+	[OP_SLOT] = "SLOT",         [OP_SLOT_READ] = "SLOT_READ", [OP_DISKS] = "DISKS",
+	[OP_PROPOSAL] = "PROPOSAL",
 };
 
 static void add_regions(char *text, const char *sign, const uint32_t *regions, uint32_t count)

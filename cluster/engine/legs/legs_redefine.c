@@ -1,0 +1,219 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cluster/engine/legs/legs_redefine.h"
+
+#include "cluster/engine/legs/legs.h"
+#include "cluster/engine/legs/legs_internal.h"
+#include "cluster/engine/node/node.h"
+#include "cluster/state/redefine.h"
+
+static struct objection for_now(const char *reason)
+{
+	return (struct objection){.reason = reason, .is_transient = true};
+}
+
+static struct objection for_good(const char *reason)
+{
+	return (struct objection){.reason = reason};
+}
+
+/* `present_id`: of the layout that is to be replaced. */
+static struct objection check_state(const struct engine *engine, const char *uuid,
+				    uint32_t present_id)
+{
+	const struct regionlog *state = replica_find(engine->replica, uuid);
+	const struct mirror_record *record = legs_find_record(engine, uuid);
+
+	if (!state || !regionlog_others_have_devices(state, 0))
+		return for_good("no node uses the mirror");
+	for (size_t i = 0; i < state->node_count; i++)
+		if (state->nodes[i].lost ||
+		    !membership_is_member(engine->membership, state->nodes[i].node))
+			return for_good("a missing node may still be writing to it: 'clogctl "
+					"status' shows what to do");
+	if (!regionlog_any_attached(state) || state->devices_id != present_id ||
+	    (record && (record->entry.layout.devices_id != present_id ||
+			(record->entry.returning && legs_can_agree(engine)))))
+		return for_now("its legs are being changed, or it is suspended on all nodes");
+	return for_good(NULL);
+}
+
+struct objection legs_check_redefinition(const struct engine *engine, const char *uuid,
+					 const struct legs_entry *change)
+{
+	return check_state(engine, uuid, change->previous_id);
+}
+
+/* The server finds out only in its next decision, or never if it leaves legs alone, that a resync has ended. */
+static struct mirror_record present_record(struct engine *engine, const char *uuid, bool in_sync)
+{
+	const struct mirror_record *record = legs_find_record(engine, uuid);
+	struct mirror_record present = {
+		.entry = legs_entry_of_shape(&legs_disks(engine, uuid)->shape)};
+
+	if (record)
+		present = *record;
+	if (in_sync && !present.entry.returning) {
+		present.entry.only_first_leg_valid = false;
+		present.entry.layout.complete = present.entry.layout.count;
+	}
+	return present;
+}
+
+/* A spare that becomes a leg is used at once, like a new disk. A leg that is missing has to prove first that it works. */
+static uint16_t fresh_places(const struct mirror_record *present,
+			     const struct redefinition *redefinition)
+{
+	uint16_t fresh = redefinition_new_places(redefinition);
+	uint16_t idle_spares = legs_places_of_spares(&present->entry) & legs_stale_places(present);
+
+	for (uint8_t place = 0; place < redefinition->shape.count; place++)
+		if (!(fresh & (1U << place)) && idle_spares & (1U << redefinition->sources[place]))
+			fresh |= (uint16_t)(1U << place);
+	return fresh;
+}
+
+/* Nobody would take a leg back or declare it complete, so the new table is used as it stands, and copied in full. */
+static struct objection plan_plain_table(const struct legs_entry *moved,
+					 const struct mirror_shape *shape, bool grows,
+					 struct legs_entry *change)
+{
+	if (grows)
+		return for_good("clogd enlarges no mirror while a node has 'replace-legs = off'");
+	if (!legs_is_complete(&moved->layout, 0) || moved->offline)
+		return for_good(
+			"while a node has 'replace-legs = off', the first leg is copied to all "
+			"others: it must have all data, and no leg may be taken out of use");
+	*change = legs_entry_of_shape(shape);
+	change->epoch = moved->epoch + 1;
+	change->previous_id = moved->layout.devices_id;
+	change->returning = true;
+	return for_good(NULL);
+}
+
+static struct objection check_legs(const struct legs_entry *moved,
+				   const struct redefinition *redefinition)
+{
+	uint16_t complete = 0;
+
+	for (uint8_t i = 0; i < moved->layout.complete; i++)
+		complete |= (uint16_t)(1U << moved->layout.places[i]);
+	if (!(complete & ~moved->offline))
+		return for_good("no other leg is known to have all data: wait until 'clogctl "
+				"status' says that all is in sync");
+	if (moved->layout.count > legs_wanted(moved))
+		return for_good("a spare is in use, so it has to become a leg");
+	/* A node that has saved the new disks, but not the entry, would copy from the first leg. */
+	if (!redefinition->has_labels && redefinition->shape.devices_id != redefinition->base_id &&
+	    !(complete & 1))
+		return for_good("its first leg would lack data: name a complete leg first");
+	return for_good(NULL);
+}
+
+static struct objection plan(struct engine *engine, const struct regionlog *state,
+			     const struct redefinition *redefinition, struct legs_entry *change)
+{
+	const struct mirror_shape *shape = &redefinition->shape;
+	bool grows = shape->size_sectors > legs_disks(engine, state->uuid)->shape.size_sectors;
+	bool in_sync = legs_is_in_sync(state);
+	struct mirror_record present = present_record(engine, state->uuid, in_sync);
+	struct mirror_record moved = {.entry = redefine_entry(&present, redefinition)};
+	struct objection objection = check_legs(&moved.entry, redefinition);
+	struct legs_question question = {
+		.present_id = state->devices_id,
+		.configured_id = shape->devices_id,
+		.configured = shape->count,
+		.spares = shape->spares,
+		.record = &moved,
+		.in_sync = in_sync,
+	};
+
+	if (objection.reason)
+		return objection;
+	if (legs_can_agree(engine))
+		legs_decide_redefinition(&question, fresh_places(&present, redefinition), grows,
+					 change);
+	else
+		objection = plan_plain_table(&moved.entry, shape, grows, change);
+	change->region_count = shape->size_sectors / state->region_size_sectors +
+			       (shape->size_sectors % state->region_size_sectors != 0);
+	if (change->region_count > LOGARGS_REGIONS_MAX)
+		return for_good("the mirror would have too many regions");
+	if (change->layout.devices_id == state->devices_id)
+		return for_good("the mirror has had that device-set number before");
+	return objection;
+}
+
+struct objection legs_plan_redefinition(struct engine *engine, const char *uuid,
+					const struct redefinition *redefinition,
+					struct legs_entry *change)
+{
+	const struct regionlog *state = replica_find(engine->replica, uuid);
+	const struct mirror_record *record = legs_find_record(engine, uuid);
+	const struct disk_set *disks = legs_disks(engine, uuid);
+	struct objection objection = check_state(
+		engine, uuid, record ? record->entry.layout.devices_id : redefinition->base_id);
+
+	*change = (struct legs_entry){0};
+	if (record && record->entry.configured_id != redefinition->base_id)
+		return for_good("the mirror has got other disks meanwhile");
+	if (objection.reason)
+		return objection;
+	/* After an upgrade, a daemon that leaves legs alone has had no reason to look at them. */
+	if (disks->shape.devices_id != redefinition->base_id) {
+		legs_look_at(engine, legs_need_watch(engine, uuid), engine->now_ms);
+		return for_now("clogd does not know the mirror's disks yet");
+	}
+	objection = for_good(redefinition_misfit(redefinition, disks));
+	return objection.reason ? objection : plan(engine, state, redefinition, change);
+}
+
+struct objection legs_vote_on_redefinition(const struct engine *engine, const char *uuid,
+					   const struct redefinition *redefinition,
+					   const struct legs_entry *change)
+{
+	const struct legs_watch *watch = legs_find_watch(engine, uuid);
+	uint16_t failing = watch ? watch->look.failing : 0;
+
+	if (failing & LEGS_CANNOT_KEEP)
+		return for_good("it cannot save which disks are in use: see /var/lib/clogd there");
+	for (uint8_t i = 0; i < change->layout.complete; i++) {
+		uint8_t source = redefinition->sources[change->layout.places[i]];
+
+		if (source < LEGS_MAX && !(failing & (1U << source)))
+			return for_good(NULL);
+	}
+	return for_good("the leg that would be copied to the others has failed there");
+}
+
+uint64_t legs_epoch(const struct engine *engine, const char *uuid)
+{
+	const struct mirror_record *record = legs_find_record(engine, uuid);
+
+	return record ? record->entry.epoch : 0;
+}
+
+bool legs_redefine(struct engine *engine, const char *uuid, const struct redefinition *redefinition,
+		   const struct disk_set *disks, const struct legs_entry *change)
+{
+	struct legs_watch *watch = legs_need_watch(engine, uuid);
+	struct record_op op = {.kind = RECORD_REDEFINE,
+			       .redefinition = redefinition,
+			       .disks = disks,
+			       .change = change,
+			       .state = replica_find(engine->replica, uuid)};
+
+	if (!legs_apply(engine, uuid, &op))
+		return false;
+	if (redefinition->shape.devices_id != redefinition->base_id)
+		legs_start_afresh(engine, watch);
+	watch->log.has_failed = false;
+	legs_want_layout(engine, watch);
+	return true;
+}
+
+void legs_abandon_redefinition(struct engine *engine, const char *uuid,
+			       const struct redefinition *redefinition)
+{
+	legs_apply(engine, uuid,
+		   &(struct record_op){.kind = RECORD_ABANDON, .redefinition = redefinition});
+}
