@@ -219,6 +219,9 @@ struct engine_log_status {
 	bool degraded; /* not all legs, or not the log device, are in use with all data */
 	bool left_alone; /* no disk is taken out of use, or back: some daemon is older, or switched off */
 	uint64_t missed; /* regions that a leg that is not in use lacks */
+	/* Of the log device, as `id` and `verified` of a leg. */
+	const char *log_id;
+	bool log_verified;
 	/* The daemons keep the log in memory, for its device failed: on these nodes it still does. */
 	bool log_in_memory;
 	const uint32_t *log_failing_on;

@@ -277,6 +277,7 @@ static void describe_legs(const struct engine *engine, struct lists *lists,
 
 	status->leg_count = legs_status(engine, status->uuid, lists->legs, &status->missed);
 	identity_describe_legs(engine, status->uuid, lists->legs, status->leg_count);
+	status->log_id = identity_of_log_device(engine, status->uuid, &status->log_verified);
 	status->legs = lists->legs;
 	status->left_alone = legs_are_left_alone(engine);
 	status->changing_count = reconciler_changing_nodes(engine, status->uuid, lists->changing);

@@ -72,6 +72,8 @@ void identity_judge_sight(struct engine *engine, const char *uuid, struct legs_s
 /* Fills in `id` and `verified`, and the `obstacle` of a disk that is not the mirror's. */
 void identity_describe_legs(const struct engine *engine, const char *uuid,
 			    struct engine_leg_status *legs, size_t count);
+/* The identity of the log device, or "". Valid until the next input. */
+const char *identity_of_log_device(const struct engine *engine, const char *uuid, bool *verified);
 
 /* As engine_start_mirror(). */
 void identity_start(struct engine *engine, const char *uuid, uint32_t devices_id, uint16_t absent,

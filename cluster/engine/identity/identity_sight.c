@@ -221,3 +221,11 @@ void identity_describe_legs(const struct engine *engine, const char *uuid,
 				       "nodes have it there");
 	}
 }
+
+const char *identity_of_log_device(const struct engine *engine, const char *uuid, bool *verified)
+{
+	const struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
+
+	*verified = mirror && mirror->verified & LEGS_LOG_BIT;
+	return mirror ? disk_set_id_at(mirror->set, LEGS_LOG_PLACE, "") : "";
+}
