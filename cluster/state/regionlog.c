@@ -141,7 +141,6 @@ bool regionlog_is_marked(const struct regionlog *log, uint32_t region)
 	return false;
 }
 
-/* Marks are a window of some thousands at most, so a union of them is cheap. */
 static struct regionset *union_of_marks(const struct regionlog *log, bool lost_only)
 {
 	struct regionset *set = regionset_new();
@@ -205,12 +204,19 @@ uint64_t regionlog_first_unsynced(const struct regionlog *log, uint64_t region_c
 static void clear_bits(const struct regionset *set, uint64_t first, uint64_t end, uint8_t *block,
 		       uint32_t first_bit)
 {
-	for (uint64_t region = regionset_next(set, first); region < end;
-	     region = regionset_next(set, region + 1)) {
-		uint32_t bit = first_bit + (uint32_t)(region - first);
+	/* Many at a time: all bits of a block may be dirty, and a search for each would take long. */
+	uint32_t regions[1024];
+	uint32_t count;
 
-		block[bit / 8] &= (uint8_t) ~(1U << (bit % 8));
-	}
+	for (uint64_t from = first;
+	     from < end &&
+	     (count = regionset_list(set, from, regions, sizeof(regions) / sizeof(regions[0])));
+	     from = (uint64_t)regions[count - 1] + 1)
+		for (uint32_t i = 0; i < count && regions[i] < end; i++) {
+			uint32_t bit = first_bit + (uint32_t)(regions[i] - first);
+
+			block[bit / 8] &= (uint8_t) ~(1U << (bit % 8));
+		}
 }
 
 void regionlog_render_bits(const struct regionlog *log, uint64_t first, uint64_t end,

@@ -86,27 +86,58 @@ static bool any_opaque(const struct regionlog *log)
 	return false;
 }
 
-/* Some kernel writes the region, or may do so, until something happens that no other node can bring about. */
+/* Whose marks keep `node` from copying a region; with 0, whose marks keep every node from it for a long time. */
+static bool is_in_the_way(const struct regionlog_node *entry, uint32_t node)
+{
+	return node ? entry->node != node && !PLANTED(HAND_OUT_MARKED)
+		    : entry->lost || entry->absent;
+}
+
+static bool has_mark_in_the_way(const struct regionlog *log, uint32_t node, uint32_t region)
+{
+	for (size_t i = 0; i < log->node_count; i++)
+		if (is_in_the_way(&log->nodes[i], node) &&
+		    regionset_contains(log->nodes[i].marked, region))
+			return true;
+	return false;
+}
+
+/* The next region that is out of sync and has no such mark. Millions in a row may have one, so they are skipped in parts. */
+static uint64_t next_unmarked(const struct regionlog *log, uint32_t node, uint64_t from)
+{
+	const uint64_t part_regions = 65536;
+	uint64_t region = regionset_next(log->unsynced, from);
+
+	while (region != REGION_NONE && has_mark_in_the_way(log, node, (uint32_t)region)) {
+		uint64_t end = region - region % part_regions + part_regions;
+		struct regionset *part = regionset_part(log->unsynced, region, end);
+
+		for (size_t i = 0; i < log->node_count; i++)
+			if (is_in_the_way(&log->nodes[i], node))
+				regionset_remove_all(part, log->nodes[i].marked);
+		region = regionset_is_empty(part) ? regionset_next(log->unsynced, end)
+						  : regionset_next(part, 0);
+		regionset_free(part);
+	}
+	return region;
+}
+
+/* Some kernel writes the region to one leg only, until something happens that no other node can bring about. */
 static bool is_kept(const struct regionlog *log, uint32_t region)
 {
-	for (size_t i = 0; i < log->node_count; i++) {
-		const struct regionlog_node *entry = &log->nodes[i];
-
-		if (regionset_contains(entry->primary_only, region) ||
-		    ((entry->lost || entry->absent) && regionset_contains(entry->marked, region)))
+	for (size_t i = 0; i < log->node_count; i++)
+		if (regionset_contains(log->nodes[i].primary_only, region))
 			return true;
-	}
 	return false;
 }
 
 uint64_t regionlog_contested(const struct regionlog *log)
 {
-	uint64_t region = any_opaque(log) || marks_may_come_late(log)
-				  ? REGION_NONE
-				  : regionset_next(log->unsynced, 0);
+	uint64_t region = any_opaque(log) || marks_may_come_late(log) ? REGION_NONE
+								      : next_unmarked(log, 0, 0);
 
 	while (region != REGION_NONE && is_kept(log, (uint32_t)region))
-		region = regionset_next(log->unsynced, region + 1);
+		region = next_unmarked(log, 0, region + 1);
 	return region;
 }
 
@@ -144,8 +175,8 @@ static uint64_t next_candidate(const struct regionlog *log, const struct regionl
 	for (size_t i = 0; i < log->node_count; i++)
 		if (log->nodes[i].opaque && log->nodes[i].node != entry->node)
 			return REGION_NONE;
-	for (uint64_t region = regionset_next(log->unsynced, from); region < entry->region_count;
-	     region = regionset_next(log->unsynced, region + 1))
+	for (uint64_t region = next_unmarked(log, entry->node, from); region < entry->region_count;
+	     region = next_unmarked(log, entry->node, region + 1))
 		if (may_work_on(log, entry->node, (uint32_t)region))
 			return region;
 	return REGION_NONE;
