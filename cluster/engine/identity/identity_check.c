@@ -280,14 +280,14 @@ void identity_guide_open(const struct engine *engine, const struct instance *ins
 	bool is_of_set;
 
 	/* A table that is being loaded is compared at its RESUME, where the administrator may vouch for another disk. */
-	if (!mirror || !mirror->set.shape.has_log || !mirror->set.id_count ||
+	if (!mirror || !mirror->set->shape.has_log || !mirror->set->id_count ||
 	    (instance->state == INSTANCE_OPENING && !instance->reconnect))
 		return;
 	is_of_set = legs_configured_id(engine, job->uuid, table->devices_id) ==
-		    mirror->set.shape.devices_id;
+		    mirror->set->shape.devices_id;
 	if (!is_of_set && !legs_of_table(engine, job->uuid, table).are_outdated)
 		return;
-	job->set = &mirror->set;
+	job->set = mirror->set;
 	job->node = engine->settings.node;
 	/* Until the others have spoken, the saved set may have a log device that was replaced since. */
 	job->may_search = is_of_set && witness_judge(engine) != WITNESS_UNHEARD;

@@ -136,7 +136,7 @@ bool identity_needs_no_log(const struct engine *engine, const char *uuid)
 {
 	const struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
 
-	return mirror && mirror->set.shape.devices_id && !lacks_proof(engine, uuid, 0);
+	return mirror && mirror->set->shape.devices_id && !lacks_proof(engine, uuid, 0);
 }
 
 static enum start_verdict start_without(struct engine *engine, const struct identity_mirror *mirror,
