@@ -54,6 +54,18 @@
 	"\"failing_on\":[1,2]},\"instances\":[{\"luid\":1,\"state\":\"active\"}],"                \
 	"\"writes_wait\":true,\"degraded\":true,\"missed\":24,\"legs\":[{\"state\":\"in use\","   \
 	"\"failing_on\":[1,2,3]},{\"state\":\"not in use\",\"failing_on\":[2]}]}"
+/* A disk in each state. */
+#define SAMPLE_DISKS                                                                               \
+	"{\"uuid\":\"disks\",\"name\":\"disks\",\"type\":\"clustered-core\",\"state\":\"active\"," \
+	"\"region_size\":1024,\"regions\":128,\"in_sync\":120,\"attached\":[1,2,3],\"devices_"     \
+	"id\":1,"                                                                                  \
+	"\"degraded\":true,\"missed\":24,\"log_device\":{\"in_memory\":true,\"failing_on\":[3],"   \
+	"\"path\":\"/dev/sde\",\"id\":\"naa.5\"},\"legs\":["                                       \
+	"{\"state\":\"in use\",\"path\":\"/dev/mapper/a\",\"id\":\"naa.1\"},"                      \
+	"{\"state\":\"copying\",\"path\":\"/dev/sdb\",\"id\":\"naa.2\",\"lacks\":8},"              \
+	"{\"state\":\"not in "                                                                     \
+	"use\",\"path\":\"\",\"id\":\"naa.3\",\"lacks\":24,\"failing_on\":[1,2]},"                 \
+	"{\"state\":\"not in use\",\"path\":\"/dev/sdd\",\"lacks\":24,\"taken_out\":true}]}"
 #define SAMPLE_CHANGING                                              \
 	SAMPLE_LOG(                                                  \
 		"changing", "LVM-abcchanging", "suspended", "", 128, \

@@ -26,8 +26,7 @@ static void a_check_is_one_line_with_its_state(void **state)
 		 "in_sync=100.0%;;;0;100 out_of_sync=0B;;;0 dirty=6291456B;;;0 members=3;;;0\n"},
 		{SAMPLE_STATUS(SAMPLE_FINE "," SAMPLE_COPYING), CHECK_WARNING,
 		 "CLOGD WARNING - copying: 1 of 128 regions out of sync (512.0 KiB), resync in "
-		 "progress "
-		 "| "
+		 "progress; 1 resyncing | "
 		 "logs=2;;;0 ill_logs=1;;;0;2 in_sync=99.6%;;;0;100 out_of_sync=524288B"},
 		{SAMPLE_STATUS(SAMPLE_FINE "," SAMPLE_DIFFERS), CHECK_WARNING,
 		 "CLOGD WARNING - differs: the legs differ in 2 regions, as 'clogctl verify' found "
@@ -35,6 +34,8 @@ static void a_check_is_one_line_with_its_state(void **state)
 		 "node 3 | logs=2;;;0 ill_logs=1"},
 		{SAMPLE_STATUS(SAMPLE_FINE "," SAMPLE_DEGRADED), CHECK_WARNING,
 		 "CLOGD WARNING - degraded: leg 2 of 3 is not in use since "},
+		{SAMPLE_STATUS(SAMPLE_DISKS "," SAMPLE_DEGRADED), CHECK_WARNING,
+		 "; 2 degraded; 1 resyncing | logs=2"},
 		/* A bar in a text would begin the data. */
 		{SAMPLE_STATUS(SAMPLE_COPYING "," SAMPLE_FROZEN), CHECK_CRITICAL,
 		 "CLOGD CRITICAL - frozen: frozen: no / quorum | logs=2"},
@@ -261,6 +262,24 @@ static void metrics_have_the_values_of_the_status(void **state)
 	free(text);
 }
 
+#define DISKS "{log=\"disks\",uuid=\"disks\""
+
+static void metrics_tell_of_each_disk(void **state)
+{
+	char *text = print_metrics(SAMPLE_STATUS(SAMPLE_DISKS "," SAMPLE_FINE));
+
+	(void)state;
+	assert_says(text, "clogd_log_degraded" DISKS "} 1\n");
+	assert_says(text, "clogd_log_degraded{log=\"fine\",uuid=\"LVM-abcfine\"} 0\n");
+	assert_says(text, "clogd_disk_info" DISKS
+			  ",disk=\"2\",path=\"/dev/sdb\",id=\"naa.2\",state=\"copying\"} 1\n");
+	assert_says(text, "clogd_disk_lacking_bytes" DISKS ",disk=\"3\"} 12582912\n");
+	assert_says(text, "clogd_disk_failing_nodes" DISKS ",disk=\"3\"} 2\n");
+	assert_says(text, "clogd_disk_failing_nodes" DISKS ",disk=\"log\"} 1\n");
+	assert_silent(text, "clogd_disk_info{log=\"fine\"");
+	free(text);
+}
+
 static void labels_are_escaped(void **state)
 {
 	char *text = print_metrics(
@@ -279,6 +298,7 @@ int main(void)
 		cmocka_unit_test(a_check_without_a_status_says_why),
 		cmocka_unit_test(metrics_follow_the_rules_of_their_format),
 		cmocka_unit_test(metrics_have_the_values_of_the_status),
+		cmocka_unit_test(metrics_tell_of_each_disk),
 		cmocka_unit_test(labels_are_escaped),
 	};
 

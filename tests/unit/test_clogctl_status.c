@@ -355,6 +355,91 @@ static void a_disk_that_cannot_be_verified_is_only_remarked_on(void **state)
 	free(text);
 }
 
+#define NUMBERED(state, in_sync, rest) \
+	SAMPLE_STATUS(SAMPLE_LOG("m", "u", state, "", in_sync, "\"devices_id\":1," rest))
+#define LEGS(second) "\"legs\":[{\"state\":\"in use\"}," second "],"
+#define IN_USE       "{\"state\":\"in use\"}"
+
+static void the_overview_has_a_word_for_the_disks(void **state)
+{
+	static const struct {
+		const char *text;
+		const char *end_of_row;
+		bool is_in_sync;
+	} cases[] = {
+		{NUMBERED("active", 128, LEGS(IN_USE)), "  ok\n", true},
+		{NUMBERED("active", 9, LEGS("{\"state\":\"copying\"}")), "  resyncing\n", false},
+		/* With one leg all regions may count as in sync. */
+		{NUMBERED("active", 128, LEGS("{\"state\":\"not in use\"}")), "  degraded\n",
+		 false},
+		{NUMBERED("active", 9, LEGS("{\"state\":\"not in use\"}")), "  degraded\n", false},
+		{NUMBERED("active", 128, LEGS("{\"state\":\"in use\",\"failing_on\":[2]}")),
+		 "  degraded\n", false},
+		{NUMBERED("active", 128, LEGS(IN_USE ",{\"state\":\"spare\",\"failing_on\":[2]}")),
+		 "  degraded\n", true},
+		{NUMBERED("active", 9, LEGS("{\"state\":\"copying\"},{\"state\":\"not in use\"}")),
+		 "  degraded,resyncing\n", false},
+		{NUMBERED("active", 9, "\"waits_for_fencing\":true,"), "  unsynced\n", false},
+		{SAMPLE_STATUS(SAMPLE_LOG("lvm", "u", "active", "", 127, "")), "  unsynced\n",
+		 false},
+		{SAMPLE_STATUS(SAMPLE_COPYING), "  resyncing\n", false},
+		{SAMPLE_STATUS(SAMPLE_DIFFERS), "  differ\n", true},
+		/* After a restart of the daemon. */
+		{SAMPLE_STATUS("{\"uuid\":\"u\",\"state\":\"joining\"}"), "  -\n", false},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct status status = sample_status(cases[i].text);
+		char *text = print_table(cases[i].text, false);
+
+		assert_says(text, cases[i].end_of_row);
+		assert_int_equal(log_is_in_sync(&status.logs[0]), cases[i].is_in_sync);
+		free(text);
+		status_free(&status);
+	}
+}
+
+static void each_disk_has_a_line(void **state)
+{
+	char *text = print_log(SAMPLE_STATUS(SAMPLE_DISKS));
+
+	(void)state;
+	assert_says(text,
+		    "  disks         degraded,resyncing\n"
+		    "  leg 1         /dev/mapper/a  in use, naa.1\n"
+		    "  leg 2         /dev/sdb       copying, lacks 4.0 MiB, naa.2\n"
+		    "  leg 3         (absent)       not in use, lacks 12.0 MiB, fails on nodes "
+		    "1,2, naa.3\n"
+		    "  leg 4         /dev/sdd       not in use, lacks 12.0 MiB, taken out by hand\n"
+		    "  log device    /dev/sde       not in use, fails on node 3, naa.5\n");
+	assert_says(text, "'clogctl leg disks return 4'; on this node it is /dev/sdd\n");
+	free(text);
+}
+
+static void missing_protection_is_named_but_is_no_trouble(void **state)
+{
+	static const char *const cases[][2] = {
+		{SAMPLE_STATUS(SAMPLE_FINE), "unprotected   LVM's table has no device-set number"},
+		{SAMPLE_STATUS(SAMPLE_LOG("m", "u", "active", "", 128, "")),
+		 "unprotected   the table has no device-set number"},
+		{NUMBERED("active", 128, "\"disks_left_alone\":true,"), "'replace-legs = on'"},
+		{"{\"node\":{\"quorate\":true,\"members\":[1,2]},\"logs\":[" SAMPLE_FINE "]}",
+		 "'fencing = on'"},
+	};
+	char *text = print_log(NUMBERED("active", 128, ""));
+
+	(void)state;
+	assert_silent(text, "unprotected");
+	free(text);
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		text = print_log(cases[i][0]);
+		assert_says(text, cases[i][1]);
+		assert_severity(cases[i][0], SEVERITY_FINE);
+		free(text);
+	}
+}
+
 static void the_leg_that_keeps_a_mirror_suspended_is_named(void **state)
 {
 	char *text =
@@ -403,7 +488,7 @@ static void all_that_fails_is_told(void **state)
 
 	(void)state;
 	assert_says(text, TEXT_RED "active");
-	assert_says(text, "  failed\n");
+	assert_says(text, "  failed  ");
 	assert_says(text, TEXT_RED "stuck:" TEXT_PLAIN " no leg works here: writes wait\n");
 	assert_says(text, " leg 1 of 2 fails on nodes 1,2,3\n");
 	assert_says(text, " leg 2 of 2 is not in use, fails on node 2, and lacks 12.0 MiB; ");
@@ -451,7 +536,7 @@ static void a_resync_is_told_with_its_speed_and_end(void **state)
 	struct printed printed;
 
 	(void)state;
-	assert_says(text, "  9@2, 16 s left  /dev/log alive\n");
+	assert_says(text, "  9@2, 16 s left  /dev/log alive  resyncing\n");
 	free(text);
 	printed_begin(&printed);
 	status_print_log(&status, &status.logs[0], &plain, printed.out);
@@ -528,7 +613,7 @@ static void a_terminal_gets_lines_that_fit_it(void **state)
 		for (size_t j = 0; j < status.log_count; j++)
 			status_print_log(&status, &status.logs[j], &looks[i], printed.out);
 		printed_end(&printed);
-		assert_says(printed.text, "fine    active  100.0%  1,2,3  1       -");
+		assert_says(printed.text, "fine    active  100.0%  1,2,3  -  ");
 		assert_says(printed.text, "\n                5.0 s after their last write");
 		for (char *line = strtok(printed.text, "\n"); line; line = strtok(NULL, "\n"))
 			if (!i && strlen(line) > 80)
@@ -551,6 +636,9 @@ int main(void)
 		cmocka_unit_test(a_leg_that_is_out_is_told_with_all_that_is_known),
 		cmocka_unit_test(one_leg_looks_the_same_however_the_other_one_went),
 		cmocka_unit_test(a_disk_that_cannot_be_verified_is_only_remarked_on),
+		cmocka_unit_test(the_overview_has_a_word_for_the_disks),
+		cmocka_unit_test(each_disk_has_a_line),
+		cmocka_unit_test(missing_protection_is_named_but_is_no_trouble),
 		cmocka_unit_test(different_sizes_and_a_change_that_waits_are_warned_of),
 		cmocka_unit_test(the_leg_that_keeps_a_mirror_suspended_is_named),
 		cmocka_unit_test(all_that_fails_is_told),

@@ -112,6 +112,18 @@ static const char *make_title(struct json_object *object)
 	return json_string(object, "title");
 }
 
+static struct disk_status parse_disk(struct json_object *object)
+{
+	const char *path = json_string(object, "path");
+
+	return (struct disk_status){
+		.path = path,
+		.is_absent = json_member(object, "path") && !*path,
+		.id = json_string(object, "id"),
+		.is_unverified = json_member(object, "verified") && !json_flag(object, "verified"),
+	};
+}
+
 static void parse_legs(struct json_object *array, struct log_status *log)
 {
 	log->leg_count = json_length(array);
@@ -123,9 +135,8 @@ static void parse_legs(struct json_object *array, struct log_status *log)
 			.state = json_string(leg, "state"),
 			.taken_out = json_flag(leg, "taken_out"),
 			.obstacle = json_string(leg, "obstacle"),
-			.id = json_string(leg, "id"),
-			.is_unverified =
-				json_member(leg, "verified") && !json_flag(leg, "verified"),
+			.disk = parse_disk(leg),
+			.lacking_regions = json_number(leg, "lacks"),
 			.failing_on = parse_ids(json_member(leg, "failing_on")),
 			.since_s = json_number(leg, "since"),
 			.failed_on = parse_ids(json_member(leg, "failed_on")),
@@ -173,6 +184,7 @@ static void parse_log(struct json_object *object, struct log_status *log)
 		.resync_rate = json_number(object, "resync_rate"),
 		.marked = parse_regions(json_member(object, "marked"), "regions"),
 		.device = json_string(device, "device"),
+		.log_disk = parse_disk(device),
 		.device_is_dead = strcmp(json_string(device, "health"), "D") == 0,
 		.log_in_memory = json_flag(device, "in_memory"),
 		.log_in_memory_s = json_number(device, "in_memory_s"),
@@ -258,6 +270,48 @@ bool log_lacks_leg(const struct log_status *log)
 		if (strcmp(log->legs[i].state, "not in use") == 0 && log->in_sync == log->regions)
 			return true;
 	return log_legs_in_use(log) == 1;
+}
+
+bool log_lists_log_device(const struct log_status *log)
+{
+	return log->leg_count && (log->log_in_memory || strcmp(log->type, "clustered-disk") == 0);
+}
+
+static bool is_missing(const struct leg_status *leg)
+{
+	return strcmp(leg->state, "not in use") == 0 ||
+	       (leg_is_in_use(leg) && leg->failing_on.count);
+}
+
+bool log_is_degraded(const struct log_status *log)
+{
+	for (size_t i = 0; i < log->leg_count; i++)
+		if (is_missing(&log->legs[i]) || log->legs[i].failing_on.count)
+			return true;
+	return log_lacks_leg(log) || log->log_in_memory || log->device_is_dead;
+}
+
+/*
+ * No node has a region between two batches. Without a device-set number that cannot be told from a leg that has failed, for
+ * which a resync is only tried now and then.
+ */
+bool log_is_resyncing(const struct log_status *log)
+{
+	if (log->in_sync >= log->regions || log_lacks_leg(log))
+		return false;
+	if (log->recovering.count || log->resync_rate)
+		return true;
+	return log->devices_id && log->attached.count && !log->left_alone && !log->writes_wait &&
+	       !log->waits_for_fencing && !log->unheard.count;
+}
+
+/* A daemon that was restarted knows no regions until a kernel has reconnected. */
+bool log_is_in_sync(const struct log_status *log)
+{
+	for (size_t i = 0; i < log->leg_count; i++)
+		if (is_missing(&log->legs[i]))
+			return false;
+	return log->regions && log->in_sync >= log->regions && !log_lacks_leg(log);
 }
 
 uint64_t log_unsynced_bytes(const struct log_status *log)

@@ -49,13 +49,21 @@ struct verified_status {
 	uint64_t unreadable;
 };
 
+/* Which disk a leg or the log device is. */
+struct disk_status {
+	const char *path; /* its name on this node; "": it is absent, or this node has not looked */
+	bool is_absent;   /* on this node */
+	const char *id;   /* the identity under which the cluster knows it; or "" */
+	bool is_unverified; /* this node cannot tell whether it has that disk */
+};
+
 /* A leg of the administrator's table. */
 struct leg_status {
+	struct disk_status disk;
 	const char *state;    /* "in use", "copying", "not in use" */
 	bool taken_out;       /* an administrator wants it out of use */
 	const char *obstacle; /* why this node does not use a disk that answers; or "" */
-	const char *id;       /* the identity under which the cluster knows the disk; or "" */
-	bool is_unverified;   /* this node cannot tell whether it has that disk */
+	uint64_t lacking_regions;
 	struct id_list failing_on;
 	/* Of one that is not in use: */
 	uint64_t since_s; /* Unix time; 0: not known */
@@ -90,6 +98,7 @@ struct log_status {
 		resync_rate; /* likewise, of all nodes together; 0: not known, or nothing gets in sync */
 	struct node_regions_list marked;
 	const char *device; /* of the log; "" when it is kept in memory */
+	struct disk_status log_disk;
 	bool device_is_dead;
 	bool log_in_memory; /* because its device failed, which it still does on these nodes: */
 	struct id_list log_failing_on;
@@ -145,6 +154,14 @@ size_t log_legs_in_use(const struct log_status *log);
  * with one leg it stays at whatever it was when the other one went.
  */
 bool log_lacks_leg(const struct log_status *log);
+/* The daemon knows the disks of the mirror, and a log device is among them. */
+bool log_lists_log_device(const struct log_status *log);
+/* A leg, a spare or the log device fails or is not in use. A leg that is being resynced does not count. */
+bool log_is_degraded(const struct log_status *log);
+/* Regions are out of sync, and are being copied. */
+bool log_is_resyncing(const struct log_status *log);
+/* All legs are in use, work, and have the same data. */
+bool log_is_in_sync(const struct log_status *log);
 uint64_t log_unsynced_bytes(const struct log_status *log);
 /* Until all is in sync, at that many bytes a second; 0: never. */
 uint64_t log_seconds_left(const struct log_status *log, uint64_t bytes_per_second);

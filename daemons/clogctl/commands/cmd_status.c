@@ -88,8 +88,9 @@ const struct command status_command = {
 	.summary = "show this node and all logs, or everything about some",
 	.help = "Without names: a line for this node, a line per log that any node of the\n"
 		"cluster uses, and below them what needs attention, with the remedy. With\n"
-		"names: everything known about these logs, such as why one is frozen or failed,\n"
-		"what is left to resync, and what a crash of a node would cost now.\n"
+		"names: everything known about these logs, such as the state of each disk, why\n"
+		"one is frozen or failed, what is left to resync, what a crash of a node would\n"
+		"cost now, and which protection is missing.\n"
 		"\n"
 		"  --json     everything, for programs\n"
 		"  --digests  with --json: digests of the replicated state, equal on all nodes;\n"

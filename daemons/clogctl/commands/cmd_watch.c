@@ -224,7 +224,7 @@ static void say(struct watch *watch, const char *line)
 static bool all_in_sync(const struct status *status)
 {
 	for (size_t i = 0; i < status->log_count; i++)
-		if (status->logs[i].in_sync < status->logs[i].regions)
+		if (!log_is_in_sync(&status->logs[i]))
 			return false;
 	return status->node.id != 0;
 }
@@ -349,7 +349,7 @@ const struct command watch_command = {
 		"\n"
 		"  --interval TIME  refresh interval, 100ms to 1h; default 1s. A number alone\n"
 		"                   means seconds\n"
-		"  --until-in-sync  exit when all logs shown are in sync\n"
+		"  --until-in-sync  exit when all logs shown are in sync on all their legs\n"
 		"\n"
 		"Exit status: 0; 2 no daemon at the start, no such log, or wrong usage.\n"
 		"\n"

@@ -56,6 +56,22 @@ static void say_fine(struct said *said, const struct status *status)
 		text_append(said->text, sizeof(said->text), "no logs, quorate");
 }
 
+/* Also of mirrors whose troubles had no room in the line. */
+static void say_counts(struct said *said, const struct status *status)
+{
+	size_t degraded = 0;
+	size_t resyncing = 0;
+
+	for (size_t i = 0; i < status->log_count; i++) {
+		degraded += log_is_degraded(&status->logs[i]);
+		resyncing += log_is_resyncing(&status->logs[i]);
+	}
+	if (degraded)
+		text_append(said->text, sizeof(said->text), "; %zu degraded", degraded);
+	if (resyncing)
+		text_append(said->text, sizeof(said->text), "; %zu resyncing", resyncing);
+}
+
 /* A bar would begin the performance data. */
 static void print_text(const char *text, FILE *out)
 {
@@ -100,6 +116,8 @@ enum check_state check_print(const struct status *status, FILE *out)
 		say_of_severity(&said, status, severity);
 	if (said.more)
 		text_append(said.text, sizeof(said.text), "; and %zu more", said.more);
+	if (severity == SEVERITY_WARNING)
+		say_counts(&said, status);
 	fprintf(out, "CLOGD %s - ", words[severity]);
 	print_text(said.text, out);
 	print_data(status, out);

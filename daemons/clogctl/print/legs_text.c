@@ -56,6 +56,12 @@ static void say_next(const struct log_status *log, size_t number, char *text, si
 		text_append(text, size, "; clogd uses it again when all nodes reach it");
 }
 
+static void say_path(const struct leg_status *leg, char *text, size_t size)
+{
+	if (*leg->disk.path)
+		text_append(text, size, "; on this node it is %s", leg->disk.path);
+}
+
 /* A spare may well be out of use, but should work. */
 static bool is_worth_telling(const struct leg_status *leg)
 {
@@ -76,36 +82,105 @@ bool legs_text_failing(const struct log_status *log, char *text, size_t size)
 		text_nodes(nodes, sizeof(nodes), &leg->failing_on);
 		text_append(text, size, "%sleg %zu of %zu fails on %s", *text ? "; " : "", i + 1,
 			    log->leg_count, nodes);
+		say_path(leg, text, size);
 	}
 	return *text;
 }
 
-bool legs_text(const struct log_status *log, char *text, size_t size)
+static void say_unused(const struct log_status *log, size_t number, char *text, size_t size)
 {
+	const struct leg_status *leg = &log->legs[number - 1];
+	bool is_spare = strcmp(leg->state, "spare") == 0;
 	char bytes[TEXT_NUMBER];
 
-	*text = '\0';
+	text_append(text, size, "leg %zu of %zu is %s", number, log->leg_count,
+		    is_spare ? "a spare" : "not in use");
+	if (*leg->obstacle) {
+		text_append(text, size, ", and cannot be used: %s", leg->obstacle);
+		return;
+	}
+	say_since(leg, text, size);
+	say_why(leg, text, size);
+	if (is_spare) {
+		text_append(text, size, "; replace it");
+		return;
+	}
 	text_bytes(bytes, sizeof(bytes), log->missed * log->region_bytes);
+	text_append(text, size, ", and lacks %s", bytes);
+	say_next(log, number, text, size);
+}
+
+bool legs_text(const struct log_status *log, char *text, size_t size)
+{
+	*text = '\0';
 	for (size_t i = 0; i < log->leg_count; i++) {
 		if (!is_worth_telling(&log->legs[i]))
 			continue;
-		text_append(text, size, "%sleg %zu of %zu is %s", *text ? "; " : "", i + 1,
-			    log->leg_count,
-			    strcmp(log->legs[i].state, "spare") == 0 ? "a spare" : "not in use");
-		if (*log->legs[i].obstacle) {
-			text_append(text, size, ", and cannot be used: %s", log->legs[i].obstacle);
-			continue;
-		}
-		say_since(&log->legs[i], text, size);
-		say_why(&log->legs[i], text, size);
-		if (strcmp(log->legs[i].state, "spare") == 0) {
-			text_append(text, size, "; replace it");
-			continue;
-		}
-		text_append(text, size, ", and lacks %s", bytes);
-		say_next(log, i + 1, text, size);
+		text_append(text, size, "%s", *text ? "; " : "");
+		say_unused(log, i + 1, text, size);
+		say_path(&log->legs[i], text, size);
 	}
 	return *text;
+}
+
+static void say_lacking(const struct log_status *log, const struct leg_status *leg, char *text,
+			size_t size)
+{
+	char bytes[TEXT_NUMBER];
+
+	text_bytes(bytes, sizeof(bytes), leg->lacking_regions * log->region_bytes);
+	if (leg->lacking_regions)
+		text_append(text, size, ", lacks %s", bytes);
+}
+
+/* Whether a disk that is out of use is the right one is settled before it is used again. */
+static void say_identity(const struct log_status *log, const struct disk_status *disk, bool in_use,
+			 char *text, size_t size)
+{
+	if (*disk->id)
+		text_append(text, size, ", %s", disk->id);
+	if (disk->is_unverified && in_use && !disk->is_absent && strcmp(log->state, "active") == 0)
+		text_append(text, size, "; clogd cannot verify this node's disk: %s",
+			    *disk->id ? "it has no identity of that kind"
+				      : "it has no WWID or serial number");
+}
+
+void legs_text_leg(const struct log_status *log, const struct leg_status *leg, char *text,
+		   size_t size)
+{
+	(void)snprintf(text, size, "%s", leg->state);
+	say_lacking(log, leg, text, size);
+	say_why(leg, text, size);
+	say_identity(log, &leg->disk, leg_is_in_use(leg), text, size);
+}
+
+const char *legs_text_log_state(const struct log_status *log)
+{
+	return log->log_in_memory ? "not in use" : log->device_is_dead ? "failed" : "in use";
+}
+
+void legs_text_log_device(const struct log_status *log, char *text, size_t size)
+{
+	char nodes[280];
+
+	(void)snprintf(text, size, "%s", legs_text_log_state(log));
+	text_nodes(nodes, sizeof(nodes), &log->log_failing_on);
+	if (log->log_failing_on.count)
+		text_append(text, size, ", fails on %s", nodes);
+	say_identity(log, &log->log_disk, !log->log_in_memory, text, size);
+}
+
+const char *legs_text_summary(const struct log_status *log)
+{
+	if (log_is_degraded(log))
+		return log_is_resyncing(log) ? "degraded,resyncing" : "degraded";
+	if (log_is_resyncing(log))
+		return "resyncing";
+	if (!log->regions)
+		return "-";
+	if (log->in_sync < log->regions)
+		return "unsynced";
+	return log->verified.differing ? "differ" : "ok";
 }
 
 void legs_text_in_use(const struct log_status *log, char *text, size_t size)

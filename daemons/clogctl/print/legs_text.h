@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What there is to say of legs that fail, or are not in use. */
+/* What there is to say of the disks of a mirror, above all of those that fail or are not in use. */
 #ifndef CLOGD_CLOGCTL_LEGS_TEXT_H
 #define CLOGD_CLOGCTL_LEGS_TEXT_H
 
@@ -16,6 +16,19 @@
 bool legs_text(const struct log_status *log, char *text, size_t size);
 /* The same of legs in use that fail: for a moment, or because no other one can replace them. */
 bool legs_text_failing(const struct log_status *log, char *text, size_t size);
+
+/* Everything about one disk but its name: its state, what it lacks, where it fails, and its identity. */
+void legs_text_leg(const struct log_status *log, const struct leg_status *leg, char *text,
+		   size_t size);
+void legs_text_log_device(const struct log_status *log, char *text, size_t size);
+/* "in use", "not in use" or "failed". */
+const char *legs_text_log_state(const struct log_status *log);
+
+/*
+ * The disks of a mirror in one word: "ok", "resyncing", "degraded", "degraded,resyncing", "unsynced" (and nothing is being
+ * copied) or "differ"; "-" while the daemon does not know.
+ */
+const char *legs_text_summary(const struct log_status *log);
 
 /* "only 1 of 2 legs", in the place of a percentage if log_lacks_leg(). */
 void legs_text_in_use(const struct log_status *log, char *text, size_t size);

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "daemons/clogctl/print/legs_text.h"
 #include "daemons/clogctl/print/trouble.h"
 
 #define PREFIX "clogd_"
@@ -225,6 +226,11 @@ static uint64_t health(const struct log_status *log)
 	return !log->device_is_dead && !log->log_in_memory;
 }
 
+static uint64_t degraded(const struct log_status *log)
+{
+	return log_is_degraded(log);
+}
+
 static uint64_t severity(const struct log_status *log)
 {
 	return log_severity(log);
@@ -284,6 +290,7 @@ static const struct {
 	{{"log_device_healthy", "gauge", "", "1 while the log device can be written."},
 	 health,
 	 true},
+	{{"log_degraded", "gauge", "", "1 while a disk fails or is not in use."}, degraded, false},
 	{{"log_severity", "gauge", "", "0 fine, 1 warning, 2 critical, as for clogctl check."},
 	 severity,
 	 false},
@@ -414,6 +421,85 @@ static void print_legs(const struct status *status, FILE *out)
 	}
 }
 
+/* A leg, or the log device. */
+struct disk_sample {
+	char name[24];
+	const struct disk_status *disk;
+	const char *state;
+	uint64_t lacking_regions;
+	size_t failing_nodes;
+};
+
+/* The log device comes behind the legs. False: there is no such disk. */
+static bool find_disk(const struct log_status *log, size_t index, struct disk_sample *sample)
+{
+	const struct leg_status *leg = &log->legs[index];
+
+	if (index == log->leg_count) {
+		*sample = (struct disk_sample){"log", &log->log_disk, legs_text_log_state(log), 0,
+					       log->log_failing_on.count};
+		return log_lists_log_device(log);
+	}
+	*sample = (struct disk_sample){"", &leg->disk, leg->state, leg->lacking_regions,
+				       leg->failing_on.count};
+	(void)snprintf(sample->name, sizeof(sample->name), "%zu", index + 1);
+	return true;
+}
+
+static void end_disk_info(const struct log_status *log, const struct disk_sample *sample, FILE *out)
+{
+	(void)log;
+	print_label("path", sample->disk->path, false, out);
+	print_label("id", sample->disk->id, false, out);
+	print_label("state", sample->state, false, out);
+	fputs("} 1\n", out);
+}
+
+static void end_disk_lacking(const struct log_status *log, const struct disk_sample *sample,
+			     FILE *out)
+{
+	fprintf(out, "} %" PRIu64 "\n", sample->lacking_regions * log->region_bytes);
+}
+
+static void end_disk_failing(const struct log_status *log, const struct disk_sample *sample,
+			     FILE *out)
+{
+	(void)log;
+	fprintf(out, "} %zu\n", sample->failing_nodes);
+}
+
+static void print_disks(const struct status *status, FILE *out)
+{
+	static const struct {
+		struct family family;
+		void (*end)(const struct log_status *log, const struct disk_sample *sample,
+			    FILE *out);
+	} kinds[] = {
+		{{"disk_info", "gauge", "",
+		  "Name on this node, identity and state of a leg or log device; always 1."},
+		 end_disk_info},
+		{{"disk_lacking_bytes", "gauge", "bytes",
+		  "Bytes that have to be copied to a disk."},
+		 end_disk_lacking},
+		{{"disk_failing_nodes", "gauge", "nodes", "Nodes on which a disk fails."},
+		 end_disk_failing},
+	};
+	struct disk_sample sample;
+
+	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+		print_family(&kinds[i].family, out);
+		for (size_t j = 0; j < status->log_count; j++) {
+			const struct log_status *log = &status->logs[j];
+
+			for (size_t k = 0; k <= log->leg_count && find_disk(log, k, &sample); k++) {
+				begin_log_sample(kinds[i].family.name, "", log, out);
+				print_label("disk", sample.name, false, out);
+				kinds[i].end(log, &sample, out);
+			}
+		}
+	}
+}
+
 /* --- logs: counters, which only logs of this node have --- */
 
 static const struct counter *find_counter(const struct log_status *log, const char *name)
@@ -483,6 +569,7 @@ void metrics_print(const struct status *status, FILE *out)
 	print_marked(status, out);
 	print_verified(status, out);
 	print_legs(status, out);
+	print_disks(status, out);
 	print_counters(status, out);
 	fputs("# EOF\n", out);
 }

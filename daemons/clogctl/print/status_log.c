@@ -4,6 +4,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "common/printable.h"
 #include "common/text_append.h"
 #include "daemons/clogctl/print/legs_text.h"
 #include "daemons/clogctl/print/status_table.h"
@@ -12,6 +13,11 @@
 
 #define LINE_SIZE 1024
 #define INDENT    16 /* of what is said of a subject */
+#define GAP       2  /* behind the name of a disk */
+
+#define UNNUMBERED_RISKS                                                                           \
+	"clogd neither takes a failed disk out of use nor recognizes a wrong one, and a node may " \
+	"read old data after a leg has failed"
 
 /* Where the lines go, and how wide they may be. */
 struct page {
@@ -73,24 +79,89 @@ static void print_log_device(const struct log_status *log, const struct page *pa
 	print_subject(page, "log", text);
 }
 
-/* Whether a disk that is out of use is the right one is settled before it is used again. */
-static void print_legs(const struct log_status *log, const struct page *page)
+static const char *path_of(const struct disk_status *disk)
 {
+	return disk->is_absent ? "(absent)" : disk->path;
+}
+
+static size_t path_width(const struct log_status *log)
+{
+	size_t widest = printable_width(path_of(&log->log_disk));
+
 	for (size_t i = 0; i < log->leg_count; i++) {
-		const struct leg_status *leg = &log->legs[i];
+		size_t width = printable_width(path_of(&log->legs[i].disk));
+
+		if (width > widest)
+			widest = width;
+	}
+	return widest;
+}
+
+/* The names make a column of their own, except on a node that does not know them. */
+static void print_disk(const struct page *page, const char *subject, const char *path, size_t width,
+		       const char *text)
+{
+	int start = width ? (int)width + GAP : 0;
+	bool is_roomy = start <= page->look->width / 3;
+
+	fprintf(page->out, "  %-13s ", subject);
+	text_pad(page->out, path, start);
+	text_fold(page->out, text, INDENT + start, INDENT + (is_roomy ? start : GAP),
+		  page->look->width);
+	fputc('\n', page->out);
+}
+
+static void print_disks(const struct log_status *log, const struct page *page)
+{
+	size_t width = path_width(log);
+	char text[LINE_SIZE];
+
+	print_subject(page, "disks", legs_text_summary(log));
+	for (size_t i = 0; i < log->leg_count; i++) {
 		char subject[TEXT_NUMBER + sizeof("leg ")];
-		char text[LINE_SIZE];
 
 		(void)snprintf(subject, sizeof(subject), "leg %zu", i + 1);
-		(void)snprintf(text, sizeof(text), "%s%s%s", leg->state, *leg->id ? ", " : "",
-			       leg->id);
-		if (leg->is_unverified && leg_is_in_use(leg) && strcmp(log->state, "active") == 0)
-			text_append(text, sizeof(text),
-				    "; clogd cannot verify this node's disk: %s",
-				    *leg->id ? "it has no identity of that kind"
-					     : "it has no WWID or serial number");
-		print_subject(page, subject, text);
+		legs_text_leg(log, &log->legs[i], text, sizeof(text));
+		print_disk(page, subject, path_of(&log->legs[i].disk), width, text);
 	}
+	if (!log_lists_log_device(log))
+		return;
+	legs_text_log_device(log, text, sizeof(text));
+	print_disk(page, "log device", path_of(&log->log_disk), width, text);
+}
+
+/* These are choices of the administrator and no faults, so they do not change the exit status. */
+static void print_unprotected(const struct node_status *node, const struct log_status *log,
+			      const struct page *page)
+{
+	bool is_unnumbered = log->attached.count && !log->devices_id;
+	bool is_lvms = strncmp(log->uuid, "LVM-", strlen("LVM-")) == 0;
+	const struct {
+		bool is_so;
+		const char *text;
+	} gaps[] = {
+		{is_unnumbered && is_lvms,
+		 "LVM's table has no device-set number, so " UNNUMBERED_RISKS
+		 ". Replace failed disks with 'lvconvert --repair', or move the data to a mirror "
+		 "of linear volumes, made with 'clogctl table --devices-id 1'"},
+		{is_unnumbered && !is_lvms,
+		 "the table has no device-set number, so " UNNUMBERED_RISKS
+		 ". Stop the mirror on all nodes, and start it with 'clogctl table --devices-id "
+		 "1'"},
+		{log->devices_id && log->left_alone,
+		 "clogd does not take failed disks out of use, so writes may wait for them. Give "
+		 "all nodes this version of clogd and 'replace-legs = on'"},
+		{!node->fencing && (node->members.count > 1 || !node->quorate),
+		 "without fencing, a partitioned node may still write while the others resync. Set "
+		 "up fencing, and set 'fencing = on' on all nodes"},
+		{strcmp(log->type, "clustered-core") == 0 && !log->log_in_memory,
+		 "without a log device, everything is resynced after the mirror was stopped on all "
+		 "nodes. Add one with 'clogctl table --log'"},
+	};
+
+	for (size_t i = 0; i < sizeof(gaps) / sizeof(gaps[0]); i++)
+		if (gaps[i].is_so)
+			print_subject(page, "unprotected", gaps[i].text);
 }
 
 static void print_size(const struct log_status *log, const struct page *page)
@@ -246,7 +317,7 @@ void status_print_log(const struct status *status, const struct log_status *log,
 	print_state(log, &page);
 	print_size(log, &page);
 	print_sync(log, &page);
-	print_legs(log, &page);
+	print_disks(log, &page);
 	print_log_device(log, &page);
 	if (strcmp(log->kernel_log, "clogd") == 0)
 		print_subject(&page, "kernel", "uses the module dm-log-clogd: fewer requests");
@@ -255,6 +326,7 @@ void status_print_log(const struct status *status, const struct log_status *log,
 	print_marked(log, &page);
 	print_window(&status->node, log, &page);
 	print_verified(log, &page);
+	print_unprotected(&status->node, log, &page);
 	print_troubles(log, &page);
 	if (log->counters.count)
 		print_counters(log, out);

@@ -6,6 +6,7 @@
 
 #include "common/printable.h"
 #include "common/text_append.h"
+#include "daemons/clogctl/print/legs_text.h"
 #include "daemons/clogctl/print/text.h"
 #include "daemons/clogctl/print/trouble.h"
 
@@ -24,6 +25,7 @@ enum column {
 	COLUMN_WRITER,
 	COLUMN_RECOVERY,
 	COLUMN_DEVICE,
+	COLUMN_DISKS,
 	COLUMNS,
 };
 
@@ -91,12 +93,14 @@ static void fill_row(struct row *row, const struct log_status *log)
 		text_append(row->cells[COLUMN_WRITER], CELL_SIZE, "-");
 	fill_recovery(row->cells[COLUMN_RECOVERY], log);
 	fill_device(row->cells[COLUMN_DEVICE], log);
+	text_append(row->cells[COLUMN_DISKS], CELL_SIZE, "%s", legs_text_summary(log));
 }
 
 /* --- the page --- */
 
 static const struct row titles = {
-	.cells = {"NAME", "TYPE", "STATE", "SYNC", "NODES", "WRITER", "RESYNCING", "LOG DEVICE"},
+	.cells = {"NAME", "TYPE", "STATE", "SYNC", "NODES", "WRITER", "RESYNCING", "LOG DEVICE",
+		  "DISKS"},
 };
 
 static void widen(int *widths, const struct row *row)
@@ -117,7 +121,7 @@ static const char *paint(enum severity severity)
 /* A width of 0 is that of a column which is left out. */
 static void leave_out(int *widths, int width)
 {
-	static const enum column dispensable[] = {COLUMN_TYPE, COLUMN_WRITER};
+	static const enum column dispensable[] = {COLUMN_TYPE, COLUMN_WRITER, COLUMN_DEVICE};
 	int sum = -GAP;
 
 	for (int i = 0; i < COLUMNS; i++)
@@ -135,11 +139,11 @@ static void print_row(const struct row *row, const int *widths, bool colour, FIL
 	for (int i = 0; i < COLUMNS; i++) {
 		if (!widths[i])
 			continue;
-		if (painted && i == COLUMN_STATE)
+		if (painted && (i == COLUMN_STATE || i == COLUMN_DISKS))
 			fputs(paint(row->severity), out);
 		/* Nothing trails the last column. */
 		text_pad(out, row->cells[i], i == COLUMNS - 1 ? 0 : widths[i]);
-		if (painted && i == COLUMN_SYNC)
+		if (painted && (i == COLUMN_SYNC || i == COLUMN_DISKS))
 			fputs(TEXT_PLAIN, out);
 		fputs(i == COLUMNS - 1 ? "\n" : "  ", out);
 	}

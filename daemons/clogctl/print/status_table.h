@@ -17,7 +17,7 @@ struct status_look {
 void status_print_node(const struct status *status, bool colour, FILE *out);
 /*
  * The node, a line for each log, and a line for each thing that somebody has to act on. Columns that a terminal has no
- * room for are left out: the type first, then the writer.
+ * room for are left out: the type first, then the writer and the log device.
  */
 void status_print(const struct status *status, const struct status_look *look, FILE *out);
 /* Everything about one log. */

@@ -85,6 +85,14 @@ static void describe_progress(char *text, size_t size, int bar_width, const stru
 	text_append(text, size, " %*s", PERCENT_WIDTH - 1, percent);
 }
 
+/* An active mirror is not necessarily a good one. */
+static const char *state_word(const struct log_status *log)
+{
+	if (strcmp(log->state, "active") != 0)
+		return log->state;
+	return log_is_resyncing(log) ? "resyncing" : log_is_degraded(log) ? "degraded" : log->state;
+}
+
 static void print_row(const struct watch_page *page, const struct log_status *log,
 		      const struct rates *rates, int name_width, int bar_width, FILE *out)
 {
@@ -101,8 +109,8 @@ static void print_row(const struct watch_page *page, const struct log_status *lo
 	describe_rate(rate, left, sizeof(rate), log, rates);
 	print_title(log, name_width, out);
 	fprintf(out, "  %s%-9s %-*s%s %12s %11s %6" PRIu64 " %5.0f\n", page->colour ? paint : "",
-		log->state, bar_width + PERCENT_WIDTH, progress, page->colour ? TEXT_PLAIN : "",
-		rate, left, log->dirty, of.requests_per_second);
+		state_word(log), bar_width + PERCENT_WIDTH, progress,
+		page->colour ? TEXT_PLAIN : "", rate, left, log->dirty, of.requests_per_second);
 }
 
 static int compare_worst(const void *one, const void *other)
@@ -249,6 +257,8 @@ void watch_line(char *text, size_t size, const struct log_status *log, const str
 	for (size_t i = 0; i < count; i++)
 		if (!troubles[i].in_table)
 			text_append(text, size, "; %s", troubles[i].text);
+	if (log_is_degraded(log) || log_is_resyncing(log))
+		text_append(text, size, "; %s", legs_text_summary(log));
 }
 
 static void add_nodes(char *text, size_t size, const struct id_list *nodes)

@@ -146,11 +146,26 @@ static void add_outage(struct json_object *object, const struct engine_leg_statu
 	json_add_ids(object, "failed_on", outage->nodes, outage->node_count);
 }
 
+/* A spare is not expected to have any data, so it lacks none. */
+static uint64_t lacking_regions(const struct engine_log_status *log,
+				const struct engine_leg_status *leg)
+{
+	if (strcmp(leg->state, "copying") == 0)
+		return log->regions - log->in_sync;
+	return strcmp(leg->state, "not in use") == 0 ? log->missed : 0;
+}
+
+/* NULL: this node has not looked at the disks of the mirror. */
+static const struct leg_devices *find_devices(const struct engine_log_status *log,
+					      const struct status_sources *sources)
+{
+	return sources->leg_devices ? uuidmap_find(sources->leg_devices, log->uuid) : NULL;
+}
+
 static struct json_object *make_legs(const struct engine_log_status *log,
 				     const struct status_sources *sources)
 {
-	const struct leg_devices *devices =
-		sources->leg_devices ? uuidmap_find(sources->leg_devices, log->uuid) : NULL;
+	const struct leg_devices *devices = find_devices(log, sources);
 	struct json_object *array = json_object_new_array_ext((int)log->leg_count);
 
 	for (size_t i = 0; i < log->leg_count; i++) {
@@ -163,8 +178,11 @@ static struct json_object *make_legs(const struct engine_log_status *log,
 		if (*log->legs[i].id)
 			json_add_string(entry, "id", log->legs[i].id);
 		json_add_bool(entry, "verified", log->legs[i].verified);
-		if (devices)
+		if (devices) {
 			json_add_string(entry, "device", devices->numbers[i]);
+			json_add_string(entry, "path", devices->names[i]);
+		}
+		json_add_number(entry, "lacks", lacking_regions(log, &log->legs[i]));
 		if (*log->legs[i].obstacle)
 			json_add_string(entry, "obstacle", log->legs[i].obstacle);
 		if (strcmp(log->legs[i].state, "not in use") == 0 ||
@@ -176,8 +194,10 @@ static struct json_object *make_legs(const struct engine_log_status *log,
 	return array;
 }
 
-static struct json_object *make_log_device(const struct engine_log_status *log)
+static struct json_object *make_log_device(const struct engine_log_status *log,
+					   const struct status_sources *sources)
 {
+	const struct leg_devices *devices = find_devices(log, sources);
 	const char health[] = {log->health, '\0'};
 	struct json_object *device = json_object_new_object();
 
@@ -186,6 +206,10 @@ static struct json_object *make_log_device(const struct engine_log_status *log)
 	json_add_bool(device, "in_memory", log->log_in_memory);
 	json_add_number(device, "in_memory_s", log->log_in_memory_ms / 1000);
 	json_add_ids(device, "failing_on", log->log_failing_on, log->log_failing_count);
+	if (!log->leg_count || (log->type != LOG_TYPE_DISK && !log->log_in_memory))
+		return device;
+	if (devices)
+		json_add_string(device, "path", devices->names[LEGS_LOG_PLACE]);
 	return device;
 }
 
@@ -263,7 +287,7 @@ static void add_log(void *context, const struct engine_log_status *log)
 	json_add(object, "resyncing", make_recovering(log));
 	json_add_number(object, "resync_limit", log->resync_limit);
 	json_add_number(object, "resync_rate", log->resync_rate);
-	json_add(object, "log_device", make_log_device(log));
+	json_add(object, "log_device", make_log_device(log, visit->sources));
 	json_add(object, "instances", make_instances(log));
 	json_add(object, "marked", make_marked(log));
 	json_add(object, "legs", make_legs(log, visit->sources));
