@@ -417,6 +417,25 @@ static void each_disk_has_a_line(void **state)
 	free(text);
 }
 
+static void a_disk_that_hangs_is_named(void **state)
+{
+	static const char json[] = SAMPLE_STATUS(SAMPLE_LOG(
+		"m", "u", "active", "leg 2 hangs", 128,
+		LEGS(IN_USE) "\"writes_wait\":true,\"changing_legs\":[3],\"hanging\":[{\"disk\":"
+			     "\"leg\","
+			     "\"leg\":2,\"nodes\":[1,3]},{\"disk\":\"log\",\"nodes\":[1]}],"));
+	char *text = print_log(json);
+
+	(void)state;
+	assert_says(text, "  disks         hanging\n"
+			  "  leg 1         in use\n"
+			  "  leg 2         in use, hangs on nodes 1,3\n"
+			  "  log device    in use, hangs on node 1\n");
+	assert_says(text, "writes wait for node 3; I/O to a disk hangs there");
+	assert_severity(json, SEVERITY_CRITICAL);
+	free(text);
+}
+
 static void missing_protection_is_named_but_is_no_trouble(void **state)
 {
 	static const char *const cases[][2] = {
@@ -637,6 +656,7 @@ int main(void)
 		cmocka_unit_test(one_leg_looks_the_same_however_the_other_one_went),
 		cmocka_unit_test(a_disk_that_cannot_be_verified_is_only_remarked_on),
 		cmocka_unit_test(the_overview_has_a_word_for_the_disks),
+		cmocka_unit_test(a_disk_that_hangs_is_named),
 		cmocka_unit_test(each_disk_has_a_line),
 		cmocka_unit_test(missing_protection_is_named_but_is_no_trouble),
 		cmocka_unit_test(different_sizes_and_a_change_that_waits_are_warned_of),

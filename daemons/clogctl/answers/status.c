@@ -145,6 +145,16 @@ static void parse_legs(struct json_object *array, struct log_status *log)
 	}
 }
 
+static void parse_hanging(struct json_object *array, struct log_status *log)
+{
+	log->hanging_count = json_length(array);
+	log->hanging = memory_new(log->hanging_count + 1, sizeof(*log->hanging));
+	for (size_t i = 0; i < log->hanging_count; i++)
+		log->hanging[i] =
+			(struct hanging_disk){json_number(json_at(array, i), "leg"),
+					      parse_ids(json_member(json_at(array, i), "nodes"))};
+}
+
 static void free_legs(struct log_status *log)
 {
 	for (size_t i = 0; i < log->leg_count; i++) {
@@ -152,6 +162,9 @@ static void free_legs(struct log_status *log)
 		free(log->legs[i].failed_on.ids);
 	}
 	free(log->legs);
+	for (size_t i = 0; i < log->hanging_count; i++)
+		free(log->hanging[i].nodes.ids);
+	free(log->hanging);
 }
 
 static void parse_log(struct json_object *object, struct log_status *log)
@@ -207,6 +220,7 @@ static void parse_log(struct json_object *object, struct log_status *log)
 		.counters = parse_counters(json_member(object, "counters")),
 	};
 	parse_legs(json_member(object, "legs"), log);
+	parse_hanging(json_member(object, "hanging"), log);
 }
 
 int status_parse(const char *text, struct status *status)
@@ -270,6 +284,31 @@ bool log_lacks_leg(const struct log_status *log)
 		if (strcmp(log->legs[i].state, "not in use") == 0 && log->in_sync == log->regions)
 			return true;
 	return log_legs_in_use(log) == 1;
+}
+
+struct id_list log_hanging_on(const struct log_status *log, uint64_t leg)
+{
+	for (size_t i = 0; i < log->hanging_count; i++)
+		if (log->hanging[i].leg == leg)
+			return log->hanging[i].nodes;
+	return (struct id_list){NULL, 0};
+}
+
+static bool has_id(const struct id_list *list, uint64_t id)
+{
+	for (size_t i = 0; i < list->count; i++)
+		if (list->ids[i] == id)
+			return true;
+	return false;
+}
+
+bool log_hangs_on_any(const struct log_status *log, const struct id_list *nodes)
+{
+	for (size_t i = 0; i < log->hanging_count; i++)
+		for (size_t j = 0; j < nodes->count; j++)
+			if (has_id(&log->hanging[i].nodes, nodes->ids[j]))
+				return true;
+	return false;
 }
 
 bool log_lists_log_device(const struct log_status *log)

@@ -71,6 +71,12 @@ struct leg_status {
 	uint64_t returns_after_s; /* when it has worked that long */
 };
 
+/* A disk whose I/O neither ends nor fails. */
+struct hanging_disk {
+	uint64_t leg; /* from 1; 0: the log device */
+	struct id_list nodes;
+};
+
 struct log_status {
 	const char *uuid;
 	const char *
@@ -106,6 +112,8 @@ struct log_status {
 	bool degraded;            /* it works, but not on all its disks */
 	struct leg_status *legs;  /* none where clogd has never handled them */
 	size_t leg_count;
+	struct hanging_disk *hanging; /* also where `legs` is empty */
+	size_t hanging_count;
 	bool left_alone;              /* clogd takes no disk back */
 	uint64_t missed;              /* regions that legs lack which are not in use */
 	struct id_list changing;      /* nodes that still use other legs than all are to use */
@@ -154,6 +162,10 @@ size_t log_legs_in_use(const struct log_status *log);
  * with one leg it stays at whatever it was when the other one went.
  */
 bool log_lacks_leg(const struct log_status *log);
+/* The nodes on which a leg hangs, counted from 1, or for 0 the log device. The list is borrowed. */
+struct id_list log_hanging_on(const struct log_status *log, uint64_t leg);
+/* Whether a disk of the mirror hangs on one of these nodes. */
+bool log_hangs_on_any(const struct log_status *log, const struct id_list *nodes);
 /* The daemon knows the disks of the mirror, and a log device is among them. */
 bool log_lists_log_device(const struct log_status *log);
 /* A leg, a spare or the log device fails or is not in use. A leg that is being resynced does not count. */

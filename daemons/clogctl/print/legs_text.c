@@ -145,12 +145,24 @@ static void say_identity(const struct log_status *log, const struct disk_status 
 				      : "it has no WWID or serial number");
 }
 
-void legs_text_leg(const struct log_status *log, const struct leg_status *leg, char *text,
-		   size_t size)
+static void say_hanging(const struct log_status *log, size_t number, char *text, size_t size)
 {
+	struct id_list hanging = log_hanging_on(log, number);
+	char nodes[280];
+
+	text_nodes(nodes, sizeof(nodes), &hanging);
+	if (hanging.count)
+		text_append(text, size, ", hangs on %s", nodes);
+}
+
+void legs_text_leg(const struct log_status *log, size_t number, char *text, size_t size)
+{
+	const struct leg_status *leg = &log->legs[number - 1];
+
 	(void)snprintf(text, size, "%s", leg->state);
 	say_lacking(log, leg, text, size);
 	say_why(leg, text, size);
+	say_hanging(log, number, text, size);
 	say_identity(log, &leg->disk, leg_is_in_use(leg), text, size);
 }
 
@@ -167,11 +179,14 @@ void legs_text_log_device(const struct log_status *log, char *text, size_t size)
 	text_nodes(nodes, sizeof(nodes), &log->log_failing_on);
 	if (log->log_failing_on.count)
 		text_append(text, size, ", fails on %s", nodes);
+	say_hanging(log, 0, text, size);
 	say_identity(log, &log->log_disk, !log->log_in_memory, text, size);
 }
 
 const char *legs_text_summary(const struct log_status *log)
 {
+	if (log->hanging_count)
+		return "hanging";
 	if (log_is_degraded(log))
 		return log_is_resyncing(log) ? "degraded,resyncing" : "degraded";
 	if (log_is_resyncing(log))

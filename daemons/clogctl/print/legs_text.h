@@ -18,14 +18,13 @@ bool legs_text(const struct log_status *log, char *text, size_t size);
 bool legs_text_failing(const struct log_status *log, char *text, size_t size);
 
 /* Everything about one disk but its name: its state, what it lacks, where it fails, and its identity. */
-void legs_text_leg(const struct log_status *log, const struct leg_status *leg, char *text,
-		   size_t size);
+void legs_text_leg(const struct log_status *log, size_t number, char *text, size_t size);
 void legs_text_log_device(const struct log_status *log, char *text, size_t size);
 /* "in use", "not in use" or "failed". */
 const char *legs_text_log_state(const struct log_status *log);
 
 /*
- * The disks of a mirror in one word: "ok", "resyncing", "degraded", "degraded,resyncing", "unsynced" (and nothing is being
+ * The disks of a mirror in one word: "ok", "hanging", "resyncing", "degraded", "degraded,resyncing", "unsynced" (and nothing is being
  * copied) or "differ"; "-" while the daemon does not know.
  */
 const char *legs_text_summary(const struct log_status *log);

@@ -231,6 +231,11 @@ static uint64_t degraded(const struct log_status *log)
 	return log_is_degraded(log);
 }
 
+static uint64_t hanging(const struct log_status *log)
+{
+	return log->hanging_count;
+}
+
 static uint64_t severity(const struct log_status *log)
 {
 	return log_severity(log);
@@ -291,6 +296,9 @@ static const struct {
 	 health,
 	 true},
 	{{"log_degraded", "gauge", "", "1 while a disk fails or is not in use."}, degraded, false},
+	{{"log_hanging_disks", "gauge", "disks", "Disks whose I/O hangs on any node."},
+	 hanging,
+	 false},
 	{{"log_severity", "gauge", "", "0 fine, 1 warning, 2 critical, as for clogctl check."},
 	 severity,
 	 false},
@@ -428,6 +436,7 @@ struct disk_sample {
 	const char *state;
 	uint64_t lacking_regions;
 	size_t failing_nodes;
+	size_t hanging_nodes;
 };
 
 /* The log device comes behind the legs. False: there is no such disk. */
@@ -436,12 +445,20 @@ static bool find_disk(const struct log_status *log, size_t index, struct disk_sa
 	const struct leg_status *leg = &log->legs[index];
 
 	if (index == log->leg_count) {
-		*sample = (struct disk_sample){"log", &log->log_disk, legs_text_log_state(log), 0,
-					       log->log_failing_on.count};
+		*sample = (struct disk_sample){"log",
+					       &log->log_disk,
+					       legs_text_log_state(log),
+					       0,
+					       log->log_failing_on.count,
+					       log_hanging_on(log, 0).count};
 		return log_lists_log_device(log);
 	}
-	*sample = (struct disk_sample){"", &leg->disk, leg->state, leg->lacking_regions,
-				       leg->failing_on.count};
+	*sample = (struct disk_sample){"",
+				       &leg->disk,
+				       leg->state,
+				       leg->lacking_regions,
+				       leg->failing_on.count,
+				       log_hanging_on(log, index + 1).count};
 	(void)snprintf(sample->name, sizeof(sample->name), "%zu", index + 1);
 	return true;
 }
@@ -468,6 +485,13 @@ static void end_disk_failing(const struct log_status *log, const struct disk_sam
 	fprintf(out, "} %zu\n", sample->failing_nodes);
 }
 
+static void end_disk_hanging(const struct log_status *log, const struct disk_sample *sample,
+			     FILE *out)
+{
+	(void)log;
+	fprintf(out, "} %zu\n", sample->hanging_nodes);
+}
+
 static void print_disks(const struct status *status, FILE *out)
 {
 	static const struct {
@@ -483,6 +507,8 @@ static void print_disks(const struct status *status, FILE *out)
 		 end_disk_lacking},
 		{{"disk_failing_nodes", "gauge", "nodes", "Nodes on which a disk fails."},
 		 end_disk_failing},
+		{{"disk_hanging_nodes", "gauge", "nodes", "Nodes on which I/O to a disk hangs."},
+		 end_disk_hanging},
 	};
 	struct disk_sample sample;
 

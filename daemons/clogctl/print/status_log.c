@@ -121,7 +121,7 @@ static void print_disks(const struct log_status *log, const struct page *page)
 		char subject[TEXT_NUMBER + sizeof("leg ")];
 
 		(void)snprintf(subject, sizeof(subject), "leg %zu", i + 1);
-		legs_text_leg(log, &log->legs[i], text, sizeof(text));
+		legs_text_leg(log, i + 1, text, sizeof(text));
 		print_disk(page, subject, path_of(&log->legs[i].disk), width, text);
 	}
 	if (!log_lists_log_device(log))

@@ -116,7 +116,10 @@ static void say_changing(const struct log_status *log, struct trouble *trouble)
 			    "the mirror changes to other legs, and writes have waited for %s for "
 			    "%s",
 			    nodes, duration);
-	if (*log->change_waits_for)
+	if (log_hangs_on_any(log, &log->changing))
+		text_append(trouble->text, sizeof(trouble->text),
+			    "; I/O to a disk hangs there, and has to end first");
+	else if (*log->change_waits_for)
 		text_append(trouble->text, sizeof(trouble->text), "; this node waits for %s",
 			    log->change_waits_for);
 	else

@@ -284,6 +284,8 @@ void watch_key(char *text, size_t size, const struct log_status *log)
 	add_nodes(text, size, &log->unheard);
 	add_nodes(text, size, &log->changing);
 	add_nodes(text, size, &log->log_failing_on);
+	for (size_t i = 0; i < log->hanging_count; i++)
+		add_nodes(text, size, &log->hanging[i].nodes);
 	for (size_t i = 0; i < log->leg_count; i++) {
 		text_append(text, size, " %s", log->legs[i].state);
 		add_nodes(text, size, &log->legs[i].failing_on);

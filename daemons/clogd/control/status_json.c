@@ -208,6 +208,9 @@ static struct json_object *make_log_device(const struct engine_log_status *log,
 	json_add_ids(device, "failing_on", log->log_failing_on, log->log_failing_count);
 	if (!log->leg_count || (log->type != LOG_TYPE_DISK && !log->log_in_memory))
 		return device;
+	if (*log->log_id)
+		json_add_string(device, "id", log->log_id);
+	json_add_bool(device, "verified", log->log_verified);
 	if (devices)
 		json_add_string(device, "path", devices->names[LEGS_LOG_PLACE]);
 	return device;
