@@ -436,6 +436,14 @@ void engine_start_mirror(struct engine *engine, uint64_t now_ms, const char *uui
 	finish(engine);
 }
 
+void engine_learn_label(struct engine *engine, uint64_t now_ms, const char *uuid,
+			const struct disk_set *set, const struct legs_entry *entry, bool is_proof)
+{
+	arrive(engine, now_ms);
+	identity_learn_label(engine, uuid, set, entry, is_proof);
+	finish(engine);
+}
+
 void engine_propose(struct engine *engine, uint64_t now_ms, const char *uuid,
 		    const struct proposal *proposal, struct proposal_status *answer)
 {

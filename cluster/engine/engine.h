@@ -26,6 +26,7 @@
 #include "common/ulog.h"
 
 struct engine;
+struct legs_entry;
 
 /* The defaults; node and join_seed stay 0. */
 void engine_settings_init(struct engine_settings *settings);
@@ -98,6 +99,13 @@ void engine_disks_identified(struct engine *engine, uint64_t now_ms, const char 
 void engine_start_mirror(struct engine *engine, uint64_t now_ms, const char *uuid,
 			 uint32_t devices_id, uint16_t absent, bool force,
 			 struct engine_start *answer);
+/*
+ * What the newest label of a mirror says, before engine_start_mirror(); it may be repeated. `entry` NULL: it has none yet.
+ * `is_proof`: no later layout can have been used, so for a minute the mirror starts here without witnesses. Otherwise it
+ * starts only if other nodes use it, or so many witnesses are present that one of them knows of every change.
+ */
+void engine_learn_label(struct engine *engine, uint64_t now_ms, const char *uuid,
+			const struct disk_set *set, const struct legs_entry *entry, bool is_proof);
 /* Asks all nodes for something (proposals/proposals.h). The answer is PROPOSAL_VOTING, or PROPOSAL_REFUSED with a reason. */
 void engine_propose(struct engine *engine, uint64_t now_ms, const char *uuid,
 		    const struct proposal *proposal, struct proposal_status *answer);

@@ -32,7 +32,7 @@ static bool is_same_kind(const char *one, const char *other)
 	return strncmp(one, other, strcspn(one, ".") + 1) == 0;
 }
 
-static bool is_global(const char *id)
+bool disk_id_is_global(const char *id)
 {
 	static const char *const kinds[] = {"naa.", "eui.", "uuid.", "lvm.", "md.", "label."};
 
@@ -111,7 +111,8 @@ enum disk_match disk_set_match(const struct disk_set *set, uint32_t node,
 		const struct disk_set_id *known = &set->ids[i];
 
 		if (known->place == place && is_same_kind(known->id, id) &&
-		    (is_global(id) || known->node == node || is_kind_shared(set, list, known)))
+		    (disk_id_is_global(id) || known->node == node ||
+		     is_kind_shared(set, list, known)))
 			return DISK_FOREIGN;
 	}
 	return DISK_UNVERIFIED;

@@ -81,6 +81,8 @@ enum disk_match {
 void disk_set_free(struct disk_set *set);
 /* The places that a table of this shape has, with that of the log device. */
 uint16_t mirror_shape_places(const struct mirror_shape *shape);
+/* The identity is of a kind that is the same on all nodes. */
+bool disk_id_is_global(const char *id);
 bool disk_set_is_former(const struct disk_set *set, uint32_t devices_id);
 /* The place of the disk with this identity, or -1. */
 int disk_set_place_of(const struct disk_set *set, const char *id);

@@ -172,6 +172,19 @@ static bool knows_missed(const struct mirror_record *ours, const struct merge_in
 	return theirs->missed && theirs->missed_from > ours->missed_from;
 }
 
+/* The following are asked of a label. */
+
+static bool is_ours_running(const struct mirror_record *ours, const struct merge_input *theirs)
+{
+	return legs_entry_is_in_use(theirs->state, &ours->entry);
+}
+
+/* A layout is written to the labels just before it is used, so theirs may have writes of its own, and ours has none. */
+static bool diverged_and_unused(const struct mirror_record *ours, const struct merge_input *theirs)
+{
+	return has_other_layout(ours, theirs) && !legs_entry_was_used(&ours->entry);
+}
+
 /* The following are asked of the log device. */
 
 static bool is_not_managed(const struct mirror_record *ours, const struct merge_input *theirs)
@@ -283,6 +296,7 @@ static void miss_all_and_return(struct mirror_record *ours, const struct merge_i
 #define SAVED    (1U << MERGE_FROM_FILE)
 #define PEER     (1U << MERGE_FROM_PEER)
 #define LOG      (1U << MERGE_FROM_LOG)
+#define LABEL    (1U << MERGE_FROM_LABEL)
 #define PROPOSAL (1U << MERGE_FROM_PROPOSAL)
 
 static const struct rule {
@@ -301,7 +315,7 @@ static const struct rule {
 	/* Without a record of ours, one of these three decides. */
 	{PEER, "replaced-devices", is_of_replaced_devices, MERGE_UNRELATED, NULL},
 	{LOG, "not-managed", is_not_managed, MERGE_UNRELATED, NULL},
-	{SAVED | PEER | LOG, "no-record", has_no_record, MERGE_THEIRS, replace},
+	{SAVED | PEER | LOG | LABEL, "no-record", has_no_record, MERGE_THEIRS, replace},
 
 	{LOG, "new-devices", has_new_devices, MERGE_THEIRS, replace_as_later},
 	{LOG, "other-devices", has_other_devices, MERGE_UNRELATED, NULL},
@@ -311,8 +325,12 @@ static const struct rule {
 
 	{PEER, "ours-in-use", is_ours_in_use, MERGE_OVERRULED, overrule_peer},
 	{PEER, "leg-taken-back", brings_leg_back, MERGE_THEIRS, take_leg_back},
-	{SAVED | PEER, "older", is_older, MERGE_OURS, NULL},
-	{SAVED | PEER, "newer", is_newer, MERGE_THEIRS, replace},
+	{LABEL, "ours-is-running", is_ours_running, MERGE_OURS, NULL},
+	{SAVED | PEER | LABEL, "older", is_older, MERGE_OURS, NULL},
+	{SAVED | PEER | LABEL, "newer", is_newer, MERGE_THEIRS, replace},
+
+	{LABEL, "ours-never-used", diverged_and_unused, MERGE_THEIRS, replace_as_later},
+	{LABEL, "diverged", has_other_layout, MERGE_OURS, NULL},
 
 	{PEER, "diverged-in-use", diverged_and_in_use, MERGE_THEIRS, replace},
 	{PEER, "diverged-under-way", diverged_and_under_way, MERGE_THEIRS, replace},
@@ -322,7 +340,7 @@ static const struct rule {
 
 	{SAVED | PEER, "still-returning", is_still_returning, MERGE_COMBINED, resume_return},
 	{PEER, "missed-regions", knows_missed, MERGE_COMBINED, add_missed},
-	{SAVED | PEER | LOG, "same", always, MERGE_SAME, NULL},
+	{SAVED | PEER | LOG | LABEL, "same", always, MERGE_SAME, NULL},
 };
 
 /*
@@ -410,7 +428,7 @@ struct merge_result record_merge(struct record_table *table, const char *uuid,
 		/* The nodes that took the leg back believe that it lacks nothing any more. */
 		.must_announce =
 			rule->verdict == MERGE_OVERRULED || rule->act == take_leg_back ||
-			(rule->verdict == MERGE_THEIRS && theirs->source == MERGE_FROM_LOG),
+			(rule->verdict == MERGE_THEIRS && (1U << theirs->source) & (LOG | LABEL)),
 		.doubts_log = log_may_lack_marks(ours, theirs),
 	};
 	if (rule->act)

@@ -10,9 +10,10 @@
 #include "cluster/state/mirror_record.h"
 
 enum merge_source {
-	MERGE_FROM_FILE, /* saved by an earlier daemon of this node */
-	MERGE_FROM_PEER, /* another daemon's record */
-	MERGE_FROM_LOG,  /* the note on the log device */
+	MERGE_FROM_FILE,  /* saved by an earlier daemon of this node */
+	MERGE_FROM_PEER,  /* another daemon's record */
+	MERGE_FROM_LOG,   /* the note on the log device */
+	MERGE_FROM_LABEL, /* the newest label that this node can read */
 	/* A change that the server has ordered. With MERGE_SAME it is based on our record, and is for record_apply(). */
 	MERGE_FROM_PROPOSAL,
 };
@@ -22,9 +23,9 @@ struct merge_input {
 	enum merge_source source;
 	/* One of these two, because they are saved and sent separately. Valid, as their decoders return them. */
 	const struct legs_entry *entry;
-	const struct disk_set *disks; /* from a file or a peer */
+	const struct disk_set *disks; /* from a file, a peer or a label */
 
-	/* From a peer or a proposal: */
+	/* From a peer, a label or a proposal: */
 	const struct regionlog *state; /* the replicated state of the log; NULL: there is none */
 
 	/* From a peer: */

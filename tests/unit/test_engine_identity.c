@@ -540,6 +540,39 @@ static void a_reinstalled_node_is_no_witness(void **state)
 	assert_int_equal(ask_start(harness, 1, 0, false).verdict, START_READY);
 }
 
+/* The labels that a node reads have the record of node 2, which knows best. */
+static void learn_label(struct harness *harness, uint32_t node, bool is_proof)
+{
+	struct bytes_reader reader;
+	struct legs_entry entry;
+
+	bytes_reader_init(&reader, machines[2].record.data, machines[2].record.size);
+	legs_entry_decode(&reader, &entry);
+	assert_true(bytes_reader_done(&reader));
+	engine_learn_label(harness_node(harness, node)->engine, harness->now_ms, HARNESS_UUID,
+			   &machines[2].set, &entry, is_proof);
+}
+
+static void labels_that_prove_the_legs_need_no_witnesses(void **state)
+{
+	struct harness *harness = *state;
+	struct engine_start result;
+
+	lose_first_leg_and_memory(harness);
+	learn_label(harness, 1, false);
+	result = ask_start(harness, 1, 0, false);
+	assert_int_equal(result.verdict, START_REFUSED);
+	assert_non_null(strstr(result.reason, "'clogctl up --force'"));
+	learn_label(harness, 1, true);
+	result = ask_start(harness, 1, 0, false);
+	assert_int_equal(result.verdict, START_READY);
+	assert_int_equal(result.first_leg, 1);
+	/* The others are told, but the proof is this node's, and does not last. */
+	wait_ms(harness, 61000);
+	assert_int_equal(ask_start(harness, 3, 0, false).first_leg, 1);
+	assert_int_equal(ask_start(harness, 1, 0, false).verdict, START_REFUSED);
+}
+
 static void an_administrator_may_go_on_without_witnesses(void **state)
 {
 	struct harness *harness = *state;
@@ -618,6 +651,7 @@ int main(void)
 		TEST(a_node_that_joins_does_not_redefine_the_spare),
 		TEST(one_node_of_three_cannot_prove_a_leg_without_the_log),
 		TEST(a_reinstalled_node_is_no_witness),
+		TEST(labels_that_prove_the_legs_need_no_witnesses),
 		TEST(an_administrator_may_go_on_without_witnesses),
 		TEST(a_stranger_replaces_a_leg_only_if_all_have_it),
 		TEST(a_resume_is_answered_although_the_helper_hangs),

@@ -18,6 +18,7 @@
 struct disk_job;
 struct engine;
 struct instance;
+struct legs_entry;
 struct logargs;
 struct wire_op;
 
@@ -75,6 +76,9 @@ void identity_describe_legs(const struct engine *engine, const char *uuid,
 /* The identity of the log device, or "". Valid until the next input. */
 const char *identity_of_log_device(const struct engine *engine, const char *uuid, bool *verified);
 
+/* As engine_learn_label(). */
+void identity_learn_label(struct engine *engine, const char *uuid, const struct disk_set *set,
+			  const struct legs_entry *entry, bool is_proof);
 /* As engine_start_mirror(). */
 void identity_start(struct engine *engine, const char *uuid, uint32_t devices_id, uint16_t absent,
 		    bool force, struct engine_start *answer);

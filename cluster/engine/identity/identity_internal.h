@@ -4,6 +4,7 @@
 #define CLOGD_CLUSTER_IDENTITY_INTERNAL_H
 
 #include "cluster/engine/identity/identity.h"
+#include "cluster/state/mirror_merge.h"
 #include "cluster/state/nodelist.h"
 #include "cluster/state/wire_disks.h"
 #include "common/uuidmap.h"
@@ -15,6 +16,13 @@ struct identity_offer {
 	uint64_t heard_ms;
 	uint16_t places;
 	struct disk_list list;
+};
+
+/* What the labels that this node can read say about the layout that was used last. */
+enum label_evidence {
+	LABELS_UNREAD, /* or the mirror has none */
+	LABELS_PROVE,
+	LABELS_LEAVE_DOUBT,
 };
 
 struct identity_mirror {
@@ -29,6 +37,10 @@ struct identity_mirror {
 	struct disk_list *table;  /* owned: the disks of the table that is being checked, or NULL */
 	char *refusal;            /* owned, or NULL */
 	uint64_t forced_ms;       /* when the administrator vouched for the next table; 0: never */
+
+	/* identity_start.c */
+	enum label_evidence labels;
+	uint64_t labels_ms; /* when they were read */
 
 	/* identity_sight.c: as this node saw them last, and on the server what all nodes offer */
 	uint16_t verified, offered;
@@ -79,6 +91,9 @@ void identity_propose_set(struct engine *engine, const char *uuid, struct disk_s
  */
 void identity_hide_unused(const struct engine *engine, const struct identity_mirror *mirror,
 			  uint16_t replaced, struct disk_list *list);
+/* True: the record has adopted it. */
+bool identity_merge_set(struct engine *engine, struct identity_mirror *mirror,
+			enum merge_source source, const struct disk_set *set);
 /* A DISKS_CHANGE or DISKS_KNOWN was ordered. */
 void identity_hear_set(struct engine *engine, struct identity_mirror *mirror, uint32_t node,
 		       const struct disks_message *message);

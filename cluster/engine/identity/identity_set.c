@@ -35,10 +35,9 @@ struct identity_mirror *identity_need_mirror(struct engine *engine, const char *
 
 void identity_recall_set(struct engine *engine, const char *uuid, const struct disk_set *set)
 {
-	if (!*uuid || strlen(uuid) >= ULOG_UUID_SIZE)
-		return;
-	(void)identity_need_mirror(engine, uuid);
-	(void)legs_merge_disks(engine, uuid, MERGE_FROM_FILE, set);
+	if (*uuid && strlen(uuid) < ULOG_UUID_SIZE)
+		(void)identity_merge_set(engine, identity_need_mirror(engine, uuid),
+					 MERGE_FROM_FILE, set);
 }
 
 bool identity_is_used_here(const struct engine *engine, const char *uuid)
@@ -82,6 +81,22 @@ bool identity_propose(struct engine *engine, const struct identity_mirror *mirro
 	return true;
 }
 
+static void follow_number(struct identity_mirror *mirror, uint32_t former_id)
+{
+	if (mirror->set->shape.devices_id != former_id)
+		mirror->replaced = mirror->verified = 0;
+}
+
+bool identity_merge_set(struct engine *engine, struct identity_mirror *mirror,
+			enum merge_source source, const struct disk_set *set)
+{
+	uint32_t former_id = mirror->set->shape.devices_id;
+	bool is_adopted = legs_merge_disks(engine, mirror->uuid, source, set);
+
+	follow_number(mirror, former_id);
+	return is_adopted;
+}
+
 void identity_hear_set(struct engine *engine, struct identity_mirror *mirror, uint32_t node,
 		       const struct disks_message *message)
 {
@@ -90,10 +105,9 @@ void identity_hear_set(struct engine *engine, struct identity_mirror *mirror, ui
 
 	if (!(message->kind == DISKS_CHANGE
 		      ? legs_change_disks(engine, mirror->uuid, &message->set)
-		      : legs_merge_disks(engine, mirror->uuid, MERGE_FROM_PEER, &message->set)))
+		      : identity_merge_set(engine, mirror, MERGE_FROM_PEER, &message->set)))
 		return;
-	if (mirror->set->shape.devices_id != former_id)
-		mirror->replaced = mirror->verified = 0;
+	follow_number(mirror, former_id);
 	mirror->replaced |= message->places;
 	if (log && log->active && (node != engine->settings.node || message->places))
 		legs_had_error(engine, mirror->uuid);

@@ -9,6 +9,8 @@
 #include "cluster/engine/node/node.h"
 
 #define NODES_TEXT_SIZE 128
+/* From reading the labels until the table is loaded. */
+#define LABELS_MS 60000
 
 static bool is_in_use(const struct engine *engine, const char *uuid)
 {
@@ -17,13 +19,36 @@ static bool is_in_use(const struct engine *engine, const char *uuid)
 	return state && regionlog_any_attached(state);
 }
 
+void identity_learn_label(struct engine *engine, const char *uuid, const struct disk_set *set,
+			  const struct legs_entry *entry, bool is_proof)
+{
+	struct identity_mirror *mirror = identity_need_mirror(engine, uuid);
+	bool agrees;
+
+	/* The disks first, as they are saved when a mirror gets other ones. */
+	if (identity_merge_set(engine, mirror, MERGE_FROM_LABEL, set) && identity_can_agree(engine))
+		identity_send(engine, uuid,
+			      &(struct disks_message){.kind = DISKS_KNOWN, .set = *set});
+	agrees = !entry || legs_learn_from_label(engine, uuid, entry);
+	mirror->labels = is_proof && agrees ? LABELS_PROVE : LABELS_LEAVE_DOUBT;
+	mirror->labels_ms = engine->now_ms;
+}
+
+static bool do_labels_prove(const struct engine *engine, const char *uuid)
+{
+	const struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
+
+	return mirror && mirror->labels == LABELS_PROVE &&
+	       engine->now_ms < mirror->labels_ms + LABELS_MS;
+}
+
 /* A table with `sync` declares its first leg to be the newest. One of a mirror in use gets the legs that are in use. */
 static bool needs_witnesses(const struct engine *engine, const char *uuid,
 			    const struct logargs *table)
 {
 	return engine->ports.identify_disks && engine->identity && table->sync != LOG_SYNC_FORCE &&
 	       legs_are_watched(engine, uuid, table) && !is_in_use(engine, uuid) &&
-	       !identity_is_used_here(engine, uuid);
+	       !identity_is_used_here(engine, uuid) && !do_labels_prove(engine, uuid);
 }
 
 bool identity_is_early(const struct engine *engine, const char *uuid, const struct logargs *table)
@@ -31,7 +56,8 @@ bool identity_is_early(const struct engine *engine, const char *uuid, const stru
 	return needs_witnesses(engine, uuid, table) && witness_judge(engine) == WITNESS_UNHEARD;
 }
 
-static void ask_for_nodes(const struct engine *engine, const char *cause, char *reason, size_t size)
+static void ask_for_nodes(const struct engine *engine, const struct identity_mirror *mirror,
+			  const char *cause, char *reason, size_t size)
 {
 	char nodes[NODES_TEXT_SIZE];
 
@@ -39,8 +65,8 @@ static void ask_for_nodes(const struct engine *engine, const char *cause, char *
 	(void)snprintf(
 		reason, size,
 		"%s, so only %s can tell which leg is the newest: start clogd there. If that "
-		"is impossible, 'clogctl table --force' goes on, and may lose recent writes",
-		cause, nodes);
+		"is impossible, 'clogctl %s --force' goes on, and may lose recent writes",
+		cause, nodes, mirror && mirror->labels != LABELS_UNREAD ? "up" : "table");
 }
 
 /* In a new cluster nobody is a witness, and there is nothing to remember. */
@@ -53,8 +79,8 @@ static bool lacks_witnesses(const struct engine *engine, const char *uuid,
 	    !(witness_is_any_present(engine) || legs_know_any(engine) ||
 	      (mirror && mirror->set->generation)))
 		return false;
-	ask_for_nodes(engine, "a node is new or has lost its files in /var/lib/clogd", reason,
-		      size);
+	ask_for_nodes(engine, mirror, "a node is new or has lost its files in /var/lib/clogd",
+		      reason, size);
 	return true;
 }
 
@@ -129,7 +155,7 @@ static enum start_verdict say(struct engine_start *answer, enum start_verdict ve
 static bool lacks_proof(const struct engine *engine, const char *uuid, uint16_t present)
 {
 	return !is_in_use(engine, uuid) && !(present & LEGS_LOG_BIT) &&
-	       witness_judge(engine) != WITNESS_PROVEN;
+	       !do_labels_prove(engine, uuid) && witness_judge(engine) != WITNESS_PROVEN;
 }
 
 bool identity_needs_no_log(const struct engine *engine, const char *uuid)
@@ -149,7 +175,8 @@ static enum start_verdict start_without(struct engine *engine, const struct iden
 			   "has 'replace-legs = off' or an older clogd");
 	if (!force &&
 	    lacks_proof(engine, mirror->uuid, answer->places_in_use & (uint16_t)~absent)) {
-		ask_for_nodes(engine, "a disk in use is missing, and no log device can be read",
+		ask_for_nodes(engine, mirror,
+			      "a disk in use is missing, and no log device can be read",
 			      answer->reason, sizeof(answer->reason));
 		return START_REFUSED;
 	}
@@ -190,6 +217,13 @@ static enum start_verdict start(struct engine *engine, const char *uuid, uint32_
 			return START_REFUSED;
 		witness_overrule(engine);
 		return say(answer, START_WAITS, "the other nodes have not answered yet");
+	}
+	/* A log that is on a leg is as old as that leg. */
+	if (mirror && mirror->labels != LABELS_UNREAD && !force && !answer->used_here &&
+	    lacks_proof(engine, uuid, 0)) {
+		ask_for_nodes(engine, mirror, "a leg is missing that may have a newer label",
+			      answer->reason, sizeof(answer->reason));
+		return START_REFUSED;
 	}
 	if (absent & answer->places_in_use)
 		return start_without(engine, mirror, absent, force, answer);

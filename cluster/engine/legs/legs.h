@@ -144,6 +144,8 @@ void legs_log_health_changed(struct engine *engine, const char *uuid);
 void legs_note_on_log(const struct engine *engine, const struct regionlog *state, uint8_t *block);
 void legs_learn_from_log(struct engine *engine, const char *uuid, const struct logargs *table,
 			 const uint8_t *block);
+/* Merges the entry of the newest label. True: the record has that layout now, or one that was to follow it. */
+bool legs_learn_from_label(struct engine *engine, const char *uuid, const struct legs_entry *entry);
 /*
  * This node is about to start the mirror, and the disks `absent` are not here: asks that they be taken out of use. To be
  * repeated until they are. False: no leg with all data would be left on this node.

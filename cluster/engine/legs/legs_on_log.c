@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The copy of a mirror's record on its log device. */
+/* The copies of a mirror's record on its disks: on the log device, and in the labels. */
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/legs/legs_internal.h"
 #include "cluster/engine/node/node.h"
@@ -34,6 +34,17 @@ static bool read_note(const char *uuid, const uint8_t *block, struct legs_entry 
 	return bytes_reader_done(&reader) && entry->layout.devices_id == header.devices_id;
 }
 
+static void learn(struct engine *engine, const char *uuid, const struct merge_input *theirs)
+{
+	struct merge_result result = legs_merge(engine, uuid, theirs);
+
+	if (result.must_announce && membership_is_live(engine->membership) &&
+	    legs_can_agree(engine))
+		legs_tell(engine, legs_find_record(engine, uuid), false);
+	if (result.verdict == MERGE_THEIRS)
+		legs_want_layout(engine, legs_need_watch(engine, uuid));
+}
+
 void legs_learn_from_log(struct engine *engine, const char *uuid, const struct logargs *table,
 			 const uint8_t *block)
 {
@@ -42,14 +53,20 @@ void legs_learn_from_log(struct engine *engine, const char *uuid, const struct l
 				     .entry = &entry,
 				     .table_id = table->devices_id,
 				     .follows_legs = legs_are_followed(engine, uuid)};
-	struct merge_result result;
 
-	if (!engine->ports.look_at_legs || !table->devices_id || !read_note(uuid, block, &entry))
-		return;
-	result = legs_merge(engine, uuid, &theirs);
-	if (result.must_announce && membership_is_live(engine->membership) &&
-	    legs_can_agree(engine))
-		legs_tell(engine, legs_find_record(engine, uuid), false);
-	if (result.verdict == MERGE_THEIRS)
-		legs_want_layout(engine, legs_need_watch(engine, uuid));
+	if (engine->ports.look_at_legs && table->devices_id && read_note(uuid, block, &entry))
+		learn(engine, uuid, &theirs);
+}
+
+bool legs_learn_from_label(struct engine *engine, const char *uuid, const struct legs_entry *entry)
+{
+	const struct legs_entry *ours;
+
+	learn(engine, uuid,
+	      &(struct merge_input){.source = MERGE_FROM_LABEL,
+				    .entry = entry,
+				    .state = replica_find(engine->replica, uuid)});
+	ours = &legs_find_record(engine, uuid)->entry;
+	return ours->layout.devices_id == entry->layout.devices_id ||
+	       ours->previous_id == entry->layout.devices_id;
 }

@@ -74,6 +74,7 @@ static void report_merge(struct engine *engine, const char *uuid, const struct m
 		[MERGE_FROM_FILE] = "the saved record",
 		[MERGE_FROM_PEER] = "a node's record",
 		[MERGE_FROM_LOG] = "the log device's record",
+		[MERGE_FROM_LABEL] = "the labels' record",
 		[MERGE_FROM_PROPOSAL] = "a change",
 	};
 	static const char *const verdicts[] = {
@@ -81,9 +82,10 @@ static void report_merge(struct engine *engine, const char *uuid, const struct m
 		[MERGE_OVERRULED] = "is overruled", [MERGE_COMBINED] = "is combined with ours",
 		[MERGE_THEIRS] = "is adopted",      [MERGE_UNRELATED] = "does not apply",
 	};
-	/* The log device has the former record whenever a table for other legs is loaded. */
+	/* The disks have the former record whenever a table for other legs is loaded. */
 	bool is_routine = result->verdict == MERGE_SAME || theirs->source == MERGE_FROM_FILE ||
-			  (theirs->source == MERGE_FROM_LOG && result->verdict == MERGE_OURS);
+			  (theirs->source != MERGE_FROM_PEER &&
+			   theirs->source != MERGE_FROM_PROPOSAL && result->verdict == MERGE_OURS);
 	const struct disk_set *disks = theirs->disks;
 
 	node_report(engine, is_routine ? REPORT_DEBUG : REPORT_INFO,
