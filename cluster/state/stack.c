@@ -35,12 +35,30 @@ static uint16_t places_needed(const struct legs_layout *layout)
 			  (layout->log_in_memory ? 0 : 1U << LEGS_LOG_PLACE));
 }
 
+/* In a split mirror that grows, the mirror target gets the new length before the top device. */
+static uint64_t wanted_length(const struct stack_observed *observed)
+{
+	uint64_t top = observed->devices[STACK_TOP].live.length_sectors;
+	uint64_t mirror = mirror_device(observed)->live.length_sectors;
+	uint64_t length = top > mirror ? top : mirror;
+
+	return length > observed->redefined_sectors ? length : observed->redefined_sectors;
+}
+
+static bool is_top_short(const struct stack_observed *observed)
+{
+	return observed->devices[STACK_TOP].live.length_sectors < wanted_length(observed);
+}
+
+static uint8_t wanted_spares(const struct stack_observed *observed)
+{
+	return observed->redefined_sectors ? observed->redefined_spares
+					   : mirror_device(observed)->live.spares;
+}
+
 static struct stack_table table_of(const struct stack_observed *observed, enum stack_target target)
 {
-	return (struct stack_table){
-		.target = target,
-		.length_sectors = observed->devices[STACK_TOP].live.length_sectors,
-	};
+	return (struct stack_table){.target = target, .length_sectors = wanted_length(observed)};
 }
 
 struct stack_wanted stack_wanted(const struct legs_layout *layout,
@@ -54,7 +72,7 @@ struct stack_wanted stack_wanted(const struct legs_layout *layout,
 	};
 
 	mirror.devices_id = layout ? layout->devices_id : live->devices_id;
-	mirror.spares = live->spares;
+	mirror.spares = wanted_spares(observed);
 	if (layout ? legs_is_split(layout) : stack_is_split(observed)) {
 		wanted.tables[STACK_TOP] = table_of(observed, STACK_DELAY);
 		wanted.tables[STACK_READ] = table_of(observed, STACK_LINEAR);
@@ -93,13 +111,14 @@ static bool is_idle(const struct stack_device *device)
 static bool is_wanted(const struct stack_wanted *wanted, const struct stack_table *table)
 {
 	return table->target == STACK_MIRROR && table->devices_id == stack_wanted_id(wanted) &&
+	       table->length_sectors >= wanted_mirror(wanted)->length_sectors &&
 	       !(table->displaced & wanted->places);
 }
 
 /* --- the first half: load and suspend --- */
 
 /*
- * Whether somebody else has loaded the top device. During a change of ours that shows only in what clogd never changes, the
+ * Whether somebody else has loaded the top device. During a change of ours that shows only in what no layout changes, the
  * length and the spares.
  */
 static bool has_foreign_table(const struct stack_observed *observed)
@@ -108,9 +127,9 @@ static bool has_foreign_table(const struct stack_observed *observed)
 
 	if (!has_loaded(top) || top->was_loaded)
 		return false;
-	return !observed->is_changing || top->loaded.length_sectors != top->live.length_sectors ||
+	return !observed->is_changing || top->loaded.length_sectors != wanted_length(observed) ||
 	       (top->loaded.target == STACK_MIRROR &&
-		top->loaded.spares != mirror_device(observed)->live.spares);
+		top->loaded.spares != wanted_spares(observed));
 }
 
 /* The mirror target has the wanted table, and no change of ours is under way on it. */
@@ -129,7 +148,7 @@ static bool has_wanted_mirror(const struct stack_wanted *wanted,
 
 static bool is_in_place(const struct stack_wanted *wanted, const struct stack_observed *observed)
 {
-	return has_wanted_mirror(wanted, observed) &&
+	return has_wanted_mirror(wanted, observed) && !is_top_short(observed) &&
 	       stack_is_split(observed) == wants_split(wanted) &&
 	       (!observed->is_changing || is_idle(&observed->devices[STACK_TOP]) ||
 		has_foreign_table(observed));
@@ -242,6 +261,23 @@ static bool stays_split(const struct stack_wanted *wanted, const struct stack_ob
 	       (stack_is_split(observed) && !(top->suspended && is_wanted(wanted, &top->loaded)));
 }
 
+/*
+ * The top device of a mirror that stays split grows last, because its suspend waits for the writes in the lower devices. If
+ * the mirror target holds these, the change is made again later.
+ */
+static struct stack_step grow_top(const struct stack_observed *observed)
+{
+	const struct stack_device *top = &observed->devices[STACK_TOP];
+	struct stack_step suspend = step_of(STACK_SUSPEND, STACK_TOP);
+
+	if (observed->top_timed_out)
+		return top->was_loaded ? step_of(STACK_CLEAR, STACK_TOP) : wait_because(STACK_BUSY);
+	if (!top->was_loaded)
+		return load(observed, STACK_TOP, STACK_DELAY);
+	suspend.timeout_s = STACK_DRAIN_S;
+	return top->suspended ? step_of(STACK_RESUME, STACK_TOP) : suspend;
+}
+
 /* A table that is not the wanted one would read legs that the other nodes have given up. */
 static struct stack_step resume(const struct stack_wanted *wanted,
 				const struct stack_observed *observed)
@@ -255,6 +291,9 @@ static struct stack_step resume(const struct stack_wanted *wanted,
 		return step_of(STACK_RESUME, mirror);
 	if (mirror == STACK_WRITE && !is_idle(&observed->devices[STACK_READ]))
 		return step_of(STACK_RESUME, STACK_READ);
+	if (stack_is_split(observed) && is_top_short(observed) &&
+	    (!has_loaded(top) || top->was_loaded))
+		return grow_top(observed);
 	/* Any other table that is loaded there is somebody else's, who will resume it. */
 	if (!is_idle(top) && next_table(top)->target == STACK_DELAY)
 		return step_of(STACK_RESUME, STACK_TOP);

@@ -65,6 +65,9 @@ struct stack_observed {
 	bool is_changing;
 	uint32_t configured_id; /* of the administrator's table */
 	uint16_t unusable;      /* places whose disk is absent or foreign on this node */
+	/* What the last redefinition has given the mirror, which its live table may not have yet. All zero: there was none. */
+	uint64_t redefined_sectors;
+	uint8_t redefined_spares;
 	/* Set by stack_advance(). */
 	bool has_begun;
 	bool top_timed_out;
@@ -92,8 +95,8 @@ enum stack_action {
 
 enum stack_reason {
 	STACK_NO_REASON,
-	STACK_AT_BARRIER,     /* the first half is complete */
-	STACK_BUSY,           /* somebody else has suspended a device or loaded a table */
+	STACK_AT_BARRIER, /* the first half is complete */
+	STACK_BUSY, /* somebody else has suspended a device or loaded a table, or writes do not end */
 	STACK_TABLE_REPLACED, /* by somebody else since the first half, which must be run again */
 	STACK_LACKS_DISK,     /* the layout needs a disk that is absent or foreign here */
 	STACK_GONE,           /* the top device was removed, or is no longer this mirror */
@@ -114,7 +117,7 @@ struct stack_step {
 #define STACK_SHORT_DRAIN_S 2
 
 bool stack_is_split(const struct stack_observed *observed);
-/* `layout` NULL asks for a reload. The length is always the one that users see now: clogd never changes it. */
+/* `layout` NULL asks for a reload. The length is the present one, unless a redefinition has given the mirror more. */
 struct stack_wanted stack_wanted(const struct legs_layout *layout,
 				 const struct stack_observed *observed);
 struct stack_step stack_next(const struct stack_wanted *wanted,

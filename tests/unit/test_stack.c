@@ -26,6 +26,7 @@ static const struct legs_layout without_log = {9, .count = 2, .complete = 2, .pl
 #define LINEAR          {STACK_LINEAR, .length_sectors = LENGTH}
 #define DEVICE(...)     {.exists = true, __VA_ARGS__}
 #define STOPPED(...)    {.exists = true, .suspended = true, __VA_ARGS__}
+#define GROWN           .redefined_sectors = 2ULL * LENGTH
 #define LOWER(id)       DEVICE(.live = LINEAR), DEVICE(.live = MIRROR(id))
 /* Loaded and suspended for the layout `resyncing`. */
 #define LOWER_PREPARED  STOPPED(.live = LINEAR, .loaded = LINEAR), STOPPED(.live = MIRROR(5), .loaded = MIRROR(7))
@@ -89,6 +90,17 @@ static const struct example {
 	{"a reload waits when the resync ends", {.devices = {DEVICE(.live = DELAY, .loaded = LONGER), LOWER(7)}}, &whole,
 	 LOWER_STEPS, .second_half = LOWER_RESUMES},
 	{"a reload delays the join", {.devices = {DEVICE(.live = DELAY, .loaded = LONGER), LOWER(1)}}, &whole, .first_half = "busy"},
+
+	{"growth", {.devices = {DEVICE(.live = MIRROR(1))}, GROWN}, &resyncing, SPLIT_STEPS, .second_half = SPLIT_RESUMES},
+	{"growth with the same layout", {.devices = {DEVICE(.live = MIRROR(1))}, GROWN}, &whole,
+	 "load top, suspend top, barrier", .second_half = "resume top, done"},
+	{"growth, split", {.devices = {DEVICE(.live = DELAY), LOWER(5)}, GROWN}, &resyncing,
+	 LOWER_STEPS, .second_half = "resume write, resume read, load top, suspend top 20 s, resume top, done"},
+	{"writes are held when the top device is to grow", {.devices = {DEVICE(.live = DELAY), LOWER(5)}, GROWN}, &resyncing,
+	 LOWER_STEPS, "resume write, resume read, load top, suspend top 20 s, clear top, busy", STACK_SUSPEND, -ETIMEDOUT},
+	{"our own table with a new spare is overwritten",
+	 {.devices = {STOPPED(.live = MIRROR(1), .loaded = MIRROR(2, .spares = 1))}, .is_changing = true,
+	  .redefined_sectors = LENGTH, .redefined_spares = 1}, &without_log, .first_half = "load top, barrier"},
 
 	{"reloaded by hand", {.devices = {DEVICE(.live = LONGER), LOWER(7)}}, &resyncing,
 	 "remove write, remove read, " SPLIT_STEPS, .second_half = SPLIT_RESUMES},
@@ -203,6 +215,7 @@ static void change_to(struct example *example, const struct legs_layout *layout)
 		assert_int_equal(device->exists, wanted.tables[role].target != STACK_NO_TABLE);
 		assert_int_equal(device->live.target, wanted.tables[role].target);
 		assert_int_equal(device->live.devices_id, wanted.tables[role].devices_id);
+		assert_int_equal(device->live.length_sectors, wanted.tables[role].length_sectors);
 		assert_int_equal(device->loaded.target, STACK_NO_TABLE);
 		assert_false(device->suspended);
 	}
@@ -210,7 +223,7 @@ static void change_to(struct example *example, const struct legs_layout *layout)
 }
 
 static void interrupt_and_change(const struct legs_layout *from, const struct legs_layout *first,
-				 const struct legs_layout *second)
+				 const struct legs_layout *second, uint64_t redefined_sectors)
 {
 	for (int steps = 0; steps < 2 * STEPS_MAX; steps++) {
 		struct example example = examples[0];
@@ -218,6 +231,7 @@ static void interrupt_and_change(const struct legs_layout *from, const struct le
 
 		change_to(&example, from);
 		example.layout = first;
+		example.observed.redefined_sectors = redefined_sectors;
 		(void)run(&example, STACK_BARRIER_CLOSED, steps, trace);
 		if (steps >= STEPS_MAX)
 			(void)run(&example, STACK_BARRIER_OPEN, steps - STEPS_MAX, trace);
@@ -232,9 +246,12 @@ static void any_layout_is_reached_from_any_interrupted_change(void **state)
 	(void)state;
 	for (size_t from = 0; from < ARRAY_SIZE(layouts); from++)
 		for (size_t first = 0; first < ARRAY_SIZE(layouts); first++)
-			for (size_t second = 0; second < ARRAY_SIZE(layouts); second++)
-				interrupt_and_change(layouts[from], layouts[first],
-						     layouts[second]);
+			for (size_t second = 0; second < ARRAY_SIZE(layouts); second++) {
+				interrupt_and_change(layouts[from], layouts[first], layouts[second],
+						     0);
+				interrupt_and_change(layouts[from], layouts[first], layouts[second],
+						     2ULL * LENGTH);
+			}
 }
 
 static void all_devices_get_the_length_that_users_see(void **state)
