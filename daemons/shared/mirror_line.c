@@ -12,6 +12,8 @@
 #define DEVICES_WORD "devices:"
 #define FIRST_WORD   "first:"
 #define SPARE_WORD   "spare:"
+#define BLOCK_WORD   "block_on_error"
+#define FLUSH_WORD   "integrated_flush"
 
 struct words {
 	char *rest;
@@ -160,6 +162,54 @@ const char *mirror_line_log_device(const struct mirror_line *line)
 		if (strcmp(line->log[i], "clustered-disk") == 0)
 			return line->log[i + 1];
 	return NULL;
+}
+
+static bool has_word(const struct mirror_line *line, const char *word)
+{
+	for (size_t i = 0; i < line->log_count; i++)
+		if (strcmp(line->log[i], word) == 0)
+			return true;
+	return false;
+}
+
+struct mirror_switches mirror_line_switches(const struct mirror_line *line)
+{
+	return (struct mirror_switches){.block_on_error = has_word(line, BLOCK_WORD),
+					.integrated_flush = has_word(line, FLUSH_WORD)};
+}
+
+/* It follows the type of the log and its device. */
+static size_t index_of_region_size(const struct mirror_line *line)
+{
+	return (size_t)has_word(line, FLUSH_WORD) + (mirror_line_log_device(line) ? 2 : 1);
+}
+
+uint64_t mirror_line_region_size(const struct mirror_line *line)
+{
+	size_t index = index_of_region_size(line);
+
+	return index < line->log_count ? strtoull(line->log[index], NULL, 10) : 0;
+}
+
+void mirror_line_set_log(struct mirror_line *line, const char *device,
+			 struct mirror_switches switches)
+{
+	size_t region_size = index_of_region_size(line);
+	const char *words[MIRROR_LINE_WORDS];
+	size_t count = 0;
+
+	if (switches.integrated_flush)
+		words[count++] = FLUSH_WORD;
+	words[count++] = device ? "clustered-disk" : "clustered-core";
+	if (device)
+		words[count++] = device;
+	for (size_t i = region_size; i < line->log_count && count < MIRROR_LINE_WORDS - 1; i++)
+		if (strcmp(line->log[i], BLOCK_WORD) != 0)
+			words[count++] = line->log[i];
+	if (switches.block_on_error)
+		words[count++] = BLOCK_WORD;
+	memcpy(line->log, words, count * sizeof(words[0]));
+	line->log_count = count;
 }
 
 /* The words of the log that the new line has, in their order. */

@@ -66,6 +66,18 @@ bool mirror_line_letters(const char *status, char letters[MIRROR_LETTERS_SIZE]);
 #define MIRROR_LETTERS_OF_WRITES "DFS"
 /* Puts legs and spares in their usual order, where another one was named first. */
 void mirror_line_put_in_order(struct mirror_line *line);
+
+/* The words of the log that can be changed while the mirror is in use. */
+struct mirror_switches {
+	bool block_on_error;
+	bool integrated_flush;
+};
+struct mirror_switches mirror_line_switches(const struct mirror_line *line);
+/* Gives the line these switches and this log device, which is borrowed; NULL: the log is in memory. */
+void mirror_line_set_log(struct mirror_line *line, const char *device,
+			 struct mirror_switches switches);
+/* In sectors; 0: the line has none. */
+uint64_t mirror_line_region_size(const struct mirror_line *line);
 /* The log device; NULL: the log is in memory. */
 const char *mirror_line_log_device(const struct mirror_line *line);
 

@@ -9,9 +9,11 @@
 #include "daemons/clogd/devices/device_helper.h"
 #include "daemons/clogd/devices/legs_child.h"
 #include "daemons/clogd/devices/legs_child_request.h"
+#include "daemons/clogd/devices/prepare.h"
 #include "daemons/shared/device_dm.h"
 #include "daemons/shared/device_lock.h"
 #include "daemons/shared/legs_plan.h"
+#include "daemons/shared/next_table.h"
 #include "daemons/shared/replace_note.h"
 #include "daemons/shared/table_cache.h"
 
@@ -32,6 +34,7 @@ static bool holds_writes;         /* the mirror below, until it has another tabl
 static bool is_removed_meanwhile; /* by an administrator, right before its next table is loaded */
 static struct dm_table kept;
 static uint16_t displaced, unusable;
+static uint64_t grown_sectors; /* by a redefinition */
 
 static struct device *find(const char *name)
 {
@@ -148,11 +151,38 @@ void table_cache_store(const char *uuid, const struct dm_table *table)
 	kept = *table;
 }
 
-int table_cache_load(const char *uuid, struct dm_table *table)
+int next_table_find_configured(const char *uuid, uint32_t devices_id, struct dm_table *table)
 {
 	(void)uuid;
+	(void)devices_id;
 	*table = kept;
 	return 0;
+}
+
+bool next_table_load(const char *uuid, uint32_t devices_id, struct next_table *next)
+{
+	(void)uuid;
+	*next = (struct next_table){.base_id = devices_id, .devices_id = devices_id};
+	return grown_sectors;
+}
+
+uint64_t next_table_agreed_sectors(const char *uuid, const struct next_table *next)
+{
+	(void)uuid;
+	(void)next;
+	return grown_sectors;
+}
+
+void next_table_move_disks(const char *uuid, const struct next_table *next)
+{
+	(void)uuid;
+	(void)next;
+}
+
+int prepare_main(char *const *words)
+{
+	(void)words;
+	return -ENOSYS;
 }
 
 int dm_table_remove(const char *name)

@@ -17,7 +17,7 @@
 
 #define PROGRAM  "/proc/self/exe"
 #define MY_NAME  "clogd-device" /* in lists of processes */
-#define LINE_MAX (ULOG_UUID_SIZE + DEVICE_NAME_SIZE + 32)
+#define LINE_MAX 1024           /* the longest is the reason of a vote */
 
 /*
  * In a group of its own, so that a signal to ours does not reach it. Threads

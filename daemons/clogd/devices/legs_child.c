@@ -10,6 +10,7 @@
 
 #include "daemons/clogd/devices/device_helper.h"
 #include "daemons/clogd/devices/legs_child_request.h"
+#include "daemons/clogd/devices/prepare.h"
 #include "daemons/clogd/process/process.h"
 #include "daemons/shared/replace_note.h"
 
@@ -80,6 +81,8 @@ static int end_replacement(const char *name, const char *word)
 
 int legs_child_main(int argc, char **argv)
 {
+	if (argc == 7 && strcmp(argv[2], PREPARE_ACTION) == 0)
+		return -prepare_main(argv + 3);
 	if (argc < 3 || strncmp(argv[2], LEGS_CHILD_PREFIX, strlen(LEGS_CHILD_PREFIX)) != 0)
 		return device_child_main(argc, argv);
 	device_dm_init();

@@ -4,6 +4,7 @@
 
 #include <errno.h>
 
+#include "daemons/shared/next_table.h"
 #include "daemons/shared/table_cache.h"
 
 /* Undoes the word first:N, which puts another leg first while the usual one lacks data. */
@@ -30,6 +31,21 @@ void legs_child_add_spares(struct mirror_line *line)
 			(struct mirror_leg){.device = line->spares[i], .offset = "0"};
 }
 
+static void follow_redefinition(const char *uuid, struct legs_mirror *mirror)
+{
+	struct next_table next;
+
+	mirror->redefined_sectors = 0;
+	mirror->has_former_log = false;
+	if (!next_table_load(uuid, mirror->configured.devices_id, &next))
+		return;
+	mirror->redefined_sectors = next_table_agreed_sectors(uuid, &next);
+	mirror->has_former_log = next.base_id != next.devices_id &&
+				 mirror->live.devices_id == next.base_live_id &&
+				 next.sources[LEGS_LOG_PLACE] != LEGS_LOG_PLACE;
+	next_table_move_disks(uuid, &next);
+}
+
 /* The administrator's table is saved while it is live, because clogd's own tables name only the legs in use. */
 static int find_configured(const struct legs_request *request, struct legs_mirror *mirror)
 {
@@ -37,17 +53,22 @@ static int find_configured(const struct legs_request *request, struct legs_mirro
 
 	if (!request->configured_id || mirror->live.devices_id == request->configured_id) {
 		error = put_in_order(mirror, &mirror->configured_table);
-		if (error)
-			return error;
-		table_cache_store(request->uuid, &mirror->configured_table);
-	} else if (table_cache_load(request->uuid, &mirror->configured_table) < 0) {
-		return -ENODATA;
+		if (!error)
+			table_cache_store(request->uuid, &mirror->configured_table);
+	} else {
+		error = next_table_find_configured(request->uuid, request->configured_id,
+						   &mirror->configured_table);
 	}
+	if (error)
+		return error;
 	error = mirror_line_parse(mirror->configured_table.parameters, &mirror->configured);
 	if (error)
 		return error;
 	legs_child_add_spares(&mirror->configured);
+	follow_redefinition(request->uuid, mirror);
 	legs_child_choose(&DISK_ROOTS, request, mirror);
+	if (mirror->disks.list.shape.size_sectors < mirror->redefined_sectors)
+		mirror->disks.list.shape.size_sectors = mirror->redefined_sectors;
 	return 0;
 }
 

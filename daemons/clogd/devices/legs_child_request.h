@@ -33,6 +33,10 @@ struct legs_mirror {
 	struct mirror_line configured;
 	struct disk_devices disks; /* those that this node would use now */
 
+	uint64_t
+		redefined_sectors; /* the size that the last redefinition has given it; 0: there was none */
+	bool has_former_log; /* a redefinition has replaced or dropped the log device of the live table */
+
 	/* Masks of places, with LEGS_LOG_PLACE. */
 	uint16_t unusable;    /* the disk is absent or foreign, or the place is misdirected */
 	uint16_t foreign;     /* the device is not a disk of this mirror */

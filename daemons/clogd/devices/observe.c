@@ -82,6 +82,11 @@ int observe_stack(const struct legs_request *request, const struct legs_mirror *
 		.configured_id = mirror->configured.devices_id,
 		.unusable = mirror->unusable,
 	};
+	/* A reload keeps the table as it is. */
+	if (request->has_layout) {
+		observed->redefined_sectors = mirror->redefined_sectors;
+		observed->redefined_spares = (uint8_t)mirror->configured.spare_count;
+	}
 	for (enum stack_role role = STACK_TOP; !error && role < STACK_ROLES; role++)
 		error = observe_device(request, mirror, role, &observed->devices[role]);
 	return error;

@@ -12,6 +12,7 @@
 #include "daemons/clogd/runtime/runtime_internal.h"
 #include "daemons/shared/disk_set_file.h"
 #include "daemons/shared/legs_file.h"
+#include "daemons/shared/next_table.h"
 #include "daemons/shared/replace_note.h"
 
 /* --- ports --- */
@@ -136,12 +137,16 @@ static void located(void *context, const char *uuid, const struct disk_devices *
 		uuidmap_add(&runtime->leg_devices, devices->uuid, devices);
 	}
 	memcpy(devices->numbers, disks->numbers, sizeof(devices->numbers));
+	for (size_t place = 0; place < DISK_PLACES; place++)
+		disk_name(&DISK_ROOTS, disks->numbers[place], devices->names[place]);
 }
 
 void legs_link_table_removed(struct runtime *runtime, const char *uuid)
 {
-	if (runtime->engine && !engine_has_table(runtime->engine, uuid))
-		free(uuidmap_remove(&runtime->leg_devices, uuid));
+	if (!runtime->engine || engine_has_table(runtime->engine, uuid))
+		return;
+	free(uuidmap_remove(&runtime->leg_devices, uuid));
+	next_table_remove(uuid);
 }
 
 static void seen(void *context, const char *uuid, int result, const struct legs_sight *sight)

@@ -3,6 +3,7 @@
 #include "daemons/clogd/devices/dm_events.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/runtime/legs_link.h"
+#include "daemons/clogd/runtime/proposals.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
 #include "daemons/clogd/store/run_state.h"
 #include "daemons/shared/legs_file.h"
@@ -218,6 +219,7 @@ void runtime_ports_init(struct runtime *runtime, struct engine_ports *ports)
 		.keep_devices = port_keep_devices,
 		.keep_comparison = port_keep_comparison,
 		.met = port_met,
+		.prepare = proposals_prepare,
 		.guard_reconnect = port_guard_reconnect,
 		.forget_interrupted = port_forget_interrupted,
 	};

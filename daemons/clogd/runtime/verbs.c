@@ -14,6 +14,7 @@
 #include "daemons/clogd/control/map_json.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/process/process.h"
+#include "daemons/clogd/runtime/proposals.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
 
 __attribute__((format(printf, 4, 5))) static void answer(struct runtime *runtime, uint64_t call,
@@ -239,12 +240,19 @@ static const struct {
 	const char *name;
 	void (*run)(struct runtime *runtime, uint64_t call, const char *words);
 } verbs[] = {
-	{"status", run_status},       {"map", run_map},
-	{"fenced", run_fenced},       {"dump", run_dump},
-	{"log-level", run_log_level}, {"stop", run_stop},
-	{"leg", verbs_leg},           {"resync-limit", run_resync_limit},
-	{"verify", verbs_verify},     {"first-leg", run_first_leg},
+	{"status", run_status},
+	{"map", run_map},
+	{"fenced", run_fenced},
+	{"dump", run_dump},
+	{"log-level", run_log_level},
+	{"stop", run_stop},
+	{"leg", verbs_leg},
+	{"resync-limit", run_resync_limit},
+	{"verify", verbs_verify},
+	{"first-leg", run_first_leg},
 	{"start", verbs_start},
+	{"propose", proposals_verb_propose},
+	{"proposal", proposals_verb_status},
 };
 
 void verbs_run(void *context, uint64_t call, const char *line)

@@ -11,6 +11,10 @@
  *   start NUMBER ABSENT FORCE UUID
  *                     JSON: struct engine_start, for a table with that device-set number. ABSENT is a mask of places, FORCE
  *                     is 0 or 1: see engine_start_mirror()
+ *   propose TICKET UUID
+ *                     asks all nodes for the proposal in that file (shared/proposal_line.h). JSON: struct proposal_status
+ *   proposal SERIAL UUID
+ *                     JSON: the same, as it is now
  *   verify watch REGION UUID
  *                     begins to watch the region; the answer is the watch's number, or a word: unused, written, unsynced or
  *                     unsure (regionwatch.h)

@@ -1,0 +1,309 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemons/clogd/devices/prepare_redefine.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "daemons/clogd/devices/legs_child_request.h"
+#include "daemons/clogd/devices/legs_probe.h"
+#include "daemons/shared/clock.h"
+#include "daemons/shared/disk_name.h"
+#include "daemons/shared/next_table.h"
+#include "daemons/shared/redefine_text.h"
+#include "daemons/shared/table_cache.h"
+
+#define POLL_MS 20
+
+#define LOG_PATH_MAX 128 /* the kernel has room for 331 characters of the log's words */
+
+struct preparation {
+	const struct prepare_request *request;
+	struct vote *vote;
+	struct redefine_text text;
+	struct legs_mirror mirror;
+	struct disk_paths paths;   /* by the present places */
+	struct disk_devices found; /* the new disks, by their new places */
+};
+
+static bool is_new(const struct preparation *preparation, uint8_t place)
+{
+	return redefinition_new_places(&preparation->text.redefinition) & (1U << place);
+}
+
+static bool is_spare(const struct mirror_shape *shape, uint8_t place)
+{
+	return place >= shape->count - shape->spares && place != LEGS_LOG_PLACE;
+}
+
+/* --- checks --- */
+
+static struct disk_needs needs_of(const struct preparation *preparation, uint8_t place)
+{
+	return (struct disk_needs){
+		.is_log = place == LEGS_LOG_PLACE,
+		.size_sectors = preparation->text.redefinition.shape.size_sectors,
+		.region_sectors = mirror_line_region_size(&preparation->mirror.configured),
+		.sector_bytes =
+			leg_disk_mirror_sector_bytes(LEG_DISK_SYSFS, &preparation->mirror.live),
+	};
+}
+
+/* The command has seen that the disk is none of the mirror's, but devices may be stacked differently here. */
+static bool is_own_disk(const struct preparation *preparation, uint8_t place, const char *number)
+{
+	const struct redefinition *redefinition = &preparation->text.redefinition;
+
+	for (uint8_t other = 0; other < DISK_PLACES; other++) {
+		uint8_t source = redefinition->sources[other];
+
+		if (other != place &&
+		    strcmp(number, source == DISK_IS_NEW
+					   ? preparation->found.numbers[other]
+					   : preparation->mirror.disks.numbers[source]) == 0)
+			return true;
+	}
+	return false;
+}
+
+static bool check_new_disk(struct preparation *preparation, uint8_t place)
+{
+	const struct new_disk *disk = &preparation->text.disks[place];
+	const char *directory = preparation->request->node_directory;
+	struct disk_needs needs = needs_of(preparation, place);
+	struct vote *vote = preparation->vote;
+	char number[DISK_NUMBER_SIZE];
+	char name[DISK_NAME_SIZE];
+
+	if (!new_disk_find(&DISK_ROOTS, directory, disk, number))
+		return (!disk->token && preparation->request->proposal->kind == PROPOSAL_TASK) ||
+		       vote_refuse(vote,
+				   "it does not see the disk %s%s%s%s: connect it to that node",
+				   disk->path, *disk->id ? " (" : "", disk->id,
+				   *disk->id ? ")" : "");
+	disk_name(&DISK_ROOTS, number, name);
+	if (is_own_disk(preparation, place, number))
+		return vote_refuse(vote, "%s has another place in this mirror: name another disk",
+				   name);
+	disk_scan_put(&DISK_ROOTS, &preparation->found, place, number);
+	memcpy(vote->ids[place], preparation->found.list.ids[place], DISK_ID_SIZE);
+	return new_disk_fits(name, new_disk_sectors(&DISK_ROOTS, number),
+			     leg_disk_sector_bytes(LEG_DISK_SYSFS, number), &needs, vote->reason,
+			     sizeof(vote->reason)) &&
+	       new_disk_is_free(name, number, directory, vote->reason, sizeof(vote->reason));
+}
+
+/* A leg that is absent may be the smallest one, and could then never be used again. */
+static bool check_growth(const struct preparation *preparation, uint8_t place)
+{
+	const struct legs_mirror *mirror = &preparation->mirror;
+	const struct redefinition *redefinition = &preparation->text.redefinition;
+	uint8_t source = redefinition->sources[place];
+	uint64_t sectors = new_disk_sectors(&DISK_ROOTS, mirror->disks.numbers[source]);
+	struct disk_needs needs = needs_of(preparation, place);
+	struct vote *vote = preparation->vote;
+	char name[DISK_NAME_SIZE];
+
+	disk_name(&DISK_ROOTS, mirror->disks.numbers[source], name);
+	if (!sectors && needs.is_log)
+		return vote_refuse(vote,
+				   "the log device is absent: bring it back or replace it first");
+	if (!sectors)
+		return is_spare(&redefinition->shape, place) ||
+		       vote_refuse(vote, "leg %d is absent: bring it back or replace it first",
+				   source + 1);
+	if (needs.is_log)
+		return new_disk_fits(name, sectors, 0, &needs, vote->reason, sizeof(vote->reason));
+	needs.size_sectors += strtoull(mirror->configured.legs[source].offset, NULL, 10);
+	return sectors >= needs.size_sectors ||
+	       vote_refuse(vote,
+			   "leg %d, %s, has %" PRIu64 " sectors, and needs %" PRIu64
+			   ": enlarge the disk, and rescan it",
+			   source + 1, name, sectors, needs.size_sectors);
+}
+
+static bool has_missed_writes(const struct legs_mirror *mirror, uint8_t place)
+{
+	char letters[MIRROR_LETTERS_SIZE];
+	struct dm_table status;
+
+	if (dm_table_status(mirror->name, &status) ||
+	    !mirror_line_letters(status.parameters, letters))
+		return false;
+	for (size_t i = 0; i < mirror->live.leg_count && letters[i]; i++)
+		if (mirror->place_of_leg[i] == place &&
+		    strchr(MIRROR_LETTERS_OF_WRITES, letters[i]))
+			return true;
+	return false;
+}
+
+/* With "replace-legs = off" the daemon does not watch the legs, and so does not know whether that one works. */
+static bool check_first_leg(const struct preparation *preparation)
+{
+	const struct legs_mirror *mirror = &preparation->mirror;
+	const struct redefinition *redefinition = &preparation->text.redefinition;
+	uint8_t place = redefinition->sources[0];
+	struct legs_finding finding;
+
+	if (mirror->is_split || place == DISK_IS_NEW ||
+	    redefinition->shape.devices_id == redefinition->base_id || redefinition->has_labels)
+		return true;
+	legs_probe_all(&(struct legs_probe){.device = mirror->disks.numbers[place],
+					    .offset_sectors =
+						    strtoull(mirror->configured.legs[place].offset,
+							     NULL, 10),
+					    .length_sectors = mirror->table.length_sectors},
+		       1, preparation->request->node_directory, &finding);
+	return (finding.works && !has_missed_writes(mirror, place)) ||
+	       vote_refuse(preparation->vote,
+			   "the leg that would be copied to the others has failed there");
+}
+
+static bool check_disks(struct preparation *preparation)
+{
+	const struct redefinition *redefinition = &preparation->text.redefinition;
+	const struct legs_mirror *mirror = &preparation->mirror;
+	bool grows = redefinition->shape.size_sectors > mirror->table.length_sectors;
+
+	if (redefinition->shape.size_sectors < mirror->table.length_sectors)
+		return vote_refuse(preparation->vote,
+				   "the mirror has %" PRIu64
+				   " sectors there: give it the same size on all nodes first",
+				   mirror->table.length_sectors);
+	for (uint8_t place = 0; place < DISK_PLACES; place++) {
+		if (!(mirror_shape_places(&redefinition->shape) & (1U << place)))
+			continue;
+		if (is_new(preparation, place)) {
+			if (!check_new_disk(preparation, place))
+				return false;
+		} else if (!(mirror_shape_places(&mirror->disks.list.shape) &
+			     (1U << redefinition->sources[place]))) {
+			return vote_refuse(preparation->vote, "its table has fewer disks: give it "
+							      "the same spares on all nodes first");
+		} else if (grows && !check_growth(preparation, place)) {
+			return false;
+		}
+	}
+	return check_first_leg(preparation);
+}
+
+/* --- the next table --- */
+
+/* A log device is named by its path if it can be: that stays the same when the disk comes back under another number. */
+static const char *name_new_log(const char *path, const char *number)
+{
+	static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+				    "0123456789/._-+:=@";
+
+	return *path && strlen(path) <= LOG_PATH_MAX && !path[strspn(path, plain)] ? path : number;
+}
+
+/* The name of a new disk is kept only if it leads to that disk on this node too. */
+static void name_places(const struct preparation *preparation, struct next_table *next)
+{
+	for (uint8_t place = 0; place < DISK_PLACES; place++) {
+		const char *path = preparation->text.disks[place].path;
+		char number[DISK_NUMBER_SIZE];
+
+		if (next->sources[place] != DISK_IS_NEW)
+			path = preparation->paths.paths[next->sources[place]];
+		else if (*path != '/' || !disk_scan_resolve(path, number) ||
+			 strcmp(number, preparation->found.numbers[place]) != 0)
+			continue;
+		memcpy(next->paths.paths[place], path, DISK_PATH_SIZE);
+	}
+}
+
+static int render(const struct preparation *preparation, struct next_table *next)
+{
+	const struct mirror_shape *shape = &preparation->text.redefinition.shape;
+	struct mirror_leg legs[LEGS_MAX];
+	struct mirror_line line;
+	const char *log;
+	int error = mirror_line_parse(next->base.parameters, &line);
+
+	if (error)
+		return error;
+	legs_child_add_spares(&line);
+	line.spare_count = 0;
+	for (uint8_t place = 0; place < shape->count; place++) {
+		legs[place] = is_new(preparation, place)
+				      ? (struct mirror_leg){preparation->found.numbers[place], "0"}
+				      : line.legs[next->sources[place]];
+		if (!is_spare(shape, place))
+			continue;
+		/* A table has no offset for a spare. */
+		if (strcmp(legs[place].offset, "0") != 0)
+			return -EINVAL;
+		line.spares[line.spare_count++] = legs[place].device;
+	}
+	log = is_new(preparation, LEGS_LOG_PLACE)
+		      ? name_new_log(next->paths.paths[LEGS_LOG_PLACE],
+				     preparation->found.numbers[LEGS_LOG_PLACE])
+		      : mirror_line_log_device(&line);
+	mirror_line_set_log(&line, shape->has_log ? log : NULL, preparation->text.switches);
+	return mirror_line_render(&line, shape->devices_id, false, legs,
+				  shape->count - shape->spares, next->table.parameters);
+}
+
+static bool stage_table(const struct preparation *preparation)
+{
+	const struct redefinition *redefinition = &preparation->text.redefinition;
+	const struct prepare_request *request = preparation->request;
+	struct next_table next = {
+		.base_id = redefinition->base_id,
+		.base_live_id = preparation->mirror.live.devices_id,
+		.devices_id = redefinition->shape.devices_id,
+		.base = preparation->mirror.configured_table,
+		.table.length_sectors = redefinition->shape.size_sectors,
+	};
+	int error;
+
+	memcpy(next.sources, redefinition->sources, sizeof(next.sources));
+	name_places(preparation, &next);
+	error = render(preparation, &next);
+	if (!error)
+		error = next_table_stage(request->uuid, request->serial, &next);
+	return !error ||
+	       vote_refuse(preparation->vote, "the new table cannot be made: %s", strerror(-error));
+}
+
+/* --- the tasks --- */
+
+static bool prepare(const struct prepare_request *request, struct vote *vote, bool only_checks)
+{
+	struct preparation preparation = {.request = request, .vote = vote};
+	struct legs_request search = {.uuid = request->uuid,
+				      .node_directory = request->node_directory};
+	int error;
+
+	if (!redefine_text_decode(request->json, &preparation.text))
+		return vote_refuse(vote, "its clogd cannot read the request");
+	search.configured_id = preparation.text.redefinition.base_id;
+	error = legs_child_find(&search, &preparation.mirror);
+	if (error == -ENOENT && only_checks)
+		return true;
+	if (error)
+		return vote_refuse(vote, "the mirror's table cannot be read: %s", strerror(-error));
+	disk_set_file_load_paths(request->uuid, search.configured_id, &preparation.paths);
+	return check_disks(&preparation) && (only_checks || stage_table(&preparation));
+}
+
+bool prepare_redefine(const struct prepare_request *request, struct vote *vote)
+{
+	return prepare(request, vote, false);
+}
+
+bool prepare_check_disks(const struct prepare_request *request, struct vote *vote)
+{
+	return prepare(request, vote, true);
+}
+
+bool prepare_await_table(const struct prepare_request *request, struct vote *vote)
+{
+	(void)vote;
+	while (table_cache_is_changing(request->uuid))
+		clock_pause_ms(POLL_MS);
+	return true;
+}

@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemons/clogd/runtime/proposals.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/memory.h"
+#include "daemons/clogd/control/json_add.h"
+#include "daemons/clogd/devices/device_helper.h"
+#include "daemons/clogd/devices/prepare.h"
+#include "daemons/clogd/process/process.h"
+#include "daemons/clogd/runtime/runtime_internal.h"
+#include "daemons/shared/next_table.h"
+#include "daemons/shared/proposal_line.h"
+
+/* --- verbs --- */
+
+static void answer(struct runtime *runtime, uint64_t call, const struct proposal_status *status)
+{
+	static const char *const states[] = {
+		[PROPOSAL_NONE] = "none",
+		[PROPOSAL_VOTING] = "voting",
+		[PROPOSAL_ACCEPTED] = "accepted",
+		[PROPOSAL_REFUSED] = "refused",
+	};
+	struct json_object *object = json_object_new_object();
+	struct bytes_buffer text = {0};
+
+	json_add_string(object, "state", states[status->state]);
+	json_add_number(object, "serial", status->serial);
+	json_add_ids(object, "waiting", status->waiting.nodes, status->waiting.count);
+	json_add_number(object, "refused_by", status->refused_by);
+	json_add_string(object, "reason", status->reason);
+	json_add_bool(object, "is_transient", status->is_transient);
+	json_append(&text, object);
+	bytes_put_u8(&text, '\0');
+	ctl_server_answer(runtime->ctl, call, CTL_FINE, (char *)text.data);
+}
+
+/* "NUMBER UUID": returns the uuid, or NULL. */
+static const char *parse_words(const char *words, uint64_t *number)
+{
+	char *end;
+
+	*number = strtoull(words, &end, 10);
+	return end > words && *end == ' ' && end[1] && strlen(end + 1) < ULOG_UUID_SIZE ? end + 1
+											: NULL;
+}
+
+void proposals_verb_propose(struct runtime *runtime, uint64_t call, const char *words)
+{
+	struct proposal_status status = {.state = PROPOSAL_REFUSED,
+					 .reason = "clogd waits for Corosync"};
+	struct proposal proposal;
+	uint64_t ticket;
+	const char *uuid = parse_words(words, &ticket);
+
+	if (!uuid || !proposal_line_load(uuid, (uint32_t)ticket, &proposal)) {
+		ctl_server_answer(runtime->ctl, call, CTL_USAGE,
+				  memory_string("propose: the number of a proposal that root has "
+						"stored and a uuid are required\n"));
+		return;
+	}
+	proposal_line_remove(uuid, (uint32_t)ticket);
+	if (runtime->engine) {
+		engine_propose(runtime->engine, runtime_now_ms(runtime), uuid, &proposal, &status);
+		runtime_after_input(runtime);
+	}
+	answer(runtime, call, &status);
+}
+
+void proposals_verb_status(struct runtime *runtime, uint64_t call, const char *words)
+{
+	struct proposal_status status = {.state = PROPOSAL_NONE};
+	uint64_t serial;
+	const char *uuid = parse_words(words, &serial);
+
+	if (!uuid) {
+		ctl_server_answer(runtime->ctl, call, CTL_USAGE,
+				  memory_string("proposal: a serial and a uuid are required\n"));
+		return;
+	}
+	if (runtime->engine)
+		engine_proposal_status(runtime->engine, uuid, serial, &status);
+	answer(runtime, call, &status);
+}
+
+/* --- the helper --- */
+
+struct preparation {
+	struct work work; /* first */
+	struct lane lane;
+	struct runtime *runtime;
+	char uuid[ULOG_UUID_SIZE];
+	uint64_t serial;
+	enum proposal_kind kind;
+	char line[PROPOSAL_LINE_SIZE];
+	struct vote vote;
+};
+
+static void take_vote(void *into, const char *line)
+{
+	struct vote *vote = into;
+	char id[DISK_ID_SIZE];
+	unsigned place;
+
+	_Static_assert(DISK_ID_SIZE == 160 && VOTE_REASON_SIZE == 512, "the widths below");
+	if (strcmp(line, PREPARE_AGREES "\n") == 0)
+		vote->agrees = true;
+	else if (sscanf(line, PREPARE_ID " %u %159s", &place, id) == 2 && place < DISK_PLACES)
+		memcpy(vote->ids[place], id, strlen(id) + 1);
+	else
+		(void)sscanf(line, PREPARE_REFUSES " %511[^\n]", vote->reason);
+}
+
+static void run(struct work *work)
+{
+	struct preparation *preparation = (struct preparation *)work;
+	struct vote *vote = &preparation->vote;
+	char serial[24];
+	const char *words[] = {PREPARE_ACTION, preparation->uuid, PROCESS_NODE_DIR,
+			       serial,         preparation->line, NULL};
+	int error;
+
+	(void)snprintf(serial, sizeof(serial), "%" PRIu64, preparation->serial);
+	error = device_helper_ask(words, vote, take_vote);
+	if (error)
+		vote->agrees = vote_refuse(vote, "clogd's helper process has failed: %s",
+					   strerror(-error));
+}
+
+static void adopt_table(struct preparation *preparation)
+{
+	struct proposal_status status;
+	struct vote *vote = &preparation->vote;
+	int error = 0;
+
+	engine_proposal_status(preparation->runtime->engine, preparation->uuid, preparation->serial,
+			       &status);
+	if (vote->agrees && status.state == PROPOSAL_VOTING)
+		error = next_table_adopt(preparation->uuid, preparation->serial);
+	if (error)
+		vote->agrees = vote_refuse(vote, "the new table cannot be saved in %s: %s",
+					   PROCESS_RUN_DIR, strerror(-error));
+	next_table_discard(preparation->uuid, preparation->serial);
+}
+
+static void done(struct work *work)
+{
+	struct preparation *preparation = (struct preparation *)work;
+	struct runtime *runtime = preparation->runtime;
+
+	if (preparation->kind == PROPOSAL_REDEFINE)
+		adopt_table(preparation);
+	else /* A task may have created or removed a mirror. */
+		devices_changed(runtime->devices);
+	engine_prepared(runtime->engine, runtime_now_ms(runtime), preparation->uuid,
+			preparation->serial, &preparation->vote);
+	free(preparation);
+}
+
+void proposals_prepare(void *context, const char *uuid, uint64_t serial,
+		       const struct proposal *proposal)
+{
+	struct preparation *preparation = memory_new(1, sizeof(*preparation));
+
+	preparation->work = (struct work){.run = run, .done = done};
+	preparation->runtime = context;
+	preparation->serial = serial;
+	preparation->kind = proposal->kind;
+	ulog_uuid_copy(preparation->uuid, uuid);
+	proposal_line_write(proposal, preparation->line);
+	workers_submit(preparation->runtime->workers, &preparation->lane, &preparation->work);
+}

@@ -1,0 +1,303 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemons/shared/new_disk.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <linux/fs.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/disklog.h"
+#include "daemons/shared/clock.h"
+#include "daemons/shared/device_node.h"
+#include "daemons/shared/sysfs.h"
+
+#define TOKEN_MAGIC  0x6b742d64676f6c63ULL /* "clogd-tk" */
+#define SECTOR_BYTES 512
+
+#define READERS_MAX 64 /* at a time */
+#define READ_MS     5000
+#define POLL_MS     5
+
+/* A command on this node, or a probe of clogd's, may have the disk open for a moment. */
+#define BUSY_TRIES    10
+#define BUSY_PAUSE_MS 100
+
+/* --- the token --- */
+
+void new_disk_token_encode(const struct new_disk_token *token, uint8_t block[NEW_DISK_BLOCK_BYTES])
+{
+	const uint64_t words[] = {TOKEN_MAGIC, token->value, token->purpose, token->written_s};
+
+	memset(block, 0, NEW_DISK_BLOCK_BYTES);
+	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
+		bytes_store(block + i * sizeof(words[0]), words[i], sizeof(words[0]));
+}
+
+struct new_disk_token new_disk_token_decode(const uint8_t block[NEW_DISK_BLOCK_BYTES])
+{
+	uint8_t again[NEW_DISK_BLOCK_BYTES];
+	struct new_disk_token token;
+	struct bytes_reader reader;
+
+	bytes_reader_init(&reader, block, NEW_DISK_BLOCK_BYTES);
+	(void)bytes_get_u64(&reader);
+	token.value = bytes_get_u64(&reader);
+	token.purpose = bytes_get_u64(&reader);
+	token.written_s = bytes_get_u64(&reader);
+	new_disk_token_encode(&token, again);
+	return memcmp(block, again, sizeof(again)) == 0 ? token : (struct new_disk_token){0};
+}
+
+/* --- sysfs --- */
+
+static uint64_t read_number(const struct disk_roots *roots, const char *number, const char *name)
+{
+	char folder[PATH_MAX];
+	char line[32];
+
+	(void)snprintf(folder, sizeof(folder), "%s/%s", roots->sysfs, number);
+	return *number && sysfs_read_line(folder, name, line, sizeof(line))
+		       ? strtoull(line, NULL, 10)
+		       : 0;
+}
+
+uint64_t new_disk_sectors(const struct disk_roots *roots, const char *number)
+{
+	return read_number(roots, number, "size");
+}
+
+/* How many devices a folder such as "holders" links to. `first` gets the number of one, or "". */
+static size_t count_links(const struct disk_roots *roots, const char *number, const char *name,
+			  char first[DISK_NUMBER_SIZE])
+{
+	char pattern[PATH_MAX];
+	glob_t found = {0};
+	size_t count;
+
+	(void)snprintf(pattern, sizeof(pattern), "%s/%s/%s/*", roots->sysfs, number, name);
+	(void)glob(pattern, GLOB_NOSORT, NULL, &found);
+	count = found.gl_pathc;
+	if (!count || !sysfs_read_line(found.gl_pathv[0], "dev", first, DISK_NUMBER_SIZE))
+		*first = '\0';
+	globfree(&found);
+	return count;
+}
+
+void new_disk_topmost(const struct disk_roots *roots, char number[DISK_NUMBER_SIZE])
+{
+	char holder[DISK_NUMBER_SIZE];
+	char slave[DISK_NUMBER_SIZE];
+
+	while (count_links(roots, number, "holders", holder) == 1 &&
+	       (disk_scan_is_path(roots, number) ||
+		(count_links(roots, holder, "slaves", slave) == 1 &&
+		 new_disk_sectors(roots, holder) == new_disk_sectors(roots, number))))
+		memcpy(number, holder, sizeof(holder));
+}
+
+/* --- finding it --- */
+
+struct search {
+	const struct disk_roots *roots;
+	const char *directory;
+	uint64_t token;
+	struct reader {
+		char number[DISK_NUMBER_SIZE];
+		pid_t pid;
+	} readers[READERS_MAX];
+	size_t reader_count;
+	char found[DISK_NUMBER_SIZE];
+};
+
+static int open_device(const char *number, const char *directory, int flags)
+{
+	unsigned major_number;
+	unsigned minor_number;
+
+	return device_node_parse(number, &major_number, &minor_number)
+		       ? device_node_open(directory, major_number, minor_number,
+					  O_RDONLY | O_CLOEXEC | flags)
+		       : -EINVAL;
+}
+
+static bool has_token(const struct search *search, const char *number)
+{
+	static _Alignas(NEW_DISK_BLOCK_BYTES) uint8_t block[NEW_DISK_BLOCK_BYTES];
+	int descriptor = open_device(number, search->directory, O_DIRECT | O_NONBLOCK);
+	bool was_read =
+		descriptor >= 0 && pread(descriptor, block, sizeof(block), 0) == sizeof(block);
+
+	if (descriptor >= 0)
+		close(descriptor);
+	return was_read && new_disk_token_decode(block).value == search->token;
+}
+
+/* A mirror or array shows the token of its member too. The member must be the one that is found, so that it counts as in use. */
+static void take_device(struct search *search, const char *number)
+{
+	char holder[DISK_NUMBER_SIZE];
+
+	if (!*search->found || count_links(search->roots, number, "holders", holder))
+		memcpy(search->found, number, sizeof(search->found));
+}
+
+static void await_readers(struct search *search)
+{
+	uint64_t until_ms = clock_now_ms() + READ_MS;
+
+	for (size_t i = 0; i < search->reader_count; i++) {
+		const struct reader *reader = &search->readers[i];
+		int status = 1;
+		pid_t ended;
+
+		while (!(ended = waitpid(reader->pid, &status, WNOHANG)) &&
+		       clock_now_ms() < until_ms)
+			clock_pause_ms(POLL_MS);
+		if (!ended)
+			(void)kill(reader->pid, SIGKILL);
+		else if (status == 0)
+			take_device(search, reader->number);
+	}
+	search->reader_count = 0;
+}
+
+/* In a process of its own, because a read that hangs cannot be interrupted. */
+static void start_reader(struct search *search, const char *number)
+{
+	struct reader *reader = &search->readers[search->reader_count];
+
+	(void)snprintf(reader->number, sizeof(reader->number), "%.*s", DISK_NUMBER_SIZE - 1,
+		       number);
+	new_disk_topmost(search->roots, reader->number);
+	if (!*number || read_number(search->roots, reader->number, "dm/suspended"))
+		return;
+	reader->pid = fork();
+	if (reader->pid == 0) {
+		/* Whoever reads what this program prints must not wait for a disk. */
+		close(STDOUT_FILENO);
+		close(STDERR_FILENO);
+		_exit(has_token(search, reader->number) ? EXIT_SUCCESS : EXIT_FAILURE);
+	}
+	if (reader->pid > 0 && ++search->reader_count == READERS_MAX)
+		await_readers(search);
+}
+
+static void read_all_of_size(struct search *search, uint64_t sectors)
+{
+	DIR *devices = opendir(search->roots->sysfs);
+	const struct dirent *entry;
+
+	while (devices && (entry = readdir(devices)))
+		if (new_disk_sectors(search->roots, entry->d_name) == sectors)
+			start_reader(search, entry->d_name);
+	if (devices)
+		(void)closedir(devices);
+	await_readers(search);
+}
+
+static void find_by_identity(const struct disk_roots *roots, const char *id,
+			     char number[DISK_NUMBER_SIZE])
+{
+	struct disk_scan scan;
+
+	*number = '\0';
+	disk_scan_all(roots, &scan);
+	for (size_t i = 0; i < scan.count; i++)
+		if (strcmp(scan.ids[i], id) == 0)
+			memcpy(number, scan.numbers[i], DISK_NUMBER_SIZE);
+	disk_scan_free(&scan);
+	new_disk_topmost(roots, number);
+}
+
+bool new_disk_find(const struct disk_roots *roots, const char *directory,
+		   const struct new_disk *disk, char number[DISK_NUMBER_SIZE])
+{
+	struct search search = {.roots = roots, .directory = directory, .token = disk->token};
+
+	find_by_identity(roots, disk->id, number);
+	if (!disk->token)
+		return *number && strncmp(disk->id, "naa.", strlen("naa.")) == 0;
+	start_reader(&search, number);
+	await_readers(&search);
+	if (!*search.found)
+		read_all_of_size(&search, disk->sectors);
+	/* This node may see another size, if the disk was resized and not rescanned. */
+	if (!*search.found && *disk->path == '/' && disk_scan_resolve(disk->path, number)) {
+		start_reader(&search, number);
+		await_readers(&search);
+	}
+	memcpy(number, search.found, sizeof(search.found));
+	return *number;
+}
+
+/* --- checking it --- */
+
+static bool fits_log(const char *name, uint64_t bytes, const struct disk_needs *needs, char *reason,
+		     size_t size)
+{
+	uint64_t regions =
+		(needs->size_sectors + needs->region_sectors - 1) / needs->region_sectors;
+	uint64_t needed = disklog_size_bytes(regions, NEW_DISK_BLOCK_BYTES);
+
+	if (bytes < needed)
+		(void)snprintf(reason, size,
+			       "%s has %" PRIu64 " bytes, and the log needs %" PRIu64
+			       ": name a larger device",
+			       name, bytes, needed);
+	return bytes >= needed;
+}
+
+bool new_disk_fits(const char *name, uint64_t sectors, uint32_t sector_bytes,
+		   const struct disk_needs *needs, char *reason, size_t size)
+{
+	if (needs->is_log)
+		return fits_log(name, sectors * SECTOR_BYTES, needs, reason, size);
+	if (sectors < needs->size_sectors)
+		(void)snprintf(reason, size,
+			       "%s has %" PRIu64 " sectors, and the mirror %" PRIu64
+			       ": name a disk that is at least as large",
+			       name, sectors, needs->size_sectors);
+	else if (sector_bytes > needs->sector_bytes)
+		(void)snprintf(
+			reason, size,
+			"%s has sectors of %" PRIu32 " bytes, and the mirror of %" PRIu32
+			", which its users may rely on: name a disk with sectors of that size",
+			name, sector_bytes, needs->sector_bytes);
+	else
+		return true;
+	return false;
+}
+
+bool new_disk_is_free(const char *name, const char *number, const char *directory, char *reason,
+		      size_t size)
+{
+	int descriptor = open_device(number, directory, O_EXCL);
+	int is_read_only = 0;
+
+	for (int i = 1; i < BUSY_TRIES && descriptor == -EBUSY; i++) {
+		clock_pause_ms(BUSY_PAUSE_MS);
+		descriptor = open_device(number, directory, O_EXCL);
+	}
+	if (descriptor >= 0) {
+		(void)ioctl(descriptor, BLKROGET, &is_read_only);
+		close(descriptor);
+	}
+	if (descriptor == -EBUSY)
+		(void)snprintf(reason, size,
+			       "%s is in use: it is mounted, or belongs to another device", name);
+	else if (descriptor < 0)
+		(void)snprintf(reason, size, "%s: %s", name, strerror(-descriptor));
+	else if (is_read_only)
+		(void)snprintf(reason, size, "%s is read-only", name);
+	return descriptor >= 0 && !is_read_only;
+}

@@ -1,0 +1,174 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemons/shared/next_table.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "daemons/shared/table_cache.h"
+
+#define ENDING      ".next"
+#define ENDING_SIZE 24
+#define VERSION     1
+
+/* --- the file --- */
+
+static void put_text(struct bytes_buffer *buffer, const char *text)
+{
+	bytes_put_u16(buffer, (uint16_t)strlen(text));
+	bytes_put_raw(buffer, text, strlen(text));
+}
+
+/* `text` is all zero. */
+static void get_text(struct bytes_reader *reader, char *text, size_t size)
+{
+	uint16_t length = bytes_get_u16(reader);
+	const uint8_t *bytes = bytes_get_raw(reader, length);
+
+	if (bytes && length < size)
+		memcpy(text, bytes, length);
+	else
+		reader->failed = true;
+}
+
+static int store(const char *uuid, const char *ending, const struct next_table *next)
+{
+	struct bytes_buffer buffer = {0};
+	int error;
+
+	bytes_put_u8(&buffer, VERSION);
+	bytes_put_u32(&buffer, next->base_id);
+	bytes_put_u32(&buffer, next->base_live_id);
+	bytes_put_u32(&buffer, next->devices_id);
+	bytes_put_u64(&buffer, next->table.length_sectors);
+	put_text(&buffer, next->base.parameters);
+	put_text(&buffer, next->table.parameters);
+	for (size_t place = 0; place < DISK_PLACES; place++) {
+		bytes_put_u8(&buffer, next->sources[place]);
+		put_text(&buffer, next->paths.paths[place]);
+	}
+	error = table_cache_write(uuid, ending, buffer.data, buffer.size);
+	bytes_free(&buffer);
+	return error;
+}
+
+static bool load(const char *uuid, const char *ending, struct next_table *next)
+{
+	uint8_t bytes[sizeof(*next)];
+	struct bytes_reader reader;
+
+	*next = (struct next_table){.base.type = "mirror", .table.type = "mirror"};
+	bytes_reader_init(&reader, bytes, table_cache_read(uuid, ending, bytes, sizeof(bytes)));
+	if (bytes_get_u8(&reader) != VERSION)
+		return false;
+	next->base_id = bytes_get_u32(&reader);
+	next->base_live_id = bytes_get_u32(&reader);
+	next->devices_id = bytes_get_u32(&reader);
+	next->table.length_sectors = bytes_get_u64(&reader);
+	get_text(&reader, next->base.parameters, sizeof(next->base.parameters));
+	get_text(&reader, next->table.parameters, sizeof(next->table.parameters));
+	for (size_t place = 0; place < DISK_PLACES; place++) {
+		next->sources[place] = bytes_get_u8(&reader);
+		get_text(&reader, next->paths.paths[place], DISK_PATH_SIZE);
+	}
+	return bytes_reader_done(&reader);
+}
+
+static const char *name_staged(uint64_t serial, char ending[ENDING_SIZE])
+{
+	(void)snprintf(ending, ENDING_SIZE, ENDING "-%" PRIx64, serial);
+	return ending;
+}
+
+int next_table_stage(const char *uuid, uint64_t serial, const struct next_table *next)
+{
+	char ending[ENDING_SIZE];
+
+	return store(uuid, name_staged(serial, ending), next);
+}
+
+int next_table_adopt(const char *uuid, uint64_t serial)
+{
+	const char *paths[DISK_PLACES];
+	char ending[ENDING_SIZE];
+	struct next_table next;
+	int error;
+
+	if (!load(uuid, name_staged(serial, ending), &next))
+		return -ENODATA;
+	for (size_t place = 0; place < DISK_PLACES; place++)
+		paths[place] = next.paths.paths[place];
+	error = disk_set_file_store_paths(uuid, next.devices_id, paths);
+	return error ? error : store(uuid, ENDING, &next);
+}
+
+void next_table_discard(const char *uuid, uint64_t serial)
+{
+	char ending[ENDING_SIZE];
+
+	table_cache_remove(uuid, name_staged(serial, ending));
+}
+
+void next_table_remove(const char *uuid)
+{
+	table_cache_remove(uuid, ENDING);
+}
+
+bool next_table_load(const char *uuid, uint32_t devices_id, struct next_table *next)
+{
+	return load(uuid, ENDING, next) && next->devices_id == devices_id;
+}
+
+/* --- what follows from it --- */
+
+int next_table_find_configured(const char *uuid, uint32_t devices_id, struct dm_table *table)
+{
+	struct mirror_line line;
+	struct next_table next;
+
+	if (table_cache_load(uuid, table) == 0 &&
+	    mirror_line_parse(table->parameters, &line) == 0 && line.devices_id == devices_id)
+		return 0;
+	if (!next_table_load(uuid, devices_id, &next))
+		return -ENODATA;
+	*table = next.table;
+	table_cache_store(uuid, table);
+	return 0;
+}
+
+uint64_t next_table_agreed_sectors(const char *uuid, const struct next_table *next)
+{
+	struct disk_set set;
+	uint32_t node;
+	bool is_agreed = disk_set_file_load(uuid, &set, &node) &&
+			 set.shape.devices_id == next->devices_id &&
+			 set.shape.size_sectors == next->table.length_sectors;
+
+	disk_set_free(&set);
+	return is_agreed ? next->table.length_sectors : 0;
+}
+
+/* The lower half of leg_disk.mirror is the number of the table that has used the disk, which tells whose places these are. */
+void next_table_move_disks(const char *uuid, const struct next_table *next)
+{
+	struct leg_disk former[MIRROR_LEGS_MAX] = {0};
+	struct leg_disk moved[MIRROR_LEGS_MAX] = {0};
+	bool must_move = false;
+
+	if (next->devices_id == next->base_id)
+		return;
+	table_cache_load_disks(uuid, former, MIRROR_LEGS_MAX);
+	for (size_t place = 0; place < MIRROR_LEGS_MAX; place++) {
+		if ((uint32_t)former[place].mirror != next->base_id)
+			continue;
+		former[place].mirror ^= next->base_id ^ next->devices_id;
+		must_move = true;
+	}
+	if (!must_move)
+		return;
+	for (size_t place = 0; place < MIRROR_LEGS_MAX; place++)
+		if (next->sources[place] < MIRROR_LEGS_MAX)
+			moved[place] = former[next->sources[place]];
+	table_cache_store_disks(uuid, moved, MIRROR_LEGS_MAX);
+}

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What a command tells the helpers of all nodes beside a struct redefinition: the JSON text of its proposal. */
+#ifndef CLOGD_DAEMONS_REDEFINE_TEXT_H
+#define CLOGD_DAEMONS_REDEFINE_TEXT_H
+
+#include <json-c/json.h>
+
+#include "cluster/state/redefine.h"
+#include "daemons/shared/mirror_line.h"
+#include "daemons/shared/new_disk.h"
+
+/* A task that checks the disks as the redefinition would, as far as that is possible without their tokens. */
+#define REDEFINE_TASK_CHECK "check-disks"
+/* A task that ends when the node has no change of the mirror's table under way. */
+#define REDEFINE_TASK_AWAIT "await-table"
+
+struct redefine_text {
+	struct redefinition redefinition;   /* a task has no other */
+	struct new_disk disks[DISK_PLACES]; /* in the places that are DISK_IS_NEW */
+	struct mirror_switches switches;
+};
+
+/* The caller owns the result. `task`: NULL for the redefinition itself. */
+struct json_object *redefine_text_encode(const struct redefine_text *text, const char *task);
+/* False: it makes no sense. */
+bool redefine_text_decode(struct json_object *json, struct redefine_text *text);
+
+#endif
