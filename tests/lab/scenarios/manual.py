@@ -34,7 +34,7 @@ def exit_statuses_of_clogd(lab: Lab) -> None:
     node = lab[1]
     clogd = lab.binary("clogd")
     node.run("echo 'window = 1k' >/run/wrong.conf; echo 'hold = 5000' >/run/right.conf")
-    for words, said in (("--help", "Usage"), ("--version", "clogd "), ("--check-config", "window = 1024"),
+    for words, said in (("--help", "Usage"), ("--version", "clogd "), ("--check-config", "hold = 5s"),
                         ("--check-config --config /run/right.conf --window 7", "window = 7")):
         ends(node, f"{clogd} {words}", FINE, said)
     for words, said in (("--windows 7", "--windows"), ("--window -1", "a number from 0 to 1048576"),
