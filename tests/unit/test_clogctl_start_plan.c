@@ -278,9 +278,11 @@ static void the_size_changes_only_on_purpose(void **state)
 {
 	(void)state;
 	facts.disks[1].sectors = SIZE - 1;
-	assert_refuses(0, "leg 2: /b has 999 sectors, but the mirror 1000");
+	assert_prints(0, 0, 0);
+	assert_int_equal(plan.least_sectors, SIZE);
 	facts.named.shape.size_sectors = SIZE - 1;
 	assert_prints(0, 0, 0);
+	assert_int_equal(plan.least_sectors, 0);
 	assert_int_equal(plan.size_sectors, 0);
 	facts.named.shape.size_sectors = 0;
 	facts.answer.places_in_use &= ~BIT(1);

@@ -427,6 +427,15 @@ static void log_and_leg_are_never_exchanged(void **state)
 	assert_refused("leg A has a mirror log");
 }
 
+static void a_mirror_does_not_shrink_unasked(void **state)
+{
+	(void)state;
+	request.least_sectors = 64 * MIB / 512;
+	assert_string_equal(judge(), "");
+	request.legs[1].bytes -= 512;
+	assert_refused("leg B has 131071 sectors, but the mirror 131072");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -450,6 +459,7 @@ int main(void)
 		TEST(placeholders_are_not_doubted),
 		TEST(a_reload_checks_only_new_disks),
 		TEST(log_and_leg_are_never_exchanged),
+		TEST(a_mirror_does_not_shrink_unasked),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -246,11 +246,7 @@ static int run(const struct command *command, int argc, char **argv)
 	if (failed)
 		return failed;
 	if (!table_start_prepare(&request, given.force, &start)) {
-		/* A leg that is too small may be the wrong disk altogether, which is the better reason. */
-		if (!start.plan.is_too_small ||
-		    table_line(&request, line, sizeof(line), reason, sizeof(reason)) ||
-		    is_accepted(command, &request, &given))
-			(void)command_fail_to(command, "%s", start.plan.text);
+		(void)command_fail_to(command, "%s", start.plan.text);
 		return CTL_USAGE;
 	}
 	if (table_line(&request, line, sizeof(line), reason, sizeof(reason)))

@@ -272,25 +272,15 @@ static void choose_size(const struct start_facts *facts, const struct places *pl
 
 	if (!known || (!joins && (given || (room >= known && !(places->missing & places->legs)))))
 		return;
-	if (room < known && !joins && facts->force)
+	plan->least_sectors = known;
+	if (room < known)
 		return;
 	plan->size_sectors = known;
-	if (room < known) {
-		uint8_t place = 0;
-
-		plan->is_too_small = true;
-		while (has(places->missing, place) || facts->disks[place].sectors != room)
-			place++;
-		refuse_after(0, facts, plan,
-			     "leg %d: %s has %" PRIu64 " sectors, but the mirror %" PRIu64 ": %s",
-			     place + 1, facts->disks[place].name, room, known,
-			     joins ? "rescan the disk" : "rescan the disk, or give --size");
-	} else if (joins && (given ? given : room) != known) {
+	if (joins && (given ? given : room) != known)
 		text_append(plan->text, sizeof(plan->text),
 			    "the mirror starts with the %" PRIu64 " sectors that other nodes use, "
 			    "not %" PRIu64 "; to change its size, reload it on all nodes\n",
 			    known, given ? given : room);
-	}
 }
 
 static void list_corrections(const struct start_facts *facts, const struct places *places,
@@ -332,8 +322,7 @@ void start_plan_decide(const struct start_facts *facts, struct start_plan *plan)
 	uint16_t forced;
 
 	plan->step = START_PRINT;
-	plan->size_sectors = 0;
-	plan->is_too_small = false;
+	plan->size_sectors = plan->least_sectors = 0;
 	*plan->text = '\0';
 	find_obstacle(facts, &places, plan);
 	forced = find_forced(facts, &places, plan);

@@ -66,10 +66,10 @@ struct start_plan {
 	/* START_PRINT. Places in neither mask have the devices that are named. */
 	uint16_t found;
 	uint16_t missing;
-	uint64_t size_sectors; /* 0: that of the smallest leg */
+	uint64_t size_sectors;  /* 0: that of the smallest leg */
+	uint64_t least_sectors; /* that each leg should have; 0: the mirror may shrink */
 	/* A line for each correction, each with a newline. START_REFUSE: the reason, without one. */
 	char text[(DISK_PLACES + 1) * START_TEXT_SIZE];
-	bool is_too_small; /* it is refused only because of the size of a leg */
 };
 
 /* Whether a table of this shape means the mirror of this set: by its device-set number, or by a former one. */

@@ -374,6 +374,20 @@ static void check_cut_off(const struct review *review)
 		      content_of(first).text, size_of(bytes).text);
 }
 
+static void check_shrinks(const struct review *review)
+{
+	const struct table_disk *small = smallest_leg(review);
+	uint64_t sectors = small->device->bytes / SECTOR_BYTES;
+
+	if (sectors < review->request->least_sectors)
+		doubt(review,
+		      review->survey->is_in_use && !review->survey->is_live
+			      ? "rescan the disk"
+			      : "rescan the disk, give --size",
+		      "%s has %" PRIu64 " sectors, but the mirror %" PRIu64, name_of(small).text,
+		      sectors, review->request->least_sectors);
+}
+
 void table_doubts_find(const struct table_request *request, const struct table_survey *survey,
 		       void *context, void (*take)(void *context, const struct table_doubt *doubt))
 {
@@ -408,4 +422,5 @@ void table_doubts_find(const struct table_request *request, const struct table_s
 							      : strerror(-disk->probe.error));
 	}
 	check_cut_off(&review);
+	check_shrinks(&review);
 }

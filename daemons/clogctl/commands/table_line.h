@@ -35,6 +35,8 @@ struct table_request {
 	struct table_device log; /* path NULL: the log is kept in memory */
 	uint64_t region_size_sectors;
 	uint64_t size_sectors; /* 0: as large as the smallest leg */
+	uint64_t
+		least_sectors; /* the size that the mirror has had, unless it is meant to shrink; or 0 */
 	enum log_sync sync;
 	bool block_on_error;
 	bool integrated_flush;

@@ -389,15 +389,16 @@ bool table_start_prepare(struct table_request *request, bool force, struct table
 		return false;
 	if (may_be_known(request))
 		first_leg = make_plan(request, force, start);
-	if (start->plan.step == START_REFUSE && !start->plan.is_too_small)
+	if (start->plan.step == START_REFUSE)
 		return false;
 	for (uint8_t place = 0; place < DISK_PLACES; place++)
 		if (!put_device(request, place, start))
 			return false;
-	if (start->plan.size_sectors && !start->plan.is_too_small)
+	if (start->plan.size_sectors)
 		request->size_sectors = start->plan.size_sectors;
+	request->least_sectors = start->plan.least_sectors;
 	put_first(first_leg, request);
-	return !start->plan.is_too_small;
+	return true;
 }
 
 /* Names that were given for a former number lead to disks that have been replaced. */
