@@ -66,6 +66,12 @@ void legs_child_name_disks(const struct disk_roots *roots, struct mirror_line *l
 	}
 }
 
+/* NULL: the live table has none, or one that a redefinition has taken from the mirror. */
+static const char *live_log_device(const struct legs_mirror *mirror)
+{
+	return mirror->has_former_log ? NULL : mirror_line_log_device(&mirror->live);
+}
+
 /* The live table is one of clogd's own, and the request tells which places its legs have. */
 static bool is_layout_live(const struct legs_request *request, const struct legs_mirror *mirror)
 {
@@ -90,7 +96,7 @@ static int place_of(const struct legs_request *request, const struct legs_mirror
 
 static void find_live_places(const struct legs_request *request, struct legs_mirror *mirror)
 {
-	mirror->live_places = mirror_line_log_device(&mirror->live) ? BIT(LEGS_LOG_PLACE) : 0;
+	mirror->live_places = live_log_device(mirror) ? BIT(LEGS_LOG_PLACE) : 0;
 	for (size_t i = 0; i < mirror->live.leg_count; i++) {
 		mirror->place_of_leg[i] = place_of(request, mirror, i);
 		if (mirror->place_of_leg[i] >= 0)
@@ -102,7 +108,7 @@ static void find_live_places(const struct legs_request *request, struct legs_mir
 static void take_live_devices(const struct legs_request *request, struct legs_mirror *mirror)
 {
 	const struct legs_layout *layout = &request->layout;
-	const char *log = mirror_line_log_device(&mirror->live);
+	const char *log = live_log_device(mirror);
 
 	if (log && word_of(&mirror->configured, LEGS_LOG_PLACE))
 		name_device(&mirror->configured, LEGS_LOG_PLACE, log);
@@ -243,7 +249,7 @@ void legs_child_choose(const struct disk_roots *roots, const struct legs_request
 		       struct legs_mirror *mirror)
 {
 	struct choosing choosing = {.roots = roots, .mirror = mirror};
-	const char *log = mirror_line_log_device(&mirror->live);
+	const char *log = live_log_device(mirror);
 	uint32_t devices_id = mirror->configured.devices_id;
 	uint16_t unverified;
 
