@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Length, type, device, region size, sync, block_on_error, devices, first, and spares. */
-#define WORDS_MAX  (8 + SPARES_MAX)
+/* Length, type, device, region size, sync, block_on_error, labelled, devices, first, and spares. */
+#define WORDS_MAX  (9 + SPARES_MAX)
 #define DEVICES    "devices:"
 #define FIRST      "first:"
 #define SPARE      "spare:"
@@ -206,6 +206,12 @@ static int parse_option(const struct word *word, struct logargs *args, const str
 		if (args->block_on_error)
 			return refuse(reason, "block_on_error is allowed only once");
 		args->block_on_error = true;
+		return 0;
+	}
+	if (word_is(word, LOGARGS_LABELLED)) {
+		if (args->labelled)
+			return refuse(reason, LOGARGS_LABELLED " is allowed only once");
+		args->labelled = true;
 		return 0;
 	}
 	if (begins_with(word, DEVICES))

@@ -3,7 +3,7 @@
  * The constructor string of a clustered log:
  *   <target length, sectors> clustered-disk DEVICE REGION_SIZE [WORD...]
  *   <target length, sectors> clustered-core REGION_SIZE [WORD...]
- * DEVICE is MAJOR:MINOR or a path. The WORDs are sync or nosync, block_on_error,
+ * DEVICE is MAJOR:MINOR or a path. The WORDs are sync or nosync, block_on_error, labelled,
  * devices:NUMBER, first:LEG and spare:MAJOR:MINOR, in any order; blanks separate them. The rules for the region size
  * are the kernel's (dm-log.c, _check_region_size): a power of two of sectors,
  * at least 2, not above the target length.
@@ -21,6 +21,9 @@ enum log_sync {
 	LOG_SYNC_FORCE = 1, /* sync */
 	LOG_SYNC_NONE = 2,  /* nosync */
 };
+
+/* "clogctl up" adds this word. Older daemons refuse it: they would change legs without writing that into the labels. */
+#define LOGARGS_LABELLED "labelled"
 
 #define LOGARGS_DEVICE_SIZE     256 /* with NUL */
 #define LOGARGS_REGION_SIZE_MIN 2
@@ -44,6 +47,7 @@ struct logargs {
 	/* Of the legs in their usual order, which one this table names first, from 0: the usual one lacks data. */
 	uint8_t first_leg;
 	uint8_t spares; /* devices that may take the place of a leg; in that order they come behind the legs */
+	bool labelled;
 };
 
 /* 0, or -EINVAL with a sentence for the administrator in reason[]: what is wrong and what is allowed. */

@@ -14,45 +14,51 @@ struct good {
 
 static const struct good good[] = {
 	{"131072 clustered-disk 254:3 1024",
-	 {131072, LOG_TYPE_DISK, "254:3", 1024, 128, LOG_SYNC_DEFAULT, false, 0, 0, 0}},
+	 {131072, LOG_TYPE_DISK, "254:3", 1024, 128, LOG_SYNC_DEFAULT, false, 0, 0, 0, false}},
 	{"131072 clustered-core 1024",
-	 {131072, LOG_TYPE_CORE, "", 1024, 128, LOG_SYNC_DEFAULT, false, 0, 0, 0}},
+	 {131072, LOG_TYPE_CORE, "", 1024, 128, LOG_SYNC_DEFAULT, false, 0, 0, 0, false}},
 	{"131072 clustered-core 1024 nosync",
-	 {131072, LOG_TYPE_CORE, "", 1024, 128, LOG_SYNC_NONE, false, 0, 0, 0}},
+	 {131072, LOG_TYPE_CORE, "", 1024, 128, LOG_SYNC_NONE, false, 0, 0, 0, false}},
 	{"131072 clustered-core 1024 sync",
-	 {131072, LOG_TYPE_CORE, "", 1024, 128, LOG_SYNC_FORCE, false, 0, 0, 0}},
+	 {131072, LOG_TYPE_CORE, "", 1024, 128, LOG_SYNC_FORCE, false, 0, 0, 0, false}},
 	{"131072 clustered-core 1024 block_on_error",
-	 {131072, LOG_TYPE_CORE, "", 1024, 128, LOG_SYNC_DEFAULT, true, 0, 0, 0}},
+	 {131072, LOG_TYPE_CORE, "", 1024, 128, LOG_SYNC_DEFAULT, true, 0, 0, 0, false}},
 	{"131072 clustered-disk 254:3 1024 nosync block_on_error",
-	 {131072, LOG_TYPE_DISK, "254:3", 1024, 128, LOG_SYNC_NONE, true, 0, 0, 0}},
+	 {131072, LOG_TYPE_DISK, "254:3", 1024, 128, LOG_SYNC_NONE, true, 0, 0, 0, false}},
 	{"131072 clustered-disk 254:3 1024 block_on_error devices:4294967295 sync",
-	 {131072, LOG_TYPE_DISK, "254:3", 1024, 128, LOG_SYNC_FORCE, true, UINT32_MAX, 0, 0}},
+	 {131072, LOG_TYPE_DISK, "254:3", 1024, 128, LOG_SYNC_FORCE, true, UINT32_MAX, 0, 0,
+	  false}},
 	{"131072 clustered-disk 254:3 1024 block_on_error sync",
-	 {131072, LOG_TYPE_DISK, "254:3", 1024, 128, LOG_SYNC_FORCE, true, 0, 0, 0}},
+	 {131072, LOG_TYPE_DISK, "254:3", 1024, 128, LOG_SYNC_FORCE, true, 0, 0, 0, false}},
 	{"131072 clustered-disk /dev/mapper/vg-log 1024",
-	 {131072, LOG_TYPE_DISK, "/dev/mapper/vg-log", 1024, 128, LOG_SYNC_DEFAULT, false, 0, 0,
-	  0}},
+	 {131072, LOG_TYPE_DISK, "/dev/mapper/vg-log", 1024, 128, LOG_SYNC_DEFAULT, false, 0, 0, 0,
+	  false}},
 	{"131072 clustered-disk 4095:1048575 8",
-	 {131072, LOG_TYPE_DISK, "4095:1048575", 8, 16384, LOG_SYNC_DEFAULT, false, 0, 0, 0}},
+	 {131072, LOG_TYPE_DISK, "4095:1048575", 8, 16384, LOG_SYNC_DEFAULT, false, 0, 0, 0,
+	  false}},
 	/* the last region may be short */
 	{"131073 clustered-core 1024",
-	 {131073, LOG_TYPE_CORE, "", 1024, 129, LOG_SYNC_DEFAULT, false, 0, 0, 0}},
-	{"8 clustered-core 8", {8, LOG_TYPE_CORE, "", 8, 1, LOG_SYNC_DEFAULT, false, 0, 0, 0}},
-	{"15 clustered-core 8", {15, LOG_TYPE_CORE, "", 8, 2, LOG_SYNC_DEFAULT, false, 0, 0, 0}},
+	 {131073, LOG_TYPE_CORE, "", 1024, 129, LOG_SYNC_DEFAULT, false, 0, 0, 0, false}},
+	{"8 clustered-core 8 labelled",
+	 {8, LOG_TYPE_CORE, "", 8, 1, LOG_SYNC_DEFAULT, false, 0, 0, 0, true}},
+	{"8 clustered-core 8",
+	 {8, LOG_TYPE_CORE, "", 8, 1, LOG_SYNC_DEFAULT, false, 0, 0, 0, false}},
+	{"15 clustered-core 8",
+	 {15, LOG_TYPE_CORE, "", 8, 2, LOG_SYNC_DEFAULT, false, 0, 0, 0, false}},
 	{" \t131072  clustered-core\t1024 ",
-	 {131072, LOG_TYPE_CORE, "", 1024, 128, LOG_SYNC_DEFAULT, false, 0, 0, 0}},
+	 {131072, LOG_TYPE_CORE, "", 1024, 128, LOG_SYNC_DEFAULT, false, 0, 0, 0, false}},
 	/* 4,294,967,294 regions are the most there can be */
 	{"34359738352 clustered-core 8",
-	 {34359738352, LOG_TYPE_CORE, "", 8, 0xfffffffe, LOG_SYNC_DEFAULT, false, 0, 0, 0}},
+	 {34359738352, LOG_TYPE_CORE, "", 8, 0xfffffffe, LOG_SYNC_DEFAULT, false, 0, 0, 0, false}},
 	{"4294967296 clustered-core 2147483648",
-	 {4294967296, LOG_TYPE_CORE, "", 2147483648, 2, LOG_SYNC_DEFAULT, false, 0, 0, 0}},
+	 {4294967296, LOG_TYPE_CORE, "", 2147483648, 2, LOG_SYNC_DEFAULT, false, 0, 0, 0, false}},
 	{"9223372032559808512 clustered-core 2147483648",
 	 {9223372032559808512ULL, LOG_TYPE_CORE, "", 2147483648, 0xfffffffe, LOG_SYNC_DEFAULT,
-	  false, 0, 0, 0}},
+	  false, 0, 0, 0, false}},
 	{"131072 clustered-core 1024 devices:5 first:2",
-	 {131072, LOG_TYPE_CORE, "", 1024, 128, LOG_SYNC_DEFAULT, false, 5, 1, 0}},
+	 {131072, LOG_TYPE_CORE, "", 1024, 128, LOG_SYNC_DEFAULT, false, 5, 1, 0, false}},
 	{"131072 clustered-core 1024 spare:254:7 devices:5 spare:254:9",
-	 {131072, LOG_TYPE_CORE, "", 1024, 128, LOG_SYNC_DEFAULT, false, 5, 0, 2}},
+	 {131072, LOG_TYPE_CORE, "", 1024, 128, LOG_SYNC_DEFAULT, false, 5, 0, 2, false}},
 };
 
 static void accepted_strings_give_their_values(void **state)
@@ -75,6 +81,7 @@ static void accepted_strings_give_their_values(void **state)
 		assert_int_equal(args.devices_id, expected->devices_id);
 		assert_int_equal(args.first_leg, expected->first_leg);
 		assert_int_equal(args.spares, expected->spares);
+		assert_int_equal(args.labelled, expected->labelled);
 	}
 }
 
@@ -138,7 +145,7 @@ static const struct {
 	{"131072 clustered-core 1024 first:10", "from 1 to 9"},
 	{"131072 clustered-core 1024 first:2 first:3", "only once"},
 	{"131072 clustered-disk 254:3 1024 sync block_on_error devices:1 first:2 spare:1:1 "
-	 "spare:1:2 spare:1:3 spare:1:4 spare:1:5 spare:1:6 spare:1:7 x",
+	 "spare:1:2 spare:1:3 spare:1:4 spare:1:5 spare:1:6 spare:1:7 labelled x",
 	 "too many"},
 	{"1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16", "too many"},
 	{"131072 clustered-core 1024\n", "control characters"},

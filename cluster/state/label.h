@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The label on each disk of a labelled mirror. Bytes in, values out; docs/mirrors.md describes the format.
+ *
+ *     4 KiB, 8 KiB       two copies of the header, which says which disk of which mirror this is
+ *     64 KiB             a ring of records, which say what the mirror consists of and which legs have all data
+ *     log_offset_bytes   room for the mirror's log
+ *     data_offset_bytes  the data
+ *
+ * Any node writes records, without a lock. A record's block in the ring follows from its epoch and generation, and the newest
+ * valid one counts. So a write that is torn or comes late leaves the newest record alone.
+ */
+#ifndef CLOGD_CLUSTER_LABEL_H
+#define CLOGD_CLUSTER_LABEL_H
+
+#include "cluster/state/mirror_record.h"
+
+#define LABEL_BLOCK_BYTES   4096U
+#define LABEL_HEADER_OFFSET 4096U
+#define LABEL_HEADER_COPIES 2U
+#define LABEL_RING_OFFSET   65536U
+#define LABEL_RING_BLOCKS   32U
+/* From the start of the disk to the end of the ring. */
+#define LABEL_BYTES (LABEL_RING_OFFSET + LABEL_RING_BLOCKS * LABEL_BLOCK_BYTES)
+
+/* The identity (disk_set.h) of a labelled disk is the prefix and 32 hexadecimal digits; that of its log area has the suffix too. */
+#define LABEL_ID_PREFIX  "label."
+#define LABEL_ID_DIGITS  32
+#define LABEL_LOG_SUFFIX "/log"
+
+/* All with NUL. */
+#define LABEL_NAME_SIZE    128
+#define LABEL_CLUSTER_SIZE 64
+#define LABEL_OPTIONS_SIZE 1024
+
+struct label_header {
+	char id[DISK_ID_SIZE];
+	char name[LABEL_NAME_SIZE]; /* of the mirror's device */
+	char uuid[ULOG_UUID_SIZE];  /* of its log */
+	char hardware_id
+		[DISK_ID_SIZE]; /* the disk's own identity, which a clone does not have; or "" */
+	char replaces
+		[DISK_ID_SIZE]; /* the disk that is to leave when this one is complete; or "" */
+	uint64_t created_s;     /* Unix time */
+	uint64_t log_offset_bytes, log_bytes, data_offset_bytes; /* whole MiB */
+};
+
+/* What a record knows of one disk. */
+struct label_member {
+	char id[DISK_ID_SIZE]; /* that of its hardware if it has no label; "": it has neither */
+	uint32_t node;         /* which saw it under that identity */
+	/* The last record that is known to have reached the disk. With an older one, the disk was rolled back. */
+	uint64_t generation;
+	uint32_t layout_id;
+};
+
+struct label_record {
+	char name[LABEL_NAME_SIZE];
+	char uuid[ULOG_UUID_SIZE];
+	char cluster[LABEL_CLUSTER_SIZE]; /* Corosync's name of it; "": there is no Corosync */
+	uint32_t region_size_sectors;
+	uint64_t
+		generation; /* advances with each write, so also when the mirror starts and stops */
+
+	/* The disk set, with one identity for each place. */
+	struct mirror_shape shape;
+	uint64_t set_generation;
+	uint32_t former_ids[DISK_SET_FORMER_MAX];
+	struct label_member members[DISK_PLACES];
+
+	/* With epoch 0 there is none yet: all legs are in use, and only the first is known to have all data. */
+	struct legs_entry entry;
+
+	/* Words of the form KEY=VALUE with a blank between them. Those that a version does not know are preserved. */
+	char options[LABEL_OPTIONS_SIZE];
+	uint64_t options_serial; /* counts their changes */
+};
+
+enum label_kind {
+	LABEL_NONE,
+	LABEL_DAMAGED, /* it has the magic number, and no valid header */
+	LABEL_TOO_NEW, /* it needs a feature that this version lacks */
+	LABEL_VALID,
+};
+
+struct label {
+	enum label_kind kind;
+	struct label_header header; /* if it is valid */
+	/* The newest, with the highest generation that any has. That is 0 if there is none. */
+	struct label_record record;
+};
+
+bool label_is_id(const char *id);
+/* Whether `id` is the identity of the log area on the disk `disk_id`. */
+bool label_is_log_of(const char *id, const char *disk_id);
+
+/* Sets the three sizes, with room for the log of a mirror that is many times as large. */
+void label_lay_out(uint64_t size_sectors, uint32_t region_size_sectors,
+		   struct label_header *header);
+/* The largest mirror for which a disk of `disk_sectors` has room, for the data and for the log. */
+uint64_t label_room_sectors(const struct label_header *header, uint64_t disk_sectors,
+			    uint32_t region_size_sectors);
+
+/* Each block has LABEL_BLOCK_BYTES. */
+bool label_has_magic(const uint8_t *block);
+void label_header_encode(const struct label_header *header, uint8_t *block);
+/* `blocks`: both copies. */
+enum label_kind label_header_decode(const uint8_t *blocks, struct label_header *header);
+void label_record_encode(const struct label_record *record, uint8_t *block);
+enum label_kind label_record_decode(const uint8_t *block, struct label_record *record);
+/* Where on a disk this record belongs. */
+uint64_t label_record_offset(const struct label_record *record);
+bool label_record_is_newer(const struct label_record *one, const struct label_record *other);
+/* `bytes`: the first LABEL_BYTES of a disk. */
+void label_decode(const uint8_t *bytes, struct label *label);
+
+/* The caller frees `set`. */
+void label_record_get_set(const struct label_record *record, struct disk_set *set);
+/* What the record knows of each disk moves to its place in `set`. */
+void label_record_put_set(struct label_record *record, const struct disk_set *set);
+/* The place of that disk, or -1. */
+int label_record_place_of(const struct label_record *record, const char *id);
+/* The legs in use. Only those that certainly have all data count as complete. */
+struct legs_layout label_record_layout(const struct label_record *record);
+
+/* `option`: KEY=VALUE. */
+bool label_has_option(const struct label_record *record, const char *option);
+/* Adds or removes it. False: there is no room. */
+bool label_set_option(struct label_record *record, const char *option, bool is_set);
+
+#endif

@@ -1,0 +1,262 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cluster/state/label_verdict.h"
+
+#include <string.h>
+
+#define BIT(place) ((uint16_t)(1U << (place)))
+
+/* Beyond any generation that other nodes remember and this one has not seen. */
+#define FORCE_GENERATIONS 1000000
+
+static uint16_t complete_places(const struct label_record *record)
+{
+	struct legs_layout layout = label_record_layout(record);
+
+	layout.count = layout.complete;
+	return legs_places_in_use(&layout);
+}
+
+static bool calls_complete(const struct label_record *record, const char *id)
+{
+	int place = label_record_place_of(record, id);
+
+	return place >= 0 && (complete_places(record) & BIT(place));
+}
+
+/* --- reading --- */
+
+/* A generation that has reached a disk is a fact, whichever record tells of it. */
+static void add_facts(struct label_record *newest, const struct label_record *other)
+{
+	if (other->generation > newest->generation)
+		newest->generation = other->generation;
+	if (other->options_serial > newest->options_serial) {
+		newest->options_serial = other->options_serial;
+		memcpy(newest->options, other->options, sizeof(newest->options));
+	}
+	for (uint8_t i = 0; i < DISK_PLACES; i++) {
+		int place = label_record_place_of(newest, other->members[i].id);
+
+		if (place >= 0 && other->members[i].generation > newest->members[place].generation)
+			newest->members[place].generation = other->members[i].generation;
+	}
+}
+
+bool label_find_newest(const struct label_group *group, const struct label_record *saved,
+		       struct label_record *newest)
+{
+	*newest = saved ? *saved : (struct label_record){0};
+	for (size_t i = 0; i < group->count; i++)
+		if (label_record_is_newer(&group->labels[i]->record, newest))
+			*newest = group->labels[i]->record;
+	for (size_t i = 0; i < group->count; i++)
+		add_facts(newest, &group->labels[i]->record);
+	if (saved)
+		add_facts(newest, saved);
+	return newest->generation > 0;
+}
+
+/* Its record is not the one that the newest knows it to have, and writes under it did not go to all complete legs. */
+static bool has_diverged(const struct label_record *newest, const struct label *label,
+			 const struct label_member *member)
+{
+	const struct label_record *own = &label->record;
+
+	if (!calls_complete(own, label->header.id) ||
+	    label_record_layout(own).devices_id == member->layout_id)
+		return false;
+	for (uint8_t place = 0; place < LEGS_MAX; place++)
+		if ((complete_places(newest) & BIT(place)) &&
+		    !calls_complete(own, newest->members[place].id))
+			return true;
+	return false;
+}
+
+enum label_state label_judge(const struct label_record *newest, const struct label *label)
+{
+	struct legs_layout layout = label_record_layout(newest);
+	int place = label_record_place_of(newest, label->header.id);
+
+	if (place < 0)
+		return LABEL_NO_MEMBER;
+	if (label->record.generation < newest->members[place].generation)
+		return LABEL_ROLLED_BACK;
+	if (has_diverged(newest, label, &newest->members[place]))
+		return LABEL_DIVERGED;
+	if (legs_uses(&layout, (uint8_t)place))
+		return legs_is_complete(&layout, (uint8_t)place) ? LABEL_COMPLETE : LABEL_SYNCING;
+	return place >= newest->shape.count - newest->shape.spares &&
+			       !calls_complete(&label->record, label->header.id)
+		       ? LABEL_SPARE
+		       : LABEL_STALE;
+}
+
+uint16_t label_places(const struct label_record *newest, const struct label_group *group,
+		      enum label_state state)
+{
+	uint16_t places = 0;
+
+	for (size_t i = 0; i < group->count; i++) {
+		int place = label_record_place_of(newest, group->labels[i]->header.id);
+
+		if (place >= 0 && label_judge(newest, group->labels[i]) == state)
+			places |= BIT(place);
+	}
+	return places;
+}
+
+bool label_is_clone(const struct label_header *header, const char *hardware_id)
+{
+	const char *original = header->hardware_id;
+
+	return disk_id_is_global(original) &&
+	       strncmp(original, hardware_id, strcspn(original, ".") + 1) == 0 &&
+	       strcmp(original, hardware_id) != 0;
+}
+
+/* Also the legs that are being copied to: one of them may have become complete, and have gone on alone. */
+bool label_is_proof(const struct label_record *newest, const struct label_group *group)
+{
+	struct legs_layout layout = label_record_layout(newest);
+
+	return legs_places_in_use(&layout) == (label_places(newest, group, LABEL_COMPLETE) |
+					       label_places(newest, group, LABEL_SYNCING));
+}
+
+/* --- writing --- */
+
+bool label_follow(struct label_record *record, const struct disk_set *set,
+		  const struct legs_entry *entry)
+{
+	if (entry->epoch &&
+	    (entry->configured_id != set->shape.devices_id ||
+	     entry->configured != set->shape.count || entry->spares != set->shape.spares))
+		return false;
+	label_record_put_set(record, set);
+	record->entry = *entry;
+	return true;
+}
+
+/* A disk that was rolled back is taken into use only for a full copy. */
+bool label_is_target(const struct label_record *next, const struct label *label)
+{
+	struct legs_layout layout = label_record_layout(next);
+	int place = label_record_place_of(next, label->header.id);
+
+	if (place < 0 || !legs_uses(&layout, (uint8_t)place))
+		return false;
+	return !legs_is_complete(&layout, (uint8_t)place) ||
+	       label_judge(next, label) == LABEL_COMPLETE;
+}
+
+bool label_is_up_to_date(const struct label_record *next, const struct label *label)
+{
+	const struct label_record *own = &label->record;
+	int place = label_record_place_of(own, label->header.id);
+
+	return place >= 0 && own->entry.epoch == next->entry.epoch &&
+	       label_record_layout(own).devices_id == label_record_layout(next).devices_id &&
+	       own->members[place].layout_id == label_record_layout(next).devices_id &&
+	       own->set_generation == next->set_generation &&
+	       own->options_serial == next->options_serial;
+}
+
+void label_note_written(struct label_record *record, uint16_t places)
+{
+	for (uint8_t place = 0; place < LEGS_MAX; place++) {
+		if (!(places & BIT(place)))
+			continue;
+		record->members[place].generation = record->generation;
+		record->members[place].layout_id = label_record_layout(record).devices_id;
+	}
+}
+
+/* While a leg without a label is in use, labels prove nothing, and the nodes' saved records decide. */
+bool label_is_secured(const struct label_record *record, uint16_t places)
+{
+	for (uint8_t place = 0; place < LEGS_MAX; place++)
+		if (!label_is_id(record->members[place].id))
+			places |= BIT(place);
+	return complete_places(record) & places;
+}
+
+/* --- force --- */
+
+/* The disk that had all data most recently. One without a label does not tell, so it comes last. */
+static uint16_t find_best(const struct label_record *newest, const struct label_group *group,
+			  uint16_t unlabelled)
+{
+	const struct label *best = NULL;
+
+	for (size_t i = 0; i < group->count; i++) {
+		const struct label *label = group->labels[i];
+		enum label_state state = label_judge(newest, label);
+
+		/* A copy to a leg that is being synced leaves it with a mix of old and new data. */
+		if (state != LABEL_NO_MEMBER && state != LABEL_SYNCING &&
+		    calls_complete(&label->record, label->header.id) &&
+		    (!best || label_record_is_newer(&label->record, &best->record)))
+			best = label;
+	}
+	if (best)
+		return BIT(label_record_place_of(newest, best->header.id));
+	unlabelled &= (uint16_t) ~(legs_places_in_use(&newest->entry.layout) |
+				   legs_places_of_spares(&newest->entry));
+	return newest->entry.epoch ? unlabelled & (uint16_t)-unlabelled : 0;
+}
+
+static uint32_t draw_id(const struct label_record *record, uint16_t legs)
+{
+	uint64_t seed[] = {record->entry.epoch, record->generation, legs};
+	uint32_t id = (uint32_t)(bytes_hash(BYTES_HASH_START, seed, sizeof(seed)) >> 16) | 1;
+
+	while (id == record->shape.devices_id || id == record->entry.layout.devices_id)
+		id += 2;
+	return id;
+}
+
+/* The log is kept in memory at first, because nobody knows which legs its device speaks of. */
+static struct legs_entry make_entry(const struct label_record *newest, uint16_t legs)
+{
+	struct legs_entry entry = {
+		.configured_id = newest->shape.devices_id,
+		.configured = newest->shape.count,
+		.spares = newest->shape.spares,
+		.epoch = newest->entry.epoch + 1,
+		.layout = {.devices_id = draw_id(newest, legs),
+			   .log_in_memory = newest->shape.has_log},
+		.offline = newest->entry.offline & (uint16_t)~legs,
+	};
+
+	for (uint8_t place = 0; place < LEGS_MAX; place++)
+		if (legs & BIT(place))
+			entry.layout.places[entry.layout.count++] = place;
+	entry.layout.complete = entry.layout.count;
+	entry.previous_id = entry.layout.devices_id;
+	entry.stale = legs_places_of_spares(&entry) & (uint16_t)~legs;
+	return entry;
+}
+
+uint16_t label_force(struct label_record *newest, const struct label_group *group,
+		     uint16_t unlabelled)
+{
+	uint16_t legs = label_places(newest, group, LABEL_COMPLETE) |
+			(unlabelled & complete_places(newest));
+
+	if (!legs)
+		legs = find_best(newest, group, unlabelled);
+	if (!legs)
+		return 0;
+	newest->entry = make_entry(newest, legs);
+	newest->generation += FORCE_GENERATIONS;
+	for (size_t i = 0; i < group->count; i++) {
+		const struct label *label = group->labels[i];
+		int place = label_record_place_of(newest, label->header.id);
+
+		if (place < 0 || !label->record.generation)
+			continue;
+		newest->members[place].generation = label->record.generation + !(legs & BIT(place));
+		newest->members[place].layout_id = label_record_layout(&label->record).devices_id;
+	}
+	return legs;
+}

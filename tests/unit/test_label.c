@@ -1,0 +1,411 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Labels on disks that are arrays of bytes: their format, and what they say after changes, power failures and rollbacks. */
+#include "tests/unit/unit.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "cluster/state/label_verdict.h"
+
+#define A      0x1
+#define B      0x2
+#define C      0x4
+#define DISKS  3
+#define NUMBER 7
+
+static uint8_t disks[DISKS][LABEL_BYTES];
+static uint8_t snapshot[LABEL_BYTES];
+static struct label labels[DISKS];
+static struct label_group group;
+static struct label_record newest;
+/* Writes that succeed before the power fails; the next one is torn. */
+static int writes_left;
+
+static void read_disks(uint16_t present)
+{
+	group.count = 0;
+	for (int i = 0; i < DISKS; i++) {
+		label_decode(disks[i], &labels[i]);
+		if (present & (1 << i))
+			group.labels[group.count++] = &labels[i];
+	}
+	assert_true(label_find_newest(&group, NULL, &newest));
+}
+
+static uint16_t write_once(struct label_record *record, uint16_t places)
+{
+	uint8_t block[LABEL_BLOCK_BYTES];
+	uint16_t written = 0;
+
+	record->generation++;
+	label_record_encode(record, block);
+	for (int i = 0; i < DISKS && writes_left >= 0; i++) {
+		if (!(places & (1 << i)))
+			continue;
+		memcpy(disks[i] + label_record_offset(record), block,
+		       writes_left-- ? sizeof(block) : 24);
+		written |= writes_left >= 0 ? 1 << i : 0;
+	}
+	label_note_written(record, written);
+	return written;
+}
+
+/* As a node does. Returns whether it may use the layout. */
+static bool write_record(struct label_record *record, uint16_t present)
+{
+	uint16_t places = 0;
+
+	for (int i = 0; i < DISKS; i++)
+		if (present & (1 << i) && label_is_target(record, &labels[i]))
+			places |= 1 << i;
+	places = write_once(record, places);
+	(void)write_once(record, places);
+	return label_is_secured(record, places) && writes_left >= 0;
+}
+
+static void set_legs(struct label_record *record, uint16_t complete, uint16_t syncing)
+{
+	struct legs_entry *entry = &record->entry;
+
+	*entry = (struct legs_entry){
+		.configured_id = NUMBER, .configured = DISKS, .epoch = entry->epoch + 1};
+	for (uint8_t i = 0; i < 2 * DISKS; i++)
+		if ((complete | syncing << DISKS) & (1 << i))
+			entry->layout.places[entry->layout.count++] = i % DISKS;
+	entry->layout.complete = (uint8_t)__builtin_popcount(complete);
+	entry->layout.devices_id = (uint32_t)(entry->epoch << 16 | complete << 8 | syncing);
+}
+
+static bool change_legs(uint16_t complete, uint16_t syncing)
+{
+	read_disks(complete | syncing);
+	set_legs(&newest, complete, syncing);
+	return write_record(&newest, complete | syncing);
+}
+
+/* A start or a stop. */
+static bool advance(uint16_t present)
+{
+	read_disks(present);
+	return write_record(&newest, present);
+}
+
+static struct label_header make_header(int disk)
+{
+	struct label_header header = {
+		.name = "data", .uuid = "data.1", .hardware_id = "naa.1", .created_s = 1};
+
+	(void)snprintf(header.id, sizeof(header.id), "label.%032x", disk + 1);
+	label_lay_out(1 << 15, 1024, &header);
+	return header;
+}
+
+/* Three complete legs. */
+static int begin(void **state)
+{
+	struct label_record record = {
+		.name = "data",
+		.uuid = "data.1",
+		.cluster = "lab",
+		.region_size_sectors = 1024,
+		.shape = {NUMBER, DISKS, 0, true, 1 << 15, 512},
+		.set_generation = 1,
+		.members[LEGS_LOG_PLACE].id = "label.00000000000000000000000000000001/log",
+	};
+
+	(void)state;
+	memset(disks, 0, sizeof(disks));
+	writes_left = INT32_MAX;
+	for (int i = 0; i < DISKS; i++) {
+		struct label_header header = make_header(i);
+
+		label_header_encode(&header, disks[i] + LABEL_HEADER_OFFSET);
+		label_header_encode(&header, disks[i] + LABEL_HEADER_OFFSET + LABEL_BLOCK_BYTES);
+		label_decode(disks[i], &labels[i]);
+		memcpy(record.members[i].id, header.id, DISK_ID_SIZE);
+	}
+	return write_record(&record, A | B | C) && change_legs(A | B | C, 0) ? 0 : -1;
+}
+
+static uint16_t places(uint16_t present, enum label_state state)
+{
+	read_disks(present);
+	return label_places(&newest, &group, state);
+}
+
+static bool is_proof(uint16_t present)
+{
+	read_disks(present);
+	return label_is_proof(&newest, &group);
+}
+
+/* --- the format --- */
+
+static void the_format_is_frozen(void **state)
+{
+	(void)state;
+	assert_int_equal(bytes_hash(BYTES_HASH_START, disks[0], LABEL_BYTES), 0x3d5467a166e4669a);
+}
+
+static void one_copy_of_the_header_is_enough(void **state)
+{
+	(void)state;
+	disks[0][LABEL_HEADER_OFFSET + 100] ^= 1;
+	assert_int_equal(places(A, LABEL_COMPLETE), A);
+	disks[0][LABEL_HEADER_OFFSET + LABEL_BLOCK_BYTES + 100] ^= 1;
+	label_decode(disks[0], &labels[0]);
+	assert_int_equal(labels[0].kind, LABEL_DAMAGED);
+}
+
+static void patch(uint8_t *block, size_t at)
+{
+	block[at] = 1;
+	bytes_store(block + 8, bytes_hash(BYTES_HASH_START, block + 16, LABEL_BLOCK_BYTES - 16), 8);
+}
+
+static void later_fields_are_skipped_and_later_features_refused(void **state)
+{
+	uint8_t *block;
+
+	(void)state;
+	read_disks(A);
+	block = disks[0] + label_record_offset(&newest);
+	patch(block, LABEL_BLOCK_BYTES - 1);
+	label_decode(disks[0], &labels[0]);
+	assert_int_equal(labels[0].record.generation, newest.generation);
+	patch(block, 16);
+	label_decode(disks[0], &labels[0]);
+	assert_int_equal(labels[0].kind, LABEL_TOO_NEW);
+}
+
+static void fill(char *text, size_t size, char letter)
+{
+	memset(text, letter, size - 1);
+}
+
+static void the_largest_record_fits(void **state)
+{
+	struct label_record again;
+
+	(void)state;
+	read_disks(A);
+	fill(newest.name, sizeof(newest.name), 'n');
+	fill(newest.uuid, sizeof(newest.uuid), 'u');
+	fill(newest.cluster, sizeof(newest.cluster), 'c');
+	fill(newest.options, sizeof(newest.options), 'o');
+	newest.shape.count = newest.entry.configured = LEGS_MAX;
+	for (int i = 0; i < DISK_PLACES; i++)
+		fill(newest.members[i].id, DISK_ID_SIZE, (char)('a' + i));
+	label_record_encode(&newest, snapshot);
+	assert_int_equal(label_record_decode(snapshot, &again), LABEL_VALID);
+	assert_string_equal(again.options, newest.options);
+	assert_false(label_set_option(&again, "a=b", true));
+}
+
+static void there_is_room_to_grow(void **state)
+{
+	const uint64_t sectors = UINT64_C(100) << 31;
+	struct label_header header = make_header(0);
+
+	(void)state;
+	assert_int_equal(header.data_offset_bytes, 2 << 20);
+	assert_int_equal(label_room_sectors(&header, 16 << 11, 1024), 14 << 11);
+	assert_int_equal(label_room_sectors(&header, 2 << 11, 1024), 0);
+	assert_in_range(label_room_sectors(&header, sectors, 1024) >> 30, 5, 6);
+	label_lay_out(sectors, 1024, &header);
+	assert_int_equal(label_room_sectors(&header, 16 * sectors, 1024),
+			 16 * sectors - header.data_offset_bytes / 512);
+	assert_in_range(header.data_offset_bytes >> 20, 401, 403);
+}
+
+static void unknown_options_are_preserved(void **state)
+{
+	struct label_record record = {.options = "a=1 read=x b=2"};
+
+	(void)state;
+	assert_false(label_has_option(&record, "read="));
+	assert_true(label_set_option(&record, "a=1", false));
+	assert_true(label_set_option(&record, "c=3", true));
+	assert_true(label_set_option(&record, "c=3", true));
+	assert_true(label_set_option(&record, "b=2", false));
+	assert_string_equal(record.options, "read=x c=3");
+	assert_int_equal(record.options_serial, 3);
+}
+
+/* --- verdicts --- */
+
+static void a_dropped_leg_proves_nothing(void **state)
+{
+	(void)state;
+	assert_true(is_proof(A | B | C));
+	assert_true(change_legs(B, 0));
+	assert_false(is_proof(A));
+	assert_false(is_proof(A | C));
+	assert_true(is_proof(B));
+	assert_int_equal(places(A | B | C, LABEL_STALE), A | C);
+}
+
+static void a_leg_that_is_being_synced_may_have_gone_on_alone(void **state)
+{
+	(void)state;
+	assert_true(change_legs(A, B));
+	assert_false(is_proof(A));
+	assert_true(change_legs(B, 0));
+	assert_int_equal(places(A | B, LABEL_STALE), A);
+}
+
+static void a_rollback_is_noticed_after_one_stop(void **state)
+{
+	(void)state;
+	memcpy(snapshot, disks[1], LABEL_BYTES);
+	assert_true(advance(A | B | C));
+	memcpy(disks[1], snapshot, LABEL_BYTES);
+	assert_int_equal(places(A | B | C, LABEL_ROLLED_BACK), B);
+	assert_false(is_proof(A | B | C));
+	/* Nothing covers it up but the start of a copy. */
+	assert_true(advance(A | B | C));
+	assert_true(change_legs(A | C, 0));
+	assert_int_equal(places(A | B | C, LABEL_ROLLED_BACK), B);
+	assert_true(change_legs(A | C, B));
+	assert_int_equal(places(A | B | C, LABEL_SYNCING), B);
+}
+
+static void a_rollback_of_all_legs_is_noticed_by_a_node(void **state)
+{
+	struct label_record saved;
+
+	(void)state;
+	assert_true(change_legs(A, 0));
+	memcpy(snapshot, disks[0], LABEL_BYTES);
+	assert_true(advance(A));
+	saved = newest;
+	memcpy(disks[0], snapshot, LABEL_BYTES);
+	assert_true(is_proof(A));
+	assert_true(label_find_newest(&group, &saved, &newest));
+	assert_false(label_is_proof(&newest, &group));
+	assert_int_equal(label_force(&newest, &group, 0), A);
+	assert_true(write_record(&newest, A));
+	read_disks(A);
+	assert_true(label_find_newest(&group, &saved, &newest));
+	assert_true(label_is_proof(&newest, &group));
+}
+
+static void legs_that_ran_apart_have_diverged(void **state)
+{
+	(void)state;
+	assert_true(change_legs(B, 0));
+	read_disks(A);
+	assert_int_equal(label_force(&newest, &group, 0), A);
+	assert_true(write_record(&newest, A));
+	assert_true(is_proof(A));
+	assert_int_equal(places(A | B | C, LABEL_DIVERGED), B);
+	assert_int_equal(label_force(&newest, &group, 0), A);
+	assert_true(write_record(&newest, A | B | C));
+	assert_int_equal(places(A | B | C, LABEL_ROLLED_BACK), B | C);
+}
+
+static void not_even_force_starts_from_half_a_copy(void **state)
+{
+	(void)state;
+	assert_true(change_legs(A, B));
+	read_disks(B);
+	assert_int_equal(label_force(&newest, &group, 0), 0);
+}
+
+static void a_late_write_does_not_undo_a_change(void **state)
+{
+	struct label_record late;
+
+	(void)state;
+	read_disks(A | B | C);
+	late = newest;
+	assert_true(change_legs(A | B, 0));
+	for (int i = 0; i < 20; i++)
+		assert_int_equal(write_once(&late, A | B | C), A | B | C);
+	assert_int_equal(places(A | B | C, LABEL_COMPLETE), A | B);
+}
+
+static void only_a_global_identity_tells_a_clone(void **state)
+{
+	struct label_header header = make_header(0);
+
+	(void)state;
+	assert_true(label_is_clone(&header, "naa.2"));
+	assert_false(label_is_clone(&header, "naa.1"));
+	assert_false(label_is_clone(&header, "serial.2"));
+	assert_false(label_is_clone(&header, ""));
+	strcpy(header.hardware_id, "serial.1");
+	assert_false(label_is_clone(&header, "serial.2"));
+}
+
+/* Whichever disks are present, labels that are a proof call only legs complete that have all data. */
+static void check_proofs(uint16_t have_all)
+{
+	read_disks(A | B | C);
+	assert_true(label_is_proof(&newest, &group));
+	assert_int_equal(label_places(&newest, &group, LABEL_ROLLED_BACK), 0);
+	assert_int_equal(label_places(&newest, &group, LABEL_DIVERGED), 0);
+	for (uint16_t present = 1; present <= (A | B | C); present++) {
+		group.count = 0;
+		for (int i = 0; i < DISKS; i++)
+			if (present & (1 << i))
+				group.labels[group.count++] = &labels[i];
+		assert_true(label_find_newest(&group, NULL, &newest));
+		if (label_is_proof(&newest, &group))
+			assert_int_equal(label_places(&newest, &group, LABEL_COMPLETE) & ~have_all,
+					 0);
+	}
+}
+
+/* Legs fail, return and become complete. After a power failure the mirror starts as its labels say. */
+static void the_power_may_fail_during_any_write(void **state)
+{
+	uint64_t seed = 1;
+	uint16_t have_all = A | B | C;
+	int failures = 0;
+
+	(void)state;
+	for (int round = 0; round < (unit_is_quick() ? 20 : 80); round++) {
+		uint16_t complete = places(A | B | C, LABEL_COMPLETE);
+		uint16_t syncing = label_places(&newest, &group, LABEL_SYNCING);
+		uint16_t next;
+
+		assert_true(advance(complete | syncing));
+		have_all = complete | (syncing & (uint16_t)unit_random(&seed));
+		next = have_all & (uint16_t)unit_random(&seed);
+		next = next ? next : complete;
+		writes_left = (int)(unit_random(&seed) % 8);
+		if (change_legs(next, (A | B | C) & ~next & unit_random(&seed)))
+			have_all = next;
+		else
+			failures++;
+		writes_left = INT32_MAX;
+		check_proofs(have_all);
+	}
+	assert_true(failures > 5);
+}
+
+#define TEST(name) cmocka_unit_test_setup(name, begin)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(the_format_is_frozen),
+		TEST(one_copy_of_the_header_is_enough),
+		TEST(later_fields_are_skipped_and_later_features_refused),
+		TEST(the_largest_record_fits),
+		TEST(there_is_room_to_grow),
+		TEST(unknown_options_are_preserved),
+		TEST(a_dropped_leg_proves_nothing),
+		TEST(a_leg_that_is_being_synced_may_have_gone_on_alone),
+		TEST(a_rollback_is_noticed_after_one_stop),
+		TEST(a_rollback_of_all_legs_is_noticed_by_a_node),
+		TEST(legs_that_ran_apart_have_diverged),
+		TEST(not_even_force_starts_from_half_a_copy),
+		TEST(a_late_write_does_not_undo_a_change),
+		TEST(only_a_global_identity_tells_a_clone),
+		TEST(the_power_may_fail_during_any_write),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
