@@ -9,6 +9,7 @@
 #include <sys/types.h>
 #include <unistd.h>
 
+#include "cluster/state/label.h"
 #include "common/bytes.h"
 #include "common/disklog.h"
 
@@ -38,15 +39,34 @@ static void take_signature(blkid_probe probe, struct disk_signature *signature)
 		       value_of(probe, is_table ? "PTUUID" : "UUID"), *member ? "/" : "", member);
 }
 
+/* libblkid does not know it. */
+static bool find_label(const struct disk_area *area, struct disk_signature *signature)
+{
+	uint8_t blocks[LABEL_HEADER_COPIES * LABEL_BLOCK_BYTES];
+	struct label_header header;
+
+	if (pread(area->descriptor, blocks, sizeof(blocks),
+		  (off_t)(area->offset_sectors * SECTOR_BYTES + LABEL_HEADER_OFFSET)) !=
+		    sizeof(blocks) ||
+	    label_header_decode(blocks, &header) == LABEL_NONE)
+		return false;
+	(void)snprintf(signature->type, sizeof(signature->type), DISK_CONTENT_LABEL);
+	(void)snprintf(signature->uuid, sizeof(signature->uuid), "%.100s", header.id);
+	return true;
+}
+
 /* Results of blkid_do_safeprobe(). */
 enum { PROBE_AMBIVALENT = -2, PROBE_ERROR = -1, PROBE_FOUND = 0 };
 
 int disk_content_signature(const struct disk_area *area, struct disk_signature *signature)
 {
-	blkid_probe probe = blkid_new_probe();
 	int result = PROBE_ERROR;
+	blkid_probe probe;
 
 	*signature = (struct disk_signature){0};
+	if (find_label(area, signature))
+		return 0;
+	probe = blkid_new_probe();
 	if (!probe)
 		return -EIO;
 	if (blkid_probe_set_device(probe, area->descriptor,
@@ -61,6 +81,26 @@ int disk_content_signature(const struct disk_area *area, struct disk_signature *
 		(void)snprintf(signature->type, sizeof(signature->type), "several signatures");
 	blkid_free_probe(probe);
 	return result == PROBE_ERROR ? -EIO : 0;
+}
+
+int disk_content_erase_signatures(int descriptor)
+{
+	blkid_probe probe = blkid_new_probe();
+	int result = PROBE_ERROR;
+
+	if (!probe)
+		return -EIO;
+	if (blkid_probe_set_device(probe, descriptor, 0, 0) == 0 &&
+	    blkid_probe_enable_superblocks(probe, 1) == 0 &&
+	    blkid_probe_set_superblocks_flags(probe, BLKID_SUBLKS_MAGIC | BLKID_SUBLKS_BADCSUM) ==
+		    0 &&
+	    blkid_probe_enable_partitions(probe, 1) == 0 &&
+	    blkid_probe_set_partitions_flags(probe, BLKID_PARTS_MAGIC | BLKID_PARTS_FORCE_GPT) == 0)
+		while ((result = blkid_do_probe(probe)) == PROBE_FOUND &&
+		       blkid_do_wipe(probe, 0) == 0)
+			;
+	blkid_free_probe(probe);
+	return result > PROBE_FOUND ? 0 : -EIO;
 }
 
 bool disk_content_same_identity(const struct disk_area *area, const struct disk_area *other)

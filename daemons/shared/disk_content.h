@@ -17,7 +17,10 @@ struct disk_area {
 	uint64_t offset_sectors, length_sectors; /* a length of 0: up to its end */
 };
 
-/* The file system, volume or partition table that libblkid finds. */
+/* The type of the signature of a labelled mirror's disk. */
+#define DISK_CONTENT_LABEL "clogd_label"
+
+/* A label of clogd's, or the file system, volume or partition table that libblkid finds. */
 struct disk_signature {
 	char type[32];  /* "": there is none */
 	char uuid[128]; /* with that of the member, in an array or a pool; "": it has none */
@@ -25,6 +28,8 @@ struct disk_signature {
 
 /* 0, or -EIO. */
 int disk_content_signature(const struct disk_area *area, struct disk_signature *signature);
+/* As wipefs does, on a disk that is open for reading and writing. 0, or -EIO. */
+int disk_content_erase_signatures(int descriptor);
 /* Both have a signature of the same type, with the same UUID. */
 bool disk_content_same_identity(const struct disk_area *area, const struct disk_area *other);
 

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/state/label.h"
 #include "common/text_append.h"
 
 #define HEX_DIGITS      "0123456789abcdefABCDEF"
@@ -16,6 +17,11 @@
 #define LUKS_ID_LENGTH  44  /* "CRYPT-LUKS2-" and the UUID; the name of the mapping follows */
 #define DM_UUID_MAX     128 /* a longer one is cut off */
 #define VALUE_KEPT      112 /* leaves room for the kind, a hash and partition numbers */
+
+/* The form that makes LVM and libblkid skip a device (dm.c), with the digits of a labelled disk's identity in between. */
+#define MEMBER_PREFIX "LVM-clogd000000000000000000000000000"
+#define DATA_SUFFIX   "-clogddisk"
+#define LOG_SUFFIX    "-clogdlog"
 
 static const char *after(const char *text, const char *prefix)
 {
@@ -127,8 +133,27 @@ static bool from_multipath(const char *wwid, char id[DISK_ID_SIZE])
 	return true;
 }
 
+void disk_id_to_dm_uuid(const char *id, char uuid[DISK_ID_DM_UUID_SIZE])
+{
+	(void)snprintf(uuid, DISK_ID_DM_UUID_SIZE, MEMBER_PREFIX "%.*s%s", LABEL_ID_DIGITS,
+		       id + strlen(LABEL_ID_PREFIX), strchr(id, '/') ? LOG_SUFFIX : DATA_SUFFIX);
+}
+
+/* `rest`: what follows MEMBER_PREFIX. */
+static void from_member(const char *rest, char id[DISK_ID_SIZE])
+{
+	const char *suffix = rest + strspn(rest, HEX_DIGITS);
+	bool is_log = strcmp(suffix, LOG_SUFFIX) == 0;
+
+	if (suffix == rest + LABEL_ID_DIGITS && (is_log || strcmp(suffix, DATA_SUFFIX) == 0))
+		text_append(id, DISK_ID_SIZE, LABEL_ID_PREFIX "%.*s%s", LABEL_ID_DIGITS, rest,
+			    is_log ? LABEL_LOG_SUFFIX : "");
+}
+
 static void from_whole_map(const char *uuid, bool may_be_cut, char id[DISK_ID_SIZE])
 {
+	if (after(uuid, MEMBER_PREFIX))
+		from_member(after(uuid, MEMBER_PREFIX), id);
 	/* clogd's internal devices, and those whose UUID is made of a name or a device number. */
 	if (after(uuid, "LVM-clogd0") || after(uuid, "CRYPT-PLAIN-") || after(uuid, "devnode_"))
 		return;

@@ -22,4 +22,9 @@ enum disk_id_source {
 void disk_id_make(enum disk_id_source source, const char *value, unsigned partition,
 		  char id[DISK_ID_SIZE]);
 
+#define DISK_ID_DM_UUID_SIZE 129
+
+/* The device-mapper UUID that gives a device the identity of a labelled disk, or that of its log area. */
+void disk_id_to_dm_uuid(const char *id, char uuid[DISK_ID_DM_UUID_SIZE]);
+
 #endif

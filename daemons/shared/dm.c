@@ -85,6 +85,13 @@ int dm_call_create_internal(struct dm_task *task)
 	return dm_call_finish(task, task && set_internal_uuid(task));
 }
 
+int dm_call_create_internal_as(struct dm_task *task, const char *uuid)
+{
+	if (task)
+		hide_from_udev(task);
+	return dm_call_finish(task, task && dm_task_set_uuid(task, uuid));
+}
+
 int dm_call_suspend(struct dm_task *task)
 {
 	return dm_call_finish(task, task && dm_task_no_flush(task) && dm_task_skip_lockfs(task));

@@ -20,6 +20,8 @@ void dm_call_free(struct dm_task *task);
 int dm_call_finish(struct dm_task *task, bool is_set_up);
 /* Creates one of clogd's internal devices, which udev, LVM and blkid are to ignore. */
 int dm_call_create_internal(struct dm_task *task);
+/* The same with a UUID that the caller has made in the form that they ignore. */
+int dm_call_create_internal_as(struct dm_task *task, const char *uuid);
 /* Waits for the I/O in flight. Writes that a mirror holds back stay queued, and no file system is frozen. */
 int dm_call_suspend(struct dm_task *task);
 /* udev forgets that a device is internal at a resume that does not say so again. */

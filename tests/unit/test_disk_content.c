@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster/state/label.h"
 #include "common/disklog.h"
 #include "daemons/shared/disk_content.h"
 
@@ -67,6 +68,25 @@ static void a_signature_or_a_log_is_not_empty(void **state)
 		&(struct disklog_header){.magic = DISKLOG_MAGIC, .version = DISKLOG_VERSION}, log);
 	write_at(&disk, 0, log, sizeof(log));
 	assert_false(disk_content_is_empty(&disk));
+	(void)fclose(file);
+}
+
+static void a_label_is_a_signature(void **state)
+{
+	struct label_header header = {
+		.id = "label.0123456789abcdef0123456789abcdef", .name = "m", .uuid = "m"};
+	FILE *file;
+	struct disk_area disk = make_disk(&file);
+	struct disk_signature signature;
+	uint8_t block[LABEL_BLOCK_BYTES];
+
+	(void)state;
+	label_lay_out(SECTORS, 1024, &header);
+	label_header_encode(&header, block);
+	write_at(&disk, LABEL_HEADER_OFFSET + LABEL_BLOCK_BYTES, block, sizeof(block));
+	assert_int_equal(disk_content_signature(&disk, &signature), 0);
+	assert_string_equal(signature.type, DISK_CONTENT_LABEL);
+	assert_string_equal(signature.uuid, header.id);
 	(void)fclose(file);
 }
 
@@ -169,6 +189,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_signature_or_a_log_is_not_empty),
+		cmocka_unit_test(a_label_is_a_signature),
 		cmocka_unit_test(data_without_a_signature_is_not_empty),
 		cmocka_unit_test(what_cannot_be_read_is_not_empty),
 		cmocka_unit_test(a_former_leg_is_known_by_its_uuid),

@@ -12,8 +12,6 @@
 #include "daemons/clogctl/print/text.h"
 
 #define REASON_SIZE 512
-/* The module dm-log-clogd is loaded. */
-#define MODULE_PATH "/sys/module/dm_log_clogd"
 
 enum {
 	OPTION_UUID = 256,
@@ -225,7 +223,7 @@ static void say_corrections(const struct command *command, const char *lines)
 static int run(const struct command *command, int argc, char **argv)
 {
 	struct table_request request = {.region_size_sectors = TABLE_REGION_SIZE,
-					.keeps_marks = access(MODULE_PATH, F_OK) == 0};
+					.keeps_marks = access(TABLE_MODULE_PATH, F_OK) == 0};
 	struct given given = {0};
 	struct table_start start;
 	char line[TABLE_LINE_SIZE];

@@ -24,6 +24,7 @@ struct command {
 
 extern const struct command check_command;
 extern const struct command dump_command;
+extern const struct command examine_command;
 extern const struct command fenced_command;
 extern const struct command leg_command;
 extern const struct command log_level_command;
@@ -35,6 +36,7 @@ extern const struct command stop_command;
 extern const struct command table_command;
 extern const struct command verify_command;
 extern const struct command watch_command;
+extern const struct command wipe_command;
 
 void command_print_help(const struct command *command);
 

@@ -4,21 +4,14 @@
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
-#include <poll.h>
 #include <stdalign.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
-#include <sys/stat.h>
-#include <sys/sysmacros.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/bytes.h"
 #include "common/memory.h"
-#include "daemons/shared/clock.h"
+#include "daemons/shared/disk_work.h"
 
 #define DIRECT_IO_ALIGNMENT 4096
 
@@ -95,93 +88,26 @@ static int read_disk(int descriptor, struct disk_probe *probe)
 	return 0;
 }
 
-/* SIGALRM ends this process if an earlier one still waits for the disk. The lock lasts until the process ends. */
-static void wait_for_turn(const char *path, const char *directory, unsigned int timeout_ms)
+static int probe_disk(const void *context, size_t index, void *result)
 {
-	char name[PATH_MAX];
-	struct stat disk;
-	int lock;
+	const char *const *paths = context;
+	int descriptor = open(paths[index], O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 
-	if (stat(path, &disk))
-		return;
-	(void)snprintf(name, sizeof(name), "%s/%u:%u.probe", directory, major(disk.st_rdev),
-		       minor(disk.st_rdev));
-	lock = open(name, O_RDONLY | O_CREAT | O_CLOEXEC, 0600);
-	if (lock < 0)
-		return;
-	alarm(timeout_ms / 1000 + 1);
-	(void)flock(lock, LOCK_EX);
-	alarm(0);
-}
-
-static _Noreturn void run_child(int answer, const char *path, const char *directory,
-				unsigned int timeout_ms)
-{
-	struct disk_probe probe = {0};
-	int descriptor;
-
-	/* The shell waits until all have closed the command's output, and may have passed on a lock. */
-	if (dup2(answer, 0) < 0)
-		_exit(EXIT_FAILURE);
-	closefrom(1);
-	wait_for_turn(path, directory, timeout_ms);
-	descriptor = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	probe.error = descriptor < 0 ? -errno : read_disk(descriptor, &probe);
-	if (descriptor >= 0)
-		close(descriptor);
-	_exit(write(0, &probe, sizeof(probe)) == sizeof(probe) ? EXIT_SUCCESS : EXIT_FAILURE);
-}
-
-/* --- all disks --- */
-
-struct child {
-	pid_t pid;
-	int answer; /* a pipe, or a negative errno */
-};
-
-static struct child start_child(const char *path, const char *directory, unsigned int timeout_ms)
-{
-	struct child child;
-	int ends[2];
-
-	if (pipe2(ends, O_CLOEXEC))
-		return (struct child){.answer = -errno};
-	child.pid = fork();
-	if (child.pid == 0)
-		run_child(ends[1], path, directory, timeout_ms);
-	child.answer = child.pid < 0 ? -errno : ends[0];
-	if (child.pid < 0)
-		close(ends[0]);
-	close(ends[1]);
-	return child;
-}
-
-static void take_answer(const struct child *child, uint64_t end_ms, struct disk_probe *probe)
-{
-	struct pollfd answer = {.fd = child->answer, .events = POLLIN};
-	uint64_t now_ms = clock_now_ms();
-
-	if (poll(&answer, 1, now_ms < end_ms ? (int)(end_ms - now_ms) : 0) == 1 &&
-	    read(child->answer, probe, sizeof(*probe)) == sizeof(*probe))
-		(void)waitpid(child->pid, NULL, 0);
-	else
-		*probe = (struct disk_probe){.error = -ETIMEDOUT};
-	close(child->answer);
+	return descriptor < 0 ? -errno : read_disk(descriptor, result);
 }
 
 void disk_probe_all(const char *const *paths, size_t count, const char *directory,
 		    unsigned int timeout_ms, struct disk_probe *probes)
 {
-	struct child *children = memory_new(count, sizeof(*children));
-	uint64_t end_ms;
+	const struct disk_work work = {.run = probe_disk,
+				       .context = paths,
+				       .result_size = sizeof(*probes),
+				       .lock_directory = directory,
+				       .timeout_ms = timeout_ms};
+	int *errors = memory_new(count, sizeof(*errors));
 
+	disk_work_run(&work, paths, count, probes, errors);
 	for (size_t i = 0; i < count; i++)
-		children[i] = start_child(paths[i], directory, timeout_ms);
-	end_ms = clock_now_ms() + timeout_ms;
-	for (size_t i = 0; i < count; i++)
-		if (children[i].answer < 0)
-			probes[i] = (struct disk_probe){.error = children[i].answer};
-		else
-			take_answer(&children[i], end_ms, &probes[i]);
-	free(children);
+		probes[i].error = errors[i];
+	free(errors);
 }

@@ -22,10 +22,7 @@ struct disk_probe {
 	uint64_t file_system_bytes; /* 0: not known */
 };
 
-/*
- * Reads the disks at the same time, each in a child process. A child whose disk hangs stays behind until its read ends, and
- * has none of the caller's files open. Lock files in `directory`, if that exists, keep it to one such process for a disk.
- */
+/* Reads the disks at the same time. `directory`: for the locks of disk_work.h. */
 void disk_probe_all(const char *const *paths, size_t count, const char *directory,
 		    unsigned int timeout_ms, struct disk_probe *probes);
 

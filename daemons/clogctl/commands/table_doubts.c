@@ -146,6 +146,7 @@ static struct words content_of(const struct table_disk *disk)
 		{"PMBR", "a partition table"},
 		{"dos", "a partition table"},
 		{"swap", "swap space"},
+		{DISK_CONTENT_LABEL, "the label of a mirror"},
 	};
 	struct words words;
 
@@ -249,6 +250,16 @@ static void check_users(const struct review *review, const struct table_disk *di
 	else if (disk->is_claimed)
 		doubt(review, "name a device that is not in use",
 		      "%s or one of its partitions is in use", name_of(disk).text);
+}
+
+/* Its data begins behind the label, and its log and legs are the labelled mirror's business. */
+static void check_label(const struct review *review, const struct table_disk *disk)
+{
+	if (strcmp(disk->probe.signature.type, DISK_CONTENT_LABEL) == 0)
+		doubt(review,
+		      unless(is_known(review, disk),
+			     "start that with 'clogctl up', erase the label with 'clogctl wipe'"),
+		      "%s belongs to a labelled mirror", name_of(disk).text);
 }
 
 static void check_overlap(const struct review *review, const struct table_disk *disk)
@@ -402,6 +413,8 @@ void table_doubts_find(const struct table_request *request, const struct table_s
 		.take = take,
 	};
 
+	for (const struct table_disk *disk = survey->disks; disk < end; disk++)
+		check_label(&review, disk);
 	check_former_mirror(&review);
 	check_log_among_legs(&review);
 	check_log_forgotten(&review);

@@ -112,6 +112,21 @@ static const struct table_device *disk(const struct table_request *request, size
 					   : &request->spares[number - request->leg_count];
 }
 
+void table_line_put_first(struct table_request *request, uint8_t place)
+{
+	struct table_device leg;
+
+	if (place >= request->leg_count + request->spare_count)
+		return;
+	request->first_leg = place;
+	leg = *disk(request, place);
+	if (place >= request->leg_count)
+		request->spares[place - request->leg_count] = request->legs[0];
+	else
+		memmove(&request->legs[1], &request->legs[0], place * sizeof(leg));
+	request->legs[0] = leg;
+}
+
 static int check_distinct(const struct table_request *request, const struct reason *reason)
 {
 	int error = 0;
@@ -221,6 +236,8 @@ static void write_log_words(const struct table_request *request, bool plain, cha
 	}
 	text_append(words, size, " %" PRIu64 "%s%s", request->region_size_sectors,
 		    sync_words[request->sync], request->block_on_error ? " block_on_error" : "");
+	if (request->labelled)
+		text_append(words, size, " " LOGARGS_LABELLED);
 	if (request->devices_id)
 		text_append(words, size, " devices:%" PRIu32, request->devices_id);
 	if (request->first_leg)

@@ -9,10 +9,12 @@
 
 #include "common/logargs.h"
 
-#define TABLE_LEGS_MAX    9 /* dm-raid1.c: the copies that kcopyd writes at once, and the source */
-#define TABLE_UUID_MAX    128 /* characters */
-#define TABLE_LINE_SIZE   4096
-#define TABLE_BELOW_MAX   32
+#define TABLE_LEGS_MAX  9   /* dm-raid1.c: the copies that kcopyd writes at once, and the source */
+#define TABLE_UUID_MAX  128 /* characters */
+#define TABLE_LINE_SIZE 4096
+#define TABLE_BELOW_MAX 32
+/* The module dm-log-clogd is loaded. */
+#define TABLE_MODULE_PATH "/sys/module/dm_log_clogd"
 #define TABLE_REGION_SIZE 1024 /* sectors, where none is given */
 
 struct table_device {
@@ -40,11 +42,14 @@ struct table_request {
 	enum log_sync sync;
 	bool block_on_error;
 	bool integrated_flush;
+	bool labelled;
 	uint32_t devices_id; /* 0: none */
 	uint8_t first_leg; /* legs[0] is that one of legs and spares in their usual order, from 0 */
 	bool keeps_marks;  /* the kernel's log is that of the module dm-log-clogd */
 };
 
+/* Of legs and spares in their usual order. The kernel reads from the leg that is named first, and copies it. */
+void table_line_put_first(struct table_request *request, uint8_t place);
 /* The UUID, the paths and their number are such as table_line() accepts. */
 bool table_line_has_valid_names(const struct table_request *request);
 /* The line, without a newline, as the kernel reads it: a backslash in a path is there twice. 0, or -EINVAL with a sentence: what is wrong and what is allowed. */

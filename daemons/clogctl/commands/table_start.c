@@ -3,25 +3,23 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-#include "daemons/clogctl/answers/client.h"
-#include "daemons/clogctl/answers/json_read.h"
 #include "daemons/clogctl/answers/status.h"
 #include "daemons/clogctl/commands/block_device.h"
 #include "daemons/clogctl/commands/disk_probe.h"
+#include "daemons/clogctl/commands/start_ask.h"
 #include "daemons/shared/clock.h"
 #include "daemons/shared/device_dm.h"
 #include "daemons/shared/device_node.h"
+#include "daemons/shared/disk_name.h"
 #include "daemons/shared/disk_placeholder.h"
 #include "daemons/shared/disk_set_file.h"
 #include "daemons/shared/paths.h"
-#include "daemons/shared/sysfs.h"
 
 #define AGAIN_US 300000
 #define PROBE_MS 3000
@@ -44,60 +42,6 @@ static bool is_spare(const struct table_request *request, uint8_t place)
 
 /* --- the daemon --- */
 
-static void parse_answer(const char *text, struct start_answer *answer)
-{
-	struct json_object *json = json_tokener_parse(text);
-	const char *verdict = json_string(json, "verdict");
-
-	*answer = (struct start_answer){
-		.verdict = strcmp(verdict, "ready") == 0     ? ANSWER_READY
-			   : strcmp(verdict, "waits") == 0   ? ANSWER_WAITS
-			   : strcmp(verdict, "refused") == 0 ? ANSWER_REFUSED
-							     : ANSWER_NONE,
-		.first_leg = (uint8_t)json_number(json, "first_leg"),
-		.places_in_use = (uint16_t)json_number(json, "places_in_use"),
-		.used_by_others = json_flag(json, "used_by_others"),
-		.used_here = json_flag(json, "used_here"),
-	};
-	(void)snprintf(answer->reason, sizeof(answer->reason), "%s", json_string(json, "reason"));
-	json_object_put(json);
-}
-
-static void ask_first_leg(const char *uuid, uint32_t devices_id, struct start_answer *answer)
-{
-	char question[CTL_LINE_SIZE];
-	struct answer reply;
-	unsigned long first;
-
-	(void)snprintf(question, sizeof(question), "first-leg %" PRIu32 " %s", devices_id, uuid);
-	if (client_ask(question, &reply))
-		return;
-	first = reply.status == CTL_FINE ? strtoul(reply.text, NULL, 10) : 0;
-	if (first >= 1 && first <= LEGS_MAX)
-		answer->first_leg = (uint8_t)(first - 1);
-	free(reply.text);
-}
-
-/* False: the daemon is an older one, which tells only the first leg and keeps no disk set. */
-static bool ask(const char *uuid, uint32_t devices_id, uint16_t absent, bool force,
-		struct start_answer *answer)
-{
-	char question[CTL_LINE_SIZE];
-	struct answer reply;
-
-	*answer = (struct start_answer){.verdict = ANSWER_NONE};
-	(void)snprintf(question, sizeof(question), "start %" PRIu32 " %u %d %s", devices_id, absent,
-		       force, uuid);
-	if (client_ask(question, &reply))
-		return true;
-	if (reply.status == CTL_FINE)
-		parse_answer(reply.text, answer);
-	else
-		ask_first_leg(uuid, devices_id, answer);
-	free(reply.text);
-	return reply.status == CTL_FINE;
-}
-
 /* Returns the device-set number that the mirror has now. */
 static uint32_t load_set(const char *uuid, struct disk_set *set, struct start_facts *facts)
 {
@@ -118,7 +62,7 @@ static void ask_cluster(const char *uuid, uint16_t absent, struct disk_set *set,
 
 	do {
 		asked_id = present_id;
-		if (!ask(uuid, asked_id, absent, facts->force, &facts->answer)) {
+		if (!start_ask(uuid, asked_id, absent, facts->force, &facts->answer)) {
 			facts->set = NULL;
 			return;
 		}
@@ -128,32 +72,6 @@ static void ask_cluster(const char *uuid, uint16_t absent, struct disk_set *set,
 }
 
 /* --- the disks --- */
-
-static bool is_path_of(const char *path, const char *number)
-{
-	char found[DISK_NUMBER_SIZE];
-
-	return disk_scan_resolve(path, found) && strcmp(found, number) == 0;
-}
-
-/* A map's name, which people know it by; else the kernel's, whose slashes are exclamation marks in sysfs. */
-static void find_path(const char *number, char path[TABLE_START_PATH_SIZE])
-{
-	char folder[PATH_MAX];
-	char name[PATH_MAX] = "";
-
-	(void)snprintf(folder, sizeof(folder), "%s/%s", DISK_ROOTS.sysfs, number);
-	if (sysfs_read_line(folder, "dm/name", name, sizeof(name))) {
-		(void)snprintf(path, TABLE_START_PATH_SIZE, "/dev/mapper/%.100s", name);
-		if (is_path_of(path, number))
-			return;
-	}
-	if (!realpath(folder, name))
-		*name = '\0';
-	(void)snprintf(path, TABLE_START_PATH_SIZE, "/dev/%.100s", basename(name));
-	for (char *mark = path; (mark = strchr(mark, '!'));)
-		*mark = '/';
-}
 
 /* A single path of a multipath device counts as absent in the places `hidden`. Returns where there are such paths. */
 static uint16_t choose_disks(uint16_t hidden, struct start_facts *facts, struct table_start *start)
@@ -180,7 +98,7 @@ static uint16_t choose_disks(uint16_t hidden, struct start_facts *facts, struct 
 		facts->disks[place].source = sources[place];
 		facts->disks[place].found = start->paths[place];
 		if (sources[place] == DISK_FOUND)
-			find_path(disks.numbers[place], start->paths[place]);
+			disk_name(&DISK_ROOTS, disks.numbers[place], start->paths[place]);
 	}
 	return paths;
 }
@@ -324,23 +242,6 @@ static void take_shape(const struct mirror_shape *shape, struct table_request *r
 	request->log.path = shape->has_log ? "" : NULL;
 }
 
-/* The kernel reads from the leg that is named first, and copies it. */
-static void put_first(uint8_t place, struct table_request *request)
-{
-	struct table_device *complete = place < LEGS_MAX ? device_at(request, place) : NULL;
-	struct table_device leg;
-
-	if (!complete)
-		return;
-	request->first_leg = place;
-	leg = *complete;
-	if (is_spare(request, place))
-		*complete = request->legs[0];
-	else
-		memmove(&request->legs[1], &request->legs[0], place * sizeof(leg));
-	request->legs[0] = leg;
-}
-
 /* Returns the place of the first leg. */
 static uint8_t make_plan(struct table_request *request, bool force, struct table_start *start)
 {
@@ -397,7 +298,7 @@ bool table_start_prepare(struct table_request *request, bool force, struct table
 	if (start->plan.size_sectors)
 		request->size_sectors = start->plan.size_sectors;
 	request->least_sectors = start->plan.least_sectors;
-	put_first(first_leg, request);
+	table_line_put_first(request, first_leg);
 	return true;
 }
 

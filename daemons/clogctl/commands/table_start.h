@@ -5,8 +5,9 @@
 
 #include "daemons/clogctl/commands/start_plan.h"
 #include "daemons/clogctl/commands/table_line.h"
+#include "daemons/shared/disk_name.h"
 
-#define TABLE_START_PATH_SIZE 128
+#define TABLE_START_PATH_SIZE DISK_NAME_SIZE
 
 struct table_start {
 	struct start_plan plan; /* its text has the warnings, or the reason of a refusal */

@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <unistd.h>
+
+#include "daemons/clogctl/commands/confirm.h"
+#include "daemons/clogctl/commands/disk_probe.h"
+#include "daemons/clogctl/commands/disk_users.h"
+#include "daemons/clogctl/commands/labelled_command.h"
+#include "daemons/shared/paths.h"
+
+static const struct option options[] = {
+	{"force", no_argument, NULL, 'f'},
+	{"dry-run", no_argument, NULL, 'n'},
+	{NULL, 0, NULL, 0},
+};
+
+struct wipe {
+	const struct command *command;
+	const char *path;
+	bool force, is_dry_run;
+	struct label_disk disk;
+};
+
+/* It may have been wiped a moment ago. But whoever names a disk with other contents has made a mistake. */
+static int report_no_label(const struct wipe *wipe)
+{
+	struct disk_probe probe;
+
+	disk_probe_all(&wipe->path, 1, PROCESS_RUN_DIR, LABEL_DISK_PATIENT_MS, &probe);
+	if (*probe.signature.type)
+		return command_fail_to(
+			wipe->command,
+			"%s has no label of a mirror, but other contents (%s), which "
+			"are left alone",
+			wipe->path, probe.signature.type);
+	printf("%s has no label\n", wipe->path);
+	return CTL_FINE;
+}
+
+static int erase(const struct wipe *wipe, enum labelled_use use)
+{
+	const struct label *label = &wipe->disk.label;
+	const char *name = *label->header.name ? label->header.name : "an unknown mirror";
+	int error;
+
+	if (wipe->is_dry_run) {
+		printf("%s: the label of %s would be erased\n", wipe->path, name);
+		return CTL_FINE;
+	}
+	if (!wipe->force &&
+	    !confirm(wipe->command, "%s has the label of %s, and loses its copy of the data%s",
+		     wipe->path, name,
+		     use == LABELLED_NO_DAEMON
+			     ? " (without clogd it is not known whether other nodes use it)"
+			     : ""))
+		return CTL_ATTENTION;
+	error = label_disk_erase(wipe->disk.number,
+				 label->kind == LABEL_VALID ? label->header.id : NULL);
+	if (error)
+		return command_fail_to(wipe->command, "cannot erase the label of %s: %s",
+				       wipe->path, label_disk_error_text(error));
+	printf("%s: the label of %s is erased\n", wipe->path, name);
+	return CTL_FINE;
+}
+
+static int wipe_disk(struct wipe *wipe)
+{
+	const struct label *label = &wipe->disk.label;
+	enum labelled_use use;
+
+	label_disk_read(&wipe->disk, 1, LABEL_DISK_PATIENT_MS);
+	if (wipe->disk.error)
+		return command_fail_to(wipe->command, "cannot read %s: %s", wipe->path,
+				       label_disk_error_text(wipe->disk.error));
+	if (label->kind == LABEL_NONE)
+		return report_no_label(wipe);
+	use = *label->header.uuid ? labelled_find_use(label) : LABELLED_UNUSED;
+	/* The mirror does not count on a clone, which must go before it can start again. */
+	if (use == LABELLED_IN_USE && !label_scan_is_clone(&wipe->disk))
+		return command_fail_to(
+			wipe->command,
+			"%s belongs to the mirror %s, which is up: remove the leg, or "
+			"run 'clogctl down %s' first",
+			wipe->path, label->header.name, label->header.name);
+	if (use == LABELLED_UNDECIDED)
+		return command_fail_to(wipe->command,
+				       "clogd has no quorum, or has not heard from the other nodes "
+				       "yet whether they use %s: try again",
+				       wipe->path);
+	if (disk_is_claimed(wipe->path))
+		return command_fail_to(wipe->command,
+				       "%s is in use on this node: another device is built on it",
+				       wipe->path);
+	return erase(wipe, use);
+}
+
+static int run(const struct command *command, int argc, char **argv)
+{
+	struct wipe wipe = {.command = command};
+	struct labelled_name name;
+	int status;
+	int option;
+
+	while ((option = command_option(command, argc, argv, options)) != -1) {
+		if (option == '?')
+			return CTL_USAGE;
+		wipe.force |= option == 'f';
+		wipe.is_dry_run |= option == 'n';
+	}
+	if (argc - optind != 1)
+		return command_fail(command, "name one disk");
+	status = labelled_need_root(command);
+	if (!status)
+		status = labelled_resolve(command, argv[optind], wipe.disk.number);
+	if (status)
+		return status;
+	name = labelled_disk_name(wipe.disk.number);
+	wipe.path = access(argv[optind], F_OK) == 0 ? argv[optind] : name.text;
+	return wipe_disk(&wipe);
+}
+
+const struct command wipe_command = {
+	.name = "wipe",
+	.arguments = "[--force] [--dry-run] DISK",
+	.summary = "erase the label of a disk",
+	.help = "Erases the label, so that the disk no longer belongs to its mirror and can be\n"
+		"used for something else. wipefs does not know this label. A disk of a mirror\n"
+		"that is up on any node is refused. The data is not overwritten.\n"
+		"\n"
+		"  --force    do not ask; needed without a terminal\n"
+		"  --dry-run  only check, and say what would be done\n"
+		"\n"
+		"Exit status: 0 the disk has no label now; 1 refused; 2 wrong usage.\n"
+		"\n"
+		"Example:\n"
+		"  clogctl wipe /dev/sdc\n",
+	.run = run,
+};

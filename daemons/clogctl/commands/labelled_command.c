@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemons/clogctl/commands/labelled_command.h"
+
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "daemons/clogctl/commands/start_ask.h"
+#include "daemons/shared/disk_set_file.h"
+
+int labelled_need_root(const struct command *command)
+{
+	if (geteuid() == 0)
+		return 0;
+	(void)command_fail_to(command, "only root can do that");
+	return CTL_USAGE;
+}
+
+int labelled_resolve(const struct command *command, const char *word, char number[DISK_NUMBER_SIZE])
+{
+	if (disk_scan_resolve(word, number))
+		return 0;
+	if (access(word, F_OK) == 0)
+		return command_fail(command, "'%s' is not a block device", word);
+	return command_fail(command, "'%s': %s", word, strerror(errno));
+}
+
+enum labelled_use labelled_find_use(const struct label *label)
+{
+	struct start_answer answer;
+	struct disk_set set;
+	uint32_t node;
+	bool has_left;
+
+	/* Any number will do to ask who uses the mirror. */
+	(void)start_ask(label->header.uuid, 1, 0, false, &answer);
+	if (answer.verdict == ANSWER_NONE)
+		return LABELLED_NO_DAEMON;
+	if (!answer.used_here && !answer.used_by_others)
+		return answer.verdict == ANSWER_WAITS ? LABELLED_UNDECIDED : LABELLED_UNUSED;
+	has_left = disk_set_file_load(label->header.uuid, &set, &node) &&
+		   disk_set_place_of(&set, label->header.id) < 0;
+	disk_set_free(&set);
+	return has_left ? LABELLED_UNUSED : LABELLED_IN_USE;
+}

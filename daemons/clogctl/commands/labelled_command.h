@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What the commands for labelled mirrors share. A function that returns an exit status has reported any failure. */
+#ifndef CLOGD_CLOGCTL_LABELLED_COMMAND_H
+#define CLOGD_CLOGCTL_LABELLED_COMMAND_H
+
+#include "daemons/clogctl/commands/command.h"
+#include "daemons/clogctl/commands/labelled_list.h"
+
+int labelled_need_root(const struct command *command);
+/* The device that a path or MAJOR:MINOR names. */
+int labelled_resolve(const struct command *command, const char *word,
+		     char number[DISK_NUMBER_SIZE]);
+
+enum labelled_use {
+	LABELLED_UNUSED,
+	LABELLED_IN_USE,    /* its mirror is up on some node */
+	LABELLED_UNDECIDED, /* the daemon cannot tell now */
+	LABELLED_NO_DAEMON,
+};
+/* Whether a mirror counts on the disk with this valid label. */
+enum labelled_use labelled_find_use(const struct label *label);
+
+#endif

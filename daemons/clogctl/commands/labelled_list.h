@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The labelled mirrors that this node knows of: from its disks, and from what it remembers. */
+#ifndef CLOGD_CLOGCTL_LABELLED_LIST_H
+#define CLOGD_CLOGCTL_LABELLED_LIST_H
+
+#include "daemons/shared/disk_name.h"
+#include "daemons/shared/label_scan.h"
+#include "daemons/shared/label_update.h"
+
+/* Options in the record (cluster/state/label.h). */
+#define LABELLED_UNFINISHED       "state=new" /* "clogctl create" has not ended */
+#define LABELLED_BY_PACEMAKER     "start=pacemaker"
+#define LABELLED_BLOCK_ON_ERROR   "log=block_on_error"
+#define LABELLED_INTEGRATED_FLUSH "log=integrated_flush"
+
+#define LABELLED_REASON_SIZE 1024
+
+struct labelled_mirror {
+	char name[LABEL_NAME_SIZE];
+	char uuid[ULOG_UUID_SIZE];
+	bool is_on_disks; /* a disk here has a record of it */
+	bool is_remembered;
+};
+
+struct labelled_list {
+	struct label_scan scan;
+	struct labelled_mirror *mirrors; /* sorted by name */
+	size_t count;
+};
+
+void labelled_list_take(struct labelled_list *list);
+/* Without reading any disk. */
+void labelled_list_recall(struct labelled_list *list);
+void labelled_list_free(struct labelled_list *list);
+/* `word`: a name, also with "/dev/mapper/". NULL, with the reason: there is none, or more than one. */
+const struct labelled_mirror *labelled_list_find(const struct labelled_list *list, const char *word,
+						 char reason[LABELLED_REASON_SIZE]);
+/* Reads the mirror's labels again, from one device for each disk (label_scan_find()). The caller frees the result. */
+struct label_reading *labelled_list_read(const struct labelled_list *list, const char *uuid);
+
+/* Without the "/dev/mapper/" that may come before it. */
+const char *labelled_plain_name(const char *word);
+
+struct labelled_name {
+	char text[DISK_NAME_SIZE];
+};
+/* What people call that device. */
+struct labelled_name labelled_disk_name(const char *number);
+
+#endif

@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemons/shared/label_file.h"
+
+#include <glob.h>
+#include <stdio.h>
+
+#include "cluster/state/label_verdict.h"
+#include "daemons/shared/disk_set_file.h"
+#include "daemons/shared/paths.h"
+#include "daemons/shared/table_cache.h"
+
+#define LABEL_ENDING    ".label"
+#define ENTRY_ENDING    ".entry"
+#define ENTRY_BYTES_MAX 256
+
+int label_file_store(const struct label_record *record)
+{
+	uint8_t block[LABEL_BLOCK_BYTES];
+
+	label_record_encode(record, block);
+	return table_cache_write(record->uuid, LABEL_ENDING, block, sizeof(block));
+}
+
+bool label_file_load(const char *uuid, struct label_record *record)
+{
+	uint8_t block[LABEL_BLOCK_BYTES] = {0};
+
+	(void)table_cache_read(uuid, LABEL_ENDING, block, sizeof(block));
+	return label_record_decode(block, record) == LABEL_VALID;
+}
+
+void label_file_remove(const char *uuid)
+{
+	table_cache_remove(uuid, LABEL_ENDING);
+}
+
+void label_file_list(void *context, void (*take)(void *context, const struct label_record *record))
+{
+	glob_t found = {0};
+
+	(void)glob(PROCESS_RUN_DIR "/legs/*" LABEL_ENDING, 0, NULL, &found);
+	for (size_t i = 0; i < found.gl_pathc; i++) {
+		FILE *file = fopen(found.gl_pathv[i], "re");
+		uint8_t block[LABEL_BLOCK_BYTES];
+		struct label_record record;
+
+		if (!file)
+			continue;
+		if (fread(block, sizeof(block), 1, file) == 1 &&
+		    label_record_decode(block, &record) == LABEL_VALID)
+			take(context, &record);
+		(void)fclose(file);
+	}
+	globfree(&found);
+}
+
+int label_file_publish_entry(const char *uuid, const void *bytes, size_t size)
+{
+	int error = size ? table_cache_write(uuid, ENTRY_ENDING, bytes, size) : 0;
+
+	if (error || !size)
+		table_cache_remove(uuid, ENTRY_ENDING);
+	return error;
+}
+
+void label_file_withdraw_entries(void)
+{
+	table_cache_remove_all(ENTRY_ENDING);
+}
+
+bool label_file_follow_daemon(struct label_record *record)
+{
+	uint8_t bytes[ENTRY_BYTES_MAX];
+	size_t size = table_cache_read(record->uuid, ENTRY_ENDING, bytes, sizeof(bytes));
+	struct legs_entry entry = {0};
+	struct bytes_reader reader;
+	struct disk_set set;
+	uint32_t node;
+	bool is_followed;
+
+	bytes_reader_init(&reader, bytes, size);
+	if (size)
+		legs_entry_decode(&reader, &entry);
+	if (reader.failed || !disk_set_file_load(record->uuid, &set, &node))
+		return false;
+	is_followed = label_follow(record, &set, &entry);
+	disk_set_free(&set);
+	return is_followed;
+}

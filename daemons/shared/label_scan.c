@@ -1,0 +1,193 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemons/shared/label_scan.h"
+
+#include <dirent.h>
+#include <glob.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster/state/label_verdict.h"
+#include "common/memory.h"
+#include "daemons/shared/sysfs.h"
+
+#define FOLDER_SIZE 128
+#define AT_ONCE     256 /* devices; only those with a label are kept */
+
+static void folder_of(const char *number, char folder[FOLDER_SIZE])
+{
+	(void)snprintf(folder, FOLDER_SIZE, "%s/%s", DISK_ROOTS.sysfs, number);
+}
+
+static bool begins_with(const char *folder, const char *name, const char *prefix)
+{
+	char line[32];
+
+	return sysfs_read_line(folder, name, line, sizeof(line)) &&
+	       strncmp(line, prefix, strlen(prefix)) == 0;
+}
+
+static glob_t list_holders(const char *folder)
+{
+	char pattern[PATH_MAX];
+	glob_t found = {0};
+
+	(void)snprintf(pattern, sizeof(pattern), "%s/holders/*", folder);
+	(void)glob(pattern, GLOB_NOSORT, NULL, &found);
+	return found;
+}
+
+static bool has_holders(const char *folder)
+{
+	glob_t holders = list_holders(folder);
+	bool has_any = holders.gl_pathc > 0;
+
+	globfree(&holders);
+	return has_any;
+}
+
+/* Floppy and CD drives are slow to say that they are empty. Reading a suspended device would wait until it is resumed. */
+static bool is_candidate(const char *number, enum label_scan_scope scope)
+{
+	char folder[FOLDER_SIZE];
+
+	if (!strchr(number, ':') || strlen(number) >= DISK_NUMBER_SIZE ||
+	    strncmp(number, "2:", 2) == 0 || strncmp(number, "11:", 3) == 0)
+		return false;
+	folder_of(number, folder);
+	return !begins_with(folder, "size", "0") && !begins_with(folder, "dm/uuid", "LVM-clogd0") &&
+	       !begins_with(folder, "dm/suspended", "1") &&
+	       !(scope == LABEL_SCAN_FREE && has_holders(folder)) &&
+	       !disk_scan_is_path(&DISK_ROOTS, number);
+}
+
+static bool is_below(const char *number, const char *upper)
+{
+	char folder[FOLDER_SIZE];
+	bool is_found = false;
+	glob_t holders;
+
+	folder_of(number, folder);
+	holders = list_holders(folder);
+	for (size_t i = 0; i < holders.gl_pathc && !is_found; i++) {
+		char holder[DISK_NUMBER_SIZE];
+
+		is_found = sysfs_read_line(holders.gl_pathv[i], "dev", holder, sizeof(holder)) &&
+			   (strcmp(holder, upper) == 0 || is_below(holder, upper));
+	}
+	globfree(&holders);
+	return is_found;
+}
+
+static int compare_labels(const struct label_disk *one, const struct label_disk *other)
+{
+	int order = strcmp(one->label.header.name, other->label.header.name);
+
+	if (!order)
+		order = strcmp(one->label.header.uuid, other->label.header.uuid);
+	return order ? order : strcmp(one->label.header.id, other->label.header.id);
+}
+
+static int compare_disks(const void *one, const void *other)
+{
+	int order = compare_labels(one, other);
+
+	return order ? order
+		     : strverscmp(((const struct label_disk *)one)->number,
+				  ((const struct label_disk *)other)->number);
+}
+
+/* Devices with the same label are neighbours. */
+static bool is_covered(const struct label_scan *scan, size_t index)
+{
+	const struct label_disk *disk = &scan->disks[index];
+
+	while (index > 0 && compare_labels(&scan->disks[index - 1], disk) == 0)
+		index--;
+	for (; index < scan->count && compare_labels(&scan->disks[index], disk) == 0; index++)
+		if (&scan->disks[index] != disk &&
+		    is_below(disk->number, scan->disks[index].number))
+			return true;
+	return false;
+}
+
+static void keep_topmost(struct label_scan *scan)
+{
+	bool *covered = memory_new(scan->count + 1, sizeof(*covered));
+	size_t count = 0;
+
+	for (size_t i = 0; i < scan->count; i++)
+		covered[i] = is_covered(scan, i);
+	for (size_t i = 0; i < scan->count; i++)
+		if (!covered[i])
+			scan->disks[count++] = scan->disks[i];
+	scan->count = count;
+	free(covered);
+}
+
+static void add_labelled(struct label_disk *disks, size_t count, unsigned int timeout_ms,
+			 struct label_scan *scan)
+{
+	label_disk_read(disks, count, timeout_ms);
+	scan->disks = memory_resize(scan->disks, (scan->count + count + 1) * sizeof(*disks));
+	for (size_t i = 0; i < count; i++)
+		if (disks[i].label.kind != LABEL_NONE)
+			scan->disks[scan->count++] = disks[i];
+}
+
+void label_scan_take(enum label_scan_scope scope, unsigned int timeout_ms, struct label_scan *scan)
+{
+	struct label_disk *disks = memory_new(AT_ONCE, sizeof(*disks));
+	DIR *devices = opendir(DISK_ROOTS.sysfs);
+	const struct dirent *entry;
+	size_t count = 0;
+
+	*scan = (struct label_scan){0};
+	while (devices && (entry = readdir(devices))) {
+		if (!is_candidate(entry->d_name, scope))
+			continue;
+		memcpy(disks[count++].number, entry->d_name, strlen(entry->d_name) + 1);
+		if (count == AT_ONCE)
+			add_labelled(disks, count, timeout_ms, scan);
+		count %= AT_ONCE;
+	}
+	if (devices)
+		(void)closedir(devices);
+	add_labelled(disks, count, timeout_ms, scan);
+	free(disks);
+	qsort(scan->disks, scan->count, sizeof(*scan->disks), compare_disks);
+	keep_topmost(scan);
+}
+
+void label_scan_free(struct label_scan *scan)
+{
+	free(scan->disks);
+	*scan = (struct label_scan){0};
+}
+
+bool label_scan_is_clone(const struct label_disk *disk)
+{
+	return label_is_clone(&disk->label.header, disk->hardware_id);
+}
+
+const struct label_disk *label_scan_find(const struct label_scan *scan, const char *id,
+					 const struct label_disk **twin)
+{
+	const struct label_disk *found = NULL;
+
+	*twin = NULL;
+	for (size_t i = 0; i < scan->count; i++) {
+		const struct label_disk *disk = &scan->disks[i];
+
+		if (!label_disk_is(disk, id))
+			continue;
+		if (!found || (label_scan_is_clone(found) && !label_scan_is_clone(disk))) {
+			*twin = found;
+			found = disk;
+		} else if (!*twin || !label_scan_is_clone(disk)) {
+			*twin = disk;
+		}
+	}
+	return found;
+}

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Finds the labelled disks among the devices of this node, by reading all of them. Needs no udev. */
+#ifndef CLOGD_DAEMONS_LABEL_SCAN_H
+#define CLOGD_DAEMONS_LABEL_SCAN_H
+
+#include "daemons/shared/label_disk.h"
+
+struct label_scan {
+	struct label_disk *disks; /* owned; sorted by the name and UUID of their mirrors */
+	size_t count;
+};
+
+enum label_scan_scope {
+	LABEL_SCAN_ALL,
+	LABEL_SCAN_FREE, /* only devices that no other one is built on */
+};
+
+/* Of the devices that show the same disk it takes the topmost one, such as a multipath map rather than its paths. */
+void label_scan_take(enum label_scan_scope scope, unsigned int timeout_ms, struct label_scan *scan);
+void label_scan_free(struct label_scan *scan);
+
+/*
+ * The disk with that identity; NULL: there is none. Clones (label_is_clone()) count only if the original is not there.
+ * `twin` is set to another device with the same label, or to NULL. It is a clone unless the two cannot be told apart.
+ */
+const struct label_disk *label_scan_find(const struct label_scan *scan, const char *id,
+					 const struct label_disk **twin);
+bool label_scan_is_clone(const struct label_disk *disk);
+
+#endif

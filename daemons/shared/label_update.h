@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Reads the labels of one mirror together, and brings them up to date. cluster/state/label_verdict.h has the rules. */
+#ifndef CLOGD_DAEMONS_LABEL_UPDATE_H
+#define CLOGD_DAEMONS_LABEL_UPDATE_H
+
+#include "cluster/state/label_verdict.h"
+#include "daemons/shared/label_disk.h"
+
+/* Disks of one mirror. It points into itself, so it must not be copied. */
+struct label_reading {
+	struct label_disk disks[DISK_PLACES];
+	size_t count;
+	struct label_group group; /* those that have a label of the mirror */
+	struct label_record
+		newest; /* of these and of this node's file; generation 0: there is none */
+};
+
+/* Reads the disks whose numbers the caller has filled in. */
+void label_reading_take(const char *uuid, unsigned int timeout_ms, struct label_reading *reading);
+/* The same for the disks below this node's devices (label_member.h) in these places of `record`. */
+void label_reading_take_members(const struct label_record *record, uint16_t places,
+				unsigned int timeout_ms, struct label_reading *reading);
+/* NULL: it is not in the group. */
+const struct label_disk *label_reading_find(const struct label_reading *reading, const char *id);
+
+/*
+ * Writes `next`, which builds on reading->newest, to its legs in use and to this node's file. Returns 0 if its layout may be
+ * used, or a negative errno.
+ */
+int label_update_write(const struct label_reading *reading, struct label_record *next,
+		       unsigned int timeout_ms);
+
+struct label_update {
+	/* The layout that this node is about to use. 0: none, and the labels keep the one that they have. */
+	uint32_t layout_id;
+	bool advances;                         /* the generation, even if nothing else changes */
+	const char *set_option, *clear_option; /* or NULL */
+	unsigned int timeout_ms;
+};
+
+/*
+ * Gives the labels of a mirror whose devices exist what the daemon has published. 0; -EBUSY: the daemon has another layout by
+ * now; -ESTALE: the labels have a newer one; or the error of the disks.
+ */
+int label_update(const char *uuid, const struct label_update *update);
+
+#endif
