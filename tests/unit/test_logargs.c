@@ -147,7 +147,7 @@ static const struct {
 	{"131072 clustered-disk 254:3 1024 sync block_on_error devices:1 first:2 spare:1:1 "
 	 "spare:1:2 spare:1:3 spare:1:4 spare:1:5 spare:1:6 spare:1:7 labelled x",
 	 "too many"},
-	{"1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16", "too many"},
+	{"1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17", "too many"},
 	{"131072 clustered-core 1024\n", "control characters"},
 	{"131072 clustered-disk /dev/\033[31m 1024", "control characters"},
 	{"131072 clustered-disk /dev/\177 1024", "control characters"},
