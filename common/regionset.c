@@ -292,3 +292,21 @@ struct regionset *regionset_decode(struct bytes_reader *reader, uint64_t region_
 	bytes_free(&portable);
 	return set;
 }
+
+void regionset_clear_bits(const struct regionset *set, uint64_t first, uint64_t end, uint8_t *block,
+			  uint32_t first_bit)
+{
+	/* Many at a time: all bits of a block may be dirty, and a search for each would take long. */
+	uint32_t regions[1024];
+	uint32_t count;
+
+	for (uint64_t from = first;
+	     from < end &&
+	     (count = regionset_list(set, from, regions, sizeof(regions) / sizeof(regions[0])));
+	     from = (uint64_t)regions[count - 1] + 1)
+		for (uint32_t i = 0; i < count && regions[i] < end; i++) {
+			uint32_t bit = first_bit + (uint32_t)(regions[i] - first);
+
+			block[bit / 8] &= (uint8_t) ~(1U << (bit % 8));
+		}
+}

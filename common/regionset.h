@@ -33,6 +33,9 @@ void regionset_remove_range(struct regionset *set, uint64_t first, uint64_t end)
 /* Adds the regions in [first, end) whose bits are 0; bit 0 of `bits` is that of `first`, a multiple of 8. */
 void regionset_add_zero_bits(struct regionset *set, const uint8_t *bits, uint64_t first,
 			     uint64_t end);
+/* In `block`, where region `first` has bit `first_bit`, clears the bits of the regions of the set from `first` to before `end`. */
+void regionset_clear_bits(const struct regionset *set, uint64_t first, uint64_t end, uint8_t *block,
+			  uint32_t first_bit);
 void regionset_clear(struct regionset *set);
 /* The members of `other` go to `set`, which loses its own; `other` is empty then. */
 void regionset_move(struct regionset *set, struct regionset *other);

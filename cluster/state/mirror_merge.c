@@ -339,7 +339,7 @@ static const struct rule {
 	{PEER, "diverged", has_other_layout, MERGE_OURS, miss_all},
 
 	{SAVED | PEER, "still-returning", is_still_returning, MERGE_COMBINED, resume_return},
-	{PEER, "missed-regions", knows_missed, MERGE_COMBINED, add_missed},
+	{PEER | LOG, "missed-regions", knows_missed, MERGE_COMBINED, add_missed},
 	{SAVED | PEER | LOG | LABEL, "same", always, MERGE_SAME, NULL},
 };
 

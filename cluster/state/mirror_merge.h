@@ -28,9 +28,11 @@ struct merge_input {
 	/* From a peer, a label or a proposal: */
 	const struct regionlog *state; /* the replicated state of the log; NULL: there is none */
 
-	/* From a peer: */
-	const struct regionset *missed; /* as in its record; NULL: not sent */
+	/* From a peer or the log device: */
+	const struct regionset *missed; /* as in a record; NULL: not known */
 	uint64_t missed_from;
+
+	/* From a peer: */
 	/* This node has the cluster's state, and that was not founded by nodes that may have been cut off. */
 	bool state_is_proven;
 	bool sender_is_unheard; /* replica_is_unheard() */

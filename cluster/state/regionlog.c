@@ -201,30 +201,12 @@ uint64_t regionlog_first_unsynced(const struct regionlog *log, uint64_t region_c
 	return first < region_count ? first : region_count;
 }
 
-static void clear_bits(const struct regionset *set, uint64_t first, uint64_t end, uint8_t *block,
-		       uint32_t first_bit)
-{
-	/* Many at a time: all bits of a block may be dirty, and a search for each would take long. */
-	uint32_t regions[1024];
-	uint32_t count;
-
-	for (uint64_t from = first;
-	     from < end &&
-	     (count = regionset_list(set, from, regions, sizeof(regions) / sizeof(regions[0])));
-	     from = (uint64_t)regions[count - 1] + 1)
-		for (uint32_t i = 0; i < count && regions[i] < end; i++) {
-			uint32_t bit = first_bit + (uint32_t)(regions[i] - first);
-
-			block[bit / 8] &= (uint8_t) ~(1U << (bit % 8));
-		}
-}
-
 void regionlog_render_bits(const struct regionlog *log, uint64_t first, uint64_t end,
 			   uint8_t *block, uint32_t first_bit)
 {
-	clear_bits(log->unsynced, first, end, block, first_bit);
+	regionset_clear_bits(log->unsynced, first, end, block, first_bit);
 	for (size_t i = 0; i < log->node_count; i++)
-		clear_bits(log->nodes[i].marked, first, end, block, first_bit);
+		regionset_clear_bits(log->nodes[i].marked, first, end, block, first_bit);
 }
 
 static void taint_others(struct regionlog *log, uint32_t node, uint32_t region)

@@ -299,7 +299,7 @@ void logdisk_reset(struct locallog *log)
 	regionset_clear(disk->repeated);
 	disk->recheck = RECHECK_NONE;
 	disk->writer = 0;
-	disk->region_count = 0;
+	disk->region_count = disk->missed_epoch = 0;
 	disk->slots_ended = disk->regions_before_slots = disk->slots_job = 0;
 	disk->delayed_bits = disk->unread_slots = 0;
 }

@@ -36,6 +36,7 @@ struct logdisk {
 	uint64_t changed_position; /* of the last change of a bit */
 	uint64_t resume_position;  /* RESUME is answered when it is settled */
 	uint64_t region_count;     /* as last seen */
+	uint64_t missed_epoch;     /* of legs_missed_on_log(), as last written; 0: there was none */
 	/*
 	 * The header may speak of other legs or fewer regions yet, or there is none: it goes to the device when all else
 	 * is there. One that came first would vouch for bits of before.
@@ -79,6 +80,7 @@ struct logdisk {
 	uint64_t recheck_ticket;
 	struct logdisk_content loaded; /* as far as it was read */
 	uint64_t load_offset;
+	uint64_t loaded_epoch;         /* as legs_learn_from_log() returned it */
 	struct diskslots loaded_slots; /* as its header says */
 	struct regionset *in_slots;    /* what they name; NULL: they were not read */
 };

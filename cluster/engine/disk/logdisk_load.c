@@ -55,7 +55,7 @@ struct logdisk_content logdisk_take_content(struct locallog *log)
 void logdisk_load(struct engine *engine, struct locallog *log)
 {
 	logdisk_stop_loading(engine, log);
-	log->disk->load_offset = 0;
+	log->disk->load_offset = log->disk->loaded_epoch = 0;
 	log->disk->loaded = (struct logdisk_content){
 		.unsynced = regionset_new(),
 		.generation = replica_generation(engine->replica, log->uuid),
@@ -138,7 +138,7 @@ static void take_header(struct engine *engine, struct locallog *log, const uint8
 			    args->region_size_sectors);
 		return;
 	}
-	legs_learn_from_log(engine, log->uuid, args, bytes);
+	log->disk->loaded_epoch = legs_learn_from_log(engine, log->uuid, args, bytes);
 	/* Until the header is written anew it may name the legs before a change that all nodes made together. */
 	if (logargs_devices_differ(header.devices_id, args->devices_id) &&
 	    header.devices_id != legs_of_table(engine, log->uuid, args).former_id) {
@@ -234,5 +234,9 @@ enum load_step logdisk_load_piece(struct engine *engine, struct locallog *log,
 		read_piece(engine, log);
 		return LOAD_GOES_ON;
 	}
-	return log->disk->recheck == RECHECK_READING ? LOAD_FOR_RECHECK : LOAD_FOR_ATTACH;
+	if (log->disk->recheck == RECHECK_READING)
+		return LOAD_FOR_RECHECK;
+	legs_learn_missed(engine, log->uuid, &instance->args, log->disk->loaded_epoch,
+			  log->disk->loaded.unsynced, log->disk->loaded.valid_count);
+	return LOAD_FOR_ATTACH;
 }

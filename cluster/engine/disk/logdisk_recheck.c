@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "cluster/engine/disk/logdisk_internal.h"
+#include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/node.h"
 
 void logdisk_recheck(struct engine *engine, struct locallog *log)
@@ -50,6 +51,7 @@ void logdisk_recheck_loaded(struct engine *engine, struct locallog *log,
 	int error = result->result < 0 ? (int)result->result : 0;
 	const struct regionlog *state = locallog_state(engine, log);
 	uint64_t region_count = log->active->args.region_count;
+	const struct mirror_record *record;
 	struct regionset *found;
 
 	if (error < 0)
@@ -61,6 +63,9 @@ void logdisk_recheck_loaded(struct engine *engine, struct locallog *log,
 		return;
 	}
 	found = take_unexplained(log, state);
+	record = legs_missed_on_log(engine, log->uuid, &log->active->args);
+	if (record)
+		regionset_remove_all(found, record->missed);
 	if (regionset_is_empty(found)) {
 		regionset_free(found);
 		log->disk->recheck = RECHECK_NONE;

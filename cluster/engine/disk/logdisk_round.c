@@ -21,8 +21,9 @@
 #define ROUND_JOBS_MAX         32
 #define REWRITE_BLOCKS_PER_JOB 16
 
-static void render_block(const struct engine *engine, const struct regionlog *state,
-			 uint64_t region_count, uint64_t block, uint8_t *bytes)
+static void render_block(const struct engine *engine, const struct locallog *log,
+			 const struct regionlog *state, uint64_t region_count, uint64_t block,
+			 uint8_t *bytes)
 {
 	struct disklog_header header = {
 		.magic = DISKLOG_MAGIC,
@@ -32,6 +33,8 @@ static void render_block(const struct engine *engine, const struct regionlog *st
 		.owner = disklog_owner(state->uuid),
 		.region_size_sectors = state->region_size_sectors,
 	};
+	const struct mirror_record *record =
+		legs_missed_on_log(engine, log->uuid, &log->active->args);
 	uint64_t first, end;
 	uint32_t bit;
 
@@ -43,6 +46,8 @@ static void render_block(const struct engine *engine, const struct regionlog *st
 		legs_note_on_log(engine, state, bytes);
 	}
 	disklog_block_regions(block, LOGDISK_BLOCK_BYTES, region_count, &first, &end);
+	if (record && record->missed_from < end)
+		end = record->missed_from;
 	if (first >= end)
 		return;
 	bit = disklog_bit_in_block((uint32_t)first, LOGDISK_BLOCK_BYTES);
@@ -51,6 +56,8 @@ static void render_block(const struct engine *engine, const struct regionlog *st
 		bytes[(bit + (region - first)) / 8] =
 			end - region >= 8 ? 0xff : (uint8_t)((1U << (end - region)) - 1);
 	regionlog_render_bits(state, first, end, bytes, bit);
+	if (record)
+		regionset_clear_bits(record->missed, first, end, bytes, bit);
 }
 
 /* The last block may reach beyond the end of the log, where the device may end too. */
@@ -84,7 +91,7 @@ static void write_blocks(struct engine *engine, struct locallog *log, const stru
 	if (length == spared)
 		return;
 	for (uint32_t i = 0; i < count; i++)
-		render_block(engine, state, region_count, first + i,
+		render_block(engine, log, state, region_count, first + i,
 			     bytes + (size_t)i * LOGDISK_BLOCK_BYTES);
 	log->disk->round_jobs++;
 	log->counters[COUNTER_DISK_WRITES]++;
@@ -362,6 +369,17 @@ static void follow_writer(struct engine *engine, struct locallog *log,
 		logdisk_take_over(engine, log, lost);
 }
 
+/* The device has the missed regions of one epoch: its header says of which, and is written last. */
+static void follow_missed(struct engine *engine, struct locallog *log)
+{
+	const struct mirror_record *record =
+		legs_missed_on_log(engine, log->uuid, &log->active->args);
+
+	if (record && record->entry.epoch != log->disk->missed_epoch)
+		logdisk_rewrite(engine, log, 0);
+	log->disk->missed_epoch = record ? record->entry.epoch : 0;
+}
+
 /* Starts a round when one is due. True when one ended at once. */
 static bool write_what_is_due(struct engine *engine, struct locallog *log,
 			      const struct regionlog *state)
@@ -404,6 +422,7 @@ bool logdisk_follow(struct engine *engine, struct locallog *log)
 	follow_writer(engine, log, state);
 	if (state->writer != engine->settings.node)
 		return false;
+	follow_missed(engine, log);
 	if (engine->now_ms >= log->disk->repeat_at_ms)
 		logdisk_repeat(engine, log);
 	ended = write_what_is_due(engine, log, state);

@@ -139,11 +139,22 @@ void legs_had_error(struct engine *engine, const char *uuid);
 void legs_log_health_changed(struct engine *engine, const char *uuid);
 /*
  * The log device has a copy of the record, for nodes that were away when it changed. `block` is the log's first 512
- * bytes: to be written with the header of `state`, or as they were read for a table.
+ * bytes: to be written with the header of `state`, or as they were read for a table. Returns the epoch of that copy if it
+ * has the table's layout, else 0.
  */
 void legs_note_on_log(const struct engine *engine, const struct regionlog *state, uint8_t *block);
-void legs_learn_from_log(struct engine *engine, const char *uuid, const struct logargs *table,
-			 const uint8_t *block);
+uint64_t legs_learn_from_log(struct engine *engine, const char *uuid, const struct logargs *table,
+			     const uint8_t *block);
+/*
+ * While a labelled mirror has one leg in use, the regions that the others miss stay dirty on the log device, so that they
+ * are known after a power failure. Returns the record that has them, or NULL for any other table. Daemons that would clear
+ * those bits refuse labelled tables. With several legs in use, dirty regions would be resynced among these at each start.
+ */
+const struct mirror_record *legs_missed_on_log(const struct engine *engine, const char *uuid,
+					       const struct logargs *table);
+/* The log device was read for such a table: its copy of the record has `epoch`, and its bitmap `region_count` regions. */
+void legs_learn_missed(struct engine *engine, const char *uuid, const struct logargs *table,
+		       uint64_t epoch, const struct regionset *dirty, uint64_t region_count);
 /* Merges the entry of the newest label. True: the record has that layout now, or one that was to follow it. */
 bool legs_learn_from_label(struct engine *engine, const char *uuid, const struct legs_entry *entry);
 /*

@@ -18,6 +18,14 @@ void legs_note_on_log(const struct engine *engine, const struct regionlog *state
 	bytes_free(&buffer);
 }
 
+const struct mirror_record *legs_missed_on_log(const struct engine *engine, const char *uuid,
+					       const struct logargs *table)
+{
+	return table->labelled && legs_of_table(engine, uuid, table).is_only_one
+		       ? legs_find_record(engine, uuid)
+		       : NULL;
+}
+
 static bool read_note(const char *uuid, const uint8_t *block, struct legs_entry *entry)
 {
 	struct disklog_header header;
@@ -45,8 +53,8 @@ static void learn(struct engine *engine, const char *uuid, const struct merge_in
 		legs_want_layout(engine, legs_need_watch(engine, uuid));
 }
 
-void legs_learn_from_log(struct engine *engine, const char *uuid, const struct logargs *table,
-			 const uint8_t *block)
+uint64_t legs_learn_from_log(struct engine *engine, const char *uuid, const struct logargs *table,
+			     const uint8_t *block)
 {
 	struct legs_entry entry;
 	struct merge_input theirs = {.source = MERGE_FROM_LOG,
@@ -54,8 +62,30 @@ void legs_learn_from_log(struct engine *engine, const char *uuid, const struct l
 				     .table_id = table->devices_id,
 				     .follows_legs = legs_are_followed(engine, uuid)};
 
-	if (engine->ports.look_at_legs && table->devices_id && read_note(uuid, block, &entry))
-		learn(engine, uuid, &theirs);
+	if (!engine->ports.look_at_legs || !table->devices_id || !read_note(uuid, block, &entry))
+		return 0;
+	learn(engine, uuid, &theirs);
+	return entry.layout.devices_id == table->devices_id ? entry.epoch : 0;
+}
+
+/* Whoever finds that a missing leg lacks everything raises the epoch, so a bitmap from before that is not taken. */
+void legs_learn_missed(struct engine *engine, const char *uuid, const struct logargs *table,
+		       uint64_t epoch, const struct regionset *dirty, uint64_t region_count)
+{
+	const struct mirror_record *record = legs_missed_on_log(engine, uuid, table);
+	struct merge_input theirs = {.source = MERGE_FROM_LOG,
+				     .missed = dirty,
+				     .missed_from = region_count,
+				     .table_id = table->devices_id,
+				     .follows_legs = true};
+	struct legs_entry entry;
+
+	if (!record || record->entry.epoch != epoch)
+		return;
+	entry = record->entry;
+	theirs.entry = &entry;
+	if (legs_merge(engine, uuid, &theirs).verdict == MERGE_COMBINED)
+		legs_tell(engine, record, true);
 }
 
 bool legs_learn_from_label(struct engine *engine, const char *uuid, const struct legs_entry *entry)

@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What a missing leg has missed is known after a power failure, if the mirror has labels. */
+#include "tests/unit/unit.h"
+
+#include "tests/unit/mirror_cluster.h"
+
+static void set_failing(struct harness *harness, uint16_t failing)
+{
+	for (uint32_t node = 1; node <= NODES; node++)
+		machines[node].failing = failing;
+	engine_leg_failed(harness_node(harness, 1)->engine, harness->now_ms, HARNESS_UUID);
+	cluster_wait_ms(harness, failing ? 3000 : 40000);
+}
+
+/* Its mark is given up in time. */
+static void write_region(struct harness *harness, uint32_t node, uint64_t region)
+{
+	harness_mark_flush(harness, node, machines[node].luid, region);
+	harness_clear(harness, node, machines[node].luid, region);
+	cluster_wait_ms(harness, 10000);
+}
+
+static struct harness *start_and_miss_two_regions(bool is_labelled)
+{
+	struct harness *harness;
+
+	for (uint32_t node = 1; node <= NODES; node++)
+		machines[node].is_labelled = is_labelled;
+	harness = cluster_start(NODES, false);
+	write_region(harness, 2, 14);
+	set_failing(harness, 1);
+	cluster_assert_legs(5, "1");
+	write_region(harness, 2, 3);
+	write_region(harness, 3, 9);
+	return harness;
+}
+
+static void assert_copied_on_return(struct harness *harness, uint64_t regions)
+{
+	set_failing(harness, 0);
+	cluster_assert_legs(5, "1+0");
+	assert_false(harness_in_sync(harness, 1, machines[1].luid, 3));
+	assert_false(harness_in_sync(harness, 1, machines[1].luid, 9));
+	assert_int_equal(cluster_resync(harness), regions);
+	cluster_assert_legs(5, "01");
+	assert_int_equal(harness_device_count_clean(harness_device(harness, HARNESS_DEVICE),
+						    REGIONS),
+			 REGIONS);
+	cluster_end(harness);
+}
+
+static void missed_regions_survive_power_failures(void **state)
+{
+	struct harness *harness = start_and_miss_two_regions(true);
+
+	(void)state;
+	cluster_power_cycle(harness);
+	write_region(harness, 1, 6);
+	cluster_power_cycle(harness);
+	assert_int_equal(harness_log(harness, 3).missed, 3);
+	assert_copied_on_return(harness, 3);
+}
+
+static void without_labels_everything_is_copied(void **state)
+{
+	struct harness *harness = start_and_miss_two_regions(false);
+
+	(void)state;
+	cluster_power_cycle(harness);
+	assert_copied_on_return(harness, REGIONS);
+}
+
+static void a_leg_that_was_found_to_lack_everything_still_does(void **state)
+{
+	struct harness *harness = start_and_miss_two_regions(true);
+
+	(void)state;
+	machines[2].failing = 0;
+	machines[2].replaced = 1;
+	cluster_wait_ms(harness, 6000);
+	machines[2].replaced = 0;
+	cluster_power_cycle(harness);
+	assert_copied_on_return(harness, REGIONS);
+}
+
+static void a_bitmap_of_an_earlier_epoch_is_not_trusted(void **state)
+{
+	struct harness *harness = start_and_miss_two_regions(true);
+
+	(void)state;
+	for (uint32_t node = 1; node <= NODES; node++)
+		machines[node].entry.epoch++;
+	cluster_power_cycle(harness);
+	assert_copied_on_return(harness, REGIONS);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(missed_regions_survive_power_failures),
+		cmocka_unit_test(without_labels_everything_is_copied),
+		cmocka_unit_test(a_leg_that_was_found_to_lack_everything_still_does),
+		cmocka_unit_test(a_bitmap_of_an_earlier_epoch_is_not_trusted),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
