@@ -8,7 +8,10 @@
 #define DISK_NAME_SIZE \
 	144 /* with NUL: "/dev/mapper/" and the longest name that device-mapper allows */
 
-/* "/dev/sdb" or "/dev/mapper/mpatha" for MAJOR:MINOR; "" if there is no such device. */
+/*
+ * "/dev/sdb" or "/dev/mapper/mpatha" for MAJOR:MINOR; "" if there is no such device. A device that clogd has put on a labelled
+ * disk stands for that disk.
+ */
 void disk_name(const struct disk_roots *roots, const char *number, char name[DISK_NAME_SIZE]);
 
 #endif

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "daemons/shared/disk_id.h"
+#include "daemons/shared/disk_name.h"
 #include "daemons/shared/disk_scan.h"
 #include "daemons/shared/disk_set_file.h"
 #include "tests/unit/fake_sysfs.h"
@@ -170,6 +171,30 @@ static void a_placeholder_is_absent_and_a_disk_without_identity_is_not(void **st
 	assert_string_equal(disks.list.ids[1], "");
 }
 
+static const char *name_of(const char *number)
+{
+	static char name[DISK_NAME_SIZE];
+
+	disk_name(&FAKE_ROOTS, number, name);
+	return name;
+}
+
+static void a_labelled_disk_is_named_instead_of_the_device_on_it(void **state)
+{
+	char uuid[DISK_ID_DM_UUID_SIZE];
+
+	(void)state;
+	disk_id_to_dm_uuid("label.0123456789abcdef0123456789abcdef/log", uuid);
+	fake_sysfs_map("254:1", "m-log-01234567", uuid);
+	assert_string_equal(name_of("254:1"), "");
+	fake_sysfs_write("sys/254:1/slaves/cciss!c0d0/dev", "104:0");
+	assert_string_equal(name_of("254:1"), "/dev/cciss/c0d0");
+	fake_sysfs_map("254:2", "mpatha", "mpath-3" WWN);
+	fake_sysfs_write("sys/254:2/slaves/sdb/dev", "8:16");
+	assert_string_equal(name_of("254:2"), "/dev/mapper/mpatha");
+	assert_string_equal(name_of("254:3"), "");
+}
+
 static void a_set_is_read_only_as_it_was_written(void **state)
 {
 	struct disk_set_id id = {.node = 2, .id = "naa." WWN};
@@ -224,6 +249,7 @@ int main(void)
 		WITH_FILES(a_multipath_device_is_listed_instead_of_its_paths),
 		WITH_FILES(a_mirror_is_not_listed),
 		WITH_FILES(a_placeholder_is_absent_and_a_disk_without_identity_is_not),
+		WITH_FILES(a_labelled_disk_is_named_instead_of_the_device_on_it),
 		WITH_FILES(a_set_is_read_only_as_it_was_written),
 		WITH_FILES(paths_belong_to_one_device_set_number),
 	};

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/state/label.h"
 #include "common/memory.h"
 #include "common/printable.h"
 #include "daemons/clogctl/answers/json_read.h"
@@ -309,6 +310,18 @@ bool log_hangs_on_any(const struct log_status *log, const struct id_list *nodes)
 			if (has_id(&log->hanging[i].nodes, nodes->ids[j]))
 				return true;
 	return false;
+}
+
+bool disk_has_label(const struct disk_status *disk)
+{
+	return strncmp(disk->id, LABEL_ID_PREFIX, strlen(LABEL_ID_PREFIX)) == 0;
+}
+
+const char *log_device_name(const struct log_status *log)
+{
+	const struct disk_status *disk = &log->log_disk;
+
+	return disk_has_label(disk) && *disk->path ? disk->path : log->device;
 }
 
 bool log_lists_log_device(const struct log_status *log)

@@ -166,6 +166,9 @@ bool log_lacks_leg(const struct log_status *log);
 struct id_list log_hanging_on(const struct log_status *log, uint64_t leg);
 /* Whether a disk of the mirror hangs on one of these nodes. */
 bool log_hangs_on_any(const struct log_status *log, const struct id_list *nodes);
+bool disk_has_label(const struct disk_status *disk);
+/* The log device as the table names it; for the log area of a labelled disk, that disk. */
+const char *log_device_name(const struct log_status *log);
 /* The daemon knows the disks of the mirror, and a log device is among them. */
 bool log_lists_log_device(const struct log_status *log);
 /* A leg, a spare or the log device fails or is not in use. A leg that is being resynced does not count. */

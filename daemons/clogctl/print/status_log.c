@@ -72,7 +72,7 @@ static void print_log_device(const struct log_status *log, const struct page *pa
 				      : "not known on this node yet");
 		return;
 	}
-	text_append(text, sizeof(text), "on %s, which is %s (%s)", log->device,
+	text_append(text, sizeof(text), "on %s, which is %s (%s)", log_device_name(log),
 		    log->device_is_dead ? "DEAD" : "alive", log->type);
 	if (log->writer)
 		text_append(text, sizeof(text), ", written by node %" PRIu64, log->writer);

@@ -69,7 +69,7 @@ static void fill_recovery(char *cell, const struct log_status *log)
 static void fill_device(char *cell, const struct log_status *log)
 {
 	if (*log->device)
-		text_append(cell, CELL_SIZE, "%s %s", log->device,
+		text_append(cell, CELL_SIZE, "%s %s", log_device_name(log),
 			    log->device_is_dead ? "DEAD" : "alive");
 	else
 		text_append(cell, CELL_SIZE, "%s", log->log_in_memory ? "failed" : "-");
