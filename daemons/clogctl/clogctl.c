@@ -8,10 +8,11 @@
 #include "daemons/clogctl/commands/command.h"
 
 static const struct command *const commands[] = {
-	&status_command,  &watch_command,   &map_command,       &check_command,
-	&metrics_command, &verify_command,  &leg_command,       &resync_limit_command,
-	&fenced_command,  &dump_command,    &log_level_command, &table_command,
-	&stop_command,    &examine_command, &wipe_command,
+	&status_command,    &watch_command,        &map_command,    &check_command,
+	&metrics_command,   &verify_command,       &leg_command,    &grow_command,
+	&adjust_command,    &resync_limit_command, &fenced_command, &dump_command,
+	&log_level_command, &table_command,        &stop_command,   &examine_command,
+	&wipe_command,
 };
 #define COMMANDS (sizeof(commands) / sizeof(commands[0]))
 

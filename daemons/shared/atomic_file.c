@@ -7,7 +7,6 @@
 #include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
-#include <sys/file.h>
 #include <unistd.h>
 
 static int write_all(int descriptor, const char *bytes, size_t size)
@@ -40,8 +39,7 @@ static int sync_directory_of(const char *path)
 	return error;
 }
 
-/* Returns the new file's descriptor, or a negative errno. */
-static int replace(const char *path, const void *bytes, size_t size, unsigned int flags, bool lock)
+int atomic_file_write(const char *path, const void *bytes, size_t size, unsigned int flags)
 {
 	char temporary[PATH_MAX];
 	int length = flags & ATOMIC_FILE_SHARED
@@ -59,30 +57,13 @@ static int replace(const char *path, const void *bytes, size_t size, unsigned in
 	error = write_all(descriptor, bytes, size);
 	if (!error && (flags & ATOMIC_FILE_DURABLE) && fsync(descriptor) < 0)
 		error = -errno;
-	if (!error && lock && flock(descriptor, LOCK_EX | LOCK_NB) < 0)
-		error = -EBUSY;
 	if (!error && rename(temporary, path) < 0)
 		error = -errno;
 	if (error)
 		(void)unlink(temporary);
 	else if (flags & ATOMIC_FILE_DURABLE)
 		error = sync_directory_of(path);
-	if (!error)
-		return descriptor;
-	close(descriptor);
+	if (close(descriptor) < 0 && !error)
+		error = -errno;
 	return error;
-}
-
-int atomic_file_write(const char *path, const void *bytes, size_t size, unsigned int flags)
-{
-	int descriptor = replace(path, bytes, size, flags, false);
-
-	if (descriptor < 0)
-		return descriptor;
-	return close(descriptor) < 0 ? -errno : 0;
-}
-
-int atomic_file_write_locked(const char *path, const void *bytes, size_t size, unsigned int flags)
-{
-	return replace(path, bytes, size, flags, true);
 }

@@ -20,7 +20,5 @@ enum atomic_file_flags {
 
 /* 0 or a negative errno. The directory must exist. */
 int atomic_file_write(const char *path, const void *bytes, size_t size, unsigned int flags);
-/* The same, but returns a descriptor that has held an exclusive flock() since before the file appeared. */
-int atomic_file_write_locked(const char *path, const void *bytes, size_t size, unsigned int flags);
 
 #endif

@@ -226,7 +226,7 @@ bool new_disk_find(const struct disk_roots *roots, const char *directory,
 
 	find_by_identity(roots, disk->id, number);
 	if (!disk->token)
-		return *number && strncmp(disk->id, "naa.", strlen("naa.")) == 0;
+		return *number && disk_id_is_global(disk->id);
 	start_reader(&search, number);
 	await_readers(&search);
 	if (!*search.found)

@@ -10,6 +10,7 @@
 
 #define ENDING      ".next"
 #define ENDING_SIZE 24
+#define NO_DEVICE   "0:0"
 #define VERSION     1
 
 /* --- the file --- */
@@ -137,6 +138,61 @@ int next_table_find_configured(const char *uuid, uint32_t devices_id, struct dm_
 	return 0;
 }
 
+static bool has_all_identities(const struct disk_set *set)
+{
+	for (uint8_t place = 0; place < DISK_PLACES; place++)
+		if (mirror_shape_places(&set->shape) & (1U << place) &&
+		    !*disk_set_id_at(set, place, ""))
+			return false;
+	return true;
+}
+
+/* A disk set does not tell where on its disk a leg begins. */
+static int render_without_devices(const struct mirror_shape *shape, const char *live,
+				  char parameters[MIRROR_LINE_SIZE])
+{
+	struct mirror_leg legs[LEGS_MAX];
+	struct mirror_line line;
+
+	if (mirror_line_parse(live, &line) < 0)
+		return -ENODATA;
+	for (size_t i = 0; i < line.leg_count; i++)
+		if (strcmp(line.legs[i].offset, "0") != 0)
+			return -ENODATA;
+	for (size_t i = 0; i < LEGS_MAX; i++) {
+		legs[i] = (struct mirror_leg){.device = NO_DEVICE, .offset = "0"};
+		line.spares[i] = NO_DEVICE;
+	}
+	line.spare_count = shape->spares;
+	line.first_leg = 0;
+	mirror_line_set_log(&line, shape->has_log ? NO_DEVICE : NULL, mirror_line_switches(&line));
+	return mirror_line_render(&line, shape->devices_id, false, legs,
+				  shape->count - shape->spares, parameters);
+}
+
+int next_table_derive(const char *uuid, uint32_t devices_id, const struct dm_table *live)
+{
+	struct next_table next = {.devices_id = devices_id};
+	struct mirror_line line;
+	struct disk_set set;
+	uint32_t node;
+	int error = -ENODATA;
+
+	if (disk_set_file_load(uuid, &set, &node) && set.shape.devices_id == devices_id &&
+	    has_all_identities(&set) && set.shape.size_sectors >= live->length_sectors &&
+	    mirror_line_parse(live->parameters, &line) == 0) {
+		next.base_live_id = line.devices_id;
+		next.table.length_sectors = set.shape.size_sectors;
+		memset(next.sources, DISK_IS_NEW, sizeof(next.sources));
+		error = render_without_devices(&set.shape, live->parameters, next.table.parameters);
+	}
+	disk_set_free(&set);
+	if (error)
+		return error;
+	table_cache_store_disks(uuid, NULL, 0);
+	return store(uuid, ENDING, &next);
+}
+
 uint64_t next_table_agreed_sectors(const char *uuid, const struct next_table *next)
 {
 	struct disk_set set;
@@ -156,7 +212,7 @@ void next_table_move_disks(const char *uuid, const struct next_table *next)
 	struct leg_disk moved[MIRROR_LEGS_MAX] = {0};
 	bool must_move = false;
 
-	if (next->devices_id == next->base_id)
+	if (!next->base_id || next->devices_id == next->base_id)
 		return;
 	table_cache_load_disks(uuid, former, MIRROR_LEGS_MAX);
 	for (size_t place = 0; place < MIRROR_LEGS_MAX; place++) {

@@ -13,19 +13,19 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "daemons/shared/atomic_file.h"
 #include "daemons/shared/clock.h"
 #include "daemons/shared/device_lock.h"
+#include "daemons/shared/dm_table.h"
+#include "daemons/shared/legs_plan.h"
 
 #define ENDING    ".replace"
 #define NOTE_SIZE (MIRROR_LINE_SIZE + 64)
-#define OTHERS_MS 10000 /* the other nodes begin within seconds of this one */
 
 struct note {
 	uint64_t changeovers;
 	uint64_t until_ms; /* the other nodes may follow */
-	struct replace_mirror mirror;
-	char parameters[MIRROR_LINE_SIZE];
+	struct legs_names names;
+	bool is_split;
 	struct mirror_line line;
 };
 
@@ -51,57 +51,19 @@ static int open_locked(const char *path)
 	return -EBUSY;
 }
 
-/* --- the command --- */
-
-/* A note that a killed command has left is unlocked, and is replaced. */
-int replace_note_write(const char *directory, const struct replace_mirror *mirror,
-		       const char *parameters, uint64_t changeovers, uint64_t limit_ms)
-{
-	char path[PATH_MAX];
-	char text[NOTE_SIZE];
-	int former;
-	int descriptor;
-
-	if (path_of(directory, mirror->names.user, path))
-		return -ENAMETOOLONG;
-	former = open_locked(path);
-	if (former < 0 && former != -ENOENT)
-		return former;
-	(void)snprintf(text, sizeof(text), "%" PRIu64 " %" PRIu64 " %d %s\n", changeovers,
-		       clock_now_ms() + limit_ms + OTHERS_MS, mirror->is_split, parameters);
-	descriptor = atomic_file_write_locked(path, text, strlen(text), ATOMIC_FILE_SHARED);
-	if (former >= 0)
-		close(former);
-	return descriptor;
-}
-
-void replace_note_remove(const char *directory, const struct replace_mirror *mirror)
-{
-	char path[PATH_MAX];
-
-	if (path_of(directory, mirror->names.user, path) == 0)
-		(void)unlink(path);
-}
-
-/* --- clogd --- */
-
 /* Fills an empty note. */
-static int parse(const char *text, const char *name, struct note *note)
+static int parse(char *text, const char *name, struct note *note)
 {
 	int split = 0;
 	int length = 0;
 
+	text[strcspn(text, "\n")] = '\0';
 	if (sscanf(text, "%" SCNu64 " %" SCNu64 " %d %n", &note->changeovers, &note->until_ms,
 		   &split, &length) != 3 ||
-	    length == 0)
+	    length == 0 || mirror_line_parse(text + length, &note->line) ||
+	    legs_names_of(name, &note->names, &note->is_split))
 		return -EINVAL;
-	(void)snprintf(note->parameters, sizeof(note->parameters), "%.*s",
-		       (int)strcspn(text + length, "\n"), text + length);
-	if (mirror_line_parse(note->parameters, &note->line))
-		return -EINVAL;
-	if (legs_names_of(name, &note->mirror.names, &note->mirror.is_split))
-		return -EINVAL;
-	note->mirror.is_split = split != 0;
+	note->is_split = split != 0;
 	return 0;
 }
 
@@ -154,10 +116,54 @@ static uint32_t devices_of(const struct note *note, bool loaded)
 	struct dm_table table;
 	struct mirror_line line;
 
-	return dm_table_read(note->mirror.names.user, loaded, &table) == 0 &&
+	return dm_table_read(note->names.user, loaded, &table) == 0 &&
 			       mirror_line_parse(table.parameters, &line) == 0
 		       ? line.devices_id
 		       : 0;
+}
+
+static int resume_if_suspended(const char *name, bool is_internal)
+{
+	struct dm_state state;
+	int error = dm_table_state(name, &state);
+
+	return error || !state.suspended ? error : dm_table_resume(name, is_internal);
+}
+
+static int go_on(const struct note *note)
+{
+	int error = resume_if_suspended(note->names.user, false);
+
+	if (error || !note->is_split)
+		return error;
+	/* The reconciler does that too, perhaps at the same time. */
+	(void)dm_table_remove(note->names.write);
+	(void)dm_table_remove(note->names.read);
+	return 0;
+}
+
+/* The reconciler is changing the mirror, and will resume it. */
+static bool is_changed_by_others(const struct note *note)
+{
+	struct dm_state state;
+
+	if (note->is_split && dm_table_state(note->names.write, &state) == 0 && state.has_loaded)
+		return true;
+	return dm_table_state(note->names.user, &state) == 0 && state.has_loaded &&
+	       devices_of(note, true) != note->line.devices_id;
+}
+
+/* The lower device is resumed first, because the top one sends its writes there. */
+static int go_back(const struct note *note)
+{
+	int error;
+
+	if (is_changed_by_others(note))
+		return 0;
+	error = dm_table_clear(note->names.user);
+	if (!error && note->is_split)
+		error = resume_if_suspended(note->names.write, true);
+	return error ? error : resume_if_suspended(note->names.user, false);
 }
 
 /*
@@ -166,13 +172,13 @@ static uint32_t devices_of(const struct note *note, bool loaded)
  */
 static int clean_up(const struct note *note)
 {
-	int lock = device_lock_open(note->mirror.names.user);
+	int lock = device_lock_open(note->names.user);
 	int error = 0;
 
 	if (lock < 0)
 		return lock == -EBUSY ? -EAGAIN : lock;
 	if (devices_of(note, false) == note->line.devices_id)
-		error = replace_mirror_go_on(&note->mirror);
+		error = go_on(note);
 	close(lock);
 	return error;
 }
@@ -188,7 +194,7 @@ static bool have_others_gone_on(const struct note *note, struct replace_cluster 
 static int end(const struct note *note, struct replace_cluster cluster, uint32_t *devices_id)
 {
 	struct dm_state state;
-	int error = dm_table_state(note->mirror.names.user, &state);
+	int error = dm_table_state(note->names.user, &state);
 
 	if (error || !state.exists)
 		return error;
@@ -196,13 +202,13 @@ static int end(const struct note *note, struct replace_cluster cluster, uint32_t
 		return clean_up(note);
 	if (state.suspended && have_others_gone_on(note, cluster) &&
 	    devices_of(note, true) == note->line.devices_id)
-		error = replace_mirror_go_on(&note->mirror);
+		error = go_on(note);
 	else if (state.suspended && clock_now_ms() < note->until_ms)
 		return -EAGAIN;
 	else
-		error = replace_mirror_go_back(&note->mirror, note->parameters);
+		error = go_back(note);
 	/* clogd itself may be changing it now, and will resume it. */
-	if (!error && state.suspended && dm_table_state(note->mirror.names.user, &state) == 0 &&
+	if (!error && state.suspended && dm_table_state(note->names.user, &state) == 0 &&
 	    !state.suspended)
 		*devices_id = devices_of(note, false);
 	return error;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Left by clogctl while it changes a mirror's table, for clogd: should all its processes be killed while the mirror is
- * suspended, clogd ends the change. It knows by a lock on the note, which the kernel releases with the last of them.
+ * The clogctl of earlier releases changed a mirror's table itself to replace a disk, and left a note for clogd meanwhile. If
+ * all its processes were killed while the mirror was suspended, clogd ends the change. It knows that by a lock on the
+ * note, which the kernel releases with the last of them.
  *
  * A note is the file NAME.replace with the line
  *     CHANGEOVERS UNTIL SPLIT PARAMETERS
@@ -12,18 +13,6 @@
 #define CLOGD_DAEMONS_REPLACE_NOTE_H
 
 #include <stdint.h>
-
-#include "daemons/shared/replace_mirror.h"
-
-/*
- * Call it before changing the mirror. `changeovers` is the present count; it rises by one when all nodes have suspended
- * the mirror. `limit_ms` is how long each node waits for that. Returns the descriptor that holds the lock, also for
- * forked processes, or a negative errno: -EBUSY if another replacement is running.
- */
-int replace_note_write(const char *directory, const struct replace_mirror *mirror,
-		       const char *parameters, uint64_t changeovers, uint64_t limit_ms);
-/* When nothing is left to do. */
-void replace_note_remove(const char *directory, const struct replace_mirror *mirror);
 
 /* Calls `visit` for each note, locked or not, with the mirror's name and the UUID of its log. */
 void replace_note_find(const char *directory, void *context,

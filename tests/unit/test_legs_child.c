@@ -159,6 +159,14 @@ int next_table_find_configured(const char *uuid, uint32_t devices_id, struct dm_
 	return 0;
 }
 
+int next_table_derive(const char *uuid, uint32_t devices_id, const struct dm_table *live)
+{
+	(void)uuid;
+	(void)devices_id;
+	(void)live;
+	return -ENODATA;
+}
+
 bool next_table_load(const char *uuid, uint32_t devices_id, struct next_table *next)
 {
 	(void)uuid;

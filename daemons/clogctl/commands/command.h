@@ -22,10 +22,12 @@ struct command {
 		   char **argv); /* argv[0] is its name; returns the exit status */
 };
 
+extern const struct command adjust_command;
 extern const struct command check_command;
 extern const struct command dump_command;
 extern const struct command examine_command;
 extern const struct command fenced_command;
+extern const struct command grow_command;
 extern const struct command leg_command;
 extern const struct command log_level_command;
 extern const struct command map_command;

@@ -2,65 +2,55 @@
 #include "daemons/clogctl/commands/leg_change.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
-#include "common/printable.h"
-#include "daemons/clogctl/commands/replace_change.h"
 #include "daemons/clogctl/print/text.h"
-#include "daemons/shared/paths.h"
+#include "daemons/shared/mirror_line.h"
 
-#define TEXT_SIZE 1024
+struct arguments {
+	char *words[2 * MIRROR_LEGS_MAX + 16];
+	int count;
+};
 
-/* `0 LENGTH mirror PARAMETERS`: NULL, or the parameters. */
-static const char *take_apart(const char *table, uint64_t *length_sectors, struct mirror_line *line)
+static void add(struct arguments *arguments, const char *word)
 {
-	int at = 0;
-
-	if (sscanf(table, "0 %" SCNu64 " mirror %n", length_sectors, &at) != 1 || at == 0 ||
-	    mirror_line_parse(table + at, line))
-		return NULL;
-	return table + at;
+	arguments->words[arguments->count++] = (char *)(uintptr_t)word;
 }
 
-static int change(const struct command *command, struct replace_status *status,
-		  uint64_t length_sectors, const char *parameters, uint32_t limit_s)
+static void add_option(struct arguments *arguments, const char *name, const char *value)
 {
-	struct replace_mirror mirror = {.table.length_sectors = length_sectors};
-	char reason[TEXT_SIZE];
-	int error = replace_mirror_name(status->uuid, &mirror);
-
-	if (!error)
-		error = replace_change(&mirror, parameters, status, limit_s, PROCESS_RUN_DIR);
-	if (error) {
-		replace_change_reason(error, limit_s, reason, sizeof(reason));
-		return command_fail_to(command, "%s", reason);
-	}
-	return replace_status_is_taken(status)
-		       ? CTL_FINE
-		       : command_fail_to(command, "clogd refuses the new table: %s",
-					 status->log->reason);
+	add(arguments, name);
+	add(arguments, value);
 }
 
 int leg_change_run(const struct command *command, const char *table, const char *seconds)
 {
-	struct replace_status status = {.devices_id = 0};
+	struct arguments arguments = {0};
 	struct mirror_line line;
-	uint64_t length_sectors;
-	const char *parameters = take_apart(table, &length_sectors, &line);
-	uint32_t limit_s;
-	int failed;
+	char sectors[TEXT_NUMBER];
+	char number[TEXT_NUMBER];
+	int at = 0;
 
-	if (!parameters)
+	if (sscanf(table, "0 %20[0-9] mirror %n", sectors, &at) != 1 || at == 0 ||
+	    mirror_line_parse(table + at, &line))
 		return command_fail(command, "'%s' is no table of a mirror", table);
-	if (!text_parse_id(seconds, &limit_s))
-		return command_fail(command, "'%s' is no number of seconds", seconds);
-	/* By nothing else: another mirror may have that name. */
-	printable_copy(status.uuid, sizeof(status.uuid), line.uuid);
-	if (!replace_status_look(&status))
-		return command_fail_to(command, "clogd does not answer, or does not know %s",
-				       status.uuid);
-	failed = change(command, &status, length_sectors, parameters, limit_s);
-	status_free(&status.status);
-	return failed;
+	(void)snprintf(number, sizeof(number), "%" PRIu32, line.devices_id);
+	add_option(&arguments, adjust_command.name, "--force");
+	add_option(&arguments, "--timeout", seconds);
+	add_option(&arguments, "--size", sectors);
+	add_option(&arguments, "--devices-id", number);
+	if (mirror_line_switches(&line).block_on_error)
+		add(&arguments, "--block-on-error");
+	if (mirror_line_switches(&line).integrated_flush)
+		add(&arguments, "--integrated-flush");
+	if (mirror_line_log_device(&line))
+		add_option(&arguments, "--log", mirror_line_log_device(&line));
+	for (size_t i = 0; i < line.spare_count; i++)
+		if (strcmp(line.spares[i], "0:0") != 0)
+			add_option(&arguments, "--spare", line.spares[i]);
+	add_option(&arguments, "--", line.uuid);
+	for (size_t i = 0; i < line.leg_count; i++)
+		add(&arguments, line.legs[i].device);
+	optind = 0;
+	return adjust_command.run(command, arguments.count, arguments.words);
 }

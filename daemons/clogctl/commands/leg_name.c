@@ -8,10 +8,9 @@
 #include <sys/sysmacros.h>
 
 #include "common/text_append.h"
-#include "daemons/clogctl/commands/replace_status.h"
 #include "daemons/clogctl/print/text.h"
 #include "daemons/shared/device_node.h"
-#include "daemons/shared/replace_mirror.h"
+#include "daemons/shared/disk_name.h"
 #include "daemons/shared/sysfs.h"
 
 #define SYSFS_BLOCK "/sys/dev/block/"
@@ -72,73 +71,111 @@ static bool is_path_of(const char *name, dev_t path)
 	return found;
 }
 
-static void append_device(char *list, const char *name)
+/* The places whose disk has this name. A name that leads to no device counts if the administrator gave it. */
+static uint16_t find_places(const struct disk_devices *disks, const struct disk_paths *paths,
+			    const char *word)
 {
-	char folder[PATH_MAX];
-	char mapped[LINE_SIZE];
+	uint16_t present = 0;
+	uint16_t absent = 0;
+	dev_t device = 0;
+	bool exists = find_device(word, &device);
 
-	(void)snprintf(folder, sizeof(folder), SYSFS_BLOCK "%s", name);
-	if (sysfs_read_line(folder, "dm/name", mapped, sizeof(mapped)))
-		text_append(list, LIST_SIZE, " (/dev/mapper/%s)", mapped);
-	else
-		text_append(list, LIST_SIZE, " (%s)", name);
+	for (uint8_t place = 0; place < DISK_PLACES; place++) {
+		const char *number = disks->numbers[place];
+
+		if (*number && exists && (is_device(number, device) || is_path_of(number, device)))
+			present |= (uint16_t)(1U << place);
+		else if (*word && (!*number || !exists) && strcmp(paths->paths[place], word) == 0)
+			absent |= (uint16_t)(1U << place);
+	}
+	return present ? present : absent;
 }
 
-static int search(const struct command *command, const char *title, const struct mirror_line *line,
-		  const char *word, dev_t device, uint32_t *number)
+static int refuse_word(const struct command *command, const char *word)
 {
-	const char *log_device = mirror_line_log_device(line);
+	return command_fail(command,
+			    "'%s' is neither a block device nor the number of a leg: the first in "
+			    "the table is 1",
+			    word);
+}
+
+static int refuse_disk(const struct command *command, const struct defined_mirror *mirror,
+		       const char *word, bool is_ambiguous)
+{
 	char list[LIST_SIZE] = "";
-	size_t matches = 0;
+	char name[DISK_NAME_SIZE];
 
-	for (size_t i = 0; i < line->leg_count + line->spare_count; i++) {
-		const char *name = i < line->leg_count ? line->legs[i].device
-						       : line->spares[i - line->leg_count];
-
-		text_append(list, sizeof(list), "%s%zu", i ? ", " : "", i + 1);
-		append_device(list, name);
-		if (is_device(name, device) || is_path_of(name, device)) {
-			*number = (uint32_t)i + 1;
-			matches++;
-		}
+	for (uint8_t place = 0; place < mirror->shape.count; place++) {
+		disk_name(&DISK_ROOTS, mirror->disks.numbers[place], name);
+		text_append(list, sizeof(list), "%s%d (%s)", place ? ", " : "", place + 1,
+			    *name ? name : "absent");
 	}
-	if (log_device && (is_device(log_device, device) || is_path_of(log_device, device))) {
-		*number = LEG_NAME_LOG;
-		matches++;
-	}
-	if (matches == 1)
-		return 0;
 	return command_fail_to(command, "%s %s of %s; its legs are %s", word,
-			       matches ? "holds more than one part" : "is not a leg", title, list);
+			       is_ambiguous ? "holds more than one part" : "is not a leg",
+			       mirror->log->title, list);
 }
 
-int leg_name_find(const struct command *command, char *log, const char *word, uint32_t *number)
+bool leg_name_parse(const char *word, uint32_t *number)
 {
-	struct replace_status status = {.devices_id = 0};
-	struct replace_mirror mirror;
+	*number = LEG_NAME_LOG;
+	return strcmp(word, "log") == 0 || text_parse_id(word, number);
+}
+
+int leg_name_resolve(const struct command *command, const struct defined_mirror *mirror,
+		     const char *word, uint32_t *number)
+{
+	int identified = disk_set_place_of(&mirror->set, word);
+	uint16_t places = identified >= 0 ? (uint16_t)(1U << identified)
+					  : find_places(&mirror->disks, &mirror->paths, word);
+	dev_t device;
+
+	if (leg_name_parse(word, number))
+		return 0;
+	if (__builtin_popcount(places) != 1)
+		return places || find_device(word, &device)
+			       ? refuse_disk(command, mirror, word, places)
+			       : refuse_word(command, word);
+	*number = places == LEGS_LOG_BIT ? LEG_NAME_LOG : (uint32_t)__builtin_ctz(places) + 1;
+	return 0;
+}
+
+int leg_name_find(const struct command *command, const char *log, const char *word,
+		  uint32_t *number)
+{
+	struct defined_mirror mirror;
 	dev_t device;
 	int failed;
 
-	*number = LEG_NAME_LOG;
-	if (strcmp(word, "log") == 0 || text_parse_id(word, number))
+	if (leg_name_parse(word, number))
 		return 0;
-	if (!find_device(word, &device))
-		return command_fail(command,
-				    "'%s' is neither a block device nor the number of a leg: the "
-				    "first in the table is 1",
-				    word);
-	failed = command_ask_logs(command, COMMAND_BRIEF, &log, 1, &status.status);
+	failed = defined_mirror_ask(command, log, &mirror);
 	if (failed)
 		return failed;
-	replace_status_begin(&status);
-	if (replace_mirror_find(status.log->uuid, status.devices_id, &mirror))
+	if (defined_mirror_read(&mirror) == 0)
+		failed = leg_name_resolve(command, &mirror, word, number);
+	else if (!find_device(word, &device))
+		failed = refuse_word(command, word);
+	else
 		failed = command_fail_to(command,
 					 "cannot read the table of %s, which needs root and the "
 					 "mirror active on this node: name the leg by its number",
-					 status.log->title);
-	else
-		failed = search(command, status.log->title, &mirror.configured, word, device,
-				number);
-	status_free(&status.status);
+					 mirror.log->title);
+	defined_mirror_free(&mirror);
 	return failed;
+}
+
+bool leg_name_has_left(const struct defined_mirror *mirror, const char *word)
+{
+	struct disk_devices disks;
+	struct disk_paths paths;
+	uint32_t number;
+	uint16_t places;
+
+	if (leg_name_parse(word, &number))
+		return number <= LEGS_MAX &&
+		       defined_mirror_lost(mirror, number == LEG_NAME_LOG ? LEGS_LOG_PLACE
+									  : (uint8_t)(number - 1));
+	defined_mirror_former(mirror, &disks, &paths);
+	places = find_places(&disks, &paths, word);
+	return places && defined_mirror_lost(mirror, (uint8_t)__builtin_ctz(places));
 }

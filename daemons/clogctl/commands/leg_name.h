@@ -1,17 +1,26 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Legs as people name them: by their number, or by their device on this node. */
+/* Legs as people name them: by their number, or by any name of their disk. */
 #ifndef CLOGD_CLOGCTL_LEG_NAME_H
 #define CLOGD_CLOGCTL_LEG_NAME_H
 
-#include "daemons/clogctl/commands/command.h"
+#include "daemons/clogctl/commands/defined_mirror.h"
 
 #define LEG_NAME_LOG 0 /* instead of the number of a leg: the log device */
 
 /*
- * `word` is a number, "log", or a device: any path to it, its name in /dev or /dev/mapper, MAJOR:MINOR, or one of the paths
- * of a multipath device. The device is not opened, because it may hang. The first leg is 1, and spares follow the legs; a
- * number is not checked against the mirror. Returns 0, or the exit status of a failure that has been reported.
+ * `word` is a number, "log", or a disk: any path to it, its name in /dev or /dev/mapper, MAJOR:MINOR, one of the paths of a
+ * multipath device, its identity, or the name that it had when the mirror started. The disk is not opened, because it may
+ * hang. The first leg is 1, and spares follow the legs; a number is not checked against the mirror. Returns 0, or the exit
+ * status of a failure that has been reported.
  */
-int leg_name_find(const struct command *command, char *log, const char *word, uint32_t *number);
+int leg_name_find(const struct command *command, const char *log, const char *word,
+		  uint32_t *number);
+/* The same for a mirror that has been read. */
+int leg_name_resolve(const struct command *command, const struct defined_mirror *mirror,
+		     const char *word, uint32_t *number);
+/* Only for a number or "log". */
+bool leg_name_parse(const char *word, uint32_t *number);
+/* The word named a disk before the mirror's last redefinition, which has removed it. */
+bool leg_name_has_left(const struct defined_mirror *mirror, const char *word);
 
 #endif

@@ -118,6 +118,10 @@ static int say_waiting(const struct leg_order *order)
 	const struct id_list *failing = &order->leg->failing_on;
 	char nodes[280] = "all nodes";
 
+	if (log->hanging_count)
+		return command_fail_to(order->command,
+				       "not done yet: %s. 'clogctl status' shows when this is done",
+				       log->reason);
 	if (log->changing.count) {
 		text_nodes(nodes, sizeof(nodes), &log->changing);
 		return command_fail_to(order->command,

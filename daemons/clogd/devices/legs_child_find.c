@@ -31,6 +31,18 @@ void legs_child_add_spares(struct mirror_line *line)
 			(struct mirror_leg){.device = line->spares[i], .offset = "0"};
 }
 
+static int load_configured(const struct legs_request *request, struct legs_mirror *mirror)
+{
+	const char *uuid = request->uuid;
+	int error =
+		next_table_find_configured(uuid, request->configured_id, &mirror->configured_table);
+
+	if (error && next_table_derive(uuid, request->configured_id, &mirror->table) == 0)
+		error = next_table_find_configured(uuid, request->configured_id,
+						   &mirror->configured_table);
+	return error;
+}
+
 static void follow_redefinition(const char *uuid, struct legs_mirror *mirror)
 {
 	struct next_table next;
@@ -56,8 +68,7 @@ static int find_configured(const struct legs_request *request, struct legs_mirro
 		if (!error)
 			table_cache_store(request->uuid, &mirror->configured_table);
 	} else {
-		error = next_table_find_configured(request->uuid, request->configured_id,
-						   &mirror->configured_table);
+		error = load_configured(request, mirror);
 	}
 	if (error)
 		return error;

@@ -5,16 +5,19 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "daemons/clogd/devices/legs_child_request.h"
 #include "daemons/clogd/devices/legs_probe.h"
 #include "daemons/shared/clock.h"
+#include "daemons/shared/device_lock.h"
 #include "daemons/shared/disk_name.h"
 #include "daemons/shared/next_table.h"
 #include "daemons/shared/redefine_text.h"
 #include "daemons/shared/table_cache.h"
 
-#define POLL_MS 20
+#define POLL_MS 50
+#define IDLE_MS 10000 /* clogd suspends a mirror itself now and then, for a moment */
 
 #define LOG_PATH_MAX 128 /* the kernel has room for 331 characters of the log's words */
 
@@ -188,6 +191,35 @@ static bool check_disks(struct preparation *preparation)
 	return check_first_leg(preparation);
 }
 
+/* A device that somebody else has suspended or loaded is left alone, and the writes of all nodes would wait for that. */
+static bool is_idle(const struct preparation *preparation)
+{
+	const char *name = preparation->mirror.names.user;
+	int lock = device_lock_open(name);
+	struct dm_state state;
+	int error;
+
+	if (lock < 0)
+		return false;
+	error = dm_table_state(name, &state);
+	close(lock);
+	return !error && !state.suspended && !state.has_loaded;
+}
+
+static bool check_idle(const struct preparation *preparation)
+{
+	uint64_t until_ms = clock_now_ms() + IDLE_MS;
+
+	while (!is_idle(preparation)) {
+		if (clock_now_ms() >= until_ms)
+			return vote_refuse(preparation->vote,
+					   "the mirror is suspended or locked there, or has a "
+					   "table loaded: see 'dmsetup info'");
+		clock_pause_ms(POLL_MS);
+	}
+	return true;
+}
+
 /* --- the next table --- */
 
 /* A log device is named by its path if it can be: that stays the same when the disk comes back under another number. */
@@ -287,7 +319,8 @@ static bool prepare(const struct prepare_request *request, struct vote *vote, bo
 	if (error)
 		return vote_refuse(vote, "the mirror's table cannot be read: %s", strerror(-error));
 	disk_set_file_load_paths(request->uuid, search.configured_id, &preparation.paths);
-	return check_disks(&preparation) && (only_checks || stage_table(&preparation));
+	return check_disks(&preparation) &&
+	       (only_checks || (check_idle(&preparation) && stage_table(&preparation)));
 }
 
 bool prepare_redefine(const struct prepare_request *request, struct vote *vote)

@@ -65,11 +65,35 @@ static void publish_disk_set(const struct runtime *runtime, const char *uuid,
 			    uuid, PROCESS_RUN_DIR, strerror(-error));
 }
 
+static void save_outages(struct runtime *runtime, const char *uuid)
+{
+	struct bytes_buffer buffer = {0};
+
+	outages_encode(&runtime->outages, uuid, &buffer);
+	leg_saves_add(runtime->leg_saves, LEGS_FILE_OUTAGES, uuid, buffer.data, buffer.size);
+	bytes_free(&buffer);
+}
+
+/* Under another device-set number, a place may be another disk's. */
+static void forget_former_outages(struct runtime *runtime, const char *uuid, uint32_t devices_id)
+{
+	struct disk_set former;
+	uint32_t node;
+
+	if (disk_set_file_load(uuid, &former, &node) && former.shape.devices_id != devices_id) {
+		for (size_t place = 0; place < DISK_PLACES; place++)
+			outages_drop(&runtime->outages, uuid, place);
+		save_outages(runtime, uuid);
+	}
+	disk_set_free(&former);
+}
+
 static void port_keep_disk_set(void *context, const char *uuid, const struct disk_set *set)
 {
 	struct runtime *runtime = context;
 	struct bytes_buffer buffer = {0};
 
+	forget_former_outages(runtime, uuid, set->shape.devices_id);
 	publish_disk_set(runtime, uuid, set, &buffer);
 	leg_saves_add(runtime->leg_saves, LEGS_FILE_DISK_SET, uuid, buffer.data, buffer.size);
 	bytes_free(&buffer);
@@ -87,7 +111,6 @@ static void port_went(void *context, const char *uuid, uint8_t place, const uint
 	struct runtime *runtime = context;
 	struct outages *outages = &runtime->outages;
 	struct outage outage = {.place = place, .since_s = (uint64_t)time(NULL)};
-	struct bytes_buffer buffer = {0};
 
 	ulog_uuid_copy(outage.uuid, uuid);
 	while (nodes && outage.node_count < count && outage.node_count < OUTAGE_NODES_MAX) {
@@ -98,9 +121,7 @@ static void port_went(void *context, const char *uuid, uint8_t place, const uint
 		outages_add(outages, &outage);
 	else
 		outages_drop(outages, uuid, place);
-	outages_encode(outages, uuid, &buffer);
-	leg_saves_add(runtime->leg_saves, LEGS_FILE_OUTAGES, uuid, buffer.data, buffer.size);
-	bytes_free(&buffer);
+	save_outages(runtime, uuid);
 }
 
 void legs_link_ports(struct engine_ports *ports)
@@ -278,7 +299,7 @@ void legs_link_recall(struct runtime *runtime)
 	verified_load(runtime->engine, recall_result);
 }
 
-/* --- replacements that nobody ends --- */
+/* --- replacements that a killed command of an earlier release has left unfinished --- */
 
 #define REPLACEMENTS_NS (5ULL * 1000 * 1000 * 1000)
 
@@ -295,11 +316,18 @@ static void take_cluster(void *context, const struct engine_log_status *log)
 		wanted->cluster = (struct replace_cluster){log->changeovers, log->devices_id};
 }
 
+struct notes {
+	struct runtime *runtime;
+	size_t count;
+};
+
 static void end_replacement(void *context, const char *name, const char *uuid)
 {
-	struct runtime *runtime = context;
+	struct notes *notes = context;
+	struct runtime *runtime = notes->runtime;
 	struct wanted wanted = {.uuid = uuid};
 
+	notes->count++;
 	engine_status_logs(runtime->engine, &wanted, take_cluster);
 	leg_tasks_end_replacement(&runtime->legs, name, wanted.cluster);
 }
@@ -308,14 +336,16 @@ static void end_replacement(void *context, const char *name, const char *uuid)
 static void watch_replacements(void *data)
 {
 	struct runtime *runtime = data;
+	struct notes notes = {.runtime = runtime};
 	struct engine_status status;
 
 	turn_take();
 	engine_status(runtime->engine, &status);
 	if (status.joined && !runtime->stopping)
-		replace_note_find(PROCESS_RUN_DIR, runtime, end_replacement);
+		replace_note_find(PROCESS_RUN_DIR, &notes, end_replacement);
 	turn_give();
-	legs_link_watch_replacements(runtime);
+	if (!status.joined || notes.count)
+		legs_link_watch_replacements(runtime);
 }
 
 void legs_link_watch_replacements(struct runtime *runtime)

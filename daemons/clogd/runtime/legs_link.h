@@ -16,7 +16,7 @@ void legs_link_init(struct runtime *runtime);
 void legs_link_recall(struct runtime *runtime);
 /* Forgets what was seen of the mirror, unless it has another table. */
 void legs_link_table_removed(struct runtime *runtime, const char *uuid);
-/* From now on, looks for mirrors that a killed command has left suspended. Once, when there is an engine. */
+/* Ends the changes that notes of an earlier release tell of (replace_note.h). Once, when there is an engine. */
 void legs_link_watch_replacements(struct runtime *runtime);
 
 #endif

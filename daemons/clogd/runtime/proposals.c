@@ -130,16 +130,34 @@ static void run(struct work *work)
 					   strerror(-error));
 }
 
+/* Of two helpers that prepare redefinitions of one mirror, the earlier one's proposal was cancelled. */
+struct latest {
+	char uuid[ULOG_UUID_SIZE];
+	uint64_t serial;
+};
+
+static void note_latest(struct runtime *runtime, const char *uuid, uint64_t serial)
+{
+	struct latest *latest = memory_new(1, sizeof(*latest));
+
+	ulog_uuid_copy(latest->uuid, uuid);
+	latest->serial = serial;
+	free(uuidmap_remove(&runtime->redefinitions, uuid));
+	uuidmap_add(&runtime->redefinitions, latest->uuid, latest);
+}
+
 static void adopt_table(struct preparation *preparation)
 {
-	struct proposal_status status;
+	struct uuidmap *redefinitions = &preparation->runtime->redefinitions;
+	const struct latest *latest = uuidmap_find(redefinitions, preparation->uuid);
 	struct vote *vote = &preparation->vote;
 	int error = 0;
 
-	engine_proposal_status(preparation->runtime->engine, preparation->uuid, preparation->serial,
-			       &status);
-	if (vote->agrees && status.state == PROPOSAL_VOTING)
-		error = next_table_adopt(preparation->uuid, preparation->serial);
+	if (latest && latest->serial == preparation->serial) {
+		free(uuidmap_remove(redefinitions, preparation->uuid));
+		if (vote->agrees)
+			error = next_table_adopt(preparation->uuid, preparation->serial);
+	}
 	if (error)
 		vote->agrees = vote_refuse(vote, "the new table cannot be saved in %s: %s",
 					   PROCESS_RUN_DIR, strerror(-error));
@@ -171,5 +189,7 @@ void proposals_prepare(void *context, const char *uuid, uint64_t serial,
 	preparation->kind = proposal->kind;
 	ulog_uuid_copy(preparation->uuid, uuid);
 	proposal_line_write(proposal, preparation->line);
+	if (proposal->kind == PROPOSAL_REDEFINE)
+		note_latest(context, uuid, serial);
 	workers_submit(preparation->runtime->workers, &preparation->lane, &preparation->work);
 }

@@ -46,6 +46,7 @@ struct runtime {
 	struct outages outages;
 	struct uuidmap
 		leg_devices; /* owns a struct leg_devices for each mirror that was looked at */
+	struct uuidmap redefinitions; /* owns a note of each that is being prepared */
 
 	int timer;         /* a timerfd */
 	uint64_t told_ms;  /* the time that the engine was told last */

@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Another disk takes the place of a leg or of the log device of a mirror in use."""
 import time
+from typing import Callable
 
 from lablib.cluster import Lab
 from lablib.clustered import (ClusterMirror, assert_replicas_agree, fill_legs, start_daemons, stripes_for,
                               verify_on_another_node, wait_until)
 from lablib.effort import Rounds
+from lablib.host.channel import Handle, Result
 from lablib.legs import (LEGS, SOON, TAKEN_BACK_S, ManagedMirror, fail_disk, helpers, mend_disk, prepare, start_daemon,
                          wait_degraded, wait_well)
 from lablib.load import await_more_writes, start_loads, stop_loads
@@ -15,7 +17,7 @@ from lablib.scenario import scenario
 from scenarios.legs import create
 
 DISKS = {"leg0": "64M", "leg1": "64M", "leg2": "64M", "log": "4M"}
-SIGTERM = 15
+SIGKILL, SIGTERM = 9, 15
 NEW_SET = 6         # the mirror's table has 5
 
 
@@ -33,11 +35,25 @@ def make_mirror(lab: Lab) -> ClusterMirror:
     return create(lab)
 
 
+def on_one_node(lab: Lab, number: int, paths: dict[int, str]) -> list[Result]:
+    return [lab[1].start_replace_leg("m", number, paths[1]).wait(90)]
+
+
+def on_all_at_once(lab: Lab, number: int, paths: dict[int, str]) -> list[Result]:
+    commands = [node.start_replace_leg("m", number, paths[node.ident]) for node in lab.nodes]
+    return [command.wait(90) for command in commands]
+
+
+def on_one_after_the_other(lab: Lab, number: int, paths: dict[int, str]) -> list[Result]:
+    return [node.start_replace_leg("m", number, paths[node.ident]).wait(90) for node in lab.nodes]
+
+
 @scenario(disks=DISKS, tags=("legs", "leg-replace"), modules=("dm_zero",), timeout=300,
           rounds=Rounds(default=1, full=20, anew=True),
-          variants={"": {}, "that-failed": {"fails": True}, "that-is-the-first": {"number": 1}})
-def leg_is_replaced(lab: Lab, number: int = 2, fails: bool = False) -> None:
-    """The command is given on one node after the other, under verified writes; nobody can use the old leg then."""
+          variants={"": {}, "that-failed": {"fails": True, "give": on_all_at_once},
+                    "that-is-the-first": {"number": 1, "give": on_one_after_the_other}})
+def leg_is_replaced(lab: Lab, number: int = 2, fails: bool = False, give: Callable[..., list[Result]] = on_one_node) -> None:
+    """Under verified writes, by a disk that has no identity and another name on one node; nobody can use the old leg then."""
     mirror = make_mirror(lab)
     old, stays = f"dleg{number - 1}", f"leg{2 - number}"
     former_line = lab[3].mirror_line(mirror.uuid, **mirror.options)
@@ -46,17 +62,10 @@ def leg_is_replaced(lab: Lab, number: int = 2, fails: bool = False) -> None:
     if fails:
         lab.each(lambda node: node.dm_fail(old))
         wait_until(lambda: all(helpers(node) for node in lab.nodes), "the leg is out of use", 60)
-    # The same disk has another name on another node.
     paths = {1: lab[1].device("leg2"), 2: lab[2].dm_linear("new", "leg2"), 3: lab[3].device("leg2")}
-    commands = []
-    for node in lab.nodes:
-        await_more_writes(loads, 10)
-        assert all(device_set(mirror, each) == 5 for each in lab.nodes), "not all nodes can change yet"
-        commands.append(node.start_replace_leg("m", number, paths[node.ident]))
-        time.sleep(3)
-    for command in commands:
-        result = command.wait(60)
-        assert "is a leg of m now" in result.out and f"--devices-id {NEW_SET}" in result.out, result
+    for result in give(lab, number, paths):
+        assert "is a leg of m now" in result.out, result
+        assert f"'--devices-id {NEW_SET}', and these legs: the present leg {3 - number}, /dev/" in result.out, result
     assert all(device_set(mirror, node) == NEW_SET for node in lab.nodes)
     await_more_writes(loads, 10)
     wait_until(lambda: all(node.clogctl_run("status").status == 0 for node in lab.nodes), "all is copied", 120)
@@ -73,9 +82,14 @@ def leg_is_replaced(lab: Lab, number: int = 2, fails: bool = False) -> None:
     assert_replicas_agree(lab)
 
 
+def assert_refused(node: Node, words: str, said: str) -> None:
+    result = node.clogctl_run("leg", "m", "replace", words, timeout=60)
+    assert result.status == 1 and said in result.err, result
+
+
 @scenario(disks=DISKS, tags=("legs", "leg-replace"), modules=("dm_zero",), timeout=300)
 def leg_is_not_replaced(lab: Lab) -> None:
-    """What cannot be is refused with a reason; where a node does not follow, all go on with the old leg."""
+    """What cannot be is refused with a reason; where a node could not follow, all go on with the old leg."""
     mirror = make_mirror(lab)
     loads = start_loads(lab.nodes, mirror.path)
     new, node = lab[1].device("leg2"), lab[1]
@@ -85,30 +99,25 @@ def leg_is_not_replaced(lab: Lab) -> None:
                         ("2 /dev/mapper/dleg1", "is in use"),
                         (f"2 {node.device('log')}", "has the log of this mirror"), (f"2 {new}", "is in use"),
                         ("2 /dev/mapper/small", "has 2048 sectors"), ("2 /etc/passwd", "not a block device")):
-        result = node.clogctl_run("leg", "m", "replace", words)
-        assert result.status == 1 and said in result.err, result
+        assert_refused(node, words, said)
     node.dm_remove("small")
     node.run(f"mkswap {new}")
-    result = node.clogctl_run("leg", "m", "replace", "2", new)
-    assert result.status == 1 and "is not empty" in result.err, result
+    assert_refused(node, f"2 {new}", "is not empty")
     node.run(f"wipefs --all {new}")
 
-    # On one node the command is not given.
-    commands = [each.start_replace_leg("m", 2, new) for each in lab.nodes[:2]]
-    time.sleep(5)
-    await_more_writes(loads, 10)
-    for command in commands:
-        command.kill(SIGTERM)
-        result = command.wait(30, check=False)
-        assert result.status == 1 and "Waiting for node" in result.out and "stays as it is" in result.err, result
-
-    # One can load no table.
+    # What only another node can know is refused too, and the disk is left as it was.
+    before = lab.disks.read("leg2", 0, 1 << 20)
+    lab[2].dm_create("part", f"0 2048 linear {lab[2].device('leg2')} 0")
+    assert_refused(node, f"2 {new}", f"node 2: {lab[2].device('leg2')} is in use")
+    lab[2].dm_remove("part")
+    node.dm_create("local", "0 131072 zero")
+    assert_refused(node, "2 /dev/mapper/local", "it does not see the disk /dev/mapper/local")
     lock = lab[3].start("flock /run/clogd/m.lock sleep 600")
-    commands = [each.start_replace_leg("m", 2, new) for each in lab.nodes]
-    for command in commands:
-        result = command.wait(90, check=False)
-        assert result.status == 1 and "stays as it is" in result.err, result
+    assert_refused(node, f"2 {new}", "node 3: the mirror is suspended or locked there")
     lock.kill()
+    assert lab.disks.read("leg2", 0, 1 << 20) == before, "the disk was changed"
+    told = node.clogctl_run("leg", "m", "replace", "2", new, "--dry-run")
+    assert told.status == 0 and f"{new} becomes leg 2" in told.out and "(leg 2) leaves the mirror" in told.out, told
     await_more_writes(loads, 10)
     assert all(device_set(mirror, each) == 5 and mirror.status(each)["state"] == "active" for each in lab.nodes)
     stop_loads(loads)
@@ -187,7 +196,7 @@ def log_device_is_replaced(lab: Lab, fails: bool = False, replaces: bool = True)
         wait_until(lambda: all(mirror.status(node)["degraded"] or mirror.status(node)["state"] == "failed"
                                for node in lab.nodes), "the log device is out of use", 60)
     new = lab[1].device("leg2")
-    for command in [node.start_replace_leg("m", "log", new) for node in lab.nodes]:
+    for command in [node.start_replace_leg("m", "log", new) for node in lab.nodes[:2]]:
         result = command.wait(90)
         assert f"{new} has the log of m now" in result.out, result
         assert f"'--devices-id {NEW_SET}' and '--log {new}'" in result.out, result
@@ -211,40 +220,50 @@ def is_suspended(node: Node) -> bool:
     return node.run("dmsetup info -c --noheadings -o suspended m").out.strip() == "Suspended"
 
 
+def hold_lock(node: Node) -> Handle:
+    """Meanwhile the node neither votes for a redefinition nor changes its table."""
+    holder = node.start("rm -f /run/lab/locked; exec flock /run/clogd/m.lock sh -c 'touch /run/lab/locked; exec sleep 600'")
+    node.run("until [ -e /run/lab/locked ]; do sleep 0.1; done")
+    return holder
+
+
+def kill_daemons(lab: Lab, nodes: list[Node]) -> None:
+    lab.each(lambda node: node.kill_clogd(SIGKILL), nodes)
+    lab.each(start_daemon, nodes)
+
+
 @scenario(disks=DISKS, tags=("legs", "leg-replace"), modules=("dm_zero",), timeout=300,
-          variants={"": {}, "and-go-back": {"follows": False}, "with-their-processes": {"helpers_die": True},
-                    "with-their-processes-and-go-back": {"helpers_die": True, "follows": False}})
-def commands_are_killed_while_the_mirror_is_suspended(lab: Lab, follows: bool = True, helpers_die: bool = False) -> None:
-    """All nodes change to the new leg nevertheless, or all go on with the old one."""
+          variants={"": {}, "with-its-daemon": {"daemons": 1}, "with-all-daemons": {"daemons": 3},
+                    "with-a-node": {"node_dies": True}, "with-its-daemon-during-the-vote": {"daemons": 1, "is_decided": False}})
+def replace_is_killed(lab: Lab, daemons: int = 0, node_dies: bool = False, is_decided: bool = True) -> None:
+    """Once it is decided, all nodes change to the new leg, also if some are suspended already. Before, none does."""
     mirror = make_mirror(lab)
-    loads = start_loads(lab.nodes, mirror.path)
-    lock = lab[3].start("flock /run/clogd/m.lock sleep 600")
-    commands = [node.start_replace_leg("m", 2, node.device("leg2")) for node in lab.nodes]
-    wait_until(lambda: all(is_suspended(node) for node in lab.nodes[:2]), "they wait for the third node", 60)
-    # Each command notices for itself that all can change. Killed before that, it has begun nothing that could go on.
-    wait_until(lambda: lab[3].run("pgrep -x replace-disk", check=False).status == 0, "the third node has begun")
-    # The third node has not suspended it: without its processes, it could not follow.
-    for command in commands[:2] if helpers_die else commands:
-        command.kill()
-    if helpers_die:
-        for command in commands[:2]:    # else they would start their processes anew
-            command.wait(10, check=False)
-        lab.each(lambda node: node.run("pkill -KILL -x replace-disk"), lab.nodes[:2])
-        assert all(is_suspended(node) for node in lab.nodes[:2]), "nobody is left to resume it but clogd"
-    if follows:
-        lock.kill()
+    loads = start_loads(lab.nodes[:2], mirror.path)
+    delay = hold_lock(lab[2])
+    command = lab[1].start_replace_leg("m", 2, lab[1].device("leg2"))
+    lab[3].run("until ls /run/clogd/legs/*.next; do sleep 0.1; done")
+    command.kill()
+    if is_decided:
+        # The third node has voted, and now cannot follow.
+        delay, voter = hold_lock(lab[3]), delay
+        voter.kill()
+        wait_until(lambda: all(is_suspended(node) for node in lab.nodes[:2]), "they wait for the third node", 60)
+    kill_daemons(lab, lab.nodes[:daemons])
+    if node_dies:
+        lab[3].power_off()
+        mirror.nodes = lab.nodes[:2]
+    else:
+        delay.kill()
     await_more_writes(loads, 10, 90)
-    if not follows:
-        lock.kill()
-    number = NEW_SET if follows else 5
-    wait_until(lambda: all(mirror.status(node)["state"] == "active" and device_set(mirror, node) == number
-                           for node in lab.nodes), "all have the same legs", 60)
-    wait_until(lambda: all(node.clogctl_run("status").status == 0 for node in lab.nodes), "all is copied", 120)
+    wait_until(lambda: all(mirror.status(node)["state"] == "active"
+                           and device_set(mirror, node) == (NEW_SET if is_decided else 5) for node in mirror.nodes),
+               "all have the same legs", 60)
+    if not is_decided:
+        assert "is a leg of m now" in lab[2].start_replace_leg("m", 2, lab[2].device("leg2")).wait(90).out
+    wait_well(mirror)
     stop_loads(loads)
-    mirror.assert_equal_legs()
     mirror.remove()
-    lab.assert_same("leg0", "leg2" if follows else "leg1")
-    assert_replicas_agree(lab)
+    lab.assert_same("leg0", "leg2")
 
 
 def put_log(node: Node, disk: str) -> None:

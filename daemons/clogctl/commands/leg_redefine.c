@@ -1,0 +1,263 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemons/clogctl/commands/leg_redefine.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "daemons/clogctl/commands/leg_name.h"
+#include "daemons/clogctl/commands/redefine.h"
+
+#define RELEASE_ADVICE                                                                        \
+	"udev keeps hiding the old disk. To use it otherwise, erase it and run 'clogd-disks " \
+	"release DISK'\n"
+
+static struct redefine begin(const struct command *command, struct leg_request *request)
+{
+	return (struct redefine){
+		.command = command,
+		.log = request->log,
+		.request = request,
+		.parameter = request->is_spare ? "spares" : "legs",
+		.overwrite = request->force ? OVERWRITE_ANYTHING : OVERWRITE_NOTHING,
+		.is_dry_run = request->is_dry_run,
+		.timeout_s = REDEFINE_TIMEOUT_S,
+	};
+}
+
+static void name_subject(struct redefine *redefine, uint32_t number)
+{
+	if (number == LEG_NAME_LOG)
+		(void)snprintf(redefine->subject, sizeof(redefine->subject), "the log device");
+	else
+		(void)snprintf(redefine->subject, sizeof(redefine->subject), "leg %" PRIu32,
+			       number);
+}
+
+/* Among the first `count` places, and the log device. Returns 0, or the exit status of a failure that has been reported. */
+static int find_place(struct redefine *redefine, uint8_t count, uint8_t *place)
+{
+	const struct leg_request *request = redefine->request;
+	const char *title = redefine->mirror.log->title;
+	uint32_t number;
+	int failed = leg_name_resolve(redefine->command, &redefine->mirror, request->leg, &number);
+
+	*place = number == LEG_NAME_LOG ? LEGS_LOG_PLACE : (uint8_t)(number - 1);
+	if (failed)
+		return failed;
+	if (number > count)
+		return command_fail_to(redefine->command,
+				       "%s has no leg %" PRIu32 ": its legs are 1 to %d", title,
+				       number, count);
+	if (number == LEG_NAME_LOG && !redefine->mirror.shape.has_log)
+		return command_fail_to(redefine->command,
+				       "%s has no log device: its table was made without '--log'",
+				       title);
+	name_subject(redefine, number);
+	return 0;
+}
+
+/* --- a change that the same command has made before, on this node or another --- */
+
+/* The plan gets what was done, and this node the name that was given here for the new disk. */
+static bool take_last(struct redefine *redefine, int place)
+{
+	const struct leg_request *request = redefine->request;
+	const struct defined_mirror *mirror = &redefine->mirror;
+	const char *paths[DISK_PLACES];
+
+	memcpy(redefine->plan.redefinition.sources, mirror->last.sources, DISK_PLACES);
+	if (place < 0)
+		return true;
+	redefine->plan.paths[place] = request->disk;
+	for (int i = 0; i < DISK_PLACES; i++)
+		paths[i] = i == place ? request->disk : mirror->paths.paths[i];
+	if (!request->is_dry_run)
+		(void)disk_set_file_store_paths(mirror->uuid, mirror->shape.devices_id, paths);
+	return true;
+}
+
+static bool brought_one_disk(const struct defined_mirror *mirror)
+{
+	struct redefinition last = {.shape = mirror->shape};
+
+	memcpy(last.sources, mirror->last.sources, DISK_PLACES);
+	return __builtin_popcount(redefinition_new_places(&last)) == 1;
+}
+
+/* A leg that has gone out of use since may be replaced by its own disk. */
+static bool is_replaced(struct redefine *redefine)
+{
+	const struct leg_request *request = redefine->request;
+	const struct defined_mirror *mirror = &redefine->mirror;
+	int place = defined_mirror_got(mirror, request->disk);
+
+	if (place < 0 || !brought_one_disk(mirror) || !leg_name_has_left(mirror, request->leg))
+		return false;
+	return ((size_t)place >= mirror->log->leg_count ||
+		leg_is_in_use(&mirror->log->legs[place])) &&
+	       take_last(redefine, place);
+}
+
+static bool is_added(struct redefine *redefine)
+{
+	const struct leg_request *request = redefine->request;
+	const struct mirror_shape *shape = &redefine->mirror.shape;
+	int place = defined_mirror_got(&redefine->mirror, request->disk);
+
+	return place >= 0 && place < shape->count && brought_one_disk(&redefine->mirror) &&
+	       (place >= shape->count - shape->spares) == request->is_spare &&
+	       take_last(redefine, place);
+}
+
+/* A number means the present legs, unless these have changed since the command began. */
+static bool is_removed(struct redefine *redefine)
+{
+	const struct leg_request *request = redefine->request;
+	const struct defined_mirror *mirror = &redefine->mirror;
+	struct disk_devices former;
+	struct disk_paths paths;
+	uint32_t number;
+
+	defined_mirror_former(mirror, &former, &paths);
+	if (former.list.shape.count <= mirror->shape.count ||
+	    (leg_name_parse(request->leg, &number) && mirror->last.base_id != redefine->first_id))
+		return false;
+	return leg_name_has_left(mirror, request->leg) && take_last(redefine, -1);
+}
+
+/* --- plans --- */
+
+static int plan_replace(struct redefine *redefine)
+{
+	const struct leg_request *request = redefine->request;
+	const struct mirror_shape *shape = &redefine->mirror.shape;
+	uint8_t place;
+	int failed = find_place(redefine, shape->count - shape->spares, &place);
+
+	if (failed)
+		return failed;
+	return redefine_plan_replace(&redefine->plan, redefine->mirror.log, place, request->disk)
+		       ? 0
+		       : CTL_ATTENTION;
+}
+
+static int plan_add(struct redefine *redefine)
+{
+	const struct leg_request *request = redefine->request;
+
+	return redefine_plan_add(&redefine->plan, redefine->mirror.log, request->disk,
+				 request->is_spare)
+		       ? 0
+		       : CTL_ATTENTION;
+}
+
+static int plan_remove(struct redefine *redefine)
+{
+	const struct leg_request *request = redefine->request;
+	uint8_t place;
+	int failed = find_place(redefine, redefine->mirror.shape.count, &place);
+
+	if (failed)
+		return failed;
+	if (place == LEGS_LOG_PLACE)
+		return command_fail_to(redefine->command,
+				       "'%s' is the log device, not a leg: it can only be replaced",
+				       request->leg);
+	return redefine_plan_remove(&redefine->plan, redefine->mirror.log, place) ? 0
+										  : CTL_ATTENTION;
+}
+
+/* --- the result --- */
+
+/* The unit knows nothing of the change, so its legs are still numbered as before. */
+static void say_unit(const struct redefine *redefine)
+{
+	const struct redefine_plan *plan = &redefine->plan;
+	const struct mirror_shape *shape = &plan->redefinition.shape;
+
+	printf("Now change the unit that creates %s at boot: '--devices-id %" PRIu32 "'",
+	       redefine->mirror.log->title, shape->devices_id);
+	if (plan->paths[LEGS_LOG_PLACE])
+		printf(" and '--log %s'", plan->paths[LEGS_LOG_PLACE]);
+	for (uint8_t place = 0; place < shape->count; place++) {
+		if (place == 0)
+			printf(", and these legs: ");
+		else
+			printf(place == shape->count - shape->spares ? "; as spares: " : ", ");
+		if (plan->paths[place])
+			printf("%s", plan->paths[place]);
+		else
+			printf("the present leg %d", plan->redefinition.sources[place] + 1);
+	}
+	printf("\n");
+}
+
+static void say_result(const struct redefine *redefine)
+{
+	const struct leg_request *request = redefine->request;
+	const char *title = redefine->mirror.log->title;
+
+	say_unit(redefine);
+	if (redefine->plan.paths[LEGS_LOG_PLACE])
+		printf("%s has the log of %s now, and everything is being resynced\n",
+		       request->disk, title);
+	else if (request->is_spare)
+		printf("%s is a spare of %s now\n", request->disk, title);
+	else if (request->disk)
+		printf("%s is a leg of %s now, and everything is being copied to it\n",
+		       request->disk, title);
+	else
+		printf("%s is no longer part of %s on any node\n",
+		       *redefine->subject ? redefine->subject : request->leg, title);
+	if (request->leg)
+		printf(RELEASE_ADVICE);
+}
+
+static int run(struct redefine *redefine)
+{
+	const struct leg_request *request = redefine->request;
+	uint32_t number;
+	int failed;
+
+	if (request->leg && leg_name_parse(request->leg, &number)) {
+		name_subject(redefine, number);
+		if (number == LEG_NAME_LOG)
+			redefine->parameter = "log";
+	}
+	failed = redefine_run(redefine);
+	if (failed)
+		return failed;
+	if (!request->is_dry_run)
+		say_result(redefine);
+	else if (redefine->was_done)
+		printf("%s has been changed like that already\n", redefine->mirror.log->title);
+	defined_mirror_free(&redefine->mirror);
+	return CTL_FINE;
+}
+
+int leg_redefine_replace(const struct command *command, struct leg_request *request)
+{
+	struct redefine redefine = begin(command, request);
+
+	redefine.is_done = is_replaced;
+	redefine.make_plan = plan_replace;
+	return run(&redefine);
+}
+
+int leg_redefine_add(const struct command *command, struct leg_request *request)
+{
+	struct redefine redefine = begin(command, request);
+
+	redefine.is_done = is_added;
+	redefine.make_plan = plan_add;
+	return run(&redefine);
+}
+
+int leg_redefine_remove(const struct command *command, struct leg_request *request)
+{
+	struct redefine redefine = begin(command, request);
+
+	redefine.is_done = is_removed;
+	redefine.make_plan = plan_remove;
+	return run(&redefine);
+}

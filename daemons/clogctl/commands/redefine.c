@@ -1,0 +1,504 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemons/clogctl/commands/redefine.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "daemons/clogctl/commands/disk_token.h"
+#include "daemons/clogctl/commands/managed.h"
+#include "daemons/clogctl/commands/propose.h"
+#include "daemons/clogctl/print/text.h"
+#include "daemons/shared/clock.h"
+#include "daemons/shared/device_lock.h"
+#include "daemons/shared/disk_name.h"
+#include "daemons/shared/redefine_text.h"
+
+#define POLL_MS   100
+#define SETTLE_MS 10000 /* clogd suspends a mirror itself now and then, for a moment */
+#define ATTEMPTS  5
+
+struct attempt {
+	struct redefine *redefine;
+	struct redefine_text text;
+	struct disk_token tokens[DISK_PLACES];
+	bool is_uncertain; /* the nodes may have accepted it */
+	bool has_lost_token;
+};
+
+static bool is(const struct log_status *log, const char *state)
+{
+	return strcmp(log->state, state) == 0;
+}
+
+static bool is_changing(const struct log_status *log)
+{
+	return log->changing.count > 0 || is(log, "suspended") || is(log, "joining");
+}
+
+static int look_again(struct redefine *redefine)
+{
+	defined_mirror_free(&redefine->mirror);
+	return defined_mirror_ask(redefine->command, redefine->log, &redefine->mirror);
+}
+
+/* --- whether it can be changed at all --- */
+
+static bool has(const struct id_list *list, uint64_t id)
+{
+	for (size_t i = 0; i < list->count; i++)
+		if (list->ids[i] == id)
+			return true;
+	return false;
+}
+
+/* Those whose daemon was restarted are there, and suspend the mirror like the others. */
+static bool any_may_write_unseen(const struct log_status *log)
+{
+	for (size_t i = 0; i < log->unheard.count; i++)
+		if (!has(&log->attached, log->unheard.ids[i]))
+			return true;
+	return log->lost.count > 0;
+}
+
+static bool refuse_state(struct redefine *redefine)
+{
+	const struct log_status *log = redefine->mirror.log;
+
+	return redefine_plan_refuse(&redefine->plan, "the mirror is %s here%s%s", log->state,
+				    *log->reason ? ": " : "", log->reason);
+}
+
+static bool read_mirror(struct redefine *redefine)
+{
+	struct defined_mirror *mirror = &redefine->mirror;
+	struct redefine_plan *plan = &redefine->plan;
+	int error;
+
+	if (!mirror->status.node.quorate)
+		return redefine_plan_refuse(plan, "this node has no quorum");
+	if (redefine->parameter && managed_by_pacemaker(MANAGED_CIB, mirror->log->name))
+		return redefine_plan_refuse(
+			plan,
+			"Pacemaker manages the mirror: change the parameter '%s' of its "
+			"resource. If it does not any more, delete the cluster property "
+			"clogd-devices-%s first",
+			redefine->parameter, mirror->log->name);
+	if (is(mirror->log, "refused"))
+		return refuse_state(redefine);
+	if (!mirror->log->devices_id)
+		return redefine_plan_refuse(
+			plan,
+			"the mirror's table has no device-set number, by which clogd would "
+			"refuse a node with the old disk: LVM manages it, or it needs a table "
+			"with '--devices-id'. Under Pacemaker, stop it on all nodes and start it "
+			"again");
+	error = defined_mirror_read(mirror);
+	if (error)
+		return is(mirror->log, "active")
+			       ? redefine_plan_refuse(plan, "its table cannot be read: %s",
+						      strerror(-error))
+			       : refuse_state(redefine);
+	redefine_plan_keep(plan, &mirror->shape, mirror_line_switches(&mirror->line));
+	return true;
+}
+
+/* Where clogd cannot keep the log in memory, the mirror has failed with its log device. */
+static bool check_state(struct redefine *redefine)
+{
+	const struct log_status *log = redefine->mirror.log;
+
+	if (!is(log, "active") &&
+	    !(is(log, "failed") &&
+	      redefine->plan.redefinition.sources[LEGS_LOG_PLACE] == DISK_IS_NEW))
+		return refuse_state(redefine);
+	return !any_may_write_unseen(log) ||
+	       redefine_plan_refuse(&redefine->plan, "a missing node may still be writing to it: "
+						     "'clogctl status' shows what to do");
+}
+
+/* --- the new disks --- */
+
+static bool check_disks(struct attempt *attempt)
+{
+	struct redefine *redefine = attempt->redefine;
+	struct redefine_plan *plan = &redefine->plan;
+
+	attempt->text = (struct redefine_text){.redefinition = plan->redefinition,
+					       .switches = plan->switches};
+	for (uint8_t place = 0; place < DISK_PLACES; place++) {
+		if (!plan->paths[place])
+			continue;
+		if (!redefine_disk_check(&redefine->mirror, plan, place, redefine->overwrite))
+			return false;
+		if (!disk_token_describe(plan->paths[place], &attempt->text.disks[place]))
+			return redefine_plan_refuse(plan, "%s: the name is too long",
+						    plan->paths[place]);
+	}
+	return true;
+}
+
+/*
+ * A command on another node may make the same disk part of the mirror at any time, and a write of ours would then destroy
+ * data. But no node uses the new table before this one has loaded it, which needs the lock. So the disk may be written
+ * while the lock is held and the mirror still has its number. Returns the lock, or a negative errno.
+ */
+static int lock_unchanged(const struct redefine *redefine)
+{
+	const struct defined_mirror *mirror = &redefine->mirror;
+	int lock = device_lock_open(mirror->names.user);
+	struct disk_set set;
+	uint32_t node;
+
+	for (unsigned waited_ms = 0; lock == -EBUSY && waited_ms < SETTLE_MS;
+	     waited_ms += POLL_MS) {
+		clock_pause_ms(POLL_MS);
+		lock = device_lock_open(mirror->names.user);
+	}
+	if (lock >= 0 && disk_set_file_load(mirror->uuid, &set, &node)) {
+		if (disk_set_is_former(&set, mirror->shape.devices_id)) {
+			close(lock);
+			lock = -EBUSY;
+		}
+		disk_set_free(&set);
+	}
+	return lock;
+}
+
+static bool write_tokens(struct attempt *attempt)
+{
+	struct redefine *redefine = attempt->redefine;
+	int lock = lock_unchanged(redefine);
+	int error = 0;
+
+	if (lock < 0)
+		return redefine_plan_refuse(&redefine->plan, "its table cannot be locked: %s",
+					    strerror(-lock));
+	for (uint8_t place = 0; place < DISK_PLACES && !error; place++) {
+		if (redefine->plan.paths[place])
+			error = disk_token_write(&attempt->tokens[place],
+						 &attempt->text.disks[place],
+						 redefine_disk_purpose(&redefine->mirror));
+		if (error)
+			(void)redefine_plan_refuse(&redefine->plan,
+						   "%s cannot be read and written: %s",
+						   redefine->plan.paths[place], strerror(-error));
+	}
+	close(lock);
+	return !error;
+}
+
+static void withdraw_tokens(struct attempt *attempt)
+{
+	int lock = lock_unchanged(attempt->redefine);
+
+	if (lock < 0)
+		return;
+	for (uint8_t place = 0; place < DISK_PLACES; place++) {
+		attempt->has_lost_token |= disk_token_is_lost(&attempt->tokens[place]);
+		disk_token_withdraw(&attempt->tokens[place]);
+	}
+	close(lock);
+}
+
+/* --- the other nodes --- */
+
+/* `task`: NULL for the redefinition itself. */
+static int ask_all(struct attempt *attempt, const char *task)
+{
+	struct redefine *redefine = attempt->redefine;
+	struct json_object *json = redefine_text_encode(&attempt->text, task);
+	struct proposal proposal = {.kind = task ? PROPOSAL_TASK : PROPOSAL_REDEFINE,
+				    .timeout_ms = redefine->timeout_s * 1000,
+				    .redefinition = attempt->text.redefinition};
+	struct propose_refusal refusal;
+	int failed = propose_set_text(&proposal, json, &refusal)
+			     ? propose(redefine->mirror.uuid, &proposal, &refusal)
+			     : CTL_ATTENTION;
+
+	json_object_put(json);
+	if (failed)
+		(void)redefine_plan_refuse(&redefine->plan, "%s", refusal.text);
+	attempt->is_uncertain = failed && !task && refusal.is_uncertain;
+	return failed;
+}
+
+static int carry_out(struct attempt *attempt)
+{
+	struct redefine *redefine = attempt->redefine;
+	bool has_new_disks = redefinition_new_places(&redefine->plan.redefinition);
+	int failed = check_disks(attempt) ? 0 : CTL_ATTENTION;
+
+	if (!failed && (has_new_disks || redefine->is_dry_run))
+		failed = ask_all(attempt, REDEFINE_TASK_CHECK);
+	if (failed || redefine->is_dry_run)
+		return failed;
+	failed = !has_new_disks || write_tokens(attempt) ? ask_all(attempt, NULL) : CTL_ATTENTION;
+	if (failed && has_new_disks && !attempt->is_uncertain)
+		withdraw_tokens(attempt);
+	return failed;
+}
+
+static bool needs_new_number(const struct redefine *redefine)
+{
+	struct mirror_switches present = mirror_line_switches(&redefine->mirror.line);
+	const struct redefine_plan *plan = &redefine->plan;
+
+	return redefine_plan_moves_disks(plan, &redefine->mirror.shape) ||
+	       plan->switches.block_on_error != present.block_on_error ||
+	       plan->switches.integrated_flush != present.integrated_flush;
+}
+
+/* Returns 0, or the exit status. A failure has been reported unless the plan has a reason. */
+static int try_once(struct attempt *attempt)
+{
+	struct redefine *redefine = attempt->redefine;
+	const struct defined_mirror *mirror = &redefine->mirror;
+	int failed;
+
+	if (!read_mirror(redefine))
+		return CTL_ATTENTION;
+	if (!redefine->first_id)
+		redefine->first_id = mirror->shape.devices_id;
+	redefine->was_done = redefine->is_done && redefine->is_done(redefine);
+	if (redefine->was_done)
+		return 0;
+	/* The numbers of legs may mean others now. */
+	if (mirror->shape.devices_id != redefine->first_id && redefine->is_done) {
+		(void)redefine_plan_refuse(
+			&redefine->plan,
+			"another command has changed the mirror's disks meanwhile");
+		return CTL_ATTENTION;
+	}
+	failed = redefine->make_plan(redefine);
+	if (failed)
+		return failed;
+	if (needs_new_number(redefine))
+		redefine_plan_number(&redefine->plan, &mirror->set, redefine->devices_id);
+	else
+		redefine->was_done = redefine->plan.redefinition.shape.size_sectors ==
+				     mirror->shape.size_sectors;
+	if (redefine->was_done)
+		return 0;
+	return check_state(redefine) ? carry_out(attempt) : CTL_ATTENTION;
+}
+
+/* A command on another node has come first, or a cancelled proposal has used up the number. */
+static bool is_overtaken(const struct attempt *attempt)
+{
+	const struct defined_mirror *mirror = &attempt->redefine->mirror;
+	struct disk_set set;
+	uint32_t node;
+	bool has_changed = *mirror->uuid && disk_set_file_load(mirror->uuid, &set, &node);
+
+	if (has_changed) {
+		has_changed = set.generation != mirror->set.generation ||
+			      set.shape.devices_id != mirror->shape.devices_id;
+		disk_set_free(&set);
+	}
+	return has_changed || attempt->has_lost_token;
+}
+
+static int report_refusal(const struct attempt *attempt, int failed)
+{
+	const struct redefine *redefine = attempt->redefine;
+	const char *title = redefine->mirror.log->title;
+	const char *reason = redefine->plan.reason;
+
+	if (attempt->is_uncertain)
+		return command_fail_to(redefine->command,
+				       "%s: %s. All nodes make the change or none does: repeat the "
+				       "command, or see 'clogctl status'",
+				       title, reason);
+	if (*reason)
+		(void)command_fail_to(redefine->command, "%s%s%s stays as it is: %s", title,
+				      *redefine->subject ? ": " : "", redefine->subject, reason);
+	return failed;
+}
+
+/* --- waiting --- */
+
+static int say_waiting(const struct redefine *redefine, const struct log_status *log)
+{
+	char nodes[280] = "this node";
+
+	if (log->changing.count)
+		text_nodes(nodes, sizeof(nodes), &log->changing);
+	return command_fail_to(
+		redefine->command,
+		"not done yet: the change of %s is decided, and %s must still change its table. "
+		"'clogctl status' there shows what it waits for",
+		log->title, nodes);
+}
+
+static int await_tables(const struct redefine *redefine)
+{
+	uint64_t until_ms = clock_now_ms() + redefine->timeout_s * 1000ULL;
+	char *words[] = {(char *)(uintptr_t)redefine->log};
+	bool waits = true;
+	int failed = 0;
+
+	while (waits && !failed) {
+		struct status status;
+
+		failed = command_ask_logs(redefine->command, COMMAND_BRIEF, words, 1, &status);
+		if (failed)
+			return command_fail_to(
+				redefine->command,
+				"not done yet: the change is decided, and clogd completes it");
+		waits = is_changing(status.logs);
+		if (waits && clock_now_ms() >= until_ms)
+			failed = say_waiting(redefine, status.logs);
+		else if (waits)
+			clock_pause_ms(POLL_MS);
+		status_free(&status);
+	}
+	return failed;
+}
+
+/* A node has changed over when it has resumed its mirror target, but users see the device above that. */
+static int await_change(struct attempt *attempt)
+{
+	struct redefine *redefine = attempt->redefine;
+	int failed;
+
+	if (redefine->was_done && !redefine->mirror.log->changing.count)
+		return 0;
+	failed = await_tables(redefine);
+	if (!failed && !redefine->was_done &&
+	    redefine->plan.redefinition.shape.size_sectors > redefine->mirror.shape.size_sectors &&
+	    ask_all(attempt, REDEFINE_TASK_AWAIT))
+		return command_fail_to(
+			redefine->command,
+			"not done yet: the change is decided, and clogd completes it; %s",
+			redefine->plan.reason);
+	return failed;
+}
+
+static int await_settled(struct redefine *redefine)
+{
+	uint64_t until_ms = clock_now_ms() + SETTLE_MS;
+	int failed = look_again(redefine);
+
+	while (!failed && is_changing(redefine->mirror.log) && clock_now_ms() < until_ms) {
+		clock_pause_ms(POLL_MS);
+		failed = look_again(redefine);
+	}
+	return failed;
+}
+
+int redefine_run(struct redefine *redefine)
+{
+	struct attempt attempt;
+	int attempts = 0;
+	int failed;
+
+	do {
+		attempt = (struct attempt){.redefine = redefine};
+		*redefine->plan.reason = '\0';
+		failed = await_settled(redefine);
+		if (failed)
+			return failed;
+		failed = try_once(&attempt);
+	} while (failed && *redefine->plan.reason && !attempt.is_uncertain &&
+		 ++attempts < ATTEMPTS && is_overtaken(&attempt));
+	if (failed)
+		failed = report_refusal(&attempt, failed);
+	else if (!redefine->is_dry_run)
+		failed = await_change(&attempt);
+	else if (!redefine->was_done)
+		redefine_describe(redefine);
+	if (failed)
+		defined_mirror_free(&redefine->mirror);
+	return failed;
+}
+
+/* --- the plan in words --- */
+
+struct words {
+	char text[DISK_NAME_SIZE + 32];
+};
+
+static struct words name_place(const struct mirror_shape *shape, uint8_t place)
+{
+	struct words words = {"the log device"};
+
+	if (place != LEGS_LOG_PLACE)
+		(void)snprintf(words.text, sizeof(words.text), "leg %d%s", place + 1,
+			       place < shape->count - shape->spares ? "" : ", a spare");
+	return words;
+}
+
+static struct words name_disk(const struct defined_mirror *mirror, uint8_t place)
+{
+	struct words words;
+
+	disk_name(&DISK_ROOTS, mirror->disks.numbers[place], words.text);
+	if (!*words.text)
+		(void)snprintf(words.text, sizeof(words.text), "an absent disk");
+	return words;
+}
+
+void redefine_describe(const struct redefine *redefine)
+{
+	const struct defined_mirror *mirror = &redefine->mirror;
+	const struct redefinition *redefinition = &redefine->plan.redefinition;
+	const struct mirror_shape *shape = &redefinition->shape;
+	char bytes[TEXT_NUMBER];
+
+	printf("%s %s on all nodes:\n", mirror->log->title,
+	       redefine->is_dry_run ? "would be changed" : "was changed");
+	for (uint8_t place = 0; place < DISK_PLACES; place++)
+		if (mirror_shape_places(&mirror->shape) & (1U << place) &&
+		    !memchr(redefinition->sources, place, DISK_PLACES))
+			printf("  %s (%s) leaves the mirror\n", name_disk(mirror, place).text,
+			       name_place(&mirror->shape, place).text);
+	for (uint8_t place = 0; place < DISK_PLACES; place++) {
+		uint8_t source = redefinition->sources[place];
+
+		if (redefine->plan.paths[place])
+			printf("  %s becomes %s\n", redefine->plan.paths[place],
+			       name_place(shape, place).text);
+		else if (source != DISK_IS_NEW && strcmp(name_place(&mirror->shape, source).text,
+							 name_place(shape, place).text) != 0)
+			printf("  %s (%s) becomes %s\n", name_disk(mirror, source).text,
+			       name_place(&mirror->shape, source).text,
+			       name_place(shape, place).text);
+	}
+	text_bytes(bytes, sizeof(bytes), shape->size_sectors * SECTOR_BYTES);
+	if (shape->size_sectors != mirror->shape.size_sectors)
+		printf("  it grows to %s (%" PRIu64 " sectors)\n", bytes, shape->size_sectors);
+	if (shape->devices_id != redefinition->base_id)
+		printf("  it gets the device-set number %" PRIu32 "\n", shape->devices_id);
+}
+
+uint64_t redefine_largest_size(const struct redefine *redefine)
+{
+	const struct defined_mirror *mirror = &redefine->mirror;
+	const struct redefinition *redefinition = &redefine->plan.redefinition;
+	uint64_t smallest = UINT64_MAX;
+
+	for (uint8_t place = 0; place < redefinition->shape.count - redefinition->shape.spares;
+	     place++) {
+		uint8_t source = redefinition->sources[place];
+		uint64_t offset = source < mirror->line.leg_count
+					  ? strtoull(mirror->line.legs[source].offset, NULL, 10)
+					  : 0;
+		char number[DISK_NUMBER_SIZE];
+		uint64_t sectors;
+
+		(void)disk_scan_resolve(source == DISK_IS_NEW ? redefine->plan.paths[place]
+							      : mirror->disks.numbers[source],
+					number);
+		sectors = new_disk_sectors(&DISK_ROOTS, number);
+		if (sectors > offset && sectors - offset < smallest)
+			smallest = sectors - offset;
+	}
+	if (mirror->shape.sector_bytes && smallest != UINT64_MAX)
+		smallest -= smallest % (mirror->shape.sector_bytes / SECTOR_BYTES);
+	return smallest != UINT64_MAX && smallest > mirror->shape.size_sectors
+		       ? smallest
+		       : mirror->shape.size_sectors;
+}
