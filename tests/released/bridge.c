@@ -18,6 +18,9 @@
 /* The second release brought the handling of legs, comparisons and limits. */
 #define KNOWS_LEGS (RELEASED_NUMBER >= 2)
 
+/* The third knows disks by their identities. */
+#define KNOWS_DISKS (RELEASED_NUMBER >= 3)
+
 #define LIST_MAX 64 /* entries of a list in a status */
 
 static struct released *running;
@@ -88,6 +91,17 @@ TO_NEW(engine_leg_status);
 TO_NEW(legs_layout);
 #endif
 
+#if KNOWS_DISKS
+TO_OLD(disk_list);
+TO_OLD(disk_set);
+TO_NEW(disk_set);
+TO_NEW(engine_start);
+MEMBERS_OF_start_verdict(SAME_VALUE);
+/* The identities of a set are passed on as they are. */
+static_assert(sizeof(struct disk_set_id) == sizeof(struct released_disk_set_id),
+	      "disk_set_id has changed: translate it");
+#endif
+
 /* --- ports: from the released daemon into today's world --- */
 
 static const struct engine_ports *ports_of(const void *context)
@@ -141,6 +155,13 @@ static void port_keep_comparison(void *context, const char *uuid,
 }
 #endif
 
+#if KNOWS_DISKS
+static void port_keep_disk_set(void *context, const char *uuid, const struct released_disk_set *set)
+{
+	ports_of(context)->keep_disk_set(context, uuid, NEW(disk_set, set));
+}
+#endif
+
 /* A port whose type is the same in both versions is called directly. */
 #define SHARE_PORT(name) \
 	to.name = _Generic(from->name, __typeof__(to.name) : from->name, default : NULL);
@@ -160,6 +181,9 @@ static struct released_engine_ports old_ports(const struct engine_ports *from)
 	TRANSLATE_PORT(change_legs);
 	TRANSLATE_PORT(use_legs);
 	TRANSLATE_PORT(keep_comparison);
+#endif
+#if KNOWS_DISKS
+	TRANSLATE_PORT(keep_disk_set);
 #endif
 	MEMBERS_OF_engine_ports(CHECK_PORT);
 	return to;
@@ -337,7 +361,17 @@ QUERY(bool, legs_are_complete, (const char *uuid, uint32_t table_id), (uuid, tab
 QUERY(bool, legs_is_missed, (const char *uuid, uint32_t region), (uuid, region))
 #endif
 
-/* A released daemon tells clogctl only which leg to name first. */
+#if KNOWS_DISKS
+FORWARD(void, engine_recall_witness, (const void *bytes, size_t size), (bytes, size))
+FORWARD(void, engine_recall_interrupted, (const char *uuid), (uuid))
+TRANSLATE(void, engine_recall_disk_set, (const char *uuid, const struct disk_set *set), (uuid, set),
+	  (uuid, OLD(disk_set, set)))
+TRANSLATE(void, engine_disks_identified,
+	  (uint64_t now_ms, const char *uuid, int result, const struct disk_list *list),
+	  (now_ms, uuid, result, list), (now_ms, uuid, result, OLD(disk_list, list)))
+#endif
+
+/* An earlier daemon tells clogctl only which leg to name first. */
 WRAP(void, engine_start_mirror, struct engine *engine, uint64_t now_ms, const char *uuid,
      uint32_t devices_id, uint16_t absent, bool force, struct engine_start *answer)
 {
@@ -346,7 +380,13 @@ WRAP(void, engine_start_mirror, struct engine *engine, uint64_t now_ms, const ch
 		return;
 	}
 	*answer = (struct engine_start){.verdict = START_READY};
-#if KNOWS_LEGS
+#if KNOWS_DISKS
+	struct released_engine_start old_answer;
+
+	released_engine_start_mirror(released_of(engine)->engine, now_ms, uuid, devices_id, absent,
+				     force, &old_answer);
+	new_engine_start(answer, &old_answer);
+#elif KNOWS_LEGS
 	answer->first_leg =
 		released_engine_first_leg(released_of(engine)->engine, uuid, devices_id);
 #endif

@@ -14,12 +14,14 @@
 #include "cluster/state/mirror_record.h"
 #include "cluster/state/regionlog.h"
 #include "cluster/state/replica.h"
+#include "cluster/state/wire_disks.h"
 #include "common/disklog.h"
 #include "common/memory.h"
 #include "daemons/clogctl/verify/result.h"
 #include "daemons/clogd/control/outages.h"
 #include "daemons/clogd/control/verified.h"
 #include "daemons/clogd/store/run_state.h"
+#include "daemons/shared/disk_set_file.h"
 #include "daemons/shared/legs_file.h"
 #include "daemons/shared/replace_note.h"
 #include "daemons/shared/table_cache.h"
@@ -307,6 +309,39 @@ static void the_records_of_comparisons_are_read(void **state)
 	assert_result(RESULT_UNFINISHED, 16);
 }
 
+static void take_witness(void *context, const char *name, const void *bytes, size_t size)
+{
+	assert_string_equal(name, LEGS_FILE_NODE);
+	bytes_put_raw(context, bytes, size);
+}
+
+/* From direct calls of the release's functions: the second leg was replaced, and the number went from 4 to 5. */
+static void the_disk_set_and_the_witness_are_read(void **state)
+{
+	struct bytes_buffer file = {0};
+	struct disks_message witness;
+	struct disk_set set;
+	uint32_t node;
+
+	(void)state;
+	legs_file_load(LEGS_FILE_DISK_SET, &file, take_record);
+	assert_true(disk_set_file_decode(file.data, file.size, &set, &node));
+	assert_int_equal(node, 3);
+	assert_int_equal(set.shape.devices_id, 5);
+	assert_int_equal(set.shape.size_sectors, 131072);
+	assert_true(disk_set_is_former(&set, 4));
+	assert_int_equal(disk_set_place_of(&set, "naa.600b"), 1);
+	assert_int_equal(disk_set_place_of(&set, "serial.log/1"), LEGS_LOG_PLACE);
+	disk_set_free(&set);
+
+	bytes_reset(&file);
+	legs_file_load(LEGS_FILE_WITNESS, &file, take_witness);
+	assert_int_equal(disks_message_decode(file.data, file.size, false, &witness), 0);
+	assert_true(witness.is_witness);
+	assert_int_equal(witness.nodes.count, 3);
+	bytes_free(&file);
+}
+
 /* --- what the cluster knows --- */
 
 /* Two logs with marks, a dead node that waits for fencing, and a region that is being copied. */
@@ -429,6 +464,8 @@ int main(void)
 		OF_RELEASE("9bfa518", the_slots_of_a_log_device_are_read),
 		OF_RELEASE("9bfa518", the_note_of_legs_on_a_log_device_is_read),
 		OF_RELEASE("9bfa518", a_snapshot_with_slots_means_the_same),
+
+		OF_RELEASE("6f5c16c", the_disk_set_and_the_witness_are_read),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
