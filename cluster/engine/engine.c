@@ -143,6 +143,7 @@ void engine_recall_devices(struct engine *engine, const char *uuid, uint32_t dev
 			   uint64_t changeovers)
 {
 	outdated_recall_devices(engine, uuid, devices_id, changeovers);
+	identity_note_user(engine, uuid, engine->settings.node);
 }
 
 void engine_recall_met(struct engine *engine, const uint32_t *nodes, size_t count)

@@ -139,6 +139,8 @@ static void follow_legs(struct engine *engine, uint32_t origin, const struct wir
 	if (op->kind == OP_LEGS) {
 		legs_heard(engine, origin, op);
 	} else if (op->kind == OP_ATTACH && !outcome->refused && outcome->attach != ATTACH_STALE) {
+		if (op->attach.devices_id)
+			identity_note_user(engine, op->uuid, origin);
 		if (legs_table_used(engine, op->uuid, &op->attach))
 			reconciler_cancel(engine, op->uuid);
 	} else if (op->kind == OP_PRESENT) {

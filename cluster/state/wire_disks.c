@@ -30,6 +30,7 @@ void disks_message_encode(const struct disks_message *message, struct bytes_buff
 			bytes_put_u32(buffer, message->nodes.nodes[i]);
 		break;
 	case DISKS_OVERRULE:
+	case DISKS_USED:
 		break;
 	}
 }
@@ -54,7 +55,8 @@ int disks_message_decode(const void *bytes, size_t size, bool has_uuid,
 
 	bytes_reader_init(&reader, bytes, size);
 	kind = bytes_get_u8(&reader);
-	if (kind < DISKS_CHANGE || kind > DISKS_OVERRULE || has_uuid != (kind < DISKS_WITNESS))
+	if (kind < DISKS_CHANGE || kind > DISKS_USED ||
+	    has_uuid == (kind == DISKS_WITNESS || kind == DISKS_OVERRULE))
 		return -EBADMSG;
 	*message = (struct disks_message){.kind = (enum disks_message_kind)kind};
 	if (kind == DISKS_CHANGE || kind == DISKS_OFFER)

@@ -19,6 +19,7 @@ static struct machine {
 	struct disk_list disks;
 	uint16_t failing;
 	enum disk_obstacle obstacle; /* of the second leg */
+	bool has_used;               /* the mirror, and remembers it */
 	bool identifies, looks, holds, is_silent;
 	unsigned int suspensions;
 	struct disk_set set;
@@ -71,6 +72,20 @@ static void port_keep_legs(void *context, const char *uuid, const void *bytes, s
 	bytes_put_raw(&machine_of(context)->record, bytes, size);
 }
 
+static void port_keep_devices(void *context, const char *uuid, uint32_t devices_id,
+			      uint64_t changeovers)
+{
+	(void)uuid, (void)devices_id, (void)changeovers;
+	machine_of(context)->has_used = true;
+}
+
+static void port_prepare(void *context, const char *uuid, uint64_t serial,
+			 const struct proposal *proposal)
+{
+	(void)context, (void)uuid, (void)serial, (void)proposal;
+	fail();
+}
+
 static void add_ports(struct engine_ports *ports)
 {
 	harness_add_silent_legs(ports);
@@ -80,6 +95,8 @@ static void add_ports(struct engine_ports *ports)
 	ports->keep_disk_set = port_keep_set;
 	ports->keep_witness = port_keep_witness;
 	ports->keep_legs = port_keep_legs;
+	ports->keep_devices = port_keep_devices;
+	ports->prepare = port_prepare;
 }
 
 static void recall(struct harness_node *node)
@@ -90,6 +107,8 @@ static void recall(struct harness_node *node)
 		engine_recall_met(node->engine, (const uint32_t[]){1, 2, 3}, NODES);
 	if (machine->set.generation)
 		engine_recall_disk_set(node->engine, HARNESS_UUID, &machine->set);
+	if (machine->has_used)
+		engine_recall_devices(node->engine, HARNESS_UUID, 5, 0);
 	if (machine->witness.size)
 		engine_recall_witness(node->engine, machine->witness.data, machine->witness.size);
 	if (machine->record.size)
@@ -139,6 +158,7 @@ static void give_disks(uint32_t node, const char *first, const char *second)
 
 static void reinstall(uint32_t node)
 {
+	machines[node].has_used = false;
 	disk_set_free(&machines[node].set);
 	bytes_free(&machines[node].witness);
 	bytes_free(&machines[node].record);
@@ -573,6 +593,32 @@ static void labels_that_prove_the_legs_need_no_witnesses(void **state)
 	assert_int_equal(ask_start(harness, 1, 0, false).verdict, START_REFUSED);
 }
 
+/* The second leg is absent, and may have been used alone. Node 2 remembers the mirror, but may have been down then. */
+static void labels_that_leave_doubt_need_nodes_that_have_used_the_mirror(void **state)
+{
+	struct harness *harness = *state;
+	struct engine_start result;
+
+	for (uint32_t node = 1; node <= NODES; node++)
+		give_disks(node, "label.0123456789abcdef0123456789abcdef", "naa.b");
+	start_on(harness, NODES);
+	power_fails(harness);
+	reinstall(1);
+	boot(harness, 1, 2);
+	boot(harness, 3, 0);
+	learn_label(harness, 1, false);
+	assert_int_equal(ask_start(harness, 1, 0, false).verdict, START_READY);
+
+	power_fails(harness);
+	reinstall(3);
+	boot(harness, 1, 2);
+	boot(harness, 3, 0);
+	learn_label(harness, 1, false);
+	result = ask_start(harness, 1, 2, false);
+	assert_int_equal(result.verdict, START_REFUSED);
+	assert_non_null(strstr(result.reason, "too few nodes remember"));
+}
+
 static void an_administrator_may_go_on_without_witnesses(void **state)
 {
 	struct harness *harness = *state;
@@ -652,6 +698,7 @@ int main(void)
 		TEST(one_node_of_three_cannot_prove_a_leg_without_the_log),
 		TEST(a_reinstalled_node_is_no_witness),
 		TEST(labels_that_prove_the_legs_need_no_witnesses),
+		TEST(labels_that_leave_doubt_need_nodes_that_have_used_the_mirror),
 		TEST(an_administrator_may_go_on_without_witnesses),
 		TEST(a_stranger_replaces_a_leg_only_if_all_have_it),
 		TEST(a_resume_is_answered_although_the_helper_hangs),

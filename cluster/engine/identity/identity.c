@@ -67,6 +67,9 @@ static void hear_message(struct engine *engine, uint32_t node, const char *uuid,
 	case DISKS_OFFER:
 		identity_hear_offer(engine, identity_need_mirror(engine, uuid), node, message);
 		break;
+	case DISKS_USED:
+		identity_note_user(engine, uuid, node);
+		break;
 	case DISKS_WITNESS:
 		witness_hear(engine, node, message);
 		break;

@@ -27,6 +27,9 @@ void identity_free(struct engine *engine);
 void identity_recall_set(struct engine *engine, const char *uuid, const struct disk_set *set);
 void identity_recall_witness(struct engine *engine, const void *bytes, size_t size);
 
+/* That node has attached the mirror, or remembers that it has; so it has saved the changes of which it was told since. */
+void identity_note_user(struct engine *engine, const char *uuid, uint32_t node);
+
 /* --- the other daemons --- */
 /* To be called before each change of the membership, and so before anything is heard. */
 void identity_begin(struct engine *engine);

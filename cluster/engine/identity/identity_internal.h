@@ -38,6 +38,9 @@ struct identity_mirror {
 	char *refusal;            /* owned, or NULL */
 	uint64_t forced_ms;       /* when the administrator vouched for the next table; 0: never */
 
+	/* identity_witness.c: members that are witnesses of this very mirror */
+	struct nodelist users;
+
 	/* identity_start.c */
 	enum label_evidence labels;
 	uint64_t labels_ms; /* when they were read */
@@ -115,8 +118,13 @@ enum witness_verdict {
 	WITNESS_LACKING, /* nodes that are away may know better */
 };
 enum witness_verdict witness_judge(const struct engine *engine);
-/* Fills `text` with the nodes that could end the doubt, such as "node 2". */
-void witness_name_missing(const struct engine *engine, char *text, size_t size);
+/*
+ * Most nodes are here, and have used the mirror. Labels may describe one of which the cluster knows nothing, because its
+ * nodes were reinstalled or the disks come from elsewhere; then it does not help that all nodes are here.
+ */
+bool witness_knows_mirror(const struct engine *engine, const struct identity_mirror *mirror);
+/* Fills `text` with the nodes that could end the doubt, such as "node 2". False: all nodes are here. */
+bool witness_name_missing(const struct engine *engine, char *text, size_t size);
 /* What is known here counts as complete from now on. */
 void witness_become(struct engine *engine);
 /* The same on all members. */

@@ -7,6 +7,7 @@
 
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/node.h"
+#include "common/text_append.h"
 
 #define NODES_TEXT_SIZE 128
 /* From reading the labels until the table is loaded. */
@@ -61,12 +62,19 @@ static void ask_for_nodes(const struct engine *engine, const struct identity_mir
 {
 	char nodes[NODES_TEXT_SIZE];
 
-	witness_name_missing(engine, nodes, sizeof(nodes));
-	(void)snprintf(
+	if (witness_name_missing(engine, nodes, sizeof(nodes)))
+		(void)snprintf(reason, size,
+			       "%s, so only %s can tell which leg is the newest: start clogd there",
+			       cause, nodes);
+	else
+		(void)snprintf(reason, size,
+			       "%s, and too few nodes remember which leg is the newest: connect "
+			       "the missing disk",
+			       cause);
+	text_append(
 		reason, size,
-		"%s, so only %s can tell which leg is the newest: start clogd there. If that "
-		"is impossible, 'clogctl %s --force' goes on, and may lose recent writes",
-		cause, nodes, mirror && mirror->labels != LABELS_UNREAD ? "up" : "table");
+		". If that is impossible, 'clogctl %s --force' goes on, and may lose recent writes",
+		mirror && mirror->labels != LABELS_UNREAD ? "up" : "table");
 }
 
 /* In a new cluster nobody is a witness, and there is nothing to remember. */
@@ -154,8 +162,12 @@ static enum start_verdict say(struct engine_start *answer, enum start_verdict ve
  */
 static bool lacks_proof(const struct engine *engine, const char *uuid, uint16_t present)
 {
-	return !is_in_use(engine, uuid) && !(present & LEGS_LOG_BIT) &&
-	       !do_labels_prove(engine, uuid) && witness_judge(engine) != WITNESS_PROVEN;
+	const struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
+
+	if (is_in_use(engine, uuid) || present & LEGS_LOG_BIT || do_labels_prove(engine, uuid))
+		return false;
+	return witness_judge(engine) != WITNESS_PROVEN ||
+	       (mirror && mirror->labels != LABELS_UNREAD && !witness_knows_mirror(engine, mirror));
 }
 
 bool identity_needs_no_log(const struct engine *engine, const char *uuid)

@@ -10,9 +10,11 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/state/label.h"
 #include "common/planted.h"
 #include "common/text_append.h"
 
@@ -61,10 +63,30 @@ void identity_begin(struct engine *engine)
 	save(engine);
 }
 
+void identity_note_user(struct engine *engine, const char *uuid, uint32_t node)
+{
+	if (engine->ports.identify_disks && *uuid && strlen(uuid) < ULOG_UUID_SIZE)
+		nodelist_add(&identity_need_mirror(engine, uuid)->users, node);
+}
+
+static bool has_labels(const struct disk_set *set)
+{
+	for (size_t i = 0; i < set->id_count; i++)
+		if (label_is_id(set->ids[i].id))
+			return true;
+	return false;
+}
+
 void witness_tell(struct engine *engine)
 {
 	struct disks_message message = own_message(&identity_need(engine)->witness);
+	const struct identity_mirror *mirror;
 
+	for (size_t i = 0; (mirror = uuidmap_at(&engine->identity->mirrors, i)); i++)
+		if (node_all_read(engine, OP_PROPOSAL) && has_labels(mirror->set) &&
+		    nodelist_has(&mirror->users, engine->settings.node))
+			identity_send(engine, mirror->uuid,
+				      &(struct disks_message){.kind = DISKS_USED});
 	identity_send(engine, "", &message);
 }
 
@@ -126,6 +148,25 @@ enum witness_verdict witness_judge(const struct engine *engine)
 	return witness->witnesses.count == member_count ? WITNESS_USUAL : WITNESS_LACKING;
 }
 
+bool witness_knows_mirror(const struct engine *engine, const struct identity_mirror *mirror)
+{
+	size_t twice = 2 * (size_t)mirror->users.count;
+
+	return twice > engine->identity->witness.known.count && twice > engine->cluster_node_count;
+}
+
+static void forget_member(struct engine *engine, uint32_t node)
+{
+	struct identity_mirror *mirror;
+
+	nodelist_drop(&engine->identity->witness.heard, node);
+	nodelist_drop(&engine->identity->witness.witnesses, node);
+	for (size_t i = 0;
+	     node != engine->settings.node && (mirror = uuidmap_at(&engine->identity->mirrors, i));
+	     i++)
+		nodelist_drop(&mirror->users, node);
+}
+
 void witness_follow(struct engine *engine)
 {
 	struct identity_witness *witness = &engine->identity->witness;
@@ -133,10 +174,8 @@ void witness_follow(struct engine *engine)
 	for (uint32_t i = witness->heard.count; i-- > 0;) {
 		uint32_t node = witness->heard.nodes[i];
 
-		if (membership_is_member(engine->membership, node))
-			continue;
-		nodelist_drop(&witness->heard, node);
-		nodelist_drop(&witness->witnesses, node);
+		if (!membership_is_member(engine->membership, node))
+			forget_member(engine, node);
 	}
 	if (witness->is_untold && node_all_read(engine, OP_DISKS))
 		witness_tell(engine);
@@ -153,7 +192,7 @@ static int compare_nodes(const void *one, const void *other)
 	return (first > second) - (first < second);
 }
 
-void witness_name_missing(const struct engine *engine, char *text, size_t size)
+bool witness_name_missing(const struct engine *engine, char *text, size_t size)
 {
 	struct nodelist missing = engine->identity->witness.known;
 
@@ -166,4 +205,5 @@ void witness_name_missing(const struct engine *engine, char *text, size_t size)
 	(void)snprintf(text, size, "node%s", missing.count > 1 ? "s" : "");
 	for (uint32_t i = 0; i < missing.count; i++)
 		text_append(text, size, "%s %u", i ? "," : "", missing.nodes[i]);
+	return missing.count > 0;
 }
