@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "cluster/engine/node/node.h"
+#include "cluster/state/label.h"
 
 /* A disk that returns is written to at once: it gets what it missed, or the log. */
 #define ON_TRIAL_MS 60000
@@ -146,8 +147,16 @@ void legs_describe_obstacle(const struct engine *engine, const struct legs_watch
 			: NULL;
 	const char *taker =
 		disk->obstacle == OBSTACLE_DATA ? legs_spares_other_taker(engine, watch) : NULL;
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 
-	if (taker)
+	/* Erasing it would only remove its label. */
+	if (disk->obstacle == OBSTACLE_DATA && record &&
+	    label_is_id(disk_set_id_at(&record->disks, place, "")))
+		(void)snprintf(text, size,
+			       "it has diverged, and has writes that the other legs lack; 'clogctl "
+			       "leg NAME return %u' overwrites it",
+			       place + 1);
+	else if (taker)
 		(void)snprintf(text, size,
 			       "it is not empty, and may be the spare that mirror %s has taken; if "
 			       "it is not, and " ERASE,
