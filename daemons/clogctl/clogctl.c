@@ -6,20 +6,23 @@
 #include "common/printable.h"
 #include "config.h"
 #include "daemons/clogctl/commands/command.h"
+#include "daemons/clogctl/commands/on_node.h"
+#include "daemons/shared/label_task.h"
 
 static const struct command *const commands[] = {
-	&status_command,    &watch_command,        &map_command,    &check_command,
-	&metrics_command,   &verify_command,       &leg_command,    &grow_command,
-	&adjust_command,    &resync_limit_command, &fenced_command, &dump_command,
-	&log_level_command, &table_command,        &stop_command,   &examine_command,
-	&wipe_command,
+	&create_command,       &up_command,      &down_command,  &adopt_command,
+	&destroy_command,      &examine_command, &wipe_command,  &status_command,
+	&watch_command,        &map_command,     &check_command, &metrics_command,
+	&verify_command,       &leg_command,     &grow_command,  &adjust_command,
+	&resync_limit_command, &fenced_command,  &dump_command,  &log_level_command,
+	&table_command,        &stop_command,
 };
 #define COMMANDS (sizeof(commands) / sizeof(commands[0]))
 
 static void print_help(void)
 {
 	fputs("Usage: clogctl COMMAND [ARGUMENT]...\n"
-	      "Shows and controls the mirror logs of clogd, the cluster log server.\n"
+	      "Creates, shows and controls the mirrors of clogd, the cluster log server.\n"
 	      "\n",
 	      stdout);
 	for (size_t i = 0; i < COMMANDS; i++)
@@ -103,6 +106,8 @@ int main(int argc, char **argv)
 		print_help();
 		return CTL_FINE;
 	}
+	if (argc == 3 && strcmp(argv[1], LABEL_TASK_COMMAND) == 0)
+		return on_node_main(argv[2]);
 	if (!command)
 		return fail_command(word);
 	if (asks || wants_help(argc - 1, argv + 1)) {

@@ -15,6 +15,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "cluster/state/label_verdict.h"
 #include "common/memory.h"
 #include "daemons/shared/device_node.h"
 #include "daemons/shared/disk_content.h"
@@ -169,6 +170,11 @@ bool label_disk_is(const struct label_disk *disk, const char *id)
 	return disk->label.kind == LABEL_VALID && strcmp(disk->label.header.id, id) == 0;
 }
 
+bool label_disk_is_clone(const struct label_disk *disk)
+{
+	return label_is_clone(&disk->label.header, disk->hardware_id);
+}
+
 const char *label_disk_error_text(int error)
 {
 	if (error == -ESTALE)
@@ -199,7 +205,7 @@ static int write_record(const void *context, size_t index, void *result)
 	if (read_at(descriptor, block, LABEL_BLOCK_BYTES, offset) == 0 &&
 	    label_record_decode(block, &present) == LABEL_VALID &&
 	    label_record_is_newer(&present, write->record))
-		return 0;
+		return present.generation >= write->record->generation ? 0 : -ESTALE;
 	label_record_encode(write->record, block);
 	return write_at(descriptor, block, LABEL_BLOCK_BYTES, offset);
 }

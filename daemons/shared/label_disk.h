@@ -26,6 +26,7 @@ struct label_disk {
 void label_disk_read(struct label_disk *disks, size_t count, unsigned int timeout_ms);
 /* It could be read, and is the disk with that identity. */
 bool label_disk_is(const struct label_disk *disk, const char *id);
+bool label_disk_is_clone(const struct label_disk *disk);
 /* For an error of these functions. */
 const char *label_disk_error_text(int error);
 

@@ -10,6 +10,7 @@
 #include "daemons/shared/table_cache.h"
 
 #define LABEL_ENDING    ".label"
+#define DOWN_ENDING     ".down"
 #define ENTRY_ENDING    ".entry"
 #define ENTRY_BYTES_MAX 256
 
@@ -52,6 +53,21 @@ void label_file_list(void *context, void (*take)(void *context, const struct lab
 		(void)fclose(file);
 	}
 	globfree(&found);
+}
+
+void label_file_set_down(const char *uuid, bool is_down)
+{
+	if (is_down)
+		(void)table_cache_write(uuid, DOWN_ENDING, "\n", 1);
+	else
+		table_cache_remove(uuid, DOWN_ENDING);
+}
+
+bool label_file_is_down(const char *uuid)
+{
+	char byte;
+
+	return table_cache_read(uuid, DOWN_ENDING, &byte, 1) > 0;
 }
 
 int label_file_publish_entry(const char *uuid, const void *bytes, size_t size)

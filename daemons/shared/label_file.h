@@ -15,6 +15,9 @@ int label_file_store(const struct label_record *record);
 bool label_file_load(const char *uuid, struct label_record *record);
 void label_file_remove(const char *uuid);
 void label_file_list(void *context, void (*take)(void *context, const struct label_record *record));
+/* Whether "clogctl down" was the last command for the mirror since this node booted. */
+void label_file_set_down(const char *uuid, bool is_down);
+bool label_file_is_down(const char *uuid);
 
 /* --- the daemon's record of any mirror --- */
 

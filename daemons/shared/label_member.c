@@ -248,7 +248,9 @@ static int visit_members(const char *mirror, int (*visit)(const char *name))
 
 int label_member_detach_all(const char *name)
 {
-	return visit_members(name, dm_table_remove);
+	int count = visit_members(name, dm_table_remove);
+
+	return count < 0 ? count : 0;
 }
 
 size_t label_member_count(const char *name)

@@ -26,7 +26,7 @@ int label_member_attach(const char *uuid, const char *id, const char *disk,
 			char device[DISK_NUMBER_SIZE]);
 /* Removes the devices of a disk, or only that of a log area. -EBUSY: one is open. */
 int label_member_detach(const char *uuid, const char *id);
-/* Those of all disks of a mirror. Returns how many there were. */
+/* Those of all disks of a mirror. */
 int label_member_detach_all(const char *name);
 size_t label_member_count(const char *name);
 /* The disk below the device. -ENXIO: there is none. */

@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/state/label_verdict.h"
 #include "common/memory.h"
 #include "daemons/shared/sysfs.h"
 
@@ -166,11 +165,6 @@ void label_scan_free(struct label_scan *scan)
 	*scan = (struct label_scan){0};
 }
 
-bool label_scan_is_clone(const struct label_disk *disk)
-{
-	return label_is_clone(&disk->label.header, disk->hardware_id);
-}
-
 const struct label_disk *label_scan_find(const struct label_scan *scan, const char *id,
 					 const struct label_disk **twin)
 {
@@ -182,10 +176,10 @@ const struct label_disk *label_scan_find(const struct label_scan *scan, const ch
 
 		if (!label_disk_is(disk, id))
 			continue;
-		if (!found || (label_scan_is_clone(found) && !label_scan_is_clone(disk))) {
+		if (!found || (label_disk_is_clone(found) && !label_disk_is_clone(disk))) {
 			*twin = found;
 			found = disk;
-		} else if (!*twin || !label_scan_is_clone(disk)) {
+		} else if (!*twin || !label_disk_is_clone(disk)) {
 			*twin = disk;
 		}
 	}

@@ -25,6 +25,5 @@ void label_scan_free(struct label_scan *scan);
  */
 const struct label_disk *label_scan_find(const struct label_scan *scan, const char *id,
 					 const struct label_disk **twin);
-bool label_scan_is_clone(const struct label_disk *disk);
 
 #endif

@@ -2,6 +2,7 @@
 #include "daemons/shared/label_update.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,7 +16,8 @@
 
 static bool is_of(const struct label_disk *disk, const char *uuid)
 {
-	return disk->label.kind == LABEL_VALID && strcmp(disk->label.header.uuid, uuid) == 0;
+	return disk->label.kind == LABEL_VALID && strcmp(disk->label.header.uuid, uuid) == 0 &&
+	       !label_disk_is_clone(disk);
 }
 
 static void find_newest(const char *uuid, struct label_reading *reading)
@@ -59,10 +61,26 @@ void label_reading_take_members(const struct label_record *record, uint16_t plac
 	label_reading_take(record->uuid, timeout_ms, reading);
 }
 
+void label_reading_keep_in_use(struct label_reading *reading, const struct label_record *record)
+{
+	struct legs_layout layout = label_record_layout(record);
+	size_t count = 0;
+
+	for (size_t i = 0; i < reading->count; i++) {
+		int place = label_record_place_of(record, reading->disks[i].label.header.id);
+
+		if (place >= 0 && legs_uses(&layout, (uint8_t)place))
+			reading->disks[count++] = reading->disks[i];
+	}
+	reading->count = count;
+	find_newest(record->uuid, reading);
+}
+
 const struct label_disk *label_reading_find(const struct label_reading *reading, const char *id)
 {
 	for (size_t i = 0; i < reading->count; i++)
-		if (label_disk_is(&reading->disks[i], id))
+		if (label_disk_is(&reading->disks[i], id) &&
+		    !label_disk_is_clone(&reading->disks[i]))
 			return &reading->disks[i];
 	return NULL;
 }
@@ -161,6 +179,8 @@ static int update_labels(const struct label_record *daemons, const struct label_
 	error = choose_next(daemons, update->layout_id, &next);
 	if (error)
 		return error;
+	if (update->cluster)
+		(void)snprintf(next.cluster, sizeof(next.cluster), "%s", update->cluster);
 	if (update->set_option)
 		(void)label_set_option(&next, update->set_option, true);
 	if (update->clear_option)

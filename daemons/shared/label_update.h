@@ -10,7 +10,7 @@
 struct label_reading {
 	struct label_disk disks[DISK_PLACES];
 	size_t count;
-	struct label_group group; /* those that have a label of the mirror */
+	struct label_group group; /* those that have a label of the mirror, and are no clones */
 	struct label_record
 		newest; /* of these and of this node's file; generation 0: there is none */
 };
@@ -20,6 +20,8 @@ void label_reading_take(const char *uuid, unsigned int timeout_ms, struct label_
 /* The same for the disks below this node's devices (label_member.h) in these places of `record`. */
 void label_reading_take_members(const struct label_record *record, uint16_t places,
 				unsigned int timeout_ms, struct label_reading *reading);
+/* Leaves out the disks that `record` does not use. */
+void label_reading_keep_in_use(struct label_reading *reading, const struct label_record *record);
 /* NULL: it is not in the group. */
 const struct label_disk *label_reading_find(const struct label_reading *reading, const char *id);
 
@@ -35,6 +37,7 @@ struct label_update {
 	uint32_t layout_id;
 	bool advances;                         /* the generation, even if nothing else changes */
 	const char *set_option, *clear_option; /* or NULL */
+	const char *cluster;                   /* its name; NULL: it stays */
 	unsigned int timeout_ms;
 };
 

@@ -8,6 +8,7 @@
 
 #include "daemons/clogd/devices/device_helper.h"
 #include "daemons/clogd/devices/legs_child.h"
+#include "daemons/clogd/devices/legs_child_label.h"
 #include "daemons/clogd/devices/legs_child_request.h"
 #include "daemons/clogd/devices/prepare.h"
 #include "daemons/shared/device_dm.h"
@@ -32,6 +33,7 @@ static struct device {
 static bool is_changing;
 static bool holds_writes;         /* the mirror below, until it has another table */
 static bool is_removed_meanwhile; /* by an administrator, right before its next table is loaded */
+static int label_error;
 static struct dm_table kept;
 static uint16_t displaced, unusable;
 static uint64_t grown_sectors; /* by a redefinition */
@@ -51,6 +53,17 @@ static void forget_tables(bool suspended)
 }
 
 /* --- what the helper calls --- */
+
+int legs_child_secure_labels(const struct legs_request *request)
+{
+	(void)request;
+	return label_error;
+}
+
+void legs_child_refresh_labels(const struct legs_request *request)
+{
+	(void)request;
+}
 
 int dm_table_state(const char *name, struct dm_state *state)
 {
@@ -338,6 +351,21 @@ static void the_same_table_is_used_anew(void **state)
 	assert_false(find("m")->suspended);
 }
 
+static void nothing_is_resumed_before_the_labels_are_written(void **state)
+{
+	struct dm_table old = mirror_of(1);
+	struct dm_table wanted = mirror_of(7);
+
+	(void)state;
+	suspend_with(&old, &wanted);
+	label_error = -EIO;
+	assert_int_equal(use(WANTED), EIO);
+	assert_true(find("m")->suspended);
+	label_error = 0;
+	assert_int_equal(use(WANTED), 0);
+	assert_false(find("m")->suspended);
+}
+
 static void a_table_of_somebody_else_is_not_used(void **state)
 {
 	struct dm_table old = mirror_of(1);
@@ -491,6 +519,7 @@ int main(void)
 		cmocka_unit_test(the_table_that_was_asked_for_is_used),
 		cmocka_unit_test(the_same_table_is_used_anew),
 		cmocka_unit_test(a_table_of_somebody_else_is_not_used),
+		cmocka_unit_test(nothing_is_resumed_before_the_labels_are_written),
 		cmocka_unit_test(below_a_device_with_two_ways_the_mirror_counts),
 		cmocka_unit_test(
 			writes_that_are_held_below_get_the_new_table_before_the_ways_are_joined),

@@ -75,7 +75,7 @@ static int wipe_disk(struct wipe *wipe)
 		return report_no_label(wipe);
 	use = *label->header.uuid ? labelled_find_use(label) : LABELLED_UNUSED;
 	/* The mirror does not count on a clone, which must go before it can start again. */
-	if (use == LABELLED_IN_USE && !label_scan_is_clone(&wipe->disk))
+	if (use == LABELLED_IN_USE && !label_disk_is_clone(&wipe->disk))
 		return command_fail_to(
 			wipe->command,
 			"%s belongs to the mirror %s, which is up: remove the leg, or "

@@ -23,7 +23,11 @@ struct command {
 };
 
 extern const struct command adjust_command;
+extern const struct command adopt_command;
 extern const struct command check_command;
+extern const struct command create_command;
+extern const struct command destroy_command;
+extern const struct command down_command;
 extern const struct command dump_command;
 extern const struct command examine_command;
 extern const struct command fenced_command;
@@ -36,6 +40,7 @@ extern const struct command resync_limit_command;
 extern const struct command status_command;
 extern const struct command stop_command;
 extern const struct command table_command;
+extern const struct command up_command;
 extern const struct command verify_command;
 extern const struct command watch_command;
 extern const struct command wipe_command;

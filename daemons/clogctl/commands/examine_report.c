@@ -45,7 +45,7 @@ static const char *state_of(const struct label_disk *disk, const struct label_re
 		return "unreadable";
 	if (disk->label.kind != LABEL_VALID)
 		return kinds[disk->label.kind];
-	return label_scan_is_clone(disk) ? "clone" : states[label_judge(newest, &disk->label)];
+	return label_disk_is_clone(disk) ? "clone" : states[label_judge(newest, &disk->label)];
 }
 
 static struct json_object *describe_disk(const struct label_disk *disk,
@@ -65,7 +65,7 @@ static struct json_object *describe_disk(const struct label_disk *disk,
 	add_text(object, "hardware_id", header->hardware_id);
 	add_number(object, "leg", (uint64_t)leg);
 	add_flag(object, "newest",
-		 label_judge(newest, &disk->label) == LABEL_COMPLETE && !label_scan_is_clone(disk));
+		 label_judge(newest, &disk->label) == LABEL_COMPLETE && !label_disk_is_clone(disk));
 	add_flag(object, "has_log",
 		 label_is_log_of(newest->members[LEGS_LOG_PLACE].id, header->id) &&
 			 !newest->entry.layout.log_in_memory);

@@ -1,17 +1,26 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemons/clogctl/commands/labelled_command.h"
 
+#include <corosync/cmap.h>
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "daemons/clogctl/commands/start_ask.h"
+#include "daemons/shared/clock.h"
+#include "daemons/shared/device_dm.h"
 #include "daemons/shared/disk_set_file.h"
+#include "daemons/shared/label_file.h"
+
+#define AGAIN_MS 300
 
 int labelled_need_root(const struct command *command)
 {
-	if (geteuid() == 0)
+	if (geteuid() == 0) {
+		device_dm_init();
 		return 0;
+	}
 	(void)command_fail_to(command, "only root can do that");
 	return CTL_USAGE;
 }
@@ -23,6 +32,70 @@ int labelled_resolve(const struct command *command, const char *word, char numbe
 	if (access(word, F_OK) == 0)
 		return command_fail(command, "'%s' is not a block device", word);
 	return command_fail(command, "'%s': %s", word, strerror(errno));
+}
+
+static void read_cluster_name(char name[LABEL_CLUSTER_SIZE])
+{
+	cmap_handle_t cmap;
+	char *text;
+
+	*name = '\0';
+	if (cmap_initialize(&cmap) != CS_OK)
+		return;
+	if (cmap_get_string(cmap, "totem.cluster_name", &text) == CS_OK) {
+		(void)snprintf(name, LABEL_CLUSTER_SIZE, "%s", text);
+		free(text);
+	}
+	(void)cmap_finalize(cmap);
+	for (; *name; name++)
+		if (*name < ' ' || *name > '~')
+			*name = '?';
+}
+
+int labelled_await_daemon(const struct command *command, struct labelled_node *node)
+{
+	uint64_t until_ms = clock_now_ms() + START_LIMIT_MS;
+
+	for (;;) {
+		struct status status;
+		int failed = command_ask_status(COMMAND_BRIEF, &status);
+		bool is_ready;
+
+		if (failed)
+			return failed;
+		is_ready = status.node.joined && status.node.quorate;
+		node->member_count = status.node.members.count;
+		node->has_fencing = status.node.fencing;
+		status_free(&status);
+		if (is_ready)
+			break;
+		if (clock_now_ms() >= until_ms)
+			return command_fail_to(
+				command, "clogd has no quorum, or has not joined the cluster: "
+					 "start Corosync and clogd on more nodes");
+		clock_pause_ms(AGAIN_MS);
+	}
+	read_cluster_name(node->cluster);
+	return 0;
+}
+
+bool labelled_tell_daemon(const char *action, const char *uuid)
+{
+	char line[CTL_LINE_SIZE];
+	struct answer answer;
+
+	(void)snprintf(line, sizeof(line), "label %s %s", action, uuid);
+	if (client_ask(line, &answer))
+		return false;
+	free(answer.text);
+	return answer.status == CTL_FINE;
+}
+
+void labelled_forget(const char *uuid)
+{
+	label_file_remove(uuid);
+	label_file_set_down(uuid, false);
+	(void)labelled_tell_daemon("keep", uuid);
 }
 
 enum labelled_use labelled_find_use(const struct label *label)

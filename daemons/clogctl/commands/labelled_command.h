@@ -6,10 +6,24 @@
 #include "daemons/clogctl/commands/command.h"
 #include "daemons/clogctl/commands/labelled_list.h"
 
+struct labelled_node {
+	char cluster[LABEL_CLUSTER_SIZE]; /* as in a label */
+	size_t member_count;
+	bool has_fencing;
+};
+
+/* Also prepares the calls to device-mapper. */
 int labelled_need_root(const struct command *command);
 /* The device that a path or MAJOR:MINOR names. */
 int labelled_resolve(const struct command *command, const char *word,
 		     char number[DISK_NUMBER_SIZE]);
+/* Waits a while for a daemon that has just started to join the cluster and to have quorum. */
+int labelled_await_daemon(const struct command *command, struct labelled_node *node);
+
+/* The request "label" of clogd/runtime/verbs.h. False: the daemon has not carried it out. */
+bool labelled_tell_daemon(const char *action, const char *uuid);
+/* This node forgets the mirror. */
+void labelled_forget(const char *uuid);
 
 enum labelled_use {
 	LABELLED_UNUSED,

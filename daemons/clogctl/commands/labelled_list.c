@@ -6,7 +6,12 @@
 #include <string.h>
 
 #include "common/memory.h"
+#include "daemons/shared/disk_placeholder.h"
 #include "daemons/shared/label_file.h"
+#include "daemons/shared/legs_plan.h"
+
+/* It leaves room for the suffixes of the UUID and of the devices below the mirror. */
+#define NAME_LENGTH_MAX 64
 
 static struct labelled_mirror *need_mirror(struct labelled_list *list,
 					   const struct label_record *record)
@@ -78,6 +83,22 @@ const char *labelled_plain_name(const char *word)
 	return strncmp(word, folder, strlen(folder)) == 0 ? word + strlen(folder) : word;
 }
 
+const char *labelled_name_flaw(const char *name)
+{
+	static const char allowed[] =
+		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_+.-";
+
+	if (!*name || strlen(name) > NAME_LENGTH_MAX || name[strspn(name, allowed)] ||
+	    strchr(".-", *name))
+		return "a name has 1 to 64 letters, digits and the characters _+.-, and begins "
+		       "with neither a dot nor a dash";
+	if (strcmp(name, "control") == 0 || strstr(name, "-clogd-") ||
+	    strncmp(name, DISK_PLACEHOLDER_PREFIX, strlen(DISK_PLACEHOLDER_PREFIX)) == 0 ||
+	    strcmp(name, LEGS_NOTHING) == 0)
+		return "that name is reserved for an internal device";
+	return NULL;
+}
+
 /* A node may remember a mirror that was destroyed while it was down, and see the old disk of another one. */
 static int rank(const struct labelled_mirror *mirror)
 {
@@ -109,6 +130,14 @@ const struct labelled_mirror *labelled_list_find(const struct labelled_list *lis
 			       "several mirrors have that name: give the UUID of one, %s or %s",
 			       rival->uuid, found->uuid);
 	return rival ? NULL : found;
+}
+
+bool labelled_list_has(const struct labelled_list *list, const char *word)
+{
+	for (size_t i = 0; i < list->count; i++)
+		if (strcmp(list->mirrors[i].name, labelled_plain_name(word)) == 0)
+			return true;
+	return false;
 }
 
 struct label_reading *labelled_list_read(const struct labelled_list *list, const char *uuid)

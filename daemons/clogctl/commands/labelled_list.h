@@ -13,6 +13,9 @@
 #define LABELLED_BLOCK_ON_ERROR   "log=block_on_error"
 #define LABELLED_INTEGRATED_FLUSH "log=integrated_flush"
 
+/* A destroyed mirror gets a last disk set with this identity, from which nodes that were down learn of its end. */
+#define LABELLED_DESTROYED "destroyed"
+
 #define LABELLED_REASON_SIZE 1024
 
 struct labelled_mirror {
@@ -32,12 +35,16 @@ void labelled_list_take(struct labelled_list *list);
 /* Without reading any disk. */
 void labelled_list_recall(struct labelled_list *list);
 void labelled_list_free(struct labelled_list *list);
-/* `word`: a name, also with "/dev/mapper/". NULL, with the reason: there is none, or more than one. */
+/* `word`: a UUID, or a name, also with "/dev/mapper/". NULL, with the reason: there is none, or more than one. */
 const struct labelled_mirror *labelled_list_find(const struct labelled_list *list, const char *word,
 						 char reason[LABELLED_REASON_SIZE]);
+/* At least one mirror has that name. */
+bool labelled_list_has(const struct labelled_list *list, const char *word);
 /* Reads the mirror's labels again, from one device for each disk (label_scan_find()). The caller frees the result. */
 struct label_reading *labelled_list_read(const struct labelled_list *list, const char *uuid);
 
+/* Why a mirror cannot have this name; NULL: it can. */
+const char *labelled_name_flaw(const char *name);
 /* Without the "/dev/mapper/" that may come before it. */
 const char *labelled_plain_name(const char *word);
 

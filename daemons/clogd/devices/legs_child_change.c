@@ -6,6 +6,7 @@
 
 #include "daemons/clogd/devices/apply.h"
 #include "daemons/clogd/devices/device_helper.h"
+#include "daemons/clogd/devices/legs_child_label.h"
 #include "daemons/clogd/devices/legs_child_request.h"
 #include "daemons/clogd/devices/observe.h"
 #include "daemons/shared/device_lock.h"
@@ -153,6 +154,8 @@ int legs_child_change(const struct legs_request *request)
 		error = lock_and_prepare(&change);
 	if (error)
 		return error;
+	if (change.step.action == STACK_DONE)
+		legs_child_refresh_labels(request);
 	printf("%" PRIu32 "\n",
 	       change.step.reason == STACK_AT_BARRIER ? stack_wanted_id(&change.wanted) : 0);
 	return fflush(stdout) ? -EIO : 0;
@@ -165,5 +168,7 @@ int legs_child_use(const struct legs_request *request)
 
 	if (!error)
 		error = lock(&change.mirror);
+	if (!error)
+		error = legs_child_secure_labels(request);
 	return error ? error : run(&change);
 }

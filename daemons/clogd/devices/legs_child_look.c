@@ -9,6 +9,7 @@
 #include "cluster/state/stack.h"
 #include "daemons/clogd/devices/leg_errors.h"
 #include "daemons/clogd/devices/legs_child_disks.h"
+#include "daemons/clogd/devices/legs_child_label.h"
 #include "daemons/clogd/devices/legs_child_request.h"
 #include "daemons/clogd/devices/legs_probe.h"
 #include "daemons/shared/table_cache.h"
@@ -145,6 +146,7 @@ int legs_child_look(const struct legs_request *request)
 	uint16_t failing;
 	uint16_t displaced;
 	uint16_t to_reload;
+	uint16_t rolled_back;
 	uint16_t may_be_empty;
 	int error = legs_child_find(request, &mirror);
 
@@ -153,6 +155,8 @@ int legs_child_look(const struct legs_request *request)
 	places = find_places(request, &mirror);
 	legs_disks_find(request->uuid, mirror.names.user, &mirror.configured, &places, &disks);
 	probe_disks(request, &mirror, &disks, places.live | places.agreed, findings);
+	rolled_back =
+		legs_child_judge_labels(request, &mirror, places.live | places.agreed, findings);
 	/* A disk that has another WWID while it is in use has none of the data. */
 	failing = (disks.strangers & places.agreed) | mirror.misdirected;
 	may_be_empty = find_spares(&mirror);
@@ -170,7 +174,8 @@ int legs_child_look(const struct legs_request *request)
 	       mirror.configured.spare_count, failing, read_errors(request, &mirror),
 	       to_reload || table_cache_is_changing(request->uuid) ||
 		       legs_child_is_to_be_joined(request, &mirror),
-	       legs_disks_take(request->uuid, &disks, findings), may_be_empty, obstacles);
+	       legs_disks_take(request->uuid, &disks, findings) | rolled_back, may_be_empty,
+	       obstacles);
 	legs_child_print_disks(&mirror.disks, mirror.unusable);
 	return fflush(stdout) ? -EIO : 0;
 }

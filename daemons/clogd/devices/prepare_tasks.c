@@ -2,7 +2,9 @@
 /* The tasks that a command can ask of all nodes. */
 #include <string.h>
 
+#include "daemons/clogd/devices/prepare_label.h"
 #include "daemons/clogd/devices/prepare_redefine.h"
+#include "daemons/shared/label_task.h"
 #include "daemons/shared/redefine_text.h"
 
 static const struct {
@@ -11,6 +13,8 @@ static const struct {
 } tasks[] = {
 	{REDEFINE_TASK_CHECK, prepare_check_disks},
 	{REDEFINE_TASK_AWAIT, prepare_await_table},
+	{LABEL_TASK_CLOGCTL, prepare_run_clogctl},
+	{LABEL_TASK_CHECK, prepare_check_creation},
 	{NULL, NULL},
 };
 

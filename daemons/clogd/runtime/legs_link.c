@@ -9,6 +9,7 @@
 #include "daemons/clogd/control/verified.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/process/process.h"
+#include "daemons/clogd/runtime/labels.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
 #include "daemons/shared/disk_set_file.h"
 #include "daemons/shared/legs_file.h"
@@ -42,6 +43,7 @@ static void port_use(void *context, const char *uuid, uint32_t configured_id,
 
 static void port_keep(void *context, const char *uuid, const void *bytes, size_t size)
 {
+	labels_publish_entry(uuid, bytes, size);
 	leg_saves_add(((struct runtime *)context)->leg_saves, LEGS_FILE_USE, uuid, bytes, size);
 }
 
@@ -225,6 +227,7 @@ void legs_link_init(struct runtime *runtime)
 
 static void recall(void *context, const char *uuid, const void *bytes, size_t size)
 {
+	labels_publish_entry(uuid, bytes, size);
 	engine_recall_legs(context, uuid, bytes, size);
 }
 
@@ -289,6 +292,7 @@ static void recall_witness(void *context, const char *name, const void *bytes, s
 
 void legs_link_recall(struct runtime *runtime)
 {
+	labels_recall();
 	legs_file_load(LEGS_FILE_USE, runtime->engine, recall);
 	legs_file_load(LEGS_FILE_OUTAGES, &runtime->outages, recall_outages);
 	legs_file_load(LEGS_FILE_COMPARISON, runtime->engine, recall_comparison);

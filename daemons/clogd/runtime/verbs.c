@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemons/clogd/runtime/verbs.h"
+#include "daemons/clogd/runtime/labels.h"
 
 #include <errno.h>
 #include <stdarg.h>
@@ -251,6 +252,7 @@ static const struct {
 	{"verify", verbs_verify},
 	{"first-leg", run_first_leg},
 	{"start", verbs_start},
+	{"label", labels_verb},
 	{"propose", proposals_verb_propose},
 	{"proposal", proposals_verb_status},
 };

@@ -11,6 +11,9 @@
  *   start NUMBER ABSENT FORCE UUID
  *                     JSON: struct engine_start, for a table with that device-set number. ABSENT is a mask of places, FORCE
  *                     is 0 or 1: see engine_start_mirror()
+ *   label keep|learn|prove UUID
+ *                     about the record that clogctl has left in shared/label_file.h. "keep" saves it, or forgets it if there
+ *                     is none. The others hand it to engine_learn_label()
  *   propose TICKET UUID
  *                     asks all nodes for the proposal in that file (shared/proposal_line.h). JSON: struct proposal_status
  *   proposal SERIAL UUID

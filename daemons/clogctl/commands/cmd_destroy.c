@@ -1,0 +1,185 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <stdlib.h>
+#include <string.h>
+
+#include "daemons/clogctl/commands/confirm.h"
+#include "daemons/clogctl/commands/on_node.h"
+#include "daemons/clogctl/commands/start_ask.h"
+#include "daemons/shared/clock.h"
+#include "daemons/shared/label_file.h"
+
+#define AGAIN_MS 100
+
+static const struct option options[] = {
+	{"force", no_argument, NULL, 'f'},
+	{"dry-run", no_argument, NULL, 'n'},
+	{NULL, 0, NULL, 0},
+};
+
+struct destruction {
+	const struct command *command;
+	bool force, is_dry_run;
+	struct label_reading *reading;
+	struct label_record record;
+};
+
+/* A node whose daemon does not run has not been asked to stop. */
+static int await_unused(const struct destruction *destruction)
+{
+	const struct label_record *record = &destruction->record;
+	uint64_t until_ms = clock_now_ms() + START_PATIENCE_MS;
+	struct start_answer answer;
+
+	for (;;) {
+		(void)start_ask(record->uuid, record->shape.devices_id, 0, false, &answer);
+		if (answer.verdict != ANSWER_NONE && !answer.used_here && !answer.used_by_others)
+			return CTL_FINE;
+		if (clock_now_ms() >= until_ms)
+			return command_fail_to(destruction->command,
+					       "%s is stopped, but a node may still use it: see "
+					       "'clogctl status'",
+					       record->name);
+		clock_pause_ms(AGAIN_MS);
+	}
+}
+
+/* Otherwise a node that is down now would start it at its next boot, from the disks that have no label. */
+static int announce_end(const struct destruction *destruction)
+{
+	struct label_record last = destruction->record;
+
+	memmove(last.former_ids + 1, last.former_ids, sizeof(last.former_ids) - sizeof(uint32_t));
+	last.former_ids[0] = last.shape.devices_id;
+	for (size_t i = 0; i < DISK_SET_FORMER_MAX;)
+		if (last.shape.devices_id && last.shape.devices_id != last.former_ids[i]) {
+			i++;
+		} else {
+			last.shape.devices_id++;
+			i = 0;
+		}
+	last.set_generation++;
+	last.entry = (struct legs_entry){0};
+	memset(last.members, 0, sizeof(last.members));
+	memcpy(last.members[0].id, LABELLED_DESTROYED, sizeof(LABELLED_DESTROYED));
+	if (label_file_store(&last) || !labelled_tell_daemon("learn", last.uuid))
+		return command_fail_to(destruction->command, "clogd does not take note of it");
+	return CTL_FINE;
+}
+
+static int erase_labels(const struct destruction *destruction)
+{
+	const struct label_reading *reading = destruction->reading;
+	const struct label_record *record = &destruction->record;
+	int status = CTL_FINE;
+
+	for (size_t i = 0; i < reading->count; i++) {
+		const struct label_disk *disk = &reading->disks[i];
+		int error = label_reading_find(reading, disk->label.header.id)
+				    ? label_disk_erase(disk->number, disk->label.header.id)
+				    : 0;
+
+		if (error)
+			status = command_fail_to(destruction->command,
+						 "cannot erase the label of %s: %s",
+						 labelled_disk_name(disk->number).text,
+						 label_disk_error_text(error));
+	}
+	for (uint8_t place = 0; place < record->shape.count; place++)
+		if (label_is_id(record->members[place].id) &&
+		    !label_reading_find(reading, record->members[place].id))
+			(void)command_fail_to(
+				destruction->command,
+				"warning: leg %d is not here: if it still has its label, "
+				"erase that with 'clogctl wipe'",
+				place + 1);
+	return status;
+}
+
+static int destroy(const struct destruction *destruction, const char *cluster)
+{
+	const struct command *command = destruction->command;
+	const struct label_record *record = &destruction->record;
+	const char *uuid = record->uuid;
+	int status;
+
+	if (!record->generation || strcmp(record->cluster, cluster) != 0)
+		return command_fail_to(
+			command, "its disks belong to another cluster, or are clones: destroy "
+				 "the mirror there, or use 'clogctl wipe'");
+	status = on_all_nodes(command, ON_NODE_CHECK_DOWN, &uuid, 1);
+	if (status)
+		return status;
+	if (destruction->is_dry_run) {
+		printf("%s would be stopped on all nodes, and %zu labels erased\n", record->name,
+		       destruction->reading->group.count);
+		return CTL_FINE;
+	}
+	if (!destruction->force &&
+	    !confirm(command, "%s will be removed from all nodes, and its data lost", record->name))
+		return CTL_ATTENTION;
+	status = on_all_nodes(command, ON_NODE_DOWN, &uuid, 1);
+	if (!status)
+		status = await_unused(destruction);
+	if (!status)
+		status = erase_labels(destruction);
+	if (!status && label_record_place_of(record, LABELLED_DESTROYED) < 0)
+		status = announce_end(destruction);
+	return status ? status : on_all_nodes(command, ON_NODE_FORGET, &uuid, 1);
+}
+
+static int run(const struct command *command, int argc, char **argv)
+{
+	struct destruction destruction = {.command = command};
+	char reason[LABELLED_REASON_SIZE];
+	const struct labelled_mirror *mirror;
+	struct labelled_list list;
+	struct labelled_node node;
+	int status;
+	int option;
+
+	while ((option = command_option(command, argc, argv, options)) != -1) {
+		if (option == '?')
+			return CTL_USAGE;
+		destruction.force |= option == 'f';
+		destruction.is_dry_run |= option == 'n';
+	}
+	if (argc - optind != 1)
+		return command_fail(command, "name one mirror");
+	status = labelled_need_root(command);
+	if (!status)
+		status = labelled_await_daemon(command, &node);
+	if (status)
+		return status;
+	labelled_list_take(&list);
+	mirror = labelled_list_find(&list, argv[optind], reason);
+	if (mirror) {
+		destruction.reading = labelled_list_read(&list, mirror->uuid);
+		destruction.record = destruction.reading->newest;
+		(void)label_file_follow_daemon(&destruction.record);
+		status = destroy(&destruction, node.cluster);
+	} else {
+		status = command_fail_to(command, "%s: %s", argv[optind], reason);
+	}
+	free(destruction.reading);
+	labelled_list_free(&list);
+	return status;
+}
+
+const struct command destroy_command = {
+	.name = "destroy",
+	.arguments = "[--force] [--dry-run] NAME",
+	.summary = "remove a labelled mirror for good",
+	.help = "Stops the mirror on all nodes, and erases the labels of its disks, which are\n"
+		"then free for other uses. It is refused while the mirror is open on any node.\n"
+		"Disks without labels, as after 'create --keep-data' or 'adopt', are not "
+		"written.\n"
+		"\n"
+		"  --force    do not ask; needed without a terminal\n"
+		"  --dry-run  only check, and say what would be done\n"
+		"\n"
+		"Exit status: 0; 1 refused; 2 no daemon, or wrong usage.\n"
+		"\n"
+		"Example:\n"
+		"  clogctl destroy data\n",
+	.run = run,
+};

@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/memory.h"
+#include "daemons/clogctl/commands/labelled_cib.h"
+#include "daemons/clogctl/commands/labelled_device.h"
+#include "daemons/clogctl/commands/labelled_up.h"
+#include "daemons/clogctl/commands/on_node.h"
+#include "daemons/shared/label_file.h"
+
+static const struct option options[] = {
+	{"local", no_argument, NULL, 'l'},   {"all", no_argument, NULL, 'a'},
+	{"boot", no_argument, NULL, 'b'},    {"force", no_argument, NULL, 'f'},
+	{"dry-run", no_argument, NULL, 'n'}, {NULL, 0, NULL, 0},
+};
+
+struct request {
+	struct labelled_up up;
+	bool is_local, is_all, is_boot;
+	struct labelled_list list;
+	char **words; /* owned, each too */
+	size_t count;
+};
+
+static void add_word(struct request *request, const char *word)
+{
+	request->words = memory_resize(request->words, (request->count + 1) * sizeof(char *));
+	request->words[request->count++] = memory_string(word);
+}
+
+static bool is_for_boot(const struct label_record *record)
+{
+	return !label_has_option(record, LABELLED_UNFINISHED) &&
+	       !label_has_option(record, LABELLED_BY_PACEMAKER) &&
+	       !label_file_is_down(record->uuid) && !labelled_cib_has(LABELLED_CIB, record->name);
+}
+
+/* A SAN may show this node the disks of other clusters, and clones. */
+static bool is_among_all(const struct request *request, const struct labelled_mirror *mirror)
+{
+	struct label_reading *reading = labelled_list_read(&request->list, mirror->uuid);
+	const struct label_record *record = &reading->newest;
+	bool is_own = record->generation && strcmp(record->cluster, request->up.node.cluster) == 0;
+	bool is_wanted = is_own && (!request->is_boot || is_for_boot(record));
+
+	if (!is_own)
+		(void)command_fail_to(request->up.command, "warning: %s is left alone: %s",
+				      mirror->name,
+				      record->generation ? "it belongs to another cluster"
+							 : "only clones of its disks are here");
+	free(reading);
+	return is_wanted;
+}
+
+/* By their names, so that each is started once, and one that is ambiguous is refused. */
+static void choose_all(struct request *request)
+{
+	for (size_t i = 0; i < request->list.count; i++) {
+		const struct labelled_mirror *mirror = &request->list.mirrors[i];
+
+		if ((!request->count ||
+		     strcmp(request->words[request->count - 1], mirror->name) != 0) &&
+		    is_among_all(request, mirror))
+			add_word(request, mirror->name);
+	}
+}
+
+/* Only what has started here, so that the reason of a refusal is given once, and --force is used on one node. */
+static int start_others(const struct request *request)
+{
+	const char **uuids = memory_new(request->count + 1, sizeof(*uuids));
+	enum on_node_action action = request->up.is_dry_run ? ON_NODE_CHECK_UP
+				     : request->up.force    ? ON_NODE_UP_ANYWAY
+							    : ON_NODE_UP;
+	size_t count = 0;
+	int status = CTL_FINE;
+
+	for (size_t i = 0; i < request->count; i++) {
+		char reason[LABELLED_REASON_SIZE];
+		const struct labelled_mirror *mirror =
+			labelled_list_find(&request->list, request->words[i], reason);
+
+		if (mirror && (request->up.is_dry_run || labelled_device_find(mirror) == 0))
+			uuids[count++] = mirror->uuid;
+	}
+	if (count)
+		status = on_all_nodes(request->up.command, action, uuids, count);
+	free(uuids);
+	return status;
+}
+
+static bool has_any_for_boot(const struct labelled_list *list)
+{
+	bool is_found = false;
+
+	for (size_t i = 0; i < list->count && !is_found; i++) {
+		struct label_reading *reading = labelled_list_read(list, list->mirrors[i].uuid);
+
+		is_found = reading->newest.generation && is_for_boot(&reading->newest);
+		free(reading);
+	}
+	return is_found;
+}
+
+static int start(struct request *request)
+{
+	struct labelled_up *up = &request->up;
+	int status;
+	int others;
+
+	labelled_list_take(&request->list);
+	/* A node that has nothing to start boots without waiting for quorum. */
+	if (request->is_boot && !has_any_for_boot(&request->list))
+		return CTL_FINE;
+	status = labelled_await_daemon(up->command, &up->node);
+	if (status)
+		return status;
+	if (request->is_all || request->is_boot)
+		choose_all(request);
+	if (getenv("OCF_RESOURCE_INSTANCE"))
+		up->set_option = LABELLED_BY_PACEMAKER;
+	else if (!request->is_local)
+		up->clear_option = LABELLED_BY_PACEMAKER;
+	status = labelled_up(up, &request->list, (const char *const *)request->words,
+			     request->count);
+	if (request->is_local || (status && up->is_dry_run))
+		return status;
+	others = start_others(request);
+	return status ? status : others;
+}
+
+static int run(const struct command *command, int argc, char **argv)
+{
+	struct request request = {.up.command = command};
+	int status;
+	int option;
+
+	while ((option = command_option(command, argc, argv, options)) != -1) {
+		if (option == '?')
+			return CTL_USAGE;
+		request.is_local |= option == 'l' || option == 'b';
+		request.is_all |= option == 'a';
+		request.is_boot |= option == 'b';
+		request.up.force |= option == 'f';
+		request.up.is_dry_run |= option == 'n';
+	}
+	request.up.ignores_clones = request.up.force;
+	if ((request.is_all || request.is_boot) == (optind < argc))
+		return command_fail(command, "give the names of mirrors, or --all");
+	if (request.up.force && optind == argc)
+		return command_fail(command,
+				    "--force may lose data, and needs the name of a mirror");
+	status = labelled_need_root(command);
+	if (status)
+		return status;
+	for (int i = optind; i < argc; i++)
+		add_word(&request, argv[i]);
+	status = start(&request);
+	labelled_list_free(&request.list);
+	for (size_t i = 0; i < request.count; i++)
+		free(request.words[i]);
+	free(request.words);
+	return status;
+}
+
+const struct command up_command = {
+	.name = "up",
+	.arguments = "[--local] [--force] [--dry-run] NAME... | --all | --boot",
+	.summary = "start labelled mirrors on all nodes",
+	.help = "Finds the disks by their labels, and creates /dev/mapper/NAME on every node that\n"
+		"runs clogd. It waits 10 seconds for absent disks. Then it starts "
+		"without\n"
+		"them if the labels or the nodes prove that the newest leg is here; otherwise it\n"
+		"says which disk or node it needs.\n"
+		"\n"
+		"  --local    only on this node\n"
+		"  --all      all mirrors of this cluster\n"
+		"  --boot     as '--local --all', but not mirrors that Pacemaker starts or "
+		"that\n"
+		"             were stopped since this node booted; for clogd-up.service\n"
+		"  --force    start from the best leg that is here, even if it is stale, rolled\n"
+		"             back or a clone. What only other legs have is lost\n"
+		"  --dry-run  only check, and say what would be done\n"
+		"\n"
+		"Exit status: 0 all are up; 1 one was refused; 2 no daemon, or wrong usage.\n"
+		"\n"
+		"Example:\n"
+		"  clogctl up data\n",
+	.run = run,
+};

@@ -1,0 +1,193 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemons/clogctl/commands/labelled_device.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+#include "daemons/shared/clock.h"
+#include "daemons/shared/device_lock.h"
+#include "daemons/shared/device_node.h"
+#include "daemons/shared/dm.h"
+#include "daemons/shared/label_member.h"
+#include "daemons/shared/legs_plan.h"
+
+#define AGAIN_MS 50
+#define OPEN_MS  5000  /* udev and clogd's probes open devices for a moment */
+#define LOCK_MS  30000 /* clogd's helper may be waiting for I/O to end */
+
+static int repeat_while_busy(int (*act)(const char *name), const char *name, unsigned int limit_ms)
+{
+	uint64_t until_ms = clock_now_ms() + limit_ms;
+	int result;
+
+	while ((result = act(name)) == -EBUSY && clock_now_ms() < until_ms)
+		clock_pause_ms(AGAIN_MS);
+	return result;
+}
+
+/* Not the device's own lock, which clogd needs to finish a start. */
+int labelled_device_lock(const char *name)
+{
+	char lock[DEVICE_NAME_SIZE + 16];
+
+	(void)snprintf(lock, sizeof(lock), "%s-clogd-start", name);
+	return repeat_while_busy(device_lock_open, lock, LOCK_MS);
+}
+
+/* --- finding it --- */
+
+static int read_line(const char *name, struct dm_table *table, struct mirror_line *line)
+{
+	int error = dm_table_read(name, false, table);
+
+	if (!error && strcmp(table->type, "mirror") != 0)
+		return -EINVAL;
+	return error ? error : mirror_line_parse(table->parameters, line);
+}
+
+int labelled_device_read(const char *name, struct dm_table *table, struct mirror_line *line)
+{
+	struct legs_names names;
+	bool is_split;
+	int error = read_line(name, table, line);
+
+	if (error != -EINVAL || strcmp(table->type, "delay") != 0 ||
+	    legs_names_of(name, &names, &is_split))
+		return error;
+	/* clogd may just have put the mirror target back on top. */
+	return read_line(names.write, table, line) ? read_line(name, table, line) : 0;
+}
+
+int labelled_device_find(const struct labelled_mirror *mirror)
+{
+	struct mirror_line line;
+	struct dm_table table;
+	struct dm_state state;
+	int error = dm_table_state(mirror->name, &state);
+
+	if (error || !state.exists)
+		return error ? error : -ENXIO;
+	/* A command was killed while it created the device. */
+	if (!state.has_live && label_member_count(mirror->name))
+		return dm_table_remove(mirror->name) ? -EEXIST : -ENXIO;
+	return labelled_device_read(mirror->name, &table, &line) == 0 &&
+			       strcmp(line.uuid, mirror->uuid) == 0
+		       ? 0
+		       : -EEXIST;
+}
+
+/* --- creating it --- */
+
+void labelled_device_describe(const struct label_record *record, struct table_request *request)
+{
+	*request = (struct table_request){
+		.uuid = record->uuid,
+		.leg_count = record->shape.count - record->shape.spares,
+		.spare_count = record->shape.spares,
+		.region_size_sectors = record->region_size_sectors,
+		.size_sectors = record->shape.size_sectors,
+		.block_on_error = label_has_option(record, LABELLED_BLOCK_ON_ERROR),
+		.integrated_flush = label_has_option(record, LABELLED_INTEGRATED_FLUSH),
+		.labelled = true,
+		.devices_id = record->shape.devices_id,
+		.keeps_marks = access(TABLE_MODULE_PATH, F_OK) == 0,
+	};
+}
+
+void labelled_device_put(struct table_request *request, uint8_t place, const char *number)
+{
+	struct table_device *device = place == LEGS_LOG_PLACE ? &request->log
+				      : place < request->leg_count
+					      ? &request->legs[place]
+					      : &request->spares[place - request->leg_count];
+	unsigned int major_number = 0;
+	unsigned int minor_number = 0;
+
+	(void)device_node_parse(number, &major_number, &minor_number);
+	*device = (struct table_device){
+		.path = number, .bytes = UINT64_MAX, .number = makedev(major_number, minor_number)};
+}
+
+/* As dmsetup does it: udev makes or removes the node if it runs, and else the library. */
+static int finish_with_udev(struct dm_task *task, bool is_set_up)
+{
+	uint32_t cookie = 0;
+	int error;
+
+	dm_udev_set_sync_support(1);
+	error = dm_call_finish(
+		task, is_set_up && dm_task_set_cookie(task, &cookie,
+						      dm_udev_get_sync_support()
+							      ? DM_UDEV_DISABLE_LIBRARY_FALLBACK
+							      : 0));
+	(void)dm_udev_wait(cookie);
+	dm_udev_set_sync_support(0);
+	return error;
+}
+
+int labelled_device_create(const char *name, const char *line)
+{
+	struct dm_task *task;
+	uint64_t sectors;
+	int length = 0;
+
+	if (sscanf(line, "0 %" SCNu64 " mirror %n", &sectors, &length) != 1 || !length)
+		return -EINVAL;
+	task = dm_call_by_name(DM_DEVICE_CREATE, name);
+	return finish_with_udev(task, task && dm_task_add_target(task, 0, sectors, "mirror",
+								 line + length));
+}
+
+/* --- removing it --- */
+
+static int check_closed(const char *name)
+{
+	struct dm_state state;
+
+	return dm_table_state(name, &state) == 0 && state.open_count > 0 ? -EBUSY : 0;
+}
+
+bool labelled_device_is_open(const char *name)
+{
+	return repeat_while_busy(check_closed, name, OPEN_MS) != 0;
+}
+
+static int remove_top(const char *name)
+{
+	struct dm_task *task = dm_call_by_name(DM_DEVICE_REMOVE, name);
+
+	return finish_with_udev(task, task);
+}
+
+static int remove_if_there(int (*remove)(const char *name), const char *name)
+{
+	int error = repeat_while_busy(remove, name, OPEN_MS);
+
+	return error == -ENXIO ? 0 : error;
+}
+
+int labelled_device_remove(const char *name)
+{
+	int lock = repeat_while_busy(device_lock_open, name, LOCK_MS);
+	int error = lock < 0 ? lock : remove_if_there(remove_top, name);
+	struct legs_names names;
+	bool is_split;
+
+	if (!error && legs_names_of(name, &names, &is_split) == 0) {
+		error = remove_if_there(dm_table_remove, names.write);
+		if (!error)
+			error = remove_if_there(dm_table_remove, names.read);
+	}
+	if (lock >= 0)
+		close(lock);
+	return error;
+}
+
+int labelled_device_release_disks(const char *name)
+{
+	return repeat_while_busy(label_member_detach_all, name, OPEN_MS);
+}

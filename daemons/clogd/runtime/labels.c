@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemons/clogd/runtime/labels.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "common/memory.h"
+#include "daemons/clogd/process/log.h"
+#include "daemons/clogd/runtime/runtime_internal.h"
+#include "daemons/shared/label_file.h"
+#include "daemons/shared/paths.h"
+
+/* What has been published since the node booted is at least as new. */
+static void recall_record(void *context, const char *uuid, const void *bytes, size_t size)
+{
+	struct label_record record;
+
+	(void)context;
+	if (!label_file_load(uuid, &record) && size == LABEL_BLOCK_BYTES &&
+	    label_record_decode(bytes, &record) == LABEL_VALID)
+		(void)label_file_store(&record);
+}
+
+void labels_recall(void)
+{
+	label_file_withdraw_entries();
+	legs_file_load(LEGS_FILE_LABEL, NULL, recall_record);
+}
+
+void labels_publish_entry(const char *uuid, const void *bytes, size_t size)
+{
+	int error = label_file_publish_entry(uuid, bytes, size);
+	struct label_record record;
+
+	if (error && label_file_load(uuid, &record))
+		log_error(
+			"%s: cannot write to %s which legs are in use, so its labels and its legs "
+			"cannot be changed: %s",
+			uuid, PROCESS_RUN_DIR, strerror(-error));
+}
+
+static void learn(struct runtime *runtime, const struct label_record *record, bool is_proof)
+{
+	struct disk_set set;
+
+	label_record_get_set(record, &set);
+	engine_learn_label(runtime->engine, runtime_now_ms(runtime), record->uuid, &set,
+			   record->entry.epoch ? &record->entry : NULL, is_proof);
+	disk_set_free(&set);
+	runtime_after_input(runtime);
+}
+
+static void keep(struct runtime *runtime, const char *uuid, const struct label_record *record)
+{
+	uint8_t block[LABEL_BLOCK_BYTES] = {0};
+
+	if (record)
+		label_record_encode(record, block);
+	leg_saves_add(runtime->leg_saves, LEGS_FILE_LABEL, uuid, block, record ? sizeof(block) : 0);
+}
+
+static void answer(struct runtime *runtime, uint64_t call, enum ctl_status status, const char *text)
+{
+	ctl_server_answer(runtime->ctl, call, status, memory_string(text));
+}
+
+void labels_verb(struct runtime *runtime, uint64_t call, const char *words)
+{
+	bool is_proof = strncmp(words, "prove ", strlen("prove ")) == 0;
+	bool teaches = is_proof || strncmp(words, "learn ", strlen("learn ")) == 0;
+	const char *uuid = words + strcspn(words, " ");
+	struct label_record record;
+	bool is_known;
+
+	if ((!teaches && strncmp(words, "keep ", strlen("keep ")) != 0) || !*++uuid ||
+	    strlen(uuid) >= ULOG_UUID_SIZE) {
+		answer(runtime, call, CTL_USAGE,
+		       "label: keep, learn or prove, and a uuid are required\n");
+		return;
+	}
+	is_known = label_file_load(uuid, &record);
+	if (teaches && (!is_known || !runtime->engine)) {
+		answer(runtime, call, CTL_ATTENTION,
+		       is_known ? "clogd waits for Corosync\n" : "no label has this uuid\n");
+		return;
+	}
+	if (teaches)
+		learn(runtime, &record, is_proof);
+	else
+		keep(runtime, uuid, is_known ? &record : NULL);
+	answer(runtime, call, CTL_FINE, "");
+}

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The daemon's side of shared/label_file.h. It never reads or writes a label itself: clogctl and the helper do. */
+#ifndef CLOGD_DAEMONS_LABELS_H
+#define CLOGD_DAEMONS_LABELS_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+struct runtime;
+
+/* For a daemon that starts, before it publishes any entry. */
+void labels_recall(void);
+/* What the port keep_legs gets. */
+void labels_publish_entry(const char *uuid, const void *bytes, size_t size);
+/* The verb "label" (verbs.h). */
+void labels_verb(struct runtime *runtime, uint64_t call, const char *words);
+
+#endif

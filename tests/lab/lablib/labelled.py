@@ -1,0 +1,94 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A mirror that is made with `clogctl create`, and disks for it that can vanish."""
+from typing import Sequence
+
+from .cluster import Lab
+from .clustered import SECTORS_PER_MB, ClusterMirror, Stripe, wait_until
+from .host.channel import Result
+from .host.san import wwn
+from .legs import LEGS, wait_well
+from .node import Node
+
+MB = 1 << 20
+DATA_OFFSET = 2 * MB
+COMMAND_S = 120
+
+
+def connect(node: Node, disk: str, wwid_of: str = "") -> str:
+    """Makes a LUN of a disk, without its first megabyte: otherwise the disk below would show the label too."""
+    sectors = node.device_sectors(disk) - SECTORS_PER_MB
+    return node.dm_create(f"d{disk}", f"0 {sectors} linear {node.device(disk)} {SECTORS_PER_MB}",
+                          uuid=f"mpath-3{wwn(wwid_of or disk)}")
+
+
+def connect_all(lab: Lab, disks: Sequence[str] = LEGS, nodes: Sequence[Node] | None = None) -> None:
+    lab.each(lambda node: [connect(node, disk) for disk in disks], nodes)
+
+
+def disconnect_all(lab: Lab, disk: str, nodes: Sequence[Node] | None = None) -> None:
+    lab.each(lambda node: node.dm_remove(f"d{disk}"), nodes)
+
+
+def image_of(lab: Lab, disk: str) -> bytes:
+    return lab.disks.read(disk, 0, lab.disks.sizes[disk])
+
+
+def must(node: Node, *words: str) -> Result:
+    result = node.clogctl_run(*words, timeout=COMMAND_S)
+    assert result.status == 0, result
+    return result
+
+
+def refusal(node: Node, *words: str) -> str:
+    result = node.clogctl_run(*words, timeout=COMMAND_S)
+    assert result.status == 1, result
+    node.lab.note(result.err.strip())
+    return result.err
+
+
+class LabelledMirror(ClusterMirror):
+    """`legs` are disks that were connected, or paths."""
+
+    def __init__(self, lab: Lab, name: str = "data", legs: Sequence[str] = LEGS) -> None:
+        super().__init__(lab, name)
+        self.legs = [disk if disk.startswith("/") else f"/dev/mapper/d{disk}" for disk in legs]
+        self.written: list[Stripe] = []
+
+    def create(self, *options: str) -> "LabelledMirror":
+        must(self.nodes[0], "create", self.name, *self.legs, "--without-fencing", *options)
+        self.uuid = self.status(self.nodes[0])["uuid"]
+        return self
+
+    def status(self, node: Node) -> dict:
+        return next(log for log in node.clogctl("status", "--json")["logs"]
+                    if log["uuid"] == self.uuid or log["name"] == self.name)
+
+    def up(self, *options: str) -> str:
+        """Returns the warnings."""
+        return must(self.nodes[0], "up", *options, self.name).err
+
+    def down(self) -> None:
+        must(self.nodes[0], "down", self.name)
+
+    def states(self) -> dict[int, str]:
+        """What the labels say of each leg, by its number."""
+        return {disk["leg"]: disk["state"] for disk in self.nodes[0].clogctl("examine", "--json")["disks"]
+                if disk.get("mirror") == self.name}
+
+    def wait_complete(self, count: int = 2) -> None:
+        """Until it has all its disks, and the labels say so."""
+        wait_well(self)
+        wait_until(lambda: list(self.states().values()).count("complete") == count, "the labels call all legs complete")
+
+    def write(self, node: Node) -> None:
+        """One more megabyte, which is never written again."""
+        self.written.append(Stripe(self.path, len(self.written), len(self.written), 1))
+        self.written[-1].write(node)
+
+    def verify(self, node: Node) -> None:
+        for stripe in self.written:
+            stripe.verify(node)
+
+    def assert_same_data(self, offset: int = MB + DATA_OFFSET, disks: Sequence[str] = LEGS) -> None:
+        first, second = (image_of(self.lab, disk)[offset:] for disk in disks)
+        assert first == second, "the legs differ"

@@ -1,0 +1,299 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Mirrors that are made with `clogctl create`: their life, and their start after disks have failed or were tampered with."""
+from lablib.cluster import Lab
+from lablib.clustered import fill_legs, wait_until
+from lablib.host.san import San, wwn
+from lablib.labelled import DATA_OFFSET, MB, LabelledMirror, connect, connect_all, disconnect_all, image_of, must, refusal
+from lablib.legs import LEGS, SOON, ManagedMirror, lasting_state, start_daemon, start_daemons_anew, wait_degraded, wait_well
+from lablib.load import VerifiedLoad, await_more_writes, stop_loads
+from lablib.node import Node
+from lablib.programs import debian
+from lablib.scenario import scenario
+
+DISKS = {"leg0": "17M", "leg1": "17M", "other": "20M", "log": "2M"}
+NEEDS = {"nodes": 3, "disks": DISKS, "modules": ("dm_zero",), "tags": ("labelled",)}
+A, B, OTHER = "/dev/mapper/dleg0", "/dev/mapper/dleg1", "/dev/mapper/dother"
+SOME_WRITES = 30
+
+
+def begin(lab: Lab, disks: tuple[str, ...] = LEGS) -> None:
+    fill_legs(lab)
+    start_daemons_anew(lab, lasting_state, SOON)
+    connect_all(lab, disks)
+
+
+def start_loads(mirror: LabelledMirror) -> list[VerifiedLoad]:
+    """Behind what LabelledMirror.write() uses."""
+    return [VerifiedLoad(node, mirror.path, 9 + node.ident, 1, rate_iops=100).start() for node in mirror.nodes]
+
+
+def show(node: Node, *words: str) -> None:
+    for line in node.clogctl(*words).splitlines():
+        node.lab.note(line)
+
+
+def assert_only_disks(lab: Lab) -> None:
+    for node in lab.nodes:
+        assert not [name for name in node.dm_names() if name.startswith("data")], node.dm_names()
+
+
+def fail_leg(mirror: LabelledMirror, disk: str) -> None:
+    mirror.lab.each(lambda node: node.dm_fail(f"d{disk}"))
+    mirror.write(mirror.lab[1])
+    wait_degraded(mirror)
+
+
+def mend_leg(lab: Lab, disk: str) -> None:
+    def mend(node: Node) -> None:
+        sectors = node.device_sectors(disk) - MB // 512
+        node.dm_reload(f"d{disk}", f"0 {sectors} linear {node.device(disk)} {MB // 512}")
+        node.dm_resume(f"d{disk}")
+
+    lab.each(mend)
+
+
+def reinstall_all(lab: Lab) -> None:
+    """While the mirror is down."""
+    lab.each(lambda node: node.kill_clogd())
+    lab.each(lambda node: node.run("rm -rf /run/clogd"))
+    start_daemons_anew(lab, lasting_state, SOON)
+
+
+@scenario(**NEEDS, timeout=150)
+def labelled_mirror_lives(lab: Lab) -> None:
+    """One node creates, stops, starts and destroys a mirror for all. Wrong disks are refused, and stay as they are."""
+    begin(lab)
+    connect_all(lab, ["other"], lab.nodes[:2])
+    before = [image_of(lab, disk) for disk in DISKS]
+    create = ("create", "data", "--without-fencing")
+    assert "--without-fencing" in refusal(lab[1], "create", "data", A, B)
+    assert "node 3: it does not see the disk /dev/mapper/dother" in refusal(lab[1], *create, A, OTHER)
+    lab[2].dm_create("user", f"0 8 linear {B} 0")
+    assert "node 2: /dev/mapper/dleg1 is in use" in refusal(lab[1], *create, "--force", A, B)
+    lab[2].dm_remove("user")
+    assert [image_of(lab, disk) for disk in DISKS] == before
+
+    mirror = LabelledMirror(lab).create()
+    loads = start_loads(mirror)
+    held = lab[3].run(f"exec 3<{mirror.path}; {lab.binary('clogctl')} down data 3<&-; exit $?", 60, check=False)
+    assert held.status == 1 and "node 3: data is in use" in held.err, held
+    mirror.wait_complete()
+    show(lab[2], "examine")
+    show(lab[2], "status", "data")
+    stop_loads(loads)
+    assert "which is up" in refusal(lab[3], "wipe", "--force", A)
+    lab[1].run(f"mkfs.ext4 -q {mirror.path}")
+    assert lab[1].run(f"blkid -p {A} {B}", check=False).out == ""
+    mirror.write(lab[2])
+    mirror.down()
+    assert_only_disks(lab)
+    mirror.assert_same_data()
+    assert "has the label of data" in refusal(lab[1], "create", "more", "--without-fencing", A, B)
+
+    reinstall_all(lab)
+    disconnect_all(lab, "leg1", [lab[3]])
+    assert "leg 2 (label." in refusal(lab[3], "up", "data")
+    connect(lab[3], "leg1")
+    must(lab[3], "up", "--all")
+    lab.each(mirror.verify)
+    assert "--force" in refusal(lab[2], "destroy", "data")
+    must(lab[2], "destroy", "--force", "data")
+    assert_only_disks(lab)
+    assert lab[1].clogctl("examine", "--json") == {"mirrors": [], "disks": []}
+
+
+@scenario(**NEEDS, timeout=200)
+def labelled_mirror_loses_leg_and_power(lab: Lab) -> None:
+    """The leg with the log fails under writes, then all nodes. The stale leg alone is refused, the newest one starts."""
+    begin(lab)
+    mirror = LabelledMirror(lab).create()
+    mirror.wait_complete()
+    loads = start_loads(mirror)
+    fail_leg(mirror, "leg0")
+    await_more_writes(loads, SOME_WRITES)
+    stop_loads(loads)
+    mirror.write(lab[2])
+    lab.power_off()
+    lab.boot()
+    start_daemons_anew(lab, lasting_state, SOON)
+    connect_all(lab, ["leg1"])
+    lab.note(mirror.up().strip())
+    lab.each(mirror.verify)
+    mirror.down()
+    disconnect_all(lab, "leg1")
+    connect_all(lab, ["leg0"])
+    assert "--force starts from /dev/mapper/dleg0" in refusal(lab[2], "up", "data")
+    assert_only_disks(lab)
+    disconnect_all(lab, "leg0")
+    connect_all(lab, ["leg1"])
+    mirror.up()
+    connect_all(lab, ["leg0"])
+    mirror.wait_complete()
+    mirror.verify(lab[3])
+    mirror.down()
+    mirror.assert_same_data()
+
+
+@scenario(**NEEDS, timeout=200)
+def labelled_leg_is_rolled_back_or_cloned(lab: Lab) -> None:
+    """A first leg that was restored from a snapshot gets a full copy. A clone is refused, beside its original or alone."""
+    begin(lab)
+    mirror = LabelledMirror(lab).create()
+    mirror.wait_complete()
+    snapshot = image_of(lab, "leg0")
+    mirror.write(lab[3])
+    mirror.down()
+    lab.disks.write("leg0", 0, snapshot)
+    assert mirror.states() == {1: "rolled back", 2: "complete"}
+    assert "rolled back" in mirror.up()
+    lab.each(mirror.verify)
+    mirror.wait_complete()
+    mirror.down()
+    mirror.assert_same_data()
+
+    lab.disks.write("other", 0, image_of(lab, "leg1"))
+    connect(lab[1], "other")
+    assert f"{B} and {OTHER} both have the label" in refusal(lab[1], "up", "data")
+    for disk in LEGS:
+        lab[1].dm_remove(f"d{disk}")
+    assert "is a clone" in refusal(lab[1], "up", "data")
+    assert_only_disks(lab)
+
+
+@scenario(**NEEDS, timeout=240)
+def labelled_legs_diverge(lab: Lab) -> None:
+    """After a forced start from a stale leg the other one is not overwritten, nor used, until the administrator says so."""
+    begin(lab)
+    mirror = LabelledMirror(lab).create()
+    mirror.wait_complete()
+    mirror.write(lab[1])
+    fail_leg(mirror, "leg0")
+    mirror.down()
+    mirror.written.pop()
+    mend_leg(lab, "leg0")
+    disconnect_all(lab, "leg1")
+    assert "forced to start from /dev/mapper/dleg0" in mirror.up("--force")
+    newer = image_of(lab, "leg1")
+    connect_all(lab, ["leg1"])
+    wait_until(lambda: mirror.status(lab[1])["legs"][1].get("obstacle"), "clogd has found the other leg")
+    show(lab[1], "status", "data")
+    mirror.down()
+    assert "diverged" in refusal(lab[2], "up", "data")
+    assert image_of(lab, "leg1") == newer
+    mirror.up("--force")
+    mirror.wait_complete()
+    mirror.verify(lab[2])
+    mirror.down()
+    mirror.assert_same_data()
+
+
+@scenario(**NEEDS, timeout=200)
+def existing_data_gets_labels(lab: Lab) -> None:
+    """--keep-data mirrors a file system without touching it, and adopt takes over a running mirror without a copy."""
+    begin(lab, (*LEGS, "other", "log"))
+    lab[1].run(f"mkfs.ext4 -q {A}")
+    data = image_of(lab, "leg0")
+    assert "--keep-data" in refusal(lab[1], "create", "data", "--without-fencing", A, OTHER)
+    assert "too small" in refusal(lab[1], "create", "data", "--without-fencing", "--keep-data", A, B)
+    mirror = LabelledMirror(lab, legs=["leg0", "other"]).create("--keep-data")
+    mirror.wait_complete(1)
+    mirror.down()
+    assert image_of(lab, "leg0") == data
+    assert image_of(lab, "other")[MB + DATA_OFFSET:][:len(data) - MB] == data[MB:]
+    mirror.up()
+    mirror.write(lab[2])
+    fail_leg(mirror, "other")
+    mirror.down()
+    mirror.up()
+    mirror.verify(lab[3])
+    must(lab[1], "destroy", "--force", "data")
+
+    table = ManagedMirror(lab, name="old", logdev="/dev/mapper/dlog").create()
+    wait_well(table)
+    mirror = LabelledMirror(lab, "old")
+    mirror.write(lab[1])
+    must(lab[2], "adopt", "old")
+    mirror.down()
+    lab.each(lambda node: node.kill_clogd())
+    lab.each(lambda node: node.run("rm -rf /run/clogd"))
+    lab.each(lambda node: start_daemon(node, lasting_state, SOON))
+    lab.each(lambda node: must(node, "up", "--boot"))
+    lab.each(mirror.verify)
+    assert all(mirror.status(node)["counters"]["regions_recovered"] == 0 for node in lab.nodes)
+    mirror.assert_equal_legs()
+
+
+@scenario(tags=("san", "labelled"), nodes=3, disks={"leg0": "16M", "leg1": "16M"}, modules=("dm_zero",), timeout=300,
+          san=San(arrays=(("leg0",), ("leg1",)), paths=2, large_sectors=LEGS))
+def san_labelled_mirror(lab: Lab) -> None:
+    """On multipath devices with large sectors: an array fails under writes, and is absent at the next start."""
+    fill_legs(lab)
+    start_daemons_anew(lab, lasting_state, f"{SOON} --fencing on")
+    mirror = LabelledMirror(lab, legs=[lab[1].device(leg) for leg in LEGS]).create()
+    mirror.wait_complete()
+    show(lab[2], "examine")
+    loads = start_loads(mirror)
+    lab.arrays[0].power_off()
+    mirror.write(lab[1])
+    await_more_writes(loads, SOME_WRITES)
+    stop_loads(loads)
+    mirror.down()
+    lab.note(mirror.up().strip())
+    mirror.write(lab[2])
+    lab.arrays[0].boot()
+    mirror.wait_complete()
+    lab.each(mirror.verify)
+    mirror.down()
+    mirror.assert_same_data(DATA_OFFSET)
+
+
+@scenario(tags=("san", "labelled"), nodes=2, disks={"leg0": "16M", "leg1": "16M"}, modules=("dm_zero",), timeout=300,
+          san=San(arrays=(("leg0",), ("leg1",)), multipath=False))
+def san_labelled_disks_return_renumbered(lab: Lab) -> None:
+    """A disk vanishes under a running mirror, and is found by its label when it returns as another device."""
+    fill_legs(lab)
+    start_daemons_anew(lab, lasting_state, SOON)
+    mirror = LabelledMirror(lab, legs=[lab[1].device(leg) for leg in LEGS]).create("--nosync")
+    wait_well(mirror)
+    number = f"stat -Lc %t:%T {lab[1].device('leg0')}"
+    before = lab[1].run(number).out
+    lab.each(lambda node: node.log_out(lab.arrays[0]))
+    lab.each(lambda node: node.log_in(lab.arrays[0]))
+    assert lab[1].run(number).out != before
+    mirror.write(lab[2])
+    mirror.wait_complete()
+    mirror.verify(lab[1])
+    mirror.down()
+    first, second = (image_of(lab, leg)[DATA_OFFSET:DATA_OFFSET + MB] for leg in LEGS)
+    assert first == second and any(first)
+
+
+@scenario(nodes=2, disks={"leg0": "16M", "leg1": "16M"}, memory=debian.MEMORY, modules=debian.MODULES, debian=True,
+          corosync=False, timeout=600, default=False, in_full=True, tags=("deployed", "labelled"))
+def labelled_mirror_starts_at_boot(lab: Lab) -> None:
+    """On whole Debian systems the units start a mirror on a node that has forgotten it, and when its disks come late."""
+    def is_up(node: Node) -> bool:
+        return node.run(f"test -b {mirror.path}", check=False).status == 0
+
+    debian.install_clogd(lab)
+    lab.each(lambda node: node.run("udevadm control --reload"))
+    connect_all(lab)
+    debian.start_cluster(lab, "corosync clogd")
+    wait_until(lambda: lab[1].clogctl("status", "--json")["node"]["members"] == [1, 2], "clogd on both nodes", 120)
+    mirror = LabelledMirror(lab).create("--nosync")
+    mirror.write(lab[2])
+    node = lab[2]
+    node.run("systemctl stop clogd-mirrors && systemctl stop clogd", 120)
+    assert sorted(node.dm_names()) == ["dleg0", "dleg1"], node.dm_names()
+    disconnect_all(lab, "leg0", [node])
+    disconnect_all(lab, "leg1", [node])
+    node.run("rm -r /var/lib/clogd /run/clogd && systemctl start clogd && systemctl start clogd-up", 120)
+    assert not is_up(node)
+    for leg in LEGS:
+        node.run(f"dmsetup create d{leg} --uuid mpath-3{wwn(leg)} --table '0 {15 * 2048} linear {node.device(leg)} 2048'")
+    wait_until(lambda: is_up(node), "udev has had the mirror started", 120)
+    mirror.verify(node)
+    assert node.run(f"lsblk --nodeps --noheadings -o FSTYPE {A}").out == "clogd_member\n"
+    node.run("clogctl down --local data && systemctl start clogd-up")
+    assert not is_up(node)
+    lab.each(Node.power_off)
