@@ -22,17 +22,20 @@ REFUSED = "active mirrors need it: mirror-1"
 
 
 def paste_page(lab: Lab) -> None:
-    for where, commands in deploy_page.blocks():
+    """docs/deploy.md; then its mirror gives way to that of docs/table-unit.md, which docs/tables.md is about."""
+    destroy = ("one", "clogctl destroy --force mirror-1")
+    for where, commands in (*deploy_page.blocks(), destroy, *deploy_page.blocks("table-unit.md")):
         deploy_page.paste(lab, where, commands)
-        if "--now mirror-1" in commands:
-            wait_until(lambda: is_attached(lab, [1, 2, 3]), "mirror-1 in use on all nodes", COMMAND_S)
+        if "--now clogd" in commands:
+            wait_until(lambda: all(is_member(lab, node) for node in lab.nodes), "clogd on all nodes", COMMAND_S)
+    wait_until(lambda: is_attached(lab, [1, 2, 3]), "mirror-1 in use on all nodes", COMMAND_S)
 
 
 def attached(node: Node) -> list[int]:
     """The nodes that use the mirror, as this one's daemon says; none where there is no daemon yet."""
     result = node.clogctl_run("status", "--json")
     logs = [] if result.status == NO_DAEMON else json.loads(result.out)["logs"]
-    return logs[0]["attached"] if logs else []
+    return [ident for log in logs for ident in log["attached"]]
 
 
 def is_attached(lab: Lab, idents: list[int]) -> bool:

@@ -34,7 +34,7 @@ def paste_recipe(lab: Lab) -> None:
 
 
 def stop(node: Node) -> None:
-    """As the unit of docs/deploy.md."""
+    """As the unit of docs/table-unit.md."""
     node.dm_remove(NAME)
     node.run(f"for way in write read; do dmsetup remove --retry {NAME}-clogd-$way; done", check=False)
 
