@@ -43,6 +43,8 @@
 	X(LEG_CHANGES, "tables with other legs for a daemon")                  \
 	X(STARTS_REFUSED, "tables that clogctl did not make")                  \
 	X(RAW_TABLES, "tables made without clogctl")                           \
+	X(RELOADS_BY_HAND, "reloads by hand where clogd replaces legs")        \
+	X(OTHER_SIZES, "starts with another size")                             \
 	X(PLACEHOLDERS, "tables that lacked a leg")                            \
 	X(WRONG_TABLES, "tables resumed with a wrong disk")                    \
 	X(NAMES_CONFUSED, "names that led to a wrong disk")                    \

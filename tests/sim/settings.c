@@ -57,6 +57,7 @@ static const char *const fault_names[FAULT_KINDS] = {
 	[FAULT_EXCHANGE] = "exchange",
 	[FAULT_REINSTALL] = "reinstall",
 	[FAULT_FULL_STORE] = "full-store",
+	[FAULT_OTHER_SIZE] = "other-size",
 };
 
 const char *fault_name(enum fault_kind kind)
@@ -257,11 +258,11 @@ static void draw_limit(struct settings *settings, uint64_t seed)
 		settings->resync_limit = PICK(&random, 4, 32) * 1024 * 1024;
 }
 
-/* Administrators who change tables themselves are another matter: none does here. */
+/* Recorded seeds have no administrators who change tables themselves. */
 static void draw_legs(struct settings *settings, uint64_t seed, uint64_t features)
 {
-	static const enum fault_kind others[] = {FAULT_RELOAD,  FAULT_GROW,    FAULT_SHRINK,
-						 FAULT_REPLACE, FAULT_SEGMENT, FAULT_BAD_DISK};
+	static const enum fault_kind others[] = {FAULT_REPLACE, FAULT_SEGMENT, FAULT_BAD_DISK};
+	static const enum fault_kind by_hand[] = {FAULT_RELOAD, FAULT_GROW, FAULT_SHRINK};
 	struct random random;
 
 	random_init(&random, seed, LEGS_STREAM);
@@ -271,6 +272,9 @@ static void draw_legs(struct settings *settings, uint64_t seed, uint64_t feature
 	settings->plants = false;
 	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
 		settings->fault_weights[others[i]] = 0;
+	for (size_t i = 0; settings->has_mild_faults && i < sizeof(by_hand) / sizeof(by_hand[0]);
+	     i++)
+		settings->fault_weights[by_hand[i]] = 0;
 	for (uint32_t i = 0; i < MIRRORS_MAX; i++)
 		settings->mirrors[i].handle_errors = true;
 	if (settings->has_mild_faults)
@@ -320,8 +324,9 @@ static void draw_slots(struct settings *settings, uint64_t seed)
 /* Also of a stream of its own. In most clusters all nodes see the same kind of identity. */
 static void draw_disks(struct settings *settings, uint64_t seed)
 {
-	static const enum fault_kind accidents[] = {FAULT_VANISH, FAULT_NAMES, FAULT_EXCHANGE,
-						    FAULT_REINSTALL, FAULT_FULL_STORE};
+	static const enum fault_kind accidents[] = {FAULT_VANISH,     FAULT_NAMES,
+						    FAULT_EXCHANGE,   FAULT_REINSTALL,
+						    FAULT_FULL_STORE, FAULT_OTHER_SIZE};
 	enum identity_kind usual;
 	struct random random;
 	bool differ;

@@ -54,6 +54,7 @@ enum fault_kind {
 	FAULT_EXCHANGE,   /* a disk for a blank one, perhaps while all nodes are off */
 	FAULT_REINSTALL,  /* a node loses /var/lib/clogd */
 	FAULT_FULL_STORE, /* that is full */
+	FAULT_OTHER_SIZE, /* a node starts a mirror with another size */
 	FAULT_KINDS,
 };
 

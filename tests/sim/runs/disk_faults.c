@@ -153,6 +153,18 @@ void faults_exchange(struct world *world)
 	san_exchange(&mirror->san, san_disk_of(any_place(world, mirror)));
 }
 
+/* --- other tables --- */
+
+void faults_give_other_size(struct world *world)
+{
+	struct mirror *mirror = world->mirrors[faults_any_mirror(world)];
+	struct node *node = faults_any_node(world);
+
+	node->other_size[mirror->index] =
+		(uint32_t)random_between(&world->random_fault, 1, mirror->region_count);
+	perhaps_restart(world, node, mirror);
+}
+
 /* --- /var/lib/clogd --- */
 
 static bool all_have_joined(struct world *world)

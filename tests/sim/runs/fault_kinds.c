@@ -587,6 +587,7 @@ static void (*const kinds[FAULT_KINDS])(struct world *world) = {
 	[FAULT_EXCHANGE] = faults_exchange,
 	[FAULT_REINSTALL] = faults_reinstall,
 	[FAULT_FULL_STORE] = faults_fill_store,
+	[FAULT_OTHER_SIZE] = faults_give_other_size,
 };
 
 void faults_run_kind(struct world *world, enum fault_kind kind)

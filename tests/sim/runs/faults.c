@@ -89,7 +89,7 @@ static bool correct_table(struct node *node, const struct mapped_device *device)
 	if (!mirror_set_has_wrong_disk(device->live) &&
 	    device->live->region_count == mirror->region_count)
 		return false;
-	admin_reload_corrected(node, mirror->index);
+	admin_reload(node, mirror->index);
 	return true;
 }
 

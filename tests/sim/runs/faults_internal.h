@@ -21,6 +21,7 @@ bool faults_can_lose_disk(struct mirror *mirror);
 void faults_vanish(struct world *world);
 void faults_confuse_names(struct world *world);
 void faults_exchange(struct world *world);
+void faults_give_other_size(struct world *world);
 void faults_reinstall(struct world *world);
 void faults_fill_store(struct world *world);
 

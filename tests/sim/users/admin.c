@@ -45,12 +45,20 @@ static void sleep_ms(struct command *command, uint64_t low, uint64_t high)
 /* `is_raw`: without clogctl. False: there is no table for now. */
 static bool make_first_table(const struct command *command, bool is_raw, struct table *table)
 {
+	uint32_t other_size = command->node->other_size[command->index];
+
 	*table = agent_first_table(command);
 	/* A new mirror's table with `sync` or `nosync` is loaded at once. */
 	if (!command->node->world->settings.replaces_legs || table->sync != LOG_SYNC_DEFAULT)
 		return true;
+	command->node->other_size[command->index] = 0;
+	if (other_size) {
+		COUNT(command->node->world, OTHER_SIZES);
+		table->region_count =
+			other_size < table->region_count ? other_size : table->region_count;
+	}
 	return is_raw ? start_raw_table(command, table)
-		      : start_correct_table(command, false, table);
+		      : start_correct_table(command, other_size, table);
 }
 
 static void run_create(void *context)
@@ -223,6 +231,7 @@ static void run_reload_corrected(void *context)
 	if (!device || device->is_changing)
 		return;
 	device->is_changing = true;
+	COUNT(command->node->world, RELOADS_BY_HAND);
 	if (start_correct_table(command, true, &table)) {
 		fiber_lock(&device->administration);
 		TRACE(command->node->world, command->node->id, "somebody reloads %s",
@@ -238,18 +247,15 @@ static void run_reload_corrected(void *context)
 	device->is_changing = false;
 }
 
-void admin_reload_corrected(struct node *node, uint32_t mirror)
-{
-	admin_start(node, mirror, false, run_reload_corrected);
-}
-
 void admin_reload(struct node *node, uint32_t mirror)
 {
-	/* Where clogd has other legs used, a table of the administrator's would not name them. */
-	if (node->world->settings.replaces_legs)
+	const struct settings *settings = &node->world->settings;
+
+	if (settings->replaces_legs && settings->has_mild_faults)
 		admin_cycle(node, mirror, true);
 	else
-		admin_start(node, mirror, false, run_reload);
+		admin_start(node, mirror, false,
+			    settings->replaces_legs ? run_reload_corrected : run_reload);
 }
 
 static void run_status(void *context)

@@ -18,10 +18,8 @@ void admin_remove(struct node *node, uint32_t mirror, bool again);
 void admin_cycle(struct node *node, uint32_t mirror, bool noflush);
 /* dmsetup resume; from a fiber that has the device's lock. */
 void admin_resume(struct mapped_device *device);
-/* Loads the newest table and takes it into use. */
+/* Loads the newest table and takes it into use. Where clogd replaces legs, clogctl makes it, whatever clogd is doing. */
 void admin_reload(struct node *node, uint32_t mirror);
-/* The same with a table made by clogctl, whatever clogd is doing to the mirror. */
-void admin_reload_corrected(struct node *node, uint32_t mirror);
 /* dmsetup status */
 void admin_status(struct node *node, uint32_t mirror);
 /* `renew`: with the same table loaded anew. */
