@@ -45,6 +45,10 @@
 	X(RAW_TABLES, "tables made without clogctl")                           \
 	X(RELOADS_BY_HAND, "reloads by hand where clogd replaces legs")        \
 	X(OTHER_SIZES, "starts with another size")                             \
+	X(PROPOSED, "commands that were to redefine a mirror")                 \
+	X(ACCEPTED, "of these, accepted by all nodes")                         \
+	X(REDEFINED, "mirrors that went on with other disks")                  \
+	X(FORMER_NUMBERS, "tables asked for with a former number")             \
 	X(PLACEHOLDERS, "tables that lacked a leg")                            \
 	X(WRONG_TABLES, "tables resumed with a wrong disk")                    \
 	X(NAMES_CONFUSED, "names that led to a wrong disk")                    \

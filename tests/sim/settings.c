@@ -58,6 +58,7 @@ static const char *const fault_names[FAULT_KINDS] = {
 	[FAULT_REINSTALL] = "reinstall",
 	[FAULT_FULL_STORE] = "full-store",
 	[FAULT_OTHER_SIZE] = "other-size",
+	[FAULT_REDEFINE] = "redefine",
 };
 
 const char *fault_name(enum fault_kind kind)
@@ -326,7 +327,8 @@ static void draw_disks(struct settings *settings, uint64_t seed)
 {
 	static const enum fault_kind accidents[] = {FAULT_VANISH,     FAULT_NAMES,
 						    FAULT_EXCHANGE,   FAULT_REINSTALL,
-						    FAULT_FULL_STORE, FAULT_OTHER_SIZE};
+						    FAULT_FULL_STORE, FAULT_OTHER_SIZE,
+						    FAULT_REDEFINE};
 	enum identity_kind usual;
 	struct random random;
 	bool differ;

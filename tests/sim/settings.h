@@ -13,8 +13,8 @@
 #define NODES_MAX      16
 #define MIRRORS_MAX    2
 #define TABLE_LEGS_MAX 3
-#define LEG_STRANGER \
-	(TABLE_LEGS_MAX + 1) /* not the mirror's; the one before takes the place of a leg */
+/* Not the mirror's. The disks before it are: its legs, a spare, and those that take their places. */
+#define LEG_STRANGER      (TABLE_LEGS_MAX + 3)
 #define LEG_DEVICES       (LEG_STRANGER + 1)
 #define REGIONS_MAX       256
 #define BLOCKS_PER_REGION 4
@@ -55,6 +55,7 @@ enum fault_kind {
 	FAULT_REINSTALL,  /* a node loses /var/lib/clogd */
 	FAULT_FULL_STORE, /* that is full */
 	FAULT_OTHER_SIZE, /* a node starts a mirror with another size */
+	FAULT_REDEFINE,   /* a command on one node gives a mirror other disks, or a larger size */
 	FAULT_KINDS,
 };
 

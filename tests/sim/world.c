@@ -11,6 +11,7 @@
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/shared/mirror.h"
+#include "tests/sim/users/redefine.h"
 
 void trace_line(struct world *world, uint32_t node, const char *format, ...)
 {
@@ -47,6 +48,8 @@ struct world *world_new(const struct settings *settings, const struct trace *tra
 	}
 	for (uint32_t i = 0; i < settings->mirror_count; i++)
 		world->mirrors[i] = mirror_new(world, i);
+	for (uint32_t i = 0; i < settings->mirror_count; i++)
+		redefine_update_units(world->mirrors[i]);
 	check_init(world);
 	return world;
 }

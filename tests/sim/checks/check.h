@@ -75,7 +75,7 @@ void check_first_legs(const struct mirror *mirror);
 /* A resync has written that block: a leg that could take the place of the first has lost no acknowledged write. */
 void check_copied(const struct mirror_set *set, uint32_t leg, uint32_t block);
 /* A node writes to `disk` (san.h) what is meant for that place: no disk is written that does not belong there. */
-void check_written_disk(const struct mirror *mirror, uint32_t node, uint8_t place, uint32_t disk);
+void check_written_disk(const struct mirror *mirror, uint32_t node, uint32_t right, uint32_t disk);
 /* Of a daemon that has heard all that was ordered. */
 void check_missing_legs(struct daemon *daemon);
 /* No request of a program fails while a leg with all data works on its node. */

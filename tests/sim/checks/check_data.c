@@ -15,7 +15,7 @@ void check_read(const struct bio *bio, uint32_t acked)
 	const struct node *node = bio->device->kernel->node;
 	struct world *world = node->world;
 
-	if (bio->value >= acked && bio->value <= block->issued)
+	if (bio->value >= acked && (bio->value <= block->issued || (!acked && block->is_added)))
 		return;
 	check_violated(
 		world,
@@ -49,6 +49,11 @@ static void check_same_legs(const struct world *world, struct mirror *mirror)
 
 		if (!device || !device->live)
 			continue;
+		if (device->live->definition != mirror->definition)
+			check_violated(mirror->world,
+				       &(struct violation){.kind = VIOLATION_NO_PROGRESS},
+				       "in the end node %u has other disks of %s", id,
+				       mirror->uuid);
 		/* A spare that has taken the place of a leg stays. */
 		if (mirror->legs.spares && expected == mirror->recorded_id &&
 		    legs_are_whole(&mirror->legs, device->live->devices_id))

@@ -60,30 +60,25 @@ static struct legs_entry latest_legs(const struct node *node, uint32_t mirror, b
 
 	for (uint32_t id = 1; id <= world->settings.node_count; id++) {
 		const struct node *other = world->nodes[id];
-		struct bytes_reader reader;
-		struct legs_entry entry;
+		const struct legs_entry entry = store_heard_entry(other, mirror);
 
-		if (!other->heard_legs[mirror].size ||
-		    (other == node || bus_in_one_ring(&world->bus, id, node->id)) != in_ring)
-			continue;
-		bytes_reader_init(&reader, other->heard_legs[mirror].bytes,
-				  other->heard_legs[mirror].size);
-		legs_entry_decode(&reader, &entry);
-		if (entry.epoch > latest.epoch)
+		if ((other == node || bus_in_one_ring(&world->bus, id, node->id)) == in_ring &&
+		    entry.epoch > latest.epoch)
 			latest = entry;
 	}
 	return latest;
 }
 
-static uint32_t complete_places(const struct legs_entry *entry, const struct mirror *mirror)
+static uint32_t complete_disks(const struct legs_entry *entry, const struct mirror *mirror)
 {
-	uint32_t places = 0;
+	uint32_t disks = 0;
 
 	if (!entry->epoch)
-		return (1U << mirror->legs.count) - 1;
+		return (1U << mirror->settings.leg_count) - 1;
 	for (uint8_t i = 0; i < entry->layout.complete; i++)
-		places |= 1U << entry->layout.places[i];
-	return places;
+		disks |= 1U << mirror_definition(mirror, entry->configured_id)
+				       ->disks[entry->layout.places[i]];
+	return disks;
 }
 
 /* Nodes that are away changed the legs last, and no log device tells. */
@@ -91,14 +86,16 @@ static void check_legs(const struct node *node, const struct mirror *mirror)
 {
 	const struct legs_entry ours = latest_legs(node, mirror->index, true);
 	const struct legs_entry theirs = latest_legs(node, mirror->index, false);
+	const uint32_t log = mirror_definition(mirror, ours.configured_id)->disks[LEGS_LOG_PLACE];
 
 	if (theirs.epoch <= ours.epoch ||
-	    (san_works(&mirror->san, node->id, SAN_LOG) && !theirs.layout.log_in_memory))
+	    (san_works(&mirror->san, node->id, log) && !theirs.layout.log_in_memory &&
+	     log == mirror_definition(mirror, theirs.configured_id)->disks[LEGS_LOG_PLACE]))
 		return;
 	TRACE(node->world, node->id, "knows an older state of the legs of %s", mirror->uuid);
 	exposure_change_is_forgotten(
 		mirror, node->world->all_nodes & ~node->world->bus.nodes[node->id].ring->nodes,
-		complete_places(&ours, mirror) & ~complete_places(&theirs, mirror));
+		complete_disks(&ours, mirror) & ~complete_disks(&theirs, mirror));
 }
 
 void check_founding(struct daemon *daemon)

@@ -51,7 +51,9 @@ static bool reads_given_up(const struct node *node, const struct mirror *mirror)
 	const struct mapped_device *device =
 		node->is_on ? node->kernel->devices[mirror->index] : NULL;
 
+	/* Which legs are complete is not known of disks that no helper has used yet. Their data is checked all the same. */
 	return device && device->live && !device->block_io &&
+	       device->live->definition->devices_id <= mirror->definition->devices_id &&
 	       legs_have_given_up(&mirror->legs, device->live->leg_order[0]) &&
 	       !waits_for_daemon(node, device->live);
 }
@@ -92,12 +94,11 @@ void check_copied(const struct mirror_set *set, uint32_t leg, uint32_t block)
 			node->id, acked, block, mirror->uuid, leg);
 }
 
-void check_written_disk(const struct mirror *mirror, uint32_t node, uint8_t place, uint32_t disk)
+void check_written_disk(const struct mirror *mirror, uint32_t node, uint32_t right, uint32_t disk)
 {
-	if (disk != san_disk_of(place))
-		check_fail(mirror->world,
-			   "node %u writes to disk %u, which does not belong in place %u of %s",
-			   node, disk, place, mirror->uuid);
+	if (disk != right)
+		check_fail(mirror->world, "node %u writes to disk %u of %s instead of disk %u",
+			   node, disk, mirror->uuid, right);
 }
 
 static bool is_same(const struct mirror *mirror, uint32_t region, size_t leg, size_t other)
@@ -128,15 +129,21 @@ static void visit(void *context, const struct engine_log_status *log)
 {
 	const struct daemon *daemon = context;
 	const struct mirror *mirror = NULL;
+	const uint8_t *disks;
 
 	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++)
 		if (strcmp(daemon->world->mirrors[i]->uuid, log->uuid) == 0)
 			mirror = daemon->world->mirrors[i];
-	for (size_t leg = 0; mirror && leg < log->leg_count; leg++)
+	if (!mirror)
+		return;
+	disks = mirror_definition(mirror,
+				  store_heard_entry(daemon->node, mirror->index).configured_id)
+			->disks;
+	for (size_t leg = 0; leg < log->leg_count; leg++)
 		for (size_t other = 0; other < log->leg_count; other++)
 			if (strcmp(log->legs[leg].state, "not in use") == 0 &&
 			    strcmp(log->legs[other].state, "in use") == 0)
-				check_missed(daemon, mirror, leg, other);
+				check_missed(daemon, mirror, disks[leg], disks[other]);
 }
 
 void check_missing_legs(struct daemon *daemon)

@@ -26,13 +26,13 @@ static const struct kernel_log *live_log(const struct node *node, uint32_t mirro
 									       : NULL;
 }
 
-/* The same of a table whose log is on its device: the daemons may have given that up. */
-static const struct kernel_log *log_on_disk(const struct node *node, uint32_t mirror)
+/* The device on which such a table has its log, or NULL: the daemons may have given that up. */
+static struct disk *log_disk_of(const struct node *node, uint32_t mirror)
 {
-	const struct kernel_log *log = live_log(node, mirror);
+	const struct mirror_set *set =
+		live_log(node, mirror) ? node->kernel->devices[mirror]->live : NULL;
 
-	return log && !mirror_set_has_log_in_memory(node->kernel->devices[mirror]->live) ? log
-											 : NULL;
+	return set && !mirror_set_has_log_in_memory(set) ? mirror_set_log_disk(set) : NULL;
 }
 
 /* The daemon takes the region for clean. */
@@ -82,18 +82,20 @@ static void check_bits(const struct disk *disk, const struct kernel_log *log, ui
 
 void check_flushed(struct kernel_log *log)
 {
-	if (log->mirror->log_disk && log_on_disk(log->kernel->node, log->mirror->index))
-		check_bits(log->mirror->log_disk, log, log->kernel->node->id, "FLUSH answered");
+	const struct disk *disk = log_disk_of(log->kernel->node, log->mirror->index);
+
+	if (disk)
+		check_bits(disk, log, log->kernel->node->id, "FLUSH answered");
 }
 
 void check_disk(struct disk *disk)
 {
 	for (uint32_t id = 1; id <= disk->world->settings.node_count; id++) {
-		const struct kernel_log *log =
-			log_on_disk(disk->world->nodes[id], disk->mirror->index);
+		const struct node *node = disk->world->nodes[id];
 
-		if (log)
-			check_bits(disk, log, id, "a write has landed");
+		if (log_disk_of(node, disk->mirror->index) == disk)
+			check_bits(disk, live_log(node, disk->mirror->index), id,
+				   "a write has landed");
 	}
 }
 

@@ -17,6 +17,7 @@
 
 struct disk_set;
 struct mapped_device;
+struct definition;
 struct node;
 struct world;
 
@@ -66,6 +67,11 @@ struct kernel {
 	uint64_t live_luid[MIRRORS_MAX];               /* also in /run */
 	uint32_t held_id[MIRRORS_MAX];                 /* also in /run */
 	const struct disk_set *disk_sets[MIRRORS_MAX]; /* also in /run; or NULL */
+	/* Also in /run: the redefinition that the helper has last agreed to. */
+	struct next_table {
+		const struct definition *base, *definition; /* NULL: there is none */
+		uint32_t region_count;
+	} next_tables[MIRRORS_MAX];
 	uint32_t interrupted; /* also in /run: mirrors (bits) whose standby process was killed */
 	uint32_t guarded;     /* mirrors (bits) whose reconnect that process listens to */
 	uint64_t standby_until_us; /* it answers in place of the daemon */

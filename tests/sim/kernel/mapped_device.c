@@ -36,7 +36,7 @@ int mapped_device_load(struct mapped_device *device, const struct table *table)
 	set = mirror_set_new(device->kernel, device->mirror, table, &error);
 	if (!set)
 		return error;
-	set->configured_id = table->layout ? device->live->configured_id : table->devices_id;
+
 	if (device->loaded)
 		mirror_set_destroy(device->loaded);
 	device->loaded = set;

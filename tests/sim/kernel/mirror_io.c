@@ -83,9 +83,8 @@ static void write_leg(struct mirror_set *set, uint32_t index, uint32_t block, ui
 {
 	struct node *node = set->kernel->node;
 
-	if (set->places[index] != LEG_NOTHING)
-		check_written_disk(set->mirror, node->id, (uint8_t)set->places[index],
-				   set->leg_order[index]);
+	check_written_disk(set->mirror, node->id, mirror_set_right_disk(set, index),
+			   set->leg_order[index]);
 	legs_write(&set->mirror->legs, node, mirror_set_leg(set, index), block, value, done,
 		   context);
 }

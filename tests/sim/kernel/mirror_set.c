@@ -351,10 +351,21 @@ struct leg_device mirror_set_leg(const struct mirror_set *set, uint32_t index)
 				   place == LEG_NOTHING ? 0 : set->devices.numbers[place]};
 }
 
+uint32_t mirror_set_right_disk(const struct mirror_set *set, uint32_t index)
+{
+	return set->places[index] == LEG_NOTHING ? LEG_NOTHING
+						 : set->definition->disks[set->places[index]];
+}
+
+struct disk *mirror_set_log_disk(const struct mirror_set *set)
+{
+	return mirror_log(set->mirror, set->definition->disks[LEGS_LOG_PLACE]);
+}
+
 bool mirror_set_has_wrong_disk(const struct mirror_set *set)
 {
 	for (uint32_t i = 0; i < set->leg_count; i++)
-		if (set->leg_order[i] != set->places[i])
+		if (set->leg_order[i] != mirror_set_right_disk(set, i))
 			return true;
 	return set->has_wrong_log;
 }
@@ -370,8 +381,8 @@ static bool open_legs(struct mirror_set *set)
 			return false;
 		if (!number && set->places[i] != LEG_NOTHING)
 			COUNT(set->kernel->world, PLACEHOLDERS);
-		set->leg_order[i] = !number           ? set->places[i]
-				    : disk == SAN_LOG ? LEG_STRANGER
+		set->leg_order[i] = !number           ? mirror_set_right_disk(set, i)
+				    : disk >= SAN_LOG ? LEG_STRANGER
 						      : disk;
 	}
 	return true;
@@ -381,9 +392,10 @@ struct mirror_set *mirror_set_new(struct kernel *kernel, struct mirror *mirror,
 				  const struct table *table, int *error)
 {
 	const struct san_devices devices = mirror_devices(mirror, table, kernel->node->id);
-	const bool has_wrong_log =
-		!table->layout && san_disk_at(&mirror->san, kernel->node->id,
-					      devices.numbers[LEGS_LOG_PLACE]) < SAN_LOG;
+	const struct definition *definition =
+		table->definition ? table->definition : mirror->definition;
+	const uint32_t log_disk =
+		san_disk_at(&mirror->san, kernel->node->id, devices.numbers[LEGS_LOG_PLACE]);
 	struct kernel_log *log = kernel_log_new(kernel, mirror, table, error);
 	struct mirror_set *set;
 
@@ -395,7 +407,8 @@ struct mirror_set *mirror_set_new(struct kernel *kernel, struct mirror *mirror,
 	set->log = log;
 	set->region_count = table->region_count;
 	set->devices_id = table->devices_id;
-	set->leg_count = mirror->settings.leg_count;
+	set->definition = definition;
+	set->leg_count = definition->count - definition->spares;
 	set->errors_handled = mirror->settings.handle_errors;
 	if (table->layout)
 		order_as_agreed(set, table->layout);
@@ -403,7 +416,8 @@ struct mirror_set *mirror_set_new(struct kernel *kernel, struct mirror *mirror,
 		order_legs(set);
 	name_first(set, table->first_leg);
 	set->devices = devices;
-	set->has_wrong_log = has_wrong_log;
+	set->has_wrong_log = !table->layout && log_disk != SAN_NONE &&
+			     log_disk != definition->disks[LEGS_LOG_PLACE];
 	if (!open_legs(set)) {
 		kernel_log_destroy(log);
 		*error = -ENXIO;

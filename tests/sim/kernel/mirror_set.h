@@ -22,7 +22,8 @@ struct mirror_set {
 	uint32_t region_count;
 	uint32_t leg_count;
 	uint32_t devices_id;
-	uint32_t configured_id;           /* of the administrator's table that it was made from */
+	const struct definition
+		*definition;              /* of the administrator's table that it was made from */
 	const struct legs_layout *layout; /* of the table; NULL: the administrator's legs */
 	uint8_t first_leg;
 	uint32_t excuses; /* bits: the documented cases that it is exposed to (checks/exposure.h) */
@@ -65,6 +66,10 @@ struct mirror_set *mirror_set_new(struct kernel *kernel, struct mirror *mirror,
 void mirror_set_destroy(struct mirror_set *set);
 /* The table's n-th mirror. */
 struct leg_device mirror_set_leg(const struct mirror_set *set, uint32_t index);
+/* The disk that belongs there, or LEG_NOTHING. */
+uint32_t mirror_set_right_disk(const struct mirror_set *set, uint32_t index);
+/* The log device that belongs to it, even if it has the log in memory; or NULL. */
+struct disk *mirror_set_log_disk(const struct mirror_set *set);
 /* A leg, or the log device, is not the disk that belongs there. */
 bool mirror_set_has_wrong_disk(const struct mirror_set *set);
 void mirror_set_map(struct mirror_set *set, struct bio *bio);

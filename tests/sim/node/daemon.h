@@ -36,6 +36,7 @@ enum input_kind {
 	INPUT_LEGS_SEEN,
 	INPUT_DISKS_IDENTIFIED,
 	INPUT_LEGS_CHANGED,
+	INPUT_PREPARED,
 	INPUT_LEG_FAILED,
 	INPUT_FENCED,
 	INPUT_END_WATCH,
@@ -62,6 +63,8 @@ struct input {
 	const struct legs_sight *sight;
 	const struct disk_list *disks;
 	uint32_t ready_id;
+	uint64_t serial;
+	const struct vote *vote;
 };
 
 struct input_queue {
@@ -104,6 +107,10 @@ struct daemon {
 	const struct legs_layout
 		*wanted_legs[MIRRORS_MAX];           /* by its other helper; NULL: as they are */
 	struct legs_layout looked_legs[MIRRORS_MAX]; /* of its last look; no legs: none was given */
+	/* The numbers of the administrator's table that were given with these; 0: none was. */
+	uint32_t wanted_ids[MIRRORS_MAX], looked_ids[MIRRORS_MAX];
+	uint64_t prepared_serials
+		[MIRRORS_MAX]; /* of the proposal that it has last asked its helper about */
 	uint32_t identified_ids[MIRRORS_MAX]; /* of the table whose disks it asked for last */
 	uint32_t held_devices[MIRRORS_MAX];   /* of the table that it wants suspended, or resumed */
 };
@@ -144,6 +151,8 @@ void daemon_push_disks_identified(struct daemon *daemon, const char *uuid, int r
 				  const struct disk_list *list);
 void daemon_push_legs_changed(struct daemon *daemon, const char *uuid, int result,
 			      uint32_t ready_id);
+void daemon_push_prepared(struct daemon *daemon, const char *uuid, uint64_t serial,
+			  const struct vote *vote);
 void daemon_push_leg_failed(struct daemon *daemon, const char *uuid);
 void daemon_push_fenced(struct daemon *daemon, uint32_t node);
 void daemon_push_end_watch(struct daemon *daemon, uint64_t watch, uint64_t call);

@@ -143,6 +143,16 @@ void daemon_push_legs_changed(struct daemon *daemon, const char *uuid, int resul
 			     .ready_id = ready_id});
 }
 
+void daemon_push_prepared(struct daemon *daemon, const char *uuid, uint64_t serial,
+			  const struct vote *vote)
+{
+	push(daemon, SOURCE_ADMIN,
+	     &(struct input){.kind = INPUT_PREPARED,
+			     .uuid = uuid,
+			     .serial = serial,
+			     .vote = arena_copy(&daemon->world->arena, vote, sizeof(*vote))});
+}
+
 void daemon_push_leg_failed(struct daemon *daemon, const char *uuid)
 {
 	push(daemon, SOURCE_ADMIN, &(struct input){.kind = INPUT_LEG_FAILED, .uuid = uuid});
@@ -327,6 +337,9 @@ void daemon_handle(struct daemon *daemon, const struct input *input)
 	case INPUT_LEGS_CHANGED:
 		engine_legs_changed(daemon->engine, now_ms, input->uuid, input->result,
 				    input->ready_id);
+		break;
+	case INPUT_PREPARED:
+		engine_prepared(daemon->engine, now_ms, input->uuid, input->serial, input->vote);
 		break;
 	case INPUT_LEG_FAILED:
 		engine_leg_failed(daemon->engine, now_ms, input->uuid);

@@ -11,6 +11,7 @@
 #include "tests/sim/settings.h"
 
 struct daemon;
+struct definition;
 struct kernel;
 struct world;
 
@@ -25,8 +26,9 @@ struct node {
 	uint64_t clock_offset_ms;
 	bool daemon_wanted;           /* systemd starts it again */
 	bool has_device[MIRRORS_MAX]; /* what is configured to be active here */
-	uint32_t other_size
-		[MIRRORS_MAX];   /* regions, that its next start asks for; 0: as the legs have */
+	/* What it is told to start a mirror with: disks and number, and once a size in regions, unless that is 0. */
+	const struct definition *units[MIRRORS_MAX];
+	uint32_t other_size[MIRRORS_MAX];
 	uint32_t met[NODES_MAX]; /* on its disk: nodes on which its daemons have met a clogd */
 	size_t met_count;
 	struct store store; /* also on its disk */

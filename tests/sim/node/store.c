@@ -85,20 +85,33 @@ void store_recall(struct daemon *daemon)
 	}
 }
 
-bool store_allows(struct daemon *daemon, uint32_t mirror, const struct legs_layout *layout)
+static struct legs_entry decode_entry(const struct store_file *file)
 {
-	const struct store_file *saved = &daemon->node->store.legs[mirror];
 	struct legs_entry entry = {0};
 	struct bytes_reader reader;
 
-	if (store_retry(daemon) || saved->bytes == daemon->to_store.legs[mirror].bytes)
-		return true;
-	if (saved->size) {
-		bytes_reader_init(&reader, saved->bytes, saved->size);
+	if (file->size) {
+		bytes_reader_init(&reader, file->bytes, file->size);
 		legs_entry_decode(&reader, &entry);
 	}
+	return entry;
+}
+
+bool store_allows(struct daemon *daemon, uint32_t mirror, const struct legs_layout *layout)
+{
+	const struct store_file *saved = &daemon->node->store.legs[mirror];
+	struct legs_entry entry;
+
+	if (store_retry(daemon) || saved->bytes == daemon->to_store.legs[mirror].bytes)
+		return true;
+	entry = decode_entry(saved);
 	return entry.layout.places[0] == layout->places[0] &&
 	       (legs_log_lacks_marks(&entry) || !layout->log_in_memory);
+}
+
+struct legs_entry store_heard_entry(const struct node *node, uint32_t mirror)
+{
+	return decode_entry(&node->heard_legs[mirror]);
 }
 
 void store_lose(struct node *node)

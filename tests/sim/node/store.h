@@ -12,6 +12,7 @@
 struct daemon;
 struct disk_set;
 struct engine_ports;
+struct legs_entry;
 struct legs_layout;
 struct node;
 
@@ -33,6 +34,8 @@ void store_recall(struct daemon *daemon);
 bool store_retry(struct daemon *daemon);
 /* What is saved leads to the first leg of this layout, and distrusts the log device if it has to (store/leg_saves.h). */
 bool store_allows(struct daemon *daemon, uint32_t mirror, const struct legs_layout *layout);
+/* Of node->heard_legs; all zero if there is none. */
+struct legs_entry store_heard_entry(const struct node *node, uint32_t mirror);
 /* The node is reinstalled, while it is off. */
 void store_lose(struct node *node);
 

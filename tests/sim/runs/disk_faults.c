@@ -7,6 +7,7 @@
 #include "tests/sim/runs/faults_internal.h"
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/users/admin.h"
+#include "tests/sim/users/redefine.h"
 #include "tests/sim/world.h"
 
 /* From the moment when all daemons have joined until they have told each other all that they know. */
@@ -18,6 +19,11 @@ static uint8_t any_place(struct world *world, const struct mirror *mirror)
 	uint32_t place = (uint32_t)random_below(&world->random_fault, count + !!mirror->log_disk);
 
 	return place == count ? LEGS_LOG_PLACE : (uint8_t)place;
+}
+
+static uint32_t any_disk(struct world *world, const struct mirror *mirror)
+{
+	return mirror->definition->disks[any_place(world, mirror)];
 }
 
 /* Most of these accidents show when a mirror is started. */
@@ -51,9 +57,9 @@ void faults_vanish(struct world *world)
 	uint32_t nodes =
 		random_chance(&world->random_fault, 600) ? world->all_nodes : NODE_BIT(node->id);
 
-	san_vanish(&mirror->san, nodes, san_disk_of(any_place(world, mirror)));
+	san_vanish(&mirror->san, nodes, any_disk(world, mirror));
 	if (mirror->log_disk && random_chance(&world->random_fault, 400))
-		san_vanish(&mirror->san, nodes, SAN_LOG);
+		san_vanish(&mirror->san, nodes, mirror->definition->disks[LEGS_LOG_PLACE]);
 	clock_after(&world->clock, faults_between_ms(world, 200, 90000), disks_return, mirror, 0);
 	perhaps_restart(world, node, mirror);
 }
@@ -67,18 +73,19 @@ void faults_vanish(struct world *world)
 static bool can_be_verified(const struct mirror *mirror, uint32_t node)
 {
 	const struct world *world = mirror->world;
-	const struct mirror_shape shape = san_shape(&mirror->san, mirror->devices_id, 0);
+	const struct mirror_shape shape = san_shape(&mirror->san, mirror->definition, 0);
 	char id[DISK_ID_SIZE];
 
 	for (uint8_t place = 0; place < DISK_PLACES; place++) {
 		if (!(mirror_shape_places(&shape) & (1U << place)))
 			continue;
-		san_identify(&mirror->san, node, san_disk_of(place), id);
+		san_identify(&mirror->san, node, mirror->definition->disks[place], id);
 		for (uint32_t other = 1; other <= world->settings.node_count; other++) {
 			const struct disk_set *set =
 				world->nodes[other]->store.disk_sets[mirror->index];
 
-			if (!set || disk_set_place_of(set, id) != place)
+			if (!set || set->shape.devices_id != shape.devices_id ||
+			    disk_set_place_of(set, id) != place)
 				return false;
 		}
 	}
@@ -145,12 +152,13 @@ void faults_exchange(struct world *world)
 {
 	struct mirror *mirror = world->mirrors[faults_any_mirror(world)];
 
-	if (!faults_can_lose_disk(mirror))
+	if (mirror->commands || !faults_can_lose_disk(mirror))
 		return;
 	COUNT(world, DISKS_EXCHANGED);
 	if (random_chance(&world->random_fault, 500))
 		faults_run_kind(world, FAULT_BLACKOUT);
-	san_exchange(&mirror->san, san_disk_of(any_place(world, mirror)));
+	mirror->exchanged = any_disk(world, mirror);
+	san_exchange(&mirror->san, mirror->exchanged);
 }
 
 /* --- other tables --- */
@@ -163,6 +171,74 @@ void faults_give_other_size(struct world *world)
 	node->other_size[mirror->index] =
 		(uint32_t)random_between(&world->random_fault, 1, mirror->region_count);
 	perhaps_restart(world, node, mirror);
+}
+
+static void update_units(void *context, uint64_t argument)
+{
+	(void)argument;
+	redefine_update_units(context);
+}
+
+/* A staying leg comes first, and the disks that follow are in any order. */
+static void draw_disks(struct world *world, const struct mirror *mirror, struct definition *next)
+{
+	struct random *random = &world->random_fault;
+	uint8_t leaving = (uint8_t)random_below(random, next->count);
+	uint64_t how = random_below(random, 6);
+
+	/* The administrator does not remove a good disk while another may be blank. */
+	if (mirror->exchanged != SAN_NONE) {
+		int place = definition_place_of(next, mirror->exchanged);
+
+		if (place < 0 || place == LEGS_LOG_PLACE)
+			how = 5;
+		else
+			leaving = (uint8_t)place;
+	}
+	if (how < 4 && (how < 3 || next->count > 2)) {
+		next->disks[leaving] = next->disks[--next->count];
+		next->disks[next->count] = SAN_NONE;
+	}
+	if (how != 3 && next->count <= TABLE_LEGS_MAX && (how != 5 || next->count < 2))
+		next->disks[next->count++] = (uint8_t)redefine_free_disk(mirror);
+	if (random_chance(random, 300) && next->count > 2) {
+		uint8_t first = next->disks[0];
+
+		next->disks[0] = next->disks[1];
+		next->disks[1] = first;
+	}
+	next->spares =
+		next->count > TABLE_LEGS_MAX || (next->count > 2 && random_chance(random, 400));
+}
+
+void faults_redefine(struct world *world)
+{
+	struct mirror *mirror = world->mirrors[faults_any_mirror(world)];
+	struct node *node = faults_any_node(world);
+	struct definition next = *mirror->definition;
+	uint64_t how = random_below(&world->random_fault, 10);
+	uint32_t size =
+		mirror->region_count + (uint32_t)random_between(&world->random_fault, 1, 24);
+
+	if (faults_can_lose_disk(mirror))
+		mirror->exchanged = SAN_NONE;
+	if (how < 3) {
+		if (size <= REGIONS_MAX)
+			(void)redefine_grow(node, mirror, size);
+	} else {
+		if (how < 5 && mirror->log_disk)
+			next.disks[LEGS_LOG_PLACE] =
+				next.disks[LEGS_LOG_PLACE] == SAN_LOG ? SAN_OTHER_LOG : SAN_LOG;
+		if (how != 3 || !mirror->log_disk)
+			draw_disks(world, mirror, &next);
+		(void)redefine_disks_to(node, mirror, &next);
+		if (random_chance(&world->random_fault, 500))
+			clock_after(&world->clock, faults_between_ms(world, 1000, 60000),
+				    update_units, mirror, 0);
+	}
+	/* The vote and the change of the tables take some 100 ms. */
+	if (random_chance(&world->random_fault, 600))
+		faults_add(world, faults_between_ms(world, 0, 150));
 }
 
 /* --- /var/lib/clogd --- */

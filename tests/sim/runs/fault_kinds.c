@@ -413,7 +413,8 @@ static void bad_path(struct world *world)
 	if (!mirror->settings.handle_errors)
 		return;
 	if (!world->settings.has_mild_faults)
-		leg = (uint32_t)random_below(&world->random_fault, mirror->legs.count);
+		leg = mirror->definition
+			      ->disks[random_below(&world->random_fault, mirror->legs.count)];
 	mirror->legs.broken[faults_any_node(world)->id][leg] = true;
 	clock_after(&world->clock, outage(world), path_is_good_again, &mirror->legs, 0);
 }
@@ -433,7 +434,7 @@ static void leg_fails(struct world *world)
 {
 	struct mirror *mirror = world->mirrors[faults_any_mirror(world)];
 	uint32_t disks = mirror->legs.count + mirror->legs.spares;
-	uint32_t leg = (uint32_t)random_below(&world->random_fault, disks);
+	uint32_t leg = mirror->definition->disks[random_below(&world->random_fault, disks)];
 	uint32_t first = is_first_leg_spared(mirror);
 	uint32_t nodes = random_chance(&world->random_fault, 500)
 				 ? world->all_nodes
@@ -457,7 +458,9 @@ static void bad_flush(struct world *world)
 		is_first_leg_spared(mirror) || (world->settings.has_mild_faults &&
 						world->settings.fault_weights[FAULT_REPLACE] > 0);
 	uint32_t leg =
-		spares_first ? 1 : (uint32_t)random_below(&world->random_io, mirror->legs.count);
+		spares_first ? 1
+			     : mirror->definition
+				       ->disks[random_below(&world->random_io, mirror->legs.count)];
 
 	if (!mirror->settings.handle_errors)
 		return;
@@ -588,6 +591,7 @@ static void (*const kinds[FAULT_KINDS])(struct world *world) = {
 	[FAULT_REINSTALL] = faults_reinstall,
 	[FAULT_FULL_STORE] = faults_fill_store,
 	[FAULT_OTHER_SIZE] = faults_give_other_size,
+	[FAULT_REDEFINE] = faults_redefine,
 };
 
 void faults_run_kind(struct world *world, enum fault_kind kind)

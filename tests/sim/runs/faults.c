@@ -8,6 +8,7 @@
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/users/admin.h"
 #include "tests/sim/users/agent.h"
+#include "tests/sim/users/redefine.h"
 #include "tests/sim/world.h"
 
 static enum fault_kind draw_kind(struct world *world)
@@ -51,6 +52,20 @@ static void next_fault(void *context, uint64_t argument)
 		    next_fault, world, 0);
 }
 
+static void further_fault(void *context, uint64_t argument)
+{
+	struct world *world = context;
+
+	(void)argument;
+	if (!world->is_healing)
+		fault_make(world, draw_kind(world));
+}
+
+void faults_add(struct world *world, uint64_t delay_us)
+{
+	clock_after(&world->clock, delay_us, further_fault, world, 0);
+}
+
 void faults_start(struct world *world)
 {
 	clock_after(&world->clock, random_delay(&world->random_fault, 10 * US_PER_S), next_fault,
@@ -81,14 +96,17 @@ static void reboot(struct node *node)
 		node->world->healthy_since_us = node->world->clock.now_us;
 }
 
-/* clogd repairs all that has failed. What is left is a table that it has refused, or that is too small. */
+/* clogd repairs all that has failed. What is left is a table that it has refused, or that has another size. */
 static bool correct_table(struct node *node, const struct mapped_device *device)
 {
-	const struct mirror *mirror = device->mirror;
+	struct mirror *mirror = device->mirror;
 
-	if (!mirror_set_has_wrong_disk(device->live) &&
-	    device->live->region_count == mirror->region_count)
-		return false;
+	if (mirror->commands)
+		return true;
+	if (!mirror_set_has_wrong_disk(device->live) && redefine_is_left_to_clogd(device))
+		return device->live->region_count != mirror->region_count;
+	if (node->world->is_healing)
+		redefine_update_units(mirror);
 	admin_reload(node, mirror->index);
 	return true;
 }
@@ -136,14 +154,13 @@ static void heal_mirror(struct world *world, struct mirror *mirror)
 	legs_mend(&mirror->legs);
 	san_return(&mirror->san);
 	san_mend_names(&mirror->san);
-	for (uint32_t id = 1; id <= world->settings.node_count; id++) {
-		if (!mirror->log_disk)
-			continue;
-		mirror->log_disk->bad[id] = false;
-		mirror->log_disk->bad_open[id] = false;
+	for (uint32_t disk = SAN_LOG; mirror_log(mirror, disk); disk++) {
+		struct disk *log = mirror_log(mirror, disk);
+
+		for (uint32_t id = 1; id <= world->settings.node_count; id++)
+			log->bad[id] = log->bad_open[id] = false;
+		log->slow_factor = 1;
 	}
-	if (mirror->log_disk)
-		mirror->log_disk->slow_factor = 1;
 }
 
 void faults_mend_disks(struct world *world)

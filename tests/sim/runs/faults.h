@@ -13,6 +13,8 @@ void faults_start(struct world *world);
 void faults_heal(struct world *world);
 /* All legs and log devices work again. */
 void faults_mend_disks(struct world *world);
+/* One more of the faults of this seed, after that time. */
+void faults_add(struct world *world, uint64_t delay_us);
 /* One fault, now. */
 void fault_make(struct world *world, enum fault_kind kind);
 /* Reloads the devices that have failed for their kernels, and reboots a node whose kernel is stuck. True when there were any. */

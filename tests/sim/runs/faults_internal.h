@@ -22,6 +22,7 @@ void faults_vanish(struct world *world);
 void faults_confuse_names(struct world *world);
 void faults_exchange(struct world *world);
 void faults_give_other_size(struct world *world);
+void faults_redefine(struct world *world);
 void faults_reinstall(struct world *world);
 void faults_fill_store(struct world *world);
 

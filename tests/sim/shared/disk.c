@@ -137,14 +137,22 @@ static bool is_dropped(const struct disk_access *access)
 	return !settings->late_disk_writes && access->node->daemon != access->daemon;
 }
 
-/* SAN_LOG, another disk that is taken for the log device, or SAN_NONE: the device is gone. */
+static bool is_former(const struct disk *disk)
+{
+	return disk != disk->mirror->logs[0] && disk != disk->mirror->logs[1];
+}
+
+/* A log device, another disk that is taken for one, or SAN_NONE: the device is gone. */
 static uint32_t reached_by(const struct disk_access *access)
 {
-	const struct mirror *mirror = access->disk->mirror;
+	return is_former(access->disk)
+		       ? SAN_LOG
+		       : san_disk_at(&access->disk->mirror->san, access->node->id, access->number);
+}
 
-	return access->disk == mirror->log_disk
-		       ? san_disk_at(&mirror->san, access->node->id, access->number)
-		       : SAN_LOG;
+static bool reaches_log(const struct disk_access *access)
+{
+	return mirror_log(access->disk->mirror, reached_by(access));
 }
 
 static bool fails(const struct disk_access *access)
@@ -259,7 +267,8 @@ static void land_block(void *context, uint64_t offset)
 		access->result = -EIO;
 		return;
 	}
-	check_written_disk(disk->mirror, access->node->id, LEGS_LOG_PLACE, reached_by(access));
+	if (!reaches_log(access))
+		check_written_disk(disk->mirror, access->node->id, SAN_LOG, reached_by(access));
 	/* Most of a slot's block is zeros, before and after. */
 	if (is_slot && !memcmp(disk->bytes + access->offset + offset, access->data + offset,
 			       disk->block_bytes))
@@ -300,7 +309,7 @@ static void report(struct disk_access *access)
 	} else {
 		if (fails(access))
 			access->result = -EIO;
-		if (access->kind == DISK_READ && reached_by(access) == SAN_LOG)
+		if (access->kind == DISK_READ && reaches_log(access))
 			memcpy(access->data, disk->bytes + access->offset, access->length);
 		result.result = access->result;
 		result.data = access->kind == DISK_READ ? access->data : NULL;
@@ -327,18 +336,26 @@ static uint32_t number_of(const struct disk_job *job)
 				      : (uint32_t)(job->handle - HANDLE_BASE);
 }
 
-/* Whatever else a number leads to has the geometry of its mirror's log device. A placeholder is no mirror's. */
-static struct disk *find_disk(struct world *world, uint32_t number)
+static struct mirror *mirror_of(struct world *world, uint32_t number)
 {
-	struct disk *present = NULL;
+	struct mirror *mirror = NULL;
 
+	/* A placeholder is no mirror's. */
 	for (uint32_t i = 0; i < world->settings.mirror_count; i++)
 		if (world->mirrors[i]->log_disk && (!number || i == san_mirror_of(number)))
-			present = world->mirrors[i]->log_disk;
-	for (struct disk *disk = present; disk; disk = disk->former)
+			mirror = world->mirrors[i];
+	return mirror;
+}
+
+/* Whatever else a number leads to has the geometry of the mirror's log device. */
+static struct disk *find_disk(const struct mirror *mirror, uint32_t node, uint32_t number)
+{
+	struct disk *log = mirror_log(mirror, san_disk_at(&mirror->san, node, number));
+
+	for (struct disk *disk = mirror->logs[0]->former; disk; disk = disk->former)
 		if (disk->minor == number)
 			return disk;
-	return present;
+	return log ? log : mirror->log_disk;
 }
 
 static void check_job(const struct disk *disk, const struct disk_job *job)
@@ -352,7 +369,7 @@ static void check_job(const struct disk *disk, const struct disk_job *job)
 }
 
 static struct disk_access *new_access(struct disk *disk, struct daemon *daemon,
-				      const struct disk_job *job)
+				      const struct disk_job *job, uint32_t number)
 {
 	struct disk_access *access = arena_new(&disk->world->arena, sizeof(*access));
 
@@ -361,7 +378,7 @@ static struct disk_access *new_access(struct disk *disk, struct daemon *daemon,
 		.daemon = daemon,
 		.node = daemon->node,
 		.power_epoch = daemon->node->power_epoch,
-		.number = number_of(job),
+		.number = number,
 		.cut_offs = daemon->world->bus.nodes[daemon->node->id].cut_offs,
 		.decisions = daemon->decisions,
 		.kind = job->kind,
@@ -370,8 +387,7 @@ static struct disk_access *new_access(struct disk *disk, struct daemon *daemon,
 		.length = job->length_bytes,
 		.result = job->length_bytes,
 	};
-	if (job->set)
-		access->number = san_choose_log(&disk->mirror->san, job, access->number);
+
 	if (job->kind == DISK_OPEN)
 		return access;
 	check_job(disk, job);
@@ -400,17 +416,22 @@ void disk_submit(struct world *world, struct daemon *daemon, const struct disk_j
 		[DISK_READ] = "read",
 		[DISK_WRITE] = "write",
 	};
-	struct disk *disk = find_disk(world, number_of(job));
+	uint32_t number = number_of(job);
+	const struct mirror *mirror = mirror_of(world, number);
+	struct disk *disk;
 	struct disk_access *access;
 	uint64_t delay;
 
 	if (job->kind == DISK_CLOSE)
 		return;
-	if (!disk) {
+	if (!mirror) {
 		check_fail(world, "a disk job for a device that is not there");
 		return;
 	}
-	access = new_access(disk, daemon, job);
+	if (job->set)
+		number = san_choose_log(&mirror->san, job, number);
+	disk = find_disk(mirror, daemon->node->id, number);
+	access = new_access(disk, daemon, job, number);
 	delay = (50 + random_delay(&world->random_io, DISK_DELAY_US)) * disk->slow_factor;
 	if (delay > DISK_DELAY_MAX_US)
 		delay = DISK_DELAY_MAX_US;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tests/sim/shared/legs.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <string.h>
 
@@ -32,9 +33,8 @@ void legs_init(struct legs *legs, struct world *world, uint32_t count, bool equa
 	legs->is_volatile = world->settings.volatile_legs;
 	for (uint32_t leg = 1; leg < count && !equal; leg++)
 		legs_fill(legs, leg);
-	for (uint32_t spare = 0; spare < legs->spares; spare++)
-		legs_fill(legs, count + spare);
-	legs_fill(legs, LEG_STRANGER);
+	for (uint32_t device = count; device < LEG_DEVICES; device++)
+		legs_fill(legs, device);
 }
 
 void legs_fill(struct legs *legs, uint32_t device)
@@ -195,15 +195,19 @@ uint32_t legs_device(const struct legs *legs, uint32_t leg, uint32_t devices_id)
 	return leg == legs->count - 1 && is_other ? legs->count : leg;
 }
 
-void legs_learn_layout(struct legs *legs, const struct legs_layout *layout)
+const struct legs_layout *legs_learn_layout(struct legs *legs, const struct legs_layout *layout,
+					    const struct definition *definition)
 {
-	for (uint32_t i = 0; i < legs->layout_count; i++)
-		if (legs->layouts[i]->devices_id == layout->devices_id) {
-			legs->layouts[i] = layout;
-			return;
-		}
-	if (legs->layout_count < LAYOUTS_MAX)
-		legs->layouts[legs->layout_count++] = layout;
+	struct legs_layout *kept = arena_copy(&legs->world->arena, layout, sizeof(*layout));
+	uint32_t at = 0;
+
+	for (uint8_t i = 0; i < layout->count; i++)
+		kept->places[i] = definition->disks[layout->places[i]];
+	while (at < legs->layout_count && legs->layouts[at]->devices_id != layout->devices_id)
+		at++;
+	assert(at < LAYOUTS_MAX);
+	legs->layout_count += at == legs->layout_count;
+	return legs->layouts[at] = kept;
 }
 
 static const struct legs_layout *find_layout(const struct legs *legs, uint32_t devices_id)
@@ -241,7 +245,7 @@ static uint32_t list_complete(const struct legs *legs, uint32_t devices[TABLE_LE
 	uint32_t count = 0;
 
 	if (layout) {
-		for (uint8_t leg = 0; leg < legs->count + legs->spares; leg++)
+		for (uint8_t leg = 0; leg < LEG_DEVICES; leg++)
 			for (uint8_t j = 0; j < layout->complete; j++)
 				if (layout->places[j] == leg)
 					devices[count++] = leg;
@@ -256,7 +260,7 @@ uint32_t legs_source(const struct legs *legs)
 {
 	uint32_t devices[TABLE_LEGS_MAX] = {legs->primary};
 
-	if (legs->spares)
+	if (legs->layout_count)
 		(void)list_complete(legs, devices);
 	return devices[0];
 }

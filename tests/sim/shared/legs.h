@@ -13,6 +13,7 @@
 
 #include "tests/sim/settings.h"
 
+struct definition;
 struct legs_layout;
 struct node;
 struct san;
@@ -21,7 +22,7 @@ struct world;
 /* Takes each write, and keeps none: beside the only leg that works. */
 #define LEG_NOTHING LEG_DEVICES
 
-#define LAYOUTS_MAX 64
+#define LAYOUTS_MAX 256
 
 /* What was on a leg before the mirror: no write's number. */
 #define LEG_GARBAGE 0xf0000000U
@@ -33,11 +34,12 @@ struct legs {
 	uint32_t spares;     /* the devices behind those of the legs */
 	uint32_t primary;    /* leg that tables name first */
 	uint32_t devices_id; /* of the nodes that have the log: which devices are compared */
-	/* What clogd has tables have, newest first (cluster/state/mirror_record.h). */
+	/* What clogd has tables have (cluster/state/mirror_record.h), but with disks instead of places. */
 	const struct legs_layout *layouts[LAYOUTS_MAX];
 	uint32_t layout_count;
 	const struct legs_layout *used; /* the last of them that clogd had a node use; NULL: none */
 	const struct legs_layout *accepted; /* the last of these whose RESUME was not refused */
+	uint32_t accepted_id;               /* the administrator's number of that one */
 	uint32_t content[LEG_DEVICES][BLOCKS_MAX];
 	uint32_t writer[LEG_DEVICES][BLOCKS_MAX]; /* node that wrote it last */
 	uint64_t written_us[LEG_DEVICES][BLOCKS_MAX];
@@ -79,8 +81,9 @@ void legs_flush(struct legs *legs, struct node *node, struct leg_device device, 
 void legs_lose_power(struct legs *legs);
 /* All of them work again on all nodes. */
 void legs_mend(struct legs *legs);
-/* Tables with its number have these legs from now on. */
-void legs_learn_layout(struct legs *legs, const struct legs_layout *layout);
+/* Tables with its number have these legs from now on. Returns it as it is kept. */
+const struct legs_layout *legs_learn_layout(struct legs *legs, const struct legs_layout *layout,
+					    const struct definition *definition);
 /* The device that is a leg in tables with that number: the last leg is a device or the other, by turns. */
 uint32_t legs_device(const struct legs *legs, uint32_t leg, uint32_t devices_id);
 /* All legs are in use and have all data, or spares in the place of some. */

@@ -2,6 +2,7 @@
 #include "tests/sim/shared/mirror.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "cluster/state/mirror_record.h"
 #include "common/text_append.h"
@@ -10,6 +11,23 @@
 
 /* Odd, as those that clogd draws: legs_device(). */
 #define CONFIGURED_ID 1
+
+static struct definition *first_definition(const struct mirror *mirror)
+{
+	struct definition *first = arena_new(&mirror->world->arena, sizeof(*first));
+
+	first->devices_id = mirror->devices_id;
+	first->count = (uint8_t)(mirror->legs.count + mirror->legs.spares);
+	first->spares = (uint8_t)mirror->legs.spares;
+	memset(first->disks, SAN_NONE, sizeof(first->disks));
+	/* The agent's tables have a further disk in the place behind the last: legs_device(). */
+	for (uint8_t place = 0; place < first->count + !mirror->world->settings.replaces_legs;
+	     place++)
+		first->disks[place] = place;
+	if (mirror->log_disk)
+		first->disks[LEGS_LOG_PLACE] = SAN_LOG;
+	return first;
+}
 
 struct mirror *mirror_new(struct world *world, uint32_t index)
 {
@@ -35,7 +53,10 @@ struct mirror *mirror_new(struct world *world, uint32_t index)
 	legs_init(&mirror->legs, world, mirror->settings.leg_count,
 		  mirror->settings.sync == LOG_SYNC_NONE);
 	if (mirror->settings.type == LOG_TYPE_DISK)
-		mirror->log_disk = disk_new(world, mirror, DISK_FIRST_MINOR + index);
+		mirror->log_disk = mirror->logs[0] =
+			disk_new(world, mirror, DISK_FIRST_MINOR + index);
+	mirror->definition = mirror->definitions = first_definition(mirror);
+	mirror->exchanged = SAN_NONE;
 	san_init(&mirror->san, mirror);
 	mirror->legs.san = &mirror->san;
 	return mirror;
@@ -46,8 +67,10 @@ void mirror_resize(struct mirror *mirror, uint32_t region_count)
 	TRACE(mirror->world, 0, "%s %s to %u regions", mirror->uuid,
 	      region_count > mirror->region_count ? "grows" : "shrinks", region_count);
 	for (uint32_t block = mirror->region_count * BLOCKS_PER_REGION;
-	     block < region_count * BLOCKS_PER_REGION; block++)
-		mirror->blocks[block].acked = mirror->blocks[block].synced = 0;
+	     block < region_count * BLOCKS_PER_REGION; block++) {
+mirror->blocks[block].acked = mirror->blocks[block].synced = 0;
+mirror->blocks[block].is_added = true;
+}
 	mirror->region_count = region_count;
 }
 
@@ -55,7 +78,8 @@ void mirror_replace_log(struct mirror *mirror)
 {
 	struct disk *former = mirror->log_disk;
 
-	mirror->log_disk = disk_new(mirror->world, mirror, former->minor + MIRRORS_MAX);
+	mirror->log_disk = mirror->logs[0] =
+		disk_new(mirror->world, mirror, former->minor + MIRRORS_MAX);
 	mirror->log_disk->former = former;
 	for (uint32_t node = 1; node <= NODES_MAX; node++)
 		mirror->san.numbers[node][SAN_LOG] = mirror->log_disk->minor;
@@ -70,19 +94,74 @@ void mirror_replace_leg(struct mirror *mirror)
 	legs_fill(&mirror->legs, device);
 }
 
+struct disk *mirror_log(const struct mirror *mirror, uint32_t disk)
+{
+	return disk == SAN_LOG || disk == SAN_OTHER_LOG ? mirror->logs[disk - SAN_LOG] : NULL;
+}
+
+const struct definition *mirror_definition(const struct mirror *mirror, uint32_t devices_id)
+{
+	for (const struct definition *at = mirror->definitions; at; at = at->earlier)
+		if (at->devices_id == devices_id)
+			return at;
+	return mirror->definition;
+}
+
+static void learn_plain_table(struct mirror *mirror, const struct definition *definition)
+{
+	struct legs_layout layout = {.devices_id = definition->devices_id,
+				     .count = definition->count - definition->spares};
+
+	for (; layout.complete < layout.count; layout.complete++)
+		layout.places[layout.complete] = layout.complete;
+	(void)legs_learn_layout(&mirror->legs, &layout, definition);
+}
+
+const struct definition *mirror_add_definition(struct mirror *mirror, struct definition definition)
+{
+	definition.earlier = mirror->definitions;
+	/* Odd, as the first. */
+	definition.devices_id = definition.earlier->devices_id + 2;
+	mirror->definitions = arena_copy(&mirror->world->arena, &definition, sizeof(definition));
+	if (!definition.earlier->earlier)
+		learn_plain_table(mirror, definition.earlier);
+	learn_plain_table(mirror, mirror->definitions);
+	if (definition.disks[LEGS_LOG_PLACE] == SAN_OTHER_LOG && !mirror->logs[1]) {
+		mirror->logs[1] = disk_new(mirror->world, mirror, 0);
+		san_exchange(&mirror->san, SAN_OTHER_LOG);
+	}
+	return mirror->definitions;
+}
+
+void mirror_follow(struct mirror *mirror, const struct definition *definition)
+{
+	if (definition == mirror->definition)
+		return;
+	TRACE(mirror->world, 0, "%s has the disks of number %u", mirror->uuid,
+	      definition->devices_id);
+	COUNT(mirror->world, REDEFINED);
+	mirror->definition = definition;
+	mirror->devices_id = mirror->recorded_id = definition->devices_id;
+	mirror->log_disk = mirror_log(mirror, definition->disks[LEGS_LOG_PLACE]);
+	mirror->legs.count = definition->count - definition->spares;
+	mirror->legs.spares = definition->spares;
+}
+
 struct table mirror_table(const struct mirror *mirror)
 {
 	return (struct table){
 		.region_count = mirror->region_count,
 		.devices_id = mirror->devices_id,
 		.sync = mirror->sync_now,
+		.definition = mirror->definition,
 	};
 }
 
 struct san_devices mirror_devices(const struct mirror *mirror, const struct table *table,
 				  uint32_t node)
 {
-	return table->devices ? *table->devices : san_right_devices(&mirror->san, node);
+	return table->devices ? *table->devices
+			      : san_right_devices(&mirror->san, mirror->definition, node);
 }
 
 void mirror_constructor(const struct mirror *mirror, const struct table *table, uint32_t node,

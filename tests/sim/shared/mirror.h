@@ -21,7 +21,8 @@ struct block {
 	uint32_t synced; /* newest that an fsync() has saved */
 
 	uint32_t owner; /* node that has the lock, 0 none */
-	bool busy;      /* a write of the owner is under way */
+	bool is_added; /* by growth: it begins with what any leg has there */
+bool busy;      /* a write of the owner is under way */
 	uint32_t owner_epoch;
 };
 
@@ -30,9 +31,10 @@ struct table {
 	uint32_t region_count;
 	uint32_t devices_id; /* 0: it does not say */
 	enum log_sync sync;
-	const struct legs_layout *layout;  /* NULL: the administrator's legs */
-	uint8_t first_leg;                 /* of these, the one named first */
-	const struct san_devices *devices; /* NULL: the mirror's own */
+	const struct definition *definition; /* NULL: the mirror's present one */
+	const struct legs_layout *layout;    /* NULL: the administrator's legs */
+	uint8_t first_leg;                   /* of these, the one named first */
+	const struct san_devices *devices;   /* NULL: the mirror's own */
 };
 
 struct mirror {
@@ -46,7 +48,12 @@ struct mirror {
 	/* The resource's parameter, and what the cluster remembers to be in use: 0 where legs are never replaced. */
 	uint32_t devices_id, recorded_id;
 	struct legs legs;
-	struct disk *log_disk; /* NULL for a core log */
+	struct disk *log_disk;                /* of the present definition; NULL for a core log */
+	struct disk *logs[2];                 /* SAN_LOG and SAN_OTHER_LOG, or NULL */
+	const struct definition *definition;  /* with which clogd last had a node go on */
+	const struct definition *definitions; /* all that were ever proposed, the latest first */
+	uint32_t commands;                    /* that are about to redefine it */
+	uint32_t exchanged; /* a disk that may be blank without anybody knowing, or SAN_NONE */
 	struct san san;
 	struct block blocks[BLOCKS_MAX];
 };
@@ -59,6 +66,14 @@ struct mirror *mirror_new(struct world *world, uint32_t index);
 void mirror_resize(struct mirror *mirror, uint32_t region_count);
 /* Another device for the last leg; the parameter changes. */
 void mirror_replace_leg(struct mirror *mirror);
+/* The log device that has this role in the SAN, or NULL. */
+struct disk *mirror_log(const struct mirror *mirror, uint32_t disk);
+/* That of an administrator's table with this number; the present one for any other number. */
+const struct definition *mirror_definition(const struct mirror *mirror, uint32_t devices_id);
+/* Gives these disks the next device-set number. A log device is made if need be. */
+const struct definition *mirror_add_definition(struct mirror *mirror, struct definition definition);
+/* Nodes have begun to use these disks. */
+void mirror_follow(struct mirror *mirror, const struct definition *definition);
 /* The table that follows from the parameters. */
 struct table mirror_table(const struct mirror *mirror);
 /* Another log device, for the tables that are loaded from now on: with them all is copied. */

@@ -24,7 +24,7 @@ uint32_t san_mirror_of(uint32_t number)
 
 static bool exists(const struct san *san, uint32_t disk)
 {
-	return disk == SAN_LOG ? san->mirror->log_disk != NULL : disk < LEG_DEVICES;
+	return disk >= SAN_LOG ? mirror_log(san->mirror, disk) != NULL : disk < LEG_DEVICES;
 }
 
 void san_init(struct san *san, struct mirror *mirror)
@@ -38,11 +38,12 @@ void san_init(struct san *san, struct mirror *mirror)
 	san_mend_names(san);
 }
 
-uint32_t san_disk_of(uint8_t place)
+int definition_place_of(const struct definition *definition, uint32_t disk)
 {
-	if (place == LEGS_LOG_PLACE)
-		return SAN_LOG;
-	return place < LEG_STRANGER ? place : SAN_NONE;
+	for (uint8_t place = 0; place < DISK_PLACES; place++)
+		if (definition->disks[place] == disk)
+			return place;
+	return -1;
 }
 
 uint32_t san_disk_at(const struct san *san, uint32_t node, uint32_t number)
@@ -64,19 +65,21 @@ bool san_works(const struct san *san, uint32_t node, uint32_t disk)
 
 	if (!number_of(san, node, disk))
 		return false;
-	if (disk == SAN_LOG)
-		return !mirror->log_disk->bad[node] && !mirror->log_disk->bad_open[node];
+	if (disk >= SAN_LOG)
+		return !mirror_log(mirror, disk)->bad[node] &&
+		       !mirror_log(mirror, disk)->bad_open[node];
 	return !mirror->legs.broken[node][disk];
 }
 
 bool san_is_in_order(const struct san *san, uint32_t node)
 {
-	const struct mirror_shape shape = san_shape(san, 0, 0);
+	const uint8_t *disks = san->mirror->definition->disks;
+	const struct mirror_shape shape = san_shape(san, san->mirror->definition, 0);
 
 	for (uint8_t place = 0; place < DISK_PLACES; place++)
 		if (mirror_shape_places(&shape) & (1U << place) &&
-		    (san->names[node][place] != san_disk_of(place) ||
-		     !san_works(san, node, san_disk_of(place))))
+		    (san->names[node][disks[place]] != disks[place] ||
+		     !san_works(san, node, disks[place])))
 			return false;
 	return true;
 }
@@ -100,35 +103,41 @@ void san_identify(const struct san *san, uint32_t node, uint32_t disk, char id[D
 
 /* --- the devices of tables --- */
 
-struct mirror_shape san_shape(const struct san *san, uint32_t devices_id, uint32_t region_count)
+struct mirror_shape san_shape(const struct san *san, const struct definition *definition,
+			      uint32_t region_count)
 {
 	const struct mirror *mirror = san->mirror;
 
 	return (struct mirror_shape){
-		.devices_id = devices_id,
-		.count = (uint8_t)(mirror->legs.count + mirror->legs.spares),
-		.spares = (uint8_t)mirror->legs.spares,
+		.devices_id = definition->devices_id,
+		.count = definition->count,
+		.spares = definition->spares,
 		.has_log = mirror->log_disk,
 		.size_sectors = (uint64_t)region_count * mirror->settings.region_size_sectors,
 		.sector_bytes = SECTOR_BYTES,
 	};
 }
 
-struct san_devices san_right_devices(const struct san *san, uint32_t node)
+struct san_devices san_right_devices(const struct san *san, const struct definition *definition,
+				     uint32_t node)
 {
 	struct san_devices devices;
 
 	for (uint8_t place = 0; place < DISK_PLACES; place++)
-		devices.numbers[place] = number_of(san, node, san_disk_of(place));
+		devices.numbers[place] = number_of(san, node, definition->disks[place]);
 	return devices;
 }
 
-struct san_devices san_named_devices(const struct san *san, uint32_t node)
+struct san_devices san_named_devices(const struct san *san, const struct definition *definition,
+				     uint32_t node)
 {
 	struct san_devices devices;
 
 	for (uint8_t place = 0; place < DISK_PLACES; place++)
-		devices.numbers[place] = number_of(san, node, san->names[node][place]);
+		devices.numbers[place] =
+			definition->disks[place] == SAN_NONE
+				? 0
+				: number_of(san, node, san->names[node][definition->disks[place]]);
 	return devices;
 }
 
@@ -170,11 +179,12 @@ static void scan_disks(const struct san *san, uint32_t node, struct scan *scan)
 	}
 }
 
-struct san_choice san_choose(const struct san *san, uint32_t node, const struct disk_set *set,
+struct san_choice san_choose(const struct san *san, const struct definition *names_of,
+			     uint32_t node, const struct disk_set *set,
 			     const struct mirror_shape *shape)
 {
 	static const struct disk_set unknown;
-	struct san_choice choice = {.devices = san_named_devices(san, node)};
+	struct san_choice choice = {.devices = san_named_devices(san, names_of, node)};
 	struct disk_choice choices[DISK_PLACES];
 	struct disk_list named;
 	struct scan scan;
@@ -244,12 +254,13 @@ void san_return(struct san *san)
 
 void san_swap_names(struct san *san, uint32_t node, uint8_t place, uint8_t other)
 {
-	uint8_t disk = san->names[node][place];
+	const uint8_t *disks = san->mirror->definition->disks;
+	uint8_t disk = san->names[node][disks[place]];
 
 	TRACE(san->mirror->world, node, "places %u and %u of %s have each other's names", place,
 	      other, san->mirror->uuid);
-	san->names[node][place] = san->names[node][other];
-	san->names[node][other] = disk;
+	san->names[node][disks[place]] = san->names[node][disks[other]];
+	san->names[node][disks[other]] = disk;
 }
 
 void san_name_stranger(struct san *san, uint32_t nodes, uint8_t place)
@@ -258,14 +269,14 @@ void san_name_stranger(struct san *san, uint32_t nodes, uint8_t place)
 	      place, san->mirror->uuid, nodes >> 1);
 	for (uint32_t node = 1; node <= NODES_MAX; node++)
 		if (nodes & NODE_BIT(node))
-			san->names[node][place] = LEG_STRANGER;
+			san->names[node][san->mirror->definition->disks[place]] = LEG_STRANGER;
 }
 
 void san_mend_names(struct san *san)
 {
 	for (uint32_t node = 1; node <= NODES_MAX; node++)
-		for (uint8_t place = 0; place < DISK_PLACES; place++)
-			san->names[node][place] = (uint8_t)san_disk_of(place);
+		for (uint8_t disk = 0; disk < SAN_DISKS; disk++)
+			san->names[node][disk] = disk;
 }
 
 void san_exchange(struct san *san, uint32_t disk)
@@ -276,8 +287,8 @@ void san_exchange(struct san *san, uint32_t disk)
 	san->serials[disk] = new_number(san);
 	for (uint32_t node = 1; node <= mirror->world->settings.node_count; node++)
 		san->numbers[node][disk] = new_number(san);
-	if (disk == SAN_LOG)
-		disk_erase(mirror->log_disk);
+	if (disk >= SAN_LOG)
+		disk_erase(mirror_log(mirror, disk));
 	else
 		mirror->legs.exchanged |= 1U << disk;
 }

@@ -4,7 +4,7 @@
  * that is present has a device number and perhaps an identity. A table holds numbers. A number is never used twice, so a
  * table does not reach a disk again that has vanished and returned.
  *
- * A disk is called by its role: a leg or spare by its place (legs.h), LEG_STRANGER, or SAN_LOG.
+ * A disk is called by its role: one that can be a leg or spare by its index in legs.h, LEG_STRANGER, SAN_LOG or SAN_OTHER_LOG.
  */
 #ifndef CLOGD_SIM_SAN_H
 #define CLOGD_SIM_SAN_H
@@ -18,9 +18,19 @@
 struct disk_job;
 struct mirror;
 
-#define SAN_LOG   (LEG_DEVICES + 1)
-#define SAN_DISKS (SAN_LOG + 1)
-#define SAN_NONE  SAN_DISKS
+#define SAN_LOG       (LEG_DEVICES + 1)
+#define SAN_OTHER_LOG (SAN_LOG + 1) /* the two take each other's place */
+#define SAN_DISKS     (SAN_OTHER_LOG + 1)
+#define SAN_NONE      SAN_DISKS
+
+/* What a device-set number stands for. */
+struct definition {
+	const struct definition *earlier; /* that was made before it, or NULL */
+	uint32_t devices_id;              /* a later one has a higher number */
+	uint8_t count;                    /* legs and spares */
+	uint8_t spares;
+	uint8_t disks[DISK_PLACES]; /* by place; or SAN_NONE */
+};
 
 /* The devices of a table on one node, by place. 0: there is none; a table has a placeholder for such a leg. */
 struct san_devices {
@@ -31,15 +41,15 @@ struct san {
 	struct mirror *mirror;
 	uint32_t serials[SAN_DISKS];
 	uint32_t numbers[NODES_MAX + 1][SAN_DISKS]; /* 0: it is absent there */
-	uint8_t names[NODES_MAX + 1][DISK_PLACES];  /* the disk that each leads to */
+	uint8_t names[NODES_MAX + 1][SAN_DISKS];    /* where the name of each leads to */
 	uint32_t made;                              /* serials and numbers so far */
 	bool stranger_is_empty;
 };
 
 /* After the mirror has got its log device. */
 void san_init(struct san *san, struct mirror *mirror);
-/* The disk that belongs in a place. */
-uint32_t san_disk_of(uint8_t place);
+/* The place of a disk, or -1. */
+int definition_place_of(const struct definition *definition, uint32_t disk);
 /* The disk that has this number on that node, or SAN_NONE. */
 uint32_t san_disk_at(const struct san *san, uint32_t node, uint32_t number);
 /* The index of the mirror to whose disks a number was given. */
@@ -52,10 +62,13 @@ bool san_is_in_order(const struct san *san, uint32_t node);
 void san_identify(const struct san *san, uint32_t node, uint32_t disk, char id[DISK_ID_SIZE]);
 
 /* What a table says of the mirror. */
-struct mirror_shape san_shape(const struct san *san, uint32_t devices_id, uint32_t region_count);
+struct mirror_shape san_shape(const struct san *san, const struct definition *definition,
+			      uint32_t region_count);
 /* The mirror's own disks, as somebody finds them who makes no mistakes. */
-struct san_devices san_right_devices(const struct san *san, uint32_t node);
-struct san_devices san_named_devices(const struct san *san, uint32_t node);
+struct san_devices san_right_devices(const struct san *san, const struct definition *definition,
+				     uint32_t node);
+struct san_devices san_named_devices(const struct san *san, const struct definition *definition,
+				     uint32_t node);
 void san_describe(const struct san *san, uint32_t node, const struct san_devices *devices,
 		  const struct mirror_shape *shape, struct disk_list *list);
 
@@ -65,7 +78,8 @@ struct san_choice {
 	uint16_t absent, strangers;
 };
 /* `set`: NULL, or of another device-set number: the names count. */
-struct san_choice san_choose(const struct san *san, uint32_t node, const struct disk_set *set,
+struct san_choice san_choose(const struct san *san, const struct definition *names_of,
+			     uint32_t node, const struct disk_set *set,
 			     const struct mirror_shape *shape);
 
 /* The number of the device that such a job opens if the table names `number`; 0: none. */
@@ -78,6 +92,7 @@ void san_vanish(struct san *san, uint32_t nodes, uint32_t disk);
 void san_stranger_takes_log_number(struct san *san, uint32_t nodes);
 /* All disks that are absent come back, under new numbers. */
 void san_return(struct san *san);
+/* Places are those of the mirror's present definition. */
 void san_swap_names(struct san *san, uint32_t node, uint8_t place, uint8_t other);
 void san_name_stranger(struct san *san, uint32_t nodes, uint8_t place);
 /* All names lead to the mirror's disks again. */

@@ -12,6 +12,7 @@
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/users/admin_internal.h"
 #include "tests/sim/users/agent.h"
+#include "tests/sim/users/redefine.h"
 #include "tests/sim/users/segment.h"
 #include "tests/sim/users/start.h"
 #include "tests/sim/world.h"
@@ -86,6 +87,7 @@ static void run_create(void *context)
 	sleep_ms(command, 0, 50);
 	mapped_device_resume(device, false);
 	agent_record(command->node, device);
+	redefine_follow_table(device);
 	fiber_unlock(&device->administration);
 }
 
@@ -121,6 +123,7 @@ static void run_remove(void *context)
 	command->node->has_device[command->index] = command->flag;
 	mapped_device_remove(device);
 	command->kernel->devices[command->index] = NULL;
+	command->kernel->next_tables[command->index] = (struct next_table){0};
 	fiber_unlock(&device->administration);
 	if (!command->flag)
 		return;
@@ -240,6 +243,7 @@ static void run_reload_corrected(void *context)
 			mapped_device_suspend(device, true);
 			sleep_ms(command, 0, 20);
 			mapped_device_resume(device, false);
+			redefine_follow_table(device);
 		}
 		fiber_unlock(&device->administration);
 	}
@@ -300,6 +304,7 @@ static int cycle_if_idle(const struct command *command)
 	same = (struct table){
 		.region_count = device->live->region_count,
 		.devices_id = device->live->devices_id,
+		.definition = device->live->definition,
 		.layout = device->live->layout,
 		.first_leg = device->live->first_leg,
 		.devices = &device->live->devices,

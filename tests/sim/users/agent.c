@@ -86,7 +86,7 @@ struct table agent_next_table(const struct node *node, const struct mapped_devic
 
 void agent_record(const struct node *node, const struct mapped_device *device)
 {
-	if (!ask(node, device->mirror).is_refused)
+	if (!node->world->settings.replaces_legs && !ask(node, device->mirror).is_refused)
 		device->mirror->recorded_id = device->live->devices_id;
 }
 

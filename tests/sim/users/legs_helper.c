@@ -10,22 +10,46 @@
 #include "tests/sim/node/node.h"
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/users/admin_internal.h"
+#include "tests/sim/users/redefine.h"
 #include "tests/sim/world.h"
 
 /* What a node says is with all others then, and their helpers are through with what they began before. */
 #define UNHEARD_US (50 * US_PER_MS)
 
-static struct table wanted_table(const struct command *command, const struct mapped_device *device)
+/* NULL: this node does not have that table. */
+static const struct definition *wanted_definition(const struct command *command,
+						  const struct mapped_device *device)
+{
+	return legs_look_definition(device->live, command->daemon->wanted_ids[command->index]);
+}
+
+static uint32_t wanted_size(const struct mirror_set *live, const struct definition *definition)
+{
+	uint32_t agreed = legs_look_agreed_size(live, definition);
+
+	return agreed > live->region_count ? agreed : live->region_count;
+}
+
+static struct table wanted_table(const struct command *command, const struct mapped_device *device,
+				 const struct definition *definition)
 {
 	const struct legs_layout *layout = command->daemon->wanted_legs[command->index];
-	const struct san_devices devices =
-		layout ? legs_look_at_devices(device->live).chosen : device->live->devices;
+	const struct mirror_set *live = device->live;
+	struct san_devices devices;
 
+	if (!layout)
+		return (struct table){.region_count = live->region_count,
+				      .devices_id = live->devices_id,
+				      .definition = live->definition,
+				      .layout = live->layout,
+				      .first_leg = live->first_leg,
+				      .devices = &live->devices};
+	devices = legs_look_at_devices(live, definition).chosen;
 	return (struct table){
-		.region_count = device->live->region_count,
-		.devices_id = layout ? layout->devices_id : device->live->devices_id,
-		.layout = layout ? layout : device->live->layout,
-		.first_leg = layout ? 0 : device->live->first_leg,
+		.region_count = wanted_size(live, definition),
+		.devices_id = layout->devices_id,
+		.definition = definition,
+		.layout = layout,
 		.devices = arena_copy(&command->kernel->world->arena, &devices, sizeof(devices)),
 	};
 }
@@ -52,13 +76,16 @@ static enum stack_role role_of(const struct mirror_set *set)
 
 /* The devices around the mirror target exist only here: they follow from the layouts of its live and its loaded table. */
 static struct stack_observed observe(const struct command *command,
-				     const struct mapped_device *device)
+				     const struct mapped_device *device,
+				     const struct definition *definition)
 {
 	const struct legs_layout *layout = command->daemon->wanted_legs[command->index];
 	const struct mirror_set *loaded = device->loaded;
-	const struct legs_devices devices = legs_look_at_devices(device->live);
+	const struct legs_devices devices = legs_look_at_devices(device->live, definition);
 	struct stack_observed observed = {.is_changing = device->has_new_legs,
-					  .configured_id = device->live->configured_id,
+					  .configured_id = definition->devices_id,
+					  .redefined_sectors =
+						  legs_look_agreed_size(device->live, definition),
 					  .unusable = devices.unusable};
 	struct stack_device *top = &observed.devices[STACK_TOP];
 	struct stack_device *mirror = &observed.devices[role_of(device->live)];
@@ -73,7 +100,7 @@ static struct stack_observed observe(const struct command *command,
 		return observed;
 	/* An administrator's table stays with the simulated device, for that is the one that he resumes. */
 	if (!device->has_new_legs || !layout || loaded->devices_id != layout->devices_id ||
-	    loaded->region_count != device->live->region_count ||
+	    loaded->region_count != wanted_size(device->live, definition) ||
 	    is_split(loaded) == is_split(device->live)) {
 		mirror->loaded = describe(loaded);
 		return observed;
@@ -120,13 +147,15 @@ static bool is_any_taking_legs(const struct mirror *mirror)
 	return false;
 }
 
-static void resume(const struct command *command, struct mapped_device *device)
+static void resume(const struct command *command, struct mapped_device *device,
+		   const struct definition *definition)
 {
 	const struct legs_layout *layout = command->daemon->wanted_legs[command->index];
 	struct legs *legs = &command->mirror->legs;
 
 	if (layout) {
-		legs->used = layout;
+		legs->used = layout = legs_learn_layout(legs, layout, definition);
+		mirror_follow(command->mirror, definition);
 		expose_unheard(command->mirror);
 	}
 	device->is_taking_legs = layout;
@@ -139,21 +168,26 @@ static void resume(const struct command *command, struct mapped_device *device)
 		device->live->excuses |= EXCUSE_BIT(RESUMED_DURING_CHANGE);
 	/* A refused table waits: another node has begun to use the former legs just before. */
 	if (device->live->resumed != -EINVAL) {
-		if (layout->devices_id == legs->used->devices_id)
+		if (layout->devices_id == legs->used->devices_id) {
 			legs->accepted = layout;
+			legs->accepted_id = definition->devices_id;
+		}
 		check_first_legs(command->mirror);
 	} else if (layout->devices_id == legs->used->devices_id &&
 		   !is_any_taking_legs(command->mirror)) {
 		legs->used = legs->accepted;
+		if (legs->accepted)
+			mirror_follow(command->mirror,
+				      mirror_definition(command->mirror, legs->accepted_id));
 	}
 }
 
 /* Only the steps that concern the mirror target have an effect. */
 static int apply(const struct command *command, struct mapped_device *device,
-		 struct stack_step step)
+		 const struct definition *definition, struct stack_step step)
 {
 	if (step.action == STACK_LOAD && step.target == STACK_MIRROR) {
-		struct table table = wanted_table(command, device);
+		struct table table = wanted_table(command, device, definition);
 
 		return mapped_device_load(device, &table);
 	}
@@ -164,15 +198,16 @@ static int apply(const struct command *command, struct mapped_device *device,
 	else if (step.action == STACK_RESUME &&
 		 step.role == role_of(device->loaded ? device->loaded : device->live) &&
 		 (device->loaded || device->suspended))
-		resume(command, device);
+		resume(command, device, definition);
 	return 0;
 }
 
 /* As daemons/clogd/devices/legs_child_change.c. */
 static int reconcile(const struct command *command, struct mapped_device *device,
-		     enum stack_barrier barrier, uint32_t *ready_id)
+		     const struct definition *definition, enum stack_barrier barrier,
+		     uint32_t *ready_id)
 {
-	struct stack_observed observed = observe(command, device);
+	struct stack_observed observed = observe(command, device, definition);
 	struct stack_wanted wanted =
 		stack_wanted(command->daemon->wanted_legs[command->index], &observed);
 	struct stack_step step = stack_next(&wanted, &observed, barrier);
@@ -181,7 +216,8 @@ static int reconcile(const struct command *command, struct mapped_device *device
 		int error;
 
 		device->has_new_legs = true;
-		error = stack_advance(&observed, &wanted, step, apply(command, device, step));
+		error = stack_advance(&observed, &wanted, step,
+				      apply(command, device, definition, step));
 		if (error)
 			return error;
 		step = stack_next(&wanted, &observed, barrier);
@@ -219,7 +255,10 @@ static void run_half(const struct command *command, enum stack_barrier barrier)
 	else if (device && device->live)
 		error = lock_if_free(device);
 	if (!error) {
-		error = reconcile(command, device, barrier, &ready_id);
+		const struct definition *definition = wanted_definition(command, device);
+
+		error = definition ? reconcile(command, device, definition, barrier, &ready_id)
+				   : -ENODATA;
 		fiber_unlock(&device->administration);
 	}
 	if (command->daemon->engine)
@@ -236,15 +275,18 @@ static void run_use(void *context)
 	run_half(context, STACK_BARRIER_OPEN);
 }
 
-static void start(struct daemon *daemon, const char *uuid, const struct legs_layout *layout,
-		  void (*run)(void *context))
+static void start(struct daemon *daemon, const char *uuid, uint32_t configured_id,
+		  const struct legs_layout *layout, void (*run)(void *context))
 {
 	uint32_t index = legs_look_index_of(daemon, uuid);
+	struct mirror *mirror = daemon->world->mirrors[index];
 	const struct legs_layout *copy =
 		layout ? arena_copy(&daemon->world->arena, layout, sizeof(*layout)) : NULL;
 
 	if (copy)
-		legs_learn_layout(&daemon->world->mirrors[index]->legs, copy);
+		(void)legs_learn_layout(&mirror->legs, copy,
+					mirror_definition(mirror, configured_id));
+	daemon->wanted_ids[index] = configured_id;
 	daemon->wanted_legs[index] = copy;
 	admin_start(daemon->node, index, false, run);
 }
@@ -254,11 +296,10 @@ static void port_change(void *context, const char *uuid, uint32_t configured_id,
 {
 	struct daemon *daemon = context;
 
-	(void)configured_id;
 	COUNT(daemon->world, LEG_CHANGES);
 	TRACE(daemon->world, daemon->node->id, "clogd wants legs %u of %s",
 	      layout ? layout->devices_id : 0, uuid);
-	start(daemon, uuid, layout, run_change);
+	start(daemon, uuid, configured_id, layout, run_change);
 }
 
 static void port_use(void *context, const char *uuid, uint32_t configured_id,
@@ -266,10 +307,9 @@ static void port_use(void *context, const char *uuid, uint32_t configured_id,
 {
 	struct daemon *daemon = context;
 
-	(void)configured_id;
 	TRACE(daemon->world, daemon->node->id, "clogd uses legs %u of %s",
 	      layout ? layout->devices_id : 0, uuid);
-	start(daemon, uuid, layout, run_use);
+	start(daemon, uuid, configured_id, layout, run_use);
 }
 
 void legs_helper_add_ports(struct engine_ports *ports)
@@ -277,4 +317,5 @@ void legs_helper_add_ports(struct engine_ports *ports)
 	legs_look_add_ports(ports);
 	ports->change_legs = port_change;
 	ports->use_legs = port_use;
+	ports->prepare = redefine_prepare;
 }

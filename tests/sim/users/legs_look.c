@@ -32,8 +32,17 @@ void legs_look_take_time(const struct command *command)
 
 /* --- look --- */
 
+/* Of the live table's n-th mirror: the bit of the place that its disk has in `definition`; 0: it has none. */
+static uint16_t place_bit(const struct mirror_set *live, uint32_t index,
+			  const struct definition *definition)
+{
+	int place = definition_place_of(definition, mirror_set_right_disk(live, index));
+
+	return place < 0 ? 0 : (uint16_t)(1U << place);
+}
+
 /* A: alive, D: a write failed, F: a flush, S: a copy, R: a read. R counts if all have it (leg_errors.c). By place. */
-static uint16_t read_errors(const struct mirror_set *set)
+static uint16_t read_errors(const struct mirror_set *set, const struct definition *definition)
 {
 	uint32_t counted = set->write_errors;
 	uint16_t errors = 0;
@@ -41,8 +50,8 @@ static uint16_t read_errors(const struct mirror_set *set)
 	if (!counted && !mirror_set_any_valid(set))
 		counted = ~0U;
 	for (uint32_t i = 0; i < set->leg_count; i++)
-		if (counted & (1U << i) && set->places[i] != LEG_NOTHING)
-			errors |= (uint16_t)(1U << set->places[i]);
+		if (counted & (1U << i))
+			errors |= place_bit(set, i, definition);
 	return errors;
 }
 
@@ -68,44 +77,71 @@ void legs_helper_read_errors(struct daemon *daemon, const char *uuid)
 	admin_start(daemon->node, legs_look_index_of(daemon, uuid), false, run_read_errors);
 }
 
-static struct mirror_shape shape_of(const struct mirror_set *live)
+const struct definition *legs_look_definition(const struct mirror_set *live, uint32_t configured_id)
 {
-	return san_shape(&live->mirror->san, live->configured_id, live->region_count);
+	const struct next_table *next = &live->kernel->next_tables[live->mirror->index];
+
+	if (!configured_id || configured_id == live->definition->devices_id)
+		return live->definition;
+	if (next->base && next->base->devices_id == configured_id)
+		return next->base;
+	return next->definition && next->definition->devices_id == configured_id ? next->definition
+										 : NULL;
 }
 
-static uint16_t live_places(const struct mirror_set *live)
+uint32_t legs_look_agreed_size(const struct mirror_set *live, const struct definition *definition)
 {
-	uint16_t places = live->mirror->log_disk && !mirror_set_has_log_in_memory(live)
-				  ? 1U << LEGS_LOG_PLACE
-				  : 0;
+	const struct next_table *next = &live->kernel->next_tables[live->mirror->index];
+	const struct disk_set *set = live->kernel->disk_sets[live->mirror->index];
 
-	for (uint32_t i = 0; i < live->leg_count; i++)
-		if (live->places[i] != LEG_NOTHING)
-			places |= (uint16_t)(1U << live->places[i]);
-	return places;
+	return next->definition == definition && set &&
+			       set->shape.devices_id == definition->devices_id &&
+			       set->shape.size_sectors ==
+				       san_shape(&live->mirror->san, definition, next->region_count)
+					       .size_sectors
+		       ? next->region_count
+		       : 0;
 }
 
-struct legs_devices legs_look_at_devices(const struct mirror_set *live)
+static struct mirror_shape shape_of(const struct mirror_set *live,
+				    const struct definition *definition)
 {
-	const struct mirror_shape shape = shape_of(live);
+	uint32_t agreed = legs_look_agreed_size(live, definition);
+
+	return san_shape(&live->mirror->san, definition,
+			 agreed > live->region_count ? agreed : live->region_count);
+}
+
+struct legs_devices legs_look_at_devices(const struct mirror_set *live,
+					 const struct definition *definition)
+{
+	const struct mirror_shape shape = shape_of(live, definition);
 	const struct san_choice choice =
-		san_choose(&live->mirror->san, live->kernel->node->id,
+		san_choose(&live->mirror->san, definition, live->kernel->node->id,
 			   live->kernel->disk_sets[live->mirror->index], &shape);
 	struct legs_devices devices = {.chosen = choice.devices,
 				       .unusable = choice.absent | choice.strangers};
+	const uint32_t *numbers = choice.devices.numbers;
 
-	for (uint8_t place = 0; place < DISK_PLACES; place++)
-		if (live->devices.numbers[place] != choice.devices.numbers[place])
-			devices.displaced |= (uint16_t)(1U << place) & live_places(live);
+	for (uint32_t i = 0; i < live->leg_count; i++) {
+		uint16_t bit = place_bit(live, i, definition);
+
+		if (bit && mirror_set_leg(live, i).number != numbers[__builtin_ctz(bit)])
+			devices.displaced |= bit;
+	}
+	if (shape.has_log && !mirror_set_has_log_in_memory(live) &&
+	    live->definition->disks[LEGS_LOG_PLACE] == definition->disks[LEGS_LOG_PLACE] &&
+	    live->devices.numbers[LEGS_LOG_PLACE] != numbers[LEGS_LOG_PLACE])
+		devices.displaced |= LEGS_LOG_BIT;
 	return devices;
 }
 
-static void probe(const struct mirror_set *live, const struct legs_layout *layout,
-		  struct legs_sight *sight)
+static void probe(const struct mirror_set *live, const struct definition *definition,
+		  const struct legs_layout *layout, struct legs_sight *sight)
 {
 	const struct san *san = &live->mirror->san;
-	const struct mirror_shape shape = shape_of(live);
-	const struct legs_devices devices = legs_look_at_devices(live);
+	const struct mirror_shape shape = shape_of(live, definition);
+	const struct legs_devices devices = legs_look_at_devices(live, definition);
 	uint32_t node = live->kernel->node->id;
 	uint16_t to_reload;
 
@@ -130,23 +166,29 @@ static void run_look(void *context)
 	const struct command *command = context;
 	struct daemon *daemon = command->daemon;
 	const struct mapped_device *device;
-	const struct legs *legs = &command->mirror->legs;
-	struct legs_sight sight = {.configured = (uint8_t)(legs->count + legs->spares),
-				   .spares = (uint8_t)legs->spares};
+	const struct definition *definition;
+	struct legs_sight sight = {0};
 
 	legs_look_take_time(command);
 	device = command->kernel->devices[command->index];
 	if (!daemon->engine)
 		return;
-	if (!device || !device->live) {
-		daemon_push_legs_seen(daemon, command->mirror->uuid, -ENOENT, &sight);
+	definition =
+		device && device->live
+			? legs_look_definition(device->live, daemon->looked_ids[command->index])
+			: NULL;
+	if (!definition) {
+		daemon_push_legs_seen(daemon, command->mirror->uuid,
+				      device && device->live ? -ENODATA : -ENOENT, &sight);
 		return;
 	}
+	sight.configured = definition->count;
+	sight.spares = definition->spares;
 	sight.is_changing = device->has_new_legs;
-	probe(device->live, &daemon->looked_legs[command->index], &sight);
+	probe(device->live, definition, &daemon->looked_legs[command->index], &sight);
 	if (!store_retry(daemon))
 		sight.failing |= LEGS_CANNOT_KEEP;
-	sight.errors = read_errors(device->live);
+	sight.errors = read_errors(device->live, definition);
 	sight.table_id = device->live->devices_id;
 	daemon_push_legs_seen(daemon, command->mirror->uuid, 0, &sight);
 }
@@ -156,8 +198,8 @@ static void port_look(void *context, const char *uuid, uint32_t configured_id,
 {
 	struct daemon *daemon = context;
 
-	(void)configured_id;
 	(void)held;
+	daemon->looked_ids[legs_look_index_of(daemon, uuid)] = configured_id;
 	daemon->looked_legs[legs_look_index_of(daemon, uuid)] =
 		layout ? *layout : (struct legs_layout){0};
 	COUNT(daemon->world, LEG_LOOKS);
@@ -180,7 +222,9 @@ static void run_identify(void *context)
 		return;
 	if (device && device->live &&
 	    device->live->devices_id == command->daemon->identified_ids[command->index]) {
-		const struct mirror_shape shape = shape_of(device->live);
+		const struct mirror_shape shape =
+			san_shape(&command->mirror->san, device->live->definition,
+				  device->live->region_count);
 
 		san_describe(&command->mirror->san, command->node->id, &device->live->devices,
 			     &shape, &list);
@@ -224,7 +268,7 @@ static void run_find(void *context)
 	legs_look_take_time(command);
 	device = command->kernel->devices[command->index];
 	if (command->daemon->engine && device && device->live &&
-	    (device->has_new_legs || read_errors(device->live)))
+	    (device->has_new_legs || read_errors(device->live, device->live->definition)))
 		daemon_push_leg_failed(command->daemon, command->mirror->uuid);
 }
 

@@ -26,7 +26,13 @@ uint32_t legs_look_index_of(const struct daemon *daemon, const char *uuid);
 void legs_look_take_time(const struct command *command);
 
 void legs_look_add_ports(struct engine_ports *ports);
-struct legs_devices legs_look_at_devices(const struct mirror_set *live);
+/* The administrator's table with this number (0: that of the live table), or NULL if this node does not have it. */
+const struct definition *legs_look_definition(const struct mirror_set *live,
+					      uint32_t configured_id);
+/* The size that the cluster has agreed on with this node, in regions; 0: none. */
+uint32_t legs_look_agreed_size(const struct mirror_set *live, const struct definition *definition);
+struct legs_devices legs_look_at_devices(const struct mirror_set *live,
+					 const struct definition *definition);
 /* For the port read_errors. */
 void legs_helper_read_errors(struct daemon *daemon, const char *uuid);
 /* A new daemon looks for errors, and for what an earlier one has left suspended. */

@@ -37,14 +37,15 @@ static void ask(const struct command *command, uint32_t devices_id, uint16_t abs
 }
 
 /* Returns the devices that would be used. */
-static struct san_devices look_at_disks(const struct command *command, struct start_facts *facts)
+static struct san_devices look_at_disks(const struct command *command,
+					const struct definition *unit, struct start_facts *facts)
 {
 	const struct mirror *mirror = command->mirror;
 	const struct san *san = &mirror->san;
-	const struct san_devices named = san_named_devices(san, facts->node);
+	const struct san_devices named = san_named_devices(san, unit, facts->node);
 	const struct mirror_shape shape = facts->named.shape;
-	struct san_choice choice =
-		san_choose(san, facts->node, facts->set, facts->set ? &facts->set->shape : &shape);
+	struct san_choice choice = san_choose(san, unit, facts->node, facts->set,
+					      facts->set ? &facts->set->shape : &shape);
 	bool probes = facts->answer.verdict == ANSWER_READY && !facts->answer.used_here;
 
 	san_describe(san, facts->node, &named, &shape, &facts->named);
@@ -85,9 +86,10 @@ static bool refuse(const struct command *command, const char *reason)
 bool start_correct_table(const struct command *command, bool gives_size, struct table *table)
 {
 	const struct mirror *mirror = command->mirror;
+	const struct definition *unit = command->node->units[command->index];
 	uint64_t begun_us = mirror->world->clock.now_us;
 	struct start_facts facts = {.node = command->node->id,
-				    .named.shape = san_shape(&mirror->san, table->devices_id,
+				    .named.shape = san_shape(&mirror->san, unit,
 							     gives_size ? table->region_count : 0)};
 	struct start_plan plan = {0};
 	struct san_devices devices;
@@ -100,12 +102,15 @@ bool start_correct_table(const struct command *command, bool gives_size, struct 
 			facts.set ? set->shape.devices_id : facts.named.shape.devices_id;
 		ask(command, table->devices_id, plan.to_drop, &facts.answer);
 		facts.waited_ms = (mirror->world->clock.now_us - begun_us) / US_PER_MS;
-		devices = look_at_disks(command, &facts);
+		devices = look_at_disks(command, unit, &facts);
 		start_plan_decide(&facts, &plan);
 		if (plan.step != START_ASK_AGAIN)
 			break;
 		fiber_sleep_us(AGAIN_US);
 	}
+	if (table->devices_id != unit->devices_id)
+		COUNT(mirror->world, FORMER_NUMBERS);
+	table->definition = mirror_definition(mirror, table->devices_id);
 	if (plan.step == START_REFUSE)
 		return refuse(command, plan.text);
 	for (uint8_t place = 0; place < DISK_PLACES; place++)
@@ -113,10 +118,11 @@ bool start_correct_table(const struct command *command, bool gives_size, struct 
 			devices.numbers[place] = 0;
 		else if (!(plan.found & (1U << place)))
 			devices.numbers[place] =
-				san_named_devices(&mirror->san, facts.node).numbers[place];
+				san_named_devices(&mirror->san, unit, facts.node).numbers[place];
 	/* An absent spare is no obstacle. */
 	if (facts.named.absent & (uint16_t) ~(plan.found | plan.missing) &
-	    ((1U << mirror->legs.count) - 1 + (1U << LEGS_LOG_PLACE)))
+	    ((1U << (table->definition->count - table->definition->spares)) - 1 +
+	     (1U << LEGS_LOG_PLACE)))
 		return refuse(command, "no such disk");
 	use_devices(command, table, &devices);
 	table->first_leg = facts.answer.first_leg;
@@ -129,10 +135,13 @@ bool start_correct_table(const struct command *command, bool gives_size, struct 
 bool start_raw_table(const struct command *command, struct table *table)
 {
 	const struct san *san = &command->mirror->san;
-	struct mirror_shape shape = san_shape(san, table->devices_id, table->region_count);
-	struct san_choice choice = san_choose(san, command->node->id, NULL, &shape);
+	const struct definition *unit = command->node->units[command->index];
+	struct mirror_shape shape = san_shape(san, unit, table->region_count);
+	struct san_choice choice = san_choose(san, unit, command->node->id, NULL, &shape);
 
 	COUNT(command->node->world, RAW_TABLES);
+	table->definition = unit;
+	table->devices_id = unit->devices_id;
 	use_devices(command, table, &choice.devices);
 	return !choice.absent;
 }
