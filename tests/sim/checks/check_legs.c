@@ -169,7 +169,9 @@ void check_no_error(const struct mapped_device *device, const struct bio *bio)
 {
 	struct world *world = device->kernel->world;
 
-	if (bio->status && world->settings.replaces_legs && has_working_leg(bio->set, bio))
+	/* It may have waited for a smaller table. */
+	if (bio->status && world->settings.replaces_legs &&
+	    bio->region < device->live->region_count && has_working_leg(bio->set, bio))
 		check_violated(world,
 			       &(struct violation){.kind = VIOLATION_IO_ERROR,
 						   .set = bio->set,

@@ -33,6 +33,8 @@ struct node {
 	size_t met_count;
 	struct store store; /* also on its disk */
 	bool is_store_full;
+	bool has_unsaved; /* its last daemon could not save everything */
+	uint64_t look_us; /* that its helper needs for a look at the disks, beyond the usual */
 	struct store_file heard_legs
 		[MIRRORS_MAX]; /* what it would have there, had no save failed and nothing been lost */
 	struct comparison kept_comparisons[MIRRORS_MAX];

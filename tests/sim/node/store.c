@@ -14,8 +14,10 @@
 
 bool store_retry(struct daemon *daemon)
 {
-	if (!daemon->node->is_store_full && daemon->engine)
+	if (!daemon->node->is_store_full && daemon->engine) {
 		daemon->node->store = daemon->to_store;
+		daemon->node->has_unsaved = false;
+	}
 	return !daemon->node->is_store_full;
 }
 
@@ -32,7 +34,7 @@ static void port_keep_legs(void *context, const char *uuid, const void *bytes, s
 
 	daemon->node->heard_legs[index] = daemon->to_store.legs[index] =
 		copy_file(daemon, bytes, size);
-	(void)store_retry(daemon);
+	daemon->node->has_unsaved = !store_retry(daemon);
 }
 
 static void port_keep_disk_set(void *context, const char *uuid, const struct disk_set *set)
@@ -70,6 +72,10 @@ void store_recall(struct daemon *daemon)
 	const struct store *store = &daemon->node->store;
 
 	daemon->to_store = *store;
+	/* Where quorums need not share a node, one that has only heard of a change later is as good as one that has not. */
+	if (daemon->node->has_unsaved &&
+	    (daemon->world->settings.quorum_device || daemon->world->settings.two_node))
+		memcpy(daemon->node->heard_legs, store->legs, sizeof(store->legs));
 	if (store->witness.size)
 		engine_recall_witness(daemon->engine, store->witness.bytes, store->witness.size);
 	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++) {
@@ -118,6 +124,7 @@ void store_lose(struct node *node)
 {
 	TRACE(node->world, node->id, "/var/lib/clogd is lost");
 	node->store = (struct store){0};
+	node->has_unsaved = false;
 	node->met_count = 0;
 	memset(node->kept_comparisons, 0, sizeof(node->kept_comparisons));
 	memset(node->used_devices, 0, sizeof(node->used_devices));

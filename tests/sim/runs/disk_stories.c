@@ -23,12 +23,6 @@ static void write_stream(struct world *world, uint32_t node, uint32_t first)
 		story_wait(story_start_write(world, node, REGION(first + i)), 20000);
 }
 
-static void break_leg(struct world *world, uint32_t leg)
-{
-	for (uint32_t id = 1; id <= world->settings.node_count; id++)
-		story_legs(world)->broken[id][leg] = true;
-}
-
 static void break_log(struct world *world)
 {
 	struct disk *disk = world->mirrors[0]->log_disk;
@@ -47,7 +41,7 @@ static void tell_array_fails(struct world *world)
 	copies = world->counts.of[COUNT_COPIES];
 	write_stream(world, 2, 0);
 	story_run_ms(world, random_below(&world->random_fault, 3) * 3000);
-	break_leg(world, (uint32_t)random_below(&world->random_fault, 2));
+	story_break_leg(world, (uint32_t)random_below(&world->random_fault, 2));
 	break_log(world);
 	story_wait(story_start_write(world, 1, REGION(0)), 20000);
 	write_stream(world, 3, 64);
@@ -66,46 +60,6 @@ static struct san *san_of(struct world *world)
 	return &world->mirrors[0]->san;
 }
 
-/* That the first copy is done, all nodes have saved a little later. */
-static void start(struct world *world)
-{
-	story_start(world);
-	fencer_start(world);
-	story_run_ms(world, 2000);
-}
-
-static bool is_running(struct world *world, uint32_t node)
-{
-	const struct mapped_device *device = story_device(world, node);
-
-	return device && device->live && !device->suspended && device->live->resumed == 0;
-}
-
-static void expect_write(struct world *world, uint32_t node)
-{
-	struct story_io *io;
-
-	STORY_AWAIT(world, is_running(world, node));
-	if (world->failed)
-		return;
-	io = story_start_write(world, node, REGION(8 * node));
-	story_wait(io, 30000);
-	story_wait(story_start_read(world, node, REGION(8 * node)), 30000);
-}
-
-static void expect_writes(struct world *world)
-{
-	for (uint32_t id = 1; id <= world->settings.node_count && !world->failed; id++)
-		expect_write(world, id);
-}
-
-static void reboot(struct world *world, uint32_t node)
-{
-	node_power_off(world->nodes[node]);
-	story_run_ms(world, 8000);
-	node_power_on(world->nodes[node]);
-}
-
 static void lose_array(struct world *world, uint32_t nodes, uint32_t leg)
 {
 	san_vanish(san_of(world), nodes, leg);
@@ -114,13 +68,13 @@ static void lose_array(struct world *world, uint32_t nodes, uint32_t leg)
 
 static void tell_disks_vanish(struct world *world)
 {
-	start(world);
+	story_start_fenced(world);
 	for (uint32_t round = 0; round < 3 && !world->failed; round++) {
 		if (round != 1)
 			san_vanish(san_of(world), world->all_nodes, round / 2);
 		if (round != 0)
 			san_vanish(san_of(world), world->all_nodes, SAN_LOG);
-		expect_writes(world);
+		story_expect_writes(world);
 		san_return(san_of(world));
 		story_expect(world, world_run_until(world, 600 * US_PER_S, check_all_in_sync),
 			     "the disks are used again");
@@ -131,44 +85,44 @@ static void tell_disks_vanish(struct world *world)
 /* Nothing can be dropped, so the node needs the same table with the new numbers. */
 static void tell_all_disks_are_renumbered(struct world *world)
 {
-	start(world);
+	story_start_fenced(world);
 	lose_array(world, NODE_BIT(2), 0);
 	san_vanish(san_of(world), NODE_BIT(2), 1);
 	story_start_write(world, 2, REGION(1));
 	story_run_ms(world, 10000);
 	san_return(san_of(world));
 	story_run_ms(world, 20000);
-	expect_writes(world);
+	story_expect_writes(world);
 	run_converge(world);
 }
 
 static void tell_node_starts_without_array(struct world *world)
 {
-	start(world);
+	story_start_fenced(world);
 	lose_array(world, world->all_nodes, 0);
-	expect_writes(world);
-	reboot(world, 3);
-	expect_write(world, 3);
+	story_expect_writes(world);
+	story_reboot(world, 3);
+	story_expect_write(world, 3);
 	run_converge(world);
 }
 
 static void tell_only_one_node_lacks_array(struct world *world)
 {
-	start(world);
+	story_start_fenced(world);
 	lose_array(world, NODE_BIT(3), 0);
-	reboot(world, 3);
-	expect_write(world, 3);
+	story_reboot(world, 3);
+	story_expect_write(world, 3);
 	run_converge(world);
 }
 
 static void tell_cluster_starts_without_array(struct world *world)
 {
-	start(world);
-	expect_writes(world);
+	story_start_fenced(world);
+	story_expect_writes(world);
 	story_power_off_all(world);
 	lose_array(world, world->all_nodes, 0);
 	world_start(world);
-	expect_writes(world);
+	story_expect_writes(world);
 	run_converge(world);
 }
 
@@ -184,9 +138,9 @@ static void expect_no_table(struct world *world, const char *what)
 
 static void tell_newest_leg_is_absent(struct world *world)
 {
-	start(world);
+	story_start_fenced(world);
 	san_vanish(san_of(world), world->all_nodes, 0);
-	expect_writes(world);
+	story_expect_writes(world);
 	story_power_off_all(world);
 	san_return(san_of(world));
 	san_vanish(san_of(world), world->all_nodes, 1);
@@ -200,7 +154,7 @@ static void tell_log_is_renumbered_in_reconnect(struct world *world)
 {
 	struct story_io *io;
 
-	start(world);
+	story_start_fenced(world);
 	node_power_off(world->nodes[2]);
 	story_run_ms(world, 15000);
 	node_kill_daemon(world->nodes[1]);
@@ -212,20 +166,20 @@ static void tell_log_is_renumbered_in_reconnect(struct world *world)
 	san_vanish(san_of(world), NODE_BIT(1), LEG_STRANGER);
 	san_return(san_of(world));
 	story_wait(io, 30000);
-	expect_write(world, 1);
+	story_expect_write(world, 1);
 	run_converge(world);
 }
 
 static void tell_log_is_gone_in_reconnect(struct world *world)
 {
-	start(world);
-	expect_writes(world);
+	story_start_fenced(world);
+	story_expect_writes(world);
 	for (uint32_t id = 1; id <= world->settings.node_count; id++)
 		node_kill_daemon(world->nodes[id]);
 	san_vanish(san_of(world), world->all_nodes, SAN_LOG);
 	for (uint32_t id = 1; id <= world->settings.node_count; id++)
 		node_start_daemon(world->nodes[id]);
-	expect_writes(world);
+	story_expect_writes(world);
 	run_converge(world);
 }
 
@@ -234,23 +188,23 @@ static void tell_log_is_gone_in_reconnect(struct world *world)
 /* The second leg is taken out, node 3 writes, and the leg returns: node 3 must have written the other one. */
 static void tell_legs_are_swapped(struct world *world)
 {
-	start(world);
+	story_start_fenced(world);
 	san_swap_names(san_of(world), 3, 0, 1);
-	reboot(world, 3);
-	expect_write(world, 3);
+	story_reboot(world, 3);
+	story_expect_write(world, 3);
 	story_hold_leg(world, 1, 1, true);
 	story_run_ms(world, 5000);
-	expect_write(world, 3);
+	story_expect_write(world, 3);
 	story_hold_leg(world, 1, 1, false);
 	run_converge(world);
 }
 
 static void tell_stranger_has_name_of_leg(struct world *world)
 {
-	start(world);
+	story_start_fenced(world);
 	san_name_stranger(san_of(world), NODE_BIT(3), 1);
-	reboot(world, 3);
-	expect_write(world, 3);
+	story_reboot(world, 3);
+	story_expect_write(world, 3);
 	run_converge(world);
 }
 
@@ -281,21 +235,21 @@ static void start_without_clogctl(struct world *world)
 
 static void tell_raw_table_has_legs_swapped(struct world *world)
 {
-	start(world);
+	story_start_fenced(world);
 	san_swap_names(san_of(world), 3, 0, 1);
 	start_without_clogctl(world);
 }
 
 static void tell_raw_table_has_stranger(struct world *world)
 {
-	start(world);
+	story_start_fenced(world);
 	san_name_stranger(san_of(world), NODE_BIT(3), 1);
 	start_without_clogctl(world);
 }
 
 static void tell_raw_table_has_leg_as_log(struct world *world)
 {
-	start(world);
+	story_start_fenced(world);
 	san_swap_names(san_of(world), 3, 1, LEGS_LOG_PLACE);
 	start_without_clogctl(world);
 }
@@ -305,10 +259,10 @@ static void tell_empty_stranger_on_one_node(struct world *world)
 {
 	const struct disk_set *set;
 
-	start(world);
+	story_start_fenced(world);
 	san_of(world)->stranger_is_empty = true;
 	san_vanish(san_of(world), world->all_nodes, 1);
-	expect_writes(world);
+	story_expect_writes(world);
 	set = world->nodes[1]->store.disk_sets[0];
 	san_name_stranger(san_of(world), NODE_BIT(2), 1);
 	story_run_ms(world, 120000);
@@ -319,22 +273,22 @@ static void tell_empty_stranger_on_one_node(struct world *world)
 
 static void tell_leg_is_exchanged(struct world *world)
 {
-	start(world);
-	expect_writes(world);
+	story_start_fenced(world);
+	story_expect_writes(world);
 	san_exchange(san_of(world), 0);
-	expect_writes(world);
+	story_expect_writes(world);
 	run_converge(world);
 }
 
 static void exchange_while_down(struct world *world, uint32_t disk)
 {
-	start(world);
-	expect_writes(world);
+	story_start_fenced(world);
+	story_expect_writes(world);
 	story_run_ms(world, 15000);
 	story_power_off_all(world);
 	san_exchange(san_of(world), disk);
 	world_start(world);
-	STORY_AWAIT(world, is_running(world, 1));
+	STORY_AWAIT(world, story_is_running(world, 1));
 	if (!world->failed)
 		story_wait(story_start_read(world, 1, REGION(8)), 30000);
 	run_converge(world);
@@ -355,11 +309,11 @@ static void tell_log_is_exchanged_while_down(struct world *world)
 /* Only node 2 still knows that the first leg is old. */
 static void tell_node_is_reinstalled(struct world *world)
 {
-	start(world);
+	story_start_fenced(world);
 	node_power_off(world->nodes[3]);
 	story_run_ms(world, 10000);
 	lose_array(world, world->all_nodes, 0);
-	expect_write(world, 1);
+	story_expect_write(world, 1);
 	story_power_off_all(world);
 	san_return(san_of(world));
 	store_lose(world->nodes[1]);
@@ -375,11 +329,11 @@ static void tell_stores_are_full(struct world *world)
 	struct story_io *io;
 	const void *record;
 
-	start(world);
+	story_start_fenced(world);
 	for (uint32_t id = 1; id <= 3; id++)
 		world->nodes[id]->is_store_full = true;
 	record = world->nodes[1]->heard_legs[0].bytes;
-	break_leg(world, 0);
+	story_break_leg(world, 0);
 	io = story_start_write(world, 1, REGION(5));
 	story_run_ms(world, 30000);
 	story_expect(world, !io->is_over, "a write waits");
@@ -388,41 +342,29 @@ static void tell_stores_are_full(struct world *world)
 	run_converge(world);
 }
 
-static void defaults(struct settings *settings)
-{
-	settings->clients_per_node = 0;
-	settings->replaces_legs = true;
-	settings->fencing = true;
-	settings->fence_per_mille = 400;
-	settings->slot_after_writes = 8;
-	settings->window_regions = 1024;
-	settings->hold_ms = 5000;
-	settings->mark_ahead_regions = 384;
-}
-
 static void volatile_legs(struct settings *settings)
 {
-	defaults(settings);
+	story_recommended(settings);
 	settings->volatile_legs = true;
 	settings->mirrors[0].region_count = 128;
 }
 
 static void different_identities(struct settings *settings)
 {
-	defaults(settings);
+	story_recommended(settings);
 	settings->identities[2] = IDENTITY_SERIAL;
 	settings->identities[3] = IDENTITY_LOCAL_SERIAL;
 }
 
 static void two_nodes(struct settings *settings)
 {
-	defaults(settings);
+	story_recommended(settings);
 	settings->two_node = true;
 }
 
 static void no_identities(struct settings *settings)
 {
-	defaults(settings);
+	story_recommended(settings);
 	for (uint32_t id = 1; id <= settings->node_count; id++)
 		settings->identities[id] = IDENTITY_NONE;
 }
@@ -431,50 +373,50 @@ const struct story disk_stories[] = {
 	{"array_fails", "a leg that fails with the log device gets only what it has missed", 3,
 	 LOG_TYPE_DISK, tell_array_fails, volatile_legs},
 	{"disks_vanish", "a leg, the log device and both return under other numbers", 3,
-	 LOG_TYPE_DISK, tell_disks_vanish, defaults},
+	 LOG_TYPE_DISK, tell_disks_vanish, story_recommended},
 	{"disks_vanish_without_identities", "the same by their names alone", 3, LOG_TYPE_DISK,
 	 tell_disks_vanish, no_identities},
 	{"all_disks_are_renumbered",
 	 "a node loses all disks, and gets them back under other numbers", 3, LOG_TYPE_DISK,
-	 tell_all_disks_are_renumbered, defaults},
+	 tell_all_disks_are_renumbered, story_recommended},
 	{"node_starts_without_array", "a node reboots while a leg and the log device are absent", 3,
-	 LOG_TYPE_DISK, tell_node_starts_without_array, defaults},
+	 LOG_TYPE_DISK, tell_node_starts_without_array, story_recommended},
 	{"only_one_node_lacks_array", "the others drop the disks that a starting node lacks", 3,
-	 LOG_TYPE_DISK, tell_only_one_node_lacks_array, defaults},
+	 LOG_TYPE_DISK, tell_only_one_node_lacks_array, story_recommended},
 	{"cluster_starts_without_array", "all nodes start without the first leg and the log device",
-	 3, LOG_TYPE_DISK, tell_cluster_starts_without_array, defaults},
+	 3, LOG_TYPE_DISK, tell_cluster_starts_without_array, story_recommended},
 	{"newest_leg_is_absent", "no node starts while only an old leg is there", 3, LOG_TYPE_DISK,
-	 tell_newest_leg_is_absent, defaults},
+	 tell_newest_leg_is_absent, story_recommended},
 	{"log_is_renumbered_in_reconnect", "a new daemon opens the log device by its identity", 2,
 	 LOG_TYPE_DISK, tell_log_is_renumbered_in_reconnect, two_nodes},
 	{"log_is_gone_in_reconnect", "all daemons restart, and go on without the log device", 3,
-	 LOG_TYPE_DISK, tell_log_is_gone_in_reconnect, defaults},
+	 LOG_TYPE_DISK, tell_log_is_gone_in_reconnect, story_recommended},
 	{"legs_are_swapped", "a node finds its legs under each other's names", 3, LOG_TYPE_DISK,
-	 tell_legs_are_swapped, defaults},
+	 tell_legs_are_swapped, story_recommended},
 	{"legs_are_swapped_with_local_serials", "the same where each node has other identities", 3,
 	 LOG_TYPE_DISK, tell_legs_are_swapped, different_identities},
 	{"stranger_has_name_of_leg", "a node finds the leg, and leaves the stranger alone", 3,
-	 LOG_TYPE_DISK, tell_stranger_has_name_of_leg, defaults},
+	 LOG_TYPE_DISK, tell_stranger_has_name_of_leg, story_recommended},
 	{"raw_table_has_legs_swapped", "a table with its legs in another order is refused", 3,
-	 LOG_TYPE_DISK, tell_raw_table_has_legs_swapped, defaults},
+	 LOG_TYPE_DISK, tell_raw_table_has_legs_swapped, story_recommended},
 	{"raw_table_has_stranger", "a table with a foreign leg is refused", 3, LOG_TYPE_DISK,
-	 tell_raw_table_has_stranger, defaults},
+	 tell_raw_table_has_stranger, story_recommended},
 	{"raw_table_has_leg_as_log", "a table with leg and log device swapped is refused", 3,
-	 LOG_TYPE_DISK, tell_raw_table_has_leg_as_log, defaults},
+	 LOG_TYPE_DISK, tell_raw_table_has_leg_as_log, story_recommended},
 	{"empty_stranger_on_one_node", "an empty disk is no replacement unless all nodes have it",
-	 3, LOG_TYPE_DISK, tell_empty_stranger_on_one_node, defaults},
+	 3, LOG_TYPE_DISK, tell_empty_stranger_on_one_node, story_recommended},
 	{"leg_is_exchanged", "a blank disk in the place of a leg gets everything", 3, LOG_TYPE_DISK,
-	 tell_leg_is_exchanged, defaults},
+	 tell_leg_is_exchanged, story_recommended},
 	{"leg_is_exchanged_with_different_identities",
 	 "the same where each node has other identities", 3, LOG_TYPE_DISK, tell_leg_is_exchanged,
 	 different_identities},
 	{"leg_is_exchanged_while_down", "a blank first leg is not read", 3, LOG_TYPE_DISK,
-	 tell_leg_is_exchanged_while_down, defaults},
+	 tell_leg_is_exchanged_while_down, story_recommended},
 	{"log_is_exchanged_while_down", "a blank log device is written anew", 3, LOG_TYPE_DISK,
-	 tell_log_is_exchanged_while_down, defaults},
+	 tell_log_is_exchanged_while_down, story_recommended},
 	{"node_is_reinstalled", "a node that remembers nothing is no witness", 3, LOG_TYPE_DISK,
-	 tell_node_is_reinstalled, defaults},
+	 tell_node_is_reinstalled, story_recommended},
 	{"stores_are_full", "the first leg stays in use while that cannot be saved", 3,
-	 LOG_TYPE_DISK, tell_stores_are_full, defaults},
+	 LOG_TYPE_DISK, tell_stores_are_full, story_recommended},
 };
 const size_t disk_story_count = sizeof(disk_stories) / sizeof(disk_stories[0]);

@@ -78,7 +78,11 @@ const struct story *scenarios_at(size_t index)
 {
 	if (index < story_count)
 		return &stories[index];
-	return index - story_count < disk_story_count ? &disk_stories[index - story_count] : NULL;
+	index -= story_count;
+	if (index < disk_story_count)
+		return &disk_stories[index];
+	index -= disk_story_count;
+	return index < redefine_story_count ? &redefine_stories[index] : NULL;
 }
 
 const struct story *scenarios_find(const char *name)

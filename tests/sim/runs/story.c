@@ -5,6 +5,7 @@
 #include "tests/sim/kernel/kernel.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
+#include "tests/sim/runs/faults.h"
 #include "tests/sim/runs/run.h"
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/users/admin.h"
@@ -170,6 +171,66 @@ void story_wait(struct story_io *io, uint64_t limit_ms)
 void story_write(struct world *world, uint32_t node, uint32_t block)
 {
 	story_wait(story_start_write(world, node, block), 5000);
+}
+
+/* --- mirrors whose legs clogd replaces --- */
+
+/* That the first copy is done, all nodes have saved a little later. */
+void story_start_fenced(struct world *world)
+{
+	story_start(world);
+	fencer_start(world);
+	story_run_ms(world, 2000);
+}
+
+bool story_is_running(struct world *world, uint32_t node)
+{
+	const struct mapped_device *device = story_device(world, node);
+
+	return device && device->live && !device->suspended && device->live->resumed == 0;
+}
+
+void story_expect_write(struct world *world, uint32_t node)
+{
+	struct story_io *io;
+
+	STORY_AWAIT(world, story_is_running(world, node));
+	if (world->failed)
+		return;
+	io = story_start_write(world, node, REGION(8 * node));
+	story_wait(io, 30000);
+	story_wait(story_start_read(world, node, REGION(8 * node)), 30000);
+}
+
+void story_expect_writes(struct world *world)
+{
+	for (uint32_t id = 1; id <= world->settings.node_count && !world->failed; id++)
+		story_expect_write(world, id);
+}
+
+void story_reboot(struct world *world, uint32_t node)
+{
+	node_power_off(world->nodes[node]);
+	story_run_ms(world, 8000);
+	node_power_on(world->nodes[node]);
+}
+
+void story_recommended(struct settings *settings)
+{
+	settings->clients_per_node = 0;
+	settings->replaces_legs = true;
+	settings->fencing = true;
+	settings->fence_per_mille = 400;
+	settings->slot_after_writes = 8;
+	settings->window_regions = 1024;
+	settings->hold_ms = 5000;
+	settings->mark_ahead_regions = 384;
+}
+
+void story_break_leg(struct world *world, uint32_t leg)
+{
+	for (uint32_t id = 1; id <= world->settings.node_count; id++)
+		story_legs(world)->broken[id][leg] = true;
 }
 
 /* --- reload in step --- */

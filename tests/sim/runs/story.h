@@ -78,6 +78,16 @@ void story_write(struct world *world, uint32_t node, uint32_t block);
 /* As LVM repairs and converts: all nodes load the newest table, all suspend, all resume. */
 void story_reload_in_step(struct world *world);
 
+/* The settings that the manual recommends, without clients; for such a cluster, story_start() with fencing. */
+void story_recommended(struct settings *settings);
+void story_start_fenced(struct world *world);
+bool story_is_running(struct world *world, uint32_t node);
+/* Waits for the node's device, and writes and reads a block. */
+void story_expect_write(struct world *world, uint32_t node);
+void story_expect_writes(struct world *world); /* on all nodes */
+void story_reboot(struct world *world, uint32_t node);
+void story_break_leg(struct world *world, uint32_t leg); /* on all nodes */
+
 struct story {
 	const char *name;
 	const char *tells;
@@ -96,6 +106,10 @@ extern const size_t story_count;
 /* disk_stories.c */
 extern const struct story disk_stories[];
 extern const size_t disk_story_count;
+
+/* redefine_stories.c */
+extern const struct story redefine_stories[];
+extern const size_t redefine_story_count;
 
 /* known_failures.c */
 struct known_failure {

@@ -68,9 +68,10 @@ void mirror_resize(struct mirror *mirror, uint32_t region_count)
 	      region_count > mirror->region_count ? "grows" : "shrinks", region_count);
 	for (uint32_t block = mirror->region_count * BLOCKS_PER_REGION;
 	     block < region_count * BLOCKS_PER_REGION; block++) {
-mirror->blocks[block].acked = mirror->blocks[block].synced = 0;
-mirror->blocks[block].is_added = true;
-}
+		mirror->blocks[block].acked = mirror->blocks[block].synced = 0;
+		mirror->blocks[block].is_added = true;
+	}
+	mirror->has_shrunk = mirror->has_shrunk || region_count < mirror->region_count;
 	mirror->region_count = region_count;
 }
 

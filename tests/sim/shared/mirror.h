@@ -21,8 +21,8 @@ struct block {
 	uint32_t synced; /* newest that an fsync() has saved */
 
 	uint32_t owner; /* node that has the lock, 0 none */
-	bool is_added; /* by growth: it begins with what any leg has there */
-bool busy;      /* a write of the owner is under way */
+	bool is_added;  /* by growth: it begins with what any leg has there */
+	bool busy;      /* a write of the owner is under way */
 	uint32_t owner_epoch;
 };
 
@@ -43,6 +43,7 @@ struct mirror {
 	struct mirror_settings settings;
 	char uuid[64];
 	uint32_t region_count; /* of the newest table */
+	bool has_shrunk;       /* so it is started with its size */
 	enum log_sync
 		sync_now; /* the word in tables that are loaded now; gone after the first activation */
 	/* The resource's parameter, and what the cluster remembers to be in use: 0 where legs are never replaced. */

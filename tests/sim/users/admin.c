@@ -59,7 +59,8 @@ static bool make_first_table(const struct command *command, bool is_raw, struct 
 			other_size < table->region_count ? other_size : table->region_count;
 	}
 	return is_raw ? start_raw_table(command, table)
-		      : start_correct_table(command, other_size, table);
+		      : start_correct_table(command, other_size || command->mirror->has_shrunk,
+					    table);
 }
 
 static void run_create(void *context)
@@ -83,6 +84,9 @@ static void run_create(void *context)
 	       mapped_device_load(device, &table) != 0) {
 		sleep_ms(command, 500, 3000);
 		is_raw = false;
+		/* The refusal may have asked for that. */
+		if (world->is_healing)
+			redefine_update_units(command->mirror);
 	}
 	sleep_ms(command, 0, 50);
 	mapped_device_resume(device, false);

@@ -170,6 +170,8 @@ static void run_look(void *context)
 	struct legs_sight sight = {0};
 
 	legs_look_take_time(command);
+	if (command->node->look_us)
+		fiber_sleep_us(command->node->look_us);
 	device = command->kernel->devices[command->index];
 	if (!daemon->engine)
 		return;
