@@ -68,6 +68,21 @@
 	BUG(ANY_WITNESS, "any-witness", "a node that has lost its files counts as a witness")      \
 	BUG(NAMES_ONLY, "names-only", "a disk is never looked for under another name")             \
 	BUG(ONE_OFFER, "one-offer", "a stranger that one node has replaces a leg")                 \
+	BUG(LOG_BY_NUMBER, "log-by-number",                                                        \
+	    "a new daemon opens whatever has the log device's number")                             \
+	BUG(KEEP_DEAD_DEVICE, "keep-dead-device",                                                  \
+	    "the last leg is not used again under another number")                                 \
+	BUG(TRUST_BLANK, "trust-blank",                                                            \
+	    "an exchanged disk gets only what the former one has missed")                          \
+	BUG(IGNORE_FULL_STORE, "ignore-full-store",                                                \
+	    "the first leg is dropped though that cannot be saved")                                \
+	BUG(ANY_NUMBER, "any-number", "a table with a former device-set number is loaded")         \
+	BUG(ANY_SIZE, "any-size", "a node joins with another size than the others")                \
+	BUG(MISS_GROWTH, "miss-growth",                                                            \
+	    "a leg that returns does not get what the mirror has grown by")                        \
+	BUG(NEW_LEG_IS_OLD, "new-leg-is-old",                                                      \
+	    "a new disk gets only what the leg before it has missed")                              \
+	BUG(ANY_VOTE, "any-vote", "a node that refuses a proposal is overruled")                   \
 	BUG(WATCH_BESIDE_SLOTS, "watch-beside-slots", "legs are compared while marks may come late")
 
 #define PLANTED_ENUM(name, option, effect) PLANTED_##name,

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cluster/state/stack.h"
+#include "common/planted.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -394,5 +395,7 @@ uint16_t stack_legs_to_reload(const struct legs_layout *layout, uint16_t displac
 
 	for (size_t i = 0; i < layout->complete; i++)
 		complete |= (uint16_t)(1U << layout->places[i]);
-	return complete & ~(displaced | failing) ? 0 : complete & (uint16_t)~failing;
+	return complete & ~(displaced | failing) || PLANTED(KEEP_DEAD_DEVICE)
+		       ? 0
+		       : complete & (uint16_t)~failing;
 }

@@ -281,7 +281,7 @@ void identity_guide_open(const struct engine *engine, const struct instance *ins
 
 	/* A table that is being loaded is compared at its RESUME, where the administrator may vouch for another disk. */
 	if (!mirror || !mirror->set->shape.has_log || !mirror->set->id_count ||
-	    (instance->state == INSTANCE_OPENING && !instance->reconnect))
+	    (instance->state == INSTANCE_OPENING && !instance->reconnect) || PLANTED(LOG_BY_NUMBER))
 		return;
 	is_of_set = legs_configured_id(engine, job->uuid, table->devices_id) ==
 		    mirror->set->shape.devices_id;

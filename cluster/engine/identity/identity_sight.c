@@ -172,7 +172,7 @@ static void replace_disk(struct engine *engine, struct identity_mirror *mirror,
 		    "%s: all nodes have another disk (%s) in the place of %s",
 		    node_log_name(mirror->uuid), list.ids[place],
 		    disk_set_id_at(mirror->set, place, list.ids[place]));
-	if (place != LEGS_LOG_PLACE)
+	if (place != LEGS_LOG_PLACE && !PLANTED(TRUST_BLANK))
 		legs_forget_missed(engine, mirror->uuid);
 	identity_propose_set(engine, mirror->uuid, &next, bit);
 	identity_drop_offers(mirror);

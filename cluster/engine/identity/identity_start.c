@@ -7,6 +7,7 @@
 
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/node.h"
+#include "common/planted.h"
 #include "common/text_append.h"
 
 #define NODES_TEXT_SIZE 128
@@ -99,6 +100,7 @@ static bool is_former(const struct engine *engine, const struct identity_mirror 
 
 	/* When a node fails to follow a replacement, the others go back to the table that they had. */
 	if (!disk_set_is_former(mirror->set, table->devices_id) || table->sync == LOG_SYNC_FORCE ||
+	    PLANTED(ANY_NUMBER) ||
 	    (state && regionlog_others_have_devices(state, 0) &&
 	     legs_configured_id(engine, mirror->uuid, state->devices_id) == table->devices_id))
 		return false;
@@ -119,7 +121,7 @@ static bool has_other_size(const struct engine *engine, const struct identity_mi
 	if (table->devices_id != mirror->set->shape.devices_id ||
 	    !is_in_use(engine, mirror->uuid) || identity_is_used_here(engine, mirror->uuid) ||
 	    (log && locallog_refused_table(log)) ||
-	    table->region_size_sectors != state->region_size_sectors)
+	    table->region_size_sectors != state->region_size_sectors || PLANTED(ANY_SIZE))
 		return false;
 	for (size_t i = 0; i < state->node_count; i++)
 		if (state->nodes[i].region_count == table->region_count ||

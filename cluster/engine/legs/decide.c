@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cluster/engine/legs/decide.h"
+#include "common/planted.h"
 
 #include <string.h>
 
@@ -218,7 +219,7 @@ static void fill_change(const struct legs_question *question, const struct legs_
 static bool all_can_save(const struct legs_question *question)
 {
 	for (size_t i = 0; i < question->view_count; i++)
-		if (question->views[i].failing & LEGS_CANNOT_KEEP)
+		if (question->views[i].failing & LEGS_CANNOT_KEEP && !PLANTED(IGNORE_FULL_STORE))
 			return false;
 	return true;
 }

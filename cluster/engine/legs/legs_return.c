@@ -8,6 +8,7 @@
 #include "cluster/engine/legs/legs_internal.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/state/wire_legs.h"
+#include "common/planted.h"
 
 static void send_found(struct engine *engine, const struct regionlog *state,
 		       const struct mirror_record *record)
@@ -15,7 +16,8 @@ static void send_found(struct engine *engine, const struct regionlog *state,
 	struct wire_op op = {.kind = OP_FOUND, .attach.region_count = state->region_count};
 
 	op.marked = regionset_copy(record->missed);
-	if (record->missed_from < state->region_count)
+	if (record->missed_from < state->region_count &&
+	    !(record->missed_from && PLANTED(MISS_GROWTH)))
 		regionset_add_range(op.marked, record->missed_from, state->region_count);
 	regionset_remove_range(op.marked, state->region_count, LOGARGS_REGIONS_MAX);
 	ulog_uuid_copy(op.uuid, record->uuid);

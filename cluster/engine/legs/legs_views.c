@@ -9,6 +9,7 @@
 #include "cluster/engine/node/node.h"
 #include "cluster/state/wire_legs.h"
 #include "common/memory.h"
+#include "common/planted.h"
 
 #define RELOAD_MS 10000 /* errors that come back so soon after a reload are not transient */
 
@@ -31,8 +32,9 @@ static void send_view(struct engine *engine, struct legs_watch *watch,
 				       .spares = sight->spares,
 				       .failing = failing};
 
-	/* That tells this view from one that was sent before a redefinition. */
-	if (record && record->entry.previous_id == sight->table_id)
+	/* That tells this view from one that was sent before a redefinition, also if other nodes use the new disks already. */
+	if (record && (record->entry.previous_id == sight->table_id ||
+		       watch->views.void_id == sight->table_id))
 		message.table_id = record->entry.layout.devices_id;
 	watch->look.must_report = false;
 	legs_send_message(engine, watch->uuid, &message);
@@ -82,7 +84,8 @@ static uint16_t take_replaced(struct engine *engine, struct legs_watch *watch,
 	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 	uint16_t replaced = sight->replaced & (uint16_t) ~(legs_in_use(engine, watch) | failing);
 
-	if (!record || !legs_any_missing(record) || record->missed_from == 0 || !replaced)
+	if (!record || !legs_any_missing(record) || record->missed_from == 0 || !replaced ||
+	    PLANTED(TRUST_BLANK))
 		return 0;
 	legs_send_later(engine, watch->uuid, &record->entry);
 	return replaced;

@@ -12,6 +12,7 @@
 #include "cluster/state/redefine.h"
 #include "cluster/state/wire_proposal.h"
 #include "common/memory.h"
+#include "common/planted.h"
 
 #define NEVER    UINT64_MAX
 #define AGAIN_MS 100 /* until quorum is known */
@@ -368,7 +369,7 @@ static void count_vote(struct engine *engine, struct ballot *ballot, uint32_t no
 				  : 0;
 
 	nodelist_drop(&ballot->status.waiting, node);
-	if (!message->vote.agrees)
+	if (!message->vote.agrees && !PLANTED(ANY_VOTE))
 		refuse(&ballot->status, node,
 		       (struct objection){.reason = message->vote.reason,
 					  .is_transient = message->is_transient});
