@@ -392,6 +392,16 @@ WRAP(void, engine_start_mirror, struct engine *engine, uint64_t now_ms, const ch
 #endif
 }
 
+/* A released daemon takes no proposals. */
+WRAP(void, engine_propose, struct engine *engine, uint64_t now_ms, const char *uuid,
+     const struct proposal *proposal, struct proposal_status *answer)
+{
+	if (released_of(engine))
+		*answer = (struct proposal_status){.state = PROPOSAL_REFUSED};
+	else
+		__real_engine_propose(engine, now_ms, uuid, proposal, answer);
+}
+
 /* --- what can be seen --- */
 
 WRAP(uint64_t, engine_deadline_ms, const struct engine *engine)
