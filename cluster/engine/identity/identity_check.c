@@ -8,6 +8,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/node.h"
@@ -272,6 +273,20 @@ enum identity_verdict identity_check(struct engine *engine, const char *uuid,
 	return IDENTITY_PENDING;
 }
 
+/*
+ * A table that is being loaded is compared at its RESUME, where the administrator may vouch for another disk. But a reload
+ * repeats the name that the attached table has for its log device, however old that is.
+ */
+static bool has_fresh_name(const struct engine *engine, const char *uuid,
+			   const struct instance *instance)
+{
+	const struct instance *active = locallog_find(engine, uuid)->active;
+
+	return instance->state == INSTANCE_OPENING && !instance->reconnect &&
+	       !(active && active->args.devices_id == instance->args.devices_id &&
+		 strcmp(active->args.device, instance->args.device) == 0);
+}
+
 void identity_guide_open(const struct engine *engine, const struct instance *instance,
 			 struct disk_job *job)
 {
@@ -279,9 +294,8 @@ void identity_guide_open(const struct engine *engine, const struct instance *ins
 	const struct logargs *table = &instance->args;
 	bool is_of_set;
 
-	/* A table that is being loaded is compared at its RESUME, where the administrator may vouch for another disk. */
 	if (!mirror || !mirror->set->shape.has_log || !mirror->set->id_count ||
-	    (instance->state == INSTANCE_OPENING && !instance->reconnect) || PLANTED(LOG_BY_NUMBER))
+	    has_fresh_name(engine, job->uuid, instance) || PLANTED(LOG_BY_NUMBER))
 		return;
 	is_of_set = legs_configured_id(engine, job->uuid, table->devices_id) ==
 		    mirror->set->shape.devices_id;

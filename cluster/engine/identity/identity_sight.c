@@ -137,7 +137,10 @@ static uint16_t offered_by_all(const struct engine *engine, const struct identit
 {
 	const struct regionlog *state = replica_find(engine->replica, mirror->uuid);
 
-	if (!state || !regionlog_any_attached(state))
+	/* While tables with the former disk may be attached, the new one would count as being in sync in its place. */
+	if (!state || !regionlog_any_attached(state) ||
+	    !legs_of_table(engine, mirror->uuid, &(struct logargs){.devices_id = state->devices_id})
+		     .are_agreed)
 		return 0;
 	for (size_t i = 0; i < state->node_count; i++) {
 		const struct identity_offer *offer = find_offer(mirror, state->nodes[i].node);

@@ -102,6 +102,23 @@ static void names_are_mended(void *context, uint64_t argument)
 	faults_repair(mirror->world);
 }
 
+static bool has_name_of_stranger(const struct mirror *mirror, uint32_t node)
+{
+	for (uint32_t disk = 0; disk < SAN_DISKS; disk++)
+		if (disk != LEG_STRANGER && mirror->san.names[node][disk] == LEG_STRANGER)
+			return true;
+	return false;
+}
+
+static bool has_wrong_names(const struct node *node)
+{
+	for (uint32_t i = 0; i < node->world->settings.mirror_count; i++)
+		for (uint32_t disk = 0; disk < SAN_DISKS; disk++)
+			if (node->world->mirrors[i]->san.names[node->id][disk] != disk)
+				return true;
+	return false;
+}
+
 void faults_confuse_names(struct world *world)
 {
 	struct mirror *mirror = world->mirrors[faults_any_mirror(world)];
@@ -109,7 +126,9 @@ void faults_confuse_names(struct world *world)
 	uint8_t place = any_place(world, mirror);
 	uint8_t other = any_place(world, mirror);
 
-	if (!can_be_verified(mirror, node->id))
+	/* There is only one stranger, and it has one name. */
+	if (!can_be_verified(mirror, node->id) ||
+	    (place == other && has_name_of_stranger(mirror, node->id)))
 		return;
 	COUNT(world, NAMES_CONFUSED);
 	if (place != other)
@@ -273,6 +292,9 @@ void faults_reinstall(struct world *world)
 	uint32_t nodes = world->reinstalled | NODE_BIT(node->id);
 
 	if (2 * (uint32_t)__builtin_popcount(nodes) >= world->settings.node_count)
+		return;
+	/* With a quorum device it may start alone, and then nobody has the evidence of can_be_verified(). */
+	if (world->settings.quorum_device && has_wrong_names(node))
 		return;
 	COUNT(world, STORES_LOST);
 	if (random_chance(&world->random_fault, 300))

@@ -170,6 +170,25 @@ static void tell_log_is_renumbered_in_reconnect(struct world *world)
 	run_converge(world);
 }
 
+/* The daemon works with the device that it has found, and the table still has the number that is gone. */
+static void tell_table_is_renewed_with_old_log_number(struct world *world)
+{
+	const struct mirror_set *former;
+
+	story_start_fenced(world);
+	node_kill_daemon(world->nodes[1]);
+	san_vanish(san_of(world), NODE_BIT(1), SAN_LOG);
+	san_return(san_of(world));
+	node_start_daemon(world->nodes[1]);
+	story_expect_write(world, 1);
+	story_run_ms(world, 10000);
+	former = story_device(world, 1)->live;
+	admin_cycle_for_daemon(world->nodes[1]->daemon, world->mirrors[0]->uuid, true);
+	STORY_AWAIT(world, story_device(world, 1)->live != former);
+	story_expect_writes(world);
+	run_converge(world);
+}
+
 static void tell_log_is_gone_in_reconnect(struct world *world)
 {
 	story_start_fenced(world);
@@ -276,6 +295,24 @@ static void tell_leg_is_exchanged(struct world *world)
 	story_start_fenced(world);
 	story_expect_writes(world);
 	san_exchange(san_of(world), 0);
+	story_expect_writes(world);
+	run_converge(world);
+}
+
+/* Node 3 cannot change its table yet. A table that is reloaded meanwhile would have the blank disk as a complete leg. */
+static void tell_leg_is_exchanged_before_change(struct world *world)
+{
+	char id[DISK_ID_SIZE];
+
+	story_start_fenced(world);
+	story_device(world, 3)->administration.held = true;
+	san_exchange(san_of(world), 0);
+	story_start_write(world, 1, REGION(1));
+	story_run_ms(world, 30000);
+	san_identify(san_of(world), 1, 0, id);
+	story_expect(world, disk_set_place_of(world->nodes[1]->store.disk_sets[0], id) < 0,
+		     "the blank disk is not the mirror's yet");
+	fiber_unlock(&story_device(world, 3)->administration);
 	story_expect_writes(world);
 	run_converge(world);
 }
@@ -389,6 +426,8 @@ const struct story disk_stories[] = {
 	 tell_newest_leg_is_absent, story_recommended},
 	{"log_is_renumbered_in_reconnect", "a new daemon opens the log device by its identity", 2,
 	 LOG_TYPE_DISK, tell_log_is_renumbered_in_reconnect, two_nodes},
+	{"table_is_renewed_with_old_log_number", "so does a reload of that table", 3, LOG_TYPE_DISK,
+	 tell_table_is_renewed_with_old_log_number, story_recommended},
 	{"log_is_gone_in_reconnect", "all daemons restart, and go on without the log device", 3,
 	 LOG_TYPE_DISK, tell_log_is_gone_in_reconnect, story_recommended},
 	{"legs_are_swapped", "a node finds its legs under each other's names", 3, LOG_TYPE_DISK,
@@ -410,6 +449,9 @@ const struct story disk_stories[] = {
 	{"leg_is_exchanged_with_different_identities",
 	 "the same where each node has other identities", 3, LOG_TYPE_DISK, tell_leg_is_exchanged,
 	 different_identities},
+	{"leg_is_exchanged_before_change",
+	 "a blank disk is adopted only when its place is out of use", 3, LOG_TYPE_DISK,
+	 tell_leg_is_exchanged_before_change, story_recommended},
 	{"leg_is_exchanged_while_down", "a blank first leg is not read", 3, LOG_TYPE_DISK,
 	 tell_leg_is_exchanged_while_down, story_recommended},
 	{"log_is_exchanged_while_down", "a blank log device is written anew", 3, LOG_TYPE_DISK,

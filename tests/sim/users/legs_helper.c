@@ -100,13 +100,13 @@ static struct stack_observed observe(const struct command *command,
 		return observed;
 	/* An administrator's table stays with the simulated device, for that is the one that he resumes. */
 	if (!device->has_new_legs || !layout || loaded->devices_id != layout->devices_id ||
-	    loaded->region_count != wanted_size(device->live, definition) ||
+	    (!loaded->layout && loaded->region_count != wanted_size(device->live, definition)) ||
 	    is_split(loaded) == is_split(device->live)) {
 		mirror->loaded = describe(loaded);
 		return observed;
 	}
 	top->suspended = device->suspended;
-	top->loaded = delay;
+	top->loaded = (struct stack_table){STACK_DELAY, .length_sectors = loaded->region_count};
 	observed.devices[role_of(loaded)].loaded = describe(loaded);
 	observed.devices[STACK_READ].exists = observed.devices[STACK_WRITE].exists = true;
 	return observed;
