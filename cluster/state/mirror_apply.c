@@ -6,7 +6,6 @@
 #include "cluster/state/redefine.h"
 #include "cluster/state/regionlog.h"
 #include "cluster/state/wire.h"
-#include "common/planted.h"
 
 /* One more than an accepted redefinition adds to the epoch and to the generation. */
 #define ABANDON_STEP 2
@@ -85,7 +84,7 @@ static enum record_result redefine(struct draft *draft, const struct record_op *
 	if (op->change->region_count > next->entry.region_count)
 		next->entry.region_count = op->change->region_count;
 	/* An entry without spares is saved and sent without `stale`. */
-	if (!next->entry.spares && next->entry.stale && !PLANTED(NEW_LEG_IS_OLD))
+	if (!next->entry.spares && next->entry.stale)
 		next->missed_from = 0;
 	/* All legs are used as if they were complete, so the first attach has to ask for a full copy. */
 	if (op->change->returning) {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cluster/state/redefine.h"
 
+#include "common/planted.h"
+
 static bool has_place(const struct mirror_shape *shape, uint8_t place)
 {
 	return place < DISK_PLACES && mirror_shape_places(shape) & (1U << place);
@@ -118,8 +120,8 @@ struct legs_entry redefine_entry(const struct mirror_record *record,
 	moved.spares = shape->spares;
 	moved.offline = move_places(redefinition, present->offline);
 	moved.readd = move_places(redefinition, present->readd);
-	moved.stale =
-		move_places(redefinition, legs_stale_places(record)) | LEGS_PLACES(new_places);
+	moved.stale = move_places(redefinition, legs_stale_places(record)) |
+		      LEGS_PLACES(PLANTED(NEW_LEG_IS_OLD) ? 0 : new_places);
 	moved.log_is_old = shape->has_log && (present->log_is_old || new_places & LEGS_LOG_BIT);
 	moved.layout = (struct legs_layout){.devices_id = present->layout.devices_id,
 					    .log_in_memory = shape->has_log &&
