@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tests/sim/shared/legs.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <string.h>
 
@@ -9,6 +8,11 @@
 #include "tests/sim/node/node.h"
 #include "tests/sim/shared/san.h"
 #include "tests/sim/world.h"
+
+struct known_layout {
+	const struct known_layout *next;
+	struct legs_layout layout;
+};
 
 struct leg_access {
 	struct legs *legs;
@@ -198,23 +202,20 @@ uint32_t legs_device(const struct legs *legs, uint32_t leg, uint32_t devices_id)
 const struct legs_layout *legs_learn_layout(struct legs *legs, const struct legs_layout *layout,
 					    const struct definition *definition)
 {
-	struct legs_layout *kept = arena_copy(&legs->world->arena, layout, sizeof(*layout));
-	uint32_t at = 0;
+	struct known_layout *known = arena_new(&legs->world->arena, sizeof(*known));
 
+	*known = (struct known_layout){.next = legs->layouts, .layout = *layout};
 	for (uint8_t i = 0; i < layout->count; i++)
-		kept->places[i] = definition->disks[layout->places[i]];
-	while (at < legs->layout_count && legs->layouts[at]->devices_id != layout->devices_id)
-		at++;
-	assert(at < LAYOUTS_MAX);
-	legs->layout_count += at == legs->layout_count;
-	return legs->layouts[at] = kept;
+		known->layout.places[i] = definition->disks[layout->places[i]];
+	legs->layouts = known;
+	return &known->layout;
 }
 
 static const struct legs_layout *find_layout(const struct legs *legs, uint32_t devices_id)
 {
-	for (uint32_t i = 0; i < legs->layout_count; i++)
-		if (legs->layouts[i]->devices_id == devices_id)
-			return legs->layouts[i];
+	for (const struct known_layout *known = legs->layouts; known; known = known->next)
+		if (known->layout.devices_id == devices_id)
+			return &known->layout;
 	return NULL;
 }
 
@@ -260,7 +261,7 @@ uint32_t legs_source(const struct legs *legs)
 {
 	uint32_t devices[TABLE_LEGS_MAX] = {legs->primary};
 
-	if (legs->layout_count)
+	if (legs->layouts)
 		(void)list_complete(legs, devices);
 	return devices[0];
 }

@@ -14,6 +14,7 @@
 #include "tests/sim/settings.h"
 
 struct definition;
+struct known_layout;
 struct legs_layout;
 struct node;
 struct san;
@@ -21,8 +22,6 @@ struct world;
 
 /* Takes each write, and keeps none: beside the only leg that works. */
 #define LEG_NOTHING LEG_DEVICES
-
-#define LAYOUTS_MAX 256
 
 /* What was on a leg before the mirror: no write's number. */
 #define LEG_GARBAGE 0xf0000000U
@@ -35,8 +34,7 @@ struct legs {
 	uint32_t primary;    /* leg that tables name first */
 	uint32_t devices_id; /* of the nodes that have the log: which devices are compared */
 	/* What clogd has tables have (cluster/state/mirror_record.h), but with disks instead of places. */
-	const struct legs_layout *layouts[LAYOUTS_MAX];
-	uint32_t layout_count;
+	const struct known_layout *layouts; /* the latest first */
 	const struct legs_layout *used; /* the last of them that clogd had a node use; NULL: none */
 	const struct legs_layout *accepted; /* the last of these whose RESUME was not refused */
 	uint32_t accepted_id;               /* the administrator's number of that one */

@@ -27,6 +27,7 @@ struct request {
 	struct mirror *mirror;
 	const struct definition *base;
 	struct definition next;
+	const struct definition *proposed; /* the same with a number, or NULL */
 	bool keeps_disks;
 	uint32_t region_count;
 	uint32_t tries;
@@ -37,9 +38,11 @@ struct request {
 static void propose(struct request *request)
 {
 	struct mirror *mirror = request->mirror;
-	/* A number that was proposed in vain may count as a former one. */
+	/* A number that was voted on in vain may count as a former one. */
 	const struct definition *next =
-		request->keeps_disks ? request->base : mirror_add_definition(mirror, request->next);
+		request->proposed && (request->keeps_disks || !request->status.serial)
+			? request->proposed
+			: mirror_add_definition(mirror, request->next);
 	struct proposal proposal = {
 		.kind = PROPOSAL_REDEFINE,
 		.timeout_ms = VOTE_MS,
@@ -61,6 +64,7 @@ static void propose(struct request *request)
 		proposal.redefinition.sources[place] = source < 0 ? DISK_IS_NEW : (uint8_t)source;
 	}
 	request->tries++;
+	request->proposed = next;
 	engine_propose(request->daemon->engine, daemon_now_ms(request->daemon), mirror->uuid,
 		       &proposal, &request->status);
 	daemon_settle(request->daemon);
@@ -138,8 +142,11 @@ const struct proposal_status *redefine_grow(struct node *node, struct mirror *mi
 					    uint32_t region_count)
 {
 	mirror_resize(mirror, region_count);
-	return start((struct request){
-		.node = node, .mirror = mirror, .keeps_disks = true, .region_count = region_count});
+	return start((struct request){.node = node,
+				      .mirror = mirror,
+				      .proposed = mirror->definition,
+				      .keeps_disks = true,
+				      .region_count = region_count});
 }
 
 /* By turns, so that one that has left the mirror comes back with what it had then. */
