@@ -14,9 +14,10 @@
 #define TABLE   "131072 clustered-disk " HARNESS_DEVICE " 1024 nosync devices:5"
 #define LOG_BIT (1U << LEGS_LOG_PLACE)
 
-/* A node's disks, helpers and saved files. Its tables are never changed. */
+/* A node's disks, helpers and saved files. Its helper never changes a table. */
 static struct machine {
 	struct disk_list disks;
+	uint32_t table_id; /* of its live table; 0: that of `disks` */
 	uint16_t failing;
 	enum disk_obstacle obstacle; /* of the second leg */
 	bool has_used;               /* the mirror, and remembers it */
@@ -120,7 +121,8 @@ static void answer(struct harness *harness, uint32_t node)
 {
 	struct machine *machine = &machines[node];
 	struct engine *engine = harness_node(harness, node)->engine;
-	struct legs_sight sight = {.table_id = machine->disks.shape.devices_id,
+	struct legs_sight sight = {.table_id = machine->table_id ? machine->table_id
+								 : machine->disks.shape.devices_id,
 				   .configured = machine->disks.shape.count,
 				   .spares = machine->disks.shape.spares,
 				   .failing = machine->failing,
@@ -638,6 +640,29 @@ static void give_second_leg(struct harness *harness, const char *on_first, const
 	wait_ms(harness, 20000);
 }
 
+static void use_agreed_legs(struct harness *harness)
+{
+	struct bytes_reader reader;
+	struct legs_entry entry;
+	char table[128];
+
+	bytes_reader_init(&reader, machines[1].record.data, machines[1].record.size);
+	legs_entry_decode(&reader, &entry);
+	snprintf(table, sizeof(table), "131072 clustered-disk " HARNESS_DEVICE " 1024 devices:%u",
+		 entry.layout.devices_id);
+	for (uint32_t node = 1; node <= NODES; node++) {
+		harness_send_ctr(harness, node, LUID + 1, table, false);
+		harness_send(harness, node, ULOG_PRESUSPEND, LUID);
+		harness_send(harness, node, ULOG_POSTSUSPEND, LUID);
+		wait_ms(harness, 1000);
+	}
+	for (uint32_t node = 1; node <= NODES; node++) {
+		machines[node].table_id = entry.layout.devices_id;
+		harness_send(harness, node, ULOG_RESUME, LUID + 1);
+	}
+	wait_ms(harness, 1000);
+}
+
 static void a_stranger_replaces_a_leg_only_if_all_have_it(void **state)
 {
 	struct harness *harness = *state;
@@ -646,6 +671,7 @@ static void a_stranger_replaces_a_leg_only_if_all_have_it(void **state)
 	give_second_leg(harness, "naa.x", "naa.b");
 	assert_true(harness_log(harness, 2).degraded);
 	assert_int_equal(harness_log(harness, 2).missed, 0);
+	use_agreed_legs(harness);
 	give_second_leg(harness, "naa.x", "naa.y");
 	machines[3].obstacle = OBSTACLE_DATA;
 	give_second_leg(harness, "naa.x", "naa.x");
