@@ -164,6 +164,18 @@ static int choose_next(const struct label_record *daemons, uint32_t layout_id,
 	return 0;
 }
 
+bool label_options_apply(const struct label_options *options, struct label_record *record)
+{
+	uint64_t serial = record->options_serial;
+
+	if (options->set)
+		(void)label_set_option(record, options->set, true);
+	for (size_t i = 0; i < sizeof(options->cleared) / sizeof(options->cleared[0]); i++)
+		if (options->cleared[i])
+			(void)label_set_option(record, options->cleared[i], false);
+	return record->options_serial != serial;
+}
+
 static int update_labels(const struct label_record *daemons, const struct label_update *update,
 			 struct label_reading *reading)
 {
@@ -181,10 +193,7 @@ static int update_labels(const struct label_record *daemons, const struct label_
 		return error;
 	if (update->cluster)
 		(void)snprintf(next.cluster, sizeof(next.cluster), "%s", update->cluster);
-	if (update->set_option)
-		(void)label_set_option(&next, update->set_option, true);
-	if (update->clear_option)
-		(void)label_set_option(&next, update->clear_option, false);
+	(void)label_options_apply(&update->options, &next);
 	if (update->advances || !is_up_to_date(reading, &next))
 		return label_update_write(reading, &next, update->timeout_ms);
 	(void)label_file_store(&next);

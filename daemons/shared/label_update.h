@@ -32,12 +32,20 @@ const struct label_disk *label_reading_find(const struct label_reading *reading,
 int label_update_write(const struct label_reading *reading, struct label_record *next,
 		       unsigned int timeout_ms);
 
+/* Changes of a record's options; each may be NULL. */
+struct label_options {
+	const char *set;
+	const char *cleared[2];
+};
+/* Returns whether that has changed the record. */
+bool label_options_apply(const struct label_options *options, struct label_record *record);
+
 struct label_update {
 	/* The layout that this node is about to use. 0: none, and the labels keep the one that they have. */
 	uint32_t layout_id;
-	bool advances;                         /* the generation, even if nothing else changes */
-	const char *set_option, *clear_option; /* or NULL */
-	const char *cluster;                   /* its name; NULL: it stays */
+	bool advances; /* the generation, even if nothing else changes */
+	struct label_options options;
+	const char *cluster; /* its name; NULL: it stays */
 	unsigned int timeout_ms;
 };
 

@@ -345,9 +345,12 @@ static int start(struct creation *creation)
 	status = labelled_up(&up, &creation->list, &uuid, 1);
 	if (!status)
 		status = on_all_nodes(creation->command, ON_NODE_UP, &uuid, 1);
-	up.clear_option = LABELLED_UNFINISHED;
+	up.options.cleared[0] = LABELLED_UNFINISHED;
 	if (!status)
 		status = labelled_up(&up, &creation->list, &uuid, 1);
+	/* So that all nodes remember it as finished, and start it at boot. */
+	if (!status)
+		status = on_all_nodes(creation->command, ON_NODE_UP, &uuid, 1);
 	if (status)
 		return command_fail_to(
 			creation->command,

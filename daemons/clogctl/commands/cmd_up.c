@@ -58,7 +58,12 @@ static void choose_all(struct request *request)
 {
 	for (size_t i = 0; i < request->list.count; i++) {
 		const struct labelled_mirror *mirror = &request->list.mirrors[i];
+		char reason[LABELLED_REASON_SIZE];
+		const struct labelled_mirror *chosen =
+			labelled_list_find(&request->list, mirror->name, reason);
 
+		if (chosen && chosen != mirror)
+			continue;
 		if ((!request->count ||
 		     strcmp(request->words[request->count - 1], mirror->name) != 0) &&
 		    is_among_all(request, mirror))
@@ -119,9 +124,10 @@ static int start(struct request *request)
 	if (request->is_all || request->is_boot)
 		choose_all(request);
 	if (getenv("OCF_RESOURCE_INSTANCE"))
-		up->set_option = LABELLED_BY_PACEMAKER;
+		up->options.set = LABELLED_BY_PACEMAKER;
 	else if (!request->is_local)
-		up->clear_option = LABELLED_BY_PACEMAKER;
+		up->options = (struct label_options){
+			.cleared = {LABELLED_BY_PACEMAKER, LABELLED_UNFINISHED}};
 	status = labelled_up(up, &request->list, (const char *const *)request->words,
 			     request->count);
 	if (request->is_local || (status && up->is_dry_run))

@@ -343,9 +343,14 @@ static enum outcome check_divergence(struct attempt *attempt)
 {
 	uint16_t diverged =
 		label_places(&attempt->record, &attempt->reading->group, LABEL_DIVERGED);
+	struct label_record daemons = attempt->record;
 
 	if (!diverged)
 		return UP_GO_ON;
+	/* A forced record has to win over the daemon's as well. */
+	if (label_file_follow_daemon(&daemons) &&
+	    daemons.entry.epoch > attempt->record.entry.epoch && attempt->record.entry.epoch)
+		attempt->record.entry.epoch = daemons.entry.epoch;
 	look_at_disks(attempt);
 	(void)refuse(
 		attempt,
@@ -516,8 +521,7 @@ static int update_labels(const struct attempt *attempt, uint32_t layout_id)
 	const struct label_update update = {
 		.layout_id = layout_id,
 		.advances = layout_id && !attempt->answer.used_by_others,
-		.set_option = up->set_option,
-		.clear_option = up->clear_option,
+		.options = up->options,
 		.cluster = up->node.cluster,
 		.timeout_ms = LABEL_DISK_PATIENT_MS,
 	};
@@ -618,8 +622,9 @@ static enum outcome confirm_running(struct attempt *attempt)
 	}
 	if (!label_file_load(attempt->mirror->uuid, &attempt->record))
 		return refuse(attempt, "its device was not made by 'clogctl up'");
-	if ((up->set_option && !label_has_option(&attempt->record, up->set_option)) ||
-	    (up->clear_option && label_has_option(&attempt->record, up->clear_option)))
+	/* Another node may have noted in the labels that the creation is finished. */
+	if (label_options_apply(&up->options, &attempt->record) ||
+	    label_has_option(&attempt->record, LABELLED_UNFINISHED))
 		(void)update_labels(attempt, 0);
 	return await_attached(attempt);
 }

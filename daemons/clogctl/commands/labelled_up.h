@@ -9,9 +9,9 @@ struct labelled_up {
 	const struct command *command;
 	struct labelled_node node;
 	bool force, is_dry_run;
-	bool ignores_clones;                   /* that are there beside the right disks */
-	bool is_nosync;                        /* for the first start of a new mirror */
-	const char *set_option, *clear_option; /* of the label; or NULL */
+	bool ignores_clones; /* that are there beside the right disks */
+	bool is_nosync;      /* for the first start of a new mirror */
+	struct label_options options;
 };
 
 /*

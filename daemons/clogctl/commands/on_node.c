@@ -12,10 +12,11 @@
 #include "daemons/shared/label_file.h"
 #include "daemons/shared/label_task.h"
 
-/* A task has room for so many words, and each takes at most this long. */
-#define WORDS_MAX  24
-#define TASK_S     90
-#define PER_WORD_S 10
+/* Each task scans the disks once, so it gets as many words as its text has room for. */
+#define WORDS_MAX   128
+#define WORDS_BYTES (PROPOSAL_TEXT_SIZE * 3 / 4)
+#define ONE_WORD_S  90
+#define ALL_WORDS_S 600
 
 static const char *const actions[] = {
 	[ON_NODE_UP] = "up",
@@ -41,9 +42,19 @@ static int ask_nodes(const struct command *command, enum on_node_action action,
 		json_object_array_add(list, json_object_new_string(words[i]));
 	/* Not under the mirror's UUID: starting it may take a proposal of clogd's own. */
 	status = propose_task(command, "clogctl-on-nodes", task,
-			      TASK_S + PER_WORD_S * (uint32_t)(count ? count : WORDS_MAX));
+			      count == 1 ? ONE_WORD_S : ALL_WORDS_S);
 	json_object_put(task);
 	return status;
+}
+
+static size_t count_fitting(const char *const *words, size_t count)
+{
+	size_t fitting = 0;
+
+	for (size_t bytes = 0; fitting < count && fitting < WORDS_MAX && bytes < WORDS_BYTES;
+	     fitting++)
+		bytes += strlen(words[fitting]) + strlen("\"\",");
+	return fitting;
 }
 
 int on_all_nodes(const struct command *command, enum on_node_action action,
@@ -53,7 +64,7 @@ int on_all_nodes(const struct command *command, enum on_node_action action,
 	size_t done = 0;
 
 	do {
-		size_t part = count - done < WORDS_MAX ? count - done : WORDS_MAX;
+		size_t part = count_fitting(words + done, count - done);
 		int failed = ask_nodes(command, action, words + done, part);
 
 		status = failed ? failed : status;
