@@ -107,7 +107,7 @@ static int end_child(const struct child *child, void *result, size_t size)
 		}
 		close(child->answer);
 	}
-	if (error && size)
+	if (error && result)
 		memset(result, 0, size);
 	return error;
 }
