@@ -165,6 +165,20 @@ static void daemons_that_leave_legs_alone_copy_everything(void **state)
 	cluster_end(harness);
 }
 
+/* The first leg of the new table has all data, so the node can start from it without a record. */
+static void a_node_that_cannot_save_its_record_agrees(void **state)
+{
+	struct harness *harness = cluster_start(NODES, false);
+
+	(void)state;
+	machines[2].failing = LEGS_CANNOT_KEEP;
+	engine_leg_failed(harness_node(harness, 2)->engine, harness->now_ms, HARNESS_UUID);
+	cluster_wait_ms(harness, 1000);
+	assert_accepted(propose(harness, redefinition(6, "0n")));
+	cluster_assert_legs(6, "0+1");
+	cluster_end(harness);
+}
+
 static void one_refusal_changes_nothing(void **state)
 {
 	struct harness *harness = cluster_start(NODES, false);
@@ -303,6 +317,7 @@ int main(void)
 		cmocka_unit_test(a_new_log_device_needs_no_resync),
 		cmocka_unit_test(growth_copies_only_the_new_regions),
 		cmocka_unit_test(daemons_that_leave_legs_alone_copy_everything),
+		cmocka_unit_test(a_node_that_cannot_save_its_record_agrees),
 		cmocka_unit_test(one_refusal_changes_nothing),
 		cmocka_unit_test(a_node_that_does_not_answer_is_named),
 		cmocka_unit_test(the_first_of_two_proposals_wins),

@@ -174,8 +174,6 @@ struct objection legs_vote_on_redefinition(const struct engine *engine, const ch
 	const struct legs_watch *watch = legs_find_watch(engine, uuid);
 	uint16_t failing = watch ? watch->look.failing : 0;
 
-	if (failing & LEGS_CANNOT_KEEP)
-		return for_good("it cannot save which disks are in use: see /var/lib/clogd there");
 	for (uint8_t i = 0; i < change->layout.complete; i++) {
 		uint8_t source = redefinition->sources[change->layout.places[i]];
 
