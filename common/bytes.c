@@ -73,9 +73,8 @@ uint64_t bytes_get_u64(struct bytes_reader *reader)
 	return get_little_endian(reader, 8);
 }
 
-void bytes_get_string(struct bytes_reader *reader, char *out, size_t capacity)
+static void get_characters(struct bytes_reader *reader, size_t size, char *out, size_t capacity)
 {
-	size_t size = bytes_get_u8(reader);
 	const uint8_t *bytes = bytes_get_raw(reader, size);
 
 	assert(capacity > 0);
@@ -90,6 +89,16 @@ void bytes_get_string(struct bytes_reader *reader, char *out, size_t capacity)
 		memcpy(out, bytes, size);
 		out[size] = '\0';
 	}
+}
+
+void bytes_get_string(struct bytes_reader *reader, char *out, size_t capacity)
+{
+	get_characters(reader, bytes_get_u8(reader), out, capacity);
+}
+
+void bytes_get_text(struct bytes_reader *reader, char *out, size_t capacity)
+{
+	get_characters(reader, bytes_get_u16(reader), out, capacity);
 }
 
 /* Room for `size` more bytes, counted as used. */
@@ -141,6 +150,15 @@ void bytes_put_raw(struct bytes_buffer *buffer, const void *bytes, size_t size)
 {
 	if (size)
 		memcpy(put_room(buffer, size), bytes, size);
+}
+
+void bytes_put_text(struct bytes_buffer *buffer, const char *text)
+{
+	size_t size = strlen(text);
+
+	assert(size <= UINT16_MAX);
+	bytes_put_u16(buffer, (uint16_t)size);
+	bytes_put_raw(buffer, text, size);
 }
 
 void bytes_put_string(struct bytes_buffer *buffer, const char *string)

@@ -27,6 +27,8 @@ uint64_t bytes_get_u64(struct bytes_reader *reader);
 const uint8_t *bytes_get_raw(struct bytes_reader *reader, size_t size);
 /* A string with a u8 length before it, NUL-terminated into out[capacity]; a NUL inside or too long fails. */
 void bytes_get_string(struct bytes_reader *reader, char *out, size_t capacity);
+/* The same with a u16 length. */
+void bytes_get_text(struct bytes_reader *reader, char *out, size_t capacity);
 size_t bytes_left(const struct bytes_reader *reader);
 /* True when nothing failed and nothing is left over. */
 bool bytes_reader_done(const struct bytes_reader *reader);
@@ -48,6 +50,8 @@ void bytes_put_u64(struct bytes_buffer *buffer, uint64_t value);
 void bytes_put_raw(struct bytes_buffer *buffer, const void *bytes, size_t size);
 /* A string of at most 255 bytes, with a u8 length before it. */
 void bytes_put_string(struct bytes_buffer *buffer, const char *string);
+/* A string of at most 65,535 bytes, with a u16 length before it. */
+void bytes_put_text(struct bytes_buffer *buffer, const char *text);
 /* Overwrites four bytes written before; `offset` + 4 must not pass the end. */
 void bytes_set_u32(struct bytes_buffer *buffer, size_t offset, uint32_t value);
 /* Empties the buffer and keeps its memory. */

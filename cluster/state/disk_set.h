@@ -31,6 +31,8 @@
 #define LEGS_LOG_BIT   (1U << LEGS_LOG_PLACE)
 #define DISK_PLACES    16
 
+#define PLACE_BIT(place) ((uint16_t)(1U << (place)))
+
 #define DISK_ID_SIZE 160 /* with NUL; printable ASCII without blanks */
 /* For each disk. Nodes that see it under yet another identity cannot verify it. */
 #define DISK_SET_IDS_MAX    8

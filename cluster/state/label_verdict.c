@@ -3,8 +3,6 @@
 
 #include <string.h>
 
-#define BIT(place) ((uint16_t)(1U << (place)))
-
 /* Beyond any generation that other nodes remember and this one has not seen. */
 #define FORCE_GENERATIONS 1000000
 
@@ -12,15 +10,14 @@ static uint16_t complete_places(const struct label_record *record)
 {
 	struct legs_layout layout = label_record_layout(record);
 
-	layout.count = layout.complete;
-	return legs_places_in_use(&layout);
+	return legs_places_complete(&layout);
 }
 
 static bool calls_complete(const struct label_record *record, const char *id)
 {
 	int place = label_record_place_of(record, id);
 
-	return place >= 0 && (complete_places(record) & BIT(place));
+	return place >= 0 && (complete_places(record) & PLACE_BIT(place));
 }
 
 /* --- reading --- */
@@ -66,7 +63,7 @@ static bool has_diverged(const struct label_record *newest, const struct label *
 	    label_record_layout(own).devices_id == member->layout_id)
 		return false;
 	for (uint8_t place = 0; place < LEGS_MAX; place++)
-		if ((complete_places(newest) & BIT(place)) &&
+		if ((complete_places(newest) & PLACE_BIT(place)) &&
 		    !calls_complete(own, newest->members[place].id))
 			return true;
 	return false;
@@ -100,7 +97,7 @@ uint16_t label_places(const struct label_record *newest, const struct label_grou
 		int place = label_record_place_of(newest, group->labels[i]->header.id);
 
 		if (place >= 0 && label_judge(newest, group->labels[i]) == state)
-			places |= BIT(place);
+			places |= PLACE_BIT(place);
 	}
 	return places;
 }
@@ -164,7 +161,7 @@ bool label_is_up_to_date(const struct label_record *next, const struct label *la
 void label_note_written(struct label_record *record, uint16_t places)
 {
 	for (uint8_t place = 0; place < LEGS_MAX; place++) {
-		if (!(places & BIT(place)))
+		if (!(places & PLACE_BIT(place)))
 			continue;
 		record->members[place].generation = record->generation;
 		record->members[place].layout_id = label_record_layout(record).devices_id;
@@ -176,7 +173,7 @@ bool label_is_secured(const struct label_record *record, uint16_t places)
 {
 	for (uint8_t place = 0; place < LEGS_MAX; place++)
 		if (!label_is_id(record->members[place].id))
-			places |= BIT(place);
+			places |= PLACE_BIT(place);
 	return complete_places(record) & places;
 }
 
@@ -199,7 +196,7 @@ static uint16_t find_best(const struct label_record *newest, const struct label_
 			best = label;
 	}
 	if (best)
-		return BIT(label_record_place_of(newest, best->header.id));
+		return PLACE_BIT(label_record_place_of(newest, best->header.id));
 	unlabelled &= (uint16_t) ~(legs_places_in_use(&newest->entry.layout) |
 				   legs_places_of_spares(&newest->entry));
 	return newest->entry.epoch ? unlabelled & (uint16_t)-unlabelled : 0;
@@ -229,7 +226,7 @@ static struct legs_entry make_entry(const struct label_record *newest, uint16_t 
 	};
 
 	for (uint8_t place = 0; place < LEGS_MAX; place++)
-		if (legs & BIT(place))
+		if (legs & PLACE_BIT(place))
 			entry.layout.places[entry.layout.count++] = place;
 	entry.layout.complete = entry.layout.count;
 	entry.previous_id = entry.layout.devices_id;
@@ -255,7 +252,8 @@ uint16_t label_force(struct label_record *newest, const struct label_group *grou
 
 		if (place < 0 || !label->record.generation)
 			continue;
-		newest->members[place].generation = label->record.generation + !(legs & BIT(place));
+		newest->members[place].generation =
+			label->record.generation + !(legs & PLACE_BIT(place));
 		newest->members[place].layout_id = label_record_layout(&label->record).devices_id;
 	}
 	return legs;

@@ -208,6 +208,14 @@ uint16_t legs_places_in_use(const struct legs_layout *layout)
 	return places;
 }
 
+uint16_t legs_places_complete(const struct legs_layout *layout)
+{
+	struct legs_layout complete = *layout;
+
+	complete.count = layout->complete;
+	return legs_places_in_use(&complete);
+}
+
 uint16_t legs_places_not_in_use(const struct legs_entry *entry)
 {
 	return (uint16_t)(((1U << entry->configured) - 1) & ~legs_places_in_use(&entry->layout));

@@ -101,6 +101,7 @@ bool legs_uses(const struct legs_layout *layout, uint8_t place);
 /* That leg is in use, and has all data. */
 bool legs_is_complete(const struct legs_layout *layout, uint8_t place);
 uint16_t legs_places_in_use(const struct legs_layout *layout);
+uint16_t legs_places_complete(const struct legs_layout *layout);
 bool legs_layout_is_valid(const struct legs_layout *layout, uint8_t configured);
 
 /* --- entries --- */

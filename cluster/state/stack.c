@@ -391,10 +391,8 @@ int stack_result(struct stack_step step)
 uint16_t stack_legs_to_reload(const struct legs_layout *layout, uint16_t displaced,
 			      uint16_t failing)
 {
-	uint16_t complete = 0;
+	uint16_t complete = legs_places_complete(layout);
 
-	for (size_t i = 0; i < layout->complete; i++)
-		complete |= (uint16_t)(1U << layout->places[i]);
 	return complete & ~(displaced | failing) || PLANTED(KEEP_DEAD_DEVICE)
 		       ? 0
 		       : complete & (uint16_t)~failing;

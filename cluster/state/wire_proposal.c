@@ -2,27 +2,8 @@
 #include "cluster/state/wire_proposal.h"
 
 #include <errno.h>
-#include <string.h>
 
 #include "cluster/state/redefine.h"
-
-static void put_text(struct bytes_buffer *buffer, const char *text)
-{
-	bytes_put_u16(buffer, (uint16_t)strlen(text));
-	bytes_put_raw(buffer, text, strlen(text));
-}
-
-/* `text` is all zero. */
-static void get_text(struct bytes_reader *reader, char *text, size_t capacity)
-{
-	uint16_t length = bytes_get_u16(reader);
-	const uint8_t *bytes = bytes_get_raw(reader, length);
-
-	if (length >= capacity || (bytes && memchr(bytes, '\0', length)))
-		reader->failed = true;
-	else if (bytes)
-		memcpy(text, bytes, length);
-}
 
 static void put_proposal(struct bytes_buffer *buffer, const struct proposal_message *message)
 {
@@ -30,7 +11,7 @@ static void put_proposal(struct bytes_buffer *buffer, const struct proposal_mess
 
 	bytes_put_u8(buffer, (uint8_t)message->proposal.kind);
 	bytes_put_u32(buffer, message->proposal.timeout_ms);
-	put_text(buffer, message->proposal.text);
+	bytes_put_text(buffer, message->proposal.text);
 	if (message->proposal.kind != PROPOSAL_REDEFINE)
 		return;
 	bytes_put_u32(buffer, redefinition->base_id);
@@ -48,7 +29,7 @@ static void get_proposal(struct bytes_reader *reader, struct proposal_message *m
 
 	message->proposal.kind = kind == PROPOSAL_TASK ? PROPOSAL_TASK : PROPOSAL_REDEFINE;
 	message->proposal.timeout_ms = bytes_get_u32(reader);
-	get_text(reader, message->proposal.text, PROPOSAL_TEXT_SIZE);
+	bytes_get_text(reader, message->proposal.text, PROPOSAL_TEXT_SIZE);
 	if (kind == PROPOSAL_TASK && message->kind == PROPOSAL_MESSAGE_OPEN)
 		return;
 	redefinition->base_id = bytes_get_u32(reader);
@@ -70,7 +51,7 @@ static void put_vote(struct bytes_buffer *buffer, const struct proposal_message 
 	bytes_put_u8(buffer, message->vote.agrees);
 	bytes_put_u8(buffer, message->has_prepared);
 	bytes_put_u8(buffer, message->is_transient);
-	put_text(buffer, message->vote.reason);
+	bytes_put_text(buffer, message->vote.reason);
 	for (size_t place = 0; place < DISK_PLACES; place++)
 		bytes_put_string(buffer, message->vote.ids[place]);
 }
@@ -80,7 +61,7 @@ static void get_vote(struct bytes_reader *reader, struct proposal_message *messa
 	message->vote.agrees = bytes_get_u8(reader) != 0;
 	message->has_prepared = bytes_get_u8(reader) != 0;
 	message->is_transient = bytes_get_u8(reader) != 0;
-	get_text(reader, message->vote.reason, VOTE_REASON_SIZE);
+	bytes_get_text(reader, message->vote.reason, VOTE_REASON_SIZE);
 	for (size_t place = 0; place < DISK_PLACES; place++)
 		disk_id_decode(reader, message->vote.ids[place]);
 }

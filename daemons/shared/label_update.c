@@ -10,8 +10,6 @@
 #include "daemons/shared/label_file.h"
 #include "daemons/shared/label_member.h"
 
-#define BIT(place) ((uint16_t)(1U << (place)))
-
 /* --- reading --- */
 
 static bool is_of(const struct label_disk *disk, const char *uuid)
@@ -54,7 +52,7 @@ void label_reading_take_members(const struct label_record *record, uint16_t plac
 {
 	reading->count = 0;
 	for (uint8_t place = 0; place < record->shape.count; place++)
-		if ((places & BIT(place)) &&
+		if ((places & PLACE_BIT(place)) &&
 		    label_member_disk(record->members[place].id,
 				      reading->disks[reading->count].number) == 0)
 			reading->count++;
@@ -96,7 +94,7 @@ static uint16_t find_targets(const struct label_reading *reading, const struct l
 			label_reading_find(reading, next->members[place].id);
 
 		if (disk && label_is_target(next, &disk->label))
-			places |= BIT(place);
+			places |= PLACE_BIT(place);
 	}
 	return places;
 }
@@ -110,13 +108,13 @@ static uint16_t write_once(const struct label_reading *reading, struct label_rec
 	size_t count = 0;
 
 	for (uint8_t place = 0; place < LEGS_MAX; place++)
-		if (places & BIT(place))
+		if (places & PLACE_BIT(place))
 			disks[count++] = label_reading_find(reading, next->members[place].id);
 	next->generation++;
 	label_disk_write_record(disks, count, next, timeout_ms, errors);
 	for (size_t i = 0; i < count; i++)
 		if (errors[i])
-			places &= (uint16_t)~BIT(
+			places &= (uint16_t)~PLACE_BIT(
 				label_record_place_of(next, disks[i]->label.header.id));
 	label_note_written(next, places);
 	return places;
@@ -139,7 +137,7 @@ static bool is_up_to_date(const struct label_reading *reading, const struct labe
 	uint16_t places = find_targets(reading, next);
 
 	for (uint8_t place = 0; place < LEGS_MAX; place++)
-		if ((places & BIT(place)) &&
+		if ((places & PLACE_BIT(place)) &&
 		    !label_is_up_to_date(
 			    next, &label_reading_find(reading, next->members[place].id)->label))
 			return false;

@@ -15,24 +15,6 @@
 
 /* --- the file --- */
 
-static void put_text(struct bytes_buffer *buffer, const char *text)
-{
-	bytes_put_u16(buffer, (uint16_t)strlen(text));
-	bytes_put_raw(buffer, text, strlen(text));
-}
-
-/* `text` is all zero. */
-static void get_text(struct bytes_reader *reader, char *text, size_t size)
-{
-	uint16_t length = bytes_get_u16(reader);
-	const uint8_t *bytes = bytes_get_raw(reader, length);
-
-	if (bytes && length < size)
-		memcpy(text, bytes, length);
-	else
-		reader->failed = true;
-}
-
 static int store(const char *uuid, const char *ending, const struct next_table *next)
 {
 	struct bytes_buffer buffer = {0};
@@ -43,11 +25,11 @@ static int store(const char *uuid, const char *ending, const struct next_table *
 	bytes_put_u32(&buffer, next->base_live_id);
 	bytes_put_u32(&buffer, next->devices_id);
 	bytes_put_u64(&buffer, next->table.length_sectors);
-	put_text(&buffer, next->base.parameters);
-	put_text(&buffer, next->table.parameters);
+	bytes_put_text(&buffer, next->base.parameters);
+	bytes_put_text(&buffer, next->table.parameters);
 	for (size_t place = 0; place < DISK_PLACES; place++) {
 		bytes_put_u8(&buffer, next->sources[place]);
-		put_text(&buffer, next->paths.paths[place]);
+		bytes_put_text(&buffer, next->paths.paths[place]);
 	}
 	error = table_cache_write(uuid, ending, buffer.data, buffer.size);
 	bytes_free(&buffer);
@@ -67,11 +49,11 @@ static bool load(const char *uuid, const char *ending, struct next_table *next)
 	next->base_live_id = bytes_get_u32(&reader);
 	next->devices_id = bytes_get_u32(&reader);
 	next->table.length_sectors = bytes_get_u64(&reader);
-	get_text(&reader, next->base.parameters, sizeof(next->base.parameters));
-	get_text(&reader, next->table.parameters, sizeof(next->table.parameters));
+	bytes_get_text(&reader, next->base.parameters, sizeof(next->base.parameters));
+	bytes_get_text(&reader, next->table.parameters, sizeof(next->table.parameters));
 	for (size_t place = 0; place < DISK_PLACES; place++) {
 		next->sources[place] = bytes_get_u8(&reader);
-		get_text(&reader, next->paths.paths[place], DISK_PATH_SIZE);
+		bytes_get_text(&reader, next->paths.paths[place], DISK_PATH_SIZE);
 	}
 	return bytes_reader_done(&reader);
 }

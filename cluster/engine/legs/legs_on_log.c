@@ -78,12 +78,10 @@ void legs_learn_missed(struct engine *engine, const char *uuid, const struct log
 				     .missed_from = region_count,
 				     .table_id = table->devices_id,
 				     .follows_legs = true};
-	struct legs_entry entry;
 
 	if (!record || record->entry.epoch != epoch)
 		return;
-	entry = record->entry;
-	theirs.entry = &entry;
+	theirs.entry = &record->entry;
 	if (legs_merge(engine, uuid, &theirs).verdict == MERGE_COMBINED)
 		legs_tell(engine, record, true);
 }

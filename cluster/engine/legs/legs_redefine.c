@@ -93,10 +93,8 @@ static struct objection plan_plain_table(const struct legs_entry *moved,
 static struct objection check_legs(const struct legs_entry *moved,
 				   const struct redefinition *redefinition)
 {
-	uint16_t complete = 0;
+	uint16_t complete = legs_places_complete(&moved->layout);
 
-	for (uint8_t i = 0; i < moved->layout.complete; i++)
-		complete |= (uint16_t)(1U << moved->layout.places[i]);
 	if (!(complete & ~moved->offline))
 		return for_good("no other leg is known to have all data: wait until 'clogctl "
 				"status' says that all is in sync");

@@ -77,6 +77,7 @@ static void send_attach(struct engine *engine, struct locallog *log, struct inst
 {
 	struct wire_op op = {
 		.kind = OP_ATTACH, .ticket = ++log->ticket, .attach = instance_shape(instance)};
+	struct table_legs legs = legs_of_table(engine, log->uuid, &instance->args);
 	enum log_sync sync = newtable_sync(engine, log, instance);
 	bool was_interrupted = interrupted_attaches(engine, log, instance);
 
@@ -84,13 +85,12 @@ static void send_attach(struct engine *engine, struct locallog *log, struct inst
 		sync = LOG_SYNC_DEFAULT;
 	take_over_devices(engine, log, instance);
 	log->tables->attach_ticket = op.ticket;
-	if (legs_of_table(engine, log->uuid, &instance->args).is_only_one)
+	if (legs.is_only_one)
 		sync = LOG_SYNC_NONE;
-	else if (was_interrupted ||
-		 legs_of_table(engine, log->uuid, &instance->args).needs_full_copy ||
+	else if (was_interrupted || legs.needs_full_copy ||
 		 legs_log_is_in_doubt(engine, log->uuid, instance->args.devices_id))
 		sync = LOG_SYNC_FORCE;
-	else if (legs_of_table(engine, log->uuid, &instance->args).log_was_in_memory)
+	else if (legs.log_was_in_memory)
 		sync = sync_of_memory(engine, log);
 	op.attach.sync = sync;
 	op.attach.reconnect =

@@ -295,7 +295,7 @@ struct id_list log_hanging_on(const struct log_status *log, uint64_t leg)
 	return (struct id_list){NULL, 0};
 }
 
-static bool has_id(const struct id_list *list, uint64_t id)
+bool id_list_has(const struct id_list *list, uint64_t id)
 {
 	for (size_t i = 0; i < list->count; i++)
 		if (list->ids[i] == id)
@@ -307,7 +307,7 @@ bool log_hangs_on_any(const struct log_status *log, const struct id_list *nodes)
 {
 	for (size_t i = 0; i < log->hanging_count; i++)
 		for (size_t j = 0; j < nodes->count; j++)
-			if (has_id(&log->hanging[i].nodes, nodes->ids[j]))
+			if (id_list_has(&log->hanging[i].nodes, nodes->ids[j]))
 				return true;
 	return false;
 }

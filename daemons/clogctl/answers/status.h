@@ -19,6 +19,8 @@ struct id_list {
 	size_t count;
 };
 
+bool id_list_has(const struct id_list *list, uint64_t id);
+
 struct node_regions {
 	uint64_t node;
 	uint64_t regions; /* in log_status.recovering: one region's number */

@@ -22,9 +22,8 @@
 #include "daemons/shared/label_file.h"
 #include "daemons/shared/label_member.h"
 
-#define BIT(place) ((uint16_t)(1U << (place)))
-#define AGAIN_MS   300
-#define ATTACH_MS  50
+#define AGAIN_MS  300
+#define ATTACH_MS 50
 
 enum outcome {
 	UP_GO_ON, /* with the next step of this attempt */
@@ -149,7 +148,7 @@ static void look_at_unlabelled(struct attempt *attempt, uint16_t places)
 	for (uint8_t place = 0; place < DISK_PLACES; place++) {
 		struct label_disk disk;
 
-		if (!(places & BIT(place)) || sources[place] != DISK_FOUND)
+		if (!(places & PLACE_BIT(place)) || sources[place] != DISK_FOUND)
 			continue;
 		memcpy(disk.number, disks.numbers[place], DISK_NUMBER_SIZE);
 		label_disk_read(&disk, 1, LABEL_DISK_PATIENT_MS);
@@ -171,13 +170,13 @@ static void look_at_disks(struct attempt *attempt)
 
 	memset(attempt->places, 0, sizeof(attempt->places));
 	for (uint8_t place = 0; place < DISK_PLACES; place++) {
-		if (!(mirror_shape_places(&record->shape) & BIT(place)))
+		if (!(mirror_shape_places(&record->shape) & PLACE_BIT(place)))
 			continue;
 		attempt->places[place].flaw = FLAW_ABSENT;
 		if (label_is_id(record->members[place].id))
 			look_at_labelled(attempt, place);
 		else
-			unlabelled |= BIT(place);
+			unlabelled |= PLACE_BIT(place);
 	}
 	for (uint8_t place = 0; place < record->shape.count; place++)
 		if (label_is_log_of(record->members[LEGS_LOG_PLACE].id, record->members[place].id))
@@ -192,7 +191,7 @@ static uint16_t places_with(const struct attempt *attempt, enum flaw flaw)
 
 	for (uint8_t place = 0; place < DISK_PLACES; place++)
 		if (attempt->places[place].flaw == flaw)
-			places |= BIT(place);
+			places |= PLACE_BIT(place);
 	return places & mirror_shape_places(&attempt->record.shape);
 }
 
@@ -215,7 +214,7 @@ static void describe_flaws(const struct attempt *attempt, uint16_t places, char 
 		const char *id = attempt->record.members[place].id;
 		const char *number = attempt->places[place].number;
 
-		if (!(places & flawed_places(attempt) & BIT(place)) ||
+		if (!(places & flawed_places(attempt) & PLACE_BIT(place)) ||
 		    (place == LEGS_LOG_PLACE && label_is_id(id)))
 			continue;
 		text_append(text, size, "%s", *text ? "; " : "");
@@ -264,11 +263,11 @@ static uint16_t plan_force(const struct attempt *attempt, struct label_record *f
 	*forced = attempt->record;
 	for (uint8_t place = 0; place < forced->shape.count; place++)
 		if (attempt->places[place].flaw == FLAW_NONE && !attempt->places[place].disk)
-			unlabelled |= BIT(place);
+			unlabelled |= PLACE_BIT(place);
 	legs = label_force(forced, &attempt->reading->group, unlabelled);
 	*names = '\0';
 	for (uint8_t place = 0; place < LEGS_MAX; place++)
-		if (legs & BIT(place))
+		if (legs & PLACE_BIT(place))
 			text_append(names, size, "%s%s", *names ? " and " : "",
 				    labelled_disk_name(attempt->places[place].number).text);
 	return legs;
@@ -467,8 +466,7 @@ static enum outcome drop_lacking(struct attempt *attempt)
 			attempt->mirror->name);
 		return UP_FAILED;
 	}
-	layout.count = layout.complete;
-	if (!(legs_places_in_use(&layout) & ~lacking)) {
+	if (!(legs_places_complete(&layout) & ~lacking)) {
 		text_append(attempt->reason, sizeof(attempt->reason),
 			    "; no other leg has all data: connect that disk");
 		return refuse_or_force(attempt);
@@ -493,7 +491,7 @@ static enum outcome map_disks(struct attempt *attempt, char devices[DISK_PLACES]
 		enum flaw flaw = attempt->places[place].flaw;
 		int error = 0;
 
-		if (!(mirror_shape_places(&record->shape) & BIT(place)))
+		if (!(mirror_shape_places(&record->shape) & PLACE_BIT(place)))
 			continue;
 		/* clogd finds a disk that is left out here when that can be used. */
 		if (label_is_id(id))

@@ -46,19 +46,11 @@ static int look_again(struct redefine *redefine)
 
 /* --- whether it can be changed at all --- */
 
-static bool has(const struct id_list *list, uint64_t id)
-{
-	for (size_t i = 0; i < list->count; i++)
-		if (list->ids[i] == id)
-			return true;
-	return false;
-}
-
 /* Those whose daemon was restarted are there, and suspend the mirror like the others. */
 static bool any_may_write_unseen(const struct log_status *log)
 {
 	for (size_t i = 0; i < log->unheard.count; i++)
-		if (!has(&log->attached, log->unheard.ids[i]))
+		if (!id_list_has(&log->attached, log->unheard.ids[i]))
 			return true;
 	return log->lost.count > 0;
 }

@@ -10,8 +10,7 @@
 #include "daemons/shared/disk_set_file.h"
 #include "daemons/shared/table_cache.h"
 
-#define NO_DEVICE  "0:0"
-#define BIT(place) ((uint16_t)(1U << (place)))
+#define NO_DEVICE "0:0"
 
 struct choosing {
 	const struct disk_roots *roots;
@@ -96,11 +95,11 @@ static int place_of(const struct legs_request *request, const struct legs_mirror
 
 static void find_live_places(const struct legs_request *request, struct legs_mirror *mirror)
 {
-	mirror->live_places = live_log_device(mirror) ? BIT(LEGS_LOG_PLACE) : 0;
+	mirror->live_places = live_log_device(mirror) ? PLACE_BIT(LEGS_LOG_PLACE) : 0;
 	for (size_t i = 0; i < mirror->live.leg_count; i++) {
 		mirror->place_of_leg[i] = place_of(request, mirror, i);
 		if (mirror->place_of_leg[i] >= 0)
-			mirror->live_places |= BIT(mirror->place_of_leg[i]);
+			mirror->live_places |= PLACE_BIT(mirror->place_of_leg[i]);
 	}
 }
 
@@ -143,7 +142,7 @@ static bool has_stayed(const struct choosing *choosing, uint8_t place)
 static bool is_open_elsewhere(const struct choosing *choosing, uint8_t place, const char *number)
 {
 	for (uint8_t other = 0; other < DISK_PLACES; other++)
-		if (other != place && (choosing->open & BIT(other)) &&
+		if (other != place && (choosing->open & PLACE_BIT(other)) &&
 		    strcmp(choosing->former.numbers[other], number) == 0)
 			return true;
 	return false;
@@ -170,7 +169,7 @@ static void follow_name(struct choosing *choosing, uint8_t place)
 		*number = '\0';
 	disk_scan_put(choosing->roots, &mirror->disks, place, number);
 	if (is_kernel_name(path))
-		mirror->doubtful |= BIT(place);
+		mirror->doubtful |= PLACE_BIT(place);
 }
 
 /*
@@ -184,16 +183,16 @@ static void choose(struct choosing *choosing, uint16_t unproven)
 	enum disk_source sources[DISK_PLACES];
 
 	for (uint8_t place = 0; place < DISK_PLACES; place++)
-		if (unproven & BIT(place))
+		if (unproven & PLACE_BIT(place))
 			disk_scan_put(choosing->roots, &mirror->disks, place, "");
 	disk_scan_choose(choosing->roots, &choosing->set, choosing->node, &mirror->disks, sources);
 	for (uint8_t place = 0; place < DISK_PLACES; place++) {
-		if ((unproven & BIT(place)) && sources[place] == DISK_ABSENT)
+		if ((unproven & PLACE_BIT(place)) && sources[place] == DISK_ABSENT)
 			disk_scan_put(choosing->roots, &mirror->disks, place, named.numbers[place]);
 		if (sources[place] == DISK_STRANGER)
-			mirror->foreign |= BIT(place);
+			mirror->foreign |= PLACE_BIT(place);
 		if (matches(choosing, &mirror->disks, place))
-			mirror->doubtful &= (uint16_t)~BIT(place);
+			mirror->doubtful &= (uint16_t)~PLACE_BIT(place);
 	}
 }
 
@@ -206,7 +205,8 @@ static bool rename_places(struct choosing *choosing, uint16_t places)
 	for (uint8_t place = 0; place < DISK_PLACES; place++) {
 		const char *number = mirror->disks.numbers[place];
 
-		if (!(places & BIT(place)) || strcmp(number, choosing->former.numbers[place]) == 0)
+		if (!(places & PLACE_BIT(place)) ||
+		    strcmp(number, choosing->former.numbers[place]) == 0)
 			continue;
 		name_device(&mirror->configured, place, *number ? number : NO_DEVICE);
 		has_changed = true;
@@ -234,10 +234,10 @@ static void apply_choice(struct choosing *choosing, bool log_is_by_path)
 
 	for (uint8_t place = 0; place < DISK_PLACES; place++)
 		if (strcmp(mirror->disks.numbers[place], choosing->former.numbers[place]) != 0)
-			mirror->displaced |= BIT(place) & mirror->live_places;
+			mirror->displaced |= PLACE_BIT(place) & mirror->live_places;
 	/* The daemon has the log device open, and a path that leads nowhere now says nothing about that. */
-	if (log_is_by_path && (choosing->former.list.absent & BIT(LEGS_LOG_PLACE)))
-		mirror->displaced &= (uint16_t)~BIT(LEGS_LOG_PLACE);
+	if (log_is_by_path && (choosing->former.list.absent & PLACE_BIT(LEGS_LOG_PLACE)))
+		mirror->displaced &= (uint16_t)~PLACE_BIT(LEGS_LOG_PLACE);
 	mirror->misdirected = mirror->displaced & choosing->open;
 	mirror->unusable = mirror->disks.list.absent | mirror->foreign | mirror->misdirected;
 	if (rename_places(choosing, verified & (uint16_t)~mirror->live_places))
@@ -268,7 +268,7 @@ void legs_child_choose(const struct disk_roots *roots, const struct legs_request
 		disk_set_free(&choosing.set);
 	disk_set_file_load_paths(request->uuid, devices_id, &choosing.paths);
 	for (uint8_t place = 0; place < DISK_PLACES; place++)
-		if (word_of(&mirror->configured, place) && !(choosing.open & BIT(place)) &&
+		if (word_of(&mirror->configured, place) && !(choosing.open & PLACE_BIT(place)) &&
 		    !matches(&choosing, &choosing.former, place))
 			follow_name(&choosing, place);
 	unverified = disk_set_matching(&choosing.set, choosing.node, &mirror->disks.list,

@@ -11,8 +11,6 @@
 #include "daemons/shared/label_scan.h"
 #include "daemons/shared/label_update.h"
 
-#define BIT(place) ((uint16_t)(1U << (place)))
-
 int legs_child_secure_labels(const struct legs_request *request)
 {
 	const struct label_update update = {.layout_id = request->layout.devices_id,
@@ -78,7 +76,7 @@ static void judge_used(struct look *look, uint8_t place)
 		label_member_disk(id, number) ? NULL : find_read(&look->reading, number);
 
 	if (!disk || has_vanished(disk->error))
-		look->lost |= BIT(place);
+		look->lost |= PLACE_BIT(place);
 	else if (!disk->error && (!label_reading_find(&look->reading, id) ||
 				  !label_is_target(&look->newest, &disk->label)))
 		fail(look, place);
@@ -99,15 +97,15 @@ static void judge_unused(struct look *look, uint8_t place)
 		if (disk.error && !has_vanished(disk.error))
 			return;
 		fail(look, place);
-		look->lost |= BIT(place);
+		look->lost |= PLACE_BIT(place);
 		(void)label_member_remap(id, NULL);
 		return;
 	}
 	state = label_judge(&look->newest, &disk.label);
 	if (state == LABEL_ROLLED_BACK || state == LABEL_DIVERGED)
-		look->replaced |= BIT(place);
+		look->replaced |= PLACE_BIT(place);
 	/* It has writes that no other leg has, which only an administrator may give up. */
-	if (state == LABEL_DIVERGED && !(look->newest.entry.readd & BIT(place)))
+	if (state == LABEL_DIVERGED && !(look->newest.entry.readd & PLACE_BIT(place)))
 		finding->obstacle = OBSTACLE_DATA;
 	else if (finding->obstacle == OBSTACLE_UNEXAMINED && state != LABEL_NO_MEMBER)
 		finding->obstacle = OBSTACLE_NONE;
@@ -124,10 +122,11 @@ static void search(const struct look *look)
 		const struct label_disk *twin;
 		const struct label_disk *disk = label_scan_find(&scan, id, &twin);
 
-		if (!(look->lost & BIT(place)) || !disk || label_disk_is_clone(disk) ||
+		if (!(look->lost & PLACE_BIT(place)) || !disk || label_disk_is_clone(disk) ||
 		    (twin && !label_disk_is_clone(twin)))
 			continue;
-		if (!(look->in_use & BIT(place)) || label_is_target(&look->newest, &disk->label))
+		if (!(look->in_use & PLACE_BIT(place)) ||
+		    label_is_target(&look->newest, &disk->label))
 			(void)label_member_remap(id, disk);
 	}
 	label_scan_free(&scan);
@@ -145,11 +144,11 @@ static void judge(struct look *look, uint16_t places)
 	if (!label_file_follow_daemon(&look->newest))
 		return;
 	for (uint8_t place = 0; place < LEGS_MAX; place++) {
-		if (!(places & BIT(place)))
+		if (!(places & PLACE_BIT(place)))
 			continue;
-		if (look->in_use & BIT(place))
+		if (look->in_use & PLACE_BIT(place))
 			judge_used(look, place);
-		else if (!(look->request->held & BIT(place)))
+		else if (!(look->request->held & PLACE_BIT(place)))
 			judge_unused(look, place);
 		else if (!has_log_in_use(look, place)) /* so that it can be disconnected */
 			(void)label_member_remap(look->list->ids[place], NULL);
@@ -166,7 +165,7 @@ static bool is_urgent(const struct look *look)
 	bool can_go_on = false;
 
 	for (uint8_t place = 0; place < LEGS_MAX; place++) {
-		if (!(look->in_use & BIT(place)))
+		if (!(look->in_use & PLACE_BIT(place)))
 			continue;
 		if (!look->findings[place].works)
 			any_fails = true;
@@ -192,7 +191,7 @@ uint16_t legs_child_judge_labels(const struct legs_request *request,
 		finding->has_data = false;
 		if (finding->obstacle == OBSTACLE_NONE || finding->obstacle == OBSTACLE_DATA)
 			finding->obstacle = OBSTACLE_UNEXAMINED;
-		places |= BIT(place);
+		places |= PLACE_BIT(place);
 	}
 	if (!places)
 		return 0;
