@@ -102,7 +102,6 @@ uint64_t label_room_sectors(const struct label_header *header, uint64_t disk_sec
 			    uint32_t region_size_sectors);
 
 /* Each block has LABEL_BLOCK_BYTES. */
-bool label_has_magic(const uint8_t *block);
 void label_header_encode(const struct label_header *header, uint8_t *block);
 /* `blocks`: both copies. */
 enum label_kind label_header_decode(const uint8_t *blocks, struct label_header *header);

@@ -74,11 +74,6 @@ static void get_names(struct bytes_reader *reader, char name[LABEL_NAME_SIZE],
 
 /* --- the header --- */
 
-bool label_has_magic(const uint8_t *block)
-{
-	return memcmp(block, HEADER_MAGIC, MAGIC_BYTES) == 0;
-}
-
 void label_header_encode(const struct label_header *header, uint8_t *block)
 {
 	struct bytes_buffer fields = {0};
