@@ -14,7 +14,7 @@ enum disks_message_kind {
 	DISKS_WITNESS = 4,
 	/* Of no mirror: an administrator has said that all members are to count as witnesses. */
 	DISKS_OVERRULE = 5,
-	/* The sender has used this labelled mirror, and has not lost its files since. Only for daemons that read OP_PROPOSAL. */
+	/* The sender has used this mirror, and has not lost its files since. Only for daemons that read OP_PROPOSAL. */
 	DISKS_USED = 6,
 };
 

@@ -621,6 +621,19 @@ static void labels_that_leave_doubt_need_nodes_that_have_used_the_mirror(void **
 	assert_non_null(strstr(result.reason, "too few nodes remember"));
 }
 
+/* None of its disks has a label, so its definition never proves anything. */
+static void an_adopted_mirror_starts_after_a_power_failure(void **state)
+{
+	struct harness *harness = *state;
+
+	start_on(harness, NODES);
+	power_fails(harness);
+	boot(harness, 1, 2);
+	boot(harness, 3, 0);
+	learn_label(harness, 1, false);
+	assert_int_equal(ask_start(harness, 1, 0, false).verdict, START_READY);
+}
+
 static void an_administrator_may_go_on_without_witnesses(void **state)
 {
 	struct harness *harness = *state;
@@ -725,6 +738,7 @@ int main(void)
 		TEST(a_reinstalled_node_is_no_witness),
 		TEST(labels_that_prove_the_legs_need_no_witnesses),
 		TEST(labels_that_leave_doubt_need_nodes_that_have_used_the_mirror),
+		TEST(an_adopted_mirror_starts_after_a_power_failure),
 		TEST(an_administrator_may_go_on_without_witnesses),
 		TEST(a_stranger_replaces_a_leg_only_if_all_have_it),
 		TEST(a_resume_is_answered_although_the_helper_hangs),

@@ -14,7 +14,6 @@
 
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/node.h"
-#include "cluster/state/label.h"
 #include "common/planted.h"
 #include "common/text_append.h"
 
@@ -69,21 +68,13 @@ void identity_note_user(struct engine *engine, const char *uuid, uint32_t node)
 		nodelist_add(&identity_need_mirror(engine, uuid)->users, node);
 }
 
-static bool has_labels(const struct disk_set *set)
-{
-	for (size_t i = 0; i < set->id_count; i++)
-		if (label_is_id(set->ids[i].id))
-			return true;
-	return false;
-}
-
 void witness_tell(struct engine *engine)
 {
 	struct disks_message message = own_message(&identity_need(engine)->witness);
 	const struct identity_mirror *mirror;
 
 	for (size_t i = 0; (mirror = uuidmap_at(&engine->identity->mirrors, i)); i++)
-		if (node_all_read(engine, OP_PROPOSAL) && has_labels(mirror->set) &&
+		if (node_all_read(engine, OP_PROPOSAL) &&
 		    nodelist_has(&mirror->users, engine->settings.node))
 			identity_send(engine, mirror->uuid,
 				      &(struct disks_message){.kind = DISKS_USED});
