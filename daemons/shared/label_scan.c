@@ -16,7 +16,8 @@
 
 static void folder_of(const char *number, char folder[FOLDER_SIZE])
 {
-	(void)snprintf(folder, FOLDER_SIZE, "%s/%s", DISK_ROOTS.sysfs, number);
+	(void)snprintf(folder, FOLDER_SIZE, "%s/%.*s", DISK_ROOTS.sysfs, DISK_NUMBER_SIZE - 1,
+		       number);
 }
 
 static bool begins_with(const char *folder, const char *name, const char *prefix)

@@ -104,8 +104,8 @@ bool redefine_text_decode(struct json_object *json, struct redefine_text *text)
 			     .integrated_flush = get_number(json, "integrated_flush")},
 	};
 	memset(text->redefinition.sources, DISK_IS_NEW, sizeof(text->redefinition.sources));
-	for (uint8_t place = 0; place < count; place++)
-		if (!decode_place(json_object_array_get_idx(disks, place), place, text))
+	for (size_t place = 0; place < count; place++)
+		if (!decode_place(json_object_array_get_idx(disks, place), (uint8_t)place, text))
 			return false;
 	return (!log || decode_place(log, LEGS_LOG_PLACE, text)) &&
 	       redefinition_is_valid(&text->redefinition);

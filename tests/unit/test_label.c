@@ -345,7 +345,7 @@ static void check_proofs(uint16_t have_all)
 	assert_true(label_is_proof(&newest, &group));
 	assert_int_equal(label_places(&newest, &group, LABEL_ROLLED_BACK), 0);
 	assert_int_equal(label_places(&newest, &group, LABEL_DIVERGED), 0);
-	for (uint16_t present = 1; present <= (A | B | C); present++) {
+	for (int present = 1; present <= (A | B | C); present++) {
 		group.count = 0;
 		for (int i = 0; i < DISKS; i++)
 			if (present & (1 << i))

@@ -239,7 +239,7 @@ static enum start_verdict start(struct engine *engine, const char *uuid, uint32_
 			      answer->reason, sizeof(answer->reason));
 		return START_REFUSED;
 	}
-	if (absent & answer->places_in_use)
+	if (is_known && (absent & answer->places_in_use))
 		return start_without(engine, mirror, absent, force, answer);
 	return START_READY;
 }

@@ -88,6 +88,7 @@ static void report_merge(struct engine *engine, const char *uuid, const struct m
 			   theirs->source != MERGE_FROM_PROPOSAL && result->verdict == MERGE_OURS);
 	const struct disk_set *disks = theirs->disks;
 
+	assert(disks || theirs->entry);
 	node_report(engine, is_routine ? REPORT_DEBUG : REPORT_INFO,
 		    "%s: %s of the %s (devices:%u, %s %llu) %s, by rule \"%s\"",
 		    node_log_name(uuid), sources[theirs->source], disks ? "disks" : "legs",

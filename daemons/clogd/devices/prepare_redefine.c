@@ -177,7 +177,7 @@ static bool check_disks(struct preparation *preparation)
 	for (uint8_t place = 0; place < DISK_PLACES; place++) {
 		if (!(mirror_shape_places(&redefinition->shape) & (1U << place)))
 			continue;
-		if (is_new(preparation, place)) {
+		if (redefinition->sources[place] == DISK_IS_NEW) {
 			if (!check_new_disk(preparation, place))
 				return false;
 		} else if (!(mirror_shape_places(&mirror->disks.list.shape) &

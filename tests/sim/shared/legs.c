@@ -246,7 +246,7 @@ static uint32_t list_complete(const struct legs *legs, uint32_t devices[TABLE_LE
 	uint32_t count = 0;
 
 	if (layout) {
-		for (uint8_t leg = 0; leg < LEG_DEVICES; leg++)
+		for (uint32_t leg = 0; leg < LEG_DEVICES; leg++)
 			for (uint8_t j = 0; j < layout->complete; j++)
 				if (layout->places[j] == leg)
 					devices[count++] = leg;

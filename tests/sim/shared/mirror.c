@@ -21,9 +21,8 @@ static struct definition *first_definition(const struct mirror *mirror)
 	first->spares = (uint8_t)mirror->legs.spares;
 	memset(first->disks, SAN_NONE, sizeof(first->disks));
 	/* The agent's tables have a further disk in the place behind the last: legs_device(). */
-	for (uint8_t place = 0; place < first->count + !mirror->world->settings.replaces_legs;
-	     place++)
-		first->disks[place] = place;
+	for (int place = 0; place < first->count + !mirror->world->settings.replaces_legs; place++)
+		first->disks[place] = (uint8_t)place;
 	if (mirror->log_disk)
 		first->disks[LEGS_LOG_PLACE] = SAN_LOG;
 	return first;

@@ -275,8 +275,8 @@ void san_name_stranger(struct san *san, uint32_t nodes, uint8_t place)
 void san_mend_names(struct san *san)
 {
 	for (uint32_t node = 1; node <= NODES_MAX; node++)
-		for (uint8_t disk = 0; disk < SAN_DISKS; disk++)
-			san->names[node][disk] = disk;
+		for (uint32_t disk = 0; disk < SAN_DISKS; disk++)
+			san->names[node][disk] = (uint8_t)disk;
 }
 
 void san_exchange(struct san *san, uint32_t disk)
