@@ -86,7 +86,7 @@ static void local_effects(struct engine *engine, struct locallog *log, uint32_t 
 	else if (!outcome->refused)
 		newtable_heard(log, origin, op);
 	/* A node that joins later may be the one that knows. */
-	if ((op->kind == OP_LEGS || op->kind == OP_PROPOSAL) &&
+	if ((op->kind == OP_LEGS || op->kind == OP_RECORD || op->kind == OP_PROPOSAL) &&
 	    membership_is_live(engine->membership) && rejoin_is_outdated(engine, log))
 		rejoin_by_attach(engine, log);
 	if (op->kind == OP_WANT)
@@ -136,7 +136,7 @@ static void follow_peers(struct engine *engine, uint32_t origin, const struct wi
 static void follow_legs(struct engine *engine, uint32_t origin, const struct wire_op *op,
 			const struct replica_outcome *outcome)
 {
-	if (op->kind == OP_LEGS) {
+	if (op->kind == OP_LEGS || op->kind == OP_RECORD) {
 		legs_heard(engine, origin, op);
 	} else if (op->kind == OP_ATTACH && !outcome->refused && outcome->attach != ATTACH_STALE) {
 		if (op->attach.devices_id)

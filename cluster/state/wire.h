@@ -75,8 +75,10 @@ enum wire_op_kind {
 	OP_DISKS = 27, /* which disks a mirror has (wire_disks.h); changes no state */
 	/* Of a log again: */
 	OP_PROPOSAL = 28, /* proposals and votes (wire_proposal.h); changes no state */
+	/* OP_LEGS with LEGS_MESSAGE_KNOWN, for when a member leaves legs alone and so does not take that operation. */
+	OP_RECORD = 29,
 };
-#define OP_KIND_MAX OP_PROPOSAL
+#define OP_KIND_MAX OP_RECORD
 
 /*
  * What an UPDATE without regions says of a node's slot, in a field that older daemons ignore. It is no kind of its own because

@@ -198,6 +198,13 @@ static void proposal(struct wire_op *op)
 	op->byte_count = 4;
 }
 
+static void record(struct wire_op *op)
+{
+	op->kind = OP_RECORD;
+	op->bytes = memory_copy("legs", 4);
+	op->byte_count = 4;
+}
+
 static void devices(struct wire_op *op)
 {
 	op->kind = OP_DEVICES;
@@ -311,6 +318,7 @@ static void (*const makers[])(struct wire_op *op) = {
 	slot_lost,
 	disks,
 	proposal,
+	record,
 };
 
 const size_t wire_sample_op_count = sizeof(makers) / sizeof(makers[0]);

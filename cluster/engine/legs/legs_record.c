@@ -144,12 +144,24 @@ void legs_recall(struct engine *engine, const char *uuid, const void *bytes, siz
 			   &(struct merge_input){.source = MERGE_FROM_FILE, .entry = &entry});
 }
 
-void legs_send_message(struct engine *engine, const char *uuid, const struct legs_message *message)
+static void send_as(struct engine *engine, const char *uuid, enum wire_op_kind kind,
+		    const struct legs_message *message)
 {
 	struct bytes_buffer buffer = {0};
 
 	legs_message_encode(message, &buffer);
-	node_send_bytes(engine, uuid, OP_LEGS, &buffer);
+	node_send_bytes(engine, uuid, kind, &buffer);
+}
+
+void legs_send_message(struct engine *engine, const char *uuid, const struct legs_message *message)
+{
+	send_as(engine, uuid, OP_LEGS, message);
+}
+
+/* What was decided before still holds while legs are left alone, and a node that was away has to learn it. */
+static enum wire_op_kind kind_for_records(const struct engine *engine)
+{
+	return node_some_cannot_read(engine, OP_LEGS) ? OP_RECORD : OP_LEGS;
 }
 
 void legs_tell(struct engine *engine, const struct mirror_record *record, bool with_missed)
@@ -160,7 +172,7 @@ void legs_tell(struct engine *engine, const struct mirror_record *record, bool w
 		message.missed = record->missed;
 		message.missed_from = record->missed_from;
 	}
-	legs_send_message(engine, record->uuid, &message);
+	send_as(engine, record->uuid, kind_for_records(engine), &message);
 }
 
 void legs_tell_all(struct engine *engine)
@@ -169,7 +181,7 @@ void legs_tell_all(struct engine *engine)
 
 	if (!engine->legs)
 		return;
-	engine->legs->are_untold = !legs_can_agree(engine);
+	engine->legs->are_untold = !node_all_read(engine, kind_for_records(engine));
 	if (engine->legs->are_untold)
 		return;
 	for (size_t i = 0; (record = legs_next_record(engine, &i));)

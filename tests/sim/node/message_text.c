@@ -20,7 +20,7 @@ static const char *const op_names[OP_KIND_MAX + 1] = {
 	[OP_REPLACE] = "REPLACE",   [OP_STATE] = "STATE",         [OP_LEGS] = "LEGS",
 	[OP_DEVICES] = "DEVICES",   [OP_COMPARED] = "COMPARED",   [OP_LIMIT] = "LIMIT",
 	[OP_SLOT] = "SLOT",         [OP_SLOT_READ] = "SLOT_READ", [OP_DISKS] = "DISKS",
-	[OP_PROPOSAL] = "PROPOSAL",
+	[OP_PROPOSAL] = "PROPOSAL", [OP_RECORD] = "RECORD",
 };
 
 static void add_regions(char *text, const char *sign, const uint32_t *regions, uint32_t count)
@@ -86,7 +86,7 @@ static void add_op(char *text, const struct wire_op *op)
 		text_append(text, MESSAGE_TEXT_SIZE, " up to %" PRIu64, op->position);
 	if (op->kind == OP_WORK && op->want)
 		text_append(text, MESSAGE_TEXT_SIZE, " want %" PRIu32, op->want);
-	if (op->kind == OP_LEGS)
+	if (op->kind == OP_LEGS || op->kind == OP_RECORD)
 		add_legs(text, op);
 	if (op->marked)
 		add_set(text, "marked", op->marked);

@@ -360,6 +360,26 @@ static void tell_node_is_reinstalled(struct world *world)
 	run_converge(world);
 }
 
+/* Node 3 has missed that the first leg is old, no log device tells, and all daemons start with replace-legs = off. */
+static void tell_change_is_told_when_switched_off(struct world *world)
+{
+	story_start_fenced(world);
+	node_power_off(world->nodes[3]);
+	story_run_ms(world, 10000);
+	lose_array(world, world->all_nodes, 0);
+	story_expect_write(world, 1);
+	story_power_off_all(world);
+	san_return(san_of(world));
+	world->settings.switched_off_s = 1;
+	world->nodes[2]->has_device[0] = false;
+	node_power_on(world->nodes[2]);
+	node_power_on(world->nodes[3]);
+	STORY_AWAIT(world, story_is_running(world, 3));
+	if (!world->failed)
+		story_wait(story_start_read(world, 3, REGION(8)), 30000);
+	run_converge(world);
+}
+
 /* No node could save that the first leg is out of use. So it stays in use, and writes wait. */
 static void tell_stores_are_full(struct world *world)
 {
@@ -458,6 +478,9 @@ const struct story disk_stories[] = {
 	 tell_log_is_exchanged_while_down, story_recommended},
 	{"node_is_reinstalled", "a node that remembers nothing is no witness", 3, LOG_TYPE_DISK,
 	 tell_node_is_reinstalled, story_recommended},
+	{"change_is_told_when_switched_off",
+	 "a node learns of a change even with replace-legs = off", 3, LOG_TYPE_DISK,
+	 tell_change_is_told_when_switched_off, story_recommended},
 	{"stores_are_full", "the first leg stays in use while that cannot be saved", 3,
 	 LOG_TYPE_DISK, tell_stores_are_full, story_recommended},
 };
