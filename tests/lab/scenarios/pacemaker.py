@@ -8,7 +8,7 @@ from typing import Sequence
 from lablib.cluster import Lab
 from lablib.clustered import ClusterMirror, Gate, Stripe, assert_replicas_agree, fill_legs, stripes_for, wait_until
 from lablib.effort import Rounds
-from lablib.host.channel import SIGKILL
+from lablib.host.channel import SIGKILL, Handle
 from lablib.host.patience import limit
 from lablib.node import Node
 from lablib.programs import pacemaker
@@ -16,6 +16,7 @@ from lablib.programs.clogd import KEPT, NO_DAEMON, SIGTERM
 from lablib.programs.pacemaker import Fencing
 from lablib.scenario import scenario
 
+SIGCONT, SIGSTOP = 18, 19
 TAGS = ("pacemaker",)
 NAME = "m"
 UUID = "clogd-m"
@@ -29,10 +30,9 @@ MIRROR_MONITOR_S = 20
 CLUSTER_S = 90             # for the cluster manager to get something done
 WRITES_PER_S = 20          # always some under way, and time left for others
 ENDLESS_S = 600
-WAITER_LOOKS_S = 4         # each second
 CHANGE_S = 35              # for the others; a request that goes down with a daemon is asked again after 15
-WAITER = "-f '[f]inish-change|[c]logctl leg'"  # all that clogd could miss
-ELSEWHERE = "/run/elsewhere"
+WOULD_HAVE_BEGUN_S = 4     # a change that nothing holds up
+THREE_LEGS = {"leg0": "16M", "leg1": "16M", "leg2": "16M", "log": "4M"}
 
 
 def configuration(lab: Lab, fencing: Fencing, leg: str, options: str = "") -> str:
@@ -153,18 +153,9 @@ def is_suspended(node: Node) -> bool:
     return node.run(f"dmsetup info -c --noheadings -o suspended {NAME}").out.strip() == "Suspended"
 
 
-def offers_change(node: Node) -> bool:
-    return node.run(f"grep -q ^offered /run/resource-agents/clogd-mirror-{NAME}", check=False).status == 0
-
-
-def is_waiter_killed(node: Node) -> bool:
-    """What was to resume the mirror there, when all have suspended it, is no more."""
-    return is_suspended(node) and node.run(f"pkill -KILL {WAITER}", check=False).status == 0 and is_suspended(node)
-
-
 @scenario(disks={"leg0": "64M", "leg1": "64M", "leg2": "64M", "log": "4M"}, **NEEDS, timeout=300, tags=TAGS)
 def pacemaker_replaces_a_leg(lab: Lab) -> None:
-    """Legs are changed under writers. For a node that lacks one nobody waits suspended; if one hangs, all go back."""
+    """Legs are changed under writers. While one node cannot use the new leg nothing changes, and monitors say why."""
     fill_legs(lab, ["leg0", "leg1", "leg2"])
     leg0, leg1, leg2 = (lab[1].device(f"leg{number}") for number in range(3))
     lab.each(lambda node: node.install_agents())
@@ -182,20 +173,14 @@ def pacemaker_replaces_a_leg(lab: Lab) -> None:
         mirror.wait_in_sync()
         wait_until(lambda: remembered(lab[1]) == f"{lab[1].device('log')},{leg0},{leg2}", "it to be remembered")
 
-        for node in lab.nodes[1:]:
-            node.run(f"ln -sf {leg1} {ELSEWHERE}")
-        set_legs(lab[2], leg0, ELSEWHERE)
-        wait_until(lambda: all(offers_change(node) for node in lab.nodes[1:]), "the others to offer it", CLUSTER_S)
-        wait_degraded(lab, "mirror", ELSEWHERE, lab.nodes[:1])
-        assert not any(is_suspended(node) for node in lab.nodes)
-        lab[3].run(f"pkill -STOP {WAITER}")
-        lab[1].run(f"ln -sf {leg1} {ELSEWHERE}")
-        wait_until(lambda: any(is_waiter_killed(node) for node in lab.nodes[:2]), "a node that tries it", CLUSTER_S)
-        wait_until(lambda: not any(is_suspended(node) for node in lab.nodes), "all to go on", CLUSTER_S)
-        set_legs(lab[2], leg0, leg2)
-        lab[3].run(f"pkill -CONT {WAITER}")
-        assert all(has_leg(node, leg2) for node in lab.nodes)
+        lab[3].dm_linear("busy", "leg1")
+        set_legs(lab[2], leg0, leg1)
+        wait_degraded(lab, "mirror", "in use", lab.nodes)
+        assert all(has_leg(node, leg2) and not is_suspended(node) for node in lab.nodes)
         assert remembered(lab[1]) == f"{lab[1].device('log')},{leg0},{leg2}"
+        lab[3].dm_remove("busy")
+        wait_until(lambda: all(has_leg(node, leg1) for node in lab.nodes), "a monitor to make the change", CLUSTER_S)
+        wait_until(lambda: remembered(lab[1]) == f"{lab[1].device('log')},{leg0},{leg1}", "it to be remembered")
         wait_attached(lab, [1, 2, 3])
 
         for writer in writers:
@@ -206,43 +191,7 @@ def pacemaker_replaces_a_leg(lab: Lab) -> None:
         for node in lab.nodes:
             stripes[node.ident % 3 + 1].verify(node)
         pacemaker.end_pacemaker(managers, CLUSTER_S)
-    lab.assert_same("leg0", "leg2")
-
-
-def set_maintenance(node: Node, value: str) -> None:
-    node.run(f"crm_attribute --type crm_config --name maintenance-mode --update {value}")
-
-
-@scenario(disks={"leg0": "64M", "leg1": "64M", "leg2": "64M", "log": "4M"}, **NEEDS, timeout=300, tags=TAGS)
-def pacemaker_looks_away_while_a_leg_is_replaced(lab: Lab) -> None:
-    """On a node that has suspended the mirror the agent is killed, and no monitor comes: clogd goes on with the others."""
-    fill_legs(lab, ["leg0", "leg1", "leg2"])
-    leg0, leg1, leg2 = (lab[1].device(f"leg{number}") for number in range(3))
-    lab.each(lambda node: node.install_agents())
-    mirror = ClusterMirror(lab, NAME, UUID)
-    with Fencing(lab) as fencing:
-        managers = lab.each(lambda node: node.start_pacemaker(configuration(lab, fencing, leg1)))
-        wait_attached(lab, [1, 2, 3])
-        mirror.wait_in_sync()
-        for node in lab.nodes[1:]:
-            node.run(f"ln -sf {leg2} {ELSEWHERE}")
-        set_legs(lab[2], leg0, ELSEWHERE)
-        wait_until(lambda: all(offers_change(node) for node in lab.nodes[1:]), "the others to offer it", CLUSTER_S)
-        lab[3].run(f"pkill -STOP {WAITER}")
-        lab[1].run(f"ln -sf {leg2} {ELSEWHERE}")
-        wait_until(lambda: all(is_suspended(node) for node in lab.nodes[:2]), "two nodes that wait for the third", CLUSTER_S)
-        set_maintenance(lab[2], "true")
-        assert is_waiter_killed(lab[1]), "it went on too early"
-        lab[3].run(f"pkill -CONT {WAITER}")
-        wait_until(lambda: not any(is_suspended(node) for node in lab.nodes), "all to go on", CHANGE_S)
-        mirror.wait_in_sync()
-        wait_until(lambda: all(has_leg(node, leg2) for node in lab.nodes), "the new leg on all nodes", CLUSTER_S)
-        set_maintenance(lab[2], "false")
-        wait_until(lambda: remembered(lab[1]) == f"{lab[1].device('log')},{leg0},{ELSEWHERE}", "it to be remembered", CLUSTER_S)
-        assert not fencing.asked, fencing.asked
-        assert_replicas_agree(lab)
-        pacemaker.end_pacemaker(managers, CLUSTER_S)
-    lab.assert_same("leg0", "leg2")
+    lab.assert_same("leg0", "leg1")
 
 
 def degraded(node: Node, resource: str) -> str:
@@ -365,53 +314,94 @@ def pacemaker_goes_on_without_a_leg(lab: Lab) -> None:
     lab.assert_same("leg0", "leg2")
 
 
-class AgentMirror:
-    """The mirror as its agent makes it when nobody calls it but this scenario."""
+class AgentMirror(ClusterMirror):
+    """The mirror as its agent makes it when nobody calls it but this scenario. All nodes write to it."""
 
     def __init__(self, lab: Lab) -> None:
-        self.lab = lab
+        super().__init__(lab, NAME, UUID)
         fill_legs(lab, ["leg0", "leg1", "leg2"])
         lab.each(lambda node: node.install_agents())
         lab.each(lambda node: node.start_clogd())
+        self.act(lab.nodes, "start", "leg1")
+        self.wait_in_sync()
+        self.stripes = stripes_for(lab, self.path, 2)
+        lab.each(lambda node: self.stripes[node.ident].write(node))
+        self.writers = [self.stripes[node.ident].start_write(node, runtime=ENDLESS_S, rate_iops=WRITES_PER_S)
+                        for node in lab.nodes]
 
-    def act(self, nodes: list[Node], action: str, *legs: str) -> None:
-        parameters = {"name": NAME, "legs": " ".join(map(self.lab[1].device, legs)), "log": self.lab[1].device("log")}
+    def parameters(self, leg: str) -> dict[str, str]:
+        """`leg` is the second one."""
+        device = self.lab[1].device
+        return {"name": NAME, "legs": f"{device('leg0')} {device(leg)}", "log": device("log")}
+
+    def act(self, nodes: Sequence[Node], action: str, leg: str) -> None:
         # Half of the time is waited for others.
-        self.lab.each(lambda node: node.agent_does("mirror", action, parameters, 2 * CHANGE_S), nodes)
+        self.lab.each(lambda node: node.agent_does("mirror", action, self.parameters(leg), 2 * CHANGE_S), nodes)
 
-    def start(self) -> None:
-        self.act(self.lab.nodes, "start", "leg0", "leg1")
-        ClusterMirror(self.lab, NAME, UUID).wait_in_sync()
+    def begin_change(self, node: Node, leg: str) -> Handle:
+        return node.start(pacemaker.agent_command("mirror", "reload-agent", self.parameters(leg), 2 * CHANGE_S))
 
-    def stop(self, *legs: str) -> None:
-        ClusterMirror(self.lab, NAME, UUID).wait_in_sync()
-        self.act(self.lab.nodes, "stop", *legs)
+    def ends_on(self, leg: str) -> None:
+        """Monitors have the new parameters, and try again if the change was not made."""
+        def is_changed() -> bool:
+            results = self.lab.each(lambda node: node.run_agent("mirror", "monitor", self.parameters(leg), 2 * CHANGE_S))
+            assert all(result.status in (pacemaker.SUCCESS, pacemaker.DEGRADED) for result in results), results
+            return all(result.status == pacemaker.SUCCESS for result in results) and all(
+                has_leg(node, node.device(leg)) for node in self.nodes)
 
-    def change(self, nodes: list[Node], *legs: str) -> None:
-        self.act(nodes, "reload-agent", *legs)
+        wait_until(is_changed, "the new leg on all nodes", CLUSTER_S)
+        for writer in self.writers:
+            assert writer.stop().error == 0, "an I/O error"
+        self.wait_in_sync()
+        for node in self.nodes:
+            self.stripes[node.ident % 3 + 1].verify(node)
+        self.act(self.nodes, "stop", leg)
+        self.lab.assert_same("leg0", leg)
 
-    def wait_changed(self, leg: str) -> None:
-        wait_until(lambda: not any(is_suspended(node) for node in self.lab.nodes), "all to go on")
-        # For the resync clogd may have put devices of its own below the mirror.
-        wait_until(lambda: all(has_leg(node, self.lab[1].device(leg)) for node in self.lab.nodes), "the new leg on all nodes")
 
-
-@scenario(disks={"leg0": "64M", "leg1": "64M", "leg2": "64M", "log": "4M"}, **NEEDS, tags=TAGS)
+@scenario(disks=THREE_LEGS, **NEEDS, tags=TAGS)
 def new_legs_wait_for_nodes_that_are_suspended_in_passing(lab: Lab) -> None:
-    """Clogd suspends mirrors for a moment too, on all nodes at once: they have not changed their legs by that."""
+    """Somebody suspends the mirror on two nodes for a moment: they have not changed their legs by that."""
     mirror = AgentMirror(lab)
-    mirror.start()
-    first, others = lab[1], lab.nodes[1:]
-    mirror.change([first], "leg0", "leg2")
-    wait_until(lambda: is_suspended(first), "the first node to begin")
+    others = lab.nodes[1:]
     lab.each(lambda node: node.run(f"dmsetup suspend {NAME}"), others)
+    change = mirror.begin_change(lab[1], "leg2")
+    time.sleep(WOULD_HAVE_BEGUN_S)
     lab.each(lambda node: node.run(f"dmsetup resume {NAME}"), others)
-    time.sleep(WAITER_LOOKS_S)
-    assert is_suspended(first), "it went on with a leg that the others do not write to"
-    mirror.change(others, "leg0", "leg2")
-    mirror.wait_changed("leg2")
-    mirror.stop("leg0", "leg2")
-    lab.assert_same("leg0", "leg2")
+    change.wait(2 * CHANGE_S)
+    mirror.ends_on("leg2")
+
+
+@scenario(disks=THREE_LEGS, **NEEDS, tags=TAGS)
+def agent_is_killed_while_a_leg_is_replaced(lab: Lab) -> None:
+    """One node is slow to answer, and the agent is killed meanwhile: without any monitor, all nodes end on the same legs."""
+    mirror = AgentMirror(lab)
+    lab[3].clogd.kill(SIGSTOP)
+    change = mirror.begin_change(lab[1], "leg2")
+    time.sleep(WOULD_HAVE_BEGUN_S)
+    assert change.poll() is None, "it did not wait for the third node"
+    assert not any(is_suspended(node) for node in lab.nodes), "writes wait for a node that has not agreed"
+    change.kill(SIGKILL)
+    change.wait(check=False)
+    lab[3].clogd.kill(SIGCONT)
+    time.sleep(WOULD_HAVE_BEGUN_S)
+    wait_until(lambda: all(node.clogctl_run("status").status == 0 for node in lab.nodes), "all to go on", CHANGE_S)
+    assert len({log_of(node)["device_set"] for node in lab.nodes}) == 1
+    mirror.ends_on("leg2")
+
+
+@scenario(disks=THREE_LEGS, **NEEDS, timeout=300, default=False, in_full=True, tags=TAGS)
+def legs_are_changed_while_all_daemons_die(lab: Lab) -> None:
+    """Daemons that know nothing of a change that is under way, under writers: all nodes end on the same legs."""
+    mirror = AgentMirror(lab)
+    lab[3].clogd.kill(SIGSTOP)
+    change = mirror.begin_change(lab[1], "leg2")
+    time.sleep(WOULD_HAVE_BEGUN_S)
+    for node in lab.nodes:
+        node.kill_clogd(SIGKILL)
+    lab.each(lambda node: node.start_clogd())
+    change.wait(2 * CHANGE_S)
+    mirror.ends_on("leg2")
 
 
 @scenario(disks={"leg0": "64M", "leg1": "64M", "leg2": "64M", "log": "4M"}, **NEEDS, timeout=300, tags=TAGS)
@@ -442,45 +432,10 @@ def agent_leaves_a_spare_in_the_place_of_a_leg(lab: Lab) -> None:
     wait_until(lambda: all(legs(node) == spare_is_used for node in lab.nodes), "all disks to work", CLUSTER_S)
     for action in ("monitor", "reload-agent", "monitor"):
         all_do(action)
-    time.sleep(WAITER_LOOKS_S)
+    time.sleep(WOULD_HAVE_BEGUN_S)
     assert all(legs(node) == spare_is_used for node in lab.nodes)
     all_do("stop")
     lab.assert_same("leg0", "leg2")
-
-
-@scenario(disks={"leg0": "64M", "leg1": "64M", "leg2": "64M", "log": "4M"}, **NEEDS, timeout=300, default=False,
-          in_full=True, tags=TAGS)
-def legs_are_changed_while_all_daemons_die(lab: Lab) -> None:
-    """Daemons that know nothing of a change that is under way, under writers: all nodes end on the same legs."""
-    mirror = AgentMirror(lab)
-    with Fencing(lab) as fencing:
-        managers = lab.each(lambda node: node.start_pacemaker(pacemaker.cib([node.name for node in lab.nodes], "")))
-        wait_until(lambda: lab[1].run("crm_attribute --type crm_config --name x --update y", check=False).status == 0,
-                   "the cluster to remember things", CLUSTER_S)
-        mirror.start()
-        # A changeover that later daemons have not counted.
-        mirror.change(lab.nodes, "leg0", "leg2")
-        mirror.wait_changed("leg2")
-        stripes = stripes_for(lab, MIRROR, 4)
-        writers = [stripes[node.ident].start_write(node, runtime=ENDLESS_S, rate_iops=WRITES_PER_S) for node in lab.nodes]
-        # All can change, but only the first node begins.
-        mirror.change(lab.nodes[1:], "leg0", "leg1")
-        lab.each(lambda node: node.run(f"pkill -STOP {WAITER}"), lab.nodes[1:])
-        mirror.change(lab.nodes[:1], "leg0", "leg1")
-        wait_until(lambda: is_suspended(lab[1]), "the first node to begin", CLUSTER_S)
-        for node in lab.nodes:
-            node.kill_clogd(SIGKILL)
-        lab.each(lambda node: node.start_clogd())
-        wait_attached(lab, [2, 3])
-        lab.each(lambda node: node.run(f"pkill -CONT {WAITER}"), lab.nodes[1:])
-        wait_until(lambda: all(has_leg(node, lab[1].device("leg1")) for node in lab.nodes), "the same legs on all nodes",
-                   CLUSTER_S)
-        wait_attached(lab, [1, 2, 3])
-        for writer in writers:
-            assert writer.stop().error == 0, "an I/O error"
-        mirror.stop("leg0", "leg1")
-        pacemaker.end_pacemaker(managers, CLUSTER_S)
-    lab.assert_same("leg0", "leg1")
 
 
 @scenario(**NEEDS, tags=TAGS)

@@ -82,6 +82,13 @@ def cib(node_names: list[str], resources: str, constraints: str = "") -> str:
             '</configuration><status/></cib>')
 
 
+def agent_command(agent: str, action: str, parameters: dict[str, str], timeout_s: int = ACTION_S) -> str:
+    words = " ".join(f"OCF_RESKEY_{name}={shlex.quote(str(value))}" for name, value in parameters.items())
+    manager = (f"OCF_ROOT=/usr/lib/ocf OCF_RESOURCE_INSTANCE={agent} OCF_RESKEY_CRM_meta_interval=10000 "
+               f"OCF_RESKEY_CRM_meta_timeout={limit(timeout_s) * 1000:.0f}")
+    return f"{manager} {words} /usr/lib/ocf/resource.d/clogd/{agent} {action}"
+
+
 class Pacemaker:
     """The part of a node that knows Pacemaker."""
 
@@ -92,10 +99,7 @@ class Pacemaker:
 
     def run_agent(self, agent: str, action: str, parameters: dict[str, str], timeout_s: int = ACTION_S) -> Result:
         """As Pacemaker would, without it. See OCF's numbers for the status."""
-        words = " ".join(f"OCF_RESKEY_{name}={shlex.quote(str(value))}" for name, value in parameters.items())
-        manager = (f"OCF_ROOT=/usr/lib/ocf OCF_RESOURCE_INSTANCE={agent} OCF_RESKEY_CRM_meta_interval=10000 "
-                   f"OCF_RESKEY_CRM_meta_timeout={limit(timeout_s) * 1000:.0f}")
-        return self.run(f"{manager} {words} /usr/lib/ocf/resource.d/clogd/{agent} {action}", timeout_s, check=False)
+        return self.run(agent_command(agent, action, parameters, timeout_s), timeout_s, check=False)
 
     def agent_does(self, agent: str, action: str, parameters: dict[str, str], timeout_s: int = ACTION_S) -> None:
         """As run_agent(); it must succeed."""
