@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Under Pacemaker: the agents ocf:clogd:clogd and ocf:clogd:mirror."""
 import json
+import re
 import time
 import xml.etree.ElementTree
 from typing import Sequence
@@ -133,6 +134,46 @@ def pacemaker_runs_the_mirror(lab: Lab) -> None:
             manager.wait(CLUSTER_S)
             assert NAME not in node.dm_names() and not daemon_pid(node), "a node that stops leaves something"
     lab.assert_same("leg0", "leg1")
+
+
+@scenario(disks={"leg0": "32M", "leg1": "32M"}, **NEEDS, timeout=300, tags=TAGS)
+def pacemaker_runs_a_labelled_mirror(lab: Lab) -> None:
+    """The name is all that the agent needs. It takes over a new mirror, stops and starts it, and names a leg that fails."""
+    lab.each(lambda node: node.install_agents())
+    lab.each(lambda node: node.dm_linear("failing", "leg1"))
+    names = [node.name for node in lab.nodes]
+    with Fencing(lab) as fencing:
+        daemon = pacemaker.clone("clogd", "clogd", {}, round(limit(DAEMON_MONITOR_S)))
+        wanted = pacemaker.cib(names, pacemaker.fence_device(fencing.directory, names) + daemon)
+        managers = lab.each(lambda node: node.start_pacemaker(wanted))
+        wait_until(lambda: all("quorate, members 1,2,3" in node.clogctl_run("status").out for node in lab.nodes),
+                   "the daemons", CLUSTER_S)
+        lab[1].run(f"clogctl create {NAME} {lab[1].device('leg0')} /dev/mapper/failing", CLUSTER_S)
+        for scope, xml_text in (("resources", pacemaker.clone("mirror", "mirror", {"name": NAME}, MIRROR_MONITOR_S)),
+                                ("constraints", f"<constraints>{CONSTRAINTS}</constraints>")):
+            lab[1].run(f"cibadmin --{'create' if scope == 'resources' else 'replace'} --scope {scope} --xml-text '{xml_text}'")
+        wait_until(lambda: is_well(lab[1], "mirror"), "monitors on all nodes", CLUSTER_S)
+        stripe = Stripe(MIRROR, 1, 0, 2)
+        stripe.write(lab[1])
+
+        node = lab[3]
+        node.run(f"crm_attribute --type nodes --node {node.name} --name standby --update on")
+        wait_until(lambda: not daemon_pid(node), "no daemon on the node in standby", CLUSTER_S)
+        assert node.dm_names() == ["failing"], "a stop leaves devices behind"
+        node.run(f"crm_attribute --type nodes --node {node.name} --name standby --delete")
+        wait_until(lambda: "active on     1,2,3" in node.clogctl_run("status", NAME).out, "it to be back", CLUSTER_S)
+        stripe.verify(node)
+
+        lab.each(lambda each: each.dm_fail("failing"))
+        stripe.write(lab[2])
+        wait_degraded(lab, "mirror", "leg 2 of 2 ", lab.nodes[:1])
+        text = node.clogctl_run("status", NAME).out
+        lab.note(text.split("  counters since")[0])
+        assert re.search(rf"leg 1 +{node.device('leg0')} +in use", text), text
+        assert re.search(r"leg 2 +/dev/mapper/failing +not in use", text), text
+        assert re.search(rf"log device +{node.device('leg0')} ", text), text
+        assert not fencing.asked, fencing.asked
+        pacemaker.end_pacemaker(managers, CLUSTER_S)
 
 
 def set_legs(node: Node, *legs: str) -> None:
