@@ -7,7 +7,8 @@ from lablib.clustered import ClusterMirror, Stripe, assert_replicas_agree, start
 from lablib.host.channel import Result
 from lablib.host.disks import parse_log
 from lablib.host.errors import LabTimeout
-from lablib.legs import fail_disk, start_daemons_anew, wait_degraded, wait_well
+from lablib.host.san import San
+from lablib.legs import SOON, fail_disk, start_daemons_anew, wait_degraded, wait_well
 from lablib.node import Node
 from lablib.programs import gfs2, pacemaker
 from lablib.programs.mirror import parse_mirror_status
@@ -214,6 +215,98 @@ def lvm_disk_is_gone(lab: Lab, lost: str, disk: str) -> None:
     assert writer.stop().error == 0, "a write failed"
     stripe.verify(lab[3])
     finish(lab, mirror, "leg0", "new" if lost == "leg1" else "leg1")
+
+
+ARRAY_NEEDS = NEEDS | {"san": San(arrays=(("pv0", "pv3"),), multipath=False), "modules": (*NEEDS["modules"], "dm_zero"),
+                       "timeout": 600, "tags": ("lvm", "san")}
+SMALL_MB = 8
+ACTIVATE = ("OCF_ROOT=/usr/lib/ocf OCF_RESOURCE_INSTANCE=vg OCF_RESKEY_vgname={vg} OCF_RESKEY_vg_access_mode=lvmlockd "
+            "OCF_RESKEY_activation_mode=shared OCF_RESKEY_partial_activation={partial} "
+            "/usr/lib/ocf/resource.d/heartbeat/LVM-activate {action}")
+REFRESH = f"""lvchange --refresh {VG} &&
+dmsetup info -c --noheadings -o name | grep '^{VG}-.*-missing_' | xargs -r -n 1 dmsetup remove"""
+
+
+def activate(node: Node, action: str, partial: str = "true") -> Result:
+    """The resource `vg` of docs/lvm.md."""
+    return node.lvm(ACTIVATE.format(vg=VG, partial=partial, action=action), check=False)
+
+
+def stop_with_group(mirror: LvmMirror, node: Node) -> None:
+    node.agent_does("mirror", "stop", mirror.parameters)
+    stopped = activate(node, "stop")
+    assert stopped.status == SUCCESS, stopped
+
+
+def start_with_group(mirror: LvmMirror, node: Node) -> None:
+    started = activate(node, "start")
+    assert started.status == SUCCESS, started
+    node.agent_does("mirror", "start", mirror.parameters)
+
+
+def make_mirror_on_array(lab: Lab) -> tuple[LvmMirror, Stripe]:
+    """The array has the disks of the first leg and the log. Returns the mirror, and data that it has."""
+    start_lock_managers(lab)
+    lab.each(lambda node: node.run("""sed -i 's#"a|^/dev/ubd|"#&, "a|^/dev/sd|"#' /etc/lvm/lvm.conf"""))
+    lab[1].lvm(f"vgcreate --shared {VG} {' '.join(lab[1].device(disk) for disk in lab.disks.names)}")
+    lab.each(lambda node: node.lvm(f"vgchange --lock-start {VG}"), lab.nodes[1:])
+    for name, size_mb, disk in (("leg0", SMALL_MB, "pv0"), ("leg1", SMALL_MB, "pv1"), ("log", 4, "pv3")):
+        create_volume(lab, name, size_mb, disk)
+    start_daemons_anew(lab, options=SOON)
+    mirror = LvmMirror(lab).start()
+    wait_well(mirror)
+    stripe = Stripe(mirror.path, 1, 0, 1)
+    stripe.write(lab[2])
+    return mirror, stripe
+
+
+@scenario(**ARRAY_NEEDS)
+def lvm_array_vanishes_and_returns(lab: Lab) -> None:
+    """A node starts without the array. When it is back, the commands of docs/lvm.md make the mirror whole."""
+    mirror, _ = make_mirror_on_array(lab)
+    lab.each(lambda node: node.log_out(lab.arrays[0]))
+    stripe = Stripe(mirror.path, 2, 0, 1)
+    stripe.write(lab[2])
+    wait_degraded(mirror)
+    stop_with_group(mirror, lab[3])
+    assert "has devices missing" in activate(lab[3], "start", partial="false").err
+    start_with_group(mirror, lab[3])
+    stripe.verify(lab[3])
+    lab.each(lambda node: node.log_in(lab.arrays[0]))
+    lab.each(lambda node: node.lvm(REFRESH))
+    wait_well(mirror)
+    stop_with_group(mirror, lab[3])
+    mirror.nodes = lab.nodes[:2]
+    finish(lab, mirror, "leg0", "leg1")
+
+
+@scenario(**ARRAY_NEEDS)
+def lvm_array_vanishes_for_good(lab: Lab) -> None:
+    """While the mirror is down. It starts without the array, and its volumes are replaced as docs/lvm.md says."""
+    mirror, before = make_mirror_on_array(lab)
+    lab.each(lambda node: stop_with_group(mirror, node))
+    lab.each(lambda node: node.log_out(lab.arrays[0]))
+    lab.each(lambda node: start_with_group(mirror, node))
+    before.verify(lab[1])
+    after = Stripe(mirror.path, 2, 2, 1)
+    after.write(lab[2])
+    wait_degraded(mirror)
+
+    lost = f"{VG}/{NAME}_leg0 {VG}/{NAME}_log"
+    told = lab[1].clogctl_run("leg", NAME, "fail", "1", timeout=60)
+    assert told.status == 0, told
+    lab.each(lambda node: node.lvm(f"lvchange -an {lost}"))
+    lab[1].lvm(f"lvremove -y {lost} && vgreduce --removemissing {VG}")
+    create_volume(lab, "leg2", SMALL_MB, "pv2")
+    create_volume(lab, "log2", 4, "pv2")
+    mirror.parameters["log"] = volume("log2")
+    mirror.change("legs", f"{volume('leg1')} {volume('leg2')}")
+    wait_well(mirror)
+    before.verify(lab[3])
+    after.verify(lab[3])
+    stop_with_group(mirror, lab[3])
+    mirror.nodes = lab.nodes[:2]
+    finish(lab, mirror, "leg1", "leg2")
 
 
 OLD_NAME = f"{VG}-{NAME}"
