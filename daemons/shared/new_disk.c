@@ -16,6 +16,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster/state/label.h"
 #include "common/disklog.h"
 #include "daemons/shared/clock.h"
 #include "daemons/shared/device_node.h"
@@ -229,7 +230,7 @@ bool new_disk_find(const struct disk_roots *roots, const char *directory,
 		return *number && disk_id_is_global(disk->id);
 	start_reader(&search, number);
 	await_readers(&search);
-	if (!*search.found)
+	if (!*search.found && disk->sectors)
 		read_all_of_size(&search, disk->sectors);
 	/* This node may see another size, if the disk was resized and not rescanned. */
 	if (!*search.found && *disk->path == '/' && disk_scan_resolve(disk->path, number)) {
@@ -260,13 +261,19 @@ static bool fits_log(const char *name, uint64_t bytes, const struct disk_needs *
 bool new_disk_fits(const char *name, uint64_t sectors, uint32_t sector_bytes,
 		   const struct disk_needs *needs, char *reason, size_t size)
 {
+	struct label_header label = {0};
+
 	if (needs->is_log)
 		return fits_log(name, sectors * SECTOR_BYTES, needs, reason, size);
-	if (sectors < needs->size_sectors)
+	if (needs->gets_label)
+		label_lay_out(needs->size_sectors, (uint32_t)needs->region_sectors, &label);
+	if (sectors < needs->size_sectors + label.data_offset_bytes / SECTOR_BYTES)
 		(void)snprintf(reason, size,
 			       "%s has %" PRIu64 " sectors, and the mirror %" PRIu64
-			       ": name a disk that is at least as large",
-			       name, sectors, needs->size_sectors);
+			       "%s: name a disk that is at least as large",
+			       name, sectors,
+			       needs->size_sectors + label.data_offset_bytes / SECTOR_BYTES,
+			       needs->gets_label ? " with its label" : "");
 	else if (sector_bytes > needs->sector_bytes)
 		(void)snprintf(
 			reason, size,

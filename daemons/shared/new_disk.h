@@ -42,6 +42,7 @@ bool new_disk_find(const struct disk_roots *roots, const char *directory,
 /* What a mirror asks of a disk. */
 struct disk_needs {
 	bool is_log;
+	bool gets_label;
 	uint64_t size_sectors; /* of the mirror, with the leg's offset */
 	uint64_t region_sectors;
 	uint32_t sector_bytes; /* of the mirror */

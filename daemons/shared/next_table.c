@@ -30,6 +30,7 @@ static int store(const char *uuid, const char *ending, const struct next_table *
 	for (size_t place = 0; place < DISK_PLACES; place++) {
 		bytes_put_u8(&buffer, next->sources[place]);
 		bytes_put_text(&buffer, next->paths.paths[place]);
+		bytes_put_text(&buffer, next->leaving[place]);
 	}
 	error = table_cache_write(uuid, ending, buffer.data, buffer.size);
 	bytes_free(&buffer);
@@ -54,6 +55,7 @@ static bool load(const char *uuid, const char *ending, struct next_table *next)
 	for (size_t place = 0; place < DISK_PLACES; place++) {
 		next->sources[place] = bytes_get_u8(&reader);
 		bytes_get_text(&reader, next->paths.paths[place], DISK_PATH_SIZE);
+		bytes_get_text(&reader, next->leaving[place], DISK_ID_SIZE);
 	}
 	return bytes_reader_done(&reader);
 }

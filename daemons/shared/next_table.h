@@ -19,6 +19,9 @@ struct next_table {
 	struct dm_table base;
 	struct dm_table table;
 	struct disk_paths paths;
+	char leaving
+		[DISK_PLACES]
+		[DISK_ID_SIZE]; /* the identities of the disks that leave, by their former places */
 };
 
 /*

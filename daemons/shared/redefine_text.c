@@ -37,6 +37,7 @@ static struct json_object *encode_place(const struct redefine_text *text, uint8_
 	object = json_object_new_object();
 	put_string(object, "path", disk->path);
 	put_string(object, "id", disk->id);
+	put_string(object, "label", text->labels[place]);
 	put_number(object, "sectors", disk->sectors);
 	put_number(object, "token", disk->token);
 	return object;
@@ -78,9 +79,10 @@ static bool decode_place(struct json_object *object, uint8_t place, struct redef
 		return false;
 	get_string(object, "path", disk->path, sizeof(disk->path));
 	get_string(object, "id", disk->id, sizeof(disk->id));
+	get_string(object, "label", text->labels[place], sizeof(text->labels[place]));
 	disk->sectors = get_number(object, "sectors");
 	disk->token = get_number(object, "token");
-	return disk->sectors > 0;
+	return true;
 }
 
 bool redefine_text_decode(struct json_object *json, struct redefine_text *text)

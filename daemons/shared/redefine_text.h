@@ -13,10 +13,14 @@
 #define REDEFINE_TASK_CHECK "check-disks"
 /* A task that ends when the node has no change of the mirror's table under way. */
 #define REDEFINE_TASK_AWAIT "await-table"
+/* A task that removes the devices for those of `labels` that have not joined the mirror (label_member.h). */
+#define REDEFINE_TASK_RELEASE "release-disks"
 
 struct redefine_text {
 	struct redefinition redefinition;   /* a task has no other */
 	struct new_disk disks[DISK_PLACES]; /* in the places that are DISK_IS_NEW */
+	/* With labels, once they are written: the identities of the new disks, and of a new log area. */
+	char labels[DISK_PLACES][DISK_ID_SIZE];
 	struct mirror_switches switches;
 };
 

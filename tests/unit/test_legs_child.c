@@ -9,6 +9,7 @@
 #include "daemons/clogd/devices/device_helper.h"
 #include "daemons/clogd/devices/legs_child.h"
 #include "daemons/clogd/devices/legs_child_label.h"
+#include "daemons/clogd/devices/legs_child_members.h"
 #include "daemons/clogd/devices/legs_child_request.h"
 #include "daemons/clogd/devices/prepare.h"
 #include "daemons/shared/device_dm.h"
@@ -198,6 +199,26 @@ void next_table_move_disks(const char *uuid, const struct next_table *next)
 {
 	(void)uuid;
 	(void)next;
+}
+
+bool legs_child_attach_members(const char *uuid, const char *name, const struct disk_list *disks)
+{
+	(void)uuid;
+	(void)name;
+	(void)disks;
+	return false;
+}
+
+void legs_child_detach_former(const char *uuid, const struct next_table *next)
+{
+	(void)uuid;
+	(void)next;
+}
+
+int legs_child_tend(const char *uuid)
+{
+	(void)uuid;
+	return -ENOSYS;
 }
 
 int prepare_main(char *const *words)

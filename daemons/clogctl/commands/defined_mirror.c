@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/printable.h"
+#include "daemons/shared/label_member.h"
 #include "daemons/shared/leg_disk.h"
 #include "daemons/shared/new_disk.h"
 
@@ -16,9 +17,11 @@ int defined_mirror_ask(const struct command *command, const char *word,
 
 	memset(mirror, 0, sizeof(*mirror));
 	failed = command_ask_logs(command, COMMAND_BRIEF, words, 1, &mirror->status);
-	if (!failed)
-		mirror->log = &mirror->status.logs[0];
-	return failed;
+	if (failed)
+		return failed;
+	mirror->log = &mirror->status.logs[0];
+	mirror->has_labels = label_mirror_is_labelled(mirror->log->uuid);
+	return 0;
 }
 
 void defined_mirror_free(struct defined_mirror *mirror)
@@ -79,9 +82,16 @@ static void find_disks(struct defined_mirror *mirror)
 	    mirror->set.shape.devices_id != mirror->line.devices_id)
 		return;
 	disk_scan_choose(&DISK_ROOTS, &mirror->set, node, &mirror->disks, sources);
-	for (uint8_t place = 0; place < DISK_PLACES; place++)
+	for (uint8_t place = 0; place < DISK_PLACES; place++) {
+		const char *id = mirror->disks.list.ids[place];
+
 		if (sources[place] == DISK_STRANGER)
 			disk_scan_put(&DISK_ROOTS, &mirror->disks, place, "");
+		else if (label_is_id(id) && place == LEGS_LOG_PLACE)
+			*mirror->disks.numbers[place] = '\0'; /* the disk counts as a leg */
+		else if (label_is_id(id))
+			(void)label_member_disk(id, mirror->disks.numbers[place]);
+	}
 }
 
 static void find_last(struct defined_mirror *mirror)

@@ -12,6 +12,7 @@
 struct defined_mirror {
 	struct status status;
 	const struct log_status *log;
+	bool has_labels;
 
 	/* The rest is filled by defined_mirror_read(). */
 	char uuid[ULOG_UUID_SIZE]; /* as it is, where the status has it printable */
@@ -20,7 +21,8 @@ struct defined_mirror {
 	struct mirror_shape
 		shape; /* the size is the agreed one, which the table may not have yet */
 	struct disk_set set;
-	struct disk_devices disks; /* a foreign disk counts as absent */
+	/* A foreign disk counts as absent. A labelled one has the identity of its label, and the number of the disk itself. */
+	struct disk_devices disks;
 	struct disk_paths paths;
 	/* The redefinition that has given the mirror its number; `base_id` 0: this node knows of none. */
 	struct next_table last;

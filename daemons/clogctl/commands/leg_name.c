@@ -121,12 +121,30 @@ bool leg_name_parse(const char *word, uint32_t *number)
 	return strcmp(word, "log") == 0 || text_parse_id(word, number);
 }
 
+static uint16_t find_present(const struct defined_mirror *mirror, const char *word)
+{
+	int identified = disk_set_place_of(&mirror->set, word);
+
+	return identified >= 0 ? (uint16_t)(1U << identified)
+			       : find_places(&mirror->disks, &mirror->paths, word);
+}
+
+int leg_name_place(const struct defined_mirror *mirror, const char *word)
+{
+	uint16_t places = find_present(mirror, word);
+	uint32_t number;
+
+	if (!leg_name_parse(word, &number))
+		return __builtin_popcount(places) == 1 ? __builtin_ctz(places) : -1;
+	if (number == LEG_NAME_LOG)
+		return LEGS_LOG_PLACE;
+	return number <= mirror->shape.count ? (int)number - 1 : -1;
+}
+
 int leg_name_resolve(const struct command *command, const struct defined_mirror *mirror,
 		     const char *word, uint32_t *number)
 {
-	int identified = disk_set_place_of(&mirror->set, word);
-	uint16_t places = identified >= 0 ? (uint16_t)(1U << identified)
-					  : find_places(&mirror->disks, &mirror->paths, word);
+	uint16_t places = find_present(mirror, word);
 	dev_t device;
 
 	if (leg_name_parse(word, number))

@@ -18,6 +18,8 @@ int leg_name_find(const struct command *command, const char *log, const char *wo
 /* The same for a mirror that has been read. */
 int leg_name_resolve(const struct command *command, const struct defined_mirror *mirror,
 		     const char *word, uint32_t *number);
+/* The place of the one disk that the word names, or -1. It reports nothing. */
+int leg_name_place(const struct defined_mirror *mirror, const char *word);
 /* Only for a number or "log". */
 bool leg_name_parse(const char *word, uint32_t *number);
 /* The word named a disk before the mirror's last redefinition, which has removed it. */

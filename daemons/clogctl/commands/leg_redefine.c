@@ -4,12 +4,10 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "daemons/clogctl/commands/disk_token.h"
 #include "daemons/clogctl/commands/leg_name.h"
 #include "daemons/clogctl/commands/redefine.h"
-
-#define RELEASE_ADVICE                                                                        \
-	"udev keeps hiding the old disk. To use it otherwise, erase it and run 'clogd-disks " \
-	"release DISK'\n"
+#include "daemons/clogctl/commands/redefine_label.h"
 
 static struct redefine begin(const struct command *command, struct leg_request *request)
 {
@@ -84,6 +82,38 @@ static bool brought_one_disk(const struct defined_mirror *mirror)
 	return __builtin_popcount(redefinition_new_places(&last)) == 1;
 }
 
+/* `word` may stand for the disk with this identity, which the last redefinition has removed. */
+static bool has_just_left(const struct defined_mirror *mirror, const char *id, const char *word)
+{
+	for (uint8_t place = 0; place < LEGS_MAX && mirror->last.base_id; place++)
+		if (strcmp(mirror->last.leaving[place], id) == 0)
+			return leg_name_place(mirror, word) < 0 || leg_name_has_left(mirror, word);
+	return false;
+}
+
+/* The label of the new disk says which one it replaces. */
+static bool is_replaced_by_label(struct redefine *redefine)
+{
+	const struct leg_request *request = redefine->request;
+	const struct defined_mirror *mirror = &redefine->mirror;
+	int named = leg_name_place(mirror, request->leg);
+	struct label label;
+	int place;
+	int old;
+
+	if (!redefine_label_read(mirror, request->disk, &label) || !*label.header.replaces)
+		return false;
+	place = disk_set_place_of(&mirror->set, label.header.id);
+	old = disk_set_place_of(&mirror->set, label.header.replaces);
+	if (place < 0 || named == LEGS_LOG_PLACE ||
+	    ((size_t)place < mirror->log->leg_count && !leg_is_in_use(&mirror->log->legs[place])))
+		return false;
+	if (old >= 0 && named == old)
+		name_subject(redefine, (uint32_t)old + 1);
+	redefine->plan.replaces = old >= 0 && named == old ? mirror->disks.list.ids[old] : NULL;
+	return old >= 0 ? named == old : has_just_left(mirror, label.header.replaces, request->leg);
+}
+
 /* A leg that has gone out of use since may be replaced by its own disk. */
 static bool is_replaced(struct redefine *redefine)
 {
@@ -91,6 +121,8 @@ static bool is_replaced(struct redefine *redefine)
 	const struct defined_mirror *mirror = &redefine->mirror;
 	int place = defined_mirror_got(mirror, request->disk);
 
+	if (mirror->has_labels && place != LEGS_LOG_PLACE)
+		return is_replaced_by_label(redefine);
 	if (place < 0 || !brought_one_disk(mirror) || !leg_name_has_left(mirror, request->leg))
 		return false;
 	return ((size_t)place >= mirror->log->leg_count ||
@@ -116,8 +148,12 @@ static bool is_removed(struct redefine *redefine)
 	const struct defined_mirror *mirror = &redefine->mirror;
 	struct disk_devices former;
 	struct disk_paths paths;
+	struct label label;
 	uint32_t number;
 
+	if (leg_name_place(mirror, request->leg) < 0 &&
+	    redefine_label_is_stray(mirror, request->leg, &label))
+		return true;
 	defined_mirror_former(mirror, &former, &paths);
 	if (former.list.shape.count <= mirror->shape.count ||
 	    (leg_name_parse(request->leg, &number) && mirror->last.base_id != redefine->first_id))
@@ -127,18 +163,56 @@ static bool is_removed(struct redefine *redefine)
 
 /* --- plans --- */
 
+/* A mirror that was adopted may keep a log device of its own. */
+static bool plan_labelled_log(struct redefine *redefine)
+{
+	const struct leg_request *request = redefine->request;
+	const struct defined_mirror *mirror = &redefine->mirror;
+	const char *log = mirror->disks.list.ids[LEGS_LOG_PLACE];
+	int place = leg_name_place(mirror, request->disk);
+	struct new_disk disk;
+
+	if (place >= 0 && place < mirror->shape.count && label_is_id(mirror->disks.list.ids[place]))
+		return label_is_log_of(log, mirror->disks.list.ids[place]) ||
+		       redefine_plan_move_log(&redefine->plan, mirror->log,
+					      (uint16_t)(1U << place));
+	if (label_is_id(log) || (disk_token_describe(request->disk, &disk) && !*disk.id))
+		return redefine_plan_refuse(
+			&redefine->plan,
+			"a labelled mirror keeps its log on a leg that has a label: name one");
+	return redefine_plan_replace(&redefine->plan, mirror->log, LEGS_LOG_PLACE, request->disk);
+}
+
+/* A leg that has all data stays until the new one is complete. clogd removes it then. */
+static bool plan_labelled_leg(struct redefine *redefine, uint8_t place)
+{
+	const struct leg_request *request = redefine->request;
+	const struct log_status *log = redefine->mirror.log;
+	const char *id = disk_set_id_at(&redefine->mirror.set, place, LABEL_ID_PREFIX);
+
+	redefine->plan.replaces = id;
+	if (place >= log->leg_count || strcmp(log->legs[place].state, "in use") == 0)
+		return redefine_plan_add(&redefine->plan, log, request->disk, false);
+	return redefine_plan_replace(&redefine->plan, log, place, request->disk);
+}
+
 static int plan_replace(struct redefine *redefine)
 {
 	const struct leg_request *request = redefine->request;
 	const struct mirror_shape *shape = &redefine->mirror.shape;
 	uint8_t place;
 	int failed = find_place(redefine, shape->count - shape->spares, &place);
+	bool is_made;
 
 	if (failed)
 		return failed;
-	return redefine_plan_replace(&redefine->plan, redefine->mirror.log, place, request->disk)
-		       ? 0
-		       : CTL_ATTENTION;
+	if (!redefine->mirror.has_labels)
+		is_made = redefine_plan_replace(&redefine->plan, redefine->mirror.log, place,
+						request->disk);
+	else
+		is_made = place == LEGS_LOG_PLACE ? plan_labelled_log(redefine)
+						  : plan_labelled_leg(redefine, place);
+	return is_made ? 0 : CTL_ATTENTION;
 }
 
 static int plan_add(struct redefine *redefine)
@@ -195,12 +269,18 @@ static void say_unit(const struct redefine *redefine)
 static void say_result(const struct redefine *redefine)
 {
 	const struct leg_request *request = redefine->request;
-	const char *title = redefine->mirror.log->title;
+	const struct defined_mirror *mirror = &redefine->mirror;
+	const char *title = mirror->log->title;
+	int old = redefine->plan.replaces ? disk_set_place_of(&mirror->set, redefine->plan.replaces)
+					  : -1;
+	bool is_log = redefine->plan.paths[LEGS_LOG_PLACE] ||
+		      (request->disk && request->leg &&
+		       leg_name_place(mirror, request->leg) == LEGS_LOG_PLACE);
 
-	say_unit(redefine);
-	if (redefine->plan.paths[LEGS_LOG_PLACE])
-		printf("%s has the log of %s now, and everything is being resynced\n",
-		       request->disk, title);
+	if (!mirror->has_labels)
+		say_unit(redefine);
+	if (is_log)
+		printf("%s has the log of %s now\n", request->disk, title);
 	else if (request->is_spare)
 		printf("%s is a spare of %s now\n", request->disk, title);
 	else if (request->disk)
@@ -209,8 +289,15 @@ static void say_result(const struct redefine *redefine)
 	else
 		printf("%s is no longer part of %s on any node\n",
 		       *redefine->subject ? redefine->subject : request->leg, title);
-	if (request->leg)
-		printf(RELEASE_ADVICE);
+	if (old >= 0 && memchr(redefine->plan.redefinition.sources, old, DISK_PLACES))
+		printf("%s stays in use until then, and clogd removes it by itself: 'clogctl watch "
+		       "%s' shows the progress\n",
+		       redefine->subject, title);
+	else if (request->leg && !mirror->has_labels)
+		printf("udev keeps hiding the old disk. To use it otherwise, erase it and run "
+		       "'clogd-disks release DISK'\n");
+	else if (request->leg && !is_log)
+		printf("To use the old disk otherwise, run 'clogctl wipe DISK'\n");
 }
 
 static int run(struct redefine *redefine)

@@ -10,10 +10,12 @@
 #include "daemons/clogctl/commands/disk_token.h"
 #include "daemons/clogctl/commands/managed.h"
 #include "daemons/clogctl/commands/propose.h"
+#include "daemons/clogctl/commands/redefine_label.h"
 #include "daemons/clogctl/print/text.h"
 #include "daemons/shared/clock.h"
 #include "daemons/shared/device_lock.h"
 #include "daemons/shared/disk_name.h"
+#include "daemons/shared/label_member.h"
 #include "daemons/shared/redefine_text.h"
 
 #define POLL_MS   100
@@ -71,7 +73,8 @@ static bool read_mirror(struct redefine *redefine)
 
 	if (!mirror->status.node.quorate)
 		return redefine_plan_refuse(plan, "this node has no quorum");
-	if (redefine->parameter && managed_by_pacemaker(MANAGED_CIB, mirror->log->name))
+	if (redefine->parameter && !mirror->has_labels &&
+	    managed_by_pacemaker(MANAGED_CIB, mirror->log->name))
 		return redefine_plan_refuse(
 			plan,
 			"Pacemaker manages the mirror: change the parameter '%s' of its "
@@ -94,6 +97,7 @@ static bool read_mirror(struct redefine *redefine)
 						      strerror(-error))
 			       : refuse_state(redefine);
 	redefine_plan_keep(plan, &mirror->shape, mirror_line_switches(&mirror->line));
+	plan->redefinition.has_labels = mirror->has_labels;
 	return true;
 }
 
@@ -118,8 +122,6 @@ static bool check_disks(struct attempt *attempt)
 	struct redefine *redefine = attempt->redefine;
 	struct redefine_plan *plan = &redefine->plan;
 
-	attempt->text = (struct redefine_text){.redefinition = plan->redefinition,
-					       .switches = plan->switches};
 	for (uint8_t place = 0; place < DISK_PLACES; place++) {
 		if (!plan->paths[place])
 			continue;
@@ -162,12 +164,8 @@ static int lock_unchanged(const struct redefine *redefine)
 static bool write_tokens(struct attempt *attempt)
 {
 	struct redefine *redefine = attempt->redefine;
-	int lock = lock_unchanged(redefine);
 	int error = 0;
 
-	if (lock < 0)
-		return redefine_plan_refuse(&redefine->plan, "its table cannot be locked: %s",
-					    strerror(-lock));
 	for (uint8_t place = 0; place < DISK_PLACES && !error; place++) {
 		if (redefine->plan.paths[place])
 			error = disk_token_write(&attempt->tokens[place],
@@ -178,21 +176,36 @@ static bool write_tokens(struct attempt *attempt)
 						   "%s cannot be read and written: %s",
 						   redefine->plan.paths[place], strerror(-error));
 	}
-	close(lock);
 	return !error;
 }
 
-static void withdraw_tokens(struct attempt *attempt)
+static bool write_labels(struct attempt *attempt)
 {
-	int lock = lock_unchanged(attempt->redefine);
+	return redefine_label_write(&attempt->redefine->mirror, &attempt->redefine->plan,
+				    attempt->text.labels);
+}
 
-	if (lock < 0)
-		return;
+static bool withdraw(struct attempt *attempt)
+{
+	redefine_label_erase(&attempt->redefine->plan, attempt->text.labels);
 	for (uint8_t place = 0; place < DISK_PLACES; place++) {
 		attempt->has_lost_token |= disk_token_is_lost(&attempt->tokens[place]);
 		disk_token_withdraw(&attempt->tokens[place]);
 	}
-	close(lock);
+	return true;
+}
+
+static int write_locked(struct attempt *attempt, bool (*write_disks)(struct attempt *attempt))
+{
+	struct redefine_plan *plan = &attempt->redefine->plan;
+	int lock = lock_unchanged(attempt->redefine);
+	bool is_written = lock >= 0 && write_disks(attempt);
+
+	if (lock >= 0)
+		close(lock);
+	else if (!*plan->reason)
+		(void)redefine_plan_refuse(plan, "its table cannot be locked: %s", strerror(-lock));
+	return is_written ? 0 : CTL_ATTENTION;
 }
 
 /* --- the other nodes --- */
@@ -211,26 +224,81 @@ static int ask_all(struct attempt *attempt, const char *task)
 			     : CTL_ATTENTION;
 
 	json_object_put(json);
-	if (failed)
+	if (failed && !*redefine->plan.reason)
 		(void)redefine_plan_refuse(&redefine->plan, "%s", refusal.text);
-	attempt->is_uncertain = failed && !task && refusal.is_uncertain;
+	attempt->is_uncertain |= failed && !task && refusal.is_uncertain;
 	return failed;
+}
+
+/* An interrupted command may have left devices on a new disk, which would count as its users. */
+static int release_strays(struct attempt *attempt)
+{
+	const struct redefine *redefine = attempt->redefine;
+	bool has_strays = false;
+	struct label label;
+	int failed;
+
+	for (uint8_t place = 0; place < LEGS_MAX; place++) {
+		const char *path = redefine->plan.paths[place];
+
+		if (!path || !redefine_label_is_stray(&redefine->mirror, path, &label))
+			continue;
+		memcpy(attempt->text.labels[place], label.header.id, DISK_ID_SIZE);
+		has_strays = true;
+	}
+	failed = has_strays ? ask_all(attempt, REDEFINE_TASK_RELEASE) : 0;
+	memset(attempt->text.labels, 0, sizeof(attempt->text.labels));
+	return failed;
+}
+
+/* A label destroys more than a token, so all nodes must have found the token first. */
+static int propose_with_disks(struct attempt *attempt)
+{
+	bool has_labels = attempt->redefine->mirror.has_labels;
+	int failed = write_locked(attempt, write_tokens);
+
+	if (!failed && has_labels)
+		failed = ask_all(attempt, REDEFINE_TASK_CHECK);
+	if (!failed && has_labels)
+		failed = write_locked(attempt, write_labels);
+	if (!failed)
+		failed = ask_all(attempt, NULL);
+	if (!failed || attempt->is_uncertain)
+		return failed;
+	if (has_labels)
+		(void)ask_all(attempt, REDEFINE_TASK_RELEASE);
+	(void)write_locked(attempt, withdraw);
+	return failed;
+}
+
+static bool has_paths(const struct redefine_plan *plan)
+{
+	for (uint8_t place = 0; place < DISK_PLACES; place++)
+		if (plan->paths[place])
+			return true;
+	return false;
 }
 
 static int carry_out(struct attempt *attempt)
 {
 	struct redefine *redefine = attempt->redefine;
-	bool has_new_disks = redefinition_new_places(&redefine->plan.redefinition);
-	int failed = check_disks(attempt) ? 0 : CTL_ATTENTION;
+	const struct redefine_plan *plan = &redefine->plan;
+	int failed;
 
-	if (!failed && (has_new_disks || redefine->is_dry_run))
+	attempt->text = (struct redefine_text){.redefinition = plan->redefinition,
+					       .switches = plan->switches};
+	failed = release_strays(attempt);
+	if (!failed && !check_disks(attempt))
+		failed = CTL_ATTENTION;
+	if (!failed && (has_paths(plan) || redefine->is_dry_run))
 		failed = ask_all(attempt, REDEFINE_TASK_CHECK);
 	if (failed || redefine->is_dry_run)
 		return failed;
-	failed = !has_new_disks || write_tokens(attempt) ? ask_all(attempt, NULL) : CTL_ATTENTION;
-	if (failed && has_new_disks && !attempt->is_uncertain)
-		withdraw_tokens(attempt);
-	return failed;
+	if (has_paths(plan))
+		return propose_with_disks(attempt);
+	/* Without new disks that only names the log area. */
+	return !redefine->mirror.has_labels || write_labels(attempt) ? ask_all(attempt, NULL)
+								     : CTL_ATTENTION;
 }
 
 static bool needs_new_number(const struct redefine *redefine)
@@ -267,6 +335,8 @@ static int try_once(struct attempt *attempt)
 	failed = redefine->make_plan(redefine);
 	if (failed)
 		return failed;
+	if (mirror->has_labels && !redefine_label_keep_log(mirror, &redefine->plan))
+		return CTL_ATTENTION;
 	if (needs_new_number(redefine))
 		redefine_plan_number(&redefine->plan, &mirror->set, redefine->devices_id);
 	else
@@ -350,17 +420,18 @@ static int await_tables(const struct redefine *redefine)
 	return failed;
 }
 
-/* A node has changed over when it has resumed its mirror target, but users see the device above that. */
+/* A node has changed over when it has resumed its mirror target. The devices above and below that follow a moment later. */
 static int await_change(struct attempt *attempt)
 {
 	struct redefine *redefine = attempt->redefine;
+	bool grows = redefine->plan.redefinition.shape.size_sectors >
+		     redefine->mirror.shape.size_sectors;
 	int failed;
 
 	if (redefine->was_done && !redefine->mirror.log->changing.count)
 		return 0;
 	failed = await_tables(redefine);
-	if (!failed && !redefine->was_done &&
-	    redefine->plan.redefinition.shape.size_sectors > redefine->mirror.shape.size_sectors &&
+	if (!failed && !redefine->was_done && (grows || redefine->mirror.has_labels) &&
 	    ask_all(attempt, REDEFINE_TASK_AWAIT))
 		return command_fail_to(
 			redefine->command,
@@ -433,6 +504,11 @@ static struct words name_disk(const struct defined_mirror *mirror, uint8_t place
 	return words;
 }
 
+static bool is_log_area(const struct defined_mirror *mirror, uint8_t place)
+{
+	return place == LEGS_LOG_PLACE && label_is_id(mirror->disks.list.ids[place]);
+}
+
 void redefine_describe(const struct redefine *redefine)
 {
 	const struct defined_mirror *mirror = &redefine->mirror;
@@ -444,6 +520,7 @@ void redefine_describe(const struct redefine *redefine)
 	       redefine->is_dry_run ? "would be changed" : "was changed");
 	for (uint8_t place = 0; place < DISK_PLACES; place++)
 		if (mirror_shape_places(&mirror->shape) & (1U << place) &&
+		    !is_log_area(mirror, place) &&
 		    !memchr(redefinition->sources, place, DISK_PLACES))
 			printf("  %s (%s) leaves the mirror\n", name_disk(mirror, place).text,
 			       name_place(&mirror->shape, place).text);
@@ -459,38 +536,53 @@ void redefine_describe(const struct redefine *redefine)
 			       name_place(&mirror->shape, source).text,
 			       name_place(shape, place).text);
 	}
+	if (redefinition_new_places(redefinition) & LEGS_LOG_BIT &&
+	    !redefine->plan.paths[LEGS_LOG_PLACE])
+		printf("  the log moves to leg %d\n", redefine->plan.log_leg + 1);
+	if (redefine->plan.replaces && shape->count > mirror->shape.count)
+		printf("  %s leaves the mirror when the new one is complete\n", redefine->subject);
 	text_bytes(bytes, sizeof(bytes), shape->size_sectors * SECTOR_BYTES);
 	if (shape->size_sectors != mirror->shape.size_sectors)
 		printf("  it grows to %s (%" PRIu64 " sectors)\n", bytes, shape->size_sectors);
-	if (shape->devices_id != redefinition->base_id)
+	if (shape->devices_id != redefinition->base_id && !mirror->has_labels)
 		printf("  it gets the device-set number %" PRIu32 "\n", shape->devices_id);
+}
+
+/* 0: the disk is absent. */
+static uint64_t find_room(const struct redefine *redefine, uint8_t place)
+{
+	const struct defined_mirror *mirror = &redefine->mirror;
+	uint8_t source = redefine->plan.redefinition.sources[place];
+	uint64_t offset = source < mirror->line.leg_count
+				  ? strtoull(mirror->line.legs[source].offset, NULL, 10)
+				  : 0;
+	char number[DISK_NUMBER_SIZE];
+	uint64_t sectors;
+
+	if (source != DISK_IS_NEW && label_is_id(mirror->disks.list.ids[source]))
+		return label_member_room(mirror->uuid, mirror->disks.list.ids[source], &sectors)
+			       ? 0
+			       : sectors;
+	(void)disk_scan_resolve(source == DISK_IS_NEW ? redefine->plan.paths[place]
+						      : mirror->disks.numbers[source],
+				number);
+	sectors = new_disk_sectors(&DISK_ROOTS, number);
+	return sectors > offset ? sectors - offset : 0;
 }
 
 uint64_t redefine_largest_size(const struct redefine *redefine)
 {
-	const struct defined_mirror *mirror = &redefine->mirror;
-	const struct redefinition *redefinition = &redefine->plan.redefinition;
-	uint64_t smallest = UINT64_MAX;
+	const struct mirror_shape *present = &redefine->mirror.shape;
+	const struct mirror_shape *shape = &redefine->plan.redefinition.shape;
+	uint64_t smallest = 0;
 
-	for (uint8_t place = 0; place < redefinition->shape.count - redefinition->shape.spares;
-	     place++) {
-		uint8_t source = redefinition->sources[place];
-		uint64_t offset = source < mirror->line.leg_count
-					  ? strtoull(mirror->line.legs[source].offset, NULL, 10)
-					  : 0;
-		char number[DISK_NUMBER_SIZE];
-		uint64_t sectors;
+	for (uint8_t place = 0; place < shape->count - shape->spares; place++) {
+		uint64_t sectors = find_room(redefine, place);
 
-		(void)disk_scan_resolve(source == DISK_IS_NEW ? redefine->plan.paths[place]
-							      : mirror->disks.numbers[source],
-					number);
-		sectors = new_disk_sectors(&DISK_ROOTS, number);
-		if (sectors > offset && sectors - offset < smallest)
-			smallest = sectors - offset;
+		if (sectors && (!smallest || sectors < smallest))
+			smallest = sectors;
 	}
-	if (mirror->shape.sector_bytes && smallest != UINT64_MAX)
-		smallest -= smallest % (mirror->shape.sector_bytes / SECTOR_BYTES);
-	return smallest != UINT64_MAX && smallest > mirror->shape.size_sectors
-		       ? smallest
-		       : mirror->shape.size_sectors;
+	if (present->sector_bytes)
+		smallest -= smallest % (present->sector_bytes / SECTOR_BYTES);
+	return smallest > present->size_sectors ? smallest : present->size_sectors;
 }

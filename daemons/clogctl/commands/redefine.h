@@ -5,7 +5,8 @@
  *
  *   1. The command's own function makes a plan, and the new disks are checked on this node.
  *   2. The other nodes check them too, as far as they find them by their identity.
- *   3. Each new disk gets a token (daemons/shared/new_disk.h), and the redefinition is proposed.
+ *   3. Each new disk gets a token (daemons/shared/new_disk.h), and for a labelled mirror, when all nodes have found
+ *      that, a label. Then the redefinition is proposed.
  *   4. It waits until all nodes have the new table.
  */
 #ifndef CLOGD_CLOGCTL_REDEFINE_H

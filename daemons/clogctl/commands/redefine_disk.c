@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "daemons/clogctl/commands/block_device.h"
+#include "daemons/clogctl/commands/redefine_label.h"
 #include "daemons/shared/device_node.h"
 #include "daemons/shared/disk_content.h"
 #include "daemons/shared/new_disk.h"
@@ -83,6 +84,7 @@ struct content {
 	struct disk_signature signature;
 	enum disk_log log; /* libblkid does not know it */
 	struct new_disk_token token;
+	bool is_stray; /* it has a label of this mirror, but is none of its disks */
 };
 
 static bool read_content(const struct defined_mirror *mirror, struct content *content)
@@ -133,7 +135,7 @@ static bool has_mirrors_signature(const struct defined_mirror *mirror,
 static bool may_overwrite(const struct defined_mirror *mirror, const struct redefine_plan *plan,
 			  const struct content *content, enum redefine_overwrite overwrite)
 {
-	if (overwrite == OVERWRITE_ANYTHING)
+	if (overwrite == OVERWRITE_ANYTHING || content->is_stray)
 		return true;
 	if (content->log == DISK_LOG_OTHERS)
 		return false;
@@ -182,10 +184,12 @@ static bool check_content(const struct defined_mirror *mirror, struct redefine_p
 {
 	const char *path = plan->paths[place];
 	struct content content = {.area.descriptor = open(path, O_RDONLY | O_CLOEXEC)};
+	struct label label;
 	bool is_well;
 
 	if (content.area.descriptor < 0)
 		return redefine_plan_refuse(plan, "%s: %s", path, strerror(errno));
+	content.is_stray = redefine_label_is_stray(mirror, path, &label);
 	is_well = read_content(mirror, &content)
 			  ? judge_content(mirror, plan, place, &content, overwrite)
 			  : redefine_plan_refuse(plan, "%s cannot be read", path);
@@ -198,6 +202,7 @@ bool redefine_disk_check(const struct defined_mirror *mirror, struct redefine_pl
 {
 	const struct disk_needs needs = {
 		.is_log = place == LEGS_LOG_PLACE,
+		.gets_label = mirror->has_labels,
 		.size_sectors = plan->redefinition.shape.size_sectors,
 		.region_sectors = mirror_line_region_size(&mirror->line),
 		.sector_bytes = mirror->shape.sector_bytes,

@@ -102,14 +102,16 @@ static int find_spare_in_use(const struct redefine_plan *plan, const struct log_
 bool redefine_plan_replace(struct redefine_plan *plan, const struct log_status *log, uint8_t place,
 			   const char *path)
 {
-	if (find_spare_in_use(plan, log) >= 0)
+	bool has_labels = plan->redefinition.has_labels;
+
+	if (find_spare_in_use(plan, log) >= 0 && !(has_labels && place == LEGS_LOG_PLACE))
 		return redefine_plan_refuse(
 			plan,
 			"a spare is in use, so the mirror needs a table that names it as a leg: "
 			"'clogctl leg %s remove LEG' for the leg that it stands in for",
 			log->title);
 	for (size_t i = 0; i < log->leg_count; i++)
-		if (i != place && log->legs[i].taken_out)
+		if (i != place && log->legs[i].taken_out && !has_labels)
 			return redefine_plan_refuse(
 				plan,
 				"leg %zu is taken out of use, and would be copied over: "
@@ -155,6 +157,37 @@ bool redefine_plan_remove(struct redefine_plan *plan, const struct log_status *l
 		swap_places(plan, place, place + 1);
 	plan->redefinition.sources[place] = DISK_IS_NEW;
 	return put_complete_leg_first(plan, log);
+}
+
+/* The higher, the better for the log; 0: it cannot have it. */
+static int rate_for_log(const struct redefine_plan *plan, const struct log_status *log,
+			uint16_t labelled, uint8_t place)
+{
+	uint8_t source = plan->redefinition.sources[place];
+
+	if (source == DISK_IS_NEW)
+		return place < count_legs(plan) ? 2 : 0;
+	if (!(labelled & (1U << source)))
+		return 0;
+	return is_complete(log, source) ? 4 : is_used(log, source) ? 3 : 1;
+}
+
+bool redefine_plan_move_log(struct redefine_plan *plan, const struct log_status *log,
+			    uint16_t labelled)
+{
+	int best = 0;
+
+	for (uint8_t place = 0; place < plan->redefinition.shape.count; place++) {
+		int rating = rate_for_log(plan, log, labelled, place);
+
+		if (rating > best) {
+			best = rating;
+			plan->log_leg = place;
+		}
+	}
+	plan->redefinition.sources[LEGS_LOG_PLACE] = DISK_IS_NEW;
+	return best || redefine_plan_refuse(plan, "no other disk of the mirror has a label, and so "
+						  "room for the log: add one first");
 }
 
 bool redefine_plan_grow(struct redefine_plan *plan, uint64_t size_sectors)

@@ -9,6 +9,7 @@
 #include <sys/mman.h>
 
 #include "daemons/clogd/devices/device_helper.h"
+#include "daemons/clogd/devices/legs_child_members.h"
 #include "daemons/clogd/devices/legs_child_request.h"
 #include "daemons/clogd/devices/prepare.h"
 #include "daemons/clogd/process/process.h"
@@ -88,6 +89,8 @@ int legs_child_main(int argc, char **argv)
 	device_dm_init();
 	if (argc == 3 && strcmp(argv[2], LEGS_CHILD_ERRORS) == 0)
 		return -legs_child_errors();
+	if (argc == 4 && strcmp(argv[2], LEGS_CHILD_TEND) == 0)
+		return -legs_child_tend(argv[3]);
 	if (argc == 5 && strcmp(argv[2], LEGS_CHILD_END) == 0)
 		return -end_replacement(argv[3], argv[4]);
 	return argc == 7 ? act(argv + 2) : EINVAL;

@@ -19,6 +19,7 @@
 #define LEGS_CHILD_USE    "legs-use"    /* the same */
 #define LEGS_CHILD_ERRORS \
 	"legs-errors" /* nothing; prints the uuids of mirrors whose kernel had errors of a leg */
+#define LEGS_CHILD_TEND "legs-tend" /* UUID; as legs_child_tend() */
 #define LEGS_CHILD_END \
 	"legs-end" /* NAME CHANGEOVERS:ID; ends what replace_note.h tells of, and prints the device-set number */
 

@@ -4,7 +4,7 @@
 
 #include <errno.h>
 
-#include "daemons/shared/next_table.h"
+#include "daemons/clogd/devices/legs_child_members.h"
 #include "daemons/shared/table_cache.h"
 
 /* Undoes the word first:N, which puts another leg first while the usual one lacks data. */
@@ -56,6 +56,8 @@ static void follow_redefinition(const char *uuid, struct legs_mirror *mirror)
 				 mirror->live.devices_id == next.base_live_id &&
 				 next.sources[LEGS_LOG_PLACE] != LEGS_LOG_PLACE;
 	next_table_move_disks(uuid, &next);
+	if (mirror->redefined_sectors && mirror->live.devices_id != next.base_live_id)
+		legs_child_detach_former(uuid, &next);
 }
 
 /* The administrator's table is saved while it is live, because clogd's own tables name only the legs in use. */
@@ -108,7 +110,12 @@ int legs_child_find(const struct legs_request *request, struct legs_mirror *mirr
 	error = dm_table_read(mirror->name, false, &mirror->table);
 	if (!error)
 		error = mirror_line_parse(mirror->table.parameters, &mirror->live);
-	return error ? error : find_configured(request, mirror);
+	if (!error)
+		error = find_configured(request, mirror);
+	if (!error &&
+	    legs_child_attach_members(request->uuid, mirror->names.user, &mirror->disks.list))
+		error = find_configured(request, mirror);
+	return error;
 }
 
 bool legs_child_is_to_be_joined(const struct legs_request *request,

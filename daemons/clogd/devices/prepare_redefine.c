@@ -7,11 +7,14 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster/state/label_verdict.h"
+#include "daemons/clogd/devices/legs_child_members.h"
 #include "daemons/clogd/devices/legs_child_request.h"
 #include "daemons/clogd/devices/legs_probe.h"
 #include "daemons/shared/clock.h"
 #include "daemons/shared/device_lock.h"
 #include "daemons/shared/disk_name.h"
+#include "daemons/shared/label_member.h"
 #include "daemons/shared/next_table.h"
 #include "daemons/shared/redefine_text.h"
 #include "daemons/shared/table_cache.h"
@@ -24,6 +27,7 @@
 struct preparation {
 	const struct prepare_request *request;
 	struct vote *vote;
+	bool only_checks;
 	struct redefine_text text;
 	struct legs_mirror mirror;
 	struct disk_paths paths;   /* by the present places */
@@ -46,6 +50,7 @@ static struct disk_needs needs_of(const struct preparation *preparation, uint8_t
 {
 	return (struct disk_needs){
 		.is_log = place == LEGS_LOG_PLACE,
+		.gets_label = preparation->text.redefinition.has_labels,
 		.size_sectors = preparation->text.redefinition.shape.size_sectors,
 		.region_sectors = mirror_line_region_size(&preparation->mirror.configured),
 		.sector_bytes =
@@ -70,6 +75,45 @@ static bool is_own_disk(const struct preparation *preparation, uint8_t place, co
 	return false;
 }
 
+static void take_device(struct preparation *preparation, uint8_t place, const char *number)
+{
+	disk_scan_put(&DISK_ROOTS, &preparation->found, place, number);
+	memcpy(preparation->vote->ids[place], preparation->found.list.ids[place], DISK_ID_SIZE);
+}
+
+/* The command has had the disk checked before it wrote the label. A log area is on a disk that has its device. */
+static bool attach_new_disk(struct preparation *preparation, uint8_t place)
+{
+	const char *uuid = preparation->request->uuid;
+	const char *id = preparation->text.labels[place];
+	struct vote *vote = preparation->vote;
+	char device[DISK_NUMBER_SIZE];
+	char disk[DISK_NUMBER_SIZE];
+	int error;
+
+	if (place != LEGS_LOG_PLACE &&
+	    label_member_find(uuid, id, disk, vote->reason, sizeof(vote->reason)))
+		return false;
+	error = label_member_attach(uuid, id, place == LEGS_LOG_PLACE ? NULL : disk, device);
+	if (error)
+		return vote_refuse(vote, "it cannot use %s: %s",
+				   place == LEGS_LOG_PLACE ? "the leg that is to have the log"
+							   : preparation->text.disks[place].path,
+				   label_disk_error_text(error));
+	take_device(preparation, place, device);
+	return true;
+}
+
+/* A label names the WWID of its disk, so that a clone is noticed. */
+static bool would_be_clone(const struct preparation *preparation, uint8_t place)
+{
+	struct label_header header = {0};
+
+	memcpy(header.hardware_id, preparation->text.disks[place].id, DISK_ID_SIZE);
+	return preparation->text.redefinition.has_labels &&
+	       label_is_clone(&header, preparation->found.list.ids[place]);
+}
+
 static bool check_new_disk(struct preparation *preparation, uint8_t place)
 {
 	const struct new_disk *disk = &preparation->text.disks[place];
@@ -79,8 +123,12 @@ static bool check_new_disk(struct preparation *preparation, uint8_t place)
 	char number[DISK_NUMBER_SIZE];
 	char name[DISK_NAME_SIZE];
 
+	if (*preparation->text.labels[place] && !preparation->only_checks)
+		return attach_new_disk(preparation, place);
+	if (!*disk->path && preparation->only_checks)
+		return true;
 	if (!new_disk_find(&DISK_ROOTS, directory, disk, number))
-		return (!disk->token && preparation->request->proposal->kind == PROPOSAL_TASK) ||
+		return (!disk->token && preparation->only_checks) ||
 		       vote_refuse(vote,
 				   "it does not see the disk %s%s%s%s: connect it to that node",
 				   disk->path, *disk->id ? " (" : "", disk->id,
@@ -89,12 +137,37 @@ static bool check_new_disk(struct preparation *preparation, uint8_t place)
 	if (is_own_disk(preparation, place, number))
 		return vote_refuse(vote, "%s has another place in this mirror: name another disk",
 				   name);
-	disk_scan_put(&DISK_ROOTS, &preparation->found, place, number);
-	memcpy(vote->ids[place], preparation->found.list.ids[place], DISK_ID_SIZE);
+	take_device(preparation, place, number);
+	if (would_be_clone(preparation, place))
+		return vote_refuse(
+			vote,
+			"%s has another WWID there (%s), so it could not be told from a clone",
+			name, vote->ids[place]);
 	return new_disk_fits(name, new_disk_sectors(&DISK_ROOTS, number),
 			     leg_disk_sector_bytes(LEG_DISK_SYSFS, number), &needs, vote->reason,
 			     sizeof(vote->reason)) &&
 	       new_disk_is_free(name, number, directory, vote->reason, sizeof(vote->reason));
+}
+
+/* What the disk in a present place has room for; 0: it is absent. The device of a labelled disk is enlarged to that. */
+static uint64_t find_room(const struct preparation *preparation, uint8_t place,
+			  char name[DISK_NAME_SIZE])
+{
+	const struct disk_devices *disks = &preparation->mirror.disks;
+	const char *uuid = preparation->request->uuid;
+	const char *id = disks->list.ids[place];
+	char number[DISK_NUMBER_SIZE];
+	uint64_t sectors;
+
+	disk_name(&DISK_ROOTS, disks->numbers[place], name);
+	if (!label_is_id(id) || place == LEGS_LOG_PLACE)
+		return new_disk_sectors(&DISK_ROOTS, disks->numbers[place]);
+	if (label_member_disk(id, number) || label_member_room(uuid, id, &sectors))
+		return 0;
+	disk_name(&DISK_ROOTS, number, name);
+	return preparation->only_checks || label_member_attach(uuid, id, NULL, number) == 0
+		       ? sectors
+		       : 0;
 }
 
 /* A leg that is absent may be the smallest one, and could then never be used again. */
@@ -103,12 +176,11 @@ static bool check_growth(const struct preparation *preparation, uint8_t place)
 	const struct legs_mirror *mirror = &preparation->mirror;
 	const struct redefinition *redefinition = &preparation->text.redefinition;
 	uint8_t source = redefinition->sources[place];
-	uint64_t sectors = new_disk_sectors(&DISK_ROOTS, mirror->disks.numbers[source]);
 	struct disk_needs needs = needs_of(preparation, place);
 	struct vote *vote = preparation->vote;
 	char name[DISK_NAME_SIZE];
+	uint64_t sectors = find_room(preparation, source, name);
 
-	disk_name(&DISK_ROOTS, mirror->disks.numbers[source], name);
 	if (!sectors && needs.is_log)
 		return vote_refuse(vote,
 				   "the log device is absent: bring it back or replace it first");
@@ -121,7 +193,7 @@ static bool check_growth(const struct preparation *preparation, uint8_t place)
 	needs.size_sectors += strtoull(mirror->configured.legs[source].offset, NULL, 10);
 	return sectors >= needs.size_sectors ||
 	       vote_refuse(vote,
-			   "leg %d, %s, has %" PRIu64 " sectors, and needs %" PRIu64
+			   "leg %d, %s, has room for %" PRIu64 " sectors, and needs %" PRIu64
 			   ": enlarge the disk, and rescan it",
 			   source + 1, name, sectors, needs.size_sectors);
 }
@@ -293,6 +365,10 @@ static bool stage_table(const struct preparation *preparation)
 	int error;
 
 	memcpy(next.sources, redefinition->sources, sizeof(next.sources));
+	for (uint8_t place = 0; place < DISK_PLACES; place++)
+		if (!memchr(next.sources, place, DISK_PLACES))
+			memcpy(next.leaving[place], preparation->mirror.disks.list.ids[place],
+			       DISK_ID_SIZE);
 	name_places(preparation, &next);
 	error = render(preparation, &next);
 	if (!error)
@@ -305,7 +381,8 @@ static bool stage_table(const struct preparation *preparation)
 
 static bool prepare(const struct prepare_request *request, struct vote *vote, bool only_checks)
 {
-	struct preparation preparation = {.request = request, .vote = vote};
+	struct preparation preparation = {
+		.request = request, .vote = vote, .only_checks = only_checks};
 	struct legs_request search = {.uuid = request->uuid,
 				      .node_directory = request->node_directory};
 	int error;
@@ -335,8 +412,33 @@ bool prepare_check_disks(const struct prepare_request *request, struct vote *vot
 
 bool prepare_await_table(const struct prepare_request *request, struct vote *vote)
 {
+	struct redefine_text text;
+	struct next_table next;
+
 	(void)vote;
 	while (table_cache_is_changing(request->uuid))
 		clock_pause_ms(POLL_MS);
+	if (redefine_text_decode(request->json, &text) &&
+	    next_table_load(request->uuid, text.redefinition.shape.devices_id, &next) &&
+	    next_table_agreed_sectors(request->uuid, &next))
+		legs_child_detach_former(request->uuid, &next);
+	return true;
+}
+
+bool prepare_release_disks(const struct prepare_request *request, struct vote *vote)
+{
+	struct redefine_text text;
+	struct disk_set set;
+	uint32_t node;
+
+	if (!redefine_text_decode(request->json, &text))
+		return vote_refuse(vote, "its clogd cannot read the request");
+	if (!disk_set_file_load(request->uuid, &set, &node))
+		return true;
+	for (uint8_t place = 0; place < DISK_PLACES; place++)
+		if (label_is_id(text.labels[place]) &&
+		    disk_set_place_of(&set, text.labels[place]) < 0)
+			(void)label_member_detach(request->uuid, text.labels[place]);
+	disk_set_free(&set);
 	return true;
 }

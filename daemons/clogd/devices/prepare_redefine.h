@@ -9,5 +9,6 @@
 prepare_function prepare_redefine;
 prepare_function prepare_check_disks;
 prepare_function prepare_await_table;
+prepare_function prepare_release_disks;
 
 #endif

@@ -11,6 +11,7 @@
 #include "daemons/clogd/process/process.h"
 #include "daemons/clogd/runtime/labels.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
+#include "daemons/clogd/runtime/tending.h"
 #include "daemons/shared/disk_set_file.h"
 #include "daemons/shared/legs_file.h"
 #include "daemons/shared/next_table.h"
@@ -170,6 +171,7 @@ void legs_link_table_removed(struct runtime *runtime, const char *uuid)
 		return;
 	free(uuidmap_remove(&runtime->leg_devices, uuid));
 	next_table_remove(uuid);
+	tending_forget(runtime, uuid);
 }
 
 static void seen(void *context, const char *uuid, int result, const struct legs_sight *sight)
@@ -177,6 +179,8 @@ static void seen(void *context, const char *uuid, int result, const struct legs_
 	struct runtime *runtime = context;
 
 	removals_helper_ended(&runtime->removals, uuid);
+	if (result == 0)
+		tending_follow(runtime, uuid, sight);
 	engine_legs_seen(runtime->engine, runtime_now_ms(runtime), uuid, result, sight);
 }
 

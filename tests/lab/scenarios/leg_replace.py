@@ -57,7 +57,7 @@ def leg_is_replaced(lab: Lab, number: int = 2, fails: bool = False, give: Callab
     mirror = make_mirror(lab)
     old, stays = f"dleg{number - 1}", f"leg{2 - number}"
     former_line = lab[3].mirror_line(mirror.uuid, **mirror.options)
-    loads = start_loads(lab.nodes, mirror.path)
+    loads = start_loads(lab.nodes, mirror.path, size_mb=1)
     await_more_writes(loads, 10)
     if fails:
         lab.each(lambda node: node.dm_fail(old))
@@ -91,7 +91,7 @@ def assert_refused(node: Node, words: str, said: str) -> None:
 def leg_is_not_replaced(lab: Lab) -> None:
     """What cannot be is refused with a reason; where a node could not follow, all go on with the old leg."""
     mirror = make_mirror(lab)
-    loads = start_loads(lab.nodes, mirror.path)
+    loads = start_loads(lab.nodes, mirror.path, size_mb=1)
     new, node = lab[1].device("leg2"), lab[1]
     node.dm_create("small", f"0 2048 linear {new} 0")
     for words, said in ((f"3 {new}", "m has no leg 3"), ("2 /dev/absent", "/dev/absent: No such file"),
@@ -189,7 +189,7 @@ def prepare_for_new_log(lab: Lab, replaces: bool) -> ClusterMirror:
 def log_device_is_replaced(lab: Lab, fails: bool = False, replaces: bool = True) -> None:
     """Under verified writes; all is resynced, and the new device says so after all nodes have removed the mirror."""
     mirror = prepare_for_new_log(lab, replaces)
-    loads = start_loads(lab.nodes, mirror.path)
+    loads = start_loads(lab.nodes, mirror.path, size_mb=1)
     await_more_writes(loads, 10)
     if fails:
         lab.each(lambda node: node.dm_fail("dlog"))
@@ -238,7 +238,7 @@ def kill_daemons(lab: Lab, nodes: list[Node]) -> None:
 def replace_is_killed(lab: Lab, daemons: int = 0, node_dies: bool = False, is_decided: bool = True) -> None:
     """Once it is decided, all nodes change to the new leg, also if some are suspended already. Before, none does."""
     mirror = make_mirror(lab)
-    loads = start_loads(lab.nodes[:2], mirror.path)
+    loads = start_loads(lab.nodes[:2], mirror.path, size_mb=1)
     delay = hold_lock(lab[2])
     command = lab[1].start_replace_leg("m", 2, lab[1].device("leg2"))
     lab[3].run("until ls /run/clogd/legs/*.next; do sleep 0.1; done")
@@ -280,7 +280,7 @@ def other_disk_is_in_the_place_of_the_log_device(lab: Lab) -> None:
     prepare(lab, LEGS, options=SOON)
     lab.each(lambda node: node.dm_linear("dlog", "log"))
     mirror = create(lab, logdev="/dev/mapper/dlog")
-    loads = start_loads(lab.nodes, mirror.path)
+    loads = start_loads(lab.nodes, mirror.path, size_mb=1)
     lab.each(lambda node: node.dm_fail("dlog"))
     wait_until(lambda: all(mirror.status(node)["degraded"] for node in lab.nodes), "the log is in memory", 60)
     other = lab[1].device("leg2")

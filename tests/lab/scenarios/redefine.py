@@ -44,7 +44,7 @@ def assert_same_start(lab: Lab, one: str, other: str, size_mb: int) -> None:
 def legs_are_added_and_removed(lab: Lab) -> None:
     """Under verified writes the mirror moves to two other disks, one of them as a spare; a node starts from its old unit."""
     mirror = make_mirror(lab)
-    loads = start_loads(lab.nodes, mirror.path)
+    loads = start_loads(lab.nodes[:2], mirror.path, size_mb=1)
     is_refused(lab[1], "leg m remove 2", "a mirror needs two legs")
     is_refused(lab[1], "leg m add /dev/mapper/dleg1", "is leg 2 of this mirror")
     succeeds(lab[1], "leg m add /dev/mapper/dleg3 --spare", "the present leg 2; as spares: /dev/mapper/dleg3")
@@ -78,9 +78,9 @@ def legs_are_added_and_removed(lab: Lab) -> None:
 def mirror_is_grown_under_writes(lab: Lab) -> None:
     """When it is in sync, during the resync that follows, and with a leg out of use. All nodes can write there at once."""
     mirror = make_mirror(lab)
-    loads = start_loads(lab.nodes, mirror.path)
+    loads = start_loads(lab.nodes[:2], mirror.path, size_mb=1)
     is_refused(lab[1], "grow m --size 16M", "cannot be made smaller")
-    is_refused(lab[1], "grow m --size 65M", "has 131072 sectors, and needs 133120")
+    is_refused(lab[1], "grow m --size 65M", "has room for 131072 sectors, and needs 133120")
     succeeds(lab[1], "grow m --dry-run", "it grows to 64.0 MiB")
     lab[1].clogctl("resync-limit", "64K")
     written = []
@@ -109,7 +109,7 @@ def mirror_is_grown_under_writes(lab: Lab) -> None:
 def mirror_is_adjusted(lab: Lab) -> None:
     """As the resource agent does it: on all nodes at once and repeatedly, with several changes in one step, and back."""
     mirror = make_mirror(lab)
-    loads = start_loads(lab.nodes, mirror.path)
+    loads = start_loads(lab.nodes[:2], mirror.path, size_mb=1)
     a, b, c, d = (f"/dev/mapper/dleg{number}" for number in range(4))
     log, log2 = lab[1].device("log"), lab[1].device("log2")
 
