@@ -12,6 +12,7 @@
 #include "cluster/engine/disk/diskjob.h"
 #include "cluster/engine/disk/logdisk.h"
 #include "cluster/engine/engine_membership.h"
+#include "cluster/engine/hangs/hangs.h"
 #include "cluster/engine/identity/identity.h"
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/legs/legs_input.h"
@@ -59,6 +60,8 @@ void engine_settings_init(struct engine_settings *settings)
 		.return_after_ms = 30 * 1000,
 		/* Most disks that come back at all are back by then. A spare is copied whole. */
 		.spare_after_ms = 60 * 1000,
+		/* Longer than most failovers within an array, shorter than what guests and cluster managers tolerate. */
+		.disk_timeout_ms = 20 * 1000,
 		.state_piece_bytes = 32 * 1024,
 		.snapshot_piece_bytes = 64 * 1024,
 	};
@@ -101,6 +104,7 @@ void engine_free(struct engine *engine)
 	comparisons_free(engine);
 	proposals_free(engine);
 	identity_free(engine);
+	hangs_free(engine);
 	legs_free(engine);
 	peers_free(engine);
 	membership_free(engine->membership);
@@ -509,6 +513,13 @@ void engine_leg_failed(struct engine *engine, uint64_t now_ms, const char *uuid)
 {
 	arrive(engine, now_ms);
 	legs_had_error(engine, uuid);
+	finish(engine);
+}
+
+void engine_disks_surveyed(struct engine *engine, uint64_t now_ms, struct hang_survey *survey)
+{
+	arrive(engine, now_ms);
+	hangs_surveyed(engine, survey);
 	finish(engine);
 }
 

@@ -18,6 +18,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "cluster/engine/hangs/survey.h"
 #include "cluster/engine/node/ports.h"
 #include "cluster/group/view.h"
 #include "cluster/state/nodelist.h"
@@ -131,6 +132,11 @@ enum engine_limit engine_limit_resync(struct engine *engine, uint64_t now_ms, co
 uint8_t engine_first_leg(const struct engine *engine, const char *uuid, uint32_t devices_id);
 /* The kernel had an error of a leg of that mirror, which it may not tell the log of. */
 void engine_leg_failed(struct engine *engine, uint64_t now_ms, const char *uuid);
+/*
+ * All disks that hang on this node. To be repeated every few seconds as long as there are any. Sets `release` of the
+ * survey's queues.
+ */
+void engine_disks_surveyed(struct engine *engine, uint64_t now_ms, struct hang_survey *survey);
 /* An administrator or the cluster manager says that this node is fenced. 0, -ENOENT when no log waits for that node, or it is there. */
 int engine_fenced(struct engine *engine, uint64_t now_ms, uint32_t node);
 /*
@@ -262,6 +268,9 @@ void engine_status(const struct engine *engine, struct engine_status *status);
 /* Each log, ordered by uuid; everything is borrowed for the call. */
 void engine_status_logs(const struct engine *engine, void *context,
 			void (*visit)(void *context, const struct engine_log_status *log));
+/* Lists the nodes on which that mirror's disk in this place hangs, ascending, and returns how many there are. */
+size_t engine_hanging_nodes(const struct engine *engine, const char *uuid, uint8_t place,
+			    uint32_t nodes[VIEW_NODES_MAX]);
 /* This node's kernel has a table of that log, live or not, as far as this daemon knows. */
 bool engine_has_table(const struct engine *engine, const char *uuid);
 /* Ordered events seen so far. */

@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "cluster/engine/engine.h"
+#include "cluster/engine/hangs/hang_text.h"
+#include "cluster/engine/hangs/hangs.h"
 #include "cluster/engine/identity/identity.h"
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/legs/legs_status.h"
@@ -152,6 +154,7 @@ struct lists {
 	uint32_t changing[VIEW_NODES_MAX];
 	uint32_t log_failing_on[VIEW_NODES_MAX];
 	char legs_reason[160];
+	char hang_reason[HANG_TEXT_SIZE];
 	char waiting_reason[160];
 	char change_waits_for[256];
 };
@@ -399,6 +402,23 @@ static void describe_change(const struct engine *engine, struct lists *lists,
 	status->writes_wait = true;
 }
 
+/* Whatever else waits is likely to wait for this, unless the mirror cannot be used anyway. */
+static void describe_hangs(const struct engine *engine, struct lists *lists,
+			   struct engine_log_status *status)
+{
+	if (strcmp(status->state, "frozen") == 0 || strcmp(status->state, "refused") == 0 ||
+	    !hangs_describe(engine, status->uuid, lists->hang_reason, sizeof(lists->hang_reason)))
+		return;
+	status->reason = lists->hang_reason;
+	status->writes_wait = true;
+}
+
+size_t engine_hanging_nodes(const struct engine *engine, const char *uuid, uint8_t place,
+			    uint32_t nodes[VIEW_NODES_MAX])
+{
+	return hangs_nodes(engine, uuid, place, nodes);
+}
+
 static void visit_log(const struct engine *engine, const struct locallog *log,
 		      const struct regionlog *state, void *context,
 		      void (*visit)(void *context, const struct engine_log_status *log))
@@ -423,6 +443,7 @@ static void visit_log(const struct engine *engine, const struct locallog *log,
 	describe_legs(engine, lists, &status);
 	describe_waiting(engine, log, lists, &status);
 	describe_change(engine, lists, &status);
+	describe_hangs(engine, lists, &status);
 	visit(context, &status);
 	free(lists);
 }

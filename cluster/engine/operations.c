@@ -3,6 +3,7 @@
 #include "cluster/engine/operations.h"
 
 #include "cluster/engine/disk/logdisk.h"
+#include "cluster/engine/hangs/hangs.h"
 #include "cluster/engine/identity/identity.h"
 #include "cluster/engine/legs/legs_input.h"
 #include "cluster/engine/marks/activity.h"
@@ -138,6 +139,8 @@ static void follow_legs(struct engine *engine, uint32_t origin, const struct wir
 {
 	if (op->kind == OP_LEGS || op->kind == OP_RECORD) {
 		legs_heard(engine, origin, op);
+	} else if (op->kind == OP_HANGS) {
+		hangs_heard(engine, origin, op);
 	} else if (op->kind == OP_ATTACH && !outcome->refused && outcome->attach != ATTACH_STALE) {
 		if (op->attach.devices_id)
 			identity_note_user(engine, op->uuid, origin);

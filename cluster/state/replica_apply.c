@@ -132,6 +132,7 @@ static void apply_to_log(struct regionlog *log, uint32_t origin, const struct wi
 	case OP_DISKS:    /* the same */
 	case OP_PROPOSAL: /* the same */
 	case OP_RECORD:   /* the same */
+	case OP_HANGS:    /* the same */
 	case OP_WRITTEN:  /* changes no state: the nodes keep their own accounts of the device */
 	case OP_ATTACH:
 	case OP_EXPECT:

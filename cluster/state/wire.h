@@ -77,8 +77,9 @@ enum wire_op_kind {
 	OP_PROPOSAL = 28, /* proposals and votes (wire_proposal.h); changes no state */
 	/* OP_LEGS with LEGS_MESSAGE_KNOWN, for when a member leaves legs alone and so does not take that operation. */
 	OP_RECORD = 29,
+	OP_HANGS = 30, /* which disks hang on the sender's node (engine/hangs/); changes no state */
 };
-#define OP_KIND_MAX OP_RECORD
+#define OP_KIND_MAX OP_HANGS
 
 /*
  * What an UPDATE without regions says of a node's slot, in a field that older daemons ignore. It is no kind of its own because

@@ -194,6 +194,7 @@ static void put_body(struct bytes_buffer *buffer, const struct wire_op *op)
 	case OP_DISKS:
 	case OP_PROPOSAL:
 	case OP_RECORD:
+	case OP_HANGS:
 		bytes_put_u32(buffer, op->byte_count);
 		bytes_put_raw(buffer, op->bytes, op->byte_count);
 		break;
@@ -294,6 +295,7 @@ static void get_body(struct bytes_reader *reader, struct wire_op *op)
 	case OP_DISKS:
 	case OP_PROPOSAL:
 	case OP_RECORD:
+	case OP_HANGS:
 		get_bytes(reader, op);
 		break;
 	case OP_DEVICES:

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "daemons/clogd/devices/device_helper.h"
-#include "daemons/clogd/devices/legs_child.h"
+#include "daemons/clogd/devices/hang_child.h"
 #include "daemons/clogd/kernel/netlink.h"
 #include "daemons/clogd/process/blackbox.h"
 #include "daemons/clogd/process/log.h"
@@ -74,7 +74,7 @@ int main(int argc, char **argv)
 	int error;
 
 	if (argc > 1 && strcmp(argv[1], DEVICE_HELPER_OPTION) == 0)
-		return legs_child_main(argc, argv);
+		return hang_child_main(argc, argv);
 	switch (options_parse(argc, argv, &options)) {
 	case OPTIONS_DONE:
 		return EXIT_SUCCESS;

@@ -107,6 +107,11 @@ static void what_is_wrong_is_told_with_its_line(void **state)
 	assert_refused("spare-after = off\n",
 		       "clogd: " PATH
 		       ":1: spare-after: 'off' is not a time from 5s to 24h" TIME_HINT);
+	assert_refused(
+		"disk-timeout = 20\n",
+		"clogd: " PATH
+		":1: disk-timeout: '20' is not a time from 5s to 1h, with ms, s, min, h or d, "
+		"or 'off'; a number alone means milliseconds\n");
 	/* It would be 5 s in 32 bits. */
 	assert_refused("hold = 4294972296\n",
 		       "clogd: " PATH

@@ -205,6 +205,13 @@ static void record(struct wire_op *op)
 	op->byte_count = 4;
 }
 
+static void hangs(struct wire_op *op)
+{
+	op->kind = OP_HANGS;
+	op->bytes = memory_copy("\x01\x80\x06\x01", 4);
+	op->byte_count = 4;
+}
+
 static void devices(struct wire_op *op)
 {
 	op->kind = OP_DEVICES;
@@ -319,6 +326,7 @@ static void (*const makers[])(struct wire_op *op) = {
 	disks,
 	proposal,
 	record,
+	hangs,
 };
 
 const size_t wire_sample_op_count = sizeof(makers) / sizeof(makers[0]);

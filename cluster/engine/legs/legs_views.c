@@ -6,6 +6,7 @@
 
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/legs/legs_input.h"
+#include "cluster/engine/legs/legs_silent.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/state/wire_legs.h"
 #include "common/memory.h"
@@ -157,7 +158,9 @@ void legs_seen(struct engine *engine, const char *uuid, int result, const struct
 	if (result == 0 && sight->table_id && is_look_void(watch, record, sight)) {
 		legs_look_at(engine, watch, engine->now_ms);
 	} else if (result == 0 && sight->table_id) {
-		failing = watch->look.failing = take_errors(engine, watch, sight);
+		failing = take_errors(engine, watch, sight);
+		failing &= (uint16_t)~legs_still_awaited(engine, watch, sight);
+		watch->look.failing = failing;
 		/* A disk that was skipped has to be looked at before it is used again. */
 		failing |= watch->look.skipped;
 		failing |= legs_find_obstacles(engine, watch, sight);
@@ -289,7 +292,7 @@ void legs_start_afresh(struct engine *engine, struct legs_watch *watch)
 {
 	const struct legs_entry *entry = &legs_find_record(engine, watch->uuid)->entry;
 
-	watch->look.failing = 0;
+	watch->look.failing = watch->given_up = 0;
 	watch->views.count = 0;
 	watch->views.configured = entry->configured;
 	watch->views.spares = entry->spares;

@@ -167,6 +167,7 @@ struct legs_watch {
 	/* Brought forward by legs_look_at() and legs_decide_now(). */
 	uint64_t look_ms, decide_ms;
 	uint64_t start_again_ms; /* legs_start.c sends nothing before that */
+	uint16_t given_up;       /* legs_silent.c: disks that hang here, and count as failing */
 	struct legs_look look;
 	struct legs_views views;
 	struct legs_disk disks[DISK_PLACES];

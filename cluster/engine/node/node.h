@@ -69,6 +69,7 @@ struct engine {
 	struct carried *
 		carried; /* own marks of an earlier daemon, over a change of the state; carried.c */
 	struct nodelist met;     /* nodes on which a clogd was ever seen */
+	struct uuidmap hangs;    /* hangs/hangs.c */
 	struct uuidmap compared; /* comparisons.c */
 	uint64_t last_job;
 	uint64_t slots_rest_ms; /* diskjob_slot_is_free() */

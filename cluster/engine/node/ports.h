@@ -79,6 +79,7 @@ struct legs_sight {
 	uint8_t configured; /* legs and spares in the administrator's table */
 	uint8_t spares;     /* of them */
 	uint16_t failing;   /* they do not answer, or answer with errors */
+	uint16_t silent;    /* of these: their only fault is that they do not answer */
 	uint16_t errors;    /* the kernel had errors of them under its present table */
 	bool is_changing; /* by this daemon or an earlier one: it is suspended for other legs, or half done */
 	/* Not in use, and another disk than when they were: it lacks everything. */
@@ -285,6 +286,7 @@ struct engine_settings {
 	/* These two count on the node that decides for all. */
 	uint32_t return_after_ms; /* how long a disk must work again after its first failure */
 	uint32_t spare_after_ms;  /* how long a leg is missing before a spare is used; not 0 */
+	uint32_t disk_timeout_ms; /* how long a disk may hang on this node; 0: for ever */
 	/* A log's state is ordered in pieces of this size when it is larger; at least 32. */
 	uint32_t state_piece_bytes;
 	uint32_t snapshot_piece_bytes; /* of what a daemon that joins is sent, in one message */

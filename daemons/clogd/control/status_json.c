@@ -216,6 +216,27 @@ static struct json_object *make_log_device(const struct engine_log_status *log,
 	return device;
 }
 
+static struct json_object *make_hanging(const struct engine *engine, const char *uuid)
+{
+	struct json_object *array = json_object_new_array();
+
+	for (uint8_t place = 0; place < DISK_PLACES; place++) {
+		uint32_t nodes[VIEW_NODES_MAX];
+		size_t count = engine_hanging_nodes(engine, uuid, place, nodes);
+		struct json_object *entry;
+
+		if (count == 0)
+			continue;
+		entry = json_object_new_object();
+		json_add_string(entry, "disk", place == LEGS_LOG_PLACE ? "log" : "leg");
+		if (place != LEGS_LOG_PLACE)
+			json_add_number(entry, "leg", place + 1U);
+		json_add_ids(entry, "nodes", nodes, count);
+		json_object_array_add(array, entry);
+	}
+	return array;
+}
+
 static struct json_object *make_verified(const struct comparison *last)
 {
 	struct json_object *object = json_object_new_object();
@@ -298,6 +319,7 @@ static void add_log(void *context, const struct engine_log_status *log)
 	json_add_bool(object, "sizes_differ", log->sizes_differ);
 	json_add_number(object, "missed", log->missed);
 	json_add_bool(object, "disks_left_alone", log->left_alone);
+	json_add(object, "hanging", make_hanging(visit->sources->engine, log->uuid));
 	json_add_ids(object, "changing_legs", log->changing, log->changing_count);
 	json_add_string(object, "change_waits_for",
 			log->change_waits_for ? log->change_waits_for : "");

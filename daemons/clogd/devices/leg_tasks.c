@@ -95,6 +95,7 @@ static void take_sight(void *into, const char *answer)
 	char obstacles[LEGS_SIGHT_PLACES + 1] = "";
 
 	take_disks(task, answer);
+	(void)sscanf(answer, LEGS_CHILD_SILENT " %" SCNu16, &task->sight.silent);
 	/* After a downgrade of the package, the helper of a running daemon prints only seven words. */
 	if (sscanf(answer, "%" SCNu32 " %u %u %u %u %u %u %u %16s", &task->sight.table_id,
 		   &configured, &spares, &failing, &errors, &changing, &replaced, &may_be_empty,

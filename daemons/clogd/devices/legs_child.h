@@ -36,6 +36,8 @@
  */
 #define LEGS_CHILD_SHAPE "shape"
 #define LEGS_CHILD_DISK  "disk"
+/* A look also prints a line with this word and legs_sight.silent. */
+#define LEGS_CHILD_SILENT "silent"
 
 /* As device_child_main(), which gets the calls that are not about legs. */
 int legs_child_main(int argc, char **argv);

@@ -8,10 +8,12 @@
 
 #include "cluster/state/stack.h"
 #include "daemons/clogd/devices/leg_errors.h"
+#include "daemons/clogd/devices/legs_child.h"
 #include "daemons/clogd/devices/legs_child_disks.h"
 #include "daemons/clogd/devices/legs_child_label.h"
 #include "daemons/clogd/devices/legs_child_request.h"
 #include "daemons/clogd/devices/legs_probe.h"
+#include "daemons/clogd/devices/multipath.h"
 #include "daemons/shared/table_cache.h"
 
 static bool read_letters(const char *name, char letters[MIRROR_LETTERS_SIZE])
@@ -127,6 +129,9 @@ static void probe_disks(const struct legs_request *request, const struct legs_mi
 		.log_of = request->uuid,
 		.devices_id = mirror->configured.devices_id,
 	};
+	for (size_t i = 0; i < LEGS_SIGHT_PLACES; i++)
+		probes[i].is_known_to_hang =
+			probes[i].device && multipath_holds_io_of(probes[i].device);
 	legs_probe_all(probes, LEGS_SIGHT_PLACES, request->node_directory, findings);
 	for (size_t i = 0; i < disks->count; i++)
 		if (probes[i].device && probes[i].is_unused &&
@@ -144,6 +149,7 @@ int legs_child_look(const struct legs_request *request)
 	char obstacles[LEGS_SIGHT_PLACES + 1] = "";
 	struct legs_places places;
 	uint16_t failing;
+	uint16_t silent = 0;
 	uint16_t displaced;
 	uint16_t to_reload;
 	uint16_t rolled_back;
@@ -162,6 +168,8 @@ int legs_child_look(const struct legs_request *request)
 	may_be_empty = find_spares(&mirror);
 	for (size_t i = 0; i < LEGS_SIGHT_PLACES; i++) {
 		obstacles[i] = (char)('0' + findings[i].obstacle);
+		if (findings[i].is_silent && !(failing & (1U << i)))
+			silent |= (uint16_t)(1U << i);
 		if (!findings[i].works)
 			failing |= (uint16_t)(1U << i);
 		if (findings[i].has_data)
@@ -176,6 +184,7 @@ int legs_child_look(const struct legs_request *request)
 		       legs_child_is_to_be_joined(request, &mirror),
 	       legs_disks_take(request->uuid, &disks, findings) | rolled_back, may_be_empty,
 	       obstacles);
+	printf(LEGS_CHILD_SILENT " %u\n", silent & ~displaced);
 	legs_child_print_disks(&mirror.disks, mirror.unusable);
 	return fflush(stdout) ? -EIO : 0;
 }

@@ -10,6 +10,7 @@
 #include <sys/types.h>
 #include <unistd.h>
 
+#include "daemons/clogd/devices/probe_limit.h"
 #include "daemons/shared/clock.h"
 #include "daemons/shared/device_node.h"
 #include "daemons/shared/disk_content.h"
@@ -194,8 +195,10 @@ static struct legs_finding first_finding(const struct legs_probe *probe, bool is
 /* Reports twice: whether the disk works, and later what is on it. */
 static void probe_one(const struct legs_probe *probe, const char *directory, int output)
 {
-	struct legs_finding finding = first_finding(probe, works(probe, directory));
+	struct legs_finding finding;
 
+	probe_limit_enter(probe->device);
+	finding = first_finding(probe, works(probe, directory));
 	(void)!write(output, &finding, sizeof(finding));
 	if (finding.works && (probe->is_unused || probe->is_spare))
 		examine(probe, directory, &finding);
@@ -212,7 +215,7 @@ static struct child start(const struct legs_probe *probe, const char *directory)
 	int ends[2];
 	pid_t pid;
 
-	if (!probe->device || pipe2(ends, O_CLOEXEC))
+	if (!probe->device || probe->is_known_to_hang || pipe2(ends, O_CLOEXEC))
 		return (struct child){0};
 	pid = fork();
 	if (pid == 0) {
@@ -268,6 +271,7 @@ void legs_probe_all(const struct legs_probe *probes, size_t count, const char *d
 	for (size_t i = 0; i < count; i++) {
 		findings[i] = first_finding(&probes[i], !probes[i].device);
 		children[i] = start(&probes[i], directory);
+		findings[i].is_silent = children[i].pid || probes[i].is_known_to_hang;
 	}
 	for (size_t i = 0; i < count; i++) {
 		await(&children[i], left_ms(begun_ms + PATIENCE_MS), &findings[i]);
@@ -280,5 +284,7 @@ void legs_probe_all(const struct legs_probe *probes, size_t count, const char *d
 			await(&children[i], writes_wait ? 0 : left_ms(begun_ms + EXAMINE_MS),
 			      &findings[i]);
 		end(&children[i], findings[i].works);
+		if (findings[i].is_silent)
+			probe_limit_abandon(probes[i].device);
 	}
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Finds out whether disks answer, and whether they may be overwritten. Each disk gets a process of its own, because a read
- * that hangs cannot be interrupted. Such a process is left behind, and ends when the read does.
+ * that hangs cannot be interrupted. Such a process is left behind, and ends when the read does (probe_limit.h).
  *
  * A probe never writes. Other nodes, or another mirror, may have begun to use the disk without this node knowing. It does
  * not open a disk for writing either, which would make udev examine it each time.
@@ -16,7 +16,8 @@
 #include "cluster/engine/node/ports.h"
 
 struct legs_finding {
-	bool works; /* it answered well within 2 s */
+	bool works;     /* it answered well within 2 s */
+	bool is_silent; /* it did not answer at all in that time */
 	enum disk_obstacle
 		obstacle; /* OBSTACLE_UNEXAMINED unless it is unused, and was read in time */
 	bool has_data;    /* of a spare: it was read, and is not empty */
@@ -26,6 +27,7 @@ struct legs_finding {
 struct legs_probe {
 	const char *device; /* MAJOR:MINOR; NULL: it is left alone, and counts as working */
 	uint64_t offset_sectors, length_sectors; /* of the part that is the leg */
+	bool is_known_to_hang;                   /* it is not read, and counts as silent */
 	bool is_unused;  /* it must also accept a cache flush, and its contents are examined */
 	bool is_spare;   /* the table names it as one, and so may the tables of other mirrors */
 	uint64_t digest; /* as in struct leg_disk; 0 for another disk than the one that was there */

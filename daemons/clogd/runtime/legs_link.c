@@ -181,6 +181,8 @@ static void seen(void *context, const char *uuid, int result, const struct legs_
 	removals_helper_ended(&runtime->removals, uuid);
 	if (result == 0)
 		tending_follow(runtime, uuid, sight);
+	if (result == 0 && sight->table_id && sight->silent)
+		hang_watch_suspect(runtime->hang_watch);
 	engine_legs_seen(runtime->engine, runtime_now_ms(runtime), uuid, result, sight);
 }
 

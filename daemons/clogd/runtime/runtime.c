@@ -14,6 +14,7 @@
 #include "daemons/clogd/devices/dm_events.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/process/process.h"
+#include "daemons/clogd/runtime/hangs_link.h"
 #include "daemons/clogd/runtime/legs_link.h"
 #include "daemons/clogd/runtime/lifecycle.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
@@ -201,6 +202,7 @@ static int32_t on_dm_event(int32_t descriptor, int32_t events, void *data)
 	(void)events;
 	runtime->dm_event_count++;
 	dm_events_take(descriptor);
+	hang_watch_event(runtime->hang_watch);
 	if (runtime->engine)
 		leg_tasks_find_errors(&runtime->legs);
 	return 0;
@@ -251,6 +253,7 @@ static int open_disks(struct runtime *runtime)
 		return -errno;
 	runtime->devices = devices_new(&devices);
 	legs_link_init(runtime);
+	hangs_link_init(runtime);
 	runtime->dm_events = dm_events_open();
 	error = watch(runtime, runtime->dm_events, on_dm_event);
 	if (error)
@@ -359,6 +362,7 @@ static void close_all(struct runtime *runtime)
 		close(runtime->dm_events);
 	blockio_free(runtime->blockio);
 	workers_free(runtime->workers);
+	hang_watch_free(runtime->hang_watch);
 	leg_saves_free(runtime->leg_saves);
 	if (runtime->timer > 0)
 		close(runtime->timer);

@@ -64,6 +64,10 @@ const struct setting settings[SETTINGS_COUNT] = {
 	{"spare-after", "TIME", "how long a leg must be missing before a spare\ntakes its place",
 	 MEMBER(engine.spare_after_ms), .kind = SETTING_MS, .least = ENGINE_LOOK_AT_LEGS_MS,
 	 .most = 24 * 3600 * 1000},
+	{"disk-timeout", "TIME|off",
+	 "how long a disk may hang before it is given up,\nif another leg answers",
+	 MEMBER(engine.disk_timeout_ms), .kind = SETTING_MS, .least = 5000, .most = 3600 * 1000,
+	 .may_be_off = true},
 	{"realtime", "on|off", "run with real-time priority", MEMBER(realtime),
 	 .kind = SETTING_SWITCH},
 	{"io-uring", "on|off", "use io_uring for log devices", MEMBER(io_uring),
@@ -163,8 +167,8 @@ static bool wrong_number(const struct setting *setting, const char *text, char *
 		time_show(most, setting->most, TIME_HOUR);
 		(void)snprintf(allowed, sizeof(allowed),
 			       "a time from %s to %s, with " TIME_UNITS
-			       "; a number alone means milliseconds",
-			       least, most);
+			       "%s; a number alone means milliseconds",
+			       least, most, setting->may_be_off ? ", or 'off'" : "");
 	} else if (setting->kind == SETTING_BYTES) {
 		size_show(least, setting->least);
 		size_show(most, setting->most);
@@ -181,7 +185,8 @@ static bool set_number(const struct setting *setting, const char *text, uint32_t
 {
 	uint64_t value;
 
-	if (!parse_number(setting, text, &value) || value < setting->least || value > setting->most)
+	if (!parse_number(setting, text, &value) || value > setting->most ||
+	    (value < setting->least && !(value == 0 && setting->may_be_off)))
 		return wrong_number(setting, text, why);
 	*number = (uint32_t)value;
 	return true;
@@ -284,6 +289,8 @@ void setting_show(const struct setting *setting, const struct options *options, 
 	case SETTING_MS:
 		/* The Pacemaker agent may give this text to an older daemon, which knows no larger unit. */
 		time_show(text, *(const uint32_t *)value, TIME_SECOND);
+		if (setting->may_be_off && *(const uint32_t *)value == 0)
+			(void)snprintf(text, SETTING_TEXT_SIZE, "off");
 		break;
 	case SETTING_RATE:
 		rate_show_limit(text, *(const uint64_t *)value);

@@ -32,10 +32,11 @@ struct setting {
 	uint32_t least;
 	uint32_t most;
 	enum setting_kind kind;
-	bool bare; /* a switch: the option alone means on */
+	bool may_be_off; /* a time: 0 is allowed too, and is called "off" */
+	bool bare;       /* a switch: the option alone means on */
 };
 
-#define SETTINGS_COUNT    19
+#define SETTINGS_COUNT    20
 #define SETTING_WHY_SIZE  256
 #define SETTING_TEXT_SIZE 256
 

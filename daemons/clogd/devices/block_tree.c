@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemons/clogd/devices/block_tree.h"
+
+#include <dirent.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/memory.h"
+#include "daemons/shared/sysfs.h"
+
+#define FOLDER_SIZE 512
+
+/* The devices that are yet to be visited. */
+struct pending {
+	char (*devices)[BLOCK_NUMBER_SIZE];
+	size_t count;
+};
+
+static void add(struct pending *pending, const char *device)
+{
+	pending->devices =
+		memory_resize(pending->devices, (pending->count + 1) * BLOCK_NUMBER_SIZE);
+	(void)snprintf(pending->devices[pending->count++], BLOCK_NUMBER_SIZE, "%s", device);
+}
+
+bool block_tree_read(const char *device, const char *attribute, char *line, size_t size)
+{
+	char folder[FOLDER_SIZE];
+
+	(void)snprintf(folder, sizeof(folder), BLOCK_TREE_SYSFS "/%s", device);
+	return sysfs_read_line(folder, attribute, line, size);
+}
+
+bool block_tree_is_suspended(const char *device)
+{
+	char line[8];
+
+	return block_tree_read(device, "dm/suspended", line, sizeof(line)) && line[0] == '1';
+}
+
+/* `links`: "slaves" or "holders". */
+static void add_linked(struct pending *pending, const char *device, const char *links)
+{
+	char path[FOLDER_SIZE];
+	char number[BLOCK_NUMBER_SIZE];
+	const struct dirent *entry;
+	DIR *folder;
+
+	(void)snprintf(path, sizeof(path), BLOCK_TREE_SYSFS "/%s/%s", device, links);
+	folder = opendir(path);
+	if (!folder)
+		return;
+	while ((entry = readdir(folder))) {
+		(void)snprintf(path, sizeof(path), "%s/%s/dev", links, entry->d_name);
+		if (entry->d_name[0] != '.' &&
+		    block_tree_read(device, path, number, sizeof(number)))
+			add(pending, number);
+	}
+	(void)closedir(folder);
+}
+
+static void walk(const char *first, const char *links, void *context, block_visit_fn *visit)
+{
+	struct pending pending = {0};
+	char device[BLOCK_NUMBER_SIZE];
+
+	add(&pending, first);
+	while (pending.count) {
+		memcpy(device, pending.devices[--pending.count], sizeof(device));
+		if (visit(context, device))
+			add_linked(&pending, device, links);
+	}
+	free(pending.devices);
+}
+
+/* The kernel has no partitions of its own on device-mapper devices: those of a multipath device are linear devices. */
+void block_tree_down(const char *device, void *context, block_visit_fn *visit)
+{
+	walk(device, "slaves", context, visit);
+}
+
+void block_tree_up(const char *device, void *context, block_visit_fn *visit)
+{
+	walk(device, "holders", context, visit);
+}
+
+bool block_tree_has_holder(const char *device)
+{
+	struct pending holders = {0};
+
+	add_linked(&holders, device, "holders");
+	free(holders.devices);
+	return holders.count > 0;
+}

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* How block devices are stacked on each other, from sysfs. Devices are named MAJOR:MINOR. */
+#ifndef CLOGD_DAEMONS_BLOCK_TREE_H
+#define CLOGD_DAEMONS_BLOCK_TREE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#ifndef BLOCK_TREE_SYSFS
+#define BLOCK_TREE_SYSFS "/sys/dev/block"
+#endif
+#define BLOCK_NUMBER_SIZE 24
+
+/* Returns whether to go on beyond that device. */
+typedef bool block_visit_fn(void *context, const char *device);
+
+/* Visits the device and all that it is made of. A device that is reached in several ways is visited for each. */
+void block_tree_down(const char *device, void *context, block_visit_fn *visit);
+/* The same with all that is made of it. */
+void block_tree_up(const char *device, void *context, block_visit_fn *visit);
+bool block_tree_has_holder(const char *device);
+/* The first line of one of its attributes, such as dm/name. False: it has none. */
+bool block_tree_read(const char *device, const char *attribute, char *line, size_t size);
+/* It is a suspended device-mapper device. */
+bool block_tree_is_suspended(const char *device);
+
+#endif

@@ -1,0 +1,318 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemons/clogd/devices/hang_child.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+
+#include "cluster/engine/hangs/survey.h"
+#include "common/memory.h"
+#include "common/uuidmap.h"
+#include "daemons/clogd/devices/block_tree.h"
+#include "daemons/clogd/devices/device_helper.h"
+#include "daemons/clogd/devices/hang_probe.h"
+#include "daemons/clogd/devices/legs_child.h"
+#include "daemons/clogd/devices/multipath.h"
+#include "daemons/clogd/devices/probe_limit.h"
+#include "daemons/shared/device_node.h"
+#include "daemons/shared/dm_table.h"
+#include "daemons/shared/legs_plan.h"
+
+/* What is known of a block device. Many mirrors may share it, so nothing is asked twice. */
+struct device {
+	char number[BLOCK_NUMBER_SIZE];
+	bool is_stalled;
+	bool is_disk; /* of a live table */
+	bool is_asked, holds_io;
+	bool is_held; /* a disk, and a multipath device below it holds its I/O */
+	bool has_users_listed;
+	struct hang_probe *probe; /* NULL: it is not probed */
+};
+
+struct mirror {
+	const struct device_entry *entry;
+	struct device *device;
+	uint32_t table_id;
+	struct device *disks[MIRROR_LEGS_MAX + 1]; /* the legs, and then the log device */
+	size_t leg_count, disk_count;
+	bool is_suspect;
+};
+
+struct survey {
+	struct uuidmap devices; /* by their numbers */
+	struct mirror *mirrors;
+	size_t mirror_count;
+	struct hang_probe *probes;
+	size_t probe_count;
+};
+
+static struct device *need_device(struct survey *survey, const char *number)
+{
+	struct device *device = uuidmap_find(&survey->devices, number);
+
+	if (!device) {
+		device = memory_new(1, sizeof(*device));
+		(void)snprintf(device->number, sizeof(device->number), "%s", number);
+		uuidmap_add(&survey->devices, device->number, device);
+	}
+	return device;
+}
+
+static bool holds_io(struct device *device)
+{
+	if (!device->is_asked)
+		device->holds_io = multipath_holds_io(device->number);
+	device->is_asked = true;
+	return device->holds_io;
+}
+
+/* --- what lies below a disk --- */
+
+struct descent {
+	struct survey *survey;
+	enum hang_cause cause; /* the highest so far: I/O waits in the upper layers first */
+};
+
+static enum hang_cause cause_in_driver(const char *number)
+{
+	static const struct {
+		const char *part; /* of the device's path in sysfs */
+		enum hang_cause cause;
+	} kinds[] = {
+		{"/session", HANG_IN_ISCSI},
+		{"/rport-", HANG_IN_FIBRE_CHANNEL},
+		{"/nvme", HANG_IN_NVME},
+		{"/target", HANG_IN_SCSI},
+	};
+	char link[sizeof(BLOCK_TREE_SYSFS) + BLOCK_NUMBER_SIZE];
+	char path[PATH_MAX];
+
+	(void)snprintf(link, sizeof(link), BLOCK_TREE_SYSFS "/%s", number);
+	if (!realpath(link, path))
+		return HANG_IN_DRIVER;
+	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
+		if (strstr(path, kinds[i].part))
+			return kinds[i].cause;
+	return HANG_IN_DRIVER;
+}
+
+static bool note_cause(void *context, const char *number)
+{
+	struct descent *descent = context;
+	enum hang_cause cause = cause_in_driver(number);
+
+	if (block_tree_is_suspended(number))
+		cause = HANG_IN_SUSPENDED;
+	if (holds_io(need_device(descent->survey, number)))
+		cause = HANG_IN_MULTIPATH;
+	if (cause > descent->cause)
+		descent->cause = cause;
+	return cause != HANG_IN_MULTIPATH;
+}
+
+/* Where the disk's I/O waits, if it does. */
+static enum hang_cause find_cause(struct survey *survey, const struct device *disk)
+{
+	struct descent descent = {survey, HANG_IN_DRIVER};
+
+	block_tree_down(disk->number, &descent, note_cause);
+	return descent.cause;
+}
+
+/* --- the mirrors --- */
+
+/* A table has the administrator's word for the log device, which may be a path. */
+static bool find_number(const char *word, char number[BLOCK_NUMBER_SIZE])
+{
+	unsigned int major_number;
+	unsigned int minor_number;
+	struct stat node;
+
+	if (!device_node_parse(word, &major_number, &minor_number)) {
+		if (stat(word, &node) < 0 || !S_ISBLK(node.st_mode))
+			return false;
+		major_number = major(node.st_rdev);
+		minor_number = minor(node.st_rdev);
+	}
+	(void)snprintf(number, BLOCK_NUMBER_SIZE, "%u:%u", major_number, minor_number);
+	return true;
+}
+
+static void add_disk(struct survey *survey, struct mirror *mirror, const char *number)
+{
+	struct device *disk = need_device(survey, number);
+
+	disk->is_disk = true;
+	mirror->disks[mirror->disk_count++] = disk;
+	disk->is_held = find_cause(survey, disk) == HANG_IN_MULTIPATH;
+	/* Only clogd can give up a disk for which no application waits, and only in the mirrors that it handles. */
+	if (disk->is_held || disk->is_stalled || (mirror->table_id && probe_limit_is_stuck(number)))
+		mirror->is_suspect = true;
+}
+
+/* A mirror that cannot be read is left out, and so counts as a foreign user of its disks. */
+static void add_mirror(struct survey *survey, const struct device_entry *entry)
+{
+	struct mirror *mirror = &survey->mirrors[survey->mirror_count];
+	char number[BLOCK_NUMBER_SIZE];
+	struct dm_table table;
+	struct mirror_line line;
+
+	if (dm_table_read(entry->name, false, &table) || mirror_line_parse(table.parameters, &line))
+		return;
+	survey->mirror_count++;
+	(void)snprintf(number, sizeof(number), "%u:%u", entry->major_number, entry->minor_number);
+	*mirror = (struct mirror){.entry = entry,
+				  .device = need_device(survey, number),
+				  .table_id = line.devices_id,
+				  .leg_count = line.leg_count};
+	mirror->is_suspect = mirror->device->is_stalled;
+	for (size_t i = 0; i < line.leg_count; i++)
+		add_disk(survey, mirror, line.legs[i].device);
+	if (mirror_line_log_device(&line) && find_number(mirror_line_log_device(&line), number))
+		add_disk(survey, mirror, number);
+}
+
+static void add_probe(struct survey *survey, struct device *device, const char *mirror_name)
+{
+	if (device->probe)
+		return;
+	device->probe = &survey->probes[survey->probe_count++];
+	*device->probe = (struct hang_probe){.device = device->number, .mirror = mirror_name};
+}
+
+/*
+ * A read from a multipath device without paths would tell nothing new, and leave a process behind. What matters
+ * then is whether the other legs have had errors.
+ */
+static void plan_probes(struct survey *survey, const struct mirror *mirror)
+{
+	for (size_t i = 0; i < mirror->disk_count; i++)
+		if (mirror->disks[i]->is_held)
+			add_probe(survey, mirror->device, mirror->entry->name);
+		else
+			add_probe(survey, mirror->disks[i], NULL);
+}
+
+/* --- the answer --- */
+
+/* A disk may also answer reads while its writes hang. */
+static enum hang_answer answer_of(const struct device *disk)
+{
+	if (disk->is_held || !disk->probe->has_ended || disk->is_stalled)
+		return HANG_DISK_HANGS;
+	return disk->probe->works ? HANG_DISK_ANSWERS : HANG_DISK_FAILS;
+}
+
+/* A device with another one above it is claimed by that, so only the topmost ones can be mounted. */
+static bool print_user(void *context, const char *number)
+{
+	char name[DEVICE_NAME_SIZE];
+	struct dm_state state;
+
+	if (need_device(context, number)->is_disk)
+		return false;
+	if (!block_tree_has_holder(number) &&
+	    (!block_tree_read(number, "dm/name", name, sizeof(name)) ||
+	     dm_table_state(name, &state) < 0 || state.open_count > 0))
+		printf(HANG_LINE_USER " %s\n", number);
+	return true;
+}
+
+static bool print_queue(void *context, const char *number)
+{
+	struct device *device = need_device(context, number);
+
+	if (!holds_io(device))
+		return true;
+	printf(HANG_LINE_QUEUE " %s\n", number);
+	if (!device->has_users_listed)
+		block_tree_up(number, context, print_user);
+	device->has_users_listed = true;
+	return false;
+}
+
+static void print_mirror(struct survey *survey, const struct mirror *mirror)
+{
+	const struct hang_probe *status = mirror->device->probe;
+	struct legs_names names;
+	bool is_split = false;
+	bool hangs = false;
+
+	for (size_t i = 0; i < mirror->disk_count; i++)
+		hangs = hangs || answer_of(mirror->disks[i]) == HANG_DISK_HANGS;
+	if (!hangs)
+		return;
+	(void)legs_names_of(mirror->entry->name, &names, &is_split);
+	printf(HANG_LINE_MIRROR " %s %" PRIu32 " %d %d %d\n", mirror->entry->uuid, mirror->table_id,
+	       is_split, block_tree_is_suspended(mirror->device->number),
+	       mirror->device->is_stalled);
+	for (size_t i = 0; i < mirror->disk_count; i++) {
+		const struct device *disk = mirror->disks[i];
+
+		printf(HANG_LINE_DISK " %s %d %d %d %d %d\n", disk->number, i >= mirror->leg_count,
+		       answer_of(disk), find_cause(survey, disk),
+		       !disk->is_held || mirror->device->is_stalled ? HANG_PROBE_MS : 0,
+		       status && status->legs_with_errors & (1U << i));
+		block_tree_down(disk->number, survey, print_queue);
+	}
+}
+
+static int print_survey(char *stalled)
+{
+	struct device_list list = {0};
+	struct survey survey = {0};
+	int restore_error = multipath_restore();
+	int error = device_dm_scan(&list);
+
+	while (stalled)
+		need_device(&survey, strsep(&stalled, ","))->is_stalled = true;
+	survey.mirrors = memory_new(list.count + 1, sizeof(*survey.mirrors));
+	for (size_t i = 0; i < list.count; i++)
+		add_mirror(&survey, &list.entries[i]);
+	survey.probes = memory_new(survey.devices.count, sizeof(*survey.probes));
+	for (size_t i = 0; i < survey.mirror_count; i++)
+		if (survey.mirrors[i].is_suspect)
+			plan_probes(&survey, &survey.mirrors[i]);
+	if (!error)
+		error = hang_probe_all(survey.probes, survey.probe_count);
+	for (size_t i = 0; !error && i < survey.mirror_count; i++)
+		if (survey.mirrors[i].is_suspect)
+			print_mirror(&survey, &survey.mirrors[i]);
+	if (restore_error)
+		printf(HANG_LINE_AGAIN "\n");
+	free(survey.probes);
+	free(survey.mirrors);
+	uuidmap_clear(&survey.devices, free);
+	device_list_free(&list);
+	return fflush(stdout) ? -EIO : error;
+}
+
+static int release(char *devices)
+{
+	const char **list = memory_new(strlen(devices) + 1, sizeof(*list));
+	size_t count = 0;
+	int error;
+
+	while (devices)
+		list[count++] = strsep(&devices, ",");
+	device_child_protect();
+	error = multipath_release(list, count);
+	free((void *)list);
+	return error;
+}
+
+int hang_child_main(int argc, char **argv)
+{
+	bool surveys = argc == 4 && strcmp(argv[2], HANG_CHILD_SURVEY) == 0;
+
+	if (!surveys && (argc != 4 || strcmp(argv[2], HANG_CHILD_RELEASE) != 0))
+		return legs_child_main(argc, argv);
+	device_dm_init();
+	return -(surveys ? print_survey(argv[3]) : release(argv[3]));
+}
