@@ -54,12 +54,12 @@ enum ulog_type {
 #define ULOG_UNANSWERED 0x100U
 /*
  * An answer to IS_REMOTE_RECOVERING. The module lets this write pass, and all further ones until the next suspend
- * (module/kept.h). A kernel without it takes every answer but 0 for "wait", and asks again.
+ * (module/mark_cache.h). A kernel without it takes every answer but 0 for "wait", and asks again.
  */
 #define ULOG_ASK_NO_MORE 2
 /*
  * The region of an answer "none" to GET_RESYNC_WORK: the mirror has only one leg. The module then keeps marks until the next
- * suspend, as if all were in sync (module/kept.h). A kernel without it ignores the region of that answer.
+ * suspend, as if all were in sync (module/mark_cache.h). A kernel without it ignores the region of that answer.
  */
 #define ULOG_ONLY_LEG 0x6f6e6c79206c6567ULL
 

@@ -3,7 +3,7 @@
  * The dirty log "clogd": the kernel's own "userspace" log, which asks clogd for
  * each write, with a memory. It takes the same words in a table, speaks the same
  * protocol with the same daemon, and spares it the questions whose answers are
- * known (kept.h).
+ * known (mark_cache.h).
  */
 #include <linux/connector.h>
 #include <linux/device-mapper.h>
@@ -17,7 +17,7 @@
 #include <linux/timekeeping.h>
 #include <linux/workqueue.h>
 
-#include "kept.h"
+#include "mark_cache.h"
 
 #define DM_MSG_PREFIX "dirty region log clogd"
 
@@ -36,9 +36,9 @@ struct clogd_log {
 	char uuid[DM_UUID_LEN];
 	/* For all below. Nothing that holds it waits. */
 	spinlock_t lock;
-	struct kept kept;
+	struct mark_cache cache;
 	u8 message[sizeof(struct cn_msg) + sizeof(struct dm_ulog_request) +
-		   KEPT_CLEARS_MAX * sizeof(u64)] __aligned(8);
+		   MARK_CACHE_CLEARS_MAX * sizeof(u64)] __aligned(8);
 };
 
 static struct dm_dirty_log *asked(struct dm_dirty_log *log)
@@ -90,8 +90,8 @@ static void tidy(struct work_struct *work)
 	bool again;
 
 	spin_lock(&own->lock);
-	kept_tidy(&own->kept, now_ms());
-	again = own->kept.idle_count;
+	mark_cache_tidy(&own->cache, now_ms());
+	again = own->cache.idle_count;
 	spin_unlock(&own->lock);
 	if (again)
 		schedule_delayed_work(&own->tidy, HZ / 2);
@@ -100,7 +100,7 @@ static void tidy(struct work_struct *work)
 static void end(struct clogd_log *own)
 {
 	spin_lock(&own->lock);
-	kept_end(&own->kept);
+	mark_cache_end(&own->cache);
 	spin_unlock(&own->lock);
 }
 
@@ -121,8 +121,8 @@ static int clogd_ctr(struct dm_dirty_log *log, struct dm_target *ti, unsigned in
 	strscpy(own->uuid, argv[0], sizeof(own->uuid));
 	spin_lock_init(&own->lock);
 	INIT_DELAYED_WORK(&own->tidy, tidy);
-	own->kept.clear = send_clears;
-	own->kept.context = own;
+	own->cache.clear = send_clears;
+	own->cache.context = own;
 	log->context = own;
 	return 0;
 }
@@ -178,7 +178,7 @@ static int clogd_in_sync(struct dm_dirty_log *log, region_t region, int can_bloc
 {
 	struct clogd_log *own = log->context;
 
-	if (can_block ? READ_ONCE(own->kept.is_on) : kept_may_read(&own->kept, now_ms()))
+	if (can_block ? READ_ONCE(own->cache.is_on) : mark_cache_may_read(&own->cache, now_ms()))
 		return 1;
 	return own->asked->type->in_sync(own->asked, region, can_block);
 }
@@ -193,13 +193,13 @@ static int clogd_flush(struct dm_dirty_log *log)
 	int error;
 
 	spin_lock(&own->lock);
-	must_ask = kept_must_ask(&own->kept, begun_ms, &region);
+	must_ask = mark_cache_must_ask(&own->cache, begun_ms, &region);
 	spin_unlock(&own->lock);
 	if (must_ask)
 		own->asked->type->mark_region(own->asked, region);
 	error = own->asked->type->flush(own->asked);
 	spin_lock(&own->lock);
-	kept_flushed(&own->kept, begun_ms, !error);
+	mark_cache_flushed(&own->cache, begun_ms, !error);
 	spin_unlock(&own->lock);
 	return error;
 }
@@ -210,7 +210,7 @@ static void clogd_mark_region(struct dm_dirty_log *log, region_t region)
 	bool is_marked;
 
 	spin_lock(&own->lock);
-	is_marked = kept_mark(&own->kept, region);
+	is_marked = mark_cache_mark(&own->cache, region);
 	spin_unlock(&own->lock);
 	if (!is_marked)
 		own->asked->type->mark_region(own->asked, region);
@@ -222,7 +222,7 @@ static void clogd_clear_region(struct dm_dirty_log *log, region_t region)
 	bool is_kept;
 
 	spin_lock(&own->lock);
-	is_kept = kept_clear(&own->kept, region, now_ms());
+	is_kept = mark_cache_clear(&own->cache, region, now_ms());
 	spin_unlock(&own->lock);
 	if (is_kept)
 		schedule_delayed_work(&own->tidy, HZ / 2);
@@ -232,11 +232,11 @@ static void clogd_clear_region(struct dm_dirty_log *log, region_t region)
 
 static region_t get_sync_count(struct clogd_log *own, bool by_mirror)
 {
-	uint32_t ends = READ_ONCE(own->kept.ends);
+	uint32_t ends = READ_ONCE(own->cache.ends);
 	region_t count = own->asked->type->get_sync_count(own->asked);
 
 	spin_lock(&own->lock);
-	kept_counted(&own->kept, ends, count >= own->region_count, by_mirror);
+	mark_cache_counted(&own->cache, ends, count >= own->region_count, by_mirror);
 	spin_unlock(&own->lock);
 	return count;
 }
@@ -254,7 +254,7 @@ static void look_whether_all_is_in_sync(struct clogd_log *own)
 static int clogd_get_resync_work(struct dm_dirty_log *log, region_t *region)
 {
 	struct clogd_log *own = log->context;
-	uint32_t ends = READ_ONCE(own->kept.ends);
+	uint32_t ends = READ_ONCE(own->cache.ends);
 	bool wants_count;
 	int result;
 
@@ -263,9 +263,9 @@ static int clogd_get_resync_work(struct dm_dirty_log *log, region_t *region)
 	result = own->asked->type->get_resync_work(own->asked, region);
 	spin_lock(&own->lock);
 	if (!result)
-		kept_no_work(&own->kept, ends, *region);
-	kept_round(&own->kept, now_ms());
-	wants_count = !result && kept_wants_count(&own->kept, now_ms());
+		mark_cache_no_work(&own->cache, ends, *region);
+	mark_cache_round(&own->cache, now_ms());
+	wants_count = !result && mark_cache_wants_count(&own->cache, now_ms());
 	spin_unlock(&own->lock);
 	if (wants_count)
 		look_whether_all_is_in_sync(own);
@@ -278,7 +278,7 @@ static void clogd_set_region_sync(struct dm_dirty_log *log, region_t region, int
 
 	if (!in_sync) {
 		spin_lock(&own->lock);
-		kept_fail(&own->kept);
+		mark_cache_fail(&own->cache);
 		spin_unlock(&own->lock);
 	}
 	own->asked->type->set_region_sync(own->asked, region, in_sync);
@@ -290,7 +290,7 @@ static region_t clogd_get_sync_count(struct dm_dirty_log *log)
 	bool by_mirror = current->flags & PF_WQ_WORKER;
 
 	/* Until the answer is "all", the mirror's worker asks in each round. */
-	if (by_mirror && READ_ONCE(own->kept.has_one_leg))
+	if (by_mirror && READ_ONCE(own->cache.has_one_leg))
 		return own->region_count - 1;
 	return get_sync_count(own, by_mirror);
 }
@@ -317,10 +317,10 @@ static int clogd_is_remote_recovering(struct dm_dirty_log *log, region_t region)
 	int answer = 0;
 	bool may_write;
 
-	if (!READ_ONCE(own->kept.writes_pass))
+	if (!READ_ONCE(own->cache.writes_pass))
 		answer = own->asked->type->is_remote_recovering(own->asked, region);
 	spin_lock(&own->lock);
-	may_write = kept_may_write(&own->kept, region, answer);
+	may_write = mark_cache_may_write(&own->cache, region, answer);
 	spin_unlock(&own->lock);
 	return !may_write;
 }

@@ -8,8 +8,8 @@
 #include "cluster/engine/disk/logdisk.h"
 #include "cluster/engine/engine.h"
 #include "cluster/engine/legs/legs_input.h"
-#include "cluster/engine/marks/giveway.h"
 #include "cluster/engine/marks/marks.h"
+#include "cluster/engine/marks/resync_barrier.h"
 #include "cluster/engine/marks/retained.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/housekeeping.h"
@@ -24,10 +24,10 @@
 static void take_log(struct engine *engine, const struct locallog *log)
 {
 	const uint64_t deadlines_ms[] = {
-		retained_deadline(engine, log),      logdisk_deadline(engine, log),
-		logdisk_slots_deadline(engine, log), recovery_deadline(engine, log),
-		suspend_deadline(engine, log),       synccount_deadline(log),
-		giveway_deadline(engine, log),
+		retained_deadline(engine, log),       logdisk_deadline(engine, log),
+		logdisk_slots_deadline(engine, log),  recovery_deadline(engine, log),
+		suspend_deadline(engine, log),        synccount_deadline(log),
+		resync_barrier_deadline(engine, log),
 	};
 
 	for (size_t i = 0; i < sizeof(deadlines_ms) / sizeof(deadlines_ms[0]); i++)

@@ -29,7 +29,7 @@
 #include "cluster/engine/node/reports.h"
 #include "cluster/engine/peers/housekeeping.h"
 #include "cluster/engine/peers/peers.h"
-#include "cluster/engine/peers/rivals.h"
+#include "cluster/engine/peers/split_brain.h"
 #include "cluster/engine/progress.h"
 #include "cluster/engine/proposals/proposals.h"
 #include "cluster/engine/recovery/recovery.h"
@@ -134,9 +134,9 @@ void engine_recall_interrupted(struct engine *engine, const char *uuid)
 	interrupted_recall(engine, uuid);
 }
 
-void engine_recall_held(struct engine *engine, const char *uuid, uint32_t devices_id)
+void engine_recall_suspended(struct engine *engine, const char *uuid, uint32_t devices_id)
 {
-	outdated_recall_held(engine, uuid, devices_id);
+	outdated_recall_suspended(engine, uuid, devices_id);
 }
 
 void engine_recall_devices(struct engine *engine, const char *uuid, uint32_t devices_id,
@@ -162,13 +162,13 @@ void engine_recall_comparison(struct engine *engine, const char *uuid,
 
 static void finish(struct engine *engine)
 {
-	if (rivals_follow(engine))
+	if (split_brain_follow(engine))
 		progress_all_logs(engine);
 	if (engine->carried)
 		carried_settle(engine);
 	identity_follow(engine);
 	proposals_follow(engine);
-	if (engine->held_seen)
+	if (engine->any_queued)
 		requests_start_over(engine);
 	reconciler_follow(engine);
 	if (outbox_is_empty(engine->outbox))
@@ -227,7 +227,7 @@ static int take_message(struct engine *engine, uint32_t node, const void *bytes,
 	struct wire_hello hello;
 	struct wire_snapshot_begin begin;
 	struct wire_snapshot_data data;
-	uint64_t census;
+	uint64_t exchange;
 	int result;
 
 	bytes_reader_init(&reader, bytes, size);
@@ -242,10 +242,10 @@ static int take_message(struct engine *engine, uint32_t node, const void *bytes,
 		if (result == 0)
 			membership_hello(engine->membership, node, &hello);
 		return result;
-	case WIRE_CENSUS:
-		result = wire_census_decode(&reader, &census);
+	case WIRE_EXCHANGE:
+		result = wire_exchange_decode(&reader, &exchange);
 		if (result == 0)
-			membership_census(engine->membership, census);
+			membership_exchange(engine->membership, exchange);
 		return result;
 	case WIRE_SNAPSHOT_BEGIN:
 		result = wire_snapshot_begin_decode(&reader, &begin);
@@ -289,7 +289,7 @@ void engine_view(struct engine *engine, uint64_t now_ms, const struct view *view
 	/* Ahead of this node's HELLO, so that the state has no slots when an older daemon is to get it. */
 	for (struct locallog *log = engine->logs; log; log = log->next)
 		slot_end(engine, log);
-	rivals_view(engine, view);
+	split_brain_view(engine, view);
 	membership_view(engine->membership, view);
 	peers_add_members(engine);
 	housekeeping_run(engine);
@@ -303,14 +303,14 @@ void engine_quorum(struct engine *engine, uint64_t now_ms, enum quorum quorum, u
 	regionwatch_doubt(engine);
 	if (quorum == QUORUM_NO && engine->quorum != QUORUM_NO)
 		reports_quorum_lost(engine);
-	rivals_add_nodes(engine, nodes, node_count);
+	split_brain_add_nodes(engine, nodes, node_count);
 	legs_nodes_change(engine, nodes, node_count);
 	engine->cluster_node_count = node_count < VIEW_NODES_MAX ? node_count : VIEW_NODES_MAX;
 	if (node_count > 0)
 		memcpy(engine->cluster_nodes, nodes, engine->cluster_node_count * sizeof(nodes[0]));
 	if (quorum == QUORUM_YES)
 		reconciler_follow_nodes(engine);
-	if (rivals_quorum(engine, quorum, ring))
+	if (split_brain_quorum(engine, quorum, ring))
 		progress_all_logs(engine);
 	housekeeping_run(engine);
 	finish_all(engine);
@@ -349,7 +349,7 @@ void engine_device_cycled(struct engine *engine, uint64_t now_ms, const char *uu
 	finish_all(engine);
 }
 
-void engine_device_held(struct engine *engine, uint64_t now_ms, const char *uuid, int result)
+void engine_device_suspended(struct engine *engine, uint64_t now_ms, const char *uuid, int result)
 {
 	arrive(engine, now_ms);
 	outdated_answered(engine, uuid, result);
@@ -475,13 +475,13 @@ void engine_legs_changed(struct engine *engine, uint64_t now_ms, const char *uui
 	finish(engine);
 }
 
-enum engine_hold engine_hold_leg(struct engine *engine, uint64_t now_ms, const char *uuid,
-				 unsigned int place, bool held)
+enum engine_offline engine_set_leg_offline(struct engine *engine, uint64_t now_ms, const char *uuid,
+					   unsigned int place, bool offline)
 {
-	enum engine_hold result;
+	enum engine_offline result;
 
 	arrive(engine, now_ms);
-	result = legs_set_offline(engine, uuid, place, held);
+	result = legs_set_offline(engine, uuid, place, offline);
 	finish(engine);
 	return result;
 }
@@ -528,7 +528,7 @@ int engine_fenced(struct engine *engine, uint64_t now_ms, uint32_t node)
 	struct wire_op op = {.kind = OP_FENCED, .node = node};
 
 	arrive(engine, now_ms);
-	if (!rivals_await_fencing(engine, node))
+	if (!split_brain_awaits_fencing(engine, node))
 		return -ENOENT;
 	node_send(engine, NULL, &op);
 	finish_all(engine);

@@ -45,8 +45,8 @@ void engine_recall_one_leg(struct engine *engine, const char *uuid, uint64_t lui
 void engine_recall_table(struct engine *engine, const char *uuid, uint64_t luid);
 /* A log whose reconnect was still open when the daemon and its guard died (`guard_reconnect`); before any input. */
 void engine_recall_interrupted(struct engine *engine, const char *uuid);
-/* What was given to `remember_held` and to `keep_devices`; before any input. */
-void engine_recall_held(struct engine *engine, const char *uuid, uint32_t devices_id);
+/* What was given to `remember_suspended` and to `keep_devices`; before any input. */
+void engine_recall_suspended(struct engine *engine, const char *uuid, uint32_t devices_id);
 void engine_recall_devices(struct engine *engine, const char *uuid, uint32_t devices_id,
 			   uint64_t changeovers);
 /* What was given to `met`; before any input. */
@@ -73,10 +73,10 @@ void engine_disconnected(struct engine *engine, uint64_t now_ms);
 void engine_disk_done(struct engine *engine, uint64_t now_ms, const struct disk_result *result);
 void engine_device_cycled(struct engine *engine, uint64_t now_ms, const char *uuid, int result);
 /*
- * Answer of hold_device: 0; -ENOENT: no device has that table; -EBUSY: somebody else changes it; -EPERM and -EOPNOTSUPP: it
+ * Answer of suspend_device: 0; -ENOENT: no device has that table; -EBUSY: somebody else changes it; -EPERM and -EOPNOTSUPP: it
  * must not be suspended, for the system runs from it, or a leg is not in use; or another negative errno.
  */
-void engine_device_held(struct engine *engine, uint64_t now_ms, const char *uuid, int result);
+void engine_device_suspended(struct engine *engine, uint64_t now_ms, const char *uuid, int result);
 /* Answer of flush_legs: 0, LEGS_WITHOUT_CACHE, or a negative errno. */
 void engine_legs_flushed(struct engine *engine, uint64_t now_ms, const char *uuid, int result);
 /* Answer of read_errors: 0, LEGS_HAD_ERRORS, or a negative errno. */
@@ -120,8 +120,8 @@ void engine_prepared(struct engine *engine, uint64_t now_ms, const char *uuid, u
  * An administrator takes a leg of a mirror out of use on all nodes, until he gives it back. The status tells when it has
  * come to that: engine_leg_status, and `changing` of the log.
  */
-enum engine_hold engine_hold_leg(struct engine *engine, uint64_t now_ms, const char *uuid,
-				 unsigned int place, bool held);
+enum engine_offline engine_set_leg_offline(struct engine *engine, uint64_t now_ms, const char *uuid,
+					   unsigned int place, bool offline);
 /*
  * An administrator limits how fast a log is copied by all nodes together, as settings->resync_limit does, which this
  * replaces for all logs (uuid ""). Daemons that start later go by their settings.
@@ -167,7 +167,7 @@ uint64_t engine_deadline_ms(const struct engine *engine);
  */
 bool engine_quiesce(struct engine *engine, uint64_t now_ms);
 /*
- * The last input but requests: what is held, and what comes yet, goes back to
+ * The last input but requests: those that are queued, and later ones, go back to
  * the kernel, which asks the next daemon 2 s later. Unanswered it would be 15 s.
  */
 void engine_hand_back(struct engine *engine, uint64_t now_ms);
@@ -259,7 +259,7 @@ struct engine_status {
 	const uint32_t *members;
 	size_t member_count;
 	struct nodelist
-		rivals; /* may be quorate as well as this half of a cluster: it waits for their fencing */
+		other_half; /* may be quorate as well as this half of a cluster: it waits for their fencing */
 	const struct engine_counter *counters; /* of the node */
 	size_t counter_count;
 	const struct engine_settings *settings;

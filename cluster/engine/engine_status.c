@@ -13,7 +13,7 @@
 #include "cluster/engine/marks/marks.h"
 #include "cluster/engine/node/comparisons.h"
 #include "cluster/engine/node/node.h"
-#include "cluster/engine/peers/rivals.h"
+#include "cluster/engine/peers/split_brain.h"
 #include "cluster/engine/recovery/recovery.h"
 #include "cluster/engine/stack/reconciler.h"
 #include "cluster/engine/tables/outdated.h"
@@ -32,7 +32,7 @@ static const char *const counter_names[COUNTER_COUNT] = {
 	[COUNTER_DISK_WRITES] = "log_device_writes",
 	[COUNTER_DISK_ERRORS] = "log_device_errors",
 	[COUNTER_RECOVERED] = "regions_recovered",
-	[COUNTER_HELD] = "requests_held",
+	[COUNTER_QUEUED] = "requests_held",
 	[COUNTER_LEG_FLUSHES] = "leg_flushes",
 	[COUNTER_SLOT_WRITES] = "slot_writes",
 };
@@ -47,7 +47,7 @@ void engine_status(const struct engine *engine, struct engine_status *status)
 		.protocol = membership_version(engine->membership),
 		.quorate = engine->quorum == QUORUM_YES,
 		.joined = membership_is_live(engine->membership),
-		.rivals = rivals_list(engine),
+		.other_half = split_brain_other_half(engine),
 		.counters = &counter,
 		.counter_count = 1,
 		.settings = &engine->settings,
@@ -175,13 +175,13 @@ static void add_lost(struct lists *lists, struct engine_log_status *status, uint
 }
 
 /* Beside the dead whose marks it has: those without whose fencing nothing goes on. */
-static void list_rivals(const struct engine *engine, struct lists *lists,
-			struct engine_log_status *status)
+static void list_other_half(const struct engine *engine, struct lists *lists,
+			    struct engine_log_status *status)
 {
-	const struct nodelist rivals = rivals_list(engine);
+	const struct nodelist other_half = split_brain_other_half(engine);
 
-	for (uint32_t i = 0; i < rivals.count; i++)
-		add_lost(lists, status, rivals.nodes[i]);
+	for (uint32_t i = 0; i < other_half.count; i++)
+		add_lost(lists, status, other_half.nodes[i]);
 	status->waits_for_fencing = status->lost_count > 0;
 	status->lost = lists->lost;
 }
@@ -307,7 +307,7 @@ static void describe_legs(const struct engine *engine, struct lists *lists,
 			unused    ? "a leg is not in use"
 			: copying ? "a leg is listed as incomplete"
 				  : "the log device is not in use");
-	else if (unused && lists->legs[unused - 1].held)
+	else if (unused && lists->legs[unused - 1].offline)
 		(void)snprintf(lists->legs_reason, sizeof(lists->legs_reason),
 			       "leg %zu of %zu was taken out of use: the mirror continues without "
 			       "it until 'clogctl leg' returns it",
@@ -439,7 +439,7 @@ static void visit_log(const struct engine *engine, const struct locallog *log,
 	if (log)
 		describe_local(engine, log, lists, &status);
 	status.comparison = comparisons_find(engine, status.uuid);
-	list_rivals(engine, lists, &status);
+	list_other_half(engine, lists, &status);
 	describe_legs(engine, lists, &status);
 	describe_waiting(engine, log, lists, &status);
 	describe_change(engine, lists, &status);

@@ -12,7 +12,7 @@
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/node/regionwatch.h"
 #include "cluster/engine/peers/peers.h"
-#include "cluster/engine/peers/rivals.h"
+#include "cluster/engine/peers/split_brain.h"
 #include "cluster/engine/progress.h"
 #include "cluster/engine/proposals/proposals.h"
 #include "cluster/engine/recovery/recovery.h"
@@ -240,7 +240,7 @@ static void node_operation(struct engine *engine, uint32_t origin, const struct 
 	bool unproven = replica_is_unproven(engine->replica);
 
 	node_touch_all(engine);
-	if (op->kind == OP_FOUNDED && op->doubtful && unproven && rivals_may_have_gone_on(engine))
+	if (op->kind == OP_FOUNDED && op->doubtful && unproven && split_brain_was_possible(engine))
 		legs_doubt_logs(engine);
 	apply_one(engine, origin, op);
 	if (op->kind == OP_FOUNDED && unproven)

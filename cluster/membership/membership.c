@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Views, quorum and snapshots as membership sees them; who has the state is census.c. */
+/* Views, quorum and snapshots as membership sees them; who has the state is state_exchange.c. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -223,13 +223,13 @@ void membership_view(struct membership *membership, const struct view *view)
 	note_merged(membership, view);
 	follow_view(membership, view);
 	/* The one that was to ask, or to answer, may have left: ask again. */
-	if (has_joins(view) || !census_lowest_live(membership) ||
-	    (membership->census && has_leavers(view)))
-		census_start(membership);
+	if (has_joins(view) || !exchange_lowest_live(membership) ||
+	    (membership->is_exchanging && has_leavers(view)))
+		exchange_start(membership);
 	else
-		census_serve(membership);
-	if (!membership->census)
-		census_agree(membership);
+		exchange_serve(membership);
+	if (!membership->is_exchanging)
+		exchange_agree(membership);
 }
 
 void membership_snapshot_begin(struct membership *membership, uint32_t node,
@@ -249,18 +249,18 @@ static void finish_join(struct membership *membership)
 	membership->era = membership_known_era(membership);
 	if (transfer_in_finish(membership->incoming, &membership->ports) < 0) {
 		membership->join_id++;
-		census_say_hello(membership, true);
+		exchange_say_hello(membership, true);
 		return;
 	}
-	/* In a census its answer counts, not what it has become since: everybody has to decide alike. */
-	if (self && !membership->census)
+	/* In a state exchange its answer counts, not what it has become since: everybody has to decide alike. */
+	if (self && !membership->is_exchanging)
 		self->state = HELLO_LIVE;
 	membership_become_live(membership);
 	membership->proven_era = membership->era;
 	membership->took_over = true;
 	/* It was sent before quorum was lost. */
 	membership->cut_off = membership->quorum == QUORUM_NO;
-	census_say_hello(membership, true);
+	exchange_say_hello(membership, true);
 }
 
 void membership_snapshot_data(struct membership *membership, uint32_t node,
@@ -295,7 +295,7 @@ void membership_count_quorum(struct membership *membership)
 	if (!membership_is_live(membership) || (!membership->parted && membership->era > 0))
 		return;
 	begin_era(membership);
-	census_say_hello(membership, true);
+	exchange_say_hello(membership, true);
 }
 
 void membership_recall_nodes(struct membership *membership, const uint32_t *nodes, size_t count)
@@ -363,20 +363,20 @@ void membership_quorum(struct membership *membership, enum quorum quorum, uint64
 	membership->quorate_count = count;
 	if (count > 0)
 		memcpy(membership->quorate, nodes, count * sizeof(nodes[0]));
-	/* The view of a merge comes before: in a census the hello has already said what is known. */
-	if (!membership->census && may_be_behind(membership)) {
-		census_call(membership);
+	/* The view of a merge comes before: in a state exchange the hello has already said what is known. */
+	if (!membership->is_exchanging && may_be_behind(membership)) {
+		exchange_call(membership);
 		return;
 	}
-	if (!membership->census)
+	if (!membership->is_exchanging)
 		membership->cut_off = false;
 	take_owed_era(membership);
 	membership_count_quorum(membership);
 	/* Who has the state is still to be decided: if this node founds it, it has to count this quorum. */
-	if (membership->census || membership->member_count == 0)
+	if (membership->is_exchanging || membership->member_count == 0)
 		return;
 	membership->parted = false;
-	census_serve(membership);
+	exchange_serve(membership);
 }
 
 void membership_disconnected(struct membership *membership)
@@ -384,7 +384,7 @@ void membership_disconnected(struct membership *membership)
 	membership->cut_off = true;
 	membership->parted = true;
 	membership->member_count = 0;
-	membership->census = false;
+	membership->is_exchanging = false;
 	membership->capabilities = 0;
 	membership->quorum = QUORUM_NO;
 	membership->refused = true;
@@ -401,7 +401,7 @@ void membership_pump(struct membership *membership)
 
 bool membership_is_live(const struct membership *membership)
 {
-	/* Cut off, it may be the authority yet, but the census has to say so first. */
+	/* Cut off, it may be the authority yet, but the state exchange has to say so first. */
 	return membership->live && !membership->cut_off;
 }
 
@@ -412,7 +412,7 @@ bool membership_is_member(const struct membership *membership, uint32_t node)
 
 uint32_t membership_capabilities(const struct membership *membership)
 {
-	return membership->census ? 0 : membership->capabilities;
+	return membership->is_exchanging ? 0 : membership->capabilities;
 }
 
 uint32_t membership_find_unable(const struct membership *membership, uint32_t capability)
@@ -423,9 +423,9 @@ uint32_t membership_find_unable(const struct membership *membership, uint32_t ca
 	return 0;
 }
 
-bool membership_is_in_census(const struct membership *membership)
+bool membership_is_in_exchange(const struct membership *membership)
 {
-	return membership->census;
+	return membership->is_exchanging;
 }
 
 uint8_t membership_version(const struct membership *membership)

@@ -2,11 +2,11 @@
 /*
  * Who is in the group, who has the state, and how the others get it.
  *
- * After a view with joins the lowest member calls a census and every member says
+ * After a view with joins the lowest member calls a state exchange and every member says
  * hello with what it knows. When all have, each decides alike: those with the
  * live state keep it; with none, the furthest of those that were cut off founds
  * it anew; with none of these either, the lowest node starts with an empty
- * state (census.c). The lowest live member
+ * state (state_exchange.c). The lowest live member
  * serves: it announces a snapshot by an ordered message, so that its place in
  * the order is known to all, and sends the bytes behind it. The joiner keeps
  * what is ordered after the announcement and applies it on top.
@@ -64,7 +64,7 @@ void membership_recall_nodes(struct membership *membership, const uint32_t *node
 
 /* Inputs, in their order. */
 void membership_view(struct membership *membership, const struct view *view);
-void membership_census(struct membership *membership, uint64_t census);
+void membership_exchange(struct membership *membership, uint64_t exchange);
 void membership_hello(struct membership *membership, uint32_t node, const struct wire_hello *hello);
 void membership_snapshot_begin(struct membership *membership, uint32_t node,
 			       const struct wire_snapshot_begin *begin);
@@ -106,10 +106,10 @@ bool membership_is_server(const struct membership *membership);
 uint8_t membership_version(const struct membership *membership);
 /* What all members are able to (wire.h says how to use it); nothing while it is not known of each. */
 uint32_t membership_capabilities(const struct membership *membership);
-/* After the census: a member that lacks this ability, or 0. */
+/* After the state exchange: a member that lacks this ability, or 0. */
 uint32_t membership_find_unable(const struct membership *membership, uint32_t capability);
-/* Some members have not answered the census yet. */
-bool membership_is_in_census(const struct membership *membership);
+/* Some members have not answered the state exchange yet. */
+bool membership_is_in_exchange(const struct membership *membership);
 const uint32_t *membership_members(const struct membership *membership, size_t *count);
 
 #endif

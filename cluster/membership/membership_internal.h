@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Shared by membership.c (views, snapshots, quorum) and census.c (who has the state). */
+/* Shared by membership.c (views, snapshots, quorum) and state_exchange.c (who has the state). */
 #ifndef CLOGD_CLUSTER_MEMBERSHIP_INTERNAL_H
 #define CLOGD_CLUSTER_MEMBERSHIP_INTERNAL_H
 
@@ -9,9 +9,9 @@
 
 struct member {
 	uint32_t node;
-	bool counted; /* answered the census that goes on */
+	bool counted; /* answered the state exchange that goes on */
 	bool vouching; /* was no further behind than the last quorum it took part in, when the state was founded anew */
-	bool merged; /* came from another partition after the last census had ended */
+	bool merged; /* came from another partition after the last state exchange had ended */
 	enum hello_state state;
 	uint64_t join_id;
 	uint64_t lineage, era;
@@ -42,12 +42,12 @@ struct membership {
 	bool took_over;        /* a state that others had gone on with */
 	uint64_t
 		era; /* the ring of the last quorum found after nodes were lost; 0: never had one */
-	uint64_t proven_era; /* the same, before the present state was founded */
-	bool owes_era;       /* the state was proven, and this node did not know its quorum then */
-	bool census;         /* not all members have said hello yet */
-	uint64_t census_id;  /* 0: not called yet */
-	uint64_t decided_id; /* of the last census that came to its end */
-	uint64_t census_count;
+	uint64_t proven_era;  /* the same, before the present state was founded */
+	bool owes_era;        /* the state was proven, and this node did not know its quorum then */
+	bool is_exchanging;   /* not all members have said hello yet */
+	uint64_t exchange_id; /* 0: not called yet */
+	uint64_t decided_id;  /* of the last state exchange that came to its end */
+	uint64_t exchange_count;
 	uint8_t version;
 	uint32_t capabilities; /* common to those of the last decision who are still there */
 	struct member members[VIEW_NODES_MAX];
@@ -74,15 +74,15 @@ void membership_count_quorum(struct membership *membership);
 uint64_t membership_known_era(const struct membership *membership);
 
 /* Asks everybody; the lowest member does it. */
-void census_start(struct membership *membership);
+void exchange_start(struct membership *membership);
 /* Asks everybody, whoever else may. */
-void census_call(struct membership *membership);
-void census_say_hello(struct membership *membership, bool unasked);
+void exchange_call(struct membership *membership);
+void exchange_say_hello(struct membership *membership, bool unasked);
 /* The lowest member that has the live state, as far as hellos tell; 0 for none. */
-uint32_t census_lowest_live(const struct membership *membership);
+uint32_t exchange_lowest_live(const struct membership *membership);
 /* What all members speak and are able to, once all have said so. */
-void census_agree(struct membership *membership);
+void exchange_agree(struct membership *membership);
 /* The server: snapshots for those that lack the state. */
-void census_serve(struct membership *membership);
+void exchange_serve(struct membership *membership);
 
 #endif

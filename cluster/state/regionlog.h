@@ -85,11 +85,11 @@ struct regionlog_attach {
 	uint64_t valid_count; /* the device has bits for the regions below it */
 	/*
 	 * The regions that the device calls dirty; NULL when it was not read.
-	 * regionlog_attach() may empty the set, the caller frees it. With `drafted` they
-	 * were ordered before, in pieces (drafts.h).
+	 * regionlog_attach() may empty the set, the caller frees it. With `staged` they
+	 * were ordered before, in pieces (staged_bitmaps.h).
 	 */
 	struct regionset *unsynced;
-	bool drafted;
+	bool staged;
 };
 
 /* An empty log that no node has. */

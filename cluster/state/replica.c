@@ -20,7 +20,7 @@ void replica_free(struct replica *replica)
 	if (!replica)
 		return;
 	uuidmap_clear(&replica->logs, free_log);
-	drafts_free(&replica->drafts);
+	staged_free(&replica->staged);
 	free(replica->changed.bits);
 	free(replica);
 }
@@ -69,9 +69,9 @@ uint64_t replica_generation(const struct replica *replica, const char *uuid)
 	return log ? log->generation : replica->generation;
 }
 
-uint32_t replica_drafting_node(const struct replica *replica, const char *uuid)
+uint32_t replica_staging_node(const struct replica *replica, const char *uuid)
 {
-	return drafts_owner(&replica->drafts, uuid);
+	return staged_owner(&replica->staged, uuid);
 }
 
 void replica_drop_if_unused(struct replica *replica, const char *uuid)

@@ -33,8 +33,8 @@ struct regionlog *replica_log(const struct replica *replica, size_t index);
 /* When this number changes, what was read from the log's device before is stale. There is one for unknown logs too. */
 uint64_t replica_generation(const struct replica *replica, const char *uuid);
 
-/* The node that is sending what it read from the log's device (drafts.h); 0: none. */
-uint32_t replica_drafting_node(const struct replica *replica, const char *uuid);
+/* The node that is sending what it read from the log's device (staged_bitmaps.h); 0: none. */
+uint32_t replica_staging_node(const struct replica *replica, const char *uuid);
 
 /* What an operation did, so that each node can act on it. */
 struct replica_outcome {

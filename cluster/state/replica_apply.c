@@ -8,16 +8,16 @@ static void apply_attach(struct replica *replica, uint32_t origin, const struct 
 	bool known = replica_find(replica, op->uuid) != NULL;
 	struct regionlog *log = replica_need_log(replica, op->uuid);
 	uint64_t old_count = log->region_count;
-	struct regionset *drafted = drafts_take(&replica->drafts, op->uuid, origin, &op->attach);
+	struct regionset *staged = staged_take(&replica->staged, op->uuid, origin, &op->attach);
 	struct regionlog_attach brought = op->attach;
 
-	if (drafted)
-		brought.unsynced = drafted;
+	if (staged)
+		brought.unsynced = staged;
 	if (!known && replica->attendance.strangers.count > 0)
 		regionlog_expect(log, origin, replica->attendance.strangers.nodes,
 				 replica->attendance.strangers.count);
 	outcome->attach = regionlog_attach(log, origin, &brought);
-	regionset_free(drafted);
+	regionset_free(staged);
 	outcome->refused = outcome->attach != ATTACH_OK && outcome->attach != ATTACH_FIRST;
 	if (outcome->refused && !known) {
 		/* Never was: no generation is used up, or attachers would make each other read again. */
@@ -26,7 +26,7 @@ static void apply_attach(struct replica *replica, uint32_t origin, const struct 
 	}
 	outcome->log = log;
 	if (outcome->attach == ATTACH_FIRST) {
-		drafts_drop(&replica->drafts, op->uuid, 0);
+		staged_drop(&replica->staged, op->uuid, 0);
 		outcome->bits_changed = true;
 		outcome->changed_from =
 			op->attach.sync == LOG_SYNC_DEFAULT ? op->attach.valid_count : 0;
@@ -48,12 +48,12 @@ static void apply_state(struct replica *replica, uint32_t origin, const struct w
 
 	outcome->log = replica_find(replica, op->uuid);
 	if (op->end == 0) {
-		drafts_drop(&replica->drafts, op->uuid, origin);
+		staged_drop(&replica->staged, op->uuid, origin);
 		return;
 	}
 	outcome->refused = (log && regionlog_any_attached(log)) ||
 			   op->attach.generation != replica_generation(replica, op->uuid) ||
-			   !drafts_add(&replica->drafts, origin, op);
+			   !staged_add(&replica->staged, origin, op);
 }
 
 static void apply_update(struct regionlog *log, uint32_t origin, const struct wire_op *op)
@@ -153,7 +153,7 @@ static void apply_founded(struct replica *replica, const struct wire_op *op)
 		return;
 	replica->unproven = false;
 	/* Those who sent them may be gone, unseen; those who are not begin anew. */
-	drafts_drop(&replica->drafts, NULL, 0);
+	staged_drop(&replica->staged, NULL, 0);
 	attendance_set_strangers(&replica->attendance, op->regions, op->region_count);
 	for (size_t i = 0; op->doubtful && i < replica->logs.count; i++) {
 		regionlog_invalidate(replica_log(replica, i));
@@ -174,7 +174,7 @@ static void apply_fenced(struct replica *replica, uint32_t node)
 void replica_daemon_gone(struct replica *replica, uint32_t node)
 {
 	attendance_daemon_gone(&replica->attendance, node);
-	drafts_drop(&replica->drafts, NULL, node);
+	staged_drop(&replica->staged, NULL, node);
 	for (size_t i = 0; i < replica->logs.count; i++)
 		regionlog_daemon_gone(replica_log(replica, i), node);
 	replica_drop_unused(replica);
@@ -183,7 +183,7 @@ void replica_daemon_gone(struct replica *replica, uint32_t node)
 void replica_node_down(struct replica *replica, uint32_t node)
 {
 	attendance_node_gone(&replica->attendance, node);
-	drafts_drop(&replica->drafts, NULL, node);
+	staged_drop(&replica->staged, NULL, node);
 	for (size_t i = 0; i < replica->logs.count; i++)
 		regionlog_node_down(replica_log(replica, i), node);
 	replica_drop_unused(replica);

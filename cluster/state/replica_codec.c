@@ -14,7 +14,7 @@ void replica_encode(const struct replica *replica, struct bytes_buffer *buffer)
 	bytes_put_u32(buffer, (uint32_t)replica->logs.count);
 	for (size_t i = 0; i < replica->logs.count; i++)
 		regionlog_encode(replica_log(replica, i), buffer);
-	drafts_encode(&replica->drafts, buffer);
+	staged_encode(&replica->staged, buffer);
 }
 
 struct replica *replica_decode(const void *bytes, size_t size)
@@ -43,7 +43,7 @@ struct replica *replica_decode(const void *bytes, size_t size)
 		uuidmap_add(&replica->logs, log->uuid, log);
 	}
 	if (!reader.failed)
-		drafts_decode(&replica->drafts, &reader);
+		staged_decode(&replica->staged, &reader);
 	if (bytes_reader_done(&reader))
 		return replica;
 	replica_free(replica);

@@ -9,8 +9,8 @@
 
 #include "cluster/state/attendance.h"
 #include "cluster/state/changedbits.h"
-#include "cluster/state/drafts.h"
 #include "cluster/state/replica.h"
+#include "cluster/state/staged_bitmaps.h"
 #include "common/uuidmap.h"
 
 struct replica {
@@ -20,7 +20,7 @@ struct replica {
 	bool unproven;       /* founded, and OP_FOUNDED has not come yet */
 	struct attendance attendance;
 	struct uuidmap logs; /* struct regionlog */
-	struct drafts drafts;
+	struct staged_bitmaps staged;
 	struct changedbits
 		changed; /* by the last operation on a log; not part of the replicated state */
 };

@@ -24,10 +24,10 @@ int wire_open(struct bytes_reader *reader, enum wire_kind *kind)
 	if (reader->failed || magic != WIRE_MAGIC)
 		return -EBADMSG;
 	/* Versions are agreed with these two, so they are read whatever their sender speaks. */
-	if (value != WIRE_HELLO && value != WIRE_CENSUS &&
+	if (value != WIRE_HELLO && value != WIRE_EXCHANGE &&
 	    (version < WIRE_VERSION_MIN || version > WIRE_VERSION_MAX))
 		return -EPROTO;
-	if (value < WIRE_HELLO || value > WIRE_CENSUS)
+	if (value < WIRE_HELLO || value > WIRE_EXCHANGE)
 		return -EBADMSG;
 	*kind = (enum wire_kind)value;
 	return 0;
@@ -68,7 +68,7 @@ void wire_hello_encode(const struct wire_hello *hello, struct bytes_buffer *buff
 	bytes_put_u64(buffer, hello->lineage);
 	bytes_put_u64(buffer, hello->era);
 	bytes_put_u64(buffer, hello->position);
-	bytes_put_u64(buffer, hello->census);
+	bytes_put_u64(buffer, hello->exchange);
 	bytes_put_u8(buffer, hello->unasked);
 	/* Older daemons read no further. */
 	if (hello->capabilities)
@@ -86,7 +86,7 @@ int wire_hello_decode(struct bytes_reader *reader, struct wire_hello *hello)
 	hello->lineage = bytes_get_u64(reader);
 	hello->era = bytes_get_u64(reader);
 	hello->position = bytes_get_u64(reader);
-	hello->census = bytes_get_u64(reader);
+	hello->exchange = bytes_get_u64(reader);
 	hello->unasked = bytes_get_u8(reader) != 0;
 	hello->capabilities = bytes_left(reader) > 0 ? bytes_get_u32(reader) : 0;
 	/* A later version may add fields behind these. */
@@ -96,15 +96,15 @@ int wire_hello_decode(struct bytes_reader *reader, struct wire_hello *hello)
 	return 0;
 }
 
-void wire_census_encode(uint64_t census, struct bytes_buffer *buffer)
+void wire_exchange_encode(uint64_t exchange, struct bytes_buffer *buffer)
 {
-	bytes_put_u64(buffer, census);
+	bytes_put_u64(buffer, exchange);
 }
 
-int wire_census_decode(struct bytes_reader *reader, uint64_t *census)
+int wire_exchange_decode(struct bytes_reader *reader, uint64_t *exchange)
 {
-	*census = bytes_get_u64(reader);
-	return reader->failed || *census == 0 ? -EBADMSG : 0;
+	*exchange = bytes_get_u64(reader);
+	return reader->failed || *exchange == 0 ? -EBADMSG : 0;
 }
 
 void wire_snapshot_begin_encode(const struct wire_snapshot_begin *begin,

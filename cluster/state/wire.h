@@ -28,7 +28,7 @@ enum wire_kind {
 	WIRE_SNAPSHOT_BEGIN = 2,
 	WIRE_SNAPSHOT_DATA = 3,
 	WIRE_OPS = 4,
-	WIRE_CENSUS = 5,
+	WIRE_EXCHANGE = 5,
 };
 
 enum wire_op_kind {
@@ -182,8 +182,8 @@ struct wire_hello {
 		era; /* ring of the last quorum found after nodes were lost, as far as this state goes; 0: it never had quorum */
 	uint64_t position;
 	uint64_t
-		census; /* the census that this answers; with `unasked`, the last one that was decided */
-	bool unasked;          /* sent because the sender's state has changed, not for a census */
+		exchange; /* the state exchange that this answers; with `unasked`, the last one that was decided */
+	bool unasked; /* sent because the sender's state has changed, not for a state exchange */
 	uint32_t capabilities; /* its WIRE_CAPABILITIES; 0: none, or it does not say */
 };
 void wire_hello_encode(const struct wire_hello *hello, struct bytes_buffer *buffer);
@@ -191,8 +191,8 @@ void wire_hello_encode(const struct wire_hello *hello, struct bytes_buffer *buff
 int wire_hello_decode(struct bytes_reader *reader, struct wire_hello *hello);
 
 /* Asks all members for a HELLO. The number is random, so that no older HELLO can be taken for an answer. */
-void wire_census_encode(uint64_t census, struct bytes_buffer *buffer);
-int wire_census_decode(struct bytes_reader *reader, uint64_t *census);
+void wire_exchange_encode(uint64_t exchange, struct bytes_buffer *buffer);
+int wire_exchange_decode(struct bytes_reader *reader, uint64_t *exchange);
 
 /* A snapshot of the state at the delivery of this message follows, for that join of that node. */
 struct wire_snapshot_begin {

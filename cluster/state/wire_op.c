@@ -59,7 +59,7 @@ static void get_numbers(struct bytes_reader *reader, uint32_t **regions, uint32_
 }
 
 /* Where the state is that an ATTACH brings. */
-enum { STATE_NONE, STATE_HERE, STATE_DRAFTED };
+enum { STATE_NONE, STATE_HERE, STATE_STAGED };
 
 static void put_attach(struct bytes_buffer *buffer, const struct regionlog_attach *attach)
 {
@@ -74,8 +74,8 @@ static void put_attach(struct bytes_buffer *buffer, const struct regionlog_attac
 	bytes_put_u64(buffer, attach->generation);
 	bytes_put_u64(buffer, attach->valid_count);
 	where = attach->unsynced ? STATE_HERE : STATE_NONE;
-	if (attach->drafted)
-		where = STATE_DRAFTED;
+	if (attach->staged)
+		where = STATE_STAGED;
 	bytes_put_u8(buffer, where);
 	if (where == STATE_HERE)
 		regionset_encode(attach->unsynced, buffer);
@@ -100,9 +100,9 @@ static void get_attach(struct bytes_reader *reader, struct regionlog_attach *att
 	    attach->valid_count > attach->region_count)
 		reader->failed = true;
 	where = bytes_get_u8(reader);
-	if (where > STATE_DRAFTED)
+	if (where > STATE_STAGED)
 		reader->failed = true;
-	attach->drafted = where == STATE_DRAFTED;
+	attach->staged = where == STATE_STAGED;
 	if (where == STATE_HERE && !reader->failed)
 		attach->unsynced = regionset_decode(reader, attach->region_count);
 }

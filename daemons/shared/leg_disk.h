@@ -13,15 +13,14 @@
 #include "daemons/shared/mirror_line.h"
 
 #define LEG_DISK_SYSFS     "/sys/dev/block"
-#define LEG_DISK_ID_SIZE   160
-#define LEG_DISK_LINE_SIZE (LEG_DISK_ID_SIZE + 96)
+#define LEG_DISK_LINE_SIZE (DISK_ID_SIZE + 96)
 
 struct leg_disk {
 	char device[24]; /* MAJOR:MINOR; "": none is known */
 	uint64_t
 		sequence; /* which disk it is since the kernel booted: diskseq, from Linux 5.15 on; 0: not known */
 	/* Its WWID, serial number or UUID as sysfs has it, which helpers of all releases compare; "": it has none. */
-	char id[LEG_DISK_ID_SIZE];
+	char id[DISK_ID_SIZE];
 	char identity
 		[DISK_ID_SIZE]; /* the same in the form that nodes compare (disk_id.h); not saved */
 	bool replaced; /* it is not the one that was in use in this place, and has nothing of the mirror */

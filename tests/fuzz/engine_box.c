@@ -183,8 +183,8 @@ static void peers_answer(struct box *box, const struct box_item *item)
 	enum wire_kind kind;
 
 	bytes_reader_init(&reader, item->bytes, item->size);
-	if (wire_open(&reader, &kind) < 0 || kind != WIRE_CENSUS ||
-	    wire_census_decode(&reader, &hello.census) < 0)
+	if (wire_open(&reader, &kind) < 0 || kind != WIRE_EXCHANGE ||
+	    wire_exchange_decode(&reader, &hello.exchange) < 0)
 		return;
 	for (size_t i = 0; i < box->peer_count; i++) {
 		struct bytes_buffer message = {0};

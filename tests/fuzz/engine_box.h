@@ -33,7 +33,7 @@ struct box {
 	uint64_t last_job;
 	struct box_item *messages, *jobs;
 	uint32_t peers
-		[VIEW_NODES_MAX]; /* members beside this node: live, and they answer each census */
+		[VIEW_NODES_MAX]; /* members beside this node: live, and they answer each state exchange */
 	size_t peer_count;
 	int open_handles;
 	uint8_t device[BOX_DEVICE_BYTES];

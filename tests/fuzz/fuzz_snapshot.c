@@ -50,14 +50,17 @@ static struct box *joiner(void)
 }
 
 /* The lowest member asks who knows what. */
-static void census(struct box *box)
+static void exchange(struct box *box)
 {
-	struct wire_hello hello = {
-		.version_min = 1, .version_max = 1, .state = HELLO_LIVE, .join_id = 1, .census = 9};
+	struct wire_hello hello = {.version_min = 1,
+				   .version_max = 1,
+				   .state = HELLO_LIVE,
+				   .join_id = 1,
+				   .exchange = 9};
 	struct bytes_buffer message = {0};
 
-	wire_begin(&message, WIRE_CENSUS, WIRE_VERSION_MIN);
-	wire_census_encode(hello.census, &message);
+	wire_begin(&message, WIRE_EXCHANGE, WIRE_VERSION_MIN);
+	wire_exchange_encode(hello.exchange, &message);
 	engine_message(box->engine, box->now_ms, 1, message.data, message.size);
 	bytes_reset(&message);
 	wire_begin(&message, WIRE_HELLO, WIRE_VERSION_MIN);
@@ -137,7 +140,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct box *box = joiner();
 	bool joined;
 
-	census(box);
+	exchange(box);
 	joined = transfer(box, data, size);
 	assert(joined == good);
 	box_settle(box);

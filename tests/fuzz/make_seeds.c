@@ -128,7 +128,7 @@ static void change(struct replica *replica, uint32_t node, const char *uuid, enu
 	wire_op_free(&op);
 }
 
-static void draft(struct replica *replica)
+static void bitmap(struct replica *replica)
 {
 	struct wire_op op = {.kind = OP_STATE, .uuid = "LVM-new", .end = 70000};
 	struct replica_outcome outcome;
@@ -160,7 +160,7 @@ static void snapshot(const char *name, unsigned int stage)
 		replica_daemon_gone(replica, 1);
 	}
 	if (stage > 3)
-		draft(replica);
+		bitmap(replica);
 	replica_encode(replica, &out);
 	seed("snapshot", name, &out);
 	replica_free(replica);
@@ -193,7 +193,7 @@ int main(int argc, char **argv)
 	snapshot("core", 1);
 	snapshot("both", 2);
 	snapshot("lost", 3);
-	snapshot("draft", 4);
+	snapshot("staged", 4);
 	control();
 	return 0;
 }

@@ -46,7 +46,7 @@ MEMBERS_OF_report_level(SAME_VALUE);
 MEMBERS_OF_ulog_type(SAME_VALUE);
 MEMBERS_OF_view_change(SAME_VALUE);
 #if KNOWS_LEGS
-MEMBERS_OF_engine_hold(SAME_VALUE);
+MEMBERS_OF_engine_offline(SAME_VALUE);
 MEMBERS_OF_engine_limit(SAME_VALUE);
 #endif
 
@@ -130,10 +130,10 @@ static void port_report(void *context, enum released_report_level level, const c
 
 #if KNOWS_LEGS
 static void port_look_at_legs(void *context, const char *uuid, uint32_t configured_id,
-			      const struct released_legs_layout *layout, uint16_t held)
+			      const struct released_legs_layout *layout, uint16_t offline)
 {
 	ports_of(context)->look_at_legs(context, uuid, configured_id, NEW(legs_layout, layout),
-					held);
+					offline);
 }
 
 static void port_change_legs(void *context, const char *uuid, uint32_t configured_id,
@@ -307,12 +307,12 @@ WRAP(void, engine_message, struct engine *engine, uint64_t now_ms, uint32_t node
 
 #if KNOWS_LEGS
 FORWARD(void, engine_recall_table, (const char *uuid, uint64_t luid), (uuid, luid))
-FORWARD(void, engine_recall_held, (const char *uuid, uint32_t id), (uuid, id))
+FORWARD(void, engine_recall_suspended, (const char *uuid, uint32_t id), (uuid, id))
 FORWARD(void, engine_recall_devices, (const char *uuid, uint32_t id, uint64_t changeovers),
 	(uuid, id, changeovers))
 FORWARD(void, engine_recall_legs, (const char *uuid, const void *bytes, size_t size),
 	(uuid, bytes, size))
-FORWARD_RESULT(engine_device_held)
+FORWARD_RESULT(engine_device_suspended)
 FORWARD_RESULT(engine_legs_flushed)
 FORWARD_RESULT(engine_errors_read)
 FORWARD_RESULT(engine_live_found)
@@ -320,9 +320,9 @@ FORWARD(void, engine_legs_changed,
 	(uint64_t now_ms, const char *uuid, int result, uint32_t ready_id),
 	(now_ms, uuid, result, ready_id))
 FORWARD(void, engine_leg_failed, (uint64_t now_ms, const char *uuid), (now_ms, uuid))
-FORWARD(enum engine_hold, engine_hold_leg,
-	(uint64_t now_ms, const char *uuid, unsigned int place, bool held),
-	(now_ms, uuid, place, held))
+FORWARD(enum engine_offline, engine_set_leg_offline,
+	(uint64_t now_ms, const char *uuid, unsigned int place, bool offline),
+	(now_ms, uuid, place, offline))
 FORWARD(enum engine_limit, engine_limit_resync, (uint64_t now_ms, const char *uuid, uint64_t rate),
 	(now_ms, uuid, rate))
 FORWARD(int, engine_watch_region,

@@ -113,7 +113,7 @@ static void excuse_wrong_legs(const struct released *released, const void *bytes
 
 /*
  * Two released daemons whose partitions were quorate in turn both keep their state when they meet. Today's daemon gives its
- * own up (census.c), but cannot make them do so. So the run is excused.
+ * own up (state_exchange.c), but cannot make them do so. So the run is excused.
  */
 static void excuse_two_states(struct released *released, uint32_t node, const void *bytes,
 			      size_t size)

@@ -31,7 +31,7 @@ struct released {
 	struct engine_ports ports; /* their context is the simulator's daemon */
 	struct engine_settings settings;
 	uint64_t lineage; /* in its last HELLO */
-	/* They came from another partition, and have not answered a census since. */
+	/* They came from another partition, and have not answered a state exchange since. */
 	struct nodelist merged;
 	struct released *next;
 };

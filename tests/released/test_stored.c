@@ -27,9 +27,9 @@
 #include "daemons/shared/table_cache.h"
 #include "tests/lib/engine_harness.h"
 
-#define UUID     "LVM-stored"
-#define LUID     0xffff888012340000ULL
-#define KEPT_DIR "/run/clogd"
+#define UUID    "LVM-stored"
+#define LUID    0xffff888012340000ULL
+#define RUN_DIR "/run/clogd"
 
 /* The directory of the release whose test runs. */
 static char stored[PATH_MAX / 2];
@@ -53,8 +53,8 @@ static int choose_release(void **state)
 /* The linker leads the readers here: what is kept of this machine's mirrors is not touched. */
 static const char *moved(const char *path)
 {
-	return strncmp(path, KEPT_DIR, strlen(KEPT_DIR)) == 0
-		       ? stored_path("run", path + strlen(KEPT_DIR))
+	return strncmp(path, RUN_DIR, strlen(RUN_DIR)) == 0
+		       ? stored_path("run", path + strlen(RUN_DIR))
 		       : path;
 }
 
@@ -120,7 +120,7 @@ static void the_nodes_of_a_log_are_read(void **state)
 	struct seen seen = {0};
 
 	(void)state;
-	kept_load(KEPT_ATTACHED, &seen, take);
+	run_state_load(RUN_STATE_ATTACHED, &seen, take);
 	assert_int_equal(seen.logs, 1);
 	assert_int_equal(seen.count, 3);
 	assert_int_equal(seen.numbers[2], 3);
@@ -133,9 +133,9 @@ static void regions_on_one_leg_are_read(void **state)
 	uint64_t luid;
 
 	(void)state;
-	kept_load(KEPT_ONE_LEG, &seen, take);
+	run_state_load(RUN_STATE_ONE_LEG, &seen, take);
 	assert_int_equal(seen.logs, 1);
-	assert_true(kept_split_one_leg(&luid, &regions, &seen.count));
+	assert_true(run_state_split_one_leg(&luid, &regions, &seen.count));
 	assert_int_equal(luid, LUID);
 	assert_int_equal(seen.count, 2);
 	assert_int_equal(regions[0], 5);
@@ -147,7 +147,7 @@ static void the_nodes_that_were_met_are_read(void **state)
 	uint32_t nodes[8];
 
 	(void)state;
-	assert_int_equal(kept_load_met(nodes, ARRAY_SIZE(nodes)), 3);
+	assert_int_equal(run_state_load_met(nodes, ARRAY_SIZE(nodes)), 3);
 	assert_int_equal(nodes[0], 1);
 	assert_int_equal(nodes[2], 3);
 }
@@ -165,12 +165,12 @@ static void a_held_table_and_the_live_one_are_read(void **state)
 	struct seen seen = {0};
 
 	(void)state;
-	kept_load(KEPT_HELD, &seen, take);
+	run_state_load(RUN_STATE_SUSPENDED, &seen, take);
 	assert_int_equal(seen.logs, 1);
 	assert_int_equal(seen.numbers[0], 5);
-	kept_load(KEPT_LIVE, &seen, take);
+	run_state_load(RUN_STATE_LIVE, &seen, take);
 	assert_int_equal(seen.logs, 2);
-	assert_int_equal(kept_live(seen.numbers, seen.count), 2527654400U);
+	assert_int_equal(run_state_live(seen.numbers, seen.count), 2527654400U);
 }
 
 static void the_configured_table_and_its_disks_are_read(void **state)
@@ -205,7 +205,7 @@ static void the_note_of_a_replacement_is_read(void **state)
 	struct seen seen = {0};
 
 	(void)state;
-	replace_note_find(KEPT_DIR, &seen, take_note);
+	replace_note_find(RUN_DIR, &seen, take_note);
 	assert_int_equal(seen.logs, 1);
 }
 

@@ -341,7 +341,7 @@ static void deliver(struct world_node *to, uint32_t from, const struct bytes_buf
 	struct bytes_reader reader;
 	struct wire_hello hello;
 	enum wire_kind kind;
-	uint64_t census;
+	uint64_t exchange;
 
 	bytes_reader_init(&reader, buffer->data, buffer->size);
 	assert_int_equal(wire_open(&reader, &kind), 0);
@@ -349,9 +349,9 @@ static void deliver(struct world_node *to, uint32_t from, const struct bytes_buf
 		assert_int_equal(wire_hello_decode(&reader, &hello), 0);
 		hello.capabilities = world_node(to->world, from)->capabilities;
 		membership_hello(to->membership, from, &hello);
-	} else if (kind == WIRE_CENSUS) {
-		assert_int_equal(wire_census_decode(&reader, &census), 0);
-		membership_census(to->membership, census);
+	} else if (kind == WIRE_EXCHANGE) {
+		assert_int_equal(wire_exchange_decode(&reader, &exchange), 0);
+		membership_exchange(to->membership, exchange);
 	} else if (kind == WIRE_SNAPSHOT_BEGIN) {
 		assert_int_equal(wire_snapshot_begin_decode(&reader, &begin), 0);
 		membership_snapshot_begin(to->membership, from, &begin);

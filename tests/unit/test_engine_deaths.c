@@ -159,14 +159,14 @@ static void with_fencing_half_a_cluster_waits_until_the_other_half_is_fenced(voi
 	assert_true(harness_log(harness, 1).waits_for_fencing);
 	engine_status(harness_node(harness, 1)->engine, &status);
 	assert_false(status.quorate);
-	assert_int_equal(status.rivals.count, 1);
-	assert_int_equal(status.rivals.nodes[0], 2);
+	assert_int_equal(status.other_half.count, 1);
+	assert_int_equal(status.other_half.nodes[0], 2);
 	assert_int_equal(engine_fenced(harness_node(harness, 1)->engine, harness->now_ms, 2), 0);
 	harness_run(harness);
 	assert_int_equal(harness_answer(harness, 1, mark)->error, 0);
 	assert_false(harness_log(harness, 1).waits_for_fencing);
 	engine_status(harness_node(harness, 1)->engine, &status);
-	assert_int_equal(status.rivals.count, 0);
+	assert_int_equal(status.other_half.count, 0);
 	harness_end(harness);
 }
 

@@ -29,9 +29,9 @@ static struct {
 } lab;
 
 static void port_look(void *context, const char *uuid, uint32_t configured_id,
-		      const struct legs_layout *layout, uint16_t held)
+		      const struct legs_layout *layout, uint16_t offline)
 {
-	(void)configured_id, (void)layout, (void)held;
+	(void)configured_id, (void)layout, (void)offline;
 	if (((struct harness_node *)context)->id == 1)
 		lab.is_asked[strcmp(uuid, uuids[0]) != 0] = true;
 }
@@ -279,8 +279,9 @@ static void a_leg_that_is_taken_out_is_given_up_at_once(void **state)
 {
 	(void)state;
 	set(1, HANG_DISK_HANGS);
-	assert_int_equal(engine_hold_leg(engine_of(2), lab.harness->now_ms, uuids[0], 1, true),
-			 ENGINE_HOLD_ORDERED);
+	assert_int_equal(engine_set_leg_offline(engine_of(2), lab.harness->now_ms, uuids[0], 1,
+						true),
+			 ENGINE_OFFLINE_ORDERED);
 	wait_s(3);
 	assert_int_equal(lab.released, 1U << 1);
 }

@@ -91,7 +91,7 @@ static void add_ports(struct engine_ports *ports)
 {
 	harness_add_silent_legs(ports);
 	ports->look_at_legs = port_look;
-	ports->hold_device = port_hold;
+	ports->suspend_device = port_hold;
 	ports->identify_disks = port_identify;
 	ports->keep_disk_set = port_keep_set;
 	ports->keep_witness = port_keep_witness;
@@ -139,7 +139,7 @@ static void answer(struct harness *harness, uint32_t node)
 		engine_legs_seen(engine, harness->now_ms, HARNESS_UUID,
 				 engine_has_table(engine, HARNESS_UUID) ? 0 : -ENOENT, &sight);
 	if (asked.holds)
-		engine_device_held(engine, harness->now_ms, HARNESS_UUID, 0);
+		engine_device_suspended(engine, harness->now_ms, HARNESS_UUID, 0);
 }
 
 static void wait_ms(struct harness *harness, uint64_t ms)

@@ -56,11 +56,11 @@ static struct mirror *find(const struct harness_node *node, const char *uuid)
 }
 
 static void port_look(void *context, const char *uuid, uint32_t configured_id,
-		      const struct legs_layout *layout, uint16_t held)
+		      const struct legs_layout *layout, uint16_t offline)
 {
 	(void)configured_id;
 	(void)layout;
-	(void)held;
+	(void)offline;
 	find(context, uuid)->is_asked = true;
 }
 
@@ -283,9 +283,9 @@ static void a_stopped_mirror_keeps_its_spare_over_a_restart(void **state)
 	wait_ms(LONG_MS);
 	assert_false(has_spare(loser));
 	assert_obstacle(loser, "if it is not, run 'clogctl leg");
-	assert_int_equal(engine_hold_leg(engine_of(loser), lab.harness->now_ms, uuids[loser], SPARE,
-					 false),
-			 ENGINE_HOLD_ORDERED);
+	assert_int_equal(engine_set_leg_offline(engine_of(loser), lab.harness->now_ms, uuids[loser],
+						SPARE, false),
+			 ENGINE_OFFLINE_ORDERED);
 	wait_ms(10000);
 	assert_true(has_spare(loser));
 	harness_free(lab.harness);

@@ -19,12 +19,12 @@ static struct {
 } lab;
 
 static void port_look(void *context, const char *uuid, uint32_t configured_id,
-		      const struct legs_layout *layout, uint16_t held)
+		      const struct legs_layout *layout, uint16_t offline)
 {
 	(void)uuid;
 	(void)configured_id;
 	(void)layout;
-	(void)held;
+	(void)offline;
 	lab.is_asked[((struct harness_node *)context)->id] = true;
 }
 

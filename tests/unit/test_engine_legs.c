@@ -33,7 +33,7 @@ struct job {
 	uint32_t configured_id;
 	bool has_layout;
 	struct legs_layout layout;
-	uint16_t held;
+	uint16_t offline;
 };
 
 /* What the helpers and kernels of the nodes have. */
@@ -68,7 +68,7 @@ static struct {
 static unsigned int region_sectors = 1024;
 
 static void queue(struct harness_node *node, enum call call, uint32_t configured_id,
-		  const struct legs_layout *layout, uint16_t held)
+		  const struct legs_layout *layout, uint16_t offline)
 {
 	struct job *job = memory_new(1, sizeof(*job));
 
@@ -76,7 +76,7 @@ static void queue(struct harness_node *node, enum call call, uint32_t configured
 			    .node = node->id,
 			    .configured_id = configured_id,
 			    .has_layout = layout != NULL,
-			    .held = held};
+			    .offline = offline};
 	if (layout)
 		job->layout = *layout;
 	*lab.last = job;
@@ -84,10 +84,10 @@ static void queue(struct harness_node *node, enum call call, uint32_t configured
 }
 
 static void port_look(void *context, const char *uuid, uint32_t configured_id,
-		      const struct legs_layout *layout, uint16_t held)
+		      const struct legs_layout *layout, uint16_t offline)
 {
 	(void)uuid;
-	queue(context, LOOK, configured_id, layout, held);
+	queue(context, LOOK, configured_id, layout, offline);
 }
 
 static void port_change(void *context, const char *uuid, uint32_t configured_id,
@@ -230,7 +230,7 @@ static void run_job(const struct job *job)
 	struct legs_sight sight = {.table_id = machine->table_id,
 				   .configured = LEGS + machine->spares,
 				   .spares = machine->spares,
-				   .failing = machine->failing & (uint16_t)~job->held,
+				   .failing = machine->failing & (uint16_t)~job->offline,
 				   .errors = machine->errors,
 				   .is_changing = machine->suspended,
 				   .replaced = machine->replaced,
@@ -256,7 +256,7 @@ static void run_job(const struct job *job)
 	}
 	if (job->call == LOOK) {
 		machine->looks++;
-		machine->touched |= (uint16_t)~job->held;
+		machine->touched |= (uint16_t)~job->offline;
 		engine_legs_seen(engine, lab.harness->now_ms, HARNESS_UUID, 0, &sight);
 		return;
 	}
@@ -1612,10 +1612,10 @@ static void an_idle_kernel_gets_a_reason_to_ask_again(void **state)
 
 /* --- an administrator's word --- */
 
-static enum engine_hold hold(uint32_t node, unsigned int place, bool held)
+static enum engine_offline hold(uint32_t node, unsigned int place, bool offline)
 {
-	return engine_hold_leg(harness_node(lab.harness, node)->engine, lab.harness->now_ms,
-			       HARNESS_UUID, place, held);
+	return engine_set_leg_offline(harness_node(lab.harness, node)->engine, lab.harness->now_ms,
+				      HARNESS_UUID, place, offline);
 }
 
 static void forget_touches(void)
@@ -1634,19 +1634,19 @@ static void a_leg_can_be_taken_out_by_hand(void **state)
 {
 	(void)state;
 	start(types[1]);
-	assert_int_equal(hold(3, 2, true), ENGINE_HOLD_NO_LEG);
-	assert_int_equal(hold(3, 1, true), ENGINE_HOLD_ORDERED);
+	assert_int_equal(hold(3, 2, true), ENGINE_OFFLINE_NO_LEG);
+	assert_int_equal(hold(3, 1, true), ENGINE_OFFLINE_ORDERED);
 	settle();
 	assert_all_have(1, 0, false);
 	assert_non_null(strstr(harness_node(lab.harness, 1)->reports, "taken out by hand"));
 	assert_int_equal(harness_log(lab.harness, 2).changing_count, 0);
-	assert_int_equal(hold(3, 0, true), ENGINE_HOLD_LAST);
+	assert_int_equal(hold(3, 0, true), ENGINE_OFFLINE_LAST);
 	write_region(1, 9);
 	forget_touches();
 	wait_ms(60000);
 	assert_all_have(1, 0, false);
 	assert_untouched(1);
-	assert_int_equal(hold(3, 1, false), ENGINE_HOLD_ORDERED);
+	assert_int_equal(hold(3, 1, false), ENGINE_OFFLINE_ORDERED);
 	settle();
 	assert_all_have(2, 0, false);
 	wait_ms(1000);
@@ -1661,14 +1661,14 @@ static void an_order_that_cannot_be_followed_is_refused(void **state)
 	(void)state;
 	/* LVM's tables have no number. */
 	start_copy(types[0], 0);
-	assert_int_equal(hold(1, 1, true), ENGINE_HOLD_OTHERS_MIRROR);
+	assert_int_equal(hold(1, 1, true), ENGINE_OFFLINE_OTHERS_MIRROR);
 	finish();
 	start_copy(types[0], CONFIGURED);
-	assert_int_equal(hold(1, 1, true), ENGINE_HOLD_FIRST_COPY);
+	assert_int_equal(hold(1, 1, true), ENGINE_OFFLINE_FIRST_COPY);
 	harness_recover(lab.harness, 1, lab.machines[1].luid);
 	wait_ms(2000);
 	harness_quorum(lab.harness, 1, QUORUM_NO);
-	assert_int_equal(hold(1, 1, true), ENGINE_HOLD_NO_QUORUM);
+	assert_int_equal(hold(1, 1, true), ENGINE_OFFLINE_NO_QUORUM);
 	harness_quorum(lab.harness, 1, QUORUM_YES);
 	/* One that leaves legs alone joins. */
 	harness_kill(lab.harness, 3);
@@ -1676,8 +1676,8 @@ static void an_order_that_cannot_be_followed_is_refused(void **state)
 	lab.harness->settings.leaves_legs_alone = true;
 	harness_start(lab.harness, 3);
 	return_kernel(3);
-	assert_int_equal(hold(1, 1, true), ENGINE_HOLD_OFF_ELSEWHERE);
-	assert_int_equal(hold(3, 1, true), ENGINE_HOLD_OFF);
+	assert_int_equal(hold(1, 1, true), ENGINE_OFFLINE_OFF_ELSEWHERE);
+	assert_int_equal(hold(3, 1, true), ENGINE_OFFLINE_OFF);
 	assert_true(harness_log(lab.harness, 1).left_alone);
 	wait_ms(10000);
 	assert_all_have(0, 0, true);
@@ -1728,7 +1728,7 @@ static void switched_off_it_leaves_a_leg_that_fails_alone(void **state)
 	assert_int_equal(lab.machines[1].looks, looks);
 	for (uint32_t node = 1; node <= NODES; node++)
 		assert_int_equal(lab.machines[node].table_id, CONFIGURED);
-	assert_int_equal(hold(1, 1, true), ENGINE_HOLD_OFF);
+	assert_int_equal(hold(1, 1, true), ENGINE_OFFLINE_OFF);
 	finish();
 }
 
@@ -1801,7 +1801,7 @@ static void a_leg_lacks_everything_if_nodes_go_and_come_in_one_step(void **state
 }
 
 /* Node 3 alone has saved the last change. Untold, it would suspend the mirror for that, and wait for ever. */
-static void a_daemon_that_joins_during_a_census_tells_of_its_legs_afterwards(void **state)
+static void a_daemon_that_joins_during_a_exchange_tells_of_its_legs_afterwards(void **state)
 {
 	struct engine *engine;
 
@@ -1816,9 +1816,9 @@ static void a_daemon_that_joins_during_a_census_tells_of_its_legs_afterwards(voi
 	settle();
 	start_daemon(3);
 	engine = harness_node(lab.harness, 3)->engine;
-	while (!membership_is_in_census(engine->membership))
+	while (!membership_is_in_exchange(engine->membership))
 		assert_true(harness_step_bus(lab.harness));
-	while (membership_is_in_census(engine->membership))
+	while (membership_is_in_exchange(engine->membership))
 		assert_true(harness_step_bus(lab.harness));
 	start_daemon(2);
 	settle();
@@ -1847,7 +1847,7 @@ static void a_log_in_memory_does_not_stay_failed(void **state)
 static void word_of_legs_that_a_member_cannot_read_takes_nothing_along(void **state)
 {
 	(void)state;
-	for (int in_census = 0; in_census <= 1; in_census++) {
+	for (int in_exchange = 0; in_exchange <= 1; in_exchange++) {
 		struct wire_op legs = {.kind = OP_LEGS, .uuid = HARNESS_UUID};
 		struct wire_op limit = {.kind = OP_LIMIT, .uuid = HARNESS_UUID, .rate = 4096};
 		struct bytes_buffer buffer = {0};
@@ -1859,13 +1859,13 @@ static void word_of_legs_that_a_member_cannot_read_takes_nothing_along(void **st
 		settle();
 		lab.harness->settings.leaves_legs_alone = true;
 		harness_start(lab.harness, 3);
-		while (!membership_is_in_census(engine->membership))
+		while (!membership_is_in_exchange(engine->membership))
 			assert_true(harness_step_bus(lab.harness));
 		/* Until this node has answered it. */
 		assert_true(harness_step_bus(lab.harness));
-		if (!in_census)
+		if (!in_exchange)
 			settle();
-		assert_int_equal(membership_is_in_census(engine->membership), in_census);
+		assert_int_equal(membership_is_in_exchange(engine->membership), in_exchange);
 		legs_message_encode(&(struct legs_message){.kind = LEGS_MESSAGE_KNOWN,
 							   .entry = read_kept(&lab.machines[1])},
 				    &buffer);
@@ -1885,10 +1885,10 @@ static void a_leg_that_does_not_work_is_given_back_later(void **state)
 {
 	(void)state;
 	start(types[0]);
-	assert_int_equal(hold(2, 1, true), ENGINE_HOLD_ORDERED);
+	assert_int_equal(hold(2, 1, true), ENGINE_OFFLINE_ORDERED);
 	settle();
 	lab.machines[3].failing = 2;
-	assert_int_equal(hold(1, 1, false), ENGINE_HOLD_ORDERED);
+	assert_int_equal(hold(1, 1, false), ENGINE_OFFLINE_ORDERED);
 	settle();
 	wait_ms(20000);
 	assert_all_have(1, 0, false);
@@ -1903,7 +1903,7 @@ static void a_leg_in_use_that_is_called_back_waits_after_its_next_failure(void *
 {
 	(void)state;
 	start(types[0]);
-	assert_int_equal(hold(1, 1, false), ENGINE_HOLD_ORDERED);
+	assert_int_equal(hold(1, 1, false), ENGINE_OFFLINE_ORDERED);
 	settle();
 	fail_leg(1, 2);
 	assert_all_have(1, 0, false);
@@ -1920,8 +1920,8 @@ static void a_leg_that_is_called_back_while_it_is_taken_out_does_not_wait(void *
 {
 	(void)state;
 	start(types[0]);
-	assert_int_equal(hold(1, 1, true), ENGINE_HOLD_ORDERED);
-	assert_int_equal(hold(2, 1, false), ENGINE_HOLD_ORDERED);
+	assert_int_equal(hold(1, 1, true), ENGINE_OFFLINE_ORDERED);
+	assert_int_equal(hold(2, 1, false), ENGINE_OFFLINE_ORDERED);
 	settle();
 	assert_true(lab.machines[1].changes > 0);
 	wait_ms(6000);
@@ -1933,13 +1933,13 @@ static void two_administrators_cannot_take_all_legs(void **state)
 {
 	(void)state;
 	start(types[0]);
-	assert_int_equal(hold(1, 0, true), ENGINE_HOLD_ORDERED);
-	assert_int_equal(hold(2, 1, true), ENGINE_HOLD_ORDERED);
+	assert_int_equal(hold(1, 0, true), ENGINE_OFFLINE_ORDERED);
+	assert_int_equal(hold(2, 1, true), ENGINE_OFFLINE_ORDERED);
 	settle();
 	wait_ms(10000);
 	assert_all_have(1, 1, false);
-	assert_int_equal(hold(2, 1, true), ENGINE_HOLD_LAST);
-	assert_int_equal(hold(2, 0, false), ENGINE_HOLD_ORDERED);
+	assert_int_equal(hold(2, 1, true), ENGINE_OFFLINE_LAST);
+	assert_int_equal(hold(2, 0, false), ENGINE_OFFLINE_ORDERED);
 	settle();
 	wait_ms(2000);
 	assert_all_have(2, 0, true);
@@ -2011,7 +2011,7 @@ static void a_leg_that_was_taken_out_while_it_failed_stays_out(void **state)
 	fail_leg(1, 2);
 	harness_kill(lab.harness, 1);
 	settle();
-	assert_int_equal(hold(3, 1, true), ENGINE_HOLD_ORDERED);
+	assert_int_equal(hold(3, 1, true), ENGINE_OFFLINE_ORDERED);
 	settle();
 	mend_legs();
 	start_daemon(1);
@@ -2054,7 +2054,7 @@ static void a_leg_that_was_taken_out_stays_out_when_all_nodes_were_down(void **s
 {
 	(void)state;
 	start(types[1]);
-	assert_int_equal(hold(2, 1, true), ENGINE_HOLD_ORDERED);
+	assert_int_equal(hold(2, 1, true), ENGINE_OFFLINE_ORDERED);
 	settle();
 	/* Refused, for it has the leg: clogd gives it another table. */
 	start_all_again(CONFIGURED);
@@ -2234,7 +2234,7 @@ static void writes_that_are_held_after_a_restart_get_another_table(void **state)
 {
 	(void)state;
 	for (unsigned int i = 0; i < 2 * ARRAY_SIZE(types); i++) {
-		bool held = i % 2;
+		bool offline = i % 2;
 
 		start(types[i / 2]);
 		harness_kill(lab.harness, 3);
@@ -2247,10 +2247,10 @@ static void writes_that_are_held_after_a_restart_get_another_table(void **state)
 		engine_device_cycled(harness_node(lab.harness, 3)->engine, lab.harness->now_ms,
 				     HARNESS_UUID, 0);
 		harness_mark_flush(lab.harness, 3, lab.machines[3].luid, MISSED);
-		if (!held)
+		if (!offline)
 			harness_clear(lab.harness, 3, lab.machines[3].luid, MISSED);
 		wait_ms(8000);
-		assert_int_equal(harness_node(lab.harness, 3)->renewals, held);
+		assert_int_equal(harness_node(lab.harness, 3)->renewals, offline);
 		finish();
 	}
 }
@@ -2301,8 +2301,8 @@ static void a_leg_that_cannot_be_written_is_tried_ever_more_rarely(void **state)
 	assert_int_equal(tries, 5);
 	assert_non_null(strstr(harness_node(lab.harness, 2)->reports, "writes to it failed"));
 	/* An administrator need not wait. */
-	engine_hold_leg(harness_node(lab.harness, 1)->engine, lab.harness->now_ms, HARNESS_UUID, 1,
-			false);
+	engine_set_leg_offline(harness_node(lab.harness, 1)->engine, lab.harness->now_ms,
+			       HARNESS_UUID, 1, false);
 	wait_ms(2000);
 	assert_all_have(2, 0, true);
 	finish();
@@ -2678,7 +2678,7 @@ static void a_node_that_returns_during_a_change_gets_the_legs_of_the_others(void
 	expect_no_write_to_former_legs();
 }
 
-/* The others' word reaches it before the census has found that its own state does not count. */
+/* The others' word reaches it before the state exchange has found that its own state does not count. */
 static void a_node_that_was_cut_off_does_not_insist_on_its_legs(void **state)
 {
 	struct legs_message news = {.kind = LEGS_MESSAGE_KNOWN};
@@ -2779,18 +2779,18 @@ static void of_two_equally_late_records_all_take_the_one_with_all_writes(void **
 		true);
 }
 
-static void port_never_hold(void *context, const char *uuid, uint32_t devices_id, bool held)
+static void port_never_hold(void *context, const char *uuid, uint32_t devices_id, bool suspended)
 {
 	(void)context;
 	(void)uuid;
-	(void)held;
-	fail_msg("the table with the number %u is held", devices_id);
+	(void)suspended;
+	fail_msg("the table with the number %u is suspended", devices_id);
 }
 
 static void add_hold_port(struct engine_ports *ports)
 {
 	add_ports(ports);
-	ports->hold_device = port_never_hold;
+	ports->suspend_device = port_never_hold;
 }
 
 /* Held as outdated, it would wait for a node that attaches with these legs, and all nodes might be waiting like that. */
@@ -3230,7 +3230,8 @@ int main(void)
 		cmocka_unit_test(switched_off_it_forgets_legs_that_an_administrator_replaces),
 		cmocka_unit_test(switched_off_it_keeps_a_leg_out_of_use_that_lacks_data),
 		cmocka_unit_test(a_leg_lacks_everything_if_nodes_go_and_come_in_one_step),
-		cmocka_unit_test(a_daemon_that_joins_during_a_census_tells_of_its_legs_afterwards),
+		cmocka_unit_test(
+			a_daemon_that_joins_during_a_exchange_tells_of_its_legs_afterwards),
 		cmocka_unit_test(a_log_in_memory_does_not_stay_failed),
 		cmocka_unit_test(word_of_legs_that_a_member_cannot_read_takes_nothing_along),
 		cmocka_unit_test(a_leg_that_does_not_work_is_given_back_later),

@@ -18,7 +18,7 @@
 /* What the daemons of node 2 have asked for and kept. */
 static struct {
 	unsigned int suspends, resumes;
-	uint32_t held_id, used_id;
+	uint32_t suspended_id, used_id;
 	uint64_t changeovers;
 } seen;
 
@@ -29,7 +29,7 @@ static bool is_seen(const void *context)
 
 static void port_hold(void *context, const char *uuid, uint32_t devices_id, bool held)
 {
-	assert_int_equal(devices_id, seen.held_id);
+	assert_int_equal(devices_id, seen.suspended_id);
 	assert_true(is_seen(context));
 	assert_string_equal(uuid, HARNESS_UUID);
 	if (held)
@@ -42,7 +42,7 @@ static void port_remember(void *context, const char *uuid, uint32_t devices_id)
 {
 	(void)uuid;
 	assert_true(is_seen(context));
-	seen.held_id = devices_id;
+	seen.suspended_id = devices_id;
 }
 
 static void port_keep(void *context, const char *uuid, uint32_t devices_id, uint64_t changeovers)
@@ -56,8 +56,8 @@ static void port_keep(void *context, const char *uuid, uint32_t devices_id, uint
 
 static void add_ports(struct engine_ports *ports)
 {
-	ports->hold_device = port_hold;
-	ports->remember_held = port_remember;
+	ports->suspend_device = port_hold;
+	ports->remember_suspended = port_remember;
 	ports->keep_devices = port_keep;
 }
 
@@ -69,7 +69,8 @@ static struct harness *begin(size_t nodes)
 
 static void answer(struct harness *harness, int result)
 {
-	engine_device_held(harness_node(harness, 2)->engine, harness->now_ms, HARNESS_UUID, result);
+	engine_device_suspended(harness_node(harness, 2)->engine, harness->now_ms, HARNESS_UUID,
+				result);
 	harness_run(harness);
 }
 
@@ -80,8 +81,8 @@ static void start_next_daemon(struct harness *harness)
 	harness_start(harness, 2);
 	engine = harness_node(harness, 2)->engine;
 	engine_recall_devices(engine, HARNESS_UUID, seen.used_id, seen.changeovers);
-	if (seen.held_id)
-		engine_recall_held(engine, HARNESS_UUID, seen.held_id);
+	if (seen.suspended_id)
+		engine_recall_suspended(engine, HARNESS_UUID, seen.suspended_id);
 	harness_run(harness);
 }
 
@@ -133,7 +134,7 @@ static struct harness *begin_outdated(void)
 	assert_int_equal(harness_ask(harness, 2, ULOG_RESUME, LUID2)->error, -EINVAL);
 	assert_state(harness, "refused", "device-set number");
 	suspend_as_asked(harness, LUID2);
-	assert_int_equal(seen.held_id, 2);
+	assert_int_equal(seen.suspended_id, 2);
 	return harness;
 }
 
@@ -150,7 +151,7 @@ static void its_device_is_suspended_until_it_has_their_table(void **state)
 	assert_int_equal(harness_ask(harness, 2, ULOG_DTR, LUID2)->error, 0);
 	harness_mark_flush(harness, 2, LUID3, 5);
 	assert_state(harness, "active", "");
-	assert_int_equal(seen.held_id, 0);
+	assert_int_equal(seen.suspended_id, 0);
 	assert_int_equal(seen.used_id, 3);
 	harness_advance(harness, 20000);
 	assert_int_equal(seen.suspends, 1);
@@ -196,7 +197,7 @@ static void it_goes_on_when_the_others_have_its_devices_again(void **state)
 	harness_resume(harness, 2, LUID2);
 	answer(harness, 0);
 	assert_state(harness, "active", "");
-	assert_int_equal(seen.held_id, 0);
+	assert_int_equal(seen.suspended_id, 0);
 	harness_end(harness);
 }
 
@@ -213,7 +214,7 @@ static void also_that_of_a_node_that_boots_with_its_former_table(void **state)
 	suspend_as_asked(harness, LUID3);
 	/* removed, it is forgotten */
 	assert_int_equal(harness_ask(harness, 2, ULOG_DTR, LUID3)->error, 0);
-	assert_int_equal(seen.held_id, 0);
+	assert_int_equal(seen.suspended_id, 0);
 	assert_string_equal(harness_log(harness, 2).state, "suspended");
 	harness_end(harness);
 }
@@ -303,7 +304,7 @@ static void one_that_was_removed_while_no_daemon_ran_is_forgotten(void **state)
 	harness_advance(harness, 1000);
 	answer(harness, -ENOENT);
 	assert_string_equal(harness_log(harness, 2).state, "suspended");
-	assert_int_equal(seen.held_id, 0);
+	assert_int_equal(seen.suspended_id, 0);
 	harness_advance(harness, 20000);
 	assert_int_equal(seen.suspends, 2);
 	harness_end(harness);
@@ -341,7 +342,7 @@ static void a_suspend_that_is_no_longer_needed_is_ended(void **state)
 	struct harness *harness = begin(2);
 
 	(void)state;
-	seen.held_id = 1;
+	seen.suspended_id = 1;
 	restart_daemon(harness);
 	harness_advance(harness, 1000);
 	answer(harness, -EBUSY);

@@ -282,19 +282,19 @@ static void a_state_that_nobody_went_on_with_is_not_the_latest(void **state)
 
 /* --- hellos --- */
 
-static void a_hello_of_an_earlier_census_is_no_answer(void **state)
+static void a_hello_of_an_earlier_exchange_is_no_answer(void **state)
 {
 	struct world world;
 	struct wire_hello hello = {.version_min = 1,
 				   .version_max = 1,
 				   .state = HELLO_FRESH,
 				   .join_id = 77,
-				   .census = 12345};
+				   .exchange = 12345};
 
 	(void)state;
 	world_init(&world);
 	world_join(&world, (const uint32_t[]){1, 2, 0});
-	assert_true(world_step(&world, 1)); /* the census */
+	assert_true(world_step(&world, 1)); /* the state exchange */
 	assert_true(world_step(&world, 1)); /* node 1's own answer */
 	membership_hello(world_node(&world, 1)->membership, 2, &hello);
 	assert_false(is_live(&world, 1));
@@ -511,7 +511,7 @@ int main(void)
 		cmocka_unit_test(one_that_comes_out_of_another_ring_was_parted_from_us),
 		cmocka_unit_test(a_quorum_that_comes_before_the_view_makes_the_state_the_latest),
 		cmocka_unit_test(a_state_that_nobody_went_on_with_is_not_the_latest),
-		cmocka_unit_test(a_hello_of_an_earlier_census_is_no_answer),
+		cmocka_unit_test(a_hello_of_an_earlier_exchange_is_no_answer),
 		cmocka_unit_test(a_hello_of_a_stranger_is_ignored),
 		cmocka_unit_test(a_snapshot_of_one_that_was_parted_is_not_the_latest),
 		cmocka_unit_test(random_lives_end_in_equal_states),

@@ -36,12 +36,12 @@ static void put_detach(struct outbox *outbox, uint64_t ticket)
 	outbox_operation(outbox, &op, 1, 0);
 }
 
-static void put_census(struct outbox *outbox, uint64_t number)
+static void put_exchange(struct outbox *outbox, uint64_t number)
 {
 	struct bytes_buffer message = {0};
 
-	wire_begin(&message, WIRE_CENSUS, 1);
-	wire_census_encode(number, &message);
+	wire_begin(&message, WIRE_EXCHANGE, 1);
+	wire_exchange_encode(number, &message);
 	outbox_message(outbox, &message);
 	assert_null(message.data);
 }
@@ -103,12 +103,12 @@ static void the_order_of_messages_and_operations_is_kept(void **state)
 
 	(void)state;
 	put_detach(outbox, 1);
-	put_census(outbox, 5);
+	put_exchange(outbox, 5);
 	put_detach(outbox, 2);
 	assert_false(outbox_flush(outbox, wire_send, &wire));
 	assert_int_equal(wire.count, 3);
 	assert_int_equal(operations_of(&wire.messages[0], &ticket), 1);
-	assert_int_equal(kind_of(&wire.messages[1]), WIRE_CENSUS);
+	assert_int_equal(kind_of(&wire.messages[1]), WIRE_EXCHANGE);
 	assert_int_equal(operations_of(&wire.messages[2], &ticket), 1);
 	wire_free(&wire);
 	outbox_free(outbox);
@@ -172,8 +172,8 @@ static void what_is_refused_is_kept_and_goes_first_later(void **state)
 	uint64_t ticket = 1;
 
 	(void)state;
-	put_census(outbox, 1);
-	put_census(outbox, 2);
+	put_exchange(outbox, 1);
+	put_exchange(outbox, 2);
 	put_detach(outbox, 2);
 	assert_true(outbox_flush(outbox, wire_send, &wire));
 	assert_int_equal(wire.count, 1);
@@ -181,7 +181,7 @@ static void what_is_refused_is_kept_and_goes_first_later(void **state)
 	wire.refuse_from = SIZE_MAX;
 	assert_false(outbox_flush(outbox, wire_send, &wire));
 	assert_int_equal(wire.count, 3);
-	assert_int_equal(kind_of(&wire.messages[1]), WIRE_CENSUS);
+	assert_int_equal(kind_of(&wire.messages[1]), WIRE_EXCHANGE);
 	assert_int_equal(operations_of(&wire.messages[2], &ticket), 1);
 	wire_free(&wire);
 	outbox_free(outbox);
@@ -206,7 +206,7 @@ static void a_reset_forgets_what_waits_and_what_is_under_way(void **state)
 	/* late deliveries of what was sent before do no harm */
 	for (int i = 0; i < 20; i++)
 		outbox_delivered(outbox);
-	put_census(outbox, 1);
+	put_exchange(outbox, 1);
 	outbox_free(outbox);
 	outbox_free(NULL);
 	wire_free(&wire);

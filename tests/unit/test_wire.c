@@ -37,7 +37,7 @@ static void assert_same_attach(const struct regionlog_attach *one,
 	assert_int_equal(one->reconnect, other->reconnect);
 	assert_int_equal(one->generation, other->generation);
 	assert_int_equal(one->valid_count, other->valid_count);
-	assert_int_equal(one->drafted, other->drafted);
+	assert_int_equal(one->staged, other->staged);
 	assert_same_set(one->unsynced, other->unsynced);
 }
 

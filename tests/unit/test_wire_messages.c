@@ -19,7 +19,7 @@ static int read_message(const uint8_t *bytes, size_t size)
 	struct wire_snapshot_begin begin;
 	struct wire_snapshot_data data;
 	enum wire_kind kind;
-	uint64_t census;
+	uint64_t exchange;
 	int result;
 
 	bytes_reader_init(&reader, bytes, size);
@@ -28,8 +28,8 @@ static int read_message(const uint8_t *bytes, size_t size)
 		return result;
 	if (kind == WIRE_HELLO)
 		return wire_hello_decode(&reader, &hello);
-	if (kind == WIRE_CENSUS)
-		return wire_census_decode(&reader, &census);
+	if (kind == WIRE_EXCHANGE)
+		return wire_exchange_decode(&reader, &exchange);
 	if (kind == WIRE_SNAPSHOT_BEGIN)
 		return wire_snapshot_begin_decode(&reader, &begin);
 	if (kind == WIRE_SNAPSHOT_DATA)
@@ -84,24 +84,24 @@ static void a_hello_comes_back_as_it_was(void **state)
 	assert_int_equal(hello.lineage, 0xfeed);
 	assert_int_equal(hello.era, 7);
 	assert_int_equal(hello.position, 500);
-	assert_int_equal(hello.census, 99);
+	assert_int_equal(hello.exchange, 99);
 	assert_true(hello.unasked);
 	bytes_free(&buffer);
 }
 
-static void a_census_comes_back_as_it_was_and_is_never_0(void **state)
+static void a_exchange_comes_back_as_it_was_and_is_never_0(void **state)
 {
 	struct bytes_buffer buffer = {0};
 	struct bytes_reader reader;
-	uint64_t census;
+	uint64_t exchange;
 
 	(void)state;
-	open_sample(WIRE_SAMPLE_CENSUS, WIRE_CENSUS, &buffer, &reader);
-	assert_int_equal(wire_census_decode(&reader, &census), 0);
-	assert_int_equal(census, 0x0807060504030201ULL);
+	open_sample(WIRE_SAMPLE_EXCHANGE, WIRE_EXCHANGE, &buffer, &reader);
+	assert_int_equal(wire_exchange_decode(&reader, &exchange), 0);
+	assert_int_equal(exchange, 0x0807060504030201ULL);
 	bytes_reset(&buffer);
-	wire_begin(&buffer, WIRE_CENSUS, 1);
-	wire_census_encode(0, &buffer);
+	wire_begin(&buffer, WIRE_EXCHANGE, 1);
+	wire_exchange_encode(0, &buffer);
 	assert_int_equal(read_exact(buffer.data, buffer.size), -EBADMSG);
 	bytes_free(&buffer);
 }
@@ -181,9 +181,9 @@ static void the_frame_is_checked(void **state)
 		{4, 0, WIRE_SAMPLE_BEGIN, -EPROTO},    /* version */
 		{4, 2, WIRE_SAMPLE_DATA, -EPROTO},     /* version */
 		{4, 2, WIRE_SAMPLE_HELLO, 0},          /* read whatever its sender speaks */
-		{4, 2, WIRE_SAMPLE_CENSUS, 0},
+		{4, 2, WIRE_SAMPLE_EXCHANGE, 0},
 		{5, 0, WIRE_SAMPLE_BEGIN, -EBADMSG}, /* kind */
-		{5, WIRE_CENSUS + 1, WIRE_SAMPLE_BEGIN, -EBADMSG},
+		{5, WIRE_EXCHANGE + 1, WIRE_SAMPLE_BEGIN, -EBADMSG},
 		{10, HELLO_LIVE + 1, WIRE_SAMPLE_HELLO, -EBADMSG}, /* state */
 		{8, 4, WIRE_SAMPLE_HELLO, -EBADMSG}, /* version_min above version_max */
 	};
@@ -362,7 +362,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_hello_comes_back_as_it_was),
-		cmocka_unit_test(a_census_comes_back_as_it_was_and_is_never_0),
+		cmocka_unit_test(a_exchange_comes_back_as_it_was_and_is_never_0),
 		cmocka_unit_test(a_snapshot_comes_back_as_it_was),
 		cmocka_unit_test(every_truncated_message_is_refused),
 		cmocka_unit_test(a_message_of_operations_is_refused_when_one_is_cut),

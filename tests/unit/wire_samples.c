@@ -272,7 +272,7 @@ static void attach_of_pieces(struct wire_op *op)
 	attach_of_disk(op);
 	regionset_free(op->attach.unsynced);
 	op->attach.unsynced = NULL;
-	op->attach.drafted = true;
+	op->attach.staged = true;
 }
 
 static void state_piece(struct wire_op *op)
@@ -350,7 +350,7 @@ static void hello(struct bytes_buffer *buffer)
 		.lineage = 0xfeed,
 		.era = 7,
 		.position = 500,
-		.census = 99,
+		.exchange = 99,
 		.unasked = true,
 	};
 
@@ -372,9 +372,9 @@ void wire_sample_message(enum wire_sample_message which, struct bytes_buffer *bu
 
 	if (which == WIRE_SAMPLE_HELLO) {
 		hello(buffer);
-	} else if (which == WIRE_SAMPLE_CENSUS) {
-		wire_begin(buffer, WIRE_CENSUS, 1);
-		wire_census_encode(0x0807060504030201ULL, buffer);
+	} else if (which == WIRE_SAMPLE_EXCHANGE) {
+		wire_begin(buffer, WIRE_EXCHANGE, 1);
+		wire_exchange_encode(0x0807060504030201ULL, buffer);
 	} else if (which == WIRE_SAMPLE_BEGIN) {
 		wire_begin(buffer, WIRE_SNAPSHOT_BEGIN, 1);
 		wire_snapshot_begin_encode(&begin, buffer);

@@ -16,7 +16,7 @@ void wire_sample_op(size_t index, struct wire_op *op);
 /* Whole messages but WIRE_OPS, which is made of the operations. */
 enum wire_sample_message {
 	WIRE_SAMPLE_HELLO,
-	WIRE_SAMPLE_CENSUS,
+	WIRE_SAMPLE_EXCHANGE,
 	WIRE_SAMPLE_BEGIN,
 	WIRE_SAMPLE_DATA,
 	WIRE_SAMPLE_MESSAGES,

@@ -218,7 +218,7 @@ void identity_describe_legs(const struct engine *engine, const char *uuid,
 		(void)snprintf(leg->id, sizeof(leg->id), "%s",
 			       disk_set_id_at(mirror->set, place, ""));
 		leg->verified = mirror->verified & (1U << place);
-		if (mirror->offered & (1U << place) && !leg->held)
+		if (mirror->offered & (1U << place) && !leg->offline)
 			(void)snprintf(leg->obstacle, sizeof(leg->obstacle),
 				       "another disk is in its place; clogd uses that one when all "
 				       "nodes have it there");

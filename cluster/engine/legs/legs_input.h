@@ -23,8 +23,8 @@ void legs_recall(struct engine *engine, const char *uuid, const void *bytes, siz
 /* The answer to ports->look_at_legs. */
 void legs_seen(struct engine *engine, const char *uuid, int result, const struct legs_sight *sight);
 /* An administrator wants a leg not to be used, or to be taken back as soon as it works. */
-enum engine_hold legs_set_offline(struct engine *engine, const char *uuid, unsigned int place,
-				  bool offline);
+enum engine_offline legs_set_offline(struct engine *engine, const char *uuid, unsigned int place,
+				     bool offline);
 /*
  * The missed regions of a returned leg are in the order up to this position, and must reach the log device; 0: nothing
  * must. legs_are_on_log() says that they have.

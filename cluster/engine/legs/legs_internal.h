@@ -103,8 +103,8 @@ void legs_spares_follow(struct engine *engine);
 uint16_t legs_spares_in_doubt(const struct engine *engine, const struct legs_watch *watch,
 			      const struct legs_heard *heard);
 /* The uuid of another mirror that may have taken the disk in that place, which this one needs; or NULL. */
-const char *legs_spares_rival(const struct engine *engine, const struct legs_watch *watch,
-			      uint8_t place);
+const char *legs_spares_competitor(const struct engine *engine, const struct legs_watch *watch,
+				   uint8_t place);
 /* The uuid of any other mirror that has taken a spare, or NULL. */
 const char *legs_spares_other_taker(const struct engine *engine, const struct legs_watch *watch);
 

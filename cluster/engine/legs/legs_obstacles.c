@@ -141,9 +141,9 @@ void legs_describe_obstacle(const struct engine *engine, const struct legs_watch
 			    uint8_t place, char *text, size_t size)
 {
 	const struct legs_disk *disk = &watch->disks[place];
-	const char *rival =
+	const char *competitor =
 		disk->obstacle == OBSTACLE_NONE && !(watch->look.failing & (1U << place))
-			? legs_spares_rival(engine, watch, place)
+			? legs_spares_competitor(engine, watch, place)
 			: NULL;
 	const char *taker =
 		disk->obstacle == OBSTACLE_DATA ? legs_spares_other_taker(engine, watch) : NULL;
@@ -161,11 +161,11 @@ void legs_describe_obstacle(const struct engine *engine, const struct legs_watch
 			       "it is not empty, and may be the spare that mirror %s has taken; if "
 			       "it is not, and " ERASE,
 			       node_log_name(taker));
-	else if (rival)
+	else if (competitor)
 		(void)snprintf(text, size,
 			       "mirror %s has taken a spare, which may be this disk; if it is not, "
 			       "run 'clogctl leg %s return %u'",
-			       node_log_name(rival), watch->uuid, place + 1);
+			       node_log_name(competitor), watch->uuid, place + 1);
 	else if (awaits_retry(engine, watch, place))
 		(void)snprintf(text, size, UNWRITABLE, minutes_left(engine, disk));
 	else

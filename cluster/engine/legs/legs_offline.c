@@ -6,8 +6,8 @@
 #include "cluster/engine/node/node.h"
 #include "cluster/state/wire_legs.h"
 
-enum engine_hold legs_set_offline(struct engine *engine, const char *uuid, unsigned int place,
-				  bool offline)
+enum engine_offline legs_set_offline(struct engine *engine, const char *uuid, unsigned int place,
+				     bool offline)
 {
 	const struct mirror_record *record = legs_find_record(engine, uuid);
 	const struct regionlog *state = replica_find(engine->replica, uuid);
@@ -15,21 +15,21 @@ enum engine_hold legs_set_offline(struct engine *engine, const char *uuid, unsig
 		.kind = LEGS_MESSAGE_OFFLINE, .place = (uint8_t)place, .offline = offline};
 
 	if (!legs_are_switched_on(engine))
-		return ENGINE_HOLD_OFF;
+		return ENGINE_OFFLINE_OFF;
 	if (node_is_frozen(engine))
-		return ENGINE_HOLD_NO_QUORUM;
+		return ENGINE_OFFLINE_NO_QUORUM;
 	if (state && !state->devices_id)
-		return ENGINE_HOLD_OTHERS_MIRROR;
+		return ENGINE_OFFLINE_OTHERS_MIRROR;
 	if (!legs_can_agree(engine))
-		return ENGINE_HOLD_OFF_ELSEWHERE;
+		return ENGINE_OFFLINE_OFF_ELSEWHERE;
 	if (!record)
-		return ENGINE_HOLD_FIRST_COPY;
+		return ENGINE_OFFLINE_FIRST_COPY;
 	if (place >= record->entry.configured)
-		return ENGINE_HOLD_NO_LEG;
+		return ENGINE_OFFLINE_NO_LEG;
 	if (offline && legs_is_last_complete(&record->entry, message.place))
-		return ENGINE_HOLD_LAST;
+		return ENGINE_OFFLINE_LAST;
 	legs_send_message(engine, uuid, &message);
-	return ENGINE_HOLD_ORDERED;
+	return ENGINE_OFFLINE_ORDERED;
 }
 
 void legs_hear_offline(struct engine *engine, struct legs_watch *watch, uint8_t place, bool offline)

@@ -165,8 +165,8 @@ uint16_t legs_spares_in_doubt(const struct engine *engine, const struct legs_wat
 	return heard->early_views ? unvouched(engine, watch) : 0;
 }
 
-const char *legs_spares_rival(const struct engine *engine, const struct legs_watch *watch,
-			      uint8_t place)
+const char *legs_spares_competitor(const struct engine *engine, const struct legs_watch *watch,
+				   uint8_t place)
 {
 	const struct mirror_record *record;
 

@@ -45,12 +45,12 @@ size_t legs_status(const struct engine *engine, const char *uuid, struct engine_
 			leg->state = "spare";
 		if (record) {
 			leg->state = leg_state(record, place);
-			leg->held = record->entry.offline & (1U << place);
+			leg->offline = record->entry.offline & (1U << place);
 			if (!(record->entry.readd & (1U << place)))
 				leg->patience_ms = legs_patience_ms(
 					engine->settings.return_after_ms, record->entry.returns);
 		}
-		if (!watch || leg->held)
+		if (!watch || leg->offline)
 			continue;
 		legs_describe_obstacle(engine, watch, place, leg->obstacle, sizeof(leg->obstacle));
 		leg->failing_count = legs_failing_on(engine, watch, place, leg->failing_on);

@@ -13,8 +13,8 @@
 #include "cluster/engine/disk/logdisk.h"
 #include "cluster/engine/marks/activity.h"
 #include "cluster/engine/marks/copywait.h"
-#include "cluster/engine/marks/giveway.h"
 #include "cluster/engine/marks/marks_internal.h"
+#include "cluster/engine/marks/resync_barrier.h"
 #include "cluster/engine/marks/retained.h"
 #include "cluster/engine/marks/updates.h"
 #include "cluster/engine/node/node.h"
@@ -218,7 +218,7 @@ void activity_mark(struct engine *engine, struct locallog *log, const struct ulo
 		return;
 	}
 	if ((node_is_frozen(engine) && request->region_count > 0 && !PLANTED(MARK_UNQUORATE)) ||
-	    giveway_begin(engine, log, request)) {
+	    resync_barrier_begin(engine, log, request)) {
 		pending_add(engine, log, request, WAIT_STATE, 0);
 		return;
 	}

@@ -55,10 +55,10 @@ struct marks {
 	uint64_t resync_front;
 	uint64_t resync_left; /* regions out of sync when the front was last moved */
 
-	/* giveway.c */
-	uint64_t give_way_again_ms; /* no MARK waits for a copy before */
-	uint64_t blocked;           /* the kernel holds it marked, and another node is to copy it */
-	uint64_t blocked_since_ms;  /* 0: there is none */
+	/* resync_barrier.c */
+	uint64_t barrier_again_ms; /* no MARK waits for a copy before */
+	uint64_t blocked;          /* the kernel holds it marked, and another node is to copy it */
+	uint64_t blocked_since_ms; /* 0: there is none */
 
 	/* Writes to these may have missed a leg, and the kernel has been told that it need not report it any more. */
 	struct regionset *missed;

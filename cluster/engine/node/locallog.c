@@ -294,9 +294,9 @@ struct pending *pending_add(struct engine *engine, struct locallog *log,
 	pending->since_ms = engine->asked_ms;
 	pending->request = *request;
 	*at = pending;
-	log->counters[COUNTER_HELD]++;
+	log->counters[COUNTER_QUEUED]++;
 	if (wait == WAIT_STATE)
-		engine->held_seen = true;
+		engine->any_queued = true;
 	return pending;
 }
 

@@ -48,7 +48,7 @@ bool node_all_read(const struct engine *engine, enum wire_op_kind kind)
 
 bool node_some_cannot_read(const struct engine *engine, enum wire_op_kind kind)
 {
-	return !node_all_read(engine, kind) && !membership_is_in_census(engine->membership);
+	return !node_all_read(engine, kind) && !membership_is_in_exchange(engine->membership);
 }
 
 void node_send_by(struct engine *engine, struct locallog *log, struct wire_op *op, uint64_t due_ms)
@@ -62,7 +62,7 @@ void node_send_by(struct engine *engine, struct locallog *log, struct wire_op *o
 		log->counters[COUNTER_OPERATIONS]++;
 	}
 	outbox_operation(engine->outbox, op, membership_version(engine->membership), due_ms);
-	/* If the census finds a member that cannot read it, all drop it, and what follows it in its message. */
+	/* If the state exchange finds a member that cannot read it, all drop it, and what follows it in its message. */
 	if (!node_all_read(engine, op->kind))
 		outbox_end_message(engine->outbox);
 	wire_op_free(op);

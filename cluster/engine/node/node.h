@@ -36,10 +36,10 @@ struct engine {
 	struct membership *membership;
 	struct outbox *outbox;
 	bool send_refused;
-	enum quorum quorum;      /* as far as it can be relied on; rivals.h */
+	enum quorum quorum;      /* as far as it can be relied on; split_brain.h */
 	enum quorum quorum_said; /* by Corosync */
 	uint64_t quorum_ring;
-	struct nodelist heard; /* named by quorum since they were last fenced; rivals.c */
+	struct nodelist heard; /* named by quorum since they were last fenced; split_brain.c */
 	struct nodelist
 		departed; /* their daemons were seen to end, and they did not come again since */
 	bool quorum_loss_said;
@@ -77,7 +77,7 @@ struct engine {
 	uint64_t daemon_ended_ms; /* when that of another node last ended */
 	bool quiescing;
 	bool hands_back; /* requests go back to the kernel, for the next daemon */
-	bool held_seen;  /* some request waits for a state */
+	bool any_queued; /* some request waits for a state */
 	uint64_t malformed_messages;
 };
 
@@ -89,7 +89,7 @@ void node_report(struct engine *engine, enum report_level level, const char *for
 	__attribute__((format(printf, 3, 4)));
 /* What the state says of this node's part in a log; NULL: it has none. */
 const struct regionlog_node *node_own_part(const struct engine *engine, const char *uuid);
-/* Whether the members can read operations of that kind (wire.h). During a census both may be false: it is not known yet. */
+/* Whether the members can read operations of that kind (wire.h). During a state exchange both may be false: it is not known yet. */
 bool node_all_read(const struct engine *engine, enum wire_op_kind kind);
 bool node_some_cannot_read(const struct engine *engine, enum wire_op_kind kind);
 /*

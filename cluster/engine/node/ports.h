@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What one node's clogd asks of its surroundings, and what it is told to do: the types that the door (engine.h) shares
- * with all that is behind it.
+ * The ports through which the engine acts on its surroundings, its settings, and the types that these share with engine.h.
  */
 #ifndef CLOGD_CLUSTER_PORTS_H
 #define CLOGD_CLUSTER_PORTS_H
@@ -70,7 +69,6 @@ enum disk_obstacle {
 	OBSTACLE_SECTORS, /* its sectors are larger than the mirror's */
 	OBSTACLE_UNEXAMINED,
 };
-#define LEGS_SIGHT_PLACES 16 /* legs and spares, and in the last place the log device */
 
 /* How the legs of one mirror look from this node. Bits are places in the administrator's table, the first is 0. */
 struct legs_sight {
@@ -81,12 +79,12 @@ struct legs_sight {
 	uint16_t failing;   /* they do not answer, or answer with errors */
 	uint16_t silent;    /* of these: their only fault is that they do not answer */
 	uint16_t errors;    /* the kernel had errors of them under its present table */
-	bool is_changing; /* by this daemon or an earlier one: it is suspended for other legs, or half done */
+	bool is_changing; /* this daemon or an earlier one has begun a change of legs, and not finished it */
 	/* Not in use, and another disk than when they were: it lacks everything. */
 	uint16_t replaced;
 	uint16_t
 		may_be_empty; /* spares on which no data was seen, whether they are in use or not */
-	enum disk_obstacle obstacles[LEGS_SIGHT_PLACES];
+	enum disk_obstacle obstacles[DISK_PLACES];
 	/* The devices that disk_set_choose() leads to, strangers included. Without a device-set number: they are not known. */
 	struct disk_list disks;
 };
@@ -95,7 +93,7 @@ struct engine_leg_status {
 	const char *state; /* in use, copying (in use, and lacks data), not in use, spare */
 	uint32_t failing_on[VIEW_NODES_MAX]; /* nodes, ascending */
 	size_t failing_count;
-	bool held; /* an administrator has taken it out of use */
+	bool offline; /* an administrator has taken it out of use */
 	/* Not in use: how long it has to work on all nodes until it is taken back; 0: it is as soon as it works. */
 	uint64_t patience_ms;
 	char obstacle
@@ -118,15 +116,15 @@ struct engine_start {
 	char reason[512]; /* unless it is ready: why, and what to do */
 };
 /* What becomes of an administrator's order to take a leg out of use, or back. */
-enum engine_hold {
-	ENGINE_HOLD_ORDERED,
-	ENGINE_HOLD_NO_LEG,        /* the mirror has no such leg */
-	ENGINE_HOLD_LAST,          /* no other leg that may be used has all data */
-	ENGINE_HOLD_OFF,           /* this daemon leaves legs alone */
-	ENGINE_HOLD_OFF_ELSEWHERE, /* another one does, or is too old, or just joins */
-	ENGINE_HOLD_OTHERS_MIRROR, /* its table has no number for its devices: LVM's, say */
-	ENGINE_HOLD_FIRST_COPY,    /* nothing is known of its legs until they have been in sync */
-	ENGINE_HOLD_NO_QUORUM,
+enum engine_offline {
+	ENGINE_OFFLINE_ORDERED,
+	ENGINE_OFFLINE_NO_LEG,        /* the mirror has no such leg */
+	ENGINE_OFFLINE_LAST,          /* no other leg that may be used has all data */
+	ENGINE_OFFLINE_OFF,           /* this daemon leaves legs alone */
+	ENGINE_OFFLINE_OFF_ELSEWHERE, /* another one does, or is too old, or just joins */
+	ENGINE_OFFLINE_OTHERS_MIRROR, /* its table has no number for its devices: LVM's, say */
+	ENGINE_OFFLINE_FIRST_COPY, /* nothing is known of its legs until they have been in sync */
+	ENGINE_OFFLINE_NO_QUORUM,
 };
 /* Where an administrator's limit for copying holds. */
 enum engine_limit {
@@ -158,10 +156,11 @@ struct engine_ports {
 	 */
 	void (*renew_device)(void *context, const char *uuid);
 	/*
-	 * The device has a table with that number for its devices, which is outdated. `held`: suspend it, and leave it so; else
-	 * resume it. Answered by engine_device_held. NULL: it goes on reading.
+	 * Leave the device suspended because its table, which has that device-set number, is outdated; or resume it. Answered by
+	 * engine_device_suspended. NULL: the device goes on reading.
 	 */
-	void (*hold_device)(void *context, const char *uuid, uint32_t devices_id, bool held);
+	void (*suspend_device)(void *context, const char *uuid, uint32_t devices_id,
+			       bool suspended);
 	/*
 	 * Flush the caches that the legs of this node's device with the log may lose with their power. Answered by
 	 * engine_legs_flushed. NULL: the legs are taken to have none.
@@ -201,7 +200,7 @@ struct engine_ports {
 	 * Keep, for the next daemon, that the device is left suspended with a table of that number for its devices; 0: it is
 	 * not. NULL: nothing is kept.
 	 */
-	void (*remember_held)(void *context, const char *uuid, uint32_t devices_id);
+	void (*remember_suspended)(void *context, const char *uuid, uint32_t devices_id);
 	/* Keep, over reboots too, with which devices this node used the log last: engine_recall_devices. NULL: nothing is kept. */
 	void (*keep_devices)(void *context, const char *uuid, uint32_t devices_id,
 			     uint64_t changeovers);
@@ -211,11 +210,11 @@ struct engine_ports {
 	 * no legs: engine_recall_legs must not be called.
 	 *
 	 * look_at_legs is answered by engine_legs_seen, the others by engine_legs_changed: change_legs loads a table with
-	 * these legs (without a layout: the same one, anew) and suspends the device, use_legs resumes it. Legs that are `held`,
-	 * a bit each, are an administrator's: nobody touches them.
+	 * these legs (without a layout: the same one, anew) and suspends the device, use_legs resumes it. The legs that are
+	 * `offline`, a bit each, were taken out of use by an administrator and are not probed.
 	 */
 	void (*look_at_legs)(void *context, const char *uuid, uint32_t configured_id,
-			     const struct legs_layout *layout, uint16_t held);
+			     const struct legs_layout *layout, uint16_t offline);
 	void (*change_legs)(void *context, const char *uuid, uint32_t configured_id,
 			    const struct legs_layout *layout);
 	void (*use_legs)(void *context, const char *uuid, uint32_t configured_id,

@@ -13,7 +13,7 @@ void reports_quorum_lost(struct engine *engine)
 	node_report(engine, REPORT_WARNING, "quorum lost: writes are frozen");
 }
 
-void reports_rivals(struct engine *engine)
+void reports_split_brain(struct engine *engine)
 {
 	engine->quorum_loss_said = true;
 	node_report(engine, REPORT_WARNING,

@@ -9,7 +9,7 @@ struct engine;
 struct locallog;
 
 void reports_quorum_lost(struct engine *engine);
-void reports_rivals(struct engine *engine);
+void reports_split_brain(struct engine *engine);
 void reports_thawed(struct engine *engine);
 /* To be called before the state has the death: it still tells what the node had marked. */
 void reports_node_down(struct engine *engine, uint32_t node);

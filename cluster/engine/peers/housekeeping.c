@@ -5,7 +5,7 @@
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/node/regionwatch.h"
 #include "cluster/engine/peers/peers.h"
-#include "cluster/engine/peers/rivals.h"
+#include "cluster/engine/peers/split_brain.h"
 #include "common/memory.h"
 #include "common/planted.h"
 
@@ -117,7 +117,7 @@ static void wake_own_kernel(struct engine *engine)
 /*
  * A state founded by those that were cut off is the latest if each node of the
  * quorate cluster vouches for it: any quorum that went on without us would have
- * had one of these nodes in it, but for those of which rivals.h tells.
+ * had one of these nodes in it, but for those of which split_brain.h tells.
  */
 static void prove_state(struct engine *engine)
 {
@@ -128,7 +128,7 @@ static void prove_state(struct engine *engine)
 		return;
 	op.regions = memory_new(VIEW_NODES_MAX, sizeof(uint32_t));
 	op.region_count = peers_strangers(engine, op.regions);
-	op.doubtful = rivals_may_have_gone_on(engine);
+	op.doubtful = split_brain_was_possible(engine);
 	for (size_t i = 0; i < engine->cluster_node_count; i++)
 		op.doubtful = op.doubtful ||
 			      !membership_vouches(engine->membership, engine->cluster_nodes[i]);

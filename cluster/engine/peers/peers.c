@@ -12,7 +12,7 @@
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/node/oneleg.h"
 #include "cluster/engine/peers/peers.h"
-#include "cluster/engine/peers/rivals.h"
+#include "cluster/engine/peers/split_brain.h"
 #include "common/memory.h"
 #include "common/planted.h"
 
@@ -198,7 +198,7 @@ void peers_fenced(struct engine *engine, uint32_t node)
 {
 	uint32_t before = engine->met.count;
 
-	rivals_fenced(engine, node);
+	split_brain_fenced(engine, node);
 	nodelist_drop(&engine->met, node);
 	if (engine->met.count < before)
 		keep_met(engine);

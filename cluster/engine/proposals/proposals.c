@@ -157,7 +157,7 @@ static void check_cluster(const struct engine *engine, const char *uuid,
 
 	if (engine->quorum == QUORUM_NO)
 		refuse(status, 0, (struct objection){.reason = "this node has no quorum"});
-	if (node_is_frozen(engine) || membership_is_in_census(engine->membership))
+	if (node_is_frozen(engine) || membership_is_in_exchange(engine->membership))
 		refuse_for_now(status, "nodes are just joining or leaving");
 	if (!node_all_read(engine, OP_PROPOSAL))
 		refuse(status,
@@ -468,7 +468,7 @@ static bool follow_ballot(struct engine *engine, struct ballot *ballot)
 	/* Without quorum, this node is the one that was cut off. */
 	if (engine->quorum == QUORUM_NO)
 		return false;
-	if (node_is_frozen(engine) || membership_is_in_census(engine->membership)) {
+	if (node_is_frozen(engine) || membership_is_in_exchange(engine->membership)) {
 		ballot->due_ms = engine->now_ms + AGAIN_MS;
 		return true;
 	}

@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "cluster/engine/legs/legs.h"
-#include "cluster/engine/marks/giveway.h"
 #include "cluster/engine/marks/marks.h"
+#include "cluster/engine/marks/resync_barrier.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/recovery/recovery_internal.h"
 
@@ -109,7 +109,7 @@ static const char *reason_to_cycle(const struct engine *engine, struct locallog 
 		return "writes may have missed a leg while the log device failed";
 	if (log->active->count.must_prove)
 		return "a leg may have failed a cache flush";
-	if (giveway_needs_suspend(engine, log))
+	if (resync_barrier_needs_suspend(engine, log))
 		return "another node is to resync a region that this one writes all the time";
 	return never_asks(engine, log, state) ? "its kernel does not ask for regions to resync"
 					      : NULL;

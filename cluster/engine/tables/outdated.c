@@ -12,8 +12,8 @@
 #include "common/memory.h"
 
 /* Whoever changes the tables of all nodes may be about to change this one. */
-#define HOLD_AFTER_MS 2000
-#define AGAIN_MS      1000
+#define SUSPEND_AFTER_MS 2000
+#define AGAIN_MS         1000
 
 struct outdated {
 	char uuid[ULOG_UUID_SIZE];
@@ -21,7 +21,7 @@ struct outdated {
 	uint32_t used_id;
 	uint64_t changeovers;
 	/* The device is suspended with a table of this number, or is about to be; 0: it is not. */
-	uint32_t held_id;
+	uint32_t suspended_id;
 	bool has_other_disks; /* that table has the right number, but not the mirror's disks */
 	bool asked;           /* the helper is about to suspend it */
 	bool is_unsure;       /* that was an earlier daemon's, or somebody else is changing it */
@@ -64,24 +64,24 @@ void outdated_recall_devices(struct engine *engine, const char *uuid, uint32_t d
 	known->changeovers = changeovers;
 }
 
-void outdated_recall_held(struct engine *engine, const char *uuid, uint32_t devices_id)
+void outdated_recall_suspended(struct engine *engine, const char *uuid, uint32_t devices_id)
 {
 	struct outdated *known;
 
 	if (strlen(uuid) >= ULOG_UUID_SIZE)
 		return;
 	known = need(engine, uuid);
-	known->held_id = devices_id;
+	known->suspended_id = devices_id;
 	known->is_unsure = true;
 }
 
-static void set_held(struct engine *engine, struct outdated *known, uint32_t devices_id)
+static void set_suspended(struct engine *engine, struct outdated *known, uint32_t devices_id)
 {
-	if (known->held_id == devices_id)
+	if (known->suspended_id == devices_id)
 		return;
-	known->held_id = devices_id;
-	if (engine->ports.remember_held)
-		engine->ports.remember_held(engine->ports.context, known->uuid, devices_id);
+	known->suspended_id = devices_id;
+	if (engine->ports.remember_suspended)
+		engine->ports.remember_suspended(engine->ports.context, known->uuid, devices_id);
 }
 
 /* Its device has another table, or is gone. */
@@ -89,7 +89,7 @@ static void begin_anew(struct engine *engine, struct outdated *known)
 {
 	known->refused_ms = known->again_ms = 0;
 	known->has_other_disks = false;
-	set_held(engine, known, 0);
+	set_suspended(engine, known, 0);
 }
 
 void outdated_attached(struct engine *engine, const struct locallog *log)
@@ -103,8 +103,8 @@ void outdated_attached(struct engine *engine, const struct locallog *log)
 	    (log->active->reconnect && livetable_is_another(engine, log->uuid, log->active->luid)))
 		return;
 	known = need(engine, log->uuid);
-	/* A kernel reconnects also in the middle of the suspend that was asked for: follow_held() ends that. */
-	if (!log->active->reconnect || known->held_id != devices_id)
+	/* A kernel reconnects also in the middle of the suspend that was asked for: follow_suspended() ends that. */
+	if (!log->active->reconnect || known->suspended_id != devices_id)
 		begin_anew(engine, known);
 	if (known->used_id == devices_id && known->changeovers == state->changeovers)
 		return;
@@ -138,8 +138,8 @@ bool outdated_stays_refused(const struct engine *engine, const struct locallog *
 	const struct outdated *known = find(engine, log->uuid);
 
 	return known && instance->reconnect && instance->args.devices_id &&
-	       known->held_id == instance->args.devices_id &&
-	       !have_others_the_same(engine, log->uuid, known->held_id);
+	       known->suspended_id == instance->args.devices_id &&
+	       !have_others_the_same(engine, log->uuid, known->suspended_id);
 }
 
 /* This node had these devices when it used the log last, and others have taken other ones; or all have changed since. */
@@ -149,7 +149,7 @@ static bool is_outdated(const struct engine *engine, const struct outdated *know
 	const struct regionlog *state = replica_find(engine->replica, known->uuid);
 	uint32_t devices_id = instance->args.devices_id;
 
-	if (known->held_id == devices_id)
+	if (known->suspended_id == devices_id)
 		return true;
 	return known->used_id && state && !legs_are_next(engine, known->uuid, devices_id) &&
 	       regionlog_has_other_devices(state, engine->settings.node, devices_id) &&
@@ -168,13 +168,14 @@ static struct instance *find_refused(const struct locallog *log)
 	return instance;
 }
 
-static void ask(struct engine *engine, struct outdated *known, bool held)
+static void ask(struct engine *engine, struct outdated *known, bool suspended)
 {
 	known->is_unsure = false;
-	known->asked = held;
-	known->resumes = !held;
+	known->asked = suspended;
+	known->resumes = !suspended;
 	known->again_ms = engine->now_ms + AGAIN_MS;
-	engine->ports.hold_device(engine->ports.context, known->uuid, known->held_id, held);
+	engine->ports.suspend_device(engine->ports.context, known->uuid, known->suspended_id,
+				     suspended);
 }
 
 static bool stays_outdated(const struct engine *engine, struct outdated *known,
@@ -186,7 +187,7 @@ static bool stays_outdated(const struct engine *engine, struct outdated *known,
 		return false;
 	if (known->refused_ms == 0)
 		known->refused_ms = engine->now_ms;
-	return engine->now_ms >= known->refused_ms + HOLD_AFTER_MS;
+	return engine->now_ms >= known->refused_ms + SUSPEND_AFTER_MS;
 }
 
 static void follow_table(struct engine *engine, const struct locallog *log)
@@ -204,26 +205,27 @@ static void follow_table(struct engine *engine, const struct locallog *log)
 	    engine->now_ms < known->again_ms)
 		return;
 	/* Should this daemon end now, the next one knows. */
-	set_held(engine, known, instance->args.devices_id);
+	set_suspended(engine, known, instance->args.devices_id);
 	ask(engine, known, true);
 }
 
 /* The others have gone back to its devices, or clogd gives it their legs, and does that to none that others have suspended. */
 static bool may_go_on(const struct engine *engine, const struct outdated *known)
 {
-	const struct logargs table = {.devices_id = known->held_id};
+	const struct logargs table = {.devices_id = known->suspended_id};
 
 	if (known->has_other_disks)
 		return false;
-	return have_others_the_same(engine, known->uuid, known->held_id) ||
+	return have_others_the_same(engine, known->uuid, known->suspended_id) ||
 	       legs_of_table(engine, known->uuid, &table).are_outdated;
 }
 
-static void follow_held(struct engine *engine, struct outdated *known)
+static void follow_suspended(struct engine *engine, struct outdated *known)
 {
 	bool may_resume;
 
-	if (!known->held_id || known->asked || known->resumes || engine->now_ms < known->again_ms)
+	if (!known->suspended_id || known->asked || known->resumes ||
+	    engine->now_ms < known->again_ms)
 		return;
 	may_resume = may_go_on(engine, known);
 	if (may_resume || known->is_unsure)
@@ -232,13 +234,13 @@ static void follow_held(struct engine *engine, struct outdated *known)
 
 void outdated_follow(struct engine *engine)
 {
-	if (!engine->ports.hold_device || node_is_frozen(engine))
+	if (!engine->ports.suspend_device || node_is_frozen(engine))
 		return;
 	for (const struct locallog *log = engine->logs; log; log = log->next)
 		if (!log->resting)
 			follow_table(engine, log);
 	for (size_t i = 0; i < engine->outdated.count; i++)
-		follow_held(engine, uuidmap_at(&engine->outdated, i));
+		follow_suspended(engine, uuidmap_at(&engine->outdated, i));
 }
 
 static const char *cause(const struct outdated *known)
@@ -258,7 +260,7 @@ static void is_suspended(struct engine *engine, const struct outdated *known)
 	struct instance *instance = log ? find_refused(log) : NULL;
 
 	/* Somebody has resumed it with another table meanwhile. */
-	if (!known->held_id)
+	if (!known->suspended_id)
 		return;
 	if (instance)
 		instance->is_left_suspended = true;
@@ -271,9 +273,9 @@ static void is_not_suspended(struct engine *engine, struct outdated *known, int 
 {
 	/* Whoever is changing its table will not take long. */
 	known->is_unsure = error == -EBUSY;
-	if (known->is_unsure || !known->held_id)
+	if (known->is_unsure || !known->suspended_id)
 		return;
-	set_held(engine, known, 0);
+	set_suspended(engine, known, 0);
 	if (error == -ENOENT)
 		return;
 	known->again_ms = UINT64_MAX;
@@ -306,7 +308,7 @@ const char *outdated_reason(const struct engine *engine, const char *uuid)
 {
 	const struct outdated *known = find(engine, uuid);
 
-	if (!known || !known->held_id)
+	if (!known || !known->suspended_id)
 		return NULL;
 	if (known->has_other_disks)
 		return identity_refusal(engine, uuid);

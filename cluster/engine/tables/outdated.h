@@ -19,10 +19,10 @@ struct engine;
 struct instance;
 struct locallog;
 
-/* What earlier daemons gave to the ports keep_devices and remember_held; before any input. */
+/* What earlier daemons gave to the ports keep_devices and remember_suspended; before any input. */
 void outdated_recall_devices(struct engine *engine, const char *uuid, uint32_t devices_id,
 			     uint64_t changeovers);
-void outdated_recall_held(struct engine *engine, const char *uuid, uint32_t devices_id);
+void outdated_recall_suspended(struct engine *engine, const char *uuid, uint32_t devices_id);
 
 /* This node uses the log with its active table. */
 void outdated_attached(struct engine *engine, const struct locallog *log);
@@ -37,7 +37,7 @@ bool outdated_stays_refused(const struct engine *engine, const struct locallog *
 
 /* Has devices suspended or resumed; with each housekeeping. */
 void outdated_follow(struct engine *engine);
-/* The answer of ports->hold_device. */
+/* The answer of ports->suspend_device. */
 void outdated_answered(struct engine *engine, const char *uuid, int result);
 
 /* For people: why this node's device is suspended; NULL: not for this. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * What was read from a log device goes out with the ATTACH when it is small. What
- * is too much for that goes before it, in pieces of the state (drafts.h): the next
+ * is too much for that goes before it, in pieces of the state (staged_bitmaps.h): the next
  * when the last one has come back in the order, so that never more than one of
  * them is in the way of other logs' messages.
  */
@@ -138,12 +138,12 @@ void statepieces_finish(struct locallog *log, struct regionlog_attach *attach)
 		attach->generation = pieces->content.generation;
 		attach->valid_count = pieces->content.valid_count;
 		attach->unsynced = pieces->content.unsynced;
-		attach->drafted = pieces->ordered_end > 0;
+		attach->staged = pieces->ordered_end > 0;
 	}
 	*pieces = (struct statepieces){0};
 }
 
-static bool is_drafting(const struct locallog *log)
+static bool is_staging(const struct locallog *log)
 {
 	return log && log->active && instance_is_attaching(log->active);
 }
@@ -157,13 +157,13 @@ static void give_up(struct engine *engine, const char *uuid)
 void statepieces_abandon(struct engine *engine, struct locallog *log)
 {
 	statepieces_reset(log);
-	if (replica_drafting_node(engine->replica, log->uuid) == engine->settings.node)
+	if (replica_staging_node(engine->replica, log->uuid) == engine->settings.node)
 		give_up(engine, log->uuid);
 }
 
-static bool is_drafted_elsewhere(const struct engine *engine, const char *uuid)
+static bool is_staged_elsewhere(const struct engine *engine, const char *uuid)
 {
-	uint32_t node = replica_drafting_node(engine->replica, uuid);
+	uint32_t node = replica_staging_node(engine->replica, uuid);
 
 	return node != 0 && node != engine->settings.node;
 }
@@ -172,7 +172,7 @@ static bool is_drafted_elsewhere(const struct engine *engine, const char *uuid)
 static enum pieces come_to_nothing(const struct engine *engine, struct locallog *log)
 {
 	statepieces_reset(log);
-	log->tables->pieces->waits_for_others = is_drafted_elsewhere(engine, log->uuid);
+	log->tables->pieces->waits_for_others = is_staged_elsewhere(engine, log->uuid);
 	return log->tables->pieces->waits_for_others ? PIECES_UNDER_WAY : PIECES_IN_VAIN;
 }
 
@@ -181,8 +181,8 @@ enum pieces statepieces_ordered(struct engine *engine, struct locallog *log,
 {
 	if (op->end == 0)
 		return PIECES_UNDER_WAY;
-	if (!is_drafting(log)) {
-		if (replica_drafting_node(engine->replica, op->uuid) == engine->settings.node)
+	if (!is_staging(log)) {
+		if (replica_staging_node(engine->replica, op->uuid) == engine->settings.node)
 			give_up(engine, op->uuid);
 		return PIECES_UNDER_WAY;
 	}
@@ -207,6 +207,6 @@ enum pieces statepieces_ordered(struct engine *engine, struct locallog *log,
 
 bool statepieces_may_begin_anew(const struct engine *engine, const struct locallog *log)
 {
-	return is_drafting(log) && log->tables->pieces->waits_for_others &&
-	       !is_drafted_elsewhere(engine, log->uuid);
+	return is_staging(log) && log->tables->pieces->waits_for_others &&
+	       !is_staged_elsewhere(engine, log->uuid);
 }

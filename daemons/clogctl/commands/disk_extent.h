@@ -10,7 +10,7 @@
 
 struct disk_extent {
 	/* The disk: its WWID or serial number, or else its device number, or the inode of a file. */
-	char disk[LEG_DISK_ID_SIZE];
+	char disk[DISK_ID_SIZE];
 	uint64_t disk_sectors; /* 0 for a file */
 	uint64_t start_sector;
 	uint64_t sectors;

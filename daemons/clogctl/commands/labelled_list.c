@@ -110,7 +110,7 @@ const struct labelled_mirror *labelled_list_find(const struct labelled_list *lis
 {
 	const char *name = labelled_plain_name(word);
 	const struct labelled_mirror *found = NULL;
-	const struct labelled_mirror *rival = NULL;
+	const struct labelled_mirror *namesake = NULL;
 
 	for (size_t i = 0; i < list->count; i++) {
 		const struct labelled_mirror *mirror = &list->mirrors[i];
@@ -119,17 +119,17 @@ const struct labelled_mirror *labelled_list_find(const struct labelled_list *lis
 			return mirror;
 		if (strcmp(mirror->name, name) != 0 || (found && rank(mirror) < rank(found)))
 			continue;
-		rival = found && rank(mirror) == rank(found) ? found : NULL;
+		namesake = found && rank(mirror) == rank(found) ? found : NULL;
 		found = mirror;
 	}
 	if (!found)
 		(void)snprintf(reason, LABELLED_REASON_SIZE,
 			       "no disk of this node has the label of a mirror with that name");
-	else if (rival)
+	else if (namesake)
 		(void)snprintf(reason, LABELLED_REASON_SIZE,
 			       "several mirrors have that name: give the UUID of one, %s or %s",
-			       rival->uuid, found->uuid);
-	return rival ? NULL : found;
+			       namesake->uuid, found->uuid);
+	return namesake ? NULL : found;
 }
 
 bool labelled_list_has(const struct labelled_list *list, const char *word)

@@ -153,7 +153,7 @@ static const char *quorum_words(const struct node_status *node)
 {
 	if (node->quorate)
 		return "quorate";
-	return node->rivals.count ? "half of the cluster, waiting for fencing" : "NOT quorate";
+	return node->other_half.count ? "half of the cluster, waiting for fencing" : "NOT quorate";
 }
 
 void status_print_node(const struct status *status, bool colour, FILE *out)
@@ -179,7 +179,7 @@ static void print_node_note(const struct node_status *node, const struct status_
 {
 	struct trouble trouble;
 
-	if (!node->rivals.count)
+	if (!node->other_half.count)
 		return;
 	node_trouble(node, &trouble);
 	fprintf(out, "\n%s", look->colour ? paint(trouble.severity) : "");

@@ -210,15 +210,15 @@ enum severity log_severity(const struct log_status *log)
 	return log_troubles(log, troubles) ? troubles[0].severity : SEVERITY_FINE;
 }
 
-static void say_rivals(const struct node_status *node, struct trouble *trouble)
+static void say_split_brain(const struct node_status *node, struct trouble *trouble)
 {
-	char rivals[280] = "";
+	char other_half[280] = "";
 
-	text_nodes(rivals, sizeof(rivals), &node->rivals);
+	text_nodes(other_half, sizeof(other_half), &node->other_half);
 	text_append(trouble->text, sizeof(trouble->text),
 		    "%s may be quorate too, writes wait for fencing; if it failed, power the node "
 		    "off and run 'clogctl fenced %" PRIu64 "'",
-		    rivals, node->rivals.ids[0]);
+		    other_half, node->other_half.ids[0]);
 }
 
 void node_trouble(const struct node_status *node, struct trouble *trouble)
@@ -229,8 +229,8 @@ void node_trouble(const struct node_status *node, struct trouble *trouble)
 	if (node->quorate)
 		return;
 	trouble->severity = SEVERITY_CRITICAL;
-	if (node->rivals.count) {
-		say_rivals(node, trouble);
+	if (node->other_half.count) {
+		say_split_brain(node, trouble);
 		return;
 	}
 	text_nodes(members, sizeof(members), &node->members);

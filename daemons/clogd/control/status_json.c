@@ -77,7 +77,7 @@ static struct json_object *make_node(const struct status_sources *sources)
 	json_add_bool(node, "quorate", status.quorate);
 	json_add_bool(node, "joined", status.joined);
 	json_add_ids(node, "members", status.members, status.member_count);
-	json_add_ids(node, "rivals", status.rivals.nodes, status.rivals.count);
+	json_add_ids(node, "rivals", status.other_half.nodes, status.other_half.count);
 	json_add_number(node, "uptime_s", sources->uptime_seconds);
 	json_add_number(node, "position", position);
 	if (sources->engine && sources->detail == STATUS_DIGESTS)
@@ -174,7 +174,7 @@ static struct json_object *make_legs(const struct engine_log_status *log,
 		json_add_string(entry, "state", log->legs[i].state);
 		json_add_ids(entry, "failing_on", log->legs[i].failing_on,
 			     log->legs[i].failing_count);
-		json_add_bool(entry, "taken_out", log->legs[i].held);
+		json_add_bool(entry, "taken_out", log->legs[i].offline);
 		if (*log->legs[i].id)
 			json_add_string(entry, "id", log->legs[i].id);
 		json_add_bool(entry, "verified", log->legs[i].verified);

@@ -22,7 +22,7 @@ struct task {
 	struct task *next; /* in one of the lists of struct devices */
 	bool again;        /* it was requested again while it ran */
 	enum device_action action;
-	char devices_id[16];       /* for DEVICE_HOLD and DEVICE_RELEASE */
+	char devices_id[16];       /* for DEVICE_SUSPEND and DEVICE_RESUME */
 	struct device_entry entry; /* the name is empty if the device must be searched for */
 	int result;
 };
@@ -152,13 +152,13 @@ static void done_read(struct work *work)
 	free(task);
 }
 
-static void done_hold(struct work *work)
+static void done_suspend(struct work *work)
 {
 	struct task *task = (struct task *)work;
 	struct devices *devices = task->devices;
 
 	remove_task(&devices->holds, task);
-	devices->settings.held(devices->settings.context, task->entry.uuid, task->result);
+	devices->settings.suspended(devices->settings.context, task->entry.uuid, task->result);
 	free(task);
 }
 
@@ -264,12 +264,14 @@ void device_renew(struct devices *devices, const char *uuid)
 	start_cycle(devices, uuid, DEVICE_RENEW);
 }
 
-void device_hold(struct devices *devices, const char *uuid, uint32_t devices_id, bool held)
+void device_set_suspended(struct devices *devices, const char *uuid, uint32_t devices_id,
+			  bool suspended)
 {
 	struct task *task = new_task(devices, uuid);
 
 	(void)snprintf(task->devices_id, sizeof(task->devices_id), "%" PRIu32, devices_id);
-	submit_task(task, &devices->holds, held ? DEVICE_HOLD : DEVICE_RELEASE, done_hold);
+	submit_task(task, &devices->holds, suspended ? DEVICE_SUSPEND : DEVICE_RESUME,
+		    done_suspend);
 }
 
 void device_wake(struct devices *devices, const char *uuid)

@@ -25,10 +25,10 @@ struct devices_settings {
 	 */
 	void (*cycled)(void *context, const char *uuid, int result);
 	/*
-	 * A device_hold() has ended. As `cycled`, but -ENOENT may also mean that the device has another table. It was
+	 * A device_set_suspended() has ended. As `cycled`, but -ENOENT may also mean that the device has another table. It was
 	 * not suspended if the result is -EPERM (the system runs from it) or -EOPNOTSUPP (the mirror is split).
 	 */
-	void (*held)(void *context, const char *uuid, int result);
+	void (*suspended)(void *context, const char *uuid, int result);
 	/* A device_read_errors() has ended: as device_dm_errors(). */
 	void (*errors_read)(void *context, const char *uuid, int result);
 	/* A device_find_live() has ended: -EEXIST: there is one; 0: there is none; or another negative errno. */
@@ -58,7 +58,8 @@ void device_renew(struct devices *devices, const char *uuid);
  * Suspends the device without a flush and leaves it suspended, or resumes it, provided that its table has this device-
  * set number. Only one call may be outstanding for each log.
  */
-void device_hold(struct devices *devices, const char *uuid, uint32_t devices_id, bool held);
+void device_set_suspended(struct devices *devices, const char *uuid, uint32_t devices_id,
+			  bool suspended);
 /* Reads from the mirror, which makes its kernel thread run. There is no callback. */
 void device_wake(struct devices *devices, const char *uuid);
 /* Asks whether the kernel has had errors of the legs. Overlapping calls get one answer. */

@@ -107,7 +107,7 @@ static int cycle(const struct device_entry *entry)
  * The lower device of a split mirror (legs_plan.h) must not stay suspended: the top device could never take another
  * table, because it first waits for its I/O in flight.
  */
-static int check_may_hold(const struct device_entry *entry, const struct device_state *state)
+static int check_may_suspend(const struct device_entry *entry, const struct device_state *state)
 {
 	struct legs_names names;
 	bool is_split = false;
@@ -130,7 +130,7 @@ static int hold(const struct device_entry *entry)
 
 	if (error || state.suspended)
 		return error;
-	error = check_may_hold(entry, &state);
+	error = check_may_suspend(entry, &state);
 	return error ? error : suspend(entry);
 }
 
@@ -146,11 +146,11 @@ static int release(const struct device_entry *entry)
 }
 
 /* Since that was decided, the device may have got another table. */
-static int hold_or_release(const struct device_entry *entry, char *const *words)
+static int set_suspended(const struct device_entry *entry, char *const *words)
 {
 	if (!device_dm_has_devices(entry, (uint32_t)strtoul(words[3], NULL, 10)))
 		return -ENOENT;
-	return strcmp(words[0], DEVICE_HELPER_HOLD) == 0 ? hold(entry) : release(entry);
+	return strcmp(words[0], DEVICE_HELPER_SUSPEND) == 0 ? hold(entry) : release(entry);
 }
 
 static int renew(const struct device_entry *entry)
@@ -200,8 +200,8 @@ static int act(char *const *words)
 {
 	struct device_entry entry = {0};
 	bool wakes = strcmp(words[0], DEVICE_HELPER_WAKE) == 0;
-	bool holds = strcmp(words[0], DEVICE_HELPER_HOLD) == 0 ||
-		     strcmp(words[0], DEVICE_HELPER_RELEASE) == 0;
+	bool holds = strcmp(words[0], DEVICE_HELPER_SUSPEND) == 0 ||
+		     strcmp(words[0], DEVICE_HELPER_RESUME) == 0;
 	bool has_hint = device_node_parse(words[2], &entry.major_number, &entry.minor_number);
 	int error;
 
@@ -215,7 +215,7 @@ static int act(char *const *words)
 	if (!error && !wakes)
 		error = lock_table(&entry);
 	if (!error && holds)
-		return hold_or_release(&entry, words);
+		return set_suspended(&entry, words);
 	if (!error)
 		error = check_idle(&entry);
 	if (error)
@@ -321,8 +321,8 @@ int device_child_main(int argc, char **argv)
 	device_dm_init();
 	if (argc == 6 && (strcmp(argv[2], DEVICE_HELPER_CYCLE) == 0 ||
 			  strcmp(argv[2], DEVICE_HELPER_RENEW) == 0 ||
-			  strcmp(argv[2], DEVICE_HELPER_HOLD) == 0 ||
-			  strcmp(argv[2], DEVICE_HELPER_RELEASE) == 0 ||
+			  strcmp(argv[2], DEVICE_HELPER_SUSPEND) == 0 ||
+			  strcmp(argv[2], DEVICE_HELPER_RESUME) == 0 ||
 			  strcmp(argv[2], DEVICE_HELPER_WAKE) == 0 ||
 			  strcmp(argv[2], DEVICE_HELPER_ERRORS) == 0 ||
 			  strcmp(argv[2], DEVICE_HELPER_LIVE) == 0))

@@ -69,9 +69,9 @@ static int wait_for(pid_t child)
 int device_helper_run(enum device_action action, const struct device_entry *entry, const char *word)
 {
 	static char *const commands[] = {
-		[DEVICE_CYCLE] = DEVICE_HELPER_CYCLE, [DEVICE_RENEW] = DEVICE_HELPER_RENEW,
-		[DEVICE_HOLD] = DEVICE_HELPER_HOLD,   [DEVICE_RELEASE] = DEVICE_HELPER_RELEASE,
-		[DEVICE_WAKE] = DEVICE_HELPER_WAKE,   [DEVICE_ERRORS] = DEVICE_HELPER_ERRORS,
+		[DEVICE_CYCLE] = DEVICE_HELPER_CYCLE,     [DEVICE_RENEW] = DEVICE_HELPER_RENEW,
+		[DEVICE_SUSPEND] = DEVICE_HELPER_SUSPEND, [DEVICE_RESUME] = DEVICE_HELPER_RESUME,
+		[DEVICE_WAKE] = DEVICE_HELPER_WAKE,       [DEVICE_ERRORS] = DEVICE_HELPER_ERRORS,
 		[DEVICE_LIVE] = DEVICE_HELPER_LIVE,
 	};
 	char number[32] = "-";

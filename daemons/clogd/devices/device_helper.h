@@ -14,8 +14,8 @@
 enum device_action {
 	DEVICE_CYCLE,
 	DEVICE_RENEW,
-	DEVICE_HOLD,
-	DEVICE_RELEASE,
+	DEVICE_SUSPEND,
+	DEVICE_RESUME,
 	DEVICE_WAKE,
 	DEVICE_ERRORS,
 	DEVICE_LIVE
@@ -38,11 +38,11 @@ int device_helper_ask(const char *const *words, void *into,
 #define DEVICE_HELPER_OPTION "--device-helper"
 #define DEVICE_HELPER_CYCLE  "cycle" /* UUID MAJOR:MINOR|- DIRECTORY */
 #define DEVICE_HELPER_RENEW  "renew" /* the same */
-#define DEVICE_HELPER_HOLD \
-	"hold" /* UUID MAJOR:MINOR|- NUMBER-OF-DEVICES; ends as devices_settings.held tells */
-#define DEVICE_HELPER_RELEASE "release" /* the same */
-#define DEVICE_HELPER_WAKE    "wake"    /* as cycle */
-#define DEVICE_HELPER_ERRORS  "errors"  /* the same; ends as device_dm_errors() */
+#define DEVICE_HELPER_SUSPEND \
+	"hold" /* UUID MAJOR:MINOR|- NUMBER-OF-DEVICES; ends as devices_settings.suspended tells */
+#define DEVICE_HELPER_RESUME "release" /* the same */
+#define DEVICE_HELPER_WAKE   "wake"    /* as cycle */
+#define DEVICE_HELPER_ERRORS "errors"  /* the same; ends as device_dm_errors() */
 #define DEVICE_HELPER_LIVE \
 	"live" /* the same; EEXIST: a device that is not suspended has that log */
 #define DEVICE_HELPER_FLUSH \

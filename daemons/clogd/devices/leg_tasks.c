@@ -22,7 +22,7 @@ struct task {
 	char uuid[ULOG_UUID_SIZE];
 	uint32_t configured_id;
 	struct legs_layout layout; /* without legs: the table that is in use */
-	char held[8];
+	char offline[8];
 	int save_error;
 	int result;
 	struct legs_sight sight;
@@ -92,7 +92,7 @@ static void take_sight(void *into, const char *answer)
 	unsigned changing;
 	unsigned replaced;
 	unsigned may_be_empty = UINT16_MAX;
-	char obstacles[LEGS_SIGHT_PLACES + 1] = "";
+	char obstacles[DISK_PLACES + 1] = "";
 
 	take_disks(task, answer);
 	(void)sscanf(answer, LEGS_CHILD_SILENT " %" SCNu16, &task->sight.silent);
@@ -108,7 +108,7 @@ static void take_sight(void *into, const char *answer)
 	task->sight.is_changing = changing != 0;
 	task->sight.replaced = (uint16_t)replaced;
 	task->sight.may_be_empty = (uint16_t)may_be_empty;
-	for (size_t i = 0; i < LEGS_SIGHT_PLACES; i++)
+	for (size_t i = 0; i < DISK_PLACES; i++)
 		task->sight.obstacles[i] =
 			obstacles[i] >= '0' && obstacles[i] < '0' + OBSTACLE_UNEXAMINED
 				? (enum disk_obstacle)(obstacles[i] - '0')
@@ -133,8 +133,8 @@ static void run(struct work *work)
 	};
 	struct task *task = (struct task *)work;
 	char layout[LAYOUT_SIZE];
-	const char *words[] = {commands[task->what].word,   task->uuid, layout,
-			       task->tasks->node_directory, task->held, NULL};
+	const char *words[] = {commands[task->what].word,   task->uuid,    layout,
+			       task->tasks->node_directory, task->offline, NULL};
 
 	write_layout(layout, task->configured_id, task->layout.count ? &task->layout : NULL);
 	if (task->save_error && task->layout.count &&
@@ -168,7 +168,7 @@ static void done(struct work *work)
 }
 
 void leg_tasks_start(const struct leg_tasks *tasks, enum leg_task what, const char *uuid,
-		     uint32_t configured_id, const struct legs_layout *layout, uint16_t held)
+		     uint32_t configured_id, const struct legs_layout *layout, uint16_t offline)
 {
 	struct task *task = memory_new(1, sizeof(*task));
 
@@ -178,7 +178,7 @@ void leg_tasks_start(const struct leg_tasks *tasks, enum leg_task what, const ch
 	task->configured_id = configured_id;
 	if (layout)
 		task->layout = *layout;
-	(void)snprintf(task->held, sizeof(task->held), "%u", held);
+	(void)snprintf(task->offline, sizeof(task->offline), "%u", offline);
 	task->work.run = run;
 	task->work.done = done;
 	leg_saves_retry(tasks->saves);

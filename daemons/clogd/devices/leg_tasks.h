@@ -41,7 +41,7 @@ enum leg_task { LEG_IDENTIFY, LEG_LOOK, LEG_CHANGE, LEG_USE };
  * A change that depends on a save which has failed ends with the error of that save.
  */
 void leg_tasks_start(const struct leg_tasks *tasks, enum leg_task what, const char *uuid,
-		     uint32_t configured_id, const struct legs_layout *layout, uint16_t held);
+		     uint32_t configured_id, const struct legs_layout *layout, uint16_t offline);
 /* Looks for mirrors with errors, or left in the middle of a change; `failed` is called for each. */
 void leg_tasks_find_errors(struct leg_tasks *tasks);
 /* Resumes a mirror that a killed command has left suspended (replace_note.h), and says so. No answer. */

@@ -49,7 +49,7 @@ static int act(char *const *words)
 
 	request.uuid = words[1];
 	request.node_directory = words[3];
-	request.held = (uint16_t)strtoul(words[4], NULL, 10);
+	request.offline = (uint16_t)strtoul(words[4], NULL, 10);
 	if (!parse_layout(words[2], &request))
 		return EINVAL;
 	if (strcmp(words[0], LEGS_CHILD_LOOK) == 0)

@@ -148,7 +148,7 @@ static void judge(struct look *look, uint16_t places)
 			continue;
 		if (look->in_use & PLACE_BIT(place))
 			judge_used(look, place);
-		else if (!(look->request->held & PLACE_BIT(place)))
+		else if (!(look->request->offline & PLACE_BIT(place)))
 			judge_unused(look, place);
 		else if (!has_log_in_use(look, place)) /* so that it can be disconnected */
 			(void)label_member_remap(look->list->ids[place], NULL);
@@ -177,7 +177,7 @@ static bool is_urgent(const struct look *look)
 
 uint16_t legs_child_judge_labels(const struct legs_request *request,
 				 const struct legs_mirror *mirror, uint16_t in_use,
-				 struct legs_finding findings[LEGS_SIGHT_PLACES])
+				 struct legs_finding findings[DISK_PLACES])
 {
 	uint16_t places = 0;
 	uint16_t replaced;

@@ -16,6 +16,6 @@ void legs_child_refresh_labels(const struct legs_request *request);
  */
 uint16_t legs_child_judge_labels(const struct legs_request *request,
 				 const struct legs_mirror *mirror, uint16_t in_use,
-				 struct legs_finding findings[LEGS_SIGHT_PLACES]);
+				 struct legs_finding findings[DISK_PLACES]);
 
 #endif

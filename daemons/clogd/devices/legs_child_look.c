@@ -65,7 +65,7 @@ static struct legs_places find_places(const struct legs_request *request,
 	return (struct legs_places){
 		.live = legs & (uint16_t)~mirror->displaced,
 		.agreed = request->has_layout ? legs_places_in_use(&request->layout) : legs,
-		.skipped = request->held | mirror->disks.list.absent,
+		.skipped = request->offline | mirror->disks.list.absent,
 		.doubtful = mirror->doubtful,
 		/* The engine judges those in use: it may accept the identities that a running node has. */
 		.foreign = mirror->foreign & (uint16_t)~legs,
@@ -111,14 +111,14 @@ static struct legs_probe probe_of_leg(const struct legs_mirror *mirror,
 
 static void probe_disks(const struct legs_request *request, const struct legs_mirror *mirror,
 			const struct legs_disks *disks, uint16_t in_use,
-			struct legs_finding findings[LEGS_SIGHT_PLACES])
+			struct legs_finding findings[DISK_PLACES])
 {
-	struct legs_probe probes[LEGS_SIGHT_PLACES] = {0};
+	struct legs_probe probes[DISK_PLACES] = {0};
 	uint32_t sector_bytes = leg_disk_mirror_sector_bytes(LEG_DISK_SYSFS, &mirror->live);
 
 	for (size_t i = 0; i < disks->count; i++) {
 		probes[i] = probe_of_leg(mirror, disks, i, !(in_use & (1U << i)));
-		if (request->held & (1U << i))
+		if (request->offline & (1U << i))
 			probes[i].device = NULL;
 	}
 	probes[LEGS_LOG_PLACE] = (struct legs_probe){
@@ -129,10 +129,10 @@ static void probe_disks(const struct legs_request *request, const struct legs_mi
 		.log_of = request->uuid,
 		.devices_id = mirror->configured.devices_id,
 	};
-	for (size_t i = 0; i < LEGS_SIGHT_PLACES; i++)
+	for (size_t i = 0; i < DISK_PLACES; i++)
 		probes[i].is_known_to_hang =
 			probes[i].device && multipath_holds_io_of(probes[i].device);
-	legs_probe_all(probes, LEGS_SIGHT_PLACES, request->node_directory, findings);
+	legs_probe_all(probes, DISK_PLACES, request->node_directory, findings);
 	for (size_t i = 0; i < disks->count; i++)
 		if (probes[i].device && probes[i].is_unused &&
 		    leg_disk_sector_bytes(LEG_DISK_SYSFS, probes[i].device) > sector_bytes)
@@ -144,9 +144,9 @@ static void probe_disks(const struct legs_request *request, const struct legs_mi
 int legs_child_look(const struct legs_request *request)
 {
 	struct legs_mirror mirror;
-	struct legs_finding findings[LEGS_SIGHT_PLACES];
+	struct legs_finding findings[DISK_PLACES];
 	struct legs_disks disks;
-	char obstacles[LEGS_SIGHT_PLACES + 1] = "";
+	char obstacles[DISK_PLACES + 1] = "";
 	struct legs_places places;
 	uint16_t failing;
 	uint16_t silent = 0;
@@ -166,7 +166,7 @@ int legs_child_look(const struct legs_request *request)
 	/* A disk that has another WWID while it is in use has none of the data. */
 	failing = (disks.strangers & places.agreed) | mirror.misdirected;
 	may_be_empty = find_spares(&mirror);
-	for (size_t i = 0; i < LEGS_SIGHT_PLACES; i++) {
+	for (size_t i = 0; i < DISK_PLACES; i++) {
 		obstacles[i] = (char)('0' + findings[i].obstacle);
 		if (findings[i].is_silent && !(failing & (1U << i)))
 			silent |= (uint16_t)(1U << i);

@@ -18,7 +18,8 @@ struct legs_request {
 	bool has_layout;
 	uint32_t configured_id;
 	struct legs_layout layout;
-	uint16_t held; /* an administrator has taken these legs out of use: they are not probed */
+	uint16_t
+		offline; /* an administrator has taken these legs out of use: they are not probed */
 };
 
 /* What the helper finds. */

@@ -264,7 +264,7 @@ static void end(const struct child *child, bool disk_works)
 void legs_probe_all(const struct legs_probe *probes, size_t count, const char *directory,
 		    struct legs_finding *findings)
 {
-	struct child children[LEGS_SIGHT_PLACES];
+	struct child children[DISK_PLACES];
 	uint64_t begun_ms = clock_now_ms();
 	bool writes_wait = false;
 

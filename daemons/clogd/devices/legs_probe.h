@@ -38,7 +38,7 @@ struct legs_probe {
 	uint32_t devices_id;
 };
 
-/* One finding for each of at most LEGS_SIGHT_PLACES probes. `directory`: where device nodes may be made. */
+/* One finding for each of at most DISK_PLACES probes. `directory`: where device nodes may be made. */
 void legs_probe_all(const struct legs_probe *probes, size_t count, const char *directory,
 		    struct legs_finding *findings);
 

@@ -20,12 +20,12 @@
 /* --- ports --- */
 
 static void port_look(void *context, const char *uuid, uint32_t configured_id,
-		      const struct legs_layout *layout, uint16_t held)
+		      const struct legs_layout *layout, uint16_t offline)
 {
 	struct runtime *runtime = context;
 
 	removals_helper_begins(&runtime->removals, uuid);
-	leg_tasks_start(&runtime->legs, LEG_LOOK, uuid, configured_id, layout, held);
+	leg_tasks_start(&runtime->legs, LEG_LOOK, uuid, configured_id, layout, offline);
 }
 
 static void port_change(void *context, const char *uuid, uint32_t configured_id,

@@ -6,8 +6,8 @@
 
 #include "common/memory.h"
 
-struct held_reply {
-	struct held_reply *next;
+struct queued_reply {
+	struct queued_reply *next;
 	uint64_t since_ms;
 	struct ulog_reply reply;
 };
@@ -40,27 +40,27 @@ void removals_helper_ended(struct removals *removals, const char *uuid)
 
 void removals_reply(struct removals *removals, const struct ulog_reply *reply, uint64_t now_ms)
 {
-	struct held_reply *held;
+	struct queued_reply *queued;
 
 	if (reply->type != ULOG_DTR && !(reply->type == ULOG_CTR && reply->error)) {
 		removals->send(removals->context, reply);
 		return;
 	}
-	held = memory_new(1, sizeof(*held));
-	*held = (struct held_reply){removals->held, now_ms, *reply};
-	removals->held = held;
+	queued = memory_new(1, sizeof(*queued));
+	*queued = (struct queued_reply){removals->queued, now_ms, *reply};
+	removals->queued = queued;
 }
 
 /* Helpers of a mirror that stays come and go all the time, and are not waited for. 0: nothing is open any more. */
-static uint64_t waits_until_ms(const struct removals *removals, const struct held_reply *held)
+static uint64_t waits_until_ms(const struct removals *removals, const struct queued_reply *queued)
 {
-	const char *uuid = held->reply.uuid;
+	const char *uuid = queued->reply.uuid;
 	bool is_closing = removals->is_closing(removals->context, uuid);
 
 	if (removals->has_table(removals->context, uuid))
-		return is_closing ? held->since_ms + REMOVALS_RELOAD_WAIT_MS : 0;
+		return is_closing ? queued->since_ms + REMOVALS_RELOAD_WAIT_MS : 0;
 	if (is_closing || uuidmap_find(&removals->helpers, uuid))
-		return held->since_ms + REMOVALS_WAIT_MS;
+		return queued->since_ms + REMOVALS_WAIT_MS;
 	return 0;
 }
 
@@ -68,18 +68,18 @@ uint64_t removals_follow(struct removals *removals, uint64_t now_ms)
 {
 	uint64_t deadline_ms = UINT64_MAX;
 
-	for (struct held_reply **at = &removals->held; *at;) {
-		struct held_reply *held = *at;
-		uint64_t until_ms = waits_until_ms(removals, held);
+	for (struct queued_reply **at = &removals->queued; *at;) {
+		struct queued_reply *queued = *at;
+		uint64_t until_ms = waits_until_ms(removals, queued);
 
 		if (now_ms < until_ms) {
 			deadline_ms = until_ms < deadline_ms ? until_ms : deadline_ms;
-			at = &held->next;
+			at = &queued->next;
 			continue;
 		}
-		*at = held->next;
-		removals->send(removals->context, &held->reply);
-		free(held);
+		*at = queued->next;
+		removals->send(removals->context, &queued->reply);
+		free(queued);
 	}
 	return deadline_ms;
 }

@@ -26,7 +26,7 @@ struct removals {
 	bool (*is_closing)(void *context, const char *uuid);
 	void (*send)(void *context, const struct ulog_reply *reply);
 
-	struct held_reply *held;
+	struct queued_reply *queued;
 	struct uuidmap helpers; /* how many run for each log */
 };
 

@@ -66,22 +66,22 @@ static void recall_one_leg(void *context, const char *uuid, const uint32_t *numb
 {
 	uint64_t luid;
 
-	if (kept_split_one_leg(&luid, &numbers, &count))
+	if (run_state_split_one_leg(&luid, &numbers, &count))
 		engine_recall_one_leg(context, uuid, luid, numbers, count);
 }
 
 static void recall_live(void *context, const char *uuid, const uint32_t *numbers, size_t count)
 {
-	uint64_t luid = kept_live(numbers, count);
+	uint64_t luid = run_state_live(numbers, count);
 
 	if (luid)
 		engine_recall_table(context, uuid, luid);
 }
 
-static void recall_held(void *context, const char *uuid, const uint32_t *numbers, size_t count)
+static void recall_suspended(void *context, const char *uuid, const uint32_t *numbers, size_t count)
 {
 	(void)count;
-	engine_recall_held(context, uuid, numbers[0]);
+	engine_recall_suspended(context, uuid, numbers[0]);
 }
 
 static void recall_interrupted(void *context, const char *uuid, const uint32_t *numbers,
@@ -127,13 +127,13 @@ static void start_engine(struct runtime *runtime)
 		settings.join_seed = clock_now_ms() << 20 ^ (uint64_t)getpid();
 	runtime_ports_init(runtime, &ports);
 	runtime->engine = engine_new(&settings, &ports, runtime_now_ms(runtime));
-	kept_load(KEPT_ATTACHED, runtime->engine, recall);
-	kept_load(KEPT_ONE_LEG, runtime->engine, recall_one_leg);
-	kept_load(KEPT_LIVE, runtime->engine, recall_live);
-	kept_load(KEPT_HELD, runtime->engine, recall_held);
+	run_state_load(RUN_STATE_ATTACHED, runtime->engine, recall);
+	run_state_load(RUN_STATE_ONE_LEG, runtime->engine, recall_one_leg);
+	run_state_load(RUN_STATE_LIVE, runtime->engine, recall_live);
+	run_state_load(RUN_STATE_SUSPENDED, runtime->engine, recall_suspended);
 	standby_find_interrupted(runtime->engine, recall_interrupted);
 	legs_link_recall(runtime);
-	engine_recall_met(runtime->engine, met, kept_load_met(met, VIEW_NODES_MAX));
+	engine_recall_met(runtime->engine, met, run_state_load_met(met, VIEW_NODES_MAX));
 	if (open_netlink(runtime)) {
 		lifecycle_stop(runtime, EXIT_FAILURE);
 		return;
@@ -236,7 +236,7 @@ static int open_disks(struct runtime *runtime)
 		.node_directory = PROCESS_NODE_DIR,
 		.context = runtime,
 		.cycled = runtime_device_cycled,
-		.held = runtime_device_held,
+		.suspended = runtime_device_suspended,
 		.errors_read = runtime_errors_read,
 		.live_found = runtime_live_found,
 		.refreshed = runtime_names_ready,

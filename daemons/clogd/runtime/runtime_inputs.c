@@ -164,11 +164,11 @@ void runtime_device_cycled(void *context, const char *uuid, int result)
 	engine_device_cycled(runtime->engine, runtime_now_ms(runtime), uuid, result);
 }
 
-void runtime_device_held(void *context, const char *uuid, int result)
+void runtime_device_suspended(void *context, const char *uuid, int result)
 {
 	struct runtime *runtime = context;
 
-	engine_device_held(runtime->engine, runtime_now_ms(runtime), uuid, result);
+	engine_device_suspended(runtime->engine, runtime_now_ms(runtime), uuid, result);
 }
 
 void runtime_errors_read(void *context, const char *uuid, int result)

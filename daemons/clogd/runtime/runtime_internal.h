@@ -72,7 +72,7 @@ void runtime_quorum(void *context, enum quorum quorum, uint64_t ring, const uint
 void runtime_disconnected(void *context);
 void runtime_disk_done(void *context, const struct disk_result *result);
 void runtime_device_cycled(void *context, const char *uuid, int result);
-void runtime_device_held(void *context, const char *uuid, int result);
+void runtime_device_suspended(void *context, const char *uuid, int result);
 void runtime_errors_read(void *context, const char *uuid, int result);
 void runtime_live_found(void *context, const char *uuid, int result);
 void runtime_names_ready(void *context);

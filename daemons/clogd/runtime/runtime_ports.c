@@ -55,9 +55,10 @@ static void port_renew_device(void *context, const char *uuid)
 	device_renew(((struct runtime *)context)->devices, uuid);
 }
 
-static void port_hold_device(void *context, const char *uuid, uint32_t devices_id, bool held)
+static void port_suspend_device(void *context, const char *uuid, uint32_t devices_id,
+				bool suspended)
 {
-	device_hold(((struct runtime *)context)->devices, uuid, devices_id, held);
+	device_set_suspended(((struct runtime *)context)->devices, uuid, devices_id, suspended);
 }
 
 static void port_flush_legs(void *context, const char *uuid)
@@ -119,26 +120,26 @@ static void port_report(void *context, enum report_level level, const char *text
 static void port_remember(void *context, const char *uuid, const uint32_t *nodes, size_t count)
 {
 	(void)context;
-	kept_store(KEPT_ATTACHED, uuid, nodes, count);
+	run_state_store(RUN_STATE_ATTACHED, uuid, nodes, count);
 }
 
 static void port_remember_one_leg(void *context, const char *uuid, uint64_t luid,
 				  const uint32_t *regions, size_t count)
 {
 	(void)context;
-	kept_store_one_leg(uuid, luid, regions, count);
+	run_state_store_one_leg(uuid, luid, regions, count);
 }
 
 static void port_remember_table(void *context, const char *uuid, uint64_t luid)
 {
 	(void)context;
-	kept_store_live(uuid, luid);
+	run_state_store_live(uuid, luid);
 }
 
-static void port_remember_held(void *context, const char *uuid, uint32_t devices_id)
+static void port_remember_suspended(void *context, const char *uuid, uint32_t devices_id)
 {
 	(void)context;
-	kept_store(KEPT_HELD, uuid, &devices_id, devices_id ? 1 : 0);
+	run_state_store(RUN_STATE_SUSPENDED, uuid, &devices_id, devices_id ? 1 : 0);
 }
 
 static void port_watched(void *context, uint64_t call, bool quiet)
@@ -172,7 +173,7 @@ static void port_keep_devices(void *context, const char *uuid, uint32_t devices_
 static void port_met(void *context, const uint32_t *nodes, size_t count)
 {
 	(void)context;
-	kept_store_met(nodes, count);
+	run_state_store_met(nodes, count);
 }
 
 static bool port_guard_reconnect(void *context, const char *uuid, bool open)
@@ -204,7 +205,7 @@ void runtime_ports_init(struct runtime *runtime, struct engine_ports *ports)
 		.disk = port_disk,
 		.cycle_device = port_cycle_device,
 		.renew_device = port_renew_device,
-		.hold_device = port_hold_device,
+		.suspend_device = port_suspend_device,
 		.flush_legs = port_flush_legs,
 		.read_errors = port_read_errors,
 		.events = port_events,
@@ -215,7 +216,7 @@ void runtime_ports_init(struct runtime *runtime, struct engine_ports *ports)
 		.remember = port_remember,
 		.remember_one_leg = port_remember_one_leg,
 		.remember_table = port_remember_table,
-		.remember_held = port_remember_held,
+		.remember_suspended = port_remember_suspended,
 		.keep_devices = port_keep_devices,
 		.keep_comparison = port_keep_comparison,
 		.met = port_met,

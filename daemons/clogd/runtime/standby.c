@@ -125,7 +125,7 @@ static void listen_alone(struct listener *listener)
 	uint64_t begun_ms = clock_now_ms();
 	const struct noted *noted;
 
-	kept_load(KEPT_RECONNECTING, listener, add_note);
+	run_state_load(RUN_STATE_RECONNECTING, listener, add_note);
 	listener->is_alone = true;
 	for (const struct resume *resume = listener->resumes; resume; resume = resume->next)
 		if (uuidmap_find(&listener->noted, resume->request.uuid))
@@ -138,7 +138,7 @@ static void listen_alone(struct listener *listener)
 	netlink_drain(listener->netlink);
 	for (size_t i = 0; (noted = uuidmap_at(&listener->noted, i)); i++)
 		if (noted->is_answered)
-			(void)kept_store(KEPT_RECONNECTING, noted->uuid, NULL, 0);
+			(void)run_state_store(RUN_STATE_RECONNECTING, noted->uuid, NULL, 0);
 }
 
 static int compare_descriptors(const void *one, const void *other)
@@ -255,7 +255,7 @@ static bool has_died(const struct standby *standby)
 
 bool standby_open(struct standby *standby, const char *uuid)
 {
-	if (!kept_store(KEPT_RECONNECTING, uuid, &note, 1))
+	if (!run_state_store(RUN_STATE_RECONNECTING, uuid, &note, 1))
 		return false;
 	standby->open_count++;
 	if (standby->pid && has_died(standby))
@@ -267,7 +267,7 @@ bool standby_open(struct standby *standby, const char *uuid)
 
 void standby_close(struct standby *standby, const char *uuid)
 {
-	(void)kept_store(KEPT_RECONNECTING, uuid, NULL, 0);
+	(void)run_state_store(RUN_STATE_RECONNECTING, uuid, NULL, 0);
 	if (--standby->open_count > 0 || !standby->pid)
 		return;
 	(void)kill(standby->pid, SIGKILL);
@@ -294,14 +294,14 @@ static void wait_for_last_standby(void)
 		close(descriptor);
 }
 
-void standby_find_interrupted(void *context, kept_fn *take)
+void standby_find_interrupted(void *context, run_state_fn *take)
 {
 	wait_for_last_standby();
-	kept_move_all(KEPT_RECONNECTING, KEPT_INTERRUPTED);
-	kept_load(KEPT_INTERRUPTED, context, take);
+	run_state_move_all(RUN_STATE_RECONNECTING, RUN_STATE_INTERRUPTED);
+	run_state_load(RUN_STATE_INTERRUPTED, context, take);
 }
 
 void standby_forget_interrupted(const char *uuid)
 {
-	(void)kept_store(KEPT_INTERRUPTED, uuid, NULL, 0);
+	(void)run_state_store(RUN_STATE_INTERRUPTED, uuid, NULL, 0);
 }

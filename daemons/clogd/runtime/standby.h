@@ -26,7 +26,7 @@ struct standby {
  * Before this daemon listens to the kernel. Waits for the standby of the last daemon, for a few seconds at most. Then gives
  * `take` each log whose reconnect was interrupted, now or earlier, until standby_forget_interrupted().
  */
-void standby_find_interrupted(void *context, kept_fn *take);
+void standby_find_interrupted(void *context, run_state_fn *take);
 void standby_forget_interrupted(const char *uuid);
 
 /* False: the note cannot be stored, which is logged. Without a process, for lack of memory say, the note has to do. */

@@ -95,7 +95,7 @@ bool summary_of(const struct engine *engine, const struct devices *devices, char
 	text_append(line, SUMMARY_SIZE, "node %" PRIu32 ": ", status.node);
 	if (!status.member_count)
 		text_append(line, SUMMARY_SIZE, "waiting for Corosync");
-	else if (status.rivals.count)
+	else if (status.other_half.count)
 		text_append(line, SUMMARY_SIZE, "half of the cluster, writes wait for fencing");
 	else if (!status.quorate)
 		text_append(line, SUMMARY_SIZE, "no quorum, writes wait");

@@ -8,20 +8,22 @@
 #include "daemons/clogd/runtime/runtime_internal.h"
 
 static const char *const refusals[] = {
-	[ENGINE_HOLD_NO_LEG] = "the mirror has no such leg",
-	[ENGINE_HOLD_LAST] =
+	[ENGINE_OFFLINE_NO_LEG] = "the mirror has no such leg",
+	[ENGINE_OFFLINE_LAST] =
 		"this is the only complete leg in use. Wait until another one is complete",
-	[ENGINE_HOLD_OFF] = "this node has 'replace-legs = off'. Set it to 'on' in the "
-			    "configuration of all nodes, and restart clogd",
-	[ENGINE_HOLD_OFF_ELSEWHERE] =
+	[ENGINE_OFFLINE_OFF] = "this node has 'replace-legs = off'. Set it to 'on' in the "
+			       "configuration of all nodes, and restart clogd",
+	[ENGINE_OFFLINE_OFF_ELSEWHERE] =
 		"a node has replace-legs off or an older clogd, or is just joining. All nodes need "
 		"'replace-legs = on'",
-	[ENGINE_HOLD_OTHERS_MIRROR] = "the mirror's table has no device-set number, without which "
-				      "clogd cannot change its "
-				      "legs. For LVM's mirrors, use lvconvert",
-	[ENGINE_HOLD_FIRST_COPY] = "a leg can only go when the mirror has been in sync once, and "
-				   "its table has handle_errors",
-	[ENGINE_HOLD_NO_QUORUM] = "the cluster has no quorum. Try again when it has",
+	[ENGINE_OFFLINE_OTHERS_MIRROR] =
+		"the mirror's table has no device-set number, without which "
+		"clogd cannot change its "
+		"legs. For LVM's mirrors, use lvconvert",
+	[ENGINE_OFFLINE_FIRST_COPY] =
+		"a leg can only go when the mirror has been in sync once, and "
+		"its table has handle_errors",
+	[ENGINE_OFFLINE_NO_QUORUM] = "the cluster has no quorum. Try again when it has",
 };
 
 static void answer(struct runtime *runtime, uint64_t call, enum ctl_status status, const char *text)
@@ -32,34 +34,34 @@ static void answer(struct runtime *runtime, uint64_t call, enum ctl_status statu
 /* "fail 2 UUID" */
 void verbs_leg(struct runtime *runtime, uint64_t call, const char *words)
 {
-	enum engine_hold result = ENGINE_HOLD_NO_QUORUM;
+	enum engine_offline result = ENGINE_OFFLINE_NO_QUORUM;
 	char what[8] = "";
 	char text[256];
 	unsigned int leg = 0;
 	int length = 0;
-	bool held;
+	bool offline;
 
 	(void)sscanf(words, "%7s %u %n", what, &leg, &length);
-	held = strcmp(what, "fail") == 0;
-	if (!length || !leg || !words[length] || (!held && strcmp(what, "return") != 0)) {
+	offline = strcmp(what, "fail") == 0;
+	if (!length || !leg || !words[length] || (!offline && strcmp(what, "return") != 0)) {
 		answer(runtime, call, CTL_USAGE,
 		       "leg: fail or return, a number and a uuid are wanted\n");
 		return;
 	}
 	if (runtime->engine)
-		result = engine_hold_leg(runtime->engine, runtime_now_ms(runtime), words + length,
-					 leg - 1, held);
-	if (result != ENGINE_HOLD_ORDERED) {
+		result = engine_set_leg_offline(runtime->engine, runtime_now_ms(runtime),
+						words + length, leg - 1, offline);
+	if (result != ENGINE_OFFLINE_ORDERED) {
 		(void)snprintf(text, sizeof(text), "leg %u stays as it is: %s\n", leg,
 			       refusals[result]);
 		answer(runtime, call, CTL_ATTENTION, text);
 		return;
 	}
 	log_notice("an administrator takes leg %u of %s %s", leg, words + length,
-		   held ? "out of use" : "back into use");
+		   offline ? "out of use" : "back into use");
 	(void)snprintf(text, sizeof(text),
-		       held ? "leg %u is taken out of use\n"
-			    : "leg %u is used again as soon as it works\n",
+		       offline ? "leg %u is taken out of use\n"
+			       : "leg %u is used again as soon as it works\n",
 		       leg);
 	answer(runtime, call, CTL_FINE, text);
 	runtime_after_input(runtime);

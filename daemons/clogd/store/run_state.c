@@ -20,16 +20,16 @@
 #define PARENT "/run/clogd"
 
 static const char *const directories[] = {
-	[KEPT_ATTACHED] = PARENT "/attached",
-	[KEPT_ONE_LEG] = PARENT "/one-leg",
-	[KEPT_LIVE] = PARENT "/live",
-	[KEPT_HELD] = PARENT "/held",
-	[KEPT_RECONNECTING] = PARENT "/reconnecting",
-	[KEPT_INTERRUPTED] = PARENT "/interrupted",
+	[RUN_STATE_ATTACHED] = PARENT "/attached",
+	[RUN_STATE_ONE_LEG] = PARENT "/one-leg",
+	[RUN_STATE_LIVE] = PARENT "/live",
+	[RUN_STATE_SUSPENDED] = PARENT "/held",
+	[RUN_STATE_RECONNECTING] = PARENT "/reconnecting",
+	[RUN_STATE_INTERRUPTED] = PARENT "/interrupted",
 };
 
 /* The uuid is the first line. */
-static void path_of(enum kept_of_log what, const char *uuid, char path[PATH_MAX])
+static void path_of(enum run_state_kind what, const char *uuid, char path[PATH_MAX])
 {
 	char name[ULOG_UUID_FILE_SIZE];
 
@@ -52,7 +52,8 @@ static int write_numbers(const char *path, const char *title, const uint32_t *nu
 	return error;
 }
 
-bool kept_store(enum kept_of_log what, const char *uuid, const uint32_t *numbers, size_t count)
+bool run_state_store(enum run_state_kind what, const char *uuid, const uint32_t *numbers,
+		     size_t count)
 {
 	char path[PATH_MAX];
 	int result;
@@ -71,7 +72,7 @@ bool kept_store(enum kept_of_log what, const char *uuid, const uint32_t *numbers
 	return result == 0;
 }
 
-void kept_store_one_leg(const char *uuid, uint64_t luid, const uint32_t *regions, size_t count)
+void run_state_store_one_leg(const char *uuid, uint64_t luid, const uint32_t *regions, size_t count)
 {
 	uint32_t *numbers = memory_new(count + 2, sizeof(*numbers));
 
@@ -79,11 +80,11 @@ void kept_store_one_leg(const char *uuid, uint64_t luid, const uint32_t *regions
 	numbers[1] = (uint32_t)luid;
 	for (size_t i = 0; i < count; i++)
 		numbers[2 + i] = regions[i];
-	kept_store(KEPT_ONE_LEG, uuid, numbers, count > 0 ? count + 2 : 0);
+	run_state_store(RUN_STATE_ONE_LEG, uuid, numbers, count > 0 ? count + 2 : 0);
 	free(numbers);
 }
 
-bool kept_split_one_leg(uint64_t *luid, const uint32_t **regions, size_t *count)
+bool run_state_split_one_leg(uint64_t *luid, const uint32_t **regions, size_t *count)
 {
 	if (*count <= 2)
 		return false;
@@ -93,14 +94,14 @@ bool kept_split_one_leg(uint64_t *luid, const uint32_t **regions, size_t *count)
 	return true;
 }
 
-void kept_store_live(const char *uuid, uint64_t luid)
+void run_state_store_live(const char *uuid, uint64_t luid)
 {
 	const uint32_t numbers[] = {(uint32_t)(luid >> 32), (uint32_t)luid};
 
-	kept_store(KEPT_LIVE, uuid, numbers, luid ? 2 : 0);
+	run_state_store(RUN_STATE_LIVE, uuid, numbers, luid ? 2 : 0);
 }
 
-uint64_t kept_live(const uint32_t *numbers, size_t count)
+uint64_t run_state_live(const uint32_t *numbers, size_t count)
 {
 	return count == 2 ? (uint64_t)numbers[0] << 32 | numbers[1] : 0;
 }
@@ -122,7 +123,7 @@ static uint32_t *read_numbers(FILE *file, size_t *count)
 	return numbers;
 }
 
-static void load_file(const char *path, void *context, kept_fn *take)
+static void load_file(const char *path, void *context, run_state_fn *take)
 {
 	char uuid[ULOG_UUID_SIZE + 2];
 	uint32_t *numbers;
@@ -141,7 +142,7 @@ static void load_file(const char *path, void *context, kept_fn *take)
 	fclose(file);
 }
 
-void kept_load(enum kept_of_log what, void *context, kept_fn *take)
+void run_state_load(enum run_state_kind what, void *context, run_state_fn *take)
 {
 	DIR *directory = opendir(directories[what]);
 	const struct dirent *entry;
@@ -161,7 +162,7 @@ void kept_load(enum kept_of_log what, void *context, kept_fn *take)
 
 static void move_one(void *context, const char *uuid, const uint32_t *numbers, size_t count)
 {
-	const enum kept_of_log *kinds = context;
+	const enum run_state_kind *kinds = context;
 	char from[PATH_MAX];
 	char to[PATH_MAX];
 
@@ -173,11 +174,11 @@ static void move_one(void *context, const char *uuid, const uint32_t *numbers, s
 		log_error("%s: cannot move %s to %s: %s", uuid, from, to, strerror(errno));
 }
 
-void kept_move_all(enum kept_of_log from, enum kept_of_log to)
+void run_state_move_all(enum run_state_kind from, enum run_state_kind to)
 {
-	enum kept_of_log kinds[] = {from, to};
+	enum run_state_kind kinds[] = {from, to};
 
-	kept_load(from, kinds, move_one);
+	run_state_load(from, kinds, move_one);
 }
 
 static bool path_of_met(char path[PATH_MAX])
@@ -187,7 +188,7 @@ static bool path_of_met(char path[PATH_MAX])
 	return directory && snprintf(path, PATH_MAX, "%s/nodes", directory) < PATH_MAX;
 }
 
-void kept_store_met(const uint32_t *nodes, size_t count)
+void run_state_store_met(const uint32_t *nodes, size_t count)
 {
 	char path[PATH_MAX];
 	int result;
@@ -200,7 +201,7 @@ void kept_store_met(const uint32_t *nodes, size_t count)
 			    strerror(-result));
 }
 
-size_t kept_load_met(uint32_t *nodes, size_t capacity)
+size_t run_state_load_met(uint32_t *nodes, size_t capacity)
 {
 	char path[PATH_MAX];
 	FILE *file = path_of_met(path) ? fopen(path, "re") : NULL;

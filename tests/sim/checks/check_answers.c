@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <errno.h>
 
-#include "module/kept.h"
+#include "module/mark_cache.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/checks/check_internal.h"
 #include "tests/sim/checks/exposure.h"
@@ -46,7 +46,7 @@ void check_write_begins(const struct kernel_log *log)
 	uint64_t now_us = log->kernel->world->clock.now_us;
 
 	if (daemon && daemon->quorum != QUORUM_YES && log->is_unasked &&
-	    now_us > daemon->unsure_since_us + 2 * KEPT_LEASE_MS * US_PER_MS)
+	    now_us > daemon->unsure_since_us + 2 * MARK_CACHE_LEASE_MS * US_PER_MS)
 		check_fail(log->kernel->world, "node %u: a write begins without quorum",
 			   log->kernel->node->id);
 }

@@ -39,7 +39,7 @@ static bool waits_for_daemon(const struct node *node, const struct mirror_set *s
 {
 	struct met met = {.luid = set->log->luid};
 
-	if (set->reads_pass_by || kernel_kept_may_read(set->log))
+	if (set->reads_pass_by || kernel_module_may_read(set->log))
 		return false;
 	if (node->daemon)
 		engine_status_logs(node->daemon->engine, &met, look_for_table);

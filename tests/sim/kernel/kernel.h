@@ -65,7 +65,7 @@ struct kernel {
 		uint64_t luid;
 	} one_leg[MIRRORS_MAX];                        /* also in /run */
 	uint64_t live_luid[MIRRORS_MAX];               /* also in /run */
-	uint32_t held_id[MIRRORS_MAX];                 /* also in /run */
+	uint32_t suspended_id[MIRRORS_MAX];            /* also in /run */
 	const struct disk_set *disk_sets[MIRRORS_MAX]; /* also in /run; or NULL */
 	/* Also in /run: the redefinition that the helper has last agreed to. */
 	struct next_table {

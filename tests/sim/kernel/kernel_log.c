@@ -144,7 +144,7 @@ struct kernel_log *kernel_log_new(struct kernel *kernel, struct mirror *mirror,
 	mirror_constructor(mirror, table, kernel->node->id, log->constructor,
 			   sizeof(log->constructor));
 	if (kernel->world->settings.keeps_marks)
-		kernel_kept_init(log);
+		kernel_module_init(log);
 	*error = construct(log);
 	if (!*error)
 		*error = ask_region_size(log);
@@ -169,7 +169,7 @@ int kernel_log_presuspend(struct kernel_log *log)
 
 int kernel_log_postsuspend(struct kernel_log *log)
 {
-	kernel_kept_end(log);
+	kernel_module_end(log);
 	if (log->integrated_flush)
 		kernel_log_flush_delayed(log);
 	memset(log->promised, 0, sizeof(log->promised));
@@ -180,11 +180,11 @@ int kernel_log_resume(struct kernel_log *log)
 {
 	int result;
 
-	kernel_kept_end(log);
+	kernel_module_end(log);
 	log->in_sync_hint = 0;
 	log->has_reconnected = false;
 	result = kernel_log_request_once(log, ULOG_RESUME);
-	kernel_kept_end(log);
+	kernel_module_end(log);
 	return result;
 }
 
@@ -194,7 +194,7 @@ bool kernel_log_in_sync(struct kernel_log *log, uint32_t region)
 	int64_t in_sync = 0;
 	size_t size = sizeof(in_sync);
 
-	if (kernel_kept_knows_in_sync(log))
+	if (kernel_module_knows_in_sync(log))
 		return true;
 	if (kernel_log_request(log, ULOG_IN_SYNC, &key, 1, false, &in_sync, &size))
 		return false;
@@ -208,7 +208,7 @@ static int ask_for_work(struct kernel_log *log, uint32_t *region)
 		uint64_t region;
 	} answer = {0};
 	size_t size = sizeof(answer);
-	uint32_t ends = kernel_kept_ends(log);
+	uint32_t ends = kernel_module_ends(log);
 	int result;
 
 	if (log->in_sync_hint >= log->region_count)
@@ -223,7 +223,7 @@ static int ask_for_work(struct kernel_log *log, uint32_t *region)
 		return 0;
 	}
 	if (!answer.work)
-		kernel_kept_no_work(log, ends, answer.region);
+		kernel_module_no_work(log, ends, answer.region);
 	*region = (uint32_t)answer.region;
 	return (int)answer.work;
 }
@@ -233,7 +233,7 @@ int kernel_log_get_resync_work(struct kernel_log *log, uint32_t *region)
 	int result = ask_for_work(log, region);
 
 	if (result == 0)
-		kernel_kept_round(log);
+		kernel_module_round(log);
 	return result;
 }
 
@@ -242,7 +242,7 @@ void kernel_log_set_region_sync(struct kernel_log *log, uint32_t region, bool in
 	uint64_t key = region;
 
 	if (!in_sync)
-		kernel_kept_fail(log);
+		kernel_module_fail(log);
 	if (kernel_log_request(log, ULOG_SET_REGION_SYNC, &key, 1, in_sync, NULL, NULL))
 		log->failures++;
 }
@@ -251,9 +251,9 @@ uint64_t kernel_log_get_sync_count(struct kernel_log *log, bool by_mirror)
 {
 	uint64_t count = 0;
 	size_t size = sizeof(count);
-	uint32_t ends = kernel_kept_ends(log);
+	uint32_t ends = kernel_module_ends(log);
 
-	if (by_mirror && kernel_kept_has_one_leg(log))
+	if (by_mirror && kernel_module_has_one_leg(log))
 		return log->region_count - 1;
 	if (kernel_log_request(log, ULOG_GET_SYNC_COUNT, NULL, 0, false, &count, &size))
 		return 0;
@@ -262,7 +262,7 @@ uint64_t kernel_log_get_sync_count(struct kernel_log *log, bool by_mirror)
 			   (unsigned long long)count, (unsigned long long)log->region_count);
 	if (count >= log->region_count)
 		log->in_sync_hint = log->region_count;
-	kernel_kept_counted(log, ends, count >= log->region_count, by_mirror);
+	kernel_module_counted(log, ends, count >= log->region_count, by_mirror);
 	return count;
 }
 
@@ -288,9 +288,9 @@ static int is_remote_recovering(struct kernel_log *log, uint32_t region)
 
 bool kernel_log_is_remote_recovering(struct kernel_log *log, uint32_t region)
 {
-	int answer = kernel_kept_lets_writes_pass(log) ? 0 : is_remote_recovering(log, region);
+	int answer = kernel_module_lets_writes_pass(log) ? 0 : is_remote_recovering(log, region);
 
-	return !kernel_kept_may_write(log, region, answer);
+	return !kernel_module_may_write(log, region, answer);
 }
 
 int kernel_log_status(struct kernel_log *log)

@@ -8,7 +8,7 @@
 
 #include "tests/sim/kernel/kernel.h"
 
-struct kept;
+struct mark_cache;
 struct mirror;
 struct table;
 
@@ -33,9 +33,10 @@ struct kernel_log {
 	struct waitlist flush_waiting;
 	bool destroyed;
 	uint32_t failures; /* of what must not fail */
-	struct kept *kept; /* of the module dm-log-clogd; NULL: the log is the kernel's own */
-	bool tidies;       /* a look at what is kept is on its way */
-	bool is_unasked;   /* the last flush had nothing to ask, thanks to that */
+	struct mark_cache
+		*cache;  /* of the module dm-log-clogd; NULL: the log is the kernel's own */
+	bool tidies;     /* a look at what is kept is on its way */
+	bool is_unasked; /* the last flush had nothing to ask, thanks to that */
 	/* What the daemon has promised: FLUSH answered, CLEAR not sent yet. */
 	bool promised[REGIONS_MAX];
 };
@@ -64,24 +65,24 @@ void kernel_log_flush_delayed(struct kernel_log *log);
 /* destroy_workqueue(): none is left when it returns. */
 void kernel_log_drain_flushes(struct kernel_log *log);
 
-/* kernel_kept.c: what the module does before or after the kernel's own log. With that alone they do nothing. */
-void kernel_kept_init(struct kernel_log *log);
-bool kernel_kept_knows_in_sync(const struct kernel_log *log);
-bool kernel_kept_may_read(const struct kernel_log *log);
-bool kernel_kept_lets_writes_pass(const struct kernel_log *log);
-bool kernel_kept_may_write(struct kernel_log *log, uint32_t region, int answer);
-bool kernel_kept_mark(struct kernel_log *log, uint32_t region);
-bool kernel_kept_clear(struct kernel_log *log, uint32_t region);
-void kernel_kept_tidy_later(struct kernel_log *log);
-bool kernel_kept_must_ask(struct kernel_log *log, uint32_t *region);
-void kernel_kept_flushed(struct kernel_log *log, uint64_t begun_us, int result);
-void kernel_kept_end(struct kernel_log *log);
-void kernel_kept_fail(struct kernel_log *log);
-uint32_t kernel_kept_ends(const struct kernel_log *log);
-void kernel_kept_counted(struct kernel_log *log, uint32_t ends, bool all, bool by_mirror);
-void kernel_kept_no_work(struct kernel_log *log, uint32_t ends, uint64_t region);
-bool kernel_kept_has_one_leg(const struct kernel_log *log);
-void kernel_kept_round(struct kernel_log *log);
+/* kernel_module.c: what the module does before or after the kernel's own log. With that alone they do nothing. */
+void kernel_module_init(struct kernel_log *log);
+bool kernel_module_knows_in_sync(const struct kernel_log *log);
+bool kernel_module_may_read(const struct kernel_log *log);
+bool kernel_module_lets_writes_pass(const struct kernel_log *log);
+bool kernel_module_may_write(struct kernel_log *log, uint32_t region, int answer);
+bool kernel_module_mark(struct kernel_log *log, uint32_t region);
+bool kernel_module_clear(struct kernel_log *log, uint32_t region);
+void kernel_module_tidy_later(struct kernel_log *log);
+bool kernel_module_must_ask(struct kernel_log *log, uint32_t *region);
+void kernel_module_flushed(struct kernel_log *log, uint64_t begun_us, int result);
+void kernel_module_end(struct kernel_log *log);
+void kernel_module_fail(struct kernel_log *log);
+uint32_t kernel_module_ends(const struct kernel_log *log);
+void kernel_module_counted(struct kernel_log *log, uint32_t ends, bool all, bool by_mirror);
+void kernel_module_no_work(struct kernel_log *log, uint32_t ends, uint64_t region);
+bool kernel_module_has_one_leg(const struct kernel_log *log);
+void kernel_module_round(struct kernel_log *log);
 
 /* userspace_do_request(): with the reconnect loop. */
 int kernel_log_request(struct kernel_log *log, enum ulog_type type, const uint64_t *regions,

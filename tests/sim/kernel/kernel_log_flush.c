@@ -26,13 +26,13 @@ static void queue(struct kernel_log *log, struct list *list, enum ulog_type type
 
 void kernel_log_mark_region(struct kernel_log *log, uint32_t region)
 {
-	if (!kernel_kept_mark(log, region))
+	if (!kernel_module_mark(log, region))
 		queue(log, &log->mark_list, ULOG_MARK_REGION, region);
 }
 
 void kernel_log_clear_region(struct kernel_log *log, uint32_t region)
 {
-	if (!kernel_kept_clear(log, region))
+	if (!kernel_module_clear(log, region))
 		queue(log, &log->clear_list, ULOG_CLEAR_REGION, region);
 }
 
@@ -181,9 +181,9 @@ int kernel_log_flush(struct kernel_log *log)
 	uint32_t region;
 	int result;
 
-	if (kernel_kept_must_ask(log, &region))
+	if (kernel_module_must_ask(log, &region))
 		queue(log, &log->mark_list, ULOG_MARK_REGION, region);
 	result = flush(log);
-	kernel_kept_flushed(log, begun_us, result);
+	kernel_module_flushed(log, begun_us, result);
 	return result;
 }

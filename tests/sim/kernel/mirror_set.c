@@ -81,7 +81,7 @@ void mirror_set_dispatch_bios(struct mirror_set *set, struct list *bios)
 /* The kernel's own log cannot answer without blocking: then no read goes directly. */
 static bool goes_directly(const struct mirror_set *set, const struct bio *bio)
 {
-	return !bio->is_write && kernel_kept_may_read(set->log) && mirror_set_any_valid(set);
+	return !bio->is_write && kernel_module_may_read(set->log) && mirror_set_any_valid(set);
 }
 
 void mirror_set_map(struct mirror_set *set, struct bio *bio)

@@ -185,9 +185,9 @@ static void recall(struct daemon *daemon)
 			engine_recall_devices(daemon->engine, daemon->world->mirrors[i]->uuid,
 					      daemon->node->used_devices[i].id,
 					      daemon->node->used_devices[i].changeovers);
-		if (kernel->held_id[i])
-			engine_recall_held(daemon->engine, daemon->world->mirrors[i]->uuid,
-					   kernel->held_id[i]);
+		if (kernel->suspended_id[i])
+			engine_recall_suspended(daemon->engine, daemon->world->mirrors[i]->uuid,
+						kernel->suspended_id[i]);
 		if (kernel->live_luid[i])
 			engine_recall_table(daemon->engine, daemon->world->mirrors[i]->uuid,
 					    kernel->live_luid[i]);

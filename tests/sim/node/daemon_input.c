@@ -316,7 +316,7 @@ void daemon_handle(struct daemon *daemon, const struct input *input)
 		engine_device_cycled(daemon->engine, now_ms, input->uuid, input->result);
 		break;
 	case INPUT_HELD:
-		engine_device_held(daemon->engine, now_ms, input->uuid, input->result);
+		engine_device_suspended(daemon->engine, now_ms, input->uuid, input->result);
 		break;
 	case INPUT_LIVE_FOUND:
 		engine_live_found(daemon->engine, now_ms, input->uuid, input->result);

@@ -92,9 +92,10 @@ static void port_renew_device(void *context, const char *uuid)
 	admin_cycle_for_daemon(daemon, uuid, true);
 }
 
-static void port_hold_device(void *context, const char *uuid, uint32_t devices_id, bool held)
+static void port_suspend_device(void *context, const char *uuid, uint32_t devices_id,
+				bool suspended)
 {
-	admin_hold_for_daemon(context, uuid, devices_id, held);
+	admin_hold_for_daemon(context, uuid, devices_id, suspended);
 }
 
 static void port_flush_legs(void *context, const char *uuid)
@@ -161,13 +162,13 @@ static void port_remember_table(void *context, const char *uuid, uint64_t luid)
 			daemon->node->kernel->live_luid[i] = luid;
 }
 
-static void port_remember_held(void *context, const char *uuid, uint32_t devices_id)
+static void port_remember_suspended(void *context, const char *uuid, uint32_t devices_id)
 {
 	struct daemon *daemon = context;
 
 	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++)
 		if (strcmp(daemon->world->mirrors[i]->uuid, uuid) == 0)
-			daemon->node->kernel->held_id[i] = devices_id;
+			daemon->node->kernel->suspended_id[i] = devices_id;
 }
 
 static void port_keep_devices(void *context, const char *uuid, uint32_t devices_id,
@@ -219,7 +220,7 @@ const struct engine_ports daemon_ports = {
 	.disk = port_disk,
 	.cycle_device = port_cycle_device,
 	.renew_device = port_renew_device,
-	.hold_device = port_hold_device,
+	.suspend_device = port_suspend_device,
 	.flush_legs = port_flush_legs,
 	.read_errors = port_read_errors,
 	.events = port_events,
@@ -230,7 +231,7 @@ const struct engine_ports daemon_ports = {
 	.remember = port_remember,
 	.remember_one_leg = port_remember_one_leg,
 	.remember_table = port_remember_table,
-	.remember_held = port_remember_held,
+	.remember_suspended = port_remember_suspended,
 	.keep_devices = port_keep_devices,
 	.keep_comparison = port_keep_comparison,
 	.met = port_met,

@@ -20,7 +20,7 @@ static const char *const op_names[OP_KIND_MAX + 1] = {
 	[OP_REPLACE] = "REPLACE",   [OP_STATE] = "STATE",         [OP_LEGS] = "LEGS",
 	[OP_DEVICES] = "DEVICES",   [OP_COMPARED] = "COMPARED",   [OP_LIMIT] = "LIMIT",
 	[OP_SLOT] = "SLOT",         [OP_SLOT_READ] = "SLOT_READ", [OP_DISKS] = "DISKS",
-	[OP_PROPOSAL] = "PROPOSAL", [OP_RECORD] = "RECORD", [OP_HANGS] = "HANGS",
+	[OP_PROPOSAL] = "PROPOSAL", [OP_RECORD] = "RECORD",       [OP_HANGS] = "HANGS",
 };
 
 static void add_regions(char *text, const char *sign, const uint32_t *regions, uint32_t count)
@@ -111,7 +111,7 @@ void message_text(const void *bytes, size_t size, char text[MESSAGE_TEXT_SIZE])
 {
 	static const char *const kinds[] = {
 		[WIRE_HELLO] = "HELLO",
-		[WIRE_CENSUS] = "CENSUS",
+		[WIRE_EXCHANGE] = "EXCHANGE",
 		[WIRE_SNAPSHOT_BEGIN] = "SNAPSHOT_BEGIN",
 		[WIRE_SNAPSHOT_DATA] = "SNAPSHOT_DATA",
 	};

@@ -211,10 +211,10 @@ static void tell_legs_are_swapped(struct world *world)
 	san_swap_names(san_of(world), 3, 0, 1);
 	story_reboot(world, 3);
 	story_expect_write(world, 3);
-	story_hold_leg(world, 1, 1, true);
+	story_set_leg_offline(world, 1, 1, true);
 	story_run_ms(world, 5000);
 	story_expect_write(world, 3);
-	story_hold_leg(world, 1, 1, false);
+	story_set_leg_offline(world, 1, 1, false);
 	run_converge(world);
 }
 

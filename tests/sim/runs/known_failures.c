@@ -193,9 +193,9 @@ static void tell_resume_during_change(struct world *world)
 	story_start(world);
 	device = story_device(world, 3);
 	daemon = world->nodes[3]->daemon;
-	story_hold_leg(world, 1, 1, true);
+	story_set_leg_offline(world, 1, 1, true);
 	story_run_ms(world, 5000);
-	story_hold_leg(world, 1, 1, false);
+	story_set_leg_offline(world, 1, 1, false);
 	STORY_AWAIT(world, device->suspended && !device->administration.held);
 	daemon_pause(daemon, US_PER_S);
 	story_run_ms(world, 1);
@@ -203,11 +203,11 @@ static void tell_resume_during_change(struct world *world)
 	story_run_ms(world, 2000);
 	story_resume(world, 3);
 	story_run_ms(world, 3000);
-	story_hold_leg(world, 1, 0, true);
+	story_set_leg_offline(world, 1, 0, true);
 	story_run_ms(world, 2000);
 	story_write(world, 1, REGION(6));
 	story_wait(story_start_read(world, 3, REGION(6)), 1000);
-	story_hold_leg(world, 1, 0, false);
+	story_set_leg_offline(world, 1, 0, false);
 	run_converge(world);
 }
 

@@ -717,9 +717,9 @@ static bool all_use_legs(struct world *world, uint8_t count)
 	return true;
 }
 
-static void hold_leg(struct world *world, uint32_t id, unsigned int place, bool held)
+static void set_leg_offline(struct world *world, uint32_t id, unsigned int place, bool offline)
 {
-	story_hold_leg(world, id, place, held);
+	story_set_leg_offline(world, id, place, offline);
 	story_run_ms(world, 20000);
 }
 
@@ -762,7 +762,7 @@ static void tell_change_waits_for_all(struct world *world)
 {
 	story_start(world);
 	daemon_pause(world->nodes[3]->daemon, 5 * US_PER_S);
-	story_hold_leg(world, 1, 0, true);
+	story_set_leg_offline(world, 1, 0, true);
 	story_run_ms(world, 3000);
 	story_expect(world,
 		     story_device(world, 1)->suspended && world->counts.of[COUNT_ERRORS] == 0,
@@ -792,11 +792,11 @@ static void tell_writes_in_resync_after_death(struct world *world)
 static void tell_first_leg_returns_to_its_place(struct world *world)
 {
 	story_start(world);
-	hold_leg(world, 1, 0, true);
+	set_leg_offline(world, 1, 0, true);
 	for (uint32_t i = 0; i < 32; i++)
 		story_write(world, 1, REGION(2 * i));
 	story_limit_resync(world, 256 * 1024);
-	story_hold_leg(world, 1, 0, false);
+	story_set_leg_offline(world, 1, 0, false);
 	story_run_ms(world, 10000);
 	node_kill_daemon(world->nodes[1]);
 	story_run_ms(world, 500);
@@ -810,7 +810,7 @@ static void tell_first_leg_returns_to_its_place(struct world *world)
 static void tell_leg_is_taken_out(struct world *world)
 {
 	story_start(world);
-	hold_leg(world, 2, 1, true);
+	set_leg_offline(world, 2, 1, true);
 	story_expect(world, all_use_legs(world, 1), "the leg is out of use on all nodes");
 	restart_daemons(world);
 	for (uint32_t id = 1; id <= 3; id++)
@@ -819,7 +819,7 @@ static void tell_leg_is_taken_out(struct world *world)
 	world_start(world);
 	story_run_ms(world, 90000);
 	story_expect(world, all_use_legs(world, 1), "the leg stays out of use");
-	hold_leg(world, 1, 1, false);
+	set_leg_offline(world, 1, 1, false);
 	story_expect(world, all_use_legs(world, 2), "the leg is in use again");
 	story_settle(world);
 	check_legs_equal(world);
@@ -833,14 +833,14 @@ static void tell_kept_marks_without_a_leg(struct world *world)
 
 	story_start(world);
 	kernel = world->nodes[1]->kernel;
-	hold_leg(world, 2, 1, true);
+	set_leg_offline(world, 2, 1, true);
 	story_expect(world, all_use_legs(world, 1), "the leg is out of use on all nodes");
 	story_write(world, 1, REGION(5));
 	story_write(world, 1, REGION(5));
 	asked = kernel->ulog_seq;
 	story_write(world, 1, REGION(5) + 1);
 	story_expect(world, kernel->ulog_seq == asked, "a further write asks nothing");
-	hold_leg(world, 2, 1, false);
+	set_leg_offline(world, 2, 1, false);
 	story_expect(world, all_use_legs(world, 2), "the leg is in use again");
 	story_settle(world);
 	check_legs_equal(world);
@@ -862,11 +862,11 @@ static void tell_first_leg_is_wrong(struct world *world)
 	world->planted.mirror = mirror;
 	world->planted.region = 20;
 	mirror->legs.content[first][block] = ~0U;
-	hold_leg(world, 1, 0, true);
+	set_leg_offline(world, 1, 0, true);
 	story_expect(world, all_use_legs(world, 1), "the first leg is out of use on all nodes");
 	daemon_push_resync(world->nodes[3]->daemon, mirror->uuid, 20);
 	story_run_ms(world, 100);
-	hold_leg(world, 2, 0, false);
+	set_leg_offline(world, 2, 0, false);
 	story_expect(world, all_use_legs(world, 2), "the leg is in use again");
 	story_settle(world);
 	check_legs_equal(world);

@@ -299,15 +299,16 @@ void story_reload_in_step(struct world *world)
 
 /* --- an administrator on one node --- */
 
-void story_hold_leg(struct world *world, uint32_t node, unsigned int place, bool held)
+void story_set_leg_offline(struct world *world, uint32_t node, unsigned int place, bool offline)
 {
 	struct daemon *daemon = world->nodes[node]->daemon;
 
 	/* That a first copy is done, all daemons know a little later. */
 	story_run_ms(world, 1000);
 	story_expect(world,
-		     engine_hold_leg(daemon->engine, daemon_now_ms(daemon), world->mirrors[0]->uuid,
-				     place, held) == ENGINE_HOLD_ORDERED,
+		     engine_set_leg_offline(daemon->engine, daemon_now_ms(daemon),
+					    world->mirrors[0]->uuid, place,
+					    offline) == ENGINE_OFFLINE_ORDERED,
 		     "an administrator's order is taken");
 }
 

@@ -53,7 +53,7 @@ struct legs *story_legs(struct world *world);
 uint32_t story_log_writer(struct world *world);
 void story_power_off_all(struct world *world);
 /* clogctl leg fail, or return: the change has only been ordered when this returns. */
-void story_hold_leg(struct world *world, uint32_t node, unsigned int place, bool held);
+void story_set_leg_offline(struct world *world, uint32_t node, unsigned int place, bool offline);
 /* In bytes per second; 0: no limit. */
 void story_limit_resync(struct world *world, uint64_t rate);
 /* dmsetup suspend --noflush */

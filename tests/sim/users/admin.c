@@ -401,7 +401,7 @@ void admin_hold_for_daemon(struct daemon *daemon, const char *uuid, uint32_t dev
 	TRACE(daemon->world, daemon->node->id, "clogd wants %s %s", uuid,
 	      held ? "suspended until it has another table" : "resumed");
 	if (!find_mirror(daemon->node, uuid, &index)) {
-		check_fail(daemon->world, "hold_device of an unknown device %s", uuid);
+		check_fail(daemon->world, "suspend_device of an unknown device %s", uuid);
 		return;
 	}
 	daemon->held_devices[index] = devices_id;

@@ -196,11 +196,11 @@ static void run_look(void *context)
 }
 
 static void port_look(void *context, const char *uuid, uint32_t configured_id,
-		      const struct legs_layout *layout, uint16_t held)
+		      const struct legs_layout *layout, uint16_t offline)
 {
 	struct daemon *daemon = context;
 
-	(void)held;
+	(void)offline;
 	daemon->looked_ids[legs_look_index_of(daemon, uuid)] = configured_id;
 	daemon->looked_legs[legs_look_index_of(daemon, uuid)] =
 		layout ? *layout : (struct legs_layout){0};

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* States of logs in pieces: which pieces count, and when a draft comes to nothing. */
+/* States of logs in pieces: which pieces count, and when a staged bitmap comes to nothing. */
 #include "tests/unit/unit.h"
 
 #include <string.h>
@@ -44,12 +44,11 @@ static struct wire_op attach_op(uint64_t generation)
 					   .generation = generation}};
 }
 
-static enum attach_result attach_drafted(struct replica *replica, uint32_t node,
-					 uint64_t generation)
+static enum attach_result attach_staged(struct replica *replica, uint32_t node, uint64_t generation)
 {
 	struct wire_op op = attach_op(generation);
 
-	op.attach.drafted = true;
+	op.attach.staged = true;
 	return apply(replica, node, &op).attach;
 }
 
@@ -74,16 +73,16 @@ static void the_pieces_make_the_state(void **state)
 
 	(void)state;
 	assert_true(piece(replica, 2, 0, 0, 50));
-	assert_int_equal(replica_drafting_node(replica, UUID), 2);
+	assert_int_equal(replica_staging_node(replica, UUID), 2);
 	assert_true(piece(replica, 2, 0, 50, 51));
 	assert_true(piece(replica, 2, 0, 51, REGIONS));
-	assert_int_equal(attach_drafted(replica, 2, 0), ATTACH_FIRST);
+	assert_int_equal(attach_staged(replica, 2, 0), ATTACH_FIRST);
 	assert_int_equal(regionlog_sync_count(replica_find(replica, UUID), REGIONS), 0);
-	assert_int_equal(replica_drafting_node(replica, UUID), 0);
+	assert_int_equal(replica_staging_node(replica, UUID), 0);
 	replica_free(replica);
 }
 
-static void a_draft_with_a_gap_is_none(void **state)
+static void a_staged_bitmap_with_a_gap_is_none(void **state)
 {
 	struct replica *replica = replica_new();
 
@@ -93,12 +92,12 @@ static void a_draft_with_a_gap_is_none(void **state)
 	assert_false(piece(replica, 2, 0, 60, REGIONS)); /* a gap */
 	assert_false(piece(replica, 2, 0, 40, REGIONS)); /* twice */
 	assert_false(piece(replica, 2, 1, 50, REGIONS)); /* read at another time */
-	assert_int_equal(attach_drafted(replica, 2, 0), ATTACH_STALE);
-	assert_int_equal(replica_drafting_node(replica, UUID), 0);
+	assert_int_equal(attach_staged(replica, 2, 0), ATTACH_STALE);
+	assert_int_equal(replica_staging_node(replica, UUID), 0);
 	replica_free(replica);
 }
 
-static void one_node_drafts_and_may_begin_anew(void **state)
+static void one_node_staged_bitmaps_and_may_begin_anew(void **state)
 {
 	struct replica *replica = replica_new();
 
@@ -110,15 +109,15 @@ static void one_node_drafts_and_may_begin_anew(void **state)
 	assert_true(piece(replica, 2, 0, 70, REGIONS));
 	/* of nothing: it gives up */
 	simple(replica, 1, OP_STATE);
-	assert_int_equal(replica_drafting_node(replica, UUID), 2);
+	assert_int_equal(replica_staging_node(replica, UUID), 2);
 	simple(replica, 2, OP_STATE);
-	assert_int_equal(replica_drafting_node(replica, UUID), 0);
+	assert_int_equal(replica_staging_node(replica, UUID), 0);
 	assert_true(piece(replica, 1, 0, 0, 50));
 	replica_free(replica);
 }
 
 /* Somebody who read less attached first; or attached, wrote, and left. */
-static void a_draft_of_another_generation_is_stale(void **state)
+static void a_staged_bitmap_of_another_generation_is_stale(void **state)
 {
 	struct replica *replica = replica_new();
 	uint64_t generation;
@@ -126,13 +125,13 @@ static void a_draft_of_another_generation_is_stale(void **state)
 	(void)state;
 	assert_true(piece(replica, 2, 0, 0, REGIONS));
 	assert_int_equal(attach_with(replica, 1, 0), ATTACH_FIRST);
-	assert_int_equal(replica_drafting_node(replica, UUID), 0);
+	assert_int_equal(replica_staging_node(replica, UUID), 0);
 	generation = replica_generation(replica, UUID);
 	assert_false(piece(replica, 2, generation, 0, REGIONS)); /* it is in use */
 	simple(replica, 1, OP_DETACH);
 	assert_false(piece(replica, 2, generation, 0, REGIONS));
 	assert_true(piece(replica, 2, replica_generation(replica, UUID), 0, REGIONS));
-	assert_int_equal(attach_drafted(replica, 2, generation), ATTACH_STALE);
+	assert_int_equal(attach_staged(replica, 2, generation), ATTACH_STALE);
 	replica_free(replica);
 }
 
@@ -154,7 +153,7 @@ static void found_anew(struct replica *replica, uint32_t node)
 	apply(replica, node, &op);
 }
 
-static void a_draft_ends_with_its_node(void **state)
+static void a_staged_bitmap_ends_with_its_node(void **state)
 {
 	static void (*const ends[])(struct replica * replica,
 				    uint32_t node) = {lose_daemon, lose_node, found_anew};
@@ -166,9 +165,9 @@ static void a_draft_ends_with_its_node(void **state)
 		assert_true(piece(replica, 2, 0, 0, 50));
 		if (ends[i] != found_anew)
 			ends[i](replica, 1);
-		assert_int_equal(replica_drafting_node(replica, UUID), 2);
+		assert_int_equal(replica_staging_node(replica, UUID), 2);
 		ends[i](replica, 2);
-		assert_int_equal(replica_drafting_node(replica, UUID), 0);
+		assert_int_equal(replica_staging_node(replica, UUID), 0);
 		replica_free(replica);
 	}
 }
@@ -188,7 +187,7 @@ static struct replica *copy_of(const struct replica *replica)
 	return copy;
 }
 
-static void drafts_are_in_the_snapshot(void **state)
+static void staged_are_in_the_snapshot(void **state)
 {
 	struct replica *replica = replica_new(), *copy;
 
@@ -197,7 +196,7 @@ static void drafts_are_in_the_snapshot(void **state)
 	copy = copy_of(replica);
 	assert_true(piece(copy, 2, 0, 50, REGIONS));
 	assert_true(replica_digest(copy) != replica_digest(replica));
-	assert_int_equal(attach_drafted(copy, 2, 0), ATTACH_FIRST);
+	assert_int_equal(attach_staged(copy, 2, 0), ATTACH_FIRST);
 	replica_free(copy);
 	replica_free(replica);
 }
@@ -206,11 +205,11 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_pieces_make_the_state),
-		cmocka_unit_test(a_draft_with_a_gap_is_none),
-		cmocka_unit_test(one_node_drafts_and_may_begin_anew),
-		cmocka_unit_test(a_draft_of_another_generation_is_stale),
-		cmocka_unit_test(a_draft_ends_with_its_node),
-		cmocka_unit_test(drafts_are_in_the_snapshot),
+		cmocka_unit_test(a_staged_bitmap_with_a_gap_is_none),
+		cmocka_unit_test(one_node_staged_bitmaps_and_may_begin_anew),
+		cmocka_unit_test(a_staged_bitmap_of_another_generation_is_stale),
+		cmocka_unit_test(a_staged_bitmap_ends_with_its_node),
+		cmocka_unit_test(staged_are_in_the_snapshot),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "cluster/engine/peers/rivals.h"
+#include "cluster/engine/peers/split_brain.h"
 
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/node/reports.h"
 #include "common/planted.h"
 
 /*
- * Whose daemon ended before its node was parted from us is no rival: the next one there knows nothing of that, and
- * waits. So nobody has to be fenced who is switched off in order.
+ * A node whose daemon ended before the partition cannot continue on its own: its next daemon has no state, and waits. So a
+ * node that is shut down in order need not be fenced.
  */
-void rivals_view(struct engine *engine, const struct view *view)
+void split_brain_view(struct engine *engine, const struct view *view)
 {
 	for (size_t i = 0; i < view->change_count; i++) {
 		enum view_change change = view->changes[i].change;
@@ -22,7 +22,7 @@ void rivals_view(struct engine *engine, const struct view *view)
 }
 
 /* A node that comes may start a daemon of which we never hear, when it is parted from us at once. */
-void rivals_add_nodes(struct engine *engine, const uint32_t *nodes, size_t count)
+void split_brain_add_nodes(struct engine *engine, const uint32_t *nodes, size_t count)
 {
 	for (size_t i = 0; i < count; i++) {
 		if (!node_sees(engine, nodes[i]))
@@ -32,42 +32,41 @@ void rivals_add_nodes(struct engine *engine, const uint32_t *nodes, size_t count
 	}
 }
 
-void rivals_fenced(struct engine *engine, uint32_t node)
+void split_brain_fenced(struct engine *engine, uint32_t node)
 {
 	nodelist_drop(&engine->heard, node);
 }
 
-static void add_rivals(const struct engine *engine, const struct nodelist *known,
-		       struct nodelist *rivals)
+static void add_absent(const struct engine *engine, const struct nodelist *known,
+		       struct nodelist *other_half)
 {
 	for (uint32_t i = 0; i < known->count; i++) {
 		uint32_t node = known->nodes[i];
 
 		if (!node_sees(engine, node) && !nodelist_has(&engine->departed, node))
-			nodelist_add(rivals, node);
+			nodelist_add(other_half, node);
 	}
 }
 
-struct nodelist rivals_list(const struct engine *engine)
+struct nodelist split_brain_other_half(const struct engine *engine)
 {
-	struct nodelist rivals = {0};
+	struct nodelist other_half = {0};
 
 	if (!engine->settings.fencing || engine->quorum_said != QUORUM_YES)
-		return rivals;
-	add_rivals(engine, &engine->met, &rivals);
-	add_rivals(engine, &engine->heard, &rivals);
-	if (rivals.count < engine->cluster_node_count)
-		rivals.count = 0;
-	return rivals;
+		return other_half;
+	add_absent(engine, &engine->met, &other_half);
+	add_absent(engine, &engine->heard, &other_half);
+	if (other_half.count < engine->cluster_node_count)
+		other_half.count = 0;
+	return other_half;
 }
 
 /*
- * As many as are missing now, or more, may have been quorate as well as those that are here, whoever these went on with
- * last: none has when quorum takes a majority. With fencing only more: as many would have waited until we are fenced, but
- * where one joined them that was never heard of here; then these had no quorum meanwhile. And where most of the nodes were
- * refused quorum, a few can have it.
+ * The missing nodes can have been quorate if they are at least as many as those that are here. With fencing, an equal half
+ * would have waited for ours to be fenced, unless ours had lost its quorum. Without fencing, a minority can also have been
+ * quorate if the majority was not.
  */
-bool rivals_may_have_gone_on(const struct engine *engine)
+bool split_brain_was_possible(const struct engine *engine)
 {
 	size_t missing = membership_missing(engine->membership);
 
@@ -81,23 +80,23 @@ bool rivals_may_have_gone_on(const struct engine *engine)
 	       membership_majority_lost_quorum(engine->membership);
 }
 
-/* Of one that is back it is what it wrote before it went down, unless a daemon there can say what became of that. */
-bool rivals_await_fencing(const struct engine *engine, uint32_t node)
+/* A node that has returned may still have old writes in flight, until a daemon there says otherwise. */
+bool split_brain_awaits_fencing(const struct engine *engine, uint32_t node)
 {
-	const struct nodelist rivals = rivals_list(engine);
+	const struct nodelist other_half = split_brain_other_half(engine);
 
 	if (node_sees(engine, node))
 		return replica_went_down(engine->replica, node) &&
 		       !membership_is_member(engine->membership, node);
-	return replica_awaits_fencing(engine->replica, node) || nodelist_has(&rivals, node);
+	return replica_awaits_fencing(engine->replica, node) || nodelist_has(&other_half, node);
 }
 
 static enum quorum certain(const struct engine *engine)
 {
-	return rivals_list(engine).count > 0 ? QUORUM_UNSURE : engine->quorum_said;
+	return split_brain_other_half(engine).count > 0 ? QUORUM_UNSURE : engine->quorum_said;
 }
 
-/* True when what was frozen goes on. */
+/* True: the node was frozen and is not any more. */
 static bool take(struct engine *engine)
 {
 	bool was_frozen = node_is_frozen(engine);
@@ -111,7 +110,7 @@ static bool take(struct engine *engine)
 	return true;
 }
 
-bool rivals_quorum(struct engine *engine, enum quorum quorum, uint64_t ring)
+bool split_brain_quorum(struct engine *engine, enum quorum quorum, uint64_t ring)
 {
 	bool thawed;
 
@@ -119,11 +118,11 @@ bool rivals_quorum(struct engine *engine, enum quorum quorum, uint64_t ring)
 	engine->quorum_ring = ring;
 	thawed = take(engine);
 	if (engine->quorum != quorum)
-		reports_rivals(engine);
+		reports_split_brain(engine);
 	return thawed;
 }
 
-bool rivals_follow(struct engine *engine)
+bool split_brain_follow(struct engine *engine)
 {
 	return engine->quorum != engine->quorum_said && certain(engine) == engine->quorum_said &&
 	       take(engine);

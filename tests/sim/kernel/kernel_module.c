@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The log of the module dm-log-clogd: what module/main.c does around module/kept.c, which is the module's own. The faults
+ * The log of the module dm-log-clogd: what module/main.c does around module/mark_cache.c, which is the module's own. The faults
  * that can be built in here are those of a module that forgets its lock, its lease or a suspend.
  */
 #include <errno.h>
 
 #include "common/planted.h"
-#include "module/kept.h"
+#include "module/mark_cache.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/kernel_log.h"
 #include "tests/sim/node/daemon.h"
@@ -76,39 +76,39 @@ static bool send_clears(void *context, const uint64_t *regions, unsigned int cou
 
 /* --- the log --- */
 
-void kernel_kept_init(struct kernel_log *log)
+void kernel_module_init(struct kernel_log *log)
 {
-	log->kept = arena_new(&log->kernel->world->arena, sizeof(*log->kept));
-	log->kept->clear = send_clears;
-	log->kept->context = log;
+	log->cache = arena_new(&log->kernel->world->arena, sizeof(*log->cache));
+	log->cache->clear = send_clears;
+	log->cache->context = log;
 }
 
-bool kernel_kept_knows_in_sync(const struct kernel_log *log)
+bool kernel_module_knows_in_sync(const struct kernel_log *log)
 {
-	return log->kept && log->kept->is_on;
+	return log->cache && log->cache->is_on;
 }
 
-bool kernel_kept_may_read(const struct kernel_log *log)
+bool kernel_module_may_read(const struct kernel_log *log)
 {
-	return log->kept && kept_may_read(log->kept, now_ms(log));
+	return log->cache && mark_cache_may_read(log->cache, now_ms(log));
 }
 
-bool kernel_kept_lets_writes_pass(const struct kernel_log *log)
+bool kernel_module_lets_writes_pass(const struct kernel_log *log)
 {
-	if (!log->kept || !log->kept->writes_pass)
+	if (!log->cache || !log->cache->writes_pass)
 		return false;
 	COUNT(log->kernel->world, UNASKED);
 	return true;
 }
 
-bool kernel_kept_may_write(struct kernel_log *log, uint32_t region, int answer)
+bool kernel_module_may_write(struct kernel_log *log, uint32_t region, int answer)
 {
-	return log->kept ? kept_may_write(log->kept, region, answer) : answer == 0;
+	return log->cache ? mark_cache_may_write(log->cache, region, answer) : answer == 0;
 }
 
-bool kernel_kept_mark(struct kernel_log *log, uint32_t region)
+bool kernel_module_mark(struct kernel_log *log, uint32_t region)
 {
-	if (!log->kept || !kept_mark(log->kept, region))
+	if (!log->cache || !mark_cache_mark(log->cache, region))
 		return false;
 	COUNT(log->kernel->world, KEPT_MARKS);
 	log->promised[region] = true;
@@ -123,12 +123,12 @@ static void tidy(void *context, uint64_t argument)
 	log->tidies = false;
 	if (log->kernel->fibers->killed || log->destroyed)
 		return;
-	kept_tidy(log->kept, now_ms(log));
-	if (log->kept->idle_count)
-		kernel_kept_tidy_later(log);
+	mark_cache_tidy(log->cache, now_ms(log));
+	if (log->cache->idle_count)
+		kernel_module_tidy_later(log);
 }
 
-void kernel_kept_tidy_later(struct kernel_log *log)
+void kernel_module_tidy_later(struct kernel_log *log)
 {
 	if (log->tidies)
 		return;
@@ -136,74 +136,75 @@ void kernel_kept_tidy_later(struct kernel_log *log)
 	clock_after(&log->kernel->world->clock, TIDY_US, tidy, log, 0);
 }
 
-bool kernel_kept_clear(struct kernel_log *log, uint32_t region)
+bool kernel_module_clear(struct kernel_log *log, uint32_t region)
 {
-	if (!log->kept || !kept_clear(log->kept, region, now_ms(log)))
+	if (!log->cache || !mark_cache_clear(log->cache, region, now_ms(log)))
 		return false;
-	kernel_kept_tidy_later(log);
+	kernel_module_tidy_later(log);
 	return true;
 }
 
-bool kernel_kept_must_ask(struct kernel_log *log, uint32_t *region)
+bool kernel_module_must_ask(struct kernel_log *log, uint32_t *region)
 {
 	uint64_t written;
 
-	if (!log->kept || !kept_must_ask(log->kept, now_ms(log), &written) || PLANTED(NO_LEASE))
+	if (!log->cache || !mark_cache_must_ask(log->cache, now_ms(log), &written) ||
+	    PLANTED(NO_LEASE))
 		return false;
 	*region = (uint32_t)written;
 	return true;
 }
 
-void kernel_kept_flushed(struct kernel_log *log, uint64_t begun_us, int result)
+void kernel_module_flushed(struct kernel_log *log, uint64_t begun_us, int result)
 {
-	if (!log->kept)
+	if (!log->cache)
 		return;
-	log->is_unasked = log->kept->is_on && !log->kept->asks;
-	kept_flushed(log->kept, begun_us / US_PER_MS, result == 0);
+	log->is_unasked = log->cache->is_on && !log->cache->asks;
+	mark_cache_flushed(log->cache, begun_us / US_PER_MS, result == 0);
 	if (log->is_unasked)
 		check_flushed(log);
 }
 
-void kernel_kept_end(struct kernel_log *log)
+void kernel_module_end(struct kernel_log *log)
 {
-	if (log->kept && !PLANTED(STALE_MARK))
-		kept_end(log->kept);
+	if (log->cache && !PLANTED(STALE_MARK))
+		mark_cache_end(log->cache);
 }
 
-void kernel_kept_fail(struct kernel_log *log)
+void kernel_module_fail(struct kernel_log *log)
 {
-	if (log->kept)
-		kept_fail(log->kept);
+	if (log->cache)
+		mark_cache_fail(log->cache);
 }
 
-uint32_t kernel_kept_ends(const struct kernel_log *log)
+uint32_t kernel_module_ends(const struct kernel_log *log)
 {
-	return log->kept ? log->kept->ends : 0;
+	return log->cache ? log->cache->ends : 0;
 }
 
-void kernel_kept_counted(struct kernel_log *log, uint32_t ends, bool all, bool by_mirror)
+void kernel_module_counted(struct kernel_log *log, uint32_t ends, bool all, bool by_mirror)
 {
-	if (log->kept)
-		kept_counted(log->kept, ends, all, by_mirror);
+	if (log->cache)
+		mark_cache_counted(log->cache, ends, all, by_mirror);
 }
 
-void kernel_kept_no_work(struct kernel_log *log, uint32_t ends, uint64_t region)
+void kernel_module_no_work(struct kernel_log *log, uint32_t ends, uint64_t region)
 {
-	if (log->kept)
-		kept_no_work(log->kept, ends, region);
+	if (log->cache)
+		mark_cache_no_work(log->cache, ends, region);
 }
 
-bool kernel_kept_has_one_leg(const struct kernel_log *log)
+bool kernel_module_has_one_leg(const struct kernel_log *log)
 {
-	return log->kept && log->kept->has_one_leg;
+	return log->cache && log->cache->has_one_leg;
 }
 
-void kernel_kept_round(struct kernel_log *log)
+void kernel_module_round(struct kernel_log *log)
 {
-	if (!log->kept)
+	if (!log->cache)
 		return;
-	kept_round(log->kept, now_ms(log));
-	if (!kept_wants_count(log->kept, now_ms(log)))
+	mark_cache_round(log->cache, now_ms(log));
+	if (!mark_cache_wants_count(log->cache, now_ms(log)))
 		return;
 	kernel_log_get_sync_count(log, false);
 	(void)kernel_log_status(log);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "cluster/engine/marks/giveway.h"
+#include "cluster/engine/marks/resync_barrier.h"
 
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/marks/marks_internal.h"
@@ -54,14 +54,14 @@ static bool names(const struct ulog_request *request, uint64_t region)
 	return false;
 }
 
-bool giveway_must_wait(const struct engine *engine, const struct locallog *log,
-		       const struct ulog_request *request, uint64_t since_ms)
+bool resync_barrier_must_wait(const struct engine *engine, const struct locallog *log,
+			      const struct ulog_request *request, uint64_t since_ms)
 {
 	uint64_t region;
 
 	if ((request->type != ULOG_MARK_REGION && request->type != ULOG_FLUSH) ||
 	    request->region_count == 0 || engine->now_ms >= since_ms + wait_ms(log) ||
-	    engine->now_ms < log->marks->give_way_again_ms)
+	    engine->now_ms < log->marks->barrier_again_ms)
 		return false;
 	region = copied_elsewhere(engine, log);
 	/* What is marked already delays no copy more than before. */
@@ -69,7 +69,7 @@ bool giveway_must_wait(const struct engine *engine, const struct locallog *log,
 	       !regionset_contains(log->marks->claimed, (uint32_t)region);
 }
 
-uint64_t giveway_deadline(const struct engine *engine, const struct locallog *log)
+uint64_t resync_barrier_deadline(const struct engine *engine, const struct locallog *log)
 {
 	/* The first that waits has come first. */
 	for (const struct pending *pending = log->pending; pending; pending = pending->next)
@@ -89,21 +89,22 @@ static void hurry_copy(struct engine *engine, struct locallog *log)
 	node_send(engine, log, &op);
 }
 
-bool giveway_begin(struct engine *engine, struct locallog *log, const struct ulog_request *request)
+bool resync_barrier_begin(struct engine *engine, struct locallog *log,
+			  const struct ulog_request *request)
 {
-	if (giveway_must_wait(engine, log, request, engine->asked_ms)) {
+	if (resync_barrier_must_wait(engine, log, request, engine->asked_ms)) {
 		hurry_copy(engine, log);
 		return true;
 	}
 	if (engine->now_ms >= engine->asked_ms + wait_ms(log))
-		log->marks->give_way_again_ms = engine->now_ms + PAUSE_MS;
+		log->marks->barrier_again_ms = engine->now_ms + PAUSE_MS;
 	/* It was cleared in between. */
 	if (names(request, log->marks->blocked))
 		log->marks->blocked_since_ms = 0;
 	return false;
 }
 
-bool giveway_needs_suspend(const struct engine *engine, struct locallog *log)
+bool resync_barrier_needs_suspend(const struct engine *engine, struct locallog *log)
 {
 	struct marks *marks = log->marks;
 	uint64_t region = marks->kernel_marked.count ? copied_elsewhere(engine, log) : REGION_NONE;

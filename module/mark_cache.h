@@ -10,8 +10,8 @@
  * The caller locks. Times are in ms, of a clock that goes on while the machine
  * sleeps.
  */
-#ifndef CLOGD_MODULE_KEPT_H
-#define CLOGD_MODULE_KEPT_H
+#ifndef CLOGD_MODULE_MARK_CACHE_H
+#define CLOGD_MODULE_MARK_CACHE_H
 
 #ifdef __KERNEL__
 #include <linux/types.h>
@@ -21,31 +21,31 @@
 #include <stdint.h>
 #endif
 
-#define KEPT_CLEARS_MAX 32 /* regions that are cleared at once */
-#define KEPT_WAYS       8  /* places where the mark of a region may be */
-#define KEPT_SETS       128
-#define KEPT_LEASE_MS   100  /* a write may begin so long after the daemon had quorum */
-#define KEPT_IDLE_MS    1000 /* a mark is kept so long after the last write */
-#define KEPT_ROUND_MS   250  /* reads go past the mirror's worker if it ran within this */
+#define MARK_CACHE_CLEARS_MAX 32 /* regions that are cleared at once */
+#define MARK_CACHE_WAYS       8  /* places where the mark of a region may be */
+#define MARK_CACHE_SETS       128
+#define MARK_CACHE_LEASE_MS   100  /* a write may begin so long after the daemon had quorum */
+#define MARK_CACHE_IDLE_MS    1000 /* a mark is kept so long after the last write */
+#define MARK_CACHE_ROUND_MS   250  /* reads go past the mirror's worker if it ran within this */
 
-/* Beside 0 and 1, an answer of the daemon to IS_REMOTE_RECOVERING: see kept_may_write(). */
-#define KEPT_ASK_NO_MORE 2
-/* The region of the daemon's answer "none" to GET_RESYNC_WORK: see kept_no_work(). */
-#define KEPT_ONLY_LEG 0x6f6e6c79206c6567ULL
+/* Beside 0 and 1, an answer of the daemon to IS_REMOTE_RECOVERING: see mark_cache_may_write(). */
+#define MARK_CACHE_ASK_NO_MORE 2
+/* The region of the daemon's answer "none" to GET_RESYNC_WORK: see mark_cache_no_work(). */
+#define MARK_CACHE_ONLY_LEG 0x6f6e6c79206c6567ULL
 
-enum kept_state {
-	KEPT_FREE,
-	KEPT_WRITTEN, /* the mirror has it marked, too */
-	KEPT_IDLE,    /* the mirror has cleared it */
+enum cached_mark_state {
+	CACHED_FREE,
+	CACHED_WRITTEN, /* the mirror has it marked, too */
+	CACHED_IDLE,    /* the mirror has cleared it */
 };
 
-struct kept_mark {
-	enum kept_state state;
+struct cached_mark {
+	enum cached_mark_state state;
 	uint32_t region;
 	uint32_t idle_since_ms;
 };
 
-struct kept {
+struct mark_cache {
 	/*
 	 * Tells the daemon, without an answer, that these regions are not
 	 * written any more. False: there was no memory for that.
@@ -58,11 +58,11 @@ struct kept {
 	bool has_one_leg; /* then the mirror is not told "all", and need not ask the daemon for that */
 	bool has_failed;   /* a leg or the log: nothing is kept until the next table */
 	bool mirror_knows; /* that all is in sync; it asks no more, unless a leg fails */
-	uint32_t ends;     /* how often kept_end() was called */
+	uint32_t ends;     /* how often mark_cache_end() was called */
 	uint64_t count_again_ms;
 	uint32_t round_ms; /* when the mirror's worker ran last */
 
-	/* Until kept_end(), the daemon is not asked whether another node resyncs a region. */
+	/* Until mark_cache_end(), the daemon is not asked whether another node resyncs a region. */
 	bool writes_pass;
 	bool writes; /* to `written`, since the last flush */
 	uint64_t written;
@@ -70,7 +70,7 @@ struct kept {
 	uint64_t lease_until_ms;
 
 	unsigned int idle_count;
-	struct kept_mark marks[KEPT_SETS * KEPT_WAYS];
+	struct cached_mark marks[MARK_CACHE_SETS * MARK_CACHE_WAYS];
 };
 
 /*
@@ -78,49 +78,49 @@ struct kept {
  * if writes pass. The kernel's own log can be told to stop asking as well, but
  * then it also stops resyncing; this one goes on.
  */
-bool kept_may_write(struct kept *kept, uint64_t region, int answer);
+bool mark_cache_may_write(struct mark_cache *cache, uint64_t region, int answer);
 /* The mirror marks a region. True: the daemon has that mark already. */
-bool kept_mark(struct kept *kept, uint64_t region);
+bool mark_cache_mark(struct mark_cache *cache, uint64_t region);
 /* The mirror clears a region. False: the daemon is to be told, as ever. */
-bool kept_clear(struct kept *kept, uint64_t region, uint64_t now_ms);
+bool mark_cache_clear(struct mark_cache *cache, uint64_t region, uint64_t now_ms);
 
 /*
  * Before a flush. True: the daemon was not asked for long, and may have lost its
  * quorum. So *region is to be marked once more: the daemon answers that when
  * writes may go on.
  */
-bool kept_must_ask(struct kept *kept, uint64_t now_ms, uint64_t *region);
+bool mark_cache_must_ask(struct mark_cache *cache, uint64_t now_ms, uint64_t *region);
 /* The flush that began then has ended. */
-void kept_flushed(struct kept *kept, uint64_t begun_ms, bool success);
+void mark_cache_flushed(struct mark_cache *cache, uint64_t begun_ms, bool success);
 
 /*
- * The daemon has told how many regions are in sync. `ends`: what kept->ends was
+ * The daemon has told how many regions are in sync. `ends`: what cache->ends was
  * before it was asked; `by_mirror`: the mirror itself asked, and no status.
  */
-void kept_counted(struct kept *kept, uint32_t ends, bool all, bool by_mirror);
+void mark_cache_counted(struct mark_cache *cache, uint32_t ends, bool all, bool by_mirror);
 /*
  * The daemon has no region to resync, and has named this one instead. `ends` is as
  * above. While one leg is left nothing can be out of sync, but the mirror must
  * never be told so: it would read from the device that stands in for the others.
  */
-void kept_no_work(struct kept *kept, uint32_t ends, uint64_t region);
+void mark_cache_no_work(struct mark_cache *cache, uint32_t ends, uint64_t region);
 /* The mirror has no reason to ask for the count again, but this log has. */
-bool kept_wants_count(struct kept *kept, uint64_t now_ms);
+bool mark_cache_wants_count(struct mark_cache *cache, uint64_t now_ms);
 
 /* The mirror's worker begins a round. */
-void kept_round(struct kept *kept, uint64_t now_ms);
+void mark_cache_round(struct mark_cache *cache, uint64_t now_ms);
 /*
  * A read may go to a leg at once, past the worker. But not all the time: the
  * daemon reads the mirror when the worker should look for something to do. Needs
  * no lock.
  */
-bool kept_may_read(const struct kept *kept, uint64_t now_ms);
+bool mark_cache_may_read(const struct mark_cache *cache, uint64_t now_ms);
 
 /* Gives up the marks of regions that were not written for a while. */
-void kept_tidy(struct kept *kept, uint64_t now_ms);
+void mark_cache_tidy(struct mark_cache *cache, uint64_t now_ms);
 /* Gives up all marks, and keeps none until the daemon allows it again. */
-void kept_end(struct kept *kept);
+void mark_cache_end(struct mark_cache *cache);
 /* The same for good. */
-void kept_fail(struct kept *kept);
+void mark_cache_fail(struct mark_cache *cache);
 
 #endif

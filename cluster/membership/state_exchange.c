@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Who has the state: every member answers the census with what it knows, and
- * each decides alike.
+ * The state exchange, which finds out who has the replicated state. Every member says what it knows, and all draw the same
+ * conclusion from the answers.
  *
- * A node that never had quorum knows nothing that counts. One that was cut off
- * may know the latest: its era is the number of the ring whose quorum was found
- * last after nodes were lost. Only one side of a partition finds one, and any two
- * quorums have a node in common: the later ring has the higher number, also when
- * no daemon that knew of the earlier one is left. One that has seen others go on
- * is behind for certain.
+ * The state of a node that never had quorum does not count. Among nodes that were cut off, the one with the highest era has
+ * the latest state. An era is the number of the last ring that was quorate after nodes were lost. Only one side of a
+ * partition has such a ring, and any two quorums share a node, so a later ring has a higher number even if no daemon
+ * remembers the earlier one. A node that has seen others continue without it is outdated for certain.
  */
 #include "cluster/membership/membership_internal.h"
 
@@ -21,7 +19,7 @@ static enum hello_state own_state(const struct membership *membership)
 	return membership->outdated ? HELLO_OUTDATED : HELLO_STALE;
 }
 
-void census_say_hello(struct membership *membership, bool unasked)
+void exchange_say_hello(struct membership *membership, bool unasked)
 {
 	struct bytes_buffer message = {0};
 	struct wire_hello hello = {
@@ -36,7 +34,7 @@ void census_say_hello(struct membership *membership, bool unasked)
 		.position = membership->has_state
 				    ? membership->ports.position(membership->ports.context)
 				    : 0,
-		.census = unasked ? membership->decided_id : membership->census_id,
+		.exchange = unasked ? membership->decided_id : membership->exchange_id,
 		.unasked = unasked,
 		.capabilities = membership->ports.capabilities,
 	};
@@ -46,7 +44,7 @@ void census_say_hello(struct membership *membership, bool unasked)
 	membership->ports.send(membership->ports.context, &message);
 }
 
-uint32_t census_lowest_live(const struct membership *membership)
+uint32_t exchange_lowest_live(const struct membership *membership)
 {
 	for (size_t i = 0; i < membership->member_count; i++)
 		if (membership->members[i].state == HELLO_LIVE)
@@ -55,16 +53,16 @@ uint32_t census_lowest_live(const struct membership *membership)
 }
 
 /*
- * Not in a census: it has answered, and what it says then may come after a decision to found another state, of which
+ * Not in a state exchange: it has answered, and what it says then may come after a decision to found another state, of which
  * it is not true. What it said before its answer comes before any decision.
  */
 bool membership_is_server(const struct membership *membership)
 {
-	return !membership->census && membership_is_live(membership) &&
-	       census_lowest_live(membership) == membership->node;
+	return !membership->is_exchanging && membership_is_live(membership) &&
+	       exchange_lowest_live(membership) == membership->node;
 }
 
-void census_serve(struct membership *membership)
+void exchange_serve(struct membership *membership)
 {
 	if (!membership_is_server(membership))
 		return;
@@ -97,7 +95,7 @@ static struct member *find_authority(struct membership *membership)
 	return best;
 }
 
-void census_agree(struct membership *membership)
+void exchange_agree(struct membership *membership)
 {
 	uint8_t version = WIRE_VERSION_MAX;
 
@@ -117,7 +115,7 @@ void census_agree(struct membership *membership)
 static void settle_own_state(struct membership *membership)
 {
 	if (membership_is_live(membership)) {
-		census_say_hello(membership, true);
+		exchange_say_hello(membership, true);
 		return;
 	}
 	if (membership->live)
@@ -129,7 +127,7 @@ static void settle_own_state(struct membership *membership)
 /* A node that was cut off for a moment need not have seen it: with a state of its own it meets those that founded one. */
 static bool live_ones_differ(const struct membership *membership)
 {
-	const struct member *first = membership_find(membership, census_lowest_live(membership));
+	const struct member *first = membership_find(membership, exchange_lowest_live(membership));
 
 	for (size_t i = 0; first && i < membership->member_count; i++)
 		if (membership->members[i].state == HELLO_LIVE &&
@@ -163,27 +161,27 @@ static void found(struct membership *membership)
 	}
 	membership->era = membership->proven_era = membership_known_era(membership);
 	if (fresh)
-		membership->ports.start_empty(membership->ports.context, membership->census_id);
+		membership->ports.start_empty(membership->ports.context, membership->exchange_id);
 	else
-		membership->ports.founded(membership->ports.context, membership->census_id);
+		membership->ports.founded(membership->ports.context, membership->exchange_id);
 	membership_become_live(membership);
 	if (membership->quorum == QUORUM_YES)
 		membership_count_quorum(membership);
-	/* Without quorum others may go on still: the next census has to ask again. */
+	/* Without quorum others may go on still: the next state exchange has to ask again. */
 	membership->cut_off = membership->quorum == QUORUM_NO;
 }
 
 /*
  * A node without a daemon can give quorum first to one partition and then to the other, and the first need not notice that
  * it has lost it. Then both are live when they meet, with one lineage and different states. Older daemons do not notice
- * that, and all must decide alike: so it takes another census, in which this node no longer says that it is live.
+ * that, and all must decide alike: so it takes another state exchange, in which this node no longer says that it is live.
  */
 static void doubt_if_both_went_on(struct membership *membership)
 {
 	for (size_t i = 0; i < membership->member_count; i++)
 		if (membership->members[i].merged && membership->members[i].state == HELLO_LIVE) {
 			membership->cut_off = true;
-			census_call(membership);
+			exchange_call(membership);
 			return;
 		}
 }
@@ -192,10 +190,10 @@ static void decide(struct membership *membership)
 {
 	const struct member *self = membership_find(membership, membership->node);
 
-	membership->census = false;
-	membership->decided_id = membership->census_id;
-	census_agree(membership);
-	if (!census_lowest_live(membership) || live_ones_differ(membership))
+	membership->is_exchanging = false;
+	membership->decided_id = membership->exchange_id;
+	exchange_agree(membership);
+	if (!exchange_lowest_live(membership) || live_ones_differ(membership))
 		found(membership);
 	else if (self->state != HELLO_LIVE)
 		settle_own_state(membership);
@@ -207,8 +205,8 @@ static void decide(struct membership *membership)
 		membership->parted = false;
 	/* Its join came to nothing since it answered: nobody has heard of the new one. */
 	if (self->join_id != membership->join_id)
-		census_say_hello(membership, true);
-	census_serve(membership);
+		exchange_say_hello(membership, true);
+	exchange_serve(membership);
 }
 
 static void decide_when_counted(struct membership *membership)
@@ -216,50 +214,50 @@ static void decide_when_counted(struct membership *membership)
 	for (size_t i = 0; i < membership->member_count; i++)
 		if (!membership->members[i].counted)
 			return;
-	if (membership->census && membership->member_count > 0)
+	if (membership->is_exchanging && membership->member_count > 0)
 		decide(membership);
 }
 
-/* Its number comes of the asker's join id, which is drawn: no two censuses share one. */
-void census_call(struct membership *membership)
+/* Its number comes of the asker's join id, which is drawn: no two state exchanges share one. */
+void exchange_call(struct membership *membership)
 {
 	struct bytes_buffer message = {0};
-	uint64_t mix[2] = {membership->join_id, ++membership->census_count};
-	uint64_t census = bytes_hash(BYTES_HASH_START, mix, sizeof(mix)) | 1;
+	uint64_t mix[2] = {membership->join_id, ++membership->exchange_count};
+	uint64_t exchange = bytes_hash(BYTES_HASH_START, mix, sizeof(mix)) | 1;
 
-	wire_begin(&message, WIRE_CENSUS, WIRE_VERSION_MIN);
-	wire_census_encode(census, &message);
+	wire_begin(&message, WIRE_EXCHANGE, WIRE_VERSION_MIN);
+	wire_exchange_encode(exchange, &message);
 	membership->ports.send(membership->ports.context, &message);
 }
 
-void census_start(struct membership *membership)
+void exchange_start(struct membership *membership)
 {
-	membership->census = true;
-	membership->census_id = 0;
+	membership->is_exchanging = true;
+	membership->exchange_id = 0;
 	if (membership->nodes[0] == membership->node)
-		census_call(membership);
+		exchange_call(membership);
 }
 
-void membership_census(struct membership *membership, uint64_t census)
+void membership_exchange(struct membership *membership, uint64_t exchange)
 {
-	membership->census = true;
-	membership->census_id = census;
+	membership->is_exchanging = true;
+	membership->exchange_id = exchange;
 	/* Another one asks because it knows its quorum already: all have to answer alike. */
 	if (membership->quorum != QUORUM_YES &&
 	    membership_may_be_the_lost(membership, membership->member_count))
 		membership->cut_off = true;
 	for (size_t i = 0; i < membership->member_count; i++)
 		membership->members[i].counted = false;
-	census_say_hello(membership, false);
+	exchange_say_hello(membership, false);
 }
 
 void membership_hello(struct membership *membership, uint32_t node, const struct wire_hello *hello)
 {
 	struct member *member = membership_find(membership, node);
 
-	/* In a census only answers count; what was said before the last decision may be overtaken by it. */
-	if (!member || (hello->unasked && membership->census) ||
-	    hello->census != (hello->unasked ? membership->decided_id : membership->census_id))
+	/* In a state exchange only answers count; what was said before the last decision may be overtaken by it. */
+	if (!member || (hello->unasked && membership->is_exchanging) ||
+	    hello->exchange != (hello->unasked ? membership->decided_id : membership->exchange_id))
 		return;
 	member->state = hello->state;
 	member->join_id = hello->join_id;
@@ -277,10 +275,10 @@ void membership_hello(struct membership *membership, uint32_t node, const struct
 	/* It has what was sent; should it fall behind once more, that is another transfer. */
 	if (hello->state == HELLO_LIVE)
 		transfer_out_stop(membership->outgoing, node);
-	if (membership->census)
+	if (membership->is_exchanging)
 		decide_when_counted(membership);
 	else
-		census_serve(membership);
+		exchange_serve(membership);
 }
 
 bool membership_vouches(const struct membership *membership, uint32_t node)

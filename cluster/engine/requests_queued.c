@@ -4,7 +4,7 @@
 
 #include "cluster/engine/identity/identity.h"
 #include "cluster/engine/legs/legs.h"
-#include "cluster/engine/marks/giveway.h"
+#include "cluster/engine/marks/resync_barrier.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/requests.h"
 #include "cluster/engine/tables/othermirror.h"
@@ -30,7 +30,7 @@ static bool is_ready(const struct engine *engine, const struct pending *pending)
 			log->active->state == INSTANCE_ACTIVE);
 	return instance->state != INSTANCE_OPENING && !instance_is_attaching(instance) &&
 	       !instance_is_reconnecting(instance) &&
-	       !giveway_must_wait(engine, log, &pending->request, pending->since_ms);
+	       !resync_barrier_must_wait(engine, log, &pending->request, pending->since_ms);
 }
 
 static struct pending *take_ready(struct engine *engine, struct locallog *log)
@@ -46,7 +46,7 @@ static struct pending *take_ready(struct engine *engine, struct locallog *log)
 	return NULL;
 }
 
-static bool has_held(const struct locallog *log)
+static bool has_queued(const struct locallog *log)
 {
 	for (const struct pending *pending = log->pending; pending; pending = pending->next)
 		if (pending->wait == WAIT_STATE)
@@ -59,12 +59,12 @@ void requests_start_over(struct engine *engine)
 {
 	struct locallog *log = engine->logs;
 
-	engine->held_seen = false;
+	engine->any_queued = false;
 	while (log) {
 		struct pending *pending = take_ready(engine, log);
 
 		if (!pending) {
-			engine->held_seen = engine->held_seen || has_held(log);
+			engine->any_queued = engine->any_queued || has_queued(log);
 			log = log->next;
 			continue;
 		}
