@@ -246,6 +246,9 @@ uint16_t label_force(struct label_record *newest, const struct label_group *grou
 		return 0;
 	newest->entry = make_entry(newest, legs);
 	newest->generation += FORCE_GENERATIONS;
+	/* An absent disk may have writes that these legs lack. Its layout does not lead up to the forced one. */
+	for (uint8_t place = 0; place < LEGS_MAX; place++)
+		newest->members[place].layout_id = 0;
 	for (size_t i = 0; i < group->count; i++) {
 		const struct label *label = group->labels[i];
 		int place = label_record_place_of(newest, label->header.id);

@@ -304,6 +304,20 @@ static void legs_that_ran_apart_have_diverged(void **state)
 	assert_int_equal(places(A | B | C, LABEL_ROLLED_BACK), B | C);
 }
 
+static void a_forced_start_spares_the_newer_leg_that_a_node_remembers(void **state)
+{
+	struct label_record saved;
+
+	(void)state;
+	assert_true(change_legs(B, 0));
+	saved = newest;
+	read_disks(A);
+	assert_true(label_find_newest(&group, &saved, &newest));
+	assert_int_equal(label_force(&newest, &group, 0), A);
+	assert_true(write_record(&newest, A));
+	assert_int_equal(places(A | B | C, LABEL_DIVERGED), B);
+}
+
 static void not_even_force_starts_from_half_a_copy(void **state)
 {
 	(void)state;
@@ -401,6 +415,7 @@ int main(void)
 		TEST(a_rollback_is_noticed_after_one_stop),
 		TEST(a_rollback_of_all_legs_is_noticed_by_a_node),
 		TEST(legs_that_ran_apart_have_diverged),
+		TEST(a_forced_start_spares_the_newer_leg_that_a_node_remembers),
 		TEST(not_even_force_starts_from_half_a_copy),
 		TEST(a_late_write_does_not_undo_a_change),
 		TEST(only_a_global_identity_tells_a_clone),
