@@ -291,6 +291,22 @@ static void a_change_says_that_the_log_device_is_old(void **state)
 	assert_true(change.log_is_old);
 }
 
+static void the_log_device_of_a_single_leg_does_not_wait_for_a_resync(void **state)
+{
+	struct legs_entry change;
+
+	(void)state;
+	begin(2);
+	record.entry.layout.log_in_memory = true;
+	question.in_sync = false;
+	assert_int_equal(legs_decide(&question, &change), LEGS_STAY);
+	fail_everywhere(1U << 1);
+	assert_int_equal(legs_decide(&question, &change), LEGS_DROP);
+	assert_true(change.layout.log_in_memory);
+	follow(&change);
+	assert_int_equal(legs_decide(&question, &change), LEGS_LOG_BACK);
+}
+
 static void messages_are_read_as_they_were_written(void **state)
 {
 	struct legs_message news = {.kind = LEGS_MESSAGE_KNOWN,
@@ -330,6 +346,7 @@ int main(void)
 		cmocka_unit_test(both_times_are_as_they_are_set),
 		cmocka_unit_test(a_leg_that_keeps_failing_is_taken_back_ever_later),
 		cmocka_unit_test(a_change_says_that_the_log_device_is_old),
+		cmocka_unit_test(the_log_device_of_a_single_leg_does_not_wait_for_a_resync),
 		cmocka_unit_test(messages_are_read_as_they_were_written),
 	};
 

@@ -225,14 +225,20 @@ static bool all_can_save(const struct legs_question *question)
 }
 
 /*
- * The log device is taken back only while nothing is out of sync, because it is rewritten, and a table that starts to
- * use it starts from its content.
+ * A log device that comes into use is rewritten with all regions clean. With one leg in use that loses nothing: the regions
+ * that are out of sync are among those that the other legs have missed.
  */
+static bool may_rewrite_log(const struct legs_question *question, const struct legs_layout *next)
+{
+	return question->in_sync || (next->count == 1 && !question->is_changing &&
+				     question->record->entry.layout.count == 1);
+}
+
 static enum legs_reason follow_log(const struct legs_question *question, bool loads_tables,
 				   struct legs_layout *next)
 {
 	bool failed = question->log_failed || (loads_tables && question->log_is_unreachable);
-	bool back = next->log_in_memory && question->in_sync &&
+	bool back = next->log_in_memory && may_rewrite_log(question, next) &&
 		    works_everywhere(question, LEGS_LOG_PLACE);
 
 	if (!back && (next->log_in_memory || !failed))
@@ -337,9 +343,8 @@ void legs_decide_redefinition(const struct legs_question *question, uint16_t fre
 	for (uint8_t place = 0; place < wanted(question) && next.count < wanted(question); place++)
 		if (fresh & (1U << place) && !is_offline(question, place))
 			next.places[next.count++] = place;
-	/* As in follow_log(), a log device comes into use only while nothing is out of sync. */
 	if (fresh & LEGS_LOG_BIT)
-		next.log_in_memory = !question->in_sync;
+		next.log_in_memory = !may_rewrite_log(question, &next);
 	/* Beyond the old end, the other legs differ from the first. */
 	if (grows)
 		next.complete = 1;
