@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Length, type, device, region size, sync, block_on_error, labelled, devices, first, and spares. */
-#define WORDS_MAX  (9 + SPARES_MAX)
+/* Length, type, device, region size, sync, block_on_error, labelled, reserve, devices, first, and spares. */
+#define WORDS_MAX  (10 + SPARES_MAX)
 #define DEVICES    "devices:"
 #define FIRST      "first:"
 #define SPARE      "spare:"
@@ -191,6 +191,14 @@ static bool begins_with(const struct word *word, const char *text)
 	return word->length > strlen(text) && memcmp(word->at, text, strlen(text)) == 0;
 }
 
+static int set_once(const char *word, bool *is_set, const struct reason *reason)
+{
+	if (*is_set)
+		return refuse(reason, "%s is allowed only once", word);
+	*is_set = true;
+	return 0;
+}
+
 static int parse_option(const struct word *word, struct logargs *args, const struct reason *reason)
 {
 	bool sync = word_is(word, "sync");
@@ -202,18 +210,12 @@ static int parse_option(const struct word *word, struct logargs *args, const str
 		args->sync = sync ? LOG_SYNC_FORCE : LOG_SYNC_NONE;
 		return 0;
 	}
-	if (word_is(word, "block_on_error")) {
-		if (args->block_on_error)
-			return refuse(reason, "block_on_error is allowed only once");
-		args->block_on_error = true;
-		return 0;
-	}
-	if (word_is(word, LOGARGS_LABELLED)) {
-		if (args->labelled)
-			return refuse(reason, LOGARGS_LABELLED " is allowed only once");
-		args->labelled = true;
-		return 0;
-	}
+	if (word_is(word, "block_on_error"))
+		return set_once("block_on_error", &args->block_on_error, reason);
+	if (word_is(word, LOGARGS_LABELLED))
+		return set_once(LOGARGS_LABELLED, &args->labelled, reason);
+	if (word_is(word, LOGARGS_RESERVE))
+		return set_once(LOGARGS_RESERVE, &args->has_reserve, reason);
 	if (begins_with(word, DEVICES))
 		return parse_devices(word, args, reason);
 	if (begins_with(word, FIRST))

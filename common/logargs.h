@@ -3,7 +3,7 @@
  * The constructor string of a clustered log:
  *   <target length, sectors> clustered-disk DEVICE REGION_SIZE [WORD...]
  *   <target length, sectors> clustered-core REGION_SIZE [WORD...]
- * DEVICE is MAJOR:MINOR or a path. The WORDs are sync or nosync, block_on_error, labelled,
+ * DEVICE is MAJOR:MINOR or a path. The WORDs are sync or nosync, block_on_error, labelled, reserve,
  * devices:NUMBER, first:LEG and spare:MAJOR:MINOR, in any order; blanks separate them. The rules for the region size
  * are the kernel's (dm-log.c, _check_region_size): a power of two of sectors,
  * at least 2, not above the target length.
@@ -24,6 +24,11 @@ enum log_sync {
 
 /* "clogctl up" adds this word. Older daemons refuse it: they would change legs without writing that into the labels. */
 #define LOGARGS_LABELLED "labelled"
+/*
+ * The device above a labelled mirror is shorter by one region, so that nothing writes to the last one. A kernel that
+ * resyncs can write there only four times a second (cluster/engine/recovery/recovery_last.c).
+ */
+#define LOGARGS_RESERVE "reserve"
 
 #define LOGARGS_DEVICE_SIZE     256 /* with NUL */
 #define LOGARGS_REGION_SIZE_MIN 2
@@ -48,6 +53,7 @@ struct logargs {
 	uint8_t first_leg;
 	uint8_t spares; /* devices that may take the place of a leg; in that order they come behind the legs */
 	bool labelled;
+	bool has_reserve;
 };
 
 /* 0, or -EINVAL with a sentence for the administrator in reason[]: what is wrong and what is allowed. */

@@ -198,6 +198,7 @@ struct engine_log_status {
 	/* Of a log that is in use here: `reason` says for what. Not while tables change, which takes a moment. */
 	bool writes_wait;
 	uint32_t region_size_sectors;
+	uint32_t reserved_regions; /* at the end, and not part of the device that users see */
 	uint64_t regions;
 	uint64_t in_sync;
 	uint64_t dirty;           /* marked anywhere, retained included */

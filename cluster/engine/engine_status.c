@@ -248,6 +248,7 @@ static void describe_local(const struct engine *engine, const struct locallog *l
 		lists->instances[status->instance_count++] =
 			(struct engine_instance_status){instance->luid, instance_state(instance)};
 		status->device = instance->args.device;
+		status->reserved_regions = instance->args.has_reserve;
 		if (status->regions == 0) {
 			status->type = instance->args.type;
 			status->region_size_sectors = instance->args.region_size_sectors;

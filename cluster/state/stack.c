@@ -5,6 +5,13 @@
 #include <assert.h>
 #include <errno.h>
 
+uint8_t stack_readable_legs(const struct legs_entry *entry)
+{
+	if (!entry->epoch || entry->only_first_leg_valid || legs_need_full_copy(entry))
+		return 1;
+	return entry->layout.complete;
+}
+
 bool stack_is_split(const struct stack_observed *observed)
 {
 	return observed->devices[STACK_TOP].live.target == STACK_DELAY;
@@ -36,10 +43,16 @@ static uint16_t places_needed(const struct legs_layout *layout)
 			  (layout->log_in_memory ? 0 : 1U << LEGS_LOG_PLACE));
 }
 
+/* The length of the mirror target that belongs below this table of the top device. */
+static uint64_t length_below(const struct stack_observed *observed, const struct stack_table *top)
+{
+	return top->length_sectors + (top->target == STACK_DELAY ? observed->reserved_sectors : 0);
+}
+
 /* In a split mirror that grows, the mirror target gets the new length before the top device. */
 static uint64_t wanted_length(const struct stack_observed *observed)
 {
-	uint64_t top = observed->devices[STACK_TOP].live.length_sectors;
+	uint64_t top = length_below(observed, &observed->devices[STACK_TOP].live);
 	uint64_t mirror = mirror_device(observed)->live.length_sectors;
 	uint64_t length = top > mirror ? top : mirror;
 
@@ -48,7 +61,7 @@ static uint64_t wanted_length(const struct stack_observed *observed)
 
 static bool is_top_short(const struct stack_observed *observed)
 {
-	return observed->devices[STACK_TOP].live.length_sectors < wanted_length(observed);
+	return length_below(observed, &observed->devices[STACK_TOP].live) < wanted_length(observed);
 }
 
 static uint8_t wanted_spares(const struct stack_observed *observed)
@@ -59,7 +72,13 @@ static uint8_t wanted_spares(const struct stack_observed *observed)
 
 static struct stack_table table_of(const struct stack_observed *observed, enum stack_target target)
 {
-	return (struct stack_table){.target = target, .length_sectors = wanted_length(observed)};
+	struct stack_table table = {.target = target, .length_sectors = wanted_length(observed)};
+
+	if (target == STACK_DELAY)
+		table.length_sectors -= observed->reserved_sectors;
+	if (target == STACK_READS)
+		table.legs = observed->readable_legs ? observed->readable_legs : 1;
+	return table;
 }
 
 struct stack_wanted stack_wanted(const struct legs_layout *layout,
@@ -74,9 +93,9 @@ struct stack_wanted stack_wanted(const struct legs_layout *layout,
 
 	mirror.devices_id = layout ? layout->devices_id : live->devices_id;
 	mirror.spares = wanted_spares(observed);
-	if (layout ? legs_is_split(layout) : stack_is_split(observed)) {
+	if (layout ? legs_is_split(layout) || observed->readable_legs : stack_is_split(observed)) {
 		wanted.tables[STACK_TOP] = table_of(observed, STACK_DELAY);
-		wanted.tables[STACK_READ] = table_of(observed, STACK_LINEAR);
+		wanted.tables[STACK_READ] = table_of(observed, STACK_READS);
 		wanted.tables[STACK_WRITE] = mirror;
 	} else {
 		wanted.tables[STACK_TOP] = mirror;
@@ -128,7 +147,8 @@ static bool has_foreign_table(const struct stack_observed *observed)
 
 	if (!has_loaded(top) || top->was_loaded)
 		return false;
-	return !observed->is_changing || top->loaded.length_sectors != wanted_length(observed) ||
+	return !observed->is_changing ||
+	       length_below(observed, &top->loaded) != wanted_length(observed) ||
 	       (top->loaded.target == STACK_MIRROR &&
 		top->loaded.spares != wanted_spares(observed));
 }
@@ -147,10 +167,20 @@ static bool has_wanted_mirror(const struct stack_wanted *wanted,
 	       (!stack_is_split(observed) || is_idle(&observed->devices[STACK_READ]));
 }
 
+bool stack_has_wanted_form(const struct stack_wanted *wanted, const struct stack_observed *observed)
+{
+	const struct stack_table *reads = &observed->devices[STACK_READ].live;
+
+	if (!wants_split(wanted))
+		return !stack_is_split(observed);
+	return stack_is_split(observed) && reads->legs == wanted->tables[STACK_READ].legs &&
+	       !reads->had_errors;
+}
+
 static bool is_in_place(const struct stack_wanted *wanted, const struct stack_observed *observed)
 {
 	return has_wanted_mirror(wanted, observed) && !is_top_short(observed) &&
-	       stack_is_split(observed) == wants_split(wanted) &&
+	       stack_has_wanted_form(wanted, observed) &&
 	       (!observed->is_changing || is_idle(&observed->devices[STACK_TOP]) ||
 		has_foreign_table(observed));
 }
@@ -194,7 +224,7 @@ static struct stack_step prepare_split(const struct stack_wanted *wanted,
 	if (stack_is_split(observed) && has_loaded(top) && !has_foreign_table(observed))
 		return step_of(STACK_CLEAR, STACK_TOP);
 	if (!wanted->is_reload && !observed->devices[STACK_READ].was_loaded)
-		return load(observed, STACK_READ, STACK_LINEAR);
+		return load(observed, STACK_READ, STACK_READS);
 	if (!observed->devices[STACK_WRITE].was_loaded)
 		return load(observed, STACK_WRITE, STACK_MIRROR);
 	if (!stack_is_split(observed) && !top->was_loaded)
@@ -232,6 +262,18 @@ static struct stack_step prepare_single(const struct stack_wanted *wanted,
 	return wait_because(STACK_AT_BARRIER);
 }
 
+/* The legs in use stay the same, so no other node is concerned, and writes go on. */
+static bool needs_only_reads(const struct stack_wanted *wanted,
+			     const struct stack_observed *observed)
+{
+	const struct stack_device *write = &observed->devices[STACK_WRITE];
+
+	return !wanted->is_reload && !observed->has_begun && wants_split(wanted) &&
+	       stack_is_split(observed) && !is_top_short(observed) &&
+	       is_idle(&observed->devices[STACK_TOP]) && is_idle(write) &&
+	       is_wanted(wanted, &write->live);
+}
+
 static struct stack_step prepare(const struct stack_wanted *wanted,
 				 const struct stack_observed *observed)
 {
@@ -241,6 +283,10 @@ static struct stack_step prepare(const struct stack_wanted *wanted,
 		return wait_because(STACK_BUSY);
 	if (wanted->places & observed->unusable)
 		return wait_because(STACK_LACKS_DISK);
+	if (needs_only_reads(wanted, observed))
+		return observed->devices[STACK_READ].was_loaded
+			       ? step_of(STACK_RESUME, STACK_READ)
+			       : load(observed, STACK_READ, STACK_READS);
 	/* If the top device cannot be changed now, the mirror stays split with the new layout, and a later change joins it. */
 	if (wants_split(wanted) || observed->top_timed_out || has_foreign_table(observed))
 		return prepare_split(wanted, observed);
@@ -326,6 +372,14 @@ struct stack_step stack_next(const struct stack_wanted *wanted,
 	return barrier == STACK_BARRIER_OPEN ? resume(wanted, observed) : prepare(wanted, observed);
 }
 
+struct stack_table stack_table_to_load(const struct stack_wanted *wanted,
+				       const struct stack_observed *observed,
+				       struct stack_step step)
+{
+	return step.target == STACK_MIRROR ? *wanted_mirror(wanted)
+					   : table_of(observed, step.target);
+}
+
 static int note_failure(struct stack_observed *observed, struct stack_step step, int error)
 {
 	struct stack_device *device = &observed->devices[step.role];
@@ -351,8 +405,7 @@ int stack_advance(struct stack_observed *observed, const struct stack_wanted *wa
 		device->exists = device->was_created = true;
 		break;
 	case STACK_LOAD:
-		device->loaded = step.target == STACK_MIRROR ? *wanted_mirror(wanted)
-							     : table_of(observed, step.target);
+		device->loaded = stack_table_to_load(wanted, observed, step);
 		device->was_loaded = true;
 		break;
 	case STACK_SUSPEND:
@@ -372,7 +425,7 @@ int stack_advance(struct stack_observed *observed, const struct stack_wanted *wa
 	case STACK_WAIT:
 		assert(false);
 	}
-	observed->has_begun = true;
+	observed->has_begun = observed->has_begun || step.role != STACK_READ;
 	return 0;
 }
 

@@ -3,7 +3,7 @@
  * Decides how a node gets from the device-mapper devices that it has for a mirror to those that the layout calls for.
  *
  * A mirror is either one device, the top one, which users open. Or it is split: the top device is a delay target that sends
- * reads to the first leg and writes to the mirror target (daemons/shared/legs_plan.h says why).
+ * writes to the mirror target, and reads past it (daemons/shared/legs_plan.h says why). A labelled mirror is always split.
  *
  * A change has two halves, with a barrier between them that the engine opens once no node uses the old layout. Before it,
  * the new tables are loaded and the devices are suspended from the top down. After it, they are resumed from the bottom up.
@@ -34,13 +34,16 @@ enum stack_target {
 	STACK_NO_TABLE,
 	STACK_MIRROR, /* with this mirror's log */
 	STACK_DELAY,
-	STACK_LINEAR,
+	STACK_READS, /* the table of the read device */
 	STACK_OTHER,
 };
 
 struct stack_table {
 	enum stack_target target;
 	uint64_t length_sectors;
+	/* STACK_READS: it reads the first leg, and after an error the next of so many. */
+	uint8_t legs;
+	bool had_errors; /* so the kernel has stopped reading some leg */
 	/* The rest is for STACK_MIRROR only. */
 	uint32_t devices_id;
 	uint8_t spares;
@@ -65,11 +68,14 @@ struct stack_observed {
 	bool is_changing;
 	uint32_t configured_id; /* of the administrator's table */
 	uint16_t unusable;      /* places whose disk is absent or foreign on this node */
+	/* Of a labelled mirror: stack_readable_legs() for the wanted layout. 0 for any other mirror. */
+	uint8_t readable_legs;
+	uint64_t reserved_sectors; /* the top device of the split mirror is shorter by so much */
 	/* What the last redefinition has given the mirror, which its live table may not have yet. All zero: there was none. */
 	uint64_t redefined_sectors;
 	uint8_t redefined_spares;
 	/* Set by stack_advance(). */
-	bool has_begun;
+	bool has_begun; /* with another device than the read device */
 	bool top_timed_out;
 };
 
@@ -116,12 +122,21 @@ struct stack_step {
 /* The same while other nodes wait for this one. */
 #define STACK_SHORT_DRAIN_S 2
 
+/* How many legs of the entry's layout, from the first on, have every completed write. An entry with epoch 0 has one. */
+uint8_t stack_readable_legs(const struct legs_entry *entry);
 bool stack_is_split(const struct stack_observed *observed);
 /* `layout` NULL asks for a reload. The length is the present one, unless a redefinition has given the mirror more. */
 struct stack_wanted stack_wanted(const struct legs_layout *layout,
 				 const struct stack_observed *observed);
+/* The mirror is split or not as wanted, and reads the wanted legs. That says nothing about its mirror target. */
+bool stack_has_wanted_form(const struct stack_wanted *wanted,
+			   const struct stack_observed *observed);
 struct stack_step stack_next(const struct stack_wanted *wanted,
 			     const struct stack_observed *observed, enum stack_barrier barrier);
+/* The table for a STACK_LOAD. */
+struct stack_table stack_table_to_load(const struct stack_wanted *wanted,
+				       const struct stack_observed *observed,
+				       struct stack_step step);
 /*
  * Notes the effect of a step that returned `result`, 0 or a negative errno. Returns 0 if stack_next() knows how to continue,
  * and otherwise that error.

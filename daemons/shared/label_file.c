@@ -84,20 +84,28 @@ void label_file_withdraw_entries(void)
 	table_cache_remove_all(ENTRY_ENDING);
 }
 
-bool label_file_follow_daemon(struct label_record *record)
+bool label_file_load_entry(const char *uuid, struct legs_entry *entry)
 {
 	uint8_t bytes[ENTRY_BYTES_MAX];
-	size_t size = table_cache_read(record->uuid, ENTRY_ENDING, bytes, sizeof(bytes));
-	struct legs_entry entry = {0};
+	size_t size = table_cache_read(uuid, ENTRY_ENDING, bytes, sizeof(bytes));
 	struct bytes_reader reader;
+
+	*entry = (struct legs_entry){0};
+	bytes_reader_init(&reader, bytes, size);
+	if (size)
+		legs_entry_decode(&reader, entry);
+	return !reader.failed;
+}
+
+bool label_file_follow_daemon(struct label_record *record)
+{
+	struct legs_entry entry;
 	struct disk_set set;
 	uint32_t node;
 	bool is_followed;
 
-	bytes_reader_init(&reader, bytes, size);
-	if (size)
-		legs_entry_decode(&reader, &entry);
-	if (reader.failed || !disk_set_file_load(record->uuid, &set, &node))
+	if (!label_file_load_entry(record->uuid, &entry) ||
+	    !disk_set_file_load(record->uuid, &set, &node))
 		return false;
 	is_followed = label_follow(record, &set, &entry);
 	disk_set_free(&set);

@@ -9,6 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/logargs.h"
+
 #define DEVICES_WORD "devices:"
 #define FIRST_WORD   "first:"
 #define SPARE_WORD   "spare:"
@@ -164,7 +166,7 @@ const char *mirror_line_log_device(const struct mirror_line *line)
 	return NULL;
 }
 
-static bool has_word(const struct mirror_line *line, const char *word)
+bool mirror_line_has_word(const struct mirror_line *line, const char *word)
 {
 	for (size_t i = 0; i < line->log_count; i++)
 		if (strcmp(line->log[i], word) == 0)
@@ -174,14 +176,15 @@ static bool has_word(const struct mirror_line *line, const char *word)
 
 struct mirror_switches mirror_line_switches(const struct mirror_line *line)
 {
-	return (struct mirror_switches){.block_on_error = has_word(line, BLOCK_WORD),
-					.integrated_flush = has_word(line, FLUSH_WORD)};
+	return (struct mirror_switches){.block_on_error = mirror_line_has_word(line, BLOCK_WORD),
+					.integrated_flush = mirror_line_has_word(line, FLUSH_WORD)};
 }
 
 /* It follows the type of the log and its device. */
 static size_t index_of_region_size(const struct mirror_line *line)
 {
-	return (size_t)has_word(line, FLUSH_WORD) + (mirror_line_log_device(line) ? 2 : 1);
+	return (size_t)mirror_line_has_word(line, FLUSH_WORD) +
+	       (mirror_line_log_device(line) ? 2 : 1);
 }
 
 uint64_t mirror_line_region_size(const struct mirror_line *line)
@@ -270,4 +273,9 @@ bool mirror_line_letters(const char *status, char letters[MIRROR_LETTERS_SIZE])
 	for (unsigned i = 0; i < legs && *at; i++)
 		at += 1 + strcspn(at + 1, " ");
 	return sscanf(at, "%*s %*u %31s", letters) == 1;
+}
+
+uint64_t mirror_line_reserved_sectors(const struct mirror_line *line)
+{
+	return mirror_line_has_word(line, LOGARGS_RESERVE) ? mirror_line_region_size(line) : 0;
 }

@@ -76,6 +76,9 @@ struct mirror_switches mirror_line_switches(const struct mirror_line *line);
 /* Gives the line these switches and this log device, which is borrowed; NULL: the log is in memory. */
 void mirror_line_set_log(struct mirror_line *line, const char *device,
 			 struct mirror_switches switches);
+bool mirror_line_has_word(const struct mirror_line *line, const char *word);
+/* By how much the device above it is shorter: see LOGARGS_RESERVE. */
+uint64_t mirror_line_reserved_sectors(const struct mirror_line *line);
 /* In sectors; 0: the line has none. */
 uint64_t mirror_line_region_size(const struct mirror_line *line);
 /* The log device; NULL: the log is in memory. */

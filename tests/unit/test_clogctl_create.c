@@ -51,8 +51,9 @@ static void the_smallest_leg_decides_the_size(void **state)
 	(void)state;
 	a->disk.sectors = 100 * MIB;
 	b->disk.sectors += 1;
-	assert_size(14 * MIB);
-	spare->disk.sectors -= 1;
+	assert_size(13 * MIB);
+	assert_int_equal(plan.reserved_sectors, 1024);
+	spare->disk.sectors -= 1025;
 	assert_refused("S is too small");
 	request.size_sectors = 10 * MIB + 1;
 	assert_size(10 * MIB + 1);
@@ -74,7 +75,7 @@ static void sectors_and_regions_must_fit(void **state)
 	assert_refused("--region-size");
 	request.region_size_sectors = 1000;
 	assert_refused("--region-size");
-	request.region_size_sectors = 16 * MIB;
+	request.region_size_sectors = 8 * MIB;
 	assert_refused("larger than the mirror");
 }
 
@@ -86,7 +87,7 @@ static void force_overrides_only_signatures_and_unused_labels(void **state)
 	b->disk.label = (struct label){LABEL_VALID, {.name = "old"}, {.generation = 1}};
 	assert_refused("B has the label of old");
 	request.force = true;
-	assert_size(14 * MIB);
+	assert_size(13 * MIB);
 	b->use = LABELLED_IN_USE;
 	assert_refused("B is in use");
 	b->use = LABELLED_UNDECIDED;
@@ -102,7 +103,7 @@ static void an_interrupted_creation_leaves_nothing_in_the_way(void **state)
 {
 	(void)state;
 	b->disk.label = (struct label){.kind = LABEL_VALID, .header.name = "data"};
-	assert_size(14 * MIB);
+	assert_size(13 * MIB);
 }
 
 static void kept_data_is_not_cut_off(void **state)
@@ -121,6 +122,7 @@ static void kept_data_is_not_cut_off(void **state)
 	request.size_sectors = 0;
 	b->disk.sectors = spare->disk.sectors = 18 * MIB;
 	assert_size(16 * MIB);
+	assert_int_equal(plan.reserved_sectors, 0);
 	*a->disk.hardware_id = '\0';
 	assert_refused("A has no WWID");
 }

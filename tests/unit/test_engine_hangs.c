@@ -223,7 +223,7 @@ static void the_leg_that_a_split_mirror_reads_keeps_queueing(void **state)
 {
 	(void)state;
 	set(0, HANG_DISK_HANGS);
-	lab.mirrors[0].is_split = true;
+	lab.mirrors[0].reads_one_leg = true;
 	assert_waits("no other leg");
 }
 

@@ -110,7 +110,7 @@ static void mirrors_share_a_queue_and_only_strangers_are_its_other_users(void **
 	hang_lines_parse(text, &(struct hang_watch_settings){.place_of = place_of}, &lines);
 	assert_true(survey->mirror_count == 2 && survey->queue_count == 2 &&
 		    survey->use_count == 3);
-	assert_true(survey->mirrors[0].is_stalled && survey->mirrors[1].is_split);
+	assert_true(survey->mirrors[0].is_stalled && survey->mirrors[1].reads_one_leg);
 	assert_true(survey->mirrors[0].disk_count == 3 && survey->mirrors[1].disk_count == 1);
 	assert_int_equal(survey->mirrors[0].disks[0].place, 3);
 	assert_true(survey->mirrors[0].disks[1].had_errors);

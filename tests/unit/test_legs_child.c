@@ -14,6 +14,7 @@
 #include "daemons/clogd/devices/prepare.h"
 #include "daemons/shared/device_dm.h"
 #include "daemons/shared/device_lock.h"
+#include "daemons/shared/label_file.h"
 #include "daemons/shared/legs_plan.h"
 #include "daemons/shared/next_table.h"
 #include "daemons/shared/replace_note.h"
@@ -109,6 +110,26 @@ int dm_table_create_internal(const char *name)
 {
 	*find(name) = (struct device){.name = find(name)->name, .is_empty = true};
 	return 0;
+}
+
+int dm_table_load_own(const char *name, const struct dm_table *table)
+{
+	return dm_table_load(name, table);
+}
+
+/* These two are for labelled mirrors only. */
+int dm_table_status(const char *name, struct dm_table *table)
+{
+	(void)table;
+	fail_msg("the status of %s is read", name);
+	return -EIO;
+}
+
+bool label_file_load_entry(const char *uuid, struct legs_entry *entry)
+{
+	(void)entry;
+	fail_msg("the entry of %s is read", uuid);
+	return false;
 }
 
 int dm_table_suspend(const char *name)

@@ -23,9 +23,11 @@ static const struct legs_layout without_log = {9, .count = 2, .complete = 2, .pl
 #define MIRROR(id, ...) {STACK_MIRROR, LENGTH, .devices_id = (id), __VA_ARGS__}
 #define LONGER          {STACK_MIRROR, 2ULL * LENGTH, .devices_id = 1}
 #define DELAY           {STACK_DELAY, .length_sectors = LENGTH}
-#define LINEAR          {STACK_LINEAR, .length_sectors = LENGTH}
+#define READS(n, ...)   {STACK_READS, LENGTH, .legs = (n), __VA_ARGS__}
+#define LINEAR          READS(1)
 #define DEVICE(...)     {.exists = true, __VA_ARGS__}
 #define STOPPED(...)    {.exists = true, .suspended = true, __VA_ARGS__}
+#define LABELLED(id, reads) .devices = {DEVICE(.live = DELAY), DEVICE(.live = reads), DEVICE(.live = MIRROR(id))}
 #define GROWN           .redefined_sectors = 2ULL * LENGTH
 #define LOWER(id)       DEVICE(.live = LINEAR), DEVICE(.live = MIRROR(id))
 /* Loaded and suspended for the layout `resyncing`. */
@@ -35,6 +37,7 @@ static const struct legs_layout without_log = {9, .count = 2, .complete = 2, .pl
 #define SPLIT_RESUMES   "resume write, resume read, resume top, done"
 #define LOWER_STEPS     "load read, load write, suspend read, suspend write, barrier"
 #define LOWER_RESUMES   "resume write, resume read, done"
+#define ONLY_READS      "load read, resume read, done"
 #define JOIN_RESUMES    "resume top, remove write, remove read, done"
 
 static const struct example {
@@ -102,6 +105,17 @@ static const struct example {
 	 {.devices = {STOPPED(.live = MIRROR(1), .loaded = MIRROR(2, .spares = 1))}, .is_changing = true,
 	  .redefined_sectors = LENGTH, .redefined_spares = 1}, &without_log, .first_half = "load top, barrier"},
 
+	{"labelled, in place", {LABELLED(1, READS(2)), .readable_legs = 2}, &whole, .first_half = "done"},
+	{"labelled, the first copy ends", {LABELLED(1, LINEAR), .readable_legs = 2}, &whole, .first_half = ONLY_READS},
+	{"labelled, all is copied again", {LABELLED(1, READS(2)), .readable_legs = 1}, &whole, .first_half = ONLY_READS},
+	{"labelled, a read has failed", {LABELLED(1, READS(2, .had_errors = true)), .readable_legs = 2}, &whole,
+	 .first_half = ONLY_READS},
+	{"labelled, a leg fails", {LABELLED(1, READS(2, .had_errors = true)), .readable_legs = 1}, &one_leg,
+	 LOWER_STEPS, .second_half = LOWER_RESUMES},
+	{"labelled, the resync ends", {LABELLED(7, LINEAR), .readable_legs = 2}, &whole, LOWER_STEPS, .second_half = LOWER_RESUMES},
+	{"labelled, reload", {LABELLED(1, READS(2)), .readable_legs = 1}, NULL,
+	 "load write, suspend write, barrier", .second_half = "resume write, done"},
+
 	{"reloaded by hand", {.devices = {DEVICE(.live = LONGER), LOWER(7)}}, &resyncing,
 	 "remove write, remove read, " SPLIT_STEPS, .second_half = SPLIT_RESUMES},
 	{"reloaded by hand during a change", {.devices = {DEVICE(.live = LONGER), LOWER_PREPARED}, .is_changing = true}, &resyncing,
@@ -139,7 +153,9 @@ static void note(char trace[TRACE_SIZE], struct stack_step step)
 /* What the next helper process finds. */
 static void observe_again(struct stack_observed *observed)
 {
-	observed->is_changing = observed->is_changing || observed->has_begun;
+	observed->is_changing = observed->is_changing || observed->has_begun ||
+				observed->devices[STACK_READ].was_loaded ||
+				observed->devices[STACK_READ].was_created;
 	observed->has_begun = observed->top_timed_out = false;
 	for (enum stack_role role = STACK_TOP; role < STACK_ROLES; role++) {
 		struct stack_device *device = &observed->devices[role];
@@ -199,12 +215,19 @@ static void the_steps_are_as_listed(void **state)
 	}
 }
 
+static void aim_at(struct example *example, const struct legs_layout *layout)
+{
+	example->layout = layout;
+	if (example->observed.readable_legs)
+		example->observed.readable_legs = layout->complete;
+}
+
 static void change_to(struct example *example, const struct legs_layout *layout)
 {
 	char trace[TRACE_SIZE];
 	struct stack_wanted wanted;
 
-	example->layout = layout;
+	aim_at(example, layout);
 	if (run(example, STACK_BARRIER_CLOSED, STEPS_MAX, trace).reason == STACK_AT_BARRIER)
 		assert_int_equal(run(example, STACK_BARRIER_OPEN, STEPS_MAX, trace).action,
 				 STACK_DONE);
@@ -216,6 +239,7 @@ static void change_to(struct example *example, const struct legs_layout *layout)
 		assert_int_equal(device->live.target, wanted.tables[role].target);
 		assert_int_equal(device->live.devices_id, wanted.tables[role].devices_id);
 		assert_int_equal(device->live.length_sectors, wanted.tables[role].length_sectors);
+		assert_int_equal(device->live.legs, wanted.tables[role].legs);
 		assert_int_equal(device->loaded.target, STACK_NO_TABLE);
 		assert_false(device->suspended);
 	}
@@ -225,12 +249,20 @@ static void change_to(struct example *example, const struct legs_layout *layout)
 static void interrupt_and_change(const struct legs_layout *from, const struct legs_layout *first,
 				 const struct legs_layout *second, uint64_t redefined_sectors)
 {
-	for (int steps = 0; steps < 2 * STEPS_MAX; steps++) {
-		struct example example = examples[0];
+	static const struct example labelled = {
+		.observed = {
+			.devices = {DEVICE(.live = {STACK_DELAY, .length_sectors = LENGTH - 8}),
+				    LOWER(1)},
+			.readable_legs = 2,
+			.reserved_sectors = 8}};
+
+	for (int i = 0; i < 4 * STEPS_MAX; i++) {
+		struct example example = i % 2 ? labelled : examples[0];
+		int steps = i / 2;
 		char trace[TRACE_SIZE];
 
 		change_to(&example, from);
-		example.layout = first;
+		aim_at(&example, first);
 		example.observed.redefined_sectors = redefined_sectors;
 		(void)run(&example, STACK_BARRIER_CLOSED, steps, trace);
 		if (steps >= STEPS_MAX)
@@ -264,6 +296,33 @@ static void all_devices_get_the_length_that_users_see(void **state)
 		assert_int_equal(wanted.tables[role].length_sectors, 2 * LENGTH);
 }
 
+static void the_reserve_stays_hidden_when_the_mirror_grows(void **state)
+{
+	struct stack_observed observed = {LABELLED(1, READS(2)), .readable_legs = 1,
+					  .reserved_sectors = 8, GROWN};
+	struct stack_wanted wanted = stack_wanted(&resyncing, &observed);
+
+	(void)state;
+	assert_int_equal(wanted.tables[STACK_TOP].length_sectors, 2 * LENGTH - 8);
+	assert_int_equal(wanted.tables[STACK_WRITE].length_sectors, 2 * LENGTH);
+}
+
+static void only_legs_with_all_data_are_read(void **state)
+{
+	struct legs_entry entry = {
+		.configured_id = 1, .configured = 2, .layout = whole, .previous_id = 1};
+
+	(void)state;
+	assert_int_equal(stack_readable_legs(&entry), 1);
+	entry.epoch = 1;
+	assert_int_equal(stack_readable_legs(&entry), 2);
+	entry.only_first_leg_valid = true;
+	assert_int_equal(stack_readable_legs(&entry), 1);
+	entry.only_first_leg_valid = false;
+	entry.layout = resyncing;
+	assert_int_equal(stack_readable_legs(&entry), 1);
+}
+
 static void the_engine_is_told_why_nothing_was_done(void **state)
 {
 	(void)state;
@@ -277,6 +336,8 @@ int main(void)
 		cmocka_unit_test(the_steps_are_as_listed),
 		cmocka_unit_test(any_layout_is_reached_from_any_interrupted_change),
 		cmocka_unit_test(all_devices_get_the_length_that_users_see),
+		cmocka_unit_test(the_reserve_stays_hidden_when_the_mirror_grows),
+		cmocka_unit_test(only_legs_with_all_data_are_read),
 		cmocka_unit_test(the_engine_is_told_why_nothing_was_done),
 	};
 

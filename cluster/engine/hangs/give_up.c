@@ -7,7 +7,7 @@
 
 bool hang_has_other_leg(const struct hang_mirror *mirror, const struct hang_case *facts)
 {
-	size_t count = facts->all_are_complete && !mirror->is_split ? mirror->disk_count : 1;
+	size_t count = facts->all_are_complete && !mirror->reads_one_leg ? mirror->disk_count : 1;
 
 	for (size_t i = 0; i < count; i++) {
 		const struct hang_disk *disk = &mirror->disks[i];

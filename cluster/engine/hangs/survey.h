@@ -47,8 +47,8 @@ struct hang_disk {
 /* A mirror that has a disk which may hang. */
 struct hang_mirror {
 	char uuid[ULOG_UUID_SIZE];
-	uint32_t table_id; /* devices_id of the live table */
-	bool is_split;     /* reads go to the first leg, and to no other if that fails */
+	uint32_t table_id;  /* devices_id of the live table */
+	bool reads_one_leg; /* reads go to the first leg, and to no other if that fails */
 	bool is_suspended;
 	bool is_stalled; /* it has I/O under way, and completes none */
 	/* Those of the live table: its legs in their order, and then its log device, if it has one. */

@@ -35,6 +35,9 @@ void legs_decide_now(struct engine *engine, struct legs_watch *watch);
 void legs_want_check(struct engine *engine, struct legs_watch *watch);
 /* The same for a record with another layout, which makes a reload needless. */
 void legs_want_layout(struct engine *engine, struct legs_watch *watch);
+/* The record was changed: has stack/ check a labelled mirror if that may read more or fewer of its legs now. */
+void legs_want_reads(struct engine *engine, struct legs_watch *watch,
+		     const struct legs_entry *entry);
 /* Has stack/ load the same table again, so that the kernel forgets its errors and repeats the writes that it holds. */
 void legs_want_reload(struct engine *engine, struct legs_watch *watch);
 

@@ -32,7 +32,10 @@ static void save_record(struct engine *engine, const char *uuid)
 	struct bytes_buffer buffer = {0};
 
 	if (record) {
-		note_id(legs_need_watch(engine, uuid), record->entry.layout.devices_id);
+		struct legs_watch *watch = legs_need_watch(engine, uuid);
+
+		note_id(watch, record->entry.layout.devices_id);
+		legs_want_reads(engine, watch, &record->entry);
 		legs_entry_encode(&record->entry, &buffer);
 	}
 	if (engine->ports.keep_legs)

@@ -7,6 +7,7 @@
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/legs/legs_input.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/state/stack.h"
 #include "common/memory.h"
 
 struct legs *legs_need(struct engine *engine)
@@ -155,6 +156,18 @@ void legs_want_layout(struct engine *engine, struct legs_watch *watch)
 {
 	legs_want_check(engine, watch);
 	watch->target.reload_serial = 0;
+}
+
+void legs_want_reads(struct engine *engine, struct legs_watch *watch,
+		     const struct legs_entry *entry)
+{
+	const struct locallog *log = locallog_find(engine, watch->uuid);
+	uint8_t before = watch->target.readable_legs;
+
+	watch->target.readable_legs = stack_readable_legs(entry);
+	if (watch->target.readable_legs != before && log && log->active &&
+	    log->active->args.labelled)
+		legs_want_check(engine, watch);
 }
 
 void legs_want_reload(struct engine *engine, struct legs_watch *watch)

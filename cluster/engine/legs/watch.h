@@ -100,6 +100,7 @@ struct legs_log {
 /* legs_watch.c: requests to stack/. */
 struct legs_target {
 	uint64_t serial;        /* raised whenever the table has to be compared with the record */
+	uint8_t readable_legs;  /* stack_readable_legs() of the record */
 	uint64_t reload_serial; /* the last of these that asked to reload it unchanged; 0: none */
 };
 

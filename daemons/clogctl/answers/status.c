@@ -183,6 +183,7 @@ static void parse_log(struct json_object *object, struct log_status *log)
 		.reason = json_string(object, "reason"),
 		.writes_wait = json_flag(object, "writes_wait"),
 		.devices_id = json_number(object, "devices_id"),
+		.reserved_regions = json_number(object, "reserved_regions"),
 		.region_bytes = json_number(object, "region_size") * SECTOR_BYTES,
 		.regions = json_number(object, "regions"),
 		.in_sync = json_number(object, "in_sync"),

@@ -91,6 +91,7 @@ struct log_status {
 	bool writes_wait;    /* on this node, for that reason */
 	uint64_t devices_id; /* the device-set number of the administrator's table; 0: none */
 	uint64_t region_bytes;
+	uint64_t reserved_regions; /* of `regions`: users do not see them */
 	uint64_t regions;
 	uint64_t in_sync;
 	uint64_t dirty;

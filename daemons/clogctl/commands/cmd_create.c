@@ -273,7 +273,8 @@ static void make_record(const struct creation *creation, struct label_record *re
 			  .count = (uint8_t)request->count,
 			  .spares = (uint8_t)request->spare_count,
 			  .has_log = true,
-			  .size_sectors = creation->plan.size_sectors,
+			  .size_sectors =
+				  creation->plan.size_sectors + creation->plan.reserved_sectors,
 			  .sector_bytes = creation->plan.sector_bytes},
 		.set_generation = 1,
 	};
@@ -288,6 +289,7 @@ static void make_record(const struct creation *creation, struct label_record *re
 	}
 	text_append(record->members[LEGS_LOG_PLACE].id, DISK_ID_SIZE, "%s" LABEL_LOG_SUFFIX,
 		    creation->headers[request->keeps_data].id);
+	(void)label_set_option(record, LABELLED_RESERVE, creation->plan.reserved_sectors > 0);
 	(void)label_set_option(record, LABELLED_UNFINISHED, true);
 }
 

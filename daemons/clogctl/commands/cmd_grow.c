@@ -26,7 +26,7 @@ static int make_plan(struct redefine *redefine)
 static void say_result(const struct redefine *redefine, bool has_size)
 {
 	const char *title = redefine->mirror.log->title;
-	uint64_t sectors = redefine->plan.redefinition.shape.size_sectors;
+	uint64_t sectors = redefine_plan_size(&redefine->plan);
 	char bytes[TEXT_NUMBER];
 
 	text_bytes(bytes, sizeof(bytes), sectors * SECTOR_BYTES);

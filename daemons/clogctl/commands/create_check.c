@@ -209,28 +209,33 @@ static bool choose_size(const struct create_request *request, struct create_plan
 	uint32_t region = (uint32_t)request->region_size_sectors;
 	uint64_t size = request->size_sectors;
 	uint64_t offset;
+	uint64_t taken;
 
 	if (!size && request->keeps_data)
 		size = request->disks[0].disk.sectors;
 	label_lay_out(size && size < leg->disk.sectors ? size : leg->disk.sectors, region,
 		      &plan->layout);
 	offset = plan->layout.data_offset_bytes / SECTOR_BYTES;
-	if (!size && leg->disk.sectors > offset)
-		size = (leg->disk.sectors - offset) / MIB_SECTORS * MIB_SECTORS;
+	/* A disk that keeps its data has no room for the reserve. */
+	plan->reserved_sectors = request->keeps_data ? 0 : region;
+	taken = offset + plan->reserved_sectors;
+	if (!size && leg->disk.sectors > taken)
+		size = (leg->disk.sectors - taken) / MIB_SECTORS * MIB_SECTORS;
 	plan->size_sectors = size;
 	if (request->keeps_data && !check_kept_size(request, plan))
 		return false;
-	if (smallest->disk.sectors < offset + (size > MIB_SECTORS ? size : MIB_SECTORS))
+	if (smallest->disk.sectors < taken + (size > MIB_SECTORS ? size : MIB_SECTORS))
 		return refuse(
 			plan,
 			"%s is too small: it has %s, and needs %s for the data and %s for the "
 			"label and the log",
 			smallest->path, size_of(smallest->disk.sectors).text,
-			size_of(size ? size : MIB_SECTORS).text, size_of(offset).text);
+			size_of(size ? size : MIB_SECTORS).text, size_of(taken).text);
 	if (region > size)
 		return refuse(plan, "a region of %s is larger than the mirror, which has %s",
 			      size_of(region).text, size_of(size).text);
-	if (label_room_sectors(&plan->layout, smallest->disk.sectors, region) < size)
+	if (label_room_sectors(&plan->layout, smallest->disk.sectors, region) <
+	    size + plan->reserved_sectors)
 		return refuse(
 			plan,
 			"the mirror would have too many regions: give a larger --region-size");

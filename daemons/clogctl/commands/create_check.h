@@ -27,7 +27,8 @@ struct create_request {
 };
 
 struct create_plan {
-	uint64_t size_sectors;
+	uint64_t size_sectors;     /* as users see it */
+	uint64_t reserved_sectors; /* behind that: see LOGARGS_RESERVE */
 	uint32_t sector_bytes;
 	struct label_header layout; /* only its offsets */
 	char reason[LABELLED_REASON_SIZE];

@@ -112,7 +112,11 @@ static struct json_object *describe_mirror(const struct label_reading *reading)
 	add_text(object, "name", newest->name);
 	add_text(object, "uuid", newest->uuid);
 	add_text(object, "cluster", newest->cluster);
-	add_number(object, "size", newest->shape.size_sectors * SECTOR_BYTES);
+	add_number(
+		object, "size",
+		(newest->shape.size_sectors -
+		 (label_has_option(newest, LABELLED_RESERVE) ? newest->region_size_sectors : 0)) *
+			SECTOR_BYTES);
 	add_number(object, "region_size", (uint64_t)newest->region_size_sectors * SECTOR_BYTES);
 	add_text(object, "options", newest->options);
 	add_flag(object, "proven",

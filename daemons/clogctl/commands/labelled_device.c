@@ -13,7 +13,7 @@
 #include "daemons/shared/device_node.h"
 #include "daemons/shared/dm.h"
 #include "daemons/shared/label_member.h"
-#include "daemons/shared/legs_plan.h"
+#include "daemons/shared/split_mirror.h"
 
 #define AGAIN_MS 50
 #define OPEN_MS  5000  /* udev and clogd's probes open devices for a moment */
@@ -73,14 +73,14 @@ int labelled_device_find(const struct labelled_mirror *mirror)
 		return error ? error : -ENXIO;
 	/* A command was killed while it created the device. */
 	if (!state.has_live && label_member_count(mirror->name))
-		return dm_table_remove(mirror->name) ? -EEXIST : -ENXIO;
+		return labelled_device_remove(mirror->name) ? -EEXIST : -ENXIO;
 	return labelled_device_read(mirror->name, &table, &line) == 0 &&
 			       strcmp(line.uuid, mirror->uuid) == 0
 		       ? 0
 		       : -EEXIST;
 }
 
-/* --- creating it --- */
+/* --- its table --- */
 
 void labelled_device_describe(const struct label_record *record, struct table_request *request)
 {
@@ -93,6 +93,7 @@ void labelled_device_describe(const struct label_record *record, struct table_re
 		.block_on_error = label_has_option(record, LABELLED_BLOCK_ON_ERROR),
 		.integrated_flush = label_has_option(record, LABELLED_INTEGRATED_FLUSH),
 		.labelled = true,
+		.has_reserve = label_has_option(record, LABELLED_RESERVE),
 		.devices_id = record->shape.devices_id,
 		.keeps_marks = access(TABLE_MODULE_PATH, F_OK) == 0,
 	};
@@ -112,6 +113,8 @@ void labelled_device_put(struct table_request *request, uint8_t place, const cha
 		.path = number, .bytes = UINT64_MAX, .number = makedev(major_number, minor_number)};
 }
 
+/* --- removing it --- */
+
 /* As dmsetup does it: udev makes or removes the node if it runs, and else the library. */
 static int finish_with_udev(struct dm_task *task, bool is_set_up)
 {
@@ -128,21 +131,6 @@ static int finish_with_udev(struct dm_task *task, bool is_set_up)
 	dm_udev_set_sync_support(0);
 	return error;
 }
-
-int labelled_device_create(const char *name, const char *line)
-{
-	struct dm_task *task;
-	uint64_t sectors;
-	int length = 0;
-
-	if (sscanf(line, "0 %" SCNu64 " mirror %n", &sectors, &length) != 1 || !length)
-		return -EINVAL;
-	task = dm_call_by_name(DM_DEVICE_CREATE, name);
-	return finish_with_udev(task, task && dm_task_add_target(task, 0, sectors, "mirror",
-								 line + length));
-}
-
-/* --- removing it --- */
 
 static int check_closed(const char *name)
 {
@@ -170,18 +158,30 @@ static int remove_if_there(int (*remove)(const char *name), const char *name)
 	return error == -ENXIO ? 0 : error;
 }
 
+static int remove_stack(const struct legs_names *names)
+{
+	int error = remove_if_there(remove_top, names->user);
+
+	if (!error)
+		error = remove_if_there(dm_table_remove, names->write);
+	return error ? error : remove_if_there(dm_table_remove, names->read);
+}
+
+/* Keeps clogd's helper away from the devices. Returns a descriptor. */
+static int lock_stack(const char *name, struct legs_names *names)
+{
+	bool is_split;
+	int error = legs_names_of(name, names, &is_split);
+
+	return error ? error : repeat_while_busy(device_lock_open, name, LOCK_MS);
+}
+
 int labelled_device_remove(const char *name)
 {
-	int lock = repeat_while_busy(device_lock_open, name, LOCK_MS);
-	int error = lock < 0 ? lock : remove_if_there(remove_top, name);
 	struct legs_names names;
-	bool is_split;
+	int lock = lock_stack(name, &names);
+	int error = lock < 0 ? lock : remove_stack(&names);
 
-	if (!error && legs_names_of(name, &names, &is_split) == 0) {
-		error = remove_if_there(dm_table_remove, names.write);
-		if (!error)
-			error = remove_if_there(dm_table_remove, names.read);
-	}
 	if (lock >= 0)
 		close(lock);
 	return error;
@@ -190,4 +190,62 @@ int labelled_device_remove(const char *name)
 int labelled_device_release_disks(const char *name)
 {
 	return repeat_while_busy(label_member_detach_all, name, OPEN_MS);
+}
+
+/* --- creating it --- */
+
+/* The top device comes first, so that what a killed command leaves behind can be found by the mirror's name. */
+static int load_stack(const struct legs_names *names, const struct dm_table *table, size_t readable)
+{
+	struct mirror_line line;
+	int error = mirror_line_parse(table->parameters, &line);
+
+	if (!error)
+		error = dm_call_finish(dm_call_by_name(DM_DEVICE_CREATE, names->user), true);
+	if (!error)
+		error = split_mirror_load_reads(names, table->length_sectors, line.legs, readable);
+	if (!error)
+		error = dm_table_load_own(names->write, table);
+	return error ? error
+		     : split_mirror_load_top(names, table->length_sectors -
+							    mirror_line_reserved_sectors(&line));
+}
+
+static int resume_stack(const struct legs_names *names)
+{
+	struct dm_task *task;
+	int error = dm_table_resume(names->write, true);
+
+	if (!error)
+		error = dm_table_resume(names->read, true);
+	if (error)
+		return error;
+	task = dm_call_by_name(DM_DEVICE_RESUME, names->user);
+	return finish_with_udev(task, task);
+}
+
+int labelled_device_create(const char *name, const char *line, size_t readable)
+{
+	struct dm_table table = {.type = "mirror"};
+	struct legs_names names;
+	int length = 0;
+	int error;
+	int lock;
+
+	if (sscanf(line, "0 %" SCNu64 " mirror %n", &table.length_sectors, &length) != 1 || !length)
+		return -EINVAL;
+	(void)snprintf(table.parameters, sizeof(table.parameters), "%s", line + length);
+	lock = lock_stack(name, &names);
+	if (lock < 0)
+		return lock;
+	/* Somebody may have removed only the top device. */
+	error = remove_stack(&names);
+	if (!error)
+		error = load_stack(&names, &table, readable);
+	if (!error)
+		error = resume_stack(&names);
+	if (error)
+		(void)remove_stack(&names);
+	close(lock);
+	return error;
 }

@@ -22,8 +22,11 @@ int labelled_device_find(const struct labelled_mirror *mirror);
 void labelled_device_describe(const struct label_record *record, struct table_request *request);
 /* `number` is borrowed. */
 void labelled_device_put(struct table_request *request, uint8_t place, const char *number);
-/* `line`: of table_line(). Returns when udev has made the device's links. */
-int labelled_device_create(const char *name, const char *line);
+/*
+ * Makes the three devices of a split mirror. `line`: of table_line(), whose first `readable` legs have all data. Returns when
+ * udev has made the links of the top device. A failure leaves none of the three.
+ */
+int labelled_device_create(const char *name, const char *line, size_t readable);
 
 /* Something keeps it open. */
 bool labelled_device_is_open(const char *name);

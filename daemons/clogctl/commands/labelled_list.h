@@ -10,6 +10,7 @@
 /* Options in the record (cluster/state/label.h). */
 #define LABELLED_UNFINISHED       "state=new" /* "clogctl create" has not ended */
 #define LABELLED_BY_PACEMAKER     "start=pacemaker"
+#define LABELLED_RESERVE          "size=reserve" /* the size includes that of LOGARGS_RESERVE */
 #define LABELLED_BLOCK_ON_ERROR   "log=block_on_error"
 #define LABELLED_INTEGRATED_FLUSH "log=integrated_flush"
 

@@ -12,6 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster/state/stack.h"
 #include "common/memory.h"
 #include "common/text_append.h"
 #include "daemons/clogctl/commands/labelled_device.h"
@@ -547,6 +548,16 @@ static enum outcome await_attached(struct attempt *attempt)
 	}
 }
 
+/* The table names all disks in their usual order. If the legs in use are others, clogd is about to replace it. */
+static size_t count_readable_legs(const struct attempt *attempt)
+{
+	const struct legs_entry *entry = &attempt->record.entry;
+
+	return legs_is_as_configured(entry) && !attempt->answer.first_leg
+		       ? stack_readable_legs(entry)
+		       : 1;
+}
+
 static enum outcome create_devices(struct attempt *attempt)
 {
 	char devices[DISK_PLACES][DISK_NUMBER_SIZE];
@@ -566,7 +577,8 @@ static enum outcome create_devices(struct attempt *attempt)
 	error = update_labels(attempt, label_record_layout(&attempt->record).devices_id);
 	if (error)
 		(void)refuse(attempt, "cannot write its labels: %s", label_disk_error_text(error));
-	else if ((error = labelled_device_create(attempt->mirror->name, line)))
+	else if ((error = labelled_device_create(attempt->mirror->name, line,
+						 count_readable_legs(attempt))))
 		(void)refuse(attempt, "the kernel or clogd refuses its table (%s): see their logs",
 			     strerror(-error));
 	/* Another node may have changed the legs meanwhile. */

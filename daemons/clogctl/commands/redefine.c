@@ -98,6 +98,7 @@ static bool read_mirror(struct redefine *redefine)
 			       : refuse_state(redefine);
 	redefine_plan_keep(plan, &mirror->shape, mirror_line_switches(&mirror->line));
 	plan->redefinition.has_labels = mirror->has_labels;
+	plan->reserved_sectors = mirror_line_reserved_sectors(&mirror->line);
 	return true;
 }
 
@@ -541,9 +542,10 @@ void redefine_describe(const struct redefine *redefine)
 		printf("  the log moves to leg %d\n", redefine->plan.log_leg + 1);
 	if (redefine->plan.replaces && shape->count > mirror->shape.count)
 		printf("  %s leaves the mirror when the new one is complete\n", redefine->subject);
-	text_bytes(bytes, sizeof(bytes), shape->size_sectors * SECTOR_BYTES);
+	text_bytes(bytes, sizeof(bytes), redefine_plan_size(&redefine->plan) * SECTOR_BYTES);
 	if (shape->size_sectors != mirror->shape.size_sectors)
-		printf("  it grows to %s (%" PRIu64 " sectors)\n", bytes, shape->size_sectors);
+		printf("  it grows to %s (%" PRIu64 " sectors)\n", bytes,
+		       redefine_plan_size(&redefine->plan));
 	if (shape->devices_id != redefinition->base_id && !mirror->has_labels)
 		printf("  it gets the device-set number %" PRIu32 "\n", shape->devices_id);
 }
@@ -584,5 +586,7 @@ uint64_t redefine_largest_size(const struct redefine *redefine)
 	}
 	if (present->sector_bytes)
 		smallest -= smallest % (present->sector_bytes / SECTOR_BYTES);
-	return smallest > present->size_sectors ? smallest : present->size_sectors;
+	if (smallest < present->size_sectors)
+		smallest = present->size_sectors;
+	return smallest - redefine->plan.reserved_sectors;
 }

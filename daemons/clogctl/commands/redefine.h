@@ -47,7 +47,7 @@ struct redefine {
 int redefine_run(struct redefine *redefine);
 /* Prints a line for each thing that the plan changes. */
 void redefine_describe(const struct redefine *redefine);
-/* The size of the smallest disk that has to hold the mirror under the plan, but no less than the present one. */
+/* The size, as users see it, that the smallest disk of the plan has room for; no less than the present one. */
 uint64_t redefine_largest_size(const struct redefine *redefine);
 
 #endif

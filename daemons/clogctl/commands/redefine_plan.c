@@ -62,15 +62,21 @@ static bool is_complete(const struct log_status *log, uint8_t place)
 	       log->legs[place].failing_on.count == 0;
 }
 
-/* A leg counts as in use during the first resync too. So until all is in sync, only the first or the only one is certain. */
+/*
+ * A leg counts as in use during the first resync too. So until all is in sync, only the first or the only one is certain,
+ * unless clogd has told them apart from one that it copies to.
+ */
 static bool has_all_data(const struct log_status *log, uint8_t place)
 {
+	bool any_is_copying = false;
 	size_t complete = 0;
 
-	for (size_t i = 0; i < log->leg_count; i++)
+	for (size_t i = 0; i < log->leg_count; i++) {
 		complete += is_complete(log, (uint8_t)i);
+		any_is_copying |= strcmp(log->legs[i].state, "copying") == 0;
+	}
 	return is_complete(log, place) &&
-	       (log->in_sync == log->regions || place == 0 || complete == 1);
+	       (log->in_sync == log->regions || place == 0 || complete == 1 || any_is_copying);
 }
 
 /* The first leg of a unit is the one that is copied if a node knows no better. */
@@ -190,22 +196,28 @@ bool redefine_plan_move_log(struct redefine_plan *plan, const struct log_status 
 						  "room for the log: add one first");
 }
 
+uint64_t redefine_plan_size(const struct redefine_plan *plan)
+{
+	return plan->redefinition.shape.size_sectors - plan->reserved_sectors;
+}
+
 bool redefine_plan_grow(struct redefine_plan *plan, uint64_t size_sectors)
 {
 	struct mirror_shape *shape = &plan->redefinition.shape;
+	uint64_t present = redefine_plan_size(plan);
 
-	if (size_sectors < shape->size_sectors)
+	if (size_sectors < present)
 		return redefine_plan_refuse(plan,
 					    "%" PRIu64 " sectors are less than the %" PRIu64
 					    " it has: a mirror in use cannot be made smaller",
-					    size_sectors, shape->size_sectors);
-	if (size_sectors > shape->size_sectors && shape->sector_bytes &&
+					    size_sectors, present);
+	if (size_sectors > present && shape->sector_bytes &&
 	    size_sectors % (shape->sector_bytes / SECTOR_BYTES))
 		return redefine_plan_refuse(plan,
 					    "its size must be a multiple of its sectors of %" PRIu32
 					    " bytes",
 					    shape->sector_bytes);
-	shape->size_sectors = size_sectors;
+	shape->size_sectors = size_sectors + plan->reserved_sectors;
 	return true;
 }
 

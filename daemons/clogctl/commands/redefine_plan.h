@@ -10,6 +10,7 @@
 #define REDEFINE_REASON_SIZE 1024
 
 struct redefine_plan {
+	uint64_t reserved_sectors; /* of the shape's size: users do not see them */
 	struct redefinition redefinition;
 	const char *paths[DISK_PLACES]; /* of the new disks, by their places; borrowed */
 	struct mirror_switches switches;
@@ -40,6 +41,8 @@ bool redefine_plan_remove(struct redefine_plan *plan, const struct log_status *l
  */
 bool redefine_plan_move_log(struct redefine_plan *plan, const struct log_status *log,
 			    uint16_t labelled);
+/* These two take the size as users see it. */
+uint64_t redefine_plan_size(const struct redefine_plan *plan);
 bool redefine_plan_grow(struct redefine_plan *plan, uint64_t size_sectors);
 
 /* Gives it the number `wanted` (0: any) if the mirror has never had that, or else the next one after the present. */

@@ -238,6 +238,8 @@ static void write_log_words(const struct table_request *request, bool plain, cha
 		    sync_words[request->sync], request->block_on_error ? " block_on_error" : "");
 	if (request->labelled)
 		text_append(words, size, " " LOGARGS_LABELLED);
+	if (request->has_reserve)
+		text_append(words, size, " " LOGARGS_RESERVE);
 	if (request->devices_id)
 		text_append(words, size, " devices:%" PRIu32, request->devices_id);
 	if (request->first_leg)

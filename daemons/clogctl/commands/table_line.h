@@ -43,6 +43,7 @@ struct table_request {
 	bool block_on_error;
 	bool integrated_flush;
 	bool labelled;
+	bool has_reserve;
 	uint32_t devices_id; /* 0: none */
 	uint8_t first_leg; /* legs[0] is that one of legs and spares in their usual order, from 0 */
 	bool keeps_marks;  /* the kernel's log is that of the module dm-log-clogd */

@@ -170,9 +170,12 @@ static void print_size(const struct log_status *log, const struct page *page)
 	char text[LINE_SIZE] = "";
 
 	text_bytes(region, sizeof(region), log->region_bytes);
-	append_regions(text, log, log->regions);
+	append_regions(text, log, log->regions - log->reserved_regions);
 	text_append(text, sizeof(text), ", each %s (%" PRIu64 " sectors)", region,
 		    log->region_bytes / SECTOR_BYTES);
+	if (log->reserved_regions)
+		text_append(text, sizeof(text), ", and %" PRIu64 " in reserve",
+			    log->reserved_regions);
 	print_subject(page, "size", text);
 }
 

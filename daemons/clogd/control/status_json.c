@@ -299,6 +299,7 @@ static void add_log(void *context, const struct engine_log_status *log)
 	add_state(object, log, device);
 	json_add_bool(object, "writes_wait", log->writes_wait);
 	json_add_number(object, "region_size", log->region_size_sectors);
+	json_add_number(object, "reserved_regions", log->reserved_regions);
 	json_add_number(object, "regions", log->regions);
 	json_add_number(object, "in_sync", log->in_sync);
 	json_add_number(object, "dirty", log->dirty);

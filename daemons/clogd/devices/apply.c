@@ -2,23 +2,11 @@
 #include "daemons/clogd/devices/apply.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "daemons/clogd/devices/legs_child_request.h"
 #include "daemons/clogd/devices/observe.h"
-
-static int number_of(const char *name, char number[DM_NUMBER_SIZE])
-{
-	struct dm_state state;
-	int error = dm_table_state(name, &state);
-
-	if (!error && !state.exists)
-		error = -ENXIO;
-	if (!error)
-		memcpy(number, state.number, sizeof(state.number));
-	return error;
-}
+#include "daemons/shared/split_mirror.h"
 
 /* The device that discards writes, which stands in for the second leg: the kernel has no mirror of one leg. */
 static int need_zero_device(char number[DM_NUMBER_SIZE])
@@ -33,7 +21,18 @@ static int need_zero_device(char number[DM_NUMBER_SIZE])
 		error = dm_table_load(LEGS_NOTHING, &table);
 	if (!error && (!state.has_live || state.suspended))
 		error = dm_table_resume(LEGS_NOTHING, true);
-	return error ? error : number_of(LEGS_NOTHING, number);
+	if (!error && !state.exists)
+		error = dm_table_state(LEGS_NOTHING, &state);
+	if (!error)
+		memcpy(number, state.number, sizeof(state.number));
+	return error;
+}
+
+static void list_legs(const struct legs_request *request, const struct legs_mirror *mirror,
+		      struct mirror_leg legs[LEGS_MAX])
+{
+	for (size_t i = 0; i < request->layout.count; i++)
+		legs[i] = mirror->configured.legs[request->layout.places[i]];
 }
 
 static int render_mirror(const struct legs_request *request, const struct legs_mirror *mirror,
@@ -46,8 +45,7 @@ static int render_mirror(const struct legs_request *request, const struct legs_m
 	if (!request->has_layout)
 		return mirror_line_render(&mirror->live, mirror->live.devices_id, false,
 					  mirror->live.legs, mirror->live.leg_count, parameters);
-	for (size_t i = 0; i < count; i++)
-		legs[i] = mirror->configured.legs[request->layout.places[i]];
+	list_legs(request, mirror, legs);
 	if (count == 1) {
 		int error = need_zero_device(zero);
 
@@ -59,50 +57,26 @@ static int render_mirror(const struct legs_request *request, const struct legs_m
 				  request->layout.log_in_memory, legs, count, parameters);
 }
 
-static void render_linear(const struct legs_request *request, const struct legs_mirror *mirror,
-			  char parameters[MIRROR_LINE_SIZE])
-{
-	const struct mirror_leg *first = &mirror->configured.legs[request->layout.places[0]];
-
-	(void)snprintf(parameters, MIRROR_LINE_SIZE, "%s %s", first->device, first->offset);
-}
-
-static int render_delay(const struct legs_names *names, char parameters[MIRROR_LINE_SIZE])
-{
-	char read[DM_NUMBER_SIZE];
-	char write[DM_NUMBER_SIZE];
-	int error = number_of(names->read, read);
-
-	if (!error)
-		error = number_of(names->write, write);
-	if (!error)
-		(void)snprintf(parameters, MIRROR_LINE_SIZE, "%s 0 0 %s 0 0", read, write);
-	return error;
-}
-
 static int load(const struct legs_request *request, const struct legs_mirror *mirror,
-		const struct stack_wanted *wanted, struct stack_step step)
+		const char *name, const struct stack_table *wanted)
 {
-	static const char *const types[] = {
-		[STACK_MIRROR] = "mirror",
-		[STACK_DELAY] = "delay",
-		[STACK_LINEAR] = "linear",
-	};
-	struct dm_table table = {.length_sectors = wanted->tables[STACK_TOP].length_sectors};
-	int error = 0;
+	struct dm_table table = {.type = "mirror", .length_sectors = wanted->length_sectors};
+	struct mirror_leg legs[LEGS_MAX];
+	int error;
 
-	(void)snprintf(table.type, sizeof(table.type), "%s", types[step.target]);
-	if (step.target == STACK_MIRROR)
-		error = render_mirror(request, mirror, table.parameters);
-	else if (step.target == STACK_DELAY)
-		error = render_delay(&mirror->names, table.parameters);
-	else
-		render_linear(request, mirror, table.parameters);
-	return error ? error : dm_table_load(observe_name(&mirror->names, step.role), &table);
+	if (wanted->target == STACK_DELAY)
+		return split_mirror_load_top(&mirror->names, wanted->length_sectors);
+	if (wanted->target == STACK_READS) {
+		list_legs(request, mirror, legs);
+		return split_mirror_load_reads(&mirror->names, wanted->length_sectors, legs,
+					       wanted->legs);
+	}
+	error = render_mirror(request, mirror, table.parameters);
+	return error ? error : dm_table_load(name, &table);
 }
 
 int apply_step(const struct legs_request *request, const struct legs_mirror *mirror,
-	       const struct stack_wanted *wanted, struct stack_step step)
+	       struct stack_step step, const struct stack_table *table)
 {
 	const char *name = observe_name(&mirror->names, step.role);
 
@@ -110,7 +84,7 @@ int apply_step(const struct legs_request *request, const struct legs_mirror *mir
 	case STACK_CREATE:
 		return dm_table_create_internal(name);
 	case STACK_LOAD:
-		return load(request, mirror, wanted, step);
+		return load(request, mirror, name, table);
 	case STACK_SUSPEND:
 		return step.timeout_s ? dm_table_suspend_above(name, step.timeout_s)
 				      : dm_table_suspend(name);

@@ -8,8 +8,8 @@
 struct legs_mirror;
 struct legs_request;
 
-/* 0 or a negative errno. */
+/* `table`: for a STACK_LOAD. 0 or a negative errno. */
 int apply_step(const struct legs_request *request, const struct legs_mirror *mirror,
-	       const struct stack_wanted *wanted, struct stack_step step);
+	       struct stack_step step, const struct stack_table *table);
 
 #endif

@@ -21,7 +21,7 @@
 #include "daemons/clogd/devices/probe_limit.h"
 #include "daemons/shared/device_node.h"
 #include "daemons/shared/dm_table.h"
-#include "daemons/shared/legs_plan.h"
+#include "daemons/shared/split_mirror.h"
 
 /* What is known of a block device. Many mirrors may share it, so nothing is asked twice. */
 struct device {
@@ -250,8 +250,8 @@ static void print_mirror(struct survey *survey, const struct mirror *mirror)
 		return;
 	(void)legs_names_of(mirror->entry->name, &names, &is_split);
 	printf(HANG_LINE_MIRROR " %s %" PRIu32 " %d %d %d\n", mirror->entry->uuid, mirror->table_id,
-	       is_split, block_tree_is_suspended(mirror->device->number),
-	       mirror->device->is_stalled);
+	       is_split && split_mirror_reads(&names).legs < 2,
+	       block_tree_is_suspended(mirror->device->number), mirror->device->is_stalled);
 	for (size_t i = 0; i < mirror->disk_count; i++) {
 		const struct device *disk = mirror->disks[i];
 

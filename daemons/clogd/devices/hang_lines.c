@@ -19,7 +19,7 @@ static void take_mirror(struct hang_survey *survey, const char *line)
 	if (sscanf(line, HANG_LINE_MIRROR " %128s %" SCNu32 " %d %d %d", mirror.uuid,
 		   &mirror.table_id, &flags[0], &flags[1], &flags[2]) != 5)
 		return;
-	mirror.is_split = flags[0];
+	mirror.reads_one_leg = flags[0];
 	mirror.is_suspended = flags[1];
 	mirror.is_stalled = flags[2];
 	survey->mirrors =

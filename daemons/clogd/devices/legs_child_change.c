@@ -55,7 +55,9 @@ static int observe(struct change *change)
 
 static int take_step(struct change *change)
 {
-	int error = apply_step(change->request, &change->mirror, &change->wanted, change->step);
+	struct stack_table table =
+		stack_table_to_load(&change->wanted, &change->observed, change->step);
+	int error = apply_step(change->request, &change->mirror, change->step, &table);
 
 	error = stack_advance(&change->observed, &change->wanted, change->step, error);
 	if (!error)

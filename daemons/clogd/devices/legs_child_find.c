@@ -110,19 +110,14 @@ int legs_child_find(const struct legs_request *request, struct legs_mirror *mirr
 	error = dm_table_read(mirror->name, false, &mirror->table);
 	if (!error)
 		error = mirror_line_parse(mirror->table.parameters, &mirror->live);
-	if (!error)
-		error = find_configured(request, mirror);
+	if (error)
+		return error;
+	mirror->is_labelled = mirror_line_has_word(&mirror->live, LOGARGS_LABELLED);
+	error = find_configured(request, mirror);
 	if (!error &&
 	    legs_child_attach_members(request->uuid, mirror->names.user, &mirror->disks.list))
 		error = find_configured(request, mirror);
 	return error;
-}
-
-bool legs_child_is_to_be_joined(const struct legs_request *request,
-				const struct legs_mirror *mirror)
-{
-	return request->has_layout && mirror->live.devices_id == request->layout.devices_id &&
-	       mirror->is_split && !legs_is_split(&request->layout);
 }
 
 int legs_child_remove(const char *name)

@@ -14,6 +14,8 @@
 #include "daemons/clogd/devices/legs_child_request.h"
 #include "daemons/clogd/devices/legs_probe.h"
 #include "daemons/clogd/devices/multipath.h"
+#include "daemons/clogd/devices/observe.h"
+#include "daemons/shared/split_mirror.h"
 #include "daemons/shared/table_cache.h"
 
 static bool read_letters(const char *name, char letters[MIRROR_LETTERS_SIZE])
@@ -141,6 +143,14 @@ static void probe_disks(const struct legs_request *request, const struct legs_mi
 		findings[LEGS_LOG_PLACE].obstacle = OBSTACLE_NONE;
 }
 
+/* A new table would make the kernel try a leg again that it has stopped reading for a good reason. */
+static bool needs_other_reads(const struct legs_request *request, const struct legs_mirror *mirror,
+			      uint16_t failing)
+{
+	return !(mirror->is_labelled && failing && split_mirror_reads(&mirror->names).had_errors) &&
+	       observe_has_wrong_form(request, mirror);
+}
+
 int legs_child_look(const struct legs_request *request)
 {
 	struct legs_mirror mirror;
@@ -181,12 +191,23 @@ int legs_child_look(const struct legs_request *request)
 	printf("%" PRIu32 " %zu %zu %u %u %d %u %u %s\n", mirror.live.devices_id, disks.count,
 	       mirror.configured.spare_count, failing, read_errors(request, &mirror),
 	       to_reload || table_cache_is_changing(request->uuid) ||
-		       legs_child_is_to_be_joined(request, &mirror),
+		       needs_other_reads(request, &mirror, failing & places.live),
 	       legs_disks_take(request->uuid, &disks, findings) | rolled_back, may_be_empty,
 	       obstacles);
 	printf(LEGS_CHILD_SILENT " %u\n", silent & ~displaced);
 	legs_child_print_disks(&mirror.disks, mirror.unusable);
 	return fflush(stdout) ? -EIO : 0;
+}
+
+static bool had_errors(const char *name)
+{
+	char letters[MIRROR_LETTERS_SIZE];
+	struct legs_names names;
+	bool is_split;
+
+	return (read_letters(name, letters) && letters[strspn(letters, "A")]) ||
+	       (legs_names_of(name, &names, &is_split) == 0 && is_split &&
+		split_mirror_reads(&names).had_errors);
 }
 
 /*
@@ -198,15 +219,11 @@ int legs_child_errors(void)
 	struct device_list list = {0};
 	int error = device_dm_scan(&list);
 
-	for (size_t i = 0; i < list.count; i++) {
-		char letters[MIRROR_LETTERS_SIZE];
-
+	for (size_t i = 0; i < list.count; i++)
 		if (!legs_child_remove_abandoned(list.entries[i].name) &&
 		    (table_cache_is_changing(list.entries[i].uuid) ||
-		     (read_letters(list.entries[i].name, letters) &&
-		      letters[strspn(letters, "A")])))
+		     had_errors(list.entries[i].name)))
 			printf("%s\n", list.entries[i].uuid);
-	}
 	device_list_free(&list);
 	return fflush(stdout) ? -EIO : error;
 }

@@ -26,6 +26,7 @@ struct legs_request {
 struct legs_mirror {
 	struct legs_names names;
 	bool is_split;
+	bool is_labelled; /* as its table says, which an adopted mirror's does from its next start */
 	const char *name; /* of the device that is the mirror: names.user or names.write */
 	struct dm_table table;
 	struct mirror_line live;
@@ -57,9 +58,6 @@ int legs_child_find(const struct legs_request *request, struct legs_mirror *mirr
 int legs_child_find_names(const char *uuid, struct legs_names *names, bool *is_split);
 /* Appends the spares to the legs, so that both are indexed by place. */
 void legs_child_add_spares(struct mirror_line *line);
-/* The mirror has the wanted legs, and reads still go past it although all of them are complete. */
-bool legs_child_is_to_be_joined(const struct legs_request *request,
-				const struct legs_mirror *mirror);
 /* Removes a device, if there is one of this name. */
 int legs_child_remove(const char *name);
 /*

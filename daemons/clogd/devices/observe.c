@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "daemons/clogd/devices/legs_child_request.h"
+#include "daemons/shared/label_file.h"
+#include "daemons/shared/split_mirror.h"
 #include "daemons/shared/table_cache.h"
 
 const char *observe_name(const struct legs_names *names, enum stack_role role)
@@ -39,7 +41,9 @@ static int observe_table(const struct legs_request *request, const struct legs_m
 	int error;
 
 	if (role == STACK_READ) {
-		described->target = STACK_LINEAR;
+		*described = loaded || !mirror->is_labelled
+				     ? (struct stack_table){STACK_READS, .legs = 1}
+				     : split_mirror_reads(&mirror->names);
 		return 0;
 	}
 	if (!loaded && strcmp(name, mirror->name) == 0) {
@@ -72,6 +76,17 @@ static int observe_device(const struct legs_request *request, const struct legs_
 	return error;
 }
 
+/* The daemon may have published a later layout than the requested one. The next look corrects a count that is too low. */
+static uint8_t count_readable_legs(const struct legs_request *request)
+{
+	struct legs_entry entry;
+
+	if (!request->has_layout || !label_file_load_entry(request->uuid, &entry) ||
+	    entry.layout.devices_id != request->layout.devices_id)
+		return 1;
+	return stack_readable_legs(&entry);
+}
+
 int observe_stack(const struct legs_request *request, const struct legs_mirror *mirror,
 		  struct stack_observed *observed)
 {
@@ -81,6 +96,8 @@ int observe_stack(const struct legs_request *request, const struct legs_mirror *
 		.is_changing = table_cache_is_changing(request->uuid),
 		.configured_id = mirror->configured.devices_id,
 		.unusable = mirror->unusable,
+		.readable_legs = mirror->is_labelled ? count_readable_legs(request) : 0,
+		.reserved_sectors = mirror_line_reserved_sectors(&mirror->live),
 	};
 	/* A reload keeps the table as it is. */
 	if (request->has_layout) {
@@ -90,4 +107,19 @@ int observe_stack(const struct legs_request *request, const struct legs_mirror *
 	for (enum stack_role role = STACK_TOP; !error && role < STACK_ROLES; role++)
 		error = observe_device(request, mirror, role, &observed->devices[role]);
 	return error;
+}
+
+bool observe_has_wrong_form(const struct legs_request *request, const struct legs_mirror *mirror)
+{
+	struct stack_observed observed;
+	struct stack_wanted wanted;
+
+	if (!request->has_layout || mirror->live.devices_id != request->layout.devices_id)
+		return false;
+	if (!mirror->is_labelled)
+		return mirror->is_split && !legs_is_split(&request->layout);
+	if (observe_stack(request, mirror, &observed))
+		return false;
+	wanted = stack_wanted(&request->layout, &observed);
+	return !stack_has_wanted_form(&wanted, &observed);
 }

@@ -5,6 +5,7 @@ from typing import Sequence
 
 from lablib.cluster import Lab
 from lablib.clustered import SLOTS_REST_S, ClusterMirror, wait_until
+from lablib.labelled import LabelledMirror, must
 from lablib.legs import LEGS, start_daemon
 from lablib.node import Node
 from lablib.programs.cmirrord import Cmirrord
@@ -44,7 +45,7 @@ class Contender:
     label = ""
     idents: Sequence[int] = (1, 2, 3)   # of the nodes that have the mirror
     goes_on_without_a_leg = True        # with no help
-    parts: Sequence[str] = ("hot", "wide", "copying")   # of contest.PARTS, in which it is measured
+    parts: Sequence[str] = ("hot", "reading", "wide", "copying")   # of contest.PARTS, in which it is measured
     path = "/dev/mapper/m"
     # Ends when the resync does. One process: to start one for each look would take the node's processor from the writers.
     wait_command = "dmsetup wait m 0"
@@ -124,6 +125,18 @@ class ClogdWithModule(Clogd):
         super().start()
 
 
+class LabelledClogd(Clogd):
+    name, label, parts = "labelled", "clogd, labelled", ("hot", "reading", "wide")
+
+    def create(self, in_sync: bool) -> None:
+        self.mirror = LabelledMirror(self.lab, "m", PATHS).create("--force", *(["--nosync"] if in_sync else []))
+        wait_until(lambda: not in_sync or all(" mirror " in node.run("dmsetup table m-clogd-read").out for node in self.nodes),
+                   "both legs may be read")
+
+    def remove(self) -> None:
+        must(self.nodes[0], "destroy", "--force", "m")
+
+
 class ClogdWithoutLogDevice(Clogd):
     """A first write waits for one message."""
     name, label, parts = "memory", "clogd, log in memory", ("wide",)
@@ -194,5 +207,5 @@ class ClusterMd(Contender):
             self.nodes[0].run(f"mdadm --zero-superblock {path}", check=False)     # a leg that has failed keeps it
 
 
-CONTENDERS = (CoreLog, Clogd, ClogdWithModule, ClogdWithoutSlots, ClogdWithoutLogDevice, ClogdWithLargeWindow,
-              ClogdWithLargeRegions, ClusterMd, OldCmirrord)
+CONTENDERS = (CoreLog, Clogd, LabelledClogd, ClogdWithModule, ClogdWithoutSlots, ClogdWithoutLogDevice,
+              ClogdWithLargeWindow, ClogdWithLargeRegions, ClusterMd, OldCmirrord)

@@ -26,8 +26,8 @@ WRITE_MS = 10           # of the legs that are copied: as slow as disks, so that
 COPY_TIMEOUT_S = 180
 SETTLE_S = 10           # after a leg has failed
 
-# What is used all the time, scattered writes, writes during a resync, and during that of another mirror on the same disks.
-PARTS = ("hot", "wide", "copying", "neighbor")
+# Writes to what is used all the time, reads, scattered writes, and writes during a resync of this or another mirror.
+PARTS = ("hot", "reading", "wide", "copying", "neighbor")
 LOADS = (Load(1, 1), Load(1, 8), Load(3, 1), Load(3, 8))
 SEQUENTIAL = (Load(1, 1, "write"), Load(1, 8, "write"))
 READING = (Load(1, 1, "randread"), Load(1, 8, "randread"))
@@ -71,6 +71,8 @@ class Contest:
             return
         if "hot" in parts:
             self._write_hot_data(contender)
+        if "reading" in parts:
+            self._read(contender)
         if "wide" in parts:
             self._write_widely(contender)
         if "copying" in parts:
@@ -109,12 +111,19 @@ class Contest:
         reference = create_reference(self.lab)
         self._take_turns("random writes", contender, reference, LOADS)
         self._take_turns("sequential writes", contender, reference, SEQUENTIAL)
-        self._take_turns("random reads", contender, reference, READING)
         if contender.goes_on_without_a_leg:
             writers = Writers(contender, LOADS[-1], HOT_MB, SETTLE_S)
             self.lab.each(lambda node: node.dm_fail(f"bench-{LEGS[1]}"), contender.nodes)
             writers.end()
             self._take_turns("without a leg: random writes", contender, reference, LEAST_AND_MOST)
+        remove_reference(reference)
+        self._remove(contender)
+
+    def _read(self, contender: Contender) -> None:
+        self.lab.each(lambda node: make_legs(node, 0), contender.nodes)
+        contender.create(in_sync=True)
+        reference = create_reference(self.lab)
+        self._take_turns("random reads", contender, reference, READING)
         remove_reference(reference)
         self._remove(contender)
 

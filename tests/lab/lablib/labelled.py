@@ -90,5 +90,6 @@ class LabelledMirror(ClusterMirror):
             stripe.verify(node)
 
     def assert_same_data(self, offset: int = MB + DATA_OFFSET, disks: Sequence[str] = LEGS) -> None:
-        first, second = (image_of(self.lab, disk)[offset:] for disk in disks)
+        size = self.nodes[0].clogctl("examine", "--json")["mirrors"][0]["size"]
+        first, second = (image_of(self.lab, disk)[offset:offset + size] for disk in disks)
         assert first == second, "the legs differ"

@@ -9,6 +9,7 @@ from lablib.node import Node
 from lablib.scenario import scenario
 
 DISKS = {f"leg{number}": "32M" for number in range(4)}
+GROWN_SECTORS = 57 * SECTORS_PER_MB // 2
 A, B, C, D = (f"/dev/mapper/d{disk}" for disk in DISKS)
 
 
@@ -47,15 +48,15 @@ def labelled_mirror_moves_to_other_disks(lab: Lab) -> None:
     wait_until(lambda: all(has_log_on(mirror, node, 2) for node in lab.nodes), "the log is on the leg that works", 90)
     must(lab[2], "leg", "data", "replace", "1", D)
     assert paths(mirror, lab[1]) == [D, C]
-    assert "has 29.0 MiB" in must(lab[1], "grow", "data").out
-    assert lab[2].device_sectors(mirror.path) == 29 * SECTORS_PER_MB
+    assert "has 28.5 MiB" in must(lab[1], "grow", "data").out
+    assert lab[2].device_sectors(mirror.path) == GROWN_SECTORS
     await_more_writes(loads, 10)
     stop_loads(loads)
     mirror.wait_complete()
     mirror.down()
     mirror.assert_same_data(MB + DATA_OFFSET, ("leg2", "leg3"))
     mirror.up()
-    assert lab[2].device_sectors(mirror.path) == 29 * SECTORS_PER_MB
+    assert lab[2].device_sectors(mirror.path) == GROWN_SECTORS
     mirror.verify(lab[2])
 
     connect_all(lab, ["leg0"])
