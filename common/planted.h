@@ -55,6 +55,8 @@
 	    "what a leg missed while it was not in use is forgotten")                              \
 	BUG(WRITE_UNDER_COPY, "write-under-copy",                                                  \
 	    "a write does not wait for a resync of complete legs")                                 \
+	BUG(COPY_OVER_SECOND_LEG, "copy-over-second-leg",                                          \
+	    "a write does not wait for the resync of a third leg")                                 \
 	BUG(TRUST_OLD_LOG, "trust-old-log", "a log device is believed that was not in use")        \
 	BUG(LATE_CLEAR, "late-clear", "a kept mark ends behind the mark of the next write")        \
 	BUG(STALE_MARK, "stale-mark", "a kept mark outlives the suspend that ended it")            \

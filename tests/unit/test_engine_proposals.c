@@ -100,6 +100,38 @@ static void a_leg_is_added_and_another_removed(void **state)
 	cluster_end(harness);
 }
 
+static uint32_t send_mark(struct harness *harness, uint32_t node, uint64_t region)
+{
+	uint32_t seq = harness_send_regions(harness, node, ULOG_MARK_REGION, machines[node].luid,
+					    &region, 1);
+
+	cluster_wait_ms(harness, 2000);
+	return seq;
+}
+
+/* The kernel copies to the second leg too, which would then lack the write. */
+static void a_write_waits_only_for_the_copy_of_its_region_to_a_third_leg(void **state)
+{
+	struct harness *harness = cluster_start(2, false);
+	const struct ulog_reply *reply;
+	uint64_t copied;
+	uint32_t mark;
+
+	(void)state;
+	assert_accepted(propose(harness, redefinition(6, "01n")));
+	cluster_assert_legs(6, "01+2");
+	reply = harness_ask_region(harness, 2, ULOG_IS_REMOTE_RECOVERING, machines[2].luid, 9);
+	assert_int_equal(harness_value(reply, 0), 0);
+	assert_int_equal(harness_value(reply, 1), REGIONS - 1);
+	copied = harness_get_work(harness, 1, machines[1].luid);
+	assert_true(harness_is_answered(harness, 2, send_mark(harness, 2, copied + 1)));
+	mark = send_mark(harness, 2, copied);
+	assert_false(harness_is_answered(harness, 2, mark));
+	harness_set_sync(harness, 1, machines[1].luid, copied, true);
+	assert_true(harness_is_answered(harness, 2, mark));
+	cluster_end(harness);
+}
+
 static void a_failed_leg_is_replaced_and_its_failure_forgotten(void **state)
 {
 	struct harness *harness = cluster_start(NODES, false);
@@ -313,6 +345,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_leg_is_replaced_and_copied_in_full),
 		cmocka_unit_test(a_leg_is_added_and_another_removed),
+		cmocka_unit_test(a_write_waits_only_for_the_copy_of_its_region_to_a_third_leg),
 		cmocka_unit_test(a_failed_leg_is_replaced_and_its_failure_forgotten),
 		cmocka_unit_test(a_new_log_device_needs_no_resync),
 		cmocka_unit_test(growth_copies_only_the_new_regions),

@@ -39,7 +39,7 @@ struct table_legs {
 	/*
 	 * Writes need not wait for a resync. If a node writes to a region that another one is copying, the copy may leave old
 	 * data on all legs but the first until it is repeated. That is harmless only while no other leg can be read or become
-	 * the first, which is so where the others lack data anyway.
+	 * the first, which is so where all others lack data anyway.
 	 */
 	bool writes_may_pass;
 	bool needs_full_copy;   /* legs_need_full_copy() */
@@ -49,7 +49,10 @@ struct table_legs {
 
 struct table_legs legs_of_table(const struct engine *engine, const char *uuid,
 				const struct logargs *table);
-/* Such a table has several legs, and each has all data: they differ at most by writes that were never completed. */
+/*
+ * Such a table has several legs with all data: they differ at most by writes that were never completed. It may have further
+ * legs that lack data. The kernel copies from the first leg to all others, so a resync of those overwrites these too.
+ */
 bool legs_are_complete(const struct engine *engine, const char *uuid, uint32_t table_id);
 /* The table is outdated, and other nodes may have used later legs already: it must not be used any more. */
 bool legs_are_given_up(const struct engine *engine, const char *uuid, const struct logargs *table);

@@ -3,7 +3,15 @@
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/legs/legs_internal.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/state/stack.h"
 #include "common/planted.h"
+
+/* Another leg has every completed write too, and takes the place of the first if that one fails. */
+static bool has_second_complete_leg(const struct legs_entry *entry)
+{
+	return stack_readable_legs(entry) > 1 &&
+	       !(PLANTED(COPY_OVER_SECOND_LEG) && legs_is_split(&entry->layout));
+}
 
 struct table_legs legs_of_table(const struct engine *engine, const char *uuid,
 				const struct logargs *table)
@@ -23,6 +31,7 @@ struct table_legs legs_of_table(const struct engine *engine, const char *uuid,
 		.is_only_one = entry->layout.count == 1,
 		.is_split = legs_is_split(&entry->layout),
 		.writes_may_pass = !entry->only_first_leg_valid &&
+				   !has_second_complete_leg(entry) &&
 				   entry->layout.complete < entry->layout.count,
 		.needs_full_copy = legs_need_full_copy(entry),
 		.log_was_in_memory = entry->log_is_old && !entry->layout.log_in_memory &&
@@ -109,8 +118,7 @@ bool legs_are_complete(const struct engine *engine, const char *uuid, uint32_t t
 	const struct mirror_record *record = legs_find_record(engine, uuid);
 
 	return record && record->entry.layout.devices_id == table_id &&
-	       !record->entry.only_first_leg_valid && !record->entry.returning &&
-	       !legs_is_split(&record->entry.layout);
+	       has_second_complete_leg(&record->entry);
 }
 
 bool legs_log_is_in_doubt(const struct engine *engine, const char *uuid, uint32_t table_id)

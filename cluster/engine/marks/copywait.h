@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Where each leg has all data, any of them may take the place of the first. So a resync must never put old data over a
- * write, not even until the region is copied again. A MARK therefore waits while another node has one of its regions to
+ * Where several legs have all data, any of them may take the place of the first. So a resync must never put old data over
+ * a write, not even until the region is copied again. A MARK therefore waits while another node has one of its regions to
  * resync. That node gives the region back at once, or as soon as its kernel has copied it (recovery_yield.c), and does not
  * get it again while it is marked.
  */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Resyncs beside writes, where each leg has all data: the other side of marks/copywait.h.
+ * Resyncs beside writes, where several legs have all data: the other side of marks/copywait.h.
  *
  * The kernel's thread that waits for a MARK is also the one that reports a copy. So two nodes that both write and resync
  * could wait for each other. To prevent that, a node that writes begins a copy only while no other node has regions to

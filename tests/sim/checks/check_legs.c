@@ -75,15 +75,28 @@ void check_first_legs(const struct mirror *mirror)
 				mirror->uuid, id);
 }
 
+/* A table that has a leg without all data says which ones are complete. Of any other, only the daemon knows that. */
+static bool counts_as_complete(const struct mirror_set *set, uint32_t leg)
+{
+	const struct node *node = set->kernel->node;
+
+	if (!set->layout || !legs_is_split(set->layout))
+		return node->daemon &&
+		       legs_are_complete(node->daemon->engine, set->mirror->uuid, set->devices_id);
+	for (uint8_t i = 0; i < set->layout->complete; i++)
+		if (set->leg_order[i] == leg)
+			return !store_heard_entry(node, set->mirror->index).only_first_leg_valid;
+	return false;
+}
+
 void check_copied(const struct mirror_set *set, uint32_t leg, uint32_t block)
 {
 	const struct mirror *mirror = set->mirror;
 	const struct node *node = set->kernel->node;
 	uint32_t acked = mirror->blocks[block].acked;
 
-	if (mirror->world->settings.replaces_legs && node->daemon &&
-	    mirror->legs.content[leg][block] < acked &&
-	    legs_are_complete(node->daemon->engine, mirror->uuid, set->devices_id))
+	if (mirror->world->settings.replaces_legs && mirror->legs.content[leg][block] < acked &&
+	    counts_as_complete(set, leg))
 		check_violated(
 			mirror->world,
 			&(struct violation){.kind = VIOLATION_LOST_WRITE,

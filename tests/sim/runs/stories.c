@@ -788,6 +788,28 @@ static void tell_writes_in_resync_after_death(struct world *world)
 	check_legs_equal(world);
 }
 
+/* The kernel copies to the second leg too, which is complete and must stay so. Writes do not wait for the whole resync. */
+static void tell_writes_in_resync_of_third_leg(struct world *world)
+{
+	const uint64_t *counts = world->counts.of;
+	uint64_t put_back;
+
+	story_start(world);
+	set_leg_offline(world, 1, 2, true);
+	for (uint32_t i = 0; i < 32; i++)
+		story_start_endless_writer(world, 1 + i % 3, REGION(i / 2 * 2) + 1 + i % 2,
+					   200 * US_PER_MS);
+	story_set_leg_offline(world, 1, 2, false);
+	STORY_AWAIT(world, all_use_legs(world, 3));
+	story_run_ms(world, 1000);
+	put_back = counts[COUNT_PUT_BACK];
+	story_expect(world, !check_all_resynced(world), "the third leg is being resynced");
+	STORY_AWAIT(world, check_all_resynced(world));
+	story_expect(world, counts[COUNT_PUT_BACK] == put_back, "no write is put back meanwhile");
+	story_settle(world);
+	check_legs_equal(world);
+}
+
 /* The daemon that decides is restarted while the first leg is resynced, so it has not heard what the other nodes see. */
 static void tell_first_leg_returns_to_its_place(struct world *world)
 {
@@ -979,6 +1001,12 @@ static void slow_copies(struct settings *settings)
 {
 	replaces_legs_alone(settings);
 	settings->copy_pause_us = 200 * US_PER_MS;
+}
+
+static void slow_copies_to_three_legs(struct settings *settings)
+{
+	slow_copies(settings);
+	settings->mirrors[0].leg_count = 3;
 }
 
 static void limited_and_slow_legs(struct settings *settings)
@@ -1218,6 +1246,8 @@ const struct story stories[] = {
 	 LOG_TYPE_DISK, tell_change_waits_for_all, replaces_legs_alone},
 	{"writes_in_resync_after_death", "a write waits for the copy of its region", 3,
 	 LOG_TYPE_DISK, tell_writes_in_resync_after_death, slow_copies},
+	{"writes_in_resync_of_third_leg", "so it does while two legs of three are complete", 3,
+	 LOG_TYPE_DISK, tell_writes_in_resync_of_third_leg, slow_copies_to_three_legs},
 	{"first_leg_returns_to_its_place", "the legs get the administrator's order again", 3,
 	 LOG_TYPE_DISK, tell_first_leg_returns_to_its_place, replaces_legs_alone},
 	{"partition", "a minority comes back", 3, LOG_TYPE_DISK, tell_partition, busy_with_fencing},
