@@ -217,6 +217,15 @@ static void drop_ids(struct disk_set *set, uint16_t places)
 	set->id_count = count;
 }
 
+uint32_t disk_set_next_number(const struct disk_set *set, uint32_t present)
+{
+	uint32_t next = present + 1;
+
+	while (!next || disk_set_is_former(set, next))
+		next++;
+	return next;
+}
+
 void disk_set_add_former(struct disk_set *set, uint32_t devices_id)
 {
 	uint32_t ids[DISK_SET_FORMER_MAX] = {devices_id};

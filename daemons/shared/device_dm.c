@@ -12,6 +12,9 @@
 #include "daemons/shared/dm.h"
 #include "daemons/shared/legs_plan.h"
 
+/* Those that libdevmapper passes on to the kernel as they are. */
+#define PLAIN_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_+.-"
+
 /* Silences libdevmapper: the callers report errors themselves. */
 __attribute__((format(printf, 5, 6))) static void library_log(int level, const char *file, int line,
 							      int error, const char *format, ...)
@@ -134,6 +137,47 @@ int device_dm_scan(struct device_list *list)
 	}
 	dm_call_free(task);
 	device_list_sort(list);
+	return error;
+}
+
+static bool guess_device(const char *uuid, struct device_entry *entry)
+{
+	const char *dash = strchr(uuid, '-');
+	struct dm_task *task;
+	struct dm_info info;
+	bool is_found;
+
+	if (dash != uuid + LABELLED_UUID_DIGITS || uuid[strspn(uuid, PLAIN_LETTERS)] ||
+	    snprintf(entry->name, sizeof(entry->name), "%s" LEGS_WRITE_SUFFIX, dash + 1) >=
+		    (int)sizeof(entry->name))
+		return false;
+	task = dm_call_by_name(DM_DEVICE_TABLE, entry->name);
+	is_found = dm_call_run(task) == 0 && dm_task_get_info(task, &info) && info.exists &&
+		   find_log(task, entry) && strcmp(entry->uuid, uuid) == 0;
+	if (is_found) {
+		entry->major_number = info.major;
+		entry->minor_number = info.minor;
+	}
+	dm_call_free(task);
+	return is_found;
+}
+
+int device_dm_find(const char *uuid, struct device_entry *entry)
+{
+	struct device_entry guessed = {0};
+	struct device_list list = {0};
+	const struct device_entry *found = &guessed;
+	int error = 0;
+
+	if (!guess_device(uuid, &guessed)) {
+		error = device_dm_scan(&list);
+		found = device_list_find(&list, uuid);
+	}
+	if (found)
+		*entry = *found;
+	else if (!error)
+		error = -ENOENT;
+	device_list_free(&list);
 	return error;
 }
 

@@ -35,6 +35,10 @@ void device_dm_init(void);
 
 /* All such devices. Fills an empty list; 0 or a negative errno. */
 int device_dm_scan(struct device_list *list);
+/* The UUID that "clogctl create" gives a mirror is so many digits, a dash, and its name. */
+#define LABELLED_UUID_DIGITS 8
+/* A device that has this log; -ENOENT: there is none. It reads all devices, unless the UUID tells the name. */
+int device_dm_find(const char *uuid, struct device_entry *entry);
 void device_list_free(struct device_list *list);
 /* By uuid, as device_list_find() needs it. */
 void device_list_sort(struct device_list *list);

@@ -201,11 +201,10 @@ static int detach(const char *id)
 	return error == -ENXIO ? 0 : error;
 }
 
-int label_member_detach(const char *uuid, const char *id)
+int label_member_detach(const char *id)
 {
 	int error = detach(log_of(id).text);
 
-	(void)uuid;
 	return error || is_log(id) ? error : detach(id);
 }
 
@@ -336,18 +335,12 @@ int label_member_room(const char *uuid, const char *id, uint64_t *sectors)
 	return error;
 }
 
-int label_member_replaces(const char *uuid, const char *id, char old[DISK_ID_SIZE])
+int label_member_replaces(const char *id, char old[DISK_ID_SIZE])
 {
 	struct label_disk disk;
 	int error = read_member(id, NULL, &disk);
 
-	(void)uuid;
 	if (!error)
 		memcpy(old, disk.label.header.replaces, DISK_ID_SIZE);
 	return error;
-}
-
-int label_member_erase(const char *disk, const char *id)
-{
-	return label_disk_erase(disk, id);
 }

@@ -25,7 +25,7 @@ int label_member_remap(const char *id, const struct label_disk *disk);
 int label_member_attach(const char *uuid, const char *id, const char *disk,
 			char device[DISK_NUMBER_SIZE]);
 /* Removes the devices of a disk, or only that of a log area. -EBUSY: one is open. */
-int label_member_detach(const char *uuid, const char *id);
+int label_member_detach(const char *id);
 /* Those of all disks of a mirror. */
 int label_member_detach_all(const char *name);
 size_t label_member_count(const char *name);
@@ -42,7 +42,6 @@ int label_member_find(const char *uuid, const char *id, char disk[DISK_NUMBER_SI
 		      size_t size);
 /* These two read the label of a disk that has its device. */
 int label_member_room(const char *uuid, const char *id, uint64_t *sectors);
-int label_member_replaces(const char *uuid, const char *id, char old[DISK_ID_SIZE]);
-int label_member_erase(const char *disk, const char *id);
+int label_member_replaces(const char *id, char old[DISK_ID_SIZE]);
 
 #endif

@@ -8,26 +8,24 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <linux/fs.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "cluster/state/label.h"
 #include "common/disklog.h"
+#include "common/memory.h"
 #include "daemons/shared/clock.h"
 #include "daemons/shared/device_node.h"
+#include "daemons/shared/disk_work.h"
 #include "daemons/shared/sysfs.h"
 
 #define TOKEN_MAGIC  0x6b742d64676f6c63ULL /* "clogd-tk" */
 #define SECTOR_BYTES 512
 
-#define READERS_MAX 64 /* at a time */
-#define READ_MS     5000
-#define POLL_MS     5
+#define READ_MS 5000
 
 /* A command on this node, or a probe of clogd's, may have the disk open for a moment. */
 #define BUSY_TRIES    10
@@ -112,11 +110,8 @@ struct search {
 	const struct disk_roots *roots;
 	const char *directory;
 	uint64_t token;
-	struct reader {
-		char number[DISK_NUMBER_SIZE];
-		pid_t pid;
-	} readers[READERS_MAX];
-	size_t reader_count;
+	char (*candidates)[DISK_NUMBER_SIZE];
+	size_t count;
 	char found[DISK_NUMBER_SIZE];
 };
 
@@ -131,16 +126,17 @@ static int open_device(const char *number, const char *directory, int flags)
 		       : -EINVAL;
 }
 
-static bool has_token(const struct search *search, const char *number)
+static int read_token(const void *context, size_t index, void *result)
 {
 	static _Alignas(NEW_DISK_BLOCK_BYTES) uint8_t block[NEW_DISK_BLOCK_BYTES];
-	int descriptor = open_device(number, search->directory, O_DIRECT | O_NONBLOCK);
-	bool was_read =
-		descriptor >= 0 && pread(descriptor, block, sizeof(block), 0) == sizeof(block);
+	const struct search *search = context;
+	int descriptor =
+		open_device(search->candidates[index], search->directory, O_DIRECT | O_NONBLOCK);
 
-	if (descriptor >= 0)
-		close(descriptor);
-	return was_read && new_disk_token_decode(block).value == search->token;
+	(void)result;
+	if (descriptor < 0 || pread(descriptor, block, sizeof(block), 0) != sizeof(block))
+		return -EIO;
+	return new_disk_token_decode(block).value == search->token ? 0 : -ENODATA;
 }
 
 /* A mirror or array shows the token of its member too. The member must be the one that is found, so that it counts as in use. */
@@ -152,45 +148,37 @@ static void take_device(struct search *search, const char *number)
 		memcpy(search->found, number, sizeof(search->found));
 }
 
-static void await_readers(struct search *search)
+static void add_candidate(struct search *search, const char *number)
 {
-	uint64_t until_ms = clock_now_ms() + READ_MS;
+	char topmost[DISK_NUMBER_SIZE];
 
-	for (size_t i = 0; i < search->reader_count; i++) {
-		const struct reader *reader = &search->readers[i];
-		int status = 1;
-		pid_t ended;
-
-		while (!(ended = waitpid(reader->pid, &status, WNOHANG)) &&
-		       clock_now_ms() < until_ms)
-			clock_pause_ms(POLL_MS);
-		if (!ended)
-			(void)kill(reader->pid, SIGKILL);
-		else if (status == 0)
-			take_device(search, reader->number);
-	}
-	search->reader_count = 0;
+	(void)snprintf(topmost, sizeof(topmost), "%.*s", DISK_NUMBER_SIZE - 1, number);
+	new_disk_topmost(search->roots, topmost);
+	if (!*number || read_number(search->roots, topmost, "dm/suspended"))
+		return;
+	search->candidates =
+		memory_resize(search->candidates, (search->count + 1) * sizeof(topmost));
+	memcpy(search->candidates[search->count++], topmost, sizeof(topmost));
 }
 
-/* In a process of its own, because a read that hangs cannot be interrupted. */
-static void start_reader(struct search *search, const char *number)
+static void read_candidates(struct search *search)
 {
-	struct reader *reader = &search->readers[search->reader_count];
+	const struct disk_work work = {.run = read_token,
+				       .context = search,
+				       .lock_directory = search->directory,
+				       .timeout_ms = READ_MS};
+	const char **disks = memory_new(search->count + 1, sizeof(*disks));
+	int *errors = memory_new(search->count + 1, sizeof(*errors));
 
-	(void)snprintf(reader->number, sizeof(reader->number), "%.*s", DISK_NUMBER_SIZE - 1,
-		       number);
-	new_disk_topmost(search->roots, reader->number);
-	if (!*number || read_number(search->roots, reader->number, "dm/suspended"))
-		return;
-	reader->pid = fork();
-	if (reader->pid == 0) {
-		/* Whoever reads what this program prints must not wait for a disk. */
-		close(STDOUT_FILENO);
-		close(STDERR_FILENO);
-		_exit(has_token(search, reader->number) ? EXIT_SUCCESS : EXIT_FAILURE);
-	}
-	if (reader->pid > 0 && ++search->reader_count == READERS_MAX)
-		await_readers(search);
+	for (size_t i = 0; i < search->count; i++)
+		disks[i] = search->candidates[i];
+	disk_work_run(&work, disks, search->count, NULL, errors);
+	for (size_t i = 0; i < search->count; i++)
+		if (!errors[i])
+			take_device(search, disks[i]);
+	search->count = 0;
+	free(disks);
+	free(errors);
 }
 
 static void read_all_of_size(struct search *search, uint64_t sectors)
@@ -200,10 +188,10 @@ static void read_all_of_size(struct search *search, uint64_t sectors)
 
 	while (devices && (entry = readdir(devices)))
 		if (new_disk_sectors(search->roots, entry->d_name) == sectors)
-			start_reader(search, entry->d_name);
+			add_candidate(search, entry->d_name);
 	if (devices)
 		(void)closedir(devices);
-	await_readers(search);
+	read_candidates(search);
 }
 
 static void find_by_identity(const struct disk_roots *roots, const char *id,
@@ -228,15 +216,16 @@ bool new_disk_find(const struct disk_roots *roots, const char *directory,
 	find_by_identity(roots, disk->id, number);
 	if (!disk->token)
 		return *number && disk_id_is_global(disk->id);
-	start_reader(&search, number);
-	await_readers(&search);
+	add_candidate(&search, number);
+	read_candidates(&search);
 	if (!*search.found && disk->sectors)
 		read_all_of_size(&search, disk->sectors);
 	/* This node may see another size, if the disk was resized and not rescanned. */
 	if (!*search.found && *disk->path == '/' && disk_scan_resolve(disk->path, number)) {
-		start_reader(&search, number);
-		await_readers(&search);
+		add_candidate(&search, number);
+		read_candidates(&search);
 	}
+	free(search.candidates);
 	memcpy(number, search.found, sizeof(search.found));
 	return *number;
 }

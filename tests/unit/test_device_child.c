@@ -70,10 +70,10 @@ void device_list_free(struct device_list *list)
 	(void)list;
 }
 
-const struct device_entry *device_list_find(const struct device_list *list, const char *uuid)
+int device_dm_find(const char *uuid, struct device_entry *entry)
 {
-	(void)list, (void)uuid;
-	return NULL;
+	(void)uuid, (void)entry;
+	return -ENOSYS;
 }
 
 int device_dm_legs(const struct device_entry *entry, struct device_legs *legs)

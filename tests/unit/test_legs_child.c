@@ -230,9 +230,8 @@ bool legs_child_attach_members(const char *uuid, const char *name, const struct 
 	return false;
 }
 
-void legs_child_detach_former(const char *uuid, const struct next_table *next)
+void legs_child_detach_former(const struct next_table *next)
 {
-	(void)uuid;
 	(void)next;
 }
 
@@ -263,24 +262,12 @@ void device_dm_init(void)
 }
 
 /* By its live table, as always. */
-int device_dm_scan(struct device_list *list)
+int device_dm_find(const char *uuid, struct device_entry *entry)
 {
-	static struct device_entry entry = {.uuid = UUID};
-
-	(void)snprintf(entry.name, sizeof(entry.name), "%s",
+	*entry = (struct device_entry){.uuid = UUID};
+	(void)snprintf(entry->name, sizeof(entry->name), "%s",
 		       find("m-clogd-write")->live.type[0] ? "m-clogd-write" : "m");
-	*list = (struct device_list){.entries = &entry, .count = 1};
-	return 0;
-}
-
-const struct device_entry *device_list_find(const struct device_list *list, const char *uuid)
-{
-	return strcmp(list->entries->uuid, uuid) == 0 ? list->entries : NULL;
-}
-
-void device_list_free(struct device_list *list)
-{
-	list->count = 0;
+	return strcmp(uuid, UUID) == 0 ? 0 : -ENOENT;
 }
 
 /* The other things that this program can do. */

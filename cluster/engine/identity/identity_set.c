@@ -105,7 +105,7 @@ void identity_hear_set(struct engine *engine, struct identity_mirror *mirror, ui
 
 	if (!(message->kind == DISKS_CHANGE
 		      ? legs_change_disks(engine, mirror->uuid, &message->set)
-		      : identity_merge_set(engine, mirror, MERGE_FROM_PEER, &message->set)))
+		      : legs_merge_disks(engine, mirror->uuid, MERGE_FROM_PEER, &message->set)))
 		return;
 	follow_number(mirror, former_id);
 	mirror->replaced |= message->places;

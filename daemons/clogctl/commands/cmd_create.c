@@ -14,10 +14,10 @@
 #include "daemons/clogctl/commands/propose.h"
 #include "daemons/clogctl/commands/table_line.h"
 #include "daemons/clogctl/print/text.h"
+#include "daemons/shared/device_dm.h"
 #include "daemons/shared/label_task.h"
 
-#define CHECK_S     60
-#define UUID_DIGITS 8
+#define CHECK_S 60
 
 static const struct option options[] = {
 	{"spare", required_argument, NULL, 'p'},
@@ -253,7 +253,7 @@ static void make_headers(struct creation *creation)
 		/* clogd's messages show the end of the UUID. */
 		if (i == 0)
 			(void)snprintf(creation->uuid, sizeof(creation->uuid), "%s-%s",
-				       header->id + strlen(header->id) - UUID_DIGITS,
+				       header->id + strlen(header->id) - LABELLED_UUID_DIGITS,
 				       request->name);
 		(void)snprintf(header->name, sizeof(header->name), "%s", request->name);
 		memcpy(header->uuid, creation->uuid, sizeof(header->uuid));

@@ -47,17 +47,14 @@ static int await_unused(const struct destruction *destruction)
 static int announce_end(const struct destruction *destruction)
 {
 	struct label_record last = destruction->record;
+	struct disk_set set;
 
-	memmove(last.former_ids + 1, last.former_ids, sizeof(last.former_ids) - sizeof(uint32_t));
-	last.former_ids[0] = last.shape.devices_id;
-	for (size_t i = 0; i < DISK_SET_FORMER_MAX;)
-		if (last.shape.devices_id && last.shape.devices_id != last.former_ids[i]) {
-			i++;
-		} else {
-			last.shape.devices_id++;
-			i = 0;
-		}
-	last.set_generation++;
+	label_record_get_set(&last, &set);
+	set.shape.devices_id = disk_set_next_number(&set, last.shape.devices_id);
+	disk_set_add_former(&set, last.shape.devices_id);
+	set.generation++;
+	label_record_put_set(&last, &set);
+	disk_set_free(&set);
 	last.entry = (struct legs_entry){0};
 	memset(last.members, 0, sizeof(last.members));
 	memcpy(last.members[0].id, LABELLED_DESTROYED, sizeof(LABELLED_DESTROYED));

@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <stdlib.h>
-#include <string.h>
 
 #include "common/memory.h"
-#include "daemons/clogctl/commands/labelled_cib.h"
+#include "daemons/clogctl/commands/labelled_all.h"
 #include "daemons/clogctl/commands/labelled_device.h"
 #include "daemons/clogctl/commands/labelled_up.h"
 #include "daemons/clogctl/commands/on_node.h"
-#include "daemons/shared/label_file.h"
 
 static const struct option options[] = {
 	{"local", no_argument, NULL, 'l'},   {"all", no_argument, NULL, 'a'},
@@ -27,48 +25,6 @@ static void add_word(struct request *request, const char *word)
 {
 	request->words = memory_resize(request->words, (request->count + 1) * sizeof(char *));
 	request->words[request->count++] = memory_string(word);
-}
-
-static bool is_for_boot(const struct label_record *record)
-{
-	return !label_has_option(record, LABELLED_UNFINISHED) &&
-	       !label_has_option(record, LABELLED_BY_PACEMAKER) &&
-	       !label_file_is_down(record->uuid) && !labelled_cib_has(LABELLED_CIB, record->name);
-}
-
-/* A SAN may show this node the disks of other clusters, and clones. */
-static bool is_among_all(const struct request *request, const struct labelled_mirror *mirror)
-{
-	struct label_reading *reading = labelled_list_read(&request->list, mirror->uuid);
-	const struct label_record *record = &reading->newest;
-	bool is_own = record->generation && strcmp(record->cluster, request->up.node.cluster) == 0;
-	bool is_wanted = is_own && (!request->is_boot || is_for_boot(record));
-
-	if (!is_own)
-		(void)command_fail_to(request->up.command, "warning: %s is left alone: %s",
-				      mirror->name,
-				      record->generation ? "it belongs to another cluster"
-							 : "only clones of its disks are here");
-	free(reading);
-	return is_wanted;
-}
-
-/* By their names, so that each is started once, and one that is ambiguous is refused. */
-static void choose_all(struct request *request)
-{
-	for (size_t i = 0; i < request->list.count; i++) {
-		const struct labelled_mirror *mirror = &request->list.mirrors[i];
-		char reason[LABELLED_REASON_SIZE];
-		const struct labelled_mirror *chosen =
-			labelled_list_find(&request->list, mirror->name, reason);
-
-		if (chosen && chosen != mirror)
-			continue;
-		if ((!request->count ||
-		     strcmp(request->words[request->count - 1], mirror->name) != 0) &&
-		    is_among_all(request, mirror))
-			add_word(request, mirror->name);
-	}
 }
 
 /* Only what has started here, so that the reason of a refusal is given once, and --force is used on one node. */
@@ -95,19 +51,6 @@ static int start_others(const struct request *request)
 	return status;
 }
 
-static bool has_any_for_boot(const struct labelled_list *list)
-{
-	bool is_found = false;
-
-	for (size_t i = 0; i < list->count && !is_found; i++) {
-		struct label_reading *reading = labelled_list_read(list, list->mirrors[i].uuid);
-
-		is_found = reading->newest.generation && is_for_boot(&reading->newest);
-		free(reading);
-	}
-	return is_found;
-}
-
 static int start(struct request *request)
 {
 	struct labelled_up *up = &request->up;
@@ -116,13 +59,14 @@ static int start(struct request *request)
 
 	labelled_list_take(&request->list);
 	/* A node that has nothing to start boots without waiting for quorum. */
-	if (request->is_boot && !has_any_for_boot(&request->list))
+	if (request->is_boot && !labelled_all_any_for_boot(&request->list))
 		return CTL_FINE;
 	status = labelled_await_daemon(up->command, &up->node);
 	if (status)
 		return status;
 	if (request->is_all || request->is_boot)
-		choose_all(request);
+		request->words =
+			labelled_all_choose(up, &request->list, request->is_boot, &request->count);
 	if (getenv("OCF_RESOURCE_INSTANCE"))
 		up->options.set = LABELLED_BY_PACEMAKER;
 	else if (!request->is_local)
@@ -132,7 +76,9 @@ static int start(struct request *request)
 			     request->count);
 	if (request->is_local || (status && up->is_dry_run))
 		return status;
-	others = start_others(request);
+	others = request->is_all && !status && !up->is_dry_run
+			 ? on_all_nodes_up_all(up->command, request->count)
+			 : start_others(request);
 	return status ? status : others;
 }
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "daemons/clogctl/answers/json_read.h"
+#include "daemons/clogctl/commands/labelled_all.h"
 #include "daemons/clogctl/commands/labelled_down.h"
 #include "daemons/clogctl/commands/labelled_up.h"
 #include "daemons/clogctl/commands/propose.h"
@@ -15,8 +16,8 @@
 /* Each task scans the disks once, so it gets as many words as its text has room for. */
 #define WORDS_MAX   128
 #define WORDS_BYTES (PROPOSAL_TEXT_SIZE * 3 / 4)
-#define ONE_WORD_S  90
-#define ALL_WORDS_S 600
+#define TASK_S      90
+#define MIRROR_S    4 /* more for each mirror */
 
 static const char *const actions[] = {
 	[ON_NODE_UP] = "up",
@@ -29,7 +30,7 @@ static const char *const actions[] = {
 };
 
 static int ask_nodes(const struct command *command, enum on_node_action action,
-		     const char *const *words, size_t count)
+		     const char *const *words, size_t count, size_t mirrors)
 {
 	struct json_object *task = json_object_new_object();
 	struct json_object *list = json_object_new_array();
@@ -42,7 +43,7 @@ static int ask_nodes(const struct command *command, enum on_node_action action,
 		json_object_array_add(list, json_object_new_string(words[i]));
 	/* Not under the mirror's UUID: starting it may take a proposal of clogd's own. */
 	status = propose_task(command, "clogctl-on-nodes", task,
-			      count == 1 ? ONE_WORD_S : ALL_WORDS_S);
+			      TASK_S + MIRROR_S * (uint32_t)mirrors);
 	json_object_put(task);
 	return status;
 }
@@ -65,7 +66,8 @@ int on_all_nodes(const struct command *command, enum on_node_action action,
 
 	do {
 		size_t part = count_fitting(words + done, count - done);
-		int failed = ask_nodes(command, action, words + done, part);
+		int failed =
+			ask_nodes(command, action, words + done, part, count ? part : WORDS_MAX);
 
 		status = failed ? failed : status;
 		done += part;
@@ -73,9 +75,26 @@ int on_all_nodes(const struct command *command, enum on_node_action action,
 	return status;
 }
 
+int on_all_nodes_up_all(const struct command *command, size_t count)
+{
+	return count ? ask_nodes(command, ON_NODE_UP, NULL, 0, count) : CTL_FINE;
+}
+
 /* --- each node --- */
 
 static const struct command task_command = {.name = LABEL_TASK_COMMAND};
+
+static int start_all(const struct labelled_up *up, struct labelled_list *list)
+{
+	size_t count;
+	char **names = labelled_all_choose(up, list, false, &count);
+	int status = labelled_up(up, list, (const char *const *)names, count);
+
+	for (size_t i = 0; i < count; i++)
+		free(names[i]);
+	free(names);
+	return status;
+}
 
 static int start(enum on_node_action action, const char *const *words, size_t count)
 {
@@ -88,7 +107,7 @@ static int start(enum on_node_action action, const char *const *words, size_t co
 	if (status)
 		return status;
 	labelled_list_take(&list);
-	status = labelled_up(&up, &list, words, count);
+	status = count ? labelled_up(&up, &list, words, count) : start_all(&up, &list);
 	labelled_list_free(&list);
 	return status;
 }

@@ -6,7 +6,7 @@
 #include "daemons/clogctl/commands/labelled_command.h"
 
 enum on_node_action {
-	ON_NODE_UP,         /* words: UUIDs */
+	ON_NODE_UP,         /* words: UUIDs; none: all that the node sees */
 	ON_NODE_UP_ANYWAY,  /* the same, and clones beside the right disks are ignored */
 	ON_NODE_CHECK_UP,   /* the same, as a dry run */
 	ON_NODE_DOWN,       /* as labelled_down() */
@@ -18,6 +18,8 @@ enum on_node_action {
 /* Returns the exit status; a failure has been reported, with the first node on which it failed. */
 int on_all_nodes(const struct command *command, enum on_node_action action,
 		 const char *const *words, size_t count);
+/* Each node starts all mirrors that it sees, with one scan of its disks. `count`: how many this node has. */
+int on_all_nodes_up_all(const struct command *command, size_t count);
 /* What a node runs for that. */
 int on_node_main(const char *text);
 

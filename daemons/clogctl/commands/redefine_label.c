@@ -89,5 +89,5 @@ void redefine_label_erase(const struct redefine_plan *plan, char labels[DISK_PLA
 
 	for (uint8_t place = 0; place < LEGS_MAX; place++)
 		if (*labels[place] && disk_scan_resolve(plan->paths[place], number))
-			(void)label_member_erase(number, labels[place]);
+			(void)label_disk_erase(number, labels[place]);
 }

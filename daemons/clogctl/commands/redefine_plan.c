@@ -225,9 +225,8 @@ void redefine_plan_number(struct redefine_plan *plan, const struct disk_set *set
 {
 	uint32_t present = plan->redefinition.base_id;
 
-	for (uint32_t next = present + 1;
-	     !wanted || wanted == present || disk_set_is_former(set, wanted); next++)
-		wanted = next;
+	if (!wanted || wanted == present || disk_set_is_former(set, wanted))
+		wanted = disk_set_next_number(set, present);
 	plan->redefinition.shape.devices_id = wanted;
 }
 

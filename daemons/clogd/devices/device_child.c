@@ -23,20 +23,7 @@
 /* Tries the last known device number first, and then searches all devices. */
 static int locate(struct device_entry *entry, bool has_hint)
 {
-	struct device_list list = {0};
-	const struct device_entry *found;
-	int error;
-
-	if (has_hint && device_dm_has_log(entry))
-		return 0;
-	error = device_dm_scan(&list);
-	found = device_list_find(&list, entry->uuid);
-	if (found)
-		*entry = *found;
-	else if (!error)
-		error = -ENOENT;
-	device_list_free(&list);
-	return error;
+	return has_hint && device_dm_has_log(entry) ? 0 : device_dm_find(entry->uuid, entry);
 }
 
 /*

@@ -57,7 +57,7 @@ static void follow_redefinition(const char *uuid, struct legs_mirror *mirror)
 				 next.sources[LEGS_LOG_PLACE] != LEGS_LOG_PLACE;
 	next_table_move_disks(uuid, &next);
 	if (mirror->redefined_sectors && mirror->live.devices_id != next.base_live_id)
-		legs_child_detach_former(uuid, &next);
+		legs_child_detach_former(&next);
 }
 
 /* The administrator's table is saved while it is live, because clogd's own tables name only the legs in use. */
@@ -87,17 +87,10 @@ static int find_configured(const struct legs_request *request, struct legs_mirro
 
 int legs_child_find_names(const char *uuid, struct legs_names *names, bool *is_split)
 {
-	struct device_list list = {0};
-	const struct device_entry *found;
-	int error = device_dm_scan(&list);
+	struct device_entry found;
+	int error = device_dm_find(uuid, &found);
 
-	found = device_list_find(&list, uuid);
-	if (!error && !found)
-		error = -ENOENT;
-	if (!error)
-		error = legs_names_of(found->name, names, is_split);
-	device_list_free(&list);
-	return error;
+	return error ? error : legs_names_of(found.name, names, is_split);
 }
 
 int legs_child_find(const struct legs_request *request, struct legs_mirror *mirror)

@@ -42,11 +42,11 @@ bool legs_child_attach_members(const char *uuid, const char *name, const struct 
 	return has_attached;
 }
 
-void legs_child_detach_former(const char *uuid, const struct next_table *next)
+void legs_child_detach_former(const struct next_table *next)
 {
 	for (uint8_t place = 0; place < DISK_PLACES; place++)
 		if (label_is_id(next->leaving[place]))
-			(void)label_member_detach(uuid, next->leaving[place]);
+			(void)label_member_detach(next->leaving[place]);
 }
 
 /* --- redefinitions that are due --- */
@@ -80,7 +80,7 @@ static int find_replaced_leg(const struct label_record *record, const struct leg
 	for (uint8_t i = 0; i < layout->complete && record->shape.count - record->shape.spares > 2;
 	     i++) {
 		const char *id = record->members[layout->places[i]].id;
-		int result = label_is_id(id) ? label_member_replaces(record->uuid, id, old) : 1;
+		int result = label_is_id(id) ? label_member_replaces(id, old) : 1;
 
 		if (result == 0 && *old && label_record_place_of(record, old) >= 0)
 			return 0;

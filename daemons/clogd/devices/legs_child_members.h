@@ -11,7 +11,7 @@
  */
 bool legs_child_attach_members(const char *uuid, const char *name, const struct disk_list *disks);
 /* Removes the devices of the disks that have left, unless they are still open. */
-void legs_child_detach_former(const char *uuid, const struct next_table *next);
+void legs_child_detach_former(const struct next_table *next);
 /*
  * Has clogctl make a redefinition if one is due, and passes on what that prints. The log moves to another leg when its own is
  * out of use, and a leg leaves when the one that replaces it is complete. 0 if none is due, or a negative errno.

@@ -421,7 +421,7 @@ bool prepare_await_table(const struct prepare_request *request, struct vote *vot
 	if (redefine_text_decode(request->json, &text) &&
 	    next_table_load(request->uuid, text.redefinition.shape.devices_id, &next) &&
 	    next_table_agreed_sectors(request->uuid, &next))
-		legs_child_detach_former(request->uuid, &next);
+		legs_child_detach_former(&next);
 	return true;
 }
 
@@ -438,7 +438,7 @@ bool prepare_release_disks(const struct prepare_request *request, struct vote *v
 	for (uint8_t place = 0; place < DISK_PLACES; place++)
 		if (label_is_id(text.labels[place]) &&
 		    disk_set_place_of(&set, text.labels[place]) < 0)
-			(void)label_member_detach(request->uuid, text.labels[place]);
+			(void)label_member_detach(text.labels[place]);
 	disk_set_free(&set);
 	return true;
 }

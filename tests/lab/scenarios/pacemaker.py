@@ -214,7 +214,7 @@ def pacemaker_replaces_a_leg(lab: Lab) -> None:
         mirror.wait_in_sync()
         wait_until(lambda: remembered(lab[1]) == f"{lab[1].device('log')},{leg0},{leg2}", "it to be remembered")
 
-        lab[3].dm_linear("busy", "leg1")
+        lab[3].dm_create("busy", f"0 2048 linear {leg1} 0")
         set_legs(lab[2], leg0, leg1)
         wait_degraded(lab, "mirror", "in use", lab.nodes)
         assert all(has_leg(node, leg2) and not is_suspended(node) for node in lab.nodes)
