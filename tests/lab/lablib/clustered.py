@@ -22,6 +22,8 @@ STREAM = {"bs": "4k", "ioengine": "libaio", "iodepth": 8, "verify": "pattern", "
 class ClusterMirror:
     """The same table on several nodes. `options` are those of Node.mirror_line."""
 
+    is_always_split = False
+
     def __init__(self, lab: Lab, name: str = "m", uuid: str = "", nodes: Sequence[Node] | None = None, **options) -> None:
         self.lab = lab
         self.name = name

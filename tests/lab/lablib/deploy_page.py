@@ -21,8 +21,10 @@ def blocks_in(text: str) -> list[tuple[str, str]]:
     return [found for code in CODE.findall(text) for found in BLOCK.findall(code)]
 
 
-def blocks(page: str = PAGE.name) -> list[tuple[str, str]]:
-    return blocks_in((PAGE.parent / page).read_text(encoding="utf-8"))
+def blocks(page: str = PAGE.name, heading: str = "") -> list[tuple[str, str]]:
+    """Those of the whole page, or of the section with this heading."""
+    text = (PAGE.parent / page).read_text(encoding="utf-8")
+    return blocks_in(text.split(f"\n## {heading}\n")[1].split("\n## ")[0] if heading else text)
 
 
 def link_disks(lab, links: dict[str, str]) -> None:

@@ -49,6 +49,8 @@ def refusal(node: Node, *words: str) -> str:
 class LabelledMirror(ClusterMirror):
     """`legs` are disks that were connected, or paths."""
 
+    is_always_split = True
+
     def __init__(self, lab: Lab, name: str = "data", legs: Sequence[str] = LEGS) -> None:
         super().__init__(lab, name)
         self.legs = [disk if disk.startswith("/") else f"/dev/mapper/d{disk}" for disk in legs]

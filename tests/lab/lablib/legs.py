@@ -96,7 +96,7 @@ def wait_degraded(mirror: ClusterMirror, nodes: Sequence[Node] | None = None) ->
 
 def wait_well(mirror: ClusterMirror, timeout: float = 120) -> None:
     """Until all disks are in use and have all data, and the mirror is as it was made."""
-    wait_until(lambda: not any(helpers(node) for node in mirror.nodes)
+    wait_until(lambda: (mirror.is_always_split or not any(helpers(node) for node in mirror.nodes))
                and all(node.clogctl_run("status").status == 0 for node in mirror.nodes), "all disks have all", timeout)
 
 

@@ -22,9 +22,9 @@ REFUSED = "active mirrors need it: mirror-1"
 
 
 def paste_page(lab: Lab) -> None:
-    """docs/deploy.md; then its mirror gives way to that of docs/table-unit.md, which docs/tables.md is about."""
+    """docs/deploy.md; then its mirror gives way to that of docs/tables.md."""
     destroy = ("one", "clogctl destroy --force mirror-1")
-    for where, commands in (*deploy_page.blocks(), destroy, *deploy_page.blocks("table-unit.md")):
+    for where, commands in (*deploy_page.blocks(), destroy, *deploy_page.blocks("tables.md", "Start it at boot")):
         deploy_page.paste(lab, where, commands)
         if "--now clogd" in commands:
             wait_until(lambda: all(is_member(lab, node) for node in lab.nodes), "clogd on all nodes", COMMAND_S)
@@ -87,7 +87,7 @@ def replace_disks(lab: Lab) -> None:
     """docs/tables.md, pasted under a writer: the second leg and the log device are others, after a restart too."""
     stripe = Stripe(MIRROR, 2, 16, 8)
     writer = stripe.start_write(lab[3], runtime=600)
-    for where, commands in deploy_page.blocks("tables.md"):
+    for where, commands in deploy_page.blocks("tables.md", "Load a new table"):
         deploy_page.paste(lab, where, commands)
     lab[1].wait_in_sync("mirror-1", COMMAND_S)
     assert writer.stop().error == 0

@@ -222,10 +222,10 @@ def group_on_split_mirror_is_seen_once(lab: Lab) -> None:
     found = node.run("pvs --noheadings -o pv_name")
     assert not faults and found.out.split() == [mirror.path] and "WARNING" not in found.err, (faults, found)
     settled(node, "vgchange -ay inner && vgchange -an inner")
-    page = (PAGE.parent / "table-unit.md").read_text(encoding="utf-8").replace("mirror-1", mirror.name).replace("$$", "$")
+    page = (PAGE.parent / "tables.md").read_text(encoding="utf-8").replace("mirror-1", mirror.name).replace("$$", "$")
     for may_fail, command in re.findall(r"^ExecStop=(-?)(.*)", page, re.M):
         node.run(command, check=not may_fail)
-    assert not helpers(node), "the unit of docs/table-unit.md has left devices that hold the legs"
+    assert not helpers(node), "the unit of docs/tables.md has left devices that hold the legs"
 
 
 @scenario(**NEEDS, san=San(arrays=ARRAYS))

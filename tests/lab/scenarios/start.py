@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The unit of docs/table-unit.md starts a mirror, unchanged, after its disks have gone, been renamed or exchanged."""
+"""The unit of docs/tables.md starts a mirror, unchanged, after its disks have gone, been renamed or exchanged."""
 import random
 from typing import Sequence
 

@@ -27,14 +27,14 @@ def name_disks(node: Node) -> None:
 
 def paste_recipe(lab: Lab) -> None:
     """That of docs/tables.md, without the change of the unit: these nodes have no systemd."""
-    recipe = [commands for _, commands in deploy_page.blocks("tables.md") if "systemctl" not in commands]
+    recipe = [commands for _, commands in deploy_page.blocks("tables.md", "Load a new table") if "systemctl" not in commands]
     assert len(recipe) == 2, recipe
     for commands in recipe:
         deploy_page.paste(lab, "every", f"PATH=/run/bin:$PATH\n{commands.replace('/dev/disk/by-id', NAMES)}")
 
 
 def stop(node: Node) -> None:
-    """As the unit of docs/table-unit.md."""
+    """As the unit of docs/tables.md."""
     node.dm_remove(NAME)
     node.run(f"for way in write read; do dmsetup remove --retry {NAME}-clogd-$way; done", check=False)
 
@@ -57,7 +57,7 @@ def san_lost_disks_are_replaced_as_documented(lab: Lab) -> None:
     assert writer.stop().error == 0, "a write failed"
     mirror.assert_equal_legs()
 
-    # docs/operation.md, "Start from a restored or outdated leg"
+    # docs/tables.md, "Start from a restored or outdated leg"
     mirror.legs, mirror.logdev, mirror.devices_id = paths("leg-a", "leg-c"), f"{NAMES}/log-2", 2
     assert lab[1].clogctl_run("leg", NAME, "fail", "2", timeout=60).status == 0
     Stripe(mirror.path, 2, 0, 1).write(lab[1])

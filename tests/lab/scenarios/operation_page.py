@@ -1,0 +1,91 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The tasks of docs/operation.md, pasted on nodes whose disks are LUNs behind multipath."""
+from lablib import deploy_page
+from lablib.cluster import Lab
+from lablib.clustered import SECTORS_PER_MB, Stripe, wait_until
+from lablib.host.san import San
+from lablib.labelled import LabelledMirror, image_of, must
+from lablib.legs import SOON, lasting_state, start_daemons_anew, wait_degraded, wait_well
+from lablib.load import VerifiedLoad, await_more_writes, stop_loads
+from lablib.scenario import scenario
+
+NAME = "mirror-1"
+LINKS = {"leg-a": "leg0", "leg-b": "leg1", "leg-c": "leg2", "leg-d": "leg3"}
+DISKS = {"leg0": "8M", "leg1": "12M", "leg2": "16M", "leg3": "16M"}
+SAN = San(arrays=(("leg0", "leg2"), ("leg1", "leg3")))
+OPTIONS = f"{SOON} --fencing on"
+CHANGE_S = 120
+
+
+def paste(lab: Lab, heading: str, block: int = 0) -> None:
+    where, commands = deploy_page.blocks("operation.md", heading)[block]
+    for name, disk in LINKS.items():
+        commands = commands.replace(f"/dev/disk/by-id/{name}", lab[1].device(disk))
+    deploy_page.paste(lab, where, commands.replace("clogctl ", f"{lab.binary('clogctl')} "))
+
+
+def move_to_other_disks(lab: Lab, mirror: LabelledMirror) -> None:
+    """From the disk that had the data, and its mirror, to two larger ones."""
+    loads = [VerifiedLoad(node, mirror.path, 5 + node.ident, 1, rate_iops=20).start() for node in lab.nodes]
+    paste(lab, "Replace a disk")
+    wait_until(lambda: len(mirror.status(lab[1])["legs"]) == 2, "the old leg has left", CHANGE_S)
+    paste(lab, "Add or remove a disk")
+    paste(lab, "Enlarge the mirror")
+    assert all(node.device_sectors(mirror.path) == 14 * SECTORS_PER_MB for node in lab.nodes)
+    await_more_writes(loads, 10)
+    stop_loads(loads)
+    mirror.wait_complete()
+    lab.each(mirror.verify)
+
+
+def restore_a_snapshot(lab: Lab, mirror: LabelledMirror) -> None:
+    snapshot = image_of(lab, "leg2")
+    lab[2].run(f"dd if=/dev/zero of={mirror.path} bs=1M count=1 oflag=direct")
+    paste(lab, "Backup and restore")
+    lab.disks.write("leg2", 0, snapshot)
+    paste(lab, "Backup and restore", 1)
+    mirror.wait_complete()
+    lab.each(mirror.verify)
+
+
+def lose_an_array_and_the_power(lab: Lab, mirror: LabelledMirror) -> None:
+    """The array with the first leg. It gets only what it has missed."""
+    def has_log_on_a_disk() -> bool:
+        return not any(mirror.status(node)["log_device"].get("in_memory") for node in lab.nodes)
+
+    lab.arrays[0].power_off()
+    mirror.write(lab[1])
+    wait_degraded(mirror)
+    wait_until(has_log_on_a_disk, "the log is on the other leg", CHANGE_S)
+    mirror.write(lab[2])
+    lab.each(lambda node: node.power_off())
+    lab.each(lambda node: node.boot())
+    lab.each(lambda node: (node.start_initiator(), node.log_in(lab.arrays[1]), node.start_corosync()))
+    lab.wait_quorate()
+    lab.each(lambda node: node.start_clogd(OPTIONS, env=f"STATE_DIRECTORY={lasting_state(node)}"))
+    paste(lab, "After a power failure of the whole cluster")
+    lab.each(mirror.verify)
+    lab.arrays[0].boot()
+    lab.each(lambda node: node.log_in(lab.arrays[0]))
+    mirror.wait_complete()
+    copied = sum(mirror.status(node)["counters"]["regions_recovered"] for node in lab.nodes)
+    assert 4 <= copied < mirror.status(lab[1])["regions"] // 2, copied
+
+
+@scenario(tags=("san", "manual", "labelled"), nodes=2, disks=DISKS, san=SAN, modules=("dm_zero",), timeout=900)
+def san_documented_tasks(lab: Lab) -> None:
+    """A disk with data gets a mirror, which moves to other disks under verified writes, is restored, and loses its power."""
+    start_daemons_anew(lab, lasting_state, OPTIONS)
+    mirror = LabelledMirror(lab, NAME, [lab[1].device(leg) for leg in ("leg0", "leg1")])
+    Stripe(mirror.legs[0], 0, 0, 1).write(lab[1])
+    mirror.written.append(Stripe(mirror.path, 0, 0, 1))
+    mirror.create("--keep-data")
+    wait_well(mirror)
+    paste(lab, "See how things stand")
+    move_to_other_disks(lab, mirror)
+    restore_a_snapshot(lab, mirror)
+    lose_an_array_and_the_power(lab, mirror)
+    mirror.down()
+    mirror.assert_same_data(2 << 20, ("leg2", "leg3"))
+    paste(lab, "Delete a mirror")
+    assert must(lab[2], "examine", "--json").out.count(NAME) == 0
