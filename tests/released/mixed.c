@@ -5,12 +5,15 @@
 #include <string.h>
 
 #include "cluster/state/wire.h"
+#include "tests/sim/checks/check.h"
 #include "tests/sim/checks/exposure.h"
 #include "tests/sim/kernel/kernel.h"
 #include "tests/sim/kernel/kernel_log.h"
+#include "tests/sim/kernel/mirror_set.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/settings.h"
+#include "tests/sim/shared/mirror.h"
 #include "tests/sim/world.h"
 
 #define IS_FIRST_RELEASE (RELEASED_NUMBER == 1)
@@ -167,12 +170,33 @@ static void spare_disks(struct settings *settings)
 		settings->fault_weights[accidents[i]] = 0;
 }
 
+/* --- the first three releases --- */
+
+/* Bits: the nodes that have had a released daemon in this run. */
+static uint32_t was_released;
+
+/* Their writes do not wait for a copy to a third leg, which also overwrites the second one. */
+WRAP(void, check_copied, const struct mirror_set *set, uint32_t leg, uint32_t block)
+{
+	const struct mirror *mirror = set->mirror;
+	const struct legs_layout *layout = set->layout;
+
+	if (RELEASED_NUMBER <= 3 && layout && layout->complete == 2 && layout->count == 3 &&
+	    leg == set->leg_order[1] &&
+	    mirror->legs.content[leg][block] < mirror->blocks[block].acked &&
+	    was_released & NODE_BIT(mirror->blocks[block].owner))
+		exposure_to_old_release(mirror->world);
+	__real_check_copied(set, leg, block);
+}
+
 /* --- all releases --- */
 
 bool mixed_starts_released(const struct engine_settings *settings)
 {
 	/* The seed is drawn for each start, from what the run's seed gives. */
 	is_released[settings->node] = settings->join_seed & 1;
+	if (is_released[settings->node])
+		was_released |= NODE_BIT(settings->node);
 	return is_released[settings->node];
 }
 
@@ -197,6 +221,7 @@ void mixed_after_message(struct released *released, uint32_t node, const void *b
 
 WRAP(void, settings_draw, struct settings *settings, uint64_t seed)
 {
+	was_released = 0;
 	__real_settings_draw(settings, seed);
 	spare_disks(settings);
 	if (IS_FIRST_RELEASE)

@@ -2181,12 +2181,10 @@ static void a_log_device_that_returns_announces_no_full_resync(void **state)
 	harness_device(lab.harness, HARNESS_DEVICE)->fails = true;
 	for (uint32_t node = 1; node <= NODES; node++)
 		lab.machines[node].failing |= 1U << LEGS_LOG_PLACE;
-	(void)harness_ask_region(lab.harness, 2, ULOG_FLUSH, lab.machines[2].luid, 8);
+	(void)harness_ask_region(lab.harness, 2, ULOG_FLUSH, lab.machines[2].luid, MISSED);
 	settle();
 	wait_ms(3000);
 	assert_int_equal(harness_log(lab.harness, 1).type, LOG_TYPE_CORE);
-	/* check_forgets() looks at the device, although the log is in memory when the leg returns. */
-	harness_device_set_bits(harness_device(lab.harness, HARNESS_DEVICE), 0, REGIONS, false);
 	harness_device(lab.harness, HARNESS_DEVICE)->fails = false;
 	mend_legs();
 	harness_count_from_here(lab.harness);

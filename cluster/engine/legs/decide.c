@@ -142,10 +142,19 @@ static bool add_working(const struct legs_question *question, bool stale,
 	return layout->count > before;
 }
 
+/* A table with several legs that rewrites the log device resyncs everything, unless all is in sync (may_rewrite_log()). */
+static bool waits_for_log(const struct legs_question *question)
+{
+	const struct legs_entry *entry = &question->record->entry;
+
+	return !question->in_sync && entry->layout.count == 1 && entry->log_is_old &&
+	       !entry->layout.log_in_memory && !legs_entry_was_used(entry);
+}
+
 /* All legs that work come back together, because each change suspends the mirror on all nodes. */
 static enum legs_reason take_back(const struct legs_question *question, struct legs_layout *layout)
 {
-	if (!question->record)
+	if (!question->record || waits_for_log(question))
 		return LEGS_STAY;
 	if (add_working(question, false, layout))
 		return LEGS_TAKE_BACK;

@@ -17,9 +17,9 @@ def read_letters(node: Node) -> str:
     return words[-3] if words[2] == "mirror" else ""
 
 
-def spoil_first_block(node: Node) -> None:
-    """That of the data on the first leg."""
-    bad, disk = DATA_OFFSET // 512, node.device("leg0")
+def spoil_a_block(node: Node) -> None:
+    """In the first megabyte of the first leg's data. Not the very first one, which clogd reads to see if the leg works."""
+    bad, disk = (DATA_OFFSET + MB // 2) // 512, node.device("leg0")
     rest = node.device_sectors("leg0") - SECTORS_PER_MB - bad - BAD_SECTORS
     node.run(f"dmsetup reload dleg0 <<'END'\n0 {bad} linear {disk} {SECTORS_PER_MB}\n{bad} {BAD_SECTORS} error\n"
              f"{bad + BAD_SECTORS} {rest} linear {disk} {SECTORS_PER_MB + bad + BAD_SECTORS}\nEND")
@@ -51,7 +51,7 @@ def labelled_mirror_is_read_past_the_daemon(lab: Lab) -> None:
     start_daemon(lab[3], options=SOON)
     mirror.wait_active(lab[3])
 
-    spoil_first_block(lab[2])
+    spoil_a_block(lab[2])
     mirror.verify(lab[2])
     wait_until(lambda: read_letters(lab[2]) == "AA", "the node reads the same leg as the others again")
     assert [leg["state"] for leg in mirror.status(lab[2])["legs"]] == ["in use", "in use"]
