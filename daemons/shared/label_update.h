@@ -25,6 +25,9 @@ void label_reading_keep_in_use(struct label_reading *reading, const struct label
 /* NULL: it is not in the group. */
 const struct label_disk *label_reading_find(const struct label_reading *reading, const char *id);
 
+/* By how much label_update_write() advances the generation: its second write notes which disks have the first. */
+#define LABEL_UPDATE_GENERATIONS 2
+
 /*
  * Writes `next`, which builds on reading->newest, to its legs in use and to this node's file. Returns 0 if its layout may be
  * used, or a negative errno.

@@ -404,11 +404,18 @@ static enum outcome read_labels(struct attempt *attempt)
 	return UP_GO_ON;
 }
 
+/* The first start advances the generation. Before it, not even a leg without a label can have gone on alone. */
+static bool was_never_started(const struct label_record *record)
+{
+	return label_has_option(record, LABELLED_UNFINISHED) &&
+	       record->generation <= LABEL_UPDATE_GENERATIONS;
+}
+
 static enum outcome tell_daemon(struct attempt *attempt)
 {
 	struct label_record *record = &attempt->record;
-	bool is_proof =
-		label_is_proof(record, &attempt->reading->group) || attempt->start->has_forced;
+	bool is_proof = label_is_proof(record, &attempt->reading->group) ||
+			was_never_started(record) || attempt->start->has_forced;
 	int error = label_file_store(record);
 
 	if (error)

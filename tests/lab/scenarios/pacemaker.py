@@ -365,7 +365,7 @@ class AgentMirror(ClusterMirror):
         lab.each(lambda node: node.start_clogd())
         self.act(lab.nodes, "start", "leg1")
         self.wait_in_sync()
-        self.stripes = stripes_for(lab, self.path, 2)
+        self.stripes = stripes_for(lab, self.path, 2, at_mb=lambda ident: 4 * (ident - 1))
         lab.each(lambda node: self.stripes[node.ident].write(node))
         self.writers = [self.stripes[node.ident].start_write(node, runtime=ENDLESS_S, rate_iops=WRITES_PER_S)
                         for node in lab.nodes]
