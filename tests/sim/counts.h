@@ -54,6 +54,11 @@
 	X(NAMES_CONFUSED, "names that led to a wrong disk")                    \
 	X(DISKS_EXCHANGED, "disks exchanged for blank ones")                   \
 	X(STORES_LOST, "nodes that lost what they had saved")                  \
+	X(LABEL_WRITES, "blocks written to labels")                            \
+	X(LABELS_TORN, "of these, under way at a power failure")               \
+	X(LABELS_LATE, "of these, landed after their timeout")                 \
+	X(ROLLBACKS, "disks restored from a snapshot")                         \
+	X(READS_RETRIED, "errors of a leg in a read device")                   \
 	X(RENEWALS, "tables loaded anew for a daemon")                         \
 	X(SEARCHES, "searches for a live table that a daemon had not met")     \
 	X(HOLDS, "devices suspended or resumed for an outdated table")         \

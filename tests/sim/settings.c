@@ -22,6 +22,7 @@
 #define SLOT_STREAM     10330
 #define FEATURE_STREAM  10340
 #define DISKS_STREAM    10350
+#define LABELS_STREAM   10360
 
 static const char *const fault_names[FAULT_KINDS] = {
 	[FAULT_POWER_OFF] = "power-off",
@@ -59,6 +60,9 @@ static const char *const fault_names[FAULT_KINDS] = {
 	[FAULT_FULL_STORE] = "full-store",
 	[FAULT_OTHER_SIZE] = "other-size",
 	[FAULT_REDEFINE] = "redefine",
+	[FAULT_ROLLBACK] = "rollback",
+	[FAULT_LATE_LABEL] = "late-label",
+	[FAULT_STEP] = "step",
 };
 
 const char *fault_name(enum fault_kind kind)
@@ -348,6 +352,33 @@ static void draw_disks(struct settings *settings, uint64_t seed)
 				(uint32_t)random_between(&random, 3, 15);
 }
 
+/* Also of a stream of its own. Nobody makes the tables of a labelled mirror by hand, or names its disks. */
+static void draw_labels(struct settings *settings, uint64_t seed)
+{
+	static const enum fault_kind by_hand[] = {FAULT_RELOAD,    FAULT_GROW,  FAULT_SHRINK,
+						  FAULT_TWIN,      FAULT_NAMES, FAULT_EXCHANGE,
+						  FAULT_OTHER_SIZE};
+	static const enum fault_kind own[] = {FAULT_ROLLBACK, FAULT_LATE_LABEL, FAULT_STEP,
+					      FAULT_REDEFINE, FAULT_REMOVE};
+	struct random random;
+
+	random_init(&random, seed, LABELS_STREAM);
+	settings->has_labels = true;
+	settings->raw_table_per_mille = 0;
+	for (uint32_t i = 0; i < MIRRORS_MAX; i++)
+		settings->mirrors[i].type = LOG_TYPE_DISK;
+	for (size_t i = 0; i < sizeof(by_hand) / sizeof(by_hand[0]); i++)
+		settings->fault_weights[by_hand[i]] = 0;
+	for (size_t i = 0; i < sizeof(own) / sizeof(own[0]); i++)
+		if (random_chance(&random, 450))
+			settings->fault_weights[own[i]] = (uint32_t)random_between(&random, 3, 15);
+}
+
+uint64_t settings_fresh_seed(uint64_t number)
+{
+	return number < PLAIN_SEEDS && number % 3 == 0 ? number | LABEL_SEEDS : number;
+}
+
 /* Returns the bits that a recorded seed would have. Follows draw_engine(), whose choice of fencing it may replace. */
 static uint64_t draw_features(struct settings *settings, uint64_t seed)
 {
@@ -379,7 +410,8 @@ static uint64_t draw_features(struct settings *settings, uint64_t seed)
 
 void settings_draw(struct settings *settings, uint64_t seed)
 {
-	const bool is_recorded = seed >= PLAIN_SEEDS;
+	const bool has_labels = (seed & ~(PLAIN_SEEDS - 1)) == LABEL_SEEDS;
+	const bool is_recorded = seed >= PLAIN_SEEDS && !has_labels;
 	uint64_t features = seed;
 	struct random random;
 
@@ -398,6 +430,8 @@ void settings_draw(struct settings *settings, uint64_t seed)
 	draw_engine(settings, &random);
 	if (!is_recorded)
 		features = draw_features(settings, seed);
+	if (has_labels)
+		features = (features | LEGS_SEEDS | COMPARED_SEEDS) & ~SWITCHED_SEEDS;
 	draw_world(settings, &random);
 	draw_load(settings, &random);
 	draw_faults(settings, &random);
@@ -423,6 +457,8 @@ void settings_draw(struct settings *settings, uint64_t seed)
 		draw_kept(settings, seed);
 	if (features & SLOT_SEEDS)
 		draw_slots(settings, seed);
+	if (has_labels)
+		draw_labels(settings, seed);
 }
 
 void settings_calm(struct settings *settings, uint64_t seed, uint32_t node_count,
@@ -494,7 +530,9 @@ void settings_describe(const struct settings *settings, FILE *out)
 	if (settings->replaces_legs)
 		fprintf(out, "  clogd replaces legs that fail%s\n",
 			settings->spares ? ", by a spare too" : "");
-	if (settings->replaces_legs)
+	if (settings->has_labels)
+		fprintf(out, "  mirrors have labels\n");
+	else if (settings->replaces_legs)
 		describe_identities(settings, out);
 	if (settings->switched_off_s)
 		fprintf(out, "  but not daemons that start after %u s\n", settings->switched_off_s);

@@ -10,11 +10,11 @@
 #include "common/logargs.h"
 #include "tests/sim/base/random.h"
 
-#define NODES_MAX      16
-#define MIRRORS_MAX    2
-#define TABLE_LEGS_MAX 3
+#define NODES_MAX    16
+#define MIRRORS_MAX  2
+#define SET_LEGS_MAX 3
 /* Not the mirror's. The disks before it are: its legs, a spare, and those that take their places. */
-#define LEG_STRANGER      (TABLE_LEGS_MAX + 3)
+#define LEG_STRANGER      (SET_LEGS_MAX + 3)
 #define LEG_DEVICES       (LEG_STRANGER + 1)
 #define REGIONS_MAX       256
 #define BLOCKS_PER_REGION 4
@@ -56,6 +56,9 @@ enum fault_kind {
 	FAULT_FULL_STORE, /* that is full */
 	FAULT_OTHER_SIZE, /* a node starts a mirror with another size */
 	FAULT_REDEFINE,   /* a command on one node gives a mirror other disks, or a larger size */
+	FAULT_ROLLBACK,   /* a labelled disk is restored from a snapshot, while all nodes are off */
+	FAULT_LATE_LABEL, /* writes of labels stall, perhaps for longer than their timeout */
+	FAULT_STEP,       /* the power fails at some step of a command or helper that uses labels */
 	FAULT_KINDS,
 };
 
@@ -137,6 +140,7 @@ struct settings {
 	enum identity_kind identities[NODES_MAX + 1];
 	uint32_t raw_table_per_mille; /* that a mirror is started without clogctl */
 
+	bool has_labels;            /* all mirrors are labelled ones */
 	uint32_t spares;            /* for the legs of each mirror */
 	bool keeps_marks;           /* kernels have the module dm-log-clogd */
 	uint32_t slot_after_writes; /* 0: log devices have no room for slots */
@@ -169,7 +173,14 @@ struct settings {
 #define KEPT_SEEDS (UINT64_C(1) << 49)
 /* Those with this bit have log devices with slots. */
 #define SLOT_SEEDS (UINT64_C(1) << 47)
+/*
+ * Any seed below PLAIN_SEEDS with this bit added has labelled mirrors, and draws the rest. Without the bit it has none, so that
+ * a seed that was recorded before keeps its meaning.
+ */
+#define LABEL_SEEDS (UINT64_C(1) << 53)
 
+/* The seed that a run of fresh seeds uses for this number: every third one has labelled mirrors. */
+uint64_t settings_fresh_seed(uint64_t number);
 /* Everything from the seed. */
 void settings_draw(struct settings *settings, uint64_t seed);
 /* A calm cluster of `node_count` nodes with one mirror of 64 regions, for scenarios. */

@@ -8,6 +8,7 @@
 #include "tests/sim/base/fiber.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/kernel.h"
+#include "tests/sim/labels/process.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/shared/mirror.h"
@@ -36,6 +37,7 @@ struct world *world_new(const struct settings *settings, const struct trace *tra
 
 	world->settings = *settings;
 	world->trace = *trace;
+	list_init(&world->allocations);
 	random_init(&world->random_io, settings->chance, 2);
 	random_init(&world->random_bus, settings->chance, 3);
 	random_init(&world->random_load, settings->chance, 4);
@@ -64,6 +66,7 @@ void world_free(struct world *world)
 		if (node->kernel)
 			fiber_set_kill(node->kernel->fibers);
 	}
+	process_free_all(world);
 	clock_free(&world->clock);
 	arena_free(&world->arena);
 	free(world);

@@ -5,6 +5,7 @@
 
 #include "tests/sim/base/arena.h"
 #include "tests/sim/base/clock.h"
+#include "tests/sim/base/list.h"
 #include "tests/sim/base/random.h"
 #include "tests/sim/checks/excuses.h"
 #include "tests/sim/counts.h"
@@ -40,7 +41,13 @@ struct world {
 		uint32_t region;
 		bool is_found;
 	} planted;
-	uint32_t reinstalled; /* bits: nodes that have lost their files since all last met */
+	uint32_t reinstalled;    /* bits: nodes that have lost their files since all last met */
+	struct list allocations; /* of labels/process.h */
+	/* `strike` is called with the node whose process takes the last of so many steps; 0: never. */
+	struct {
+		uint32_t steps;
+		clock_function strike;
+	} step_trap;
 	bool load_stopped;
 	bool is_healing; /* no more faults */
 

@@ -53,6 +53,7 @@ struct fiber {
 	uint64_t timer_us;          /* when that timer is due; 0: there is none */
 	void (*run)(void *context);
 	void *argument;
+	void *local;
 };
 
 /* One simulation a process: the switch between fibers is the one thing that has no world to belong to. */
@@ -199,6 +200,12 @@ void fiber_sleep_us(uint64_t delay_us)
 	assert(current);
 	clock_after(current->set->clock, delay_us, resume, current, current->wait_number);
 	yield();
+}
+
+void **fiber_local(void)
+{
+	assert(current);
+	return &current->local;
 }
 
 static void leave_list(struct fiber *fiber)

@@ -42,6 +42,8 @@ void fiber_set_kill(struct fiber_set *set);
 void fiber_spawn(struct fiber_set *set, void (*run)(void *context), void *context);
 /* The rest is called from within a fiber. */
 void fiber_sleep_us(uint64_t delay_us);
+/* A variable that each fiber has for itself; NULL at first. */
+void **fiber_local(void);
 /* Waits to be woken; false when `timeout_us` passed first. */
 bool waitlist_wait(struct waitlist *list, uint64_t timeout_us);
 void fiber_lock(struct fiber_mutex *mutex);

@@ -46,16 +46,29 @@ static bool waits_for_daemon(const struct node *node, const struct mirror_set *s
 	return !met.is_answered;
 }
 
+/* A read device may turn to any of its legs at any time. */
+static bool has_given_up_leg(const struct mapped_device *device)
+{
+	const struct read_device *reads = &device->reads;
+
+	if (!device->mirror->labels)
+		return !device->block_io &&
+		       legs_have_given_up(&device->mirror->legs, device->live->leg_order[0]);
+	for (uint32_t i = 0; !reads->suspended && i < reads->live.count; i++)
+		if (legs_have_given_up(&device->mirror->legs, reads->live.legs[i].leg))
+			return true;
+	return false;
+}
+
 static bool reads_given_up(const struct node *node, const struct mirror *mirror)
 {
 	const struct mapped_device *device =
 		node->is_on ? node->kernel->devices[mirror->index] : NULL;
 
 	/* Which legs are complete is not known of disks that no helper has used yet. Their data is checked all the same. */
-	return device && device->live && !device->block_io &&
+	return device && device->live &&
 	       device->live->definition->devices_id <= mirror->definition->devices_id &&
-	       legs_have_given_up(&mirror->legs, device->live->leg_order[0]) &&
-	       !waits_for_daemon(node, device->live);
+	       has_given_up_leg(device) && !waits_for_daemon(node, device->live);
 }
 
 void check_first_legs(const struct mirror *mirror)
@@ -188,7 +201,8 @@ void check_no_error(const struct mapped_device *device, const struct bio *bio)
 		check_violated(world,
 			       &(struct violation){.kind = VIOLATION_IO_ERROR,
 						   .set = bio->set,
-						   .is_first_leg_only = bio->is_first_leg_only},
+						   .is_first_leg_only = bio->is_first_leg_only,
+						   .has_no_leg_left = bio->has_no_leg_left},
 			       "node %u: a %s of block %u ends with %d although a leg works",
 			       device->kernel->node->id,
 			       bio->is_flush   ? "flush"

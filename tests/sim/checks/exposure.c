@@ -456,7 +456,7 @@ static uint32_t of_error(const struct violation *violation)
 
 	if (set->kernel->world->healthy_since_us)
 		return 0;
-	if (!mirror_set_any_valid(set))
+	if (!mirror_set_any_valid(set) || violation->has_no_leg_left)
 		return EXCUSE_BIT(EACH_LEG_FAILED);
 	return violation->is_first_leg_only ? EXCUSE_BIT(FIRST_LEG_IN_RESYNC) : 0;
 }

@@ -21,6 +21,7 @@ struct bio {
 	bool is_flush;          /* of the legs' caches; it writes nothing */
 	bool is_wake;           /* a read of the mirror itself, for its worker */
 	bool is_first_leg_only; /* it may use no other, because of a resync */
+	bool has_no_leg_left;   /* each leg of the read device has had an error */
 	uint32_t region;
 	uint32_t block; /* of the mirror */
 	uint32_t value; /* number of the write, or what was read */

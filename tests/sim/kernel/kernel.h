@@ -13,6 +13,7 @@
 #include "common/ulog.h"
 #include "tests/sim/base/fiber.h"
 #include "tests/sim/base/list.h"
+#include "tests/sim/node/store.h"
 #include "tests/sim/settings.h"
 
 struct disk_set;
@@ -63,10 +64,15 @@ struct kernel {
 		uint32_t regions[REGIONS_MAX];
 		size_t count;
 		uint64_t luid;
-	} one_leg[MIRRORS_MAX];                        /* also in /run */
-	uint64_t live_luid[MIRRORS_MAX];               /* also in /run */
-	uint32_t suspended_id[MIRRORS_MAX];            /* also in /run */
-	const struct disk_set *disk_sets[MIRRORS_MAX]; /* also in /run; or NULL */
+	} one_leg[MIRRORS_MAX];                                /* also in /run */
+	uint64_t live_luid[MIRRORS_MAX];                       /* also in /run */
+	uint32_t suspended_id[MIRRORS_MAX];                    /* also in /run */
+	const struct disk_set *disk_sets[MIRRORS_MAX];         /* also in /run; or NULL */
+	struct store_file legs_entries[MIRRORS_MAX];           /* also in /run */
+	const struct label_record *label_records[MIRRORS_MAX]; /* also in /run; or NULL */
+	/* Of labelled mirrors: the lock of "clogctl up" and "down", and whether the unit that starts them runs. */
+	struct fiber_mutex start_locks[MIRRORS_MAX];
+	bool is_starting[MIRRORS_MAX];
 	/* Also in /run: the redefinition that the helper has last agreed to. */
 	struct next_table {
 		const struct definition *base, *definition; /* NULL: there is none */

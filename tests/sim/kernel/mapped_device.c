@@ -18,6 +18,8 @@ struct mapped_device *mapped_device_new(struct kernel *kernel, struct mirror *mi
 	device->suspended = true; /* no table yet: as good as */
 	device->block_io = true;
 	list_init(&device->deferred);
+	device->reads.suspended = true;
+	list_init(&device->reads.deferred);
 	return device;
 }
 
@@ -140,6 +142,10 @@ void mapped_device_remove(struct mapped_device *device)
 void mapped_device_submit(struct mapped_device *device, struct bio *bio)
 {
 	bio->device = device;
+	if (device->mirror->labels && !bio->is_write && !bio->is_wake) {
+		read_device_submit(device, bio);
+		return;
+	}
 	if (device->block_io) {
 		list_append(&device->deferred, &bio->list);
 		return;

@@ -7,6 +7,7 @@
 #define CLOGD_SIM_MAPPED_DEVICE_H
 
 #include "tests/sim/kernel/mirror_set.h"
+#include "tests/sim/kernel/read_device.h"
 
 struct table;
 
@@ -15,6 +16,8 @@ struct mapped_device {
 	struct mirror *mirror;
 	struct mirror_set *live;
 	struct mirror_set *loaded;
+	struct read_device
+		reads; /* of a labelled mirror; the rest is about the mirror target then */
 	bool suspended;
 	uint64_t resumed_us; /* when that ended last */
 	bool block_io;       /* DMF_BLOCK_IO_FOR_SUSPEND */

@@ -20,12 +20,12 @@ uint32_t mirror_set_choose(const struct mirror_set *set)
 		if (!set->error_count[index])
 			return index;
 	}
-	return TABLE_LEGS_MAX;
+	return SET_LEGS_MAX;
 }
 
 bool mirror_set_any_valid(const struct mirror_set *set)
 {
-	return mirror_set_choose(set) != TABLE_LEGS_MAX;
+	return mirror_set_choose(set) != SET_LEGS_MAX;
 }
 
 static void fail_mirror(struct mirror_set *set, uint32_t index, bool is_read)

@@ -117,7 +117,7 @@ static void do_recovery(struct mirror_set *set)
 	set->kernel->dm_events++;
 	set->in_sync = true;
 	set->leg_failure = false;
-	for (uint32_t i = 0; i < TABLE_LEGS_MAX; i++)
+	for (uint32_t i = 0; i < SET_LEGS_MAX; i++)
 		set->error_count[i] = 0;
 	set->write_errors = 0;
 }
@@ -133,8 +133,8 @@ static void do_reads(struct mirror_set *set, struct list *reads)
 		if (!bio->is_first_leg_only)
 			index = mirror_set_choose(set);
 		else if (set->error_count[index])
-			index = TABLE_LEGS_MAX;
-		if (index != TABLE_LEGS_MAX) {
+			index = SET_LEGS_MAX;
+		if (index != SET_LEGS_MAX) {
 			mirror_set_read(set, bio, index);
 		} else {
 			bio->status = -EIO;
@@ -414,6 +414,7 @@ struct mirror_set *mirror_set_new(struct kernel *kernel, struct mirror *mirror,
 		order_as_agreed(set, table->layout);
 	else
 		order_legs(set);
+	set->reads_pass_by = set->reads_pass_by || mirror->labels;
 	name_first(set, table->first_leg);
 	set->devices = devices;
 	set->has_wrong_log = !table->layout && log_disk != SAN_NONE &&

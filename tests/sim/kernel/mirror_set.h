@@ -31,10 +31,10 @@ struct mirror_set {
 	bool reads_pass_by; /* to the first leg: the others may lack data */
 	struct san_devices devices;
 	bool has_wrong_log;
-	uint32_t places[TABLE_LEGS_MAX];    /* of the table's n-th mirror; or LEG_NOTHING */
-	uint32_t leg_order[TABLE_LEGS_MAX]; /* the disks that it has there */
-	uint32_t default_mirror;            /* index into leg_order */
-	uint32_t error_count[TABLE_LEGS_MAX];
+	uint32_t places[SET_LEGS_MAX];    /* of the table's n-th mirror; or LEG_NOTHING */
+	uint32_t leg_order[SET_LEGS_MAX]; /* the disks that it has there */
+	uint32_t default_mirror;          /* index into leg_order */
+	uint32_t error_count[SET_LEGS_MAX];
 	uint32_t write_errors; /* bits by index: a write, a flush or a copy failed */
 	struct list reads;
 	struct list writes;
@@ -94,7 +94,7 @@ void mirror_set_write_default(struct mirror_set *set, struct bio *bio);
 void mirror_set_read(struct mirror_set *set, struct bio *bio, uint32_t index);
 /* Past the mirror, to the first leg. */
 void mirror_set_read_first(struct mirror_set *set, struct bio *bio);
-/* The mirror to read from, or TABLE_LEGS_MAX when all have failed. */
+/* The mirror to read from, or SET_LEGS_MAX when all have failed. */
 uint32_t mirror_set_choose(const struct mirror_set *set);
 bool mirror_set_any_valid(const struct mirror_set *set);
 void mirror_set_hold(struct mirror_set *set, struct bio *bio);

@@ -109,6 +109,9 @@ struct daemon {
 	struct legs_layout looked_legs[MIRRORS_MAX]; /* of its last look; no legs: none was given */
 	/* The numbers of the administrator's table that were given with these; 0: none was. */
 	uint32_t wanted_ids[MIRRORS_MAX], looked_ids[MIRRORS_MAX];
+	uint16_t looked_offline[MIRRORS_MAX];
+	uint32_t tended_ids
+		[MIRRORS_MAX]; /* of the table for which labels/helper.h has last tended */
 	uint64_t prepared_serials
 		[MIRRORS_MAX]; /* of the proposal that it has last asked its helper about */
 	uint32_t identified_ids[MIRRORS_MAX]; /* of the table whose disks it asked for last */

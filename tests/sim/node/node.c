@@ -72,6 +72,8 @@ void node_power_off(struct node *node)
 	exposure_power_fails(node);
 	fiber_set_kill(node->kernel->fibers);
 	node->kernel = NULL;
+	for (uint32_t i = 0; i < world->settings.mirror_count; i++)
+		san_remove_members(&world->mirrors[i]->san, node->id);
 	check_blackout(world);
 }
 
@@ -106,6 +108,15 @@ void node_start_daemon(struct node *node)
 			    standby_has_ended, node, node->power_epoch);
 	else
 		daemon_start(node);
+}
+
+struct daemon *node_listening_daemon(const struct node *node)
+{
+	struct daemon *daemon = node->daemon;
+
+	return daemon && !daemon->stopping && node->world->clock.now_us >= daemon->paused_until_us
+		       ? daemon
+		       : NULL;
 }
 
 void node_cut_off(struct node *node)

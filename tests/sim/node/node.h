@@ -53,6 +53,8 @@ void node_kill_daemon(struct node *node);
 /* killall -9 */
 void node_kill_daemon_and_standby(struct node *node);
 void node_start_daemon(struct node *node);
+/* The daemon, if it answers clogctl now; else NULL. */
+struct daemon *node_listening_daemon(const struct node *node);
 /* The others take it for dead, and it lives. */
 void node_cut_off(struct node *node);
 void node_is_back(struct node *node);

@@ -34,6 +34,7 @@ static void port_keep_legs(void *context, const char *uuid, const void *bytes, s
 
 	daemon->node->heard_legs[index] = daemon->to_store.legs[index] =
 		copy_file(daemon, bytes, size);
+	daemon->node->kernel->legs_entries[index] = daemon->to_store.legs[index];
 	daemon->node->has_unsaved = !store_retry(daemon);
 }
 
@@ -81,6 +82,9 @@ void store_recall(struct daemon *daemon)
 	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++) {
 		const char *uuid = daemon->world->mirrors[i]->uuid;
 
+		daemon->node->kernel->legs_entries[i] = store->legs[i];
+		if (!daemon->node->kernel->label_records[i])
+			daemon->node->kernel->label_records[i] = store->labels[i];
 		if (store->legs[i].size)
 			engine_recall_legs(daemon->engine, uuid, store->legs[i].bytes,
 					   store->legs[i].size);
@@ -118,6 +122,17 @@ bool store_allows(struct daemon *daemon, uint32_t mirror, const struct legs_layo
 struct legs_entry store_heard_entry(const struct node *node, uint32_t mirror)
 {
 	return decode_entry(&node->heard_legs[mirror]);
+}
+
+struct legs_entry store_published_entry(const struct node *node, uint32_t mirror)
+{
+	return decode_entry(&node->kernel->legs_entries[mirror]);
+}
+
+void store_keep_label(struct daemon *daemon, uint32_t mirror, const struct label_record *record)
+{
+	daemon->to_store.labels[mirror] = record;
+	(void)store_retry(daemon);
 }
 
 void store_lose(struct node *node)

@@ -12,6 +12,7 @@
 struct daemon;
 struct disk_set;
 struct engine_ports;
+struct label_record;
 struct legs_entry;
 struct legs_layout;
 struct node;
@@ -23,7 +24,8 @@ struct store_file {
 
 struct store {
 	struct store_file legs[MIRRORS_MAX];
-	const struct disk_set *disk_sets[MIRRORS_MAX]; /* or NULL */
+	const struct disk_set *disk_sets[MIRRORS_MAX];  /* or NULL */
+	const struct label_record *labels[MIRRORS_MAX]; /* or NULL */
 	struct store_file witness;
 };
 
@@ -36,6 +38,10 @@ bool store_retry(struct daemon *daemon);
 bool store_allows(struct daemon *daemon, uint32_t mirror, const struct legs_layout *layout);
 /* Of node->heard_legs; all zero if there is none. */
 struct legs_entry store_heard_entry(const struct node *node, uint32_t mirror);
+/* The same of what its last daemon has published in /run. */
+struct legs_entry store_published_entry(const struct node *node, uint32_t mirror);
+/* `record` may be NULL, and is not copied. */
+void store_keep_label(struct daemon *daemon, uint32_t mirror, const struct label_record *record);
 /* The node is reinstalled, while it is off. */
 void store_lose(struct node *node);
 

@@ -149,7 +149,7 @@ void batch_run_range(const struct story *story, uint64_t first, size_t count, ba
 	uint64_t *seeds = malloc(count * sizeof(*seeds));
 
 	for (size_t i = 0; seeds && i < count; i++)
-		seeds[i] = first + i;
+		seeds[i] = story ? first + i : settings_fresh_seed(first + i);
 	if (seeds)
 		batch_run(story, seeds, count, seen, context);
 	free(seeds);

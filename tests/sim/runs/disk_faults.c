@@ -218,7 +218,7 @@ static void draw_disks(struct world *world, const struct mirror *mirror, struct 
 		next->disks[leaving] = next->disks[--next->count];
 		next->disks[next->count] = SAN_NONE;
 	}
-	if (how != 3 && next->count <= TABLE_LEGS_MAX && (how != 5 || next->count < 2))
+	if (how != 3 && next->count <= SET_LEGS_MAX && (how != 5 || next->count < 2))
 		next->disks[next->count++] = (uint8_t)redefine_free_disk(mirror);
 	if (random_chance(random, 300) && next->count > 2) {
 		uint8_t first = next->disks[0];
@@ -227,7 +227,7 @@ static void draw_disks(struct world *world, const struct mirror *mirror, struct 
 		next->disks[1] = first;
 	}
 	next->spares =
-		next->count > TABLE_LEGS_MAX || (next->count > 2 && random_chance(random, 400));
+		next->count > SET_LEGS_MAX || (next->count > 2 && random_chance(random, 400));
 }
 
 void faults_redefine(struct world *world)
@@ -244,6 +244,8 @@ void faults_redefine(struct world *world)
 	if (how < 3) {
 		if (size <= REGIONS_MAX)
 			(void)redefine_grow(node, mirror, size);
+	} else if (mirror->labels) {
+		faults_change_labelled(world, mirror, node);
 	} else {
 		if (how < 5 && mirror->log_disk)
 			next.disks[LEGS_LOG_PLACE] =

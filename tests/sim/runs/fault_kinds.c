@@ -592,6 +592,9 @@ static void (*const kinds[FAULT_KINDS])(struct world *world) = {
 	[FAULT_FULL_STORE] = faults_fill_store,
 	[FAULT_OTHER_SIZE] = faults_give_other_size,
 	[FAULT_REDEFINE] = faults_redefine,
+	[FAULT_ROLLBACK] = faults_roll_back,
+	[FAULT_LATE_LABEL] = faults_stall_labels,
+	[FAULT_STEP] = faults_cut_power_at_step,
 };
 
 void faults_run_kind(struct world *world, enum fault_kind kind)

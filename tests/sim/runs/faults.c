@@ -96,6 +96,21 @@ static void reboot(struct node *node)
 		node->world->healthy_since_us = node->world->clock.now_us;
 }
 
+/* The administrator repeats a growth that has failed. A table that clogd cannot correct is stopped and started. */
+static void correct_labelled(struct node *node, const struct mapped_device *device)
+{
+	struct mirror *mirror = device->mirror;
+	const struct disk_set *set = node->kernel->disk_sets[mirror->index];
+
+	if (set && set->shape.size_sectors <
+			   (uint64_t)mirror->region_count * mirror->settings.region_size_sectors) {
+		(void)redefine_grow(node, mirror, mirror->region_count);
+	} else if (!device->closing && !device->administration.held) {
+		COUNT(node->world, RELOADS_BY_HAND);
+		admin_remove(node, mirror->index, true);
+	}
+}
+
 /* clogd repairs all that has failed. What is left is a table that it has refused, or that has another size. */
 static bool correct_table(struct node *node, const struct mapped_device *device)
 {
@@ -105,6 +120,10 @@ static bool correct_table(struct node *node, const struct mapped_device *device)
 		return true;
 	if (!mirror_set_has_wrong_disk(device->live) && redefine_is_left_to_clogd(device))
 		return device->live->region_count != mirror->region_count;
+	if (mirror->labels) {
+		correct_labelled(node, device);
+		return true;
+	}
 	if (node->world->is_healing)
 		redefine_update_units(mirror);
 	admin_reload(node, mirror->index);
@@ -154,9 +173,11 @@ static void heal_mirror(struct world *world, struct mirror *mirror)
 	legs_mend(&mirror->legs);
 	san_return(&mirror->san);
 	san_mend_names(&mirror->san);
-	for (uint32_t disk = SAN_LOG; mirror_log(mirror, disk); disk++) {
+	for (uint32_t disk = SAN_LOG; disk < SAN_DISKS; disk++) {
 		struct disk *log = mirror_log(mirror, disk);
 
+		if (!log)
+			continue;
 		for (uint32_t id = 1; id <= world->settings.node_count; id++)
 			log->bad[id] = log->bad_open[id] = false;
 		log->slow_factor = 1;

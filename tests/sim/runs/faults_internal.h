@@ -26,4 +26,11 @@ void faults_redefine(struct world *world);
 void faults_reinstall(struct world *world);
 void faults_fill_store(struct world *world);
 
+/* label_faults.c */
+/* Some "clogctl leg" command. */
+void faults_change_labelled(struct world *world, struct mirror *mirror, struct node *node);
+void faults_cut_power_at_step(struct world *world);
+void faults_roll_back(struct world *world);
+void faults_stall_labels(struct world *world);
+
 #endif

@@ -82,7 +82,10 @@ const struct story *scenarios_at(size_t index)
 	if (index < disk_story_count)
 		return &disk_stories[index];
 	index -= disk_story_count;
-	return index < redefine_story_count ? &redefine_stories[index] : NULL;
+	if (index < redefine_story_count)
+		return &redefine_stories[index];
+	index -= redefine_story_count;
+	return index < label_story_count ? &label_stories[index] : NULL;
 }
 
 const struct story *scenarios_find(const char *name)

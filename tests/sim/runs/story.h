@@ -111,6 +111,10 @@ extern const size_t disk_story_count;
 extern const struct story redefine_stories[];
 extern const size_t redefine_story_count;
 
+/* label_stories.c */
+extern const struct story label_stories[];
+extern const size_t label_story_count;
+
 /* known_failures.c */
 struct known_failure {
 	struct story story;

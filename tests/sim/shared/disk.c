@@ -128,6 +128,13 @@ static void read_slots(struct disk *disk)
 	regionset_free(regions);
 }
 
+void disk_restore(struct disk *disk, const uint8_t *bytes)
+{
+	memcpy(disk->bytes, bytes, disk->size_bytes);
+	read_header(disk);
+	read_slots(disk);
+}
+
 static bool is_dropped(const struct disk_access *access)
 {
 	const struct settings *settings = &access->disk->world->settings;
@@ -139,7 +146,8 @@ static bool is_dropped(const struct disk_access *access)
 
 static bool is_former(const struct disk *disk)
 {
-	return disk != disk->mirror->logs[0] && disk != disk->mirror->logs[1];
+	return !disk->mirror->labels && disk != disk->mirror->logs[0] &&
+	       disk != disk->mirror->logs[1];
 }
 
 /* A log device, another disk that is taken for one, or SAN_NONE: the device is gone. */
@@ -157,7 +165,8 @@ static bool reaches_log(const struct disk_access *access)
 
 static bool fails(const struct disk_access *access)
 {
-	return access->disk->bad[access->node->id] || reached_by(access) == SAN_NONE;
+	return access->disk->bad[access->node->id] || reached_by(access) == SAN_NONE ||
+	       !san_member_works(&access->disk->mirror->san, access->node->id, reached_by(access));
 }
 
 static uint32_t block_of(const struct disk *disk, uint32_t region)
@@ -332,7 +341,7 @@ static void finish(void *context, uint64_t argument)
 
 static uint32_t number_of(const struct disk_job *job)
 {
-	return job->kind == DISK_OPEN ? (uint32_t)strtoul(strchr(job->device, ':') + 1, NULL, 10)
+	return job->kind == DISK_OPEN ? san_parse_number(job->device)
 				      : (uint32_t)(job->handle - HANDLE_BASE);
 }
 

@@ -56,6 +56,8 @@ struct disk {
 struct disk *disk_new(struct world *world, struct mirror *mirror, uint32_t minor);
 /* It is a blank one from now on. */
 void disk_erase(struct disk *disk);
+/* It has these bytes from now on. */
+void disk_restore(struct disk *disk, const uint8_t *bytes);
 /* The daemon's job; its end comes as an input of the daemon. */
 void disk_submit(struct world *world, struct daemon *daemon, const struct disk_job *job);
 /* Does the device call the region clean, to a reader that knows slots? One that does not believes no more than that. */

@@ -56,7 +56,7 @@ void legs_show_exchange(struct legs *legs, uint32_t device)
 
 bool legs_reach(const struct legs *legs, uint32_t node, struct leg_device device)
 {
-	return !legs->broken[node][device.leg] &&
+	return !legs->broken[node][device.leg] && san_member_works(legs->san, node, device.leg) &&
 	       san_disk_at(legs->san, node, device.number) != SAN_NONE;
 }
 
@@ -240,7 +240,7 @@ bool legs_have_given_up(const struct legs *legs, uint32_t device)
 }
 
 /* Those that must be equal where the log says so, ascending. */
-static uint32_t list_complete(const struct legs *legs, uint32_t devices[TABLE_LEGS_MAX])
+static uint32_t list_complete(const struct legs *legs, uint32_t devices[SET_LEGS_MAX])
 {
 	const struct legs_layout *layout = find_layout(legs, legs->devices_id);
 	uint32_t count = 0;
@@ -259,7 +259,7 @@ static uint32_t list_complete(const struct legs *legs, uint32_t devices[TABLE_LE
 
 uint32_t legs_source(const struct legs *legs)
 {
-	uint32_t devices[TABLE_LEGS_MAX] = {legs->primary};
+	uint32_t devices[SET_LEGS_MAX] = {legs->primary};
 
 	if (legs->layouts)
 		(void)list_complete(legs, devices);
@@ -269,7 +269,7 @@ uint32_t legs_source(const struct legs *legs)
 static uint32_t find_difference(const struct legs *legs, const uint32_t (*data)[BLOCKS_MAX],
 				uint32_t region)
 {
-	uint32_t devices[TABLE_LEGS_MAX] = {0}, count = list_complete(legs, devices);
+	uint32_t devices[SET_LEGS_MAX] = {0}, count = list_complete(legs, devices);
 
 	for (uint32_t leg = 1; leg < count; leg++)
 		for (uint32_t i = 0; i < BLOCKS_PER_REGION; i++)
@@ -293,7 +293,7 @@ void legs_describe_difference(const struct legs *legs, uint32_t region,
 			      char text[LEGS_DIFFERENCE_SIZE])
 {
 	uint32_t leg = legs_differ(legs, region), block = region * BLOCKS_PER_REGION;
-	uint32_t devices[TABLE_LEGS_MAX] = {0}, first;
+	uint32_t devices[SET_LEGS_MAX] = {0}, first;
 
 	(void)list_complete(legs, devices);
 	first = devices[0];
@@ -308,7 +308,7 @@ void legs_describe_difference(const struct legs *legs, uint32_t region,
 
 bool legs_all_have(const struct legs *legs, uint32_t block, uint32_t value)
 {
-	uint32_t devices[TABLE_LEGS_MAX] = {0}, count = list_complete(legs, devices);
+	uint32_t devices[SET_LEGS_MAX] = {0}, count = list_complete(legs, devices);
 	uint32_t first = legs->content[devices[0]][block];
 
 	if (count < legs->count || (legs->used && legs->used->complete < legs->count) ||

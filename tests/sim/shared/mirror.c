@@ -6,6 +6,7 @@
 
 #include "cluster/state/mirror_record.h"
 #include "common/text_append.h"
+#include "tests/sim/labels/disks.h"
 #include "tests/sim/shared/disk.h"
 #include "tests/sim/world.h"
 
@@ -49,6 +50,10 @@ struct mirror *mirror_new(struct world *world, uint32_t index)
 		mirror->devices_id = mirror->recorded_id = 1;
 	if (world->settings.replaces_legs)
 		mirror->devices_id = mirror->recorded_id = CONFIGURED_ID;
+	if (world->settings.has_labels) {
+		mirror->labels = arena_new(&world->arena, sizeof(*mirror->labels));
+		mirror->sync_now = LOG_SYNC_DEFAULT;
+	}
 	legs_init(&mirror->legs, world, mirror->settings.leg_count,
 		  mirror->settings.sync == LOG_SYNC_NONE);
 	if (mirror->settings.type == LOG_TYPE_DISK)
@@ -96,7 +101,7 @@ void mirror_replace_leg(struct mirror *mirror)
 
 struct disk *mirror_log(const struct mirror *mirror, uint32_t disk)
 {
-	return disk == SAN_LOG || disk == SAN_OTHER_LOG ? mirror->logs[disk - SAN_LOG] : NULL;
+	return disk >= SAN_LOG && disk < SAN_DISKS ? mirror->logs[disk - SAN_LOG] : NULL;
 }
 
 const struct definition *mirror_definition(const struct mirror *mirror, uint32_t devices_id)
@@ -181,6 +186,8 @@ void mirror_constructor(const struct mirror *mirror, const struct table *table, 
 		text_append(out, size, "clustered-core");
 	text_append(out, size, " %u%s%s", settings->region_size_sectors, sync_words[table->sync],
 		    settings->block_on_error ? " block_on_error" : "");
+	if (mirror->labels)
+		text_append(out, size, " " LOGARGS_LABELLED);
 	if (table->devices_id)
 		text_append(out, size, " devices:%u", table->devices_id);
 	if (table->first_leg)

@@ -11,6 +11,7 @@
 #include "tests/sim/shared/san.h"
 
 struct disk;
+struct labels;
 struct legs_layout;
 struct world;
 
@@ -50,7 +51,8 @@ struct mirror {
 	uint32_t devices_id, recorded_id;
 	struct legs legs;
 	struct disk *log_disk;                /* of the present definition; NULL for a core log */
-	struct disk *logs[2];                 /* SAN_LOG and SAN_OTHER_LOG, or NULL */
+	struct disk *logs[LEG_DEVICES];       /* from SAN_LOG on, or NULL */
+	struct labels *labels;                /* NULL: it has none */
 	const struct definition *definition;  /* with which clogd last had a node go on */
 	const struct definition *definitions; /* all that were ever proposed, the latest first */
 	uint32_t commands;                    /* that are about to redefine it */

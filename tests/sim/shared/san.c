@@ -2,15 +2,19 @@
 #include "tests/sim/shared/san.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "cluster/engine/node/ports.h"
+#include "cluster/state/label.h"
 #include "tests/sim/shared/disk.h"
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/world.h"
 
 #define FIRST_NUMBER 100 /* those below are the first ones of log devices */
 #define SECTOR_BYTES 512
+/* The digits of a label's identity are a serial number times this, plus the disk. */
+#define LABEL_DISKS 16
 
 static uint32_t new_number(struct san *san)
 {
@@ -30,9 +34,9 @@ static bool exists(const struct san *san, uint32_t disk)
 void san_init(struct san *san, struct mirror *mirror)
 {
 	san->mirror = mirror;
-	for (uint32_t disk = 0; disk < SAN_DISKS; disk++)
+	for (uint32_t disk = 0; disk <= SAN_OTHER_LOG; disk++)
 		san->serials[disk] = new_number(san);
-	for (uint32_t node = 1; node <= NODES_MAX && mirror->log_disk; node++)
+	for (uint32_t node = 1; node <= NODES_MAX && mirror->log_disk && !mirror->labels; node++)
 		san->numbers[node][SAN_LOG] = mirror->log_disk->minor;
 	san_return(san);
 	san_mend_names(san);
@@ -63,7 +67,7 @@ bool san_works(const struct san *san, uint32_t node, uint32_t disk)
 {
 	const struct mirror *mirror = san->mirror;
 
-	if (!number_of(san, node, disk))
+	if (!number_of(san, node, disk) || !san_member_works(san, node, disk))
 		return false;
 	if (disk >= SAN_LOG)
 		return !mirror_log(mirror, disk)->bad[node] &&
@@ -84,8 +88,20 @@ bool san_is_in_order(const struct san *san, uint32_t node)
 	return true;
 }
 
+static void write_label_id(uint32_t serial, uint32_t disk, char id[DISK_ID_SIZE])
+{
+	snprintf(id, DISK_ID_SIZE, LABEL_ID_PREFIX "%0*x%s", LABEL_ID_DIGITS,
+		 serial * LABEL_DISKS + san_host_of(disk), disk >= SAN_LOG ? LABEL_LOG_SUFFIX : "");
+}
+
 void san_identify(const struct san *san, uint32_t node, uint32_t disk, char id[DISK_ID_SIZE])
 {
+	if (san->mirror->labels) {
+		*id = '\0';
+		if (san->numbers[node][disk])
+			write_label_id(san->members[node][san_host_of(disk)].serial, disk, id);
+		return;
+	}
 	switch (san->mirror->world->settings.identities[node]) {
 	case IDENTITY_WWID:
 		snprintf(id, DISK_ID_SIZE, "naa.%u", san->serials[disk]);
@@ -225,7 +241,77 @@ uint32_t san_choose_log(const struct san *san, const struct disk_job *job, uint3
 	return choice.source == DISK_AS_NAMED ? number : 0;
 }
 
+/* --- labelled mirrors --- */
+
+uint32_t san_host_of(uint32_t disk)
+{
+	return disk >= SAN_LOG ? disk - SAN_LOG : disk;
+}
+
+bool san_member_works(const struct san *san, uint32_t node, uint32_t disk)
+{
+	uint32_t host = san_host_of(disk);
+
+	return !san->mirror->labels ||
+	       (san->paths[node][host] && san->members[node][host].path == san->paths[node][host] &&
+		!san->mirror->legs.broken[node][host]);
+}
+
+void san_new_label_id(struct san *san, uint32_t disk, char id[DISK_ID_SIZE])
+{
+	write_label_id(new_number(san), disk, id);
+}
+
+static uint32_t digits_of(const char *id)
+{
+	return (uint32_t)strtoul(id + strlen(LABEL_ID_PREFIX), NULL, 16);
+}
+
+uint32_t san_disk_of_label(const char *id)
+{
+	return digits_of(id) % LABEL_DISKS;
+}
+
+struct san_member *san_find_member(struct san *san, uint32_t node, const char *id)
+{
+	struct san_member *member =
+		label_is_id(id) ? &san->members[node][san_disk_of_label(id)] : NULL;
+
+	return member && member->serial == digits_of(id) / LABEL_DISKS ? member : NULL;
+}
+
+uint32_t san_need_member(struct san *san, uint32_t node, const char *id)
+{
+	uint32_t disk = san_disk_of_label(id);
+
+	if (!san_find_member(san, node, id)) {
+		san->members[node][disk] = (struct san_member){digits_of(id) / LABEL_DISKS, 0};
+		san->numbers[node][disk] = new_number(san);
+		san->numbers[node][SAN_LOG + disk] = new_number(san);
+	}
+	return san->numbers[node][strchr(id, '/') ? SAN_LOG + disk : disk];
+}
+
+void san_remove_members(struct san *san, uint32_t node)
+{
+	if (!san->mirror->labels)
+		return;
+	memset(san->members[node], 0, sizeof(san->members[node]));
+	memset(san->numbers[node], 0, sizeof(san->numbers[node]));
+}
+
+uint32_t san_parse_number(const char *number)
+{
+	return (uint32_t)strtoul(strchr(number, ':') + 1, NULL, 10);
+}
+
 /* --- accidents --- */
+
+static uint32_t *number_of_disk(struct san *san, uint32_t node, uint32_t disk)
+{
+	return san->mirror->labels ? &san->paths[node][san_host_of(disk)]
+				   : &san->numbers[node][disk];
+}
 
 void san_vanish(struct san *san, uint32_t nodes, uint32_t disk)
 {
@@ -233,7 +319,7 @@ void san_vanish(struct san *san, uint32_t nodes, uint32_t disk)
 	      nodes >> 1);
 	for (uint32_t node = 1; node <= NODES_MAX; node++)
 		if (nodes & NODE_BIT(node))
-			san->numbers[node][disk] = 0;
+			*number_of_disk(san, node, disk) = 0;
 }
 
 void san_stranger_takes_log_number(struct san *san, uint32_t nodes)
@@ -248,8 +334,8 @@ void san_return(struct san *san)
 {
 	for (uint32_t node = 1; node <= san->mirror->world->settings.node_count; node++)
 		for (uint32_t disk = 0; disk < SAN_DISKS; disk++)
-			if (exists(san, disk) && !san->numbers[node][disk])
-				san->numbers[node][disk] = new_number(san);
+			if (exists(san, disk) && !*number_of_disk(san, node, disk))
+				*number_of_disk(san, node, disk) = new_number(san);
 }
 
 void san_swap_names(struct san *san, uint32_t node, uint8_t place, uint8_t other)

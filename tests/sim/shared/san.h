@@ -5,6 +5,9 @@
  * table does not reach a disk again that has vanished and returned.
  *
  * A disk is called by its role: one that can be a leg or spare by its index in legs.h, LEG_STRANGER, SAN_LOG or SAN_OTHER_LOG.
+ *
+ * The tables of a labelled mirror hold the numbers of its members instead (daemons/shared/label_member.h). These stay when the
+ * disk vanishes, and reach it again when they are mapped anew. The log area on a disk has the role SAN_LOG plus its index.
  */
 #ifndef CLOGD_SIM_SAN_H
 #define CLOGD_SIM_SAN_H
@@ -20,7 +23,7 @@ struct mirror;
 
 #define SAN_LOG       (LEG_DEVICES + 1)
 #define SAN_OTHER_LOG (SAN_LOG + 1) /* the two take each other's place */
-#define SAN_DISKS     (SAN_OTHER_LOG + 1)
+#define SAN_DISKS     (SAN_LOG + LEG_DEVICES)
 #define SAN_NONE      SAN_DISKS
 
 /* What a device-set number stands for. */
@@ -37,6 +40,12 @@ struct san_devices {
 	uint32_t numbers[DISK_PLACES];
 };
 
+/* The two devices that a node has for the data and the log area of a labelled disk. */
+struct san_member {
+	uint32_t serial; /* in their identity; 0: there are none */
+	uint32_t path;   /* that they map; 0: they fail all I/O */
+};
+
 struct san {
 	struct mirror *mirror;
 	uint32_t serials[SAN_DISKS];
@@ -44,6 +53,9 @@ struct san {
 	uint8_t names[NODES_MAX + 1][SAN_DISKS];    /* where the name of each leads to */
 	uint32_t made;                              /* serials and numbers so far */
 	bool stranger_is_empty;
+	/* Only of a labelled mirror. */
+	uint32_t paths[NODES_MAX + 1][SAN_DISKS]; /* the numbers of the disks themselves, or 0 */
+	struct san_member members[NODES_MAX + 1][LEG_DEVICES];
 };
 
 /* After the mirror has got its log device. */
@@ -84,6 +96,22 @@ struct san_choice san_choose(const struct san *san, const struct definition *nam
 
 /* The number of the device that such a job opens if the table names `number`; 0: none. */
 uint32_t san_choose_log(const struct san *san, const struct disk_job *job, uint32_t number);
+
+/* --- labelled mirrors --- */
+
+/* The disk itself for a leg, and the one that it is on for a log area. */
+uint32_t san_host_of(uint32_t disk);
+/* False if the member for that leg or log area maps no disk, or one whose path is broken. True for any other mirror. */
+bool san_member_works(const struct san *san, uint32_t node, uint32_t disk);
+void san_new_label_id(struct san *san, uint32_t disk, char id[DISK_ID_SIZE]);
+uint32_t san_disk_of_label(const char *id);
+/* `id`: of a disk or of its log area. NULL: that node has none with this identity. */
+struct san_member *san_find_member(struct san *san, uint32_t node, const char *id);
+/* Makes it if need be, and returns the number of the device with that identity. */
+uint32_t san_need_member(struct san *san, uint32_t node, const char *id);
+void san_remove_members(struct san *san, uint32_t node);
+/* Of MAJOR:MINOR. */
+uint32_t san_parse_number(const char *number);
 
 /* --- accidents; `nodes` are bits --- */
 

@@ -7,6 +7,8 @@
 #include "cluster/state/mirror_record.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/mapped_device.h"
+#include "tests/sim/labels/commands.h"
+#include "tests/sim/labels/process.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/shared/mirror.h"
@@ -73,6 +75,11 @@ static void run_create(void *context)
 	struct table table;
 
 	command->node->has_device[command->index] = true;
+	if (command->mirror->labels) {
+		process_enter(command->node, command->mirror);
+		commands_up();
+		return;
+	}
 	if (command->kernel->devices[command->index])
 		return;
 	device = mapped_device_new(command->kernel, command->mirror);
@@ -111,6 +118,23 @@ static bool wait_until_closed(struct mapped_device *device)
 	return true;
 }
 
+bool admin_remove_device(struct mapped_device *device)
+{
+	uint32_t index = device->mirror->index;
+
+	device->closing = true;
+	if (!wait_until_closed(device)) {
+		device->closing = false;
+		return false;
+	}
+	fiber_lock(&device->administration);
+	mapped_device_remove(device);
+	device->kernel->devices[index] = NULL;
+	device->kernel->next_tables[index] = (struct next_table){0};
+	fiber_unlock(&device->administration);
+	return true;
+}
+
 static void run_remove(void *context)
 {
 	struct command *command = context;
@@ -118,17 +142,10 @@ static void run_remove(void *context)
 
 	if (!device || device->closing)
 		return;
-	device->closing = true;
-	if (!wait_until_closed(device)) {
-		device->closing = false;
+	process_enter(command->node, command->mirror);
+	if (command->mirror->labels ? !commands_down() : !admin_remove_device(device))
 		return;
-	}
-	fiber_lock(&device->administration);
 	command->node->has_device[command->index] = command->flag;
-	mapped_device_remove(device);
-	command->kernel->devices[command->index] = NULL;
-	command->kernel->next_tables[command->index] = (struct next_table){0};
-	fiber_unlock(&device->administration);
 	if (!command->flag)
 		return;
 	sleep_ms(command, 0, 8000);
@@ -372,8 +389,7 @@ static int hold_if_idle(const struct command *command)
 		return -ENOENT;
 	if (device->administration.held || (device->loaded && device->suspended != held))
 		return -EBUSY;
-	if (held && !device->suspended && device->live->layout &&
-	    legs_is_split(device->live->layout))
+	if (held && !device->suspended && device->live->reads_pass_by)
 		return -EOPNOTSUPP;
 	fiber_lock(&device->administration);
 	if (held)

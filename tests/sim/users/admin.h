@@ -14,6 +14,8 @@ struct node;
 void admin_create(struct node *node, uint32_t mirror);
 /* Removes it; with `again`, makes it again after some time. */
 void admin_remove(struct node *node, uint32_t mirror, bool again);
+/* From a fiber. False: it stays open. */
+bool admin_remove_device(struct mapped_device *device);
 /* Suspends it for a while. */
 void admin_cycle(struct node *node, uint32_t mirror, bool noflush);
 /* dmsetup resume; from a fiber that has the device's lock. */

@@ -6,6 +6,8 @@
 #include "cluster/state/stack.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/mapped_device.h"
+#include "tests/sim/labels/helper.h"
+#include "tests/sim/labels/process.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/shared/mirror.h"
@@ -65,7 +67,7 @@ static struct stack_table describe(const struct mirror_set *set)
 
 static bool is_split(const struct mirror_set *set)
 {
-	return set->layout && legs_is_split(set->layout);
+	return set->reads_pass_by;
 }
 
 /* Which device of the stack the simulated one stands for, when this table is its live one. */
@@ -74,7 +76,17 @@ static enum stack_role role_of(const struct mirror_set *set)
 	return is_split(set) ? STACK_WRITE : STACK_TOP;
 }
 
-/* The devices around the mirror target exist only here: they follow from the layouts of its live and its loaded table. */
+static struct stack_table describe_reads(const struct read_table *table)
+{
+	return (struct stack_table){.target = table->count ? STACK_READS : STACK_NO_TABLE,
+				    .legs = (uint8_t)table->count,
+				    .had_errors = table->errors};
+}
+
+/*
+ * The devices around the mirror target exist only here: they follow from the layouts of its live and its loaded table. Only a
+ * labelled mirror has a read device of its own.
+ */
 static struct stack_observed observe(const struct command *command,
 				     const struct mapped_device *device,
 				     const struct definition *definition)
@@ -96,6 +108,12 @@ static struct stack_observed observe(const struct command *command,
 		.exists = true, .suspended = device->suspended, .live = describe(device->live)};
 	mirror->live.displaced = devices.displaced;
 	observed.devices[STACK_READ].exists = is_split(device->live);
+	if (command->mirror->labels) {
+		observed.readable_legs = legs_look_readable_legs(device, layout);
+		observed.devices[STACK_READ].suspended = device->reads.suspended;
+		observed.devices[STACK_READ].live = describe_reads(&device->reads.live);
+		observed.devices[STACK_READ].loaded = describe_reads(&device->reads.loaded);
+	}
 	if (!loaded)
 		return observed;
 	/* An administrator's table stays with the simulated device, for that is the one that he resumes. */
@@ -182,6 +200,29 @@ static void resume(const struct command *command, struct mapped_device *device,
 	}
 }
 
+static void apply_to_reads(const struct command *command, struct mapped_device *device,
+			   const struct definition *definition, struct stack_step step,
+			   uint8_t count)
+{
+	const struct legs_layout *layout = command->daemon->wanted_legs[command->index];
+
+	if (step.action == STACK_LOAD) {
+		const struct san_devices devices =
+			legs_look_at_devices(device->live, definition).chosen;
+
+		device->reads.loaded = (struct read_table){.count = count};
+		for (uint8_t i = 0; i < count; i++)
+			device->reads.loaded.legs[i] =
+				(struct leg_device){definition->disks[layout->places[i]],
+						    devices.numbers[layout->places[i]]};
+	} else if (step.action == STACK_SUSPEND) {
+		read_device_suspend(device);
+	} else if (step.action == STACK_RESUME) {
+		read_device_resume(device);
+		check_first_legs(command->mirror);
+	}
+}
+
 /* Only the steps that concern the mirror target have an effect. */
 static int apply(const struct command *command, struct mapped_device *device,
 		 const struct definition *definition, struct stack_step step)
@@ -216,6 +257,10 @@ static int reconcile(const struct command *command, struct mapped_device *device
 		int error;
 
 		device->has_new_legs = true;
+		if (command->mirror->labels)
+			process_step();
+		if (command->mirror->labels && step.role == STACK_READ)
+			apply_to_reads(command, device, definition, step, observed.readable_legs);
 		error = stack_advance(&observed, &wanted, step,
 				      apply(command, device, definition, step));
 		if (error)
@@ -257,8 +302,14 @@ static void run_half(const struct command *command, enum stack_barrier barrier)
 	if (!error) {
 		const struct definition *definition = wanted_definition(command, device);
 
-		error = definition ? reconcile(command, device, definition, barrier, &ready_id)
-				   : -ENODATA;
+		error = definition ? 0 : -ENODATA;
+		if (!error && command->mirror->labels && barrier == STACK_BARRIER_OPEN)
+			error = helper_secure_labels(layout);
+		if (!error)
+			error = reconcile(command, device, definition, barrier, &ready_id);
+		if (!error && command->mirror->labels && barrier == STACK_BARRIER_CLOSED &&
+		    !ready_id)
+			helper_refresh_labels();
 		fiber_unlock(&device->administration);
 	}
 	if (command->daemon->engine)

@@ -7,6 +7,8 @@
 #include "cluster/state/mirror_record.h"
 #include "cluster/state/stack.h"
 #include "tests/sim/kernel/mapped_device.h"
+#include "tests/sim/labels/helper.h"
+#include "tests/sim/labels/process.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/shared/mirror.h"
@@ -27,6 +29,8 @@ uint32_t legs_look_index_of(const struct daemon *daemon, const char *uuid)
 
 void legs_look_take_time(const struct command *command)
 {
+	if (command->mirror->labels)
+		process_enter(command->node, command->mirror);
 	fiber_sleep_us(random_delay(&command->kernel->world->random_io, HELPER_MS * US_PER_MS));
 }
 
@@ -77,6 +81,20 @@ void legs_helper_read_errors(struct daemon *daemon, const char *uuid)
 	admin_start(daemon->node, legs_look_index_of(daemon, uuid), false, run_read_errors);
 }
 
+/* As next_table_derive() and legs_child_attach_members(): a node that was starting the mirror has had no vote. */
+static void derive_next_table(struct kernel *kernel, struct mirror *mirror, uint32_t configured_id)
+{
+	const struct disk_set *set = kernel->disk_sets[mirror->index];
+
+	if (!set || set->shape.devices_id != configured_id)
+		return;
+	kernel->next_tables[mirror->index] = (struct next_table){
+		.definition = mirror_definition(mirror, configured_id),
+		.region_count = (uint32_t)(set->shape.size_sectors / mirror->settings.region_size_sectors)};
+	for (size_t i = 0; i < set->id_count; i++)
+		(void)san_need_member(&mirror->san, kernel->node->id, set->ids[i].id);
+}
+
 const struct definition *legs_look_definition(const struct mirror_set *live, uint32_t configured_id)
 {
 	const struct next_table *next = &live->kernel->next_tables[live->mirror->index];
@@ -85,6 +103,8 @@ const struct definition *legs_look_definition(const struct mirror_set *live, uin
 		return live->definition;
 	if (next->base && next->base->devices_id == configured_id)
 		return next->base;
+	if (live->mirror->labels && !(next->definition && next->definition->devices_id == configured_id))
+		derive_next_table(live->kernel, live->mirror, configured_id);
 	return next->definition && next->definition->devices_id == configured_id ? next->definition
 										 : NULL;
 }
@@ -134,6 +154,44 @@ struct legs_devices legs_look_at_devices(const struct mirror_set *live,
 	    live->devices.numbers[LEGS_LOG_PLACE] != numbers[LEGS_LOG_PLACE])
 		devices.displaced |= LEGS_LOG_BIT;
 	return devices;
+}
+
+/* As daemons/clogd/devices/observe.c. */
+uint8_t legs_look_readable_legs(const struct mapped_device *device,
+				const struct legs_layout *layout)
+{
+	const struct legs_entry entry =
+		store_published_entry(device->kernel->node, device->mirror->index);
+
+	return layout && entry.layout.devices_id == layout->devices_id ? stack_readable_legs(&entry)
+								       : 1;
+}
+
+/* As needs_other_reads() in daemons/clogd/devices/legs_child_look.c. */
+static bool needs_other_reads(const struct mapped_device *device, const struct legs_layout *layout,
+			      uint16_t failing)
+{
+	const struct read_table *reads = &device->reads.live;
+
+	if (!layout->count || layout->devices_id != device->live->devices_id)
+		return false;
+	return reads->errors ? !failing : reads->count != legs_look_readable_legs(device, layout);
+}
+
+/* Reading the labels takes time, in which the device may be removed. */
+static void look_at_labels(const struct command *command, const struct mapped_device *device,
+			   const struct definition *definition, struct legs_sight *sight)
+{
+	const struct legs_layout layout = command->daemon->looked_legs[command->index];
+	uint16_t failing = sight->failing;
+	uint16_t live = 0;
+
+	for (uint32_t i = 0; i < device->live->leg_count; i++)
+		live |= place_bit(device->live, i, definition);
+	helper_judge_labels(&layout, live | legs_places_in_use(&layout),
+			    command->daemon->looked_offline[command->index], sight);
+	if (device->live && needs_other_reads(device, &layout, (failing | sight->failing) & live))
+		sight->is_changing = true;
 }
 
 static void probe(const struct mirror_set *live, const struct definition *definition,
@@ -188,11 +246,17 @@ static void run_look(void *context)
 	sight.spares = definition->spares;
 	sight.is_changing = device->has_new_legs;
 	probe(device->live, definition, &daemon->looked_legs[command->index], &sight);
-	if (!store_retry(daemon))
-		sight.failing |= LEGS_CANNOT_KEEP;
 	sight.errors = read_errors(device->live, definition);
 	sight.table_id = device->live->devices_id;
+	if (command->mirror->labels)
+		look_at_labels(command, device, definition, &sight);
+	if (!daemon->engine)
+		return;
+	if (!store_retry(daemon))
+		sight.failing |= LEGS_CANNOT_KEEP;
 	daemon_push_legs_seen(daemon, command->mirror->uuid, 0, &sight);
+	if (command->mirror->labels)
+		helper_tend(daemon, &sight);
 }
 
 static void port_look(void *context, const char *uuid, uint32_t configured_id,
@@ -200,7 +264,7 @@ static void port_look(void *context, const char *uuid, uint32_t configured_id,
 {
 	struct daemon *daemon = context;
 
-	(void)offline;
+	daemon->looked_offline[legs_look_index_of(daemon, uuid)] = offline;
 	daemon->looked_ids[legs_look_index_of(daemon, uuid)] = configured_id;
 	daemon->looked_legs[legs_look_index_of(daemon, uuid)] =
 		layout ? *layout : (struct legs_layout){0};
@@ -270,7 +334,8 @@ static void run_find(void *context)
 	legs_look_take_time(command);
 	device = command->kernel->devices[command->index];
 	if (command->daemon->engine && device && device->live &&
-	    (device->has_new_legs || read_errors(device->live, device->live->definition)))
+	    (device->has_new_legs || device->reads.live.errors ||
+	     read_errors(device->live, device->live->definition)))
 		daemon_push_leg_failed(command->daemon, command->mirror->uuid);
 }
 

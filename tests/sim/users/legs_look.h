@@ -11,6 +11,8 @@ struct command;
 struct daemon;
 struct engine_ports;
 struct kernel;
+struct legs_layout;
+struct mapped_device;
 struct mirror_set;
 
 /* The devices that the helper would use on a node now. Masks are by place. */
@@ -22,7 +24,7 @@ struct legs_devices {
 
 /* The index of the mirror with this uuid in the world. */
 uint32_t legs_look_index_of(const struct daemon *daemon, const char *uuid);
-/* Sleeps for as long as a helper process needs to start. */
+/* Sleeps for as long as a helper process needs to start. For a labelled mirror the fiber is one then (labels/process.h). */
 void legs_look_take_time(const struct command *command);
 
 void legs_look_add_ports(struct engine_ports *ports);
@@ -33,6 +35,9 @@ const struct definition *legs_look_definition(const struct mirror_set *live,
 uint32_t legs_look_agreed_size(const struct mirror_set *live, const struct definition *definition);
 struct legs_devices legs_look_at_devices(const struct mirror_set *live,
 					 const struct definition *definition);
+/* As in struct stack_observed. `layout` may be NULL. */
+uint8_t legs_look_readable_legs(const struct mapped_device *device,
+				const struct legs_layout *layout);
 /* For the port read_errors. */
 void legs_helper_read_errors(struct daemon *daemon, const char *uuid);
 /* A new daemon looks for errors, and for what an earlier one has left suspended. */

@@ -7,6 +7,8 @@
 #include "cluster/state/redefine.h"
 #include "tests/sim/kernel/kernel.h"
 #include "tests/sim/kernel/mapped_device.h"
+#include "tests/sim/labels/helper.h"
+#include "tests/sim/labels/process.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/shared/mirror.h"
@@ -47,7 +49,8 @@ static void propose(struct request *request)
 		.kind = PROPOSAL_REDEFINE,
 		.timeout_ms = VOTE_MS,
 		.redefinition = {.base_id = request->base->devices_id,
-				 .shape = san_shape(&mirror->san, next, request->region_count)},
+				 .shape = san_shape(&mirror->san, next, request->region_count),
+				 .has_labels = mirror->labels},
 	};
 
 	TRACE(mirror->world, request->node->id,
@@ -172,9 +175,11 @@ void redefine_follow_table(const struct mapped_device *device)
 	const struct mirror_set *live = device->live;
 	struct mirror *mirror = device->mirror;
 	const struct legs_entry entry = store_heard_entry(device->kernel->node, mirror->index);
+	bool has_later_legs = mirror->labels && entry.layout.devices_id == live->devices_id &&
+			      live->definition == mirror->definition;
 
-	if (live->resumed != 0 || live->definition->devices_id <= mirror->definition->devices_id ||
-	    entry.configured_id != live->definition->devices_id)
+	if (live->resumed != 0 || entry.configured_id != live->definition->devices_id ||
+	    (live->definition->devices_id <= mirror->definition->devices_id && !has_later_legs))
 		return;
 	mirror->legs.used = mirror->legs.accepted =
 		legs_learn_layout(&mirror->legs, &entry.layout, live->definition);
@@ -213,6 +218,8 @@ static const char *check_new_disk(const struct mapped_device *device, uint32_t d
 	const struct san *san = &device->mirror->san;
 	uint32_t node = device->kernel->node->id;
 
+	if (device->mirror->labels && !helper_attach(disk))
+		return "it cannot read the label of the new disk";
 	if (!san_works(san, node, disk) || san->names[node][disk] != disk)
 		return "it does not see the new disk";
 	if (is_in_table(device->live, disk) || is_in_table(device->loaded, disk))
@@ -268,11 +275,15 @@ static void run_prepare(void *context)
 	const char *reason;
 
 	legs_look_take_time(command);
+	if (mirror->labels)
+		process_step();
 	if (!command->daemon->engine ||
 	    command->daemon->prepared_serials[command->index] != preparation->serial)
 		return;
 	reason = check(command->kernel->devices[command->index], &preparation->redefinition, &next,
 		       &vote);
+	if (!command->daemon->engine)
+		return;
 	vote.agrees = !reason;
 	if (reason)
 		snprintf(vote.reason, sizeof(vote.reason), "%s", reason);

@@ -12,17 +12,17 @@
 
 #define AGAIN_US (300 * US_PER_MS)
 
-static void ask(const struct command *command, uint32_t devices_id, uint16_t absent,
-		struct start_answer *answer)
+void start_ask_daemon(const struct node *node, const char *uuid, uint32_t devices_id,
+		      uint16_t absent, struct start_answer *answer)
 {
-	struct daemon *daemon = command->node->daemon;
+	struct daemon *daemon = node_listening_daemon(node);
 	struct engine_start start;
 
 	*answer = (struct start_answer){.verdict = ANSWER_NONE};
-	if (!daemon || daemon->stopping || daemon->world->clock.now_us < daemon->paused_until_us)
+	if (!daemon)
 		return;
-	engine_start_mirror(daemon->engine, daemon_now_ms(daemon), command->mirror->uuid,
-			    devices_id, absent, false, &start);
+	engine_start_mirror(daemon->engine, daemon_now_ms(daemon), uuid, devices_id, absent, false,
+			    &start);
 	daemon_settle(daemon);
 	*answer = (struct start_answer){
 		.verdict = start.verdict == START_READY   ? ANSWER_READY
@@ -100,7 +100,8 @@ bool start_correct_table(const struct command *command, bool gives_size, struct 
 		facts.set = set && start_plan_knows(set, &facts.named.shape) ? set : NULL;
 		table->devices_id =
 			facts.set ? set->shape.devices_id : facts.named.shape.devices_id;
-		ask(command, table->devices_id, plan.to_drop, &facts.answer);
+		start_ask_daemon(command->node, command->mirror->uuid, table->devices_id,
+				 plan.to_drop, &facts.answer);
 		facts.waited_ms = (mirror->world->clock.now_us - begun_us) / US_PER_MS;
 		devices = look_at_disks(command, unit, &facts);
 		start_plan_decide(&facts, &plan);

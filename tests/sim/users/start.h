@@ -4,9 +4,16 @@
 #define CLOGD_SIM_START_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct command;
+struct node;
+struct start_answer;
 struct table;
+
+/* The request "start". */
+void start_ask_daemon(const struct node *node, const char *uuid, uint32_t devices_id,
+		      uint16_t absent, struct start_answer *answer);
 
 /*
  * From a fiber. Corrects the administrator's table as the daemon and the disk set say: its disks, its first leg, its size and

@@ -1,0 +1,337 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tests/sim/labels/commands.h"
+
+#include <errno.h>
+#include <stdarg.h>
+#include <string.h>
+
+#include "common/text_append.h"
+#include "daemons/clogctl/commands/labelled_down.h"
+#include "daemons/clogctl/commands/labelled_up.h"
+#include "tests/sim/kernel/mapped_device.h"
+#include "tests/sim/labels/disks.h"
+#include "tests/sim/labels/process.h"
+#include "tests/sim/node/daemon.h"
+#include "tests/sim/node/node.h"
+#include "tests/sim/shared/mirror.h"
+#include "tests/sim/users/redefine.h"
+#include "tests/sim/world.h"
+
+#define UNIT_AGAIN_MS 10000 /* clogd-up.service */
+#define POLL_MS       100
+
+/* --- messages --- */
+
+int command_fail_to(const struct command *command, const char *format, ...)
+{
+	const struct process *process = process_current();
+	char text[LABELLED_REASON_SIZE];
+	va_list values;
+
+	(void)command;
+	va_start(values, format);
+	vsnprintf(text, sizeof(text), format, values);
+	va_end(values);
+	TRACE(process->world, process->node->id, "clogctl: %s", text);
+	return CTL_ATTENTION;
+}
+
+int command_fail_ask(int error)
+{
+	return command_fail_to(NULL, "%s", strerror(-error));
+}
+
+void disk_name(const struct disk_roots *roots, const char *number, char name[DISK_NAME_SIZE])
+{
+	(void)roots;
+	snprintf(name, DISK_NAME_SIZE, "%s", number);
+}
+
+/* --- up and down --- */
+
+static void await_daemon(void)
+{
+	for (;;) {
+		const struct daemon *daemon = node_listening_daemon(process_current()->node);
+		struct engine_status status = {0};
+
+		if (daemon)
+			engine_status(daemon->engine, &status);
+		if (status.joined && status.quorate)
+			return;
+		process_pause_ms(POLL_MS);
+	}
+}
+
+static bool run_up(const struct labelled_up *up)
+{
+	const struct process *process = process_current();
+	const char *word = process->mirror->uuid;
+	struct labelled_list list;
+	int status;
+
+	labelled_list_take(&list);
+	status = labelled_up(up, &list, &word, 1);
+	labelled_list_free(&list);
+	if (status)
+		COUNT(process->world, STARTS_REFUSED);
+	return !status;
+}
+
+bool commands_down(void)
+{
+	const char *word = process_current()->mirror->uuid;
+
+	return !labelled_down(NULL, &word, 1, false);
+}
+
+/* --- create, as daemons/clogctl/commands/cmd_create.c --- */
+
+static void make_record(const struct label_reading *reading, struct label_record *record)
+{
+	const struct mirror *mirror = process_current()->mirror;
+
+	*record = (struct label_record){
+		.region_size_sectors = mirror->settings.region_size_sectors,
+		.shape = san_shape(&mirror->san, mirror->definition, mirror->settings.region_count),
+		.set_generation = 1,
+	};
+	snprintf(record->name, sizeof(record->name), "%s", mirror->uuid);
+	snprintf(record->uuid, sizeof(record->uuid), "%s", mirror->uuid);
+	for (size_t i = 0; i < reading->count; i++)
+		memcpy(record->members[i].id, reading->disks[i].label.header.id, DISK_ID_SIZE);
+	text_append(record->members[LEGS_LOG_PLACE].id, DISK_ID_SIZE, "%s" LABEL_LOG_SUFFIX,
+		    reading->disks[0].label.header.id);
+	(void)label_set_option(record, LABELLED_UNFINISHED, true);
+}
+
+/* False: one cannot be read. */
+static bool read_given_disks(struct label_reading *reading)
+{
+	const struct mirror *mirror = process_current()->mirror;
+	bool all = true;
+
+	reading->count = mirror->definition->count;
+	for (uint32_t i = 0; i < reading->count; i++)
+		disks_number(i, reading->disks[i].number, DISK_NUMBER_SIZE);
+	label_reading_take(mirror->uuid, LABEL_DISK_PATIENT_MS, reading);
+	for (uint32_t i = 0; i < reading->count; i++)
+		all = all && !reading->disks[i].error;
+	return all;
+}
+
+/* Unless an earlier command has done that. */
+static bool write_labels(struct label_reading *reading)
+{
+	struct label_record record;
+
+	if (!read_given_disks(reading))
+		return false;
+	if (reading->newest.generation)
+		return true;
+	for (uint32_t disk = 0; disk < reading->count; disk++)
+		if (disks_format(disk, ""))
+			return false;
+	if (!read_given_disks(reading))
+		return false;
+	make_record(reading, &record);
+	return label_update_write(reading, &record, LABEL_DISK_PATIENT_MS) == 0;
+}
+
+static bool create(void)
+{
+	const struct mirror *mirror = process_current()->mirror;
+	struct labelled_up up = {.is_nosync = mirror->settings.sync == LOG_SYNC_NONE};
+	struct label_reading *reading = process_new(1, sizeof(*reading));
+	bool has_labels = mirror->labels->creation != CREATION_BEGUN || write_labels(reading);
+
+	process_free(reading);
+	if (!has_labels || !run_up(&up))
+		return false;
+	mirror->labels->creation = CREATION_STARTED;
+	up.options.cleared[0] = LABELLED_UNFINISHED;
+	if (!run_up(&up))
+		return false;
+	mirror->labels->creation = CREATION_FINISHED;
+	return true;
+}
+
+void commands_up(void)
+{
+	const struct process *process = process_current();
+	const struct labels *labels = process->mirror->labels;
+	struct node *node = process->node;
+	uint32_t index = process->mirror->index;
+
+	if (node->kernel->is_starting[index])
+		return;
+	node->kernel->is_starting[index] = true;
+	while (node->id != 1 && labels->creation == CREATION_BEGUN)
+		process_pause_ms(POLL_MS);
+	for (;;) {
+		await_daemon();
+		if (!node->has_device[index] ||
+		    (node->id == 1 && labels->creation != CREATION_FINISHED
+			     ? create()
+			     : run_up(&(struct labelled_up){0})))
+			break;
+		process_pause_ms(UNIT_AGAIN_MS);
+	}
+	node->kernel->is_starting[index] = false;
+}
+
+/* --- leg, as daemons/clogctl/commands/leg_redefine.c and redefine_plan.c --- */
+
+static bool is_complete(const struct definition *definition, const struct legs_entry *entry,
+			uint32_t disk)
+{
+	int place = definition_place_of(definition, disk);
+
+	return place >= 0 && (!entry->epoch || legs_is_complete(&entry->layout, (uint8_t)place));
+}
+
+static void insert(struct definition *next, uint8_t place, uint32_t disk)
+{
+	memmove(&next->disks[place + 1], &next->disks[place], next->count++ - place);
+	next->disks[place] = (uint8_t)disk;
+}
+
+/* A spare that is in use takes the place of a leg that is not. */
+static void take_out(struct definition *next, const struct legs_entry *entry, uint8_t place)
+{
+	uint8_t legs = next->count - next->spares;
+
+	if (place < legs && next->spares && legs_uses(&entry->layout, legs) &&
+	    !legs_uses(&entry->layout, place)) {
+		next->disks[place] = next->disks[legs];
+		place = legs;
+	}
+	next->spares -= place >= legs;
+	memmove(&next->disks[place], &next->disks[place + 1], next->count-- - place);
+}
+
+/* A leg with all data is best. */
+static void keep_log(struct definition *next, const struct definition *present,
+		     const struct legs_entry *entry)
+{
+	if (definition_place_of(next, next->disks[LEGS_LOG_PLACE] - SAN_LOG) >= 0)
+		return;
+	next->disks[LEGS_LOG_PLACE] = SAN_LOG + next->disks[0];
+	for (uint8_t place = next->count; place-- > 0;)
+		if (is_complete(present, entry, next->disks[place]))
+			next->disks[LEGS_LOG_PLACE] = SAN_LOG + next->disks[place];
+}
+
+/* False: it is refused, or the simulated kernel would have too many legs. */
+static bool plan(const struct leg_command *command, struct definition *next)
+{
+	const struct process *process = process_current();
+	const struct definition *present = process->mirror->definition;
+	const struct legs_entry entry =
+		store_published_entry(process->node, process->mirror->index);
+	int place = definition_place_of(present, command->disk);
+	uint8_t legs = present->count - present->spares;
+
+	*next = *present;
+	if (place < 0 && command->action != LEG_ADD && command->action != LEG_ADD_SPARE)
+		return false;
+	if (command->action == LEG_MOVE_LOG) {
+		next->disks[LEGS_LOG_PLACE] = (uint8_t)(SAN_LOG + command->disk);
+	} else if (command->action == LEG_REMOVE) {
+		take_out(next, &entry, (uint8_t)place);
+	} else if (command->action == LEG_REPLACE && !is_complete(present, &entry, command->disk)) {
+		next->disks[place] = (uint8_t)command->new_disk;
+	} else {
+		next->spares += command->action == LEG_ADD_SPARE;
+		insert(next, command->action == LEG_ADD_SPARE ? next->count : legs,
+		       command->new_disk);
+	}
+	keep_log(next, present, &entry);
+	legs = next->count - next->spares;
+	return legs >= 2 && legs <= SET_LEGS_MAX && next->spares <= 1;
+}
+
+/* The real command has all nodes check that. */
+static bool is_free(const struct mirror *mirror, uint32_t disk)
+{
+	for (uint32_t id = 1; id <= mirror->world->settings.node_count; id++) {
+		const struct kernel *kernel = mirror->world->nodes[id]->kernel;
+		const struct disk_set *set = kernel ? kernel->disk_sets[mirror->index] : NULL;
+		const struct mapped_device *device = kernel ? kernel->devices[mirror->index] : NULL;
+
+		if (set && definition_place_of(mirror_definition(mirror, set->shape.devices_id),
+					       disk) >= 0)
+			return false;
+		if (device && device->live &&
+		    definition_place_of(device->live->definition, disk) >= 0)
+			return false;
+	}
+	return !mirror->commands && definition_place_of(mirror->definition, disk) < 0;
+}
+
+static bool label_new_disk(const struct leg_command *command)
+{
+	const struct process *process = process_current();
+	struct mirror *mirror = process->mirror;
+	char replaces[DISK_ID_SIZE] = "";
+
+	if (command->action == LEG_REMOVE || command->action == LEG_MOVE_LOG)
+		return true;
+	if (command->action == LEG_REPLACE)
+		san_identify(&mirror->san, process->node->id, command->disk, replaces);
+	return is_free(mirror, command->new_disk) && disks_format(command->new_disk, replaces) == 0;
+}
+
+static bool run_leg(const struct leg_command *command)
+{
+	const struct process *process = process_current();
+	const struct mapped_device *device = process->node->kernel->devices[process->mirror->index];
+	const struct definition *present = process->mirror->definition;
+	const struct proposal_status *status;
+	struct definition next;
+
+	if (!device || !device->live || !plan(command, &next) || !label_new_disk(command))
+		return false;
+	process_step();
+	if (process->mirror->definition != present)
+		return false;
+	status = redefine_disks_to(process->node, process->mirror, &next);
+	while (status->state == PROPOSAL_VOTING)
+		process_pause_ms(POLL_MS);
+	return status->state == PROPOSAL_ACCEPTED;
+}
+
+void commands_execute_leg(const char *action, const char *leg, const char *disk)
+{
+	bool removes = strcmp(action, "remove") == 0;
+	const struct leg_command command = {.action = removes ? LEG_REMOVE : LEG_MOVE_LOG,
+					    .disk = san_disk_of_label(removes ? leg : disk)};
+
+	errno = run_leg(&command) ? 0 : EAGAIN;
+}
+
+struct leg_call {
+	struct node *node;
+	struct mirror *mirror;
+	struct leg_command command;
+};
+
+static void run_call(void *context)
+{
+	struct leg_call *call = context;
+
+	process_enter(call->node, call->mirror);
+	call->command.has_succeeded = run_leg(&call->command);
+	call->command.is_over = true;
+}
+
+const struct leg_command *commands_start_leg(struct node *node, struct mirror *mirror,
+					     struct leg_command command)
+{
+	struct leg_call *call = arena_new(&node->world->arena, sizeof(*call));
+
+	*call = (struct leg_call){node, mirror, command};
+	if (node->is_on)
+		fiber_spawn(node->kernel->fibers, run_call, call);
+	return &call->command;
+}

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The commands for a labelled mirror. "up" and "down" are the real ones. "create" and "leg" are models, which write the labels
+ * and ask the daemon in the same order as the real ones. All but commands_start_leg() are called from a process (process.h).
+ */
+#ifndef CLOGD_SIM_COMMANDS_H
+#define CLOGD_SIM_COMMANDS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct mirror;
+struct node;
+
+/* As the unit at boot: tries until the mirror is up here, or no longer wanted. Node 1 creates it first, or finishes that. */
+void commands_up(void);
+/* False: it is still up. */
+bool commands_down(void);
+
+struct leg_command {
+	enum { LEG_ADD, LEG_ADD_SPARE, LEG_REMOVE, LEG_REPLACE, LEG_MOVE_LOG } action;
+	uint32_t disk; /* that leaves, or gets the log */
+	uint32_t new_disk;
+	bool is_over, has_succeeded;
+};
+/* Returns where its outcome appears. A command that dies with its node is never over. */
+const struct leg_command *commands_start_leg(struct node *node, struct mirror *mirror,
+					     struct leg_command command);
+
+/* For real/redirect.h. The first one sets errno, to 0 if the command has succeeded. */
+void commands_execute_leg(const char *action, const char *leg, const char *disk);
+void commands_unlock(int lock);
+
+#endif

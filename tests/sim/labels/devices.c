@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* daemons/clogctl/commands/labelled_device.h, on the simulated kernel. */
+#include <errno.h>
+#include <string.h>
+
+#include "daemons/clogctl/commands/labelled_device.h"
+#include "tests/sim/kernel/mapped_device.h"
+#include "tests/sim/labels/commands.h"
+#include "tests/sim/labels/process.h"
+#include "tests/sim/node/node.h"
+#include "tests/sim/shared/mirror.h"
+#include "tests/sim/users/admin.h"
+#include "tests/sim/users/redefine.h"
+#include "tests/sim/world.h"
+
+static struct mapped_device **own_device(void)
+{
+	const struct process *process = process_current();
+
+	return &process->node->kernel->devices[process->mirror->index];
+}
+
+static struct fiber_mutex *start_lock(void)
+{
+	const struct process *process = process_current();
+
+	return &process->node->kernel->start_locks[process->mirror->index];
+}
+
+int labelled_device_lock(const char *name)
+{
+	(void)name;
+	fiber_lock(start_lock());
+	return 0;
+}
+
+void commands_unlock(int lock)
+{
+	(void)lock;
+	fiber_unlock(start_lock());
+}
+
+int labelled_device_find(const struct labelled_mirror *mirror)
+{
+	(void)mirror;
+	return *own_device() ? 0 : -ENXIO;
+}
+
+int dm_table_state(const char *name, struct dm_state *state)
+{
+	(void)name;
+	*state = (struct dm_state){.exists = *own_device()};
+	return 0;
+}
+
+/* --- its table --- */
+
+void labelled_device_describe(const struct label_record *record, struct table_request *request)
+{
+	*request = (struct table_request){.size_sectors = record->shape.size_sectors,
+					  .devices_id = record->shape.devices_id};
+}
+
+void labelled_device_put(struct table_request *request, uint8_t place, const char *number)
+{
+	(place == LEGS_LOG_PLACE ? &request->log : &request->legs[place])->number =
+		san_parse_number(number);
+}
+
+void table_line_put_first(struct table_request *request, uint8_t place)
+{
+	request->first_leg = place;
+}
+
+int table_line(const struct table_request *request, char *line, size_t line_size, char *reason,
+	       size_t reason_size)
+{
+	struct process *process = process_current();
+	struct arena *arena = &process->world->arena;
+	struct san_devices *devices = arena_new(arena, sizeof(*devices));
+	const struct table table = {
+		.region_count = (uint32_t)(request->size_sectors /
+					   process->mirror->settings.region_size_sectors),
+		.devices_id = request->devices_id,
+		.sync = request->sync,
+		.definition = mirror_definition(process->mirror, request->devices_id),
+		.first_leg = request->first_leg,
+		.devices = devices,
+	};
+
+	(void)line_size;
+	(void)reason;
+	(void)reason_size;
+	for (uint8_t place = 0; place < LEGS_MAX; place++)
+		devices->numbers[place] = (uint32_t)request->legs[place].number;
+	devices->numbers[LEGS_LOG_PLACE] = (uint32_t)request->log.number;
+	process->table = arena_copy(arena, &table, sizeof(table));
+	*line = '\0';
+	return 0;
+}
+
+/* --- creating and removing it --- */
+
+static void start(struct mapped_device *device, size_t readable)
+{
+	struct read_table reads = {.count = (uint32_t)readable};
+
+	for (uint32_t i = 0; i < reads.count; i++)
+		reads.legs[i] = mirror_set_leg(device->loaded, i);
+	device->reads.loaded = reads;
+	process_step();
+	mapped_device_resume(device, false);
+	redefine_follow_table(device);
+	process_step();
+	read_device_resume(device);
+}
+
+int labelled_device_create(const char *name, const char *line, size_t readable)
+{
+	const struct process *process = process_current();
+	struct mapped_device *device = mapped_device_new(process->node->kernel, process->mirror);
+	int error;
+
+	(void)name;
+	(void)line;
+	*own_device() = device;
+	fiber_lock(&device->administration);
+	error = mapped_device_load(device, process->table);
+	if (error)
+		*own_device() = NULL;
+	else
+		start(device, readable);
+	fiber_unlock(&device->administration);
+	return error;
+}
+
+bool labelled_device_is_open(const char *name)
+{
+	(void)name;
+	return *own_device() && (*own_device())->open_count;
+}
+
+int labelled_device_remove(const char *name)
+{
+	(void)name;
+	process_step();
+	return !*own_device() || admin_remove_device(*own_device()) ? 0 : -EBUSY;
+}
+
+int labelled_device_release_disks(const char *name)
+{
+	const struct process *process = process_current();
+
+	(void)name;
+	if (*own_device())
+		return -EBUSY;
+	san_remove_members(&process->mirror->san, process->node->id);
+	return 0;
+}

@@ -1,0 +1,304 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tests/sim/labels/disks.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster/state/label_verdict.h"
+#include "daemons/shared/label_scan.h"
+#include "tests/sim/base/fiber.h"
+#include "tests/sim/labels/process.h"
+#include "tests/sim/node/node.h"
+#include "tests/sim/shared/disk.h"
+#include "tests/sim/shared/mirror.h"
+#include "tests/sim/world.h"
+
+#define DELAY_US     500
+#define SECTOR_BYTES 512
+#define DISK_SECTORS (UINT64_C(1) << 30)
+
+void disks_number(uint32_t disk, char *number, size_t size)
+{
+	const struct process *process = process_current();
+
+	snprintf(number, size, "%u:%u", DISKS_MAJOR,
+		 process->mirror->san.paths[process->node->id][disk]);
+}
+
+/* The disk that has this number on that node, or a negative errno. */
+static int reach(const struct mirror *mirror, uint32_t node, uint32_t number)
+{
+	for (int disk = 0; number && disk < LEG_DEVICES; disk++)
+		if (mirror->san.paths[node][disk] == number)
+			return mirror->legs.broken[node][disk] ? -EIO : disk;
+	return -ENXIO;
+}
+
+/* --- reading --- */
+
+void label_disk_read(struct label_disk *disks, size_t count, unsigned int timeout_ms)
+{
+	const struct process *process = process_current();
+
+	(void)timeout_ms;
+	for (struct label_disk *disk = disks; disk < disks + count; disk++) {
+		int index;
+
+		fiber_sleep_us(50 + random_delay(&process->world->random_io, DELAY_US));
+		index = reach(process->mirror, process->node->id, san_parse_number(disk->number));
+		*disk->hardware_id = '\0';
+		disk->error = index < 0 ? index : 0;
+		disk->sectors = index < 0 ? 0 : DISK_SECTORS;
+		disk->sector_bytes = index < 0 ? 0 : SECTOR_BYTES;
+		disk->label =
+			index < 0 ? (struct label){0} : process->mirror->labels->areas[index].label;
+	}
+}
+
+bool label_disk_is(const struct label_disk *disk, const char *id)
+{
+	return disk->label.kind == LABEL_VALID && strcmp(disk->label.header.id, id) == 0;
+}
+
+bool label_disk_is_clone(const struct label_disk *disk)
+{
+	return label_is_clone(&disk->label.header, disk->hardware_id);
+}
+
+const char *label_disk_error_text(int error)
+{
+	return strerror(-error);
+}
+
+void label_scan_take(enum label_scan_scope scope, unsigned int timeout_ms, struct label_scan *scan)
+{
+	const struct process *process = process_current();
+	const struct san *san = &process->mirror->san;
+	uint32_t node = process->node->id;
+
+	*scan = (struct label_scan){.disks = process_new(LEG_DEVICES, sizeof(*scan->disks))};
+	for (uint32_t index = 0; index < LEG_DEVICES; index++) {
+		struct label_disk *disk = &scan->disks[scan->count];
+
+		if (!process->mirror->labels->areas[index].bytes ||
+		    (scope == LABEL_SCAN_FREE &&
+		     san->members[node][index].path == san->paths[node][index]))
+			continue;
+		disks_number(index, disk->number, sizeof(disk->number));
+		label_disk_read(disk, 1, timeout_ms);
+		scan->count += disk->label.kind != LABEL_NONE;
+	}
+}
+
+void label_scan_free(struct label_scan *scan)
+{
+	process_free(scan->disks);
+	*scan = (struct label_scan){0};
+}
+
+const struct label_disk *label_scan_find(const struct label_scan *scan, const char *id,
+					 const struct label_disk **twin)
+{
+	*twin = NULL;
+	for (size_t i = 0; i < scan->count; i++)
+		if (label_disk_is(&scan->disks[i], id))
+			return &scan->disks[i];
+	return NULL;
+}
+
+/* --- writing --- */
+
+struct label_write {
+	struct mirror *mirror;
+	struct node *node;
+	uint32_t power_epoch;
+	uint32_t number;
+	uint64_t offset;
+	int result; /* -ETIMEDOUT until it has landed */
+	struct waitlist waiting;
+	uint8_t block[LABEL_BLOCK_BYTES];
+};
+
+static void land(void *context, uint64_t argument)
+{
+	struct label_write *write = context;
+	struct world *world = write->mirror->world;
+	bool is_torn = write->node->power_epoch != write->power_epoch;
+	int disk = reach(write->mirror, write->node->id, write->number);
+	struct label_area *area;
+
+	(void)argument;
+	write->result = disk < 0 ? disk : 0;
+	waitlist_wake(&write->waiting);
+	if (disk < 0)
+		return;
+	area = &write->mirror->labels->areas[disk];
+	for (size_t at = 0; at < LABEL_BLOCK_BYTES; at += SECTOR_BYTES)
+		if (!is_torn || random_chance(&world->random_io, 600))
+			memcpy(area->bytes + write->offset + at, write->block + at, SECTOR_BYTES);
+	label_decode(area->bytes, &area->label);
+	if (is_torn)
+		COUNT(world, LABELS_TORN);
+	TRACE(world, write->node->id,
+	      "the label of disk %d of %s has epoch %llu, generation %llu%s", disk,
+	      write->mirror->uuid, (unsigned long long)area->label.record.entry.epoch,
+	      (unsigned long long)area->label.record.generation, is_torn ? " (torn)" : "");
+}
+
+/* The caller fills in the block before it lets time pass. */
+static struct label_write *start_write(uint32_t number, uint64_t offset, uint64_t earliest_us)
+{
+	const struct process *process = process_current();
+	struct world *world = process->world;
+	struct label_write *write = arena_new(&world->arena, sizeof(*write));
+	uint64_t stall_us =
+		earliest_us > world->clock.now_us ? earliest_us - world->clock.now_us : 0;
+
+	*write = (struct label_write){.mirror = process->mirror,
+				      .node = process->node,
+				      .power_epoch = process->node->power_epoch,
+				      .number = number,
+				      .offset = offset,
+				      .result = -ETIMEDOUT};
+	COUNT(world, LABEL_WRITES);
+	clock_after(&world->clock, stall_us + 50 + random_delay(&world->random_io, DELAY_US), land,
+		    write, 0);
+	return write;
+}
+
+static int await_write(struct label_write *write, uint64_t until_us)
+{
+	struct world *world = write->mirror->world;
+
+	if (write->result == -ETIMEDOUT && until_us > world->clock.now_us)
+		(void)waitlist_wait(&write->waiting, until_us - world->clock.now_us);
+	if (write->result == -ETIMEDOUT)
+		COUNT(world, LABELS_LATE);
+	return write->result;
+}
+
+void label_disk_write_record(const struct label_disk *const *disks, size_t count,
+			     const struct label_record *record, unsigned int timeout_ms,
+			     int *errors)
+{
+	const struct process *process = process_current();
+	const struct labels *labels = process->mirror->labels;
+	uint64_t until_us = process->world->clock.now_us + timeout_ms * US_PER_MS;
+	struct label_write *writes[LEGS_MAX] = {NULL};
+
+	for (size_t i = 0; i < count; i++) {
+		uint32_t number = san_parse_number(disks[i]->number);
+		int disk = reach(process->mirror, process->node->id, number);
+
+		errors[i] = disk < 0 ? disk : -ESTALE;
+		if (disk < 0 ||
+		    strcmp(labels->areas[disk].label.header.id, disks[i]->label.header.id) != 0)
+			continue;
+		writes[i] = start_write(number, label_record_offset(record),
+					labels->stalled_until_us[process->node->id][disk]);
+		label_record_encode(record, writes[i]->block);
+	}
+	process_step();
+	for (size_t i = 0; i < count; i++)
+		if (writes[i])
+			errors[i] = await_write(writes[i], until_us);
+}
+
+/* Only for clones, which no simulated disk is. */
+int label_disk_write_header(const char *number, const struct label_header *header)
+{
+	(void)number;
+	(void)header;
+	abort();
+}
+
+static void erase(struct mirror *mirror, uint32_t disk)
+{
+	struct label_area *area = &mirror->labels->areas[disk];
+
+	if (!area->bytes)
+		area->bytes = arena_new(&mirror->world->arena, LABEL_BYTES);
+	memset(area->bytes, 0, LABEL_BYTES);
+	area->label = (struct label){0};
+	if (!mirror->logs[disk])
+		mirror->logs[disk] = disk_new(mirror->world, mirror, 0);
+	disk_erase(mirror->logs[disk]);
+}
+
+int disks_format(uint32_t disk, const char *replaces)
+{
+	const struct process *process = process_current();
+	struct mirror *mirror = process->mirror;
+	uint32_t region_sectors = mirror->settings.region_size_sectors;
+	uint32_t number = mirror->san.paths[process->node->id][disk];
+	int error = reach(mirror, process->node->id, number);
+	struct label_header header = {0};
+
+	if (error < 0)
+		return error;
+	san_new_label_id(&mirror->san, disk, header.id);
+	TRACE(process->world, process->node->id, "disk %u of %s is labelled", disk, mirror->uuid);
+	snprintf(header.name, sizeof(header.name), "%s", mirror->uuid);
+	snprintf(header.uuid, sizeof(header.uuid), "%s", mirror->uuid);
+	snprintf(header.replaces, sizeof(header.replaces), "%s", replaces);
+	label_lay_out((uint64_t)REGIONS_MAX * region_sectors, region_sectors, &header);
+	erase(mirror, disk);
+	error = 0;
+	for (uint32_t copy = 0; copy < LABEL_HEADER_COPIES && !error; copy++) {
+		struct label_write *write =
+			start_write(number, LABEL_HEADER_OFFSET + copy * LABEL_BLOCK_BYTES, 0);
+
+		label_header_encode(&header, write->block);
+		process_step();
+		error = await_write(write, process->world->clock.now_us + US_PER_S);
+	}
+	return error;
+}
+
+/* --- snapshots --- */
+
+void disks_take_snapshot(struct mirror *mirror, uint32_t disk)
+{
+	struct arena *arena = &mirror->world->arena;
+	struct labels *labels = mirror->labels;
+
+	TRACE(mirror->world, 0, "a snapshot is taken of disk %u of %s", disk, mirror->uuid);
+	labels->snapshot.disk = disk;
+	labels->snapshot.area.label = labels->areas[disk].label;
+	labels->snapshot.area.bytes = arena_copy(arena, labels->areas[disk].bytes, LABEL_BYTES);
+	labels->snapshot.log =
+		arena_copy(arena, mirror->logs[disk]->bytes, mirror->logs[disk]->size_bytes);
+}
+
+bool disks_snapshot_is_outdated(const struct mirror *mirror)
+{
+	const struct labels *labels = mirror->labels;
+	const struct label *old = &labels->snapshot.area.label;
+	const struct legs_layout *used = mirror->legs.used;
+
+	for (uint32_t i = 0; labels->snapshot.area.bytes && i < mirror->legs.count; i++) {
+		uint32_t disk =
+			used && i < used->count ? used->places[i] : mirror->definition->disks[i];
+		const struct label_record *record = &labels->areas[disk].label.record;
+		int place = label_record_place_of(record, old->header.id);
+
+		if (place < 0 || record->members[place].generation <= old->record.generation)
+			return false;
+	}
+	return labels->snapshot.area.bytes;
+}
+
+void disks_roll_back(struct mirror *mirror)
+{
+	struct labels *labels = mirror->labels;
+	uint32_t disk = labels->snapshot.disk;
+
+	TRACE(mirror->world, 0, "disk %u of %s is rolled back", disk, mirror->uuid);
+	COUNT(mirror->world, ROLLBACKS);
+	labels->areas[disk] = labels->snapshot.area;
+	labels->snapshot.area.bytes = NULL;
+	disk_restore(mirror->logs[disk], labels->snapshot.log);
+	mirror->legs.exchanged |= 1U << disk;
+	mirror->exchanged = disk;
+}

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The labels on the disks of one mirror, as bytes. A write that is under way when its node loses power lands in part, and one
+ * that has timed out lands late. Also has the functions of daemons/shared/label_disk.h and label_scan.h.
+ */
+#ifndef CLOGD_SIM_LABEL_DISKS_H
+#define CLOGD_SIM_LABEL_DISKS_H
+
+#include "cluster/state/label.h"
+#include "tests/sim/settings.h"
+
+struct mirror;
+
+/* Of the device numbers that stand for whole disks (san.paths). */
+#define DISKS_MAJOR 8
+
+struct label_area {
+	uint8_t *bytes;     /* LABEL_BYTES; NULL: nothing was ever written */
+	struct label label; /* what they say */
+};
+
+struct labels {
+	struct label_area areas[LEG_DEVICES];
+	uint64_t stalled_until_us[NODES_MAX + 1][LEG_DEVICES]; /* no record lands before */
+	struct {
+		uint32_t disk;
+		struct label_area area; /* without bytes: there is no snapshot */
+		uint8_t *log;
+	} snapshot;
+	/* How far "clogctl create" has come. */
+	enum { CREATION_BEGUN, CREATION_STARTED, CREATION_FINISHED } creation;
+};
+
+/* The disk's present number on the node of the calling process, as MAJOR:MINOR. */
+void disks_number(uint32_t disk, char *number, size_t size);
+/* From a process. Gives the disk a new identity and an empty log area. `replaces`: as in the header. 0 or a negative errno. */
+int disks_format(uint32_t disk, const char *replaces);
+
+/* The array takes a snapshot of a disk that has a label. */
+void disks_take_snapshot(struct mirror *mirror, uint32_t disk);
+/* The other legs know of a later record on that disk. Without that, nobody can notice a rollback (docs/mirrors.md). */
+bool disks_snapshot_is_outdated(const struct mirror *mirror);
+/* Its label and its log area are those of the snapshot again. Its data is worthless, as that of an exchanged disk (legs.h). */
+void disks_roll_back(struct mirror *mirror);
+
+#endif

@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tests/sim/labels/helper.h"
+
+#include "daemons/clogd/devices/legs_child_label.h"
+#include "daemons/clogd/devices/legs_child_members.h"
+#include "daemons/clogd/devices/prepare_label.h"
+#include "daemons/shared/label_member.h"
+#include "tests/sim/labels/disks.h"
+#include "tests/sim/labels/process.h"
+#include "tests/sim/node/daemon.h"
+#include "tests/sim/node/node.h"
+#include "tests/sim/shared/mirror.h"
+
+#define TEND_AGAIN_MS 5000
+
+static struct legs_request request_for(const struct legs_layout *layout)
+{
+	return (struct legs_request){.uuid = process_current()->mirror->uuid,
+				     .has_layout = layout && layout->count,
+				     .layout = layout ? *layout : (struct legs_layout){0}};
+}
+
+int helper_secure_labels(const struct legs_layout *layout)
+{
+	const struct legs_request request = request_for(layout);
+
+	return legs_child_secure_labels(&request);
+}
+
+void helper_refresh_labels(void)
+{
+	const struct legs_request request = request_for(NULL);
+
+	legs_child_refresh_labels(&request);
+}
+
+void helper_judge_labels(const struct legs_layout *layout, uint16_t in_use, uint16_t offline,
+			 struct legs_sight *sight)
+{
+	struct legs_mirror *mirror = process_new(1, sizeof(*mirror));
+	struct legs_request request = request_for(layout);
+	struct legs_finding findings[DISK_PLACES];
+
+	request.offline = offline;
+	mirror->disks.list = sight->disks;
+	for (uint8_t place = 0; place < DISK_PLACES; place++)
+		findings[place] = (struct legs_finding){.works = !(sight->failing & ~offline &
+								   PLACE_BIT(place)),
+							.obstacle = sight->obstacles[place]};
+	sight->replaced = legs_child_judge_labels(&request, mirror, in_use, findings);
+	sight->failing = 0;
+	for (uint8_t place = 0; place < DISK_PLACES; place++) {
+		sight->failing |= findings[place].works ? 0 : PLACE_BIT(place);
+		sight->obstacles[place] = findings[place].obstacle;
+	}
+	sight->may_be_empty =
+		(uint16_t)((1U << sight->configured) - (1U << (sight->configured - sight->spares)));
+	process_free(mirror);
+}
+
+bool helper_attach(uint32_t disk)
+{
+	char device[DISK_NUMBER_SIZE];
+	struct label_disk found;
+
+	disks_number(san_host_of(disk), found.number, sizeof(found.number));
+	label_disk_read(&found, 1, LABEL_DISK_PATIENT_MS);
+	return found.label.kind == LABEL_VALID &&
+	       label_member_map(found.label.header.name, found.label.header.id, &found, device) ==
+		       0;
+}
+
+/* real/redirect.h runs the command without it. */
+void prepare_find_clogctl(char path[PATH_MAX])
+{
+	*path = '\0';
+}
+
+void helper_tend(struct daemon *daemon, const struct legs_sight *sight)
+{
+	const struct mirror *mirror = process_current()->mirror;
+	const struct mirror_shape *shape = &sight->disks.shape;
+	uint32_t *tended = &daemon->tended_ids[mirror->index];
+
+	if (sight->is_changing || *tended == sight->table_id)
+		return;
+	*tended = sight->table_id;
+	if (shape->count - shape->spares <= 2 && sight->table_id == shape->devices_id)
+		return;
+	while (daemon->engine && *tended == sight->table_id && legs_child_tend(mirror->uuid))
+		process_pause_ms(TEND_AGAIN_MS);
+}

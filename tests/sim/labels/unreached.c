@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What the real code calls only for things that are not simulated: disks without a label, destroyed mirrors, and so on. */
+#include <stdlib.h>
+
+#include "daemons/clogctl/commands/labelled_command.h"
+#include "daemons/shared/disk_placeholder.h"
+#include "daemons/shared/label_member.h"
+
+#pragma GCC diagnostic ignored "-Wunused-parameter"
+/* NOLINTBEGIN(misc-unused-parameters) */
+
+const struct disk_roots DISK_ROOTS;
+
+void disk_scan_choose(const struct disk_roots *roots, const struct disk_set *set, uint32_t node,
+		      struct disk_devices *disks, enum disk_source sources[DISK_PLACES])
+{
+	abort();
+}
+
+int disk_placeholder(uint8_t place, char number[DISK_NUMBER_SIZE])
+{
+	abort();
+}
+
+void labelled_forget(const char *uuid)
+{
+	abort();
+}
+
+int label_member_attach(const char *uuid, const char *id, const char *disk,
+			char device[DISK_NUMBER_SIZE])
+{
+	abort();
+}
+
+int label_member_detach(const char *uuid, const char *id)
+{
+	abort();
+}
+
+/* NOLINTEND(misc-unused-parameters) */

@@ -1,0 +1,420 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Stories about labelled mirrors. */
+#include "tests/sim/checks/check.h"
+#include "tests/sim/kernel/mapped_device.h"
+#include "tests/sim/labels/commands.h"
+#include "tests/sim/labels/disks.h"
+#include "tests/sim/node/daemon.h"
+#include "tests/sim/node/node.h"
+#include "tests/sim/runs/faults.h"
+#include "tests/sim/runs/run.h"
+#include "tests/sim/runs/story.h"
+#include "tests/sim/shared/mirror.h"
+#include "tests/sim/users/admin.h"
+#include "tests/sim/users/redefine.h"
+#include "tests/sim/world.h"
+
+#define NODES   3
+#define REGIONS 32
+
+static struct mirror *mirror_of(struct world *world)
+{
+	return world->mirrors[0];
+}
+
+static uint64_t count_copies(const struct world *world)
+{
+	return world->counts.of[COUNT_COPIES];
+}
+
+static bool has_log_on(struct world *world, uint32_t disk)
+{
+	for (uint32_t id = 1; id <= NODES; id++)
+		if (world->nodes[id]->is_on &&
+		    (!story_is_running(world, id) ||
+		     mirror_set_has_log_in_memory(story_device(world, id)->live) ||
+		     story_device(world, id)->live->definition->disks[LEGS_LOG_PLACE] !=
+			     SAN_LOG + disk))
+			return false;
+	return true;
+}
+
+static void power_cycle(struct world *world)
+{
+	story_power_off_all(world);
+	story_run_ms(world, 1000);
+	world_start(world);
+}
+
+static void expect_no_start(struct world *world)
+{
+	story_run_ms(world, 45000);
+	for (uint32_t id = 1; id <= NODES; id++)
+		story_expect(world, !world->nodes[id]->is_on || !story_device(world, id),
+			     "the mirror does not start");
+}
+
+/* --- legs that fail --- */
+
+static void tell_log_leaves_failed_leg(struct world *world)
+{
+	uint64_t copies;
+
+	story_start_fenced(world);
+	copies = count_copies(world);
+	story_break_leg(world, 0);
+	story_expect_writes(world);
+	STORY_AWAIT(world, has_log_on(world, 1));
+	story_write(world, 2, REGION(3));
+	power_cycle(world);
+	story_expect_writes(world);
+	run_converge(world);
+	story_expect(world, count_copies(world) - copies == NODES + 1,
+		     "only what the leg has missed is copied, also after a power failure");
+}
+
+static void tell_reads_pass_daemon(struct world *world)
+{
+	const struct read_table *reads;
+
+	story_start_fenced(world);
+	reads = &story_device(world, 1)->reads.live;
+	story_write(world, 2, REGION(3));
+	node_kill_daemon(world->nodes[1]);
+	story_legs(world)->broken[1][0] = true;
+	story_wait(story_start_read(world, 1, REGION(3)), 1000);
+	story_expect(world, reads->errors == 1, "the first leg is no longer read");
+	run_converge(world);
+	story_expect(world, reads->count == 2 && !reads->errors, "both legs are read again");
+}
+
+/* A node that reads a leg which lacks data fails the story. */
+static void tell_reads_spare_syncing_leg(struct world *world)
+{
+	story_start_fenced(world);
+	story_set_leg_offline(world, 1, 1, true);
+	story_run_ms(world, 5000);
+	for (uint32_t region = 0; region < REGIONS; region++)
+		story_write(world, 1, REGION(region));
+	story_limit_resync(world, 1024 * 1024);
+	story_set_leg_offline(world, 1, 1, false);
+	story_run_ms(world, 8000);
+	story_expect(world, !check_all_resynced(world), "the leg is being resynced");
+	run_converge(world);
+}
+
+/* --- which leg is the newest --- */
+
+/* The first leg fails, and is all that is there after a power failure. */
+static void leave_only_stale_leg(struct world *world)
+{
+	story_break_leg(world, 0);
+	story_expect_writes(world);
+	story_power_off_all(world);
+	faults_mend_disks(world);
+	san_vanish(&mirror_of(world)->san, world->all_nodes, 1);
+}
+
+static void tell_only_stale_leg_is_there(struct world *world)
+{
+	story_start_fenced(world);
+	leave_only_stale_leg(world);
+	for (uint32_t id = 1; id <= NODES; id++)
+		store_lose(world->nodes[id]);
+	world_start(world);
+	expect_no_start(world);
+	run_converge(world);
+}
+
+static void tell_all_nodes_are_reinstalled(struct world *world)
+{
+	story_start_fenced(world);
+	leave_only_stale_leg(world);
+	faults_mend_disks(world);
+	for (uint32_t id = 1; id <= NODES; id++)
+		store_lose(world->nodes[id]);
+	world_start(world);
+	story_expect_writes(world);
+	run_converge(world);
+}
+
+static void tell_labelled_starts_without_leg(struct world *world)
+{
+	story_start_fenced(world);
+	story_expect_writes(world);
+	san_vanish(&mirror_of(world)->san, world->all_nodes, 0);
+	power_cycle(world);
+	story_expect_writes(world);
+	run_converge(world);
+}
+
+static void tell_leg_is_rolled_back(struct world *world)
+{
+	story_start_fenced(world);
+	disks_take_snapshot(mirror_of(world), 0);
+	story_expect_writes(world);
+	admin_remove(world->nodes[2], 0, true);
+	story_run_ms(world, 10000);
+	story_power_off_all(world);
+	disks_roll_back(mirror_of(world));
+	world_start(world);
+	story_expect_writes(world);
+	run_converge(world);
+}
+
+/* Node 3 writes the record that drops a leg. That lands when the leg is back, and has a later one. */
+static void tell_label_lands_late(struct world *world)
+{
+	story_start_fenced(world);
+	mirror_of(world)->labels->stalled_until_us[3][1] = world->clock.now_us + 100 * US_PER_S;
+	story_break_leg(world, 0);
+	story_expect_write(world, 1);
+	faults_mend_disks(world);
+	story_run_ms(world, 110000);
+	story_expect(world, world->counts.of[COUNT_LABELS_LATE] > 0, "a write has timed out");
+	power_cycle(world);
+	story_expect_writes(world);
+	run_converge(world);
+}
+
+/* --- power failures at each step of a command --- */
+
+static void power_returns(void *context, uint64_t argument)
+{
+	(void)argument;
+	world_start(context);
+}
+
+static void cut_one(void *context, uint64_t argument)
+{
+	struct node *node = context;
+
+	(void)argument;
+	node_power_off(node);
+	clock_after(&node->world->clock, 5 * US_PER_S, power_returns, node->world, 0);
+}
+
+static void cut_all(void *context, uint64_t argument)
+{
+	story_power_off_all(((struct node *)context)->world);
+	cut_one(context, argument);
+}
+
+static bool is_settled(struct world *world)
+{
+	for (uint32_t id = 1; id <= NODES; id++)
+		if (!world->nodes[id]->is_on)
+			return false;
+	return !mirror_of(world)->commands && check_all_in_sync(world);
+}
+
+/* What clogd does by itself after a resync may begin a moment later. */
+static void settle(struct world *world)
+{
+	do {
+		story_run_ms(world, 1000);
+		if (!world_run_until(world, 200 * US_PER_S, is_settled)) {
+			check_explain(world);
+			check_fail(world, "the cluster does not settle");
+		}
+	} while (world_run_us(world, US_PER_S) && !is_settled(world));
+}
+
+/* Odd tellings begin with the node that takes the step, even ones with all nodes. */
+static void set_trap(struct world *world, uint32_t step)
+{
+	world->step_trap.steps = step;
+	world->step_trap.strike = (world->settings.seed + step) % 2 ? cut_all : cut_one;
+}
+
+/*
+ * Runs the command again and again, with a power failure one step later each time, until it ends before that. The steps of all
+ * nodes count. `finish` is what the administrator does afterwards, and leaves the mirror ready for the next round.
+ */
+static void fail_at_each_step(struct world *world, void (*begin)(struct world *world),
+			      void (*finish)(struct world *world))
+{
+	uint32_t step = 0;
+	bool has_struck;
+
+	story_start_fenced(world);
+	do {
+		set_trap(world, ++step);
+		for (uint32_t id = 1; id <= NODES; id++)
+			(void)story_start_write(world, id, REGION((step + 8 * id) % REGIONS));
+		story_run_ms(world, 20);
+		begin(world);
+		settle(world);
+		has_struck = !world->step_trap.steps;
+		world->step_trap.steps = 0;
+		if (finish && !world->failed)
+			finish(world);
+		if (!world->failed)
+			check_legs_equal(world);
+	} while (has_struck && !world->failed);
+	story_expect(world, step > 10, "the command has steps");
+}
+
+/* The command is repeated after each failure, and comes further each time. */
+static void tell_power_fails_in_create(struct world *world)
+{
+	world_start(world);
+	run_start_checks(world);
+	fencer_start(world);
+	for (uint32_t step = (uint32_t)world->settings.seed;
+	     mirror_of(world)->labels->creation != CREATION_FINISHED && !world->failed; step++) {
+		set_trap(world, step);
+		STORY_AWAIT(world, !world->step_trap.steps ||
+					   mirror_of(world)->labels->creation == CREATION_FINISHED);
+		story_run_ms(world, 1000);
+	}
+	world->step_trap.steps = 0;
+	settle(world);
+	story_expect_writes(world);
+	run_converge(world);
+}
+
+static void stop_and_start(struct world *world)
+{
+	for (uint32_t id = 1; id <= NODES; id++)
+		admin_remove(world->nodes[id], 0, true);
+}
+
+static void tell_power_fails_in_down_and_up(struct world *world)
+{
+	fail_at_each_step(world, stop_and_start, NULL);
+}
+
+static void start_leg(struct world *world, int action, uint32_t disk, uint32_t new_disk)
+{
+	(void)commands_start_leg(
+		world->nodes[2], mirror_of(world),
+		(struct leg_command){.action = action, .disk = disk, .new_disk = new_disk});
+}
+
+static uint8_t count_legs(struct world *world)
+{
+	return mirror_of(world)->definition->count;
+}
+
+static void add_leg(struct world *world)
+{
+	start_leg(world, LEG_ADD, 0, redefine_free_disk(mirror_of(world)));
+}
+
+/* The one that has the log. */
+static void remove_leg(struct world *world)
+{
+	start_leg(world, LEG_REMOVE, mirror_of(world)->definition->disks[LEGS_LOG_PLACE] - SAN_LOG,
+		  0);
+}
+
+static void reach_leg_count(struct world *world, uint8_t count)
+{
+	if (count_legs(world) == count)
+		return;
+	(count == 2 ? remove_leg : add_leg)(world);
+	settle(world);
+	story_expect(world, count_legs(world) == count, "the command succeeds when it is repeated");
+}
+
+static void finish_add(struct world *world)
+{
+	reach_leg_count(world, 3);
+	reach_leg_count(world, 2);
+}
+
+static void tell_power_fails_in_leg_add(struct world *world)
+{
+	fail_at_each_step(world, add_leg, finish_add);
+}
+
+static void finish_remove(struct world *world)
+{
+	reach_leg_count(world, 2);
+	reach_leg_count(world, 3);
+}
+
+static void tell_power_fails_in_leg_remove(struct world *world)
+{
+	fail_at_each_step(world, remove_leg, finish_remove);
+}
+
+/* Disks take turns: 0 and 1, then 1 and 2, and so on. */
+static void replace_oldest_leg(struct world *world)
+{
+	const uint8_t *disks = mirror_of(world)->definition->disks;
+
+	start_leg(world, LEG_REPLACE, disks[0], (disks[1] + 1U) % LEG_STRANGER);
+}
+
+static void finish_replace(struct world *world)
+{
+	story_expect(world, count_legs(world) == 2, "the replacement is completed or undone");
+}
+
+static void tell_power_fails_in_leg_replace(struct world *world)
+{
+	fail_at_each_step(world, replace_oldest_leg, finish_replace);
+}
+
+static void grow(struct world *world)
+{
+	(void)redefine_grow(world->nodes[2], mirror_of(world), mirror_of(world)->region_count + 1);
+}
+
+static void finish_grow(struct world *world)
+{
+	uint32_t regions = mirror_of(world)->region_count;
+
+	if (faults_repair(world))
+		settle(world);
+	for (uint32_t id = 1; id <= NODES && !world->failed; id++)
+		story_expect(world, story_device(world, id)->live->region_count == regions,
+			     "all nodes have the new size");
+}
+
+static void tell_power_fails_in_grow(struct world *world)
+{
+	fail_at_each_step(world, grow, finish_grow);
+}
+
+static void labelled(struct settings *settings)
+{
+	story_recommended(settings);
+	settings->has_labels = true;
+	settings->mark_ahead_regions = 0;
+	settings->mirrors[0].region_count = REGIONS;
+}
+
+static void labelled_with_three_legs(struct settings *settings)
+{
+	labelled(settings);
+	settings->mirrors[0].leg_count = 3;
+}
+
+#define STORY_WITH(name, tells, prepare)                                 \
+	{                                                                \
+#name, tells, NODES, LOG_TYPE_DISK, tell_##name, prepare \
+	}
+#define STORY(name, tells) STORY_WITH(name, tells, labelled)
+
+const struct story label_stories[] = {
+	STORY(log_leaves_failed_leg, "the log moves to the other leg, and keeps what is missed"),
+	STORY(reads_pass_daemon, "reads need no daemon, and go to the next leg after an error"),
+	STORY(reads_spare_syncing_leg, "they never go to a leg that lacks data"),
+	STORY(only_stale_leg_is_there, "a stale leg does not start, whatever its label says"),
+	STORY(all_nodes_are_reinstalled, "the labels alone tell which leg is the newest"),
+	STORY(labelled_starts_without_leg,
+	      "nodes that remember start without the leg with the log"),
+	STORY(leg_is_rolled_back, "a leg that is restored from a snapshot gets a full copy"),
+	STORY(label_lands_late, "a write that has timed out does not hide later records"),
+	STORY(power_fails_in_create, "the command is repeated until it succeeds"),
+	STORY(power_fails_in_down_and_up, "at each step, on one node or on all"),
+	STORY(power_fails_in_leg_add, "the same while a leg is added"),
+	STORY_WITH(power_fails_in_leg_remove, "or the leg with the log is removed",
+		   labelled_with_three_legs),
+	STORY(power_fails_in_leg_replace, "or a leg is replaced"),
+	STORY(power_fails_in_grow, "or the mirror grows"),
+};
+const size_t label_story_count = sizeof(label_stories) / sizeof(label_stories[0]);
