@@ -85,6 +85,11 @@
 	BUG(NEW_LEG_IS_OLD, "new-leg-is-old",                                                      \
 	    "a new disk gets only what the leg before it has missed")                              \
 	BUG(ANY_VOTE, "any-vote", "a node that refuses a proposal is overruled")                   \
+	BUG(ANY_LABEL, "any-label", "the label of one leg proves that it is the newest")           \
+	BUG(STALE_LABELS, "stale-labels", "other legs are used before their labels say so")        \
+	BUG(MISS_ROLLBACK, "miss-rollback", "a leg that was rolled back counts as complete")       \
+	BUG(NO_RING, "no-ring", "all records go into the same block of a label")                   \
+	BUG(READ_ANY_LEG, "read-any-leg", "a mirror starts with reads from legs that lack data")   \
 	BUG(WATCH_BESIDE_SLOTS, "watch-beside-slots", "legs are compared while marks may come late")
 
 #define PLANTED_ENUM(name, option, effect) PLANTED_##name,

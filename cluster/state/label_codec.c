@@ -5,6 +5,8 @@
 #include <assert.h>
 #include <string.h>
 
+#include "common/planted.h"
+
 #define MAGIC_BYTES  8
 #define HEADER_MAGIC "clogdLBL"
 #define RECORD_MAGIC "clogdREC"
@@ -282,6 +284,8 @@ uint64_t label_record_offset(const struct label_record *record)
 {
 	const uint64_t part = LABEL_RING_BLOCKS / RING_EPOCHS;
 
+	if (PLANTED(NO_RING))
+		return LABEL_RING_OFFSET;
 	return LABEL_RING_OFFSET +
 	       (record->entry.epoch % RING_EPOCHS * part + record->generation % part) *
 		       LABEL_BLOCK_BYTES;

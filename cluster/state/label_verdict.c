@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "common/planted.h"
+
 /* Beyond any generation that other nodes remember and this one has not seen. */
 #define FORCE_GENERATIONS 1000000
 
@@ -76,7 +78,7 @@ enum label_state label_judge(const struct label_record *newest, const struct lab
 
 	if (place < 0)
 		return LABEL_NO_MEMBER;
-	if (label->record.generation < newest->members[place].generation)
+	if (label->record.generation < newest->members[place].generation && !PLANTED(MISS_ROLLBACK))
 		return LABEL_ROLLED_BACK;
 	if (has_diverged(newest, label, &newest->members[place]))
 		return LABEL_DIVERGED;
@@ -116,6 +118,8 @@ bool label_is_proof(const struct label_record *newest, const struct label_group 
 {
 	struct legs_layout layout = label_record_layout(newest);
 
+	if (PLANTED(ANY_LABEL))
+		return true;
 	return legs_places_in_use(&layout) == (label_places(newest, group, LABEL_COMPLETE) |
 					       label_places(newest, group, LABEL_SYNCING));
 }
@@ -151,6 +155,8 @@ bool label_is_up_to_date(const struct label_record *next, const struct label *la
 	const struct label_record *own = &label->record;
 	int place = label_record_place_of(own, label->header.id);
 
+	if (PLANTED(STALE_LABELS))
+		return true;
 	return place >= 0 && own->entry.epoch == next->entry.epoch &&
 	       label_record_layout(own).devices_id == label_record_layout(next).devices_id &&
 	       own->members[place].layout_id == label_record_layout(next).devices_id &&

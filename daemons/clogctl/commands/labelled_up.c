@@ -14,6 +14,7 @@
 
 #include "cluster/state/stack.h"
 #include "common/memory.h"
+#include "common/planted.h"
 #include "common/text_append.h"
 #include "daemons/clogctl/commands/labelled_device.h"
 #include "daemons/clogctl/commands/start_ask.h"
@@ -560,6 +561,8 @@ static size_t count_readable_legs(const struct attempt *attempt)
 {
 	const struct legs_entry *entry = &attempt->record.entry;
 
+	if (PLANTED(READ_ANY_LEG))
+		return entry->layout.count ? entry->layout.count : 1;
 	return legs_is_as_configured(entry) && !attempt->answer.first_leg
 		       ? stack_readable_legs(entry)
 		       : 1;

@@ -88,6 +88,31 @@ void check_first_legs(const struct mirror *mirror)
 				mirror->uuid, id);
 }
 
+static bool lacks_write(const struct mirror *mirror, uint32_t leg)
+{
+	for (uint32_t block = 0; block < mirror->region_count * BLOCKS_PER_REGION; block++)
+		if (mirror->legs.content[leg][block] < mirror->blocks[block].acked)
+			return true;
+	return false;
+}
+
+void check_first_reads(const struct mapped_device *device)
+{
+	const struct mirror *mirror = device->mirror;
+
+	for (uint32_t i = 0; i < device->reads.loaded.count; i++) {
+		uint32_t leg = device->reads.loaded.legs[i].leg;
+
+		if (legs_have_given_up(&mirror->legs, leg) && lacks_write(mirror, leg))
+			check_violated(
+				mirror->world,
+				&(struct violation){.kind = VIOLATION_OLD_FIRST_LEG,
+						    .set = device->loaded},
+				"node %u starts %s with reads from disk %u, which lacks data",
+				device->kernel->node->id, mirror->uuid, leg);
+	}
+}
+
 /* A table that has a leg without all data says which ones are complete. Of any other, only the daemon knows that. */
 static bool counts_as_complete(const struct mirror_set *set, uint32_t leg)
 {

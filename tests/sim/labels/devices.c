@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "daemons/clogctl/commands/labelled_device.h"
+#include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/labels/commands.h"
 #include "tests/sim/labels/process.h"
@@ -31,6 +32,7 @@ int labelled_device_lock(const char *name)
 {
 	(void)name;
 	fiber_lock(start_lock());
+	process_current()->used = process_current()->mirror->legs.used;
 	return 0;
 }
 
@@ -108,6 +110,8 @@ static void start(struct mapped_device *device, size_t readable)
 	for (uint32_t i = 0; i < reads.count; i++)
 		reads.legs[i] = mirror_set_leg(device->loaded, i);
 	device->reads.loaded = reads;
+	if (device->mirror->legs.used == process_current()->used)
+		check_first_reads(device);
 	process_step();
 	mapped_device_resume(device, false);
 	redefine_follow_table(device);

@@ -56,12 +56,11 @@ int label_member_disk(const char *id, char disk[DISK_NUMBER_SIZE])
 	return 0;
 }
 
-int label_member_replaces(const char *uuid, const char *id, char old[DISK_ID_SIZE])
+int label_member_replaces(const char *id, char old[DISK_ID_SIZE])
 {
 	struct label_disk disk;
 	int error = label_member_disk(id, disk.number);
 
-	(void)uuid;
 	if (error)
 		return error;
 	label_disk_read(&disk, 1, LABEL_DISK_PATIENT_MS);

@@ -9,6 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+struct legs_layout;
 struct mirror;
 struct node;
 struct table;
@@ -18,7 +19,8 @@ struct process {
 	struct world *world;
 	struct node *node;
 	struct mirror *mirror;
-	struct table *table; /* the last one that table_line() was asked for */
+	struct table *table;            /* the last one that table_line() was asked for */
+	const struct legs_layout *used; /* that of shared/legs.h, when its attempt to start began */
 };
 
 /* The calling fiber is such a process from now on. */

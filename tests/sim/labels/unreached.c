@@ -33,7 +33,7 @@ int label_member_attach(const char *uuid, const char *id, const char *disk,
 	abort();
 }
 
-int label_member_detach(const char *uuid, const char *id)
+int label_member_detach(const char *id)
 {
 	abort();
 }

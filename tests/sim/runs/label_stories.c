@@ -100,6 +100,7 @@ static void tell_reads_spare_syncing_leg(struct world *world)
 	story_set_leg_offline(world, 1, 1, false);
 	story_run_ms(world, 8000);
 	story_expect(world, !check_all_resynced(world), "the leg is being resynced");
+	power_cycle(world);
 	run_converge(world);
 }
 
@@ -109,7 +110,7 @@ static void tell_reads_spare_syncing_leg(struct world *world)
 static void leave_only_stale_leg(struct world *world)
 {
 	story_break_leg(world, 0);
-	story_expect_writes(world);
+	story_write(world, 1, REGION(3));
 	story_power_off_all(world);
 	faults_mend_disks(world);
 	san_vanish(&mirror_of(world)->san, world->all_nodes, 1);
@@ -165,6 +166,8 @@ static void tell_leg_is_rolled_back(struct world *world)
 /* Node 3 writes the record that drops a leg. That lands when the leg is back, and has a later one. */
 static void tell_label_lands_late(struct world *world)
 {
+	uint64_t copies;
+
 	story_start_fenced(world);
 	mirror_of(world)->labels->stalled_until_us[3][1] = world->clock.now_us + 100 * US_PER_S;
 	story_break_leg(world, 0);
@@ -172,9 +175,11 @@ static void tell_label_lands_late(struct world *world)
 	faults_mend_disks(world);
 	story_run_ms(world, 110000);
 	story_expect(world, world->counts.of[COUNT_LABELS_LATE] > 0, "a write has timed out");
+	copies = count_copies(world);
 	power_cycle(world);
 	story_expect_writes(world);
 	run_converge(world);
+	story_expect(world, count_copies(world) == copies, "both legs still count as complete");
 }
 
 /* --- power failures at each step of a command --- */

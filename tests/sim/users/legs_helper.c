@@ -219,7 +219,9 @@ static void apply_to_reads(const struct command *command, struct mapped_device *
 		read_device_suspend(device);
 	} else if (step.action == STACK_RESUME) {
 		read_device_resume(device);
-		check_first_legs(command->mirror);
+		/* Only the answer to a RESUME shows whether its legs come into use. */
+		if (device->live->resumed != -EINVAL && !is_any_taking_legs(command->mirror))
+			check_first_legs(command->mirror);
 	}
 }
 

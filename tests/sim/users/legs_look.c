@@ -90,7 +90,8 @@ static void derive_next_table(struct kernel *kernel, struct mirror *mirror, uint
 		return;
 	kernel->next_tables[mirror->index] = (struct next_table){
 		.definition = mirror_definition(mirror, configured_id),
-		.region_count = (uint32_t)(set->shape.size_sectors / mirror->settings.region_size_sectors)};
+		.region_count =
+			(uint32_t)(set->shape.size_sectors / mirror->settings.region_size_sectors)};
 	for (size_t i = 0; i < set->id_count; i++)
 		(void)san_need_member(&mirror->san, kernel->node->id, set->ids[i].id);
 }
@@ -103,7 +104,8 @@ const struct definition *legs_look_definition(const struct mirror_set *live, uin
 		return live->definition;
 	if (next->base && next->base->devices_id == configured_id)
 		return next->base;
-	if (live->mirror->labels && !(next->definition && next->definition->devices_id == configured_id))
+	if (live->mirror->labels &&
+	    !(next->definition && next->definition->devices_id == configured_id))
 		derive_next_table(live->kernel, live->mirror, configured_id);
 	return next->definition && next->definition->devices_id == configured_id ? next->definition
 										 : NULL;
