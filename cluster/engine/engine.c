@@ -34,6 +34,7 @@
 #include "cluster/engine/proposals/proposals.h"
 #include "cluster/engine/recovery/recovery.h"
 #include "cluster/engine/requests.h"
+#include "cluster/engine/stack/preference.h"
 #include "cluster/engine/stack/reconciler.h"
 #include "cluster/engine/tables/carried.h"
 #include "cluster/engine/tables/interrupted.h"
@@ -484,6 +485,18 @@ enum engine_offline engine_set_leg_offline(struct engine *engine, uint64_t now_m
 	result = legs_set_offline(engine, uuid, place, offline);
 	finish(engine);
 	return result;
+}
+
+void engine_prefer_disk(struct engine *engine, uint64_t now_ms, const char *uuid, const char *id)
+{
+	arrive(engine, now_ms);
+	preference_set(engine, uuid, id);
+	finish(engine);
+}
+
+void engine_recall_preference(struct engine *engine, const char *uuid, const char *id)
+{
+	preference_set(engine, uuid, id);
 }
 
 enum engine_limit engine_limit_resync(struct engine *engine, uint64_t now_ms, const char *uuid,

@@ -122,6 +122,10 @@ void engine_prepared(struct engine *engine, uint64_t now_ms, const char *uuid, u
  */
 enum engine_offline engine_set_leg_offline(struct engine *engine, uint64_t now_ms, const char *uuid,
 					   unsigned int place, bool offline);
+/* This node prefers to read the disk with this identity (stack/preference.h); "": none. */
+void engine_prefer_disk(struct engine *engine, uint64_t now_ms, const char *uuid, const char *id);
+/* The same, from an earlier daemon and before the first input. */
+void engine_recall_preference(struct engine *engine, const char *uuid, const char *id);
 /*
  * An administrator limits how fast a log is copied by all nodes together, as settings->resync_limit does, which this
  * replaces for all logs (uuid ""). Daemons that start later go by their settings.

@@ -15,6 +15,7 @@
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/split_brain.h"
 #include "cluster/engine/recovery/recovery.h"
+#include "cluster/engine/stack/preference.h"
 #include "cluster/engine/stack/reconciler.h"
 #include "cluster/engine/tables/outdated.h"
 #include "cluster/engine/tables/refusal.h"
@@ -281,6 +282,7 @@ static void describe_legs(const struct engine *engine, struct lists *lists,
 
 	status->leg_count = legs_status(engine, status->uuid, lists->legs, &status->missed);
 	identity_describe_legs(engine, status->uuid, lists->legs, status->leg_count);
+	preference_describe(engine, status->uuid, lists->legs, status->leg_count);
 	status->log_id = identity_of_log_device(engine, status->uuid, &status->log_verified);
 	status->legs = lists->legs;
 	status->left_alone = legs_are_left_alone(engine);

@@ -7,6 +7,7 @@
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/node/reports.h"
 #include "cluster/engine/recovery/recovery.h"
+#include "cluster/engine/stack/preference.h"
 #include "cluster/engine/tables/attach.h"
 #include "cluster/engine/tables/resume.h"
 #include "cluster/engine/tables/suspend.h"
@@ -35,6 +36,7 @@ void progress_log(struct engine *engine, struct locallog *log)
 	progress_table(engine, log);
 	recovery_yield(engine, log);
 	recovery_check_hint(engine, log);
+	preference_follow(engine, log->uuid);
 	reports_follow(engine, log);
 }
 

@@ -159,6 +159,14 @@ static bool any_lost(const struct regionlog *log)
 	return false;
 }
 
+bool regionlog_has_identical_legs(const struct regionlog *log)
+{
+	for (size_t i = 0; i < log->node_count; i++)
+		if (log->nodes[i].lost || log->nodes[i].absent || log->nodes[i].opaque)
+			return false;
+	return !log->unread_slots && regionset_is_empty(log->unsynced);
+}
+
 uint64_t regionlog_sync_count(const struct regionlog *log, uint64_t region_count)
 {
 	uint64_t unsynced = regionset_count_range(log->unsynced, 0, region_count);

@@ -116,6 +116,8 @@ bool regionlog_in_sync(const struct regionlog *log, uint32_t region);
 bool regionlog_is_marked(const struct regionlog *log, uint32_t region);
 /* In sync, and no node has marked it: what the region's bit on the log device says. */
 bool regionlog_is_clean(const struct regionlog *log, uint32_t region);
+/* The legs can differ only where a write is under way that a node is known to be finishing. */
+bool regionlog_has_identical_legs(const struct regionlog *log);
 /* Of the first `region_count` regions, which may be more than the log has. */
 uint64_t regionlog_sync_count(const struct regionlog *log, uint64_t region_count);
 /* Regions that some node has marked. */

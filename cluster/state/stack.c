@@ -12,6 +12,14 @@ uint8_t stack_readable_legs(const struct legs_entry *entry)
 	return entry->layout.complete;
 }
 
+int stack_position_to_read(const struct legs_entry *entry, uint8_t place)
+{
+	for (uint8_t i = 0; i < stack_readable_legs(entry); i++)
+		if (entry->layout.places[i] == place)
+			return i;
+	return -1;
+}
+
 bool stack_is_split(const struct stack_observed *observed)
 {
 	return observed->devices[STACK_TOP].live.target == STACK_DELAY;
@@ -76,8 +84,11 @@ static struct stack_table table_of(const struct stack_observed *observed, enum s
 
 	if (target == STACK_DELAY)
 		table.length_sectors -= observed->reserved_sectors;
-	if (target == STACK_READS)
+	if (target == STACK_READS) {
 		table.legs = observed->readable_legs ? observed->readable_legs : 1;
+		table.read_position = observed->read_position;
+		assert(table.read_position < table.legs);
+	}
 	return table;
 }
 
@@ -174,6 +185,7 @@ bool stack_has_wanted_form(const struct stack_wanted *wanted, const struct stack
 	if (!wants_split(wanted))
 		return !stack_is_split(observed);
 	return stack_is_split(observed) && reads->legs == wanted->tables[STACK_READ].legs &&
+	       reads->read_position == wanted->tables[STACK_READ].read_position &&
 	       !reads->had_errors;
 }
 

@@ -41,9 +41,10 @@ enum stack_target {
 struct stack_table {
 	enum stack_target target;
 	uint64_t length_sectors;
-	/* STACK_READS: it reads the first leg, and after an error the next of so many. */
+	/* STACK_READS: it has so many legs from the start of the layout. It reads one, and another after an error. */
 	uint8_t legs;
-	bool had_errors; /* so the kernel has stopped reading some leg */
+	uint8_t read_position; /* of that one in the layout */
+	bool had_errors;       /* so the kernel has stopped reading some leg */
 	/* The rest is for STACK_MIRROR only. */
 	uint32_t devices_id;
 	uint8_t spares;
@@ -70,6 +71,7 @@ struct stack_observed {
 	uint16_t unusable;      /* places whose disk is absent or foreign on this node */
 	/* Of a labelled mirror: stack_readable_legs() for the wanted layout. 0 for any other mirror. */
 	uint8_t readable_legs;
+	uint8_t read_position; /* of the leg that this node is to read; below `readable_legs`, or 0 */
 	uint64_t reserved_sectors; /* the top device of the split mirror is shorter by so much */
 	/* What the last redefinition has given the mirror, which its live table may not have yet. All zero: there was none. */
 	uint64_t redefined_sectors;
@@ -124,6 +126,8 @@ struct stack_step {
 
 /* How many legs of the entry's layout, from the first on, have every completed write. An entry with epoch 0 has one. */
 uint8_t stack_readable_legs(const struct legs_entry *entry);
+/* The position of that leg in the entry's layout, or -1 if it is not one of these. */
+int stack_position_to_read(const struct legs_entry *entry, uint8_t place);
 bool stack_is_split(const struct stack_observed *observed);
 /* `layout` NULL asks for a reload. The length is the present one, unless a redefinition has given the mirror more. */
 struct stack_wanted stack_wanted(const struct legs_layout *layout,

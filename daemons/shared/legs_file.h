@@ -17,6 +17,7 @@ enum legs_file {
 	LEGS_FILE_DEVICES,    /* with which devices this node used the mirror last */
 	LEGS_FILE_DISK_SET,   /* the identities of its disks: disk_set_file.h */
 	LEGS_FILE_LABEL,      /* the newest record of its labels that this node has seen */
+	LEGS_FILE_PREFERENCE, /* the identity of the disk that this node prefers to read */
 	LEGS_FILE_WITNESS,    /* one for the node, under LEGS_FILE_NODE instead of a uuid */
 };
 

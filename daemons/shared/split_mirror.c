@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "common/text_append.h"
@@ -63,7 +64,22 @@ int split_mirror_load_reads(const struct legs_names *names, uint64_t length_sect
 	return dm_table_load_own(names->read, &table);
 }
 
-struct stack_table split_mirror_reads(const struct legs_names *names)
+/* The status of a mirror target begins with the number of its legs, and their devices. */
+static uint8_t position_of_first(const char *status, const struct mirror_line *writes)
+{
+	char first[DM_NUMBER_SIZE];
+	const char *word = status + strcspn(status, " ");
+
+	word += strspn(word, " ");
+	(void)snprintf(first, sizeof(first), "%.*s", (int)strcspn(word, " "), word);
+	for (size_t i = 0; writes && i < writes->leg_count; i++)
+		if (strcmp(writes->legs[i].device, first) == 0)
+			return (uint8_t)i;
+	return 0;
+}
+
+struct stack_table split_mirror_reads(const struct legs_names *names,
+				      const struct mirror_line *writes)
 {
 	struct stack_table reads = {.target = STACK_READS};
 	char letters[MIRROR_LETTERS_SIZE];
@@ -75,6 +91,7 @@ struct stack_table split_mirror_reads(const struct legs_names *names)
 		reads.legs = 1;
 	} else if (mirror_line_letters(status.parameters, letters)) {
 		reads.legs = (uint8_t)strlen(letters);
+		reads.read_position = position_of_first(status.parameters, writes);
 		reads.had_errors = letters[strspn(letters, "A")] != '\0';
 	}
 	return reads;

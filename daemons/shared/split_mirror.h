@@ -12,7 +12,11 @@ int split_mirror_load_top(const struct legs_names *names, uint64_t length_sector
 /* `legs`: those that may be read, in the order in which they are tried. The device is created if it does not exist. */
 int split_mirror_load_reads(const struct legs_names *names, uint64_t length_sectors,
 			    const struct mirror_leg *legs, size_t count);
-/* The live table of the read device, without its length. This needs no daemon. It has no legs if it cannot be read. */
-struct stack_table split_mirror_reads(const struct legs_names *names);
+/*
+ * The live table of the read device, without its length. This needs no daemon. It has no legs if it cannot be read.
+ * `writes`: the live table of the write device, which `read_position` refers to; NULL if that is of no interest.
+ */
+struct stack_table split_mirror_reads(const struct legs_names *names,
+				      const struct mirror_line *writes);
 
 #endif

@@ -36,6 +36,12 @@ static void port_change(void *context, const char *uuid, uint32_t configured_id,
 	machine_of(context)->layout = *layout;
 }
 
+static void port_prefer(void *context, const char *uuid, int place)
+{
+	(void)uuid;
+	machine_of(context)->preferred = place < 0 ? 0 : PLACE_BIT(place);
+}
+
 static void port_use(void *context, const char *uuid, uint32_t configured_id,
 		     const struct legs_layout *layout)
 {
@@ -80,6 +86,7 @@ static void add_ports(struct engine_ports *ports)
 	ports->look_at_legs = port_look;
 	ports->change_legs = port_change;
 	ports->use_legs = port_use;
+	ports->prefer_leg = port_prefer;
 	ports->keep_legs = port_keep_legs;
 	ports->identify_disks = port_identify;
 	ports->keep_disk_set = port_keep_set;

@@ -20,6 +20,7 @@ struct machine {
 	uint16_t failing, replaced; /* as in struct legs_sight */
 	bool is_labelled;           /* its tables have that word */
 	/* What was asked. */
+	uint16_t preferred; /* a bit for the place that its read device is to try first */
 	bool identifies, looks, changes, uses;
 	uint32_t configured_id;
 	struct legs_layout layout;

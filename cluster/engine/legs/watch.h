@@ -163,6 +163,12 @@ struct reconciler_unattended {
 	uint64_t until_ms;     /* a mirror that was resumed has reached its next daemon by then */
 };
 
+/* stack/preference.c */
+struct legs_preference {
+	char id[DISK_ID_SIZE]; /* of the disk that this node prefers to read; "": none */
+	uint16_t in_force;     /* its place, while it may be read; otherwise 0 */
+};
+
 struct legs_watch {
 	char uuid[ULOG_UUID_SIZE];
 	/* Brought forward by legs_look_at() and legs_decide_now(). */
@@ -178,6 +184,7 @@ struct legs_watch {
 	struct legs_history history;
 	struct legs_log log;
 	struct legs_target target;
+	struct legs_preference preference;
 	struct table_change change;
 	struct reconciler_live live;
 	struct reconciler_unattended unattended;
@@ -209,6 +216,8 @@ bool legs_look_is_current(const struct legs_watch *watch);
 void legs_wake_at(struct engine *engine, uint64_t when_ms);
 /* The same, at the end of this input. */
 void legs_wake(struct engine *engine);
+/* Has stack/ compare this node's table with the record, and change it if they differ. */
+void legs_want_check(struct engine *engine, struct legs_watch *watch);
 /* Has the helper look at the disks at that time, or earlier if that was planned. */
 void legs_look_at(struct engine *engine, struct legs_watch *watch, uint64_t when_ms);
 

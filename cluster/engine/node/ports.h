@@ -100,6 +100,8 @@ struct engine_leg_status {
 		[256]; /* why this node does not use the disk although it answers, with advice; or "" */
 	char id[DISK_ID_SIZE]; /* an identity under which the cluster knows the disk; or "" */
 	bool verified;         /* this node's disk has one of these */
+	bool is_preferred;     /* by this node, for reading */
+	bool is_read;          /* it is, and this node reads it now */
 };
 /* Whether this node may start a mirror, and how. */
 enum start_verdict {
@@ -224,6 +226,11 @@ struct engine_ports {
 	 * use_legs does anything.
 	 */
 	void (*keep_legs)(void *context, const char *uuid, const void *bytes, size_t size);
+	/*
+	 * From now on the read device of this labelled mirror is to try the leg in that place first; -1: the first leg.
+	 * change_legs follows. Needed only by those who call engine_prefer_disk().
+	 */
+	void (*prefer_leg)(void *context, const char *uuid, int place);
 	/*
 	 * A leg went out of use, for it failed on these nodes, or (count 0) an administrator took it out. `nodes` NULL: that
 	 * was while this daemon was away. For the status only. NULL: nobody wants to know.

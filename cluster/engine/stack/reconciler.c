@@ -8,6 +8,7 @@
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/peers.h"
+#include "cluster/engine/stack/preference.h"
 #include "cluster/engine/stack/reconciler_internal.h"
 #include "common/planted.h"
 
@@ -166,6 +167,7 @@ static void take_step(struct engine *engine, struct legs_watch *watch)
 static void reconcile(struct engine *engine, struct legs_watch *watch)
 {
 	flag_outdated_tables(engine, watch->uuid);
+	preference_follow(engine, watch->uuid);
 	reconciler_announce_live(engine, watch);
 	if (legs_helper_is_running(watch))
 		return;

@@ -134,6 +134,7 @@ static void parse_legs(struct json_object *array, struct log_status *log)
 
 		log->legs[i] = (struct leg_status){
 			.state = json_string(leg, "state"),
+			.preferred = json_string(leg, "preferred"),
 			.taken_out = json_flag(leg, "taken_out"),
 			.obstacle = json_string(leg, "obstacle"),
 			.disk = parse_disk(leg),

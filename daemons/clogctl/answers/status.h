@@ -62,9 +62,10 @@ struct disk_status {
 /* A leg of the administrator's table. */
 struct leg_status {
 	struct disk_status disk;
-	const char *state;    /* "in use", "copying", "not in use" */
-	bool taken_out;       /* an administrator wants it out of use */
-	const char *obstacle; /* why this node does not use a disk that answers; or "" */
+	const char *state;     /* "in use", "copying", "not in use" */
+	const char *preferred; /* for reading on this node: "read", "waiting", or "" if it is not */
+	bool taken_out;        /* an administrator wants it out of use */
+	const char *obstacle;  /* why this node does not use a disk that answers; or "" */
 	uint64_t lacking_regions;
 	struct id_list failing_on;
 	/* Of one that is not in use: */

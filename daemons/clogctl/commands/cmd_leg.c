@@ -4,6 +4,7 @@
 #include "daemons/clogctl/commands/leg_change.h"
 #include "daemons/clogctl/commands/leg_name.h"
 #include "daemons/clogctl/commands/leg_order.h"
+#include "daemons/clogctl/commands/leg_prefer.h"
 #include "daemons/clogctl/commands/leg_redefine.h"
 
 enum { OPTION_SPARE = 256, OPTION_FORCE, OPTION_DRY_RUN };
@@ -51,8 +52,8 @@ static int act(const struct command *command, struct leg_request *request, int c
 	if (count != 3)
 		return command_fail(
 			command,
-			"expected LOG fail LEG, LOG return LEG, LOG add DEVICE, LOG remove LEG, or "
-			"LOG replace LEG|log DEVICE");
+			"expected LOG fail LEG, LOG return LEG, LOG add DEVICE, LOG remove LEG, "
+			"LOG prefer LEG|none, or LOG replace LEG|log DEVICE");
 	if (strcmp(action, "add") == 0) {
 		request->disk = words[2];
 		return leg_redefine_add(command, request);
@@ -60,11 +61,15 @@ static int act(const struct command *command, struct leg_request *request, int c
 	request->leg = words[2];
 	if (strcmp(action, "remove") == 0)
 		return leg_redefine_remove(command, request);
+	if (strcmp(action, "prefer") == 0)
+		return request->force || request->is_dry_run
+			       ? command_fail(command, "'prefer' has no options")
+			       : leg_prefer_run(command, request->log, request->leg);
 	if (strcmp(action, "fail") != 0 && strcmp(action, "return") != 0)
-		return command_fail(
-			command,
-			"'%s' is neither 'fail' nor 'return' nor 'replace', 'add' or 'remove'",
-			action);
+		return command_fail(command,
+				    "'%s' is neither 'fail' nor 'return' nor 'replace', 'add', "
+				    "'remove' or 'prefer'",
+				    action);
 	return order_leg(command, request, strcmp(action, "fail") == 0);
 }
 
@@ -92,7 +97,8 @@ const struct command leg_command = {
 	.name = "leg",
 	.arguments = "LOG fail|return|remove LEG\n"
 		     "       clogctl leg LOG replace LEG|log DEVICE\n"
-		     "       clogctl leg LOG add DEVICE [--spare]",
+		     "       clogctl leg LOG add DEVICE [--spare]\n"
+		     "       clogctl leg LOG prefer LEG|none",
 	.summary = "add, remove or replace a leg, or take it out of use and back",
 	.help = "Changes the disks of a mirror that is in use. Run it on one node: all nodes\n"
 		"change together, or none does, even if the command or a node dies.\n"
@@ -106,6 +112,9 @@ const struct command leg_command = {
 		"          labelled mirror, a leg that works stays until the new one is complete\n"
 		"  add     use DEVICE as one more leg, and copy everything to it\n"
 		"  remove  remove the leg or spare for good; two legs must stay\n"
+		"  prefer  on this node only: read that leg of a labelled mirror whenever the\n"
+		"          mirror is in sync, also after a reboot. For a moment after a node's\n"
+		"          death, nodes may then disagree about its unfinished writes\n"
 		"\n"
 		"  --spare    add DEVICE as a spare, which replaces a leg that fails\n"
 		"  --force    overwrite DEVICE even if it is not empty\n"

@@ -155,6 +155,14 @@ static void say_hanging(const struct log_status *log, size_t number, char *text,
 		text_append(text, size, ", hangs on %s", nodes);
 }
 
+static void say_preference(const struct leg_status *leg, char *text, size_t size)
+{
+	if (leg->preferred && *leg->preferred)
+		text_append(text, size, ", preferred%s",
+			    strcmp(leg->preferred, "read") == 0 ? " and read"
+								: " but not read now");
+}
+
 void legs_text_leg(const struct log_status *log, size_t number, char *text, size_t size)
 {
 	const struct leg_status *leg = &log->legs[number - 1];
@@ -163,6 +171,7 @@ void legs_text_leg(const struct log_status *log, size_t number, char *text, size
 	say_lacking(log, leg, text, size);
 	say_why(leg, text, size);
 	say_hanging(log, number, text, size);
+	say_preference(leg, text, size);
 	say_identity(log, &leg->disk, leg_is_in_use(leg), text, size);
 }
 

@@ -175,6 +175,9 @@ static struct json_object *make_legs(const struct engine_log_status *log,
 		json_add_ids(entry, "failing_on", log->legs[i].failing_on,
 			     log->legs[i].failing_count);
 		json_add_bool(entry, "taken_out", log->legs[i].offline);
+		if (log->legs[i].is_preferred)
+			json_add_string(entry, "preferred",
+					log->legs[i].is_read ? "read" : "waiting");
 		if (*log->legs[i].id)
 			json_add_string(entry, "id", log->legs[i].id);
 		json_add_bool(entry, "verified", log->legs[i].verified);

@@ -35,6 +35,14 @@ static void list_legs(const struct legs_request *request, const struct legs_mirr
 		legs[i] = mirror->configured.legs[request->layout.places[i]];
 }
 
+static void put_first(struct mirror_leg *legs, size_t position)
+{
+	struct mirror_leg leg = legs[position];
+
+	memmove(legs + 1, legs, position * sizeof(*legs));
+	legs[0] = leg;
+}
+
 static int render_mirror(const struct legs_request *request, const struct legs_mirror *mirror,
 			 char parameters[MIRROR_LINE_SIZE])
 {
@@ -68,6 +76,7 @@ static int load(const struct legs_request *request, const struct legs_mirror *mi
 		return split_mirror_load_top(&mirror->names, wanted->length_sectors);
 	if (wanted->target == STACK_READS) {
 		list_legs(request, mirror, legs);
+		put_first(legs, wanted->read_position);
 		return split_mirror_load_reads(&mirror->names, wanted->length_sectors, legs,
 					       wanted->legs);
 	}

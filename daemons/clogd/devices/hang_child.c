@@ -250,7 +250,7 @@ static void print_mirror(struct survey *survey, const struct mirror *mirror)
 		return;
 	(void)legs_names_of(mirror->entry->name, &names, &is_split);
 	printf(HANG_LINE_MIRROR " %s %" PRIu32 " %d %d %d\n", mirror->entry->uuid, mirror->table_id,
-	       is_split && split_mirror_reads(&names).legs < 2,
+	       is_split && split_mirror_reads(&names, NULL).legs < 2,
 	       block_tree_is_suspended(mirror->device->number), mirror->device->is_stalled);
 	for (size_t i = 0; i < mirror->disk_count; i++) {
 		const struct device *disk = mirror->disks[i];

@@ -147,7 +147,8 @@ static void probe_disks(const struct legs_request *request, const struct legs_mi
 static bool needs_other_reads(const struct legs_request *request, const struct legs_mirror *mirror,
 			      uint16_t failing)
 {
-	return !(mirror->is_labelled && failing && split_mirror_reads(&mirror->names).had_errors) &&
+	return !(mirror->is_labelled && failing &&
+		 split_mirror_reads(&mirror->names, NULL).had_errors) &&
 	       observe_has_wrong_form(request, mirror);
 }
 
@@ -207,7 +208,7 @@ static bool had_errors(const char *name)
 
 	return (read_letters(name, letters) && letters[strspn(letters, "A")]) ||
 	       (legs_names_of(name, &names, &is_split) == 0 && is_split &&
-		split_mirror_reads(&names).had_errors);
+		split_mirror_reads(&names, NULL).had_errors);
 }
 
 /*

@@ -43,7 +43,7 @@ static int observe_table(const struct legs_request *request, const struct legs_m
 	if (role == STACK_READ) {
 		*described = loaded || !mirror->is_labelled
 				     ? (struct stack_table){STACK_READS, .legs = 1}
-				     : split_mirror_reads(&mirror->names);
+				     : split_mirror_reads(&mirror->names, &mirror->live);
 		return 0;
 	}
 	if (!loaded && strcmp(name, mirror->name) == 0) {
@@ -77,14 +77,19 @@ static int observe_device(const struct legs_request *request, const struct legs_
 }
 
 /* The daemon may have published a later layout than the requested one. The next look corrects a count that is too low. */
-static uint8_t count_readable_legs(const struct legs_request *request)
+static void choose_reads(const struct legs_request *request, struct stack_observed *observed)
 {
+	int place = label_file_load_preferred(request->uuid);
 	struct legs_entry entry;
+	int position;
 
+	observed->readable_legs = 1;
 	if (!request->has_layout || !label_file_load_entry(request->uuid, &entry) ||
 	    entry.layout.devices_id != request->layout.devices_id)
-		return 1;
-	return stack_readable_legs(&entry);
+		return;
+	observed->readable_legs = stack_readable_legs(&entry);
+	position = place < 0 ? -1 : stack_position_to_read(&entry, (uint8_t)place);
+	observed->read_position = position < 0 ? 0 : (uint8_t)position;
 }
 
 int observe_stack(const struct legs_request *request, const struct legs_mirror *mirror,
@@ -96,9 +101,10 @@ int observe_stack(const struct legs_request *request, const struct legs_mirror *
 		.is_changing = table_cache_is_changing(request->uuid),
 		.configured_id = mirror->configured.devices_id,
 		.unusable = mirror->unusable,
-		.readable_legs = mirror->is_labelled ? count_readable_legs(request) : 0,
 		.reserved_sectors = mirror_line_reserved_sectors(&mirror->live),
 	};
+	if (mirror->is_labelled)
+		choose_reads(request, observed);
 	/* A reload keeps the table as it is. */
 	if (request->has_layout) {
 		observed->redefined_sectors = mirror->redefined_sectors;

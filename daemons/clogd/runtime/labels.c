@@ -6,6 +6,7 @@
 
 #include "common/memory.h"
 #include "daemons/clogd/process/log.h"
+#include "daemons/clogd/runtime/preferences.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
 #include "daemons/shared/label_file.h"
 #include "daemons/shared/paths.h"
@@ -56,6 +57,8 @@ static void keep(struct runtime *runtime, const char *uuid, const struct label_r
 
 	if (record)
 		label_record_encode(record, block);
+	else
+		preferences_forget(runtime, uuid);
 	leg_saves_add(runtime->leg_saves, LEGS_FILE_LABEL, uuid, block, record ? sizeof(block) : 0);
 }
 

@@ -10,9 +10,11 @@
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/process/process.h"
 #include "daemons/clogd/runtime/labels.h"
+#include "daemons/clogd/runtime/preferences.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
 #include "daemons/clogd/runtime/tending.h"
 #include "daemons/shared/disk_set_file.h"
+#include "daemons/shared/label_file.h"
 #include "daemons/shared/legs_file.h"
 #include "daemons/shared/next_table.h"
 #include "daemons/shared/replace_note.h"
@@ -46,6 +48,12 @@ static void port_keep(void *context, const char *uuid, const void *bytes, size_t
 {
 	labels_publish_entry(uuid, bytes, size);
 	leg_saves_add(((struct runtime *)context)->leg_saves, LEGS_FILE_USE, uuid, bytes, size);
+}
+
+static void port_prefer(void *context, const char *uuid, int place)
+{
+	(void)context;
+	label_file_publish_preferred(uuid, place);
 }
 
 static void port_identify(void *context, const char *uuid, uint32_t devices_id)
@@ -133,6 +141,7 @@ void legs_link_ports(struct engine_ports *ports)
 	ports->change_legs = port_change;
 	ports->use_legs = port_use;
 	ports->keep_legs = port_keep;
+	ports->prefer_leg = port_prefer;
 	ports->identify_disks = port_identify;
 	ports->keep_disk_set = port_keep_disk_set;
 	ports->keep_witness = port_keep_witness;
@@ -306,6 +315,7 @@ void legs_link_recall(struct runtime *runtime)
 	disk_set_file_withdraw_all();
 	legs_file_load(LEGS_FILE_DISK_SET, runtime, recall_disk_set);
 	legs_file_load(LEGS_FILE_WITNESS, runtime->engine, recall_witness);
+	preferences_recall(runtime);
 	verified_load(runtime->engine, recall_result);
 }
 

@@ -15,6 +15,7 @@
 #include "daemons/clogd/control/map_json.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/process/process.h"
+#include "daemons/clogd/runtime/preferences.h"
 #include "daemons/clogd/runtime/proposals.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
 
@@ -248,6 +249,7 @@ static const struct {
 	{"log-level", run_log_level},
 	{"stop", run_stop},
 	{"leg", verbs_leg},
+	{"prefer", preferences_verb},
 	{"resync-limit", run_resync_limit},
 	{"verify", verbs_verify},
 	{"first-leg", run_first_leg},

@@ -7,6 +7,7 @@
  *   map UUID CELLS    JSON: the regions of a log, in at most CELLS cells
  *   fenced NODE       that node cannot write any more
  *   leg fail|return NUMBER UUID
+ *   prefer NUMBER UUID
  *                     orders it; the status tells when it is done
  *   start NUMBER ABSENT FORCE UUID
  *                     JSON: struct engine_start, for a table with that device-set number. ABSENT is a mask of places, FORCE

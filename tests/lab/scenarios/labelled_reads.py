@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """What the three devices of a labelled mirror are for: reads without the daemon, and no slow region during a resync."""
+import time
+
 from lablib.cluster import Lab
 from lablib.clustered import SECTORS_PER_MB, wait_until
-from lablib.labelled import DATA_OFFSET, MB, LabelledMirror, connect_all
-from lablib.legs import SOON, start_daemon, start_daemons_anew
+from lablib.labelled import DATA_OFFSET, MB, LabelledMirror, connect_all, must, refusal
+from lablib.legs import SOON, lasting_state, start_daemon, start_daemons_anew
 from lablib.node import Node
 from lablib.scenario import scenario
 
@@ -58,3 +60,51 @@ def labelled_mirror_is_read_past_the_daemon(lab: Lab) -> None:
     assert read_letters(lab[3]) == "AA"
     mirror.down()
     mirror.assert_same_data()
+
+
+def leg_that_is_read(node: Node) -> str:
+    """By the first device in the table of the read device, and the disk below that."""
+    number = next(word for word in node.run("dmsetup table data-clogd-read").out.split() if ":" in word)
+    return node.run(f"cat /sys/dev/block/{number}/slaves/*/dm/name").out.strip()
+
+
+def await_reads(node: Node, disk: str) -> None:
+    wait_until(lambda: leg_that_is_read(node) == disk, f"{node} reads {disk}")
+
+
+@scenario(nodes=3, disks=DISKS, modules=("dm_zero",), tags=("labelled",), timeout=180)
+def node_reads_the_leg_that_it_prefers(lab: Lab) -> None:
+    """Also after a restart of its daemon, but not between a writer's death and the resync, nor once that leg fails."""
+    one, two, three = lab.nodes
+    start_daemons_anew(lab, lasting_state, SOON)
+    connect_all(lab)
+    mirror = LabelledMirror(lab).create()
+    mirror.wait_complete()
+    mirror.write(one)
+    assert "no such leg" in refusal(two, "leg", "data", "prefer", "3")
+    lab.note(must(two, "leg", "data", "prefer", "/dev/mapper/dleg1").out)
+    await_reads(two, "dleg1")
+    assert leg_that_is_read(one) == "dleg0"
+    wait_until(lambda: "preferred and read" in must(two, "status", "data").out, "the status tells")
+    two.kill_clogd()
+    two.run("rm /run/clogd/legs/*.preferred")
+    start_daemon(two, lasting_state, SOON)
+    wait_until(lambda: mirror.status(two)["legs"][1].get("preferred") == "read", "it is remembered")
+    assert leg_that_is_read(two) == "dleg1"
+
+    one.clogctl("resync-limit", "1K")
+    three.start_fio(mirror.path, rw="randwrite", offset="4M", size="8M", runtime=60, time_based=1, rate_iops=100)
+    wait_until(lambda: mirror.status(two)["dirty"] > 8, "the third node writes")
+    three.power_off()
+    wait_until(lambda: len(two.clogctl("status", "--json")["node"]["members"]) == 2, "the death is noticed")
+    noticed = time.monotonic()
+    await_reads(two, "dleg0")
+    lab.note(f"the first leg was read at most {time.monotonic() - noticed:.2f} s after the death was seen")
+    assert mirror.status(two)["legs"][1]["preferred"] == "waiting"
+    one.clogctl("resync-limit", "none")
+    await_reads(two, "dleg1")
+    assert mirror.status(two)["in_sync"] == mirror.status(two)["regions"]
+
+    two.run(f"dmsetup reload dleg1 --table '0 {two.device_sectors('/dev/mapper/dleg1')} error' && dmsetup resume dleg1")
+    mirror.verify(two)
+    await_reads(two, "dleg0")

@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cluster/engine/stack/preference.h"
+
+#include <stdio.h>
+
+#include "cluster/engine/legs/watch.h"
+#include "cluster/engine/node/node.h"
+#include "cluster/state/stack.h"
+
+/* -1: none is preferred, or that disk has left the mirror. */
+static int preferred_place(const struct engine *engine, const struct legs_watch *watch)
+{
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
+
+	return record && *watch->preference.id
+		       ? disk_set_place_of(&record->disks, watch->preference.id)
+		       : -1;
+}
+
+static bool may_read(const struct engine *engine, const char *uuid, uint8_t place)
+{
+	const struct legs_entry *entry = &legs_find_record(engine, uuid)->entry;
+	const struct regionlog *state = replica_find(engine->replica, uuid);
+	const struct locallog *log = locallog_find(engine, uuid);
+
+	return log && log->active && log->active->args.labelled && !node_is_frozen(engine) &&
+	       state && regionlog_has_identical_legs(state) &&
+	       stack_position_to_read(entry, place) >= 0;
+}
+
+void preference_follow(struct engine *engine, const char *uuid)
+{
+	struct legs_watch *watch = legs_find_watch(engine, uuid);
+	uint16_t in_force;
+	int place;
+
+	if (!watch)
+		return;
+	place = preferred_place(engine, watch);
+	in_force = place >= 0 && may_read(engine, uuid, (uint8_t)place) ? PLACE_BIT(place) : 0;
+	if (in_force == watch->preference.in_force)
+		return;
+	watch->preference.in_force = in_force;
+	engine->ports.prefer_leg(engine->ports.context, uuid, in_force ? place : -1);
+	if (legs_find_record(engine, uuid))
+		legs_want_check(engine, watch);
+}
+
+void preference_set(struct engine *engine, const char *uuid, const char *id)
+{
+	struct legs_watch *watch = legs_need_watch(engine, uuid);
+
+	(void)snprintf(watch->preference.id, sizeof(watch->preference.id), "%s", id);
+	preference_follow(engine, uuid);
+}
+
+void preference_describe(const struct engine *engine, const char *uuid,
+			 struct engine_leg_status *legs, size_t count)
+{
+	const struct legs_watch *watch = legs_find_watch(engine, uuid);
+	int place = watch ? preferred_place(engine, watch) : -1;
+
+	if (place < 0 || (size_t)place >= count)
+		return;
+	legs[place].is_preferred = true;
+	legs[place].is_read = watch->preference.in_force && legs_table_is_settled(watch);
+}

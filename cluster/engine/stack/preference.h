@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The leg that this node would rather read than the first one, for example because it is in the same site.
+ *
+ * All complete legs have every completed write. But a write that a node's death has interrupted may be on some legs only, and
+ * nodes that read different legs would then disagree. So the preference is in force only while no such write can exist.
+ */
+#ifndef CLOGD_CLUSTER_PREFERENCE_H
+#define CLOGD_CLUSTER_PREFERENCE_H
+
+#include <stddef.h>
+
+#include "cluster/engine/node/ports.h"
+
+struct engine;
+
+/* `id`: an identity of the disk (state/disk_set.h); "": none is preferred. */
+void preference_set(struct engine *engine, const char *uuid, const char *id);
+/* Puts it into force or out of it; to be called when the mirror's state or record may have changed. */
+void preference_follow(struct engine *engine, const char *uuid);
+/* Sets `is_preferred` and `is_read` of the preferred leg. */
+void preference_describe(const struct engine *engine, const char *uuid,
+			 struct engine_leg_status *legs, size_t count);
+
+#endif
