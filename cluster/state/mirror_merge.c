@@ -193,10 +193,15 @@ static bool is_not_managed(const struct mirror_record *ours, const struct merge_
 	return !theirs->follows_legs && legs_is_as_configured(theirs->entry);
 }
 
-/* An administrator has given the mirror other devices while this node was away, and this node's table has them too. */
+/*
+ * An administrator has given the mirror other devices while this node was away, and this node's table has them too. Not so if
+ * they were replaced since: a table that was loaded just before a redefinition finds the record from before it.
+ */
 static bool has_new_devices(const struct mirror_record *ours, const struct merge_input *theirs)
 {
-	return has_other_devices(ours, theirs) && theirs->table_id == theirs->entry->configured_id;
+	return has_other_devices(ours, theirs) &&
+	       theirs->table_id == theirs->entry->configured_id &&
+	       !(is_older(ours, theirs) && disk_set_is_former(&ours->disks, theirs->table_id));
 }
 
 /* The device was out of use, and has missed the changes since. */

@@ -222,7 +222,8 @@ void mixed_after_message(struct released *released, uint32_t node, const void *b
 WRAP(void, settings_draw, struct settings *settings, uint64_t seed)
 {
 	was_released = 0;
-	__real_settings_draw(settings, seed);
+	/* No release has labelled mirrors. */
+	__real_settings_draw(settings, seed & ~LABEL_SEEDS);
 	spare_disks(settings);
 	if (IS_FIRST_RELEASE)
 		spare_first_release(settings);

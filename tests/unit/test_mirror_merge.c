@@ -51,6 +51,7 @@ static const struct example {
 	const char *rule;
 	const struct legs_entry *ours;
 	bool ours_lost_track;
+	uint32_t former_id; /* in our disk set; 0: we have none */
 	struct merge_input theirs;
 	bool sends_missed;
 	uint32_t state_id; /* 0: there is no state */
@@ -111,6 +112,10 @@ static const struct example {
 	{"other-devices", .ours = USED(3, FIRST),
 	 .theirs = {.source = MERGE_FROM_LOG, .entry = ENTRY_OF(OTHER_DEVICES, 9, OTHER_DEVICES, OTHER_DEVICES),
 		    .table_id = BOTH, .follows_legs = true},
+	 .then = {MERGE_UNRELATED, FIRST, 3, .missed = OUR_REGION}},
+	{"other-devices", .ours = USED(3, FIRST), .former_id = OTHER_DEVICES,
+	 .theirs = {.source = MERGE_FROM_LOG, .entry = ENTRY_OF(OTHER_DEVICES, 2, OTHER_DEVICES, OTHER_DEVICES),
+		    .table_id = OTHER_DEVICES, .follows_legs = true},
 	 .then = {MERGE_UNRELATED, FIRST, 3, .missed = OUR_REGION}},
 	{"log-was-unused", .ours = USED(3, FIRST, .log_is_old = true),
 	 .theirs = {.source = MERGE_FROM_LOG, .entry = USED(9, SECOND)},
@@ -238,6 +243,14 @@ static void check_example(void **state)
 		merge(&table,
 		      (struct merge_input){.source = MERGE_FROM_PEER, .entry = example->ours},
 		      example->ours_lost_track ? 0 : 1);
+	if (example->former_id) {
+		const struct disk_set disks = {.shape = {.devices_id = BOTH, .count = 2},
+					       .former_ids = {example->former_id}};
+
+		(void)record_merge(&table, UUID,
+				   &(struct merge_input){.source = MERGE_FROM_PEER,
+							 .disks = &disks});
+	}
 	theirs.state = example->state_id ? &log : NULL;
 	result = merge(&table, theirs, example->sends_missed ? 2 : 0);
 	assert_string_equal(result.rule, example->rule);
