@@ -313,6 +313,7 @@ void engine_quorum(struct engine *engine, uint64_t now_ms, enum quorum quorum, u
 		reconciler_follow_nodes(engine);
 	if (split_brain_quorum(engine, quorum, ring))
 		progress_all_logs(engine);
+	preference_follow_all(engine);
 	housekeeping_run(engine);
 	finish_all(engine);
 }
@@ -327,6 +328,7 @@ void engine_disconnected(struct engine *engine, uint64_t now_ms)
 	proposals_cancel_all(engine);
 	outbox_reset(engine->outbox);
 	membership_disconnected(engine->membership);
+	preference_follow_all(engine);
 	node_touch_all(engine);
 }
 

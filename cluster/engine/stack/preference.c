@@ -46,6 +46,14 @@ void preference_follow(struct engine *engine, const char *uuid)
 		legs_want_check(engine, watch);
 }
 
+void preference_follow_all(struct engine *engine)
+{
+	const struct legs_watch *watch;
+
+	for (size_t i = 0; (watch = legs_watch_at(engine, i)); i++)
+		preference_follow(engine, watch->uuid);
+}
+
 void preference_set(struct engine *engine, const char *uuid, const char *id)
 {
 	struct legs_watch *watch = legs_need_watch(engine, uuid);

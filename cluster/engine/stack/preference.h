@@ -18,6 +18,7 @@ struct engine;
 void preference_set(struct engine *engine, const char *uuid, const char *id);
 /* Puts it into force or out of it; to be called when the mirror's state or record may have changed. */
 void preference_follow(struct engine *engine, const char *uuid);
+void preference_follow_all(struct engine *engine);
 /* Sets `is_preferred` and `is_read` of the preferred leg. */
 void preference_describe(const struct engine *engine, const char *uuid,
 			 struct engine_leg_status *legs, size_t count);
