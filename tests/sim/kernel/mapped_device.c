@@ -9,6 +9,8 @@
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/world.h"
 
+#define TOP_POLL_US (5 * US_PER_MS)
+
 struct mapped_device *mapped_device_new(struct kernel *kernel, struct mirror *mirror)
 {
 	struct mapped_device *device = arena_new(&kernel->world->arena, sizeof(*device));
@@ -18,6 +20,7 @@ struct mapped_device *mapped_device_new(struct kernel *kernel, struct mirror *mi
 	device->suspended = true; /* no table yet: as good as */
 	device->block_io = true;
 	list_init(&device->deferred);
+	list_init(&device->top.deferred);
 	device->reads.suspended = true;
 	list_init(&device->reads.deferred);
 	return device;
@@ -76,6 +79,22 @@ void mapped_device_suspend(struct mapped_device *device, bool noflush)
 	trace(device, "suspended");
 }
 
+static void submit_to_target(struct mapped_device *device, struct bio *bio)
+{
+	if (device->block_io) {
+		list_append(&device->deferred, &bio->list);
+		return;
+	}
+	/* It waited for a table that is smaller: no target maps it (dm.c, dm_table_find_target()). */
+	if (bio->region >= device->live->region_count) {
+		bio->status = -EIO;
+		bio->done(bio);
+		return;
+	}
+	device->pending_io++;
+	mirror_set_map(device->live, bio);
+}
+
 static void queue_flush(struct mapped_device *device)
 {
 	struct list deferred;
@@ -84,7 +103,7 @@ static void queue_flush(struct mapped_device *device)
 	list_move_all(&deferred, &device->deferred);
 	device->block_io = false;
 	for (struct list *at = list_pop(&deferred); at; at = list_pop(&deferred))
-		mapped_device_submit(device, list_entry(at, struct bio, list));
+		submit_to_target(device, list_entry(at, struct bio, list));
 }
 
 void mapped_device_resume(struct mapped_device *device, bool drop_first)
@@ -139,25 +158,41 @@ void mapped_device_remove(struct mapped_device *device)
 	device->live = NULL;
 }
 
+static bool has_io_below(const struct mapped_device *device)
+{
+	return device->pending_io || device->reads.pending_io ||
+	       !list_is_empty(&device->deferred) || !list_is_empty(&device->reads.deferred);
+}
+
+void mapped_device_suspend_top(struct mapped_device *device)
+{
+	device->top.blocks_io = true;
+	while (device->live && has_io_below(device))
+		fiber_sleep_us(TOP_POLL_US);
+	device->top.suspended = true;
+	trace(device, "top suspended");
+}
+
+void mapped_device_resume_top(struct mapped_device *device)
+{
+	if (!device->top.suspended)
+		return;
+	trace(device, "top resumed");
+	device->top.blocks_io = device->top.suspended = false;
+	for (struct list *at = list_pop(&device->top.deferred); at;
+	     at = list_pop(&device->top.deferred))
+		mapped_device_submit(device, list_entry(at, struct bio, list));
+}
+
 void mapped_device_submit(struct mapped_device *device, struct bio *bio)
 {
 	bio->device = device;
-	if (device->mirror->labels && !bio->is_write && !bio->is_wake) {
+	if (device->top.blocks_io && !bio->is_wake)
+		list_append(&device->top.deferred, &bio->list);
+	else if (device->mirror->labels && !bio->is_write && !bio->is_wake)
 		read_device_submit(device, bio);
-		return;
-	}
-	if (device->block_io) {
-		list_append(&device->deferred, &bio->list);
-		return;
-	}
-	/* It waited for a table that is smaller: no target maps it (dm.c, dm_table_find_target()). */
-	if (bio->region >= device->live->region_count) {
-		bio->status = -EIO;
-		bio->done(bio);
-		return;
-	}
-	device->pending_io++;
-	mirror_set_map(device->live, bio);
+	else
+		submit_to_target(device, bio);
 }
 
 void mapped_device_end_io(struct bio *bio)

@@ -18,6 +18,11 @@ struct mapped_device {
 	struct mirror_set *loaded;
 	struct read_device
 		reads; /* of a labelled mirror; the rest is about the mirror target then */
+	/* The device above these two, which administrators suspend and resume. */
+	struct {
+		bool blocks_io, suspended;
+		struct list deferred;
+	} top;
 	bool suspended;
 	uint64_t resumed_us; /* when that ended last */
 	bool block_io;       /* DMF_BLOCK_IO_FOR_SUSPEND */
@@ -44,6 +49,9 @@ void mapped_device_suspend(struct mapped_device *device, bool noflush);
 /* Takes the loaded table, if any, into use. `drop_first`: the old one is destroyed before the new one resumes. */
 void mapped_device_resume(struct mapped_device *device, bool drop_first);
 void mapped_device_remove(struct mapped_device *device);
+/* Of a labelled mirror. The suspend waits for the I/O in the devices below, which stay as they are. */
+void mapped_device_suspend_top(struct mapped_device *device);
+void mapped_device_resume_top(struct mapped_device *device);
 
 /* These two from anywhere. bio->done is called at the end. */
 void mapped_device_submit(struct mapped_device *device, struct bio *bio);

@@ -96,19 +96,14 @@ static void reboot(struct node *node)
 		node->world->healthy_since_us = node->world->clock.now_us;
 }
 
-/* The administrator repeats a growth that has failed. A table that clogd cannot correct is stopped and started. */
-static void correct_labelled(struct node *node, const struct mapped_device *device)
+/* All else about a labelled mirror is up to clogd. */
+static void repeat_growth(struct node *node, struct mirror *mirror)
 {
-	struct mirror *mirror = device->mirror;
 	const struct disk_set *set = node->kernel->disk_sets[mirror->index];
 
 	if (set && set->shape.size_sectors <
-			   (uint64_t)mirror->region_count * mirror->settings.region_size_sectors) {
+			   (uint64_t)mirror->region_count * mirror->settings.region_size_sectors)
 		(void)redefine_grow(node, mirror, mirror->region_count);
-	} else if (!device->closing && !device->administration.held) {
-		COUNT(node->world, RELOADS_BY_HAND);
-		admin_remove(node, mirror->index, true);
-	}
 }
 
 /* clogd repairs all that has failed. What is left is a table that it has refused, or that has another size. */
@@ -121,7 +116,7 @@ static bool correct_table(struct node *node, const struct mapped_device *device)
 	if (!mirror_set_has_wrong_disk(device->live) && redefine_is_left_to_clogd(device))
 		return device->live->region_count != mirror->region_count;
 	if (mirror->labels) {
-		correct_labelled(node, device);
+		repeat_growth(node, mirror);
 		return true;
 	}
 	if (node->world->is_healing)

@@ -64,18 +64,31 @@ void faults_stall_labels(struct world *world)
 	faults_add(world, faults_between_ms(world, 0, 1000));
 }
 
-/* First a snapshot, with a stop of the mirror on one node after it; the next time, the rollback. */
+static void restore(void *context, uint64_t argument)
+{
+	struct mirror *mirror = context;
+	struct world *world = mirror->world;
+
+	(void)argument;
+	if (world->is_healing)
+		return;
+	if (mirror->commands || !faults_can_lose_disk(mirror) ||
+	    !disks_snapshot_is_outdated(mirror)) {
+		clock_after(&world->clock, US_PER_S, restore, mirror, 0);
+		return;
+	}
+	faults_run_kind(world, FAULT_BLACKOUT);
+	disks_roll_back(mirror);
+}
+
+/* A snapshot, then a stop of the mirror on one node, and the rollback as soon as another leg has all data. */
 void faults_roll_back(struct world *world)
 {
 	struct mirror *mirror = world->mirrors[faults_any_mirror(world)];
 
 	if (mirror->commands || !faults_can_lose_disk(mirror))
 		return;
-	if (disks_snapshot_is_outdated(mirror)) {
-		faults_run_kind(world, FAULT_BLACKOUT);
-		disks_roll_back(mirror);
-		return;
-	}
 	disks_take_snapshot(mirror, any_disk(world, mirror));
 	admin_remove(faults_any_node(world), mirror->index, true);
+	clock_after(&world->clock, US_PER_S, restore, mirror, 0);
 }

@@ -384,6 +384,20 @@ static void tell_power_fails_in_grow(struct world *world)
 	fail_at_each_step(world, grow, finish_grow);
 }
 
+/* It has read the size before, and has no vote. */
+static void tell_node_starts_in_growth(struct world *world)
+{
+	story_start_fenced(world);
+	admin_remove(world->nodes[3], 0, false);
+	STORY_AWAIT(world, !world->nodes[3]->has_device[0]);
+	admin_create(world->nodes[3], 0);
+	STORY_AWAIT(world, story_device(world, 3) && story_device(world, 3)->live);
+	daemon_pause(world->nodes[3]->daemon, 200 * US_PER_MS);
+	grow(world);
+	settle(world);
+	finish_grow(world);
+}
+
 static void labelled(struct settings *settings)
 {
 	story_recommended(settings);
@@ -421,5 +435,7 @@ const struct story label_stories[] = {
 		   labelled_with_three_legs),
 	STORY(power_fails_in_leg_replace, "or a leg is replaced"),
 	STORY(power_fails_in_grow, "or the mirror grows"),
+	STORY(node_starts_in_growth,
+	      "a node that is just starting the mirror gets the new size too"),
 };
 const size_t label_story_count = sizeof(label_stories) / sizeof(label_stories[0]);

@@ -192,6 +192,21 @@ void admin_resume(struct mapped_device *device)
 		device->live->excuses |= EXCUSE_BIT(RESUMED_DURING_CHANGE);
 }
 
+static void stay_suspended(struct command *command)
+{
+	sleep_ms(command, 0, random_chance(&command->kernel->world->random_io, 200) ? 5000 : 50);
+}
+
+/* dmsetup knows nothing of clogd's lock. */
+static void cycle_top(struct command *command, struct mapped_device *device)
+{
+	if (!device->live || device->top.blocks_io)
+		return;
+	mapped_device_suspend_top(device);
+	stay_suspended(command);
+	mapped_device_resume_top(device);
+}
+
 /*
  * Commands can queue up for minutes, each waiting for copies that fail: those left when faults end
  * are dropped.
@@ -203,13 +218,16 @@ static void run_cycle(void *context)
 
 	if (!device)
 		return;
+	if (command->mirror->labels) {
+		cycle_top(command, device);
+		return;
+	}
 	fiber_lock(&device->administration);
 	if (device->live && !command->node->world->is_healing) {
 		TRACE(command->node->world, command->node->id, "somebody suspends and resumes %s",
 		      command->mirror->uuid);
 		mapped_device_suspend(device, command->flag);
-		sleep_ms(command, 0,
-			 random_chance(&command->kernel->world->random_io, 200) ? 5000 : 50);
+		stay_suspended(command);
 		admin_resume(device);
 	}
 	fiber_unlock(&device->administration);

@@ -109,6 +109,7 @@ static struct stack_observed observe(const struct command *command,
 	mirror->live.displaced = devices.displaced;
 	observed.devices[STACK_READ].exists = is_split(device->live);
 	if (command->mirror->labels) {
+		top->suspended = device->top.suspended;
 		observed.readable_legs = legs_look_readable_legs(device, layout);
 		observed.devices[STACK_READ].suspended = device->reads.suspended;
 		observed.devices[STACK_READ].live = describe_reads(&device->reads.live);
@@ -234,6 +235,8 @@ static int apply(const struct command *command, struct mapped_device *device,
 
 		return mapped_device_load(device, &table);
 	}
+	if (step.action == STACK_RESUME && step.role == STACK_TOP)
+		mapped_device_resume_top(device);
 	if (step.action == STACK_CLEAR)
 		mapped_device_clear(device);
 	else if (step.action == STACK_SUSPEND && step.role == role_of(device->live))

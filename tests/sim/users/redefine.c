@@ -144,7 +144,8 @@ const struct proposal_status *redefine_disks_to(struct node *node, struct mirror
 const struct proposal_status *redefine_grow(struct node *node, struct mirror *mirror,
 					    uint32_t region_count)
 {
-	mirror_resize(mirror, region_count);
+	if (region_count != mirror->region_count)
+		mirror_resize(mirror, region_count);
 	return start((struct request){.node = node,
 				      .mirror = mirror,
 				      .proposed = mirror->definition,
