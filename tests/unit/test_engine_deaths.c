@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "cluster/engine/node/node.h"
 #include "common/regionset.h"
 #include "tests/lib/engine_harness.h"
 
@@ -73,6 +74,24 @@ static void with_fencing_a_dead_nodes_regions_wait_until_it_is_fenced(void **sta
 	assert_int_equal(engine_fenced(harness_node(harness, 1)->engine, harness->now_ms, 2),
 			 -ENOENT);
 	assert_int_equal(harness_get_work(harness, 1, LUID), 7);
+	harness_end(harness);
+}
+
+/* Until it says so, no node may start a mirror. */
+static void a_node_without_mirrors_says_that_it_is_present_after_a_late_fencing(void **state)
+{
+	struct harness *harness = new_with_fencing();
+	struct engine *engine = harness_node(harness, 1)->engine;
+
+	(void)state;
+	harness_advance(harness, 5000);
+	node_send(engine, NULL, &(struct wire_op){.kind = OP_FENCED, .node = 2});
+	engine_tick(engine, harness->now_ms);
+	harness_run(harness);
+	assert_false(replica_is_present(engine->replica, 2));
+	assert_true(engine_deadline_ms(harness_node(harness, 2)->engine) <= harness->now_ms + 1000);
+	harness_advance(harness, 1000);
+	assert_true(replica_is_present(engine->replica, 2));
 	harness_end(harness);
 }
 
@@ -393,6 +412,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_regions_of_a_dead_node_are_copied_by_those_that_live),
 		cmocka_unit_test(with_fencing_a_dead_nodes_regions_wait_until_it_is_fenced),
+		cmocka_unit_test(
+			a_node_without_mirrors_says_that_it_is_present_after_a_late_fencing),
 		cmocka_unit_test(
 			a_dead_node_that_is_back_without_its_daemon_is_waited_for_by_nobody),
 		cmocka_unit_test(

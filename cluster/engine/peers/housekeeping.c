@@ -20,7 +20,9 @@ bool housekeeping_is_due(const struct engine *engine)
 uint64_t housekeeping_deadline(const struct engine *engine)
 {
 	bool needed = engine->logs || replica_log_count(engine->replica) > 0 ||
-		      replica_is_unproven(engine->replica) || engine->reconnects.count > 0;
+		      replica_is_unproven(engine->replica) || engine->reconnects.count > 0 ||
+		      (membership_is_live(engine->membership) &&
+		       !replica_is_present(engine->replica, engine->settings.node));
 
 	return needed ? engine->housekeeping_ms : UINT64_MAX;
 }

@@ -60,6 +60,20 @@ static void follow_redefinition(const char *uuid, struct legs_mirror *mirror)
 		legs_child_detach_former(&next);
 }
 
+/* A node that was starting a labelled mirror while it grew has had no vote, and so has no next table. */
+static void follow_growth(const char *uuid, struct legs_mirror *mirror)
+{
+	struct disk_set set;
+	uint32_t node;
+
+	if (!mirror->is_labelled || mirror->redefined_sectors ||
+	    !disk_set_file_load(uuid, &set, &node))
+		return;
+	if (set.shape.devices_id == mirror->configured.devices_id)
+		mirror->redefined_sectors = set.shape.size_sectors;
+	disk_set_free(&set);
+}
+
 /* The administrator's table is saved while it is live, because clogd's own tables name only the legs in use. */
 static int find_configured(const struct legs_request *request, struct legs_mirror *mirror)
 {
@@ -79,6 +93,7 @@ static int find_configured(const struct legs_request *request, struct legs_mirro
 		return error;
 	legs_child_add_spares(&mirror->configured);
 	follow_redefinition(request->uuid, mirror);
+	follow_growth(request->uuid, mirror);
 	legs_child_choose(&DISK_ROOTS, request, mirror);
 	if (mirror->disks.list.shape.size_sectors < mirror->redefined_sectors)
 		mirror->disks.list.shape.size_sectors = mirror->redefined_sectors;
