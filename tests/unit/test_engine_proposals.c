@@ -62,6 +62,21 @@ static void assert_refused(struct proposal_status status, uint32_t node, const c
 		fail_msg("the reason is: %s", status.reason);
 }
 
+/* As at the barrier of a change of legs. */
+static void a_mirror_that_all_nodes_have_suspended_with_new_tables_is_busy(void **state)
+{
+	struct harness *harness = cluster_start(1, false);
+	struct proposal_status status;
+
+	(void)state;
+	harness_construct(harness, 1, machines[1].luid + 1, "16384 clustered-core 1024 devices:9");
+	harness_suspend(harness, 1, machines[1].luid);
+	status = propose(harness, redefinition(6, "1n"));
+	assert_int_equal(status.state, PROPOSAL_REFUSED);
+	assert_true(status.is_transient);
+	cluster_end(harness);
+}
+
 static void a_leg_is_replaced_and_copied_in_full(void **state)
 {
 	struct harness *harness = cluster_start(NODES, false);
@@ -343,6 +358,7 @@ static void a_task_runs_on_all_members_and_ends_with_the_last(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_mirror_that_all_nodes_have_suspended_with_new_tables_is_busy),
 		cmocka_unit_test(a_leg_is_replaced_and_copied_in_full),
 		cmocka_unit_test(a_leg_is_added_and_another_removed),
 		cmocka_unit_test(a_write_waits_only_for_the_copy_of_its_region_to_a_third_leg),

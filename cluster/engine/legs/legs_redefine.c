@@ -23,7 +23,7 @@ static struct objection check_state(const struct engine *engine, const char *uui
 	const struct regionlog *state = replica_find(engine->replica, uuid);
 	const struct mirror_record *record = legs_find_record(engine, uuid);
 
-	if (!state || !regionlog_others_have_devices(state, 0))
+	if (!state || regionlog_is_unused(state))
 		return for_good("no node uses the mirror");
 	for (size_t i = 0; i < state->node_count; i++)
 		if (state->nodes[i].lost ||

@@ -359,11 +359,15 @@ bool log_is_resyncing(const struct log_status *log)
 	       !log->waits_for_fencing && !log->unheard.count;
 }
 
-/* A daemon that was restarted knows no regions until a kernel has reconnected. */
+/*
+ * A daemon that was restarted knows no regions until a kernel has reconnected. A leg can stand in for another one only when
+ * all nodes count it as complete, which is a moment after its last region was copied.
+ */
 bool log_is_in_sync(const struct log_status *log)
 {
 	for (size_t i = 0; i < log->leg_count; i++)
-		if (is_missing(&log->legs[i]))
+		if (is_missing(&log->legs[i]) ||
+		    (!log->left_alone && strcmp(log->legs[i].state, "copying") == 0))
 			return false;
 	return log->regions && log->in_sync >= log->regions && !log_lacks_leg(log);
 }
