@@ -222,8 +222,8 @@ def examples_of_settings_and_resources(lab: Lab) -> None:
     assert result.status == USAGE and told.replace("/etc/clogd/clogd.conf", "/run/example.conf") in result.err, result
 
     [of_page] = examples_of_page("ocf_clogd_mirror.7")
-    page = (TOP / "docs/pacemaker.md").read_text(encoding="utf-8").replace("pcs -f /root/mirror-1 ", "pcs ")
-    pasted = pcs_commands(page)
+    page = (TOP / "docs/pacemaker.md").read_text(encoding="utf-8")
+    pasted = pcs_commands(page.split("### A mirror with labels\n")[1].split("\n\n")[1])
     assert len(pcs_commands(of_page)) == 4
     for command in pcs_commands(of_page):
         assert command in pasted, command
