@@ -55,7 +55,7 @@ bool label_find_newest(const struct label_group *group, const struct label_recor
 	return newest->generation > 0;
 }
 
-/* Its record is not the one that the newest knows it to have, and writes under it did not go to all complete legs. */
+/* Its record is not the one that the newest knows it to have, and writes under it went to none of the complete legs. */
 static bool has_diverged(const struct label_record *newest, const struct label *label,
 			 const struct label_member *member)
 {
@@ -66,9 +66,9 @@ static bool has_diverged(const struct label_record *newest, const struct label *
 		return false;
 	for (uint8_t place = 0; place < LEGS_MAX; place++)
 		if ((complete_places(newest) & PLACE_BIT(place)) &&
-		    !calls_complete(own, newest->members[place].id))
-			return true;
-	return false;
+		    calls_complete(own, newest->members[place].id))
+			return false;
+	return true;
 }
 
 enum label_state label_judge(const struct label_record *newest, const struct label *label)

@@ -290,6 +290,23 @@ static void a_rollback_of_all_legs_is_noticed_by_a_node(void **state)
 	assert_true(label_is_proof(&newest, &group));
 }
 
+/* Whatever was written under its last record also went to a leg that is still complete. */
+static void a_record_that_reaches_a_leg_late_is_no_divergence(void **state)
+{
+	struct label_record late;
+
+	(void)state;
+	assert_true(change_legs(A | B | C, 0));
+	read_disks(A | B);
+	late = newest;
+	set_legs(&late, A | B, 0);
+	assert_true(change_legs(A, 0));
+	assert_true(change_legs(A, C));
+	assert_true(change_legs(A | C, 0));
+	(void)write_once(&late, B);
+	assert_int_equal(places(A | B | C, LABEL_STALE), B);
+}
+
 static void legs_that_ran_apart_have_diverged(void **state)
 {
 	(void)state;
@@ -414,6 +431,7 @@ int main(void)
 		TEST(a_leg_that_is_being_synced_may_have_gone_on_alone),
 		TEST(a_rollback_is_noticed_after_one_stop),
 		TEST(a_rollback_of_all_legs_is_noticed_by_a_node),
+		TEST(a_record_that_reaches_a_leg_late_is_no_divergence),
 		TEST(legs_that_ran_apart_have_diverged),
 		TEST(a_forced_start_spares_the_newer_leg_that_a_node_remembers),
 		TEST(not_even_force_starts_from_half_a_copy),
