@@ -140,6 +140,11 @@ void engine_recall_suspended(struct engine *engine, const char *uuid, uint32_t d
 	outdated_recall_suspended(engine, uuid, devices_id);
 }
 
+void engine_recall_wrong_disks(struct engine *engine, const char *uuid)
+{
+	outdated_recall_wrong_disks(engine, uuid);
+}
+
 void engine_recall_devices(struct engine *engine, const char *uuid, uint32_t devices_id,
 			   uint64_t changeovers)
 {
@@ -306,6 +311,8 @@ void engine_quorum(struct engine *engine, uint64_t now_ms, enum quorum quorum, u
 		reports_quorum_lost(engine);
 	split_brain_add_nodes(engine, nodes, node_count);
 	legs_nodes_change(engine, nodes, node_count);
+	if (node_count > engine->cluster_node_count)
+		engine->cluster_nodes_ms = now_ms;
 	engine->cluster_node_count = node_count < VIEW_NODES_MAX ? node_count : VIEW_NODES_MAX;
 	if (node_count > 0)
 		memcpy(engine->cluster_nodes, nodes, engine->cluster_node_count * sizeof(nodes[0]));

@@ -45,8 +45,9 @@ void engine_recall_one_leg(struct engine *engine, const char *uuid, uint64_t lui
 void engine_recall_table(struct engine *engine, const char *uuid, uint64_t luid);
 /* A log whose reconnect was still open when the daemon and its guard died (`guard_reconnect`); before any input. */
 void engine_recall_interrupted(struct engine *engine, const char *uuid);
-/* What was given to `remember_suspended` and to `keep_devices`; before any input. */
+/* What was given to `remember_suspended`, `remember_wrong_disks` and `keep_devices`; before any input. */
 void engine_recall_suspended(struct engine *engine, const char *uuid, uint32_t devices_id);
+void engine_recall_wrong_disks(struct engine *engine, const char *uuid);
 void engine_recall_devices(struct engine *engine, const char *uuid, uint32_t devices_id,
 			   uint64_t changeovers);
 /* What was given to `met`; before any input. */

@@ -238,6 +238,7 @@ static void describe_state(const struct engine *engine, const struct regionlog *
 	status->writer = state->type == LOG_TYPE_DISK ? state->writer : 0;
 	status->changeovers = state->changeovers;
 	status->health = state->failed ? 'D' : 'A';
+	status->sizes_differ = legs_are_partly_used(engine, state);
 	list_nodes(engine, state, lists, status);
 }
 

@@ -19,6 +19,11 @@ uint32_t group_node(const struct group *group)
 	return group->ops->node(group);
 }
 
+uint32_t group_configured_nodes(const struct group *group)
+{
+	return group->configured_nodes;
+}
+
 int group_send(struct group *group, const void *bytes, size_t size)
 {
 	if (size > GROUP_MESSAGE_MAX)

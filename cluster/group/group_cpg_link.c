@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cluster/group/group_cpg_link.h"
 
+#include <corosync/cmap.h>
 #include <errno.h>
 #include <pthread.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -57,6 +59,26 @@ static bool connect_quorum(struct cpg_link *link)
 		   "quorum_trackstart");
 }
 
+/* The entries of corosync.conf's nodelist are numbered from 0. */
+static uint32_t count_configured_nodes(void)
+{
+	cmap_handle_t cmap;
+	uint32_t count = 0;
+
+	if (cmap_initialize(&cmap) != CS_OK)
+		return 0;
+	for (;; count++) {
+		char key[CMAP_KEYNAME_MAXLEN];
+		size_t size;
+
+		(void)snprintf(key, sizeof(key), "nodelist.node.%u.ring0_addr", count);
+		if (cmap_get(cmap, key, NULL, &size, NULL) != CS_OK)
+			break;
+	}
+	(void)cmap_finalize(cmap);
+	return count;
+}
+
 static bool join(struct cpg_link *link)
 {
 	uint32_t expected = link->request.expected_node;
@@ -78,7 +100,10 @@ static void *attempt_run(void *argument)
 	struct handover handover = {link};
 	int report = link->report;
 
-	(void)(connect_cpg(link) && connect_quorum(link) && join(link));
+	if (connect_cpg(link) && connect_quorum(link)) {
+		link->configured_nodes = count_configured_nodes();
+		(void)join(link);
+	}
 	/* When nobody listens any more, the group was freed meanwhile. */
 	if (send(report, &handover, sizeof(handover), MSG_NOSIGNAL) != sizeof(handover))
 		cpg_link_free(link);

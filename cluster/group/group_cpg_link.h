@@ -32,8 +32,9 @@ struct cpg_link {
 	int cpg_descriptor;
 	int quorum_descriptor;
 	uint32_t node;
-	int report;              /* the thread's end of the socket pair */
-	const char *failed_call; /* a literal, or NULL: the link is up */
+	uint32_t configured_nodes; /* 0: Corosync does not tell */
+	int report;                /* the thread's end of the socket pair */
+	const char *failed_call;   /* a literal, or NULL: the link is up */
 	cs_error_t error;
 };
 

@@ -83,6 +83,14 @@ static bool is_seen_by(const struct disk_set *set, const struct disk_set_id *kno
 	return true;
 }
 
+bool disk_set_has_local_ids(const struct disk_set *set, uint8_t place)
+{
+	for (size_t i = 0; i < set->id_count; i++)
+		if (set->ids[i].place == place && !is_seen_by(set, &set->ids[i], 0))
+			return true;
+	return false;
+}
+
 /* The node of the list and the one that saw `known` have the same identity of that kind for some disk, and so for all. */
 static bool is_kind_shared(const struct disk_set *set, const struct disk_list *list,
 			   const struct disk_set_id *known)
@@ -151,11 +159,27 @@ static bool find_disk(const struct disk_set *set, uint8_t place, const char *con
 	return count == 1 && !PLANTED(NAMES_ONLY);
 }
 
+/* It cannot be told from the identity alone whether the node sees the disk differently, or has another one there. */
+static uint16_t find_doubtful(const struct disk_set *set, uint32_t node,
+			      const struct disk_list *named)
+{
+	uint16_t places = disk_set_matching(set, node, named, DISK_UNVERIFIED);
+
+	for (uint8_t place = 0; place < DISK_PLACES; place++) {
+		const char *id = named->ids[place];
+
+		if (!*id || !is_same_kind(id, disk_set_id_at(set, place, id)))
+			places &= (uint16_t) ~(1U << place);
+	}
+	return places;
+}
+
 bool disk_set_choose(const struct disk_set *set, uint32_t node, const struct disk_list *named,
 		     const char *const *visible, size_t visible_count,
 		     struct disk_choice choices[DISK_PLACES])
 {
 	uint16_t foreign = disk_set_matching(set, node, named, DISK_FOREIGN);
+	uint16_t doubtful = find_doubtful(set, node, named);
 	uint16_t wrong = foreign | disk_set_matching(set, node, named, DISK_MISPLACED) |
 			 (named->absent & mirror_shape_places(&named->shape));
 
@@ -163,14 +187,14 @@ bool disk_set_choose(const struct disk_set *set, uint32_t node, const struct dis
 		struct disk_choice *choice = &choices[place];
 
 		*choice = (struct disk_choice){.source = DISK_AS_NAMED};
-		if (!(wrong & (1U << place)))
+		if (!((wrong | doubtful) & (1U << place)))
 			continue;
 		if (find_disk(set, place, visible, visible_count, &choice->found))
 			choice->source = DISK_FOUND;
-		else
+		else if (wrong & (1U << place))
 			choice->source = foreign & (1U << place) ? DISK_STRANGER : DISK_ABSENT;
 	}
-	return !wrong;
+	return !(wrong | doubtful);
 }
 
 struct disk_choice disk_set_choose_log(const struct disk_set *set, uint32_t node,

@@ -90,6 +90,8 @@ bool disk_set_is_former(const struct disk_set *set, uint32_t devices_id);
 uint32_t disk_set_next_number(const struct disk_set *set, uint32_t present);
 /* The place of the disk with this identity, or -1. */
 int disk_set_place_of(const struct disk_set *set, const char *id);
+/* Nodes see the disk in that place under different identities of one kind, so they cannot compare another disk. */
+bool disk_set_has_local_ids(const struct disk_set *set, uint8_t place);
 /* An identity of the disk in that place, for messages: of the same kind as `like` if there is one. "": none is known. */
 const char *disk_set_id_at(const struct disk_set *set, uint8_t place, const char *like);
 /* Whether the disk that `node` has in that place of `list` is the right one. */
@@ -112,8 +114,7 @@ struct disk_choice {
 };
 /*
  * `visible`: the identities of all devices on this node that could be a disk of a mirror. A disk whose identity occurs more
- * than once there is not found. They are needed only if a call without them gives anything but DISK_AS_NAMED, which it tells
- * by returning false.
+ * than once there is not found. They are needed only if a call without them returns false.
  */
 bool disk_set_choose(const struct disk_set *set, uint32_t node, const struct disk_list *named,
 		     const char *const *visible, size_t visible_count,

@@ -115,6 +115,26 @@ static void disks_are_found_under_other_names(void **state)
 	disk_set_free(&set);
 }
 
+/* With the other disks absent, nothing shows that this node sees the same serial numbers as the one that saw them first. */
+static void the_right_disk_is_preferred_to_one_that_cannot_be_verified(void **state)
+{
+	static const char *const visible[] = {"serial.x", "serial.a"};
+	struct disk_set set = set_of("serial.a", "serial.b", "serial.l");
+	struct disk_list named = list_of(1, "serial.x", "", "");
+	struct disk_choice choices[DISK_PLACES];
+
+	(void)state;
+	assert_false(disk_set_choose(&set, 2, &named, NULL, 0, choices));
+	assert_int_equal(choices[0].source, DISK_AS_NAMED);
+	(void)disk_set_choose(&set, 2, &named, visible, ARRAY_SIZE(visible), choices);
+	assert_int_equal(choices[0].source, DISK_FOUND);
+	assert_int_equal(choices[0].found, 1);
+	assert_false(disk_set_has_local_ids(&set, 0));
+	assert_true(learn(&set, 2, named, 0, 0));
+	assert_true(disk_set_has_local_ids(&set, 0));
+	disk_set_free(&set);
+}
+
 static void an_identity_of_two_legs_finds_neither(void **state)
 {
 	static const char *const visible[] = {"naa.a"};
@@ -267,6 +287,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_disk_is_wrong_only_on_evidence),
 		cmocka_unit_test(disks_are_found_under_other_names),
+		cmocka_unit_test(the_right_disk_is_preferred_to_one_that_cannot_be_verified),
 		cmocka_unit_test(an_identity_of_two_legs_finds_neither),
 		cmocka_unit_test(wrong_disks_are_not_learnt),
 		cmocka_unit_test(identities_and_former_numbers_are_bounded),

@@ -21,7 +21,8 @@ static struct machine {
 	uint16_t failing;
 	enum disk_obstacle obstacle; /* of the second leg */
 	bool has_used;               /* the mirror, and remembers it */
-	bool identifies, looks, holds, is_silent;
+	bool is_displaced;           /* its table has other devices open than `disks` */
+	bool identifies, looks, holds, is_silent, has_wrong_disks;
 	unsigned int suspensions;
 	struct disk_set set;
 	struct bytes_buffer witness, record;
@@ -51,6 +52,12 @@ static void port_hold(void *context, const char *uuid, uint32_t devices_id, bool
 	assert_true(held);
 	machine_of(context)->holds = true;
 	machine_of(context)->suspensions++;
+}
+
+static void port_remember_wrong_disks(void *context, const char *uuid, uint32_t devices_id)
+{
+	(void)uuid, (void)devices_id;
+	machine_of(context)->has_wrong_disks = true;
 }
 
 static void port_keep_set(void *context, const char *uuid, const struct disk_set *set)
@@ -92,6 +99,7 @@ static void add_ports(struct engine_ports *ports)
 	harness_add_silent_legs(ports);
 	ports->look_at_legs = port_look;
 	ports->suspend_device = port_hold;
+	ports->remember_wrong_disks = port_remember_wrong_disks;
 	ports->identify_disks = port_identify;
 	ports->keep_disk_set = port_keep_set;
 	ports->keep_witness = port_keep_witness;
@@ -126,6 +134,7 @@ static void answer(struct harness *harness, uint32_t node)
 				   .configured = machine->disks.shape.count,
 				   .spares = machine->disks.shape.spares,
 				   .failing = machine->failing,
+				   .is_changing = machine->is_displaced,
 				   .obstacles[1] = machine->obstacle,
 				   .disks = machine->disks};
 	struct machine asked = *machine;
@@ -303,6 +312,37 @@ static void a_new_daemon_refuses_the_same_table_again(void **state)
 	wait_ms(harness, 1000);
 	assert_string_equal(harness_log(harness, 3).state, "refused");
 	assert_int_equal(harness_log(harness, 1).attached_count, 2);
+}
+
+/* port_hold() fails if it is asked to resume. */
+static void a_new_daemon_leaves_a_table_with_wrong_disks_suspended(void **state)
+{
+	struct harness *harness = *state;
+
+	start_on(harness, 2);
+	give_disks(3, "naa.x", "naa.b");
+	assert_int_equal(start(harness, 3, TABLE), -EINVAL);
+	assert_true(machines[3].has_wrong_disks);
+	harness_kill(harness, 3);
+	harness_start(harness, 3);
+	engine_recall_suspended(harness_node(harness, 3)->engine, HARNESS_UUID, 5);
+	engine_recall_wrong_disks(harness_node(harness, 3)->engine, HARNESS_UUID);
+	wait_ms(harness, 5000);
+	assert_string_equal(harness_log(harness, 3).state, "refused");
+}
+
+static void a_node_that_has_lost_all_disks_does_not_adopt_a_stranger(void **state)
+{
+	struct harness *harness = *state;
+
+	start_on(harness, NODES);
+	machines[3].is_displaced = true;
+	for (int look = 0; look < 2; look++) {
+		give_disks(3, look ? "naa.x" : "", "");
+		engine_leg_failed(harness_node(harness, 3)->engine, harness->now_ms, HARNESS_UUID);
+		wait_ms(harness, 500);
+	}
+	assert_int_equal(disk_set_place_of(&machines[1].set, "naa.x"), -1);
 }
 
 static void of_two_first_tables_that_differ_one_is_refused(void **state)
@@ -540,6 +580,40 @@ static void lose_first_leg_and_memory(struct harness *harness)
 	boot(harness, 1, 3);
 }
 
+/* The log device shows that the cluster is not new. */
+static void a_reinstalled_node_does_not_start_alone_with_a_quorum_device(void **state)
+{
+	struct harness *harness = *state;
+
+	start_on(harness, NODES);
+	power_fails(harness);
+	reinstall(3);
+	harness->settings.configured_nodes = NODES;
+	harness_node(harness, 3)->starts = 0;
+	boot(harness, 3, 0);
+	harness_quorum(harness, 3, QUORUM_YES);
+	wait_ms(harness, 1000);
+	assert_int_equal(load(harness, 3, TABLE), -EBUSY);
+	assert_said(harness, 3, "has lost its files");
+}
+
+static void a_mirror_that_only_shorter_tables_use_has_different_sizes(void **state)
+{
+	static const char longer[] = "196608 clustered-disk " HARNESS_DEVICE " 1024 devices:5";
+	struct harness *harness = *state;
+
+	start_on(harness, 2);
+	harness_construct(harness, 2, LUID + 1, longer);
+	harness_suspend(harness, 2, LUID);
+	machines[2].disks.shape.size_sectors = 196608;
+	(void)harness_send(harness, 2, ULOG_RESUME, LUID + 1);
+	wait_ms(harness, 1000);
+	harness_node_down(harness, 2);
+	wait_ms(harness, 2000);
+	assert_true(harness_log(harness, 1).sizes_differ);
+	assert_int_equal(load(harness, 3, longer), 0);
+}
+
 static void a_reinstalled_node_is_no_witness(void **state)
 {
 	struct harness *harness = *state;
@@ -736,6 +810,10 @@ int main(void)
 		TEST(a_node_that_joins_does_not_redefine_the_spare),
 		TEST(one_node_of_three_cannot_prove_a_leg_without_the_log),
 		TEST(a_reinstalled_node_is_no_witness),
+		TEST(a_reinstalled_node_does_not_start_alone_with_a_quorum_device),
+		TEST(a_mirror_that_only_shorter_tables_use_has_different_sizes),
+		TEST(a_new_daemon_leaves_a_table_with_wrong_disks_suspended),
+		TEST(a_node_that_has_lost_all_disks_does_not_adopt_a_stranger),
 		TEST(labels_that_prove_the_legs_need_no_witnesses),
 		TEST(labels_that_leave_doubt_need_nodes_that_have_used_the_mirror),
 		TEST(an_adopted_mirror_starts_after_a_power_failure),

@@ -16,6 +16,7 @@
 #include "cluster/engine/node/ports.h"
 
 struct disk_job;
+struct disklog_header;
 struct engine;
 struct instance;
 struct legs_entry;
@@ -41,6 +42,9 @@ void identity_hear(struct engine *engine, uint32_t node, const struct wire_op *o
 void identity_follow(struct engine *engine);
 
 /* --- tables --- */
+/* The header of the table's log device was read. */
+void identity_learn_from_log(struct engine *engine, const char *uuid, const struct logargs *table,
+			     const struct disklog_header *header);
 /* It will be known in a moment whether this table may be loaded. */
 bool identity_is_early(const struct engine *engine, const char *uuid, const struct logargs *table);
 /* Fills `reason` if the table must not be loaded. */

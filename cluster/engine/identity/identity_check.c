@@ -175,20 +175,24 @@ static bool find_wrong(const struct engine *engine, const struct identity_mirror
 
 /*
  * A table may name other spares under the same number, as long as they have none of the mirror's data. That of a node which
- * joins others may not: one wrong name there would have all nodes overwrite a stranger.
+ * joins others may not: one wrong name there would have all nodes overwrite a stranger. Nor may any table where the other nodes
+ * could not recognize the new spare; that changes when all of them offer one.
  */
 static uint16_t new_spares(const struct engine *engine, const struct identity_mirror *mirror)
 {
 	const struct regionlog *state = replica_find(engine->replica, mirror->uuid);
 	const struct disk_list *list = mirror->table;
 	uint32_t node = engine->settings.node;
+	uint16_t spares = legs_empty_spares(engine, mirror->uuid, &list->shape);
 
+	for (uint8_t place = 0; place < LEGS_MAX; place++)
+		if (disk_set_has_local_ids(mirror->set, place))
+			spares &= (uint16_t)~PLACE_BIT(place);
 	if (state && regionlog_others_have_devices(state, node) &&
 	    !identity_is_used_here(engine, mirror->uuid))
 		return 0;
-	return legs_empty_spares(engine, mirror->uuid, &list->shape) &
-	       (disk_set_matching(mirror->set, node, list, DISK_FOREIGN) |
-		disk_set_matching(mirror->set, node, list, DISK_MISPLACED));
+	return spares & (disk_set_matching(mirror->set, node, list, DISK_FOREIGN) |
+			 disk_set_matching(mirror->set, node, list, DISK_MISPLACED));
 }
 
 static bool learn(struct engine *engine, const struct identity_mirror *mirror,
@@ -201,8 +205,13 @@ static bool learn(struct engine *engine, const struct identity_mirror *mirror,
 
 	if (!is_known(mirror, table))
 		return identity_propose(engine, mirror, &list, 0, 0);
-	/* While nodes load a larger table one after the other, the mirror has the larger size. */
-	if (state && regionlog_any_attached(state) && state->region_count > table->region_count)
+	/*
+	 * While nodes load a larger table one after the other, the mirror has the larger size. Only an administrator's table
+	 * shrinks it, not one that clogd derives from it.
+	 */
+	if (list.shape.size_sectors < known->size_sectors &&
+	    (legs_are_being_changed(engine, mirror->uuid) ||
+	     (state && regionlog_any_attached(state) && state->region_count > table->region_count)))
 		list.shape.size_sectors = known->size_sectors;
 	if (list.shape.sector_bytes < known->sector_bytes)
 		list.shape.sector_bytes = known->sector_bytes;
@@ -298,7 +307,8 @@ void identity_guide_open(const struct engine *engine, const struct instance *ins
 	    has_fresh_name(engine, job->uuid, instance) || PLANTED(LOG_BY_NUMBER))
 		return;
 	is_of_set = legs_configured_id(engine, job->uuid, table->devices_id) ==
-		    mirror->set->shape.devices_id;
+			    mirror->set->shape.devices_id &&
+		    !disk_set_is_former(mirror->set, table->devices_id);
 	if (!is_of_set && !legs_of_table(engine, job->uuid, table).are_outdated)
 		return;
 	job->set = mirror->set;

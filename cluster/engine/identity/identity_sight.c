@@ -83,7 +83,8 @@ void identity_judge_sight(struct engine *engine, const char *uuid, struct legs_s
 		return;
 	mirror = identity_need_mirror(engine, uuid);
 	used = legs_places_used(engine, uuid, &list->shape);
-	if (is_attached_with(engine, uuid, sight))
+	/* A table that has to be replaced may have lost its disks, and their names may lead anywhere. */
+	if (is_attached_with(engine, uuid, sight) && !sight->is_changing)
 		trusted = learn(engine, mirror, sight, used);
 	if (mirror->set->shape.devices_id != list->shape.devices_id)
 		return;
@@ -152,6 +153,14 @@ static uint16_t offered_by_all(const struct engine *engine, const struct identit
 		places &= offer->places &
 			  (disk_set_matching(next, offer->node, &offer->list, DISK_MATCHES) |
 			   disk_set_matching(next, offer->node, &offer->list, DISK_UNVERIFIED));
+	}
+	for (size_t i = 0; i < mirror->set->id_count; i++) {
+		const struct disk_set_id *known = &mirror->set->ids[i];
+
+		/* That node would go on with the former disk, and nobody could tell. */
+		if (disk_set_has_local_ids(mirror->set, known->place) &&
+		    !find_offer(mirror, known->node))
+			places &= (uint16_t)~PLACE_BIT(known->place);
 	}
 	return places;
 }

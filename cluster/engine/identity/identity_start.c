@@ -7,6 +7,7 @@
 
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/node.h"
+#include "common/disklog.h"
 #include "common/planted.h"
 #include "common/text_append.h"
 
@@ -34,6 +35,14 @@ void identity_learn_label(struct engine *engine, const char *uuid, const struct 
 	agrees = !entry || legs_learn_from_label(engine, uuid, entry);
 	mirror->labels = is_proof && agrees ? LABELS_PROVE : LABELS_LEAVE_DOUBT;
 	mirror->labels_ms = engine->now_ms;
+}
+
+void identity_learn_from_log(struct engine *engine, const char *uuid, const struct logargs *table,
+			     const struct disklog_header *header)
+{
+	if (engine->ports.identify_disks && table->devices_id && header->devices_id &&
+	    disklog_header_kind(header) == DISKLOG_VALID && header->owner == disklog_owner(uuid))
+		identity_need_mirror(engine, uuid)->has_history = true;
 }
 
 static bool do_labels_prove(const struct engine *engine, const char *uuid)
@@ -86,7 +95,7 @@ static bool lacks_witnesses(const struct engine *engine, const char *uuid,
 
 	if (!needs_witnesses(engine, uuid, table) || witness_judge(engine) != WITNESS_LACKING ||
 	    !(witness_is_any_present(engine) || legs_know_any(engine) ||
-	      (mirror && mirror->set->generation)))
+	      (mirror && (mirror->set->generation || mirror->has_history))))
 		return false;
 	ask_for_nodes(engine, mirror, "a node is new or has lost its files in /var/lib/clogd",
 		      reason, size);
@@ -119,6 +128,7 @@ static bool has_other_size(const struct engine *engine, const struct identity_mi
 	const struct locallog *log = locallog_find(engine, mirror->uuid);
 
 	if (table->devices_id != mirror->set->shape.devices_id ||
+	    table->length_sectors == mirror->set->shape.size_sectors ||
 	    !is_in_use(engine, mirror->uuid) || identity_is_used_here(engine, mirror->uuid) ||
 	    (log && locallog_refused_table(log)) ||
 	    table->region_size_sectors != state->region_size_sectors || PLANTED(ANY_SIZE))

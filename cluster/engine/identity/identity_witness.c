@@ -17,6 +17,9 @@
 #include "common/planted.h"
 #include "common/text_append.h"
 
+/* After its Corosync. Less than the time for which the loading of a table is held. */
+#define DAEMON_START_MS 8000
+
 static struct disks_message own_message(const struct identity_witness *witness)
 {
 	return (struct disks_message){.kind = DISKS_WITNESS,
@@ -119,6 +122,20 @@ bool witness_is_any_present(const struct engine *engine)
 	return engine->identity && engine->identity->witness.witnesses.count > 0;
 }
 
+/* A quorum device lets a minority start, which may consist of nodes that have lost their files. */
+static bool is_majority(const struct engine *engine, size_t count)
+{
+	return 2 * count > engine->cluster_node_count &&
+	       2 * count > engine->settings.configured_nodes;
+}
+
+/* Nodes that boot together give each other quorum a moment before their daemons meet. */
+static bool may_witness_join(const struct engine *engine, size_t member_count)
+{
+	return !witness_is_any_present(engine) && member_count < engine->cluster_node_count &&
+	       engine->now_ms < engine->cluster_nodes_ms + DAEMON_START_MS;
+}
+
 enum witness_verdict witness_judge(const struct engine *engine)
 {
 	const struct identity_witness *witness = &engine->identity->witness;
@@ -128,13 +145,14 @@ enum witness_verdict witness_judge(const struct engine *engine)
 	if (node_some_cannot_read(engine, OP_DISKS))
 		return WITNESS_USUAL;
 	(void)membership_members(engine->membership, &member_count);
-	if (node_is_frozen(engine) || witness->heard.count < member_count)
+	if (node_is_frozen(engine) || witness->heard.count < member_count ||
+	    (may_witness_join(engine, member_count) && !is_majority(engine, member_count)))
 		return WITNESS_UNHEARD;
 	if (2 * witness->witnesses.count > witness->known.count)
 		return WITNESS_PROVEN;
-	/* A node that has lost its memory does not know who else belongs to the cluster, but Corosync shows some of them. */
+	/* A node that has lost its memory does not know who else belongs to the cluster, but Corosync knows how many. */
 	if (witness->heard.count >= witness->known.count &&
-	    (witness->witnesses.count > 0 || 2 * member_count > engine->cluster_node_count))
+	    (witness->witnesses.count > 0 || is_majority(engine, member_count)))
 		return WITNESS_PROVEN;
 	return witness->witnesses.count == member_count ? WITNESS_USUAL : WITNESS_LACKING;
 }

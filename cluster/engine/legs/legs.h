@@ -133,6 +133,10 @@ bool legs_are_switched_on(const struct engine *engine);
 bool legs_are_left_alone(const struct engine *engine);
 /* It has the record of some mirror. */
 bool legs_know_any(const struct engine *engine);
+/* clogd's helper is loading or resuming a table of the mirror on this node. */
+bool legs_are_being_changed(const struct engine *engine, const char *uuid);
+/* The mirror is longer than all tables that are attached, so no resync reaches its end. */
+bool legs_are_partly_used(const struct engine *engine, const struct regionlog *state);
 
 /* --- what other directories have found out --- */
 

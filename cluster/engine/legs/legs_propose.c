@@ -2,6 +2,7 @@
 /* The server collects the views of all nodes, asks decide.c, and proposes the change that results. */
 #include "cluster/engine/legs/legs_internal.h"
 
+#include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/state/wire_legs.h"
 
@@ -284,7 +285,7 @@ void legs_propose(struct engine *engine, struct legs_watch *watch)
 		.spares = record ? record->entry.spares : watch->views.spares,
 		.record = record,
 		/* While the state is still about the former legs, it says nothing about one that is back. */
-		.in_sync = legs_is_in_sync(state) &&
+		.in_sync = legs_is_in_sync(state) && !legs_are_partly_used(engine, state) &&
 			   (!record || record->entry.layout.devices_id == state->devices_id),
 		.lost_ms = lost_for_ms(engine, watch, record),
 		.copy_ms = copy_takes_ms(engine, watch, state),

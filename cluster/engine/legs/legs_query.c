@@ -251,6 +251,22 @@ bool legs_is_administrators(const struct engine *engine, const char *uuid,
 	       legs_are_new(engine, uuid, table);
 }
 
+bool legs_are_being_changed(const struct engine *engine, const char *uuid)
+{
+	const struct legs_watch *watch = legs_find_watch(engine, uuid);
+
+	return watch && legs_helper_is_running(watch);
+}
+
+bool legs_are_partly_used(const struct engine *engine, const struct regionlog *state)
+{
+	const struct mirror_record *record = legs_find_record(engine, state->uuid);
+
+	return record && record->disks.shape.devices_id == record->entry.configured_id &&
+	       regionlog_any_attached(state) &&
+	       record->disks.shape.size_sectors > state->region_count * state->region_size_sectors;
+}
+
 bool legs_know_any(const struct engine *engine)
 {
 	return legs_next_record(engine, &(size_t){0}) != NULL;

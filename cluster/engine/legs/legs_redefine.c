@@ -112,7 +112,7 @@ static struct objection plan(struct engine *engine, const struct regionlog *stat
 {
 	const struct mirror_shape *shape = &redefinition->shape;
 	bool grows = shape->size_sectors > legs_disks(engine, state->uuid)->shape.size_sectors;
-	bool in_sync = legs_is_in_sync(state);
+	bool in_sync = legs_is_in_sync(state) && !legs_are_partly_used(engine, state);
 	struct mirror_record present = present_record(engine, state->uuid, in_sync);
 	struct mirror_record moved = {.entry = redefine_entry(&present, redefinition)};
 	struct objection objection = check_legs(&moved.entry, redefinition);

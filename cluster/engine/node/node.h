@@ -45,8 +45,9 @@ struct engine {
 	bool quorum_loss_said;
 	uint32_t cluster_nodes[VIEW_NODES_MAX];
 	size_t cluster_node_count;
-	struct locallog *logs;   /* ascending by uuid */
-	struct locallog **index; /* by hash of the uuid; chains of `same_hash` */
+	uint64_t cluster_nodes_ms; /* when they last became more */
+	struct locallog *logs;     /* ascending by uuid */
+	struct locallog **index;   /* by hash of the uuid; chains of `same_hash` */
 	size_t index_size, log_count;
 	uint64_t logs_deadline_ms; /* deadline.c: the logs', as of the last input */
 	const struct locallog *touched;

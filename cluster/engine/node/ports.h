@@ -203,6 +203,8 @@ struct engine_ports {
 	 * not. NULL: nothing is kept.
 	 */
 	void (*remember_suspended)(void *context, const char *uuid, uint32_t devices_id);
+	/* After that, if the table has the right number but not the mirror's disks. NULL: nothing is kept. */
+	void (*remember_wrong_disks)(void *context, const char *uuid, uint32_t devices_id);
 	/* Keep, over reboots too, with which devices this node used the log last: engine_recall_devices. NULL: nothing is kept. */
 	void (*keep_devices)(void *context, const char *uuid, uint32_t devices_id,
 			     uint64_t changeovers);
@@ -273,6 +275,8 @@ struct engine_ports {
 
 struct engine_settings {
 	uint32_t node; /* own id, not 0 */
+	uint32_t
+		configured_nodes; /* how many the cluster has, also those that are down; 0: not known */
 	/* differs between two starts of a daemon (join ids are drawn from it) */
 	uint64_t join_seed;
 	uint32_t window_regions;     /* retained marks a log and node: 0 retains nothing */

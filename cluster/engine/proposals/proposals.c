@@ -8,6 +8,7 @@
 #include "cluster/engine/identity/identity.h"
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/legs/legs_redefine.h"
+#include "cluster/engine/node/livetable.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/state/redefine.h"
 #include "cluster/state/wire_proposal.h"
@@ -263,7 +264,9 @@ static void vote(struct engine *engine, const struct ballot *ballot)
 {
 	const struct regionlog_node *own = node_own_part(engine, ballot->uuid);
 	const struct proposal *proposal = &ballot->opened.proposal;
-	bool takes_part = !redefines(ballot) || (own && own->holds);
+	/* The state forgets a node whose daemon ends while the mirror is suspended there. */
+	bool takes_part =
+		!redefines(ballot) || (own && own->holds) || livetable_luid(engine, ballot->uuid);
 	struct objection objection = {0};
 
 	if (node_is_frozen(engine) || !node_all_read(engine, OP_PROPOSAL))

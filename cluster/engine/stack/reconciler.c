@@ -217,7 +217,9 @@ void reconciler_seen(struct engine *engine, const char *uuid, int result,
 	/* A suspended kernel has no reason to contact a new daemon, so only a look finds this. */
 	if (table_id && sight->is_changing) {
 		reconciler_event(&watch->change, CHANGE_FOUND_UNFINISHED);
-		watch->change.load_ms = engine->now_ms;
+		/* Each failure is followed by a look, which must not end the pause before the next attempt. */
+		if (!watch->change.error)
+			watch->change.load_ms = engine->now_ms;
 	}
 	/* It may be waiting for its first leg to work. */
 	if (watch->change.state == CHANGE_SUSPENDED)

@@ -75,6 +75,14 @@ void outdated_recall_suspended(struct engine *engine, const char *uuid, uint32_t
 	known->is_unsure = true;
 }
 
+void outdated_recall_wrong_disks(struct engine *engine, const char *uuid)
+{
+	struct outdated *known = find(engine, uuid);
+
+	if (known)
+		known->has_other_disks = true;
+}
+
 static void set_suspended(struct engine *engine, struct outdated *known, uint32_t devices_id)
 {
 	if (known->suspended_id == devices_id)
@@ -82,6 +90,8 @@ static void set_suspended(struct engine *engine, struct outdated *known, uint32_
 	known->suspended_id = devices_id;
 	if (engine->ports.remember_suspended)
 		engine->ports.remember_suspended(engine->ports.context, known->uuid, devices_id);
+	if (devices_id && known->has_other_disks && engine->ports.remember_wrong_disks)
+		engine->ports.remember_wrong_disks(engine->ports.context, known->uuid, devices_id);
 }
 
 /* Its device has another table, or is gone. */
@@ -310,8 +320,12 @@ const char *outdated_reason(const struct engine *engine, const char *uuid)
 
 	if (!known || !known->suspended_id)
 		return NULL;
+	/* An earlier daemon may have found that. */
 	if (known->has_other_disks)
-		return identity_refusal(engine, uuid);
+		return *identity_refusal(engine, uuid)
+			       ? identity_refusal(engine, uuid)
+			       : "this table does not have the mirror's disks; the mirror is "
+				 "suspended until it has a table made by 'clogctl table'";
 	return "the other nodes have replaced devices of this table; the mirror is suspended until "
 	       "it has their table";
 }

@@ -19,10 +19,11 @@ struct engine;
 struct instance;
 struct locallog;
 
-/* What earlier daemons gave to the ports keep_devices and remember_suspended; before any input. */
+/* What earlier daemons gave to the ports keep_devices, remember_suspended and remember_wrong_disks; before any input. */
 void outdated_recall_devices(struct engine *engine, const char *uuid, uint32_t devices_id,
 			     uint64_t changeovers);
 void outdated_recall_suspended(struct engine *engine, const char *uuid, uint32_t devices_id);
+void outdated_recall_wrong_disks(struct engine *engine, const char *uuid);
 
 /* This node uses the log with its active table. */
 void outdated_attached(struct engine *engine, const struct locallog *log);

@@ -393,6 +393,7 @@ static void take_header(struct engine *engine, struct locallog *log, struct inst
 		return;
 	}
 	legs_learn_from_log(engine, log->uuid, &instance->args, result->data);
+	identity_learn_from_log(engine, log->uuid, &instance->args, &header);
 	if (!instance->reconnect && is_unfit(engine, log->uuid, &instance->args, reason))
 		open_failed(engine, log, instance, -EBUSY, reason);
 	else

@@ -80,8 +80,9 @@ static void recall_live(void *context, const char *uuid, const uint32_t *numbers
 
 static void recall_suspended(void *context, const char *uuid, const uint32_t *numbers, size_t count)
 {
-	(void)count;
 	engine_recall_suspended(context, uuid, numbers[0]);
+	if (count > 1)
+		engine_recall_wrong_disks(context, uuid);
 }
 
 static void recall_interrupted(void *context, const char *uuid, const uint32_t *numbers,
@@ -119,6 +120,7 @@ static void start_engine(struct runtime *runtime)
 	uint32_t met[VIEW_NODES_MAX];
 
 	settings.node = group_node(runtime->group);
+	settings.configured_nodes = group_configured_nodes(runtime->group);
 	settings.leaves_legs_alone = !runtime->options->replace_legs;
 	if (!runtime->options->slots)
 		settings.slot_after_writes = 0;

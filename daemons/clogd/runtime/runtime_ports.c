@@ -136,6 +136,14 @@ static void port_remember_table(void *context, const char *uuid, uint64_t luid)
 	run_state_store_live(uuid, luid);
 }
 
+static void port_remember_wrong_disks(void *context, const char *uuid, uint32_t devices_id)
+{
+	const uint32_t numbers[] = {devices_id, 1};
+
+	(void)context;
+	run_state_store(RUN_STATE_SUSPENDED, uuid, numbers, 2);
+}
+
 static void port_remember_suspended(void *context, const char *uuid, uint32_t devices_id)
 {
 	(void)context;
@@ -216,6 +224,7 @@ void runtime_ports_init(struct runtime *runtime, struct engine_ports *ports)
 		.remember = port_remember,
 		.remember_one_leg = port_remember_one_leg,
 		.remember_table = port_remember_table,
+		.remember_wrong_disks = port_remember_wrong_disks,
 		.remember_suspended = port_remember_suspended,
 		.keep_devices = port_keep_devices,
 		.keep_comparison = port_keep_comparison,

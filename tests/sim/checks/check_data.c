@@ -107,6 +107,10 @@ static bool is_log_believed(const struct mirror *mirror)
 		return false;
 	if (used && (used->log_in_memory || used->count == 1))
 		return false;
+	/* The log was rolled back with its disk, which the labels show. */
+	if (mirror->labels &&
+	    mirror->legs.exchanged & (1U << san_host_of(mirror->definition->disks[LEGS_LOG_PLACE])))
+		return false;
 	return disk_devices_id(mirror->log_disk) == (used ? used->devices_id : mirror->recorded_id);
 }
 

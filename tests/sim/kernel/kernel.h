@@ -67,6 +67,7 @@ struct kernel {
 	} one_leg[MIRRORS_MAX];                                /* also in /run */
 	uint64_t live_luid[MIRRORS_MAX];                       /* also in /run */
 	uint32_t suspended_id[MIRRORS_MAX];                    /* also in /run */
+	bool has_wrong_disks[MIRRORS_MAX];                     /* that is why it was suspended */
 	const struct disk_set *disk_sets[MIRRORS_MAX];         /* also in /run; or NULL */
 	struct store_file legs_entries[MIRRORS_MAX];           /* also in /run */
 	const struct label_record *label_records[MIRRORS_MAX]; /* also in /run; or NULL */

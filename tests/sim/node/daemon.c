@@ -151,6 +151,7 @@ static void fill_settings(const struct daemon *daemon, struct engine_settings *s
 
 	engine_settings_init(settings);
 	settings->node = daemon->node->id;
+	settings->configured_nodes = from->node_count;
 	settings->join_seed = random_u64(&daemon->world->random_io);
 	settings->window_regions = from->window_regions;
 	settings->hold_ms = from->hold_ms;
@@ -188,6 +189,8 @@ static void recall(struct daemon *daemon)
 		if (kernel->suspended_id[i])
 			engine_recall_suspended(daemon->engine, daemon->world->mirrors[i]->uuid,
 						kernel->suspended_id[i]);
+		if (kernel->has_wrong_disks[i])
+			engine_recall_wrong_disks(daemon->engine, daemon->world->mirrors[i]->uuid);
 		if (kernel->live_luid[i])
 			engine_recall_table(daemon->engine, daemon->world->mirrors[i]->uuid,
 					    kernel->live_luid[i]);

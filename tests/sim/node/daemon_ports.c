@@ -167,8 +167,19 @@ static void port_remember_suspended(void *context, const char *uuid, uint32_t de
 	struct daemon *daemon = context;
 
 	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++)
-		if (strcmp(daemon->world->mirrors[i]->uuid, uuid) == 0)
+		if (strcmp(daemon->world->mirrors[i]->uuid, uuid) == 0) {
 			daemon->node->kernel->suspended_id[i] = devices_id;
+			daemon->node->kernel->has_wrong_disks[i] = false;
+		}
+}
+
+static void port_remember_wrong_disks(void *context, const char *uuid, uint32_t devices_id)
+{
+	struct daemon *daemon = context;
+
+	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++)
+		if (strcmp(daemon->world->mirrors[i]->uuid, uuid) == 0)
+			daemon->node->kernel->has_wrong_disks[i] = devices_id != 0;
 }
 
 static void port_keep_devices(void *context, const char *uuid, uint32_t devices_id,
@@ -231,6 +242,7 @@ const struct engine_ports daemon_ports = {
 	.remember = port_remember,
 	.remember_one_leg = port_remember_one_leg,
 	.remember_table = port_remember_table,
+	.remember_wrong_disks = port_remember_wrong_disks,
 	.remember_suspended = port_remember_suspended,
 	.keep_devices = port_keep_devices,
 	.keep_comparison = port_keep_comparison,

@@ -106,6 +106,21 @@ static void repeat_growth(struct node *node, struct mirror *mirror)
 		(void)redefine_grow(node, mirror, mirror->region_count);
 }
 
+/* Once its name is right again. */
+static bool has_wrong_spare(const struct mirror_set *set)
+{
+	const struct definition *definition = set->definition;
+	uint32_t node = set->kernel->node->id;
+
+	for (uint8_t place = definition->count - definition->spares; place < definition->count;
+	     place++)
+		if (san_disk_at(&set->mirror->san, node, set->devices.numbers[place]) ==
+			    LEG_STRANGER &&
+		    set->mirror->san.names[node][definition->disks[place]] != LEG_STRANGER)
+			return true;
+	return false;
+}
+
 /* clogd repairs all that has failed. What is left is a table that it has refused, or that has another size. */
 static bool correct_table(struct node *node, const struct mapped_device *device)
 {
@@ -113,7 +128,8 @@ static bool correct_table(struct node *node, const struct mapped_device *device)
 
 	if (mirror->commands)
 		return true;
-	if (!mirror_set_has_wrong_disk(device->live) && redefine_is_left_to_clogd(device))
+	if (!mirror_set_has_wrong_disk(device->live) && !has_wrong_spare(device->live) &&
+	    !node->kernel->has_wrong_disks[mirror->index] && redefine_is_left_to_clogd(device))
 		return device->live->region_count != mirror->region_count;
 	if (mirror->labels) {
 		repeat_growth(node, mirror);

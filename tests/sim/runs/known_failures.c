@@ -292,7 +292,7 @@ static void tell_second_quorum_trusts_old_log(struct world *world)
 	run_converge(world);
 }
 
-/* Node 1's first daemon starts after a partition of two nodes, and so waits for nobody's fencing. */
+/* Node 1's first daemon starts after a partition of two nodes, and so waits for nobody's fencing. No log device tells it that the mirror is not new. */
 static void tell_node_was_never_seen(struct world *world)
 {
 	world->nodes[1]->has_device[0] = false;
@@ -487,10 +487,10 @@ const struct known_failure known_failures[] = {
 	 VIOLATION_LEGS_DIFFER,
 	 0},
 	{{"node_was_never_seen", "a region counts as clean while an unfenced node writes it", 2,
-	  LOG_TYPE_DISK, tell_node_was_never_seen, with_two_node},
+	  LOG_TYPE_CORE, tell_node_was_never_seen, with_two_node},
 	 EXCUSE_UNSEEN_NODE,
 	 VIOLATION_MARK_UNKNOWN,
-	 0},
+	 EXCUSE_BIT(FORGOTTEN_LOG)},
 	{{"standby_and_node_die", "an acknowledged write is on one leg, in a clean region", 3,
 	  LOG_TYPE_DISK, tell_standby_and_node_die, alone},
 	 EXCUSE_STANDBY_KILLED,

@@ -165,10 +165,19 @@ uint32_t redefine_free_disk(const struct mirror *mirror)
 
 /* --- the administrator --- */
 
+/* clogctl names the present number, also of disks that were agreed on and that no table has had yet. */
 void redefine_update_units(struct mirror *mirror)
 {
-	for (uint32_t id = 1; id <= mirror->world->settings.node_count; id++)
-		mirror->world->nodes[id]->units[mirror->index] = mirror->definition;
+	for (uint32_t id = 1; id <= mirror->world->settings.node_count; id++) {
+		struct node *node = mirror->world->nodes[id];
+		const struct disk_set *set =
+			node->kernel ? node->kernel->disk_sets[mirror->index] : NULL;
+
+		node->units[mirror->index] =
+			set && set->shape.devices_id > mirror->definition->devices_id
+				? mirror_definition(mirror, set->shape.devices_id)
+				: mirror->definition;
+	}
 }
 
 void redefine_follow_table(const struct mapped_device *device)
