@@ -614,6 +614,28 @@ static void a_mirror_that_only_shorter_tables_use_has_different_sizes(void **sta
 	assert_int_equal(load(harness, 3, longer), 0);
 }
 
+static void a_mirror_has_shrunk_when_all_nodes_use_shorter_tables(void **state)
+{
+	struct harness *harness = *state;
+
+	start_on(harness, NODES);
+	for (uint32_t node = 1; node <= NODES; node++) {
+		harness_construct(harness, node, LUID + 1,
+				  "65536 clustered-disk " HARNESS_DEVICE " 1024 devices:5");
+		harness_suspend(harness, node, LUID);
+		/* Its helper cannot tell which disks the table has. */
+		(void)harness_send(harness, node, ULOG_RESUME, LUID + 1);
+		harness_run(harness);
+		engine_disks_identified(harness_node(harness, node)->engine, harness->now_ms,
+					HARNESS_UUID, -EIO, &machines[node].disks);
+		machines[node].identifies = false;
+		machines[node].disks.shape.size_sectors = 65536;
+		wait_ms(harness, 1000);
+	}
+	assert_int_equal(machines[1].set.shape.size_sectors, 65536);
+	assert_false(harness_log(harness, 1).sizes_differ);
+}
+
 static void a_reinstalled_node_is_no_witness(void **state)
 {
 	struct harness *harness = *state;
@@ -812,6 +834,7 @@ int main(void)
 		TEST(a_reinstalled_node_is_no_witness),
 		TEST(a_reinstalled_node_does_not_start_alone_with_a_quorum_device),
 		TEST(a_mirror_that_only_shorter_tables_use_has_different_sizes),
+		TEST(a_mirror_has_shrunk_when_all_nodes_use_shorter_tables),
 		TEST(a_new_daemon_leaves_a_table_with_wrong_disks_suspended),
 		TEST(a_node_that_has_lost_all_disks_does_not_adopt_a_stranger),
 		TEST(labels_that_prove_the_legs_need_no_witnesses),

@@ -14,6 +14,7 @@
 #include "daemons/clogd/devices/prepare.h"
 #include "daemons/shared/device_dm.h"
 #include "daemons/shared/device_lock.h"
+#include "daemons/shared/disk_set_file.h"
 #include "daemons/shared/label_file.h"
 #include "daemons/shared/legs_plan.h"
 #include "daemons/shared/next_table.h"
@@ -129,6 +130,20 @@ bool label_file_load_entry(const char *uuid, struct legs_entry *entry)
 {
 	(void)entry;
 	fail_msg("the entry of %s is read", uuid);
+	return false;
+}
+
+int label_file_load_preferred(const char *uuid)
+{
+	fail_msg("the preferred leg of %s is read", uuid);
+	return -1;
+}
+
+bool disk_set_file_load(const char *uuid, struct disk_set *set, uint32_t *node)
+{
+	*set = (struct disk_set){0};
+	*node = 0;
+	fail_msg("the disk set of %s is read", uuid);
 	return false;
 }
 

@@ -26,6 +26,22 @@ static uint16_t places_with_obstacles(const struct legs_sight *sight)
 	return places;
 }
 
+/* Nodes that shrink it at the same time each see a larger table on another. */
+static bool have_all_shrunk(const struct engine *engine, const char *uuid)
+{
+	const struct regionlog *state = replica_find(engine->replica, uuid);
+
+	for (uint32_t i = 0; i < engine->met.count; i++) {
+		const struct regionlog_node *part =
+			regionlog_find_node(state, engine->met.nodes[i]);
+
+		if (!part || !part->attached)
+			return false;
+	}
+	return legs_are_partly_used(engine, state) &&
+	       legs_of_table(engine, uuid, &locallog_find(engine, uuid)->active->args).are_agreed;
+}
+
 /*
  * A table that was in use before the set existed, as after an upgrade, may have none of the known identities: some
  * hypervisors and gateways give each node other WWIDs.
@@ -41,6 +57,8 @@ static uint16_t learn(struct engine *engine, const struct identity_mirror *mirro
 		    !disk_set_matching(mirror->set, engine->settings.node, &list, DISK_MATCHES))
 			trusted = used & (uint16_t)~sight->failing;
 		list.shape = mirror->set->shape;
+		if (have_all_shrunk(engine, mirror->uuid))
+			list.shape.size_sectors = sight->disks.shape.size_sectors;
 		identity_hide_unused(engine, mirror, 0, &list);
 	}
 	(void)identity_propose(engine, mirror, &list, 0, trusted);

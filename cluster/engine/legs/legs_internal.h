@@ -31,7 +31,9 @@ const struct mirror_record *legs_next_record(const struct engine *engine, size_t
 /* The legs that all nodes use. */
 uint16_t legs_in_use(const struct engine *engine, const struct legs_watch *watch);
 void legs_decide_now(struct engine *engine, struct legs_watch *watch);
-/* legs_want_check() for a record with another layout, which makes a reload needless. */
+/* The table that is attached has the record's layout. */
+bool legs_table_is_agreed(const struct engine *engine, const struct legs_watch *watch);
+/* legs_want_check() for a record that may have another layout, which makes a reload needless. */
 void legs_want_layout(struct engine *engine, struct legs_watch *watch);
 /* The record was changed: has stack/ check a labelled mirror if that may read more or fewer of its legs now. */
 void legs_want_reads(struct engine *engine, struct legs_watch *watch,

@@ -185,7 +185,7 @@ static void hear_health(struct engine *engine, struct legs_watch *watch, bool fa
 		legs_raise_alarm(engine, watch);
 	} else if (watch->log.has_failed) {
 		legs_end_alarm(watch);
-		if (legs_table_is_settled(watch))
+		if (legs_table_is_settled(watch) || legs_table_is_agreed(engine, watch))
 			legs_want_reload(engine, watch);
 	}
 	watch->log.has_failed = failed;

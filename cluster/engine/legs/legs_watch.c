@@ -152,10 +152,19 @@ void legs_want_check(struct engine *engine, struct legs_watch *watch)
 	legs_wake(engine);
 }
 
+bool legs_table_is_agreed(const struct engine *engine, const struct legs_watch *watch)
+{
+	const struct locallog *log = locallog_find(engine, watch->uuid);
+
+	return log && log->active &&
+	       legs_of_table(engine, watch->uuid, &log->active->args).are_agreed;
+}
+
 void legs_want_layout(struct engine *engine, struct legs_watch *watch)
 {
 	legs_want_check(engine, watch);
-	watch->target.reload_serial = 0;
+	if (!legs_table_is_agreed(engine, watch))
+		watch->target.reload_serial = 0;
 }
 
 void legs_want_reads(struct engine *engine, struct legs_watch *watch,

@@ -157,8 +157,11 @@ static void judge(struct look *look, uint16_t places)
 		search(look);
 }
 
-/* Writes wait until the failing leg is dropped, and labels can be read afterwards. */
-static bool is_urgent(const struct look *look)
+/*
+ * Writes wait until the failing leg is dropped, and labels can be read afterwards. A node that does not have the present legs
+ * yet may not get one dropped, and has to find its disk.
+ */
+static bool is_urgent(const struct look *look, uint32_t table_id)
 {
 	const struct legs_request *request = look->request;
 	bool any_fails = false;
@@ -172,7 +175,8 @@ static bool is_urgent(const struct look *look)
 		else if (request->has_layout ? legs_is_complete(&request->layout, place) : !place)
 			can_go_on = true;
 	}
-	return any_fails && can_go_on;
+	return any_fails && can_go_on &&
+	       (!request->has_layout || request->layout.devices_id == table_id);
 }
 
 uint16_t legs_child_judge_labels(const struct legs_request *request,
@@ -200,7 +204,7 @@ uint16_t legs_child_judge_labels(const struct legs_request *request,
 	look->list = &mirror->disks.list;
 	look->findings = findings;
 	look->in_use = in_use;
-	if (!is_urgent(look))
+	if (!is_urgent(look, mirror->live.devices_id))
 		judge(look, places);
 	replaced = look->replaced;
 	free(look);

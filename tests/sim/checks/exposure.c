@@ -412,7 +412,8 @@ static uint32_t of_read(const struct violation *violation)
 	const struct mirror_set *set = violation->set;
 	uint32_t excuses = of_region(set->mirror, violation->region);
 
-	if (legs_have_given_up(&set->mirror->legs, violation->leg))
+	if (legs_have_given_up(&set->mirror->legs, violation->leg) ||
+	    violation->leg == LEG_STRANGER)
 		excuses |= of_old_leg(set);
 	if (violation->leg == set->leg_order[0])
 		return excuses;

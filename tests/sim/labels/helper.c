@@ -43,6 +43,7 @@ void helper_judge_labels(const struct legs_layout *layout, uint16_t in_use, uint
 
 	request.offline = offline;
 	mirror->disks.list = sight->disks;
+	mirror->live.devices_id = sight->table_id;
 	for (uint8_t place = 0; place < DISK_PLACES; place++)
 		findings[place] = (struct legs_finding){.works = !(sight->failing & ~offline &
 								   PLACE_BIT(place)),
