@@ -21,6 +21,7 @@
 #include "cluster/engine/marks/marks.h"
 #include "cluster/engine/marks/retained.h"
 #include "cluster/engine/marks/slot.h"
+#include "cluster/engine/marks/unflushed.h"
 #include "cluster/engine/node/comparisons.h"
 #include "cluster/engine/node/livetable.h"
 #include "cluster/engine/node/node.h"
@@ -374,6 +375,7 @@ void engine_legs_flushed(struct engine *engine, uint64_t now_ms, const char *uui
 	if (!orphan_flushed(engine, uuid, result) && log) {
 		node_touch_log(engine, log);
 		retained_legs_flushed(engine, log, result);
+		unflushed_follow_resync(engine, log);
 		suspend_advance(engine, log);
 	}
 	finish(engine);

@@ -4,6 +4,7 @@
 #include "cluster/engine/disk/logdisk.h"
 #include "cluster/engine/legs/legs_input.h"
 #include "cluster/engine/marks/activity.h"
+#include "cluster/engine/marks/unflushed.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/node/reports.h"
 #include "cluster/engine/recovery/recovery.h"
@@ -36,6 +37,7 @@ void progress_log(struct engine *engine, struct locallog *log)
 	progress_table(engine, log);
 	recovery_yield(engine, log);
 	recovery_check_hint(engine, log);
+	unflushed_follow_resync(engine, log);
 	preference_follow(engine, log->uuid);
 	reports_follow(engine, log);
 }

@@ -3,6 +3,8 @@
 #ifndef CLOGD_DAEMONS_DEVICE_NODE_H
 #define CLOGD_DAEMONS_DEVICE_NODE_H
 
+#include <errno.h>
+#include <fcntl.h>
 #include <stdbool.h>
 
 /* "MAJOR:MINOR", decimal, and nothing else. */
@@ -15,5 +17,17 @@ bool device_node_parse(const char *text, unsigned *major_number, unsigned *minor
  */
 int device_node_open(const char *directory, unsigned major_number, unsigned minor_number,
 		     int flags);
+
+/* The same for reading, with further `flags`. `number`: as device_node_parse() takes it, or the result is -EINVAL. */
+static inline int device_node_open_to_read(const char *number, const char *directory, int flags)
+{
+	unsigned major_number;
+	unsigned minor_number;
+
+	return device_node_parse(number, &major_number, &minor_number)
+		       ? device_node_open(directory, major_number, minor_number,
+					  O_RDONLY | O_CLOEXEC | flags)
+		       : -EINVAL;
+}
 
 #endif

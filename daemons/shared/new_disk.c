@@ -115,23 +115,12 @@ struct search {
 	char found[DISK_NUMBER_SIZE];
 };
 
-static int open_device(const char *number, const char *directory, int flags)
-{
-	unsigned major_number;
-	unsigned minor_number;
-
-	return device_node_parse(number, &major_number, &minor_number)
-		       ? device_node_open(directory, major_number, minor_number,
-					  O_RDONLY | O_CLOEXEC | flags)
-		       : -EINVAL;
-}
-
 static int read_token(const void *context, size_t index, void *result)
 {
 	static _Alignas(NEW_DISK_BLOCK_BYTES) uint8_t block[NEW_DISK_BLOCK_BYTES];
 	const struct search *search = context;
-	int descriptor =
-		open_device(search->candidates[index], search->directory, O_DIRECT | O_NONBLOCK);
+	int descriptor = device_node_open_to_read(search->candidates[index], search->directory,
+						  O_DIRECT | O_NONBLOCK);
 
 	(void)result;
 	if (descriptor < 0 || pread(descriptor, block, sizeof(block), 0) != sizeof(block))
@@ -277,12 +266,12 @@ bool new_disk_fits(const char *name, uint64_t sectors, uint32_t sector_bytes,
 bool new_disk_is_free(const char *name, const char *number, const char *directory, char *reason,
 		      size_t size)
 {
-	int descriptor = open_device(number, directory, O_EXCL);
+	int descriptor = device_node_open_to_read(number, directory, O_EXCL);
 	int is_read_only = 0;
 
 	for (int i = 1; i < BUSY_TRIES && descriptor == -EBUSY; i++) {
 		clock_pause_ms(BUSY_PAUSE_MS);
-		descriptor = open_device(number, directory, O_EXCL);
+		descriptor = device_node_open_to_read(number, directory, O_EXCL);
 	}
 	if (descriptor >= 0) {
 		(void)ioctl(descriptor, BLKROGET, &is_read_only);

@@ -81,8 +81,15 @@ static void port_prepare(void *context, const char *uuid, uint64_t serial,
 	machine_of(context)->preparations++;
 }
 
+static void port_flush(void *context, const char *uuid)
+{
+	(void)uuid;
+	machine_of(context)->flushes++;
+}
+
 static void add_ports(struct engine_ports *ports)
 {
+	ports->flush_legs = machine_of(ports->context)->has_cache ? port_flush : NULL;
 	ports->look_at_legs = port_look;
 	ports->change_legs = port_change;
 	ports->use_legs = port_use;

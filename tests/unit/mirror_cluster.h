@@ -18,7 +18,9 @@ struct machine {
 	struct disk_set set;
 	struct legs_entry entry;
 	uint16_t failing, replaced; /* as in struct legs_sight */
-	bool is_labelled;           /* its tables have that word */
+	bool has_cache;             /* its legs need flushes, which the test answers */
+	unsigned int flushes;
+	bool is_labelled; /* its tables have that word */
 	/* What was asked. */
 	uint16_t preferred; /* a bit for the place that its read device is to try first */
 	bool identifies, looks, changes, uses;

@@ -94,9 +94,26 @@ static void a_bitmap_of_an_earlier_epoch_is_not_trusted(void **state)
 	assert_copied_on_return(harness, REGIONS);
 }
 
+static void a_leg_is_complete_only_after_a_flush(void **state)
+{
+	struct harness *harness;
+
+	(void)state;
+	machines[1].has_cache = true;
+	harness = cluster_start(NODES, false);
+	cluster_wait_ms(harness, 5000);
+	assert_int_equal(machines[1].flushes, 1);
+	assert_int_equal(machines[2].entry.epoch, 0);
+	engine_legs_flushed(harness_node(harness, 1)->engine, harness->now_ms, HARNESS_UUID, 0);
+	cluster_wait_ms(harness, 1000);
+	cluster_assert_legs(5, "01");
+	cluster_end(harness);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_leg_is_complete_only_after_a_flush),
 		cmocka_unit_test(missed_regions_survive_power_failures),
 		cmocka_unit_test(without_labels_everything_is_copied),
 		cmocka_unit_test(a_leg_that_was_found_to_lack_everything_still_does),

@@ -32,7 +32,7 @@ static int begin(void **state)
 {
 	(void)state;
 	daemon = (struct daemon){0};
-	cache = (struct kept){.clear = hear_clears, .context = &daemon};
+	cache = (struct mark_cache){.clear = hear_clears, .context = &daemon};
 	mark_cache_counted(&cache, 0, true, true);
 	assert_true(cache.is_on);
 	return 0;

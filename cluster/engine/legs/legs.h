@@ -133,6 +133,9 @@ bool legs_are_switched_on(const struct engine *engine);
 bool legs_are_left_alone(const struct engine *engine);
 /* It has the record of some mirror. */
 bool legs_know_any(const struct engine *engine);
+/* The table is the agreed one, and has a leg that does not count as complete yet. */
+bool legs_are_being_filled(const struct engine *engine, const char *uuid,
+			   const struct logargs *table);
 /* clogd's helper is loading or resuming a table of the mirror on this node. */
 bool legs_are_being_changed(const struct engine *engine, const char *uuid);
 /* The mirror is longer than all tables that are attached, so no resync reaches its end. */

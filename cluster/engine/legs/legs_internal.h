@@ -54,6 +54,11 @@ void legs_tell(struct engine *engine, const struct mirror_record *record, bool w
 /* Replaces the record of all daemons, older ones too. Legs that are not in use lack everything from then on. */
 void legs_send_later(struct engine *engine, const char *uuid, const struct legs_entry *entry);
 
+/* --- legs_query.c --- */
+/* The nodes that have the mirror and have reported that the disk in this place fails. Returns how many there are. */
+size_t legs_failing_on(const struct engine *engine, const struct legs_watch *watch, uint8_t place,
+		       uint32_t nodes[VIEW_NODES_MAX]);
+
 /* --- legs_views.c --- */
 /* Starts the helper's look, if it is due. */
 void legs_follow_looks(struct engine *engine, struct legs_watch *watch);
@@ -61,9 +66,6 @@ void legs_follow_looks(struct engine *engine, struct legs_watch *watch);
 void legs_report_view(struct engine *engine, struct legs_watch *watch, uint64_t when_ms);
 void legs_hear_view(struct engine *engine, struct legs_watch *watch, uint32_t node,
 		    const struct legs_message *message);
-/* The nodes that have the mirror and have reported that the disk in this place fails. Returns how many there are. */
-size_t legs_failing_on(const struct engine *engine, const struct legs_watch *watch, uint8_t place,
-		       uint32_t nodes[VIEW_NODES_MAX]);
 /* A disk in use fails: the server waits for new views of all nodes before it decides. */
 void legs_raise_alarm(struct engine *engine, struct legs_watch *watch);
 void legs_end_alarm(struct legs_watch *watch);

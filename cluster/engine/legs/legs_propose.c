@@ -244,6 +244,15 @@ static void add_spares(struct engine *engine, const struct legs_watch *watch,
 	legs_send_later(engine, watch->uuid, &entry);
 }
 
+/* A server that does not use the mirror cannot flush its legs. */
+static bool awaits_flush(const struct engine *engine, const char *uuid)
+{
+	const struct locallog *log = locallog_find(engine, uuid);
+
+	return engine->ports.flush_legs && log && log->active && !log->are_copies_flushed &&
+	       legs_are_being_filled(engine, uuid, &log->active->args);
+}
+
 void legs_propose(struct engine *engine, struct legs_watch *watch)
 {
 	const struct regionlog *state = replica_find(engine->replica, watch->uuid);
@@ -313,6 +322,8 @@ void legs_propose(struct engine *engine, struct legs_watch *watch)
 		add_spares(engine, watch, record, views.configured);
 		return;
 	}
+	if (reason == LEGS_COMPLETE && awaits_flush(engine, watch->uuid))
+		return;
 	change.region_count = longest_table(state);
 	order_change(engine, watch, reason, &change);
 }

@@ -251,6 +251,17 @@ bool legs_is_administrators(const struct engine *engine, const char *uuid,
 	       legs_are_new(engine, uuid, table);
 }
 
+bool legs_are_being_filled(const struct engine *engine, const char *uuid,
+			   const struct logargs *table)
+{
+	const struct mirror_record *record = legs_find_record(engine, uuid);
+
+	return legs_are_watched(engine, uuid, table) &&
+	       (!record || (legs_of_table(engine, uuid, table).are_agreed &&
+			    (record->entry.only_first_leg_valid ||
+			     record->entry.layout.complete < record->entry.layout.count)));
+}
+
 bool legs_are_being_changed(const struct engine *engine, const char *uuid)
 {
 	const struct legs_watch *watch = legs_find_watch(engine, uuid);
@@ -265,6 +276,41 @@ bool legs_are_partly_used(const struct engine *engine, const struct regionlog *s
 	return record && record->disks.shape.devices_id == record->entry.configured_id &&
 	       regionlog_any_attached(state) &&
 	       record->disks.shape.size_sectors > state->region_count * state->region_size_sectors;
+}
+
+/* A node that has died or removed the mirror never takes back its last report. */
+static bool is_report_current(const struct engine *engine, const struct legs_watch *watch,
+			      uint32_t node)
+{
+	const struct regionlog *state = replica_find(engine->replica, watch->uuid);
+	const struct regionlog_node *entry = state ? regionlog_find_node(state, node) : NULL;
+
+	return node == engine->settings.node || (entry && entry->holds);
+}
+
+size_t legs_failing_on(const struct engine *engine, const struct legs_watch *watch, uint8_t place,
+		       uint32_t nodes[VIEW_NODES_MAX])
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < watch->views.count && count < VIEW_NODES_MAX; i++) {
+		const struct legs_view *view = &watch->views.heard[i].view;
+
+		if (view->failing & (1U << place) && is_report_current(engine, watch, view->node))
+			nodes[count++] = view->node;
+	}
+	return count;
+}
+
+bool legs_are_failing(const struct engine *engine, const char *uuid)
+{
+	const struct legs_watch *watch = legs_find_watch(engine, uuid);
+
+	for (size_t i = 0; watch && i < watch->views.count; i++)
+		if (watch->views.heard[i].view.failing & legs_in_use(engine, watch) &&
+		    is_report_current(engine, watch, watch->views.heard[i].view.node))
+			return true;
+	return false;
 }
 
 bool legs_know_any(const struct engine *engine)

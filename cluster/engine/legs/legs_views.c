@@ -92,41 +92,6 @@ static uint16_t take_replaced(struct engine *engine, struct legs_watch *watch,
 	return replaced;
 }
 
-/* A node that has died or removed the mirror never takes back its last report. */
-static bool is_report_current(const struct engine *engine, const struct legs_watch *watch,
-			      uint32_t node)
-{
-	const struct regionlog *state = replica_find(engine->replica, watch->uuid);
-	const struct regionlog_node *entry = state ? regionlog_find_node(state, node) : NULL;
-
-	return node == engine->settings.node || (entry && entry->holds);
-}
-
-size_t legs_failing_on(const struct engine *engine, const struct legs_watch *watch, uint8_t place,
-		       uint32_t nodes[VIEW_NODES_MAX])
-{
-	size_t count = 0;
-
-	for (size_t i = 0; i < watch->views.count && count < VIEW_NODES_MAX; i++) {
-		const struct legs_view *view = &watch->views.heard[i].view;
-
-		if (view->failing & (1U << place) && is_report_current(engine, watch, view->node))
-			nodes[count++] = view->node;
-	}
-	return count;
-}
-
-bool legs_are_failing(const struct engine *engine, const char *uuid)
-{
-	const struct legs_watch *watch = legs_find_watch(engine, uuid);
-
-	for (size_t i = 0; watch && i < watch->views.count; i++)
-		if (watch->views.heard[i].view.failing & legs_in_use(engine, watch) &&
-		    is_report_current(engine, watch, watch->views.heard[i].view.node))
-			return true;
-	return false;
-}
-
 /* A message may be lost in a partition, so only a view that has come back counts. */
 static bool was_reported(const struct engine *engine, const struct legs_watch *watch,
 			 const struct legs_sight *sight, uint16_t failing)

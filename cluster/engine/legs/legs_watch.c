@@ -154,10 +154,11 @@ void legs_want_check(struct engine *engine, struct legs_watch *watch)
 
 bool legs_table_is_agreed(const struct engine *engine, const struct legs_watch *watch)
 {
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 	const struct locallog *log = locallog_find(engine, watch->uuid);
 
-	return log && log->active &&
-	       legs_of_table(engine, watch->uuid, &log->active->args).are_agreed;
+	return record && log && log->active &&
+	       log->active->args.devices_id == record->entry.layout.devices_id;
 }
 
 void legs_want_layout(struct engine *engine, struct legs_watch *watch)

@@ -272,6 +272,7 @@ void retained_let_go(struct engine *engine, struct locallog *log, bool everythin
 		wanted = regionset_next(state->unsynced, wanted + 1);
 	}
 	send_clears(engine, log, &clears);
+	unflushed_follow_resync(engine, log);
 	unflushed_follow(engine, log);
 }
 

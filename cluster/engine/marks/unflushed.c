@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "cluster/engine/legs/legs.h"
 #include "cluster/engine/marks/marks_internal.h"
 #include "common/planted.h"
 
@@ -31,7 +32,7 @@ void unflushed_forget(struct unflushed *unflushed)
 	regionset_clear(unflushed->begun);
 	unflushed->outdated = unflushed->flushing;
 	unflushed->failing = unflushed->has_writes = false;
-	unflushed->safe_ms = unflushed->again_ms = 0;
+	unflushed->safe_ms = unflushed->again_ms = unflushed->copied_ms = 0;
 	unflushed->last = LAST_FLUSH_NONE;
 }
 
@@ -77,11 +78,20 @@ static bool may_write(const struct engine *engine, const struct locallog *log)
 	return !regionset_is_empty(log->marks->claimed) || resyncs(engine, log);
 }
 
+/* The copies had ended before they were reported. */
+static bool may_lose_copies(const struct engine *engine, const struct locallog *log)
+{
+	uint64_t copied_ms = log->marks->unflushed.copied_ms;
+
+	return copied_ms && unflushed_may_lose(engine, log, copied_ms - 1);
+}
+
 static bool is_due(const struct engine *engine, const struct locallog *log)
 {
 	const struct unflushed *unflushed = &log->marks->unflushed;
 
-	if (unflushed->last == LAST_FLUSH_WANTED || engine->quiescing)
+	if (unflushed->last == LAST_FLUSH_WANTED || engine->quiescing ||
+	    (may_lose_copies(engine, log) && !unflushed->failing))
 		return true;
 	if (unflushed->safe_ms != 0 && !unflushed->has_writes && resyncs(engine, log) &&
 	    engine->now_ms < unflushed->begun_ms + RESYNC_PAUSE_MS)
@@ -95,7 +105,7 @@ static bool is_wanted(const struct engine *engine, const struct locallog *log)
 	const struct unflushed *unflushed = &log->marks->unflushed;
 
 	return !regionset_is_empty(unflushed->waiting) || unflushed->last == LAST_FLUSH_WANTED ||
-	       (unflushed->safe_ms == 0 && may_write(engine, log));
+	       (unflushed->safe_ms == 0 && may_write(engine, log)) || may_lose_copies(engine, log);
 }
 
 void unflushed_follow(struct engine *engine, struct locallog *log)
@@ -114,6 +124,22 @@ void unflushed_follow(struct engine *engine, struct locallog *log)
 	unflushed->again_ms = engine->now_ms + PAUSE_MS;
 	log->counters[COUNTER_LEG_FLUSHES]++;
 	engine->ports.flush_legs(engine->ports.context, log->uuid);
+}
+
+void unflushed_follow_resync(struct engine *engine, struct locallog *log)
+{
+	const struct regionlog *state = locallog_state(engine, log);
+	struct unflushed *unflushed = &log->marks->unflushed;
+
+	if (!log->active || !state || !membership_is_server(engine->membership) ||
+	    !regionset_is_empty(state->unsynced) ||
+	    !legs_are_being_filled(engine, log->uuid, &log->active->args))
+		unflushed->copied_ms = 0;
+	else if (!unflushed->copied_ms)
+		unflushed->copied_ms = engine->now_ms;
+	log->are_copies_flushed = unflushed->copied_ms && !may_lose_copies(engine, log);
+	if (may_lose_copies(engine, log))
+		unflushed_follow(engine, log);
 }
 
 static void failed(struct engine *engine, struct locallog *log, int result)

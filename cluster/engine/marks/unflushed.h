@@ -32,6 +32,7 @@ struct unflushed {
 	uint64_t begun_ms;
 	uint64_t safe_ms;     /* what had ended before is on stable storage; 0: not known */
 	uint64_t again_ms;    /* the next flush does not begin before */
+	uint64_t copied_ms;   /* when a resync ended that makes a leg complete; 0: none has */
 	enum last_flush last; /* of a table that is suspended */
 };
 
@@ -51,6 +52,11 @@ uint64_t unflushed_count(const struct unflushed *unflushed);
 
 /* Begins a flush when it is time for one. */
 void unflushed_follow(struct engine *engine, struct locallog *log);
+/*
+ * A leg may count as complete only when its copies are on stable storage. Their marks are not enough: after a power failure the
+ * mirror may start with that leg alone. Keeps log->are_copies_flushed up to date.
+ */
+void unflushed_follow_resync(struct engine *engine, struct locallog *log);
 /* A flush has ended (ports.h): true when `begun`, and what waited if the legs have no such caches, is safe now. */
 bool unflushed_ended(struct engine *engine, struct locallog *log, int result);
 

@@ -25,17 +25,6 @@
 #define BUSY_TRIES    3
 #define BUSY_PAUSE_MS 50
 
-static int open_device(const char *device, const char *directory, int flags)
-{
-	unsigned major_number;
-	unsigned minor_number;
-
-	return device_node_parse(device, &major_number, &minor_number)
-		       ? device_node_open(directory, major_number, minor_number,
-					  O_RDONLY | O_CLOEXEC | flags)
-		       : -EINVAL;
-}
-
 /* First, middle and last block: a path that is dead fails at each, a table that lost a part of a disk at one. */
 static bool can_be_read(int descriptor, const struct legs_probe *probe)
 {
@@ -62,7 +51,7 @@ static bool seems_writable(int descriptor)
 
 static bool works(const struct legs_probe *probe, const char *directory)
 {
-	int descriptor = open_device(probe->device, directory, O_DIRECT);
+	int descriptor = device_node_open_to_read(probe->device, directory, O_DIRECT);
 	bool is_well;
 
 	if (descriptor < 0)
@@ -76,7 +65,7 @@ static bool works(const struct legs_probe *probe, const char *directory)
 /* Other nodes may have written to it since this one has read it. */
 static int open_uncached(const char *device, const char *directory)
 {
-	int descriptor = open_device(device, directory, 0);
+	int descriptor = device_node_open_to_read(device, directory, 0);
 
 	if (descriptor >= 0) {
 		(void)ioctl(descriptor, BLKFLSBUF, 0);
@@ -89,7 +78,7 @@ static int open_uncached(const char *device, const char *directory)
 static bool is_busy(const struct legs_probe *probe, const char *directory)
 {
 	for (int i = 0; i < BUSY_TRIES; i++) {
-		int descriptor = open_device(probe->device, directory, O_EXCL);
+		int descriptor = device_node_open_to_read(probe->device, directory, O_EXCL);
 
 		if (descriptor >= 0)
 			close(descriptor);

@@ -51,6 +51,14 @@ static void learn(struct runtime *runtime, const struct label_record *record, bo
 	runtime_after_input(runtime);
 }
 
+void labels_catch_up(struct runtime *runtime, const char *uuid)
+{
+	struct label_record record;
+
+	if (label_file_load(uuid, &record))
+		learn(runtime, &record, false);
+}
+
 static void keep(struct runtime *runtime, const char *uuid, const struct label_record *record)
 {
 	uint8_t block[LABEL_BLOCK_BYTES] = {0};

@@ -12,6 +12,8 @@ struct runtime;
 void labels_recall(void);
 /* What the port keep_legs gets. */
 void labels_publish_entry(const char *uuid, const void *bytes, size_t size);
+/* The helper has found newer labels than the record, which an earlier daemon could not save. */
+void labels_catch_up(struct runtime *runtime, const char *uuid);
 /* The verb "label" (verbs.h). */
 void labels_verb(struct runtime *runtime, uint64_t call, const char *words);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemons/clogd/runtime/legs_link.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -201,6 +202,8 @@ static void changed(void *context, const char *uuid, int result, uint32_t ready_
 
 	devices_changed(runtime->devices);
 	engine_legs_changed(runtime->engine, runtime_now_ms(runtime), uuid, result, ready_id);
+	if (result == -ESTALE)
+		labels_catch_up(runtime, uuid);
 }
 
 static void failed(void *context, const char *uuid)

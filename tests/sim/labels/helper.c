@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tests/sim/labels/helper.h"
 
+#include "daemons/clogctl/commands/labelled_command.h"
 #include "daemons/clogd/devices/legs_child_label.h"
 #include "daemons/clogd/devices/legs_child_members.h"
 #include "daemons/clogd/devices/prepare_label.h"
@@ -32,6 +33,11 @@ void helper_refresh_labels(void)
 	const struct legs_request request = request_for(NULL);
 
 	legs_child_refresh_labels(&request);
+}
+
+void helper_catch_up(void)
+{
+	(void)labelled_tell_daemon("learn", process_current()->mirror->uuid);
 }
 
 void helper_judge_labels(const struct legs_layout *layout, uint16_t in_use, uint16_t offline,

@@ -163,18 +163,26 @@ static void tell_leg_is_rolled_back(struct world *world)
 	run_converge(world);
 }
 
-/* Node 3 writes the record that drops a leg. That lands when the leg is back, and has a later one. */
+static void stall_labels(struct world *world, uint64_t until_us)
+{
+	for (uint32_t id = 1; id <= world->settings.node_count; id++)
+		mirror_of(world)->labels->stalled_until_us[id][1] = until_us;
+}
+
+/* A node writes the record that drops a leg. That lands when the leg is back, and has a later one. */
 static void tell_label_lands_late(struct world *world)
 {
 	uint64_t copies;
 
 	story_start_fenced(world);
-	mirror_of(world)->labels->stalled_until_us[3][1] = world->clock.now_us + 100 * US_PER_S;
+	stall_labels(world, world->clock.now_us + 100 * US_PER_S);
 	story_break_leg(world, 0);
+	story_start_write(world, 1, REGION(20));
+	STORY_AWAIT(world, world->counts.of[COUNT_LABELS_LATE] > 0);
+	stall_labels(world, 0);
 	story_expect_write(world, 1);
 	faults_mend_disks(world);
 	story_run_ms(world, 110000);
-	story_expect(world, world->counts.of[COUNT_LABELS_LATE] > 0, "a write has timed out");
 	copies = count_copies(world);
 	power_cycle(world);
 	story_expect_writes(world);

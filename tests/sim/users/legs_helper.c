@@ -319,6 +319,8 @@ static void run_half(const struct command *command, enum stack_barrier barrier)
 	}
 	if (command->daemon->engine)
 		daemon_push_legs_changed(command->daemon, command->mirror->uuid, error, ready_id);
+	if (error == -ESTALE && command->daemon->engine)
+		helper_catch_up();
 }
 
 static void run_change(void *context)
