@@ -145,17 +145,18 @@ static void excuse_two_states(struct released *released, uint32_t node, const vo
 
 /* --- the first two releases --- */
 
-/* By node: its present or last daemon is a released one. */
-static bool is_released[NODES_MAX + 1];
+/* By node: how many daemons it has started, and which of them was the last released one. */
+static uint32_t starts[NODES_MAX + 1], last_released[NODES_MAX + 1];
 
 /*
  * They have no standby process. If one ends between the CTR and the RESUME of a reconnect, its kernel may write to one leg
- * only. That is no excuse for a daemon of today in the same cluster.
+ * only, also if it repeats the RESUME when a later daemon has ended. That is no excuse for a daemon of today in the same cluster.
  */
 WRAP(bool, exposure_resume_is_unheard, const struct kernel_log *log)
 {
 	log->kernel->world->settings.released_daemons =
-		RELEASED_NUMBER <= 2 && is_released[log->kernel->node->id];
+		RELEASED_NUMBER <= 2 &&
+		last_released[log->kernel->node->id] >= log->reconnect_epoch;
 	return __real_exposure_resume_is_unheard(log);
 }
 
@@ -194,10 +195,14 @@ WRAP(void, check_copied, const struct mirror_set *set, uint32_t leg, uint32_t bl
 bool mixed_starts_released(const struct engine_settings *settings)
 {
 	/* The seed is drawn for each start, from what the run's seed gives. */
-	is_released[settings->node] = settings->join_seed & 1;
-	if (is_released[settings->node])
+	bool is_released = settings->join_seed & 1;
+
+	starts[settings->node]++;
+	if (is_released) {
+		last_released[settings->node] = starts[settings->node];
 		was_released |= NODE_BIT(settings->node);
-	return is_released[settings->node];
+	}
+	return is_released;
 }
 
 void mixed_view(struct released *released, const struct view *view)
@@ -222,6 +227,8 @@ void mixed_after_message(struct released *released, uint32_t node, const void *b
 WRAP(void, settings_draw, struct settings *settings, uint64_t seed)
 {
 	was_released = 0;
+	memset(starts, 0, sizeof(starts));
+	memset(last_released, 0, sizeof(last_released));
 	/* No release has labelled mirrors. */
 	__real_settings_draw(settings, seed & ~LABEL_SEEDS);
 	spare_disks(settings);

@@ -11,12 +11,9 @@ static const struct {
 	const char *name;
 	prepare_function *run;
 } tasks[] = {
-	{REDEFINE_TASK_CHECK, prepare_check_disks},
-	{REDEFINE_TASK_AWAIT, prepare_await_table},
-	{REDEFINE_TASK_RELEASE, prepare_release_disks},
-	{LABEL_TASK_CLOGCTL, prepare_run_clogctl},
-	{LABEL_TASK_CHECK, prepare_check_creation},
-	{NULL, NULL},
+	{REDEFINE_TASK_CHECK, prepare_check_disks},     {REDEFINE_TASK_AWAIT, prepare_await_table},
+	{REDEFINE_TASK_RELEASE, prepare_release_disks}, {LABEL_TASK_CLOGCTL, prepare_run_clogctl},
+	{LABEL_TASK_CHECK, prepare_check_creation},     {NULL, NULL},
 };
 
 prepare_function *prepare_find_task(const char *name)

@@ -59,6 +59,7 @@ static int reconnect(struct kernel_log *log)
 		result = kernel_consult(log->kernel, &request, NULL, NULL);
 	} while (result);
 	log->has_reconnected = true;
+	log->reconnect_epoch = log->kernel->node->daemon_epochs;
 	spring_trap(log->kernel, ULOG_RESUME);
 	result = kernel_log_request_once(log, ULOG_RESUME);
 	if (!result)
