@@ -62,6 +62,7 @@ static struct {
 	unsigned int forgot; /* how often a daemon forgot what a leg that is back has missed */
 	uint32_t unchanged;  /* a node whose table nobody changes */
 	bool busy;           /* somebody else is about all devices */
+	unsigned int growth; /* regions that new tables have beyond REGIONS */
 } lab;
 
 /* Of all tables; a test that changes it sets it back. */
@@ -159,7 +160,7 @@ static void add_all_ports(struct engine_ports *ports)
 
 static const char *constructor(uint32_t id, bool log_in_memory, char text[128])
 {
-	int length = snprintf(text, 128, "%u %s %u", REGIONS * region_sectors,
+	int length = snprintf(text, 128, "%u %s %u", (REGIONS + lab.growth) * region_sectors,
 			      log_in_memory ? "clustered-core" : lab.type, region_sectors);
 
 	if (id)
@@ -2170,6 +2171,29 @@ static void a_log_goes_on_in_memory_while_its_device_fails(void **state)
 	finish();
 }
 
+static void regions_that_are_added_as_the_log_device_returns_are_resynced(void **state)
+{
+	(void)state;
+	start(types[1]);
+	wait_ms(10000);
+	harness_device(lab.harness, HARNESS_DEVICE)->fails = true;
+	for (uint32_t node = 1; node <= NODES; node++)
+		lab.machines[node].failing = 1U << LEGS_LOG_PLACE;
+	(void)harness_ask_region(lab.harness, 2, ULOG_FLUSH, lab.machines[2].luid, 8);
+	settle();
+	wait_ms(3000);
+	(void)harness_recover(lab.harness, 1, lab.machines[1].luid);
+	assert_int_equal(harness_log(lab.harness, 1).type, LOG_TYPE_CORE);
+	assert_int_equal(harness_sync_count(lab.harness, 1, lab.machines[1].luid), REGIONS);
+	lab.growth = 8;
+	harness_device(lab.harness, HARNESS_DEVICE)->fails = false;
+	mend_legs();
+	wait_ms(45000);
+	assert_int_equal(harness_log(lab.harness, 1).type, LOG_TYPE_DISK);
+	assert_in_range(harness_sync_count(lab.harness, 2, lab.machines[2].luid), 0, REGIONS);
+	finish();
+}
+
 /* Its header has the number of legs that were in use two changes ago. */
 static void a_log_device_that_returns_announces_no_full_resync(void **state)
 {
@@ -3244,6 +3268,7 @@ int main(void)
 		cmocka_unit_test(nor_is_one_that_an_earlier_daemon_had_loaded),
 		cmocka_unit_test(devices_with_a_new_number_are_those_of_the_table),
 		cmocka_unit_test(a_log_goes_on_in_memory_while_its_device_fails),
+		cmocka_unit_test(regions_that_are_added_as_the_log_device_returns_are_resynced),
 		cmocka_unit_test(a_log_device_that_returns_announces_no_full_resync),
 		cmocka_unit_test(a_log_in_memory_gets_another_device),
 		cmocka_unit_test(writes_that_are_held_after_a_restart_get_another_table),

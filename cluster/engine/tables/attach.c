@@ -45,16 +45,17 @@ static void leave_failed_device(struct engine *engine, struct locallog *log,
 
 /*
  * The log device was out of use, and what it says is old: the first node that uses it again has it written anew. That
- * all is in sync is why it is used again; a node that died since is the exception, and costs a whole copy.
+ * all is in sync is why it is used again. A node that died since is an exception, and so is a larger table, whose added
+ * regions nobody has copied: both cost a whole copy.
  */
-static enum log_sync sync_of_memory(const struct engine *engine, const struct locallog *log)
+static enum log_sync sync_of_memory(const struct engine *engine, const struct locallog *log,
+				    const struct instance *instance)
 {
 	const struct regionlog *state = locallog_state(engine, log);
 
 	if (state && regionlog_any_attached(state))
 		return LOG_SYNC_DEFAULT;
-	/* A state without regions only names the nodes that are expected. */
-	return state && state->region_count > 0 &&
+	return state && state->region_count >= instance->args.region_count &&
 			       regionlog_sync_count(state, state->region_count) ==
 				       state->region_count
 		       ? LOG_SYNC_NONE
@@ -91,7 +92,7 @@ static void send_attach(struct engine *engine, struct locallog *log, struct inst
 		 legs_log_is_in_doubt(engine, log->uuid, instance->args.devices_id))
 		sync = LOG_SYNC_FORCE;
 	else if (legs.log_was_in_memory)
-		sync = sync_of_memory(engine, log);
+		sync = sync_of_memory(engine, log, instance);
 	op.attach.sync = sync;
 	op.attach.reconnect =
 		instance->state == INSTANCE_REATTACHING || instance_is_reconnecting(instance);
