@@ -2,6 +2,7 @@
 /* Proposals and votes, and what an accepted redefinition does to a mirror in use. */
 #include "tests/unit/unit.h"
 
+#include <errno.h>
 #include <string.h>
 
 #include "tests/unit/mirror_cluster.h"
@@ -96,6 +97,28 @@ static void a_leg_is_replaced_and_copied_in_full(void **state)
 	assert_int_equal(machines[3].table_id, 6);
 	assert_refused(propose(harness, redefinition(5, "0n")), 0,
 		       "has had that device-set number");
+	cluster_end(harness);
+}
+
+/* No live table ever has the number 6: the mirror gets other disks again before its new leg is complete. */
+static void a_table_from_before_a_replacement_does_not_undo_it(void **state)
+{
+	struct harness *harness = cluster_start(1, false);
+	const uint64_t early_luid = 1000;
+	uint32_t resume;
+
+	(void)state;
+	assert_accepted(propose(harness, redefinition(6, "1n")));
+	harness_construct(harness, 1, early_luid,
+			  "16384 clustered-disk " HARNESS_DEVICE " 1024 devices:6");
+	assert_accepted(propose(harness, redefinition(7, "0n")));
+	assert_int_equal(cluster_resync(harness), REGIONS);
+	cluster_assert_legs(7, "01");
+	harness_suspend(harness, 1, machines[1].luid);
+	resume = harness_send(harness, 1, ULOG_RESUME, early_luid);
+	harness_run(harness);
+	assert_non_null(harness_answer(harness, 1, resume));
+	assert_int_equal(harness_answer(harness, 1, resume)->error, -EINVAL);
 	cluster_end(harness);
 }
 
@@ -360,6 +383,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_mirror_that_all_nodes_have_suspended_with_new_tables_is_busy),
 		cmocka_unit_test(a_leg_is_replaced_and_copied_in_full),
+		cmocka_unit_test(a_table_from_before_a_replacement_does_not_undo_it),
 		cmocka_unit_test(a_leg_is_added_and_another_removed),
 		cmocka_unit_test(a_write_waits_only_for_the_copy_of_its_region_to_a_third_leg),
 		cmocka_unit_test(a_failed_leg_is_replaced_and_its_failure_forgotten),

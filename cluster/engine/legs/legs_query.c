@@ -61,6 +61,13 @@ static bool may_be_ours(const struct legs_watch *watch, uint32_t table_id)
 		watch->change.ready_id == table_id || legs_had_id(watch, table_id));
 }
 
+/* Such a table can no longer be loaded. But one that was loaded before the disks were replaced may be resumed afterwards. */
+static bool has_replaced_disks(const struct mirror_record *record, const struct logargs *table)
+{
+	return table->sync != LOG_SYNC_FORCE &&
+	       disk_set_is_former(&record->disks, table->devices_id);
+}
+
 bool legs_are_new(const struct engine *engine, const char *uuid, const struct logargs *table)
 {
 	const struct mirror_record *record = legs_find_record(engine, uuid);
@@ -68,7 +75,7 @@ bool legs_are_new(const struct engine *engine, const char *uuid, const struct lo
 	const struct regionlog *state = replica_find(engine->replica, uuid);
 
 	return record && legs_is_others_table(record, table->devices_id, LOG_SYNC_FORCE) &&
-	       !may_be_ours(watch, table->devices_id) &&
+	       !may_be_ours(watch, table->devices_id) && !has_replaced_disks(record, table) &&
 	       !(state && regionlog_others_have_devices(state, engine->settings.node));
 }
 
