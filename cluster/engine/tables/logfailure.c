@@ -13,6 +13,15 @@
 /* While the log was fine, a suspend that was under way when its kernel reconnected has ended in that time. */
 #define SUSPEND_MS 60000U
 
+/* For the kernel a copy that has failed is not over until its report of that is answered. */
+static bool has_unfinished_copy(const struct locallog *log)
+{
+	for (const struct pending *pending = log->pending; pending; pending = pending->next)
+		if (pending->request.type == ULOG_SET_REGION_SYNC)
+			return true;
+	return recovery_is_copying(log);
+}
+
 /*
  * A suspend waits for the kernel's mark, and with a device that is gone for good nothing else would end it. Before it
  * says PRESUSPEND it waits for its copy, whose end the same thread tells: then it shows by the table that was loaded.
@@ -21,7 +30,7 @@
 static bool is_being_replaced(const struct locallog *log)
 {
 	return log->active->suspending || log->tables->failed_ms < log->active->unheard_until_ms ||
-	       (recovery_is_copying(log) && locallog_has_new_table(log));
+	       (has_unfinished_copy(log) && locallog_has_new_table(log));
 }
 
 uint64_t logfailure_unheard_until(const struct engine *engine, const struct instance *instance)
