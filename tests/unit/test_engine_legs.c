@@ -1802,7 +1802,7 @@ static void a_leg_lacks_everything_if_nodes_go_and_come_in_one_step(void **state
 }
 
 /* Node 3 alone has saved the last change. Untold, it would suspend the mirror for that, and wait for ever. */
-static void a_daemon_that_joins_during_a_exchange_tells_of_its_legs_afterwards(void **state)
+static void a_daemon_that_joins_during_an_exchange_tells_of_its_legs_afterwards(void **state)
 {
 	struct engine *engine;
 
@@ -3253,7 +3253,7 @@ int main(void)
 		cmocka_unit_test(switched_off_it_keeps_a_leg_out_of_use_that_lacks_data),
 		cmocka_unit_test(a_leg_lacks_everything_if_nodes_go_and_come_in_one_step),
 		cmocka_unit_test(
-			a_daemon_that_joins_during_a_exchange_tells_of_its_legs_afterwards),
+			a_daemon_that_joins_during_an_exchange_tells_of_its_legs_afterwards),
 		cmocka_unit_test(a_log_in_memory_does_not_stay_failed),
 		cmocka_unit_test(word_of_legs_that_a_member_cannot_read_takes_nothing_along),
 		cmocka_unit_test(a_leg_that_does_not_work_is_given_back_later),

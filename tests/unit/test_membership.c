@@ -90,7 +90,7 @@ static void the_lowest_live_member_serves(void **state)
 }
 
 /* What it says then might be ordered after the decision to found another state. */
-static void nobody_serves_in_a_exchange(void **state)
+static void nobody_serves_in_an_exchange(void **state)
 {
 	struct world world;
 
@@ -270,7 +270,7 @@ static void when_the_one_that_was_to_ask_dies_another_asks(void **state)
 	world_fini(&world);
 }
 
-static void a_exchange_goes_on_without_one_that_dies_before_it_answers(void **state)
+static void an_exchange_goes_on_without_one_that_dies_before_it_answers(void **state)
 {
 	struct world world;
 
@@ -505,7 +505,7 @@ int main(void)
 		cmocka_unit_test(a_founder_starts_with_an_empty_state),
 		cmocka_unit_test(of_fresh_nodes_that_come_at_once_one_founds),
 		cmocka_unit_test(the_lowest_live_member_serves),
-		cmocka_unit_test(nobody_serves_in_a_exchange),
+		cmocka_unit_test(nobody_serves_in_an_exchange),
 		cmocka_unit_test(a_joiner_has_the_snapshot_and_what_was_ordered_after_its_place),
 		cmocka_unit_test(two_joiners_at_once_both_get_there),
 		cmocka_unit_test(a_joiner_that_comes_while_another_is_served_gets_there),
@@ -513,7 +513,7 @@ int main(void)
 		cmocka_unit_test(when_the_server_dies_another_serves),
 		cmocka_unit_test(when_the_only_live_member_dies_the_joiner_founds),
 		cmocka_unit_test(when_the_one_that_was_to_ask_dies_another_asks),
-		cmocka_unit_test(a_exchange_goes_on_without_one_that_dies_before_it_answers),
+		cmocka_unit_test(an_exchange_goes_on_without_one_that_dies_before_it_answers),
 		cmocka_unit_test(a_member_whose_node_is_not_in_the_ring_is_not_waited_for),
 		cmocka_unit_test(an_old_snapshot_is_not_taken_by_a_new_join),
 		cmocka_unit_test(an_old_announcement_is_not_taken_by_a_new_join),

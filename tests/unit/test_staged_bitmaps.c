@@ -97,7 +97,7 @@ static void a_staged_bitmap_with_a_gap_is_none(void **state)
 	replica_free(replica);
 }
 
-static void one_node_staged_bitmaps_and_may_begin_anew(void **state)
+static void one_node_stages_a_bitmap_and_may_begin_anew(void **state)
 {
 	struct replica *replica = replica_new();
 
@@ -187,7 +187,7 @@ static struct replica *copy_of(const struct replica *replica)
 	return copy;
 }
 
-static void staged_are_in_the_snapshot(void **state)
+static void staged_bitmaps_are_in_the_snapshot(void **state)
 {
 	struct replica *replica = replica_new(), *copy;
 
@@ -206,10 +206,10 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_pieces_make_the_state),
 		cmocka_unit_test(a_staged_bitmap_with_a_gap_is_none),
-		cmocka_unit_test(one_node_staged_bitmaps_and_may_begin_anew),
+		cmocka_unit_test(one_node_stages_a_bitmap_and_may_begin_anew),
 		cmocka_unit_test(a_staged_bitmap_of_another_generation_is_stale),
 		cmocka_unit_test(a_staged_bitmap_ends_with_its_node),
-		cmocka_unit_test(staged_are_in_the_snapshot),
+		cmocka_unit_test(staged_bitmaps_are_in_the_snapshot),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -89,7 +89,7 @@ static void a_hello_comes_back_as_it_was(void **state)
 	bytes_free(&buffer);
 }
 
-static void a_exchange_comes_back_as_it_was_and_is_never_0(void **state)
+static void an_exchange_comes_back_as_it_was_and_is_never_0(void **state)
 {
 	struct bytes_buffer buffer = {0};
 	struct bytes_reader reader;
@@ -362,7 +362,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_hello_comes_back_as_it_was),
-		cmocka_unit_test(a_exchange_comes_back_as_it_was_and_is_never_0),
+		cmocka_unit_test(an_exchange_comes_back_as_it_was_and_is_never_0),
 		cmocka_unit_test(a_snapshot_comes_back_as_it_was),
 		cmocka_unit_test(every_truncated_message_is_refused),
 		cmocka_unit_test(a_message_of_operations_is_refused_when_one_is_cut),

@@ -105,7 +105,6 @@ static void take_report(struct engine *engine, struct hang *hang, const struct r
 
 static void send_report(struct engine *engine, const char *uuid, const struct report *report)
 {
-	struct wire_op op = {.kind = OP_HANGS};
 	struct bytes_buffer buffer = {0};
 
 	if (!node_all_read(engine, OP_HANGS) || node_is_frozen(engine))
@@ -113,10 +112,7 @@ static void send_report(struct engine *engine, const char *uuid, const struct re
 	bytes_put_u16(&buffer, report->places);
 	bytes_put_u8(&buffer, (uint8_t)report->cause);
 	bytes_put_u8(&buffer, report->is_stalled);
-	ulog_uuid_copy(op.uuid, uuid);
-	op.bytes = buffer.data;
-	op.byte_count = (uint32_t)buffer.size;
-	node_send(engine, NULL, &op);
+	node_send_bytes(engine, uuid, OP_HANGS, &buffer);
 }
 
 /* Later versions may append to the message, and know more causes. */

@@ -7,28 +7,29 @@
 #include <string.h>
 
 #include "common/memory.h"
+#include "daemons/shared/disk_scan.h"
+#include "daemons/shared/leg_disk.h"
 #include "daemons/shared/sysfs.h"
 
 #define FOLDER_SIZE 512
 
 /* The devices that are yet to be visited. */
 struct pending {
-	char (*devices)[BLOCK_NUMBER_SIZE];
+	char (*devices)[DISK_NUMBER_SIZE];
 	size_t count;
 };
 
 static void add(struct pending *pending, const char *device)
 {
-	pending->devices =
-		memory_resize(pending->devices, (pending->count + 1) * BLOCK_NUMBER_SIZE);
-	(void)snprintf(pending->devices[pending->count++], BLOCK_NUMBER_SIZE, "%s", device);
+	pending->devices = memory_resize(pending->devices, (pending->count + 1) * DISK_NUMBER_SIZE);
+	(void)snprintf(pending->devices[pending->count++], DISK_NUMBER_SIZE, "%s", device);
 }
 
 bool block_tree_read(const char *device, const char *attribute, char *line, size_t size)
 {
 	char folder[FOLDER_SIZE];
 
-	(void)snprintf(folder, sizeof(folder), BLOCK_TREE_SYSFS "/%s", device);
+	(void)snprintf(folder, sizeof(folder), LEG_DISK_SYSFS "/%s", device);
 	return sysfs_read_line(folder, attribute, line, size);
 }
 
@@ -43,11 +44,11 @@ bool block_tree_is_suspended(const char *device)
 static void add_linked(struct pending *pending, const char *device, const char *links)
 {
 	char path[FOLDER_SIZE];
-	char number[BLOCK_NUMBER_SIZE];
+	char number[DISK_NUMBER_SIZE];
 	const struct dirent *entry;
 	DIR *folder;
 
-	(void)snprintf(path, sizeof(path), BLOCK_TREE_SYSFS "/%s/%s", device, links);
+	(void)snprintf(path, sizeof(path), LEG_DISK_SYSFS "/%s/%s", device, links);
 	folder = opendir(path);
 	if (!folder)
 		return;
@@ -63,7 +64,7 @@ static void add_linked(struct pending *pending, const char *device, const char *
 static void walk(const char *first, const char *links, void *context, block_visit_fn *visit)
 {
 	struct pending pending = {0};
-	char device[BLOCK_NUMBER_SIZE];
+	char device[DISK_NUMBER_SIZE];
 
 	add(&pending, first);
 	while (pending.count) {

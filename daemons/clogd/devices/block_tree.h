@@ -6,11 +6,6 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#ifndef BLOCK_TREE_SYSFS
-#define BLOCK_TREE_SYSFS "/sys/dev/block"
-#endif
-#define BLOCK_NUMBER_SIZE 24
-
 /* Returns whether to go on beyond that device. */
 typedef bool block_visit_fn(void *context, const char *device);
 

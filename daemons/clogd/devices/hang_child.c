@@ -7,8 +7,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <sys/sysmacros.h>
 
 #include "cluster/engine/hangs/survey.h"
 #include "common/memory.h"
@@ -19,13 +17,14 @@
 #include "daemons/clogd/devices/legs_child.h"
 #include "daemons/clogd/devices/multipath.h"
 #include "daemons/clogd/devices/probe_limit.h"
-#include "daemons/shared/device_node.h"
+#include "daemons/shared/disk_scan.h"
 #include "daemons/shared/dm_table.h"
+#include "daemons/shared/leg_disk.h"
 #include "daemons/shared/split_mirror.h"
 
 /* What is known of a block device. Many mirrors may share it, so nothing is asked twice. */
 struct device {
-	char number[BLOCK_NUMBER_SIZE];
+	char number[DISK_NUMBER_SIZE];
 	bool is_stalled;
 	bool is_disk; /* of a live table */
 	bool is_asked, holds_io;
@@ -89,10 +88,10 @@ static enum hang_cause cause_in_driver(const char *number)
 		{"/nvme", HANG_IN_NVME},
 		{"/target", HANG_IN_SCSI},
 	};
-	char link[sizeof(BLOCK_TREE_SYSFS) + BLOCK_NUMBER_SIZE];
+	char link[sizeof(LEG_DISK_SYSFS) + DISK_NUMBER_SIZE];
 	char path[PATH_MAX];
 
-	(void)snprintf(link, sizeof(link), BLOCK_TREE_SYSFS "/%s", number);
+	(void)snprintf(link, sizeof(link), LEG_DISK_SYSFS "/%s", number);
 	if (!realpath(link, path))
 		return HANG_IN_DRIVER;
 	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
@@ -126,30 +125,14 @@ static enum hang_cause find_cause(struct survey *survey, const struct device *di
 
 /* --- the mirrors --- */
 
-/* A table has the administrator's word for the log device, which may be a path. */
-static bool find_number(const char *word, char number[BLOCK_NUMBER_SIZE])
-{
-	unsigned int major_number;
-	unsigned int minor_number;
-	struct stat node;
-
-	if (!device_node_parse(word, &major_number, &minor_number)) {
-		if (stat(word, &node) < 0 || !S_ISBLK(node.st_mode))
-			return false;
-		major_number = major(node.st_rdev);
-		minor_number = minor(node.st_rdev);
-	}
-	(void)snprintf(number, BLOCK_NUMBER_SIZE, "%u:%u", major_number, minor_number);
-	return true;
-}
-
 static void add_disk(struct survey *survey, struct mirror *mirror, const char *number)
 {
 	struct device *disk = need_device(survey, number);
 
+	if (!disk->is_disk)
+		disk->is_held = find_cause(survey, disk) == HANG_IN_MULTIPATH;
 	disk->is_disk = true;
 	mirror->disks[mirror->disk_count++] = disk;
-	disk->is_held = find_cause(survey, disk) == HANG_IN_MULTIPATH;
 	/* Only clogd can give up a disk for which no application waits, and only in the mirrors that it handles. */
 	if (disk->is_held || disk->is_stalled || (mirror->table_id && probe_limit_is_stuck(number)))
 		mirror->is_suspect = true;
@@ -159,7 +142,7 @@ static void add_disk(struct survey *survey, struct mirror *mirror, const char *n
 static void add_mirror(struct survey *survey, const struct device_entry *entry)
 {
 	struct mirror *mirror = &survey->mirrors[survey->mirror_count];
-	char number[BLOCK_NUMBER_SIZE];
+	char number[DISK_NUMBER_SIZE];
 	struct dm_table table;
 	struct mirror_line line;
 
@@ -174,7 +157,9 @@ static void add_mirror(struct survey *survey, const struct device_entry *entry)
 	mirror->is_suspect = mirror->device->is_stalled;
 	for (size_t i = 0; i < line.leg_count; i++)
 		add_disk(survey, mirror, line.legs[i].device);
-	if (mirror_line_log_device(&line) && find_number(mirror_line_log_device(&line), number))
+	/* A table has the administrator's word for the log device, which may be a path. */
+	if (mirror_line_log_device(&line) &&
+	    disk_scan_resolve(mirror_line_log_device(&line), number))
 		add_disk(survey, mirror, number);
 }
 

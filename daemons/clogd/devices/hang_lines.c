@@ -9,7 +9,7 @@
 #include "common/memory.h"
 #include "daemons/clogd/devices/hang_child.h"
 
-_Static_assert(ULOG_UUID_SIZE == 129 && BLOCK_NUMBER_SIZE == 24, "the widths below");
+_Static_assert(ULOG_UUID_SIZE == 129 && DISK_NUMBER_SIZE == 24, "the widths below");
 
 static void take_mirror(struct hang_survey *survey, const char *line)
 {
@@ -30,7 +30,7 @@ static void take_mirror(struct hang_survey *survey, const char *line)
 static void take_disk(struct hang_mirror *mirror, const struct hang_watch_settings *settings,
 		      const char *line)
 {
-	char device[BLOCK_NUMBER_SIZE];
+	char device[DISK_NUMBER_SIZE];
 	unsigned int answer;
 	unsigned int cause;
 	uint32_t waited_ms;
@@ -52,7 +52,7 @@ static void take_disk(struct hang_mirror *mirror, const struct hang_watch_settin
 	};
 }
 
-static size_t need_queue(struct hang_lines *lines, const char device[BLOCK_NUMBER_SIZE])
+static size_t need_queue(struct hang_lines *lines, const char device[DISK_NUMBER_SIZE])
 {
 	struct hang_survey *survey = &lines->survey;
 	size_t count = survey->queue_count;
@@ -62,15 +62,15 @@ static size_t need_queue(struct hang_lines *lines, const char device[BLOCK_NUMBE
 			return i;
 	survey->queues = memory_resize(survey->queues, (count + 1) * sizeof(*survey->queues));
 	survey->queues[count] = (struct hang_queue){0};
-	lines->queue_devices = memory_resize(lines->queue_devices, (count + 1) * BLOCK_NUMBER_SIZE);
-	memcpy(lines->queue_devices[count], device, BLOCK_NUMBER_SIZE);
+	lines->queue_devices = memory_resize(lines->queue_devices, (count + 1) * DISK_NUMBER_SIZE);
+	memcpy(lines->queue_devices[count], device, DISK_NUMBER_SIZE);
 	return survey->queue_count++;
 }
 
 static void take_queue(struct hang_lines *lines, const struct hang_mirror *mirror, const char *line)
 {
 	struct hang_survey *survey = &lines->survey;
-	char device[BLOCK_NUMBER_SIZE] = "";
+	char device[DISK_NUMBER_SIZE] = "";
 	struct hang_use use;
 
 	if (sscanf(line, HANG_LINE_QUEUE " %23s", device) != 1 || mirror->disk_count == 0)
@@ -85,7 +85,7 @@ static void take_queue(struct hang_lines *lines, const struct hang_mirror *mirro
 static void take_user(struct hang_survey *survey, const struct hang_watch_settings *settings,
 		      const char *line)
 {
-	char device[BLOCK_NUMBER_SIZE];
+	char device[DISK_NUMBER_SIZE];
 
 	if (sscanf(line, HANG_LINE_USER " %23s", device) == 1 && survey->use_count &&
 	    settings->place_of(settings->context, NULL, device) == HANG_PLACE_UNKNOWN)

@@ -3,12 +3,12 @@
 #ifndef CLOGD_DAEMONS_HANG_LINES_H
 #define CLOGD_DAEMONS_HANG_LINES_H
 
-#include "daemons/clogd/devices/block_tree.h"
 #include "daemons/clogd/devices/hang_watch.h"
+#include "daemons/shared/disk_scan.h"
 
 struct hang_lines {
 	struct hang_survey survey;
-	char (*queue_devices)[BLOCK_NUMBER_SIZE]; /* MAJOR:MINOR for each of its queues */
+	char (*queue_devices)[DISK_NUMBER_SIZE]; /* MAJOR:MINOR for each of its queues */
 	bool wants_another;
 };
 

@@ -28,15 +28,9 @@ struct result {
 static bool can_be_read(const char *device)
 {
 	static _Alignas(BLOCK_BYTES) uint8_t buffer[BLOCK_BYTES];
-	unsigned int major_number;
-	unsigned int minor_number;
-	int descriptor;
+	int descriptor = device_node_open_to_read(device, PROCESS_NODE_DIR, O_DIRECT);
 	bool works;
 
-	if (!device_node_parse(device, &major_number, &minor_number))
-		return false;
-	descriptor = device_node_open(PROCESS_NODE_DIR, major_number, minor_number,
-				      O_RDONLY | O_DIRECT | O_CLOEXEC);
 	if (descriptor < 0)
 		return false;
 	works = pread(descriptor, buffer, sizeof(buffer), 0) > 0;

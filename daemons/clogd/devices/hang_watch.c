@@ -15,6 +15,7 @@
 #include "daemons/clogd/devices/hang_lines.h"
 #include "daemons/clogd/devices/io_stalls.h"
 #include "daemons/clogd/process/log.h"
+#include "daemons/shared/leg_disk.h"
 
 #define MULTIPATH_MODULE "/sys/module/dm_multipath"
 
@@ -92,9 +93,9 @@ static void run_round(struct work *work)
 {
 	struct hang_watch *watch = (struct hang_watch *)work;
 
-	io_stalls_sample(&watch->stalls, IO_STALLS_DISKSTATS, IO_STALLS_SYSFS);
+	io_stalls_sample(&watch->stalls, IO_STALLS_DISKSTATS, LEG_DISK_SYSFS);
 	for (size_t i = 0; i < watch->stalls.count; i++) {
-		char number[BLOCK_NUMBER_SIZE];
+		char number[DISK_NUMBER_SIZE];
 
 		(void)snprintf(number, sizeof(number), "%u:%u", major(watch->stalls.stalled[i]),
 			       minor(watch->stalls.stalled[i]));

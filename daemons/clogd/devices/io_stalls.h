@@ -13,7 +13,6 @@
 #include <sys/types.h>
 
 #define IO_STALLS_DISKSTATS "/proc/diskstats"
-#define IO_STALLS_SYSFS     "/sys/dev/block"
 
 struct io_busy;
 
