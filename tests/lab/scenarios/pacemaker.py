@@ -214,6 +214,8 @@ def pacemaker_replaces_a_leg(lab: Lab) -> None:
         mirror.wait_in_sync()
         wait_until(lambda: remembered(lab[1]) == f"{lab[1].device('log')},{leg0},{leg2}", "it to be remembered")
 
+        # A node that has not had its reload yet would get none, and would complain only a minute later.
+        lab[1].run("crm_resource --wait", CLUSTER_S)
         lab[3].dm_create("busy", f"0 2048 linear {leg1} 0")
         set_legs(lab[2], leg0, leg1)
         wait_degraded(lab, "mirror", "in use", lab.nodes)
