@@ -432,6 +432,12 @@ void engine_recall_witness(struct engine *engine, const void *bytes, size_t size
 	identity_recall_witness(engine, bytes, size);
 }
 
+void engine_recall_generations(struct engine *engine, const char *uuid, const void *bytes,
+			       size_t size)
+{
+	identity_recall_generations(engine, uuid, bytes, size);
+}
+
 void engine_disks_identified(struct engine *engine, uint64_t now_ms, const char *uuid, int result,
 			     const struct disk_list *list)
 {
@@ -454,6 +460,14 @@ void engine_learn_label(struct engine *engine, uint64_t now_ms, const char *uuid
 {
 	arrive(engine, now_ms);
 	identity_learn_label(engine, uuid, set, entry, is_proof);
+	finish(engine);
+}
+
+void engine_learn_generations(struct engine *engine, uint64_t now_ms, const char *uuid,
+			      const struct label_generations *generations)
+{
+	arrive(engine, now_ms);
+	identity_learn_generations(engine, uuid, generations);
 	finish(engine);
 }
 
@@ -657,6 +671,7 @@ void engine_tick(struct engine *engine, uint64_t now_ms)
 		outdated_follow(engine);
 		tables_follow(engine);
 		unmarked_follow(engine);
+		identity_advance_labels(engine);
 	}
 	deadline_recount(engine);
 	finish(engine);

@@ -27,6 +27,7 @@
 #include "common/ulog.h"
 
 struct engine;
+struct label_generations;
 struct legs_entry;
 
 /* The defaults; node and join_seed stay 0. */
@@ -54,9 +55,11 @@ void engine_recall_devices(struct engine *engine, const char *uuid, uint32_t dev
 void engine_recall_met(struct engine *engine, const uint32_t *nodes, size_t count);
 /* What was given to `keep_legs`; before any input. */
 void engine_recall_legs(struct engine *engine, const char *uuid, const void *bytes, size_t size);
-/* What was given to `keep_disk_set` and to `keep_witness`; before any input. */
+/* What was given to `keep_disk_set`, `keep_witness` and `keep_generations`; before any input. */
 void engine_recall_disk_set(struct engine *engine, const char *uuid, const struct disk_set *set);
 void engine_recall_witness(struct engine *engine, const void *bytes, size_t size);
+void engine_recall_generations(struct engine *engine, const char *uuid, const void *bytes,
+			       size_t size);
 
 /* What was given to `keep_comparison`, or kept by this node's clogctl (`node` 0); before any input. */
 void engine_recall_comparison(struct engine *engine, const char *uuid,
@@ -108,6 +111,9 @@ void engine_start_mirror(struct engine *engine, uint64_t now_ms, const char *uui
  */
 void engine_learn_label(struct engine *engine, uint64_t now_ms, const char *uuid,
 			const struct disk_set *set, const struct legs_entry *entry, bool is_proof);
+/* This node has written or read the labels of a mirror. All daemons are told, and engine_start_mirror() gives it back. */
+void engine_learn_generations(struct engine *engine, uint64_t now_ms, const char *uuid,
+			      const struct label_generations *generations);
 /* Asks all nodes for something (proposals/proposals.h). The answer is PROPOSAL_VOTING, or PROPOSAL_REFUSED with a reason. */
 void engine_propose(struct engine *engine, uint64_t now_ms, const char *uuid,
 		    const struct proposal *proposal, struct proposal_status *answer);

@@ -191,11 +191,13 @@ struct membership_ports engine_membership_ports(struct engine *engine)
 	uint32_t legs = legs_are_switched_on(engine) ? 0 : wire_capability(OP_LEGS);
 	uint32_t records = engine->ports.look_at_legs ? 0 : wire_capability(OP_RECORD);
 	uint32_t disks = engine->ports.identify_disks ? 0 : wire_capability(OP_DISKS);
+	uint32_t labels = engine->ports.keep_generations ? 0 : wire_capability(OP_GENERATIONS);
 	uint32_t proposals = engine->ports.prepare ? 0 : wire_capability(OP_PROPOSAL);
 
 	return (struct membership_ports){
 		.context = engine,
-		.capabilities = WIRE_CAPABILITIES & ~legs & ~records & ~disks & ~proposals,
+		.capabilities =
+			WIRE_CAPABILITIES & ~legs & ~records & ~disks & ~labels & ~proposals,
 		.piece_bytes = engine->settings.snapshot_piece_bytes,
 		.send = port_send,
 		.position = port_position,

@@ -55,6 +55,16 @@ bool label_find_newest(const struct label_group *group, const struct label_recor
 	return newest->generation > 0;
 }
 
+void label_add_generations(struct label_record *newest, const uint64_t generations[LEGS_MAX])
+{
+	for (uint8_t place = 0; place < LEGS_MAX; place++) {
+		if (generations[place] > newest->members[place].generation)
+			newest->members[place].generation = generations[place];
+		if (generations[place] > newest->generation)
+			newest->generation = generations[place];
+	}
+}
+
 /* Its record is not the one that the newest knows it to have, and writes under it went to none of the complete legs. */
 static bool has_diverged(const struct label_record *newest, const struct label *label,
 			 const struct label_member *member)

@@ -35,6 +35,8 @@ struct label_group {
  */
 bool label_find_newest(const struct label_group *group, const struct label_record *saved,
 		       struct label_record *newest);
+/* Adds the generations that the disks in its places are known to have reached. */
+void label_add_generations(struct label_record *newest, const uint64_t generations[LEGS_MAX]);
 enum label_state label_judge(const struct label_record *newest, const struct label *label);
 /* The places of the disks that have this state. */
 uint16_t label_places(const struct label_record *newest, const struct label_group *group,

@@ -126,14 +126,15 @@ static void apply_to_log(struct regionlog *log, uint32_t origin, const struct wi
 	case OP_SLOT_READ:
 		regionlog_slot_read(log, op->node, op->regions, op->region_count);
 		break;
-	case OP_LEGS:     /* the same */
-	case OP_COMPARED: /* the same */
-	case OP_LIMIT:    /* the same */
-	case OP_DISKS:    /* the same */
-	case OP_PROPOSAL: /* the same */
-	case OP_RECORD:   /* the same */
-	case OP_HANGS:    /* the same */
-	case OP_WRITTEN:  /* changes no state: the nodes keep their own accounts of the device */
+	case OP_LEGS:        /* the same */
+	case OP_COMPARED:    /* the same */
+	case OP_LIMIT:       /* the same */
+	case OP_DISKS:       /* the same */
+	case OP_PROPOSAL:    /* the same */
+	case OP_RECORD:      /* the same */
+	case OP_HANGS:       /* the same */
+	case OP_GENERATIONS: /* the same */
+	case OP_WRITTEN:     /* changes no state: the nodes keep their own accounts of the device */
 	case OP_ATTACH:
 	case OP_EXPECT:
 	case OP_NODE_DOWN:

@@ -78,8 +78,10 @@ enum wire_op_kind {
 	/* OP_LEGS with LEGS_MESSAGE_KNOWN, for when a member leaves legs alone and so does not take that operation. */
 	OP_RECORD = 29,
 	OP_HANGS = 30, /* which disks hang on the sender's node (engine/hangs/); changes no state */
+	OP_GENERATIONS =
+		31, /* what the labels have reached (label_generations.h); changes no state */
 };
-#define OP_KIND_MAX OP_HANGS
+#define OP_KIND_MAX OP_GENERATIONS
 
 /*
  * What an UPDATE without regions says of a node's slot, in a field that older daemons ignore. It is no kind of its own because

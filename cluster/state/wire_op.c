@@ -195,6 +195,7 @@ static void put_body(struct bytes_buffer *buffer, const struct wire_op *op)
 	case OP_PROPOSAL:
 	case OP_RECORD:
 	case OP_HANGS:
+	case OP_GENERATIONS:
 		bytes_put_u32(buffer, op->byte_count);
 		bytes_put_raw(buffer, op->bytes, op->byte_count);
 		break;
@@ -296,6 +297,7 @@ static void get_body(struct bytes_reader *reader, struct wire_op *op)
 	case OP_PROPOSAL:
 	case OP_RECORD:
 	case OP_HANGS:
+	case OP_GENERATIONS:
 		get_bytes(reader, op);
 		break;
 	case OP_DEVICES:

@@ -28,6 +28,7 @@ static const char *const endings[] = {
 	[LEGS_FILE_DEVICES] = ".used",
 	[LEGS_FILE_DISK_SET] = ".set",
 	[LEGS_FILE_LABEL] = ".label",
+	[LEGS_FILE_GENERATIONS] = ".seen",
 	[LEGS_FILE_PREFERENCE] = ".reads",
 	[LEGS_FILE_WITNESS] = ".node",
 };

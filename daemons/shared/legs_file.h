@@ -11,14 +11,15 @@
 #include <stddef.h>
 
 enum legs_file {
-	LEGS_FILE_USE,        /* which legs are in use */
-	LEGS_FILE_OUTAGES,    /* for the status: since when the others are not */
-	LEGS_FILE_COMPARISON, /* likewise: whether they differ */
-	LEGS_FILE_DEVICES,    /* with which devices this node used the mirror last */
-	LEGS_FILE_DISK_SET,   /* the identities of its disks: disk_set_file.h */
-	LEGS_FILE_LABEL,      /* the newest record of its labels that this node has seen */
-	LEGS_FILE_PREFERENCE, /* the identity of the disk that this node prefers to read */
-	LEGS_FILE_WITNESS,    /* one for the node, under LEGS_FILE_NODE instead of a uuid */
+	LEGS_FILE_USE,         /* which legs are in use */
+	LEGS_FILE_OUTAGES,     /* for the status: since when the others are not */
+	LEGS_FILE_COMPARISON,  /* likewise: whether they differ */
+	LEGS_FILE_DEVICES,     /* with which devices this node used the mirror last */
+	LEGS_FILE_DISK_SET,    /* the identities of its disks: disk_set_file.h */
+	LEGS_FILE_LABEL,       /* the newest record of its labels that this node has seen */
+	LEGS_FILE_GENERATIONS, /* those that any node has seen in its labels */
+	LEGS_FILE_PREFERENCE,  /* the identity of the disk that this node prefers to read */
+	LEGS_FILE_WITNESS,     /* one for the node, under LEGS_FILE_NODE instead of a uuid */
 };
 
 #define LEGS_FILE_NODE      "node"

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "cluster/state/label_generations.h"
 #include "cluster/state/label_verdict.h"
 #include "tests/fuzz/fuzz.h"
 
@@ -78,9 +79,25 @@ static void try_record(const uint8_t *data, size_t size)
 	label_record_encode(&newest, block);
 }
 
+static void try_generations(const uint8_t *data, size_t size)
+{
+	struct label_generations theirs;
+	struct label_generations ours = {0};
+	struct bytes_buffer buffer = {0};
+
+	if (!label_generations_decode(data, size, &theirs))
+		return;
+	(void)label_generations_merge(&ours, &theirs);
+	assert(!label_generations_merge(&ours, &theirs));
+	label_generations_encode(&ours, &buffer);
+	assert(label_generations_decode(buffer.data, buffer.size, &theirs));
+	bytes_free(&buffer);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	try_header(data, size);
 	try_record(data, size);
+	try_generations(data, size);
 	return 0;
 }

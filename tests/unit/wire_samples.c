@@ -212,6 +212,16 @@ static void hangs(struct wire_op *op)
 	op->byte_count = 4;
 }
 
+static void generations(struct wire_op *op)
+{
+	op->kind = OP_GENERATIONS;
+	op->bytes = memory_copy("\x01"
+				"a disk.."
+				"reached.",
+				17);
+	op->byte_count = 17;
+}
+
 static void devices(struct wire_op *op)
 {
 	op->kind = OP_DEVICES;
@@ -327,6 +337,7 @@ static void (*const makers[])(struct wire_op *op) = {
 	proposal,
 	record,
 	hangs,
+	generations,
 };
 
 const size_t wire_sample_op_count = sizeof(makers) / sizeof(makers[0]);

@@ -95,6 +95,10 @@ void identity_hear(struct engine *engine, uint32_t node, const struct wire_op *o
 		else
 			witness_tell(engine);
 	}
+	if (op->kind == OP_UPDATE)
+		rollback_hear_marks(engine, op->uuid);
+	if (op->kind == OP_GENERATIONS && engine->ports.keep_generations)
+		rollback_hear_generations(engine, node, op);
 	if (op->kind != OP_DISKS)
 		return;
 	if (disks_message_decode(op->bytes, op->byte_count, *op->uuid != '\0', &message) < 0) {

@@ -19,6 +19,7 @@ struct disk_job;
 struct disklog_header;
 struct engine;
 struct instance;
+struct label_generations;
 struct legs_entry;
 struct logargs;
 struct wire_op;
@@ -27,6 +28,8 @@ void identity_free(struct engine *engine);
 /* What an earlier daemon has saved; before any input. */
 void identity_recall_set(struct engine *engine, const char *uuid, const struct disk_set *set);
 void identity_recall_witness(struct engine *engine, const void *bytes, size_t size);
+void identity_recall_generations(struct engine *engine, const char *uuid, const void *bytes,
+				 size_t size);
 
 /* That node has attached the mirror, or remembers that it has; so it has saved the changes of which it was told since. */
 void identity_note_user(struct engine *engine, const char *uuid, uint32_t node);
@@ -86,6 +89,11 @@ const char *identity_of_log_device(const struct engine *engine, const char *uuid
 /* As engine_learn_label(). */
 void identity_learn_label(struct engine *engine, const char *uuid, const struct disk_set *set,
 			  const struct legs_entry *entry, bool is_proof);
+/* As engine_learn_generations(). */
+void identity_learn_generations(struct engine *engine, const char *uuid,
+				const struct label_generations *generations);
+/* Has the labels of mirrors that were written get their next generation, where that is due. To be called about once a second. */
+void identity_advance_labels(struct engine *engine);
 /* As engine_start_mirror(). */
 void identity_start(struct engine *engine, const char *uuid, uint32_t devices_id, uint16_t absent,
 		    bool force, struct engine_start *answer);

@@ -4,6 +4,7 @@
 #define CLOGD_CLUSTER_IDENTITY_INTERNAL_H
 
 #include "cluster/engine/identity/identity.h"
+#include "cluster/state/label_generations.h"
 #include "cluster/state/mirror_merge.h"
 #include "cluster/state/nodelist.h"
 #include "cluster/state/wire_disks.h"
@@ -40,6 +41,11 @@ struct identity_mirror {
 
 	/* identity_witness.c: members that are witnesses of this very mirror */
 	struct nodelist users;
+
+	/* identity_rollback.c */
+	struct label_generations generations;
+	uint64_t
+		advance_ms; /* when the labels are due for their next generation; 0: nothing was written */
 
 	/* identity_start.c */
 	enum label_evidence labels;
@@ -110,6 +116,12 @@ void identity_change_ordered(struct engine *engine, const char *uuid);
 void identity_hear_offer(struct engine *engine, struct identity_mirror *mirror, uint32_t node,
 			 const struct disks_message *message);
 void identity_drop_offers(struct identity_mirror *mirror);
+
+/* --- identity_rollback.c --- */
+void rollback_tell(struct engine *engine, const struct identity_mirror *mirror);
+void rollback_hear_generations(struct engine *engine, uint32_t node, const struct wire_op *op);
+/* An OP_UPDATE was ordered. */
+void rollback_hear_marks(struct engine *engine, const char *uuid);
 
 /* --- identity_witness.c --- */
 enum witness_verdict {

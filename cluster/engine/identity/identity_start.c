@@ -212,6 +212,14 @@ static enum start_verdict start_without(struct engine *engine, const struct iden
 		   "'clogctl status' there");
 }
 
+/* Labels that prove everything else cannot tell that all of them were rolled back. */
+static bool are_generations_unheard(const struct engine *engine,
+				    const struct identity_mirror *mirror)
+{
+	return mirror && mirror->labels != LABELS_UNREAD && !is_in_use(engine, mirror->uuid) &&
+	       witness_judge(engine) == WITNESS_UNHEARD;
+}
+
 static enum start_verdict start(struct engine *engine, const char *uuid, uint32_t devices_id,
 				uint16_t absent, bool force, struct engine_start *answer)
 {
@@ -228,10 +236,14 @@ static enum start_verdict start(struct engine *engine, const char *uuid, uint32_
 		state && regionlog_others_have_devices(state, engine->settings.node);
 	if (is_known)
 		answer->places_in_use = legs_places_used(engine, uuid, &mirror->set->shape);
+	for (uint8_t place = 0; is_known && place < mirror->set->shape.count; place++)
+		answer->generations[place] = label_generations_find(
+			&mirror->generations, disk_set_id_at(mirror->set, place, LABEL_ID_PREFIX));
 	if (node_is_frozen(engine))
 		return say(answer, START_WAITS,
 			   "clogd has no quorum, or has not joined the cluster yet");
-	if (legs_are_unheard(engine, uuid, &table) || identity_is_early(engine, uuid, &table))
+	if (legs_are_unheard(engine, uuid, &table) || identity_is_early(engine, uuid, &table) ||
+	    are_generations_unheard(engine, mirror))
 		return say(answer, START_WAITS,
 			   "clogd has not heard from the other nodes yet which legs have all data");
 	if (force && mirror)

@@ -76,11 +76,14 @@ void witness_tell(struct engine *engine)
 	struct disks_message message = own_message(&identity_need(engine)->witness);
 	const struct identity_mirror *mirror;
 
-	for (size_t i = 0; (mirror = uuidmap_at(&engine->identity->mirrors, i)); i++)
+	for (size_t i = 0; (mirror = uuidmap_at(&engine->identity->mirrors, i)); i++) {
+		rollback_tell(engine, mirror);
 		if (node_all_read(engine, OP_PROPOSAL) &&
 		    nodelist_has(&mirror->users, engine->settings.node))
 			identity_send(engine, mirror->uuid,
 				      &(struct disks_message){.kind = DISKS_USED});
+	}
+	/* Last, because it tells the others that this node has said all that it remembers. */
 	identity_send(engine, "", &message);
 }
 

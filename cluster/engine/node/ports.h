@@ -115,7 +115,8 @@ struct engine_start {
 	/* Those whose disks the table needs, with LEGS_LOG_PLACE; 0: the number has no disk set. */
 	uint16_t places_in_use;
 	bool used_by_others, used_here;
-	char reason[512]; /* unless it is ready: why, and what to do */
+	uint64_t generations[LEGS_MAX]; /* that the label in each place is known to have reached */
+	char reason[512];               /* unless it is ready: why, and what to do */
 };
 /* What becomes of an administrator's order to take a leg out of use, or back. */
 enum engine_offline {
@@ -248,6 +249,13 @@ struct engine_ports {
 	void (*keep_disk_set)(void *context, const char *uuid, const struct disk_set *set);
 	/* Keep what engine_recall_witness takes, at most 512 bytes: over reboots too, and in order with keep_legs. */
 	void (*keep_witness)(void *context, const void *bytes, size_t size);
+	/*
+	 * Write the labels of this node's mirror with their next generation; engine_learn_generations() follows if that succeeds.
+	 * This and the next are needed only by those who call that function.
+	 */
+	void (*advance_labels)(void *context, const char *uuid);
+	/* Keep, over reboots too, what engine_recall_generations takes. */
+	void (*keep_generations)(void *context, const char *uuid, const void *bytes, size_t size);
 	/*
 	 * Do this node's part of a proposal. Answered by engine_prepared, and not before this call has returned. NULL: this
 	 * daemon counts as an older one, which takes no proposals.

@@ -412,15 +412,35 @@ static bool was_never_started(const struct label_record *record)
 	       record->generation <= LABEL_UPDATE_GENERATIONS;
 }
 
+static enum outcome store_record(struct attempt *attempt, enum outcome outcome)
+{
+	int error = label_file_store(&attempt->record);
+
+	return error ? refuse(attempt, "cannot write to /run/clogd: %s", strerror(-error))
+		     : outcome;
+}
+
+/* Other nodes may have seen a later label on a disk. The next attempt reads it again, for it may have got that just now. */
+static enum outcome check_generations(struct attempt *attempt)
+{
+	const struct label_group *group = &attempt->reading->group;
+	uint16_t before = label_places(&attempt->record, group, LABEL_ROLLED_BACK);
+
+	label_add_generations(&attempt->record, attempt->answer.generations);
+	if (label_places(&attempt->record, group, LABEL_ROLLED_BACK) != before)
+		return store_record(attempt, UP_AGAIN);
+	look_at_disks(attempt);
+	return UP_GO_ON;
+}
+
 static enum outcome tell_daemon(struct attempt *attempt)
 {
 	struct label_record *record = &attempt->record;
 	bool is_proof = label_is_proof(record, &attempt->reading->group) ||
 			was_never_started(record) || attempt->start->has_forced;
-	int error = label_file_store(record);
 
-	if (error)
-		return refuse(attempt, "cannot write to /run/clogd: %s", strerror(-error));
+	if (store_record(attempt, UP_GO_ON) != UP_GO_ON)
+		return UP_FAILED;
 	if (!labelled_tell_daemon(is_proof ? "prove" : "learn", record->uuid))
 		return refuse(attempt, "clogd does not take its label: it may be an older version");
 	if (is_destroyed(record->uuid)) {
@@ -432,7 +452,6 @@ static enum outcome tell_daemon(struct attempt *attempt)
 			       ? refuse(attempt, "clogd does not tell which disks it has")
 			       : UP_AGAIN;
 	(void)start_ask(record->uuid, record->shape.devices_id, 0, false, &attempt->answer);
-	look_at_disks(attempt);
 	return UP_GO_ON;
 }
 
@@ -622,8 +641,8 @@ static enum outcome start_mirror(struct attempt *attempt)
 static enum outcome take_steps(struct attempt *attempt)
 {
 	static enum outcome (*const steps[])(struct attempt * attempt) = {
-		read_labels,   check_twins,  check_divergence, tell_daemon,
-		follow_answer, drop_lacking, start_mirror,
+		read_labels,       check_twins,   check_divergence, tell_daemon,
+		check_generations, follow_answer, drop_lacking,     start_mirror,
 	};
 	enum outcome outcome = UP_GO_ON;
 

@@ -13,6 +13,7 @@ static void parse_answer(const char *text, struct start_answer *answer)
 {
 	struct json_object *json = json_tokener_parse(text);
 	const char *verdict = json_string(json, "verdict");
+	struct json_object *generations = json_member(json, "generations");
 
 	*answer = (struct start_answer){
 		.verdict = strcmp(verdict, "ready") == 0     ? ANSWER_READY
@@ -24,6 +25,8 @@ static void parse_answer(const char *text, struct start_answer *answer)
 		.used_by_others = json_flag(json, "used_by_others"),
 		.used_here = json_flag(json, "used_here"),
 	};
+	for (size_t place = 0; place < LEGS_MAX && place < json_length(generations); place++)
+		answer->generations[place] = json_object_get_uint64(json_at(generations, place));
 	(void)snprintf(answer->reason, sizeof(answer->reason), "%s", json_string(json, "reason"));
 	json_object_put(json);
 }

@@ -31,6 +31,7 @@ struct start_answer {
 	uint16_t places_in_use;
 	bool used_by_others;
 	bool used_here;
+	uint64_t generations[LEGS_MAX]; /* that the label in each place is known to have reached */
 };
 
 /* A place on this node, after disk_set_choose(). */

@@ -130,6 +130,7 @@ static void run(struct work *work)
 		[LEG_LOOK] = {LEGS_CHILD_LOOK, take_sight},
 		[LEG_CHANGE] = {LEGS_CHILD_CHANGE, take_id},
 		[LEG_USE] = {LEGS_CHILD_USE, take_id},
+		[LEG_ADVANCE] = {LEGS_CHILD_ADVANCE, take_id},
 	};
 	struct task *task = (struct task *)work;
 	char layout[LAYOUT_SIZE];
@@ -162,6 +163,8 @@ static void done(struct work *work)
 		tasks->identified(tasks->context, task->uuid, task->result, &task->disks.list);
 	else if (task->what == LEG_LOOK)
 		tasks->seen(tasks->context, task->uuid, task->result, &task->sight);
+	else if (task->what == LEG_ADVANCE)
+		tasks->advanced(tasks->context, task->uuid);
 	else
 		tasks->changed(tasks->context, task->uuid, task->result, task->ready_id);
 	free(task);
@@ -183,7 +186,7 @@ void leg_tasks_start(const struct leg_tasks *tasks, enum leg_task what, const ch
 	task->work.done = done;
 	leg_saves_retry(tasks->saves);
 	/* A change waits until its record is saved, or a stale leg could count as complete after a power failure. */
-	if (what == LEG_IDENTIFY || what == LEG_LOOK)
+	if (what != LEG_CHANGE && what != LEG_USE)
 		workers_submit(tasks->workers, &task->lane, &task->work);
 	else
 		leg_saves_submit_after(tasks->saves, task->uuid, &task->save_error, &task->lane,

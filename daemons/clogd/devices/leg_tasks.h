@@ -27,6 +27,8 @@ struct leg_tasks {
 			   const struct disk_list *list);
 	void (*seen)(void *context, const char *uuid, int result, const struct legs_sight *sight);
 	void (*changed)(void *context, const char *uuid, int result, uint32_t ready_id);
+	/* The end of LEG_ADVANCE. The record in /run says how far it has come. */
+	void (*advanced)(void *context, const char *uuid);
 	/* Before an answer that tells of disks: which devices they are. */
 	void (*located)(void *context, const char *uuid, const struct disk_devices *disks);
 	/* The kernel has had errors of a leg of that mirror. */
@@ -34,7 +36,7 @@ struct leg_tasks {
 	bool scanning, scan_again; /* private; initially false */
 };
 
-enum leg_task { LEG_IDENTIFY, LEG_LOOK, LEG_CHANGE, LEG_USE };
+enum leg_task { LEG_IDENTIFY, LEG_LOOK, LEG_CHANGE, LEG_USE, LEG_ADVANCE };
 
 /*
  * `layout`: NULL for the administrator's table; `held`: only for LEG_LOOK, as the port has it. One answer comes for each call.

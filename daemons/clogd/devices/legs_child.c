@@ -9,6 +9,7 @@
 #include <sys/mman.h>
 
 #include "daemons/clogd/devices/device_helper.h"
+#include "daemons/clogd/devices/legs_child_label.h"
 #include "daemons/clogd/devices/legs_child_members.h"
 #include "daemons/clogd/devices/legs_child_request.h"
 #include "daemons/clogd/devices/prepare.h"
@@ -60,6 +61,8 @@ static int act(char *const *words)
 		return -legs_child_change(&request);
 	if (strcmp(words[0], LEGS_CHILD_USE) == 0)
 		return -legs_child_use(&request);
+	if (strcmp(words[0], LEGS_CHILD_ADVANCE) == 0)
+		return -legs_child_advance_labels(&request);
 	return EINVAL;
 }
 

@@ -27,6 +27,13 @@ void legs_child_refresh_labels(const struct legs_request *request)
 			   &(struct label_update){.timeout_ms = LABEL_DISK_HURRIED_MS});
 }
 
+int legs_child_advance_labels(const struct legs_request *request)
+{
+	const struct label_update update = {.advances = true, .timeout_ms = LABEL_DISK_HURRIED_MS};
+
+	return label_update(request->uuid, &update);
+}
+
 /* --- the look --- */
 
 struct look {

@@ -10,6 +10,8 @@
 int legs_child_secure_labels(const struct legs_request *request);
 /* After a change of the record that needed no new table, such as the end of the first copy. */
 void legs_child_refresh_labels(const struct legs_request *request);
+/* Writes them with their next generation, so that a snapshot from before shows as one. 0 or a negative errno. */
+int legs_child_advance_labels(const struct legs_request *request);
 /*
  * Corrects what the probes have found: whether a labelled disk may be overwritten follows from its label, not from its data.
  * Also looks for disks that have vanished. Returns the places of unused disks that need a full copy.

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster/state/label_generations.h"
 #include "common/memory.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/runtime/preferences.h"
@@ -59,6 +60,22 @@ void labels_catch_up(struct runtime *runtime, const char *uuid)
 		learn(runtime, &record, false);
 }
 
+static void share_generations(struct runtime *runtime, const struct label_record *record)
+{
+	struct label_generations generations = label_generations_of(record);
+
+	engine_learn_generations(runtime->engine, runtime_now_ms(runtime), record->uuid,
+				 &generations);
+}
+
+void labels_advanced(struct runtime *runtime, const char *uuid)
+{
+	struct label_record record;
+
+	if (label_file_load(uuid, &record))
+		share_generations(runtime, &record);
+}
+
 static void keep(struct runtime *runtime, const char *uuid, const struct label_record *record)
 {
 	uint8_t block[LABEL_BLOCK_BYTES] = {0};
@@ -68,6 +85,10 @@ static void keep(struct runtime *runtime, const char *uuid, const struct label_r
 	else
 		preferences_forget(runtime, uuid);
 	leg_saves_add(runtime->leg_saves, LEGS_FILE_LABEL, uuid, block, record ? sizeof(block) : 0);
+	if (record && runtime->engine) {
+		share_generations(runtime, record);
+		runtime_after_input(runtime);
+	}
 }
 
 static void answer(struct runtime *runtime, uint64_t call, enum ctl_status status, const char *text)

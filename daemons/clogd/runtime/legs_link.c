@@ -117,6 +117,20 @@ static void port_keep_witness(void *context, const void *bytes, size_t size)
 		      bytes, size);
 }
 
+static void port_advance(void *context, const char *uuid)
+{
+	struct runtime *runtime = context;
+
+	removals_helper_begins(&runtime->removals, uuid);
+	leg_tasks_start(&runtime->legs, LEG_ADVANCE, uuid, 0, NULL, 0);
+}
+
+static void port_keep_generations(void *context, const char *uuid, const void *bytes, size_t size)
+{
+	leg_saves_add(((struct runtime *)context)->leg_saves, LEGS_FILE_GENERATIONS, uuid, bytes,
+		      size);
+}
+
 static void port_went(void *context, const char *uuid, uint8_t place, const uint32_t *nodes,
 		      size_t count)
 {
@@ -146,6 +160,8 @@ void legs_link_ports(struct engine_ports *ports)
 	ports->identify_disks = port_identify;
 	ports->keep_disk_set = port_keep_disk_set;
 	ports->keep_witness = port_keep_witness;
+	ports->advance_labels = port_advance;
+	ports->keep_generations = port_keep_generations;
 	ports->leg_went = port_went;
 }
 
@@ -206,6 +222,14 @@ static void changed(void *context, const char *uuid, int result, uint32_t ready_
 		labels_catch_up(runtime, uuid);
 }
 
+static void advanced(void *context, const char *uuid)
+{
+	struct runtime *runtime = context;
+
+	removals_helper_ended(&runtime->removals, uuid);
+	labels_advanced(runtime, uuid);
+}
+
 static void failed(void *context, const char *uuid)
 {
 	struct runtime *runtime = context;
@@ -239,6 +263,7 @@ void legs_link_init(struct runtime *runtime)
 		.located = located,
 		.seen = seen,
 		.changed = changed,
+		.advanced = advanced,
 		.failed = failed,
 	};
 }
@@ -308,6 +333,11 @@ static void recall_witness(void *context, const char *name, const void *bytes, s
 	engine_recall_witness(context, bytes, size);
 }
 
+static void recall_generations(void *context, const char *uuid, const void *bytes, size_t size)
+{
+	engine_recall_generations(context, uuid, bytes, size);
+}
+
 void legs_link_recall(struct runtime *runtime)
 {
 	labels_recall();
@@ -318,6 +348,7 @@ void legs_link_recall(struct runtime *runtime)
 	disk_set_file_withdraw_all();
 	legs_file_load(LEGS_FILE_DISK_SET, runtime, recall_disk_set);
 	legs_file_load(LEGS_FILE_WITNESS, runtime->engine, recall_witness);
+	legs_file_load(LEGS_FILE_GENERATIONS, runtime->engine, recall_generations);
 	preferences_recall(runtime);
 	verified_load(runtime->engine, recall_result);
 }

@@ -15,13 +15,18 @@ static char *make_answer(const struct engine_start *start)
 		[START_REFUSED] = "refused",
 	};
 	struct json_object *object = json_object_new_object();
+	struct json_object *generations = json_object_new_array();
 	struct bytes_buffer text = {0};
 
+	for (size_t place = 0; place < LEGS_MAX; place++)
+		json_object_array_add(generations,
+				      json_object_new_uint64(start->generations[place]));
 	json_add_string(object, "verdict", verdicts[start->verdict]);
 	json_add_number(object, "first_leg", start->first_leg);
 	json_add_number(object, "places_in_use", start->places_in_use);
 	json_add_bool(object, "used_by_others", start->used_by_others);
 	json_add_bool(object, "used_here", start->used_here);
+	json_add(object, "generations", generations);
 	json_add_string(object, "reason", start->reason);
 	json_append(&text, object);
 	bytes_put_u8(&text, '\0');

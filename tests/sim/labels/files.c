@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "cluster/state/label_generations.h"
 #include "cluster/state/label_verdict.h"
 #include "daemons/clogctl/commands/labelled_command.h"
 #include "daemons/clogctl/commands/start_ask.h"
@@ -101,6 +102,13 @@ bool labelled_tell_daemon(const char *action, const char *uuid)
 		return false;
 	if (strcmp(action, "keep") == 0) {
 		store_keep_label(daemon, process->mirror->index, record);
+		if (record) {
+			const struct label_generations generations = label_generations_of(record);
+
+			engine_learn_generations(daemon->engine, daemon_now_ms(daemon), uuid,
+						 &generations);
+			daemon_settle(daemon);
+		}
 		return true;
 	}
 	if (!record)

@@ -35,6 +35,14 @@ void helper_refresh_labels(void)
 	legs_child_refresh_labels(&request);
 }
 
+void helper_advance_labels(void)
+{
+	const struct legs_request request = request_for(NULL);
+
+	(void)legs_child_advance_labels(&request);
+	(void)labelled_tell_daemon("keep", request.uuid);
+}
+
 void helper_catch_up(void)
 {
 	(void)labelled_tell_daemon("learn", process_current()->mirror->uuid);

@@ -11,6 +11,8 @@ struct legs_sight;
 /* `layout` may be NULL. 0 if it may be resumed, or a negative errno. */
 int helper_secure_labels(const struct legs_layout *layout);
 void helper_refresh_labels(void);
+/* As the port advance_labels. */
+void helper_advance_labels(void);
 /* As labels_catch_up() in daemons/clogd/runtime/labels.c. */
 void helper_catch_up(void);
 /* Corrects what the probes have found. `layout` without legs: none was given. */

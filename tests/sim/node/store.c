@@ -61,11 +61,21 @@ static void port_keep_witness(void *context, const void *bytes, size_t size)
 	(void)store_retry(daemon);
 }
 
+static void port_keep_generations(void *context, const char *uuid, const void *bytes, size_t size)
+{
+	struct daemon *daemon = context;
+
+	daemon->to_store.generations[legs_look_index_of(daemon, uuid)] =
+		copy_file(daemon, bytes, size);
+	(void)store_retry(daemon);
+}
+
 void store_add_ports(struct engine_ports *ports)
 {
 	ports->keep_legs = port_keep_legs;
 	ports->keep_disk_set = port_keep_disk_set;
 	ports->keep_witness = port_keep_witness;
+	ports->keep_generations = port_keep_generations;
 }
 
 void store_recall(struct daemon *daemon)
@@ -88,6 +98,9 @@ void store_recall(struct daemon *daemon)
 		if (store->legs[i].size)
 			engine_recall_legs(daemon->engine, uuid, store->legs[i].bytes,
 					   store->legs[i].size);
+		if (store->generations[i].size)
+			engine_recall_generations(daemon->engine, uuid, store->generations[i].bytes,
+						  store->generations[i].size);
 		if (!store->disk_sets[i])
 			continue;
 		daemon->node->kernel->disk_sets[i] = store->disk_sets[i];

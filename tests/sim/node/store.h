@@ -26,6 +26,7 @@ struct store {
 	struct store_file legs[MIRRORS_MAX];
 	const struct disk_set *disk_sets[MIRRORS_MAX];  /* or NULL */
 	const struct label_record *labels[MIRRORS_MAX]; /* or NULL */
+	struct store_file generations[MIRRORS_MAX];
 	struct store_file witness;
 };
 

@@ -163,6 +163,41 @@ static void tell_leg_is_rolled_back(struct world *world)
 	run_converge(world);
 }
 
+/* The other leg is absent, and the one node that has written the labels since the snapshot stays off. */
+static void tell_only_leg_is_rolled_back(struct world *world)
+{
+	story_start_fenced(world);
+	disks_take_snapshot(mirror_of(world), 0);
+	story_expect_writes(world);
+	admin_remove(world->nodes[2], 0, true);
+	story_run_ms(world, 10000);
+	story_power_off_all(world);
+	disks_roll_back(mirror_of(world));
+	san_vanish(&mirror_of(world)->san, world->all_nodes, 1);
+	node_power_on(world->nodes[1]);
+	node_power_on(world->nodes[3]);
+	expect_no_start(world);
+	run_converge(world);
+}
+
+static void tell_leg_is_rolled_back_after_crash(struct world *world)
+{
+	uint64_t copies;
+
+	story_start_fenced(world);
+	story_run_ms(world, 130000);
+	disks_take_snapshot(mirror_of(world), 0);
+	story_expect_writes(world);
+	story_run_ms(world, 65000);
+	story_power_off_all(world);
+	disks_roll_back(mirror_of(world));
+	copies = count_copies(world);
+	world_start(world);
+	story_expect_writes(world);
+	run_converge(world);
+	story_expect(world, count_copies(world) - copies >= REGIONS, "the leg gets a full copy");
+}
+
 static void stall_labels(struct world *world, uint64_t until_us)
 {
 	for (uint32_t id = 1; id <= world->settings.node_count; id++)
@@ -435,6 +470,9 @@ const struct story label_stories[] = {
 	STORY(labelled_starts_without_leg,
 	      "nodes that remember start without the leg with the log"),
 	STORY(leg_is_rolled_back, "a leg that is restored from a snapshot gets a full copy"),
+	STORY(only_leg_is_rolled_back, "every node notices that, also without the other leg"),
+	STORY(leg_is_rolled_back_after_crash,
+	      "and if the mirror has never stopped since the snapshot"),
 	STORY(label_lands_late, "a write that has timed out does not hide later records"),
 	STORY(power_fails_in_create, "the command is repeated until it succeeds"),
 	STORY(power_fails_in_down_and_up, "at each step, on one node or on all"),

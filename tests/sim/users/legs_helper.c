@@ -370,10 +370,25 @@ static void port_use(void *context, const char *uuid, uint32_t configured_id,
 	start(daemon, uuid, configured_id, layout, run_use);
 }
 
+static void run_advance(void *context)
+{
+	legs_look_take_time(context);
+	helper_advance_labels();
+}
+
+static void port_advance(void *context, const char *uuid)
+{
+	struct daemon *daemon = context;
+
+	TRACE(daemon->world, daemon->node->id, "clogd advances the labels of %s", uuid);
+	admin_start(daemon->node, legs_look_index_of(daemon, uuid), false, run_advance);
+}
+
 void legs_helper_add_ports(struct engine_ports *ports)
 {
 	legs_look_add_ports(ports);
 	ports->change_legs = port_change;
 	ports->use_legs = port_use;
+	ports->advance_labels = port_advance;
 	ports->prepare = redefine_prepare;
 }

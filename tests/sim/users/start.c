@@ -2,6 +2,8 @@
 /* The loop of daemons/clogctl/commands/table_start.c around the real decision. */
 #include "tests/sim/users/start.h"
 
+#include <string.h>
+
 #include "daemons/clogctl/commands/start_plan.h"
 #include "tests/sim/kernel/kernel.h"
 #include "tests/sim/node/daemon.h"
@@ -33,6 +35,7 @@ void start_ask_daemon(const struct node *node, const char *uuid, uint32_t device
 		.used_by_others = start.used_by_others,
 		.used_here = start.used_here,
 	};
+	memcpy(answer->generations, start.generations, sizeof(start.generations));
 	snprintf(answer->reason, sizeof(answer->reason), "%s", start.reason);
 }
 

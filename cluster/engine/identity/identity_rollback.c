@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Makes sure that a leg of a labelled mirror shows it when it was restored from a snapshot. The labels get a new generation
+ * soon after every write to the mirror, and all daemons save which one each disk has reached.
+ */
+#include "cluster/engine/identity/identity_internal.h"
+
+#include <string.h>
+
+#include "cluster/engine/node/node.h"
+
+/* From a write until the labels get their next generation. Each time costs a helper, and a saved file on every node. */
+#define ADVANCE_MS 60000
+
+/* --- the generations --- */
+
+void rollback_tell(struct engine *engine, const struct identity_mirror *mirror)
+{
+	struct bytes_buffer buffer = {0};
+
+	if (!mirror->generations.count || !node_all_read(engine, OP_GENERATIONS))
+		return;
+	label_generations_encode(&mirror->generations, &buffer);
+	node_send_bytes(engine, mirror->uuid, OP_GENERATIONS, &buffer);
+}
+
+/* Returns whether any of them is news. */
+static bool merge(const struct engine *engine, struct identity_mirror *mirror,
+		  const struct label_generations *generations)
+{
+	struct bytes_buffer buffer = {0};
+
+	if (!label_generations_merge(&mirror->generations, generations))
+		return false;
+	label_generations_encode(&mirror->generations, &buffer);
+	engine->ports.keep_generations(engine->ports.context, mirror->uuid, buffer.data,
+				       buffer.size);
+	bytes_free(&buffer);
+	return true;
+}
+
+void identity_recall_generations(struct engine *engine, const char *uuid, const void *bytes,
+				 size_t size)
+{
+	struct label_generations generations;
+
+	if (*uuid && strlen(uuid) < ULOG_UUID_SIZE &&
+	    label_generations_decode(bytes, size, &generations))
+		identity_need_mirror(engine, uuid)->generations = generations;
+}
+
+void identity_learn_generations(struct engine *engine, const char *uuid,
+				const struct label_generations *generations)
+{
+	struct identity_mirror *mirror = identity_need_mirror(engine, uuid);
+
+	if (merge(engine, mirror, generations))
+		rollback_tell(engine, mirror);
+}
+
+void rollback_hear_generations(struct engine *engine, uint32_t node, const struct wire_op *op)
+{
+	struct label_generations generations;
+
+	if (label_generations_decode(op->bytes, op->byte_count, &generations))
+		(void)merge(engine, identity_need_mirror(engine, op->uuid), &generations);
+	else
+		node_report(engine, REPORT_ERROR,
+			    "malformed message about labels from node %u dropped", node);
+}
+
+/* --- the next generation --- */
+
+void rollback_hear_marks(struct engine *engine, const char *uuid)
+{
+	struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
+
+	if (mirror && mirror->generations.count && !mirror->advance_ms)
+		mirror->advance_ms = engine->now_ms + ADVANCE_MS;
+}
+
+/* The lowest node that uses the mirror and has a daemon. */
+static bool is_turn_of_this_node(const struct engine *engine, const struct regionlog *state)
+{
+	for (size_t i = 0; i < state->node_count; i++)
+		if (state->nodes[i].attached &&
+		    membership_is_member(engine->membership, state->nodes[i].node))
+			return state->nodes[i].node == engine->settings.node;
+	return false;
+}
+
+void identity_advance_labels(struct engine *engine)
+{
+	struct identity_mirror *mirror;
+
+	if (!engine->identity || node_is_frozen(engine))
+		return;
+	for (size_t i = 0; (mirror = uuidmap_at(&engine->identity->mirrors, i)); i++) {
+		const struct regionlog *state;
+
+		if (!mirror->advance_ms || engine->now_ms < mirror->advance_ms)
+			continue;
+		state = replica_find(engine->replica, mirror->uuid);
+		/* All nodes are changing their tables. */
+		if (state && !regionlog_any_attached(state))
+			continue;
+		/* Regions that stay marked are written without any message. */
+		mirror->advance_ms =
+			state && regionlog_dirty_count(state) ? engine->now_ms + ADVANCE_MS : 0;
+		if (state && is_turn_of_this_node(engine, state))
+			engine->ports.advance_labels(engine->ports.context, mirror->uuid);
+	}
+}
