@@ -61,6 +61,9 @@
 	BUG(LATE_CLEAR, "late-clear", "a kept mark ends behind the mark of the next write")        \
 	BUG(STALE_MARK, "stale-mark", "a kept mark outlives the suspend that ended it")            \
 	BUG(NO_LEASE, "no-lease", "writes below kept marks go on without quorum")                  \
+	BUG(LEND_UNSETTLED, "lend-unsettled", "an extent is lent before its marks are settled")    \
+	BUG(FORGET_LENT, "forget-lent", "the marks of a lent extent end like retained ones")       \
+	BUG(UNBROKEN_EXTENT, "unbroken-extent", "a kernel writes where it has cleared a region")   \
 	BUG(SLOT_UNREAD, "slot-unread", "the slot of a dead node or daemon is not read")           \
 	BUG(SLOTS_UNLOADED, "slots-unloaded", "no slot is read after all nodes were down")         \
 	BUG(SLOT_BEFORE_HEADER, "slot-before-header", "a slot is used while the header is plain")  \

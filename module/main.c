@@ -91,7 +91,7 @@ static void tidy(struct work_struct *work)
 
 	spin_lock(&own->lock);
 	mark_cache_tidy(&own->cache, now_ms());
-	again = own->cache.idle_count;
+	again = mark_cache_has_idle(&own->cache);
 	spin_unlock(&own->lock);
 	if (again)
 		schedule_delayed_work(&own->tidy, HZ / 2);
@@ -117,6 +117,15 @@ static int clogd_ctr(struct dm_dirty_log *log, struct dm_target *ti, unsigned in
 	}
 	own->region_count =
 		dm_sector_div_up(ti->len, own->asked->type->get_region_size(own->asked));
+	mark_cache_size_extents(&own->cache, own->region_count,
+				own->asked->type->get_region_size(own->asked));
+	own->cache.extents = kvcalloc(own->cache.extent_sets,
+				      MARK_CACHE_WAYS * sizeof(struct cached_extent), GFP_KERNEL);
+	if (!own->cache.extents) {
+		dm_dirty_log_destroy(own->asked);
+		kvfree(own);
+		return -ENOMEM;
+	}
 	/* That log has checked its length. */
 	strscpy(own->uuid, argv[0], sizeof(own->uuid));
 	spin_lock_init(&own->lock);
@@ -133,6 +142,7 @@ static void clogd_dtr(struct dm_dirty_log *log)
 
 	cancel_delayed_work_sync(&own->tidy);
 	dm_dirty_log_destroy(own->asked);
+	kvfree(own->cache.extents);
 	kvfree(own);
 }
 
@@ -310,18 +320,35 @@ static int clogd_status(struct dm_dirty_log *log, status_type_t type, char *resu
 	return size - shorter;
 }
 
-/* Asked for each write, before its region is marked. */
+static void borrow(struct clogd_log *own, region_t region, u64 range)
+{
+	int answer = own->asked->type->is_clean(own->asked, range);
+
+	spin_lock(&own->lock);
+	mark_cache_borrowed(&own->cache, region, answer, now_ms());
+	spin_unlock(&own->lock);
+	schedule_delayed_work(&own->tidy, HZ / 2);
+}
+
+/*
+ * Asked for each write, before its region is marked. Extents are borrowed here, because
+ * the mirror holds a lock while it marks. It has flushed its clears in this round.
+ */
 static int clogd_is_remote_recovering(struct dm_dirty_log *log, region_t region)
 {
 	struct clogd_log *own = log->context;
+	bool may_write, wants_extent;
+	uint64_t range;
 	int answer = 0;
-	bool may_write;
 
 	if (!READ_ONCE(own->cache.writes_pass))
 		answer = own->asked->type->is_remote_recovering(own->asked, region);
 	spin_lock(&own->lock);
 	may_write = mark_cache_may_write(&own->cache, region, answer);
+	wants_extent = may_write && mark_cache_wants_extent(&own->cache, region, &range);
 	spin_unlock(&own->lock);
+	if (wants_extent)
+		borrow(own, region, range);
 	return !may_write;
 }
 

@@ -6,6 +6,10 @@
  * written all the time. docs/protocol.md, "Marks that a kernel keeps", says why
  * this is safe.
  *
+ * That is enough for a thousand regions. For more, the module borrows extents:
+ * aligned ranges of regions that the daemon has marked already. Towards the daemon,
+ * a range is its first region, with the number of regions in the upper 32 bits.
+ *
  * No locks, I/O or clock: the module and the simulator (tests/sim) run this code.
  * The caller locks. Times are in ms, of a clock that goes on while the machine
  * sleeps.
@@ -28,6 +32,10 @@
 #define MARK_CACHE_IDLE_MS    1000 /* a mark is kept so long after the last write */
 #define MARK_CACHE_ROUND_MS   250  /* reads go past the mirror's worker if it ran within this */
 
+#define MARK_CACHE_EXTENT_SECTORS   (64 * 2048)
+#define MARK_CACHE_EXTENT_ORDER_MAX 8    /* at most 2 to this power regions */
+#define MARK_CACHE_EXTENT_SETS_MAX  4096 /* of MARK_CACHE_WAYS extents each */
+
 /* Beside 0 and 1, an answer of the daemon to IS_REMOTE_RECOVERING: see mark_cache_may_write(). */
 #define MARK_CACHE_ASK_NO_MORE 2
 /* The region of the daemon's answer "none" to GET_RESYNC_WORK: see mark_cache_no_work(). */
@@ -37,18 +45,35 @@ enum cached_mark_state {
 	CACHED_FREE,
 	CACHED_WRITTEN, /* the mirror has it marked, too */
 	CACHED_IDLE,    /* the mirror has cleared it */
+	CACHED_PASSED,  /* the mirror has it marked, and the daemon will hear of its end at once */
+	CACHED_COVERED, /* the mirror has it marked, and the daemon knows only of its extent */
 };
 
 struct cached_mark {
 	enum cached_mark_state state;
 	uint32_t region;
 	uint32_t idle_since_ms;
+	uint32_t run; /* how many regions before it were marked one after the other */
+};
+
+enum cached_extent_state {
+	EXTENT_FREE,
+	EXTENT_WHOLE,
+	/* A region of it was cleared, so the daemon may end that mark: no new write is covered. */
+	EXTENT_BROKEN,
+};
+
+struct cached_extent {
+	uint32_t index; /* its first region, divided by its size */
+	uint32_t used_ms;
+	uint16_t covered; /* marks */
+	uint8_t state;    /* enum cached_extent_state */
 };
 
 struct mark_cache {
 	/*
-	 * Tells the daemon, without an answer, that these regions are not
-	 * written any more. False: there was no memory for that.
+	 * Tells the daemon, without an answer, that these regions or ranges
+	 * are not written any more. False: there was no memory for that.
 	 */
 	bool (*clear)(void *context, const uint64_t *regions, unsigned int count);
 	void *context;
@@ -66,12 +91,30 @@ struct mark_cache {
 	bool writes_pass;
 	bool writes; /* to `written`, since the last flush */
 	uint64_t written;
-	bool asks; /* the next flush has new marks */
+	bool asks;   /* the next flush has new marks */
+	bool renews; /* and one of `written`, only for the lease */
 	uint64_t lease_until_ms;
 
 	unsigned int idle_count;
 	struct cached_mark marks[MARK_CACHE_SETS * MARK_CACHE_WAYS];
+	/* For each set, at least as many as the marks of the mirror that found no place in it. */
+	uint32_t unplaced[MARK_CACHE_SETS];
+
+	/* The caller's: `extent_sets` times MARK_CACHE_WAYS of them, zeroed. With 0 sets none is borrowed. */
+	struct cached_extent *extents;
+	unsigned int extent_sets;
+	unsigned int extent_order; /* an extent has 2 to this power regions */
+	unsigned int extent_count;
+	uint32_t extent_idle_ms; /* as the daemon has said */
+	bool is_borrowing;       /* the daemon's answer is awaited */
+	bool has_borrowed;       /* or tried to, since mark_cache_end() */
+	/* After a refusal so many writes do not ask, and more after each further one. */
+	unsigned int pause, pause_left;
 };
+
+/* For a mirror with so many regions of this size: sets `extent_order` and `extent_sets`. */
+void mark_cache_size_extents(struct mark_cache *cache, uint64_t region_count,
+			     uint32_t region_sectors);
 
 /*
  * The mirror wants to write this region. `answer`: to IS_REMOTE_RECOVERING, or 0
@@ -79,6 +122,13 @@ struct mark_cache {
  * then it also stops resyncing; this one goes on.
  */
 bool mark_cache_may_write(struct mark_cache *cache, uint64_t region, int answer);
+/*
+ * Before the mirror marks that region. True: the daemon is to be asked for *range, with
+ * IS_CLEAN. No clear of the mirror may be waiting for a flush at this time.
+ */
+bool mark_cache_wants_extent(struct mark_cache *cache, uint64_t region, uint64_t *range);
+/* Its answer: for how many ms after the last write the extent may be kept; 0: not at all. */
+void mark_cache_borrowed(struct mark_cache *cache, uint64_t region, int answer, uint64_t now_ms);
 /* The mirror marks a region. True: the daemon has that mark already. */
 bool mark_cache_mark(struct mark_cache *cache, uint64_t region);
 /* The mirror clears a region. False: the daemon is to be told, as ever. */
@@ -116,8 +166,10 @@ void mark_cache_round(struct mark_cache *cache, uint64_t now_ms);
  */
 bool mark_cache_may_read(const struct mark_cache *cache, uint64_t now_ms);
 
-/* Gives up the marks of regions that were not written for a while. */
+/* Gives up the marks and extents that were not written for a while. */
 void mark_cache_tidy(struct mark_cache *cache, uint64_t now_ms);
+/* There are some that mark_cache_tidy() will give up later. */
+bool mark_cache_has_idle(const struct mark_cache *cache);
 /* Gives up all marks, and keeps none until the daemon allows it again. */
 void mark_cache_end(struct mark_cache *cache);
 /* The same for good. */

@@ -54,8 +54,12 @@ void engine_settings_init(struct engine_settings *settings)
 {
 	*settings = (struct engine_settings){
 		.window_regions = 1024,
+		.window_adapts = true,
 		.hold_ms = 5000,
 		.mark_ahead_regions = 384,
+		/* 64 MiB, the smallest chunk that mdadm chooses for a bitmap. */
+		.extent_sectors = 64 * 2048,
+		.widen_after_writes = 16,
 		/* Taking it and giving it up costs about as much as three first writes. */
 		.slot_after_writes = 8,
 		.recovery_batch = 256,

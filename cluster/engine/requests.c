@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "cluster/engine/marks/activity.h"
+#include "cluster/engine/marks/extents.h"
 #include "cluster/engine/marks/marks.h"
 #include "cluster/engine/marks/retained.h"
 #include "cluster/engine/node/livetable.h"
@@ -31,6 +32,10 @@ static void is_clean(struct engine *engine, struct locallog *log, struct instanc
 	uint64_t region = request->regions[0];
 	bool clean;
 
+	if (extents_is_range(region)) {
+		reply_u64(engine, request, extents_lend(engine, log, instance, region));
+		return;
+	}
 	if (region >= instance->args.region_count) {
 		reply_error(engine, request, -EINVAL);
 		return;

@@ -81,6 +81,7 @@
 	X(IN_SLOT, "of these, kept only by a slot")                            \
 	X(SLOTS_READ, "reads of the slots")                                    \
 	X(KEPT_MARKS, "writes below a mark that a kernel had kept")            \
+	X(EXTENTS, "extents that a kernel has borrowed")                       \
 	X(UNASKED, "writes of a module that was told to ask no more")          \
 	X(VERIFIED, "clean regions read from all legs while others write")     \
 	X(DIFFERED, "of these, regions that differed at that moment")

@@ -23,6 +23,7 @@
 #define FEATURE_STREAM  10340
 #define DISKS_STREAM    10350
 #define LABELS_STREAM   10360
+#define WIDE_STREAM     10420
 
 static const char *const fault_names[FAULT_KINDS] = {
 	[FAULT_POWER_OFF] = "power-off",
@@ -326,6 +327,23 @@ static void draw_slots(struct settings *settings, uint64_t seed)
 	settings->fault_interval_us = PICK(&random, 3, 8, 15) * US_PER_S;
 }
 
+/* Also of a stream of its own. Extents are small and marks widen early, because mirrors are small and writes are few. */
+static void draw_wide(struct settings *settings, uint64_t seed)
+{
+	struct random random;
+
+	random_init(&random, seed, WIDE_STREAM);
+	if (!random_chance(&random, 500))
+		return;
+	settings->window_adapts = random_chance(&random, 800);
+	settings->window_regions = (uint32_t)PICK(&random, 32, 64, 1024);
+	settings->extent_regions = (uint32_t)PICK(&random, 2, 4, 8, 16);
+	settings->mark_ahead_regions = 16;
+	settings->widen_after_writes = (uint32_t)PICK(&random, 1, 1, 2, 4);
+	if (random_chance(&random, 500))
+		draw_kept(settings, seed);
+}
+
 /* Also of a stream of its own. In most clusters all nodes see the same kind of identity. */
 static void draw_disks(struct settings *settings, uint64_t seed)
 {
@@ -459,6 +477,8 @@ void settings_draw(struct settings *settings, uint64_t seed)
 		draw_slots(settings, seed);
 	if (has_labels)
 		draw_labels(settings, seed);
+	if (!is_recorded)
+		draw_wide(settings, seed);
 }
 
 void settings_calm(struct settings *settings, uint64_t seed, uint32_t node_count,
@@ -538,6 +558,10 @@ void settings_describe(const struct settings *settings, FILE *out)
 		fprintf(out, "  but not daemons that start after %u s\n", settings->switched_off_s);
 	if (settings->keeps_marks)
 		fprintf(out, "  kernels keep marks\n");
+	if (settings->extent_regions)
+		fprintf(out, "  extents of %u regions, marks widen after %u first writes%s\n",
+			settings->extent_regions, settings->widen_after_writes,
+			settings->window_adapts ? ", the window adapts" : "");
 	if (settings->slot_after_writes)
 		fprintf(out, "  slots after %u first writes\n", settings->slot_after_writes);
 	for (uint32_t i = 0; i < settings->mirror_count; i++)

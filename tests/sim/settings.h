@@ -96,6 +96,9 @@ struct settings {
 	uint32_t snapshot_piece_bytes;
 	uint32_t hold_ms;
 	uint32_t mark_ahead_regions;
+	bool window_adapts;
+	uint32_t extent_regions; /* a power of two; 0: as by default, and kernels borrow none */
+	uint32_t widen_after_writes;
 	uint32_t recovery_batch;
 	uint64_t resync_limit; /* bytes per second; 0: none */
 	bool fencing;

@@ -84,6 +84,7 @@ static void each_kind_of_setting_is_taken(void **state)
 	assert_string_equal(reading.errors, "");
 	assert_int_equal(reading.result, 0);
 	assert_int_equal(reading.options.engine.window_regions, 7);
+	assert_false(reading.options.engine.window_adapts);
 	assert_int_equal(reading.options.engine.hold_ms, 250);
 	assert_true(reading.options.engine.fencing);
 	assert_int_equal(reading.options.log_priority, LOG_DEBUG);

@@ -13,6 +13,7 @@ struct marks {
 	struct stream_limits limits;
 	struct regionset *marked;
 	unsigned int messages, unknown;
+	uint64_t now_ms;
 	uint64_t longest; /* distance at which one was marked ahead */
 };
 
@@ -27,7 +28,8 @@ static void follow(struct marks *marks, uint32_t region)
 
 	if (!regionset_contains(marks->marked, region))
 		marks->unknown++;
-	if (streams_follow(&marks->streams, region, marks->marked, &marks->limits, &first, &end)) {
+	if (streams_follow(&marks->streams, region, marks->now_ms, marks->marked, &marks->limits,
+			   &first, &end)) {
 		marks->messages++;
 		if (end - region - 1 > marks->longest)
 			marks->longest = end - region - 1;
@@ -239,8 +241,8 @@ static void the_last_region_of_a_log_is_followed(void **state)
 	uint64_t first, end;
 
 	(void)state;
-	assert_false(streams_follow(&streams, UINT32_MAX - 2, marked, &ample, &first, &end));
-	assert_true(streams_follow(&streams, UINT32_MAX - 1, marked, &ample, &first, &end));
+	assert_false(streams_follow(&streams, UINT32_MAX - 2, 0, marked, &ample, &first, &end));
+	assert_true(streams_follow(&streams, UINT32_MAX - 1, 0, marked, &ample, &first, &end));
 	assert_int_equal(first, UINT32_MAX);
 	assert_int_equal(end, (uint64_t)UINT32_MAX + 8);
 	regionset_free(marked);

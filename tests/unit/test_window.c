@@ -1,189 +1,119 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tests/unit/unit.h"
 
-#include <string.h>
-
 #include "cluster/engine/marks/window.h"
 
-static void assert_oldest(const struct window *window, uint32_t region, uint64_t since_ms)
-{
-	uint32_t oldest;
-	uint64_t since;
+#define SPAN_MS 100
+#define EXTENT  8
 
-	assert_true(window_oldest(window, &oldest, &since));
-	assert_int_equal(oldest, region);
-	assert_int_equal(since, since_ms);
+static struct window *window;
+
+static int begin(void **state)
+{
+	(void)state;
+	window = window_new();
+	window_size_generations(window, SPAN_MS, 1000);
+	return 0;
 }
 
-static void a_new_window_is_empty(void **state)
+static int end(void **state)
 {
-	struct window *window = window_new(3);
-	uint32_t region;
-	uint64_t since;
+	(void)state;
+	assert_int_equal(window_count(window), regionset_count(window_regions(window)));
+	window_free(window);
+	return 0;
+}
+
+static void add(uint64_t first, uint64_t count, uint64_t now_ms)
+{
+	struct regionset *regions = regionset_new();
+
+	regionset_add_range(regions, first, first + count);
+	window_add(window, regions, now_ms);
+	regionset_free(regions);
+}
+
+static void assert_takes(uint64_t most, uint64_t first, uint64_t count, uint64_t ended_ms)
+{
+	struct regionset *taken;
+	uint64_t first_ms, last_ms;
+
+	assert_true(window_oldest(window, &first_ms, &last_ms));
+	assert_int_equal(last_ms, ended_ms);
+	taken = window_take_oldest(window, most);
+	assert_int_equal(regionset_next(taken, 0), first);
+	assert_int_equal(regionset_count(taken), count);
+	assert_false(regionset_overlaps(taken, window_regions(window)));
+	regionset_free(taken);
+}
+
+static void regions_of_one_span_leave_together(void **state)
+{
+	uint64_t first_ms, last_ms;
 
 	(void)state;
-	assert_int_equal(window_count(window), 0);
-	assert_false(window_is_full(window));
-	assert_false(window_oldest(window, &region, &since));
-	assert_false(window_contains(window, 0));
-	assert_false(window_remove(window, 0));
-	window_free(window);
-	window_free(NULL);
+	add(50, 2, 0);
+	add(40, 1, SPAN_MS);
+	add(10, 5, SPAN_MS + 1);
+	assert_takes(UINT64_MAX, 40, 3, SPAN_MS);
+	assert_takes(2, 10, 2, SPAN_MS + 1);
+	assert_takes(3, 12, 3, SPAN_MS + 1);
+	assert_false(window_oldest(window, &first_ms, &last_ms));
 }
 
-static void the_oldest_region_is_the_one_that_came_first(void **state)
+static void a_generation_ends_with_its_size_too(void **state)
 {
-	struct window *window = window_new(3);
+	(void)state;
+	add(5000, 1000, 0);
+	add(0, 10, 0);
+	assert_takes(UINT64_MAX, 5000, 1000, 0);
+}
+
+static void a_write_renews_its_region_or_its_whole_extent(void **state)
+{
+	(void)state;
+	add(0, 2 * EXTENT - 1, 0);
+	window_touch(window, 3, EXTENT, 1000);
+	window_touch(window, EXTENT, EXTENT, 1000);
+	window_touch(window, 99, EXTENT, 1001);
+	assert_takes(UINT64_MAX, EXTENT + 1, EXTENT - 2, 0);
+	assert_takes(UINT64_MAX, 0, EXTENT + 2, 1001);
+}
+
+/* An earlier time would let a mark end before the legs are flushed. */
+static void too_many_generations_merge_into_the_later_one(void **state)
+{
+	struct regionset *taken;
+	uint64_t first_ms, last_ms;
 
 	(void)state;
-	window_add(window, 70, WINDOW_CLEARED, 10);
-	window_add(window, 5, WINDOW_CLEARED, 20);
-	window_add(window, 0xfffffffe, WINDOW_CLEARED, 20);
-	assert_true(window_is_full(window));
-	assert_oldest(window, 70, 10);
-	assert_true(window_remove(window, 70));
-	assert_oldest(window, 5, 20);
-	assert_true(window_remove(window, 5));
-	assert_oldest(window, 0xfffffffe, 20);
-	window_free(window);
+	for (uint64_t i = 0; i < 100; i++)
+		add(i, 1, i * 1000);
+	assert_true(window_oldest(window, &first_ms, &last_ms));
+	taken = window_take_oldest(window, UINT64_MAX);
+	assert_true(regionset_count(taken) > 1);
+	assert_int_equal(last_ms, (regionset_count(taken) - 1) * 1000);
+	regionset_free(taken);
 }
 
-static void a_region_that_comes_back_is_the_newest(void **state)
+static void the_last_region_can_be_in(void **state)
 {
-	struct window *window = window_new(3);
-
 	(void)state;
-	window_add(window, 1, WINDOW_CLEARED, 10);
-	window_add(window, 2, WINDOW_CLEARED, 11);
-	assert_true(window_remove(window, 1));
-	window_add(window, 1, WINDOW_CLEARED, 12);
-	assert_oldest(window, 2, 11);
-	assert_true(window_remove(window, 2));
-	assert_oldest(window, 1, 12);
-	window_free(window);
-}
-
-static void removing_in_the_middle_and_at_the_end_keeps_the_order(void **state)
-{
-	struct window *window = window_new(4);
-
-	(void)state;
-	for (uint32_t i = 1; i <= 4; i++)
-		window_add(window, i, WINDOW_CLEARED, i);
-	assert_true(window_remove(window, 2));
-	assert_true(window_remove(window, 4));
-	assert_false(window_remove(window, 4));
-	window_add(window, 9, WINDOW_CLEARED, 9);
-	assert_oldest(window, 1, 1);
-	assert_true(window_remove(window, 1));
-	assert_oldest(window, 3, 3);
-	assert_true(window_remove(window, 3));
-	assert_oldest(window, 9, 9);
-	window_free(window);
-}
-
-static void a_window_of_one_region_works(void **state)
-{
-	struct window *window = window_new(1);
-
-	(void)state;
-	for (uint32_t i = 0; i < 3; i++) {
-		window_add(window, i, WINDOW_CLEARED, i);
-		assert_true(window_is_full(window));
-		assert_oldest(window, i, i);
-		assert_true(window_remove(window, i));
-	}
-	window_free(window);
-}
-
-/* A list by age that anybody can check. */
-struct model {
-	uint32_t regions[16];
-	uint64_t since_ms[16];
-	uint32_t count;
-};
-
-static bool model_remove(struct model *model, uint32_t region)
-{
-	for (uint32_t i = 0; i < model->count; i++) {
-		if (model->regions[i] != region)
-			continue;
-		model->count--;
-		memmove(&model->regions[i], &model->regions[i + 1],
-			(model->count - i) * sizeof(uint32_t));
-		memmove(&model->since_ms[i], &model->since_ms[i + 1],
-			(model->count - i) * sizeof(uint64_t));
-		return true;
-	}
-	return false;
-}
-
-static bool model_contains(const struct model *model, uint32_t region)
-{
-	for (uint32_t i = 0; i < model->count; i++)
-		if (model->regions[i] == region)
-			return true;
-	return false;
-}
-
-static void random_histories_agree_with_a_plain_list(void **state)
-{
-	struct window *window = window_new(16);
-	struct model model = {.count = 0};
-	uint64_t random = 7;
-
-	(void)state;
-	for (uint64_t now = 0; now < (unit_is_quick() ? 2000 : 200000); now++) {
-		/* far apart, so that buckets have chains */
-		uint32_t region = (uint32_t)(unit_random(&random) % 40) << (now % 2 ? 20 : 0);
-
-		assert_int_equal(window_contains(window, region), model_contains(&model, region));
-		if (model_contains(&model, region) || window_is_full(window)) {
-			assert_int_equal(window_remove(window, region),
-					 model_remove(&model, region));
-		} else {
-			window_add(window, region, WINDOW_CLEARED, now);
-			model.regions[model.count] = region;
-			model.since_ms[model.count++] = now;
-		}
-		assert_int_equal(window_count(window), model.count);
-		assert_int_equal(window_is_full(window), model.count == 16);
-		if (model.count > 0)
-			assert_oldest(window, model.regions[0], model.since_ms[0]);
-	}
-	window_free(window);
-}
-
-static void a_window_shrinks_only_as_far_as_it_is_empty(void **state)
-{
-	struct window *window = window_new(1);
-
-	(void)state;
-	window_resize(window, 5000);
-	for (uint32_t i = 0; i < 3000; i++)
-		window_add(window, 7 * i, WINDOW_CLEARED, i);
-	window_resize(window, 10);
-	assert_int_equal(window_capacity(window), 3000);
-	assert_true(window_is_full(window));
-	for (uint32_t i = 0; i < 3000; i++) {
-		assert_oldest(window, 7 * i, i);
-		assert_true(window_remove(window, 7 * i));
-	}
-	window_resize(window, 10);
-	assert_int_equal(window_capacity(window), 10);
-	window_free(window);
+	add(UINT32_MAX - 3, 3, 0);
+	window_touch(window, UINT32_MAX - 1, EXTENT, 1000);
+	assert_takes(1, UINT32_MAX - 3, 1, 0);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(a_new_window_is_empty),
-		cmocka_unit_test(the_oldest_region_is_the_one_that_came_first),
-		cmocka_unit_test(a_region_that_comes_back_is_the_newest),
-		cmocka_unit_test(removing_in_the_middle_and_at_the_end_keeps_the_order),
-		cmocka_unit_test(a_window_of_one_region_works),
-		cmocka_unit_test(random_histories_agree_with_a_plain_list),
-		cmocka_unit_test(a_window_shrinks_only_as_far_as_it_is_empty),
+		cmocka_unit_test_setup_teardown(regions_of_one_span_leave_together, begin, end),
+		cmocka_unit_test_setup_teardown(a_generation_ends_with_its_size_too, begin, end),
+		cmocka_unit_test_setup_teardown(a_write_renews_its_region_or_its_whole_extent,
+						begin, end),
+		cmocka_unit_test_setup_teardown(too_many_generations_merge_into_the_later_one,
+						begin, end),
+		cmocka_unit_test_setup_teardown(the_last_region_can_be_in, begin, end),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

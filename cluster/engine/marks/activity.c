@@ -18,30 +18,21 @@
 #include "cluster/engine/marks/retained.h"
 #include "cluster/engine/marks/updates.h"
 #include "cluster/engine/node/node.h"
-#include "common/memory.h"
 #include "common/planted.h"
 
-/* Of the window, what one first write may take: those that are scattered at random use nothing of it. */
-#define NEIGHBOURS_SHARE 16
+/* Of the window, what one first write may take. */
+#define WIDTH_SHARE 16
 
-/* The newest update that is under way and carries this region's mark; 0: there is none. */
+/* The newest update that is under way and carries this region's mark. */
 static uint64_t ticket_of(const struct locallog *log, uint32_t region)
 {
 	uint64_t ticket = 0;
 
 	for (const struct update *update = log->marks->updates; update; update = update->next)
-		for (uint32_t i = 0; i < update->region_count; i++)
-			if (update->regions[i] == region)
-				ticket = update->ticket;
+		if (regionset_contains(update->regions, region))
+			ticket = update->ticket;
+	assert(ticket != 0);
 	return ticket;
-}
-
-/* What was sent again after a cut names no regions: then it is the newest of all that counts. */
-static uint64_t unsettled_ticket(const struct locallog *log, uint32_t region)
-{
-	uint64_t ticket = ticket_of(log, region);
-
-	return ticket ? ticket : log->marks->newest_ticket;
 }
 
 static void flush_waits_for(struct locallog *log, uint64_t ticket)
@@ -50,134 +41,105 @@ static void flush_waits_for(struct locallog *log, uint64_t ticket)
 		log->marks->flush_ticket = ticket;
 }
 
-static void stage_ahead(struct locallog *log, uint64_t first, uint64_t end)
+static uint32_t choose_width(struct engine *engine, struct locallog *log, uint32_t region)
 {
-	uint64_t count = log->active->args.region_count;
-
-	regionset_add_range(log->marks->staged_ahead, first, end < count ? end : count);
-}
-
-static void stage_neighbours(struct engine *engine, struct locallog *log, uint32_t region)
-{
-	uint32_t most = window_capacity(log->marks->window) / NEIGHBOURS_SHARE;
-	uint64_t first, end;
-
-	if (most > engine->settings.mark_ahead_regions)
-		most = engine->settings.mark_ahead_regions;
-	neighbours_of(&log->marks->neighbours, region, log->marks->claimed, most, &first, &end);
-	for (; first < end; first++)
-		if (first != region && !regionset_contains(log->marks->claimed, (uint32_t)first))
-			stage_ahead(log, first, first + 1);
-}
-
-static void mark(struct engine *engine, struct locallog *log, uint32_t region)
-{
-	bool claimed = regionset_contains(log->marks->claimed, region);
-	/* A region that was marked ahead stays in the window until it is written; meanwhile as many come in behind it. */
-	const struct stream_limits limits = {
-		.each = engine->settings.mark_ahead_regions,
-		.all = window_capacity(log->marks->window) / 8 * 3,
+	struct marks *marks = log->marks;
+	struct width_limits limits = {
+		.most = marks_extent_regions(engine, log),
+		.room = retained_room(log),
+		.near_writes = engine->settings.widen_after_writes,
 	};
-	enum window_place place = window_remove(log->marks->window, region);
+
+	if (limits.most > engine->settings.mark_ahead_regions)
+		limits.most = engine->settings.mark_ahead_regions;
+	if (limits.most > marks->limit / WIDTH_SHARE)
+		limits.most = marks->limit / WIDTH_SHARE;
+	return width_for_write(&marks->width, region, marks->claimed, &limits, engine->now_ms);
+}
+
+static void follow_streams(struct engine *engine, struct locallog *log, uint32_t region)
+{
+	struct marks *marks = log->marks;
+	/* A region that was marked ahead stays in the window until it is written; meanwhile as many come in behind it. */
+	const struct stream_limits limits = {.each = engine->settings.mark_ahead_regions,
+					     .all = marks->limit / 8 * 3};
 	uint64_t first, end;
+
+	if (streams_follow(&marks->streams, region, engine->now_ms, marks->claimed, &limits, &first,
+			   &end)) {
+		do
+			retained_mark_ahead(engine, log, first, end);
+		while (streams_top_up(&marks->streams, marks->claimed, &limits, &first, &end));
+	}
+	if (streams_passed(&marks->streams, region, engine->now_ms, &first, &end))
+		retained_pass(engine, log, first, end);
+}
+
+/* True for a first write: the region was not claimed. */
+static bool mark(struct locallog *log, uint32_t region)
+{
+	struct marks *marks = log->marks;
+	bool claimed = regionset_contains(marks->claimed, region);
+	bool held = !heldset_add(&marks->kernel_marked, region);
 
 	log->counters[COUNTER_MARKS]++;
-	heldset_add(&log->marks->kernel_marked, region);
-	regionset_remove(log->marks->inherited, region);
-	if (place != WINDOW_NOT_IN || unflushed_remove(&log->marks->unflushed, region))
+	regionset_remove(marks->inherited, region);
+	if (retained_take_back(log, region) && claimed && !held)
 		log->counters[COUNTER_MARKS_RETAINED]++;
-	if (place == WINDOW_AHEAD)
-		neighbours_ended(&log->marks->neighbours, true);
 	if (!claimed) {
-		regionset_add(log->marks->staged, region);
-		stage_neighbours(engine, log, region);
+		regionset_add(marks->staged, region);
 		slot_mark(log, region);
-	} else if (regionset_contains(log->marks->unsettled, region)) {
-		flush_waits_for(log, unsettled_ticket(log, region));
+	} else if (regionset_contains(marks->unsettled, region)) {
+		flush_waits_for(log, ticket_of(log, region));
 		slot_mark(log, region);
 	}
-	if (!streams_follow(&log->marks->streams, region, log->marks->claimed, &limits, &first,
-			    &end))
-		return;
-	do
-		stage_ahead(log, first, end);
-	while (streams_top_up(&log->marks->streams, log->marks->claimed, &limits, &first, &end));
+	return !claimed;
 }
 
-/* --- flush --- */
-
-static struct wire_op staged_op(struct locallog *log)
+/* `waits`: the kernel needs some of them. */
+static void send_staged(struct engine *engine, struct locallog *log, bool waits)
 {
-	struct wire_op op = {.kind = OP_UPDATE};
+	struct regionset *staged = log->marks->staged;
 
-	op.regions = memory_new(WIRE_REGIONS_MAX, sizeof(uint32_t));
-	op.region_count = regionset_list(log->marks->staged, 0, op.regions, WIRE_REGIONS_MAX);
-	for (uint32_t i = 0; i < op.region_count; i++)
-		regionset_remove(log->marks->staged, op.regions[i]);
-	return op;
-}
-
-static bool worth_marking_ahead(const struct engine *engine, const struct locallog *log,
-				uint64_t region)
-{
-	return !regionset_contains(log->marks->claimed, (uint32_t)region) &&
-	       !heldset_contains(&log->marks->kernel_marked, (uint32_t)region) &&
-	       retained_is_worth_marking(engine, log, (uint32_t)region);
-}
-
-/*
- * Regions that streams will mark soon are marked now, and kept as if they had been cleared. They
- * take up to half of the window; what makes room for them is older.
- */
-static void add_ahead(struct engine *engine, struct locallog *log, struct wire_op *op)
-{
-	uint32_t most = window_capacity(log->marks->window) / 2;
-	uint64_t wanted = regionset_count(log->marks->staged_ahead);
-	struct clears clears = {0};
-
-	if (wanted > most)
-		wanted = most;
-	if (wanted > 0 && !retained_may_mark_ahead(engine, log))
-		wanted = 0;
-	if (wanted > 0) {
-		retained_make_room(engine, log, &clears, (uint32_t)wanted);
-		retained_take_old(engine, log, &clears);
-	}
-	for (uint64_t region = regionset_next(log->marks->staged_ahead, 0);
-	     region != REGION_NONE && wanted > 0 && op->region_count < WIRE_REGIONS_MAX;
-	     region = regionset_next(log->marks->staged_ahead, region + 1)) {
-		if (window_is_full(log->marks->window) || !worth_marking_ahead(engine, log, region))
-			continue;
-		op->regions[op->region_count++] = (uint32_t)region;
-		window_add(log->marks->window, (uint32_t)region, WINDOW_AHEAD, engine->now_ms);
-		wanted--;
-	}
-	op->others = clears.regions;
-	op->other_count = clears.count;
-	regionset_clear(log->marks->staged_ahead);
-}
-
-static void send_staged(struct engine *engine, struct locallog *log)
-{
-	bool waits = !regionset_is_empty(log->marks->staged);
-
-	do {
-		struct wire_op op = staged_op(log);
+	while (!regionset_is_empty(staged)) {
+		struct wire_op op = {.kind = OP_UPDATE};
 		uint64_t ticket;
 
-		if (regionset_is_empty(log->marks->staged))
-			add_ahead(engine, log, &op);
-		if (op.region_count == 0 && op.other_count == 0) {
-			wire_op_free(&op);
-			return;
-		}
-		if (op.region_count > 0)
-			updates_claim(log, &op);
+		op.regions = wire_op_regions(staged, 0, &op.region_count);
+		regionset_remove_range(staged, op.regions[0],
+				       (uint64_t)op.regions[op.region_count - 1] + 1);
+		updates_claim(log, &op);
 		ticket = updates_send_by(engine, log, &op,
 					 waits ? slot_update_due_ms(engine, log) : 0);
 		if (waits)
 			flush_waits_for(log, ticket);
-	} while (!regionset_is_empty(log->marks->staged));
+	}
+}
+
+static void mark_all(struct engine *engine, struct locallog *log,
+		     const struct ulog_request *request)
+{
+	/* One for the request: its regions wait together, and may belong to one write. */
+	uint32_t width = 0;
+	bool sends;
+
+	for (uint32_t i = 0; i < request->region_count; i++) {
+		uint32_t region = (uint32_t)request->regions[i];
+
+		if (mark(log, region)) {
+			uint64_t first;
+
+			if (width == 0)
+				width = choose_width(engine, log, region);
+			first = region - region % width;
+			if (width > 1)
+				retained_mark_ahead(engine, log, first, first + width);
+		}
+		follow_streams(engine, log, region);
+	}
+	sends = !regionset_is_empty(log->marks->staged);
+	send_staged(engine, log, width > 0);
+	retained_follow_marks(engine, log, sends);
 }
 
 /* Only marks are in a slot: other requests wait for what the state says. */
@@ -222,12 +184,7 @@ void activity_mark(struct engine *engine, struct locallog *log, const struct ulo
 		pending_add(engine, log, request, WAIT_STATE, 0);
 		return;
 	}
-	assert(regionset_is_empty(log->marks->staged_ahead));
-	for (uint32_t i = 0; i < request->region_count; i++)
-		mark(engine, log, (uint32_t)request->regions[i]);
-	if (!regionset_is_empty(log->marks->staged) ||
-	    !regionset_is_empty(log->marks->staged_ahead))
-		send_staged(engine, log);
+	mark_all(engine, log, request);
 	if (request->type == ULOG_FLUSH) {
 		log->counters[COUNTER_FLUSHES]++;
 		log->counters[COUNTER_FLUSHES_AT_ONCE] +=
@@ -258,6 +215,7 @@ static void answer_settled(struct engine *engine, struct locallog *log)
 			continue;
 		}
 		*at = pending->next;
+		width_count_wait(&log->marks->width, pending->since_ms, engine->now_ms);
 		reply_settled(engine, &pending->request);
 		free(pending);
 	}
@@ -266,24 +224,26 @@ static void answer_settled(struct engine *engine, struct locallog *log)
 void activity_settle(struct engine *engine, struct locallog *log)
 {
 	const struct regionlog *state = locallog_state(engine, log);
-	struct update *update;
+	struct marks *marks = log->marks;
+	uint64_t before = marks->settled_ticket;
+	const struct update *update;
 
 	/* While quorum is unsure, an operation may have been ordered only among the few that were cut off. */
-	if (log->marks->settling_stopped || node_is_frozen(engine))
+	if (marks->settling_stopped || node_is_frozen(engine))
 		return;
-	while ((update = log->marks->updates) && update->position != 0) {
+	while ((update = marks->updates) && update->position != 0) {
 		if (state && state->type == LOG_TYPE_DISK &&
 		    !logdisk_is_settled(log, update->position) && !PLANTED(FLUSH_BEFORE_DISK))
 			break;
-		log->marks->settled_ticket = update->ticket;
-		log->marks->updates = update->next;
-		if (!log->marks->updates)
-			log->marks->last_update = &log->marks->updates;
-		/* A region that was let go meanwhile and marked again is in a later update too. */
-		for (uint32_t i = 0; i < update->region_count; i++)
-			if (ticket_of(log, update->regions[i]) == 0)
-				regionset_remove(log->marks->unsettled, update->regions[i]);
-		free(update);
+		marks->settled_ticket = update->ticket;
+		updates_drop_first(marks);
+	}
+	if (marks->settled_ticket != before) {
+		/* Counted anew, because a region that was let go and marked again is in a later update too. */
+		regionset_clear(marks->unsettled);
+		for (update = marks->updates; update; update = update->next)
+			regionset_add_all(marks->unsettled, update->regions);
+		marks_intersect(marks->slot.needed, marks->unsettled);
 	}
 	unconfirmed_settle(&log->marks->unconfirmed);
 	answer_settled(engine, log);

@@ -122,3 +122,12 @@ void heldset_collect(const struct heldset *set, struct regionset *into)
 	while (heldset_each(set, &at, &region))
 		regionset_add(into, region);
 }
+
+void heldset_subtract(const struct heldset *set, struct regionset *from)
+{
+	size_t at = 0;
+	uint32_t region;
+
+	while (heldset_each(set, &at, &region))
+		regionset_remove(from, region);
+}

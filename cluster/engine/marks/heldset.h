@@ -28,5 +28,7 @@ void heldset_clear(struct heldset *set);
 bool heldset_each(const struct heldset *set, size_t *at, uint32_t *region);
 /* Adds them to `into`. */
 void heldset_collect(const struct heldset *set, struct regionset *into);
+/* Removes them from `from`. */
+void heldset_subtract(const struct heldset *set, struct regionset *from);
 
 #endif

@@ -7,6 +7,9 @@
 #include "cluster/engine/marks/updates.h"
 #include "common/memory.h"
 
+/* So that the default of mark-ahead allows a whole extent also with small regions. */
+#define EXTENT_REGIONS_MAX 256
+
 struct marks *marks_new(uint32_t window_regions)
 {
 	struct marks *marks = memory_new(1, sizeof(*marks));
@@ -15,11 +18,14 @@ struct marks *marks_new(uint32_t window_regions)
 	marks->inherited = regionset_new();
 	marks->missed = regionset_new();
 	marks->staged = regionset_new();
-	marks->staged_ahead = regionset_new();
+	marks->lent = regionset_new();
+	marks->unwritten = regionset_new();
+	marks->leaving = regionset_new();
 	marks->unsettled = regionset_new();
 	marks->slot.written = regionset_new();
-	marks->window = window_new(window_regions);
-	neighbours_init(&marks->neighbours);
+	marks->slot.needed = regionset_new();
+	marks->window = window_new();
+	marks->limit = window_regions;
 	marks->resync_front = REGION_NONE;
 	unflushed_init(&marks->unflushed);
 	unconfirmed_init(&marks->unconfirmed);
@@ -29,18 +35,17 @@ struct marks *marks_new(uint32_t window_regions)
 
 void marks_free(struct marks *marks)
 {
-	while (marks->updates) {
-		struct update *update = marks->updates;
-
-		marks->updates = update->next;
-		free(update);
-	}
+	while (marks->updates)
+		updates_drop_first(marks);
 	heldset_free(&marks->kernel_marked);
 	regionset_free(marks->claimed);
 	regionset_free(marks->inherited);
 	regionset_free(marks->missed);
 	regionset_free(marks->staged);
-	regionset_free(marks->staged_ahead);
+	regionset_free(marks->lent);
+	regionset_free(marks->unwritten);
+	regionset_free(marks->leaving);
+	regionset_free(marks->slot.needed);
 	regionset_free(marks->unsettled);
 	regionset_free(marks->slot.written);
 	window_free(marks->window);
@@ -51,13 +56,8 @@ void marks_free(struct marks *marks)
 
 static void forget_updates(struct locallog *log)
 {
-	while (log->marks->updates) {
-		struct update *update = log->marks->updates;
-
-		log->marks->updates = update->next;
-		free(update);
-	}
-	log->marks->last_update = &log->marks->updates;
+	while (log->marks->updates)
+		updates_drop_first(log->marks);
 	regionset_clear(log->marks->unsettled);
 	slot_forget(log);
 }
@@ -65,8 +65,7 @@ static void forget_updates(struct locallog *log)
 /* All that waits, waits for this ticket now, and all that is claimed is unsettled until then. */
 static void await_claimed(struct locallog *log, uint64_t ticket, uint64_t position)
 {
-	regionset_add_all(log->marks->unsettled, log->marks->claimed);
-	updates_await(log, ticket, position, NULL, 0);
+	updates_await_claimed(log, ticket, position);
 	log->marks->flush_ticket = ticket;
 }
 
@@ -76,7 +75,8 @@ void marks_adopt(struct engine *engine, struct locallog *log)
 
 	log->marks->settling_stopped = false;
 	forget_updates(log);
-	retained_drop_all(log);
+	retained_drop_all(engine, log);
+	regionset_clear(log->marks->lent);
 	unflushed_forget(&log->marks->unflushed);
 	unconfirmed_forget(&log->marks->unconfirmed);
 	heldset_clear(&log->marks->kernel_marked);
@@ -126,9 +126,33 @@ void marks_inherit(struct locallog *log, const struct regionset *regions)
 	regionset_add_all(log->marks->inherited, regions);
 }
 
+uint32_t marks_extent_regions(const struct engine *engine, const struct locallog *log)
+{
+	uint32_t regions = engine->settings.extent_sectors / log->active->args.region_size_sectors;
+
+	if (regions == 0)
+		return 1;
+	return regions < EXTENT_REGIONS_MAX ? regions : EXTENT_REGIONS_MAX;
+}
+
+void marks_intersect(struct regionset *set, const struct regionset *other)
+{
+	struct regionset *outside = regionset_copy(set);
+
+	regionset_remove_all(outside, other);
+	regionset_remove_all(set, outside);
+	regionset_free(outside);
+}
+
+void marks_collect_held(const struct locallog *log, struct regionset *into)
+{
+	heldset_collect(&log->marks->kernel_marked, into);
+	regionset_add_all(into, log->marks->lent);
+}
+
 void marks_miss_held(struct engine *engine, struct locallog *log)
 {
-	heldset_collect(&log->marks->kernel_marked, log->marks->missed);
+	marks_collect_held(log, log->marks->missed);
 	regionset_add_all(log->marks->missed, log->marks->inherited);
 	log->marks->missed_ms = engine->now_ms;
 }
@@ -144,7 +168,7 @@ static struct regionset *collect_uncleared(const struct locallog *log,
 {
 	struct regionset *uncleared = regionset_new();
 
-	heldset_collect(&log->marks->kernel_marked, uncleared);
+	marks_collect_held(log, uncleared);
 	regionset_remove_all(uncleared, known);
 	return uncleared;
 }
@@ -190,7 +214,7 @@ bool marks_await_flush(const struct locallog *log)
 {
 	const struct unflushed *unflushed = &log->marks->unflushed;
 
-	return unflushed_count(unflushed) > 0 && !unflushed->failing;
+	return (unflushed_count(unflushed) > 0 && !unflushed->failing) || retained_are_leaving(log);
 }
 
 void marks_miss_unflushed(struct locallog *log)
@@ -212,17 +236,28 @@ bool marks_has_inherited(const struct locallog *log)
 
 bool marks_is_held(const struct locallog *log, uint32_t region)
 {
-	return heldset_contains(&log->marks->kernel_marked, region);
+	return heldset_contains(&log->marks->kernel_marked, region) ||
+	       regionset_contains(log->marks->lent, region);
 }
 
 uint32_t marks_window_regions(const struct locallog *log)
 {
-	return window_capacity(log->marks->window);
+	uint64_t regions = log->active ? log->active->args.region_count : UINT64_MAX;
+
+	/* A limit that nobody has set should not look larger than the mirror. */
+	return log->marks->limit == RETAINED_MAX && regions < RETAINED_MAX ? (uint32_t)regions
+									   : log->marks->limit;
 }
 
 uint64_t marks_retained_count(const struct locallog *log)
 {
-	return window_count(log->marks->window) + unflushed_count(&log->marks->unflushed);
+	struct regionset *retained = regionset_new();
+	uint64_t count;
+
+	marks_collect_retained(log, retained);
+	count = regionset_count(retained);
+	regionset_free(retained);
+	return count;
 }
 
 bool marks_may_rest(const struct locallog *log)
@@ -253,7 +288,14 @@ void marks_collect_missed(const struct locallog *log, struct regionset *into)
 
 void marks_collect_retained(const struct locallog *log, struct regionset *into)
 {
-	window_collect(log->marks->window, into);
-	regionset_add_all(into, log->marks->unflushed.waiting);
-	regionset_add_all(into, log->marks->unflushed.begun);
+	const struct marks *marks = log->marks;
+	struct regionset *retained = regionset_copy(window_regions(marks->window));
+
+	regionset_add_all(retained, marks->lent);
+	heldset_subtract(&marks->kernel_marked, retained);
+	regionset_add_all(into, retained);
+	regionset_add_all(into, marks->unflushed.waiting);
+	regionset_add_all(into, marks->unflushed.begun);
+	regionset_add_all(into, marks->leaving);
+	regionset_free(retained);
 }

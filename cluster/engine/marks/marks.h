@@ -46,7 +46,7 @@ void marks_miss_held(struct engine *engine, struct locallog *log);
  */
 bool marks_flush_at_end(struct engine *engine, struct locallog *log, uint64_t ended_ms);
 bool marks_is_flushing(const struct locallog *log);
-/* Marks wait for a flush of the legs that may succeed yet. */
+/* Marks are about to end: they wait for their message, or for a flush of the legs that may succeed yet. */
 bool marks_await_flush(const struct locallog *log);
 /* marks_flush_at_end() was asked, and they may not have it: declared when marks_declare_missed() is called. */
 void marks_miss_unflushed(struct locallog *log);
@@ -76,7 +76,7 @@ void marks_collect(const struct locallog *log, struct regionset *into);
 void marks_collect_unconfirmed(const struct locallog *log, struct regionset *into);
 /* writes that may have missed a leg; */
 void marks_collect_missed(const struct locallog *log, struct regionset *into);
-/* what is marked though the kernel does not hold it. */
+/* what is marked though the kernel has not asked for that region, or has cleared it. */
 void marks_collect_retained(const struct locallog *log, struct regionset *into);
 
 #endif

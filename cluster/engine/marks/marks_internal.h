@@ -5,11 +5,11 @@
 
 #include "cluster/engine/marks/heldset.h"
 #include "cluster/engine/marks/marks.h"
-#include "cluster/engine/marks/neighbours.h"
 #include "cluster/engine/marks/slot.h"
 #include "cluster/engine/marks/stream.h"
 #include "cluster/engine/marks/unconfirmed.h"
 #include "cluster/engine/marks/unflushed.h"
+#include "cluster/engine/marks/width.h"
 #include "cluster/engine/marks/window.h"
 #include "cluster/engine/node/node.h"
 #include "common/regionset.h"
@@ -19,27 +19,31 @@ struct update {
 	struct update *next;
 	uint64_t ticket;
 	uint64_t position; /* where they were ordered; 0: not yet */
-	uint32_t region_count;
-	uint32_t regions[];
+	struct regionset *regions;
 };
 
 /*
  * A region is `claimed` while the cluster takes it for marked by this node, or will once all that was sent is ordered.
- * What the kernel holds marked is claimed or staged. What is in the window, or waits for a flush of the legs, is claimed
- * and not held by the kernel.
+ * What the kernel holds marked is claimed or staged. When the kernel does not need a mark any more, it goes from `window`
+ * through `unflushed` to `leaving`, and ends. All of these are claimed. The window may also have regions that the kernel
+ * holds again; they go no further.
  */
 struct marks {
 	struct heldset kernel_marked; /* the kernel holds these marked */
+	struct regionset *lent;       /* and may write these without asking: extents.h */
 	struct regionset *claimed;
 	struct window *window;
+	uint32_t limit;              /* of the regions in `window` and `lent` */
+	struct regionset *unwritten; /* marked ahead, and not asked for since */
 	struct unflushed unflushed;
+	struct regionset *leaving;
+	uint64_t leave_again_ms; /* when the next of them are given back */
 	/* Claimed by an earlier daemon. The kernel may hold them, and has not said so yet. */
 	struct regionset *inherited;
 
-	struct regionset *staged;       /* marked by the kernel, and to be sent with this request */
-	struct regionset *staged_ahead; /* the kernel will mark them soon; empty between requests */
+	struct regionset *staged; /* to be marked with this request; empty between requests */
 	struct streams streams;
-	struct neighbours neighbours;
+	struct width width;
 
 	uint64_t settled_ticket;     /* all up to it is ordered, and on the device */
 	uint64_t flush_ticket;       /* what the next FLUSH has to wait for */
@@ -64,5 +68,12 @@ struct marks {
 	struct regionset *missed;
 	uint64_t missed_ms; /* when it was told so last */
 };
+
+/* Adds to `into` what the kernel may write without asking this daemon again. */
+void marks_collect_held(const struct locallog *log, struct regionset *into);
+/* Regions in an extent, a power of two. The log has an active table. */
+uint32_t marks_extent_regions(const struct engine *engine, const struct locallog *log);
+/* Removes from `set` what is not in `other`. */
+void marks_intersect(struct regionset *set, const struct regionset *other);
 
 #endif

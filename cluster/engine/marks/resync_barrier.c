@@ -107,9 +107,11 @@ bool resync_barrier_begin(struct engine *engine, struct locallog *log,
 bool resync_barrier_needs_suspend(const struct engine *engine, struct locallog *log)
 {
 	struct marks *marks = log->marks;
-	uint64_t region = marks->kernel_marked.count ? copied_elsewhere(engine, log) : REGION_NONE;
+	uint64_t region = marks->kernel_marked.count || !regionset_is_empty(marks->lent)
+				  ? copied_elsewhere(engine, log)
+				  : REGION_NONE;
 
-	if (region == REGION_NONE || !heldset_contains(&marks->kernel_marked, (uint32_t)region)) {
+	if (region == REGION_NONE || !marks_is_held(log, (uint32_t)region)) {
 		marks->blocked_since_ms = 0;
 		return false;
 	}

@@ -5,10 +5,10 @@
  */
 #include "cluster/engine/marks/retained.h"
 
-#include <assert.h>
 #include <errno.h>
 
 #include "cluster/engine/legs/legs.h"
+#include "cluster/engine/marks/extents.h"
 #include "cluster/engine/marks/marks_internal.h"
 #include "cluster/engine/marks/updates.h"
 #include "cluster/engine/node/node.h"
@@ -20,35 +20,83 @@
 /* Bytes per second, until this daemon has seen a resync: a hard disk. */
 #define ASSUMED_RESYNC_RATE (100ULL << 20)
 
-static void give_back(struct locallog *log, struct clears *clears, uint32_t region)
-{
-	bool was_claimed = regionset_remove(log->marks->claimed, region);
+/* Times the hold time, while width_is_strained(). */
+#define STRAINED_HOLDS 4
+/* Millions of marks may end at once. They go in small steps, so that no mark that a write waits for is queued behind them. */
+#define LEAVE_AGAIN_MS      2
+#define LEAVE_IN_FLIGHT_MAX 2
 
-	if (!clears->regions)
-		clears->regions = memory_new(WIRE_REGIONS_MAX, sizeof(uint32_t));
-	assert(was_claimed && clears->count < WIRE_REGIONS_MAX);
-	clears->regions[clears->count++] = region;
+static bool may_let_go(const struct engine *engine, const struct locallog *log)
+{
+	return !node_is_frozen(engine) && log->active && log->active->state == INSTANCE_ACTIVE;
 }
 
-static void send_clears(struct engine *engine, struct locallog *log, struct clears *clears)
+static void spare_needed(const struct marks *marks, struct regionset *regions)
 {
-	struct wire_op op = {
-		.kind = OP_UPDATE, .others = clears->regions, .other_count = clears->count};
-
-	if (clears->count > 0)
-		updates_send(engine, log, &op);
-	*clears = (struct clears){0};
+	heldset_subtract(&marks->kernel_marked, regions);
+	regionset_remove_all(regions, marks->lent);
+	regionset_remove_all(regions, marks->inherited);
+	regionset_remove_all(regions, marks->missed);
 }
 
-/* It is to be copied, and not by this node. That one flushes the legs itself before it counts. */
-static bool others_copy(const struct engine *engine, const struct regionlog *state, uint32_t region)
+/* Ends as many of the marks that are leaving as one operation can name. Its message leaves at `due_ms`. */
+static void give_back(struct engine *engine, struct locallog *log, uint64_t due_ms)
 {
-	const struct regionlog_node *own;
+	struct marks *marks = log->marks;
+	struct wire_op op = {.kind = OP_UPDATE};
 
-	if (!regionset_contains(state->unsynced, region))
-		return false;
-	own = regionlog_find_node(state, engine->settings.node);
-	return !own || !regionset_contains(own->working, region);
+	if (regionset_is_empty(marks->leaving) || !may_let_go(engine, log))
+		return;
+	marks->leave_again_ms = engine->now_ms + LEAVE_AGAIN_MS;
+	if (regionset_count(marks->leaving) > WIRE_REGIONS_MAX &&
+	    outbox_in_flight(engine->outbox) >= LEAVE_IN_FLIGHT_MAX)
+		return;
+	spare_needed(marks, marks->leaving);
+	op.others = wire_op_regions(marks->leaving, 0, &op.other_count);
+	if (op.other_count == 0)
+		return;
+	for (uint32_t i = 0; i < op.other_count; i++)
+		regionset_remove(marks->claimed, op.others[i]);
+	regionset_remove_range(marks->leaving, op.others[0],
+			       (uint64_t)op.others[op.other_count - 1] + 1);
+	updates_send_by(engine, log, &op, due_ms);
+}
+
+/* Keeps only the regions that are to be copied, and not by this node. That one flushes the legs itself before it counts. */
+static void keep_others_copies(const struct engine *engine, const struct regionlog *state,
+			       struct regionset *regions)
+{
+	const struct regionlog_node *own = regionlog_find_node(state, engine->settings.node);
+
+	marks_intersect(regions, state->unsynced);
+	if (own)
+		regionset_remove_all(regions, own->working);
+}
+
+/* Their writes had ended at that time, and they are not kept any longer. Frees the set. */
+static void let_go(struct engine *engine, struct locallog *log, struct regionset *regions,
+		   uint64_t ended_ms)
+{
+	const struct regionlog *state = locallog_state(engine, log);
+	struct marks *marks = log->marks;
+
+	window_remove(marks->window, regions);
+	spare_needed(marks, regions);
+	if (state && unflushed_may_lose(engine, log, ended_ms)) {
+		struct regionset *written = regionset_copy(regions);
+		struct regionset *copied = regionset_copy(regions);
+
+		keep_others_copies(engine, state, copied);
+		regionset_remove_all(written, copied);
+		regionset_remove_all(written, marks->unwritten);
+		regionset_remove_all(regions, written);
+		regionset_free(copied);
+		unflushed_add_written(&marks->unflushed, written);
+		regionset_free(written);
+	}
+	regionset_remove_all(marks->unwritten, regions);
+	regionset_add_all(marks->leaving, regions);
+	regionset_free(regions);
 }
 
 /* How many regions the resync may copy until the next call: more than since the last one, so that it can gain speed. */
@@ -56,10 +104,17 @@ static uint64_t measure_resync_lead(struct marks *marks, const struct regionlog 
 {
 	uint64_t left = state ? regionset_count(state->unsynced) : 0;
 	uint64_t copied = marks->resync_left > left ? marks->resync_left - left : 0;
-	uint64_t most = window_capacity(marks->window);
+	uint64_t most = marks->limit;
 
 	marks->resync_left = left;
+	copied += copied / 2;
 	return RESYNC_LEAD + (copied < most ? copied : most);
+}
+
+static bool writes_pass_resyncs(const struct engine *engine, const struct locallog *log)
+{
+	return legs_are_complete(engine, log->uuid, log->active->args.devices_id) ||
+	       legs_of_table(engine, log->uuid, &log->active->args).writes_may_pass;
 }
 
 /* The last region that the resync reaches soon. Where writes wait for it, it goes wherever they are. */
@@ -77,201 +132,304 @@ static uint64_t find_resync_front(const struct engine *engine, const struct loca
 	return region;
 }
 
-static bool is_copied_soon(const struct locallog *log, const struct regionlog *state,
-			   uint32_t region)
+/* A new set: those of `regions` that the resync reaches soon. */
+static struct regionset *copied_soon(const struct locallog *log, const struct regionlog *state,
+				     const struct regionset *regions)
 {
-	return regionset_contains(state->unsynced, region) &&
-	       (region <= log->marks->resync_front || regionlog_is_wanted(state, region));
+	struct regionset *soon = regionset_copy(regions);
+
+	if (log->marks->resync_front != REGION_NONE)
+		regionset_remove_range(soon, log->marks->resync_front + 1, LOGARGS_REGIONS_MAX);
+	for (size_t i = 0; i < state->wanted_count; i++)
+		if (regionset_contains(regions, state->wanted[i]))
+			regionset_add(soon, state->wanted[i]);
+	marks_intersect(soon, state->unsynced);
+	return soon;
 }
 
-static bool is_worth_keeping(const struct engine *engine, const struct locallog *log,
-			     const struct regionlog *state, uint32_t region)
-{
-	return engine->settings.window_regions > 0 && !engine->quiescing && state &&
-	       !(is_copied_soon(log, state, region) && others_copy(engine, state, region));
-}
-
-bool retained_is_worth_marking(const struct engine *engine, const struct locallog *log,
-			       uint32_t region)
-{
-	const struct regionlog *state = locallog_state(engine, log);
-
-	return is_worth_keeping(engine, log, state, region) && !is_copied_soon(log, state, region);
-}
-
-/* Its writes had ended at that time, and it is not kept any longer. */
-static void let_go(struct engine *engine, struct locallog *log, struct clears *clears,
-		   uint32_t region, uint64_t ended_ms)
+/* Somebody waits to copy these, so they are let go at once. */
+static void make_way(struct engine *engine, struct locallog *log, const struct regionset *regions)
 {
 	const struct regionlog *state = locallog_state(engine, log);
+	struct regionset *soon;
 
-	if (unflushed_may_lose(engine, log, ended_ms) && state &&
-	    !others_copy(engine, state, region))
-		unflushed_add_written(&log->marks->unflushed, region);
-	else
-		give_back(log, clears, region);
-}
-
-/* The oldest first, until no more than `keep` are left, or none that was cleared by `cleared_ms`. */
-static void take_oldest(struct engine *engine, struct locallog *log, struct clears *clears,
-			uint32_t keep, uint64_t cleared_ms)
-{
-	uint32_t oldest;
-	uint64_t since;
-
-	while (window_count(log->marks->window) > keep && clears->count < WIRE_REGIONS_MAX &&
-	       window_oldest(log->marks->window, &oldest, &since) && since <= cleared_ms) {
-		if (window_remove(log->marks->window, oldest) == WINDOW_AHEAD) {
-			/* It was never written, so it need not wait for a flush of the legs. */
-			neighbours_ended(&log->marks->neighbours, false);
-			give_back(log, clears, oldest);
-		} else {
-			let_go(engine, log, clears, oldest, since);
-		}
-	}
-}
-
-void retained_make_room(struct engine *engine, struct locallog *log, struct clears *clears,
-			uint32_t wanted)
-{
-	uint32_t capacity = window_capacity(log->marks->window);
-	uint32_t keep = capacity - capacity / 8 - 1;
-
-	if (window_count(log->marks->window) + wanted <= capacity)
+	if (!state || regionset_is_empty(state->unsynced))
 		return;
-	if (wanted > capacity - keep)
-		keep = wanted < capacity ? capacity - wanted : 0;
-	take_oldest(engine, log, clears, keep, UINT64_MAX);
+	soon = copied_soon(log, state, regions);
+	keep_others_copies(engine, state, soon);
+	let_go(engine, log, soon, engine->now_ms);
 }
 
-void retained_take_old(struct engine *engine, struct locallog *log, struct clears *clears)
+static bool retains(const struct engine *engine, const struct locallog *log)
 {
-	if (engine->now_ms >= engine->settings.hold_ms)
-		take_oldest(engine, log, clears, 0, engine->now_ms - engine->settings.hold_ms);
+	return log->marks->limit > 0 && !engine->quiescing && locallog_state(engine, log);
 }
 
-static void clear(struct engine *engine, struct locallog *log, const struct regionlog *state,
-		  struct clears *clears, uint32_t region)
+static uint64_t hold_ms(const struct engine *engine, const struct locallog *log)
 {
-	log->counters[COUNTER_CLEARS]++;
-	heldset_remove(&log->marks->kernel_marked, region);
-	/* A write to it may have missed a leg: it stays marked until the suspend, which says that it is out of sync. */
-	if (regionset_contains(log->marks->missed, region))
-		return;
-	if (state && PLANTED(CLEAR_BEFORE_ORDER))
-		regionlog_clear(locallog_state(engine, log), engine->settings.node, region);
-	regionset_remove(log->marks->inherited, region);
-	if (log->active)
-		regionset_remove(log->active->told_clear, region);
-	/* What was never sent is marked for nobody else. */
-	if (regionset_remove(log->marks->staged, region) ||
-	    !regionset_contains(log->marks->claimed, region))
-		return;
-	if (window_contains(log->marks->window, region) ||
-	    unflushed_contains(&log->marks->unflushed, region))
-		return;
-	/* Room for the regions before this one may have filled the message. */
-	if (clears->count == WIRE_REGIONS_MAX)
-		send_clears(engine, log, clears);
-	if (!is_worth_keeping(engine, log, state, region)) {
-		let_go(engine, log, clears, region, engine->now_ms);
-		return;
-	}
-	retained_make_room(engine, log, clears, 1);
-	window_add(log->marks->window, region, WINDOW_CLEARED, engine->now_ms);
+	bool longer = log->marks->limit == RETAINED_MAX &&
+		      width_is_strained(&log->marks->width, engine->now_ms);
+
+	return (uint64_t)engine->settings.hold_ms * (longer ? STRAINED_HOLDS : 1);
 }
 
-int retained_clear(struct engine *engine, struct locallog *log, const uint64_t *regions,
-		   uint32_t count)
+static uint64_t used(const struct marks *marks)
 {
-	const struct regionlog *state = locallog_state(engine, log);
-	struct clears clears = {0};
-
-	if (!locallog_has_regions(log, regions, count))
-		return -EINVAL;
-	for (uint32_t i = 0; i < count; i++)
-		clear(engine, log, state, &clears, (uint32_t)regions[i]);
-	send_clears(engine, log, &clears);
-	return 0;
+	return window_count(marks->window) + regionset_count(marks->lent);
 }
 
-static bool may_let_go(const struct engine *engine, const struct locallog *log)
+uint64_t retained_room(const struct locallog *log)
 {
-	return !node_is_frozen(engine) && log->active && log->active->state == INSTANCE_ACTIVE;
+	uint64_t count = used(log->marks);
+
+	return count < log->marks->limit ? log->marks->limit - count : 0;
 }
+
+/* The oldest first, until no more than `keep` are left. */
+static void shrink(struct engine *engine, struct locallog *log, uint64_t keep)
+{
+	struct marks *marks = log->marks;
+	uint64_t first_ms, last_ms;
+
+	while (used(marks) > keep && window_oldest(marks->window, &first_ms, &last_ms))
+		let_go(engine, log, window_take_oldest(marks->window, used(marks) - keep), last_ms);
+}
+
+/* Many go at once: each message is the same work, whatever it carries. */
+static void make_room(struct engine *engine, struct locallog *log)
+{
+	uint32_t limit = log->marks->limit;
+
+	if (used(log->marks) > limit)
+		shrink(engine, log, limit - limit / 8);
+}
+
+static void take_old(struct engine *engine, struct locallog *log)
+{
+	struct window *window = log->marks->window;
+	uint64_t first_ms, last_ms;
+
+	while (window_oldest(window, &first_ms, &last_ms) &&
+	       last_ms + hold_ms(engine, log) <= engine->now_ms)
+		let_go(engine, log, window_take_oldest(window, UINT64_MAX), last_ms);
+}
+
+bool retained_take_back(struct locallog *log, uint32_t region)
+{
+	struct marks *marks = log->marks;
+
+	regionset_remove(marks->unwritten, region);
+	return unflushed_remove(&marks->unflushed, region) ||
+	       regionset_remove(marks->leaving, region) ||
+	       regionset_contains(window_regions(marks->window), region);
+}
+
+void retained_take_back_all(struct locallog *log, const struct regionset *regions)
+{
+	struct marks *marks = log->marks;
+
+	regionset_remove_all(marks->unflushed.waiting, regions);
+	regionset_remove_all(marks->unflushed.begun, regions);
+	regionset_remove_all(marks->leaving, regions);
+}
+
+/* --- marks ahead --- */
 
 bool retained_may_mark_ahead(const struct engine *engine, const struct locallog *log)
 {
 	return !legs_are_missing_writes(engine, log->uuid) && !legs_are_failing(engine, log->uuid);
 }
 
+/* A mark would make the copy of these regions wait, or count for nothing. */
+static void spare_resync(const struct locallog *log, const struct regionlog *state,
+			 struct regionset *regions)
+{
+	struct regionset *soon;
+
+	if (regionset_is_empty(state->unsynced))
+		return;
+	soon = copied_soon(log, state, regions);
+	regionset_remove_all(regions, soon);
+	regionset_free(soon);
+	for (size_t i = 0; i < state->node_count; i++)
+		regionset_remove_all(regions, state->nodes[i].working);
+}
+
+void retained_mark_ahead(struct engine *engine, struct locallog *log, uint64_t first, uint64_t end)
+{
+	uint64_t count = log->active->args.region_count;
+	struct marks *marks = log->marks;
+	struct regionset *regions;
+
+	if (!retains(engine, log) || !retained_may_mark_ahead(engine, log))
+		return;
+	regions = regionset_new();
+	regionset_add_range(regions, first, end < count ? end : count);
+	regionset_remove_all(regions, marks->lent);
+	spare_resync(log, locallog_state(engine, log), regions);
+	retained_take_back_all(log, regions);
+	window_add(marks->window, regions, engine->now_ms);
+	regionset_remove_all(regions, marks->claimed);
+	regionset_remove_all(regions, marks->staged);
+	regionset_add_all(marks->unwritten, regions);
+	regionset_add_all(marks->staged, regions);
+	regionset_free(regions);
+}
+
 void retained_withdraw_ahead(struct engine *engine, struct locallog *log)
 {
-	if (!window_has_ahead(log->marks->window) || !may_let_go(engine, log) ||
+	if (regionset_is_empty(log->marks->unwritten) || !may_let_go(engine, log) ||
 	    retained_may_mark_ahead(engine, log))
 		return;
-	while (window_has_ahead(log->marks->window)) {
-		uint32_t regions[WIRE_REGIONS_MAX];
-		uint32_t count = window_list_ahead(log->marks->window, regions, WIRE_REGIONS_MAX);
-		struct clears clears = {0};
+	let_go(engine, log, regionset_copy(log->marks->unwritten), engine->now_ms);
+	regionset_clear(log->marks->unwritten);
+	give_back(engine, log, 0);
+}
 
-		for (uint32_t i = 0; i < count; i++) {
-			window_remove(log->marks->window, regions[i]);
-			give_back(log, &clears, regions[i]);
-		}
-		send_clears(engine, log, &clears);
+void retained_pass(struct engine *engine, struct locallog *log, uint64_t first, uint64_t end)
+{
+	struct regionset *passed = regionset_part(window_regions(log->marks->window), first, end);
+
+	regionset_remove_all(passed, log->marks->unwritten);
+	let_go(engine, log, passed, engine->now_ms);
+}
+
+void retained_follow_marks(struct engine *engine, struct locallog *log, bool sends)
+{
+	make_room(engine, log);
+	if (sends)
+		take_old(engine, log);
+	/* Nobody waits for these, so they can share the next message of a stream. */
+	give_back(engine, log, engine->now_ms + STREAM_PERIOD_MS);
+}
+
+/* --- clears --- */
+
+static struct regionset *set_of(uint32_t region)
+{
+	struct regionset *set = regionset_new();
+
+	regionset_add(set, region);
+	return set;
+}
+
+static void clear(struct engine *engine, struct locallog *log, uint32_t region)
+{
+	const struct regionlog *state = locallog_state(engine, log);
+	struct marks *marks = log->marks;
+
+	log->counters[COUNTER_CLEARS]++;
+	heldset_remove(&marks->kernel_marked, region);
+	regionset_remove(marks->lent, region);
+	/* A write to it may have missed a leg: it stays marked until the suspend, which says that it is out of sync. */
+	if (regionset_contains(marks->missed, region))
+		return;
+	if (state && PLANTED(CLEAR_BEFORE_ORDER))
+		regionlog_clear(locallog_state(engine, log), engine->settings.node, region);
+	if (log->active)
+		regionset_remove(log->active->told_clear, region);
+	/* The kernel also clears what it has copied. That is not worth keeping. */
+	if (!regionset_remove(marks->inherited, region) &&
+	    unflushed_contains(&marks->unflushed, region))
+		return;
+	if (!regionset_contains(marks->claimed, region))
+		return;
+	retained_take_back(log, region);
+	if (!retains(engine, log)) {
+		let_go(engine, log, set_of(region), engine->now_ms);
+		return;
+	}
+	window_touch(marks->window, region, marks_extent_regions(engine, log), engine->now_ms);
+	if (regionset_contains(state->unsynced, region)) {
+		struct regionset *one = set_of(region);
+
+		make_way(engine, log, one);
+		regionset_free(one);
 	}
 }
 
-/* As large as the settings allow, at the speed of the last resync. */
-static void fit_window(struct engine *engine, struct locallog *log, struct clears *clears)
+/* The module has kept them for the hold time already, unless a suspend or a failure ends them. */
+static void clear_extents(struct engine *engine, struct locallog *log, uint64_t range)
 {
-	uint64_t rate = log->trend.last_rate ? log->trend.last_rate : ASSUMED_RESYNC_RATE;
-	uint64_t sectors = rate / 512 * engine->settings.crash_resync_ms / 1000;
-	uint64_t regions = sectors / log->active->args.region_size_sectors;
+	struct regionset *regions = extents_take_back(log, range);
 
-	if (regions < engine->settings.window_regions || engine->settings.window_regions == 0)
-		regions = engine->settings.window_regions;
-	if (regions > ENGINE_WINDOW_MAX)
-		regions = ENGINE_WINDOW_MAX;
-	take_oldest(engine, log, clears, (uint32_t)regions, UINT64_MAX);
-	window_resize(log->marks->window, (uint32_t)regions);
+	/* A suspend ends all marks with one operation. */
+	if (retains(engine, log) &&
+	    (log->active->suspending || hold_ms(engine, log) > engine->settings.hold_ms)) {
+		window_add(log->marks->window, regions, engine->now_ms);
+		regionset_free(regions);
+	} else {
+		let_go(engine, log, regions, engine->now_ms);
+	}
+}
+
+int retained_clear(struct engine *engine, struct locallog *log, const uint64_t *regions,
+		   uint32_t count)
+{
+	for (uint32_t i = 0; i < count; i++)
+		if (!extents_is_range(regions[i]) && !locallog_has_regions(log, &regions[i], 1))
+			return -EINVAL;
+	for (uint32_t i = 0; i < count; i++)
+		if (extents_is_range(regions[i]))
+			clear_extents(engine, log, regions[i]);
+		else
+			clear(engine, log, (uint32_t)regions[i]);
+	make_room(engine, log);
+	give_back(engine, log, 0);
+	return 0;
+}
+
+/* --- time --- */
+
+static uint32_t find_limit(const struct engine *engine, const struct locallog *log)
+{
+	const struct engine_settings *settings = &engine->settings;
+	uint64_t rate = log->trend.last_rate ? log->trend.last_rate : ASSUMED_RESYNC_RATE;
+	uint64_t regions = rate / 512 * settings->crash_resync_ms / 1000 /
+			   log->active->args.region_size_sectors;
+
+	if (settings->window_regions == 0)
+		return 0;
+	if (settings->window_adapts && settings->crash_resync_ms == 0 &&
+	    writes_pass_resyncs(engine, log))
+		return RETAINED_MAX;
+	if (regions < settings->window_regions)
+		return settings->window_regions;
+	return regions < ENGINE_WINDOW_MAX ? (uint32_t)regions : ENGINE_WINDOW_MAX;
+}
+
+static void set_limit(const struct engine *engine, struct marks *marks, uint32_t limit)
+{
+	marks->limit = limit;
+	window_size_generations(marks->window, engine->settings.hold_ms / 4, limit / 8);
+}
+
+/* Later than its time, so that what comes behind it shares the message. */
+static uint64_t oldest_due_ms(const struct engine *engine, const struct locallog *log)
+{
+	uint64_t first_ms, last_ms;
+
+	if (!window_oldest(log->marks->window, &first_ms, &last_ms))
+		return UINT64_MAX;
+	return first_ms + hold_ms(engine, log) + engine->settings.hold_ms / 4;
 }
 
 void retained_let_go(struct engine *engine, struct locallog *log, bool everything)
 {
 	const struct regionlog *state = locallog_state(engine, log);
-	struct clears clears = {0};
+	struct marks *marks = log->marks;
+	uint64_t lead;
 
 	if (!may_let_go(engine, log))
 		return;
-	fit_window(engine, log, &clears);
-	if (everything)
-		take_oldest(engine, log, &clears, 0, UINT64_MAX);
-	else if (retained_deadline(engine, log) <= engine->now_ms)
-		retained_take_old(engine, log, &clears);
-	log->marks->resync_front =
-		find_resync_front(engine, log, state, measure_resync_lead(log->marks, state));
-	/* Somebody waits to copy what is out of sync: that is let go at once. */
-	for (uint64_t wanted = state && window_count(log->marks->window)
-				       ? regionset_next(state->unsynced, 0)
-				       : REGION_NONE;
-	     wanted != REGION_NONE && clears.count < WIRE_REGIONS_MAX;) {
-		uint64_t claimed = regionset_next(log->marks->claimed, wanted);
-
-		if (claimed == REGION_NONE)
-			break;
-		if (claimed != wanted) {
-			wanted = regionset_next(state->unsynced, claimed);
-			continue;
-		}
-		if (is_copied_soon(log, state, (uint32_t)wanted) &&
-		    others_copy(engine, state, (uint32_t)wanted) &&
-		    window_remove(log->marks->window, (uint32_t)wanted))
-			give_back(log, &clears, (uint32_t)wanted);
-		wanted = regionset_next(state->unsynced, wanted + 1);
-	}
-	send_clears(engine, log, &clears);
+	set_limit(engine, marks, find_limit(engine, log));
+	shrink(engine, log, everything ? 0 : marks->limit);
+	if (oldest_due_ms(engine, log) <= engine->now_ms)
+		take_old(engine, log);
+	lead = measure_resync_lead(marks, state);
+	marks->resync_front = find_resync_front(engine, log, state, lead);
+	make_way(engine, log, window_regions(marks->window));
+	give_back(engine, log, 0);
 	unflushed_follow_resync(engine, log);
 	unflushed_follow(engine, log);
 }
@@ -279,66 +437,60 @@ void retained_let_go(struct engine *engine, struct locallog *log, bool everythin
 void retained_copied(struct engine *engine, struct locallog *log, const uint32_t *regions,
 		     uint32_t count)
 {
+	struct marks *marks = log->marks;
 	struct wire_op op = {.kind = OP_UPDATE};
+	struct regionset *copied;
 
 	if (count == 0 || !unflushed_may_lose(engine, log, engine->now_ms))
 		return;
-	op.regions = memory_new(count, sizeof(*regions));
-	for (uint32_t i = 0; i < count; i++) {
-		/* Its CLEAR is still to come. */
-		if (heldset_contains(&log->marks->kernel_marked, regions[i]))
-			continue;
-		window_remove(log->marks->window, regions[i]);
-		regionset_remove(log->marks->unflushed.begun, regions[i]);
-		regionset_add(log->marks->unflushed.waiting, regions[i]);
-		if (!regionset_contains(log->marks->claimed, regions[i]))
-			op.regions[op.region_count++] = regions[i];
-	}
-	if (op.region_count == 0) {
-		wire_op_free(&op);
+	copied = regionset_new();
+	regionset_add_many(copied, regions, count);
+	/* The CLEARs of these are still to come. */
+	heldset_subtract(&marks->kernel_marked, copied);
+	regionset_remove_all(copied, marks->lent);
+	window_remove(marks->window, copied);
+	regionset_remove_all(marks->unwritten, copied);
+	retained_take_back_all(log, copied);
+	regionset_add_all(marks->unflushed.waiting, copied);
+	regionset_remove_all(copied, marks->claimed);
+	op.regions = wire_op_regions(copied, 0, &op.region_count);
+	regionset_free(copied);
+	if (op.region_count == 0)
 		return;
-	}
 	updates_claim(log, &op);
 	updates_send(engine, log, &op);
 }
 
 void retained_legs_flushed(struct engine *engine, struct locallog *log, int result)
 {
-	struct unflushed *unflushed = &log->marks->unflushed;
-	struct clears clears = {0};
+	struct marks *marks = log->marks;
 
 	if (!unflushed_ended(engine, log, result))
 		return;
-	/* What cannot be said now is said after the next flush. */
-	if (!may_let_go(engine, log))
-		regionset_add_all(unflushed->waiting, unflushed->begun);
-	for (uint64_t region = regionset_next(unflushed->begun, 0);
-	     region != REGION_NONE && may_let_go(engine, log);
-	     region = regionset_next(unflushed->begun, region + 1)) {
-		if (clears.count == WIRE_REGIONS_MAX)
-			send_clears(engine, log, &clears);
-		give_back(log, &clears, (uint32_t)region);
-	}
-	regionset_clear(unflushed->begun);
-	send_clears(engine, log, &clears);
+	regionset_add_all(marks->leaving, marks->unflushed.begun);
+	regionset_clear(marks->unflushed.begun);
+	give_back(engine, log, 0);
+}
+
+bool retained_are_leaving(const struct locallog *log)
+{
+	return !regionset_is_empty(log->marks->leaving) && log->active &&
+	       log->active->state == INSTANCE_ACTIVE;
 }
 
 uint64_t retained_deadline(const struct engine *engine, const struct locallog *log)
 {
-	uint32_t region;
-	uint64_t since;
-
-	if (!may_let_go(engine, log) || !window_oldest(log->marks->window, &region, &since))
+	if (!may_let_go(engine, log))
 		return UINT64_MAX;
-	/* Later than its time, so that what comes behind it shares the message. */
-	return since + engine->settings.hold_ms + engine->settings.hold_ms / 4;
+	return retained_are_leaving(log) ? log->marks->leave_again_ms : oldest_due_ms(engine, log);
 }
 
-void retained_drop_all(struct locallog *log)
+void retained_drop_all(const struct engine *engine, struct locallog *log)
 {
-	uint32_t region;
-	uint64_t since;
+	struct marks *marks = log->marks;
 
-	while (window_oldest(log->marks->window, &region, &since))
-		window_remove(log->marks->window, region);
+	window_clear(marks->window);
+	regionset_clear(marks->unwritten);
+	regionset_clear(marks->leaving);
+	set_limit(engine, marks, log->active ? find_limit(engine, log) : marks->limit);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The window of marks that are kept though this node's kernel does not hold
- * them: after its CLEAR, and ahead of a stream. docs/protocol.md, section 4.
+ * them: after its CLEAR, and ahead of its writes. docs/protocol.md, section 4.
  */
 #ifndef CLOGD_CLUSTER_RETAINED_H
 #define CLOGD_CLUSTER_RETAINED_H
@@ -12,27 +12,35 @@
 struct engine;
 struct locallog;
 
-/* Regions for the `others` of one OP_UPDATE, at most WIRE_REGIONS_MAX; the operation takes the array over. */
-struct clears {
-	uint32_t *regions;
-	uint32_t count;
-};
+struct regionset;
 
-/* CLEAR of the kernel. 0, or -EINVAL: a region is beyond the mirror's end, none is cleared. */
+/* The limit of a window that adapts to the load, in regions. */
+#define RETAINED_MAX (1U << 22)
+
+/* CLEAR of the kernel, also of extents (extents.h). 0, or -EINVAL: a region is beyond the mirror's end, none is cleared. */
 int retained_clear(struct engine *engine, struct locallog *log, const uint64_t *regions,
 		   uint32_t count);
 /* Not while a leg fails or is out of use: all that is marked then is copied to that leg when it returns. */
 bool retained_may_mark_ahead(const struct engine *engine, const struct locallog *log);
 /* Clears what was marked ahead, as soon as that is not allowed any more. */
 void retained_withdraw_ahead(struct engine *engine, struct locallog *log);
-/* Ahead of the kernel: not if it is about to be resynced. */
-bool retained_is_worth_marking(const struct engine *engine, const struct locallog *log,
-			       uint32_t region);
-/* Lets the oldest go until `wanted` more fit. Many go at once: each message is the same work, whatever it carries. */
-void retained_make_room(struct engine *engine, struct locallog *log, struct clears *clears,
-			uint32_t wanted);
-/* What is older than the hold time: for a message that is sent anyway. */
-void retained_take_old(struct engine *engine, struct locallog *log, struct clears *clears);
+/* Retains the regions in [first, end), and stages those that are not claimed; but none that is about to be resynced. */
+void retained_mark_ahead(struct engine *engine, struct locallog *log, uint64_t first, uint64_t end);
+/* A stream has left [first, end) behind: what was written there is let go early. */
+void retained_pass(struct engine *engine, struct locallog *log, uint64_t first, uint64_t end);
+/*
+ * After the marks of a request: lets go what no longer fits. `sends`: a message leaves anyway, so what is older than the
+ * hold time goes with it.
+ */
+void retained_follow_marks(struct engine *engine, struct locallog *log, bool sends);
+/* The region is written again, so its mark must not end. True if it was retained. */
+bool retained_take_back(struct locallog *log, uint32_t region);
+/* The same for many. */
+void retained_take_back_all(struct locallog *log, const struct regionset *regions);
+/* How many more regions fit. */
+uint64_t retained_room(const struct locallog *log);
+/* Some wait only for their turn to be given back. */
+bool retained_are_leaving(const struct locallog *log);
 /* What others wait to copy, what no longer fits and, when it is time, what is older than the hold time; or all. */
 void retained_let_go(struct engine *engine, struct locallog *log, bool everything);
 /*
@@ -46,6 +54,6 @@ void retained_legs_flushed(struct engine *engine, struct locallog *log, int resu
 /* When the next is to be let go, in ms; UINT64_MAX: never. */
 uint64_t retained_deadline(const struct engine *engine, const struct locallog *log);
 /* Forgets them without a word. */
-void retained_drop_all(struct locallog *log);
+void retained_drop_all(const struct engine *engine, struct locallog *log);
 
 #endif

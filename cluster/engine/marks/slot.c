@@ -128,13 +128,14 @@ void slot_ordered(struct engine *engine, struct locallog *log, uint64_t ticket)
 
 void slot_mark(struct locallog *log, uint32_t region)
 {
+	regionset_add(log->marks->slot.needed, region);
 	if (!regionset_contains(log->marks->slot.written, region))
 		log->marks->slot.lacks_marks = true;
 }
 
 static bool has_room(const struct locallog *log)
 {
-	return regionset_count(log->marks->unsettled) <= DISKSLOTS_REGIONS_MAX;
+	return regionset_count(log->marks->slot.needed) <= DISKSLOTS_REGIONS_MAX;
 }
 
 uint64_t slot_update_due_ms(struct engine *engine, struct locallog *log)
@@ -164,7 +165,7 @@ bool slot_covers_marks(const struct engine *engine, const struct locallog *log)
 	       engine->now_ms < marks->slot.lease_ms;
 }
 
-/* All that is not settled, so that the other block is not needed any more. */
+/* All that is needed, so that the other block does not count any more. Marks made ahead too, if they all fit. */
 static void write_slot(struct engine *engine, struct locallog *log)
 {
 	struct slot *slot = &log->marks->slot;
@@ -179,7 +180,10 @@ static void write_slot(struct engine *engine, struct locallog *log)
 	};
 
 	regionset_clear(slot->written);
-	regionset_add_all(slot->written, log->marks->unsettled);
+	regionset_add_all(slot->written,
+			  regionset_count(log->marks->unsettled) <= DISKSLOTS_REGIONS_MAX
+				  ? log->marks->unsettled
+				  : slot->needed);
 	diskslots_block_encode(slot->slots.epoch, slot->written, block);
 	slot->lacks_marks = false;
 	slot->turn = !slot->turn;

@@ -26,6 +26,7 @@ struct slot {
 	uint32_t waits;         /* first writes in a row */
 	uint64_t waited_ms;     /* the last of them */
 
+	struct regionset *needed;  /* marked by the kernel, and not settled */
 	struct regionset *written; /* by the last write that was begun */
 	bool lacks_marks;          /* that the kernel has made since */
 	unsigned int turn;         /* the block that is written next */

@@ -14,6 +14,12 @@
 #define LEFT_LEAST 4
 /* Marks of all streams since it moved: later it has ended, or is slow. */
 #define RUNNING_MOVES 256
+/* Random writes do not get so far. */
+#define CERTAIN_REGIONS 16
+/* A shorter one may go round in a circle, as the writer of a journal does. */
+#define LONG_REGIONS 64
+/* Another one that is no further behind needs the same marks soon. */
+#define FOLLOWER_REGIONS 1024
 
 static uint64_t smaller(uint64_t one, uint64_t other)
 {
@@ -49,10 +55,25 @@ static struct stream *find(struct streams *streams, uint32_t region)
 	return NULL;
 }
 
-static void begin(struct streams *streams, uint32_t region)
+static void begin(struct streams *streams, uint32_t region, uint64_t now_ms)
 {
-	*oldest(streams) =
-		(struct stream){.next = (uint64_t)region + 1, .length = 1, .used = streams->moves};
+	*oldest(streams) = (struct stream){.next = (uint64_t)region + 1,
+					   .length = 1,
+					   .used = streams->moves,
+					   .period_ms = now_ms,
+					   .period_next = region,
+					   .pace = UINT64_MAX};
+}
+
+static void measure_pace(struct stream *stream, uint64_t now_ms)
+{
+	uint64_t passed_ms = now_ms - stream->period_ms;
+
+	if (passed_ms < STREAM_PERIOD_MS)
+		return;
+	stream->pace = (stream->next - stream->period_next) * STREAM_PERIOD_MS / passed_ms;
+	stream->period_ms = now_ms;
+	stream->period_next = stream->next;
 }
 
 static void move(struct stream *stream, uint32_t region, bool known)
@@ -79,7 +100,9 @@ static bool is_running(const struct streams *streams, const struct stream *strea
 
 static uint64_t wanted_by(const struct stream *stream)
 {
-	return (uint64_t)stream->length * AHEAD_FACTOR;
+	uint64_t pace = larger(stream->pace, stream->next - stream->period_next);
+
+	return smaller((uint64_t)stream->length * AHEAD_FACTOR, larger(pace, 2ULL * LEFT_LEAST));
 }
 
 /* The most that one may have, for all that run to find room: who wants less leaves the rest to the others. */
@@ -139,17 +162,19 @@ static bool reach_out(const struct streams *streams, struct stream *stream,
 	return true;
 }
 
-bool streams_follow(struct streams *streams, uint32_t region, const struct regionset *marked,
-		    const struct stream_limits *limits, uint64_t *first, uint64_t *end)
+bool streams_follow(struct streams *streams, uint32_t region, uint64_t now_ms,
+		    const struct regionset *marked, const struct stream_limits *limits,
+		    uint64_t *first, uint64_t *end)
 {
 	struct stream *stream = find(streams, region);
 
 	streams->moves++;
 	if (!stream) {
-		begin(streams, region);
+		begin(streams, region, now_ms);
 		return false;
 	}
 	stream->used = streams->moves;
+	measure_pace(stream, now_ms);
 	if (region >= stream->next)
 		move(stream, region, regionset_contains(marked, region));
 	else if (precedes(stream, region))
@@ -165,6 +190,42 @@ bool streams_top_up(struct streams *streams, const struct regionset *marked,
 	for (size_t i = 0; i < STREAM_COUNT; i++)
 		if (is_running(streams, &streams->slots[i]) &&
 		    reach_out(streams, &streams->slots[i], marked, limits, 6, first, end))
+			return true;
+	return false;
+}
+
+static bool is_between(const struct stream *stream, uint64_t first, uint64_t end, uint64_t now_ms)
+{
+	return stream->next >= first && stream->next < end &&
+	       now_ms < stream->period_ms + 4ULL * STREAM_PERIOD_MS;
+}
+
+bool streams_passed(struct streams *streams, uint32_t region, uint64_t now_ms, uint64_t *first,
+		    uint64_t *end)
+{
+	struct stream *stream = find(streams, region);
+
+	/* Without marks ahead, a writer that does return would wait for each region again. */
+	if (!stream || stream->ahead <= stream->next ||
+	    stream->length <= LONG_REGIONS + DISORDER_REGIONS ||
+	    stream->next < stream->passed + DISORDER_REGIONS + LEFT_LEAST)
+		return false;
+	stream->passed = *end = stream->next - DISORDER_REGIONS;
+	/* Also some that it passed earlier, because the kernel may have held them until now. */
+	*first = *end - smaller(LONG_REGIONS, stream->length - LONG_REGIONS - DISORDER_REGIONS);
+	for (size_t i = 0; i < STREAM_COUNT; i++)
+		if (streams->slots[i].length > 1 &&
+		    is_between(&streams->slots[i], *end - smaller(*end, FOLLOWER_REGIONS),
+			       stream->next, now_ms))
+			return false;
+	return true;
+}
+
+bool streams_cross(const struct streams *streams, uint64_t first, uint64_t end, uint64_t now_ms)
+{
+	for (size_t i = 0; i < STREAM_COUNT; i++)
+		if (streams->slots[i].length >= CERTAIN_REGIONS &&
+		    is_between(&streams->slots[i], first, end + 1, now_ms))
 			return true;
 	return false;
 }

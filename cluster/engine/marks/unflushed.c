@@ -48,10 +48,10 @@ bool unflushed_contains(const struct unflushed *unflushed, uint32_t region)
 	       regionset_contains(unflushed->begun, region);
 }
 
-void unflushed_add_written(struct unflushed *unflushed, uint32_t region)
+void unflushed_add_written(struct unflushed *unflushed, const struct regionset *regions)
 {
-	regionset_add(unflushed->waiting, region);
-	unflushed->has_writes = true;
+	regionset_add_all(unflushed->waiting, regions);
+	unflushed->has_writes = unflushed->has_writes || !regionset_is_empty(regions);
 }
 
 bool unflushed_remove(struct unflushed *unflushed, uint32_t region)

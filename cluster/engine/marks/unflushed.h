@@ -44,8 +44,8 @@ void unflushed_forget(struct unflushed *unflushed);
 /* Might a write that ended at that time be lost? */
 bool unflushed_may_lose(const struct engine *engine, const struct locallog *log, uint64_t ended_ms);
 bool unflushed_contains(const struct unflushed *unflushed, uint32_t region);
-/* Its writes have ended. */
-void unflushed_add_written(struct unflushed *unflushed, uint32_t region);
+/* Their writes have ended. */
+void unflushed_add_written(struct unflushed *unflushed, const struct regionset *regions);
 /* True when it was there. */
 bool unflushed_remove(struct unflushed *unflushed, uint32_t region);
 uint64_t unflushed_count(const struct unflushed *unflushed);

@@ -7,7 +7,7 @@
 
 struct engine;
 struct locallog;
-struct regionset;
+struct marks;
 struct wire_op;
 
 /* An OP_UPDATE or OP_WORK; returns its ticket. */
@@ -21,6 +21,10 @@ uint64_t updates_send_by(struct engine *engine, struct locallog *log, struct wir
  */
 void updates_await(struct locallog *log, uint64_t ticket, uint64_t position,
 		   const uint32_t *regions, uint32_t region_count);
+/* The same for all regions that are claimed. */
+void updates_await_claimed(struct locallog *log, uint64_t ticket, uint64_t position);
+/* Forgets the oldest of what is waited for. */
+void updates_drop_first(struct marks *marks);
 /* The marks of an operation that is sent next: claimed from here on, and waited for. */
 void updates_claim(struct locallog *log, const struct wire_op *op);
 

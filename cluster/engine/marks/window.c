@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Slots in a list by age, found through a hash of chains over the same slots. */
 #include "cluster/engine/marks/window.h"
 
 #include <assert.h>
@@ -7,191 +6,178 @@
 
 #include "common/memory.h"
 
-#define NO_SLOT     UINT32_MAX
-#define FIRST_SLOTS 4
+#define GENERATIONS_MAX 24
 
-struct slot {
-	uint32_t region;
-	uint32_t older, newer; /* in the list by age; `older` links the free ones */
-	uint32_t chain;        /* next slot of the same bucket */
-	uint64_t since_ms : 62;
-	uint64_t place : 2; /* enum window_place */
+struct generation {
+	struct regionset *regions;
+	uint64_t first_ms, last_ms;
 };
 
 struct window {
-	uint32_t capacity, count, ahead_count;
-	uint32_t slot_count; /* a power of two; there are twice as many buckets */
-	uint32_t oldest, newest, free;
-	uint32_t *buckets;
-	struct slot *slots;
+	uint64_t span_ms, newcomers_max;
+	struct regionset *all;
+	uint64_t count;
+	/* Oldest first. None is empty, and no two share a region. */
+	struct generation generations[GENERATIONS_MAX];
+	size_t generation_count;
+	uint64_t newcomers; /* that the newest one has added to `all` */
 };
 
-static uint32_t *bucket_of(const struct window *window, uint32_t region)
-{
-	return &window->buckets[(region * 2654435769U >> 7) & (2 * window->slot_count - 1)];
-}
-
-static void chain(struct window *window, uint32_t index)
-{
-	uint32_t *bucket = bucket_of(window, window->slots[index].region);
-
-	window->slots[index].chain = *bucket;
-	*bucket = index;
-}
-
-static void grow(struct window *window, uint32_t slot_count)
-{
-	assert(window->count == window->slot_count);
-	window->slot_count = slot_count;
-	window->slots = memory_resize(window->slots, slot_count * sizeof(struct slot));
-	window->buckets = memory_resize(window->buckets, sizeof(uint32_t) * 2 * slot_count);
-	for (uint32_t i = 0; i < 2 * slot_count; i++)
-		window->buckets[i] = NO_SLOT;
-	for (uint32_t i = 0; i < window->count; i++)
-		chain(window, i);
-	for (uint32_t i = window->count; i < slot_count; i++) {
-		window->slots[i].older = window->free;
-		window->free = i;
-	}
-}
-
-struct window *window_new(uint32_t capacity)
+struct window *window_new(void)
 {
 	struct window *window = memory_new(1, sizeof(*window));
 
-	window->capacity = capacity;
-	window->oldest = window->newest = window->free = NO_SLOT;
-	grow(window, FIRST_SLOTS);
+	window->all = regionset_new();
 	return window;
 }
 
 void window_free(struct window *window)
 {
-	if (!window)
-		return;
-	free(window->slots);
-	free(window->buckets);
+	window_clear(window);
+	regionset_free(window->all);
 	free(window);
 }
 
-uint32_t window_capacity(const struct window *window)
+void window_size_generations(struct window *window, uint64_t span_ms, uint64_t regions)
 {
-	return window->capacity;
+	window->span_ms = span_ms;
+	window->newcomers_max = regions;
 }
 
-void window_resize(struct window *window, uint32_t capacity)
+const struct regionset *window_regions(const struct window *window)
 {
-	window->capacity = capacity > window->count ? capacity : window->count;
+	return window->all;
 }
 
-static uint32_t find(const struct window *window, uint32_t region)
-{
-	uint32_t slot = *bucket_of(window, region);
-
-	while (slot != NO_SLOT && window->slots[slot].region != region)
-		slot = window->slots[slot].chain;
-	return slot;
-}
-
-void window_add(struct window *window, uint32_t region, enum window_place place, uint64_t now_ms)
-{
-	uint32_t index;
-
-	assert(!window_is_full(window) && find(window, region) == NO_SLOT);
-	if (window->free == NO_SLOT)
-		grow(window, 2 * window->slot_count);
-	index = window->free;
-	window->free = window->slots[index].older;
-	window->slots[index] = (struct slot){.region = region,
-					     .older = window->newest,
-					     .newer = NO_SLOT,
-					     .since_ms = now_ms,
-					     .place = place};
-	chain(window, index);
-	if (window->newest != NO_SLOT)
-		window->slots[window->newest].newer = index;
-	else
-		window->oldest = index;
-	window->newest = index;
-	window->count++;
-	window->ahead_count += place == WINDOW_AHEAD;
-}
-
-static void unchain(struct window *window, uint32_t index)
-{
-	uint32_t *at = bucket_of(window, window->slots[index].region);
-
-	while (*at != index)
-		at = &window->slots[*at].chain;
-	*at = window->slots[index].chain;
-}
-
-enum window_place window_remove(struct window *window, uint32_t region)
-{
-	uint32_t index = find(window, region);
-	struct slot *slot;
-
-	if (index == NO_SLOT)
-		return WINDOW_NOT_IN;
-	unchain(window, index);
-	slot = &window->slots[index];
-	if (slot->older != NO_SLOT)
-		window->slots[slot->older].newer = slot->newer;
-	else
-		window->oldest = slot->newer;
-	if (slot->newer != NO_SLOT)
-		window->slots[slot->newer].older = slot->older;
-	else
-		window->newest = slot->older;
-	slot->older = window->free;
-	window->free = index;
-	window->count--;
-	window->ahead_count -= slot->place == WINDOW_AHEAD;
-	return slot->place;
-}
-
-bool window_contains(const struct window *window, uint32_t region)
-{
-	return find(window, region) != NO_SLOT;
-}
-
-bool window_is_full(const struct window *window)
-{
-	return window->count == window->capacity;
-}
-
-uint32_t window_count(const struct window *window)
+uint64_t window_count(const struct window *window)
 {
 	return window->count;
 }
 
-void window_collect(const struct window *window, struct regionset *set)
+static void drop_empty(struct window *window)
 {
-	for (uint32_t slot = window->oldest; slot != NO_SLOT; slot = window->slots[slot].newer)
-		(void)regionset_add(set, window->slots[slot].region);
+	size_t kept = 0;
+
+	for (size_t i = 0; i < window->generation_count; i++)
+		if (regionset_is_empty(window->generations[i].regions))
+			regionset_free(window->generations[i].regions);
+		else
+			window->generations[kept++] = window->generations[i];
+	window->generation_count = kept;
 }
 
-bool window_has_ahead(const struct window *window)
+/* The generation that takes regions now. The caller gives it some. */
+static struct generation *newest(struct window *window, uint64_t now_ms)
 {
-	return window->ahead_count > 0;
+	struct generation *generations = window->generations;
+
+	if (window->generation_count == 0 || window->newcomers >= window->newcomers_max ||
+	    now_ms > generations[window->generation_count - 1].first_ms + window->span_ms) {
+		if (window->generation_count == GENERATIONS_MAX) {
+			regionset_add_all(generations[1].regions, generations[0].regions);
+			regionset_clear(generations[0].regions);
+			drop_empty(window);
+		}
+		generations[window->generation_count++] =
+			(struct generation){.regions = regionset_new(), .first_ms = now_ms};
+		window->newcomers = 0;
+	}
+	generations[window->generation_count - 1].last_ms = now_ms;
+	return &generations[window->generation_count - 1];
 }
 
-uint32_t window_list_ahead(const struct window *window, uint32_t *regions, uint32_t most)
+void window_add(struct window *window, const struct regionset *regions, uint64_t now_ms)
 {
-	uint32_t count = 0;
+	uint64_t before = window->count;
 
-	for (uint32_t slot = window->oldest; slot != NO_SLOT && count < most;
-	     slot = window->slots[slot].newer)
-		if (window->slots[slot].place == WINDOW_AHEAD)
-			regions[count++] = window->slots[slot].region;
-	return count;
+	if (regionset_is_empty(regions))
+		return;
+	regionset_add_all(newest(window, now_ms)->regions, regions);
+	for (size_t i = 0; i + 1 < window->generation_count; i++)
+		regionset_remove_all(window->generations[i].regions, regions);
+	drop_empty(window);
+	regionset_add_all(window->all, regions);
+	window->count = regionset_count(window->all);
+	window->newcomers += window->count - before;
 }
 
-bool window_oldest(const struct window *window, uint32_t *region, uint64_t *since_ms)
+void window_touch(struct window *window, uint32_t region, uint32_t extent_regions, uint64_t now_ms)
 {
-	if (window->oldest == NO_SLOT)
+	struct regionset *regions = newest(window, now_ms)->regions;
+	uint64_t first = region - region % extent_regions;
+	uint64_t end = first + extent_regions;
+
+	if (!regionset_add(regions, region))
+		return;
+	if (regionset_add(window->all, region)) {
+		window->count++;
+		window->newcomers++;
+		return;
+	}
+	if (regionset_count_range(window->all, first, end) < extent_regions) {
+		for (size_t i = 0; i + 1 < window->generation_count; i++)
+			regionset_remove(window->generations[i].regions, region);
+	} else {
+		regionset_add_range(regions, first, end);
+		for (size_t i = 0; i + 1 < window->generation_count; i++)
+			regionset_remove_range(window->generations[i].regions, first, end);
+	}
+	drop_empty(window);
+}
+
+void window_remove(struct window *window, const struct regionset *regions)
+{
+	if (!regionset_overlaps(window->all, regions))
+		return;
+	for (size_t i = 0; i < window->generation_count; i++)
+		regionset_remove_all(window->generations[i].regions, regions);
+	drop_empty(window);
+	regionset_remove_all(window->all, regions);
+	window->count = regionset_count(window->all);
+}
+
+void window_clear(struct window *window)
+{
+	while (window->generation_count > 0)
+		regionset_free(window->generations[--window->generation_count].regions);
+	regionset_clear(window->all);
+	window->count = 0;
+}
+
+bool window_oldest(const struct window *window, uint64_t *first_ms, uint64_t *last_ms)
+{
+	if (window->generation_count == 0)
 		return false;
-	*region = window->slots[window->oldest].region;
-	*since_ms = window->slots[window->oldest].since_ms;
+	*first_ms = window->generations[0].first_ms;
+	*last_ms = window->generations[0].last_ms;
 	return true;
+}
+
+/* The end of the shortest range from 0 that has `count` members. */
+static uint64_t end_of_lowest(const struct regionset *set, uint64_t count)
+{
+	uint64_t low = 0, high = UINT64_C(1) << 32;
+
+	while (low < high) {
+		uint64_t middle = low + (high - low) / 2;
+
+		if (regionset_count_range(set, 0, middle) < count)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+struct regionset *window_take_oldest(struct window *window, uint64_t most)
+{
+	const struct regionset *oldest = window->generations[0].regions;
+	struct regionset *taken;
+
+	assert(window->generation_count > 0);
+	taken = regionset_count(oldest) <= most ? regionset_copy(oldest)
+						: regionset_part(oldest, regionset_next(oldest, 0),
+								 end_of_lowest(oldest, most));
+	window_remove(window, taken);
+	return taken;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The activity window: regions whose mark is kept after the kernel cleared
- * them, or made before it asks, oldest first out. It allocates only when it has more regions than ever before.
+ * The activity window: regions whose mark is kept after the kernel cleared them, or made before it asks, oldest first out.
+ * It may have millions, so it keeps no time for each: regions that came in at about the same time form a generation.
  */
 #ifndef CLOGD_CLUSTER_WINDOW_H
 #define CLOGD_CLUSTER_WINDOW_H
@@ -13,31 +13,24 @@
 
 struct window;
 
-/* Why a region is in. */
-enum window_place {
-	WINDOW_NOT_IN,
-	WINDOW_CLEARED,
-	WINDOW_AHEAD, /* not written yet */
-};
-
-struct window *window_new(uint32_t capacity);
+struct window *window_new(void);
 void window_free(struct window *window);
-uint32_t window_capacity(const struct window *window);
-/* It does not shrink below the number of regions that it has. */
-void window_resize(struct window *window, uint32_t capacity);
-/* Adds a region as the newest; it must not be in, and the window must not be full. */
-void window_add(struct window *window, uint32_t region, enum window_place place, uint64_t now_ms);
-/* Returns the place that it had. */
-enum window_place window_remove(struct window *window, uint32_t region);
-bool window_contains(const struct window *window, uint32_t region);
-bool window_is_full(const struct window *window);
-uint32_t window_count(const struct window *window);
-/* Adds all its regions to the set. */
-void window_collect(const struct window *window, struct regionset *set);
-bool window_has_ahead(const struct window *window);
-/* Lists up to `most` of the regions that are WINDOW_AHEAD; returns how many. */
-uint32_t window_list_ahead(const struct window *window, uint32_t *regions, uint32_t most);
-/* The oldest region and when it came in; false when empty. */
-bool window_oldest(const struct window *window, uint32_t *region, uint64_t *since_ms);
+/* A generation takes regions for `span_ms`, or until it has brought so many new ones. */
+void window_size_generations(struct window *window, uint64_t span_ms, uint64_t regions);
+const struct regionset *window_regions(const struct window *window);
+/* The number of regions, without the cost of counting a set. */
+uint64_t window_count(const struct window *window);
+
+/* These regions are the newest now, whether they were in or not. */
+void window_add(struct window *window, const struct regionset *regions, uint64_t now_ms);
+/* The same for one region. If its whole aligned extent is in, all of that is the newest now. */
+void window_touch(struct window *window, uint32_t region, uint32_t extent_regions, uint64_t now_ms);
+void window_remove(struct window *window, const struct regionset *regions);
+void window_clear(struct window *window);
+
+/* When the oldest generation got its first region, and its last one. False: the window is empty. */
+bool window_oldest(const struct window *window, uint64_t *first_ms, uint64_t *last_ms);
+/* Removes up to `most` regions of that generation, and returns them as a set for the caller to free. */
+struct regionset *window_take_oldest(struct window *window, uint64_t most);
 
 #endif

@@ -288,9 +288,12 @@ struct engine_settings {
 	/* differs between two starts of a daemon (join ids are drawn from it) */
 	uint64_t join_seed;
 	uint32_t window_regions;     /* retained marks a log and node: 0 retains nothing */
+	bool window_adapts;          /* that is a limit only where writes wait for a resync */
 	uint32_t crash_resync_ms;    /* or more, as many as are resynced in this time */
 	uint32_t hold_ms;            /* a retained mark is let go after this */
 	uint32_t mark_ahead_regions; /* 0: none */
+	uint32_t extent_sectors;     /* the most that one first write marks; a power of two */
+	uint32_t widen_after_writes; /* first writes in half a second that double that width */
 	uint32_t
 		slot_after_writes; /* first writes in a row, until the node uses its slot; 0: never */
 	uint32_t recovery_batch;   /* regions handed out at once, 1 .. 1024 */

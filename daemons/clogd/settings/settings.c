@@ -28,12 +28,12 @@ const struct setting settings[SETTINGS_COUNT] = {
 	 .kind = SETTING_SWITCH, .bare = true},
 	{"node-id", "N", "node ID, with --standalone only", MEMBER(node), .kind = SETTING_NUMBER,
 	 .least = 1, .most = UINT32_MAX},
-	{"window", "N",
-	 "regions per log kept dirty after their last write\n(retained regions); 0: none",
-	 MEMBER(engine.window_regions), .kind = SETTING_NUMBER, .most = ENGINE_WINDOW_MAX},
+	{"window", "N|auto",
+	 "most regions per log kept dirty after their last\nwrite (retained regions); 0: none",
+	 MEMBER(engine.window_regions), .kind = SETTING_WINDOW, .most = ENGINE_WINDOW_MAX},
 	{"hold", "TIME", "how long they are retained", MEMBER(engine.hold_ms), .kind = SETTING_MS,
 	 .most = 3600 * 1000},
-	{"crash-resync", "TIME", "retain more regions: as many as are resynced in\nthis time",
+	{"crash-resync", "TIME", "retain as many regions as are resynced in\nthis time",
 	 MEMBER(engine.crash_resync_ms), .kind = SETTING_MS, .most = 3600 * 1000},
 	{"mark-ahead", "N", "regions marked ahead of a sequential writer;\n0: none",
 	 MEMBER(engine.mark_ahead_regions), .kind = SETTING_NUMBER, .most = 1024},
@@ -192,6 +192,21 @@ static bool set_number(const struct setting *setting, const char *text, uint32_t
 	return true;
 }
 
+static bool set_window(const struct setting *setting, const char *text,
+		       struct engine_settings *engine, char *why)
+{
+	bool adapts = quantity_is_word(text, "auto");
+	struct engine_settings defaults;
+
+	engine_settings_init(&defaults);
+	if (adapts)
+		engine->window_regions = defaults.window_regions;
+	else if (!set_number(setting, text, &engine->window_regions, why))
+		return false;
+	engine->window_adapts = adapts;
+	return true;
+}
+
 static bool set_switch(const char *text, bool *on, char *why)
 {
 	static const char *const words[] = {"off",  "on", "no", "yes",      "false",
@@ -238,6 +253,8 @@ bool setting_set(const struct setting *setting, const char *text, struct options
 	case SETTING_BYTES:
 	case SETTING_MS:
 		return set_number(setting, text, member, why);
+	case SETTING_WINDOW:
+		return set_window(setting, text, &options->engine, why);
 	case SETTING_RATE:
 		return rate_parse_limit(text, member) || wrong(text, RATE_LIMIT_WORDS, why);
 	case SETTING_SWITCH:
@@ -282,6 +299,13 @@ void setting_show(const struct setting *setting, const struct options *options, 
 	switch (setting->kind) {
 	case SETTING_NUMBER:
 		(void)snprintf(text, SETTING_TEXT_SIZE, "%" PRIu32, *(const uint32_t *)value);
+		break;
+	case SETTING_WINDOW:
+		if (options->engine.window_adapts)
+			(void)snprintf(text, SETTING_TEXT_SIZE, "auto");
+		else
+			(void)snprintf(text, SETTING_TEXT_SIZE, "%" PRIu32,
+				       *(const uint32_t *)value);
 		break;
 	case SETTING_BYTES:
 		size_show(text, *(const uint32_t *)value);

@@ -17,6 +17,7 @@ enum setting_kind {
 	SETTING_NUMBER, /* uint32_t, from `least` to `most` */
 	SETTING_BYTES,  /* the same, also with a unit: "8M" */
 	SETTING_MS,     /* the same in milliseconds, or with a unit: "5s" */
+	SETTING_WINDOW, /* a number, or "auto": also sets engine.window_adapts */
 	SETTING_RATE,   /* uint64_t, a limit: rate_text.h */
 	SETTING_SWITCH, /* bool: on or off, yes or no, true or false */
 	SETTING_LEVEL,  /* int, syslog's */

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Mirrors of the same two legs, made, copied and removed by the same calls: clogd's, and what people could use instead."""
+import re
 import time
 from typing import Sequence
 
@@ -15,6 +16,7 @@ from lablib.programs.kernel_module import load_module
 
 PATHS = tuple(f"/dev/mapper/bench-{leg}" for leg in LEGS)
 MODULES = ("dm-zero",)                  # clogd uses it while a leg is missing
+SMALL_RESYNC_S = 3                      # until the slot of a dead node is read, and a small resync is over
 
 
 def make_legs(node: Node, write_ms: int) -> None:
@@ -46,6 +48,7 @@ class Contender:
     idents: Sequence[int] = (1, 2, 3)   # of the nodes that have the mirror
     goes_on_without_a_leg = True        # with no help
     parts: Sequence[str] = ("hot", "reading", "wide", "copying")   # of contest.PARTS, in which it is measured
+    widest_gb = 1024                    # that each node writes in the part "wide"
     path = "/dev/mapper/m"
     # Ends when the resync does. One process: to start one for each look would take the node's processor from the writers.
     wait_command = "dmsetup wait m 0"
@@ -67,6 +70,10 @@ class Contender:
     def is_in_sync(self) -> bool:
         raise NotImplementedError
 
+    def bytes_to_resync(self) -> int:
+        """The last node, the only one that wrote, has just lost its power. Does not wait for the end of the resync."""
+        raise NotImplementedError
+
     def remove(self) -> None:
         self.lab.each(lambda node: node.dm_remove("m"), self.nodes)
 
@@ -85,7 +92,7 @@ class CoreLog(Contender):
 
 class Clogd(Contender):
     name, label = "clogd", "clogd"
-    parts: Sequence[str] = (*Contender.parts, "neighbor")
+    parts: Sequence[str] = (*Contender.parts, "neighbor", "crash")
     options = ""
     log = "clustered-disk"
     region_sectors = 1024
@@ -114,10 +121,23 @@ class Clogd(Contender):
         status = self.mirror.status(self.nodes[0])
         return status["in_sync"] == status["regions"]
 
+    def bytes_to_resync(self) -> int:
+        """What is resynced already, and what is left. Copies that are not reported yet count twice: some hundred at most."""
+        def regions() -> int:
+            statuses = [self.mirror.status(node) for node in survivors]
+            return (statuses[0]["regions"] - statuses[0]["in_sync"]
+                    + sum(status["counters"]["regions_recovered"] for status in statuses))
+
+        survivors = self.nodes[:-1]
+        self.lab.wait_quorate([node.ident for node in survivors])
+        wait_until(lambda: regions() > 0, "the survivors know what to resync")
+        time.sleep(SMALL_RESYNC_S)
+        return regions() * self.region_sectors * 512
+
 
 class ClogdWithModule(Clogd):
     name, label = "module", "clogd with dm-log-clogd"
-    parts = Contender.parts
+    parts: Sequence[str] = (*Contender.parts, "crash")
     kernel_log = "clogd"
 
     def start(self) -> None:
@@ -126,7 +146,7 @@ class ClogdWithModule(Clogd):
 
 
 class LabelledClogd(Clogd):
-    name, label, parts = "labelled", "clogd, labelled", ("hot", "reading", "wide")
+    name, label, parts = "labelled", "clogd, labelled", ("hot", "reading", "wide", "crash")
 
     def create(self, in_sync: bool) -> None:
         self.mirror = LabelledMirror(self.lab, "m", PATHS).create("--force", *(["--nosync"] if in_sync else []))
@@ -135,6 +155,15 @@ class LabelledClogd(Clogd):
 
     def remove(self) -> None:
         must(self.nodes[0], "destroy", "--force", "m")
+
+
+class LabelledClogdWithModule(LabelledClogd):
+    """clogctl uses the module where it is loaded."""
+    name, label = "labelled-module", "clogd, labelled, with dm-log-clogd"
+
+    def start(self) -> None:
+        load_module(self.lab, self.nodes)
+        super().start()
 
 
 class ClogdWithoutLogDevice(Clogd):
@@ -148,19 +177,16 @@ class ClogdWithoutSlots(Clogd):
     options = "--slots off"
 
 
-class ClogdWithLargeWindow(Clogd):
-    name, label, parts = "window", "clogd, crash-resync = hold = 60s", ("wide",)
-    options = "--crash-resync 60s --hold 60s"
-
-
-class ClogdWithLargeRegions(ClogdWithModule):
-    name, label, parts = "regions", "clogd with dm-log-clogd, regions of 128 MiB", ("wide",)
-    region_sectors = 128 * 2048
+class ClogdWithFixedWindow(Clogd):
+    """As with LVM's tables."""
+    name, label, parts = "window", "clogd, window = 1024", ("wide",)
+    options = "--window 1024"
 
 
 class OldCmirrord(Contender):
     """Without dmeventd, which takes out a leg that has failed."""
     name, label = "cmirrord", "cmirrord"
+    widest_gb = 100
     goes_on_without_a_leg = False
 
     def start(self) -> None:
@@ -180,6 +206,7 @@ class OldCmirrord(Contender):
 
 class ClusterMd(Contender):
     name, label = "md", "Cluster MD"
+    parts = (*Contender.parts, "crash")
     path = "/dev/md0"
     wait_command = f"mdadm --wait {path}"
 
@@ -200,6 +227,12 @@ class ClusterMd(Contender):
     def is_in_sync(self) -> bool:
         return "resync" not in self.nodes[0].run("cat /proc/mdstat").out
 
+    def bytes_to_resync(self) -> int:
+        """From the bitmaps of all nodes, before the survivors notice the death and begin to clear them."""
+        bitmaps = self.nodes[0].run(f"mdadm --examine-bitmap {PATHS[0]}").out
+        (size, unit), = set(re.findall(r"Chunksize : (\d+) ([KMG])B", bitmaps))
+        return sum(map(int, re.findall(r"(\d+) dirty", bitmaps))) * int(size) * 1024 ** ("KMG".index(unit) + 1)
+
     def remove(self) -> None:
         for node in reversed(self.nodes):
             node.run(f"mdadm --stop --quiet {self.path}")
@@ -207,5 +240,5 @@ class ClusterMd(Contender):
             self.nodes[0].run(f"mdadm --zero-superblock {path}", check=False)     # a leg that has failed keeps it
 
 
-CONTENDERS = (CoreLog, Clogd, LabelledClogd, ClogdWithModule, ClogdWithoutSlots, ClogdWithoutLogDevice,
-              ClogdWithLargeWindow, ClogdWithLargeRegions, ClusterMd, OldCmirrord)
+CONTENDERS = (CoreLog, Clogd, LabelledClogd, ClogdWithModule, LabelledClogdWithModule, ClogdWithoutSlots,
+              ClogdWithoutLogDevice, ClogdWithFixedWindow, ClusterMd, OldCmirrord)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""4 KiB reads and writes of cluster mirrors: in sync, during a complete resync, and with a leg missing."""
+"""4 KiB reads and writes of cluster mirrors: in sync, during a complete resync, with a leg missing, and up to a crash."""
 import math
 import time
 from dataclasses import dataclass, field
@@ -17,21 +17,29 @@ from .report import middle, spread, table
 from .writers import Load, PausedWriters, PreparedWriters, Writers, Written
 
 LEG_MB = 1024
-DISKS = {"leg0": f"{LEG_MB}M", "leg1": f"{LEG_MB}M", "log": "1M"}
+DISKS = {"leg0": f"{LEG_MB}M", "leg1": f"{LEG_MB}M", "log": "2M"}
 HOT_MB = 20             # of each node, its own
-WIDE_GB = (4, 100)      # the same
+# The same in GB, with the seconds that are not counted, because all mirrors are still marking.
+WIDE_GB = {4: 6, 100: 12, 1024: 45}
+FIRST_S = 5             # of these, reported by themselves
+COOL_S = 15             # until no mirror has marks of the last load
+CRASH_AFTER_S = 15      # longer than any mirror keeps a mark
 WARM_S = 1              # not counted: first writes are another matter
 TURN_S = 0.25           # of a mirror, and of the reference; shorter than any mirror retains marks
 WRITE_MS = 10           # of the legs that are copied: as slow as disks, so that it takes a while
 COPY_TIMEOUT_S = 180
 SETTLE_S = 10           # after a leg has failed
 
-# Writes to what is used all the time, reads, scattered writes, and writes during a resync of this or another mirror.
-PARTS = ("hot", "reading", "wide", "copying", "neighbor")
+# Writes to what is used all the time, reads, scattered writes, writes during a resync of this or another mirror, and what a
+# crash costs.
+PARTS = ("hot", "reading", "wide", "copying", "neighbor", "crash")
 LOADS = (Load(1, 1), Load(1, 8), Load(3, 1), Load(3, 8))
 SEQUENTIAL = (Load(1, 1, "write"), Load(1, 8, "write"))
 READING = (Load(1, 1, "randread"), Load(1, 8, "randread"))
 LEAST_AND_MOST = (LOADS[0], LOADS[-1])
+# With the GB across which one node writes.
+BEFORE_A_CRASH = {"10 per second, 100 GB": (Load(1, 1, per_second=10), 100), "sequential": (SEQUENTIAL[0], 100),
+                  "random, 4 GB": (LOADS[0], 4), "random, 100 GB": (LOADS[0], 100)}
 
 
 @dataclass
@@ -79,6 +87,8 @@ class Contest:
             self._write_while_copying(contender)
         if "neighbor" in parts:
             self._write_beside_a_resync(contender)
+        if "crash" in parts:
+            self._crash(contender)
         contender.stop()
         self.say(f"{contender.label} is done")
 
@@ -127,13 +137,41 @@ class Contest:
         remove_reference(reference)
         self._remove(contender)
 
-    def _write_widely(self, contender: Contender) -> None:
-        size_mb = self.lab.node_count * max(WIDE_GB) * 1024 + LEG_MB
+    def _create_wide(self, contender: Contender, gigabytes: int) -> None:
+        """With room for that much on each node, behind the part of the legs that keeps data."""
+        size_mb = self.lab.node_count * gigabytes * 1024 + 2 * LEG_MB
         self.lab.each(lambda node: make_wide_legs(node, size_mb), contender.nodes)
         contender.create(in_sync=True)
-        for gigabytes in WIDE_GB:
-            self._measure(f"across {gigabytes} GB", contender, gigabytes * 1024, LEAST_AND_MOST)
+
+    def _write_widely(self, contender: Contender) -> None:
+        self._create_wide(contender, contender.widest_gb)
+        for load in self._loads(contender, LEAST_AND_MOST):
+            self._note(f"across {HOT_MB} MB", contender, load,
+                       Writers(contender, load, HOT_MB, self.seconds, WARM_S, LEG_MB).end())
+            for gigabytes, warm_s in WIDE_GB.items():
+                if gigabytes > contender.widest_gb:
+                    continue
+                time.sleep(COOL_S)
+                what = f"across {gigabytes} GB"
+                writers = Writers(contender, load, gigabytes * 1024, self.seconds, warm_s, LEG_MB)
+                writers.await_begin()
+                self.results.add(f"{what}, first {FIRST_S} s: writes per second", contender, load.name, writers.watch(FIRST_S))
+                self._note(what, contender, load, writers.end())
         self._remove(contender)
+
+    def _crash(self, contender: Contender) -> None:
+        """Afterwards all nodes start anew: the resync would take long, and Cluster MD would wait for fencing."""
+        for name, (load, gigabytes) in BEFORE_A_CRASH.items():
+            self._create_wide(contender, gigabytes)
+            victim = contender.nodes[-1]
+            writers = Writers(contender, load, gigabytes * 1024, 10 * CRASH_AFTER_S, offset_mb=LEG_MB, nodes=[victim])
+            writers.await_begin()
+            self.results.add("before a crash: writes per second", contender, name, writers.watch(CRASH_AFTER_S))
+            victim.power_off()
+            self.results.add("resynced after a crash, MiB", contender, name, contender.bytes_to_resync() / 2**20)
+            self.lab.power_off()
+            self.lab.reset()
+            contender.start()
 
     def _remove(self, contender: Contender) -> None:
         contender.remove()

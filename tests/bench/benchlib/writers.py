@@ -3,7 +3,8 @@
 import signal
 import time
 from dataclasses import dataclass
-from typing import NamedTuple
+from functools import cached_property
+from typing import NamedTuple, Sequence
 
 from lablib.clustered import ClusterMirror, wait_until
 from lablib.node import Node
@@ -20,6 +21,7 @@ class Load:
     nodes: int
     jobs: int
     pattern: str = "randwrite"
+    per_second: int = 0     # of each job; 0: as many as it can
 
     @property
     def name(self) -> str:
@@ -35,12 +37,15 @@ class Written(NamedTuple):
 class Writers:
     """Each node has a part of the mirror: nobody says which of two writes to one block at one time is the last."""
 
-    def __init__(self, mirror: Contender | ClusterMirror, load: Load, size_mb: int, runtime_s: float, warm_s: int = 0) -> None:
+    def __init__(self, mirror: Contender | ClusterMirror, load: Load, size_mb: int, runtime_s: float, warm_s: int = 0,
+                 offset_mb: int = 0, nodes: Sequence[Node] = ()) -> None:
         self.lab = mirror.lab
         self.path = mirror.path
-        self.nodes = mirror.nodes[:load.nodes]
+        self.jobs = load.jobs
+        self.nodes = list(nodes) or mirror.nodes[:load.nodes]
         self.handles = [self._start(node, rw=load.pattern, numjobs=load.jobs, thread=1, norandommap=1, ramp_time=warm_s,
-                                    offset=f"{place * size_mb}M", size=f"{size_mb}M", runtime=runtime_s)
+                                    offset=f"{offset_mb + place * size_mb}M", size=f"{size_mb}M", runtime=runtime_s,
+                                    rate_iops=load.per_second or None)
                         for place, node in enumerate(self.nodes)]
 
     def _start(self, node: Node, **options) -> FioHandle:
@@ -51,6 +56,28 @@ class Writers:
         for result, handle in zip(results, self.handles):
             assert not result.error, f"fio failed with error {result.error}: {handle.handle.wait(check=False).err}"
         return results
+
+    @cached_property
+    def numbers(self) -> dict[int, str]:
+        return {node.ident: node.run(f"stat -L -c %Hr:%Lr {self.path}").out.strip() for node in self.nodes}
+
+    def _counts(self) -> list[int]:
+        """Of each node's reads and writes."""
+        def count(node: Node) -> int:
+            stat = node.run(f"read -r stat </sys/dev/block/{self.numbers[node.ident]}/stat && echo $stat").out.split()
+            return int(stat[0]) + int(stat[4])
+
+        return self.lab.each(count, self.nodes)
+
+    def await_begin(self) -> None:
+        at_first = self._counts()
+        wait_until(lambda: all(now > before + 10 * self.jobs for now, before in zip(self._counts(), at_first)), "fio has begun")
+
+    def watch(self, seconds: float) -> float:
+        """Reads and writes per second of all, from now on."""
+        before, begun = sum(self._counts()), time.monotonic()
+        time.sleep(seconds)
+        return (sum(self._counts()) - before) / (time.monotonic() - begun)
 
     def end(self, early: bool = False) -> Written:
         jobs = [result.job["write"] for result in self._wait(early)]
@@ -80,23 +107,13 @@ class PausedWriters(Writers):
 
     def __init__(self, mirror: Contender | ClusterMirror, load: Load, size_mb: int) -> None:
         super().__init__(mirror, load, size_mb, runtime_s=3600)
-        self.numbers = {node.ident: node.run(f"stat -L -c %Hr:%Lr {self.path}").out.strip() for node in self.nodes}
-        at_first = self._counts()
-        wait_until(lambda: all(now > before + 10 * load.jobs for now, before in zip(self._counts(), at_first)), "fio has begun")
+        self.await_begin()
         self._send(signal.SIGSTOP)
         self.done = sum(self._counts())
 
     def _send(self, number: int) -> None:
         for handle in self.handles:
             handle.handle.kill(number)
-
-    def _counts(self) -> list[int]:
-        """Of each node's reads and writes."""
-        def count(node: Node) -> int:
-            stat = node.run(f"read -r stat </sys/dev/block/{self.numbers[node.ident]}/stat && echo $stat").out.split()
-            return int(stat[0]) + int(stat[4])
-
-        return self.lab.each(count, self.nodes)
 
     def turn(self, seconds: float) -> float:
         """Reads and writes per second of all."""

@@ -40,6 +40,7 @@ struct kernel_log {
 	bool is_unasked; /* the last flush had nothing to ask, thanks to that */
 	/* What the daemon has promised: FLUSH answered, CLEAR not sent yet. */
 	bool promised[REGIONS_MAX];
+	bool by_extent[REGIONS_MAX]; /* that promise ends with the extent */
 };
 
 /* CTR and GET_REGION_SIZE. NULL with *error set when the daemon refused. */

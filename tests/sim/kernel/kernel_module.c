@@ -45,6 +45,17 @@ static void send_late(void *context, uint64_t argument)
 		(void)send_now(message);
 }
 
+static void take_back_promises(struct kernel_log *log, uint64_t cleared)
+{
+	uint64_t first = (uint32_t)cleared, count = cleared >> 32;
+
+	if (count == 0)
+		log->promised[first] = false;
+	for (uint64_t region = first; region < first + count && region < REGIONS_MAX; region++)
+		if (log->by_extent[region])
+			log->promised[region] = false;
+}
+
 static bool send_clears(void *context, const uint64_t *regions, unsigned int count)
 {
 	struct kernel_log *log = context;
@@ -70,7 +81,7 @@ static bool send_clears(void *context, const uint64_t *regions, unsigned int cou
 	TRACE(world, log->kernel->node->id, "%u kept marks of %s end, the first in region %llu",
 	      count, log->mirror->uuid, (unsigned long long)regions[0]);
 	for (unsigned int i = 0; i < count; i++)
-		log->promised[regions[i]] = false;
+		take_back_promises(log, regions[i]);
 	return true;
 }
 
@@ -78,7 +89,18 @@ static bool send_clears(void *context, const uint64_t *regions, unsigned int cou
 
 void kernel_module_init(struct kernel_log *log)
 {
-	log->cache = arena_new(&log->kernel->world->arena, sizeof(*log->cache));
+	struct world *world = log->kernel->world;
+
+	log->cache = arena_new(&world->arena, sizeof(*log->cache));
+	if (world->settings.extent_regions) {
+		/* Too few for all extents of the largest mirrors. */
+		log->cache->extent_sets = 4;
+		log->cache->extents =
+			arena_new(&world->arena, sizeof(struct cached_extent) * MARK_CACHE_WAYS *
+							 log->cache->extent_sets);
+		log->cache->extent_order =
+			(unsigned int)__builtin_ctz(world->settings.extent_regions);
+	}
 	log->cache->clear = send_clears;
 	log->cache->context = log;
 }
@@ -101,16 +123,47 @@ bool kernel_module_lets_writes_pass(const struct kernel_log *log)
 	return true;
 }
 
+static void borrow(struct kernel_log *log, uint32_t region)
+{
+	int64_t answer = 0;
+	size_t size = sizeof(answer);
+	uint64_t range;
+
+	for (unsigned int i = 0;
+	     PLANTED(UNBROKEN_EXTENT) && i < log->cache->extent_sets * MARK_CACHE_WAYS; i++)
+		if (log->cache->extents[i].state == EXTENT_BROKEN)
+			log->cache->extents[i].state = EXTENT_WHOLE;
+	if (!mark_cache_wants_extent(log->cache, region, &range))
+		return;
+	if (kernel_log_request(log, ULOG_IS_CLEAN, &range, 1, false, &answer, &size))
+		answer = 0;
+	mark_cache_borrowed(log->cache, region, (int)answer, now_ms(log));
+	if (answer > 0)
+		COUNT(log->kernel->world, EXTENTS);
+	kernel_module_tidy_later(log);
+}
+
 bool kernel_module_may_write(struct kernel_log *log, uint32_t region, int answer)
 {
-	return log->cache ? mark_cache_may_write(log->cache, region, answer) : answer == 0;
+	if (!log->cache)
+		return answer == 0;
+	if (!mark_cache_may_write(log->cache, region, answer))
+		return false;
+	borrow(log, region);
+	return true;
 }
 
 bool kernel_module_mark(struct kernel_log *log, uint32_t region)
 {
-	if (!log->cache || !mark_cache_mark(log->cache, region))
+	if (!log->cache || !mark_cache_mark(log->cache, region)) {
+		/* No write is under way there, and the next one waits for a promise of its own. */
+		if (log->by_extent[region])
+			log->promised[region] = log->by_extent[region] = false;
 		return false;
+	}
 	COUNT(log->kernel->world, KEPT_MARKS);
+	if (!log->promised[region])
+		log->by_extent[region] = true;
 	log->promised[region] = true;
 	return true;
 }
@@ -124,7 +177,7 @@ static void tidy(void *context, uint64_t argument)
 	if (log->kernel->fibers->killed || log->destroyed)
 		return;
 	mark_cache_tidy(log->cache, now_ms(log));
-	if (log->cache->idle_count)
+	if (mark_cache_has_idle(log->cache))
 		kernel_module_tidy_later(log);
 }
 
@@ -152,6 +205,7 @@ bool kernel_module_must_ask(struct kernel_log *log, uint32_t *region)
 	    PLANTED(NO_LEASE))
 		return false;
 	*region = (uint32_t)written;
+	log->by_extent[written] = false;
 	return true;
 }
 

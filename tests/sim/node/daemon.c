@@ -156,6 +156,12 @@ static void fill_settings(const struct daemon *daemon, struct engine_settings *s
 	settings->window_regions = from->window_regions;
 	settings->hold_ms = from->hold_ms;
 	settings->mark_ahead_regions = from->mark_ahead_regions;
+	settings->window_adapts = from->window_adapts;
+	if (from->extent_regions) {
+		settings->extent_sectors =
+			from->extent_regions * from->mirrors[0].region_size_sectors;
+		settings->widen_after_writes = from->widen_after_writes;
+	}
 	settings->slot_after_writes = from->slot_after_writes;
 	settings->recovery_batch = from->recovery_batch;
 	settings->resync_limit = from->resync_limit;

@@ -85,7 +85,10 @@ const struct story *scenarios_at(size_t index)
 	if (index < redefine_story_count)
 		return &redefine_stories[index];
 	index -= redefine_story_count;
-	return index < label_story_count ? &label_stories[index] : NULL;
+	if (index < label_story_count)
+		return &label_stories[index];
+	index -= label_story_count;
+	return index < wide_story_count ? &wide_stories[index] : NULL;
 }
 
 const struct story *scenarios_find(const char *name)

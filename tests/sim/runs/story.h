@@ -115,6 +115,10 @@ extern const size_t redefine_story_count;
 extern const struct story label_stories[];
 extern const size_t label_story_count;
 
+/* wide_stories.c */
+extern const struct story wide_stories[];
+extern const size_t wide_story_count;
+
 /* known_failures.c */
 struct known_failure {
 	struct story story;

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Extents that the module dm-log-clogd borrows: it writes anywhere in them without a MARK (module/mark_cache.h). The daemon lends
+ * only what it has marked already, so the module causes no marks, and a request for an extent never waits.
+ *
+ * The module names a range in place of a region: its first region, and the number of regions in the upper 32 bits. It asks
+ * with IS_CLEAN, and gives back with CLEAR. An older daemon rejects both.
+ */
+#ifndef CLOGD_CLUSTER_EXTENTS_H
+#define CLOGD_CLUSTER_EXTENTS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct engine;
+struct instance;
+struct locallog;
+struct regionset;
+
+bool extents_is_range(uint64_t region);
+/*
+ * Returns for how many ms after its last write the module may keep the range; 0: it is not lent. Each region of it counts
+ * as held by the kernel until a CLEAR names that region, or a range with it.
+ */
+uint32_t extents_lend(struct engine *engine, struct locallog *log, const struct instance *instance,
+		      uint64_t range);
+/* The regions of the range that were lent, for the caller to retain or let go, and to free. */
+struct regionset *extents_take_back(struct locallog *log, uint64_t range);
+
+#endif

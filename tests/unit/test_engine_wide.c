@@ -1,0 +1,419 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Marks that are as wide as the load needs: what a write costs, and what a crash would cost, with and without the module. */
+#include "tests/unit/unit.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster/state/mirror_record.h"
+#include "common/memory.h"
+#include "module/mark_cache.h"
+#include "tests/lib/engine_harness.h"
+
+#define LUID    0xffff888012340000ULL
+#define GB      2048U /* regions of 512 KiB */
+#define EXTENT  128U
+#define REGIONS (1024 * GB)
+#define NODE    2 /* that writes; it is not the log writer */
+#define REST_MS 10000
+
+/* One job on a fast disk. */
+#define WRITE_US       33
+#define REQUEST_US     30
+#define FIRST_WRITE_MS 1
+
+static struct {
+	struct harness *harness;
+	struct mark_cache kept;
+	uint64_t random;
+	uint64_t owed_us; /* time that has passed, and that the harness does not know of yet */
+	uint64_t tidied_ms;
+	uint64_t writes, requests, waits;
+	uint64_t written_ms[REGIONS / EXTENT]; /* when each extent was written last */
+} load;
+
+static uint64_t range(uint64_t first, uint64_t count)
+{
+	return count << 32 | first;
+}
+
+static bool send_clears(void *context, const uint64_t *regions, unsigned int count)
+{
+	(void)context;
+	harness_send_regions(load.harness, NODE, ULOG_CLEAR_REGION, LUID, regions, count);
+	return true;
+}
+
+static void recall_legs(struct engine *engine)
+{
+	const struct legs_entry entry = {
+		.configured_id = 6,
+		.configured = 2,
+		.epoch = 1,
+		.layout = {.devices_id = 6, .count = 2, .complete = 2, .places = {0, 1}},
+		.previous_id = 6,
+		.region_count = REGIONS,
+	};
+	struct bytes_buffer buffer = {0};
+
+	legs_entry_encode(&entry, &buffer);
+	engine_recall_legs(engine, HARNESS_UUID, buffer.data, buffer.size);
+	bytes_free(&buffer);
+}
+
+enum { PLAIN = 0, MODULE = 1, LVM = 2 };
+
+static void start(const struct engine_settings *settings, unsigned int how)
+{
+	char table[128];
+
+	(void)snprintf(table, sizeof(table), "%llu clustered-disk " HARNESS_DEVICE " 1024 nosync%s",
+		       REGIONS * 1024ULL, how & LVM ? "" : " devices:6");
+	memset(&load, 0, sizeof(load));
+	load.random = 1;
+	load.harness = harness_new_with(2, settings, harness_add_silent_legs);
+	for (uint32_t node = 1; node <= 2; node++) {
+		struct engine *engine = harness_node(load.harness, node)->engine;
+
+		if (!(how & LVM))
+			recall_legs(engine);
+		harness_activate(load.harness, node, LUID, table);
+		engine_legs_seen(engine, load.harness->now_ms, HARNESS_UUID, 0,
+				 &(struct legs_sight){0});
+	}
+	harness_advance(load.harness, REST_MS);
+	if (!(how & MODULE))
+		return;
+	load.kept.clear = send_clears;
+	mark_cache_size_extents(&load.kept, REGIONS, 1024);
+	load.kept.extents = memory_new((size_t)load.kept.extent_sets * MARK_CACHE_WAYS,
+				       sizeof(struct cached_extent));
+	mark_cache_counted(&load.kept, 0, true, true);
+}
+
+static void finish(void)
+{
+	free(load.kept.extents);
+	harness_end(load.harness);
+}
+
+static void pass_us(uint64_t us)
+{
+	for (load.owed_us += us; load.owed_us >= 1000;) {
+		uint64_t ms = load.owed_us >= 100000 ? 100 : load.owed_us / 1000;
+
+		load.owed_us -= ms * 1000;
+		harness_advance(load.harness, ms);
+		if (load.harness->now_ms >= load.tidied_ms + 500) {
+			load.tidied_ms = load.harness->now_ms;
+			mark_cache_tidy(&load.kept, load.tidied_ms);
+		}
+	}
+}
+
+static uint64_t ask(enum ulog_type type, uint64_t region)
+{
+	struct harness *harness = load.harness;
+	uint32_t seq = harness_send_regions(harness, NODE, type, LUID, &region, 1);
+	const struct ulog_reply *reply;
+
+	load.requests++;
+	load.owed_us += REQUEST_US;
+	if (!harness_is_answered(harness, NODE, seq)) {
+		load.waits++;
+		harness->now_ms += FIRST_WRITE_MS;
+		harness_run(harness);
+	}
+	reply = harness_answer(harness, NODE, seq);
+	assert_int_equal(reply->error, 0);
+	/* The harness would keep millions of them. */
+	harness_node(harness, NODE)->request_count = 0;
+	return reply->data_size ? harness_value(reply, 0) : 0;
+}
+
+/* What module/main.c does, up to the moment at which the legs are written. */
+static void begin_write(uint64_t region)
+{
+	struct mark_cache *kept = &load.kept;
+	uint64_t now_ms = load.harness->now_ms, asked;
+
+	assert_true(mark_cache_may_write(kept, region, 0));
+	if (mark_cache_wants_extent(kept, region, &asked))
+		mark_cache_borrowed(kept, region, (int)ask(ULOG_IS_CLEAN, asked), now_ms);
+	if (!mark_cache_mark(kept, region))
+		ask(ULOG_MARK_REGION, region);
+	if (mark_cache_must_ask(kept, now_ms, &asked))
+		ask(ULOG_MARK_REGION, asked);
+	mark_cache_flushed(kept, now_ms, true);
+}
+
+static void write_region(uint64_t region)
+{
+	begin_write(region);
+	if (!mark_cache_clear(&load.kept, region, load.harness->now_ms))
+		ask(ULOG_CLEAR_REGION, region);
+	load.writes++;
+	load.written_ms[region / EXTENT] = load.harness->now_ms;
+	pass_us(WRITE_US);
+}
+
+static uint64_t dirty(void)
+{
+	return harness_log(load.harness, 1).dirty;
+}
+
+/* What a bitmap with chunks of 64 MiB has dirty, if it clears them after that time. Cluster MD does after 5 to 10 s. */
+static uint64_t dirty_in_chunks(uint64_t ms)
+{
+	uint64_t regions = 0;
+
+	for (size_t i = 0; i < ARRAY_SIZE(load.written_ms); i++)
+		if (load.written_ms[i] && load.written_ms[i] + ms > load.harness->now_ms)
+			regions += EXTENT;
+	return regions;
+}
+
+/* Counts from here. `pause_us` 0: as fast as it goes. */
+static void scatter(uint32_t regions, uint64_t ms, uint64_t pause_us)
+{
+	uint64_t end_ms = load.harness->now_ms + ms;
+
+	load.writes = load.requests = load.waits = 0;
+	harness_count_from_here(load.harness);
+	while (load.harness->now_ms < end_ms) {
+		load.random = load.random * 6364136223846793005ULL + 1442695040888963407ULL;
+		write_region((load.random >> 33) % regions);
+		pass_us(pause_us);
+	}
+}
+
+/* For longer than marks are retained. Before that, the node gives up its slot. */
+static void assert_costs_nothing_but_requests(uint32_t regions, uint64_t pause_us)
+{
+	scatter(regions, 3500, pause_us);
+	scatter(regions, 7000, pause_us);
+	assert_int_equal(load.waits, 0);
+	/* At the end of the area, two writes may look like a stream that goes on beyond it. */
+	assert_in_range(harness_node(load.harness, NODE)->messages, 0, 4);
+	assert_in_range(harness_node(load.harness, 1)->disk_writes, 0, 4);
+	assert_in_range(dirty(), regions, regions + 16);
+}
+
+static void scattered_writes_soon_wait_for_nothing(void **state)
+{
+	(void)state;
+	start(NULL, PLAIN);
+	scatter(4 * GB, 600, 0);
+	assert_in_range(load.waits, 64, 250);
+	assert_costs_nothing_but_requests(4 * GB, 1000);
+	pass_us(7000000);
+	assert_int_equal(dirty(), 0);
+	finish();
+}
+
+static void with_the_module_they_hardly_ask(void **state)
+{
+	(void)state;
+	start(NULL, MODULE);
+	scatter(32 * GB, 3000, 0);
+	assert_in_range(load.waits, 32 * GB / EXTENT, 32 * GB / EXTENT + 250);
+	assert_costs_nothing_but_requests(32 * GB, 200);
+	assert_in_range(load.requests, 1, load.writes / 100);
+	pass_us(8000000);
+	assert_int_equal(dirty(), 0);
+	finish();
+}
+
+/* It takes three times the hold time to mark everything. */
+static void a_load_that_waits_keeps_its_marks_until_it_is_fast(void **state)
+{
+	struct engine_settings settings;
+
+	(void)state;
+	engine_settings_init(&settings);
+	settings.hold_ms = 500;
+	start(&settings, PLAIN);
+	scatter(100 * GB, 4000, 0);
+	scatter(100 * GB, 3000, 0);
+	assert_in_range(load.waits, 0, load.writes / 50);
+	finish();
+}
+
+static void a_crash_never_costs_more_than_with_chunks(void **state)
+{
+	static const uint64_t pauses_us[] = {20000, 3000};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(pauses_us); i++) {
+		start(NULL, MODULE);
+		for (int second = 0; second < 12; second++) {
+			scatter(100 * GB, 1000, pauses_us[i]);
+			assert_true(dirty() <= dirty_in_chunks(7500));
+		}
+		finish();
+	}
+}
+
+static void ten_writes_a_second_mark_single_regions_also_after_a_burst(void **state)
+{
+	(void)state;
+	start(NULL, MODULE);
+	scatter(4 * GB, 20000, 100000);
+	assert_in_range(dirty(), 50, 80);
+	scatter(4 * GB, 1000, 0);
+	scatter(4 * GB, 70000, 100000);
+	assert_true(dirty() <= dirty_in_chunks(7500) / 10);
+	finish();
+}
+
+static void writes_far_from_each_other_mark_single_regions(void **state)
+{
+	(void)state;
+	start(NULL, PLAIN);
+	for (uint64_t i = 0; i < 500; i++)
+		write_region(i * 2 * GB);
+	pass_us(100000);
+	assert_int_equal(dirty(), 500);
+	finish();
+}
+
+static void a_sequential_writer_leaves_little_behind(void **state)
+{
+	static const uint64_t regions_per_second[] = {40, 240};
+
+	(void)state;
+	for (unsigned int how = PLAIN; how <= MODULE; how++)
+		for (size_t i = 0; i < ARRAY_SIZE(regions_per_second); i++) {
+			uint64_t rate = regions_per_second[i], own = 0, chunks = 0;
+
+			start(NULL, how);
+			for (uint64_t region = 0; region < 14 * rate; region++) {
+				write_region(region);
+				pass_us(1000000 / rate);
+				if (region < 10 * rate || region % 8 != 0)
+					continue;
+				own += dirty();
+				chunks += dirty_in_chunks(7500);
+			}
+			assert_true(own <= chunks / 10);
+			assert_in_range(load.waits, 1, 3);
+			assert_in_range(harness_node(load.harness, NODE)->messages, 14, 5 * 14);
+			finish();
+		}
+}
+
+static void one_that_goes_round_in_a_circle_ends_up_retained(void **state)
+{
+	(void)state;
+	start(NULL, PLAIN);
+	for (int lap = 0; lap < 12; lap++) {
+		load.waits = 0;
+		harness_count_from_here(load.harness);
+		for (uint64_t region = 0; region < 200; region++) {
+			write_region(region);
+			pass_us(4000);
+		}
+	}
+	assert_int_equal(load.waits, 0);
+	assert_in_range(harness_node(load.harness, NODE)->messages, 0, 2);
+	finish();
+}
+
+static void assert_limit(const struct engine_settings *settings, unsigned int how, uint64_t limit)
+{
+	start(settings, how);
+	for (int i = 0; i < 10; i++) {
+		scatter(8 * GB, 200, 0);
+		assert_true(harness_log(load.harness, NODE).retained <= limit);
+	}
+	assert_true(harness_log(load.harness, NODE).retained >= limit / 2);
+	assert_int_equal(harness_log(load.harness, NODE).window_regions, limit);
+	finish();
+}
+
+static void limits_hold(void **state)
+{
+	struct engine_settings settings;
+
+	(void)state;
+	assert_limit(NULL, LVM, 1024);
+	engine_settings_init(&settings);
+	settings.crash_resync_ms = 10000;
+	assert_limit(&settings, MODULE, 2000);
+	engine_settings_init(&settings);
+	settings.window_adapts = false;
+	settings.window_regions = 4096;
+	assert_limit(&settings, MODULE, 4096);
+}
+
+static void only_what_is_marked_is_lent(void **state)
+{
+	(void)state;
+	start(NULL, PLAIN);
+	write_region(5);
+	assert_int_equal(ask(ULOG_IS_CLEAN, range(0, EXTENT)), 0);
+	assert_int_equal(ask(ULOG_IS_CLEAN, range(REGIONS, EXTENT)), 0);
+	assert_int_equal(ask(ULOG_IS_CLEAN, range(UINT32_MAX, UINT32_MAX)), 0);
+	assert_int_equal(ask(ULOG_IS_CLEAN, range(5, 1)), 5000);
+	pass_us(20000000);
+	assert_int_equal(dirty(), 1);
+	ask(ULOG_CLEAR_REGION, range(UINT32_MAX, UINT32_MAX));
+	ask(ULOG_CLEAR_REGION, range(0, UINT32_MAX));
+	pass_us(1000);
+	assert_int_equal(dirty(), 0);
+	finish();
+}
+
+/* After a failed cache flush the mirror clears nothing any more. */
+static void of_an_extent_only_the_uncleared_region_is_out_of_sync(void **state)
+{
+	(void)state;
+	start(NULL, MODULE);
+	scatter(GB, 2000, 0);
+	pass_us(2000000);
+	write_region(700);
+	write_region(780);
+	load.requests = 0;
+	begin_write(777);
+	assert_int_equal(load.requests, 0);
+	load.harness->keeps_marks = true;
+	harness_ask(load.harness, NODE, ULOG_PRESUSPEND, LUID);
+	mark_cache_end(&load.kept);
+	harness_send(load.harness, NODE, ULOG_POSTSUSPEND, LUID);
+	harness_advance(load.harness, 1000);
+	assert_int_equal(harness_log(load.harness, 1).in_sync, REGIONS - 1);
+	assert_false(harness_in_sync(load.harness, 1, LUID, 777));
+	finish();
+}
+
+static void the_extents_of_a_dead_node_are_resynced(void **state)
+{
+	(void)state;
+	start(NULL, MODULE);
+	scatter(4 * GB, 2000, 0);
+	harness_node_down(load.harness, NODE);
+	harness_advance(load.harness, 1000);
+	assert_int_equal(harness_log(load.harness, 1).in_sync, REGIONS - 4 * GB);
+	finish();
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(scattered_writes_soon_wait_for_nothing),
+		cmocka_unit_test(with_the_module_they_hardly_ask),
+		cmocka_unit_test(a_load_that_waits_keeps_its_marks_until_it_is_fast),
+		cmocka_unit_test(a_crash_never_costs_more_than_with_chunks),
+		cmocka_unit_test(ten_writes_a_second_mark_single_regions_also_after_a_burst),
+		cmocka_unit_test(writes_far_from_each_other_mark_single_regions),
+		cmocka_unit_test(a_sequential_writer_leaves_little_behind),
+		cmocka_unit_test(one_that_goes_round_in_a_circle_ends_up_retained),
+		cmocka_unit_test(limits_hold),
+		cmocka_unit_test(only_what_is_marked_is_lent),
+		cmocka_unit_test(of_an_extent_only_the_uncleared_region_is_out_of_sync),
+		cmocka_unit_test(the_extents_of_a_dead_node_are_resynced),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
