@@ -150,18 +150,20 @@ static bool is_wanted(const struct stack_wanted *wanted, const struct stack_tabl
 
 /*
  * Whether somebody else has loaded the top device. During a change of ours that shows only in what no layout changes, the
- * length and the spares.
+ * length and the spares. A table of ours may be from before a redefinition, and then has those of the live one.
  */
 static bool has_foreign_table(const struct stack_observed *observed)
 {
 	const struct stack_device *top = &observed->devices[STACK_TOP];
+	uint64_t length = length_below(observed, &top->loaded);
 
 	if (!has_loaded(top) || top->was_loaded)
 		return false;
-	return !observed->is_changing ||
-	       length_below(observed, &top->loaded) != wanted_length(observed) ||
+	return !observed->is_changing || length < length_below(observed, &top->live) ||
+	       length > wanted_length(observed) ||
 	       (top->loaded.target == STACK_MIRROR &&
-		top->loaded.spares != wanted_spares(observed));
+		top->loaded.spares != wanted_spares(observed) &&
+		top->loaded.spares != mirror_device(observed)->live.spares);
 }
 
 /* The mirror target has the wanted table, and no change of ours is under way on it. */

@@ -104,6 +104,9 @@ static const struct example {
 	{"our own table with a new spare is overwritten",
 	 {.devices = {STOPPED(.live = MIRROR(1), .loaded = MIRROR(2, .spares = 1))}, .is_changing = true,
 	  .redefined_sectors = LENGTH, .redefined_spares = 1}, &without_log, .first_half = "load top, barrier"},
+	{"our own table from before the growth is overwritten",
+	 {.devices = {STOPPED(.live = MIRROR(1), .loaded = MIRROR(9))}, .is_changing = true, GROWN, .redefined_spares = 1},
+	 &whole, .first_half = "load top, barrier"},
 
 	{"labelled, in place", {LABELLED(1, READS(2)), .readable_legs = 2}, &whole, .first_half = "done"},
 	{"labelled, the first copy ends", {LABELLED(1, LINEAR), .readable_legs = 2}, &whole, .first_half = ONLY_READS},
