@@ -413,7 +413,7 @@ static uint32_t of_read(const struct violation *violation)
 	uint32_t excuses = of_region(set->mirror, violation->region);
 
 	if (legs_have_given_up(&set->mirror->legs, violation->leg) ||
-	    violation->leg == LEG_STRANGER)
+	    violation->leg == LEG_STRANGER || violation->leg == set->mirror->exchanged)
 		excuses |= of_old_leg(set);
 	if (violation->leg == set->leg_order[0])
 		return excuses;
