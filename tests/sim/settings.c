@@ -481,6 +481,15 @@ void settings_draw(struct settings *settings, uint64_t seed)
 		draw_wide(settings, seed);
 }
 
+bool settings_are_recommended(uint64_t seed)
+{
+	struct settings settings;
+
+	settings_draw(&settings, seed);
+	return settings.has_labels && settings.fencing && settings.slot_after_writes &&
+	       settings.fault_weights[FAULT_BAD_DISK];
+}
+
 void settings_calm(struct settings *settings, uint64_t seed, uint32_t node_count,
 		   enum log_type type)
 {

@@ -184,6 +184,8 @@ struct settings {
 
 /* The seed that a run of fresh seeds uses for this number: every third one has labelled mirrors. */
 uint64_t settings_fresh_seed(uint64_t number);
+/* That seed has labels, fencing and slots, and its legs and log devices fail. */
+bool settings_are_recommended(uint64_t seed);
 /* Everything from the seed. */
 void settings_draw(struct settings *settings, uint64_t seed);
 /* A calm cluster of `node_count` nodes with one mirror of 64 regions, for scenarios. */

@@ -142,15 +142,3 @@ void batch_run(const struct story *story, const uint64_t *seeds, size_t count, b
 	for (size_t done = 0; done < count;)
 		done += run_child(story, seeds + done, count - done, seen, context);
 }
-
-void batch_run_range(const struct story *story, uint64_t first, size_t count, batch_seen seen,
-		     void *context)
-{
-	uint64_t *seeds = malloc(count * sizeof(*seeds));
-
-	for (size_t i = 0; seeds && i < count; i++)
-		seeds[i] = story ? first + i : settings_fresh_seed(first + i);
-	if (seeds)
-		batch_run(story, seeds, count, seen, context);
-	free(seeds);
-}

@@ -17,9 +17,6 @@ typedef void (*batch_seen)(void *context, uint64_t seed, const struct run_result
 /* With a story, the seeds number its tellings; without, `story` is NULL. */
 void batch_run(const struct story *story, const uint64_t *seeds, size_t count, batch_seen seen,
 	       void *context);
-/* `count` seeds from `first` on. */
-void batch_run_range(const struct story *story, uint64_t first, size_t count, batch_seen seen,
-		     void *context);
 /* One seed in this process. */
 void batch_run_here(const struct story *story, uint64_t seed, const struct trace *trace,
 		    struct run_result *result);

@@ -60,13 +60,20 @@ static void count_result(void *context, uint64_t seed, const struct run_result *
 	}
 }
 
-static void run_for(double seconds, uint64_t first, struct totals *totals)
+static void run_for(double seconds, uint64_t first, bool only_recommended, struct totals *totals)
 {
 	double end = batch_cpu_seconds() + seconds;
 
 	printf("fresh seeds from %llu on\n", (unsigned long long)first);
-	for (; batch_cpu_seconds() < end; first += SEEDS_AT_ONCE)
-		batch_run_range(NULL, first, SEEDS_AT_ONCE, count_result, totals);
+	while (batch_cpu_seconds() < end) {
+		uint64_t seeds[SEEDS_AT_ONCE];
+
+		for (size_t count = 0; count < SEEDS_AT_ONCE; first++) {
+			seeds[count] = settings_fresh_seed(first);
+			count += !only_recommended || settings_are_recommended(seeds[count]);
+		}
+		batch_run(NULL, seeds, SEEDS_AT_ONCE, count_result, totals);
+	}
 }
 
 /* One seed a line; what follows the number is a remark. */
@@ -122,6 +129,7 @@ static void usage(FILE *out)
 		"  --seed-file    the seeds in FILE, one a line\n"
 		"  --seconds      fresh seeds, for that many seconds of CPU\n"
 		"  --first        the first of the fresh seeds; else it comes from the clock\n"
+		"  --recommended  only fresh seeds with labels, fencing, slots and failing disks\n"
 		"  --seed         that one; with --trace, tell all that happens\n"
 		"  --scenario     that story; with --trace, tell all that happens\n"
 		"  --tellings     how often each story is told, with other delays (8)\n"
@@ -162,6 +170,7 @@ struct arguments {
 	bool counts;
 	bool cost;
 	bool excuses;
+	bool recommended;
 };
 
 /* 0 to go on, or the exit status plus one. */
@@ -179,6 +188,7 @@ static int parse(int argc, char **argv, struct arguments *arguments)
 		{"counts", no_argument, NULL, 'C'},
 		{"cost", no_argument, NULL, 'K'},
 		{"excuses", no_argument, NULL, 'E'},
+		{"recommended", no_argument, NULL, 'R'},
 		{"help", no_argument, NULL, 'h'},
 		{0},
 	};
@@ -207,6 +217,8 @@ static int parse(int argc, char **argv, struct arguments *arguments)
 			arguments->cost = true;
 		else if (option == 'E')
 			arguments->excuses = true;
+		else if (option == 'R')
+			arguments->recommended = true;
 		else {
 			usage(option == 'h' ? stdout : stderr);
 			return option == 'h' ? 1 : 3;
@@ -243,7 +255,8 @@ int main(int argc, char **argv)
 	if (arguments.file)
 		run_file(arguments.file, &totals);
 	if (arguments.seconds)
-		run_for(strtod(arguments.seconds, NULL), arguments.first, &totals);
+		run_for(strtod(arguments.seconds, NULL), arguments.first, arguments.recommended,
+			&totals);
 	if (!arguments.file && !arguments.seconds)
 		return failed != 0;
 	if (arguments.counts)

@@ -67,7 +67,7 @@ static bool tell(const struct story *story, const struct known_failure *known, u
 				   (telling <= tellings ||
 				    (known && !verdict.known_telling && telling <= STORY_TELLINGS));
 	     telling++)
-		batch_run_range(story, telling, 1, judge, &verdict);
+		batch_run(story, &telling, 1, judge, &verdict);
 	traced = verdict.wrong_telling ? verdict.wrong_telling : verdict.known_telling;
 	if (trace)
 		batch_run_here(story, traced ? traced : 1, &(struct trace){trace, trace}, &result);
