@@ -166,6 +166,12 @@ static bool diverged_and_returning(const struct mirror_record *ours,
 	return has_other_layout(ours, theirs) && is_still_returning(ours, theirs);
 }
 
+/* That is noted without a new epoch, and only a change of legs ends it. */
+static bool knows_of_full_copy(const struct mirror_record *ours, const struct merge_input *theirs)
+{
+	return theirs->entry->only_first_leg_valid && !ours->entry.only_first_leg_valid;
+}
+
 /* The sender has tracked writes for longer than this daemon, which has only seen the later ones. */
 static bool knows_missed(const struct mirror_record *ours, const struct merge_input *theirs)
 {
@@ -283,6 +289,13 @@ static void resume_return(struct mirror_record *ours, const struct merge_input *
 	ours->entry.returning = true;
 }
 
+static void trust_first_leg(struct mirror_record *ours, const struct merge_input *theirs)
+{
+	ours->entry.only_first_leg_valid = true;
+	if (is_still_returning(ours, theirs))
+		resume_return(ours, theirs);
+}
+
 /* What the other partition wrote was not tracked here. */
 static void miss_all(struct mirror_record *ours, const struct merge_input *theirs)
 {
@@ -343,6 +356,7 @@ static const struct rule {
 	{PEER, "diverged-returning", diverged_and_returning, MERGE_COMBINED, miss_all_and_return},
 	{PEER, "diverged", has_other_layout, MERGE_OURS, miss_all},
 
+	{SAVED | PEER, "only-first-leg", knows_of_full_copy, MERGE_COMBINED, trust_first_leg},
 	{SAVED | PEER, "still-returning", is_still_returning, MERGE_COMBINED, resume_return},
 	{PEER | LOG, "missed-regions", knows_missed, MERGE_COMBINED, add_missed},
 	{SAVED | PEER | LOG | LABEL, "same", always, MERGE_SAME, NULL},

@@ -61,7 +61,7 @@ static const struct example {
 		uint32_t id; /* 0: no record */
 		uint64_t epoch;
 		unsigned int missed;
-		bool announces, returning, doubts_log;
+		bool announces, returning, doubts_log, only_first_leg;
 	} then;
 } examples[] = {
 	/* clang-format off */
@@ -183,6 +183,14 @@ static const struct example {
 	 .theirs = {.source = MERGE_FROM_PEER, .entry = USED(3, BACK, .returning = true)},
 	 .then = {MERGE_COMBINED, FIRST, 3, .missed = OUR_REGION | ALL_REGIONS, .returning = true}},
 
+	{"only-first-leg", .ours = USED(3, BOTH),
+	 .theirs = {.source = MERGE_FROM_PEER, .entry = USED(3, BOTH, .only_first_leg_valid = true)},
+	 .then = {MERGE_COMBINED, BOTH, 3, .missed = OUR_REGION, .only_first_leg = true}},
+	{"only-first-leg", .ours = USED(3, BACK),
+	 .theirs = {.source = MERGE_FROM_FILE, .entry = USED(3, BACK, .only_first_leg_valid = true, .returning = true)},
+	 .then = {MERGE_COMBINED, BACK, 3, .missed = OUR_REGION, .returning = true, .only_first_leg = true}},
+	{"same", .ours = USED(3, BOTH, .only_first_leg_valid = true), .theirs = {.source = MERGE_FROM_PEER, .entry = USED(3, BOTH)},
+	 .then = {MERGE_SAME, BOTH, 3, .missed = OUR_REGION, .only_first_leg = true}},
 	{"still-returning", .ours = USED(3, BACK),
 	 .theirs = {.source = MERGE_FROM_PEER, .entry = USED(3, BACK, .returning = true)},
 	 .then = {MERGE_COMBINED, BACK, 3, .missed = OUR_REGION, .returning = true}},
@@ -267,6 +275,7 @@ static void check_example(void **state)
 
 		assert_int_equal(record->entry.epoch, example->then.epoch);
 		assert_int_equal(record->entry.returning, example->then.returning);
+		assert_int_equal(record->entry.only_first_leg_valid, example->then.only_first_leg);
 		assert_int_equal(missed_by(record), example->then.missed);
 		assert_int_equal(result.must_save, has_changed && theirs.source != MERGE_FROM_FILE);
 	}
