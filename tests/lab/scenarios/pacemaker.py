@@ -268,7 +268,7 @@ def set_parameter(node: Node, resource: str, name: str, value: str) -> None:
 
 
 def wrong_parameters_stop_nothing(lab: Lab) -> None:
-    for name, wrong, right, reason in (("size", "20G", "64M", "is more than"),
+    for name, wrong, right, reason in (("size", "20G", "64M", "enlarge the disk"),
                                        ("region_size", "1000", "512K", "region_size: "),
                                        ("block_on_error", "perhaps", "No", "block_on_error: ")):
         set_parameter(lab[1], "mirror", name, wrong)
