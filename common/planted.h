@@ -27,6 +27,8 @@
 	BUG(WAIT_FOR_ABSENT, "wait-for-absent",                                                    \
 	    "members whose nodes are not there are waited for")                                    \
 	BUG(TRUST_FEW, "trust-few", "a few that become quorate believe what they knew")            \
+	BUG(FORGET_READER, "forget-reader", "legs change before a partitioned reader is fenced")   \
+	BUG(TRUST_MAJORITY, "trust-majority", "a majority knows all, though one node is a quorum") \
 	BUG(IGNORE_FENCING, "ignore-fencing", "a lost node's regions do not wait for fencing")     \
 	BUG(MARK_UNQUORATE, "mark-unquorate", "a retained mark is answered without quorum")        \
 	BUG(UNSURE_IS_QUORATE, "unsure-is-quorate", "unsure quorum is taken for quorum")           \

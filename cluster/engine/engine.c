@@ -689,11 +689,13 @@ bool engine_quiesce(struct engine *engine, uint64_t now_ms)
 	engine->quiescing = true;
 	for (struct locallog *log = engine->logs; log; log = log->next) {
 		retained_let_go(engine, log, true);
+		recovery_yield(engine, log);
 		logdisk_hurry(log);
 		if (activity_follow_device(engine, log))
 			progress_table(engine, log);
 		if ((logdisk_is_writer(engine, log) && !logdisk_is_written(log)) ||
-		    marks_await_flush(log))
+		    marks_await_flush(log) ||
+		    (recovery_is_copying(log) && copywait_applies(engine, log)))
 			quiet = false;
 	}
 	finish_all(engine);

@@ -272,6 +272,7 @@ struct engine_status {
 	size_t member_count;
 	struct nodelist
 		other_half; /* may be quorate as well as this half of a cluster: it waits for their fencing */
+	struct nodelist unfenced; /* have failed: legs do not change until they are fenced */
 	const struct engine_counter *counters; /* of the node */
 	size_t counter_count;
 	const struct engine_settings *settings;

@@ -15,6 +15,7 @@
 #include "cluster/engine/operations.h"
 #include "cluster/engine/peers/housekeeping.h"
 #include "cluster/engine/peers/peers.h"
+#include "cluster/engine/peers/unfenced.h"
 #include "cluster/engine/progress.h"
 #include "cluster/engine/recovery/recovery.h"
 #include "cluster/engine/stack/reconciler.h"
@@ -42,6 +43,7 @@ static void port_save(void *context, struct bytes_buffer *buffer)
 	/* Ordered before the snapshot's first piece, so the joiner knows the legs before it lets a table use them. */
 	legs_tell_all(engine);
 	identity_tell_all(engine);
+	unfenced_tell(engine);
 }
 
 static void lose_track(struct engine *engine)
@@ -126,7 +128,6 @@ static void apply_change(struct engine *engine, uint32_t node, enum view_change 
 		break;
 	case VIEW_LEFT:
 	case VIEW_PROCDOWN:
-		engine->daemon_ended_ms = engine->now_ms;
 		reconciler_daemon_ends(engine, node);
 		replica_daemon_gone(engine->replica, node);
 		node_report(engine, change == VIEW_LEFT ? REPORT_NOTICE : REPORT_WARNING,
@@ -136,6 +137,7 @@ static void apply_change(struct engine *engine, uint32_t node, enum view_change 
 	case VIEW_NODEDOWN:
 		reports_node_down(engine, node);
 		replica_node_down(engine->replica, node);
+		unfenced_add(engine, node);
 		break;
 	}
 }
@@ -157,6 +159,7 @@ static void port_live(void *context)
 
 	node_report(engine, REPORT_NOTICE, "joined: this node has the cluster's state");
 	node_touch_all(engine);
+	unfenced_follow_state(engine);
 	peers_deny_death(engine);
 	/* Before a reconnecting instance attaches, and takes over what is said here. */
 	carried_send(engine);

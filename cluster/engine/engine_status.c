@@ -10,10 +10,12 @@
 #include "cluster/engine/identity/identity.h"
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/legs/legs_status.h"
+#include "cluster/engine/marks/copywait.h"
 #include "cluster/engine/marks/marks.h"
 #include "cluster/engine/node/comparisons.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/split_brain.h"
+#include "cluster/engine/peers/unfenced.h"
 #include "cluster/engine/recovery/recovery.h"
 #include "cluster/engine/stack/preference.h"
 #include "cluster/engine/stack/reconciler.h"
@@ -49,6 +51,7 @@ void engine_status(const struct engine *engine, struct engine_status *status)
 		.quorate = engine->quorum == QUORUM_YES,
 		.joined = membership_is_live(engine->membership),
 		.other_half = split_brain_other_half(engine),
+		.unfenced = *unfenced_nodes(engine),
 		.counters = &counter,
 		.counter_count = 1,
 		.settings = &engine->settings,
@@ -156,7 +159,7 @@ struct lists {
 	uint32_t log_failing_on[VIEW_NODES_MAX];
 	char legs_reason[160];
 	char hang_reason[HANG_TEXT_SIZE];
-	char waiting_reason[160];
+	char waiting_reason[192];
 	char change_waits_for[256];
 };
 
@@ -380,6 +383,17 @@ static void describe_waiting(const struct engine *engine, const struct locallog 
 	if (log && recovery_holds_writes(engine, log)) {
 		status->reason = "a leg failed on this node: writes can wait until it works again "
 				 "or the mirror has another table";
+		status->writes_wait = true;
+		return;
+	}
+	node = log ? copywait_missing_node(engine, log) : 0;
+	if (node) {
+		(void)snprintf(lists->waiting_reason, sizeof(lists->waiting_reason),
+			       "writes wait for node %u, which may still be resyncing the same "
+			       "region: start clogd there, or power it off and run 'clogctl "
+			       "fenced %u'",
+			       node, node);
+		status->reason = lists->waiting_reason;
 		status->writes_wait = true;
 		return;
 	}

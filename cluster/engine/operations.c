@@ -13,6 +13,7 @@
 #include "cluster/engine/node/regionwatch.h"
 #include "cluster/engine/peers/peers.h"
 #include "cluster/engine/peers/split_brain.h"
+#include "cluster/engine/peers/unfenced.h"
 #include "cluster/engine/progress.h"
 #include "cluster/engine/proposals/proposals.h"
 #include "cluster/engine/recovery/recovery.h"
@@ -249,6 +250,7 @@ static void node_operation(struct engine *engine, uint32_t origin, const struct 
 		attach_logs_anew(engine);
 	if (op->kind == OP_FENCED && engine->settings.fencing)
 		peers_fenced(engine, op->node);
+	unfenced_hear(engine, origin, op);
 	for (struct locallog *log = engine->logs; log; log = log->next) {
 		recovery_hint_may_fall(log);
 		progress_log(engine, log);

@@ -19,9 +19,9 @@ uint32_t group_node(const struct group *group)
 	return group->ops->node(group);
 }
 
-uint32_t group_configured_nodes(const struct group *group)
+struct group_votes group_votes(const struct group *group)
 {
-	return group->configured_nodes;
+	return group->votes;
 }
 
 int group_send(struct group *group, const void *bytes, size_t size)

@@ -56,8 +56,13 @@ void group_dispatch(struct group *group);
  * joined.
  */
 uint32_t group_node(const struct group *group);
-/* How many nodes the cluster had when this one connected, also those that were down; 0: not known. */
-uint32_t group_configured_nodes(const struct group *group);
+
+/* How the cluster was configured when this node connected. All zero: not known. */
+struct group_votes {
+	uint32_t nodes;         /* also those that were down */
+	bool minority_suffices; /* fewer than half of them can be quorate */
+};
+struct group_votes group_votes(const struct group *group);
 
 /* Largest message, bytes. */
 #define GROUP_MESSAGE_MAX (960U * 1024U)

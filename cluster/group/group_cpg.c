@@ -74,7 +74,7 @@ static void finish_attempt(struct group_cpg *group)
 	}
 	group->last_trouble = NULL;
 	group->node = link->node;
-	group->group.configured_nodes = link->configured_nodes;
+	group->group.votes = link->votes;
 	group->link = link;
 	watch(group, link->cpg_descriptor);
 	watch(group, link->quorum_descriptor);

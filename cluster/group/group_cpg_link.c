@@ -6,6 +6,7 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -59,24 +60,62 @@ static bool connect_quorum(struct cpg_link *link)
 		   "quorum_trackstart");
 }
 
-/* The entries of corosync.conf's nodelist are numbered from 0. */
-static uint32_t count_configured_nodes(void)
+/* Corosync stores a number as an integer of some width, or as text where it does not know the key. */
+static bool is_above(cmap_handle_t cmap, const char *key, unsigned long limit)
 {
+	uint32_t wide;
+	uint8_t narrow;
+	char *text;
+	bool is_so;
+
+	if (cmap_get_uint32(cmap, key, &wide) == CS_OK)
+		return wide > limit;
+	if (cmap_get_uint8(cmap, key, &narrow) == CS_OK)
+		return narrow > limit;
+	if (cmap_get_string(cmap, key, &text) != CS_OK)
+		return false;
+	is_so = strtoul(text, NULL, 10) > limit;
+	free(text);
+	return is_so;
+}
+
+/* With this algorithm a quorum device has as many votes as all nodes but one. */
+static bool has_last_man_device(cmap_handle_t cmap)
+{
+	char *algorithm;
+	bool is_so;
+
+	if (cmap_get_string(cmap, "quorum.device.net.algorithm", &algorithm) != CS_OK)
+		return false;
+	is_so = strcmp(algorithm, "lms") == 0;
+	free(algorithm);
+	return is_so;
+}
+
+/* See votequorum(5). The entries of corosync.conf's nodelist are numbered from 0. */
+static struct group_votes read_votes(void)
+{
+	struct group_votes votes = {0};
 	cmap_handle_t cmap;
-	uint32_t count = 0;
 
 	if (cmap_initialize(&cmap) != CS_OK)
-		return 0;
-	for (;; count++) {
+		return votes;
+	votes.minority_suffices = is_above(cmap, "quorum.last_man_standing", 0) ||
+				  is_above(cmap, "quorum.allow_downscale", 0) ||
+				  is_above(cmap, "quorum.device.votes", 1) ||
+				  has_last_man_device(cmap);
+	for (;; votes.nodes++) {
 		char key[CMAP_KEYNAME_MAXLEN];
 		size_t size;
 
-		(void)snprintf(key, sizeof(key), "nodelist.node.%u.ring0_addr", count);
+		(void)snprintf(key, sizeof(key), "nodelist.node.%u.ring0_addr", votes.nodes);
 		if (cmap_get(cmap, key, NULL, &size, NULL) != CS_OK)
 			break;
+		(void)snprintf(key, sizeof(key), "nodelist.node.%u.quorum_votes", votes.nodes);
+		votes.minority_suffices = votes.minority_suffices || is_above(cmap, key, 1);
 	}
 	(void)cmap_finalize(cmap);
-	return count;
+	return votes;
 }
 
 static bool join(struct cpg_link *link)
@@ -101,7 +140,7 @@ static void *attempt_run(void *argument)
 	int report = link->report;
 
 	if (connect_cpg(link) && connect_quorum(link)) {
-		link->configured_nodes = count_configured_nodes();
+		link->votes = read_votes();
 		(void)join(link);
 	}
 	/* When nobody listens any more, the group was freed meanwhile. */

@@ -14,6 +14,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "cluster/group/group.h"
+
 /* What to connect with. */
 struct cpg_link_request {
 	struct cpg_name name;
@@ -32,9 +34,9 @@ struct cpg_link {
 	int cpg_descriptor;
 	int quorum_descriptor;
 	uint32_t node;
-	uint32_t configured_nodes; /* 0: Corosync does not tell */
-	int report;                /* the thread's end of the socket pair */
-	const char *failed_call;   /* a literal, or NULL: the link is up */
+	struct group_votes votes;
+	int report;              /* the thread's end of the socket pair */
+	const char *failed_call; /* a literal, or NULL: the link is up */
 	cs_error_t error;
 };
 

@@ -15,7 +15,7 @@ struct group_ops {
 
 struct group {
 	const struct group_ops *ops;
-	uint32_t configured_nodes;
+	struct group_votes votes;
 };
 
 #endif

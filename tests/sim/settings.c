@@ -5,25 +5,26 @@
 
 #include "tests/sim/base/clock.h"
 
-#define PACE_STREAM     10230
-#define TWO_NODE_STREAM 10231
-#define SHRINK_STREAM   10232
-#define OUTAGE_STREAM   10233
-#define REPLACE_STREAM  10234
-#define TABLES_STREAM   10240
-#define GROUP_STREAM    10250
-#define VOTES_STREAM    10260
-#define CACHE_STREAM    10270
-#define OVERRUN_STREAM  10280
-#define LIMIT_STREAM    10290
-#define LEGS_STREAM     10300
-#define KEPT_STREAM     10310
-#define LOG_STREAM      10320
-#define SLOT_STREAM     10330
-#define FEATURE_STREAM  10340
-#define DISKS_STREAM    10350
-#define LABELS_STREAM   10360
-#define WIDE_STREAM     10420
+#define PACE_STREAM      10230
+#define TWO_NODE_STREAM  10231
+#define SHRINK_STREAM    10232
+#define OUTAGE_STREAM    10233
+#define REPLACE_STREAM   10234
+#define TABLES_STREAM    10240
+#define GROUP_STREAM     10250
+#define VOTES_STREAM     10260
+#define CACHE_STREAM     10270
+#define OVERRUN_STREAM   10280
+#define LIMIT_STREAM     10290
+#define LEGS_STREAM      10300
+#define KEPT_STREAM      10310
+#define LOG_STREAM       10320
+#define SLOT_STREAM      10330
+#define FEATURE_STREAM   10340
+#define DISKS_STREAM     10350
+#define LABELS_STREAM    10360
+#define WIDE_STREAM      10420
+#define SLOW_COPY_STREAM 10430
 
 static const char *const fault_names[FAULT_KINDS] = {
 	[FAULT_POWER_OFF] = "power-off",
@@ -344,6 +345,16 @@ static void draw_wide(struct settings *settings, uint64_t seed)
 		draw_kept(settings, seed);
 }
 
+/* Copies that outlast the restart of a daemon, or a partition. */
+static void draw_slow_copies(struct settings *settings, uint64_t seed)
+{
+	struct random random;
+
+	random_init(&random, seed, SLOW_COPY_STREAM);
+	if (random_chance(&random, 250))
+		settings->slow_copy_per_mille = (uint32_t)PICK(&random, 20, 100);
+}
+
 /* Also of a stream of its own. In most clusters all nodes see the same kind of identity. */
 static void draw_disks(struct settings *settings, uint64_t seed)
 {
@@ -477,8 +488,15 @@ void settings_draw(struct settings *settings, uint64_t seed)
 		draw_slots(settings, seed);
 	if (has_labels)
 		draw_labels(settings, seed);
-	if (!is_recorded)
+	if (!is_recorded) {
 		draw_wide(settings, seed);
+		draw_slow_copies(settings, seed);
+	}
+}
+
+bool settings_await_readers(const struct settings *settings)
+{
+	return settings->fencing && !settings->released_daemons;
 }
 
 bool settings_are_recommended(uint64_t seed)

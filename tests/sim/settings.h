@@ -126,7 +126,8 @@ struct settings {
 	enum load_pattern pattern;
 	uint32_t
 		outage_factor; /* times the usual: how long log devices and paths to legs are bad */
-	uint64_t copy_pause_us; /* between the read and the write of a recovery */
+	uint32_t slow_copy_per_mille; /* until the faults end, so many copies pause for seconds */
+	uint64_t copy_pause_us;       /* between the read and the write of a recovery */
 	uint32_t leg_delay_us;
 	bool volatile_legs;      /* with caches that lose what they have with their power */
 	uint32_t sync_per_mille; /* of a client's calls that are fsync() */
@@ -184,6 +185,8 @@ struct settings {
 
 /* The seed that a run of fresh seeds uses for this number: every third one has labelled mirrors. */
 uint64_t settings_fresh_seed(uint64_t number);
+/* All daemons wait for the fencing of a partitioned node before they change legs. Released ones do not. */
+bool settings_await_readers(const struct settings *settings);
 /* That seed has labels, fencing and slots, and its legs and log devices fail. */
 bool settings_are_recommended(uint64_t seed);
 /* Everything from the seed. */

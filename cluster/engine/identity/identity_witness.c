@@ -4,7 +4,7 @@
  *
  * Every daemon of a quorum saves each change of legs, and two quorums have a node in common. That proves nothing if the
  * common node has been reinstalled. So a node that starts without saved state is no witness, until it has heard from all
- * nodes, or from witnesses that are a majority.
+ * nodes, or from witnesses that are a majority. Where a minority can be quorate, a majority may have missed a change.
  */
 #include "cluster/engine/identity/identity_internal.h"
 
@@ -151,7 +151,8 @@ enum witness_verdict witness_judge(const struct engine *engine)
 	if (node_is_frozen(engine) || witness->heard.count < member_count ||
 	    (may_witness_join(engine, member_count) && !is_majority(engine, member_count)))
 		return WITNESS_UNHEARD;
-	if (2 * witness->witnesses.count > witness->known.count)
+	if (2 * witness->witnesses.count > witness->known.count &&
+	    (!engine->settings.minority_may_be_quorate || PLANTED(TRUST_MAJORITY)))
 		return WITNESS_PROVEN;
 	/* A node that has lost its memory does not know who else belongs to the cluster, but Corosync knows how many. */
 	if (witness->heard.count >= witness->known.count &&

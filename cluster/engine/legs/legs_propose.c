@@ -4,6 +4,7 @@
 
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/engine/peers/unfenced.h"
 #include "cluster/state/wire_legs.h"
 
 #define ALL_VIEWS_MS    1500 /* for the other nodes to report their views */
@@ -78,7 +79,7 @@ static bool is_daemon_missing(const struct engine *engine, const struct legs_wat
 	for (size_t i = 0; i < state->node_count; i++)
 		if (!membership_is_member(engine->membership, state->nodes[i].node))
 			return true;
-	return watch->unattended.nodes.count > 0;
+	return watch->unattended.nodes.count > 0 || unfenced_nodes(engine)->count > 0;
 }
 
 /* All legs that the change drops are offline. */
@@ -323,6 +324,10 @@ void legs_propose(struct engine *engine, struct legs_watch *watch)
 		return;
 	}
 	if (reason == LEGS_COMPLETE && awaits_flush(engine, watch->uuid))
+		return;
+	/* The new tables would wait for the fencing, and all I/O with them. */
+	if (reason == LEGS_COMPLETE && change.layout.devices_id != change.previous_id &&
+	    unfenced_nodes(engine)->count > 0)
 		return;
 	change.region_count = longest_table(state);
 	order_change(engine, watch, reason, &change);

@@ -4,6 +4,7 @@
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/legs/legs_internal.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/engine/peers/unfenced.h"
 #include "cluster/state/redefine.h"
 
 static struct objection for_now(const char *reason)
@@ -156,6 +157,9 @@ struct objection legs_plan_redefinition(struct engine *engine, const char *uuid,
 		return for_good("the mirror has got other disks meanwhile");
 	if (objection.reason)
 		return objection;
+	if (unfenced_nodes(engine)->count > 0)
+		return for_good("a failed node may still be reading it: 'clogctl status' shows "
+				"what to do");
 	/* After an upgrade, a daemon that leaves legs alone has had no reason to look at them. */
 	if (disks->shape.devices_id != redefinition->base_id) {
 		legs_look_at(engine, legs_need_watch(engine, uuid), engine->now_ms);

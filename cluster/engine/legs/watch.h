@@ -121,6 +121,7 @@ enum change_wait {
 	CHANGE_WAIT_QUORUM,
 	CHANGE_WAIT_UNHEARD,     /* kernels whose legs no daemon knows */
 	CHANGE_WAIT_UNATTENDED,  /* reconciler_unattended.c */
+	CHANGE_WAIT_FENCING,     /* peers/unfenced.h */
 	CHANGE_WAIT_FORMER_LEGS, /* other nodes still use them */
 	CHANGE_WAIT_LOOK,        /* this node has not reported its view yet */
 	CHANGE_WAIT_FIRST_LEG,   /* the leg that reads would use fails on this node */

@@ -158,7 +158,7 @@ static void answer_when_settled(struct engine *engine, struct locallog *log,
 	/* A ticket that is never sent would hold the request for ever. */
 	assert(log->marks->flush_ticket <= log->ticket);
 	if ((is_safe(engine, log, request, log->marks->flush_ticket) &&
-	     !copywait_holds(engine, log, request, engine->now_ms)) ||
+	     copywait_judge(engine, log, request, engine->now_ms) == COPYWAIT_PASS) ||
 	    PLANTED(MARK_BEFORE_ORDER)) {
 		reply_error(engine, request, 0);
 		return;
@@ -203,20 +203,38 @@ void activity_ordered(struct engine *engine, struct locallog *log, const struct 
 	activity_settle(engine, log);
 }
 
+static void refuse_mark(struct engine *engine, struct locallog *log,
+			const struct ulog_request *request)
+{
+	if (!log->active->needs_table)
+		node_report(engine, REPORT_NOTICE,
+			    "%s: a write has waited too long for another node's resync: reloading "
+			    "the table",
+			    node_log_name(log->uuid));
+	log->active->needs_table = true;
+	marks_miss_held(engine, log);
+	reply_error(engine, request, -EIO);
+}
+
 static void answer_settled(struct engine *engine, struct locallog *log)
 {
 	for (struct pending **at = &log->pending; *at;) {
 		struct pending *pending = *at;
+		enum copywait verdict = COPYWAIT_HOLD;
 
-		if (pending->wait != WAIT_SETTLED ||
-		    !is_safe(engine, log, &pending->request, pending->ticket) ||
-		    copywait_holds(engine, log, &pending->request, pending->since_ms)) {
+		if (pending->wait == WAIT_SETTLED &&
+		    is_safe(engine, log, &pending->request, pending->ticket))
+			verdict = copywait_judge(engine, log, &pending->request, pending->since_ms);
+		if (verdict == COPYWAIT_HOLD) {
 			at = &pending->next;
 			continue;
 		}
 		*at = pending->next;
 		width_count_wait(&log->marks->width, pending->since_ms, engine->now_ms);
-		reply_settled(engine, &pending->request);
+		if (verdict == COPYWAIT_PASS)
+			reply_settled(engine, &pending->request);
+		else
+			refuse_mark(engine, log, &pending->request);
 		free(pending);
 	}
 }

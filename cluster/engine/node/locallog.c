@@ -136,14 +136,6 @@ uint64_t instance_long_copy_ms(const struct instance *instance)
 	return 1000 * (seconds < LONG_COPY_MAX_S ? seconds : LONG_COPY_MAX_S);
 }
 
-/* A copy of a small region ends within this, unless its node waits for something itself. */
-#define COPY_MS 3000
-
-uint64_t instance_unreported_copy_ms(const struct instance *instance)
-{
-	return COPY_MS + instance_long_copy_ms(instance);
-}
-
 bool locallog_has_regions(const struct locallog *log, const uint64_t *regions, uint32_t count)
 {
 	for (uint32_t i = 0; i < count; i++)

@@ -228,8 +228,6 @@ uint64_t instance_first_asked(const struct instance *instance);
  * below 16 MiB, and without a table.
  */
 uint64_t instance_long_copy_ms(const struct instance *instance);
-/* How long a write waits for a copy whose end may never be reported, in ms. */
-uint64_t instance_unreported_copy_ms(const struct instance *instance);
 struct instance *instance_find(const struct locallog *log, uint64_t luid);
 /* A table was loaded for the log, and is not used yet. */
 bool locallog_has_new_table(const struct locallog *log);

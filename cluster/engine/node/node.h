@@ -42,6 +42,7 @@ struct engine {
 	struct nodelist heard; /* named by quorum since they were last fenced; split_brain.c */
 	struct nodelist
 		departed; /* their daemons were seen to end, and they did not come again since */
+	struct nodelist unfenced; /* peers/unfenced.c */
 	bool quorum_loss_said;
 	uint32_t cluster_nodes[VIEW_NODES_MAX];
 	size_t cluster_node_count;
@@ -75,7 +76,6 @@ struct engine {
 	uint64_t last_job;
 	uint64_t slots_rest_ms; /* diskjob_slot_is_free() */
 	uint64_t housekeeping_ms, wake_kernels_ms;
-	uint64_t daemon_ended_ms; /* when that of another node last ended */
 	bool quiescing;
 	bool hands_back; /* requests go back to the kernel, for the next daemon */
 	bool any_queued; /* some request waits for a state */

@@ -285,6 +285,7 @@ struct engine_settings {
 	uint32_t node; /* own id, not 0 */
 	uint32_t
 		configured_nodes; /* how many the cluster has, also those that are down; 0: not known */
+	bool minority_may_be_quorate; /* fewer than half of them: by a quorum device, or by unequal votes */
 	/* differs between two starts of a daemon (join ids are drawn from it) */
 	uint64_t join_seed;
 	uint32_t window_regions;     /* retained marks a log and node: 0 retains nothing */

@@ -3,6 +3,7 @@
 
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/node/reports.h"
+#include "cluster/engine/peers/unfenced.h"
 #include "common/planted.h"
 
 /*
@@ -84,11 +85,13 @@ bool split_brain_was_possible(const struct engine *engine)
 bool split_brain_awaits_fencing(const struct engine *engine, uint32_t node)
 {
 	const struct nodelist other_half = split_brain_other_half(engine);
+	bool may_read = nodelist_has(unfenced_nodes(engine), node);
 
 	if (node_sees(engine, node))
-		return replica_went_down(engine->replica, node) &&
+		return (may_read || replica_went_down(engine->replica, node)) &&
 		       !membership_is_member(engine->membership, node);
-	return replica_awaits_fencing(engine->replica, node) || nodelist_has(&other_half, node);
+	return may_read || replica_awaits_fencing(engine->replica, node) ||
+	       nodelist_has(&other_half, node);
 }
 
 static enum quorum certain(const struct engine *engine)

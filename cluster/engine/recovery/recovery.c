@@ -24,6 +24,9 @@
 /* By then reads go past a mirror that is still being copied, if they ever do. */
 #define SPLIT_MS 10000
 
+/* A copy of a small region ends within this, unless its node waits for something itself. */
+#define COPY_MS 3000
+
 struct recovery *recovery_new(void)
 {
 	struct recovery *recovery = memory_new(1, sizeof(*recovery));
@@ -374,15 +377,15 @@ static bool may_stay_uncopied(const struct engine *engine, const struct locallog
 }
 
 /*
- * That copy may put old data over a write, on all legs but the first. Should the first one fail before the region is copied
- * once more, the write is lost. The wait is limited, because that node may wait for something itself: the log device, say,
- * which is to be replaced behind this suspend.
+ * That copy may put old data over a write, on all legs but the first. The wait is limited, because that node may wait for
+ * something itself: the log device, say, which is to be replaced behind this suspend. Where another leg can take the place
+ * of the first, the write's MARK goes on waiting (marks/copywait.h).
  */
 static bool is_copied_elsewhere(const struct engine *engine, const struct instance *instance,
 				const struct regionlog *state, uint32_t region)
 {
 	if (state->failed ||
-	    engine->now_ms >= instance->suspending_ms + instance_unreported_copy_ms(instance))
+	    engine->now_ms >= instance->suspending_ms + COPY_MS + instance_long_copy_ms(instance))
 		return false;
 	for (size_t i = 0; i < state->node_count; i++) {
 		const struct regionlog_node *node = &state->nodes[i];

@@ -10,7 +10,7 @@
 #include "cluster/engine/marks/copywait.h"
 #include "cluster/engine/recovery/recovery_internal.h"
 
-/* Regions whose copy has failed do not count: nobody waits for them. */
+/* Regions whose copy has failed do not count: they may stay for ever. */
 static bool has_work(const struct regionlog_node *node)
 {
 	uint64_t region = regionset_next(node->working, 0);
@@ -35,9 +35,13 @@ bool recovery_must_yield(const struct engine *engine, const struct locallog *log
 {
 	const struct regionlog *state = locallog_state(engine, log);
 
-	return state && log->active &&
-	       (log->active->writes_beside_resync || instance_first_asked(log->active) > 0) &&
-	       recovery_others_have_work(engine, state) && copywait_applies(engine, log);
+	if (!state || !copywait_applies(engine, log))
+		return false;
+	/* The others' writes would wait for the next daemon. */
+	if (engine->quiescing)
+		return true;
+	return (log->active->writes_beside_resync || instance_first_asked(log->active) > 0) &&
+	       recovery_others_have_work(engine, state);
 }
 
 bool recovery_let_writes_pass(const struct engine *engine, struct locallog *log,

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cluster/engine/node/node.h"
+#include "cluster/engine/peers/unfenced.h"
 #include "cluster/engine/stack/reconciler.h"
 #include "cluster/engine/stack/reconciler_internal.h"
 
@@ -27,6 +28,17 @@ static size_t list_unattended(const struct engine *engine, const struct mirror_r
 	for (; count < watch->unattended.nodes.count; count++)
 		nodes[count] = watch->unattended.nodes.nodes[count];
 	return count;
+}
+
+static size_t list_unfenced(const struct engine *engine, const struct mirror_record *record,
+			    uint32_t nodes[VIEW_NODES_MAX])
+{
+	const struct nodelist *unfenced = unfenced_nodes(engine);
+
+	if (!reconciler_waits_for_fencing(engine, record->uuid, record->entry.layout.devices_id))
+		return 0;
+	memcpy(nodes, unfenced->nodes, unfenced->count * sizeof(nodes[0]));
+	return unfenced->count;
 }
 
 static size_t list_with_former_legs(const struct regionlog *state, uint32_t nodes[VIEW_NODES_MAX])
@@ -69,6 +81,8 @@ size_t reconciler_changing_nodes(const struct engine *engine, const char *uuid,
 	/* The first node that uses the new legs does so only after all others have released the former ones. */
 	begun = state->devices_id == record->entry.layout.devices_id;
 	count = list_unattended(engine, record, nodes);
+	if (count == 0)
+		count = list_unfenced(engine, record, nodes);
 	if (count == 0 && !begun)
 		count = list_with_former_legs(state, nodes);
 	return count ? count : list_not_resumed(engine, state, begun, nodes);
@@ -79,6 +93,8 @@ static const char *const waits[] = {
 	[CHANGE_WAIT_QUORUM] = "this node to be part of a cluster with quorum",
 	[CHANGE_WAIT_UNHEARD] = "clogd on other nodes to find out which legs their kernels use",
 	[CHANGE_WAIT_UNATTENDED] = "clogd to run again on a node where the mirror was suspended",
+	[CHANGE_WAIT_FENCING] =
+		"a failed node to be fenced, because it may still read the former legs",
 	[CHANGE_WAIT_FORMER_LEGS] = "other nodes to stop using the former legs",
 	[CHANGE_WAIT_LOOK] = "the disks of this node to be checked",
 	[CHANGE_WAIT_FIRST_LEG] = "the leg that all reads use to work on this node",

@@ -5,6 +5,7 @@
  * and then reads its former legs. So the daemons that saw the end do not start to use other legs.
  */
 #include "cluster/engine/node/node.h"
+#include "cluster/engine/peers/unfenced.h"
 #include "cluster/engine/stack/reconciler.h"
 #include "cluster/engine/stack/reconciler_internal.h"
 
@@ -53,6 +54,8 @@ void reconciler_follow_nodes(struct engine *engine)
 				unattended->until_ms = engine->now_ms + KERNEL_RECONNECT_MS;
 			else if (node_sees(engine, node))
 				continue;
+			else
+				unfenced_add(engine, node);
 			nodelist_drop(&unattended->nodes, node);
 		}
 	}

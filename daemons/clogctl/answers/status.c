@@ -64,6 +64,7 @@ static void parse_node(struct json_object *object, struct node_status *node)
 		.joined = json_flag(object, "joined"),
 		.members = parse_ids(json_member(object, "members")),
 		.other_half = parse_ids(json_member(object, "rivals")),
+		.unfenced = parse_ids(json_member(object, "unfenced")),
 		.uptime_seconds = json_number(object, "uptime_s"),
 		.log_level = json_string(object, "log_level"),
 		.window_regions = json_number(settings, "window"),
@@ -262,6 +263,7 @@ void status_free(struct status *status)
 	free(status->logs);
 	free(status->node.members.ids);
 	free(status->node.other_half.ids);
+	free(status->node.unfenced.ids);
 	free(status->node.counters.entries);
 	json_object_put(status->json);
 	*status = (struct status){NULL};

@@ -138,6 +138,7 @@ struct node_status {
 	bool joined;
 	struct id_list members;
 	struct id_list other_half; /* may have quorum as well: writes wait until they are fenced */
+	struct id_list unfenced;   /* have failed: legs do not change until they are fenced */
 	uint64_t uptime_seconds;
 	const char *log_level;
 	uint64_t window_regions;

@@ -187,6 +187,26 @@ static void print_node_note(const struct node_status *node, const struct status_
 	fprintf(out, "%s\n", look->colour ? TEXT_PLAIN : "");
 }
 
+/* It is no trouble until a leg has to be changed, so it has no colour. */
+static void print_unfenced_note(const struct status *status, const struct status_look *look,
+				FILE *out)
+{
+	const struct id_list *unfenced = &status->node.unfenced;
+	char nodes[280] = "";
+	char text[512];
+
+	if (!unfenced->count || !status->node.quorate || !status->log_count)
+		return;
+	text_nodes(nodes, sizeof(nodes), unfenced);
+	(void)snprintf(text, sizeof(text),
+		       "failed %s not confirmed as fenced: if a disk fails now, its mirror waits; "
+		       "if fencing failed, power the node off and run 'clogctl fenced %" PRIu64 "'",
+		       nodes, unfenced->ids[0]);
+	fputc('\n', out);
+	text_fold(out, text, 0, INDENT, look->width);
+	fputc('\n', out);
+}
+
 /* What the table says already, that a log is being copied, is not said again. */
 static void print_notes(const struct status *status, const struct status_look *look, FILE *out)
 {
@@ -235,4 +255,5 @@ void status_print(const struct status *status, const struct status_look *look, F
 	}
 	print_notes(status, look, out);
 	print_node_note(&status->node, look, out);
+	print_unfenced_note(status, look, out);
 }

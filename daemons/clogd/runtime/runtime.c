@@ -120,7 +120,8 @@ static void start_engine(struct runtime *runtime)
 	uint32_t met[VIEW_NODES_MAX];
 
 	settings.node = group_node(runtime->group);
-	settings.configured_nodes = group_configured_nodes(runtime->group);
+	settings.configured_nodes = group_votes(runtime->group).nodes;
+	settings.minority_may_be_quorate = group_votes(runtime->group).minority_suffices;
 	settings.leaves_legs_alone = !runtime->options->replace_legs;
 	if (!runtime->options->slots)
 		settings.slot_after_writes = 0;

@@ -55,8 +55,8 @@ enum violation_kind {
 	  "A table without `handle_errors`")                                                        \
 	X(LATE_LOG_WRITE, "late-log-write", VIOLATION_MARK_NOT_ON_DISK | VIOLATIONS_OF_LEGS,        \
 	  "reliability.md", "A log device that completes writes late")                              \
-	X(PARTITIONED_READER, "partitioned-reader", VIOLATIONS_OF_READS, "disks.md",                \
-	  "A node that has lost its network may read old data")                                     \
+	X(PARTITIONED_READER, "partitioned-reader", VIOLATIONS_OF_READS, "reliability.md",          \
+	  "A partitioned node reads old data")                                                      \
 	X(UNFENCED_WRITER, "unfenced-writer", VIOLATIONS_OF_MARKS | VIOLATIONS_OF_DATA,             \
 	  "reliability.md", "continues to write to regions that were already dirty")                \
 	X(UNFENCED_COPY, "unfenced-copy", VIOLATIONS_OF_DATA, "reliability.md",                     \

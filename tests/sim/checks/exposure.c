@@ -112,7 +112,7 @@ void exposure_copied(const struct mirror_set *set, uint32_t source, uint32_t leg
 		*excuses |= EXCUSE_BIT(UNFENCED_COPY);
 }
 
-void exposure_copy_is_overdue(const struct mirror_set *set, uint32_t region)
+void exposure_copy_is_overtaken(const struct mirror_set *set, uint32_t region)
 {
 	of_mirror(set->mirror)->regions[region].excuses |= EXCUSE_BIT(SLOW_COPY);
 }
@@ -402,7 +402,8 @@ static uint32_t of_old_leg(const struct mirror_set *set)
 		set->excuses & (EXCUSE_BIT(OUTDATED_TABLE) | EXCUSE_BIT(RESUMED_DURING_CHANGE) |
 				EXCUSE_BIT(PARTITIONED_READER));
 
-	if (node->may_diverge || !bus_is_quorate(&node->world->bus, node->id))
+	if ((node->may_diverge || !bus_is_quorate(&node->world->bus, node->id)) &&
+	    !settings_await_readers(&node->world->settings))
 		excuses |= EXCUSE_BIT(PARTITIONED_READER);
 	return of_mirror(set->mirror)->know_of_leg ? EXCUSE_BIT(FORGOTTEN_LEG) : excuses;
 }

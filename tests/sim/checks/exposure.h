@@ -28,8 +28,8 @@ void exposure_expire(struct world *world);
 void exposure_write(const struct mirror_set *set, uint32_t region);
 /* A resync has written the block to `leg`, from `source`. Both are devices. */
 void exposure_copied(const struct mirror_set *set, uint32_t source, uint32_t leg, uint32_t block);
-/* A resync has taken longer than the writes of other nodes wait for it. */
-void exposure_copy_is_overdue(const struct mirror_set *set, uint32_t region);
+/* The writes of other nodes may not have waited for a resync. */
+void exposure_copy_is_overtaken(const struct mirror_set *set, uint32_t region);
 /* If a cache flush has failed in this table, no daemon will learn of it in time. */
 void exposure_flush_is_unnoticed(struct mirror_set *set);
 /* A daemon has taken a second mirror with the same UUID for the successor of this table. */

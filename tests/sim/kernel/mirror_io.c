@@ -201,12 +201,14 @@ void mirror_set_read_first(struct mirror_set *set, struct bio *bio)
 
 /* --- recovery: kcopyd reads a piece from the default mirror and then writes it to the others --- */
 
+#define SLOW_COPY_US (12 * US_PER_S)
+
 struct copy {
 	struct mirror_set *set;
 	struct region *region;
 	uint32_t source; /* index */
 	uint64_t begun_us;
-	const struct daemon *daemon; /* that ran then */
+	uint64_t cut_offs; /* of its node until then */
 	uint32_t pieces_left;
 	bool read_failed;
 	bool raced;      /* another node wrote to the region meanwhile */
@@ -257,13 +259,17 @@ static void end_piece(struct copy_piece *piece)
 		end_copy(piece->copy);
 }
 
-/* For so long a write waits for it (docs/reliability.md). */
-static bool is_overdue(const struct copy *copy)
+/* Whether writes of other nodes may not have waited for it (docs/reliability.md). */
+static bool is_overtaken(const struct copy *copy)
 {
-	const struct kernel *kernel = copy->set->kernel;
-	uint64_t limit_s = kernel->node->daemon == copy->daemon ? 10 : 3;
+	const struct world *world = copy->set->kernel->world;
+	uint32_t id = copy->set->kernel->node->id;
+	uint64_t cut_offs = world->bus.nodes[id].cut_offs - copy->cut_offs;
 
-	return kernel->world->clock.now_us - copy->begun_us > limit_s * US_PER_S;
+	if (world->settings.released_daemons)
+		return world->clock.now_us - copy->begun_us > 3 * US_PER_S;
+	/* With fencing they wait while its node is away, but not after its return. */
+	return cut_offs > (world->settings.fencing && !bus_is_quorate(&world->bus, id) ? 1 : 0);
 }
 
 static void piece_written(void *context, uint32_t leg, int error, uint32_t value)
@@ -276,8 +282,8 @@ static void piece_written(void *context, uint32_t leg, int error, uint32_t value
 	if (error) {
 		copy->failed |= 1U << index_of_leg(copy->set, leg);
 	} else {
-		if (is_overdue(copy))
-			exposure_copy_is_overdue(copy->set, copy->region->key);
+		if (is_overtaken(copy))
+			exposure_copy_is_overtaken(copy->set, copy->region->key);
 		exposure_copied(copy->set, copy->set->leg_order[copy->source], leg, piece->block);
 		check_copied(copy->set, leg, piece->block);
 	}
@@ -315,7 +321,12 @@ static void piece_read(void *context, uint32_t leg, int error, uint32_t value)
 		return;
 	}
 	/* kcopyd waits for its turn, longer where it is throttled. */
-	if (world->settings.copy_pause_us)
+	if (world->settings.slow_copy_per_mille && !world->is_healing &&
+	    piece->block % BLOCKS_PER_REGION == 0 &&
+	    random_chance(&world->random_io, world->settings.slow_copy_per_mille))
+		clock_after(&world->clock, random_below(&world->random_io, SLOW_COPY_US),
+			    write_piece, piece, value);
+	else if (world->settings.copy_pause_us)
 		clock_after(&world->clock,
 			    random_delay(&world->random_io, world->settings.copy_pause_us),
 			    write_piece, piece, value);
@@ -332,7 +343,8 @@ void mirror_set_recover(struct mirror_set *set, struct region *region)
 			      .region = region,
 			      .source = set->default_mirror,
 			      .begun_us = set->kernel->world->clock.now_us,
-			      .daemon = set->kernel->node->daemon,
+			      .cut_offs =
+				      set->kernel->world->bus.nodes[set->kernel->node->id].cut_offs,
 			      .pieces_left = BLOCKS_PER_REGION};
 	for (uint32_t i = 0; i < BLOCKS_PER_REGION; i++) {
 		struct copy_piece *piece = arena_new(arena, sizeof(*piece));

@@ -152,6 +152,7 @@ static void fill_settings(const struct daemon *daemon, struct engine_settings *s
 	engine_settings_init(settings);
 	settings->node = daemon->node->id;
 	settings->configured_nodes = from->node_count;
+	settings->minority_may_be_quorate = from->quorum_device;
 	settings->join_seed = random_u64(&daemon->world->random_io);
 	settings->window_regions = from->window_regions;
 	settings->hold_ms = from->hold_ms;

@@ -40,7 +40,7 @@ static void tell(struct world *world, struct daemon *daemon)
 	bool waits;
 
 	engine_status(daemon->engine, &status);
-	waits = status.other_half.count > 0;
+	waits = status.other_half.count > 0 || status.unfenced.count > 0;
 	engine_status_logs(daemon->engine, &waits, look_for_waiting);
 	for (uint32_t id = 1; waits && id <= world->settings.node_count; id++)
 		if (bus_is_fenced(&world->bus, id))

@@ -125,34 +125,21 @@ static void tell_log_fails_without_handle_errors(struct world *world)
 	run_converge(world);
 }
 
-static bool is_copying(const struct mapped_device *device, uint32_t region)
-{
-	const struct region *entry = device->live->hash.regions[region];
-
-	return entry && entry->state == REGION_RECOVERING;
-}
-
-/* A node resyncs after a death, and its daemon is restarted during a slow copy. The other's write waits for three seconds only. */
+/* The copying node is partitioned, and back before it is fenced. Its slow copy then lands on the other's write. */
 static void tell_write_overtakes_copy(struct world *world)
 {
-	const struct mapped_device *device;
+	uint32_t copier;
 
 	story_start(world);
-	fencer_start(world);
-	device = story_device(world, 1);
-	story_keep_writing(world, 3, 5);
-	story_run_ms(world, 1000);
-	world->settings.copy_pause_us = 15 * US_PER_S;
-	node_power_off(world->nodes[3]);
-	STORY_AWAIT(world, is_copying(device, 5) || is_copying(story_device(world, 2), 5));
-	if (!is_copying(device, 5))
-		device = story_device(world, 2);
-	story_run_ms(world, 500);
-	world->settings.copy_pause_us = 0;
-	node_kill_daemon(device->kernel->node);
+	copier = story_begin_slow_copy(world, 5);
+	node_power_on(world->nodes[3]);
+	bus_partition(&world->bus, NODE_BIT(copier));
+	story_run_ms(world, 5000);
+	bus_heal(&world->bus);
+	story_run_ms(world, 3000);
 	for (uint32_t i = 0; i < BLOCKS_PER_REGION; i++)
-		story_start_write(world, 3 - device->kernel->node->id, REGION(5) + i);
-	story_run_ms(world, 4000);
+		story_start_write(world, 3 - copier, REGION(5) + i);
+	STORY_AWAIT(world, !story_is_copying(world, copier, 5));
 	run_converge(world);
 }
 
@@ -211,7 +198,7 @@ static void tell_resume_during_change(struct world *world)
 	run_converge(world);
 }
 
-/* The others do not wait for the fencing of a node without marks. */
+/* Without fencing, nothing stops it. */
 static void tell_partitioned_node_reads(struct world *world)
 {
 	story_start(world);
@@ -221,8 +208,6 @@ static void tell_partitioned_node_reads(struct world *world)
 	story_run_ms(world, 10000);
 	story_write(world, 1, REGION(6));
 	story_wait(story_start_read(world, 3, REGION(6)), 1000);
-	fencer_start(world);
-	story_run_ms(world, 5000);
 	run_converge(world);
 }
 
@@ -452,7 +437,7 @@ const struct known_failure known_failures[] = {
 	 VIOLATION_LOST_WRITE,
 	 0},
 	{{"outdated_table_is_resumed", "a node reads a leg that the others have given up", 3,
-	  LOG_TYPE_DISK, tell_outdated_table_is_resumed, with_fencing},
+	  LOG_TYPE_DISK, tell_outdated_table_is_resumed, with_legs},
 	 EXCUSE_OUTDATED_TABLE,
 	 VIOLATION_STALE_READ,
 	 0},
@@ -461,8 +446,8 @@ const struct known_failure known_failures[] = {
 	 EXCUSE_RESUMED_DURING_CHANGE,
 	 VIOLATION_STALE_READ,
 	 EXCUSE_BIT(OUTDATED_TABLE)},
-	{{"partitioned_node_reads", "it reads old data until it is fenced", 3, LOG_TYPE_DISK,
-	  tell_partitioned_node_reads, with_fencing},
+	{{"partitioned_node_reads", "without fencing, it reads old data", 3, LOG_TYPE_DISK,
+	  tell_partitioned_node_reads, with_legs},
 	 EXCUSE_PARTITIONED_READER,
 	 VIOLATION_STALE_READ,
 	 0},

@@ -127,6 +127,21 @@ static void tell_only_stale_leg_is_there(struct world *world)
 	run_converge(world);
 }
 
+/* Node 1 continues alone with the votes of a quorum device, and gives up the first leg. Then the other two boot. */
+static void tell_majority_has_missed_change(struct world *world)
+{
+	story_start_fenced(world);
+	story_expect_writes(world);
+	node_power_off(world->nodes[2]);
+	node_power_off(world->nodes[3]);
+	story_run_ms(world, 20000);
+	leave_only_stale_leg(world);
+	node_power_on(world->nodes[2]);
+	node_power_on(world->nodes[3]);
+	expect_no_start(world);
+	run_converge(world);
+}
+
 static void tell_all_nodes_are_reinstalled(struct world *world)
 {
 	story_start_fenced(world);
@@ -455,6 +470,12 @@ static void labelled_with_three_legs(struct settings *settings)
 	settings->mirrors[0].leg_count = 3;
 }
 
+static void labelled_with_quorum_device(struct settings *settings)
+{
+	labelled(settings);
+	settings->quorum_device = true;
+}
+
 #define STORY_WITH(name, tells, prepare)                                 \
 	{                                                                \
 #name, tells, NODES, LOG_TYPE_DISK, tell_##name, prepare \
@@ -466,6 +487,8 @@ const struct story label_stories[] = {
 	STORY(reads_pass_daemon, "reads need no daemon, and go to the next leg after an error"),
 	STORY(reads_spare_syncing_leg, "they never go to a leg that lacks data"),
 	STORY(only_stale_leg_is_there, "a stale leg does not start, whatever its label says"),
+	STORY_WITH(majority_has_missed_change, "where one node can be quorate, two prove nothing",
+		   labelled_with_quorum_device),
 	STORY(all_nodes_are_reinstalled, "the labels alone tell which leg is the newest"),
 	STORY(labelled_starts_without_leg,
 	      "nodes that remember start without the leg with the log"),

@@ -88,6 +88,9 @@ const struct story *scenarios_at(size_t index)
 	if (index < label_story_count)
 		return &label_stories[index];
 	index -= label_story_count;
+	if (index < fencing_story_count)
+		return &fencing_stories[index];
+	index -= fencing_story_count;
 	return index < wide_story_count ? &wide_stories[index] : NULL;
 }
 

@@ -233,6 +233,30 @@ void story_break_leg(struct world *world, uint32_t leg)
 		story_legs(world)->broken[id][leg] = true;
 }
 
+bool story_is_copying(struct world *world, uint32_t node, uint32_t region)
+{
+	const struct region *entry = story_device(world, node)->live->hash.regions[region];
+
+	return entry && entry->state == REGION_RECOVERING;
+}
+
+uint32_t story_begin_slow_copy(struct world *world, uint32_t region)
+{
+	story_keep_writing(world, 3, region);
+	story_run_ms(world, 1000);
+	world->settings.copy_pause_us = 15 * US_PER_S;
+	node_power_off(world->nodes[3]);
+	if (world->settings.fencing) {
+		story_run_ms(world, 5000);
+		daemon_push_fenced(world->nodes[1]->daemon, 3);
+	}
+	STORY_AWAIT(world,
+		    story_is_copying(world, 1, region) || story_is_copying(world, 2, region));
+	story_run_ms(world, 500);
+	world->settings.copy_pause_us = 0;
+	return story_is_copying(world, 1, region) ? 1 : 2;
+}
+
 /* --- reload in step --- */
 
 struct step {

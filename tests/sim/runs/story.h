@@ -68,6 +68,9 @@ void story_start_endless_writer(struct world *world, uint32_t node, uint32_t blo
 				uint64_t pause_us);
 /* Writes that overlap, so that the kernel keeps its mark on the region and asks nothing. */
 void story_keep_writing(struct world *world, uint32_t node, uint32_t region);
+bool story_is_copying(struct world *world, uint32_t node, uint32_t region);
+/* Node 3 dies while it writes that region. Returns node 1 or 2, which has read it for a resync, and writes it many seconds later. */
+uint32_t story_begin_slow_copy(struct world *world, uint32_t region);
 struct story_io *story_start_flush(struct world *world, uint32_t node);
 struct story_io *story_start_write(struct world *world, uint32_t node, uint32_t block);
 struct story_io *story_start_read(struct world *world, uint32_t node, uint32_t block);
@@ -118,6 +121,10 @@ extern const size_t label_story_count;
 /* wide_stories.c */
 extern const struct story wide_stories[];
 extern const size_t wide_story_count;
+
+/* fencing_stories.c */
+extern const struct story fencing_stories[];
+extern const size_t fencing_story_count;
 
 /* known_failures.c */
 struct known_failure {

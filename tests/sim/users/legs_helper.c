@@ -133,8 +133,8 @@ static struct stack_observed observe(const struct command *command,
 
 /*
  * Not promised (docs/reliability.md): a suspended device is resumed with its former table just before another node uses the
- * next legs, which has heard of the suspend and not of the resume yet. Nor do the others wait for the fencing of a node that
- * is cut off and has no marks: it keeps its table until it is back.
+ * next legs, which has heard of the suspend and not of the resume yet. Without fencing, a node that is cut off keeps its
+ * table until it is back.
  */
 static void expose_unheard(const struct mirror *mirror)
 {
@@ -149,7 +149,7 @@ static void expose_unheard(const struct mirror *mirror)
 			continue;
 		if (world->clock.now_us - device->resumed_us < UNHEARD_US)
 			device->live->excuses |= EXCUSE_BIT(OUTDATED_TABLE);
-		if (!bus_is_quorate(&world->bus, id))
+		if (!bus_is_quorate(&world->bus, id) && !settings_await_readers(&world->settings))
 			device->live->excuses |= EXCUSE_BIT(PARTITIONED_READER);
 	}
 }

@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Stories in which clogd cannot know what another node's kernel does, and waits until it does know. */
+#include <string.h>
+
+#include "tests/sim/node/daemon.h"
+#include "tests/sim/node/node.h"
+#include "tests/sim/runs/faults.h"
+#include "tests/sim/runs/run.h"
+#include "tests/sim/runs/story.h"
+#include "tests/sim/shared/mirror.h"
+#include "tests/sim/world.h"
+
+/* --- a partitioned reader --- */
+
+static void partition_reader(struct world *world)
+{
+	story_start(world);
+	bus_partition(&world->bus, NODE_BIT(3));
+	story_run_ms(world, 5000);
+}
+
+/* The first leg fails everywhere but on node 3, which goes on reading it. */
+static struct story_io *write_without_first_leg(struct world *world)
+{
+	struct story_io *write;
+
+	story_legs(world)->broken[1][0] = story_legs(world)->broken[2][0] = true;
+	write = story_start_write(world, 1, REGION(5));
+	story_run_ms(world, 20000);
+	story_wait(story_start_read(world, 3, REGION(5)), 1000);
+	story_expect(world, !write->is_over, "the write waits");
+	return write;
+}
+
+static void tell_reader_is_fenced_first(struct world *world)
+{
+	struct story_io *write;
+
+	partition_reader(world);
+	write = write_without_first_leg(world);
+	fencer_start(world);
+	story_wait(write, 10000);
+	run_converge(world);
+}
+
+static void tell_reader_returns(struct world *world)
+{
+	struct story_io *write;
+
+	partition_reader(world);
+	write = write_without_first_leg(world);
+	bus_heal(&world->bus);
+	story_wait(write, 30000);
+	run_converge(world);
+}
+
+static void tell_new_daemon_waits_for_reader(struct world *world)
+{
+	struct story_io *write;
+
+	partition_reader(world);
+	node_kill_daemon(world->nodes[1]);
+	story_run_ms(world, 1000);
+	node_start_daemon(world->nodes[1]);
+	story_run_ms(world, 10000);
+	write = write_without_first_leg(world);
+	fencer_start(world);
+	story_wait(write, 20000);
+	run_converge(world);
+}
+
+/* --- a copy whose end nobody reports --- */
+
+static void note_waiting(void *context, const struct engine_log_status *log)
+{
+	*(bool *)context = log->writes_wait && strstr(log->reason, "may still be resyncing");
+}
+
+static struct story_io *write_under_copy(struct world *world, uint32_t writer)
+{
+	struct story_io *write = story_start_write(world, writer, REGION(5));
+	bool is_said = false;
+
+	for (uint32_t i = 1; i < BLOCKS_PER_REGION; i++)
+		story_start_write(world, writer, REGION(5) + i);
+	story_run_ms(world, 20000);
+	engine_status_logs(world->nodes[writer]->daemon->engine, &is_said, note_waiting);
+	story_expect(world, !write->is_over && is_said, "the write waits, and the status says why");
+	return write;
+}
+
+static void tell_copier_loses_daemon(struct world *world)
+{
+	struct story_io *write;
+	uint32_t copier;
+
+	story_start(world);
+	copier = story_begin_slow_copy(world, 5);
+	node_kill_daemon(world->nodes[copier]);
+	write = write_under_copy(world, 3 - copier);
+	story_run_ms(world, 60000);
+	node_start_daemon(world->nodes[copier]);
+	story_wait(write, 60000);
+	run_converge(world);
+}
+
+static void tell_copier_is_partitioned(struct world *world)
+{
+	struct story_io *write;
+	uint32_t copier;
+
+	story_start(world);
+	copier = story_begin_slow_copy(world, 5);
+	node_power_on(world->nodes[3]);
+	story_run_ms(world, 1000);
+	bus_partition(&world->bus, NODE_BIT(copier));
+	story_run_ms(world, 5000);
+	write = write_under_copy(world, 3 - copier);
+	fencer_start(world);
+	story_wait(write, 20000);
+	run_converge(world);
+}
+
+static void with_prompt_fencing(struct settings *settings)
+{
+	story_recommended(settings);
+	settings->fence_per_mille = 1000;
+	settings->mark_ahead_regions = 0;
+}
+
+#define STORY(name, tells)                                                       \
+	{                                                                        \
+#name, tells, 3, LOG_TYPE_DISK, tell_##name, with_prompt_fencing \
+	}
+
+const struct story fencing_stories[] = {
+	STORY(reader_is_fenced_first, "no leg is given up while a partitioned node can read it"),
+	STORY(reader_returns, "its return ends the wait as well"),
+	STORY(new_daemon_waits_for_reader, "also for a daemon that did not see the partition"),
+	STORY(copier_loses_daemon, "a write waits for a copy however long its daemon is down"),
+	STORY(copier_is_partitioned, "and for a partitioned node's copy until it is fenced"),
+};
+const size_t fencing_story_count = sizeof(fencing_stories) / sizeof(fencing_stories[0]);
