@@ -29,6 +29,9 @@
 	BUG(TRUST_FEW, "trust-few", "a few that become quorate believe what they knew")            \
 	BUG(FORGET_READER, "forget-reader", "legs change before a partitioned reader is fenced")   \
 	BUG(TRUST_MAJORITY, "trust-majority", "a majority knows all, though one node is a quorum") \
+	BUG(READ_REFUSED, "read-refused", "reads are resumed beside a table that was refused")     \
+	BUG(WRITE_DROPPED_LEG, "write-dropped-leg",                                                \
+	    "writes go only to a leg that is being dropped")                                       \
 	BUG(IGNORE_FENCING, "ignore-fencing", "a lost node's regions do not wait for fencing")     \
 	BUG(MARK_UNQUORATE, "mark-unquorate", "a retained mark is answered without quorum")        \
 	BUG(UNSURE_IS_QUORATE, "unsure-is-quorate", "unsure quorum is taken for quorum")           \

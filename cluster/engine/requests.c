@@ -67,6 +67,11 @@ static void status_info(struct engine *engine, struct locallog *log, struct inst
 	struct ulog_reply reply;
 	char line[ULOG_STATUS_SIZE];
 
+	/* This is how a helper learns that it must not resume the reads (cluster/state/stack.h). */
+	if (instance->args.labelled && instance->refused != ATTACH_OK) {
+		reply_error(engine, request, -EINVAL);
+		return;
+	}
 	if (instance->args.type == LOG_TYPE_CORE)
 		snprintf(line, sizeof(line), "1 clustered-core");
 	else

@@ -178,6 +178,19 @@ static bool knows_missed(const struct mirror_record *ours, const struct merge_in
 	return theirs->missed && theirs->missed_from > ours->missed_from;
 }
 
+/*
+ * A daemon that joins takes the first set that it hears. That may have been sent before a write which is part of its
+ * snapshot of the state, and which it therefore has not seen ordered either.
+ */
+static bool knows_more_missed(const struct mirror_record *ours, const struct merge_input *theirs)
+{
+	uint64_t region = theirs->missed ? regionset_next(theirs->missed, 0) : REGION_NONE;
+
+	while (region != REGION_NONE && regionset_contains(ours->missed, (uint32_t)region))
+		region = regionset_next(theirs->missed, region + 1);
+	return region < ours->missed_from;
+}
+
 /* The following are asked of a label. */
 
 static bool is_ours_running(const struct mirror_record *ours, const struct merge_input *theirs)
@@ -272,6 +285,11 @@ static void add_missed(struct mirror_record *ours, const struct merge_input *the
 	ours->entry.stale |= theirs->entry->stale & legs_places_not_in_use(&ours->entry);
 }
 
+static void add_more_missed(struct mirror_record *ours, const struct merge_input *theirs)
+{
+	regionset_add_all(ours->missed, theirs->missed);
+}
+
 static void take_leg_back(struct mirror_record *ours, const struct merge_input *theirs)
 {
 	uint16_t stale = legs_stale_places(ours);
@@ -359,6 +377,7 @@ static const struct rule {
 	{SAVED | PEER, "only-first-leg", knows_of_full_copy, MERGE_COMBINED, trust_first_leg},
 	{SAVED | PEER, "still-returning", is_still_returning, MERGE_COMBINED, resume_return},
 	{PEER | LOG, "missed-regions", knows_missed, MERGE_COMBINED, add_missed},
+	{PEER, "more-missed-regions", knows_more_missed, MERGE_COMBINED, add_more_missed},
 	{SAVED | PEER | LOG | LABEL, "same", always, MERGE_SAME, NULL},
 };
 

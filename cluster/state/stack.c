@@ -229,6 +229,17 @@ static struct stack_step load(const struct stack_observed *observed, enum stack_
 	return (struct stack_step){.action = STACK_LOAD, .role = role, .target = target};
 }
 
+/* The status of other tables does not show a refusal. */
+static struct stack_step resume_reads(const struct stack_observed *observed)
+{
+	struct stack_step step = step_of(STACK_RESUME, STACK_READ);
+
+	step.needs_accepted_table = observed->readable_legs &&
+				    observed->devices[STACK_READ].suspended &&
+				    !PLANTED(READ_REFUSED);
+	return step;
+}
+
 /* The lower devices are loaded first, because the top one's table names them. */
 static struct stack_step prepare_split(const struct stack_wanted *wanted,
 				       const struct stack_observed *observed)
@@ -299,7 +310,7 @@ static struct stack_step prepare(const struct stack_wanted *wanted,
 		return wait_because(STACK_LACKS_DISK);
 	if (needs_only_reads(wanted, observed))
 		return observed->devices[STACK_READ].was_loaded
-			       ? step_of(STACK_RESUME, STACK_READ)
+			       ? resume_reads(observed)
 			       : load(observed, STACK_READ, STACK_READS);
 	/* If the top device cannot be changed now, the mirror stays split with the new layout, and a later change joins it. */
 	if (wants_split(wanted) || observed->top_timed_out || has_foreign_table(observed))
@@ -351,7 +362,7 @@ static struct stack_step resume(const struct stack_wanted *wanted,
 	if (!is_idle(&observed->devices[mirror]))
 		return step_of(STACK_RESUME, mirror);
 	if (mirror == STACK_WRITE && !is_idle(&observed->devices[STACK_READ]))
-		return step_of(STACK_RESUME, STACK_READ);
+		return resume_reads(observed);
 	if (stack_is_split(observed) && is_top_short(observed) &&
 	    (!has_loaded(top) || top->was_loaded))
 		return grow_top(observed);

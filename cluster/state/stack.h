@@ -116,6 +116,11 @@ struct stack_step {
 	enum stack_target target; /* STACK_LOAD: what kind of table */
 	unsigned int
 		timeout_s; /* STACK_SUSPEND: give up with -ETIMEDOUT after this time; 0: never */
+	/*
+	 * STACK_RESUME: fail with -EAGAIN unless a daemon has accepted the live table of the mirror target. The kernel resumes
+	 * a table that was refused, or that no daemon has heard of, and the other nodes may give up its legs at any time.
+	 */
+	bool needs_accepted_table;
 	enum stack_reason reason; /* STACK_WAIT */
 };
 

@@ -96,3 +96,12 @@ struct stack_table split_mirror_reads(const struct legs_names *names,
 	}
 	return reads;
 }
+
+/* dm-log-userspace-base.c prints that word if its request for the status gets an error, or no answer. */
+bool split_mirror_is_accepted(const struct legs_names *names)
+{
+	struct dm_table status;
+
+	return dm_table_status(names->write, &status) == 0 &&
+	       !strstr(status.parameters, "COM_FAILURE");
+}

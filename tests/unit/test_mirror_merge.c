@@ -197,7 +197,10 @@ static const struct example {
 	{"missed-regions", .ours = USED(3, FIRST), .ours_lost_track = true, .sends_missed = true,
 	 .theirs = {.source = MERGE_FROM_PEER, .entry = USED(3, FIRST)},
 	 .then = {MERGE_COMBINED, FIRST, 3, .missed = THEIR_REGION}},
-	{"same", .ours = USED(3, FIRST), .sends_missed = true, .theirs = {.source = MERGE_FROM_PEER, .entry = USED(3, FIRST)},
+	{"more-missed-regions", .ours = USED(3, FIRST), .sends_missed = true,
+	 .theirs = {.source = MERGE_FROM_PEER, .entry = USED(3, FIRST)},
+	 .then = {MERGE_COMBINED, FIRST, 3, .missed = OUR_REGION | THEIR_REGION}},
+	{"same", .ours = USED(3, FIRST), .theirs = {.source = MERGE_FROM_PEER, .entry = USED(3, FIRST)},
 	 .then = {MERGE_SAME, FIRST, 3, .missed = OUR_REGION}},
 
 	/* Either side may have had its log in memory last, unless a state shows which did. */

@@ -143,10 +143,15 @@ bool legs_may_be_blank(const struct engine *engine, const char *uuid, const stru
 
 	if (!legs_are_watched(engine, uuid, table))
 		return false;
+	if (!record)
+		return true;
+	/* That is about the first leg of the layout. A table from before may have a first leg that is being dropped. */
+	if (record->entry.only_first_leg_valid &&
+	    (record->entry.layout.devices_id == table->devices_id || PLANTED(WRITE_DROPPED_LEG)))
+		return true;
 	/* Reads are about to use that leg, but this node's table is still the one from before. */
-	return !record || record->entry.only_first_leg_valid ||
-	       (record->entry.layout.complete == 1 && record->entry.layout.count > 1 &&
-		record->entry.layout.places[0] == table->first_leg);
+	return record->entry.layout.complete == 1 && record->entry.layout.count > 1 &&
+	       record->entry.layout.places[0] == table->first_leg;
 }
 
 bool legs_are_watched(const struct engine *engine, const char *uuid, const struct logargs *table)

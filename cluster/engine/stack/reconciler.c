@@ -256,7 +256,7 @@ static void report_failure(struct engine *engine, const struct legs_watch *watch
 			    "hand or a table was loaded: unless a disk is being replaced, run "
 			    "'dmsetup resume' or 'dmsetup clear'",
 			    node_log_name(watch->uuid));
-	if (result != -EBUSY)
+	if (result != -EBUSY && result != -EAGAIN)
 		node_report(engine, REPORT_ERROR, "%s: its table cannot be changed: %s",
 			    node_log_name(watch->uuid), error_text(result));
 }

@@ -109,6 +109,8 @@ static const char *cure_for_error(const struct engine *engine, const struct legs
 	if (watch->change.error == -EBUSY)
 		return "the mirror to be resumed, or its loaded table cleared: somebody else has "
 		       "begun to change it";
+	if (watch->change.error == -EAGAIN)
+		return "the other nodes to use the same legs as its new table";
 	if (watch->change.error == -ENOPKG)
 		return "the kernel modules dm-delay and dm-zero to be loaded";
 	if (own && own->view.failing & LEGS_CANNOT_KEEP)

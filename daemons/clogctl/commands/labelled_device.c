@@ -195,27 +195,29 @@ int labelled_device_release_disks(const char *name)
 /* --- creating it --- */
 
 /* The top device comes first, so that what a killed command leaves behind can be found by the mirror's name. */
-static int load_stack(const struct legs_names *names, const struct dm_table *table, size_t readable)
+static int load_stack(const struct legs_names *names, const struct dm_table *table,
+		      const struct mirror_line *line, size_t readable)
 {
-	struct mirror_line line;
-	int error = mirror_line_parse(table->parameters, &line);
+	int error = dm_call_finish(dm_call_by_name(DM_DEVICE_CREATE, names->user), true);
 
 	if (!error)
-		error = dm_call_finish(dm_call_by_name(DM_DEVICE_CREATE, names->user), true);
-	if (!error)
-		error = split_mirror_load_reads(names, table->length_sectors, line.legs, readable);
+		error = split_mirror_load_reads(names, table->length_sectors, line->legs, readable);
 	if (!error)
 		error = dm_table_load_own(names->write, table);
 	return error ? error
 		     : split_mirror_load_top(names, table->length_sectors -
-							    mirror_line_reserved_sectors(&line));
+							    mirror_line_reserved_sectors(line));
 }
 
-static int resume_stack(const struct legs_names *names)
+static int resume_stack(const struct legs_names *names, const struct dm_table *table,
+			const struct mirror_line *line)
 {
 	struct dm_task *task;
 	int error = dm_table_resume(names->write, true);
 
+	/* The legs have changed meanwhile, so the other legs may no longer be complete. */
+	if (!error && !split_mirror_is_accepted(names))
+		error = split_mirror_load_reads(names, table->length_sectors, line->legs, 1);
 	if (!error)
 		error = dm_table_resume(names->read, true);
 	if (error)
@@ -227,6 +229,7 @@ static int resume_stack(const struct legs_names *names)
 int labelled_device_create(const char *name, const char *line, size_t readable)
 {
 	struct dm_table table = {.type = "mirror"};
+	struct mirror_line parsed;
 	struct legs_names names;
 	int length = 0;
 	int error;
@@ -235,15 +238,18 @@ int labelled_device_create(const char *name, const char *line, size_t readable)
 	if (sscanf(line, "0 %" SCNu64 " mirror %n", &table.length_sectors, &length) != 1 || !length)
 		return -EINVAL;
 	(void)snprintf(table.parameters, sizeof(table.parameters), "%s", line + length);
+	error = mirror_line_parse(table.parameters, &parsed);
+	if (error)
+		return error;
 	lock = lock_stack(name, &names);
 	if (lock < 0)
 		return lock;
 	/* Somebody may have removed only the top device. */
 	error = remove_stack(&names);
 	if (!error)
-		error = load_stack(&names, &table, readable);
+		error = load_stack(&names, &table, &parsed, readable);
 	if (!error)
-		error = resume_stack(&names);
+		error = resume_stack(&names, &table, &parsed);
 	if (error)
 		(void)remove_stack(&names);
 	close(lock);

@@ -98,6 +98,8 @@ int apply_step(const struct legs_request *request, const struct legs_mirror *mir
 		return step.timeout_s ? dm_table_suspend_above(name, step.timeout_s)
 				      : dm_table_suspend(name);
 	case STACK_RESUME:
+		if (step.needs_accepted_table && !split_mirror_is_accepted(&mirror->names))
+			return -EAGAIN;
 		return dm_table_resume(name, step.role != STACK_TOP);
 	case STACK_CLEAR:
 		return dm_table_clear(name);

@@ -402,6 +402,9 @@ static uint32_t of_old_leg(const struct mirror_set *set)
 		set->excuses & (EXCUSE_BIT(OUTDATED_TABLE) | EXCUSE_BIT(RESUMED_DURING_CHANGE) |
 				EXCUSE_BIT(PARTITIONED_READER));
 
+	/* The helper resumes the reads of a labelled mirror only beside a table that was accepted. */
+	if (set->mirror->labels && !set->is_from_start && !node->world->settings.released_daemons)
+		excuses &= EXCUSE_BIT(PARTITIONED_READER);
 	if ((node->may_diverge || !bus_is_quorate(&node->world->bus, node->id)) &&
 	    !settings_await_readers(&node->world->settings))
 		excuses |= EXCUSE_BIT(PARTITIONED_READER);

@@ -444,13 +444,16 @@ void mirror_set_destroy(struct mirror_set *set)
 	kernel_log_destroy(set->log);
 }
 
-void mirror_set_status(struct mirror_set *set)
+int mirror_set_status(struct mirror_set *set)
 {
+	int error;
+
 	set->readers++;
 	kernel_log_get_sync_count(set->log, false);
-	kernel_log_status(set->log);
+	error = kernel_log_status(set->log);
 	set->readers--;
 	waitlist_wake(&set->readers_waiting);
+	return error;
 }
 
 void mirror_set_wait_for_readers(struct mirror_set *set)

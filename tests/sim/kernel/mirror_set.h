@@ -27,7 +27,8 @@ struct mirror_set {
 	const struct legs_layout *layout; /* of the table; NULL: the administrator's legs */
 	uint8_t first_leg;
 	uint32_t excuses; /* bits: the documented cases that it is exposed to (checks/exposure.h) */
-	int resumed;      /* what its RESUME was answered; the kernel goes on in any case */
+	bool is_from_start; /* clogctl up has loaded it */
+	int resumed;        /* what its RESUME was answered; the kernel goes on in any case */
 	bool reads_pass_by; /* to the first leg: the others may lack data */
 	struct san_devices devices;
 	bool has_wrong_log;
@@ -79,7 +80,8 @@ void mirror_set_presuspend(struct mirror_set *set);
 void mirror_set_postsuspend(struct mirror_set *set);
 void mirror_set_resume(struct mirror_set *set);
 void mirror_set_wake(struct mirror_set *set);
-void mirror_set_status(struct mirror_set *set);
+/* dmsetup status. Returns the error of the request for the log's status. */
+int mirror_set_status(struct mirror_set *set);
 /* clogd has taken the others out of use. */
 bool mirror_set_has_one_leg(const struct mirror_set *set);
 /* clogd has taken the log device out of use. */

@@ -110,12 +110,15 @@ static void start(struct mapped_device *device, size_t readable)
 	for (uint32_t i = 0; i < reads.count; i++)
 		reads.legs[i] = mirror_set_leg(device->loaded, i);
 	device->reads.loaded = reads;
+	device->loaded->is_from_start = true;
 	if (device->mirror->legs.used == process_current()->used)
 		check_first_reads(device);
 	process_step();
 	mapped_device_resume(device, false);
 	redefine_follow_table(device);
 	process_step();
+	if (mirror_set_status(device->live))
+		device->reads.loaded.count = 1;
 	read_device_resume(device);
 }
 

@@ -246,7 +246,8 @@ static void start_without_clogctl(struct world *world)
 		     "the table has a wrong disk");
 	io = story_start_write(world, 3, REGION(1));
 	story_run_ms(world, 15000);
-	story_expect(world, !io->is_over || !mirror_set_has_wrong_disk(story_device(world, 3)->live),
+	story_expect(world,
+		     !io->is_over || !mirror_set_has_wrong_disk(story_device(world, 3)->live),
 		     "a write waits while the table has a wrong disk");
 	faults_repair(world);
 	story_wait(io, 30000);

@@ -104,6 +104,29 @@ static void tell_reads_spare_syncing_leg(struct world *world)
 	run_converge(world);
 }
 
+/* Node 3 resumes without one of three legs, and the others drop another one before its daemon has read the RESUME. */
+static void tell_legs_change_at_resume(struct world *world)
+{
+	const struct mirror_set *former;
+
+	story_start_fenced(world);
+	story_expect_writes(world);
+	former = story_device(world, 3)->live;
+	story_set_leg_offline(world, 1, 2, true);
+	STORY_AWAIT(world, story_device(world, 3)->live != former);
+	daemon_pause(world->nodes[3]->daemon, 4 * US_PER_S);
+	story_run_ms(world, 500);
+	story_set_leg_offline(world, 1, 0, true);
+	story_run_ms(world, 2000);
+	story_start_write(world, 1, REGION(4));
+	story_run_ms(world, 1000);
+	story_start_read(world, 3, REGION(4));
+	story_run_ms(world, 10000);
+	story_set_leg_offline(world, 1, 0, false);
+	story_set_leg_offline(world, 1, 2, false);
+	run_converge(world);
+}
+
 /* --- which leg is the newest --- */
 
 /* The first leg fails, and is all that is there after a power failure. */
@@ -486,6 +509,8 @@ const struct story label_stories[] = {
 	STORY(log_leaves_failed_leg, "the log moves to the other leg, and keeps what is missed"),
 	STORY(reads_pass_daemon, "reads need no daemon, and go to the next leg after an error"),
 	STORY(reads_spare_syncing_leg, "they never go to a leg that lacks data"),
+	STORY_WITH(legs_change_at_resume, "reads stay suspended beside a table that is refused",
+		   labelled_with_three_legs),
 	STORY(only_stale_leg_is_there, "a stale leg does not start, whatever its label says"),
 	STORY_WITH(majority_has_missed_change, "where one node can be quorate, two prove nothing",
 		   labelled_with_quorum_device),

@@ -385,6 +385,36 @@ static void tell_standby_dies_in_reconnect(struct world *world)
 	check_legs_equal(world);
 }
 
+/* The others drop the first leg before the next daemon has said that only this leg can be trusted. */
+static void tell_first_leg_fails_after_reconnect(struct world *world)
+{
+	struct node *node = world->nodes[1];
+	struct story_io *write;
+	struct story_io *read;
+
+	story_start(world);
+	story_write(world, 1, REGION(63));
+	story_settle(world);
+	node_kill_daemon(node);
+	story_start_read(world, 1, REGION(5));
+	node->kernel->trap.type = ULOG_RESUME;
+	node->kernel->trap.act = node_kill_daemon_and_standby;
+	node_start_daemon(node);
+	STORY_AWAIT(world, !node->kernel->trap.act);
+	story_run_ms(world, 500);
+	story_legs(world)->broken[2][0] = true;
+	story_start_write(world, 2, REGION(7));
+	story_run_ms(world, 5000);
+	node_start_daemon(node);
+	write = story_start_write(world, 1, REGION(10));
+	story_wait(write, 30000);
+	story_run_ms(world, 10000);
+	read = story_start_read(world, 2, REGION(10));
+	story_wait(read, 1000);
+	story_expect(world, read->value == write->value, "the remaining leg has the write");
+	run_converge(world);
+}
+
 /* --- tables --- */
 
 static void tell_grow(struct world *world)
@@ -1191,6 +1221,8 @@ const struct story stories[] = {
 	 tell_daemon_ends_in_reconnect, replaces_legs_alone},
 	{"standby_dies_in_reconnect", "the next daemon reloads the table and resyncs everything", 2,
 	 LOG_TYPE_DISK, tell_standby_dies_in_reconnect, replaces_legs_alone},
+	{"first_leg_fails_after_reconnect", "no write goes only to a leg that is being dropped", 3,
+	 LOG_TYPE_DISK, tell_first_leg_fails_after_reconnect, replaces_legs_alone},
 	{"grow", "a larger table under load", 3, LOG_TYPE_DISK, tell_grow, busy},
 	{"next_segment", "other extents under a core log are resynced completely", 2, LOG_TYPE_CORE,
 	 tell_next_segment, no_clients},

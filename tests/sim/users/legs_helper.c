@@ -264,6 +264,8 @@ static int reconcile(const struct command *command, struct mapped_device *device
 		device->has_new_legs = true;
 		if (command->mirror->labels)
 			process_step();
+		if (step.needs_accepted_table && mirror_set_status(device->live))
+			return -EAGAIN;
 		if (command->mirror->labels && step.role == STACK_READ)
 			apply_to_reads(command, device, definition, step, observed.readable_legs);
 		error = stack_advance(&observed, &wanted, step,
