@@ -114,7 +114,7 @@ static void tell_legs_change_at_resume(struct world *world)
 	former = story_device(world, 3)->live;
 	story_set_leg_offline(world, 1, 2, true);
 	STORY_AWAIT(world, story_device(world, 3)->live != former);
-	daemon_pause(world->nodes[3]->daemon, 4 * US_PER_S);
+	daemon_pause(world->nodes[3]->daemon, 8 * US_PER_S);
 	story_run_ms(world, 500);
 	story_set_leg_offline(world, 1, 0, true);
 	story_run_ms(world, 2000);
