@@ -32,6 +32,7 @@
 	BUG(READ_REFUSED, "read-refused", "reads are resumed beside a table that was refused")     \
 	BUG(WRITE_DROPPED_LEG, "write-dropped-leg",                                                \
 	    "writes go only to a leg that is being dropped")                                       \
+	BUG(RETURN_FENCED, "return-fenced", "a node that was fenced from the disks goes on")       \
 	BUG(IGNORE_FENCING, "ignore-fencing", "a lost node's regions do not wait for fencing")     \
 	BUG(MARK_UNQUORATE, "mark-unquorate", "a retained mark is answered without quorum")        \
 	BUG(UNSURE_IS_QUORATE, "unsure-is-quorate", "unsure quorum is taken for quorum")           \

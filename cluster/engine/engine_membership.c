@@ -13,6 +13,7 @@
 #include "cluster/engine/node/regionwatch.h"
 #include "cluster/engine/node/reports.h"
 #include "cluster/engine/operations.h"
+#include "cluster/engine/peers/fenced.h"
 #include "cluster/engine/peers/housekeeping.h"
 #include "cluster/engine/peers/peers.h"
 #include "cluster/engine/peers/unfenced.h"
@@ -44,12 +45,14 @@ static void port_save(void *context, struct bytes_buffer *buffer)
 	legs_tell_all(engine);
 	identity_tell_all(engine);
 	unfenced_tell(engine);
+	fenced_tell(engine);
 }
 
 static void lose_track(struct engine *engine)
 {
 	legs_lost_track(engine);
 	reconciler_lost_track(engine);
+	fenced_forget(engine);
 }
 
 static int port_load(void *context, const void *bytes, size_t size)
@@ -157,6 +160,8 @@ static void port_live(void *context)
 {
 	struct engine *engine = context;
 
+	if (engine->was_fenced)
+		return;
 	node_report(engine, REPORT_NOTICE, "joined: this node has the cluster's state");
 	node_touch_all(engine);
 	unfenced_follow_state(engine);

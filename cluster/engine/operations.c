@@ -11,6 +11,7 @@
 #include "cluster/engine/node/comparisons.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/node/regionwatch.h"
+#include "cluster/engine/peers/fenced.h"
 #include "cluster/engine/peers/peers.h"
 #include "cluster/engine/peers/split_brain.h"
 #include "cluster/engine/peers/unfenced.h"
@@ -243,12 +244,14 @@ static void node_operation(struct engine *engine, uint32_t origin, const struct 
 	node_touch_all(engine);
 	if (op->kind == OP_FOUNDED && op->doubtful && unproven && split_brain_was_possible(engine))
 		legs_doubt_logs(engine);
+	fenced_hear(engine, origin, op);
 	apply_one(engine, origin, op);
 	if (op->kind == OP_FOUNDED && unproven)
 		membership_proven(engine->membership);
 	if (op->kind == OP_FOUNDED && op->doubtful && unproven)
 		attach_logs_anew(engine);
-	if (op->kind == OP_FENCED && engine->settings.fencing)
+	if (op->kind == OP_FENCED && engine->settings.fencing &&
+	    !membership_is_member(engine->membership, op->node))
 		peers_fenced(engine, op->node);
 	unfenced_hear(engine, origin, op);
 	for (struct locallog *log = engine->logs; log; log = log->next) {

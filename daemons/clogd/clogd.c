@@ -13,6 +13,7 @@
 #include "daemons/clogd/process/process.h"
 #include "daemons/clogd/runtime/runtime.h"
 #include "daemons/clogd/settings/options.h"
+#include "daemons/clogd/store/run_state.h"
 
 #define EXIT_USAGE 2
 #define NAME       "clogd"
@@ -82,6 +83,10 @@ int main(int argc, char **argv)
 		return EXIT_USAGE;
 	case OPTIONS_RUN:
 		break;
+	}
+	if (run_state_is_fenced()) {
+		fprintf(stderr, "clogd: this node was fenced while it used mirrors: reboot it\n");
+		return RUNTIME_EXIT_FENCED;
 	}
 	error = netlink_probe();
 	if (error)

@@ -12,7 +12,7 @@ bool node_is_frozen(const struct engine *engine)
 	bool doubtful = engine->quorum == QUORUM_UNSURE && !PLANTED(UNSURE_IS_QUORATE);
 
 	return engine->quorum == QUORUM_NO || doubtful || !membership_is_live(engine->membership) ||
-	       replica_is_unproven(engine->replica);
+	       replica_is_unproven(engine->replica) || engine->was_fenced;
 }
 
 bool node_sees(const struct engine *engine, uint32_t node)

@@ -43,6 +43,8 @@ struct engine {
 	struct nodelist
 		departed; /* their daemons were seen to end, and they did not come again since */
 	struct nodelist unfenced; /* peers/unfenced.c */
+	struct nodelist fenced;   /* peers/fenced.c */
+	bool was_fenced; /* this node, which therefore stays frozen until the daemon has ended */
 	bool quorum_loss_said;
 	uint32_t cluster_nodes[VIEW_NODES_MAX];
 	size_t cluster_node_count;

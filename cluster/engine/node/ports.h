@@ -265,6 +265,8 @@ struct engine_ports {
 	/* Keep, over reboots too, what engine_recall_comparison() takes. NULL: nothing is kept. */
 	void (*keep_comparison)(void *context, const char *uuid,
 				const struct comparison *comparison);
+	/* End the daemon, and let none start until this node is rebooted (peers/fenced.h). NULL: it only stays frozen. */
+	void (*fenced)(void *context);
 	/* Keep, over reboots too, the nodes on which a clogd was ever met. NULL: nothing is kept. */
 	void (*met)(void *context, const uint32_t *nodes, size_t count);
 	/*

@@ -108,6 +108,16 @@ static bool has_own_node(const struct engine *engine, const struct peers *peers)
 	return false;
 }
 
+bool peers_was_attached(const struct engine *engine)
+{
+	const struct peers *peers;
+
+	for (size_t i = 0; (peers = uuidmap_at(&engine->peers, i)); i++)
+		if (peers->recalled && has_own_node(engine, peers))
+			return true;
+	return false;
+}
+
 /*
  * Of a node that is lost OP_EXPECT says nothing new: it stays lost, and without a daemon it would be taken for fenced. So
  * that part ends first, which leaves its marks out of sync. Both are said together, or others would copy in between.

@@ -3,6 +3,7 @@
 #ifndef CLOGD_CLUSTER_PEERS_H
 #define CLOGD_CLUSTER_PEERS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -14,6 +15,8 @@ struct regionlog;
 /* What an earlier daemon of this node kept: a log's nodes, and those that it ever met. */
 void peers_recall(struct engine *engine, const char *uuid, const uint32_t *nodes, size_t count);
 void peers_recall_met(struct engine *engine, const uint32_t *nodes, size_t count);
+/* An earlier daemon has kept this node as attached to some log, and the cluster has not been told yet. */
+bool peers_was_attached(const struct engine *engine);
 /* The nodes that are attached to the log may have changed: has them kept for the next daemon. */
 void peers_follow(struct engine *engine, const char *uuid);
 void peers_follow_all(struct engine *engine);

@@ -9,6 +9,9 @@
 
 #include "daemons/clogd/settings/options.h"
 
+/* The exit status of a daemon whose node was fenced, and has not been rebooted. */
+#define RUNTIME_EXIT_FENCED 3
+
 /* Runs until it is told to stop. Returns the exit status. */
 int runtime_run(const struct options *options);
 

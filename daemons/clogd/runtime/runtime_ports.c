@@ -3,7 +3,9 @@
 #include "daemons/clogd/devices/dm_events.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/runtime/legs_link.h"
+#include "daemons/clogd/runtime/lifecycle.h"
 #include "daemons/clogd/runtime/proposals.h"
+#include "daemons/clogd/runtime/runtime.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
 #include "daemons/clogd/store/run_state.h"
 #include "daemons/shared/legs_file.h"
@@ -184,6 +186,15 @@ static void port_met(void *context, const uint32_t *nodes, size_t count)
 	run_state_store_met(nodes, count);
 }
 
+static void port_fenced(void *context)
+{
+	struct runtime *runtime = context;
+
+	run_state_store_fenced();
+	runtime->again = false;
+	lifecycle_stop(runtime, RUNTIME_EXIT_FENCED);
+}
+
 static bool port_guard_reconnect(void *context, const char *uuid, bool open)
 {
 	struct standby *standby = &((struct runtime *)context)->standby;
@@ -229,6 +240,7 @@ void runtime_ports_init(struct runtime *runtime, struct engine_ports *ports)
 		.keep_devices = port_keep_devices,
 		.keep_comparison = port_keep_comparison,
 		.met = port_met,
+		.fenced = port_fenced,
 		.prepare = proposals_prepare,
 		.guard_reconnect = port_guard_reconnect,
 		.forget_interrupted = port_forget_interrupted,

@@ -18,6 +18,7 @@
 #include "daemons/shared/atomic_file.h"
 
 #define PARENT "/run/clogd"
+#define FENCED PARENT "/fenced"
 
 static const char *const directories[] = {
 	[RUN_STATE_ATTACHED] = PARENT "/attached",
@@ -218,4 +219,17 @@ size_t run_state_load_met(uint32_t *nodes, size_t capacity)
 		memcpy(nodes, numbers, count * sizeof(*nodes));
 	free(numbers);
 	return count;
+}
+
+void run_state_store_fenced(void)
+{
+	int error = write_numbers(FENCED, "fenced", NULL, 0);
+
+	if (error)
+		log_error("cannot write " FENCED ": %s", strerror(-error));
+}
+
+bool run_state_is_fenced(void)
+{
+	return access(FENCED, F_OK) == 0;
 }

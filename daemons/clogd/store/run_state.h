@@ -49,4 +49,8 @@ void run_state_store_met(const uint32_t *nodes, size_t count);
 /* Returns how many, at most `capacity`. */
 size_t run_state_load_met(uint32_t *nodes, size_t capacity);
 
+/* This node was fenced while it used mirrors. That holds until it is rebooted. */
+void run_state_store_fenced(void);
+bool run_state_is_fenced(void);
+
 #endif

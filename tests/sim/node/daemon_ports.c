@@ -202,6 +202,14 @@ static void port_met(void *context, const uint32_t *nodes, size_t count)
 	node->met_count = count;
 }
 
+static void port_fenced(void *context)
+{
+	struct daemon *daemon = context;
+
+	daemon->node->must_reboot = true;
+	daemon->stopping = true;
+}
+
 static void port_keep_comparison(void *context, const char *uuid,
 				 const struct comparison *comparison)
 {
@@ -247,6 +255,7 @@ const struct engine_ports daemon_ports = {
 	.keep_devices = port_keep_devices,
 	.keep_comparison = port_keep_comparison,
 	.met = port_met,
+	.fenced = port_fenced,
 	.guard_reconnect = standby_guard,
 	.forget_interrupted = standby_forget,
 };

@@ -65,7 +65,7 @@ void node_power_off(struct node *node)
 	count_torn(node);
 	node->power_epoch++;
 	node->is_on = false;
-	node->daemon_wanted = false;
+	node->daemon_wanted = node->must_reboot = false;
 	bus_stop(&world->bus, node->id);
 	if (node->daemon)
 		daemon_kill(node->daemon);
@@ -101,7 +101,7 @@ static void standby_has_ended(void *context, uint64_t power_epoch)
 
 void node_start_daemon(struct node *node)
 {
-	if (!node->is_on || node->daemon)
+	if (!node->is_on || node->daemon || node->must_reboot)
 		return;
 	if (standby_answers_for_us(node->kernel))
 		clock_after(&node->world->clock, standby_answers_for_us(node->kernel),

@@ -121,6 +121,47 @@ static void tell_copier_is_partitioned(struct world *world)
 	run_converge(world);
 }
 
+/* --- a node that is fenced from the disks, and runs on --- */
+
+/* Node 3 has a write that waits for its mark. The others fence it, and write the same region. */
+static void let_fenced_node_in(struct world *world, bool restarts_daemon)
+{
+	struct node *node = world->nodes[3];
+	struct story_io *old;
+
+	story_start(world);
+	story_write(world, 3, REGION(5)); /* for the lock on that block */
+	story_run_ms(world, 15000);
+	bus_partition(&world->bus, NODE_BIT(3));
+	old = story_start_write(world, 3, REGION(5));
+	story_run_ms(world, 5000);
+	daemon_push_fenced(world->nodes[1]->daemon, 3);
+	story_run_ms(world, 1000);
+	story_write(world, 1, REGION(5) + 1);
+	if (restarts_daemon) {
+		node_kill_daemon(node);
+		node_start_daemon(node);
+	}
+	bus_heal(&world->bus);
+	story_run_ms(world, 30000);
+	story_expect(world, !old->is_over, "its write never lands");
+	story_expect(world, !node->daemon && node->must_reboot, "its daemon has ended");
+	story_write(world, 2, REGION(5) + 2);
+	story_reboot(world, 3);
+	story_expect_writes(world);
+	run_converge(world);
+}
+
+static void tell_fenced_node_returns(struct world *world)
+{
+	let_fenced_node_in(world, false);
+}
+
+static void tell_fenced_node_restarts_daemon(struct world *world)
+{
+	let_fenced_node_in(world, true);
+}
+
 static void with_prompt_fencing(struct settings *settings)
 {
 	story_recommended(settings);
@@ -139,5 +180,7 @@ const struct story fencing_stories[] = {
 	STORY(new_daemon_waits_for_reader, "also for a daemon that did not see the partition"),
 	STORY(copier_loses_daemon, "a write waits for a copy however long its daemon is down"),
 	STORY(copier_is_partitioned, "and for a partitioned node's copy until it is fenced"),
+	STORY(fenced_node_returns, "the old writes of a node that was fenced alive never land"),
+	STORY(fenced_node_restarts_daemon, "nor with a daemon that has started since"),
 };
 const size_t fencing_story_count = sizeof(fencing_stories) / sizeof(fencing_stories[0]);
