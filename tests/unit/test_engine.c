@@ -70,8 +70,11 @@ static void regions_outside_the_table_are_refused(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(types); i++) {
+		/* In two requests the larger numbers are the module's extents. */
+		bool has_extents = types[i] == ULOG_CLEAR_REGION || types[i] == ULOG_IS_CLEAN;
+
 		assert_int_equal(harness_ask_region(harness, 1, types[i], LUID, 127)->error, 0);
-		for (size_t j = 0; j < ARRAY_SIZE(regions); j++)
+		for (size_t j = 0; j < (has_extents ? 1 : ARRAY_SIZE(regions)); j++)
 			assert_int_equal(
 				harness_ask_region(harness, 1, types[i], LUID, regions[j])->error,
 				-EINVAL);

@@ -66,7 +66,7 @@ static struct {
 } lab;
 
 /* Of all tables; a test that changes it sets it back. */
-static unsigned int region_sectors = 1024;
+static const unsigned int region_sectors = 1024;
 
 static void queue(struct harness_node *node, enum call call, uint32_t configured_id,
 		  const struct legs_layout *layout, uint16_t offline)
@@ -2996,31 +2996,41 @@ static void after_a_death_a_write_waits_only_for_the_copy_of_its_region(void **s
 	}
 }
 
-static void expect_wait_for_a_node_without_a_daemon(uint64_t ms)
+static void a_write_waits_for_the_copy_of_a_node_without_a_daemon(void **state)
 {
 	uint64_t copied;
 	uint32_t mark;
 
+	(void)state;
 	start_after_death(types[0]);
 	assert_true(is_written_at_once(2, 60));
 	copied = get_work(1);
 	harness_kill(lab.harness, 1);
 	mark = send_mark(2, copied);
-	wait_ms(ms - 1000);
+	wait_ms(60000);
 	assert_false(harness_is_answered(lab.harness, 2, mark));
+	harness_node_down(lab.harness, 1);
 	wait_ms(2000);
-	assert_true(harness_is_answered(lab.harness, 2, mark));
-	assert_true(harness_is_answered(lab.harness, 2, send_mark(2, copied + 1)));
+	assert_int_equal(harness_answer(lab.harness, 2, mark)->error, 0);
 	finish();
 }
 
-static void a_write_does_not_wait_long_for_a_node_without_a_daemon(void **state)
+/* The error frees the kernel's thread, which can then report its own copy. */
+static void a_mark_is_refused_where_two_copies_may_wait_for_each_other(void **state)
 {
+	uint64_t copied;
+	uint32_t mark;
+
 	(void)state;
-	expect_wait_for_a_node_without_a_daemon(3000);
-	region_sectors = 128 * 2048;
-	expect_wait_for_a_node_without_a_daemon(11000);
-	region_sectors = 1024;
+	start_after_death(types[0]);
+	copied = get_work(1);
+	assert_int_not_equal(get_work(2), REGION_NONE);
+	mark = send_mark(2, copied);
+	wait_ms(9000);
+	assert_false(harness_is_answered(lab.harness, 2, mark));
+	wait_ms(2000);
+	assert_int_equal(harness_answer(lab.harness, 2, mark)->error, -EIO);
+	finish();
 }
 
 /* Each could wait for the other's copy, in the thread that reports its own. */
@@ -3302,7 +3312,8 @@ int main(void)
 		cmocka_unit_test(a_table_that_an_earlier_daemon_is_loading_does_not_wait),
 		cmocka_unit_test(a_node_that_boots_knows_the_legs_of_a_stopped_mirror),
 		cmocka_unit_test(after_a_death_a_write_waits_only_for_the_copy_of_its_region),
-		cmocka_unit_test(a_write_does_not_wait_long_for_a_node_without_a_daemon),
+		cmocka_unit_test(a_write_waits_for_the_copy_of_a_node_without_a_daemon),
+		cmocka_unit_test(a_mark_is_refused_where_two_copies_may_wait_for_each_other),
 		cmocka_unit_test(two_nodes_that_write_do_not_resync_complete_legs_at_once),
 		cmocka_unit_test(
 			a_node_that_keeps_writing_the_last_region_leaves_the_resync_to_others),

@@ -68,6 +68,12 @@ void legs_child_refresh_labels(const struct legs_request *request)
 	(void)request;
 }
 
+int legs_child_advance_labels(const struct legs_request *request)
+{
+	(void)request;
+	return label_error;
+}
+
 int dm_table_state(const char *name, struct dm_state *state)
 {
 	const struct device *device = find(name);
