@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/ioprio.h>
 #include <malloc.h>
 #include <pthread.h>
 #include <sched.h>
@@ -14,6 +15,7 @@
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "daemons/clogd/process/log.h"
@@ -206,6 +208,12 @@ void process_protect(void)
 	/* Of the calling thread, and inherited by those it starts. */
 	if (prctl(PR_SET_IO_FLUSHER, 1, 0, 0, 0))
 		warn("PR_SET_IO_FLUSHER");
+	/*
+	 * The same. Otherwise a real-time thread's I/O is real-time too, and mq-deadline holds all other I/O of a disk for 10 s
+	 * while it counts such a request as pending. In Linux 6.1 it goes on counting one that multipath has failed.
+	 */
+	if (syscall(SYS_ioprio_set, IOPRIO_WHO_PROCESS, 0, IOPRIO_PRIO_VALUE(IOPRIO_CLASS_BE, 0)))
+		warn("ioprio_set");
 	refuse_to_be_killed();
 }
 
