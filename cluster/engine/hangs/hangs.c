@@ -334,6 +334,13 @@ void hangs_surveyed(struct engine *engine, struct hang_survey *survey)
 
 /* --- the status --- */
 
+bool hangs_any_here(const struct engine *engine, const char *uuid)
+{
+	const struct hang *hang = uuidmap_find(&engine->hangs, uuid);
+
+	return hang && hang->hanging;
+}
+
 size_t hangs_nodes(const struct engine *engine, const char *uuid, uint8_t place, uint32_t *nodes)
 {
 	const struct hang *hang = uuidmap_find(&engine->hangs, uuid);

@@ -28,5 +28,7 @@ void hangs_heard(struct engine *engine, uint32_t node, const struct wire_op *op)
 size_t hangs_nodes(const struct engine *engine, const char *uuid, uint8_t place, uint32_t *nodes);
 /* Which disks hang where, and what can be done about it. False: none does. */
 bool hangs_describe(const struct engine *engine, const char *uuid, char *text, size_t size);
+/* Whether a disk of that mirror hangs on this node. */
+bool hangs_any_here(const struct engine *engine, const char *uuid);
 
 #endif

@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "cluster/engine/hangs/hangs.h"
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/marks/marks.h"
 #include "cluster/engine/marks/resync_barrier.h"
@@ -195,6 +196,9 @@ void recovery_check_hint(struct engine *engine, struct locallog *log)
 		return;
 	/* It is being given a table with other legs, which does as much. */
 	if (legs_of_table(engine, log->uuid, &log->active->args).are_outdated)
+		return;
+	/* The suspend would wait until that disk is given up, and the resume might have to read the log from it. */
+	if (hangs_any_here(engine, log->uuid))
 		return;
 	if (needs_table(engine, log)) {
 		log->recovery->cycling = true;
