@@ -21,6 +21,9 @@
 /* The third knows disks by their identities. */
 #define KNOWS_DISKS (RELEASED_NUMBER >= 3)
 
+/* The fourth has labels, and changes a mirror's disks by a vote. */
+#define KNOWS_PROPOSALS (RELEASED_NUMBER >= 4)
+
 #define LIST_MAX 64 /* entries of a list in a status */
 
 static struct released *running;
@@ -102,6 +105,14 @@ static_assert(sizeof(struct disk_set_id) == sizeof(struct released_disk_set_id),
 	      "disk_set_id has changed: translate it");
 #endif
 
+#if KNOWS_PROPOSALS
+TO_OLD(legs_entry);
+TO_OLD(proposal);
+TO_OLD(vote);
+TO_NEW(proposal);
+TO_NEW(proposal_status);
+#endif
+
 /* --- ports: from the released daemon into today's world --- */
 
 static const struct engine_ports *ports_of(const void *context)
@@ -162,6 +173,14 @@ static void port_keep_disk_set(void *context, const char *uuid, const struct rel
 }
 #endif
 
+#if KNOWS_PROPOSALS
+static void port_prepare(void *context, const char *uuid, uint64_t serial,
+			 const struct released_proposal *proposal)
+{
+	ports_of(context)->prepare(context, uuid, serial, NEW(proposal, proposal));
+}
+#endif
+
 /* A port whose type is the same in both versions is called directly. */
 #define SHARE_PORT(name) \
 	to.name = _Generic(from->name, __typeof__(to.name) : from->name, default : NULL);
@@ -184,6 +203,9 @@ static struct released_engine_ports old_ports(const struct engine_ports *from)
 #endif
 #if KNOWS_DISKS
 	TRANSLATE_PORT(keep_disk_set);
+#endif
+#if KNOWS_PROPOSALS
+	TRANSLATE_PORT(prepare);
 #endif
 	MEMBERS_OF_engine_ports(CHECK_PORT);
 	return to;
@@ -392,15 +414,48 @@ WRAP(void, engine_start_mirror, struct engine *engine, uint64_t now_ms, const ch
 #endif
 }
 
-/* A released daemon takes no proposals. */
+/* An earlier daemon takes no proposals. */
 WRAP(void, engine_propose, struct engine *engine, uint64_t now_ms, const char *uuid,
      const struct proposal *proposal, struct proposal_status *answer)
 {
-	if (released_of(engine))
-		*answer = (struct proposal_status){.state = PROPOSAL_REFUSED};
-	else
+	if (!released_of(engine)) {
 		__real_engine_propose(engine, now_ms, uuid, proposal, answer);
+		return;
+	}
+	*answer = (struct proposal_status){.state = PROPOSAL_REFUSED};
+#if KNOWS_PROPOSALS
+	struct released_proposal_status old_answer;
+
+	released_engine_propose(released_of(engine)->engine, now_ms, uuid, OLD(proposal, proposal),
+				&old_answer);
+	new_proposal_status(answer, &old_answer);
+#endif
 }
+
+#if KNOWS_PROPOSALS
+FORWARD(void, engine_recall_wrong_disks, (const char *uuid), (uuid))
+TRANSLATE(void, engine_prepared,
+	  (uint64_t now_ms, const char *uuid, uint64_t serial, const struct vote *vote),
+	  (now_ms, uuid, serial, vote), (now_ms, uuid, serial, OLD(vote, vote)))
+TRANSLATE(void, engine_learn_label,
+	  (uint64_t now_ms, const char *uuid, const struct disk_set *set,
+	   const struct legs_entry *entry, bool is_proof),
+	  (now_ms, uuid, set, entry, is_proof),
+	  (now_ms, uuid, OLD(disk_set, set), OLD(legs_entry, entry), is_proof))
+
+WRAP(void, engine_proposal_status, const struct engine *engine, const char *uuid, uint64_t serial,
+     struct proposal_status *status)
+{
+	struct released_proposal_status old_status;
+
+	if (!released_of(engine)) {
+		__real_engine_proposal_status(engine, uuid, serial, status);
+		return;
+	}
+	released_engine_proposal_status(released_of(engine)->engine, uuid, serial, &old_status);
+	new_proposal_status(status, &old_status);
+}
+#endif
 
 /* --- what can be seen --- */
 

@@ -229,8 +229,9 @@ WRAP(void, settings_draw, struct settings *settings, uint64_t seed)
 	was_released = 0;
 	memset(starts, 0, sizeof(starts));
 	memset(last_released, 0, sizeof(last_released));
-	/* No release has labelled mirrors. */
+	/* The commands for labelled mirrors are not part of a daemon's core, so the simulator has only today's. */
 	__real_settings_draw(settings, seed & ~LABEL_SEEDS);
+	settings->is_mixed = true;
 	spare_disks(settings);
 	if (IS_FIRST_RELEASE)
 		spare_first_release(settings);

@@ -496,7 +496,7 @@ void settings_draw(struct settings *settings, uint64_t seed)
 
 bool settings_await_readers(const struct settings *settings)
 {
-	return settings->fencing && !settings->released_daemons;
+	return settings->fencing && !settings->is_mixed;
 }
 
 bool settings_are_recommended(uint64_t seed)

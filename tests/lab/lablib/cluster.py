@@ -13,7 +13,7 @@ from .host.errors import LabError, LabTimeout
 from .host.network import Switch, neighbour_command
 from .host.patience import deadline
 from .host.rundir import RunDir
-from .host.san import Array, San
+from .host.san import Array, QuorumDevice, San
 from .host.uml import prepare_modules
 from .node import Node
 
@@ -48,6 +48,8 @@ class Lab:
         self.nodes = [Node(self, ident) for ident in range(1, nodes + 1)]
         self.arrays = [Array(san, index, nodes + 1 + index, rundir, self.disks, self.switch)
                        for index in range(len(san.arrays))] if san else []
+        self.quorum_device = (QuorumDevice(nodes + 1 + len(san.arrays), rundir, self.switch)
+                              if san and san.quorum_device else None)
 
     def __getitem__(self, ident: int) -> Node:
         """lab[1] is the node whose id is 1."""
@@ -58,7 +60,7 @@ class Lab:
     def boot(self) -> "Lab":
         """Boots what is off, all at once, and waits for quorum where the lab has corosync."""
         off = [node for node in self.nodes if not node.is_up]
-        machines = [*(array for array in self.arrays if not array.is_up), *off]
+        machines = [*(other for other in (*self.arrays, self.quorum_device) if other and not other.is_up), *off]
         for machine in machines:
             machine.boot(wait=False)
         for machine in machines:
@@ -81,6 +83,8 @@ class Lab:
         self.power_off()
         for array in self.arrays:
             array.power_off()
+        if self.quorum_device:
+            self.quorum_device.power_off()
         self.switch.close()
         self.disks.remove()
 

@@ -403,7 +403,7 @@ static uint32_t of_old_leg(const struct mirror_set *set)
 				EXCUSE_BIT(PARTITIONED_READER));
 
 	/* The helper resumes the reads of a labelled mirror only beside a table that was accepted. */
-	if (set->mirror->labels && !set->is_from_start && !node->world->settings.released_daemons)
+	if (set->mirror->labels && !set->is_from_start)
 		excuses &= EXCUSE_BIT(PARTITIONED_READER);
 	if ((node->may_diverge || !bus_is_quorate(&node->world->bus, node->id)) &&
 	    !settings_await_readers(&node->world->settings))

@@ -266,7 +266,7 @@ static bool is_overtaken(const struct copy *copy)
 	uint32_t id = copy->set->kernel->node->id;
 	uint64_t cut_offs = world->bus.nodes[id].cut_offs - copy->cut_offs;
 
-	if (world->settings.released_daemons)
+	if (world->settings.is_mixed)
 		return world->clock.now_us - copy->begun_us > 3 * US_PER_S;
 	/* With fencing they wait while its node is away, but not after its return. */
 	return cut_offs > (world->settings.fencing && !bus_is_quorate(&world->bus, id) ? 1 : 0);

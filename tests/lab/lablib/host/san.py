@@ -33,6 +33,7 @@ class San:
     no_path_retry: str = "fail"             # as in multipath.conf(5)
     large_sectors: tuple[str, ...] = ()     # disks whose sectors have 4096 bytes
     unexported: tuple[str, ...] = ()        # disks that are no LUN until Array.export() names them
+    quorum_device: bool = False             # one more machine, which runs corosync-qnetd
 
     @property
     def disks(self) -> list[str]:
@@ -148,3 +149,33 @@ class Array:
         if not self.is_up:
             raise NodeDown(f"{self.name} is off")
         self.kernel.channel.run("\n".join(["set -e", *commands])).wait(COMMAND_TIMEOUT_S)
+
+
+class QuorumDevice:
+    """A machine in a third place, which all nodes reach even when they do not reach each other."""
+
+    def __init__(self, ident: int, rundir: RunDir, switch: Switch) -> None:
+        self.name = "qnetd"
+        self.address = address(ident)
+        self.kernel = Kernel(self.name, processor_for(ident), rundir,
+                             [f"mem={MEMORY}", switch.port(ident), f"lab.name={self.name}", f"lab.address={self.address}",
+                              f"lab.cores={rundir.path}", "lab.module=dm-mod"], [])
+
+    def __repr__(self) -> str:
+        return self.name
+
+    @property
+    def is_up(self) -> bool:
+        return self.kernel.is_up
+
+    def boot(self, wait: bool = True) -> None:
+        self.kernel.start()
+        if wait:
+            self.wait_ready()
+
+    def wait_ready(self) -> None:
+        self.kernel.wait_ready()
+        self.kernel.channel.run("mkdir -p /run/corosync-qnetd && exec corosync-qnetd -f -4 -s off >/dev/console 2>&1")
+
+    def power_off(self) -> None:
+        self.kernel.power_off()

@@ -17,6 +17,9 @@ FREE_SHARED_MEMORY = """for each in /dev/shm/qb-*; do
 	pid=${pid#corosync-}
 	kill -0 "${pid%%-*}" 2>/dev/null || rm -rf "$each"
 done"""
+# It ends with Corosync.
+START_QDEVICE = """until corosync-cmapctl -g totem.version >/dev/null 2>&1; do sleep 0.2; done
+mkdir -p /run/corosync-qdevice && corosync-qdevice"""
 MEMBERS = re.compile(r"\[QUORUM\] Members\[\d+\]:((?: \d+)*)")
 PRIMARY = re.compile(r"\[QUORUM\] This node is within the (non-)?primary component")
 
@@ -26,9 +29,12 @@ class Quorum(NamedTuple):
     members: list[int]
 
 
-def corosync_conf(node_count: int, token_ms: int, totem: str = "") -> str:
-    """Two nodes are a cluster as the manual page of votequorum has it for two: either is quorate alone."""
-    two_node = "\ttwo_node: 1\n" if node_count == 2 else ""
+def corosync_conf(node_count: int, token_ms: int, totem: str = "", quorum_device: str = "") -> str:
+    """`quorum_device` is its address. Without one, either of two nodes is quorate alone, as votequorum(5) suggests."""
+    votes = f"\texpected_votes: {node_count}\n" + ("\ttwo_node: 1\n" if node_count == 2 else "")
+    if quorum_device:
+        votes = (f"\tdevice {{\n\t\tmodel: net\n\t\tvotes: 1\n\t\tnet {{\n\t\t\thost: {quorum_device}\n"
+                 "\t\t\talgorithm: ffsplit\n\t\t\ttls: off\n\t\t}\n\t}\n")
     nodes = "".join(f"\tnode {{\n\t\tring0_addr: {address(ident)}\n\t\tname: node{ident}\n\t\tnodeid: {ident}\n\t}}\n"
                     for ident in range(1, node_count + 1))
     return (f"totem {{\n\tversion: 2\n\tcluster_name: lab\n\ttransport: knet\n\tcrypto_cipher: none\n"
@@ -36,7 +42,7 @@ def corosync_conf(node_count: int, token_ms: int, totem: str = "") -> str:
             f"\tinterface {{\n\t\tlinknumber: 0\n\t\tknet_ping_interval: {PING_MS}\n"
             f"\t\tknet_ping_timeout: {token_ms // 2}\n\t}}\n}}\n"
             f"nodelist {{\n{nodes}}}\n"
-            f"quorum {{\n\tprovider: corosync_votequorum\n\texpected_votes: {node_count}\n{two_node}}}\n"
+            f"quorum {{\n\tprovider: corosync_votequorum\n{votes}}}\n"
             f"logging {{\n\tto_stderr: yes\n\tto_syslog: no\n\tto_logfile: no\n\ttimestamp: hires\n}}\n")
 
 
@@ -58,10 +64,13 @@ class Corosync:
         """Returns before it is quorate: see Lab.wait_quorate."""
         if self.corosync_is_up():
             raise LabError(f"{self.name}: corosync runs already")
-        conf = corosync_conf(self.lab.node_count, self.lab.token_ms, self.lab.totem)
+        device = self.lab.quorum_device
+        conf = corosync_conf(self.lab.node_count, self.lab.token_ms, self.lab.totem, device.address if device else "")
         self.corosync_log_start = os.path.getsize(self.logs["corosync"])
         self.corosync = self.start(f"cat >/etc/corosync/corosync.conf <<'END'\n{conf}END\n{FREE_SHARED_MEMORY}\n"
                                    f"ulimit -s {STACK_KB}; exec corosync -f >{LOG_LINE} 2>&1")
+        if device:
+            self.run(START_QDEVICE)
 
     def corosync_is_up(self) -> bool:
         return self.is_up and self.corosync is not None and not self.corosync.done.is_set()

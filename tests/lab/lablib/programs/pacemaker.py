@@ -66,6 +66,22 @@ def clone(ident: str, agent: str, parameters: dict[str, str], monitor_s: int) ->
             f'</operations></primitive></clone>')
 
 
+def foreign_clone(ident: str, provider: str, agent: str, parameters: dict[str, str]) -> str:
+    """Of an agent that is not clogd's. It has no monitor, which would cost the nodes much time."""
+    operations = "".join(f'<op id="{ident}-{action}" name="{action}" interval="0" timeout="{limit(2 * ACTION_S):.0f}s"/>'
+                         for action in ("start", "stop", "monitor"))
+    return (f'<clone id="{ident}-clone">{attributes(f"{ident}-clone-meta", "meta_attributes", {"interleave": "true"})}'
+            f'<primitive id="{ident}" class="ocf" provider="{provider}" type="{agent}">'
+            f'{attributes(f"{ident}-parameters", "instance_attributes", parameters)}<operations>{operations}</operations>'
+            '</primitive></clone>')
+
+
+def follows(then: str, first: str, kind: str = "Mandatory") -> str:
+    """The constraints for a clone that needs another one on its node."""
+    return (f'<rsc_order id="{then}-after-{first}" first="{first}-clone" then="{then}-clone" kind="{kind}"/>'
+            f'<rsc_colocation id="{then}-with-{first}" rsc="{then}-clone" with-rsc="{first}-clone" score="INFINITY"/>')
+
+
 def fence_device(requests: str, node_names: list[str]) -> str:
     parameters = {"requests": requests, "pcmk_host_check": "static-list", "pcmk_host_list": " ".join(node_names)}
     return ('<primitive id="fence" class="stonith" type="fence_lab">'
@@ -106,12 +122,12 @@ class Pacemaker:
         result = self.run_agent(agent, action, parameters, timeout_s)
         assert result.status == SUCCESS, f"{self}: {action}: {result}"
 
-    def start_pacemaker(self, configuration: str) -> Handle:
-        """`configuration` comes from cib(). Corosync runs already."""
+    def start_pacemaker(self, configuration: str, state: str = "/var/log") -> Handle:
+        """`configuration` comes from cib(). Corosync runs already. `state` stands for /var/lib/clogd."""
         self.run(PREPARE.format(cib=configuration))
         log = self.lab.rundir.file(f"{self.name}.pacemaker.log")
         # Agents have their environment from there: /var/lib/clogd is the host's, and nodes cannot write it.
-        return self.start(f"exec env PCMK_logfile={log} CLOGD_STATE=/var/log pacemakerd >/dev/null 2>&1")
+        return self.start(f"exec env PCMK_logfile={log} CLOGD_STATE={state} pacemakerd >/dev/null 2>&1")
 
 
 def end_pacemaker(managers: Sequence[Handle], timeout_s: float) -> None:
