@@ -99,7 +99,8 @@ def node_is_fenced_by_sbd(lab: Lab) -> None:
     sbd = f"sbd -d {lab[1].device('pill')}"
     lab[1].run(f"{sbd} -1 {WATCHDOG_S} -4 {2 * WATCHDOG_S} create")
     # With -P twice it does not ask Pacemaker, which does not run here, whether the node is healthy.
-    victim.run(f"modprobe softdog && {sbd} -n {victim.name} -w /dev/watchdog -p /run/sbd.pid -P -P -c -c watch")
+    victim.run(f"modprobe softdog && SBD_SYNC_RESOURCE_STARTUP=no {sbd} -n {victim.name} -w /dev/watchdog "
+               "-p /run/sbd.pid -P -P -c -c watch >/dev/null")
     wait_until(lambda: victim.name in lab[1].run(f"{sbd} list").out, "it has a slot")
     mirror = create(lab)
     cut_off_with_a_write(mirror, victim)
