@@ -262,7 +262,7 @@ static bool reads_use_any_leg(const struct legs_question *question)
 	return !question->record || question->record->entry.only_first_leg_valid;
 }
 
-bool legs_are_out_of_order(const struct legs_entry *entry)
+static bool is_out_of_order(const struct legs_entry *entry)
 {
 	struct legs_layout ordered = entry->layout;
 
@@ -270,13 +270,19 @@ bool legs_are_out_of_order(const struct legs_entry *entry)
 	return memcmp(ordered.places, entry->layout.places, ordered.count) != 0;
 }
 
+bool legs_need_views(const struct mirror_record *record)
+{
+	return record && (legs_any_missing(record) || record->entry.layout.log_in_memory ||
+			  is_out_of_order(&record->entry));
+}
+
 /* When the legs became complete, a node could not save another first leg. */
 static enum legs_reason restore_order(const struct legs_question *question,
 				      struct legs_layout *next)
 {
-	if (!question->record || !legs_are_out_of_order(&question->record->entry) ||
-	    !question->in_sync || question->record->entry.returning ||
-	    question->daemon_is_missing || !all_can_save(question))
+	if (!question->record || !is_out_of_order(&question->record->entry) || !question->in_sync ||
+	    question->record->entry.returning || question->daemon_is_missing ||
+	    !all_can_save(question))
 		return LEGS_STAY;
 	put_in_order(next, wanted(question));
 	return LEGS_COMPLETE;

@@ -71,7 +71,7 @@ void legs_decide_redefinition(const struct legs_question *question, uint16_t fre
 
 /* How long a leg must have worked on all nodes before it is taken back. */
 uint64_t legs_patience_ms(uint32_t return_after_ms, uint8_t returns);
-/* All legs of the administrator's table are in use, in another order than it has. */
-bool legs_are_out_of_order(const struct legs_entry *entry);
+/* A disk is to come back, or the legs into their order, as soon as the views of all nodes allow it. `record` may be NULL. */
+bool legs_need_views(const struct mirror_record *record);
 
 #endif

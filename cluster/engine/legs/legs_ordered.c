@@ -316,8 +316,7 @@ static bool has_trouble(const struct engine *engine, const struct legs_watch *wa
 	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 	const struct legs_heard *own = legs_find_heard(watch, engine->settings.node);
 
-	return (own && own->view.failing) ||
-	       (record && (legs_any_missing(record) || record->entry.layout.log_in_memory));
+	return (own && own->view.failing) || legs_need_views(record);
 }
 
 void legs_other_came(struct engine *engine)

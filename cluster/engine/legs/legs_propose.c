@@ -142,8 +142,7 @@ static uint64_t next_decision_ms(const struct engine *engine, const struct legs_
 	if (!record || record->entry.only_first_leg_valid ||
 	    record->entry.layout.complete < record->entry.layout.count)
 		return engine->now_ms + FOLLOW_MS;
-	if (legs_any_missing(record) || record->entry.layout.log_in_memory ||
-	    legs_are_out_of_order(&record->entry) || watch->views.alarm_ms != LEGS_NEVER)
+	if (legs_need_views(record) || watch->views.alarm_ms != LEGS_NEVER)
 		return engine->now_ms + LEGS_AGAIN_MS;
 	return LEGS_NEVER;
 }

@@ -139,8 +139,7 @@ void legs_seen(struct engine *engine, const char *uuid, int result, const struct
 		/* A disk that fails on another node may stay in use only because this one cannot save the record. */
 		if ((failing & ~(LEGS_CANNOT_KEEP | LEGS_SPARES_SHOW_DATA)) ||
 		    (failing & LEGS_CANNOT_KEEP && watch->views.alarm_ms != LEGS_NEVER) ||
-		    (record && (legs_any_missing(record) || record->entry.layout.log_in_memory ||
-				legs_are_out_of_order(&record->entry))))
+		    legs_need_views(record))
 			legs_look_at(engine, watch, engine->now_ms + ENGINE_LOOK_AT_LEGS_MS);
 	}
 	/* Another look may have been asked for meanwhile. */

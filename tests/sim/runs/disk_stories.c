@@ -401,6 +401,30 @@ static void tell_stores_are_full(struct world *world)
 	run_converge(world);
 }
 
+/* The first leg returns while node 2 cannot save, and so stays second. The daemon that decides is then restarted. */
+static void tell_order_is_restored(struct world *world)
+{
+	story_start_fenced(world);
+	story_break_leg(world, 0);
+	story_write(world, 1, REGION(5));
+	story_limit_resync(world, 64 * 1024);
+	faults_mend_disks(world);
+	story_set_leg_offline(world, 1, 0, false);
+	STORY_AWAIT(world, !mirror_set_has_one_leg(story_device(world, 2)->live));
+	story_run_ms(world, 100);
+	world->nodes[2]->is_store_full = true;
+	story_limit_resync(world, 0);
+	story_run_ms(world, 20000);
+	node_kill_daemon(world->nodes[1]);
+	node_start_daemon(world->nodes[1]);
+	story_run_ms(world, 20000);
+	story_expect(world, story_device(world, 3)->live->leg_order[0] == 1, "the order stays");
+	world->nodes[2]->is_store_full = false;
+	story_run_ms(world, 20000);
+	story_expect(world, story_device(world, 3)->live->leg_order[0] == 0, "it is restored");
+	run_converge(world);
+}
+
 static void volatile_legs(struct settings *settings)
 {
 	story_recommended(settings);
@@ -483,6 +507,8 @@ const struct story disk_stories[] = {
 	{"change_is_told_when_switched_off",
 	 "a node learns of a change even with replace-legs = off", 3, LOG_TYPE_DISK,
 	 tell_change_is_told_when_switched_off, story_recommended},
+	{"order_is_restored", "a new server hears from all nodes that they can save", 3,
+	 LOG_TYPE_DISK, tell_order_is_restored, story_recommended},
 	{"stores_are_full", "the first leg stays in use while that cannot be saved", 3,
 	 LOG_TYPE_DISK, tell_stores_are_full, story_recommended},
 };
