@@ -224,6 +224,9 @@ void legs_hear_view(struct engine *engine, struct legs_watch *watch, uint32_t no
 		if (watch->look.must_report)
 			legs_look_at(engine, watch, engine->now_ms);
 	}
+	/* It may lack only the log device, which is no alarm. To give that up, each node must say that it can save the record. */
+	if (message->failing & LEGS_STARTING && node != engine->settings.node)
+		legs_report_view(engine, watch, engine->now_ms);
 	legs_decide_now(engine, watch);
 }
 

@@ -20,6 +20,11 @@ EXIT_FENCED = 3
 CONTESTED_MB = 8        # where the victim has a write waiting, and the others write later
 WATCHDOG_S = 10
 WOULD_HAVE_LANDED_S = 5
+# sbd logs nowhere else.
+PRINT_SYSLOG = """import socket
+log = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+log.bind("/dev/log")
+while True: print(log.recv(4096), flush=True)"""
 
 
 def create(lab: Lab) -> LabelledMirror:
@@ -98,8 +103,10 @@ def node_is_fenced_by_sbd(lab: Lab) -> None:
     victim = lab[3]
     sbd = f"sbd -d {lab[1].device('pill')}"
     lab[1].run(f"{sbd} -1 {WATCHDOG_S} -4 {2 * WATCHDOG_S} create")
+    victim.start(f"exec python3 -c '{PRINT_SYSLOG}' >/dev/console")
+    victim.run("until [ -e /dev/log ]; do sleep 0.1; done")
     # With -P twice it does not ask Pacemaker, which does not run here, whether the node is healthy.
-    victim.run(f"modprobe softdog && SBD_SYNC_RESOURCE_STARTUP=no {sbd} -n {victim.name} -w /dev/watchdog "
+    victim.run(f"modprobe softdog && SBD_SYNC_RESOURCE_STARTUP=no {sbd} -n {victim.name} -w /dev/watchdog0 "
                "-p /run/sbd.pid -P -P -c -c watch >/dev/null")
     wait_until(lambda: victim.name in lab[1].run(f"{sbd} list").out, "it has a slot")
     mirror = create(lab)

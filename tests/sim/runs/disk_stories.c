@@ -106,6 +106,19 @@ static void tell_node_starts_without_array(struct world *world)
 	run_converge(world);
 }
 
+/* The daemon that decides is new, and has heard no view of node 2. */
+static void tell_one_node_lacks_log_device(struct world *world)
+{
+	story_start_fenced(world);
+	node_kill_daemon(world->nodes[1]);
+	node_start_daemon(world->nodes[1]);
+	story_run_ms(world, 20000);
+	san_vanish(san_of(world), NODE_BIT(3), SAN_LOG);
+	story_reboot(world, 3);
+	story_expect_write(world, 3);
+	run_converge(world);
+}
+
 static void tell_only_one_node_lacks_array(struct world *world)
 {
 	story_start_fenced(world);
@@ -407,13 +420,9 @@ static void tell_order_is_restored(struct world *world)
 	story_start_fenced(world);
 	story_break_leg(world, 0);
 	story_write(world, 1, REGION(5));
-	story_limit_resync(world, 64 * 1024);
+	world->nodes[2]->is_store_full = true;
 	faults_mend_disks(world);
 	story_set_leg_offline(world, 1, 0, false);
-	STORY_AWAIT(world, !mirror_set_has_one_leg(story_device(world, 2)->live));
-	story_run_ms(world, 100);
-	world->nodes[2]->is_store_full = true;
-	story_limit_resync(world, 0);
 	story_run_ms(world, 20000);
 	node_kill_daemon(world->nodes[1]);
 	node_start_daemon(world->nodes[1]);
@@ -466,6 +475,8 @@ const struct story disk_stories[] = {
 	 LOG_TYPE_DISK, tell_node_starts_without_array, story_recommended},
 	{"only_one_node_lacks_array", "the others drop the disks that a starting node lacks", 3,
 	 LOG_TYPE_DISK, tell_only_one_node_lacks_array, story_recommended},
+	{"one_node_lacks_log_device", "it starts, and the log moves to memory", 3, LOG_TYPE_DISK,
+	 tell_one_node_lacks_log_device, story_recommended},
 	{"cluster_starts_without_array", "all nodes start without the first leg and the log device",
 	 3, LOG_TYPE_DISK, tell_cluster_starts_without_array, story_recommended},
 	{"newest_leg_is_absent", "no node starts while only an old leg is there", 3, LOG_TYPE_DISK,
