@@ -105,8 +105,9 @@ def node_is_fenced_by_sbd(lab: Lab) -> None:
     lab[1].run(f"{sbd} -1 {WATCHDOG_S} -4 {2 * WATCHDOG_S} create")
     victim.start(f"exec python3 -c '{PRINT_SYSLOG}' >/dev/console")
     victim.run("until [ -e /dev/log ]; do sleep 0.1; done")
-    # With -P twice it does not ask Pacemaker, which does not run here, whether the node is healthy.
-    victim.run(f"modprobe softdog && SBD_SYNC_RESOURCE_STARTUP=no {sbd} -n {victim.name} -w /dev/watchdog0 "
+    # With -P twice it does not ask Pacemaker, which does not run here, whether the node is healthy. The first
+    # watchdog is User-Mode Linux's own.
+    victim.run(f"modprobe softdog && SBD_SYNC_RESOURCE_STARTUP=no {sbd} -n {victim.name} -w /dev/watchdog1 "
                "-p /run/sbd.pid -P -P -c -c watch >/dev/null")
     wait_until(lambda: victim.name in lab[1].run(f"{sbd} list").out, "it has a slot")
     mirror = create(lab)
