@@ -301,15 +301,19 @@ void identity_guide_open(const struct engine *engine, const struct instance *ins
 {
 	const struct identity_mirror *mirror = identity_find_mirror(engine, job->uuid);
 	const struct logargs *table = &instance->args;
+	bool is_outdated;
 	bool is_of_set;
 
 	if (!mirror || !mirror->set->shape.has_log || !mirror->set->id_count ||
 	    has_fresh_name(engine, job->uuid, instance) || PLANTED(LOG_BY_NUMBER))
 		return;
+	is_outdated = legs_of_table(engine, job->uuid, table).are_outdated;
+	/* The layout before the present one may be from before the log device was replaced. */
 	is_of_set = legs_configured_id(engine, job->uuid, table->devices_id) ==
 			    mirror->set->shape.devices_id &&
-		    !disk_set_is_former(mirror->set, table->devices_id);
-	if (!is_of_set && !legs_of_table(engine, job->uuid, table).are_outdated)
+		    !disk_set_is_former(mirror->set, table->devices_id) &&
+		    (!is_outdated || table->devices_id == mirror->set->shape.devices_id);
+	if (!is_of_set && !is_outdated)
 		return;
 	job->set = mirror->set;
 	job->node = engine->settings.node;

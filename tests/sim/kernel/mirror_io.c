@@ -208,7 +208,7 @@ struct copy {
 	struct region *region;
 	uint32_t source; /* index */
 	uint64_t begun_us;
-	uint64_t cut_offs; /* of its node until then */
+	uint64_t rejoins; /* of its node until then */
 	uint32_t pieces_left;
 	bool read_failed;
 	bool raced;      /* another node wrote to the region meanwhile */
@@ -262,14 +262,12 @@ static void end_piece(struct copy_piece *piece)
 /* Whether writes of other nodes may not have waited for it (docs/reliability.md). */
 static bool is_overtaken(const struct copy *copy)
 {
-	const struct world *world = copy->set->kernel->world;
-	uint32_t id = copy->set->kernel->node->id;
-	uint64_t cut_offs = world->bus.nodes[id].cut_offs - copy->cut_offs;
+	const struct node *node = copy->set->kernel->node;
 
-	if (world->settings.is_mixed)
-		return world->clock.now_us - copy->begun_us > 3 * US_PER_S;
+	if (node->world->settings.is_mixed)
+		return node->world->clock.now_us - copy->begun_us > 3 * US_PER_S;
 	/* With fencing they wait while its node is away, but not after its return. */
-	return cut_offs > (world->settings.fencing && !bus_is_quorate(&world->bus, id) ? 1 : 0);
+	return node->may_diverge || node->rejoins != copy->rejoins;
 }
 
 static void piece_written(void *context, uint32_t leg, int error, uint32_t value)
@@ -343,8 +341,7 @@ void mirror_set_recover(struct mirror_set *set, struct region *region)
 			      .region = region,
 			      .source = set->default_mirror,
 			      .begun_us = set->kernel->world->clock.now_us,
-			      .cut_offs =
-				      set->kernel->world->bus.nodes[set->kernel->node->id].cut_offs,
+			      .rejoins = set->kernel->node->rejoins,
 			      .pieces_left = BLOCKS_PER_REGION};
 	for (uint32_t i = 0; i < BLOCKS_PER_REGION; i++) {
 		struct copy_piece *piece = arena_new(arena, sizeof(*piece));

@@ -129,6 +129,34 @@ static void tell_blackout_in_replacement(struct world *world)
 	run_converge(world);
 }
 
+/* Node 3 reconnects with the table from before, whose number is that of a layout without one leg. */
+static void tell_daemon_restarts_in_log_replacement(struct world *world)
+{
+	struct definition next = *world->mirrors[0]->definition;
+	const struct proposal_status *status;
+
+	start_with_writers(world);
+	story_break_leg(world, 2);
+	story_expect_writes(world);
+	story_run_ms(world, 3000);
+	next.disks[LEGS_LOG_PLACE] = SAN_OTHER_LOG;
+	status = redefine_disks_to(world->nodes[1], world->mirrors[0], &next);
+	STORY_AWAIT(world, world->nodes[3]->daemon->wanted_legs[0]->devices_id !=
+				   story_device(world, 3)->live->devices_id);
+	node_kill_daemon(world->nodes[3]);
+	story_start_write(world, 3, REGION(20));
+	node_start_daemon(world->nodes[3]);
+	expect_outcome(world, status, PROPOSAL_ACCEPTED);
+	story_expect_writes(world);
+	run_converge(world);
+}
+
+static void with_three_legs(struct settings *settings)
+{
+	story_recommended(settings);
+	settings->mirrors[0].leg_count = 3;
+}
+
 /* --- a former number, another size --- */
 
 /* Returns when node 3 has tried a table that clogctl has not made, and then one that it has. */
@@ -236,6 +264,9 @@ const struct story redefine_stories[] = {
 	      "a node that is slow to see the new disks follows the others"),
 	STORY(node_dies_in_replacement, "a node dies during the vote or the change of the tables"),
 	STORY(blackout_in_replacement, "all nodes do, while a leg and the log device are replaced"),
+	{"daemon_restarts_in_log_replacement",
+	 "a table from before does not use the new log device", 3, LOG_TYPE_DISK,
+	 tell_daemon_restarts_in_log_replacement, with_three_legs},
 	STORY(unit_has_former_number,
 	      "a node that has missed a replacement is refused, or corrected"),
 	STORY(node_has_other_size, "so is one that asks for another size than the others use"),
