@@ -179,6 +179,12 @@ void regionset_remove_all(struct regionset *set, const struct regionset *other)
 		roaring_bitmap_andnot_inplace(set->bitmap, other->bitmap);
 }
 
+void regionset_intersect(struct regionset *set, const struct regionset *other)
+{
+	if (set != other)
+		roaring_bitmap_and_inplace(set->bitmap, other->bitmap);
+}
+
 bool regionset_contains(const struct regionset *set, uint32_t region)
 {
 	return roaring_bitmap_contains(set->bitmap, region);

@@ -42,6 +42,8 @@ void regionset_move(struct regionset *set, struct regionset *other);
 /* set |= other; set &= ~other */
 void regionset_add_all(struct regionset *set, const struct regionset *other);
 void regionset_remove_all(struct regionset *set, const struct regionset *other);
+/* Removes from `set` what is not in `other`. */
+void regionset_intersect(struct regionset *set, const struct regionset *other);
 
 /* A new set: the members in [first, end). */
 struct regionset *regionset_part(const struct regionset *set, uint64_t first, uint64_t end);

@@ -63,6 +63,20 @@ enum ulog_type {
  */
 #define ULOG_ONLY_LEG 0x6f6e6c79206c6567ULL
 
+/* In IS_CLEAN and CLEAR_REGION the module can name a range: its first region, with the length in the upper half. */
+static inline bool ulog_is_range(uint64_t region)
+{
+	return region > UINT32_MAX;
+}
+
+/* The region behind it, but at most `region_count`: the last extent of a mirror may be shorter than the others. */
+static inline uint64_t ulog_range_end(uint64_t range, uint64_t region_count)
+{
+	uint64_t end = (uint32_t)range + (range >> 32);
+
+	return end < region_count ? end : region_count;
+}
+
 /* A request whose shape is right: sizes fit the type, the uuid is NUL-terminated and not empty. */
 struct ulog_request {
 	uint64_t luid;

@@ -32,7 +32,7 @@ static void is_clean(struct engine *engine, struct locallog *log, struct instanc
 	uint64_t region = request->regions[0];
 	bool clean;
 
-	if (extents_is_range(region)) {
+	if (ulog_is_range(region)) {
 		reply_u64(engine, request, extents_lend(engine, log, instance, region));
 		return;
 	}

@@ -45,7 +45,7 @@ static uint32_t choose_width(struct engine *engine, struct locallog *log, uint32
 {
 	struct marks *marks = log->marks;
 	struct width_limits limits = {
-		.most = marks_extent_regions(engine, log),
+		.most = retained_extent_regions(engine, log),
 		.room = retained_room(log),
 		.near_writes = engine->settings.widen_after_writes,
 	};
@@ -261,7 +261,7 @@ void activity_settle(struct engine *engine, struct locallog *log)
 		regionset_clear(marks->unsettled);
 		for (update = marks->updates; update; update = update->next)
 			regionset_add_all(marks->unsettled, update->regions);
-		marks_intersect(marks->slot.needed, marks->unsettled);
+		regionset_intersect(marks->slot.needed, marks->unsettled);
 	}
 	unconfirmed_settle(&log->marks->unconfirmed);
 	answer_settled(engine, log);

@@ -5,24 +5,6 @@
 #include "cluster/engine/marks/retained.h"
 #include "common/planted.h"
 
-bool extents_is_range(uint64_t region)
-{
-	return region > UINT32_MAX;
-}
-
-static uint64_t first_of(uint64_t range)
-{
-	return (uint32_t)range;
-}
-
-/* The last extent of a mirror may be shorter than the others. */
-static uint64_t end_of(const struct locallog *log, uint64_t range)
-{
-	uint64_t end = first_of(range) + (range >> 32);
-
-	return end < log->active->args.region_count ? end : log->active->args.region_count;
-}
-
 /* Not while marks may have to end early, because only a suspend gets an extent back. */
 static bool may_lend(const struct engine *engine, const struct locallog *log,
 		     const struct instance *instance)
@@ -54,12 +36,12 @@ uint32_t extents_lend(struct engine *engine, struct locallog *log, const struct 
 		      uint64_t range)
 {
 	struct marks *marks = log->marks;
-	uint64_t first = first_of(range), end;
+	uint64_t first = (uint32_t)range, end;
 	struct regionset *regions;
 
 	if (!may_lend(engine, log, instance))
 		return 0;
-	end = end_of(log, range);
+	end = ulog_range_end(range, instance->args.region_count);
 	/* Behind a stream, the marks of an extent would last much longer than they are needed. */
 	if (first >= end || !is_settled(marks, first, end) || !fits(marks, first, end) ||
 	    streams_cross(&marks->streams, first, end, engine->now_ms))
@@ -75,13 +57,4 @@ uint32_t extents_lend(struct engine *engine, struct locallog *log, const struct 
 		regionset_add_all(marks->lent, regions);
 	regionset_free(regions);
 	return engine->settings.hold_ms;
-}
-
-struct regionset *extents_take_back(struct locallog *log, uint64_t range)
-{
-	struct regionset *regions =
-		regionset_part(log->marks->lent, first_of(range), end_of(log, range));
-
-	regionset_remove_all(log->marks->lent, regions);
-	return regions;
 }

@@ -9,22 +9,17 @@
 #ifndef CLOGD_CLUSTER_EXTENTS_H
 #define CLOGD_CLUSTER_EXTENTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct engine;
 struct instance;
 struct locallog;
-struct regionset;
 
-bool extents_is_range(uint64_t region);
 /*
  * Returns for how many ms after its last write the module may keep the range; 0: it is not lent. Each region of it counts
  * as held by the kernel until a CLEAR names that region, or a range with it.
  */
 uint32_t extents_lend(struct engine *engine, struct locallog *log, const struct instance *instance,
 		      uint64_t range);
-/* The regions of the range that were lent, for the caller to retain or let go, and to free. */
-struct regionset *extents_take_back(struct locallog *log, uint64_t range);
 
 #endif

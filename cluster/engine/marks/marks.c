@@ -7,9 +7,6 @@
 #include "cluster/engine/marks/updates.h"
 #include "common/memory.h"
 
-/* So that the default of mark-ahead allows a whole extent also with small regions. */
-#define EXTENT_REGIONS_MAX 256
-
 struct marks *marks_new(uint32_t window_regions)
 {
 	struct marks *marks = memory_new(1, sizeof(*marks));
@@ -124,24 +121,6 @@ void marks_stop_settling(struct locallog *log)
 void marks_inherit(struct locallog *log, const struct regionset *regions)
 {
 	regionset_add_all(log->marks->inherited, regions);
-}
-
-uint32_t marks_extent_regions(const struct engine *engine, const struct locallog *log)
-{
-	uint32_t regions = engine->settings.extent_sectors / log->active->args.region_size_sectors;
-
-	if (regions == 0)
-		return 1;
-	return regions < EXTENT_REGIONS_MAX ? regions : EXTENT_REGIONS_MAX;
-}
-
-void marks_intersect(struct regionset *set, const struct regionset *other)
-{
-	struct regionset *outside = regionset_copy(set);
-
-	regionset_remove_all(outside, other);
-	regionset_remove_all(set, outside);
-	regionset_free(outside);
 }
 
 void marks_collect_held(const struct locallog *log, struct regionset *into)

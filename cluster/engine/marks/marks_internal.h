@@ -71,9 +71,5 @@ struct marks {
 
 /* Adds to `into` what the kernel may write without asking this daemon again. */
 void marks_collect_held(const struct locallog *log, struct regionset *into);
-/* Regions in an extent, a power of two. The log has an active table. */
-uint32_t marks_extent_regions(const struct engine *engine, const struct locallog *log);
-/* Removes from `set` what is not in `other`. */
-void marks_intersect(struct regionset *set, const struct regionset *other);
 
 #endif

@@ -8,12 +8,14 @@
 #include <errno.h>
 
 #include "cluster/engine/legs/legs.h"
-#include "cluster/engine/marks/extents.h"
 #include "cluster/engine/marks/marks_internal.h"
 #include "cluster/engine/marks/updates.h"
 #include "cluster/engine/node/node.h"
 #include "common/memory.h"
 #include "common/planted.h"
+
+/* So that the default of mark-ahead allows a whole extent also with small regions. */
+#define EXTENT_REGIONS_MAX 256
 
 /* So many regions before a resync are not retained, even if it stands still. */
 #define RESYNC_LEAD 16
@@ -68,7 +70,7 @@ static void keep_others_copies(const struct engine *engine, const struct regionl
 {
 	const struct regionlog_node *own = regionlog_find_node(state, engine->settings.node);
 
-	marks_intersect(regions, state->unsynced);
+	regionset_intersect(regions, state->unsynced);
 	if (own)
 		regionset_remove_all(regions, own->working);
 }
@@ -143,7 +145,7 @@ static struct regionset *copied_soon(const struct locallog *log, const struct re
 	for (size_t i = 0; i < state->wanted_count; i++)
 		if (regionset_contains(regions, state->wanted[i]))
 			regionset_add(soon, state->wanted[i]);
-	marks_intersect(soon, state->unsynced);
+	regionset_intersect(soon, state->unsynced);
 	return soon;
 }
 
@@ -158,6 +160,15 @@ static void make_way(struct engine *engine, struct locallog *log, const struct r
 	soon = copied_soon(log, state, regions);
 	keep_others_copies(engine, state, soon);
 	let_go(engine, log, soon, engine->now_ms);
+}
+
+uint32_t retained_extent_regions(const struct engine *engine, const struct locallog *log)
+{
+	uint32_t regions = engine->settings.extent_sectors / log->active->args.region_size_sectors;
+
+	if (regions == 0)
+		return 1;
+	return regions < EXTENT_REGIONS_MAX ? regions : EXTENT_REGIONS_MAX;
 }
 
 static bool retains(const struct engine *engine, const struct locallog *log)
@@ -339,7 +350,7 @@ static void clear(struct engine *engine, struct locallog *log, uint32_t region)
 		let_go(engine, log, set_of(region), engine->now_ms);
 		return;
 	}
-	window_touch(marks->window, region, marks_extent_regions(engine, log), engine->now_ms);
+	window_touch(marks->window, region, retained_extent_regions(engine, log), engine->now_ms);
 	if (regionset_contains(state->unsynced, region)) {
 		struct regionset *one = set_of(region);
 
@@ -351,8 +362,11 @@ static void clear(struct engine *engine, struct locallog *log, uint32_t region)
 /* The module has kept them for the hold time already, unless a suspend or a failure ends them. */
 static void clear_extents(struct engine *engine, struct locallog *log, uint64_t range)
 {
-	struct regionset *regions = extents_take_back(log, range);
+	struct regionset *regions =
+		regionset_part(log->marks->lent, (uint32_t)range,
+			       ulog_range_end(range, log->active->args.region_count));
 
+	regionset_remove_all(log->marks->lent, regions);
 	/* A suspend ends all marks with one operation. */
 	if (retains(engine, log) &&
 	    (log->active->suspending || hold_ms(engine, log) > engine->settings.hold_ms)) {
@@ -367,10 +381,10 @@ int retained_clear(struct engine *engine, struct locallog *log, const uint64_t *
 		   uint32_t count)
 {
 	for (uint32_t i = 0; i < count; i++)
-		if (!extents_is_range(regions[i]) && !locallog_has_regions(log, &regions[i], 1))
+		if (!ulog_is_range(regions[i]) && !locallog_has_regions(log, &regions[i], 1))
 			return -EINVAL;
 	for (uint32_t i = 0; i < count; i++)
-		if (extents_is_range(regions[i]))
+		if (ulog_is_range(regions[i]))
 			clear_extents(engine, log, regions[i]);
 		else
 			clear(engine, log, (uint32_t)regions[i]);

@@ -17,6 +17,8 @@ struct regionset;
 /* The limit of a window that adapts to the load, in regions. */
 #define RETAINED_MAX (1U << 22)
 
+/* Regions in an extent, a power of two. The log has an active table. */
+uint32_t retained_extent_regions(const struct engine *engine, const struct locallog *log);
 /* CLEAR of the kernel, also of extents (extents.h). 0, or -EINVAL: a region is beyond the mirror's end, none is cleared. */
 int retained_clear(struct engine *engine, struct locallog *log, const uint64_t *regions,
 		   uint32_t count);

@@ -9,6 +9,13 @@ const struct nodelist *unfenced_nodes(const struct engine *engine)
 	return &engine->unfenced;
 }
 
+bool unfenced_hold_up(const struct engine *engine, const char *uuid, uint32_t table_id)
+{
+	const struct regionlog *state = replica_find(engine->replica, uuid);
+
+	return engine->unfenced.count > 0 && state && table_id != state->devices_id;
+}
+
 void unfenced_add(struct engine *engine, uint32_t node)
 {
 	if (engine->settings.fencing && node != engine->settings.node && !PLANTED(FORGET_READER))

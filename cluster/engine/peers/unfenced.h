@@ -9,6 +9,7 @@
 #ifndef CLOGD_CLUSTER_UNFENCED_H
 #define CLOGD_CLUSTER_UNFENCED_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "cluster/state/nodelist.h"
@@ -18,6 +19,8 @@ struct wire_op;
 
 /* Borrowed. Always empty without fencing. */
 const struct nodelist *unfenced_nodes(const struct engine *engine);
+/* Whether a table with that device-set number must wait for one of them, because it has other legs than those in use. */
+bool unfenced_hold_up(const struct engine *engine, const char *uuid, uint32_t table_id);
 /* That node has left the cluster while it ran clogd, or had a mirror. */
 void unfenced_add(struct engine *engine, uint32_t node);
 /* For each operation that concerns no single log, after the state has applied it. */

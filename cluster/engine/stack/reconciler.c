@@ -90,13 +90,6 @@ static void release_former_devices(struct engine *engine, struct legs_watch *wat
 	node_send(engine, NULL, &op);
 }
 
-bool reconciler_waits_for_fencing(const struct engine *engine, const char *uuid, uint32_t table_id)
-{
-	const struct regionlog *state = replica_find(engine->replica, uuid);
-
-	return unfenced_nodes(engine)->count > 0 && state && table_id != state->devices_id;
-}
-
 static enum change_wait find_wait(const struct engine *engine, const struct legs_watch *watch)
 {
 	const struct regionlog *state = replica_find(engine->replica, watch->uuid);
@@ -111,7 +104,7 @@ static enum change_wait find_wait(const struct engine *engine, const struct legs
 		return CHANGE_WAIT_UNHEARD;
 	if (reconciler_waits_for_unattended(engine, watch, ready_id))
 		return CHANGE_WAIT_UNATTENDED;
-	if (reconciler_waits_for_fencing(engine, watch->uuid, ready_id))
+	if (unfenced_hold_up(engine, watch->uuid, ready_id))
 		return CHANGE_WAIT_FENCING;
 	if (state && regionlog_has_other_devices(state, node, ready_id) && !PLANTED(EARLY_LEGS))
 		return CHANGE_WAIT_FORMER_LEGS;

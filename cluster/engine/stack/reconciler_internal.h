@@ -41,7 +41,5 @@ void reconciler_live_changed(struct legs_watch *watch, bool is_down);
 /* A node without a daemon may be reading other legs than this table has, which no node uses yet. */
 bool reconciler_waits_for_unattended(const struct engine *engine, const struct legs_watch *watch,
 				     uint32_t table_id);
-/* Whether a table with that number must wait, because it has other legs than a node that is not fenced yet. */
-bool reconciler_waits_for_fencing(const struct engine *engine, const char *uuid, uint32_t table_id);
 
 #endif
