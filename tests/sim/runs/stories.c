@@ -329,6 +329,18 @@ static void tell_daemon_restarts(struct world *world)
 	check_legs_equal(world);
 }
 
+/* The first request that the new daemon gets is an IN_SYNC, whose answer has data. */
+static void tell_write_finds_new_daemon(struct world *world)
+{
+	story_start(world);
+	node_kill_daemon(world->nodes[1]);
+	node_start_daemon(world->nodes[1]);
+	story_wait(story_start_write(world, 1, REGION(5)), 20000);
+	story_run_ms(world, 10000);
+	story_settle(world);
+	check_legs_equal(world);
+}
+
 static void tell_all_daemons_die(struct world *world)
 {
 	story_start(world);
@@ -462,6 +474,21 @@ static void tell_load_beside_resync(struct world *world)
 		     "the resync ends");
 	story_settle(world);
 	check_legs_equal(world);
+}
+
+/* Node 3 writes a region for the last time while another node is between reading and writing it. */
+static void tell_write_during_first_copy(struct world *world)
+{
+	world_start(world);
+	run_start_checks(world);
+	story_run_ms(world, 8000);
+	for (uint32_t region = 0; region < 32; region++)
+		if (story_is_copying(world, 1, region) || story_is_copying(world, 2, region))
+			for (uint32_t i = 0; i < BLOCKS_PER_REGION; i++)
+				story_start_write(world, 3, REGION(region) + i);
+	story_run_ms(world, 5000);
+	world->settings.copy_pause_us = 0;
+	run_converge(world);
 }
 
 /* With little to copy left and all nodes writing there, suspends come in between. */
@@ -1143,6 +1170,13 @@ static void small_pieces(struct settings *settings)
 	settings->state_piece_bytes = 32;
 }
 
+static void very_slow_copies(struct settings *settings)
+{
+	replaces_legs_alone(settings);
+	settings->mirrors[0].region_count = 32;
+	settings->copy_pause_us = 5 * US_PER_S;
+}
+
 static void busy_and_slow_copies(struct settings *settings)
 {
 	replaces_legs(settings);
@@ -1212,6 +1246,8 @@ const struct story stories[] = {
 	{"daemon_restarts", "daemons die under load", 3, LOG_TYPE_DISK, tell_daemon_restarts, busy},
 	{"daemon_restarts_core", "the same without a log device", 3, LOG_TYPE_CORE,
 	 tell_daemon_restarts, busy},
+	{"write_finds_new_daemon", "a request is repeated after the kernel has reconnected", 3,
+	 LOG_TYPE_DISK, tell_write_finds_new_daemon, no_clients},
 	{"all_daemons_die", "and all of them at once", 3, LOG_TYPE_DISK, tell_all_daemons_die,
 	 busy},
 	{"daemon_ends_in_reconnect", "the standby process answers the kernel's RESUME", 2,
@@ -1230,6 +1266,8 @@ const struct story stories[] = {
 	 tell_second_mirror, no_clients},
 	{"load_beside_resync", "a copy does not count if others write its region", 3, LOG_TYPE_DISK,
 	 tell_load_beside_resync, busy_and_slow_copies},
+	{"write_during_first_copy", "the same for a single write", 3, LOG_TYPE_DISK,
+	 tell_write_during_first_copy, very_slow_copies},
 	{"suspend_in_recovery", "suspends while all is copied", 3, LOG_TYPE_DISK,
 	 tell_suspend_in_recovery, busy},
 	{"writes_in_recovery", "writes while all is copied", 3, LOG_TYPE_CORE,
