@@ -5,6 +5,7 @@
  */
 #include "cluster/engine/marks/retained.h"
 
+#include <assert.h>
 #include <errno.h>
 
 #include "cluster/engine/legs/legs.h"
@@ -164,8 +165,10 @@ static void make_way(struct engine *engine, struct locallog *log, const struct r
 
 uint32_t retained_extent_regions(const struct engine *engine, const struct locallog *log)
 {
-	uint32_t regions = engine->settings.extent_sectors / log->active->args.region_size_sectors;
+	uint32_t regions;
 
+	assert(log->active);
+	regions = engine->settings.extent_sectors / log->active->args.region_size_sectors;
 	if (regions == 0)
 		return 1;
 	return regions < EXTENT_REGIONS_MAX ? regions : EXTENT_REGIONS_MAX;
