@@ -205,7 +205,7 @@ static void scattered_writes_soon_wait_for_nothing(void **state)
 	(void)state;
 	start(NULL, PLAIN);
 	scatter(4 * GB, 600, 0);
-	assert_in_range(load.waits, 64, 250);
+	assert_in_range(load.waits, 64, 400);
 	assert_costs_nothing_but_requests(4 * GB, 1000);
 	pass_us(7000000);
 	assert_int_equal(dirty(), 0);
@@ -216,8 +216,8 @@ static void with_the_module_they_hardly_ask(void **state)
 {
 	(void)state;
 	start(NULL, MODULE);
-	scatter(32 * GB, 3000, 0);
-	assert_in_range(load.waits, 32 * GB / EXTENT, 32 * GB / EXTENT + 250);
+	scatter(32 * GB, 5000, 0);
+	assert_in_range(load.waits, 32 * GB / EXTENT, 5 * 32 * GB / EXTENT);
 	assert_costs_nothing_but_requests(32 * GB, 200);
 	assert_in_range(load.requests, 1, load.writes / 100);
 	pass_us(8000000);
@@ -225,7 +225,17 @@ static void with_the_module_they_hardly_ask(void **state)
 	finish();
 }
 
-/* It takes three times the hold time to mark everything. */
+/* Each wide mark would end before the next write to it, and only keep the daemons busy. */
+static void marks_stay_narrow_where_writes_are_far_apart(void **state)
+{
+	(void)state;
+	start(NULL, PLAIN);
+	scatter(REGIONS, 6000, 0);
+	assert_in_range(dirty(), 1, 6000);
+	finish();
+}
+
+/* It takes more than the hold time to mark everything. */
 static void a_load_that_waits_keeps_its_marks_until_it_is_fast(void **state)
 {
 	struct engine_settings settings;
@@ -234,8 +244,8 @@ static void a_load_that_waits_keeps_its_marks_until_it_is_fast(void **state)
 	engine_settings_init(&settings);
 	settings.hold_ms = 500;
 	start(&settings, PLAIN);
-	scatter(100 * GB, 4000, 0);
-	scatter(100 * GB, 3000, 0);
+	scatter(52 * GB, 6000, 0);
+	scatter(52 * GB, 3000, 0);
 	assert_in_range(load.waits, 0, load.writes / 50);
 	finish();
 }
@@ -403,6 +413,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(scattered_writes_soon_wait_for_nothing),
 		cmocka_unit_test(with_the_module_they_hardly_ask),
+		cmocka_unit_test(marks_stay_narrow_where_writes_are_far_apart),
 		cmocka_unit_test(a_load_that_waits_keeps_its_marks_until_it_is_fast),
 		cmocka_unit_test(a_crash_never_costs_more_than_with_chunks),
 		cmocka_unit_test(ten_writes_a_second_mark_single_regions_also_after_a_burst),

@@ -41,6 +41,18 @@ static void widen(struct width *width, bool is_dense, uint64_t now_ms)
 	width->waited_ms = 0;
 }
 
+/*
+ * How many regions of an area must be marked. Writes that are further apart seldom come back to a mark while it lasts, and
+ * wider marks would only cost time. Each write has marked about the present width.
+ */
+static uint64_t near_enough(const struct width *width, const struct width_limits *limits,
+			    uint64_t area)
+{
+	uint64_t regions = (uint64_t)limits->near_writes << width->order;
+
+	return regions < area / 8 ? regions : area / 8;
+}
+
 uint32_t width_for_write(struct width *width, uint32_t region, const struct regionset *marked,
 			 const struct width_limits *limits, uint64_t now_ms)
 {
@@ -51,7 +63,7 @@ uint32_t width_for_write(struct width *width, uint32_t region, const struct regi
 	unsigned int most = order_of(limits->room < limits->most ? limits->room : limits->most);
 
 	follow_time(width, now_ms);
-	if (near > 0 && ++width->near_writes >= limits->near_writes)
+	if (near >= near_enough(width, limits, area) && ++width->near_writes >= limits->near_writes)
 		widen(width, is_dense, now_ms);
 	if (width->order > most)
 		width->order = most;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * How many regions a first write marks. The width doubles while first writes follow each other quickly and fall near
- * marked regions, and halves when they do not. It ends at one extent, so every marked extent has had a write.
+ * How many regions a first write marks. The width doubles while first writes follow each other quickly and fall among
+ * other marks, and halves when they do not. It ends at one extent, so every marked extent has had a write.
  */
 #ifndef CLOGD_CLUSTER_WIDTH_H
 #define CLOGD_CLUSTER_WIDTH_H
@@ -23,7 +23,7 @@ struct width {
 struct width_limits {
 	uint32_t most;        /* regions that may be marked at once */
 	uint64_t room;        /* regions that fit into the window without pushing others out */
-	uint32_t near_writes; /* in half a second, that double the width */
+	uint32_t near_writes; /* in half a second, each among as many others, double the width */
 };
 
 /* The kernel marks a region that is not in `marked`. Returns the size of the aligned range around it that is to be marked. */
