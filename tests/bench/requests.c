@@ -5,7 +5,7 @@
  * regions, and reads from /proc how long that program ran meanwhile. tests/bench/cpu runs it.
  *
  * Usage: requests SHIM WRITES PROGRAM [ARGUMENT]... Needs root. Prints one line: microseconds of
- * CPU time and allocations a request. Exit status 1 when requests allocate.
+ * CPU time a request, and allocations. Exit status 1 when requests allocate.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -182,28 +182,44 @@ static const uint64_t *map_counts(char *name)
 	return mapped;
 }
 
-/* The least of some repeats: what disturbs only adds. True when requests allocated nothing. */
+/* Writes each hot region once, and returns the number of allocations meanwhile. */
+static uint64_t write_hot_regions(struct kernel *kernel, const volatile uint64_t *allocations)
+{
+	uint64_t before = *allocations;
+
+	for (unsigned long i = 0; i < HOT_REGIONS; i++)
+		write_region(kernel, (i * 97) % HOT_REGIONS);
+	return *allocations - before;
+}
+
+/*
+ * Takes the least time and the fewest allocations, because whatever else happens only adds to them. The daemon also
+ * allocates by the clock, to age its retained regions, so an average would depend on the speed of the machine.
+ * True when requests allocated nothing.
+ */
 static bool measure(struct kernel *kernel, pid_t pid, unsigned long writes,
 		    const volatile uint64_t *allocations)
 {
 	uint64_t least_ns = UINT64_MAX;
-	uint64_t allocated = *allocations;
+	uint64_t fewest = UINT64_MAX;
 
 	for (int repeat = 0; repeat < REPEATS; repeat++) {
 		uint64_t before_ns = run_time_ns(pid);
 		uint64_t ran_ns;
 
-		for (unsigned long i = 0; i < writes; i++)
-			write_region(kernel, (i * 97) % HOT_REGIONS);
+		for (unsigned long done = 0; done < writes; done += HOT_REGIONS) {
+			uint64_t allocated = write_hot_regions(kernel, allocations);
+
+			if (allocated < fewest)
+				fewest = allocated;
+		}
 		ran_ns = run_time_ns(pid) - before_ns;
 		if (ran_ns < least_ns)
 			least_ns = ran_ns;
 	}
-	printf("%.2f us a request, %.4f allocations a request\n",
-	       (double)least_ns / 1e3 / ((double)kernel->requests / REPEATS),
-	       (double)(*allocations - allocated) / (double)kernel->requests);
-	/* Now and then the daemon does something of its own: a status line, the next second's work. */
-	return (*allocations - allocated) * 1000 <= kernel->requests;
+	printf("%.2f us a request, %" PRIu64 " allocations for %d writes\n",
+	       (double)least_ns / 1e3 / ((double)kernel->requests / REPEATS), fewest, HOT_REGIONS);
+	return fewest == 0;
 }
 
 int main(int argc, char **argv)
