@@ -114,7 +114,7 @@ static void clear_region(struct engine *engine, struct locallog *log, struct ins
 	 * active beside the live one.
 	 */
 	if (log->active && instance->state == INSTANCE_ACTIVE &&
-	    (!log->live_luid || log->live_luid == instance->luid)) {
+	    livetable_may_be_live(log, instance->luid)) {
 		if (holds_any(log, request))
 			silentfailure_cleared(instance);
 		result = retained_clear(engine, log, request->regions, request->region_count);
@@ -281,7 +281,7 @@ static bool take_live_table(struct engine *engine, struct locallog *log, struct 
 {
 	if (instance->state == INSTANCE_INACTIVE && !instance->reconnect)
 		return false;
-	if (!log->live_luid || log->live_luid == instance->luid)
+	if (livetable_may_be_live(log, instance->luid))
 		livetable_set(engine, log, instance->luid);
 	else if (instance->refused == ATTACH_OK)
 		resume_refuse_second(engine, log, instance);

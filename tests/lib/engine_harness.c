@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster/state/mirror_record.h"
 #include "cluster/state/wire.h"
 #include "common/memory.h"
 #include "tests/unit/unit.h"
@@ -223,6 +224,15 @@ void harness_add_silent_legs(struct engine_ports *ports)
 {
 	ports->look_at_legs = port_look;
 	ports->change_legs = ports->use_legs = port_change;
+}
+
+void harness_recall_legs(struct engine *engine, const struct legs_entry *entry)
+{
+	struct bytes_buffer buffer = {0};
+
+	legs_entry_encode(entry, &buffer);
+	engine_recall_legs(engine, HARNESS_UUID, buffer.data, buffer.size);
+	bytes_free(&buffer);
 }
 
 void harness_start(struct harness *harness, uint32_t node)

@@ -85,6 +85,7 @@ struct harness_device {
 };
 
 struct harness_event;
+struct legs_entry;
 struct wire_op;
 struct harness_job;
 
@@ -116,6 +117,8 @@ struct harness *harness_new_with(size_t node_count, const struct engine_settings
 struct harness *harness_new_stopped(size_t node_count, const struct engine_settings *settings);
 /* For `add_ports`: helpers for legs that never answer. */
 void harness_add_silent_legs(struct engine_ports *ports);
+/* As if an earlier daemon had saved this record of the legs of HARNESS_UUID. */
+void harness_recall_legs(struct engine *engine, const struct legs_entry *entry);
 void harness_free(struct harness *harness);
 struct harness_node *harness_node(struct harness *harness, uint32_t node);
 /* What happens to daemons and nodes; ordered behind what is on the bus already. */

@@ -211,14 +211,11 @@ void cluster_start_mirror(struct harness *harness, uint32_t node)
 static void recall(struct harness_node *node)
 {
 	const struct machine *machine = &machines[node->id];
-	struct bytes_buffer buffer = {0};
 
 	if (!machine->entry.epoch)
 		return;
 	engine_recall_disk_set(node->engine, HARNESS_UUID, &machine->set);
-	legs_entry_encode(&machine->entry, &buffer);
-	engine_recall_legs(node->engine, HARNESS_UUID, buffer.data, buffer.size);
-	bytes_free(&buffer);
+	harness_recall_legs(node->engine, &machine->entry);
 }
 
 void cluster_power_cycle(struct harness *harness)

@@ -65,7 +65,7 @@ static struct {
 	unsigned int growth; /* regions that new tables have beyond REGIONS */
 } lab;
 
-/* Of all tables; a test that changes it sets it back. */
+/* Of all tables. */
 static const unsigned int region_sectors = 1024;
 
 static void queue(struct harness_node *node, enum call call, uint32_t configured_id,

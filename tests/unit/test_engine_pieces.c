@@ -155,7 +155,6 @@ static void the_state_of_a_table_whose_legs_were_given_up_meanwhile_is_given_up(
 					 .epoch = 1,
 					 .layout = {.devices_id = 6, .count = 1, .complete = 1}};
 	struct harness *harness = harness_of_pieces(2);
-	struct bytes_buffer legs = {0};
 	uint32_t seq;
 
 	(void)state;
@@ -164,9 +163,7 @@ static void the_state_of_a_table_whose_legs_were_given_up_meanwhile_is_given_up(
 	harness_count_from_here(harness);
 	harness_send(harness, 1, ULOG_RESUME, LUID + 1);
 	run_until_sent(harness, 1, 3);
-	legs_entry_encode(&later, &legs);
-	engine_recall_legs(harness_node(harness, 1)->engine, HARNESS_UUID, legs.data, legs.size);
-	bytes_free(&legs);
+	harness_recall_legs(harness_node(harness, 1)->engine, &later);
 	seq = harness_send(harness, 2, ULOG_RESUME, LUID + 1);
 	harness_run(harness);
 	assert_true(harness_is_answered(harness, 2, seq));

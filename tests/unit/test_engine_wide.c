@@ -55,11 +55,8 @@ static void recall_legs(struct engine *engine)
 		.previous_id = 6,
 		.region_count = REGIONS,
 	};
-	struct bytes_buffer buffer = {0};
 
-	legs_entry_encode(&entry, &buffer);
-	engine_recall_legs(engine, HARNESS_UUID, buffer.data, buffer.size);
-	bytes_free(&buffer);
+	harness_recall_legs(engine, &entry);
 }
 
 enum { PLAIN = 0, MODULE = 1, LVM = 2 };

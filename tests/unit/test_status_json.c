@@ -206,11 +206,8 @@ static void recall_a_missing_leg(struct engine *engine, uint16_t held)
 				   .epoch = 3,
 				   .offline = held,
 				   .layout = {.devices_id = 7, .count = 1, .complete = 1}};
-	struct bytes_buffer buffer = {0};
 
-	legs_entry_encode(&entry, &buffer);
-	engine_recall_legs(engine, HARNESS_UUID, buffer.data, buffer.size);
-	bytes_free(&buffer);
+	harness_recall_legs(engine, &entry);
 }
 
 static void a_leg_that_is_out_is_in_the_status(void **state)

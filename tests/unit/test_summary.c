@@ -53,13 +53,9 @@ static void a_leg_that_is_missing_is_told(void **state)
 				   .configured = 2,
 				   .epoch = 3,
 				   .layout = {.devices_id = 7, .count = 1, .complete = 1}};
-	struct bytes_buffer buffer = {0};
 
 	(void)state;
-	legs_entry_encode(&entry, &buffer);
-	engine_recall_legs(harness_node(harness, 1)->engine, HARNESS_UUID, buffer.data,
-			   buffer.size);
-	bytes_free(&buffer);
+	harness_recall_legs(harness_node(harness, 1)->engine, &entry);
 	assert_summary(harness, "node 1: quorate, 1 node; 1 mirror, 1 degraded");
 	harness_free(harness);
 }

@@ -3,6 +3,7 @@
 
 #include "cluster/engine/marks/marks_internal.h"
 #include "cluster/engine/marks/retained.h"
+#include "cluster/engine/node/livetable.h"
 #include "common/planted.h"
 
 /* Not while marks may have to end early, because only a suspend gets an extent back. */
@@ -12,7 +13,7 @@ static bool may_lend(const struct engine *engine, const struct locallog *log,
 	const struct regionlog *state = locallog_state(engine, log);
 
 	return instance == log->active && instance->state == INSTANCE_ACTIVE &&
-	       (!log->live_luid || log->live_luid == instance->luid) && state && !state->failed &&
+	       livetable_may_be_live(log, instance->luid) && state && !state->failed &&
 	       regionset_is_empty(state->unsynced) && !node_is_frozen(engine) &&
 	       !log->marks->settling_stopped && !engine->quiescing &&
 	       engine->settings.hold_ms > 0 && retained_may_mark_ahead(engine, log);

@@ -11,7 +11,6 @@
 
 struct engine;
 struct locallog;
-
 struct regionset;
 
 /* The limit of a window that adapts to the load, in regions. */

@@ -9,6 +9,13 @@
 /* How long one such observation counts. */
 #define STRAINED_MS 2000
 
+static void begin_period(struct width *width, uint64_t now_ms)
+{
+	width->begun_ms = now_ms;
+	width->near_writes = 0;
+	width->waited_ms = 0;
+}
+
 static void follow_time(struct width *width, uint64_t now_ms)
 {
 	uint64_t periods = (now_ms - width->begun_ms) / PERIOD_MS;
@@ -16,9 +23,7 @@ static void follow_time(struct width *width, uint64_t now_ms)
 	if (periods == 0)
 		return;
 	width->order = periods < width->order ? width->order - (unsigned int)periods : 0;
-	width->begun_ms = now_ms;
-	width->near_writes = 0;
-	width->waited_ms = 0;
+	begin_period(width, now_ms);
 }
 
 static unsigned int order_of(uint64_t regions)
@@ -36,9 +41,7 @@ static void widen(struct width *width, bool is_dense, uint64_t now_ms)
 	if (width->order > 0 && width->waited_ms * (is_dense ? 20 : 3) > now_ms - width->begun_ms)
 		width->strained_until_ms = now_ms + STRAINED_MS;
 	width->order++;
-	width->begun_ms = now_ms;
-	width->near_writes = 0;
-	width->waited_ms = 0;
+	begin_period(width, now_ms);
 }
 
 /*

@@ -71,6 +71,11 @@ void livetable_set(struct engine *engine, struct locallog *log, uint64_t luid)
 	keep(engine, log->uuid, luid);
 }
 
+bool livetable_may_be_live(const struct locallog *log, uint64_t luid)
+{
+	return !log->live_luid || log->live_luid == luid;
+}
+
 void livetable_resumed_unknown(struct engine *engine, const char *uuid, uint64_t luid)
 {
 	if (find(engine, uuid))

@@ -15,6 +15,8 @@ struct locallog;
 
 /* This table is live: the kernel resumed it, or asks what it asks of a live table only. */
 void livetable_set(struct engine *engine, struct locallog *log, uint64_t luid);
+/* This table is the live one of the log, or none is known to be. */
+bool livetable_may_be_live(const struct locallog *log, uint64_t luid);
 /* A table that this daemon does not know was resumed. Known is already what was live before: then this may be another. */
 void livetable_resumed_unknown(struct engine *engine, const char *uuid, uint64_t luid);
 /* The one that was live when this node last heard of one; 0: none, or it is destroyed. */

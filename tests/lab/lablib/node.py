@@ -6,6 +6,7 @@ import shutil
 
 from .host.channel import Handle, Result
 from .host.errors import LabError, NodeDown
+from .host.machine import Machine
 from .host.network import address
 from .host.uml import Kernel, processor_for
 from .programs.clogd import Clogd
@@ -37,7 +38,7 @@ done 2>/dev/null
 [ -z "$names" ]"""
 
 
-class Node(Corosync, Clogd, DeviceMapper, Gfs2, Initiator, Lvm, Pacemaker):
+class Node(Machine, Corosync, Clogd, DeviceMapper, Gfs2, Initiator, Lvm, Pacemaker):
     def __init__(self, lab, ident: int) -> None:
         self.lab = lab
         self.ident = ident
@@ -48,21 +49,12 @@ class Node(Corosync, Clogd, DeviceMapper, Gfs2, Initiator, Lvm, Pacemaker):
         self.kernel = Kernel(self.name, processor_for(ident), lab.rundir, self._kernel_arguments(),
                              [self.logs["corosync"], self.logs["clogd"]], "init-debian" if lab.tree else "init")
 
-    def __repr__(self) -> str:
-        return self.name
-
     # Power
-
-    @property
-    def is_up(self) -> bool:
-        return self.kernel.is_up
 
     def boot(self, wait: bool = True) -> None:
         """Switches the node on. Nothing but the agent runs then: start_corosync is the next step."""
-        if self.is_up:
-            raise LabError(f"{self.name} is up already")
+        super().boot(wait=False)
         self.corosync = self.clogd = None
-        self.kernel.start()
         if wait:
             self.wait_ready()
 
@@ -70,10 +62,6 @@ class Node(Corosync, Clogd, DeviceMapper, Gfs2, Initiator, Lvm, Pacemaker):
         self.kernel.wait_ready()
         if self.lab.kernel_log == "clogd":
             load_module(self.lab, [self])
-
-    def power_off(self) -> None:
-        """Pulls the plug."""
-        self.kernel.power_off()
 
     # Commands
 

@@ -37,13 +37,9 @@ def wait_differing(lab: Lab) -> int:
 
 def assert_all_there(lab: Lab) -> None:
     """Each survivor reads all that any node has written."""
-    written = {name for node in lab.nodes for name in node.written_files()}
     for node in lab.nodes:
         if node.is_up:
-            lost = written - node.list_files(SHARED)
-            assert not lost, f"{node} does not see {lost}"
-            wrong = node.verify_files(SHARED)
-            assert not wrong, f"{node}: {wrong}"
+            node.assert_sees_all_files(SHARED)
 
 
 def mount(lab: Lab, mirror: ClusterMirror) -> None:

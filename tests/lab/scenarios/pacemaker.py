@@ -23,8 +23,7 @@ NAME = "m"
 UUID = "clogd-m"
 MIRROR = f"/dev/mapper/{NAME}"
 # The mirror follows the daemon, but survives its restart.
-CONSTRAINTS = ('<rsc_order id="order" first="clogd-clone" then="mirror-clone" kind="Optional"/>'
-               '<rsc_colocation id="together" rsc="mirror-clone" with-rsc="clogd-clone" score="INFINITY"/>')
+CONSTRAINTS = pacemaker.follows("mirror", "clogd", "Optional")
 NEEDS = {"memory": pacemaker.MEMORY, "modules": pacemaker.MODULES}
 DAEMON_MONITOR_S = 5        # on a slow machine each takes seconds: more often they would take all of the nodes' time
 MIRROR_MONITOR_S = 20

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Two sites with a node and an array each, and a quorum device: GFS2 on a labelled mirror, under Pacemaker with fencing."""
-import json
 import time
 
 from lablib.cluster import Lab
@@ -12,7 +11,6 @@ from lablib.labelled import DATA_OFFSET, image_of
 from lablib.legs import LEGS, SOON, lasting_state
 from lablib.node import Node
 from lablib.programs import gfs2, pacemaker
-from lablib.programs.clogd import NO_DAEMON
 from lablib.programs.pacemaker import Fencing
 from lablib.scenario import scenario
 
@@ -32,9 +30,7 @@ SLOW_POLL_S = 2     # each command takes a node's processor from Pacemaker
 
 
 def log_of(node: Node) -> dict:
-    """Empty where no daemon answers, or it does not know the mirror."""
-    result = node.clogctl_run("status", "--json")
-    return next(iter([] if result.status == NO_DAEMON else json.loads(result.out)["logs"]), {})
+    return node.clogctl("status", "--json")["logs"][0]
 
 
 def is_mounted(node: Node) -> bool:
@@ -101,13 +97,6 @@ class Sites:
         count = len(node.written_files()) + FILES
         wait_until(lambda: len(node.written_files()) >= count, f"{node} writes files", CLUSTER_S)
 
-    def assert_all_there(self, node: Node) -> None:
-        written = {name for each in self.lab.nodes for name in each.written_files()}
-        lost = written - node.list_files(SHARED)
-        assert not lost, f"{node} does not see {lost}"
-        wrong = node.verify_files(SHARED)
-        assert not wrong, f"{node}: {wrong}"
-
     # Failures
 
     def cut_link(self) -> None:
@@ -159,7 +148,7 @@ class Sites:
         assert 0 < copied < logs[0]["regions"] / 2, "more than the difference was copied"
         for node in lab.nodes:
             node.stop_writing_files()
-        lab.each(self.assert_all_there)
+        lab.each(lambda node: node.assert_sees_all_files(SHARED))
         size = lab[1].device_sectors(MIRROR) * 512
         lab[1].run("crm_resource --resource files-clone --meta --set-parameter target-role --parameter-value Stopped")
         wait_until(lambda: not any(is_mounted(node) for node in lab.nodes), "the file system is unmounted", CLUSTER_S)
@@ -183,7 +172,7 @@ def site_is_lost(lab: Lab, lost: int, blackout: bool = False) -> None:
         else:
             sites.cut_link()
         survivor = sites.await_survivor()
-        sites.assert_all_there(survivor)
+        survivor.assert_sees_all_files(SHARED)
         copied = 0 if blackout else log_of(survivor)["counters"]["regions_recovered"]
         if blackout:
             for machine in (survivor, sites.array_of(survivor), lab.quorum_device):

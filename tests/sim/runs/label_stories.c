@@ -187,7 +187,8 @@ static void tell_labelled_starts_without_leg(struct world *world)
 	run_converge(world);
 }
 
-static void tell_leg_is_rolled_back(struct world *world)
+/* Node 2 stops the mirror. Then all nodes are off, and the first leg is as it was before the last writes. */
+static void roll_back_after_clean_stop(struct world *world)
 {
 	story_start_fenced(world);
 	disks_take_snapshot(mirror_of(world), 0);
@@ -196,6 +197,11 @@ static void tell_leg_is_rolled_back(struct world *world)
 	story_run_ms(world, 10000);
 	story_power_off_all(world);
 	disks_roll_back(mirror_of(world));
+}
+
+static void tell_leg_is_rolled_back(struct world *world)
+{
+	roll_back_after_clean_stop(world);
 	world_start(world);
 	story_expect_writes(world);
 	run_converge(world);
@@ -204,13 +210,7 @@ static void tell_leg_is_rolled_back(struct world *world)
 /* The other leg is absent, and the one node that has written the labels since the snapshot stays off. */
 static void tell_only_leg_is_rolled_back(struct world *world)
 {
-	story_start_fenced(world);
-	disks_take_snapshot(mirror_of(world), 0);
-	story_expect_writes(world);
-	admin_remove(world->nodes[2], 0, true);
-	story_run_ms(world, 10000);
-	story_power_off_all(world);
-	disks_roll_back(mirror_of(world));
+	roll_back_after_clean_stop(world);
 	san_vanish(&mirror_of(world)->san, world->all_nodes, 1);
 	node_power_on(world->nodes[1]);
 	node_power_on(world->nodes[3]);

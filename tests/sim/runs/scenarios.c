@@ -76,22 +76,24 @@ static bool tell(const struct story *story, const struct known_failure *known, u
 
 const struct story *scenarios_at(size_t index)
 {
-	if (index < story_count)
-		return &stories[index];
-	index -= story_count;
-	if (index < disk_story_count)
-		return &disk_stories[index];
-	index -= disk_story_count;
-	if (index < redefine_story_count)
-		return &redefine_stories[index];
-	index -= redefine_story_count;
-	if (index < label_story_count)
-		return &label_stories[index];
-	index -= label_story_count;
-	if (index < fencing_story_count)
-		return &fencing_stories[index];
-	index -= fencing_story_count;
-	return index < wide_story_count ? &wide_stories[index] : NULL;
+	const struct {
+		const struct story *stories;
+		size_t count;
+	} lists[] = {
+		{stories, story_count},
+		{disk_stories, disk_story_count},
+		{redefine_stories, redefine_story_count},
+		{label_stories, label_story_count},
+		{fencing_stories, fencing_story_count},
+		{wide_stories, wide_story_count},
+	};
+
+	for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
+		if (index < lists[i].count)
+			return &lists[i].stories[index];
+		index -= lists[i].count;
+	}
+	return NULL;
 }
 
 const struct story *scenarios_find(const char *name)

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 
 from .disks import SECTOR_BYTES, Disks
 from .errors import LabError, NodeDown
+from .machine import Machine
 from .network import Switch, address
 from .rundir import RunDir
 from .uml import Kernel, processor_for
@@ -54,7 +55,9 @@ def disk_identity(disk: str) -> str:
     return f"naa.{wwn(disk)}"
 
 
-class Array:
+class Array(Machine):
+    """It boots with the LUNs that it had. Nodes that are still logged in reconnect by themselves."""
+
     def __init__(self, san: San, index: int, ident: int, rundir: RunDir, images: Disks, switch: Switch) -> None:
         """It has the disks san.arrays[index]. `ident` gives its address, and must be that of no node."""
         self.san = san
@@ -71,21 +74,6 @@ class Array:
                               f"lab.cores={rundir.path}", *(f"lab.module={module}" for module in MODULES),
                               *images.arguments(self.disks)], [])
 
-    def __repr__(self) -> str:
-        return self.name
-
-    @property
-    def is_up(self) -> bool:
-        return self.kernel.is_up
-
-    def boot(self, wait: bool = True) -> None:
-        """Switches it on, with the LUNs that it had. Nodes that are still logged in reconnect by themselves."""
-        if self.is_up:
-            raise LabError(f"{self.name} is up already")
-        self.kernel.start()
-        if wait:
-            self.wait_ready()
-
     def wait_ready(self) -> None:
         """The portals open last: a node that reconnects must find all its LUNs."""
         self.kernel.wait_ready()
@@ -94,10 +82,6 @@ class Array:
                   f"mkdir -p {group}", *(f"echo {value} >{group}/attrib/{name}" for name, value in OPEN_ACCESS.items()),
                   *(self._add_lun(number, disk) for number, disk in enumerate(self.luns)),
                   f"echo 1 >{group}/enable", *(f"mkdir {group}/np/{portal}" for portal in self.portals))
-
-    def power_off(self) -> None:
-        """Pulls the plug. No write that has completed is lost."""
-        self.kernel.power_off()
 
     def reset(self) -> None:
         """Off, and with the LUNs of the beginning."""
@@ -151,7 +135,7 @@ class Array:
         self.kernel.channel.run("\n".join(["set -e", *commands])).wait(COMMAND_TIMEOUT_S)
 
 
-class QuorumDevice:
+class QuorumDevice(Machine):
     """A machine in a third place, which all nodes reach even when they do not reach each other."""
 
     def __init__(self, ident: int, rundir: RunDir, switch: Switch) -> None:
@@ -161,21 +145,6 @@ class QuorumDevice:
                              [f"mem={MEMORY}", switch.port(ident), f"lab.name={self.name}", f"lab.address={self.address}",
                               f"lab.cores={rundir.path}", "lab.module=dm-mod"], [])
 
-    def __repr__(self) -> str:
-        return self.name
-
-    @property
-    def is_up(self) -> bool:
-        return self.kernel.is_up
-
-    def boot(self, wait: bool = True) -> None:
-        self.kernel.start()
-        if wait:
-            self.wait_ready()
-
     def wait_ready(self) -> None:
         self.kernel.wait_ready()
         self.kernel.channel.run("mkdir -p /run/corosync-qnetd && exec corosync-qnetd -f -4 -s off >/dev/console 2>&1")
-
-    def power_off(self) -> None:
-        self.kernel.power_off()

@@ -86,5 +86,13 @@ class Gfs2:
         result = self.run(VERIFY_FILES.format(directory=f"{MOUNT_POINT}/{directory}"), check=False)
         return result.out + result.err
 
+    def assert_sees_all_files(self, directory: str) -> None:
+        """It reads all that any node has written, whether that one lives or not."""
+        written = {name for node in self.lab.nodes for name in node.written_files()}
+        lost = written - self.list_files(directory)
+        assert not lost, f"{self} does not see {lost}"
+        wrong = self.verify_files(directory)
+        assert not wrong, f"{self}: {wrong}"
+
     def _file_list(self) -> str:
         return self.lab.rundir.file(f"{self.name}.files")
