@@ -66,8 +66,8 @@ static void flag_outdated_tables(const struct engine *engine, const char *uuid)
 /* --- wait --- */
 
 /*
- * The cluster learns from the POSTSUSPEND that the device is suspended. But if an earlier daemon got that, and all others
- * have died since, this kernel counts as one that may be writing, and the other nodes would wait for it.
+ * The cluster usually learns from the POSTSUSPEND that the device is suspended. That is not so for a labelled mirror, nor if
+ * an earlier daemon got that request and all others have died since. The other nodes would then wait for this one.
  */
 static void release_former_devices(struct engine *engine, struct legs_watch *watch)
 {
@@ -273,6 +273,7 @@ void reconciler_changed(struct engine *engine, const char *uuid, int result, uin
 	} else if (!is_gone && ready_id) {
 		reconciler_event(change, CHANGE_READY);
 		change->ready_id = ready_id;
+		change->release_ms = 0;
 	} else {
 		reconciler_event(change, CHANGE_DONE);
 	}

@@ -46,6 +46,11 @@ void reconciler_table_begins(struct engine *engine, const char *uuid, uint32_t t
  */
 void reconciler_live_but_detached(struct engine *engine, const char *uuid, uint64_t luid);
 bool reconciler_is_live_but_detached(const struct engine *engine, const char *uuid);
+/*
+ * The mirror is labelled, so its reads bypass the mirror target and outlive a suspend of that. The node keeps its legs until
+ * the helper has suspended all its devices; then the reconciler releases them.
+ */
+bool reconciler_reads_go_on(const struct engine *engine, const char *uuid);
 /* After FORGET, announce again that the device is live but detached. */
 void reconciler_part_forgotten(struct engine *engine, const char *uuid);
 /* A table was suspended. True: it was live but detached until now. */

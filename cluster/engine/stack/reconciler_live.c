@@ -9,6 +9,7 @@
 #include "cluster/engine/peers/peers.h"
 #include "cluster/engine/stack/reconciler.h"
 #include "cluster/engine/stack/reconciler_internal.h"
+#include "cluster/state/label.h"
 #include "common/memory.h"
 
 #define ASK_AGAIN_MS      5000
@@ -30,6 +31,14 @@ static void restart_change(struct engine *engine, struct legs_watch *watch)
 		return;
 	reconciler_differs(&watch->change, engine->now_ms);
 	legs_wake(engine);
+}
+
+bool reconciler_reads_go_on(const struct engine *engine, const char *uuid)
+{
+	const struct mirror_record *record = legs_find_record(engine, uuid);
+
+	return record && label_is_id(disk_set_id_at(&record->disks, 0, LABEL_ID_PREFIX)) &&
+	       !reconciler_has_next_table(engine, uuid);
 }
 
 void reconciler_attached(struct engine *engine, const char *uuid, bool reconnects)
@@ -147,7 +156,7 @@ bool reconciler_live_found(struct engine *engine, const char *uuid, int result)
 	}
 	if (result < 0 || node_is_frozen(engine))
 		return false;
-	if (is_unheard(engine, watch))
+	if (is_unheard(engine, watch) && (result > 0 || !reconciler_reads_go_on(engine, uuid)))
 		take_unheard(engine, watch, result > 0);
 	if (result > 0) {
 		watch->live.may_be_suspended = false;

@@ -7,6 +7,7 @@
 #include "cluster/engine/marks/marks.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/peers.h"
+#include "cluster/engine/stack/reconciler.h"
 #include "cluster/engine/tables/newtable.h"
 #include "common/memory.h"
 #include "common/planted.h"
@@ -24,7 +25,8 @@ static void detach(struct engine *engine, const struct ulog_request *request, bo
 	if (!flushed)
 		peers_unsync_own(engine, request->uuid);
 	node_send_of(engine, request->uuid, OP_DETACH);
-	if (newtable_may_follow_unheard(replica_find(engine->replica, request->uuid), NULL))
+	if (newtable_may_follow_unheard(replica_find(engine->replica, request->uuid), NULL) &&
+	    !reconciler_reads_go_on(engine, request->uuid))
 		node_send_of(engine, request->uuid, OP_REPLACE);
 	reply_error(engine, request, 0);
 }

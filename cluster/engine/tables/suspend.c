@@ -82,7 +82,14 @@ static bool ends_part_in_log(const struct engine *engine, const char *uuid, uint
 	const struct regionlog_node *node = node_own_part(engine, uuid);
 
 	return node && regionlog_may_write(node) && !(log && log->active) &&
-	       !livetable_is_another(engine, uuid, luid);
+	       !livetable_is_another(engine, uuid, luid) &&
+	       (node->holds || !reconciler_reads_go_on(engine, uuid));
+}
+
+static void give_up_devices(struct engine *engine, struct locallog *log)
+{
+	if (!reconciler_reads_go_on(engine, log->uuid))
+		node_send_simple(engine, log, OP_REPLACE, 0);
 }
 
 /* A table that was loaded may have the same ones, and another size say. */
@@ -113,7 +120,7 @@ void suspend_next_table_loaded(struct engine *engine, struct locallog *log)
 	if (own && !regionlog_may_write(own) && !locallog_refused_table(log) &&
 	    !reconciler_is_live_but_detached(engine, log->uuid) &&
 	    gives_up_devices_now(engine, log))
-		node_send_simple(engine, log, OP_REPLACE, 0);
+		give_up_devices(engine, log);
 }
 
 static void end_refused(struct engine *engine, struct locallog *log, struct instance *instance)
@@ -132,7 +139,7 @@ static void end_refused(struct engine *engine, struct locallog *log, struct inst
 		node_send_simple(engine, log, OP_DETACH, 0);
 	if (locallog_has_given_up_devices(engine, log, instance) ||
 	    gives_up_devices_now(engine, log))
-		node_send_simple(engine, log, OP_REPLACE, 0);
+		give_up_devices(engine, log);
 }
 
 static void end_active(struct engine *engine, struct locallog *log, struct instance *instance)
@@ -349,7 +356,7 @@ void suspend_send_detach(struct engine *engine, struct locallog *log)
 	node_send_simple(engine, log, OP_DETACH, 0);
 	if (changes_devices(engine, log) ||
 	    newtable_may_follow_unheard(locallog_state(engine, log), log->active))
-		node_send_simple(engine, log, OP_REPLACE, 0);
+		give_up_devices(engine, log);
 }
 
 void suspend_released(struct engine *engine, struct locallog *log, uint64_t ticket)

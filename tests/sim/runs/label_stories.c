@@ -127,6 +127,30 @@ static void tell_legs_change_at_resume(struct world *world)
 	run_converge(world);
 }
 
+/* Node 3 has missed a change, and its mirror target is suspended while no daemon knows its table. Its reads go on. */
+static void tell_reads_outlive_suspend(struct world *world)
+{
+	story_start_fenced(world);
+	node_kill_daemon(world->nodes[3]);
+	story_run_ms(world, 2000);
+	story_set_leg_offline(world, 1, 0, true);
+	story_run_ms(world, 5000);
+	node_kill_daemon(world->nodes[1]);
+	node_kill_daemon(world->nodes[2]);
+	for (uint32_t id = 1; id <= NODES; id++)
+		node_start_daemon(world->nodes[id]);
+	STORY_AWAIT(world, check_all_joined(world));
+	story_suspend(world, 3);
+	story_start_write(world, 1, REGION(4));
+	story_run_ms(world, 20000);
+	story_start_read(world, 3, REGION(4));
+	story_run_ms(world, 1000);
+	story_resume(world, 3);
+	story_expect_writes(world);
+	story_set_leg_offline(world, 1, 0, false);
+	run_converge(world);
+}
+
 /* --- which leg is the newest --- */
 
 /* The first leg fails, and is all that is there after a power failure. */
@@ -511,6 +535,8 @@ const struct story label_stories[] = {
 	STORY(reads_spare_syncing_leg, "they never go to a leg that lacks data"),
 	STORY_WITH(legs_change_at_resume, "reads stay suspended beside a table that is refused",
 		   labelled_with_three_legs),
+	STORY(reads_outlive_suspend,
+	      "no leg is given up while only the mirror target is suspended"),
 	STORY(only_stale_leg_is_there, "a stale leg does not start, whatever its label says"),
 	STORY_WITH(majority_has_missed_change, "where one node can be quorate, two prove nothing",
 		   labelled_with_quorum_device),
