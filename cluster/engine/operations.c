@@ -188,6 +188,9 @@ static void follow_disk(struct engine *engine, struct locallog *log, uint32_t or
 		logdisk_end_delay(log);
 	if (outcome->slots_changed)
 		logdisk_slots_changed(engine, log, outcome->log);
+	/* A vote may have replaced this very device, which then has to tell that to nodes that are away. */
+	if (op->kind == OP_PROPOSAL)
+		logdisk_note_changed(engine, log);
 	if ((foreign || is_found) && outcome->bits_changed)
 		logdisk_rewrite(engine, log, outcome->changed_from);
 	if (foreign && is_waited_for(op))

@@ -117,6 +117,14 @@ void logdisk_header_changed(struct engine *engine, struct locallog *log)
 	plan_write(engine, log, true);
 }
 
+void logdisk_note_changed(struct engine *engine, struct locallog *log)
+{
+	if (!logdisk_is_writer(engine, log))
+		return;
+	changed_block(engine, log, 0, replica_position(engine->replica), false);
+	plan_write(engine, log, true);
+}
+
 void logdisk_others_wait(struct engine *engine, struct locallog *log, bool always)
 {
 	struct logdisk *disk = log->disk;

@@ -28,6 +28,8 @@ void logdisk_changed_in_slot(struct engine *engine, struct locallog *log, uint32
 void logdisk_end_delay(struct locallog *log);
 /* All blocks from that of `region` on, and the header. */
 void logdisk_rewrite(struct engine *engine, struct locallog *log, uint64_t region);
+/* The copy of the record beside the header is outdated. No mark waits for that. */
+void logdisk_note_changed(struct engine *engine, struct locallog *log);
 /* The writer says that the device holds everything up to a position. */
 void logdisk_written(struct locallog *log, uint64_t position);
 bool logdisk_is_settled(const struct locallog *log, uint64_t position);

@@ -53,6 +53,13 @@ bool identity_is_early(const struct engine *engine, const char *uuid, const stru
 /* Fills `reason` if the table must not be loaded. */
 bool identity_refuses_load(const struct engine *engine, const char *uuid,
 			   const struct logargs *table, char *reason, size_t size);
+/*
+ * The same for a table whose log device has that device-set number (legs_configured_on_log()). True if the table has the
+ * last disks that the members know, the log device names later ones, and missing nodes may have had quorum by themselves.
+ */
+bool identity_log_is_later(const struct engine *engine, const char *uuid,
+			   const struct logargs *table, uint32_t id_on_log, char *reason,
+			   size_t size);
 
 enum identity_verdict {
 	IDENTITY_PENDING, /* ask again when identity_is_awaited() is false */

@@ -142,7 +142,7 @@ static uint16_t places_at_risk(const struct engine *engine, const char *uuid,
 		       : places | mirror_shape_places(&without_spares);
 }
 
-static bool is_forced(const struct engine *engine, const struct identity_mirror *mirror)
+bool identity_is_forced(const struct engine *engine, const struct identity_mirror *mirror)
 {
 	return mirror->forced_ms && engine->now_ms < mirror->forced_ms + FORCE_MS;
 }
@@ -155,7 +155,7 @@ static bool find_wrong(const struct engine *engine, const struct identity_mirror
 	uint32_t node = engine->settings.node;
 	uint16_t wrong = disk_set_matching(set, node, list, DISK_MISPLACED);
 
-	if (!is_forced(engine, mirror))
+	if (!identity_is_forced(engine, mirror))
 		wrong |= disk_set_matching(set, node, list, DISK_FOREIGN);
 	wrong &= places_at_risk(engine, mirror->uuid, table, &list->shape);
 	if (wrong) {
@@ -163,7 +163,7 @@ static bool find_wrong(const struct engine *engine, const struct identity_mirror
 		return true;
 	}
 	if (list->shape.sector_bytes <= set->shape.sector_bytes || !set->shape.sector_bytes ||
-	    is_forced(engine, mirror))
+	    identity_is_forced(engine, mirror))
 		return false;
 	(void)snprintf(reason, REFUSAL_SIZE,
 		       "a leg of this table has sectors of %" PRIu32
@@ -218,7 +218,7 @@ static bool learn(struct engine *engine, const struct identity_mirror *mirror,
 	replaced = new_spares(engine, mirror);
 	identity_hide_unused(engine, mirror, replaced, &list);
 	return identity_propose(engine, mirror, &list, replaced,
-				is_forced(engine, mirror) ? UINT16_MAX : 0);
+				identity_is_forced(engine, mirror) ? UINT16_MAX : 0);
 }
 
 static enum identity_verdict conclude(struct identity_mirror *mirror, struct instance *instance,

@@ -109,6 +109,8 @@ void identity_hear_set(struct engine *engine, struct identity_mirror *mirror, ui
 		       const struct disks_message *message);
 
 /* --- identity_check.c --- */
+/* The administrator has just vouched for the next table. */
+bool identity_is_forced(const struct engine *engine, const struct identity_mirror *mirror);
 /* A DISKS_CHANGE of this node was ordered. */
 void identity_change_ordered(struct engine *engine, const char *uuid);
 

@@ -148,13 +148,17 @@ void legs_had_error(struct engine *engine, const char *uuid);
 /* The log device has failed, or works again. A first attach or a snapshot may change that without an OP_HEALTH. */
 void legs_log_health_changed(struct engine *engine, const char *uuid);
 /*
- * The log device has a copy of the record, for nodes that were away when it changed. `block` is the log's first 512
- * bytes: to be written with the header of `state`, or as they were read for a table. Returns the epoch of that copy if it
- * has the table's layout, else 0.
+ * The log device has a copy of the record, for nodes that were away when it changed. During a change that copy has the next
+ * layout, and the header and the bitmap still have the former one. `block` is the log's first 512 bytes, to be written
+ * with the header of `state`.
  */
 void legs_note_on_log(const struct engine *engine, const struct regionlog *state, uint8_t *block);
+/* `block` was read for a table. Returns the epoch of the copy if it and the bitmap have the table's layout, else 0. */
 uint64_t legs_learn_from_log(struct engine *engine, const char *uuid, const struct logargs *table,
 			     const uint8_t *block);
+/* The number of the administrator's table that such a block shows; 0: it does not tell. */
+uint32_t legs_configured_on_log(const struct engine *engine, const char *uuid,
+				const uint8_t *block);
 /*
  * While a labelled mirror has one leg in use, the regions that the others miss stay dirty on the log device, so that they
  * are known after a power failure. Returns the record that has them, or NULL for any other table. Daemons that would clear

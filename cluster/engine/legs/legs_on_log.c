@@ -5,13 +5,19 @@
 #include "cluster/engine/node/node.h"
 #include "common/disklog.h"
 
+/* The entry has the layout with that number, or the one that was agreed on to follow it. */
+static bool belongs_to(const struct legs_entry *entry, uint32_t devices_id)
+{
+	return devices_id &&
+	       (entry->layout.devices_id == devices_id || entry->previous_id == devices_id);
+}
+
 void legs_note_on_log(const struct engine *engine, const struct regionlog *state, uint8_t *block)
 {
 	const struct mirror_record *record = legs_find_record(engine, state->uuid);
 	struct bytes_buffer buffer = {0};
 
-	/* The bitmap beside it describes the layout in use, not one that was only agreed on. */
-	if (!record || record->entry.layout.devices_id != state->devices_id)
+	if (!record || !belongs_to(&record->entry, state->devices_id))
 		return;
 	legs_entry_encode(&record->entry, &buffer);
 	disklog_note_encode(buffer.data, buffer.size, block);
@@ -26,20 +32,38 @@ const struct mirror_record *legs_missed_on_log(const struct engine *engine, cons
 		       : NULL;
 }
 
-static bool read_note(const char *uuid, const uint8_t *block, struct legs_entry *entry)
+static bool read_header(const char *uuid, const uint8_t *block, struct disklog_header *header)
 {
-	struct disklog_header header;
+	disklog_header_decode(block, header);
+	return disklog_header_kind(header) == DISKLOG_VALID && header->owner == disklog_owner(uuid);
+}
+
+static bool read_note(const uint8_t *block, const struct disklog_header *header,
+		      struct legs_entry *entry)
+{
 	struct bytes_reader reader;
 	size_t size;
 	const uint8_t *note = disklog_note_decode(block, &size);
 
-	disklog_header_decode(block, &header);
-	if (!note || disklog_header_kind(&header) != DISKLOG_VALID ||
-	    header.owner != disklog_owner(uuid))
+	if (!note)
 		return false;
 	bytes_reader_init(&reader, note, size);
 	legs_entry_decode(&reader, entry);
-	return bytes_reader_done(&reader) && entry->layout.devices_id == header.devices_id;
+	return bytes_reader_done(&reader) && belongs_to(entry, header->devices_id);
+}
+
+uint32_t legs_configured_on_log(const struct engine *engine, const char *uuid, const uint8_t *block)
+{
+	const struct mirror_record *record = legs_find_record(engine, uuid);
+	struct disklog_header header;
+	struct legs_entry entry;
+
+	if (!read_header(uuid, block, &header))
+		return 0;
+	if (read_note(block, &header, &entry))
+		return entry.configured_id;
+	/* Older daemons leave out the note during a change, so the number may also be that of a layout. */
+	return record ? 0 : header.devices_id;
 }
 
 static void learn(struct engine *engine, const char *uuid, const struct merge_input *theirs)
@@ -56,16 +80,23 @@ static void learn(struct engine *engine, const char *uuid, const struct merge_in
 uint64_t legs_learn_from_log(struct engine *engine, const char *uuid, const struct logargs *table,
 			     const uint8_t *block)
 {
+	const struct regionlog *state = replica_find(engine->replica, uuid);
+	struct disklog_header header;
 	struct legs_entry entry;
 	struct merge_input theirs = {.source = MERGE_FROM_LOG,
 				     .entry = &entry,
 				     .table_id = table->devices_id,
 				     .follows_legs = legs_are_followed(engine, uuid)};
+	bool was_used;
 
-	if (!engine->ports.look_at_legs || !table->devices_id || !read_note(uuid, block, &entry))
+	if (!engine->ports.look_at_legs || !table->devices_id ||
+	    !read_header(uuid, block, &header) || !read_note(block, &header, &entry))
 		return 0;
-	learn(engine, uuid, &theirs);
-	return entry.layout.devices_id == table->devices_id ? entry.epoch : 0;
+	was_used = entry.layout.devices_id == header.devices_id;
+	/* Nodes that use the mirror know better what has become of a change. */
+	if (was_used || !state || !regionlog_any_attached(state))
+		learn(engine, uuid, &theirs);
+	return was_used && entry.layout.devices_id == table->devices_id ? entry.epoch : 0;
 }
 
 /* Whoever finds that a missing leg lacks everything raises the epoch, so a bitmap from before that is not taken. */

@@ -394,7 +394,11 @@ static void take_header(struct engine *engine, struct locallog *log, struct inst
 	}
 	legs_learn_from_log(engine, log->uuid, &instance->args, result->data);
 	identity_learn_from_log(engine, log->uuid, &instance->args, &header);
-	if (!instance->reconnect && is_unfit(engine, log->uuid, &instance->args, reason))
+	if (!instance->reconnect &&
+	    (is_unfit(engine, log->uuid, &instance->args, reason) ||
+	     identity_log_is_later(engine, log->uuid, &instance->args,
+				   legs_configured_on_log(engine, log->uuid, result->data), reason,
+				   sizeof(reason))))
 		open_failed(engine, log, instance, -EBUSY, reason);
 	else
 		open_ended(engine, log, instance);

@@ -126,6 +126,10 @@ extern const size_t wide_story_count;
 extern const struct story fencing_stories[];
 extern const size_t fencing_story_count;
 
+/* quorum_stories.c */
+extern const struct story quorum_stories[];
+extern const size_t quorum_story_count;
+
 /* known_failures.c */
 struct known_failure {
 	struct story story;

@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Stories about two quorums without a common node, and mirrors without labels. Node 1 continues alone with the votes of a
+ * quorum device and changes the disks. Then it dies, and only the log device can tell node 2 of that.
+ */
+#include "tests/sim/checks/check.h"
+#include "tests/sim/kernel/mapped_device.h"
+#include "tests/sim/node/daemon.h"
+#include "tests/sim/node/node.h"
+#include "tests/sim/runs/faults.h"
+#include "tests/sim/runs/run.h"
+#include "tests/sim/runs/story.h"
+#include "tests/sim/shared/mirror.h"
+#include "tests/sim/users/redefine.h"
+#include "tests/sim/world.h"
+
+#define NEW_DISK 3
+
+static void continue_alone(struct world *world)
+{
+	node_power_off(world->nodes[2]);
+	story_run_ms(world, 15000);
+}
+
+static void hand_over(struct world *world)
+{
+	node_power_off(world->nodes[1]);
+	node_power_on(world->nodes[2]);
+	story_run_ms(world, 30000);
+}
+
+static void redefine(struct world *world, const struct definition *next)
+{
+	const struct proposal_status *status =
+		redefine_disks_to(world->nodes[1], world->mirrors[0], next);
+
+	STORY_AWAIT(world, status->state != PROPOSAL_VOTING);
+	story_expect(world, status->state == PROPOSAL_ACCEPTED, "the mirror gets the new disks");
+	story_run_ms(world, 20000);
+	story_write(world, 1, REGION(6));
+}
+
+static void expect_refusal(struct world *world)
+{
+	const struct mapped_device *device = story_device(world, 2);
+
+	story_expect(world, !device || !device->live, "node 2 does not start the former disks");
+	run_converge(world);
+}
+
+static void tell_second_quorum_has_replaced_leg(struct world *world)
+{
+	struct definition next = *world->mirrors[0]->definition;
+
+	story_start_fenced(world);
+	continue_alone(world);
+	next.disks[0] = next.disks[1];
+	next.disks[1] = NEW_DISK;
+	redefine(world, &next);
+	hand_over(world);
+	expect_refusal(world);
+}
+
+static void tell_second_quorum_has_replaced_log(struct world *world)
+{
+	struct definition next = *world->mirrors[0]->definition;
+
+	story_start_fenced(world);
+	continue_alone(world);
+	next.disks[0] = next.disks[1];
+	next.disks[1] = NEW_DISK;
+	next.disks[LEGS_LOG_PLACE] = SAN_OTHER_LOG;
+	redefine(world, &next);
+	hand_over(world);
+	expect_refusal(world);
+}
+
+/* Node 2 knows only the first leg. Node 1 takes the second one back, and dies while it gives up the first. */
+static void tell_second_quorum_follows_change(struct world *world)
+{
+	story_start_fenced(world);
+	story_set_leg_offline(world, 1, 1, true);
+	story_run_ms(world, 3000);
+	continue_alone(world);
+	story_set_leg_offline(world, 1, 1, false);
+	story_run_ms(world, 20000);
+	/* This keeps the table from being changed. */
+	story_device(world, 1)->administration.held = true;
+	story_set_leg_offline(world, 1, 0, true);
+	story_run_ms(world, 1000);
+	story_write(world, 1, REGION(6));
+	hand_over(world);
+	story_expect_write(world, 2);
+	node_power_on(world->nodes[1]);
+	story_expect_writes(world);
+	story_set_leg_offline(world, 1, 0, false);
+	run_converge(world);
+}
+
+static void with_quorum_device(struct settings *settings)
+{
+	story_recommended(settings);
+	settings->quorum_device = true;
+}
+
+#define STORY(name, tells)                                                      \
+	{                                                                       \
+#name, tells, 2, LOG_TYPE_DISK, tell_##name, with_quorum_device \
+	}
+
+const struct story quorum_stories[] = {
+	STORY(second_quorum_follows_change, "the log device has the record also during a change"),
+	STORY(second_quorum_has_replaced_leg, "the log device shows that a leg was replaced"),
+	STORY(second_quorum_has_replaced_log, "so does a log device that was replaced with it"),
+};
+const size_t quorum_story_count = sizeof(quorum_stories) / sizeof(quorum_stories[0]);
