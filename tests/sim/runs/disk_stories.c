@@ -53,6 +53,21 @@ static void tell_array_fails(struct world *world)
 			   (unsigned long long)copies, 2 * STREAM_REGIONS);
 }
 
+/* The only node is suspended for a change, and has no daemon, when the first of the two remaining legs fails. */
+static void tell_leg_fails_while_suspended(struct world *world)
+{
+	story_start_fenced(world);
+	story_set_leg_offline(world, 1, 2, true);
+	STORY_AWAIT(world, story_device(world, 1)->suspended);
+	node_kill_daemon(world->nodes[1]);
+	story_break_leg(world, 0);
+	story_run_ms(world, 1000);
+	node_start_daemon(world->nodes[1]);
+	story_expect_writes(world);
+	story_set_leg_offline(world, 1, 2, false);
+	run_converge(world);
+}
+
 /* --- absent disks --- */
 
 static struct san *san_of(struct world *world)
@@ -462,6 +477,8 @@ static void no_identities(struct settings *settings)
 }
 
 const struct story disk_stories[] = {
+	{"leg_fails_while_suspended", "a leg is dropped although no node has the mirror live", 1,
+	 LOG_TYPE_DISK, tell_leg_fails_while_suspended, story_with_three_legs},
 	{"array_fails", "a leg that fails with the log device gets only what it has missed", 3,
 	 LOG_TYPE_DISK, tell_array_fails, volatile_legs},
 	{"disks_vanish", "a leg, the log device and both return under other numbers", 3,

@@ -151,12 +151,6 @@ static void tell_daemon_restarts_in_log_replacement(struct world *world)
 	run_converge(world);
 }
 
-static void with_three_legs(struct settings *settings)
-{
-	story_recommended(settings);
-	settings->mirrors[0].leg_count = 3;
-}
-
 /* --- a former number, another size --- */
 
 /* Returns when node 3 has tried a table that clogctl has not made, and then one that it has. */
@@ -266,7 +260,7 @@ const struct story redefine_stories[] = {
 	STORY(blackout_in_replacement, "all nodes do, while a leg and the log device are replaced"),
 	{"daemon_restarts_in_log_replacement",
 	 "a table from before does not use the new log device", 3, LOG_TYPE_DISK,
-	 tell_daemon_restarts_in_log_replacement, with_three_legs},
+	 tell_daemon_restarts_in_log_replacement, story_with_three_legs},
 	STORY(unit_has_former_number,
 	      "a node that has missed a replacement is refused, or corrected"),
 	STORY(node_has_other_size, "so is one that asks for another size than the others use"),

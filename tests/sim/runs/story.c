@@ -227,6 +227,12 @@ void story_recommended(struct settings *settings)
 	settings->mark_ahead_regions = 384;
 }
 
+void story_with_three_legs(struct settings *settings)
+{
+	story_recommended(settings);
+	settings->mirrors[0].leg_count = 3;
+}
+
 void story_break_leg(struct world *world, uint32_t leg)
 {
 	for (uint32_t id = 1; id <= world->settings.node_count; id++)

@@ -83,6 +83,7 @@ void story_reload_in_step(struct world *world);
 
 /* The settings that the manual recommends, without clients; for such a cluster, story_start() with fencing. */
 void story_recommended(struct settings *settings);
+void story_with_three_legs(struct settings *settings);
 void story_start_fenced(struct world *world);
 bool story_is_running(struct world *world, uint32_t node);
 /* Waits for the node's device, and writes and reads a block. */
