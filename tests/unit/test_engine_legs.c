@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster/engine/legs/legs_status.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/state/mirror_record.h"
 #include "cluster/state/wire.h"
@@ -1947,6 +1948,32 @@ static void two_administrators_cannot_take_all_legs(void **state)
 	finish();
 }
 
+/* As after the removal of a spare that had taken the place of the second leg. */
+static void a_missing_leg_that_needs_a_full_copy_is_no_spare(void **state)
+{
+	const struct legs_entry entry = {
+		.configured_id = CONFIGURED,
+		.configured = 3,
+		.spares = 1,
+		.epoch = 4,
+		.layout = {.devices_id = 7, .count = 1, .complete = 1},
+		.previous_id = 7,
+		.region_count = REGIONS,
+		.stale = PLACE_BIT(1) | PLACE_BIT(2),
+	};
+	struct harness *harness = harness_new_with(1, NULL, harness_add_silent_legs);
+	struct engine_leg_status legs[LEGS_MAX];
+	uint64_t missed;
+
+	(void)state;
+	harness_recall_legs(harness_node(harness, 1)->engine, &entry);
+	assert_int_equal(legs_status(harness_node(harness, 1)->engine, HARNESS_UUID, legs, &missed),
+			 3);
+	assert_string_equal(legs[1].state, "not in use");
+	assert_string_equal(legs[2].state, "spare");
+	harness_end(harness);
+}
+
 /* None of the daemons was there when the leg failed, and nothing but the log says so. */
 static void the_log_device_tells_new_daemons_which_legs_are_in_use(void **state)
 {
@@ -3271,6 +3298,7 @@ int main(void)
 		cmocka_unit_test(a_leg_that_is_called_back_while_it_is_taken_out_does_not_wait),
 		cmocka_unit_test(two_administrators_cannot_take_all_legs),
 		cmocka_unit_test(a_leg_that_was_taken_out_while_it_failed_stays_out),
+		cmocka_unit_test(a_missing_leg_that_needs_a_full_copy_is_no_spare),
 		cmocka_unit_test(the_log_device_tells_new_daemons_which_legs_are_in_use),
 		cmocka_unit_test(a_table_that_is_outdated_by_the_log_device_is_not_loaded_anew),
 		cmocka_unit_test(a_leg_that_was_taken_out_stays_out_when_all_nodes_were_down),

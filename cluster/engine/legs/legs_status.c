@@ -5,6 +5,19 @@
 #include "cluster/engine/legs/legs_internal.h"
 #include "cluster/engine/node/node.h"
 
+/* A disk that needs a full copy is a spare, unless too few others are left to stand for the legs that are missing. */
+static uint16_t missing_places(const struct mirror_record *record)
+{
+	const struct legs_entry *entry = &record->entry;
+	uint16_t in_use = legs_places_in_use(&entry->layout);
+	uint16_t missing = entry->offline | (legs_any_missing(record) ? ~entry->stale : 0);
+
+	missing &= (uint16_t)(PLACE_BIT(entry->configured) - 1);
+	for (uint8_t place = 0; __builtin_popcount(in_use | missing) < legs_wanted(entry); place++)
+		missing |= PLACE_BIT(place);
+	return missing;
+}
+
 static const char *leg_state(const struct mirror_record *record, uint8_t place)
 {
 	const struct legs_layout *layout = &record->entry.layout;
@@ -12,10 +25,7 @@ static const char *leg_state(const struct mirror_record *record, uint8_t place)
 	for (uint8_t i = 0; i < layout->count; i++)
 		if (layout->places[i] == place)
 			return i < layout->complete ? "in use" : "copying";
-	if (record->entry.offline & (1U << place))
-		return "not in use";
-	return !legs_any_missing(record) || record->entry.stale & (1U << place) ? "spare"
-										: "not in use";
+	return missing_places(record) & PLACE_BIT(place) ? "not in use" : "spare";
 }
 
 static uint64_t count_missed(const struct engine *engine, const struct mirror_record *record)
