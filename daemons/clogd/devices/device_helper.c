@@ -8,16 +8,30 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/memory.h"
+#include "daemons/clogd/devices/legs_child.h"
 #include "daemons/clogd/process/descriptors.h"
 #include "daemons/shared/legs_plan.h"
 
 #define PROGRAM  "/proc/self/exe"
 #define MY_NAME  "clogd-device" /* in lists of processes */
 #define LINE_MAX 1024           /* the longest is the reason of a vote */
+
+/*
+ * When a leg fails, writes wait for these helpers one after the other. Starting a process is most of their work, so they go
+ * before the application, and before the helpers that the same failure starts but no write waits for.
+ */
+static int niceness_of(const char *action)
+{
+	if (strcmp(action, LEGS_CHILD_CHANGE) == 0 || strcmp(action, LEGS_CHILD_USE) == 0 ||
+	    strcmp(action, DEVICE_HELPER_FLUSH) == 0)
+		return -20;
+	return strcmp(action, LEGS_CHILD_LOOK) == 0 ? -10 : 0;
+}
 
 /*
  * In a group of its own, so that a signal to ours does not reach it. Threads
@@ -51,6 +65,8 @@ static int spawn(char *const *arguments, int output, pid_t *child)
 	if (!error)
 		error = posix_spawn(child, PROGRAM, &actions, &attributes, arguments, environ);
 	descriptors_returned();
+	if (!error && niceness_of(arguments[2]))
+		(void)setpriority(PRIO_PROCESS, (id_t)*child, niceness_of(arguments[2]));
 	(void)posix_spawn_file_actions_destroy(&actions);
 	(void)posix_spawnattr_destroy(&attributes);
 	return -error;
