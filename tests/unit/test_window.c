@@ -104,6 +104,59 @@ static void the_last_region_can_be_in(void **state)
 	assert_takes(1, UINT32_MAX - 3, 1, 0);
 }
 
+#define MODEL_REGIONS 200
+
+/* When each region was last added or written; 0: it is not in the window. */
+static uint64_t model_ms[MODEL_REGIONS];
+
+static void take_and_compare(uint64_t most)
+{
+	uint64_t first_ms, last_ms;
+	struct regionset *taken;
+
+	if (!window_oldest(window, &first_ms, &last_ms))
+		return;
+	taken = window_take_oldest(window, most);
+	assert_in_range(regionset_count(taken), 1, most);
+	for (uint32_t region = 0; region < MODEL_REGIONS; region++)
+		if (regionset_contains(taken, region)) {
+			assert_in_range(model_ms[region], 1, last_ms);
+			model_ms[region] = 0;
+		}
+	regionset_free(taken);
+}
+
+static void no_region_is_lost_or_leaves_with_too_early_a_time(void **state)
+{
+	uint64_t random = 1, now_ms = 1;
+
+	(void)state;
+	for (int step = 0; step < 20000; step++) {
+		uint32_t region, count;
+
+		random = random * 6364136223846793005ULL + 1442695040888963407ULL;
+		region = (uint32_t)(random >> 40) % (MODEL_REGIONS - 2 * EXTENT);
+		count = 1 + (uint32_t)(random >> 32) % (2 * EXTENT);
+		now_ms += (random >> 20) % SPAN_MS;
+		if (random >> 61 == 0) {
+			take_and_compare(count);
+		} else if (random >> 61 == 1) {
+			add(region, count, now_ms);
+			while (count-- > 0)
+				model_ms[region + count] = now_ms;
+		} else {
+			window_touch(window, region, EXTENT, now_ms);
+			model_ms[region] = now_ms;
+		}
+		for (region = 0; region < MODEL_REGIONS; region++)
+			assert_int_equal(regionset_contains(window_regions(window), region),
+					 model_ms[region] != 0);
+	}
+	while (window_count(window) > 0)
+		take_and_compare(UINT64_MAX);
+	assert_true(regionset_is_empty(window_regions(window)));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -112,6 +165,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_write_renews_its_region_or_its_whole_extent,
 						begin, end),
 		cmocka_unit_test_setup_teardown(too_many_generations_merge_into_the_later_one,
+						begin, end),
+		cmocka_unit_test_setup_teardown(no_region_is_lost_or_leaves_with_too_early_a_time,
 						begin, end),
 		cmocka_unit_test_setup_teardown(the_last_region_can_be_in, begin, end),
 	};
