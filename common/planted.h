@@ -97,6 +97,9 @@
 	BUG(ANY_LABEL, "any-label", "the label of one leg proves that it is the newest")           \
 	BUG(STALE_LABELS, "stale-labels", "other legs are used before their labels say so")        \
 	BUG(MISS_ROLLBACK, "miss-rollback", "a leg that was rolled back counts as complete")       \
+	BUG(KEEP_GENERATIONS, "keep-generations",                                                  \
+	    "other nodes are not told the generations of labels")                                  \
+	BUG(IDLE_LABELS, "idle-labels", "labels get no new generation while the mirror runs")      \
 	BUG(NO_RING, "no-ring", "all records go into the same block of a label")                   \
 	BUG(READ_ANY_LEG, "read-any-leg", "a mirror starts with reads from legs that lack data")   \
 	BUG(WATCH_BESIDE_SLOTS, "watch-beside-slots", "legs are compared while marks may come late")

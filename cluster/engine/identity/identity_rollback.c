@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "cluster/engine/node/node.h"
+#include "common/planted.h"
 
 /* From a write until the labels get their next generation. Each time costs a helper, and a saved file on every node. */
 #define ADVANCE_MS 60000
@@ -18,7 +19,8 @@ void rollback_tell(struct engine *engine, const struct identity_mirror *mirror)
 {
 	struct bytes_buffer buffer = {0};
 
-	if (!mirror->generations.count || !node_all_read(engine, OP_GENERATIONS))
+	if (!mirror->generations.count || !node_all_read(engine, OP_GENERATIONS) ||
+	    PLANTED(KEEP_GENERATIONS))
 		return;
 	label_generations_encode(&mirror->generations, &buffer);
 	node_send_bytes(engine, mirror->uuid, OP_GENERATIONS, &buffer);
@@ -107,7 +109,7 @@ void identity_advance_labels(struct engine *engine)
 		/* Regions that stay marked are written without any message. */
 		mirror->advance_ms =
 			state && regionlog_dirty_count(state) ? engine->now_ms + ADVANCE_MS : 0;
-		if (state && is_turn_of_this_node(engine, state))
+		if (state && is_turn_of_this_node(engine, state) && !PLANTED(IDLE_LABELS))
 			engine->ports.advance_labels(engine->ports.context, mirror->uuid);
 	}
 }
