@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Mirrors that are made with `clogctl create`: their life, and their start after disks have failed or were tampered with."""
+import time
+
 from lablib.cluster import Lab
 from lablib.clustered import fill_legs, wait_until
 from lablib.host.san import San, wwn
@@ -158,6 +160,34 @@ def labelled_leg_is_rolled_back_or_cloned(lab: Lab) -> None:
         lab[1].dm_remove(f"d{disk}")
     assert "is a clone" in refusal(lab[1], "up", "data")
     assert_only_disks(lab)
+
+
+@scenario(**NEEDS, timeout=300)
+def labelled_leg_is_rolled_back_after_a_crash(lab: Lab) -> None:
+    """The labels of a running mirror get a new generation after a write, so a snapshot shows without a clean stop too."""
+    def generation() -> int:
+        return min(disk["generation"] for disk in lab[1].clogctl("examine", "--json")["disks"])
+
+    def has_advanced() -> bool:
+        time.sleep(2)
+        return generation() > before + 1
+
+    begin(lab)
+    mirror = LabelledMirror(lab).create()
+    mirror.wait_complete()
+    snapshot, before = image_of(lab, "leg0"), generation()
+    mirror.write(lab[3])
+    wait_until(has_advanced, "the labels have a new generation", 90)
+    lab.power_off()
+    lab.disks.write("leg0", 0, snapshot)
+    lab.boot()
+    start_daemons_anew(lab, lasting_state, SOON)
+    connect_all(lab, LEGS)
+    assert "rolled back" in mirror.up()
+    lab.each(mirror.verify)
+    mirror.wait_complete()
+    mirror.down()
+    mirror.assert_same_data()
 
 
 @scenario(**NEEDS, timeout=240)
