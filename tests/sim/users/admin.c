@@ -65,6 +65,25 @@ static bool make_first_table(const struct command *command, bool is_raw, struct 
 					    table);
 }
 
+/* The manual's way to shrink a mirror is to stop it everywhere, and to start it with a smaller size. */
+static void follow_shrink(const struct mapped_device *device, uint32_t other_size)
+{
+	struct mirror *mirror = device->mirror;
+	const struct world *world = mirror->world;
+
+	if (device->live->resumed != 0 || device->live->region_count != other_size ||
+	    other_size >= mirror->region_count)
+		return;
+	for (uint32_t id = 1; id <= world->settings.node_count; id++) {
+		const struct kernel *kernel = world->nodes[id]->kernel;
+		const struct mapped_device *other = kernel ? kernel->devices[mirror->index] : NULL;
+
+		if (other && other->live && other->live->region_count > other_size)
+			return;
+	}
+	mirror_resize(mirror, other_size);
+}
+
 static void run_create(void *context)
 {
 	struct command *command = context;
@@ -72,6 +91,7 @@ static void run_create(void *context)
 	struct world *world = command->node->world;
 	bool is_raw = world->settings.raw_table_per_mille && !world->is_healing &&
 		      random_chance(&world->random_fault, world->settings.raw_table_per_mille);
+	uint32_t other_size = command->node->other_size[command->index];
 	struct table table;
 
 	command->node->has_device[command->index] = true;
@@ -99,6 +119,7 @@ static void run_create(void *context)
 	mapped_device_resume(device, false);
 	agent_record(command->node, device);
 	redefine_follow_table(device);
+	follow_shrink(device, other_size);
 	fiber_unlock(&device->administration);
 }
 
