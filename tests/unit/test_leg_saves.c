@@ -179,6 +179,7 @@ static void the_first_leg_and_a_log_in_memory_have_to_be_saved(void **state)
 	assert_true(leg_saves_suffice(UUID, 5, &entry.layout));
 	assert_false(leg_saves_suffice(UUID, 5, &first));
 	assert_false(leg_saves_suffice(UUID, 6, &entry.layout));
+	assert_false(leg_saves_suffice(UUID, 6, &first));
 	assert_int_equal(legs_file_store(LEGS_FILE_USE, UUID, NULL, 0), 0);
 	bytes_free(&buffer);
 }

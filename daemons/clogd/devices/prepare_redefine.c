@@ -15,6 +15,7 @@
 #include "daemons/shared/device_lock.h"
 #include "daemons/shared/disk_name.h"
 #include "daemons/shared/label_member.h"
+#include "daemons/shared/legs_file.h"
 #include "daemons/shared/next_table.h"
 #include "daemons/shared/redefine_text.h"
 #include "daemons/shared/table_cache.h"
@@ -379,6 +380,17 @@ static bool stage_table(const struct preparation *preparation)
 
 /* --- the tasks --- */
 
+/* The next daemon would otherwise go back to the former disks. */
+static bool check_can_save(const struct preparation *preparation)
+{
+	const struct redefinition *redefinition = &preparation->text.redefinition;
+
+	return redefinition->shape.devices_id == redefinition->base_id || legs_file_works() ||
+	       vote_refuse(preparation->vote,
+			   "it cannot save the new disks: %s is full or read-only",
+			   legs_file_parent());
+}
+
 static bool prepare(const struct prepare_request *request, struct vote *vote, bool only_checks)
 {
 	struct preparation preparation = {
@@ -396,7 +408,7 @@ static bool prepare(const struct prepare_request *request, struct vote *vote, bo
 	if (error)
 		return vote_refuse(vote, "the mirror's table cannot be read: %s", strerror(-error));
 	disk_set_file_load_paths(request->uuid, search.configured_id, &preparation.paths);
-	return check_disks(&preparation) &&
+	return check_can_save(&preparation) && check_disks(&preparation) &&
 	       (only_checks || (check_idle(&preparation) && stage_table(&preparation)));
 }
 

@@ -173,6 +173,7 @@ void leg_saves_submit_after(struct leg_saves *saves, const char *uuid, int *erro
 struct saved {
 	const char *uuid;
 	uint32_t configured_id;
+	bool has_other_disks;
 	uint8_t first_leg;
 	bool log_lacks_marks;
 };
@@ -187,8 +188,9 @@ static void take_saved(void *context, const char *uuid, const void *bytes, size_
 		return;
 	bytes_reader_init(&reader, bytes, size);
 	legs_entry_decode(&reader, &entry);
-	if (!bytes_reader_done(&reader) || entry.configured_id != saved->configured_id)
+	if (!bytes_reader_done(&reader))
 		return;
+	saved->has_other_disks = entry.configured_id != saved->configured_id;
 	saved->first_leg = entry.layout.places[0];
 	saved->log_lacks_marks = legs_log_lacks_marks(&entry);
 }
@@ -199,7 +201,7 @@ bool leg_saves_suffice(const char *uuid, uint32_t configured_id, const struct le
 	struct saved saved = {.uuid = uuid, .configured_id = configured_id};
 
 	legs_file_load(LEGS_FILE_USE, &saved, take_saved);
-	return saved.first_leg == layout->places[0] &&
+	return !saved.has_other_disks && saved.first_leg == layout->places[0] &&
 	       (saved.log_lacks_marks || !layout->log_in_memory);
 }
 

@@ -34,7 +34,7 @@ void leg_saves_submit_after(struct leg_saves *saves, const char *uuid, int *erro
 			    struct lane *lane, struct work *work);
 /*
  * The mirror may use these legs although they were not saved: after a power failure of all nodes, what is saved leads to the
- * same first leg, and to a full resync if the log is in memory. Reads files, so it may block.
+ * same disks and first leg, and to a full resync if the log is in memory. Reads files, so it may block.
  */
 bool leg_saves_suffice(const char *uuid, uint32_t configured_id, const struct legs_layout *layout);
 /* Whether something is still to be saved. */

@@ -128,7 +128,10 @@ bool store_allows(struct daemon *daemon, uint32_t mirror, const struct legs_layo
 	if (store_retry(daemon) || saved->bytes == daemon->to_store.legs[mirror].bytes)
 		return true;
 	entry = decode_entry(saved);
-	return entry.layout.places[0] == layout->places[0] &&
+	return (!saved->size ||
+		entry.configured_id ==
+			decode_entry(&daemon->to_store.legs[mirror]).configured_id) &&
+	       entry.layout.places[0] == layout->places[0] &&
 	       (legs_log_lacks_marks(&entry) || !layout->log_in_memory);
 }
 

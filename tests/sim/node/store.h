@@ -35,7 +35,7 @@ void store_add_ports(struct engine_ports *ports);
 void store_recall(struct daemon *daemon);
 /* Tries the saves that have failed again. False: the directory is still full. */
 bool store_retry(struct daemon *daemon);
-/* What is saved leads to the first leg of this layout, and distrusts the log device if it has to (store/leg_saves.h). */
+/* What is saved leads to the disks and first leg of this layout, and distrusts the log device if it has to (store/leg_saves.h). */
 bool store_allows(struct daemon *daemon, uint32_t mirror, const struct legs_layout *layout);
 /* Of node->heard_legs; all zero if there is none. */
 struct legs_entry store_heard_entry(const struct node *node, uint32_t mirror);

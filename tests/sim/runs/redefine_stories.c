@@ -95,6 +95,16 @@ static void tell_one_node_lacks_new_disk(struct world *world)
 	expect_end_with(world, 1, 1);
 }
 
+/* After a restart that daemon would know only the former disks, and go back to them. */
+static void tell_one_node_cannot_save_new_disks(struct world *world)
+{
+	start_with_writers(world);
+	world->nodes[3]->is_store_full = true;
+	expect_outcome(world, replace_leg(world, 0), PROPOSAL_REFUSED);
+	story_expect_writes(world);
+	expect_end_with(world, 1, 1);
+}
+
 /* The others use the new disks before node 3 has said how these look from there. */
 static void tell_slow_look_in_replacement(struct world *world)
 {
@@ -254,6 +264,7 @@ const struct story redefine_stories[] = {
 	      "a leg that has failed can be replaced, and the last good one cannot"),
 	STORY(new_leg_fails, "a new disk fails while it is filled"),
 	STORY(one_node_lacks_new_disk, "nothing changes unless all nodes have the new disk"),
+	STORY(one_node_cannot_save_new_disks, "or unless all can save which disks the mirror has"),
 	STORY(slow_look_in_replacement,
 	      "a node that is slow to see the new disks follows the others"),
 	STORY(node_dies_in_replacement, "a node dies during the vote or the change of the tables"),

@@ -249,6 +249,9 @@ static const char *check(const struct mapped_device *device,
 	next->base = live ? legs_look_definition(live, redefinition->base_id) : NULL;
 	if (!next->base)
 		return "the mirror's table cannot be read";
+	if (redefinition->shape.devices_id != redefinition->base_id &&
+	    device->kernel->node->is_store_full)
+		return "it cannot save the new disks";
 	if (next->region_count < live->region_count)
 		return "the mirror is larger there";
 	present = legs_look_at_devices(live, next->base);
