@@ -417,7 +417,9 @@ static uint32_t of_read(const struct violation *violation)
 	uint32_t excuses = of_region(set->mirror, violation->region);
 
 	if (legs_have_given_up(&set->mirror->legs, violation->leg) ||
-	    violation->leg == LEG_STRANGER || violation->leg == set->mirror->exchanged)
+	    violation->leg == LEG_STRANGER || violation->leg == set->mirror->exchanged ||
+	    (violation->leg == set->leg_order[0] &&
+	     violation->leg != mirror_set_right_disk(set, 0)))
 		excuses |= of_old_leg(set);
 	if (violation->leg == set->leg_order[0])
 		return excuses;
