@@ -159,9 +159,7 @@ static bool find_disk(const struct disk_set *set, uint8_t place, const char *con
 	return count == 1 && !PLANTED(NAMES_ONLY);
 }
 
-/* It cannot be told from the identity alone whether the node sees the disk differently, or has another one there. */
-static uint16_t find_doubtful(const struct disk_set *set, uint32_t node,
-			      const struct disk_list *named)
+uint16_t disk_set_doubtful(const struct disk_set *set, uint32_t node, const struct disk_list *named)
 {
 	uint16_t places = disk_set_matching(set, node, named, DISK_UNVERIFIED);
 
@@ -179,7 +177,7 @@ bool disk_set_choose(const struct disk_set *set, uint32_t node, const struct dis
 		     struct disk_choice choices[DISK_PLACES])
 {
 	uint16_t foreign = disk_set_matching(set, node, named, DISK_FOREIGN);
-	uint16_t doubtful = find_doubtful(set, node, named);
+	uint16_t doubtful = disk_set_doubtful(set, node, named);
 	uint16_t wrong = foreign | disk_set_matching(set, node, named, DISK_MISPLACED) |
 			 (named->absent & mirror_shape_places(&named->shape));
 

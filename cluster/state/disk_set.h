@@ -100,6 +100,9 @@ enum disk_match disk_set_match(const struct disk_set *set, uint32_t node,
 /* The places of `list` that have this verdict. */
 uint16_t disk_set_matching(const struct disk_set *set, uint32_t node, const struct disk_list *list,
 			   enum disk_match match);
+/* The unverified places with another identity than other nodes have seen. This node may see the disk differently, or another one. */
+uint16_t disk_set_doubtful(const struct disk_set *set, uint32_t node,
+			   const struct disk_list *named);
 
 /* Which device of a node is to be used in a place. */
 enum disk_source {

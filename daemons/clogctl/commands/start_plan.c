@@ -110,6 +110,22 @@ static bool is_other_mirror(const struct start_facts *facts, const struct places
 	return present && !(present & ~places->foreign);
 }
 
+/*
+ * The legs in use that the mirror would start from, if none of the disks that are present is known to be its own, and some
+ * are absent. Those might show that this node sees the same identities as the others, and so that these legs are foreign.
+ */
+static uint16_t find_doubtful(const struct start_facts *facts, const struct places *places)
+{
+	uint16_t doubtful;
+
+	if (!facts->set || facts->force || facts->answer.verdict != ANSWER_READY ||
+	    facts->answer.used_by_others || facts->answer.used_here || places->matching ||
+	    !(facts->named.absent & (places->legs | LOG_BIT)))
+		return 0;
+	doubtful = disk_set_doubtful(facts->set, facts->node, &facts->named);
+	return doubtful & places->in_use & (uint16_t) ~(places->found | LOG_BIT);
+}
+
 /* --- words --- */
 
 struct words {
@@ -231,6 +247,7 @@ static void find_obstacle(const struct start_facts *facts, const struct places *
 {
 	bool is_late = facts->named.absent & places->in_use;
 	bool is_patient = facts->answer.verdict != ANSWER_NONE && !facts->answer.used_here;
+	uint16_t doubtful = find_doubtful(facts, places);
 
 	if (!plan->forced && is_other_mirror(facts, places))
 		refuse_after(is_late && is_patient ? START_PATIENCE_MS : 0, facts, plan,
@@ -238,6 +255,13 @@ static void find_obstacle(const struct start_facts *facts, const struct places *
 			     "%" PRIu32 ", and a new mirror needs another number or UUID; %s",
 			     facts->named.shape.devices_id,
 			     describe(facts, first_of(places->foreign)).text);
+	else if (doubtful)
+		refuse_after(START_PATIENCE_MS, facts, plan,
+			     "%s may be another disk (%s) than the mirror's: connect the absent "
+			     "disks, or start the mirror on another node first. If it is the right "
+			     "disk, use --force",
+			     name_place(first_of(doubtful)).text,
+			     facts->named.ids[first_of(doubtful)]);
 	else if (facts->answer.verdict == ANSWER_WAITS || facts->answer.verdict == ANSWER_REFUSED)
 		follow_daemon(facts, places, plan);
 	else if (find_lacking(places))

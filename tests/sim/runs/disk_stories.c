@@ -177,6 +177,19 @@ static void tell_newest_leg_is_absent(struct world *world)
 	run_converge(world);
 }
 
+/* Serial numbers need not be the same on all nodes. Only one node has saved its own, and no other disk is left to compare. */
+static void tell_only_leg_is_exchanged(struct world *world)
+{
+	story_start_fenced(world);
+	story_expect_writes(world);
+	story_power_off_all(world);
+	san_exchange(san_of(world), 0);
+	lose_array(world, world->all_nodes, 1);
+	world_start(world);
+	expect_no_table(world, "no node starts with the blank disk");
+	run_converge(world);
+}
+
 /* Only the log device could tell node 1 what the other node knows, so its reconnect is refused until that is back. */
 static void tell_log_is_renumbered_in_reconnect(struct world *world)
 {
@@ -463,6 +476,13 @@ static void different_identities(struct settings *settings)
 	settings->identities[3] = IDENTITY_LOCAL_SERIAL;
 }
 
+static void serials(struct settings *settings)
+{
+	story_recommended(settings);
+	for (uint32_t id = 1; id <= 3; id++)
+		settings->identities[id] = IDENTITY_SERIAL;
+}
+
 static void two_nodes(struct settings *settings)
 {
 	story_recommended(settings);
@@ -498,6 +518,8 @@ const struct story disk_stories[] = {
 	 3, LOG_TYPE_DISK, tell_cluster_starts_without_array, story_recommended},
 	{"newest_leg_is_absent", "no node starts while only an old leg is there", 3, LOG_TYPE_DISK,
 	 tell_newest_leg_is_absent, story_recommended},
+	{"only_leg_is_exchanged", "or a disk with another serial number", 3, LOG_TYPE_DISK,
+	 tell_only_leg_is_exchanged, serials},
 	{"log_is_renumbered_in_reconnect", "a new daemon opens the log device by its identity", 2,
 	 LOG_TYPE_DISK, tell_log_is_renumbered_in_reconnect, two_nodes},
 	{"table_is_renewed_with_old_log_number", "so does a reload of that table", 3, LOG_TYPE_DISK,
