@@ -10,6 +10,7 @@
 #include "common/memory.h"
 #include "daemons/shared/device_node.h"
 #include "daemons/shared/dm.h"
+#include "daemons/shared/label_file.h"
 #include "daemons/shared/legs_plan.h"
 
 /* Those that libdevmapper passes on to the kernel as they are. */
@@ -162,6 +163,23 @@ static bool guess_device(const char *uuid, struct device_entry *entry)
 	return is_found;
 }
 
+/* A labelled mirror that is being stopped: its top device is removed first, and the mirror target is no longer listed. */
+static bool is_stopped(const char *uuid)
+{
+	struct label_record record;
+	struct dm_task *task;
+	struct dm_info info;
+	bool is_gone;
+
+	if (!label_file_load(uuid, &record) || strchr(uuid, '-') != uuid + LABELLED_UUID_DIGITS ||
+	    strcmp(uuid + LABELLED_UUID_DIGITS + 1, record.name) != 0)
+		return false;
+	task = dm_call_by_name(DM_DEVICE_INFO, record.name);
+	is_gone = dm_call_run(task) == 0 && dm_task_get_info(task, &info) && !info.exists;
+	dm_call_free(task);
+	return is_gone;
+}
+
 int device_dm_find(const char *uuid, struct device_entry *entry)
 {
 	struct device_entry guessed = {0};
@@ -170,7 +188,7 @@ int device_dm_find(const char *uuid, struct device_entry *entry)
 	int error = 0;
 
 	if (!guess_device(uuid, &guessed)) {
-		error = device_dm_scan(&list);
+		error = is_stopped(uuid) ? 0 : device_dm_scan(&list);
 		found = device_list_find(&list, uuid);
 	}
 	if (found)

@@ -58,20 +58,33 @@ static size_t count_fitting(const char *const *words, size_t count)
 	return fitting;
 }
 
+/* For the time that a task on all mirrors gets. Other nodes may have some that this one has never started. */
+static size_t count_known(void)
+{
+	struct labelled_list list;
+	size_t count;
+
+	labelled_list_recall(&list);
+	count = list.count;
+	labelled_list_free(&list);
+	return count + WORDS_MAX;
+}
+
 int on_all_nodes(const struct command *command, enum on_node_action action,
 		 const char *const *words, size_t count)
 {
 	int status = CTL_FINE;
 	size_t done = 0;
 
-	do {
+	if (!count)
+		return ask_nodes(command, action, NULL, 0, count_known());
+	while (done < count && status != CTL_USAGE) {
 		size_t part = count_fitting(words + done, count - done);
-		int failed =
-			ask_nodes(command, action, words + done, part, count ? part : WORDS_MAX);
+		int failed = ask_nodes(command, action, words + done, part, part);
 
 		status = failed ? failed : status;
 		done += part;
-	} while (done < count && status != CTL_USAGE);
+	}
 	return status;
 }
 
