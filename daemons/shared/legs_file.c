@@ -62,26 +62,48 @@ bool legs_file_works(void)
 	       (space.f_ffree > 0 || space.f_files == 0);
 }
 
-/* A file has the uuid, a NUL, and the bytes. */
-int legs_file_store(enum legs_file what, const char *uuid, const void *bytes, size_t size)
+static int find_path(enum legs_file what, const char *uuid, char path[PATH_MAX])
 {
-	struct bytes_buffer contents = {0};
-	char path[PATH_MAX];
 	char file[ULOG_UUID_FILE_SIZE];
-	int error;
 
 	if (!directory(path))
 		return -ENAMETOOLONG;
 	if (mkdir(path, 0700) < 0 && errno != EEXIST)
 		return -errno;
 	ulog_uuid_file(uuid, file);
-	text_append(path, sizeof(path), "/%s%s", file, endings[what]);
+	text_append(path, PATH_MAX, "/%s%s", file, endings[what]);
+	return 0;
+}
+
+/* A file has the uuid, a NUL, and the bytes. */
+int legs_file_store(enum legs_file what, const char *uuid, const void *bytes, size_t size)
+{
+	struct bytes_buffer contents = {0};
+	char path[PATH_MAX];
+	int error = find_path(what, uuid, path);
+
+	if (error)
+		return error;
 	if (size == 0)
 		return unlink(path) < 0 && errno != ENOENT ? -errno : 0;
 	bytes_put_raw(&contents, uuid, strlen(uuid) + 1);
 	bytes_put_raw(&contents, bytes, size);
 	error = atomic_file_write(path, contents.data, contents.size, ATOMIC_FILE_DURABLE);
 	bytes_free(&contents);
+	return error;
+}
+
+int legs_file_truncate(enum legs_file what, const char *uuid)
+{
+	char path[PATH_MAX];
+	int error = find_path(what, uuid, path);
+	int descriptor = error ? -1 : open(path, O_WRONLY | O_CLOEXEC);
+
+	if (descriptor < 0)
+		return error ? error : -errno;
+	if (ftruncate(descriptor, (off_t)strlen(uuid) + 2) < 0 || fsync(descriptor) < 0)
+		error = -errno;
+	close(descriptor);
 	return error;
 }
 

@@ -161,6 +161,42 @@ static void a_failed_save_is_told_to_the_change_and_repeated(void **state)
 	save_all(place);
 }
 
+static void copy_text(void *context, const char *uuid, const void *bytes, size_t size)
+{
+	(void)uuid;
+	memcpy(context, bytes, size);
+}
+
+static void assert_witness(const char *expected)
+{
+	char text[16] = "";
+
+	legs_file_load(LEGS_FILE_WITNESS, text, copy_text);
+	assert_string_equal(text, expected);
+}
+
+static void the_witness_file_is_void_while_a_record_is_unsaved(void **state)
+{
+	struct place *place = *state;
+
+	leg_saves_add(place->saves, LEGS_FILE_WITNESS, LEGS_FILE_NODE, "older", 5);
+	save_all(place);
+	set_full(true);
+	leg_saves_add(place->saves, LEGS_FILE_USE, UUID, "a", 1);
+	save_all(place);
+	set_full(false);
+	assert_witness("o");
+	leg_saves_add(place->saves, LEGS_FILE_WITNESS, LEGS_FILE_NODE, "newer", 5);
+	save_all(place);
+	assert_witness("o");
+	leg_saves_retry(place->saves);
+	save_all(place);
+	assert_witness("newer");
+	leg_saves_add(place->saves, LEGS_FILE_USE, UUID, NULL, 0);
+	leg_saves_add(place->saves, LEGS_FILE_WITNESS, LEGS_FILE_NODE, NULL, 0);
+	save_all(place);
+}
+
 static void the_first_leg_and_a_log_in_memory_have_to_be_saved(void **state)
 {
 	const struct legs_layout first = {.devices_id = 7, .count = 1, .complete = 1};
@@ -191,6 +227,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_change_comes_after_what_is_to_be_saved,
 						make_place, remove_place),
 		cmocka_unit_test_setup_teardown(the_first_leg_and_a_log_in_memory_have_to_be_saved,
+						make_place, remove_place),
+		cmocka_unit_test_setup_teardown(the_witness_file_is_void_while_a_record_is_unsaved,
 						make_place, remove_place),
 		cmocka_unit_test_setup_teardown(a_failed_save_is_told_to_the_change_and_repeated,
 						make_place, remove_place),

@@ -13,6 +13,11 @@ struct leg_saves {
 	struct lane lane;
 	size_t pending;
 	struct save *failed; /* the latest of each file, if it failed */
+	bool must_restore;   /* the witness file, as soon as nothing else is unsaved */
+
+	/* Only the lane's thread uses these. */
+	bool is_withdrawn;           /* the witness file is truncated */
+	struct bytes_buffer witness; /* what it is to have afterwards */
 };
 
 struct save {
@@ -21,6 +26,7 @@ struct save {
 	struct save *next_failed;
 	enum legs_file what;
 	char uuid[ULOG_UUID_SIZE];
+	bool restores; /* the witness file */
 	int error;
 	size_t size;
 	char bytes[];
@@ -54,6 +60,7 @@ void leg_saves_free(struct leg_saves *saves)
 		saves->failed = save->next_failed;
 		free(save);
 	}
+	bytes_free(&saves->witness);
 	free(saves);
 }
 
@@ -63,11 +70,44 @@ static void submit(struct leg_saves *saves, struct work *work)
 	workers_submit(saves->workers, &saves->lane, work);
 }
 
+static bool is_record(const struct save *save)
+{
+	return save->what == LEGS_FILE_USE || save->what == LEGS_FILE_DISK_SET;
+}
+
+static void hold_witness(void *context, const char *uuid, const void *bytes, size_t size)
+{
+	struct leg_saves *saves = context;
+
+	(void)uuid;
+	bytes_free(&saves->witness);
+	bytes_put_raw(&saves->witness, bytes, size);
+}
+
+static void withdraw_witness(struct leg_saves *saves)
+{
+	if (!saves->is_withdrawn)
+		legs_file_load(LEGS_FILE_WITNESS, saves, hold_witness);
+	saves->is_withdrawn = true;
+	(void)legs_file_truncate(LEGS_FILE_WITNESS, LEGS_FILE_NODE);
+}
+
 static void run_save(struct work *work)
 {
 	struct save *save = (struct save *)work;
+	struct leg_saves *saves = save->saves;
 
-	save->error = legs_file_store(save->what, save->uuid, save->bytes, save->size);
+	if (save->restores) {
+		save->error = legs_file_store(save->what, save->uuid, saves->witness.data,
+					      saves->witness.size);
+		saves->is_withdrawn = save->error != 0;
+	} else if (save->what == LEGS_FILE_WITNESS && saves->is_withdrawn) {
+		hold_witness(saves, save->uuid, save->bytes, save->size);
+	} else {
+		save->error = legs_file_store(save->what, save->uuid, save->bytes, save->size);
+		if (save->error && is_record(save))
+			withdraw_witness(saves);
+	}
 }
 
 /* Where the list points to it, or the end of the list. */
@@ -80,6 +120,8 @@ static struct save **find_failed(struct leg_saves *saves, enum legs_file what, c
 	return at;
 }
 
+static void restore_witness(struct leg_saves *saves);
+
 static void save_done(struct work *work)
 {
 	struct save *save = (struct save *)work;
@@ -88,13 +130,17 @@ static void save_done(struct work *work)
 	struct save *former = *at;
 
 	saves->pending--;
-	if (save->error && !former)
+	if (save->error && (is_record(save) || save->restores))
+		saves->must_restore = true;
+	if (save->error && !former && !save->restores)
 		log_warning("%s: cannot save in %s what is known of its legs: %s", save->uuid,
 			    legs_file_parent(), strerror(-save->error));
 	if (former)
 		*at = former->next_failed;
 	free(former);
-	if (!save->error) {
+	if (!save->error && saves->pending == 0)
+		restore_witness(saves);
+	if (!save->error || save->restores) {
 		free(save);
 		return;
 	}
@@ -102,8 +148,8 @@ static void save_done(struct work *work)
 	saves->failed = save;
 }
 
-void leg_saves_add(struct leg_saves *saves, enum legs_file what, const char *uuid,
-		   const void *bytes, size_t size)
+static struct save *save_new(struct leg_saves *saves, enum legs_file what, const char *uuid,
+			     const void *bytes, size_t size)
 {
 	struct save *save = memory_new(1, sizeof(*save) + size);
 
@@ -115,7 +161,25 @@ void leg_saves_add(struct leg_saves *saves, enum legs_file what, const char *uui
 	save->size = size;
 	if (size)
 		memcpy(save->bytes, bytes, size);
+	return save;
+}
+
+static void restore_witness(struct leg_saves *saves)
+{
+	struct save *save;
+
+	if (!saves->must_restore || saves->failed)
+		return;
+	saves->must_restore = false;
+	save = save_new(saves, LEGS_FILE_WITNESS, LEGS_FILE_NODE, NULL, 0);
+	save->restores = true;
 	submit(saves, &save->work);
+}
+
+void leg_saves_add(struct leg_saves *saves, enum legs_file what, const char *uuid,
+		   const void *bytes, size_t size)
+{
+	submit(saves, &save_new(saves, what, uuid, bytes, size)->work);
 }
 
 /* Behind a save that is pending, an older version of its file would be the one that stays. */
@@ -125,6 +189,7 @@ void leg_saves_retry(struct leg_saves *saves)
 		return;
 	for (const struct save *save = saves->failed; save; save = save->next_failed)
 		leg_saves_add(saves, save->what, save->uuid, save->bytes, save->size);
+	restore_witness(saves);
 }
 
 int leg_saves_error(struct leg_saves *saves, const char *uuid)

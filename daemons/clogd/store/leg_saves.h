@@ -2,6 +2,9 @@
 /*
  * Saves what is known of mirrors' legs (legs_file.h) in a thread, one after the other: a disk may take seconds, or be the
  * one that fails, and all writes of this node wait for the loop.
+ *
+ * After a restart, a node that has failed to save a change must not vouch for its older record. So the witness file is truncated
+ * then, which the next daemon takes for "no witness". It is restored when everything else has been saved.
  */
 #ifndef CLOGD_DAEMONS_LEG_SAVES_H
 #define CLOGD_DAEMONS_LEG_SAVES_H

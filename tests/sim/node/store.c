@@ -36,6 +36,9 @@ static void port_keep_legs(void *context, const char *uuid, const void *bytes, s
 		copy_file(daemon, bytes, size);
 	daemon->node->kernel->legs_entries[index] = daemon->to_store.legs[index];
 	daemon->node->has_unsaved = !store_retry(daemon);
+	/* As store/leg_saves.h says. */
+	if (daemon->node->has_unsaved)
+		daemon->node->store.witness = copy_file(daemon, "", 1);
 }
 
 static void port_keep_disk_set(void *context, const char *uuid, const struct disk_set *set)
