@@ -5,6 +5,7 @@
  * legs under a live one that counts as suspended.
  */
 #include "cluster/engine/legs/legs.h"
+#include "cluster/engine/node/livetable.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/peers.h"
 #include "cluster/engine/stack/reconciler.h"
@@ -205,13 +206,24 @@ static bool can_send(const struct engine *engine)
 	return !node_is_frozen(engine) && membership_is_live(engine->membership);
 }
 
+/* The state forgets a node whose daemon ends while its mirror target is suspended. A labelled mirror is read all the same. */
+static bool has_unmet_reads(const struct engine *engine, const char *uuid)
+{
+	const struct locallog *log = locallog_find(engine, uuid);
+	uint64_t luid = livetable_luid(engine, uuid);
+
+	return luid && !(log && instance_find(log, luid)) && !node_own_part(engine, uuid) &&
+	       reconciler_reads_go_on(engine, uuid);
+}
+
 bool reconciler_must_announce_live(const struct engine *engine, const struct legs_watch *watch)
 {
 	const struct regionlog *state = replica_find(engine->replica, watch->uuid);
 	const struct regionlog_node *own = node_own_part(engine, watch->uuid);
 	const struct locallog *log = locallog_find(engine, watch->uuid);
 
-	return watch->live.is_detached && !(log && log->active) &&
+	return (watch->live.is_detached || has_unmet_reads(engine, watch->uuid)) &&
+	       !(log && log->active) &&
 	       !(own && (regionlog_may_write(own) || state->node_count == 1));
 }
 

@@ -151,6 +151,26 @@ static void tell_reads_outlive_suspend(struct world *world)
 	run_converge(world);
 }
 
+/* The same with a daemon that has not seen the suspend, and to which the kernel has no reason to speak. */
+static void tell_reads_outlive_daemon(struct world *world)
+{
+	story_start_fenced(world);
+	story_suspend(world, 3);
+	node_kill_daemon(world->nodes[3]);
+	node_start_daemon(world->nodes[3]);
+	story_run_ms(world, 5000);
+	story_set_leg_offline(world, 1, 0, true);
+	story_run_ms(world, 5000);
+	story_start_write(world, 1, REGION(4));
+	story_run_ms(world, 5000);
+	story_start_read(world, 3, REGION(4));
+	story_run_ms(world, 1000);
+	story_resume(world, 3);
+	story_expect_writes(world);
+	story_set_leg_offline(world, 1, 0, false);
+	run_converge(world);
+}
+
 /* --- which leg is the newest --- */
 
 /* The first leg fails, and is all that is there after a power failure. */
@@ -183,6 +203,26 @@ static void tell_majority_has_missed_change(struct world *world)
 	node_power_off(world->nodes[3]);
 	story_run_ms(world, 20000);
 	leave_only_stale_leg(world);
+	node_power_on(world->nodes[2]);
+	node_power_on(world->nodes[3]);
+	expect_no_start(world);
+	run_converge(world);
+}
+
+/* Nodes 1 and 2 drop the second leg, which node 2 cannot save. After a power failure, nodes 2 and 3 find only that leg. */
+static void tell_witness_has_not_saved_change(struct world *world)
+{
+	story_start_fenced(world);
+	story_expect_writes(world);
+	node_power_off(world->nodes[3]);
+	story_run_ms(world, 20000);
+	world->nodes[2]->is_store_full = true;
+	story_break_leg(world, 1);
+	story_wait(story_start_write(world, 1, REGION(3)), 20000);
+	story_power_off_all(world);
+	faults_mend_disks(world);
+	world->nodes[2]->is_store_full = false;
+	san_vanish(&mirror_of(world)->san, world->all_nodes, 0);
 	node_power_on(world->nodes[2]);
 	node_power_on(world->nodes[3]);
 	expect_no_start(world);
@@ -537,9 +577,11 @@ const struct story label_stories[] = {
 		   labelled_with_three_legs),
 	STORY(reads_outlive_suspend,
 	      "no leg is given up while only the mirror target is suspended"),
+	STORY(reads_outlive_daemon, "also if its daemon is restarted meanwhile"),
 	STORY(only_stale_leg_is_there, "a stale leg does not start, whatever its label says"),
 	STORY_WITH(majority_has_missed_change, "where one node can be quorate, two prove nothing",
 		   labelled_with_quorum_device),
+	STORY(witness_has_not_saved_change, "nor does a node whose /var was full"),
 	STORY(all_nodes_are_reinstalled, "the labels alone tell which leg is the newest"),
 	STORY(labelled_starts_without_leg,
 	      "nodes that remember start without the leg with the log"),
