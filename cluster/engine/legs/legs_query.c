@@ -149,8 +149,10 @@ bool legs_may_be_blank(const struct engine *engine, const char *uuid, const stru
 	if (record->entry.only_first_leg_valid &&
 	    (record->entry.layout.devices_id == table->devices_id || PLANTED(WRITE_DROPPED_LEG)))
 		return true;
-	/* Reads are about to use that leg, but this node's table is still the one from before. */
-	return record->entry.layout.complete == 1 && record->entry.layout.count > 1 &&
+	/* Reads are about to use that leg. In any other table, `first_leg` may stand for another disk. */
+	return (table->devices_id == record->entry.configured_id ||
+		table->devices_id == record->entry.layout.devices_id) &&
+	       record->entry.layout.complete == 1 && record->entry.layout.count > 1 &&
 	       record->entry.layout.places[0] == table->first_leg;
 }
 

@@ -86,6 +86,37 @@ static void tell_new_leg_fails(struct world *world)
 	expect_end_with(world, 1, NEW_DISK);
 }
 
+/* Node 3 still has the former table, whose first leg is leaving, when its new daemon cannot vouch for the second one. */
+static void tell_first_leg_leaves_in_reconnect(struct world *world)
+{
+	struct story_io *write;
+	struct story_io *read;
+
+	story_start_fenced(world);
+	story_write(world, 3, REGION(63));
+	story_settle(world);
+	/* This keeps their tables from being changed. */
+	story_device(world, 2)->administration.held = true;
+	story_device(world, 3)->administration.held = true;
+	expect_outcome(world, replace_leg(world, 0), PROPOSAL_ACCEPTED);
+	story_run_ms(world, 1000);
+	story_write(world, 2, REGION(10) + 1);
+	node_power_off(world->nodes[2]);
+	story_run_ms(world, 10000);
+	node_kill_daemon(world->nodes[3]);
+	node_start_daemon(world->nodes[3]);
+	story_run_ms(world, 1000);
+	write = story_start_write(world, 3, REGION(10));
+	story_run_ms(world, 8000);
+	story_device(world, 3)->administration.held = false;
+	story_wait(write, 60000);
+	story_run_ms(world, 10000);
+	read = story_start_read(world, 1, REGION(10));
+	story_wait(read, 30000);
+	story_expect(world, read->value == write->value, "the remaining leg has the write");
+	run_converge(world);
+}
+
 static void tell_one_node_lacks_new_disk(struct world *world)
 {
 	start_with_writers(world);
@@ -263,6 +294,7 @@ const struct story redefine_stories[] = {
 	STORY(failed_leg_is_replaced,
 	      "a leg that has failed can be replaced, and the last good one cannot"),
 	STORY(new_leg_fails, "a new disk fails while it is filled"),
+	STORY(first_leg_leaves_in_reconnect, "no write goes only to the leg that is replaced"),
 	STORY(one_node_lacks_new_disk, "nothing changes unless all nodes have the new disk"),
 	STORY(one_node_cannot_save_new_disks, "or unless all can save which disks the mirror has"),
 	STORY(slow_look_in_replacement,
