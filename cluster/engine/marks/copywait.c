@@ -24,10 +24,12 @@ static bool has_any(const struct regionset *regions, const struct regionset *als
 	return false;
 }
 
-/* The state counts what a lost node was copying among its marks. */
+/* The state counts what a lost node was copying among its marks. After all daemons have ended, it may be any region. */
 static bool may_copy_any(const struct regionlog *state, const struct regionlog_node *other,
 			 const struct ulog_request *request)
 {
+	if (other->opaque && !PLANTED(FORGET_COPIES))
+		return has_any(state->unsynced, state->unsynced, request);
 	return has_any(other->lost ? other->marked : other->working, state->unsynced, request);
 }
 
@@ -63,6 +65,15 @@ static bool may_be_stuck(const struct engine *engine, const struct locallog *log
 		(own && !regionset_is_empty(own->working)));
 }
 
+/* Only its suspend shows that a node copies nothing unknown, and a suspend waits for the node's writes. */
+static bool is_deadlock(const struct engine *engine, const struct locallog *log,
+			const struct regionlog_node *other)
+{
+	const struct regionlog_node *own = locallog_own_node(engine, log);
+
+	return other->opaque && own && own->opaque;
+}
+
 enum copywait copywait_judge(const struct engine *engine, const struct locallog *log,
 			     const struct ulog_request *request, uint64_t since_ms)
 {
@@ -70,6 +81,8 @@ enum copywait copywait_judge(const struct engine *engine, const struct locallog 
 
 	if (!other)
 		return COPYWAIT_PASS;
+	if (is_deadlock(engine, log, other))
+		return COPYWAIT_REFUSE;
 	/* The kernel repeats a refused group of marks one by one. */
 	if (may_be_stuck(engine, log, other, request) &&
 	    (log->active->needs_table || engine->now_ms >= since_ms + STUCK_MS))
@@ -82,7 +95,7 @@ uint32_t copywait_missing_node(const struct engine *engine, const struct locallo
 	for (const struct pending *pending = log->pending; pending; pending = pending->next) {
 		const struct regionlog_node *other = find_copier(engine, log, &pending->request);
 
-		if (other && (other->absent || other->lost))
+		if (other && (other->absent || regionlog_awaits_fencing(other)))
 			return other->node;
 	}
 	return 0;

@@ -4,7 +4,8 @@
  * a write, not even until the region is copied again. A MARK therefore waits while another node has one of its regions to
  * resync. That node gives the region back at once, or as soon as its kernel has copied it (recovery_yield.c), and does not
  * get it again while it is marked. If its daemon has ended or the node has failed, nobody knows when its copy ends: the MARK
- * waits until that daemon is back, or the node is fenced.
+ * waits until that daemon is back, or the node is fenced. After all daemons have ended, nobody knows which region a node copies
+ * either, until it has suspended.
  */
 #ifndef CLOGD_CLUSTER_COPYWAIT_H
 #define CLOGD_CLUSTER_COPYWAIT_H

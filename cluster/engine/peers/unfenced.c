@@ -13,7 +13,7 @@ bool unfenced_hold_up(const struct engine *engine, const char *uuid, uint32_t ta
 {
 	const struct regionlog *state = replica_find(engine->replica, uuid);
 
-	return engine->unfenced.count > 0 && state && table_id != state->devices_id;
+	return engine->unfenced.count > 0 && !(state && table_id == state->devices_id);
 }
 
 void unfenced_add(struct engine *engine, uint32_t node)
@@ -39,12 +39,14 @@ void unfenced_follow_state(struct engine *engine)
 
 		if (replica_is_present(engine->replica, node))
 			nodelist_drop(&engine->unfenced, node);
-		else if (replica_went_down(engine->replica, node))
+		else if (replica_went_down(engine->replica, node) ||
+			 (replica_awaits_fencing(engine->replica, node) &&
+			  !node_sees(engine, node)))
 			unfenced_add(engine, node);
 	}
 }
 
-/* For a node that the state has forgotten, OP_NODE_DOWN changes nothing there. */
+/* For a node that the state has forgotten, OP_NODE_DOWN changes nothing there. The joiner finds the others in the state. */
 void unfenced_tell(struct engine *engine)
 {
 	for (uint32_t i = 0; i < engine->unfenced.count; i++) {

@@ -69,6 +69,28 @@ static void tell_new_daemon_waits_for_reader(struct world *world)
 	run_converge(world);
 }
 
+/* Node 1 loses quorum with node 3, and so founds the state anew when node 2 is back. Then node 2 gets another daemon. */
+static void tell_reader_is_lost_without_quorum(struct world *world)
+{
+	struct story_io *write;
+
+	story_start(world);
+	bus_partition(&world->bus, NODE_BIT(2));
+	story_run_ms(world, 5000);
+	bus_partition(&world->bus, NODE_BIT(3));
+	story_run_ms(world, 5000);
+	bus_heal(&world->bus);
+	bus_partition(&world->bus, NODE_BIT(3));
+	story_run_ms(world, 10000);
+	node_kill_daemon(world->nodes[2]);
+	node_start_daemon(world->nodes[2]);
+	story_run_ms(world, 10000);
+	write = write_without_first_leg(world);
+	fencer_start(world);
+	story_wait(write, 20000);
+	run_converge(world);
+}
+
 /* --- a copy whose end nobody reports --- */
 
 static void note_waiting(void *context, const struct engine_log_status *log)
@@ -101,6 +123,47 @@ static void tell_copier_loses_daemon(struct world *world)
 	story_run_ms(world, 60000);
 	node_start_daemon(world->nodes[copier]);
 	story_wait(write, 60000);
+	run_converge(world);
+}
+
+/* No daemon remembers which node copies what. */
+static void tell_all_daemons_end_in_copy(struct world *world)
+{
+	struct story_io *write;
+	uint32_t copier;
+
+	story_start(world);
+	copier = story_begin_slow_copy(world, 5);
+	node_power_on(world->nodes[3]);
+	story_run_ms(world, 1000);
+	for (uint32_t id = 1; id <= 3; id++)
+		node_kill_daemon(world->nodes[id]);
+	node_start_daemon(world->nodes[3 - copier]);
+	node_start_daemon(world->nodes[3]);
+	write = write_under_copy(world, 3 - copier);
+	node_start_daemon(world->nodes[copier]);
+	story_wait(write, 60000);
+	run_converge(world);
+}
+
+/* Each suspend waits for writes, and these for the suspends of the other nodes. */
+static void tell_all_daemons_end_in_writes(struct world *world)
+{
+	struct story_io *writes[4];
+
+	story_start(world);
+	for (uint32_t id = 1; id <= 3; id++)
+		story_write(world, id, REGION(id));
+	story_run_ms(world, 100);
+	for (uint32_t id = 1; id <= 3; id++)
+		node_kill_daemon(world->nodes[id]);
+	for (uint32_t id = 1; id <= 3; id++)
+		node_start_daemon(world->nodes[id]);
+	story_run_ms(world, 100);
+	for (uint32_t id = 1; id <= 3; id++)
+		writes[id] = story_start_write(world, id, REGION(id));
+	for (uint32_t id = 1; id <= 3; id++)
+		story_wait(writes[id], 8000);
 	run_converge(world);
 }
 
@@ -178,8 +241,11 @@ const struct story fencing_stories[] = {
 	STORY(reader_is_fenced_first, "no leg is given up while a partitioned node can read it"),
 	STORY(reader_returns, "its return ends the wait as well"),
 	STORY(new_daemon_waits_for_reader, "also for a daemon that did not see the partition"),
+	STORY(reader_is_lost_without_quorum, "and if the others have founded their state anew"),
 	STORY(copier_loses_daemon, "a write waits for a copy however long its daemon is down"),
 	STORY(copier_is_partitioned, "and for a partitioned node's copy until it is fenced"),
+	STORY(all_daemons_end_in_copy, "and for a copy of which no daemon knows"),
+	STORY(all_daemons_end_in_writes, "nodes that all may be copying do not block each other"),
 	STORY(fenced_node_returns, "the old writes of a node that was fenced alive never land"),
 	STORY(fenced_node_restarts_daemon, "nor with a daemon that has started since"),
 };
