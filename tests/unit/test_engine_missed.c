@@ -110,11 +110,35 @@ static void a_leg_is_complete_only_after_a_flush(void **state)
 	cluster_end(harness);
 }
 
+/* No view shows such a failure. */
+static void a_log_device_that_refuses_writes_is_not_tried_again_at_once(void **state)
+{
+	struct harness *harness = cluster_start(NODES, false);
+	uint64_t epoch;
+
+	(void)state;
+	cluster_wait_ms(harness, 60000);
+	epoch = machines[1].entry.epoch;
+	harness_device(harness, HARNESS_DEVICE)->fails = true;
+	harness_send_regions(harness, 1, ULOG_MARK_REGION, machines[1].luid, (const uint64_t[]){7},
+			     1);
+	for (int i = 0; i < 100 && !machines[1].entry.layout.log_in_memory; i++)
+		cluster_wait_ms(harness, 100);
+	harness_device(harness, HARNESS_DEVICE)->fails = false;
+	cluster_wait_ms(harness, 2000);
+	(void)cluster_resync(harness);
+	cluster_wait_ms(harness, 10000);
+	assert_int_equal(machines[1].entry.epoch, epoch + 1);
+	assert_true(machines[1].entry.layout.log_in_memory);
+	cluster_end(harness);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_leg_is_complete_only_after_a_flush),
 		cmocka_unit_test(missed_regions_survive_power_failures),
+		cmocka_unit_test(a_log_device_that_refuses_writes_is_not_tried_again_at_once),
 		cmocka_unit_test(without_labels_everything_is_copied),
 		cmocka_unit_test(a_leg_that_was_found_to_lack_everything_still_does),
 		cmocka_unit_test(a_bitmap_of_an_earlier_epoch_is_not_trusted),

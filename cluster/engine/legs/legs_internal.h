@@ -69,6 +69,8 @@ void legs_hear_view(struct engine *engine, struct legs_watch *watch, uint32_t no
 /* A disk in use fails: the server waits for new views of all nodes before it decides. */
 void legs_raise_alarm(struct engine *engine, struct legs_watch *watch);
 void legs_end_alarm(struct legs_watch *watch);
+/* A disk was taken out of use for a failure that no view shows, and must not count as having worked all the time. */
+void legs_restart_return_delay(const struct engine *engine, struct legs_watch *watch);
 /* The record has other disks in its places, so what was found out about these is void. */
 void legs_start_afresh(struct engine *engine, struct legs_watch *watch);
 /* `of_table`: also how many legs and spares there are. */

@@ -24,8 +24,10 @@ static void follow_disks(struct engine *engine, struct legs_watch *watch, uint16
 	legs_disks_returned(engine, watch, legs_in_use(engine, watch) & (uint16_t)~before);
 	if (was_in_memory && !is_in_memory)
 		legs_disks_returned(engine, watch, LEGS_LOG_BIT);
-	if (!was_in_memory && is_in_memory && is_log_readable(engine, watch))
+	if (!was_in_memory && is_in_memory && is_log_readable(engine, watch)) {
 		legs_disks_refuse_writes(engine, watch, LEGS_LOG_BIT);
+		legs_restart_return_delay(engine, watch);
+	}
 	legs_spares_changed(engine, watch);
 }
 
