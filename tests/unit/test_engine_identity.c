@@ -636,6 +636,26 @@ static void a_mirror_has_shrunk_when_all_nodes_use_shorter_tables(void **state)
 	assert_false(harness_log(harness, 1).sizes_differ);
 }
 
+/* A node that has read the labels before the mirror grew starts with the former size. */
+static void a_labelled_mirror_never_shrinks(void **state)
+{
+	struct harness *harness = *state;
+
+	start_on(harness, NODES);
+	for (uint32_t node = 1; node <= NODES; node++) {
+		harness_construct(harness, node, LUID + 1,
+				  "65536 clustered-disk " HARNESS_DEVICE
+				  " 1024 labelled devices:5");
+		harness_suspend(harness, node, LUID);
+		machines[node].disks.shape.size_sectors = 65536;
+	}
+	for (uint32_t node = 1; node <= NODES; node++) {
+		(void)harness_send(harness, node, ULOG_RESUME, LUID + 1);
+		wait_ms(harness, 1000);
+		assert_int_equal(machines[1].set.shape.size_sectors, 131072);
+	}
+}
+
 static void a_reinstalled_node_is_no_witness(void **state)
 {
 	struct harness *harness = *state;
@@ -831,6 +851,7 @@ int main(void)
 		TEST(the_first_leg_is_dropped_when_another_node_can_save_again),
 		TEST(a_node_that_joins_does_not_redefine_the_spare),
 		TEST(one_node_of_three_cannot_prove_a_leg_without_the_log),
+		TEST(a_labelled_mirror_never_shrinks),
 		TEST(a_reinstalled_node_is_no_witness),
 		TEST(a_reinstalled_node_does_not_start_alone_with_a_quorum_device),
 		TEST(a_mirror_that_only_shorter_tables_use_has_different_sizes),

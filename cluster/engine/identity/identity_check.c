@@ -207,10 +207,10 @@ static bool learn(struct engine *engine, const struct identity_mirror *mirror,
 		return identity_propose(engine, mirror, &list, 0, 0);
 	/*
 	 * While nodes load a larger table one after the other, the mirror has the larger size. Only an administrator's table
-	 * shrinks it, not one that clogd derives from it.
+	 * shrinks it, not one that clogd derives from it or from labels.
 	 */
 	if (list.shape.size_sectors < known->size_sectors &&
-	    (legs_are_being_changed(engine, mirror->uuid) ||
+	    (table->labelled || legs_are_being_changed(engine, mirror->uuid) ||
 	     (state && regionlog_any_attached(state) && state->region_count > table->region_count)))
 		list.shape.size_sectors = known->size_sectors;
 	if (list.shape.sector_bytes < known->sector_bytes)

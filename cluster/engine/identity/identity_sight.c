@@ -30,6 +30,7 @@ static uint16_t places_with_obstacles(const struct legs_sight *sight)
 static bool have_all_shrunk(const struct engine *engine, const char *uuid)
 {
 	const struct regionlog *state = replica_find(engine->replica, uuid);
+	const struct logargs *table = &locallog_find(engine, uuid)->active->args;
 
 	for (uint32_t i = 0; i < engine->met.count; i++) {
 		const struct regionlog_node *part =
@@ -38,8 +39,8 @@ static bool have_all_shrunk(const struct engine *engine, const char *uuid)
 		if (!part || !part->attached)
 			return false;
 	}
-	return legs_are_partly_used(engine, state) &&
-	       legs_of_table(engine, uuid, &locallog_find(engine, uuid)->active->args).are_agreed;
+	return !table->labelled && legs_are_partly_used(engine, state) &&
+	       legs_of_table(engine, uuid, table).are_agreed;
 }
 
 /*
