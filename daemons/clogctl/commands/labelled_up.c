@@ -40,6 +40,8 @@ struct start {
 	enum outcome outcome;
 	uint64_t begun_ms;
 	bool has_accepted_clones, has_forced;
+	/* Once is enough. Each time takes blocks of the ring, on which a stalled write may still land. */
+	bool has_advanced;
 };
 
 /* Why a disk cannot be used. */
@@ -546,13 +548,15 @@ static int update_labels(const struct attempt *attempt, uint32_t layout_id)
 	const struct labelled_up *up = attempt->up;
 	const struct label_update update = {
 		.layout_id = layout_id,
-		.advances = layout_id && !attempt->answer.used_by_others,
+		.advances = layout_id && !attempt->answer.used_by_others &&
+			    !attempt->start->has_advanced,
 		.options = up->options,
 		.cluster = up->node.cluster,
 		.timeout_ms = LABEL_DISK_PATIENT_MS,
 	};
 	int error = label_update(attempt->mirror->uuid, &update);
 
+	attempt->start->has_advanced |= update.advances && !error;
 	(void)labelled_tell_daemon("keep", attempt->mirror->uuid);
 	return error;
 }
