@@ -12,6 +12,7 @@
 #include <stdlib.h>
 
 #include "cluster/engine/disk/logdisk.h"
+#include "cluster/engine/legs/legs.h"
 #include "cluster/engine/marks/activity.h"
 #include "cluster/engine/marks/marks.h"
 #include "cluster/engine/node/livetable.h"
@@ -76,14 +77,14 @@ void suspend_work_asked(struct instance *instance)
  * not that of a table that was live, and has had no reason to speak to this daemon yet: this is a second mirror with the
  * same UUID. Or it was resumed while no daemon ran; then its next request tells.
  */
-static bool ends_part_in_log(const struct engine *engine, const char *uuid, uint64_t luid)
+static bool ends_part_in_log(const struct engine *engine, const char *uuid, uint64_t luid,
+			     bool reads_former_legs)
 {
 	const struct locallog *log = locallog_find(engine, uuid);
 	const struct regionlog_node *node = node_own_part(engine, uuid);
 
 	return node && regionlog_may_write(node) && !(log && log->active) &&
-	       !livetable_is_another(engine, uuid, luid) &&
-	       (node->holds || !reconciler_reads_go_on(engine, uuid));
+	       !livetable_is_another(engine, uuid, luid) && (node->holds || !reads_former_legs);
 }
 
 static void give_up_devices(struct engine *engine, struct locallog *log)
@@ -125,6 +126,10 @@ void suspend_next_table_loaded(struct engine *engine, struct locallog *log)
 
 static void end_refused(struct engine *engine, struct locallog *log, struct instance *instance)
 {
+	/* Two nodes that have the agreed legs would refuse each other for ever, if each counted as having the former ones. */
+	bool reads_former_legs = reconciler_reads_go_on(engine, log->uuid) &&
+				 !legs_of_table(engine, log->uuid, &instance->args).are_agreed;
+
 	instance->refused = ATTACH_OK;
 	/* Refused again, its writes wait: its kernel forgets with the next RESUME that it need not ask. */
 	instance->suspending = false;
@@ -135,11 +140,11 @@ static void end_refused(struct engine *engine, struct locallog *log, struct inst
 	/* The part is that of the other mirror. */
 	if (instance->other_mirror == OTHER_REFUSED)
 		return;
-	if (ends_part_in_log(engine, log->uuid, instance->luid))
+	if (ends_part_in_log(engine, log->uuid, instance->luid, reads_former_legs))
 		node_send_simple(engine, log, OP_DETACH, 0);
-	if (locallog_has_given_up_devices(engine, log, instance) ||
-	    gives_up_devices_now(engine, log))
-		give_up_devices(engine, log);
+	if (!reads_former_legs && (locallog_has_given_up_devices(engine, log, instance) ||
+				   gives_up_devices_now(engine, log)))
+		node_send_simple(engine, log, OP_REPLACE, 0);
 }
 
 static void end_active(struct engine *engine, struct locallog *log, struct instance *instance)
@@ -227,7 +232,8 @@ void suspend_table(struct engine *engine, const struct ulog_request *request)
 	bool went_on = reconciler_suspended(engine, request->uuid, request->luid);
 
 	if (!instance) {
-		if (ends_part_in_log(engine, request->uuid, request->luid))
+		if (ends_part_in_log(engine, request->uuid, request->luid,
+				     reconciler_reads_go_on(engine, request->uuid)))
 			orphan_end(engine, request);
 		else
 			reply_error(engine, request, 0);
