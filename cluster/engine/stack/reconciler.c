@@ -168,22 +168,24 @@ static void take_step(struct engine *engine, struct legs_watch *watch)
 }
 
 /*
- * The server decides only while some node has the mirror live. If all are suspended, and a failed disk keeps this node from
- * loading or resuming its table, it has that disk taken out of use as if it were starting the mirror.
+ * The server decides only while some node has the mirror live, and only by the views of nodes that the state knows. If a failed
+ * disk keeps this node from loading or resuming its table otherwise, it has that disk taken out of use as if it were starting
+ * the mirror.
  */
 static void drop_blocking_disks(struct engine *engine, const struct legs_watch *watch)
 {
 	const struct regionlog *state = replica_find(engine->replica, watch->uuid);
 	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 	const struct legs_heard *own = legs_find_heard(watch, engine->settings.node);
+	const struct regionlog_node *part = node_own_part(engine, watch->uuid);
 	const struct table_change *change = &watch->change;
+	bool is_heard = part && part->holds && regionlog_others_have_devices(state, 0);
 	bool is_blocked = change->state == CHANGE_SUSPENDED
 				  ? change->waits_for == CHANGE_WAIT_FIRST_LEG
 				  : change->error != 0;
 
 	if (is_blocked && own && record &&
-	    record->disks.shape.devices_id == record->entry.configured_id &&
-	    !(state && regionlog_others_have_devices(state, 0)))
+	    record->disks.shape.devices_id == record->entry.configured_id && !is_heard)
 		(void)legs_start_without(engine, watch->uuid, &record->disks.shape,
 					 own->view.failing);
 }
