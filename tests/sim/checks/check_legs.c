@@ -53,9 +53,9 @@ static bool has_given_up_leg(const struct mapped_device *device)
 
 	if (!device->mirror->labels)
 		return !device->block_io &&
-		       legs_have_given_up(&device->mirror->legs, device->live->leg_order[0]);
+		       legs_have_left_behind(&device->mirror->legs, device->live->leg_order[0]);
 	for (uint32_t i = 0; !reads->suspended && i < reads->live.count; i++)
-		if (legs_have_given_up(&device->mirror->legs, reads->live.legs[i].leg))
+		if (legs_have_left_behind(&device->mirror->legs, reads->live.legs[i].leg))
 			return true;
 	return false;
 }

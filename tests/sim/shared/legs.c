@@ -231,12 +231,22 @@ bool legs_were_replaced(const struct legs *legs, uint32_t devices_id)
 	return legs->used && legs->used->devices_id != devices_id;
 }
 
+static bool lacks_complete_leg(const struct legs_layout *layout, uint32_t device)
+{
+	for (uint8_t i = 0; layout && i < layout->complete; i++)
+		if (layout->places[i] == device)
+			return false;
+	return layout;
+}
+
 bool legs_have_given_up(const struct legs *legs, uint32_t device)
 {
-	for (uint8_t i = 0; legs->used && i < legs->used->complete; i++)
-		if (legs->used->places[i] == device)
-			return false;
-	return legs->used;
+	return lacks_complete_leg(legs->used, device);
+}
+
+bool legs_have_left_behind(const struct legs *legs, uint32_t device)
+{
+	return legs_have_given_up(legs, device) && lacks_complete_leg(legs->accepted, device);
 }
 
 /* Those that must be equal where the log says so, ascending. */

@@ -90,6 +90,8 @@ bool legs_are_whole(const struct legs *legs, uint32_t devices_id);
 bool legs_were_replaced(const struct legs *legs, uint32_t devices_id);
 /* That device is not among the legs that are in use and have all data. */
 bool legs_have_given_up(const struct legs *legs, uint32_t device);
+/* The same, and a daemon has accepted such a table. One that is still to be refused writes nothing. */
+bool legs_have_left_behind(const struct legs *legs, uint32_t device);
 /* The device that a mirror with these legs is read from: it has all data. */
 uint32_t legs_source(const struct legs *legs);
 /* Of the legs that have all data: the device whose content differs from the first one's in the region, or 0. */
