@@ -38,6 +38,9 @@ static void compare(struct engine *engine, struct legs_watch *watch)
 	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 	struct table_change *change = &watch->change;
 
+	/* It could not be loaded again, and the next one clears the errors as well. */
+	if (has_outdated_table(engine, watch->uuid))
+		change->reloaded_serial = watch->target.serial;
 	if (change->state == CHANGE_SUSPENDED) {
 		if (!record || record->entry.layout.devices_id == change->ready_id)
 			return;
