@@ -572,6 +572,9 @@ int engine_fenced(struct engine *engine, uint64_t now_ms, uint32_t node)
 	arrive(engine, now_ms);
 	if (!split_brain_awaits_fencing(engine, node))
 		return -ENOENT;
+	/* It would be queued for any length of time, and might then be taken for news of that node's next life. */
+	if (!membership_is_member(engine->membership, engine->settings.node))
+		return -EAGAIN;
 	node_send(engine, NULL, &op);
 	finish_all(engine);
 	return 0;

@@ -148,7 +148,10 @@ void engine_leg_failed(struct engine *engine, uint64_t now_ms, const char *uuid)
  * survey's queues.
  */
 void engine_disks_surveyed(struct engine *engine, uint64_t now_ms, struct hang_survey *survey);
-/* An administrator or the cluster manager says that this node is fenced. 0, -ENOENT when no log waits for that node, or it is there. */
+/*
+ * An administrator or the cluster manager says that this node is fenced. 0; -ENOENT: no log waits for that node, or it is
+ * there; -EAGAIN: this daemon has not joined the others yet.
+ */
 int engine_fenced(struct engine *engine, uint64_t now_ms, uint32_t node);
 /*
  * For whoever compares the legs of a mirror in use (regionwatch.h): has any node written a region while it was read? 0 with

@@ -788,6 +788,28 @@ static void an_end_without_quorum_outlives_a_state_without_quorum(void **state)
 	harness_end(harness);
 }
 
+static void ignore_report(void *context, enum report_level level, const char *text)
+{
+	(void)context, (void)level, (void)text;
+}
+
+static void a_daemon_that_has_not_joined_queues_no_confirmation(void **state)
+{
+	const struct engine_ports ports = {.report = ignore_report};
+	struct engine_settings settings;
+	struct engine *engine;
+
+	(void)state;
+	engine_settings_init(&settings);
+	settings.node = 1;
+	settings.fencing = true;
+	engine = engine_new(&settings, &ports, 1);
+	engine_quorum(engine, 1, QUORUM_YES, 1, (const uint32_t[]){1, 2}, 2);
+	engine_quorum(engine, 2, QUORUM_YES, 2, (const uint32_t[]){1}, 1);
+	assert_int_equal(engine_fenced(engine, 3, 2), -EAGAIN);
+	engine_free(engine);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -824,6 +846,7 @@ int main(void)
 		cmocka_unit_test(a_daemon_that_ends_lets_go_of_what_the_kernel_does_not_hold),
 		cmocka_unit_test(what_was_written_until_an_end_without_quorum_is_told),
 		cmocka_unit_test(an_end_without_quorum_outlives_a_state_without_quorum),
+		cmocka_unit_test(a_daemon_that_has_not_joined_queues_no_confirmation),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

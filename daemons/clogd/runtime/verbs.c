@@ -113,14 +113,22 @@ static void run_map(struct runtime *runtime, uint64_t call, const char *words)
 static void run_fenced(struct runtime *runtime, uint64_t call, const char *words)
 {
 	unsigned long long node;
+	int error;
 
 	if (!parse_number(words, UINT32_MAX, &node)) {
 		answer(runtime, call, CTL_USAGE,
 		       "fenced: '%s' is not a node ID, a number from 1 on\n", words);
 		return;
 	}
-	if (!runtime->engine ||
-	    engine_fenced(runtime->engine, runtime_now_ms(runtime), (uint32_t)node)) {
+	error = runtime->engine
+			? engine_fenced(runtime->engine, runtime_now_ms(runtime), (uint32_t)node)
+			: -ENOENT;
+	if (error == -EAGAIN) {
+		answer(runtime, call, CTL_ATTENTION,
+		       "clogd has not joined the cluster yet: try again\n");
+		return;
+	}
+	if (error) {
 		answer(runtime, call, CTL_ATTENTION, "no log waits for node %llu to be fenced\n",
 		       node);
 		return;
