@@ -92,13 +92,18 @@ static uint16_t take_replaced(struct engine *engine, struct legs_watch *watch,
 	return replaced;
 }
 
-/* A message may be lost in a partition, so only a view that has come back counts. */
+/*
+ * A message may be lost in a partition, so only a view that has come back counts. The server may have ignored one of a former
+ * table, and would not take a disk back without it.
+ */
 static bool was_reported(const struct engine *engine, const struct legs_watch *watch,
 			 const struct legs_sight *sight, uint16_t failing)
 {
 	const struct legs_heard *own = legs_find_heard(watch, engine->settings.node);
 
-	return own && own->view.failing == failing && own->configured == sight->configured;
+	return own && own->view.failing == failing && own->configured == sight->configured &&
+	       (own->table_id == sight->table_id ||
+		!legs_need_views(legs_find_record(engine, watch->uuid)));
 }
 
 /* It was started before the mirror got other disks, and has the disks in their former places. */
@@ -212,6 +217,7 @@ void legs_hear_view(struct engine *engine, struct legs_watch *watch, uint32_t no
 		heard->starting_until_ms = engine->now_ms + STARTING_MS;
 	heard->heard_ms = engine->now_ms;
 	heard->configured = message->configured;
+	heard->table_id = message->table_id;
 	watch->views.configured = message->configured;
 	watch->views.spares = message->spares;
 	follow_spares(engine, watch->uuid, message);

@@ -33,6 +33,7 @@ struct legs_look {
 /* The last view that a node has reported. */
 struct legs_heard {
 	struct legs_view view;
+	uint32_t table_id;
 	uint8_t configured; /* legs and spares in its table */
 	uint64_t heard_ms;
 	uint64_t starting_until_ms; /* the view counts until then even if that node has no table */
