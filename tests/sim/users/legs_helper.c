@@ -166,14 +166,27 @@ static bool is_any_taking_legs(const struct mirror *mirror)
 	return false;
 }
 
+/* The helper was slow, and the other nodes have gone on to later legs. No daemon will let its table write. */
+static bool is_overtaken(const struct command *command, const struct legs_layout *layout)
+{
+	const struct legs_layout *accepted = command->mirror->legs.accepted;
+	const struct legs_layout *before = command->daemon->accepted_before[command->index];
+
+	return accepted && accepted->devices_id != layout->devices_id &&
+	       (!before || before->devices_id != accepted->devices_id);
+}
+
 static void resume(const struct command *command, struct mapped_device *device,
 		   const struct definition *definition)
 {
 	const struct legs_layout *layout = command->daemon->wanted_legs[command->index];
 	struct legs *legs = &command->mirror->legs;
+	bool is_late = layout && is_overtaken(command, layout);
 
-	if (layout) {
-		legs->used = layout = legs_learn_layout(legs, layout, definition);
+	if (layout)
+		layout = legs_learn_layout(legs, layout, definition);
+	if (layout && !is_late) {
+		legs->used = layout;
 		mirror_follow(command->mirror, definition);
 		expose_unheard(command->mirror);
 	}
@@ -348,6 +361,7 @@ static void start(struct daemon *daemon, const char *uuid, uint32_t configured_i
 					mirror_definition(mirror, configured_id));
 	daemon->wanted_ids[index] = configured_id;
 	daemon->wanted_legs[index] = copy;
+	daemon->accepted_before[index] = daemon->world->mirrors[index]->legs.accepted;
 	admin_start(daemon->node, index, false, run);
 }
 
