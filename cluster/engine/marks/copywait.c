@@ -10,8 +10,12 @@
 
 bool copywait_applies(const struct engine *engine, const struct locallog *log)
 {
-	return log->active && (log->active->writes_beside_resync ||
-			       legs_are_complete(engine, log->uuid, log->active->args.devices_id));
+	const struct instance *table = log->active;
+
+	/* The next table may lack the very leg from which the former ones copy. */
+	return table && (table->writes_beside_resync ||
+			 legs_are_complete(engine, log->uuid, table->args.devices_id) ||
+			 legs_of_table(engine, log->uuid, &table->args).are_outdated);
 }
 
 static bool has_any(const struct regionset *regions, const struct regionset *also,

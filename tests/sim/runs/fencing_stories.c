@@ -2,6 +2,7 @@
 /* Stories in which clogd cannot know what another node's kernel does, and waits until it does know. */
 #include <string.h>
 
+#include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/runs/faults.h"
@@ -126,6 +127,30 @@ static void tell_copier_loses_daemon(struct world *world)
 	run_converge(world);
 }
 
+/* The first leg is to leave, and the writer still has its former table. */
+static void tell_legs_change_in_copy(struct world *world)
+{
+	struct story_io *write;
+	struct story_io *read;
+	uint32_t writer;
+
+	story_start_fenced(world);
+	writer = 3 - story_begin_slow_copy(world, 5);
+	story_device(world, writer)->administration.held = true;
+	story_set_leg_offline(world, 1, 0, true);
+	story_run_ms(world, 500);
+	write = story_start_write(world, writer, REGION(5));
+	story_run_ms(world, 3000);
+	story_device(world, writer)->administration.held = false;
+	story_wait(write, 60000);
+	story_run_ms(world, 30000);
+	read = story_start_read(world, writer, REGION(5));
+	story_wait(read, 5000);
+	story_expect(world, read->value == write->value, "the remaining leg has the write");
+	story_set_leg_offline(world, 1, 0, false);
+	run_converge(world);
+}
+
 /* No daemon remembers which node copies what. */
 static void tell_all_daemons_end_in_copy(struct world *world)
 {
@@ -244,6 +269,7 @@ const struct story fencing_stories[] = {
 	STORY(reader_is_lost_without_quorum, "and if the others have founded their state anew"),
 	STORY(copier_loses_daemon, "a write waits for a copy however long its daemon is down"),
 	STORY(copier_is_partitioned, "and for a partitioned node's copy until it is fenced"),
+	STORY(legs_change_in_copy, "also while its own table is being replaced"),
 	STORY(all_daemons_end_in_copy, "and for a copy of which no daemon knows"),
 	STORY(all_daemons_end_in_writes, "nodes that all may be copying do not block each other"),
 	STORY(fenced_node_returns, "the old writes of a node that was fenced alive never land"),

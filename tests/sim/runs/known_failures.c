@@ -184,7 +184,7 @@ static void tell_resume_during_change(struct world *world)
 	story_run_ms(world, 5000);
 	story_set_leg_offline(world, 1, 1, false);
 	STORY_AWAIT(world, device->suspended && !device->administration.held);
-	daemon_pause(daemon, US_PER_S);
+	daemon_pause(daemon, 15 * US_PER_S);
 	story_run_ms(world, 1);
 	daemon_overrun(daemon, 15 * US_PER_S);
 	story_run_ms(world, 2000);
