@@ -171,9 +171,12 @@ bool legs_are_missing_writes(const struct engine *engine, const char *uuid)
 bool legs_is_missed(const struct engine *engine, const char *uuid, uint32_t region)
 {
 	const struct mirror_record *record = legs_find_record(engine, uuid);
+	const struct regionlog *state = replica_find(engine->replica, uuid);
 
+	/* The last marks of a dead node count as missed when its slot has been read. */
 	return legs_are_missing_writes(engine, uuid) &&
-	       (region >= record->missed_from || regionset_contains(record->missed, region));
+	       (region >= record->missed_from || regionset_contains(record->missed, region) ||
+		(state && state->unread_slots));
 }
 
 bool legs_may_lack(const struct engine *engine, const char *uuid, uint32_t region)

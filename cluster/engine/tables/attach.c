@@ -7,6 +7,7 @@
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/marks/updates.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/engine/peers/peers.h"
 #include "cluster/engine/tables/interrupted.h"
 #include "cluster/engine/tables/newtable.h"
 #include "cluster/engine/tables/refusal.h"
@@ -74,6 +75,17 @@ static bool was_used_since(const struct engine *engine, const struct locallog *l
 		replica_generation(engine->replica, log->uuid) != instance->generation);
 }
 
+/* They are on the log device that this table no longer has. Another one would show them as empty. */
+static void leave_unread_slots(struct engine *engine, const struct locallog *log,
+			       const struct instance *instance, struct table_legs legs)
+{
+	const struct regionlog *state = locallog_state(engine, log);
+
+	if (state && legs.are_agreed && state->devices_id != instance->args.devices_id &&
+	    (instance->args.type == LOG_TYPE_CORE || legs.log_was_in_memory))
+		peers_give_up_slots(engine, state, "that log device is not in use");
+}
+
 static void send_attach(struct engine *engine, struct locallog *log, struct instance *instance)
 {
 	struct wire_op op = {
@@ -99,6 +111,7 @@ static void send_attach(struct engine *engine, struct locallog *log, struct inst
 	statepieces_finish(log, &op.attach);
 	node_send(engine, log, &op);
 	leave_failed_device(engine, log, instance);
+	leave_unread_slots(engine, log, instance, legs);
 	newtable_declare(engine, log, instance, sync);
 	/*
 	 * The kernel's region hash outlives a suspend: these are still written to one

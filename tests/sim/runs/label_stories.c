@@ -73,6 +73,26 @@ static void tell_log_leaves_failed_leg(struct world *world)
 		     "only what the leg has missed is copied, also after a power failure");
 }
 
+/* Node 2 dies together with the leg that has its slot. Within moments, the log is on the other leg. */
+static void tell_slot_is_lost_with_its_leg(struct world *world)
+{
+	uint64_t copies;
+
+	story_start_fenced(world);
+	story_run_ms(world, 10000);
+	for (uint32_t region = 0; region < REGIONS / 2; region++)
+		story_write(world, 2, REGION(2 * region));
+	copies = count_copies(world);
+	san_vanish(&mirror_of(world)->san, world->all_nodes, 0);
+	node_power_off(world->nodes[2]);
+	story_start_write(world, 1, REGION(1));
+	STORY_AWAIT(world, !check_all_resynced(world));
+	daemon_push_fenced(world->nodes[1]->daemon, 2);
+	STORY_AWAIT(world, has_log_on(world, 1));
+	run_converge(world);
+	story_expect(world, count_copies(world) - copies >= REGIONS, "everything is copied");
+}
+
 static void tell_reads_pass_daemon(struct world *world)
 {
 	const struct read_table *reads;
@@ -571,6 +591,7 @@ static void labelled_with_quorum_device(struct settings *settings)
 
 const struct story label_stories[] = {
 	STORY(log_leaves_failed_leg, "the log moves to the other leg, and keeps what is missed"),
+	STORY(slot_is_lost_with_its_leg, "a slot is never read from another log device"),
 	STORY(reads_pass_daemon, "reads need no daemon, and go to the next leg after an error"),
 	STORY(reads_spare_syncing_leg, "they never go to a leg that lacks data"),
 	STORY_WITH(legs_change_at_resume, "reads stay suspended beside a table that is refused",
