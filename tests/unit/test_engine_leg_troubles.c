@@ -294,6 +294,22 @@ static size_t failures_known_to(struct harness *harness, uint32_t node)
 	return count;
 }
 
+static void a_failure_that_ends_before_its_report_is_ordered_is_taken_back(void **state)
+{
+	struct harness *harness = start(CORE);
+	struct engine *engine = harness_node(harness, 2)->engine;
+	struct legs_sight sight = {.table_id = 5, .configured = 2, .failing = 2};
+
+	(void)state;
+	for (int i = 0; i < 2; i++, sight.failing = 0) {
+		engine_leg_failed(engine, harness->now_ms, HARNESS_UUID);
+		engine_legs_seen(engine, harness->now_ms, HARNESS_UUID, 0, &sight);
+	}
+	harness_run(harness);
+	assert_int_equal(failures_known_to(harness, 1), 0);
+	harness_free(harness);
+}
+
 /* Such a node never reports that the disks work again. */
 static void failures_on_a_node_that_died_are_not_listed(void **state)
 {
@@ -371,6 +387,7 @@ int main(void)
 		cmocka_unit_test(a_log_device_that_cannot_go_is_one_too),
 		cmocka_unit_test(a_log_in_memory_is_told_with_the_nodes_that_made_it_so),
 		cmocka_unit_test(a_change_of_legs_is_told_with_its_age),
+		cmocka_unit_test(a_failure_that_ends_before_its_report_is_ordered_is_taken_back),
 		cmocka_unit_test(failures_on_a_node_that_died_are_not_listed),
 		cmocka_unit_test(failures_on_a_node_that_removed_the_mirror_are_not_listed),
 	};

@@ -38,6 +38,7 @@ static void send_view(struct engine *engine, struct legs_watch *watch,
 		       watch->views.void_id == sight->table_id))
 		message.table_id = record->entry.layout.devices_id;
 	watch->look.must_report = false;
+	watch->look.sent = failing;
 	legs_send_message(engine, watch->uuid, &message);
 }
 
@@ -101,7 +102,8 @@ static bool was_reported(const struct engine *engine, const struct legs_watch *w
 {
 	const struct legs_heard *own = legs_find_heard(watch, engine->settings.node);
 
-	return own && own->view.failing == failing && own->configured == sight->configured &&
+	return own && own->view.failing == failing && watch->look.sent == failing &&
+	       own->configured == sight->configured &&
 	       (own->table_id == sight->table_id ||
 		!legs_need_views(legs_find_record(engine, watch->uuid)));
 }

@@ -27,6 +27,7 @@ struct legs_look {
 	bool must_report; /* the server waits for this node's view, even if that has not changed */
 	uint16_t skipped; /* disks that it leaves out, because they are offline */
 	uint16_t failing; /* at the last look, or with errors that keep coming back */
+	uint16_t sent;    /* in the last view, which may still be on its way */
 	uint64_t reloaded_ms; /* when the table was last reloaded to clear errors; 0: never */
 };
 
