@@ -625,7 +625,10 @@ static enum outcome start_mirror(struct attempt *attempt)
 	char flaws[LABELLED_REASON_SIZE] = "";
 	enum outcome outcome;
 
-	describe_flaws(attempt, UINT16_MAX, flaws, sizeof(flaws));
+	/* Beside other nodes, only the labels of the disks in use were read. */
+	describe_flaws(attempt,
+		       attempt->answer.used_by_others ? attempt->answer.places_in_use : UINT16_MAX,
+		       flaws, sizeof(flaws));
 	if (attempt->up->is_dry_run) {
 		printf("%s would start%s%s\n", attempt->mirror->name, *flaws ? " although " : "",
 		       flaws);
