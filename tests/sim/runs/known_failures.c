@@ -187,9 +187,9 @@ static void tell_resume_during_change(struct world *world)
 	daemon_pause(daemon, 15 * US_PER_S);
 	story_run_ms(world, 1);
 	daemon_overrun(daemon, 15 * US_PER_S);
-	story_run_ms(world, 2000);
+	story_run_ms(world, 200);
 	story_resume(world, 3);
-	story_run_ms(world, 3000);
+	story_run_ms(world, 5000);
 	story_set_leg_offline(world, 1, 0, true);
 	story_run_ms(world, 2000);
 	story_write(world, 1, REGION(6));
