@@ -109,7 +109,7 @@ def start_read(node: Node, path: str) -> Handle:
 
 @scenario(disks=DISKS, tags=TAGS)
 def outdated_devices_are_not_read(lab: Lab) -> None:
-    """A node was away when the first leg was replaced, and starts with its former table: it reads nothing with that."""
+    """A node has loaded its table before the first leg was replaced, and resumes it afterwards: it reads nothing with that."""
     args = "--replace-legs off"
     fill_legs(lab, ("leg0", "leg1", "leg2"))
     start_daemons(lab, args)
@@ -118,12 +118,15 @@ def outdated_devices_are_not_read(lab: Lab) -> None:
     node = lab[3]
     former_line = node.mirror_line(mirror.uuid, **mirror.options)
     mirror.remove_on(node)
+    node.run("dmsetup create --noudevsync --notable m")
+    node.dm_reload("m", former_line)
     others = ClusterMirror(lab, nodes=lab.nodes[:2], **mirror.options)
     others.reload(flush=False, legs=("leg1", "leg2"), words=["sync", "devices:2"])
     others.wait_in_sync()
     lab[1].run(f"dd if=/dev/urandom of={mirror.path} bs=4k count=1 oflag=direct")
 
-    node.dm_create("m", former_line)
+    node.dm_resume("m")
+    node.run("dmsetup mknodes m")
     wait_until(lambda: "suspended until" in mirror.status(node)["reason"], "the outdated table is suspended")
     assert "SUSPENDED" in node.run("dmsetup info m").out
     assert "suspended until" in node.clogctl_run("status").out
