@@ -197,7 +197,7 @@ def shared_multipath_device_hangs(lab: Lab) -> None:
     await_more_writes(loads, SOME_WRITES)
     wait_queueing(lab.nodes, [disk.name])
     disk.regain_path()
-    wait_well(mirrors[0], 10)
+    wait_well(mirrors[0])
     stop_loads(loads)
     for mirror in mirrors:
         mirror.assert_equal_legs()
