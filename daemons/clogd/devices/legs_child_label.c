@@ -165,10 +165,10 @@ static void judge(struct look *look, uint16_t places)
 }
 
 /*
- * Writes wait until the failing leg is dropped, and labels can be read afterwards. A node that does not have the present legs
+ * Writes wait until the failing leg is dropped, and labels can be read afterwards. A node that does not use the present legs
  * yet may not get one dropped, and has to find its disk.
  */
-static bool is_urgent(const struct look *look, uint32_t table_id)
+static bool is_urgent(const struct look *look, const struct legs_mirror *mirror)
 {
 	const struct legs_request *request = look->request;
 	bool any_fails = false;
@@ -182,8 +182,8 @@ static bool is_urgent(const struct look *look, uint32_t table_id)
 		else if (request->has_layout ? legs_is_complete(&request->layout, place) : !place)
 			can_go_on = true;
 	}
-	return any_fails && can_go_on &&
-	       (!request->has_layout || request->layout.devices_id == table_id);
+	return any_fails && can_go_on && !mirror->is_suspended &&
+	       (!request->has_layout || request->layout.devices_id == mirror->live.devices_id);
 }
 
 uint16_t legs_child_judge_labels(const struct legs_request *request,
@@ -211,7 +211,7 @@ uint16_t legs_child_judge_labels(const struct legs_request *request,
 	look->list = &mirror->disks.list;
 	look->findings = findings;
 	look->in_use = in_use;
-	if (!is_urgent(look, mirror->live.devices_id))
+	if (!is_urgent(look, mirror))
 		judge(look, places);
 	replaced = look->replaced;
 	free(look);

@@ -159,6 +159,7 @@ int legs_child_look(const struct legs_request *request)
 	struct legs_disks disks;
 	char obstacles[DISK_PLACES + 1] = "";
 	struct legs_places places;
+	struct dm_state state;
 	uint16_t failing;
 	uint16_t silent = 0;
 	uint16_t displaced;
@@ -169,6 +170,7 @@ int legs_child_look(const struct legs_request *request)
 
 	if (error || legs_child_remove_abandoned(mirror.name))
 		return error;
+	mirror.is_suspended = dm_table_state(mirror.name, &state) == 0 && state.suspended;
 	places = find_places(request, &mirror);
 	legs_disks_find(request->uuid, mirror.names.user, &mirror.configured, &places, &disks);
 	probe_disks(request, &mirror, &disks, places.live | places.agreed, findings);

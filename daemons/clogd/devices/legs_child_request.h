@@ -27,7 +27,8 @@ struct legs_mirror {
 	struct legs_names names;
 	bool is_split;
 	bool is_labelled; /* as its table says, which an adopted mirror's does from its next start */
-	const char *name; /* of the device that is the mirror: names.user or names.write */
+	bool is_suspended; /* the mirror target; only a look fills this in */
+	const char *name;  /* of the device that is the mirror: names.user or names.write */
 	struct dm_table table;
 	struct mirror_line live;
 	struct dm_table configured_table;

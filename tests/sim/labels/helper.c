@@ -49,7 +49,7 @@ void helper_catch_up(void)
 }
 
 void helper_judge_labels(const struct legs_layout *layout, uint16_t in_use, uint16_t offline,
-			 struct legs_sight *sight)
+			 bool is_suspended, struct legs_sight *sight)
 {
 	struct legs_mirror *mirror = process_new(1, sizeof(*mirror));
 	struct legs_request request = request_for(layout);
@@ -58,6 +58,7 @@ void helper_judge_labels(const struct legs_layout *layout, uint16_t in_use, uint
 	request.offline = offline;
 	mirror->disks.list = sight->disks;
 	mirror->live.devices_id = sight->table_id;
+	mirror->is_suspended = is_suspended;
 	for (uint8_t place = 0; place < DISK_PLACES; place++)
 		findings[place] = (struct legs_finding){.works = !(sight->failing & ~offline &
 								   PLACE_BIT(place)),

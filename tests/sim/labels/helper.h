@@ -17,7 +17,7 @@ void helper_advance_labels(void);
 void helper_catch_up(void);
 /* Corrects what the probes have found. `layout` without legs: none was given. */
 void helper_judge_labels(const struct legs_layout *layout, uint16_t in_use, uint16_t offline,
-			 struct legs_sight *sight);
+			 bool is_suspended, struct legs_sight *sight);
 /* For a vote: gives this node a device for a new disk or log area (san.h). False: its label cannot be read. */
 bool helper_attach(uint32_t disk);
 /* As daemons/clogd/runtime/tending.c, after a look. Returns when nothing is due any more. */

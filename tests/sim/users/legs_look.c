@@ -195,7 +195,8 @@ static void look_at_labels(const struct command *command, const struct mapped_de
 	for (uint32_t i = 0; i < device->live->leg_count; i++)
 		live |= place_bit(device->live, i, definition);
 	helper_judge_labels(&layout, live | legs_places_in_use(&layout),
-			    command->daemon->looked_offline[command->index], sight);
+			    command->daemon->looked_offline[command->index], device->suspended,
+			    sight);
 	if (device->live && needs_other_reads(device, &layout, (failing | sight->failing) & live))
 		sight->is_changing = true;
 }
