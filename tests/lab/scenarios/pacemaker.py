@@ -363,7 +363,7 @@ class AgentMirror(ClusterMirror):
         super().__init__(lab, NAME, UUID)
         fill_legs(lab, ["leg0", "leg1", "leg2"])
         lab.each(lambda node: node.install_agents())
-        lab.each(lambda node: node.start_clogd())
+        lab.each(lambda node: node.start_clogd(env=KEPT))
         self.act(lab.nodes, "start", "leg1")
         self.wait_in_sync()
         self.stripes = stripes_for(lab, self.path, 2, at_mb=lambda ident: 4 * (ident - 1))
@@ -441,7 +441,7 @@ def legs_are_changed_while_all_daemons_die(lab: Lab) -> None:
     time.sleep(WOULD_HAVE_BEGUN_S)
     for node in lab.nodes:
         node.kill_clogd(SIGKILL)
-    lab.each(lambda node: node.start_clogd())
+    lab.each(lambda node: node.start_clogd(env=KEPT))
     change.wait(2 * CHANGE_S)
     mirror.ends_on("leg2")
 
