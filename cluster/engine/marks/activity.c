@@ -207,10 +207,11 @@ static void refuse_mark(struct engine *engine, struct locallog *log,
 			const struct ulog_request *request)
 {
 	if (!log->active->needs_table)
-		node_report(engine, REPORT_NOTICE,
-			    "%s: a write has waited too long for another node's resync: reloading "
-			    "the table",
-			    node_log_name(log->uuid));
+		node_report(
+			engine, REPORT_NOTICE,
+			"%s: a write cannot wait any longer for another node's resync: reloading "
+			"the table",
+			node_log_name(log->uuid));
 	log->active->needs_table = true;
 	marks_miss_held(engine, log);
 	reply_error(engine, request, -EIO);
