@@ -481,7 +481,10 @@ static void tell_write_during_first_copy(struct world *world)
 {
 	world_start(world);
 	run_start_checks(world);
-	story_run_ms(world, 8000);
+	/* Only then do writes not wait for the copy. */
+	STORY_AWAIT(world,
+		    story_is_running(world, 3) && story_device(world, 3)->live->reads_pass_by);
+	story_run_ms(world, 2000);
 	for (uint32_t region = 0; region < 32; region++)
 		if (story_is_copying(world, 1, region) || story_is_copying(world, 2, region))
 			for (uint32_t i = 0; i < BLOCKS_PER_REGION; i++)
