@@ -181,7 +181,7 @@ def labelled_leg_is_rolled_back_after_a_crash(lab: Lab) -> None:
     lab.power_off()
     lab.disks.write("leg0", 0, snapshot)
     lab.boot()
-    start_daemons_anew(lab, lasting_state, SOON)
+    lab.each(lambda node: start_daemon(node, lasting_state, SOON))
     connect_all(lab, LEGS)
     assert "rolled back" in mirror.up()
     lab.each(mirror.verify)
