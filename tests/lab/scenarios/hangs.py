@@ -182,6 +182,8 @@ def shared_multipath_device_hangs(lab: Lab) -> None:
     wait_hanging(mirrors[1], {1: [1, 2]}, "no other leg can take over")
     assert leg_of(mirrors[0], lab[1], 1)["state"] == "in use"
     disk.regain_path()
+    # A node whose path is not back yet may give the disk up as soon as the second mirror can do without it.
+    wait_until(lambda: all("no disk in use hangs any more" in node.clogd_log() for node in lab.nodes), "the paths are back")
     lab[1].clogctl("leg", "m1", "return", "2")
     wait_well(mirrors[1])
 
