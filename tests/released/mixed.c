@@ -171,6 +171,23 @@ static void spare_disks(struct settings *settings)
 		settings->fault_weights[accidents[i]] = 0;
 }
 
+/*
+ * With replace-legs = off they ignore the saved record, and start from a first leg that lacks data. So docs/upgrade.md has all
+ * legs complete before a node goes back to them.
+ */
+static void excuse_ignored_record(const struct released *released)
+{
+	const struct daemon *daemon = released->ports.context;
+
+	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++) {
+		const struct legs_entry entry = store_heard_entry(daemon->node, i);
+
+		if (RELEASED_NUMBER <= 2 && released->settings.leaves_legs_alone && entry.epoch &&
+		    !legs_is_complete(&entry.layout, 0))
+			exposure_to_old_release(daemon->world);
+	}
+}
+
 /* --- the first three releases --- */
 
 /* Bits: the nodes that have had a released daemon in this run. */
@@ -207,6 +224,7 @@ bool mixed_starts_released(const struct engine_settings *settings)
 
 void mixed_view(struct released *released, const struct view *view)
 {
+	excuse_ignored_record(released);
 	for (size_t i = 0; i < view->change_count; i++)
 		if (view->changes[i].change == VIEW_JOINED && view->changes[i].with_ring)
 			nodelist_add(&released->merged, view->changes[i].node);
