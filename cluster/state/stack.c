@@ -240,7 +240,10 @@ static struct stack_step resume_reads(const struct stack_observed *observed)
 	return step;
 }
 
-/* The lower devices are loaded first, because the top one's table names them. */
+/*
+ * The lower devices are loaded first, because the top one's table names them. The mirror target comes before the read device:
+ * if an earlier daemon's helper loads outdated legs, only the mirror target shows that, or is refused.
+ */
 static struct stack_step prepare_split(const struct stack_wanted *wanted,
 				       const struct stack_observed *observed)
 {
@@ -248,10 +251,10 @@ static struct stack_step prepare_split(const struct stack_wanted *wanted,
 
 	if (stack_is_split(observed) && has_loaded(top) && !has_foreign_table(observed))
 		return step_of(STACK_CLEAR, STACK_TOP);
-	if (!wanted->is_reload && !observed->devices[STACK_READ].was_loaded)
-		return load(observed, STACK_READ, STACK_READS);
 	if (!observed->devices[STACK_WRITE].was_loaded)
 		return load(observed, STACK_WRITE, STACK_MIRROR);
+	if (!wanted->is_reload && !observed->devices[STACK_READ].was_loaded)
+		return load(observed, STACK_READ, STACK_READS);
 	if (!stack_is_split(observed) && !top->was_loaded)
 		return load(observed, STACK_TOP, STACK_DELAY);
 	for (enum stack_role role = STACK_TOP; role < STACK_ROLES; role++) {

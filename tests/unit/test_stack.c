@@ -33,9 +33,9 @@ static const struct legs_layout without_log = {9, .count = 2, .complete = 2, .pl
 /* Loaded and suspended for the layout `resyncing`. */
 #define LOWER_PREPARED  STOPPED(.live = LINEAR, .loaded = LINEAR), STOPPED(.live = MIRROR(5), .loaded = MIRROR(7))
 
-#define SPLIT_STEPS     "create read, load read, create write, load write, load top, suspend top, barrier"
+#define SPLIT_STEPS     "create write, load write, create read, load read, load top, suspend top, barrier"
 #define SPLIT_RESUMES   "resume write, resume read, resume top, done"
-#define LOWER_STEPS     "load read, load write, suspend read, suspend write, barrier"
+#define LOWER_STEPS     "load write, load read, suspend read, suspend write, barrier"
 #define LOWER_RESUMES   "resume write, resume read, done"
 #define ONLY_READS      "load read, resume read, done"
 #define JOIN_RESUMES    "resume top, remove write, remove read, done"
@@ -129,12 +129,12 @@ static const struct example {
 	{"a left-over mirror is open", {.devices = {DEVICE(.live = LONGER), LOWER(7)}}, &resyncing,
 	 "remove write, error", NULL, STACK_REMOVE, -EBUSY},
 	{"a left-over read device is open", {.devices = {DEVICE(.live = MIRROR(1)), DEVICE(.live = LINEAR)}}, &one_leg,
-	 "remove read, load read, create write, load write, load top, suspend top, suspend read, barrier", SPLIT_RESUMES,
+	 "remove read, create write, load write, load read, load top, suspend top, suspend read, barrier", SPLIT_RESUMES,
 	 STACK_REMOVE, -EBUSY},
 	{"removed by hand", {.devices = {{0}, LOWER(7)}}, &whole, .first_half = "remove write, remove read, gone"},
 	{"a leg fails during the join",
 	 {.devices = {STOPPED(.live = DELAY, .loaded = MIRROR(1)), DEVICE(.live = LINEAR), STOPPED(.live = MIRROR(7))}, .is_changing = true},
-	 &one_leg, "clear top, load read, load write, suspend read, barrier", .second_half = SPLIT_RESUMES},
+	 &one_leg, "clear top, load write, load read, suspend read, barrier", .second_half = SPLIT_RESUMES},
 };
 /* clang-format on */
 
