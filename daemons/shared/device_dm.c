@@ -108,6 +108,12 @@ static int read_log(struct device_entry *entry)
 	return error;
 }
 
+static void append(struct device_list *list, const struct device_entry *entry)
+{
+	list->entries = memory_resize(list->entries, (list->count + 1) * sizeof(*entry));
+	list->entries[list->count++] = *entry;
+}
+
 static void add_entry(struct device_list *list, const struct dm_names *device)
 {
 	struct device_entry entry = {
@@ -118,8 +124,7 @@ static void add_entry(struct device_list *list, const struct dm_names *device)
 	if (read_log(&entry))
 		return;
 	(void)snprintf(entry.name, sizeof(entry.name), "%s", device->name);
-	list->entries = memory_resize(list->entries, (list->count + 1) * sizeof(entry));
-	list->entries[list->count++] = entry;
+	append(list, &entry);
 }
 
 int device_dm_scan(struct device_list *list)
@@ -141,26 +146,58 @@ int device_dm_scan(struct device_list *list)
 	return error;
 }
 
-static bool guess_device(const char *uuid, struct device_entry *entry)
+static bool is_plain(const char *name)
 {
-	const char *dash = strchr(uuid, '-');
+	return !name[strspn(name, PLAIN_LETTERS)];
+}
+
+/* False: there is no such device, or it has no log of clogd's. */
+static bool read_named(const char *name, const char *suffix, struct device_entry *entry)
+{
 	struct dm_task *task;
 	struct dm_info info;
 	bool is_found;
 
-	if (dash != uuid + LABELLED_UUID_DIGITS || uuid[strspn(uuid, PLAIN_LETTERS)] ||
-	    snprintf(entry->name, sizeof(entry->name), "%s" LEGS_WRITE_SUFFIX, dash + 1) >=
-		    (int)sizeof(entry->name))
+	if (snprintf(entry->name, sizeof(entry->name), "%s%s", name, suffix) >=
+	    (int)sizeof(entry->name))
 		return false;
 	task = dm_call_by_name(DM_DEVICE_TABLE, entry->name);
 	is_found = dm_call_run(task) == 0 && dm_task_get_info(task, &info) && info.exists &&
-		   find_log(task, entry) && strcmp(entry->uuid, uuid) == 0;
+		   find_log(task, entry);
 	if (is_found) {
 		entry->major_number = info.major;
 		entry->minor_number = info.minor;
 	}
 	dm_call_free(task);
 	return is_found;
+}
+
+int device_dm_scan_named(char *const *names, struct device_list *list)
+{
+	for (char *const *name = names; *name; name++)
+		if (!is_plain(*name))
+			return device_dm_scan(list);
+	for (; *names; names++) {
+		struct device_entry entry = {0};
+		char top[DEVICE_NAME_SIZE];
+
+		(void)snprintf(top, sizeof(top), "%s", *names);
+		legs_cut_suffix(top);
+		if (read_named(top, "", &entry))
+			append(list, &entry);
+		if (read_named(top, LEGS_WRITE_SUFFIX, &entry))
+			append(list, &entry);
+	}
+	device_list_sort(list);
+	return 0;
+}
+
+static bool guess_device(const char *uuid, struct device_entry *entry)
+{
+	const char *dash = strchr(uuid, '-');
+
+	return dash == uuid + LABELLED_UUID_DIGITS && is_plain(uuid) &&
+	       read_named(dash + 1, LEGS_WRITE_SUFFIX, entry) && strcmp(entry->uuid, uuid) == 0;
 }
 
 /* A labelled mirror that is being stopped: its top device is removed first, and the mirror target is no longer listed. */

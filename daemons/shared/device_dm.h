@@ -35,6 +35,11 @@ void device_dm_init(void);
 
 /* All such devices. Fills an empty list; 0 or a negative errno. */
 int device_dm_scan(struct device_list *list);
+/*
+ * The same, but it need only have the mirrors that have or had a device with one of these names, which end with NULL and are
+ * spelled as in the kernel. Any of the three devices of a split mirror (legs_plan.h) stands for that mirror.
+ */
+int device_dm_scan_named(char *const *names, struct device_list *list);
 /* The UUID that "clogctl create" gives a mirror is so many digits, a dash, and its name. */
 #define LABELLED_UUID_DIGITS 8
 /* A device that has this log; -ENOENT: there is none. It reads all devices, unless the UUID tells the name. */

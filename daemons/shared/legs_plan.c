@@ -5,19 +5,19 @@
 #include <stdio.h>
 #include <string.h>
 
-static bool has_suffix(const char *name, size_t length)
+static bool has_suffix(const char *name, const char *suffix)
 {
-	size_t suffix = strlen(LEGS_WRITE_SUFFIX);
+	size_t length = strlen(name);
 
-	return length > suffix && strcmp(name + length - suffix, LEGS_WRITE_SUFFIX) == 0;
+	return length > strlen(suffix) && strcmp(name + length - strlen(suffix), suffix) == 0;
 }
 
 void legs_cut_suffix(char *name)
 {
-	size_t length = strlen(name);
-
-	if (has_suffix(name, length))
-		name[length - strlen(LEGS_WRITE_SUFFIX)] = '\0';
+	if (has_suffix(name, LEGS_WRITE_SUFFIX))
+		name[strlen(name) - strlen(LEGS_WRITE_SUFFIX)] = '\0';
+	else if (has_suffix(name, LEGS_READ_SUFFIX))
+		name[strlen(name) - strlen(LEGS_READ_SUFFIX)] = '\0';
 }
 
 int legs_names_of(const char *mirror, struct legs_names *names, bool *is_split)
@@ -25,7 +25,7 @@ int legs_names_of(const char *mirror, struct legs_names *names, bool *is_split)
 	size_t length = strlen(mirror);
 	size_t suffix = strlen(LEGS_WRITE_SUFFIX);
 
-	*is_split = has_suffix(mirror, length);
+	*is_split = has_suffix(mirror, LEGS_WRITE_SUFFIX);
 	if (*is_split)
 		length -= suffix;
 	if (length + suffix >= DEVICE_NAME_SIZE)

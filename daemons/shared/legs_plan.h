@@ -37,7 +37,7 @@ struct legs_names {
  * -ENAMETOOLONG: they would be too long for device-mapper.
  */
 int legs_names_of(const char *mirror, struct legs_names *names, bool *is_split);
-/* Turns the name of a split mirror's lower device into that of its top device. */
+/* Turns the name of one of a split mirror's lower devices into that of its top device. */
 void legs_cut_suffix(char *name);
 
 #endif

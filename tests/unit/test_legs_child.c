@@ -315,8 +315,9 @@ void legs_child_choose(const struct disk_roots *roots, const struct legs_request
 
 const struct disk_roots DISK_ROOTS;
 
-int legs_child_errors(void)
+int legs_child_errors(char *const *names)
 {
+	(void)names;
 	return -ENOSYS;
 }
 

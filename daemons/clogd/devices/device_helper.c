@@ -174,14 +174,12 @@ int device_helper_list(struct device_list *list)
 
 /* --- legs --- */
 
-#define WORDS_MAX 16
-
 int device_helper_ask(const char *const *words, void *into,
 		      void (*take)(void *into, const char *line))
 {
-	char *arguments[WORDS_MAX + 3] = {MY_NAME, DEVICE_HELPER_OPTION};
+	char *arguments[DEVICE_HELPER_WORDS_MAX + 3] = {MY_NAME, DEVICE_HELPER_OPTION};
 
-	for (size_t i = 0; i < WORDS_MAX && words[i]; i++)
+	for (size_t i = 0; i < DEVICE_HELPER_WORDS_MAX && words[i]; i++)
 		arguments[2 + i] = (char *)(uintptr_t)words[i];
 	return run_and_read(arguments, into, take);
 }

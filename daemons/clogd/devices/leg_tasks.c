@@ -193,63 +193,6 @@ void leg_tasks_start(const struct leg_tasks *tasks, enum leg_task what, const ch
 				       &task->work);
 }
 
-/* --- errors --- */
-
-struct scan {
-	struct work work; /* first */
-	struct lane lane;
-	struct leg_tasks *tasks;
-	struct device_list found; /* only uuids */
-};
-
-static void take_uuid(void *into, const char *line)
-{
-	struct device_list *list = into;
-	struct device_entry entry = {0};
-
-	if (sscanf(line, "%128s", entry.uuid) != 1)
-		return;
-	list->entries = memory_resize(list->entries, (list->count + 1) * sizeof(entry));
-	list->entries[list->count++] = entry;
-}
-
-static void run_scan(struct work *work)
-{
-	struct scan *scan = (struct scan *)work;
-	const char *words[] = {LEGS_CHILD_ERRORS, NULL};
-
-	(void)device_helper_ask(words, &scan->found, take_uuid);
-}
-
-static void done_scan(struct work *work)
-{
-	struct scan *scan = (struct scan *)work;
-	struct leg_tasks *tasks = scan->tasks;
-
-	for (size_t i = 0; i < scan->found.count; i++)
-		tasks->failed(tasks->context, scan->found.entries[i].uuid);
-	device_list_free(&scan->found);
-	free(scan);
-	tasks->scanning = false;
-	if (tasks->scan_again)
-		leg_tasks_find_errors(tasks);
-}
-
-void leg_tasks_find_errors(struct leg_tasks *tasks)
-{
-	struct scan *scan;
-
-	tasks->scan_again = tasks->scanning;
-	if (tasks->scanning)
-		return;
-	tasks->scanning = true;
-	scan = memory_new(1, sizeof(*scan));
-	scan->tasks = tasks;
-	scan->work.run = run_scan;
-	scan->work.done = done_scan;
-	workers_submit(tasks->workers, &scan->lane, &scan->work);
-}
-
 /* --- replacements that nobody ends --- */
 
 struct ending {

@@ -31,9 +31,6 @@ struct leg_tasks {
 	void (*advanced)(void *context, const char *uuid);
 	/* Before an answer that tells of disks: which devices they are. */
 	void (*located)(void *context, const char *uuid, const struct disk_devices *disks);
-	/* The kernel has had errors of a leg of that mirror. */
-	void (*failed)(void *context, const char *uuid);
-	bool scanning, scan_again; /* private; initially false */
 };
 
 enum leg_task { LEG_IDENTIFY, LEG_LOOK, LEG_CHANGE, LEG_USE, LEG_ADVANCE };
@@ -44,8 +41,6 @@ enum leg_task { LEG_IDENTIFY, LEG_LOOK, LEG_CHANGE, LEG_USE, LEG_ADVANCE };
  */
 void leg_tasks_start(const struct leg_tasks *tasks, enum leg_task what, const char *uuid,
 		     uint32_t configured_id, const struct legs_layout *layout, uint16_t offline);
-/* Looks for mirrors with errors, or left in the middle of a change; `failed` is called for each. */
-void leg_tasks_find_errors(struct leg_tasks *tasks);
 /* Resumes a mirror that a killed command has left suspended (replace_note.h), and says so. No answer. */
 void leg_tasks_end_replacement(struct leg_tasks *tasks, const char *name,
 			       struct replace_cluster cluster);

@@ -90,8 +90,8 @@ int legs_child_main(int argc, char **argv)
 	if (argc < 3 || strncmp(argv[2], LEGS_CHILD_PREFIX, strlen(LEGS_CHILD_PREFIX)) != 0)
 		return device_child_main(argc, argv);
 	device_dm_init();
-	if (argc == 3 && strcmp(argv[2], LEGS_CHILD_ERRORS) == 0)
-		return -legs_child_errors();
+	if (strcmp(argv[2], LEGS_CHILD_ERRORS) == 0)
+		return -legs_child_errors(argv + 3);
 	if (argc == 4 && strcmp(argv[2], LEGS_CHILD_TEND) == 0)
 		return -legs_child_tend(argv[3]);
 	if (argc == 5 && strcmp(argv[2], LEGS_CHILD_END) == 0)

@@ -18,9 +18,9 @@
 #define LEGS_CHILD_CHANGE  "legs-change" /* the same; prints the id that is ready, 0: it is in use */
 #define LEGS_CHILD_USE     "legs-use"    /* the same */
 #define LEGS_CHILD_ADVANCE "legs-advance" /* the same; as legs_child_advance_labels() */
-#define LEGS_CHILD_ERRORS \
-	"legs-errors" /* nothing; prints the uuids of mirrors whose kernel had errors of a leg */
-#define LEGS_CHILD_TEND "legs-tend" /* UUID; as legs_child_tend() */
+/* Names of devices, or none for all; prints the uuids of their mirrors whose kernel had errors of a leg. */
+#define LEGS_CHILD_ERRORS "legs-errors"
+#define LEGS_CHILD_TEND   "legs-tend" /* UUID; as legs_child_tend() */
 #define LEGS_CHILD_END \
 	"legs-end" /* NAME CHANGEOVERS:ID; ends what replace_note.h tells of, and prints the device-set number */
 

@@ -217,10 +217,10 @@ static bool had_errors(const char *name)
  * Lists the mirrors that have a leg with any status but A (alive), because the kernel may hold writes even after a transient
  * error. Also those that an earlier daemon has suspended in order to change their legs.
  */
-int legs_child_errors(void)
+int legs_child_errors(char *const *names)
 {
 	struct device_list list = {0};
-	int error = device_dm_scan(&list);
+	int error = *names ? device_dm_scan_named(names, &list) : device_dm_scan(&list);
 
 	for (size_t i = 0; i < list.count; i++)
 		if (!legs_child_remove_abandoned(list.entries[i].name) &&

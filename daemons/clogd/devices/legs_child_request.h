@@ -82,7 +82,7 @@ void legs_child_print_disks(const struct disk_devices *disks, uint16_t unusable)
 /* --- what the helper is called for (legs_child.h); each 0 or a negative errno --- */
 int legs_child_look(const struct legs_request *request);
 int legs_child_identify(const struct legs_request *request);
-int legs_child_errors(void);
+int legs_child_errors(char *const *names); /* ended by NULL */
 int legs_child_change(const struct legs_request *request);
 int legs_child_use(const struct legs_request *request);
 

@@ -264,8 +264,13 @@ void legs_link_init(struct runtime *runtime)
 		.seen = seen,
 		.changed = changed,
 		.advanced = advanced,
-		.failed = failed,
 	};
+	runtime->error_watch = error_watch_new(&(struct error_watch_settings){
+		.workers = runtime->workers,
+		.control = runtime->dm_events,
+		.context = runtime,
+		.failed = failed,
+	});
 }
 
 static void recall(void *context, const char *uuid, const void *bytes, size_t size)

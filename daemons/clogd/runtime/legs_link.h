@@ -10,7 +10,7 @@ struct runtime;
 
 /* Fills the ports that are about legs. `runtime->legs` is ready before the first is called. */
 void legs_link_ports(struct engine_ports *ports);
-/* The settings of `runtime->legs`. */
+/* Sets up `runtime->legs`, and `runtime->error_watch` on `runtime->dm_events`. */
 void legs_link_init(struct runtime *runtime);
 /* What earlier daemons of this node kept, for the engine and for the status; before any input to the engine. */
 void legs_link_recall(struct runtime *runtime);

@@ -94,7 +94,7 @@ static void recall_interrupted(void *context, const char *uuid, const uint32_t *
 
 static void find_errors_late(void *context)
 {
-	leg_tasks_find_errors(&((struct runtime *)context)->legs);
+	error_watch_check_all(((struct runtime *)context)->error_watch);
 }
 
 /*
@@ -106,7 +106,7 @@ static void find_errors_of_before(struct runtime *runtime)
 	qb_loop_timer_handle ignored;
 
 	if (table_cache_any_changing())
-		leg_tasks_find_errors(&runtime->legs);
+		error_watch_check_all(runtime->error_watch);
 	else
 		(void)qb_loop_timer_add(runtime->loop, QB_LOOP_LOW, RECONNECTED_NS, runtime,
 					find_errors_late, &ignored);
@@ -207,7 +207,7 @@ static int32_t on_dm_event(int32_t descriptor, int32_t events, void *data)
 	dm_events_take(descriptor);
 	hang_watch_event(runtime->hang_watch);
 	if (runtime->engine)
-		leg_tasks_find_errors(&runtime->legs);
+		error_watch_event(runtime->error_watch);
 	return 0;
 }
 
@@ -255,9 +255,9 @@ static int open_disks(struct runtime *runtime)
 	if (!runtime->blockio)
 		return -errno;
 	runtime->devices = devices_new(&devices);
+	runtime->dm_events = dm_events_open();
 	legs_link_init(runtime);
 	hangs_link_init(runtime);
-	runtime->dm_events = dm_events_open();
 	error = watch(runtime, runtime->dm_events, on_dm_event);
 	if (error)
 		return error;
@@ -361,10 +361,11 @@ static void close_all(struct runtime *runtime)
 		engine_free(runtime->engine);
 	devices_free(runtime->devices);
 	leg_flush_free(&runtime->leg_flush);
-	if (runtime->dm_events > 0)
-		close(runtime->dm_events);
 	blockio_free(runtime->blockio);
 	workers_free(runtime->workers);
+	error_watch_free(runtime->error_watch);
+	if (runtime->dm_events > 0)
+		close(runtime->dm_events);
 	hang_watch_free(runtime->hang_watch);
 	leg_saves_free(runtime->leg_saves);
 	if (runtime->timer > 0)

@@ -10,6 +10,7 @@
 #include "daemons/clogd/control/ctl_server.h"
 #include "daemons/clogd/control/outages.h"
 #include "daemons/clogd/devices/device.h"
+#include "daemons/clogd/devices/error_watch.h"
 #include "daemons/clogd/devices/hang_watch.h"
 #include "daemons/clogd/devices/leg_flush.h"
 #include "daemons/clogd/devices/leg_tasks.h"
@@ -35,9 +36,10 @@ struct runtime {
 	struct leg_saves *leg_saves; /* owned */
 	struct leg_tasks legs;
 	struct leg_flush leg_flush;
-	struct hang_watch *hang_watch; /* owned */
-	int dm_events;                 /* -1: none */
-	uint64_t dm_event_count;       /* that were taken */
+	struct error_watch *error_watch; /* owned */
+	struct hang_watch *hang_watch;   /* owned */
+	int dm_events;                   /* -1: none */
+	uint64_t dm_event_count;         /* that were taken */
 	struct group *group;
 	struct netlink *netlink; /* NULL until the node's id is known, and once stopping is done */
 	struct engine *engine;   /* likewise */

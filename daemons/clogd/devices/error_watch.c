@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemons/clogd/devices/error_watch.h"
+
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/memory.h"
+#include "daemons/clogd/devices/device_helper.h"
+#include "daemons/clogd/devices/event_counts.h"
+#include "daemons/clogd/devices/legs_child.h"
+
+/* With more devices than the helper takes names, it checks all mirrors. */
+#define NAMES_MAX (DEVICE_HELPER_WORDS_MAX - 1)
+
+struct error_watch {
+	struct work work; /* first */
+	struct lane lane;
+	struct error_watch_settings settings;
+	bool is_busy;
+	bool wants_another, wants_all;
+
+	/* While it is busy, these are the worker's. */
+	bool checks_all;
+	struct event_counts checked; /* as they were before the last check that succeeded */
+	struct device_list found;    /* only uuids */
+};
+
+static void take_uuid(void *into, const char *line)
+{
+	struct device_list *list = into;
+	struct device_entry entry = {0};
+
+	if (sscanf(line, "%128s", entry.uuid) != 1)
+		return;
+	list->entries = memory_resize(list->entries, (list->count + 1) * sizeof(entry));
+	list->entries[list->count++] = entry;
+}
+
+static void run(struct work *work)
+{
+	struct error_watch *watch = (struct error_watch *)work;
+	const char *words[1 + NAMES_MAX + 1] = {LEGS_CHILD_ERRORS};
+	struct event_counts now = {0};
+	size_t count = event_counts_read(watch->settings.control, &now) || watch->checks_all
+			       ? SIZE_MAX
+			       : event_counts_compare(&watch->checked, &now, words + 1, NAMES_MAX);
+
+	if (count > NAMES_MAX)
+		words[1] = NULL;
+	if (count && device_helper_ask(words, &watch->found, take_uuid)) {
+		event_counts_free(&now);
+		return;
+	}
+	event_counts_free(&watch->checked);
+	watch->checked = now;
+}
+
+static void done(struct work *work)
+{
+	struct error_watch *watch = (struct error_watch *)work;
+
+	for (size_t i = 0; i < watch->found.count; i++)
+		watch->settings.failed(watch->settings.context, watch->found.entries[i].uuid);
+	device_list_free(&watch->found);
+	watch->is_busy = false;
+	if (watch->wants_another)
+		error_watch_event(watch);
+}
+
+void error_watch_event(struct error_watch *watch)
+{
+	watch->wants_another = watch->is_busy;
+	if (watch->is_busy)
+		return;
+	watch->is_busy = true;
+	watch->checks_all = watch->wants_all;
+	watch->wants_all = false;
+	watch->work = (struct work){.run = run, .done = done};
+	workers_submit(watch->settings.workers, &watch->lane, &watch->work);
+}
+
+void error_watch_check_all(struct error_watch *watch)
+{
+	watch->wants_all = true;
+	error_watch_event(watch);
+}
+
+struct error_watch *error_watch_new(const struct error_watch_settings *settings)
+{
+	struct error_watch *watch = memory_new(1, sizeof(*watch));
+
+	watch->settings = *settings;
+	return watch;
+}
+
+void error_watch_free(struct error_watch *watch)
+{
+	/* A thread that still waits for the helper keeps using it. */
+	if (!watch || watch->is_busy)
+		return;
+	event_counts_free(&watch->checked);
+	free(watch);
+}
