@@ -122,6 +122,22 @@ static void the_guard_ends_if_no_resume_ever_comes(void **state)
 	harness_end(harness);
 }
 
+/* Two threads of the kernel reconnect. The RESUME of one is lost, and repeated after 15 s. */
+static void the_guard_lasts_until_each_ctr_has_had_its_resume(void **state)
+{
+	struct harness *harness = restarted();
+
+	(void)state;
+	assert_int_equal(construct_again(harness), 0);
+	reconnect(harness);
+	harness_advance(harness, 15000);
+	assert_true(is_guarded(harness));
+	harness_resume(harness, NODE, LUID);
+	harness_advance(harness, 1500);
+	assert_false(is_guarded(harness));
+	harness_end(harness);
+}
+
 static void a_daemon_that_stops_leaves_the_guard_in_place(void **state)
 {
 	struct harness *harness = restarted();
@@ -214,6 +230,7 @@ int main(void)
 		cmocka_unit_test(the_guard_lasts_from_ctr_to_resume),
 		cmocka_unit_test(the_guard_lasts_while_resume_waits_for_quorum),
 		cmocka_unit_test(the_guard_ends_if_no_resume_ever_comes),
+		cmocka_unit_test(the_guard_lasts_until_each_ctr_has_had_its_resume),
 		cmocka_unit_test(a_daemon_that_stops_leaves_the_guard_in_place),
 		cmocka_unit_test(a_reconnect_that_cannot_be_guarded_has_to_try_again),
 		cmocka_unit_test(nothing_is_in_sync_when_an_interrupted_kernel_goes_on),

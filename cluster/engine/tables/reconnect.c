@@ -11,11 +11,12 @@
  * answer that came too late for its CTR, so that wait has an end, after 20 s.
  */
 #define ROUNDS_FOR_RESUME 40
-/* The answer to RESUME may have crossed its repetition, and another thread of the kernel may be reconnecting too. */
+/* The answer to RESUME may have crossed its repetition. */
 #define ROUNDS_AFTER_RESUME 2
 
 struct reconnect {
 	char uuid[ULOG_UUID_SIZE];
+	unsigned int resumes_due; /* each thread of the kernel reconnects by itself */
 	unsigned int rounds_left;
 };
 
@@ -36,6 +37,7 @@ bool reconnect_begin(struct engine *engine, const char *uuid)
 		ulog_uuid_copy(reconnect->uuid, uuid);
 		uuidmap_add(&engine->reconnects, reconnect->uuid, reconnect);
 	}
+	reconnect->resumes_due++;
 	reconnect->rounds_left = ROUNDS_FOR_RESUME;
 	return true;
 }
@@ -44,7 +46,11 @@ void reconnect_resumes(struct engine *engine, const char *uuid)
 {
 	struct reconnect *reconnect = uuidmap_find(&engine->reconnects, uuid);
 
-	if (reconnect)
+	if (!reconnect)
+		return;
+	if (reconnect->resumes_due)
+		reconnect->resumes_due--;
+	if (!reconnect->resumes_due)
 		reconnect->rounds_left = ROUNDS_AFTER_RESUME;
 }
 
