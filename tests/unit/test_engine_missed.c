@@ -133,10 +133,30 @@ static void a_log_device_that_refuses_writes_is_not_tried_again_at_once(void **s
 	cluster_end(harness);
 }
 
+static void the_same_if_the_server_does_not_use_the_mirror(void **state)
+{
+	struct harness *harness;
+
+	(void)state;
+	machines[2].has_cache = true;
+	harness = cluster_start(0, false);
+	cluster_start_mirror(harness, 2);
+	cluster_start_mirror(harness, 3);
+	cluster_wait_ms(harness, 5000);
+	assert_int_equal(machines[3].entry.epoch, 0);
+	assert_int_equal(machines[2].flushes, 1);
+	engine_legs_flushed(harness_node(harness, 2)->engine, harness->now_ms, HARNESS_UUID, 0);
+	cluster_wait_ms(harness, 1000);
+	assert_int_equal(machines[1].entry.layout.complete, 2);
+	assert_int_equal(machines[3].entry.layout.complete, 2);
+	cluster_end(harness);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_leg_is_complete_only_after_a_flush),
+		cmocka_unit_test(the_same_if_the_server_does_not_use_the_mirror),
 		cmocka_unit_test(missed_regions_survive_power_failures),
 		cmocka_unit_test(a_log_device_that_refuses_writes_is_not_tried_again_at_once),
 		cmocka_unit_test(without_labels_everything_is_copied),

@@ -23,6 +23,7 @@
 
 struct engine;
 struct instance;
+struct regionlog;
 
 /* --- a table, compared with the record --- */
 
@@ -136,6 +137,8 @@ bool legs_know_any(const struct engine *engine);
 /* The table is the agreed one, and has a leg that does not count as complete yet. */
 bool legs_are_being_filled(const struct engine *engine, const char *uuid,
 			   const struct logargs *table);
+/* This node flushes the legs after a resync, and declares them complete: the lowest one that uses the mirror. */
+bool legs_ends_resyncs(const struct engine *engine, const struct regionlog *state);
 /* clogd's helper is loading or resuming a table of the mirror on this node. */
 bool legs_are_being_changed(const struct engine *engine, const char *uuid);
 /* The mirror is longer than all tables that are attached, so no resync reaches its end. */

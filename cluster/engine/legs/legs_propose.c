@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The server collects the views of all nodes, asks decide.c, and proposes the change that results. */
+/*
+ * The server collects the views of all nodes, asks decide.c, and proposes the change that results. Only the end of a resync is
+ * proposed by a node that uses the mirror, because the legs have to be flushed first.
+ */
 #include "cluster/engine/legs/legs_internal.h"
 
 #include "cluster/engine/legs/legs.h"
@@ -147,10 +150,26 @@ static uint64_t next_decision_ms(const struct engine *engine, const struct legs_
 	return LEGS_NEVER;
 }
 
+static bool is_proposal_under_way(const struct engine *engine, const struct legs_watch *watch)
+{
+	return watch->proposal.sent_ms && engine->now_ms < watch->proposal.sent_ms + ORDERED_MS;
+}
+
 bool legs_may_propose(const struct engine *engine, const struct legs_watch *watch)
 {
-	return membership_is_server(engine->membership) &&
-	       (!watch->proposal.sent_ms || engine->now_ms >= watch->proposal.sent_ms + ORDERED_MS);
+	return membership_is_server(engine->membership) && !is_proposal_under_way(engine, watch);
+}
+
+/* Older daemons leave it to the server, even if that does not use the mirror. */
+bool legs_ends_resyncs(const struct engine *engine, const struct regionlog *state)
+{
+	if (!node_all_read(engine, OP_DISKS))
+		return membership_is_server(engine->membership);
+	for (size_t i = 0; i < state->node_count; i++)
+		if (state->nodes[i].attached && !state->nodes[i].absent &&
+		    !state->nodes[i].released)
+			return state->nodes[i].node == engine->settings.node;
+	return false;
 }
 
 void legs_proposal_sent(const struct engine *engine, struct legs_watch *watch)
@@ -244,13 +263,21 @@ static void add_spares(struct engine *engine, const struct legs_watch *watch,
 	legs_send_later(engine, watch->uuid, &entry);
 }
 
-/* A server that does not use the mirror cannot flush its legs. */
 static bool awaits_flush(const struct engine *engine, const char *uuid)
 {
 	const struct locallog *log = locallog_find(engine, uuid);
 
 	return engine->ports.flush_legs && log && log->active && !log->are_copies_flushed &&
 	       legs_are_being_filled(engine, uuid, &log->active->args);
+}
+
+static bool may_complete(const struct engine *engine, const struct regionlog *state,
+			 const struct legs_entry *change)
+{
+	/* Other tables would wait for the fencing, and all I/O with them. */
+	return legs_ends_resyncs(engine, state) && !awaits_flush(engine, state->uuid) &&
+	       (change->layout.devices_id == change->previous_id ||
+		unfenced_nodes(engine)->count == 0);
 }
 
 void legs_propose(struct engine *engine, struct legs_watch *watch)
@@ -274,7 +301,8 @@ void legs_propose(struct engine *engine, struct legs_watch *watch)
 		watch->decide_ms = engine->now_ms + LEGS_AGAIN_MS;
 		return;
 	}
-	if (!legs_may_propose(engine, watch))
+	if (is_proposal_under_way(engine, watch) ||
+	    !(membership_is_server(engine->membership) || legs_ends_resyncs(engine, state)))
 		return;
 	collect_views(engine, watch, state, &views);
 	if (views.count == 0)
@@ -307,6 +335,9 @@ void legs_propose(struct engine *engine, struct legs_watch *watch)
 		.view_count = views.count,
 	};
 	reason = legs_decide(&question, &change);
+	if (reason == LEGS_COMPLETE ? !may_complete(engine, state, &change)
+				    : !membership_is_server(engine->membership))
+		return;
 	if (reason == LEGS_NONE_WORKS && !watch->proposal.is_stuck)
 		node_report(engine, REPORT_ERROR,
 			    "%s: no leg with all data works: reads fail, and writes fail or wait",
@@ -322,12 +353,6 @@ void legs_propose(struct engine *engine, struct legs_watch *watch)
 		add_spares(engine, watch, record, views.configured);
 		return;
 	}
-	if (reason == LEGS_COMPLETE && awaits_flush(engine, watch->uuid))
-		return;
-	/* The new tables would wait for the fencing, and all I/O with them. */
-	if (reason == LEGS_COMPLETE && change.layout.devices_id != change.previous_id &&
-	    unfenced_nodes(engine)->count > 0)
-		return;
 	change.region_count = longest_table(state);
 	order_change(engine, watch, reason, &change);
 }

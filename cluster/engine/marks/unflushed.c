@@ -131,7 +131,7 @@ void unflushed_follow_resync(struct engine *engine, struct locallog *log)
 	const struct regionlog *state = locallog_state(engine, log);
 	struct unflushed *unflushed = &log->marks->unflushed;
 
-	if (!log->active || !state || !membership_is_server(engine->membership) ||
+	if (!log->active || !state || !legs_ends_resyncs(engine, state) ||
 	    !regionset_is_empty(state->unsynced) ||
 	    !legs_are_being_filled(engine, log->uuid, &log->active->args))
 		unflushed->copied_ms = 0;

@@ -186,7 +186,7 @@ struct locallog {
 	struct tables *tables;
 
 	uint64_t adopted_ms; /* when this node took over what the cluster says of it */
-	/* marks/unflushed.c, on the serving node: all is in sync, and a power failure cannot undo the copies. */
+	/* marks/unflushed.c, on the node that ends resyncs: all is in sync, and a power failure cannot undo the copies. */
 	bool are_copies_flushed;
 	uint64_t live_luid; /* livetable.c; 0: not known yet */
 
