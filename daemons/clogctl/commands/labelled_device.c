@@ -14,6 +14,7 @@
 #include "daemons/shared/dm.h"
 #include "daemons/shared/label_member.h"
 #include "daemons/shared/split_mirror.h"
+#include "daemons/shared/table_cache.h"
 
 #define AGAIN_MS 50
 #define OPEN_MS  5000  /* udev and clogd's probes open devices for a moment */
@@ -115,21 +116,25 @@ void labelled_device_put(struct table_request *request, uint8_t place, const cha
 
 /* --- removing it --- */
 
-/* As dmsetup does it: udev makes or removes the node if it runs, and else the library. */
-static int finish_with_udev(struct dm_task *task, bool is_set_up)
+/* As dmsetup does it: udev makes or removes the node if it runs, and else the library. Wait for udev with the cookie. */
+static int finish_with_udev(struct dm_task *task, uint32_t *cookie)
 {
-	uint32_t cookie = 0;
+	uint16_t flags;
 	int error;
 
 	dm_udev_set_sync_support(1);
-	error = dm_call_finish(
-		task, is_set_up && dm_task_set_cookie(task, &cookie,
-						      dm_udev_get_sync_support()
-							      ? DM_UDEV_DISABLE_LIBRARY_FALLBACK
-							      : 0));
-	(void)dm_udev_wait(cookie);
+	flags = dm_udev_get_sync_support() ? DM_UDEV_DISABLE_LIBRARY_FALLBACK : 0;
+	error = dm_call_finish(task, task && dm_task_set_cookie(task, cookie, flags));
+	dm_task_update_nodes();
 	dm_udev_set_sync_support(0);
 	return error;
+}
+
+static void await_udev(uint32_t cookie)
+{
+	dm_udev_set_sync_support(1);
+	(void)dm_udev_wait(cookie);
+	dm_udev_set_sync_support(0);
 }
 
 static int check_closed(const char *name)
@@ -146,9 +151,11 @@ bool labelled_device_is_open(const char *name)
 
 static int remove_top(const char *name)
 {
-	struct dm_task *task = dm_call_by_name(DM_DEVICE_REMOVE, name);
+	uint32_t cookie = 0;
+	int error = finish_with_udev(dm_call_by_name(DM_DEVICE_REMOVE, name), &cookie);
 
-	return finish_with_udev(task, task);
+	await_udev(cookie);
+	return error;
 }
 
 static int remove_if_there(int (*remove)(const char *name), const char *name)
@@ -209,21 +216,43 @@ static int load_stack(const struct legs_names *names, const struct dm_table *tab
 							    mirror_line_reserved_sectors(line));
 }
 
-static int resume_stack(const struct legs_names *names, const struct dm_table *table,
-			const struct mirror_line *line)
+/*
+ * Until clogd has accepted the table, other nodes may give up any of its legs. So reads wait, and the note makes clogd's helper
+ * resume them. clogd looks for it when it accepts a table, which may have happened just before the note was written.
+ */
+static bool leave_reads_to_clogd(const struct legs_names *names, const char *uuid)
+{
+	bool is_left;
+
+	if (split_mirror_is_accepted(names))
+		return false;
+	table_cache_set_changing(uuid, true);
+	is_left = !split_mirror_is_accepted(names);
+	if (!is_left)
+		table_cache_set_changing(uuid, false);
+	return is_left;
+}
+
+static int resume_stack(const struct legs_names *names, const char *uuid, uint32_t *cookie)
 {
 	struct dm_task *task;
 	int error = dm_table_resume(names->write, true);
 
-	/* The legs have changed meanwhile, so the other legs may no longer be complete. */
-	if (!error && !split_mirror_is_accepted(names))
-		error = split_mirror_load_reads(names, table->length_sectors, line->legs, 1);
 	if (!error)
 		error = dm_table_resume(names->read, true);
+	if (!error && leave_reads_to_clogd(names, uuid))
+		error = dm_table_suspend(names->read);
 	if (error)
 		return error;
 	task = dm_call_by_name(DM_DEVICE_RESUME, names->user);
-	return finish_with_udev(task, task);
+	return finish_with_udev(task, cookie);
+}
+
+static int check_resumed(const char *name)
+{
+	struct dm_state state;
+
+	return dm_table_state(name, &state) == 0 && state.suspended ? -EBUSY : 0;
 }
 
 int labelled_device_create(const char *name, const char *line, size_t readable)
@@ -231,6 +260,7 @@ int labelled_device_create(const char *name, const char *line, size_t readable)
 	struct dm_table table = {.type = "mirror"};
 	struct mirror_line parsed;
 	struct legs_names names;
+	uint32_t cookie = 0;
 	int length = 0;
 	int error;
 	int lock;
@@ -249,9 +279,12 @@ int labelled_device_create(const char *name, const char *line, size_t readable)
 	if (!error)
 		error = load_stack(&names, &table, &parsed, readable);
 	if (!error)
-		error = resume_stack(&names, &table, &parsed);
+		error = resume_stack(&names, parsed.uuid, &cookie);
 	if (error)
 		(void)remove_stack(&names);
 	close(lock);
+	/* udev reads the new device. */
+	if (repeat_while_busy(check_resumed, names.read, LOCK_MS) == 0)
+		await_udev(cookie);
 	return error;
 }

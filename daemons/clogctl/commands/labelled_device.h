@@ -23,8 +23,9 @@ void labelled_device_describe(const struct label_record *record, struct table_re
 /* `number` is borrowed. */
 void labelled_device_put(struct table_request *request, uint8_t place, const char *number);
 /*
- * Makes the three devices of a split mirror. `line`: of table_line(), whose first `readable` legs have all data. Returns when
- * udev has made the links of the top device. A failure leaves none of the three.
+ * Makes the three devices of a split mirror. `line`: of table_line(), whose first `readable` legs have all data. All I/O waits
+ * until clogd has accepted that table, or replaced it. Returns when udev has made the links of the top device, or when I/O
+ * has waited for 30 s. A failure leaves none of the three.
  */
 int labelled_device_create(const char *name, const char *line, size_t readable);
 

@@ -110,16 +110,23 @@ static void start(struct mapped_device *device, size_t readable)
 	for (uint32_t i = 0; i < reads.count; i++)
 		reads.legs[i] = mirror_set_leg(device->loaded, i);
 	device->reads.loaded = reads;
-	device->loaded->is_from_start = true;
 	if (device->mirror->legs.used == process_current()->used)
 		check_first_reads(device);
 	process_step();
 	mapped_device_resume(device, false);
 	redefine_follow_table(device);
 	process_step();
-	if (mirror_set_status(device->live))
-		device->reads.loaded.count = 1;
-	read_device_resume(device);
+	if (!mirror_set_status(device->live)) {
+		read_device_resume(device);
+		return;
+	}
+	device->has_new_legs = true;
+	device->reads.live = device->reads.loaded;
+	device->reads.loaded = (struct read_table){0};
+	if (!mirror_set_status(device->live)) {
+		device->has_new_legs = false;
+		read_device_resume(device);
+	}
 }
 
 int labelled_device_create(const char *name, const char *line, size_t readable)

@@ -147,6 +147,21 @@ static void tell_legs_change_at_resume(struct world *world)
 	run_converge(world);
 }
 
+/* Node 3 has loaded its first table, and its daemon has not accepted that yet. So nobody waits for it. */
+static void tell_legs_change_at_start(struct world *world)
+{
+	story_start_fenced(world);
+	story_reboot(world, 3);
+	STORY_AWAIT(world, story_device(world, 3) && story_device(world, 3)->loaded);
+	daemon_pause(world->nodes[3]->daemon, 8 * US_PER_S);
+	story_set_leg_offline(world, 1, 0, true);
+	story_run_ms(world, 3000);
+	story_write(world, 1, REGION(4));
+	story_wait(story_start_read(world, 3, REGION(4)), 20000);
+	story_set_leg_offline(world, 1, 0, false);
+	run_converge(world);
+}
+
 /* Node 3 has missed a change, and its mirror target is suspended while no daemon knows its table. Its reads go on. */
 static void tell_reads_outlive_suspend(struct world *world)
 {
@@ -596,6 +611,7 @@ const struct story label_stories[] = {
 	STORY(reads_spare_syncing_leg, "they never go to a leg that lacks data"),
 	STORY_WITH(legs_change_at_resume, "reads stay suspended beside a table that is refused",
 		   labelled_with_three_legs),
+	STORY(legs_change_at_start, "also beside the first table of a node"),
 	STORY(reads_outlive_suspend,
 	      "no leg is given up while only the mirror target is suspended"),
 	STORY(reads_outlive_daemon, "also if its daemon is restarted meanwhile"),
