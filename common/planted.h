@@ -101,6 +101,7 @@
 	    "other nodes are not told the generations of labels")                                  \
 	BUG(IDLE_LABELS, "idle-labels", "labels get no new generation while the mirror runs")      \
 	BUG(FORGET_COPIES, "forget-copies", "a write overtakes a copy that no daemon knows")       \
+	BUG(RETURN_IN_COPY, "return-in-copy", "or one of a node that was partitioned")             \
 	BUG(NO_RING, "no-ring", "all records go into the same block of a label")                   \
 	BUG(READ_ANY_LEG, "read-any-leg", "a mirror starts with reads from legs that lack data")   \
 	BUG(WATCH_BESIDE_SLOTS, "watch-beside-slots", "legs are compared while marks may come late")

@@ -42,7 +42,9 @@ static void take(struct engine *engine, const struct regionlog *state,
 			   .region_size_sectors = state->region_size_sectors,
 			   .region_count = own->region_count,
 			   .devices_id = state->devices_id,
-			   .reconnect = own->opaque || regionlog_has_unread_slot(state, own->node)},
+			   .reconnect = own->opaque ||
+					regionlog_has_unread_slot(state, own->node) ||
+					!regionset_is_empty(own->working)},
 		.marked = regionset_copy(own->marked),
 		.primary_only = regionset_copy(own->primary_only),
 	};

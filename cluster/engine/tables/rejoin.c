@@ -4,6 +4,7 @@
 
 #include "cluster/engine/disk/logdisk.h"
 #include "cluster/engine/legs/legs.h"
+#include "cluster/engine/marks/copywait.h"
 #include "cluster/engine/marks/marks.h"
 #include "cluster/engine/marks/updates.h"
 #include "cluster/engine/node/node.h"
@@ -12,6 +13,7 @@
 #include "cluster/engine/tables/suspend.h"
 #include "cluster/engine/tables/tables_internal.h"
 #include "cluster/engine/tables/written.h"
+#include "common/planted.h"
 
 static void clear(struct engine *engine, struct locallog *log, const struct regionset *regions)
 {
@@ -169,6 +171,9 @@ void rejoin_cluster(struct engine *engine, struct locallog *log)
 	}
 	op.ticket = ++log->ticket;
 	op.attach = instance_shape(log->active);
+	/* The others do not know when that copy ends. Their writes wait for this node's suspend, which waits for the copy. */
+	if (recovery_is_copying(log) && copywait_applies(engine, log) && !PLANTED(RETURN_IN_COPY))
+		log->tables->opaque = true;
 	op.attach.reconnect = log->tables->opaque;
 	op.marked = written_now(log);
 	op.primary_only = regionset_copy(log->active->one_leg);

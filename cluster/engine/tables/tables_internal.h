@@ -16,7 +16,7 @@ struct tables {
 	uint64_t attach_ticket, release_ticket;
 	uint64_t ending_ms;   /* since when POSTSUSPEND waits for WAIT_REST; 0: it does not */
 	uint64_t released_ms; /* when the end of its marks was ordered */
-	bool opaque; /* its kernel may hold marks of an earlier daemon that nobody knows, until it suspends */
+	bool opaque; /* its kernel may write or copy regions that the state does not name, until it suspends */
 	struct statepieces *pieces;
 
 	/* unmarked.c: what refused tables may have written, and is still to be copied; and its way to the others. */

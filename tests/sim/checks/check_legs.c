@@ -208,7 +208,11 @@ static bool has_working_leg(const struct mirror_set *set, const struct bio *bio)
 	const struct legs *legs = &set->mirror->legs;
 	uint32_t complete = set->layout ? set->layout->complete : set->leg_count;
 	uint32_t node = set->kernel->node->id;
+	struct legs_entry entry = store_heard_entry(set->kernel->node, set->mirror->index);
 
+	/* The table does not show that the other legs still lack data in the first resync, or after growth. */
+	if (set->mirror->labels && (entry.layout.complete < 2 || entry.only_first_leg_valid))
+		complete = 1;
 	for (uint32_t i = 0; i < complete; i++)
 		if (legs_reach(legs, node, mirror_set_leg(set, i)) &&
 		    !(bio->is_flush && legs->bad_flush[node][set->leg_order[i]]))

@@ -43,8 +43,6 @@ enum violation_kind {
 	  "after a daemon has been restarted in")                                                   \
 	X(FIRST_LEG_IN_RESYNC, "first-leg-in-resync", VIOLATION_IO_ERROR, "reliability.md",         \
 	  "The first leg fails during a resync")                                                    \
-	X(SLOW_COPY, "slow-copy", VIOLATION_LOST_WRITE | VIOLATION_STALE_READ, "reliability.md",    \
-	  "A write that does not wait for a copy")                                                  \
 	X(EACH_LEG_FAILED, "each-leg-failed", VIOLATION_IO_ERROR, "reliability.md",                 \
 	  "Legs that fail one after the other on a node")                                           \
 	X(OUTDATED_TABLE, "outdated-table", VIOLATIONS_OF_READS, "reliability.md",                  \

@@ -114,7 +114,9 @@ void exposure_copied(const struct mirror_set *set, uint32_t source, uint32_t leg
 
 void exposure_copy_is_overtaken(const struct mirror_set *set, uint32_t region)
 {
-	of_mirror(set->mirror)->regions[region].excuses |= EXCUSE_BIT(SLOW_COPY);
+	of_mirror(set->mirror)->regions[region].excuses |= set->kernel->node->may_diverge
+								   ? EXCUSE_BIT(UNFENCED_COPY)
+								   : EXCUSE_BIT(OLD_RELEASE);
 }
 
 /* --- tables --- */
@@ -402,8 +404,8 @@ static uint32_t of_old_leg(const struct mirror_set *set)
 		set->excuses & (EXCUSE_BIT(OUTDATED_TABLE) | EXCUSE_BIT(RESUMED_DURING_CHANGE) |
 				EXCUSE_BIT(PARTITIONED_READER));
 
-	/* The helper resumes the reads of a labelled mirror only beside a table that was accepted. */
-	if (set->mirror->labels && !set->is_from_start)
+	/* The reads of a labelled mirror are resumed only beside a table that was accepted. */
+	if (set->mirror->labels)
 		excuses &= EXCUSE_BIT(PARTITIONED_READER);
 	if ((node->may_diverge || !bus_is_quorate(&node->world->bus, node->id)) &&
 	    !settings_await_readers(&node->world->settings))

@@ -208,7 +208,6 @@ struct copy {
 	struct region *region;
 	uint32_t source; /* index */
 	uint64_t begun_us;
-	uint64_t rejoins; /* of its node until then */
 	uint32_t pieces_left;
 	bool read_failed;
 	bool raced;      /* another node wrote to the region meanwhile */
@@ -266,8 +265,7 @@ static bool is_overtaken(const struct copy *copy)
 
 	if (node->world->settings.is_mixed)
 		return node->world->clock.now_us - copy->begun_us > 3 * US_PER_S;
-	/* With fencing they wait while its node is away, but not after its return. */
-	return node->may_diverge || node->rejoins != copy->rejoins;
+	return node->may_diverge;
 }
 
 static void piece_written(void *context, uint32_t leg, int error, uint32_t value)
@@ -341,7 +339,6 @@ void mirror_set_recover(struct mirror_set *set, struct region *region)
 			      .region = region,
 			      .source = set->default_mirror,
 			      .begun_us = set->kernel->world->clock.now_us,
-			      .rejoins = set->kernel->node->rejoins,
 			      .pieces_left = BLOCKS_PER_REGION};
 	for (uint32_t i = 0; i < BLOCKS_PER_REGION; i++) {
 		struct copy_piece *piece = arena_new(arena, sizeof(*piece));

@@ -27,8 +27,7 @@ struct mirror_set {
 	const struct legs_layout *layout; /* of the table; NULL: the administrator's legs */
 	uint8_t first_leg;
 	uint32_t excuses; /* bits: the documented cases that it is exposed to (checks/exposure.h) */
-	bool is_from_start; /* clogctl up has loaded it */
-	int resumed;        /* what its RESUME was answered; the kernel goes on in any case */
+	int resumed;      /* what its RESUME was answered; the kernel goes on in any case */
 	bool reads_pass_by; /* to the first leg: the others may lack data */
 	struct san_devices devices;
 	bool has_wrong_log;

@@ -97,7 +97,6 @@ struct daemon {
 	enum quorum quorum;       /* as it was told */
 	uint64_t unsure_since_us; /* it was not told that it is quorate since */
 	uint32_t named;           /* bits: the nodes that quorum ever named to it */
-	uint32_t joins;
 	uint64_t joined_since_us; /* 0: not joined */
 	bool decides;             /* has the state, in a quorate ring */
 	uint32_t decisions;       /* times that it came to decide */

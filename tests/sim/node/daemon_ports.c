@@ -225,8 +225,6 @@ static void port_report(void *context, enum report_level level, const char *text
 	struct daemon *daemon = context;
 
 	TRACE(daemon->world, daemon->node->id, "clogd <%d> %s", (int)level, text);
-	if (strncmp(text, "joined:", strlen("joined:")) == 0 && daemon->joins++ > 0)
-		daemon->node->rejoins++;
 }
 
 static void port_watched(void *context, uint64_t call, bool quiet)

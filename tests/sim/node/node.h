@@ -42,8 +42,7 @@ struct node {
 		uint32_t id;
 		uint64_t changeovers;
 	} used_devices[MIRRORS_MAX]; /* also on its disk */
-	uint64_t rejoins; /* how often a daemon that had the cluster's state has got it anew */
-	bool must_reboot; /* no daemon starts until then */
+	bool must_reboot;            /* no daemon starts until then */
 	bool may_diverge; /* it was cut off unfenced: what it writes is its own until it is back */
 };
 

@@ -127,6 +127,24 @@ static void tell_copier_loses_daemon(struct world *world)
 	run_converge(world);
 }
 
+/* The copying node is partitioned, and back before it is fenced. Its slow copy is still under way. */
+static void tell_copier_returns(struct world *world)
+{
+	uint32_t copier;
+
+	story_start(world);
+	copier = story_begin_slow_copy(world, 5);
+	node_power_on(world->nodes[3]);
+	bus_partition(&world->bus, NODE_BIT(copier));
+	story_run_ms(world, 5000);
+	bus_heal(&world->bus);
+	story_run_ms(world, 3000);
+	for (uint32_t i = 0; i < BLOCKS_PER_REGION; i++)
+		story_start_write(world, 3 - copier, REGION(5) + i);
+	STORY_AWAIT(world, !story_is_copying(world, copier, 5));
+	run_converge(world);
+}
+
 /* The first leg is to leave, and the writer still has its former table. */
 static void tell_legs_change_in_copy(struct world *world)
 {
@@ -269,6 +287,7 @@ const struct story fencing_stories[] = {
 	STORY(reader_is_lost_without_quorum, "and if the others have founded their state anew"),
 	STORY(copier_loses_daemon, "a write waits for a copy however long its daemon is down"),
 	STORY(copier_is_partitioned, "and for a partitioned node's copy until it is fenced"),
+	STORY(copier_returns, "or, if it comes back, until it has suspended"),
 	STORY(legs_change_in_copy, "also while its own table is being replaced"),
 	STORY(all_daemons_end_in_copy, "and for a copy of which no daemon knows"),
 	STORY(all_daemons_end_in_writes, "nodes that all may be copying do not block each other"),

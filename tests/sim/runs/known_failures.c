@@ -125,24 +125,6 @@ static void tell_log_fails_without_handle_errors(struct world *world)
 	run_converge(world);
 }
 
-/* The copying node is partitioned, and back before it is fenced. Its slow copy then lands on the other's write. */
-static void tell_write_overtakes_copy(struct world *world)
-{
-	uint32_t copier;
-
-	story_start(world);
-	copier = story_begin_slow_copy(world, 5);
-	node_power_on(world->nodes[3]);
-	bus_partition(&world->bus, NODE_BIT(copier));
-	story_run_ms(world, 5000);
-	bus_heal(&world->bus);
-	story_run_ms(world, 3000);
-	for (uint32_t i = 0; i < BLOCKS_PER_REGION; i++)
-		story_start_write(world, 3 - copier, REGION(5) + i);
-	STORY_AWAIT(world, !story_is_copying(world, copier, 5));
-	run_converge(world);
-}
-
 /* --- changes of legs --- */
 
 static void first_leg_fails(struct world *world)
@@ -430,11 +412,6 @@ const struct known_failure known_failures[] = {
 	  tell_log_fails_without_handle_errors, without_handle_errors},
 	 EXCUSE_ERRORS_IGNORED,
 	 VIOLATION_LEGS_DIFFER,
-	 0},
-	{{"write_overtakes_copy", "a copy puts old data on a leg that counts as complete", 3,
-	  LOG_TYPE_DISK, tell_write_overtakes_copy, with_fencing},
-	 EXCUSE_SLOW_COPY,
-	 VIOLATION_LOST_WRITE,
 	 0},
 	{{"outdated_table_is_resumed", "a node reads a leg that the others have given up", 3,
 	  LOG_TYPE_DISK, tell_outdated_table_is_resumed, with_legs},
