@@ -9,14 +9,16 @@ from .host.errors import LabTimeout
 from .host.patience import deadline, nap
 from .node import Node
 from .programs.fio import FioHandle
+from .programs.stripe import DEPTH, PATTERN_BASE, stripe_command
 
 AGREE_TIMEOUT_S = 20
 AGREE_POLL_S = 0.1
 SLOTS_REST_S = 10       # a new daemon uses no slot for so long
 SECTORS_PER_MB = 2048
 NOISE_BYTES = 16 << 20
-STREAM = {"bs": "4k", "ioengine": "libaio", "iodepth": 8, "verify": "pattern", "verify_fatal": 1,
+STREAM = {"rw": "randwrite", "bs": "4k", "ioengine": "libaio", "iodepth": DEPTH, "verify": "pattern", "do_verify": 0,
           "verify_state_save": 0}
+STRIPE_TIMEOUT_S = 120
 
 
 class ClusterMirror:
@@ -128,27 +130,29 @@ def blocks_of(node: Node, size_mb: int) -> dict[str, str]:
 
 
 class Stripe:
-    """A part of a mirror that is written by one node and can be verified by any."""
+    """A part of a mirror that is written by one node and can be verified by any. `path` may name several mirrors, with
+    colons between them, which then share the size."""
 
     def __init__(self, path: str, number: int, offset_mb: int, size_mb: int) -> None:
-        self.number = number
-        self.where = {"filename": path, "offset": f"{offset_mb}M", "size": f"{size_mb}M"}
+        self.path, self.number, self.offset_mb, self.size_mb = path, number, offset_mb, size_mb
 
     def start_write(self, node: Node, **options) -> FioHandle:
-        """Each block gets the stripe's number and its own offset, over and over."""
-        return node.start_fio(**self.where, **STREAM | {"rw": "randwrite", "do_verify": 0} | self._pattern() | options)
+        """Each block gets the stripe's number and its own offset. `options` are fio's."""
+        return node.start_fio(self.path, **STREAM | {"offset": f"{self.offset_mb}M", "size": f"{self.size_mb}M",
+                                                     "verify_pattern": f"0x{PATTERN_BASE + self.number:08x}%o"} | options)
 
-    def write(self, node: Node, **options) -> None:
-        result = self.start_write(node, **options).wait()
-        assert result.error == 0, result.job
+    def write(self, node: Node) -> None:
+        self._run(node, "write")
 
     def verify(self, node: Node) -> None:
         """Read with O_DIRECT; a block that is not as written fails."""
-        result = node.fio(**self.where, **STREAM | {"rw": "read"} | self._pattern())
-        assert result.error == 0 and result.job["read"]["total_ios"] > 0, result.job
+        self._run(node, "verify")
 
-    def _pattern(self) -> dict:
-        return {"verify_pattern": f"0x{0xc0de0000 + self.number:08x}%o"}
+    def _run(self, node: Node, action: str) -> None:
+        paths = self.path.split(":")
+        for path in paths:
+            node.run(stripe_command(node.lab.rundir, action, path, self.offset_mb, self.size_mb // len(paths), self.number),
+                     STRIPE_TIMEOUT_S)
 
 
 def stripes_for(lab: Lab, path: str, size_mb: int, at_mb: Callable[[int], int] = lambda ident: 20 * (ident - 1),

@@ -2,13 +2,13 @@
 """Writes that go on while something else happens, and are all read back."""
 from typing import Callable
 
-from .clustered import STREAM, ClusterMirror, Stripe, wait_until
+from .clustered import ClusterMirror, Stripe, wait_until
 from .node import Node
-from .programs.fio import fio_command
+from .programs import stripe
 
 SIGSTOP, SIGCONT = 19, 18
-DEPTH = STREAM["iodepth"]       # writes that are under way at most
-PATTERN_BASE = 0xc0de0000       # as a stripe's
+DEPTH = stripe.DEPTH
+WRITES_PER_S = 300              # at most; without a limit three nodes leave no processor time for anything else
 PASSES_MAX = 4096               # before patterns meet those of the next node
 
 
@@ -25,14 +25,13 @@ def has_nothing_in_hand(node: Node) -> bool:
 
 
 class VerifiedLoad:
-    """A node writes its part of a mirror over and over, each pass in another pattern, and reads every pass back.
-    `options` are fio's."""
+    """A node writes its part of a mirror over and over, each pass in another pattern, and reads every pass back."""
 
-    def __init__(self, node: Node, path: str, offset_mb: int, size_mb: int = 2, **options) -> None:
+    def __init__(self, node: Node, path: str, offset_mb: int, size_mb: int = 2, rate_iops: int = WRITES_PER_S) -> None:
         self.node = node
         self.path = path
         self.offset_mb, self.size_mb = offset_mb, size_mb
-        self.options = options
+        self.rate_iops = rate_iops
         self.stop_file = f"/run/lab/stop-{offset_mb}"
         self.command = None
         self.passes = 0
@@ -42,17 +41,9 @@ class VerifiedLoad:
         return self.path.rsplit("/", 1)[1]
 
     def start(self) -> "VerifiedLoad":
-        number = f"$(printf 0x%08x $(({PATTERN_BASE} + {self.node.ident * PASSES_MAX} + pass)))"
-        job = fio_command(self.path, offset=f"{self.offset_mb}M", size=f"{self.size_mb}M", rw="randwrite",
-                          do_verify=1, thread=1, verify_pattern=f"{number}%o", **STREAM, **self.options)
-        output = f"{self.stop_file}.out"
-        self.command = self.node.start(
-            f"rm -f {self.stop_file}; pass=0\n"
-            f"until [ -e {self.stop_file} ]; do\n"
-            f"\tpass=$((pass + 1))\n"
-            f"\t{job} >{output} 2>&1 || {{ cat {output}; exit 1; }}\n"
-            "done\n"
-            "echo $pass")
+        load = stripe.stripe_command(self.node.lab.rundir, "load", self.path, self.offset_mb, self.size_mb,
+                                     self.node.ident * PASSES_MAX)
+        self.command = self.node.start(f"rm -f {self.stop_file}; exec {load} {self.rate_iops} {self.stop_file}")
         return self
 
     def pause(self) -> None:
@@ -80,9 +71,9 @@ class VerifiedLoad:
         Stripe(self.path, number, self.offset_mb, self.size_mb).verify(reader)
 
 
-def start_loads(nodes: list[Node], path: str, size_mb: int = 2, **options) -> list[VerifiedLoad]:
+def start_loads(nodes: list[Node], path: str, size_mb: int = 2, rate_iops: int = WRITES_PER_S) -> list[VerifiedLoad]:
     """One on each node, side by side on the mirror."""
-    return [VerifiedLoad(node, path, 20 * (node.ident - 1), size_mb, **options).start() for node in nodes]
+    return [VerifiedLoad(node, path, 20 * (node.ident - 1), size_mb, rate_iops).start() for node in nodes]
 
 
 def await_more_writes(loads: list[VerifiedLoad], count: int, timeout: float = 60) -> None:

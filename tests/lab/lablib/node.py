@@ -25,7 +25,7 @@ STATE_COMMANDS = ("dmsetup table", "timeout 20 dmsetup status", "dmsetup info -c
 LOG_LINES = 10      # of the daemon's log, among the last words
 CLEAN_TIMEOUT_S = 20
 CLEAN_COMMAND = """
-pkill -KILL -x fio
+pkill -KILL -x 'fio|stripe'
 for pass in 1 2 3 4; do
 	names=$(dmsetup info -c --noheadings -o name,uuid | awk -F: -v san="$san" 'NF > 1 && !(san && $2 ~ /^mpath-/) {print $1}')
 	[ -z "$names" ] && break

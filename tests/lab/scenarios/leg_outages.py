@@ -99,7 +99,7 @@ def write_unequal_legs(lab: Lab, mirror: ManagedMirror) -> None:
     for node in lab.nodes:
         node.start_fio(mirror.path, rw="randwrite", iodepth=8, ioengine="libaio", offset=f"{20 * (node.ident - 1) + FREE_MB}M",
                        size="4M", runtime=300)
-    time.sleep(2)
+    lab.each(lambda node: node.start_await_writes(mirror.name, node.writes_done(mirror.name) + DEPTH).wait())
     lab.power_off()
     assert lab.compare(*LEGS), "the legs are equal: this proves nothing"
 

@@ -4,6 +4,7 @@ import signal
 import time
 
 from lablib.cluster import Lab
+from lablib.clustered import Stripe
 from lablib.host.errors import CommandFailed, LabTimeout, NodeDown
 from lablib.host.patience import deadline
 from lablib.host.signals import losing
@@ -170,3 +171,20 @@ def fio_runs_while_commands_do(lab: Lab) -> None:
     assert all(result.write_iops > 0 and result.error == 0 for result in results)
     lab.note("random writes of 4 KiB on a bare disk, IOPS a node: "
              + ", ".join(f"{result.write_iops:.0f}" for result in results))
+
+
+@scenario(nodes=1, tags=TAGS)
+def stripe_finds_a_wrong_block(lab: Lab) -> None:
+    """It verifies what fio has written too, and fails for another number, a changed byte, and an I/O error."""
+    node = lab[1]
+    path = node.dm_linear("disk", "leg0")
+    first, second = (Stripe(path, number, 1, 2) for number in (1, 2))
+    first.start_write(node).wait()
+    first.verify(node)
+    second.write(node)
+    second.verify(node)
+    assert raises(CommandFailed, lambda: first.verify(node))
+    lab.disks.write("leg0", (3 << 20) - 1, b"x")
+    assert raises(CommandFailed, lambda: second.verify(node))
+    node.dm_fail("disk")
+    assert raises(CommandFailed, lambda: second.write(node))
