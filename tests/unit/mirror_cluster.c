@@ -187,7 +187,8 @@ void cluster_wait_ms(struct harness *harness, uint64_t ms)
 	for (uint64_t passed = 0; passed < ms; passed += 100) {
 		for (uint32_t node = 1; node <= NODES; node++)
 			if (harness_node(harness, node)->engine) {
-				answer_helper(harness, node);
+				if (!machines[node].is_stuck)
+					answer_helper(harness, node);
 				answer_proposal(harness, node);
 			}
 		harness_run(harness);

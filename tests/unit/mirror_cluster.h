@@ -21,6 +21,7 @@ struct machine {
 	bool has_cache;             /* its legs need flushes, which the test answers */
 	unsigned int flushes;
 	bool is_labelled; /* its tables have that word */
+	bool is_stuck;    /* its helper does not answer */
 	/* What was asked. */
 	uint16_t preferred; /* a bit for the place that its read device is to try first */
 	bool identifies, looks, changes, uses;

@@ -122,6 +122,25 @@ static void a_table_from_before_a_replacement_does_not_undo_it(void **state)
 	cluster_end(harness);
 }
 
+/* Node 2 still uses that number, so the table would be attached although nobody has compared its disks. */
+static void a_table_that_is_resumed_during_a_replacement_is_refused(void **state)
+{
+	struct harness *harness = cluster_start(2, false);
+	struct proposal_status status;
+	uint32_t resume;
+
+	(void)state;
+	status = submit(harness, 1, redefinition(6, "1n"));
+	harness_construct(harness, 3, 1000,
+			  "16384 clustered-disk " HARNESS_DEVICE " 1024 devices:5");
+	machines[2].is_stuck = true;
+	assert_accepted(outcome(harness, 1, status));
+	resume = harness_send(harness, 3, ULOG_RESUME, 1000);
+	cluster_wait_ms(harness, 1000);
+	assert_int_equal(harness_answer(harness, 3, resume)->error, -EINVAL);
+	cluster_end(harness);
+}
+
 static void a_leg_is_added_and_another_removed(void **state)
 {
 	struct harness *harness = cluster_start(2, false);
@@ -384,6 +403,7 @@ int main(void)
 		cmocka_unit_test(a_mirror_that_all_nodes_have_suspended_with_new_tables_is_busy),
 		cmocka_unit_test(a_leg_is_replaced_and_copied_in_full),
 		cmocka_unit_test(a_table_from_before_a_replacement_does_not_undo_it),
+		cmocka_unit_test(a_table_that_is_resumed_during_a_replacement_is_refused),
 		cmocka_unit_test(a_leg_is_added_and_another_removed),
 		cmocka_unit_test(a_write_waits_only_for_the_copy_of_its_region_to_a_third_leg),
 		cmocka_unit_test(a_failed_leg_is_replaced_and_its_failure_forgotten),

@@ -62,9 +62,10 @@ bool identity_log_is_later(const struct engine *engine, const char *uuid,
 			   size_t size);
 
 enum identity_verdict {
-	IDENTITY_PENDING, /* ask again when identity_is_awaited() is false */
-	IDENTITY_FITS,    /* nothing speaks against the table's disks */
-	IDENTITY_WRONG,   /* identity_refusal() says why */
+	IDENTITY_PENDING,  /* ask again when identity_is_awaited() is false */
+	IDENTITY_FITS,     /* nothing speaks against the table's disks */
+	IDENTITY_WRONG,    /* identity_refusal() says why */
+	IDENTITY_OUTDATED, /* its disks can no longer be checked: the mirror has others by now */
 };
 /* For the RESUME of a table that is about to be attached. */
 enum identity_verdict identity_check(struct engine *engine, const char *uuid,

@@ -262,13 +262,27 @@ static enum identity_verdict judge(struct engine *engine, struct identity_mirror
 	return IDENTITY_PENDING;
 }
 
+/* The mirror has got other disks since the table was loaded, and the set no longer says which ones that table should have. */
+static bool is_too_late(const struct engine *engine, const char *uuid,
+			const struct instance *instance)
+{
+	const struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
+
+	return mirror && !instance->reconnect &&
+	       disk_set_is_former(mirror->set, instance->args.devices_id) &&
+	       legs_of_table(engine, uuid, &instance->args).are_outdated;
+}
+
 enum identity_verdict identity_check(struct engine *engine, const char *uuid,
 				     struct instance *instance)
 {
 	struct identity_mirror *mirror;
 
-	if (instance->disk_check == DISK_CHECK_PASSED ||
-	    (instance->disk_check == DISK_CHECK_DUE && !needs_check(engine, uuid, instance)))
+	if (instance->disk_check == DISK_CHECK_PASSED)
+		return IDENTITY_FITS;
+	if (is_too_late(engine, uuid, instance))
+		return IDENTITY_OUTDATED;
+	if (instance->disk_check == DISK_CHECK_DUE && !needs_check(engine, uuid, instance))
 		return IDENTITY_FITS;
 	if (identity_is_awaited(engine, instance))
 		return IDENTITY_PENDING;

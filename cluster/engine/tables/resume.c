@@ -121,7 +121,7 @@ static void attach_or_refuse(struct engine *engine, struct locallog *log, struct
 	/* Nothing is known of these: all is to be copied, whether or not the table says so. */
 	if (!instance->reconnect && legs_are_new(engine, log->uuid, &instance->args))
 		instance->args.sync = LOG_SYNC_FORCE;
-	if (!legs_admit(engine, log->uuid, &instance->args) ||
+	if (!legs_admit(engine, log->uuid, &instance->args) || disks == IDENTITY_OUTDATED ||
 	    outdated_stays_refused(engine, log, instance)) {
 		log->active = instance;
 		refusal_of_outdated(engine, log);
