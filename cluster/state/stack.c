@@ -472,7 +472,8 @@ int stack_result(struct stack_step step)
 uint16_t stack_legs_to_reload(const struct legs_layout *layout, uint16_t displaced,
 			      uint16_t failing)
 {
-	uint16_t complete = legs_places_complete(layout);
+	/* Without a layout the first resync has not ended, and only the first leg is complete. */
+	uint16_t complete = layout->count ? legs_places_complete(layout) : 1;
 
 	return complete & ~(displaced | failing) || PLANTED(KEEP_DEAD_DEVICE)
 		       ? 0

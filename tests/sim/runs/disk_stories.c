@@ -111,6 +111,22 @@ static void tell_all_disks_are_renumbered(struct world *world)
 	run_converge(world);
 }
 
+/* The same in the first moments of the first resync, when the mirror has no record of its legs yet. */
+static void tell_new_mirror_is_renumbered(struct world *world)
+{
+	world_start(world);
+	run_start_checks(world);
+	STORY_AWAIT(world, story_is_running(world, 1) && story_is_running(world, 2) &&
+				   story_is_running(world, 3));
+	story_expect(world, !store_heard_entry(world->nodes[1], 0).epoch, "there is no record");
+	lose_array(world, world->all_nodes, 0);
+	story_run_ms(world, 10000);
+	san_return(san_of(world));
+	story_run_ms(world, 30000);
+	story_expect_writes(world);
+	run_converge(world);
+}
+
 static void tell_node_starts_without_array(struct world *world)
 {
 	story_start_fenced(world);
@@ -508,6 +524,8 @@ const struct story disk_stories[] = {
 	{"all_disks_are_renumbered",
 	 "a node loses all disks, and gets them back under other numbers", 3, LOG_TYPE_DISK,
 	 tell_all_disks_are_renumbered, story_recommended},
+	{"new_mirror_is_renumbered", "also while its first leg is the only complete one", 3,
+	 LOG_TYPE_DISK, tell_new_mirror_is_renumbered, story_recommended},
 	{"node_starts_without_array", "a node reboots while a leg and the log device are absent", 3,
 	 LOG_TYPE_DISK, tell_node_starts_without_array, story_recommended},
 	{"only_one_node_lacks_array", "the others drop the disks that a starting node lacks", 3,
