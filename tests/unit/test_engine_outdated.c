@@ -5,6 +5,8 @@
 #include <errno.h>
 #include <string.h>
 
+#include "cluster/state/wire.h"
+#include "common/memory.h"
 #include "tests/lib/engine_harness.h"
 
 #define TABLE  "131072 clustered-disk " HARNESS_DEVICE " 1024"
@@ -356,6 +358,41 @@ static void a_suspend_that_is_no_longer_needed_is_ended(void **state)
 	harness_end(harness);
 }
 
+/* The saved list of nodes is from before the suspend. */
+static void nobody_waits_for_what_an_earlier_daemon_has_suspended(void **state)
+{
+	struct harness *harness = begin_outdated();
+	const uint32_t own = 2;
+	struct wire_op expect = {.kind = OP_EXPECT, .uuid = HARNESS_UUID, .region_count = 1};
+
+	(void)state;
+	restart_daemon(harness);
+	expect.regions = memory_copy(&own, sizeof(own));
+	harness_order(harness, 2, &expect);
+	harness_advance(harness, 1000);
+	assert_int_equal(harness_log(harness, 1).unheard_count, 1);
+	answer(harness, 0);
+	harness_advance(harness, 2000);
+	assert_int_equal(harness_log(harness, 1).unheard_count, 0);
+	harness_end(harness);
+}
+
+/* During the suspend a write had to pass, so its region counted as in sync. A failed read would try the other leg. */
+static void a_refused_table_is_in_sync_nowhere_after_a_suspend(void **state)
+{
+	struct harness *harness = begin_outdated();
+
+	(void)state;
+	assert_int_equal(harness_ask(harness, 2, ULOG_RESUME, LUID2)->error, -EINVAL);
+	(void)harness_ask(harness, 2, ULOG_PRESUSPEND, LUID2);
+	(void)harness_ask_region(harness, 2, ULOG_IS_REMOTE_RECOVERING, LUID2, 7);
+	assert_true(harness_in_sync(harness, 2, LUID2, 7));
+	(void)harness_ask(harness, 2, ULOG_POSTSUSPEND, LUID2);
+	assert_int_equal(harness_ask(harness, 2, ULOG_RESUME, LUID2)->error, -EINVAL);
+	assert_false(harness_in_sync(harness, 2, LUID2, 7));
+	harness_end(harness);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -370,6 +407,8 @@ int main(void)
 		cmocka_unit_test(one_that_was_removed_while_no_daemon_ran_is_forgotten),
 		cmocka_unit_test(one_that_cannot_be_suspended_goes_on_as_before),
 		cmocka_unit_test(a_suspend_that_is_no_longer_needed_is_ended),
+		cmocka_unit_test(nobody_waits_for_what_an_earlier_daemon_has_suspended),
+		cmocka_unit_test(a_refused_table_is_in_sync_nowhere_after_a_suspend),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -93,6 +93,7 @@ void recovery_constructed(struct instance *instance, bool reconnects)
 void recovery_suspended(struct instance *instance)
 {
 	instance->hint = 0;
+	regionset_clear(instance->told_clear);
 	instance->writes_beside_resync = instance->leaves_resync = instance->may_not_ask = false;
 }
 

@@ -9,6 +9,7 @@
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/livetable.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/engine/peers/peers.h"
 #include "common/memory.h"
 
 /* Whoever changes the tables of all nodes may be about to change this one. */
@@ -230,6 +231,22 @@ static bool may_go_on(const struct engine *engine, const struct outdated *known)
 	       legs_of_table(engine, known->uuid, &table).are_outdated;
 }
 
+/*
+ * An earlier daemon has suspended the device, and the state may still count on its writes. Only another suspend would end that,
+ * so the other nodes would wait for ever, and so would the next table here.
+ */
+static void end_former_part(struct engine *engine, struct outdated *known)
+{
+	const struct regionlog_node *own = node_own_part(engine, known->uuid);
+	const struct locallog *log = locallog_find(engine, known->uuid);
+
+	if (!own || !regionlog_may_write(own) || (log && log->instances))
+		return;
+	known->again_ms = engine->now_ms + AGAIN_MS;
+	peers_unsync_own(engine, known->uuid);
+	node_send_of(engine, known->uuid, OP_DETACH);
+}
+
 static void follow_suspended(struct engine *engine, struct outdated *known)
 {
 	bool may_resume;
@@ -240,6 +257,8 @@ static void follow_suspended(struct engine *engine, struct outdated *known)
 	may_resume = may_go_on(engine, known);
 	if (may_resume || known->is_unsure)
 		ask(engine, known, !may_resume);
+	else
+		end_former_part(engine, known);
 }
 
 void outdated_follow(struct engine *engine)
