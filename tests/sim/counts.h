@@ -74,6 +74,7 @@
 	X(MESSAGES_DROPPED, "messages ordered on one side of a parting only")  \
 	X(AGAIN, "messages refused by flow control")                           \
 	X(DISK_LATE, "writes of dead daemons that landed on a log device")     \
+	X(PROBES_FAILED, "looks at legs that found a disk failing")            \
 	X(DISK_ERRORS, "errors of log devices")                                \
 	X(DIGESTS, "states compared")                                          \
 	X(PROBED_CLEAN, "regions seen clean in a replica, legs compared")      \

@@ -74,6 +74,24 @@ static void fail_unless(struct world *world, bool condition, const char *what)
 	check_violated(world, &(struct violation){.kind = VIOLATION_NO_PROGRESS}, "%s", what);
 }
 
+static uint64_t count_disk_errors(const struct world *world)
+{
+	return world->counts.of[COUNT_DISK_ERRORS] + world->counts.of[COUNT_PROBES_FAILED];
+}
+
+/* Waits until all is in sync, and then some more. */
+static bool meets_error_after_sync(struct world *world)
+{
+	uint64_t limit_us = world->settings.replaces_legs ? LEGS_LIMIT_US : SYNC_LIMIT_US;
+	uint64_t errors;
+
+	fail_unless(world, world_run_until(world, limit_us, check_all_in_sync),
+		    "healed, and the mirrors do not come into sync");
+	errors = count_disk_errors(world);
+	world_run_us(world, 5 * US_PER_S);
+	return count_disk_errors(world) > errors && !check_all_in_sync(world);
+}
+
 void run_converge(struct world *world)
 {
 	faults_heal(world);
@@ -87,12 +105,10 @@ void run_converge(struct world *world)
 	world->load_stopped = true;
 	fail_unless(world, world_run_until(world, QUIET_LIMIT_US, is_quiet),
 		    "healed, and not all I/O comes to its end");
-	fail_unless(world,
-		    world_run_until(world,
-				    world->settings.replaces_legs ? LEGS_LIMIT_US : SYNC_LIMIT_US,
-				    check_all_in_sync),
-		    "healed, and the mirrors do not come into sync");
-	world_run_us(world, 5 * US_PER_S);
+	/* A disk that was exchanged, or is back as another device, shows only when it is used next. */
+	if (meets_error_after_sync(world))
+		fail_unless(world, !meets_error_after_sync(world),
+			    "healed, and disks go on failing");
 	/* A core log without a number for its legs is copied anew with each table, also with one that a daemon loads late. */
 	if (world->renewed_us > world->healthy_since_us)
 		(void)world_run_until(world, SYNC_LIMIT_US, check_all_in_sync);

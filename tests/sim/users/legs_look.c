@@ -259,6 +259,8 @@ static void run_look(void *context)
 		look_at_labels(command, device, definition, &sight);
 	if (!daemon->engine)
 		return;
+	if (sight.failing)
+		COUNT(daemon->world, PROBES_FAILED);
 	if (!store_retry(daemon))
 		sight.failing |= LEGS_CANNOT_KEEP;
 	daemon_push_legs_seen(daemon, command->mirror->uuid, 0, &sight);
