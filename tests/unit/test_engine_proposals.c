@@ -207,6 +207,30 @@ static void a_failed_leg_is_replaced_and_its_failure_forgotten(void **state)
 	cluster_end(harness);
 }
 
+static void count_nodes_without_spare(void *count, const struct engine_log_status *log)
+{
+	*(size_t *)count = log->legs[2].failing_count;
+}
+
+static void all_nodes_look_at_a_spare_that_one_misses(void **state)
+{
+	struct harness *harness = cluster_start(NODES, false);
+	struct proposal with_spare = redefinition(6, "01n");
+	size_t count = 0;
+
+	(void)state;
+	with_spare.redefinition.shape.spares = 1;
+	assert_accepted(propose(harness, with_spare));
+	cluster_wait_ms(harness, 20000);
+	for (uint32_t node = 1; node <= NODES; node++)
+		machines[node].failing = 1U << 2;
+	engine_leg_failed(harness_node(harness, 3)->engine, harness->now_ms, HARNESS_UUID);
+	cluster_wait_ms(harness, 1000);
+	engine_status_logs(harness_node(harness, 1)->engine, &count, count_nodes_without_spare);
+	assert_int_equal(count, NODES);
+	cluster_end(harness);
+}
+
 static void a_new_log_device_needs_no_resync(void **state)
 {
 	struct harness *harness = cluster_start(NODES, false);
@@ -407,6 +431,7 @@ int main(void)
 		cmocka_unit_test(a_leg_is_added_and_another_removed),
 		cmocka_unit_test(a_write_waits_only_for_the_copy_of_its_region_to_a_third_leg),
 		cmocka_unit_test(a_failed_leg_is_replaced_and_its_failure_forgotten),
+		cmocka_unit_test(all_nodes_look_at_a_spare_that_one_misses),
 		cmocka_unit_test(a_new_log_device_needs_no_resync),
 		cmocka_unit_test(growth_copies_only_the_new_regions),
 		cmocka_unit_test(daemons_that_leave_legs_alone_copy_everything),

@@ -206,11 +206,13 @@ void legs_hear_view(struct engine *engine, struct legs_watch *watch, uint32_t no
 		    const struct legs_message *message)
 {
 	struct legs_heard *heard;
+	uint16_t news;
 	bool alarms;
 
 	if (watch->views.void_id && message->table_id == watch->views.void_id)
 		return;
 	heard = need_heard(watch, node);
+	news = message->failing & (uint16_t)~heard->view.failing;
 	if (heard->heard_ms == 0 ||
 	    (heard->view.failing & ~message->failing & ~LEGS_SPARES_SHOW_DATA))
 		heard->view.good_ms = engine->now_ms;
@@ -232,8 +234,13 @@ void legs_hear_view(struct engine *engine, struct legs_watch *watch, uint32_t no
 		if (watch->look.must_report)
 			legs_look_at(engine, watch, engine->now_ms);
 	}
-	/* It may lack only the log device, which is no alarm. To give that up, each node must say that it can save the record. */
-	if (message->failing & LEGS_STARTING && node != engine->settings.node)
+	/*
+	 * A starting node may lack only the log device, which is no alarm. To give that up, each node must say that it can save the
+	 * record. And no I/O makes the others notice that a spare is gone, or that another disk has its place.
+	 */
+	if (node != engine->settings.node &&
+	    (message->failing & LEGS_STARTING ||
+	     LEGS_PLACES(news) >> (message->configured - message->spares)))
 		legs_report_view(engine, watch, engine->now_ms);
 	legs_decide_now(engine, watch);
 }
