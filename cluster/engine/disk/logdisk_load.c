@@ -139,6 +139,14 @@ static void take_header(struct engine *engine, struct locallog *log, const uint8
 		return;
 	}
 	log->disk->loaded_epoch = legs_learn_from_log(engine, log->uuid, args, bytes);
+	if (legs_log_is_behind(engine, log->uuid, log->disk->loaded_epoch) &&
+	    !(state && regionlog_any_attached(state))) {
+		node_report(engine, REPORT_WARNING,
+			    "%s: log device %s was last written before a full resync began: full "
+			    "resync",
+			    node_log_name(log->uuid), args->device);
+		return;
+	}
 	/* Until the header is written anew it may name the legs before a change that all nodes made together. */
 	if (logargs_devices_differ(header.devices_id, args->devices_id) &&
 	    header.devices_id != legs_of_table(engine, log->uuid, args).former_id) {

@@ -159,6 +159,8 @@ void legs_note_on_log(const struct engine *engine, const struct regionlog *state
 /* `block` was read for a table. Returns the epoch of the copy if it and the bitmap have the table's layout, else 0. */
 uint64_t legs_learn_from_log(struct engine *engine, const char *uuid, const struct logargs *table,
 			     const uint8_t *block);
+/* With what that has returned: a full resync has begun, and the log device may not know of it. */
+bool legs_log_is_behind(const struct engine *engine, const char *uuid, uint64_t epoch_on_log);
 /* The number of the administrator's table that such a block shows; 0: it does not tell. */
 uint32_t legs_configured_on_log(const struct engine *engine, const char *uuid,
 				const uint8_t *block);

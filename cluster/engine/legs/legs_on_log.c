@@ -99,6 +99,15 @@ uint64_t legs_learn_from_log(struct engine *engine, const char *uuid, const stru
 	return was_used && entry.layout.devices_id == table->devices_id ? entry.epoch : 0;
 }
 
+/* The record notes the start of a full resync when the table is attached, which is before the device is written. */
+bool legs_log_is_behind(const struct engine *engine, const char *uuid, uint64_t epoch_on_log)
+{
+	const struct mirror_record *record = legs_find_record(engine, uuid);
+
+	return epoch_on_log && record && record->entry.only_first_leg_valid &&
+	       epoch_on_log < record->entry.epoch;
+}
+
 /* Whoever finds that a missing leg lacks everything raises the epoch, so a bitmap from before that is not taken. */
 void legs_learn_missed(struct engine *engine, const char *uuid, const struct logargs *table,
 		       uint64_t epoch, const struct regionset *dirty, uint64_t region_count)

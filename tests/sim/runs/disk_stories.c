@@ -400,6 +400,43 @@ static void tell_log_is_exchanged_while_down(struct world *world)
 	exchange_while_down(world, SAN_LOG);
 }
 
+static bool all_have_old_log(const struct world *world, bool is_old)
+{
+	for (uint32_t id = 1; id <= world->settings.node_count; id++) {
+		struct legs_entry entry = store_heard_entry(world->nodes[id], 0);
+
+		if (entry.layout.log_in_memory || entry.log_is_old != is_old)
+			return false;
+	}
+	return true;
+}
+
+/* The first power failure loses the log in memory. The second comes before the full resync is on the log device. */
+static void tell_log_returns_in_two_blackouts(struct world *world)
+{
+	struct disk *disk = world->mirrors[0]->log_disk;
+	uint64_t copies;
+
+	story_start_fenced(world);
+	for (uint32_t id = 1; id <= world->settings.node_count; id++)
+		disk->bad[id] = true;
+	story_expect_writes(world);
+	faults_mend_disks(world);
+	STORY_AWAIT(world, all_have_old_log(world, true));
+	story_power_off_all(world);
+	disk->slow_factor = 1000;
+	world_start(world);
+	STORY_AWAIT(world, all_have_old_log(world, false));
+	story_power_off_all(world);
+	disk->slow_factor = 1;
+	copies = world->counts.of[COUNT_COPIES];
+	run_converge(world);
+	story_expect(world,
+		     world->counts.of[COUNT_COPIES] - copies >=
+			     story_device(world, 1)->live->region_count,
+		     "everything is copied");
+}
+
 /* --- /var/lib/clogd --- */
 
 /* Only node 2 still knows that the first leg is old. */
@@ -526,6 +563,8 @@ const struct story disk_stories[] = {
 	 tell_all_disks_are_renumbered, story_recommended},
 	{"new_mirror_is_renumbered", "also while its first leg is the only complete one", 3,
 	 LOG_TYPE_DISK, tell_new_mirror_is_renumbered, story_recommended},
+	{"log_returns_in_two_blackouts", "a log device counts only when it has been rewritten", 3,
+	 LOG_TYPE_DISK, tell_log_returns_in_two_blackouts, story_recommended},
 	{"node_starts_without_array", "a node reboots while a leg and the log device are absent", 3,
 	 LOG_TYPE_DISK, tell_node_starts_without_array, story_recommended},
 	{"only_one_node_lacks_array", "the others drop the disks that a starting node lacks", 3,
