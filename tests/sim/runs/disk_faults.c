@@ -155,6 +155,9 @@ bool faults_can_lose_disk(struct mirror *mirror)
 	struct world *world = mirror->world;
 	bool is_well = mirror->legs.used || world->nodes[1]->heard_legs[mirror->index].size;
 
+	/* A daemon that has met no table yet reports no trouble. */
+	if (mirror->legs.used && !legs_are_whole(&mirror->legs, mirror->legs.used->devices_id))
+		return false;
 	for (uint32_t id = 1; id <= world->settings.node_count; id++) {
 		const struct node *node = world->nodes[id];
 
