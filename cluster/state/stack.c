@@ -188,7 +188,7 @@ bool stack_has_wanted_form(const struct stack_wanted *wanted, const struct stack
 		return !stack_is_split(observed);
 	return stack_is_split(observed) && reads->legs == wanted->tables[STACK_READ].legs &&
 	       reads->read_position == wanted->tables[STACK_READ].read_position &&
-	       !reads->had_errors;
+	       !reads->had_errors && !is_top_short(observed);
 }
 
 static bool is_in_place(const struct stack_wanted *wanted, const struct stack_observed *observed)

@@ -137,7 +137,7 @@ bool stack_is_split(const struct stack_observed *observed);
 /* `layout` NULL asks for a reload. The length is the present one, unless a redefinition has given the mirror more. */
 struct stack_wanted stack_wanted(const struct legs_layout *layout,
 				 const struct stack_observed *observed);
-/* The mirror is split or not as wanted, and reads the wanted legs. That says nothing about its mirror target. */
+/* The mirror is split or not as wanted. If it is, it is long enough and reads the wanted legs, whatever its mirror target has. */
 bool stack_has_wanted_form(const struct stack_wanted *wanted,
 			   const struct stack_observed *observed);
 struct stack_step stack_next(const struct stack_wanted *wanted,

@@ -313,6 +313,19 @@ static void the_reserve_stays_hidden_when_the_mirror_grows(void **state)
 	assert_int_equal(wanted.tables[STACK_WRITE].length_sectors, 2 * LENGTH);
 }
 
+/* It was loaded before the mirror grew, and resumed when the mirror had the same legs again. */
+static void a_short_table_has_the_wrong_form(void **state)
+{
+	struct stack_observed observed = {LABELLED(1, READS(2)), .readable_legs = 2};
+	struct stack_wanted wanted = stack_wanted(&whole, &observed);
+
+	(void)state;
+	assert_true(stack_has_wanted_form(&wanted, &observed));
+	observed.redefined_sectors = 2 * LENGTH;
+	wanted = stack_wanted(&whole, &observed);
+	assert_false(stack_has_wanted_form(&wanted, &observed));
+}
+
 static void only_legs_with_all_data_are_read(void **state)
 {
 	struct legs_entry entry = {
@@ -343,6 +356,7 @@ int main(void)
 		cmocka_unit_test(any_layout_is_reached_from_any_interrupted_change),
 		cmocka_unit_test(all_devices_get_the_length_that_users_see),
 		cmocka_unit_test(the_reserve_stays_hidden_when_the_mirror_grows),
+		cmocka_unit_test(a_short_table_has_the_wrong_form),
 		cmocka_unit_test(only_legs_with_all_data_are_read),
 		cmocka_unit_test(the_engine_is_told_why_nothing_was_done),
 	};

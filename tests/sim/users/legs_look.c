@@ -174,14 +174,18 @@ uint8_t legs_look_readable_legs(const struct mapped_device *device,
 }
 
 /* As needs_other_reads() in daemons/clogd/devices/legs_child_look.c. */
-static bool needs_other_reads(const struct mapped_device *device, const struct legs_layout *layout,
+static bool needs_other_reads(const struct mapped_device *device,
+			      const struct definition *definition, const struct legs_layout *layout,
 			      uint16_t failing)
 {
 	const struct read_table *reads = &device->reads.live;
 
 	if (!layout->count || layout->devices_id != device->live->devices_id)
 		return false;
-	return reads->errors ? !failing : reads->count != legs_look_readable_legs(device, layout);
+	if (reads->errors)
+		return !failing;
+	return reads->count != legs_look_readable_legs(device, layout) ||
+	       device->live->region_count < legs_look_agreed_size(device->live, definition);
 }
 
 /* Reading the labels takes time, in which the device may be removed. */
@@ -197,7 +201,8 @@ static void look_at_labels(const struct command *command, const struct mapped_de
 	helper_judge_labels(&layout, live | legs_places_in_use(&layout),
 			    command->daemon->looked_offline[command->index], device->suspended,
 			    sight);
-	if (device->live && needs_other_reads(device, &layout, (failing | sight->failing) & live))
+	if (device->live &&
+	    needs_other_reads(device, definition, &layout, (failing | sight->failing) & live))
 		sight->is_changing = true;
 }
 
