@@ -2,6 +2,7 @@
 #include "cluster/engine/peers/unfenced.h"
 
 #include "cluster/engine/node/node.h"
+#include "cluster/state/mirror_record.h"
 #include "common/planted.h"
 
 const struct nodelist *unfenced_nodes(const struct engine *engine)
@@ -9,11 +10,14 @@ const struct nodelist *unfenced_nodes(const struct engine *engine)
 	return &engine->unfenced;
 }
 
-bool unfenced_hold_up(const struct engine *engine, const char *uuid, uint32_t table_id)
+bool unfenced_hold_up(const struct engine *engine, const struct mirror_record *record)
 {
-	const struct regionlog *state = replica_find(engine->replica, uuid);
+	const struct regionlog *state = replica_find(engine->replica, record->uuid);
 
-	return engine->unfenced.count > 0 && !(state && table_id == state->devices_id);
+	if (state && state->devices_id)
+		return engine->unfenced.count > 0 &&
+		       record->entry.layout.devices_id != state->devices_id;
+	return engine->unfenced.count > 0 && !legs_entry_was_used(&record->entry);
 }
 
 void unfenced_add(struct engine *engine, uint32_t node)
@@ -30,6 +34,8 @@ void unfenced_hear(struct engine *engine, uint32_t origin, const struct wire_op 
 		nodelist_drop(&engine->unfenced, op->node);
 	else if (op->kind == OP_PRESENT)
 		nodelist_drop(&engine->unfenced, origin);
+	else if (op->kind == OP_FOUNDED)
+		unfenced_follow_state(engine);
 }
 
 void unfenced_follow_state(struct engine *engine)

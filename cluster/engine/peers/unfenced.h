@@ -15,12 +15,13 @@
 #include "cluster/state/nodelist.h"
 
 struct engine;
+struct mirror_record;
 struct wire_op;
 
 /* Borrowed. Always empty without fencing. */
 const struct nodelist *unfenced_nodes(const struct engine *engine);
-/* Whether a table with that device-set number must wait for one of them, because it has other legs than those in use. */
-bool unfenced_hold_up(const struct engine *engine, const char *uuid, uint32_t table_id);
+/* Whether the record's legs must wait for one of them, because they are others than those that were used last. */
+bool unfenced_hold_up(const struct engine *engine, const struct mirror_record *record);
 /* That node has left the cluster while it ran clogd, or had a mirror. */
 void unfenced_add(struct engine *engine, uint32_t node);
 /* For each operation that concerns no single log, after the state has applied it. */

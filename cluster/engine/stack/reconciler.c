@@ -107,7 +107,7 @@ static enum change_wait find_wait(const struct engine *engine, const struct legs
 		return CHANGE_WAIT_UNHEARD;
 	if (reconciler_waits_for_unattended(engine, watch, ready_id))
 		return CHANGE_WAIT_UNATTENDED;
-	if (unfenced_hold_up(engine, watch->uuid, ready_id))
+	if (record && unfenced_hold_up(engine, record))
 		return CHANGE_WAIT_FENCING;
 	if (state && regionlog_has_other_devices(state, node, ready_id) && !PLANTED(EARLY_LEGS))
 		return CHANGE_WAIT_FORMER_LEGS;

@@ -35,7 +35,7 @@ static size_t list_unfenced(const struct engine *engine, const struct mirror_rec
 {
 	const struct nodelist *unfenced = unfenced_nodes(engine);
 
-	if (!unfenced_hold_up(engine, record->uuid, record->entry.layout.devices_id))
+	if (!unfenced_hold_up(engine, record))
 		return 0;
 	memcpy(nodes, unfenced->nodes, unfenced->count * sizeof(nodes[0]));
 	return unfenced->count;

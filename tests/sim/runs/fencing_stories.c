@@ -92,6 +92,25 @@ static void tell_reader_is_lost_without_quorum(struct world *world)
 	run_converge(world);
 }
 
+/* The others reboot without the first leg. No daemon has seen node 3 leave: they only know that it ran clogd. */
+static void tell_reader_outlives_the_others(struct world *world)
+{
+	struct story_io *write;
+
+	partition_reader(world);
+	node_power_off(world->nodes[1]);
+	node_power_off(world->nodes[2]);
+	story_run_ms(world, 5000);
+	san_vanish(&world->mirrors[0]->san, NODE_BIT(1) | NODE_BIT(2), 0);
+	node_power_on(world->nodes[1]);
+	node_power_on(world->nodes[2]);
+	STORY_AWAIT(world, story_device(world, 1) && story_device(world, 1)->live);
+	write = write_without_first_leg(world);
+	fencer_start(world);
+	story_wait(write, 20000);
+	run_converge(world);
+}
+
 /* --- a copy whose end nobody reports --- */
 
 static void note_waiting(void *context, const struct engine_log_status *log)
@@ -285,6 +304,7 @@ const struct story fencing_stories[] = {
 	STORY(reader_returns, "its return ends the wait as well"),
 	STORY(new_daemon_waits_for_reader, "also for a daemon that did not see the partition"),
 	STORY(reader_is_lost_without_quorum, "and if the others have founded their state anew"),
+	STORY(reader_outlives_the_others, "or have rebooted"),
 	STORY(copier_loses_daemon, "a write waits for a copy however long its daemon is down"),
 	STORY(copier_is_partitioned, "and for a partitioned node's copy until it is fenced"),
 	STORY(copier_returns, "or, if it comes back, until it has suspended"),
