@@ -70,14 +70,19 @@ static bool has_diverged(const struct label_record *newest, const struct label *
 			 const struct label_member *member)
 {
 	const struct label_record *own = &label->record;
+	struct legs_layout layout = label_record_layout(own);
+	/* Writes go to a leg that is being copied to as well. But after a forced start that leg may lack earlier ones. */
+	uint16_t written = member->layout_id ? legs_places_in_use(&layout) : complete_places(own);
 
-	if (!calls_complete(own, label->header.id) ||
-	    label_record_layout(own).devices_id == member->layout_id)
+	if (!calls_complete(own, label->header.id) || layout.devices_id == member->layout_id)
 		return false;
-	for (uint8_t place = 0; place < LEGS_MAX; place++)
-		if ((complete_places(newest) & PLACE_BIT(place)) &&
-		    calls_complete(own, newest->members[place].id))
+	for (uint8_t place = 0; place < LEGS_MAX; place++) {
+		int own_place = label_record_place_of(own, newest->members[place].id);
+
+		if ((complete_places(newest) & PLACE_BIT(place)) && own_place >= 0 &&
+		    (written & PLACE_BIT(own_place)))
 			return false;
+	}
 	return true;
 }
 

@@ -307,6 +307,22 @@ static void a_record_that_reaches_a_leg_late_is_no_divergence(void **state)
 	assert_int_equal(places(A | B | C, LABEL_STALE), B);
 }
 
+static void nor_if_that_leg_was_still_being_copied_to(void **state)
+{
+	struct label_record late;
+
+	(void)state;
+	assert_true(change_legs(A | B, 0));
+	read_disks(A | B | C);
+	set_legs(&newest, A | B, C);
+	late = newest;
+	assert_true(write_record(&newest, A | C));
+	assert_true(change_legs(A | C, 0));
+	assert_true(change_legs(C, 0));
+	(void)write_once(&late, B);
+	assert_int_equal(places(A | B | C, LABEL_DIVERGED), 0);
+}
+
 static void legs_that_ran_apart_have_diverged(void **state)
 {
 	(void)state;
@@ -432,6 +448,7 @@ int main(void)
 		TEST(a_rollback_is_noticed_after_one_stop),
 		TEST(a_rollback_of_all_legs_is_noticed_by_a_node),
 		TEST(a_record_that_reaches_a_leg_late_is_no_divergence),
+		TEST(nor_if_that_leg_was_still_being_copied_to),
 		TEST(legs_that_ran_apart_have_diverged),
 		TEST(a_forced_start_spares_the_newer_leg_that_a_node_remembers),
 		TEST(not_even_force_starts_from_half_a_copy),
