@@ -286,6 +286,12 @@ bool legs_entry_was_used(const struct legs_entry *entry)
 	return entry->previous_id == entry->layout.devices_id;
 }
 
+bool legs_entry_is_change(const struct regionlog *state, const struct legs_entry *entry)
+{
+	return state && state->devices_id ? entry->layout.devices_id != state->devices_id
+					  : !legs_entry_was_used(entry);
+}
+
 bool legs_need_full_copy(const struct legs_entry *entry)
 {
 	return entry->returning && legs_is_as_configured(entry) && !legs_entry_was_used(entry);

@@ -109,6 +109,8 @@ bool legs_layout_is_valid(const struct legs_layout *layout, uint8_t configured);
 bool legs_is_as_configured(const struct legs_entry *entry);
 /* Some node has used the layout; otherwise it was only decided on. */
 bool legs_entry_was_used(const struct legs_entry *entry);
+/* It has other legs than those that were used last. `state` may be NULL. */
+bool legs_entry_is_change(const struct regionlog *state, const struct legs_entry *entry);
 /* Nodes are attached to `state`, which may be NULL, and use this layout or are about to change to it. */
 bool legs_entry_is_in_use(const struct regionlog *state, const struct legs_entry *entry);
 /*

@@ -12,18 +12,26 @@ const struct nodelist *unfenced_nodes(const struct engine *engine)
 
 bool unfenced_hold_up(const struct engine *engine, const struct mirror_record *record)
 {
-	const struct regionlog *state = replica_find(engine->replica, record->uuid);
-
-	if (state && state->devices_id)
-		return engine->unfenced.count > 0 &&
-		       record->entry.layout.devices_id != state->devices_id;
-	return engine->unfenced.count > 0 && !legs_entry_was_used(&record->entry);
+	return engine->unfenced.count > 0 &&
+	       legs_entry_is_change(replica_find(engine->replica, record->uuid), &record->entry);
 }
 
 void unfenced_add(struct engine *engine, uint32_t node)
 {
 	if (engine->settings.fencing && node != engine->settings.node && !PLANTED(FORGET_READER))
 		nodelist_add(&engine->unfenced, node);
+}
+
+static void follow_nodes(struct engine *engine, const uint32_t *nodes, uint32_t count)
+{
+	for (uint32_t i = 0; i < count; i++) {
+		if (replica_is_present(engine->replica, nodes[i]))
+			nodelist_drop(&engine->unfenced, nodes[i]);
+		else if (replica_went_down(engine->replica, nodes[i]) ||
+			 (replica_awaits_fencing(engine->replica, nodes[i]) &&
+			  !node_sees(engine, nodes[i])))
+			unfenced_add(engine, nodes[i]);
+	}
 }
 
 void unfenced_hear(struct engine *engine, uint32_t origin, const struct wire_op *op)
@@ -35,21 +43,12 @@ void unfenced_hear(struct engine *engine, uint32_t origin, const struct wire_op 
 	else if (op->kind == OP_PRESENT)
 		nodelist_drop(&engine->unfenced, origin);
 	else if (op->kind == OP_FOUNDED)
-		unfenced_follow_state(engine);
+		follow_nodes(engine, op->regions, op->region_count);
 }
 
 void unfenced_follow_state(struct engine *engine)
 {
-	for (uint32_t i = 0; i < engine->met.count; i++) {
-		uint32_t node = engine->met.nodes[i];
-
-		if (replica_is_present(engine->replica, node))
-			nodelist_drop(&engine->unfenced, node);
-		else if (replica_went_down(engine->replica, node) ||
-			 (replica_awaits_fencing(engine->replica, node) &&
-			  !node_sees(engine, node)))
-			unfenced_add(engine, node);
-	}
+	follow_nodes(engine, engine->met.nodes, engine->met.count);
 }
 
 /* For a node that the state has forgotten, OP_NODE_DOWN changes nothing there. The joiner finds the others in the state. */

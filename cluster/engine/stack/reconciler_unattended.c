@@ -65,7 +65,8 @@ bool reconciler_waits_for_unattended(const struct engine *engine, const struct l
 				     uint32_t table_id)
 {
 	const struct regionlog *state = replica_find(engine->replica, watch->uuid);
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 
 	return is_any(engine, &watch->unattended) && table_id != watch->unattended.next_id &&
-	       state && table_id != state->devices_id;
+	       record && legs_entry_is_change(state, &record->entry);
 }

@@ -9,6 +9,7 @@
 #include "tests/sim/runs/run.h"
 #include "tests/sim/runs/story.h"
 #include "tests/sim/shared/mirror.h"
+#include "tests/sim/users/admin.h"
 #include "tests/sim/world.h"
 
 /* --- a partitioned reader --- */
@@ -108,6 +109,30 @@ static void tell_reader_outlives_the_others(struct world *world)
 	write = write_without_first_leg(world);
 	fencer_start(world);
 	story_wait(write, 20000);
+	run_converge(world);
+}
+
+/* Node 1 is the only user, and is suspended when its daemon ends. So the state has forgotten the mirror when node 2 starts it. */
+static void tell_last_user_loses_daemon(struct world *world)
+{
+	struct story_io *write;
+
+	story_start(world);
+	admin_remove(world->nodes[2], 0, false);
+	admin_remove(world->nodes[3], 0, false);
+	STORY_AWAIT(world, !story_device(world, 2) && !story_device(world, 3));
+	story_suspend(world, 1);
+	node_kill_daemon(world->nodes[1]);
+	story_run_ms(world, 1000);
+	story_resume(world, 1);
+	san_vanish(&world->mirrors[0]->san, NODE_BIT(2), 0);
+	admin_create(world->nodes[2], 0);
+	STORY_AWAIT(world, story_device(world, 2) && story_device(world, 2)->live);
+	write = story_start_write(world, 2, REGION(5));
+	story_run_ms(world, 10000);
+	story_expect(world, !write->is_over, "the write waits");
+	node_start_daemon(world->nodes[1]);
+	story_wait(write, 30000);
 	run_converge(world);
 }
 
@@ -305,6 +330,7 @@ const struct story fencing_stories[] = {
 	STORY(new_daemon_waits_for_reader, "also for a daemon that did not see the partition"),
 	STORY(reader_is_lost_without_quorum, "and if the others have founded their state anew"),
 	STORY(reader_outlives_the_others, "or have rebooted"),
+	STORY(last_user_loses_daemon, "nor while a mirror without a daemon may be read"),
 	STORY(copier_loses_daemon, "a write waits for a copy however long its daemon is down"),
 	STORY(copier_is_partitioned, "and for a partitioned node's copy until it is fenced"),
 	STORY(copier_returns, "or, if it comes back, until it has suspended"),
