@@ -77,12 +77,12 @@ def labelled_mirror_lives(lab: Lab) -> None:
 
     mirror = LabelledMirror(lab).create()
     loads = start_loads(mirror)
-    held = lab[3].run(f"exec 3<{mirror.path}; {lab.binary('clogctl')} down data 3<&-; exit $?", 60, check=False)
-    assert held.status == 1 and "node 3: data is in use" in held.err, held
     mirror.wait_complete()
     show(lab[2], "examine")
     show(lab[2], "status", "data")
     stop_loads(loads)
+    held = lab[3].run(f"exec 3<{mirror.path}; {lab.binary('clogctl')} down data 3<&-; exit $?", 60, check=False)
+    assert held.status == 1 and "node 3: data is in use" in held.err, held
     assert "which is up" in refusal(lab[3], "wipe", "--force", A)
     lab[1].run(f"mkfs.ext4 -q {mirror.path}")
     assert lab[1].run(f"blkid -p {A} {B}", check=False).out == ""
