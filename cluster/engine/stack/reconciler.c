@@ -292,6 +292,9 @@ void reconciler_changed(struct engine *engine, const char *uuid, int result, uin
 	change = &watch->change;
 	change->error = is_gone ? 0 : result;
 	change->busy_tries = result == -EBUSY ? change->busy_tries + 1 : 0;
+	/* A reload repeats the device numbers of the live table. With the record's layout, disks are found by identity. */
+	if (result == -ENXIO && legs_find_record(engine, uuid))
+		change->reloaded_serial = watch->target.serial;
 	if (change->error) {
 		reconciler_event(change, CHANGE_FAILED);
 		change->load_ms = engine->now_ms + LEGS_AGAIN_MS;
