@@ -108,12 +108,6 @@ static int read_log(struct device_entry *entry)
 	return error;
 }
 
-static void append(struct device_list *list, const struct device_entry *entry)
-{
-	list->entries = memory_resize(list->entries, (list->count + 1) * sizeof(*entry));
-	list->entries[list->count++] = *entry;
-}
-
 static void add_entry(struct device_list *list, const struct dm_names *device)
 {
 	struct device_entry entry = {
@@ -124,7 +118,7 @@ static void add_entry(struct device_list *list, const struct dm_names *device)
 	if (read_log(&entry))
 		return;
 	(void)snprintf(entry.name, sizeof(entry.name), "%s", device->name);
-	append(list, &entry);
+	device_list_add(list, &entry);
 }
 
 int device_dm_scan(struct device_list *list)
@@ -172,21 +166,41 @@ static bool read_named(const char *name, const char *suffix, struct device_entry
 	return is_found;
 }
 
+static void name_top(const char *name, char top[DEVICE_NAME_SIZE])
+{
+	(void)snprintf(top, DEVICE_NAME_SIZE, "%s", name);
+	legs_cut_suffix(top);
+}
+
+/* Several devices of one split mirror may be named. */
+static bool has_top(char *const *names, size_t count, const char *top)
+{
+	char other[DEVICE_NAME_SIZE];
+
+	for (size_t i = 0; i < count; i++) {
+		name_top(names[i], other);
+		if (strcmp(other, top) == 0)
+			return true;
+	}
+	return false;
+}
+
 int device_dm_scan_named(char *const *names, struct device_list *list)
 {
-	for (char *const *name = names; *name; name++)
-		if (!is_plain(*name))
+	for (size_t i = 0; names[i]; i++)
+		if (!is_plain(names[i]))
 			return device_dm_scan(list);
-	for (; *names; names++) {
+	for (size_t i = 0; names[i]; i++) {
 		struct device_entry entry = {0};
 		char top[DEVICE_NAME_SIZE];
 
-		(void)snprintf(top, sizeof(top), "%s", *names);
-		legs_cut_suffix(top);
+		name_top(names[i], top);
+		if (has_top(names, i, top))
+			continue;
 		if (read_named(top, "", &entry))
-			append(list, &entry);
+			device_list_add(list, &entry);
 		if (read_named(top, LEGS_WRITE_SUFFIX, &entry))
-			append(list, &entry);
+			device_list_add(list, &entry);
 	}
 	device_list_sort(list);
 	return 0;
@@ -234,6 +248,12 @@ int device_dm_find(const char *uuid, struct device_entry *entry)
 		error = -ENOENT;
 	device_list_free(&list);
 	return error;
+}
+
+void device_list_add(struct device_list *list, const struct device_entry *entry)
+{
+	list->entries = memory_resize(list->entries, (list->count + 1) * sizeof(*entry));
+	list->entries[list->count++] = *entry;
 }
 
 void device_list_free(struct device_list *list)

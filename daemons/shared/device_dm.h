@@ -44,6 +44,7 @@ int device_dm_scan_named(char *const *names, struct device_list *list);
 #define LABELLED_UUID_DIGITS 8
 /* A device that has this log; -ENOENT: there is none. It reads all devices, unless the UUID tells the name. */
 int device_dm_find(const char *uuid, struct device_entry *entry);
+void device_list_add(struct device_list *list, const struct device_entry *entry);
 void device_list_free(struct device_list *list);
 /* By uuid, as device_list_find() needs it. */
 void device_list_sort(struct device_list *list);

@@ -12,7 +12,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/memory.h"
 #include "daemons/clogd/devices/legs_child.h"
 #include "daemons/clogd/process/descriptors.h"
 #include "daemons/shared/legs_plan.h"
@@ -113,7 +112,6 @@ int device_helper_run(enum device_action action, const struct device_entry *entr
 /* A line of the child's: its names and uuids hold no blanks, device-mapper sees to that. */
 static void add_line(void *into, const char *line)
 {
-	struct device_list *list = into;
 	struct device_entry entry = {0};
 
 	_Static_assert(DEVICE_NAME_SIZE == 128 && ULOG_UUID_SIZE == 129 && DEVICE_LOG_SIZE == 16,
@@ -122,8 +120,7 @@ static void add_line(void *into, const char *line)
 		   entry.name, entry.uuid, entry.kernel_log) != 5)
 		return;
 	legs_cut_suffix(entry.name);
-	list->entries = memory_resize(list->entries, (list->count + 1) * sizeof(entry));
-	list->entries[list->count++] = entry;
+	device_list_add(into, &entry);
 }
 
 static int read_lines(int input, void *into, void (*take)(void *into, const char *line))

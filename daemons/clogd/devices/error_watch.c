@@ -28,13 +28,10 @@ struct error_watch {
 
 static void take_uuid(void *into, const char *line)
 {
-	struct device_list *list = into;
 	struct device_entry entry = {0};
 
-	if (sscanf(line, "%128s", entry.uuid) != 1)
-		return;
-	list->entries = memory_resize(list->entries, (list->count + 1) * sizeof(entry));
-	list->entries[list->count++] = entry;
+	if (sscanf(line, "%128s", entry.uuid) == 1)
+		device_list_add(into, &entry);
 }
 
 static void run(struct work *work)
