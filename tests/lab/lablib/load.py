@@ -7,7 +7,6 @@ from .node import Node
 from .programs import stripe
 
 SIGSTOP, SIGCONT = 19, 18
-DEPTH = stripe.DEPTH
 WRITES_PER_S = 300              # at most; without a limit three nodes leave no processor time for anything else
 PASSES_MAX = 4096               # before patterns meet those of the next node
 

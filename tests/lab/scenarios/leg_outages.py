@@ -12,8 +12,9 @@ from lablib.host.channel import Handle
 from lablib.host.patience import nap
 from lablib.legs import (LEGS, SOON, ManagedMirror, copied, fail_disk, helpers, lasting_state, leg_of, mend_disk,
                          prepare, start_daemon, take_back, wait_degraded, wait_well)
-from lablib.load import DEPTH, VerifiedLoad, await_more_writes, start_loads, stop_loads
+from lablib.load import VerifiedLoad, await_more_writes, start_loads, stop_loads
 from lablib.node import Node
+from lablib.programs.stripe import DEPTH
 from lablib.scenario import scenario
 
 TAGS = ("legs", "leg-outages")

@@ -12,8 +12,9 @@ from lablib.effort import Rounds
 from lablib.host.patience import nap
 from lablib.legs import (LEGS, RETURN_AFTER_S, SOON, TAKEN_BACK_S, ManagedMirror, copied, fail_disk, helpers, leg_of,
                          mend_disk, prepare, start_daemon, take_back, wait_degraded, wait_well)
-from lablib.load import DEPTH, VerifiedLoad, await_more_writes, start_loads, stop_loads
+from lablib.load import VerifiedLoad, await_more_writes, start_loads, stop_loads
 from lablib.node import Node
+from lablib.programs.stripe import DEPTH
 from lablib.scenario import scenario
 
 RETURNS = 3             # after so many, a leg must work for much longer than TAKEN_BACK_S

@@ -5,9 +5,10 @@ from statistics import median
 from lablib.cluster import Lab
 from lablib.clustered import ClusterMirror, assert_replicas_agree, blocks_of, fill_legs, start_daemons, wait_until
 from lablib.effort import Rounds
-from lablib.load import DEPTH, VerifiedLoad, await_more_writes, start_loads, stop_loads
+from lablib.load import VerifiedLoad, await_more_writes, start_loads, stop_loads
 from lablib.node import Node
 from lablib.programs.fio import FioResult
+from lablib.programs.stripe import DEPTH
 from lablib.scenario import scenario
 
 TAGS = ("log-device",)

@@ -5,9 +5,10 @@ import time
 from lablib.cluster import Lab
 from lablib.clustered import ClusterMirror, assert_replicas_agree, fill_legs, start_daemons, wait_until
 from lablib.legs import LEGS, ManagedMirror, fail_disk, mend_disk, prepare, start_daemon, take_back, wait_degraded, wait_well
-from lablib.load import DEPTH, VerifiedLoad, assert_no_writes, await_more_writes, start_loads, stop_loads
+from lablib.load import VerifiedLoad, assert_no_writes, await_more_writes, start_loads, stop_loads
 from lablib.node import Node
 from lablib.programs.kernel_module import module_loaded
+from lablib.programs.stripe import DEPTH
 from lablib.scenario import scenario
 
 TAGS = ("module",)

@@ -8,8 +8,9 @@ from lablib.cluster import Lab
 from lablib.clustered import ClusterMirror, assert_replicas_agree, fill_legs, start_daemons, stripes_for, wait_until
 from lablib.effort import Rounds
 from lablib.host.channel import SIGKILL
-from lablib.load import DEPTH, VerifiedLoad, assert_no_writes, await_more_writes, start_loads, stop_loads
+from lablib.load import VerifiedLoad, assert_no_writes, await_more_writes, start_loads, stop_loads
 from lablib.node import Node
+from lablib.programs.stripe import DEPTH
 from lablib.scenario import scenario
 
 TAGS = ("quorum",)

@@ -6,9 +6,10 @@ import time
 
 from lablib.cluster import Lab
 from lablib.clustered import ClusterMirror, Stripe, assert_replicas_agree, fill_legs, start_daemons, wait_until
-from lablib.load import DEPTH, start_loads, stop_loads
+from lablib.load import start_loads, stop_loads
 from lablib.node import Node
 from lablib.programs.cmirrord import Cmirrord
+from lablib.programs.stripe import DEPTH
 from lablib.scenario import scenario
 
 TAGS = ("replace",)

@@ -6,9 +6,10 @@ from lablib.cluster import Lab
 from lablib.clustered import (ClusterMirror, Gate, Stripe, assert_replicas_agree, fill_legs, start_daemons, stripes_for,
                               verify_on_another_node, wait_until)
 from lablib.effort import Rounds
-from lablib.load import DEPTH, await_more_writes, start_loads, stop_loads
+from lablib.load import await_more_writes, start_loads, stop_loads
 from lablib.node import Node
 from lablib.programs.dm import table_lock
+from lablib.programs.stripe import DEPTH
 from lablib.scenario import scenario
 
 TAGS = ("suspend",)
