@@ -93,7 +93,7 @@ void engine_legs_seen(struct engine *engine, uint64_t now_ms, const char *uuid, 
 /* `ready_id`: the device is suspended, and a table with this number is loaded; 0: it is in use. */
 void engine_legs_changed(struct engine *engine, uint64_t now_ms, const char *uuid, int result,
 			 uint32_t ready_id);
-/* Answer of identify_disks: 0, or a negative errno if the table cannot be read. */
+/* Answer of identify_disks: 0, -ENODATA if the live table has another number, or another negative errno. */
 void engine_disks_identified(struct engine *engine, uint64_t now_ms, const char *uuid, int result,
 			     const struct disk_list *list);
 /*

@@ -22,7 +22,8 @@ static struct machine {
 	enum disk_obstacle obstacle; /* of the second leg */
 	bool has_used;               /* the mirror, and remembers it */
 	bool is_displaced;           /* its table has other devices open than `disks` */
-	bool identifies, looks, holds, is_silent, has_wrong_disks;
+	uint32_t identifies;         /* the number of the table that is asked for */
+	bool looks, holds, is_silent, has_wrong_disks;
 	unsigned int suspensions;
 	struct disk_set set;
 	struct bytes_buffer witness, record;
@@ -35,8 +36,8 @@ static struct machine *machine_of(void *context)
 
 static void port_identify(void *context, const char *uuid, uint32_t devices_id)
 {
-	(void)uuid, (void)devices_id;
-	machine_of(context)->identifies = true;
+	(void)uuid;
+	machine_of(context)->identifies = devices_id;
 }
 
 static void port_look(void *context, const char *uuid, uint32_t configured_id,
@@ -141,9 +142,13 @@ static void answer(struct harness *harness, uint32_t node)
 
 	if (!engine || machine->is_silent)
 		return;
-	machine->identifies = machine->looks = machine->holds = false;
+	machine->identifies = 0;
+	machine->looks = machine->holds = false;
 	if (asked.identifies)
-		engine_disks_identified(engine, harness->now_ms, HARNESS_UUID, 0, &machine->disks);
+		engine_disks_identified(
+			engine, harness->now_ms, HARNESS_UUID,
+			asked.identifies == machine->disks.shape.devices_id ? 0 : -ENODATA,
+			&machine->disks);
 	if (asked.looks)
 		engine_legs_seen(engine, harness->now_ms, HARNESS_UUID,
 				 engine_has_table(engine, HARNESS_UUID) ? 0 : -ENOENT, &sight);
@@ -523,6 +528,30 @@ static void a_former_table_reconnects_without_the_log_device(void **state)
 	assert_int_equal(harness_answer(harness, 1, seq)->error, 0);
 }
 
+/* It has been loaded for a change, and somebody reads its status. */
+static void a_loaded_table_that_reconnects_is_not_attached(void **state)
+{
+	struct harness *harness = *state;
+	uint32_t seq;
+
+	start_on(harness, 1);
+	harness_mark_flush(harness, 1, LUID, 3);
+	harness_kill(harness, 1);
+	boot(harness, 1, 0);
+	(void)harness_send_ctr(harness, 1, LUID + 1,
+			       "131072 clustered-disk " HARNESS_DEVICE " 1024 devices:6", true);
+	harness_run(harness);
+	seq = harness_send(harness, 1, ULOG_RESUME, LUID + 1);
+	wait_ms(harness, 1000);
+	assert_int_equal(harness_answer(harness, 1, seq)->error, 0);
+	assert_int_equal(harness_sync_count(harness, 1, LUID + 1), 0);
+	assert_string_equal(harness_log(harness, 1).state, "suspended");
+	assert_false(harness_device_is_clean(harness_device(harness, HARNESS_DEVICE), 3));
+
+	/* If it is live after all, the kernel has to reconnect again. */
+	assert_int_equal(harness_ask(harness, 1, ULOG_GET_RESYNC_WORK, LUID + 1)->error, -ESRCH);
+}
+
 static void the_first_leg_is_dropped_when_another_node_can_save_again(void **state)
 {
 	struct harness *harness = *state;
@@ -848,6 +877,7 @@ int main(void)
 		TEST(a_cluster_starts_without_an_array),
 		TEST(absent_disks_are_not_taken_back_on_old_views),
 		TEST(a_former_table_reconnects_without_the_log_device),
+		TEST(a_loaded_table_that_reconnects_is_not_attached),
 		TEST(the_first_leg_is_dropped_when_another_node_can_save_again),
 		TEST(a_node_that_joins_does_not_redefine_the_spare),
 		TEST(one_node_of_three_cannot_prove_a_leg_without_the_log),

@@ -66,6 +66,7 @@ enum identity_verdict {
 	IDENTITY_FITS,     /* nothing speaks against the table's disks */
 	IDENTITY_WRONG,    /* identity_refusal() says why */
 	IDENTITY_OUTDATED, /* its disks can no longer be checked: the mirror has others by now */
+	IDENTITY_NOT_LIVE, /* it reconnects, but its device has another table */
 };
 /* For the RESUME of a table that is about to be attached. */
 enum identity_verdict identity_check(struct engine *engine, const char *uuid,

@@ -5,12 +5,14 @@
  */
 #include "cluster/engine/identity/identity_internal.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "cluster/engine/legs/legs.h"
+#include "cluster/engine/node/livetable.h"
 #include "cluster/engine/node/node.h"
 #include "common/memory.h"
 #include "common/planted.h"
@@ -56,6 +58,7 @@ void identity_identified(struct engine *engine, const char *uuid, int result,
 		return;
 	free(mirror->table);
 	mirror->table = result == 0 ? memory_copy(list, sizeof(*list)) : NULL;
+	mirror->has_other_table = result == -ENODATA;
 	move_on(engine, uuid, DISK_CHECK_ASKED, DISK_CHECK_IDENTIFIED);
 }
 
@@ -86,6 +89,17 @@ static bool is_too_soon(const struct engine *engine, const char *uuid, const str
 	       legs_configured_id(engine, uuid, state->devices_id) != table->devices_id;
 }
 
+/*
+ * A table that is only loaded, or was replaced, reconnects as well when its status is read. Attaching it would tell the other
+ * nodes that this one has given up the legs of its live table.
+ */
+static bool may_not_be_live(const struct engine *engine, const char *uuid,
+			    const struct instance *instance)
+{
+	return instance_is_reconnecting(instance) &&
+	       livetable_was_another(engine, uuid, instance->luid);
+}
+
 /* clogd's own tables for other legs have numbers of their own, and are made from the set. */
 static bool needs_check(const struct engine *engine, const char *uuid,
 			const struct instance *instance)
@@ -95,6 +109,7 @@ static bool needs_check(const struct engine *engine, const char *uuid,
 	if (!engine->ports.identify_disks || !table->devices_id)
 		return false;
 	return is_known(identity_find_mirror(engine, uuid), table) ||
+	       may_not_be_live(engine, uuid, instance) ||
 	       (!instance->reconnect && legs_is_administrators(engine, uuid, table) &&
 		!is_too_soon(engine, uuid, table));
 }
@@ -241,6 +256,11 @@ static enum identity_verdict judge(struct engine *engine, struct identity_mirror
 	const struct logargs *table = &instance->args;
 	char reason[REFUSAL_SIZE];
 
+	if (instance->disk_check != DISK_CHECK_ASKED && mirror->has_other_table &&
+	    may_not_be_live(engine, mirror->uuid, instance)) {
+		instance->disk_check = DISK_CHECK_DUE;
+		return IDENTITY_NOT_LIVE;
+	}
 	if (!mirror->table || mirror->table->shape.devices_id != table->devices_id ||
 	    instance->disk_check == DISK_CHECK_ASKED) {
 		node_report(engine, instance->reconnect ? REPORT_INFO : REPORT_WARNING,

@@ -36,6 +36,7 @@ struct identity_mirror {
 	/* identity_check.c */
 	unsigned int identifying; /* calls of ports->identify_disks that have no answer yet */
 	struct disk_list *table;  /* owned: the disks of the table that is being checked, or NULL */
+	bool has_other_table;     /* the device's live table has another number than that one */
 	char *refusal;            /* owned, or NULL */
 	uint64_t forced_ms;       /* when the administrator vouched for the next table; 0: never */
 

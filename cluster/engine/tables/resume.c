@@ -110,6 +110,12 @@ static void attach_or_refuse(struct engine *engine, struct locallog *log, struct
 {
 	enum identity_verdict disks = identity_check(engine, log->uuid, instance);
 
+	/* From here on it counts as loaded: it is attached when it is resumed, or shows that it is live. */
+	if (disks == IDENTITY_NOT_LIVE) {
+		instance->reconnect = false;
+		reply_error(engine, request, 0);
+		return;
+	}
 	pending_add(engine, log, request, disks == IDENTITY_PENDING ? WAIT_STATE : WAIT_RESUME, 0);
 	if (disks == IDENTITY_PENDING)
 		return;

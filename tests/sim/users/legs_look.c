@@ -301,7 +301,9 @@ static void run_identify(void *context)
 	if (!command->daemon->engine)
 		return;
 	if (device && device->live &&
-	    device->live->devices_id == command->daemon->identified_ids[command->index]) {
+	    device->live->devices_id != command->daemon->identified_ids[command->index]) {
+		result = -ENODATA;
+	} else if (device && device->live) {
 		const struct mirror_shape shape =
 			san_shape(&command->mirror->san, device->live->definition,
 				  device->live->region_count);
