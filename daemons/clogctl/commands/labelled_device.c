@@ -18,7 +18,8 @@
 
 #define AGAIN_MS 50
 #define OPEN_MS  5000  /* udev and clogd's probes open devices for a moment */
-#define LOCK_MS  30000 /* clogd's helper may be waiting for I/O to end */
+/* clogd's helper may be waiting for I/O to end, and the kernel takes 15 s to repeat a request that a dead daemon has lost. */
+#define HELPER_MS 30000
 
 static int repeat_while_busy(int (*act)(const char *name), const char *name, unsigned int limit_ms)
 {
@@ -36,7 +37,7 @@ int labelled_device_lock(const char *name)
 	char lock[DEVICE_NAME_SIZE + 16];
 
 	(void)snprintf(lock, sizeof(lock), "%s-clogd-start", name);
-	return repeat_while_busy(device_lock_open, lock, LOCK_MS);
+	return repeat_while_busy(device_lock_open, lock, HELPER_MS);
 }
 
 /* --- finding it --- */
@@ -158,20 +159,21 @@ static int remove_top(const char *name)
 	return error;
 }
 
-static int remove_if_there(int (*remove)(const char *name), const char *name)
+static int remove_if_there(int (*remove)(const char *name), const char *name, unsigned int limit_ms)
 {
-	int error = repeat_while_busy(remove, name, OPEN_MS);
+	int error = repeat_while_busy(remove, name, limit_ms);
 
 	return error == -ENXIO ? 0 : error;
 }
 
+/* Only clogd's helpers open the devices below the top one. */
 static int remove_stack(const struct legs_names *names)
 {
-	int error = remove_if_there(remove_top, names->user);
+	int error = remove_if_there(remove_top, names->user, OPEN_MS);
 
 	if (!error)
-		error = remove_if_there(dm_table_remove, names->write);
-	return error ? error : remove_if_there(dm_table_remove, names->read);
+		error = remove_if_there(dm_table_remove, names->write, HELPER_MS);
+	return error ? error : remove_if_there(dm_table_remove, names->read, HELPER_MS);
 }
 
 /* Keeps clogd's helper away from the devices. Returns a descriptor. */
@@ -180,7 +182,7 @@ static int lock_stack(const char *name, struct legs_names *names)
 	bool is_split;
 	int error = legs_names_of(name, names, &is_split);
 
-	return error ? error : repeat_while_busy(device_lock_open, name, LOCK_MS);
+	return error ? error : repeat_while_busy(device_lock_open, name, HELPER_MS);
 }
 
 int labelled_device_remove(const char *name)
@@ -284,7 +286,7 @@ int labelled_device_create(const char *name, const char *line, size_t readable)
 		(void)remove_stack(&names);
 	close(lock);
 	/* udev reads the new device. */
-	if (repeat_while_busy(check_resumed, names.read, LOCK_MS) == 0)
+	if (repeat_while_busy(check_resumed, names.read, HELPER_MS) == 0)
 		await_udev(cookie);
 	return error;
 }

@@ -58,6 +58,8 @@ def labelled_mirror_is_read_past_the_daemon(lab: Lab) -> None:
     wait_until(lambda: read_letters(lab[2]) == "AA", "the node reads the same leg as the others again")
     assert [leg["state"] for leg in mirror.status(lab[2])["legs"]] == ["in use", "in use"]
     assert read_letters(lab[3]) == "AA"
+    # As a helper does whose read waits for the kernel to repeat a request.
+    lab[1].run("exec 3</dev/$(dmsetup info -c --noheadings -o blkdevname data-clogd-write); sleep 12 >/dev/null 2>&1 &")
     mirror.down()
     mirror.assert_same_data()
 
