@@ -17,7 +17,7 @@
 #include "daemons/shared/table_cache.h"
 
 #define AGAIN_MS 50
-#define OPEN_MS  5000  /* udev and clogd's probes open devices for a moment */
+#define OPEN_MS  5000 /* udev and clogd's probes open devices for a moment */
 /* clogd's helper may be waiting for I/O to end, and the kernel takes 15 s to repeat a request that a dead daemon has lost. */
 #define HELPER_MS 30000
 
@@ -131,9 +131,12 @@ static int finish_with_udev(struct dm_task *task, uint32_t *cookie)
 	return error;
 }
 
-static void await_udev(uint32_t cookie)
+/* Frees the cookie. With `is_stuck`, udev cannot finish, and is not waited for. */
+static void await_udev(uint32_t cookie, bool is_stuck)
 {
 	dm_udev_set_sync_support(1);
+	if (is_stuck)
+		(void)dm_udev_complete(cookie);
 	(void)dm_udev_wait(cookie);
 	dm_udev_set_sync_support(0);
 }
@@ -155,7 +158,7 @@ static int remove_top(const char *name)
 	uint32_t cookie = 0;
 	int error = finish_with_udev(dm_call_by_name(DM_DEVICE_REMOVE, name), &cookie);
 
-	await_udev(cookie);
+	await_udev(cookie, false);
 	return error;
 }
 
@@ -286,7 +289,6 @@ int labelled_device_create(const char *name, const char *line, size_t readable)
 		(void)remove_stack(&names);
 	close(lock);
 	/* udev reads the new device. */
-	if (repeat_while_busy(check_resumed, names.read, HELPER_MS) == 0)
-		await_udev(cookie);
+	await_udev(cookie, repeat_while_busy(check_resumed, names.read, HELPER_MS) != 0);
 	return error;
 }
