@@ -55,7 +55,7 @@ void engine_recall_devices(struct engine *engine, const char *uuid, uint32_t dev
 void engine_recall_met(struct engine *engine, const uint32_t *nodes, size_t count);
 /* What was given to `keep_legs`; before any input. */
 void engine_recall_legs(struct engine *engine, const char *uuid, const void *bytes, size_t size);
-/* What was given to `keep_disk_set`, `keep_witness` and `keep_generations`; before any input. */
+/* What was given to `keep_disk_set`, `keep_witness` and `keep_generations`; after engine_recall_legs(), before any input. */
 void engine_recall_disk_set(struct engine *engine, const char *uuid, const struct disk_set *set);
 void engine_recall_witness(struct engine *engine, const void *bytes, size_t size);
 void engine_recall_generations(struct engine *engine, const char *uuid, const void *bytes,

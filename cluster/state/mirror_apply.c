@@ -229,6 +229,9 @@ static enum record_result build(struct draft *draft, const struct mirror_record 
 		return end_return(draft, op->epoch);
 	case RECORD_DISTRUST_LOG:
 		return distrust_log(entry);
+	case RECORD_DISTRUST_LEGS:
+		entry->only_first_leg_valid = true;
+		return RECORD_MUST_SAVE;
 	case RECORD_FORGET:
 		*draft = (struct draft){.clears_missed = true};
 		return RECORD_MUST_SAVE;

@@ -40,10 +40,8 @@ const char *legs_file_parent(void)
 	return state ? state : DEFAULT_DIRECTORY;
 }
 
-static bool directory(char path[PATH_MAX])
+static bool directory(const char *parent, char path[PATH_MAX])
 {
-	const char *parent = legs_file_parent();
-
 	if (parent == DEFAULT_DIRECTORY)
 		(void)mkdir(parent, 0700);
 	return snprintf(path, PATH_MAX, "%s/legs", parent) < PATH_MAX - 32;
@@ -55,18 +53,18 @@ bool legs_file_works(void)
 	char path[PATH_MAX];
 	struct statvfs space;
 
-	if (!directory(path) || (mkdir(path, 0700) < 0 && errno != EEXIST) ||
+	if (!directory(legs_file_parent(), path) || (mkdir(path, 0700) < 0 && errno != EEXIST) ||
 	    access(path, W_OK) < 0 || statvfs(path, &space) < 0)
 		return false;
 	return (space.f_bfree > 0 || space.f_blocks == 0) &&
 	       (space.f_ffree > 0 || space.f_files == 0);
 }
 
-static int find_path(enum legs_file what, const char *uuid, char path[PATH_MAX])
+static int find_path(const char *parent, enum legs_file what, const char *uuid, char path[PATH_MAX])
 {
 	char file[ULOG_UUID_FILE_SIZE];
 
-	if (!directory(path))
+	if (!directory(parent, path))
 		return -ENAMETOOLONG;
 	if (mkdir(path, 0700) < 0 && errno != EEXIST)
 		return -errno;
@@ -76,11 +74,12 @@ static int find_path(enum legs_file what, const char *uuid, char path[PATH_MAX])
 }
 
 /* A file has the uuid, a NUL, and the bytes. */
-int legs_file_store(enum legs_file what, const char *uuid, const void *bytes, size_t size)
+int legs_file_store_in(const char *parent, enum legs_file what, const char *uuid, const void *bytes,
+		       size_t size)
 {
 	struct bytes_buffer contents = {0};
 	char path[PATH_MAX];
-	int error = find_path(what, uuid, path);
+	int error = find_path(parent, what, uuid, path);
 
 	if (error)
 		return error;
@@ -93,10 +92,15 @@ int legs_file_store(enum legs_file what, const char *uuid, const void *bytes, si
 	return error;
 }
 
+int legs_file_store(enum legs_file what, const char *uuid, const void *bytes, size_t size)
+{
+	return legs_file_store_in(legs_file_parent(), what, uuid, bytes, size);
+}
+
 int legs_file_truncate(enum legs_file what, const char *uuid)
 {
 	char path[PATH_MAX];
-	int error = find_path(what, uuid, path);
+	int error = find_path(legs_file_parent(), what, uuid, path);
 	int descriptor = error ? -1 : open(path, O_WRONLY | O_CLOEXEC);
 
 	if (descriptor < 0)
@@ -107,13 +111,14 @@ int legs_file_truncate(enum legs_file what, const char *uuid)
 	return error;
 }
 
-void legs_file_load(enum legs_file what, void *context,
-		    void (*take)(void *context, const char *uuid, const void *bytes, size_t size))
+void legs_file_load_from(const char *parent, enum legs_file what, void *context,
+			 void (*take)(void *context, const char *uuid, const void *bytes,
+				      size_t size))
 {
 	char path[PATH_MAX];
 	char bytes[ULOG_UUID_SIZE + LEGS_FILE_BYTES_MAX];
 	const struct dirent *entry;
-	DIR *files = directory(path) ? opendir(path) : NULL;
+	DIR *files = directory(parent, path) ? opendir(path) : NULL;
 
 	while (files && (entry = readdir(files))) {
 		int descriptor;
@@ -134,4 +139,10 @@ void legs_file_load(enum legs_file what, void *context,
 	}
 	if (files)
 		(void)closedir(files);
+}
+
+void legs_file_load(enum legs_file what, void *context,
+		    void (*take)(void *context, const char *uuid, const void *bytes, size_t size))
+{
+	legs_file_load_from(legs_file_parent(), what, context, take);
 }

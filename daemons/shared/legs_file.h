@@ -36,4 +36,11 @@ int legs_file_truncate(enum legs_file what, const char *uuid);
 void legs_file_load(enum legs_file what, void *context,
 		    void (*take)(void *context, const char *uuid, const void *bytes, size_t size));
 
+/* The same with another directory in the place of legs_file_parent(). It must exist. */
+int legs_file_store_in(const char *parent, enum legs_file what, const char *uuid, const void *bytes,
+		       size_t size);
+void legs_file_load_from(const char *parent, enum legs_file what, void *context,
+			 void (*take)(void *context, const char *uuid, const void *bytes,
+				      size_t size));
+
 #endif

@@ -18,6 +18,7 @@
 
 struct place {
 	char directory[32];
+	char unsaved[48];
 	struct workers *workers;
 	struct leg_saves *saves;
 };
@@ -30,7 +31,8 @@ static int make_place(void **state)
 	assert_non_null(mkdtemp(place.directory));
 	assert_int_equal(setenv("STATE_DIRECTORY", place.directory, 1), 0);
 	place.workers = workers_new();
-	place.saves = leg_saves_new(place.workers);
+	(void)snprintf(place.unsaved, sizeof(place.unsaved), "%s/unsaved", place.directory);
+	place.saves = leg_saves_new(place.workers, place.unsaved);
 	*state = &place;
 	return 0;
 }
@@ -38,12 +40,15 @@ static int make_place(void **state)
 static int remove_place(void **state)
 {
 	struct place *place = *state;
-	char legs[sizeof(place->directory) + 8];
+	char legs[sizeof(place->unsaved) + 8];
 
 	workers_free(place->workers);
 	leg_saves_free(place->saves);
 	(void)snprintf(legs, sizeof(legs), "%s/legs", place->directory);
 	(void)rmdir(legs);
+	(void)snprintf(legs, sizeof(legs), "%s/legs", place->unsaved);
+	(void)rmdir(legs);
+	(void)rmdir(place->unsaved);
 	return rmdir(place->directory);
 }
 
@@ -161,6 +166,38 @@ static void a_failed_save_is_told_to_the_change_and_repeated(void **state)
 	save_all(place);
 }
 
+static char recalled(struct place *place)
+{
+	char found = '-';
+
+	leg_saves_free(place->saves);
+	place->saves = leg_saves_new(place->workers, place->unsaved);
+	leg_saves_recall(place->saves, LEGS_FILE_USE, &found, take);
+	save_all(place);
+	return found;
+}
+
+static void the_next_daemon_gets_what_was_not_saved(void **state)
+{
+	struct place *place = *state;
+
+	leg_saves_add(place->saves, LEGS_FILE_USE, UUID, "a", 1);
+	save_all(place);
+	assert_int_equal(setenv("STATE_DIRECTORY", "/dev/null", 1), 0);
+	leg_saves_add(place->saves, LEGS_FILE_USE, UUID, "b", 1);
+	save_all(place);
+	assert_int_equal(recalled(place), 'b');
+	assert_int_equal(leg_saves_error(place->saves, UUID), -ENOTDIR);
+
+	assert_int_equal(setenv("STATE_DIRECTORY", place->directory, 1), 0);
+	assert_int_equal(saved(), 'a');
+	assert_int_equal(recalled(place), 'b');
+	assert_int_equal(saved(), 'b');
+	leg_saves_add(place->saves, LEGS_FILE_USE, UUID, NULL, 0);
+	save_all(place);
+	assert_int_equal(recalled(place), '-');
+}
+
 static void copy_text(void *context, const char *uuid, const void *bytes, size_t size)
 {
 	(void)uuid;
@@ -230,6 +267,8 @@ int main(void)
 						make_place, remove_place),
 		cmocka_unit_test_setup_teardown(the_witness_file_is_void_while_a_record_is_unsaved,
 						make_place, remove_place),
+		cmocka_unit_test_setup_teardown(the_next_daemon_gets_what_was_not_saved, make_place,
+						remove_place),
 		cmocka_unit_test_setup_teardown(a_failed_save_is_told_to_the_change_and_repeated,
 						make_place, remove_place),
 	};

@@ -176,6 +176,8 @@ static const struct example {
 
 	{"distrust of the log device", USUAL(3, BOTH, BOTH), {.kind = RECORD_DISTRUST_LOG},
 	 RECORD_MUST_SAVE, USUAL(3, BOTH, BOTH, .log_is_old = true), EARLIER},
+	{"distrust of the legs", USUAL(3, BOTH, BOTH), {.kind = RECORD_DISTRUST_LEGS},
+	 RECORD_MUST_SAVE, USUAL(3, BOTH, BOTH, .only_first_leg_valid = true), EARLIER},
 	{"other devices", USUAL(3, FIRST, FIRST), {.kind = RECORD_FORGET}, RECORD_MUST_SAVE, NULL, 0},
 	/* clang-format on */
 };

@@ -42,10 +42,12 @@ void identity_recall_witness(struct engine *engine, const void *bytes, size_t si
 	struct identity_witness *witness = &identity_need(engine)->witness;
 	struct disks_message message;
 
-	/* A damaged file is no better than none, but it shows that the other files are not those of an older version. */
+	/* A daemon truncates the file when it fails to save a record. */
 	witness->role = WITNESS_NO;
-	if (disks_message_decode(bytes, size, false, &message) < 0)
+	if (disks_message_decode(bytes, size, false, &message) < 0) {
+		legs_distrust_saved(engine);
 		return;
+	}
 	witness->role = message.is_witness ? WITNESS_YES : WITNESS_NO;
 	witness->known = message.nodes;
 }

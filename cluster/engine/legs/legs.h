@@ -182,6 +182,11 @@ bool legs_learn_from_label(struct engine *engine, const char *uuid, const struct
  */
 bool legs_start_without(struct engine *engine, const char *uuid, const struct mirror_shape *shape,
 			uint16_t absent);
+/*
+ * An earlier daemon could not save some change. It has used such a change only if the first leg stayed the same, so no other
+ * leg of the recalled records counts as complete until the mirror is found in sync.
+ */
+void legs_distrust_saved(struct engine *engine);
 /* Orders that the legs which are out of use lack everything. */
 void legs_forget_missed(struct engine *engine, const char *uuid);
 

@@ -147,6 +147,14 @@ void legs_recall(struct engine *engine, const char *uuid, const void *bytes, siz
 			   &(struct merge_input){.source = MERGE_FROM_FILE, .entry = &entry});
 }
 
+void legs_distrust_saved(struct engine *engine)
+{
+	const struct mirror_record *record;
+
+	for (size_t i = 0; engine->legs && (record = legs_next_record(engine, &i));)
+		legs_apply(engine, record->uuid, &(struct record_op){.kind = RECORD_DISTRUST_LEGS});
+}
+
 static void send_as(struct engine *engine, const char *uuid, enum wire_op_kind kind,
 		    const struct legs_message *message)
 {

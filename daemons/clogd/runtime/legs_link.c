@@ -253,7 +253,7 @@ void legs_link_init(struct runtime *runtime)
 		.context = runtime,
 		.flushed = flushed,
 	};
-	runtime->leg_saves = leg_saves_new(runtime->workers);
+	runtime->leg_saves = leg_saves_new(runtime->workers, PROCESS_RUN_DIR "/unsaved");
 	runtime->legs = (struct leg_tasks){
 		.workers = runtime->workers,
 		.saves = runtime->leg_saves,
@@ -346,12 +346,12 @@ static void recall_generations(void *context, const char *uuid, const void *byte
 void legs_link_recall(struct runtime *runtime)
 {
 	labels_recall();
-	legs_file_load(LEGS_FILE_USE, runtime->engine, recall);
+	leg_saves_recall(runtime->leg_saves, LEGS_FILE_USE, runtime->engine, recall);
 	legs_file_load(LEGS_FILE_OUTAGES, &runtime->outages, recall_outages);
 	legs_file_load(LEGS_FILE_COMPARISON, runtime->engine, recall_comparison);
 	legs_file_load(LEGS_FILE_DEVICES, runtime->engine, recall_devices);
 	disk_set_file_withdraw_all();
-	legs_file_load(LEGS_FILE_DISK_SET, runtime, recall_disk_set);
+	leg_saves_recall(runtime->leg_saves, LEGS_FILE_DISK_SET, runtime, recall_disk_set);
 	legs_file_load(LEGS_FILE_WITNESS, runtime->engine, recall_witness);
 	legs_file_load(LEGS_FILE_GENERATIONS, runtime->engine, recall_generations);
 	preferences_recall(runtime);

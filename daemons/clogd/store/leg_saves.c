@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "common/memory.h"
 #include "common/ulog.h"
@@ -10,6 +11,7 @@
 
 struct leg_saves {
 	struct workers *workers;
+	const char *unsaved_directory;
 	struct lane lane;
 	size_t pending;
 	struct save *failed; /* the latest of each file, if it failed */
@@ -42,11 +44,12 @@ struct turnstile {
 	struct work *behind;
 };
 
-struct leg_saves *leg_saves_new(struct workers *workers)
+struct leg_saves *leg_saves_new(struct workers *workers, const char *unsaved_directory)
 {
 	struct leg_saves *saves = memory_new(1, sizeof(*saves));
 
 	saves->workers = workers;
+	saves->unsaved_directory = unsaved_directory;
 	return saves;
 }
 
@@ -92,6 +95,20 @@ static void withdraw_witness(struct leg_saves *saves)
 	(void)legs_file_truncate(LEGS_FILE_WITNESS, LEGS_FILE_NODE);
 }
 
+static void store_record(struct save *save)
+{
+	const char *unsaved = save->saves->unsaved_directory;
+
+	save->error = legs_file_store(save->what, save->uuid, save->bytes, save->size);
+	if (save->error) {
+		withdraw_witness(save->saves);
+		(void)mkdir(unsaved, 0700);
+	}
+	if (!save->error ||
+	    legs_file_store_in(unsaved, save->what, save->uuid, save->bytes, save->size))
+		(void)legs_file_store_in(unsaved, save->what, save->uuid, NULL, 0);
+}
+
 static void run_save(struct work *work)
 {
 	struct save *save = (struct save *)work;
@@ -103,10 +120,10 @@ static void run_save(struct work *work)
 		saves->is_withdrawn = save->error != 0;
 	} else if (save->what == LEGS_FILE_WITNESS && saves->is_withdrawn) {
 		hold_witness(saves, save->uuid, save->bytes, save->size);
+	} else if (is_record(save)) {
+		store_record(save);
 	} else {
 		save->error = legs_file_store(save->what, save->uuid, save->bytes, save->size);
-		if (save->error && is_record(save))
-			withdraw_witness(saves);
 	}
 }
 
@@ -180,6 +197,31 @@ void leg_saves_add(struct leg_saves *saves, enum legs_file what, const char *uui
 		   const void *bytes, size_t size)
 {
 	submit(saves, &save_new(saves, what, uuid, bytes, size)->work);
+}
+
+struct recall {
+	struct leg_saves *saves;
+	enum legs_file what;
+	void *context;
+	void (*take)(void *context, const char *uuid, const void *bytes, size_t size);
+};
+
+static void take_unsaved(void *context, const char *uuid, const void *bytes, size_t size)
+{
+	const struct recall *recall = context;
+
+	if (strlen(uuid) >= ULOG_UUID_SIZE)
+		return;
+	leg_saves_add(recall->saves, recall->what, uuid, bytes, size);
+	recall->take(recall->context, uuid, bytes, size);
+}
+
+void leg_saves_recall(struct leg_saves *saves, enum legs_file what, void *context,
+		      void (*take)(void *context, const char *uuid, const void *bytes, size_t size))
+{
+	legs_file_load(what, context, take);
+	legs_file_load_from(saves->unsaved_directory, what,
+			    &(struct recall){saves, what, context, take}, take_unsaved);
 }
 
 /* Behind a save that is pending, an older version of its file would be the one that stays. */

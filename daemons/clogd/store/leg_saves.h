@@ -3,8 +3,9 @@
  * Saves what is known of mirrors' legs (legs_file.h) in a thread, one after the other: a disk may take seconds, or be the
  * one that fails, and all writes of this node wait for the loop.
  *
- * After a restart, a node that has failed to save a change must not vouch for its older record. So the witness file is truncated
- * then, which the next daemon takes for "no witness". It is restored when everything else has been saved.
+ * A record that cannot be saved is kept in /run for the next daemon. After a reboot, that node must not vouch for its older
+ * record. So the witness file is truncated too, which the next daemon takes for "no witness". It is restored when everything
+ * else has been saved.
  */
 #ifndef CLOGD_DAEMONS_LEG_SAVES_H
 #define CLOGD_DAEMONS_LEG_SAVES_H
@@ -18,13 +19,17 @@
 
 struct leg_saves;
 
-/* `workers` is borrowed. To be freed after them: what a stuck thread still uses stays. */
-struct leg_saves *leg_saves_new(struct workers *workers);
+/* Both arguments are borrowed. To be freed after them: what a stuck thread still uses stays. */
+struct leg_saves *leg_saves_new(struct workers *workers, const char *unsaved_directory);
 void leg_saves_free(struct leg_saves *saves);
 
 /* As legs_file_store(); `bytes` are copied. A failure is logged. */
 void leg_saves_add(struct leg_saves *saves, enum legs_file what, const char *uuid,
 		   const void *bytes, size_t size);
+/* As legs_file_load(), followed by the records that an earlier daemon could not save. These are saved again. */
+void leg_saves_recall(struct leg_saves *saves, enum legs_file what, void *context,
+		      void (*take)(void *context, const char *uuid, const void *bytes,
+				   size_t size));
 /* Tries the saves that have failed again, unless others are under way. */
 void leg_saves_retry(struct leg_saves *saves);
 /* The negative errno with which the latest save of the legs that this mirror uses has failed, or 0. */

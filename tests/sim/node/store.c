@@ -81,34 +81,47 @@ void store_add_ports(struct engine_ports *ports)
 	ports->keep_generations = port_keep_generations;
 }
 
+/* As leg_saves_recall(): what the last daemon could not save is in /run, unless the node has been rebooted. */
+static void recall_mirror(struct daemon *daemon, uint32_t index)
+{
+	const struct store *store = &daemon->node->store;
+	struct kernel *kernel = daemon->node->kernel;
+	const char *uuid = daemon->world->mirrors[index]->uuid;
+	struct store_file *legs = &daemon->to_store.legs[index];
+
+	if (!kernel->label_records[index])
+		kernel->label_records[index] = store->labels[index];
+	if (legs->size)
+		engine_recall_legs(daemon->engine, uuid, legs->bytes, legs->size);
+	if (kernel->legs_entries[index].size && kernel->legs_entries[index].bytes != legs->bytes) {
+		*legs = kernel->legs_entries[index];
+		engine_recall_legs(daemon->engine, uuid, legs->bytes, legs->size);
+	}
+	kernel->legs_entries[index] = *legs;
+	if (store->generations[index].size)
+		engine_recall_generations(daemon->engine, uuid, store->generations[index].bytes,
+					  store->generations[index].size);
+	if (!kernel->disk_sets[index])
+		kernel->disk_sets[index] = store->disk_sets[index];
+	daemon->to_store.disk_sets[index] = kernel->disk_sets[index];
+	if (kernel->disk_sets[index])
+		engine_recall_disk_set(daemon->engine, uuid, kernel->disk_sets[index]);
+}
+
 void store_recall(struct daemon *daemon)
 {
 	const struct store *store = &daemon->node->store;
 
 	daemon->to_store = *store;
-	/* Where quorums need not share a node, one that has only heard of a change later is as good as one that has not. */
-	if (daemon->node->has_unsaved &&
-	    (daemon->world->settings.quorum_device || daemon->world->settings.two_node))
-		memcpy(daemon->node->heard_legs, store->legs, sizeof(store->legs));
+	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++) {
+		recall_mirror(daemon, i);
+		/* Where quorums need not share a node, one that has only heard of a change later is as good as one that has not. */
+		if (daemon->node->has_unsaved &&
+		    (daemon->world->settings.quorum_device || daemon->world->settings.two_node))
+			daemon->node->heard_legs[i] = daemon->to_store.legs[i];
+	}
 	if (store->witness.size)
 		engine_recall_witness(daemon->engine, store->witness.bytes, store->witness.size);
-	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++) {
-		const char *uuid = daemon->world->mirrors[i]->uuid;
-
-		daemon->node->kernel->legs_entries[i] = store->legs[i];
-		if (!daemon->node->kernel->label_records[i])
-			daemon->node->kernel->label_records[i] = store->labels[i];
-		if (store->legs[i].size)
-			engine_recall_legs(daemon->engine, uuid, store->legs[i].bytes,
-					   store->legs[i].size);
-		if (store->generations[i].size)
-			engine_recall_generations(daemon->engine, uuid, store->generations[i].bytes,
-						  store->generations[i].size);
-		if (!store->disk_sets[i])
-			continue;
-		daemon->node->kernel->disk_sets[i] = store->disk_sets[i];
-		engine_recall_disk_set(daemon->engine, uuid, store->disk_sets[i]);
-	}
 }
 
 static struct legs_entry decode_entry(const struct store_file *file)

@@ -495,6 +495,52 @@ static void tell_stores_are_full(struct world *world)
 	run_converge(world);
 }
 
+/* The second leg is taken out of use although no node can save that, and misses a write. */
+static void drop_leg_unsaved(struct world *world)
+{
+	story_start_fenced(world);
+	story_write(world, 1, REGION(5));
+	for (uint32_t id = 1; id <= 3; id++)
+		world->nodes[id]->is_store_full = true;
+	story_break_leg(world, 1);
+	story_write(world, 1, REGION(5));
+	story_run_ms(world, 10000);
+}
+
+static void tell_unsaved_change_outlives_daemons(struct world *world)
+{
+	uint32_t devices_id;
+
+	drop_leg_unsaved(world);
+	devices_id = story_device(world, 1)->live->devices_id;
+	for (uint32_t id = 1; id <= 3; id++)
+		node_kill_daemon(world->nodes[id]);
+	for (uint32_t id = 1; id <= 3; id++)
+		node_start_daemon(world->nodes[id]);
+	story_expect(world,
+		     store_published_entry(world->nodes[1], 0).layout.devices_id == devices_id,
+		     "the next daemon knows the legs in use");
+	story_expect_writes(world);
+	run_converge(world);
+}
+
+/* After a power failure the saved records call the second leg complete, and the first one is gone. */
+static void tell_unsaved_change_is_lost(struct world *world)
+{
+	drop_leg_unsaved(world);
+	story_power_off_all(world);
+	faults_mend_disks(world);
+	san_vanish(san_of(world), world->all_nodes, 0);
+	for (uint32_t id = 1; id <= 3; id++) {
+		world->nodes[id]->is_store_full = false;
+		node_power_on(world->nodes[id]);
+	}
+	story_run_ms(world, 60000);
+	story_expect(world, !story_is_running(world, 1), "the mirror waits for its first leg");
+	san_return(san_of(world));
+	run_converge(world);
+}
+
 /* The first leg returns while node 2 cannot save, and so stays second. The daemon that decides is then restarted. */
 static void tell_order_is_restored(struct world *world)
 {
@@ -616,6 +662,10 @@ const struct story disk_stories[] = {
 	 tell_change_is_told_when_switched_off, story_recommended},
 	{"order_is_restored", "a new server hears from all nodes that they can save", 3,
 	 LOG_TYPE_DISK, tell_order_is_restored, story_recommended},
+	{"unsaved_change_outlives_daemons", "a change that was not saved is kept until a reboot", 3,
+	 LOG_TYPE_CORE, tell_unsaved_change_outlives_daemons, story_recommended},
+	{"unsaved_change_is_lost", "after that, only the first leg is trusted", 3, LOG_TYPE_CORE,
+	 tell_unsaved_change_is_lost, story_recommended},
 	{"stores_are_full", "the first leg stays in use while that cannot be saved", 3,
 	 LOG_TYPE_DISK, tell_stores_are_full, story_recommended},
 };
