@@ -52,6 +52,7 @@ static struct {
 		struct legs_layout layout, loaded;
 		bool suspended;
 		bool suspended_by_hand;
+		bool has_old_log_number; /* in its live table: the log device has another one now */
 		unsigned int looks, changes;
 		uint16_t touched; /* legs that a look read from or wrote to */
 		/* On its disk. */
@@ -191,7 +192,7 @@ static void drop_former_table(struct machine *machine, uint32_t node)
 	machine->table_id = machine->loaded_id;
 	machine->layout = machine->loaded;
 	machine->errors = 0;
-	machine->suspended = false;
+	machine->suspended = machine->has_old_log_number = false;
 }
 
 /* Before the RESUME is answered the daemon may ask whether the device is live: it is not. */
@@ -251,7 +252,8 @@ static void run_job(const struct job *job)
 		engine_legs_changed(engine, lab.harness->now_ms, HARNESS_UUID, -EBUSY, 0);
 		return;
 	}
-	if (job->call == CHANGE && (machine->failing & LOG_FAILS) &&
+	if (job->call == CHANGE &&
+	    (machine->failing & LOG_FAILS || (machine->has_old_log_number && !job->has_layout)) &&
 	    !(job->has_layout ? job->layout : machine->layout).log_in_memory) {
 		engine_legs_changed(engine, lab.harness->now_ms, HARNESS_UUID, -EINVAL, 0);
 		return;
@@ -263,7 +265,7 @@ static void run_job(const struct job *job)
 		return;
 	}
 	if (job->call == CHANGE && job->has_layout && job->layout.devices_id == machine->table_id &&
-	    !machine->suspended) {
+	    !machine->suspended && !machine->has_old_log_number) {
 		engine_legs_changed(engine, lab.harness->now_ms, HARNESS_UUID, 0, 0);
 		return;
 	}
@@ -2418,6 +2420,36 @@ static void an_error_that_has_passed_holds_no_writes_without_the_log_device(void
 	}
 }
 
+static void a_reload_finds_a_log_device_under_its_new_number(void **state)
+{
+	(void)state;
+	start(DISK);
+	lab.machines[3].has_old_log_number = true;
+	lab.machines[3].errors = 2;
+	engine_leg_failed(harness_node(lab.harness, 3)->engine, lab.harness->now_ms, HARNESS_UUID);
+	wait_ms(3000);
+	assert_int_equal(lab.machines[3].errors, 0);
+	assert_int_equal(lab.machines[1].changes, 0);
+	finish();
+}
+
+/* No leg has an error, so only the failed load shows that this node needs another table. */
+static void a_table_that_cannot_be_renewed_is_made_from_the_record(void **state)
+{
+	(void)state;
+	for (int is_absent = 0; is_absent < 2; is_absent++) {
+		start(DISK);
+		lab.machines[3].has_old_log_number = true;
+		lab.machines[3].failing = is_absent ? LOG_FAILS : 0;
+		engine_device_cycled(harness_node(lab.harness, 3)->engine, lab.harness->now_ms,
+				     HARNESS_UUID, -EINVAL);
+		wait_ms(4000);
+		assert_false(lab.machines[3].has_old_log_number);
+		assert_int_equal(lab.machines[3].layout.log_in_memory, is_absent);
+		finish();
+	}
+}
+
 /* The look finds nothing, as with a read that failed. Its kernel may copy from another leg now, so it copies nothing. */
 static void an_error_that_no_look_finds_costs_a_table(void **state)
 {
@@ -3311,6 +3343,8 @@ int main(void)
 		cmocka_unit_test(a_log_in_memory_gets_another_device),
 		cmocka_unit_test(writes_that_are_held_after_a_restart_get_another_table),
 		cmocka_unit_test(an_error_that_has_passed_costs_no_leg),
+		cmocka_unit_test(a_reload_finds_a_log_device_under_its_new_number),
+		cmocka_unit_test(a_table_that_cannot_be_renewed_is_made_from_the_record),
 		cmocka_unit_test(a_leg_that_cannot_be_written_is_tried_ever_more_rarely),
 		cmocka_unit_test(a_node_that_cannot_save_a_change_is_named),
 		cmocka_unit_test(a_node_on_which_the_legs_fail_copies_nothing),

@@ -61,6 +61,8 @@ static uint16_t take_errors(struct engine *engine, struct legs_watch *watch,
 	uint16_t passed = sight->errors & (uint16_t)~sight->failing;
 	uint16_t blocks = sight->failing & LEGS_LOG_BIT ? LEGS_LOG_BLOCKS : 0;
 
+	if (legs_may_lack_disk(watch->change.error))
+		return sight->failing | blocks;
 	if (!passed || !legs_look_is_current(watch) || sight->is_changing ||
 	    gets_other_table(engine, watch->uuid, sight->table_id))
 		return sight->failing;

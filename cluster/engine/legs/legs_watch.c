@@ -2,6 +2,7 @@
 /* Keeps a struct legs_watch for each mirror, and the times at which something is due for it. */
 #include "cluster/engine/legs/legs_internal.h"
 
+#include <errno.h>
 #include <stdlib.h>
 
 #include "cluster/engine/legs/legs.h"
@@ -150,6 +151,11 @@ void legs_want_check(struct engine *engine, struct legs_watch *watch)
 {
 	watch->target.serial++;
 	legs_wake(engine);
+}
+
+bool legs_may_lack_disk(int error)
+{
+	return error == -ENXIO || error == -ENODEV || error == -EINVAL;
 }
 
 bool legs_table_is_agreed(const struct engine *engine, const struct legs_watch *watch)

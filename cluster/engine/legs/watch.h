@@ -221,6 +221,8 @@ void legs_wake_at(struct engine *engine, uint64_t when_ms);
 void legs_wake(struct engine *engine);
 /* Has stack/ compare this node's table with the record, and change it if they differ. */
 void legs_want_check(struct engine *engine, struct legs_watch *watch);
+/* Whether a table that names an absent disk fails to load with this error. mirror_ctr() gives -EINVAL for a log device. */
+bool legs_may_lack_disk(int error);
 /* Has the helper look at the disks at that time, or earlier if that was planned. */
 void legs_look_at(struct engine *engine, struct legs_watch *watch, uint64_t when_ms);
 

@@ -281,6 +281,17 @@ static void report_failure(struct engine *engine, const struct legs_watch *watch
 			    node_log_name(watch->uuid), error_text(result));
 }
 
+void reconciler_load_failed(struct engine *engine, const char *uuid, int error)
+{
+	struct legs_watch *watch = legs_find_watch(engine, uuid);
+
+	if (!watch || !legs_may_lack_disk(error))
+		return;
+	legs_want_check(engine, watch);
+	if (legs_find_record(engine, uuid))
+		watch->change.reloaded_serial = watch->target.serial;
+}
+
 void reconciler_changed(struct engine *engine, const char *uuid, int result, uint32_t ready_id)
 {
 	struct legs_watch *watch = legs_find_watch(engine, uuid);
@@ -292,9 +303,7 @@ void reconciler_changed(struct engine *engine, const char *uuid, int result, uin
 	change = &watch->change;
 	change->error = is_gone ? 0 : result;
 	change->busy_tries = result == -EBUSY ? change->busy_tries + 1 : 0;
-	/* A reload repeats the device numbers of the live table. With the record's layout, disks are found by identity. */
-	if (result == -ENXIO && legs_find_record(engine, uuid))
-		change->reloaded_serial = watch->target.serial;
+	reconciler_load_failed(engine, uuid, result);
 	if (change->error) {
 		reconciler_event(change, CHANGE_FAILED);
 		change->load_ms = engine->now_ms + LEGS_AGAIN_MS;

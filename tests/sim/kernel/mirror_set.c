@@ -399,8 +399,11 @@ struct mirror_set *mirror_set_new(struct kernel *kernel, struct mirror *mirror,
 	struct kernel_log *log = kernel_log_new(kernel, mirror, table, error);
 	struct mirror_set *set;
 
-	if (!log)
+	/* mirror_ctr() does not pass the log's error on. */
+	if (!log) {
+		*error = -EINVAL;
 		return NULL;
+	}
 	set = arena_new(&kernel->world->arena, sizeof(*set));
 	set->kernel = kernel;
 	set->mirror = mirror;
