@@ -73,14 +73,34 @@ const char *disk_set_id_at(const struct disk_set *set, uint8_t place, const char
 	return any;
 }
 
-/* Whether `node` sees the disk of this identity under it too: it saw it first, or the disk has no other one of that kind. */
+static bool are_rivals(const struct disk_set_id *one, const struct disk_set_id *other)
+{
+	return one != other && one->place == other->place && is_same_kind(one->id, other->id);
+}
+
+/* `node` and the one that saw `known` have different identities of that kind for some disk. */
+static bool is_apart(const struct disk_set *set, const struct disk_set_id *known, uint32_t node)
+{
+	for (size_t i = 0; i < set->id_count; i++) {
+		if (set->ids[i].node != node || !is_same_kind(set->ids[i].id, known->id))
+			continue;
+		for (size_t j = 0; j < set->id_count; j++)
+			if (set->ids[j].node == known->node &&
+			    are_rivals(&set->ids[i], &set->ids[j]))
+				return true;
+	}
+	return false;
+}
+
+/* Whether `node` sees the disk under this identity too: it saw it first, or the disk has no other one that `node` can see. */
 static bool is_seen_by(const struct disk_set *set, const struct disk_set_id *known, uint32_t node)
 {
-	for (size_t i = 0; i < set->id_count && known->node != node; i++)
-		if (&set->ids[i] != known && set->ids[i].place == known->place &&
-		    is_same_kind(set->ids[i].id, known->id))
+	if (known->node == node)
+		return true;
+	for (size_t i = 0; i < set->id_count; i++)
+		if (are_rivals(&set->ids[i], known) && !is_apart(set, &set->ids[i], node))
 			return false;
-	return true;
+	return !is_apart(set, known, node);
 }
 
 bool disk_set_has_local_ids(const struct disk_set *set, uint8_t place)

@@ -89,6 +89,32 @@ static void a_disk_is_wrong_only_on_evidence(void **state)
 	}
 }
 
+/* Nodes 1 and 3 see the same serial numbers, and node 2 has its own. */
+static void a_node_with_local_serials_hides_no_wrong_disk(void **state)
+{
+	struct disk_set set = {0};
+	struct disk_list list = list_of(1, "serial.a", "serial.x", "");
+
+	(void)state;
+	assert_true(learn(&set, 3, list_of(1, "serial.a", NULL, ""), 0, 0));
+	assert_true(learn(&set, 1, list_of(1, "serial.a", "serial.b", ""), 0, 0));
+	assert_true(learn(&set, 2, list_of(1, "serial.a2", "serial.b2", ""), 0, 0));
+	assert_int_equal(disk_set_match(&set, 3, &list, 1), DISK_FOREIGN);
+	disk_set_free(&set);
+}
+
+/* Node 1 has never seen the second leg, and node 2 never the log device. */
+static void nodes_with_local_serials_do_not_judge_each_other(void **state)
+{
+	struct disk_set set = set_of("serial.a1", NULL, "serial.l1");
+	struct disk_list list = list_of(1, "serial.a2", "serial.b2", "serial.l2");
+
+	(void)state;
+	assert_true(learn(&set, 2, list_of(1, "serial.a2", "serial.b2", NULL), 0, 0));
+	assert_int_equal(disk_set_match(&set, 2, &list, LEGS_LOG_PLACE), DISK_UNVERIFIED);
+	disk_set_free(&set);
+}
+
 static void disks_are_found_under_other_names(void **state)
 {
 	static const char *const visible[] = {"naa.x", "naa.b", "naa.l", "naa.a", "naa.l"};
@@ -286,6 +312,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_disk_is_wrong_only_on_evidence),
+		cmocka_unit_test(a_node_with_local_serials_hides_no_wrong_disk),
+		cmocka_unit_test(nodes_with_local_serials_do_not_judge_each_other),
 		cmocka_unit_test(disks_are_found_under_other_names),
 		cmocka_unit_test(the_right_disk_is_preferred_to_one_that_cannot_be_verified),
 		cmocka_unit_test(an_identity_of_two_legs_finds_neither),
