@@ -73,16 +73,27 @@ static int start_without_identities(void **state)
 	return 0;
 }
 
-static int start(void **state)
+/* This node is node 1. */
+static int publish(struct disk_set_id ids[3])
 {
-	struct disk_set_id ids[] = {{0, 1, A}, {1, 1, B}, {LEGS_LOG_PLACE, 1, LOG}};
 	struct disk_set set = {
 		.shape = {.devices_id = 5, .count = 2, .has_log = true, .size_sectors = 8},
 		.generation = 1,
 		.ids = ids,
-		.id_count = ARRAY_SIZE(ids),
+		.id_count = 3,
 	};
 	struct bytes_buffer buffer = {0};
+	int error;
+
+	disk_set_file_encode(&set, 1, &buffer);
+	error = disk_set_file_publish("m", buffer.data, buffer.size);
+	bytes_free(&buffer);
+	return error;
+}
+
+static int start(void **state)
+{
+	struct disk_set_id ids[] = {{0, 1, A}, {1, 1, B}, {LEGS_LOG_PLACE, 1, LOG}};
 	int error = start_without_identities(state);
 
 	if (error)
@@ -90,10 +101,7 @@ static int start(void **state)
 	fake_sysfs_disk("8:0", A);
 	fake_sysfs_disk("8:16", B);
 	fake_sysfs_disk("8:32", LOG);
-	disk_set_file_encode(&set, 1, &buffer);
-	error = disk_set_file_publish("m", buffer.data, buffer.size);
-	bytes_free(&buffer);
-	return error;
+	return publish(ids);
 }
 
 /* As legs_child_find() does with this live table. */
@@ -217,6 +225,22 @@ static void a_live_leg_that_vanished_is_found_and_keeps_its_errors(void **state)
 	}
 }
 
+/* With the other disks gone, nothing shows that this node sees the same identities as node 2. */
+static void an_unknown_disk_does_not_replace_a_live_leg(void **state)
+{
+	struct disk_set_id ids[] = {{0, 2, "t10.a"}, {1, 2, "t10.b"}, {LEGS_LOG_PLACE, 2, "t10.l"}};
+
+	(void)state;
+	assert_int_equal(publish(ids), 0);
+	fake_sysfs_unplug("8:0");
+	fake_sysfs_unplug("8:16");
+	fake_sysfs_unplug("8:32");
+	fake_sysfs_disk("8:48", "t10.x");
+	name_second_leg("/dev/disk/by-path/b", "8:48");
+	choose(WHOLE);
+	assert_true(mirror.unusable & LEG_2);
+}
+
 static void a_live_leg_may_have_the_former_number_of_an_unused_one(void **state)
 {
 	(void)state;
@@ -280,6 +304,7 @@ int main(void)
 		FROM(start, a_single_path_is_not_used_before_its_multipath_device_appears),
 		FROM(start, a_live_table_whose_devices_became_other_disks_is_noticed),
 		FROM(start, a_live_leg_that_vanished_is_found_and_keeps_its_errors),
+		FROM(start, an_unknown_disk_does_not_replace_a_live_leg),
 		FROM(start, a_live_leg_may_have_the_former_number_of_an_unused_one),
 		FROM(start_without_identities, a_disk_without_identity_is_found_by_its_name),
 		FROM(start_without_identities, a_disk_that_has_only_lost_its_name_stays),

@@ -196,6 +196,17 @@ static void choose(struct choosing *choosing, uint16_t unproven)
 	}
 }
 
+/* This node has reported the identity of each disk in use. So if one has vanished, a disk with an unknown identity is another. */
+static void drop_unknown(struct choosing *choosing)
+{
+	struct legs_mirror *mirror = choosing->mirror;
+	uint16_t unknown = disk_set_doubtful(&choosing->set, choosing->node, &mirror->disks.list);
+
+	for (uint8_t place = 0; place < DISK_PLACES; place++)
+		if (unknown & mirror->live_places & ~choosing->open & PLACE_BIT(place))
+			disk_scan_put(choosing->roots, &mirror->disks, place, "");
+}
+
 /* Puts the chosen devices of these places into the administrator's table. Returns whether that has changed it. */
 static bool rename_places(struct choosing *choosing, uint16_t places)
 {
@@ -274,6 +285,7 @@ void legs_child_choose(const struct disk_roots *roots, const struct legs_request
 	unverified = disk_set_matching(&choosing.set, choosing.node, &mirror->disks.list,
 				       DISK_UNVERIFIED);
 	choose(&choosing, unverified & (uint16_t)~choosing.open);
+	drop_unknown(&choosing);
 	apply_choice(&choosing, log && *log == '/');
 	disk_set_free(&choosing.set);
 }

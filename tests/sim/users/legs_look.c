@@ -138,6 +138,25 @@ static struct mirror_shape shape_of(const struct mirror_set *live,
 			 agreed > live->region_count ? agreed : live->region_count);
 }
 
+/* As in daemons/clogd/devices/legs_child_choose.c. */
+static void drop_unknown(const struct mirror_set *live, const struct mirror_shape *shape,
+			 struct legs_devices *devices)
+{
+	const struct disk_set *set = live->kernel->disk_sets[live->mirror->index];
+	uint32_t node = live->kernel->node->id;
+	struct disk_list list;
+	uint16_t unknown;
+
+	if (!devices->displaced || !set || set->shape.devices_id != shape->devices_id)
+		return;
+	san_describe(&live->mirror->san, node, &devices->chosen, shape, &list);
+	unknown = disk_set_doubtful(set, node, &list) & devices->displaced;
+	devices->unusable |= unknown;
+	for (uint8_t place = 0; place < DISK_PLACES; place++)
+		if (unknown & (1U << place))
+			devices->chosen.numbers[place] = 0;
+}
+
 struct legs_devices legs_look_at_devices(const struct mirror_set *live,
 					 const struct definition *definition)
 {
@@ -159,6 +178,7 @@ struct legs_devices legs_look_at_devices(const struct mirror_set *live,
 	    live->definition->disks[LEGS_LOG_PLACE] == definition->disks[LEGS_LOG_PLACE] &&
 	    live->devices.numbers[LEGS_LOG_PLACE] != numbers[LEGS_LOG_PLACE])
 		devices.displaced |= LEGS_LOG_BIT;
+	drop_unknown(live, &shape, &devices);
 	return devices;
 }
 
