@@ -46,6 +46,7 @@ class Node(Machine, Corosync, Clogd, DeviceMapper, Gfs2, Initiator, Lvm, Pacemak
         self.address = address(ident)
         self.logs = {kind: lab.rundir.file(f"{self.name}.{kind}.log") for kind in ("console", "corosync", "clogd", "san")}
         self.lasting_state = lab.rundir.file(f"{self.name}.state.d")    # on the host: see legs.lasting_state()
+        shutil.rmtree(self.lasting_state, ignore_errors=True)           # an earlier lab may have had more nodes
         self.kernel = Kernel(self.name, processor_for(ident), lab.rundir, self._kernel_arguments(),
                              [self.logs["corosync"], self.logs["clogd"]], "init-debian" if lab.tree else "init")
 
@@ -118,7 +119,7 @@ class Node(Machine, Corosync, Clogd, DeviceMapper, Gfs2, Initiator, Lvm, Pacemak
         """As a new installation: it has saved nothing of any mirror's disks. Its daemon must not run."""
         shutil.rmtree(os.path.join(self.lasting_state, "legs"), ignore_errors=True)
         if self.is_up:
-            self.run("rm -rf /run/clogd/legs /var/log/legs /run/lab/legs")
+            self.run("rm -rf /run/clogd/legs /run/clogd/unsaved /var/log/legs /run/lab/legs")
 
     def last_words(self) -> list[str]:
         """What still runs, and how the daemon's log ends: where only the output is kept, it has to explain a failure."""
