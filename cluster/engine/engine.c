@@ -157,6 +157,12 @@ void engine_recall_devices(struct engine *engine, const char *uuid, uint32_t dev
 	identity_note_user(engine, uuid, engine->settings.node);
 }
 
+void engine_recall_heard(struct engine *engine, const struct nodelist *nodes, uint64_t ring)
+{
+	engine->heard = *nodes;
+	engine->heard_ring = ring;
+}
+
 void engine_recall_met(struct engine *engine, const uint32_t *nodes, size_t count)
 {
 	peers_recall_met(engine, nodes, count);
@@ -314,7 +320,7 @@ void engine_quorum(struct engine *engine, uint64_t now_ms, enum quorum quorum, u
 	regionwatch_doubt(engine);
 	if (quorum == QUORUM_NO && engine->quorum != QUORUM_NO)
 		reports_quorum_lost(engine);
-	split_brain_add_nodes(engine, nodes, node_count);
+	split_brain_add_nodes(engine, ring, nodes, node_count);
 	legs_nodes_change(engine, nodes, node_count);
 	if (node_count > engine->cluster_node_count)
 		engine->cluster_nodes_ms = now_ms;

@@ -53,6 +53,8 @@ void engine_recall_devices(struct engine *engine, const char *uuid, uint32_t dev
 			   uint64_t changeovers);
 /* What was given to `met`; before any input. */
 void engine_recall_met(struct engine *engine, const uint32_t *nodes, size_t count);
+/* What was given to `keep_heard`; before any input. */
+void engine_recall_heard(struct engine *engine, const struct nodelist *nodes, uint64_t ring);
 /* What was given to `keep_legs`; before any input. */
 void engine_recall_legs(struct engine *engine, const char *uuid, const void *bytes, size_t size);
 /* What was given to `keep_disk_set`, `keep_witness` and `keep_generations`; after engine_recall_legs(), before any input. */

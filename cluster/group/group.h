@@ -59,8 +59,9 @@ uint32_t group_node(const struct group *group);
 
 /* How the cluster was configured when this node connected. All zero: not known. */
 struct group_votes {
-	uint32_t nodes;         /* also those that were down */
-	bool minority_suffices; /* fewer than half of them can be quorate */
+	uint32_t nodes;               /* also those that were down */
+	uint32_t ids[VIEW_NODES_MAX]; /* of these; 0: not known */
+	bool minority_suffices;       /* fewer than half of them can be quorate */
 };
 struct group_votes group_votes(const struct group *group);
 

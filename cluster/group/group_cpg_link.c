@@ -113,6 +113,9 @@ static struct group_votes read_votes(void)
 			break;
 		(void)snprintf(key, sizeof(key), "nodelist.node.%u.quorum_votes", votes.nodes);
 		votes.minority_suffices = votes.minority_suffices || is_above(cmap, key, 1);
+		(void)snprintf(key, sizeof(key), "nodelist.node.%u.nodeid", votes.nodes);
+		if (votes.nodes < VIEW_NODES_MAX)
+			(void)cmap_get_uint32(cmap, key, &votes.ids[votes.nodes]);
 	}
 	(void)cmap_finalize(cmap);
 	return votes;

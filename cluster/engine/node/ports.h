@@ -11,6 +11,7 @@
 
 #include "cluster/group/view.h"
 #include "cluster/state/disk_set.h"
+#include "cluster/state/nodelist.h"
 #include "cluster/state/proposal.h"
 #include "common/comparison.h"
 #include "common/ulog.h"
@@ -269,6 +270,8 @@ struct engine_ports {
 	void (*fenced)(void *context);
 	/* Keep, over reboots too, the nodes on which a clogd was ever met. NULL: nothing is kept. */
 	void (*met)(void *context, const uint32_t *nodes, size_t count);
+	/* Keep until the next boot the nodes that may have been running since they were last fenced, as of this ring. May be NULL. */
+	void (*keep_heard)(void *context, const struct nodelist *nodes, uint64_t ring);
 	/*
 	 * While a reconnect of that log is `open`, the kernel's RESUME must find a listener and get its answer, even if this
 	 * daemon ends. Where that fails after all, the next daemon is told: engine_recall_interrupted. False: the reconnect
@@ -287,6 +290,7 @@ struct engine_settings {
 	uint32_t node; /* own id, not 0 */
 	uint32_t
 		configured_nodes; /* how many the cluster has, also those that are down; 0: not known */
+	struct nodelist configured; /* the IDs of these, as far as they are known */
 	bool minority_may_be_quorate; /* fewer than half of them: by a quorum device, or by unequal votes */
 	/* differs between two starts of a daemon (join ids are drawn from it) */
 	uint64_t join_seed;

@@ -22,20 +22,49 @@ void split_brain_view(struct engine *engine, const struct view *view)
 	}
 }
 
-/* A node that comes may start a daemon of which we never hear, when it is parted from us at once. */
-void split_brain_add_nodes(struct engine *engine, const uint32_t *nodes, size_t count)
+static void hear(struct engine *engine, const uint32_t *nodes, size_t count)
 {
-	for (size_t i = 0; i < count; i++) {
-		if (!node_sees(engine, nodes[i]))
-			nodelist_drop(&engine->departed, nodes[i]);
+	for (size_t i = 0; i < count; i++)
 		if (nodes[i] != engine->settings.node)
 			nodelist_add(&engine->heard, nodes[i]);
-	}
+}
+
+static void keep_heard(const struct engine *engine)
+{
+	if (engine->settings.fencing && engine->ports.keep_heard)
+		engine->ports.keep_heard(engine->ports.context, &engine->heard, engine->heard_ring);
+}
+
+/*
+ * Where half of the nodes or fewer can be quorate, any node may have started its mirrors while no daemon watched here. Then each
+ * one counts as running, as in the startup fencing of Pacemaker and the DLM.
+ */
+static bool may_have_missed_nodes(const struct engine *engine, uint64_t ring)
+{
+	return engine->cluster_node_count == 0 && ring != engine->heard_ring &&
+	       (engine->settings.minority_may_be_quorate || engine->settings.configured_nodes == 2);
+}
+
+/* A node that comes may start a daemon of which we never hear, when it is parted from us at once. */
+void split_brain_add_nodes(struct engine *engine, uint64_t ring, const uint32_t *nodes,
+			   size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		if (!node_sees(engine, nodes[i]))
+			nodelist_drop(&engine->departed, nodes[i]);
+	if (count == 0)
+		return;
+	if (may_have_missed_nodes(engine, ring))
+		hear(engine, engine->settings.configured.nodes, engine->settings.configured.count);
+	hear(engine, nodes, count);
+	engine->heard_ring = ring;
+	keep_heard(engine);
 }
 
 void split_brain_fenced(struct engine *engine, uint32_t node)
 {
 	nodelist_drop(&engine->heard, node);
+	keep_heard(engine);
 }
 
 static void add_absent(const struct engine *engine, const struct nodelist *known,

@@ -22,7 +22,8 @@ struct nodelist split_brain_other_half(const struct engine *engine);
 /* Notes whose daemons ended in this view. To be called before the view changes anything else. */
 void split_brain_view(struct engine *engine, const struct view *view);
 /* Quorum has named these nodes. To be called before engine->cluster_nodes has them, for it compares. */
-void split_brain_add_nodes(struct engine *engine, const uint32_t *nodes, size_t count);
+void split_brain_add_nodes(struct engine *engine, uint64_t ring, const uint32_t *nodes,
+			   size_t count);
 void split_brain_fenced(struct engine *engine, uint32_t node);
 /*
  * After quorum has returned: whether other nodes may have been quorate meanwhile, without any of those that are here. Two

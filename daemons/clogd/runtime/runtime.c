@@ -118,10 +118,16 @@ static void start_engine(struct runtime *runtime)
 	struct engine_settings settings = runtime->options->engine;
 	struct engine_ports ports;
 	uint32_t met[VIEW_NODES_MAX];
+	const struct group_votes votes = group_votes(runtime->group);
+	struct nodelist heard;
+	uint64_t heard_ring = run_state_load_heard(&heard);
 
 	settings.node = group_node(runtime->group);
-	settings.configured_nodes = group_votes(runtime->group).nodes;
-	settings.minority_may_be_quorate = group_votes(runtime->group).minority_suffices;
+	settings.configured_nodes = votes.nodes;
+	for (uint32_t i = 0; i < VIEW_NODES_MAX; i++)
+		if (votes.ids[i])
+			nodelist_add(&settings.configured, votes.ids[i]);
+	settings.minority_may_be_quorate = votes.minority_suffices;
 	settings.leaves_legs_alone = !runtime->options->replace_legs;
 	if (!runtime->options->slots)
 		settings.slot_after_writes = 0;
@@ -137,6 +143,7 @@ static void start_engine(struct runtime *runtime)
 	standby_find_interrupted(runtime->engine, recall_interrupted);
 	legs_link_recall(runtime);
 	engine_recall_met(runtime->engine, met, run_state_load_met(met, VIEW_NODES_MAX));
+	engine_recall_heard(runtime->engine, &heard, heard_ring);
 	if (open_netlink(runtime)) {
 		lifecycle_stop(runtime, EXIT_FAILURE);
 		return;

@@ -186,6 +186,12 @@ static void port_met(void *context, const uint32_t *nodes, size_t count)
 	run_state_store_met(nodes, count);
 }
 
+static void port_keep_heard(void *context, const struct nodelist *nodes, uint64_t ring)
+{
+	(void)context;
+	run_state_store_heard(nodes, ring);
+}
+
 static void port_fenced(void *context)
 {
 	struct runtime *runtime = context;
@@ -240,6 +246,7 @@ void runtime_ports_init(struct runtime *runtime, struct engine_ports *ports)
 		.keep_devices = port_keep_devices,
 		.keep_comparison = port_keep_comparison,
 		.met = port_met,
+		.keep_heard = port_keep_heard,
 		.fenced = port_fenced,
 		.prepare = proposals_prepare,
 		.guard_reconnect = port_guard_reconnect,

@@ -19,6 +19,7 @@
 
 #define PARENT "/run/clogd"
 #define FENCED PARENT "/fenced"
+#define HEARD  PARENT "/unfenced"
 
 static const char *const directories[] = {
 	[RUN_STATE_ATTACHED] = PARENT "/attached",
@@ -219,6 +220,38 @@ size_t run_state_load_met(uint32_t *nodes, size_t capacity)
 		memcpy(nodes, numbers, count * sizeof(*nodes));
 	free(numbers);
 	return count;
+}
+
+/* The ring comes first, as two numbers. */
+void run_state_store_heard(const struct nodelist *nodes, uint64_t ring)
+{
+	uint32_t numbers[2 + VIEW_NODES_MAX] = {(uint32_t)(ring >> 32), (uint32_t)ring};
+	int error;
+
+	memcpy(numbers + 2, nodes->nodes, nodes->count * sizeof(*numbers));
+	error = write_numbers(HEARD, NULL, numbers, 2 + nodes->count);
+	if (error)
+		log_warning("cannot write " HEARD ": %s", strerror(-error));
+}
+
+uint64_t run_state_load_heard(struct nodelist *nodes)
+{
+	FILE *file = fopen(HEARD, "re");
+	uint32_t *numbers;
+	uint64_t ring;
+	size_t count;
+
+	*nodes = (struct nodelist){0};
+	if (!file)
+		return 0;
+	numbers = read_numbers(file, &count);
+	fclose(file);
+	ring = count < 2 ? 0 : (uint64_t)numbers[0] << 32 | numbers[1];
+	for (size_t i = 2; i < count; i++)
+		if (numbers[i])
+			nodelist_add(nodes, numbers[i]);
+	free(numbers);
+	return ring;
 }
 
 void run_state_store_fenced(void)

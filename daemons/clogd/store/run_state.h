@@ -10,6 +10,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "cluster/state/nodelist.h"
+
 /* What is saved for each log. It is under /run/clogd, so a reboot clears it together with the kernel's state. */
 enum run_state_kind {
 	RUN_STATE_ATTACHED,  /* the nodes whose kernels use the log or may hold marks in it */
@@ -48,6 +50,11 @@ void run_state_move_all(enum run_state_kind from, enum run_state_kind to);
 void run_state_store_met(const uint32_t *nodes, size_t count);
 /* Returns how many, at most `capacity`. */
 size_t run_state_load_met(uint32_t *nodes, size_t capacity);
+
+/* The nodes that were not fenced since they were last seen, as of this ring of Corosync. */
+void run_state_store_heard(const struct nodelist *nodes, uint64_t ring);
+/* Returns the ring; 0, and no nodes: nothing was stored since the boot. */
+uint64_t run_state_load_heard(struct nodelist *nodes);
 
 /* This node was fenced while it used mirrors. That holds until it is rebooted. */
 void run_state_store_fenced(void);

@@ -48,7 +48,8 @@ static bool may_write_unknown(const struct daemon *daemon, uint32_t other)
 		return false;
 	if (bus_in_one_ring(&world->bus, other, daemon->node->id))
 		return !node->daemon;
-	return (world->settings.two_node || world->settings.quorum_device) &&
+	return !world->settings.fencing &&
+	       (world->settings.two_node || world->settings.quorum_device) &&
 	       !(daemon->named & NODE_BIT(other));
 }
 

@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "cluster/state/nodelist.h"
 #include "common/ulog.h"
 #include "tests/sim/base/fiber.h"
 #include "tests/sim/base/list.h"
@@ -60,6 +61,8 @@ struct kernel {
 		uint32_t nodes[NODES_MAX];
 		size_t count;
 	} remembered[MIRRORS_MAX];
+	struct nodelist heard; /* also in /run */
+	uint64_t heard_ring;
 	struct {
 		uint32_t regions[REGIONS_MAX];
 		size_t count;

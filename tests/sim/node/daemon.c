@@ -152,6 +152,8 @@ static void fill_settings(const struct daemon *daemon, struct engine_settings *s
 	engine_settings_init(settings);
 	settings->node = daemon->node->id;
 	settings->configured_nodes = from->node_count;
+	for (uint32_t id = 1; id <= from->node_count; id++)
+		nodelist_add(&settings->configured, id);
 	settings->minority_may_be_quorate = from->quorum_device;
 	settings->join_seed = random_u64(&daemon->world->random_io);
 	settings->window_regions = from->window_regions;
@@ -178,6 +180,7 @@ static void recall(struct daemon *daemon)
 	store_recall(daemon);
 	standby_recall(daemon);
 	engine_recall_met(daemon->engine, daemon->node->met, daemon->node->met_count);
+	engine_recall_heard(daemon->engine, &kernel->heard, kernel->heard_ring);
 	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++) {
 		if (kernel->remembered[i].count)
 			engine_recall(daemon->engine, daemon->world->mirrors[i]->uuid,

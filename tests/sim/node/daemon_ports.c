@@ -194,6 +194,14 @@ static void port_keep_devices(void *context, const char *uuid, uint32_t devices_
 		}
 }
 
+static void port_keep_heard(void *context, const struct nodelist *nodes, uint64_t ring)
+{
+	struct kernel *kernel = ((struct daemon *)context)->node->kernel;
+
+	kernel->heard = *nodes;
+	kernel->heard_ring = ring;
+}
+
 static void port_met(void *context, const uint32_t *nodes, size_t count)
 {
 	struct node *node = ((struct daemon *)context)->node;
@@ -255,6 +263,7 @@ const struct engine_ports daemon_ports = {
 	.keep_devices = port_keep_devices,
 	.keep_comparison = port_keep_comparison,
 	.met = port_met,
+	.keep_heard = port_keep_heard,
 	.fenced = port_fenced,
 	.guard_reconnect = standby_guard,
 	.forget_interrupted = standby_forget,

@@ -312,11 +312,54 @@ static void tell_fenced_node_restarts_daemon(struct world *world)
 	let_fenced_node_in(world, true);
 }
 
+/* --- a node that no daemon here has seen --- */
+
+/* Node 1's first daemon starts after a partition of two nodes. No log device tells it that the mirror is not new. */
+static void tell_node_was_never_seen(struct world *world)
+{
+	world->nodes[1]->has_device[0] = false;
+	world_start(world);
+	node_kill_daemon(world->nodes[1]);
+	run_start_checks(world);
+	story_run_ms(world, 15000);
+	story_keep_writing(world, 2, 5);
+	story_run_ms(world, 1000);
+	bus_partition(&world->bus, NODE_BIT(1));
+	story_run_ms(world, 4000);
+	node_start_daemon(world->nodes[1]);
+	admin_create(world->nodes[1], 0);
+	story_run_ms(world, 10000);
+	node_power_off(world->nodes[2]);
+	fencer_start(world);
+	run_converge(world);
+}
+
+/* Nobody confirms the fencing to the second daemon. */
+static void tell_fencing_outlives_daemon(struct world *world)
+{
+	story_start(world);
+	node_power_off(world->nodes[2]);
+	story_run_ms(world, 10000);
+	daemon_push_fenced(world->nodes[1]->daemon, 2);
+	story_expect_write(world, 1);
+	node_kill_daemon(world->nodes[1]);
+	node_start_daemon(world->nodes[1]);
+	story_write(world, 1, REGION(5));
+	fencer_start(world);
+	run_converge(world);
+}
+
 static void with_prompt_fencing(struct settings *settings)
 {
 	story_recommended(settings);
 	settings->fence_per_mille = 1000;
 	settings->mark_ahead_regions = 0;
+}
+
+static void with_two_node(struct settings *settings)
+{
+	with_prompt_fencing(settings);
+	settings->two_node = true;
 }
 
 #define STORY(name, tells)                                                       \
@@ -339,5 +382,9 @@ const struct story fencing_stories[] = {
 	STORY(all_daemons_end_in_writes, "nodes that all may be copying do not block each other"),
 	STORY(fenced_node_returns, "the old writes of a node that was fenced alive never land"),
 	STORY(fenced_node_restarts_daemon, "nor with a daemon that has started since"),
+	{"node_was_never_seen", "a daemon waits for a node that may have run before it started", 2,
+	 LOG_TYPE_CORE, tell_node_was_never_seen, with_two_node},
+	{"fencing_outlives_daemon", "but not again for one that was fenced and has stayed away", 2,
+	 LOG_TYPE_DISK, tell_fencing_outlives_daemon, with_two_node},
 };
 const size_t fencing_story_count = sizeof(fencing_stories) / sizeof(fencing_stories[0]);

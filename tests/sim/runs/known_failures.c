@@ -259,26 +259,6 @@ static void tell_second_quorum_trusts_old_log(struct world *world)
 	run_converge(world);
 }
 
-/* Node 1's first daemon starts after a partition of two nodes, and so waits for nobody's fencing. No log device tells it that the mirror is not new. */
-static void tell_node_was_never_seen(struct world *world)
-{
-	world->nodes[1]->has_device[0] = false;
-	world_start(world);
-	node_kill_daemon(world->nodes[1]);
-	run_start_checks(world);
-	story_run_ms(world, 15000);
-	story_keep_writing(world, 2, 5);
-	story_run_ms(world, 1000);
-	bus_partition(&world->bus, NODE_BIT(1));
-	story_run_ms(world, 4000);
-	node_start_daemon(world->nodes[1]);
-	admin_create(world->nodes[1], 0);
-	story_run_ms(world, 10000);
-	node_power_off(world->nodes[2]);
-	fencer_start(world);
-	run_converge(world);
-}
-
 /* --- mirrors and applications --- */
 
 /* Its wire is cut while it has the token. It hears its own mark, writes one leg, and loses power. */
@@ -352,12 +332,6 @@ static void with_quorum_device(struct settings *settings)
 {
 	with_fencing(settings);
 	settings->quorum_device = true;
-}
-
-static void with_two_node(struct settings *settings)
-{
-	with_fencing(settings);
-	settings->two_node = true;
 }
 
 /* The table has a device-set number, but clogd replaces no legs, and so does not split it for a resync. */
@@ -448,11 +422,6 @@ const struct known_failure known_failures[] = {
 	 EXCUSE_FORGOTTEN_LOG,
 	 VIOLATION_LEGS_DIFFER,
 	 0},
-	{{"node_was_never_seen", "a region counts as clean while an unfenced node writes it", 2,
-	  LOG_TYPE_CORE, tell_node_was_never_seen, with_two_node},
-	 EXCUSE_UNSEEN_NODE,
-	 VIOLATION_MARK_UNKNOWN,
-	 EXCUSE_BIT(FORGOTTEN_LOG)},
 	{{"standby_and_node_die", "an acknowledged write is on one leg, in a clean region", 3,
 	  LOG_TYPE_DISK, tell_standby_and_node_die, alone},
 	 EXCUSE_STANDBY_KILLED,
