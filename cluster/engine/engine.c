@@ -129,6 +129,12 @@ void engine_recall_table(struct engine *engine, const char *uuid, uint64_t luid)
 	livetable_recall(engine, uuid, luid);
 }
 
+void engine_recall_unattended(struct engine *engine, const char *uuid, const uint32_t *nodes,
+			      size_t count)
+{
+	reconciler_recall_unattended(engine, uuid, nodes, count);
+}
+
 void engine_recall_one_leg(struct engine *engine, const char *uuid, uint64_t luid,
 			   const uint32_t *regions, size_t count)
 {

@@ -39,6 +39,9 @@ void engine_free(struct engine *engine);
 
 /* What an earlier daemon of this node gave to `remember`; before any input. */
 void engine_recall(struct engine *engine, const char *uuid, const uint32_t *nodes, size_t count);
+/* What was given to `remember_unattended`; before any input. */
+void engine_recall_unattended(struct engine *engine, const char *uuid, const uint32_t *nodes,
+			      size_t count);
 /* What was given to `remember_one_leg`; before any input. */
 void engine_recall_one_leg(struct engine *engine, const char *uuid, uint64_t luid,
 			   const uint32_t *regions, size_t count);

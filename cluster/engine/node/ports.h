@@ -195,6 +195,9 @@ struct engine_ports {
 	 * count 0: none are. NULL: nothing is kept.
 	 */
 	void (*remember)(void *context, const char *uuid, const uint32_t *nodes, size_t count);
+	/* The same for the nodes whose daemon has ended while their mirror was suspended. */
+	void (*remember_unattended)(void *context, const char *uuid, const uint32_t *nodes,
+				    size_t count);
 	/* Keep, for the next daemon of this node, what its kernel writes to one leg only; count 0: nothing. NULL: nothing is kept. */
 	void (*remember_one_leg)(void *context, const char *uuid, uint64_t luid,
 				 const uint32_t *regions, size_t count);

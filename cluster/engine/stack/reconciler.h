@@ -69,6 +69,9 @@ void reconciler_cancel(struct engine *engine, const char *uuid);
 void reconciler_lost_track(struct engine *engine);
 /* That node's daemon has ended, and its kernel lives. To be called before the state forgets it. */
 void reconciler_daemon_ends(struct engine *engine, uint32_t node);
+/* Such nodes, as an earlier daemon has kept them. */
+void reconciler_recall_unattended(struct engine *engine, const char *uuid, const uint32_t *nodes,
+				  size_t count);
 /* Nodes may have left the cluster, or daemons have joined. */
 void reconciler_follow_nodes(struct engine *engine);
 

@@ -2,8 +2,11 @@
 /*
  * Nodes whose daemon has ended while their mirror was suspended. The replicated state forgets them, because their
  * kernels write nothing without a daemon. But the mirror may be resumed meanwhile, for example by that daemon's helper,
- * and then reads its former legs. So the daemons that saw the end do not start to use other legs.
+ * and then reads its former legs. So the daemons that saw the end, and their successors, do not start to use other legs.
  */
+#include <string.h>
+
+#include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/unfenced.h"
 #include "cluster/engine/stack/reconciler.h"
@@ -12,6 +15,24 @@
 static bool is_any(const struct engine *engine, const struct reconciler_unattended *unattended)
 {
 	return unattended->nodes.count > 0 || engine->now_ms < unattended->until_ms;
+}
+
+static void remember(const struct engine *engine, const struct legs_watch *watch)
+{
+	const struct nodelist *nodes = &watch->unattended.nodes;
+
+	if (engine->ports.remember_unattended)
+		engine->ports.remember_unattended(engine->ports.context, watch->uuid, nodes->nodes,
+						  nodes->count);
+}
+
+void reconciler_recall_unattended(struct engine *engine, const char *uuid, const uint32_t *nodes,
+				  size_t count)
+{
+	if (!*uuid || strlen(uuid) >= ULOG_UUID_SIZE)
+		return;
+	for (size_t i = 0; i < count; i++)
+		nodelist_add(&legs_need_watch(engine, uuid)->unattended.nodes, nodes[i]);
 }
 
 static void note_node(const struct engine *engine, struct legs_watch *watch, uint32_t node)
@@ -30,6 +51,7 @@ static void note_node(const struct engine *engine, struct legs_watch *watch, uin
 		next_id = 0;
 	unattended->next_id = next_id;
 	nodelist_add(&unattended->nodes, node);
+	remember(engine, watch);
 }
 
 void reconciler_daemon_ends(struct engine *engine, uint32_t node)
@@ -57,6 +79,7 @@ void reconciler_follow_nodes(struct engine *engine)
 			else
 				unfenced_add(engine, node);
 			nodelist_drop(&unattended->nodes, node);
+			remember(engine, watch);
 		}
 	}
 }

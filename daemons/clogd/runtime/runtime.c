@@ -62,6 +62,11 @@ static void recall(void *context, const char *uuid, const uint32_t *nodes, size_
 	engine_recall(context, uuid, nodes, count);
 }
 
+static void recall_unattended(void *context, const char *uuid, const uint32_t *nodes, size_t count)
+{
+	engine_recall_unattended(context, uuid, nodes, count);
+}
+
 static void recall_one_leg(void *context, const char *uuid, const uint32_t *numbers, size_t count)
 {
 	uint64_t luid;
@@ -137,6 +142,7 @@ static void start_engine(struct runtime *runtime)
 	runtime_ports_init(runtime, &ports);
 	runtime->engine = engine_new(&settings, &ports, runtime_now_ms(runtime));
 	run_state_load(RUN_STATE_ATTACHED, runtime->engine, recall);
+	run_state_load(RUN_STATE_UNATTENDED, runtime->engine, recall_unattended);
 	run_state_load(RUN_STATE_ONE_LEG, runtime->engine, recall_one_leg);
 	run_state_load(RUN_STATE_LIVE, runtime->engine, recall_live);
 	run_state_load(RUN_STATE_SUSPENDED, runtime->engine, recall_suspended);

@@ -125,6 +125,13 @@ static void port_remember(void *context, const char *uuid, const uint32_t *nodes
 	run_state_store(RUN_STATE_ATTACHED, uuid, nodes, count);
 }
 
+static void port_remember_unattended(void *context, const char *uuid, const uint32_t *nodes,
+				     size_t count)
+{
+	(void)context;
+	run_state_store(RUN_STATE_UNATTENDED, uuid, nodes, count);
+}
+
 static void port_remember_one_leg(void *context, const char *uuid, uint64_t luid,
 				  const uint32_t *regions, size_t count)
 {
@@ -239,6 +246,7 @@ void runtime_ports_init(struct runtime *runtime, struct engine_ports *ports)
 		.report = port_report,
 		.watched = port_watched,
 		.remember = port_remember,
+		.remember_unattended = port_remember_unattended,
 		.remember_one_leg = port_remember_one_leg,
 		.remember_table = port_remember_table,
 		.remember_wrong_disks = port_remember_wrong_disks,

@@ -23,6 +23,7 @@
 
 static const char *const directories[] = {
 	[RUN_STATE_ATTACHED] = PARENT "/attached",
+	[RUN_STATE_UNATTENDED] = PARENT "/unattended",
 	[RUN_STATE_ONE_LEG] = PARENT "/one-leg",
 	[RUN_STATE_LIVE] = PARENT "/live",
 	[RUN_STATE_SUSPENDED] = PARENT "/held",

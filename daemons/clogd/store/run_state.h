@@ -14,7 +14,8 @@
 
 /* What is saved for each log. It is under /run/clogd, so a reboot clears it together with the kernel's state. */
 enum run_state_kind {
-	RUN_STATE_ATTACHED,  /* the nodes whose kernels use the log or may hold marks in it */
+	RUN_STATE_ATTACHED, /* the nodes whose kernels use the log or may hold marks in it */
+	RUN_STATE_UNATTENDED, /* the nodes whose daemon has ended while the mirror was suspended there */
 	RUN_STATE_ONE_LEG,   /* a table, and regions that this kernel writes to one leg only */
 	RUN_STATE_LIVE,      /* the table that this kernel had live last */
 	RUN_STATE_SUSPENDED, /* clogd left the device suspended: the number of its table's devices, and 1 if those are the wrong disks */

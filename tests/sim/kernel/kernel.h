@@ -60,7 +60,7 @@ struct kernel {
 	struct {
 		uint32_t nodes[NODES_MAX];
 		size_t count;
-	} remembered[MIRRORS_MAX];
+	} remembered[MIRRORS_MAX], unattended[MIRRORS_MAX];
 	struct nodelist heard; /* also in /run */
 	uint64_t heard_ring;
 	struct {

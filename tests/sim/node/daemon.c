@@ -185,6 +185,8 @@ static void recall(struct daemon *daemon)
 		if (kernel->remembered[i].count)
 			engine_recall(daemon->engine, daemon->world->mirrors[i]->uuid,
 				      kernel->remembered[i].nodes, kernel->remembered[i].count);
+		engine_recall_unattended(daemon->engine, daemon->world->mirrors[i]->uuid,
+					 kernel->unattended[i].nodes, kernel->unattended[i].count);
 		if (kernel->one_leg[i].count)
 			engine_recall_one_leg(daemon->engine, daemon->world->mirrors[i]->uuid,
 					      kernel->one_leg[i].luid, kernel->one_leg[i].regions,

@@ -11,6 +11,7 @@
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/users/admin.h"
 #include "tests/sim/users/legs_helper.h"
+#include "tests/sim/users/legs_look.h"
 #include "tests/sim/users/verifier.h"
 #include "tests/sim/world.h"
 
@@ -137,6 +138,16 @@ static void port_remember(void *context, const char *uuid, const uint32_t *nodes
 	}
 }
 
+static void port_remember_unattended(void *context, const char *uuid, const uint32_t *nodes,
+				     size_t count)
+{
+	struct daemon *daemon = context;
+	uint32_t index = legs_look_index_of(daemon, uuid);
+
+	memcpy(daemon->node->kernel->unattended[index].nodes, nodes, count * sizeof(*nodes));
+	daemon->node->kernel->unattended[index].count = count;
+}
+
 static void port_remember_one_leg(void *context, const char *uuid, uint64_t luid,
 				  const uint32_t *regions, size_t count)
 {
@@ -256,6 +267,7 @@ const struct engine_ports daemon_ports = {
 	.report = port_report,
 	.watched = port_watched,
 	.remember = port_remember,
+	.remember_unattended = port_remember_unattended,
 	.remember_one_leg = port_remember_one_leg,
 	.remember_table = port_remember_table,
 	.remember_wrong_disks = port_remember_wrong_disks,

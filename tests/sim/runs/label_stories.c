@@ -206,6 +206,46 @@ static void tell_reads_outlive_daemon(struct world *world)
 	run_converge(world);
 }
 
+/* The same while node 3 has no daemon, and the other daemons are restarted: after its end, or together with it. */
+static void read_while_daemons_restart(struct world *world, uint64_t pause_ms)
+{
+	story_start_fenced(world);
+	story_suspend(world, 3);
+	story_run_ms(world, 1000);
+	node_kill_daemon(world->nodes[3]);
+	story_run_ms(world, pause_ms);
+	for (uint32_t id = 1; id <= 2; id++) {
+		node_kill_daemon(world->nodes[id]);
+		if (pause_ms)
+			node_start_daemon(world->nodes[id]);
+		story_run_ms(world, pause_ms);
+	}
+	for (uint32_t id = 1; id <= 2 && !pause_ms; id++)
+		node_start_daemon(world->nodes[id]);
+	story_run_ms(world, 20000);
+	story_set_leg_offline(world, 1, 0, true);
+	story_run_ms(world, 5000);
+	story_start_write(world, 1, REGION(4));
+	story_run_ms(world, 5000);
+	story_start_read(world, 3, REGION(4));
+	story_run_ms(world, 1000);
+	node_start_daemon(world->nodes[3]);
+	story_resume(world, 3);
+	story_expect_writes(world);
+	story_set_leg_offline(world, 1, 0, false);
+	run_converge(world);
+}
+
+static void tell_reads_outlive_restarts(struct world *world)
+{
+	read_while_daemons_restart(world, 10000);
+}
+
+static void tell_reads_outlive_all_daemons(struct world *world)
+{
+	read_while_daemons_restart(world, 0);
+}
+
 /* --- which leg is the newest --- */
 
 /* The first leg fails, and is all that is there after a power failure. */
@@ -615,6 +655,8 @@ const struct story label_stories[] = {
 	STORY(reads_outlive_suspend,
 	      "no leg is given up while only the mirror target is suspended"),
 	STORY(reads_outlive_daemon, "also if its daemon is restarted meanwhile"),
+	STORY(reads_outlive_restarts, "or stays down while the others are restarted"),
+	STORY(reads_outlive_all_daemons, "or has ended together with them"),
 	STORY(only_stale_leg_is_there, "a stale leg does not start, whatever its label says"),
 	STORY_WITH(majority_has_missed_change, "where one node can be quorate, two prove nothing",
 		   labelled_with_quorum_device),
