@@ -206,42 +206,30 @@ int device_dm_scan_named(char *const *names, struct device_list *list)
 	return 0;
 }
 
-static bool guess_device(const char *uuid, struct device_entry *entry)
+/* The name that is part of the UUID of a mirror that "clogctl create" has made; else NULL. */
+static const char *name_in(const char *uuid)
 {
 	const char *dash = strchr(uuid, '-');
+	struct label_record record;
 
-	return dash == uuid + LABELLED_UUID_DIGITS && is_plain(uuid) &&
-	       read_named(dash + 1, LEGS_WRITE_SUFFIX, entry) && strcmp(entry->uuid, uuid) == 0;
+	if (!dash || dash - uuid != LABELLED_UUID_DIGITS || !label_file_load(uuid, &record))
+		return NULL;
+	return strcmp(dash + 1, record.name) == 0 ? dash + 1 : NULL;
 }
 
-/* A labelled mirror that is being stopped: its top device is removed first, and the mirror target is no longer listed. */
-static bool is_stopped(const char *uuid)
+int device_dm_scan_log(const char *uuid, struct device_list *list)
 {
-	struct label_record record;
-	struct dm_task *task;
-	struct dm_info info;
-	bool is_gone;
+	char *names[] = {(char *)(uintptr_t)name_in(uuid), NULL};
 
-	if (!label_file_load(uuid, &record) || strchr(uuid, '-') != uuid + LABELLED_UUID_DIGITS ||
-	    strcmp(uuid + LABELLED_UUID_DIGITS + 1, record.name) != 0)
-		return false;
-	task = dm_call_by_name(DM_DEVICE_INFO, record.name);
-	is_gone = dm_call_run(task) == 0 && dm_task_get_info(task, &info) && !info.exists;
-	dm_call_free(task);
-	return is_gone;
+	return names[0] ? device_dm_scan_named(names, list) : device_dm_scan(list);
 }
 
 int device_dm_find(const char *uuid, struct device_entry *entry)
 {
-	struct device_entry guessed = {0};
 	struct device_list list = {0};
-	const struct device_entry *found = &guessed;
-	int error = 0;
+	int error = device_dm_scan_log(uuid, &list);
+	const struct device_entry *found = device_list_find(&list, uuid);
 
-	if (!guess_device(uuid, &guessed)) {
-		error = is_stopped(uuid) ? 0 : device_dm_scan(&list);
-		found = device_list_find(&list, uuid);
-	}
 	if (found)
 		*entry = *found;
 	else if (!error)

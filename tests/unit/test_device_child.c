@@ -65,6 +65,12 @@ int device_dm_scan(struct device_list *list)
 	return -ENOSYS;
 }
 
+int device_dm_scan_log(const char *uuid, struct device_list *list)
+{
+	(void)uuid, (void)list;
+	return -ENOSYS;
+}
+
 void device_list_free(struct device_list *list)
 {
 	(void)list;

@@ -170,7 +170,7 @@ static int wake(const struct device_entry *entry, const char *node_directory)
 static int find_live(const char *uuid)
 {
 	struct device_list list = {0};
-	int error = device_dm_scan(&list);
+	int error = device_dm_scan_log(uuid, &list);
 
 	for (size_t i = 0; !error && i < list.count; i++) {
 		struct device_state state;

@@ -23,7 +23,8 @@ struct error_watch {
 	/* While it is busy, these are the worker's. */
 	bool checks_all;
 	struct event_counts checked; /* as they were before the last check that succeeded */
-	struct device_list found;    /* only uuids */
+	struct event_counts now;
+	struct device_list found; /* only uuids */
 };
 
 static void take_uuid(void *into, const char *line)
@@ -38,19 +39,17 @@ static void run(struct work *work)
 {
 	struct error_watch *watch = (struct error_watch *)work;
 	const char *words[1 + NAMES_MAX + 1] = {LEGS_CHILD_ERRORS};
-	struct event_counts now = {0};
-	size_t count = event_counts_read(watch->settings.control, &now) || watch->checks_all
+	const struct event_counts former = watch->checked;
+	size_t count = event_counts_read(watch->settings.control, &watch->now) || watch->checks_all
 			       ? SIZE_MAX
-			       : event_counts_compare(&watch->checked, &now, words + 1, NAMES_MAX);
+			       : event_counts_compare(&former, &watch->now, words + 1, NAMES_MAX);
 
 	if (count > NAMES_MAX)
 		words[1] = NULL;
-	if (count && device_helper_ask(words, &watch->found, take_uuid)) {
-		event_counts_free(&now);
+	if (count && device_helper_ask(words, &watch->found, take_uuid))
 		return;
-	}
-	event_counts_free(&watch->checked);
-	watch->checked = now;
+	watch->checked = watch->now;
+	watch->now = former;
 }
 
 static void done(struct work *work)
@@ -97,5 +96,6 @@ void error_watch_free(struct error_watch *watch)
 	if (!watch || watch->is_busy)
 		return;
 	event_counts_free(&watch->checked);
+	event_counts_free(&watch->now);
 	free(watch);
 }

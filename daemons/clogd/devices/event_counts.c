@@ -9,8 +9,10 @@
 
 #include "common/memory.h"
 
-#define FIRST_BYTES (16U << 10)
-#define GROWTH      4
+#define FIRST_BYTES     (16U << 10)
+#define GROWTH          2
+#define BYTES_MAX       (256U << 20)
+#define ENTRY_BYTES_MIN (sizeof(struct dm_name_list) + 8)
 
 struct event_count {
 	const char *name; /* in the answer */
@@ -18,18 +20,31 @@ struct event_count {
 	uint32_t events;
 };
 
+static void grow(struct event_counts *counts)
+{
+	counts->bytes = counts->bytes ? counts->bytes * GROWTH : FIRST_BYTES;
+	counts->answer = memory_resize(counts->answer, counts->bytes);
+	counts->devices = memory_resize(counts->devices,
+					counts->bytes / ENTRY_BYTES_MIN * sizeof(*counts->devices));
+}
+
 static int ask(int control, struct event_counts *counts)
 {
-	for (uint32_t size = FIRST_BYTES; size; size *= GROWTH) {
-		counts->answer = memory_resize(counts->answer, size);
-		memset(counts->answer, 0, size);
-		*counts->answer = (struct dm_ioctl){.version = {4, 37, 0}, .data_size = size};
+	if (!counts->bytes)
+		grow(counts);
+	for (;;) {
+		/* An empty list has no entry, or one without a device. */
+		memset(counts->answer, 0, sizeof(*counts->answer) + 2 * ENTRY_BYTES_MIN);
+		*counts->answer =
+			(struct dm_ioctl){.version = {4, 37, 0}, .data_size = counts->bytes};
 		if (ioctl(control, DM_LIST_DEVICES, counts->answer) < 0)
 			return -errno;
 		if (!(counts->answer->flags & DM_BUFFER_FULL_FLAG))
 			return 0;
+		if (counts->bytes >= BYTES_MAX)
+			return -E2BIG;
+		grow(counts);
 	}
-	return -E2BIG;
 }
 
 /* The count follows the name, at the next multiple of 8 bytes. */
@@ -61,12 +76,9 @@ int event_counts_read(int control, struct event_counts *counts)
 {
 	int error = ask(control, counts);
 
-	if (error) {
-		event_counts_free(counts);
+	counts->count = 0;
+	if (error)
 		return error;
-	}
-	counts->devices = memory_new(counts->answer->data_size / sizeof(struct dm_name_list),
-				     sizeof(*counts->devices));
 	for (const struct dm_name_list *entry =
 		     entry_at(counts->answer, counts->answer->data_start);
 	     entry && entry->dev; entry = entry_at(entry, entry->next))

@@ -8,14 +8,19 @@
 
 #include <linux/dm-ioctl.h>
 #include <stddef.h>
+#include <stdint.h>
 
 struct event_counts {
 	struct dm_ioctl *answer;     /* owned: the kernel's list */
 	struct event_count *devices; /* owned; private */
 	size_t count;
+	uint32_t bytes; /* allocated for `answer` */
 };
 
-/* Fills an empty list, through a descriptor of /dev/mapper/control. 0 or a negative errno. */
+/*
+ * Fills the list anew, through a descriptor of /dev/mapper/control. Its memory is used again, because each start of a mirror
+ * causes several events. 0, or a negative errno and an empty list.
+ */
 int event_counts_read(int control, struct event_counts *counts);
 void event_counts_free(struct event_counts *counts);
 /*

@@ -72,10 +72,12 @@ static void read_busy(struct io_stalls *next, const char *diskstats, const char 
 {
 	FILE *file = fopen(diskstats, "re");
 	struct io_busy busy;
+	char buffer[4096]; /* what the kernel gives at once; stdio would ask for a quarter */
 	char line[512];
 
 	if (!file)
 		return;
+	(void)setvbuf(file, buffer, _IOFBF, sizeof(buffer));
 	while (fgets(line, sizeof(line), file)) {
 		if (!parse_line(line, sysfs, &busy))
 			continue;
