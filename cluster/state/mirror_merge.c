@@ -433,11 +433,38 @@ static struct merge_result compare_disks(const struct disk_set *ours, const stru
 		     : (struct merge_result){.verdict = MERGE_SAME, .rule = "same"};
 }
 
+/* Our disks come from a redefinition that was never used: other nodes went on with the former ones, and we have their entry. */
+static bool has_disks_of_entry(const struct mirror_record *ours, const struct merge_input *theirs)
+{
+	return theirs->source == MERGE_FROM_LABEL && ours->entry.epoch &&
+	       ours->disks.shape.devices_id &&
+	       ours->entry.configured_id == theirs->disks->shape.devices_id &&
+	       ours->entry.configured_id != ours->disks.shape.devices_id;
+}
+
+/* The other daemons may have our former set, and must take this one for the later. */
+static struct merge_result go_back_to_disks(struct mirror_record *ours,
+					    const struct disk_set *disks)
+{
+	uint32_t unused_id = ours->disks.shape.devices_id;
+	uint64_t generation = ours->disks.generation;
+
+	record_set_disks(ours, disks);
+	disk_set_add_former(&ours->disks, unused_id);
+	if (ours->disks.generation <= generation)
+		ours->disks.generation = generation + 1;
+	return (struct merge_result){
+		.verdict = MERGE_THEIRS, .rule = "disks-of-legs", .must_save = true};
+}
+
 static struct merge_result merge_disks(struct mirror_record *ours, const struct merge_input *theirs)
 {
-	struct merge_result result = compare_disks(&ours->disks, theirs->disks,
-						   configured_id_in_use(ours, theirs->state));
+	struct merge_result result;
 
+	if (has_disks_of_entry(ours, theirs))
+		return go_back_to_disks(ours, theirs->disks);
+	result = compare_disks(&ours->disks, theirs->disks,
+			       configured_id_in_use(ours, theirs->state));
 	if (result.verdict == MERGE_THEIRS) {
 		record_set_disks(ours, theirs->disks);
 		result.must_save = theirs->source != MERGE_FROM_FILE;

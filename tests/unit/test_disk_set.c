@@ -268,6 +268,35 @@ static void two_nodes_choose_the_same_set(void **state)
 	disk_set_free(&replaced);
 }
 
+/* A redefinition was saved, all nodes died, and one that did not know of it went on with the former disks. */
+static void the_labels_undo_a_redefinition_that_was_never_used(void **state)
+{
+	const struct legs_entry entry = {.configured_id = 1,
+					 .configured = 2,
+					 .epoch = 5,
+					 .layout = {.devices_id = 9, .count = 1, .complete = 1}};
+	struct disk_set used = set_of("label.a", "label.b", "");
+	struct disk_set unused = set_of("label.a", "label.b", "");
+	struct record_table table = {0};
+
+	(void)state;
+	assert_true(learn(&unused, 1, list_of(2, "label.a", "label.c", ""), 0, 0));
+	record_merge(&table, "m",
+		     &(struct merge_input){.source = MERGE_FROM_FILE, .disks = &unused});
+	record_merge(&table, "m",
+		     &(struct merge_input){.source = MERGE_FROM_LABEL, .disks = &used});
+	assert_int_equal(record_table_disks(&table, "m")->shape.devices_id, 2);
+	record_merge(&table, "m",
+		     &(struct merge_input){.source = MERGE_FROM_LABEL, .entry = &entry});
+	record_merge(&table, "m",
+		     &(struct merge_input){.source = MERGE_FROM_LABEL, .disks = &used});
+	assert_int_equal(record_table_disks(&table, "m")->shape.devices_id, 1);
+	assert_yields(&unused, record_table_disks(&table, "m"), 0);
+	record_table_free(&table);
+	disk_set_free(&used);
+	disk_set_free(&unused);
+}
+
 /* Saved files and other nodes depend on these bytes. */
 static void messages_keep_their_format(void **state)
 {
@@ -320,6 +349,7 @@ int main(void)
 		cmocka_unit_test(wrong_disks_are_not_learnt),
 		cmocka_unit_test(identities_and_former_numbers_are_bounded),
 		cmocka_unit_test(two_nodes_choose_the_same_set),
+		cmocka_unit_test(the_labels_undo_a_redefinition_that_was_never_used),
 		cmocka_unit_test(messages_keep_their_format),
 	};
 
