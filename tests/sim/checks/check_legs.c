@@ -180,6 +180,7 @@ static void visit(void *context, const struct engine_log_status *log)
 {
 	const struct daemon *daemon = context;
 	const struct mirror *mirror = NULL;
+	struct legs_entry entry;
 	const uint8_t *disks;
 
 	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++)
@@ -187,12 +188,13 @@ static void visit(void *context, const struct engine_log_status *log)
 			mirror = daemon->world->mirrors[i];
 	if (!mirror)
 		return;
-	disks = mirror_definition(mirror,
-				  store_heard_entry(daemon->node, mirror->index).configured_id)
-			->disks;
+	entry = store_heard_entry(daemon->node, mirror->index);
+	disks = mirror_definition(mirror, entry.configured_id)->disks;
+	/* A stale leg is known to lack everything. */
 	for (size_t leg = 0; leg < log->leg_count; leg++)
 		for (size_t other = 0; other < log->leg_count; other++)
 			if (strcmp(log->legs[leg].state, "not in use") == 0 &&
+			    !(entry.stale & PLACE_BIT(leg)) &&
 			    strcmp(log->legs[other].state, "in use") == 0)
 				check_missed(daemon, mirror, disks[leg], disks[other]);
 }
