@@ -610,13 +610,12 @@ static void lose_first_leg_and_memory(struct harness *harness)
 }
 
 /* The log device shows that the cluster is not new. */
-static void a_reinstalled_node_does_not_start_alone_with_a_quorum_device(void **state)
+static void start_reinstalled_node_alone(struct harness *harness, bool leaves_legs_alone)
 {
-	struct harness *harness = *state;
-
 	start_on(harness, NODES);
 	power_fails(harness);
 	reinstall(3);
+	harness->settings.leaves_legs_alone = leaves_legs_alone;
 	harness->settings.configured_nodes = NODES;
 	harness_node(harness, 3)->starts = 0;
 	boot(harness, 3, 0);
@@ -624,6 +623,16 @@ static void a_reinstalled_node_does_not_start_alone_with_a_quorum_device(void **
 	wait_ms(harness, 1000);
 	assert_int_equal(load(harness, 3, TABLE), -EBUSY);
 	assert_said(harness, 3, "has lost its files");
+}
+
+static void a_reinstalled_node_does_not_start_alone_with_a_quorum_device(void **state)
+{
+	start_reinstalled_node_alone(*state, false);
+}
+
+static void nor_if_only_the_other_nodes_change_legs(void **state)
+{
+	start_reinstalled_node_alone(*state, true);
 }
 
 static void a_mirror_that_only_shorter_tables_use_has_different_sizes(void **state)
@@ -884,6 +893,7 @@ int main(void)
 		TEST(a_labelled_mirror_never_shrinks),
 		TEST(a_reinstalled_node_is_no_witness),
 		TEST(a_reinstalled_node_does_not_start_alone_with_a_quorum_device),
+		TEST(nor_if_only_the_other_nodes_change_legs),
 		TEST(a_mirror_that_only_shorter_tables_use_has_different_sizes),
 		TEST(a_mirror_has_shrunk_when_all_nodes_use_shorter_tables),
 		TEST(a_new_daemon_leaves_a_table_with_wrong_disks_suspended),

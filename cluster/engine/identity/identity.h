@@ -47,7 +47,7 @@ void identity_follow(struct engine *engine);
 /* --- tables --- */
 /* The header of the table's log device was read. */
 void identity_learn_from_log(struct engine *engine, const char *uuid, const struct logargs *table,
-			     const struct disklog_header *header);
+			     const struct disklog_header *header, bool has_record);
 /* It will be known in a moment whether this table may be loaded. */
 bool identity_is_early(const struct engine *engine, const char *uuid, const struct logargs *table);
 /* Fills `reason` if the table must not be loaded. */

@@ -38,9 +38,10 @@ void identity_learn_label(struct engine *engine, const char *uuid, const struct 
 }
 
 void identity_learn_from_log(struct engine *engine, const char *uuid, const struct logargs *table,
-			     const struct disklog_header *header)
+			     const struct disklog_header *header, bool has_record)
 {
 	if (engine->ports.identify_disks && table->devices_id && header->devices_id &&
+	    (has_record || legs_are_switched_on(engine)) &&
 	    disklog_header_kind(header) == DISKLOG_VALID && header->owner == disklog_owner(uuid))
 		identity_need_mirror(engine, uuid)->has_history = true;
 }
@@ -53,12 +54,22 @@ static bool do_labels_prove(const struct engine *engine, const char *uuid)
 	       engine->now_ms < mirror->labels_ms + LABELS_MS;
 }
 
+/* Other nodes may have changed the legs even if this one leaves them alone. */
+static bool may_have_other_legs(const struct engine *engine, const char *uuid,
+				const struct logargs *table)
+{
+	const struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
+
+	return legs_are_watched(engine, uuid, table) ||
+	       (table->devices_id && mirror && mirror->has_history);
+}
+
 /* A table with `sync` declares its first leg to be the newest. One of a mirror in use gets the legs that are in use. */
 static bool needs_witnesses(const struct engine *engine, const char *uuid,
 			    const struct logargs *table)
 {
 	return engine->ports.identify_disks && engine->identity && table->sync != LOG_SYNC_FORCE &&
-	       legs_are_watched(engine, uuid, table) && !is_in_use(engine, uuid) &&
+	       may_have_other_legs(engine, uuid, table) && !is_in_use(engine, uuid) &&
 	       !identity_is_used_here(engine, uuid) && !do_labels_prove(engine, uuid);
 }
 

@@ -164,6 +164,8 @@ bool legs_log_is_behind(const struct engine *engine, const char *uuid, uint64_t 
 /* The number of the administrator's table that such a block shows; 0: it does not tell. */
 uint32_t legs_configured_on_log(const struct engine *engine, const char *uuid,
 				const uint8_t *block);
+/* That header says which legs are in use, so it was written by daemons that may change them. */
+bool legs_header_has_record(const char *uuid, const uint8_t *block);
 /*
  * While a labelled mirror has one leg in use, the regions that the others miss stay dirty on the log device, so that they
  * are known after a power failure. Returns the record that has them, or NULL for any other table. Daemons that would clear

@@ -66,6 +66,14 @@ uint32_t legs_configured_on_log(const struct engine *engine, const char *uuid, c
 	return record ? 0 : header.devices_id;
 }
 
+bool legs_header_has_record(const char *uuid, const uint8_t *block)
+{
+	struct disklog_header header;
+	struct legs_entry entry;
+
+	return read_header(uuid, block, &header) && read_note(block, &header, &entry);
+}
+
 static void learn(struct engine *engine, const char *uuid, const struct merge_input *theirs)
 {
 	struct merge_result result = legs_merge(engine, uuid, theirs);

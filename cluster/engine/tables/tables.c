@@ -393,7 +393,8 @@ static void take_header(struct engine *engine, struct locallog *log, struct inst
 		return;
 	}
 	legs_learn_from_log(engine, log->uuid, &instance->args, result->data);
-	identity_learn_from_log(engine, log->uuid, &instance->args, &header);
+	identity_learn_from_log(engine, log->uuid, &instance->args, &header,
+				legs_header_has_record(log->uuid, result->data));
 	if (!instance->reconnect &&
 	    (is_unfit(engine, log->uuid, &instance->args, reason) ||
 	     identity_log_is_later(engine, log->uuid, &instance->args,
