@@ -495,6 +495,28 @@ static void tell_stores_are_full(struct world *world)
 	run_converge(world);
 }
 
+/* Nodes 1 and 2 are two of the three that are not fenced, but only node 5 knows that the first leg was given up. */
+static void tell_fenced_nodes_count(struct world *world)
+{
+	story_start_fenced(world);
+	node_power_off(world->nodes[1]);
+	node_power_off(world->nodes[2]);
+	story_run_ms(world, 10000);
+	lose_array(world, world->all_nodes, 0);
+	story_expect_write(world, 3);
+	story_power_off_all(world);
+	san_return(san_of(world));
+	node_power_on(world->nodes[1]);
+	node_power_on(world->nodes[2]);
+	node_power_on(world->nodes[5]);
+	world->nodes[5]->daemon_wanted = false;
+	node_kill_daemon(world->nodes[5]);
+	story_run_ms(world, 60000);
+	story_expect(world, !story_is_running(world, 1), "the mirror waits for node 5");
+	node_start_daemon(world->nodes[5]);
+	run_converge(world);
+}
+
 /* The second leg is taken out of use although no node can save that, and misses a write. */
 static void drop_leg_unsaved(struct world *world)
 {
@@ -666,6 +688,8 @@ const struct story disk_stories[] = {
 	 LOG_TYPE_CORE, tell_unsaved_change_outlives_daemons, story_recommended},
 	{"unsaved_change_is_lost", "after that, only the first leg is trusted", 3, LOG_TYPE_CORE,
 	 tell_unsaved_change_is_lost, story_recommended},
+	{"fenced_nodes_count", "a start needs the daemons of most nodes, fenced or not", 5,
+	 LOG_TYPE_DISK, tell_fenced_nodes_count, story_recommended},
 	{"stores_are_full", "the first leg stays in use while that cannot be saved", 3,
 	 LOG_TYPE_DISK, tell_stores_are_full, story_recommended},
 };
