@@ -2433,6 +2433,22 @@ static void a_reload_finds_a_log_device_under_its_new_number(void **state)
 	finish();
 }
 
+/* The device has the same number again, so a table from the record would be no different. */
+static void a_reload_is_repeated_when_the_log_device_is_back(void **state)
+{
+	(void)state;
+	start(DISK);
+	lab.machines[3].has_old_log_number = true;
+	lab.machines[3].errors = 2;
+	engine_leg_failed(harness_node(lab.harness, 3)->engine, lab.harness->now_ms, HARNESS_UUID);
+	settle();
+	lab.machines[3].has_old_log_number = false;
+	lab.machines[3].errors = 0;
+	wait_ms(4000);
+	assert_int_equal(lab.machines[3].changes, 1);
+	finish();
+}
+
 /* No leg has an error, so only the failed load shows that this node needs another table. */
 static void a_table_that_cannot_be_renewed_is_made_from_the_record(void **state)
 {
@@ -3344,6 +3360,7 @@ int main(void)
 		cmocka_unit_test(writes_that_are_held_after_a_restart_get_another_table),
 		cmocka_unit_test(an_error_that_has_passed_costs_no_leg),
 		cmocka_unit_test(a_reload_finds_a_log_device_under_its_new_number),
+		cmocka_unit_test(a_reload_is_repeated_when_the_log_device_is_back),
 		cmocka_unit_test(a_table_that_cannot_be_renewed_is_made_from_the_record),
 		cmocka_unit_test(a_leg_that_cannot_be_written_is_tried_ever_more_rarely),
 		cmocka_unit_test(a_node_that_cannot_save_a_change_is_named),

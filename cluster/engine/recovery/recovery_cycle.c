@@ -222,7 +222,7 @@ void recovery_cycled(struct engine *engine, struct locallog *log, int result)
 	log->recovery->cycle_again_ms = engine->now_ms + CYCLE_PAUSE_MS;
 	if (result == 0)
 		return;
-	reconciler_load_failed(engine, log->uuid, result);
+	reconciler_renewal_failed(engine, log->uuid, result);
 	/* Who changes its table holds it for a moment. */
 	node_report(engine, result == -EBUSY ? REPORT_INFO : REPORT_WARNING,
 		    "%s: cannot suspend and resume the mirror: %s; retrying in %d s",

@@ -24,6 +24,11 @@ static bool is_due_to_load(const struct table_change *change)
 	return change->state == CHANGE_OUTDATED || change->state == CHANGE_UNFINISHED;
 }
 
+static bool is_reload_due(const struct legs_watch *watch)
+{
+	return watch->target.reload_serial > watch->change.reloaded_serial;
+}
+
 /* --- compare --- */
 
 static bool has_outdated_table(const struct engine *engine, const char *uuid)
@@ -155,7 +160,8 @@ static void take_step(struct engine *engine, struct legs_watch *watch)
 {
 	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 	struct table_change *change = &watch->change;
-	bool reloads = watch->target.reload_serial > change->reloaded_serial;
+	/* A reload repeats the device numbers of the live table. With the record's layout, disks are found by identity. */
+	bool reloads = is_reload_due(watch) && !legs_may_lack_disk(change->error);
 	uint32_t configured_id = record ? record->entry.configured_id : 0;
 	const struct legs_layout *layout = record && !reloads ? &record->entry.layout : NULL;
 
@@ -281,15 +287,12 @@ static void report_failure(struct engine *engine, const struct legs_watch *watch
 			    node_log_name(watch->uuid), error_text(result));
 }
 
-void reconciler_load_failed(struct engine *engine, const char *uuid, int error)
+void reconciler_renewal_failed(struct engine *engine, const char *uuid, int error)
 {
 	struct legs_watch *watch = legs_find_watch(engine, uuid);
 
-	if (!watch || !legs_may_lack_disk(error))
-		return;
-	legs_want_check(engine, watch);
-	if (legs_find_record(engine, uuid))
-		watch->change.reloaded_serial = watch->target.serial;
+	if (watch && legs_may_lack_disk(error))
+		legs_want_check(engine, watch);
 }
 
 void reconciler_changed(struct engine *engine, const char *uuid, int result, uint32_t ready_id)
@@ -297,13 +300,14 @@ void reconciler_changed(struct engine *engine, const char *uuid, int result, uin
 	struct legs_watch *watch = legs_find_watch(engine, uuid);
 	bool is_gone = result == -ENOENT;
 	struct table_change *change;
+	bool has_lacked_disk;
 
 	if (!watch || !legs_helper_is_running(watch))
 		return;
 	change = &watch->change;
+	has_lacked_disk = legs_may_lack_disk(change->error);
 	change->error = is_gone ? 0 : result;
 	change->busy_tries = result == -EBUSY ? change->busy_tries + 1 : 0;
-	reconciler_load_failed(engine, uuid, result);
 	if (change->error) {
 		reconciler_event(change, CHANGE_FAILED);
 		change->load_ms = engine->now_ms + LEGS_AGAIN_MS;
@@ -315,6 +319,9 @@ void reconciler_changed(struct engine *engine, const char *uuid, int result, uin
 		change->release_ms = 0;
 	} else {
 		reconciler_event(change, CHANGE_DONE);
+		/* The record's layout was tried instead, and the table has that already. */
+		if (!is_gone && is_reload_due(watch) && has_lacked_disk)
+			reconciler_differs(change, engine->now_ms);
 	}
 	reconciler_live_changed(watch, is_gone || change->state == CHANGE_SUSPENDED);
 	/* Also after a failure, whose cause may be a disk in the table. */

@@ -36,11 +36,8 @@ bool reconciler_live_found(struct engine *engine, const char *uuid, int result);
 /* --- this node's tables --- */
 /* One is attached now, after a resume or a reconnect. */
 void reconciler_attached(struct engine *engine, const char *uuid, bool reconnects);
-/*
- * A helper has ended with this error. A reload repeats the device numbers of the live table. If one of these may be gone, the
- * next table is made from the record instead, and its disks are found by identity.
- */
-void reconciler_load_failed(struct engine *engine, const char *uuid, int error);
+/* ports->renew_device has failed. If a device number of the live one may be gone, the table is made from the record instead. */
+void reconciler_renewal_failed(struct engine *engine, const char *uuid, int error);
 /* One that is attached has sent a RESUME. */
 void reconciler_device_resumed(struct engine *engine, const char *uuid);
 /* One that is not attached has sent a RESUME, and not to reconnect. */
