@@ -198,6 +198,12 @@ static void resume(const struct command *command, struct mapped_device *device,
 	/* The daemon has not heard the RESUME, so the others may change the legs again without waiting. */
 	if (device->live->resumed == -ESRCH || !command->daemon->engine)
 		device->live->excuses |= EXCUSE_BIT(RESUMED_DURING_CHANGE);
+	/* A slow helper has begun to resume former legs meanwhile. These are the ones that a daemon has accepted. */
+	if (!is_late && device->live->resumed == 0 && command->daemon->engine &&
+	    legs->used->devices_id != layout->devices_id) {
+		legs->used = layout;
+		mirror_follow(command->mirror, definition);
+	}
 	/* A refused table waits: another node has begun to use the former legs just before. */
 	if (device->live->resumed != -EINVAL) {
 		if (layout->devices_id == legs->used->devices_id) {
