@@ -61,11 +61,27 @@ void check_stray_answer(struct kernel *kernel, const struct ulog_reply *reply)
 			   reply->seq);
 }
 
+/* The kernel takes 15 s to repeat it, and cannot report a copy meanwhile, for which the writes of other nodes may wait. */
+static bool is_any_lost(const struct world *world)
+{
+	for (uint32_t id = 1; id <= world->settings.node_count; id++) {
+		const struct kernel *kernel = world->nodes[id]->kernel;
+
+		for (struct list *at = kernel ? kernel->receiving.next : NULL;
+		     at && at != &kernel->receiving; at = at->next)
+			if (list_entry(at, struct receiving_package, list)->lost)
+				return true;
+	}
+	return false;
+}
+
 /* While all is well, no request waits for long. Lost ones are the kernel's to send again. */
 void check_answers_in_time(struct world *world)
 {
 	uint64_t now_us = world->clock.now_us;
 
+	if (is_any_lost(world))
+		world->healthy_since_us = now_us;
 	for (uint32_t id = 1; id <= world->settings.node_count; id++) {
 		struct node *node = world->nodes[id];
 
