@@ -235,8 +235,12 @@ void membership_view(struct membership *membership, const struct view *view)
 void membership_snapshot_begin(struct membership *membership, uint32_t node,
 			       const struct wire_snapshot_begin *begin)
 {
-	if (node == membership->node)
+	if (node == membership->node) {
 		transfer_out_begin(membership->outgoing, &membership->ports, begin);
+	} else {
+		transfer_out_overtaken(membership->outgoing, begin);
+		exchange_serve(membership);
+	}
 	if (begin->joiner == membership->node && begin->join_id == membership->join_id &&
 	    !membership->live)
 		transfer_in_begin(membership->incoming, node, begin->transfer_id);

@@ -26,6 +26,8 @@ void transfer_out_start(struct transfer_out *out, const struct membership_ports 
 /* The announcement was ordered: this is the place in the order at which the state is taken. */
 void transfer_out_begin(struct transfer_out *out, const struct membership_ports *ports,
 			const struct wire_snapshot_begin *begin);
+/* Another node's announcement was ordered. The joiner follows the last one, so this node's is void if it came earlier. */
+void transfer_out_overtaken(struct transfer_out *out, const struct wire_snapshot_begin *begin);
 /* Sends the next piece of each transfer, unless its last one is on its way: other messages want to pass. */
 void transfer_out_pump(struct transfer_out *out, const struct membership_ports *ports);
 /* A piece of this node came back in the order. */

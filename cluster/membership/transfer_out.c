@@ -106,6 +106,16 @@ void transfer_out_begin(struct transfer_out *out, const struct membership_ports 
 	}
 }
 
+void transfer_out_overtaken(struct transfer_out *out, const struct wire_snapshot_begin *begin)
+{
+	const struct outgoing *outgoing = out->first;
+
+	while (outgoing && outgoing->joiner != begin->joiner)
+		outgoing = outgoing->next;
+	if (outgoing && outgoing->join_id == begin->join_id && outgoing->taken)
+		transfer_out_stop(out, begin->joiner);
+}
+
 static void send_piece(struct outgoing *outgoing, const struct membership_ports *ports)
 {
 	struct bytes_buffer message = {0};

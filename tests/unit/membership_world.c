@@ -376,6 +376,15 @@ int world_next_kind(struct world *world, uint32_t node)
 	return (int)kind;
 }
 
+void world_copy_next(struct world *world, uint32_t node, uint32_t other)
+{
+	const struct bytes_buffer *next = &world_node(world, node)->first->buffer;
+	struct bytes_buffer copy = {0};
+
+	bytes_put_raw(&copy, next->data, next->size);
+	port_send(world_node(world, other), &copy);
+}
+
 bool world_step(struct world *world, uint32_t node)
 {
 	struct world_node *it = world_node(world, node);

@@ -60,6 +60,8 @@ void world_op_of_kind(struct world *world, uint32_t node, uint8_t kind);
 bool world_step(struct world *world, uint32_t node);
 /* Kind of that message, 0 for none. */
 int world_next_kind(struct world *world, uint32_t node);
+/* Puts a copy of that message into the outbox of `other`. */
+void world_copy_next(struct world *world, uint32_t node, uint32_t other);
 /* Node by node until all outboxes are empty and no snapshot is under way. */
 void world_run(struct world *world);
 /* The running daemons are live, at one position, with one history. */

@@ -366,6 +366,26 @@ static void an_old_announcement_is_not_taken_by_a_new_join(void **state)
 	world_fini(&world);
 }
 
+/* The joiner follows the last announcement, and the node that was the server when it sent that may be gone soon. */
+static void a_late_announcement_of_a_former_server_is_outdone(void **state)
+{
+	struct world world;
+
+	(void)state;
+	world_init(&world);
+	world_join(&world, (const uint32_t[]){1, 2, 0});
+	world_run(&world);
+	world_join_one(&world, 3);
+	run_until(&world, 1, WIRE_SNAPSHOT_BEGIN);
+	world_copy_next(&world, 1, 2);
+	world_step(&world, 1);
+	world_step(&world, 2);
+	world_lose(&world, 2, VIEW_PROCDOWN);
+	world_run(&world);
+	assert_true(world_is_equal(&world));
+	world_fini(&world);
+}
+
 /* Quorum's first word comes by another way than the view and the snapshot. */
 static void a_joiner_that_hears_of_quorum_late_gets_there(void **state)
 {
@@ -505,6 +525,7 @@ int main(void)
 		cmocka_unit_test(a_founder_starts_with_an_empty_state),
 		cmocka_unit_test(of_fresh_nodes_that_come_at_once_one_founds),
 		cmocka_unit_test(the_lowest_live_member_serves),
+		cmocka_unit_test(a_late_announcement_of_a_former_server_is_outdone),
 		cmocka_unit_test(nobody_serves_in_an_exchange),
 		cmocka_unit_test(a_joiner_has_the_snapshot_and_what_was_ordered_after_its_place),
 		cmocka_unit_test(two_joiners_at_once_both_get_there),
