@@ -460,6 +460,27 @@ static void a_reload_above_the_devices_of_clogd_is_not_called_a_mistake(void **s
 	finish();
 }
 
+/* The look removes clogd's devices below a table that no longer uses them. All legs work, so nothing else asks for one. */
+static void a_split_mirror_is_looked_at_during_its_resync(void **state)
+{
+	unsigned int looks;
+	char text[128];
+
+	(void)state;
+	start_copy(DISK, CONFIGURED);
+	wait_ms(20000);
+	assert_int_equal(lab.machines[2].layout.complete, 1);
+	looks = lab.machines[2].looks;
+	wait_ms(ENGINE_LOOK_AT_LEGS_MS + 250);
+	assert_in_range(lab.machines[2].looks, looks + 1, looks + 2);
+	looks = lab.machines[2].looks;
+	harness_construct(lab.harness, 2, ++lab.last_luid, constructor(CONFIGURED, false, text));
+	(void)harness_ask(lab.harness, 2, ULOG_RESUME, lab.last_luid);
+	settle();
+	assert_int_equal(lab.machines[2].looks, looks + 1);
+	finish();
+}
+
 /* The administrator's new table is noticed when the legs are looked at. */
 static void name_spare(uint32_t node)
 {
@@ -3361,6 +3382,7 @@ int main(void)
 		cmocka_unit_test(an_error_that_has_passed_costs_no_leg),
 		cmocka_unit_test(a_reload_finds_a_log_device_under_its_new_number),
 		cmocka_unit_test(a_reload_is_repeated_when_the_log_device_is_back),
+		cmocka_unit_test(a_split_mirror_is_looked_at_during_its_resync),
 		cmocka_unit_test(a_table_that_cannot_be_renewed_is_made_from_the_record),
 		cmocka_unit_test(a_leg_that_cannot_be_written_is_tried_ever_more_rarely),
 		cmocka_unit_test(a_node_that_cannot_save_a_change_is_named),

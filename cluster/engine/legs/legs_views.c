@@ -150,6 +150,9 @@ void legs_seen(struct engine *engine, const char *uuid, int result, const struct
 		    (failing & LEGS_CANNOT_KEEP && watch->views.alarm_ms != LEGS_NEVER) ||
 		    legs_need_views(record))
 			legs_look_at(engine, watch, engine->now_ms + ENGINE_LOOK_AT_LEGS_MS);
+		/* No event tells that the top device of a split mirror has got another table, and the lower ones must go. */
+		if (record && legs_is_split(&record->entry.layout))
+			legs_look_at(engine, watch, engine->now_ms + ENGINE_LOOK_AT_LEGS_MS);
 	}
 	/* Another look may have been asked for meanwhile. */
 	legs_wake(engine);

@@ -98,6 +98,9 @@ void refusal_of_other_mirror(struct engine *engine, struct locallog *log, struct
 	node_report(engine, REPORT_ERROR, "%s: table refused: %s", log->uuid,
 		    is_split ? OWN_MIRROR : OTHER_MIRROR);
 	refuse(log, instance, ATTACH_OTHER_MIRROR);
+	/* A look removes them. */
+	if (is_split)
+		legs_had_error(engine, log->uuid);
 }
 
 void refusal_begin(struct engine *engine, struct locallog *log, enum attach_result result)

@@ -144,7 +144,7 @@ bool legs_child_remove_abandoned(const char *name)
 	bool is_split;
 
 	if (legs_names_of(name, &names, &is_split) < 0 || !is_split ||
-	    dm_table_state(names.write, &write) < 0 || !write.exists || write.open_count > 0 ||
+	    dm_table_state(names.write, &write) < 0 || !write.has_live || write.open_count > 0 ||
 	    dm_table_state(names.user, &user) < 0 || (write.suspended && user.exists))
 		return false;
 	(void)legs_child_remove(names.write);

@@ -168,7 +168,7 @@ int legs_child_look(const struct legs_request *request)
 	uint16_t may_be_empty;
 	int error = legs_child_find(request, &mirror);
 
-	if (error || legs_child_remove_abandoned(mirror.name))
+	if (error || legs_child_remove_abandoned(mirror.names.write))
 		return error;
 	mirror.is_suspended = dm_table_state(mirror.name, &state) == 0 && state.suspended;
 	places = find_places(request, &mirror);
