@@ -541,9 +541,13 @@ static void a_loaded_table_that_reconnects_is_not_attached(void **state)
 	(void)harness_send_ctr(harness, 1, LUID + 1,
 			       "131072 clustered-disk " HARNESS_DEVICE " 1024 devices:6", true);
 	harness_run(harness);
+	/* Its load holds the device, so it must not wait for other nodes. */
+	harness_quorum(harness, 1, QUORUM_NO);
 	seq = harness_send(harness, 1, ULOG_RESUME, LUID + 1);
 	wait_ms(harness, 1000);
 	assert_int_equal(harness_answer(harness, 1, seq)->error, 0);
+	harness_quorum(harness, 1, QUORUM_YES);
+	wait_ms(harness, 1000);
 	assert_int_equal(harness_sync_count(harness, 1, LUID + 1), 0);
 	assert_string_equal(harness_log(harness, 1).state, "suspended");
 	assert_false(harness_device_is_clean(harness_device(harness, HARNESS_DEVICE), 3));

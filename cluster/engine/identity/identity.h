@@ -68,6 +68,12 @@ enum identity_verdict {
 	IDENTITY_OUTDATED, /* its disks can no longer be checked: the mirror has others by now */
 	IDENTITY_NOT_LIVE, /* it reconnects, but its device has another table */
 };
+/*
+ * For the RESUME of a reconnect. A table that is being loaded, or was replaced, reconnects too, for example when its status is
+ * read. Attaching it would tell the other nodes that this one has given up the legs of its live table.
+ */
+enum identity_verdict identity_check_live(struct engine *engine, const char *uuid,
+					  struct instance *instance);
 /* For the RESUME of a table that is about to be attached. */
 enum identity_verdict identity_check(struct engine *engine, const char *uuid,
 				     struct instance *instance);

@@ -89,17 +89,6 @@ static bool is_too_soon(const struct engine *engine, const char *uuid, const str
 	       legs_configured_id(engine, uuid, state->devices_id) != table->devices_id;
 }
 
-/*
- * A table that is only loaded, or was replaced, reconnects as well when its status is read. Attaching it would tell the other
- * nodes that this one has given up the legs of its live table.
- */
-static bool may_not_be_live(const struct engine *engine, const char *uuid,
-			    const struct instance *instance)
-{
-	return instance_is_reconnecting(instance) &&
-	       livetable_was_another(engine, uuid, instance->luid);
-}
-
 /* clogd's own tables for other legs have numbers of their own, and are made from the set. */
 static bool needs_check(const struct engine *engine, const char *uuid,
 			const struct instance *instance)
@@ -109,7 +98,6 @@ static bool needs_check(const struct engine *engine, const char *uuid,
 	if (!engine->ports.identify_disks || !table->devices_id)
 		return false;
 	return is_known(identity_find_mirror(engine, uuid), table) ||
-	       may_not_be_live(engine, uuid, instance) ||
 	       (!instance->reconnect && legs_is_administrators(engine, uuid, table) &&
 		!is_too_soon(engine, uuid, table));
 }
@@ -256,11 +244,6 @@ static enum identity_verdict judge(struct engine *engine, struct identity_mirror
 	const struct logargs *table = &instance->args;
 	char reason[REFUSAL_SIZE];
 
-	if (instance->disk_check != DISK_CHECK_ASKED && mirror->has_other_table &&
-	    may_not_be_live(engine, mirror->uuid, instance)) {
-		instance->disk_check = DISK_CHECK_DUE;
-		return IDENTITY_NOT_LIVE;
-	}
 	if (!mirror->table || mirror->table->shape.devices_id != table->devices_id ||
 	    instance->disk_check == DISK_CHECK_ASKED) {
 		node_report(engine, instance->reconnect ? REPORT_INFO : REPORT_WARNING,
@@ -293,6 +276,17 @@ static bool is_too_late(const struct engine *engine, const char *uuid,
 	       legs_of_table(engine, uuid, &instance->args).are_outdated;
 }
 
+static enum identity_verdict ask(struct engine *engine, struct identity_mirror *mirror,
+				 struct instance *instance)
+{
+	instance->disk_check = DISK_CHECK_ASKED;
+	instance->disk_check_ms = engine->now_ms;
+	mirror->identifying++;
+	engine->ports.identify_disks(engine->ports.context, mirror->uuid,
+				     instance->args.devices_id);
+	return IDENTITY_PENDING;
+}
+
 enum identity_verdict identity_check(struct engine *engine, const char *uuid,
 				     struct instance *instance)
 {
@@ -309,11 +303,27 @@ enum identity_verdict identity_check(struct engine *engine, const char *uuid,
 	mirror = identity_need_mirror(engine, uuid);
 	if (instance->disk_check != DISK_CHECK_DUE)
 		return judge(engine, mirror, instance);
-	instance->disk_check = DISK_CHECK_ASKED;
-	instance->disk_check_ms = engine->now_ms;
-	mirror->identifying++;
-	engine->ports.identify_disks(engine->ports.context, uuid, instance->args.devices_id);
-	return IDENTITY_PENDING;
+	return ask(engine, mirror, instance);
+}
+
+enum identity_verdict identity_check_live(struct engine *engine, const char *uuid,
+					  struct instance *instance)
+{
+	struct identity_mirror *mirror;
+
+	if (!engine->ports.identify_disks || !instance->args.devices_id ||
+	    !instance_is_reconnecting(instance) ||
+	    !livetable_was_another(engine, uuid, instance->luid))
+		return IDENTITY_FITS;
+	if (identity_is_awaited(engine, instance))
+		return IDENTITY_PENDING;
+	mirror = identity_need_mirror(engine, uuid);
+	if (instance->disk_check == DISK_CHECK_DUE)
+		return ask(engine, mirror, instance);
+	if (instance->disk_check != DISK_CHECK_IDENTIFIED || !mirror->has_other_table)
+		return IDENTITY_FITS;
+	instance->disk_check = DISK_CHECK_DUE;
+	return IDENTITY_NOT_LIVE;
 }
 
 /*

@@ -110,12 +110,6 @@ static void attach_or_refuse(struct engine *engine, struct locallog *log, struct
 {
 	enum identity_verdict disks = identity_check(engine, log->uuid, instance);
 
-	/* From here on it counts as loaded: it is attached when it is resumed, or shows that it is live. */
-	if (disks == IDENTITY_NOT_LIVE) {
-		instance->reconnect = false;
-		reply_error(engine, request, 0);
-		return;
-	}
 	pending_add(engine, log, request, disks == IDENTITY_PENDING ? WAIT_STATE : WAIT_RESUME, 0);
 	if (disks == IDENTITY_PENDING)
 		return;
@@ -134,6 +128,22 @@ static void attach_or_refuse(struct engine *engine, struct locallog *log, struct
 		return;
 	}
 	attach_begin(engine, log, instance);
+}
+
+/* True: the RESUME is answered, or waits for the helper. It must not wait for other nodes, because a load holds the device. */
+static bool may_be_only_loaded(struct engine *engine, struct locallog *log,
+			       struct instance *instance, const struct ulog_request *request)
+{
+	enum identity_verdict verdict = identity_check_live(engine, log->uuid, instance);
+
+	if (verdict == IDENTITY_PENDING)
+		pending_add(engine, log, request, WAIT_STATE, 0);
+	if (verdict != IDENTITY_NOT_LIVE)
+		return verdict == IDENTITY_PENDING;
+	/* It is attached when it is resumed, or shows that it is live. */
+	instance->reconnect = false;
+	reply_error(engine, request, 0);
+	return true;
 }
 
 void resume_table(struct engine *engine, struct locallog *log, struct instance *instance,
@@ -169,6 +179,8 @@ void resume_table(struct engine *engine, struct locallog *log, struct instance *
 		reply_error(engine, request, 0);
 		return;
 	}
+	if (may_be_only_loaded(engine, log, instance, request))
+		return;
 	if (log->active && log->active != instance && log->active->state == INSTANCE_ACTIVE) {
 		if (!is_former(engine, log) && !PLANTED(SAME_UUID)) {
 			refuse_second(engine, log, instance, request);
