@@ -100,6 +100,10 @@ static struct group_votes read_votes(void)
 
 	if (cmap_initialize(&cmap) != CS_OK)
 		return votes;
+	votes.half_suffices =
+		is_above(cmap, "quorum.two_node", 0) ||
+		is_above(cmap, "quorum.auto_tie_breaker", 0) ||
+		cmap_get(cmap, "quorum.device.model", NULL, &(size_t){0}, NULL) == CS_OK;
 	votes.minority_suffices = is_above(cmap, "quorum.last_man_standing", 0) ||
 				  is_above(cmap, "quorum.allow_downscale", 0) ||
 				  is_above(cmap, "quorum.device.votes", 1) ||

@@ -39,10 +39,9 @@ struct engine {
 	enum quorum quorum;      /* as far as it can be relied on; split_brain.h */
 	enum quorum quorum_said; /* by Corosync */
 	uint64_t quorum_ring;
-	struct nodelist
-		heard; /* may have been running since they were last fenced; split_brain.c */
-	uint64_t
-		heard_ring; /* the last of Corosync's rings that a daemon has seen since the boot; 0: none */
+	/* split_brain.c: nodes that may have been running since they were last fenced, as of the last ring that a daemon saw. */
+	struct nodelist heard;
+	uint64_t heard_ring;
 	struct nodelist
 		departed; /* their daemons were seen to end, and they did not come again since */
 	struct nodelist unfenced; /* peers/unfenced.c */

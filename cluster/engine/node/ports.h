@@ -294,6 +294,7 @@ struct engine_settings {
 	uint32_t
 		configured_nodes; /* how many the cluster has, also those that are down; 0: not known */
 	struct nodelist configured; /* the IDs of these, as far as they are known */
+	bool half_may_be_quorate;   /* with two_node, a tie-breaker or a quorum device */
 	bool minority_may_be_quorate; /* fewer than half of them: by a quorum device, or by unequal votes */
 	/* differs between two starts of a daemon (join ids are drawn from it) */
 	uint64_t join_seed;

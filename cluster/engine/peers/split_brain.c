@@ -42,7 +42,7 @@ static void keep_heard(const struct engine *engine)
 static bool may_have_missed_nodes(const struct engine *engine, uint64_t ring)
 {
 	return engine->cluster_node_count == 0 && ring != engine->heard_ring &&
-	       (engine->settings.minority_may_be_quorate || engine->settings.configured_nodes == 2);
+	       (engine->settings.minority_may_be_quorate || engine->settings.half_may_be_quorate);
 }
 
 /* A node that comes may start a daemon of which we never hear, when it is parted from us at once. */

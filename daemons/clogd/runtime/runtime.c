@@ -132,6 +132,7 @@ static void start_engine(struct runtime *runtime)
 	for (uint32_t i = 0; i < VIEW_NODES_MAX; i++)
 		if (votes.ids[i])
 			nodelist_add(&settings.configured, votes.ids[i]);
+	settings.half_may_be_quorate = votes.half_suffices;
 	settings.minority_may_be_quorate = votes.minority_suffices;
 	settings.leaves_legs_alone = !runtime->options->replace_legs;
 	if (!runtime->options->slots)
