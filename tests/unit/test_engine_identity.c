@@ -534,20 +534,18 @@ static void a_loaded_table_that_reconnects_is_not_attached(void **state)
 	struct harness *harness = *state;
 	uint32_t seq;
 
-	start_on(harness, 1);
+	start_on(harness, 2);
 	harness_mark_flush(harness, 1, LUID, 3);
-	harness_kill(harness, 1);
-	boot(harness, 1, 0);
+	for (uint32_t node = 1; node <= NODES; node++)
+		harness_kill(harness, node);
+	boot(harness, 1, 3);
 	(void)harness_send_ctr(harness, 1, LUID + 1,
 			       "131072 clustered-disk " HARNESS_DEVICE " 1024 devices:6", true);
 	harness_run(harness);
-	/* Its load holds the device, so it must not wait for other nodes. */
-	harness_quorum(harness, 1, QUORUM_NO);
+	/* Its load holds the device, so it must not wait for node 2, whose legs are unknown. */
 	seq = harness_send(harness, 1, ULOG_RESUME, LUID + 1);
 	wait_ms(harness, 1000);
 	assert_int_equal(harness_answer(harness, 1, seq)->error, 0);
-	harness_quorum(harness, 1, QUORUM_YES);
-	wait_ms(harness, 1000);
 	assert_int_equal(harness_sync_count(harness, 1, LUID + 1), 0);
 	assert_string_equal(harness_log(harness, 1).state, "suspended");
 	assert_false(harness_device_is_clean(harness_device(harness, HARNESS_DEVICE), 3));
