@@ -22,7 +22,8 @@ static bool is_ready(const struct engine *engine, const struct pending *pending)
 	if (!instance)
 		return true;
 	if (pending->request.type == ULOG_RESUME)
-		return legs_may_begin(engine, log->uuid, instance) &&
+		return (legs_may_begin(engine, log->uuid, instance) ||
+			identity_is_not_live(engine, log->uuid, instance)) &&
 		       !othermirror_is_awaited(engine, instance) &&
 		       !identity_is_awaited(engine, instance) &&
 		       instance->state != INSTANCE_OPENING && !instance_is_ending(instance) &&

@@ -74,6 +74,9 @@ enum identity_verdict {
  */
 enum identity_verdict identity_check_live(struct engine *engine, const char *uuid,
 					  struct instance *instance);
+/* That function would now say IDENTITY_NOT_LIVE. */
+bool identity_is_not_live(const struct engine *engine, const char *uuid,
+			  const struct instance *instance);
 /* For the RESUME of a table that is about to be attached. */
 enum identity_verdict identity_check(struct engine *engine, const char *uuid,
 				     struct instance *instance);

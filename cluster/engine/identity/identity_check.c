@@ -306,24 +306,34 @@ enum identity_verdict identity_check(struct engine *engine, const char *uuid,
 	return ask(engine, mirror, instance);
 }
 
+static bool may_not_be_live(const struct engine *engine, const char *uuid,
+			    const struct instance *instance)
+{
+	return engine->ports.identify_disks && instance->args.devices_id &&
+	       instance_is_reconnecting(instance) &&
+	       livetable_was_another(engine, uuid, instance->luid);
+}
+
+bool identity_is_not_live(const struct engine *engine, const char *uuid,
+			  const struct instance *instance)
+{
+	return instance->disk_check == DISK_CHECK_IDENTIFIED &&
+	       may_not_be_live(engine, uuid, instance) &&
+	       identity_find_mirror(engine, uuid)->has_other_table;
+}
+
 enum identity_verdict identity_check_live(struct engine *engine, const char *uuid,
 					  struct instance *instance)
 {
-	struct identity_mirror *mirror;
-
-	if (!engine->ports.identify_disks || !instance->args.devices_id ||
-	    !instance_is_reconnecting(instance) ||
-	    !livetable_was_another(engine, uuid, instance->luid))
+	if (identity_is_not_live(engine, uuid, instance)) {
+		instance->disk_check = DISK_CHECK_DUE;
+		return IDENTITY_NOT_LIVE;
+	}
+	if (!may_not_be_live(engine, uuid, instance))
 		return IDENTITY_FITS;
-	if (identity_is_awaited(engine, instance))
-		return IDENTITY_PENDING;
-	mirror = identity_need_mirror(engine, uuid);
 	if (instance->disk_check == DISK_CHECK_DUE)
-		return ask(engine, mirror, instance);
-	if (instance->disk_check != DISK_CHECK_IDENTIFIED || !mirror->has_other_table)
-		return IDENTITY_FITS;
-	instance->disk_check = DISK_CHECK_DUE;
-	return IDENTITY_NOT_LIVE;
+		return ask(engine, identity_need_mirror(engine, uuid), instance);
+	return identity_is_awaited(engine, instance) ? IDENTITY_PENDING : IDENTITY_FITS;
 }
 
 /*
