@@ -113,7 +113,9 @@ bool peers_was_attached(const struct engine *engine)
 	const struct peers *peers;
 
 	for (size_t i = 0; (peers = uuidmap_at(&engine->peers, i)); i++)
-		if (peers->recalled && has_own_node(engine, peers))
+		/* An outdated state of other nodes may name this one from before its boot. */
+		if (peers->recalled && has_own_node(engine, peers) &&
+		    livetable_luid(engine, peers->uuid))
 			return true;
 	return false;
 }

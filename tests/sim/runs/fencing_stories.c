@@ -312,6 +312,30 @@ static void tell_fenced_node_restarts_daemon(struct world *world)
 	let_fenced_node_in(world, true);
 }
 
+/* Node 3 is fenced and boots. Its daemon has kept what a partitioned node may tell it: that it is still attached. */
+static void tell_fenced_node_meets_old_state(struct world *world)
+{
+	struct node *node = world->nodes[3];
+
+	story_start(world);
+	bus_partition(&world->bus, NODE_BIT(3));
+	node_power_off(node);
+	story_run_ms(world, 10000);
+	daemon_push_fenced(world->nodes[1]->daemon, 3);
+	story_run_ms(world, 1000);
+	node_power_on(node);
+	node_kill_daemon(node);
+	node->kernel->remembered[0].nodes[0] = 3;
+	node->kernel->remembered[0].count = 1;
+	node_start_daemon(node);
+	story_run_ms(world, 5000);
+	bus_heal(&world->bus);
+	story_run_ms(world, 10000);
+	story_expect(world, !node->must_reboot, "it need not reboot again");
+	fencer_start(world);
+	run_converge(world);
+}
+
 /* --- a node that no daemon here has seen --- */
 
 /* Node 1's first daemon starts after a partition of two nodes. No log device tells it that the mirror is not new. */
@@ -382,6 +406,7 @@ const struct story fencing_stories[] = {
 	STORY(all_daemons_end_in_writes, "nodes that all may be copying do not block each other"),
 	STORY(fenced_node_returns, "the old writes of a node that was fenced alive never land"),
 	STORY(fenced_node_restarts_daemon, "nor with a daemon that has started since"),
+	STORY(fenced_node_meets_old_state, "but a node that was rebooted has none"),
 	{"node_was_never_seen", "a daemon waits for a node that may have run before it started", 2,
 	 LOG_TYPE_CORE, tell_node_was_never_seen, with_two_node},
 	{"fencing_outlives_daemon", "but not again for one that was fenced and has stayed away", 2,
