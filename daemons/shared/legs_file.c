@@ -97,6 +97,13 @@ int legs_file_store(enum legs_file what, const char *uuid, const void *bytes, si
 	return legs_file_store_in(legs_file_parent(), what, uuid, bytes, size);
 }
 
+bool legs_file_exists(enum legs_file what, const char *uuid)
+{
+	char path[PATH_MAX];
+
+	return find_path(legs_file_parent(), what, uuid, path) == 0 && access(path, F_OK) == 0;
+}
+
 int legs_file_truncate(enum legs_file what, const char *uuid)
 {
 	char path[PATH_MAX];

@@ -31,6 +31,7 @@ const char *legs_file_parent(void);
 bool legs_file_works(void);
 /* On stable storage when it returns; size 0 removes it. 0 or a negative errno. */
 int legs_file_store(enum legs_file what, const char *uuid, const void *bytes, size_t size);
+bool legs_file_exists(enum legs_file what, const char *uuid);
 /* Leaves only the first of its bytes, which works on a full file system too. 0 or a negative errno. */
 int legs_file_truncate(enum legs_file what, const char *uuid);
 void legs_file_load(enum legs_file what, void *context,

@@ -380,12 +380,28 @@ static bool stage_table(const struct preparation *preparation)
 
 /* --- the tasks --- */
 
+/*
+ * A node that has never saved anything of the mirror has no former disks to go back to: its administrator names them at each
+ * start. It can use the next table as long as that keeps the first leg and a log device (leg_saves_suffice()).
+ */
+static bool needs_no_save(const struct preparation *preparation)
+{
+	const struct legs_mirror *mirror = &preparation->mirror;
+	const char *uuid = preparation->request->uuid;
+
+	return !mirror->is_labelled && !legs_file_exists(LEGS_FILE_USE, uuid) &&
+	       !legs_file_exists(LEGS_FILE_DISK_SET, uuid) &&
+	       preparation->text.redefinition.sources[0] == 0 && mirror->place_of_leg[0] == 0 &&
+	       (mirror_line_log_device(&mirror->live) || !mirror->disks.list.shape.has_log);
+}
+
 /* The next daemon would otherwise go back to the former disks. */
 static bool check_can_save(const struct preparation *preparation)
 {
 	const struct redefinition *redefinition = &preparation->text.redefinition;
 
 	return redefinition->shape.devices_id == redefinition->base_id || legs_file_works() ||
+	       needs_no_save(preparation) ||
 	       vote_refuse(preparation->vote,
 			   "it cannot save the new disks: %s is full or read-only",
 			   legs_file_parent());
