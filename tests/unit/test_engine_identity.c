@@ -554,6 +554,29 @@ static void a_loaded_table_that_reconnects_is_not_attached(void **state)
 	assert_int_equal(harness_ask(harness, 1, ULOG_GET_RESYNC_WORK, LUID + 1)->error, -ESRCH);
 }
 
+/* The next table was resumed while no daemon ran, and the former one still has a request to repeat. */
+static void a_replaced_table_that_reconnects_leaves_the_live_one_attached(void **state)
+{
+	struct harness *harness = *state;
+
+	start_on(harness, 1);
+	harness_kill(harness, 1);
+	machines[1].disks.shape.devices_id = 6;
+	boot(harness, 1, 0);
+	(void)harness_send_ctr(harness, 1, LUID + 1,
+			       "131072 clustered-disk " HARNESS_DEVICE " 1024 sync devices:6",
+			       true);
+	(void)harness_send_ctr(harness, 1, LUID, TABLE, true);
+	harness_run(harness);
+	(void)harness_send(harness, 1, ULOG_RESUME, LUID + 1);
+	wait_ms(harness, 1000);
+	assert_int_equal(harness_log(harness, 1).devices_id, 6);
+	(void)harness_send(harness, 1, ULOG_RESUME, LUID);
+	wait_ms(harness, 1000);
+	assert_string_equal(harness_log(harness, 1).state, "active");
+	assert_int_equal(harness_log(harness, 1).devices_id, 6);
+}
+
 static void the_first_leg_is_dropped_when_another_node_can_save_again(void **state)
 {
 	struct harness *harness = *state;
@@ -889,6 +912,7 @@ int main(void)
 		TEST(absent_disks_are_not_taken_back_on_old_views),
 		TEST(a_former_table_reconnects_without_the_log_device),
 		TEST(a_loaded_table_that_reconnects_is_not_attached),
+		TEST(a_replaced_table_that_reconnects_leaves_the_live_one_attached),
 		TEST(the_first_leg_is_dropped_when_another_node_can_save_again),
 		TEST(a_node_that_joins_does_not_redefine_the_spare),
 		TEST(one_node_of_three_cannot_prove_a_leg_without_the_log),

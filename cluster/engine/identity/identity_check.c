@@ -306,12 +306,17 @@ enum identity_verdict identity_check(struct engine *engine, const char *uuid,
 	return ask(engine, mirror, instance);
 }
 
+/* The table that was live last may have been replaced by the attached one while no daemon ran. */
 static bool may_not_be_live(const struct engine *engine, const char *uuid,
 			    const struct instance *instance)
 {
+	const struct instance *attached = locallog_find(engine, uuid)->active;
+
 	return engine->ports.identify_disks && instance->args.devices_id &&
 	       instance_is_reconnecting(instance) &&
-	       livetable_was_another(engine, uuid, instance->luid);
+	       (livetable_was_another(engine, uuid, instance->luid) ||
+		(attached &&
+		 logargs_devices_differ(attached->args.devices_id, instance->args.devices_id)));
 }
 
 bool identity_is_not_live(const struct engine *engine, const char *uuid,
