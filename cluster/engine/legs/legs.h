@@ -90,6 +90,12 @@ bool legs_are_unheard(const struct engine *engine, const char *uuid, const struc
 bool legs_may_begin(const struct engine *engine, const char *uuid, const struct instance *instance);
 /* All daemons were gone, and another node's kernel has continued with unknown legs: no new table may be used beside it. */
 bool legs_may_be_mixed(const struct engine *engine, const char *uuid, uint32_t table_id);
+/*
+ * This table has the latest legs, and was resumed unknown to any daemon while other nodes may have the former ones. It has no
+ * marks yet, and waits for those nodes like any new table.
+ */
+bool legs_are_resumed_early(const struct engine *engine, const char *uuid,
+			    const struct instance *instance);
 /* For a table that is about to be used. False: its legs are given up. Any outdated table is changed soon. */
 bool legs_admit(struct engine *engine, const char *uuid, const struct logargs *table);
 

@@ -4,6 +4,7 @@
 #include "cluster/engine/legs/legs_internal.h"
 #include "cluster/engine/node/livetable.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/state/label.h"
 
 /*
  * The nodes have quorum, but too few of them have a daemon: a missing one may have taken part in a change while the
@@ -58,15 +59,32 @@ static bool is_live_with(const struct engine *engine, const char *uuid, uint32_t
 	return watch && watch->live.live_id && watch->live.live_id == table_id;
 }
 
+/* A table that is only loaded also reconnects, when a request was lost. Its devices are not the ones in use. */
+static bool was_live(const struct engine *engine, const char *uuid, const struct instance *instance)
+{
+	return instance->reconnect && (!livetable_is_another(engine, uuid, instance->luid) ||
+				       is_live_with(engine, uuid, instance->args.devices_id));
+}
+
+bool legs_are_resumed_early(const struct engine *engine, const char *uuid,
+			    const struct instance *instance)
+{
+	const struct mirror_record *record = legs_find_record(engine, uuid);
+
+	/* Only clogd resumes the mirror target of a labelled mirror, and it has waited for the other nodes before. */
+	return record && record->entry.layout.devices_id == instance->args.devices_id &&
+	       !label_is_id(disk_set_id_at(&record->disks, 0, LABEL_ID_PREFIX)) &&
+	       livetable_was_another(engine, uuid, instance->luid) &&
+	       was_live(engine, uuid, instance) &&
+	       legs_may_be_mixed(engine, uuid, instance->args.devices_id);
+}
+
 bool legs_may_begin(const struct engine *engine, const char *uuid, const struct instance *instance)
 {
-	/* A table that is only loaded also reconnects, when a request was lost. Its devices are not the ones in use. */
-	bool was_live =
-		instance->reconnect && (!livetable_is_another(engine, uuid, instance->luid) ||
-					is_live_with(engine, uuid, instance->args.devices_id));
-
 	return are_known(engine, &instance->args, uuid, instance->reconnect) &&
-	       (was_live || !legs_may_be_mixed(engine, uuid, instance->args.devices_id));
+	       (was_live(engine, uuid, instance)
+			? !legs_are_resumed_early(engine, uuid, instance)
+			: !legs_may_be_mixed(engine, uuid, instance->args.devices_id));
 }
 
 bool legs_may_be_mixed(const struct engine *engine, const char *uuid, uint32_t table_id)

@@ -203,6 +203,7 @@ static void reconcile(struct engine *engine, struct legs_watch *watch)
 {
 	flag_outdated_tables(engine, watch->uuid);
 	preference_follow(engine, watch->uuid);
+	reconciler_release_while_waiting(engine, watch);
 	reconciler_announce_live(engine, watch);
 	if (legs_helper_is_running(watch))
 		return;

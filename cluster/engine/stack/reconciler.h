@@ -42,6 +42,8 @@ void reconciler_renewal_failed(struct engine *engine, const char *uuid, int erro
 void reconciler_device_resumed(struct engine *engine, const char *uuid);
 /* One that is not attached has sent a RESUME, and not to reconnect. */
 void reconciler_table_begins(struct engine *engine, const char *uuid, uint32_t table_id);
+/* The same, to reconnect. */
+void reconciler_table_reconnects(struct engine *engine, const char *uuid);
 /*
  * The device is live with a table that is not attached, so other nodes must not use other legs until it is suspended.
  * `luid`: of that table; 0: not known.

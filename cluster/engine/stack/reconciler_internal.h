@@ -30,6 +30,8 @@ void reconciler_differs(struct table_change *change, uint64_t load_ms);
 void reconciler_announce_live(struct engine *engine, struct legs_watch *watch);
 /* It is, and the cluster does not know. */
 bool reconciler_must_announce_live(const struct engine *engine, const struct legs_watch *watch);
+/* Tells the cluster that the former legs are released, if a table with the latest ones waits to be attached. */
+void reconciler_release_while_waiting(struct engine *engine, struct legs_watch *watch);
 /* Asks device-mapper whether the device is live, if that is in doubt and due. */
 void reconciler_ask_if_live(struct engine *engine, struct legs_watch *watch);
 /* A look has found the table with this number; 0: it could not tell. */

@@ -182,6 +182,37 @@ void reconciler_table_begins(struct engine *engine, const char *uuid, uint32_t t
 		take_unheard(engine, watch, false);
 }
 
+void reconciler_table_reconnects(struct engine *engine, const char *uuid)
+{
+	if (!legs_find_record(engine, uuid))
+		return;
+	(void)legs_need_watch(engine, uuid);
+	legs_wake(engine);
+}
+
+/* The kernel neither reads nor writes until its RESUME is answered. Two such nodes must not wait for each other. */
+void reconciler_release_while_waiting(struct engine *engine, struct legs_watch *watch)
+{
+	const struct locallog *log = locallog_find(engine, watch->uuid);
+	const struct regionlog_node *own = node_own_part(engine, watch->uuid);
+
+	for (const struct pending *pending = log && !log->active ? log->pending : NULL; pending;
+	     pending = pending->next) {
+		const struct instance *instance = instance_find(log, pending->request.luid);
+
+		if (pending->request.type != ULOG_RESUME || !instance || !instance->reconnect)
+			continue;
+		legs_wake_at(engine, engine->now_ms + LEGS_AGAIN_MS);
+		if (own && regionlog_may_write(own) && !node_is_frozen(engine) &&
+		    engine->now_ms >= watch->change.release_ms &&
+		    legs_are_resumed_early(engine, watch->uuid, instance)) {
+			watch->change.release_ms = engine->now_ms + LEGS_AGAIN_MS;
+			take_unheard(engine, watch, false);
+			return;
+		}
+	}
+}
+
 void reconciler_device_resumed(struct engine *engine, const char *uuid)
 {
 	struct legs_watch *watch = legs_find_watch(engine, uuid);

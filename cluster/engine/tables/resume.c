@@ -188,7 +188,9 @@ void resume_table(struct engine *engine, struct locallog *log, struct instance *
 		}
 		suspend_begin(engine, log, log->active);
 	}
-	if (!instance->reconnect)
+	if (instance->reconnect)
+		reconciler_table_reconnects(engine, log->uuid);
+	else
 		reconciler_table_begins(engine, log->uuid, instance->args.devices_id);
 	/* Another instance is still on its way out, or this one from an earlier RESUME: that end must be ordered first. */
 	if (node_is_frozen(engine) || instance_is_ending(instance) ||

@@ -617,6 +617,52 @@ static void no_identities(struct settings *settings)
 		settings->identities[id] = IDENTITY_NONE;
 }
 
+/* Nodes 1 and 2 wait for node 3 with the next table loaded. The daemons die, and an administrator resumes both. */
+static void resume_next_tables(struct world *world, bool under_new_daemons)
+{
+	struct story_io *write;
+
+	story_start_fenced(world);
+	story_device(world, 3)->administration.held = true;
+	story_set_leg_offline(world, 1, 0, true);
+	story_run_ms(world, 3000);
+	for (uint32_t id = 1; id <= 3; id++)
+		node_kill_daemon(world->nodes[id]);
+	for (uint32_t id = 1; id <= 3 && under_new_daemons; id++) {
+		story_device(world, id)->administration.held = true;
+		node_start_daemon(world->nodes[id]);
+	}
+	story_run_ms(world, 1000);
+	for (uint32_t id = 1; id <= 2; id++) {
+		story_expect(world, story_device(world, id)->suspended, "the node waits");
+		story_device(world, id)->administration.held = false;
+		story_resume(world, id);
+	}
+	story_run_ms(world, 1000);
+	for (uint32_t id = 1; id <= 3 && !under_new_daemons; id++)
+		node_start_daemon(world->nodes[id]);
+	write = story_start_write(world, 1, REGION(4));
+	story_run_ms(world, 20000);
+	story_start_read(world, 3, REGION(4));
+	story_run_ms(world, 10000);
+	story_expect(world, !write->is_over, "no write leaves out the leg that node 3 reads");
+	story_device(world, 3)->administration.held = false;
+	story_wait(write, 60000);
+	story_expect_writes(world);
+	story_set_leg_offline(world, 1, 0, false);
+	run_converge(world);
+}
+
+static void tell_next_table_is_resumed_by_hand(struct world *world)
+{
+	resume_next_tables(world, false);
+}
+
+static void tell_next_table_is_unknown(struct world *world)
+{
+	resume_next_tables(world, true);
+}
+
 const struct story disk_stories[] = {
 	{"leg_fails_while_suspended", "a leg is dropped although no node has the mirror live", 1,
 	 LOG_TYPE_DISK, tell_leg_fails_while_suspended, story_with_three_legs},
@@ -690,6 +736,10 @@ const struct story disk_stories[] = {
 	 tell_unsaved_change_is_lost, story_recommended},
 	{"fenced_nodes_count", "a start needs the daemons of most nodes, fenced or not", 5,
 	 LOG_TYPE_DISK, tell_fenced_nodes_count, story_recommended},
+	{"next_table_is_resumed_by_hand", "its writes wait until no node has the former one", 3,
+	 LOG_TYPE_DISK, tell_next_table_is_resumed_by_hand, story_recommended},
+	{"next_table_is_unknown", "two such nodes do not wait for each other", 3, LOG_TYPE_DISK,
+	 tell_next_table_is_unknown, story_recommended},
 	{"stores_are_full", "the first leg stays in use while that cannot be saved", 3,
 	 LOG_TYPE_DISK, tell_stores_are_full, story_recommended},
 };
