@@ -42,7 +42,8 @@ class VerifiedLoad:
     def start(self) -> "VerifiedLoad":
         load = stripe.stripe_command(self.node.lab.rundir, "load", self.path, self.offset_mb, self.size_mb,
                                      self.node.ident * PASSES_MAX)
-        self.command = self.node.start(f"rm -f {self.stop_file}; exec {load} {self.rate_iops} {self.stop_file}")
+        self.node.run(f"rm -f {self.stop_file}")
+        self.command = self.node.start(f"exec {load} {self.rate_iops} {self.stop_file}")
         return self
 
     def pause(self) -> None:

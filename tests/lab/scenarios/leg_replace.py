@@ -222,7 +222,8 @@ def is_suspended(node: Node) -> bool:
 
 def hold_lock(node: Node) -> Handle:
     """Meanwhile the node neither votes for a redefinition nor changes its table."""
-    holder = node.start("rm -f /run/lab/locked; exec flock /run/clogd/m.lock sh -c 'touch /run/lab/locked; exec sleep 600'")
+    node.run("rm -f /run/lab/locked")
+    holder = node.start("exec flock /run/clogd/m.lock sh -c 'touch /run/lab/locked; exec sleep 600'")
     node.run("until [ -e /run/lab/locked ]; do sleep 0.1; done")
     return holder
 
