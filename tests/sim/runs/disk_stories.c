@@ -111,6 +111,24 @@ static void tell_all_disks_are_renumbered(struct world *world)
 	run_converge(world);
 }
 
+/* The same without a write, whose error would have the table renewed: only a look at the disks finds that out. */
+static void tell_idle_disks_are_renumbered(struct world *world)
+{
+	struct story_io *read;
+
+	story_start_fenced(world);
+	lose_array(world, NODE_BIT(2), 0);
+	san_vanish(san_of(world), NODE_BIT(2), 1);
+	story_run_ms(world, 10000);
+	san_return(san_of(world));
+	story_run_ms(world, 60000);
+	read = story_start_read(world, 2, REGION(1));
+	story_wait(read, 20000);
+	story_expect(world, read->status == 0, "the first read succeeds");
+	story_expect_writes(world);
+	run_converge(world);
+}
+
 /* The same in the first moments of the first resync, when the mirror has no record of its legs yet. */
 static void tell_new_mirror_is_renumbered(struct world *world)
 {
@@ -675,6 +693,8 @@ const struct story disk_stories[] = {
 	{"all_disks_are_renumbered",
 	 "a node loses all disks, and gets them back under other numbers", 3, LOG_TYPE_DISK,
 	 tell_all_disks_are_renumbered, story_recommended},
+	{"idle_disks_are_renumbered", "also if it has not used them meanwhile", 3, LOG_TYPE_DISK,
+	 tell_idle_disks_are_renumbered, story_recommended},
 	{"new_mirror_is_renumbered", "also while its first leg is the only complete one", 3,
 	 LOG_TYPE_DISK, tell_new_mirror_is_renumbered, story_recommended},
 	{"log_returns_in_two_blackouts", "a log device counts only when it has been rewritten", 3,
