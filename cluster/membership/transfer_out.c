@@ -72,6 +72,16 @@ void transfer_out_stop(struct transfer_out *out, uint32_t joiner)
 	}
 }
 
+static const struct outgoing *find(const struct transfer_out *out, uint32_t joiner,
+				   uint64_t join_id)
+{
+	const struct outgoing *outgoing = out->first;
+
+	while (outgoing && (outgoing->joiner != joiner || outgoing->join_id != join_id))
+		outgoing = outgoing->next;
+	return outgoing;
+}
+
 void transfer_out_start(struct transfer_out *out, const struct membership_ports *ports,
 			uint32_t joiner, uint64_t join_id)
 {
@@ -79,9 +89,8 @@ void transfer_out_start(struct transfer_out *out, const struct membership_ports 
 	struct wire_snapshot_begin begin = {.joiner = joiner, .join_id = join_id};
 	struct outgoing *outgoing;
 
-	for (outgoing = out->first; outgoing; outgoing = outgoing->next)
-		if (outgoing->joiner == joiner && outgoing->join_id == join_id)
-			return;
+	if (find(out, joiner, join_id))
+		return;
 	transfer_out_stop(out, joiner);
 	outgoing = memory_new(1, sizeof(*outgoing));
 	outgoing->joiner = joiner;
@@ -108,11 +117,9 @@ void transfer_out_begin(struct transfer_out *out, const struct membership_ports 
 
 void transfer_out_overtaken(struct transfer_out *out, const struct wire_snapshot_begin *begin)
 {
-	const struct outgoing *outgoing = out->first;
+	const struct outgoing *outgoing = find(out, begin->joiner, begin->join_id);
 
-	while (outgoing && outgoing->joiner != begin->joiner)
-		outgoing = outgoing->next;
-	if (outgoing && outgoing->join_id == begin->join_id && outgoing->taken)
+	if (outgoing && outgoing->taken)
 		transfer_out_stop(out, begin->joiner);
 }
 

@@ -2441,13 +2441,19 @@ static void an_error_that_has_passed_holds_no_writes_without_the_log_device(void
 	}
 }
 
-static void a_reload_finds_a_log_device_under_its_new_number(void **state)
+/* An error that has passed makes node 3 reload its table. */
+static void start_reload_with_old_log_number(void)
 {
-	(void)state;
 	start(DISK);
 	lab.machines[3].has_old_log_number = true;
 	lab.machines[3].errors = 2;
 	engine_leg_failed(harness_node(lab.harness, 3)->engine, lab.harness->now_ms, HARNESS_UUID);
+}
+
+static void a_reload_finds_a_log_device_under_its_new_number(void **state)
+{
+	(void)state;
+	start_reload_with_old_log_number();
 	wait_ms(3000);
 	assert_int_equal(lab.machines[3].errors, 0);
 	assert_int_equal(lab.machines[1].changes, 0);
@@ -2458,10 +2464,7 @@ static void a_reload_finds_a_log_device_under_its_new_number(void **state)
 static void a_reload_is_repeated_when_the_log_device_is_back(void **state)
 {
 	(void)state;
-	start(DISK);
-	lab.machines[3].has_old_log_number = true;
-	lab.machines[3].errors = 2;
-	engine_leg_failed(harness_node(lab.harness, 3)->engine, lab.harness->now_ms, HARNESS_UUID);
+	start_reload_with_old_log_number();
 	settle();
 	lab.machines[3].has_old_log_number = false;
 	lab.machines[3].errors = 0;

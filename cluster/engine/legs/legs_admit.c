@@ -73,8 +73,7 @@ bool legs_are_resumed_early(const struct engine *engine, const char *uuid,
 
 	/* Only clogd resumes the mirror target of a labelled mirror, and it has waited for the other nodes before. */
 	return record && record->entry.layout.devices_id == instance->args.devices_id &&
-	       !label_is_id(disk_set_id_at(&record->disks, 0, LABEL_ID_PREFIX)) &&
-	       livetable_was_another(engine, uuid, instance->luid) &&
+	       !label_is_on_mirror(record) && livetable_was_another(engine, uuid, instance->luid) &&
 	       was_live(engine, uuid, instance) &&
 	       legs_may_be_mixed(engine, uuid, instance->args.devices_id);
 }

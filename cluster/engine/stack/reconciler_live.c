@@ -38,8 +38,7 @@ bool reconciler_reads_go_on(const struct engine *engine, const char *uuid)
 {
 	const struct mirror_record *record = legs_find_record(engine, uuid);
 
-	return record && label_is_id(disk_set_id_at(&record->disks, 0, LABEL_ID_PREFIX)) &&
-	       !reconciler_has_next_table(engine, uuid);
+	return record && label_is_on_mirror(record) && !reconciler_has_next_table(engine, uuid);
 }
 
 void reconciler_attached(struct engine *engine, const char *uuid, bool reconnects)

@@ -136,10 +136,12 @@ static bool may_be_only_loaded(struct engine *engine, struct locallog *log,
 {
 	enum identity_verdict verdict = identity_check_live(engine, log->uuid, instance);
 
-	if (verdict == IDENTITY_PENDING)
+	if (verdict == IDENTITY_PENDING) {
 		pending_add(engine, log, request, WAIT_STATE, 0);
+		return true;
+	}
 	if (verdict != IDENTITY_NOT_LIVE)
-		return verdict == IDENTITY_PENDING;
+		return false;
 	/* It is attached when it is resumed, or shows that it is live. */
 	instance->reconnect = false;
 	reply_error(engine, request, 0);

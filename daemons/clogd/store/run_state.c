@@ -87,11 +87,17 @@ void run_state_store_one_leg(const char *uuid, uint64_t luid, const uint32_t *re
 	free(numbers);
 }
 
+/* A value of 64 bits is stored as two numbers, the upper half first. */
+static uint64_t join_halves(const uint32_t *numbers)
+{
+	return (uint64_t)numbers[0] << 32 | numbers[1];
+}
+
 bool run_state_split_one_leg(uint64_t *luid, const uint32_t **regions, size_t *count)
 {
 	if (*count <= 2)
 		return false;
-	*luid = (uint64_t)(*regions)[0] << 32 | (*regions)[1];
+	*luid = join_halves(*regions);
 	*regions += 2;
 	*count -= 2;
 	return true;
@@ -106,7 +112,7 @@ void run_state_store_live(const char *uuid, uint64_t luid)
 
 uint64_t run_state_live(const uint32_t *numbers, size_t count)
 {
-	return count == 2 ? (uint64_t)numbers[0] << 32 | numbers[1] : 0;
+	return count == 2 ? join_halves(numbers) : 0;
 }
 
 /* All that are there; the caller frees them. */
@@ -204,10 +210,10 @@ void run_state_store_met(const uint32_t *nodes, size_t count)
 			    strerror(-result));
 }
 
-size_t run_state_load_met(uint32_t *nodes, size_t capacity)
+/* Returns how many, at most `capacity`; 0 if there is no such file. */
+static size_t load_numbers(const char *path, uint32_t *into, size_t capacity)
 {
-	char path[PATH_MAX];
-	FILE *file = path_of_met(path) ? fopen(path, "re") : NULL;
+	FILE *file = fopen(path, "re");
 	uint32_t *numbers;
 	size_t count;
 
@@ -218,9 +224,16 @@ size_t run_state_load_met(uint32_t *nodes, size_t capacity)
 	if (count > capacity)
 		count = capacity;
 	if (count > 0)
-		memcpy(nodes, numbers, count * sizeof(*nodes));
+		memcpy(into, numbers, count * sizeof(*into));
 	free(numbers);
 	return count;
+}
+
+size_t run_state_load_met(uint32_t *nodes, size_t capacity)
+{
+	char path[PATH_MAX];
+
+	return path_of_met(path) ? load_numbers(path, nodes, capacity) : 0;
 }
 
 /* The ring comes first, as two numbers. */
@@ -237,22 +250,14 @@ void run_state_store_heard(const struct nodelist *nodes, uint64_t ring)
 
 uint64_t run_state_load_heard(struct nodelist *nodes)
 {
-	FILE *file = fopen(HEARD, "re");
-	uint32_t *numbers;
-	uint64_t ring;
-	size_t count;
+	uint32_t numbers[2 + VIEW_NODES_MAX];
+	size_t count = load_numbers(HEARD, numbers, 2 + VIEW_NODES_MAX);
 
 	*nodes = (struct nodelist){0};
-	if (!file)
-		return 0;
-	numbers = read_numbers(file, &count);
-	fclose(file);
-	ring = count < 2 ? 0 : (uint64_t)numbers[0] << 32 | numbers[1];
 	for (size_t i = 2; i < count; i++)
 		if (numbers[i])
 			nodelist_add(nodes, numbers[i]);
-	free(numbers);
-	return ring;
+	return count < 2 ? 0 : join_halves(numbers);
 }
 
 void run_state_store_fenced(void)

@@ -457,16 +457,22 @@ static void tell_log_returns_in_two_blackouts(struct world *world)
 
 /* --- /var/lib/clogd --- */
 
+/* The nodes that are on give up the first leg, and `writer` writes without it. After a power failure the leg is back. */
+static void drop_first_leg_and_power_off(struct world *world, uint32_t writer)
+{
+	story_run_ms(world, 10000);
+	lose_array(world, world->all_nodes, 0);
+	story_expect_write(world, writer);
+	story_power_off_all(world);
+	san_return(san_of(world));
+}
+
 /* Only node 2 still knows that the first leg is old. */
 static void tell_node_is_reinstalled(struct world *world)
 {
 	story_start_fenced(world);
 	node_power_off(world->nodes[3]);
-	story_run_ms(world, 10000);
-	lose_array(world, world->all_nodes, 0);
-	story_expect_write(world, 1);
-	story_power_off_all(world);
-	san_return(san_of(world));
+	drop_first_leg_and_power_off(world, 1);
 	store_lose(world->nodes[1]);
 	node_power_on(world->nodes[1]);
 	node_power_on(world->nodes[3]);
@@ -479,11 +485,7 @@ static void tell_change_is_told_when_switched_off(struct world *world)
 {
 	story_start_fenced(world);
 	node_power_off(world->nodes[3]);
-	story_run_ms(world, 10000);
-	lose_array(world, world->all_nodes, 0);
-	story_expect_write(world, 1);
-	story_power_off_all(world);
-	san_return(san_of(world));
+	drop_first_leg_and_power_off(world, 1);
 	world->settings.switched_off_s = 1;
 	world->nodes[2]->has_device[0] = false;
 	node_power_on(world->nodes[2]);
@@ -519,11 +521,7 @@ static void tell_fenced_nodes_count(struct world *world)
 	story_start_fenced(world);
 	node_power_off(world->nodes[1]);
 	node_power_off(world->nodes[2]);
-	story_run_ms(world, 10000);
-	lose_array(world, world->all_nodes, 0);
-	story_expect_write(world, 3);
-	story_power_off_all(world);
-	san_return(san_of(world));
+	drop_first_leg_and_power_off(world, 3);
 	node_power_on(world->nodes[1]);
 	node_power_on(world->nodes[2]);
 	node_power_on(world->nodes[5]);

@@ -186,6 +186,17 @@ static void tell_reads_outlive_suspend(struct world *world)
 	run_converge(world);
 }
 
+/* Node 1 tries to write without the first leg, and node 3 reads that block. */
+static void drop_first_leg_and_read(struct world *world)
+{
+	story_set_leg_offline(world, 1, 0, true);
+	story_run_ms(world, 5000);
+	story_start_write(world, 1, REGION(4));
+	story_run_ms(world, 5000);
+	story_start_read(world, 3, REGION(4));
+	story_run_ms(world, 1000);
+}
+
 /* The same with a daemon that has not seen the suspend, and to which the kernel has no reason to speak. */
 static void tell_reads_outlive_daemon(struct world *world)
 {
@@ -194,12 +205,7 @@ static void tell_reads_outlive_daemon(struct world *world)
 	node_kill_daemon(world->nodes[3]);
 	node_start_daemon(world->nodes[3]);
 	story_run_ms(world, 5000);
-	story_set_leg_offline(world, 1, 0, true);
-	story_run_ms(world, 5000);
-	story_start_write(world, 1, REGION(4));
-	story_run_ms(world, 5000);
-	story_start_read(world, 3, REGION(4));
-	story_run_ms(world, 1000);
+	drop_first_leg_and_read(world);
 	story_resume(world, 3);
 	story_expect_writes(world);
 	story_set_leg_offline(world, 1, 0, false);
@@ -223,12 +229,7 @@ static void read_while_daemons_restart(struct world *world, uint64_t pause_ms)
 	for (uint32_t id = 1; id <= 2 && !pause_ms; id++)
 		node_start_daemon(world->nodes[id]);
 	story_run_ms(world, 20000);
-	story_set_leg_offline(world, 1, 0, true);
-	story_run_ms(world, 5000);
-	story_start_write(world, 1, REGION(4));
-	story_run_ms(world, 5000);
-	story_start_read(world, 3, REGION(4));
-	story_run_ms(world, 1000);
+	drop_first_leg_and_read(world);
 	node_start_daemon(world->nodes[3]);
 	story_resume(world, 3);
 	story_expect_writes(world);
