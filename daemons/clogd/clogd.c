@@ -9,6 +9,7 @@
 #include "daemons/clogd/devices/hang_child.h"
 #include "daemons/clogd/kernel/netlink.h"
 #include "daemons/clogd/process/blackbox.h"
+#include "daemons/clogd/process/launcher.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/process/process.h"
 #include "daemons/clogd/runtime/runtime.h"
@@ -76,6 +77,8 @@ int main(int argc, char **argv)
 
 	if (argc > 1 && strcmp(argv[1], DEVICE_HELPER_OPTION) == 0)
 		return hang_child_main(argc, argv);
+	if (argc > 1 && strcmp(argv[1], LAUNCHER_OPTION) == 0)
+		return launcher_main(argc, argv, hang_child_main);
 	switch (options_parse(argc, argv, &options)) {
 	case OPTIONS_DONE:
 		return EXIT_SUCCESS;
