@@ -116,10 +116,11 @@ class Node(Machine, Corosync, Clogd, DeviceMapper, Gfs2, Initiator, Lvm, Pacemak
         self.forget_mirrors()
 
     def forget_mirrors(self) -> None:
-        """As a new installation: it has saved nothing of any mirror's disks. Its daemon must not run."""
-        shutil.rmtree(os.path.join(self.lasting_state, "legs"), ignore_errors=True)
+        """As a new installation: it has saved nothing of any mirror's disks or comparisons. Its daemon must not run."""
+        for kind in ("legs", "verify"):
+            shutil.rmtree(os.path.join(self.lasting_state, kind), ignore_errors=True)
         if self.is_up:
-            self.run("rm -rf /run/clogd/legs /run/clogd/unsaved /var/log/legs /run/lab/legs")
+            self.run("rm -rf /run/clogd/legs /run/clogd/unsaved /var/log/legs /run/lab/legs /run/lab/verify")
 
     def last_words(self) -> list[str]:
         """What still runs, and how the daemon's log ends: where only the output is kept, it has to explain a failure."""
