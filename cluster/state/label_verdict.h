@@ -2,8 +2,9 @@
 /*
  * What the labels of one mirror say together, and what is written into them next. No I/O and no clock.
  *
- * Before any node uses a layout, its record is on at least one of its complete legs. That leg was in use in the layout before.
- * So if all legs that a record has in use can be read, and none has a newer one, then no newer layout was ever used.
+ * Before any node uses a layout, and before a leg that is being synced gets its record, that record is on at least one of its
+ * complete legs. That leg was in use in the layout before. So if all legs that a record has in use can be read, and none has a
+ * newer one, then no newer layout was ever used, and no other disk has a newer record.
  *
  * A record is written twice. The second one notes which disks the first has reached. That tells a disk that has merely missed
  * a write from one that was restored from a snapshot.

@@ -100,8 +100,8 @@ static uint16_t find_targets(const struct label_reading *reading, const struct l
 }
 
 /* Returns the places whose disks have it now. */
-static uint16_t write_once(const struct label_reading *reading, struct label_record *next,
-			   uint16_t places, unsigned int timeout_ms)
+static uint16_t write_record(const struct label_reading *reading, const struct label_record *next,
+			     uint16_t places, unsigned int timeout_ms)
 {
 	const struct label_disk *disks[LEGS_MAX] = {0};
 	int errors[LEGS_MAX];
@@ -110,24 +110,33 @@ static uint16_t write_once(const struct label_reading *reading, struct label_rec
 	for (uint8_t place = 0; place < LEGS_MAX; place++)
 		if (places & PLACE_BIT(place))
 			disks[count++] = label_reading_find(reading, next->members[place].id);
-	next->generation++;
-	label_disk_write_record(disks, count, next, timeout_ms, errors);
+	if (count)
+		label_disk_write_record(disks, count, next, timeout_ms, errors);
 	for (size_t i = 0; i < count; i++)
 		if (errors[i])
 			places &= (uint16_t)~PLACE_BIT(
 				label_record_place_of(next, disks[i]->label.header.id));
-	label_note_written(next, places);
 	return places;
 }
 
 int label_update_write(const struct label_reading *reading, struct label_record *next,
 		       unsigned int timeout_ms)
 {
-	uint16_t written = write_once(reading, next, find_targets(reading, next), timeout_ms);
+	struct legs_layout layout = label_record_layout(next);
+	uint16_t complete = legs_places_complete(&layout);
+	uint16_t targets = find_targets(reading, next);
+	uint16_t written;
 
+	next->generation++;
+	written = write_record(reading, next, targets & complete, timeout_ms);
 	if (!label_is_secured(next, written))
 		return -EIO;
-	(void)write_once(reading, next, written, timeout_ms);
+	/* Only now: a start may miss a leg that was just added, and then a record that is nowhere else would turn up later. */
+	written |= write_record(reading, next, targets & ~complete, timeout_ms);
+	label_note_written(next, written);
+
+	next->generation++;
+	label_note_written(next, write_record(reading, next, written, timeout_ms));
 	(void)label_file_store(next);
 	return 0;
 }

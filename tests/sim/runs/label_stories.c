@@ -259,13 +259,19 @@ static void leave_only_stale_leg(struct world *world)
 	san_vanish(&mirror_of(world)->san, world->all_nodes, 1);
 }
 
+/* All nodes are off. */
+static void start_reinstalled(struct world *world)
+{
+	for (uint32_t id = 1; id <= NODES; id++)
+		store_lose(world->nodes[id]);
+	world_start(world);
+}
+
 static void tell_only_stale_leg_is_there(struct world *world)
 {
 	story_start_fenced(world);
 	leave_only_stale_leg(world);
-	for (uint32_t id = 1; id <= NODES; id++)
-		store_lose(world->nodes[id]);
-	world_start(world);
+	start_reinstalled(world);
 	expect_no_start(world);
 	run_converge(world);
 }
@@ -310,9 +316,7 @@ static void tell_all_nodes_are_reinstalled(struct world *world)
 	story_start_fenced(world);
 	leave_only_stale_leg(world);
 	faults_mend_disks(world);
-	for (uint32_t id = 1; id <= NODES; id++)
-		store_lose(world->nodes[id]);
-	world_start(world);
+	start_reinstalled(world);
 	story_expect_writes(world);
 	run_converge(world);
 }
@@ -376,10 +380,10 @@ static void tell_leg_is_rolled_back_after_crash(struct world *world)
 	story_expect(world, count_copies(world) - copies >= REGIONS, "the leg gets a full copy");
 }
 
-static void stall_labels(struct world *world, uint64_t until_us)
+static void stall_labels(struct world *world, uint32_t disk, uint64_t until_us)
 {
 	for (uint32_t id = 1; id <= world->settings.node_count; id++)
-		mirror_of(world)->labels->stalled_until_us[id][1] = until_us;
+		mirror_of(world)->labels->stalled_until_us[id][disk] = until_us;
 }
 
 /* A node writes the record that drops a leg. That lands when the leg is back, and has a later one. */
@@ -388,11 +392,11 @@ static void tell_label_lands_late(struct world *world)
 	uint64_t copies;
 
 	story_start_fenced(world);
-	stall_labels(world, world->clock.now_us + 100 * US_PER_S);
+	stall_labels(world, 1, world->clock.now_us + 100 * US_PER_S);
 	story_break_leg(world, 0);
 	story_start_write(world, 1, REGION(20));
 	STORY_AWAIT(world, world->counts.of[COUNT_LABELS_LATE] > 0);
-	stall_labels(world, 0);
+	stall_labels(world, 1, 0);
 	story_expect_write(world, 1);
 	faults_mend_disks(world);
 	story_run_ms(world, 110000);
@@ -401,6 +405,37 @@ static void tell_label_lands_late(struct world *world)
 	story_expect_writes(world);
 	run_converge(world);
 	story_expect(world, count_copies(world) == copies, "both legs still count as complete");
+}
+
+/*
+ * The third leg returns, and the power fails before the others have the record of that. New nodes run the mirror while the
+ * third leg is absent, and drop the first one. What the third leg's label says must not make that one complete again.
+ */
+static void tell_unused_label_returns(struct world *world)
+{
+	story_start_fenced(world);
+	story_set_leg_offline(world, 1, 2, true);
+	story_run_ms(world, 5000);
+	for (uint32_t disk = 0; disk <= 1; disk++)
+		stall_labels(world, disk, world->clock.now_us + 3600 * US_PER_S);
+	story_set_leg_offline(world, 1, 2, false);
+	story_run_ms(world, 30000);
+	story_expect(world, world->counts.of[COUNT_LABELS_LATE] > 0, "the record is being written");
+	story_power_off_all(world);
+	for (uint32_t disk = 0; disk <= 1; disk++)
+		stall_labels(world, disk, 0);
+	san_vanish(&mirror_of(world)->san, world->all_nodes, 2);
+	start_reinstalled(world);
+	story_expect_writes(world);
+	story_break_leg(world, 0);
+	story_write(world, 1, REGION(20));
+	story_power_off_all(world);
+	faults_mend_disks(world);
+	start_reinstalled(world);
+	story_expect_writes(world);
+	story_wait(story_start_read(world, 1, REGION(20)), 20000);
+	story_set_leg_offline(world, 1, 2, false);
+	run_converge(world);
 }
 
 /* --- power failures at each step of a command --- */
@@ -670,6 +705,8 @@ const struct story label_stories[] = {
 	STORY(leg_is_rolled_back_after_crash,
 	      "and if the mirror has never stopped since the snapshot"),
 	STORY(label_lands_late, "a write that has timed out does not hide later records"),
+	STORY_WITH(unused_label_returns, "nor does a record that was never used",
+		   labelled_with_three_legs),
 	STORY(power_fails_in_create, "the command is repeated until it succeeds"),
 	STORY(power_fails_in_down_and_up, "at each step, on one node or on all"),
 	STORY(power_fails_in_leg_add, "the same while a leg is added"),
