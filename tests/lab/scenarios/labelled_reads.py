@@ -95,6 +95,7 @@ def node_reads_the_leg_that_it_prefers(lab: Lab) -> None:
     assert leg_that_is_read(two) == "dleg1"
 
     one.clogctl("resync-limit", "64K")
+    wait_until(lambda: mirror.status(two)["dirty"] == 0, "the marks of the first resync have ended")
     three.start_fio(mirror.path, rw="randwrite", offset="4M", size="8M", runtime=60, time_based=1, rate_iops=100)
     wait_until(lambda: mirror.status(two)["dirty"] > 8, "the third node writes")
     three.power_off()
