@@ -16,7 +16,8 @@
  * and runs on until it is fenced. That covers the death of a node and of a daemon.
  *
  * TIME appears only as the lease: it begins when a message of the node is ordered,
- * and ends at any later moment. The log writer waits for that before it reads a slot.
+ * and ends at any later moment. Without fencing, the log writer waits for that before
+ * it reads a slot. With fencing it waits for longer: until the node is fenced.
  *
  * LEFT OUT (the simulator has it): a log device that fails, a change of the log
  * writer, older daemons. Bounded: WRITES writes, TAKES requests for a slot, DEATHS

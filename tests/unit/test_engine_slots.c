@@ -354,10 +354,12 @@ static void what_a_slot_names_waits_for_fencing(void **state)
 	write_late(harness, 2);
 	harness_node_down(harness, 2);
 	harness_advance(harness, 5000);
-	assert_false(harness_in_sync(harness, 1, LUID, LATE));
+	assert_true(slots_count(harness)); /* the node may still write to it */
+	assert_true(harness_log(harness, 1).waits_for_fencing);
 	assert_int_equal(harness_get_work(harness, 1, LUID), UINT64_MAX);
 	assert_int_equal(engine_fenced(harness_node(harness, 1)->engine, harness->now_ms, 2), 0);
-	harness_run(harness);
+	harness_advance(harness, READ_MS);
+	assert_false(harness_in_sync(harness, 1, LUID, LATE));
 	assert_in_range(harness_recover(harness, 1, LUID), 1, 2);
 	assert_int_equal(harness_log(harness, 1).in_sync, REGIONS);
 	harness_end(harness);

@@ -35,7 +35,7 @@ struct logdisk {
 		rewrite_last;      /* positions of the first and the last reason to rewrite */
 	uint64_t changed_position; /* of the last change of a bit */
 	uint64_t resume_position;  /* RESUME is answered when it is settled */
-	uint64_t region_count;     /* as last seen */
+	uint64_t region_count;     /* those that are to be read now, as last seen */
 	uint64_t missed_epoch;     /* of legs_missed_on_log(), as last written; 0: there was none */
 	/*
 	 * The header may speak of other legs or fewer regions yet, or there is none: it goes to the device when all else

@@ -71,9 +71,26 @@ static void give_up(struct engine *engine, struct locallog *log, const struct re
 	log->disk->read_slots_ms = engine->now_ms + READ_AGAIN_MS;
 }
 
+/*
+ * A virtual machine that is paused stops its clock, and may run on with a lease that it takes for valid. So where there is
+ * fencing, the slot of a lost node is complete only when that node is fenced, or back.
+ */
+static uint32_t slots_to_read(const struct engine *engine, const struct regionlog *state)
+{
+	uint32_t slots = state->unread_slots;
+
+	if (!engine->settings.fencing || PLANTED(SLOT_BEFORE_FENCING))
+		return slots;
+	for (size_t i = 0; slots && i < state->node_count; i++)
+		if (state->nodes[i].lost)
+			slots &= ~diskslots_bit(state->nodes[i].node);
+	return slots;
+}
+
 void logdisk_read_slots(struct engine *engine, struct locallog *log, const struct regionlog *state)
 {
 	struct logdisk *disk = log->disk;
+	uint32_t slots = slots_to_read(engine, state);
 	struct disk_job job = {
 		.kind = DISK_READ,
 		.handle = log->active->handle,
@@ -81,11 +98,11 @@ void logdisk_read_slots(struct engine *engine, struct locallog *log, const struc
 		.length_bytes = DISKSLOTS_BYTES,
 	};
 
-	if (state->unread_slots & ~disk->unread_slots) {
+	if (slots & ~disk->unread_slots) {
 		disk->read_slots_ms = engine->now_ms + READ_AFTER_MS;
 		disk->slots_job = 0;
 	}
-	disk->unread_slots = state->unread_slots;
+	disk->unread_slots = slots;
 	if (!disk->unread_slots || state->writer != engine->settings.node || disk->slots_job ||
 	    engine->now_ms < disk->read_slots_ms)
 		return;
@@ -124,14 +141,14 @@ void logdisk_slots_were_read(struct engine *engine, struct locallog *log,
 		return;
 	disk->slots_job = 0;
 	if (!state || node_is_frozen(engine) || result->result == -EAGAIN ||
-	    state->unread_slots != disk->unread_slots)
+	    slots_to_read(engine, state) != disk->unread_slots)
 		return;
 	if (result->result < 0) {
 		give_up(engine, log, state, strerror((int)-result->result));
 		return;
 	}
 	for (uint32_t node = 1; node <= DISKSLOTS_NODES; node++)
-		if (regionlog_has_unread_slot(state, node))
+		if (disk->unread_slots & diskslots_bit(node))
 			order_slot(engine, log, state, result->data, node);
 	disk->read_slots_ms = engine->now_ms + READ_AGAIN_MS;
 }
