@@ -171,6 +171,14 @@ static void spare_disks(struct settings *settings)
 		settings->fault_weights[accidents[i]] = 0;
 }
 
+/* The bridge passes no survey of hanging disks on. And they read the slot of a paused node before it is fenced. */
+static void spare_silent_faults(struct settings *settings)
+{
+	settings->fault_weights[FAULT_HANG] = 0;
+	if (settings->slot_after_writes)
+		settings->fault_weights[FAULT_FREEZE] = 0;
+}
+
 /*
  * With replace-legs = off they ignore the saved record, and start from a first leg that lacks data. So docs/upgrade.md has all
  * legs complete before a node goes back to them.
@@ -251,6 +259,7 @@ WRAP(void, settings_draw, struct settings *settings, uint64_t seed)
 	__real_settings_draw(settings, seed & ~LABEL_SEEDS);
 	settings->is_mixed = true;
 	spare_disks(settings);
+	spare_silent_faults(settings);
 	if (IS_FIRST_RELEASE)
 		spare_first_release(settings);
 }

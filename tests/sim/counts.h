@@ -28,6 +28,8 @@
 	X(REQUEUED, "writes given back by a suspend")                          \
 	X(LOG_FAILURES, "logs that failed for their kernel")                   \
 	X(LEG_ERRORS, "errors of legs")                                        \
+	X(BAD_READS, "reads of an unreadable sector")                          \
+	X(RELEASES, "hanging legs whose I/O a daemon has ended")               \
 	X(FLUSH_FAILURES, "cache flushes that failed on a leg")                \
 	X(BLOCKS_LOST, "blocks that a leg lost with its power")                \
 	X(LEG_FLUSHES, "flushes of legs asked for by a daemon")                \
@@ -70,6 +72,7 @@
 	X(VIEWS_JOINED, "views of a new daemon")                               \
 	X(FROZEN, "times quorum was lost to a daemon")                         \
 	X(QUORUM_MOVED, "quorums without a node of the one before")            \
+	X(THAWS, "frozen machines that ran on")                                \
 	X(FENCED, "nodes fenced")                                              \
 	X(MESSAGES_DROPPED, "messages ordered on one side of a parting only")  \
 	X(AGAIN, "messages refused by flow control")                           \

@@ -25,6 +25,7 @@
 #define LABELS_STREAM    10360
 #define WIDE_STREAM      10420
 #define SLOW_COPY_STREAM 10430
+#define SILENT_STREAM    10440
 
 static const char *const fault_names[FAULT_KINDS] = {
 	[FAULT_POWER_OFF] = "power-off",
@@ -65,6 +66,9 @@ static const char *const fault_names[FAULT_KINDS] = {
 	[FAULT_ROLLBACK] = "rollback",
 	[FAULT_LATE_LABEL] = "late-label",
 	[FAULT_STEP] = "step",
+	[FAULT_SECTOR] = "sector",
+	[FAULT_HANG] = "hang",
+	[FAULT_FREEZE] = "freeze",
 };
 
 const char *fault_name(enum fault_kind kind)
@@ -355,6 +359,20 @@ static void draw_slow_copies(struct settings *settings, uint64_t seed)
 		settings->slow_copy_per_mille = (uint32_t)PICK(&random, 20, 100);
 }
 
+/* Faults that nothing reports when they begin. Those of legs only where clogd handles failing disks. */
+static void draw_silent_faults(struct settings *settings, uint64_t seed)
+{
+	static const enum fault_kind kinds[] = {FAULT_SECTOR, FAULT_HANG, FAULT_FREEZE};
+	struct random random;
+
+	random_init(&random, seed, SILENT_STREAM);
+	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
+		if (random_chance(&random, 200) &&
+		    (settings->replaces_legs || kinds[i] == FAULT_FREEZE))
+			settings->fault_weights[kinds[i]] =
+				(uint32_t)random_between(&random, 3, 15);
+}
+
 /* Also of a stream of its own. In most clusters all nodes see the same kind of identity. */
 static void draw_disks(struct settings *settings, uint64_t seed)
 {
@@ -491,6 +509,7 @@ void settings_draw(struct settings *settings, uint64_t seed)
 	if (!is_recorded) {
 		draw_wide(settings, seed);
 		draw_slow_copies(settings, seed);
+		draw_silent_faults(settings, seed);
 	}
 }
 

@@ -59,6 +59,9 @@ enum fault_kind {
 	FAULT_ROLLBACK,   /* a labelled disk is restored from a snapshot, while all nodes are off */
 	FAULT_LATE_LABEL, /* writes of labels stall, perhaps for longer than their timeout */
 	FAULT_STEP,       /* the power fails at some step of a command or helper that uses labels */
+	FAULT_SECTOR,     /* a block of a leg cannot be read until it is written */
+	FAULT_HANG,       /* a leg has no path, and multipath queues its I/O */
+	FAULT_FREEZE,     /* a machine stands still, perhaps with its clock */
 	FAULT_KINDS,
 };
 

@@ -48,6 +48,7 @@ struct world {
 		uint32_t steps;
 		clock_function strike;
 	} step_trap;
+	bool watches_hangs; /* users/hang_watch.c has its timer */
 	bool load_stopped;
 	bool is_healing; /* no more faults */
 

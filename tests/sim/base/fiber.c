@@ -148,9 +148,15 @@ static void switch_to(struct fiber *fiber)
 static void resume(void *context, uint64_t wait_number)
 {
 	struct fiber *fiber = context;
+	struct fiber_set *set = fiber->set;
 
-	if (fiber->set->killed || fiber->wait_number != wait_number)
+	if (set->killed || fiber->wait_number != wait_number)
 		return;
+	if (set->clock->now_us < set->frozen_until_us) {
+		clock_after(set->clock, set->frozen_until_us - set->clock->now_us, resume, fiber,
+			    wait_number);
+		return;
+	}
 	fiber->wait_number++;
 	switch_to(fiber);
 }

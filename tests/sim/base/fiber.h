@@ -20,6 +20,7 @@ struct fiber_set {
 	struct arena *arena;
 	struct fiber *fibers;
 	bool killed;
+	uint64_t frozen_until_us; /* none of them runs before */
 };
 
 /* Fibers waiting for the same thing. All zero is an empty list. */

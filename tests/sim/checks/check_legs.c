@@ -205,6 +205,16 @@ void check_missing_legs(struct daemon *daemon)
 		engine_status_logs(daemon->engine, daemon, visit);
 }
 
+static bool can_serve(const struct legs *legs, uint32_t node, struct leg_device device,
+		      const struct bio *bio)
+{
+	if (!legs_reach(legs, node, device))
+		return false;
+	if (bio->is_flush)
+		return !legs->bad_flush[node][device.leg];
+	return bio->is_write || !legs->unreadable[device.leg][bio->block];
+}
+
 static bool has_working_leg(const struct mirror_set *set, const struct bio *bio)
 {
 	const struct legs *legs = &set->mirror->legs;
@@ -216,8 +226,7 @@ static bool has_working_leg(const struct mirror_set *set, const struct bio *bio)
 	if (set->mirror->labels && (entry.layout.complete < 2 || entry.only_first_leg_valid))
 		complete = 1;
 	for (uint32_t i = 0; i < complete; i++)
-		if (legs_reach(legs, node, mirror_set_leg(set, i)) &&
-		    !(bio->is_flush && legs->bad_flush[node][set->leg_order[i]]))
+		if (can_serve(legs, node, mirror_set_leg(set, i), bio))
 			return true;
 	return false;
 }

@@ -18,7 +18,7 @@
 
 static uint64_t now_ms(const struct kernel_log *log)
 {
-	return log->kernel->world->clock.now_us / US_PER_MS;
+	return node_now_us(log->kernel->node) / US_PER_MS;
 }
 
 /* --- what the daemon is told without waiting for it --- */

@@ -35,18 +35,32 @@ static int reach(const struct mirror *mirror, uint32_t node, uint32_t number)
 	return -ENXIO;
 }
 
+static bool hangs(const struct mirror *mirror, uint32_t node, uint32_t number)
+{
+	for (uint32_t disk = 0; number && disk < LEG_DEVICES; disk++)
+		if (mirror->san.paths[node][disk] == number)
+			return legs_hold_io(&mirror->legs, node, disk);
+	return false;
+}
+
 /* --- reading --- */
 
 void label_disk_read(struct label_disk *disks, size_t count, unsigned int timeout_ms)
 {
 	const struct process *process = process_current();
+	uint64_t until_us = process->world->clock.now_us + timeout_ms * US_PER_MS;
 
-	(void)timeout_ms;
 	for (struct label_disk *disk = disks; disk < disks + count; disk++) {
+		uint32_t number = san_parse_number(disk->number);
+		uint32_t node = process->node->id;
 		int index;
 
 		fiber_sleep_us(50 + random_delay(&process->world->random_io, DELAY_US));
-		index = reach(process->mirror, process->node->id, san_parse_number(disk->number));
+		while (hangs(process->mirror, node, number) &&
+		       process->world->clock.now_us < until_us)
+			fiber_sleep_us(LEGS_RETRY_US);
+		index = hangs(process->mirror, node, number) ? -ETIMEDOUT
+							     : reach(process->mirror, node, number);
 		*disk->hardware_id = '\0';
 		disk->error = index < 0 ? index : 0;
 		disk->sectors = index < 0 ? 0 : DISK_SECTORS;
@@ -129,6 +143,10 @@ static void land(void *context, uint64_t argument)
 	struct label_area *area;
 
 	(void)argument;
+	if (!is_torn && hangs(write->mirror, write->node->id, write->number)) {
+		clock_after(&world->clock, LEGS_RETRY_US, land, write, 0);
+		return;
+	}
 	write->result = disk < 0 ? disk : 0;
 	waitlist_wake(&write->waiting);
 	if (disk < 0)

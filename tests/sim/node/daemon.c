@@ -24,7 +24,7 @@ static bool is_over(const struct daemon *daemon)
 
 uint64_t daemon_now_ms(const struct daemon *daemon)
 {
-	return daemon->clock_offset_ms + daemon->world->clock.now_us / US_PER_MS;
+	return daemon->clock_offset_ms + node_now_us(daemon->node) / US_PER_MS;
 }
 
 static void tick(void *context, uint64_t at_ms)
@@ -227,6 +227,7 @@ struct daemon *daemon_start(struct node *node)
 	daemon->epoch = ++node->daemon_epochs;
 	daemon->started_us = daemon->unsure_since_us = node->world->clock.now_us;
 	daemon->clock_offset_ms = node->clock_offset_ms;
+	daemon->paused_until_us = node->frozen_until_us;
 	daemon->tick_at_ms = UINT64_MAX;
 	for (int i = 0; i < SOURCES; i++)
 		daemon->queues[i].last = &daemon->queues[i].first;
@@ -267,6 +268,20 @@ void daemon_pause(struct daemon *daemon, uint64_t duration_us)
 	TRACE(daemon->world, daemon->node->id, "clogd pauses for %llu ms",
 	      (unsigned long long)(duration_us / US_PER_MS));
 	daemon->paused_until_us = daemon->world->clock.now_us + duration_us;
+	if (daemon->paused_until_us < daemon->node->frozen_until_us)
+		daemon->paused_until_us = daemon->node->frozen_until_us;
+}
+
+static void wake_for_group(void *context, uint64_t argument)
+{
+	(void)argument;
+	daemon_wake(context);
+}
+
+void daemon_delay_group(struct daemon *daemon, uint64_t duration_us)
+{
+	daemon->group_from_us = daemon->world->clock.now_us + duration_us;
+	clock_after(&daemon->world->clock, duration_us, wake_for_group, daemon, 0);
 }
 
 void daemon_overrun(struct daemon *daemon, uint64_t duration_us)

@@ -82,7 +82,8 @@ struct daemon {
 	struct input_queue queues[SOURCES];
 	bool draining; /* an event is on its way */
 	uint64_t paused_until_us;
-	uint64_t tick_at_ms; /* of the newest tick asked for */
+	uint64_t group_from_us; /* nothing from Corosync reaches it before */
+	uint64_t tick_at_ms;    /* of the newest tick asked for */
 	uint64_t clock_offset_ms;
 	uint32_t disk_writes;  /* under way */
 	struct store to_store; /* what it has saved, or has yet to */
@@ -92,6 +93,7 @@ struct daemon {
 	bool again;    /* then another one starts */
 	uint64_t last_entry; /* the newest of the group's entries it was given */
 	uint64_t last_history;
+	bool sees_hangs; /* in its last survey of the disks */
 	uint32_t probe_answer;
 	bool probe_answered;
 	enum quorum quorum;       /* as it was told */
@@ -129,6 +131,8 @@ struct daemon *daemon_start(struct node *node);
 void daemon_kill(struct daemon *daemon);
 void daemon_stop(struct daemon *daemon);
 void daemon_pause(struct daemon *daemon, uint64_t duration_us);
+/* It runs, and gets nothing from Corosync for that long. */
+void daemon_delay_group(struct daemon *daemon, uint64_t duration_us);
 /* It stands still, with its socket full. */
 void daemon_overrun(struct daemon *daemon, uint64_t duration_us);
 /* After each call of its engine: when to come back, and whether a daemon that is asked to stop may. */

@@ -180,7 +180,8 @@ struct input *daemon_next_of(struct daemon *daemon, enum daemon_source source)
 	struct input_queue *queue = &daemon->queues[source];
 	struct input *input = queue->first;
 
-	if (!input)
+	if (!input ||
+	    (source == SOURCE_GROUP && daemon->world->clock.now_us < daemon->group_from_us))
 		return NULL;
 	queue->first = input->next;
 	if (!queue->first)

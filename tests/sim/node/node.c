@@ -66,6 +66,7 @@ void node_power_off(struct node *node)
 	node->power_epoch++;
 	node->is_on = false;
 	node->daemon_wanted = node->must_reboot = false;
+	node->frozen_until_us = node->clock_stops_until_us = node->clock_lag_us = 0;
 	bus_stop(&world->bus, node->id);
 	if (node->daemon)
 		daemon_kill(node->daemon);
@@ -117,6 +118,51 @@ struct daemon *node_listening_daemon(const struct node *node)
 	return daemon && !daemon->stopping && node->world->clock.now_us >= daemon->paused_until_us
 		       ? daemon
 		       : NULL;
+}
+
+static void thaw(void *context, uint64_t power_epoch)
+{
+	struct node *node = context;
+
+	if (node->power_epoch != power_epoch)
+		return;
+	COUNT(node->world, THAWS);
+	TRACE(node->world, node->id, "runs on");
+}
+
+void node_freeze(struct node *node, uint64_t duration_us, bool stops_clock, uint64_t unaware_us)
+{
+	struct world *world = node->world;
+	uint64_t until_us = world->clock.now_us + duration_us;
+
+	if (!node->is_on || node_stands_still(node))
+		return;
+	TRACE(world, node->id, "freezes%s", stops_clock ? ", with its clock" : "");
+	node->frozen_until_us = node->kernel->fibers->frozen_until_us = until_us;
+	if (stops_clock) {
+		node->clock_stops_until_us = until_us;
+		node->clock_lag_us += duration_us;
+	}
+	if (node->daemon) {
+		daemon_pause(node->daemon, duration_us);
+		daemon_delay_group(node->daemon, duration_us + unaware_us);
+	}
+	if (world->settings.node_count > 1)
+		bus_partition(&world->bus, NODE_BIT(node->id));
+	clock_after(&world->clock, duration_us, thaw, node, node->power_epoch);
+}
+
+bool node_stands_still(const struct node *node)
+{
+	return node->world->clock.now_us < node->frozen_until_us;
+}
+
+uint64_t node_now_us(const struct node *node)
+{
+	uint64_t now_us = node->world->clock.now_us;
+
+	return (now_us > node->clock_stops_until_us ? now_us : node->clock_stops_until_us) -
+	       node->clock_lag_us;
 }
 
 void node_cut_off(struct node *node)

@@ -24,6 +24,9 @@ struct node {
 	struct daemon *daemon;  /* NULL while none runs */
 	uint32_t daemon_epochs; /* started so far */
 	uint64_t clock_offset_ms;
+	uint64_t frozen_until_us;
+	uint64_t clock_stops_until_us;
+	uint64_t clock_lag_us;        /* behind the world's, after that */
 	bool daemon_wanted;           /* systemd starts it again */
 	bool has_device[MIRRORS_MAX]; /* what is configured to be active here */
 	/* What it is told to start a mirror with: disks and number, and once a size in regions, unless that is 0. */
@@ -56,6 +59,14 @@ void node_kill_daemon_and_standby(struct node *node);
 void node_start_daemon(struct node *node);
 /* The daemon, if it answers clogctl now; else NULL. */
 struct daemon *node_listening_daemon(const struct node *node);
+/*
+ * The machine stands still, like a virtual one that is paused, and the others lose contact with it. Afterwards its Corosync
+ * needs `unaware_us` to notice that. The caller heals the network.
+ */
+void node_freeze(struct node *node, uint64_t duration_us, bool stops_clock, uint64_t unaware_us);
+bool node_stands_still(const struct node *node);
+/* Its monotonic clock, without the offset that it got at its boot. */
+uint64_t node_now_us(const struct node *node);
 /* The others take it for dead, and it lives. */
 void node_cut_off(struct node *node);
 void node_is_back(struct node *node);

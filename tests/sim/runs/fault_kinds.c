@@ -11,6 +11,7 @@
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/users/admin.h"
 #include "tests/sim/users/agent.h"
+#include "tests/sim/users/hang_watch.h"
 #include "tests/sim/users/segment.h"
 #include "tests/sim/users/twin.h"
 #include "tests/sim/world.h"
@@ -246,6 +247,20 @@ static void partition(struct world *world)
 	moment_wait(world, NULL, any_moment(world, MOMENT_UNEVEN), partition_now);
 }
 
+static void freeze_now(struct world *world, struct node *node)
+{
+	uint64_t duration_us = faults_between_ms(world, 500, 20000);
+
+	node_freeze(node, duration_us, random_chance(&world->random_fault, 500),
+		    faults_between_ms(world, 0, 3000));
+	clock_after(&world->clock, duration_us, wire_returns, world, 0);
+}
+
+static void freeze(struct world *world)
+{
+	moment_wait(world, faults_any_node(world), any_moment(world, MOMENT_BUSY), freeze_now);
+}
+
 static void device_is_reached(void *context, uint64_t argument)
 {
 	struct world *world = context;
@@ -451,6 +466,37 @@ static void leg_fails(struct world *world)
 		    path_is_good_again, &mirror->legs, 0);
 }
 
+static uint32_t any_leg(struct world *world, const struct mirror *mirror)
+{
+	return mirror->definition->disks[random_below(&world->random_fault, mirror->legs.count)];
+}
+
+/* Several, so that a read or a copy meets one. */
+static void spoil_sectors(struct world *world)
+{
+	struct mirror *mirror = world->mirrors[faults_any_mirror(world)];
+	uint32_t leg = any_leg(world, mirror);
+
+	TRACE(world, 0, "leg %u gets unreadable sectors", leg);
+	for (uint64_t count = random_between(&world->random_fault, 1, 8); count > 0; count--)
+		mirror->legs.unreadable[leg][random_below(
+			&world->random_fault, (uint64_t)mirror->region_count * BLOCKS_PER_REGION)] =
+			true;
+}
+
+/* For less than disk-timeout, or for more. */
+static void leg_hangs(struct world *world)
+{
+	struct mirror *mirror = world->mirrors[faults_any_mirror(world)];
+	uint32_t nodes = random_chance(&world->random_fault, 500)
+				 ? world->all_nodes
+				 : NODE_BIT(faults_any_node(world)->id);
+
+	hang_watch_cut_paths(mirror, nodes, any_leg(world, mirror));
+	clock_after(&world->clock, faults_between_ms(world, 1000, 60000), path_is_good_again,
+		    &mirror->legs, 0);
+}
+
 static void bad_flush(struct world *world)
 {
 	struct mirror *mirror = world->mirrors[faults_any_mirror(world)];
@@ -595,6 +641,9 @@ static void (*const kinds[FAULT_KINDS])(struct world *world) = {
 	[FAULT_ROLLBACK] = faults_roll_back,
 	[FAULT_LATE_LABEL] = faults_stall_labels,
 	[FAULT_STEP] = faults_cut_power_at_step,
+	[FAULT_SECTOR] = spoil_sectors,
+	[FAULT_HANG] = leg_hangs,
+	[FAULT_FREEZE] = freeze,
 };
 
 void faults_run_kind(struct world *world, enum fault_kind kind)

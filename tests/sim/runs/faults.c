@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tests/sim/runs/faults.h"
 
+#include <string.h>
+
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
@@ -182,6 +184,7 @@ bool faults_repair(struct world *world)
 static void heal_mirror(struct world *world, struct mirror *mirror)
 {
 	legs_mend(&mirror->legs);
+	memset(mirror->legs.unreadable, 0, sizeof(mirror->legs.unreadable));
 	san_return(&mirror->san);
 	san_mend_names(&mirror->san);
 	for (uint32_t disk = SAN_LOG; disk < SAN_DISKS; disk++) {

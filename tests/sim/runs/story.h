@@ -131,6 +131,10 @@ extern const size_t fencing_story_count;
 extern const struct story quorum_stories[];
 extern const size_t quorum_story_count;
 
+/* silent_stories.c */
+extern const struct story silent_stories[];
+extern const size_t silent_story_count;
+
 /* known_failures.c */
 struct known_failure {
 	struct story story;

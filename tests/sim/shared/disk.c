@@ -34,6 +34,7 @@ struct disk_access {
 	uint64_t id;
 	uint64_t offset;
 	uint32_t length;
+	uint32_t blocks_left; /* of a write: they have yet to land */
 	int64_t result;
 	bool cancelled; /* the daemon was killed and this seed drops its writes then */
 	uint8_t *data;
@@ -262,6 +263,12 @@ static bool has_one_leg(const struct disk_access *access)
 	return device && device->live && mirror_set_has_one_leg(device->live);
 }
 
+static bool has_to_wait(const struct disk_access *access)
+{
+	return access->node->power_epoch == access->power_epoch && access->kind != DISK_OPEN &&
+	       legs_hold_io(&access->disk->mirror->legs, access->node->id, reached_by(access));
+}
+
 /* One block of a write. */
 static void land_block(void *context, uint64_t offset)
 {
@@ -269,6 +276,11 @@ static void land_block(void *context, uint64_t offset)
 	struct disk *disk = access->disk;
 	bool is_slot = access->offset >= DISK_BYTES;
 
+	if (has_to_wait(access)) {
+		clock_after(&disk->world->clock, LEGS_RETRY_US, land_block, access, offset);
+		return;
+	}
+	access->blocks_left--;
 	if (is_dropped(access))
 		return;
 	if (fails(access)) {
@@ -326,13 +338,16 @@ static void report(struct disk_access *access)
 	daemon_push_disk_done(access->daemon, &result, access->length);
 }
 
-/* All of its blocks have landed. */
 static void finish(void *context, uint64_t argument)
 {
 	struct disk_access *access = context;
 	struct arena *arena = &access->disk->world->arena;
 
 	(void)argument;
+	if (access->blocks_left || (access->kind == DISK_READ && has_to_wait(access))) {
+		clock_after(&access->disk->world->clock, LEGS_RETRY_US, finish, access, 0);
+		return;
+	}
 	report(access);
 	if (access->data)
 		arena_return(arena, access->data, access->length);
@@ -411,6 +426,7 @@ static void start_write(struct disk_access *access, const struct disk_job *job, 
 	struct world *world = access->disk->world;
 
 	access->daemon->disk_writes++;
+	access->blocks_left = job->length_bytes / access->disk->block_bytes;
 	if (!access->disk->writes++)
 		access->disk->writing_since_us = world->clock.now_us;
 	for (uint64_t at = 0; at < job->length_bytes; at += access->disk->block_bytes)

@@ -60,8 +60,18 @@ bool legs_reach(const struct legs *legs, uint32_t node, struct leg_device device
 	       san_disk_at(legs->san, node, device.number) != SAN_NONE;
 }
 
+bool legs_hold_io(const struct legs *legs, uint32_t node, uint32_t disk)
+{
+	uint32_t host =
+		legs->world->settings.has_labels && disk != SAN_NONE ? san_host_of(disk) : disk;
+
+	return host < LEG_DEVICES && legs->broken[node][host] && legs->queues[node][host] &&
+	       legs->world->clock.now_us >= legs->released_until_us[node][host];
+}
+
 static void put(struct legs *legs, const struct leg_access *access)
 {
+	legs->unreadable[access->leg][access->block] = false;
 	legs_show_exchange(legs, access->leg);
 	legs->content[access->leg][access->block] = access->value;
 	legs->writer[access->leg][access->block] = access->node->id;
@@ -99,7 +109,19 @@ static void perform(struct leg_access *access)
 		access->value = LEG_GARBAGE + access->leg;
 	else
 		access->value = legs->content[access->leg][access->block];
+	if (!error && !access->saved && legs->unreadable[access->leg][access->block]) {
+		COUNT(legs->world, BAD_READS);
+		error = -EIO;
+	}
 	access->done(access->context, access->leg, error, access->value);
+}
+
+static bool has_to_wait(const struct leg_access *access)
+{
+	const struct node *node = access->node;
+
+	return node->power_epoch == access->power_epoch &&
+	       (node_stands_still(node) || legs_hold_io(access->legs, node->id, access->leg));
 }
 
 static void land(void *context, uint64_t argument)
@@ -108,6 +130,10 @@ static void land(void *context, uint64_t argument)
 	struct arena *arena = &access->legs->world->arena;
 
 	(void)argument;
+	if (has_to_wait(access)) {
+		clock_after(&access->legs->world->clock, LEGS_RETRY_US, land, access, 0);
+		return;
+	}
 	perform(access);
 	if (access->saved)
 		arena_return(arena, access->saved, sizeof(access->legs->content[0]));
@@ -188,6 +214,7 @@ void legs_lose_power(struct legs *legs)
 void legs_mend(struct legs *legs)
 {
 	memset(legs->broken, 0, sizeof(legs->broken));
+	memset(legs->queues, 0, sizeof(legs->queues));
 	memset(legs->bad_flush, 0, sizeof(legs->bad_flush));
 	TRACE(legs->world, 0, "all legs work again");
 }

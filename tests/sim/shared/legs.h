@@ -11,6 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "tests/sim/base/clock.h"
 #include "tests/sim/settings.h"
 
 struct definition;
@@ -22,6 +23,9 @@ struct world;
 
 /* Takes each write, and keeps none: beside the only leg that works. */
 #define LEG_NOTHING LEG_DEVICES
+
+/* How often I/O that has to wait is tried again. */
+#define LEGS_RETRY_US (50 * US_PER_MS)
 
 /* What was on a leg before the mirror: no write's number. */
 #define LEG_GARBAGE 0xf0000000U
@@ -51,6 +55,10 @@ struct legs {
 	uint64_t saved_us[LEG_DEVICES];             /* when the newest flush that has ended began */
 	bool broken[NODES_MAX + 1][LEG_DEVICES];    /* paths, by node */
 	bool bad_flush[NODES_MAX + 1][LEG_DEVICES]; /* flushes fail, the rest works */
+	bool unreadable[LEG_DEVICES][BLOCKS_MAX];   /* until it is written */
+	/* Multipath queues the I/O while the path is broken, but not while a daemon has released it. */
+	bool queues[NODES_MAX + 1][LEG_DEVICES];
+	uint64_t released_until_us[NODES_MAX + 1][LEG_DEVICES];
 };
 
 /* A leg of a table on one node. */
@@ -69,6 +77,8 @@ void legs_fill(struct legs *legs, uint32_t device);
 void legs_show_exchange(struct legs *legs, uint32_t device);
 /* Neither its path nor the disk is gone. */
 bool legs_reach(const struct legs *legs, uint32_t node, struct leg_device device);
+/* I/O of that node waits for a path to that disk, or to the disk that has that log area. */
+bool legs_hold_io(const struct legs *legs, uint32_t node, uint32_t disk);
 void legs_read(struct legs *legs, struct node *node, struct leg_device device, uint32_t block,
 	       leg_done done, void *context);
 void legs_write(struct legs *legs, struct node *node, struct leg_device device, uint32_t block,

@@ -241,6 +241,8 @@ static void probe(const struct mirror_set *live, const struct definition *defini
 
 		if (mirror_shape_places(&shape) & (1U << place) && !san_works(san, node, disk))
 			sight->failing |= (uint16_t)(1U << place);
+		if (legs_hold_io(&live->mirror->legs, node, disk))
+			sight->silent |= sight->failing & (1U << place) & ~devices.displaced;
 		if (disk == LEG_STRANGER && !san->stranger_is_empty)
 			sight->obstacles[place] = OBSTACLE_DATA;
 	}

@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Stories about faults that nothing reports when they begin: unreadable sectors, legs that hang, machines that stand still. */
+#include "tests/sim/checks/check.h"
+#include "tests/sim/node/daemon.h"
+#include "tests/sim/node/moments.h"
+#include "tests/sim/node/node.h"
+#include "tests/sim/runs/faults.h"
+#include "tests/sim/runs/run.h"
+#include "tests/sim/runs/story.h"
+#include "tests/sim/shared/mirror.h"
+#include "tests/sim/users/hang_watch.h"
+
+#define NODES 3
+
+static void tell_sector_is_unreadable(struct world *world)
+{
+	story_start_fenced(world);
+	story_write(world, 1, REGION(3));
+	story_legs(world)->unreadable[0][REGION(3)] = true;
+	for (uint32_t id = 1; id <= NODES; id++) {
+		struct story_io *read = story_start_read(world, id, REGION(3));
+
+		story_wait(read, 1000);
+		story_expect(world, read->status == 0, "the other leg is read");
+	}
+	story_expect(world, world->counts.of[COUNT_BAD_READS] >= NODES,
+		     "each node has met the sector");
+	run_converge(world);
+}
+
+static void tell_hanging_leg_is_given_up(struct world *world)
+{
+	struct story_io *write;
+
+	story_start_fenced(world);
+	hang_watch_cut_paths(world->mirrors[0], world->all_nodes, 0);
+	write = story_start_write(world, 2, REGION(3));
+	story_run_ms(world, 19000);
+	story_expect(world, !write->is_over, "the leg gets the whole disk-timeout");
+	story_wait(write, 5000);
+	story_expect(world, write->status == 0, "the write goes to the other leg");
+	story_expect_writes(world);
+	run_converge(world);
+}
+
+static void tell_all_legs_hang(struct world *world)
+{
+	struct story_io *write;
+
+	story_start_fenced(world);
+	hang_watch_cut_paths(world->mirrors[0], world->all_nodes, 0);
+	write = story_start_write(world, 2, REGION(3));
+	story_run_ms(world, 10000);
+	hang_watch_cut_paths(world->mirrors[0], world->all_nodes, 1);
+	story_run_ms(world, 60000);
+	story_expect(world, !write->is_over && !world->counts.of[COUNT_RELEASES],
+		     "no I/O is made to fail");
+	faults_mend_disks(world);
+	story_wait(write, 5000);
+	story_expect(world, write->status == 0, "the write completes");
+	run_converge(world);
+}
+
+/* Node 3 is paused with its clock while it uses its slot. It runs on, begins a first write, and is fenced in the middle of it. */
+static void tell_paused_node_outlasts_lease(struct world *world)
+{
+	story_start(world);
+	/* Its application keeps the lock of that block. */
+	story_write(world, 3, REGION(51));
+	story_run_ms(world, 15000);
+	for (uint32_t region = 0; region < 20; region++) {
+		story_write(world, 3, REGION(2 * region));
+		story_run_ms(world, 10);
+	}
+	node_freeze(world->nodes[3], 10 * US_PER_S, true, 3 * US_PER_S);
+	story_run_ms(world, 10000);
+	story_start_write(world, 3, REGION(51));
+	STORY_AWAIT(world, moment_is_torn(world->nodes[3]));
+	node_power_off(world->nodes[3]);
+	fencer_start(world);
+	STORY_AWAIT(world, !legs_differ(story_legs(world), 51));
+	run_converge(world);
+}
+
+static void labelled(struct settings *settings)
+{
+	story_recommended(settings);
+	settings->has_labels = true;
+	settings->mark_ahead_regions = 0;
+}
+
+#define STORY(name, tells)                                                \
+	{                                                                 \
+#name, tells, NODES, LOG_TYPE_DISK, tell_##name, labelled \
+	}
+
+const struct story silent_stories[] = {
+	STORY(sector_is_unreadable, "a read that fails on one leg is repeated on the other"),
+	STORY(hanging_leg_is_given_up, "after disk-timeout, although it has the log"),
+	STORY(all_legs_hang, "an outage of all storage costs a pause, and no error"),
+	STORY(paused_node_outlasts_lease, "the slot of a lost node is read after it is fenced"),
+};
+const size_t silent_story_count = sizeof(silent_stories) / sizeof(silent_stories[0]);
