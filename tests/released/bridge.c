@@ -414,6 +414,14 @@ WRAP(void, engine_start_mirror, struct engine *engine, uint64_t now_ms, const ch
 #endif
 }
 
+/* An earlier daemon gives up no disk that hangs, as with disk-timeout = off. */
+WRAP(void, engine_disks_surveyed, struct engine *engine, uint64_t now_ms,
+     struct hang_survey *survey)
+{
+	if (!released_of(engine))
+		__real_engine_disks_surveyed(engine, now_ms, survey);
+}
+
 /* An earlier daemon takes no proposals. */
 WRAP(void, engine_propose, struct engine *engine, uint64_t now_ms, const char *uuid,
      const struct proposal *proposal, struct proposal_status *answer)

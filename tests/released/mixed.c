@@ -171,10 +171,9 @@ static void spare_disks(struct settings *settings)
 		settings->fault_weights[accidents[i]] = 0;
 }
 
-/* The bridge passes no survey of hanging disks on. And they read the slot of a paused node before it is fenced. */
-static void spare_silent_faults(struct settings *settings)
+/* They read the slot of a paused node before it is fenced. */
+static void spare_slots(struct settings *settings)
 {
-	settings->fault_weights[FAULT_HANG] = 0;
 	if (settings->slot_after_writes)
 		settings->fault_weights[FAULT_FREEZE] = 0;
 }
@@ -259,7 +258,7 @@ WRAP(void, settings_draw, struct settings *settings, uint64_t seed)
 	__real_settings_draw(settings, seed & ~LABEL_SEEDS);
 	settings->is_mixed = true;
 	spare_disks(settings);
-	spare_silent_faults(settings);
+	spare_slots(settings);
 	if (IS_FIRST_RELEASE)
 		spare_first_release(settings);
 }
