@@ -4,6 +4,7 @@
 
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/kernel_log.h"
+#include "tests/sim/node/node.h"
 #include "tests/sim/world.h"
 
 #define FLUSH_GROUP_MAX  32
@@ -177,7 +178,7 @@ static int flush(struct kernel_log *log)
 
 int kernel_log_flush(struct kernel_log *log)
 {
-	uint64_t begun_us = log->kernel->world->clock.now_us;
+	uint64_t begun_us = node_now_us(log->kernel->node);
 	uint32_t region;
 	int result;
 
