@@ -43,7 +43,7 @@ void check_frozen(const struct daemon *daemon, const struct ulog_reply *reply)
 void check_write_begins(const struct kernel_log *log)
 {
 	const struct daemon *daemon = log->kernel->node->daemon;
-	uint64_t now_us = log->kernel->world->clock.now_us;
+	uint64_t now_us = node_now_us(log->kernel->node);
 
 	if (daemon && daemon->quorum != QUORUM_YES && log->is_unasked &&
 	    now_us > daemon->unsure_since_us + 2 * MARK_CACHE_LEASE_MS * US_PER_MS)

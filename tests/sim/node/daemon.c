@@ -225,7 +225,8 @@ struct daemon *daemon_start(struct node *node)
 	daemon->world = node->world;
 	daemon->node = node;
 	daemon->epoch = ++node->daemon_epochs;
-	daemon->started_us = daemon->unsure_since_us = node->world->clock.now_us;
+	daemon->started_us = node->world->clock.now_us;
+	daemon->unsure_since_us = node_now_us(node);
 	daemon->clock_offset_ms = node->clock_offset_ms;
 	daemon->paused_until_us = node->frozen_until_us;
 	daemon->tick_at_ms = UINT64_MAX;

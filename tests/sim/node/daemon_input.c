@@ -253,7 +253,7 @@ static void handle_quorum(struct daemon *daemon, const struct input *input)
 	TRACE(daemon->world, daemon->node->id, "quorum: %s, nodes %x", names[input->quorum],
 	      input->nodes >> 1);
 	if (daemon->quorum == QUORUM_YES)
-		daemon->unsure_since_us = daemon->world->clock.now_us;
+		daemon->unsure_since_us = node_now_us(daemon->node);
 	daemon->quorum = input->quorum;
 	daemon->named |= input->nodes;
 	engine_quorum(daemon->engine, daemon_now_ms(daemon), input->quorum, input->ring, nodes,
