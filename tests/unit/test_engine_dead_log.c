@@ -154,6 +154,28 @@ static void with_block_on_error_a_new_table_ends_the_wait_of_a_failed_copy(void 
 	harness_end(harness);
 }
 
+/* A daemon that has got the state anew has given the copy back, but its kernel has yet to report it. */
+static void with_block_on_error_a_new_table_ends_what_waits_in_any_resync(void **state)
+{
+	struct harness *harness = harness_new(1, NULL);
+	struct harness_device *device = harness_device(harness, HARNESS_DEVICE);
+	uint32_t seq;
+
+	(void)state;
+	harness_device_set_header(device, DISKLOG_MAGIC, 2, 128);
+	harness_device_set_bits(device, 0, 100, true);
+	harness_construct(harness, 1, LUID, DISK " block_on_error");
+	harness_resume(harness, 1, LUID);
+	device->fails = true;
+	seq = harness_send_regions(harness, 1, ULOG_FLUSH, LUID, &(uint64_t){7}, 1);
+	harness_advance(harness, 3000);
+	assert_false(harness_is_answered(harness, 1, seq));
+	harness_construct(harness, 1, LUID + 1, OTHER " sync block_on_error");
+	assert_true(harness_is_answered(harness, 1, seq));
+	assert_int_equal(harness_answer(harness, 1, seq)->error, -EIO);
+	harness_end(harness);
+}
+
 /* Its daemon was restarted meanwhile. The others have the state, so the kernel need not wait for the device. */
 static void reconnect_while_the_device(bool is_gone)
 {
@@ -367,6 +389,7 @@ int main(void)
 		cmocka_unit_test(a_kernel_reconnects_while_its_log_device_fails),
 		cmocka_unit_test(a_kernel_reconnects_while_its_log_device_is_gone),
 		cmocka_unit_test(a_device_that_is_back_before_it_is_needed_has_not_failed),
+		cmocka_unit_test(with_block_on_error_a_new_table_ends_what_waits_in_any_resync),
 		cmocka_unit_test(with_block_on_error_a_reconnected_kernel_is_not_held),
 		cmocka_unit_test(a_daemon_that_comes_makes_no_log_device_work),
 		cmocka_unit_test(what_reached_one_leg_is_told_while_the_log_has_failed),

@@ -7,30 +7,20 @@
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/marks/marks.h"
 #include "cluster/engine/node/node.h"
-#include "cluster/engine/recovery/recovery.h"
 #include "cluster/engine/tables/tables_internal.h"
 
 /* While the log was fine, a suspend that was under way when its kernel reconnected has ended in that time. */
 #define SUSPEND_MS 60000U
 
-/* For the kernel a copy that has failed is not over until its report of that is answered. */
-static bool has_unfinished_copy(const struct locallog *log)
-{
-	for (const struct pending *pending = log->pending; pending; pending = pending->next)
-		if (pending->request.type == ULOG_SET_REGION_SYNC)
-			return true;
-	return recovery_is_copying(log);
-}
-
 /*
  * A suspend waits for the kernel's mark, and with a device that is gone for good nothing else would end it. Before it
- * says PRESUSPEND it waits for its copy, whose end the same thread tells: then it shows by the table that was loaded.
+ * says PRESUSPEND it waits for its copy, whose end the same thread tells: so during a resync it shows by the table that was loaded.
  * It says it once, perhaps before its mark made it reconnect: then it does not show at all.
  */
-static bool is_being_replaced(const struct locallog *log)
+static bool is_being_replaced(const struct locallog *log, const struct regionlog *state)
 {
 	return log->active->suspending || log->tables->failed_ms < log->active->unheard_until_ms ||
-	       (has_unfinished_copy(log) && locallog_has_new_table(log));
+	       (!regionset_is_empty(state->unsynced) && locallog_has_new_table(log));
 }
 
 uint64_t logfailure_unheard_until(const struct engine *engine, const struct instance *instance)
@@ -38,16 +28,16 @@ uint64_t logfailure_unheard_until(const struct engine *engine, const struct inst
 	return instance_is_reconnecting(instance) ? engine->now_ms + SUSPEND_MS : 0;
 }
 
-static bool is_held(const struct locallog *log)
+static bool is_held(const struct locallog *log, const struct regionlog *state)
 {
-	return log->active && log->active->args.block_on_error && !is_being_replaced(log);
+	return log->active && log->active->args.block_on_error && !is_being_replaced(log, state);
 }
 
 bool logfailure_is_answered(const struct engine *engine, const struct locallog *log)
 {
 	const struct regionlog *state = locallog_state(engine, log);
 
-	return state && state->failed && !is_held(log);
+	return state && state->failed && !is_held(log, state);
 }
 
 /*
