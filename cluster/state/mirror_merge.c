@@ -198,6 +198,14 @@ static bool is_ours_running(const struct mirror_record *ours, const struct merge
 	return legs_entry_is_in_use(theirs->state, &ours->entry);
 }
 
+/* Our epoch was raised on a node that was cut off, while others gave the mirror the disks that we have since learned of. */
+static bool is_of_present_disks(const struct mirror_record *ours, const struct merge_input *theirs)
+{
+	return theirs->entry->configured_id == ours->disks.shape.devices_id &&
+	       has_other_devices(ours, theirs) &&
+	       disk_set_is_former(&ours->disks, ours->entry.configured_id);
+}
+
 /* A layout is written to the labels just before it is used, so theirs may have writes of its own, and ours has none. */
 static bool diverged_and_unused(const struct mirror_record *ours, const struct merge_input *theirs)
 {
@@ -362,6 +370,7 @@ static const struct rule {
 	{PEER, "ours-in-use", is_ours_in_use, MERGE_OVERRULED, overrule_peer},
 	{PEER, "leg-taken-back", brings_leg_back, MERGE_THEIRS, take_leg_back},
 	{LABEL, "ours-is-running", is_ours_running, MERGE_OURS, NULL},
+	{LABEL, "present-disks", is_of_present_disks, MERGE_THEIRS, replace_as_later},
 	{SAVED | PEER | LABEL, "older", is_older, MERGE_OURS, NULL},
 	{SAVED | PEER | LABEL, "newer", is_newer, MERGE_THEIRS, replace},
 
