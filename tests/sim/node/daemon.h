@@ -108,9 +108,8 @@ struct daemon {
 	bool cycling[MIRRORS_MAX];
 	bool cycle_again[MIRRORS_MAX];
 	const struct legs_layout
-		*wanted_legs[MIRRORS_MAX]; /* by its other helper; NULL: as they are */
-	const struct legs_layout
-		*accepted_before[MIRRORS_MAX]; /* legs->accepted when that helper was started */
+		*wanted_legs[MIRRORS_MAX];    /* by its other helper; NULL: as they are */
+	uint32_t changes_before[MIRRORS_MAX]; /* legs->changes when that helper was started */
 	struct legs_layout looked_legs[MIRRORS_MAX]; /* of its last look; no legs: none was given */
 	/* The numbers of the administrator's table that were given with these; 0: none was. */
 	uint32_t wanted_ids[MIRRORS_MAX], looked_ids[MIRRORS_MAX];

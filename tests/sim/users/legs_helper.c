@@ -169,11 +169,10 @@ static bool is_any_taking_legs(const struct mirror *mirror)
 /* The helper was slow, and the other nodes have gone on to later legs. No daemon will let its table write. */
 static bool is_overtaken(const struct command *command, const struct legs_layout *layout)
 {
-	const struct legs_layout *accepted = command->mirror->legs.accepted;
-	const struct legs_layout *before = command->daemon->accepted_before[command->index];
+	const struct legs *legs = &command->mirror->legs;
 
-	return accepted && accepted->devices_id != layout->devices_id &&
-	       (!before || before->devices_id != accepted->devices_id);
+	return legs->accepted && legs->accepted->devices_id != layout->devices_id &&
+	       legs->changes != command->daemon->changes_before[command->index];
 }
 
 static void resume(const struct command *command, struct mapped_device *device,
@@ -207,6 +206,8 @@ static void resume(const struct command *command, struct mapped_device *device,
 	/* A refused table waits: another node has begun to use the former legs just before. */
 	if (device->live->resumed != -EINVAL) {
 		if (layout->devices_id == legs->used->devices_id) {
+			legs->changes +=
+				!legs->accepted || legs->accepted->devices_id != layout->devices_id;
 			legs->accepted = layout;
 			legs->accepted_id = definition->devices_id;
 		}
@@ -367,7 +368,7 @@ static void start(struct daemon *daemon, const char *uuid, uint32_t configured_i
 					mirror_definition(mirror, configured_id));
 	daemon->wanted_ids[index] = configured_id;
 	daemon->wanted_legs[index] = copy;
-	daemon->accepted_before[index] = daemon->world->mirrors[index]->legs.accepted;
+	daemon->changes_before[index] = mirror->legs.changes;
 	admin_start(daemon->node, index, false, run);
 }
 

@@ -191,6 +191,7 @@ void redefine_follow_table(const struct mapped_device *device)
 	if (live->resumed != 0 || entry.configured_id != live->definition->devices_id ||
 	    (live->definition->devices_id <= mirror->definition->devices_id && !has_later_legs))
 		return;
+	mirror->legs.changes++;
 	mirror->legs.used = mirror->legs.accepted =
 		legs_learn_layout(&mirror->legs, &entry.layout, live->definition);
 	mirror->legs.accepted_id = entry.configured_id;
