@@ -67,8 +67,10 @@ static void port_keep_legs(void *context, const char *uuid, const void *bytes, s
 	struct bytes_reader reader;
 
 	(void)uuid;
+	machine->entry = (struct legs_entry){0};
 	bytes_reader_init(&reader, bytes, size);
-	legs_entry_decode(&reader, &machine->entry);
+	if (size)
+		legs_entry_decode(&reader, &machine->entry);
 	assert_true(bytes_reader_done(&reader));
 }
 

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "cluster/engine/legs/legs_internal.h"
 #include "tests/unit/mirror_cluster.h"
 
 /* `legs`: for each leg the place that its disk has now, or 'n' for a new one. */
@@ -369,6 +370,25 @@ static void a_node_that_starts_the_mirror_during_the_vote_cancels_it(void **stat
 	cluster_end(harness);
 }
 
+/* Node 3 has dropped a record of former disks. It must come to the same result as the others, who know nothing of that. */
+static void a_node_that_reads_the_labels_during_the_vote_follows_it(void **state)
+{
+	struct harness *harness = cluster_start(2, false);
+	struct engine *third = harness_node(harness, 3)->engine;
+	struct proposal_status status;
+
+	(void)state;
+	assert_true(legs_apply(third, HARNESS_UUID, &(struct record_op){.kind = RECORD_FORGET}));
+	machines[2].is_slow = true;
+	status = propose(harness, redefinition(6, "0n"));
+	engine_learn_label(third, harness->now_ms, HARNESS_UUID, &machines[1].set,
+			   &machines[1].entry, true);
+	machines[2].is_slow = false;
+	assert_accepted(outcome(harness, 1, status));
+	assert_int_equal(machines[3].set.shape.devices_id, 6);
+	cluster_end(harness);
+}
+
 /* The node that is lost may have seen its own vote, which was the last one. */
 static void those_who_lose_a_node_outrank_what_it_may_have_accepted(void **state)
 {
@@ -433,6 +453,7 @@ int main(void)
 		cmocka_unit_test(a_failed_leg_is_replaced_and_its_failure_forgotten),
 		cmocka_unit_test(all_nodes_look_at_a_spare_that_one_misses),
 		cmocka_unit_test(a_new_log_device_needs_no_resync),
+		cmocka_unit_test(a_node_that_reads_the_labels_during_the_vote_follows_it),
 		cmocka_unit_test(growth_copies_only_the_new_regions),
 		cmocka_unit_test(daemons_that_leave_legs_alone_copy_everything),
 		cmocka_unit_test(a_node_that_cannot_save_its_record_agrees),

@@ -252,9 +252,12 @@ static void send_vote(struct engine *engine, const struct ballot *ballot,
 static struct objection check_base(struct engine *engine, const struct ballot *ballot)
 {
 	const struct disk_set *disks = legs_disks(engine, ballot->uuid);
+	uint64_t epoch = legs_epoch(engine, ballot->uuid);
+	/* A node without a record may learn the proposer's from the labels, outside the order. */
+	bool has_caught_up = !ballot->epoch && epoch + 1 == ballot->opened.change.epoch;
 
 	if (disks->generation != ballot->opened.generation ||
-	    legs_epoch(engine, ballot->uuid) != ballot->epoch ||
+	    (epoch != ballot->epoch && !has_caught_up) ||
 	    redefinition_misfit(&ballot->opened.proposal.redefinition, disks))
 		return (struct objection){.reason = MIRROR_CHANGED, .is_transient = true};
 	return legs_check_redefinition(engine, ballot->uuid, &ballot->opened.change);
