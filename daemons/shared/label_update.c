@@ -131,7 +131,7 @@ int label_update_write(const struct label_reading *reading, struct label_record 
 	written = write_record(reading, next, targets & complete, timeout_ms);
 	if (!label_is_secured(next, written))
 		return -EIO;
-	/* Only now: a start may miss a leg that was just added, and then a record that is nowhere else would turn up later. */
+	/* Syncing legs come last: a start may miss one, and a record that only it has would overrule later ones. */
 	written |= write_record(reading, next, targets & ~complete, timeout_ms);
 	label_note_written(next, written);
 

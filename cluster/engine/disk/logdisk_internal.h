@@ -35,7 +35,7 @@ struct logdisk {
 		rewrite_last;      /* positions of the first and the last reason to rewrite */
 	uint64_t changed_position; /* of the last change of a bit */
 	uint64_t resume_position;  /* RESUME is answered when it is settled */
-	uint64_t region_count;     /* those that are to be read now, as last seen */
+	uint64_t region_count;     /* as last seen */
 	uint64_t missed_epoch;     /* of legs_missed_on_log(), as last written; 0: there was none */
 	/*
 	 * The header may speak of other legs or fewer regions yet, or there is none: it goes to the device when all else
@@ -48,7 +48,7 @@ struct logdisk {
 	uint64_t slots_ended;
 	/* While they may count, the bitmap on the device ends here; 0: they do not. */
 	uint64_t regions_before_slots;
-	uint32_t unread_slots;  /* as last seen */
+	uint32_t unread_slots;  /* those that are to be read now, as last seen */
 	uint64_t read_slots_ms; /* not before */
 	uint64_t slots_job;     /* that reads them; 0: none */
 	bool writes_slot;       /* a write of this node's is out */

@@ -14,8 +14,8 @@
 
 /*
  * A suspend waits for the kernel's mark, and with a device that is gone for good nothing else would end it. Before it
- * says PRESUSPEND it waits for its copy, whose end the same thread tells: so during a resync it shows by the table that was loaded.
- * It says it once, perhaps before its mark made it reconnect: then it does not show at all.
+ * says PRESUSPEND it waits for its copy, whose end the same thread tells: so during a resync it shows by the table that
+ * was loaded. It says it once, perhaps before its mark made it reconnect: then it does not show at all.
  */
 static bool is_being_replaced(const struct locallog *log, const struct regionlog *state)
 {

@@ -97,9 +97,9 @@ struct daemon {
 	uint32_t probe_answer;
 	bool probe_answered;
 	enum quorum quorum; /* as it was told */
-	uint64_t
-		unsure_since_us; /* by its node's clock: it was not told that it is quorate since */
-	uint32_t named;          /* bits: the nodes that quorum ever named to it */
+	/* By its node's clock: it was not told that it is quorate since. */
+	uint64_t unsure_since_us;
+	uint32_t named;           /* bits: the nodes that quorum ever named to it */
 	uint64_t joined_since_us; /* 0: not joined */
 	bool decides;             /* has the state, in a quorate ring */
 	uint32_t decisions;       /* times that it came to decide */
