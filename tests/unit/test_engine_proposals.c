@@ -5,7 +5,8 @@
 #include <errno.h>
 #include <string.h>
 
-#include "cluster/engine/legs/legs_internal.h"
+#include "cluster/engine/legs/legs_input.h"
+#include "cluster/state/regionlog.h"
 #include "tests/unit/mirror_cluster.h"
 
 /* `legs`: for each leg the place that its disk has now, or 'n' for a new one. */
@@ -378,7 +379,9 @@ static void a_node_that_reads_the_labels_during_the_vote_follows_it(void **state
 	struct proposal_status status;
 
 	(void)state;
-	assert_true(legs_apply(third, HARNESS_UUID, &(struct record_op){.kind = RECORD_FORGET}));
+	assert_true(legs_table_used(third, HARNESS_UUID,
+				    &(struct regionlog_attach){.devices_id = 4,
+							       .sync = LOG_SYNC_FORCE}));
 	machines[2].is_slow = true;
 	status = propose(harness, redefinition(6, "0n"));
 	engine_learn_label(third, harness->now_ms, HARNESS_UUID, &machines[1].set,
