@@ -163,6 +163,13 @@ void engine_recall_devices(struct engine *engine, const char *uuid, uint32_t dev
 	identity_note_user(engine, uuid, engine->settings.node);
 }
 
+void engine_recall_fencings(struct engine *engine, const struct fencings *fencings,
+			    uint64_t serving_ring)
+{
+	engine->fencings = *fencings;
+	engine->serving_ring = serving_ring;
+}
+
 void engine_recall_heard(struct engine *engine, const struct nodelist *nodes, uint64_t ring)
 {
 	engine->heard = *nodes;

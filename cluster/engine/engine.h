@@ -56,6 +56,9 @@ void engine_recall_devices(struct engine *engine, const char *uuid, uint32_t dev
 			   uint64_t changeovers);
 /* What was given to `met`; before any input. */
 void engine_recall_met(struct engine *engine, const uint32_t *nodes, size_t count);
+/* What was given to `keep_fencings` and `keep_serving_ring`, or an empty list and 0; before any input. */
+void engine_recall_fencings(struct engine *engine, const struct fencings *fencings,
+			    uint64_t serving_ring);
 /* What was given to `keep_heard`; before any input. */
 void engine_recall_heard(struct engine *engine, const struct nodelist *nodes, uint64_t ring);
 /* What was given to `keep_legs`; before any input. */

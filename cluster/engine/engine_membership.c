@@ -52,7 +52,6 @@ static void lose_track(struct engine *engine)
 {
 	legs_lost_track(engine);
 	reconciler_lost_track(engine);
-	fenced_forget(engine);
 }
 
 static int port_load(void *context, const void *bytes, size_t size)
@@ -176,6 +175,7 @@ static void port_live(void *context)
 	peers_expect(engine);
 	legs_tell_others(engine);
 	identity_tell_all(engine);
+	fenced_tell(engine);
 	/* After all that this daemon knows of its kernel. */
 	node_send(engine, NULL, &(struct wire_op){.kind = OP_PRESENT});
 	housekeeping_run(engine);

@@ -80,8 +80,10 @@ enum wire_op_kind {
 	OP_HANGS = 30, /* which disks hang on the sender's node (engine/hangs/); changes no state */
 	OP_GENERATIONS =
 		31, /* what the labels have reached (label_generations.h); changes no state */
+	/* Of a node: */
+	OP_WAS_FENCED = 32, /* it was fenced earlier (engine/peers/fenced.h); changes no state */
 };
-#define OP_KIND_MAX OP_GENERATIONS
+#define OP_KIND_MAX OP_WAS_FENCED
 
 /*
  * What an UPDATE without regions says of a node's slot, in a field that older daemons ignore. It is no kind of its own because
@@ -137,7 +139,8 @@ struct wire_op {
 	uint32_t want;       /* WORK: regions to be handed out, at most WIRE_REGIONS_MAX */
 	uint64_t position;   /* WRITTEN */
 	bool failed;         /* HEALTH */
-	uint32_t node;       /* NODE_DOWN, DAEMON_GONE, FENCED; SLOT_READ, and with `slot_news` */
+	uint32_t node;       /* those of nodes; SLOT_READ, and with `slot_news` */
+	uint64_t ring;       /* WAS_FENCED: as in struct fencing */
 	bool doubtful;       /* FOUNDED: others may have gone on */
 	uint64_t first, end; /* STATE: all that was read of these regions is in attach.unsynced */
 	struct regionset *marked; /* REJOIN, FOUND; both say the count of regions in `attach` */

@@ -183,6 +183,10 @@ static void put_body(struct bytes_buffer *buffer, const struct wire_op *op)
 	case OP_FENCED:
 		bytes_put_u32(buffer, op->node);
 		break;
+	case OP_WAS_FENCED:
+		bytes_put_u32(buffer, op->node);
+		bytes_put_u64(buffer, op->ring);
+		break;
 	case OP_FOUNDED:
 		bytes_put_u8(buffer, op->doubtful);
 		put_numbers(buffer, op->regions, op->region_count);
@@ -285,6 +289,10 @@ static void get_body(struct bytes_reader *reader, struct wire_op *op)
 	case OP_FENCED:
 		op->node = bytes_get_u32(reader);
 		break;
+	case OP_WAS_FENCED:
+		op->node = bytes_get_u32(reader);
+		op->ring = bytes_get_u64(reader);
+		break;
 	case OP_FOUNDED:
 		op->doubtful = bytes_get_u8(reader) != 0;
 		get_numbers(reader, &op->regions, &op->region_count);
@@ -332,7 +340,8 @@ static void get_body(struct bytes_reader *reader, struct wire_op *op)
 
 static bool is_of_node(enum wire_op_kind kind)
 {
-	return (kind >= OP_NODE_DOWN && kind <= OP_FOUNDED) || kind == OP_PRESENT;
+	return (kind >= OP_NODE_DOWN && kind <= OP_FOUNDED) || kind == OP_PRESENT ||
+	       kind == OP_WAS_FENCED;
 }
 
 /* Others would drop what does not, and all that comes behind it in the same message. */

@@ -222,6 +222,13 @@ static void generations(struct wire_op *op)
 	op->byte_count = 17;
 }
 
+static void was_fenced(struct wire_op *op)
+{
+	op->kind = OP_WAS_FENCED;
+	op->node = 3;
+	op->ring = 0x0102030405060708;
+}
+
 static void devices(struct wire_op *op)
 {
 	op->kind = OP_DEVICES;
@@ -338,6 +345,7 @@ static void (*const makers[])(struct wire_op *op) = {
 	record,
 	hangs,
 	generations,
+	was_fenced,
 };
 
 const size_t wire_sample_op_count = sizeof(makers) / sizeof(makers[0]);
@@ -347,7 +355,7 @@ void wire_sample_op(size_t index, struct wire_op *op)
 	*op = (struct wire_op){.ticket = 0x1122 + index};
 	makers[index](op);
 	if ((op->kind < OP_NODE_DOWN || op->kind > OP_FOUNDED) && op->kind != OP_PRESENT &&
-	    makers[index] != limit_of_all)
+	    op->kind != OP_WAS_FENCED && makers[index] != limit_of_all)
 		strcpy(op->uuid, WIRE_SAMPLE_UUID);
 }
 

@@ -45,7 +45,9 @@ struct engine {
 	struct nodelist
 		departed; /* their daemons were seen to end, and they did not come again since */
 	struct nodelist unfenced; /* peers/unfenced.c */
-	struct nodelist fenced;   /* peers/fenced.c */
+	/* peers/fenced.c: other nodes that were fenced and are not back; the last ring in which this one was not frozen. */
+	struct fencings fencings;
+	uint64_t serving_ring;
 	bool was_fenced; /* this node, which therefore stays frozen until the daemon has ended */
 	bool quorum_loss_said;
 	uint32_t cluster_nodes[VIEW_NODES_MAX];

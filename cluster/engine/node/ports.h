@@ -11,6 +11,7 @@
 
 #include "cluster/group/view.h"
 #include "cluster/state/disk_set.h"
+#include "cluster/state/fencings.h"
 #include "cluster/state/nodelist.h"
 #include "cluster/state/proposal.h"
 #include "common/comparison.h"
@@ -271,6 +272,10 @@ struct engine_ports {
 				const struct comparison *comparison);
 	/* End the daemon, and let none start until this node is rebooted (peers/fenced.h). NULL: it only stays frozen. */
 	void (*fenced)(void *context);
+	/* Keep, over reboots too, the fenced nodes that are not back. May be NULL. */
+	void (*keep_fencings)(void *context, const struct fencings *fencings);
+	/* Keep until the next boot the last ring in which this node had quorum and the state. May be NULL. */
+	void (*keep_serving_ring)(void *context, uint64_t ring);
 	/* Keep, over reboots too, the nodes on which a clogd was ever met. NULL: nothing is kept. */
 	void (*met)(void *context, const uint32_t *nodes, size_t count);
 	/* Keep until the next boot the nodes that may have been running since they were last fenced, as of this ring. May be NULL. */

@@ -16,8 +16,7 @@ static bool has_used_any_mirror(const struct engine *engine)
 
 static void stop_if_stale(struct engine *engine)
 {
-	if (engine->was_fenced || membership_is_live(engine->membership) ||
-	    !has_used_any_mirror(engine) || PLANTED(RETURN_FENCED))
+	if (engine->was_fenced || !has_used_any_mirror(engine) || PLANTED(RETURN_FENCED))
 		return;
 	engine->was_fenced = true;
 	node_report(engine, REPORT_ERROR,
@@ -27,31 +26,73 @@ static void stop_if_stale(struct engine *engine)
 		engine->ports.fenced(engine->ports.context);
 }
 
-void fenced_hear(struct engine *engine, uint32_t origin, const struct wire_op *op)
+static void keep(const struct engine *engine)
 {
-	if (op->kind == OP_PRESENT)
-		nodelist_drop(&engine->fenced, origin);
-	if (op->kind != OP_FENCED || !engine->settings.fencing)
-		return;
-	if (op->node == engine->settings.node)
-		stop_if_stale(engine);
-	else if (!membership_is_member(engine->membership, op->node))
-		nodelist_add(&engine->fenced, op->node);
+	if (engine->ports.keep_fencings)
+		engine->ports.keep_fencings(engine->ports.context, &engine->fencings);
 }
 
-/* For a node that nothing waits for, OP_FENCED changes nothing in the state. */
-void fenced_tell(struct engine *engine)
+static void add(struct engine *engine, uint32_t node, uint64_t ring)
 {
-	for (uint32_t i = 0; i < engine->fenced.count; i++) {
-		uint32_t node = engine->fenced.nodes[i];
+	if (fencings_add(&engine->fencings, (struct fencing){.node = node, .ring = ring}))
+		keep(engine);
+}
 
-		if (membership_is_member(engine->membership, node) &&
-		    !replica_awaits_fencing(engine->replica, node))
-			node_send(engine, NULL, &(struct wire_op){.kind = OP_FENCED, .node = node});
+static void drop(struct engine *engine, uint32_t node)
+{
+	if (fencings_drop(&engine->fencings, node))
+		keep(engine);
+}
+
+/* A confirmation that is ordered after the node has got the state was meant for the node before its reboot. */
+static void hear_confirmation(struct engine *engine, uint32_t node)
+{
+	if (node == engine->settings.node && !membership_is_live(engine->membership))
+		stop_if_stale(engine);
+	else if (!membership_is_member(engine->membership, node))
+		add(engine, node, engine->quorum_ring);
+}
+
+/* The sender may have been away while that node was rebooted and joined. */
+static void hear_reminder(struct engine *engine, uint32_t node, uint64_t ring)
+{
+	if (node == engine->settings.node) {
+		if (ring > engine->serving_ring)
+			stop_if_stale(engine);
+	} else if (!replica_is_present(engine->replica, node)) {
+		add(engine, node, ring);
 	}
 }
 
-void fenced_forget(struct engine *engine)
+void fenced_hear(struct engine *engine, uint32_t origin, const struct wire_op *op)
 {
-	engine->fenced.count = 0;
+	if (op->kind == OP_PRESENT)
+		drop(engine, origin);
+	else if (op->kind == OP_FENCED && engine->settings.fencing)
+		hear_confirmation(engine, op->node);
+	else if (op->kind == OP_WAS_FENCED && engine->settings.fencing)
+		hear_reminder(engine, op->node, op->ring);
+}
+
+void fenced_tell(struct engine *engine)
+{
+	for (uint32_t i = engine->fencings.count; i-- > 0;) {
+		const struct fencing fencing = engine->fencings.entries[i];
+		struct wire_op op = {
+			.kind = OP_WAS_FENCED, .node = fencing.node, .ring = fencing.ring};
+
+		if (replica_is_present(engine->replica, fencing.node))
+			drop(engine, fencing.node);
+		else
+			node_send(engine, NULL, &op);
+	}
+}
+
+void fenced_note_serving(struct engine *engine)
+{
+	if (!engine->settings.fencing || engine->serving_ring == engine->quorum_ring)
+		return;
+	engine->serving_ring = engine->quorum_ring;
+	if (engine->ports.keep_serving_ring)
+		engine->ports.keep_serving_ring(engine->ports.context, engine->serving_ring);
 }

@@ -3,8 +3,9 @@
  * A node that was fenced from the disks, as by SCSI reservations, still runs. Its kernel holds writes that wait for their
  * marks, and that the others have long overwritten. These must never be let go, also when the node may write again.
  *
- * So the daemons remember whom they have fenced, and repeat OP_FENCED to such a node while it gets the state. If it has
- * mirrors from before, its daemon ends, and does not start again until the node is rebooted.
+ * So each daemon saves whom the cluster has fenced and when, until that node's daemon is back, and passes this on to daemons
+ * that join. A node that learns of its own fencing compares the time with when it last served its kernel. If it has mirrors
+ * from before, its daemon ends, and does not start again until the node is rebooted.
  */
 #ifndef CLOGD_CLUSTER_FENCED_H
 #define CLOGD_CLUSTER_FENCED_H
@@ -16,9 +17,9 @@ struct wire_op;
 
 /* For each operation that concerns no single log, before the state applies it. */
 void fenced_hear(struct engine *engine, uint32_t origin, const struct wire_op *op);
-/* Another daemon is about to get the state. */
+/* Another daemon is about to get the state, or this one has got it. */
 void fenced_tell(struct engine *engine);
-/* This daemon may have missed that fenced nodes were rebooted, and have joined since. */
-void fenced_forget(struct engine *engine);
+/* This node has quorum and the state. To be called now and then while it has mirrors. */
+void fenced_note_serving(struct engine *engine);
 
 #endif

@@ -4,6 +4,7 @@
 #include "cluster/engine/node/livetable.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/node/regionwatch.h"
+#include "cluster/engine/peers/fenced.h"
 #include "cluster/engine/peers/peers.h"
 #include "cluster/engine/peers/split_brain.h"
 #include "common/memory.h"
@@ -178,6 +179,7 @@ void housekeeping_run(struct engine *engine)
 	prove_state(engine);
 	if (node_is_frozen(engine))
 		return;
+	fenced_note_serving(engine);
 	say_present_again(engine);
 	membership_thawed(engine->membership);
 	wake_own_kernel(engine);

@@ -124,6 +124,7 @@ static void start_engine(struct runtime *runtime)
 	struct engine_ports ports;
 	uint32_t met[VIEW_NODES_MAX];
 	const struct group_votes votes = group_votes(runtime->group);
+	const struct fencings fencings = run_state_load_fencings();
 	struct nodelist heard;
 	uint64_t heard_ring = run_state_load_heard(&heard);
 
@@ -151,6 +152,7 @@ static void start_engine(struct runtime *runtime)
 	legs_link_recall(runtime);
 	engine_recall_met(runtime->engine, met, run_state_load_met(met, VIEW_NODES_MAX));
 	engine_recall_heard(runtime->engine, &heard, heard_ring);
+	engine_recall_fencings(runtime->engine, &fencings, run_state_load_serving_ring());
 	if (open_netlink(runtime)) {
 		lifecycle_stop(runtime, EXIT_FAILURE);
 		return;

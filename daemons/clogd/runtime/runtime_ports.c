@@ -199,6 +199,18 @@ static void port_keep_heard(void *context, const struct nodelist *nodes, uint64_
 	run_state_store_heard(nodes, ring);
 }
 
+static void port_keep_fencings(void *context, const struct fencings *fencings)
+{
+	(void)context;
+	run_state_store_fencings(fencings);
+}
+
+static void port_keep_serving_ring(void *context, uint64_t ring)
+{
+	(void)context;
+	run_state_store_serving_ring(ring);
+}
+
 static void port_fenced(void *context)
 {
 	struct runtime *runtime = context;
@@ -256,6 +268,8 @@ void runtime_ports_init(struct runtime *runtime, struct engine_ports *ports)
 		.met = port_met,
 		.keep_heard = port_keep_heard,
 		.fenced = port_fenced,
+		.keep_fencings = port_keep_fencings,
+		.keep_serving_ring = port_keep_serving_ring,
 		.prepare = proposals_prepare,
 		.guard_reconnect = port_guard_reconnect,
 		.forget_interrupted = port_forget_interrupted,

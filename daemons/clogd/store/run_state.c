@@ -20,6 +20,12 @@
 #define PARENT "/run/clogd"
 #define FENCED PARENT "/fenced"
 #define HEARD  PARENT "/unfenced"
+#define RING   PARENT "/ring"
+/* In $STATE_DIRECTORY: */
+#define MET      "nodes"
+#define FENCINGS "fencings"
+
+#define NUMBERS_PER_FENCING 3 /* the node, then the ring */
 
 static const char *const directories[] = {
 	[RUN_STATE_ATTACHED] = PARENT "/attached",
@@ -190,24 +196,28 @@ void run_state_move_all(enum run_state_kind from, enum run_state_kind to)
 	run_state_load(from, kinds, move_one);
 }
 
-static bool path_of_met(char path[PATH_MAX])
+static bool lasting_path(const char *name, char path[PATH_MAX])
 {
 	const char *directory = getenv("STATE_DIRECTORY");
 
-	return directory && snprintf(path, PATH_MAX, "%s/nodes", directory) < PATH_MAX;
+	return directory && snprintf(path, PATH_MAX, "%s/%s", directory, name) < PATH_MAX;
 }
 
-void run_state_store_met(const uint32_t *nodes, size_t count)
+static void store_lasting(const char *name, const uint32_t *numbers, size_t count)
 {
 	char path[PATH_MAX];
 	int result;
 
-	if (!path_of_met(path))
+	if (!lasting_path(name, path))
 		return;
-	result = write_numbers(path, NULL, nodes, count);
+	result = write_numbers(path, NULL, numbers, count);
 	if (result < 0)
-		log_warning("cannot save the list of known nodes in %s: %s", path,
-			    strerror(-result));
+		log_warning("cannot save the list of nodes in %s: %s", path, strerror(-result));
+}
+
+void run_state_store_met(const uint32_t *nodes, size_t count)
+{
+	store_lasting(MET, nodes, count);
 }
 
 /* Returns how many, at most `capacity`; 0 if there is no such file. */
@@ -233,7 +243,7 @@ size_t run_state_load_met(uint32_t *nodes, size_t capacity)
 {
 	char path[PATH_MAX];
 
-	return path_of_met(path) ? load_numbers(path, nodes, capacity) : 0;
+	return lasting_path(MET, path) ? load_numbers(path, nodes, capacity) : 0;
 }
 
 /* The ring comes first, as two numbers. */
@@ -258,6 +268,50 @@ uint64_t run_state_load_heard(struct nodelist *nodes)
 		if (numbers[i])
 			nodelist_add(nodes, numbers[i]);
 	return count < 2 ? 0 : join_halves(numbers);
+}
+
+void run_state_store_fencings(const struct fencings *fencings)
+{
+	uint32_t numbers[NUMBERS_PER_FENCING * VIEW_NODES_MAX];
+	size_t count = 0;
+
+	for (uint32_t i = 0; i < fencings->count; i++) {
+		numbers[count++] = fencings->entries[i].node;
+		numbers[count++] = (uint32_t)(fencings->entries[i].ring >> 32);
+		numbers[count++] = (uint32_t)fencings->entries[i].ring;
+	}
+	store_lasting(FENCINGS, numbers, count);
+}
+
+struct fencings run_state_load_fencings(void)
+{
+	uint32_t numbers[NUMBERS_PER_FENCING * VIEW_NODES_MAX];
+	struct fencings fencings = {0};
+	char path[PATH_MAX];
+	size_t count = 0;
+
+	if (lasting_path(FENCINGS, path))
+		count = load_numbers(path, numbers, sizeof(numbers) / sizeof(*numbers));
+	for (size_t i = 0; i + NUMBERS_PER_FENCING <= count; i += NUMBERS_PER_FENCING)
+		fencings_add(&fencings, (struct fencing){.node = numbers[i],
+							 .ring = join_halves(numbers + i + 1)});
+	return fencings;
+}
+
+void run_state_store_serving_ring(uint64_t ring)
+{
+	const uint32_t numbers[] = {(uint32_t)(ring >> 32), (uint32_t)ring};
+	int error = write_numbers(RING, NULL, numbers, 2);
+
+	if (error)
+		log_warning("cannot write " RING ": %s", strerror(-error));
+}
+
+uint64_t run_state_load_serving_ring(void)
+{
+	uint32_t numbers[2];
+
+	return load_numbers(RING, numbers, 2) == 2 ? join_halves(numbers) : 0;
 }
 
 void run_state_store_fenced(void)

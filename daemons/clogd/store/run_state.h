@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "cluster/state/fencings.h"
 #include "cluster/state/nodelist.h"
 
 /* What is saved for each log. It is under /run/clogd, so a reboot clears it together with the kernel's state. */
@@ -56,6 +57,14 @@ size_t run_state_load_met(uint32_t *nodes, size_t capacity);
 void run_state_store_heard(const struct nodelist *nodes, uint64_t ring);
 /* Returns the ring; 0, and no nodes: nothing was stored since the boot. */
 uint64_t run_state_load_heard(struct nodelist *nodes);
+
+/* The fenced nodes that are not back, in the file "fencings" of $STATE_DIRECTORY. Empty if there is none. */
+void run_state_store_fencings(const struct fencings *fencings);
+struct fencings run_state_load_fencings(void);
+
+/* The last ring in which this node had quorum and the cluster's state; 0: none since the boot. */
+void run_state_store_serving_ring(uint64_t ring);
+uint64_t run_state_load_serving_ring(void);
 
 /* This node was fenced while it used mirrors. That holds until it is rebooted. */
 void run_state_store_fenced(void);

@@ -84,6 +84,12 @@ def node_is_fenced_by_reservations(lab: Lab) -> None:
     refused = victim.run(f"dd if=/dev/zero of={victim.device('leg0')} seek=1 bs=1M count=1 oflag=direct", check=False)
     assert refused.status != 0, "the fenced node can write"
     confirm_and_overwrite(mirror, victim)
+    # Only what the daemons have saved tells of the fencing after this.
+    for node in (lab[1], lab[2]):
+        node.kill_clogd()
+    for node in (lab[1], lab[2]):
+        start_daemon(node, lasting_state, FENCING)
+    mirror.write(lab[1])
     fence_scsi(victim, "on", victim)
     daemon, victim.clogd = victim.clogd, None
     lab.heal()

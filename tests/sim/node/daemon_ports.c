@@ -221,6 +221,16 @@ static void port_met(void *context, const uint32_t *nodes, size_t count)
 	node->met_count = count;
 }
 
+static void port_keep_fencings(void *context, const struct fencings *fencings)
+{
+	((struct daemon *)context)->node->fencings = *fencings;
+}
+
+static void port_keep_serving_ring(void *context, uint64_t ring)
+{
+	((struct daemon *)context)->node->kernel->serving_ring = ring;
+}
+
 static void port_fenced(void *context)
 {
 	struct daemon *daemon = context;
@@ -277,6 +287,8 @@ const struct engine_ports daemon_ports = {
 	.met = port_met,
 	.keep_heard = port_keep_heard,
 	.fenced = port_fenced,
+	.keep_fencings = port_keep_fencings,
+	.keep_serving_ring = port_keep_serving_ring,
 	.guard_reconnect = standby_guard,
 	.forget_interrupted = standby_forget,
 };

@@ -6,6 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "cluster/state/fencings.h"
 #include "common/comparison.h"
 #include "tests/sim/node/store.h"
 #include "tests/sim/settings.h"
@@ -34,7 +35,8 @@ struct node {
 	uint32_t other_size[MIRRORS_MAX];
 	uint32_t met[NODES_MAX]; /* on its disk: nodes on which its daemons have met a clogd */
 	size_t met_count;
-	struct store store; /* also on its disk */
+	struct fencings fencings; /* also on its disk */
+	struct store store;       /* also on its disk */
 	bool is_store_full;
 	bool has_unsaved; /* its last daemon could not save everything */
 	uint64_t look_us; /* that its helper needs for a look at the disks, beyond the usual */

@@ -173,6 +173,7 @@ void store_lose(struct node *node)
 	node->store = (struct store){0};
 	node->has_unsaved = false;
 	node->met_count = 0;
+	node->fencings.count = 0;
 	memset(node->kept_comparisons, 0, sizeof(node->kept_comparisons));
 	memset(node->used_devices, 0, sizeof(node->used_devices));
 }

@@ -274,7 +274,7 @@ static void tell_copier_is_partitioned(struct world *world)
 /* --- a node that is fenced from the disks, and runs on --- */
 
 /* Node 3 has a write that waits for its mark. The others fence it, and write the same region. */
-static void let_fenced_node_in(struct world *world, bool restarts_daemon)
+static void let_fenced_node_in(struct world *world, void (*meanwhile)(struct world *world))
 {
 	struct node *node = world->nodes[3];
 	struct story_io *old;
@@ -288,10 +288,8 @@ static void let_fenced_node_in(struct world *world, bool restarts_daemon)
 	daemon_push_fenced(world->nodes[1]->daemon, 3);
 	story_run_ms(world, 1000);
 	story_write(world, 1, REGION(5) + 1);
-	if (restarts_daemon) {
-		node_kill_daemon(node);
-		node_start_daemon(node);
-	}
+	if (meanwhile)
+		meanwhile(world);
 	bus_heal(&world->bus);
 	story_run_ms(world, 30000);
 	story_expect(world, !old->is_over, "its write never lands");
@@ -304,12 +302,72 @@ static void let_fenced_node_in(struct world *world, bool restarts_daemon)
 
 static void tell_fenced_node_returns(struct world *world)
 {
-	let_fenced_node_in(world, false);
+	let_fenced_node_in(world, NULL);
+}
+
+static void restart_fenced_daemon(struct world *world)
+{
+	node_kill_daemon(world->nodes[3]);
+	node_start_daemon(world->nodes[3]);
 }
 
 static void tell_fenced_node_restarts_daemon(struct world *world)
 {
-	let_fenced_node_in(world, true);
+	let_fenced_node_in(world, restart_fenced_daemon);
+}
+
+/* The lowest node serves the state to those that join. */
+static void forget_on_lowest_node(struct world *world)
+{
+	node_kill_daemon(world->nodes[1]);
+	world->nodes[1]->fencings.count = 0;
+	node_start_daemon(world->nodes[1]);
+	story_run_ms(world, 5000);
+}
+
+static void tell_fenced_node_meets_new_daemon(struct world *world)
+{
+	let_fenced_node_in(world, forget_on_lowest_node);
+}
+
+static void reboot_the_others(struct world *world)
+{
+	node_power_off(world->nodes[1]);
+	node_power_off(world->nodes[2]);
+	story_run_ms(world, 5000);
+	node_power_on(world->nodes[1]);
+	node_power_on(world->nodes[2]);
+	story_run_ms(world, 20000);
+}
+
+static void tell_fenced_node_outlives_the_others(struct world *world)
+{
+	let_fenced_node_in(world, reboot_the_others);
+}
+
+/* Node 1 has no daemon while node 3 comes back from its fencing. Its next one is the first of all, and reminds node 3. */
+static void tell_fenced_node_was_rebooted_unseen(struct world *world)
+{
+	story_start(world);
+	node_power_off(world->nodes[3]);
+	story_run_ms(world, 10000);
+	daemon_push_fenced(world->nodes[1]->daemon, 3);
+	story_run_ms(world, 1000);
+	node_kill_daemon(world->nodes[1]);
+	node_power_on(world->nodes[3]);
+	STORY_AWAIT(world, story_device(world, 3) && story_device(world, 3)->live);
+	story_write(world, 3, REGION(5));
+	node_kill_daemon(world->nodes[2]);
+	node_kill_daemon(world->nodes[3]);
+	node_start_daemon(world->nodes[1]);
+	story_run_ms(world, 5000);
+	story_expect(world, world->nodes[1]->fencings.count == 1, "node 1 remembers the fencing");
+	node_start_daemon(world->nodes[3]);
+	node_start_daemon(world->nodes[2]);
+	story_run_ms(world, 5000);
+	story_expect(world, !world->nodes[3]->must_reboot, "it need not reboot again");
+	story_expect(world, world->nodes[1]->fencings.count == 0, "the fencing is forgotten");
+	run_converge(world);
 }
 
 /* Node 3 is fenced and boots. Its daemon has kept what a partitioned node may tell it: that it is still attached. */
@@ -406,7 +464,11 @@ const struct story fencing_stories[] = {
 	STORY(all_daemons_end_in_writes, "nodes that all may be copying do not block each other"),
 	STORY(fenced_node_returns, "the old writes of a node that was fenced alive never land"),
 	STORY(fenced_node_restarts_daemon, "nor with a daemon that has started since"),
+	STORY(fenced_node_meets_new_daemon,
+	      "nor if it meets a daemon that did not see the fencing"),
+	STORY(fenced_node_outlives_the_others, "nor if all other nodes were rebooted"),
 	STORY(fenced_node_meets_old_state, "but a node that was rebooted has none"),
+	STORY(fenced_node_was_rebooted_unseen, "also if a daemon has missed the reboot"),
 	{"node_was_never_seen", "a daemon waits for a node that may have run before it started", 2,
 	 LOG_TYPE_CORE, tell_node_was_never_seen, with_two_node},
 	{"fencing_outlives_daemon", "but not again for one that was fenced and has stayed away", 2,
