@@ -1,13 +1,15 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Two sites with a node and an array each, and a quorum device: GFS2 on a labelled mirror, under Pacemaker with fencing."""
 import time
+from typing import Callable
 
 from lablib.cluster import Lab
 from lablib.clustered import wait_until
 from lablib.effort import Rounds
+from lablib.host.channel import Handle
 from lablib.host.patience import limit
 from lablib.host.san import Array, San
-from lablib.labelled import DATA_OFFSET, image_of
+from lablib.labelled import DATA_OFFSET, image_of, must
 from lablib.legs import LEGS, SOON, lasting_state
 from lablib.node import Node
 from lablib.programs import gfs2, pacemaker
@@ -18,13 +20,14 @@ NAME = "data"
 MIRROR = f"/dev/mapper/{NAME}"
 SHARED = "shared"
 SITES = {"nodes": 2, "disks": {"leg0": "256M", "leg1": "256M"}, "memory": gfs2.MEMORY, "tags": ("san", "sites"),
-         "modules": (*gfs2.MODULES, *pacemaker.MODULES, "dm_zero"), "timeout": 900,
+         "modules": (*gfs2.MODULES, *pacemaker.MODULES, "dm_zero"), "timeout": 500,
          "san": San(arrays=(("leg0",), ("leg1",)), no_path_retry="queue", quorum_device=True),
-         "rounds": Rounds(default=0, full=10, anew=True)}
+         "rounds": Rounds(default=0, full=10, timeout_s=400)}
 OPTIONS = f"{SOON} --slots off"     # as docs/two-sites.md advises
 CLUSTER_S = 180
 MONITOR_S = 20
 FILES = 5       # of each node, between two events
+PATIENT_ROUNDS = 2      # clogd waits twice as long for a leg after each failure: later, the administrator takes it back
 POLL_S = 0.1
 SLOW_POLL_S = 2     # each command takes a node's processor from Pacemaker
 
@@ -41,6 +44,8 @@ class Sites:
     def __init__(self, lab: Lab, fencing: Fencing) -> None:
         self.lab = lab
         self.fencing = fencing
+        self.size = 0       # of the mirror, in bytes
+        self.writers: dict[Node, Handle] = {}
 
     def array_of(self, node: Node) -> Array:
         return self.lab.arrays[node.ident - 1]
@@ -78,24 +83,27 @@ class Sites:
         first.run("cibadmin --replace --scope configuration --xml-pipe <<'END'\n"
                   f"{whole[whole.index('<configuration>'):whole.index('<status/>')]}\nEND")
         self.wait_well()
-        first.run(f"mkdir {gfs2.MOUNT_POINT}/{SHARED}")
+        self.size = first.device_sectors(MIRROR) * 512
+
+    def wait_for_all(self, condition: Callable[[Node], bool], what: str) -> None:
+        def holds() -> bool:
+            time.sleep(SLOW_POLL_S)
+            return all(condition(node) for node in self.lab.nodes)
+
+        wait_until(holds, what, CLUSTER_S)
 
     def wait_well(self) -> None:
-        def is_well() -> bool:
-            time.sleep(SLOW_POLL_S)
-            return all(is_mounted(node) and node.clogctl_run("status").status == 0 for node in self.lab.nodes)
-
-        wait_until(is_well, "the file system is mounted on a complete mirror", CLUSTER_S)
+        self.wait_for_all(lambda node: is_mounted(node) and node.clogctl_run("status").status == 0,
+                          "the file system is mounted on a complete mirror")
 
     # Files
 
-    def start_writing(self, node: Node) -> None:
-        node.start_writing_files(SHARED)
-        self.await_files(node)
-
-    def await_files(self, node: Node) -> None:
-        count = len(node.written_files()) + FILES
-        wait_until(lambda: len(node.written_files()) >= count, f"{node} writes files", CLUSTER_S)
+    def start_writing(self) -> None:
+        """Into an empty directory, on both nodes."""
+        nodes = self.lab.nodes
+        nodes[0].run(f"cd {gfs2.MOUNT_POINT} && rm -rf {SHARED} && mkdir {SHARED}")
+        self.writers = {node: node.start_writing_files(SHARED) for node in nodes}
+        wait_until(lambda: all(len(node.written_files()) >= FILES for node in nodes), "both write files", CLUSTER_S)
 
     # Failures
 
@@ -128,7 +136,7 @@ class Sites:
         self.lab.note(f"{survivor} goes on; its writes waited for {longest_s[survivor]:.0f} s")
         return survivor
 
-    def bring_back(self) -> None:
+    def bring_back(self, lost: Node, by_command: bool) -> None:
         """Boots all that is off."""
         lab = self.lab
         off = [node for node in lab.nodes if not node.is_up]
@@ -137,46 +145,64 @@ class Sites:
             node.reconnect(self.array_of(self.other(node)))
         lab.boot()
         lab.each(self.start_cluster, off)
+        self.wait_for_all(is_mounted, "the file system is mounted")
+        if by_command and log_of(lost)["legs"][lost.ident - 1]["state"] == "not in use":
+            must(lost, "leg", NAME, "return", str(lost.ident))
         self.wait_well()
 
-    def end(self, copied_before: int) -> None:
-        """All files are there for both nodes, the legs are equal, and little was copied."""
+    # Checks
+
+    def legs_are_equal(self) -> bool:
+        first, second = (image_of(self.lab, leg)[DATA_OFFSET:DATA_OFFSET + self.size] for leg in LEGS)
+        return first == second
+
+    def check(self, survivor: Node, copied_before: int) -> None:
+        """Little was copied, all files are there for both nodes, and the legs are equal."""
         lab = self.lab
         logs = [log_of(node) for node in lab.nodes]
         copied = sum(log["counters"]["regions_recovered"] for log in logs) - copied_before
         lab.note(f"{copied} of {logs[0]['regions']} regions were copied")
         assert 0 < copied < logs[0]["regions"] / 2, "more than the difference was copied"
-        for node in lab.nodes:
-            node.stop_writing_files()
+        if survivor in self.writers:
+            survivor.stop_writing_files()
+            self.writers[survivor].wait()
         lab.each(lambda node: node.assert_sees_all_files(SHARED))
-        size = lab[1].device_sectors(MIRROR) * 512
+        lab.each(lambda node: node.run("sync"))
+        # A mounted GFS2 may still have a write to its journal under way.
+        wait_until(self.legs_are_equal, "the legs are equal")
+
+    def end(self) -> None:
+        lab = self.lab
         lab[1].run("crm_resource --resource files-clone --meta --set-parameter target-role --parameter-value Stopped")
         wait_until(lambda: not any(is_mounted(node) for node in lab.nodes), "the file system is unmounted", CLUSTER_S)
         lab[1].run(f"fsck.gfs2 -n {MIRROR}", CLUSTER_S)
-        first, second = (image_of(lab, leg)[DATA_OFFSET:DATA_OFFSET + size] for leg in LEGS)
-        assert first == second, "the legs differ"
+        assert self.legs_are_equal(), "the legs differ"
         lab.power_off()
 
 
 @scenario(**SITES, variants={"first": {"lost": 1}, "second": {"lost": 2}, "link": {"lost": 0},
                              "first-then-all-power": {"lost": 1, "blackout": True}})
-def site_is_lost(lab: Lab, lost: int, blackout: bool = False) -> None:
+def site_is_lost(lab: Lab, rounds: int, lost: int, blackout: bool = False) -> None:
     """Or the link between the sites. One site goes on, no file is lost, and the other gets only what it has missed."""
     with Fencing(lab) as fencing:
         sites = Sites(lab, fencing)
         sites.set_up()
-        lab.each(sites.start_writing)
-        if lost:
-            lab[lost].power_off()
-            sites.array_of(lab[lost]).power_off()
-        else:
-            sites.cut_link()
-        survivor = sites.await_survivor()
-        survivor.assert_sees_all_files(SHARED)
-        copied = 0 if blackout else log_of(survivor)["counters"]["regions_recovered"]
-        if blackout:
-            for machine in (survivor, sites.array_of(survivor), lab.quorum_device):
-                machine.power_off()
-        sites.bring_back()
-        assert fencing.asked == [sites.other(survivor).name], fencing.asked
-        sites.end(copied)
+        for number in range(rounds):
+            sites.start_writing()
+            if lost:
+                lab[lost].power_off()
+                sites.array_of(lab[lost]).power_off()
+            else:
+                sites.cut_link()
+            survivor = sites.await_survivor()
+            survivor.assert_sees_all_files(SHARED)
+            copied = 0 if blackout else log_of(survivor)["counters"]["regions_recovered"]
+            if blackout:
+                del sites.writers[survivor]
+                for machine in (survivor, sites.array_of(survivor), lab.quorum_device):
+                    machine.power_off()
+            sites.bring_back(sites.other(survivor), by_command=number >= PATIENT_ROUNDS)
+            assert fencing.asked == [sites.other(survivor).name], fencing.asked
+            fencing.asked.clear()
+            sites.check(survivor, copied)
+        sites.end()
