@@ -28,6 +28,7 @@
 	    "members whose nodes are not there are waited for")                                    \
 	BUG(TRUST_FEW, "trust-few", "a few that become quorate believe what they knew")            \
 	BUG(FORGET_READER, "forget-reader", "legs change before a partitioned reader is fenced")   \
+	BUG(RETURN_UNSEEN, "return-unseen", "or as soon as its daemon is back")                    \
 	BUG(TRUST_MAJORITY, "trust-majority", "a majority knows all, though one node is a quorum") \
 	BUG(READ_REFUSED, "read-refused", "reads are resumed beside a table that was refused")     \
 	BUG(WRITE_DROPPED_LEG, "write-dropped-leg",                                                \

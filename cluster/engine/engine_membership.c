@@ -173,6 +173,9 @@ static void port_live(void *context)
 		logdisk_restart_recheck(engine, log);
 	}
 	peers_expect(engine);
+	/* Only now, because other nodes cannot be expected in a log that has a node already. */
+	for (struct locallog *log = engine->logs; log; log = log->next)
+		rejoin_hold_devices(engine, log);
 	legs_tell_others(engine);
 	identity_tell_all(engine);
 	fenced_tell(engine);

@@ -217,6 +217,8 @@ static void apply_one(struct engine *engine, uint32_t origin, const struct wire_
 	follow_peers(engine, origin, op);
 	if (op->kind == OP_STATE && origin == engine->settings.node)
 		attach_piece_ordered(engine, log, op, outcome.refused);
+	if (op->kind == OP_HOLD && origin == engine->settings.node)
+		rejoin_hold_ordered(engine, op->uuid);
 	if (!log)
 		return;
 	if (has_disk)

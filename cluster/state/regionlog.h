@@ -169,6 +169,11 @@ void regionlog_detach(struct regionlog *log, uint32_t node);
  * other devices must not take that for the end of the old ones.
  */
 void regionlog_replace(struct regionlog *log, uint32_t node);
+/*
+ * A node that was partitioned still has a table with these devices, and may read them. If they are the log's, or nobody has
+ * used the log, it keeps them as a suspended node does.
+ */
+void regionlog_hold(struct regionlog *log, uint32_t node, uint32_t devices_id, enum log_type type);
 /* The node has no table of the mirror any more. */
 void regionlog_forget(struct regionlog *log, uint32_t node);
 /* Both: true when that changes the region's bit on the log device. */

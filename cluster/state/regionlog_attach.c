@@ -228,6 +228,14 @@ void regionlog_replace(struct regionlog *log, uint32_t node)
 	regionlog_count_changeover(log);
 }
 
+void regionlog_hold(struct regionlog *log, uint32_t node, uint32_t devices_id, enum log_type type)
+{
+	if (!log->devices_id && !log->region_size_sectors)
+		regionlog_take_over_devices(log, node, devices_id, type);
+	if (!logargs_devices_differ(devices_id, log->devices_id))
+		regionlog_need_node(log, node)->holds = true;
+}
+
 void regionlog_forget(struct regionlog *log, uint32_t node)
 {
 	struct regionlog_node *entry = regionlog_find_node(log, node);

@@ -2,20 +2,30 @@
 /* Ordered operations on the logs, and what is ordered with them: nodes and daemons that are gone. */
 #include "cluster/state/replica_internal.h"
 
+/* Nodes that no daemon has heard may be writing to a log that the state does not have yet. */
+static struct regionlog *need_log(struct replica *replica, uint32_t origin, const char *uuid)
+{
+	const struct nodelist *strangers = &replica->attendance.strangers;
+	struct regionlog *log = replica_find(replica, uuid);
+
+	if (!log) {
+		log = replica_need_log(replica, uuid);
+		regionlog_expect(log, origin, strangers->nodes, strangers->count);
+	}
+	return log;
+}
+
 static void apply_attach(struct replica *replica, uint32_t origin, const struct wire_op *op,
 			 struct replica_outcome *outcome)
 {
 	bool known = replica_find(replica, op->uuid) != NULL;
-	struct regionlog *log = replica_need_log(replica, op->uuid);
+	struct regionlog *log = need_log(replica, origin, op->uuid);
 	uint64_t old_count = log->region_count;
 	struct regionset *staged = staged_take(&replica->staged, op->uuid, origin, &op->attach);
 	struct regionlog_attach brought = op->attach;
 
 	if (staged)
 		brought.unsynced = staged;
-	if (!known && replica->attendance.strangers.count > 0)
-		regionlog_expect(log, origin, replica->attendance.strangers.nodes,
-				 replica->attendance.strangers.count);
 	outcome->attach = regionlog_attach(log, origin, &brought);
 	regionset_free(staged);
 	outcome->refused = outcome->attach != ATTACH_OK && outcome->attach != ATTACH_FIRST;
@@ -137,6 +147,7 @@ static void apply_to_log(struct regionlog *log, uint32_t origin, const struct wi
 	case OP_WAS_FENCED:  /* the same */
 	case OP_WRITTEN:     /* changes no state: the nodes keep their own accounts of the device */
 	case OP_ATTACH:
+	case OP_HOLD:
 	case OP_EXPECT:
 	case OP_NODE_DOWN:
 	case OP_DAEMON_GONE:
@@ -220,6 +231,11 @@ void replica_apply(struct replica *replica, uint32_t origin, const struct wire_o
 	}
 	if (op->kind == OP_ATTACH) {
 		apply_attach(replica, origin, op, outcome);
+		return;
+	}
+	if (op->kind == OP_HOLD) {
+		outcome->log = need_log(replica, origin, op->uuid);
+		regionlog_hold(outcome->log, origin, op->attach.devices_id, op->attach.type);
 		return;
 	}
 	if (op->kind == OP_STATE) {

@@ -82,8 +82,10 @@ enum wire_op_kind {
 		31, /* what the labels have reached (label_generations.h); changes no state */
 	/* Of a node: */
 	OP_WAS_FENCED = 32, /* it was fenced earlier (engine/peers/fenced.h); changes no state */
+	/* Of a log again: */
+	OP_HOLD = 33, /* a node that was partitioned still has a table, resumed or not */
 };
-#define OP_KIND_MAX OP_WAS_FENCED
+#define OP_KIND_MAX OP_HOLD
 
 /*
  * What an UPDATE without regions says of a node's slot, in a field that older daemons ignore. It is no kind of its own because
@@ -130,7 +132,7 @@ struct wire_op {
 	enum wire_op_kind kind;
 	char uuid[ULOG_UUID_SIZE]; /* "" for those of nodes, and LIMIT of all logs */
 	uint64_t ticket; /* the sender's, given back to it at delivery; 0 when nobody waits */
-	struct regionlog_attach attach; /* DEVICES: only devices_id and type */
+	struct regionlog_attach attach; /* DEVICES, HOLD: only devices_id and type */
 	uint32_t *
 		regions; /* UPDATE: marked; WORK: recovered; WANT, UNSYNC, SLOT_READ; EXPECT, FOUNDED: nodes */
 	uint32_t region_count;

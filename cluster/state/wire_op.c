@@ -204,6 +204,7 @@ static void put_body(struct bytes_buffer *buffer, const struct wire_op *op)
 		bytes_put_raw(buffer, op->bytes, op->byte_count);
 		break;
 	case OP_DEVICES:
+	case OP_HOLD:
 		bytes_put_u32(buffer, op->attach.devices_id);
 		bytes_put_u8(buffer, (uint8_t)op->attach.type);
 		break;
@@ -309,6 +310,7 @@ static void get_body(struct bytes_reader *reader, struct wire_op *op)
 		get_bytes(reader, op);
 		break;
 	case OP_DEVICES:
+	case OP_HOLD:
 		op->attach.devices_id = bytes_get_u32(reader);
 		op->attach.type = bytes_get_u8(reader) ? LOG_TYPE_DISK : LOG_TYPE_CORE;
 		break;

@@ -236,6 +236,12 @@ static void devices(struct wire_op *op)
 	op->attach.type = LOG_TYPE_DISK;
 }
 
+static void hold(struct wire_op *op)
+{
+	devices(op);
+	op->kind = OP_HOLD;
+}
+
 static void compared(struct wire_op *op)
 {
 	op->kind = OP_COMPARED;
@@ -346,6 +352,7 @@ static void (*const makers[])(struct wire_op *op) = {
 	hangs,
 	generations,
 	was_fenced,
+	hold,
 };
 
 const size_t wire_sample_op_count = sizeof(makers) / sizeof(makers[0]);

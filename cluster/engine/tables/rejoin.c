@@ -7,8 +7,10 @@
 #include "cluster/engine/marks/copywait.h"
 #include "cluster/engine/marks/marks.h"
 #include "cluster/engine/marks/updates.h"
+#include "cluster/engine/node/livetable.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/recovery/recovery.h"
+#include "cluster/engine/stack/reconciler.h"
 #include "cluster/engine/tables/attach.h"
 #include "cluster/engine/tables/suspend.h"
 #include "cluster/engine/tables/tables_internal.h"
@@ -151,6 +153,32 @@ static bool will_be_refused(const struct engine *engine, const struct locallog *
 
 	return state && regionlog_has_other_devices(state, engine->settings.node,
 						    log->active->args.devices_id);
+}
+
+/* A REJOIN is not enough for that: a suspended table sends none, and it is refused while no node is attached. */
+void rejoin_hold_devices(struct engine *engine, struct locallog *log)
+{
+	const struct instance *table = instance_find(log, livetable_luid(engine, log->uuid));
+	const struct regionlog_node *own = locallog_own_node(engine, log);
+	struct wire_op op = {.kind = OP_HOLD};
+
+	if (!engine->settings.fencing || !table || !table->args.devices_id ||
+	    table->refused != ATTACH_OK || (own && own->holds) ||
+	    reconciler_has_next_table(engine, log->uuid) || PLANTED(RETURN_UNSEEN))
+		return;
+	op.attach.devices_id = table->args.devices_id;
+	op.attach.type = table->args.type;
+	node_send(engine, log, &op);
+}
+
+void rejoin_hold_ordered(struct engine *engine, const char *uuid)
+{
+	struct locallog *log = locallog_find(engine, uuid);
+
+	if (log && log->instances)
+		suspend_next_table_loaded(engine, log);
+	else
+		node_send_of(engine, uuid, OP_FORGET);
 }
 
 void rejoin_cluster(struct engine *engine, struct locallog *log)

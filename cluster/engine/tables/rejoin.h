@@ -14,6 +14,13 @@ struct locallog;
  * that was not ordered begins anew.
  */
 void rejoin_cluster(struct engine *engine, struct locallog *log);
+/*
+ * The state forgets the table of a partitioned node. With fencing the others then change no legs until its daemon is present
+ * again, and so before that, it tells them which devices its kernel may still read (OP_HOLD).
+ */
+void rejoin_hold_devices(struct engine *engine, struct locallog *log);
+/* That has been ordered. The table may have been destroyed meanwhile, or the next one loaded. */
+void rejoin_hold_ordered(struct engine *engine, const char *uuid);
 /* The nodes have given up the legs of the table that is attached. rejoin_by_attach() refuses it then. */
 bool rejoin_is_outdated(const struct engine *engine, const struct locallog *log);
 /* Everybody has let the log go, or its state is in doubt: it starts from its device. */

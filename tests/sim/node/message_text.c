@@ -43,6 +43,7 @@ static const char *const op_names[OP_KIND_MAX + 1] = {
 	[OP_HANGS] = "HANGS",
 	[OP_GENERATIONS] = "GENERATIONS",
 	[OP_WAS_FENCED] = "WAS_FENCED",
+	[OP_HOLD] = "HOLD",
 };
 
 static void add_regions(char *text, const char *sign, const uint32_t *regions, uint32_t count)

@@ -8,6 +8,7 @@
 #include "tests/sim/runs/faults.h"
 #include "tests/sim/runs/run.h"
 #include "tests/sim/runs/story.h"
+#include "tests/sim/shared/disk.h"
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/users/admin.h"
 #include "tests/sim/world.h"
@@ -52,6 +53,55 @@ static void tell_reader_returns(struct world *world)
 	partition_reader(world);
 	write = write_without_first_leg(world);
 	bus_heal(&world->bus);
+	story_wait(write, 30000);
+	run_converge(world);
+}
+
+/* The others are suspended for their next legs, so node 3 has to read the log device before it can attach again. */
+static void tell_reader_returns_slowly(struct world *world)
+{
+	struct story_io *write;
+
+	partition_reader(world);
+	write = write_without_first_leg(world);
+	mirror_log(world->mirrors[0], SAN_LOG)->slow_factor = 3000;
+	bus_heal(&world->bus);
+	story_wait(write, 60000);
+	faults_mend_disks(world);
+	run_converge(world);
+}
+
+/* The state has forgotten the mirror, and the others are about to start it without the first leg. */
+static void tell_reader_returns_to_start(struct world *world)
+{
+	partition_reader(world);
+	admin_remove(world->nodes[1], 0, false);
+	admin_remove(world->nodes[2], 0, false);
+	STORY_AWAIT(world, !story_device(world, 1) && !story_device(world, 2));
+	san_vanish(&world->mirrors[0]->san, NODE_BIT(1) | NODE_BIT(2), 0);
+	admin_create(world->nodes[1], 0);
+	admin_create(world->nodes[2], 0);
+	story_run_ms(world, 40000);
+	mirror_log(world->mirrors[0], SAN_LOG)->slow_factor = 3000;
+	bus_heal(&world->bus);
+	story_expect_writes(world);
+	faults_mend_disks(world);
+	run_converge(world);
+}
+
+/* A labelled mirror is read while its mirror target is suspended. */
+static void tell_reader_returns_suspended(struct world *world)
+{
+	struct story_io *write;
+
+	story_start(world);
+	story_suspend(world, 3);
+	bus_partition(&world->bus, NODE_BIT(3));
+	story_run_ms(world, 5000);
+	write = write_without_first_leg(world);
+	bus_heal(&world->bus);
+	story_run_ms(world, 5000);
+	story_resume(world, 3);
 	story_wait(write, 30000);
 	run_converge(world);
 }
@@ -438,6 +488,12 @@ static void with_prompt_fencing(struct settings *settings)
 	settings->mark_ahead_regions = 0;
 }
 
+static void with_labels(struct settings *settings)
+{
+	with_prompt_fencing(settings);
+	settings->has_labels = true;
+}
+
 static void with_two_node(struct settings *settings)
 {
 	with_prompt_fencing(settings);
@@ -452,6 +508,12 @@ static void with_two_node(struct settings *settings)
 const struct story fencing_stories[] = {
 	STORY(reader_is_fenced_first, "no leg is given up while a partitioned node can read it"),
 	STORY(reader_returns, "its return ends the wait as well"),
+	{"reader_returns_slowly", "nor while it reads the log device after its return", 3,
+	 LOG_TYPE_DISK, tell_reader_returns_slowly, with_labels},
+	{"reader_returns_to_start", "also if the others are starting the mirror", 3, LOG_TYPE_DISK,
+	 tell_reader_returns_to_start, with_labels},
+	{"reader_returns_suspended", "nor if it returns with its mirror target suspended", 3,
+	 LOG_TYPE_DISK, tell_reader_returns_suspended, with_labels},
 	STORY(new_daemon_waits_for_reader, "also for a daemon that did not see the partition"),
 	STORY(reader_is_lost_without_quorum, "and if the others have founded their state anew"),
 	STORY(reader_outlives_the_others, "or have rebooted"),
