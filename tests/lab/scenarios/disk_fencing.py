@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Fencing through the shared disks: by SCSI reservations, which leave the node running, and by sbd."""
+import itertools
+import time
 from typing import Callable
 
 from lablib.cluster import Lab
@@ -12,12 +14,13 @@ from lablib.legs import LEGS, lasting_state, start_daemon, start_daemons_anew, w
 from lablib.node import Node
 from lablib.scenario import scenario
 
-NEEDS = {"nodes": 3, "tags": ("san", "disk-fencing"), "timeout": 400, "rounds": Rounds(default=0, full=10, anew=True),
+NEEDS = {"nodes": 3, "tags": ("san", "disk-fencing"), "timeout": 200, "rounds": Rounds(default=0, full=10, timeout_s=200),
          "disks": {"leg0": "32M", "leg1": "32M", "pill": "4M"}, "modules": ("dm_zero", "overlay"),
          "san": San(arrays=(("leg0", "pill"), ("leg1",)), multipath=False)}
 FENCING = "--fencing on"
 EXIT_FENCED = 3
 CONTESTED_MB = 8        # where the victim has a write waiting, and the others write later
+UNMARKED_MB = 20        # no node has written near it lately
 WATCHDOG_S = 10
 WOULD_HAVE_LANDED_S = 5
 # sbd logs nowhere else.
@@ -27,44 +30,58 @@ log.bind("/dev/log")
 while True: print(log.recv(4096), flush=True)"""
 
 
-def create(lab: Lab) -> LabelledMirror:
-    start_daemons_anew(lab, lasting_state, FENCING)
-    mirror = LabelledMirror(lab, legs=[lab[1].device(leg) for leg in LEGS])
-    must(lab[1], "create", mirror.name, *mirror.legs)
-    mirror.uuid = mirror.status(lab[1])["uuid"]
-    mirror.wait_complete()
-    for node in lab.nodes:
-        mirror.write(node)
-    return mirror
+class Trial:
+    """A labelled mirror, one of whose nodes is partitioned and fenced again and again."""
 
+    def __init__(self, lab: Lab, victim: Node) -> None:
+        self.lab, self.victim = lab, victim
+        self.numbers = itertools.count()
+        self.written: dict[int, Stripe] = {}        # by their place
+        start_daemons_anew(lab, lasting_state, FENCING)
+        self.mirror = mirror = LabelledMirror(lab, legs=[lab[1].device(leg) for leg in LEGS])
+        must(lab[1], "create", mirror.name, *mirror.legs)
+        mirror.uuid = mirror.status(lab[1])["uuid"]
+        mirror.wait_complete()
+        for node in lab.nodes:
+            self.write(node)
 
-def cut_off_with_a_write(mirror: LabelledMirror, victim: Node) -> None:
-    mirror.lab.cut_off(victim)
-    Stripe(mirror.path, 100, CONTESTED_MB, 1).start_write(victim)
-    wait_until(lambda: victim.has_io_under_way(mirror.name), "its write waits")
+    def write(self, node: Node, at_mb: int | None = None) -> None:
+        """By default to the node's own megabyte."""
+        stripe = Stripe(self.mirror.path, next(self.numbers), at_mb or node.ident, 1)
+        stripe.write(node)
+        self.written[stripe.offset_mb] = stripe
 
+    def verify(self, node: Node) -> None:
+        for stripe in self.written.values():
+            stripe.verify(node)
 
-def confirm_and_overwrite(mirror: LabelledMirror, victim: Node) -> None:
-    first = mirror.lab[1]
-    assert first.clogctl("status", "--json")["node"]["unfenced"] == [victim.ident]
-    must(first, "fenced", str(victim.ident))
-    mirror.written.append(Stripe(mirror.path, 101, CONTESTED_MB, 1))
-    mirror.written[-1].write(first)
+    def cut_off_with_a_write(self) -> None:
+        victim = self.victim
+        self.lab.cut_off(victim)
+        cut = time.monotonic()
+        Stripe(self.mirror.path, next(self.numbers), CONTESTED_MB, 1).start_write(victim)
+        self.write(self.lab[1], UNMARKED_MB)
+        self.lab.note(f"another node's write waited for {time.monotonic() - cut:.0f} s")
+        wait_until(lambda: victim.has_io_under_way(self.mirror.name), "its write waits")
 
+    def confirm_and_overwrite(self) -> None:
+        first = self.lab[1]
+        assert first.clogctl("status", "--json")["node"]["unfenced"] == [self.victim.ident]
+        must(first, "fenced", str(self.victim.ident))
+        self.write(first, CONTESTED_MB)
 
-def reboot_and_verify(mirror: LabelledMirror, victim: Node, let_in: Callable[[], None] = lambda: None) -> None:
-    lab = mirror.lab
-    victim.power_off()
-    lab.heal()
-    lab.boot()
-    let_in()
-    start_daemon(victim, lasting_state, FENCING)
-    must(victim, "up", "--local", mirror.name)
-    wait_well(mirror)
-    mirror.write(victim)
-    lab.each(mirror.verify)
-    mirror.down()
-    mirror.assert_same_data(DATA_OFFSET)
+    def reboot_and_verify(self, let_in: Callable[[], None] = lambda: None) -> None:
+        lab, victim = self.lab, self.victim
+        victim.power_off()
+        lab.heal()
+        lab.boot()
+        let_in()
+        start_daemon(victim, lasting_state, FENCING)
+        must(victim, "up", "--local", self.mirror.name)
+        wait_well(self.mirror)
+        self.write(victim)
+        lab.each(self.verify)
+        self.mirror.assert_same_data(DATA_OFFSET)
 
 
 def fence_scsi(node: Node, action: str, target: Node) -> None:
@@ -73,52 +90,59 @@ def fence_scsi(node: Node, action: str, target: Node) -> None:
 
 
 @scenario(**NEEDS)
-def node_is_fenced_by_reservations(lab: Lab) -> None:
+def node_is_fenced_by_reservations(lab: Lab, rounds: int) -> None:
     """It runs on, is let in again without a reboot, and rejoins. Its waiting write never lands, and no leg is given up."""
-    victim = lab[3]
+    victim, others = lab[3], (lab[1], lab[2])
     for node in lab.nodes:
         fence_scsi(node, "on", node)
-    mirror = create(lab)
-    cut_off_with_a_write(mirror, victim)
-    fence_scsi(lab[1], "off", victim)
-    refused = victim.run(f"dd if=/dev/zero of={victim.device('leg0')} seek=1 bs=1M count=1 oflag=direct", check=False)
-    assert refused.status != 0, "the fenced node can write"
-    confirm_and_overwrite(mirror, victim)
-    # Only what the daemons have saved tells of the fencing after this.
-    for node in (lab[1], lab[2]):
-        node.kill_clogd()
-    for node in (lab[1], lab[2]):
-        start_daemon(node, lasting_state, FENCING)
-    mirror.write(lab[1])
-    fence_scsi(victim, "on", victim)
-    daemon, victim.clogd = victim.clogd, None
-    lab.heal()
-    assert daemon.wait(check=False).status == EXIT_FENCED
-    again = victim.run(f"{lab.binary('clogd')} --foreground", check=False)
-    assert again.status == EXIT_FENCED and "reboot it" in again.err, again
-    nap(WOULD_HAVE_LANDED_S)
-    mirror.write(lab[2])
-    mirror.verify(lab[1])
-    assert lab[1].clogctl_run("status").status == 0, "the others are misled"
-    reboot_and_verify(mirror, victim, lambda: fence_scsi(victim, "on", victim))
+    trial = Trial(lab, victim)
+    for number in range(rounds):
+        trial.cut_off_with_a_write()
+        fence_scsi(lab[1], "off", victim)
+        refused = victim.run(f"dd if=/dev/zero of={victim.device('leg0')} seek=1 bs=1M count=1 oflag=direct", check=False)
+        assert refused.status != 0, "the fenced node can write"
+        trial.confirm_and_overwrite()
+        if number % 2 == 0:
+            # Only what the daemons have saved tells of the fencing after this.
+            lab.each(lambda node: node.kill_clogd(), others)
+            lab.each(lambda node: start_daemon(node, lasting_state, FENCING), others)
+            trial.write(lab[1])
+        fence_scsi(victim, "on", victim)
+        daemon, victim.clogd = victim.clogd, None
+        lab.heal()
+        assert daemon.wait(check=False).status == EXIT_FENCED
+        again = victim.run(f"{lab.binary('clogd')} --foreground", check=False)
+        assert again.status == EXIT_FENCED and "reboot it" in again.err, again
+        nap(WOULD_HAVE_LANDED_S)
+        trial.write(lab[2])
+        trial.verify(lab[1])
+        assert lab[1].clogctl_run("status").status == 0, "the others are misled"
+        trial.reboot_and_verify(lambda: fence_scsi(victim, "on", victim))
+    trial.mirror.down()
+
+
+def start_sbd(node: Node, sbd: str) -> None:
+    node.start(f"exec python3 -c '{PRINT_SYSLOG}' >/dev/console")
+    node.run("until [ -e /dev/log ]; do sleep 0.1; done")
+    # With -P twice it does not ask Pacemaker, which does not run here, whether the node is healthy. The first
+    # watchdog is User-Mode Linux's own.
+    node.run(f"modprobe softdog && SBD_SYNC_RESOURCE_STARTUP=no {sbd} -n {node.name} -w /dev/watchdog1 "
+             "-p /run/sbd.pid -P -P -c -c watch >/dev/null")
 
 
 @scenario(**NEEDS)
-def node_is_fenced_by_sbd(lab: Lab) -> None:
+def node_is_fenced_by_sbd(lab: Lab, rounds: int) -> None:
     """A partitioned node reads the message in its slot on a shared disk, and switches itself off."""
     victim = lab[3]
     sbd = f"sbd -d {lab[1].device('pill')}"
     lab[1].run(f"{sbd} -1 {WATCHDOG_S} -4 {2 * WATCHDOG_S} create")
-    victim.start(f"exec python3 -c '{PRINT_SYSLOG}' >/dev/console")
-    victim.run("until [ -e /dev/log ]; do sleep 0.1; done")
-    # With -P twice it does not ask Pacemaker, which does not run here, whether the node is healthy. The first
-    # watchdog is User-Mode Linux's own.
-    victim.run(f"modprobe softdog && SBD_SYNC_RESOURCE_STARTUP=no {sbd} -n {victim.name} -w /dev/watchdog1 "
-               "-p /run/sbd.pid -P -P -c -c watch >/dev/null")
-    wait_until(lambda: victim.name in lab[1].run(f"{sbd} list").out, "it has a slot")
-    mirror = create(lab)
-    cut_off_with_a_write(mirror, victim)
-    lab[1].run(f"{sbd} message {victim.name} off")
-    assert not victim.is_up, "sbd has confirmed the fencing of a node that runs"
-    confirm_and_overwrite(mirror, victim)
-    reboot_and_verify(mirror, victim)
+    trial = Trial(lab, victim)
+    for _ in range(rounds):
+        start_sbd(victim, sbd)
+        wait_until(lambda: f"{victim.name}\tclear" in lab[1].run(f"{sbd} list").out, "its slot is empty")
+        trial.cut_off_with_a_write()
+        lab[1].run(f"{sbd} message {victim.name} off")
+        assert not victim.is_up, "sbd has confirmed the fencing of a node that runs"
+        trial.confirm_and_overwrite()
+        trial.reboot_and_verify()
+    trial.mirror.down()
