@@ -280,6 +280,20 @@ static void metrics_tell_of_each_disk(void **state)
 	free(text);
 }
 
+static void metrics_name_the_nodes_on_which_a_disk_hangs(void **state)
+{
+	char *text = print_metrics(SAMPLE_STATUS(
+		"{\"uuid\":\"disks\",\"name\":\"disks\",\"regions\":1,\"hanging\":["
+		"{\"disk\":\"leg\",\"leg\":2,\"nodes\":[1,3]},{\"disk\":\"log\",\"nodes\":[2]}]}"));
+
+	(void)state;
+	assert_says(text, "clogd_disk_hanging_info" DISKS ",disk=\"2\",node=\"1\"} 1\n"
+			  "clogd_disk_hanging_info" DISKS ",disk=\"2\",node=\"3\"} 1\n"
+			  "clogd_disk_hanging_info" DISKS ",disk=\"log\",node=\"2\"} 1\n");
+	(void)read_metrics(text);
+	free(text);
+}
+
 static void labels_are_escaped(void **state)
 {
 	char *text = print_metrics(
@@ -299,6 +313,7 @@ int main(void)
 		cmocka_unit_test(metrics_follow_the_rules_of_their_format),
 		cmocka_unit_test(metrics_have_the_values_of_the_status),
 		cmocka_unit_test(metrics_tell_of_each_disk),
+		cmocka_unit_test(metrics_name_the_nodes_on_which_a_disk_hangs),
 		cmocka_unit_test(labels_are_escaped),
 	};
 

@@ -526,6 +526,32 @@ static void print_disks(const struct status *status, FILE *out)
 	}
 }
 
+static void print_hanging_disk(const char *name, const struct log_status *log, size_t index,
+			       FILE *out)
+{
+	const struct id_list *nodes = &log->hanging[index].nodes;
+	char disk[24] = "log";
+
+	if (log->hanging[index].leg)
+		(void)snprintf(disk, sizeof(disk), "%" PRIu64, log->hanging[index].leg);
+	for (size_t i = 0; i < nodes->count; i++) {
+		begin_log_sample(name, "", log, out);
+		print_label("disk", disk, false, out);
+		fprintf(out, ",node=\"%" PRIu64 "\"} 1\n", nodes->ids[i]);
+	}
+}
+
+static void print_hangs(const struct status *status, FILE *out)
+{
+	static const struct family family = {"disk_hanging_info", "gauge", "",
+					     "A node on which I/O to a disk hangs; always 1."};
+
+	print_family(&family, out);
+	for (size_t i = 0; i < status->log_count; i++)
+		for (size_t j = 0; j < status->logs[i].hanging_count; j++)
+			print_hanging_disk(family.name, &status->logs[i], j, out);
+}
+
 /* --- logs: counters, which only logs of this node have --- */
 
 static const struct counter *find_counter(const struct log_status *log, const char *name)
@@ -596,6 +622,7 @@ void metrics_print(const struct status *status, FILE *out)
 	print_verified(status, out);
 	print_legs(status, out);
 	print_disks(status, out);
+	print_hangs(status, out);
 	print_counters(status, out);
 	fputs("# EOF\n", out);
 }

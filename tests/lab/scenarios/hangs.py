@@ -100,6 +100,8 @@ def san_array_is_given_up(lab: Lab) -> None:
     status, check = lab[2].clogctl_run("status"), lab[2].clogctl_run("check")
     assert status.status == 1 and check.status == 2, (status, check)
     assert all("leg 1 and the log device hang on nodes 1, 2" in " ".join(said.out.split()) for said in (status, check))
+    metrics = lab[2].clogctl("metrics")
+    assert all(f'disk="{disk}",node="{node}"}} 1' in metrics for disk in (1, "log") for node in (1, 2)), metrics
     assert leg_of(mirror, lab[1], 1)["state"] == "in use"
     await_more_writes(loads, SOME_WRITES)
     lab.note(f"noticed after {noticed_s:.0f} s, writes went on after {time.monotonic() - switched_off:.0f} s\n{status.out}")
