@@ -34,6 +34,7 @@
 	BUG(WRITE_DROPPED_LEG, "write-dropped-leg",                                                \
 	    "writes go only to a leg that is being dropped")                                       \
 	BUG(RETURN_FENCED, "return-fenced", "a node that was fenced from the disks goes on")       \
+	BUG(FOUND_FENCED, "found-fenced", "or gets quorum before other daemons can tell it")       \
 	BUG(IGNORE_FENCING, "ignore-fencing", "a lost node's regions do not wait for fencing")     \
 	BUG(MARK_UNQUORATE, "mark-unquorate", "a retained mark is answered without quorum")        \
 	BUG(UNSURE_IS_QUORATE, "unsure-is-quorate", "unsure quorum is taken for quorum")           \

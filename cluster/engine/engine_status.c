@@ -14,6 +14,7 @@
 #include "cluster/engine/marks/marks.h"
 #include "cluster/engine/node/comparisons.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/engine/peers/fenced.h"
 #include "cluster/engine/peers/split_brain.h"
 #include "cluster/engine/peers/unfenced.h"
 #include "cluster/engine/recovery/recovery.h"
@@ -95,6 +96,9 @@ static const char *frozen_reason(const struct engine *engine)
 		return "the other half may be quorate too; writes wait until it is fenced";
 	if (engine->quorum == QUORUM_UNSURE)
 		return "the membership has changed; writes wait until quorum is known";
+	if (fenced_awaits_daemons(engine))
+		return "this node may have been fenced while it had no quorum; writes wait until "
+		       "clogd runs on most nodes";
 	return "this node is joining the cluster; requests wait";
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cluster/engine/peers/fenced.h"
 
+#include "cluster/engine/node/livetable.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/peers.h"
 #include "common/planted.h"
@@ -11,6 +12,13 @@ static bool has_used_any_mirror(const struct engine *engine)
 	for (const struct locallog *log = engine->logs; log; log = log->next)
 		if (log->active && !instance_is_attaching(log->active))
 			return true;
+	/* An earlier daemon's table may not have met this one yet. */
+	for (size_t i = 0; i < replica_log_count(engine->replica); i++) {
+		const char *uuid = replica_log(engine->replica, i)->uuid;
+
+		if (node_own_part(engine, uuid) && livetable_luid(engine, uuid))
+			return true;
+	}
 	return peers_was_attached(engine);
 }
 
@@ -38,12 +46,6 @@ static void add(struct engine *engine, uint32_t node, uint64_t ring)
 		keep(engine);
 }
 
-static void drop(struct engine *engine, uint32_t node)
-{
-	if (fencings_drop(&engine->fencings, node))
-		keep(engine);
-}
-
 /* A confirmation that is ordered after the node has got the state was meant for the node before its reboot. */
 static void hear_confirmation(struct engine *engine, uint32_t node)
 {
@@ -53,22 +55,18 @@ static void hear_confirmation(struct engine *engine, uint32_t node)
 		add(engine, node, engine->quorum_ring);
 }
 
-/* The sender may have been away while that node was rebooted and joined. */
+/* The sender may have been away while this node was rebooted and joined. */
 static void hear_reminder(struct engine *engine, uint32_t node, uint64_t ring)
 {
-	if (node == engine->settings.node) {
-		if (ring > engine->serving_ring)
-			stop_if_stale(engine);
-	} else if (!replica_is_present(engine->replica, node)) {
+	if (node != engine->settings.node)
 		add(engine, node, ring);
-	}
+	else if (ring > engine->serving_ring)
+		stop_if_stale(engine);
 }
 
-void fenced_hear(struct engine *engine, uint32_t origin, const struct wire_op *op)
+void fenced_hear(struct engine *engine, const struct wire_op *op)
 {
-	if (op->kind == OP_PRESENT)
-		drop(engine, origin);
-	else if (op->kind == OP_FENCED && engine->settings.fencing)
+	if (op->kind == OP_FENCED && engine->settings.fencing)
 		hear_confirmation(engine, op->node);
 	else if (op->kind == OP_WAS_FENCED && engine->settings.fencing)
 		hear_reminder(engine, op->node, op->ring);
@@ -76,20 +74,44 @@ void fenced_hear(struct engine *engine, uint32_t origin, const struct wire_op *o
 
 void fenced_tell(struct engine *engine)
 {
-	for (uint32_t i = engine->fencings.count; i-- > 0;) {
-		const struct fencing fencing = engine->fencings.entries[i];
+	for (uint32_t i = 0; i < engine->fencings.count; i++) {
+		const struct fencing *fencing = &engine->fencings.entries[i];
 		struct wire_op op = {
-			.kind = OP_WAS_FENCED, .node = fencing.node, .ring = fencing.ring};
+			.kind = OP_WAS_FENCED, .node = fencing->node, .ring = fencing->ring};
 
-		if (replica_is_present(engine->replica, fencing.node))
-			drop(engine, fencing.node);
-		else
-			node_send(engine, NULL, &op);
+		node_send(engine, NULL, &op);
 	}
+}
+
+/* A majority has a node in common with any that has fenced this one. Nodes that never ran clogd are not waited for. */
+bool fenced_awaits_daemons(const struct engine *engine)
+{
+	uint32_t heard = 0;
+	bool any_unheard = false;
+
+	if (!engine->settings.fencing || !replica_is_unproven(engine->replica) ||
+	    !engine->serving_ring || engine->serving_ring == engine->quorum_ring ||
+	    !has_used_any_mirror(engine) || PLANTED(FOUND_FENCED))
+		return false;
+	for (size_t i = 0; i < engine->cluster_node_count; i++) {
+		uint32_t node = engine->cluster_nodes[i];
+
+		if (replica_is_present(engine->replica, node) ||
+		    membership_vouches(engine->membership, node))
+			heard++;
+		else if (nodelist_has(&engine->met, node))
+			any_unheard = true;
+	}
+	return any_unheard &&
+	       (2 * heard <= engine->met.count || 2 * heard <= engine->settings.configured_nodes);
 }
 
 void fenced_note_serving(struct engine *engine)
 {
+	for (uint32_t i = engine->fencings.count; i-- > 0;)
+		if (replica_is_present(engine->replica, engine->fencings.entries[i].node) &&
+		    fencings_drop(&engine->fencings, engine->fencings.entries[i].node))
+			keep(engine);
 	if (!engine->settings.fencing || engine->serving_ring == engine->quorum_ring)
 		return;
 	engine->serving_ring = engine->quorum_ring;

@@ -10,15 +10,20 @@
 #ifndef CLOGD_CLUSTER_FENCED_H
 #define CLOGD_CLUSTER_FENCED_H
 
-#include <stdint.h>
+#include <stdbool.h>
 
 struct engine;
 struct wire_op;
 
 /* For each operation that concerns no single log, before the state applies it. */
-void fenced_hear(struct engine *engine, uint32_t origin, const struct wire_op *op);
+void fenced_hear(struct engine *engine, const struct wire_op *op);
 /* Another daemon is about to get the state, or this one has got it. */
 void fenced_tell(struct engine *engine);
+/*
+ * This node has got quorum back with nodes whose daemons it has not heard yet. They may know that it was fenced, so the state
+ * that it has founded must stay unproven.
+ */
+bool fenced_awaits_daemons(const struct engine *engine);
 /* This node has quorum and the state. To be called now and then while it has mirrors. */
 void fenced_note_serving(struct engine *engine);
 

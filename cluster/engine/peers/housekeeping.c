@@ -127,7 +127,7 @@ static void prove_state(struct engine *engine)
 	struct wire_op op = {.kind = OP_FOUNDED};
 
 	if (engine->quorum != QUORUM_YES || !membership_is_server(engine->membership) ||
-	    !replica_is_unproven(engine->replica))
+	    !replica_is_unproven(engine->replica) || fenced_awaits_daemons(engine))
 		return;
 	op.regions = memory_new(VIEW_NODES_MAX, sizeof(uint32_t));
 	op.region_count = peers_strangers(engine, op.regions);

@@ -324,7 +324,7 @@ static void tell_copier_is_partitioned(struct world *world)
 /* --- a node that is fenced from the disks, and runs on --- */
 
 /* Node 3 has a write that waits for its mark. The others fence it, and write the same region. */
-static void let_fenced_node_in(struct world *world, void (*meanwhile)(struct world *world))
+static void stop_fenced_node(struct world *world, void (*meanwhile)(struct world *world))
 {
 	struct node *node = world->nodes[3];
 	struct story_io *old;
@@ -344,10 +344,20 @@ static void let_fenced_node_in(struct world *world, void (*meanwhile)(struct wor
 	story_run_ms(world, 30000);
 	story_expect(world, !old->is_over, "its write never lands");
 	story_expect(world, !node->daemon && node->must_reboot, "its daemon has ended");
-	story_write(world, 2, REGION(5) + 2);
+}
+
+static void reboot_fenced_node(struct world *world)
+{
 	story_reboot(world, 3);
 	story_expect_writes(world);
 	run_converge(world);
+}
+
+static void let_fenced_node_in(struct world *world, void (*meanwhile)(struct world *world))
+{
+	stop_fenced_node(world, meanwhile);
+	story_write(world, 2, REGION(5) + 2);
+	reboot_fenced_node(world);
 }
 
 static void tell_fenced_node_returns(struct world *world)
@@ -393,6 +403,40 @@ static void reboot_the_others(struct world *world)
 static void tell_fenced_node_outlives_the_others(struct world *world)
 {
 	let_fenced_node_in(world, reboot_the_others);
+}
+
+/* Node 3 has quorum some seconds before the other daemons start. They get its state, and so its marks, until it is rebooted. */
+static void reboot_into_quorum(struct world *world)
+{
+	node_power_off(world->nodes[1]);
+	node_power_off(world->nodes[2]);
+	story_run_ms(world, 5000);
+	bus_heal(&world->bus);
+	for (uint32_t id = 1; id <= 2; id++) {
+		node_power_on(world->nodes[id]);
+		node_kill_daemon(world->nodes[id]);
+	}
+	story_run_ms(world, 10000);
+	node_start_daemon(world->nodes[1]);
+	node_start_daemon(world->nodes[2]);
+}
+
+static void tell_fenced_node_is_first_back(struct world *world)
+{
+	stop_fenced_node(world, reboot_into_quorum);
+	reboot_fenced_node(world);
+}
+
+static void restart_and_reboot_into_quorum(struct world *world)
+{
+	restart_fenced_daemon(world);
+	reboot_into_quorum(world);
+}
+
+static void tell_fenced_daemon_is_first_back(struct world *world)
+{
+	stop_fenced_node(world, restart_and_reboot_into_quorum);
+	reboot_fenced_node(world);
 }
 
 /* Node 1 has no daemon while node 3 comes back from its fencing. Its next one is the first of all, and reminds node 3. */
@@ -529,6 +573,8 @@ const struct story fencing_stories[] = {
 	STORY(fenced_node_meets_new_daemon,
 	      "nor if it meets a daemon that did not see the fencing"),
 	STORY(fenced_node_outlives_the_others, "nor if all other nodes were rebooted"),
+	STORY(fenced_node_is_first_back, "nor if it has quorum before their daemons run"),
+	STORY(fenced_daemon_is_first_back, "also with a new daemon of its own"),
 	STORY(fenced_node_meets_old_state, "but a node that was rebooted has none"),
 	STORY(fenced_node_was_rebooted_unseen, "also if a daemon has missed the reboot"),
 	{"node_was_never_seen", "a daemon waits for a node that may have run before it started", 2,
