@@ -10,7 +10,7 @@ from lablib.host.channel import Handle
 from lablib.host.patience import limit
 from lablib.host.san import Array, San
 from lablib.labelled import DATA_OFFSET, image_of, must
-from lablib.legs import LEGS, SOON, lasting_state
+from lablib.legs import LEGS, lasting_state
 from lablib.node import Node
 from lablib.programs import gfs2, pacemaker
 from lablib.programs.pacemaker import Fencing
@@ -23,11 +23,12 @@ SITES = {"nodes": 2, "disks": {"leg0": "256M", "leg1": "256M"}, "memory": gfs2.M
          "modules": (*gfs2.MODULES, *pacemaker.MODULES, "dm_zero"), "timeout": 500,
          "san": San(arrays=(("leg0",), ("leg1",)), no_path_retry="queue", quorum_device=True),
          "rounds": Rounds(default=0, full=10, timeout_s=400)}
-OPTIONS = f"{SOON} --slots off"     # as docs/two-sites.md advises
+# As docs/two-sites.md advises. The default of return-after also lets GFS2 mount before a resync begins: see "Mounting GFS2 fails"
+# in docs/troubleshooting.md.
+OPTIONS = "--slots off"
 CLUSTER_S = 180
 MONITOR_S = 20
 FILES = 5       # of each node, between two events
-PATIENT_ROUNDS = 2      # clogd waits twice as long for a leg after each failure: later, the administrator takes it back
 POLL_S = 0.1
 SLOW_POLL_S = 2     # each command takes a node's processor from Pacemaker
 
@@ -201,7 +202,8 @@ def site_is_lost(lab: Lab, rounds: int, lost: int, blackout: bool = False) -> No
                 del sites.writers[survivor]
                 for machine in (survivor, sites.array_of(survivor), lab.quorum_device):
                     machine.power_off()
-            sites.bring_back(sites.other(survivor), by_command=number >= PATIENT_ROUNDS)
+            # clogd waits twice as long for a leg after each failure.
+            sites.bring_back(sites.other(survivor), by_command=number > 0)
             assert fencing.asked == [sites.other(survivor).name], fencing.asked
             fencing.asked.clear()
             sites.check(survivor, copied)
