@@ -311,8 +311,9 @@ static void take_leg_back(struct mirror_record *ours, const struct merge_input *
 
 static void resume_return(struct mirror_record *ours, const struct merge_input *theirs)
 {
-	(void)theirs;
 	ours->entry.returning = true;
+	if (knows_missed(ours, theirs))
+		add_missed(ours, theirs);
 }
 
 static void trust_first_leg(struct mirror_record *ours, const struct merge_input *theirs)

@@ -130,6 +130,8 @@ void legs_set_needs_epoch(struct legs_watch *watch, bool needs_epoch);
 /* --- legs_return.c --- */
 /* Takes the next step towards the resync of a returned leg, if this node is the server. */
 void legs_queue_resync(struct engine *engine, struct legs_watch *watch);
+/* This daemon has just joined, and may be the server at once. It must not copy everything for want of news. */
+void legs_await_missed(const struct engine *engine, struct legs_watch *watch);
 /* The OP_FOUND with the missed regions was ordered. */
 void legs_hear_found(struct engine *engine, struct legs_watch *watch);
 void legs_hear_resync_queued(struct engine *engine, struct legs_watch *watch, uint64_t epoch);

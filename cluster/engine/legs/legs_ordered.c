@@ -82,7 +82,7 @@ static void tell_missed(struct engine *engine, const struct legs_watch *watch,
 	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 
 	if (!message->missed && record && record->missed_from > 0 &&
-	    record->entry.epoch == message->entry.epoch && legs_any_missing(record))
+	    record->entry.epoch == message->entry.epoch && legs_counts_missed(record))
 		legs_tell(engine, record, true);
 }
 
@@ -95,9 +95,17 @@ static uint32_t first_attached(const struct regionlog *state)
 	return state->nodes[i].node;
 }
 
+static bool is_returning(const struct engine *engine, const struct legs_watch *watch)
+{
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
+
+	return record && record->entry.returning;
+}
+
 static void hear_known(struct engine *engine, struct legs_watch *watch, uint32_t node,
 		       const struct legs_message *message)
 {
+	bool was_returning = is_returning(engine, watch);
 	uint16_t before = legs_in_use(engine, watch);
 	struct merge_input theirs = {
 		.source = MERGE_FROM_PEER,
@@ -125,6 +133,9 @@ static void hear_known(struct engine *engine, struct legs_watch *watch, uint32_t
 	}
 	if (result.doubts_log)
 		legs_apply(engine, watch->uuid, &(struct record_op){.kind = RECORD_DISTRUST_LOG});
+	/* A daemon that has missed the end of a leg's return begins it again, and does not know how little is left. */
+	if (node == engine->settings.node || (!was_returning && is_returning(engine, watch)))
+		tell_missed(engine, watch, message);
 }
 
 static void hear_next_epoch(struct engine *engine, struct legs_watch *watch,
@@ -158,8 +169,6 @@ void legs_heard(struct engine *engine, uint32_t node, const struct wire_op *op)
 		break;
 	case LEGS_MESSAGE_KNOWN:
 		hear_known(engine, watch, node, &message);
-		if (node == engine->settings.node)
-			tell_missed(engine, watch, &message);
 		break;
 	case LEGS_MESSAGE_OFFLINE:
 		legs_hear_offline(engine, watch, message.place, message.offline);
@@ -336,7 +345,9 @@ void legs_tell_others(struct engine *engine)
 {
 	struct legs_watch *watch;
 
-	for (size_t i = 0; (watch = legs_watch_at(engine, i)); i++)
+	for (size_t i = 0; (watch = legs_watch_at(engine, i)); i++) {
 		legs_look_at(engine, watch, engine->now_ms);
+		legs_await_missed(engine, watch);
+	}
 	legs_tell_all(engine);
 }

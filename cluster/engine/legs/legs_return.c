@@ -10,6 +10,17 @@
 #include "cluster/state/wire_legs.h"
 #include "common/planted.h"
 
+/* For the other daemons to send the missed regions. One that does not know them sends nothing. */
+#define MISSED_NEWS_MS 2000
+
+void legs_await_missed(const struct engine *engine, struct legs_watch *watch)
+{
+	size_t members;
+
+	(void)membership_members(engine->membership, &members);
+	watch->returned.news_until_ms = members > 1 ? engine->now_ms + MISSED_NEWS_MS : 0;
+}
+
 static void send_found(struct engine *engine, const struct regionlog *state,
 		       const struct mirror_record *record)
 {
@@ -38,6 +49,12 @@ void legs_queue_resync(struct engine *engine, struct legs_watch *watch)
 	was_found = watch->returned.position && watch->returned.generation == state->generation;
 	if (was_found && !watch->returned.is_on_log && !legs_is_in_sync(state))
 		return;
+	if (!was_found && record->missed_from == 0 &&
+	    engine->now_ms < watch->returned.news_until_ms) {
+		if (watch->returned.news_until_ms < watch->decide_ms)
+			watch->decide_ms = watch->returned.news_until_ms;
+		return;
+	}
 	legs_proposal_sent(engine, watch);
 	if (!was_found) {
 		send_found(engine, state, record);

@@ -6,6 +6,7 @@
 #include "tests/sim/labels/disks.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
+#include "tests/sim/node/store.h"
 #include "tests/sim/runs/faults.h"
 #include "tests/sim/runs/run.h"
 #include "tests/sim/runs/story.h"
@@ -55,6 +56,43 @@ static void expect_no_start(struct world *world)
 }
 
 /* --- legs that fail --- */
+
+static bool uses_returning_leg(const struct node *node)
+{
+	const struct legs_entry entry = store_heard_entry(node, 0);
+
+	return entry.returning && legs_entry_was_used(&entry);
+}
+
+/*
+ * As when a site returns. The lowest node becomes the server, and so has to order the resync. It joins at each moment while the
+ * others take the leg back.
+ */
+static void tell_server_joins_as_leg_returns(struct world *world)
+{
+	story_start_fenced(world);
+	story_expect_writes(world);
+	admin_remove(world->nodes[1], 0, false);
+	STORY_AWAIT(world, !story_device(world, 1));
+	story_run_ms(world, 1000);
+	for (uint64_t delay_ms = 0; delay_ms < 50 && !world->failed; delay_ms += 2) {
+		uint64_t copies = count_copies(world);
+
+		node_kill_daemon(world->nodes[1]);
+		story_run_ms(world, 1000);
+		story_set_leg_offline(world, 2, 1, true);
+		story_run_ms(world, 1000);
+		story_write(world, 2, REGION(3));
+		story_set_leg_offline(world, 2, 1, false);
+		STORY_AWAIT(world, uses_returning_leg(world->nodes[2]));
+		story_run_ms(world, delay_ms);
+		node_start_daemon(world->nodes[1]);
+		story_run_ms(world, 10000);
+		story_expect(world, count_copies(world) - copies < REGIONS / 2,
+			     "only what the leg has missed is copied");
+	}
+	run_converge(world);
+}
 
 static void tell_log_leaves_failed_leg(struct world *world)
 {
@@ -682,6 +720,7 @@ static void labelled_with_quorum_device(struct settings *settings)
 
 const struct story label_stories[] = {
 	STORY(log_leaves_failed_leg, "the log moves to the other leg, and keeps what is missed"),
+	STORY(server_joins_as_leg_returns, "a new server learns what the leg has missed"),
 	STORY(slot_is_lost_with_its_leg, "a slot is never read from another log device"),
 	STORY(reads_pass_daemon, "reads need no daemon, and go to the next leg after an error"),
 	STORY(reads_spare_syncing_leg, "they never go to a leg that lacks data"),
