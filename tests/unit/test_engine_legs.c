@@ -2305,13 +2305,17 @@ static void a_log_in_memory_gets_another_device(void **state)
 static void writes_that_are_held_after_a_restart_get_another_table(void **state)
 {
 	(void)state;
-	for (unsigned int i = 0; i < 2 * ARRAY_SIZE(types); i++) {
-		bool offline = i % 2;
+	for (unsigned int i = 0; i < 3 * ARRAY_SIZE(types); i++) {
+		bool is_held = i % 3 > 0;
+		bool is_on_one_leg = i % 3 == 2;
 
-		start(types[i / 2]);
+		start(types[i / 3]);
 		harness_kill(lab.harness, 3);
 		settle();
 		start_daemon(3);
+		if (is_on_one_leg)
+			engine_recall_one_leg(harness_node(lab.harness, 3)->engine, HARNESS_UUID,
+					      lab.machines[3].luid, (const uint32_t[]){MISSED}, 1);
 		reconnect(3);
 		write_region(3, MISSED);
 		harness_suspend(lab.harness, 3, lab.machines[3].luid);
@@ -2319,10 +2323,13 @@ static void writes_that_are_held_after_a_restart_get_another_table(void **state)
 		engine_device_cycled(harness_node(lab.harness, 3)->engine, lab.harness->now_ms,
 				     HARNESS_UUID, 0);
 		harness_mark_flush(lab.harness, 3, lab.machines[3].luid, MISSED);
-		if (!offline)
+		if (!is_held)
 			harness_clear(lab.harness, 3, lab.machines[3].luid, MISSED);
 		wait_ms(8000);
-		assert_int_equal(harness_node(lab.harness, 3)->renewals, offline);
+		assert_int_equal(harness_node(lab.harness, 3)->renewals, is_held);
+		assert_int_equal(strstr(harness_node(lab.harness, 3)->reports,
+					"may be holding writes") != NULL,
+				 is_held);
 		finish();
 	}
 }

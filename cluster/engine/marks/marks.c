@@ -148,7 +148,8 @@ static struct regionset *collect_uncleared(const struct locallog *log,
 	struct regionset *uncleared = regionset_new();
 
 	marks_collect_held(log, uncleared);
-	regionset_remove_all(uncleared, known);
+	if (known)
+		regionset_remove_all(uncleared, known);
 	return uncleared;
 }
 

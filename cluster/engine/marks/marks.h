@@ -54,7 +54,7 @@ void marks_miss_unflushed(struct locallog *log);
 bool marks_any_missed(const struct engine *engine, const struct locallog *log, uint64_t since_ms);
 /*
  * The table is suspended, and its kernel has not said of these regions that their writes have ended: it may have written
- * them to one leg (silentfailure.h). Those in `known` are said to be there already.
+ * them to one leg (silentfailure.h). Those in `known` are said to be there already; the first function takes NULL for none.
  */
 bool marks_any_uncleared(const struct locallog *log, const struct regionset *known);
 /* The same, declared when marks_declare_missed() is called, and added to `known`. */

@@ -73,9 +73,13 @@ void silentfailure_resumed(const struct engine *engine, const struct locallog *l
 static void follow_silence(struct engine *engine, const struct locallog *log,
 			   struct instance *instance)
 {
+	/* The kernel never clears a region that it writes to one leg, but a write that it holds there looks the same. */
+	const struct regionset *known =
+		may_hold_writes(engine, log, instance) ? NULL : instance->one_leg;
+
 	/* A write that waits for its mark has not begun. */
 	if (!instance->count.is_unproven || log->pending || node_is_frozen(engine) ||
-	    !marks_any_uncleared(log, instance->one_leg))
+	    !marks_any_uncleared(log, known))
 		instance->count.silent_since_ms = 0;
 	else if (instance->count.silent_since_ms == 0)
 		instance->count.silent_since_ms = engine->now_ms;
