@@ -55,12 +55,12 @@ static void hear_confirmation(struct engine *engine, uint32_t node)
 		add(engine, node, engine->quorum_ring);
 }
 
-/* The sender may have been away while this node was rebooted and joined. */
+/* The sender may have been away while this node was rebooted. Until a node has served its kernel, no write there is old. */
 static void hear_reminder(struct engine *engine, uint32_t node, uint64_t ring)
 {
 	if (node != engine->settings.node)
 		add(engine, node, ring);
-	else if (ring > engine->serving_ring)
+	else if (engine->serving_ring && ring > engine->serving_ring)
 		stop_if_stale(engine);
 }
 
