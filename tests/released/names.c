@@ -142,6 +142,7 @@ static void print_judgements(void)
 	print_judgement("legs differ", SAMPLE_STATUS(SAMPLE_DIFFERS));
 	print_judgement("a leg is out", SAMPLE_STATUS(SAMPLE_DEGRADED));
 	print_judgement("being copied", SAMPLE_STATUS(SAMPLE_COPYING));
+	print_judgement("a disk hangs", SAMPLE_STATUS(SAMPLE_HANGING));
 	print_judgement("frozen", SAMPLE_STATUS(SAMPLE_FROZEN));
 	print_judgement("waits for fencing", SAMPLE_STATUS(SAMPLE_LOST));
 	print_judgement("not in use here", SAMPLE_STATUS(SAMPLE_NAMELESS));

@@ -54,6 +54,9 @@
 	"\"failing_on\":[1,2]},\"instances\":[{\"luid\":1,\"state\":\"active\"}],"                \
 	"\"writes_wait\":true,\"degraded\":true,\"missed\":24,\"legs\":[{\"state\":\"in use\","   \
 	"\"failing_on\":[1,2,3]},{\"state\":\"not in use\",\"failing_on\":[2]}]}"
+#define SAMPLE_HANGING                                                       \
+	"{\"uuid\":\"disks\",\"name\":\"disks\",\"regions\":1,\"hanging\":[" \
+	"{\"disk\":\"leg\",\"leg\":2,\"nodes\":[1,3]},{\"disk\":\"log\",\"nodes\":[2]}]}"
 /* A disk in each state. */
 #define SAMPLE_DISKS                                                                               \
 	"{\"uuid\":\"disks\",\"name\":\"disks\",\"type\":\"clustered-core\",\"state\":\"active\"," \

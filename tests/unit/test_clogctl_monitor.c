@@ -282,9 +282,7 @@ static void metrics_tell_of_each_disk(void **state)
 
 static void metrics_name_the_nodes_on_which_a_disk_hangs(void **state)
 {
-	char *text = print_metrics(SAMPLE_STATUS(
-		"{\"uuid\":\"disks\",\"name\":\"disks\",\"regions\":1,\"hanging\":["
-		"{\"disk\":\"leg\",\"leg\":2,\"nodes\":[1,3]},{\"disk\":\"log\",\"nodes\":[2]}]}"));
+	char *text = print_metrics(SAMPLE_STATUS(SAMPLE_HANGING));
 
 	(void)state;
 	assert_says(text, "clogd_disk_hanging_info" DISKS ",disk=\"2\",node=\"1\"} 1\n"
