@@ -263,6 +263,20 @@ static void mirrors_of_lvm_are_only_reported(void **state)
 	assert_waits("set no_path_retry");
 }
 
+/* As after the loss of a site. A limit in multipath would be the wrong advice. */
+static void nothing_is_given_up_without_quorum(void **state)
+{
+	const char *reports = harness_node(lab.harness, 1)->reports;
+
+	(void)state;
+	set(1, HANG_DISK_HANGS);
+	harness_quorum_all(lab.harness, QUORUM_NO);
+	wait_s(3 * TIMEOUT_S);
+	assert_int_equal(lab.released, 0);
+	assert_non_null(strstr(reports, "waits for quorum or fencing"));
+	assert_null(strstr(reports, "no_path_retry"));
+}
+
 /* The change of legs would stop the other nodes too. */
 static void a_disk_whose_io_cannot_be_ended_is_dropped_only_while_idle(void **state)
 {
@@ -350,6 +364,7 @@ int main(void)
 		TEST(another_mirrors_last_leg_keeps_the_device_queueing),
 		TEST(an_open_volume_keeps_the_device_queueing),
 		TEST(mirrors_of_lvm_are_only_reported),
+		TEST(nothing_is_given_up_without_quorum),
 		TEST(a_disk_whose_io_cannot_be_ended_is_dropped_only_while_idle),
 		TEST(a_leg_that_is_taken_out_is_given_up_at_once),
 		cmocka_unit_test_teardown(nothing_is_given_up_if_the_timeout_is_off, end),

@@ -53,7 +53,12 @@ void hang_text_disks(char *text, size_t size, uint16_t places, const uint32_t *n
 		text_append(text, size, "%s %u", i ? "," : "", nodes[i]);
 }
 
-void hang_text_cause(char *text, size_t size, enum hang_cause cause)
+void hang_text_cause(char *text, size_t size, enum hang_cause cause, bool is_frozen)
 {
-	text_append(text, size, "%s", causes[cause]);
+	if (cause == HANG_NOT_HANDLED && is_frozen)
+		text_append(text, size,
+			    "multipath has no path, and clogd gives up no disk while it waits for "
+			    "quorum or fencing");
+	else
+		text_append(text, size, "%s", causes[cause]);
 }

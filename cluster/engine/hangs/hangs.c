@@ -145,7 +145,7 @@ static void log_report(struct engine *engine, const struct hang *hang, const str
 	}
 	hang_text_disks(text, sizeof(text), report->places, &report->node, 1);
 	text_append(text, sizeof(text), ": ");
-	hang_text_cause(text, sizeof(text), report->cause);
+	hang_text_cause(text, sizeof(text), report->cause, node_is_frozen(engine));
 	node_report(engine, REPORT_WARNING, "%s: %s", node_log_name(hang->uuid), text);
 }
 
@@ -394,6 +394,6 @@ bool hangs_describe(const struct engine *engine, const char *uuid, char *text, s
 	if (!text[0])
 		return false;
 	text_append(text, size, ": ");
-	hang_text_cause(text, size, cause);
+	hang_text_cause(text, size, cause, node_is_frozen(engine));
 	return true;
 }
