@@ -407,11 +407,34 @@ static void what_a_dead_daemon_kept_of_no_log_is_left_out(void **state)
 	harness_end(harness);
 }
 
+/* Told of that failure, the kernel reports no write that misses a leg. It clears such a region when it is suspended. */
+static void marks_that_a_daemon_leaves_under_a_failed_log_device_are_resynced(void **state)
+{
+	struct harness *harness = harness_new_active(2, LUID, DISK);
+
+	(void)state;
+	harness_mark_flush(harness, 2, LUID, 7);
+	harness_device(harness, HARNESS_DEVICE)->fails = true;
+	assert_int_equal(harness_ask_region(harness, 2, ULOG_FLUSH, LUID, 8)->error, -EIO);
+	harness_kill(harness, 2);
+	harness_run(harness);
+	harness_start(harness, 2);
+	harness_run(harness);
+	harness_send_ctr(harness, 2, LUID, DISK, true);
+	harness_run(harness);
+	harness_resume(harness, 2, LUID);
+	assert_int_equal(harness_ask_region(harness, 2, ULOG_CLEAR_REGION, LUID, 7)->error, 0);
+	harness_suspend(harness, 2, LUID);
+	assert_false(harness_in_sync(harness, 1, LUID, 7));
+	harness_end(harness);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_regions_of_a_dead_node_are_copied_by_those_that_live),
 		cmocka_unit_test(with_fencing_a_dead_nodes_regions_wait_until_it_is_fenced),
+		cmocka_unit_test(marks_that_a_daemon_leaves_under_a_failed_log_device_are_resynced),
 		cmocka_unit_test(
 			a_node_without_mirrors_says_that_it_is_present_after_a_late_fencing),
 		cmocka_unit_test(
