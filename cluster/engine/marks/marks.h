@@ -54,10 +54,10 @@ void marks_miss_unflushed(struct locallog *log);
 bool marks_any_missed(const struct engine *engine, const struct locallog *log, uint64_t since_ms);
 /*
  * The table is suspended, and its kernel has not said of these regions that their writes have ended: it may have written
- * them to one leg (silentfailure.h). Those in `known` are said to be there already; the first function takes NULL for none.
+ * them to one leg (silentfailure.h). Those in `known`, which may be NULL, are said to be there already.
  */
 bool marks_any_uncleared(const struct locallog *log, const struct regionset *known);
-/* The same, declared when marks_declare_missed() is called, and added to `known`. */
+/* The same, declared when marks_declare_missed() is called, and added to `known`, which is needed here. */
 bool marks_miss_uncleared(struct locallog *log, struct regionset *known);
 void marks_declare_missed(struct engine *engine, struct locallog *log);
 
