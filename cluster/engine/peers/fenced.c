@@ -55,12 +55,18 @@ static void hear_confirmation(struct engine *engine, uint32_t node)
 		add(engine, node, engine->quorum_ring);
 }
 
-/* The sender may have been away while this node was rebooted. Until a node has served its kernel, no write there is old. */
+/*
+ * The sender may have been away while this node was rebooted. Until a node has served its kernel, no write there is old. If
+ * it has a proven state it has gone on in a later quorum, whose ring may have a lower number if the two had no common node.
+ */
 static void hear_reminder(struct engine *engine, uint32_t node, uint64_t ring)
 {
+	bool has_gone_on =
+		membership_is_live(engine->membership) && !replica_is_unproven(engine->replica);
+
 	if (node != engine->settings.node)
 		add(engine, node, ring);
-	else if (engine->serving_ring && ring > engine->serving_ring)
+	else if (!has_gone_on && engine->serving_ring && ring > engine->serving_ring)
 		stop_if_stale(engine);
 }
 

@@ -464,6 +464,26 @@ static void tell_fenced_node_was_rebooted_unseen(struct world *world)
 	run_converge(world);
 }
 
+/* Each of two nodes goes on alone after it has fenced the other. Node 2 has had more rings by then. */
+static void tell_fenced_node_has_gone_on(struct world *world)
+{
+	story_start(world);
+	world->bus.nodes[2].ring_number += 10;
+	node_power_off(world->nodes[1]);
+	story_run_ms(world, 10000);
+	daemon_push_fenced(world->nodes[2]->daemon, 1);
+	story_expect_write(world, 2);
+	node_power_off(world->nodes[2]);
+	node_power_on(world->nodes[1]);
+	story_run_ms(world, 10000);
+	daemon_push_fenced(world->nodes[1]->daemon, 2);
+	story_expect_write(world, 1);
+	node_power_on(world->nodes[2]);
+	story_run_ms(world, 10000);
+	story_expect(world, !world->nodes[1]->must_reboot, "it need not reboot again");
+	run_converge(world);
+}
+
 /* Node 3 is fenced and boots. Its daemon has kept what a partitioned node may tell it: that it is still attached. */
 static void tell_fenced_node_meets_old_state(struct world *world)
 {
@@ -538,6 +558,12 @@ static void with_labels(struct settings *settings)
 	settings->has_labels = true;
 }
 
+static void with_quorum_device(struct settings *settings)
+{
+	with_prompt_fencing(settings);
+	settings->quorum_device = true;
+}
+
 static void with_two_node(struct settings *settings)
 {
 	with_prompt_fencing(settings);
@@ -577,6 +603,8 @@ const struct story fencing_stories[] = {
 	STORY(fenced_daemon_is_first_back, "also with a new daemon of its own"),
 	STORY(fenced_node_meets_old_state, "but a node that was rebooted has none"),
 	STORY(fenced_node_was_rebooted_unseen, "also if a daemon has missed the reboot"),
+	{"fenced_node_has_gone_on", "a node that serves is not stopped by an old reminder", 2,
+	 LOG_TYPE_DISK, tell_fenced_node_has_gone_on, with_quorum_device},
 	{"node_was_never_seen", "a daemon waits for a node that may have run before it started", 2,
 	 LOG_TYPE_CORE, tell_node_was_never_seen, with_two_node},
 	{"fencing_outlives_daemon", "but not again for one that was fenced and has stayed away", 2,
