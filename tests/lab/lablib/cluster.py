@@ -69,10 +69,12 @@ class Lab:
             self.each(Node.start_initiator, off)
             self.each(lambda node: node.log_in(*self.arrays), off)
         if self.with_corosync:
-            for node in self.nodes:
-                if not node.corosync_is_up():
-                    node.start_corosync()
+            starting = [node for node in self.nodes if not node.corosync_is_up()]
+            for node in starting:
+                node.start_corosync()
             self.wait_quorate()
+            if self.quorum_device:
+                self.each(Node.start_qdevice, starting)
         return self
 
     def power_off(self) -> None:

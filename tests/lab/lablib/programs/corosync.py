@@ -17,9 +17,6 @@ FREE_SHARED_MEMORY = """for each in /dev/shm/qb-*; do
 	pid=${pid#corosync-}
 	kill -0 "${pid%%-*}" 2>/dev/null || rm -rf "$each"
 done"""
-# It ends with Corosync.
-START_QDEVICE = """until corosync-cmapctl -g totem.version >/dev/null 2>&1; do sleep 0.2; done
-mkdir -p /run/corosync-qdevice && corosync-qdevice"""
 MEMBERS = re.compile(r"\[QUORUM\] Members\[\d+\]:((?: \d+)*)")
 PRIMARY = re.compile(r"\[QUORUM\] This node is within the (non-)?primary component")
 
@@ -69,8 +66,11 @@ class Corosync:
         self.corosync_log_start = os.path.getsize(self.logs["corosync"])
         self.corosync = self.start(f"cat >/etc/corosync/corosync.conf <<'END'\n{conf}END\n{FREE_SHARED_MEMORY}\n"
                                    f"ulimit -s {STACK_KB}; exec corosync -f >{LOG_LINE} 2>&1")
-        if device:
-            self.run(START_QDEVICE)
+
+    def start_qdevice(self) -> None:
+        """Only when the node has joined the others. If it registers meanwhile, their Corosync 3.1.7 can fail an assertion
+        (sender_node != NULL, in votequorum.c). It ends with Corosync."""
+        self.run("mkdir -p /run/corosync-qdevice && corosync-qdevice")
 
     def corosync_is_up(self) -> bool:
         return self.is_up and self.corosync is not None and not self.corosync.done.is_set()
