@@ -20,7 +20,6 @@ NEEDS = {"nodes": 3, "tags": ("san", "disk-fencing"), "timeout": 200, "rounds": 
 FENCING = "--fencing on"
 EXIT_FENCED = 3
 CONTESTED_MB = 8        # where the victim has a write waiting, and the others write later
-UNMARKED_MB = 20        # no node has written near it lately
 WATCHDOG_S = 10
 WOULD_HAVE_LANDED_S = 5
 # sbd logs nowhere else.
@@ -57,10 +56,11 @@ class Trial:
 
     def cut_off_with_a_write(self) -> None:
         victim = self.victim
-        self.lab.cut_off(victim)
+        wait_until(lambda: self.mirror.status(self.lab[1])["dirty"] == 0, "the next writes need a mark")
         cut = time.monotonic()
+        self.lab.cut_off(victim)
         Stripe(self.mirror.path, next(self.numbers), CONTESTED_MB, 1).start_write(victim)
-        self.write(self.lab[1], UNMARKED_MB)
+        self.write(self.lab[1])
         self.lab.note(f"another node's write waited for {time.monotonic() - cut:.0f} s")
         wait_until(lambda: victim.has_io_under_way(self.mirror.name), "its write waits")
 
