@@ -45,7 +45,7 @@ static void port_save(void *context, struct bytes_buffer *buffer)
 	legs_tell_all(engine);
 	identity_tell_all(engine);
 	unfenced_tell(engine);
-	fenced_tell(engine);
+	fenced_tell_joiner(engine);
 }
 
 static void lose_track(struct engine *engine)

@@ -26,9 +26,7 @@ static bool may_have_missed_change(const struct engine *engine, const struct log
 		any_unheard = any_unheard ||
 			      (!replica_is_present(engine->replica, engine->cluster_nodes[i]) &&
 			       replica_is_unheard(engine->replica, engine->cluster_nodes[i]));
-	/* A fenced node no longer counts as met, but it may have been part of that quorum. */
-	return any_unheard && (2 * present <= engine->met.count ||
-			       2 * present <= engine->settings.configured_nodes);
+	return any_unheard && !node_is_majority(engine, present);
 }
 
 /*

@@ -23,6 +23,12 @@ bool node_sees(const struct engine *engine, uint32_t node)
 	return false;
 }
 
+/* A fenced node no longer counts as met, but it may have been part of that quorum. */
+bool node_is_majority(const struct engine *engine, uint32_t count)
+{
+	return 2 * count > engine->met.count && 2 * count > engine->settings.configured_nodes;
+}
+
 void node_report(struct engine *engine, enum report_level level, const char *format, ...)
 {
 	char text[512];

@@ -92,6 +92,8 @@ struct engine {
 bool node_is_frozen(const struct engine *engine);
 /* That node is one of the cluster's, as quorum tells. */
 bool node_sees(const struct engine *engine, uint32_t node);
+/* So many nodes have one in common with any earlier quorum. */
+bool node_is_majority(const struct engine *engine, uint32_t count);
 void node_report(struct engine *engine, enum report_level level, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 /* What the state says of this node's part in a log; NULL: it has none. */

@@ -89,6 +89,26 @@ void fenced_tell(struct engine *engine)
 	}
 }
 
+/*
+ * For a node that nothing waits for, OP_FENCED changes nothing in the state. It has no ring, so it would also stop a node whose
+ * reboot this daemon has missed: hence only where OP_WAS_FENCED cannot be sent.
+ */
+void fenced_tell_joiner(struct engine *engine)
+{
+	fenced_tell(engine);
+	if (!node_some_cannot_read(engine, OP_WAS_FENCED))
+		return;
+	for (uint32_t i = 0; i < engine->fencings.count; i++) {
+		uint32_t node = engine->fencings.entries[i].node;
+
+		if (membership_is_member(engine->membership, node) &&
+		    !replica_is_present(engine->replica, node) &&
+		    !replica_awaits_fencing(engine->replica, node) &&
+		    !nodelist_has(&engine->unfenced, node))
+			node_send(engine, NULL, &(struct wire_op){.kind = OP_FENCED, .node = node});
+	}
+}
+
 /* A majority has a node in common with any that has fenced this one. Nodes that never ran clogd are not waited for. */
 bool fenced_awaits_daemons(const struct engine *engine)
 {
@@ -108,16 +128,19 @@ bool fenced_awaits_daemons(const struct engine *engine)
 		else if (nodelist_has(&engine->met, node))
 			any_unheard = true;
 	}
-	return any_unheard &&
-	       (2 * heard <= engine->met.count || 2 * heard <= engine->settings.configured_nodes);
+	return any_unheard && !node_is_majority(engine, heard);
 }
 
-void fenced_note_serving(struct engine *engine)
+void fenced_drop_returned(struct engine *engine)
 {
 	for (uint32_t i = engine->fencings.count; i-- > 0;)
 		if (replica_is_present(engine->replica, engine->fencings.entries[i].node) &&
 		    fencings_drop(&engine->fencings, engine->fencings.entries[i].node))
 			keep(engine);
+}
+
+void fenced_note_serving(struct engine *engine)
+{
 	if (!engine->settings.fencing || engine->serving_ring == engine->quorum_ring)
 		return;
 	engine->serving_ring = engine->quorum_ring;

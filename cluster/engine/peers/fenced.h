@@ -5,7 +5,8 @@
  *
  * So each daemon saves whom the cluster has fenced and when, until that node's daemon is back, and passes this on to daemons
  * that join. A node that learns of its own fencing compares the time with when it last served its kernel. If it has mirrors
- * from before, its daemon ends, and does not start again until the node is rebooted.
+ * from before, its daemon ends, and does not start again until the node is rebooted. A node that serves with a proven
+ * state ignores such news: it has had a later quorum than the one that fenced it.
  */
 #ifndef CLOGD_CLUSTER_FENCED_H
 #define CLOGD_CLUSTER_FENCED_H
@@ -17,14 +18,17 @@ struct wire_op;
 
 /* For each operation that concerns no single log, before the state applies it. */
 void fenced_hear(struct engine *engine, const struct wire_op *op);
-/* Another daemon is about to get the state, or this one has got it. */
+/* This daemon has got the state. */
 void fenced_tell(struct engine *engine);
+/* Another daemon is about to get the state from this one. */
+void fenced_tell_joiner(struct engine *engine);
 /*
  * This node has got quorum back with nodes whose daemons it has not heard yet. They may know that it was fenced, so the state
  * that it has founded must stay unproven.
  */
 bool fenced_awaits_daemons(const struct engine *engine);
-/* This node has quorum and the state. To be called now and then while it has mirrors. */
+/* Both are to be called now and then while this node has quorum and the state. */
+void fenced_drop_returned(struct engine *engine);
 void fenced_note_serving(struct engine *engine);
 
 #endif

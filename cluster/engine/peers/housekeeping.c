@@ -179,6 +179,7 @@ void housekeeping_run(struct engine *engine)
 	prove_state(engine);
 	if (node_is_frozen(engine))
 		return;
+	fenced_drop_returned(engine);
 	fenced_note_serving(engine);
 	say_present_again(engine);
 	membership_thawed(engine->membership);

@@ -47,6 +47,8 @@ struct node {
 		uint32_t id;
 		uint64_t changeovers;
 	} used_devices[MIRRORS_MAX]; /* also on its disk */
+	uint32_t
+		hidden_capabilities; /* its daemons do not announce these, as older ones would not */
 	bool must_reboot;            /* no daemon starts until then */
 	bool may_diverge; /* it was cut off unfenced: what it writes is its own until it is back */
 };

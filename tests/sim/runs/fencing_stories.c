@@ -2,6 +2,7 @@
 /* Stories in which clogd cannot know what another node's kernel does, and waits until it does know. */
 #include <string.h>
 
+#include "cluster/state/wire.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
@@ -365,6 +366,12 @@ static void tell_fenced_node_returns(struct world *world)
 	let_fenced_node_in(world, NULL);
 }
 
+static void tell_fenced_node_returns_in_upgrade(struct world *world)
+{
+	world->nodes[2]->hidden_capabilities = wire_capability(OP_WAS_FENCED);
+	let_fenced_node_in(world, NULL);
+}
+
 static void restart_fenced_daemon(struct world *world)
 {
 	node_kill_daemon(world->nodes[3]);
@@ -570,20 +577,21 @@ static void with_two_node(struct settings *settings)
 	settings->two_node = true;
 }
 
-#define STORY(name, tells)                                                       \
-	{                                                                        \
-#name, tells, 3, LOG_TYPE_DISK, tell_##name, with_prompt_fencing \
+#define STORY_WITH(name, tells, nodes, type, prepare)           \
+	{                                                       \
+#name, tells, nodes, type, tell_##name, prepare \
 	}
+#define STORY(name, tells) STORY_WITH(name, tells, 3, LOG_TYPE_DISK, with_prompt_fencing)
 
 const struct story fencing_stories[] = {
 	STORY(reader_is_fenced_first, "no leg is given up while a partitioned node can read it"),
 	STORY(reader_returns, "its return ends the wait as well"),
-	{"reader_returns_slowly", "nor while it reads the log device after its return", 3,
-	 LOG_TYPE_DISK, tell_reader_returns_slowly, with_labels},
-	{"reader_returns_to_start", "also if the others are starting the mirror", 3, LOG_TYPE_DISK,
-	 tell_reader_returns_to_start, with_labels},
-	{"reader_returns_suspended", "nor if it returns with its mirror target suspended", 3,
-	 LOG_TYPE_DISK, tell_reader_returns_suspended, with_labels},
+	STORY_WITH(reader_returns_slowly, "nor while it reads the log device after its return", 3,
+		   LOG_TYPE_DISK, with_labels),
+	STORY_WITH(reader_returns_to_start, "also if the others are starting the mirror", 3,
+		   LOG_TYPE_DISK, with_labels),
+	STORY_WITH(reader_returns_suspended, "nor if it returns with its mirror target suspended",
+		   3, LOG_TYPE_DISK, with_labels),
 	STORY(new_daemon_waits_for_reader, "also for a daemon that did not see the partition"),
 	STORY(reader_is_lost_without_quorum, "and if the others have founded their state anew"),
 	STORY(reader_outlives_the_others, "or have rebooted"),
@@ -595,6 +603,7 @@ const struct story fencing_stories[] = {
 	STORY(all_daemons_end_in_copy, "and for a copy of which no daemon knows"),
 	STORY(all_daemons_end_in_writes, "nodes that all may be copying do not block each other"),
 	STORY(fenced_node_returns, "the old writes of a node that was fenced alive never land"),
+	STORY(fenced_node_returns_in_upgrade, "nor beside an older daemon"),
 	STORY(fenced_node_restarts_daemon, "nor with a daemon that has started since"),
 	STORY(fenced_node_meets_new_daemon,
 	      "nor if it meets a daemon that did not see the fencing"),
@@ -603,11 +612,13 @@ const struct story fencing_stories[] = {
 	STORY(fenced_daemon_is_first_back, "also with a new daemon of its own"),
 	STORY(fenced_node_meets_old_state, "but a node that was rebooted has none"),
 	STORY(fenced_node_was_rebooted_unseen, "also if a daemon has missed the reboot"),
-	{"fenced_node_has_gone_on", "a node that serves is not stopped by an old reminder", 2,
-	 LOG_TYPE_DISK, tell_fenced_node_has_gone_on, with_quorum_device},
-	{"node_was_never_seen", "a daemon waits for a node that may have run before it started", 2,
-	 LOG_TYPE_CORE, tell_node_was_never_seen, with_two_node},
-	{"fencing_outlives_daemon", "but not again for one that was fenced and has stayed away", 2,
-	 LOG_TYPE_DISK, tell_fencing_outlives_daemon, with_two_node},
+	STORY_WITH(fenced_node_has_gone_on, "a node that serves is not stopped by an old reminder",
+		   2, LOG_TYPE_DISK, with_quorum_device),
+	STORY_WITH(node_was_never_seen,
+		   "a daemon waits for a node that may have run before it started", 2,
+		   LOG_TYPE_CORE, with_two_node),
+	STORY_WITH(fencing_outlives_daemon,
+		   "but not again for one that was fenced and has stayed away", 2, LOG_TYPE_DISK,
+		   with_two_node),
 };
 const size_t fencing_story_count = sizeof(fencing_stories) / sizeof(fencing_stories[0]);
