@@ -21,6 +21,8 @@ struct legs {
 	uint64_t due_ms;   /* of the next pass */
 	bool are_untold;   /* legs_tell_all() was called while some daemon could not read it */
 	bool any_returned; /* some watch may wait for the log device */
+	/* Until then, other daemons may still tell this one what a leg has missed. */
+	uint64_t news_until_ms;
 };
 
 /* --- legs_watch.c --- */
@@ -131,7 +133,7 @@ void legs_set_needs_epoch(struct legs_watch *watch, bool needs_epoch);
 /* Takes the next step towards the resync of a returned leg, if this node is the server. */
 void legs_queue_resync(struct engine *engine, struct legs_watch *watch);
 /* This daemon has just joined, and may be the server at once. It must not copy everything for want of news. */
-void legs_await_missed(const struct engine *engine, struct legs_watch *watch);
+void legs_await_missed(struct engine *engine);
 /* The OP_FOUND with the missed regions was ordered. */
 void legs_hear_found(struct engine *engine, struct legs_watch *watch);
 void legs_hear_resync_queued(struct engine *engine, struct legs_watch *watch, uint64_t epoch);

@@ -345,9 +345,9 @@ void legs_tell_others(struct engine *engine)
 {
 	struct legs_watch *watch;
 
-	for (size_t i = 0; (watch = legs_watch_at(engine, i)); i++) {
+	for (size_t i = 0; (watch = legs_watch_at(engine, i)); i++)
 		legs_look_at(engine, watch, engine->now_ms);
-		legs_await_missed(engine, watch);
-	}
+	if (engine->legs)
+		legs_await_missed(engine);
 	legs_tell_all(engine);
 }

@@ -13,12 +13,12 @@
 /* For the other daemons to send the missed regions. One that does not know them sends nothing. */
 #define MISSED_NEWS_MS 2000
 
-void legs_await_missed(const struct engine *engine, struct legs_watch *watch)
+void legs_await_missed(struct engine *engine)
 {
 	size_t members;
 
 	(void)membership_members(engine->membership, &members);
-	watch->returned.news_until_ms = members > 1 ? engine->now_ms + MISSED_NEWS_MS : 0;
+	legs_need(engine)->news_until_ms = members > 1 ? engine->now_ms + MISSED_NEWS_MS : 0;
 }
 
 static void send_found(struct engine *engine, const struct regionlog *state,
@@ -40,6 +40,7 @@ void legs_queue_resync(struct engine *engine, struct legs_watch *watch)
 	const struct regionlog *state = replica_find(engine->replica, watch->uuid);
 	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 	struct legs_message message = {.kind = LEGS_MESSAGE_RESYNC_QUEUED};
+	uint64_t news_until_ms = legs_need(engine)->news_until_ms;
 	bool was_found;
 
 	if (!record || !record->entry.returning || !state || !regionlog_any_attached(state) ||
@@ -49,10 +50,9 @@ void legs_queue_resync(struct engine *engine, struct legs_watch *watch)
 	was_found = watch->returned.position && watch->returned.generation == state->generation;
 	if (was_found && !watch->returned.is_on_log && !legs_is_in_sync(state))
 		return;
-	if (!was_found && record->missed_from == 0 &&
-	    engine->now_ms < watch->returned.news_until_ms) {
-		if (watch->returned.news_until_ms < watch->decide_ms)
-			watch->decide_ms = watch->returned.news_until_ms;
+	if (!was_found && record->missed_from == 0 && engine->now_ms < news_until_ms) {
+		if (news_until_ms < watch->decide_ms)
+			watch->decide_ms = news_until_ms;
 		return;
 	}
 	legs_proposal_sent(engine, watch);

@@ -82,8 +82,6 @@ struct legs_return {
 	uint64_t position;   /* in the order; 0: there was none */
 	uint64_t generation; /* of the log then */
 	bool is_on_log;      /* the log device has it, or there is none */
-	/* Until then, other daemons may still tell this one what was missed. */
-	uint64_t news_until_ms;
 };
 
 /* legs_record.c: the device-set numbers that the record has had since this daemon started. */
