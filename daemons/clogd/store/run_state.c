@@ -81,22 +81,27 @@ bool run_state_store(enum run_state_kind what, const char *uuid, const uint32_t 
 	return result == 0;
 }
 
+/* A value of 64 bits is stored as two numbers, the upper half first. */
+static void split_halves(uint64_t value, uint32_t *numbers)
+{
+	numbers[0] = (uint32_t)(value >> 32);
+	numbers[1] = (uint32_t)value;
+}
+
+static uint64_t join_halves(const uint32_t *numbers)
+{
+	return (uint64_t)numbers[0] << 32 | numbers[1];
+}
+
 void run_state_store_one_leg(const char *uuid, uint64_t luid, const uint32_t *regions, size_t count)
 {
 	uint32_t *numbers = memory_new(count + 2, sizeof(*numbers));
 
-	numbers[0] = (uint32_t)(luid >> 32);
-	numbers[1] = (uint32_t)luid;
+	split_halves(luid, numbers);
 	for (size_t i = 0; i < count; i++)
 		numbers[2 + i] = regions[i];
 	run_state_store(RUN_STATE_ONE_LEG, uuid, numbers, count > 0 ? count + 2 : 0);
 	free(numbers);
-}
-
-/* A value of 64 bits is stored as two numbers, the upper half first. */
-static uint64_t join_halves(const uint32_t *numbers)
-{
-	return (uint64_t)numbers[0] << 32 | numbers[1];
 }
 
 bool run_state_split_one_leg(uint64_t *luid, const uint32_t **regions, size_t *count)
@@ -111,8 +116,9 @@ bool run_state_split_one_leg(uint64_t *luid, const uint32_t **regions, size_t *c
 
 void run_state_store_live(const char *uuid, uint64_t luid)
 {
-	const uint32_t numbers[] = {(uint32_t)(luid >> 32), (uint32_t)luid};
+	uint32_t numbers[2];
 
+	split_halves(luid, numbers);
 	run_state_store(RUN_STATE_LIVE, uuid, numbers, luid ? 2 : 0);
 }
 
@@ -249,9 +255,10 @@ size_t run_state_load_met(uint32_t *nodes, size_t capacity)
 /* The ring comes first, as two numbers. */
 void run_state_store_heard(const struct nodelist *nodes, uint64_t ring)
 {
-	uint32_t numbers[2 + VIEW_NODES_MAX] = {(uint32_t)(ring >> 32), (uint32_t)ring};
+	uint32_t numbers[2 + VIEW_NODES_MAX];
 	int error;
 
+	split_halves(ring, numbers);
 	memcpy(numbers + 2, nodes->nodes, nodes->count * sizeof(*numbers));
 	error = write_numbers(HEARD, NULL, numbers, 2 + nodes->count);
 	if (error)
@@ -275,10 +282,9 @@ void run_state_store_fencings(const struct fencings *fencings)
 	uint32_t numbers[NUMBERS_PER_FENCING * VIEW_NODES_MAX];
 	size_t count = 0;
 
-	for (uint32_t i = 0; i < fencings->count; i++) {
-		numbers[count++] = fencings->entries[i].node;
-		numbers[count++] = (uint32_t)(fencings->entries[i].ring >> 32);
-		numbers[count++] = (uint32_t)fencings->entries[i].ring;
+	for (uint32_t i = 0; i < fencings->count; i++, count += NUMBERS_PER_FENCING) {
+		numbers[count] = fencings->entries[i].node;
+		split_halves(fencings->entries[i].ring, numbers + count + 1);
 	}
 	store_lasting(FENCINGS, numbers, count);
 }
@@ -300,9 +306,11 @@ struct fencings run_state_load_fencings(void)
 
 void run_state_store_serving_ring(uint64_t ring)
 {
-	const uint32_t numbers[] = {(uint32_t)(ring >> 32), (uint32_t)ring};
-	int error = write_numbers(RING, NULL, numbers, 2);
+	uint32_t numbers[2];
+	int error;
 
+	split_halves(ring, numbers);
+	error = write_numbers(RING, NULL, numbers, 2);
 	if (error)
 		log_warning("cannot write " RING ": %s", strerror(-error));
 }
