@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Fencing through the shared disks: by SCSI reservations, which leave the node running, and by sbd."""
-import itertools
 import time
 from typing import Callable
 
@@ -15,11 +14,11 @@ from lablib.node import Node
 from lablib.scenario import scenario
 
 NEEDS = {"nodes": 3, "tags": ("san", "disk-fencing"), "timeout": 200, "rounds": Rounds(default=0, full=10, timeout_s=200),
-         "disks": {"leg0": "32M", "leg1": "32M", "pill": "4M"}, "modules": ("dm_zero", "overlay"),
+         "disks": {"leg0": "64M", "leg1": "64M", "pill": "4M"}, "modules": ("dm_zero", "overlay"),
          "san": San(arrays=(("leg0", "pill"), ("leg1",)), multipath=False)}
 FENCING = "--fencing on"
 EXIT_FENCED = 3
-CONTESTED_MB = 8        # where the victim has a write waiting, and the others write later
+NEVER_ACKNOWLEDGED = 1000       # the number of a stripe that must not be found
 WATCHDOG_S = 10
 WOULD_HAVE_LANDED_S = 5
 # sbd logs nowhere else.
@@ -34,33 +33,22 @@ class Trial:
 
     def __init__(self, lab: Lab, victim: Node) -> None:
         self.lab, self.victim = lab, victim
-        self.numbers = itertools.count()
-        self.written: dict[int, Stripe] = {}        # by their place
         start_daemons_anew(lab, lasting_state, FENCING)
         self.mirror = mirror = LabelledMirror(lab, legs=[lab[1].device(leg) for leg in LEGS])
         must(lab[1], "create", mirror.name, *mirror.legs)
         mirror.uuid = mirror.status(lab[1])["uuid"]
         mirror.wait_complete()
         for node in lab.nodes:
-            self.write(node)
-
-    def write(self, node: Node, at_mb: int | None = None) -> None:
-        """By default to the node's own megabyte."""
-        stripe = Stripe(self.mirror.path, next(self.numbers), at_mb or node.ident, 1)
-        stripe.write(node)
-        self.written[stripe.offset_mb] = stripe
-
-    def verify(self, node: Node) -> None:
-        for stripe in self.written.values():
-            stripe.verify(node)
+            mirror.write(node)
 
     def cut_off_with_a_write(self) -> None:
+        """That write is to the megabyte which confirm_and_overwrite() writes."""
         victim = self.victim
         wait_until(lambda: self.mirror.status(self.lab[1])["dirty"] == 0, "the next writes need a mark")
         cut = time.monotonic()
         self.lab.cut_off(victim)
-        Stripe(self.mirror.path, next(self.numbers), CONTESTED_MB, 1).start_write(victim)
-        self.write(self.lab[1])
+        Stripe(self.mirror.path, NEVER_ACKNOWLEDGED, len(self.mirror.written) + 1, 1).start_write(victim)
+        self.mirror.write(self.lab[1])
         self.lab.note(f"another node's write waited for {time.monotonic() - cut:.0f} s")
         wait_until(lambda: victim.has_io_under_way(self.mirror.name), "its write waits")
 
@@ -68,7 +56,7 @@ class Trial:
         first = self.lab[1]
         assert first.clogctl("status", "--json")["node"]["unfenced"] == [self.victim.ident]
         must(first, "fenced", str(self.victim.ident))
-        self.write(first, CONTESTED_MB)
+        self.mirror.write(first)
 
     def reboot_and_verify(self, let_in: Callable[[], None] = lambda: None) -> None:
         lab, victim = self.lab, self.victim
@@ -79,8 +67,8 @@ class Trial:
         start_daemon(victim, lasting_state, FENCING)
         must(victim, "up", "--local", self.mirror.name)
         wait_well(self.mirror)
-        self.write(victim)
-        lab.each(self.verify)
+        self.mirror.write(victim)
+        lab.each(self.mirror.verify)
         self.mirror.assert_same_data(DATA_OFFSET)
 
 
@@ -106,7 +94,7 @@ def node_is_fenced_by_reservations(lab: Lab, rounds: int) -> None:
             # Only what the daemons have saved tells of the fencing after this.
             lab.each(lambda node: node.kill_clogd(), others)
             lab.each(lambda node: start_daemon(node, lasting_state, FENCING), others)
-            trial.write(lab[1])
+            trial.mirror.write(lab[1])
         fence_scsi(victim, "on", victim)
         daemon, victim.clogd = victim.clogd, None
         lab.heal()
@@ -114,8 +102,8 @@ def node_is_fenced_by_reservations(lab: Lab, rounds: int) -> None:
         again = victim.run(f"{lab.binary('clogd')} --foreground", check=False)
         assert again.status == EXIT_FENCED and "reboot it" in again.err, again
         nap(WOULD_HAVE_LANDED_S)
-        trial.write(lab[2])
-        trial.verify(lab[1])
+        trial.mirror.write(lab[2])
+        trial.mirror.verify(lab[1])
         assert lab[1].clogctl_run("status").status == 0, "the others are misled"
         trial.reboot_and_verify(lambda: fence_scsi(victim, "on", victim))
     trial.mirror.down()
