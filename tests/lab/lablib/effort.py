@@ -17,6 +17,7 @@ class Rounds:
     full: int = 0
     timeout_s: float = 0            # of each round
     anew: bool = False              # each round is a whole run, for scenarios that do not leave a mirror as they found it
+    cleaned: bool = False           # the same in one lab, which is only cleaned in between: a SAN boots slowly
 
     def count(self, effort: Effort) -> int:
         if not self.full:

@@ -62,7 +62,11 @@ class Scenario:
 
     def run(self, lab: Lab, effort: Effort) -> None:
         count = self._rounds_within(effort)
-        self.function(lab, **({"rounds": count} if count else {}))
+        self.function(lab, **({"rounds": count} if count and not self.rounds.cleaned else {}))
+        for _ in range(1, count if self.rounds.cleaned else 0):
+            lab.finish()
+            lab.disks.clear()
+            self.function(lab)
 
 
 REGISTER: dict[str, Scenario] = {}
@@ -78,8 +82,8 @@ def scenario(*, timeout: float = 120, default: bool = True, in_full: bool = Fals
              tags: tuple[str, ...] = (), variants: dict[str, dict] | None = None, rounds: Rounds = Rounds(), **needs):
     """Registers a scenario. `timeout` (s) does not count the boot; `needs` are those of make_needs.
 
-    With `rounds` the function has an argument of that name: how often it is to repeat its failure. If they are `anew`, it has
-    none, and is run that often.
+    With `rounds` the function has an argument of that name: how often it is to repeat its failure. If they are `anew` or
+    `cleaned`, it has none, and is run that often.
 
     Each of `variants` becomes a scenario of its own: the key ends its name, the value is passed to the function.
     """

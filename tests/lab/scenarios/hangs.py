@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Disks whose I/O neither completes nor fails: behind multipath that queues, and where nothing can end the wait."""
-import functools
 import time
-from typing import Callable, Sequence
+from typing import Sequence
 
 from lablib.cluster import Lab
 from lablib.clustered import SECTORS_PER_MB, Gate, fill_legs, wait_until
@@ -16,7 +15,7 @@ from lablib.scenario import scenario
 
 SAN = {"tags": ("san", "legs", "hangs"), "nodes": 2, "disks": {"leg0": "8M", "leg1": "8M", "log": "1M"},
        "san": San(no_path_retry="queue"), "modules": ("dm_zero",), "timeout": 0,
-       "rounds": Rounds(default=1, full=10, timeout_s=240)}
+       "rounds": Rounds(default=1, full=10, timeout_s=240, cleaned=True)}
 LOCAL = {"tags": ("legs", "hangs"), "nodes": 2, "disks": {"leg0": "32M", "leg1": "32M", "log": "4M"},
          "modules": ("dm_zero", "dm_multipath", "dm_service_time"), "timeout": 150,
          "rounds": Rounds(default=1, full=10, anew=True)}
@@ -63,19 +62,6 @@ def start_load(node: Node, mirror: ManagedMirror) -> VerifiedLoad:
     return VerifiedLoad(node, mirror.path, 2 * node.ident, 1, rate_iops=100).start()
 
 
-def in_rounds(once: Callable[[Lab], None]) -> Callable[..., None]:
-    """With a new mirror and new daemons each time, but without the boot of a new SAN."""
-    @functools.wraps(once)
-    def repeat(lab: Lab, rounds: int) -> None:
-        once(lab)
-        for _ in range(1, rounds):
-            lab.finish()
-            lab.disks.clear()
-            once(lab)
-
-    return repeat
-
-
 def start_on_san(lab: Lab, options: str) -> tuple[ManagedMirror, list[VerifiedLoad]]:
     fill_legs(lab)
     start_daemons_anew(lab, options=options)
@@ -87,7 +73,6 @@ def start_on_san(lab: Lab, options: str) -> tuple[ManagedMirror, list[VerifiedLo
 
 
 @scenario(**SAN)
-@in_rounds
 def san_array_is_given_up(lab: Lab) -> None:
     """The array with leg 1 and the log is switched off, with the default timeout. All nodes name both, and go on."""
     mirror, loads = start_on_san(lab, SOON)
@@ -114,7 +99,6 @@ def san_array_is_given_up(lab: Lab) -> None:
 
 
 @scenario(**SAN)
-@in_rounds
 def san_all_arrays_hang(lab: Lab) -> None:
     """Both arrays go, some seconds apart, and return so. Writes pause, and none fails, though the daemons are restarted."""
     mirror, loads = start_on_san(lab, f"{SOON} --disk-timeout 15s")
@@ -139,7 +123,6 @@ def san_all_arrays_hang(lab: Lab) -> None:
 
 
 @scenario(**SAN)
-@in_rounds
 def san_daemons_die_while_an_array_is_given_up(lab: Lab) -> None:
     """All daemons are killed while multipath lets I/O fail. It queues again without them, and the next ones go on."""
     mirror, loads = start_on_san(lab, QUICK)
