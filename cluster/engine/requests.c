@@ -273,14 +273,25 @@ void requests_hand_back(struct engine *engine)
 	}
 }
 
+/* Another table's RESUME has ended it here, though its kernel has not suspended it. */
+static bool was_displaced(const struct instance *instance)
+{
+	return (instance_is_releasing(instance) || instance->state == INSTANCE_SUSPENDED) &&
+	       instance->is_displaced;
+}
+
 /*
- * False: its RESUME was lost. The kernel does not repeat that by itself, but when it has to reconnect. One that is refused
- * is live as well: its suspend has to count as the node's, or the others wait for the table before it.
+ * False: its RESUME was lost, or it was mistaken for a former table. The kernel repeats a RESUME only when it has to reconnect.
+ * One that is refused is live as well: its suspend has to count as the node's, or the others wait for the table before it.
  */
 static bool take_live_table(struct engine *engine, struct locallog *log, struct instance *instance)
 {
 	if (instance->state == INSTANCE_INACTIVE && !instance->reconnect)
 		return false;
+	if (was_displaced(instance) && livetable_may_be_live(log, instance->luid)) {
+		livetable_set(engine, log, instance->luid);
+		return false;
+	}
 	if (livetable_may_be_live(log, instance->luid))
 		livetable_set(engine, log, instance->luid);
 	else if (instance->refused == ATTACH_OK)

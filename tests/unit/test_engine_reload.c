@@ -276,6 +276,26 @@ static void the_live_table_is_served_whole_that_reconnects_second(void **state)
 	}
 }
 
+/* The next table was resumed under a daemon that did not know it. So the one after takes the former table for the live one. */
+static void a_table_that_was_wrongly_taken_for_the_former_one_reconnects(void **state)
+{
+	static const char *const tables[] = {DISK " devices:2", DISK " devices:1"};
+	static const uint64_t luids[] = {LUID2, LUID};
+	struct harness *harness = harness_new_active(1, LUID, tables[1]);
+
+	(void)state;
+	harness_construct(harness, 1, LUID2, tables[0]);
+	harness_suspend(harness, 1, LUID);
+	restart_below_both(harness, 1, luids, tables);
+	assert_int_equal(harness_ask_region(harness, 1, ULOG_MARK_REGION, LUID2, 3)->error, -ESRCH);
+	harness_send_ctr(harness, 1, LUID2, tables[0], true);
+	harness_run(harness);
+	harness_resume(harness, 1, LUID2);
+	harness_mark_flush(harness, 1, LUID2, 3);
+	assert_int_equal(harness_log(harness, 1).dirty, 1);
+	harness_end(harness);
+}
+
 /* Its kernel writes all the while: were the mark gone for a moment, the death of this node would leave the legs different. */
 static void what_the_live_table_has_marked_stays_marked(void **state)
 {
@@ -387,6 +407,7 @@ int main(void)
 		cmocka_unit_test(so_has_one_whose_forerunner_reconnects_as_well),
 		cmocka_unit_test(what_is_on_one_leg_outlives_a_reconnect_that_fails),
 		cmocka_unit_test(the_live_table_is_served_whole_that_reconnects_second),
+		cmocka_unit_test(a_table_that_was_wrongly_taken_for_the_former_one_reconnects),
 		cmocka_unit_test(what_the_live_table_has_marked_stays_marked),
 		cmocka_unit_test(resume_of_the_new_table_waits_until_the_old_one_is_out),
 		cmocka_unit_test(nor_is_it_resumed_before_that_where_both_met_this_daemon),

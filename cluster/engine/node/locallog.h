@@ -66,7 +66,8 @@ struct instance {
 	bool was_resumed;
 	/* Suspended, it was attached again by a reconnect: perhaps only for a thread that asks late (log->live_luid tells). */
 	bool may_be_suspended;
-	bool is_new;                /* its kernel never had it live: newtable.c */
+	bool is_displaced; /* taken for a former table without a suspend, until it attaches again */
+	bool is_new;       /* its kernel never had it live: newtable.c */
 	uint64_t generation;        /* of the cluster's state when it was constructed */
 	enum attach_result refused; /* ATTACH_OK: it is not */
 	bool suspending;        /* PRESUSPEND was seen: its kernel copies nothing until RESUME */

@@ -149,6 +149,7 @@ void attach_begin(struct engine *engine, struct locallog *log, struct instance *
 	log->active = instance;
 	table_event(log, instance, TABLE_ATTACH);
 	instance->refused = ATTACH_OK;
+	instance->is_displaced = false;
 	logdisk_reset(log);
 	logdisk_stop_loading(engine, log);
 	statepieces_reset(log);

@@ -188,6 +188,7 @@ void resume_table(struct engine *engine, struct locallog *log, struct instance *
 			refuse_second(engine, log, instance, request);
 			return;
 		}
+		log->active->is_displaced = true;
 		suspend_begin(engine, log, log->active);
 	}
 	if (instance->reconnect)
