@@ -223,6 +223,30 @@ static void the_others_resync_a_mirror_that_was_removed_without_a_daemon(void **
 	harness_end(harness);
 }
 
+/* The table that reconnected was resumed while no daemon knew it, and the former one is destroyed. */
+static void a_mirror_whose_table_is_unknown_is_not_taken_for_removed(void **state)
+{
+	struct harness *harness = harness_new_active(3, LUID2, DISK);
+	struct harness_node *node = harness_node(harness, NODE);
+
+	(void)state;
+	harness_suspend(harness, NODE, LUID2);
+	restart(harness);
+	assert_int_equal(harness_ask(harness, NODE, ULOG_RESUME, LUID)->error, 0);
+	assert_int_equal(harness_ask(harness, NODE, ULOG_DTR, LUID2)->error, 0);
+	assert_int_equal(construct_again(harness), 0);
+	strcpy(node->interrupted, node->reconnecting);
+	restart(harness);
+	node->cycles = 0;
+	harness_advance(harness, 3000);
+	assert_true(is_interrupted(harness));
+	assert_int_equal(node->cycles, 1);
+	engine_device_cycled(node->engine, harness->now_ms, HARNESS_UUID, -ENOENT);
+	harness_advance(harness, 2000);
+	assert_false(is_interrupted(harness));
+	harness_end(harness);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -237,6 +261,7 @@ int main(void)
 		cmocka_unit_test(the_resync_is_repeated_when_its_table_is_replaced),
 		cmocka_unit_test(a_suspend_does_not_end_the_doubt),
 		cmocka_unit_test(the_others_resync_a_mirror_that_was_removed_without_a_daemon),
+		cmocka_unit_test(a_mirror_whose_table_is_unknown_is_not_taken_for_removed),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -10,12 +10,15 @@
 #include "cluster/engine/tables/unmarked.h"
 #include "common/memory.h"
 
+#define ASK_AGAIN_MS 5000
+
 struct interrupted {
 	char uuid[ULOG_UUID_SIZE];
 	enum {
 		TABLE_MAY_EXIST,
 		LAST_RESYNC_QUEUED, /* with unmarked.h, which repeats it until it is ordered */
 	} state;
+	uint64_t ask_ms; /* when to look for its device next */
 };
 
 void interrupted_recall(struct engine *engine, const char *uuid)
@@ -47,12 +50,21 @@ bool interrupted_attaches(struct engine *engine, struct locallog *log, struct in
 	return true;
 }
 
-/* The mirror is gone from this node, and others use it. */
-static bool was_removed(const struct engine *engine, const struct regionlog *state)
+/* Others use the mirror, and no table of it is known on this node. */
+static bool seems_removed(const struct engine *engine, const struct regionlog *state)
 {
 	return state && regionlog_any_attached(state) && !node_is_frozen(engine) &&
 	       !locallog_find(engine, state->uuid) && !livetable_luid(engine, state->uuid) &&
 	       !regionlog_find_node(state, engine->settings.node);
+}
+
+/* The next table may have been resumed while no daemon knew it. It reconnects for this; without one, the answer is -ENOENT. */
+static void look_for_device(struct engine *engine, struct interrupted *entry)
+{
+	if (engine->now_ms < entry->ask_ms)
+		return;
+	entry->ask_ms = engine->now_ms + ASK_AGAIN_MS;
+	engine->ports.cycle_device(engine->ports.context, entry->uuid);
 }
 
 void interrupted_follow(struct engine *engine)
@@ -62,7 +74,9 @@ void interrupted_follow(struct engine *engine)
 		const struct regionlog *state = replica_find(engine->replica, entry->uuid);
 		struct locallog *log = locallog_find(engine, entry->uuid);
 
-		if (was_removed(engine, state)) {
+		if (seems_removed(engine, state) && livetable_is_destroyed(engine, entry->uuid)) {
+			look_for_device(engine, entry);
+		} else if (seems_removed(engine, state)) {
 			entry->state = LAST_RESYNC_QUEUED;
 			unmarked_everywhere(logs_need(engine, entry->uuid), state->region_count,
 					    state->region_size_sectors);
