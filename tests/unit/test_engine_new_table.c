@@ -197,6 +197,25 @@ static void nobody_joins_a_node_without_a_daemon(void **state)
 	harness_free(harness);
 }
 
+/* It has died with the former segment, perhaps, and the others have not resumed the next one yet. */
+static void nobody_joins_a_node_that_is_lost(void **state)
+{
+	struct harness *harness = in_sync(3, CORE);
+
+	(void)state;
+	harness_mark_flush(harness, 1, LUID, 3);
+	load_and_suspend(harness, 2, LUID2, LUID, CORE);
+	harness_suspend(harness, 3, LUID);
+	assert_int_equal(harness_ask(harness, 3, ULOG_DTR, LUID)->error, 0);
+	harness->hold_bus = true;
+	harness_node_down(harness, 1);
+	harness_construct(harness, 3, LUID2, CORE);
+	harness->hold_bus = false;
+	harness_resume(harness, 3, LUID2);
+	assert_int_equal(harness_log(harness, 3).in_sync, 0);
+	harness_free(harness);
+}
+
 static void restart(struct harness *harness, uint32_t node)
 {
 	harness_kill(harness, node);
@@ -474,6 +493,7 @@ int main(void)
 		cmocka_unit_test(nosync_says_that_it_is_in_sync),
 		cmocka_unit_test(a_node_that_comes_to_it_takes_the_clusters_state),
 		cmocka_unit_test(nobody_joins_a_node_without_a_daemon),
+		cmocka_unit_test(nobody_joins_a_node_that_is_lost),
 		cmocka_unit_test(a_segment_that_an_earlier_daemon_saw_loaded_is_copied),
 		cmocka_unit_test(a_late_clear_of_the_former_table_ends_no_mark),
 		cmocka_unit_test(who_was_not_suspended_when_others_went_on_starts_anew),

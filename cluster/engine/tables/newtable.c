@@ -18,15 +18,15 @@ static bool is_on_known_devices(const struct engine *engine, const struct region
 
 /*
  * Another node has the devices that the state speaks of. One without a daemon does not count: its kernel may have gone on
- * to the new table, which nobody heard.
+ * to the new table, which nobody heard. Nor does one that is lost: all others may have gone on without it.
  */
 static bool is_shared(const struct regionlog *state, uint32_t node)
 {
 	for (size_t i = 0; i < state->node_count; i++) {
 		const struct regionlog_node *other = &state->nodes[i];
 
-		if (other->node != node && !other->absent &&
-		    (other->attached || other->lost || (other->holds && !other->replaces)))
+		if (other->node != node && !other->absent && !other->lost &&
+		    (other->attached || (other->holds && !other->replaces)))
 			return true;
 	}
 	return false;
