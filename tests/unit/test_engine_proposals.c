@@ -233,6 +233,26 @@ static void all_nodes_look_at_a_spare_that_one_misses(void **state)
 	cluster_end(harness);
 }
 
+/* On that node the spare's name may lead to another mirror's disk, which would be overwritten. */
+static void a_spare_that_one_node_cannot_use_does_not_become_a_leg(void **state)
+{
+	struct harness *harness = cluster_start(NODES, false);
+	struct proposal with_spare = redefinition(6, "01n");
+
+	(void)state;
+	with_spare.redefinition.shape.spares = 1;
+	assert_accepted(propose(harness, with_spare));
+	cluster_wait_ms(harness, 20000);
+	machines[2].failing = 1U << 2;
+	engine_leg_failed(harness_node(harness, 2)->engine, harness->now_ms, HARNESS_UUID);
+	cluster_wait_ms(harness, 1000);
+	assert_refused(propose(harness, redefinition(7, "02")), 2, "spare");
+	machines[2].failing = 0;
+	cluster_wait_ms(harness, 20000);
+	assert_accepted(propose(harness, redefinition(7, "02")));
+	cluster_end(harness);
+}
+
 static void a_new_log_device_needs_no_resync(void **state)
 {
 	struct harness *harness = cluster_start(NODES, false);
@@ -455,6 +475,7 @@ int main(void)
 		cmocka_unit_test(a_write_waits_only_for_the_copy_of_its_region_to_a_third_leg),
 		cmocka_unit_test(a_failed_leg_is_replaced_and_its_failure_forgotten),
 		cmocka_unit_test(all_nodes_look_at_a_spare_that_one_misses),
+		cmocka_unit_test(a_spare_that_one_node_cannot_use_does_not_become_a_leg),
 		cmocka_unit_test(a_new_log_device_needs_no_resync),
 		cmocka_unit_test(a_node_that_reads_the_labels_during_the_vote_follows_it),
 		cmocka_unit_test(growth_copies_only_the_new_regions),

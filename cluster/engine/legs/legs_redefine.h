@@ -22,7 +22,7 @@ struct objection legs_plan_redefinition(struct engine *engine, const char *uuid,
 struct objection legs_check_redefinition(const struct engine *engine, const char *uuid,
 					 const struct legs_entry *change);
 /* By what this node has found out about its disks. */
-struct objection legs_vote_on_redefinition(const struct engine *engine, const char *uuid,
+struct objection legs_vote_on_redefinition(struct engine *engine, const char *uuid,
 					   const struct redefinition *redefinition,
 					   const struct legs_entry *change);
 /* The epoch of the record's entry; 0: it has none. */
