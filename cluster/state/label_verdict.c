@@ -209,9 +209,11 @@ static uint16_t find_best(const struct label_record *newest, const struct label_
 	for (size_t i = 0; i < group->count; i++) {
 		const struct label *label = group->labels[i];
 		enum label_state state = label_judge(newest, label);
+		/* A leg that is being synced has a mix of old and new data, unless it has been in use without a break. */
+		bool is_mixed =
+			state == LABEL_SYNCING && label->record.entry.epoch != newest->entry.epoch;
 
-		/* A copy to a leg that is being synced leaves it with a mix of old and new data. */
-		if (state != LABEL_NO_MEMBER && state != LABEL_SYNCING &&
+		if (state != LABEL_NO_MEMBER && !is_mixed &&
 		    calls_complete(&label->record, label->header.id) &&
 		    (!best || label_record_is_newer(&label->record, &best->record)))
 			best = label;

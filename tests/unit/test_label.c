@@ -359,6 +359,22 @@ static void not_even_force_starts_from_half_a_copy(void **state)
 	assert_int_equal(label_force(&newest, &group, 0), 0);
 }
 
+/* A node that could not save trusts only the first leg, but the second one has been complete all the time. */
+static void force_prefers_a_doubted_leg_to_one_that_was_rolled_back(void **state)
+{
+	struct label_record saved;
+
+	(void)state;
+	assert_true(change_legs(A | B, 0));
+	memcpy(snapshot, disks[0], LABEL_BYTES);
+	assert_true(advance(A | B));
+	saved = newest;
+	saved.entry.only_first_leg_valid = true;
+	memcpy(disks[0], snapshot, LABEL_BYTES);
+	read_disks(A | B);
+	assert_int_equal(label_force(&saved, &group, 0), B);
+}
+
 static void a_late_write_does_not_undo_a_change(void **state)
 {
 	struct label_record late;
@@ -452,6 +468,7 @@ int main(void)
 		TEST(legs_that_ran_apart_have_diverged),
 		TEST(a_forced_start_spares_the_newer_leg_that_a_node_remembers),
 		TEST(not_even_force_starts_from_half_a_copy),
+		TEST(force_prefers_a_doubted_leg_to_one_that_was_rolled_back),
 		TEST(a_late_write_does_not_undo_a_change),
 		TEST(only_a_global_identity_tells_a_clone),
 		TEST(the_power_may_fail_during_any_write),

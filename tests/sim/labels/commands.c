@@ -168,12 +168,13 @@ void commands_up(void)
 	node->kernel->is_starting[index] = true;
 	while (node->id != 1 && labels->creation == CREATION_BEGUN)
 		process_pause_ms(POLL_MS);
-	for (;;) {
+	for (bool is_forced = false;;
+	     is_forced = labels->needs_force && process->world->is_healing) {
 		await_daemon();
 		if (!node->has_device[index] ||
 		    (node->id == 1 && labels->creation != CREATION_FINISHED
 			     ? create()
-			     : run_up(&(struct labelled_up){0})))
+			     : run_up(&(struct labelled_up){.force = is_forced})))
 			break;
 		process_pause_ms(UNIT_AGAIN_MS);
 	}

@@ -27,6 +27,11 @@ struct labels {
 		struct label_area area; /* without bytes: there is no snapshot */
 		uint8_t *log;
 	} snapshot;
+	/*
+	 * A leg was rolled back while a node had a record that it could not save. That node cannot rule out that it has dropped
+	 * the other legs, so only an administrator can start the mirror.
+	 */
+	bool needs_force;
 	/* How far "clogctl create" has come. */
 	enum { CREATION_BEGUN, CREATION_STARTED, CREATION_FINISHED } creation;
 };
