@@ -655,6 +655,41 @@ static void a_reinstalled_node_does_not_start_alone_with_a_quorum_device(void **
 	start_reinstalled_node_alone(*state, false);
 }
 
+static void nor_after_it_has_created_another_mirror(void **state)
+{
+	struct harness *harness = *state;
+	struct engine *engine;
+	uint32_t resume;
+
+	start_reinstalled_node_alone(harness, false);
+	engine = harness_node(harness, 3)->engine;
+	harness->uuid = "LVM-another-log";
+	assert_int_equal(load(harness, 3, "131072 clustered-core 1024 sync devices:5"), 0);
+	resume = harness_send(harness, 3, ULOG_RESUME, LUID);
+	machines[3].disks.shape.has_log = false;
+	engine_disks_identified(engine, harness->now_ms, harness->uuid, 0, &machines[3].disks);
+	harness_advance(harness, 1000);
+	assert_int_equal(harness_answer(harness, 3, resume)->error, 0);
+	harness->uuid = HARNESS_UUID;
+	assert_int_equal(load(harness, 3, TABLE), -EBUSY);
+}
+
+static void nor_before_its_daemon_has_joined(void **state)
+{
+	struct harness *harness = *state;
+	uint32_t seq;
+
+	start_on(harness, NODES);
+	power_fails(harness);
+	reinstall(3);
+	harness->settings.leaves_legs_alone = true;
+	harness->hold_bus = true;
+	harness_start(harness, 3);
+	seq = harness_send_ctr(harness, 3, LUID, TABLE, false);
+	harness_advance(harness, 20000);
+	assert_int_equal(harness_answer(harness, 3, seq)->error, -EBUSY);
+}
+
 static void nor_if_only_the_other_nodes_change_legs(void **state)
 {
 	start_reinstalled_node_alone(*state, true);
@@ -919,7 +954,9 @@ int main(void)
 		TEST(a_labelled_mirror_never_shrinks),
 		TEST(a_reinstalled_node_is_no_witness),
 		TEST(a_reinstalled_node_does_not_start_alone_with_a_quorum_device),
+		TEST(nor_after_it_has_created_another_mirror),
 		TEST(nor_if_only_the_other_nodes_change_legs),
+		TEST(nor_before_its_daemon_has_joined),
 		TEST(a_mirror_that_only_shorter_tables_use_has_different_sizes),
 		TEST(a_mirror_has_shrunk_when_all_nodes_use_shorter_tables),
 		TEST(a_new_daemon_leaves_a_table_with_wrong_disks_suspended),

@@ -257,9 +257,8 @@ static enum identity_verdict judge(struct engine *engine, struct identity_mirror
 	if (instance->reconnect || is_overdue(engine, instance) ||
 	    !needs_check(engine, mirror->uuid, instance) || !learn(engine, mirror, table))
 		return conclude(mirror, instance, NULL);
-	/* Nobody here remembers any mirror, and this node creates one: the cluster's history begins now. */
-	if (!mirror->set->generation && !witness_is_any_present(engine))
-		witness_become(engine);
+	if (!mirror->set->generation)
+		witness_note_new_mirror(engine);
 	/* Another node may define the set first, with other disks. */
 	instance->disk_check = DISK_CHECK_PROPOSED;
 	return IDENTITY_PENDING;

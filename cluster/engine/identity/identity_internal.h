@@ -145,6 +145,8 @@ bool witness_name_missing(const struct engine *engine, char *text, size_t size);
 void witness_become(struct engine *engine);
 /* The same on all members. */
 void witness_overrule(struct engine *engine);
+/* This node starts a mirror that no member knows. In a new cluster that makes it a witness. */
+void witness_note_new_mirror(struct engine *engine);
 bool witness_is_any_present(const struct engine *engine);
 void witness_tell(struct engine *engine);
 void witness_hear(struct engine *engine, uint32_t node, const struct disks_message *message);

@@ -141,11 +141,36 @@ static bool may_witness_join(const struct engine *engine, size_t member_count)
 	       engine->now_ms < engine->cluster_nodes_ms + DAEMON_START_MS;
 }
 
+/* A log device has shown that a mirror was in use, and no member remembers it. */
+static bool has_forgotten_any(const struct engine *engine)
+{
+	const struct identity_mirror *mirror;
+
+	for (size_t i = 0; (mirror = uuidmap_at(&engine->identity->mirrors, i)); i++)
+		if (mirror->has_history && !mirror->set->generation)
+			return true;
+	return false;
+}
+
+/* A witness speaks for all mirrors, so a node that may only have lost its files must not become one this way. */
+void witness_note_new_mirror(struct engine *engine)
+{
+	size_t member_count;
+
+	(void)membership_members(engine->membership, &member_count);
+	if (!witness_is_any_present(engine) &&
+	    (is_majority(engine, member_count) ||
+	     (!may_witness_join(engine, member_count) && !has_forgotten_any(engine))))
+		witness_become(engine);
+}
+
 enum witness_verdict witness_judge(const struct engine *engine)
 {
 	const struct identity_witness *witness = &engine->identity->witness;
 	size_t member_count;
 
+	if (!membership_is_live(engine->membership))
+		return WITNESS_UNHEARD;
 	/* Older daemons do not say what they remember. */
 	if (node_some_cannot_read(engine, OP_DISKS))
 		return WITNESS_USUAL;
