@@ -2,6 +2,7 @@
 /* What a missing leg has missed is known after a power failure, if the mirror has labels. */
 #include "tests/unit/unit.h"
 
+#include "cluster/engine/legs/legs_input.h"
 #include "tests/unit/mirror_cluster.h"
 
 static void set_failing(struct harness *harness, uint16_t failing)
@@ -59,6 +60,18 @@ static void missed_regions_survive_power_failures(void **state)
 	cluster_power_cycle(harness);
 	assert_int_equal(harness_log(harness, 3).missed, 3);
 	assert_copied_on_return(harness, 3);
+}
+
+/* Another quorum may have died in the middle of writes that this one has never heard of. */
+static void a_leg_that_is_dropped_while_the_log_is_in_doubt_lacks_everything(void **state)
+{
+	struct harness *harness = cluster_start(NODES, false);
+
+	(void)state;
+	legs_doubt_logs(harness_node(harness, 2)->engine);
+	set_failing(harness, 1);
+	cluster_assert_legs(5, "1");
+	assert_copied_on_return(harness, REGIONS);
 }
 
 static void without_labels_everything_is_copied(void **state)
@@ -160,6 +173,7 @@ int main(void)
 		cmocka_unit_test(missed_regions_survive_power_failures),
 		cmocka_unit_test(a_log_device_that_refuses_writes_is_not_tried_again_at_once),
 		cmocka_unit_test(without_labels_everything_is_copied),
+		cmocka_unit_test(a_leg_that_is_dropped_while_the_log_is_in_doubt_lacks_everything),
 		cmocka_unit_test(a_leg_that_was_found_to_lack_everything_still_does),
 		cmocka_unit_test(a_bitmap_of_an_earlier_epoch_is_not_trusted),
 	};

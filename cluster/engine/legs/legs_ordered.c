@@ -253,6 +253,9 @@ bool legs_table_used(struct engine *engine, const char *uuid, const struct regio
 
 	/* While nobody used the mirror there was nothing to decide. */
 	if (watch) {
+		/* A leg that was dropped since also lacks what the other quorum was writing. */
+		if (watch->log.is_in_doubt && record && record->missed_from)
+			legs_forget_missed(engine, uuid);
 		watch->log.is_in_doubt = false;
 		legs_decide_now(engine, watch);
 	}
