@@ -261,18 +261,32 @@ int mirror_line_render(const struct mirror_line *line, uint32_t devices_id, bool
 }
 
 /* <legs> {device}... <in sync>/<all> 1 <letters> ... */
-bool mirror_line_letters(const char *status, char letters[MIRROR_LETTERS_SIZE])
+/* What follows the devices; "" if it is no mirror's status. */
+static const char *skip_legs(const char *status)
 {
 	const char *at;
 	unsigned legs;
 	int length = 0;
 
 	if (sscanf(status, "%u%n", &legs, &length) != 1)
-		return false;
+		return "";
 	at = status + length;
 	for (unsigned i = 0; i < legs && *at; i++)
 		at += 1 + strcspn(at + 1, " ");
-	return sscanf(at, "%*s %*u %31s", letters) == 1;
+	return at;
+}
+
+bool mirror_line_letters(const char *status, char letters[MIRROR_LETTERS_SIZE])
+{
+	return sscanf(skip_legs(status), "%*s %*u %31s", letters) == 1;
+}
+
+bool mirror_line_is_resyncing(const char *status)
+{
+	char *end;
+	unsigned long long in_sync = strtoull(skip_legs(status), &end, 10);
+
+	return *end == '/' && in_sync < strtoull(end + 1, NULL, 10);
 }
 
 uint64_t mirror_line_reserved_sectors(const struct mirror_line *line)

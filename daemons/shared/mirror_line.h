@@ -62,6 +62,8 @@ int mirror_line_render(const struct mirror_line *line, uint32_t devices_id, bool
  */
 #define MIRROR_LETTERS_SIZE 32
 bool mirror_line_letters(const char *status, char letters[MIRROR_LETTERS_SIZE]);
+/* The status counts fewer regions in sync than the mirror has. */
+bool mirror_line_is_resyncing(const char *status);
 /* Those errors that the kernel repeats no write for until it has another table; not R, for it reads another leg then. */
 #define MIRROR_LETTERS_OF_WRITES "DFS"
 /* Puts legs and spares in their usual order, where another one was named first. */

@@ -37,10 +37,21 @@ static void errors_of_reads_count_when_no_leg_is_left_to_read(void **state)
 	assert_true(leg_errors_count("RD", 1, 2));
 }
 
+static void an_error_of_the_first_leg_stops_reads_during_a_resync(void **state)
+{
+	(void)state;
+	assert_true(leg_errors_stop_reads("2 8:1 8:2 34/128 1 RA 1 clustered-core", 2));
+	assert_false(leg_errors_stop_reads("2 8:1 8:2 128/128 1 RA 1 clustered-core", 2));
+	assert_false(leg_errors_stop_reads("2 8:1 8:2 34/128 1 AR 1 clustered-core", 2));
+	assert_false(leg_errors_stop_reads("2 8:1 8:2 34/128 1 RA 1 clustered-core", 1));
+	assert_false(leg_errors_stop_reads("", 2));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(writes_that_a_leg_missed_count),
+		cmocka_unit_test(an_error_of_the_first_leg_stops_reads_during_a_resync),
 		cmocka_unit_test(
 			a_place_that_cannot_be_read_counts_only_beside_another_complete_leg),
 		cmocka_unit_test(errors_of_reads_count_when_no_leg_is_left_to_read),

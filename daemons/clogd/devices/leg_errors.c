@@ -27,3 +27,12 @@ bool leg_errors_count(const char *letters, size_t leg, size_t complete)
 	return is_none_read(letters) || (strchr(MIRROR_LETTERS_OF_WRITES, letters[leg]) &&
 					 !is_unreadable_place(letters[leg], leg, complete));
 }
+
+/* With one complete leg, reads go past the mirror target. */
+bool leg_errors_stop_reads(const char *status, size_t complete)
+{
+	char letters[MIRROR_LETTERS_SIZE];
+
+	return complete > 1 && mirror_line_letters(status, letters) && letters[0] == 'R' &&
+	       mirror_line_is_resyncing(status);
+}

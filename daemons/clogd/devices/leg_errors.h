@@ -11,5 +11,10 @@
  * legs, the first ones, are known to have all data.
  */
 bool leg_errors_count(const char *letters, size_t leg, size_t complete);
+/*
+ * The same for the first leg during a resync. The kernel reads the regions that are out of sync from that leg only, and after
+ * any error of it not at all.
+ */
+bool leg_errors_stop_reads(const char *status, size_t complete);
 
 #endif

@@ -32,13 +32,16 @@ static uint16_t read_errors(const struct legs_request *request, const struct leg
 	size_t complete = request->has_layout ? request->layout.complete : 1;
 	uint16_t errors = 0;
 	char letters[MIRROR_LETTERS_SIZE];
+	struct dm_table status;
 
-	if (!read_letters(mirror->name, letters))
+	if (dm_table_status(mirror->name, &status) ||
+	    !mirror_line_letters(status.parameters, letters))
 		return 0;
 	for (size_t i = 0; i < mirror->live.leg_count && letters[i]; i++) {
 		int place = mirror->place_of_leg[i];
 
-		if (place >= 0 && leg_errors_count(letters, i, complete))
+		if (place >= 0 && (leg_errors_count(letters, i, complete) ||
+				   (i == 0 && leg_errors_stop_reads(status.parameters, complete))))
 			errors |= (uint16_t)(1U << place);
 	}
 	return errors;

@@ -8,6 +8,7 @@
 #include "tests/sim/runs/run.h"
 #include "tests/sim/runs/story.h"
 #include "tests/sim/shared/mirror.h"
+#include "tests/sim/users/admin.h"
 #include "tests/sim/users/hang_watch.h"
 
 #define NODES 3
@@ -25,6 +26,33 @@ static void tell_sector_is_unreadable(struct world *world)
 	}
 	story_expect(world, world->counts.of[COUNT_BAD_READS] >= NODES,
 		     "each node has met the sector");
+	run_converge(world);
+}
+
+/* A table that has never been in sync reads the regions that are out of sync from the first leg only, and not after an error. */
+static void tell_sector_is_unreadable_in_resync(struct world *world)
+{
+	struct story_io *read;
+
+	story_start_fenced(world);
+	story_write(world, 1, REGION(3));
+	story_limit_resync(world, 64 * 1024);
+	for (uint32_t region = 5; region <= 15; region++)
+		story_keep_writing(world, 3, region);
+	story_run_ms(world, 1000);
+	node_power_off(world->nodes[3]);
+	STORY_AWAIT(world, !check_all_resynced(world));
+	story_run_ms(world, 8000);
+	admin_reload(world->nodes[1], 0);
+	story_run_ms(world, 1000);
+	story_legs(world)->unreadable[0][REGION(3)] = true;
+	story_wait(story_start_read(world, 1, REGION(3)), 1000);
+	story_run_ms(world, 3000);
+	story_expect(world, !check_all_resynced(world), "the resync is still under way");
+	read = story_start_read(world, 1, REGION(15) + 3);
+	story_wait(read, 5000);
+	story_expect(world, read->status == 0, "other regions can be read");
+	story_limit_resync(world, 0);
 	run_converge(world);
 }
 
@@ -96,6 +124,9 @@ static void labelled(struct settings *settings)
 
 const struct story silent_stories[] = {
 	STORY(sector_is_unreadable, "a read that fails on one leg is repeated on the other"),
+	{"sector_is_unreadable_in_resync",
+	 "without labels, it does not end the reads of other regions", NODES, LOG_TYPE_DISK,
+	 tell_sector_is_unreadable_in_resync, story_recommended},
 	STORY(hanging_leg_is_given_up, "after disk-timeout, although it has the log"),
 	STORY(all_legs_hang, "an outage of all storage costs a pause, and no error"),
 	STORY(paused_node_outlasts_lease, "the slot of a lost node is read after it is fenced"),

@@ -46,13 +46,16 @@ static uint16_t place_bit(const struct mirror_set *live, uint32_t index,
 }
 
 /* A: alive, D: a write failed, F: a flush, S: a copy, R: a read. R counts if all have it (leg_errors.c). By place. */
-static uint16_t read_errors(const struct mirror_set *set, const struct definition *definition)
+static uint16_t read_errors(const struct mirror_set *set, const struct definition *definition,
+			    size_t complete)
 {
 	uint32_t counted = set->write_errors;
 	uint16_t errors = 0;
 
 	if (!counted && !mirror_set_any_valid(set))
 		counted = ~0U;
+	if (set->error_count[0] && !set->in_sync && complete > 1)
+		counted |= 1;
 	for (uint32_t i = 0; i < set->leg_count; i++)
 		if (counted & (1U << i))
 			errors |= place_bit(set, i, definition);
@@ -280,7 +283,8 @@ static void run_look(void *context)
 	sight.spares = definition->spares;
 	sight.is_changing = device->has_new_legs;
 	probe(device->live, definition, &daemon->looked_legs[command->index], &sight);
-	sight.errors = read_errors(device->live, definition);
+	sight.errors =
+		read_errors(device->live, definition, daemon->looked_legs[command->index].complete);
 	sight.table_id = device->live->devices_id;
 	if (command->mirror->labels)
 		look_at_labels(command, device, definition, &sight);
@@ -373,7 +377,7 @@ static void run_find(void *context)
 	device = command->kernel->devices[command->index];
 	if (command->daemon->engine && device && device->live &&
 	    (device->has_new_legs || device->reads.live.errors ||
-	     read_errors(device->live, device->live->definition)))
+	     read_errors(device->live, device->live->definition, 1)))
 		daemon_push_leg_failed(command->daemon, command->mirror->uuid);
 }
 
