@@ -372,6 +372,12 @@ static void expire_forgotten_leg(const struct mirror *mirror)
 		exposure->know_of_leg = 0;
 }
 
+/* A write that no log has a mark of may still be lost by the cache of one leg. */
+static uint32_t until_flushed(const struct mirror *mirror, uint32_t region)
+{
+	return legs_are_flushed(&mirror->legs, region) ? 0 : EXCUSE_BIT(ERRORS_IGNORED);
+}
+
 void exposure_expire(struct world *world)
 {
 	for (uint32_t i = 0; i < world->settings.mirror_count; i++) {
@@ -381,7 +387,8 @@ void exposure_expire(struct world *world)
 		for (uint32_t region = 0; region < REGIONS_MAX; region++)
 			if (exposure->regions[region].excuses &&
 			    is_sound(world->mirrors[i], region))
-				exposure->regions[region].excuses = 0;
+				exposure->regions[region].excuses &=
+					until_flushed(world->mirrors[i], region);
 	}
 }
 

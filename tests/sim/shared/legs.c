@@ -343,6 +343,18 @@ void legs_describe_difference(const struct legs *legs, uint32_t region,
 		 legs->writer[leg][block], (double)legs->written_us[leg][block] / US_PER_S);
 }
 
+bool legs_are_flushed(const struct legs *legs, uint32_t region)
+{
+	uint32_t devices[SET_LEGS_MAX] = {0}, count = list_complete(legs, devices);
+	uint32_t first = region * BLOCKS_PER_REGION;
+
+	for (uint32_t i = 0; legs->is_volatile && i < count; i++)
+		for (uint32_t block = first; block < first + BLOCKS_PER_REGION; block++)
+			if (legs->stable[devices[i]][block] != legs->content[devices[i]][block])
+				return false;
+	return true;
+}
+
 bool legs_all_have(const struct legs *legs, uint32_t block, uint32_t value)
 {
 	uint32_t devices[SET_LEGS_MAX] = {0}, count = list_complete(legs, devices);

@@ -113,6 +113,8 @@ uint32_t legs_would_differ(const struct legs *legs, uint32_t region);
 #define LEGS_DIFFERENCE_SIZE 160
 void legs_describe_difference(const struct legs *legs, uint32_t region,
 			      char text[LEGS_DIFFERENCE_SIZE]);
+/* No leg in use has a write to the region only in its cache. */
+bool legs_are_flushed(const struct legs *legs, uint32_t region);
 /* Are all legs complete and equal in this block, also below their caches, and is it no older than `value`? */
 bool legs_all_have(const struct legs *legs, uint32_t block, uint32_t value);
 

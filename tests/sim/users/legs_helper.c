@@ -198,8 +198,8 @@ static void resume(const struct command *command, struct mapped_device *device,
 	if (device->live->resumed == -ESRCH || !command->daemon->engine)
 		device->live->excuses |= EXCUSE_BIT(RESUMED_DURING_CHANGE);
 	/* A slow helper has begun to resume former legs meanwhile. These are the ones that a daemon has accepted. */
-	if (!is_late && device->live->resumed == 0 && command->daemon->engine &&
-	    legs->used->devices_id != layout->devices_id) {
+	if (!is_late && !is_overtaken(command, layout) && device->live->resumed == 0 &&
+	    command->daemon->engine && legs->used->devices_id != layout->devices_id) {
 		legs->used = layout;
 		mirror_follow(command->mirror, definition);
 	}
