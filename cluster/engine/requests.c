@@ -68,7 +68,8 @@ static void status_info(struct engine *engine, struct locallog *log, struct inst
 	char line[ULOG_STATUS_SIZE];
 
 	/* This is how a helper learns that it must not resume the reads (cluster/state/stack.h). */
-	if (instance->args.labelled && instance->refused != ATTACH_OK) {
+	if (instance->args.labelled &&
+	    (instance->refused != ATTACH_OK || instance->state == INSTANCE_INACTIVE)) {
 		reply_error(engine, request, -EINVAL);
 		return;
 	}

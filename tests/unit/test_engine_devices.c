@@ -59,6 +59,34 @@ static void a_node_that_changes_its_legs_alone_writes_nothing(void **state)
 	harness_end(harness);
 }
 
+/* An error would make the kernel give up the request behind the reconnect, and a write could go to one leg. */
+static void a_known_table_that_reconnects_is_refused_without_an_error(void **state)
+{
+	struct harness *harness = harness_new_active(2, LUID, DISK OLD);
+
+	(void)state;
+	harness_construct(harness, 1, LUID2, DISK NEW);
+	harness_suspend(harness, 1, LUID);
+	harness_send_ctr(harness, 1, LUID2, DISK NEW, true);
+	harness_run(harness);
+	assert_int_equal(harness_ask(harness, 1, ULOG_RESUME, LUID2)->error, 0);
+	assert_refused(harness, 1, LUID2);
+	harness_end(harness);
+}
+
+/* A helper resumes the reads of a labelled mirror if the status works. */
+static void a_labelled_table_has_no_status_until_it_is_accepted(void **state)
+{
+	struct harness *harness = harness_new(1, NULL);
+
+	(void)state;
+	harness_construct(harness, 1, LUID, DISK " labelled" OLD);
+	assert_int_equal(harness_ask(harness, 1, ULOG_STATUS_INFO, LUID)->error, -EINVAL);
+	harness_resume(harness, 1, LUID);
+	assert_int_equal(harness_ask(harness, 1, ULOG_STATUS_INFO, LUID)->error, 0);
+	harness_end(harness);
+}
+
 /* The first leg has all data, another one may have lost some. A suspend waits for all writes, also for one that waits. */
 static void it_reads_the_first_leg_only_and_can_be_suspended(void **state)
 {
@@ -430,6 +458,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_node_that_changes_its_legs_alone_writes_nothing),
+		cmocka_unit_test(a_known_table_that_reconnects_is_refused_without_an_error),
+		cmocka_unit_test(a_labelled_table_has_no_status_until_it_is_accepted),
 		cmocka_unit_test(it_reads_the_first_leg_only_and_can_be_suspended),
 		cmocka_unit_test(nor_while_the_others_are_suspended_in_passing),
 		cmocka_unit_test(tables_that_do_not_say_it_go_together),

@@ -62,13 +62,18 @@ const char *refusal_reason(const struct engine *engine, const char *uuid,
 	}
 }
 
+int refusal_error(const struct instance *instance)
+{
+	return instance->reconnect || instance->constructed_again ? 0 : -EINVAL;
+}
+
 /* A kernel that was cut off has more under way than its RESUME. */
 static void answer_all(struct engine *engine, struct locallog *log, struct instance *instance)
 {
 	struct pending *pending;
 
 	for (; (pending = pending_take(log, WAIT_RESUME, 0)); free(pending))
-		reply_error(engine, &pending->request, instance->reconnect ? 0 : -EINVAL);
+		reply_error(engine, &pending->request, refusal_error(instance));
 	for (; (pending = pending_take(log, WAIT_DETACH, 0)); free(pending))
 		reply_error(engine, &pending->request, 0);
 	for (; (pending = pending_take(log, WAIT_SETTLED, 0)); free(pending))
@@ -113,7 +118,6 @@ void refusal_begin(struct engine *engine, struct locallog *log, enum attach_resu
 	else
 		node_report(engine, REPORT_ERROR, "%s: table refused: %s", node_log_name(log->uuid),
 			    refusal_reason(engine, log->uuid, instance));
-	instance->constructed_again = false;
 	/* One attachment was to serve these too. */
 	for (struct instance *other = log->instances; other; other = other->next)
 		if (other->state == INSTANCE_ACTIVE)
@@ -124,6 +128,7 @@ void refusal_begin(struct engine *engine, struct locallog *log, enum attach_resu
 	recovery_adopt(log);
 	logdisk_reset(log);
 	answer_all(engine, log, instance);
+	instance->constructed_again = false;
 	/* What it is writing still, others copy after that. */
 	engine->wake_kernels_ms = 0;
 }

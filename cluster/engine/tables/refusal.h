@@ -19,5 +19,7 @@ void refusal_of_other_mirror(struct engine *engine, struct locallog *log,
 /* Why, for people. */
 const char *refusal_reason(const struct engine *engine, const char *uuid,
 			   const struct instance *instance);
+/* The answer to its RESUME: no error in a reconnect, where the kernel would give up the request that it is repeating. */
+int refusal_error(const struct instance *instance);
 
 #endif

@@ -102,7 +102,7 @@ static void refuse_second(struct engine *engine, struct locallog *log, struct in
 			  const struct ulog_request *request)
 {
 	resume_refuse_second(engine, log, instance);
-	reply_error(engine, request, instance->reconnect ? 0 : -EINVAL);
+	reply_error(engine, request, refusal_error(instance));
 }
 
 static void attach_or_refuse(struct engine *engine, struct locallog *log, struct instance *instance,
