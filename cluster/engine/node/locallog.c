@@ -195,8 +195,12 @@ struct instance *instance_new(struct locallog *log, uint64_t luid)
 	return instance;
 }
 
-bool instance_knows_its_legs(const struct instance *instance)
+bool instance_knows_its_legs(const struct locallog *log, const struct instance *instance)
 {
+	/* Two tables that met a new daemon share one attachment, whatever their devices are. */
+	if (log->active &&
+	    logargs_devices_differ(instance->args.devices_id, log->active->args.devices_id))
+		return false;
 	return instance->state != INSTANCE_INACTIVE && instance->refused == ATTACH_OK;
 }
 

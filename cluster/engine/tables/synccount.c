@@ -18,7 +18,7 @@ static uint64_t count_in_sync(const struct engine *engine, const struct locallog
 			      const struct instance *instance)
 {
 	const struct regionlog *state = locallog_state(engine, log);
-	uint64_t count = state && instance_knows_its_legs(instance)
+	uint64_t count = state && instance_knows_its_legs(log, instance)
 				 ? regionlog_sync_count(state, instance->args.region_count)
 				 : 0;
 
