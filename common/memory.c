@@ -6,13 +6,17 @@
 #include <stdlib.h>
 #include <string.h>
 
+void memory_exhausted(void)
+{
+	/* stdio may want memory of its own; a failed message changes nothing */
+	(void)fputs("clogd: out of memory\n", stderr);
+	abort();
+}
+
 static void *must(void *memory)
 {
-	if (!memory) {
-		/* stdio may want memory of its own; a failed message changes nothing */
-		(void)fputs("clogd: out of memory\n", stderr);
-		abort();
-	}
+	if (!memory)
+		memory_exhausted();
 	return memory;
 }
 

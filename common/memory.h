@@ -19,5 +19,7 @@ void *memory_resize(void *memory, size_t size);
 void *memory_copy(const void *bytes, size_t size);
 /* A copy of a string. */
 char *memory_string(const char *string);
+/* Ends the process; for callers that get their memory in another way. */
+_Noreturn void memory_exhausted(void);
 
 #endif

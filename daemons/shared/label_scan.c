@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 
 #include "common/memory.h"
 #include "daemons/shared/sysfs.h"
@@ -126,43 +127,58 @@ static void keep_topmost(struct label_scan *scan)
 	free(covered);
 }
 
-static void add_labelled(struct label_disk *disks, size_t count, unsigned int timeout_ms,
-			 struct label_scan *scan)
+/* Reads so many devices behind the disks of the scan. */
+static void add_labelled(struct label_scan *scan, size_t count, unsigned int timeout_ms)
 {
+	struct label_disk *disks = scan->disks + scan->count;
+
 	label_disk_read(disks, count, timeout_ms);
-	scan->disks = memory_resize(scan->disks, (scan->count + count + 1) * sizeof(*disks));
 	for (size_t i = 0; i < count; i++)
 		if (disks[i].label.kind != LABEL_NONE)
-			scan->disks[scan->count++] = disks[i];
+			memmove(&scan->disks[scan->count++], &disks[i], sizeof(*disks));
+}
+
+/*
+ * Each access to a label forks. A fork copies the page tables of private memory but not those of shared memory, so with
+ * malloc() the time to start all mirrors would grow with the square of their number.
+ */
+static void reserve(struct label_scan *scan, size_t count)
+{
+	*scan = (struct label_scan){.mapped_bytes = (count + 1) * sizeof(*scan->disks)};
+	scan->disks = mmap(NULL, scan->mapped_bytes, PROT_READ | PROT_WRITE,
+			   MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+	if (scan->disks == MAP_FAILED)
+		memory_exhausted();
 }
 
 void label_scan_take(enum label_scan_scope scope, unsigned int timeout_ms, struct label_scan *scan)
 {
-	struct label_disk *disks = memory_new(AT_ONCE, sizeof(*disks));
-	DIR *devices = opendir(DISK_ROOTS.sysfs);
-	const struct dirent *entry;
+	struct dirent **entries = NULL;
+	int entry_count = scandir(DISK_ROOTS.sysfs, &entries, NULL, NULL);
 	size_t count = 0;
 
-	*scan = (struct label_scan){0};
-	while (devices && (entry = readdir(devices))) {
-		if (!is_candidate(entry->d_name, scope))
-			continue;
-		memcpy(disks[count++].number, entry->d_name, strlen(entry->d_name) + 1);
+	reserve(scan, entry_count > 0 ? (size_t)entry_count : 0);
+	for (int i = 0; i < entry_count; i++) {
+		const char *number = entries[i]->d_name;
+
+		if (is_candidate(number, scope))
+			memcpy(scan->disks[scan->count + count++].number, number,
+			       strlen(number) + 1);
 		if (count == AT_ONCE)
-			add_labelled(disks, count, timeout_ms, scan);
+			add_labelled(scan, count, timeout_ms);
 		count %= AT_ONCE;
+		free(entries[i]);
 	}
-	if (devices)
-		(void)closedir(devices);
-	add_labelled(disks, count, timeout_ms, scan);
-	free(disks);
+	free(entries);
+	add_labelled(scan, count, timeout_ms);
 	qsort(scan->disks, scan->count, sizeof(*scan->disks), compare_disks);
 	keep_topmost(scan);
 }
 
 void label_scan_free(struct label_scan *scan)
 {
-	free(scan->disks);
+	if (scan->disks)
+		(void)munmap(scan->disks, scan->mapped_bytes);
 	*scan = (struct label_scan){0};
 }
 

@@ -8,6 +8,7 @@
 struct label_scan {
 	struct label_disk *disks; /* owned; sorted by the name and UUID of their mirrors */
 	size_t count;
+	size_t mapped_bytes; /* of `disks` */
 };
 
 enum label_scan_scope {
