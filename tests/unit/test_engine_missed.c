@@ -2,7 +2,9 @@
 /* What a missing leg has missed is known after a power failure, if the mirror has labels. */
 #include "tests/unit/unit.h"
 
+#include "cluster/engine/legs/legs.h"
 #include "cluster/engine/legs/legs_input.h"
+#include "cluster/state/wire.h"
 #include "tests/unit/mirror_cluster.h"
 
 static void set_failing(struct harness *harness, uint16_t failing)
@@ -72,6 +74,27 @@ static void a_leg_that_is_dropped_while_the_log_is_in_doubt_lacks_everything(voi
 	set_failing(harness, 1);
 	cluster_assert_legs(5, "1");
 	assert_copied_on_return(harness, REGIONS);
+}
+
+/* Node 1 resumes a layout that the next change has overtaken, and has a reason of its own to copy everything. */
+static void a_full_copy_of_an_overtaken_layout_does_not_end_the_record(void **state)
+{
+	struct harness *harness = cluster_start(1, false);
+	const struct regionlog_attach table = {.type = LOG_TYPE_CORE,
+					       .region_count = REGIONS,
+					       .region_size_sectors = SECTORS / REGIONS,
+					       .devices_id = 77,
+					       .sync = LOG_SYNC_FORCE};
+
+	(void)state;
+	set_failing(harness, 1);
+	harness_suspend(harness, 1, machines[1].luid);
+	harness_order(harness, 1, &(struct wire_op){.kind = OP_DEVICES, .attach = table});
+	harness_order(harness, 1, &(struct wire_op){.kind = OP_ATTACH, .attach = table});
+	harness_run(harness);
+	assert_int_equal(harness_log(harness, 1).attached_count, 1);
+	assert_true(legs_are_missing_writes(harness_node(harness, 2)->engine, HARNESS_UUID));
+	cluster_end(harness);
 }
 
 static void without_labels_everything_is_copied(void **state)
@@ -173,6 +196,7 @@ int main(void)
 		cmocka_unit_test(missed_regions_survive_power_failures),
 		cmocka_unit_test(a_log_device_that_refuses_writes_is_not_tried_again_at_once),
 		cmocka_unit_test(without_labels_everything_is_copied),
+		cmocka_unit_test(a_full_copy_of_an_overtaken_layout_does_not_end_the_record),
 		cmocka_unit_test(a_leg_that_is_dropped_while_the_log_is_in_doubt_lacks_everything),
 		cmocka_unit_test(a_leg_that_was_found_to_lack_everything_still_does),
 		cmocka_unit_test(a_bitmap_of_an_earlier_epoch_is_not_trusted),

@@ -235,6 +235,8 @@ void legs_operation_applied(struct engine *engine, const struct wire_op *op)
 
 	if (watch)
 		hear_health(engine, watch, op->failed);
+	if (record && op->kind == OP_DEVICES)
+		legs_need_watch(engine, op->uuid)->history.attaching_id = op->attach.devices_id;
 	if (engine->legs && may_end_part(op) &&
 	    (!*op->uuid || is_live_but_detached(engine, op->uuid)))
 		legs_wake(engine);
@@ -250,6 +252,8 @@ bool legs_table_used(struct engine *engine, const char *uuid, const struct regio
 {
 	const struct mirror_record *record = legs_find_record(engine, uuid);
 	struct legs_watch *watch = legs_find_watch(engine, uuid);
+	/* A daemon also says LOG_SYNC_FORCE of its own tables, if everything has to be copied. */
+	bool was_agreed = watch && watch->history.attaching_id == attach->devices_id;
 
 	/* While nobody used the mirror there was nothing to decide. */
 	if (watch) {
@@ -257,12 +261,13 @@ bool legs_table_used(struct engine *engine, const char *uuid, const struct regio
 		if (watch->log.is_in_doubt && record && record->missed_from)
 			legs_forget_missed(engine, uuid);
 		watch->log.is_in_doubt = false;
+		watch->history.attaching_id = 0;
 		legs_decide_now(engine, watch);
 	}
 	if (!record)
 		return false;
 	legs_apply(engine, uuid, &(struct record_op){.kind = RECORD_USE, .attach = attach});
-	if (!legs_is_others_table(record, attach->devices_id, attach->sync)) {
+	if (was_agreed || !legs_is_others_table(record, attach->devices_id, attach->sync)) {
 		legs_apply(engine, uuid,
 			   &(struct record_op){.kind = RECORD_RESIZE, .attach = attach});
 		/* These legs were chosen in another partition. Its nodes answer our record with theirs. */

@@ -91,6 +91,8 @@ struct legs_history {
 	size_t last;
 	uint32_t
 		replaced_id; /* of the administrator's table before the present one; 0: not known */
+	/* Of an OP_DEVICES, until the ATTACH behind it: the sender's record had that layout, whatever has been ordered since. */
+	uint32_t attaching_id;
 };
 
 /* legs_ordered.c: the log device. */
