@@ -76,10 +76,16 @@ static void answer_resumes(void *context, uint64_t guarded)
 
 void standby_daemon_ended(struct kernel *kernel)
 {
+	uint64_t now_us = kernel->world->clock.now_us;
+	/* It stands still with its machine. */
+	uint64_t frozen_us =
+		node_stands_still(kernel->node) ? kernel->node->frozen_until_us - now_us : 0;
+
 	if (!kernel->guarded)
 		return;
-	clock_after(&kernel->world->clock, WAKE_US, answer_resumes, kernel, kernel->guarded);
-	kernel->standby_until_us = kernel->world->clock.now_us + LINGER_US;
+	clock_after(&kernel->world->clock, frozen_us + WAKE_US, answer_resumes, kernel,
+		    kernel->guarded);
+	kernel->standby_until_us = now_us + frozen_us + LINGER_US;
 	kernel->guarded = 0;
 }
 
