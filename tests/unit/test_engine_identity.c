@@ -754,6 +754,28 @@ static void a_labelled_mirror_never_shrinks(void **state)
 	}
 }
 
+/* Node 3 has given node 2 quorum. It may have changed the legs with node 1, before both were fenced. */
+static void a_minority_of_daemons_waits_for_a_node_that_is_up(void **state)
+{
+	struct harness *harness = *state;
+
+	start_on(harness, NODES);
+	power_fails(harness);
+	harness->settings.configured_nodes = NODES;
+	harness->settings.fencing = true;
+	boot(harness, 2, 0);
+	for (uint32_t node = 1; node <= NODES; node += 2)
+		assert_int_equal(
+			engine_fenced(harness_node(harness, 2)->engine, harness->now_ms, node), 0);
+	wait_ms(harness, 2000);
+	harness_node(harness, 3)->up = true;
+	harness_quorum(harness, 2, QUORUM_YES);
+	wait_ms(harness, 20000);
+	assert_int_equal(ask_start(harness, 2, 0, false).verdict, START_WAITS);
+	boot(harness, 3, 0);
+	assert_int_equal(ask_start(harness, 2, 0, false).verdict, START_READY);
+}
+
 static void a_reinstalled_node_is_no_witness(void **state)
 {
 	struct harness *harness = *state;
@@ -952,6 +974,7 @@ int main(void)
 		TEST(a_node_that_joins_does_not_redefine_the_spare),
 		TEST(one_node_of_three_cannot_prove_a_leg_without_the_log),
 		TEST(a_labelled_mirror_never_shrinks),
+		TEST(a_minority_of_daemons_waits_for_a_node_that_is_up),
 		TEST(a_reinstalled_node_is_no_witness),
 		TEST(a_reinstalled_node_does_not_start_alone_with_a_quorum_device),
 		TEST(nor_after_it_has_created_another_mirror),

@@ -67,10 +67,11 @@ enum witness_role {
 /* Owned by identity_witness.c. */
 struct identity_witness {
 	enum witness_role role;
-	bool is_untold;            /* what this node has said may have been dropped */
-	struct nodelist known;     /* all nodes that ever ran a daemon in this cluster */
-	struct nodelist heard;     /* members that have said whether they are witnesses */
-	struct nodelist witnesses; /* those that are */
+	bool is_untold;             /* what this node has said may have been dropped */
+	struct nodelist known;      /* all nodes that ever ran a daemon in this cluster */
+	struct nodelist heard;      /* members that have said whether they are witnesses */
+	struct nodelist witnesses;  /* those that are */
+	struct nodelist ever_heard; /* by this daemon */
 };
 
 struct identity {
@@ -128,7 +129,7 @@ void rollback_hear_marks(struct engine *engine, const char *uuid);
 
 /* --- identity_witness.c --- */
 enum witness_verdict {
-	WITNESS_UNHEARD, /* not all members have spoken */
+	WITNESS_UNHEARD, /* not all members have spoken, or a daemon that matters has yet to join */
 	WITNESS_PROVEN,  /* the latest record of each mirror is known here */
 	WITNESS_USUAL, /* no member has lost its memory, so quorum is as good a proof as it ever is */
 	WITNESS_LACKING, /* nodes that are away may know better */

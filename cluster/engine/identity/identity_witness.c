@@ -111,6 +111,7 @@ void witness_hear(struct engine *engine, uint32_t node, const struct disks_messa
 	uint32_t known = witness->known.count;
 
 	nodelist_add(&witness->heard, node);
+	nodelist_add(&witness->ever_heard, node);
 	if (message->is_witness || PLANTED(ANY_WITNESS))
 		nodelist_add(&witness->witnesses, node);
 	else
@@ -139,6 +140,18 @@ static bool may_witness_join(const struct engine *engine, size_t member_count)
 {
 	return !witness_is_any_present(engine) && member_count < engine->cluster_node_count &&
 	       engine->now_ms < engine->cluster_nodes_ms + DAEMON_START_MS;
+}
+
+/* Such a node counts for quorum, and may be the only one that this quorum shares with the last. Fencing does not change that. */
+static bool is_any_up_and_unheard(const struct engine *engine)
+{
+	const struct identity_witness *witness = &engine->identity->witness;
+
+	for (uint32_t i = 0; i < witness->known.count; i++)
+		if (node_sees(engine, witness->known.nodes[i]) &&
+		    !nodelist_has(&witness->ever_heard, witness->known.nodes[i]))
+			return true;
+	return false;
 }
 
 /* A log device has shown that a mirror was in use, and no member remembers it. */
@@ -185,7 +198,10 @@ enum witness_verdict witness_judge(const struct engine *engine)
 	if (witness->heard.count >= witness->known.count &&
 	    (witness->witnesses.count > 0 || is_majority(engine, member_count)))
 		return WITNESS_PROVEN;
-	return witness->witnesses.count == member_count ? WITNESS_USUAL : WITNESS_LACKING;
+	if (witness->witnesses.count < member_count)
+		return WITNESS_LACKING;
+	return is_any_up_and_unheard(engine) && !is_majority(engine, member_count) ? WITNESS_UNHEARD
+										   : WITNESS_USUAL;
 }
 
 bool witness_knows_mirror(const struct engine *engine, const struct identity_mirror *mirror)
