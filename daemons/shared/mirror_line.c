@@ -260,8 +260,7 @@ int mirror_line_render(const struct mirror_line *line, uint32_t devices_id, bool
 	return output.full ? -ENAMETOOLONG : 0;
 }
 
-/* <legs> {device}... <in sync>/<all> 1 <letters> ... */
-/* What follows the devices; "" if it is no mirror's status. */
+/* A status is "<legs> {device}... <in sync>/<all> 1 <letters> ...". Returns what follows the devices, or "". */
 static const char *skip_legs(const char *status)
 {
 	const char *at;

@@ -169,22 +169,33 @@ struct objection legs_plan_redefinition(struct engine *engine, const char *uuid,
 	return objection.reason ? objection : plan(engine, state, redefinition, change);
 }
 
+/* By their present places. */
+static uint16_t spares_to_fill(const struct mirror_shape *present,
+			       const struct redefinition *redefinition,
+			       const struct legs_layout *next)
+{
+	uint16_t spares = 0;
+
+	for (uint8_t i = next->complete; i < next->count; i++) {
+		uint8_t source = redefinition->sources[next->places[i]];
+
+		if (source < present->count && source >= present->count - present->spares)
+			spares |= PLACE_BIT(source);
+	}
+	return spares;
+}
+
 struct objection legs_vote_on_redefinition(struct engine *engine, const char *uuid,
 					   const struct redefinition *redefinition,
 					   const struct legs_entry *change)
 {
 	const struct legs_watch *watch = legs_find_watch(engine, uuid);
-	const struct mirror_shape *present = &legs_disks(engine, uuid)->shape;
 	uint16_t failing = watch ? watch->look.failing : 0;
 
-	for (uint8_t i = change->layout.complete; i < change->layout.count; i++) {
-		uint8_t source = redefinition->sources[change->layout.places[i]];
-
-		if (source < present->count && source >= present->count - present->spares &&
-		    watch && watch->look.sent & (1U << source))
-			return for_good("the spare that would become a leg cannot be used there: "
-					"'clogctl status' on that node says why");
-	}
+	if (watch && watch->look.sent & spares_to_fill(&legs_disks(engine, uuid)->shape,
+						       redefinition, &change->layout))
+		return for_good("the spare that would become a leg cannot be used there: "
+				"'clogctl status' on that node says why");
 	for (uint8_t i = 0; i < change->layout.complete; i++) {
 		uint8_t source = redefinition->sources[change->layout.places[i]];
 
