@@ -25,6 +25,20 @@ OVERDUE_S = TIMEOUT_S + 3       # a disk that is reported to hang would have bee
 SOME_WRITES = 50
 PART_MB = 8
 RELEASED = "/run/clogd/released"
+WATCHING = "/run/lab/watching"
+# A release takes a second, in which its helpers leave a polling shell no time. It lasts while the daemon stands still.
+STOP_AT_RELEASE = f"""exec chrt --fifo 50 python3 -I - <<'END'
+import ctypes, os, signal
+IN_CREATE = 0x100
+libc = ctypes.CDLL(None)
+daemon = int(open("/run/cmirrord.pid").read())
+os.makedirs("{RELEASED}", exist_ok=True)
+events = libc.inotify_init()
+assert libc.inotify_add_watch(events, b"{RELEASED}", IN_CREATE) >= 0
+open("{WATCHING}", "w").close()
+os.read(events, 4096)
+os.kill(daemon, signal.SIGSTOP)
+END"""
 
 
 def hanging(mirror: ManagedMirror, node: Node) -> dict[int | str, list[int]]:
@@ -127,8 +141,10 @@ def san_daemons_die_while_an_array_is_given_up(lab: Lab) -> None:
     """All daemons are killed while multipath lets I/O fail. It queues again without them, and the next ones go on."""
     mirror, loads = start_on_san(lab, QUICK)
     array = lab.arrays[0]
+    watcher = lab[1].start(STOP_AT_RELEASE)
+    lab[1].run(f"until rm {WATCHING} 2>/dev/null; do sleep 0.1; done")
     array.power_off()
-    lab[1].run(f"until [ -e {RELEASED}/{maps_of(array)[0]} ]; do sleep 0.05; done", 60)
+    watcher.wait(60)
     lab.each(lambda node: node.kill_clogd())
     wait_queueing(lab.nodes, maps_of(array))
     lab.each(lambda node: start_daemon(node, options=QUICK))
