@@ -7,7 +7,7 @@ from lablib.cluster import Lab
 from lablib.clustered import (ClusterMirror, assert_replicas_agree, fill_legs, stripes_for, verify_on_another_node,
                               wait_until)
 from lablib.host.channel import Handle
-from lablib.legs import helpers, start_daemon, start_daemons_anew
+from lablib.legs import ManagedMirror, helpers, start_daemon, start_daemons_anew, wait_well
 from lablib.node import Node
 from lablib.scenario import scenario
 
@@ -40,15 +40,17 @@ print(json.dumps(seen))
 END"""
 
 
-def spoil(node: Node) -> None:
+def spoiled_table(node: Node) -> str:
     """The first leg's disk has a block that cannot be read or written."""
     bad, end = BAD_BLOCK * BLOCK // 512, node.device_sectors("leg0")
     after = bad + BLOCK // 512
-    node.run(f"dmsetup create --noudevsync --noudevrules dleg0 <<'END' && dmsetup mknodes dleg0\n"
-             f"0 {bad} linear {node.device('leg0')} 0\n"
-             f"{bad} {after - bad} error\n"
-             f"{after} {end - after} linear {node.device('leg0')} {after}\n"
-             "END")
+    return (f"0 {bad} linear {node.device('leg0')} 0\n"
+            f"{bad} {after - bad} error\n"
+            f"{after} {end - after} linear {node.device('leg0')} {after}\n")
+
+
+def spoil(node: Node) -> None:
+    node.run(f"dmsetup create --noudevsync --noudevrules dleg0 <<'END' && dmsetup mknodes dleg0\n{spoiled_table(node)}END")
 
 
 def prepare(lab: Lab, legs: Sequence[str]) -> None:
@@ -132,3 +134,33 @@ def daemons_restart_beside_a_bad_sector(lab: Lab) -> None:
     lab[1].clogctl("resync-limit", "none")
     wait_until(lambda: is_copied(mirror, 1), "all other regions are in sync", 60)
     mirror.remove()
+
+
+@scenario(nodes=3, tags=("legs",), modules=("dm_zero",), timeout=180)
+def bad_sector_is_read_in_the_resync_after_a_crash(lab: Lab) -> None:
+    """A table that was loaded meanwhile reads nothing from the first leg after that, until clogd reloads it."""
+    reader, victim = lab[1], lab[3]
+    start_daemons_anew(lab)
+    lab.each(lambda node: node.dm_linear("dleg0", "leg0"))
+    mirror = ManagedMirror(lab, legs=["leg0", reader.device("leg1")]).create()
+    wait_well(mirror)
+    reader.clogctl("resync-limit", "256K")
+    victim.start_fio(mirror.path, rw="randwrite", numjobs=8, norandommap=1, runtime=600)
+    wait_until(lambda: (status := mirror.status(victim))["dirty"] == status["regions"], "all regions are dirty", 60)
+    victim.power_off()
+    mirror.nodes = [reader, lab[2]]
+    wait_until(lambda: not is_copied(mirror, 0), "the resync begins", 60)
+    mirror.reload_on(reader)
+    reader.run(f"dmsetup load dleg0 <<'END'\n{spoiled_table(reader)}END")
+    reader.dm_resume("dleg0")
+
+    def can_read(block: int) -> bool:
+        return reader.run(f"dd if={mirror.path} of=/dev/null bs=4k count=1 skip={block} iflag=direct", check=False).status == 0
+
+    assert not can_read(BAD_BLOCK), "its region is in sync already"
+    wait_until(lambda: can_read(READ_BLOCKS[-1]), "other regions can be read")
+    assert mirror.status(reader)["in_sync"] < BAD_REGION, "only the resync has made them readable"
+    reader.dm_undelay("dleg0", "leg0")
+    reader.clogctl("resync-limit", "none")
+    wait_well(mirror)
+    mirror.end()
