@@ -754,6 +754,27 @@ static void a_labelled_mirror_never_shrinks(void **state)
 	}
 }
 
+/* Otherwise clogctl would make no other table for it, and the other nodes would wait for it at each change of legs. */
+static void a_table_that_was_never_accepted_holds_no_disks_after_a_partition(void **state)
+{
+	struct harness *harness = *state;
+
+	power_fails(harness);
+	harness->settings.fencing = true;
+	boot(harness, 1, 2);
+	boot(harness, 3, 0);
+	start_on(harness, 2);
+	give_disks(3, "naa.b", "naa.a");
+	assert_int_equal(start(harness, 3, TABLE), -EINVAL);
+	(void)harness_get_work(harness, 3, LUID);
+	harness_suspend(harness, 3, LUID);
+	harness_cut_off(harness, 3);
+	wait_ms(harness, 1000);
+	harness_heal(harness);
+	wait_ms(harness, 1000);
+	assert_false(ask_start(harness, 3, 0, false).used_here);
+}
+
 /* Node 3 has given node 2 quorum. It may have changed the legs with node 1, before both were fenced. */
 static void a_minority_of_daemons_waits_for_a_node_that_is_up(void **state)
 {
@@ -975,6 +996,7 @@ int main(void)
 		TEST(one_node_of_three_cannot_prove_a_leg_without_the_log),
 		TEST(a_labelled_mirror_never_shrinks),
 		TEST(a_minority_of_daemons_waits_for_a_node_that_is_up),
+		TEST(a_table_that_was_never_accepted_holds_no_disks_after_a_partition),
 		TEST(a_reinstalled_node_is_no_witness),
 		TEST(a_reinstalled_node_does_not_start_alone_with_a_quorum_device),
 		TEST(nor_after_it_has_created_another_mirror),

@@ -155,6 +155,12 @@ static bool will_be_refused(const struct engine *engine, const struct locallog *
 						    log->active->args.devices_id);
 }
 
+/* A refusal ends with the table's suspend. Of a table that reconnects, only an earlier daemon knew. */
+static bool was_accepted(const struct instance *table)
+{
+	return table->refused == ATTACH_OK && (table->was_resumed || table->reconnect);
+}
+
 /* A REJOIN is not enough for that: a suspended table sends none, and it is refused while no node is attached. */
 void rejoin_hold_devices(struct engine *engine, struct locallog *log)
 {
@@ -163,7 +169,7 @@ void rejoin_hold_devices(struct engine *engine, struct locallog *log)
 	struct wire_op op = {.kind = OP_HOLD};
 
 	if (!engine->settings.fencing || !table || !table->args.devices_id ||
-	    table->refused != ATTACH_OK || (own && own->holds) ||
+	    !was_accepted(table) || (own && own->holds) ||
 	    reconciler_has_next_table(engine, log->uuid) || PLANTED(RETURN_UNSEEN))
 		return;
 	op.attach.devices_id = table->args.devices_id;
