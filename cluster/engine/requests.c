@@ -68,8 +68,7 @@ static void status_info(struct engine *engine, struct locallog *log, struct inst
 	char line[ULOG_STATUS_SIZE];
 
 	/* This is how a helper learns that it must not resume the reads (cluster/state/stack.h). */
-	if (instance->args.labelled &&
-	    (instance->refused != ATTACH_OK || instance->state == INSTANCE_INACTIVE)) {
+	if (instance->args.labelled && !instance_knows_its_legs(log, instance)) {
 		reply_error(engine, request, -EINVAL);
 		return;
 	}
@@ -274,13 +273,6 @@ void requests_hand_back(struct engine *engine)
 	}
 }
 
-/* Another table's RESUME has ended it here, though its kernel has not suspended it. */
-static bool was_displaced(const struct instance *instance)
-{
-	return (instance_is_releasing(instance) || instance->state == INSTANCE_SUSPENDED) &&
-	       instance->is_displaced;
-}
-
 /*
  * False: its RESUME was lost, or it was mistaken for a former table. The kernel repeats a RESUME only when it has to reconnect.
  * One that is refused is live as well: its suspend has to count as the node's, or the others wait for the table before it.
@@ -289,13 +281,11 @@ static bool take_live_table(struct engine *engine, struct locallog *log, struct 
 {
 	if (instance->state == INSTANCE_INACTIVE && !instance->reconnect)
 		return false;
-	if (was_displaced(instance) && livetable_may_be_live(log, instance->luid)) {
+	if (livetable_may_be_live(log, instance->luid)) {
 		livetable_set(engine, log, instance->luid);
-		return false;
+		return !instance->is_displaced;
 	}
-	if (livetable_may_be_live(log, instance->luid))
-		livetable_set(engine, log, instance->luid);
-	else if (instance->refused == ATTACH_OK)
+	if (instance->refused == ATTACH_OK)
 		resume_refuse_second(engine, log, instance);
 	return true;
 }

@@ -290,6 +290,21 @@ static void a_table_with_other_devices_is_not_told_the_state_of_the_attached_one
 	harness_end(harness);
 }
 
+/* A helper would resume the reads of its legs, which may be outdated. */
+static void a_labelled_table_with_other_devices_has_no_status_beside_the_attached_one(void **state)
+{
+	static const char *const tables[] = {DISK " nosync labelled devices:1",
+					     DISK " labelled devices:2"};
+	static const uint64_t luids[] = {LUID, LUID2};
+	struct harness *harness = harness_new_active(1, LUID, tables[0]);
+
+	(void)state;
+	restart_below_both(harness, 1, luids, tables);
+	assert_int_equal(harness_ask(harness, 1, ULOG_STATUS_INFO, LUID)->error, 0);
+	assert_int_equal(harness_ask(harness, 1, ULOG_STATUS_INFO, LUID2)->error, -EINVAL);
+	harness_end(harness);
+}
+
 /* The next table was resumed under a daemon that did not know it. So the one after takes the former table for the live one. */
 static void a_table_that_was_wrongly_taken_for_the_former_one_reconnects(void **state)
 {
@@ -424,6 +439,8 @@ int main(void)
 		cmocka_unit_test(a_table_that_was_wrongly_taken_for_the_former_one_reconnects),
 		cmocka_unit_test(
 			a_table_with_other_devices_is_not_told_the_state_of_the_attached_one),
+		cmocka_unit_test(
+			a_labelled_table_with_other_devices_has_no_status_beside_the_attached_one),
 		cmocka_unit_test(what_the_live_table_has_marked_stays_marked),
 		cmocka_unit_test(resume_of_the_new_table_waits_until_the_old_one_is_out),
 		cmocka_unit_test(nor_is_it_resumed_before_that_where_both_met_this_daemon),
