@@ -355,7 +355,6 @@ void legs_tell_others(struct engine *engine)
 
 	for (size_t i = 0; (watch = legs_watch_at(engine, i)); i++)
 		legs_look_at(engine, watch, engine->now_ms);
-	if (engine->legs)
-		legs_await_missed(engine);
+	legs_await_missed(engine);
 	legs_tell_all(engine);
 }

@@ -170,19 +170,18 @@ struct objection legs_plan_redefinition(struct engine *engine, const char *uuid,
 }
 
 /* By their present places. */
-static uint16_t spares_to_fill(const struct mirror_shape *present,
-			       const struct redefinition *redefinition,
-			       const struct legs_layout *next)
+static uint16_t disks_to_fill(const struct redefinition *redefinition,
+			      const struct legs_layout *next)
 {
-	uint16_t spares = 0;
+	uint16_t places = 0;
 
 	for (uint8_t i = next->complete; i < next->count; i++) {
 		uint8_t source = redefinition->sources[next->places[i]];
 
-		if (source < present->count && source >= present->count - present->spares)
-			spares |= PLACE_BIT(source);
+		if (source < LEGS_MAX)
+			places |= PLACE_BIT(source);
 	}
-	return spares;
+	return places;
 }
 
 struct objection legs_vote_on_redefinition(struct engine *engine, const char *uuid,
@@ -190,10 +189,11 @@ struct objection legs_vote_on_redefinition(struct engine *engine, const char *uu
 					   const struct legs_entry *change)
 {
 	const struct legs_watch *watch = legs_find_watch(engine, uuid);
+	const struct legs_entry present = present_record(engine, uuid, false).entry;
 	uint16_t failing = watch ? watch->look.failing : 0;
+	uint16_t unusable_spares = watch ? watch->look.sent & legs_places_of_spares(&present) : 0;
 
-	if (watch && watch->look.sent & spares_to_fill(&legs_disks(engine, uuid)->shape,
-						       redefinition, &change->layout))
+	if (unusable_spares & disks_to_fill(redefinition, &change->layout))
 		return for_good("the spare that would become a leg cannot be used there: "
 				"'clogctl status' on that node says why");
 	for (uint8_t i = 0; i < change->layout.complete; i++) {

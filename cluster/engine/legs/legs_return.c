@@ -17,8 +17,10 @@ void legs_await_missed(struct engine *engine)
 {
 	size_t members;
 
+	if (!engine->legs)
+		return;
 	(void)membership_members(engine->membership, &members);
-	legs_need(engine)->news_until_ms = members > 1 ? engine->now_ms + MISSED_NEWS_MS : 0;
+	engine->legs->news_until_ms = members > 1 ? engine->now_ms + MISSED_NEWS_MS : 0;
 }
 
 static void send_found(struct engine *engine, const struct regionlog *state,
