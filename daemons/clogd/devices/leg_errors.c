@@ -20,19 +20,23 @@ static bool is_none_read(const char *letters)
 	return letters[strspn(letters, "R")] == '\0';
 }
 
-bool leg_errors_count(const char *letters, size_t leg, size_t complete)
+/*
+ * The kernel reads the regions that are out of sync from the first leg only, and after any error of that leg not at all. With one
+ * complete leg, reads go past the mirror target.
+ */
+static bool stops_reads_in_resync(char letter, size_t leg, size_t complete)
 {
-	if (!letters[leg])
-		return false;
-	return is_none_read(letters) || (strchr(MIRROR_LETTERS_OF_WRITES, letters[leg]) &&
-					 !is_unreadable_place(letters[leg], leg, complete));
+	return letter == 'R' && leg == 0 && complete > 1;
 }
 
-/* With one complete leg, reads go past the mirror target. */
-bool leg_errors_stop_reads(const char *status, size_t complete)
+bool leg_errors_count(const char *letters, size_t leg, size_t complete, bool is_resyncing)
 {
-	char letters[MIRROR_LETTERS_SIZE];
+	char letter = letters[leg];
 
-	return complete > 1 && mirror_line_letters(status, letters) && letters[0] == 'R' &&
-	       mirror_line_is_resyncing(status);
+	if (!letter)
+		return false;
+	if (is_none_read(letters) || (is_resyncing && stops_reads_in_resync(letter, leg, complete)))
+		return true;
+	return strchr(MIRROR_LETTERS_OF_WRITES, letter) &&
+	       !is_unreadable_place(letter, leg, complete);
 }

@@ -8,13 +8,8 @@
 
 /*
  * Whether the kernel needs another table for the error of that leg: `letters` as mirror_line_letters() has them, `complete`
- * legs, the first ones, are known to have all data.
+ * legs, the first ones, are known to have all data. `is_resyncing` as mirror_line_is_resyncing() says.
  */
-bool leg_errors_count(const char *letters, size_t leg, size_t complete);
-/*
- * The same for the first leg during a resync. The kernel reads the regions that are out of sync from that leg only, and after
- * any error of it not at all.
- */
-bool leg_errors_stop_reads(const char *status, size_t complete);
+bool leg_errors_count(const char *letters, size_t leg, size_t complete, bool is_resyncing);
 
 #endif

@@ -18,12 +18,19 @@
 #include "daemons/shared/split_mirror.h"
 #include "daemons/shared/table_cache.h"
 
-static bool read_letters(const char *name, char letters[MIRROR_LETTERS_SIZE])
-{
-	struct dm_table status;
+struct kernel_status {
+	char letters[MIRROR_LETTERS_SIZE];
+	bool is_resyncing;
+};
 
-	return dm_table_status(name, &status) == 0 &&
-	       mirror_line_letters(status.parameters, letters);
+static bool read_status(const char *name, struct kernel_status *status)
+{
+	struct dm_table line;
+
+	if (dm_table_status(name, &line) || !mirror_line_letters(line.parameters, status->letters))
+		return false;
+	status->is_resyncing = mirror_line_is_resyncing(line.parameters);
+	return true;
 }
 
 static uint16_t read_errors(const struct legs_request *request, const struct legs_mirror *mirror)
@@ -31,17 +38,15 @@ static uint16_t read_errors(const struct legs_request *request, const struct leg
 	/* Without a layout the first resync has not ended, and only the first leg is complete. */
 	size_t complete = request->has_layout ? request->layout.complete : 1;
 	uint16_t errors = 0;
-	char letters[MIRROR_LETTERS_SIZE];
-	struct dm_table status;
+	struct kernel_status status;
 
-	if (dm_table_status(mirror->name, &status) ||
-	    !mirror_line_letters(status.parameters, letters))
+	if (!read_status(mirror->name, &status))
 		return 0;
-	for (size_t i = 0; i < mirror->live.leg_count && letters[i]; i++) {
+	for (size_t i = 0; i < mirror->live.leg_count && status.letters[i]; i++) {
 		int place = mirror->place_of_leg[i];
 
-		if (place >= 0 && (leg_errors_count(letters, i, complete) ||
-				   (i == 0 && leg_errors_stop_reads(status.parameters, complete))))
+		if (place >= 0 &&
+		    leg_errors_count(status.letters, i, complete, status.is_resyncing))
 			errors |= (uint16_t)(1U << place);
 	}
 	return errors;
@@ -207,11 +212,11 @@ int legs_child_look(const struct legs_request *request)
 
 static bool had_errors(const char *name)
 {
-	char letters[MIRROR_LETTERS_SIZE];
+	struct kernel_status status;
 	struct legs_names names;
 	bool is_split;
 
-	return (read_letters(name, letters) && letters[strspn(letters, "A")]) ||
+	return (read_status(name, &status) && status.letters[strspn(status.letters, "A")]) ||
 	       (legs_names_of(name, &names, &is_split) == 0 && is_split &&
 		split_mirror_reads(&names, NULL).had_errors);
 }

@@ -45,7 +45,7 @@ static uint16_t place_bit(const struct mirror_set *live, uint32_t index,
 	return place < 0 ? 0 : (uint16_t)(1U << place);
 }
 
-/* A: alive, D: a write failed, F: a flush, S: a copy, R: a read. R counts if all have it (leg_errors.c). By place. */
+/* The legs whose errors count by the rules of leg_errors.c, by place. */
 static uint16_t read_errors(const struct mirror_set *set, const struct definition *definition,
 			    size_t complete)
 {
