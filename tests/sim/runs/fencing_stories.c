@@ -577,10 +577,6 @@ static void with_two_node(struct settings *settings)
 	settings->two_node = true;
 }
 
-#define STORY_WITH(name, tells, nodes, type, prepare)           \
-	{                                                       \
-#name, tells, nodes, type, tell_##name, prepare \
-	}
 #define STORY(name, tells) STORY_WITH(name, tells, 3, LOG_TYPE_DISK, with_prompt_fencing)
 
 const struct story fencing_stories[] = {

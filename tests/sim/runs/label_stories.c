@@ -712,11 +712,7 @@ static void labelled_with_quorum_device(struct settings *settings)
 	settings->quorum_device = true;
 }
 
-#define STORY_WITH(name, tells, prepare)                                 \
-	{                                                                \
-#name, tells, NODES, LOG_TYPE_DISK, tell_##name, prepare \
-	}
-#define STORY(name, tells) STORY_WITH(name, tells, labelled)
+#define STORY(name, tells) STORY_WITH(name, tells, NODES, LOG_TYPE_DISK, labelled)
 
 const struct story label_stories[] = {
 	STORY(log_leaves_failed_leg, "the log moves to the other leg, and keeps what is missed"),
@@ -725,7 +721,7 @@ const struct story label_stories[] = {
 	STORY(reads_pass_daemon, "reads need no daemon, and go to the next leg after an error"),
 	STORY(reads_spare_syncing_leg, "they never go to a leg that lacks data"),
 	STORY_WITH(legs_change_at_resume, "reads stay suspended beside a table that is refused",
-		   labelled_with_three_legs),
+		   NODES, LOG_TYPE_DISK, labelled_with_three_legs),
 	STORY(legs_change_at_start, "also beside the first table of a node"),
 	STORY(reads_outlive_suspend,
 	      "no leg is given up while only the mirror target is suspended"),
@@ -734,7 +730,7 @@ const struct story label_stories[] = {
 	STORY(reads_outlive_all_daemons, "or has ended together with them"),
 	STORY(only_stale_leg_is_there, "a stale leg does not start, whatever its label says"),
 	STORY_WITH(majority_has_missed_change, "where one node can be quorate, two prove nothing",
-		   labelled_with_quorum_device),
+		   NODES, LOG_TYPE_DISK, labelled_with_quorum_device),
 	STORY(witness_has_not_saved_change, "nor does a node whose /var was full"),
 	STORY(all_nodes_are_reinstalled, "the labels alone tell which leg is the newest"),
 	STORY(labelled_starts_without_leg,
@@ -744,13 +740,13 @@ const struct story label_stories[] = {
 	STORY(leg_is_rolled_back_after_crash,
 	      "and if the mirror has never stopped since the snapshot"),
 	STORY(label_lands_late, "a write that has timed out does not hide later records"),
-	STORY_WITH(unused_label_returns, "nor does a record that was never used",
-		   labelled_with_three_legs),
+	STORY_WITH(unused_label_returns, "nor does a record that was never used", NODES,
+		   LOG_TYPE_DISK, labelled_with_three_legs),
 	STORY(power_fails_in_create, "the command is repeated until it succeeds"),
 	STORY(power_fails_in_down_and_up, "at each step, on one node or on all"),
 	STORY(power_fails_in_leg_add, "the same while a leg is added"),
-	STORY_WITH(power_fails_in_leg_remove, "or the leg with the log is removed",
-		   labelled_with_three_legs),
+	STORY_WITH(power_fails_in_leg_remove, "or the leg with the log is removed", NODES,
+		   LOG_TYPE_DISK, labelled_with_three_legs),
 	STORY(power_fails_in_leg_replace, "or a leg is replaced"),
 	STORY(power_fails_in_grow, "or the mirror grows"),
 	STORY(node_starts_in_growth,

@@ -103,10 +103,7 @@ static void with_quorum_device(struct settings *settings)
 	settings->quorum_device = true;
 }
 
-#define STORY(name, tells)                                                      \
-	{                                                                       \
-#name, tells, 2, LOG_TYPE_DISK, tell_##name, with_quorum_device \
-	}
+#define STORY(name, tells) STORY_WITH(name, tells, 2, LOG_TYPE_DISK, with_quorum_device)
 
 const struct story quorum_stories[] = {
 	STORY(second_quorum_follows_change, "the log device has the record also during a change"),

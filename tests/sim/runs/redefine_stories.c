@@ -284,10 +284,7 @@ static void tell_leg_fails_in_growth(struct world *world)
 	expect_end_with(world, 1, 1);
 }
 
-#define STORY(name, tells)                                                     \
-	{                                                                      \
-#name, tells, 3, LOG_TYPE_DISK, tell_##name, story_recommended \
-	}
+#define STORY(name, tells) STORY_WITH(name, tells, 3, LOG_TYPE_DISK, story_recommended)
 
 const struct story redefine_stories[] = {
 	STORY(first_leg_is_replaced, "a command on one node gives all another disk"),
@@ -301,9 +298,9 @@ const struct story redefine_stories[] = {
 	      "a node that is slow to see the new disks follows the others"),
 	STORY(node_dies_in_replacement, "a node dies during the vote or the change of the tables"),
 	STORY(blackout_in_replacement, "all nodes do, while a leg and the log device are replaced"),
-	{"daemon_restarts_in_log_replacement",
-	 "a table from before does not use the new log device", 3, LOG_TYPE_DISK,
-	 tell_daemon_restarts_in_log_replacement, story_with_three_legs},
+	STORY_WITH(daemon_restarts_in_log_replacement,
+		   "a table from before does not use the new log device", 3, LOG_TYPE_DISK,
+		   story_with_three_legs),
 	STORY(unit_has_former_number,
 	      "a node that has missed a replacement is refused, or corrected"),
 	STORY(node_has_other_size, "so is one that asks for another size than the others use"),

@@ -117,16 +117,13 @@ static void labelled(struct settings *settings)
 	settings->mark_ahead_regions = 0;
 }
 
-#define STORY(name, tells)                                                \
-	{                                                                 \
-#name, tells, NODES, LOG_TYPE_DISK, tell_##name, labelled \
-	}
+#define STORY(name, tells) STORY_WITH(name, tells, NODES, LOG_TYPE_DISK, labelled)
 
 const struct story silent_stories[] = {
 	STORY(sector_is_unreadable, "a read that fails on one leg is repeated on the other"),
-	{"sector_is_unreadable_in_resync",
-	 "without labels, it does not end the reads of other regions", NODES, LOG_TYPE_DISK,
-	 tell_sector_is_unreadable_in_resync, story_recommended},
+	STORY_WITH(sector_is_unreadable_in_resync,
+		   "without labels, it does not end the reads of other regions", NODES,
+		   LOG_TYPE_DISK, story_recommended),
 	STORY(hanging_leg_is_given_up, "after disk-timeout, although it has the log"),
 	STORY(all_legs_hang, "an outage of all storage costs a pause, and no error"),
 	STORY(paused_node_outlasts_lease, "the slot of a lost node is read after it is fenced"),

@@ -100,6 +100,12 @@ struct story {
 	void (*tell)(struct world *world);
 	void (*prepare)(struct settings *settings); /* or NULL */
 };
+/* The entry of a story that the function tell_NAME() tells. */
+#define STORY_WITH(name, tells, nodes, type, prepare)           \
+	{                                                       \
+#name, tells, nodes, type, tell_##name, prepare \
+	}
+
 void story_tell(const struct story *story, uint64_t telling, const struct trace *trace,
 		struct run_result *result);
 
