@@ -65,13 +65,23 @@ static bool make_first_table(const struct command *command, bool is_raw, struct 
 					    table);
 }
 
+/* A table that only lacks the legs in use is refused as well, but the daemons take its size and give it those legs. */
+static bool is_size_accepted(const struct mapped_device *device)
+{
+	const struct disk_set *set = device->kernel->disk_sets[device->mirror->index];
+	uint64_t sectors =
+		(uint64_t)device->live->region_count * device->mirror->settings.region_size_sectors;
+
+	return device->live->resumed == 0 || (set && set->shape.size_sectors == sectors);
+}
+
 /* The manual's way to shrink a mirror is to stop it everywhere, and to start it with a smaller size. */
 static void follow_shrink(const struct mapped_device *device, uint32_t other_size)
 {
 	struct mirror *mirror = device->mirror;
 	const struct world *world = mirror->world;
 
-	if (device->live->resumed != 0 || device->live->region_count != other_size ||
+	if (!is_size_accepted(device) || device->live->region_count != other_size ||
 	    other_size >= mirror->region_count)
 		return;
 	for (uint32_t id = 1; id <= world->settings.node_count; id++) {
