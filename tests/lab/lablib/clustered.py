@@ -191,3 +191,17 @@ def wait_until(is_so: Callable[[], bool], what: str, timeout: float = 30) -> Non
         if time.monotonic() > until:
             raise LabTimeout(f"not within {timeout} s: {what}")
         nap(AGREE_POLL_S)
+
+
+def out_of_sync(mirror: ClusterMirror, node: Node) -> int:
+    status = mirror.status(node)
+    return int(status["regions"] - status["in_sync"])
+
+
+def die_writing_everywhere(mirror: ClusterMirror, victim: Node, survivors: Sequence[Node], share: float = 0.9) -> None:
+    """The victim loses power when that share of the regions is dirty. Returns when the resync has begun."""
+    victim.start_fio(mirror.path, rw="randwrite", numjobs=8, norandommap=1, runtime=600)
+    wait_until(lambda: (status := mirror.status(victim))["retained"] >= share * status["regions"], "the regions are dirty", 60)
+    victim.power_off()
+    mirror.lab.wait_quorate([node.ident for node in survivors])
+    wait_until(lambda: out_of_sync(mirror, survivors[0]) > 0, "the resync begins")

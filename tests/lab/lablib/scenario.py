@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from typing import Callable
 
 from .cluster import DEFAULT_DISKS, DEFAULT_TOKEN_MS, Lab
-from .effort import Effort, Rounds
+from .effort import Effort, Repeat, Rounds
 from .host.san import San
 
 DEFAULT_NODES = 3
@@ -51,10 +51,10 @@ class Scenario:
 
     def runs(self, effort: Effort) -> int:
         """How often the runner has to run it."""
-        return self.rounds.count(effort) if self.rounds.anew else 1
+        return self.rounds.count(effort) if self.rounds.repeat is Repeat.SCENARIO else 1
 
     def _rounds_within(self, effort: Effort) -> int:
-        return 0 if self.rounds.anew else self.rounds.count(effort)
+        return 0 if self.rounds.repeat is Repeat.SCENARIO else self.rounds.count(effort)
 
     def time_limit_s(self, effort: Effort) -> float:
         """Of one run."""
@@ -62,8 +62,11 @@ class Scenario:
 
     def run(self, lab: Lab, effort: Effort) -> None:
         count = self._rounds_within(effort)
-        self.function(lab, **({"rounds": count} if count and not self.rounds.cleaned else {}))
-        for _ in range(1, count if self.rounds.cleaned else 0):
+        if count and self.rounds.repeat is Repeat.FAILURE:
+            self.function(lab, rounds=count)
+            return
+        self.function(lab)
+        for _ in range(1, count):
             lab.finish()
             lab.disks.clear()
             self.function(lab)
@@ -82,8 +85,8 @@ def scenario(*, timeout: float = 120, default: bool = True, in_full: bool = Fals
              tags: tuple[str, ...] = (), variants: dict[str, dict] | None = None, rounds: Rounds = Rounds(), **needs):
     """Registers a scenario. `timeout` (s) does not count the boot; `needs` are those of make_needs.
 
-    With `rounds` the function has an argument of that name: how often it is to repeat its failure. If they are `anew` or
-    `cleaned`, it has none, and is run that often.
+    With `rounds` the function has an argument of that name: how often it is to repeat its failure. With another
+    `Repeat` it has none, and is run that often.
 
     Each of `variants` becomes a scenario of its own: the key ends its name, the value is passed to the function.
     """

@@ -4,8 +4,8 @@ import json
 from typing import Sequence
 
 from lablib.cluster import Lab
-from lablib.clustered import (ClusterMirror, assert_replicas_agree, fill_legs, stripes_for, verify_on_another_node,
-                              wait_until)
+from lablib.clustered import (ClusterMirror, assert_replicas_agree, die_writing_everywhere, fill_legs, stripes_for,
+                              verify_on_another_node, wait_until)
 from lablib.host.channel import Handle
 from lablib.legs import ManagedMirror, helpers, start_daemon, start_daemons_anew, wait_well
 from lablib.node import Node
@@ -140,18 +140,16 @@ def daemons_restart_beside_a_bad_sector(lab: Lab) -> None:
 def bad_sector_is_read_in_the_resync_after_a_crash(lab: Lab) -> None:
     """A table that was loaded meanwhile reads nothing from the first leg after that, until clogd reloads it."""
     reader, victim = lab[1], lab[3]
+    fill_legs(lab)
     start_daemons_anew(lab)
     lab.each(lambda node: node.dm_linear("dleg0", "leg0"))
     mirror = ManagedMirror(lab, legs=["leg0", reader.device("leg1")]).create()
     wait_well(mirror)
     reader.clogctl("resync-limit", "256K")
-    victim.start_fio(mirror.path, rw="randwrite", numjobs=8, norandommap=1, runtime=600)
-    wait_until(lambda: (status := mirror.status(victim))["dirty"] == status["regions"], "all regions are dirty", 60)
-    victim.power_off()
     mirror.nodes = [reader, lab[2]]
-    wait_until(lambda: not is_copied(mirror, 0), "the resync begins", 60)
+    die_writing_everywhere(mirror, victim, mirror.nodes, share=1)
     mirror.reload_on(reader)
-    reader.run(f"dmsetup load dleg0 <<'END'\n{spoiled_table(reader)}END")
+    reader.dm_reload("dleg0", spoiled_table(reader))
     reader.dm_resume("dleg0")
 
     def can_read(block: int) -> bool:

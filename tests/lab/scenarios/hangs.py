@@ -5,7 +5,7 @@ from typing import Sequence
 
 from lablib.cluster import Lab
 from lablib.clustered import SECTORS_PER_MB, Gate, fill_legs, wait_until
-from lablib.effort import Rounds
+from lablib.effort import Repeat, Rounds
 from lablib.host.patience import nap
 from lablib.host.san import Array, San, wwn
 from lablib.legs import LEGS, SOON, ManagedMirror, leg_of, start_daemon, start_daemons_anew, wait_well
@@ -15,10 +15,10 @@ from lablib.scenario import scenario
 
 SAN = {"tags": ("san", "legs", "hangs"), "nodes": 2, "disks": {"leg0": "8M", "leg1": "8M", "log": "1M"},
        "san": San(no_path_retry="queue"), "modules": ("dm_zero",), "timeout": 0,
-       "rounds": Rounds(default=1, full=10, timeout_s=240, cleaned=True)}
+       "rounds": Rounds(default=1, full=10, timeout_s=240, repeat=Repeat.CLEANED)}
 LOCAL = {"tags": ("legs", "hangs"), "nodes": 2, "disks": {"leg0": "32M", "leg1": "32M", "log": "4M"},
          "modules": ("dm_zero", "dm_multipath", "dm_service_time"), "timeout": 150,
-         "rounds": Rounds(default=1, full=10, anew=True)}
+         "rounds": Rounds(default=1, full=10, repeat=Repeat.SCENARIO)}
 TIMEOUT_S = 5
 QUICK = f"{SOON} --disk-timeout {TIMEOUT_S}s"
 OVERDUE_S = TIMEOUT_S + 3       # a disk that is reported to hang would have been given up by then
@@ -27,8 +27,8 @@ PART_MB = 8
 RELEASED = "/run/clogd/released"
 WATCHING = "/run/lab/watching"
 # A release takes a second, in which its helpers leave a polling shell no time. It lasts while the daemon stands still.
-STOP_AT_RELEASE = f"""exec chrt --fifo 50 python3 -I - <<'END'
-import ctypes, os, signal
+STOP_AT_RELEASE = f"""exec chrt --fifo 50 python3 -I - {{name}} <<'END'
+import ctypes, os, signal, sys
 IN_CREATE = 0x100
 libc = ctypes.CDLL(None)
 daemon = int(open("/run/cmirrord.pid").read())
@@ -36,7 +36,8 @@ os.makedirs("{RELEASED}", exist_ok=True)
 events = libc.inotify_init()
 assert libc.inotify_add_watch(events, b"{RELEASED}", IN_CREATE) >= 0
 open("{WATCHING}", "w").close()
-os.read(events, 4096)
+while not os.path.exists("{RELEASED}/" + sys.argv[1]):
+    os.read(events, 4096)
 os.kill(daemon, signal.SIGSTOP)
 END"""
 
@@ -141,7 +142,7 @@ def san_daemons_die_while_an_array_is_given_up(lab: Lab) -> None:
     """All daemons are killed while multipath lets I/O fail. It queues again without them, and the next ones go on."""
     mirror, loads = start_on_san(lab, QUICK)
     array = lab.arrays[0]
-    watcher = lab[1].start(STOP_AT_RELEASE)
+    watcher = lab[1].start(STOP_AT_RELEASE.format(name=maps_of(array)[0]))
     lab[1].run(f"until rm {WATCHING} 2>/dev/null; do sleep 0.1; done")
     array.power_off()
     watcher.wait(60)

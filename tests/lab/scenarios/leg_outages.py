@@ -7,7 +7,7 @@ import time
 
 from lablib.cluster import Lab
 from lablib.clustered import assert_replicas_agree, stripes_for, verify_on_another_node, wait_until
-from lablib.effort import Rounds
+from lablib.effort import Repeat, Rounds
 from lablib.host.channel import Handle
 from lablib.host.patience import nap
 from lablib.legs import (LEGS, SOON, ManagedMirror, copied, fail_disk, helpers, lasting_state, leg_of, mend_disk,
@@ -365,7 +365,7 @@ def power_fails_while_a_leg_is_missing(lab: Lab, rounds: int) -> None:
     finish(lab, mirror)
 
 
-@scenario(tags=TAGS, modules=MODULES, timeout=180, rounds=Rounds(default=1, full=20, anew=True))
+@scenario(tags=TAGS, modules=MODULES, timeout=180, rounds=Rounds(default=1, full=20, repeat=Repeat.SCENARIO))
 def node_returns_after_the_others_have_stopped(lab: Lab) -> None:
     """It was cut off when their first leg failed. Its waiting writes go to their leg, and it reads what they wrote."""
     prepare(lab)
@@ -389,7 +389,7 @@ def node_returns_after_the_others_have_stopped(lab: Lab) -> None:
     finish(lab, mirror)
 
 
-@scenario(tags=TAGS, modules=MODULES, timeout=180, rounds=Rounds(default=1, full=20, anew=True))
+@scenario(tags=TAGS, modules=MODULES, timeout=180, rounds=Rounds(default=1, full=20, repeat=Repeat.SCENARIO))
 def node_returns_after_the_resync_has_ended(lab: Lab) -> None:
     """Its reads still go past the mirror, and its writes wait below. It changes to the plain mirror of the others."""
     prepare(lab)

@@ -6,7 +6,7 @@ from typing import Callable
 from lablib.cluster import Lab
 from lablib.clustered import (ClusterMirror, assert_replicas_agree, fill_legs, start_daemons, stripes_for,
                               verify_on_another_node, wait_until)
-from lablib.effort import Rounds
+from lablib.effort import Repeat, Rounds
 from lablib.host.channel import Handle, Result
 from lablib.legs import (LEGS, SOON, TAKEN_BACK_S, ManagedMirror, fail_disk, helpers, mend_disk, prepare, start_daemon,
                          wait_degraded, wait_well)
@@ -49,7 +49,7 @@ def on_one_after_the_other(lab: Lab, number: int, paths: dict[int, str]) -> list
 
 
 @scenario(disks=DISKS, tags=("legs", "leg-replace"), modules=("dm_zero",), timeout=300,
-          rounds=Rounds(default=1, full=20, anew=True),
+          rounds=Rounds(default=1, full=20, repeat=Repeat.SCENARIO),
           variants={"": {}, "that-failed": {"fails": True, "give": on_all_at_once},
                     "that-is-the-first": {"number": 1, "give": on_one_after_the_other}})
 def leg_is_replaced(lab: Lab, number: int = 2, fails: bool = False, give: Callable[..., list[Result]] = on_one_node) -> None:
@@ -184,7 +184,7 @@ def prepare_for_new_log(lab: Lab, replaces: bool) -> ClusterMirror:
 
 
 @scenario(disks=DISKS, tags=("legs", "leg-replace"), modules=("dm_zero",), timeout=300,
-          rounds=Rounds(default=1, full=20, anew=True),
+          rounds=Rounds(default=1, full=20, repeat=Repeat.SCENARIO),
           variants={"": {}, "that-failed": {"fails": True}, "without-which-writes-wait": {"fails": True, "replaces": False}})
 def log_device_is_replaced(lab: Lab, fails: bool = False, replaces: bool = True) -> None:
     """Under verified writes; all is resynced, and the new device says so after all nodes have removed the mirror."""

@@ -8,7 +8,7 @@ from typing import Sequence
 from lablib.cluster import Lab
 from lablib.clustered import (SECTORS_PER_MB, ClusterMirror, assert_replicas_agree, fill_legs, start_daemons, stripes_for,
                               verify_on_another_node, wait_until)
-from lablib.effort import Rounds
+from lablib.effort import Repeat, Rounds
 from lablib.host.patience import nap
 from lablib.legs import (LEGS, RETURN_AFTER_S, SOON, TAKEN_BACK_S, ManagedMirror, copied, fail_disk, helpers, leg_of,
                          mend_disk, prepare, start_daemon, take_back, wait_degraded, wait_well)
@@ -63,7 +63,7 @@ def fail_and_return(lab: Lab, failing: int, nodes: list[Node]) -> None:
     assert_replicas_agree(lab)
 
 
-@scenario(tags=("legs",), modules=("dm_zero",), timeout=240, rounds=Rounds(default=1, full=20, anew=True))
+@scenario(tags=("legs",), modules=("dm_zero",), timeout=240, rounds=Rounds(default=1, full=20, repeat=Repeat.SCENARIO))
 def leg_fails_and_returns(lab: Lab) -> None:
     """The second leg fails on all nodes under verified writes, and comes back."""
     fail_and_return(lab, 1, lab.nodes)
@@ -145,7 +145,7 @@ def other_disk_is_in_the_place_of_a_leg(lab: Lab, rounds: int) -> None:
 
 
 @scenario(tags=("legs",), modules=("dm_zero",), timeout=240, default=False, in_full=True,
-          rounds=Rounds(default=1, full=20, anew=True))
+          rounds=Rounds(default=1, full=20, repeat=Repeat.SCENARIO))
 def first_leg_fails_on_one_node(lab: Lab) -> None:
     """The others give it up as well, and all take it back."""
     fail_and_return(lab, 0, [lab[2]])
@@ -263,7 +263,7 @@ def prepare_with_spare(lab: Lab) -> None:
 
 
 @scenario(tags=("legs",), modules=("dm_zero",), disks={"leg0": "64M", "leg1": "64M", "leg2": "64M", "log": "4M"},
-          timeout=300, rounds=Rounds(default=1, full=20, anew=True))
+          timeout=300, rounds=Rounds(default=1, full=20, repeat=Repeat.SCENARIO))
 def spare_takes_the_place_of_a_leg(lab: Lab) -> None:
     """A disk does not come back: all is copied to the spare, which stays, also when the mirror is made anew."""
     prepare_with_spare(lab)
@@ -410,7 +410,7 @@ def leg_is_taken_out_by_hand(lab: Lab, rounds: int) -> None:
     assert_replicas_agree(lab)
 
 
-@scenario(tags=("legs",), rounds=Rounds(default=1, full=20, anew=True),
+@scenario(tags=("legs",), rounds=Rounds(default=1, full=20, repeat=Repeat.SCENARIO),
           variants={"": {}, "and-is-suspended": {"suspends": True}, "and-is-the-first": {"failing": 0}})
 def leg_fails_a_cache_flush(lab: Lab, suspends: bool = False, failing: int = 1) -> None:
     """The kernel would write to the other leg only, and not say so: the table is reloaded, and no write is lost."""

@@ -8,7 +8,7 @@ from typing import Sequence
 
 from lablib.cluster import Lab
 from lablib.clustered import ClusterMirror, Gate, Stripe, assert_replicas_agree, fill_legs, stripes_for, wait_until
-from lablib.effort import Rounds
+from lablib.effort import Repeat, Rounds
 from lablib.host.channel import SIGKILL, Handle
 from lablib.host.patience import limit
 from lablib.node import Node
@@ -324,7 +324,7 @@ def mistakes_stop_no_mirror(lab: Lab) -> None:
 
 
 @scenario(disks={"leg0": "64M", "leg1": "64M", "leg2": "64M", "log": "4M"}, **NEEDS, timeout=300, tags=TAGS,
-          rounds=Rounds(default=1, full=20, anew=True))
+          rounds=Rounds(default=1, full=20, repeat=Repeat.SCENARIO))
 def pacemaker_goes_on_without_a_leg(lab: Lab) -> None:
     """A leg fails under writers: Pacemaker says so and stops nothing. Another one is named instead, and is copied."""
     fill_legs(lab, ["leg0", "leg1", "leg2"])

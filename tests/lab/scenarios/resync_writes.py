@@ -4,7 +4,8 @@ import time
 from typing import Sequence
 
 from lablib.cluster import Lab
-from lablib.clustered import SECTORS_PER_MB, ClusterMirror, Stripe, assert_replicas_agree, fill_legs, wait_until
+from lablib.clustered import (SECTORS_PER_MB, ClusterMirror, Stripe, assert_replicas_agree, die_writing_everywhere, fill_legs,
+                              out_of_sync, wait_until)
 from lablib.legs import (LEGS, ManagedMirror, copied, fail_disk, helpers, prepare, start_daemons_anew, wait_degraded,
                          wait_well)
 from lablib.node import Node
@@ -17,19 +18,6 @@ WRITE_MS = 10
 LARGE_MB = 384      # fewer regions than a node retains
 LARGE = {"leg0": f"{LARGE_MB}M", "leg1": f"{LARGE_MB}M", "log": "1M"}
 QUESTIONS_PER_S = 4     # at most, of a kernel that asks before each write
-
-
-def out_of_sync(mirror: ClusterMirror, node: Node) -> int:
-    status = mirror.status(node)
-    return int(status["regions"] - status["in_sync"])
-
-
-def die_writing_everywhere(mirror: ClusterMirror, victim: Node, survivors: Sequence[Node]) -> None:
-    victim.start_fio(mirror.path, rw="randwrite", numjobs=8, norandommap=1, runtime=ENDLESS_S)
-    wait_until(lambda: (status := mirror.status(victim))["retained"] > 0.9 * status["regions"], "most regions are dirty", 60)
-    victim.power_off()
-    mirror.lab.wait_quorate([node.ident for node in survivors])
-    wait_until(lambda: out_of_sync(mirror, survivors[0]) > 0, "the resync begins")
 
 
 def writes_per_second(mirror: ClusterMirror, nodes: Sequence[Node], runtime: int) -> float:
