@@ -218,28 +218,42 @@ static void finish_all(struct engine *engine)
 
 /* --- inputs --- */
 
-/* With a log there is an input twice a second: this daemon slept. Others may have taken it for dead, and gone on. */
-#define SLEPT_MS 1000
+/* After such a time the others may have taken this node for dead, and gone on. */
+#define STALL_MS 1000
+
+/*
+ * With a log there is an input twice a second, unless this daemon stands still. A machine that was paused with its clock shows
+ * no such gap, but its messages do not come back until Corosync has made a new ring. One wait is enough: what is sent during it
+ * is delivered behind the change of the membership.
+ */
+static bool notices_stall(const struct engine *engine, uint64_t now_ms)
+{
+	return now_ms >= engine->now_ms + STALL_MS ||
+	       (!engine->has_stalled && now_ms >= engine->awaited_ms + STALL_MS);
+}
 
 static void arrive(struct engine *engine, uint64_t now_ms)
 {
 	/* How long something took is a difference of unsigned numbers. */
 	assert(now_ms >= engine->now_ms);
-	if (now_ms >= engine->now_ms + SLEPT_MS) {
-		engine->slept = true;
+	if (outbox_in_flight(engine->outbox) == 0)
+		engine->awaited_ms = now_ms;
+	if (notices_stall(engine, now_ms)) {
+		engine->has_stalled = true;
 		engine->sent_before = outbox_in_flight(engine->outbox);
 	}
 	engine->now_ms = now_ms;
 }
 
-/* One that was sent after the sleep proves that this node is in the ring now. */
+/* One that was sent after the stall proves that this node is in the ring now. */
 static void own_message_came_back(struct engine *engine)
 {
 	outbox_delivered(engine->outbox);
+	engine->awaited_ms = engine->now_ms;
 	if (engine->sent_before > 0)
 		engine->sent_before--;
 	else
-		engine->slept = false;
+		engine->has_stalled = false;
 }
 
 void engine_request(struct engine *engine, uint64_t now_ms, const struct ulog_request *request)

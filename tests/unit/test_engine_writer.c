@@ -240,6 +240,32 @@ static void a_mark_that_needs_no_write_is_not_forgotten_for_the_word_before_it(v
 	harness_end(harness);
 }
 
+/* Corosync delivers the last messages of a broken ring just before it reports the new one, whose writer may be another. */
+static void messages_that_were_held_up_do_not_let_the_writer_write(void **state)
+{
+	struct harness *harness = harness_new_active(2, LUID, DISK " nosync");
+	uint32_t seqs[2];
+
+	(void)state;
+	harness->hold_bus = true;
+	seqs[1] = harness_send_regions(harness, 2, ULOG_MARK_REGION, LUID, &(uint64_t){70}, 1);
+	seqs[0] = harness_send_regions(harness, 1, ULOG_MARK_REGION, LUID, &(uint64_t){9}, 1);
+	harness_advance(harness, 1500);
+	harness_count_from_here(harness);
+	assert_true(harness_step_bus(harness));
+	assert_true(harness_step_bus(harness));
+	assert_int_equal(harness_log(harness, 1).dirty, 2);
+	assert_int_equal(harness_node(harness, 1)->disk_writes, 0);
+
+	/* What it has sent since is a proof, however slow the ring is. */
+	harness_advance(harness, 1500);
+	harness->hold_bus = false;
+	harness_run(harness);
+	assert_int_equal(harness_answer(harness, 1, seqs[0])->error, 0);
+	assert_int_equal(harness_answer(harness, 2, seqs[1])->error, 0);
+	harness_end(harness);
+}
+
 static void one_dead_device_delays_only_its_own_log(void **state)
 {
 	struct harness *harness = harness_new_active(1, LUID, DISK " nosync");
@@ -301,6 +327,7 @@ int main(void)
 		cmocka_unit_test(the_next_node_writes_when_the_writer_dies),
 		cmocka_unit_test(
 			a_mark_that_needs_no_write_is_not_forgotten_for_the_word_before_it),
+		cmocka_unit_test(messages_that_were_held_up_do_not_let_the_writer_write),
 		cmocka_unit_test(one_dead_device_delays_only_its_own_log),
 		cmocka_unit_test(a_writer_with_another_state_tells_those_who_wait_at_once),
 	};

@@ -333,7 +333,7 @@ static bool round_is_due(const struct engine *engine, const struct locallog *log
  */
 static bool ring_is_whole(const struct engine *engine)
 {
-	return !engine->slept && engine->now_ms <= engine->delivered_ms + RING_PROOF_MS;
+	return !engine->has_stalled && engine->now_ms <= engine->delivered_ms + RING_PROOF_MS;
 }
 
 /* Any message of this node that comes back is such a proof; this one says nothing about the device. */

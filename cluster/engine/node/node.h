@@ -29,9 +29,11 @@ struct engine {
 	uint64_t now_ms;
 	uint64_t
 		asked_ms; /* when the request came that is being served: earlier, if it starts over */
-	uint64_t delivered_ms;    /* when operations were last delivered */
-	bool slept;               /* and nothing that was sent since has come back */
-	unsigned int sent_before; /* messages that were on their way when it woke */
+	uint64_t delivered_ms; /* when operations were last delivered */
+	uint64_t awaited_ms; /* since when own messages are on their way, and none has come back */
+	/* The daemon or Corosync has stood still, and nothing that was sent since has come back: deliveries may be old. */
+	bool has_stalled;
+	unsigned int sent_before; /* messages that were on their way when that was noticed */
 	struct replica *replica;
 	struct membership *membership;
 	struct outbox *outbox;

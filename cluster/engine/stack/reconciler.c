@@ -125,7 +125,7 @@ static enum change_wait find_wait(const struct engine *engine, const struct legs
 	 * A stalled daemon reads what was ordered meanwhile one message at a time: first that it may use these legs, and only
 	 * then that the others have changed legs again, which did not wait for a suspended device.
 	 */
-	return engine->slept ? CHANGE_WAIT_CATCH_UP : CHANGE_WAIT_NONE;
+	return engine->has_stalled ? CHANGE_WAIT_CATCH_UP : CHANGE_WAIT_NONE;
 }
 
 /* When a message of its own comes back, the daemon has caught up. This one has no other effect. */
