@@ -280,6 +280,15 @@ static bool may_complete(const struct engine *engine, const struct regionlog *st
 		unfenced_nodes(engine)->count == 0);
 }
 
+/* Nodes that have suspended the mirror for a reload do not resume it with a first leg that fails. All may be waiting so. */
+static bool are_all_waiting(const struct legs_watch *watch, const struct regionlog *state,
+			    const struct mirror_record *record)
+{
+	return !regionlog_any_attached(state) && regionlog_others_have_devices(state, 0) &&
+	       record && record->entry.layout.devices_id == state->devices_id &&
+	       watch->views.alarm_ms != LEGS_NEVER;
+}
+
 void legs_propose(struct engine *engine, struct legs_watch *watch)
 {
 	const struct regionlog *state = replica_find(engine->replica, watch->uuid);
@@ -288,16 +297,19 @@ void legs_propose(struct engine *engine, struct legs_watch *watch)
 	struct legs_question question;
 	struct legs_entry change;
 	enum legs_reason reason;
+	bool only_drops;
 
 	watch->decide_ms = LEGS_NEVER;
 	if (!state || !state->devices_id || !watch->views.configured)
 		return;
-	/* While all nodes change their tables nobody is attached. */
 	watch->decide_ms = next_decision_ms(engine, watch, record);
-	if (!legs_can_agree(engine) || node_is_frozen(engine) || !regionlog_any_attached(state))
+	only_drops = are_all_waiting(watch, state, record);
+	/* While all nodes change their tables nobody is attached. */
+	if (!legs_can_agree(engine) || node_is_frozen(engine) ||
+	    (!regionlog_any_attached(state) && !only_drops))
 		return;
 	/* The others changed legs while this daemon was away. Until it gets their record, the legs in its own may lack data. */
-	if (record && !legs_entry_is_in_use(state, &record->entry)) {
+	if (record && !only_drops && !legs_entry_is_in_use(state, &record->entry)) {
 		watch->decide_ms = engine->now_ms + LEGS_AGAIN_MS;
 		return;
 	}
@@ -335,6 +347,8 @@ void legs_propose(struct engine *engine, struct legs_watch *watch)
 		.view_count = views.count,
 	};
 	reason = legs_decide(&question, &change);
+	if (only_drops && reason != LEGS_DROP)
+		return;
 	if (reason == LEGS_COMPLETE ? !may_complete(engine, state, &change)
 				    : !membership_is_server(engine->membership))
 		return;

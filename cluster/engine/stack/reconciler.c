@@ -177,7 +177,7 @@ static void take_step(struct engine *engine, struct legs_watch *watch)
 }
 
 /*
- * The server decides only while some node has the mirror live, and only by the views of nodes that the state knows. If a failed
+ * The server decides only while some node has the legs in use, and only by the views of nodes that the state knows. If a failed
  * disk keeps this node from loading or resuming its table otherwise, it has that disk taken out of use as if it were starting
  * the mirror.
  */

@@ -515,6 +515,35 @@ static void tell_stores_are_full(struct world *world)
 	run_converge(world);
 }
 
+static bool are_all_suspended(struct world *world)
+{
+	for (uint32_t id = 1; id <= world->settings.node_count; id++)
+		if (!story_device(world, id)->suspended)
+			return false;
+	return true;
+}
+
+/*
+ * The first leg returns under another number while its failure cannot be saved. Each node suspends its mirror for a new table,
+ * and waits until that leg has been dropped.
+ */
+static void tell_all_wait_for_first_leg(struct world *world)
+{
+	story_start_fenced(world);
+	story_expect_writes(world);
+	world->nodes[1]->is_store_full = true;
+	san_vanish(san_of(world), world->all_nodes, 0);
+	for (uint32_t id = 1; id <= 3; id++)
+		(void)story_start_write(world, id, REGION(id));
+	story_run_ms(world, 1000);
+	san_return(san_of(world));
+	STORY_AWAIT(world, are_all_suspended(world));
+	story_run_ms(world, 5000);
+	world->nodes[1]->is_store_full = false;
+	story_expect_writes(world);
+	run_converge(world);
+}
+
 /* Nodes 1 and 2 are two of the three that are not fenced, but only node 5 knows that the first leg was given up. */
 static void tell_fenced_nodes_count(struct world *world)
 {
@@ -760,5 +789,7 @@ const struct story disk_stories[] = {
 	 tell_next_table_is_unknown, story_recommended},
 	{"stores_are_full", "the first leg stays in use while that cannot be saved", 3,
 	 LOG_TYPE_DISK, tell_stores_are_full, story_recommended},
+	STORY_WITH(all_wait_for_first_leg, "it is dropped then, although all nodes are suspended",
+		   3, LOG_TYPE_DISK, story_recommended),
 };
 const size_t disk_story_count = sizeof(disk_stories) / sizeof(disk_stories[0]);
