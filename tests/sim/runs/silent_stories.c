@@ -29,8 +29,8 @@ static void tell_sector_is_unreadable(struct world *world)
 	run_converge(world);
 }
 
-/* A table that has never been in sync reads the regions that are out of sync from the first leg only, and not after an error. */
-static void tell_sector_is_unreadable_in_resync(struct world *world)
+/* Node 1 gets a new table during the resync after a crash, and then reads a bad sector of the first leg. */
+static struct story_io *read_bad_sector_in_resync(struct world *world)
 {
 	struct story_io *read;
 
@@ -46,14 +46,35 @@ static void tell_sector_is_unreadable_in_resync(struct world *world)
 	admin_reload(world->nodes[1], 0);
 	story_run_ms(world, 1000);
 	story_legs(world)->unreadable[0][REGION(3)] = true;
-	story_wait(story_start_read(world, 1, REGION(3)), 1000);
-	story_run_ms(world, 3000);
+	read = story_start_read(world, 1, REGION(3));
+	story_wait(read, 1000);
+	return read;
+}
+
+static void expect_reads_in_resync(struct world *world)
+{
+	struct story_io *read;
+
 	story_expect(world, !check_all_resynced(world), "the resync is still under way");
 	read = story_start_read(world, 1, REGION(15) + 3);
 	story_wait(read, 5000);
 	story_expect(world, read->status == 0, "other regions can be read");
 	story_limit_resync(world, 0);
 	run_converge(world);
+}
+
+/* A table that has never been in sync reads the regions that are out of sync from the first leg only, and not after an error. */
+static void tell_sector_is_unreadable_in_resync(struct world *world)
+{
+	(void)read_bad_sector_in_resync(world);
+	story_run_ms(world, 3000);
+	expect_reads_in_resync(world);
+}
+
+static void tell_labelled_reads_pass_bad_sector(struct world *world)
+{
+	story_expect(world, read_bad_sector_in_resync(world)->status == 0, "the other leg is read");
+	expect_reads_in_resync(world);
 }
 
 static void tell_hanging_leg_is_given_up(struct world *world)
@@ -124,6 +145,7 @@ const struct story silent_stories[] = {
 	STORY_WITH(sector_is_unreadable_in_resync,
 		   "without labels, it does not end the reads of other regions", NODES,
 		   LOG_TYPE_DISK, story_recommended),
+	STORY(labelled_reads_pass_bad_sector, "with labels, no read fails even for a moment"),
 	STORY(hanging_leg_is_given_up, "after disk-timeout, although it has the log"),
 	STORY(all_legs_hang, "an outage of all storage costs a pause, and no error"),
 	STORY(paused_node_outlasts_lease, "the slot of a lost node is read after it is fenced"),
