@@ -98,6 +98,14 @@ static void reboot(struct node *node)
 		node->world->healthy_since_us = node->world->clock.now_us;
 }
 
+void faults_reboot_stopped(struct world *world)
+{
+	for (uint32_t id = 1; world->settings.quorum_device && id <= world->settings.node_count;
+	     id++)
+		if (world->nodes[id]->must_reboot)
+			reboot(world->nodes[id]);
+}
+
 /* All else about a labelled mirror is up to clogd. */
 static void repeat_growth(struct node *node, struct mirror *mirror)
 {

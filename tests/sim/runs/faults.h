@@ -19,6 +19,11 @@ void faults_add(struct world *world, uint64_t delay_us);
 void fault_make(struct world *world, enum fault_kind kind);
 /* Reloads the devices that have failed for their kernels, and reboots a node whose kernel is stuck. True when there were any. */
 bool faults_repair(struct world *world);
+/*
+ * Reboots the nodes whose daemons ask for that, but only with a quorum device: between quorums without a common node, a daemon
+ * cannot tell whether a fencing was before its node's boot. Elsewhere it must not ask without a reason.
+ */
+void faults_reboot_stopped(struct world *world);
 /* All nodes load the newest table. */
 void faults_reload_all(struct world *world, uint32_t mirror);
 

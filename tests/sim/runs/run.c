@@ -51,6 +51,7 @@ void run_start_checks(struct world *world)
 
 static bool is_well(struct world *world)
 {
+	faults_reboot_stopped(world);
 	return check_all_joined(world) && !faults_repair(world);
 }
 
