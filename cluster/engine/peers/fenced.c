@@ -46,13 +46,20 @@ static void add(struct engine *engine, uint32_t node, uint64_t ring)
 		keep(engine);
 }
 
+/* Only quorate rings have numbers that rise across the cluster. A node that was alone has counted on by itself. */
+static uint64_t last_quorate_ring(const struct engine *engine)
+{
+	return engine->quorate_ring > engine->serving_ring ? engine->quorate_ring
+							   : engine->serving_ring;
+}
+
 /* A confirmation that is ordered after the node has got the state was meant for the node before its reboot. */
 static void hear_confirmation(struct engine *engine, uint32_t node)
 {
 	if (node == engine->settings.node && !membership_is_live(engine->membership))
 		stop_if_stale(engine);
 	else if (!membership_is_member(engine->membership, node))
-		add(engine, node, engine->quorum_ring);
+		add(engine, node, last_quorate_ring(engine));
 }
 
 /*

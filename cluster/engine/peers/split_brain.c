@@ -148,6 +148,8 @@ bool split_brain_quorum(struct engine *engine, enum quorum quorum, uint64_t ring
 
 	engine->quorum_said = quorum;
 	engine->quorum_ring = ring;
+	if (quorum == QUORUM_YES)
+		engine->quorate_ring = ring;
 	thawed = take(engine);
 	if (engine->quorum != quorum)
 		reports_split_brain(engine);

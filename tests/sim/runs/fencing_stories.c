@@ -491,6 +491,33 @@ static void tell_fenced_node_has_gone_on(struct world *world)
 	run_converge(world);
 }
 
+/* Node 3 hears of the fencing while it is alone, and has had more rings than the one in which node 1 goes on after its boot. */
+static void tell_lone_node_hears_of_fencing(struct world *world)
+{
+	story_start(world);
+	world->bus.nodes[3].ring_number += 10;
+	bus_partition(&world->bus, NODE_BIT(3));
+	node_power_off(world->nodes[1]);
+	story_run_ms(world, 10000);
+	daemon_push_fenced(world->nodes[3]->daemon, 1);
+	story_run_ms(world, 1000);
+	node_power_on(world->nodes[1]);
+	story_run_ms(world, 10000);
+	daemon_push_fenced(world->nodes[2]->daemon, 3);
+	story_expect_write(world, 1);
+	node_power_off(world->nodes[2]);
+	node_kill_daemon(world->nodes[1]);
+	node_power_off(world->nodes[3]);
+	bus_heal(&world->bus);
+	node_power_on(world->nodes[3]);
+	story_run_ms(world, 10000);
+	node_start_daemon(world->nodes[1]);
+	story_run_ms(world, 10000);
+	story_expect(world, !world->nodes[1]->must_reboot, "it need not reboot again");
+	fencer_start(world);
+	run_converge(world);
+}
+
 /* Node 3 is fenced and boots. Its daemon has kept what a partitioned node may tell it: that it is still attached. */
 static void tell_fenced_node_meets_old_state(struct world *world)
 {
@@ -581,6 +608,7 @@ static void with_two_node(struct settings *settings)
 
 const struct story fencing_stories[] = {
 	STORY(reader_is_fenced_first, "no leg is given up while a partitioned node can read it"),
+	STORY(lone_node_hears_of_fencing, "the ring of a node without quorum dates no fencing"),
 	STORY(reader_returns, "its return ends the wait as well"),
 	STORY_WITH(reader_returns_slowly, "nor while it reads the log device after its return", 3,
 		   LOG_TYPE_DISK, with_labels),
