@@ -173,7 +173,8 @@ static bool blocks_another(const struct engine *engine, const struct locallog *l
 static bool needs_table(const struct engine *engine, const struct locallog *log)
 {
 	return (log->active->needs_table || holds_writes(engine, log) ||
-		is_left_alone(engine, log) || blocks_another(engine, log)) &&
+		is_left_alone(engine, log) || blocks_another(engine, log) ||
+		recovery_may_copy_blank_leg(engine, log, log->active)) &&
 	       engine->ports.renew_device && engine->now_ms >= log->recovery->renew_again_ms;
 }
 

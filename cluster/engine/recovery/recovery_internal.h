@@ -46,6 +46,12 @@ struct recovery {
 };
 
 /*
+ * Only the first leg can be trusted, but this kernel may have been told before that all is in sync. Any error of the first leg,
+ * even of a read long ago, then makes another one the source of its copies. A new table stays with the first leg.
+ */
+bool recovery_may_copy_blank_leg(const struct engine *engine, const struct locallog *log,
+				 const struct instance *instance);
+/*
  * Its kernel may copy from another leg than the other nodes read, and put old data over what they write just now. Once told
  * that all is in sync, it does so after any error of its first leg, until it has another table (fail_mirror() in
  * dm-raid1.c). Where a leg lacks data it is never told that.

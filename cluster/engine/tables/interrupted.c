@@ -7,6 +7,7 @@
 #include "cluster/engine/node/livetable.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/tables/logs.h"
+#include "cluster/engine/tables/tables_internal.h"
 #include "cluster/engine/tables/unmarked.h"
 #include "common/memory.h"
 
@@ -14,10 +15,6 @@
 
 struct interrupted {
 	char uuid[ULOG_UUID_SIZE];
-	enum {
-		TABLE_MAY_EXIST,
-		LAST_RESYNC_QUEUED, /* with unmarked.h, which repeats it until it is ordered */
-	} state;
 	uint64_t ask_ms; /* when to look for its device next */
 };
 
@@ -37,15 +34,27 @@ void interrupted_recall(struct engine *engine, const char *uuid)
 		node_log_name(uuid));
 }
 
+/* True: its last resync has been ordered, and `entry` is freed. */
+static bool forget_if_done(struct engine *engine, struct interrupted *entry,
+			   const struct locallog *log)
+{
+	if (!log->tables->has_queued_last_resync || !unmarked_may_rest(log))
+		return false;
+	engine->ports.forget_interrupted(engine->ports.context, entry->uuid);
+	free(uuidmap_remove(&engine->interrupted, entry->uuid));
+	return true;
+}
+
 bool interrupted_attaches(struct engine *engine, struct locallog *log, struct instance *instance)
 {
 	struct interrupted *entry = uuidmap_find(&engine->interrupted, log->uuid);
 
-	if (!entry)
+	/* A full resync changes the legs, whose table would ask for the next one. */
+	if (!entry || forget_if_done(engine, entry, log))
 		return false;
 	if (instance->reconnect)
 		instance->needs_table = true;
-	entry->state = instance->reconnect ? TABLE_MAY_EXIST : LAST_RESYNC_QUEUED;
+	log->tables->has_queued_last_resync = !instance->reconnect;
 	unmarked_everywhere(log, instance->args.region_count, instance->args.region_size_sectors);
 	return true;
 }
@@ -77,15 +86,10 @@ void interrupted_follow(struct engine *engine)
 		if (seems_removed(engine, state) && livetable_is_destroyed(engine, entry->uuid)) {
 			look_for_device(engine, entry);
 		} else if (seems_removed(engine, state)) {
-			entry->state = LAST_RESYNC_QUEUED;
-			unmarked_everywhere(logs_need(engine, entry->uuid), state->region_count,
-					    state->region_size_sectors);
-		} else if (!log) {
-			/* What was queued has gone with it. */
-			entry->state = TABLE_MAY_EXIST;
-		} else if (entry->state == LAST_RESYNC_QUEUED && unmarked_may_rest(log)) {
-			engine->ports.forget_interrupted(engine->ports.context, entry->uuid);
-			free(uuidmap_remove(&engine->interrupted, entry->uuid));
+			log = logs_need(engine, entry->uuid);
+			log->tables->has_queued_last_resync = true;
+			unmarked_everywhere(log, state->region_count, state->region_size_sectors);
+		} else if (log && forget_if_done(engine, entry, log)) {
 			logs_drop_if_unused(engine, log);
 		}
 	}

@@ -6,6 +6,7 @@
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
+#include "tests/sim/node/store.h"
 #include "tests/sim/runs/faults.h"
 #include "tests/sim/runs/run.h"
 #include "tests/sim/runs/story.h"
@@ -397,6 +398,72 @@ static void tell_standby_dies_in_reconnect(struct world *world)
 	check_legs_equal(world);
 }
 
+/* The next daemon of node 1 will trust only the first leg. */
+static void interrupt_reconnect(struct world *world)
+{
+	struct node *node = world->nodes[1];
+
+	node_kill_daemon(node);
+	story_start_read(world, 1, REGION(5));
+	node->kernel->trap.type = ULOG_RESUME;
+	node->kernel->trap.act = node_kill_daemon_and_standby;
+	node_start_daemon(node);
+	STORY_AWAIT(world, !node->kernel->trap.act);
+	story_run_ms(world, 500);
+}
+
+/* After a read error of the first leg, the kernels of the other nodes would copy from the second, which lacks the write. */
+static void tell_read_error_precedes_full_resync(struct world *world)
+{
+	struct story_io *write;
+	struct story_io *read;
+
+	story_start(world);
+	for (uint32_t id = 1; id <= 3; id++)
+		story_write(world, id, REGION(63)); /* its kernel hears that all is in sync */
+	story_legs(world)->unreadable[0][REGION(20)] = true;
+	for (uint32_t id = 2; id <= 3; id++)
+		story_wait(story_start_read(world, id, REGION(20)), 1000);
+	story_legs(world)->unreadable[0][REGION(20)] = false;
+	story_settle(world);
+	for (uint32_t id = 2; id <= 3; id++)
+		node_kill_daemon(world->nodes[id]);
+	write = story_break_reconnect(world, REGION(50), ULOG_IN_SYNC,
+				      node_kill_daemon_and_standby);
+	world->nodes[1]->kernel->trap.type = ULOG_RESUME;
+	world->nodes[1]->kernel->trap.act = node_kill_daemon_and_standby;
+	STORY_AWAIT(world, write->is_over);
+	for (uint32_t id = 1; id <= 3; id++)
+		node_start_daemon(world->nodes[id]);
+	story_run_ms(world, 30000);
+	read = story_start_read(world, 1, REGION(50));
+	story_wait(read, 1000);
+	story_expect(world, read->value == write->value, "the resync has kept the write");
+	run_converge(world);
+}
+
+/* The write to the first leg holds up the resync, so the legs are changed while the next daemon still has its note. */
+static void tell_one_change_follows_reconnect(struct world *world)
+{
+	struct story_io *write;
+	uint64_t epoch;
+
+	story_start(world);
+	for (uint32_t id = 1; id <= 3; id++)
+		story_write(world, id, REGION(63));
+	story_settle(world);
+	epoch = store_published_entry(world->nodes[2], 0).epoch;
+	interrupt_reconnect(world);
+	write = story_start_write(world, 1, REGION(50));
+	node_start_daemon(world->nodes[1]);
+	story_wait(write, 40000);
+	story_run_ms(world, 30000);
+	story_expect(
+		world, store_published_entry(world->nodes[2], 0).epoch <= epoch + 3,
+		"the mirror is split and joined, and no table starts the resync again and again");
+	run_converge(world);
+}
+
 /* The others drop the first leg before the next daemon has said that only this leg can be trusted. */
 static void tell_first_leg_fails_after_reconnect(struct world *world)
 {
@@ -407,13 +474,7 @@ static void tell_first_leg_fails_after_reconnect(struct world *world)
 	story_start(world);
 	story_write(world, 1, REGION(63));
 	story_settle(world);
-	node_kill_daemon(node);
-	story_start_read(world, 1, REGION(5));
-	node->kernel->trap.type = ULOG_RESUME;
-	node->kernel->trap.act = node_kill_daemon_and_standby;
-	node_start_daemon(node);
-	STORY_AWAIT(world, !node->kernel->trap.act);
-	story_run_ms(world, 500);
+	interrupt_reconnect(world);
 	story_legs(world)->broken[2][0] = true;
 	story_start_write(world, 2, REGION(7));
 	story_run_ms(world, 5000);
@@ -1262,6 +1323,10 @@ const struct story stories[] = {
 	 LOG_TYPE_DISK, tell_standby_dies_in_reconnect, replaces_legs_alone},
 	{"first_leg_fails_after_reconnect", "no write goes only to a leg that is being dropped", 3,
 	 LOG_TYPE_DISK, tell_first_leg_fails_after_reconnect, replaces_legs_alone},
+	STORY_WITH(read_error_precedes_full_resync, "no node copies from a leg that lacks a write",
+		   3, LOG_TYPE_DISK, replaces_legs_alone),
+	STORY_WITH(one_change_follows_reconnect, "only the first new table asks for a full resync",
+		   3, LOG_TYPE_DISK, replaces_legs_alone),
 	{"grow", "a larger table under load", 3, LOG_TYPE_DISK, tell_grow, busy},
 	{"next_segment", "other extents under a core log are resynced completely", 2, LOG_TYPE_CORE,
 	 tell_next_segment, no_clients},
