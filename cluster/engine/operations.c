@@ -231,8 +231,9 @@ static void attach_logs_anew(struct engine *engine)
 	if (replica_log_count(engine->replica) == 0)
 		return;
 	node_report(engine, REPORT_WARNING,
-		    "other nodes may have written while these were partitioned: reading the log "
-		    "devices again, and resyncing mirrors with their log in memory completely");
+		    "all daemons were restarted or partitioned, and may have missed writes: "
+		    "reading the "
+		    "log devices again, and resyncing mirrors with their log in memory completely");
 	for (struct locallog *log = engine->logs; log; log = log->next) {
 		const struct regionlog *state = locallog_state(engine, log);
 
