@@ -384,8 +384,12 @@ static int cycle_if_idle(const struct command *command)
 		error = mapped_device_load(device, &same);
 	}
 	if (!error) {
+		bool was_refused = device->live->resumed == -EINVAL;
+
 		mapped_device_suspend(device, true);
 		mapped_device_resume(device, false);
+		if (was_refused)
+			redefine_follow_table(device);
 	}
 	fiber_unlock(&device->administration);
 	return error;

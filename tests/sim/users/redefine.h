@@ -26,7 +26,7 @@ uint32_t redefine_free_disk(const struct mirror *mirror);
 
 /* The administrator writes the present disks and their number into the units of all nodes. */
 void redefine_update_units(struct mirror *mirror);
-/* An administrator's table was resumed. It may be the first with disks or legs that were agreed on before all nodes went down. */
+/* An administrator's table was resumed, or one that was refused before. It may be the first with the agreed disks or legs. */
 void redefine_follow_table(const struct mapped_device *device);
 /* The device has the right disks and size, or its helper has all it needs to give it these. */
 bool redefine_is_left_to_clogd(const struct mapped_device *device);
