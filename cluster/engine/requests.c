@@ -16,7 +16,6 @@
 #include "cluster/engine/requests.h"
 #include "cluster/engine/stack/reconciler.h"
 #include "cluster/engine/tables/logfailure.h"
-#include "cluster/engine/tables/reconnect.h"
 #include "cluster/engine/tables/rejoin.h"
 #include "cluster/engine/tables/resume.h"
 #include "cluster/engine/tables/silentfailure.h"
@@ -312,9 +311,6 @@ void requests_dispatch(struct engine *engine, const struct ulog_request *request
 	case ULOG_POSTSUSPEND:
 		suspend_table(engine, request);
 		return;
-	case ULOG_RESUME:
-		reconnect_resumes(engine, request->uuid);
-		break;
 	default:
 		break;
 	}

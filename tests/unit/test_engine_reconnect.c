@@ -138,6 +138,23 @@ static void the_guard_lasts_until_each_ctr_has_had_its_resume(void **state)
 	harness_end(harness);
 }
 
+static void a_resume_that_has_waited_counts_once(void **state)
+{
+	struct harness *harness = restarted();
+	uint32_t resume;
+
+	(void)state;
+	harness_quorum(harness, NODE, QUORUM_NO);
+	assert_int_equal(construct_again(harness), 0);
+	assert_int_equal(construct_again(harness), 0);
+	resume = harness_send(harness, NODE, ULOG_RESUME, LUID);
+	harness_quorum(harness, NODE, QUORUM_YES);
+	harness_advance(harness, 15000);
+	assert_int_equal(harness_answer(harness, NODE, resume)->error, 0);
+	assert_true(is_guarded(harness));
+	harness_end(harness);
+}
+
 static void a_daemon_that_stops_leaves_the_guard_in_place(void **state)
 {
 	struct harness *harness = restarted();
@@ -255,6 +272,7 @@ int main(void)
 		cmocka_unit_test(the_guard_lasts_while_resume_waits_for_quorum),
 		cmocka_unit_test(the_guard_ends_if_no_resume_ever_comes),
 		cmocka_unit_test(the_guard_lasts_until_each_ctr_has_had_its_resume),
+		cmocka_unit_test(a_resume_that_has_waited_counts_once),
 		cmocka_unit_test(a_daemon_that_stops_leaves_the_guard_in_place),
 		cmocka_unit_test(a_reconnect_that_cannot_be_guarded_has_to_try_again),
 		cmocka_unit_test(nothing_is_in_sync_when_an_interrupted_kernel_goes_on),
