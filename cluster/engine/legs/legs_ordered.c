@@ -329,13 +329,14 @@ void legs_lost_track(struct engine *engine)
 	}
 }
 
-/* A disk fails here, or is not in use, so a new server would need this node's view. */
+/* A disk fails here or on another node, or is not in use, so a new server would need this node's view. */
 static bool has_trouble(const struct engine *engine, const struct legs_watch *watch)
 {
 	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 	const struct legs_heard *own = legs_find_heard(watch, engine->settings.node);
 
-	return (own && own->view.failing) || legs_need_views(record);
+	return (own && own->view.failing) || watch->views.alarm_ms != LEGS_NEVER ||
+	       legs_need_views(record);
 }
 
 void legs_other_came(struct engine *engine)

@@ -515,6 +515,25 @@ static void tell_stores_are_full(struct world *world)
 	run_converge(world);
 }
 
+/* The first leg fails on node 3, and stays in use because of node 2. Node 1 boots, and must hear from node 4 as well. */
+static void tell_server_joins_during_alarm(struct world *world)
+{
+	struct story_io *io;
+
+	story_start_fenced(world);
+	node_power_off(world->nodes[1]);
+	story_run_ms(world, 20000);
+	world->nodes[2]->is_store_full = true;
+	story_legs(world)->broken[3][0] = true;
+	io = story_start_write(world, 3, REGION(5));
+	story_run_ms(world, 2000);
+	node_power_on(world->nodes[1]);
+	story_run_ms(world, 10000);
+	world->nodes[2]->is_store_full = false;
+	story_wait(io, 20000);
+	run_converge(world);
+}
+
 static bool are_all_suspended(struct world *world)
 {
 	for (uint32_t id = 1; id <= world->settings.node_count; id++)
@@ -789,6 +808,8 @@ const struct story disk_stories[] = {
 	 tell_next_table_is_unknown, story_recommended},
 	{"stores_are_full", "the first leg stays in use while that cannot be saved", 3,
 	 LOG_TYPE_DISK, tell_stores_are_full, story_recommended},
+	STORY_WITH(server_joins_during_alarm, "all nodes report to it, also those whose disks work",
+		   4, LOG_TYPE_DISK, story_recommended),
 	STORY_WITH(all_wait_for_first_leg, "it is dropped then, although all nodes are suspended",
 		   3, LOG_TYPE_DISK, story_recommended),
 };
