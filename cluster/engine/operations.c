@@ -254,6 +254,9 @@ static void node_operation(struct engine *engine, uint32_t origin, const struct 
 	apply_one(engine, origin, op);
 	if (op->kind == OP_FOUNDED && unproven)
 		membership_proven(engine->membership);
+	/* The state may have waited for that daemon, and writes with it. */
+	if (op->kind == OP_PRESENT && unproven)
+		engine->housekeeping_ms = engine->now_ms;
 	if (op->kind == OP_FOUNDED && op->doubtful && unproven)
 		attach_logs_anew(engine);
 	if (op->kind == OP_FENCED && engine->settings.fencing &&

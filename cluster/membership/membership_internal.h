@@ -45,6 +45,7 @@ struct membership {
 	uint64_t proven_era;  /* the same, before the present state was founded */
 	bool owes_era;        /* the state was proven, and this node did not know its quorum then */
 	bool is_exchanging;   /* not all members have said hello yet */
+	bool answered_live;   /* this one did, in the last state exchange */
 	uint64_t exchange_id; /* 0: not called yet */
 	uint64_t decided_id;  /* of the last state exchange that came to its end */
 	uint64_t exchange_count;

@@ -248,6 +248,7 @@ void membership_exchange(struct membership *membership, uint64_t exchange)
 		membership->cut_off = true;
 	for (size_t i = 0; i < membership->member_count; i++)
 		membership->members[i].counted = false;
+	membership->answered_live = own_state(membership) == HELLO_LIVE;
 	exchange_say_hello(membership, false);
 }
 
@@ -272,6 +273,10 @@ void membership_hello(struct membership *membership, uint32_t node, const struct
 		membership->era = hello->era;
 	if (!hello->unasked)
 		member->counted = true;
+	/* Not only at the decision: that member goes on while another is slow to answer, and may be gone by then. */
+	if (!hello->unasked && hello->state == HELLO_LIVE && !membership->answered_live &&
+	    !membership_is_live(membership))
+		membership->outdated = true;
 	/* It has what was sent; should it fall behind once more, that is another transfer. */
 	if (hello->state == HELLO_LIVE)
 		transfer_out_stop(membership->outgoing, node);

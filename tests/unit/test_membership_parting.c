@@ -102,6 +102,24 @@ static void one_that_was_cut_off_and_meets_nobody_does_not_vouch_for_its_state_a
 	world_fini(&world);
 }
 
+/* A daemon that stands still holds up the state exchange, while those that have the state go on. */
+static void one_that_has_heard_of_a_live_state_does_not_vouch_for_its_own(void **state)
+{
+	struct world world;
+
+	(void)state;
+	cut_off_the_first(&world);
+	world_merge(&world, QUORUM_YES);
+	while (world_step(&world, 1) || world_step(&world, 2)) {
+	}
+	world_lose(&world, 2, VIEW_PROCDOWN);
+	world_lose(&world, 3, VIEW_PROCDOWN);
+	world_run(&world);
+	assert_true(is_live(&world, 1));
+	assert_false(membership_vouches(world_node(&world, 1)->membership, 1));
+	world_fini(&world);
+}
+
 /*
  * With a quorum device those that were lost may have had quorum first, and have died since. Whoever hears of its own quorum
  * first asks, and the others know as little.
@@ -512,6 +530,7 @@ int main(void)
 		cmocka_unit_test(a_quorum_that_comes_before_the_view_makes_the_state_the_latest),
 		cmocka_unit_test(a_state_that_nobody_went_on_with_is_not_the_latest),
 		cmocka_unit_test(a_hello_of_an_earlier_exchange_is_no_answer),
+		cmocka_unit_test(one_that_has_heard_of_a_live_state_does_not_vouch_for_its_own),
 		cmocka_unit_test(a_hello_of_a_stranger_is_ignored),
 		cmocka_unit_test(a_snapshot_of_one_that_was_parted_is_not_the_latest),
 		cmocka_unit_test(random_lives_end_in_equal_states),
