@@ -96,6 +96,9 @@ void exposure_write(const struct mirror_set *set, uint32_t region)
 		exposure->interrupted_writers |= NODE_BIT(node->id);
 	if (is_in_state(set, region, REGION_NOSYNC))
 		exposure->excuses |= set->excuses & EXCUSE_BIT(FAILED_FLUSH);
+	/* Two quorums have gone on with different legs, and only one of these will count when they meet. */
+	if (of_mirror(set->mirror)->know_of_leg && !set->mirror->labels)
+		exposure->excuses |= EXCUSE_BIT(FORGOTTEN_LEG);
 	if (node->may_diverge)
 		exposure->unfenced_writers |= NODE_BIT(node->id);
 }
