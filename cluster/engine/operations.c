@@ -232,8 +232,8 @@ static void attach_logs_anew(struct engine *engine)
 		return;
 	node_report(engine, REPORT_WARNING,
 		    "all daemons were restarted or partitioned, and may have missed writes: "
-		    "reading the "
-		    "log devices again, and resyncing mirrors with their log in memory completely");
+		    "reading the log devices again, and resyncing mirrors with their log in memory "
+		    "completely");
 	for (struct locallog *log = engine->logs; log; log = log->next) {
 		const struct regionlog *state = locallog_state(engine, log);
 
@@ -254,11 +254,11 @@ static void node_operation(struct engine *engine, uint32_t origin, const struct 
 	apply_one(engine, origin, op);
 	if (op->kind == OP_FOUNDED && unproven)
 		membership_proven(engine->membership);
-	/* The state may have waited for that daemon, and writes with it. */
-	if (op->kind == OP_PRESENT && unproven)
-		engine->housekeeping_ms = engine->now_ms;
 	if (op->kind == OP_FOUNDED && op->doubtful && unproven)
 		attach_logs_anew(engine);
+	/* The proof of the state may have waited for that daemon, and all writes with it. */
+	if (op->kind == OP_PRESENT && unproven)
+		engine->housekeeping_ms = engine->now_ms;
 	if (op->kind == OP_FENCED && engine->settings.fencing &&
 	    !membership_is_member(engine->membership, op->node))
 		peers_fenced(engine, op->node);

@@ -41,8 +41,7 @@ struct engine {
 	enum quorum quorum;      /* as far as it can be relied on; split_brain.h */
 	enum quorum quorum_said; /* by Corosync */
 	uint64_t quorum_ring;
-	uint64_t
-		quorate_ring; /* the last one that Corosync called quorate; 0: none since this daemon started */
+	uint64_t quorate_ring; /* the last one with quorum; 0: this daemon has seen none */
 	/* split_brain.c: nodes that may have been running since they were last fenced, as of the last ring that a daemon saw. */
 	struct nodelist heard;
 	uint64_t heard_ring;

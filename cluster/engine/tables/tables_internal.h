@@ -23,9 +23,9 @@ struct tables {
 	struct regionset *unmarked;
 	uint32_t unmarked_region_size; /* sectors: they are numbered by it */
 	uint64_t unmarked_ticket;      /* 0: not under way */
+	uint64_t unmarked_told_ms;     /* 0: not since the last such write */
 	/* interrupted.c: the table that reconnected is gone, and `unmarked` has got all regions once more. */
 	bool has_queued_last_resync;
-	uint64_t unmarked_told_ms; /* 0: not since the last such write */
 
 	uint64_t live_gone; /* it was live last, and is destroyed; 0: none is */
 
