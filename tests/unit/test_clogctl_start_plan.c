@@ -213,6 +213,26 @@ static void a_stranger_is_never_put_into_the_table(void **state)
 	assert_prints(START_PATIENCE_MS, 0, BIT(0));
 }
 
+/* Nodes may see different serial numbers, but only a second disk could show that. Node 2 has saved these. */
+static void a_lone_disk_with_another_serial_number_is_refused(void **state)
+{
+	static struct disk_set_id serials[] = {
+		{0, 2, "serial.A"}, {1, 2, "serial.B"}, {LOG, 2, "serial.L"}};
+
+	(void)state;
+	set.ids = serials;
+	set.id_count = 3;
+	name(0, "serial.X");
+	name(1, NULL);
+	name(LOG, NULL);
+	facts.answer.places_in_use = BIT(0);
+	assert_refuses(START_PATIENCE_MS, "leg 1 may be another disk (serial.X)");
+	facts.answer.used_by_others = true;
+	assert_refuses(START_PATIENCE_MS, "leg 1 may be another disk (serial.X)");
+	facts.force = true;
+	assert_prints(START_PATIENCE_MS, 0, BIT(1) | BIT(LOG));
+}
+
 static void other_disks_are_another_mirror_unless_forced(void **state)
 {
 	(void)state;
@@ -306,6 +326,7 @@ int main(void)
 		TEST(an_unknown_mirror_waits_only_for_the_daemon),
 		TEST(unreadable_legs_are_dropped_only_with_the_log_device),
 		TEST(a_stranger_is_never_put_into_the_table),
+		TEST(a_lone_disk_with_another_serial_number_is_refused),
 		TEST(other_disks_are_another_mirror_unless_forced),
 		TEST(spares_are_as_named_unless_they_are_needed),
 		TEST(a_former_number_needs_every_disk_in_use_by_identity),

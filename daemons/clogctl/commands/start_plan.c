@@ -119,7 +119,7 @@ static uint16_t find_doubtful(const struct start_facts *facts, const struct plac
 	uint16_t doubtful;
 
 	if (!facts->set || facts->force || facts->answer.verdict != ANSWER_READY ||
-	    facts->answer.used_by_others || facts->answer.used_here || places->matching ||
+	    facts->answer.used_here || places->matching ||
 	    !(facts->named.absent & (places->legs | LOG_BIT)))
 		return 0;
 	doubtful = disk_set_doubtful(facts->set, facts->node, &facts->named);
@@ -258,8 +258,7 @@ static void find_obstacle(const struct start_facts *facts, const struct places *
 	else if (doubtful)
 		refuse_after(START_PATIENCE_MS, facts, plan,
 			     "%s may be another disk (%s) than the mirror's: connect the absent "
-			     "disks, or start the mirror on another node first. If it is the right "
-			     "disk, use --force",
+			     "disks. If it is the right disk, use --force",
 			     name_place(first_of(doubtful)).text,
 			     facts->named.ids[first_of(doubtful)]);
 	else if (facts->answer.verdict == ANSWER_WAITS || facts->answer.verdict == ANSWER_REFUSED)
