@@ -166,6 +166,14 @@ static void a_status_has_a_letter_for_each_leg(void **state)
 	assert_false(mirror_line_letters("0 2048 linear", letters));
 }
 
+static void a_status_counts_the_regions_in_sync(void **state)
+{
+	(void)state;
+	assert_true(mirror_line_is_resyncing("2 8:1 8:2 34/128 1 RA 1 clustered-core"));
+	assert_false(mirror_line_is_resyncing("2 8:1 8:2 128/128 1 RA 1 clustered-core"));
+	assert_false(mirror_line_is_resyncing(""));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -178,6 +186,7 @@ int main(void)
 		cmocka_unit_test(other_lines_are_refused),
 		cmocka_unit_test(a_spare_can_be_the_first),
 		cmocka_unit_test(a_status_has_a_letter_for_each_leg),
+		cmocka_unit_test(a_status_counts_the_regions_in_sync),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
