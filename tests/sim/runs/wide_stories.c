@@ -13,11 +13,23 @@ static uint64_t borrowed(const struct world *world)
 	return world->counts.of[COUNT_EXTENTS];
 }
 
-/* In an order in which no two regions follow each other. */
+/*
+ * The index with its bits reversed, so that no three neighbours are written in ascending order. With a fixed stride they are,
+ * and the daemon lends no extents to what looks like sequential writers.
+ */
+static uint32_t scattered_region(uint32_t index)
+{
+	uint32_t region = 0;
+
+	for (uint32_t bit = 1; bit < REGIONS; bit *= 2)
+		region = 2 * region + ((index & bit) != 0);
+	return region;
+}
+
 static void scatter(struct world *world, uint32_t node, uint32_t first, uint32_t count)
 {
 	for (uint32_t i = first; i < first + count; i++)
-		story_write(world, node, REGION(i * 53 % REGIONS));
+		story_write(world, node, REGION(scattered_region(i)));
 }
 
 /*
