@@ -118,28 +118,23 @@ void recovery_told_count(struct instance *instance, uint64_t count)
 	instance->was_in_sync = true;
 }
 
-bool recovery_may_copy_blank_leg(const struct engine *engine, const struct locallog *log,
-				 const struct instance *instance)
+enum copy_source recovery_copy_source(const struct engine *engine, const struct locallog *log,
+				      const struct instance *instance)
 {
 	const struct regionlog *state = locallog_state(engine, log);
 
-	return instance->was_in_sync && state && !regionset_is_empty(state->unsynced) &&
-	       legs_may_be_blank(engine, log->uuid, &instance->args) &&
-	       !legs_of_table(engine, log->uuid, &instance->args).is_split;
-}
-
-bool recovery_may_have_another_source(const struct engine *engine, const struct locallog *log,
-				      const struct instance *instance)
-{
-	return instance->was_in_sync && !regionset_is_empty(instance->one_leg) &&
-	       !legs_of_table(engine, log->uuid, &instance->args).is_split;
+	if (!instance->was_in_sync || legs_of_table(engine, log->uuid, &instance->args).is_split)
+		return SOURCE_IS_GOOD;
+	if (state && !regionset_is_empty(state->unsynced) &&
+	    legs_may_be_blank(engine, log->uuid, &instance->args))
+		return SOURCE_MAY_BE_BLANK;
+	return regionset_is_empty(instance->one_leg) ? SOURCE_IS_GOOD : SOURCE_MAY_BE_STALE;
 }
 
 bool recovery_may_copy(const struct engine *engine, const struct locallog *log,
 		       const struct instance *instance)
 {
-	return !recovery_may_have_another_source(engine, log, instance) &&
-	       !recovery_may_copy_blank_leg(engine, log, instance) &&
+	return recovery_copy_source(engine, log, instance) == SOURCE_IS_GOOD &&
 	       legs_may_copy(engine, log->uuid, &instance->args);
 }
 

@@ -139,7 +139,7 @@ static bool holds_writes(const struct engine *engine, const struct locallog *log
 {
 	return !regionset_is_empty(log->active->one_leg) &&
 	       (!legs_are_watched(engine, log->uuid, &log->active->args) ||
-		recovery_may_have_another_source(engine, log, log->active)) &&
+		recovery_copy_source(engine, log, log->active) != SOURCE_IS_GOOD) &&
 	       engine->now_ms >= log->recovery->missed_ms + MISSED_MS;
 }
 
@@ -174,7 +174,7 @@ static bool needs_table(const struct engine *engine, const struct locallog *log)
 {
 	return (log->active->needs_table || holds_writes(engine, log) ||
 		is_left_alone(engine, log) || blocks_another(engine, log) ||
-		recovery_may_copy_blank_leg(engine, log, log->active)) &&
+		recovery_copy_source(engine, log, log->active) == SOURCE_MAY_BE_BLANK) &&
 	       engine->ports.renew_device && engine->now_ms >= log->recovery->renew_again_ms;
 }
 

@@ -46,17 +46,16 @@ struct recovery {
 };
 
 /*
- * Only the first leg can be trusted, but this kernel may have been told before that all is in sync. Any error of the first leg,
- * even of a read long ago, then makes another one the source of its copies. A new table stays with the first leg.
+ * Which leg this kernel copies from. Once told that all is in sync, it turns to another leg after any error of its first one,
+ * even of a read long ago, until it has another table (fail_mirror() in dm-raid1.c). Where a leg is known to lack data, it is
+ * never told that.
  */
-bool recovery_may_copy_blank_leg(const struct engine *engine, const struct locallog *log,
-				 const struct instance *instance);
-/*
- * Its kernel may copy from another leg than the other nodes read, and put old data over what they write just now. Once told
- * that all is in sync, it does so after any error of its first leg, until it has another table (fail_mirror() in
- * dm-raid1.c). Where a leg lacks data it is never told that.
- */
-bool recovery_may_have_another_source(const struct engine *engine, const struct locallog *log,
+enum copy_source {
+	SOURCE_IS_GOOD,
+	SOURCE_MAY_BE_BLANK, /* only the first leg can be trusted */
+	SOURCE_MAY_BE_STALE, /* a write has missed a leg: old data could land on what other nodes write just now */
+};
+enum copy_source recovery_copy_source(const struct engine *engine, const struct locallog *log,
 				      const struct instance *instance);
 bool recovery_may_copy(const struct engine *engine, const struct locallog *log,
 		       const struct instance *instance);
