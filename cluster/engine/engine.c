@@ -42,7 +42,6 @@
 #include "cluster/engine/tables/orphan.h"
 #include "cluster/engine/tables/othermirror.h"
 #include "cluster/engine/tables/outdated.h"
-#include "cluster/engine/tables/reconnect.h"
 #include "cluster/engine/tables/silentfailure.h"
 #include "cluster/engine/tables/suspend.h"
 #include "cluster/engine/tables/synccount.h"
@@ -261,10 +260,7 @@ void engine_request(struct engine *engine, uint64_t now_ms, const struct ulog_re
 {
 	arrive(engine, now_ms);
 	engine->asked_ms = now_ms;
-	/* Here, because a request that has to wait is dispatched again. */
-	if (request->type == ULOG_RESUME && !engine->hands_back)
-		reconnect_resumes(engine, request->uuid);
-	requests_dispatch(engine, request);
+	requests_receive(engine, request);
 	finish(engine);
 }
 

@@ -12,6 +12,7 @@
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/node/regionwatch.h"
 #include "cluster/engine/peers/fenced.h"
+#include "cluster/engine/peers/housekeeping.h"
 #include "cluster/engine/peers/peers.h"
 #include "cluster/engine/peers/split_brain.h"
 #include "cluster/engine/peers/unfenced.h"
@@ -258,7 +259,7 @@ static void node_operation(struct engine *engine, uint32_t origin, const struct 
 		attach_logs_anew(engine);
 	/* The proof of the state may have waited for that daemon, and all writes with it. */
 	if (op->kind == OP_PRESENT && unproven)
-		engine->housekeeping_ms = engine->now_ms;
+		housekeeping_make_due(engine);
 	if (op->kind == OP_FENCED && engine->settings.fencing &&
 	    !membership_is_member(engine->membership, op->node))
 		peers_fenced(engine, op->node);

@@ -16,6 +16,7 @@
 #include "cluster/engine/requests.h"
 #include "cluster/engine/stack/reconciler.h"
 #include "cluster/engine/tables/logfailure.h"
+#include "cluster/engine/tables/reconnect.h"
 #include "cluster/engine/tables/rejoin.h"
 #include "cluster/engine/tables/resume.h"
 #include "cluster/engine/tables/silentfailure.h"
@@ -287,6 +288,13 @@ static bool take_live_table(struct engine *engine, struct locallog *log, struct 
 	if (instance->refused == ATTACH_OK)
 		resume_refuse_second(engine, log, instance);
 	return true;
+}
+
+void requests_receive(struct engine *engine, const struct ulog_request *request)
+{
+	if (request->type == ULOG_RESUME && !engine->hands_back)
+		reconnect_resumes(engine, request->uuid);
+	requests_dispatch(engine, request);
 }
 
 void requests_dispatch(struct engine *engine, const struct ulog_request *request)

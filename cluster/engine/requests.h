@@ -7,7 +7,9 @@
 
 struct engine;
 
-/* Answers, or keeps the request and answers later. */
+/* A request that has just come from the kernel: answers, or keeps it and answers later. */
+void requests_receive(struct engine *engine, const struct ulog_request *request);
+/* The same for one that has waited, and must not be counted twice. */
 void requests_dispatch(struct engine *engine, const struct ulog_request *request);
 /* Those that wait for something that may be there now. */
 void requests_start_over(struct engine *engine);

@@ -13,6 +13,11 @@
 #define HOUSEKEEPING_MS 500
 #define WAKE_KERNELS_MS 2000
 
+void housekeeping_make_due(struct engine *engine)
+{
+	engine->housekeeping_ms = engine->now_ms;
+}
+
 bool housekeeping_is_due(const struct engine *engine)
 {
 	return engine->now_ms >= engine->housekeeping_ms;

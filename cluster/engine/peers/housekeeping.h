@@ -13,6 +13,8 @@
 struct engine;
 
 void housekeeping_run(struct engine *engine);
+/* For an event that writes wait for: the next run is due at once. */
+void housekeeping_make_due(struct engine *engine);
 bool housekeeping_is_due(const struct engine *engine);
 uint64_t housekeeping_deadline(const struct engine *engine);
 
