@@ -200,7 +200,8 @@ def out_of_sync(mirror: ClusterMirror, node: Node) -> int:
 
 def die_writing_everywhere(mirror: ClusterMirror, victim: Node, survivors: Sequence[Node], share: float = 0.9) -> None:
     """The victim loses power when that share of the regions is dirty. Returns when the resync has begun."""
-    victim.start_fio(mirror.path, rw="randwrite", numjobs=8, norandommap=1, runtime=600)
+    endless_s = 600
+    victim.start_fio(mirror.path, rw="randwrite", numjobs=8, norandommap=1, runtime=endless_s)
     wait_until(lambda: (status := mirror.status(victim))["retained"] >= share * status["regions"], "the regions are dirty", 60)
     victim.power_off()
     mirror.lab.wait_quorate([node.ident for node in survivors])

@@ -268,30 +268,14 @@ void exposure_power_fails(const struct node *node)
 
 /* --- the cluster --- */
 
-struct writer_search {
-	const char *uuid;
-	uint32_t writer;
-};
-
-static void find_writer(void *context, const struct engine_log_status *log)
-{
-	struct writer_search *search = context;
-
-	if (strcmp(log->uuid, search->uuid) == 0)
-		search->writer = log->writer;
-}
-
 /* The next log writer finds a mark on the device, and sees no reason to resync if another node has one there too. */
 static bool is_marked_by_another(const struct node *sender, const struct mirror *mirror,
 				 uint32_t region)
 {
 	const struct world *world = sender->world;
-	struct writer_search search = {.uuid = mirror->uuid};
+	uint32_t writer = daemon_log_status(sender->daemon, mirror->uuid).writer;
 
-	if (sender->daemon)
-		engine_status_logs(sender->daemon->engine, &search, find_writer);
-	for (uint32_t id = 1; search.writer == sender->id && id <= world->settings.node_count;
-	     id++) {
+	for (uint32_t id = 1; writer == sender->id && id <= world->settings.node_count; id++) {
 		const struct mirror_set *set = live_table(world->nodes[id], mirror->index);
 		struct daemon *daemon = world->nodes[id]->daemon;
 

@@ -293,6 +293,26 @@ void daemon_overrun(struct daemon *daemon, uint64_t duration_us)
 	daemon_wake(daemon);
 }
 
+static void take_log_status(void *context, const struct engine_log_status *log)
+{
+	struct engine_log_status *found = context;
+	const char *uuid = found->uuid;
+
+	if (strcmp(log->uuid, uuid) != 0)
+		return;
+	*found = *log;
+	found->uuid = uuid;
+}
+
+struct engine_log_status daemon_log_status(const struct daemon *daemon, const char *uuid)
+{
+	struct engine_log_status found = {.uuid = uuid, .state = ""};
+
+	if (daemon && daemon->engine)
+		engine_status_logs(daemon->engine, &found, take_log_status);
+	return found;
+}
+
 int daemon_probe_clean(struct daemon *daemon, const char *uuid, uint64_t luid, uint32_t region)
 {
 	struct ulog_request request = {

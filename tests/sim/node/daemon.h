@@ -138,6 +138,11 @@ void daemon_overrun(struct daemon *daemon, uint64_t duration_us);
 /* After each call of its engine: when to come back, and whether a daemon that is asked to stop may. */
 void daemon_settle(struct daemon *daemon);
 uint64_t daemon_now_ms(const struct daemon *daemon);
+/*
+ * What its status says of one log. Of the pointers, only `uuid` and `state` may be used. If there is no daemon, or it does not
+ * know that log, `state` is empty and the rest is zero.
+ */
+struct engine_log_status daemon_log_status(const struct daemon *daemon, const char *uuid);
 /* Asks the replica itself whether the region is clean; -1 when it cannot tell. */
 int daemon_probe_clean(struct daemon *daemon, const char *uuid, uint64_t luid, uint32_t region);
 

@@ -808,9 +808,9 @@ const struct story disk_stories[] = {
 	 tell_next_table_is_unknown, story_recommended},
 	{"stores_are_full", "the first leg stays in use while that cannot be saved", 3,
 	 LOG_TYPE_DISK, tell_stores_are_full, story_recommended},
-	STORY_WITH(server_joins_during_alarm, "all nodes report to it, also those whose disks work",
-		   4, LOG_TYPE_DISK, story_recommended),
 	STORY_WITH(all_wait_for_first_leg, "it is dropped then, although all nodes are suspended",
 		   3, LOG_TYPE_DISK, story_recommended),
+	STORY_WITH(server_joins_during_alarm, "all nodes report to it, also those whose disks work",
+		   4, LOG_TYPE_DISK, story_recommended),
 };
 const size_t disk_story_count = sizeof(disk_stories) / sizeof(disk_stories[0]);

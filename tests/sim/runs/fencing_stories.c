@@ -244,7 +244,6 @@ static void tell_copier_returns(struct world *world)
 static void tell_legs_change_in_copy(struct world *world)
 {
 	struct story_io *write;
-	struct story_io *read;
 	uint32_t writer;
 
 	story_start_fenced(world);
@@ -257,9 +256,7 @@ static void tell_legs_change_in_copy(struct world *world)
 	story_device(world, writer)->administration.held = false;
 	story_wait(write, 60000);
 	story_run_ms(world, 30000);
-	read = story_start_read(world, writer, REGION(5));
-	story_wait(read, 5000);
-	story_expect(world, read->value == write->value, "the remaining leg has the write");
+	story_expect_read_back(write, writer, 5000);
 	story_set_leg_offline(world, 1, 0, false);
 	run_converge(world);
 }
@@ -608,7 +605,6 @@ static void with_two_node(struct settings *settings)
 
 const struct story fencing_stories[] = {
 	STORY(reader_is_fenced_first, "no leg is given up while a partitioned node can read it"),
-	STORY(lone_node_hears_of_fencing, "the ring of a node without quorum dates no fencing"),
 	STORY(reader_returns, "its return ends the wait as well"),
 	STORY_WITH(reader_returns_slowly, "nor while it reads the log device after its return", 3,
 		   LOG_TYPE_DISK, with_labels),
@@ -638,6 +634,7 @@ const struct story fencing_stories[] = {
 	STORY(fenced_node_was_rebooted_unseen, "also if a daemon has missed the reboot"),
 	STORY_WITH(fenced_node_has_gone_on, "a node that serves is not stopped by an old reminder",
 		   2, LOG_TYPE_DISK, with_quorum_device),
+	STORY(lone_node_hears_of_fencing, "the ring of a node without quorum dates no fencing"),
 	STORY_WITH(node_was_never_seen,
 		   "a daemon waits for a node that may have run before it started", 2,
 		   LOG_TYPE_CORE, with_two_node),

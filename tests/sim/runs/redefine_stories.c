@@ -90,7 +90,6 @@ static void tell_new_leg_fails(struct world *world)
 static void tell_first_leg_leaves_in_reconnect(struct world *world)
 {
 	struct story_io *write;
-	struct story_io *read;
 
 	story_start_fenced(world);
 	story_write(world, 3, REGION(63));
@@ -111,9 +110,7 @@ static void tell_first_leg_leaves_in_reconnect(struct world *world)
 	story_device(world, 3)->administration.held = false;
 	story_wait(write, 60000);
 	story_run_ms(world, 10000);
-	read = story_start_read(world, 1, REGION(10));
-	story_wait(read, 30000);
-	story_expect(world, read->value == write->value, "the remaining leg has the write");
+	story_expect_read_back(write, 1, 30000);
 	run_converge(world);
 }
 

@@ -416,7 +416,6 @@ static void interrupt_reconnect(struct world *world)
 static void tell_read_error_precedes_full_resync(struct world *world)
 {
 	struct story_io *write;
-	struct story_io *read;
 
 	story_start(world);
 	for (uint32_t id = 1; id <= 3; id++)
@@ -436,9 +435,7 @@ static void tell_read_error_precedes_full_resync(struct world *world)
 	for (uint32_t id = 1; id <= 3; id++)
 		node_start_daemon(world->nodes[id]);
 	story_run_ms(world, 30000);
-	read = story_start_read(world, 1, REGION(50));
-	story_wait(read, 1000);
-	story_expect(world, read->value == write->value, "the resync has kept the write");
+	story_expect_read_back(write, 1, 1000);
 	run_converge(world);
 }
 
@@ -469,7 +466,6 @@ static void tell_first_leg_fails_after_reconnect(struct world *world)
 {
 	struct node *node = world->nodes[1];
 	struct story_io *write;
-	struct story_io *read;
 
 	story_start(world);
 	story_write(world, 1, REGION(63));
@@ -482,9 +478,7 @@ static void tell_first_leg_fails_after_reconnect(struct world *world)
 	write = story_start_write(world, 1, REGION(10));
 	story_wait(write, 30000);
 	story_run_ms(world, 10000);
-	read = story_start_read(world, 2, REGION(10));
-	story_wait(read, 1000);
-	story_expect(world, read->value == write->value, "the remaining leg has the write");
+	story_expect_read_back(write, 2, 1000);
 	run_converge(world);
 }
 

@@ -173,6 +173,14 @@ void story_write(struct world *world, uint32_t node, uint32_t block)
 	story_wait(story_start_write(world, node, block), 5000);
 }
 
+void story_expect_read_back(const struct story_io *write, uint32_t node, uint64_t limit_ms)
+{
+	struct story_io *read = story_start_read(write->world, node, write->block);
+
+	story_wait(read, limit_ms);
+	story_expect(write->world, read->value == write->value, "the write is read back");
+}
+
 /* --- mirrors whose legs clogd replaces --- */
 
 /* That the first copy is done, all nodes have saved a little later. */

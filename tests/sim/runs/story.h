@@ -77,6 +77,8 @@ struct story_io *story_start_read(struct world *world, uint32_t node, uint32_t b
 /* Until it is over; the story fails when it takes too long. */
 void story_wait(struct story_io *io, uint64_t limit_ms);
 void story_write(struct world *world, uint32_t node, uint32_t block);
+/* The story fails unless that node reads what the write wrote, in time. */
+void story_expect_read_back(const struct story_io *write, uint32_t node, uint64_t limit_ms);
 
 /* As LVM repairs and converts: all nodes load the newest table, all suspend, all resume. */
 void story_reload_in_step(struct world *world);

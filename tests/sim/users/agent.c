@@ -15,34 +15,27 @@
 
 /* clogctl status --json */
 struct known {
-	const char *uuid;
 	bool is_known, is_refused, is_in_use;
 	bool is_answered; /* the kernel's RESUME, by this daemon */
 	uint64_t changeovers;
 };
 
-static void take(void *context, const struct engine_log_status *log)
-{
-	struct known *known = context;
-
-	if (strcmp(log->uuid, known->uuid) != 0)
-		return;
-	known->is_known = true;
-	known->is_refused = strcmp(log->state, "refused") == 0;
-	known->is_answered =
-		strcmp(log->state, "suspended") != 0 && strcmp(log->state, "joining") != 0;
-	known->is_in_use = log->attached_count > 0;
-	known->changeovers = log->changeovers;
-}
-
 static struct known ask(const struct node *node, const struct mirror *mirror)
 {
 	const struct daemon *daemon = node->daemon;
-	struct known known = {.uuid = mirror->uuid};
+	bool answers = daemon && daemon->paused_until_us <= node->world->clock.now_us;
+	struct engine_log_status log = daemon_log_status(answers ? daemon : NULL, mirror->uuid);
 
-	if (daemon && daemon->engine && daemon->paused_until_us <= node->world->clock.now_us)
-		engine_status_logs(daemon->engine, &known, take);
-	return known;
+	if (!*log.state)
+		return (struct known){0};
+	return (struct known){
+		.is_known = true,
+		.is_refused = strcmp(log.state, "refused") == 0,
+		.is_in_use = log.attached_count > 0,
+		.is_answered =
+			strcmp(log.state, "suspended") != 0 && strcmp(log.state, "joining") != 0,
+		.changeovers = log.changeovers,
+	};
 }
 
 /* When a change has failed the administrator sets the parameter back. */

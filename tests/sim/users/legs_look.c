@@ -45,27 +45,13 @@ static uint16_t place_bit(const struct mirror_set *live, uint32_t index,
 	return place < 0 ? 0 : (uint16_t)(1U << place);
 }
 
-struct resync_search {
-	const char *uuid;
-	bool is_resyncing;
-};
-
-static void find_resync(void *context, const struct engine_log_status *log)
-{
-	struct resync_search *search = context;
-
-	if (strcmp(log->uuid, search->uuid) == 0)
-		search->is_resyncing = log->in_sync < log->regions;
-}
-
 /* The count in a status is the daemon's, whatever the kernel has been told before. */
 static bool is_resyncing(const struct mirror_set *set)
 {
-	const struct daemon *daemon = set->kernel->node->daemon;
-	struct resync_search search = {.uuid = set->mirror->uuid};
+	struct engine_log_status log =
+		daemon_log_status(set->kernel->node->daemon, set->mirror->uuid);
 
-	engine_status_logs(daemon->engine, &search, find_resync);
-	return search.is_resyncing;
+	return log.in_sync < log.regions;
 }
 
 /* The legs whose errors count by the rules of leg_errors.c, by place. */

@@ -14,32 +14,16 @@
 #include "tests/sim/users/admin_internal.h"
 #include "tests/sim/world.h"
 
-struct search {
-	const char *uuid;
-	bool is_in_use;
-};
-
-static void look(void *context, const struct engine_log_status *log)
-{
-	struct search *search = context;
-
-	search->is_in_use = search->is_in_use ||
-			    (strcmp(log->uuid, search->uuid) == 0 &&
-			     (strcmp(log->state, "active") == 0 || log->instance_count == 0));
-}
-
 /*
  * The first one is live, and the node's daemon uses it, or has not met it. Not promised (docs/reliability.md): none has met
  * it, and it waits for an answer that a daemon took along when it ended.
  */
 static bool is_in_use(const struct command *command)
 {
-	const struct daemon *daemon = command->node->daemon;
-	struct search search = {.uuid = command->mirror->uuid};
+	struct engine_log_status log =
+		daemon_log_status(command->node->daemon, command->mirror->uuid);
 
-	if (daemon && daemon->engine)
-		engine_status_logs(daemon->engine, &search, look);
-	return search.is_in_use;
+	return strcmp(log.state, "active") == 0 || (*log.state && log.instance_count == 0);
 }
 
 /* `daemon`: it has constructed the log. */
