@@ -2,12 +2,20 @@
 """The log device vanishes or gets another number while no daemon runs, so the kernel's reconnect names a dead device."""
 from lablib.cluster import Lab
 from lablib.clustered import Stripe, fill_legs
-from lablib.host.san import San
+from lablib.host.san import Array, San
 from lablib.legs import LEGS, SOON, ManagedMirror, start_daemon, start_daemons_anew, wait_well
+from lablib.node import Node
 from lablib.scenario import scenario
 
 OPTIONS = f"--standalone {SOON}"
 WITHOUT_DEVICE = "continues without a log device"
+
+
+def lose_daemon_and_array(node: Node, array: Array) -> None:
+    # udev reads the mirror after each new table. That read needs the daemon, and log_out() waits for udev.
+    node.run("udevadm settle")
+    node.kill_clogd()
+    node.log_out(array)
 
 
 @scenario(nodes=1, corosync=False, disks={"leg0": "16M", "leg1": "16M", "log": "1M"}, modules=("dm_zero",),
@@ -23,8 +31,7 @@ def san_log_device_changes_without_daemon(lab: Lab) -> None:
     wait_well(mirror)
     stripes = [Stripe(mirror.path, index, index, 1) for index in range(2)]
 
-    node.kill_clogd()
-    node.log_out(array)
+    lose_daemon_and_array(node, array)
     node.log_in(array)
     assert node.run(f"stat --dereference --format %Hr:%Lr {node.device('log')}").out.strip() != number, "this proves nothing"
     start_daemon(node, options=OPTIONS)
@@ -33,8 +40,7 @@ def san_log_device_changes_without_daemon(lab: Lab) -> None:
     lab.note(node.clogd_log())
     assert WITHOUT_DEVICE not in node.clogd_log()
 
-    node.kill_clogd()
-    node.log_out(array)
+    lose_daemon_and_array(node, array)
     start_daemon(node, options=OPTIONS)
     assert not stripes[1].start_write(node).wait(60).error, "an I/O error"
     lab.note(node.clogd_log() + node.clogctl_run("status").out)
