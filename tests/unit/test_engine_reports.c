@@ -79,6 +79,19 @@ static void with_fencing_the_line_says_that_it_is_waited_for(void **state)
 	harness_end(harness);
 }
 
+/* As while a leg is missing. */
+static void no_progress_is_claimed_while_nothing_is_copied(void **state)
+{
+	struct harness *harness = start(64, false);
+
+	(void)state;
+	harness_count_from_here(harness);
+	harness_advance(harness, 62000);
+	harness_mark_flush(harness, 1, LUID, 100);
+	assert_null(strstr(harness_node(harness, 1)->reports, "resync in progress"));
+	harness_end(harness);
+}
+
 static void a_recovery_is_told_once_a_minute(void **state)
 {
 	struct harness *harness = start(64, false);
@@ -121,6 +134,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_death_is_told_with_what_it_costs),
 		cmocka_unit_test(with_fencing_the_line_says_that_it_is_waited_for),
+		cmocka_unit_test(no_progress_is_claimed_while_nothing_is_copied),
 		cmocka_unit_test(a_recovery_is_told_once_a_minute),
 		cmocka_unit_test(requests_are_not_told),
 	};

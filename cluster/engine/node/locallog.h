@@ -195,7 +195,8 @@ struct locallog {
 	bool was_syncing;
 	uint64_t sync_started_ms;
 	uint64_t sync_said_ms;
-	uint64_t sync_regions; /* at its start */
+	uint64_t sync_said_regions; /* out of sync at that time */
+	uint64_t sync_regions;      /* at its start */
 
 	/* For the status: trend.c. */
 	struct {

@@ -52,6 +52,7 @@ static void report_start(struct engine *engine, struct locallog *log, uint64_t l
 	log->sync_started_ms = engine->now_ms;
 	log->sync_said_ms = engine->now_ms;
 	log->sync_regions = left;
+	log->sync_said_regions = left;
 	node_report(engine, REPORT_NOTICE, "%s: resync started, %llu regions out of sync",
 		    node_log_name(log->uuid), (ull)left);
 }
@@ -68,8 +69,13 @@ static void report_progress(struct engine *engine, struct locallog *log, uint64_
 {
 	uint64_t took_ms = engine->now_ms - log->sync_started_ms;
 	uint64_t done = left < log->sync_regions ? log->sync_regions - left : 0;
+	bool has_advanced = left < log->sync_said_regions;
 
 	log->sync_said_ms = engine->now_ms;
+	log->sync_said_regions = left;
+	/* Regions stay out of sync for as long as a leg is missing, and nothing is copied then. */
+	if (!has_advanced)
+		return;
 	if (done)
 		node_report(engine, REPORT_INFO,
 			    "%s: resync in progress, %llu regions left, about %llu s",
