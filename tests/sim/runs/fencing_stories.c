@@ -515,6 +515,34 @@ static void tell_lone_node_hears_of_fencing(struct world *world)
 	run_converge(world);
 }
 
+static bool is_frozen(const struct world *world, uint32_t node)
+{
+	struct engine_log_status log =
+		daemon_log_status(world->nodes[node]->daemon, world->mirrors[0]->uuid);
+
+	return strcmp(log.state, "active") != 0;
+}
+
+/* Node 3 has quorum again, and waits for a daemon that could tell it of a fencing. */
+static void tell_awaited_daemon_comes(struct world *world)
+{
+	story_start(world);
+	story_write(world, 3, REGION(5));
+	bus_partition(&world->bus, NODE_BIT(3));
+	story_run_ms(world, 5000);
+	node_kill_daemon(world->nodes[1]);
+	node_kill_daemon(world->nodes[2]);
+	bus_heal(&world->bus);
+	story_run_ms(world, 10000);
+	story_expect(world, is_frozen(world, 3), "it waits");
+	node_start_daemon(world->nodes[1]);
+	story_run_ms(world, 100);
+	story_expect(world, !is_frozen(world, 3), "it continues without waiting for a timer");
+	node_start_daemon(world->nodes[2]);
+	fencer_start(world);
+	run_converge(world);
+}
+
 /* Node 3 is fenced and boots. Its daemon has kept what a partitioned node may tell it: that it is still attached. */
 static void tell_fenced_node_meets_old_state(struct world *world)
 {
@@ -634,6 +662,7 @@ const struct story fencing_stories[] = {
 	STORY(fenced_node_was_rebooted_unseen, "also if a daemon has missed the reboot"),
 	STORY_WITH(fenced_node_has_gone_on, "a node that serves is not stopped by an old reminder",
 		   2, LOG_TYPE_DISK, with_quorum_device),
+	STORY(awaited_daemon_comes, "a node that was not fenced continues as soon as it hears so"),
 	STORY(lone_node_hears_of_fencing, "the ring of a node without quorum dates no fencing"),
 	STORY_WITH(node_was_never_seen,
 		   "a daemon waits for a node that may have run before it started", 2,
