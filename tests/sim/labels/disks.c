@@ -319,6 +319,4 @@ void disks_roll_back(struct mirror *mirror)
 	disk_restore(mirror->logs[disk], labels->snapshot.log);
 	mirror->legs.exchanged |= 1U << disk;
 	mirror->exchanged = disk;
-	for (uint32_t id = 1; id <= mirror->world->settings.node_count; id++)
-		labels->needs_force = labels->needs_force || mirror->world->nodes[id]->has_unsaved;
 }

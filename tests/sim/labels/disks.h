@@ -28,8 +28,8 @@ struct labels {
 		uint8_t *log;
 	} snapshot;
 	/*
-	 * A leg was rolled back while a node had a record that it could not save. That node cannot rule out that it has dropped
-	 * the other legs, so only an administrator can start the mirror.
+	 * A daemon has started after a failure to save a record, and found a leg rolled back. It cannot rule out that the other
+	 * legs were dropped, so only an administrator can start the mirror.
 	 */
 	bool needs_force;
 	/* How far "clogctl create" has come. */

@@ -6,6 +6,7 @@
 #include "cluster/state/mirror_record.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/kernel.h"
+#include "tests/sim/labels/disks.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/shared/mirror.h"
@@ -114,7 +115,11 @@ void store_recall(struct daemon *daemon)
 
 	daemon->to_store = *store;
 	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++) {
+		struct mirror *mirror = daemon->world->mirrors[i];
+
 		recall_mirror(daemon, i);
+		if (daemon->node->has_unsaved && mirror->labels && mirror->legs.exchanged)
+			mirror->labels->needs_force = true;
 		/* Where quorums need not share a node, one that has only heard of a change later is as good as one that has not. */
 		if (daemon->node->has_unsaved &&
 		    (daemon->world->settings.quorum_device || daemon->world->settings.two_node))
