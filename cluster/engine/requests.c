@@ -40,8 +40,10 @@ static void is_clean(struct engine *engine, struct locallog *log, struct instanc
 		reply_error(engine, request, -EINVAL);
 		return;
 	}
-	clean = state && instance_knows_its_legs(log, instance) && region < state->region_count &&
-		!state->slots.epoch && regionlog_in_sync(state, (uint32_t)region) &&
+	/* A frozen node may have missed the marks of others. */
+	clean = state && !node_is_frozen(engine) && instance_knows_its_legs(log, instance) &&
+		region < state->region_count && !state->slots.epoch &&
+		regionlog_in_sync(state, (uint32_t)region) &&
 		!regionlog_is_marked(state, (uint32_t)region) &&
 		!marks_is_held(log, (uint32_t)region);
 	reply_u64(engine, request, clean);

@@ -38,6 +38,8 @@ static void without_quorum_marks_wait_and_reads_are_answered(void **state)
 		assert_false(harness_is_answered(harness, 2, mark));
 		assert_false(harness_is_answered(harness, 2, retained));
 		assert_true(harness_in_sync(harness, 2, LUID, 7));
+		assert_false(
+			harness_value(harness_ask_region(harness, 2, ULOG_IS_CLEAN, LUID, 20), 0));
 		assert_int_equal(harness_sync_count(harness, 2, LUID), 128);
 		assert_string_equal(harness_log(harness, 2).state, "frozen");
 		harness_quorum_all(harness, QUORUM_YES);

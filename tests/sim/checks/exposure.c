@@ -279,7 +279,8 @@ static bool is_marked_by_another(const struct node *sender, const struct mirror 
 		const struct mirror_set *set = live_table(world->nodes[id], mirror->index);
 		struct daemon *daemon = world->nodes[id]->daemon;
 
-		if (id != sender->id && set && daemon && region < set->region_count &&
+		if (id != sender->id && set && region < set->region_count &&
+		    strcmp(daemon_log_status(daemon, mirror->uuid).state, "active") == 0 &&
 		    daemon_probe_clean(daemon, mirror->uuid, set->log->luid, region) != 1)
 			return true;
 	}
