@@ -245,11 +245,9 @@ static enum record_result build(struct draft *draft, const struct mirror_record 
 static void add_dirty(struct regionset *missed, const struct regionlog *state)
 {
 	regionset_add_all(missed, state->unsynced);
-	for (size_t i = 0; i < state->node_count; i++) {
-		regionset_add_all(missed, state->nodes[i].marked);
-		regionset_add_all(missed, state->nodes[i].primary_only);
+	regionlog_collect_writable(state, missed);
+	for (size_t i = 0; i < state->node_count; i++)
 		regionset_add_all(missed, state->nodes[i].working);
-	}
 }
 
 static void add_written(struct regionset *missed, const struct wire_op *ordered)

@@ -247,13 +247,22 @@ static bool was_used_later(const struct mirror_record *ours, const struct merge_
 
 /* --- actions --- */
 
+/* The other side need not have seen the present marks, and no further operation announces the writes under them. */
+static void take_missed(struct mirror_record *ours, const struct merge_input *theirs)
+{
+	regionset_add_all(ours->missed, theirs->missed);
+	ours->missed_from = theirs->missed_from;
+	if (theirs->state && legs_counts_missed(ours))
+		regionlog_collect_writable(theirs->state, ours->missed);
+}
+
 static void replace(struct mirror_record *ours, const struct merge_input *theirs)
 {
 	ours->entry = *theirs->entry;
 	regionset_clear(ours->missed);
+	ours->missed_from = 0;
 	if (theirs->missed)
-		regionset_add_all(ours->missed, theirs->missed);
-	ours->missed_from = theirs->missed ? theirs->missed_from : 0;
+		take_missed(ours, theirs);
 }
 
 /* The other daemons may have our former record, and must take this one for the later. */
@@ -287,8 +296,7 @@ static void overrule_peer(struct mirror_record *ours, const struct merge_input *
 
 static void add_missed(struct mirror_record *ours, const struct merge_input *theirs)
 {
-	regionset_add_all(ours->missed, theirs->missed);
-	ours->missed_from = theirs->missed_from;
+	take_missed(ours, theirs);
 	/* The missed regions say nothing about these. */
 	ours->entry.stale |= theirs->entry->stale & legs_places_not_in_use(&ours->entry);
 }

@@ -25,7 +25,7 @@ struct merge_input {
 	const struct legs_entry *entry;
 	const struct disk_set *disks; /* from a file, a peer or a label */
 
-	/* From a peer, a label or a proposal: */
+	/* From a peer, a label or a proposal, and with `missed`: */
 	const struct regionlog *state; /* the replicated state of the log; NULL: there is none */
 
 	/* From a peer or the log device: */

@@ -193,6 +193,14 @@ uint64_t regionlog_dirty_count(const struct regionlog *log)
 	return count;
 }
 
+void regionlog_collect_writable(const struct regionlog *log, struct regionset *into)
+{
+	for (size_t i = 0; i < log->node_count; i++) {
+		regionset_add_all(into, log->nodes[i].marked);
+		regionset_add_all(into, log->nodes[i].primary_only);
+	}
+}
+
 uint64_t regionlog_first_unsynced(const struct regionlog *log, uint64_t region_count)
 {
 	uint64_t first = regionset_next(log->unsynced, 0);

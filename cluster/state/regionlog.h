@@ -122,6 +122,8 @@ bool regionlog_has_identical_legs(const struct regionlog *log);
 uint64_t regionlog_sync_count(const struct regionlog *log, uint64_t region_count);
 /* Regions that some node has marked. */
 uint64_t regionlog_dirty_count(const struct regionlog *log);
+/* Adds the regions that some node may write without sending another operation. */
+void regionlog_collect_writable(const struct regionlog *log, struct regionset *into);
 /* Lowest region that is not in sync, or `region_count`. */
 uint64_t regionlog_first_unsynced(const struct regionlog *log, uint64_t region_count);
 /*

@@ -44,8 +44,8 @@ enum { BOTH = 5, FIRST = 11, SECOND = 21, BACK = 31, OTHER_DEVICES = 41 };
 #define ENTRY(number, present, previous, ...) ENTRY_OF(BOTH, number, present, previous, __VA_ARGS__)
 #define USED(number, present, ...)            ENTRY(number, present, present, __VA_ARGS__)
 
-/* Our record has missed region 1 and theirs region 2. */
-enum { OUR_REGION = 1 << 0, THEIR_REGION = 1 << 1, ALL_REGIONS = 1 << 2 };
+/* Our record has missed region 1 and theirs region 2. A node may have region 3 marked. */
+enum { OUR_REGION = 1 << 0, THEIR_REGION = 1 << 1, ALL_REGIONS = 1 << 2, MARKED_REGION = 1 << 3 };
 
 static const struct example {
 	const char *rule;
@@ -56,6 +56,7 @@ static const struct example {
 	bool sends_missed;
 	uint32_t state_id; /* 0: there is no state */
 	bool state_is_idle;
+	bool state_has_mark;
 	struct {
 		enum merge_verdict verdict;
 		uint32_t id; /* 0: no record */
@@ -203,6 +204,11 @@ static const struct example {
 	{"missed-regions", .ours = USED(3, FIRST), .ours_lost_track = true, .sends_missed = true,
 	 .theirs = {.source = MERGE_FROM_PEER, .entry = USED(3, FIRST)},
 	 .then = {MERGE_COMBINED, FIRST, 3, .missed = THEIR_REGION}},
+	/* The device lacks a mark that was ordered while it had no writer. */
+	{"missed-regions", .ours = USED(3, FIRST), .ours_lost_track = true, .sends_missed = true,
+	 .theirs = {.source = MERGE_FROM_LOG, .entry = USED(3, FIRST), .table_id = FIRST, .follows_legs = true},
+	 .state_id = FIRST, .state_has_mark = true,
+	 .then = {MERGE_COMBINED, FIRST, 3, .missed = THEIR_REGION | MARKED_REGION}},
 	{"more-missed-regions", .ours = USED(3, FIRST), .sends_missed = true,
 	 .theirs = {.source = MERGE_FROM_PEER, .entry = USED(3, FIRST)},
 	 .then = {MERGE_COMBINED, FIRST, 3, .missed = OUR_REGION | THEIR_REGION}},
@@ -240,13 +246,17 @@ static unsigned int missed_by(const struct mirror_record *record)
 {
 	return (regionset_contains(record->missed, 1) ? OUR_REGION : 0) |
 	       (regionset_contains(record->missed, 2) ? THEIR_REGION : 0) |
+	       (regionset_contains(record->missed, 3) ? MARKED_REGION : 0) |
 	       (record->missed_from == 0 ? ALL_REGIONS : 0);
 }
 
 static void check_example(void **state)
 {
 	const struct example *example = *state;
-	struct regionlog_node node = {.node = 1, .attached = !example->state_is_idle};
+	struct regionlog_node node = {.node = 1,
+				      .attached = !example->state_is_idle,
+				      .marked = regionset_new(),
+				      .primary_only = regionset_new()};
 	struct regionlog log = {.devices_id = example->state_id,
 				.region_count = REGIONS,
 				.nodes = &node,
@@ -268,6 +278,8 @@ static void check_example(void **state)
 				   &(struct merge_input){.source = MERGE_FROM_PEER,
 							 .disks = &disks});
 	}
+	if (example->state_has_mark)
+		regionset_add(node.marked, 3);
 	theirs.state = example->state_id ? &log : NULL;
 	result = merge(&table, theirs, example->sends_missed ? 2 : 0);
 	assert_string_equal(result.rule, example->rule);
@@ -289,6 +301,8 @@ static void check_example(void **state)
 		assert_int_equal(result.must_save, has_changed && theirs.source != MERGE_FROM_FILE);
 	}
 	record_table_free(&table);
+	regionset_free(node.marked);
+	regionset_free(node.primary_only);
 }
 
 int main(void)

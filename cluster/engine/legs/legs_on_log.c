@@ -122,6 +122,7 @@ void legs_learn_missed(struct engine *engine, const char *uuid, const struct log
 {
 	const struct mirror_record *record = legs_missed_on_log(engine, uuid, table);
 	struct merge_input theirs = {.source = MERGE_FROM_LOG,
+				     .state = replica_find(engine->replica, uuid),
 				     .missed = dirty,
 				     .missed_from = region_count,
 				     .table_id = table->devices_id,
