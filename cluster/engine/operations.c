@@ -177,6 +177,7 @@ static void follow_disk(struct engine *engine, struct locallog *log, uint32_t or
 	bool in_slot =
 		op->kind == OP_UPDATE && outcome->log && regionlog_uses_slot(outcome->log, origin);
 
+	logdisk_node_is_back(engine, log, origin);
 	for (uint32_t i = 0; i < outcome->changed_count; i++) {
 		const struct changed_bit *bit = &outcome->changed[i];
 
@@ -265,6 +266,8 @@ static void node_operation(struct engine *engine, uint32_t origin, const struct 
 		peers_fenced(engine, op->node);
 	unfenced_hear(engine, origin, op);
 	for (struct locallog *log = engine->logs; log; log = log->next) {
+		if (op->kind == OP_FENCED)
+			logdisk_node_is_fenced(engine, log, op->node);
 		recovery_hint_may_fall(log);
 		progress_log(engine, log);
 	}

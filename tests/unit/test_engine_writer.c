@@ -136,6 +136,69 @@ static void what_only_a_dead_writer_had_marked_is_copied_again(void **state)
 	harness_end(harness);
 }
 
+/* Node 1 writes the log, and is lost. It may only be paused, and write long after the next writer's repetitions. */
+static struct harness *lose_writer(void)
+{
+	struct engine_settings settings;
+	struct harness *harness;
+
+	engine_settings_init(&settings);
+	settings.fencing = true;
+	harness = harness_new(3, &settings);
+	for (uint32_t node = 1; node <= 3; node++)
+		harness_activate(harness, node, LUID, DISK " nosync");
+	harness_mark_flush(harness, 2, LUID, 9);
+	harness_device_set_bits(harness_device(harness, HARNESS_DEVICE), 7, 8, false);
+	harness_node_down(harness, 1);
+	harness_advance(harness, 30000);
+	return harness;
+}
+
+static void fence_former_writer(struct harness *harness)
+{
+	assert_int_equal(engine_fenced(harness_node(harness, 2)->engine, harness->now_ms, 1), 0);
+	harness_advance(harness, 1000);
+}
+
+static void an_old_block_is_corrected_when_its_writer_is_fenced(void **state)
+{
+	struct harness *harness = lose_writer();
+	struct harness_device *device = harness_device(harness, HARNESS_DEVICE);
+
+	(void)state;
+	harness_device_set_bits(device, 9, 10, true);
+	fence_former_writer(harness);
+	assert_false(harness_device_is_clean(device, 9));
+	harness_end(harness);
+}
+
+static void an_old_block_is_corrected_when_its_writer_is_back(void **state)
+{
+	struct harness *harness = lose_writer();
+	struct harness_device *device = harness_device(harness, HARNESS_DEVICE);
+
+	(void)state;
+	harness_start(harness, 1);
+	harness_activate(harness, 1, LUID2, DISK);
+	harness_device_set_bits(device, 9, 10, true);
+	harness_advance(harness, 1000);
+	assert_false(harness_device_is_clean(device, 9));
+	harness_end(harness);
+}
+
+static void what_only_a_lost_writer_had_marked_is_copied_after_its_fencing(void **state)
+{
+	struct harness *harness = lose_writer();
+
+	(void)state;
+	assert_int_equal(harness_recover(harness, 2, LUID), 1);
+	harness_advance(harness, 1000);
+	assert_int_equal(harness_log(harness, 3).in_sync, 128);
+	fence_former_writer(harness);
+	assert_int_equal(harness_log(harness, 3).in_sync, 127);
+	harness_end(harness);
+}
+
 static void a_writer_that_leaves_in_order_leaves_nothing_to_look_for(void **state)
 {
 	struct harness *harness = harness_new_active(2, LUID, DISK " nosync");
@@ -321,6 +384,9 @@ int main(void)
 		cmocka_unit_test(nodes_that_leave_together_leave_every_bit_clean),
 		cmocka_unit_test(a_node_that_leaves_does_not_wait_long_for_the_writer_to_go_first),
 		cmocka_unit_test(what_only_a_dead_writer_had_marked_is_copied_again),
+		cmocka_unit_test(an_old_block_is_corrected_when_its_writer_is_fenced),
+		cmocka_unit_test(an_old_block_is_corrected_when_its_writer_is_back),
+		cmocka_unit_test(what_only_a_lost_writer_had_marked_is_copied_after_its_fencing),
 		cmocka_unit_test(a_writer_that_leaves_in_order_leaves_nothing_to_look_for),
 		cmocka_unit_test(a_writer_gives_the_device_up_only_with_no_write_under_way),
 		cmocka_unit_test(the_next_node_writes_when_the_writers_daemon_dies),

@@ -20,6 +20,7 @@ struct logdisk *logdisk_new(void)
 	disk->write_at_ms = UINT64_MAX;
 	disk->repeat_at_ms = UINT64_MAX;
 	disk->repeated = regionset_new();
+	disk->of_lost_writer = regionset_new();
 	return disk;
 }
 
@@ -28,6 +29,7 @@ void logdisk_free(struct logdisk *disk)
 	regionset_free(disk->loaded.unsynced);
 	regionset_free(disk->in_slots);
 	regionset_free(disk->repeated);
+	regionset_free(disk->of_lost_writer);
 	free(disk->changed);
 	free(disk);
 }
@@ -206,6 +208,13 @@ static void repeat_marked(struct engine *engine, struct locallog *log)
 	}
 }
 
+static void start_repeating(struct engine *engine, struct locallog *log)
+{
+	repeat_marked(engine, log);
+	log->disk->repeat_step_ms = REPEAT_FIRST_MS;
+	log->disk->repeat_at_ms = engine->now_ms + REPEAT_FIRST_MS;
+}
+
 void logdisk_take_over(struct engine *engine, struct locallog *log, bool lost_writer)
 {
 	struct logdisk *disk = log->disk;
@@ -213,13 +222,36 @@ void logdisk_take_over(struct engine *engine, struct locallog *log, bool lost_wr
 	regionset_clear(disk->repeated);
 	for (size_t i = 0; i < disk->changed_count; i++)
 		regionset_add(disk->repeated, (uint32_t)disk->changed[i].block);
-	repeat_marked(engine, log);
+	start_repeating(engine, log);
 	disk->urgent = true;
 	if (lost_writer)
 		logdisk_recheck(engine, log);
 	logdisk_others_wait(engine, log, true);
-	disk->repeat_step_ms = REPEAT_FIRST_MS;
-	disk->repeat_at_ms = engine->now_ms + REPEAT_FIRST_MS;
+}
+
+void logdisk_node_is_back(struct engine *engine, struct locallog *log, uint32_t node)
+{
+	if (node != log->disk->lost_writer)
+		return;
+	log->disk->lost_writer = 0;
+	regionset_clear(log->disk->of_lost_writer);
+	if (log->disk->writer == engine->settings.node)
+		start_repeating(engine, log);
+}
+
+void logdisk_node_is_fenced(struct engine *engine, struct locallog *log, uint32_t node)
+{
+	const struct regionlog *state = locallog_state(engine, log);
+	struct regionset *regions = log->disk->of_lost_writer;
+
+	if (node != log->disk->lost_writer)
+		return;
+	/* The mirror may have shrunk since. */
+	regionset_remove_range(regions, state ? state->region_count : 0, LOGARGS_REGIONS_MAX);
+	if (state && !regionset_is_empty(regions))
+		(void)logdisk_order_found(engine, log, regionset_copy(regions),
+					  state->region_count);
+	logdisk_node_is_back(engine, log, node);
 }
 
 void logdisk_repeat(struct engine *engine, struct locallog *log)

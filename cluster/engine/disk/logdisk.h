@@ -28,6 +28,12 @@ void logdisk_changed_in_slot(struct engine *engine, struct locallog *log, uint32
 void logdisk_end_delay(struct locallog *log);
 /* All blocks from that of `region` on, and the header. */
 void logdisk_rewrite(struct engine *engine, struct locallog *log, uint64_t region);
+/*
+ * A lost writer may have written until one of these, however long that takes. So its blocks are written again, and after a
+ * fencing the regions that only it had marked are resynced again. A node that is back reports its marks itself.
+ */
+void logdisk_node_is_back(struct engine *engine, struct locallog *log, uint32_t node);
+void logdisk_node_is_fenced(struct engine *engine, struct locallog *log, uint32_t node);
 /* The copy of the record beside the header is outdated. No mark waits for that. */
 void logdisk_note_changed(struct engine *engine, struct locallog *log);
 /* The writer says that the device holds everything up to a position. */

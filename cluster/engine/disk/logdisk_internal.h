@@ -74,6 +74,9 @@ struct logdisk {
 	struct regionset *repeated;
 	uint64_t repeat_at_ms; /* UINT64_MAX: never */
 	uint64_t repeat_step_ms;
+	/* A former writer that is lost, and may only be paused or partitioned; 0: none is. */
+	uint32_t lost_writer;
+	struct regionset *of_lost_writer; /* what only it had marked */
 
 	/* Reading it: at the first attach, or before a new writer writes. */
 	enum recheck recheck;

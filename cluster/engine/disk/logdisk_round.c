@@ -364,6 +364,8 @@ static void follow_writer(struct engine *engine, struct locallog *log,
 	if (state->writer == log->disk->writer)
 		return;
 	lost = is_lost(state, log->disk->writer);
+	if (lost)
+		log->disk->lost_writer = log->disk->writer;
 	log->disk->writer = state->writer;
 	if (state->writer == engine->settings.node)
 		logdisk_take_over(engine, log, lost);
