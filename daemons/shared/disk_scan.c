@@ -92,8 +92,19 @@ static bool is_held_by_multipath(const char *folder)
 	return held;
 }
 
-/* The value is 2 while multipath waits whether a second path appears. */
-static bool is_marked_for_multipath(const struct disk_roots *roots, const char *number)
+/* udev is running, and this is a disk that multipath could take. */
+static bool gets_udev_entry(const struct disk_roots *roots, const char *folder)
+{
+	char control[PATH_MAX];
+
+	(void)snprintf(control, sizeof(control), "%s/../control", roots->udev);
+	return access(control, F_OK) == 0 &&
+	       (begins_with(folder, "device/wwid", "") || begins_with(folder, "wwid", ""));
+}
+
+/* The value is 2 while multipath waits whether a second path appears. A new disk is in sysfs before udev has decided. */
+static bool may_go_to_multipath(const struct disk_roots *roots, const char *folder,
+				const char *number)
 {
 	char path[PATH_MAX];
 	char line[256];
@@ -102,11 +113,12 @@ static bool is_marked_for_multipath(const struct disk_roots *roots, const char *
 
 	(void)snprintf(path, sizeof(path), "%s/b%s", roots->udev, number);
 	file = fopen(path, "re");
-	while (file && !marked && fgets(line, sizeof(line), file))
+	if (!file)
+		return gets_udev_entry(roots, folder);
+	while (!marked && fgets(line, sizeof(line), file))
 		marked = strcmp(line, "E:DM_MULTIPATH_DEVICE_PATH=1\n") == 0 ||
 			 strcmp(line, "E:DM_MULTIPATH_DEVICE_PATH=2\n") == 0;
-	if (file)
-		(void)fclose(file);
+	(void)fclose(file);
 	return marked;
 }
 
@@ -121,7 +133,7 @@ bool disk_scan_is_path(const struct disk_roots *roots, const char *number)
 		number = whole;
 		folder_of(roots, number, folder);
 	}
-	return is_held_by_multipath(folder) || is_marked_for_multipath(roots, number);
+	return is_held_by_multipath(folder) || may_go_to_multipath(roots, folder, number);
 }
 
 /* Reading the table would need an answer of clogd, so any map of several devices counts, unless its kind is known. */

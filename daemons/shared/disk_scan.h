@@ -30,7 +30,7 @@ void disk_scan_put(const struct disk_roots *roots, struct disk_devices *disks, u
 		   const char *number);
 /*
  * Whether it is a path of a multipath device, or a partition of one. udev marks a path before that device is made, and until
- * then the links in /dev/disk/by-id lead to the path.
+ * then the links in /dev/disk/by-id lead to the path. A disk that udev has yet to look at counts as a path.
  */
 bool disk_scan_is_path(const struct disk_roots *roots, const char *number);
 

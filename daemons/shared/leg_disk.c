@@ -104,11 +104,25 @@ uint32_t leg_disk_mirror_sector_bytes(const char *sysfs, const struct mirror_lin
 	return largest;
 }
 
+bool leg_disk_has_id(const struct leg_disk *disk, const char *id)
+{
+	bool is_multipath = strncmp(id, "mpath-", strlen("mpath-")) == 0;
+	char identity[DISK_ID_SIZE];
+
+	if (*id && strcmp(id, disk->id) == 0)
+		return true;
+	/* That of a partition is not what sysfs has said. */
+	if (strchr(id, '/'))
+		return false;
+	disk_id_make(is_multipath ? DISK_ID_DM_UUID : DISK_ID_WWID, id, 0, identity);
+	return disk_id_is_global(identity) && strcmp(identity, disk->identity) == 0;
+}
+
 bool leg_disk_is_same(const struct leg_disk *one, const struct leg_disk *other)
 {
 	/* A rescan gives a SCSI device the WWID of another LUN, and leaves its sequence number as it is. */
 	if (one->id[0] && other->id[0])
-		return strcmp(one->id, other->id) == 0;
+		return leg_disk_has_id(other, one->id);
 	return !one->sequence || !other->sequence || one->sequence == other->sequence;
 }
 

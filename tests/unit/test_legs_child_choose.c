@@ -199,6 +199,31 @@ static void a_single_path_is_not_used_before_its_multipath_device_appears(void *
 	assert_chosen("254:3", "8:32", 0);
 }
 
+static void a_disk_is_not_used_before_udev_has_seen_it(void **state)
+{
+	(void)state;
+	fake_sysfs_write("control", "");
+	fake_sysfs_write("udev/b8:0", "");
+	fake_sysfs_unplug("8:16");
+	fake_sysfs_disk("8:48", B);
+	choose(DEGRADED);
+	assert_int_equal(mirror.unusable, LEG_2);
+	fake_sysfs_write("udev/b8:48", "");
+	choose(DEGRADED);
+	assert_chosen("8:48", "8:32", 0);
+}
+
+static void a_disk_that_has_become_a_path_gives_way_to_its_multipath_device(void **state)
+{
+	(void)state;
+	fake_sysfs_write("udev/b8:16", "E:DM_MULTIPATH_DEVICE_PATH=1");
+	choose(DEGRADED);
+	assert_chosen("8:16", "8:32", 0);
+	fake_sysfs_map("254:3", "mpathb", "mpath-35000c500000000bb");
+	choose(DEGRADED);
+	assert_chosen("254:3", "8:32", 0);
+}
+
 /* It must be dropped and copied in full: loading the table with the right disks would hide what they have missed. */
 static void a_live_table_whose_devices_became_other_disks_is_noticed(void **state)
 {
@@ -301,6 +326,8 @@ int main(void)
 		FROM(start, the_disk_of_another_place_is_never_chosen),
 		FROM(start, a_new_disk_is_offered_only_if_the_name_leads_to_it),
 		FROM(start, the_right_disk_is_preferred_to_one_without_identity),
+		FROM(start, a_disk_is_not_used_before_udev_has_seen_it),
+		FROM(start, a_disk_that_has_become_a_path_gives_way_to_its_multipath_device),
 		FROM(start, a_single_path_is_not_used_before_its_multipath_device_appears),
 		FROM(start, a_live_table_whose_devices_became_other_disks_is_noticed),
 		FROM(start, a_live_leg_that_vanished_is_found_and_keeps_its_errors),

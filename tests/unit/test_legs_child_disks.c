@@ -103,6 +103,19 @@ static void under_another_number_only_the_same_wwid_is_the_same_disk(void **stat
 	assert_true(look(false));
 }
 
+static void a_multipath_device_and_its_path_are_the_same_disk(void **state)
+{
+	(void)state;
+	kept = (struct leg_disk){
+		.device = "254:1", .id = "mpath-35000c500000000bb", .mirror = kept.mirror};
+	wwid = "naa.5000c500000000bb";
+	for (int again = 0; again < 2; again++)
+		assert_false(look(false));
+	number = "8:32";
+	wwid = "naa.5000c500000000cc";
+	assert_true(look(false));
+}
+
 static void a_foreign_disk_does_not_make_the_right_one_forgotten(void **state)
 {
 	(void)state;
@@ -141,6 +154,8 @@ int main(void)
 		cmocka_unit_test_setup(under_another_number_only_the_same_wwid_is_the_same_disk,
 				       use_first_disk),
 		cmocka_unit_test_setup(a_foreign_disk_does_not_make_the_right_one_forgotten,
+				       use_first_disk),
+		cmocka_unit_test_setup(a_multipath_device_and_its_path_are_the_same_disk,
 				       use_first_disk),
 		cmocka_unit_test_setup(a_disk_that_only_has_the_kernels_name_is_another_one,
 				       use_first_disk),

@@ -173,27 +173,41 @@ static void follow_name(struct choosing *choosing, uint8_t place)
 }
 
 /*
- * A device that nothing speaks against is only second best, if the disk with the right identity is here as well. So the places
- * `unproven` count as absent at first.
+ * A device that nothing speaks against is only second best, if the disk with the right identity is here as well. So is a path,
+ * if its multipath device is. So the places `second_best` count as absent at first.
  */
-static void choose(struct choosing *choosing, uint16_t unproven)
+static void choose(struct choosing *choosing, uint16_t second_best)
 {
 	struct legs_mirror *mirror = choosing->mirror;
 	struct disk_devices named = mirror->disks;
 	enum disk_source sources[DISK_PLACES];
 
 	for (uint8_t place = 0; place < DISK_PLACES; place++)
-		if (unproven & PLACE_BIT(place))
+		if (second_best & PLACE_BIT(place))
 			disk_scan_put(choosing->roots, &mirror->disks, place, "");
 	disk_scan_choose(choosing->roots, &choosing->set, choosing->node, &mirror->disks, sources);
 	for (uint8_t place = 0; place < DISK_PLACES; place++) {
-		if ((unproven & PLACE_BIT(place)) && sources[place] == DISK_ABSENT)
+		if ((second_best & PLACE_BIT(place)) && sources[place] == DISK_ABSENT)
 			disk_scan_put(choosing->roots, &mirror->disks, place, named.numbers[place]);
 		if (sources[place] == DISK_STRANGER)
 			mirror->foreign |= PLACE_BIT(place);
 		if (matches(choosing, &mirror->disks, place))
 			mirror->doubtful &= (uint16_t)~PLACE_BIT(place);
 	}
+}
+
+static uint16_t find_paths(const struct choosing *choosing, uint16_t places)
+{
+	uint16_t paths = 0;
+
+	for (uint8_t place = 0; place < DISK_PLACES; place++) {
+		const char *number = choosing->mirror->disks.numbers[place];
+
+		if ((places & PLACE_BIT(place)) && *number &&
+		    disk_scan_is_path(choosing->roots, number))
+			paths |= PLACE_BIT(place);
+	}
+	return paths;
 }
 
 /* This node has reported the identity of each disk in use. So if one has vanished, a disk with an unknown identity is another. */
@@ -263,6 +277,7 @@ void legs_child_choose(const struct disk_roots *roots, const struct legs_request
 	const char *log = live_log_device(mirror);
 	uint32_t devices_id = mirror->configured.devices_id;
 	uint16_t unverified;
+	uint16_t unused;
 
 	mirror->unusable = mirror->foreign = mirror->doubtful = mirror->displaced =
 		mirror->misdirected = 0;
@@ -274,6 +289,7 @@ void legs_child_choose(const struct disk_roots *roots, const struct legs_request
 	if (!devices_id)
 		return;
 	choosing.open = mirror->live_places & (uint16_t)~choosing.former.list.absent;
+	unused = (uint16_t)~choosing.open;
 	if (disk_set_file_load(request->uuid, &choosing.set, &choosing.node) &&
 	    choosing.set.shape.devices_id != devices_id)
 		disk_set_free(&choosing.set);
@@ -284,7 +300,7 @@ void legs_child_choose(const struct disk_roots *roots, const struct legs_request
 			follow_name(&choosing, place);
 	unverified = disk_set_matching(&choosing.set, choosing.node, &mirror->disks.list,
 				       DISK_UNVERIFIED);
-	choose(&choosing, unverified & (uint16_t)~choosing.open);
+	choose(&choosing, (unverified & unused) | find_paths(&choosing, unused));
 	drop_unknown(&choosing);
 	apply_choice(&choosing, log && *log == '/');
 	disk_set_free(&choosing.set);

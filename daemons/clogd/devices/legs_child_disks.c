@@ -28,7 +28,7 @@ static bool is_known_disk(const struct leg_disk *known, const struct leg_disk *n
 {
 	if (strcmp(known->device, now->device) == 0)
 		return leg_disk_is_same(known, now);
-	return known->id[0] && strcmp(known->id, now->id) == 0;
+	return leg_disk_has_id(now, known->id);
 }
 
 /* The disks of a mirror that was made anew or reloaded are whatever its table says. */
