@@ -3,6 +3,7 @@
 
 #include <assert.h>
 #include <dirent.h>
+#include <errno.h>
 #include <glob.h>
 #include <limits.h>
 #include <stdio.h>
@@ -114,7 +115,7 @@ static bool may_go_to_multipath(const struct disk_roots *roots, const char *fold
 	(void)snprintf(path, sizeof(path), "%s/b%s", roots->udev, number);
 	file = fopen(path, "re");
 	if (!file)
-		return gets_udev_entry(roots, folder);
+		return errno == ENOENT && gets_udev_entry(roots, folder);
 	while (!marked && fgets(line, sizeof(line), file))
 		marked = strcmp(line, "E:DM_MULTIPATH_DEVICE_PATH=1\n") == 0 ||
 			 strcmp(line, "E:DM_MULTIPATH_DEVICE_PATH=2\n") == 0;
