@@ -1408,6 +1408,22 @@ static bool is_to_use(uint32_t node)
 	return false;
 }
 
+/* Node 3 holds up the change, until node 2 has been asked to stop. */
+static void a_daemon_that_stops_leaves_the_resume_to_the_next(void **state)
+{
+	(void)state;
+	start("clustered-core");
+	lab.unchanged = NODES;
+	fail_leg(1, 1);
+	assert_true(lab.machines[2].suspended);
+	(void)engine_quiesce(harness_node(lab.harness, 2)->engine, lab.harness->now_ms);
+	harness_node_down(lab.harness, NODES);
+	harness_advance(lab.harness, 1000);
+	assert_true(is_to_use(1));
+	assert_false(is_to_use(2));
+	finish();
+}
+
 /* What it hears first is from the time that it slept: all may have changed to yet other legs since. */
 static void a_daemon_that_slept_uses_no_table_before_it_has_heard_everything(void **state)
 {
@@ -3354,6 +3370,7 @@ int main(void)
 		cmocka_unit_test(a_table_that_was_only_loaded_is_not_taken_for_the_live_one),
 		cmocka_unit_test(tables_that_were_only_loaded_do_not_wait_for_each_other),
 		cmocka_unit_test(tables_that_were_used_unheard_do_not_wait_for_each_other),
+		cmocka_unit_test(a_daemon_that_stops_leaves_the_resume_to_the_next),
 		cmocka_unit_test(a_daemon_that_slept_uses_no_table_before_it_has_heard_everything),
 		cmocka_unit_test(the_legs_of_the_state_hold_after_a_parting),
 		cmocka_unit_test(a_daemon_that_knows_nothing_of_the_legs_changes_nothing),

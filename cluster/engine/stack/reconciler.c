@@ -165,7 +165,8 @@ static void take_step(struct engine *engine, struct legs_watch *watch)
 	uint32_t configured_id = record ? record->entry.configured_id : 0;
 	const struct legs_layout *layout = record && !reloads ? &record->entry.layout : NULL;
 
-	if (change->state == CHANGE_SUSPENDED && !must_wait(engine, watch)) {
+	/* A daemon that is stopping no longer listens to the kernel: nobody would learn that the table is live. */
+	if (change->state == CHANGE_SUSPENDED && !must_wait(engine, watch) && !engine->quiescing) {
 		change->reloaded_serial = watch->target.serial;
 		reconciler_event(change, CHANGE_RESUME);
 		engine->ports.use_legs(engine->ports.context, watch->uuid, configured_id, layout);
