@@ -224,10 +224,19 @@ static bool is_member_of(const char *mirror, const char *device)
 	return label_is_id(id) && make_name(mirror, id, name) && strcmp(name, device) == 0;
 }
 
+/* Linux 5.13 and later list only the devices whose names begin with the one given. Older kernels list all. */
+static struct dm_task *list_devices(const char *mirror)
+{
+	char prefix[DEVICE_NAME_SIZE];
+
+	(void)snprintf(prefix, sizeof(prefix), "%s-", mirror);
+	return dm_call_by_name(DM_DEVICE_LIST, prefix);
+}
+
 /* Returns the number of devices, or the last error. */
 static int visit_members(const char *mirror, int (*visit)(const char *name))
 {
-	struct dm_task *task = dm_task_create(DM_DEVICE_LIST);
+	struct dm_task *task = list_devices(mirror);
 	int error = dm_call_run(task);
 	const struct dm_names *names = error ? NULL : dm_task_get_names(task);
 	int count = 0;
@@ -307,8 +316,8 @@ int label_member_find(const char *uuid, const char *id, char disk[DISK_NUMBER_SI
 	int error = 0;
 
 	label_scan_take(LABEL_SCAN_ALL, LABEL_DISK_PATIENT_MS, &scan);
-	found = label_scan_find(&scan, id, &twin);
-	if (!found || strcmp(found->label.header.uuid, uuid) != 0) {
+	found = label_scan_find(&scan, uuid, id, &twin);
+	if (!found) {
 		(void)snprintf(reason, size, "this node does not see the disk");
 		error = -ENXIO;
 	} else if (twin) {

@@ -81,22 +81,10 @@ static bool is_below(const char *number, const char *upper)
 	return is_found;
 }
 
-static int compare_labels(const struct label_disk *one, const struct label_disk *other)
+static bool has_same_label(const struct label_disk *one, const struct label_disk *other)
 {
-	int order = strcmp(one->label.header.name, other->label.header.name);
-
-	if (!order)
-		order = strcmp(one->label.header.uuid, other->label.header.uuid);
-	return order ? order : strcmp(one->label.header.id, other->label.header.id);
-}
-
-static int compare_disks(const void *one, const void *other)
-{
-	int order = compare_labels(one, other);
-
-	return order ? order
-		     : strverscmp(((const struct label_disk *)one)->number,
-				  ((const struct label_disk *)other)->number);
+	return strcmp(one->label.header.uuid, other->label.header.uuid) == 0 &&
+	       strcmp(one->label.header.id, other->label.header.id) == 0;
 }
 
 /* Devices with the same label are neighbours. */
@@ -104,9 +92,9 @@ static bool is_covered(const struct label_scan *scan, size_t index)
 {
 	const struct label_disk *disk = &scan->disks[index];
 
-	while (index > 0 && compare_labels(&scan->disks[index - 1], disk) == 0)
+	while (index > 0 && has_same_label(&scan->disks[index - 1], disk))
 		index--;
-	for (; index < scan->count && compare_labels(&scan->disks[index], disk) == 0; index++)
+	for (; index < scan->count && has_same_label(&scan->disks[index], disk); index++)
 		if (&scan->disks[index] != disk &&
 		    is_below(disk->number, scan->disks[index].number))
 			return true;
@@ -171,7 +159,7 @@ void label_scan_take(enum label_scan_scope scope, unsigned int timeout_ms, struc
 	}
 	free(entries);
 	add_labelled(scan, count, timeout_ms);
-	qsort(scan->disks, scan->count, sizeof(*scan->disks), compare_disks);
+	label_scan_sort(scan);
 	keep_topmost(scan);
 }
 
@@ -180,25 +168,4 @@ void label_scan_free(struct label_scan *scan)
 	if (scan->disks)
 		(void)munmap(scan->disks, scan->mapped_bytes);
 	*scan = (struct label_scan){0};
-}
-
-const struct label_disk *label_scan_find(const struct label_scan *scan, const char *id,
-					 const struct label_disk **twin)
-{
-	const struct label_disk *found = NULL;
-
-	*twin = NULL;
-	for (size_t i = 0; i < scan->count; i++) {
-		const struct label_disk *disk = &scan->disks[i];
-
-		if (!label_disk_is(disk, id))
-			continue;
-		if (!found || (label_disk_is_clone(found) && !label_disk_is_clone(disk))) {
-			*twin = found;
-			found = disk;
-		} else if (!*twin || !label_disk_is_clone(disk)) {
-			*twin = disk;
-		}
-	}
-	return found;
 }

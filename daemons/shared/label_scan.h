@@ -6,7 +6,7 @@
 #include "daemons/shared/label_disk.h"
 
 struct label_scan {
-	struct label_disk *disks; /* owned; sorted by the name and UUID of their mirrors */
+	struct label_disk *disks; /* owned; in the order of label_scan_sort() */
 	size_t count;
 	size_t mapped_bytes; /* of `disks` */
 };
@@ -20,11 +20,18 @@ enum label_scan_scope {
 void label_scan_take(enum label_scan_scope scope, unsigned int timeout_ms, struct label_scan *scan);
 void label_scan_free(struct label_scan *scan);
 
+/* label_lookup.c */
+
+/* By the UUID of their mirrors, then by their identities. The functions below rely on that. */
+void label_scan_sort(struct label_scan *scan);
+/* The first of the `count` disks whose headers name that mirror; NULL: there is none. */
+const struct label_disk *label_scan_of_mirror(const struct label_scan *scan, const char *uuid,
+					      size_t *count);
 /*
- * The disk with that identity; NULL: there is none. Clones (label_is_clone()) count only if the original is not there.
+ * That mirror's disk with that identity; NULL: there is none. Clones (label_is_clone()) count only if the original is not there.
  * `twin` is set to another device with the same label, or to NULL. It is a clone unless the two cannot be told apart.
  */
-const struct label_disk *label_scan_find(const struct label_scan *scan, const char *id,
-					 const struct label_disk **twin);
+const struct label_disk *label_scan_find(const struct label_scan *scan, const char *uuid,
+					 const char *id, const struct label_disk **twin);
 
 #endif

@@ -143,14 +143,15 @@ bool labelled_list_has(const struct labelled_list *list, const char *word)
 struct label_reading *labelled_list_read(const struct labelled_list *list, const char *uuid)
 {
 	struct label_reading *reading = memory_new(1, sizeof(*reading));
+	size_t count;
+	const struct label_disk *disks = label_scan_of_mirror(&list->scan, uuid, &count);
 
-	for (size_t i = 0; i < list->scan.count && reading->count < DISK_PLACES; i++) {
-		const struct label_disk *disk = &list->scan.disks[i];
+	for (size_t i = 0; i < count && reading->count < DISK_PLACES; i++) {
 		const struct label_disk *twin;
 
-		if (strcmp(disk->label.header.uuid, uuid) == 0 &&
-		    label_scan_find(&list->scan, disk->label.header.id, &twin) == disk)
-			reading->disks[reading->count++] = *disk;
+		if (label_scan_find(&list->scan, uuid, disks[i].label.header.id, &twin) ==
+		    &disks[i])
+			reading->disks[reading->count++] = disks[i];
 	}
 	label_reading_take(uuid, LABEL_DISK_PATIENT_MS, reading);
 	return reading;

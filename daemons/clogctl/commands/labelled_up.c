@@ -320,8 +320,9 @@ static enum outcome check_twins(struct attempt *attempt)
 {
 	for (uint8_t place = 0; place < attempt->record.shape.count; place++) {
 		const struct label_disk *twin;
-		const struct label_disk *disk = label_scan_find(
-			&attempt->list->scan, attempt->record.members[place].id, &twin);
+		const struct label_disk *disk =
+			label_scan_find(&attempt->list->scan, attempt->mirror->uuid,
+					attempt->record.members[place].id, &twin);
 		bool is_clone = twin && label_disk_is_clone(twin) && !label_disk_is_clone(disk);
 		bool is_path = twin && *twin->hardware_id &&
 			       strcmp(twin->hardware_id, disk->hardware_id) == 0;

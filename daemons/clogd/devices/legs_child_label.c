@@ -127,7 +127,8 @@ static void search(const struct look *look)
 	for (uint8_t place = 0; place < LEGS_MAX; place++) {
 		const char *id = look->list->ids[place];
 		const struct label_disk *twin;
-		const struct label_disk *disk = label_scan_find(&scan, id, &twin);
+		const struct label_disk *disk =
+			label_scan_find(&scan, look->request->uuid, id, &twin);
 
 		if (!(look->lost & PLACE_BIT(place)) || !disk || label_disk_is_clone(disk) ||
 		    (twin && !label_disk_is_clone(twin)))

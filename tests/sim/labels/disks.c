@@ -103,22 +103,13 @@ void label_scan_take(enum label_scan_scope scope, unsigned int timeout_ms, struc
 		label_disk_read(disk, 1, timeout_ms);
 		scan->count += disk->label.kind != LABEL_NONE;
 	}
+	label_scan_sort(scan);
 }
 
 void label_scan_free(struct label_scan *scan)
 {
 	process_free(scan->disks);
 	*scan = (struct label_scan){0};
-}
-
-const struct label_disk *label_scan_find(const struct label_scan *scan, const char *id,
-					 const struct label_disk **twin)
-{
-	*twin = NULL;
-	for (size_t i = 0; i < scan->count; i++)
-		if (label_disk_is(&scan->disks[i], id))
-			return &scan->disks[i];
-	return NULL;
 }
 
 /* --- writing --- */
