@@ -28,6 +28,11 @@ static const char *after(const char *text, const char *prefix)
 	return strncmp(text, prefix, strlen(prefix)) == 0 ? text + strlen(prefix) : NULL;
 }
 
+bool disk_id_is_multipath(const char *dm_uuid)
+{
+	return after(dm_uuid, DISK_ID_MULTIPATH);
+}
+
 static bool is_default(const char *word)
 {
 	/* Hypervisors name a disk without a serial number after its slot. */
@@ -157,7 +162,8 @@ static void from_whole_map(const char *uuid, bool may_be_cut, char id[DISK_ID_SI
 	/* clogd's internal devices, and those whose UUID is made of a name or a device number. */
 	if (after(uuid, "LVM-clogd0") || after(uuid, "CRYPT-PLAIN-") || after(uuid, "devnode_"))
 		return;
-	if (after(uuid, "mpath-") && !may_be_cut && from_multipath(after(uuid, "mpath-"), id))
+	if (disk_id_is_multipath(uuid) && !may_be_cut &&
+	    from_multipath(after(uuid, DISK_ID_MULTIPATH), id))
 		return;
 	if (after(uuid, "LVM-") && strlen(after(uuid, "LVM-")) == LVM_ID_LENGTH)
 		put("lvm", after(uuid, "LVM-"), id);

@@ -22,6 +22,10 @@ enum disk_id_source {
 void disk_id_make(enum disk_id_source source, const char *value, unsigned partition,
 		  char id[DISK_ID_SIZE]);
 
+/* The device-mapper UUID of a multipath device begins with this. */
+#define DISK_ID_MULTIPATH "mpath-"
+bool disk_id_is_multipath(const char *dm_uuid);
+
 #define DISK_ID_DM_UUID_SIZE 129
 
 /* The device-mapper UUID that gives a device the identity of a labelled disk, or that of its log area. */

@@ -15,6 +15,7 @@
 
 #include "common/memory.h"
 #include "daemons/shared/device_node.h"
+#include "daemons/shared/disk_id.h"
 #include "daemons/shared/disk_placeholder.h"
 #include "daemons/shared/leg_disk.h"
 #include "daemons/shared/sysfs.h"
@@ -88,7 +89,7 @@ static bool is_held_by_multipath(const char *folder)
 	bool held = false;
 
 	for (size_t i = 0; i < holders.gl_pathc && !held; i++)
-		held = begins_with(holders.gl_pathv[i], "dm/uuid", "mpath-");
+		held = begins_with(holders.gl_pathv[i], "dm/uuid", DISK_ID_MULTIPATH);
 	globfree(&holders);
 	return held;
 }
@@ -143,7 +144,8 @@ static bool may_be_mirror(const char *folder, const char *id)
 	glob_t slaves;
 	size_t count;
 
-	if (strncmp(id, "dm.", strlen("dm.")) != 0 || begins_with(folder, "dm/uuid", "mpath-"))
+	if (strncmp(id, "dm.", strlen("dm.")) != 0 ||
+	    begins_with(folder, "dm/uuid", DISK_ID_MULTIPATH))
 		return false;
 	slaves = list_links(folder, "slaves");
 	count = slaves.gl_pathc;

@@ -106,7 +106,6 @@ uint32_t leg_disk_mirror_sector_bytes(const char *sysfs, const struct mirror_lin
 
 bool leg_disk_has_id(const struct leg_disk *disk, const char *id)
 {
-	bool is_multipath = strncmp(id, "mpath-", strlen("mpath-")) == 0;
 	char identity[DISK_ID_SIZE];
 
 	if (*id && strcmp(id, disk->id) == 0)
@@ -114,7 +113,7 @@ bool leg_disk_has_id(const struct leg_disk *disk, const char *id)
 	/* That of a partition is not what sysfs has said. */
 	if (strchr(id, '/'))
 		return false;
-	disk_id_make(is_multipath ? DISK_ID_DM_UUID : DISK_ID_WWID, id, 0, identity);
+	disk_id_make(disk_id_is_multipath(id) ? DISK_ID_DM_UUID : DISK_ID_WWID, id, 0, identity);
 	return disk_id_is_global(identity) && strcmp(identity, disk->identity) == 0;
 }
 

@@ -40,9 +40,15 @@ uint32_t leg_disk_sector_bytes(const char *sysfs, const char *device);
  * and programs that use the present size. The log device does not count.
  */
 uint32_t leg_disk_mirror_sector_bytes(const char *sysfs, const struct mirror_line *mirror);
-/* `id`: as in another struct leg_disk, which may be that of its multipath device, or of a path. False for "". */
+/*
+ * `disk` is from leg_disk_identify(). `id`: as in another struct leg_disk, which may be that of its multipath device, or of
+ * a path. False for "".
+ */
 bool leg_disk_has_id(const struct leg_disk *disk, const char *id);
-/* The ids decide where both have one, else the sequence numbers. True if neither can be compared. */
+/*
+ * The ids decide where both have one, else the sequence numbers. True if neither can be compared. `one` may be from a saved
+ * line; `other` is from leg_disk_identify().
+ */
 bool leg_disk_is_same(const struct leg_disk *one, const struct leg_disk *other);
 
 /* As a line of text, without a newline. */

@@ -123,6 +123,7 @@ enum change_state {
 enum change_wait {
 	CHANGE_WAIT_NONE,
 	CHANGE_WAIT_QUORUM,
+	CHANGE_WAIT_RESTART,     /* this daemon is stopping */
 	CHANGE_WAIT_UNHEARD,     /* kernels whose legs no daemon knows */
 	CHANGE_WAIT_UNATTENDED,  /* reconciler_unattended.c */
 	CHANGE_WAIT_FENCING,     /* peers/unfenced.h */

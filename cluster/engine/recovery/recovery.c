@@ -122,11 +122,12 @@ enum copy_source recovery_copy_source(const struct engine *engine, const struct 
 				      const struct instance *instance)
 {
 	const struct regionlog *state = locallog_state(engine, log);
+	bool needs_copy = state && !regionset_is_empty(state->unsynced);
 
-	if (!instance->was_in_sync || legs_of_table(engine, log->uuid, &instance->args).is_split)
+	if (!instance->was_in_sync || (!needs_copy && regionset_is_empty(instance->one_leg)) ||
+	    legs_of_table(engine, log->uuid, &instance->args).is_split)
 		return SOURCE_IS_GOOD;
-	if (state && !regionset_is_empty(state->unsynced) &&
-	    legs_may_be_blank(engine, log->uuid, &instance->args))
+	if (needs_copy && legs_may_be_blank(engine, log->uuid, &instance->args))
 		return SOURCE_MAY_BE_BLANK;
 	return regionset_is_empty(instance->one_leg) ? SOURCE_IS_GOOD : SOURCE_MAY_BE_STALE;
 }

@@ -108,6 +108,9 @@ static enum change_wait find_wait(const struct engine *engine, const struct legs
 
 	if (node_is_frozen(engine))
 		return CHANGE_WAIT_QUORUM;
+	/* It no longer listens to the kernel: nobody would learn that the table is live. */
+	if (engine->quiescing)
+		return CHANGE_WAIT_RESTART;
 	if (legs_may_be_mixed(engine, watch->uuid, ready_id))
 		return CHANGE_WAIT_UNHEARD;
 	if (reconciler_waits_for_unattended(engine, watch, ready_id))
@@ -165,8 +168,7 @@ static void take_step(struct engine *engine, struct legs_watch *watch)
 	uint32_t configured_id = record ? record->entry.configured_id : 0;
 	const struct legs_layout *layout = record && !reloads ? &record->entry.layout : NULL;
 
-	/* A daemon that is stopping no longer listens to the kernel: nobody would learn that the table is live. */
-	if (change->state == CHANGE_SUSPENDED && !must_wait(engine, watch) && !engine->quiescing) {
+	if (change->state == CHANGE_SUSPENDED && !must_wait(engine, watch)) {
 		change->reloaded_serial = watch->target.serial;
 		reconciler_event(change, CHANGE_RESUME);
 		engine->ports.use_legs(engine->ports.context, watch->uuid, configured_id, layout);

@@ -12,6 +12,7 @@
 
 #include "daemons/clogctl/answers/status.h"
 #include "daemons/shared/device_dm.h"
+#include "daemons/shared/disk_id.h"
 #include "daemons/shared/dm_table.h"
 #include "daemons/shared/sysfs.h"
 
@@ -80,7 +81,7 @@ static bool follow_map(const char *folder, char *device, struct disk_extent *ext
 
 	if (!slaves || !sysfs_read_line(folder, "dm/uuid", name, sizeof(name)))
 		return false;
-	if (strncmp(name, "mpath-", strlen("mpath-")) != 0) {
+	if (!disk_id_is_multipath(name)) {
 		/* A map of several devices may be a cluster mirror, whose table is listed only while clogd answers. */
 		if (slaves > 1 || !sysfs_read_line(folder, "dm/name", name, sizeof(name)))
 			return false;

@@ -10,6 +10,7 @@
 #include "common/text_append.h"
 #include "daemons/clogctl/print/text.h"
 #include "daemons/shared/device_node.h"
+#include "daemons/shared/disk_id.h"
 #include "daemons/shared/disk_name.h"
 #include "daemons/shared/sysfs.h"
 
@@ -58,8 +59,7 @@ static bool is_path_of(const char *name, dev_t path)
 	glob_t slaves;
 
 	(void)snprintf(folder, sizeof(folder), SYSFS_BLOCK "%s", name);
-	if (!sysfs_read_line(folder, "dm/uuid", line, sizeof(line)) ||
-	    strncmp(line, "mpath-", strlen("mpath-")) != 0)
+	if (!sysfs_read_line(folder, "dm/uuid", line, sizeof(line)) || !disk_id_is_multipath(line))
 		return false;
 	text_append(folder, sizeof(folder), "/slaves/*");
 	if (glob(folder, 0, NULL, &slaves))

@@ -268,35 +268,41 @@ void exposure_power_fails(const struct node *node)
 
 /* --- the cluster --- */
 
-/* The next log writer finds a mark on the device, and sees no reason to resync if another node has one there too. */
-static bool is_marked_by_another(const struct node *sender, const struct mirror *mirror,
-				 uint32_t region)
+static void lose_mark(const struct node *sender, const struct mirror *mirror, uint32_t region)
 {
-	const struct world *world = sender->world;
-	uint32_t writer = daemon_log_status(sender->daemon, mirror->uuid).writer;
+	of_mirror(mirror)->regions[region].unheard_markers |= NODE_BIT(sender->id);
+}
 
-	for (uint32_t id = 1; writer == sender->id && id <= world->settings.node_count; id++) {
-		const struct mirror_set *set = live_table(world->nodes[id], mirror->index);
-		struct daemon *daemon = world->nodes[id]->daemon;
+/* The next log writer finds a mark on the device, and sees no reason to resync if another node has one there too. */
+static void lose_shared_marks(const struct node *sender, const struct node *other,
+			      const struct mirror *mirror, const struct wire_op *op)
+{
+	const struct mirror_set *set = live_table(other, mirror->index);
 
-		if (id != sender->id && set && region < set->region_count &&
-		    strcmp(daemon_log_status(daemon, mirror->uuid).state, "active") == 0 &&
-		    daemon_probe_clean(daemon, mirror->uuid, set->log->luid, region) != 1)
-			return true;
-	}
-	return false;
+	if (other == sender || !set || !daemon_log_is_active(other->daemon, mirror->uuid))
+		return;
+	for (uint32_t i = 0; i < op->region_count; i++)
+		if (op->regions[i] < set->region_count &&
+		    daemon_probe_clean(other->daemon, mirror->uuid, set->log->luid,
+				       op->regions[i]) != 1)
+			lose_mark(sender, mirror, op->regions[i]);
 }
 
 static void lose_marks(const struct node *sender, const struct mirror *mirror,
 		       const struct wire_op *op)
 {
 	const struct mirror_set *set = live_table(sender, mirror->index);
+	const struct world *world = sender->world;
 
-	for (uint32_t i = 0; set && i < op->region_count; i++)
-		if (!mirror->log_disk || mirror_set_has_log_in_memory(set) ||
-		    is_marked_by_another(sender, mirror, op->regions[i]))
-			of_mirror(mirror)->regions[op->regions[i]].unheard_markers |=
-				NODE_BIT(sender->id);
+	if (!set)
+		return;
+	if (!mirror->log_disk || mirror_set_has_log_in_memory(set)) {
+		for (uint32_t i = 0; i < op->region_count; i++)
+			lose_mark(sender, mirror, op->regions[i]);
+	} else if (daemon_log_status(sender->daemon, mirror->uuid).writer == sender->id) {
+		for (uint32_t id = 1; id <= world->settings.node_count; id++)
+			lose_shared_marks(sender, world->nodes[id], mirror, op);
+	}
 }
 
 void exposure_message_is_lost(struct world *world, const struct bus_entry *entry)

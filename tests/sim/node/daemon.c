@@ -313,6 +313,11 @@ struct engine_log_status daemon_log_status(const struct daemon *daemon, const ch
 	return found;
 }
 
+bool daemon_log_is_active(const struct daemon *daemon, const char *uuid)
+{
+	return strcmp(daemon_log_status(daemon, uuid).state, "active") == 0;
+}
+
 int daemon_probe_clean(struct daemon *daemon, const char *uuid, uint64_t luid, uint32_t region)
 {
 	struct ulog_request request = {

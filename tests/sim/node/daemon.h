@@ -143,6 +143,7 @@ uint64_t daemon_now_ms(const struct daemon *daemon);
  * know that log, `state` is empty and the rest is zero.
  */
 struct engine_log_status daemon_log_status(const struct daemon *daemon, const char *uuid);
+bool daemon_log_is_active(const struct daemon *daemon, const char *uuid);
 /* Asks the replica itself whether the region is clean; -1 when it cannot tell. */
 int daemon_probe_clean(struct daemon *daemon, const char *uuid, uint64_t luid, uint32_t region);
 

@@ -515,12 +515,9 @@ static void tell_lone_node_hears_of_fencing(struct world *world)
 	run_converge(world);
 }
 
-static bool is_frozen(const struct world *world, uint32_t node)
+static bool is_active(const struct world *world, uint32_t node)
 {
-	struct engine_log_status log =
-		daemon_log_status(world->nodes[node]->daemon, world->mirrors[0]->uuid);
-
-	return strcmp(log.state, "active") != 0;
+	return daemon_log_is_active(world->nodes[node]->daemon, world->mirrors[0]->uuid);
 }
 
 /* Node 3 has quorum again, and waits for a daemon that could tell it of a fencing. */
@@ -534,10 +531,10 @@ static void tell_awaited_daemon_comes(struct world *world)
 	node_kill_daemon(world->nodes[2]);
 	bus_heal(&world->bus);
 	story_run_ms(world, 10000);
-	story_expect(world, is_frozen(world, 3), "it waits");
+	story_expect(world, !is_active(world, 3), "it waits");
 	node_start_daemon(world->nodes[1]);
 	story_run_ms(world, 100);
-	story_expect(world, !is_frozen(world, 3), "it continues without waiting for a timer");
+	story_expect(world, is_active(world, 3), "it continues without waiting for a timer");
 	node_start_daemon(world->nodes[2]);
 	fencer_start(world);
 	run_converge(world);

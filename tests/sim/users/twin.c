@@ -20,10 +20,11 @@
  */
 static bool is_in_use(const struct command *command)
 {
-	struct engine_log_status log =
-		daemon_log_status(command->node->daemon, command->mirror->uuid);
+	const struct daemon *daemon = command->node->daemon;
+	struct engine_log_status log = daemon_log_status(daemon, command->mirror->uuid);
 
-	return strcmp(log.state, "active") == 0 || (*log.state && log.instance_count == 0);
+	return daemon_log_is_active(daemon, command->mirror->uuid) ||
+	       (*log.state && log.instance_count == 0);
 }
 
 /* `daemon`: it has constructed the log. */
