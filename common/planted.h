@@ -74,6 +74,7 @@
 	BUG(UNBROKEN_EXTENT, "unbroken-extent", "a kernel writes where it has cleared a region")   \
 	BUG(SLOT_UNREAD, "slot-unread", "the slot of a dead node or daemon is not read")           \
 	BUG(SLOT_BEFORE_FENCING, "slot-before-fencing", "or is read while its node may run")       \
+	BUG(NO_BACKUP, "no-backup", "the log writer keeps no backup against late writes")          \
 	BUG(SLOTS_UNLOADED, "slots-unloaded", "no slot is read after all nodes were down")         \
 	BUG(SLOT_BEFORE_HEADER, "slot-before-header", "a slot is used while the header is plain")  \
 	BUG(SLOTS_END_EARLY, "slots-end-early",                                                    \

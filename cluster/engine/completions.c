@@ -40,6 +40,11 @@ void completions_take(struct engine *engine, const struct disk_result *result)
 	case DISK_FOR_LOAD:
 		loaded(engine, &job);
 		break;
+	case DISK_FOR_BACKUPS:
+		if (logdisk_round_done(engine, job.log,
+				       logdisk_backups_were_read(engine, job.log, &job.result)))
+			progress_log(engine, job.log);
+		break;
 	case DISK_FOR_SLOTS:
 		logdisk_slots_were_read(engine, job.log, &job.result);
 		progress_log(engine, job.log);

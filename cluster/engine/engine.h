@@ -259,6 +259,7 @@ struct engine_log_status {
 	/* Of the log device, as `id` and `verified` of a leg. */
 	const char *log_id;
 	bool log_verified;
+	bool log_lacks_backup; /* this node could not keep a backup of the bitmap there */
 	/* The daemons keep the log in memory, for its device failed: on these nodes it still does. */
 	bool log_in_memory;
 	const uint32_t *log_failing_on;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/engine/disk/logdisk.h"
 #include "cluster/engine/engine.h"
 #include "cluster/engine/hangs/hang_text.h"
 #include "cluster/engine/hangs/hangs.h"
@@ -267,6 +268,7 @@ static void describe_local(const struct engine *engine, const struct locallog *l
 	status->retained = marks_retained_count(log);
 	status->window_regions = marks_window_regions(log);
 	status->resting = log->resting;
+	status->log_lacks_backup = logdisk_lacks_backup(engine, log);
 	status->resync_rate = trend_bytes_per_second(engine, log);
 	status->changing_ms = trend_changing_ms(engine, log);
 	status->log_in_memory_ms = trend_in_memory_ms(engine, log);

@@ -61,6 +61,7 @@ static void own_operation(struct engine *engine, struct locallog *log, const str
 		break;
 	case OP_FOUND:
 		logdisk_recheck_ordered(log, op->ticket);
+		logdisk_backup_confirmed(engine, log, op->ticket);
 		unmarked_told(log, op, outcome->log);
 		break;
 	case OP_REJOIN:
@@ -178,6 +179,10 @@ static void follow_disk(struct engine *engine, struct locallog *log, uint32_t or
 		op->kind == OP_UPDATE && outcome->log && regionlog_uses_slot(outcome->log, origin);
 
 	logdisk_node_is_back(engine, log, origin);
+	if (op->kind == OP_WRITTEN && op->position == 0)
+		logdisk_node_is_idle(engine, log, origin);
+	if (op->kind == OP_FOUND && regionset_is_empty(op->marked))
+		logdisk_asked_if_idle(log);
 	for (uint32_t i = 0; i < outcome->changed_count; i++) {
 		const struct changed_bit *bit = &outcome->changed[i];
 
@@ -266,7 +271,8 @@ static void node_operation(struct engine *engine, uint32_t origin, const struct 
 		peers_fenced(engine, op->node);
 	unfenced_hear(engine, origin, op);
 	for (struct locallog *log = engine->logs; log; log = log->next) {
-		if (op->kind == OP_FENCED)
+		/* Without fencing it only says that nobody waits for that node any more. */
+		if (op->kind == OP_FENCED && engine->settings.fencing)
 			logdisk_node_is_fenced(engine, log, op->node);
 		recovery_hint_may_fall(log);
 		progress_log(engine, log);

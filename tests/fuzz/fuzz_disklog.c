@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A log device's header, the arithmetic on what stands in it, and its slots. */
+/* A log device's header, the arithmetic on what stands in it, its slots and its backups. */
 #include <assert.h>
 #include <string.h>
 
 #include "common/bytes.h"
+#include "common/diskbackup.h"
 #include "common/disklog.h"
 #include "common/diskslots.h"
 #include "common/regionset.h"
@@ -46,6 +47,23 @@ static void check_slots(const uint8_t *data, size_t size)
 	regionset_free(regions);
 }
 
+/* As what follows the magic number, the hash and the owner of a backup. */
+static void check_backup(const uint8_t *data, size_t size)
+{
+	static uint8_t bytes[DISKBACKUP_BYTES];
+	const size_t kept = 20, room = DISKBACKUP_BLOCK_BYTES - kept;
+	struct regionset *regions = regionset_new();
+
+	diskbackup_encode(&(struct diskbackup){.serial = 1}, 1, NULL, 0, UINT64_MAX, bytes);
+	memcpy(bytes + kept, data, size < room ? size : room);
+	bytes_store(bytes + 8,
+		    bytes_hash(BYTES_HASH_START, bytes + 16, DISKBACKUP_BLOCK_BYTES - 16), 8);
+	assert(diskbackup_newest(bytes, 1).writer_count <= DISKBACKUP_WRITERS_MAX);
+	diskbackup_collect(bytes, 1, 0, 100000, regions);
+	assert(regionset_next(regions, 100000) == REGION_NONE);
+	regionset_free(regions);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	uint8_t bytes[DISKLOG_HEADER_BYTES];
@@ -56,6 +74,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (size < DISKLOG_HEADER_BYTES)
 		return 0;
 	check_slots(data, size);
+	check_backup(data, size);
 	disklog_header_decode(data, &header);
 	disklog_header_encode(&header, bytes);
 	disklog_header_decode(bytes, &again);

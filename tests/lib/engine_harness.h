@@ -39,6 +39,7 @@ struct harness_node {
 	bool member;           /* of the group, as far as views were delivered */
 	unsigned int side;     /* of a partition */
 	bool refuses_sends;    /* -EAGAIN */
+	bool disk_hangs;       /* its jobs are kept back */
 	unsigned int starts;
 	/* Since the last harness_count_from_here(). */
 	unsigned int messages, disk_reads, disk_writes;

@@ -137,14 +137,18 @@ static void transfer(struct harness *harness, const struct harness_job *entry,
 
 bool harness_step_disk(struct harness *harness)
 {
-	struct harness_job *entry = harness->first_job;
+	struct harness_job **at = &harness->first_job;
 	struct disk_result result = {0};
+	struct harness_job *entry;
 
+	while (*at && (*at)->node != 0 && harness_node(harness, (*at)->node)->disk_hangs)
+		at = &(*at)->next;
+	entry = *at;
 	if (!entry)
 		return false;
-	harness->first_job = entry->next;
-	if (!harness->first_job)
-		harness->last_job = &harness->first_job;
+	*at = entry->next;
+	if (!*at)
+		harness->last_job = at;
 	if (entry->node != 0) {
 		result.id = entry->job.id;
 		if (entry->job.kind == DISK_OPEN)

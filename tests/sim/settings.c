@@ -26,6 +26,7 @@
 #define WIDE_STREAM      10420
 #define SLOW_COPY_STREAM 10430
 #define SILENT_STREAM    10440
+#define ROOM_STREAM      10450
 
 static const char *const fault_names[FAULT_KINDS] = {
 	[FAULT_POWER_OFF] = "power-off",
@@ -332,6 +333,15 @@ static void draw_slots(struct settings *settings, uint64_t seed)
 	settings->fault_interval_us = PICK(&random, 3, 8, 15) * US_PER_S;
 }
 
+/* The log area of a labelled mirror always has room. */
+static void draw_room(struct settings *settings, uint64_t seed)
+{
+	struct random random;
+
+	random_init(&random, seed, ROOM_STREAM);
+	settings->log_has_room = settings->has_labels || random_chance(&random, 800);
+}
+
 /* Also of a stream of its own. Extents are small and marks widen early, because mirrors are small and writes are few. */
 static void draw_wide(struct settings *settings, uint64_t seed)
 {
@@ -510,6 +520,7 @@ void settings_draw(struct settings *settings, uint64_t seed)
 		draw_wide(settings, seed);
 		draw_slow_copies(settings, seed);
 		draw_silent_faults(settings, seed);
+		draw_room(settings, seed);
 	}
 }
 
@@ -608,6 +619,8 @@ void settings_describe(const struct settings *settings, FILE *out)
 		fprintf(out, "  extents of %u regions, marks widen after %u first writes%s\n",
 			settings->extent_regions, settings->widen_after_writes,
 			settings->window_adapts ? ", the window adapts" : "");
+	if (settings->log_has_room)
+		fprintf(out, "  room for backups of the bitmap\n");
 	if (settings->slot_after_writes)
 		fprintf(out, "  slots after %u first writes\n", settings->slot_after_writes);
 	for (uint32_t i = 0; i < settings->mirror_count; i++)

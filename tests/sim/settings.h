@@ -120,6 +120,7 @@ struct settings {
 	bool bus_agreed_loss;
 	/* A killed daemon's disk writes may still land. */
 	bool late_disk_writes;
+	bool log_has_room; /* for backups of the bitmap */
 	/* Somebody else listens to the connector group: no -ESRCH while the daemon is away. */
 	bool foreign_listener;
 

@@ -446,6 +446,9 @@ static void missing_protection_is_named_but_is_no_trouble(void **state)
 		{NUMBERED("active", 128, "\"disks_left_alone\":true,"), "'replace-legs = on'"},
 		{"{\"node\":{\"quorate\":true,\"members\":[1,2]},\"logs\":[" SAMPLE_FINE "]}",
 		 "'fencing = on'"},
+		{"{\"node\":{\"quorate\":true,\"members\":[1,2]},\"logs\":[{\"uuid\":\"u\","
+		 "\"state\":\"active\",\"log_device\":{\"lacks_backup\":true}}]}",
+		 "cannot keep a backup"},
 	};
 	char *text = print_log(NUMBERED("active", 128, ""));
 

@@ -95,9 +95,9 @@ static void one_node_sends_the_state_for_all(void **state)
 		harness_send(harness, node, ULOG_RESUME, LUID);
 	harness_run(harness);
 	assert_states(harness, 3);
-	/* A first piece that came too late, and the attach. */
-	assert_int_equal(harness_node(harness, 2)->messages, 2);
-	assert_int_equal(harness_node(harness, 3)->messages, 2);
+	/* A first piece that came too late, the attach, and the word that it writes nothing to the device. */
+	assert_int_equal(harness_node(harness, 2)->messages, 3);
+	assert_int_equal(harness_node(harness, 3)->messages, 3);
 	harness_end(harness);
 }
 

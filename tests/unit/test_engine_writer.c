@@ -145,6 +145,8 @@ static struct harness *lose_writer(void)
 	engine_settings_init(&settings);
 	settings.fencing = true;
 	harness = harness_new(3, &settings);
+	/* Without room for a backup of the bitmap, whose end would correct the blocks too. */
+	harness_device(harness, HARNESS_DEVICE)->size_bytes = 65536;
 	for (uint32_t node = 1; node <= 3; node++)
 		harness_activate(harness, node, LUID, DISK " nosync");
 	harness_mark_flush(harness, 2, LUID, 9);
@@ -196,6 +198,24 @@ static void what_only_a_lost_writer_had_marked_is_copied_after_its_fencing(void 
 	assert_int_equal(harness_log(harness, 3).in_sync, 128);
 	fence_former_writer(harness);
 	assert_int_equal(harness_log(harness, 3).in_sync, 127);
+	harness_end(harness);
+}
+
+static void an_old_block_is_corrected_for_each_lost_writer(void **state)
+{
+	struct harness *harness = lose_writer();
+	struct harness_device *device = harness_device(harness, HARNESS_DEVICE);
+
+	(void)state;
+	harness_mark_flush(harness, 3, LUID, 11);
+	harness_node_down(harness, 2);
+	harness_advance(harness, 1000);
+	assert_int_equal(engine_fenced(harness_node(harness, 3)->engine, harness->now_ms, 2), 0);
+	harness_advance(harness, 30000);
+	harness_device_set_bits(device, 11, 12, true);
+	assert_int_equal(engine_fenced(harness_node(harness, 3)->engine, harness->now_ms, 1), 0);
+	harness_advance(harness, 1000);
+	assert_false(harness_device_is_clean(device, 11));
 	harness_end(harness);
 }
 
@@ -386,6 +406,7 @@ int main(void)
 		cmocka_unit_test(what_only_a_dead_writer_had_marked_is_copied_again),
 		cmocka_unit_test(an_old_block_is_corrected_when_its_writer_is_fenced),
 		cmocka_unit_test(an_old_block_is_corrected_when_its_writer_is_back),
+		cmocka_unit_test(an_old_block_is_corrected_for_each_lost_writer),
 		cmocka_unit_test(what_only_a_lost_writer_had_marked_is_copied_after_its_fencing),
 		cmocka_unit_test(a_writer_that_leaves_in_order_leaves_nothing_to_look_for),
 		cmocka_unit_test(a_writer_gives_the_device_up_only_with_no_write_under_way),

@@ -65,7 +65,7 @@ void diskjob_forget_instance(struct engine *engine, const struct instance *insta
 	for (struct disk_wait *wait = engine->jobs; wait; wait = wait->next) {
 		if (wait->instance != instance)
 			continue;
-		if (wait->purpose == DISK_FOR_WRITE) {
+		if (wait->purpose == DISK_FOR_WRITE || wait->purpose == DISK_FOR_BACKUPS) {
 			assert(wait->log->disk->round_jobs > 0);
 			wait->log->disk->round_jobs--;
 		} else if (wait->purpose == DISK_FOR_OWN_SLOT) {

@@ -19,6 +19,7 @@ enum disk_purpose {
 	DISK_FOR_HEADER,
 	DISK_FOR_LOAD,
 	DISK_FOR_WRITE,
+	DISK_FOR_BACKUPS, /* a read that takes the place of a round */
 	DISK_FOR_SLOTS,
 	DISK_FOR_OWN_SLOT,
 };

@@ -20,7 +20,7 @@ struct logdisk *logdisk_new(void)
 	disk->write_at_ms = UINT64_MAX;
 	disk->repeat_at_ms = UINT64_MAX;
 	disk->repeated = regionset_new();
-	disk->of_lost_writer = regionset_new();
+	disk->of_lost_writers = regionset_new();
 	return disk;
 }
 
@@ -29,7 +29,7 @@ void logdisk_free(struct logdisk *disk)
 	regionset_free(disk->loaded.unsynced);
 	regionset_free(disk->in_slots);
 	regionset_free(disk->repeated);
-	regionset_free(disk->of_lost_writer);
+	regionset_free(disk->of_lost_writers);
 	free(disk->changed);
 	free(disk);
 }
@@ -215,7 +215,7 @@ static void start_repeating(struct engine *engine, struct locallog *log)
 	log->disk->repeat_at_ms = engine->now_ms + REPEAT_FIRST_MS;
 }
 
-void logdisk_take_over(struct engine *engine, struct locallog *log, bool lost_writer)
+void logdisk_take_over(struct engine *engine, struct locallog *log)
 {
 	struct logdisk *disk = log->disk;
 
@@ -224,17 +224,16 @@ void logdisk_take_over(struct engine *engine, struct locallog *log, bool lost_wr
 		regionset_add(disk->repeated, (uint32_t)disk->changed[i].block);
 	start_repeating(engine, log);
 	disk->urgent = true;
-	if (lost_writer)
-		logdisk_recheck(engine, log);
 	logdisk_others_wait(engine, log, true);
 }
 
 void logdisk_node_is_back(struct engine *engine, struct locallog *log, uint32_t node)
 {
-	if (node != log->disk->lost_writer)
+	if (!nodelist_has(&log->disk->lost_writers, node))
 		return;
-	log->disk->lost_writer = 0;
-	regionset_clear(log->disk->of_lost_writer);
+	nodelist_drop(&log->disk->lost_writers, node);
+	if (!log->disk->lost_writers.count)
+		regionset_clear(log->disk->of_lost_writers);
 	if (log->disk->writer == engine->settings.node)
 		start_repeating(engine, log);
 }
@@ -242,9 +241,10 @@ void logdisk_node_is_back(struct engine *engine, struct locallog *log, uint32_t 
 void logdisk_node_is_fenced(struct engine *engine, struct locallog *log, uint32_t node)
 {
 	const struct regionlog *state = locallog_state(engine, log);
-	struct regionset *regions = log->disk->of_lost_writer;
+	struct regionset *regions = log->disk->of_lost_writers;
 
-	if (node != log->disk->lost_writer)
+	nodelist_drop(&log->disk->backup.former_writers, node);
+	if (!nodelist_has(&log->disk->lost_writers, node))
 		return;
 	/* The mirror may have shrunk since. */
 	regionset_remove_range(regions, state ? state->region_count : 0, LOGARGS_REGIONS_MAX);
@@ -338,6 +338,8 @@ void logdisk_reset(struct locallog *log)
 	disk->repeat_at_ms = UINT64_MAX;
 	regionset_clear(disk->repeated);
 	disk->recheck = RECHECK_NONE;
+	disk->backup.state = BACKUP_UNREAD;
+	disk->backup.has_told_idle = false;
 	disk->writer = 0;
 	disk->region_count = disk->missed_epoch = 0;
 	disk->slots_ended = disk->regions_before_slots = disk->slots_job = 0;

@@ -86,6 +86,20 @@ void logdisk_slots_were_read(struct engine *engine, struct locallog *log,
 /* When they are to be read; UINT64_MAX: never. */
 uint64_t logdisk_slots_deadline(const struct engine *engine, const struct locallog *log);
 
+/* logdisk_backup.c: the backup of the bitmap, against late writes of former log writers */
+
+/* As the log writer, this node could not keep one. False while that is not known. */
+bool logdisk_lacks_backup(const struct engine *engine, const struct locallog *log);
+/* That node has no write of the bitmap under way. It says so by a WRITTEN of position 0, when it has attached or is asked. */
+void logdisk_node_is_idle(struct engine *engine, struct locallog *log, uint32_t node);
+/* The log writer asks by an empty FOUND. */
+void logdisk_asked_if_idle(struct locallog *log);
+/* The read of all nodes' backups has ended. Returns the result for logdisk_round_done(): nothing was written. */
+int64_t logdisk_backups_were_read(struct engine *engine, struct locallog *log,
+				  const struct disk_result *result);
+/* A FOUND of this node with this ticket was ordered. */
+void logdisk_backup_confirmed(struct engine *engine, struct locallog *log, uint64_t ticket);
+
 /* What a log device says. */
 struct logdisk_content {
 	struct regionset *unsynced; /* NULL: nothing was read */
@@ -112,7 +126,7 @@ enum load_step logdisk_load_piece(struct engine *engine, struct locallog *log,
  * logdisk_recheck.c: when the writer died, the device may have dirty bits that nobody else knows. The new writer reads
  * them before it writes, and has them ordered. When that ends logdisk_follow() is to be called.
  */
-/* This node is with the cluster again: what it had sent of such bits may be lost. */
+/* This node is with the cluster again: what it had sent before its first write may be lost. */
 void logdisk_restart_recheck(struct engine *engine, struct locallog *log);
 /* The device was read: has the bits ordered that only it knew. */
 void logdisk_recheck_loaded(struct engine *engine, struct locallog *log,

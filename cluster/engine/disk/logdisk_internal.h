@@ -5,6 +5,7 @@
 
 #include "cluster/engine/disk/logdisk.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/state/nodelist.h"
 #include "common/regionset.h"
 
 /* A block of the log device (LOGDISK_BLOCK_BYTES) that differs from the state. */
@@ -18,6 +19,30 @@ struct changed_block {
 
 /* What a new writer does before it writes; logdisk_recheck.c. */
 enum recheck { RECHECK_NONE, RECHECK_READING, RECHECK_ORDERING };
+
+/* A new writer goes through these in their order, or from BACKUP_READING straight to BACKUP_OFF. */
+enum backup_state {
+	BACKUP_UNREAD,
+	BACKUP_READING,
+	BACKUP_CONFIRMING, /* that this node is still the writer; no round starts */
+	BACKUP_ON,
+	BACKUP_ENDING, /* no former writer is left, and the bitmap is written anew */
+	BACKUP_OFF,    /* rounds write a void backup, if this node had begun one */
+};
+
+struct logdisk_backup {
+	struct nodelist former_writers; /* that may still write; kept by every node */
+	bool has_told_idle;
+	enum backup_state state;
+	uint64_t offset_bytes; /* 0: this node has no block on the device */
+	uint64_t serial;       /* 0: it writes none */
+	uint64_t ticket;       /* that confirms */
+	uint64_t ending_position;
+	uint64_t written_hash; /* of the block that is on the device or under way; 0: unknown */
+};
+
+/* What a load reads, in this order. */
+enum load_part { PART_BITMAP, PART_SLOTS, PART_BACKUPS };
 
 /*
  * This node's account of the log device. Every attached node keeps it, so that each can go on when the writer is lost. A
@@ -74,14 +99,16 @@ struct logdisk {
 	struct regionset *repeated;
 	uint64_t repeat_at_ms; /* UINT64_MAX: never */
 	uint64_t repeat_step_ms;
-	/* A former writer that is lost, and may only be paused or partitioned; 0: none is. */
-	uint32_t lost_writer;
-	struct regionset *of_lost_writer; /* what only it had marked */
+	/* Former writers that are lost, and may only be paused or partitioned. */
+	struct nodelist lost_writers;
+	struct regionset *of_lost_writers; /* what only they had marked */
+	struct logdisk_backup backup;
 
 	/* Reading it: at the first attach, or before a new writer writes. */
 	enum recheck recheck;
 	uint64_t recheck_ticket;
 	struct logdisk_content loaded; /* as far as it was read */
+	enum load_part load_part;
 	uint64_t load_offset;
 	uint64_t loaded_epoch;         /* as legs_learn_from_log() returned it */
 	struct diskslots loaded_slots; /* as its header says */
@@ -89,7 +116,7 @@ struct logdisk {
 };
 
 /* The old writer is gone, this node is the new one. */
-void logdisk_take_over(struct engine *engine, struct locallog *log, bool lost_writer);
+void logdisk_take_over(struct engine *engine, struct locallog *log);
 /* All that it vouches for is on the device: now the header is to be written. */
 void logdisk_owe_header(struct logdisk *disk);
 /* The header is to say something else, and what is ordered from here on waits for that. */
@@ -108,5 +135,17 @@ void logdisk_make_fit(struct engine *engine, const struct locallog *log, struct 
 		      uint64_t region_count);
 /* Begins to read it once more, before the first write of a new writer. */
 void logdisk_recheck(struct engine *engine, struct locallog *log);
+
+void logdisk_backup_take_over(struct engine *engine, struct locallog *log,
+			      const struct regionlog *state);
+/* Says that this node has no write of the bitmap under way, if the writer may be waiting for that. */
+void logdisk_tell_idle(struct engine *engine, struct locallog *log, const struct regionlog *state);
+/* Ends the backup when no former writer is left. */
+void logdisk_backup_follow(struct engine *engine, struct locallog *log);
+/* Both add a job to the round that begins, if they have to. True: that round must write nothing. */
+bool logdisk_backup_read(struct engine *engine, struct locallog *log,
+			 const struct regionlog *state);
+void logdisk_backup_write(struct engine *engine, struct locallog *log,
+			  const struct regionlog *state);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reading a log, at the first attach and at a recheck: header, then the bitmap piece by piece, then the slots. */
+/* Reading a log, at the first attach and at a recheck: header, then the bitmap piece by piece, then the slots and the backups. */
 #include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -10,8 +10,20 @@
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/group/group.h"
+#include "common/diskbackup.h"
 #include "common/disklog.h"
 #include "common/planted.h"
+
+/* 0: there are none to read. A new log writer has the state, which is more exact. */
+static uint64_t backups_offset(const struct locallog *log)
+{
+	const struct instance *table = log->active;
+
+	return log->disk->recheck == RECHECK_READING || !log->disk->loaded.valid_count
+		       ? 0
+		       : diskbackup_offset(table->size_bytes, table->args.region_count,
+					   table->args.region_size_sectors);
+}
 
 static void read_piece(struct engine *engine, struct locallog *log)
 {
@@ -26,10 +38,13 @@ static void read_piece(struct engine *engine, struct locallog *log)
 	};
 
 	/* Another table may be smaller: then it is read from the start. */
-	assert(log->disk->load_offset < size || log->disk->in_slots);
-	if (log->disk->in_slots) {
+	assert(log->disk->load_offset < size || log->disk->load_part != PART_BITMAP);
+	if (log->disk->load_part == PART_SLOTS) {
 		job.offset_bytes = log->disk->loaded_slots.offset_bytes;
 		job.length_bytes = DISKSLOTS_BYTES;
+	} else if (log->disk->load_part == PART_BACKUPS) {
+		job.offset_bytes = backups_offset(log);
+		job.length_bytes = DISKBACKUP_BYTES;
 	}
 	diskjob_start(engine, log, instance, DISK_FOR_LOAD, &job);
 }
@@ -55,6 +70,7 @@ struct logdisk_content logdisk_take_content(struct locallog *log)
 void logdisk_load(struct engine *engine, struct locallog *log)
 {
 	logdisk_stop_loading(engine, log);
+	log->disk->load_part = PART_BITMAP;
 	log->disk->load_offset = log->disk->loaded_epoch = 0;
 	log->disk->loaded = (struct logdisk_content){
 		.unsynced = regionset_new(),
@@ -189,6 +205,7 @@ static void take_piece(struct engine *engine, struct locallog *log,
 
 static void take_slots(struct logdisk *disk, const uint8_t *bytes)
 {
+	disk->in_slots = regionset_new();
 	for (uint32_t node = 1; node <= DISKSLOTS_NODES; node++)
 		diskslots_collect(bytes, disk->loaded_slots.epoch, node, disk->in_slots);
 	regionset_remove_range(disk->in_slots, disk->loaded.valid_count, UINT64_C(1) << 32);
@@ -201,17 +218,24 @@ static bool take_result(struct engine *engine, struct locallog *log,
 {
 	struct logdisk *disk = log->disk;
 
-	if (disk->in_slots) {
+	switch (disk->load_part) {
+	case PART_BITMAP:
+		take_piece(engine, log, result);
+		if (disk->load_offset <
+		    disklog_size_bytes(log->active->args.region_count, log->active->block_bytes))
+			return true;
+		disk->load_part = disk->loaded_slots.epoch ? PART_SLOTS : PART_BACKUPS;
+		break;
+	case PART_SLOTS:
 		take_slots(disk, result->data);
+		disk->load_part = PART_BACKUPS;
+		break;
+	case PART_BACKUPS:
+		diskbackup_collect(result->data, disklog_owner(log->uuid), disk->loaded_slots.epoch,
+				   disk->loaded.valid_count, disk->loaded.unsynced);
 		return false;
 	}
-	take_piece(engine, log, result);
-	if (disk->load_offset <
-	    disklog_size_bytes(log->active->args.region_count, log->active->block_bytes))
-		return true;
-	if (disk->loaded_slots.epoch)
-		disk->in_slots = regionset_new();
-	return disk->in_slots != NULL;
+	return disk->load_part == PART_SLOTS || backups_offset(log);
 }
 
 enum load_step logdisk_load_piece(struct engine *engine, struct locallog *log,

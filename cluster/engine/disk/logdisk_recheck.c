@@ -21,6 +21,8 @@ void logdisk_restart_recheck(struct engine *engine, struct locallog *log)
 {
 	if (log->disk->recheck == RECHECK_ORDERING)
 		logdisk_recheck(engine, log);
+	if (log->disk->backup.state == BACKUP_CONFIRMING)
+		log->disk->backup.state = BACKUP_UNREAD;
 }
 
 /* Dirty without a reason: neither out of sync nor marked by anybody. */
@@ -74,8 +76,8 @@ void logdisk_recheck_loaded(struct engine *engine, struct locallog *log,
 	node_report(engine, REPORT_NOTICE,
 		    "%s: %llu regions that only the dead log writer had marked are out of sync",
 		    node_log_name(log->uuid), (unsigned long long)regionset_count(found));
-	if (log->disk->lost_writer)
-		regionset_add_all(log->disk->of_lost_writer, found);
+	if (log->disk->lost_writers.count)
+		regionset_add_all(log->disk->of_lost_writers, found);
 	log->disk->recheck = RECHECK_ORDERING;
 	log->disk->recheck_ticket = logdisk_order_found(engine, log, found, region_count);
 }

@@ -157,6 +157,8 @@ static void finish_round(struct engine *engine, struct locallog *log)
 	disk->changed_count = kept;
 	if (is_done)
 		disk->rewrite_block = disk->rewrite_writing;
+	else
+		disk->backup.written_hash = 0;
 	if (is_done && disk->round_spares_header) {
 		logdisk_owe_header(disk);
 		disk->header_is_last = disk->rewrite_block < disk->rewrite_end || owes_slots;
@@ -280,8 +282,11 @@ static bool start_round(struct engine *engine, struct locallog *log, const struc
 	disk->round_spares_header = disk->header_is_last;
 	/* One job more until all are started: a port that completes early must not end the round. */
 	disk->round_jobs = 1;
-	write_changed(engine, log, state);
-	write_rest(engine, log, state);
+	if (!logdisk_backup_read(engine, log, state)) {
+		write_changed(engine, log, state);
+		write_rest(engine, log, state);
+		logdisk_backup_write(engine, log, state);
+	}
 	if (disk->round_jobs == 1)
 		return logdisk_round_done(engine, log, 0);
 	disk->round_jobs--;
@@ -292,7 +297,8 @@ static bool may_start_round(const struct locallog *log)
 {
 	const struct logdisk *disk = log->disk;
 
-	if (disk->round_jobs > 0 || disk->recheck != RECHECK_NONE || !log->active ||
+	if (disk->round_jobs > 0 || disk->recheck != RECHECK_NONE ||
+	    disk->backup.state == BACKUP_CONFIRMING || !log->active ||
 	    log->active->state == INSTANCE_DETACHING || log->active->args.type != LOG_TYPE_DISK)
 		return false;
 	return disk->changed_count > 0 || disk->rewrite_block < disk->rewrite_end;
@@ -336,7 +342,7 @@ static bool ring_is_whole(const struct engine *engine)
 	return !engine->has_stalled && engine->now_ms <= engine->delivered_ms + RING_PROOF_MS;
 }
 
-/* Any message of this node that comes back is such a proof; this one says nothing about the device. */
+/* Any message of this node that comes back is such a proof; this one only says that no round is under way. */
 static void probe_ring(struct engine *engine, struct locallog *log)
 {
 	struct wire_op op = {.kind = OP_WRITTEN, .position = 0};
@@ -347,28 +353,29 @@ static void probe_ring(struct engine *engine, struct locallog *log)
 	node_send(engine, log, &op);
 }
 
-/* The node itself is gone, not only its daemon or its part in this log. */
-static bool is_lost(const struct regionlog *state, uint32_t writer)
-{
-	const struct regionlog_node *entry = writer ? regionlog_find_node(state, writer) : NULL;
-
-	return writer != 0 && (!entry || entry->lost);
-}
-
 /* Sees who writes the device now. */
 static void follow_writer(struct engine *engine, struct locallog *log,
 			  const struct regionlog *state)
 {
-	bool lost;
+	struct logdisk *disk = log->disk;
+	const struct regionlog_node *entry;
+	bool is_lost; /* the node itself, not only its daemon or its part in this log */
 
-	if (state->writer == log->disk->writer)
+	if (state->writer == disk->writer)
 		return;
-	lost = is_lost(state, log->disk->writer);
-	if (lost)
-		log->disk->lost_writer = log->disk->writer;
-	log->disk->writer = state->writer;
-	if (state->writer == engine->settings.node)
-		logdisk_take_over(engine, log, lost);
+	entry = disk->writer ? regionlog_find_node(state, disk->writer) : NULL;
+	is_lost = disk->writer && (!entry || entry->lost);
+	if (is_lost)
+		nodelist_add(&disk->lost_writers, disk->writer);
+	if (is_lost || (entry && entry->absent))
+		nodelist_add(&disk->backup.former_writers, disk->writer);
+	disk->writer = state->writer;
+	if (state->writer != engine->settings.node)
+		return;
+	logdisk_take_over(engine, log);
+	logdisk_backup_take_over(engine, log, state);
+	if (is_lost)
+		logdisk_recheck(engine, log);
 }
 
 /* The device has the missed regions of one epoch: its header says of which, and is written last. */
@@ -422,8 +429,10 @@ bool logdisk_follow(struct engine *engine, struct locallog *log)
 		logdisk_rewrite(engine, log, state->region_count);
 	log->disk->region_count = state->region_count;
 	follow_writer(engine, log, state);
+	logdisk_tell_idle(engine, log, state);
 	if (state->writer != engine->settings.node)
 		return false;
+	logdisk_backup_follow(engine, log);
 	follow_missed(engine, log);
 	if (engine->now_ms >= log->disk->repeat_at_ms)
 		logdisk_repeat(engine, log);

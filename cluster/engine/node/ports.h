@@ -312,9 +312,10 @@ struct engine_settings {
 	uint32_t widen_after_writes; /* first writes in half a second that double that width */
 	uint32_t
 		slot_after_writes; /* first writes in a row, until the node uses its slot; 0: never */
-	uint32_t recovery_batch;   /* regions handed out at once, 1 .. 1024 */
-	uint64_t resync_limit; /* of a log on all nodes together, in bytes per second; 0: none */
-	bool fencing;          /* a dead node's regions wait for engine_fenced */
+	bool log_devices_are_shared; /* other data may follow the bitmap, unless the mirror is labelled */
+	uint32_t recovery_batch; /* regions handed out at once, 1 .. 1024 */
+	uint64_t resync_limit;   /* of a log on all nodes together, in bytes per second; 0: none */
+	bool fencing;            /* a dead node's regions wait for engine_fenced */
 	/*
 	 * No node decides on other legs while this one is a member. What was decided before still holds: a leg that is out of use
 	 * lacks data.

@@ -203,6 +203,7 @@ static void parse_log(struct json_object *object, struct log_status *log)
 		.device = json_string(device, "device"),
 		.log_disk = parse_disk(device),
 		.device_is_dead = strcmp(json_string(device, "health"), "D") == 0,
+		.lacks_backup = json_flag(device, "lacks_backup"),
 		.log_in_memory = json_flag(device, "in_memory"),
 		.log_in_memory_s = json_number(device, "in_memory_s"),
 		.log_failing_on = parse_ids(json_member(device, "failing_on")),

@@ -157,6 +157,11 @@ static void print_unprotected(const struct node_status *node, const struct log_s
 		{strcmp(log->type, "clustered-core") == 0 && !log->log_in_memory,
 		 "without a log device, everything is resynced after the mirror was stopped on all "
 		 "nodes. Add one with 'clogctl table --log'"},
+		{log->lacks_backup && (node->members.count > 1 || !node->quorate),
+		 "this node cannot keep a backup of the log, so a late write of a failed node may "
+		 "hide "
+		 "dirty regions. It needs a node ID of at most 32, 'slots = on', and a log device "
+		 "that is smaller than the mirror and has 384 KiB more than the log needs"},
 	};
 
 	for (size_t i = 0; i < sizeof(gaps) / sizeof(gaps[0]); i++)

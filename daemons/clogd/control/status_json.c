@@ -209,6 +209,8 @@ static struct json_object *make_log_device(const struct engine_log_status *log,
 	json_add_string(device, "health", health);
 	json_add_bool(device, "in_memory", log->log_in_memory);
 	json_add_number(device, "in_memory_s", log->log_in_memory_ms / 1000);
+	if (log->log_lacks_backup)
+		json_add_bool(device, "lacks_backup", true);
 	json_add_ids(device, "failing_on", log->log_failing_on, log->log_failing_count);
 	if (!log->leg_count || (log->type != LOG_TYPE_DISK && !log->log_in_memory))
 		return device;

@@ -136,6 +136,7 @@ static void start_engine(struct runtime *runtime)
 	settings.half_may_be_quorate = votes.half_suffices;
 	settings.minority_may_be_quorate = votes.minority_suffices;
 	settings.leaves_legs_alone = !runtime->options->replace_legs;
+	settings.log_devices_are_shared = !runtime->options->slots;
 	if (!runtime->options->slots)
 		settings.slot_after_writes = 0;
 	if (getrandom(&settings.join_seed, sizeof(settings.join_seed), 0) !=

@@ -92,20 +92,14 @@ static void tell_each_leg_had_an_error(struct world *world)
 	story_wait(story_start_read(world, 1, REGION(21)), 1000);
 }
 
-/* The log writer's daemon is killed with a slow write under way. Its successor's marks land first, and all nodes lose power. */
+/* The log device has no room for a backup. The next log writer's marks land first, and all nodes lose power. */
 static void tell_late_write_and_blackout(struct world *world)
 {
 	struct disk *disk = world->mirrors[0]->log_disk;
-	uint32_t writer, other;
+	uint32_t other;
 
 	story_start(world);
-	writer = story_log_writer(world);
-	other = writer % 3 + 1;
-	disk->slow_factor = 10000;
-	story_start_write(world, writer, REGION(40));
-	STORY_AWAIT(world, disk->writes > 0);
-	disk->slow_factor = 1;
-	node_kill_daemon(world->nodes[writer]);
+	other = story_kill_slow_log_writer(world) % 3 + 1;
 	story_start_endless_writer(world, other, REGION(5), 0);
 	STORY_AWAIT(world, disk_is_late(disk, 5) || world->counts.of[COUNT_DISK_LATE]);
 	STORY_AWAIT(world, moment_is_torn(world->nodes[other]));

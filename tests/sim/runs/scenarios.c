@@ -88,6 +88,7 @@ const struct story *scenarios_at(size_t index)
 		{quorum_stories, quorum_story_count},
 		{wide_stories, wide_story_count},
 		{silent_stories, silent_story_count},
+		{late_stories, late_story_count},
 	};
 
 	for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {

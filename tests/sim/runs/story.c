@@ -7,6 +7,7 @@
 #include "tests/sim/node/node.h"
 #include "tests/sim/runs/faults.h"
 #include "tests/sim/runs/run.h"
+#include "tests/sim/shared/disk.h"
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/users/admin.h"
 #include "tests/sim/users/client.h"
@@ -72,6 +73,19 @@ uint32_t story_log_writer(struct world *world)
 	uint32_t writer = world->settings.node_count;
 
 	engine_status_logs(world->nodes[1]->daemon->engine, &writer, take_writer);
+	return writer;
+}
+
+uint32_t story_kill_slow_log_writer(struct world *world)
+{
+	struct disk *disk = world->mirrors[0]->log_disk;
+	uint32_t writer = story_log_writer(world);
+
+	disk->slow_factor = 10000;
+	story_start_write(world, writer, REGION(40));
+	STORY_AWAIT(world, disk->writes > 0);
+	disk->slow_factor = 1;
+	node_kill_daemon(world->nodes[writer]);
 	return writer;
 }
 
@@ -225,6 +239,7 @@ void story_reboot(struct world *world, uint32_t node)
 
 void story_recommended(struct settings *settings)
 {
+	settings->log_has_room = true;
 	settings->clients_per_node = 0;
 	settings->replaces_legs = true;
 	settings->fencing = true;

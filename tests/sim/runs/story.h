@@ -51,6 +51,8 @@ struct mapped_device *story_device(struct world *world, uint32_t node);
 
 struct legs *story_legs(struct world *world);
 uint32_t story_log_writer(struct world *world);
+/* Kills the log writer's daemon with a write under way that takes seconds. Returns its node. */
+uint32_t story_kill_slow_log_writer(struct world *world);
 void story_power_off_all(struct world *world);
 /* clogctl leg fail, or return: the change has only been ordered when this returns. */
 void story_set_leg_offline(struct world *world, uint32_t node, unsigned int place, bool offline);
@@ -142,6 +144,10 @@ extern const size_t quorum_story_count;
 /* silent_stories.c */
 extern const struct story silent_stories[];
 extern const size_t silent_story_count;
+
+/* late_stories.c */
+extern const struct story late_stories[];
+extern const size_t late_story_count;
 
 /* known_failures.c */
 struct known_failure {

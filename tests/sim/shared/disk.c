@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/diskbackup.h"
 #include "common/disklog.h"
 #include "common/regionset.h"
 #include "tests/sim/checks/check.h"
@@ -30,6 +31,7 @@ struct disk_access {
 	uint32_t number; /* of the device on that node */
 	/* When it was begun, of its node and of its daemon. */
 	uint32_t cut_offs, decisions;
+	bool was_unaware; /* its node had stood still, and had not heard from Corosync since */
 	enum disk_job_kind kind;
 	uint64_t id;
 	uint64_t offset;
@@ -73,7 +75,11 @@ struct disk *disk_new(struct world *world, struct mirror *mirror, uint32_t minor
 	disk->minor = minor;
 	disk->block_bytes = mirror->settings.block_bytes;
 	disk->slow_factor = 1;
-	disk->size_bytes = world->settings.slot_after_writes ? DISK_BYTES_MAX : DISK_BYTES;
+	disk->size_bytes = DISK_BYTES;
+	if (world->settings.slot_after_writes || world->settings.log_has_room)
+		disk->size_bytes += DISKSLOTS_BYTES;
+	if (world->settings.log_has_room)
+		disk->size_bytes += DISKBACKUP_BYTES;
 	disk->bytes = arena_new(&world->arena, disk->size_bytes);
 	fill_new(disk, &world->random_io);
 	read_header(disk);
@@ -84,6 +90,7 @@ void disk_erase(struct disk *disk)
 {
 	memset(disk->bytes, 0, disk->size_bytes);
 	memset(disk->in_slots, 0, sizeof(disk->in_slots));
+	memset(disk->in_backups, 0, sizeof(disk->in_backups));
 	read_header(disk);
 }
 
@@ -108,7 +115,37 @@ bool disk_has_in_slot(const struct disk *disk, uint32_t region)
 
 bool disk_says_clean(const struct disk *disk, uint32_t region)
 {
-	return bitmap_says_clean(disk, region) && !disk_has_in_slot(disk, region);
+	return bitmap_says_clean(disk, region) && !disk_has_in_slot(disk, region) &&
+	       !(disk->in_backups[region / 8] & (1U << (region % 8)));
+}
+
+/* Frees the set. */
+static void set_bits(struct regionset *regions, uint8_t bits[REGIONS_MAX / 8])
+{
+	memset(bits, 0, REGIONS_MAX / 8);
+	for (uint64_t region = regionset_next(regions, 0); region < REGIONS_MAX;
+	     region = regionset_next(regions, region + 1))
+		bits[region / 8] |= (uint8_t)(1U << (region % 8));
+	regionset_free(regions);
+}
+
+bool disk_has_backup(const struct disk *disk)
+{
+	return disk->world->settings.log_has_room &&
+	       diskbackup_newest(disk->bytes + DISK_BYTES, disklog_owner(disk->mirror->uuid))
+		       .region_count;
+}
+
+static void read_backups(struct disk *disk)
+{
+	struct regionset *regions;
+
+	if (!disk->world->settings.log_has_room)
+		return;
+	regions = regionset_new();
+	diskbackup_collect(disk->bytes + DISK_BYTES, disklog_owner(disk->mirror->uuid),
+			   disk->slots.epoch, REGIONS_MAX, regions);
+	set_bits(regions, disk->in_backups);
 }
 
 static void read_slots(struct disk *disk)
@@ -123,10 +160,7 @@ static void read_slots(struct disk *disk)
 	for (uint32_t node = 1; node <= disk->world->settings.node_count; node++)
 		diskslots_collect(disk->bytes + disk->slots.offset_bytes, disk->slots.epoch, node,
 				  regions);
-	for (uint64_t region = regionset_next(regions, 0); region < REGIONS_MAX;
-	     region = regionset_next(regions, region + 1))
-		disk->in_slots[region / 8] |= (uint8_t)(1U << (region % 8));
-	regionset_free(regions);
+	set_bits(regions, disk->in_slots);
 }
 
 void disk_restore(struct disk *disk, const uint8_t *bytes)
@@ -134,6 +168,7 @@ void disk_restore(struct disk *disk, const uint8_t *bytes)
 	memcpy(disk->bytes, bytes, disk->size_bytes);
 	read_header(disk);
 	read_slots(disk);
+	read_backups(disk);
 }
 
 static bool is_dropped(const struct disk_access *access)
@@ -211,7 +246,7 @@ static bool is_late(const struct disk_access *access)
 
 	return access->node->daemon != access->daemon || !bus_is_quorate(bus, access->node->id) ||
 	       bus->nodes[access->node->id].cut_offs != access->cut_offs ||
-	       access->daemon->decisions != access->decisions;
+	       access->daemon->decisions != access->decisions || access->was_unaware;
 }
 
 static void put_block(const struct disk_access *access, uint64_t offset)
@@ -223,6 +258,9 @@ static void put_block(const struct disk_access *access, uint64_t offset)
 		read_header(disk);
 	if (access->offset + offset == 0 || access->offset + offset >= disk->slots.offset_bytes)
 		read_slots(disk);
+	if (access->offset + offset == 0 ||
+	    (access->offset >= DISK_BYTES && access->offset < DISK_BYTES + DISKBACKUP_BYTES))
+		read_backups(disk);
 }
 
 static void put_block_late(const struct disk_access *access, uint64_t offset)
@@ -236,6 +274,8 @@ static void put_block_late(const struct disk_access *access, uint64_t offset)
 	for (uint32_t region = 0; region < REGIONS_MAX; region++)
 		was_clean[region] = bitmap_says_clean(disk, region);
 	put_block(access, offset);
+	if (disk->world->settings.log_has_room && !disk->world->settings.is_mixed)
+		return;
 	for (uint32_t region = 0; region < REGIONS_MAX; region++)
 		if (!was_clean[region] && bitmap_says_clean(disk, region))
 			disk->lost_to_late[region] = true;
@@ -405,6 +445,7 @@ static struct disk_access *new_access(struct disk *disk, struct daemon *daemon,
 		.number = number,
 		.cut_offs = daemon->world->bus.nodes[daemon->node->id].cut_offs,
 		.decisions = daemon->decisions,
+		.was_unaware = daemon->world->clock.now_us < daemon->group_from_us,
 		.kind = job->kind,
 		.id = job->id,
 		.offset = job->offset_bytes,
@@ -462,7 +503,7 @@ void disk_submit(struct world *world, struct daemon *daemon, const struct disk_j
 		delay = DISK_DELAY_MAX_US;
 	if (job->kind == DISK_WRITE)
 		start_write(access, job, delay);
-	if (job->kind == DISK_READ && job->offset_bytes >= DISK_BYTES)
+	if (job->kind == DISK_READ && job->length_bytes == DISKSLOTS_BYTES)
 		COUNT(world, SLOTS_READ);
 	TRACE(world, daemon->node->id, "disk %s %u bytes at %llu", names[job->kind],
 	      job->length_bytes, (unsigned long long)job->offset_bytes);

@@ -20,8 +20,7 @@ struct daemon;
 struct mirror;
 struct world;
 
-#define DISK_BYTES     (64U * 1024U)
-#define DISK_BYTES_MAX (DISK_BYTES + DISKSLOTS_BYTES) /* with room for slots */
+#define DISK_BYTES (64U * 1024U) /* without slots and backups */
 
 struct disk {
 	struct world *world;
@@ -35,8 +34,9 @@ struct disk {
 	uint64_t region_count;
 	bool has_slots;
 	struct diskslots slots;
-	/* What its slots name, a bit for each region; kept up to date as blocks land. */
+	/* What its slots and its backups name, a bit for each region; kept up to date as blocks land. */
 	uint8_t in_slots[REGIONS_MAX / 8];
+	uint8_t in_backups[REGIONS_MAX / 8];
 	bool bad[NODES_MAX + 1];      /* by node: every access fails */
 	bool bad_open[NODES_MAX + 1]; /* it cannot even be opened */
 
@@ -60,14 +60,18 @@ void disk_erase(struct disk *disk);
 void disk_restore(struct disk *disk, const uint8_t *bytes);
 /* The daemon's job; its end comes as an input of the daemon. */
 void disk_submit(struct world *world, struct daemon *daemon, const struct disk_job *job);
-/* Does the device call the region clean, to a reader that knows slots? One that does not believes no more than that. */
+/* Does the device call the region clean, to a reader that knows slots and backups? */
 bool disk_says_clean(const struct disk *disk, uint32_t region);
 /* Only a slot calls it dirty. */
 bool disk_has_in_slot(const struct disk *disk, uint32_t region);
+bool disk_has_backup(const struct disk *disk); /* that is not void */
 bool disk_has_log(const struct disk *disk);
 /* Does a write take so long that marks of before may still wait for it? */
 bool disk_hangs(const struct disk *disk);
-/* Has a late write removed the region's mark, or made the slots void, and was that not written again since? */
+/*
+ * Has a late write removed the region's mark, or made the slots void, and was that not written again since? Always false
+ * where the log writer can keep a backup.
+ */
 bool disk_is_late(const struct disk *disk, uint32_t region);
 /* No daemon is left that would repeat its writes after the last late one. */
 bool disk_awaits_rewrite_in_vain(const struct disk *disk);

@@ -1,0 +1,253 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * A log writer that is partitioned, paused or killed may put an old block onto the device at any later time, and so make
+ * dirty regions clean there. As long as that can happen, the present writer keeps a backup of the bitmap
+ * (common/diskbackup.h). It is part of each round, so no mark is answered before the backup has it.
+ */
+#include <assert.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "cluster/engine/disk/diskjob.h"
+#include "cluster/engine/disk/logdisk_internal.h"
+#include "cluster/engine/legs/legs.h"
+#include "common/diskbackup.h"
+#include "common/disklog.h"
+#include "common/memory.h"
+#include "common/planted.h"
+
+static_assert(DISKBACKUP_BYTES <= DISK_JOB_BYTES_MAX, "the backups are read at once");
+static_assert(VIEW_NODES_MAX <= DISKBACKUP_WRITERS_MAX, "a backup can name every node");
+
+/* 0: the device has no room. Slots that were placed before the device was enlarged may be in the way. */
+static uint64_t find_offset(const struct locallog *log, const struct regionlog *state)
+{
+	uint64_t offset = diskbackup_offset(log->active->size_bytes, state->region_count,
+					    state->region_size_sectors);
+	uint64_t slots = state->slots.offset_bytes;
+
+	return state->slots.epoch && slots < offset + DISKBACKUP_BYTES &&
+			       offset < slots + DISKSLOTS_BYTES
+		       ? 0
+		       : offset;
+}
+
+static uint64_t own_offset(const struct engine *engine, const struct locallog *log,
+			   const struct regionlog *state)
+{
+	if (engine->settings.node > DISKBACKUP_NODES || PLANTED(NO_BACKUP) ||
+	    (engine->settings.log_devices_are_shared && !log->active->args.labelled))
+		return 0;
+	return find_offset(log, state);
+}
+
+bool logdisk_lacks_backup(const struct engine *engine, const struct locallog *log)
+{
+	const struct regionlog *state = locallog_state(engine, log);
+
+	return state && log->active && log->active->args.type == LOG_TYPE_DISK &&
+	       log->active->handle >= 0 && !instance_is_attaching(log->active) &&
+	       !own_offset(engine, log, state);
+}
+
+/* --- former writers --- */
+
+static bool is_attached(const struct regionlog *state, uint32_t node)
+{
+	const struct regionlog_node *entry = regionlog_find_node(state, node);
+
+	return entry && entry->attached && !entry->absent && !entry->lost;
+}
+
+void logdisk_backup_take_over(struct engine *engine, struct locallog *log,
+			      const struct regionlog *state)
+{
+	struct logdisk_backup *backup = &log->disk->backup;
+
+	/* Any of them may have been the writer before this node attached. */
+	for (size_t i = 0; i < state->node_count; i++)
+		if (state->nodes[i].lost || state->nodes[i].absent)
+			nodelist_add(&backup->former_writers, state->nodes[i].node);
+	nodelist_drop(&backup->former_writers, engine->settings.node);
+	backup->state = BACKUP_UNREAD;
+	if (backup->former_writers.count && own_offset(engine, log, state))
+		logdisk_note_changed(engine, log);
+}
+
+void logdisk_node_is_idle(struct engine *engine, struct locallog *log, uint32_t node)
+{
+	const struct regionlog *state = locallog_state(engine, log);
+
+	/* Before it has rejoined, it may still take itself for the writer. */
+	if (state && is_attached(state, node))
+		nodelist_drop(&log->disk->backup.former_writers, node);
+}
+
+/* A log writer that takes former writers from the device has missed what they said before. */
+void logdisk_asked_if_idle(struct locallog *log)
+{
+	log->disk->backup.has_told_idle = false;
+}
+
+/* A node may rejoin while its last round is still under way, so it says separately when that has ended. */
+void logdisk_tell_idle(struct engine *engine, struct locallog *log, const struct regionlog *state)
+{
+	struct logdisk_backup *backup = &log->disk->backup;
+
+	if (backup->has_told_idle || !logdisk_is_quiet(log) ||
+	    !is_attached(state, engine->settings.node))
+		return;
+	backup->has_told_idle = true;
+	if (state->writer != engine->settings.node &&
+	    (log->active->handle < 0 || find_offset(log, state)))
+		node_send(engine, log, &(struct wire_op){.kind = OP_WRITTEN, .position = 0});
+}
+
+/* --- reading the backups of others --- */
+
+bool logdisk_backup_read(struct engine *engine, struct locallog *log, const struct regionlog *state)
+{
+	struct logdisk_backup *backup = &log->disk->backup;
+	struct disk_job job = {
+		.kind = DISK_READ,
+		.handle = log->active->handle,
+		.offset_bytes = own_offset(engine, log, state),
+		.length_bytes = DISKBACKUP_BYTES,
+	};
+
+	/* The size of a device that is not open is unknown; a round opens it instead of writing. */
+	if (backup->state != BACKUP_UNREAD && backup->offset_bytes == job.offset_bytes)
+		return false;
+	backup->offset_bytes = job.offset_bytes;
+	backup->serial = backup->written_hash = 0;
+	backup->state = job.offset_bytes ? BACKUP_READING : BACKUP_OFF;
+	if (!job.offset_bytes)
+		return false;
+	log->disk->round_jobs++;
+	diskjob_start(engine, log, log->active, DISK_FOR_BACKUPS, &job);
+	return true;
+}
+
+static void take_newest(struct engine *engine, struct locallog *log, const struct regionlog *state,
+			const struct diskbackup *newest)
+{
+	struct logdisk_backup *backup = &log->disk->backup;
+
+	for (size_t i = 0; i < newest->writer_count; i++)
+		if (newest->writers[i] != engine->settings.node)
+			nodelist_add(&backup->former_writers, newest->writers[i]);
+	backup->state = BACKUP_OFF;
+	if (!newest->region_count && !backup->former_writers.count)
+		return;
+	/*
+	 * If this node was paused before it read, it may have seen the backup of its successor, and must not supersede that. A
+	 * message that comes back proves that it is still the writer. It also asks the other nodes whether they are idle.
+	 */
+	backup->serial = newest->serial + 1;
+	backup->state = BACKUP_CONFIRMING;
+	backup->ticket = logdisk_order_found(engine, log, regionset_new(), state->region_count);
+}
+
+int64_t logdisk_backups_were_read(struct engine *engine, struct locallog *log,
+				  const struct disk_result *result)
+{
+	const struct regionlog *state = locallog_state(engine, log);
+	struct logdisk_backup *backup = &log->disk->backup;
+
+	if (backup->state == BACKUP_READING) {
+		backup->state = BACKUP_UNREAD;
+		if (result->result >= 0 && state && !node_is_frozen(engine) &&
+		    logdisk_is_writer(engine, log)) {
+			struct diskbackup newest =
+				diskbackup_newest(result->data, disklog_owner(log->uuid));
+
+			take_newest(engine, log, state, &newest);
+		}
+	}
+	return result->result < 0 ? result->result : -EAGAIN;
+}
+
+void logdisk_backup_confirmed(struct engine *engine, struct locallog *log, uint64_t ticket)
+{
+	struct logdisk_backup *backup = &log->disk->backup;
+
+	if (backup->state != BACKUP_CONFIRMING || ticket != backup->ticket)
+		return;
+	backup->state = BACKUP_ON;
+	for (size_t i = 0; i < backup->former_writers.count; i++)
+		node_report(engine, REPORT_INFO,
+			    "%s: keeping a backup of the bitmap until node %" PRIu32
+			    " is fenced or back: it may still write to the log device",
+			    node_log_name(log->uuid), backup->former_writers.nodes[i]);
+}
+
+/* --- keeping this node's --- */
+
+void logdisk_backup_follow(struct engine *engine, struct locallog *log)
+{
+	struct logdisk_backup *backup = &log->disk->backup;
+
+	if (backup->state == BACKUP_ON && !backup->former_writers.count) {
+		logdisk_rewrite(engine, log, 0);
+		backup->ending_position = replica_position(engine->replica);
+		backup->state = BACKUP_ENDING;
+	} else if (backup->state == BACKUP_ENDING && logdisk_is_quiet(log) &&
+		   logdisk_is_settled(log, backup->ending_position)) {
+		logdisk_note_changed(engine, log);
+		backup->state = BACKUP_OFF;
+	}
+}
+
+static void render(const struct engine *engine, const struct locallog *log,
+		   const struct regionlog *state, uint8_t *block)
+{
+	const struct logdisk_backup *own = &log->disk->backup;
+	const struct mirror_record *record =
+		legs_missed_on_log(engine, log->uuid, &log->active->args);
+	const struct regionset **sets = memory_new(state->node_count + 2, sizeof(*sets));
+	struct diskbackup backup = {.serial = own->serial};
+	size_t count = 0;
+
+	if (own->state != BACKUP_OFF) {
+		backup.region_count = state->region_count;
+		backup.slots_epoch = state->slots.epoch;
+		for (size_t i = 0; i < own->former_writers.count; i++)
+			backup.writers[backup.writer_count++] = own->former_writers.nodes[i];
+	}
+	sets[count++] = state->unsynced;
+	for (size_t i = 0; i < state->node_count; i++)
+		sets[count++] = state->nodes[i].marked;
+	if (record)
+		sets[count++] = record->missed;
+	diskbackup_encode(&backup, disklog_owner(log->uuid), sets, count,
+			  record ? record->missed_from : UINT64_MAX, block);
+	free(sets);
+}
+
+void logdisk_backup_write(struct engine *engine, struct locallog *log,
+			  const struct regionlog *state)
+{
+	struct logdisk_backup *backup = &log->disk->backup;
+	uint8_t block[DISKBACKUP_BLOCK_BYTES];
+	struct disk_job job = {
+		.kind = DISK_WRITE,
+		.handle = log->active->handle,
+		.offset_bytes = backup->offset_bytes +
+				(uint64_t)(engine->settings.node - 1) * DISKBACKUP_BLOCK_BYTES,
+		.length_bytes = sizeof(block),
+		.data = block,
+	};
+	uint64_t hash;
+
+	if (!backup->serial)
+		return;
+	render(engine, log, state, block);
+	hash = bytes_hash(BYTES_HASH_START, block, sizeof(block));
+	if (hash == backup->written_hash)
+		return;
+	backup->written_hash = hash;
+	log->disk->round_jobs++;
+	log->counters[COUNTER_DISK_WRITES]++;
+	diskjob_start(engine, log, log->active, DISK_FOR_WRITE, &job);
+}

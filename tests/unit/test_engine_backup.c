@@ -1,0 +1,252 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The backup of the bitmap that a log writer keeps while a former one may still write. */
+#include "tests/unit/unit.h"
+
+#include "common/diskbackup.h"
+#include "common/disklog.h"
+#include "tests/lib/engine_harness.h"
+
+#define REGIONS 128
+#define DISK    "131072 clustered-disk " HARNESS_DEVICE " 1024"
+#define LUID    0xffff888012340000ULL
+#define MARKED  9
+
+static struct harness_device *device(struct harness *harness)
+{
+	return harness_device(harness, HARNESS_DEVICE);
+}
+
+static struct diskbackup backup(struct harness *harness)
+{
+	uint64_t offset = diskbackup_offset(device(harness)->size_bytes, REGIONS, 1024);
+
+	return diskbackup_newest(device(harness)->bytes + offset, disklog_owner(HARNESS_UUID));
+}
+
+/* Node 1 is the log writer. */
+static struct harness *start(void)
+{
+	struct engine_settings settings;
+	struct harness *harness;
+
+	engine_settings_init(&settings);
+	settings.fencing = true;
+	settings.mark_ahead_regions = 0;
+	harness = harness_new(3, &settings);
+	for (uint32_t node = 1; node <= 3; node++)
+		harness_activate(harness, node, LUID, DISK " nosync");
+	return harness;
+}
+
+static struct harness *lose_writer(void)
+{
+	struct harness *harness = start();
+
+	harness_node_down(harness, 1);
+	harness_advance(harness, 30000);
+	return harness;
+}
+
+static void fence(struct harness *harness, uint32_t node)
+{
+	assert_int_equal(engine_fenced(harness_node(harness, 3)->engine, harness->now_ms, node), 0);
+	harness_advance(harness, 100);
+}
+
+static void land_old_bitmap(struct harness *harness)
+{
+	harness_device_set_bits(device(harness), 0, REGIONS, true);
+}
+
+static void assert_dirty_after_power_failure(struct harness *harness, uint64_t count)
+{
+	for (uint32_t node = 1; node <= 3; node++)
+		if (harness_node(harness, node)->up)
+			harness_node_down(harness, node);
+	harness_run(harness);
+	harness_start_active(harness, LUID, DISK);
+	assert_int_equal(harness_log(harness, 1).in_sync, REGIONS - count);
+}
+
+static void none_is_written_while_writers_leave_in_order(void **state)
+{
+	struct harness *harness = start();
+
+	(void)state;
+	harness_suspend(harness, 1, LUID);
+	harness_mark_flush(harness, 3, LUID, MARKED);
+	assert_int_equal(backup(harness).serial, 0);
+	assert_false(harness_log(harness, 3).log_lacks_backup);
+	harness_end(harness);
+}
+
+static void an_old_bitmap_hides_no_mark(void **state)
+{
+	struct harness *harness = lose_writer();
+
+	(void)state;
+	harness_mark_flush(harness, 3, LUID, MARKED);
+	land_old_bitmap(harness);
+	assert_dirty_after_power_failure(harness, 1);
+	assert_false(harness_in_sync(harness, 1, LUID, MARKED));
+	harness_advance(harness, 100);
+	assert_int_equal(backup(harness).region_count, 0);
+	assert_false(harness_device_is_clean(device(harness), MARKED));
+	harness_end(harness);
+}
+
+static void an_orderly_stop_leaves_nothing_to_resync(void **state)
+{
+	struct harness *harness = lose_writer();
+
+	(void)state;
+	harness_mark_flush(harness, 3, LUID, MARKED);
+	harness_suspend(harness, 3, LUID);
+	harness_suspend(harness, 2, LUID);
+	assert_int_equal(backup(harness).region_count, REGIONS);
+	assert_dirty_after_power_failure(harness, 0);
+	harness_end(harness);
+}
+
+static void fencing_ends_it_after_the_bitmap_is_written_anew(void **state)
+{
+	struct harness *harness = lose_writer();
+
+	(void)state;
+	harness_mark_flush(harness, 3, LUID, MARKED);
+	land_old_bitmap(harness);
+	harness->hold_disk = true;
+	fence(harness, 1);
+	while (backup(harness).region_count) {
+		assert_true(harness_step_disk(harness));
+		harness_run(harness);
+	}
+	assert_false(harness_device_is_clean(device(harness), MARKED));
+	harness->hold_disk = false;
+	harness_end(harness);
+}
+
+static void it_lasts_until_all_former_writers_are_fenced(void **state)
+{
+	struct harness *harness = start();
+
+	(void)state;
+	harness_kill(harness, 1);
+	harness_advance(harness, 100);
+	harness_node_down(harness, 2);
+	harness_advance(harness, 100);
+	assert_int_equal(backup(harness).writer_count, 2);
+	fence(harness, 2);
+	harness_mark_flush(harness, 3, LUID, MARKED);
+	assert_int_equal(backup(harness).writer_count, 1);
+	assert_int_equal(backup(harness).writers[0], 1);
+	harness_end(harness);
+}
+
+static void without_fencing_it_lasts_until_the_node_is_back(void **state)
+{
+	struct harness *harness = harness_new_active(3, LUID, DISK " nosync");
+
+	(void)state;
+	harness_mark_flush(harness, 1, LUID, MARKED);
+	harness_node_down(harness, 1);
+	harness_advance(harness, 600000);
+	assert_int_equal(backup(harness).region_count, REGIONS);
+	harness_start(harness, 1);
+	harness_activate(harness, 1, LUID + 1, DISK);
+	harness_advance(harness, 100);
+	assert_int_equal(backup(harness).region_count, 0);
+	harness_end(harness);
+}
+
+static void a_node_that_returns_ends_it_when_its_write_is_over(void **state)
+{
+	struct harness *harness = harness_new(3, NULL);
+
+	(void)state;
+	for (uint32_t node = 3; node >= 1; node--)
+		harness_activate(harness, node, LUID, DISK " nosync");
+	harness_node(harness, 3)->disk_hangs = true;
+	harness_send_regions(harness, 1, ULOG_FLUSH, LUID, &(uint64_t){MARKED}, 1);
+	harness_run(harness);
+	harness_cut_off(harness, 3);
+	harness_advance(harness, 1000);
+	harness_heal(harness);
+	harness_advance(harness, 30000);
+	assert_int_equal(backup(harness).region_count, REGIONS);
+	harness_node(harness, 3)->disk_hangs = false;
+	harness_advance(harness, 100);
+	assert_int_equal(backup(harness).region_count, 0);
+	harness_end(harness);
+}
+
+/* It may have been paused, and have read the backup of its successor. */
+static void a_writer_begins_none_before_a_message_has_come_back(void **state)
+{
+	struct harness *harness = start();
+
+	(void)state;
+	harness->hold_disk = true;
+	harness_kill(harness, 1);
+	harness_run(harness);
+	harness->hold_bus = true;
+	harness->hold_disk = false;
+	harness_run(harness);
+	assert_int_equal(backup(harness).serial, 0);
+	harness->hold_bus = false;
+	harness_run(harness);
+	assert_int_equal(backup(harness).serial, 1);
+	harness_end(harness);
+}
+
+static void backups_that_cannot_be_read_fail_the_device(void **state)
+{
+	struct harness *harness = start();
+
+	(void)state;
+	device(harness)->fails = true;
+	harness_kill(harness, 1);
+	harness_advance(harness, 100);
+	assert_string_equal(harness_log(harness, 3).state, "failed");
+	device(harness)->fails = false;
+	harness_advance(harness, 5000);
+	assert_string_equal(harness_log(harness, 3).state, "active");
+	assert_int_equal(backup(harness).region_count, REGIONS);
+	harness_end(harness);
+}
+
+static void none_is_written_where_other_data_may_follow_the_log(void **state)
+{
+	struct engine_settings settings;
+	struct harness *harness;
+
+	(void)state;
+	engine_settings_init(&settings);
+	settings.log_devices_are_shared = true;
+	harness = harness_new_stopped(3, &settings);
+	harness_start_active(harness, LUID, DISK " nosync");
+	harness_kill(harness, 1);
+	harness_run(harness);
+	harness_mark_flush(harness, 3, LUID, MARKED);
+	assert_int_equal(backup(harness).serial, 0);
+	assert_true(harness_log(harness, 3).log_lacks_backup);
+	harness_end(harness);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(none_is_written_while_writers_leave_in_order),
+		cmocka_unit_test(none_is_written_where_other_data_may_follow_the_log),
+		cmocka_unit_test(an_old_bitmap_hides_no_mark),
+		cmocka_unit_test(an_orderly_stop_leaves_nothing_to_resync),
+		cmocka_unit_test(fencing_ends_it_after_the_bitmap_is_written_anew),
+		cmocka_unit_test(it_lasts_until_all_former_writers_are_fenced),
+		cmocka_unit_test(without_fencing_it_lasts_until_the_node_is_back),
+		cmocka_unit_test(a_node_that_returns_ends_it_when_its_write_is_over),
+		cmocka_unit_test(a_writer_begins_none_before_a_message_has_come_back),
+		cmocka_unit_test(backups_that_cannot_be_read_fail_the_device),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
