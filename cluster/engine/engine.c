@@ -129,6 +129,11 @@ void engine_recall_table(struct engine *engine, const char *uuid, uint64_t luid)
 	livetable_recall(engine, uuid, luid);
 }
 
+void engine_recall_error(struct engine *engine, const char *uuid)
+{
+	livetable_recall_error(engine, uuid);
+}
+
 void engine_recall_unattended(struct engine *engine, const char *uuid, const uint32_t *nodes,
 			      size_t count)
 {

@@ -47,6 +47,8 @@ void engine_recall_one_leg(struct engine *engine, const char *uuid, uint64_t lui
 			   const uint32_t *regions, size_t count);
 /* What was given to `remember_table`; before any input. */
 void engine_recall_table(struct engine *engine, const char *uuid, uint64_t luid);
+/* `remember_error` was last called with true; before any input. */
+void engine_recall_error(struct engine *engine, const char *uuid);
 /* A log whose reconnect was still open when the daemon and its guard died (`guard_reconnect`); before any input. */
 void engine_recall_interrupted(struct engine *engine, const char *uuid);
 /* What was given to `remember_suspended`, `remember_wrong_disks` and `keep_devices`; before any input. */

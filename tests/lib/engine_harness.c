@@ -116,6 +116,12 @@ static void port_remember_table(void *context, const char *uuid, uint64_t luid)
 	node->live_table = luid;
 }
 
+static void port_remember_error(void *context, const char *uuid, bool had_error)
+{
+	(void)uuid;
+	((struct harness_node *)context)->had_error = had_error;
+}
+
 static bool port_guard_reconnect(void *context, const char *uuid, bool open)
 {
 	struct harness_node *node = context;
@@ -251,6 +257,7 @@ void harness_start(struct harness *harness, uint32_t node)
 		.watched = port_watched,
 		.remember = port_remember,
 		.remember_one_leg = port_remember_one_leg,
+		.remember_error = port_remember_error,
 		.remember_table = port_remember_table,
 		.guard_reconnect = port_guard_reconnect,
 		.forget_interrupted = port_forget_interrupted,
@@ -273,6 +280,8 @@ void harness_start(struct harness *harness, uint32_t node)
 				      it->one_leg.regions, it->one_leg.count);
 	if (it->live_table)
 		engine_recall_table(it->engine, it->live_uuid, it->live_table);
+	if (it->had_error)
+		engine_recall_error(it->engine, it->live_uuid);
 	if (harness->recall)
 		harness->recall(it);
 	it->reconnecting[0] = '\0';
@@ -314,6 +323,7 @@ void harness_node_down(struct harness *harness, uint32_t node)
 	memset(harness_node(harness, node)->memory, 0, sizeof(harness_node(harness, node)->memory));
 	harness_node(harness, node)->one_leg.count = 0;
 	harness_node(harness, node)->live_table = 0;
+	harness_node(harness, node)->had_error = false;
 	harness_node(harness, node)->interrupted[0] = '\0';
 	if (harness_node(harness, node)->engine)
 		lose_daemon(harness, node, VIEW_NODEDOWN);

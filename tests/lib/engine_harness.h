@@ -65,6 +65,7 @@ struct harness_node {
 	} one_leg;           /* of the last log that had any */
 	uint64_t live_table; /* luid of the last log's, as its daemons keep it; 0: none */
 	char live_uuid[ULOG_UUID_SIZE];
+	bool had_error; /* that table */
 	/* Of the last log whose kernel reconnected; "": none. A test decides whether its guard dies with the daemon. */
 	char reconnecting[ULOG_UUID_SIZE], interrupted[ULOG_UUID_SIZE];
 	bool cannot_guard;

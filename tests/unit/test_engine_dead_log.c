@@ -367,6 +367,7 @@ static void what_was_marked_when_the_log_failed_stays_so_until_a_suspend(void **
 	assert_int_equal(harness_log(harness, 1).dirty, 2);
 	assert_int_equal(harness_node(harness, 2)->cycles, cycles + 1);
 	harness_cycle(harness, 2, LUID);
+	assert_false(harness_node(harness, 2)->had_error);
 	assert_int_equal(harness_log(harness, 1).dirty, 0);
 	assert_int_equal(harness_log(harness, 1).in_sync, 126);
 	assert_false(harness_device_is_clean(device, 7));
@@ -377,11 +378,37 @@ static void what_was_marked_when_the_log_failed_stays_so_until_a_suspend(void **
 	harness_end(harness);
 }
 
+/* The device works again, so the next daemon sees no failure. */
+static void what_was_marked_when_the_log_failed_outlives_the_daemon(void **state)
+{
+	struct harness *harness = harness_new_active(2, LUID, DISK " nosync");
+	struct harness_device *device = harness_device(harness, HARNESS_DEVICE);
+
+	(void)state;
+	harness_mark_flush(harness, 2, LUID, 7);
+	device->fails = true;
+	assert_int_equal(harness_ask_region(harness, 2, ULOG_FLUSH, LUID, 8)->error, -EIO);
+	harness_kill(harness, 2);
+	device->fails = false;
+	harness_advance(harness, 3000);
+	harness_start(harness, 2);
+	harness_send_ctr(harness, 2, LUID, DISK " nosync", true);
+	harness_run(harness);
+	harness_resume(harness, 2, LUID);
+	harness_clear(harness, 2, LUID, 7);
+	harness_clear(harness, 2, LUID, 8);
+	harness_advance(harness, 20000);
+	harness_suspend(harness, 2, LUID);
+	assert_false(harness_in_sync(harness, 1, LUID, 7));
+	harness_end(harness);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_device_that_fails_gives_flushes_an_error_and_shows_as_dead),
 		cmocka_unit_test(a_device_that_works_again_is_used_again),
+		cmocka_unit_test(what_was_marked_when_the_log_failed_outlives_the_daemon),
 		cmocka_unit_test(with_block_on_error_a_flush_waits_for_the_device),
 		cmocka_unit_test(with_block_on_error_a_suspend_ends_what_waits),
 		cmocka_unit_test(with_block_on_error_a_new_table_ends_what_waits_beside_a_copy),

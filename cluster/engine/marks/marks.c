@@ -5,6 +5,7 @@
 
 #include "cluster/engine/marks/retained.h"
 #include "cluster/engine/marks/updates.h"
+#include "cluster/engine/node/livetable.h"
 #include "common/memory.h"
 
 struct marks *marks_new(uint32_t window_regions)
@@ -134,6 +135,7 @@ void marks_miss_held(struct engine *engine, struct locallog *log)
 	marks_collect_held(log, log->marks->missed);
 	regionset_add_all(log->marks->missed, log->marks->inherited);
 	log->marks->missed_ms = engine->now_ms;
+	livetable_set_error(engine, log->uuid, true);
 }
 
 bool marks_any_missed(const struct engine *engine, const struct locallog *log, uint64_t since_ms)

@@ -38,7 +38,10 @@ void marks_inherit(struct locallog *log, const struct regionset *regions);
  * Writes that may have missed a leg, without a word of the kernel: each marks_miss_*() notes some, and
  * marks_declare_missed() tells the cluster that they are out of sync.
  */
-/* The kernel was told that a failure is known, so it reports no other: any write that is under way may miss a leg. */
+/*
+ * The kernel is told of a failure, so it reports no other: any write that is under way may miss a leg. To be called before
+ * the answer, because it leaves a note for the next daemon.
+ */
 void marks_miss_held(struct engine *engine, struct locallog *log);
 /*
  * The table is suspended: have the legs all that it wrote, on stable storage? They are flushed for it, once. True also when

@@ -18,6 +18,7 @@ struct livetable {
 	uint64_t luid;     /* 0: not known */
 	uint64_t asked;    /* this one was live before this daemon knew it; 0: none was */
 	uint64_t since_ms; /* when this daemon learnt of either */
+	bool had_error;
 };
 
 static struct livetable *find_any(const struct engine *engine, const char *uuid)
@@ -139,6 +140,28 @@ bool livetable_is_destroyed(const struct engine *engine, const char *uuid)
 	return known && known->luid == DESTROYED;
 }
 
+void livetable_recall_error(struct engine *engine, const char *uuid)
+{
+	if (strlen(uuid) < ULOG_UUID_SIZE)
+		need(engine, uuid)->had_error = true;
+}
+
+bool livetable_had_error(const struct engine *engine, const char *uuid)
+{
+	const struct livetable *table = find_any(engine, uuid);
+
+	return table && table->had_error;
+}
+
+void livetable_set_error(struct engine *engine, const char *uuid, bool had_error)
+{
+	if (livetable_had_error(engine, uuid) == had_error)
+		return;
+	need(engine, uuid)->had_error = had_error;
+	if (engine->ports.remember_error)
+		engine->ports.remember_error(engine->ports.context, uuid, had_error);
+}
+
 void livetable_tidy(struct engine *engine)
 {
 	if (engine->now_ms < engine->tidy_tables_ms)
@@ -152,6 +175,7 @@ void livetable_tidy(struct engine *engine)
 			continue;
 		if (table->luid)
 			keep(engine, table->uuid, 0);
+		livetable_set_error(engine, table->uuid, false);
 		free(uuidmap_remove(&engine->live_tables, table->uuid));
 	}
 }
@@ -160,6 +184,7 @@ void livetable_forget(struct engine *engine, const char *uuid)
 {
 	bool was_known = find(engine, uuid) != NULL;
 
+	livetable_set_error(engine, uuid, false);
 	free(uuidmap_remove(&engine->live_tables, uuid));
 	if (was_known)
 		keep(engine, uuid, 0);

@@ -40,12 +40,19 @@ bool livetable_is_another(const struct engine *engine, const char *uuid, uint64_
  */
 void livetable_destroyed(struct engine *engine, const char *uuid);
 bool livetable_is_destroyed(const struct engine *engine, const char *uuid);
+/*
+ * The live table gets an error for a mark, so its kernel reports no more which writes miss a leg. That holds until the cluster
+ * has heard of its suspend. To be set before the answer.
+ */
+void livetable_set_error(struct engine *engine, const char *uuid, bool had_error);
+bool livetable_had_error(const struct engine *engine, const char *uuid);
 /* Forgets those that were destroyed long ago; to be called now and then. */
 void livetable_tidy(struct engine *engine);
 /* The mirror's device was removed: the kernel has no table of that log any more. */
 void livetable_forget(struct engine *engine, const char *uuid);
 /* What an earlier daemon of this node kept; before any input. */
 void livetable_recall(struct engine *engine, const char *uuid, uint64_t luid);
+void livetable_recall_error(struct engine *engine, const char *uuid);
 void livetable_free(struct engine *engine);
 
 #endif

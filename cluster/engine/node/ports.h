@@ -204,6 +204,8 @@ struct engine_ports {
 				 const uint32_t *regions, size_t count);
 	/* Keep, for the next daemon of this node, which table of the log is live; luid 0: there is none. NULL: nothing is kept. */
 	void (*remember_table)(void *context, const char *uuid, uint64_t luid);
+	/* The same for whether that table's kernel was given an error for a mark. */
+	void (*remember_error)(void *context, const char *uuid, bool had_error);
 	/*
 	 * Keep, for the next daemon, that the device is left suspended with a table of that number for its devices; 0: it is
 	 * not. NULL: nothing is kept.

@@ -270,8 +270,8 @@ static void attached(struct engine *engine, struct locallog *log, enum log_sync 
 
 	newtable_attached(engine, log, instance, said);
 	marks_adopt(engine, log);
-	/* An earlier daemon may have told the kernel of that failure. */
-	if (reconnects && outcome->log->failed)
+	/* A daemon of an older release may have told the kernel of that failure without saving a note. */
+	if (reconnects && (livetable_had_error(engine, log->uuid) || outcome->log->failed))
 		marks_miss_held(engine, log);
 	recovery_adopt(log);
 	log->tables->opaque = regionlog_find_node(outcome->log, engine->settings.node)->opaque;

@@ -83,6 +83,12 @@ static void recall_live(void *context, const char *uuid, const uint32_t *numbers
 		engine_recall_table(context, uuid, luid);
 }
 
+static void recall_error(void *context, const char *uuid, const uint32_t *numbers, size_t count)
+{
+	(void)numbers, (void)count;
+	engine_recall_error(context, uuid);
+}
+
 static void recall_suspended(void *context, const char *uuid, const uint32_t *numbers, size_t count)
 {
 	engine_recall_suspended(context, uuid, numbers[0]);
@@ -148,6 +154,7 @@ static void start_engine(struct runtime *runtime)
 	run_state_load(RUN_STATE_UNATTENDED, runtime->engine, recall_unattended);
 	run_state_load(RUN_STATE_ONE_LEG, runtime->engine, recall_one_leg);
 	run_state_load(RUN_STATE_LIVE, runtime->engine, recall_live);
+	run_state_load(RUN_STATE_ERROR, runtime->engine, recall_error);
 	run_state_load(RUN_STATE_SUSPENDED, runtime->engine, recall_suspended);
 	standby_find_interrupted(runtime->engine, recall_interrupted);
 	legs_link_recall(runtime);

@@ -145,6 +145,12 @@ static void port_remember_table(void *context, const char *uuid, uint64_t luid)
 	run_state_store_live(uuid, luid);
 }
 
+static void port_remember_error(void *context, const char *uuid, bool had_error)
+{
+	(void)context;
+	run_state_store(RUN_STATE_ERROR, uuid, &(uint32_t){1}, had_error);
+}
+
 static void port_remember_wrong_disks(void *context, const char *uuid, uint32_t devices_id)
 {
 	const uint32_t numbers[] = {devices_id, 1};
@@ -260,6 +266,7 @@ void runtime_ports_init(struct runtime *runtime, struct engine_ports *ports)
 		.remember = port_remember,
 		.remember_unattended = port_remember_unattended,
 		.remember_one_leg = port_remember_one_leg,
+		.remember_error = port_remember_error,
 		.remember_table = port_remember_table,
 		.remember_wrong_disks = port_remember_wrong_disks,
 		.remember_suspended = port_remember_suspended,

@@ -32,6 +32,7 @@ static const char *const directories[] = {
 	[RUN_STATE_UNATTENDED] = PARENT "/unattended",
 	[RUN_STATE_ONE_LEG] = PARENT "/one-leg",
 	[RUN_STATE_LIVE] = PARENT "/live",
+	[RUN_STATE_ERROR] = PARENT "/errors",
 	[RUN_STATE_SUSPENDED] = PARENT "/held",
 	[RUN_STATE_RECONNECTING] = PARENT "/reconnecting",
 	[RUN_STATE_INTERRUPTED] = PARENT "/interrupted",

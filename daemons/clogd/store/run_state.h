@@ -19,6 +19,7 @@ enum run_state_kind {
 	RUN_STATE_UNATTENDED, /* the nodes whose daemon has ended while the mirror was suspended there */
 	RUN_STATE_ONE_LEG,   /* a table, and regions that this kernel writes to one leg only */
 	RUN_STATE_LIVE,      /* the table that this kernel had live last */
+	RUN_STATE_ERROR,     /* that table was given an error for a mark; the numbers are ignored */
 	RUN_STATE_SUSPENDED, /* clogd left the device suspended: the number of its table's devices, and 1 if those are the wrong disks */
 	RUN_STATE_RECONNECTING, /* its kernel may be between the CTR and the RESUME of a reconnect; the numbers are ignored */
 	RUN_STATE_INTERRUPTED, /* no daemon was running to receive that RESUME; the numbers are ignored */

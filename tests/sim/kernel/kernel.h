@@ -69,6 +69,7 @@ struct kernel {
 		uint64_t luid;
 	} one_leg[MIRRORS_MAX];                                /* also in /run */
 	uint64_t live_luid[MIRRORS_MAX];                       /* also in /run */
+	bool had_error[MIRRORS_MAX];                           /* also in /run */
 	uint32_t suspended_id[MIRRORS_MAX];                    /* also in /run */
 	bool has_wrong_disks[MIRRORS_MAX];                     /* that is why it was suspended */
 	const struct disk_set *disk_sets[MIRRORS_MAX];         /* also in /run; or NULL */

@@ -208,6 +208,8 @@ static void recall(struct daemon *daemon)
 		if (kernel->live_luid[i])
 			engine_recall_table(daemon->engine, daemon->world->mirrors[i]->uuid,
 					    kernel->live_luid[i]);
+		if (kernel->had_error[i])
+			engine_recall_error(daemon->engine, daemon->world->mirrors[i]->uuid);
 	}
 }
 

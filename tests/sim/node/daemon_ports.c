@@ -191,6 +191,15 @@ static void port_remember_one_leg(void *context, const char *uuid, uint64_t luid
 	}
 }
 
+static void port_remember_error(void *context, const char *uuid, bool had_error)
+{
+	struct daemon *daemon = context;
+
+	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++)
+		if (strcmp(daemon->world->mirrors[i]->uuid, uuid) == 0)
+			daemon->node->kernel->had_error[i] = had_error;
+}
+
 static void port_remember_table(void *context, const char *uuid, uint64_t luid)
 {
 	struct daemon *daemon = context;
@@ -306,6 +315,7 @@ const struct engine_ports daemon_ports = {
 	.remember = port_remember,
 	.remember_unattended = port_remember_unattended,
 	.remember_one_leg = port_remember_one_leg,
+	.remember_error = port_remember_error,
 	.remember_table = port_remember_table,
 	.remember_wrong_disks = port_remember_wrong_disks,
 	.remember_suspended = port_remember_suspended,
