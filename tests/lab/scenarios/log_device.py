@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The log device fails under writes, comes back, or is slow."""
+import time
 from statistics import median
 
 from lablib.cluster import Lab
-from lablib.clustered import ClusterMirror, assert_replicas_agree, blocks_of, fill_legs, start_daemons, wait_until
+from lablib.clustered import ClusterMirror, Gate, assert_replicas_agree, blocks_of, fill_legs, start_daemons, wait_until
 from lablib.effort import Rounds
 from lablib.load import VerifiedLoad, await_more_writes, start_loads, stop_loads
 from lablib.node import Node
@@ -19,6 +20,7 @@ PART_MB = 24                # of each of two mirrors on the lab's legs
 SLOW_MS = 2000
 MEASURE_S = 8
 RATIO_WANTED = 2
+REPETITIONS_S = 17          # a new log writer repeats its writes for 15.5 s
 
 
 def create(lab: Lab, **options) -> ClusterMirror:
@@ -182,3 +184,46 @@ def slow_log_device_delays_no_other(lab: Lab, rounds: int) -> None:
     for mirror in (slow, other):
         mirror.remove()
     lab.assert_same("leg0", "leg1", 2 * PART_MB << 20)
+
+
+@scenario(tags=TAGS, timeout=180)
+def late_write_of_a_former_log_writer_hides_no_mark(lab: Lab) -> None:
+    """It lands after its successor's last repetition, and all nodes lose power: the backup has the dirty region."""
+    region_bytes, region = 1 << 19, 77
+    start_daemons(lab, "--mark-ahead 0")
+    log_gates = lab.each(lambda node: Gate(node, "log"))
+    leg_gates = lab.each(lambda node: Gate(node, "leg1"))
+    mirror = ClusterMirror(lab, legs=["leg0", leg_gates[0].path], logdev=log_gates[0].path,
+                           region_size=region_bytes // 512).create()
+    mirror.wait_in_sync()
+    former = lab[mirror.status(lab[1])["writer"]]
+    others = [node for node in lab.nodes if node is not former]
+
+    def start_write(node: Node, into: int) -> None:
+        node.start(f"dd if=/dev/urandom of={mirror.path} bs=4k count=1 seek={into * region_bytes // 4096} oflag=direct")
+
+    wait_until(lambda: region in lab.read_log().clean, "the log device has the end of the resync")
+    writes = mirror.status(former)["counters"]["disk_writes"]
+    log_gates[former.ident - 1].close()
+    start_write(former, 3)
+    wait_until(lambda: mirror.status(former)["counters"]["disk_writes"] > writes, "a write waits for the log device")
+    lab.cut_off(former)
+    wait_until(lambda: mirror.status(others[0])["writer"] != former.ident, "another log writer")
+    time.sleep(REPETITIONS_S)
+
+    leg_gates[others[0].ident - 1].close()
+    start_write(others[0], region)
+    wait_until(lambda: bool(lab.compare("leg0", "leg1")), "the legs differ")
+    assert region not in lab.read_log().clean
+    log_gates[former.ident - 1].open()
+    wait_until(lambda: region in lab.read_log().clean, "the old block lands")
+    lab.each(Node.power_off)
+
+    lab.boot()
+    start_daemons(lab)
+    lab.each(lambda node: (Gate(node, "log"), Gate(node, "leg1")))
+    lab.each(mirror.create_on)
+    mirror.wait_in_sync()
+    resynced = sum(mirror.status(node)["counters"]["regions_recovered"] for node in lab.nodes)
+    assert 1 <= resynced <= 2, resynced
+    mirror.end()
