@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <time.h>
 
 #include "common/text_append.h"
 #include "daemons/clogd/devices/device_helper.h"
@@ -19,6 +20,7 @@ static struct world {
 		uint32_t events;
 	} devices[DEVICES];
 	int list_error, helper_error;
+	unsigned int pauses;
 	struct work *submitted;
 	char asked[256]; /* the names of each run of the helper, in brackets */
 	char failed[32];
@@ -26,6 +28,15 @@ static struct world {
 } world;
 
 int __wrap_ioctl(int descriptor, unsigned long request, struct dm_ioctl *answer);
+
+int __wrap_nanosleep(const struct timespec *time, struct timespec *left);
+
+int __wrap_nanosleep(const struct timespec *time, struct timespec *left)
+{
+	(void)time, (void)left;
+	world.pauses++;
+	return 0;
+}
 
 /* As list_devices() in drivers/md/dm-ioctl.c. */
 int __wrap_ioctl(int descriptor, unsigned long request, struct dm_ioctl *answer)
@@ -175,12 +186,24 @@ static void all_are_checked_without_a_list_or_on_request(void **state)
 	assert_string_equal(event(), "[]");
 }
 
+static void only_a_node_with_many_devices_pauses_between_checks(void **state)
+{
+	(void)state;
+	assert_int_equal(world.pauses, 0);
+	memset(world.devices + 15, 0, (DEVICES - 15) * sizeof(world.devices[0]));
+	assert_string_equal(event(), "[]");
+	assert_int_equal(world.pauses, 1);
+	assert_string_equal(event(), "");
+	assert_int_equal(world.pauses, 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(only_devices_with_events_are_checked),
+		TEST(only_a_node_with_many_devices_pauses_between_checks),
 		TEST(removed_and_renamed_devices_are_checked),
 		TEST(a_failed_check_is_repeated_at_the_next_event),
 		TEST(all_are_checked_without_a_list_or_on_request),

@@ -13,6 +13,7 @@
 #include "daemons/shared/clock.h"
 
 #define RENAMED_MS 5000 /* a rename loads no table, so names are read again after this time */
+#define SELDOM_MS  100  /* for each mirror */
 
 /* One run of the helper for one device, which a thread waits for. */
 struct task {
@@ -306,6 +307,13 @@ void devices_refresh(struct devices *devices)
 		start_scan(devices);
 	if (fresh)
 		devices->settings.refreshed(devices->settings.context);
+}
+
+void devices_refresh_seldom(struct devices *devices)
+{
+	if (!devices->scanning &&
+	    clock_now_ms() - devices->known_ms >= devices->known.count * SELDOM_MS)
+		devices_refresh(devices);
 }
 
 const struct devices_counters *devices_counters(const struct devices *devices)

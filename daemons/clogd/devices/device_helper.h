@@ -31,7 +31,7 @@ int device_helper_run(enum device_action action, const struct device_entry *entr
 /* Fills an empty list, as device_dm_scan(). */
 int device_helper_list(struct device_list *list);
 
-#define DEVICE_HELPER_WORDS_MAX 16
+#define DEVICE_HELPER_WORDS_MAX 256
 /* Runs the child with these words, ended by NULL, and takes each line that it prints, with its newline, if `take` is set. */
 int device_helper_ask(const char *const *words, void *into,
 		      void (*take)(void *into, const char *line));

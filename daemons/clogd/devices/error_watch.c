@@ -9,9 +9,17 @@
 #include "daemons/clogd/devices/device_helper.h"
 #include "daemons/clogd/devices/event_counts.h"
 #include "daemons/clogd/devices/legs_child.h"
+#include "daemons/shared/clock.h"
 
 /* With more devices than the helper takes names, it checks all mirrors. */
 #define NAMES_MAX (DEVICE_HELPER_WORDS_MAX - 1)
+
+/*
+ * The kernel does not say which device had an event, so each check lists them all. Without a pause that grows with their
+ * number, the time to start all mirrors would grow with its square.
+ */
+#define DEVICES_PER_PAUSE_MS 10
+#define PAUSE_MAX_MS         1000
 
 struct error_watch {
 	struct work work; /* first */
@@ -22,6 +30,7 @@ struct error_watch {
 
 	/* While it is busy, these are the worker's. */
 	bool checks_all;
+	uint64_t listed_ms;
 	struct event_counts checked; /* as they were before the last check that succeeded */
 	struct event_counts now;
 	struct device_list found; /* only uuids */
@@ -35,12 +44,24 @@ static void take_uuid(void *into, const char *line)
 		device_list_add(into, &entry);
 }
 
+static int list_devices(struct error_watch *watch)
+{
+	uint64_t pause_ms = watch->checked.count / DEVICES_PER_PAUSE_MS;
+	uint64_t due_ms = watch->listed_ms + (pause_ms < PAUSE_MAX_MS ? pause_ms : PAUSE_MAX_MS);
+	uint64_t now_ms = clock_now_ms();
+
+	if (now_ms < due_ms)
+		clock_pause_ms((unsigned int)(due_ms - now_ms));
+	watch->listed_ms = clock_now_ms();
+	return event_counts_read(watch->settings.control, &watch->now);
+}
+
 static void run(struct work *work)
 {
 	struct error_watch *watch = (struct error_watch *)work;
 	const char *words[1 + NAMES_MAX + 1] = {LEGS_CHILD_ERRORS};
 	const struct event_counts former = watch->checked;
-	size_t count = event_counts_read(watch->settings.control, &watch->now) || watch->checks_all
+	size_t count = list_devices(watch) || watch->checks_all
 			       ? SIZE_MAX
 			       : event_counts_compare(&former, &watch->now, words + 1, NAMES_MAX);
 

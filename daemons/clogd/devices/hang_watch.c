@@ -19,6 +19,9 @@
 
 #define MULTIPATH_MODULE "/sys/module/dm_multipath"
 
+/* A sample takes time for each device, so a node with more of them skips ticks while all is well. */
+#define DEVICES_PER_TICK 2000
+
 struct hang_watch {
 	struct work work; /* first */
 	struct lane lane;
@@ -26,6 +29,7 @@ struct hang_watch {
 	bool is_busy;
 	bool is_suspicious; /* the next round has a survey even if nothing is stalled */
 	int last_error;
+	size_t skipped_ticks;
 
 	/* While it is busy, these are the worker's. */
 	struct io_stalls stalls;
@@ -137,6 +141,12 @@ void hang_watch_tick(struct hang_watch *watch)
 {
 	if (watch->is_busy)
 		return;
+	if (!watch->is_suspicious && !watch->stalls.count &&
+	    watch->skipped_ticks < watch->stalls.device_count / DEVICES_PER_TICK) {
+		watch->skipped_ticks++;
+		return;
+	}
+	watch->skipped_ticks = 0;
 	watch->surveys = watch->is_suspicious;
 	watch->is_suspicious = false;
 	start(watch, run_round, done_round);

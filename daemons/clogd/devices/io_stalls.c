@@ -79,6 +79,7 @@ static void read_busy(struct io_stalls *next, const char *diskstats, const char 
 		return;
 	(void)setvbuf(file, buffer, _IOFBF, sizeof(buffer));
 	while (fgets(line, sizeof(line), file)) {
+		next->device_count++;
 		if (!parse_line(line, sysfs, &busy))
 			continue;
 		next->busy = memory_resize(next->busy, (next->busy_count + 1) * sizeof(busy));

@@ -21,6 +21,7 @@ struct io_stalls {
 	/* Their reads, or their writes, made no progress over the last three samples. Ascending. */
 	dev_t *stalled;
 	size_t count;
+	size_t device_count;  /* of the node, idle ones too */
 	struct io_busy *busy; /* private */
 	size_t busy_count;
 };

@@ -13,7 +13,7 @@
 #include <sys/types.h>
 
 #define LAUNCHER_OPTION          "--launcher"
-#define LAUNCHER_ARGUMENTS_MAX   32
+#define LAUNCHER_ARGUMENTS_MAX   260
 #define LAUNCHER_ARGUMENTS_BYTES (128 * 1024) /* all together */
 
 struct launched {

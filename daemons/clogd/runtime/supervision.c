@@ -56,7 +56,7 @@ static void tell(const struct runtime *runtime, const char *first)
 	char text[SUMMARY_SIZE + 64];
 
 	if (!summary_write(runtime, line))
-		devices_refresh(runtime->devices); /* for the next time */
+		devices_refresh_seldom(runtime->devices); /* for the next time */
 	(void)snprintf(text, sizeof(text), "%s\nSTATUS=%s", first, line);
 	notify(text);
 }
