@@ -61,6 +61,7 @@ int __wrap_ioctl(int descriptor, unsigned long request, struct dm_ioctl *answer)
 			answer->flags = DM_BUFFER_FULL_FLAG;
 			return 0;
 		}
+		entry->next = 0;
 		if (last)
 			last->next = (uint32_t)((char *)entry - (char *)last);
 		entry->dev = 0xfd00 + i;
