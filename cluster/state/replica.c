@@ -126,6 +126,18 @@ bool replica_went_down(const struct replica *replica, uint32_t node)
 	return false;
 }
 
+void replica_collect_nodes(const struct replica *replica, struct nodelist *into)
+{
+	for (uint32_t i = 0; i < replica->attendance.strangers.count; i++)
+		nodelist_add(into, replica->attendance.strangers.nodes[i]);
+	for (size_t i = 0; i < replica->logs.count; i++) {
+		const struct regionlog *log = replica_log(replica, i);
+
+		for (size_t j = 0; j < log->node_count; j++)
+			nodelist_add(into, log->nodes[j].node);
+	}
+}
+
 bool replica_is_unheard(const struct replica *replica, uint32_t node)
 {
 	if (attendance_is_stranger(&replica->attendance, node))

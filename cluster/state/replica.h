@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "cluster/state/changedbits.h"
+#include "cluster/state/nodelist.h"
 #include "cluster/state/regionlog.h"
 #include "cluster/state/wire.h"
 
@@ -60,6 +61,8 @@ bool replica_awaits_fencing(const struct replica *replica, uint32_t node);
 bool replica_went_down(const struct replica *replica, uint32_t node);
 /* The same, though the node is not known to have gone down. */
 bool replica_is_unheard(const struct replica *replica, uint32_t node);
+/* Adds the strangers, and the nodes that have a part in some log. */
+void replica_collect_nodes(const struct replica *replica, struct nodelist *into);
 
 /*
  * The state was founded anew, empty or from what one node knew; `lineage` is a

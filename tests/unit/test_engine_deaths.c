@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cluster/engine/node/node.h"
+#include "cluster/engine/peers/unfenced.h"
 #include "common/regionset.h"
 #include "tests/lib/engine_harness.h"
 
@@ -429,10 +430,34 @@ static void marks_that_a_daemon_leaves_under_a_failed_log_device_are_resynced(vo
 	harness_end(harness);
 }
 
+/* It has never met that node, and no operation tells it, because the state does. */
+static void a_new_node_learns_whose_fencing_is_awaited(void **state)
+{
+	struct engine_settings settings;
+	struct harness *harness;
+
+	(void)state;
+	engine_settings_init(&settings);
+	settings.fencing = true;
+	harness = harness_new_stopped(4, &settings);
+	for (uint32_t node = 1; node <= 3; node++)
+		harness_start(harness, node);
+	harness_run(harness);
+	harness_activate(harness, 3, LUID, DISK);
+	harness_mark_flush(harness, 3, LUID, 7);
+	harness_node_down(harness, 3);
+	harness_advance(harness, 1000);
+	harness_start(harness, 4);
+	harness_advance(harness, 1000);
+	assert_true(nodelist_has(unfenced_nodes(harness_node(harness, 4)->engine), 3));
+	harness_end(harness);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_regions_of_a_dead_node_are_copied_by_those_that_live),
+		cmocka_unit_test(a_new_node_learns_whose_fencing_is_awaited),
 		cmocka_unit_test(with_fencing_a_dead_nodes_regions_wait_until_it_is_fenced),
 		cmocka_unit_test(marks_that_a_daemon_leaves_under_a_failed_log_device_are_resynced),
 		cmocka_unit_test(

@@ -48,7 +48,11 @@ void unfenced_hear(struct engine *engine, uint32_t origin, const struct wire_op 
 
 void unfenced_follow_state(struct engine *engine)
 {
-	follow_nodes(engine, engine->met.nodes, engine->met.count);
+	struct nodelist nodes = engine->met;
+
+	/* A new or reinstalled node has met none of those that failed before it came. */
+	replica_collect_nodes(engine->replica, &nodes);
+	follow_nodes(engine, nodes.nodes, nodes.count);
 }
 
 /* For a node that the state has forgotten, OP_NODE_DOWN changes nothing there. The joiner finds the others in the state. */
