@@ -125,6 +125,45 @@ static void a_kernel_that_uses_a_log_device_waits_for_no_other_daemon(void **sta
 	harness_end(harness);
 }
 
+static void recall_change(struct harness_node *node)
+{
+	const struct legs_entry entry = {
+		.epoch = 2,
+		.configured_id = 5,
+		.configured = 2,
+		.previous_id = 5,
+		.layout = {.devices_id = 77, .count = 1, .complete = 1},
+	};
+
+	harness_recall_legs(node->engine, &entry);
+}
+
+/* No daemon knows the legs of the other kernels. If two nodes waited in a RESUME, neither could leave its former legs. */
+static void check_reload_of_outdated(const char *table, bool waits)
+{
+	struct harness *harness = harness_new_active_with(NODES, LUID, table, add_ports);
+	uint32_t resume;
+
+	harness->recall = recall_change;
+	restart_first_daemon(harness);
+	start_daemon(harness, 2);
+	start_daemon(harness, 3);
+	harness_advance(harness, 1000);
+	harness_construct(harness, 1, LUID + 1, table);
+	harness_ask(harness, 1, ULOG_POSTSUSPEND, LUID);
+	resume = harness_send(harness, 1, ULOG_RESUME, LUID + 1);
+	harness_advance(harness, 5000);
+	assert_int_equal(harness_is_answered(harness, 1, resume), !waits);
+	harness_free(harness);
+}
+
+static void an_outdated_table_waits_for_unknown_legs_only_if_reads_use_it(void **state)
+{
+	(void)state;
+	check_reload_of_outdated(DISK_TABLE " sync", true);
+	check_reload_of_outdated(DISK_TABLE " sync labelled", false);
+}
+
 /* After an error of the first leg its kernel copies from another one than the others do. */
 static void no_kernel_copies_before_its_errors_are_known(void **state)
 {
@@ -207,6 +246,7 @@ int main(void)
 		cmocka_unit_test(a_mirror_waits_for_most_daemons_when_all_were_gone),
 		cmocka_unit_test(a_new_table_waits_for_most_daemons_though_it_has_a_log_device),
 		cmocka_unit_test(a_kernel_that_uses_a_log_device_waits_for_no_other_daemon),
+		cmocka_unit_test(an_outdated_table_waits_for_unknown_legs_only_if_reads_use_it),
 		cmocka_unit_test(no_kernel_copies_before_its_errors_are_known),
 		cmocka_unit_test(a_new_server_asks_before_it_gives_up_the_log_device),
 		cmocka_unit_test(a_short_failure_of_the_log_has_the_table_loaded_anew),

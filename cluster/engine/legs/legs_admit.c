@@ -76,12 +76,24 @@ bool legs_are_resumed_early(const struct engine *engine, const char *uuid,
 	       legs_may_be_mixed(engine, uuid, instance->args.devices_id);
 }
 
+/*
+ * A RESUME that waits holds the device, so this node could not leave its former legs, for which other nodes may be waiting in
+ * turn. The refusal of an outdated table does no harm where reads do not go through it.
+ */
+static bool is_refused_at_once(const struct engine *engine, const char *uuid,
+			       const struct logargs *table)
+{
+	return table->labelled && legs_are_given_up(engine, uuid, table);
+}
+
 bool legs_may_begin(const struct engine *engine, const char *uuid, const struct instance *instance)
 {
-	return are_known(engine, &instance->args, uuid, instance->reconnect) &&
-	       (was_live(engine, uuid, instance)
-			? !legs_are_resumed_early(engine, uuid, instance)
-			: !legs_may_be_mixed(engine, uuid, instance->args.devices_id));
+	if (!are_known(engine, &instance->args, uuid, instance->reconnect))
+		return false;
+	if (was_live(engine, uuid, instance))
+		return !legs_are_resumed_early(engine, uuid, instance);
+	return !legs_may_be_mixed(engine, uuid, instance->args.devices_id) ||
+	       is_refused_at_once(engine, uuid, &instance->args);
 }
 
 bool legs_may_be_mixed(const struct engine *engine, const char *uuid, uint32_t table_id)
