@@ -10,6 +10,7 @@
 #include "cluster/engine/recovery/recovery.h"
 #include "cluster/engine/stack/preference.h"
 #include "cluster/engine/tables/attach.h"
+#include "cluster/engine/tables/logfailure.h"
 #include "cluster/engine/tables/resume.h"
 #include "cluster/engine/tables/suspend.h"
 
@@ -37,6 +38,7 @@ void progress_log(struct engine *engine, struct locallog *log)
 	progress_table(engine, log);
 	recovery_yield(engine, log);
 	recovery_check_hint(engine, log);
+	logfailure_answer_unheld(engine, log);
 	unflushed_follow_resync(engine, log);
 	preference_follow(engine, log->uuid);
 	reports_follow(engine, log);

@@ -176,6 +176,26 @@ static void with_block_on_error_a_new_table_ends_what_waits_in_any_resync(void *
 	harness_end(harness);
 }
 
+/* That suspend may wait for a copy too, and until it ends no other table can be loaded. */
+static void with_block_on_error_a_suspend_of_the_daemon_ends_what_waits(void **state)
+{
+	struct harness *harness = harness_new_active(3, LUID, DISK " nosync block_on_error");
+	uint32_t seq;
+
+	(void)state;
+	assert_int_equal(harness_sync_count(harness, 1, LUID), 128);
+	harness_mark_flush(harness, 3, LUID, 9);
+	harness_device(harness, HARNESS_DEVICE)->fails = true;
+	seq = harness_send_regions(harness, 1, ULOG_FLUSH, LUID, &(uint64_t){70}, 1);
+	harness_advance(harness, 3000);
+	assert_false(harness_is_answered(harness, 1, seq));
+	harness_node_down(harness, 3);
+	harness_advance(harness, 3000);
+	assert_int_equal(harness_node(harness, 1)->cycles, 1);
+	assert_int_equal(harness_answer(harness, 1, seq)->error, -EIO);
+	harness_end(harness);
+}
+
 /* Its daemon was restarted meanwhile. The others have the state, so the kernel need not wait for the device. */
 static void reconnect_while_the_device(bool is_gone)
 {
@@ -270,6 +290,7 @@ static void with_block_on_error_a_reconnected_kernel_is_not_held(void **state)
 	device->fails = false;
 	harness_advance(harness, 61000);
 	assert_health(harness, 2, 'A');
+	harness_cycle(harness, 2, LUID);
 	device->fails = true;
 	region = 9;
 	seq = harness_send_regions(harness, 2, ULOG_FLUSH, LUID, &region, 1);
@@ -408,6 +429,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_device_that_fails_gives_flushes_an_error_and_shows_as_dead),
 		cmocka_unit_test(a_device_that_works_again_is_used_again),
+		cmocka_unit_test(with_block_on_error_a_suspend_of_the_daemon_ends_what_waits),
 		cmocka_unit_test(what_was_marked_when_the_log_failed_outlives_the_daemon),
 		cmocka_unit_test(with_block_on_error_a_flush_waits_for_the_device),
 		cmocka_unit_test(with_block_on_error_a_suspend_ends_what_waits),

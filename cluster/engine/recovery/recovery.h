@@ -67,6 +67,7 @@ void recovery_stop(struct engine *engine, struct locallog *log);
 /* Has the device suspended and resumed when its kernel needs that (recovery_cycle.c); and what came of it. */
 void recovery_check_hint(struct engine *engine, struct locallog *log);
 void recovery_cycled(struct engine *engine, struct locallog *log, int result);
+bool recovery_is_cycling(const struct locallog *log);
 /* Under a table whose legs clogd does not manage, its kernel holds writes that missed a leg, until it has another table. */
 bool recovery_holds_writes(const struct engine *engine, const struct locallog *log);
 void recovery_tick(struct engine *engine, struct locallog *log);

@@ -217,6 +217,11 @@ void recovery_check_hint(struct engine *engine, struct locallog *log)
 	engine->ports.cycle_device(engine->ports.context, log->uuid);
 }
 
+bool recovery_is_cycling(const struct locallog *log)
+{
+	return log->recovery->cycling;
+}
+
 void recovery_cycled(struct engine *engine, struct locallog *log, int result)
 {
 	log->recovery->cycling = false;

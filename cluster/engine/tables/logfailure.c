@@ -7,6 +7,7 @@
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/marks/marks.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/engine/recovery/recovery.h"
 #include "cluster/engine/tables/tables_internal.h"
 
 /* While the log was fine, a suspend that was under way when its kernel reconnected has ended in that time. */
@@ -15,11 +16,13 @@
 /*
  * A suspend waits for the kernel's mark, and with a device that is gone for good nothing else would end it. Before it
  * says PRESUSPEND it waits for its copy, whose end the same thread tells: so during a resync it shows by the table that
- * was loaded. It says it once, perhaps before its mark made it reconnect: then it does not show at all.
+ * was loaded. It says it once, perhaps before its mark made it reconnect: then it does not show at all. Of its
+ * own suspends the daemon knows anyway.
  */
 static bool is_being_replaced(const struct locallog *log, const struct regionlog *state)
 {
-	return log->active->suspending || log->tables->failed_ms < log->active->unheard_until_ms ||
+	return log->active->suspending || recovery_is_cycling(log) ||
+	       log->tables->failed_ms < log->active->unheard_until_ms ||
 	       (!regionset_is_empty(state->unsynced) && locallog_has_new_table(log));
 }
 
