@@ -205,7 +205,8 @@ static void render(const struct engine *engine, const struct locallog *log,
 	const struct logdisk_backup *own = &log->disk->backup;
 	const struct mirror_record *record =
 		legs_missed_on_log(engine, log->uuid, &log->active->args);
-	const struct regionset **sets = memory_new(state->node_count + 2, sizeof(*sets));
+	const struct regionset **sets =
+		memory_new(state->node_count + 2, sizeof(struct regionset *));
 	struct diskbackup backup = {.serial = own->serial};
 	size_t count = 0;
 
