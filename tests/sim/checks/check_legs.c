@@ -133,6 +133,9 @@ void check_copied(const struct mirror_set *set, uint32_t leg, uint32_t block)
 	const struct node *node = set->kernel->node;
 	uint32_t acked = mirror->blocks[block].acked;
 
+	/* A node may still have a table from before the mirror shrank. */
+	if (block >= mirror->region_count * BLOCKS_PER_REGION)
+		return;
 	if (mirror->world->settings.replaces_legs && mirror->legs.content[leg][block] < acked &&
 	    counts_as_complete(set, leg))
 		check_violated(
