@@ -203,10 +203,10 @@ def late_write_of_a_former_log_writer_hides_no_mark(lab: Lab) -> None:
         node.start(f"dd if=/dev/urandom of={mirror.path} bs=4k count=1 seek={into * region_bytes // 4096} oflag=direct")
 
     wait_until(lambda: region in lab.read_log().clean, "the log device has the end of the resync")
-    writes = mirror.status(former)["counters"]["disk_writes"]
+    writes = mirror.status(former)["counters"]["log_device_writes"]
     log_gates[former.ident - 1].close()
     start_write(former, 3)
-    wait_until(lambda: mirror.status(former)["counters"]["disk_writes"] > writes, "a write waits for the log device")
+    wait_until(lambda: mirror.status(former)["counters"]["log_device_writes"] > writes, "a write waits for the log device")
     lab.cut_off(former)
     wait_until(lambda: mirror.status(others[0])["writer"] != former.ident, "another log writer")
     time.sleep(REPETITIONS_S)
