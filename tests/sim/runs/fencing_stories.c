@@ -6,6 +6,7 @@
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
+#include "tests/sim/node/store.h"
 #include "tests/sim/runs/faults.h"
 #include "tests/sim/runs/run.h"
 #include "tests/sim/runs/story.h"
@@ -169,6 +170,9 @@ static void tell_last_user_loses_daemon(struct world *world)
 	struct story_io *write;
 
 	story_start(world);
+	/* Until the end of the first resync is noted, no node may start without the first leg. */
+	STORY_AWAIT(world, store_heard_entry(world->nodes[2], 0).epoch &&
+				   !store_heard_entry(world->nodes[2], 0).only_first_leg_valid);
 	admin_remove(world->nodes[2], 0, false);
 	admin_remove(world->nodes[3], 0, false);
 	STORY_AWAIT(world, !story_device(world, 2) && !story_device(world, 3));
