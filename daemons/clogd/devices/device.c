@@ -9,11 +9,14 @@
 
 #include "common/memory.h"
 #include "daemons/clogd/devices/device_helper.h"
+#include "daemons/clogd/devices/pace.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/shared/clock.h"
 
-#define RENAMED_MS 5000 /* a rename loads no table, so names are read again after this time */
-#define SELDOM_MS  100  /* for each mirror */
+/* A rename loads no table, so names are read again after this time. */
+#define RENAMED_MS 5000
+
+#define MIRRORS_SCANNED_PER_SECOND 10
 
 /* One run of the helper for one device, which a thread waits for. */
 struct task {
@@ -312,7 +315,7 @@ void devices_refresh(struct devices *devices)
 void devices_refresh_seldom(struct devices *devices)
 {
 	if (!devices->scanning &&
-	    clock_now_ms() - devices->known_ms >= devices->known.count * SELDOM_MS)
+	    !pace_left_ms(devices->known_ms, devices->known.count, MIRRORS_SCANNED_PER_SECOND))
 		devices_refresh(devices);
 }
 

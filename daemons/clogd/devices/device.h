@@ -73,7 +73,7 @@ void devices_changed(struct devices *devices);
  * daemon for each device, so they are cached, and a rename may show some seconds late.
  */
 void devices_refresh(struct devices *devices);
-/* The same for a caller that asks again and again: does nothing for a while after a scan, the longer the more mirrors there are. */
+/* The same for a caller that asks again and again: does nothing for a while after a scan (pace.h). */
 void devices_refresh_seldom(struct devices *devices);
 /* The name of the device that has the log, as of the last refresh, or "". */
 const char *device_name(const struct devices *devices, const char *uuid);

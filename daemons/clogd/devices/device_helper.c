@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemons/clogd/devices/device_helper.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -56,6 +57,8 @@ int device_helper_ask(const char *const *words, void *into,
 		      void (*take)(void *into, const char *line))
 {
 	const char *arguments[DEVICE_HELPER_WORDS_MAX + 3] = {MY_NAME, DEVICE_HELPER_OPTION};
+	static_assert(DEVICE_HELPER_WORDS_MAX + 2 <= LAUNCHER_ARGUMENTS_MAX,
+		      "the launcher takes all words");
 	struct launched child;
 	int error;
 	int ended;

@@ -9,17 +9,14 @@
 #include "daemons/clogd/devices/device_helper.h"
 #include "daemons/clogd/devices/event_counts.h"
 #include "daemons/clogd/devices/legs_child.h"
-#include "daemons/shared/clock.h"
+#include "daemons/clogd/devices/pace.h"
 
 /* With more devices than the helper takes names, it checks all mirrors. */
 #define NAMES_MAX (DEVICE_HELPER_WORDS_MAX - 1)
 
-/*
- * The kernel does not say which device had an event, so each check lists them all. Without a pause that grows with their
- * number, the time to start all mirrors would grow with its square.
- */
-#define DEVICES_PER_PAUSE_MS 10
-#define PAUSE_MAX_MS         1000
+/* The kernel does not say which device had an event, so each check lists them all. */
+#define DEVICES_LISTED_PER_SECOND 10000
+#define PAUSE_MAX_MS              1000
 
 struct error_watch {
 	struct work work; /* first */
@@ -46,12 +43,11 @@ static void take_uuid(void *into, const char *line)
 
 static int list_devices(struct error_watch *watch)
 {
-	uint64_t pause_ms = watch->checked.count / DEVICES_PER_PAUSE_MS;
-	uint64_t due_ms = watch->listed_ms + (pause_ms < PAUSE_MAX_MS ? pause_ms : PAUSE_MAX_MS);
-	uint64_t now_ms = clock_now_ms();
+	uint64_t pause_ms =
+		pace_left_ms(watch->listed_ms, watch->checked.count, DEVICES_LISTED_PER_SECOND);
 
-	if (now_ms < due_ms)
-		clock_pause_ms((unsigned int)(due_ms - now_ms));
+	if (pause_ms)
+		clock_pause_ms(pause_ms < PAUSE_MAX_MS ? (unsigned int)pause_ms : PAUSE_MAX_MS);
 	watch->listed_ms = clock_now_ms();
 	return event_counts_read(watch->settings.control, &watch->now);
 }

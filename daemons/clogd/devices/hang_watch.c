@@ -14,13 +14,15 @@
 #include "daemons/clogd/devices/hang_child.h"
 #include "daemons/clogd/devices/hang_lines.h"
 #include "daemons/clogd/devices/io_stalls.h"
+#include "daemons/clogd/devices/pace.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/shared/leg_disk.h"
 
 #define MULTIPATH_MODULE "/sys/module/dm_multipath"
 
-/* A sample takes time for each device, so a node with more of them skips ticks while all is well. */
-#define DEVICES_PER_TICK 2000
+/* These limits hold only while no I/O is stalled and no disk is suspected. */
+#define DEVICES_SAMPLED_PER_SECOND  2000
+#define DEVICES_SURVEYED_PER_SECOND 100
 
 struct hang_watch {
 	struct work work; /* first */
@@ -28,8 +30,9 @@ struct hang_watch {
 	struct hang_watch_settings settings;
 	bool is_busy;
 	bool is_suspicious; /* the next round has a survey even if nothing is stalled */
+	bool had_event;     /* of device-mapper, which no survey has followed yet */
 	int last_error;
-	size_t skipped_ticks;
+	uint64_t sampled_ms, surveyed_ms;
 
 	/* While it is busy, these are the worker's. */
 	struct io_stalls stalls;
@@ -118,6 +121,7 @@ static void done_round(struct work *work)
 	watch->is_busy = false;
 	if (!watch->surveys)
 		return;
+	watch->surveyed_ms = clock_now_ms();
 	report_error(watch, "find out whether disks hang");
 	if (watch->error) {
 		watch->is_suspicious = true;
@@ -141,12 +145,15 @@ void hang_watch_tick(struct hang_watch *watch)
 {
 	if (watch->is_busy)
 		return;
-	if (!watch->is_suspicious && !watch->stalls.count &&
-	    watch->skipped_ticks < watch->stalls.device_count / DEVICES_PER_TICK) {
-		watch->skipped_ticks++;
-		return;
+	if (watch->had_event && !pace_left_ms(watch->surveyed_ms, watch->stalls.device_count,
+					      DEVICES_SURVEYED_PER_SECOND)) {
+		watch->had_event = false;
+		watch->is_suspicious = true;
 	}
-	watch->skipped_ticks = 0;
+	if (!watch->is_suspicious && !watch->stalls.count &&
+	    pace_left_ms(watch->sampled_ms, watch->stalls.device_count, DEVICES_SAMPLED_PER_SECOND))
+		return;
+	watch->sampled_ms = clock_now_ms();
 	watch->surveys = watch->is_suspicious;
 	watch->is_suspicious = false;
 	start(watch, run_round, done_round);
@@ -159,8 +166,8 @@ void hang_watch_suspect(struct hang_watch *watch)
 
 void hang_watch_event(struct hang_watch *watch)
 {
-	if (!watch->is_suspicious && access(MULTIPATH_MODULE, F_OK) == 0)
-		watch->is_suspicious = true;
+	if (!watch->had_event && access(MULTIPATH_MODULE, F_OK) == 0)
+		watch->had_event = true;
 }
 
 struct hang_watch *hang_watch_new(const struct hang_watch_settings *settings)

@@ -31,7 +31,10 @@ void hang_watch_free(struct hang_watch *watch);
 void hang_watch_tick(struct hang_watch *watch);
 /* A disk has not answered: the next tick starts a survey. */
 void hang_watch_suspect(struct hang_watch *watch);
-/* Device-mapper had an event, so a multipath device may have lost its last path. */
+/*
+ * Device-mapper had an event, so a multipath device may have lost its last path. A survey follows, later if the last one was
+ * recent (pace.h). That delays no application: I/O that waits is found by the samples.
+ */
 void hang_watch_event(struct hang_watch *watch);
 
 #endif
