@@ -105,6 +105,7 @@ struct logdisk_content {
 	struct regionset *unsynced; /* NULL: nothing was read */
 	uint64_t valid_count;       /* it speaks of these regions, from the first on */
 	uint64_t generation;        /* of the cluster's state when it was read */
+	uint32_t later_id;          /* its device-set number, if identity_log_is_later(); else 0 */
 	bool is_own;                /* clogd has written it for this mirror */
 };
 

@@ -7,6 +7,7 @@
 
 #include "cluster/engine/disk/diskjob.h"
 #include "cluster/engine/disk/logdisk_internal.h"
+#include "cluster/engine/identity/identity.h"
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/group/group.h"
@@ -166,9 +167,19 @@ static void take_header(struct engine *engine, struct locallog *log, const uint8
 	/* Until the header is written anew it may name the legs before a change that all nodes made together. */
 	if (logargs_devices_differ(header.devices_id, args->devices_id) &&
 	    header.devices_id != legs_of_table(engine, log->uuid, args).former_id) {
+		uint32_t configured_id = legs_configured_on_log(engine, log->uuid, bytes);
+
 		/* Another node was quicker to attach: its state counts, not what is read here. */
 		if (state && regionlog_any_attached(state))
 			return;
+		if (identity_log_is_later(engine, log->uuid, args->devices_id, configured_id)) {
+			log->disk->loaded.later_id = configured_id;
+			node_report(engine, REPORT_WARNING,
+				    "%s: log device %s shows that a disk was replaced while this "
+				    "node was away",
+				    node_log_name(log->uuid), args->device);
+			return;
+		}
 		/* The device was out of use, and is written anew from the daemons' state. */
 		if (legs_of_table(engine, log->uuid, args).log_was_in_memory)
 			return;

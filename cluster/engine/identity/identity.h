@@ -54,12 +54,15 @@ bool identity_is_early(const struct engine *engine, const char *uuid, const stru
 bool identity_refuses_load(const struct engine *engine, const char *uuid,
 			   const struct logargs *table, char *reason, size_t size);
 /*
- * The same for a table whose log device has that device-set number (legs_configured_on_log()). True if the table has the
- * last disks that the members know, the log device names later ones, and missing nodes may have had quorum by themselves.
+ * A table with `table_id` has the last disks that the members know, its log device names later ones (`id_on_log` is from
+ * legs_configured_on_log()), and missing nodes may have had quorum by themselves.
  */
-bool identity_log_is_later(const struct engine *engine, const char *uuid,
-			   const struct logargs *table, uint32_t id_on_log, char *reason,
-			   size_t size);
+bool identity_log_is_later(const struct engine *engine, const char *uuid, uint32_t table_id,
+			   uint32_t id_on_log);
+/* As identity_refuses_load(), for that reason. */
+bool identity_log_refuses_load(const struct engine *engine, const char *uuid,
+			       const struct logargs *table, uint32_t id_on_log, char *reason,
+			       size_t size);
 
 enum identity_verdict {
 	IDENTITY_PENDING,  /* ask again when identity_is_awaited() is false */

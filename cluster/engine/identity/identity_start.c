@@ -131,22 +131,25 @@ static bool is_former(const struct engine *engine, const struct identity_mirror 
 	return true;
 }
 
-/*
- * The table has the last disks that the nodes here know, and its log device names disks that they have never heard of. With
- * two nodes or a quorum device, the missing nodes may have replaced a disk by themselves.
- */
-bool identity_log_is_later(const struct engine *engine, const char *uuid,
-			   const struct logargs *table, uint32_t id_on_log, char *reason,
-			   size_t size)
+/* With two nodes or a quorum device, the missing nodes may have replaced a disk by themselves. */
+bool identity_log_is_later(const struct engine *engine, const char *uuid, uint32_t table_id,
+			   uint32_t id_on_log)
 {
 	const struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
 	uint32_t known_id = mirror ? mirror->set->shape.devices_id : 0;
 
-	if (!known_id || legs_configured_id(engine, uuid, table->devices_id) != known_id ||
-	    !id_on_log || id_on_log == known_id || disk_set_is_former(mirror->set, id_on_log))
-		return false;
-	if (!needs_witnesses(engine, uuid, table) || witness_judge(engine) == WITNESS_PROVEN ||
-	    identity_is_forced(engine, mirror))
+	return known_id && legs_configured_id(engine, uuid, table_id) == known_id && id_on_log &&
+	       id_on_log != known_id && !disk_set_is_former(mirror->set, id_on_log) &&
+	       !is_in_use(engine, uuid) && witness_judge(engine) != WITNESS_PROVEN;
+}
+
+bool identity_log_refuses_load(const struct engine *engine, const char *uuid,
+			       const struct logargs *table, uint32_t id_on_log, char *reason,
+			       size_t size)
+{
+	if (!identity_log_is_later(engine, uuid, table->devices_id, id_on_log) ||
+	    !needs_witnesses(engine, uuid, table) ||
+	    identity_is_forced(engine, identity_find_mirror(engine, uuid)))
 		return false;
 	(void)snprintf(reason, size,
 		       "its log device shows that a disk was replaced while this node was away: "

@@ -83,7 +83,7 @@ static bool may_try_again(const struct engine *engine, const struct regionlog *s
 	if (refused->refused == ATTACH_OTHER_MIRROR)
 		return refused->other_mirror != OTHER_REFUSED &&
 		       !locallog_find(engine, state->uuid)->active;
-	return refused->refused == ATTACH_OTHER_DEVICES &&
+	return refused->refused == ATTACH_OTHER_DEVICES && !refused->later_id &&
 	       !regionlog_has_other_devices(state, engine->settings.node, refused->args.devices_id);
 }
 

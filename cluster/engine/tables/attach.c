@@ -126,7 +126,8 @@ static void send_attach(struct engine *engine, struct locallog *log, struct inst
 /* Since its RESUME the node may have learnt of other legs: from the log device, or after a partition. */
 static void attach_if_fit(struct engine *engine, struct locallog *log, struct instance *instance)
 {
-	if (instance->ends_early || legs_admit(engine, log->uuid, &instance->args)) {
+	if (instance->ends_early ||
+	    (legs_admit(engine, log->uuid, &instance->args) && !instance->later_id)) {
 		send_attach(engine, log, instance);
 		return;
 	}
@@ -149,6 +150,7 @@ void attach_begin(struct engine *engine, struct locallog *log, struct instance *
 	log->active = instance;
 	table_event(log, instance, TABLE_ATTACH);
 	instance->refused = ATTACH_OK;
+	instance->later_id = 0;
 	instance->is_displaced = false;
 	logdisk_reset(log);
 	logdisk_stop_loading(engine, log);
@@ -161,9 +163,17 @@ void attach_begin(struct engine *engine, struct locallog *log, struct instance *
 
 void attach_loaded(struct engine *engine, struct locallog *log)
 {
-	if (log->active && instance_is_attaching(log->active) &&
-	    !statepieces_begin(engine, log, logdisk_take_content(log)))
-		attach_if_fit(engine, log, log->active);
+	struct instance *instance = log->active;
+	struct logdisk_content content;
+
+	if (!instance || !instance_is_attaching(instance))
+		return;
+	content = logdisk_take_content(log);
+	/* A new table was compared with its log device when it was loaded, where the administrator may overrule that. */
+	if (instance->was_resumed || instance->reconnect)
+		instance->later_id = content.later_id;
+	if (!statepieces_begin(engine, log, content))
+		attach_if_fit(engine, log, instance);
 }
 
 void attach_piece_ordered(struct engine *engine, struct locallog *log, const struct wire_op *op,

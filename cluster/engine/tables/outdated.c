@@ -134,6 +134,18 @@ void outdated_table_gone(struct engine *engine, const char *uuid)
 		begin_anew(engine, known);
 }
 
+/* The state cannot show that nodes which are away have replaced the devices, but the log device can. */
+static bool is_log_later(const struct engine *engine, const char *uuid, uint32_t devices_id)
+{
+	const struct locallog *log = locallog_find(engine, uuid);
+
+	for (const struct instance *instance = log ? log->instances : NULL; instance;
+	     instance = instance->next)
+		if (identity_log_is_later(engine, uuid, devices_id, instance->later_id))
+			return true;
+	return false;
+}
+
 /* Or are changing to them. */
 static bool have_others_the_same(const struct engine *engine, const char *uuid, uint32_t devices_id)
 {
@@ -160,7 +172,7 @@ static bool is_outdated(const struct engine *engine, const struct outdated *know
 	const struct regionlog *state = replica_find(engine->replica, known->uuid);
 	uint32_t devices_id = instance->args.devices_id;
 
-	if (known->suspended_id == devices_id)
+	if (known->suspended_id == devices_id || instance->later_id)
 		return true;
 	return known->used_id && state && !legs_are_next(engine, known->uuid, devices_id) &&
 	       regionlog_has_other_devices(state, engine->settings.node, devices_id) &&
@@ -192,8 +204,9 @@ static void ask(struct engine *engine, struct outdated *known, bool suspended)
 static bool stays_outdated(const struct engine *engine, struct outdated *known,
 			   const struct instance *instance)
 {
-	/* Legs that clogd itself has changed it changes here as well. */
-	if (legs_of_table(engine, known->uuid, &instance->args).are_outdated ||
+	/* Legs that clogd itself has changed it changes here as well, if it knows the disks. */
+	if ((legs_of_table(engine, known->uuid, &instance->args).are_outdated &&
+	     !is_log_later(engine, known->uuid, instance->args.devices_id)) ||
 	    !is_outdated(engine, known, instance))
 		return false;
 	if (known->refused_ms == 0)
@@ -225,7 +238,7 @@ static bool may_go_on(const struct engine *engine, const struct outdated *known)
 {
 	const struct logargs table = {.devices_id = known->suspended_id};
 
-	if (known->has_other_disks)
+	if (known->has_other_disks || is_log_later(engine, known->uuid, known->suspended_id))
 		return false;
 	return have_others_the_same(engine, known->uuid, known->suspended_id) ||
 	       legs_of_table(engine, known->uuid, &table).are_outdated;

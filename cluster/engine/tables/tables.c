@@ -397,9 +397,9 @@ static void take_header(struct engine *engine, struct locallog *log, struct inst
 				legs_header_has_record(log->uuid, result->data));
 	if (!instance->reconnect &&
 	    (is_unfit(engine, log->uuid, &instance->args, reason) ||
-	     identity_log_is_later(engine, log->uuid, &instance->args,
-				   legs_configured_on_log(engine, log->uuid, result->data), reason,
-				   sizeof(reason))))
+	     identity_log_refuses_load(engine, log->uuid, &instance->args,
+				       legs_configured_on_log(engine, log->uuid, result->data),
+				       reason, sizeof(reason))))
 		open_failed(engine, log, instance, -EBUSY, reason);
 	else
 		open_ended(engine, log, instance);

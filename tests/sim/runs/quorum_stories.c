@@ -75,6 +75,23 @@ static void tell_second_quorum_has_replaced_log(struct world *world)
 	expect_refusal(world);
 }
 
+/* Node 2 was only cut off, and not fenced, so it has a live table when it gets the votes. */
+static void tell_running_node_finds_replaced_leg(struct world *world)
+{
+	struct definition next = *world->mirrors[0]->definition;
+
+	story_start(world);
+	bus_partition(&world->bus, NODE_BIT(2));
+	story_run_ms(world, 15000);
+	next.disks[1] = NEW_DISK;
+	redefine(world, &next);
+	node_power_off(world->nodes[1]);
+	story_run_ms(world, 30000);
+	story_expect(world, bus_is_quorate(&world->bus, 2), "node 2 has quorum");
+	story_expect(world, story_device(world, 2)->suspended, "node 2 suspends the former disks");
+	run_converge(world);
+}
+
 /* Node 2 knows only the first leg. Node 1 takes the second one back, and dies while it gives up the first. */
 static void tell_second_quorum_follows_change(struct world *world)
 {
@@ -103,11 +120,20 @@ static void with_quorum_device(struct settings *settings)
 	settings->quorum_device = true;
 }
 
+static void without_fencing(struct settings *settings)
+{
+	with_quorum_device(settings);
+	settings->fencing = false;
+}
+
 #define STORY(name, tells) STORY_WITH(name, tells, 2, LOG_TYPE_DISK, with_quorum_device)
 
 const struct story quorum_stories[] = {
 	STORY(second_quorum_follows_change, "the log device has the record also during a change"),
 	STORY(second_quorum_has_replaced_leg, "the log device shows that a leg was replaced"),
 	STORY(second_quorum_has_replaced_log, "so does a log device that was replaced with it"),
+	STORY_WITH(running_node_finds_replaced_leg,
+		   "it also stops a node that has the mirror running", 2, LOG_TYPE_DISK,
+		   without_fencing),
 };
 const size_t quorum_story_count = sizeof(quorum_stories) / sizeof(quorum_stories[0]);
