@@ -712,12 +712,10 @@ static void a_mirror_that_only_shorter_tables_use_has_different_sizes(void **sta
 	assert_int_equal(load(harness, 3, longer), 0);
 }
 
-static void a_mirror_has_shrunk_when_all_nodes_use_shorter_tables(void **state)
+static void shrink_unnoticed(struct harness *harness, uint32_t node_count)
 {
-	struct harness *harness = *state;
-
-	start_on(harness, NODES);
-	for (uint32_t node = 1; node <= NODES; node++) {
+	start_on(harness, node_count);
+	for (uint32_t node = 1; node <= node_count; node++) {
 		harness_construct(harness, node, LUID + 1,
 				  "65536 clustered-disk " HARNESS_DEVICE " 1024 devices:5");
 		harness_suspend(harness, node, LUID);
@@ -732,6 +730,16 @@ static void a_mirror_has_shrunk_when_all_nodes_use_shorter_tables(void **state)
 	}
 	assert_int_equal(machines[1].set.shape.size_sectors, 65536);
 	assert_false(harness_log(harness, 1).sizes_differ);
+}
+
+static void a_mirror_has_shrunk_when_all_nodes_use_shorter_tables(void **state)
+{
+	shrink_unnoticed(*state, NODES);
+}
+
+static void a_node_without_the_mirror_does_not_keep_it_from_shrinking(void **state)
+{
+	shrink_unnoticed(*state, NODES - 1);
 }
 
 /* A node that has read the labels before the mirror grew starts with the former size. */
@@ -1004,6 +1012,7 @@ int main(void)
 		TEST(nor_before_its_daemon_has_joined),
 		TEST(a_mirror_that_only_shorter_tables_use_has_different_sizes),
 		TEST(a_mirror_has_shrunk_when_all_nodes_use_shorter_tables),
+		TEST(a_node_without_the_mirror_does_not_keep_it_from_shrinking),
 		TEST(a_new_daemon_leaves_a_table_with_wrong_disks_suspended),
 		TEST(a_node_that_has_lost_all_disks_does_not_adopt_a_stranger),
 		TEST(labels_that_prove_the_legs_need_no_witnesses),

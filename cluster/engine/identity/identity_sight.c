@@ -26,17 +26,17 @@ static uint16_t places_with_obstacles(const struct legs_sight *sight)
 	return places;
 }
 
-/* Nodes that shrink it at the same time each see a larger table on another. */
+/* Nodes that shrink it at the same time each see a larger table on another. A node that is away may still have one. */
 static bool have_all_shrunk(const struct engine *engine, const char *uuid)
 {
 	const struct regionlog *state = replica_find(engine->replica, uuid);
 	const struct logargs *table = &locallog_find(engine, uuid)->active->args;
+	const struct nodelist *known = &engine->identity->witness.known;
 
-	for (uint32_t i = 0; i < engine->met.count; i++) {
-		const struct regionlog_node *part =
-			regionlog_find_node(state, engine->met.nodes[i]);
+	for (uint32_t i = 0; i < known->count; i++) {
+		const struct regionlog_node *part = regionlog_find_node(state, known->nodes[i]);
 
-		if (!part || !part->attached)
+		if (part ? !part->attached : !replica_is_present(engine->replica, known->nodes[i]))
 			return false;
 	}
 	return !table->labelled && legs_are_partly_used(engine, state) &&
