@@ -45,6 +45,11 @@ uint32_t stack_wanted_id(const struct stack_wanted *wanted)
 	return wanted_mirror(wanted)->devices_id;
 }
 
+uint64_t stack_wanted_sectors(const struct stack_wanted *wanted)
+{
+	return wanted_mirror(wanted)->length_sectors;
+}
+
 static uint16_t places_needed(const struct legs_layout *layout)
 {
 	return (uint16_t)(legs_places_in_use(layout) |
@@ -142,7 +147,7 @@ static bool is_idle(const struct stack_device *device)
 static bool is_wanted(const struct stack_wanted *wanted, const struct stack_table *table)
 {
 	return table->target == STACK_MIRROR && table->devices_id == stack_wanted_id(wanted) &&
-	       table->length_sectors >= wanted_mirror(wanted)->length_sectors &&
+	       table->length_sectors >= stack_wanted_sectors(wanted) &&
 	       !(table->displaced & wanted->places);
 }
 
@@ -150,7 +155,8 @@ static bool is_wanted(const struct stack_wanted *wanted, const struct stack_tabl
 
 /*
  * Whether somebody else has loaded the top device. During a change of ours that shows only in what no layout changes, the
- * length and the spares. A table of ours may be from before a redefinition, and then has those of the live one.
+ * length and the spares. A table of ours may be from before a redefinition, and then has those of the live one. Or
+ * the mirror may have shrunk since we loaded it.
  */
 static bool has_foreign_table(const struct stack_observed *observed)
 {
@@ -160,7 +166,7 @@ static bool has_foreign_table(const struct stack_observed *observed)
 	if (!has_loaded(top) || top->was_loaded)
 		return false;
 	return !observed->is_changing || length < length_below(observed, &top->live) ||
-	       length > wanted_length(observed) ||
+	       (length > wanted_length(observed) && length > observed->changing_sectors) ||
 	       (top->loaded.target == STACK_MIRROR &&
 		top->loaded.spares != wanted_spares(observed) &&
 		top->loaded.spares != mirror_device(observed)->live.spares);

@@ -136,6 +136,22 @@ void table_cache_set_changing(const char *uuid, bool changing)
 		close(descriptor);
 }
 
+void table_cache_set_changing_sectors(const char *uuid, uint64_t sectors)
+{
+	/* An empty file needs no room. */
+	if (table_cache_write(uuid, CHANGING, &sectors, sizeof(sectors)))
+		table_cache_set_changing(uuid, true);
+}
+
+uint64_t table_cache_changing_sectors(const char *uuid)
+{
+	uint64_t sectors;
+
+	return table_cache_read(uuid, CHANGING, &sectors, sizeof(sectors)) == sizeof(sectors)
+		       ? sectors
+		       : 0;
+}
+
 bool table_cache_is_changing(const char *uuid)
 {
 	char path[PATH_SIZE];

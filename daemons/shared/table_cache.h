@@ -31,6 +31,9 @@ void table_cache_load_disks(const char *uuid, struct leg_disk *disks, size_t cou
 /* We have suspended the mirror, or loaded tables for it, and will resume it. */
 void table_cache_set_changing(const char *uuid, bool changing);
 bool table_cache_is_changing(const char *uuid);
+/* The same as table_cache_set_changing(uuid, true), with the length of the longest table of that change. */
+void table_cache_set_changing_sectors(const char *uuid, uint64_t sectors);
+uint64_t table_cache_changing_sectors(const char *uuid); /* 0: none was set */
 bool table_cache_any_changing(void);
 
 #endif

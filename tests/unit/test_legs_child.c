@@ -195,6 +195,17 @@ void table_cache_set_changing(const char *uuid, bool changing)
 	is_changing = changing;
 }
 
+void table_cache_set_changing_sectors(const char *uuid, uint64_t sectors)
+{
+	table_cache_set_changing(uuid, sectors != 0);
+}
+
+uint64_t table_cache_changing_sectors(const char *uuid)
+{
+	(void)uuid;
+	return 0;
+}
+
 bool table_cache_is_changing(const char *uuid)
 {
 	(void)uuid;

@@ -115,8 +115,9 @@ static int run(struct change *change)
 		error = find_again_if_removed(change);
 	if (error)
 		return error;
-	if (has_step(change) && !change->observed.is_changing)
-		table_cache_set_changing(uuid, true);
+	if (has_step(change) &&
+	    stack_wanted_sectors(&change->wanted) > change->observed.changing_sectors)
+		table_cache_set_changing_sectors(uuid, stack_wanted_sectors(&change->wanted));
 	while (!error && has_step(change))
 		error = take_step(change);
 	if (error && !was_removed(change))

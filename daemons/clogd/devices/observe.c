@@ -99,6 +99,7 @@ int observe_stack(const struct legs_request *request, const struct legs_mirror *
 
 	*observed = (struct stack_observed){
 		.is_changing = table_cache_is_changing(request->uuid),
+		.changing_sectors = table_cache_changing_sectors(request->uuid),
 		.configured_id = mirror->configured.devices_id,
 		.unusable = mirror->unusable,
 		.reserved_sectors = mirror_line_reserved_sectors(&mirror->live),

@@ -32,10 +32,11 @@ struct mapped_device {
 	struct waitlist waiting;
 	/* Whoever does more than one step with the device holds this. */
 	struct fiber_mutex administration;
-	bool is_changing;    /* it is being given other legs, by its agent */
-	bool has_new_legs;   /* loaded by clogd's helper, and not yet in use */
-	bool is_taking_legs; /* that helper is resuming it with them */
-	bool closing;        /* clients stay away */
+	bool is_changing;         /* it is being given other legs, by its agent */
+	bool has_new_legs;        /* loaded by clogd's helper, and not yet in use */
+	uint64_t new_legs_length; /* of the longest table that the helper has wanted meanwhile */
+	bool is_taking_legs;      /* that helper is resuming it with them */
+	bool closing;             /* clients stay away */
 	uint32_t open_count;
 	struct waitlist closing_waiting;
 };

@@ -121,6 +121,7 @@ static void start(struct mapped_device *device, size_t readable)
 		return;
 	}
 	device->has_new_legs = true;
+	device->new_legs_length = 0;
 	device->reads.live = device->reads.loaded;
 	device->reads.loaded = (struct read_table){0};
 	if (!mirror_set_status(device->live)) {

@@ -94,11 +94,12 @@ static struct stack_observed observe(const struct command *command,
 	const struct legs_layout *layout = command->daemon->wanted_legs[command->index];
 	const struct mirror_set *loaded = device->loaded;
 	const struct legs_devices devices = legs_look_at_devices(device->live, definition);
-	struct stack_observed observed = {.is_changing = device->has_new_legs,
-					  .configured_id = definition->devices_id,
-					  .redefined_sectors =
-						  legs_look_agreed_size(device->live, definition),
-					  .unusable = devices.unusable};
+	struct stack_observed observed = {
+		.is_changing = device->has_new_legs,
+		.changing_sectors = device->has_new_legs ? device->new_legs_length : 0,
+		.configured_id = definition->devices_id,
+		.redefined_sectors = legs_look_agreed_size(device->live, definition),
+		.unusable = devices.unusable};
 	struct stack_device *top = &observed.devices[STACK_TOP];
 	struct stack_device *mirror = &observed.devices[role_of(device->live)];
 	struct stack_table delay = {STACK_DELAY, .length_sectors = device->live->region_count};
@@ -282,6 +283,8 @@ static int reconcile(const struct command *command, struct mapped_device *device
 		int error;
 
 		device->has_new_legs = true;
+		if (stack_wanted_sectors(&wanted) > observed.changing_sectors)
+			device->new_legs_length = stack_wanted_sectors(&wanted);
 		if (command->mirror->labels)
 			process_step();
 		if (step.needs_accepted_table && mirror_set_status(device->live))
