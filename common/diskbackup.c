@@ -50,10 +50,12 @@ static uint64_t set_bit_of(const struct diskbackup *backup, uint64_t region, uin
 	return (bit + 1) * regions_per_bit(backup);
 }
 
-void diskbackup_encode(const struct diskbackup *backup, uint32_t owner,
-		       const struct regionset *const *sets, size_t set_count, uint64_t dirty_from,
-		       uint8_t *block)
+uint64_t diskbackup_encode(const struct diskbackup *backup, uint32_t owner,
+			   const struct regionset *const *sets, size_t set_count,
+			   uint64_t dirty_from, uint8_t *block)
 {
+	uint64_t hash;
+
 	assert(backup->serial && backup->writer_count <= DISKBACKUP_WRITERS_MAX);
 	memset(block, 0, DISKBACKUP_BLOCK_BYTES);
 	bytes_store(block, MAGIC, 8);
@@ -69,7 +71,9 @@ void diskbackup_encode(const struct diskbackup *backup, uint32_t owner,
 			region = regionset_next(sets[i], set_bit_of(backup, region, block));
 	for (uint64_t region = dirty_from; region < backup->region_count;)
 		region = set_bit_of(backup, region, block);
-	bytes_store(block + 8, hash_of(block), 8);
+	hash = hash_of(block);
+	bytes_store(block + 8, hash, 8);
+	return hash;
 }
 
 /* --- reading --- */
@@ -102,8 +106,7 @@ static struct stored decode(const uint8_t *block, uint32_t owner)
 		return (struct stored){0};
 	for (size_t i = 0; i < backup->writer_count; i++)
 		backup->writers[i] = bytes_get_u32(&reader);
-	/* A void one has nothing but its head. */
-	if (!backup->region_count || hash == hash_of(block))
+	if (hash == hash_of(block))
 		stored.bits = block + BITS_AT;
 	return stored;
 }
@@ -147,7 +150,6 @@ struct diskbackup diskbackup_newest(const uint8_t *bytes, uint32_t owner)
 		const struct diskbackup *backup = &newest[i].backup;
 
 		merged.region_count = backup->region_count;
-		merged.slots_epoch = backup->slots_epoch;
 		for (size_t j = 0; j < backup->writer_count; j++)
 			add_writer(&merged, backup->writers[j]);
 	}

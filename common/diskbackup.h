@@ -36,12 +36,15 @@ struct diskbackup {
 uint64_t diskbackup_offset(uint64_t device_bytes, uint64_t region_count,
 			   uint32_t region_size_sectors);
 
-/* Into block[DISKBACKUP_BLOCK_BYTES]. A region is dirty if it is in one of the sets, or not below `dirty_from`. */
-void diskbackup_encode(const struct diskbackup *backup, uint32_t owner,
-		       const struct regionset *const *sets, size_t set_count, uint64_t dirty_from,
-		       uint8_t *block);
+/*
+ * Into block[DISKBACKUP_BLOCK_BYTES]. A region is dirty if it is in one of the sets, or not below `dirty_from`. Returns the
+ * block's hash.
+ */
+uint64_t diskbackup_encode(const struct diskbackup *backup, uint32_t owner,
+			   const struct regionset *const *sets, size_t set_count,
+			   uint64_t dirty_from, uint8_t *block);
 
-/* `bytes` is all DISKBACKUP_BYTES in both functions. Several backups that count are merged. */
+/* `bytes` is all DISKBACKUP_BYTES in both functions. Several backups that count are merged; `slots_epoch` stays 0. */
 struct diskbackup diskbackup_newest(const uint8_t *bytes, uint32_t owner);
 /*
  * Adds the regions below `region_count` that the backups call dirty. These are all regions if one is torn, or if it knows of

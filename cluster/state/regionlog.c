@@ -99,11 +99,15 @@ bool regionlog_is_unused(const struct regionlog *log)
 	return log->node_count == 0;
 }
 
+bool regionlog_is_served(const struct regionlog_node *entry)
+{
+	return entry->attached && !entry->absent;
+}
+
 static uint32_t lowest_writer(const struct regionlog *log, bool released)
 {
 	for (size_t i = 0; i < log->node_count; i++)
-		if (log->nodes[i].attached && !log->nodes[i].absent &&
-		    log->nodes[i].released == released)
+		if (regionlog_is_served(&log->nodes[i]) && log->nodes[i].released == released)
 			return log->nodes[i].node;
 	return 0;
 }
@@ -113,7 +117,7 @@ void regionlog_elect_writer(struct regionlog *log)
 {
 	const struct regionlog_node *writer = regionlog_find_node(log, log->writer);
 
-	if (writer && writer->attached && !writer->absent)
+	if (writer && regionlog_is_served(writer))
 		return;
 	log->writer = lowest_writer(log, false);
 	if (log->writer == 0)
@@ -217,12 +221,20 @@ uint64_t regionlog_first_unsynced(const struct regionlog *log, uint64_t region_c
 	return first < region_count ? first : region_count;
 }
 
+const struct regionset *regionlog_dirty_set(const struct regionlog *log, size_t index)
+{
+	if (index > log->node_count)
+		return NULL;
+	return index ? log->nodes[index - 1].marked : log->unsynced;
+}
+
 void regionlog_render_bits(const struct regionlog *log, uint64_t first, uint64_t end,
 			   uint8_t *block, uint32_t first_bit)
 {
-	regionset_clear_bits(log->unsynced, first, end, block, first_bit);
-	for (size_t i = 0; i < log->node_count; i++)
-		regionset_clear_bits(log->nodes[i].marked, first, end, block, first_bit);
+	const struct regionset *set;
+
+	for (size_t i = 0; (set = regionlog_dirty_set(log, i)); i++)
+		regionset_clear_bits(set, first, end, block, first_bit);
 }
 
 static void taint_others(struct regionlog *log, uint32_t node, uint32_t region)

@@ -99,6 +99,8 @@ void regionlog_free(struct regionlog *log);
 /* NULL when the node has no part in the log. Good until the next ordered step. */
 struct regionlog_node *regionlog_find_node(const struct regionlog *log, uint32_t node);
 bool regionlog_any_attached(const struct regionlog *log);
+/* That node is attached, and its daemon runs. */
+bool regionlog_is_served(const struct regionlog_node *entry);
 /* May the kernel of that node be writing to the mirror? */
 bool regionlog_may_write(const struct regionlog_node *entry);
 /*
@@ -126,6 +128,8 @@ uint64_t regionlog_dirty_count(const struct regionlog *log);
 void regionlog_collect_writable(const struct regionlog *log, struct regionset *into);
 /* Lowest region that is not in sync, or `region_count`. */
 uint64_t regionlog_first_unsynced(const struct regionlog *log, uint64_t region_count);
+/* The sets whose regions are dirty: those not in sync, and the marks of each node. NULL behind the last, which is `node_count`. */
+const struct regionset *regionlog_dirty_set(const struct regionlog *log, size_t index);
 /*
  * Clears the bits of the regions [first, end) that are marked or not in sync. Region `first` has bit `first_bit` of
  * `block`, and the caller has set all bits.

@@ -143,7 +143,7 @@ uint64_t regionlog_contested(const struct regionlog *log)
 
 static bool can_copy(const struct regionlog_node *entry)
 {
-	return entry->attached && !entry->absent && !entry->released;
+	return regionlog_is_served(entry) && !entry->released;
 }
 
 uint32_t regionlog_copier(const struct regionlog *log, uint32_t region, uint64_t turn)

@@ -57,7 +57,7 @@ static bool is_attached(const struct regionlog *state, uint32_t node)
 {
 	const struct regionlog_node *entry = regionlog_find_node(state, node);
 
-	return entry && entry->attached && !entry->absent && !entry->lost;
+	return entry && regionlog_is_served(entry) && !entry->lost;
 }
 
 void logdisk_backup_take_over(struct engine *engine, struct locallog *log,
@@ -199,8 +199,9 @@ void logdisk_backup_follow(struct engine *engine, struct locallog *log)
 	}
 }
 
-static void render(const struct engine *engine, const struct locallog *log,
-		   const struct regionlog *state, uint8_t *block)
+/* Returns the hash of the block. */
+static uint64_t render(const struct engine *engine, const struct locallog *log,
+		       const struct regionlog *state, uint8_t *block)
 {
 	const struct logdisk_backup *own = &log->disk->backup;
 	const struct mirror_record *record =
@@ -209,6 +210,7 @@ static void render(const struct engine *engine, const struct locallog *log,
 		memory_new(state->node_count + 2, sizeof(struct regionset *));
 	struct diskbackup backup = {.serial = own->serial};
 	size_t count = 0;
+	uint64_t hash;
 
 	if (own->state != BACKUP_OFF) {
 		backup.region_count = state->region_count;
@@ -216,14 +218,14 @@ static void render(const struct engine *engine, const struct locallog *log,
 		for (size_t i = 0; i < own->former_writers.count; i++)
 			backup.writers[backup.writer_count++] = own->former_writers.nodes[i];
 	}
-	sets[count++] = state->unsynced;
-	for (size_t i = 0; i < state->node_count; i++)
-		sets[count++] = state->nodes[i].marked;
+	while ((sets[count] = regionlog_dirty_set(state, count)))
+		count++;
 	if (record)
 		sets[count++] = record->missed;
-	diskbackup_encode(&backup, disklog_owner(log->uuid), sets, count,
-			  record ? record->missed_from : UINT64_MAX, block);
+	hash = diskbackup_encode(&backup, disklog_owner(log->uuid), sets, count,
+				 record ? record->missed_from : UINT64_MAX, block);
 	free(sets);
+	return hash;
 }
 
 void logdisk_backup_write(struct engine *engine, struct locallog *log,
@@ -243,8 +245,7 @@ void logdisk_backup_write(struct engine *engine, struct locallog *log,
 
 	if (!backup->serial)
 		return;
-	render(engine, log, state, block);
-	hash = bytes_hash(BYTES_HASH_START, block, sizeof(block));
+	hash = render(engine, log, state, block);
 	if (hash == backup->written_hash)
 		return;
 	backup->written_hash = hash;

@@ -166,8 +166,7 @@ bool legs_ends_resyncs(const struct engine *engine, const struct regionlog *stat
 	if (!node_all_read(engine, OP_DISKS))
 		return membership_is_server(engine->membership);
 	for (size_t i = 0; i < state->node_count; i++)
-		if (state->nodes[i].attached && !state->nodes[i].absent &&
-		    !state->nodes[i].released)
+		if (regionlog_is_served(&state->nodes[i]) && !state->nodes[i].released)
 			return state->nodes[i].node == engine->settings.node;
 	return false;
 }

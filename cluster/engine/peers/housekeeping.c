@@ -67,7 +67,7 @@ static bool check_node(struct engine *engine, const struct regionlog_node *entry
 		kind = OP_FENCED;
 	} else if (!runs && !node_sees(engine, entry->node)) {
 		kind = OP_NODE_DOWN;
-	} else if (!runs && entry->attached && !entry->absent) {
+	} else if (!runs && regionlog_is_served(entry)) {
 		kind = OP_DAEMON_GONE;
 	} else {
 		return false;

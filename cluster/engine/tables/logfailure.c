@@ -83,7 +83,6 @@ void logfailure_follow(struct engine *engine, struct locallog *log)
 			    legs_are_handled(engine, log->uuid)
 				    ? "clogd is going to move the log to memory"
 				    : "reload its table");
-		logfailure_answer_unheld(engine, log);
 	} else if (state->type == LOG_TYPE_DISK) {
 		node_report(engine, REPORT_NOTICE, "%s: log device works again",
 			    node_log_name(log->uuid));

@@ -270,7 +270,10 @@ static void attached(struct engine *engine, struct locallog *log, enum log_sync 
 
 	newtable_attached(engine, log, instance, said);
 	marks_adopt(engine, log);
-	/* A daemon of an older release may have told the kernel of that failure without saving a note. */
+	/*
+	 * A kernel that was given an error for a mark no longer says which writes miss a leg. A daemon of an older release saves no
+	 * note of that, so a log that has failed counts too.
+	 */
 	if (reconnects && (livetable_had_error(engine, log->uuid) || outcome->log->failed))
 		marks_miss_held(engine, log);
 	recovery_adopt(log);
