@@ -59,7 +59,7 @@ bool identity_refuses_load(const struct engine *engine, const char *uuid,
  */
 bool identity_log_is_later(const struct engine *engine, const char *uuid, uint32_t table_id,
 			   uint32_t id_on_log);
-/* As identity_refuses_load(), for that reason. */
+/* As identity_refuses_load(): for that reason, or because only missing nodes can know the number of the table. */
 bool identity_log_refuses_load(const struct engine *engine, const char *uuid,
 			       const struct logargs *table, uint32_t id_on_log, char *reason,
 			       size_t size);

@@ -143,13 +143,34 @@ bool identity_log_is_later(const struct engine *engine, const char *uuid, uint32
 	       !is_in_use(engine, uuid) && witness_judge(engine) != WITNESS_PROVEN;
 }
 
+/* Missing nodes may have given the mirror these disks, and changed its legs since. */
+static bool is_unheard_of(const struct engine *engine, const struct identity_mirror *mirror,
+			  const struct logargs *table)
+{
+	return mirror->set->shape.devices_id &&
+	       legs_configured_id(engine, mirror->uuid, table->devices_id) !=
+		       mirror->set->shape.devices_id &&
+	       !disk_set_is_former(mirror->set, table->devices_id) &&
+	       legs_is_administrators(engine, mirror->uuid, table) &&
+	       witness_judge(engine) != WITNESS_PROVEN;
+}
+
 bool identity_log_refuses_load(const struct engine *engine, const char *uuid,
 			       const struct logargs *table, uint32_t id_on_log, char *reason,
 			       size_t size)
 {
-	if (!identity_log_is_later(engine, uuid, table->devices_id, id_on_log) ||
-	    !needs_witnesses(engine, uuid, table) ||
-	    identity_is_forced(engine, identity_find_mirror(engine, uuid)))
+	const struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
+
+	if (!mirror || !needs_witnesses(engine, uuid, table) || identity_is_forced(engine, mirror))
+		return false;
+	if (id_on_log != table->devices_id && is_unheard_of(engine, mirror, table)) {
+		ask_for_nodes(
+			engine, mirror,
+			"neither the nodes here nor the log device know this device-set number",
+			reason, size);
+		return true;
+	}
+	if (!identity_log_is_later(engine, uuid, table->devices_id, id_on_log))
 		return false;
 	(void)snprintf(reason, size,
 		       "its log device shows that a disk was replaced while this node was away: "

@@ -10,6 +10,7 @@
 #include "tests/sim/runs/faults.h"
 #include "tests/sim/runs/run.h"
 #include "tests/sim/runs/story.h"
+#include "tests/sim/shared/disk.h"
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/users/redefine.h"
 #include "tests/sim/world.h"
@@ -44,7 +45,7 @@ static void expect_refusal(struct world *world)
 {
 	const struct mapped_device *device = story_device(world, 2);
 
-	story_expect(world, !device || !device->live, "node 2 does not start the former disks");
+	story_expect(world, !device || !device->live, "node 2 does not start the mirror");
 	run_converge(world);
 }
 
@@ -71,6 +72,22 @@ static void tell_second_quorum_has_replaced_log(struct world *world)
 	next.disks[1] = NEW_DISK;
 	next.disks[LEGS_LOG_PLACE] = SAN_OTHER_LOG;
 	redefine(world, &next);
+	hand_over(world);
+	expect_refusal(world);
+}
+
+/* Node 2's unit has the new disks, but nothing there can tell which of them node 1 has used. */
+static void tell_second_quorum_has_unknown_number(struct world *world)
+{
+	struct definition next = *world->mirrors[0]->definition;
+
+	story_start_fenced(world);
+	continue_alone(world);
+	world->mirrors[0]->log_disk->bad[1] = true;
+	story_wait(story_start_write(world, 1, REGION(9)), 20000);
+	next.disks[1] = NEW_DISK;
+	redefine(world, &next);
+	redefine_update_units(world->mirrors[0]);
 	hand_over(world);
 	expect_refusal(world);
 }
@@ -132,6 +149,8 @@ const struct story quorum_stories[] = {
 	STORY(second_quorum_follows_change, "the log device has the record also during a change"),
 	STORY(second_quorum_has_replaced_leg, "the log device shows that a leg was replaced"),
 	STORY(second_quorum_has_replaced_log, "so does a log device that was replaced with it"),
+	STORY(second_quorum_has_unknown_number,
+	      "nor does it start new disks that the log device does not know"),
 	STORY_WITH(running_node_finds_replaced_leg,
 		   "it also stops a node that has the mirror running", 2, LOG_TYPE_DISK,
 		   without_fencing),
