@@ -279,18 +279,11 @@ static void tell_mark_dies_with_its_sender(struct world *world)
 /* A write goes to the first leg only, and its node loses power before a daemon has ordered the resync. */
 static void tell_standby_and_node_die(struct world *world)
 {
-	struct node *node = world->nodes[1];
-	struct story_io *io;
-
 	story_start(world);
 	story_write(world, 1, REGION(63));
 	story_settle(world);
-	io = story_break_reconnect(world, REGION(5), ULOG_IN_SYNC, node_kill_daemon_and_standby);
-	/* The kernel asks once more before it marks the region. */
-	node->kernel->trap.type = ULOG_RESUME;
-	node->kernel->trap.act = node_kill_daemon_and_standby;
-	STORY_AWAIT(world, io->is_over);
-	node_power_off(node);
+	story_write_first_leg_only(world, REGION(5));
+	node_power_off(world->nodes[1]);
 	story_run_ms(world, 10000);
 	run_converge(world);
 }

@@ -427,11 +427,7 @@ static void tell_read_error_precedes_full_resync(struct world *world)
 	story_settle(world);
 	for (uint32_t id = 2; id <= 3; id++)
 		node_kill_daemon(world->nodes[id]);
-	write = story_break_reconnect(world, REGION(50), ULOG_IN_SYNC,
-				      node_kill_daemon_and_standby);
-	world->nodes[1]->kernel->trap.type = ULOG_RESUME;
-	world->nodes[1]->kernel->trap.act = node_kill_daemon_and_standby;
-	STORY_AWAIT(world, write->is_over);
+	write = story_write_first_leg_only(world, REGION(50));
 	for (uint32_t id = 1; id <= 3; id++)
 		node_start_daemon(world->nodes[id]);
 	story_run_ms(world, 30000);

@@ -423,6 +423,19 @@ struct story_io *story_break_reconnect(struct world *world, uint32_t block, enum
 	return io;
 }
 
+struct story_io *story_write_first_leg_only(struct world *world, uint32_t block)
+{
+	struct kernel *kernel = world->nodes[1]->kernel;
+	struct story_io *io =
+		story_break_reconnect(world, block, ULOG_IN_SYNC, node_kill_daemon_and_standby);
+
+	/* The kernel asks once more before it marks the region. */
+	kernel->trap.type = ULOG_RESUME;
+	kernel->trap.act = node_kill_daemon_and_standby;
+	STORY_AWAIT(world, io->is_over);
+	return io;
+}
+
 void story_tell(const struct story *story, uint64_t telling, const struct trace *trace,
 		struct run_result *result)
 {
