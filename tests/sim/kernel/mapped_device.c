@@ -127,7 +127,9 @@ void mapped_device_resume(struct mapped_device *device, bool drop_first)
 	if (device->suspended && device->live) {
 		trace(device, "resume");
 		mirror_set_resume(device->live);
+		/* A table that was refused is no better if no daemon hears of its next RESUME. */
 		if (device->live->resumed == -EINVAL ||
+		    (device->live->resumed && device->live->excuses & EXCUSE_BIT(OUTDATED_TABLE)) ||
 		    legs_were_replaced(&device->mirror->legs, device->live->devices_id))
 			device->live->excuses |= EXCUSE_BIT(OUTDATED_TABLE);
 		else
