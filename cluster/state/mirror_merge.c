@@ -116,6 +116,20 @@ static bool brings_leg_back(const struct mirror_record *ours, const struct merge
 	       legs_brings_back(ours, &theirs->entry->layout);
 }
 
+/*
+ * Two quorums may each have written. Theirs would now read a leg that lacks our writes, while our complete legs have theirs too.
+ * It does not matter whether a node is attached: all may be between two tables.
+ */
+static bool has_writes_of_both(const struct mirror_record *ours, const struct merge_input *theirs)
+{
+	const struct legs_layout *own = &ours->entry.layout;
+	const struct legs_layout *other = &theirs->entry->layout;
+
+	return brings_leg_back(ours, theirs) && !has_other_devices(ours, theirs) &&
+	       !legs_is_complete(own, other->places[0]) && !theirs->entry->only_first_leg_valid &&
+	       !(legs_places_complete(own) & ~legs_places_complete(other));
+}
+
 /* The following are asked of equal epochs. With different layouts, two partitions have each changed legs. */
 
 static bool diverged_and_in_use(const struct mirror_record *ours, const struct merge_input *theirs)
@@ -338,6 +352,12 @@ static void miss_all(struct mirror_record *ours, const struct merge_input *their
 	ours->missed_from = 0;
 }
 
+static void overrule_and_miss_all(struct mirror_record *ours, const struct merge_input *theirs)
+{
+	overrule_peer(ours, theirs);
+	miss_all(ours, theirs);
+}
+
 static void miss_all_and_return(struct mirror_record *ours, const struct merge_input *theirs)
 {
 	miss_all(ours, theirs);
@@ -377,6 +397,7 @@ static const struct rule {
 	{LOG, "used-earlier", has_other_layout, MERGE_OURS, NULL},
 
 	{PEER, "ours-in-use", is_ours_in_use, MERGE_OVERRULED, overrule_peer},
+	{PEER, "ours-has-all-writes", has_writes_of_both, MERGE_OVERRULED, overrule_and_miss_all},
 	{PEER, "leg-taken-back", brings_leg_back, MERGE_THEIRS, take_leg_back},
 	{LABEL, "ours-is-running", is_ours_running, MERGE_OURS, NULL},
 	{LABEL, "present-disks", is_of_present_disks, MERGE_THEIRS, replace_as_later},

@@ -86,13 +86,13 @@ static void tell_missed(struct engine *engine, const struct legs_watch *watch,
 		legs_tell(engine, record, true);
 }
 
-static uint32_t first_attached(const struct regionlog *state)
+/* It is the lowest attached node, or none is attached. */
+static bool is_first(const struct regionlog *state, uint32_t node)
 {
-	size_t i = 0;
-
-	while (!state->nodes[i].attached)
-		i++;
-	return state->nodes[i].node;
+	for (size_t i = 0; i < state->node_count; i++)
+		if (state->nodes[i].attached)
+			return state->nodes[i].node == node;
+	return true;
 }
 
 static bool is_returning(const struct engine *engine, const struct legs_watch *watch)
@@ -121,8 +121,8 @@ static void hear_known(struct engine *engine, struct legs_watch *watch, uint32_t
 	struct merge_result result = legs_merge(engine, watch->uuid, &theirs);
 
 	/* All attached nodes overrule it in the same way, so one of them is enough to say so. */
-	if (result.must_announce && (result.verdict != MERGE_OVERRULED ||
-				     first_attached(theirs.state) == engine->settings.node))
+	if (result.must_announce &&
+	    (result.verdict != MERGE_OVERRULED || is_first(theirs.state, engine->settings.node)))
 		legs_tell(engine, legs_find_record(engine, watch->uuid), false);
 	if (result.verdict == MERGE_THEIRS || result.verdict == MERGE_COMBINED) {
 		legs_report_dropped(engine, watch, before, false);
