@@ -161,7 +161,7 @@ static const struct example {
 	 .then = {MERGE_OURS, FIRST, 3, .missed = OUR_REGION}},
 	{"ours-has-all-writes", .ours = USED(3, SECOND), .state_id = SECOND, .state_is_idle = true,
 	 .theirs = {.source = MERGE_FROM_PEER, .entry = USED(5, BOTH), .state_is_proven = true},
-	 .then = {MERGE_OVERRULED, SECOND, 6, .missed = ALL_REGIONS, .announces = true}},
+	 .then = {MERGE_OVERRULED, SECOND, 6, .missed = OUR_REGION | ALL_REGIONS, .announces = true}},
 	{"leg-taken-back", .ours = USED(3, FIRST), .state_id = FIRST,
 	 .theirs = {.source = MERGE_FROM_PEER, .entry = ENTRY(4, BACK, FIRST), .state_is_proven = true},
 	 .then = {MERGE_THEIRS, BACK, 4, .missed = OUR_REGION, .announces = true, .returning = true}},
