@@ -111,12 +111,39 @@ static void the_guard_lasts_while_resume_waits_for_quorum(void **state)
 	harness_end(harness);
 }
 
-static void the_guard_ends_if_no_resume_ever_comes(void **state)
+static void the_guard_lasts_however_often_resume_is_lost(void **state)
 {
 	struct harness *harness = restarted();
 
 	(void)state;
 	assert_int_equal(construct_again(harness), 0);
+	harness_advance(harness, 60000);
+	assert_true(is_guarded(harness));
+	harness_resume(harness, NODE, LUID);
+	harness_advance(harness, 1500);
+	assert_false(is_guarded(harness));
+	harness_end(harness);
+}
+
+static void the_guard_ends_if_the_table_is_destroyed(void **state)
+{
+	struct harness *harness = restarted();
+
+	(void)state;
+	assert_int_equal(construct_again(harness), 0);
+	(void)harness_send(harness, NODE, ULOG_DTR, LUID);
+	harness_advance(harness, 22000);
+	assert_false(is_guarded(harness));
+	harness_end(harness);
+}
+
+static void the_guard_ends_if_a_repeated_ctr_has_no_resume(void **state)
+{
+	struct harness *harness = restarted();
+
+	(void)state;
+	assert_int_equal(construct_again(harness), 0);
+	reconnect(harness);
 	harness_advance(harness, 21000);
 	assert_false(is_guarded(harness));
 	harness_end(harness);
@@ -270,7 +297,9 @@ int main(void)
 		cmocka_unit_test(a_new_table_needs_no_guard),
 		cmocka_unit_test(the_guard_lasts_from_ctr_to_resume),
 		cmocka_unit_test(the_guard_lasts_while_resume_waits_for_quorum),
-		cmocka_unit_test(the_guard_ends_if_no_resume_ever_comes),
+		cmocka_unit_test(the_guard_lasts_however_often_resume_is_lost),
+		cmocka_unit_test(the_guard_ends_if_the_table_is_destroyed),
+		cmocka_unit_test(the_guard_ends_if_a_repeated_ctr_has_no_resume),
 		cmocka_unit_test(the_guard_lasts_until_each_ctr_has_had_its_resume),
 		cmocka_unit_test(a_resume_that_has_waited_counts_once),
 		cmocka_unit_test(a_daemon_that_stops_leaves_the_guard_in_place),

@@ -1,15 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cluster/engine/tables/reconnect.h"
 
+#include <limits.h>
 #include <stdlib.h>
 
 #include "cluster/engine/node/node.h"
 #include "common/memory.h"
 
 /*
- * In rounds of housekeeping, not in time: a daemon that stood still has not read what came meanwhile. No RESUME follows an
- * answer that came too late for its CTR, so that wait has an end, after 20 s.
+ * In rounds of housekeeping, not in time: a daemon that stood still has not read what came meanwhile. The kernel repeats a
+ * RESUME that was lost as often as needed, so the first one is awaited for as long as the log has a table. But no RESUME follows
+ * an answer that came too late for its CTR, so the wait for further ones ends after 20 s.
  */
+#define ROUNDS_UNLIMITED  UINT_MAX
 #define ROUNDS_FOR_RESUME 40
 /* The answer to RESUME may have crossed its repetition. */
 #define ROUNDS_AFTER_RESUME 2
@@ -38,7 +41,7 @@ bool reconnect_begin(struct engine *engine, const char *uuid)
 		uuidmap_add(&engine->reconnects, reconnect->uuid, reconnect);
 	}
 	reconnect->resumes_due++;
-	reconnect->rounds_left = ROUNDS_FOR_RESUME;
+	reconnect->rounds_left = ROUNDS_UNLIMITED;
 	return true;
 }
 
@@ -50,8 +53,7 @@ void reconnect_resumes(struct engine *engine, const char *uuid)
 		return;
 	if (reconnect->resumes_due)
 		reconnect->resumes_due--;
-	if (!reconnect->resumes_due)
-		reconnect->rounds_left = ROUNDS_AFTER_RESUME;
+	reconnect->rounds_left = reconnect->resumes_due ? ROUNDS_FOR_RESUME : ROUNDS_AFTER_RESUME;
 }
 
 static bool holds_resume(const struct locallog *log)
@@ -70,8 +72,12 @@ void reconnect_follow(struct engine *engine)
 		return;
 	for (size_t i = engine->reconnects.count; i-- > 0;) {
 		struct reconnect *reconnect = uuidmap_at(&engine->reconnects, i);
+		const struct locallog *log = locallog_find(engine, reconnect->uuid);
 
-		if (holds_resume(locallog_find(engine, reconnect->uuid))) {
+		if (reconnect->rounds_left == ROUNDS_UNLIMITED) {
+			if (!log || !log->instances)
+				reconnect->rounds_left = ROUNDS_FOR_RESUME;
+		} else if (holds_resume(log)) {
 			if (reconnect->rounds_left < ROUNDS_AFTER_RESUME)
 				reconnect->rounds_left = ROUNDS_AFTER_RESUME;
 		} else if (--reconnect->rounds_left == 0) {
