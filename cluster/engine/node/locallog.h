@@ -70,8 +70,8 @@ struct instance {
 	bool is_new;       /* its kernel never had it live: newtable.c */
 	uint64_t generation;        /* of the cluster's state when it was constructed */
 	enum attach_result refused; /* ATTACH_OK: it is not */
-	uint32_t
-		later_id; /* refused, because its log device has this device-set number; 0: not for that */
+	/* It is refused because its log device has this device-set number; 0: not for that. */
+	uint32_t later_id;
 	bool suspending;        /* PRESUSPEND was seen: its kernel copies nothing until RESUME */
 	uint64_t suspending_ms; /* since when */
 	bool may_be_resumed; /* a RESUME has come since, perhaps only of a thread that reconnects */
