@@ -99,11 +99,6 @@ bool regionlog_is_unused(const struct regionlog *log)
 	return log->node_count == 0;
 }
 
-bool regionlog_is_served(const struct regionlog_node *entry)
-{
-	return entry->attached && !entry->absent;
-}
-
 static uint32_t lowest_writer(const struct regionlog *log, bool released)
 {
 	for (size_t i = 0; i < log->node_count; i++)

@@ -99,8 +99,13 @@ void regionlog_free(struct regionlog *log);
 /* NULL when the node has no part in the log. Good until the next ordered step. */
 struct regionlog_node *regionlog_find_node(const struct regionlog *log, uint32_t node);
 bool regionlog_any_attached(const struct regionlog *log);
+
 /* That node is attached, and its daemon runs. */
-bool regionlog_is_served(const struct regionlog_node *entry);
+static inline bool regionlog_is_served(const struct regionlog_node *entry)
+{
+	return entry->attached && !entry->absent;
+}
+
 /* May the kernel of that node be writing to the mirror? */
 bool regionlog_may_write(const struct regionlog_node *entry);
 /*
