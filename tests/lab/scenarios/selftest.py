@@ -59,7 +59,9 @@ def node_outlives_a_lost_interrupt(lab: Lab, lost: signal.Signals) -> None:
     assert node.kernel.process
     with losing(node.kernel.process.pid, lost) as taken:
         sleeper = node.start("sleep 0.2")
-        time.sleep(1.5)
+        until = time.monotonic() + 1.5
+        while time.monotonic() < until:
+            assert node.is_up, "a kernel that is traced counts as off"
     assert taken
     sleeper.wait(10)
 

@@ -77,7 +77,14 @@ class Kernel:
 
     @property
     def is_up(self) -> bool:
-        return self.process is not None and self.process.poll() is None
+        """Popen.poll() would take a stop of a traced kernel away from its tracer (signals.py), and report it as its end."""
+        if self.process is None or self.process.returncode is not None:
+            return False
+        try:
+            event = os.waitid(os.P_PID, self.process.pid, os.WEXITED | os.WNOHANG | os.WNOWAIT)
+        except ChildProcessError:
+            return False
+        return event is None or event.si_code == os.CLD_TRAPPED
 
     def start(self) -> None:
         self.channel = Channel(self.name)
