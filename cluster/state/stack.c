@@ -105,6 +105,7 @@ struct stack_wanted stack_wanted(const struct legs_layout *layout,
 	struct stack_wanted wanted = {
 		.is_reload = !layout,
 		.places = layout ? places_needed(layout) : 0,
+		.first_leg = layout ? PLACE_BIT(layout->places[0]) : 0,
 	};
 
 	mirror.devices_id = layout ? layout->devices_id : live->devices_id;
@@ -296,6 +297,26 @@ static struct stack_step prepare_single(const struct stack_wanted *wanted,
 	return wait_because(STACK_AT_BARRIER);
 }
 
+/*
+ * A later change takes other disks out of use if a node lacks them, but the first leg may be the only complete one. So this
+ * node lets the others go on without it. A table that is left from an earlier attempt must not be resumed alone.
+ */
+static struct stack_step prepare_without_disk(const struct stack_wanted *wanted,
+					      const struct stack_observed *observed)
+{
+	enum stack_role role = stack_is_split(observed) ? STACK_WRITE : STACK_TOP;
+	const struct stack_device *mirror = &observed->devices[role];
+
+	if (!(wanted->first_leg & observed->unusable) ||
+	    mirror->live.devices_id == stack_wanted_id(wanted))
+		return wait_because(STACK_LACKS_DISK);
+	if (has_loaded(mirror))
+		return step_of(STACK_CLEAR, role);
+	if (stack_is_split(observed) && !observed->devices[STACK_READ].suspended)
+		return step_of(STACK_SUSPEND, STACK_READ);
+	return mirror->suspended ? wait_because(STACK_AT_BARRIER) : step_of(STACK_SUSPEND, role);
+}
+
 /* The legs in use stay the same, so no other node is concerned, and writes go on. */
 static bool needs_only_reads(const struct stack_wanted *wanted,
 			     const struct stack_observed *observed)
@@ -316,7 +337,7 @@ static struct stack_step prepare(const struct stack_wanted *wanted,
 	if (must_leave_alone(wanted, observed))
 		return wait_because(STACK_BUSY);
 	if (wanted->places & observed->unusable)
-		return wait_because(STACK_LACKS_DISK);
+		return prepare_without_disk(wanted, observed);
 	if (needs_only_reads(wanted, observed))
 		return observed->devices[STACK_READ].was_loaded
 			       ? resume_reads(observed)

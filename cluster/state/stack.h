@@ -13,7 +13,8 @@
  *     ... performs the step, unless it is STACK_DONE or STACK_WAIT ...
  *     error = stack_advance(&observed, &wanted, step, result of the step);
  *
- * So a half that was interrupted anywhere, or made for a layout that is outdated by now, is simply run again.
+ * So a half that was interrupted anywhere, or made for a layout that is outdated by now, is simply run again. That also serves
+ * a node that lacks the first leg: it suspends without new tables, and its second half ends with STACK_TABLE_REPLACED.
  */
 #ifndef CLOGD_CLUSTER_STACK_H
 #define CLOGD_CLUSTER_STACK_H
@@ -87,7 +88,9 @@ struct stack_wanted {
 	struct stack_table tables[STACK_ROLES]; /* STACK_NO_TABLE: there is to be no such device */
 	/* The mirror target gets the table that it has once more, so that its kernel forgets errors. */
 	bool is_reload;
-	uint16_t places; /* whose disks the layout needs, with LEGS_LOG_PLACE; 0 for a reload */
+	/* Sets of places, empty for a reload. */
+	uint16_t places;    /* whose disks the layout needs, with LEGS_LOG_PLACE */
+	uint16_t first_leg; /* of the layout */
 };
 
 enum stack_barrier { STACK_BARRIER_CLOSED, STACK_BARRIER_OPEN };
@@ -105,7 +108,7 @@ enum stack_action {
 
 enum stack_reason {
 	STACK_NO_REASON,
-	STACK_AT_BARRIER, /* the first half is complete */
+	STACK_AT_BARRIER, /* the old layout is out of use here */
 	STACK_BUSY, /* somebody else has suspended a device or loaded a table, or writes do not end */
 	STACK_TABLE_REPLACED, /* by somebody else since the first half, which must be run again */
 	STACK_LACKS_DISK,     /* the layout needs a disk that is absent or foreign here */

@@ -3,9 +3,11 @@
 import time
 
 from lablib.cluster import Lab
-from lablib.clustered import Stripe, assert_replicas_agree, fill_legs, stripes_for, verify_on_another_node, wait_until
+from lablib.clustered import (ClusterMirror, Stripe, assert_replicas_agree, fill_legs, stripes_for, verify_on_another_node,
+                              wait_until)
 from lablib.host.san import Array, San, disk_identity
-from lablib.legs import LEGS, SOON, TAKEN_BACK_S, ManagedMirror, leg_of, start_daemons_anew, take_back, wait_well
+from lablib.labelled import LabelledMirror, must
+from lablib.legs import LEGS, SOON, TAKEN_BACK_S, ManagedMirror, lasting_state, leg_of, start_daemons_anew, take_back, wait_well
 from lablib.load import VerifiedLoad, stop_loads
 from lablib.node import Node
 from lablib.scenario import scenario
@@ -129,3 +131,41 @@ def san_last_leg_returns_as_another_device(lab: Lab) -> None:
     for stripe in stripes:
         stripe.verify(node)
     mirror.end()
+
+
+def change_legs_without_a_node(mirror: ClusterMirror) -> None:
+    lab = mirror.lab
+    stripe = Stripe(mirror.path, 0, 0, 1)
+    wait_well(mirror)
+    # Its daemon must not see one disk vanish before the others.
+    lab[2].run("kill -STOP $(cat /run/cmirrord.pid)")
+    lab[2].log_out(lab.arrays[0])
+    lab[2].run("kill -CONT $(cat /run/cmirrord.pid)")
+    wait_until(lambda: all(2 in leg["failing_on"] for leg in mirror.status(lab[2])["legs"]), "all legs fail on node 2", 60)
+    must(lab[1], "leg", mirror.name, "fail", "1")
+    stripe.write(lab[1])
+    lab.note(lab[2].clogctl_run("status").out)
+    lab[2].log_in(lab.arrays[0])
+    stripe.verify(lab[2])
+    take_back(mirror, lab[1], 1)
+
+
+ONE_ARRAY = San(arrays=(("leg0", "leg1", "log", "empty"),), multipath=False, unexported=("empty",))
+
+
+@scenario(**NEEDS, san=ONE_ARRAY)
+def san_node_without_disks_holds_up_nobody(lab: Lab) -> None:
+    """All disks vanish on a node, so it cannot load the next table. The other node changes its legs and writes."""
+    start_daemons_anew(lab, options=SOON)
+    mirror = ManagedMirror(lab, legs=[lab[1].device(leg) for leg in LEGS]).create()
+    change_legs_without_a_node(mirror)
+    mirror.end()
+
+
+@scenario(**NEEDS, san=ONE_ARRAY)
+def san_node_without_disks_holds_up_nobody_labelled(lab: Lab) -> None:
+    """The same with a labelled mirror."""
+    start_daemons_anew(lab, lasting_state, SOON)
+    mirror = LabelledMirror(lab, legs=[lab[1].device(leg) for leg in LEGS]).create("--nosync")
+    change_legs_without_a_node(mirror)
+    mirror.down()

@@ -145,6 +145,22 @@ static void tell_new_mirror_is_renumbered(struct world *world)
 	run_converge(world);
 }
 
+/* As when its adapter dies. The node cannot load the next table, and no later change can help it. */
+static void tell_node_lacks_all_disks(struct world *world)
+{
+	story_start_fenced(world);
+	for (uint32_t disk = 0; disk < SAN_DISKS; disk++)
+		san_vanish(san_of(world), NODE_BIT(3), disk);
+	story_run_ms(world, 10000);
+	story_break_leg(world, (uint32_t)random_below(&world->random_fault, 2));
+	story_expect_write(world, 1);
+	story_expect_write(world, 2);
+	san_return(san_of(world));
+	story_run_ms(world, 30000);
+	story_expect_writes(world);
+	run_converge(world);
+}
+
 static void tell_node_starts_without_array(struct world *world)
 {
 	story_start_fenced(world);
@@ -743,6 +759,8 @@ const struct story disk_stories[] = {
 	 tell_idle_disks_are_renumbered, story_recommended},
 	{"new_mirror_is_renumbered", "also while its first leg is the only complete one", 3,
 	 LOG_TYPE_DISK, tell_new_mirror_is_renumbered, story_recommended},
+	STORY_WITH(node_lacks_all_disks, "the others go on when a leg fails for them", 3,
+		   LOG_TYPE_DISK, story_recommended),
 	{"log_returns_in_two_blackouts", "a log device counts only when it has been rewritten", 3,
 	 LOG_TYPE_DISK, tell_log_returns_in_two_blackouts, story_recommended},
 	{"node_starts_without_array", "a node reboots while a leg and the log device are absent", 3,
