@@ -50,7 +50,7 @@ void identity_learn_from_log(struct engine *engine, const char *uuid, const stru
 			     const struct disklog_header *header, bool has_record);
 /* It will be known in a moment whether this table may be loaded. */
 bool identity_is_early(const struct engine *engine, const char *uuid, const struct logargs *table);
-/* Fills `reason` if the table must not be loaded. */
+/* Fills `reason` if the table must not be loaded. One with a log device also needs identity_log_refuses_load(). */
 bool identity_refuses_load(const struct engine *engine, const char *uuid,
 			   const struct logargs *table, char *reason, size_t size);
 /*

@@ -131,28 +131,25 @@ static bool is_former(const struct engine *engine, const struct identity_mirror 
 	return true;
 }
 
-/* With two nodes or a quorum device, the missing nodes may have replaced a disk by themselves. */
+/* With two nodes or a quorum device, the missing nodes may have given the mirror other disks, and changed its legs since. */
+static bool may_be_later_id(const struct engine *engine, const struct identity_mirror *mirror,
+			    uint32_t devices_id)
+{
+	uint32_t known_id = mirror->set->shape.devices_id;
+
+	return known_id && devices_id && devices_id != known_id &&
+	       !disk_set_is_former(mirror->set, devices_id) &&
+	       witness_judge(engine) != WITNESS_PROVEN;
+}
+
 bool identity_log_is_later(const struct engine *engine, const char *uuid, uint32_t table_id,
 			   uint32_t id_on_log)
 {
 	const struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
-	uint32_t known_id = mirror ? mirror->set->shape.devices_id : 0;
 
-	return known_id && legs_configured_id(engine, uuid, table_id) == known_id && id_on_log &&
-	       id_on_log != known_id && !disk_set_is_former(mirror->set, id_on_log) &&
-	       !is_in_use(engine, uuid) && witness_judge(engine) != WITNESS_PROVEN;
-}
-
-/* Missing nodes may have given the mirror these disks, and changed its legs since. */
-static bool is_unheard_of(const struct engine *engine, const struct identity_mirror *mirror,
-			  const struct logargs *table)
-{
-	return mirror->set->shape.devices_id &&
-	       legs_configured_id(engine, mirror->uuid, table->devices_id) !=
-		       mirror->set->shape.devices_id &&
-	       !disk_set_is_former(mirror->set, table->devices_id) &&
-	       legs_is_administrators(engine, mirror->uuid, table) &&
-	       witness_judge(engine) != WITNESS_PROVEN;
+	return mirror && may_be_later_id(engine, mirror, id_on_log) &&
+	       legs_configured_id(engine, uuid, table_id) == mirror->set->shape.devices_id &&
+	       !is_in_use(engine, uuid);
 }
 
 bool identity_log_refuses_load(const struct engine *engine, const char *uuid,
@@ -163,11 +160,10 @@ bool identity_log_refuses_load(const struct engine *engine, const char *uuid,
 
 	if (!mirror || !needs_witnesses(engine, uuid, table) || identity_is_forced(engine, mirror))
 		return false;
-	if (id_on_log != table->devices_id && is_unheard_of(engine, mirror, table)) {
-		ask_for_nodes(
-			engine, mirror,
-			"neither the nodes here nor the log device know this device-set number",
-			reason, size);
+	if (id_on_log != table->devices_id && legs_is_administrators(engine, uuid, table) &&
+	    may_be_later_id(engine, mirror, table->devices_id)) {
+		ask_for_nodes(engine, mirror, "the nodes here do not know this device-set number",
+			      reason, size);
 		return true;
 	}
 	if (!identity_log_is_later(engine, uuid, table->devices_id, id_on_log))
@@ -216,6 +212,8 @@ bool identity_refuses_load(const struct engine *engine, const char *uuid,
 		return true;
 	}
 	return lacks_witnesses(engine, uuid, table, reason, size) ||
+	       (table->type == LOG_TYPE_CORE &&
+		identity_log_refuses_load(engine, uuid, table, 0, reason, size)) ||
 	       (mirror && table->devices_id &&
 		(is_former(engine, mirror, table, reason, size) ||
 		 has_other_size(engine, mirror, table, reason, size)));

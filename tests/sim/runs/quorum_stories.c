@@ -83,7 +83,8 @@ static void tell_second_quorum_has_unknown_number(struct world *world)
 
 	story_start_fenced(world);
 	continue_alone(world);
-	world->mirrors[0]->log_disk->bad[1] = true;
+	if (world->mirrors[0]->log_disk)
+		world->mirrors[0]->log_disk->bad[1] = true;
 	story_wait(story_start_write(world, 1, REGION(9)), 20000);
 	next.disks[1] = NEW_DISK;
 	redefine(world, &next);
@@ -151,6 +152,8 @@ const struct story quorum_stories[] = {
 	STORY(second_quorum_has_replaced_log, "so does a log device that was replaced with it"),
 	STORY(second_quorum_has_unknown_number,
 	      "nor does it start new disks that the log device does not know"),
+	{"second_quorum_has_unknown_number_in_memory", "nor if there is no log device", 2,
+	 LOG_TYPE_CORE, tell_second_quorum_has_unknown_number, with_quorum_device},
 	STORY_WITH(running_node_finds_replaced_leg,
 		   "it also stops a node that has the mirror running", 2, LOG_TYPE_DISK,
 		   without_fencing),
