@@ -125,6 +125,16 @@ static void no_event_is_forgotten(void **state)
 	assert_int_equal(world.surveys, 1);
 }
 
+static void any_survey_serves_the_events_before_it(void **state)
+{
+	(void)state;
+	start(6000);
+	run(1, true);
+	hang_watch_suspect(world.watch);
+	run(200, false);
+	assert_int_equal(world.surveys, 1);
+}
+
 static void suspected_and_stalled_disks_are_surveyed_at_each_tick(void **state)
 {
 	(void)state;
@@ -143,6 +153,7 @@ int main(void)
 		TEST(a_small_node_surveys_after_each_event),
 		TEST(a_large_node_works_less_often),
 		TEST(no_event_is_forgotten),
+		TEST(any_survey_serves_the_events_before_it),
 		TEST(suspected_and_stalled_disks_are_surveyed_at_each_tick),
 	};
 

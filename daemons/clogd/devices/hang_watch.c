@@ -146,16 +146,15 @@ void hang_watch_tick(struct hang_watch *watch)
 	if (watch->is_busy)
 		return;
 	if (watch->had_event && !pace_left_ms(watch->surveyed_ms, watch->stalls.device_count,
-					      DEVICES_SURVEYED_PER_SECOND)) {
-		watch->had_event = false;
+					      DEVICES_SURVEYED_PER_SECOND))
 		watch->is_suspicious = true;
-	}
 	if (!watch->is_suspicious && !watch->stalls.count &&
 	    pace_left_ms(watch->sampled_ms, watch->stalls.device_count, DEVICES_SAMPLED_PER_SECOND))
 		return;
 	watch->sampled_ms = clock_now_ms();
 	watch->surveys = watch->is_suspicious;
-	watch->is_suspicious = false;
+	if (watch->surveys)
+		watch->is_suspicious = watch->had_event = false;
 	start(watch, run_round, done_round);
 }
 
