@@ -45,9 +45,12 @@ uint32_t stack_wanted_id(const struct stack_wanted *wanted)
 	return wanted_mirror(wanted)->devices_id;
 }
 
-uint64_t stack_wanted_sectors(const struct stack_wanted *wanted)
+uint64_t stack_changing_sectors(const struct stack_wanted *wanted,
+				const struct stack_observed *observed)
 {
-	return wanted_mirror(wanted)->length_sectors;
+	uint64_t length = wanted_mirror(wanted)->length_sectors;
+
+	return length > observed->changing_sectors ? length : observed->changing_sectors;
 }
 
 static uint16_t places_needed(const struct legs_layout *layout)
@@ -148,7 +151,7 @@ static bool is_idle(const struct stack_device *device)
 static bool is_wanted(const struct stack_wanted *wanted, const struct stack_table *table)
 {
 	return table->target == STACK_MIRROR && table->devices_id == stack_wanted_id(wanted) &&
-	       table->length_sectors >= stack_wanted_sectors(wanted) &&
+	       table->length_sectors >= wanted_mirror(wanted)->length_sectors &&
 	       !(table->displaced & wanted->places);
 }
 

@@ -68,10 +68,10 @@ struct stack_observed {
 	struct stack_device devices[STACK_ROLES];
 	/* clogd began a change earlier and has not finished it, so what is suspended or loaded may be its own doing. */
 	bool is_changing;
-	uint64_t
-		changing_sectors; /* the greatest stack_wanted_sectors() of that change; 0: unknown */
-	uint32_t configured_id;   /* of the administrator's table */
-	uint16_t unusable;        /* places whose disk is absent or foreign on this node */
+	/* The last stack_changing_sectors() of that change; 0: unknown. */
+	uint64_t changing_sectors;
+	uint32_t configured_id; /* of the administrator's table */
+	uint16_t unusable;      /* places whose disk is absent or foreign on this node */
 	/* Of a labelled mirror: stack_readable_legs() for the wanted layout. 0 for any other mirror. */
 	uint8_t readable_legs;
 	uint8_t read_position; /* of the leg that this node is to read; below `readable_legs`, or 0 */
@@ -161,8 +161,9 @@ int stack_advance(struct stack_observed *observed, const struct stack_wanted *wa
 int stack_result(struct stack_step step);
 /* The device-set number that the mirror is to have. */
 uint32_t stack_wanted_id(const struct stack_wanted *wanted);
-/* The length of the mirror target. */
-uint64_t stack_wanted_sectors(const struct stack_wanted *wanted);
+/* The length of the longest mirror target that this change may have loaded. The caller saves it before the first step. */
+uint64_t stack_changing_sectors(const struct stack_wanted *wanted,
+				const struct stack_observed *observed);
 /*
  * A leg that has vanished from the live table and is back as another device is `displaced`. It counts as failing, so it is
  * dropped and then taken back. The last complete leg cannot be dropped: returns the legs that need a reload instead.

@@ -121,26 +121,23 @@ int table_cache_load(const char *uuid, struct dm_table *table)
 	return 0;
 }
 
-void table_cache_set_changing(const char *uuid, bool changing)
+void table_cache_begin_change(const char *uuid, uint64_t sectors)
 {
 	char path[PATH_SIZE];
 	int descriptor;
 
-	path_of(uuid, CHANGING, path);
-	if (!changing) {
-		(void)unlink(path);
+	if (table_cache_write(uuid, CHANGING, &sectors, sizeof(sectors)) == 0)
 		return;
-	}
+	/* An empty file needs no room. */
+	path_of(uuid, CHANGING, path);
 	descriptor = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 	if (descriptor >= 0)
 		close(descriptor);
 }
 
-void table_cache_set_changing_sectors(const char *uuid, uint64_t sectors)
+void table_cache_end_change(const char *uuid)
 {
-	/* An empty file needs no room. */
-	if (table_cache_write(uuid, CHANGING, &sectors, sizeof(sectors)))
-		table_cache_set_changing(uuid, true);
+	table_cache_remove(uuid, CHANGING);
 }
 
 uint64_t table_cache_changing_sectors(const char *uuid)

@@ -28,12 +28,14 @@ int table_cache_load(const char *uuid, struct dm_table *table);
 void table_cache_store_disks(const char *uuid, const struct leg_disk *disks, size_t count);
 void table_cache_load_disks(const char *uuid, struct leg_disk *disks, size_t count);
 
-/* We have suspended the mirror, or loaded tables for it, and will resume it. */
-void table_cache_set_changing(const char *uuid, bool changing);
+/*
+ * From the beginning of a change to its end, we may have suspended the mirror or loaded tables for it, and will resume it.
+ * `sectors` is the length of the longest of these tables; 0: unknown.
+ */
+void table_cache_begin_change(const char *uuid, uint64_t sectors);
+void table_cache_end_change(const char *uuid);
 bool table_cache_is_changing(const char *uuid);
-/* The same as table_cache_set_changing(uuid, true), with the length of the longest table of that change. */
-void table_cache_set_changing_sectors(const char *uuid, uint64_t sectors);
-uint64_t table_cache_changing_sectors(const char *uuid); /* 0: none was set */
+uint64_t table_cache_changing_sectors(const char *uuid);
 bool table_cache_any_changing(void);
 
 #endif

@@ -34,6 +34,7 @@ static struct device {
 } devices[] = {{.name = "m"}, {.name = "m-clogd-read"}, {.name = "m-clogd-write"}};
 
 static bool is_changing;
+static uint64_t changing_sectors;
 static bool holds_writes;         /* the mirror below, until it has another table */
 static bool is_removed_meanwhile; /* by an administrator, right before its next table is loaded */
 static int label_error;
@@ -53,6 +54,7 @@ static void forget_tables(bool suspended)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(devices); i++)
 		devices[i] = (struct device){.name = devices[i].name, .suspended = suspended};
+	changing_sectors = 0;
 }
 
 /* --- what the helper calls --- */
@@ -189,21 +191,23 @@ int device_lock_name(const char *name)
 	return 0;
 }
 
-void table_cache_set_changing(const char *uuid, bool changing)
+void table_cache_begin_change(const char *uuid, uint64_t sectors)
 {
 	(void)uuid;
-	is_changing = changing;
+	is_changing = true;
+	changing_sectors = sectors;
 }
 
-void table_cache_set_changing_sectors(const char *uuid, uint64_t sectors)
+void table_cache_end_change(const char *uuid)
 {
-	table_cache_set_changing(uuid, sectors != 0);
+	(void)uuid;
+	is_changing = false;
 }
 
 uint64_t table_cache_changing_sectors(const char *uuid)
 {
 	(void)uuid;
-	return 0;
+	return is_changing ? changing_sectors : 0;
 }
 
 bool table_cache_is_changing(const char *uuid)
@@ -517,6 +521,21 @@ static void a_reload_in_the_middle_of_a_change_keeps_its_length(void **state)
 	}
 }
 
+static void a_longer_table_of_our_own_is_replaced_after_the_mirror_has_shrunk(void **state)
+{
+	(void)state;
+	forget_tables(false);
+	is_changing = false;
+	kept = find("m")->live = mirror_of(1);
+	grown_sectors = 2048;
+	assert_int_equal(call(LEGS_CHILD_CHANGE, WANTED), 0);
+	assert_int_equal(find("m")->loaded.length_sectors, 2048);
+	grown_sectors = 0;
+	assert_int_equal(call(LEGS_CHILD_CHANGE, WANTED), 0);
+	assert_int_equal(use(WANTED), 0);
+	assert_int_equal(find("m")->live.length_sectors, 1024);
+}
+
 /* The table has the wanted number, but the second leg has another device number by now. */
 static void a_table_with_other_disks_is_replaced(void **state)
 {
@@ -587,6 +606,7 @@ int main(void)
 			writes_that_are_held_below_get_the_new_table_before_the_ways_are_joined),
 		cmocka_unit_test(a_mirror_that_was_left_behind_does_not_count),
 		cmocka_unit_test(a_reload_in_the_middle_of_a_change_keeps_its_length),
+		cmocka_unit_test(a_longer_table_of_our_own_is_replaced_after_the_mirror_has_shrunk),
 		cmocka_unit_test(a_table_with_other_disks_is_replaced),
 		cmocka_unit_test(a_mirror_that_is_removed_meanwhile_is_not_made_anew),
 	};

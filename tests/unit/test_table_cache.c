@@ -60,10 +60,28 @@ static void the_disks_never_take_the_place_of_the_table(void **state)
 	assert_int_equal(wrong, 0);
 }
 
+static void a_change_is_noted_with_its_length(void **state)
+{
+	char directory[] = "/tmp/clogd-legs-kept.XXXXXX";
+
+	(void)state;
+	assert_non_null(mkdtemp(directory));
+	assert_int_equal(chdir(directory), 0);
+	table_cache_begin_change(UUID, 1ULL << 40);
+	assert_true(table_cache_is_changing(UUID) && table_cache_any_changing());
+	assert_int_equal(table_cache_changing_sectors(UUID), 1ULL << 40);
+	table_cache_end_change(UUID);
+	assert_false(table_cache_is_changing(UUID) || table_cache_any_changing());
+	assert_int_equal(table_cache_changing_sectors(UUID), 0);
+	remove_files();
+	assert_int_equal(rmdir(directory), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_disks_never_take_the_place_of_the_table),
+		cmocka_unit_test(a_change_is_noted_with_its_length),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

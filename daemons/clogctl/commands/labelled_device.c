@@ -231,10 +231,10 @@ static bool leave_reads_to_clogd(const struct legs_names *names, const char *uui
 
 	if (split_mirror_is_accepted(names))
 		return false;
-	table_cache_set_changing(uuid, true);
+	table_cache_begin_change(uuid, 0);
 	is_left = !split_mirror_is_accepted(names);
 	if (!is_left)
-		table_cache_set_changing(uuid, false);
+		table_cache_end_change(uuid);
 	return is_left;
 }
 

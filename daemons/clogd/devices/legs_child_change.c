@@ -115,15 +115,15 @@ static int run(struct change *change)
 		error = find_again_if_removed(change);
 	if (error)
 		return error;
-	if (has_step(change) &&
-	    stack_wanted_sectors(&change->wanted) > change->observed.changing_sectors)
-		table_cache_set_changing_sectors(uuid, stack_wanted_sectors(&change->wanted));
+	if (has_step(change))
+		table_cache_begin_change(uuid, stack_changing_sectors(&change->wanted,
+								      &change->observed));
 	while (!error && has_step(change))
 		error = take_step(change);
 	if (error && !was_removed(change))
 		return error;
 	if (change->step.action == STACK_DONE || change->step.reason == STACK_GONE)
-		table_cache_set_changing(uuid, false);
+		table_cache_end_change(uuid);
 	return stack_result(change->step);
 }
 

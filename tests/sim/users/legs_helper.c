@@ -283,8 +283,7 @@ static int reconcile(const struct command *command, struct mapped_device *device
 		int error;
 
 		device->has_new_legs = true;
-		if (stack_wanted_sectors(&wanted) > observed.changing_sectors)
-			device->new_legs_length = stack_wanted_sectors(&wanted);
+		device->new_legs_length = stack_changing_sectors(&wanted, &observed);
 		if (command->mirror->labels)
 			process_step();
 		if (step.needs_accepted_table && mirror_set_status(device->live))
