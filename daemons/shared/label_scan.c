@@ -163,6 +163,12 @@ void label_scan_take(enum label_scan_scope scope, unsigned int timeout_ms, struc
 	keep_topmost(scan);
 }
 
+void label_scan_unmap_pages(const struct label_scan *scan)
+{
+	if (scan->disks)
+		(void)madvise(scan->disks, scan->mapped_bytes, MADV_DONTNEED);
+}
+
 void label_scan_free(struct label_scan *scan)
 {
 	if (scan->disks)

@@ -106,6 +106,11 @@ void label_scan_take(enum label_scan_scope scope, unsigned int timeout_ms, struc
 	label_scan_sort(scan);
 }
 
+void label_scan_unmap_pages(const struct label_scan *scan)
+{
+	(void)scan;
+}
+
 void label_scan_free(struct label_scan *scan)
 {
 	process_free(scan->disks);
