@@ -6,7 +6,7 @@ from lablib.cluster import Lab
 from lablib.clustered import (ClusterMirror, Stripe, assert_replicas_agree, fill_legs, stripes_for, verify_on_another_node,
                               wait_until)
 from lablib.host.san import Array, San, disk_identity
-from lablib.labelled import LabelledMirror, must
+from lablib.labelled import LabelledMirror
 from lablib.legs import LEGS, SOON, TAKEN_BACK_S, ManagedMirror, lasting_state, leg_of, start_daemons_anew, take_back, wait_well
 from lablib.load import VerifiedLoad, stop_loads
 from lablib.node import Node
@@ -141,8 +141,8 @@ def change_legs_without_a_node(mirror: ClusterMirror) -> None:
     lab[2].run("kill -STOP $(cat /run/cmirrord.pid)")
     lab[2].log_out(lab.arrays[0])
     lab[2].run("kill -CONT $(cat /run/cmirrord.pid)")
-    wait_until(lambda: all(2 in leg["failing_on"] for leg in mirror.status(lab[2])["legs"]), "all legs fail on node 2", 60)
-    must(lab[1], "leg", mirror.name, "fail", "1")
+    told = lab[1].clogctl_run("leg", mirror.name, "fail", "1", timeout=60)
+    assert "node 2 must still change" in told.err, told
     stripe.write(lab[1])
     lab.note(lab[2].clogctl_run("status").out)
     lab[2].log_in(lab.arrays[0])
