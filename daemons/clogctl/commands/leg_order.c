@@ -125,9 +125,8 @@ static int say_waiting(const struct leg_order *order)
 	if (log->changing.count) {
 		text_nodes(nodes, sizeof(nodes), &log->changing);
 		return command_fail_to(order->command,
-				       "not done yet: %s must still change the mirror's table; "
-				       "clogd must run there. "
-				       "'clogctl status' shows when this is done",
+				       "not done yet: %s must still change the mirror's table. "
+				       "'clogctl status' there shows what it waits for",
 				       nodes);
 	}
 	if (order->out)
