@@ -287,8 +287,12 @@ def san_labelled_disks_return_renumbered(lab: Lab) -> None:
     wait_well(mirror)
     number = f"stat -Lc %t:%T {lab[1].device('leg0')}"
     before = lab[1].run(number).out
+    # Otherwise the number is free again if clogd lets go of the disk before it returns.
+    holder = lab[1].start(f"exec 3<{lab[1].device('leg0')} && touch /run/lab/held && exec sleep 600")
+    lab[1].run("until rm /run/lab/held; do sleep 0.1; done")
     lab.each(lambda node: node.log_out(lab.arrays[0]))
     lab.each(lambda node: node.log_in(lab.arrays[0]))
+    holder.kill()
     assert lab[1].run(number).out != before
     mirror.write(lab[2])
     mirror.wait_complete()
