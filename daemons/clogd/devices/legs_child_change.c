@@ -101,10 +101,18 @@ static bool was_removed(struct change *change)
 	       remove_left_overs(change) == 0;
 }
 
+/* Writes are paused during the second half, so that does not write the same note again. */
+static void note_change(const struct change *change)
+{
+	uint64_t sectors = stack_changing_sectors(&change->wanted, &change->observed);
+
+	if (!change->observed.is_changing || sectors != change->observed.changing_sectors)
+		table_cache_begin_change(change->request->uuid, sectors);
+}
+
 /* With the lock held. */
 static int run(struct change *change)
 {
-	const char *uuid = change->request->uuid;
 	int error;
 
 	device_child_protect();
@@ -116,14 +124,13 @@ static int run(struct change *change)
 	if (error)
 		return error;
 	if (has_step(change))
-		table_cache_begin_change(uuid, stack_changing_sectors(&change->wanted,
-								      &change->observed));
+		note_change(change);
 	while (!error && has_step(change))
 		error = take_step(change);
 	if (error && !was_removed(change))
 		return error;
 	if (change->step.action == STACK_DONE || change->step.reason == STACK_GONE)
-		table_cache_end_change(uuid);
+		table_cache_end_change(change->request->uuid);
 	return stack_result(change->step);
 }
 
