@@ -25,9 +25,14 @@ bool stack_is_split(const struct stack_observed *observed)
 	return observed->devices[STACK_TOP].live.target == STACK_DELAY;
 }
 
+static enum stack_role mirror_role(const struct stack_observed *observed)
+{
+	return stack_is_split(observed) ? STACK_WRITE : STACK_TOP;
+}
+
 static const struct stack_device *mirror_device(const struct stack_observed *observed)
 {
-	return &observed->devices[stack_is_split(observed) ? STACK_WRITE : STACK_TOP];
+	return &observed->devices[mirror_role(observed)];
 }
 
 static bool wants_split(const struct stack_wanted *wanted)
@@ -307,7 +312,7 @@ static struct stack_step prepare_single(const struct stack_wanted *wanted,
 static struct stack_step prepare_without_disk(const struct stack_wanted *wanted,
 					      const struct stack_observed *observed)
 {
-	enum stack_role role = stack_is_split(observed) ? STACK_WRITE : STACK_TOP;
+	enum stack_role role = mirror_role(observed);
 	const struct stack_device *mirror = &observed->devices[role];
 
 	if (!(wanted->first_leg & observed->unusable) ||

@@ -110,7 +110,7 @@ enum stack_reason {
 	STACK_NO_REASON,
 	STACK_AT_BARRIER, /* the old layout is out of use here */
 	STACK_BUSY, /* somebody else has suspended a device or loaded a table, or writes do not end */
-	STACK_TABLE_REPLACED, /* by somebody else since the first half, which must be run again */
+	STACK_TABLE_REPLACED, /* the wanted table is not loaded, so the first half must be run again */
 	STACK_LACKS_DISK,     /* the layout needs a disk that is absent or foreign here */
 	STACK_GONE,           /* the top device was removed, or is no longer this mirror */
 };
