@@ -50,19 +50,19 @@ void identity_learn_from_log(struct engine *engine, const char *uuid, const stru
 			     const struct disklog_header *header, bool has_record);
 /* It will be known in a moment whether this table may be loaded. */
 bool identity_is_early(const struct engine *engine, const char *uuid, const struct logargs *table);
-/* Fills `reason` if the table must not be loaded. One with a log device also needs identity_log_refuses_load(). */
+/*
+ * Fills `reason` if the table must not be loaded. `id_on_log` is from legs_configured_on_log(), or 0 without a log device. It is
+ * NULL while the log device has not been read: ask again then.
+ */
 bool identity_refuses_load(const struct engine *engine, const char *uuid,
-			   const struct logargs *table, char *reason, size_t size);
+			   const struct logargs *table, const uint32_t *id_on_log, char *reason,
+			   size_t size);
 /*
  * A table with `table_id` has the last disks that the members know, its log device names later ones (`id_on_log` is from
  * legs_configured_on_log()), and missing nodes may have had quorum by themselves.
  */
 bool identity_log_is_later(const struct engine *engine, const char *uuid, uint32_t table_id,
 			   uint32_t id_on_log);
-/* As identity_refuses_load(): for that reason, or because only missing nodes can know the number of the table. */
-bool identity_log_refuses_load(const struct engine *engine, const char *uuid,
-			       const struct logargs *table, uint32_t id_on_log, char *reason,
-			       size_t size);
 
 enum identity_verdict {
 	IDENTITY_PENDING,  /* ask again when identity_is_awaited() is false */

@@ -152,13 +152,14 @@ bool identity_log_is_later(const struct engine *engine, const char *uuid, uint32
 	       !is_in_use(engine, uuid);
 }
 
-bool identity_log_refuses_load(const struct engine *engine, const char *uuid,
-			       const struct logargs *table, uint32_t id_on_log, char *reason,
-			       size_t size)
+/* Missing nodes may have given the mirror the number that the table or the log device has. */
+static bool has_unknown_id(const struct engine *engine, const struct identity_mirror *mirror,
+			   const struct logargs *table, uint32_t id_on_log, char *reason,
+			   size_t size)
 {
-	const struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
+	const char *uuid = mirror->uuid;
 
-	if (!mirror || !needs_witnesses(engine, uuid, table) || identity_is_forced(engine, mirror))
+	if (!needs_witnesses(engine, uuid, table) || identity_is_forced(engine, mirror))
 		return false;
 	if (id_on_log != table->devices_id && legs_is_administrators(engine, uuid, table) &&
 	    may_be_later_id(engine, mirror, table->devices_id)) {
@@ -202,7 +203,8 @@ static bool has_other_size(const struct engine *engine, const struct identity_mi
 }
 
 bool identity_refuses_load(const struct engine *engine, const char *uuid,
-			   const struct logargs *table, char *reason, size_t size)
+			   const struct logargs *table, const uint32_t *id_on_log, char *reason,
+			   size_t size)
 {
 	const struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
 
@@ -212,11 +214,11 @@ bool identity_refuses_load(const struct engine *engine, const char *uuid,
 		return true;
 	}
 	return lacks_witnesses(engine, uuid, table, reason, size) ||
-	       (table->type == LOG_TYPE_CORE &&
-		identity_log_refuses_load(engine, uuid, table, 0, reason, size)) ||
 	       (mirror && table->devices_id &&
 		(is_former(engine, mirror, table, reason, size) ||
-		 has_other_size(engine, mirror, table, reason, size)));
+		 has_other_size(engine, mirror, table, reason, size))) ||
+	       (mirror && id_on_log &&
+		has_unknown_id(engine, mirror, table, *id_on_log, reason, size));
 }
 
 static enum start_verdict say(struct engine_start *answer, enum start_verdict verdict,

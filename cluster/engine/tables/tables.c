@@ -127,15 +127,15 @@ static void refuse_ctr(struct engine *engine, const struct ulog_request *request
 	reply_error(engine, request, error);
 }
 
-/* By what is known of the mirror's legs and disks. */
+/* By what is known of the mirror's legs and disks. For `id_on_log`, see identity_refuses_load(). */
 static bool is_unfit(const struct engine *engine, const char *uuid, const struct logargs *args,
-		     char reason[REASON_SIZE])
+		     const uint32_t *id_on_log, char reason[REASON_SIZE])
 {
 	const char *legs = legs_why_not_load(engine, uuid, args);
 
 	if (legs)
 		snprintf(reason, REASON_SIZE, "%s", legs);
-	return legs || identity_refuses_load(engine, uuid, args, reason, REASON_SIZE);
+	return legs || identity_refuses_load(engine, uuid, args, id_on_log, reason, REASON_SIZE);
 }
 
 /* A log has one shape in the whole cluster as long as somebody uses it. */
@@ -144,9 +144,11 @@ static bool fits_cluster(struct engine *engine, const struct ulog_request *reque
 {
 	struct table_legs table = legs_of_table(engine, request->uuid, args);
 	const struct regionlog *state = replica_find(engine->replica, request->uuid);
+	const uint32_t no_id = 0;
 	char reason[REASON_SIZE];
 
-	if (!request->reconnect && is_unfit(engine, request->uuid, args, reason)) {
+	if (!request->reconnect && is_unfit(engine, request->uuid, args,
+					    args->type == LOG_TYPE_CORE ? &no_id : NULL, reason)) {
 		refuse_ctr(engine, request, -EBUSY, reason);
 		return false;
 	}
@@ -383,6 +385,7 @@ static void take_header(struct engine *engine, struct locallog *log, struct inst
 {
 	struct disklog_header header;
 	char reason[REASON_SIZE];
+	uint32_t id_on_log;
 
 	disklog_header_decode(result->data, &header);
 	if (disklog_header_kind(&header) == DISKLOG_UNSUPPORTED) {
@@ -395,11 +398,9 @@ static void take_header(struct engine *engine, struct locallog *log, struct inst
 	legs_learn_from_log(engine, log->uuid, &instance->args, result->data);
 	identity_learn_from_log(engine, log->uuid, &instance->args, &header,
 				legs_header_has_record(log->uuid, result->data));
+	id_on_log = legs_configured_on_log(engine, log->uuid, result->data);
 	if (!instance->reconnect &&
-	    (is_unfit(engine, log->uuid, &instance->args, reason) ||
-	     identity_log_refuses_load(engine, log->uuid, &instance->args,
-				       legs_configured_on_log(engine, log->uuid, result->data),
-				       reason, sizeof(reason))))
+	    is_unfit(engine, log->uuid, &instance->args, &id_on_log, reason))
 		open_failed(engine, log, instance, -EBUSY, reason);
 	else
 		open_ended(engine, log, instance);
