@@ -14,7 +14,15 @@
 #define UUID   "LVM-log"
 #define STORES 2000
 
-static void remove_files(void)
+static int enter_new_directory(void **state)
+{
+	char *path = strdup("/tmp/clogd-legs-kept.XXXXXX");
+
+	*state = path;
+	return path && mkdtemp(path) ? chdir(path) : -1;
+}
+
+static int remove_directory(void **state)
 {
 	DIR *directory = opendir("legs");
 	const struct dirent *entry;
@@ -24,6 +32,9 @@ static void remove_files(void)
 		(void)unlinkat(dirfd(directory), entry->d_name, 0);
 	assert_int_equal(closedir(directory), 0);
 	assert_int_equal(rmdir("legs"), 0);
+	assert_int_equal(rmdir(*state), 0);
+	free(*state);
+	return 0;
 }
 
 /* One helper looks at the legs while another one changes them. */
@@ -31,14 +42,11 @@ static void the_disks_never_take_the_place_of_the_table(void **state)
 {
 	const struct dm_table table = {.length_sectors = 1024, .parameters = "userspace"};
 	const struct leg_disk disk = {.device = "8:16"};
-	char directory[] = "/tmp/clogd-legs-kept.XXXXXX";
 	unsigned int wrong = 0;
 	pid_t parent = getpid();
 	pid_t other;
 
 	(void)state;
-	assert_non_null(mkdtemp(directory));
-	assert_int_equal(chdir(directory), 0);
 	other = fork();
 	assert_true(other >= 0);
 	if (other == 0) {
@@ -55,33 +63,27 @@ static void the_disks_never_take_the_place_of_the_table(void **state)
 	}
 	assert_int_equal(kill(other, SIGKILL), 0);
 	assert_int_equal(waitpid(other, NULL, 0), other);
-	remove_files();
-	assert_int_equal(rmdir(directory), 0);
 	assert_int_equal(wrong, 0);
 }
 
 static void a_change_is_noted_with_its_length(void **state)
 {
-	char directory[] = "/tmp/clogd-legs-kept.XXXXXX";
-
 	(void)state;
-	assert_non_null(mkdtemp(directory));
-	assert_int_equal(chdir(directory), 0);
 	table_cache_begin_change(UUID, 1ULL << 40);
 	assert_true(table_cache_is_changing(UUID) && table_cache_any_changing());
 	assert_int_equal(table_cache_changing_sectors(UUID), 1ULL << 40);
 	table_cache_end_change(UUID);
 	assert_false(table_cache_is_changing(UUID) || table_cache_any_changing());
 	assert_int_equal(table_cache_changing_sectors(UUID), 0);
-	remove_files();
-	assert_int_equal(rmdir(directory), 0);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(the_disks_never_take_the_place_of_the_table),
-		cmocka_unit_test(a_change_is_noted_with_its_length),
+		cmocka_unit_test_setup_teardown(the_disks_never_take_the_place_of_the_table,
+						enter_new_directory, remove_directory),
+		cmocka_unit_test_setup_teardown(a_change_is_noted_with_its_length,
+						enter_new_directory, remove_directory),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The disks of an array vanish and return under other device numbers. clogd knows them by their identities."""
 import time
+from signal import SIGCONT, SIGSTOP
 
 from lablib.cluster import Lab
 from lablib.clustered import (ClusterMirror, Stripe, assert_replicas_agree, fill_legs, stripes_for, verify_on_another_node,
@@ -138,9 +139,9 @@ def change_legs_without_a_node(mirror: ClusterMirror) -> None:
     stripe = Stripe(mirror.path, 0, 0, 1)
     wait_well(mirror)
     # Its daemon must not see one disk vanish before the others.
-    lab[2].run("kill -STOP $(cat /run/cmirrord.pid)")
+    lab[2].clogd.kill(SIGSTOP)
     lab[2].log_out(lab.arrays[0])
-    lab[2].run("kill -CONT $(cat /run/cmirrord.pid)")
+    lab[2].clogd.kill(SIGCONT)
     told = lab[1].clogctl_run("leg", mirror.name, "fail", "1", timeout=60)
     assert "node 2 must still change" in told.err, told
     stripe.write(lab[1])
@@ -150,10 +151,11 @@ def change_legs_without_a_node(mirror: ClusterMirror) -> None:
     take_back(mirror, lab[1], 1)
 
 
-ONE_ARRAY = San(arrays=(("leg0", "leg1", "log", "empty"),), multipath=False, unexported=("empty",))
+ONE_ARRAY = NEEDS | {"disks": {"leg0": "16M", "leg1": "16M", "log": "1M"},
+                     "san": San(arrays=(("leg0", "leg1", "log"),), multipath=False)}
 
 
-@scenario(**NEEDS, san=ONE_ARRAY)
+@scenario(**ONE_ARRAY)
 def san_node_without_disks_holds_up_nobody(lab: Lab) -> None:
     """All disks vanish on a node, so it cannot load the next table. The other node changes its legs and writes."""
     start_daemons_anew(lab, options=SOON)
@@ -162,7 +164,7 @@ def san_node_without_disks_holds_up_nobody(lab: Lab) -> None:
     mirror.end()
 
 
-@scenario(**NEEDS, san=ONE_ARRAY)
+@scenario(**ONE_ARRAY)
 def san_node_without_disks_holds_up_nobody_labelled(lab: Lab) -> None:
     """The same with a labelled mirror."""
     start_daemons_anew(lab, lasting_state, SOON)
