@@ -712,12 +712,15 @@ static void a_mirror_that_only_shorter_tables_use_has_different_sizes(void **sta
 	assert_int_equal(load(harness, 3, longer), 0);
 }
 
-static void shrink_unnoticed(struct harness *harness, uint32_t node_count)
+static void resize_unnoticed(struct harness *harness, uint32_t node_count, unsigned int sectors)
 {
+	char table[128];
+
+	(void)snprintf(table, sizeof(table), "%u clustered-disk " HARNESS_DEVICE " 1024 devices:5",
+		       sectors);
 	start_on(harness, node_count);
 	for (uint32_t node = 1; node <= node_count; node++) {
-		harness_construct(harness, node, LUID + 1,
-				  "65536 clustered-disk " HARNESS_DEVICE " 1024 devices:5");
+		harness_construct(harness, node, LUID + 1, table);
 		harness_suspend(harness, node, LUID);
 		/* Its helper cannot tell which disks the table has. */
 		(void)harness_send(harness, node, ULOG_RESUME, LUID + 1);
@@ -725,21 +728,27 @@ static void shrink_unnoticed(struct harness *harness, uint32_t node_count)
 		engine_disks_identified(harness_node(harness, node)->engine, harness->now_ms,
 					HARNESS_UUID, -EIO, &machines[node].disks);
 		machines[node].identifies = false;
-		machines[node].disks.shape.size_sectors = 65536;
+		machines[node].disks.shape.size_sectors = sectors;
 		wait_ms(harness, 1000);
 	}
-	assert_int_equal(machines[1].set.shape.size_sectors, 65536);
+	assert_int_equal(machines[1].set.shape.size_sectors, sectors);
 	assert_false(harness_log(harness, 1).sizes_differ);
 }
 
 static void a_mirror_has_shrunk_when_all_nodes_use_shorter_tables(void **state)
 {
-	shrink_unnoticed(*state, NODES);
+	resize_unnoticed(*state, NODES, 65536);
 }
 
 static void a_node_without_the_mirror_does_not_keep_it_from_shrinking(void **state)
 {
-	shrink_unnoticed(*state, NODES - 1);
+	resize_unnoticed(*state, NODES - 1, 65536);
+}
+
+/* Otherwise its legs would count as complete as soon as a node with a shorter table has resynced its part. */
+static void a_mirror_is_as_large_as_the_longest_table_in_use(void **state)
+{
+	resize_unnoticed(*state, NODES, 196608);
 }
 
 /* A node that has read the labels before the mirror grew starts with the former size. */
@@ -1002,6 +1011,7 @@ int main(void)
 		TEST(the_first_leg_is_dropped_when_another_node_can_save_again),
 		TEST(a_node_that_joins_does_not_redefine_the_spare),
 		TEST(one_node_of_three_cannot_prove_a_leg_without_the_log),
+		TEST(a_mirror_is_as_large_as_the_longest_table_in_use),
 		TEST(a_labelled_mirror_never_shrinks),
 		TEST(a_minority_of_daemons_waits_for_a_node_that_is_up),
 		TEST(a_table_that_was_never_accepted_holds_no_disks_after_a_partition),

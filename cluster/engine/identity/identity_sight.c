@@ -27,10 +27,10 @@ static uint16_t places_with_obstacles(const struct legs_sight *sight)
 }
 
 /* Nodes that shrink it at the same time each see a larger table on another. A node that is away may still have one. */
-static bool have_all_shrunk(const struct engine *engine, const char *uuid)
+static bool have_all_shrunk(const struct engine *engine, const char *uuid,
+			    const struct logargs *table)
 {
 	const struct regionlog *state = replica_find(engine->replica, uuid);
-	const struct logargs *table = &locallog_find(engine, uuid)->active->args;
 	const struct nodelist *known = &engine->identity->witness.known;
 
 	for (uint32_t i = 0; i < known->count; i++) {
@@ -41,6 +41,20 @@ static bool have_all_shrunk(const struct engine *engine, const char *uuid)
 	}
 	return !table->labelled && legs_are_partly_used(engine, state) &&
 	       legs_of_table(engine, uuid, table).are_agreed;
+}
+
+/*
+ * A mirror is as large as the longest table in use. Its recorded size may be less, if another node started with a shorter table
+ * while this one waited to be attached. `seen_sectors` may be of a table that has been replaced since.
+ */
+static bool is_new_size(const struct engine *engine, const struct identity_mirror *mirror,
+			uint64_t seen_sectors)
+{
+	const struct logargs *table = &locallog_find(engine, mirror->uuid)->active->args;
+
+	if (seen_sectors > mirror->set->shape.size_sectors)
+		return seen_sectors == table->length_sectors;
+	return have_all_shrunk(engine, mirror->uuid, table);
 }
 
 /*
@@ -58,7 +72,7 @@ static uint16_t learn(struct engine *engine, const struct identity_mirror *mirro
 		    !disk_set_matching(mirror->set, engine->settings.node, &list, DISK_MATCHES))
 			trusted = used & (uint16_t)~sight->failing;
 		list.shape = mirror->set->shape;
-		if (have_all_shrunk(engine, mirror->uuid))
+		if (is_new_size(engine, mirror, sight->disks.shape.size_sectors))
 			list.shape.size_sectors = sight->disks.shape.size_sectors;
 		identity_hide_unused(engine, mirror, 0, &list);
 	}
