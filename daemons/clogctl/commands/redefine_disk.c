@@ -85,6 +85,7 @@ struct content {
 	enum disk_log log; /* libblkid does not know it */
 	struct new_disk_token token;
 	bool is_stray; /* it has a label of this mirror, but is none of its disks */
+	bool is_ahead; /* that label has a set of disks that this node has never heard of */
 };
 
 static bool read_content(const struct defined_mirror *mirror, struct content *content)
@@ -165,6 +166,13 @@ static bool judge_content(const struct defined_mirror *mirror, struct redefine_p
 					    "%s was just named for another mirror: name another "
 					    "disk, or try again in a minute",
 					    path);
+	if (content->is_ahead && overwrite != OVERWRITE_ANYTHING)
+		return redefine_plan_refuse(
+			plan,
+			"%s joined this mirror without this node's knowledge, and "
+			"may have its newest data: see 'clogctl examine'. If "
+			"nobody needs that, use --force",
+			path);
 	if (may_overwrite(mirror, plan, content, overwrite))
 		return true;
 	if (content->log == DISK_LOG_OTHERS)
@@ -190,6 +198,9 @@ static bool check_content(const struct defined_mirror *mirror, struct redefine_p
 	if (content.area.descriptor < 0)
 		return redefine_plan_refuse(plan, "%s: %s", path, strerror(errno));
 	content.is_stray = redefine_label_is_stray(mirror, path, &label);
+	content.is_ahead = content.is_stray && label.record.generation &&
+			   label.record.shape.devices_id != mirror->set.shape.devices_id &&
+			   !disk_set_is_former(&mirror->set, label.record.shape.devices_id);
 	is_well = read_content(mirror, &content)
 			  ? judge_content(mirror, plan, place, &content, overwrite)
 			  : redefine_plan_refuse(plan, "%s cannot be read", path);

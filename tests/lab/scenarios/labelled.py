@@ -136,6 +136,33 @@ def labelled_mirror_loses_leg_and_power(lab: Lab) -> None:
     mirror.assert_same_data()
 
 
+@scenario(**NEEDS | {"nodes": 2}, timeout=200)
+def labelled_disk_with_later_data_is_not_overwritten(lab: Lab) -> None:
+    """The nodes and their legs are from before a disk was added. Adding it again would erase the only copy of later writes."""
+    begin(lab, (*LEGS, "other"))
+    mirror = LabelledMirror(lab).create("--nosync")
+    mirror.down()
+    snapshots = {disk: image_of(lab, disk) for disk in LEGS}
+    mirror.up()
+    must(lab[1], "leg", "data", "add", OTHER)
+    mirror.wait_complete(3)
+    mirror.write(lab[1])
+    mirror.down()
+    disconnect_all(lab, "other")
+    for disk, snapshot in snapshots.items():
+        lab.disks.write(disk, 0, snapshot)
+    reinstall_all(lab)
+    mirror.up()
+    connect_all(lab, ["other"])
+    later = image_of(lab, "other")
+    assert "may have its newest data" in refusal(lab[1], "leg", "data", "add", OTHER)
+    assert image_of(lab, "other") == later
+    show(lab[1], "examine", OTHER)
+    must(lab[1], "leg", "data", "add", OTHER, "--force")
+    mirror.wait_complete(3)
+    mirror.down()
+
+
 @scenario(**NEEDS, timeout=200)
 def labelled_leg_is_rolled_back_or_cloned(lab: Lab) -> None:
     """A first leg that was restored from a snapshot gets a full copy. A clone is refused, beside its original or alone."""
