@@ -337,6 +337,14 @@ static bool needs_only_reads(const struct stack_wanted *wanted,
 	       is_wanted(wanted, &write->live);
 }
 
+/* This must not wait for an absent disk: if that is the first leg, reads would fall back on one that lacks data. */
+static bool needs_only_fewer_reads(const struct stack_wanted *wanted,
+				   const struct stack_observed *observed)
+{
+	return needs_only_reads(wanted, observed) &&
+	       wanted->tables[STACK_READ].legs < observed->devices[STACK_READ].live.legs;
+}
+
 static struct stack_step prepare(const struct stack_wanted *wanted,
 				 const struct stack_observed *observed)
 {
@@ -344,7 +352,7 @@ static struct stack_step prepare(const struct stack_wanted *wanted,
 		return step_of(STACK_DONE, STACK_TOP);
 	if (must_leave_alone(wanted, observed))
 		return wait_because(STACK_BUSY);
-	if (wanted->places & observed->unusable)
+	if (wanted->places & observed->unusable && !needs_only_fewer_reads(wanted, observed))
 		return prepare_without_disk(wanted, observed);
 	if (needs_only_reads(wanted, observed))
 		return observed->devices[STACK_READ].was_loaded
