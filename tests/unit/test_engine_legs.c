@@ -65,6 +65,7 @@ static struct {
 	uint32_t unchanged;  /* a node whose table nobody changes */
 	bool busy;           /* somebody else is about all devices */
 	unsigned int growth; /* regions that new tables have beyond REGIONS */
+	bool is_labelled;
 } lab;
 
 /* Of all tables. */
@@ -162,8 +163,9 @@ static void add_all_ports(struct engine_ports *ports)
 
 static const char *constructor(uint32_t id, bool log_in_memory, char text[128])
 {
-	int length = snprintf(text, 128, "%u %s %u", (REGIONS + lab.growth) * region_sectors,
-			      log_in_memory ? "clustered-core" : lab.type, region_sectors);
+	int length = snprintf(text, 128, "%u %s %u%s", (REGIONS + lab.growth) * region_sectors,
+			      log_in_memory ? "clustered-core" : lab.type, region_sectors,
+			      lab.is_labelled ? " labelled" : "");
 
 	if (id)
 		(void)snprintf(text + length, 128 - (size_t)length, " devices:%u", id);
@@ -2650,6 +2652,20 @@ static void nor_when_all_have_agreed_to_read_the_complete_leg(void **state)
 	harness_free(lab.harness);
 }
 
+/* Its reads bypass the mirror target, and another node may still fall back on the second leg. */
+static void one_of_a_labelled_mirror_writes_all_legs(void **state)
+{
+	(void)state;
+	start_copy(types[0], CONFIGURED);
+	harness_kill(lab.harness, 2);
+	settle();
+	lab.is_labelled = true;
+	start_daemon(2);
+	reconnect(2);
+	assert_true(harness_in_sync(lab.harness, 2, lab.machines[2].luid, 90));
+	finish();
+}
+
 /* After the first copy any of them may take the place of the first, and then it must have all writes. */
 static void one_that_reconnects_writes_all_legs_that_have_had_all_data(void **state)
 {
@@ -3420,6 +3436,7 @@ int main(void)
 		cmocka_unit_test(a_kernel_that_met_such_a_place_writes_only_what_is_copied),
 		cmocka_unit_test(a_kernel_that_reconnects_reads_no_leg_that_lacks_data),
 		cmocka_unit_test(nor_when_all_have_agreed_to_read_the_complete_leg),
+		cmocka_unit_test(one_of_a_labelled_mirror_writes_all_legs),
 		cmocka_unit_test(one_that_reconnects_writes_all_legs_that_have_had_all_data),
 		cmocka_unit_test(a_kernel_that_reconnects_beside_such_a_place_gets_another_table),
 		cmocka_unit_test(a_place_that_cannot_be_read_is_copied_after_a_write),

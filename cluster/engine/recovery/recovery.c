@@ -514,7 +514,8 @@ void recovery_answer_remote(struct engine *engine, struct locallog *log, struct 
  * told that they are not, it writes to the first one, unmarked. So the others are told before to
  * leave the region to this node, and the kernel gets a new table, which knows nothing of either.
  *
- * Only where no other leg can take the place of the first: that one would lack the write.
+ * Only where no other leg can take the place of the first: that one would lack the write. So not for a labelled mirror,
+ * whose reads bypass the mirror target, and may fall back on another leg until each node has changed its read device.
  */
 static bool is_left_to_first_leg(const struct engine *engine, const struct locallog *log,
 				 const struct instance *instance, uint32_t region)
@@ -524,7 +525,7 @@ static bool is_left_to_first_leg(const struct engine *engine, const struct local
 	return log->recovery->is_hint_guessed && instance == log->active &&
 	       instance->state == INSTANCE_ACTIVE && state && region < state->region_count &&
 	       !state->failed && !regionlog_in_sync(state, region) && !node_is_frozen(engine) &&
-	       legs_may_be_blank(engine, log->uuid, &instance->args);
+	       !instance->args.labelled && legs_may_be_blank(engine, log->uuid, &instance->args);
 }
 
 bool recovery_leave_to_first_leg(struct engine *engine, struct locallog *log,
