@@ -259,6 +259,11 @@ static void drop_ids(struct disk_set *set, uint16_t places)
 	set->id_count = count;
 }
 
+bool disk_set_knows_number(const struct disk_set *set, uint32_t devices_id)
+{
+	return devices_id == set->shape.devices_id || disk_set_is_former(set, devices_id);
+}
+
 uint32_t disk_set_next_number(const struct disk_set *set, uint32_t present)
 {
 	uint32_t next = present + 1;

@@ -86,6 +86,8 @@ uint16_t mirror_shape_places(const struct mirror_shape *shape);
 /* The identity is of a kind that is the same on all nodes. */
 bool disk_id_is_global(const char *id);
 bool disk_set_is_former(const struct disk_set *set, uint32_t devices_id);
+/* It is the present device-set number or a former one. */
+bool disk_set_knows_number(const struct disk_set *set, uint32_t devices_id);
 /* The first device-set number after `present` that is not a former one. */
 uint32_t disk_set_next_number(const struct disk_set *set, uint32_t present);
 /* The place of the disk with this identity, or -1. */

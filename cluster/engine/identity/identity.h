@@ -51,8 +51,8 @@ void identity_learn_from_log(struct engine *engine, const char *uuid, const stru
 /* It will be known in a moment whether this table may be loaded. */
 bool identity_is_early(const struct engine *engine, const char *uuid, const struct logargs *table);
 /*
- * Fills `reason` if the table must not be loaded. `id_on_log` is from legs_configured_on_log(), or 0 without a log device. It is
- * NULL while the log device has not been read: ask again then.
+ * Fills `reason` if the table must not be loaded. `id_on_log` is from legs_configured_on_log(). It is NULL if there is no log
+ * device, or if that has not been read: ask again then.
  */
 bool identity_refuses_load(const struct engine *engine, const char *uuid,
 			   const struct logargs *table, const uint32_t *id_on_log, char *reason,

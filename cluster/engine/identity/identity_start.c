@@ -135,10 +135,8 @@ static bool is_former(const struct engine *engine, const struct identity_mirror 
 static bool may_be_later_id(const struct engine *engine, const struct identity_mirror *mirror,
 			    uint32_t devices_id)
 {
-	uint32_t known_id = mirror->set->shape.devices_id;
-
-	return known_id && devices_id && devices_id != known_id &&
-	       !disk_set_is_former(mirror->set, devices_id) &&
+	return mirror->set->shape.devices_id && devices_id &&
+	       !disk_set_knows_number(mirror->set, devices_id) &&
 	       witness_judge(engine) != WITNESS_PROVEN;
 }
 
@@ -213,12 +211,15 @@ bool identity_refuses_load(const struct engine *engine, const char *uuid,
 			       "clogd has not heard from the other nodes yet: try again");
 		return true;
 	}
-	return lacks_witnesses(engine, uuid, table, reason, size) ||
-	       (mirror && table->devices_id &&
-		(is_former(engine, mirror, table, reason, size) ||
-		 has_other_size(engine, mirror, table, reason, size))) ||
-	       (mirror && id_on_log &&
-		has_unknown_id(engine, mirror, table, *id_on_log, reason, size));
+	if (lacks_witnesses(engine, uuid, table, reason, size))
+		return true;
+	if (!mirror)
+		return false;
+	if (table->devices_id && (is_former(engine, mirror, table, reason, size) ||
+				  has_other_size(engine, mirror, table, reason, size)))
+		return true;
+	return (id_on_log || table->type == LOG_TYPE_CORE) &&
+	       has_unknown_id(engine, mirror, table, id_on_log ? *id_on_log : 0, reason, size);
 }
 
 static enum start_verdict say(struct engine_start *answer, enum start_verdict verdict,

@@ -144,11 +144,9 @@ static bool fits_cluster(struct engine *engine, const struct ulog_request *reque
 {
 	struct table_legs table = legs_of_table(engine, request->uuid, args);
 	const struct regionlog *state = replica_find(engine->replica, request->uuid);
-	const uint32_t no_id = 0;
 	char reason[REASON_SIZE];
 
-	if (!request->reconnect && is_unfit(engine, request->uuid, args,
-					    args->type == LOG_TYPE_CORE ? &no_id : NULL, reason)) {
+	if (!request->reconnect && is_unfit(engine, request->uuid, args, NULL, reason)) {
 		refuse_ctr(engine, request, -EBUSY, reason);
 		return false;
 	}

@@ -152,7 +152,7 @@ static bool is_removed(struct redefine *redefine)
 	uint32_t number;
 
 	if (leg_name_place(mirror, request->leg) < 0 &&
-	    redefine_label_is_stray(mirror, request->leg, &label))
+	    redefine_label_relation(mirror, request->leg, &label) == RELATION_STRAY)
 		return true;
 	defined_mirror_former(mirror, &former, &paths);
 	if (former.list.shape.count <= mirror->shape.count ||

@@ -242,7 +242,8 @@ static int release_strays(struct attempt *attempt)
 	for (uint8_t place = 0; place < LEGS_MAX; place++) {
 		const char *path = redefine->plan.paths[place];
 
-		if (!path || !redefine_label_is_stray(&redefine->mirror, path, &label))
+		if (!path ||
+		    redefine_label_relation(&redefine->mirror, path, &label) != RELATION_STRAY)
 			continue;
 		memcpy(attempt->text.labels[place], label.header.id, DISK_ID_SIZE);
 		has_strays = true;

@@ -84,8 +84,7 @@ struct content {
 	struct disk_signature signature;
 	enum disk_log log; /* libblkid does not know it */
 	struct new_disk_token token;
-	bool is_stray; /* it has a label of this mirror, but is none of its disks */
-	bool is_ahead; /* that label has a set of disks that this node has never heard of */
+	enum disk_relation relation;
 };
 
 static bool read_content(const struct defined_mirror *mirror, struct content *content)
@@ -136,7 +135,7 @@ static bool has_mirrors_signature(const struct defined_mirror *mirror,
 static bool may_overwrite(const struct defined_mirror *mirror, const struct redefine_plan *plan,
 			  const struct content *content, enum redefine_overwrite overwrite)
 {
-	if (overwrite == OVERWRITE_ANYTHING || content->is_stray)
+	if (overwrite == OVERWRITE_ANYTHING || content->relation == RELATION_STRAY)
 		return true;
 	if (content->log == DISK_LOG_OTHERS)
 		return false;
@@ -166,7 +165,7 @@ static bool judge_content(const struct defined_mirror *mirror, struct redefine_p
 					    "%s was just named for another mirror: name another "
 					    "disk, or try again in a minute",
 					    path);
-	if (content->is_ahead && overwrite != OVERWRITE_ANYTHING)
+	if (content->relation == RELATION_LATER && overwrite != OVERWRITE_ANYTHING)
 		return redefine_plan_refuse(
 			plan,
 			"%s joined this mirror without this node's knowledge, and "
@@ -197,10 +196,7 @@ static bool check_content(const struct defined_mirror *mirror, struct redefine_p
 
 	if (content.area.descriptor < 0)
 		return redefine_plan_refuse(plan, "%s: %s", path, strerror(errno));
-	content.is_stray = redefine_label_is_stray(mirror, path, &label);
-	content.is_ahead = content.is_stray && label.record.generation &&
-			   label.record.shape.devices_id != mirror->set.shape.devices_id &&
-			   !disk_set_is_former(&mirror->set, label.record.shape.devices_id);
+	content.relation = redefine_label_relation(mirror, path, &label);
 	is_well = read_content(mirror, &content)
 			  ? judge_content(mirror, plan, place, &content, overwrite)
 			  : redefine_plan_refuse(plan, "%s cannot be read", path);

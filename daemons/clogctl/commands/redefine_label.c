@@ -22,11 +22,17 @@ bool redefine_label_read(const struct defined_mirror *mirror, const char *path, 
 	       !label_disk_is_clone(&disk);
 }
 
-bool redefine_label_is_stray(const struct defined_mirror *mirror, const char *path,
-			     struct label *label)
+enum disk_relation redefine_label_relation(const struct defined_mirror *mirror, const char *path,
+					   struct label *label)
 {
-	return redefine_label_read(mirror, path, label) &&
-	       disk_set_place_of(&mirror->set, label->header.id) < 0;
+	if (!redefine_label_read(mirror, path, label))
+		return RELATION_NONE;
+	if (disk_set_place_of(&mirror->set, label->header.id) >= 0)
+		return RELATION_MEMBER;
+	if (label->record.generation &&
+	    !disk_set_knows_number(&mirror->set, label->record.shape.devices_id))
+		return RELATION_LATER;
+	return RELATION_STRAY;
 }
 
 bool redefine_label_keep_log(const struct defined_mirror *mirror, struct redefine_plan *plan)
@@ -53,8 +59,8 @@ static bool write_label(const struct defined_mirror *mirror, struct redefine_pla
 	char number[DISK_NUMBER_SIZE];
 	struct label label;
 
-	if (redefine_label_is_stray(mirror, path, &label) && !label.record.generation &&
-	    strcmp(label.header.replaces, replaces) == 0 &&
+	if (redefine_label_relation(mirror, path, &label) == RELATION_STRAY &&
+	    !label.record.generation && strcmp(label.header.replaces, replaces) == 0 &&
 	    label.header.created_s + SHARE_S > (uint64_t)time(NULL)) {
 		memcpy(id, label.header.id, DISK_ID_SIZE);
 		return true;

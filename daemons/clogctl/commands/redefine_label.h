@@ -10,9 +10,17 @@
 /* False: the disk of this name has no label of the mirror, or cannot be read. */
 bool redefine_label_read(const struct defined_mirror *mirror, const char *path,
 			 struct label *label);
-/* The same, if the disk does not belong to the mirror: it has left, or a command was interrupted before it joined. */
-bool redefine_label_is_stray(const struct defined_mirror *mirror, const char *path,
-			     struct label *label);
+
+enum disk_relation {
+	RELATION_NONE, /* redefine_label_read() fails */
+	RELATION_MEMBER,
+	RELATION_STRAY, /* it has left the mirror, or a command was interrupted before it joined */
+	RELATION_LATER, /* it is in a set of disks that this node has never heard of */
+};
+
+/* What the disk of this name is to the mirror. Fills `label`, except for RELATION_NONE. */
+enum disk_relation redefine_label_relation(const struct defined_mirror *mirror, const char *path,
+					   struct label *label);
 /* Moves the log if the plan removes its disk. False: the plan has the reason. */
 bool redefine_label_keep_log(const struct defined_mirror *mirror, struct redefine_plan *plan);
 /*
