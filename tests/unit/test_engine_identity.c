@@ -695,6 +695,45 @@ static void nor_if_only_the_other_nodes_change_legs(void **state)
 	start_reinstalled_node_alone(*state, true);
 }
 
+/* With the log in memory, only the other daemons know that the mirror has been used. */
+static void a_reinstalled_node_that_leaves_legs_alone_waits_for_other_daemons(void **state)
+{
+	struct harness *harness = *state;
+	struct engine_start result;
+
+	start_on(harness, NODES);
+	power_fails(harness);
+	reinstall(3);
+	harness->settings.leaves_legs_alone = true;
+	harness_node(harness, 3)->starts = 0;
+	harness_node(harness, 1)->up = true;
+	boot(harness, 3, 0);
+	engine_start_mirror(harness_node(harness, 3)->engine, harness->now_ms, HARNESS_UUID, 5, 0,
+			    false, &result);
+	assert_int_equal(result.verdict, START_WAITS);
+	boot(harness, 1, 2);
+	assert_int_equal(ask_start(harness, 3, 0, false).verdict, START_READY);
+}
+
+/* Its log device may be blank, or it may have none. */
+static void a_reinstalled_minority_does_not_take_the_cluster_for_new(void **state)
+{
+	struct harness *harness = *state;
+	struct engine_start result;
+
+	start_on(harness, NODES);
+	power_fails(harness);
+	reinstall(3);
+	harness->settings.configured_nodes = NODES;
+	harness_node(harness, 3)->starts = 0;
+	boot(harness, 3, 0);
+	assert_int_equal(load(harness, 3, "131072 clustered-core 1024 devices:5"), -EBUSY);
+	result = ask_start(harness, 3, 0, false);
+	assert_int_equal(result.verdict, START_REFUSED);
+	assert_non_null(strstr(result.reason, "has lost its files"));
+	assert_int_equal(ask_start(harness, 3, 0, true).verdict, START_READY);
+}
+
 static void a_mirror_that_only_shorter_tables_use_has_different_sizes(void **state)
 {
 	static const char longer[] = "196608 clustered-disk " HARNESS_DEVICE " 1024 devices:5";
@@ -1019,6 +1058,8 @@ int main(void)
 		TEST(a_reinstalled_node_does_not_start_alone_with_a_quorum_device),
 		TEST(nor_after_it_has_created_another_mirror),
 		TEST(nor_if_only_the_other_nodes_change_legs),
+		TEST(a_reinstalled_minority_does_not_take_the_cluster_for_new),
+		TEST(a_reinstalled_node_that_leaves_legs_alone_waits_for_other_daemons),
 		TEST(nor_before_its_daemon_has_joined),
 		TEST(a_mirror_that_only_shorter_tables_use_has_different_sizes),
 		TEST(a_mirror_has_shrunk_when_all_nodes_use_shorter_tables),

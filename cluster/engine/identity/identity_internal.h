@@ -149,6 +149,8 @@ void witness_overrule(struct engine *engine);
 /* This node starts a mirror that no member knows. In a new cluster that makes it a witness. */
 void witness_note_new_mirror(struct engine *engine);
 bool witness_is_any_present(const struct engine *engine);
+/* Most nodes of Corosync's node list are in this ring, with a daemon or without. */
+bool witness_are_most_nodes_up(const struct engine *engine);
 void witness_tell(struct engine *engine);
 void witness_hear(struct engine *engine, uint32_t node, const struct disks_message *message);
 /* Forgets what daemons have said that are not members any more. */

@@ -54,14 +54,15 @@ static bool do_labels_prove(const struct engine *engine, const char *uuid)
 	       engine->now_ms < mirror->labels_ms + LABELS_MS;
 }
 
-/* Other nodes may have changed the legs even if this one leaves them alone. */
+/* Other nodes may have changed the legs even if this one leaves them alone. A node that has lost its files would not know. */
 static bool may_have_other_legs(const struct engine *engine, const char *uuid,
 				const struct logargs *table)
 {
 	const struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
 
 	return legs_are_watched(engine, uuid, table) ||
-	       (table->devices_id && mirror && mirror->has_history);
+	       (table->devices_id &&
+		(engine->identity->witness.role != WITNESS_YES || (mirror && mirror->has_history)));
 }
 
 /* A table with `sync` declares its first leg to be the newest. One of a mirror in use gets the legs that are in use. */
@@ -98,15 +99,24 @@ static void ask_for_nodes(const struct engine *engine, const struct identity_mir
 		mirror && mirror->labels != LABELS_UNREAD ? "up" : "table");
 }
 
-/* In a new cluster nobody is a witness, and there is nothing to remember. */
+/*
+ * In a new cluster nobody is a witness, and there is nothing to remember. Nodes that owe their quorum to a quorum device or to
+ * two_node cannot tell that from having been reinstalled.
+ */
+static bool seems_new_cluster(const struct engine *engine, const struct identity_mirror *mirror)
+{
+	return witness_are_most_nodes_up(engine) && !witness_is_any_present(engine) &&
+	       !legs_know_any(engine) &&
+	       !(mirror && (mirror->set->generation || mirror->has_history));
+}
+
 static bool lacks_witnesses(const struct engine *engine, const char *uuid,
 			    const struct logargs *table, char *reason, size_t size)
 {
 	const struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
 
 	if (!needs_witnesses(engine, uuid, table) || witness_judge(engine) != WITNESS_LACKING ||
-	    !(witness_is_any_present(engine) || legs_know_any(engine) ||
-	      (mirror && (mirror->set->generation || mirror->has_history))))
+	    seems_new_cluster(engine, mirror))
 		return false;
 	ask_for_nodes(engine, mirror, "a node is new or has lost its files in /var/lib/clogd",
 		      reason, size);

@@ -165,13 +165,18 @@ static bool has_forgotten_any(const struct engine *engine)
 	return false;
 }
 
+bool witness_are_most_nodes_up(const struct engine *engine)
+{
+	return 2 * engine->cluster_node_count > engine->settings.configured_nodes;
+}
+
 /* A witness speaks for all mirrors, so a node that may only have lost its files must not become one this way. */
 void witness_note_new_mirror(struct engine *engine)
 {
 	size_t member_count;
 
 	(void)membership_members(engine->membership, &member_count);
-	if (!witness_is_any_present(engine) &&
+	if (!witness_is_any_present(engine) && witness_are_most_nodes_up(engine) &&
 	    (is_majority(engine, member_count) ||
 	     (!may_witness_join(engine, member_count) && !has_forgotten_any(engine))))
 		witness_become(engine);
