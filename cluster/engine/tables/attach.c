@@ -100,11 +100,14 @@ static void send_attach(struct engine *engine, struct locallog *log, struct inst
 	log->tables->attach_ticket = op.ticket;
 	if (legs.is_only_one)
 		sync = LOG_SYNC_NONE;
-	else if (was_interrupted || legs.needs_full_copy ||
-		 legs_log_is_in_doubt(engine, log->uuid, instance->args.devices_id))
+	else if (was_interrupted || legs.needs_full_copy)
 		sync = LOG_SYNC_FORCE;
 	else if (legs.log_was_in_memory)
 		sync = sync_of_memory(engine, log, instance);
+	/* Not LOG_SYNC_FORCE, after which the first leg must not fail: the legs differ only in unfinished writes. */
+	if (!legs.is_only_one && legs_log_is_in_doubt(engine, log->uuid, instance->args.devices_id))
+		unmarked_everywhere(log, instance->args.region_count,
+				    instance->args.region_size_sectors);
 	op.attach.sync = sync;
 	op.attach.reconnect =
 		instance->state == INSTANCE_REATTACHING || instance_is_reconnecting(instance);

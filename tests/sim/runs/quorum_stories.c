@@ -132,6 +132,20 @@ static void tell_second_quorum_follows_change(struct world *world)
 	run_converge(world);
 }
 
+/* Node 1 may have gone on without the log device, so node 2 resyncs everything. That needs no particular leg. */
+static void tell_second_quorum_loses_first_leg(struct world *world)
+{
+	story_start(world);
+	story_write(world, 1, REGION(6));
+	bus_partition(&world->bus, NODE_BIT(2));
+	story_run_ms(world, 15000);
+	node_power_off(world->nodes[1]);
+	story_break_leg(world, 0);
+	story_run_ms(world, 30000);
+	story_expect_write(world, 2);
+	run_converge(world);
+}
+
 static void with_quorum_device(struct settings *settings)
 {
 	story_recommended(settings);
@@ -154,6 +168,8 @@ const struct story quorum_stories[] = {
 	      "nor does it start new disks that the log device does not know"),
 	{"second_quorum_has_unknown_number_in_memory", "nor if there is no log device", 2,
 	 LOG_TYPE_CORE, tell_second_quorum_has_unknown_number, with_quorum_device},
+	STORY_WITH(second_quorum_loses_first_leg, "a doubt about the log is none about the legs", 2,
+		   LOG_TYPE_DISK, without_fencing),
 	STORY_WITH(running_node_finds_replaced_leg,
 		   "it also stops a node that has the mirror running", 2, LOG_TYPE_DISK,
 		   without_fencing),
