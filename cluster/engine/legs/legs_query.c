@@ -3,13 +3,11 @@
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/legs/legs_internal.h"
 #include "cluster/engine/node/node.h"
-#include "cluster/state/stack.h"
 #include "common/planted.h"
 
-/* Another leg has every completed write too, and takes the place of the first if that one fails. */
-static bool has_second_complete_leg(const struct legs_entry *entry)
+static bool has_second_leg(const struct legs_entry *entry)
 {
-	return stack_readable_legs(entry) > 1 &&
+	return entry->layout.complete > 1 && !legs_need_full_copy(entry) &&
 	       !(PLANTED(COPY_OVER_SECOND_LEG) && legs_is_split(&entry->layout));
 }
 
@@ -30,9 +28,9 @@ struct table_legs legs_of_table(const struct engine *engine, const char *uuid,
 		.are_agreed = true,
 		.is_only_one = entry->layout.count == 1,
 		.is_split = legs_is_split(&entry->layout),
-		.writes_may_pass = !entry->only_first_leg_valid &&
-				   !has_second_complete_leg(entry) &&
+		.writes_may_pass = !entry->only_first_leg_valid && !has_second_leg(entry) &&
 				   entry->layout.complete < entry->layout.count,
+		.has_second_leg = has_second_leg(entry),
 		.needs_full_copy = legs_need_full_copy(entry),
 		.log_was_in_memory = entry->log_is_old && !entry->layout.log_in_memory &&
 				     !PLANTED(TRUST_OLD_LOG),
@@ -125,7 +123,7 @@ bool legs_are_complete(const struct engine *engine, const char *uuid, uint32_t t
 	const struct mirror_record *record = legs_find_record(engine, uuid);
 
 	return record && record->entry.layout.devices_id == table_id &&
-	       has_second_complete_leg(&record->entry);
+	       has_second_leg(&record->entry) && !record->entry.only_first_leg_valid;
 }
 
 bool legs_log_is_in_doubt(const struct engine *engine, const char *uuid, uint32_t table_id)

@@ -10,12 +10,13 @@
 
 bool copywait_applies(const struct engine *engine, const struct locallog *log)
 {
-	const struct instance *table = log->active;
+	struct table_legs legs;
 
+	if (!log->active)
+		return false;
+	legs = legs_of_table(engine, log->uuid, &log->active->args);
 	/* The next table may lack the very leg from which the former ones copy. */
-	return table && (table->writes_beside_resync ||
-			 legs_are_complete(engine, log->uuid, table->args.devices_id) ||
-			 legs_of_table(engine, log->uuid, &table->args).are_outdated);
+	return log->active->writes_beside_resync || legs.has_second_leg || legs.are_outdated;
 }
 
 static bool has_any(const struct regionset *regions, const struct regionset *also,

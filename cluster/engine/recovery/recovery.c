@@ -514,8 +514,8 @@ void recovery_answer_remote(struct engine *engine, struct locallog *log, struct 
  * told that they are not, it writes to the first one, unmarked. So the others are told before to
  * leave the region to this node, and the kernel gets a new table, which knows nothing of either.
  *
- * Only where no other leg can take the place of the first: that one would lack the write. So not for a labelled mirror,
- * whose reads bypass the mirror target, and may fall back on another leg until each node has changed its read device.
+ * Only where no other leg can take the place of the first: that one would lack the write. A labelled mirror has no need of
+ * this, because its reads bypass the mirror target.
  */
 static bool is_left_to_first_leg(const struct engine *engine, const struct locallog *log,
 				 const struct instance *instance, uint32_t region)

@@ -113,16 +113,6 @@ void check_first_reads(const struct mapped_device *device)
 	}
 }
 
-/* Growth leaves only the first leg with all data. The record says so by a flag, and then by its next layout. */
-static bool was_demoted(const struct mirror_set *set, uint8_t place)
-{
-	const struct legs_entry entry = store_heard_entry(set->kernel->node, set->mirror->index);
-
-	return entry.only_first_leg_valid ||
-	       (entry.configured_id == set->definition->devices_id &&
-		legs_uses(&entry.layout, place) && !legs_is_complete(&entry.layout, place));
-}
-
 /* A table that has a leg without all data says which ones are complete. Of any other, only the daemon knows that. */
 static bool counts_as_complete(const struct mirror_set *set, uint32_t leg)
 {
@@ -133,7 +123,7 @@ static bool counts_as_complete(const struct mirror_set *set, uint32_t leg)
 		       legs_are_complete(node->daemon->engine, set->mirror->uuid, set->devices_id);
 	for (uint8_t i = 0; i < set->layout->complete; i++)
 		if (set->leg_order[i] == leg)
-			return !was_demoted(set, set->layout->places[i]);
+			return true;
 	return false;
 }
 

@@ -244,6 +244,23 @@ static void tell_copier_returns(struct world *world)
 	run_converge(world);
 }
 
+/* Node 3 returns without its proof that it has saved every change, so only the first leg is trusted from then on. */
+static void tell_second_leg_is_distrusted_in_copy(struct world *world)
+{
+	struct story_io *write;
+	uint32_t copier;
+
+	story_start(world);
+	copier = story_begin_slow_copy(world, 5);
+	world->nodes[3]->store.witness.size = 1;
+	node_power_on(world->nodes[3]);
+	STORY_AWAIT(world, store_heard_entry(world->nodes[3 - copier], 0).only_first_leg_valid);
+	write = story_start_write(world, 3 - copier, REGION(5));
+	STORY_AWAIT(world, write->is_over || !story_is_copying(world, copier, 5));
+	story_expect(world, !write->is_over, "the write waits for the copy");
+	run_converge(world);
+}
+
 /* The first leg is to leave, and the writer still has its former table. */
 static void tell_legs_change_in_copy(struct world *world)
 {
@@ -648,6 +665,8 @@ const struct story fencing_stories[] = {
 	STORY(copier_loses_daemon, "a write waits for a copy however long its daemon is down"),
 	STORY(copier_is_partitioned, "and for a partitioned node's copy until it is fenced"),
 	STORY(copier_returns, "or, if it comes back, until it has suspended"),
+	STORY_WITH(second_leg_is_distrusted_in_copy, "also while some node may yet read that leg",
+		   3, LOG_TYPE_DISK, with_labels),
 	STORY(legs_change_in_copy, "also while its own table is being replaced"),
 	STORY(all_daemons_end_in_copy, "and for a copy of which no daemon knows"),
 	STORY(all_daemons_end_in_writes, "nodes that all may be copying do not block each other"),
