@@ -54,6 +54,8 @@
 	    "a second mirror with a UUID in use takes the first one's log")                        \
 	BUG(FORGET_UNCLEARED, "forget-uncleared",                                                  \
 	    "what a kernel never cleared counts as in sync after a suspend")                       \
+	BUG(ALL_AFTER_WRITES, "all-after-writes",                                                  \
+	    "a kernel forgets errors while it may be writing")                                     \
 	BUG(FORGET_ERRORS, "forget-errors", "a kernel hears that all is in sync after an error")   \
 	BUG(CLEAN_UNFLUSHED, "clean-unflushed", "a region is clean before its legs are flushed")   \
 	BUG(UNPROVEN_DIFFERENCE, "unproven-difference", "legs differ in the middle of a write")    \

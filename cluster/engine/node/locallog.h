@@ -110,9 +110,12 @@ struct instance {
 	} count;
 	/* What its kernel has of errors of legs: synccount.c. */
 	struct {
-		bool was_asked;      /* since its first RESUME: it may have met some */
-		bool are_being_read; /* by ports->read_errors */
-		bool has_any;        /* until it has another table */
+		bool was_asked;        /* since its first RESUME: it may have met some */
+		bool are_being_read;   /* by ports->read_errors */
+		bool reader_has_asked; /* for the count, as every status does */
+		bool has_any;          /* until it has another table */
+		bool worker_went_on; /* without having heard "all", so it may have writes under way */
+		bool wants_table;    /* with which it can be told "all" */
 		uint64_t
 			check_ms; /* when who waits is answered, or errors are read; 0: nobody waits */
 		/* ports->events: when it had none for certain, and when they were last about to be read. */

@@ -208,6 +208,12 @@ void recovery_check_hint(struct engine *engine, struct locallog *log)
 		engine->ports.renew_device(engine->ports.context, log->uuid);
 		return;
 	}
+	if (log->active->errors.wants_table && engine->ports.renew_device) {
+		log->active->errors.wants_table = false;
+		log->recovery->cycling = true;
+		engine->ports.renew_device(engine->ports.context, log->uuid);
+		return;
+	}
 	reason = reason_to_cycle(engine, log, state);
 	if (!reason)
 		return;

@@ -32,12 +32,24 @@ static uint64_t count_in_sync(const struct engine *engine, const struct locallog
 	return count;
 }
 
+/* Nobody knows what an earlier daemon has told the worker. */
+static bool is_too_late_for_all(const struct instance *instance)
+{
+	return instance->args.labelled &&
+	       (instance->reconnect || instance->errors.worker_went_on) &&
+	       !PLANTED(ALL_AFTER_WRITES);
+}
+
 static void answer(struct engine *engine, const struct locallog *log, struct instance *instance,
 		   const struct ulog_request *request, uint64_t count)
 {
 	bool all = count == instance->args.region_count;
+	bool is_reader = instance->errors.are_being_read && !instance->errors.reader_has_asked;
 
 	instance->errors.was_asked = instance->state != INSTANCE_INACTIVE;
+	instance->errors.reader_has_asked |= is_reader;
+	if (!all && instance->errors.was_asked && !is_reader && !instance->count.is_known)
+		instance->errors.worker_went_on = true;
 	recovery_told_count(instance, count);
 	/* Never told "all", that kernel forgets no error, and the looks at its legs find each. Its marks may be kept ones. */
 	if (!legs_of_table(engine, log->uuid, &instance->args).is_only_one)
@@ -57,6 +69,10 @@ void synccount_get(struct engine *engine, struct locallog *log, struct instance 
 	/* Its worker asks before it does anything else. */
 	bool is_first = !instance->errors.was_asked && !instance->reconnect;
 
+	if (count == instance->args.region_count && is_too_late_for_all(instance)) {
+		instance->errors.wants_table = log->counters[COUNTER_MARKS] > 0;
+		count--;
+	}
 	if (is_first && count == instance->args.region_count) {
 		instance->errors.clean_events = count_events(engine);
 		instance->errors.tells_sync = true;
@@ -86,8 +102,10 @@ static void answer_waiting(struct engine *engine, struct locallog *log, struct i
 	while ((pending = pending_take(log, WAIT_ERRORS, instance->luid))) {
 		uint64_t count = count_in_sync(engine, log, instance);
 
-		answer(engine, log, instance, &pending->request,
-		       count - (!has_none && count == instance->args.region_count));
+		if (count == instance->args.region_count &&
+		    (!has_none || is_too_late_for_all(instance)))
+			count--;
+		answer(engine, log, instance, &pending->request, count);
 		free(pending);
 	}
 }
@@ -133,12 +151,14 @@ static void check(struct engine *engine, struct locallog *log, struct instance *
 	if (instance->errors.are_being_read) {
 		/* The kernel does not wait for ever for who is to read. */
 		instance->errors.check_ms = 0;
+		instance->errors.reader_has_asked = true;
 		answer_waiting(engine, log, instance, false);
 	} else if (events && is_clean_since(instance, events)) {
 		instance->errors.check_ms = 0;
 		answer_waiting(engine, log, instance, true);
 	} else {
 		instance->errors.are_being_read = true;
+		instance->errors.reader_has_asked = false;
 		instance->errors.read_events = events;
 		instance->errors.check_ms = engine->now_ms + READ_MS;
 		engine->ports.read_errors(engine->ports.context, log->uuid);

@@ -4,6 +4,11 @@
  * (reset_ms_flags() in dm-raid1.c). But after a cache flush that failed it would then write to one leg only, and after an
  * error of the first leg that would be another one, while all nodes copy from the first. So it hears "all" only if it has
  * no errors; else one region is left out until it has another table. Its writes wait for that table or go to all legs.
+ *
+ * A flush may still fail between the look for errors and the answer. That cannot happen to a worker that hears "all" before
+ * its first write: it does not ask again until it has an error. So a table of a labelled mirror is told "all" only if its
+ * worker has never heard less. Otherwise it is reloaded, to spare the worker a question in each round. Other tables are not
+ * clogd's own, and their users expect `dmsetup status` to show the end of a resync.
  */
 #ifndef CLOGD_CLUSTER_SYNCCOUNT_H
 #define CLOGD_CLUSTER_SYNCCOUNT_H

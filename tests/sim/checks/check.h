@@ -75,6 +75,8 @@ void check_blackout(struct world *world);
 void check_first_legs(const struct mirror *mirror);
 /* The tables with which a labelled mirror is about to start read no leg that was given up before, and lacks a write. */
 void check_first_reads(const struct mapped_device *device);
+/* The worker has heard that all is in sync. A labelled mirror has no flush under way then, whose error would be lost. */
+void check_errors_are_forgotten(const struct mirror_set *set);
 /* A resync has written that block: a leg that could take the place of the first has lost no acknowledged write. */
 void check_copied(const struct mirror_set *set, uint32_t leg, uint32_t block);
 /* A node writes to `disk` (san.h) what is meant for that place: no disk is written that does not belong there. */

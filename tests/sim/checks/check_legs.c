@@ -148,6 +148,14 @@ void check_copied(const struct mirror_set *set, uint32_t leg, uint32_t block)
 			node->id, acked, block, mirror->uuid, leg);
 }
 
+void check_errors_are_forgotten(const struct mirror_set *set)
+{
+	if (set->mirror->labels && set->has_written)
+		check_fail(set->kernel->world,
+			   "node %u forgets the errors of %s after it has begun to write",
+			   set->kernel->node->id, set->mirror->uuid);
+}
+
 void check_written_disk(const struct mirror *mirror, uint32_t node, uint32_t right, uint32_t disk)
 {
 	if (disk != right)

@@ -126,7 +126,7 @@ void exposure_copy_is_overtaken(const struct mirror_set *set, uint32_t region)
 
 void exposure_flush_is_unnoticed(struct mirror_set *set)
 {
-	if (!set->hash.flush_failure)
+	if (!set->hash.flush_failure || set->mirror->labels)
 		return;
 	set->excuses |= EXCUSE_BIT(FAILED_FLUSH);
 	for (uint32_t region = 0; region < set->region_count; region++)
@@ -454,7 +454,8 @@ static uint32_t of_comparison(const struct mirror *mirror, uint32_t region)
 	for (uint32_t id = 1; id <= mirror->world->settings.node_count; id++) {
 		const struct mirror_set *set = live_table(mirror->world->nodes[id], mirror->index);
 
-		if (is_in_state(set, region, REGION_NOSYNC) && set->hash.flush_failure)
+		if (is_in_state(set, region, REGION_NOSYNC) && set->hash.flush_failure &&
+		    !mirror->labels)
 			return EXCUSE_BIT(FAILED_FLUSH);
 	}
 	return 0;

@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "cluster/state/mirror_record.h"
+#include "tests/sim/checks/check.h"
 #include "tests/sim/checks/exposure.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/node/node.h"
@@ -114,6 +115,7 @@ static void do_recovery(struct mirror_set *set)
 		mirror_set_recover(set, region);
 	if (set->in_sync || kernel_log_get_sync_count(set->log, true) != set->region_count)
 		return;
+	check_errors_are_forgotten(set);
 	set->kernel->dm_events++;
 	set->in_sync = true;
 	set->leg_failure = false;
@@ -203,6 +205,7 @@ static void do_writes(struct mirror_set *set, struct list *writes)
 
 	if (list_is_empty(writes))
 		return;
+	set->has_written = true;
 	list_init(&sync);
 	list_init(&nosync);
 	list_init(&recover);

@@ -42,6 +42,7 @@ struct mirror_set {
 	struct list holds;
 	bool errors_handled;
 	bool in_sync;
+	bool has_written; /* its worker has taken a write or a flush; for the checks */
 	bool log_failure;
 	bool leg_failure;
 	bool suspending; /* ms->suspend */

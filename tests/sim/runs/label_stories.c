@@ -692,6 +692,26 @@ static void tell_node_starts_in_growth(struct world *world)
 	finish_grow(world);
 }
 
+/* The tables begin with regions out of sync, and are written during the resync. Only new ones may hear of its end. */
+static void tell_resync_ends_beside_writes(struct world *world)
+{
+	const struct mirror_set *first;
+
+	story_start_fenced(world);
+	story_keep_writing(world, 3, 5);
+	story_run_ms(world, 1000);
+	story_power_off_all(world);
+	world->settings.copy_pause_us = US_PER_S;
+	for (uint32_t id = 1; id <= NODES; id++)
+		node_power_on(world->nodes[id]);
+	story_expect_write(world, 1);
+	first = story_device(world, 1)->live;
+	story_start_endless_writer(world, 1, REGION(9), 10 * US_PER_MS);
+	STORY_AWAIT(world, story_device(world, 1)->live->in_sync);
+	story_expect(world, story_device(world, 1)->live != first, "the table is reloaded");
+	run_converge(world);
+}
+
 static void labelled(struct settings *settings)
 {
 	story_recommended(settings);
@@ -718,6 +738,7 @@ const struct story label_stories[] = {
 	STORY(log_leaves_failed_leg, "the log moves to the other leg, and keeps what is missed"),
 	STORY(server_joins_as_leg_returns, "a new server learns what the leg has missed"),
 	STORY(slot_is_lost_with_its_leg, "a slot is never read from another log device"),
+	STORY(resync_ends_beside_writes, "a kernel never forgets the error of a flush"),
 	STORY(reads_pass_daemon, "reads need no daemon, and go to the next leg after an error"),
 	STORY(reads_spare_syncing_leg, "they never go to a leg that lacks data"),
 	STORY_WITH(legs_change_at_resume, "reads stay suspended beside a table that is refused",
