@@ -6,6 +6,7 @@
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
@@ -61,6 +62,33 @@ static int open_own_node(const char *directory, dev_t number, int flags)
 	return descriptor;
 }
 
+/* -ENOENT: another node of that device may work. */
+static int open_listed(const char *path, dev_t number, int flags)
+{
+	int descriptor = open(path, flags);
+
+	if (descriptor >= 0 && is_device(descriptor, number))
+		return descriptor;
+	if (descriptor >= 0) /* a stale link: another device took its target's name */
+		close(descriptor);
+	else if (errno != ENOENT && errno != ENOTDIR && errno != ENXIO && errno != EACCES)
+		return -errno;
+	return -ENOENT;
+}
+
+/* The kernel makes this node also where no udev runs. */
+static int open_kernels_node(dev_t number, int flags)
+{
+	char target[PATH_MAX] = "";
+	char path[PATH_MAX];
+
+	(void)snprintf(path, sizeof(path), "/sys/dev/block/%u:%u", major(number), minor(number));
+	if (readlink(path, target, sizeof(target) - 1) < 0 || !strrchr(target, '/'))
+		return -ENOENT;
+	(void)snprintf(path, sizeof(path), "/dev%s", strrchr(target, '/'));
+	return open_listed(path, number, flags);
+}
+
 int device_node_open(const char *directory, unsigned major_number, unsigned minor_number, int flags)
 {
 	dev_t number = makedev(major_number, minor_number);
@@ -68,12 +96,8 @@ int device_node_open(const char *directory, unsigned major_number, unsigned mino
 	int descriptor;
 
 	(void)snprintf(path, sizeof(path), "/dev/block/%u:%u", major_number, minor_number);
-	descriptor = open(path, flags);
-	if (descriptor >= 0 && is_device(descriptor, number))
-		return descriptor;
-	if (descriptor >= 0) /* a stale link: another device took its target's name */
-		close(descriptor);
-	else if (errno != ENOENT && errno != ENOTDIR && errno != ENXIO && errno != EACCES)
-		return -errno;
-	return open_own_node(directory, number, flags);
+	descriptor = open_listed(path, number, flags);
+	if (descriptor == -ENOENT)
+		descriptor = open_kernels_node(number, flags);
+	return descriptor == -ENOENT ? open_own_node(directory, number, flags) : descriptor;
 }

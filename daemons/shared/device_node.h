@@ -11,7 +11,7 @@
 bool device_node_parse(const char *text, unsigned *major_number, unsigned *minor_number);
 
 /*
- * Opens /dev/block/MAJOR:MINOR. Where that is missing, or belongs to another user (under systemd the daemon has CAP_MKNOD, but
+ * Opens the device's node in /dev. Where that is missing, or belongs to another user (under systemd the daemon has CAP_MKNOD, but
  * not CAP_DAC_OVERRIDE), opens a node made for the purpose in `directory` and removed again. Returns a descriptor or a
  * negative errno.
  */

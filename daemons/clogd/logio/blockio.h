@@ -7,6 +7,9 @@
  *
  * What is written is on stable storage when its completion comes (O_DSYNC). A
  * plain file in place of a device is allowed, without direct I/O.
+ *
+ * The writes of a killed daemon outlive its process, for as long as a device
+ * holds them. An OPEN of that device ends only after them.
  */
 #ifndef CLOGD_DAEMONS_BLOCKIO_H
 #define CLOGD_DAEMONS_BLOCKIO_H
@@ -31,6 +34,8 @@ struct blockio_settings {
 	struct workers *workers;    /* borrowed; its dispatch delivers completions too */
 	const char *node_directory; /* borrowed: where device nodes may be made that /dev lacks */
 	const struct disk_roots *roots; /* where devices are described; NULL: those of this node */
+	/* Later than that of each earlier daemon of this boot, and not 0. */
+	uint64_t started_ms;
 	void *context;
 	/* One call a job but CLOSE, from blockio_dispatch() or workers_dispatch(). */
 	void (*done)(void *context, const struct disk_result *result);

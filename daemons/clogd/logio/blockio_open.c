@@ -18,6 +18,9 @@
 #define BLOCK_BYTES_MIN  512
 #define BLOCK_BYTES_MAX  4096
 
+/* Beyond the end of any device, and the bytes that other programs lock. */
+#define LOCKS_OFFSET (UINT64_C(1) << 62)
+
 #define OPEN_FLAGS (O_RDWR | O_DSYNC | O_CLOEXEC)
 
 /* Plain files do without O_DIRECT: not every file system has it. */
@@ -111,6 +114,32 @@ static int open_chosen(const struct blockio_job *job, const struct blockio_setti
 	return choose(job, roots, number) ? open_device(number, settings->node_directory) : -ENXIO;
 }
 
+static int lock_range(int descriptor, short type, uint64_t first, uint64_t count)
+{
+	struct flock lock = {.l_type = type,
+			     .l_whence = SEEK_SET,
+			     .l_start = (off_t)(LOCKS_OFFSET + first),
+			     .l_len = (off_t)count};
+
+	while (fcntl(descriptor, F_OFD_SETLKW, &lock) < 0)
+		if (errno != EINTR)
+			return -errno;
+	return 0;
+}
+
+/*
+ * Each daemon locks the byte that stands for its start. The lock ends with the open file, and a request in io_uring keeps that
+ * until it is complete. Locks belong to a node in /dev, so this has no effect where device_node_open() makes one of its own.
+ */
+static int await_earlier_daemons(int descriptor, uint64_t started_ms)
+{
+	int error = lock_range(descriptor, F_WRLCK, 0, started_ms);
+
+	if (!error)
+		error = lock_range(descriptor, F_UNLCK, 0, started_ms);
+	return error ? error : lock_range(descriptor, F_RDLCK, started_ms, 1);
+}
+
 int blockio_open(struct blockio_job *job, const struct blockio_settings *settings)
 {
 	int descriptor = open_chosen(job, settings);
@@ -119,6 +148,9 @@ int blockio_open(struct blockio_job *job, const struct blockio_settings *setting
 	if (descriptor < 0)
 		return descriptor;
 	error = probe(descriptor, &job->result);
+	/* Several daemons on one machine may share a plain file. */
+	if (!error && job->result.major)
+		error = await_earlier_daemons(descriptor, settings->started_ms);
 	if (error) {
 		close(descriptor);
 		return error;

@@ -18,6 +18,7 @@
 #include "daemons/clogd/runtime/legs_link.h"
 #include "daemons/clogd/runtime/lifecycle.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
+#include "daemons/shared/clock.h"
 #include "daemons/shared/table_cache.h"
 
 #define CLUSTER_GROUP_NAME "clogd"
@@ -256,6 +257,7 @@ static int open_disks(struct runtime *runtime)
 	struct blockio_settings disks = {
 		.kind = runtime->options->io_uring ? BLOCKIO_BEST : BLOCKIO_THREADS,
 		.node_directory = PROCESS_NODE_DIR,
+		.started_ms = clock_now_ms(),
 		.context = runtime,
 		.done = runtime_disk_done,
 	};

@@ -187,6 +187,30 @@ def slow_log_device_delays_no_other(lab: Lab, rounds: int) -> None:
 
 
 @scenario(tags=TAGS, timeout=180)
+def next_daemon_waits_for_a_write_of_the_killed_one(lab: Lab) -> None:
+    """The log device holds a write when its daemon is killed. The next daemon serves other mirrors, and that one afterwards."""
+    fill_legs(lab)
+    start_daemons(lab, "--window 0")
+    held, other = create_two(lab)
+    node = lab[held.status(lab[1])["writer"]]
+    writes = held.status(node)["counters"]["log_device_writes"]
+    node.dm_suspend("slow-log", flush=False)
+    write = node.start(f"dd if=/dev/urandom of={held.path} bs=4k count=1 seek=1000 oflag=direct")
+    wait_until(lambda: held.status(node)["counters"]["log_device_writes"] > writes, "a write waits for the log device")
+    node.kill_clogd()
+    node.start_clogd()
+    wait_until(lambda: "-> OFDLCK" in node.run("cat /proc/locks").out, "the open waits for the killed daemon's lock", 40)
+    node.run(f"dd if=/dev/urandom of={other.path} bs=4k count=1 oflag=direct")
+    node.dm_resume("slow-log")
+    write.wait(60)
+    assert "->" not in node.run("cat /proc/locks").out
+    for mirror in (held, other):
+        mirror.wait_in_sync()
+        mirror.remove()
+    lab.assert_same("leg0", "leg1", 2 * PART_MB << 20)
+
+
+@scenario(tags=TAGS, timeout=180)
 def late_write_of_a_former_log_writer_hides_no_mark(lab: Lab) -> None:
     """It lands after its successor's last repetition, and all nodes lose power: the backup has the dirty region."""
     region_bytes, region = 1 << 19, 77

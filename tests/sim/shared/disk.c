@@ -352,8 +352,10 @@ static void report(struct disk_access *access)
 	struct disk *disk = access->disk;
 	struct disk_result result = {.id = access->id};
 
-	if (access->kind == DISK_WRITE)
+	if (access->kind == DISK_WRITE) {
 		disk->writes--;
+		disk->writes_of[access->node->id]--;
+	}
 	if (access->node->power_epoch != access->power_epoch ||
 	    access->node->daemon != access->daemon)
 		return;
@@ -378,13 +380,24 @@ static void report(struct disk_access *access)
 	daemon_push_disk_done(access->daemon, &result, access->length);
 }
 
+/* As daemons/clogd/logio/blockio_open.c does. Released daemons take no lock for that. */
+static bool awaits_earlier_daemon(const struct disk_access *access)
+{
+	const struct disk *disk = access->disk;
+	uint32_t node = access->node->id;
+
+	return access->kind == DISK_OPEN && disk->writes_of[node] &&
+	       disk->writers[node] != access->daemon && !disk->world->settings.released_daemons;
+}
+
 static void finish(void *context, uint64_t argument)
 {
 	struct disk_access *access = context;
 	struct arena *arena = &access->disk->world->arena;
 
 	(void)argument;
-	if (access->blocks_left || (access->kind == DISK_READ && has_to_wait(access))) {
+	if (access->blocks_left || awaits_earlier_daemon(access) ||
+	    (access->kind == DISK_READ && has_to_wait(access))) {
 		clock_after(&access->disk->world->clock, LEGS_RETRY_US, finish, access, 0);
 		return;
 	}
@@ -467,6 +480,8 @@ static void start_write(struct disk_access *access, const struct disk_job *job, 
 	struct world *world = access->disk->world;
 
 	access->daemon->disk_writes++;
+	access->disk->writes_of[access->node->id]++;
+	access->disk->writers[access->node->id] = access->daemon;
 	access->blocks_left = job->length_bytes / access->disk->block_bytes;
 	if (!access->disk->writes++)
 		access->disk->writing_since_us = world->clock.now_us;

@@ -3,7 +3,7 @@
  * A log device: shared by all nodes, slow at times, failing at times, atomic by
  * the block. The blocks of one write land one by one; what has not landed when
  * a node loses power never does. A killed daemon's writes are already the
- * kernel's: they may still land.
+ * kernel's: they may still land, and the next daemon's OPEN waits for that.
  */
 #ifndef CLOGD_SIM_DISK_H
 #define CLOGD_SIM_DISK_H
@@ -40,9 +40,12 @@ struct disk {
 	bool bad[NODES_MAX + 1];      /* by node: every access fails */
 	bool bad_open[NODES_MAX + 1]; /* it cannot even be opened */
 
-	uint32_t slow_factor;      /* 1: as usual */
-	bool is_of_one_leg;        /* whoever wrote it last uses no other */
-	uint32_t writes;           /* under way */
+	uint32_t slow_factor; /* 1: as usual */
+	bool is_of_one_leg;   /* whoever wrote it last uses no other */
+	uint32_t writes;      /* under way */
+	/* By node: how many of them it has begun, and which of its daemons. */
+	uint32_t writes_of[NODES_MAX + 1];
+	const struct daemon *writers[NODES_MAX + 1];
 	uint64_t writing_since_us; /* when the first of them was begun */
 	/* Of a write of a dead or cut-off daemon that landed last; its successor repeats the block within seconds. */
 	uint64_t late_since_us; /* daemons that started later do not know what it has overwritten */
