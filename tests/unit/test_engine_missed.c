@@ -76,6 +76,22 @@ static void a_leg_that_is_dropped_while_the_log_is_in_doubt_lacks_everything(voi
 	assert_copied_on_return(harness, REGIONS);
 }
 
+/* It would take the device that stands in for the missing leg for a good one. */
+static void a_table_with_one_leg_never_hears_that_all_is_in_sync(void **state)
+{
+	struct harness *harness = cluster_start(1, false);
+
+	(void)state;
+	set_failing(harness, 1);
+	assert_int_equal(harness_sync_count(harness, 1, machines[1].luid), REGIONS - 1);
+	machines[1].failing = 0;
+	for (int i = 0; i < 400 && !machines[1].changes; i++)
+		cluster_wait_ms(harness, 100);
+	assert_int_not_equal(machines[1].entry.layout.devices_id, machines[1].table_id);
+	assert_int_equal(harness_sync_count(harness, 1, machines[1].luid), REGIONS - 1);
+	cluster_end(harness);
+}
+
 /* Node 1 resumes a layout that the next change has overtaken, and has a reason of its own to copy everything. */
 static void a_full_copy_of_an_overtaken_layout_does_not_end_the_record(void **state)
 {
@@ -197,6 +213,7 @@ int main(void)
 		cmocka_unit_test(a_log_device_that_refuses_writes_is_not_tried_again_at_once),
 		cmocka_unit_test(without_labels_everything_is_copied),
 		cmocka_unit_test(a_full_copy_of_an_overtaken_layout_does_not_end_the_record),
+		cmocka_unit_test(a_table_with_one_leg_never_hears_that_all_is_in_sync),
 		cmocka_unit_test(a_leg_that_is_dropped_while_the_log_is_in_doubt_lacks_everything),
 		cmocka_unit_test(a_leg_that_was_found_to_lack_everything_still_does),
 		cmocka_unit_test(a_bitmap_of_an_earlier_epoch_is_not_trusted),

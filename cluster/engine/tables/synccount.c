@@ -18,16 +18,17 @@ static uint64_t count_in_sync(const struct engine *engine, const struct locallog
 			      const struct instance *instance)
 {
 	const struct regionlog *state = locallog_state(engine, log);
+	struct table_legs legs = legs_of_table(engine, log->uuid, &instance->args);
 	uint64_t count = state && instance_knows_its_legs(log, instance)
 				 ? regionlog_sync_count(state, instance->args.region_count)
 				 : 0;
 
 	/*
 	 * A leg lacks data, or the mirror has a device that keeps nothing beside the only leg. Told "all", the kernel would
-	 * take that one for the source of copies after an error of the first leg (fail_mirror() in dm-raid1.c).
+	 * take that one for the source of copies after an error of the first leg (fail_mirror() in dm-raid1.c). An
+	 * outdated table may be such a one.
 	 */
-	if (count == instance->args.region_count &&
-	    legs_of_table(engine, log->uuid, &instance->args).is_split)
+	if (count == instance->args.region_count && (legs.is_split || legs.are_outdated))
 		count--;
 	return count;
 }
