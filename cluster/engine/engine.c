@@ -695,8 +695,8 @@ static void tick_log(struct engine *engine, struct locallog *log)
 		suspend_advance(engine, log);
 	if (!due)
 		return;
-	/* A MARK may have waited long enough for a resync. */
-	if (log->pending && copywait_applies(engine, log))
+	/* A MARK may have waited long enough for a resync, or for receipts. */
+	if (log->pending)
 		activity_settle(engine, log);
 	logdisk_tell_written(engine, log);
 	silentfailure_follow(engine, log);

@@ -7,6 +7,7 @@
 #include "cluster/engine/identity/identity.h"
 #include "cluster/engine/legs/legs_input.h"
 #include "cluster/engine/marks/activity.h"
+#include "cluster/engine/marks/receipts.h"
 #include "cluster/engine/marks/slot.h"
 #include "cluster/engine/node/comparisons.h"
 #include "cluster/engine/node/node.h"
@@ -41,6 +42,8 @@ static void own_operation(struct engine *engine, struct locallog *log, const str
 		rejoin_by_attach(engine, log);
 		return;
 	}
+	if ((op->kind == OP_UPDATE && op->region_count > 0) || op->kind == OP_SLOT)
+		receipts_own_update(engine, log, op, outcome);
 	if (op->ticket != 0)
 		activity_ordered(engine, log, op);
 	switch (op->kind) {
@@ -191,7 +194,7 @@ static void follow_disk(struct engine *engine, struct locallog *log, uint32_t or
 		else
 			logdisk_changed(engine, log, bit->region, bit->dirty);
 	}
-	if (!in_slot && op->kind != OP_WRITTEN)
+	if (!in_slot && op->kind != OP_WRITTEN && op->kind != OP_RECEIPT)
 		logdisk_end_delay(log);
 	if (outcome->slots_changed)
 		logdisk_slots_changed(engine, log, outcome->log);
@@ -222,6 +225,7 @@ static void apply_one(struct engine *engine, uint32_t origin, const struct wire_
 	proposals_hear(engine, origin, op);
 	follow_news(engine, origin, op);
 	follow_peers(engine, origin, op);
+	receipts_hear(engine, log, origin, op);
 	if (op->kind == OP_STATE && origin == engine->settings.node)
 		attach_piece_ordered(engine, log, op, outcome.refused);
 	if (op->kind == OP_HOLD && origin == engine->settings.node)
@@ -274,6 +278,8 @@ static void node_operation(struct engine *engine, uint32_t origin, const struct 
 		/* Without fencing it only says that nobody waits for that node any more. */
 		if (op->kind == OP_FENCED && engine->settings.fencing)
 			logdisk_node_is_fenced(engine, log, op->node);
+		if (op->kind == OP_PRESENT)
+			receipts_ask_again(log);
 		recovery_hint_may_fall(log);
 		progress_log(engine, log);
 	}

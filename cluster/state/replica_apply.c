@@ -145,6 +145,7 @@ static void apply_to_log(struct regionlog *log, uint32_t origin, const struct wi
 	case OP_HANGS:       /* the same */
 	case OP_GENERATIONS: /* the same */
 	case OP_WAS_FENCED:  /* the same */
+	case OP_RECEIPT:     /* the same */
 	case OP_WRITTEN:     /* changes no state: the nodes keep their own accounts of the device */
 	case OP_ATTACH:
 	case OP_HOLD:

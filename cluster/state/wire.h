@@ -84,8 +84,10 @@ enum wire_op_kind {
 	OP_WAS_FENCED = 32, /* it was fenced earlier (engine/peers/fenced.h); changes no state */
 	/* Of a log again: */
 	OP_HOLD = 33, /* a node that was partitioned still has a table, resumed or not */
+	/* The sender has applied all up to a position; with position 0 it asks the others to say so. Changes no state. */
+	OP_RECEIPT = 34,
 };
-#define OP_KIND_MAX OP_HOLD
+#define OP_KIND_MAX OP_RECEIPT
 
 /*
  * What an UPDATE without regions says of a node's slot, in a field that older daemons ignore. It is no kind of its own because
@@ -139,7 +141,7 @@ struct wire_op {
 	uint32_t *others; /* UPDATE: cleared; WORK: failed */
 	uint32_t other_count;
 	uint32_t want;       /* WORK: regions to be handed out, at most WIRE_REGIONS_MAX */
-	uint64_t position;   /* WRITTEN */
+	uint64_t position;   /* WRITTEN, RECEIPT */
 	bool failed;         /* HEALTH */
 	uint32_t node;       /* those of nodes; SLOT_READ, and with `slot_news` */
 	uint64_t ring;       /* WAS_FENCED: as in struct fencing */

@@ -163,6 +163,7 @@ static void put_body(struct bytes_buffer *buffer, const struct wire_op *op)
 		put_numbers(buffer, op->regions, op->region_count);
 		break;
 	case OP_WRITTEN:
+	case OP_RECEIPT:
 		bytes_put_u64(buffer, op->position);
 		break;
 	case OP_HEALTH:
@@ -265,6 +266,7 @@ static void get_body(struct bytes_reader *reader, struct wire_op *op)
 		get_numbers(reader, &op->regions, &op->region_count);
 		break;
 	case OP_WRITTEN:
+	case OP_RECEIPT:
 		op->position = bytes_get_u64(reader);
 		break;
 	case OP_HEALTH:

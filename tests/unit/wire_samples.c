@@ -242,6 +242,12 @@ static void hold(struct wire_op *op)
 	op->kind = OP_HOLD;
 }
 
+static void receipt(struct wire_op *op)
+{
+	op->kind = OP_RECEIPT;
+	op->position = 0x0102030405060708ULL;
+}
+
 static void compared(struct wire_op *op)
 {
 	op->kind = OP_COMPARED;
@@ -353,6 +359,7 @@ static void (*const makers[])(struct wire_op *op) = {
 	generations,
 	was_fenced,
 	hold,
+	receipt,
 };
 
 const size_t wire_sample_op_count = sizeof(makers) / sizeof(makers[0]);

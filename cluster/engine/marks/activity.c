@@ -103,14 +103,16 @@ static void send_staged(struct engine *engine, struct locallog *log, bool waits)
 
 	while (!regionset_is_empty(staged)) {
 		struct wire_op op = {.kind = OP_UPDATE};
+		uint64_t due_ms = waits ? slot_update_due_ms(engine, log) : 0;
 		uint64_t ticket;
 
 		op.regions = wire_op_regions(staged, 0, &op.region_count);
 		regionset_remove_range(staged, op.regions[0],
 				       (uint64_t)op.regions[op.region_count - 1] + 1);
 		updates_claim(log, &op);
-		ticket = updates_send_by(engine, log, &op,
-					 waits ? slot_update_due_ms(engine, log) : 0);
+		ticket = updates_send_by(engine, log, &op, due_ms);
+		if (due_ms == 0)
+			receipts_ask_ahead(engine, log);
 		if (waits)
 			flush_waits_for(log, ticket);
 	}
@@ -253,6 +255,8 @@ void activity_settle(struct engine *engine, struct locallog *log)
 	while ((update = marks->updates) && update->position != 0) {
 		if (state && state->type == LOG_TYPE_DISK &&
 		    !logdisk_is_settled(log, update->position) && !PLANTED(FLUSH_BEFORE_DISK))
+			break;
+		if (receipts_await(engine, log, update))
 			break;
 		marks->settled_ticket = update->ticket;
 		updates_drop_first(marks);

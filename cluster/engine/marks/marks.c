@@ -57,6 +57,7 @@ static void forget_updates(struct locallog *log)
 	while (log->marks->updates)
 		updates_drop_first(log->marks);
 	regionset_clear(log->marks->unsettled);
+	log->marks->receipts = (struct receipts){0};
 	slot_forget(log);
 }
 

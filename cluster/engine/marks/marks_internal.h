@@ -5,6 +5,7 @@
 
 #include "cluster/engine/marks/heldset.h"
 #include "cluster/engine/marks/marks.h"
+#include "cluster/engine/marks/receipts.h"
 #include "cluster/engine/marks/slot.h"
 #include "cluster/engine/marks/stream.h"
 #include "cluster/engine/marks/unconfirmed.h"
@@ -20,6 +21,7 @@ struct update {
 	uint64_t ticket;
 	uint64_t position; /* where they were ordered; 0: not yet */
 	struct regionset *regions;
+	bool needs_receipts;
 };
 
 /*
@@ -52,6 +54,7 @@ struct marks {
 	struct update *updates;      /* ascending by ticket */
 	struct update **last_update;
 	struct unconfirmed unconfirmed;
+	struct receipts receipts;
 	bool settling_stopped; /* marks_stop_settling() */
 	struct slot slot;
 

@@ -294,7 +294,7 @@ static void lose_marks(const struct node *sender, const struct mirror *mirror,
 	const struct mirror_set *set = live_table(sender, mirror->index);
 	const struct world *world = sender->world;
 
-	if (!set)
+	if (!set || mirror->labels)
 		return;
 	if (!mirror->log_disk || mirror_set_has_log_in_memory(set)) {
 		for (uint32_t i = 0; i < op->region_count; i++)

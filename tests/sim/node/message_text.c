@@ -44,6 +44,7 @@ static const char *const op_names[OP_KIND_MAX + 1] = {
 	[OP_GENERATIONS] = "GENERATIONS",
 	[OP_WAS_FENCED] = "WAS_FENCED",
 	[OP_HOLD] = "HOLD",
+	[OP_RECEIPT] = "RECEIPT",
 };
 
 static void add_regions(char *text, const char *sign, const uint32_t *regions, uint32_t count)
@@ -105,7 +106,7 @@ static void add_op(char *text, const struct wire_op *op)
 			    op->slot_news == SLOT_ENDED ? "ended" : "lost");
 	if (op->node)
 		text_append(text, MESSAGE_TEXT_SIZE, " node %" PRIu32, op->node);
-	if (op->kind == OP_WRITTEN)
+	if (op->kind == OP_WRITTEN || op->kind == OP_RECEIPT)
 		text_append(text, MESSAGE_TEXT_SIZE, " up to %" PRIu64, op->position);
 	if (op->kind == OP_WORK && op->want)
 		text_append(text, MESSAGE_TEXT_SIZE, " want %" PRIu32, op->want);

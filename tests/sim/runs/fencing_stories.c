@@ -5,6 +5,7 @@
 #include "cluster/state/wire.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/node/daemon.h"
+#include "tests/sim/node/moments.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/node/store.h"
 #include "tests/sim/runs/faults.h"
@@ -340,6 +341,47 @@ static void tell_copier_is_partitioned(struct world *world)
 	run_converge(world);
 }
 
+/* --- a mark that only its sender has heard --- */
+
+/*
+ * The node is cut off while it has the token, and loses power in its write if that begins. The region is dirty on the log device
+ * anyway, because another node retains a mark there.
+ */
+static void cut_off_with_mark(struct world *world, bool is_writer)
+{
+	story_start_fenced(world);
+	for (uint32_t region = 0; region < 8 && !world->failed; region++) {
+		uint32_t node =
+			is_writer ? story_log_writer(world) : story_log_writer(world) % 3 + 1;
+		const struct bus_node *sender = &world->bus.nodes[node];
+		struct story_io *write;
+
+		story_write(world, node % 3 + 1, REGION(2 * region));
+		story_run_ms(world, 100);
+		write = story_start_write(world, node, REGION(2 * region) + 1);
+		STORY_AWAIT(world, sender->outbox_count > 0);
+		bus_partition(&world->bus, NODE_BIT(node));
+		STORY_AWAIT(world, write->is_over || moment_is_torn(world->nodes[node]) ||
+					   !sender->ring->stalled);
+		node_power_off(world->nodes[node]);
+		bus_heal(&world->bus);
+		story_run_ms(world, 5000);
+		node_power_on(world->nodes[node]);
+		story_run_ms(world, 20000);
+	}
+	run_converge(world);
+}
+
+static void tell_mark_needs_receipt(struct world *world)
+{
+	cut_off_with_mark(world, false);
+}
+
+static void tell_log_writers_mark_needs_receipt(struct world *world)
+{
+	cut_off_with_mark(world, true);
+}
+
 /* --- a node that is fenced from the disks, and runs on --- */
 
 /* Node 3 has a write that waits for its mark. The others fence it, and write the same region. */
@@ -667,6 +709,9 @@ const struct story fencing_stories[] = {
 	STORY(copier_returns, "or, if it comes back, until it has suspended"),
 	STORY_WITH(second_leg_is_distrusted_in_copy, "also while some node may yet read that leg",
 		   3, LOG_TYPE_DISK, with_labels),
+	STORY(mark_needs_receipt, "no write begins whose mark the others may never hear"),
+	STORY_WITH(log_writers_mark_needs_receipt, "nor on the log writer", 3, LOG_TYPE_DISK,
+		   with_labels),
 	STORY(legs_change_in_copy, "also while its own table is being replaced"),
 	STORY(all_daemons_end_in_copy, "and for a copy of which no daemon knows"),
 	STORY(all_daemons_end_in_writes, "nodes that all may be copying do not block each other"),

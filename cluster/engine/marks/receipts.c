@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cluster/engine/marks/receipts.h"
+
+#include "cluster/engine/disk/logdisk.h"
+#include "cluster/engine/marks/marks_internal.h"
+#include "common/planted.h"
+
+#define ASK_AGAIN_MS 1000
+
+/* Half of the nodes or fewer read the log device again, and do not trust a log in memory. */
+static size_t count_needed(const struct engine *engine)
+{
+	size_t half = engine->cluster_node_count / 2;
+	size_t members;
+
+	if (node_some_cannot_read(engine, OP_RECEIPT) || PLANTED(NO_RECEIPTS))
+		return 0;
+	(void)membership_members(engine->membership, &members);
+	return members > half ? half : members - (members > 0);
+}
+
+static void ask(struct engine *engine, struct locallog *log, uint64_t ticket)
+{
+	struct receipts *receipts = &log->marks->receipts;
+
+	if (count_needed(engine) == 0 || (ticket <= receipts->asked_ticket &&
+					  engine->now_ms < receipts->asked_ms + ASK_AGAIN_MS))
+		return;
+	receipts->asked_ticket = log->ticket;
+	receipts->asked_ms = engine->now_ms;
+	node_send(engine, log, &(struct wire_op){.kind = OP_RECEIPT});
+}
+
+/* The log writer's OP_WRITTEN is a receipt too. */
+static bool is_writer_enough(const struct engine *engine, const struct locallog *log)
+{
+	return log->active->args.type == LOG_TYPE_DISK && !logdisk_is_writer(engine, log) &&
+	       count_needed(engine) <= 1;
+}
+
+void receipts_ask_ahead(struct engine *engine, struct locallog *log)
+{
+	if (log->active->args.labelled && !is_writer_enough(engine, log))
+		ask(engine, log, log->ticket);
+}
+
+static bool makes_all_dirty(const struct wire_op *op, const struct replica_outcome *outcome)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < outcome->changed_count; i++)
+		count += outcome->changed[i].dirty;
+	return count == op->region_count;
+}
+
+void receipts_own_update(struct engine *engine, struct locallog *log, const struct wire_op *op,
+			 const struct replica_outcome *outcome)
+{
+	struct update *update = log->marks->updates;
+
+	while (update && update->ticket != op->ticket)
+		update = update->next;
+	if (!update || !log->active)
+		return;
+	update->needs_receipts =
+		log->active->args.labelled ||
+		(log->active->args.type == LOG_TYPE_DISK && !makes_all_dirty(op, outcome));
+	if (update->needs_receipts && !is_writer_enough(engine, log))
+		ask(engine, log, op->ticket);
+}
+
+static void note(struct receipts *receipts, uint32_t node, uint64_t position)
+{
+	uint32_t at = 0;
+
+	while (at < receipts->heard_count && receipts->heard[at].node != node)
+		at++;
+	if (at == VIEW_NODES_MAX)
+		at = receipts->heard_count = 0;
+	if (at == receipts->heard_count) {
+		receipts->heard[receipts->heard_count++].node = node;
+		receipts->heard[at].position = 0;
+	}
+	if (position > receipts->heard[at].position)
+		receipts->heard[at].position = position;
+}
+
+void receipts_hear(struct engine *engine, struct locallog *log, uint32_t origin,
+		   const struct wire_op *op)
+{
+	struct wire_op receipt = {.kind = OP_RECEIPT,
+				  .position = replica_position(engine->replica)};
+
+	if (origin == engine->settings.node || (op->kind != OP_RECEIPT && op->kind != OP_WRITTEN))
+		return;
+	if (op->kind == OP_RECEIPT && op->position == 0) {
+		ulog_uuid_copy(receipt.uuid, op->uuid);
+		node_send(engine, NULL, &receipt);
+	} else if (log && op->position < receipt.position) {
+		note(&log->marks->receipts, origin, op->position);
+	}
+}
+
+void receipts_ask_again(struct locallog *log)
+{
+	log->marks->receipts.asked_ticket = 0;
+}
+
+bool receipts_await(struct engine *engine, struct locallog *log, const struct update *update)
+{
+	const struct receipts *receipts = &log->marks->receipts;
+	size_t count = 0;
+
+	if (!update->needs_receipts)
+		return false;
+	for (uint32_t i = 0; i < receipts->heard_count; i++)
+		count += receipts->heard[i].position >= update->position;
+	if (count >= count_needed(engine))
+		return false;
+	ask(engine, log, update->ticket);
+	return true;
+}
