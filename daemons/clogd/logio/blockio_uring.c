@@ -38,6 +38,8 @@ static void *uring_create(struct workers *workers)
 		errno = -error;
 		return NULL;
 	}
+	/* A forked child would keep the ring alive. Under User-Mode Linux 6.12, its end also frees the ring's pages. */
+	(void)io_uring_ring_dontfork(&uring->ring);
 	/* Kernels before 5.15 keep their limit. */
 	(void)io_uring_register_iowq_max_workers(&uring->ring, limits);
 	uring->waiting_last = &uring->waiting_first;
