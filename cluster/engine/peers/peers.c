@@ -203,6 +203,13 @@ uint32_t peers_strangers(const struct engine *engine, uint32_t nodes[VIEW_NODES_
 		if (engine->settings.fencing || node_sees(engine, node))
 			nodes[count++] = node;
 	}
+	/* A fenced node that is up again may have had a daemon since, while none ran here. */
+	for (uint32_t i = 0; i < engine->fencings.count && count < VIEW_NODES_MAX; i++) {
+		uint32_t node = engine->fencings.entries[i].node;
+
+		if (node_sees(engine, node) && !nodelist_has(&engine->met, node))
+			nodes[count++] = node;
+	}
 	/* These may have got a daemon that none here has met. */
 	for (uint32_t i = 0; i < engine->heard.count && count < VIEW_NODES_MAX; i++) {
 		uint32_t node = engine->heard.nodes[i];

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Two documented cases begin when a state is founded (exposure.h). Whoever founds the state without having met another node's daemon since that node
- * was last fenced cannot know that a kernel there, left without a daemon, writes; nor, if few can be quorate and it never heard
+ * Two documented cases begin when a state is founded (exposure.h). Whoever founds the state without ever having met another node's daemon
+ * cannot know that a kernel there, left without a daemon, writes; nor, if few can be quorate and it never heard
  * of that node, that the other half of the cluster is quorate as well; nor, where quorum moved to nodes that were away,
  * which legs the others have given up since.
  */
@@ -39,6 +39,14 @@ static bool has_met(const struct node *node, uint32_t other)
 	return false;
 }
 
+static bool knows_as_fenced(const struct node *node, uint32_t other)
+{
+	for (uint32_t i = 0; i < node->fencings.count; i++)
+		if (node->fencings.entries[i].node == other)
+			return true;
+	return false;
+}
+
 static bool may_write_unknown(const struct daemon *daemon, uint32_t other)
 {
 	const struct world *world = daemon->world;
@@ -47,7 +55,7 @@ static bool may_write_unknown(const struct daemon *daemon, uint32_t other)
 	if (!has_mirror(node) || has_met(daemon->node, other))
 		return false;
 	if (bus_in_one_ring(&world->bus, other, daemon->node->id))
-		return !node->daemon;
+		return !node->daemon && !knows_as_fenced(daemon->node, other);
 	return !world->settings.fencing &&
 	       (world->settings.two_node || world->settings.quorum_device) &&
 	       !(daemon->named & NODE_BIT(other));

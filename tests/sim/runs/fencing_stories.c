@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cluster/state/wire.h"
+#include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/moments.h"
@@ -341,6 +342,33 @@ static void tell_copier_is_partitioned(struct world *world)
 	run_converge(world);
 }
 
+/* Node 3 is fenced, and starts the mirror while the other daemons are down. Then its own daemon ends, and its kernel writes on. */
+static void tell_fenced_node_starts_unseen(struct world *world)
+{
+	story_start_fenced(world);
+	node_power_off(world->nodes[3]);
+	STORY_AWAIT(world, world->nodes[1]->fencings.count && world->nodes[2]->fencings.count);
+	story_run_ms(world, 5000);
+	for (uint32_t id = 1; id <= 2; id++) {
+		admin_remove(world->nodes[id], 0, false);
+		STORY_AWAIT(world, !story_device(world, id));
+		node_kill_daemon(world->nodes[id]);
+	}
+	node_power_on(world->nodes[3]);
+	story_expect_write(world, 3);
+	story_keep_writing(world, 3, 5);
+	story_run_ms(world, 1000);
+	node_kill_daemon(world->nodes[3]);
+	for (uint32_t id = 1; id <= 2; id++) {
+		node_start_daemon(world->nodes[id]);
+		admin_create(world->nodes[id], 0);
+	}
+	story_expect_write(world, 1);
+	story_run_ms(world, 20000);
+	story_expect(world, !check_all_resynced(world), "its regions are not resynced yet");
+	run_converge(world);
+}
+
 /* --- a mark that only its sender has heard --- */
 
 /*
@@ -671,6 +699,12 @@ static void with_prompt_fencing(struct settings *settings)
 	settings->mark_ahead_regions = 0;
 }
 
+static void without_number(struct settings *settings)
+{
+	with_prompt_fencing(settings);
+	settings->replaces_legs = false;
+}
+
 static void with_labels(struct settings *settings)
 {
 	with_prompt_fencing(settings);
@@ -709,6 +743,8 @@ const struct story fencing_stories[] = {
 	STORY(copier_returns, "or, if it comes back, until it has suspended"),
 	STORY_WITH(second_leg_is_distrusted_in_copy, "also while some node may yet read that leg",
 		   3, LOG_TYPE_DISK, with_labels),
+	STORY_WITH(fenced_node_starts_unseen, "a fenced node that is up again may be writing", 3,
+		   LOG_TYPE_DISK, without_number),
 	STORY(mark_needs_receipt, "no write begins whose mark the others may never hear"),
 	STORY_WITH(log_writers_mark_needs_receipt, "nor on the log writer", 3, LOG_TYPE_DISK,
 		   with_labels),
