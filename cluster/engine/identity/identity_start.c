@@ -276,8 +276,10 @@ static enum start_verdict start_without(struct engine *engine, const struct iden
 		return START_REFUSED;
 	}
 	if (!legs_start_without(engine, mirror->uuid, &mirror->set->shape, absent))
-		return say(answer, START_REFUSED,
-			   "no leg that has all data is present on this node: connect one");
+		return say(
+			answer, START_REFUSED,
+			"no leg that has all data is present on this node: connect one, or, if it "
+			"is lost for good, start from an outdated leg as the manual describes");
 	return say(answer, START_WAITS,
 		   "the other nodes have not taken the missing disk out of use yet: see "
 		   "'clogctl status' there");

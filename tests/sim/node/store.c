@@ -118,6 +118,8 @@ void store_recall(struct daemon *daemon)
 		struct mirror *mirror = daemon->world->mirrors[i];
 
 		recall_mirror(daemon, i);
+		if (daemon->node->has_unsaved || daemon->leaves_legs_alone)
+			mirror->may_trust_only_first_leg = true;
 		if (daemon->node->has_unsaved && mirror->labels && mirror->legs.exchanged)
 			mirror->labels->needs_force = true;
 		/* Where quorums need not share a node, one that has only heard of a change later is as good as one that has not. */

@@ -643,6 +643,24 @@ static void tell_unsaved_change_is_lost(struct world *world)
 	run_converge(world);
 }
 
+/* Node 2 may have missed that the second leg was dropped. So only the administrator can do without the first one. */
+static void tell_only_trusted_leg_is_lost(struct world *world)
+{
+	struct mirror *mirror = world->mirrors[0];
+
+	story_start_fenced(world);
+	story_write(world, 1, REGION(5));
+	story_settle(world);
+	story_power_off_all(world);
+	world->nodes[2]->has_unsaved = true;
+	world->nodes[2]->store.witness.size = 1;
+	mirror->exchanged = 0;
+	san_exchange(&mirror->san, 0);
+	run_converge(world);
+	story_expect(world, mirror->definition->disks[0] == 1,
+		     "the mirror has needed another table");
+}
+
 /* The first leg returns while node 2 cannot save, and so stays second. The daemon that decides is then restarted. */
 static void tell_order_is_restored(struct world *world)
 {
@@ -803,6 +821,8 @@ const struct story disk_stories[] = {
 	{"leg_is_exchanged_before_change",
 	 "a blank disk is adopted only when its place is out of use", 3, LOG_TYPE_DISK,
 	 tell_leg_is_exchanged_before_change, story_recommended},
+	{"only_trusted_leg_is_lost", "the manual's way to start from the second leg loses nothing",
+	 3, LOG_TYPE_DISK, tell_only_trusted_leg_is_lost, story_recommended},
 	{"leg_is_exchanged_while_down", "a blank first leg is not read", 3, LOG_TYPE_DISK,
 	 tell_leg_is_exchanged_while_down, story_recommended},
 	{"log_is_exchanged_while_down", "a blank log device is written anew", 3, LOG_TYPE_DISK,

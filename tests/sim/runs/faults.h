@@ -30,6 +30,12 @@ void faults_reload_all(struct world *world, uint32_t mirror);
 /* fault_kinds.c */
 void faults_run_kind(struct world *world, enum fault_kind kind);
 
+/*
+ * lost_leg.c: where the only leg that clogd can vouch for is gone for good, restarts all nodes with the next leg named first.
+ * True if it did.
+ */
+bool faults_give_up_lost_legs(struct world *world);
+
 /* fencer.c: the cluster manager, when this seed has one. */
 void fencer_start(struct world *world);
 

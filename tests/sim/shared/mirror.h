@@ -57,6 +57,8 @@ struct mirror {
 	const struct definition *definitions; /* all that were ever proposed, the latest first */
 	uint32_t commands;                    /* that are about to redefine it */
 	uint32_t exchanged; /* a disk that may be blank without anybody knowing, or SAN_NONE */
+	/* A daemon has started after a failure to save, or has left legs alone and so not noted the end of a resync. */
+	bool may_trust_only_first_leg;
 	struct san san;
 	struct block blocks[BLOCKS_MAX];
 };
