@@ -7,7 +7,10 @@
 
 #define ASK_AGAIN_MS 1000
 
-/* Half of the nodes or fewer read the log device again, and do not trust a log in memory. */
+/*
+ * With this node, that makes a majority of the nodes, or all daemons. Survivors that are no majority need none: they read the
+ * log device again, or resync everything.
+ */
 static size_t count_needed(const struct engine *engine)
 {
 	size_t half = engine->cluster_node_count / 2;
@@ -75,6 +78,7 @@ static void note(struct receipts *receipts, uint32_t node, uint64_t position)
 
 	while (at < receipts->heard_count && receipts->heard[at].node != node)
 		at++;
+	/* Some of these nodes have left. The others are asked again. */
 	if (at == VIEW_NODES_MAX)
 		at = receipts->heard_count = 0;
 	if (at == receipts->heard_count) {
