@@ -6,6 +6,8 @@
 #ifndef CLOGD_DAEMONS_LEGS_CHILD_H
 #define CLOGD_DAEMONS_LEGS_CHILD_H
 
+#include <errno.h>
+
 /* Each action of this process begins with the prefix. */
 #define LEGS_CHILD_PREFIX "legs-"
 /*
@@ -13,6 +15,11 @@
  * each, and then the disks.
  */
 #define LEGS_CHILD_LOOK "legs-look"
+/*
+ * Its result if only clogd's internal devices are left. LEGS_CHILD_ERRORS removes them. A look must not: the removal would wait
+ * for its end (runtime/removals.h).
+ */
+#define LEGS_CHILD_ABANDONED (-ENOLINK)
 #define LEGS_CHILD_IDENTIFY \
 	"legs-identify" /* the same; prints the disks as the live table names them */
 #define LEGS_CHILD_CHANGE  "legs-change" /* the same; prints the id that is ready, 0: it is in use */

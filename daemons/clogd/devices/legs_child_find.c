@@ -136,16 +136,23 @@ int legs_child_remove(const char *name)
 	return error || !state.exists ? error : dm_table_remove(name);
 }
 
+bool legs_child_is_abandoned(const struct legs_names *names)
+{
+	struct dm_state write;
+	struct dm_state user;
+
+	return dm_table_state(names->write, &write) == 0 && write.has_live &&
+	       write.open_count == 0 && dm_table_state(names->user, &user) == 0 &&
+	       !(write.suspended && user.exists);
+}
+
 bool legs_child_remove_abandoned(const char *name)
 {
 	struct legs_names names;
-	struct dm_state write;
-	struct dm_state user;
 	bool is_split;
 
 	if (legs_names_of(name, &names, &is_split) < 0 || !is_split ||
-	    dm_table_state(names.write, &write) < 0 || !write.has_live || write.open_count > 0 ||
-	    dm_table_state(names.user, &user) < 0 || (write.suspended && user.exists))
+	    !legs_child_is_abandoned(&names))
 		return false;
 	(void)legs_child_remove(names.write);
 	(void)legs_child_remove(names.read);

@@ -176,8 +176,10 @@ int legs_child_look(const struct legs_request *request)
 	uint16_t may_be_empty;
 	int error = legs_child_find(request, &mirror);
 
-	if (error || legs_child_remove_abandoned(mirror.names.write))
+	if (error)
 		return error;
+	if (legs_child_is_abandoned(&mirror.names))
+		return LEGS_CHILD_ABANDONED;
 	mirror.is_suspended = dm_table_state(mirror.name, &state) == 0 && state.suspended;
 	places = find_places(request, &mirror);
 	legs_disks_find(request->uuid, mirror.names.user, &mirror.configured, &places, &disks);

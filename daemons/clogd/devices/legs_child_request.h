@@ -61,10 +61,9 @@ int legs_child_find_names(const char *uuid, struct legs_names *names, bool *is_s
 void legs_child_add_spares(struct mirror_line *line);
 /* Removes a device, if there is one of this name. */
 int legs_child_remove(const char *name);
-/*
- * Removes clogd's internal devices if somebody has removed the users' device above them, or has given it another table. They
- * would go on resyncing, even under a new mirror on the same legs. False: they are still needed.
- */
+/* Somebody has removed the users' device above clogd's internal ones, or has given it another table. */
+bool legs_child_is_abandoned(const struct legs_names *names);
+/* Removes those, which would go on resyncing, even under a new mirror on the same legs. False: they are still needed. */
 bool legs_child_remove_abandoned(const char *mirror);
 
 /* --- legs_child_choose.c --- */

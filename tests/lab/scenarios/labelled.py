@@ -137,6 +137,20 @@ def labelled_mirror_loses_leg_and_power(lab: Lab) -> None:
 
 
 @scenario(**NEEDS | {"nodes": 2}, timeout=200)
+def abandoned_devices_release_the_disks_at_once(lab: Lab) -> None:
+    """Somebody removes only the top device, and a look at the legs finds the rest. Its removal does not wait for that look."""
+    begin(lab)
+    mirror = LabelledMirror(lab).create("--nosync")
+    node = lab[2]
+    node.run("dmsetup remove --retry data && dmsetup suspend --noflush data-clogd-write && dmsetup resume data-clogd-write",
+             check=False)
+    wait_until(lambda: "data-clogd-write" not in node.dm_names(), "clogd removes its devices")
+    assert "cannot be released" not in node.clogctl_run("down", "--local", "data").err
+    assert not any(name.startswith("data") for name in node.dm_names()), node.dm_names()
+    mirror.down()
+
+
+@scenario(**NEEDS | {"nodes": 2}, timeout=200)
 def labelled_disk_with_later_data_is_not_overwritten(lab: Lab) -> None:
     """The nodes and their legs are from before a disk was added. Adding it again would erase the only copy of later writes."""
     begin(lab, (*LEGS, "other"))
