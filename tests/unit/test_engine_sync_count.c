@@ -94,6 +94,32 @@ static void later_its_errors_are_read_before_the_answer(void **state)
 	harness_end(harness);
 }
 
+static void ask_status(struct harness *harness)
+{
+	(void)harness_sync_count(harness, 1, LUID);
+	(void)harness_ask(harness, 1, ULOG_STATUS_INFO, LUID);
+}
+
+/* Its worker has heard "all" at once, and a second status comes while the errors are read for the first. */
+static void a_status_that_got_less_does_not_make_a_labelled_table_late(void **state)
+{
+	struct harness *harness = start(DISK " nosync labelled devices:1");
+	uint32_t question;
+
+	(void)state;
+	assert_int_equal(harness_sync_count(harness, 1, LUID), 128);
+	(void)ask_again(harness);
+	ask_status(harness);
+	ask_status(harness);
+	answer(harness, 0);
+	(void)harness_ask(harness, 1, ULOG_STATUS_INFO, LUID);
+	harness_advance(harness, 2000);
+	question = ask_again(harness);
+	answer(harness, 0);
+	assert_int_equal(count_in(harness, question), 128);
+	harness_end(harness);
+}
+
 static void nothing_is_read_while_nothing_happens(void **state)
 {
 	struct harness *harness = start(DISK " nosync");
@@ -177,6 +203,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_first_question_comes_before_any_error),
 		cmocka_unit_test(later_its_errors_are_read_before_the_answer),
+		cmocka_unit_test(a_status_that_got_less_does_not_make_a_labelled_table_late),
 		cmocka_unit_test(nothing_is_read_while_nothing_happens),
 		cmocka_unit_test(one_with_errors_keeps_them_and_gets_another_table),
 		cmocka_unit_test(after_a_resync_they_are_read_as_well),

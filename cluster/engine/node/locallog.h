@@ -114,8 +114,8 @@ struct instance {
 		bool are_being_read;   /* by ports->read_errors */
 		bool reader_has_asked; /* for the count, as every status does */
 		bool has_any;          /* until it has another table */
-		bool worker_went_on; /* without having heard "all", so it may have writes under way */
-		bool wants_table;    /* with which it can be told "all" */
+		bool got_less;         /* than "all", so its worker may have gone on to write */
+		bool wants_table;      /* with which it can be told "all" */
 		uint64_t
 			check_ms; /* when who waits is answered, or errors are read; 0: nobody waits */
 		/* ports->events: when it had none for certain, and when they were last about to be read. */

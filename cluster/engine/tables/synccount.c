@@ -33,12 +33,11 @@ static uint64_t count_in_sync(const struct engine *engine, const struct locallog
 	return count;
 }
 
-/* Nobody knows what an earlier daemon has told the worker. */
+/* Nobody knows what an earlier daemon has told the worker. Whether it or a status got less shows only after a moment. */
 static bool is_too_late_for_all(const struct instance *instance)
 {
-	return instance->args.labelled &&
-	       (instance->reconnect || instance->errors.worker_went_on) &&
-	       !PLANTED(ALL_AFTER_WRITES);
+	return instance->args.labelled && !instance->count.is_known &&
+	       (instance->reconnect || instance->errors.got_less) && !PLANTED(ALL_AFTER_WRITES);
 }
 
 static void answer(struct engine *engine, const struct locallog *log, struct instance *instance,
@@ -49,8 +48,8 @@ static void answer(struct engine *engine, const struct locallog *log, struct ins
 
 	instance->errors.was_asked = instance->state != INSTANCE_INACTIVE;
 	instance->errors.reader_has_asked |= is_reader;
-	if (!all && instance->errors.was_asked && !is_reader && !instance->count.is_known)
-		instance->errors.worker_went_on = true;
+	if (!all && instance->errors.was_asked && !is_reader)
+		instance->errors.got_less = true;
 	recovery_told_count(instance, count);
 	/* Never told "all", that kernel forgets no error, and the looks at its legs find each. Its marks may be kept ones. */
 	if (!legs_of_table(engine, log->uuid, &instance->args).is_only_one)
@@ -71,7 +70,9 @@ void synccount_get(struct engine *engine, struct locallog *log, struct instance 
 	bool is_first = !instance->errors.was_asked && !instance->reconnect;
 
 	if (count == instance->args.region_count && is_too_late_for_all(instance)) {
-		instance->errors.wants_table = log->counters[COUNTER_MARKS] > 0;
+		/* Not for a mere status. After a reconnect, the module asks like one. */
+		instance->errors.wants_table = log->counters[COUNTER_MARKS] > 0 &&
+					       (instance->reconnect || instance->count.asked > 1);
 		count--;
 	}
 	if (is_first && count == instance->args.region_count) {
