@@ -75,7 +75,7 @@ static const char *log_state(const struct engine *engine, const struct locallog 
 	if (!(log && log->active) &&
 	    ((log && locallog_refused_table(log)) || outdated_reason(engine, uuid_of(log, state))))
 		return "refused";
-	if (!log || !log->active)
+	if (!log || (!log->active && !(pending_has_resume(log) && node_is_frozen(engine))))
 		return "suspended";
 	if (!membership_is_live(engine->membership) && engine->quorum == QUORUM_YES)
 		return "joining";

@@ -70,6 +70,21 @@ static void marks_are_told_by_node(void **state)
 	harness_end(harness);
 }
 
+static void a_resume_that_waits_for_quorum_says_so(void **state)
+{
+	struct harness *harness = harness_new_active(2, LUID, CORE " nosync");
+
+	(void)state;
+	harness_suspend(harness, 1, LUID);
+	harness_quorum_all(harness, QUORUM_NO);
+	assert_string_equal(harness_log(harness, 1).state, "suspended");
+	(void)harness_send(harness, 1, ULOG_RESUME, LUID);
+	harness_run(harness);
+	assert_string_equal(harness_log(harness, 1).state, "frozen");
+	assert_true(harness_log(harness, 1).writes_wait);
+	harness_end(harness);
+}
+
 static void a_frozen_log_says_why(void **state)
 {
 	struct harness *harness = harness_new_active(2, LUID, CORE " nosync");
@@ -291,6 +306,7 @@ int main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test(marks_are_told_by_node),
+		cmocka_unit_test(a_resume_that_waits_for_quorum_says_so),
 		cmocka_unit_test(a_frozen_log_says_why),
 		cmocka_unit_test(a_dead_node_is_named_until_it_is_fenced),
 		cmocka_unit_test(changeovers_tell_when_all_have_given_up_their_devices),

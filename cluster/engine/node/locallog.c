@@ -296,6 +296,15 @@ struct pending *pending_add(struct engine *engine, struct locallog *log,
 	return pending;
 }
 
+bool pending_has_resume(const struct locallog *log)
+{
+	for (const struct pending *pending = log ? log->pending : NULL; pending;
+	     pending = pending->next)
+		if (pending->request.type == ULOG_RESUME)
+			return true;
+	return false;
+}
+
 struct pending *pending_take(struct locallog *log, enum wait_for wait, uint64_t luid)
 {
 	for (struct pending **at = &log->pending; *at; at = &(*at)->next) {

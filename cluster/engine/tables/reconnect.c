@@ -56,15 +56,6 @@ void reconnect_resumes(struct engine *engine, const char *uuid)
 	reconnect->rounds_left = reconnect->resumes_due ? ROUNDS_FOR_RESUME : ROUNDS_AFTER_RESUME;
 }
 
-static bool holds_resume(const struct locallog *log)
-{
-	for (const struct pending *pending = log ? log->pending : NULL; pending;
-	     pending = pending->next)
-		if (pending->request.type == ULOG_RESUME)
-			return true;
-	return false;
-}
-
 void reconnect_follow(struct engine *engine)
 {
 	/* A daemon that stops does not listen any more, so it cannot tell. */
@@ -77,7 +68,7 @@ void reconnect_follow(struct engine *engine)
 		if (reconnect->rounds_left == ROUNDS_UNLIMITED) {
 			if (!log || !log->instances)
 				reconnect->rounds_left = ROUNDS_FOR_RESUME;
-		} else if (holds_resume(log)) {
+		} else if (pending_has_resume(log)) {
 			if (reconnect->rounds_left < ROUNDS_AFTER_RESUME)
 				reconnect->rounds_left = ROUNDS_AFTER_RESUME;
 		} else if (--reconnect->rounds_left == 0) {
