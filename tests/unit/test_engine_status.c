@@ -82,7 +82,7 @@ static void a_resume_that_waits_for_quorum_says_so(void **state)
 	harness_run(harness);
 	assert_string_equal(harness_log(harness, 1).state, "frozen");
 	assert_true(harness_log(harness, 1).writes_wait);
-	harness_end(harness);
+	harness_free(harness);
 }
 
 static void a_frozen_log_says_why(void **state)

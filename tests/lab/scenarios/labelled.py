@@ -142,8 +142,9 @@ def abandoned_devices_release_the_disks_at_once(lab: Lab) -> None:
     begin(lab)
     mirror = LabelledMirror(lab).create("--nosync")
     node = lab[2]
-    node.run("dmsetup remove --retry data && dmsetup suspend --noflush data-clogd-write && dmsetup resume data-clogd-write",
-             check=False)
+    # While it is open, the event of the removal does not make clogd remove it. A resume is followed by a look.
+    node.run("dmsetup mknodes && { dmsetup remove --retry data && sleep 3; } </dev/mapper/data-clogd-write")
+    node.run("dmsetup suspend --noflush data-clogd-write && dmsetup resume data-clogd-write")
     wait_until(lambda: "data-clogd-write" not in node.dm_names(), "clogd removes its devices")
     assert "cannot be released" not in node.clogctl_run("down", "--local", "data").err
     assert not any(name.startswith("data") for name in node.dm_names()), node.dm_names()
