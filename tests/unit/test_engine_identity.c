@@ -428,6 +428,19 @@ static void a_node_joins_only_with_the_size_in_use(void **state)
 	assert_int_equal(start(harness, 3, TABLE), 0);
 }
 
+static void a_table_is_replaced_by_one_of_its_size(void **state)
+{
+	static const char larger[] = "196608 clustered-disk " HARNESS_DEVICE " 1024 devices:5";
+	struct harness *harness = *state;
+	uint32_t seq;
+
+	assert_int_equal(load(harness, 3, larger), 0);
+	start_on(harness, 2);
+	seq = harness_send_ctr(harness, 3, LUID + 1, larger, false);
+	harness_run(harness);
+	assert_int_equal(harness_answer(harness, 3, seq)->error, 0);
+}
+
 static void a_former_number_is_refused_unless_it_says_sync(void **state)
 {
 	struct harness *harness = *state;
@@ -1040,6 +1053,7 @@ int main(void)
 		TEST(force_vouches_for_foreign_disks),
 		TEST(larger_sectors_are_refused),
 		TEST(a_node_joins_only_with_the_size_in_use),
+		TEST(a_table_is_replaced_by_one_of_its_size),
 		TEST(a_former_number_is_refused_unless_it_says_sync),
 		TEST(a_node_that_lacks_a_disk_has_it_taken_out_of_use),
 		TEST(a_cluster_starts_without_an_array),

@@ -185,17 +185,29 @@ static bool has_unknown_id(const struct engine *engine, const struct identity_mi
 	return true;
 }
 
+/* The next table then only replaces that one, as when clogd changes the legs. Refusing it would leave the mirror suspended. */
+static bool has_table_of_size(const struct engine *engine, const char *uuid,
+			      uint64_t length_sectors)
+{
+	const struct locallog *log = locallog_find(engine, uuid);
+
+	for (const struct instance *table = log ? log->instances : NULL; table; table = table->next)
+		if (table->state != INSTANCE_OPENING &&
+		    table->args.length_sectors == length_sectors)
+			return true;
+	return false;
+}
+
 /* Nodes that use the mirror may reload it with another size one after the other. A node that joins has to have one of these. */
 static bool has_other_size(const struct engine *engine, const struct identity_mirror *mirror,
 			   const struct logargs *table, char *reason, size_t size)
 {
 	const struct regionlog *state = replica_find(engine->replica, mirror->uuid);
-	const struct locallog *log = locallog_find(engine, mirror->uuid);
 
 	if (table->devices_id != mirror->set->shape.devices_id ||
 	    table->length_sectors == mirror->set->shape.size_sectors ||
 	    !is_in_use(engine, mirror->uuid) || identity_is_used_here(engine, mirror->uuid) ||
-	    (log && locallog_refused_table(log)) ||
+	    has_table_of_size(engine, mirror->uuid, table->length_sectors) ||
 	    table->region_size_sectors != state->region_size_sectors || PLANTED(ANY_SIZE))
 		return false;
 	for (size_t i = 0; i < state->node_count; i++)
