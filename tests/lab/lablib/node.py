@@ -8,7 +8,7 @@ from .host.channel import Handle, Result
 from .host.errors import LabError, NodeDown
 from .host.machine import Machine
 from .host.network import address
-from .host.uml import Kernel, processor_for
+from .host.uml import KERNEL_EXTRA_MB, Kernel, processor_for
 from .programs.clogd import Clogd
 from .programs.corosync import Corosync
 from .programs.dm import DeviceMapper
@@ -147,7 +147,8 @@ class Node(Machine, Corosync, Clogd, DeviceMapper, Gfs2, Initiator, Lvm, Pacemak
 
     def _kernel_arguments(self) -> list[str]:
         lab = self.lab
-        return [f"mem={lab.memory}", lab.switch.port(self.ident), f"lab.name={self.name}",
+        memory_mb = int(lab.memory.removesuffix("M")) + KERNEL_EXTRA_MB
+        return [f"mem={memory_mb}M", lab.switch.port(self.ident), f"lab.name={self.name}",
                 f"lab.address={self.address}", *(f"lab.module={module}" for module in lab.modules),
                 f"lab.cores={lab.rundir.path}", f"lab.writable={lab.rundir.path}", f"lab.writable={lab.build}",
                 *([f"lab.tree={lab.tree}"] if lab.tree else []), *lab.disks.arguments(lab.attached_disks)]

@@ -17,6 +17,8 @@ KERNEL_TREE = os.environ.get("CLOGD_LAB_KERNEL", "")
 KERNEL = os.path.join(KERNEL_TREE, "linux") if KERNEL_TREE else PACKAGED_KERNEL
 # A slow kernel loses signals more often (host/lost_signals.c); a periodic timer makes up for one at the next tick.
 KERNEL_WORDS = ["nohz=off", "highres=off"] if KERNEL_TREE else []
+# Code with KASAN's checks is so large that a node of the usual size would run out of memory.
+KERNEL_EXTRA_MB = 128 if KERNEL_TREE else 0
 MODULE_TREES = "/usr/lib/uml/modules"
 BOOT_TIMEOUT_S = 600     # a whole Debian takes two minutes where a system call is dear
 COMPLAINT = re.compile(r"^.*(?:BUG: |Oops|Kernel panic|WARNING: (?:CPU|possible|inconsistent)).*$", re.MULTILINE)
