@@ -1107,6 +1107,28 @@ static void a_table_that_stays_outdated_is_changed_again(void **state)
 	finish();
 }
 
+/* Node 3 is reloading its table when a leg is taken out of use, so that table is refused. */
+static void a_failure_with_former_legs_does_not_delay_the_next_table(void **state)
+{
+	struct engine *engine;
+
+	(void)state;
+	start(DISK);
+	engine = harness_node(lab.harness, 3)->engine;
+	lab.unchanged = 3;
+	lab.machines[3].errors = 1;
+	engine_leg_failed(engine, lab.harness->now_ms, HARNESS_UUID);
+	settle();
+	fail_leg(0, 1);
+	lab.unchanged = 0;
+	engine_legs_changed(engine, lab.harness->now_ms, HARNESS_UUID, -EINVAL, 0);
+	settle();
+	assert_int_equal(lab.machines[3].changes, 1);
+	assert_null(strstr(harness_node(lab.harness, 3)->reports, "cannot be changed"));
+	assert_all_have(1, 1, false);
+	finish();
+}
+
 /* Say by a table that somebody has loaded, and forgotten. */
 static void a_device_that_stays_busy_is_reported_once(void **state)
 {
@@ -3372,6 +3394,7 @@ int main(void)
 		cmocka_unit_test(a_kernel_that_no_daemon_has_heard_is_waited_for),
 		cmocka_unit_test(mirrors_that_were_resumed_by_hand_are_changed_again),
 		cmocka_unit_test(a_table_that_stays_outdated_is_changed_again),
+		cmocka_unit_test(a_failure_with_former_legs_does_not_delay_the_next_table),
 		cmocka_unit_test(a_device_that_stays_busy_is_reported_once),
 		cmocka_unit_test(the_status_names_only_the_node_that_all_wait_for),
 		cmocka_unit_test(a_node_that_cannot_read_the_log_device_follows_without_it),

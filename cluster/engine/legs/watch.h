@@ -140,6 +140,7 @@ struct table_change {
 	uint64_t target_serial;   /* the last request that was taken up */
 	uint64_t reloaded_serial; /* requests to reload are done up to this one */
 	uint64_t load_ms;
+	uint32_t tried_id; /* the agreed legs when the helper last began to load a table */
 	uint32_t ready_id; /* of the loaded table in CHANGE_SUSPENDED; otherwise 0 */
 	enum change_wait waits_for;
 	int error;           /* of the helper's last run */

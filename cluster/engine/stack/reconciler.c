@@ -29,6 +29,14 @@ static bool is_reload_due(const struct legs_watch *watch)
 	return watch->target.reload_serial > watch->change.reloaded_serial;
 }
 
+/* 0: there is no record. */
+static uint32_t agreed_id(const struct engine *engine, const struct legs_watch *watch)
+{
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
+
+	return record ? record->entry.layout.devices_id : 0;
+}
+
 /* --- compare --- */
 
 static bool has_outdated_table(const struct engine *engine, const char *uuid)
@@ -173,6 +181,7 @@ static void take_step(struct engine *engine, struct legs_watch *watch)
 		reconciler_event(change, CHANGE_RESUME);
 		engine->ports.use_legs(engine->ports.context, watch->uuid, configured_id, layout);
 	} else if (is_due_to_load(change) && engine->now_ms >= change->load_ms) {
+		change->tried_id = agreed_id(engine, watch);
 		reconciler_event(change, CHANGE_LOAD);
 		engine->ports.change_legs(engine->ports.context, watch->uuid, configured_id,
 					  layout);
@@ -305,18 +314,22 @@ void reconciler_changed(struct engine *engine, const char *uuid, int result, uin
 	bool is_gone = result == -ENOENT;
 	struct table_change *change;
 	bool has_lacked_disk;
+	bool is_overtaken;
 
 	if (!watch || !legs_helper_is_running(watch))
 		return;
 	change = &watch->change;
 	has_lacked_disk = legs_may_lack_disk(change->error);
+	/* A table with former legs is refused. That says nothing about the next one, for which all nodes wait. */
+	is_overtaken = result == -EINVAL && change->tried_id != agreed_id(engine, watch);
 	change->error = is_gone ? 0 : result;
 	change->busy_tries = result == -EBUSY ? change->busy_tries + 1 : 0;
 	if (change->error) {
 		reconciler_event(change, CHANGE_FAILED);
-		change->load_ms = engine->now_ms + LEGS_AGAIN_MS;
+		change->load_ms = engine->now_ms + (is_overtaken ? 0 : LEGS_AGAIN_MS);
 		change->target_serial = watch->target.serial;
-		report_failure(engine, watch, result);
+		if (!is_overtaken)
+			report_failure(engine, watch, result);
 	} else if (!is_gone && ready_id) {
 		reconciler_event(change, CHANGE_READY);
 		change->ready_id = ready_id;
