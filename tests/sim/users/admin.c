@@ -260,6 +260,8 @@ static void run_cycle(void *context)
 		mapped_device_suspend(device, command->flag);
 		stay_suspended(command);
 		admin_resume(device);
+		/* That also resumes a table that clogd has loaded and left suspended. */
+		redefine_follow_table(device);
 	}
 	fiber_unlock(&device->administration);
 }

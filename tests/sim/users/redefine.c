@@ -185,7 +185,10 @@ void redefine_follow_table(const struct mapped_device *device)
 	const struct mirror_set *live = device->live;
 	struct mirror *mirror = device->mirror;
 	const struct legs_entry entry = store_heard_entry(device->kernel->node, mirror->index);
-	bool has_later_legs = mirror->labels && entry.layout.devices_id == live->devices_id &&
+	const struct legs_layout *used = mirror->legs.used;
+	uint32_t used_id = used ? used->devices_id : mirror->definition->devices_id;
+	bool may_be_first = mirror->labels || live->devices_id != used_id;
+	bool has_later_legs = may_be_first && entry.layout.devices_id == live->devices_id &&
 			      live->definition == mirror->definition;
 
 	if (live->resumed != 0 || entry.configured_id != live->definition->devices_id ||
