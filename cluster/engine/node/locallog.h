@@ -53,6 +53,13 @@ enum disk_check {
 	DISK_CHECK_PASSED,
 };
 
+/* The helper that reads a table's errors (ports->read_errors) makes the kernel ask for the sync count, as every status does. */
+enum errors_reader {
+	READER_NONE,
+	READER_EXPECTED, /* it runs, and the next such request is taken for its own */
+	READER_HAS_ASKED,
+};
+
 struct instance {
 	struct instance *next;
 	uint64_t luid;
@@ -110,12 +117,10 @@ struct instance {
 	} count;
 	/* What its kernel has of errors of legs: synccount.c. */
 	struct {
-		bool was_asked;        /* since its first RESUME: it may have met some */
-		bool are_being_read;   /* by ports->read_errors */
-		bool reader_has_asked; /* for the count, as every status does */
-		bool has_any;          /* until it has another table */
-		bool got_less;         /* than "all", so its worker may have gone on to write */
-		bool wants_table;      /* with which it can be told "all" */
+		bool was_asked; /* since its first RESUME: it may have met some */
+		enum errors_reader reader;
+		bool has_any;  /* until it has another table */
+		bool got_less; /* than "all", so its worker may have gone on to write */
 		uint64_t
 			check_ms; /* when who waits is answered, or errors are read; 0: nobody waits */
 		/* ports->events: when it had none for certain, and when they were last about to be read. */
@@ -127,6 +132,7 @@ struct instance {
 	bool writes_unmarked; /* refused, and a mark as well since its RESUME (tables/unmarked.c) */
 	/* It writes to one leg what it has marked, or holds all writes since a mark was refused, until it has another table. */
 	bool needs_table;
+	bool wants_table; /* it works, but only a new table can be told that all is in sync (tables/synccount.c) */
 
 	/* The log device: disk/. */
 	int handle; /* -1: none, or it could not be opened: each access tries that again */

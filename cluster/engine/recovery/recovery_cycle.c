@@ -175,7 +175,7 @@ static bool needs_table(const struct engine *engine, const struct locallog *log)
 	return (log->active->needs_table || holds_writes(engine, log) ||
 		is_left_alone(engine, log) || blocks_another(engine, log) ||
 		recovery_copy_source(engine, log, log->active) == SOURCE_MAY_BE_BLANK) &&
-	       engine->ports.renew_device && engine->now_ms >= log->recovery->renew_again_ms;
+	       engine->now_ms >= log->recovery->renew_again_ms;
 }
 
 /* A leg that goes on failing costs fewer and fewer of them. */
@@ -186,6 +186,19 @@ static void count_renewal(const struct engine *engine, struct recovery *recovery
 
 	recovery->renew_pause_ms = pause < RENEW_PAUSE_MAX_MS ? pause : RENEW_PAUSE_MAX_MS;
 	recovery->renew_again_ms = engine->now_ms + recovery->renew_pause_ms;
+}
+
+/* A table that is only wanted is tried once, and is no sign of a failing leg. */
+static bool take_reason_to_renew(const struct engine *engine, struct locallog *log)
+{
+	bool is_wanted = log->active->wants_table;
+
+	if (needs_table(engine, log)) {
+		count_renewal(engine, log->recovery);
+		return true;
+	}
+	log->active->wants_table = false;
+	return is_wanted;
 }
 
 void recovery_check_hint(struct engine *engine, struct locallog *log)
@@ -202,14 +215,7 @@ void recovery_check_hint(struct engine *engine, struct locallog *log)
 	/* The suspend would wait until that disk is given up, and the resume might have to read the log from it. */
 	if (hangs_any_here(engine, log->uuid))
 		return;
-	if (needs_table(engine, log)) {
-		log->recovery->cycling = true;
-		count_renewal(engine, log->recovery);
-		engine->ports.renew_device(engine->ports.context, log->uuid);
-		return;
-	}
-	if (log->active->errors.wants_table && engine->ports.renew_device) {
-		log->active->errors.wants_table = false;
+	if (engine->ports.renew_device && take_reason_to_renew(engine, log)) {
 		log->recovery->cycling = true;
 		engine->ports.renew_device(engine->ports.context, log->uuid);
 		return;

@@ -44,10 +44,11 @@ static void answer(struct engine *engine, const struct locallog *log, struct ins
 		   const struct ulog_request *request, uint64_t count)
 {
 	bool all = count == instance->args.region_count;
-	bool is_reader = instance->errors.are_being_read && !instance->errors.reader_has_asked;
+	bool is_reader = instance->errors.reader == READER_EXPECTED;
 
 	instance->errors.was_asked = instance->state != INSTANCE_INACTIVE;
-	instance->errors.reader_has_asked |= is_reader;
+	if (is_reader)
+		instance->errors.reader = READER_HAS_ASKED;
 	if (!all && instance->errors.was_asked && !is_reader)
 		instance->errors.got_less = true;
 	recovery_told_count(instance, count);
@@ -71,8 +72,8 @@ void synccount_get(struct engine *engine, struct locallog *log, struct instance 
 
 	if (count == instance->args.region_count && is_too_late_for_all(instance)) {
 		/* Not for a mere status. After a reconnect, the module asks like one. */
-		instance->errors.wants_table = log->counters[COUNTER_MARKS] > 0 &&
-					       (instance->reconnect || instance->count.asked > 1);
+		instance->wants_table = log->counters[COUNTER_MARKS] > 0 &&
+					(instance->reconnect || instance->count.asked > 1);
 		count--;
 	}
 	if (is_first && count == instance->args.region_count) {
@@ -87,7 +88,7 @@ void synccount_get(struct engine *engine, struct locallog *log, struct instance 
 		return;
 	}
 	/* Who reads them asks this too, and is not interested in the answer. */
-	if (instance->errors.has_any || instance->errors.are_being_read) {
+	if (instance->errors.has_any || instance->errors.reader != READER_NONE) {
 		answer(engine, log, instance, request, count - 1);
 		return;
 	}
@@ -125,9 +126,9 @@ static void found_errors(struct engine *engine, struct locallog *log, struct ins
 void synccount_errors_read(struct engine *engine, struct locallog *log, int result)
 {
 	for (struct instance *instance = log->instances; instance; instance = instance->next) {
-		if (!instance->errors.are_being_read)
+		if (instance->errors.reader == READER_NONE)
 			continue;
-		instance->errors.are_being_read = false;
+		instance->errors.reader = READER_NONE;
 		instance->errors.check_ms = 0;
 		if (result == 0) {
 			instance->errors.clean_events = instance->errors.read_events;
@@ -150,17 +151,16 @@ static void check(struct engine *engine, struct locallog *log, struct instance *
 {
 	uint64_t events = count_events(engine);
 
-	if (instance->errors.are_being_read) {
+	if (instance->errors.reader != READER_NONE) {
 		/* The kernel does not wait for ever for who is to read. */
 		instance->errors.check_ms = 0;
-		instance->errors.reader_has_asked = true;
+		instance->errors.reader = READER_HAS_ASKED;
 		answer_waiting(engine, log, instance, false);
 	} else if (events && is_clean_since(instance, events)) {
 		instance->errors.check_ms = 0;
 		answer_waiting(engine, log, instance, true);
 	} else {
-		instance->errors.are_being_read = true;
-		instance->errors.reader_has_asked = false;
+		instance->errors.reader = READER_EXPECTED;
 		instance->errors.read_events = events;
 		instance->errors.check_ms = engine->now_ms + READ_MS;
 		engine->ports.read_errors(engine->ports.context, log->uuid);
