@@ -296,3 +296,8 @@ bool legs_need_full_copy(const struct legs_entry *entry)
 {
 	return entry->returning && legs_is_as_configured(entry) && !legs_entry_was_used(entry);
 }
+
+uint8_t legs_count_complete(const struct legs_entry *entry)
+{
+	return legs_need_full_copy(entry) ? 1 : entry->layout.complete;
+}

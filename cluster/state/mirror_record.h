@@ -118,6 +118,8 @@ bool legs_entry_is_in_use(const struct regionlog *state, const struct legs_entry
  * will queue a resync: the attach that uses it first has to ask for a full copy.
  */
 bool legs_need_full_copy(const struct legs_entry *entry);
+/* How many legs, counted from the first, are known to be complete. */
+uint8_t legs_count_complete(const struct legs_entry *entry);
 /* How many legs should be in use. */
 uint8_t legs_wanted(const struct legs_entry *entry);
 /* How many of them are missing, not counting those that are offline. */

@@ -7,9 +7,7 @@
 
 uint8_t stack_readable_legs(const struct legs_entry *entry)
 {
-	if (!entry->epoch || entry->only_first_leg_valid || legs_need_full_copy(entry))
-		return 1;
-	return entry->layout.complete;
+	return !entry->epoch || entry->only_first_leg_valid ? 1 : legs_count_complete(entry);
 }
 
 int stack_position_to_read(const struct legs_entry *entry, uint8_t place)

@@ -129,10 +129,14 @@ bool witness_is_any_present(const struct engine *engine)
 }
 
 /* A quorum device lets a minority start, which may consist of nodes that have lost their files. */
+static bool is_most_of_node_list(const struct engine *engine, size_t count)
+{
+	return 2 * count > engine->settings.configured_nodes;
+}
+
 static bool is_majority(const struct engine *engine, size_t count)
 {
-	return 2 * count > engine->cluster_node_count &&
-	       2 * count > engine->settings.configured_nodes;
+	return 2 * count > engine->cluster_node_count && is_most_of_node_list(engine, count);
 }
 
 /* Nodes that boot together give each other quorum a moment before their daemons meet. */
@@ -167,7 +171,7 @@ static bool has_forgotten_any(const struct engine *engine)
 
 bool witness_are_most_nodes_up(const struct engine *engine)
 {
-	return 2 * engine->cluster_node_count > engine->settings.configured_nodes;
+	return is_most_of_node_list(engine, engine->cluster_node_count);
 }
 
 /* A witness speaks for all mirrors, so a node that may only have lost its files must not become one this way. */

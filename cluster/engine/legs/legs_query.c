@@ -7,7 +7,7 @@
 
 static bool has_second_leg(const struct legs_entry *entry)
 {
-	return entry->layout.complete > 1 && !legs_need_full_copy(entry) &&
+	return legs_count_complete(entry) > 1 &&
 	       !(PLANTED(COPY_OVER_SECOND_LEG) && legs_is_split(&entry->layout));
 }
 
@@ -16,6 +16,7 @@ struct table_legs legs_of_table(const struct engine *engine, const char *uuid,
 {
 	const struct mirror_record *record = legs_find_record(engine, uuid);
 	const struct legs_entry *entry = record ? &record->entry : NULL;
+	bool has_second;
 
 	if (!record || !table->devices_id)
 		return (struct table_legs){0};
@@ -24,13 +25,14 @@ struct table_legs legs_of_table(const struct engine *engine, const char *uuid,
 							  table->type == LOG_TYPE_DISK};
 	if (table->devices_id != entry->layout.devices_id)
 		return (struct table_legs){.are_outdated = true};
+	has_second = has_second_leg(entry);
 	return (struct table_legs){
 		.are_agreed = true,
 		.is_only_one = entry->layout.count == 1,
 		.is_split = legs_is_split(&entry->layout),
-		.writes_may_pass = !entry->only_first_leg_valid && !has_second_leg(entry) &&
+		.writes_may_pass = !entry->only_first_leg_valid && !has_second &&
 				   entry->layout.complete < entry->layout.count,
-		.has_second_leg = has_second_leg(entry),
+		.has_second_leg = has_second,
 		.needs_full_copy = legs_need_full_copy(entry),
 		.log_was_in_memory = entry->log_is_old && !entry->layout.log_in_memory &&
 				     !PLANTED(TRUST_OLD_LOG),
