@@ -320,8 +320,8 @@ void reconciler_changed(struct engine *engine, const char *uuid, int result, uin
 		return;
 	change = &watch->change;
 	has_lacked_disk = legs_may_lack_disk(change->error);
-	/* A table with former legs is refused. That says nothing about the next one, for which all nodes wait. */
-	is_overtaken = result == -EINVAL && change->tried_id != agreed_id(engine, watch);
+	/* A failure with former legs says nothing about the next table, for which all nodes wait. */
+	is_overtaken = change->tried_id != agreed_id(engine, watch);
 	change->error = is_gone ? 0 : result;
 	change->busy_tries = result == -EBUSY ? change->busy_tries + 1 : 0;
 	if (change->error) {
