@@ -101,3 +101,21 @@ int device_node_open(const char *directory, unsigned major_number, unsigned mino
 		descriptor = open_kernels_node(number, flags);
 	return descriptor == -ENOENT ? open_own_node(directory, number, flags) : descriptor;
 }
+
+int device_node_open_kept(const char *directory, unsigned major_number, unsigned minor_number,
+			  int flags)
+{
+	dev_t number = makedev(major_number, minor_number);
+	char path[PATH_MAX];
+	int descriptor;
+
+	/* LVM takes each node in /dev for a name of its device, except those that begin with a dot. */
+	if (snprintf(path, sizeof(path), "%s/.clogd-%u:%u", directory, major_number,
+		     minor_number) >= (int)sizeof(path))
+		return -ENAMETOOLONG;
+	(void)mknod(path, S_IFBLK | 0600, number);
+	descriptor = open_listed(path, number, flags);
+	return descriptor == -ENOENT
+		       ? device_node_open(directory, major_number, minor_number, flags)
+		       : descriptor;
+}

@@ -18,7 +18,14 @@ bool device_node_parse(const char *text, unsigned *major_number, unsigned *minor
 int device_node_open(const char *directory, unsigned major_number, unsigned minor_number,
 		     int flags);
 
-/* The same for reading, with further `flags`. `number`: as device_node_parse() takes it, or the result is -EINVAL. */
+/*
+ * The same through a node in `directory` that stays until the next boot. File locks belong to a node and not to its device, so
+ * this is for processes that must see each other's. Without the right to make or open that node, it uses device_node_open().
+ */
+int device_node_open_kept(const char *directory, unsigned major_number, unsigned minor_number,
+			  int flags);
+
+/* device_node_open() for reading, with further `flags`. `number`: as device_node_parse() takes it, or the result is -EINVAL. */
 static inline int device_node_open_to_read(const char *number, const char *directory, int flags)
 {
 	unsigned major_number;

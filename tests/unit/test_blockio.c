@@ -264,10 +264,10 @@ static void a_device_is_closing_until_its_descriptor_is_gone(void **state)
 
 static unsigned opened_minor;
 
-int __wrap_device_node_open(const char *directory, unsigned major_number, unsigned minor_number,
-			    int flags);
-int __wrap_device_node_open(const char *directory, unsigned major_number, unsigned minor_number,
-			    int flags)
+int __wrap_device_node_open_kept(const char *directory, unsigned major_number,
+				 unsigned minor_number, int flags);
+int __wrap_device_node_open_kept(const char *directory, unsigned major_number,
+				 unsigned minor_number, int flags)
 {
 	(void)directory, (void)major_number, (void)flags;
 	opened_minor = minor_number;

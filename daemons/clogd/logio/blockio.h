@@ -32,7 +32,7 @@ enum blockio_kind {
 struct blockio_settings {
 	enum blockio_kind kind;
 	struct workers *workers;    /* borrowed; its dispatch delivers completions too */
-	const char *node_directory; /* borrowed: where device nodes may be made that /dev lacks */
+	const char *node_directory; /* borrowed: where the device nodes of log devices are made */
 	const struct disk_roots *roots; /* where devices are described; NULL: those of this node */
 	/* Later than that of each earlier daemon of this boot, and not 0. */
 	uint64_t started_ms;

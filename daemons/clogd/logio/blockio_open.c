@@ -23,19 +23,24 @@
 
 #define OPEN_FLAGS (O_RDWR | O_DSYNC | O_CLOEXEC)
 
+static int open_number(unsigned major_number, unsigned minor_number, const char *node_directory)
+{
+	return device_node_open_kept(node_directory, major_number, minor_number,
+				     OPEN_FLAGS | O_DIRECT);
+}
+
 /* Plain files do without O_DIRECT: not every file system has it. */
-static int open_path(const char *path)
+static int open_path(const char *path, const char *node_directory)
 {
 	struct stat status;
-	int flags = OPEN_FLAGS;
 
 	if (stat(path, &status))
 		return -errno;
 	if (S_ISBLK(status.st_mode))
-		flags |= O_DIRECT;
-	else if (!S_ISREG(status.st_mode))
+		return open_number(major(status.st_rdev), minor(status.st_rdev), node_directory);
+	if (!S_ISREG(status.st_mode))
 		return -ENOTBLK;
-	int descriptor = open(path, flags);
+	int descriptor = open(path, OPEN_FLAGS);
 	return descriptor < 0 ? -errno : descriptor;
 }
 
@@ -98,8 +103,8 @@ static int open_device(const char *device, const char *node_directory)
 	unsigned minor_number;
 
 	if (!device_node_parse(device, &major_number, &minor_number))
-		return open_path(device);
-	return device_node_open(node_directory, major_number, minor_number, OPEN_FLAGS | O_DIRECT);
+		return open_path(device, node_directory);
+	return open_number(major_number, minor_number, node_directory);
 }
 
 static int open_chosen(const struct blockio_job *job, const struct blockio_settings *settings)
@@ -129,7 +134,7 @@ static int lock_range(int descriptor, short type, uint64_t first, uint64_t count
 
 /*
  * Each daemon locks the byte that stands for its start. The lock ends with the open file, and a request in io_uring keeps that
- * until it is complete. Locks belong to a node in /dev, so this has no effect where device_node_open() makes one of its own.
+ * until it is complete.
  */
 static int await_earlier_daemons(int descriptor, uint64_t started_ms)
 {

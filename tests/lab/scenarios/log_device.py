@@ -198,6 +198,8 @@ def next_daemon_waits_for_a_write_of_the_killed_one(lab: Lab) -> None:
     write = node.start(f"dd if=/dev/urandom of={held.path} bs=4k count=1 seek=1000 oflag=direct")
     wait_until(lambda: held.status(node)["counters"]["log_device_writes"] > writes, "a write waits for the log device")
     node.kill_clogd()
+    # The next daemon cannot rely on the device nodes that the last one found: udev may have given them to another user.
+    node.run('number=$(dmsetup info -c --noheadings -o major,minor slow-log) && rm -f /dev/block/$number /dev/dm-${number#*:}')
     node.start_clogd()
     wait_until(lambda: "-> OFDLCK" in node.run("cat /proc/locks").out, "the open waits for the killed daemon's lock", 40)
     node.run(f"dd if=/dev/urandom of={other.path} bs=4k count=1 oflag=direct")
