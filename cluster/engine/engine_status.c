@@ -13,6 +13,7 @@
 #include "cluster/engine/legs/legs_status.h"
 #include "cluster/engine/marks/copywait.h"
 #include "cluster/engine/marks/marks.h"
+#include "cluster/engine/marks/receipts.h"
 #include "cluster/engine/node/comparisons.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/fenced.h"
@@ -374,6 +375,28 @@ static void say_stuck(const struct engine_log_status *status, enum legs_reason s
 			       status->health == 'D' ? "log device" : "first leg", node);
 }
 
+/* False: no write waits for another node's daemon. */
+static bool say_awaited_node(const struct engine *engine, const struct locallog *log, char *text,
+			     size_t size)
+{
+	uint32_t copier = copywait_missing_node(engine, log);
+	uint32_t silent = receipts_missing_node(engine, log);
+
+	if (copier)
+		(void)snprintf(text, size,
+			       "writes wait for node %u, which may still be resyncing the same "
+			       "region: start clogd there, or power it off and run 'clogctl "
+			       "fenced %u'",
+			       copier, copier);
+	else if (silent)
+		(void)snprintf(
+			text, size,
+			"writes wait for node %u, whose clogd does not answer: if that lasts, "
+			"kill it and start it again",
+			silent);
+	return copier || silent;
+}
+
 /* Nothing else than a leg, or the log device, that works again helps, or another table where clogd does not change it. */
 static void describe_waiting(const struct engine *engine, const struct locallog *log,
 			     struct lists *lists, struct engine_log_status *status)
@@ -392,13 +415,8 @@ static void describe_waiting(const struct engine *engine, const struct locallog 
 		status->writes_wait = true;
 		return;
 	}
-	node = log ? copywait_missing_node(engine, log) : 0;
-	if (node) {
-		(void)snprintf(lists->waiting_reason, sizeof(lists->waiting_reason),
-			       "writes wait for node %u, which may still be resyncing the same "
-			       "region: start clogd there, or power it off and run 'clogctl "
-			       "fenced %u'",
-			       node, node);
+	if (log &&
+	    say_awaited_node(engine, log, lists->waiting_reason, sizeof(lists->waiting_reason))) {
 		status->reason = lists->waiting_reason;
 		status->writes_wait = true;
 		return;

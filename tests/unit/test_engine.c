@@ -3,6 +3,7 @@
 #include "tests/unit/unit.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "tests/lib/engine_harness.h"
@@ -10,6 +11,8 @@
 #define CORE "131072 clustered-core 1024 nosync"
 #define DISK "131072 clustered-disk " HARNESS_DEVICE " 1024 nosync"
 #define LUID 0xffff888012340000ULL
+
+#define REASON_SIZE 256
 
 static uint64_t dirty(struct harness *harness, uint32_t node)
 {
@@ -269,6 +272,39 @@ static void what_flow_control_refuses_is_sent_at_a_tick(void **state)
 	harness_end(harness);
 }
 
+static void keep_reason(void *context, const struct engine_log_status *log)
+{
+	(void)snprintf(context, REASON_SIZE, "%s", log->writes_wait ? log->reason : "");
+}
+
+static void a_daemon_that_confirms_no_mark_is_named(void **state)
+{
+	struct harness *harness = harness_new_active(2, LUID, DISK);
+	struct engine *writer = harness_node(harness, 1)->engine;
+	char reason[REASON_SIZE];
+	uint64_t region = 7;
+	uint32_t mark;
+
+	(void)state;
+	harness_mark_flush(harness, 2, LUID, region);
+	harness_node(harness, 2)->refuses_sends = true;
+	mark = harness_send_regions(harness, 1, ULOG_MARK_REGION, LUID, &region, 1);
+	harness_advance(harness, 1000);
+	engine_status_logs(writer, reason, keep_reason);
+	assert_string_equal(reason, "");
+	harness_advance(harness, 2000);
+	assert_false(harness_is_answered(harness, 1, mark));
+	engine_status_logs(writer, reason, keep_reason);
+	assert_non_null(strstr(reason, "node 2, whose clogd does not answer"));
+
+	harness_node(harness, 2)->refuses_sends = false;
+	harness_advance(harness, 10);
+	assert_true(harness_is_answered(harness, 1, mark));
+	engine_status_logs(writer, reason, keep_reason);
+	assert_string_equal(reason, "");
+	harness_end(harness);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -284,6 +320,7 @@ int main(void)
 		cmocka_unit_test(a_flush_with_nothing_to_say_is_answered_at_once),
 		cmocka_unit_test(two_threads_that_mark_one_region_both_wait_for_it),
 		cmocka_unit_test(what_flow_control_refuses_is_sent_at_a_tick),
+		cmocka_unit_test(a_daemon_that_confirms_no_mark_is_named),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

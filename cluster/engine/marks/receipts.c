@@ -6,6 +6,7 @@
 #include "common/planted.h"
 
 #define ASK_AGAIN_MS 1000
+#define OVERDUE_MS   2000 /* a receipt takes about a millisecond */
 
 /*
  * With this node, that makes a majority of the nodes, or all daemons. Survivors that are no majority need none: they read the
@@ -110,17 +111,56 @@ void receipts_ask_again(struct locallog *log)
 	log->marks->receipts.asked_ticket = 0;
 }
 
-bool receipts_await(struct engine *engine, struct locallog *log, const struct update *update)
+static bool lacks_receipts(const struct engine *engine, const struct receipts *receipts,
+			   const struct update *update)
 {
-	const struct receipts *receipts = &log->marks->receipts;
 	size_t count = 0;
 
 	if (!update->needs_receipts)
 		return false;
 	for (uint32_t i = 0; i < receipts->heard_count; i++)
 		count += receipts->heard[i].position >= update->position;
-	if (count >= count_needed(engine))
+	return count < count_needed(engine);
+}
+
+bool receipts_await(struct engine *engine, struct locallog *log, const struct update *update)
+{
+	if (!lacks_receipts(engine, &log->marks->receipts, update))
 		return false;
 	ask(engine, log, update->ticket);
 	return true;
+}
+
+static bool has_confirmed(const struct receipts *receipts, uint32_t node, uint64_t position)
+{
+	for (uint32_t i = 0; i < receipts->heard_count; i++)
+		if (receipts->heard[i].node == node)
+			return receipts->heard[i].position >= position;
+	return false;
+}
+
+static bool is_any_write_overdue(const struct engine *engine, const struct locallog *log)
+{
+	for (const struct pending *pending = log->pending; pending; pending = pending->next)
+		if (pending->wait == WAIT_SETTLED &&
+		    engine->now_ms >= pending->since_ms + OVERDUE_MS)
+			return true;
+	return false;
+}
+
+uint32_t receipts_missing_node(const struct engine *engine, const struct locallog *log)
+{
+	const struct receipts *receipts = &log->marks->receipts;
+	const struct update *update = log->marks->updates;
+	size_t count;
+	const uint32_t *members = membership_members(engine->membership, &count);
+
+	if (!update || !lacks_receipts(engine, receipts, update) ||
+	    !is_any_write_overdue(engine, log))
+		return 0;
+	for (size_t i = 0; i < count; i++)
+		if (members[i] != engine->settings.node &&
+		    !has_confirmed(receipts, members[i], update->position))
+			return members[i];
+	return 0;
 }

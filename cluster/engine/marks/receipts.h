@@ -44,5 +44,7 @@ void receipts_hear(struct engine *engine, struct locallog *log, uint32_t origin,
 void receipts_ask_again(struct locallog *log);
 /* True while an ordered update lacks receipts. Asks for them if that is due. */
 bool receipts_await(struct engine *engine, struct locallog *log, const struct update *update);
+/* A node for whose receipt a write has waited for seconds; 0: none. */
+uint32_t receipts_missing_node(const struct engine *engine, const struct locallog *log);
 
 #endif
