@@ -59,6 +59,21 @@ static void a_region_that_nobody_writes_is_quiet(void **state)
 	harness_end(harness);
 }
 
+/* The log writer asks for receipts when it marks a region that is dirty already. */
+static void receipts_for_another_region_disturb_nothing(void **state)
+{
+	struct harness *harness = harness_new_active(2, LUID, DISK);
+	uint64_t number = watch(harness, 5);
+
+	(void)state;
+	harness_mark_flush(harness, 2, LUID, 60);
+	harness_count_from_here(harness);
+	harness_mark_flush(harness, 1, LUID, 60);
+	assert_int_equal(harness_node(harness, 2)->messages, 1);
+	assert_true(is_quiet(harness, number));
+	harness_end(harness);
+}
+
 static void only_a_clean_region_can_be_watched(void **state)
 {
 	struct harness *harness = harness_new_active(2, LUID, CORE);
@@ -226,6 +241,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_region_that_nobody_writes_is_quiet),
+		cmocka_unit_test(receipts_for_another_region_disturb_nothing),
 		cmocka_unit_test(only_a_clean_region_can_be_watched),
 		cmocka_unit_test(a_mark_that_has_not_arrived_yet_is_waited_for),
 		cmocka_unit_test(a_mark_that_has_ended_again_counts),

@@ -157,7 +157,7 @@ static bool spares(const struct wire_op *op, uint32_t region)
 	       op->kind == OP_LEGS || op->kind == OP_COMPARED || op->kind == OP_LIMIT ||
 	       op->kind == OP_SLOT || op->kind == OP_DISKS || op->kind == OP_PROPOSAL ||
 	       op->kind == OP_RECORD || op->kind == OP_HANGS || op->kind == OP_GENERATIONS ||
-	       op->kind == OP_WAS_FENCED;
+	       op->kind == OP_WAS_FENCED || op->kind == OP_RECEIPT;
 }
 
 bool regionwatch_is_end(const struct wire_op *op)
