@@ -168,6 +168,7 @@ int legs_child_look(const struct legs_request *request)
 	char obstacles[DISK_PLACES + 1] = "";
 	struct legs_places places;
 	struct dm_state state;
+	uint16_t errors;
 	uint16_t failing;
 	uint16_t silent = 0;
 	uint16_t displaced;
@@ -183,6 +184,8 @@ int legs_child_look(const struct legs_request *request)
 	mirror.is_suspended = dm_table_state(mirror.name, &state) == 0 && state.suspended;
 	places = find_places(request, &mirror);
 	legs_disks_find(request->uuid, mirror.names.user, &mirror.configured, &places, &disks);
+	/* Before the probes, or a leg that fails in between would seem to work again. A later error causes another look. */
+	errors = read_errors(request, &mirror);
 	probe_disks(request, &mirror, &disks, places.live | places.agreed, findings);
 	rolled_back =
 		legs_child_judge_labels(request, &mirror, places.live | places.agreed, findings);
@@ -202,7 +205,7 @@ int legs_child_look(const struct legs_request *request)
 	to_reload = stack_legs_to_reload(&request->layout, displaced, failing);
 	failing |= displaced & (uint16_t)~to_reload;
 	printf("%" PRIu32 " %zu %zu %u %u %d %u %u %s\n", mirror.live.devices_id, disks.count,
-	       mirror.configured.spare_count, failing, read_errors(request, &mirror),
+	       mirror.configured.spare_count, failing, errors,
 	       to_reload || table_cache_is_changing(request->uuid) ||
 		       needs_other_reads(request, &mirror, failing & places.live),
 	       legs_disks_take(request->uuid, &disks, findings) | rolled_back, may_be_empty,

@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What the helper reports of a mirror with two legs, when the second one fails before, during or after its probes. */
+#include "tests/unit/unit.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "daemons/clogd/devices/legs_child.h"
+#include "daemons/clogd/devices/legs_child_disks.h"
+#include "daemons/clogd/devices/legs_child_label.h"
+#include "daemons/clogd/devices/legs_child_request.h"
+#include "daemons/clogd/devices/legs_probe.h"
+#include "daemons/clogd/devices/multipath.h"
+#include "daemons/clogd/devices/observe.h"
+
+#define SECOND_LEG 2U
+
+static struct second_leg {
+	bool is_broken;
+	bool had_error; /* in the kernel's status */
+	bool breaks_after_probe;
+} leg;
+
+int legs_child_find(const struct legs_request *request, struct legs_mirror *mirror)
+{
+	(void)request;
+	*mirror = (struct legs_mirror){.name = "m", .live_places = 3, .place_of_leg = {0, 1}};
+	mirror->live.leg_count = 2;
+	mirror->live.legs[0] = (struct mirror_leg){.device = "0:1", .offset = "0"};
+	mirror->live.legs[1] = (struct mirror_leg){.device = "0:2", .offset = "0"};
+	mirror->configured = mirror->live;
+	return 0;
+}
+
+void legs_disks_find(const char *uuid, const char *name, const struct mirror_line *configured,
+		     const struct legs_places *places, struct legs_disks *disks)
+{
+	(void)uuid, (void)name, (void)places;
+	*disks = (struct legs_disks){.count = configured->leg_count};
+}
+
+void legs_probe_all(const struct legs_probe *probes, size_t count, const char *directory,
+		    struct legs_finding *findings)
+{
+	(void)probes, (void)directory;
+	for (size_t i = 0; i < count; i++)
+		findings[i] = (struct legs_finding){.works = i != 1 || !leg.is_broken};
+	if (leg.breaks_after_probe)
+		leg = (struct second_leg){.is_broken = true, .had_error = true};
+}
+
+int __wrap_dm_table_status(const char *name, struct dm_table *table);
+int __wrap_dm_table_status(const char *name, struct dm_table *table)
+{
+	(void)name;
+	(void)snprintf(table->parameters, sizeof(table->parameters),
+		       "2 0:1 0:2 64/64 1 A%c 1 clustered-core", leg.had_error ? 'D' : 'A');
+	return 0;
+}
+
+/* --- what has no part in this --- */
+
+int __wrap_dm_table_state(const char *name, struct dm_state *state);
+int __wrap_dm_table_state(const char *name, struct dm_state *state)
+{
+	(void)name, (void)state;
+	return -ENXIO;
+}
+
+bool legs_child_is_abandoned(const struct legs_names *names)
+{
+	(void)names;
+	return false;
+}
+
+bool legs_child_remove_abandoned(const char *mirror)
+{
+	(void)mirror;
+	return false;
+}
+
+uint16_t legs_child_judge_labels(const struct legs_request *request,
+				 const struct legs_mirror *mirror, uint16_t in_use,
+				 struct legs_finding findings[DISK_PLACES])
+{
+	(void)request, (void)mirror, (void)in_use, (void)findings;
+	return 0;
+}
+
+void legs_child_print_disks(const struct disk_devices *disks, uint16_t unusable)
+{
+	(void)disks, (void)unusable;
+}
+
+uint16_t legs_disks_take(const char *uuid, struct legs_disks *disks,
+			 const struct legs_finding *findings)
+{
+	(void)uuid, (void)disks, (void)findings;
+	return 0;
+}
+
+bool multipath_holds_io_of(const char *device)
+{
+	(void)device;
+	return false;
+}
+
+bool observe_has_wrong_form(const struct legs_request *request, const struct legs_mirror *mirror)
+{
+	(void)request, (void)mirror;
+	return false;
+}
+
+/* The answer begins with the device-set number, the counts of legs and spares, and these two masks. */
+static void assert_look_says(unsigned long failing, unsigned long errors)
+{
+	const struct legs_request request = {.uuid = "u"};
+	int output = dup(STDOUT_FILENO);
+	FILE *answer = tmpfile();
+	unsigned long words[5];
+	char line[128];
+	char *at = line;
+	int result;
+
+	assert_non_null(answer);
+	assert_int_equal(fflush(stdout), 0);
+	assert_true(dup2(fileno(answer), STDOUT_FILENO) >= 0);
+	result = legs_child_look(&request);
+	assert_true(dup2(output, STDOUT_FILENO) >= 0);
+	close(output);
+	assert_int_equal(result, 0);
+	rewind(answer);
+	assert_non_null(fgets(line, sizeof(line), answer));
+	assert_int_equal(fclose(answer), 0);
+	for (size_t i = 0; i < ARRAY_SIZE(words); i++)
+		words[i] = strtoul(at, &at, 10);
+	assert_int_equal(words[3], failing);
+	assert_int_equal(words[4], errors);
+}
+
+static void a_leg_that_works_again_has_only_errors(void **state)
+{
+	(void)state;
+	leg = (struct second_leg){.had_error = true};
+	assert_look_says(0, SECOND_LEG);
+}
+
+static void a_leg_that_fails_during_a_look_does_not_seem_to_work_again(void **state)
+{
+	(void)state;
+	leg = (struct second_leg){.breaks_after_probe = true};
+	assert_look_says(0, 0);
+	assert_look_says(SECOND_LEG, SECOND_LEG);
+}
+
+int main(void)
+{
+	static const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_leg_that_works_again_has_only_errors),
+		cmocka_unit_test(a_leg_that_fails_during_a_look_does_not_seem_to_work_again),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
