@@ -2,6 +2,8 @@
 /* The backup of the bitmap that a log writer keeps while a former one may still write. */
 #include "tests/unit/unit.h"
 
+#include <errno.h>
+
 #include "common/diskbackup.h"
 #include "common/disklog.h"
 #include "tests/lib/engine_harness.h"
@@ -180,6 +182,60 @@ static void a_node_that_returns_ends_it_when_its_write_is_over(void **state)
 	harness_end(harness);
 }
 
+static void reconnect(struct harness *harness, uint32_t node)
+{
+	harness_start(harness, node);
+	harness_run(harness);
+	harness_send_ctr(harness, node, LUID, DISK " nosync", true);
+	harness_send(harness, node, ULOG_RESUME, LUID);
+	harness_advance(harness, 30000);
+}
+
+/* No daemon is left that knows which node was the writer. */
+static struct harness *kill_all_and_restart_two(void)
+{
+	struct harness *harness = start();
+
+	harness->hold_bus = true;
+	for (uint32_t node = 1; node <= 3; node++)
+		harness_kill(harness, node);
+	harness->hold_bus = false;
+	harness_run(harness);
+	assert_int_equal(backup(harness).serial, 0);
+	reconnect(harness, 2);
+	reconnect(harness, 3);
+	harness_mark_flush(harness, 3, LUID, MARKED);
+	assert_int_equal(backup(harness).region_count, REGIONS);
+	assert_int_equal(backup(harness).writer_count, 1);
+	assert_int_equal(backup(harness).writers[0], 1);
+	return harness;
+}
+
+static void a_node_that_has_yet_to_attach_again_may_have_been_the_writer(void **state)
+{
+	struct harness *harness = kill_all_and_restart_two();
+
+	(void)state;
+	reconnect(harness, 1);
+	assert_int_equal(backup(harness).region_count, 0);
+	harness_end(harness);
+}
+
+static void it_ends_when_that_node_has_no_table(void **state)
+{
+	struct harness *harness = kill_all_and_restart_two();
+
+	(void)state;
+	harness_start(harness, 1);
+	harness_advance(harness, 1000);
+	assert_int_equal(backup(harness).region_count, REGIONS);
+	engine_device_cycled(harness_node(harness, 1)->engine, harness->now_ms, HARNESS_UUID,
+			     -ENOENT);
+	harness_advance(harness, 30000);
+	assert_int_equal(backup(harness).region_count, 0);
+	harness_end(harness);
+}
+
 /* It may have been paused, and have read the backup of its successor. */
 static void a_writer_begins_none_before_a_message_has_come_back(void **state)
 {
@@ -244,6 +300,8 @@ int main(void)
 		cmocka_unit_test(it_lasts_until_all_former_writers_are_fenced),
 		cmocka_unit_test(without_fencing_it_lasts_until_the_node_is_back),
 		cmocka_unit_test(a_node_that_returns_ends_it_when_its_write_is_over),
+		cmocka_unit_test(a_node_that_has_yet_to_attach_again_may_have_been_the_writer),
+		cmocka_unit_test(it_ends_when_that_node_has_no_table),
 		cmocka_unit_test(a_writer_begins_none_before_a_message_has_come_back),
 		cmocka_unit_test(backups_that_cannot_be_read_fail_the_device),
 	};

@@ -243,7 +243,7 @@ void logdisk_node_is_fenced(struct engine *engine, struct locallog *log, uint32_
 	const struct regionlog *state = locallog_state(engine, log);
 	struct regionset *regions = log->disk->of_lost_writers;
 
-	nodelist_drop(&log->disk->backup.former_writers, node);
+	logdisk_drop_former_writer(&log->disk->backup, node);
 	if (!nodelist_has(&log->disk->lost_writers, node))
 		return;
 	/* The mirror may have shrunk since. */

@@ -60,19 +60,46 @@ static bool is_attached(const struct regionlog *state, uint32_t node)
 	return entry && regionlog_is_served(entry) && !entry->lost;
 }
 
+void logdisk_drop_former_writer(struct logdisk_backup *backup, uint32_t node)
+{
+	nodelist_drop(&backup->former_writers, node);
+	nodelist_drop(&backup->unheard, node);
+}
+
 void logdisk_backup_take_over(struct engine *engine, struct locallog *log,
 			      const struct regionlog *state)
 {
 	struct logdisk_backup *backup = &log->disk->backup;
 
-	/* Any of them may have been the writer before this node attached. */
-	for (size_t i = 0; i < state->node_count; i++)
-		if (state->nodes[i].lost || state->nodes[i].absent)
-			nodelist_add(&backup->former_writers, state->nodes[i].node);
-	nodelist_drop(&backup->former_writers, engine->settings.node);
+	/* Any of them may have been the writer before this node attached, or before the state was in doubt. */
+	for (size_t i = 0; i < state->node_count; i++) {
+		const struct regionlog_node *entry = &state->nodes[i];
+
+		if (entry->lost || entry->absent) {
+			nodelist_add(&backup->former_writers, entry->node);
+			nodelist_drop(&backup->unheard, entry->node);
+		} else if (regionlog_awaits_fencing(entry) &&
+			   !nodelist_has(&backup->former_writers, entry->node)) {
+			nodelist_add(&backup->former_writers, entry->node);
+			nodelist_add(&backup->unheard, entry->node);
+		}
+	}
+	logdisk_drop_former_writer(backup, engine->settings.node);
 	backup->state = BACKUP_UNREAD;
 	if (backup->former_writers.count && own_offset(engine, log, state))
 		logdisk_note_changed(engine, log);
+}
+
+/* A node without a table never attaches, so it would never say that it is idle. */
+static void drop_nodes_without_table(const struct engine *engine, struct logdisk_backup *backup,
+				     const struct regionlog *state)
+{
+	for (size_t i = backup->unheard.count; i-- > 0;) {
+		uint32_t node = backup->unheard.nodes[i];
+
+		if (!regionlog_find_node(state, node) && replica_is_present(engine->replica, node))
+			logdisk_drop_former_writer(backup, node);
+	}
 }
 
 void logdisk_node_is_idle(struct engine *engine, struct locallog *log, uint32_t node)
@@ -81,7 +108,7 @@ void logdisk_node_is_idle(struct engine *engine, struct locallog *log, uint32_t 
 
 	/* Before it has rejoined, it may still take itself for the writer. */
 	if (state && is_attached(state, node))
-		nodelist_drop(&log->disk->backup.former_writers, node);
+		logdisk_drop_former_writer(&log->disk->backup, node);
 }
 
 /* A log writer that takes former writers from the device has missed what they said before. */
@@ -184,10 +211,12 @@ void logdisk_backup_confirmed(struct engine *engine, struct locallog *log, uint6
 
 /* --- keeping this node's --- */
 
-void logdisk_backup_follow(struct engine *engine, struct locallog *log)
+void logdisk_backup_follow(struct engine *engine, struct locallog *log,
+			   const struct regionlog *state)
 {
 	struct logdisk_backup *backup = &log->disk->backup;
 
+	drop_nodes_without_table(engine, backup, state);
 	if (backup->state == BACKUP_ON && !backup->former_writers.count) {
 		logdisk_rewrite(engine, log, 0);
 		backup->ending_position = replica_position(engine->replica);

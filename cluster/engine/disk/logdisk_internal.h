@@ -32,6 +32,7 @@ enum backup_state {
 
 struct logdisk_backup {
 	struct nodelist former_writers; /* that may still write; kept by every node */
+	struct nodelist unheard; /* of these: all that is known is that they may have a table */
 	bool has_told_idle;
 	enum backup_state state;
 	uint64_t offset_bytes; /* 0: this node has no block on the device */
@@ -136,12 +137,15 @@ void logdisk_make_fit(struct engine *engine, const struct locallog *log, struct 
 /* Begins to read it once more, before the first write of a new writer. */
 void logdisk_recheck(struct engine *engine, struct locallog *log);
 
+/* That node cannot write the bitmap any more. */
+void logdisk_drop_former_writer(struct logdisk_backup *backup, uint32_t node);
 void logdisk_backup_take_over(struct engine *engine, struct locallog *log,
 			      const struct regionlog *state);
 /* Says that this node has no write of the bitmap under way, if the writer may be waiting for that. */
 void logdisk_tell_idle(struct engine *engine, struct locallog *log, const struct regionlog *state);
 /* Ends the backup when no former writer is left. */
-void logdisk_backup_follow(struct engine *engine, struct locallog *log);
+void logdisk_backup_follow(struct engine *engine, struct locallog *log,
+			   const struct regionlog *state);
 /* Both add a job to the round that begins, if they have to. True: that round must write nothing. */
 bool logdisk_backup_read(struct engine *engine, struct locallog *log,
 			 const struct regionlog *state);

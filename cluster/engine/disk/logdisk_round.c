@@ -432,7 +432,7 @@ bool logdisk_follow(struct engine *engine, struct locallog *log)
 	logdisk_tell_idle(engine, log, state);
 	if (state->writer != engine->settings.node)
 		return false;
-	logdisk_backup_follow(engine, log);
+	logdisk_backup_follow(engine, log, state);
 	follow_missed(engine, log);
 	if (engine->now_ms >= log->disk->repeat_at_ms)
 		logdisk_repeat(engine, log);
