@@ -180,6 +180,15 @@ void redefine_update_units(struct mirror *mirror)
 	}
 }
 
+/* A daemon answers the RESUME of a table that it does not know without judging it. Its kernel reconnects before it writes. */
+static bool is_unjudged(const struct mapped_device *device)
+{
+	const struct daemon *daemon = device->kernel->node->daemon;
+
+	return daemon && daemon->engine &&
+	       daemon_log_status(daemon, device->mirror->uuid).instance_count == 0;
+}
+
 void redefine_follow_table(const struct mapped_device *device)
 {
 	const struct mirror_set *live = device->live;
@@ -194,11 +203,13 @@ void redefine_follow_table(const struct mapped_device *device)
 	if (live->resumed != 0 || entry.configured_id != live->definition->devices_id ||
 	    (live->definition->devices_id <= mirror->definition->devices_id && !has_later_legs))
 		return;
-	mirror->legs.changes++;
-	mirror->legs.used = mirror->legs.accepted =
-		legs_learn_layout(&mirror->legs, &entry.layout, live->definition);
-	mirror->legs.accepted_id = entry.configured_id;
+	mirror->legs.used = legs_learn_layout(&mirror->legs, &entry.layout, live->definition);
 	mirror_follow(mirror, live->definition);
+	if (is_unjudged(device))
+		return;
+	mirror->legs.changes++;
+	mirror->legs.accepted = mirror->legs.used;
+	mirror->legs.accepted_id = entry.configured_id;
 }
 
 bool redefine_is_left_to_clogd(const struct mapped_device *device)
