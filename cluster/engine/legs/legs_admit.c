@@ -4,6 +4,7 @@
 #include "cluster/engine/legs/legs_internal.h"
 #include "cluster/engine/node/livetable.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/engine/peers/unfenced.h"
 #include "cluster/state/label.h"
 
 /*
@@ -86,9 +87,21 @@ static bool is_refused_at_once(const struct engine *engine, const char *uuid,
 	return table->labelled && legs_are_given_up(engine, uuid, table);
 }
 
+/* stack/ does not resume the next table before that, but an administrator may. */
+static bool awaits_fencing(const struct engine *engine, const char *uuid,
+			   const struct instance *instance)
+{
+	const struct mirror_record *record = legs_find_record(engine, uuid);
+
+	return record && record->entry.layout.devices_id == instance->args.devices_id &&
+	       !label_is_on_mirror(record) && livetable_was_another(engine, uuid, instance->luid) &&
+	       unfenced_hold_up(engine, record);
+}
+
 bool legs_may_begin(const struct engine *engine, const char *uuid, const struct instance *instance)
 {
-	if (!are_known(engine, &instance->args, uuid, instance->reconnect))
+	if (!are_known(engine, &instance->args, uuid, instance->reconnect) ||
+	    awaits_fencing(engine, uuid, instance))
 		return false;
 	if (was_live(engine, uuid, instance))
 		return !legs_are_resumed_early(engine, uuid, instance);

@@ -50,6 +50,37 @@ static void tell_reader_is_fenced_first(struct world *world)
 	run_converge(world);
 }
 
+/* That makes the table without the first leg live, which clogd has loaded and left suspended. */
+static void resume_before_fencing(struct world *world, bool has_daemon)
+{
+	struct story_io *write;
+
+	partition_reader(world);
+	write = write_without_first_leg(world);
+	if (!has_daemon)
+		node_kill_daemon(world->nodes[1]);
+	story_resume(world, 1);
+	story_run_ms(world, 1000);
+	if (!has_daemon)
+		node_start_daemon(world->nodes[1]);
+	story_run_ms(world, 20000);
+	story_wait(story_start_read(world, 3, REGION(5)), 1000);
+	story_expect(world, !write->is_over, "the write still waits");
+	fencer_start(world);
+	story_wait(write, 30000);
+	run_converge(world);
+}
+
+static void tell_resume_waits_for_fencing(struct world *world)
+{
+	resume_before_fencing(world, true);
+}
+
+static void tell_unheard_resume_waits_for_fencing(struct world *world)
+{
+	resume_before_fencing(world, false);
+}
+
 static void tell_reader_returns(struct world *world)
 {
 	struct story_io *write;
@@ -727,6 +758,8 @@ static void with_two_node(struct settings *settings)
 
 const struct story fencing_stories[] = {
 	STORY(reader_is_fenced_first, "no leg is given up while a partitioned node can read it"),
+	STORY(resume_waits_for_fencing, "nor if an administrator resumes the mirror"),
+	STORY(unheard_resume_waits_for_fencing, "or does so while no daemon runs"),
 	STORY(reader_returns, "its return ends the wait as well"),
 	STORY_WITH(reader_returns_slowly, "nor while it reads the log device after its return", 3,
 		   LOG_TYPE_DISK, with_labels),
