@@ -238,6 +238,12 @@ void logdisk_node_is_back(struct engine *engine, struct locallog *log, uint32_t 
 		start_repeating(engine, log);
 }
 
+void logdisk_drop_former_writer(struct logdisk_backup *backup, uint32_t node)
+{
+	nodelist_drop(&backup->former_writers, node);
+	nodelist_drop(&backup->unheard, node);
+}
+
 void logdisk_node_is_fenced(struct engine *engine, struct locallog *log, uint32_t node)
 {
 	const struct regionlog *state = locallog_state(engine, log);

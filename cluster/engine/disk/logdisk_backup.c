@@ -60,12 +60,6 @@ static bool is_attached(const struct regionlog *state, uint32_t node)
 	return entry && regionlog_is_served(entry) && !entry->lost;
 }
 
-void logdisk_drop_former_writer(struct logdisk_backup *backup, uint32_t node)
-{
-	nodelist_drop(&backup->former_writers, node);
-	nodelist_drop(&backup->unheard, node);
-}
-
 void logdisk_backup_take_over(struct engine *engine, struct locallog *log,
 			      const struct regionlog *state)
 {
