@@ -3027,6 +3027,49 @@ static void a_log_device_that_works_after_a_suspend_of_all_costs_a_table(void **
 	finish();
 }
 
+static void so_it_does_on_a_node_that_has_joined_after_the_failure(void **state)
+{
+	struct machine *late = &lab.machines[3];
+	struct harness_device *device;
+	unsigned int changes;
+	char text[128];
+
+	(void)state;
+	start(types[1]);
+	remove_mirror(3);
+	harness_node_down(lab.harness, 3);
+	wait_ms(10000);
+	/* That keeps the log from moving to memory. */
+	lab.machines[1].failing = LEGS_CANNOT_KEEP;
+	device = harness_device(lab.harness, HARNESS_DEVICE);
+	device->fails = true;
+	assert_int_equal(
+		harness_ask_region(lab.harness, 2, ULOG_FLUSH, lab.machines[2].luid, 8)->error,
+		-EIO);
+	device->fails = false;
+	late->luid = ++lab.last_luid;
+	late->table_id = CONFIGURED;
+	/* Its table is there before the state. */
+	start_daemon(3);
+	harness_send_ctr(lab.harness, 3, late->luid, constructor(CONFIGURED, false, text), false);
+	/* The first operation that it applies is not about legs. */
+	for (unsigned int i = 0; i < 50; i++) {
+		harness_order(lab.harness, 2, &(struct wire_op){.kind = OP_WRITTEN});
+		harness_step_bus(lab.harness);
+	}
+	harness_run(lab.harness);
+	device->fails = true;
+	harness_resume(lab.harness, 3, late->luid);
+	assert_int_equal(harness_ask_region(lab.harness, 3, ULOG_FLUSH, late->luid, 9)->error,
+			 -EIO);
+	device->fails = false;
+	changes = late->changes;
+	wait_ms(5000);
+	assert_false(late->layout.log_in_memory);
+	assert_int_equal(late->changes, changes + 1);
+	finish();
+}
+
 /* The others are still copying to the new devices, so they have no record yet that could be the later one. */
 static void a_record_of_devices_that_were_replaced_changes_nothing(void **state)
 {
@@ -3475,6 +3518,7 @@ int main(void)
 		cmocka_unit_test(of_two_equally_late_records_all_take_the_one_with_all_writes),
 		cmocka_unit_test(a_table_with_the_next_legs_is_not_taken_for_a_replaced_one),
 		cmocka_unit_test(a_log_device_that_works_after_a_suspend_of_all_costs_a_table),
+		cmocka_unit_test(so_it_does_on_a_node_that_has_joined_after_the_failure),
 		cmocka_unit_test(a_record_of_devices_that_were_replaced_changes_nothing),
 		cmocka_unit_test(a_table_that_is_refused_during_its_suspend_leaves_no_deadline),
 		cmocka_unit_test(a_table_that_an_earlier_daemon_is_loading_does_not_wait),
