@@ -305,6 +305,28 @@ static void a_daemon_that_confirms_no_mark_is_named(void **state)
 	harness_end(harness);
 }
 
+/* Its WRITTEN would be the receipt, so nobody was asked. */
+static void a_log_writer_that_waits_for_its_disk_is_not(void **state)
+{
+	struct harness *harness = harness_new_active(2, LUID, DISK);
+	char reason[REASON_SIZE];
+	uint64_t region = 7;
+	uint32_t mark;
+
+	(void)state;
+	harness->hold_disk = true;
+	harness_send_regions(harness, 1, ULOG_MARK_REGION, LUID, &region, 1);
+	harness_run(harness);
+	mark = harness_send_regions(harness, 2, ULOG_MARK_REGION, LUID, &region, 1);
+	harness_advance(harness, 3000);
+	assert_false(harness_is_answered(harness, 2, mark));
+	engine_status_logs(harness_node(harness, 2)->engine, reason, keep_reason);
+	assert_string_equal(reason, "");
+	harness->hold_disk = false;
+	harness_run(harness);
+	harness_end(harness);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -321,6 +343,7 @@ int main(void)
 		cmocka_unit_test(two_threads_that_mark_one_region_both_wait_for_it),
 		cmocka_unit_test(what_flow_control_refuses_is_sent_at_a_tick),
 		cmocka_unit_test(a_daemon_that_confirms_no_mark_is_named),
+		cmocka_unit_test(a_log_writer_that_waits_for_its_disk_is_not),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -155,8 +155,8 @@ uint32_t receipts_missing_node(const struct engine *engine, const struct locallo
 	size_t count;
 	const uint32_t *members = membership_members(engine->membership, &count);
 
-	if (!update || !lacks_receipts(engine, receipts, update) ||
-	    !is_any_write_overdue(engine, log))
+	if (!update || update->ticket > receipts->asked_ticket ||
+	    !lacks_receipts(engine, receipts, update) || !is_any_write_overdue(engine, log))
 		return 0;
 	for (size_t i = 0; i < count; i++)
 		if (members[i] != engine->settings.node &&
