@@ -65,15 +65,23 @@ static bool was_live(const struct engine *engine, const char *uuid, const struct
 				       is_live_with(engine, uuid, instance->args.devices_id));
 }
 
-bool legs_are_resumed_early(const struct engine *engine, const char *uuid,
-			    const struct instance *instance)
+/*
+ * The table has the latest legs, and follows another one on this node. stack/ waits for the other nodes before it resumes
+ * such a table, but an administrator does not. Only clogd resumes the mirror target of a labelled mirror.
+ */
+static bool may_be_resumed_by_hand(const struct engine *engine, const char *uuid,
+				   const struct instance *instance)
 {
 	const struct mirror_record *record = legs_find_record(engine, uuid);
 
-	/* Only clogd resumes the mirror target of a labelled mirror, and it has waited for the other nodes before. */
 	return record && record->entry.layout.devices_id == instance->args.devices_id &&
-	       !label_is_on_mirror(record) && livetable_was_another(engine, uuid, instance->luid) &&
-	       was_live(engine, uuid, instance) &&
+	       !label_is_on_mirror(record) && livetable_was_another(engine, uuid, instance->luid);
+}
+
+bool legs_are_resumed_early(const struct engine *engine, const char *uuid,
+			    const struct instance *instance)
+{
+	return may_be_resumed_by_hand(engine, uuid, instance) && was_live(engine, uuid, instance) &&
 	       legs_may_be_mixed(engine, uuid, instance->args.devices_id);
 }
 
@@ -87,21 +95,12 @@ static bool is_refused_at_once(const struct engine *engine, const char *uuid,
 	return table->labelled && legs_are_given_up(engine, uuid, table);
 }
 
-/* stack/ does not resume the next table before that, but an administrator may. */
-static bool awaits_fencing(const struct engine *engine, const char *uuid,
-			   const struct instance *instance)
-{
-	const struct mirror_record *record = legs_find_record(engine, uuid);
-
-	return record && record->entry.layout.devices_id == instance->args.devices_id &&
-	       !label_is_on_mirror(record) && livetable_was_another(engine, uuid, instance->luid) &&
-	       unfenced_hold_up(engine, record);
-}
-
 bool legs_may_begin(const struct engine *engine, const char *uuid, const struct instance *instance)
 {
-	if (!are_known(engine, &instance->args, uuid, instance->reconnect) ||
-	    awaits_fencing(engine, uuid, instance))
+	if (!are_known(engine, &instance->args, uuid, instance->reconnect))
+		return false;
+	if (may_be_resumed_by_hand(engine, uuid, instance) &&
+	    unfenced_hold_up(engine, legs_find_record(engine, uuid)))
 		return false;
 	if (was_live(engine, uuid, instance))
 		return !legs_are_resumed_early(engine, uuid, instance);
