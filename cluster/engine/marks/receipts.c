@@ -73,12 +73,20 @@ void receipts_own_update(struct engine *engine, struct locallog *log, const stru
 		ask(engine, log, op->ticket);
 }
 
-static void note(struct receipts *receipts, uint32_t node, uint64_t position)
+/* `heard_count` if that node is not among them. */
+static uint32_t find_heard(const struct receipts *receipts, uint32_t node)
 {
 	uint32_t at = 0;
 
 	while (at < receipts->heard_count && receipts->heard[at].node != node)
 		at++;
+	return at;
+}
+
+static void note(struct receipts *receipts, uint32_t node, uint64_t position)
+{
+	uint32_t at = find_heard(receipts, node);
+
 	/* Some of these nodes have left. The others are asked again. */
 	if (at == VIEW_NODES_MAX)
 		at = receipts->heard_count = 0;
@@ -133,10 +141,9 @@ bool receipts_await(struct engine *engine, struct locallog *log, const struct up
 
 static bool has_confirmed(const struct receipts *receipts, uint32_t node, uint64_t position)
 {
-	for (uint32_t i = 0; i < receipts->heard_count; i++)
-		if (receipts->heard[i].node == node)
-			return receipts->heard[i].position >= position;
-	return false;
+	uint32_t at = find_heard(receipts, node);
+
+	return at < receipts->heard_count && receipts->heard[at].position >= position;
 }
 
 static bool is_any_write_overdue(const struct engine *engine, const struct locallog *log)
