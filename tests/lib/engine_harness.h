@@ -207,6 +207,8 @@ void harness_cycle(struct harness *harness, uint32_t node, uint64_t luid);
 bool harness_status(struct harness *harness, uint32_t node, struct engine_log_status *status);
 struct engine_log_status harness_log(struct harness *harness,
 				     uint32_t node); /* one that is there */
+/* What the status of that log says that writes wait for; "" if they do not. Valid until the next call. */
+const char *harness_wait_reason(struct engine *engine, const char *uuid);
 /* A cluster on which all nodes have activated that table, as `luid`. */
 struct harness *harness_new_active(size_t node_count, uint64_t luid, const char *constructor);
 /* The same, whose daemons have more ports. */

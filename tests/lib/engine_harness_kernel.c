@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What kernels do: a request and its answer, and the sequences of dm-mirror. */
+#include <stdio.h>
 #include <string.h>
 
 #include "common/regionset.h"
@@ -162,6 +163,28 @@ struct engine_log_status harness_log(struct harness *harness, uint32_t node)
 
 	assert_true(harness_status(harness, node, &status));
 	return status;
+}
+
+struct wait_reason {
+	const char *uuid;
+	char text[1024];
+};
+
+static void keep_reason(void *context, const struct engine_log_status *log)
+{
+	struct wait_reason *reason = context;
+
+	if (strcmp(log->uuid, reason->uuid) == 0 && log->writes_wait)
+		(void)snprintf(reason->text, sizeof(reason->text), "%s", log->reason);
+}
+
+const char *harness_wait_reason(struct engine *engine, const char *uuid)
+{
+	static struct wait_reason reason;
+
+	reason = (struct wait_reason){.uuid = uuid};
+	engine_status_logs(engine, &reason, keep_reason);
+	return reason.text;
 }
 
 /* --- the beginning and the end of most tests --- */

@@ -3,7 +3,6 @@
 #include "tests/unit/unit.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "tests/lib/engine_harness.h"
@@ -11,8 +10,6 @@
 #define CORE "131072 clustered-core 1024 nosync"
 #define DISK "131072 clustered-disk " HARNESS_DEVICE " 1024 nosync"
 #define LUID 0xffff888012340000ULL
-
-#define REASON_SIZE 256
 
 static uint64_t dirty(struct harness *harness, uint32_t node)
 {
@@ -272,16 +269,10 @@ static void what_flow_control_refuses_is_sent_at_a_tick(void **state)
 	harness_end(harness);
 }
 
-static void keep_reason(void *context, const struct engine_log_status *log)
-{
-	(void)snprintf(context, REASON_SIZE, "%s", log->writes_wait ? log->reason : "");
-}
-
 static void a_daemon_that_confirms_no_mark_is_named(void **state)
 {
 	struct harness *harness = harness_new_active(2, LUID, DISK);
 	struct engine *writer = harness_node(harness, 1)->engine;
-	char reason[REASON_SIZE];
 	uint64_t region = 7;
 	uint32_t mark;
 
@@ -290,18 +281,16 @@ static void a_daemon_that_confirms_no_mark_is_named(void **state)
 	harness_node(harness, 2)->refuses_sends = true;
 	mark = harness_send_regions(harness, 1, ULOG_MARK_REGION, LUID, &region, 1);
 	harness_advance(harness, 1000);
-	engine_status_logs(writer, reason, keep_reason);
-	assert_string_equal(reason, "");
+	assert_string_equal(harness_wait_reason(writer, HARNESS_UUID), "");
 	harness_advance(harness, 2000);
 	assert_false(harness_is_answered(harness, 1, mark));
-	engine_status_logs(writer, reason, keep_reason);
-	assert_non_null(strstr(reason, "node 2, whose clogd does not answer"));
+	assert_non_null(strstr(harness_wait_reason(writer, HARNESS_UUID),
+			       "node 2, whose clogd does not answer"));
 
 	harness_node(harness, 2)->refuses_sends = false;
 	harness_advance(harness, 10);
 	assert_true(harness_is_answered(harness, 1, mark));
-	engine_status_logs(writer, reason, keep_reason);
-	assert_string_equal(reason, "");
+	assert_string_equal(harness_wait_reason(writer, HARNESS_UUID), "");
 	harness_end(harness);
 }
 
@@ -309,7 +298,6 @@ static void a_daemon_that_confirms_no_mark_is_named(void **state)
 static void a_log_writer_that_waits_for_its_disk_is_not(void **state)
 {
 	struct harness *harness = harness_new_active(2, LUID, DISK);
-	char reason[REASON_SIZE];
 	uint64_t region = 7;
 	uint32_t mark;
 
@@ -320,8 +308,8 @@ static void a_log_writer_that_waits_for_its_disk_is_not(void **state)
 	mark = harness_send_regions(harness, 2, ULOG_MARK_REGION, LUID, &region, 1);
 	harness_advance(harness, 3000);
 	assert_false(harness_is_answered(harness, 2, mark));
-	engine_status_logs(harness_node(harness, 2)->engine, reason, keep_reason);
-	assert_string_equal(reason, "");
+	assert_string_equal(harness_wait_reason(harness_node(harness, 2)->engine, HARNESS_UUID),
+			    "");
 	harness->hold_disk = false;
 	harness_run(harness);
 	harness_end(harness);

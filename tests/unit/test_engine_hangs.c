@@ -139,17 +139,10 @@ static void set(size_t disk, enum hang_answer answer)
 		lab.mirrors[i].disks[disk].answer = answer;
 }
 
-static void keep_reason(void *context, const struct engine_log_status *log)
-{
-	if (strcmp(log->uuid, uuids[0]) == 0 && log->writes_wait)
-		strcpy(context, log->reason);
-}
-
 static bool says(uint32_t node, const char *part)
 {
-	char text[512] = "";
+	const char *text = harness_wait_reason(engine_of(node), uuids[0]);
 
-	engine_status_logs(engine_of(node), text, keep_reason);
 	return strstr(text, part) != NULL;
 }
 

@@ -2427,16 +2427,11 @@ static void a_leg_that_cannot_be_written_is_tried_ever_more_rarely(void **state)
 	finish();
 }
 
-static void keep_reason(void *context, const struct engine_log_status *log)
-{
-	strcpy(context, log->reason);
-}
-
 /* The change was ordered before the save failed: the others have suspended the mirror, and wait. */
 static void a_node_that_cannot_save_a_change_is_named(void **state)
 {
 	struct engine_log_status status;
-	char reason[256] = "";
+	const char *reason;
 
 	(void)state;
 	start(types[0]);
@@ -2445,7 +2440,7 @@ static void a_node_that_cannot_save_a_change_is_named(void **state)
 	lab.machines[2].failing |= LEGS_CANNOT_KEEP;
 	wait_ms(6000);
 	assert_true(harness_status(lab.harness, 1, &status) && status.writes_wait);
-	engine_status_logs(harness_node(lab.harness, 1)->engine, reason, keep_reason);
+	reason = harness_wait_reason(harness_node(lab.harness, 1)->engine, HARNESS_UUID);
 	assert_non_null(strstr(reason, "node 2 cannot save"));
 	discard_jobs();
 	harness_free(lab.harness);
