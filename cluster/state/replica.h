@@ -49,6 +49,8 @@ struct replica_outcome {
 	bool slots_changed; /* they count from here on, or no longer */
 	bool refused;       /* the operation does not fit the state; its sender has to act */
 };
+/* Such an operation changes nothing here. It is ordered for the accounts that each node keeps itself. */
+bool replica_ignores(enum wire_op_kind kind);
 /* Applies an operation that node `origin` sent. It stays the caller's, but regionlog_attach() may empty attach.unsynced. */
 void replica_apply(struct replica *replica, uint32_t origin, const struct wire_op *op,
 		   struct replica_outcome *outcome);

@@ -2,6 +2,8 @@
 /* Ordered operations on the logs, and what is ordered with them: nodes and daemons that are gone. */
 #include "cluster/state/replica_internal.h"
 
+#include <assert.h>
+
 /* Nodes that no daemon has heard may be writing to a log that the state does not have yet. */
 static struct regionlog *need_log(struct replica *replica, uint32_t origin, const char *uuid)
 {
@@ -86,6 +88,13 @@ static void apply_work(struct regionlog *log, uint32_t origin, const struct wire
 	regionlog_hand_out(log, origin, op->want);
 }
 
+bool replica_ignores(enum wire_op_kind kind)
+{
+	return kind == OP_WRITTEN || kind == OP_LEGS || kind == OP_COMPARED || kind == OP_LIMIT ||
+	       kind == OP_DISKS || kind == OP_PROPOSAL || kind == OP_RECORD || kind == OP_HANGS ||
+	       kind == OP_GENERATIONS || kind == OP_WAS_FENCED || kind == OP_RECEIPT;
+}
+
 static void apply_to_log(struct regionlog *log, uint32_t origin, const struct wire_op *op)
 {
 	switch (op->kind) {
@@ -136,26 +145,8 @@ static void apply_to_log(struct regionlog *log, uint32_t origin, const struct wi
 	case OP_SLOT_READ:
 		regionlog_slot_read(log, op->node, op->regions, op->region_count);
 		break;
-	case OP_LEGS:        /* the same */
-	case OP_COMPARED:    /* the same */
-	case OP_LIMIT:       /* the same */
-	case OP_DISKS:       /* the same */
-	case OP_PROPOSAL:    /* the same */
-	case OP_RECORD:      /* the same */
-	case OP_HANGS:       /* the same */
-	case OP_GENERATIONS: /* the same */
-	case OP_WAS_FENCED:  /* the same */
-	case OP_RECEIPT:     /* the same */
-	case OP_WRITTEN:     /* changes no state: the nodes keep their own accounts of the device */
-	case OP_ATTACH:
-	case OP_HOLD:
-	case OP_EXPECT:
-	case OP_NODE_DOWN:
-	case OP_DAEMON_GONE:
-	case OP_FENCED:
-	case OP_FOUNDED:
-	case OP_PRESENT:
-	case OP_STATE:
+	default:
+		assert(replica_ignores(op->kind));
 		break;
 	}
 }

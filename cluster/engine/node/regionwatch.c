@@ -153,11 +153,8 @@ static bool spares(const struct wire_op *op, uint32_t region)
 				return false;
 		return true;
 	}
-	return op->kind == OP_WORK || op->kind == OP_WANT || op->kind == OP_WRITTEN ||
-	       op->kind == OP_LEGS || op->kind == OP_COMPARED || op->kind == OP_LIMIT ||
-	       op->kind == OP_SLOT || op->kind == OP_DISKS || op->kind == OP_PROPOSAL ||
-	       op->kind == OP_RECORD || op->kind == OP_HANGS || op->kind == OP_GENERATIONS ||
-	       op->kind == OP_WAS_FENCED || op->kind == OP_RECEIPT;
+	return op->kind == OP_WORK || op->kind == OP_WANT || op->kind == OP_SLOT ||
+	       replica_ignores(op->kind);
 }
 
 bool regionwatch_is_end(const struct wire_op *op)
