@@ -687,6 +687,23 @@ static void nor_after_it_has_created_another_mirror(void **state)
 	assert_int_equal(load(harness, 3, TABLE), -EBUSY);
 }
 
+/* The other nodes are up without clogd, as in a new cluster. */
+static void nor_if_its_log_device_has_other_data(void **state)
+{
+	struct harness *harness = *state;
+
+	start_on(harness, NODES);
+	power_fails(harness);
+	reinstall(3);
+	harness_node(harness, 3)->starts = 0;
+	harness_node(harness, 1)->up = harness_node(harness, 2)->up = true;
+	memset(harness_device(harness, HARNESS_DEVICE)->bytes, 'x', 512);
+	boot(harness, 3, 0);
+	wait_ms(harness, 10000);
+	assert_int_equal(load(harness, 3, TABLE), -EBUSY);
+	assert_said(harness, 3, "has lost its files");
+}
+
 static void nor_before_its_daemon_has_joined(void **state)
 {
 	struct harness *harness = *state;
@@ -1074,6 +1091,7 @@ int main(void)
 		TEST(nor_if_only_the_other_nodes_change_legs),
 		TEST(a_reinstalled_minority_does_not_take_the_cluster_for_new),
 		TEST(a_reinstalled_node_that_leaves_legs_alone_waits_for_other_daemons),
+		TEST(nor_if_its_log_device_has_other_data),
 		TEST(nor_before_its_daemon_has_joined),
 		TEST(a_mirror_that_only_shorter_tables_use_has_different_sizes),
 		TEST(a_mirror_has_shrunk_when_all_nodes_use_shorter_tables),

@@ -51,7 +51,7 @@ struct identity_mirror {
 	/* identity_start.c */
 	enum label_evidence labels;
 	uint64_t labels_ms; /* when they were read */
-	bool has_history; /* its log device shows that it has been used, by daemons that may have changed its legs */
+	bool has_history; /* by its log device, it may have been used by daemons that change legs */
 
 	/* identity_sight.c: as this node saw them last, and on the server what all nodes offer */
 	uint16_t verified, offered;

@@ -37,12 +37,26 @@ void identity_learn_label(struct engine *engine, const char *uuid, const struct 
 	mirror->labels_ms = engine->now_ms;
 }
 
+/* It is neither blank nor a log that this mirror may have written. */
+static bool has_other_data(const char *uuid, const struct disklog_header *header)
+{
+	if (disklog_header_kind(header) == DISKLOG_VALID)
+		return header->owner && header->owner != disklog_owner(uuid);
+	return header->magic || header->version || header->region_count;
+}
+
 void identity_learn_from_log(struct engine *engine, const char *uuid, const struct logargs *table,
 			     const struct disklog_header *header, bool has_record)
 {
-	if (engine->ports.identify_disks && table->devices_id && header->devices_id &&
-	    (has_record || legs_are_switched_on(engine)) &&
-	    disklog_header_kind(header) == DISKLOG_VALID && header->owner == disklog_owner(uuid))
+	bool was_used = header->devices_id && (has_record || legs_are_switched_on(engine)) &&
+			disklog_header_kind(header) == DISKLOG_VALID &&
+			header->owner == disklog_owner(uuid);
+
+	if (!engine->ports.identify_disks || !table->devices_id)
+		return;
+	/* With other data on it, the device may only have the name of the log device, which this node cannot read then. */
+	if (was_used || (has_other_data(uuid, header) && engine->identity &&
+			 engine->identity->witness.role != WITNESS_YES))
 		identity_need_mirror(engine, uuid)->has_history = true;
 }
 

@@ -18,6 +18,8 @@
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/world.h"
 
+#define FOREIGN_BYTE 0xa5 /* fills a disk that has other data than a log */
+
 #define DISK_DELAY_US     500
 #define DISK_DELAY_MAX_US (15 * US_PER_S) /* a device that is slower fails */
 #define DISK_HANGS_US     US_PER_S
@@ -374,6 +376,8 @@ static void report(struct disk_access *access)
 			access->result = -EIO;
 		if (access->kind == DISK_READ && reaches_log(access))
 			memcpy(access->data, disk->bytes + access->offset, access->length);
+		else if (access->kind == DISK_READ && !disk->mirror->san.stranger_is_empty)
+			memset(access->data, FOREIGN_BYTE, access->length);
 		result.result = access->result;
 		result.data = access->kind == DISK_READ ? access->data : NULL;
 	}
