@@ -18,6 +18,7 @@ DOCS = pacemaker.TOP / "docs"
 TITLE = re.compile(r"^# (every|one) node(?:, (crm|pcs))?(?:, (\w+))?$")
 BLOCK = re.compile(r"^# (?:every|one) node.*\n(?:(?!# (?:every|one) node).*\n)*", re.M)
 NAME = "mirror-1"
+UNLABELLED = "mirror-2"
 FENCING = {
     "crm": "crm configure primitive fence stonith:fence_lab params requests={requests} pcmk_host_check=static-list"
            " pcmk_host_list='{nodes}' && crm configure property stonith-action=off no-quorum-policy=freeze load-threshold={load}",
@@ -89,16 +90,25 @@ def number_of(node: Node, device: str) -> str:
     return node.run(f"stat -L -c %Hr:%Lr {device}").out.strip()
 
 
-@scenario(disks={"leg0": "256M", "leg1": "256M", "leg2": "256M", "log": "4M"}, memory=debian.MEMORY,
-          modules=debian.MODULES, debian=True, corosync=False, timeout=1200, default=False, in_full=True,
-          tags=("documented",), variants={tool: {"tool": tool} for tool in FENCING})
+@scenario(disks={"leg0": "256M", "leg1": "256M", "leg2": "16M", "leg3": "16M", "leg4": "16M", "log": "4M"},
+          memory=debian.MEMORY, modules=debian.MODULES, debian=True, corosync=False, timeout=1200, default=False,
+          in_full=True, tags=("documented",), variants={tool: {"tool": tool} for tool in FENCING})
 def documented(lab: Lab, tool: str) -> None:
-    """docs/deploy.md until Corosync runs, then docs/pacemaker.md: a mirror, GFS2, a node that dies, a leg replaced."""
+    """docs/deploy.md until Corosync runs, then docs/pacemaker.md: two mirrors, GFS2, a node that dies, a leg replaced."""
     blocks = [block for block in blocks_of(DOCS / "pacemaker.md") if block.tool in (tool, None)]
     install, replace = blocks.pop(0), blocks.pop()
-    assert "--now pacemaker" in install.commands and replace.word == "replace" and len(blocks) == 5, blocks
-    fill_legs(lab, ["leg0", "leg1", "leg2"])
-    deploy_page.link_disks(lab, {"leg-a": "leg0", "leg-b": "leg1", "leg-c": "leg2", "log": "log"})
+    after = {
+        "daemon": lambda: wait_until(lambda: all("members 1,2,3" in node.clogctl_run("status").out for node in lab.nodes),
+                                     "the daemons", COMMAND_S),
+        "create": lambda: wait_in_use(lab, NAME, [1, 2, 3]),
+        "mirror": lambda: wait_until(lambda: lab[1].run(f"crm_resource --locate -r {NAME}-clone").out.count("is running") == 3,
+                                     "Pacemaker has the mirror", COMMAND_S),
+        "parameters": lambda: wait_in_use(lab, UNLABELLED, [1, 2, 3]),
+    }
+    assert "--now pacemaker" in install.commands and replace.word == "replace", blocks
+    assert [block.word for block in blocks if block.word] == list(after), [vars(block) for block in blocks]
+    fill_legs(lab, ["leg2", "leg3", "leg4"])
+    deploy_page.link_disks(lab, {f"leg-{letter}": f"leg{number}" for number, letter in enumerate("abcde")} | {"log": "log"})
     living = lab.nodes[:2]
     with Fencing(lab) as fencing:
         deploy_page.paste_until_corosync_runs(lab)
@@ -107,21 +117,23 @@ def documented(lab: Lab, tool: str) -> None:
         configure_fencing(lab, tool, fencing)
         for block in blocks:
             paste(lab, block)
-            if block.tool:
-                wait_in_use(lab, NAME, [1, 2, 3])
+            if block.word:
+                after[block.word]()
         wait_until(lambda: all(node.run("findmnt /srv", check=False).status == 0 for node in lab.nodes),
                    "/srv on all nodes", COMMAND_S)
         lab[3].run("echo written on node3 >/srv/file; sync /srv/file")
         lab[3].power_off()
         wait_until(lambda: fencing.asked == ["node3"], "node3 to be fenced")
-        wait_in_use(lab, NAME, [1, 2])
+        wait_in_use(lab, UNLABELLED, [1, 2])
         paste(lab, replace)
-        wait_table(living, NAME, number_of(lab[1], "/dev/disk/by-id/leg-c"))
-        wait_in_use(lab, NAME, [1, 2])
+        wait_table(living, UNLABELLED, number_of(lab[1], "/dev/disk/by-id/leg-e"))
+        for name in (NAME, UNLABELLED):
+            wait_in_use(lab, name, [1, 2])
         for node in living:
             assert node.run("cat /srv/file").out == "written on node3\n"
+        lab[1].run(f"clogctl verify {NAME}", COMMAND_S)
         stop(living)
-    lab.assert_same("leg0", "leg2")
+    lab.assert_same("leg2", "leg4")
     lab.each(Node.power_off)
 
 
