@@ -156,6 +156,7 @@ def reloaded_again_and_again(lab: Lab, rounds: int, reload) -> None:
     lab.each(lambda node: stripes[node.ident].write(node))
     loads = start_loads(lab.nodes, mirror.path)
     descriptors = lab.each(list_descriptors)
+    log_device = lab[1].run(f"stat -L -c /dev/.clogd-%Hr:%Lr {lab[1].device('log')}").out.strip()
     reload(mirror, rounds)
     await_more_writes(loads, DEPTH + 1)
     stop_loads(loads)
@@ -168,7 +169,7 @@ def reloaded_again_and_again(lab: Lab, rounds: int, reload) -> None:
     def is_as_before() -> bool:
         # A helper process may have had a pipe then.
         now = lab.each(list_descriptors)
-        return (all(each.count(node.device("log")) == 1 for node, each in zip(lab.nodes, now)) and
+        return (all(each.count(log_device) == 1 for each in now) and
                 all(len(each) <= len(before) for each, before in zip(now, descriptors)))
 
     wait_until(is_as_before, f"log devices of old tables are closed; before, the daemons had {descriptors}")
