@@ -3150,6 +3150,26 @@ static void a_table_that_an_earlier_daemon_is_loading_does_not_wait(void **state
 	finish();
 }
 
+/* The legs have changed once more since that helper began. */
+static void nor_does_an_outdated_one(void **state)
+{
+	char text[128];
+	uint32_t request;
+
+	(void)state;
+	start(types[0]);
+	lab.busy = true;
+	fail_leg(1, 1);
+	harness_kill(lab.harness, 1);
+	start_daemon(1);
+	wait_ms(8000);
+	request =
+		harness_send_ctr(lab.harness, 1, 1001, constructor(CONFIGURED, false, text), false);
+	settle();
+	assert_int_equal(harness_answer(lab.harness, 1, request)->error, -EBUSY);
+	finish();
+}
+
 /* Its table waits in the kernel until the daemon has joined, and must not get ahead of what the others know. */
 static void a_node_that_boots_knows_the_legs_of_a_stopped_mirror(void **state)
 {
@@ -3517,6 +3537,7 @@ int main(void)
 		cmocka_unit_test(a_record_of_devices_that_were_replaced_changes_nothing),
 		cmocka_unit_test(a_table_that_is_refused_during_its_suspend_leaves_no_deadline),
 		cmocka_unit_test(a_table_that_an_earlier_daemon_is_loading_does_not_wait),
+		cmocka_unit_test(nor_does_an_outdated_one),
 		cmocka_unit_test(a_node_that_boots_knows_the_legs_of_a_stopped_mirror),
 		cmocka_unit_test(after_a_death_a_write_waits_only_for_the_copy_of_its_region),
 		cmocka_unit_test(a_write_waits_for_the_copy_of_a_node_without_a_daemon),

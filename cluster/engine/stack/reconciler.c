@@ -347,6 +347,13 @@ void reconciler_changed(struct engine *engine, const char *uuid, int result, uin
 	legs_wake(engine);
 }
 
+bool reconciler_is_locked_out(const struct engine *engine, const char *uuid)
+{
+	const struct legs_watch *watch = legs_find_watch(engine, uuid);
+
+	return watch && watch->change.busy_tries >= BUSY_TRIES;
+}
+
 void reconciler_cancel(struct engine *engine, const char *uuid)
 {
 	struct legs_watch *watch = legs_need_watch(engine, uuid);

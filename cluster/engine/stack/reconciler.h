@@ -86,5 +86,7 @@ bool reconciler_describe_wait(const struct engine *engine, const char *uuid, cha
 /* A sentence if the device stays suspended because the leg that it would read fails here. False, and no text, if not. */
 bool reconciler_describe_unreadable(const struct engine *engine, const char *uuid, char *text,
 				    size_t size);
+/* The table has to change, and somebody else has been holding the device for seconds. */
+bool reconciler_is_locked_out(const struct engine *engine, const char *uuid);
 
 #endif

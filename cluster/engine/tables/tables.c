@@ -166,7 +166,8 @@ static bool fits_cluster(struct engine *engine, const struct ulog_request *reque
 
 /*
  * A daemon that was just started learns within a second or two which legs have all data. Whoever loads the table then
- * need not know that.
+ * need not know that. But whoever holds the device may keep the daemon from learning it: the helper of an earlier daemon, for
+ * example.
  */
 bool tables_is_early(const struct engine *engine, const struct ulog_request *request,
 		     uint64_t asked_ms)
@@ -175,6 +176,7 @@ bool tables_is_early(const struct engine *engine, const struct ulog_request *req
 	char reason[256];
 
 	return !request->reconnect && engine->now_ms < asked_ms + LOAD_WAITS_MS &&
+	       !reconciler_is_locked_out(engine, request->uuid) &&
 	       logargs_parse(request->constructor, &args, reason, sizeof(reason)) == 0 &&
 	       (legs_are_unheard(engine, request->uuid, &args) ||
 		identity_is_early(engine, request->uuid, &args));
