@@ -688,20 +688,46 @@ static void nor_after_it_has_created_another_mirror(void **state)
 }
 
 /* The other nodes are up without clogd, as in a new cluster. */
-static void nor_if_its_log_device_has_other_data(void **state)
+static void start_reinstalled_daemon_first(struct harness *harness)
 {
-	struct harness *harness = *state;
-
 	start_on(harness, NODES);
 	power_fails(harness);
 	reinstall(3);
 	harness_node(harness, 3)->starts = 0;
 	harness_node(harness, 1)->up = harness_node(harness, 2)->up = true;
-	memset(harness_device(harness, HARNESS_DEVICE)->bytes, 'x', 512);
 	boot(harness, 3, 0);
 	wait_ms(harness, 10000);
+}
+
+static void nor_if_its_log_device_has_other_data(void **state)
+{
+	struct harness *harness = *state;
+
+	start_reinstalled_daemon_first(harness);
+	memset(harness_device(harness, HARNESS_DEVICE)->bytes, 'x', 512);
 	assert_int_equal(load(harness, 3, TABLE), -EBUSY);
 	assert_said(harness, 3, "has lost its files");
+}
+
+static void nor_without_a_log_device_unless_it_is_forced(void **state)
+{
+	static const char table[] = "131072 clustered-core 1024 devices:5";
+	struct harness *harness = *state;
+
+	start_reinstalled_daemon_first(harness);
+	assert_int_equal(load(harness, 3, table), -EBUSY);
+	assert_said(harness, 3, "has lost its files");
+	assert_int_equal(ask_start(harness, 3, 0, true).verdict, START_READY);
+	assert_int_equal(load(harness, 3, table), 0);
+}
+
+static void a_first_daemon_starts_a_mirror_whose_log_device_is_blank(void **state)
+{
+	struct harness *harness = *state;
+
+	start_reinstalled_daemon_first(harness);
+	memset(harness_device(harness, HARNESS_DEVICE)->bytes, 0, 512);
+	assert_int_equal(load(harness, 3, TABLE), 0);
 }
 
 static void nor_before_its_daemon_has_joined(void **state)
@@ -1092,6 +1118,8 @@ int main(void)
 		TEST(a_reinstalled_minority_does_not_take_the_cluster_for_new),
 		TEST(a_reinstalled_node_that_leaves_legs_alone_waits_for_other_daemons),
 		TEST(nor_if_its_log_device_has_other_data),
+		TEST(nor_without_a_log_device_unless_it_is_forced),
+		TEST(a_first_daemon_starts_a_mirror_whose_log_device_is_blank),
 		TEST(nor_before_its_daemon_has_joined),
 		TEST(a_mirror_that_only_shorter_tables_use_has_different_sizes),
 		TEST(a_mirror_has_shrunk_when_all_nodes_use_shorter_tables),

@@ -115,12 +115,13 @@ static void ask_for_nodes(const struct engine *engine, const struct identity_mir
 
 /*
  * In a new cluster nobody is a witness, and there is nothing to remember. Nodes that owe their quorum to a quorum device or to
- * two_node cannot tell that from having been reinstalled.
+ * two_node cannot tell that from having been reinstalled. Nor can a minority of the daemons, unless a blank log device shows it.
  */
-static bool seems_new_cluster(const struct engine *engine, const struct identity_mirror *mirror)
+static bool seems_new_cluster(const struct engine *engine, const struct identity_mirror *mirror,
+			      const struct logargs *table)
 {
-	return witness_are_most_nodes_up(engine) && !witness_is_any_present(engine) &&
-	       !legs_know_any(engine) &&
+	return table->type == LOG_TYPE_DISK && witness_are_most_nodes_up(engine) &&
+	       !witness_is_any_present(engine) && !legs_know_any(engine) &&
 	       !(mirror && (mirror->set->generation || mirror->has_history));
 }
 
@@ -130,7 +131,7 @@ static bool lacks_witnesses(const struct engine *engine, const char *uuid,
 	const struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
 
 	if (!needs_witnesses(engine, uuid, table) || witness_judge(engine) != WITNESS_LACKING ||
-	    seems_new_cluster(engine, mirror))
+	    seems_new_cluster(engine, mirror, table))
 		return false;
 	ask_for_nodes(engine, mirror, "a node is new or has lost its files in /var/lib/clogd",
 		      reason, size);
@@ -347,6 +348,9 @@ static enum start_verdict start(struct engine *engine, const char *uuid, uint32_
 			   "clogd has not heard from the other nodes yet which legs have all data");
 	if (force && mirror)
 		mirror->forced_ms = engine->now_ms;
+	/* The table is not known yet, and must load even if it has no log device. */
+	if (force)
+		table.type = LOG_TYPE_CORE;
 	if (lacks_witnesses(engine, uuid, &table, answer->reason, sizeof(answer->reason))) {
 		if (!force)
 			return START_REFUSED;
