@@ -140,7 +140,10 @@ static bool is_refused(struct engine *engine, struct instance *instance,
 
 	if (instance->refused == ATTACH_OK || (!marks && !says))
 		return false;
-	instance->needs_table = instance->needs_table || marks;
+	if (marks) {
+		instance->needs_table = true;
+		livetable_set_error(engine, request->uuid, true);
+	}
 	reply_error(engine, request, marks ? -EINVAL : 0);
 	return true;
 }

@@ -388,7 +388,6 @@ static void what_was_marked_when_the_log_failed_stays_so_until_a_suspend(void **
 	assert_int_equal(harness_log(harness, 1).dirty, 2);
 	assert_int_equal(harness_node(harness, 2)->cycles, cycles + 1);
 	harness_cycle(harness, 2, LUID);
-	assert_false(harness_node(harness, 2)->had_error);
 	assert_int_equal(harness_log(harness, 1).dirty, 0);
 	assert_int_equal(harness_log(harness, 1).in_sync, 126);
 	assert_false(harness_device_is_clean(device, 7));
@@ -396,6 +395,34 @@ static void what_was_marked_when_the_log_failed_stays_so_until_a_suspend(void **
 	harness_advance(harness, 20000);
 	assert_int_equal(harness_node(harness, 2)->cycles, cycles + 1);
 	assert_int_equal(harness_device_count_clean(device, 128), 128);
+	harness_end(harness);
+}
+
+/* The kernel holds its writes, and a suspend does not end that. */
+static void the_next_daemon_renews_a_table_that_was_given_an_error(void **state)
+{
+	struct harness *harness = harness_new_active(2, LUID, DISK " nosync");
+	struct harness_device *device = harness_device(harness, HARNESS_DEVICE);
+
+	(void)state;
+	device->fails = true;
+	assert_int_equal(harness_ask_region(harness, 2, ULOG_FLUSH, LUID, 8)->error, -EIO);
+	device->fails = false;
+	harness_advance(harness, 3000);
+	harness_suspend(harness, 2, LUID);
+	harness_resume(harness, 2, LUID);
+	harness_kill(harness, 2);
+	harness_start(harness, 2);
+	harness_run(harness);
+	assert_int_equal(harness_node(harness, 2)->renewals, 0);
+	harness_send_ctr(harness, 2, LUID, DISK " nosync", true);
+	harness_resume(harness, 2, LUID);
+	harness_advance(harness, 1000);
+	assert_int_equal(harness_node(harness, 2)->renewals, 1);
+	harness_construct(harness, 2, LUID + 1, DISK " nosync");
+	harness_suspend(harness, 2, LUID);
+	harness_resume(harness, 2, LUID + 1);
+	assert_false(harness_node(harness, 2)->had_error);
 	harness_end(harness);
 }
 
@@ -445,6 +472,7 @@ int main(void)
 		cmocka_unit_test(a_log_that_cannot_be_read_is_taken_as_out_of_sync),
 		cmocka_unit_test(a_suspend_does_not_wait_for_a_dead_device),
 		cmocka_unit_test(what_was_marked_when_the_log_failed_stays_so_until_a_suspend),
+		cmocka_unit_test(the_next_daemon_renews_a_table_that_was_given_an_error),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

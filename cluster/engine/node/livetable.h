@@ -41,8 +41,8 @@ bool livetable_is_another(const struct engine *engine, const char *uuid, uint64_
 void livetable_destroyed(struct engine *engine, const char *uuid);
 bool livetable_is_destroyed(const struct engine *engine, const char *uuid);
 /*
- * The live table gets an error for a mark, so its kernel reports no more which writes miss a leg. That holds until the cluster
- * has heard of its suspend. To be set before the answer.
+ * The live table gets an error for a mark, so its kernel reports no more which writes miss a leg, and holds new ones. That lasts
+ * until another table is attached. To be set before the answer.
  */
 void livetable_set_error(struct engine *engine, const char *uuid, bool had_error);
 bool livetable_had_error(const struct engine *engine, const char *uuid);

@@ -262,6 +262,23 @@ static void attached_again(struct engine *engine, struct locallog *log,
 	rejoin_cluster(engine, log);
 }
 
+/*
+ * A kernel that was given an error for a mark no longer says which writes miss a leg, and holds new ones until it has another
+ * table. A daemon of an older release saves no note of that, so a log that has failed counts too.
+ */
+static void follow_earlier_error(struct engine *engine, struct locallog *log,
+				 struct instance *instance, const struct regionlog *state)
+{
+	if (instance_is_reconnecting(instance)) {
+		if (!state->failed && livetable_had_error(engine, log->uuid))
+			instance->needs_table = true;
+		if (state->failed || livetable_had_error(engine, log->uuid))
+			marks_miss_held(engine, log);
+	} else if (!instance->was_resumed && !instance->needs_table) {
+		livetable_set_error(engine, log->uuid, false);
+	}
+}
+
 static void attached(struct engine *engine, struct locallog *log, enum log_sync said,
 		     const struct replica_outcome *outcome)
 {
@@ -270,12 +287,7 @@ static void attached(struct engine *engine, struct locallog *log, enum log_sync 
 
 	newtable_attached(engine, log, instance, said);
 	marks_adopt(engine, log);
-	/*
-	 * A kernel that was given an error for a mark no longer says which writes miss a leg. A daemon of an older release saves no
-	 * note of that, so a log that has failed counts too.
-	 */
-	if (reconnects && (livetable_had_error(engine, log->uuid) || outcome->log->failed))
-		marks_miss_held(engine, log);
+	follow_earlier_error(engine, log, instance, outcome->log);
 	recovery_adopt(log);
 	log->tables->opaque = regionlog_find_node(outcome->log, engine->settings.node)->opaque;
 	take_device(engine, log, outcome);
@@ -284,9 +296,6 @@ static void attached(struct engine *engine, struct locallog *log, enum log_sync 
 	outdated_attached(engine, log);
 	if (instance->args.devices_id)
 		reconciler_attached(engine, log->uuid, reconnects);
-	/* The device may have failed before this node followed the mirror's disks. */
-	if (instance->args.type == LOG_TYPE_DISK && outcome->log->failed)
-		legs_log_health_changed(engine, log->uuid);
 	node_report(engine, REPORT_INFO, "%s: active on this node, %llu of %llu regions in sync",
 		    node_log_name(log->uuid),
 		    (unsigned long long)regionlog_sync_count(outcome->log,

@@ -313,8 +313,6 @@ void suspend_detached(struct engine *engine, struct locallog *log)
 	if (!log->active || !instance_is_releasing(log->active))
 		return;
 	carried_end(engine, log);
-	if (!node_is_frozen(engine))
-		livetable_set_error(engine, log->uuid, false);
 	table_event(log, log->active, TABLE_DETACHED);
 	log->tables->opaque = false;
 	marks_end(engine, log);
