@@ -29,7 +29,8 @@ uint64_t diskslots_offset(uint64_t device_bytes, uint64_t region_count,
 	uint64_t end = (needed + END_BYTES - 1) / END_BYTES * END_BYTES;
 
 	/* The last region may be short. */
-	if (device_bytes < needed || device_bytes / 512 / region_size_sectors >= region_count - 1)
+	if (!region_size_sectors || device_bytes < needed ||
+	    device_bytes / 512 / region_size_sectors >= region_count - 1)
 		return 0;
 	if (end > device_bytes)
 		end = device_bytes - device_bytes % DISKSLOTS_BLOCK_BYTES;

@@ -31,7 +31,7 @@ struct diskslots {
 /* A bit for each node with a slot; 0: that node has none. */
 uint32_t diskslots_bit(uint32_t node);
 /*
- * The offset for the slots of such a log; 0: it has none. A table may put a leg on the disk that begins with its log, so a
+ * The offset for the slots of such a log; 0: it has none, or its size is not known. A table may put a leg on the disk that begins with its log, so a
  * device has no slots if it is large enough for that.
  */
 uint64_t diskslots_offset(uint64_t device_bytes, uint64_t region_count,

@@ -108,6 +108,7 @@ static void slots_are_on_devices_with_room_for_them_but_not_for_a_leg(void **sta
 {
 	(void)state;
 	assert_int_equal(diskslots_offset(4096, 1000, 1024), 0);
+	assert_int_equal(diskslots_offset(4 << 20, 0, 0), 0);
 	assert_int_equal(diskslots_offset(DISKSLOTS_BYTES + 4095, 1000, 1024), 0);
 	assert_int_equal(diskslots_offset(DISKSLOTS_BYTES + 4096 + 512, 1000, 1024), 4096);
 	assert_int_equal(diskslots_offset(4 << 20, 1000, 1024), (1 << 20) - DISKSLOTS_BYTES);

@@ -289,6 +289,25 @@ static void none_is_written_where_other_data_may_follow_the_log(void **state)
 	harness_end(harness);
 }
 
+/* The new daemons know that the log is in use, but not its size, when a node with a table returns. */
+static void the_status_claims_nothing_of_a_log_without_a_size(void **state)
+{
+	struct harness *harness = start();
+
+	(void)state;
+	harness_cut_off(harness, 3);
+	for (uint32_t node = 1; node <= 2; node++)
+		harness_kill(harness, node);
+	for (uint32_t node = 1; node <= 2; node++)
+		harness_start(harness, node);
+	harness_advance(harness, 1000);
+	harness->hold_bus = true;
+	harness_heal(harness);
+	while (harness_step_bus(harness))
+		assert_false(harness_log(harness, 3).log_lacks_backup);
+	harness_end(harness);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -304,6 +323,7 @@ int main(void)
 		cmocka_unit_test(it_ends_when_that_node_has_no_table),
 		cmocka_unit_test(a_writer_begins_none_before_a_message_has_come_back),
 		cmocka_unit_test(backups_that_cannot_be_read_fail_the_device),
+		cmocka_unit_test(the_status_claims_nothing_of_a_log_without_a_size),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -46,9 +46,9 @@ bool logdisk_lacks_backup(const struct engine *engine, const struct locallog *lo
 {
 	const struct regionlog *state = locallog_state(engine, log);
 
-	return state && log->active && log->active->args.type == LOG_TYPE_DISK &&
-	       log->active->handle >= 0 && !instance_is_attaching(log->active) &&
-	       !own_offset(engine, log, state);
+	return state && state->region_size_sectors && log->active &&
+	       log->active->args.type == LOG_TYPE_DISK && log->active->handle >= 0 &&
+	       !instance_is_attaching(log->active) && !own_offset(engine, log, state);
 }
 
 /* --- former writers --- */
