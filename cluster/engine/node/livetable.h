@@ -42,7 +42,7 @@ void livetable_destroyed(struct engine *engine, const char *uuid);
 bool livetable_is_destroyed(const struct engine *engine, const char *uuid);
 /*
  * The live table gets an error for a mark, so its kernel reports no more which writes miss a leg, and holds new ones. That lasts
- * until another table is attached. To be set before the answer.
+ * until another table is resumed. To be set before the answer.
  */
 void livetable_set_error(struct engine *engine, const char *uuid, bool had_error);
 bool livetable_had_error(const struct engine *engine, const char *uuid);

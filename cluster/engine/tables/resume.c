@@ -110,6 +110,9 @@ static void attach_or_refuse(struct engine *engine, struct locallog *log, struct
 {
 	enum identity_verdict disks = identity_check(engine, log->uuid, instance);
 
+	/* A new table has had no error, and the suspend of the one before is ordered. */
+	if (!instance->reconnect && !instance->was_resumed && !instance->needs_table)
+		livetable_set_error(engine, log->uuid, false);
 	pending_add(engine, log, request, disks == IDENTITY_PENDING ? WAIT_STATE : WAIT_RESUME, 0);
 	if (disks == IDENTITY_PENDING)
 		return;
@@ -269,14 +272,12 @@ static void attached_again(struct engine *engine, struct locallog *log,
 static void follow_earlier_error(struct engine *engine, struct locallog *log,
 				 struct instance *instance, const struct regionlog *state)
 {
-	if (instance_is_reconnecting(instance)) {
-		if (!state->failed && livetable_had_error(engine, log->uuid))
-			instance->needs_table = true;
-		if (state->failed || livetable_had_error(engine, log->uuid))
-			marks_miss_held(engine, log);
-	} else if (!instance->was_resumed && !instance->needs_table) {
-		livetable_set_error(engine, log->uuid, false);
-	}
+	bool had_error = livetable_had_error(engine, log->uuid);
+
+	if (had_error && !state->failed)
+		instance->needs_table = true;
+	if (had_error || state->failed)
+		marks_miss_held(engine, log);
 }
 
 static void attached(struct engine *engine, struct locallog *log, enum log_sync said,
@@ -287,7 +288,8 @@ static void attached(struct engine *engine, struct locallog *log, enum log_sync 
 
 	newtable_attached(engine, log, instance, said);
 	marks_adopt(engine, log);
-	follow_earlier_error(engine, log, instance, outcome->log);
+	if (reconnects)
+		follow_earlier_error(engine, log, instance, outcome->log);
 	recovery_adopt(log);
 	log->tables->opaque = regionlog_find_node(outcome->log, engine->settings.node)->opaque;
 	take_device(engine, log, outcome);
