@@ -14,7 +14,6 @@
 
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/marks/marks.h"
-#include "cluster/engine/marks/resync_barrier.h"
 #include "cluster/engine/marks/updates.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/node/oneleg.h"
@@ -54,7 +53,6 @@ void recovery_free(struct recovery *recovery)
 void recovery_adopt(struct locallog *log)
 {
 	log->recovery->started = REGION_NONE;
-	log->recovery->blocked_ms = 0;
 	log->recovery->is_hint_guessed = false;
 	log->recovery->work_asked = false;
 	regionset_clear(log->recovery->want_sent);
@@ -175,7 +173,6 @@ static bool give_work(struct engine *engine, struct locallog *log, struct instan
 	assert(!recovery_is_copied(log, (uint32_t)region));
 	recovery_count_given(engine, log);
 	log->recovery->started = log->recovery->given = region;
-	log->recovery->blocked_ms = 0;
 	instance->wants_work = false;
 	reply_pair(engine, request, 1, region);
 	recovery_ask_in_time(engine, log);
@@ -457,9 +454,8 @@ static bool spare_questions(const struct engine *engine, struct locallog *log,
 	if (legs_of_table(engine, log->uuid, &instance->args).is_only_one) {
 		/* From one leg there is nothing to copy. */
 		first = count;
-	} else if (!resync_barrier_makes_way(engine, log) &&
-		   (legs_of_table(engine, log->uuid, &instance->args).writes_may_pass ||
-		    (first < count && recovery_let_writes_pass(engine, log, instance)))) {
+	} else if (legs_of_table(engine, log->uuid, &instance->args).writes_may_pass ||
+		   (first < count && recovery_let_writes_pass(engine, log, instance))) {
 		if (region == count - 1 && instance == log->active &&
 		    regionlog_in_sync(state, region))
 			relief = recovery_relieve_last(engine, log);

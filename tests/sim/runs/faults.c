@@ -155,6 +155,10 @@ static bool repair(struct node *node, uint32_t index)
 {
 	struct mapped_device *device = node->kernel->devices[index];
 
+	if (device && device->live && device->live->hash.has_lost_copy) {
+		reboot(node);
+		return true;
+	}
 	if (!device || !device->live)
 		return false;
 	if (device->is_changing)
