@@ -4,7 +4,6 @@
 #include "cluster/engine/legs/legs_input.h"
 #include "cluster/engine/legs/legs_internal.h"
 #include "cluster/engine/legs/legs_status.h"
-#include "cluster/engine/node/livetable.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/state/wire_legs.h"
 #include "common/planted.h"
@@ -183,7 +182,8 @@ void legs_heard(struct engine *engine, uint32_t node, const struct wire_op *op)
 
 /*
  * The server drops a failed log device only after each node has reported whether it can save the record. If the device
- * works again before that, a kernel that was told of the failure still holds its writes, until its table is reloaded.
+ * works again before that, each node reloads its table, because a kernel that was told of the failure holds its writes
+ * until then.
  */
 static void hear_health(struct engine *engine, struct legs_watch *watch, bool failed)
 {
@@ -192,14 +192,14 @@ static void hear_health(struct engine *engine, struct legs_watch *watch, bool fa
 	legs_decide_now(engine, watch);
 	if (!state || !state->devices_id)
 		return;
-	if (failed)
+	if (failed) {
 		legs_raise_alarm(engine, watch);
-	else if (watch->log.has_failed)
+	} else if (watch->log.has_failed) {
 		legs_end_alarm(watch);
+		if (legs_table_is_settled(watch) || legs_table_is_agreed(engine, watch))
+			legs_want_reload(engine, watch);
+	}
 	watch->log.has_failed = failed;
-	if (!failed && livetable_had_error(engine, watch->uuid) &&
-	    (legs_table_is_settled(watch) || legs_table_is_agreed(engine, watch)))
-		legs_want_reload(engine, watch);
 }
 
 void legs_log_health_changed(struct engine *engine, const char *uuid)
@@ -207,7 +207,7 @@ void legs_log_health_changed(struct engine *engine, const char *uuid)
 	const struct regionlog *state = replica_find(engine->replica, uuid);
 	struct legs_watch *watch = legs_find_watch(engine, uuid);
 
-	if (watch)
+	if (watch && watch->log.has_failed != state->failed)
 		hear_health(engine, watch, state->failed);
 }
 

@@ -97,7 +97,7 @@ struct legs_history {
 
 /* legs_ordered.c: the log device. */
 struct legs_log {
-	bool has_failed;  /* since the last change of legs */
+	bool has_failed; /* since the last change: the kernel may hold writes until it has another table */
 	bool is_in_doubt; /* from legs_doubt_logs() until a node attaches */
 };
 

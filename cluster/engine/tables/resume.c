@@ -298,6 +298,9 @@ static void attached(struct engine *engine, struct locallog *log, enum log_sync 
 	outdated_attached(engine, log);
 	if (instance->args.devices_id)
 		reconciler_attached(engine, log->uuid, reconnects);
+	/* The device may have failed before this node followed the mirror's disks. */
+	if (instance->args.type == LOG_TYPE_DISK && outcome->log->failed)
+		legs_log_health_changed(engine, log->uuid);
 	node_report(engine, REPORT_INFO, "%s: active on this node, %llu of %llu regions in sync",
 		    node_log_name(log->uuid),
 		    (unsigned long long)regionlog_sync_count(outcome->log,
