@@ -15,6 +15,11 @@ uint32_t disklog_owner(const char *uuid)
 	return (uint32_t)(bytes_hash(BYTES_HASH_START, uuid, strlen(uuid)) >> 16) | 1;
 }
 
+bool disklog_has_other_owner(const struct disklog_header *header, const char *uuid)
+{
+	return header->owner && header->owner != disklog_owner(uuid);
+}
+
 void disklog_header_decode(const uint8_t *bytes, struct disklog_header *header)
 {
 	struct bytes_reader reader;

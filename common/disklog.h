@@ -9,6 +9,7 @@
 #ifndef CLOGD_COMMON_DISKLOG_H
 #define CLOGD_COMMON_DISKLOG_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -29,6 +30,8 @@ struct disklog_header {
 
 /* Stands for the log's UUID; never 0. */
 uint32_t disklog_owner(const char *uuid);
+/* False also if the header names no owner. */
+bool disklog_has_other_owner(const struct disklog_header *header, const char *uuid);
 
 /* bytes[DISKLOG_HEADER_BYTES] both ways. */
 void disklog_header_decode(const uint8_t *bytes, struct disklog_header *header);

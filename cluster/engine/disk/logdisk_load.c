@@ -141,7 +141,7 @@ static void take_header(struct engine *engine, struct locallog *log, const uint8
 	if (disklog_header_kind(&header) != DISKLOG_VALID)
 		return;
 	/* Its legs are others, whatever number they have. */
-	if (header.owner && header.owner != disklog_owner(log->uuid)) {
+	if (disklog_has_other_owner(&header, log->uuid)) {
 		node_report(engine, REPORT_WARNING,
 			    "%s: log device %s has the log of another mirror: full resync",
 			    node_log_name(log->uuid), args->device);

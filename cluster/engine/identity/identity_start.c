@@ -41,7 +41,7 @@ void identity_learn_label(struct engine *engine, const char *uuid, const struct 
 static bool has_other_data(const char *uuid, const struct disklog_header *header)
 {
 	if (disklog_header_kind(header) == DISKLOG_VALID)
-		return header->owner && header->owner != disklog_owner(uuid);
+		return disklog_has_other_owner(header, uuid);
 	return header->magic || header->version || header->region_count;
 }
 
