@@ -223,7 +223,7 @@ def examples_of_settings_and_resources(lab: Lab) -> None:
 
     [of_page] = examples_of_page("ocf_clogd_mirror.7")
     page = (TOP / "docs/pacemaker.md").read_text(encoding="utf-8")
-    pasted = pcs_commands("\n".join(line for line in page.splitlines() if re.match(r"pcs .*[^\\]$", line)))
+    pasted = pcs_commands(page.split("\n## 2. ")[1].split("\n## ")[0])
     assert len(pcs_commands(of_page)) == 4
     for command in pcs_commands(of_page):
         assert command in pasted, command
