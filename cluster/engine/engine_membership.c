@@ -50,6 +50,7 @@ static void port_save(void *context, struct bytes_buffer *buffer)
 
 static void lose_track(struct engine *engine)
 {
+	fenced_lost_track(engine);
 	legs_lost_track(engine);
 	reconciler_lost_track(engine);
 }

@@ -261,7 +261,7 @@ static void node_operation(struct engine *engine, uint32_t origin, const struct 
 	node_touch_all(engine);
 	if (op->kind == OP_FOUNDED && op->doubtful && unproven && split_brain_was_possible(engine))
 		legs_doubt_logs(engine);
-	fenced_hear(engine, op);
+	fenced_hear(engine, origin, op);
 	apply_one(engine, origin, op);
 	if (op->kind == OP_FOUNDED && unproven)
 		membership_proven(engine->membership);

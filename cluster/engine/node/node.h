@@ -50,6 +50,7 @@ struct engine {
 	struct nodelist unfenced; /* peers/unfenced.c */
 	/* peers/fenced.c: other nodes that were fenced and are not back; the last ring in which this one was not frozen. */
 	struct fencings fencings;
+	struct nodelist seen_fenced; /* those of them whose return this daemon cannot have missed */
 	uint64_t serving_ring;
 	bool was_fenced; /* this node, which therefore stays frozen until the daemon has ended */
 	bool quorum_loss_said;

@@ -56,10 +56,12 @@ static uint64_t last_quorate_ring(const struct engine *engine)
 /* A confirmation that is ordered after the node has got the state was meant for the node before its reboot. */
 static void hear_confirmation(struct engine *engine, uint32_t node)
 {
-	if (node == engine->settings.node && !membership_is_live(engine->membership))
+	if (node == engine->settings.node && !membership_is_live(engine->membership)) {
 		stop_if_stale(engine);
-	else if (!membership_is_member(engine->membership, node))
+	} else if (!membership_is_member(engine->membership, node)) {
 		add(engine, node, last_quorate_ring(engine));
+		nodelist_add(&engine->seen_fenced, node);
+	}
 }
 
 /*
@@ -77,12 +79,19 @@ static void hear_reminder(struct engine *engine, uint32_t node, uint64_t ring)
 		stop_if_stale(engine);
 }
 
-void fenced_hear(struct engine *engine, const struct wire_op *op)
+void fenced_hear(struct engine *engine, uint32_t origin, const struct wire_op *op)
 {
 	if (op->kind == OP_FENCED && engine->settings.fencing)
 		hear_confirmation(engine, op->node);
 	else if (op->kind == OP_WAS_FENCED && engine->settings.fencing)
 		hear_reminder(engine, op->node, op->ring);
+	else if (op->kind == OP_PRESENT)
+		nodelist_drop(&engine->seen_fenced, origin);
+}
+
+void fenced_lost_track(struct engine *engine)
+{
+	engine->seen_fenced.count = 0;
 }
 
 void fenced_tell(struct engine *engine)
@@ -97,16 +106,16 @@ void fenced_tell(struct engine *engine)
 }
 
 /*
- * For a node that nothing waits for, OP_FENCED changes nothing in the state. It has no ring, so it would also stop a node whose
- * reboot this daemon has missed: hence only where OP_WAS_FENCED cannot be sent.
+ * For a node that nothing waits for, OP_FENCED changes nothing in the state. It has no ring, so it would also stop a node that
+ * was rebooted and has used mirrors since. So it is only repeated by a daemon that would have seen that.
  */
 void fenced_tell_joiner(struct engine *engine)
 {
 	fenced_tell(engine);
 	if (!node_some_cannot_read(engine, OP_WAS_FENCED))
 		return;
-	for (uint32_t i = 0; i < engine->fencings.count; i++) {
-		uint32_t node = engine->fencings.entries[i].node;
+	for (uint32_t i = 0; i < engine->seen_fenced.count; i++) {
+		uint32_t node = engine->seen_fenced.nodes[i];
 
 		if (membership_is_member(engine->membership, node) &&
 		    !replica_is_present(engine->replica, node) &&

@@ -12,12 +12,15 @@
 #define CLOGD_CLUSTER_FENCED_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct engine;
 struct wire_op;
 
 /* For each operation that concerns no single log, before the state applies it. */
-void fenced_hear(struct engine *engine, const struct wire_op *op);
+void fenced_hear(struct engine *engine, uint32_t origin, const struct wire_op *op);
+/* This daemon's state is replaced, so it may have missed operations. */
+void fenced_lost_track(struct engine *engine);
 /* This daemon has got the state. */
 void fenced_tell(struct engine *engine);
 /* Another daemon is about to get the state from this one. */

@@ -590,6 +590,12 @@ static void tell_fenced_node_was_rebooted_unseen(struct world *world)
 	run_converge(world);
 }
 
+static void tell_fenced_node_was_rebooted_in_upgrade(struct world *world)
+{
+	world->nodes[2]->hidden_capabilities = wire_capability(OP_WAS_FENCED);
+	tell_fenced_node_was_rebooted_unseen(world);
+}
+
 /* Each of two nodes goes on alone after it has fenced the other. Node 2 has had more rings by then. */
 static void tell_fenced_node_has_gone_on(struct world *world)
 {
@@ -794,6 +800,7 @@ const struct story fencing_stories[] = {
 	STORY(fenced_daemon_is_first_back, "also with a new daemon of its own"),
 	STORY(fenced_node_meets_old_state, "but a node that was rebooted has none"),
 	STORY(fenced_node_was_rebooted_unseen, "also if a daemon has missed the reboot"),
+	STORY(fenced_node_was_rebooted_in_upgrade, "and beside an older daemon"),
 	STORY_WITH(fenced_node_has_gone_on, "a node that serves is not stopped by an old reminder",
 		   2, LOG_TYPE_DISK, with_quorum_device),
 	STORY(awaited_daemon_comes, "a node that was not fenced continues as soon as it hears so"),
