@@ -56,6 +56,7 @@
 	    "what a kernel never cleared counts as in sync after a suspend")                       \
 	BUG(ALL_AFTER_WRITES, "all-after-writes",                                                  \
 	    "a kernel forgets errors while it may be writing")                                     \
+	BUG(COPY_BESIDE_WRITE, "copy-beside-write", "a kernel is to copy what it is writing")      \
 	BUG(NO_RECEIPTS, "no-receipts", "a mark counts that only its sender has heard")            \
 	BUG(FORGET_ERRORS, "forget-errors", "a kernel hears that all is in sync after an error")   \
 	BUG(CLEAN_UNFLUSHED, "clean-unflushed", "a region is clean before its legs are flushed")   \

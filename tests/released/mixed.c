@@ -216,6 +216,14 @@ WRAP(void, check_copied, const struct mirror_set *set, uint32_t leg, uint32_t bl
 
 /* --- all releases --- */
 
+/* They give a kernel regions to copy that it is writing. */
+WRAP(void, check_copy_is_forgotten, const struct mirror_set *set, uint32_t region)
+{
+	if (was_released & NODE_BIT(set->hash.log->kernel->node->id))
+		exposure_to_old_release(set->mirror->world);
+	__real_check_copy_is_forgotten(set, region);
+}
+
 bool mixed_starts_released(const struct engine_settings *settings)
 {
 	/* The seed is drawn for each start, from what the run's seed gives. */

@@ -320,6 +320,9 @@ static void take_under_another_daemon(size_t nodes, enum end end, bool destroyed
 	reconnect(harness, 1, LUID2, CORE);
 	assert_int_equal(harness_log(harness, 1).in_sync, 0);
 	assert_int_equal(harness_sync_count(harness, 1, LUID2), 0);
+	/* With unknown writes it has to suspend before it copies. */
+	if (harness_node(harness, 1)->cycles)
+		harness_cycle(harness, 1, LUID2);
 	harness_recover(harness, 1, LUID2);
 	/* it is the live one from here on */
 	restart(harness, 1);

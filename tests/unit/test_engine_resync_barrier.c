@@ -184,26 +184,65 @@ static void a_suspend_does_not_wait_for_a_copy(void **state)
 	harness_end(harness);
 }
 
+static bool must_wait(struct harness *harness, uint32_t node)
+{
+	return harness_value(
+		harness_ask_region(harness, node, ULOG_IS_REMOTE_RECOVERING, LUID, HOT), 0);
+}
+
+/* It would forget the copy if a flush failed before these writes end. */
+static void a_kernel_copies_no_region_while_it_writes_there(void **state)
+{
+	struct harness *harness = start(TABLE);
+
+	(void)state;
+	harness_mark_flush(harness, 1, LUID, HOT);
+	assert_int_equal(harness_recover(harness, 1, LUID), REGIONS - 1);
+	harness_clear(harness, 1, LUID, HOT);
+	assert_int_equal(harness_get_work(harness, 1, LUID), HOT);
+	assert_int_equal(harness_node(harness, 1)->cycles, 0);
+	harness_end(harness);
+}
+
+/* It no longer marks that region, and the suspend has ended the mark that showed its writes. */
+static void a_resumed_table_with_a_missed_write_copies_nothing_until_it_is_renewed(void **state)
+{
+	struct harness *harness = start(TABLE);
+
+	(void)state;
+	harness_mark_flush(harness, 1, LUID, HOT);
+	harness_set_sync(harness, 1, LUID, HOT, false);
+	harness_advance(harness, 100);
+	harness_suspend(harness, 1, LUID);
+	harness_resume(harness, 1, LUID);
+	assert_int_equal(harness_get_work(harness, 1, LUID), REGION_NONE);
+	harness_advance(harness, 6000);
+	assert_int_equal(harness_node(harness, 1)->renewals, 1);
+	harness_end(harness);
+}
+
 /* Its writes there overlap, so it neither clears the mark nor makes it again. */
 static void a_kernel_that_never_clears_its_mark_is_suspended(void **state)
 {
 	struct harness *harness = start(TABLE);
 
 	(void)state;
-	for (uint32_t node = 1; node <= 2; node++)
+	for (uint32_t node = 2; node <= 3; node++)
 		harness_mark_flush(harness, node, LUID, HOT);
 	assert_int_equal(harness_recover(harness, 1, LUID), REGIONS - 1);
 	/* They clear others, so nothing is wrong with them (silentfailure.h). */
-	for (uint32_t node = 1; node <= 2; node++) {
+	for (uint32_t node = 2; node <= 3; node++) {
 		harness_mark_flush(harness, node, LUID, HOT + node);
 		harness_clear(harness, node, LUID, HOT + node);
 	}
 	harness_advance(harness, 6000);
 	assert_int_equal(harness_node(harness, 2)->cycles, 0);
 	harness_advance(harness, 4000);
-	assert_int_equal(harness_node(harness, 1)->cycles, 0);
-	assert_int_equal(harness_node(harness, 2)->cycles, 1);
-	harness_cycle(harness, 2, LUID);
+	for (uint32_t node = 2; node <= 3; node++) {
+		assert_int_equal(harness_node(harness, node)->cycles, 1);
+		harness_cycle(harness, node, LUID);
+		assert_true(must_wait(harness, node));
+	}
 	assert_int_equal(harness_get_work(harness, 1, LUID), HOT);
 	harness_end(harness);
 }
@@ -217,6 +256,9 @@ int main(void)
 		cmocka_unit_test(a_large_region_gets_more_time),
 		cmocka_unit_test(a_write_goes_on_when_the_copy_ends_or_the_copier_dies),
 		cmocka_unit_test(a_suspend_does_not_wait_for_a_copy),
+		cmocka_unit_test(a_kernel_copies_no_region_while_it_writes_there),
+		cmocka_unit_test(
+			a_resumed_table_with_a_missed_write_copies_nothing_until_it_is_renewed),
 		cmocka_unit_test(a_kernel_that_never_clears_its_mark_is_suspended),
 	};
 

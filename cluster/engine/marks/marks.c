@@ -223,6 +223,16 @@ bool marks_is_held(const struct locallog *log, uint32_t region)
 	       regionset_contains(log->marks->lent, region);
 }
 
+bool marks_may_be_held(const struct engine *engine, const struct locallog *log, uint32_t region)
+{
+	const struct regionlog_node *own = locallog_own_node(engine, log);
+
+	if (marks_is_held(log, region))
+		return true;
+	return log->active && log->active->reconnect &&
+	       ((own && own->opaque) || regionset_contains(log->marks->inherited, region));
+}
+
 uint32_t marks_window_regions(const struct locallog *log)
 {
 	uint64_t regions = log->active ? log->active->args.region_count : UINT64_MAX;

@@ -67,6 +67,8 @@ void marks_declare_missed(struct engine *engine, struct locallog *log);
 /* An earlier daemon left marks that the kernel has neither made again nor cleared. */
 bool marks_has_inherited(const struct locallog *log);
 bool marks_is_held(const struct locallog *log, uint32_t region); /* by its kernel */
+/* The same, or its kernel may have marked the region under an earlier daemon. */
+bool marks_may_be_held(const struct engine *engine, const struct locallog *log, uint32_t region);
 uint64_t marks_retained_count(const struct locallog *log);
 /* How many regions may be retained now. */
 uint32_t marks_window_regions(const struct locallog *log);

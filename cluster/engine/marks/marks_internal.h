@@ -64,8 +64,9 @@ struct marks {
 
 	/* resync_barrier.c */
 	uint64_t barrier_again_ms; /* no MARK waits for a copy before */
-	uint64_t blocked;          /* the kernel holds it marked, and another node is to copy it */
+	uint64_t blocked;          /* the kernel holds it marked, and it is to be copied */
 	uint64_t blocked_since_ms; /* 0: there is none */
+	uint64_t way_until_ms;     /* of resync_barrier_makes_way() */
 
 	/* Writes to these may have missed a leg, and the kernel has been told that it need not report it any more. */
 	struct regionset *missed;

@@ -11,6 +11,8 @@
 #define PAUSE_MS 3000
 /* Most kernels clear their marks within some writes: a suspend stops all writes for a moment. */
 #define BLOCKED_MS 10000
+/* For all nodes that hold the region to suspend and resume. */
+#define SUSPENDS_MS 1500
 /* So many operations make a turn of regionlog_copier(): some seconds of many writes. */
 #define TURN_OPERATIONS 8192
 
@@ -30,19 +32,27 @@ static bool gives_way(const struct engine *engine, const struct locallog *log)
 	return legs_of_table(engine, log->uuid, &log->active->args).writes_may_pass;
 }
 
-/* The region that another node is to copy now, while this one does not write it; REGION_NONE: there is none. */
-static uint64_t copied_elsewhere(const struct engine *engine, const struct locallog *log)
+/* Returns the node that is to copy `*region` now, while no node writes it; 0: there is none. */
+static uint32_t find_copier(const struct engine *engine, const struct locallog *log,
+			    uint64_t *region)
 {
 	const struct regionlog *state = locallog_state(engine, log);
 	const struct instance *instance = log->active;
-	uint64_t region = state ? regionlog_contested(state) : REGION_NONE;
-	uint32_t copier;
 
+	*region = state ? regionlog_contested(state) : REGION_NONE;
 	/* A suspend waits for the write, and ends all copies. */
-	if (region == REGION_NONE || !instance || instance->suspending || !gives_way(engine, log))
-		return REGION_NONE;
-	copier = regionlog_copier(state, (uint32_t)region,
-				  replica_position(engine->replica) / TURN_OPERATIONS);
+	if (*region == REGION_NONE || !instance || instance->suspending || !gives_way(engine, log))
+		return 0;
+	return regionlog_copier(state, (uint32_t)*region,
+				replica_position(engine->replica) / TURN_OPERATIONS);
+}
+
+/* REGION_NONE: no other node is to copy one now. */
+static uint64_t copied_elsewhere(const struct engine *engine, const struct locallog *log)
+{
+	uint64_t region;
+	uint32_t copier = find_copier(engine, log, &region);
+
 	return copier != 0 && copier != engine->settings.node ? region : REGION_NONE;
 }
 
@@ -107,11 +117,11 @@ bool resync_barrier_begin(struct engine *engine, struct locallog *log,
 bool resync_barrier_needs_suspend(const struct engine *engine, struct locallog *log)
 {
 	struct marks *marks = log->marks;
-	uint64_t region = marks->kernel_marked.count || !regionset_is_empty(marks->lent)
-				  ? copied_elsewhere(engine, log)
-				  : REGION_NONE;
+	bool holds_any = marks->kernel_marked.count || !regionset_is_empty(marks->lent);
+	uint64_t region;
 
-	if (region == REGION_NONE || !marks_is_held(log, (uint32_t)region)) {
+	if (!holds_any || !find_copier(engine, log, &region) ||
+	    !marks_is_held(log, (uint32_t)region)) {
 		marks->blocked_since_ms = 0;
 		return false;
 	}
@@ -119,5 +129,16 @@ bool resync_barrier_needs_suspend(const struct engine *engine, struct locallog *
 		marks->blocked = region;
 		marks->blocked_since_ms = engine->now_ms;
 	}
-	return engine->now_ms >= marks->blocked_since_ms + BLOCKED_MS;
+	if (engine->now_ms < marks->blocked_since_ms + BLOCKED_MS)
+		return false;
+	marks->way_until_ms = engine->now_ms + SUSPENDS_MS + wait_ms(log);
+	return true;
+}
+
+bool resync_barrier_makes_way(const struct engine *engine, const struct locallog *log)
+{
+	const struct regionlog *state = locallog_state(engine, log);
+
+	return engine->now_ms < log->marks->way_until_ms && state &&
+	       regionset_contains(state->unsynced, (uint32_t)log->marks->blocked);
 }

@@ -23,9 +23,14 @@ bool resync_barrier_must_wait(const struct engine *engine, const struct locallog
 /* When the first waiting request will have waited long enough, in ms; UINT64_MAX: none waits. */
 uint64_t resync_barrier_deadline(const struct engine *engine, const struct locallog *log);
 /*
- * The kernel has held a region marked for long that another node is to copy. It has writes there at any time, so it neither
+ * The kernel has held a region marked for long that is to be copied. It has writes there at any time, so it neither
  * clears the mark nor makes it again: a suspend ends it. To be asked again and again.
  */
 bool resync_barrier_needs_suspend(const struct engine *engine, struct locallog *log);
+/*
+ * After that suspend, and until the region is copied: writes to it must wait before their MARK, by IS_REMOTE_RECOVERING. That
+ * leaves the kernel's thread free, so any of the nodes that have suspended can make the copy.
+ */
+bool resync_barrier_makes_way(const struct engine *engine, const struct locallog *log);
 
 #endif

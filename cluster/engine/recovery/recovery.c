@@ -14,6 +14,7 @@
 
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/marks/marks.h"
+#include "cluster/engine/marks/resync_barrier.h"
 #include "cluster/engine/marks/updates.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/node/oneleg.h"
@@ -53,6 +54,7 @@ void recovery_free(struct recovery *recovery)
 void recovery_adopt(struct locallog *log)
 {
 	log->recovery->started = REGION_NONE;
+	log->recovery->blocked_ms = 0;
 	log->recovery->is_hint_guessed = false;
 	log->recovery->work_asked = false;
 	regionset_clear(log->recovery->want_sent);
@@ -132,10 +134,19 @@ enum copy_source recovery_copy_source(const struct engine *engine, const struct 
 	return regionset_is_empty(instance->one_leg) ? SOURCE_IS_GOOD : SOURCE_MAY_BE_STALE;
 }
 
+bool recovery_writes_unseen(const struct engine *engine, const struct locallog *log,
+			    const struct instance *instance)
+{
+	return !regionset_is_empty(instance->one_leg) &&
+	       log->recovery->missed_ms < log->adopted_ms &&
+	       legs_are_watched(engine, log->uuid, &instance->args);
+}
+
 bool recovery_may_copy(const struct engine *engine, const struct locallog *log,
 		       const struct instance *instance)
 {
 	return recovery_copy_source(engine, log, instance) == SOURCE_IS_GOOD &&
+	       !recovery_writes_unseen(engine, log, instance) &&
 	       legs_may_copy(engine, log->uuid, &instance->args);
 }
 
@@ -173,6 +184,7 @@ static bool give_work(struct engine *engine, struct locallog *log, struct instan
 	assert(!recovery_is_copied(log, (uint32_t)region));
 	recovery_count_given(engine, log);
 	log->recovery->started = log->recovery->given = region;
+	log->recovery->blocked_ms = 0;
 	instance->wants_work = false;
 	reply_pair(engine, request, 1, region);
 	recovery_ask_in_time(engine, log);
@@ -454,8 +466,9 @@ static bool spare_questions(const struct engine *engine, struct locallog *log,
 	if (legs_of_table(engine, log->uuid, &instance->args).is_only_one) {
 		/* From one leg there is nothing to copy. */
 		first = count;
-	} else if (legs_of_table(engine, log->uuid, &instance->args).writes_may_pass ||
-		   (first < count && recovery_let_writes_pass(engine, log, instance))) {
+	} else if (!resync_barrier_makes_way(engine, log) &&
+		   (legs_of_table(engine, log->uuid, &instance->args).writes_may_pass ||
+		    (first < count && recovery_let_writes_pass(engine, log, instance)))) {
 		if (region == count - 1 && instance == log->active &&
 		    regionlog_in_sync(state, region))
 			relief = recovery_relieve_last(engine, log);

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The regions that this node is to copy: how many it asks for at once, what it reports, and what it gives back. */
+#include "cluster/engine/marks/marks.h"
 #include "cluster/engine/marks/retained.h"
 #include "cluster/engine/marks/updates.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/recovery/recovery_internal.h"
+#include "common/planted.h"
 
 /* For so long a message keeps the cluster busy: the token goes round some thirty times more after it (corosync.conf(5)). */
 #define MESSAGE_MS 30
@@ -84,14 +86,24 @@ bool recovery_is_copied(const struct locallog *log, uint32_t region)
 	       regionset_contains(log->recovery->reported, region);
 }
 
-static uint64_t next_from(const struct regionlog_node *own, const struct locallog *log,
-			  uint64_t from)
+/*
+ * The kernel starts to copy a region that it is writing when the last of these writes ends. If a cache flush has failed by
+ * then, it forgets the copy (dm_rh_dec() in dm-region-hash.c), and its next suspend never ends. Only the thread that asks for
+ * work starts writes, so none can begin before the answer.
+ */
+static bool may_begin(const struct engine *engine, const struct locallog *log, uint32_t region)
+{
+	return !recovery_is_copied(log, region) &&
+	       !regionset_contains(log->recovery->failed, region) &&
+	       (!marks_may_be_held(engine, log, region) || PLANTED(COPY_BESIDE_WRITE));
+}
+
+static uint64_t next_from(const struct engine *engine, const struct regionlog_node *own,
+			  const struct locallog *log, uint64_t from)
 {
 	uint64_t region = regionset_next(own->working, from);
 
-	while (region != REGION_NONE &&
-	       (recovery_is_copied(log, (uint32_t)region) ||
-		regionset_contains(log->recovery->failed, (uint32_t)region)))
+	while (region != REGION_NONE && !may_begin(engine, log, (uint32_t)region))
 		region = regionset_next(own->working, region + 1);
 	return region;
 }
@@ -106,12 +118,11 @@ uint64_t recovery_next(const struct engine *engine, const struct locallog *log)
 		return REGION_NONE;
 	for (size_t i = 0; i < state->wanted_count; i++)
 		if (regionset_contains(own->working, state->wanted[i]) &&
-		    !regionset_contains(log->recovery->failed, state->wanted[i]) &&
-		    !recovery_is_copied(log, state->wanted[i]))
+		    may_begin(engine, log, state->wanted[i]))
 			return state->wanted[i];
 	/* Behind the last one: what lies before it is copied, but for a batch that came since. */
-	region = next_from(own, log, log->recovery->given);
-	return region != REGION_NONE ? region : next_from(own, log, 0);
+	region = next_from(engine, own, log, log->recovery->given);
+	return region != REGION_NONE ? region : next_from(engine, own, log, 0);
 }
 
 uint64_t recovery_count_left(const struct engine *engine, const struct locallog *log)

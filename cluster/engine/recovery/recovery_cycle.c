@@ -18,6 +18,7 @@
 #define CYCLE_AGAIN_MS     5000
 #define CYCLE_PAUSE_MS     500
 #define OLD_MARKS_MS       10000
+#define BLOCKED_MS         3000
 #define RENEW_AGAIN_MS     10000
 #define RENEW_PAUSE_MAX_MS 60000
 #define MISSED_MS          5000 /* most paths that fail for a moment are back by then */
@@ -89,6 +90,19 @@ static bool never_asks(const struct engine *engine, struct locallog *log,
 	return first < args->region_count && first < instance_first_asked(log->active);
 }
 
+/* Its writes to the regions that it is to copy overlap without a pause. After a resume it asks for work before it writes. */
+static bool is_blocked_by_writes(const struct engine *engine, struct locallog *log)
+{
+	struct recovery *recovery = log->recovery;
+
+	if (recovery_is_copying(log) || recovery_count_left(engine, log) == 0 ||
+	    recovery_next(engine, log) != REGION_NONE)
+		recovery->blocked_ms = 0;
+	else if (!recovery->blocked_ms)
+		recovery->blocked_ms = engine->now_ms;
+	return recovery->blocked_ms && engine->now_ms >= recovery->blocked_ms + BLOCKED_MS;
+}
+
 /* Why the mirror has to suspend; NULL: it has not. */
 static const char *reason_to_cycle(const struct engine *engine, struct locallog *log,
 				   const struct regionlog *state)
@@ -111,8 +125,8 @@ static const char *reason_to_cycle(const struct engine *engine, struct locallog 
 		return "writes may have missed a leg while the log device failed";
 	if (log->active->count.must_prove)
 		return "a leg may have failed a cache flush";
-	if (resync_barrier_needs_suspend(engine, log))
-		return "another node is to resync a region that this one writes all the time";
+	if (resync_barrier_needs_suspend(engine, log) || is_blocked_by_writes(engine, log))
+		return "a region is to be resynced that this node writes all the time";
 	return never_asks(engine, log, state) ? "its kernel does not ask for regions to resync"
 					      : NULL;
 }
@@ -139,7 +153,8 @@ static bool holds_writes(const struct engine *engine, const struct locallog *log
 {
 	return !regionset_is_empty(log->active->one_leg) &&
 	       (!legs_are_watched(engine, log->uuid, &log->active->args) ||
-		recovery_copy_source(engine, log, log->active) != SOURCE_IS_GOOD) &&
+		recovery_copy_source(engine, log, log->active) != SOURCE_IS_GOOD ||
+		recovery_writes_unseen(engine, log, log->active)) &&
 	       engine->now_ms >= log->recovery->missed_ms + MISSED_MS;
 }
 

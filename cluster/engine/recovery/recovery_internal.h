@@ -17,6 +17,8 @@ struct recovery {
 	uint64_t failed_pause_ms;   /* the last time, until then */
 	bool failed_used;           /* this node's kernel has asked for one of them since */
 	uint64_t given;             /* the last one that the kernel was given */
+	/* Since when the kernel has been writing all regions that it is to copy; 0: it is not. */
+	uint64_t blocked_ms;
 	/* Handed out to an earlier daemon of this node. The kernel may be copying one of them. */
 	struct regionset *inherited;
 	bool is_hint_guessed; /* nobody knows what an earlier daemon has told the kernel; until its RESUME */
@@ -57,11 +59,18 @@ enum copy_source {
 };
 enum copy_source recovery_copy_source(const struct engine *engine, const struct locallog *log,
 				      const struct instance *instance);
+/*
+ * A kernel never marks a region again in which a write has missed a leg. Once a suspend has ended the old mark, nothing shows
+ * when it writes there, and it might forget a copy (recovery_batch.c). False where no new table would help: if clogd does not
+ * watch the legs.
+ */
+bool recovery_writes_unseen(const struct engine *engine, const struct locallog *log,
+			    const struct instance *instance);
 bool recovery_may_copy(const struct engine *engine, const struct locallog *log,
 		       const struct instance *instance);
 
 /* recovery_batch.c: the regions that were handed to this node */
-/* The next to be copied: first what somebody waits for. REGION_NONE: there is none. */
+/* The next to be copied: first what somebody waits for, and none that the kernel is writing. REGION_NONE: there is none. */
 uint64_t recovery_next(const struct engine *engine, const struct locallog *log);
 /* How many are to be copied still. */
 uint64_t recovery_count_left(const struct engine *engine, const struct locallog *log);

@@ -77,6 +77,8 @@ void check_first_legs(const struct mirror *mirror);
 void check_first_reads(const struct mapped_device *device);
 /* The worker has heard that all is in sync. A labelled mirror has no flush under way then, whose error would be lost. */
 void check_errors_are_forgotten(const struct mirror_set *set);
+/* A region's last write has ended after a failed flush, so its copy never begins, and the next suspend never ends. */
+void check_copy_is_forgotten(const struct mirror_set *set, uint32_t region);
 /* A resync has written that block: a leg that could take the place of the first has lost no acknowledged write. */
 void check_copied(const struct mirror_set *set, uint32_t leg, uint32_t block);
 /* A node writes to `disk` (san.h) what is meant for that place: no disk is written that does not belong there. */

@@ -21,9 +21,8 @@ enum violation_kind {
 	VIOLATION_MARK_NOT_ON_DISK = 1 << 5, /* the log device does */
 	VIOLATION_OLD_FIRST_LEG = 1 << 6,    /* a node would read a leg that was given up */
 	VIOLATION_IO_ERROR = 1 << 7,
-	VIOLATION_LOST_COPY = 1 << 8, /* a kernel never finishes a region's resync */
-	VIOLATION_REPLICAS_DIFFER = 1 << 9,
-	VIOLATION_NO_PROGRESS = 1 << 10,
+	VIOLATION_REPLICAS_DIFFER = 1 << 8,
+	VIOLATION_NO_PROGRESS = 1 << 9,
 };
 
 #define VIOLATIONS_OF_LEGS  (VIOLATION_LEGS_DIFFER | VIOLATION_COMPARISON)
@@ -35,8 +34,6 @@ enum violation_kind {
 #define EXCUSES(X)                                                                                  \
 	X(FAILED_FLUSH, "failed-flush", VIOLATIONS_OF_DATA, "reliability.md",                       \
 	  "A cache flush that fails on a leg")                                                      \
-	X(FLUSH_DURING_RESYNC, "flush-during-resync", VIOLATION_LOST_COPY, "reliability.md",        \
-	  "If the flush fails during a resync")                                                     \
 	X(OTHER_LEG, "other-leg", VIOLATIONS_OF_DATA, "reliability.md",                             \
 	  "Legs that fail on different nodes at the same time")                                     \
 	X(RESTART_IN_RESYNC, "restart-in-resync", VIOLATION_STALE_READ, "reliability.md",           \

@@ -492,8 +492,6 @@ uint32_t exposure_of(const struct violation *violation)
 		return of_old_leg(set);
 	case VIOLATION_IO_ERROR:
 		return of_error(violation);
-	case VIOLATION_LOST_COPY:
-		return set->hash.flush_failure ? EXCUSE_BIT(FLUSH_DURING_RESYNC) : 0;
 	default:
 		return 0;
 	}

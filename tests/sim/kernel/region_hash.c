@@ -130,17 +130,6 @@ void region_hash_inc_pending(struct region_hash *hash, const struct list *bios)
 	}
 }
 
-/* The region was to be copied after its last write. Now that copy never ends, nor does the next suspend. */
-static void lose_copy(struct region_hash *hash, uint32_t key)
-{
-	const struct kernel *kernel = hash->log->kernel;
-
-	hash->has_lost_copy = true;
-	check_violated(kernel->world,
-		       &(struct violation){.kind = VIOLATION_LOST_COPY, .set = hash->set},
-		       "node %u never finishes the resync of region %u", kernel->node->id, key);
-}
-
 void region_hash_dec(struct region_hash *hash, uint32_t key)
 {
 	struct region *region = hash->regions[key];
@@ -148,12 +137,12 @@ void region_hash_dec(struct region_hash *hash, uint32_t key)
 	bug_on(hash, !region || region->pending == 0, "a write ends in a region without any");
 	if (!region || --region->pending > 0)
 		return;
-	if (hash->flush_failure) {
-		if (region->state == REGION_RECOVERING)
-			lose_copy(hash, key);
-		region->state = REGION_NOSYNC;
-	} else if (region->state == REGION_RECOVERING) {
+	if (region->state == REGION_RECOVERING) {
+		if (hash->flush_failure)
+			check_copy_is_forgotten(hash->set, key);
 		list_append(&hash->quiesced, &region->list);
+	} else if (hash->flush_failure) {
+		region->state = REGION_NOSYNC;
 	} else if (region->state == REGION_DIRTY) {
 		region->state = REGION_CLEAN;
 		list_push(&hash->clean, &region->list);

@@ -26,7 +26,6 @@ struct region_hash {
 	struct kernel_log *log;
 	struct region *regions[REGIONS_MAX]; /* NULL: not in the hash */
 	bool flush_failure;
-	bool has_lost_copy; /* only a reboot helps */
 	uint32_t recovery_in_flight;
 	uint32_t recovery_count; /* semaphore: 0 while recovery is stopped */
 	struct waitlist recovery_waiting;

@@ -155,10 +155,6 @@ static bool repair(struct node *node, uint32_t index)
 {
 	struct mapped_device *device = node->kernel->devices[index];
 
-	if (device && device->live && device->live->hash.has_lost_copy) {
-		reboot(node);
-		return true;
-	}
 	if (!device || !device->live)
 		return false;
 	if (device->is_changing)

@@ -19,24 +19,6 @@
 
 /* --- disks --- */
 
-/* The kernel is given a region to resync while it writes there, and a flush fails before these writes end. */
-static void tell_flush_fails_during_resync(struct world *world)
-{
-	const struct mirror_set *set;
-
-	world_start(world);
-	run_start_checks(world);
-	STORY_AWAIT(world, story_device(world, 1) && !story_device(world, 1)->suspended);
-	set = story_device(world, 1)->live;
-	story_keep_writing(world, 1, 20);
-	story_legs(world)->bad_flush[1][1] = true;
-	STORY_AWAIT(world,
-		    set->hash.regions[20] && set->hash.regions[20]->state == REGION_RECOVERING);
-	story_start_flush(world, 1);
-	story_run_ms(world, 5000);
-	run_converge(world);
-}
-
 /* A new daemon says "in sync" of every region until the next suspend. So a read that fails on the first leg goes to the other. */
 static void tell_restart_during_resync(struct world *world)
 {
@@ -342,12 +324,6 @@ static void with_late_writes(struct settings *settings)
 }
 
 const struct known_failure known_failures[] = {
-
-	{{"flush_fails_during_resync", "a resync never ends", 1, LOG_TYPE_DISK,
-	  tell_flush_fails_during_resync, alone},
-	 EXCUSE_FLUSH_DURING_RESYNC,
-	 VIOLATION_LOST_COPY,
-	 0},
 
 	{{"restart_during_resync", "a node reads a leg that is not resynced yet", 2, LOG_TYPE_DISK,
 	  tell_restart_during_resync, with_number},

@@ -845,6 +845,24 @@ static void tell_volatile_caches(struct world *world)
 	run_converge(world);
 }
 
+/* A flush fails just when the kernel is given a region to resync that it writes all the time. */
+static void tell_flush_fails_during_resync(struct world *world)
+{
+	const struct mirror_set *set;
+
+	world_start(world);
+	run_start_checks(world);
+	STORY_AWAIT(world, story_device(world, 1) && !story_device(world, 1)->suspended);
+	set = story_device(world, 1)->live;
+	story_keep_writing(world, 1, 20);
+	story_legs(world)->bad_flush[1][1] = true;
+	STORY_AWAIT(world,
+		    set->hash.regions[20] && set->hash.regions[20]->state == REGION_RECOVERING);
+	story_start_flush(world, 1);
+	story_run_ms(world, 5000);
+	run_converge(world);
+}
+
 /* After a failed flush the kernel writes a busy region to one leg, as soon as it is told that all is in sync. */
 static void tell_flush_fails(struct world *world)
 {
@@ -1366,6 +1384,8 @@ const struct story stories[] = {
 	 3, LOG_TYPE_DISK, tell_slots_come_and_go, busy_with_slots},
 	{"volatile_caches", "a region is clean only after its legs are flushed", 2, LOG_TYPE_DISK,
 	 tell_volatile_caches, volatile_legs},
+	{"flush_fails_during_resync", "the kernel does not forget a copy", 1, LOG_TYPE_DISK,
+	 tell_flush_fails_during_resync, slow_legs},
 	{"flush_fails", "a kernel that has failed a flush does not write to one leg", 2,
 	 LOG_TYPE_DISK, tell_flush_fails, no_clients},
 	{"votes_move", "a second quorum expects that the first has written", 2, LOG_TYPE_DISK,
