@@ -96,6 +96,23 @@ static void only_a_clean_region_can_be_watched(void **state)
 	harness_end(harness);
 }
 
+/* It may yet be refused for having other legs, which are not in sync. */
+static void a_table_that_is_not_attached_yet_cannot_be_compared(void **state)
+{
+	struct harness *harness = harness_new_active(2, LUID, DISK);
+	uint64_t number;
+
+	(void)state;
+	harness_suspend(harness, 1, LUID);
+	harness->hold_bus = true;
+	harness_send(harness, 1, ULOG_RESUME, LUID);
+	assert_int_equal(begin(harness, 5, &number), -EAGAIN);
+	harness->hold_bus = false;
+	harness_run(harness);
+	assert_int_equal(begin(harness, 5, &number), 0);
+	harness_end(harness);
+}
+
 /* Node 2 gets its own mark, and writes, before node 1 has heard of it. */
 static void a_mark_that_has_not_arrived_yet_is_waited_for(void **state)
 {
@@ -243,6 +260,7 @@ int main(void)
 		cmocka_unit_test(a_region_that_nobody_writes_is_quiet),
 		cmocka_unit_test(receipts_for_another_region_disturb_nothing),
 		cmocka_unit_test(only_a_clean_region_can_be_watched),
+		cmocka_unit_test(a_table_that_is_not_attached_yet_cannot_be_compared),
 		cmocka_unit_test(a_mark_that_has_not_arrived_yet_is_waited_for),
 		cmocka_unit_test(a_mark_that_has_ended_again_counts),
 		cmocka_unit_test(own_marks_count_too),

@@ -77,7 +77,9 @@ static int judge(const struct engine *engine, const char *uuid, uint32_t region)
 
 	if (!log || !log->active)
 		return -ENOENT;
-	if (node_is_frozen(engine) || !state || state->failed || state->unread_slots)
+	/* Until it is attached, the table may turn out to have other legs than those that the state describes. */
+	if (instance_is_attaching(log->active) || node_is_frozen(engine) || !state ||
+	    state->failed || state->unread_slots)
 		return -EAGAIN;
 	for (size_t i = 0; i < state->node_count; i++)
 		if (is_unaccountable(&state->nodes[i]))
