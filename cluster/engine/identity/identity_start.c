@@ -126,12 +126,17 @@ static bool seems_new_cluster(const struct engine *engine, const struct identity
 }
 
 static bool lacks_witnesses(const struct engine *engine, const char *uuid,
-			    const struct logargs *table, char *reason, size_t size)
+			    const struct logargs *table)
+{
+	return needs_witnesses(engine, uuid, table) && witness_judge(engine) == WITNESS_LACKING;
+}
+
+static bool must_ask_for_witnesses(const struct engine *engine, const char *uuid,
+				   const struct logargs *table, char *reason, size_t size)
 {
 	const struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
 
-	if (!needs_witnesses(engine, uuid, table) || witness_judge(engine) != WITNESS_LACKING ||
-	    seems_new_cluster(engine, mirror, table))
+	if (!lacks_witnesses(engine, uuid, table) || seems_new_cluster(engine, mirror, table))
 		return false;
 	ask_for_nodes(engine, mirror, "a node is new or has lost its files in /var/lib/clogd",
 		      reason, size);
@@ -248,7 +253,7 @@ bool identity_refuses_load(const struct engine *engine, const char *uuid,
 			       "clogd has not heard from the other nodes yet: try again");
 		return true;
 	}
-	if (lacks_witnesses(engine, uuid, table, reason, size))
+	if (must_ask_for_witnesses(engine, uuid, table, reason, size))
 		return true;
 	if (!mirror)
 		return false;
@@ -348,15 +353,13 @@ static enum start_verdict start(struct engine *engine, const char *uuid, uint32_
 			   "clogd has not heard from the other nodes yet which legs have all data");
 	if (force && mirror)
 		mirror->forced_ms = engine->now_ms;
-	/* The table is not known yet, and must load even if it has no log device. */
-	if (force)
-		table.type = LOG_TYPE_CORE;
-	if (lacks_witnesses(engine, uuid, &table, answer->reason, sizeof(answer->reason))) {
-		if (!force)
-			return START_REFUSED;
+	/* Also in what seems a new cluster: the table is not known yet, and may have no log device to show that. */
+	if (force && lacks_witnesses(engine, uuid, &table)) {
 		witness_overrule(engine);
 		return say(answer, START_WAITS, "the other nodes have not answered yet");
 	}
+	if (must_ask_for_witnesses(engine, uuid, &table, answer->reason, sizeof(answer->reason)))
+		return START_REFUSED;
 	/* A log that is on a leg is as old as that leg. */
 	if (mirror && mirror->labels != LABELS_UNREAD && !force && !answer->used_here &&
 	    lacks_proof(engine, uuid, 0)) {
