@@ -198,8 +198,8 @@ GROUPS = "(cat /etc/group; echo monitoring:x:4242:) >/run/group && mount --bind 
 
 
 def pcs_commands(text: str) -> list[list[str]]:
-    """Their words, without those that only say when they take effect."""
-    commands = [re.sub(r"\\\n| -f \S+| --wait", " ", command) for command in commands_in(text)]
+    """The words of each."""
+    commands = [command.replace("\\\n", " ") for command in commands_in(text)]
     return [shlex.split(command) for command in commands if command.startswith("pcs ")]
 
 
@@ -224,9 +224,7 @@ def examples_of_settings_and_resources(lab: Lab) -> None:
     [of_page] = examples_of_page("ocf_clogd_mirror.7")
     page = (TOP / "docs/pacemaker.md").read_text(encoding="utf-8")
     pasted = pcs_commands(page.split("\n## 2. ")[1].split("\n## ")[0])
-    assert len(pcs_commands(of_page)) == 4
-    for command in pcs_commands(of_page):
-        assert command in pasted, command
+    assert pasted and pcs_commands(of_page) == pasted, pasted
 
 
 @scenario(tags=TAGS, timeout=180)
