@@ -8,6 +8,8 @@
 
 #define DISKLOG_VERSION_1 1U
 #define NOTE_OFFSET       64U
+#define NODES_OFFSET      224U /* a hash of the rest; lineage, ring, count, node IDs */
+#define NODES_FIXED_BYTES 20U
 #define DEVICES_MAGIC     0x73676c63U /* "clgs": the numbers behind it are ours */
 
 uint32_t disklog_owner(const char *uuid)
@@ -66,6 +68,49 @@ const uint8_t *disklog_note_decode(const uint8_t *block, size_t *size)
 	hash = bytes_get_u64(&reader);
 	note = *size > 0 ? bytes_get_raw(&reader, *size) : NULL;
 	return note && bytes_hash(BYTES_HASH_START, note, *size) == hash ? note : NULL;
+}
+
+static_assert(NOTE_OFFSET + 12 + DISKLOG_NOTE_MAX <= NODES_OFFSET &&
+		      NODES_OFFSET + 8 + NODES_FIXED_BYTES + 4 * DISKLOG_NODES_MAX <= 512,
+	      "all of the header is in one sector");
+
+static uint64_t nodes_hash(const uint8_t *block, uint32_t count)
+{
+	return bytes_hash(BYTES_HASH_START, block + NODES_OFFSET + 8,
+			  NODES_FIXED_BYTES + 4 * (size_t)count);
+}
+
+void disklog_nodes_encode(const struct disklog_nodes *nodes, uint8_t *block)
+{
+	uint8_t *fields = block + NODES_OFFSET + 8;
+
+	assert(nodes->count <= DISKLOG_NODES_MAX);
+	bytes_store(fields, nodes->lineage, 8);
+	bytes_store(fields + 8, nodes->ring, 8);
+	bytes_store(fields + 16, nodes->count, 4);
+	for (size_t i = 0; i < nodes->count; i++)
+		bytes_store(fields + NODES_FIXED_BYTES + 4 * i, nodes->nodes[i], 4);
+	bytes_store(block + NODES_OFFSET, nodes_hash(block, nodes->count), 8);
+}
+
+bool disklog_nodes_decode(const uint8_t *block, struct disklog_nodes *nodes)
+{
+	struct bytes_reader reader;
+	uint64_t hash;
+
+	bytes_reader_init(&reader, block + NODES_OFFSET, 512 - NODES_OFFSET);
+	hash = bytes_get_u64(&reader);
+	nodes->lineage = bytes_get_u64(&reader);
+	nodes->ring = bytes_get_u64(&reader);
+	nodes->count = bytes_get_u32(&reader);
+	if (nodes->count > DISKLOG_NODES_MAX || hash != nodes_hash(block, nodes->count))
+		return false;
+	for (uint32_t i = 0; i < nodes->count; i++) {
+		nodes->nodes[i] = bytes_get_u32(&reader);
+		if (nodes->nodes[i] == 0)
+			return false;
+	}
+	return true;
 }
 
 enum disklog_kind disklog_header_kind(const struct disklog_header *header)

@@ -46,6 +46,18 @@ void disklog_note_encode(const void *note, size_t size, uint8_t *block);
 /* Points into `block`, which has 512 bytes at least. NULL: there is none, or it is damaged. */
 const uint8_t *disklog_note_decode(const uint8_t *block, size_t *size);
 
+/* Behind the note, in the same 512 bytes: the nodes that ran clogd when the header was written. */
+#define DISKLOG_NODES_MAX 64U
+struct disklog_nodes {
+	uint64_t lineage; /* of the cluster's state at that time */
+	uint64_t ring;    /* Corosync's */
+	uint32_t count;
+	uint32_t nodes[DISKLOG_NODES_MAX]; /* none is 0 */
+};
+void disklog_nodes_encode(const struct disklog_nodes *nodes, uint8_t *block);
+/* False: the header names none, or that part is damaged. */
+bool disklog_nodes_decode(const uint8_t *block, struct disklog_nodes *nodes);
+
 /* What the header says of the bits that follow. */
 enum disklog_kind {
 	DISKLOG_NEW,         /* no magic: a new log, no bit counts */

@@ -57,6 +57,8 @@
 	BUG(ALL_AFTER_WRITES, "all-after-writes",                                                  \
 	    "a kernel forgets errors while it may be writing")                                     \
 	BUG(COPY_BESIDE_WRITE, "copy-beside-write", "a kernel is to copy what it is writing")      \
+	BUG(FORGET_UNSEEN, "forget-unseen",                                                        \
+	    "a node that only the log device names is not waited for")                             \
 	BUG(NO_RECEIPTS, "no-receipts", "a mark counts that only its sender has heard")            \
 	BUG(FORGET_ERRORS, "forget-errors", "a kernel hears that all is in sync after an error")   \
 	BUG(CLEAN_UNFLUSHED, "clean-unflushed", "a region is clean before its legs are flushed")   \

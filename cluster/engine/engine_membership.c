@@ -17,6 +17,7 @@
 #include "cluster/engine/peers/housekeeping.h"
 #include "cluster/engine/peers/peers.h"
 #include "cluster/engine/peers/unfenced.h"
+#include "cluster/engine/peers/unseen.h"
 #include "cluster/engine/progress.h"
 #include "cluster/engine/recovery/recovery.h"
 #include "cluster/engine/stack/reconciler.h"
@@ -51,6 +52,7 @@ static void port_save(void *context, struct bytes_buffer *buffer)
 static void lose_track(struct engine *engine)
 {
 	fenced_lost_track(engine);
+	unseen_follow_state(engine);
 	legs_lost_track(engine);
 	reconciler_lost_track(engine);
 }

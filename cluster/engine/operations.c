@@ -17,6 +17,7 @@
 #include "cluster/engine/peers/peers.h"
 #include "cluster/engine/peers/split_brain.h"
 #include "cluster/engine/peers/unfenced.h"
+#include "cluster/engine/peers/unseen.h"
 #include "cluster/engine/progress.h"
 #include "cluster/engine/proposals/proposals.h"
 #include "cluster/engine/recovery/recovery.h"
@@ -134,6 +135,7 @@ static void follow_peers(struct engine *engine, uint32_t origin, const struct wi
 	case OP_DAEMON_GONE:
 	case OP_FENCED:
 	case OP_FOUNDED:
+	case OP_UNSEEN:
 		peers_follow_all(engine);
 		break;
 	default:
@@ -274,12 +276,16 @@ static void node_operation(struct engine *engine, uint32_t origin, const struct 
 	    !membership_is_member(engine->membership, op->node))
 		peers_fenced(engine, op->node);
 	unfenced_hear(engine, origin, op);
+	unseen_hear(engine, origin, op);
 	for (struct locallog *log = engine->logs; log; log = log->next) {
 		/* Without fencing it only says that nobody waits for that node any more. */
 		if (op->kind == OP_FENCED && engine->settings.fencing)
 			logdisk_node_is_fenced(engine, log, op->node);
 		if (op->kind == OP_PRESENT)
 			receipts_ask_again(log);
+		/* The header is to name that node before it attaches. */
+		if (op->kind == OP_PRESENT && keeps_disk(log, locallog_state(engine, log)))
+			logdisk_note_changed(engine, log);
 		recovery_hint_may_fall(log);
 		progress_log(engine, log);
 	}

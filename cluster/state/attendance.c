@@ -19,6 +19,13 @@ void attendance_node_gone(struct attendance *attendance, uint32_t node)
 	nodelist_drop(&attendance->strangers, node);
 }
 
+bool attendance_add_stranger(struct attendance *attendance, uint32_t node)
+{
+	if (node != 0 && !nodelist_has(&attendance->present, node))
+		nodelist_add(&attendance->strangers, node);
+	return nodelist_has(&attendance->strangers, node);
+}
+
 void attendance_set_strangers(struct attendance *attendance, const uint32_t *nodes, uint32_t count)
 {
 	attendance->strangers.count = 0;

@@ -114,6 +114,11 @@ bool replica_is_present(const struct replica *replica, uint32_t node)
 	return attendance_is_present(&replica->attendance, node);
 }
 
+const struct attendance *replica_attendance(const struct replica *replica)
+{
+	return &replica->attendance;
+}
+
 bool replica_went_down(const struct replica *replica, uint32_t node)
 {
 	for (size_t i = 0; i < replica->logs.count; i++) {

@@ -18,6 +18,8 @@
 
 struct replica;
 
+struct attendance;
+
 struct replica *replica_new(void);
 void replica_free(struct replica *replica);
 
@@ -77,6 +79,8 @@ uint64_t replica_lineage(const struct replica *replica);
 bool replica_is_unproven(const struct replica *replica);
 /* Has that node's daemon said what its kernel may hold, since the state was founded? */
 bool replica_is_present(const struct replica *replica, uint32_t node);
+/* Borrowed. */
+const struct attendance *replica_attendance(const struct replica *replica);
 
 /* The whole state with its position, as nodes that join get it. */
 void replica_encode(const struct replica *replica, struct bytes_buffer *buffer);

@@ -168,6 +168,17 @@ static void apply_founded(struct replica *replica, const struct wire_op *op)
 	}
 }
 
+static void apply_unseen(struct replica *replica, const struct wire_op *op)
+{
+	for (uint32_t i = 0; i < op->region_count; i++) {
+		if (!attendance_add_stranger(&replica->attendance, op->regions[i]))
+			continue;
+		for (size_t j = 0; j < replica->logs.count; j++)
+			if (!regionlog_find_node(replica_log(replica, j), op->regions[i]))
+				regionlog_make_opaque(replica_log(replica, j), op->regions[i]);
+	}
+}
+
 static void apply_fenced(struct replica *replica, uint32_t node)
 {
 	attendance_node_gone(&replica->attendance, node);
@@ -215,6 +226,10 @@ void replica_apply(struct replica *replica, uint32_t origin, const struct wire_o
 	}
 	if (op->kind == OP_FOUNDED) {
 		apply_founded(replica, op);
+		return;
+	}
+	if (op->kind == OP_UNSEEN) {
+		apply_unseen(replica, op);
 		return;
 	}
 	if (op->kind == OP_PRESENT) {

@@ -86,8 +86,11 @@ enum wire_op_kind {
 	OP_HOLD = 33, /* a node that was partitioned still has a table, resumed or not */
 	/* The sender has applied all up to a position; with position 0 it asks the others to say so. Changes no state. */
 	OP_RECEIPT = 34,
+	/* Of nodes: */
+	OP_UNSEEN =
+		35, /* a log device names them, and their daemons have not reported (engine/peers/unseen.h) */
 };
-#define OP_KIND_MAX OP_RECEIPT
+#define OP_KIND_MAX OP_UNSEEN
 
 /*
  * What an UPDATE without regions says of a node's slot, in a field that older daemons ignore. It is no kind of its own because

@@ -160,6 +160,7 @@ static void put_body(struct bytes_buffer *buffer, const struct wire_op *op)
 	case OP_WANT:
 	case OP_UNSYNC:
 	case OP_EXPECT:
+	case OP_UNSEEN:
 		put_numbers(buffer, op->regions, op->region_count);
 		break;
 	case OP_WRITTEN:
@@ -263,6 +264,7 @@ static void get_body(struct bytes_reader *reader, struct wire_op *op)
 	case OP_WANT:
 	case OP_UNSYNC:
 	case OP_EXPECT:
+	case OP_UNSEEN:
 		get_numbers(reader, &op->regions, &op->region_count);
 		break;
 	case OP_WRITTEN:
@@ -345,7 +347,7 @@ static void get_body(struct bytes_reader *reader, struct wire_op *op)
 static bool is_of_node(enum wire_op_kind kind)
 {
 	return (kind >= OP_NODE_DOWN && kind <= OP_FOUNDED) || kind == OP_PRESENT ||
-	       kind == OP_WAS_FENCED;
+	       kind == OP_WAS_FENCED || kind == OP_UNSEEN;
 }
 
 /* Others would drop what does not, and all that comes behind it in the same message. */

@@ -68,6 +68,31 @@ static void a_note_is_read_whole_or_not_at_all(void **state)
 	assert_null(disklog_note_decode(block, &size));
 }
 
+static void the_nodes_share_the_first_sector_with_the_note(void **state)
+{
+	uint8_t block[512] = {0}, note[DISKLOG_NOTE_MAX];
+	struct disklog_nodes nodes = {.lineage = 7, .ring = 9, .count = DISKLOG_NODES_MAX}, read;
+	size_t size;
+
+	(void)state;
+	assert_false(disklog_nodes_decode(block, &read));
+	for (uint32_t i = 0; i < nodes.count; i++)
+		nodes.nodes[i] = UINT32_MAX - i;
+	memset(note, 7, sizeof(note));
+	disklog_note_encode(note, sizeof(note), block);
+	disklog_nodes_encode(&nodes, block);
+	assert_non_null(disklog_note_decode(block, &size));
+	assert_true(disklog_nodes_decode(block, &read));
+	assert_int_equal(read.lineage, 7);
+	assert_int_equal(read.ring, 9);
+	assert_int_equal(read.count, nodes.count);
+	assert_memory_equal(read.nodes, nodes.nodes, sizeof(nodes.nodes));
+	block[400] ^= 1;
+	assert_false(disklog_nodes_decode(block, &read));
+	memset(block, 0xff, sizeof(block));
+	assert_false(disklog_nodes_decode(block, &read));
+}
+
 /* Of before logs had an owner. */
 static void a_header_without_an_owner_is_read(void **state)
 {
@@ -230,6 +255,7 @@ int main(void)
 		cmocka_unit_test(the_header_of_lvm_is_read),
 		cmocka_unit_test(a_header_is_written_as_it_was_read),
 		cmocka_unit_test(a_note_is_read_whole_or_not_at_all),
+		cmocka_unit_test(the_nodes_share_the_first_sector_with_the_note),
 		cmocka_unit_test(a_header_without_an_owner_is_read),
 		cmocka_unit_test(the_kind_follows_the_kernel),
 		cmocka_unit_test(the_size_is_header_and_bitmap_in_whole_blocks),

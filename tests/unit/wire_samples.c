@@ -248,6 +248,12 @@ static void receipt(struct wire_op *op)
 	op->position = 0x0102030405060708ULL;
 }
 
+static void unseen(struct wire_op *op)
+{
+	expect(op);
+	op->kind = OP_UNSEEN;
+}
+
 static void compared(struct wire_op *op)
 {
 	op->kind = OP_COMPARED;
@@ -360,6 +366,7 @@ static void (*const makers[])(struct wire_op *op) = {
 	was_fenced,
 	hold,
 	receipt,
+	unseen,
 };
 
 const size_t wire_sample_op_count = sizeof(makers) / sizeof(makers[0]);
@@ -369,7 +376,7 @@ void wire_sample_op(size_t index, struct wire_op *op)
 	*op = (struct wire_op){.ticket = 0x1122 + index};
 	makers[index](op);
 	if ((op->kind < OP_NODE_DOWN || op->kind > OP_FOUNDED) && op->kind != OP_PRESENT &&
-	    op->kind != OP_WAS_FENCED && makers[index] != limit_of_all)
+	    op->kind != OP_WAS_FENCED && op->kind != OP_UNSEEN && makers[index] != limit_of_all)
 		strcpy(op->uuid, WIRE_SAMPLE_UUID);
 }
 

@@ -34,7 +34,7 @@ void logdisk_rewrite(struct engine *engine, struct locallog *log, uint64_t regio
  */
 void logdisk_node_is_back(struct engine *engine, struct locallog *log, uint32_t node);
 void logdisk_node_is_fenced(struct engine *engine, struct locallog *log, uint32_t node);
-/* The copy of the record beside the header is outdated. No mark waits for that. */
+/* What is noted beside the header is outdated: the record, or the nodes. No mark waits for that. */
 void logdisk_note_changed(struct engine *engine, struct locallog *log);
 /* The writer says that the device holds everything up to a position. */
 void logdisk_written(struct locallog *log, uint64_t position);

@@ -10,6 +10,7 @@
 #include "cluster/engine/identity/identity.h"
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/engine/peers/unseen.h"
 #include "cluster/group/group.h"
 #include "common/diskbackup.h"
 #include "common/disklog.h"
@@ -147,6 +148,7 @@ static void take_header(struct engine *engine, struct locallog *log, const uint8
 			    node_log_name(log->uuid), args->device);
 		return;
 	}
+	unseen_learn_from_log(engine, log->uuid, bytes);
 	if (header.region_size_sectors && header.region_size_sectors != args->region_size_sectors) {
 		node_report(engine, REPORT_WARNING,
 			    "%s: log device %s was written with a region size of %" PRIu32

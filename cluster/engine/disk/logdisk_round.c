@@ -11,6 +11,7 @@
 #include "cluster/engine/disk/logdisk_internal.h"
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/engine/peers/unseen.h"
 #include "common/disklog.h"
 #include "common/planted.h"
 
@@ -44,6 +45,7 @@ static void render_block(const struct engine *engine, const struct locallog *log
 		if (state->slots.epoch)
 			diskslots_header_encode(&state->slots, bytes);
 		legs_note_on_log(engine, state, bytes);
+		unseen_note_on_log(engine, state, bytes);
 	}
 	disklog_block_regions(block, LOGDISK_BLOCK_BYTES, region_count, &first, &end);
 	if (record && record->missed_from < end)
@@ -374,6 +376,9 @@ static void follow_writer(struct engine *engine, struct locallog *log,
 		return;
 	logdisk_take_over(engine, log);
 	logdisk_backup_take_over(engine, log, state);
+	/* The last writer may have owed the header a node. */
+	if (is_lost || (entry && entry->absent))
+		logdisk_note_changed(engine, log);
 	if (is_lost)
 		logdisk_recheck(engine, log);
 }

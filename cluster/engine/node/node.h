@@ -48,6 +48,8 @@ struct engine {
 	struct nodelist
 		departed; /* their daemons were seen to end, and they did not come again since */
 	struct nodelist unfenced; /* peers/unfenced.c */
+	struct nodelist
+		reported; /* peers/unseen.c: nodes that are present in this state, or were */
 	/* peers/fenced.c: other nodes that were fenced and are not back; the last ring in which this one was not frozen. */
 	struct fencings fencings;
 	struct nodelist seen_fenced; /* those of them whose return this daemon cannot have missed */

@@ -94,6 +94,14 @@ void fenced_lost_track(struct engine *engine)
 	engine->seen_fenced.count = 0;
 }
 
+bool fenced_since(const struct engine *engine, uint32_t node, uint64_t ring)
+{
+	for (uint32_t i = 0; i < engine->fencings.count; i++)
+		if (engine->fencings.entries[i].node == node)
+			return engine->fencings.entries[i].ring >= ring;
+	return false;
+}
+
 void fenced_tell(struct engine *engine)
 {
 	for (uint32_t i = 0; i < engine->fencings.count; i++) {

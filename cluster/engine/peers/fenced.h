@@ -21,6 +21,8 @@ struct wire_op;
 void fenced_hear(struct engine *engine, uint32_t origin, const struct wire_op *op);
 /* This daemon's state is replaced, so it may have missed operations. */
 void fenced_lost_track(struct engine *engine);
+/* That node is known to have been fenced in that ring of Corosync, or a later one. */
+bool fenced_since(const struct engine *engine, uint32_t node, uint64_t ring);
 /* This daemon has got the state. */
 void fenced_tell(struct engine *engine);
 /* Another daemon is about to get the state from this one. */

@@ -181,15 +181,21 @@ static void keep_met(const struct engine *engine)
 		engine->ports.met(engine->ports.context, engine->met.nodes, engine->met.count);
 }
 
-void peers_add_members(struct engine *engine)
+void peers_meet(struct engine *engine, const uint32_t *nodes, size_t count)
 {
 	uint32_t before = engine->met.count;
+
+	peers_recall_met(engine, nodes, count);
+	if (engine->met.count > before)
+		keep_met(engine);
+}
+
+void peers_add_members(struct engine *engine)
+{
 	size_t count;
 	const uint32_t *members = membership_members(engine->membership, &count);
 
-	peers_recall_met(engine, members, count);
-	if (engine->met.count > before)
-		keep_met(engine);
+	peers_meet(engine, members, count);
 }
 
 uint32_t peers_strangers(const struct engine *engine, uint32_t nodes[VIEW_NODES_MAX])

@@ -36,7 +36,9 @@ void peers_expected(struct engine *engine, const char *uuid);
 void peers_expect_again(struct engine *engine);
 /* Nodes that run clogd or did, and may live: their kernels may hold marks. Returns how many. */
 uint32_t peers_strangers(const struct engine *engine, uint32_t nodes[VIEW_NODES_MAX]);
-/* All members of the group run clogd: has them kept as nodes that were met. */
+/* These run clogd, or did: has them kept as nodes that were met. */
+void peers_meet(struct engine *engine, const uint32_t *nodes, size_t count);
+/* The same for all members of the group. */
 void peers_add_members(struct engine *engine);
 /* A fenced node holds no marks: it does not count as met until it joins again. */
 void peers_fenced(struct engine *engine, uint32_t node);

@@ -42,7 +42,7 @@ void unfenced_hear(struct engine *engine, uint32_t origin, const struct wire_op 
 		nodelist_drop(&engine->unfenced, op->node);
 	else if (op->kind == OP_PRESENT)
 		nodelist_drop(&engine->unfenced, origin);
-	else if (op->kind == OP_FOUNDED)
+	else if (op->kind == OP_FOUNDED || op->kind == OP_UNSEEN)
 		follow_nodes(engine, op->regions, op->region_count);
 }
 

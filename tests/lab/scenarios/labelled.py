@@ -104,6 +104,36 @@ def labelled_mirror_lives(lab: Lab) -> None:
     assert lab[1].clogctl("examine", "--json") == {"mirrors": [], "disks": []}
 
 
+@scenario(**NEEDS, timeout=150)
+def node_that_no_daemon_has_met_is_waited_for(lab: Lab) -> None:
+    """A new node starts the mirror alone, and loses its daemon. Only the log device tells the others that it may be writing."""
+    def start_new(node: Node) -> None:
+        node.run(f"rm -rf /run/clogd {lasting_state(node)}/*")
+        start_daemon(node, lasting_state, SOON)
+
+    begin(lab)
+    mirror = LabelledMirror(lab).create()
+    mirror.wait_complete()
+    mirror.down()
+    lab.each(lambda node: node.kill_clogd())
+    start_new(lab[3])
+    must(lab[3], "up", "--local", "data")
+    mirror.write(lab[3])
+    lab[3].kill_clogd()
+
+    lab.each(start_new, lab.nodes[:2])
+    for node in lab.nodes[:2]:
+        must(node, "up", "--local", "data")
+        mirror.verify(node)
+    told = lab[1].run(f"{lab.binary('clogctl')} status", check=False).out
+    lab.note(told)
+    assert "node 3 may be writing regions that no daemon knows of" in told
+    start_daemon(lab[3], lasting_state, SOON)
+    mirror.wait_complete()
+    mirror.down()
+    mirror.assert_same_data()
+
+
 @scenario(**NEEDS, timeout=200)
 def labelled_mirror_loses_leg_and_power(lab: Lab) -> None:
     """The leg with the log fails under writes, then all nodes. The stale leg alone is refused, the newest one starts."""

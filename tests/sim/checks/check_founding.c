@@ -10,8 +10,10 @@
 #include "tests/sim/checks/exposure.h"
 #include "tests/sim/kernel/kernel.h"
 #include "tests/sim/kernel/mapped_device.h"
+#include "tests/sim/kernel/mirror_set.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
+#include "tests/sim/shared/disk.h"
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/world.h"
 
@@ -29,6 +31,21 @@ static bool has_mirror(const struct node *node)
 		if (node->kernel->devices[i] && node->kernel->devices[i]->live)
 			return true;
 	return false;
+}
+
+/* The header of each of its log devices names the node, and the founder can read it. */
+static bool is_named_on_disks(const struct node *node, const struct node *founder)
+{
+	for (uint32_t i = 0; i < node->world->settings.mirror_count; i++) {
+		const struct mapped_device *device = node->kernel->devices[i];
+		const struct mirror *mirror = node->world->mirrors[i];
+
+		if (device && device->live &&
+		    (!mirror->log_disk || mirror_set_has_log_in_memory(device->live) ||
+		     (!mirror->labels && mirror->log_disk->bad[founder->id])))
+			return false;
+	}
+	return !node->world->settings.is_mixed;
 }
 
 static bool has_met(const struct node *node, uint32_t other)
@@ -55,7 +72,8 @@ static bool may_write_unknown(const struct daemon *daemon, uint32_t other)
 	if (!has_mirror(node) || has_met(daemon->node, other))
 		return false;
 	if (bus_in_one_ring(&world->bus, other, daemon->node->id))
-		return !node->daemon && !knows_as_fenced(daemon->node, other);
+		return !node->daemon && !knows_as_fenced(daemon->node, other) &&
+		       !is_named_on_disks(node, daemon->node);
 	return !world->settings.fencing &&
 	       (world->settings.two_node || world->settings.quorum_device) &&
 	       !(daemon->named & NODE_BIT(other));

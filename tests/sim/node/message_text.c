@@ -45,6 +45,7 @@ static const char *const op_names[OP_KIND_MAX + 1] = {
 	[OP_WAS_FENCED] = "WAS_FENCED",
 	[OP_HOLD] = "HOLD",
 	[OP_RECEIPT] = "RECEIPT",
+	[OP_UNSEEN] = "UNSEEN",
 };
 
 static void add_regions(char *text, const char *sign, const uint32_t *regions, uint32_t count)

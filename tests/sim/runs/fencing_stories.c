@@ -373,8 +373,8 @@ static void tell_copier_is_partitioned(struct world *world)
 	run_converge(world);
 }
 
-/* Node 3 is fenced, and starts the mirror while the other daemons are down. Then its own daemon ends, and its kernel writes on. */
-static void tell_fenced_node_starts_unseen(struct world *world)
+/* Node 3 is fenced, and starts the mirror while the other daemons are down. It writes on from then on. */
+static void start_unseen(struct world *world, bool is_reinstalled)
 {
 	story_start_fenced(world);
 	node_power_off(world->nodes[3]);
@@ -385,11 +385,16 @@ static void tell_fenced_node_starts_unseen(struct world *world)
 		STORY_AWAIT(world, !story_device(world, id));
 		node_kill_daemon(world->nodes[id]);
 	}
+	if (is_reinstalled)
+		store_lose(world->nodes[3]);
 	node_power_on(world->nodes[3]);
 	story_expect_write(world, 3);
 	story_keep_writing(world, 3, 5);
 	story_run_ms(world, 1000);
-	node_kill_daemon(world->nodes[3]);
+}
+
+static void start_beside_unseen(struct world *world)
+{
 	for (uint32_t id = 1; id <= 2; id++) {
 		node_start_daemon(world->nodes[id]);
 		admin_create(world->nodes[id], 0);
@@ -397,6 +402,58 @@ static void tell_fenced_node_starts_unseen(struct world *world)
 	story_expect_write(world, 1);
 	story_run_ms(world, 20000);
 	story_expect(world, !check_all_resynced(world), "its regions are not resynced yet");
+}
+
+static void tell_fenced_node_starts_unseen(struct world *world)
+{
+	start_unseen(world, false);
+	node_kill_daemon(world->nodes[3]);
+	start_beside_unseen(world);
+	run_converge(world);
+}
+
+/* The others have no record of node 3 at all. */
+static void tell_new_node_starts_unseen(struct world *world)
+{
+	start_unseen(world, true);
+	node_kill_daemon(world->nodes[3]);
+	story_run_ms(world, 1000);
+	for (uint32_t id = 1; id <= 2; id++)
+		world->nodes[id]->fencings.count = 0;
+	start_beside_unseen(world);
+	run_converge(world);
+}
+
+/* The others know only of its earlier fencing. */
+static void tell_unseen_node_is_partitioned(struct world *world)
+{
+	start_unseen(world, false);
+	world->settings.fence_per_mille = 0;
+	bus_partition(&world->bus, NODE_BIT(3));
+	story_run_ms(world, 5000);
+	start_beside_unseen(world);
+	world->settings.fence_per_mille = 1000;
+	run_converge(world);
+}
+
+/* The log device still names node 3, but from before its fencing. */
+static void tell_fenced_node_is_not_unseen(struct world *world)
+{
+	story_start(world);
+	story_keep_writing(world, 3, 5);
+	story_run_ms(world, 1000);
+	story_power_off_all(world);
+	for (uint32_t id = 1; id <= 2; id++) {
+		world->nodes[id]->has_device[0] = false;
+		node_power_on(world->nodes[id]);
+	}
+	story_run_ms(world, 10000);
+	daemon_push_fenced(world->nodes[1]->daemon, 3);
+	story_run_ms(world, 1000);
+	admin_create(world->nodes[1], 0);
+	story_expect_write(world, 1);
+	STORY_AWAIT(world, check_all_resynced(world));
+	fencer_start(world);
 	run_converge(world);
 }
 
@@ -784,6 +841,12 @@ const struct story fencing_stories[] = {
 		   3, LOG_TYPE_DISK, with_labels),
 	STORY_WITH(fenced_node_starts_unseen, "a fenced node that is up again may be writing", 3,
 		   LOG_TYPE_DISK, without_number),
+	STORY_WITH(new_node_starts_unseen, "so may one that only the log device names", 3,
+		   LOG_TYPE_DISK, with_labels),
+	STORY_WITH(unseen_node_is_partitioned, "also if it is partitioned", 3, LOG_TYPE_DISK,
+		   without_number),
+	STORY_WITH(fenced_node_is_not_unseen, "but not one that was fenced since", 3, LOG_TYPE_DISK,
+		   with_labels),
 	STORY(mark_needs_receipt, "no write begins whose mark the others may never hear"),
 	STORY_WITH(log_writers_mark_needs_receipt, "nor on the log writer", 3, LOG_TYPE_DISK,
 		   with_labels),

@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cluster/engine/peers/unseen.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "cluster/engine/node/node.h"
+#include "cluster/engine/peers/fenced.h"
+#include "cluster/engine/peers/peers.h"
+#include "cluster/state/attendance.h"
+#include "common/disklog.h"
+#include "common/memory.h"
+#include "common/planted.h"
+
+static_assert(DISKLOG_NODES_MAX == VIEW_NODES_MAX, "a header has room for all nodes");
+
+void unseen_note_on_log(const struct engine *engine, const struct regionlog *state, uint8_t *block)
+{
+	struct disklog_nodes note = {.lineage = replica_lineage(engine->replica),
+				     .ring = engine->quorum_ring};
+	struct nodelist nodes = {0};
+
+	/* A node stays among those that were met if it was fenced while this daemon was down. */
+	for (uint32_t i = 0; i < engine->met.count; i++)
+		if (membership_is_member(engine->membership, engine->met.nodes[i]) ||
+		    !fenced_since(engine, engine->met.nodes[i], 0))
+			nodelist_add(&nodes, engine->met.nodes[i]);
+	for (size_t i = 0; i < state->node_count; i++)
+		nodelist_add(&nodes, state->nodes[i].node);
+	note.count = nodes.count;
+	memcpy(note.nodes, nodes.nodes, nodes.count * sizeof(nodes.nodes[0]));
+	disklog_nodes_encode(&note, block);
+}
+
+/* Without fencing, a node outside the cluster counts as dead. With it, only one that is no longer configured does. */
+static bool may_run(const struct engine *engine, uint32_t node, uint64_t since_ring)
+{
+	if (fenced_since(engine, node, since_ring))
+		return false;
+	return node_sees(engine, node) ||
+	       (engine->settings.fencing && nodelist_has(&engine->settings.configured, node));
+}
+
+void unseen_learn_from_log(struct engine *engine, const char *uuid, const uint8_t *block)
+{
+	struct wire_op op = {.kind = OP_UNSEEN};
+	struct disklog_nodes note;
+	struct nodelist unseen = {0};
+
+	if (!disklog_nodes_decode(block, &note) ||
+	    note.lineage == replica_lineage(engine->replica) || PLANTED(FORGET_UNSEEN))
+		return;
+	for (uint32_t i = 0; i < note.count; i++) {
+		uint32_t node = note.nodes[i];
+
+		if (node == engine->settings.node || nodelist_has(&engine->reported, node) ||
+		    attendance_is_stranger(replica_attendance(engine->replica), node) ||
+		    !may_run(engine, node, note.ring))
+			continue;
+		node_report(
+			engine, REPORT_NOTICE,
+			"%s: the log device names node %u, whose clogd has not reported: it may "
+			"still be writing",
+			node_log_name(uuid), node);
+		nodelist_add(&unseen, node);
+	}
+	if (unseen.count == 0)
+		return;
+	op.regions = memory_copy(unseen.nodes, unseen.count * sizeof(unseen.nodes[0]));
+	op.region_count = unseen.count;
+	node_send(engine, NULL, &op);
+}
+
+void unseen_hear(struct engine *engine, uint32_t origin, const struct wire_op *op)
+{
+	if (op->kind == OP_PRESENT)
+		nodelist_add(&engine->reported, origin);
+	else if (op->kind == OP_UNSEEN)
+		peers_meet(engine, op->regions, op->region_count);
+}
+
+void unseen_follow_state(struct engine *engine)
+{
+	engine->reported = replica_attendance(engine->replica)->present;
+}
