@@ -221,7 +221,7 @@ def examples_of_settings_and_resources(lab: Lab) -> None:
     result = node.run(f"{check} --config /run/example.conf", check=False)
     assert result.status == USAGE and told.replace("/etc/clogd/clogd.conf", "/run/example.conf") in result.err, result
 
-    [of_page] = examples_of_page("ocf_clogd_mirror.7")
+    of_page = "\n".join(examples_of_page("ocf_clogd_mirror.7"))
     page = (TOP / "docs/pacemaker.md").read_text(encoding="utf-8")
     pasted = pcs_commands(page.split("\n## 2. ")[1].split("\n## ")[0])
     assert pasted and pcs_commands(of_page) == pasted, pasted
