@@ -142,6 +142,14 @@ static struct objection plan(struct engine *engine, const struct regionlog *stat
 	return objection;
 }
 
+static bool has_tables_of_two_sizes(const struct regionlog *state)
+{
+	for (size_t i = 0; i < state->node_count; i++)
+		if (state->nodes[i].attached && state->nodes[i].region_count < state->region_count)
+			return true;
+	return false;
+}
+
 struct objection legs_plan_redefinition(struct engine *engine, const char *uuid,
 					const struct redefinition *redefinition,
 					struct legs_entry *change)
@@ -166,6 +174,12 @@ struct objection legs_plan_redefinition(struct engine *engine, const char *uuid,
 		return for_now("clogd does not know the mirror's disks yet");
 	}
 	objection = for_good(redefinition_misfit(redefinition, disks));
+	/* To say that the mirror has that size already would hide the nodes on which it has not. */
+	if (objection.reason && redefinition->shape.devices_id == disks->shape.devices_id &&
+	    redefinition->shape.size_sectors == disks->shape.size_sectors &&
+	    !redefinition->has_labels && has_tables_of_two_sizes(state))
+		return for_good("it was enlarged by hand, but not on all nodes: load the larger "
+				"table on the others too");
 	return objection.reason ? objection : plan(engine, state, redefinition, change);
 }
 

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Stories about mirrors that get other disks or another size while they are in use. */
+#include <string.h>
+
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/node/daemon.h"
@@ -268,6 +270,20 @@ static void tell_growth_by_hand_without_leg(struct world *world)
 	run_converge(world);
 }
 
+static void tell_growth_by_hand_on_one_node(struct world *world)
+{
+	const struct proposal_status *status;
+
+	start_with_writers(world);
+	mirror_resize(world->mirrors[0], LARGER);
+	admin_reload(world->nodes[2], 0);
+	story_run_ms(world, 5000);
+	status = redefine_grow(world->nodes[1], world->mirrors[0], LARGER);
+	expect_outcome(world, status, PROPOSAL_REFUSED);
+	story_expect(world, strstr(status->reason, "not on all nodes"), "the reason is given");
+	run_converge(world);
+}
+
 static void tell_leg_fails_in_growth(struct world *world)
 {
 	const struct proposal_status *status;
@@ -287,6 +303,7 @@ const struct story redefine_stories[] = {
 	STORY(first_leg_is_replaced, "a command on one node gives all another disk"),
 	STORY(failed_leg_is_replaced,
 	      "a leg that has failed can be replaced, and the last good one cannot"),
+	STORY(growth_by_hand_on_one_node, "clogctl grow says that other nodes lack that size"),
 	STORY(new_leg_fails, "a new disk fails while it is filled"),
 	STORY(first_leg_leaves_in_reconnect, "no write goes only to the leg that is replaced"),
 	STORY(one_node_lacks_new_disk, "nothing changes unless all nodes have the new disk"),

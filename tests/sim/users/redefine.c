@@ -12,6 +12,7 @@
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/shared/mirror.h"
+#include "tests/sim/users/admin.h"
 #include "tests/sim/users/admin_internal.h"
 #include "tests/sim/users/legs_look.h"
 #include "tests/sim/world.h"
@@ -81,6 +82,10 @@ static void end(struct request *request)
 	      request->mirror->uuid, (int)request->status.state, request->status.reason);
 	if (request->status.state == PROPOSAL_ACCEPTED)
 		COUNT(world, ACCEPTED);
+	/* The administrator does as the message says. */
+	for (uint32_t id = 1; id <= world->settings.node_count; id++)
+		if (strstr(request->status.reason, "load the larger table"))
+			admin_reload(world->nodes[id], request->mirror->index);
 	request->outcome = request->status;
 	request->mirror->commands--;
 }
