@@ -65,7 +65,10 @@ void engine_recall_fencings(struct engine *engine, const struct fencings *fencin
 void engine_recall_heard(struct engine *engine, const struct nodelist *nodes, uint64_t ring);
 /* What was given to `keep_legs`; before any input. */
 void engine_recall_legs(struct engine *engine, const char *uuid, const void *bytes, size_t size);
-/* What was given to `keep_disk_set`, `keep_witness` and `keep_generations`; after engine_recall_legs(), before any input. */
+/*
+ * What was given to `keep_disk_set`, `keep_witness` and `keep_generations`; after engine_recall_legs() and
+ * engine_recall_met(), before any input.
+ */
 void engine_recall_disk_set(struct engine *engine, const char *uuid, const struct disk_set *set);
 void engine_recall_witness(struct engine *engine, const void *bytes, size_t size);
 void engine_recall_generations(struct engine *engine, const char *uuid, const void *bytes,

@@ -45,6 +45,8 @@ void identity_recall_witness(struct engine *engine, const void *bytes, size_t si
 	/* A daemon truncates the file when it fails to save a record. */
 	witness->role = WITNESS_NO;
 	if (disks_message_decode(bytes, size, false, &message) < 0) {
+		/* Only these can make it a witness again. */
+		witness->known = engine->met;
 		legs_distrust_saved(engine);
 		return;
 	}
@@ -56,14 +58,10 @@ void identity_begin(struct engine *engine)
 {
 	struct identity_witness *witness;
 
-	if (!engine->ports.identify_disks)
+	if (!engine->ports.identify_disks ||
+	    (engine->identity && engine->identity->witness.role != WITNESS_UNDECIDED))
 		return;
 	witness = &identity_need(engine)->witness;
-	/* A truncated file has lost the nodes that can make this one a witness again. */
-	if (witness->role == WITNESS_NO && witness->known.count == 0)
-		witness->known = engine->met;
-	if (witness->role != WITNESS_UNDECIDED)
-		return;
 	/* Older versions save records, and nothing about witnesses. Other files do not show that the records have survived. */
 	witness->role = legs_know_any(engine) ? WITNESS_YES : WITNESS_NO;
 	if (witness->role == WITNESS_YES)

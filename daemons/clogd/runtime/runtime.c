@@ -158,8 +158,8 @@ static void start_engine(struct runtime *runtime)
 	run_state_load(RUN_STATE_ERROR, runtime->engine, recall_error);
 	run_state_load(RUN_STATE_SUSPENDED, runtime->engine, recall_suspended);
 	standby_find_interrupted(runtime->engine, recall_interrupted);
-	legs_link_recall(runtime);
 	engine_recall_met(runtime->engine, met, run_state_load_met(met, VIEW_NODES_MAX));
+	legs_link_recall(runtime);
 	engine_recall_heard(runtime->engine, &heard, heard_ring);
 	engine_recall_fencings(runtime->engine, &fencings, run_state_load_serving_ring());
 	if (open_netlink(runtime)) {

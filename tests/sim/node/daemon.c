@@ -178,9 +178,9 @@ static void recall(struct daemon *daemon)
 {
 	const struct kernel *kernel = daemon->node->kernel;
 
+	engine_recall_met(daemon->engine, daemon->node->met, daemon->node->met_count);
 	store_recall(daemon);
 	standby_recall(daemon);
-	engine_recall_met(daemon->engine, daemon->node->met, daemon->node->met_count);
 	engine_recall_fencings(daemon->engine, &daemon->node->fencings, kernel->serving_ring);
 	engine_recall_heard(daemon->engine, &kernel->heard, kernel->heard_ring);
 	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++) {
