@@ -168,6 +168,19 @@ static void push_changes(struct bus_node *node, uint32_t changed, enum view_chan
 		daemon_push_view(node->node->daemon, &view, entry_id);
 }
 
+/*
+ * With a quorum device a partition can end before any part has got the votes. The others still hear that the node went down,
+ * and without fencing take it for dead, unless it has a daemon that tells them otherwise.
+ */
+static void give_up_silent(struct bus *bus, uint32_t nodes)
+{
+	if (bus->world->settings.fencing || !bus->world->settings.quorum_device)
+		return;
+	for (uint32_t id = 1; id <= bus->world->settings.node_count; id++)
+		if (nodes & NODE_BIT(id) && !bus->nodes[id].node->daemon)
+			node_cut_off(bus->nodes[id].node);
+}
+
 /* What the new ring looks like from one of its nodes. */
 static void enter_ring(struct bus *bus, struct bus_node *node, struct ring *ring, bool one_by_one,
 		       uint64_t entry_id)
@@ -178,8 +191,10 @@ static void enter_ring(struct bus *bus, struct bus_node *node, struct ring *ring
 	bus_deliver_rest(bus, node);
 	if (node->node->daemon)
 		daemon_push_quorum(node->node->daemon, QUORUM_UNSURE, ring);
-	exposure_nodes_are_missed(bus->world, ~(node->joined ? fragment : ring->nodes));
 	leaving = node->group & ~fragment;
+	if (node->joined)
+		give_up_silent(bus, leaving & ring->nodes);
+	exposure_nodes_are_missed(bus->world, ~(node->joined ? fragment : ring->nodes));
 	node->group &= fragment;
 	push_changes(node, leaving, VIEW_NODEDOWN, entry_id++);
 	joining = ring->start_group & ~fragment;
