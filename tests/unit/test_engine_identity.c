@@ -648,20 +648,31 @@ static void lose_first_leg_and_memory(struct harness *harness)
 }
 
 /* Nodes 1 and 3 are a majority, but only node 2 has saved the last change. */
-static void a_node_that_failed_to_save_still_knows_whom_to_ask(void **state)
+static struct engine_start start_without_saved_change(struct harness *harness)
 {
-	struct harness *harness = *state;
-	struct engine_start result;
-
 	lose_first_leg_and_memory(harness);
 	power_fails(harness);
 	reinstall(1);
 	harness_node(harness, 1)->starts = 0;
 	machines[3].witness.size = 1;
 	boot(harness, 1, 3);
-	result = ask_start(harness, 1, 0, false);
+	return ask_start(harness, 1, 0, false);
+}
+
+static void a_node_that_failed_to_save_still_knows_whom_to_ask(void **state)
+{
+	struct engine_start result = start_without_saved_change(*state);
+
 	assert_int_equal(result.verdict, START_REFUSED);
 	assert_non_null(strstr(result.reason, "only node 2 can tell"));
+}
+
+static void but_asks_no_node_that_was_removed(void **state)
+{
+	struct harness *harness = *state;
+
+	harness->settings.configured = (struct nodelist){.nodes = {1, 3}, .count = 2};
+	assert_int_equal(start_without_saved_change(harness).verdict, START_READY);
 }
 
 /* The log device shows that the cluster is not new. */
@@ -1132,6 +1143,7 @@ int main(void)
 		TEST(a_reinstalled_node_does_not_start_alone_with_a_quorum_device),
 		TEST(nor_after_it_has_created_another_mirror),
 		TEST(a_node_that_failed_to_save_still_knows_whom_to_ask),
+		TEST(but_asks_no_node_that_was_removed),
 		TEST(nor_if_only_the_other_nodes_change_legs),
 		TEST(a_reinstalled_minority_does_not_take_the_cluster_for_new),
 		TEST(a_reinstalled_node_that_leaves_legs_alone_waits_for_other_daemons),

@@ -37,6 +37,18 @@ static void save(const struct engine *engine)
 	bytes_free(&buffer);
 }
 
+/* Those that can make this node a witness again. One that has left Corosync's node list would never be heard. */
+static struct nodelist nodes_to_hear(const struct engine *engine)
+{
+	const struct nodelist *configured = &engine->settings.configured;
+	struct nodelist nodes = {0};
+
+	for (uint32_t i = 0; i < engine->met.count; i++)
+		if (configured->count == 0 || nodelist_has(configured, engine->met.nodes[i]))
+			nodelist_add(&nodes, engine->met.nodes[i]);
+	return nodes;
+}
+
 void identity_recall_witness(struct engine *engine, const void *bytes, size_t size)
 {
 	struct identity_witness *witness = &identity_need(engine)->witness;
@@ -45,8 +57,7 @@ void identity_recall_witness(struct engine *engine, const void *bytes, size_t si
 	/* A daemon truncates the file when it fails to save a record. */
 	witness->role = WITNESS_NO;
 	if (disks_message_decode(bytes, size, false, &message) < 0) {
-		/* Only these can make it a witness again. */
-		witness->known = engine->met;
+		witness->known = nodes_to_hear(engine);
 		legs_distrust_saved(engine);
 		return;
 	}
