@@ -21,7 +21,7 @@ void attendance_node_gone(struct attendance *attendance, uint32_t node)
 
 bool attendance_add_stranger(struct attendance *attendance, uint32_t node)
 {
-	if (node != 0 && !nodelist_has(&attendance->present, node))
+	if (!nodelist_has(&attendance->present, node))
 		nodelist_add(&attendance->strangers, node);
 	return nodelist_has(&attendance->strangers, node);
 }
@@ -30,8 +30,7 @@ void attendance_set_strangers(struct attendance *attendance, const uint32_t *nod
 {
 	attendance->strangers.count = 0;
 	for (uint32_t i = 0; i < count; i++)
-		if (!nodelist_has(&attendance->present, nodes[i]))
-			nodelist_add(&attendance->strangers, nodes[i]);
+		(void)attendance_add_stranger(attendance, nodes[i]);
 }
 
 bool attendance_is_present(const struct attendance *attendance, uint32_t node)

@@ -26,7 +26,7 @@ void attendance_present(struct attendance *attendance, uint32_t node);
 void attendance_daemon_gone(struct attendance *attendance, uint32_t node);
 /* `node` left the cluster, or was fenced: it is in neither list any more. */
 void attendance_node_gone(struct attendance *attendance, uint32_t node);
-/* Returns whether `node` is a stranger now: not if it is present, or 0, or the list is full. */
+/* Returns whether `node` is a stranger now: not if it is present, or the list is full. */
 bool attendance_add_stranger(struct attendance *attendance, uint32_t node);
 /* After the state was founded anew: those of the `count` nodes that are not present become the only strangers. */
 void attendance_set_strangers(struct attendance *attendance, const uint32_t *nodes, uint32_t count);

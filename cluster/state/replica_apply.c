@@ -171,7 +171,8 @@ static void apply_founded(struct replica *replica, const struct wire_op *op)
 static void apply_unseen(struct replica *replica, const struct wire_op *op)
 {
 	for (uint32_t i = 0; i < op->region_count; i++) {
-		if (!attendance_add_stranger(&replica->attendance, op->regions[i]))
+		if (op->regions[i] == 0 ||
+		    !attendance_add_stranger(&replica->attendance, op->regions[i]))
 			continue;
 		for (size_t j = 0; j < replica->logs.count; j++)
 			if (!regionlog_find_node(replica_log(replica, j), op->regions[i]))
