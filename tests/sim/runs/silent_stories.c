@@ -71,6 +71,35 @@ static void tell_sector_is_unreadable_in_resync(struct world *world)
 	expect_reads_in_resync(world);
 }
 
+static void without_handling(struct settings *settings)
+{
+	story_recommended(settings);
+	settings->replaces_legs = false;
+	settings->leg_delay_us = 50000;
+	settings->fault_weights[FAULT_REPLACE] = 1; /* tables get a device-set number */
+}
+
+/* After the failed copy the kernel distrusts the first leg, and would read a region that it writes from the blank one. */
+static void tell_region_is_written_after_failed_copy(struct world *world)
+{
+	struct story_io *write;
+
+	story_legs(world)->unreadable[0][REGION(3) + 1] = true;
+	world_start(world);
+	run_start_checks(world);
+	STORY_AWAIT(world, world->counts.of[COUNT_BAD_READS]);
+	story_run_ms(world, 200);
+	story_legs(world)->content[1][REGION(3) + 2] = LEG_GARBAGE;
+	story_start_endless_writer(world, 1, REGION(3), 0);
+	for (uint32_t i = 0; i < 300; i++) {
+		story_start_read(world, 1, REGION(3) + 2);
+		story_run_ms(world, 10);
+	}
+	write = story_start_write(world, 1, REGION(3) + 1);
+	story_wait(write, 30000);
+	run_converge(world);
+}
+
 static void tell_labelled_reads_pass_bad_sector(struct world *world)
 {
 	story_expect(world, read_bad_sector_in_resync(world)->status == 0, "the other leg is read");
@@ -145,6 +174,9 @@ const struct story silent_stories[] = {
 	STORY_WITH(sector_is_unreadable_in_resync,
 		   "without labels, it does not end the reads of other regions", NODES,
 		   LOG_TYPE_DISK, story_recommended),
+	STORY_WITH(region_is_written_after_failed_copy,
+		   "with replace-legs = off, no read gets the data of a blank leg", 1,
+		   LOG_TYPE_DISK, without_handling),
 	STORY(labelled_reads_pass_bad_sector, "with labels, no read fails even for a moment"),
 	STORY(hanging_leg_is_given_up, "after disk-timeout, although it has the log"),
 	STORY(all_legs_hang, "an outage of all storage costs a pause, and no error"),
