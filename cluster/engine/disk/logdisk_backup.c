@@ -12,6 +12,7 @@
 #include "cluster/engine/disk/diskjob.h"
 #include "cluster/engine/disk/logdisk_internal.h"
 #include "cluster/engine/legs/legs.h"
+#include "cluster/engine/peers/unfenced.h"
 #include "common/diskbackup.h"
 #include "common/disklog.h"
 #include "common/memory.h"
@@ -60,9 +61,18 @@ static bool is_attached(const struct regionlog *state, uint32_t node)
 	return entry && regionlog_is_served(entry) && !entry->lost;
 }
 
+static void add_unheard(struct logdisk_backup *backup, uint32_t node)
+{
+	if (nodelist_has(&backup->former_writers, node))
+		return;
+	nodelist_add(&backup->former_writers, node);
+	nodelist_add(&backup->unheard, node);
+}
+
 void logdisk_backup_take_over(struct engine *engine, struct locallog *log,
 			      const struct regionlog *state)
 {
+	const struct nodelist forgotten = unfenced_may_run(engine);
 	struct logdisk_backup *backup = &log->disk->backup;
 
 	/* Any of them may have been the writer before this node attached, or before the state was in doubt. */
@@ -72,12 +82,13 @@ void logdisk_backup_take_over(struct engine *engine, struct locallog *log,
 		if (entry->lost || entry->absent) {
 			nodelist_add(&backup->former_writers, entry->node);
 			nodelist_drop(&backup->unheard, entry->node);
-		} else if (regionlog_awaits_fencing(entry) &&
-			   !nodelist_has(&backup->former_writers, entry->node)) {
-			nodelist_add(&backup->former_writers, entry->node);
-			nodelist_add(&backup->unheard, entry->node);
+		} else if (regionlog_awaits_fencing(entry)) {
+			add_unheard(backup, entry->node);
 		}
 	}
+	/* The state forgets a lost node that has no marks, and without fencing any lost node. */
+	for (uint32_t i = 0; i < forgotten.count; i++)
+		add_unheard(backup, forgotten.nodes[i]);
 	logdisk_drop_former_writer(backup, engine->settings.node);
 	backup->state = BACKUP_UNREAD;
 	if (backup->former_writers.count && own_offset(engine, log, state))

@@ -10,6 +10,23 @@ const struct nodelist *unfenced_nodes(const struct engine *engine)
 	return &engine->unfenced;
 }
 
+struct nodelist unfenced_may_run(const struct engine *engine)
+{
+	const struct nodelist *configured = &engine->settings.configured;
+	struct nodelist nodes = {0};
+
+	if (engine->settings.fencing)
+		return engine->unfenced;
+	for (uint32_t i = 0; i < engine->met.count; i++) {
+		uint32_t node = engine->met.nodes[i];
+
+		if (!node_sees(engine, node) && !nodelist_has(&engine->departed, node) &&
+		    (configured->count == 0 || nodelist_has(configured, node)))
+			nodelist_add(&nodes, node);
+	}
+	return nodes;
+}
+
 bool unfenced_hold_up(const struct engine *engine, const struct mirror_record *record)
 {
 	return engine->unfenced.count > 0 &&

@@ -20,6 +20,8 @@ struct wire_op;
 
 /* Borrowed. Always empty without fencing. */
 const struct nodelist *unfenced_nodes(const struct engine *engine);
+/* The same. Without fencing: all nodes that are missing and whose daemon is not known to have ended. */
+struct nodelist unfenced_may_run(const struct engine *engine);
 /* Whether the record's legs must wait for one of them, because they are others than those that were used last. */
 bool unfenced_hold_up(const struct engine *engine, const struct mirror_record *record);
 /* That node has left the cluster while it ran clogd, or had a mirror. */

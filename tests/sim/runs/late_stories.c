@@ -76,6 +76,25 @@ static void tell_paused_log_writer_runs_on(struct world *world)
 	run_converge(world);
 }
 
+/* Without fencing, the state has forgotten the paused log writer by the time that the survivor attaches again. */
+static void tell_log_writer_is_lost_with_quorum(struct world *world)
+{
+	uint32_t writer;
+	struct node *absent;
+
+	story_start(world);
+	writer = story_log_writer(world);
+	absent = world->nodes[writer % NODES + 1];
+	node_power_off(absent);
+	story_run_ms(world, 10000);
+	node_freeze(world->nodes[writer], 40 * US_PER_S, true, 3 * US_PER_S);
+	story_run_ms(world, 10000);
+	node_power_on(absent);
+	story_run_ms(world, 25000);
+	story_expect(world, disk_has_backup(log_disk(world)), "the next writer keeps a backup");
+	run_converge(world);
+}
+
 static void tell_backup_ends(struct world *world)
 {
 	story_start(world);
@@ -106,6 +125,7 @@ const struct story late_stories[] = {
 	STORY(backup_is_handed_on, "a log writer learns from the device that it needs one"),
 	STORY_WITH(paused_log_writer_runs_on, "its old block hides no mark", NODES, LOG_TYPE_DISK,
 		   with_fencing),
+	STORY(log_writer_is_lost_with_quorum, "a state that is founded again remembers it"),
 	STORY(backup_ends, "when the former writer has a daemon again"),
 };
 const size_t late_story_count = sizeof(late_stories) / sizeof(late_stories[0]);
