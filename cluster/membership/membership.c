@@ -78,6 +78,7 @@ static void take_owed_era(struct membership *membership)
 
 void membership_proven(struct membership *membership)
 {
+	membership->outdated = false;
 	membership->owes_era = true;
 	take_owed_era(membership);
 }
@@ -88,7 +89,9 @@ void membership_become_live(struct membership *membership)
 	membership->live = true;
 	membership->has_state = true;
 	membership->cut_off = false;
-	membership->outdated = false;
+	/* A state that is still to be proven may be founded again. Holding it does not enable this node to vouch for it then. */
+	membership->outdated = membership->ports.is_unproven(membership->ports.context) &&
+			       !membership_vouches(membership, membership->node);
 	if (membership->quorum == QUORUM_YES && membership->era == 0)
 		begin_era(membership);
 	membership->ports.live(membership->ports.context);

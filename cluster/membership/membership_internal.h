@@ -27,7 +27,7 @@ struct membership {
 	bool has_state; /* live, or once was */
 	bool live;
 	bool cut_off;  /* since the state was certain, others may have gone on without this node */
-	bool outdated; /* others have gone on: its state is behind theirs */
+	bool outdated; /* others have gone on, or may have: its state may be behind theirs */
 	bool parted;   /* nodes were lost, or all, and no quorum of the rest is known yet */
 	struct nodelist lost; /* since quorum was certain last, or the state was founded */
 	enum quorum quorum;

@@ -90,6 +90,7 @@ static void port_founded(void *context, uint64_t lineage)
 	struct world_node *node = context;
 
 	node->lineage = lineage;
+	node->unproven = node->founds_unproven;
 	node->foundings++;
 }
 

@@ -27,8 +27,9 @@ struct world_node {
 	uint32_t capabilities; /* that its daemon says it has */
 	/* its state */
 	uint64_t position, history, lineage;
-	bool unproven;     /* a test sets it: nobody has confirmed what this node founded */
-	bool refuses_load; /* as if the next snapshot were damaged */
+	bool unproven;        /* a test sets it: nobody has confirmed what this node founded */
+	bool founds_unproven; /* `unproven` is set when it founds a state */
+	bool refuses_load;    /* as if the next snapshot were damaged */
 	/* what it was told */
 	unsigned int empties, foundings, lives, outdateds, loads;
 	struct world_message *first, **last;

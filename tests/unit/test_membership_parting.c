@@ -120,6 +120,28 @@ static void one_that_has_heard_of_a_live_state_does_not_vouch_for_its_own(void *
 	world_fini(&world);
 }
 
+/* Quorum is lost before the founded state is proven, so that state is still behind the one that has died. */
+static void founding_a_state_does_not_make_an_outdated_node_vouch(void **state)
+{
+	struct world world;
+
+	(void)state;
+	cut_off_the_first(&world);
+	world_merge(&world, QUORUM_YES);
+	while (world_step(&world, 1) || world_step(&world, 2)) {
+	}
+	world_node(&world, 1)->founds_unproven = true;
+	world_lose(&world, 2, VIEW_PROCDOWN);
+	world_lose(&world, 3, VIEW_PROCDOWN);
+	world_run(&world);
+	world_quorum(&world, 1, QUORUM_NO);
+	world_quorum(&world, 1, QUORUM_YES);
+	world_run(&world);
+	assert_int_equal(world_node(&world, 1)->foundings, 2);
+	assert_false(membership_vouches(world_node(&world, 1)->membership, 1));
+	world_fini(&world);
+}
+
 /*
  * With a quorum device those that were lost may have had quorum first, and have died since. Whoever hears of its own quorum
  * first asks, and the others know as little.
@@ -523,6 +545,7 @@ int main(void)
 		cmocka_unit_test(one_that_was_cut_off_takes_the_state_of_those_that_went_on),
 		cmocka_unit_test(
 			one_that_was_cut_off_and_meets_nobody_does_not_vouch_for_its_state_alone),
+		cmocka_unit_test(founding_a_state_does_not_make_an_outdated_node_vouch),
 		cmocka_unit_test(those_left_when_as_many_were_lost_found_the_state_anew),
 		cmocka_unit_test(a_fresh_daemon_does_not_outvote_one_that_knows_something),
 		cmocka_unit_test(a_lost_connection_makes_the_state_stale),
