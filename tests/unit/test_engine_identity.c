@@ -874,6 +874,21 @@ static void a_mirror_is_as_large_as_the_longest_table_in_use(void **state)
 	resize_unnoticed(*state, NODES, 196608);
 }
 
+/* Otherwise the legs would count as complete with the shorter table, and the other node might then read a blank part. */
+static void a_mirror_does_not_shrink_while_a_longer_table_is_suspended(void **state)
+{
+	struct harness *harness = *state;
+
+	start_on(harness, 1);
+	harness_suspend(harness, 1, LUID);
+	machines[2].disks.shape.size_sectors = 65536;
+	assert_int_equal(
+		start(harness, 2, "65536 clustered-disk " HARNESS_DEVICE " 1024 devices:5"), 0);
+	wait_ms(harness, 2000);
+	assert_int_equal(machines[2].set.shape.size_sectors, 131072);
+	assert_true(harness_log(harness, 2).sizes_differ);
+}
+
 /* A node that has read the labels before the mirror grew starts with the former size. */
 static void a_labelled_mirror_never_shrinks(void **state)
 {
@@ -935,6 +950,31 @@ static void a_minority_of_daemons_waits_for_a_node_that_is_up(void **state)
 	assert_int_equal(ask_start(harness, 2, 0, false).verdict, START_WAITS);
 	boot(harness, 3, 0);
 	assert_int_equal(ask_start(harness, 2, 0, false).verdict, START_READY);
+}
+
+/* Node 3 may have changed the legs with node 2, while node 1 was down. */
+static void and_for_a_moment_for_one_that_it_has_never_met(void **state)
+{
+	struct harness *harness = *state;
+
+	power_fails(harness);
+	for (uint32_t node = 1; node <= NODES; node++) {
+		bytes_free(&machines[node].witness);
+		machines[node].witness = (struct bytes_buffer){0};
+	}
+	harness->settings.configured_nodes = NODES;
+	boot(harness, 1, 0);
+	boot(harness, 2, 0);
+	start_on(harness, 2);
+	harness_node_down(harness, 2);
+	harness_node_down(harness, 1);
+	boot(harness, 1, 0);
+	harness_node(harness, 3)->up = true;
+	harness_quorum(harness, 1, QUORUM_YES);
+	wait_ms(harness, 2000);
+	assert_int_equal(ask_start(harness, 1, 0, false).verdict, START_WAITS);
+	wait_ms(harness, 8000);
+	assert_int_equal(ask_start(harness, 1, 0, false).verdict, START_READY);
 }
 
 static void a_reinstalled_node_is_no_witness(void **state)
@@ -1137,8 +1177,10 @@ int main(void)
 		TEST(one_node_of_three_cannot_prove_a_leg_without_the_log),
 		TEST(a_mirror_is_as_large_as_the_longest_table_in_use),
 		TEST(a_labelled_mirror_never_shrinks),
+		TEST(a_mirror_does_not_shrink_while_a_longer_table_is_suspended),
 		TEST(a_minority_of_daemons_waits_for_a_node_that_is_up),
 		TEST(a_table_that_was_never_accepted_holds_no_disks_after_a_partition),
+		TEST(and_for_a_moment_for_one_that_it_has_never_met),
 		TEST(a_reinstalled_node_is_no_witness),
 		TEST(a_reinstalled_node_does_not_start_alone_with_a_quorum_device),
 		TEST(nor_after_it_has_created_another_mirror),

@@ -198,10 +198,25 @@ static uint16_t new_spares(const struct engine *engine, const struct identity_mi
 			 disk_set_matching(mirror->set, node, list, DISK_MISPLACED));
 }
 
+/* Suspended or lost nodes count too, and so do those whose size the state does not know. */
+static bool may_be_longer_elsewhere(const struct engine *engine, const char *uuid,
+				    const struct logargs *table)
+{
+	const struct regionlog *state = replica_find(engine->replica, uuid);
+
+	for (size_t i = 0; state && i < state->node_count; i++) {
+		const struct regionlog_node *other = &state->nodes[i];
+
+		if (other->node != engine->settings.node &&
+		    (!other->region_count || other->region_count > table->region_count))
+			return true;
+	}
+	return false;
+}
+
 static bool learn(struct engine *engine, const struct identity_mirror *mirror,
 		  const struct logargs *table)
 {
-	const struct regionlog *state = replica_find(engine->replica, mirror->uuid);
 	const struct mirror_shape *known = &mirror->set->shape;
 	struct disk_list list = *mirror->table;
 	uint16_t replaced;
@@ -214,7 +229,7 @@ static bool learn(struct engine *engine, const struct identity_mirror *mirror,
 	 */
 	if (list.shape.size_sectors < known->size_sectors &&
 	    (table->labelled || legs_are_being_changed(engine, mirror->uuid) ||
-	     (state && regionlog_any_attached(state) && state->region_count > table->region_count)))
+	     may_be_longer_elsewhere(engine, mirror->uuid, table)))
 		list.shape.size_sectors = known->size_sectors;
 	if (list.shape.sector_bytes < known->sector_bytes)
 		list.shape.sector_bytes = known->sector_bytes;

@@ -26,17 +26,24 @@ static uint16_t places_with_obstacles(const struct legs_sight *sight)
 	return places;
 }
 
-/* Nodes that shrink it at the same time each see a larger table on another. A node that is away may still have one. */
-static bool have_all_shrunk(const struct engine *engine, const char *uuid,
+/*
+ * Nodes that shrink it at the same time each see a larger table on another. A node that is away may still have one. So may
+ * one that has used the mirror: after a partition the state does not know of every suspended table.
+ */
+static bool have_all_shrunk(const struct engine *engine, const struct identity_mirror *mirror,
 			    const struct logargs *table)
 {
+	const char *uuid = mirror->uuid;
 	const struct regionlog *state = replica_find(engine->replica, uuid);
 	const struct nodelist *known = &engine->identity->witness.known;
 
 	for (uint32_t i = 0; i < known->count; i++) {
-		const struct regionlog_node *part = regionlog_find_node(state, known->nodes[i]);
+		uint32_t node = known->nodes[i];
+		const struct regionlog_node *part = regionlog_find_node(state, node);
 
-		if (part ? !part->attached : !replica_is_present(engine->replica, known->nodes[i]))
+		if (part ? !part->attached
+			 : !replica_is_present(engine->replica, node) ||
+				    nodelist_has(&mirror->users, node))
 			return false;
 	}
 	return !table->labelled && legs_are_partly_used(engine, state) &&
@@ -54,7 +61,7 @@ static bool is_new_size(const struct engine *engine, const struct identity_mirro
 
 	if (seen_sectors > mirror->set->shape.size_sectors)
 		return seen_sectors == table->length_sectors;
-	return have_all_shrunk(engine, mirror->uuid, table);
+	return have_all_shrunk(engine, mirror, table);
 }
 
 /*

@@ -152,10 +152,10 @@ static bool is_majority(const struct engine *engine, size_t count)
 	return 2 * count > engine->cluster_node_count && is_most_of_node_list(engine, count);
 }
 
-/* Nodes that boot together give each other quorum a moment before their daemons meet. */
+/* A node that boots counts for quorum a moment before its daemon joins. That may be a witness which no member knows. */
 static bool may_witness_join(const struct engine *engine, size_t member_count)
 {
-	return !witness_is_any_present(engine) && member_count < engine->cluster_node_count &&
+	return member_count < engine->cluster_node_count &&
 	       engine->now_ms < engine->cluster_nodes_ms + DAEMON_START_MS;
 }
 
