@@ -166,16 +166,21 @@ static void cut_off_by_parting(struct membership *membership)
 	membership->join_id++;
 }
 
+static bool was_in_last_quorum(const struct membership *membership, uint32_t node)
+{
+	for (size_t i = 0; i < membership->quorate_count; i++)
+		if (membership->quorate[i] == node)
+			return true;
+	return false;
+}
+
 /*
  * It was in the ring of our last quorum, and comes out of another one: the two were parted in between, though no view
  * said so, for its node had no daemon then.
  */
 static bool was_parted_unseen(const struct membership *membership, uint32_t node, bool with_ring)
 {
-	for (size_t i = 0; with_ring && i < membership->quorate_count; i++)
-		if (membership->quorate[i] == node)
-			return true;
-	return false;
+	return with_ring && was_in_last_quorum(membership, node);
 }
 
 bool membership_may_be_the_lost(const struct membership *membership, size_t left)
@@ -352,6 +357,25 @@ bool membership_majority_lost_quorum(const struct membership *membership)
 	return membership->majority_refused;
 }
 
+/*
+ * A node that was lost is in the ring again, so it comes from another one. Together with the missing nodes, of which no view
+ * tells if they had no daemon, it may have had quorum there.
+ */
+static bool has_quorum_changed_sides(const struct membership *membership, const uint32_t *nodes,
+				     size_t count)
+{
+	size_t returned = 0;
+	size_t stayed = 0;
+
+	for (size_t i = 0; i < count; i++)
+		if (nodelist_has(&membership->lost, nodes[i]))
+			returned++;
+		else
+			stayed += was_in_last_quorum(membership, nodes[i]);
+	return returned > 0 && membership->quorate_count > stayed + 1 &&
+	       membership->quorate_count >= 2 * stayed;
+}
+
 void membership_quorum(struct membership *membership, enum quorum quorum, uint64_t ring,
 		       const uint32_t *nodes, size_t count)
 {
@@ -363,7 +387,8 @@ void membership_quorum(struct membership *membership, enum quorum quorum, uint64
 	membership->quorum = quorum;
 	if (quorum != QUORUM_YES)
 		return;
-	if (membership_may_be_the_lost(membership, count))
+	if (membership_may_be_the_lost(membership, count) ||
+	    has_quorum_changed_sides(membership, nodes, count))
 		membership->cut_off = true;
 	membership->lost.count = 0;
 	membership->ring = ring;

@@ -142,6 +142,30 @@ static void founding_a_state_does_not_make_an_outdated_node_vouch(void **state)
 	world_fini(&world);
 }
 
+/* Node 1 has no daemon when it leaves with node 2. It may start one there, before node 2 comes back without its own. */
+static void a_lost_node_that_gives_quorum_may_have_given_it_to_others(void **state)
+{
+	(void)state;
+	for (uint32_t missing = 0; missing <= 1; missing++) {
+		static const uint32_t nodes[] = {1, 2, 3};
+		struct membership *third;
+		struct world world;
+
+		world_init(&world);
+		world_join(&world, (const uint32_t[]){2, 3, 0});
+		world_run(&world);
+		third = world_node(&world, 3)->membership;
+		membership_quorum(third, QUORUM_YES, 8, nodes, 3);
+		world_quorum(&world, 3, QUORUM_UNSURE);
+		world_lose(&world, 2, VIEW_NODEDOWN);
+		membership_quorum(third, QUORUM_YES, 16, nodes + missing, 3 - missing);
+		world_run(&world);
+		assert_true(is_live(&world, 3));
+		assert_int_equal(world_node(&world, 3)->foundings, missing);
+		world_fini(&world);
+	}
+}
+
 /*
  * With a quorum device those that were lost may have had quorum first, and have died since. Whoever hears of its own quorum
  * first asks, and the others know as little.
@@ -546,6 +570,7 @@ int main(void)
 		cmocka_unit_test(
 			one_that_was_cut_off_and_meets_nobody_does_not_vouch_for_its_state_alone),
 		cmocka_unit_test(founding_a_state_does_not_make_an_outdated_node_vouch),
+		cmocka_unit_test(a_lost_node_that_gives_quorum_may_have_given_it_to_others),
 		cmocka_unit_test(those_left_when_as_many_were_lost_found_the_state_anew),
 		cmocka_unit_test(a_fresh_daemon_does_not_outvote_one_that_knows_something),
 		cmocka_unit_test(a_lost_connection_makes_the_state_stale),
