@@ -23,7 +23,7 @@ static struct machine {
 	bool has_used;               /* the mirror, and remembers it */
 	bool is_displaced;           /* its table has other devices open than `disks` */
 	uint32_t identifies;         /* the number of the table that is asked for */
-	bool looks, holds, is_silent, has_wrong_disks;
+	bool looks, holds, is_silent, has_wrong_disks, has_not_met_third;
 	unsigned int suspensions;
 	struct disk_set set;
 	struct bytes_buffer witness, record;
@@ -114,7 +114,8 @@ static void recall(struct harness_node *node)
 	const struct machine *machine = &machines[node->id];
 
 	if (node->starts > 1)
-		engine_recall_met(node->engine, (const uint32_t[]){1, 2, 3}, NODES);
+		engine_recall_met(node->engine, (const uint32_t[]){1, 2, 3},
+				  NODES - machine->has_not_met_third);
 	if (machine->set.generation)
 		engine_recall_disk_set(node->engine, HARNESS_UUID, &machine->set);
 	if (machine->has_used)
@@ -952,28 +953,48 @@ static void a_minority_of_daemons_waits_for_a_node_that_is_up(void **state)
 	assert_int_equal(ask_start(harness, 2, 0, false).verdict, START_READY);
 }
 
-/* Node 3 may have changed the legs with node 2, while node 1 was down. */
-static void and_for_a_moment_for_one_that_it_has_never_met(void **state)
+/* Node 1 has only met node 2, which is down. It gets quorum from node 3, whose daemon has not joined. */
+static void start_with_vote_of_stranger(struct harness *harness, bool fencing)
 {
-	struct harness *harness = *state;
-
 	power_fails(harness);
 	for (uint32_t node = 1; node <= NODES; node++) {
-		bytes_free(&machines[node].witness);
-		machines[node].witness = (struct bytes_buffer){0};
+		reinstall(node);
+		harness_node(harness, node)->starts = 0;
 	}
 	harness->settings.configured_nodes = NODES;
+	harness->settings.fencing = fencing;
 	boot(harness, 1, 0);
 	boot(harness, 2, 0);
 	start_on(harness, 2);
 	harness_node_down(harness, 2);
 	harness_node_down(harness, 1);
+	machines[1].has_not_met_third = true;
 	boot(harness, 1, 0);
 	harness_node(harness, 3)->up = true;
 	harness_quorum(harness, 1, QUORUM_YES);
+}
+
+/* Node 3 may have changed the legs with node 2, while node 1 was down. */
+static void and_for_a_moment_for_one_that_it_has_never_met(void **state)
+{
+	struct harness *harness = *state;
+
+	start_with_vote_of_stranger(harness, false);
 	wait_ms(harness, 2000);
 	assert_int_equal(ask_start(harness, 1, 0, false).verdict, START_WAITS);
 	wait_ms(harness, 8000);
+	assert_int_equal(ask_start(harness, 1, 0, false).verdict, START_READY);
+}
+
+static void and_for_one_that_is_not_fenced_yet(void **state)
+{
+	struct harness *harness = *state;
+
+	start_with_vote_of_stranger(harness, true);
+	wait_ms(harness, 20000);
+	assert_int_equal(ask_start(harness, 1, 0, false).verdict, START_WAITS);
+	assert_int_equal(engine_fenced(harness_node(harness, 1)->engine, harness->now_ms, 2), 0);
+	wait_ms(harness, 1000);
 	assert_int_equal(ask_start(harness, 1, 0, false).verdict, START_READY);
 }
 
@@ -1181,6 +1202,7 @@ int main(void)
 		TEST(a_minority_of_daemons_waits_for_a_node_that_is_up),
 		TEST(a_table_that_was_never_accepted_holds_no_disks_after_a_partition),
 		TEST(and_for_a_moment_for_one_that_it_has_never_met),
+		TEST(and_for_one_that_is_not_fenced_yet),
 		TEST(a_reinstalled_node_is_no_witness),
 		TEST(a_reinstalled_node_does_not_start_alone_with_a_quorum_device),
 		TEST(nor_after_it_has_created_another_mirror),

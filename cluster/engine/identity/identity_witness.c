@@ -14,6 +14,7 @@
 
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/engine/peers/unfenced.h"
 #include "common/planted.h"
 #include "common/text_append.h"
 
@@ -222,8 +223,11 @@ enum witness_verdict witness_judge(const struct engine *engine)
 		return WITNESS_PROVEN;
 	if (witness->witnesses.count < member_count)
 		return WITNESS_LACKING;
-	return is_any_up_and_unheard(engine) && !is_majority(engine, member_count) ? WITNESS_UNHEARD
-										   : WITNESS_USUAL;
+	/* A node that is not fenced yet may still come back, and tell of a change. */
+	if (!is_majority(engine, member_count) &&
+	    (is_any_up_and_unheard(engine) || unfenced_nodes(engine)->count > 0))
+		return WITNESS_UNHEARD;
+	return WITNESS_USUAL;
 }
 
 bool witness_knows_mirror(const struct engine *engine, const struct identity_mirror *mirror)
