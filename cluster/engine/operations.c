@@ -44,7 +44,7 @@ static void own_operation(struct engine *engine, struct locallog *log, const str
 		return;
 	}
 	if ((op->kind == OP_UPDATE && op->region_count > 0) || op->kind == OP_SLOT)
-		receipts_own_update(engine, log, op, outcome);
+		receipts_own_update(engine, log, op->ticket);
 	if (op->ticket != 0)
 		activity_ordered(engine, log, op);
 	switch (op->kind) {

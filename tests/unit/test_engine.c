@@ -106,8 +106,10 @@ static void a_mark_is_answered_when_it_is_ordered_and_its_flush_at_once(void **s
 	assert_int_equal(harness_node(harness, 2)->messages, 1);
 	assert_int_equal(dirty(harness, 1), 0);
 	assert_true(harness_step_bus(harness));
-	assert_true(harness_is_answered(harness, 2, mark));
 	assert_int_equal(dirty(harness, 1), 1);
+	assert_false(harness_is_answered(harness, 2, mark));
+	assert_true(harness_step_bus(harness)); /* the receipt of node 1 */
+	assert_true(harness_is_answered(harness, 2, mark));
 	flush = harness_send(harness, 2, ULOG_FLUSH, LUID);
 	assert_true(harness_is_answered(harness, 2, flush));
 	assert_int_equal(harness_node(harness, 2)->messages, 1);

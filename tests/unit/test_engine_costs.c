@@ -32,9 +32,11 @@ static void the_first_write_of_a_region(void **state)
 		uint32_t node;
 		struct cost cost;
 	} cases[] = {
-		{CORE, 3, 1, {1, 0}}, {CORE, 3, 3, {1, 0}},
-		{DISK, 1, 1, {1, 1}}, {DISK, 3, 1, {1, 1}}, /* the writer */
-		{DISK, 3, 3, {2, 1}},                       /* and it says when it has written */
+		{DISK, 1, 1, {1, 1}}, /* alone */
+		{CORE, 3, 1, {3, 0}}, /* with a receipt from each other daemon */
+		{CORE, 3, 3, {3, 0}}, /* the same */
+		{DISK, 3, 1, {3, 1}}, /* the same for the log writer */
+		{DISK, 3, 3, {2, 1}}, /* its word that it has written is a receipt */
 	};
 
 	(void)state;

@@ -44,33 +44,21 @@ static bool is_writer_enough(const struct engine *engine, const struct locallog 
 
 void receipts_ask_ahead(struct engine *engine, struct locallog *log)
 {
-	if (log->active->args.labelled && !is_writer_enough(engine, log))
+	if (!is_writer_enough(engine, log))
 		ask(engine, log, log->ticket);
 }
 
-static bool makes_all_dirty(const struct wire_op *op, const struct replica_outcome *outcome)
-{
-	uint32_t count = 0;
-
-	for (uint32_t i = 0; i < outcome->changed_count; i++)
-		count += outcome->changed[i].dirty;
-	return count == op->region_count;
-}
-
-void receipts_own_update(struct engine *engine, struct locallog *log, const struct wire_op *op,
-			 const struct replica_outcome *outcome)
+void receipts_own_update(struct engine *engine, struct locallog *log, uint64_t ticket)
 {
 	struct update *update = log->marks->updates;
 
-	while (update && update->ticket != op->ticket)
+	while (update && update->ticket != ticket)
 		update = update->next;
 	if (!update || !log->active)
 		return;
-	update->needs_receipts =
-		log->active->args.labelled ||
-		(log->active->args.type == LOG_TYPE_DISK && !makes_all_dirty(op, outcome));
-	if (update->needs_receipts && !is_writer_enough(engine, log))
-		ask(engine, log, op->ticket);
+	update->needs_receipts = true;
+	if (!is_writer_enough(engine, log))
+		ask(engine, log, ticket);
 }
 
 /* `heard_count` if that node is not among them. */

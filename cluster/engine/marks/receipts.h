@@ -3,9 +3,6 @@
  * Corosync gives a node its own message before the others have it. If that node is cut off just then, it writes until it is
  * fenced, and the others never learn of its mark. So a mark counts only when other daemons have confirmed it (OP_RECEIPT): so
  * many that every part of the cluster that can continue with its state has one of them.
- *
- * That costs messages. For mirrors without labels, it is therefore left to the log device to show a mark that makes a region
- * dirty there (disk/logdisk_recheck.c), and a log in memory has no such protection.
  */
 #ifndef CLOGD_CLUSTER_RECEIPTS_H
 #define CLOGD_CLUSTER_RECEIPTS_H
@@ -17,7 +14,6 @@
 
 struct engine;
 struct locallog;
-struct replica_outcome;
 struct update;
 struct wire_op;
 
@@ -32,11 +28,10 @@ struct receipts {
 	uint32_t heard_count;
 };
 
-/* Marks were sent at once. Where it is certain that receipts will be needed, the request shares their message. */
+/* Marks were sent at once. The request for receipts shares their message. */
 void receipts_ask_ahead(struct engine *engine, struct locallog *log);
-/* This node's marks, or its OP_SLOT, were ordered. */
-void receipts_own_update(struct engine *engine, struct locallog *log, const struct wire_op *op,
-			 const struct replica_outcome *outcome);
+/* This node's marks, or its OP_SLOT, were ordered with that ticket. */
+void receipts_own_update(struct engine *engine, struct locallog *log, uint64_t ticket);
 /* For each operation on a log. `log` is NULL if this node has no table of it; it confirms all the same. */
 void receipts_hear(struct engine *engine, struct locallog *log, uint32_t origin,
 		   const struct wire_op *op);

@@ -20,7 +20,6 @@ struct digest_slot {
 struct region_exposure {
 	uint32_t excuses;             /* until the region is sound */
 	uint32_t unfenced_writers;    /* nodes, each until it is back */
-	uint32_t unheard_markers;     /* the same */
 	uint32_t interrupted_writers; /* the same */
 };
 

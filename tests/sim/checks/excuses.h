@@ -68,8 +68,6 @@ enum violation_kind {
 	  "killed together")                                                                        \
 	X(SAME_UUID, "same-uuid", VIOLATIONS_OF_MARKS | VIOLATIONS_OF_LEGS, "reliability.md",       \
 	  "A second mirror with the same log UUID")                                                 \
-	X(UNHEARD_MARK, "unheard-mark", VIOLATIONS_OF_MARKS | VIOLATIONS_OF_LEGS,                   \
-	  "reliability.md", "A node that is partitioned within a millisecond of a first")           \
 	/* Only in tests/released: a fault of a released daemon that today's cannot make up for. */ \
 	X(OLD_RELEASE, "old-release", ~0U, NULL, NULL)
 

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tests/sim/checks/exposure.h"
 
-#include <string.h>
-
-#include "cluster/state/wire.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/checks/check_internal.h"
 #include "tests/sim/kernel/kernel.h"
@@ -207,8 +204,6 @@ static void keep_exposed(const struct node *node, uint32_t excuses)
 
 			if (exposure->unfenced_writers & NODE_BIT(node->id))
 				exposure->excuses |= excuses & EXCUSE_BIT(UNFENCED_WRITER);
-			if (exposure->unheard_markers & NODE_BIT(node->id))
-				exposure->excuses |= excuses & EXCUSE_BIT(UNHEARD_MARK);
 			if (exposure->interrupted_writers & NODE_BIT(node->id))
 				exposure->excuses |= excuses & EXCUSE_BIT(STANDBY_KILLED);
 		}
@@ -237,7 +232,6 @@ void exposure_node_is_back(const struct node *node)
 				&world->checks->mirrors[i].regions[region];
 
 			exposure->unfenced_writers &= ~NODE_BIT(node->id);
-			exposure->unheard_markers &= ~NODE_BIT(node->id);
 			exposure->interrupted_writers &= ~NODE_BIT(node->id);
 		}
 	}
@@ -262,65 +256,11 @@ void exposure_daemon_ended(const struct node *node)
 void exposure_power_fails(const struct node *node)
 {
 	of_node(node)->has_lost_daemon = true;
-	keep_exposed(node, EXCUSE_BIT(UNHEARD_MARK) | EXCUSE_BIT(STANDBY_KILLED));
+	keep_exposed(node, EXCUSE_BIT(STANDBY_KILLED));
 	exposure_node_is_back(node);
 }
 
 /* --- the cluster --- */
-
-static void lose_mark(const struct node *sender, const struct mirror *mirror, uint32_t region)
-{
-	of_mirror(mirror)->regions[region].unheard_markers |= NODE_BIT(sender->id);
-}
-
-/* The next log writer finds a mark on the device, and sees no reason to resync if another node has one there too. */
-static void lose_shared_marks(const struct node *sender, const struct node *other,
-			      const struct mirror *mirror, const struct wire_op *op)
-{
-	const struct mirror_set *set = live_table(other, mirror->index);
-
-	if (other == sender || !set || !daemon_log_is_active(other->daemon, mirror->uuid))
-		return;
-	for (uint32_t i = 0; i < op->region_count; i++)
-		if (op->regions[i] < set->region_count &&
-		    daemon_probe_clean(other->daemon, mirror->uuid, set->log->luid,
-				       op->regions[i]) != 1)
-			lose_mark(sender, mirror, op->regions[i]);
-}
-
-static void lose_marks(const struct node *sender, const struct mirror *mirror,
-		       const struct wire_op *op)
-{
-	const struct mirror_set *set = live_table(sender, mirror->index);
-	const struct world *world = sender->world;
-
-	if (!set || mirror->labels)
-		return;
-	if (!mirror->log_disk || mirror_set_has_log_in_memory(set)) {
-		for (uint32_t i = 0; i < op->region_count; i++)
-			lose_mark(sender, mirror, op->regions[i]);
-	} else if (daemon_log_status(sender->daemon, mirror->uuid).writer == sender->id) {
-		for (uint32_t id = 1; id <= world->settings.node_count; id++)
-			lose_shared_marks(sender, world->nodes[id], mirror, op);
-	}
-}
-
-void exposure_message_is_lost(struct world *world, const struct bus_entry *entry)
-{
-	struct bytes_reader reader;
-	enum wire_kind kind;
-	struct wire_op op;
-
-	bytes_reader_init(&reader, entry->bytes, entry->size);
-	if (entry->kind != BUS_MESSAGE || wire_open(&reader, &kind) < 0 || kind != WIRE_OPS)
-		return;
-	while (bytes_left(&reader) > 0 && wire_op_decode(&reader, &op) == 0) {
-		for (uint32_t i = 0; op.kind == OP_UPDATE && i < world->settings.mirror_count; i++)
-			if (strcmp(op.uuid, world->mirrors[i]->uuid) == 0)
-				lose_marks(world->nodes[entry->node], world->mirrors[i], &op);
-		wire_op_free(&op);
-	}
-}
 
 void exposure_late_write_stays(const struct disk *disk)
 {
@@ -393,7 +333,6 @@ static uint32_t of_region(const struct mirror *mirror, uint32_t region)
 	const struct region_exposure *exposure = &of_mirror(mirror)->regions[region];
 
 	return exposure->excuses | (exposure->unfenced_writers ? EXCUSE_BIT(UNFENCED_WRITER) : 0) |
-	       (exposure->unheard_markers ? EXCUSE_BIT(UNHEARD_MARK) : 0) |
 	       (exposure->interrupted_writers ? EXCUSE_BIT(STANDBY_KILLED) : 0);
 }
 
@@ -441,8 +380,6 @@ static uint32_t of_mark(const struct violation *violation)
 
 	if (of_node(node)->is_left_behind)
 		excuses |= EXCUSE_BIT(UNFENCED_WRITER);
-	if (of_mirror(set->mirror)->regions[violation->region].unheard_markers & NODE_BIT(node->id))
-		excuses |= EXCUSE_BIT(UNHEARD_MARK);
 	if (set->mirror->log_disk && disk_is_late(set->mirror->log_disk, violation->region))
 		excuses |= EXCUSE_BIT(LATE_LOG_WRITE);
 	return excuses;

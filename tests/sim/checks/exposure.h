@@ -10,7 +10,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct bus_entry;
 struct disk;
 struct kernel_log;
 struct mirror;
@@ -51,8 +50,6 @@ void exposure_daemon_ended(const struct node *node);
 /* Before the kernel is gone. */
 void exposure_power_fails(const struct node *node);
 
-/* The sender delivers this message, and some other nodes never do. */
-void exposure_message_is_lost(struct world *world, const struct bus_entry *entry);
 /* No daemon is left that would write again what a late write has overwritten. */
 void exposure_late_write_stays(const struct disk *disk);
 /* A majority has quorum now, and cannot tell that other nodes had it before. */

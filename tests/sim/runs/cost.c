@@ -76,13 +76,23 @@ static struct cost write_some(uint32_t node_count, enum log_type type, enum from
 	return cost;
 }
 
-/* A message for the marks; from another node than the writer one more, which says that the device has them. */
+/*
+ * A message for the marks, and a receipt from each other daemon. The log writer tells other nodes when the device has their
+ * marks, and among three nodes that is receipt enough.
+ */
+static uint64_t messages_per_write(uint32_t node_count, enum from from)
+{
+	if (from != FROM_OTHER)
+		return node_count;
+	return node_count <= 3 ? 2 : node_count + 1;
+}
+
 static int one_line(FILE *out, uint32_t node_count, enum from from)
 {
 	static const char *const names[] = {"core log", "disk log, writer", "disk log, other"};
 	struct cost cost =
 		write_some(node_count, from == FROM_ANY ? LOG_TYPE_CORE : LOG_TYPE_DISK, from);
-	uint64_t most = WRITES * (from == FROM_OTHER ? 2 : 1) + 2;
+	uint64_t most = WRITES * messages_per_write(node_count, from) + 2;
 
 	fprintf(out, "%5u  %-16s  %8.2f  %5.2f\n", node_count, names[from],
 		(double)cost.messages / WRITES, (double)cost.us / WRITES / US_PER_MS);

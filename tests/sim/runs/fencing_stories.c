@@ -498,6 +498,27 @@ static void tell_log_writers_mark_needs_receipt(struct world *world)
 	cut_off_with_mark(world, true);
 }
 
+/* Its wire is cut while it has the token. It hears its own mark, writes one leg, and loses power. */
+static void tell_mark_dies_with_its_sender(struct world *world)
+{
+	story_start(world);
+	for (uint32_t i = 0; i < 16 && !world->failed; i++) {
+		struct story_io *io = story_start_write(world, 1, REGION(i));
+		const struct bus_node *sender = &world->bus.nodes[1];
+
+		STORY_AWAIT(world, sender->outbox_count > 0);
+		bus_partition(&world->bus, NODE_BIT(1));
+		STORY_AWAIT(world, io->is_over || moment_is_torn(world->nodes[1]) ||
+					   !sender->ring->stalled);
+		node_power_off(world->nodes[1]);
+		bus_heal(&world->bus);
+		story_run_ms(world, 5000);
+		node_power_on(world->nodes[1]);
+		story_run_ms(world, 10000);
+	}
+	run_converge(world);
+}
+
 /* --- a node that is fenced from the disks, and runs on --- */
 
 /* Node 3 has a write that waits for its mark. The others fence it, and write the same region. */
@@ -850,6 +871,8 @@ const struct story fencing_stories[] = {
 	STORY(mark_needs_receipt, "no write begins whose mark the others may never hear"),
 	STORY_WITH(log_writers_mark_needs_receipt, "nor on the log writer", 3, LOG_TYPE_DISK,
 		   with_labels),
+	STORY_WITH(mark_dies_with_its_sender, "nor with the log in memory", 3, LOG_TYPE_CORE,
+		   story_recommended),
 	STORY(legs_change_in_copy, "also while its own table is being replaced"),
 	STORY(all_daemons_end_in_copy, "and for a copy of which no daemon knows"),
 	STORY(all_daemons_end_in_writes, "nodes that all may be copying do not block each other"),

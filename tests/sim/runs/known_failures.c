@@ -237,27 +237,6 @@ static void tell_second_quorum_trusts_old_log(struct world *world)
 
 /* --- mirrors and applications --- */
 
-/* Its wire is cut while it has the token. It hears its own mark, writes one leg, and loses power. */
-static void tell_mark_dies_with_its_sender(struct world *world)
-{
-	story_start(world);
-	for (uint32_t i = 0; i < 16 && !world->excused && !world->failed; i++) {
-		struct story_io *io = story_start_write(world, 1, REGION(i));
-		const struct bus_node *sender = &world->bus.nodes[1];
-
-		STORY_AWAIT(world, sender->outbox_count > 0);
-		bus_partition(&world->bus, NODE_BIT(1));
-		STORY_AWAIT(world, io->is_over || moment_is_torn(world->nodes[1]) ||
-					   !sender->ring->stalled);
-		node_power_off(world->nodes[1]);
-		bus_heal(&world->bus);
-		story_run_ms(world, 5000);
-		node_power_on(world->nodes[1]);
-		story_run_ms(world, 10000);
-	}
-	run_converge(world);
-}
-
 /* A write goes to the first leg only, and its node loses power before a daemon has ordered the resync. */
 static void tell_standby_and_node_die(struct world *world)
 {
@@ -388,11 +367,6 @@ const struct known_failure known_failures[] = {
 	{{"standby_and_node_die", "an acknowledged write is on one leg, in a clean region", 3,
 	  LOG_TYPE_DISK, tell_standby_and_node_die, alone},
 	 EXCUSE_STANDBY_KILLED,
-	 VIOLATION_LEGS_DIFFER,
-	 0},
-	{{"mark_dies_with_its_sender", "with the log in memory, the legs differ in a clean region",
-	  3, LOG_TYPE_CORE, tell_mark_dies_with_its_sender, with_fencing},
-	 EXCUSE_UNHEARD_MARK,
 	 VIOLATION_LEGS_DIFFER,
 	 0},
 };

@@ -98,12 +98,10 @@ static void break_off(struct bus *bus, struct ring *ring, uint32_t part)
 				node_cut_off(bus->nodes[id].node);
 		}
 	for (size_t i = 0; i < ring->count; i++)
-		if (i < cut || (part & NODE_BIT(ring->entries[i]->node))) {
+		if (i < cut || (part & NODE_BIT(ring->entries[i]->node)))
 			bus_append(bus, fragment, ring->entries[i]);
-		} else {
+		else
 			COUNT(bus->world, MESSAGES_DROPPED);
-			exposure_message_is_lost(bus->world, ring->entries[i]);
-		}
 }
 
 static uint32_t live_part(const struct bus *bus, const struct ring *ring, uint32_t side)
