@@ -12,6 +12,8 @@
 
 #define FAILED_RETURNS_MAX 12 /* centuries, and no overflow */
 
+#define TEXT_SIZE 256
+
 #define ERASE "its data is no longer needed, erase it with 'blkdiscard -zf'"
 
 static const char *const texts[] = {
@@ -41,6 +43,13 @@ static uint16_t would_be_overwritten(const struct engine *engine, const struct l
 			  (record->entry.layout.log_in_memory ? LEGS_LOG_BIT : 0));
 }
 
+static bool has_label(const struct engine *engine, const struct legs_watch *watch, uint8_t place)
+{
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
+
+	return record && label_is_id(disk_set_id_at(&record->disks, place, ""));
+}
+
 static void report(struct engine *engine, const struct legs_watch *watch, uint8_t place,
 		   bool is_replaced, const char *text)
 {
@@ -49,7 +58,7 @@ static void report(struct engine *engine, const struct legs_watch *watch, uint8_
 	if (place == LEGS_LOG_PLACE)
 		node_report(engine, REPORT_WARNING, "%s: the log device is not used again: %s",
 			    name, text);
-	else if (is_replaced)
+	else if (is_replaced && !has_label(engine, watch, place))
 		node_report(engine, REPORT_WARNING,
 			    "%s: another disk is in the place of leg %u, and cannot be used: %s",
 			    name, place + 1, text);
@@ -81,14 +90,19 @@ uint16_t legs_find_obstacles(struct engine *engine, struct legs_watch *watch,
 		uint16_t bit = (uint16_t)(1U << place);
 		enum disk_obstacle obstacle =
 			examined & bit ? sight->obstacles[place] : OBSTACLE_NONE;
+		bool is_new;
 
 		/* Somebody may be repairing it, and the next look that succeeds tells when that is done. */
 		if (sight->failing & bit)
 			*disk = (struct legs_disk){0};
-		if (obstacle != disk->obstacle && obstacle != OBSTACLE_NONE &&
-		    obstacle != OBSTACLE_UNEXAMINED)
-			report(engine, watch, place, sight->replaced & bit, texts[obstacle]);
+		is_new = obstacle != disk->obstacle;
 		disk->obstacle = obstacle;
+		if (is_new && obstacle != OBSTACLE_NONE && obstacle != OBSTACLE_UNEXAMINED) {
+			char text[TEXT_SIZE];
+
+			legs_describe_obstacle(engine, watch, place, text, sizeof(text));
+			report(engine, watch, place, sight->replaced & bit, text);
+		}
 		if (obstacle != OBSTACLE_NONE || awaits_retry(engine, watch, place))
 			failing |= bit;
 	}
@@ -147,14 +161,12 @@ void legs_describe_obstacle(const struct engine *engine, const struct legs_watch
 			: NULL;
 	const char *taker =
 		disk->obstacle == OBSTACLE_DATA ? legs_spares_other_taker(engine, watch) : NULL;
-	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 
 	/* Erasing it would only remove its label. */
-	if (disk->obstacle == OBSTACLE_DATA && record &&
-	    label_is_id(disk_set_id_at(&record->disks, place, "")))
+	if (disk->obstacle == OBSTACLE_DATA && has_label(engine, watch, place))
 		(void)snprintf(text, size,
-			       "it has diverged, and has writes that the other legs lack; 'clogctl "
-			       "leg NAME return %u' overwrites it",
+			       "it has diverged, and may have writes that the other legs lack; "
+			       "'clogctl leg NAME return %u' overwrites it",
 			       place + 1);
 	else if (taker)
 		(void)snprintf(text, size,

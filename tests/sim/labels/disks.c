@@ -316,3 +316,19 @@ void disks_roll_back(struct mirror *mirror)
 	mirror->legs.exchanged |= 1U << disk;
 	mirror->exchanged = disk;
 }
+
+bool disks_label_names_former_legs(const struct mirror *mirror, uint32_t disk)
+{
+	const struct label_record *record = &mirror->labels->areas[disk].label.record;
+	struct legs_layout layout = label_record_layout(record);
+
+	for (uint8_t i = 0; i < mirror->definition->count; i++) {
+		uint32_t other = mirror->definition->disks[i];
+		int place =
+			label_record_place_of(record, mirror->labels->areas[other].label.header.id);
+
+		if (other != disk && place >= 0 && legs_uses(&layout, (uint8_t)place))
+			return false;
+	}
+	return layout.count > 1;
+}

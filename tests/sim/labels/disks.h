@@ -48,4 +48,7 @@ bool disks_snapshot_is_outdated(const struct mirror *mirror);
 /* Its label and its log area are those of the snapshot again. Its data is worthless, as that of an exchanged disk (legs.h). */
 void disks_roll_back(struct mirror *mirror);
 
+/* The label of that disk has other legs in use, and the mirror has none of these any more. */
+bool disks_label_names_former_legs(const struct mirror *mirror, uint32_t disk);
+
 #endif

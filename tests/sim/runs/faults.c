@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "tests/sim/kernel/mapped_device.h"
+#include "tests/sim/labels/disks.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/shared/disk.h"
@@ -131,6 +132,35 @@ static bool has_wrong_spare(const struct mirror_set *set)
 	return false;
 }
 
+struct doubtful {
+	const struct mirror *mirror;
+	int place; /* -1: none */
+};
+
+static void find_doubtful_leg(void *context, const struct engine_log_status *log)
+{
+	struct doubtful *doubtful = context;
+	const struct mirror *mirror = doubtful->mirror;
+
+	if (strcmp(log->uuid, mirror->uuid) != 0 || log->leg_count != mirror->definition->count)
+		return;
+	for (size_t place = 0; place < log->leg_count; place++)
+		if (*log->legs[place].obstacle &&
+		    disks_label_names_former_legs(mirror, mirror->definition->disks[place]))
+			doubtful->place = (int)place;
+}
+
+/* clogd cannot tell such a disk from one that has diverged. The administrator does what the status advises. */
+static void return_doubtful_leg(struct daemon *daemon, const struct mirror *mirror)
+{
+	struct doubtful doubtful = {mirror, -1};
+
+	engine_status_logs(daemon->engine, &doubtful, find_doubtful_leg);
+	if (doubtful.place >= 0)
+		(void)engine_set_leg_offline(daemon->engine, daemon_now_ms(daemon), mirror->uuid,
+					     (unsigned int)doubtful.place, false);
+}
+
 /* clogd repairs all that has failed. What is left is a table that it has refused, or that has another size. */
 static bool correct_table(struct node *node, const struct mapped_device *device)
 {
@@ -138,6 +168,8 @@ static bool correct_table(struct node *node, const struct mapped_device *device)
 
 	if (mirror->commands)
 		return true;
+	if (mirror->labels && node->world->is_healing && node->daemon)
+		return_doubtful_leg(node->daemon, mirror);
 	if (!mirror_set_has_wrong_disk(device->live) && !has_wrong_spare(device->live) &&
 	    !node->kernel->has_wrong_disks[mirror->index] && redefine_is_left_to_clogd(device))
 		return device->live->region_count != mirror->region_count;
