@@ -111,8 +111,6 @@ static bool may_have_missed_suspend(const struct engine *engine, const struct le
  */
 void reconciler_ask_if_live(struct engine *engine, struct legs_watch *watch)
 {
-	const struct locallog *log = locallog_find(engine, watch->uuid);
-
 	if (!engine->ports.find_live ||
 	    (!is_unheard(engine, watch) && !may_have_missed_suspend(engine, watch))) {
 		watch->live.ask_ms = LEGS_NEVER;
@@ -121,7 +119,7 @@ void reconciler_ask_if_live(struct engine *engine, struct legs_watch *watch)
 	if (watch->live.ask_ms != LEGS_NEVER && engine->now_ms < watch->live.ask_ms)
 		return;
 	watch->live.ask_ms = engine->now_ms + ASK_AGAIN_MS;
-	if (!log || !log->instances || node_is_frozen(engine))
+	if (node_is_frozen(engine))
 		return;
 	if (!watch->live.seen_id)
 		legs_look_at(engine, watch, engine->now_ms);

@@ -838,6 +838,26 @@ static void with_two_node(struct settings *settings)
 	settings->two_node = true;
 }
 
+/* Its kernel has no reason to contact the next daemon, and clogd does not resume a device that it has not suspended. */
+static void tell_mirror_is_suspended_without_daemon(struct world *world)
+{
+	story_start_fenced(world);
+	story_break_leg(world, 1);
+	story_expect_writes(world);
+	for (uint32_t id = 1; id <= 2; id++)
+		node_power_off(world->nodes[id]);
+	node_kill_daemon(world->nodes[3]);
+	story_suspend(world, 3);
+	story_run_ms(world, 10000);
+	node_start_daemon(world->nodes[3]);
+	for (uint32_t id = 1; id <= 2; id++)
+		node_power_on(world->nodes[id]);
+	story_run_ms(world, 20000);
+	story_expect_write(world, 1);
+	story_resume(world, 3);
+	run_converge(world);
+}
+
 #define STORY(name, tells) STORY_WITH(name, tells, 3, LOG_TYPE_DISK, with_prompt_fencing)
 
 const struct story fencing_stories[] = {
@@ -897,5 +917,6 @@ const struct story fencing_stories[] = {
 	STORY_WITH(fencing_outlives_daemon,
 		   "but not again for one that was fenced and has stayed away", 2, LOG_TYPE_DISK,
 		   with_two_node),
+	STORY(mirror_is_suspended_without_daemon, "other nodes start it all the same"),
 };
 const size_t fencing_story_count = sizeof(fencing_stories) / sizeof(fencing_stories[0]);
