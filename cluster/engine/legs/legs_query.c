@@ -286,10 +286,25 @@ bool legs_are_being_changed(const struct engine *engine, const char *uuid)
 	return watch && legs_helper_is_running(watch);
 }
 
+static bool are_all_attached(const struct engine *engine, const struct regionlog *state)
+{
+	for (uint32_t i = 0; i < engine->met.count; i++) {
+		const struct regionlog_node *part =
+			regionlog_find_node(state, engine->met.nodes[i]);
+
+		if (!part || !part->attached)
+			return false;
+	}
+	return true;
+}
+
 bool legs_are_partly_used(const struct engine *engine, const struct regionlog *state)
 {
 	const struct mirror_record *record = legs_find_record(engine, state->uuid);
 
+	/* Beside an older daemon, the recorded size cannot follow when all nodes have changed to shorter tables. */
+	if (node_some_cannot_read(engine, OP_DISKS) && are_all_attached(engine, state))
+		return false;
 	return record && record->disks.shape.devices_id == record->entry.configured_id &&
 	       regionlog_any_attached(state) &&
 	       record->disks.shape.size_sectors > state->region_count * state->region_size_sectors;
