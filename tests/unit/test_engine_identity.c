@@ -606,6 +606,23 @@ static void the_first_leg_is_dropped_when_another_node_can_save_again(void **sta
 	assert_int_equal(ask_start(harness, 3, 0, false).first_leg, 1);
 }
 
+/* The next failure need not raise an alarm: it may have been reported long before. */
+static void a_node_says_unasked_that_it_can_save_again(void **state)
+{
+	struct harness *harness = *state;
+
+	start_on(harness, 2);
+	machines[1].failing = LEGS_CANNOT_KEEP;
+	engine_leg_failed(harness_node(harness, 1)->engine, harness->now_ms, HARNESS_UUID);
+	wait_ms(harness, 20000);
+	harness_count_from_here(harness);
+	wait_ms(harness, 7000);
+	assert_int_equal(harness_node(harness, 1)->messages, 0);
+	machines[1].failing = 0;
+	wait_ms(harness, 7000);
+	assert_int_equal(harness_node(harness, 1)->messages, 1);
+}
+
 static void a_node_that_joins_does_not_redefine_the_spare(void **state)
 {
 	struct harness *harness = *state;
@@ -1053,6 +1070,34 @@ static void labels_that_prove_the_legs_need_no_witnesses(void **state)
 	assert_int_equal(ask_start(harness, 1, 0, false).verdict, START_REFUSED);
 }
 
+/* A change reached the labels, a second one only the nodes, and the power failed before a table had either. */
+static void labels_prove_a_further_change_that_trusts_no_other_disk(void **state)
+{
+	struct harness *harness = *state;
+	struct bytes_reader reader;
+	struct legs_entry label;
+	struct legs_entry later;
+
+	lose_first_leg_and_memory(harness);
+	bytes_reader_init(&reader, machines[2].record.data, machines[2].record.size);
+	legs_entry_decode(&reader, &label);
+	label.previous_id = 5;
+	for (uint8_t place = 0; place <= 1; place++) {
+		struct engine *engine = harness_node(harness, 1)->engine;
+
+		later = label;
+		later.epoch += 1U + place;
+		later.layout.devices_id += 1U + place;
+		later.layout.places[0] = place;
+		engine_learn_label(engine, harness->now_ms, HARNESS_UUID, &machines[2].set, &later,
+				   false);
+		engine_learn_label(engine, harness->now_ms, HARNESS_UUID, &machines[2].set, &label,
+				   true);
+		assert_int_equal(ask_start(harness, 1, 0, false).verdict,
+				 place == label.layout.places[0] ? START_READY : START_REFUSED);
+	}
+}
+
 /* The second leg is absent, and may have been used alone. Node 2 remembers the mirror, but may have been down then. */
 static void labels_that_leave_doubt_need_nodes_that_have_used_the_mirror(void **state)
 {
@@ -1194,6 +1239,7 @@ int main(void)
 		TEST(a_loaded_table_that_reconnects_is_not_attached),
 		TEST(a_replaced_table_that_reconnects_leaves_the_live_one_attached),
 		TEST(the_first_leg_is_dropped_when_another_node_can_save_again),
+		TEST(a_node_says_unasked_that_it_can_save_again),
 		TEST(a_node_that_joins_does_not_redefine_the_spare),
 		TEST(one_node_of_three_cannot_prove_a_leg_without_the_log),
 		TEST(a_mirror_is_as_large_as_the_longest_table_in_use),
@@ -1221,6 +1267,7 @@ int main(void)
 		TEST(a_new_daemon_leaves_a_table_with_wrong_disks_suspended),
 		TEST(a_node_that_has_lost_all_disks_does_not_adopt_a_stranger),
 		TEST(labels_that_prove_the_legs_need_no_witnesses),
+		TEST(labels_prove_a_further_change_that_trusts_no_other_disk),
 		TEST(labels_that_leave_doubt_need_nodes_that_have_used_the_mirror),
 		TEST(an_adopted_mirror_starts_after_a_power_failure),
 		TEST(an_administrator_may_go_on_without_witnesses),

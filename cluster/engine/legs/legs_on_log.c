@@ -135,6 +135,15 @@ void legs_learn_missed(struct engine *engine, const char *uuid, const struct log
 		legs_tell(engine, record, true);
 }
 
+/* Both are changes of the layout that was used last, and ours trusts no disk that the other one does not. */
+static bool is_further_change(const struct legs_entry *ours, const struct legs_entry *other)
+{
+	return ours->previous_id == other->previous_id &&
+	       ours->configured_id == other->configured_id &&
+	       !(legs_places_complete(&ours->layout) & ~legs_places_complete(&other->layout)) &&
+	       (ours->layout.log_in_memory || !other->layout.log_in_memory);
+}
+
 bool legs_learn_from_label(struct engine *engine, const char *uuid, const struct legs_entry *entry)
 {
 	const struct legs_entry *ours;
@@ -145,5 +154,5 @@ bool legs_learn_from_label(struct engine *engine, const char *uuid, const struct
 				    .state = replica_find(engine->replica, uuid)});
 	ours = &legs_find_record(engine, uuid)->entry;
 	return ours->layout.devices_id == entry->layout.devices_id ||
-	       ours->previous_id == entry->layout.devices_id;
+	       ours->previous_id == entry->layout.devices_id || is_further_change(ours, entry);
 }

@@ -145,10 +145,8 @@ void legs_seen(struct engine *engine, const char *uuid, int result, const struct
 		if (legs_can_agree(engine) &&
 		    (watch->look.must_report || !was_reported(engine, watch, sight, failing)))
 			send_view(engine, watch, sight, failing);
-		/* A disk that fails on another node may stay in use only because this one cannot save the record. */
-		if ((failing & ~(LEGS_CANNOT_KEEP | LEGS_SPARES_SHOW_DATA)) ||
-		    (failing & LEGS_CANNOT_KEEP && watch->views.alarm_ms != LEGS_NEVER) ||
-		    legs_need_views(record))
+		/* Also with LEGS_CANNOT_KEEP: a disk that fails on another node may stay in use only because of that. */
+		if ((failing & ~LEGS_SPARES_SHOW_DATA) || legs_need_views(record))
 			legs_look_at(engine, watch, engine->now_ms + ENGINE_LOOK_AT_LEGS_MS);
 		/* No event tells that the top device of a split mirror has got another table, and the lower ones must go. */
 		if (record && legs_is_split(&record->entry.layout))
