@@ -77,7 +77,7 @@ static int port_load(void *context, const void *bytes, size_t size)
 	for (struct locallog *log = engine->logs; log; log = log->next) {
 		logdisk_reset(log);
 		if (log->active && log->active->args.type == LOG_TYPE_DISK)
-			logdisk_rewrite_unseen(engine, log);
+			logdisk_rewrite_unknown(engine, log);
 	}
 	return 0;
 }

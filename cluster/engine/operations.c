@@ -70,7 +70,7 @@ static void own_operation(struct engine *engine, struct locallog *log, const str
 		break;
 	case OP_REJOIN:
 		if (outcome->log->type == LOG_TYPE_DISK)
-			logdisk_rewrite_unseen(engine, log);
+			logdisk_rewrite_unknown(engine, log);
 		break;
 	default:
 		break;
@@ -255,6 +255,14 @@ static void attach_logs_anew(struct engine *engine)
 	}
 }
 
+static void follow_new_daemon(struct engine *engine, struct locallog *log)
+{
+	receipts_ask_again(log);
+	/* The header is to name its node before that attaches. */
+	if (keeps_disk(log, locallog_state(engine, log)))
+		logdisk_note_changed(engine, log);
+}
+
 /* Lost and found nodes, and the state's own fate, concern every log. */
 static void node_operation(struct engine *engine, uint32_t origin, const struct wire_op *op)
 {
@@ -282,10 +290,7 @@ static void node_operation(struct engine *engine, uint32_t origin, const struct 
 		if (op->kind == OP_FENCED && engine->settings.fencing)
 			logdisk_node_is_fenced(engine, log, op->node);
 		if (op->kind == OP_PRESENT)
-			receipts_ask_again(log);
-		/* The header is to name that node before it attaches. */
-		if (op->kind == OP_PRESENT && keeps_disk(log, locallog_state(engine, log)))
-			logdisk_note_changed(engine, log);
+			follow_new_daemon(engine, log);
 		recovery_hint_may_fall(log);
 		progress_log(engine, log);
 	}

@@ -178,7 +178,7 @@ void logdisk_rewrite(struct engine *engine, struct locallog *log, uint64_t regio
 	log->disk->write_at_ms = engine->now_ms;
 }
 
-void logdisk_rewrite_unseen(struct engine *engine, struct locallog *log)
+void logdisk_rewrite_unknown(struct engine *engine, struct locallog *log)
 {
 	if (!rewrite_from(engine, log, 0))
 		return;
@@ -377,7 +377,7 @@ void logdisk_attached(struct engine *engine, struct locallog *log, bool is_first
 		logdisk_rewrite(engine, log, changed_from);
 		adopt_loaded_slots(engine, log);
 	} else {
-		logdisk_rewrite_unseen(engine, log);
+		logdisk_rewrite_unknown(engine, log);
 	}
 	log->disk->told_position = log->disk->heard_position = replica_position(engine->replica);
 }
@@ -401,7 +401,7 @@ void logdisk_change_table(struct engine *engine, struct locallog *log, bool may_
 {
 	logdisk_stop_loading(engine, log);
 	logdisk_reset(log);
-	logdisk_rewrite_unseen(engine, log);
+	logdisk_rewrite_unknown(engine, log);
 	if (may_land)
 		logdisk_repeat(engine, log);
 }

@@ -46,7 +46,7 @@ void logdisk_others_wait(struct engine *engine, struct locallog *log, bool alway
  * This node has not seen what was changed before, and that may not be on the device yet: any block may differ, so all are
  * to be written until the writer says WRITTEN.
  */
-void logdisk_rewrite_unseen(struct engine *engine, struct locallog *log);
+void logdisk_rewrite_unknown(struct engine *engine, struct locallog *log);
 /* This node has attached: what it has to write, or (not `first`) may have, as the writer says. */
 void logdisk_attached(struct engine *engine, struct locallog *log, bool is_first,
 		      uint64_t changed_from);

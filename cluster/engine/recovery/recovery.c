@@ -134,8 +134,8 @@ enum copy_source recovery_copy_source(const struct engine *engine, const struct 
 	return regionset_is_empty(instance->one_leg) ? SOURCE_IS_GOOD : SOURCE_MAY_BE_STALE;
 }
 
-bool recovery_writes_unseen(const struct engine *engine, const struct locallog *log,
-			    const struct instance *instance)
+bool recovery_may_write_unmarked(const struct engine *engine, const struct locallog *log,
+				 const struct instance *instance)
 {
 	return !regionset_is_empty(instance->one_leg) &&
 	       log->recovery->missed_ms < log->adopted_ms &&
@@ -146,7 +146,7 @@ bool recovery_may_copy(const struct engine *engine, const struct locallog *log,
 		       const struct instance *instance)
 {
 	return recovery_copy_source(engine, log, instance) == SOURCE_IS_GOOD &&
-	       !recovery_writes_unseen(engine, log, instance) &&
+	       !recovery_may_write_unmarked(engine, log, instance) &&
 	       legs_may_copy(engine, log->uuid, &instance->args);
 }
 

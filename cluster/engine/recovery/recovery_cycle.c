@@ -154,7 +154,7 @@ static bool holds_writes(const struct engine *engine, const struct locallog *log
 	return !regionset_is_empty(log->active->one_leg) &&
 	       (!legs_are_watched(engine, log->uuid, &log->active->args) ||
 		recovery_copy_source(engine, log, log->active) != SOURCE_IS_GOOD ||
-		recovery_writes_unseen(engine, log, log->active)) &&
+		recovery_may_write_unmarked(engine, log, log->active)) &&
 	       engine->now_ms >= log->recovery->missed_ms + MISSED_MS;
 }
 

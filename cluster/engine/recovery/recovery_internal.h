@@ -64,8 +64,8 @@ enum copy_source recovery_copy_source(const struct engine *engine, const struct 
  * when it writes there, and it might forget a copy (recovery_batch.c). False where no new table would help: if clogd does not
  * watch the legs.
  */
-bool recovery_writes_unseen(const struct engine *engine, const struct locallog *log,
-			    const struct instance *instance);
+bool recovery_may_write_unmarked(const struct engine *engine, const struct locallog *log,
+				 const struct instance *instance);
 bool recovery_may_copy(const struct engine *engine, const struct locallog *log,
 		       const struct instance *instance);
 
