@@ -399,6 +399,30 @@ static void a_daemon_that_is_back_before_its_slot_is_read_has_unknown_writes(voi
 	harness_end(harness);
 }
 
+/* It has not met its kernel yet, and tells the others again of the marks that it knows. The slot is read at any point of that. */
+static void a_daemon_that_fetches_the_state_twice_ends_no_mark_of_its_slot(void **state)
+{
+	(void)state;
+	for (unsigned int steps = 0; steps < 16; steps++) {
+		struct harness *harness = start();
+
+		write_late(harness, 2);
+		harness_kill(harness, 2);
+		harness_start(harness, 2);
+		harness_run(harness);
+		harness->hold_bus = true;
+		harness_quorum(harness, 2, QUORUM_NO);
+		harness_quorum(harness, 2, QUORUM_YES);
+		for (unsigned int i = 0; i < steps; i++)
+			(void)harness_step_bus(harness);
+		harness_advance(harness, READ_MS);
+		harness->hold_bus = false;
+		harness_advance(harness, READ_MS);
+		assert_false(harness_device_is_clean(device(harness), LATE));
+		harness_end(harness);
+	}
+}
+
 static void a_daemon_that_stops_leaves_nothing_in_its_slot(void **state)
 {
 	struct harness *harness = start();
@@ -531,6 +555,7 @@ int main(void)
 		cmocka_unit_test(what_a_slot_names_waits_for_fencing),
 		cmocka_unit_test(the_slot_of_a_dead_daemon_has_marks_of_its_node),
 		cmocka_unit_test(a_daemon_that_is_back_before_its_slot_is_read_has_unknown_writes),
+		cmocka_unit_test(a_daemon_that_fetches_the_state_twice_ends_no_mark_of_its_slot),
 		cmocka_unit_test(a_daemon_that_stops_leaves_nothing_in_its_slot),
 		cmocka_unit_test(a_slot_that_cannot_be_read_costs_a_full_resync),
 		cmocka_unit_test(a_node_that_is_cut_off_stops_answering_from_its_slot),

@@ -108,6 +108,23 @@ void carried_take(struct engine *engine)
 	}
 }
 
+/*
+ * OP_REJOIN ends the marks that it does not name, so it also names those that the new state has from this node's slot. If that
+ * slot is still to be read, its marks may be ordered just ahead of the OP_REJOIN, and nobody can name them.
+ */
+static void keep_marks_of_slot(struct engine *engine, struct wire_op *rejoin)
+{
+	const struct regionlog *state = replica_find(engine->replica, rejoin->uuid);
+	const struct regionlog_node *own = node_own_part(engine, rejoin->uuid);
+
+	if (!own)
+		return;
+	regionset_add_all(rejoin->marked, own->marked);
+	if (regionlog_has_unread_slot(state, own->node))
+		regionset_add_range(rejoin->marked, 0, rejoin->attach.region_count);
+	regionset_remove_range(rejoin->marked, rejoin->attach.region_count, LOGARGS_REGIONS_MAX);
+}
+
 static void say(struct engine *engine, const struct carried *carried)
 {
 	struct wire_op rejoin = carried->rejoin;
@@ -115,6 +132,8 @@ static void say(struct engine *engine, const struct carried *carried)
 
 	rejoin.marked = regionset_copy(carried->rejoin.marked);
 	rejoin.primary_only = regionset_copy(carried->rejoin.primary_only);
+	if (!carried->is_over)
+		keep_marks_of_slot(engine, &rejoin);
 	ulog_uuid_copy(detach.uuid, rejoin.uuid);
 	node_send(engine, NULL, &rejoin);
 	if (!carried->is_over)
