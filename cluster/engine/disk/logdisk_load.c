@@ -137,6 +137,7 @@ static void take_header(struct engine *engine, struct locallog *log, const uint8
 	const struct logargs *args = &log->active->args;
 	const struct regionlog *state = locallog_state(engine, log);
 	struct disklog_header header;
+	struct table_legs legs;
 
 	disklog_header_decode(bytes, &header);
 	if (disklog_header_kind(&header) != DISKLOG_VALID)
@@ -166,9 +167,10 @@ static void take_header(struct engine *engine, struct locallog *log, const uint8
 			    node_log_name(log->uuid), args->device);
 		return;
 	}
+	legs = legs_of_table(engine, log->uuid, args);
 	/* Until the header is written anew it may name the legs before a change that all nodes made together. */
 	if (logargs_devices_differ(header.devices_id, args->devices_id) &&
-	    header.devices_id != legs_of_table(engine, log->uuid, args).former_id) {
+	    header.devices_id != legs.former_id) {
 		uint32_t configured_id = legs_configured_on_log(engine, log->uuid, bytes);
 
 		/* Another node was quicker to attach: its state counts, not what is read here. */
@@ -182,14 +184,15 @@ static void take_header(struct engine *engine, struct locallog *log, const uint8
 				    node_log_name(log->uuid), args->device);
 			return;
 		}
-		/* The device was out of use, and is written anew from the daemons' state. */
-		if (legs_of_table(engine, log->uuid, args).log_was_in_memory)
-			return;
-		node_report(engine, REPORT_WARNING,
-			    "%s: log device %s has another device-set number: full resync",
-			    node_log_name(log->uuid), args->device);
+		if (!legs.log_was_in_memory)
+			node_report(engine, REPORT_WARNING,
+				    "%s: log device %s has another device-set number: full resync",
+				    node_log_name(log->uuid), args->device);
 		return;
 	}
+	/* The device was out of use, and is written anew from the daemons' state. */
+	if (legs.log_was_in_memory)
+		return;
 	header.region_count = take_slots_header(engine, log, bytes, header.region_count);
 	log->disk->loaded.is_own = header.owner != 0;
 	log->disk->loaded.valid_count =

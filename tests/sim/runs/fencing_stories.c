@@ -838,6 +838,24 @@ static void with_two_node(struct settings *settings)
 	settings->two_node = true;
 }
 
+static void tell_log_returns_with_old_slots(struct world *world)
+{
+	uint64_t copies;
+
+	story_start_fenced(world);
+	story_run_ms(world, 10000);
+	for (uint32_t region = 0; region < 32; region++)
+		story_write(world, 2, REGION(2 * region));
+	for (uint32_t id = 1; id <= 3; id++)
+		world->mirrors[0]->log_disk->bad[id] = true;
+	story_wait(story_start_write(world, 1, REGION(1)), 20000);
+	story_run_ms(world, 20000);
+	story_expect(world, check_all_resynced(world), "the failure is dealt with");
+	copies = world->counts.of[COUNT_COPIES];
+	run_converge(world);
+	story_expect(world, world->counts.of[COUNT_COPIES] == copies, "nothing is copied again");
+}
+
 /* Its kernel has no reason to contact the next daemon, and clogd does not resume a device that it has not suspended. */
 static void tell_mirror_is_suspended_without_daemon(struct world *world)
 {
@@ -917,6 +935,7 @@ const struct story fencing_stories[] = {
 	STORY_WITH(fencing_outlives_daemon,
 		   "but not again for one that was fenced and has stayed away", 2, LOG_TYPE_DISK,
 		   with_two_node),
+	STORY(log_returns_with_old_slots, "the log in memory counts, and not the slots"),
 	STORY(mirror_is_suspended_without_daemon, "other nodes start it all the same"),
 };
 const size_t fencing_story_count = sizeof(fencing_stories) / sizeof(fencing_stories[0]);
