@@ -29,9 +29,10 @@ struct labels {
 	} snapshot;
 	/*
 	 * A daemon has started after a failure to save a record, and found a leg rolled back. It cannot rule out that the other
-	 * legs were dropped, so only an administrator can start the mirror.
+	 * legs were dropped, so only an administrator can start the mirror. The same holds if half of the nodes were reinstalled since.
 	 */
 	bool needs_force;
+	uint32_t reinstalled; /* nodes, as bits: while a leg was rolled back */
 	/* How far "clogctl create" has come. */
 	enum { CREATION_BEGUN, CREATION_STARTED, CREATION_FINISHED } creation;
 };

@@ -2,6 +2,7 @@
 /* Disks that are not where they were, and nodes that cannot remember. Each accident comes with its end. */
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/kernel.h"
+#include "tests/sim/labels/disks.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/runs/faults_internal.h"
@@ -291,6 +292,19 @@ static void wait_for_all(void *context, uint64_t since_us)
 }
 
 /* A minority of the nodes at most, until all have met again: otherwise nobody may be left who remembers. */
+/* A node remembers a mirror again only when it has used it, which none can while the nodes cannot prove the newest leg. */
+static void forget_rolled_back_mirror(struct mirror *mirror, const struct node *node)
+{
+	struct labels *labels = mirror->labels;
+
+	if (!labels || !mirror->legs.exchanged)
+		return;
+	labels->reinstalled |= NODE_BIT(node->id);
+	if (2 * (uint32_t)__builtin_popcount(labels->reinstalled) >=
+	    mirror->world->settings.node_count)
+		labels->needs_force = true;
+}
+
 void faults_reinstall(struct world *world)
 {
 	struct node *node = faults_any_node(world);
@@ -306,6 +320,8 @@ void faults_reinstall(struct world *world)
 		faults_run_kind(world, FAULT_BLACKOUT);
 	faults_cut_power(node);
 	store_lose(node);
+	for (uint32_t i = 0; i < world->settings.mirror_count; i++)
+		forget_rolled_back_mirror(world->mirrors[i], node);
 	if (!world->reinstalled)
 		clock_after(&world->clock, 0, wait_for_all, world, 0);
 	world->reinstalled = nodes;

@@ -193,8 +193,11 @@ static void resume(const struct command *command, struct mapped_device *device,
 	device->is_taking_legs = layout;
 	mapped_device_resume(device, false);
 	device->is_taking_legs = false;
-	if (!layout)
+	/* A table that was refused at first may be accepted when it is loaded again. */
+	if (!layout) {
+		redefine_follow_table(device);
 		return;
+	}
 	/* The daemon has not heard the RESUME, so the others may change the legs again without waiting. */
 	if (device->live->resumed == -ESRCH || !command->daemon->engine)
 		device->live->excuses |= EXCUSE_BIT(RESUMED_DURING_CHANGE);
