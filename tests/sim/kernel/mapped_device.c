@@ -5,6 +5,7 @@
 
 #include "tests/sim/checks/check.h"
 #include "tests/sim/checks/excuses.h"
+#include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/world.h"
@@ -106,6 +107,23 @@ static void queue_flush(struct mapped_device *device)
 		submit_to_target(device, list_entry(at, struct bio, list));
 }
 
+bool mapped_device_is_unjudged(const struct mapped_device *device)
+{
+	const struct daemon *daemon = device->kernel->node->daemon;
+
+	return daemon && daemon->engine &&
+	       daemon_log_status(daemon, device->mirror->uuid).instance_count == 0;
+}
+
+/* A wrong first leg is then refused only when the kernel reconnects. */
+static bool is_refused(const struct mapped_device *device)
+{
+	const struct mirror_set *live = device->live;
+
+	return live->resumed == -EINVAL || (live->leg_order[0] != mirror_set_right_disk(live, 0) &&
+					    mapped_device_is_unjudged(device));
+}
+
 void mapped_device_resume(struct mapped_device *device, bool drop_first)
 {
 	struct mirror_set *old = NULL;
@@ -128,7 +146,7 @@ void mapped_device_resume(struct mapped_device *device, bool drop_first)
 		trace(device, "resume");
 		mirror_set_resume(device->live);
 		/* A table that was refused is no better if no daemon hears of its next RESUME. */
-		if (device->live->resumed == -EINVAL ||
+		if (is_refused(device) ||
 		    (device->live->resumed && device->live->excuses & EXCUSE_BIT(OUTDATED_TABLE)) ||
 		    legs_were_replaced(&device->mirror->legs, device->live->devices_id))
 			device->live->excuses |= EXCUSE_BIT(OUTDATED_TABLE);

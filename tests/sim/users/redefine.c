@@ -185,15 +185,6 @@ void redefine_update_units(struct mirror *mirror)
 	}
 }
 
-/* A daemon answers the RESUME of a table that it does not know without judging it. Its kernel reconnects before it writes. */
-static bool is_unjudged(const struct mapped_device *device)
-{
-	const struct daemon *daemon = device->kernel->node->daemon;
-
-	return daemon && daemon->engine &&
-	       daemon_log_status(daemon, device->mirror->uuid).instance_count == 0;
-}
-
 void redefine_follow_table(const struct mapped_device *device)
 {
 	const struct mirror_set *live = device->live;
@@ -210,7 +201,7 @@ void redefine_follow_table(const struct mapped_device *device)
 		return;
 	mirror->legs.used = legs_learn_layout(&mirror->legs, &entry.layout, live->definition);
 	mirror_follow(mirror, live->definition);
-	if (is_unjudged(device))
+	if (mapped_device_is_unjudged(device))
 		return;
 	mirror->legs.changes++;
 	mirror->legs.accepted = mirror->legs.used;
