@@ -68,7 +68,10 @@ void recovery_stop(struct engine *engine, struct locallog *log);
 void recovery_check_hint(struct engine *engine, struct locallog *log);
 void recovery_cycled(struct engine *engine, struct locallog *log, int result);
 bool recovery_is_cycling(const struct locallog *log);
-/* Under a table whose legs clogd does not manage, its kernel holds writes that missed a leg, until it has another table. */
+/*
+ * Under a table whose legs clogd does not manage, writes that missed a leg wait for another table. So do those to a region
+ * whose copy has failed.
+ */
 bool recovery_holds_writes(const struct engine *engine, const struct locallog *log);
 void recovery_tick(struct engine *engine, struct locallog *log);
 /* When recovery_tick() is wanted; UINT64_MAX: with the next housekeeping at the earliest. */

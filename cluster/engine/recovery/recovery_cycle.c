@@ -140,7 +140,8 @@ bool recovery_holds_writes(const struct engine *engine, const struct locallog *l
 		return false;
 	missed = regionset_copy(log->active->one_leg);
 	regionset_remove_all(missed, log->recovery->failed);
-	any = !regionset_is_empty(missed);
+	any = !regionset_is_empty(missed) ||
+	      regionset_overlaps(log->recovery->failed, log->recovery->want_sent);
 	regionset_free(missed);
 	return any;
 }

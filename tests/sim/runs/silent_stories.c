@@ -95,6 +95,10 @@ static void tell_region_is_written_after_failed_copy(struct world *world)
 		story_start_read(world, 1, REGION(3) + 2);
 		story_run_ms(world, 10);
 	}
+	story_expect(
+		world,
+		daemon_log_status(world->nodes[1]->daemon, world->mirrors[0]->uuid).writes_wait,
+		"the status says that writes wait");
 	write = story_start_write(world, 1, REGION(3) + 1);
 	story_wait(write, 30000);
 	run_converge(world);
