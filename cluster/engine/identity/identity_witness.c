@@ -38,18 +38,6 @@ static void save(const struct engine *engine)
 	bytes_free(&buffer);
 }
 
-/* Those that can make this node a witness again. One that has left Corosync's node list would never be heard. */
-static struct nodelist nodes_to_hear(const struct engine *engine)
-{
-	const struct nodelist *configured = &engine->settings.configured;
-	struct nodelist nodes = {0};
-
-	for (uint32_t i = 0; i < engine->met.count; i++)
-		if (configured->count == 0 || nodelist_has(configured, engine->met.nodes[i]))
-			nodelist_add(&nodes, engine->met.nodes[i]);
-	return nodes;
-}
-
 void identity_recall_witness(struct engine *engine, const void *bytes, size_t size)
 {
 	struct identity_witness *witness = &identity_need(engine)->witness;
@@ -58,7 +46,7 @@ void identity_recall_witness(struct engine *engine, const void *bytes, size_t si
 	/* A daemon truncates the file when it fails to save a record. */
 	witness->role = WITNESS_NO;
 	if (disks_message_decode(bytes, size, false, &message) < 0) {
-		witness->known = nodes_to_hear(engine);
+		witness->known = node_list_met(engine);
 		legs_distrust_saved(engine);
 		return;
 	}

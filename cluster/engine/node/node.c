@@ -23,6 +23,22 @@ bool node_sees(const struct engine *engine, uint32_t node)
 	return false;
 }
 
+bool node_may_be_partitioned(const struct engine *engine, uint32_t node)
+{
+	return !node_sees(engine, node) && !nodelist_has(&engine->departed, node);
+}
+
+struct nodelist node_list_met(const struct engine *engine)
+{
+	const struct nodelist *configured = &engine->settings.configured;
+	struct nodelist nodes = {0};
+
+	for (uint32_t i = 0; i < engine->met.count; i++)
+		if (configured->count == 0 || nodelist_has(configured, engine->met.nodes[i]))
+			nodelist_add(&nodes, engine->met.nodes[i]);
+	return nodes;
+}
+
 /* A fenced node no longer counts as met, but it may have been part of that quorum. */
 bool node_is_majority(const struct engine *engine, uint32_t count)
 {

@@ -98,6 +98,10 @@ struct engine {
 bool node_is_frozen(const struct engine *engine);
 /* That node is one of the cluster's, as quorum tells. */
 bool node_sees(const struct engine *engine, uint32_t node);
+/* It is missing from the cluster, and its daemon is not known to have ended before. */
+bool node_may_be_partitioned(const struct engine *engine, uint32_t node);
+/* The nodes that were met, without those that have left Corosync's node list: these would never be heard again. */
+struct nodelist node_list_met(const struct engine *engine);
 /* So many nodes have one in common with any earlier quorum. */
 bool node_is_majority(const struct engine *engine, uint32_t count);
 void node_report(struct engine *engine, enum report_level level, const char *format, ...)

@@ -70,12 +70,9 @@ void split_brain_fenced(struct engine *engine, uint32_t node)
 static void add_absent(const struct engine *engine, const struct nodelist *known,
 		       struct nodelist *other_half)
 {
-	for (uint32_t i = 0; i < known->count; i++) {
-		uint32_t node = known->nodes[i];
-
-		if (!node_sees(engine, node) && !nodelist_has(&engine->departed, node))
-			nodelist_add(other_half, node);
-	}
+	for (uint32_t i = 0; i < known->count; i++)
+		if (node_may_be_partitioned(engine, known->nodes[i]))
+			nodelist_add(other_half, known->nodes[i]);
 }
 
 struct nodelist split_brain_other_half(const struct engine *engine)

@@ -12,18 +12,14 @@ const struct nodelist *unfenced_nodes(const struct engine *engine)
 
 struct nodelist unfenced_may_run(const struct engine *engine)
 {
-	const struct nodelist *configured = &engine->settings.configured;
+	const struct nodelist met = node_list_met(engine);
 	struct nodelist nodes = {0};
 
 	if (engine->settings.fencing)
 		return engine->unfenced;
-	for (uint32_t i = 0; i < engine->met.count; i++) {
-		uint32_t node = engine->met.nodes[i];
-
-		if (!node_sees(engine, node) && !nodelist_has(&engine->departed, node) &&
-		    (configured->count == 0 || nodelist_has(configured, node)))
-			nodelist_add(&nodes, node);
-	}
+	for (uint32_t i = 0; i < met.count; i++)
+		if (node_may_be_partitioned(engine, met.nodes[i]))
+			nodelist_add(&nodes, met.nodes[i]);
 	return nodes;
 }
 
