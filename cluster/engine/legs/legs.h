@@ -149,7 +149,10 @@ bool legs_are_being_filled(const struct engine *engine, const char *uuid,
 bool legs_ends_resyncs(const struct engine *engine, const struct regionlog *state);
 /* clogd's helper is loading or resuming a table of the mirror on this node. */
 bool legs_are_being_changed(const struct engine *engine, const char *uuid);
-/* The mirror is longer than all tables that are attached, so no resync reaches its end. */
+/*
+ * The mirror is longer than all tables that are attached, so no resync reaches its end. Beside an older daemon, the tables
+ * decide once all nodes are attached.
+ */
 bool legs_are_partly_used(const struct engine *engine, const struct regionlog *state);
 
 /* --- what other directories have found out --- */
@@ -184,7 +187,10 @@ const struct mirror_record *legs_missed_on_log(const struct engine *engine, cons
 /* The log device was read for such a table: its copy of the record has `epoch`, and its bitmap `region_count` regions. */
 void legs_learn_missed(struct engine *engine, const char *uuid, const struct logargs *table,
 		       uint64_t epoch, const struct regionset *dirty, uint64_t region_count);
-/* Merges the entry of the newest label. True: the record has that layout now, or one that was to follow it. */
+/*
+ * Merges the entry of the newest label. True: the record has that layout now, or one that was to follow it, or another change
+ * of the same layout that trusts no further disk.
+ */
 bool legs_learn_from_label(struct engine *engine, const char *uuid, const struct legs_entry *entry);
 /*
  * This node is about to start the mirror, and the disks `absent` are not here: asks that they be taken out of use. To be

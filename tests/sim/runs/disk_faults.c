@@ -291,7 +291,6 @@ static void wait_for_all(void *context, uint64_t since_us)
 		clock_after(&world->clock, 100 * US_PER_MS, wait_for_all, world, since_us);
 }
 
-/* A minority of the nodes at most, until all have met again: otherwise nobody may be left who remembers. */
 /* A node remembers a mirror again only when it has used it, which none can while the nodes cannot prove the newest leg. */
 static void forget_rolled_back_mirror(struct mirror *mirror, const struct node *node)
 {
@@ -305,6 +304,7 @@ static void forget_rolled_back_mirror(struct mirror *mirror, const struct node *
 		labels->needs_force = true;
 }
 
+/* A minority of the nodes at most, until all have met again: otherwise nobody may be left who remembers. */
 void faults_reinstall(struct world *world)
 {
 	struct node *node = faults_any_node(world);

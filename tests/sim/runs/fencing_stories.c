@@ -770,6 +770,46 @@ static void tell_fenced_node_meets_old_state(struct world *world)
 	run_converge(world);
 }
 
+/* --- what a failed log device or an earlier daemon has left --- */
+
+static void tell_log_returns_with_old_slots(struct world *world)
+{
+	uint64_t copies;
+
+	story_start_fenced(world);
+	story_run_ms(world, 10000);
+	for (uint32_t region = 0; region < 32; region++)
+		story_write(world, 2, REGION(2 * region));
+	for (uint32_t id = 1; id <= 3; id++)
+		world->mirrors[0]->log_disk->bad[id] = true;
+	story_wait(story_start_write(world, 1, REGION(1)), 20000);
+	story_run_ms(world, 20000);
+	story_expect(world, check_all_resynced(world), "the failure is dealt with");
+	copies = world->counts.of[COUNT_COPIES];
+	run_converge(world);
+	story_expect(world, world->counts.of[COUNT_COPIES] == copies, "nothing is copied again");
+}
+
+/* Its kernel has no reason to contact the next daemon, and clogd does not resume a device that it has not suspended. */
+static void tell_mirror_is_suspended_without_daemon(struct world *world)
+{
+	story_start_fenced(world);
+	story_break_leg(world, 1);
+	story_expect_writes(world);
+	for (uint32_t id = 1; id <= 2; id++)
+		node_power_off(world->nodes[id]);
+	node_kill_daemon(world->nodes[3]);
+	story_suspend(world, 3);
+	story_run_ms(world, 10000);
+	node_start_daemon(world->nodes[3]);
+	for (uint32_t id = 1; id <= 2; id++)
+		node_power_on(world->nodes[id]);
+	story_run_ms(world, 20000);
+	story_expect_write(world, 1);
+	story_resume(world, 3);
+	run_converge(world);
+}
+
 /* --- a node that no daemon here has seen --- */
 
 /* Node 1's first daemon starts after a partition of two nodes. No log device tells it that the mirror is not new. */
@@ -836,44 +876,6 @@ static void with_two_node(struct settings *settings)
 {
 	with_prompt_fencing(settings);
 	settings->two_node = true;
-}
-
-static void tell_log_returns_with_old_slots(struct world *world)
-{
-	uint64_t copies;
-
-	story_start_fenced(world);
-	story_run_ms(world, 10000);
-	for (uint32_t region = 0; region < 32; region++)
-		story_write(world, 2, REGION(2 * region));
-	for (uint32_t id = 1; id <= 3; id++)
-		world->mirrors[0]->log_disk->bad[id] = true;
-	story_wait(story_start_write(world, 1, REGION(1)), 20000);
-	story_run_ms(world, 20000);
-	story_expect(world, check_all_resynced(world), "the failure is dealt with");
-	copies = world->counts.of[COUNT_COPIES];
-	run_converge(world);
-	story_expect(world, world->counts.of[COUNT_COPIES] == copies, "nothing is copied again");
-}
-
-/* Its kernel has no reason to contact the next daemon, and clogd does not resume a device that it has not suspended. */
-static void tell_mirror_is_suspended_without_daemon(struct world *world)
-{
-	story_start_fenced(world);
-	story_break_leg(world, 1);
-	story_expect_writes(world);
-	for (uint32_t id = 1; id <= 2; id++)
-		node_power_off(world->nodes[id]);
-	node_kill_daemon(world->nodes[3]);
-	story_suspend(world, 3);
-	story_run_ms(world, 10000);
-	node_start_daemon(world->nodes[3]);
-	for (uint32_t id = 1; id <= 2; id++)
-		node_power_on(world->nodes[id]);
-	story_run_ms(world, 20000);
-	story_expect_write(world, 1);
-	story_resume(world, 3);
-	run_converge(world);
 }
 
 #define STORY(name, tells) STORY_WITH(name, tells, 3, LOG_TYPE_DISK, with_prompt_fencing)
