@@ -31,5 +31,8 @@ bool regioncodec_to_portable(struct bytes_reader *canonical, uint64_t region_cou
 /* Appends the portable form of the regions in [first, end) whose bits are 0; bit 0 is that of `first`, a multiple of 8. */
 void regioncodec_from_zero_bits(const uint8_t *bits, uint64_t first, uint64_t end,
 				struct bytes_buffer *portable);
+/* Clears the bit of each member of what the library wrote. None is below `first`, which has bit `first_bit`. */
+void regioncodec_clear_bits(const void *portable, size_t size, uint64_t first, uint8_t *bits,
+			    uint32_t first_bit);
 
 #endif

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* From the library's portable form to the canonical one. */
+/* From the library's portable form: to the canonical one, and to the bits of a log device. */
 #include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "common/regioncodec.h"
 #include "common/regioncodec_internal.h"
@@ -116,4 +117,37 @@ uint32_t regioncodec_from_portable(const void *portable, size_t size,
 	}
 	chunk_free(&chunk);
 	return chunk_count;
+}
+
+static void clear_bit_range(uint8_t *bits, uint64_t first, uint64_t last)
+{
+	uint8_t from_first = (uint8_t)(0xff << first % 8);
+	uint8_t to_last = (uint8_t)(0xff >> (7 - last % 8));
+
+	if (first / 8 == last / 8) {
+		bits[first / 8] &= (uint8_t) ~(from_first & to_last);
+		return;
+	}
+	bits[first / 8] &= (uint8_t)~from_first;
+	memset(bits + first / 8 + 1, 0, last / 8 - first / 8 - 1);
+	bits[last / 8] &= (uint8_t)~to_last;
+}
+
+void regioncodec_clear_bits(const void *portable, size_t size, uint64_t first, uint8_t *bits,
+			    uint32_t first_bit)
+{
+	struct portable tables;
+	struct chunk chunk = {0};
+
+	portable_open(&tables, portable, size);
+	for (uint32_t i = 0; i < tables.chunk_count; i++) {
+		uint64_t base = (uint64_t)bytes_get_u16(&tables.shapes) * CHUNK_REGIONS + first_bit;
+
+		chunk_reset(&chunk);
+		portable_chunk(&tables, i, bytes_get_u16(&tables.shapes) + 1U, &chunk);
+		for (uint32_t run = 0; run < chunk.run_count; run++)
+			clear_bit_range(bits, base + chunk.runs[run].first - first,
+					base + chunk.runs[run].last - first);
+	}
+	chunk_free(&chunk);
 }

@@ -253,14 +253,21 @@ size_t regionset_memory_bytes(const struct regionset *set)
 	       roaring_bitmap_portable_size_in_bytes(set->bitmap);
 }
 
+/* For the caller to free. */
+static char *make_portable(const struct regionset *set, size_t *size)
+{
+	char *portable = memory_resize(NULL, roaring_bitmap_portable_size_in_bytes(set->bitmap));
+
+	*size = roaring_bitmap_portable_serialize(set->bitmap, portable);
+	return portable;
+}
+
 static uint32_t encode_chunks(const struct regionset *set, struct bytes_buffer *buffer)
 {
-	size_t size = roaring_bitmap_portable_size_in_bytes(set->bitmap);
-	char *portable = memory_resize(NULL, size);
-	uint32_t count;
+	size_t size;
+	char *portable = make_portable(set, &size);
+	uint32_t count = regioncodec_from_portable(portable, size, buffer);
 
-	size = roaring_bitmap_portable_serialize(set->bitmap, portable);
-	count = regioncodec_from_portable(portable, size, buffer);
 	free(portable);
 	return count;
 }
@@ -302,17 +309,16 @@ struct regionset *regionset_decode(struct bytes_reader *reader, uint64_t region_
 void regionset_clear_bits(const struct regionset *set, uint64_t first, uint64_t end, uint8_t *block,
 			  uint32_t first_bit)
 {
-	/* Many at a time: all bits of a block may be dirty, and a search for each would take long. */
-	uint32_t regions[1024];
-	uint32_t count;
+	struct regionset *part;
+	char *portable;
+	size_t size;
 
-	for (uint64_t from = first;
-	     from < end &&
-	     (count = regionset_list(set, from, regions, sizeof(regions) / sizeof(regions[0])));
-	     from = (uint64_t)regions[count - 1] + 1)
-		for (uint32_t i = 0; i < count && regions[i] < end; i++) {
-			uint32_t bit = first_bit + (uint32_t)(regions[i] - first);
-
-			block[bit / 8] &= (uint8_t) ~(1U << (bit % 8));
-		}
+	if (regionset_next(set, first) >= end)
+		return;
+	/* All bits of a block may be dirty. The library's iterator would take a step for each. */
+	part = regionset_part(set, first, end);
+	portable = make_portable(part, &size);
+	regioncodec_clear_bits(portable, size, first, block, first_bit);
+	free(portable);
+	regionset_free(part);
 }

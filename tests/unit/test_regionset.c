@@ -172,6 +172,21 @@ static void check_questions(const struct pair *pair, uint64_t *seed)
 }
 
 /* All members, by regionset_next alone. */
+static void check_cleared_bits(const struct pair *pair, uint64_t *seed)
+{
+	static uint8_t bits[UNIVERSE / 8 + 16], expected[sizeof(bits)];
+	uint32_t first_bit = (uint32_t)(unit_random(seed) % 64);
+	uint64_t first, end;
+
+	random_range(seed, &first, &end);
+	memset(bits, 0xff, sizeof(bits));
+	memset(expected, 0xff, sizeof(expected));
+	for (uint64_t at = first, bit = first_bit; at < end; at++, bit++)
+		expected[bit / 8] &= (uint8_t) ~(pair->model[at] << bit % 8);
+	regionset_clear_bits(pair->set, first, end, bits, first_bit);
+	assert_memory_equal(bits, expected, sizeof(bits));
+}
+
 static void check_members(const struct pair *pair)
 {
 	uint64_t count = model_count(pair->model, 0, UNIVERSE);
@@ -245,6 +260,7 @@ static void the_set_does_what_a_plain_bitmap_does(void **state)
 		for (int step = 0; step < 240; step++) {
 			change(&pair, &seed);
 			check_questions(&pair, &seed);
+			check_cleared_bits(&pair, &seed);
 			if (step % 40 == 39) {
 				check_members(&pair);
 				check_encoding(&pair);

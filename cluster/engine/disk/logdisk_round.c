@@ -53,10 +53,10 @@ static void render_block(const struct engine *engine, const struct locallog *log
 	if (first >= end)
 		return;
 	bit = disklog_bit_in_block((uint32_t)first, LOGDISK_BLOCK_BYTES);
-	for (uint64_t region = first; region < end;
-	     region += 8) /* a block's bits start at a byte */
-		bytes[(bit + (region - first)) / 8] =
-			end - region >= 8 ? 0xff : (uint8_t)((1U << (end - region)) - 1);
+	assert(bit % 8 == 0);
+	memset(bytes + bit / 8, 0xff, (end - first) / 8);
+	if ((end - first) % 8)
+		bytes[(bit + end - first) / 8] = (uint8_t)((1U << (end - first) % 8) - 1);
 	regionlog_render_bits(state, first, end, bytes, bit);
 	if (record)
 		regionset_clear_bits(record->missed, first, end, bytes, bit);
