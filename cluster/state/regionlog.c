@@ -246,26 +246,22 @@ bool regionlog_is_clean(const struct regionlog *log, uint32_t region)
 	return !regionset_contains(log->unsynced, region) && !regionlog_is_marked(log, region);
 }
 
-bool regionlog_mark(struct regionlog *log, uint32_t node, uint32_t region)
+void regionlog_mark(struct regionlog *log, uint32_t node, uint32_t region)
 {
 	struct regionlog_node *entry = regionlog_find_node(log, node);
-	bool was_clean;
 
 	if (!entry || region >= log->region_count)
-		return false;
-	was_clean = regionlog_is_clean(log, region);
+		return;
 	regionset_add(entry->marked, region);
 	taint_others(log, node, region);
-	return was_clean;
 }
 
-bool regionlog_clear(struct regionlog *log, uint32_t node, uint32_t region)
+void regionlog_clear(struct regionlog *log, uint32_t node, uint32_t region)
 {
 	struct regionlog_node *entry = regionlog_find_node(log, node);
 
-	if (!entry || !regionset_remove(entry->marked, region))
-		return false;
-	return regionlog_is_clean(log, region);
+	if (entry)
+		regionset_remove(entry->marked, region);
 }
 
 void regionlog_unsync(struct regionlog *log, uint32_t node, uint32_t region)

@@ -187,9 +187,9 @@ void regionlog_replace(struct regionlog *log, uint32_t node);
 void regionlog_hold(struct regionlog *log, uint32_t node, uint32_t devices_id, enum log_type type);
 /* The node has no table of the mirror any more. */
 void regionlog_forget(struct regionlog *log, uint32_t node);
-/* Both: true when that changes the region's bit on the log device. */
-bool regionlog_mark(struct regionlog *log, uint32_t node, uint32_t region);
-bool regionlog_clear(struct regionlog *log, uint32_t node, uint32_t region);
+/* Both do nothing for a node without an entry, or a region beyond the end. */
+void regionlog_mark(struct regionlog *log, uint32_t node, uint32_t region);
+void regionlog_clear(struct regionlog *log, uint32_t node, uint32_t region);
 /*
  * A node that was partitioned names all regions that it may be writing; with
  * attach->reconnect only those that its daemon knows, so it is opaque. Those that

@@ -143,6 +143,16 @@ static const char *bit(bool value)
 	return value ? "1" : "0";
 }
 
+/* Whether the step changes the region's bit on the log device. */
+static const char *changes_bit(void (*change)(struct regionlog *, uint32_t, uint32_t),
+			       struct regionlog *log, const struct step *step)
+{
+	bool was_clean = regionlog_is_clean(log, number(step, 2));
+
+	change(log, number(step, 1), number(step, 2));
+	return bit(regionlog_is_clean(log, number(step, 2)) != was_clean);
+}
+
 static const char *run_step(struct regionlog *log, const struct step *step)
 {
 	static char count[16];
@@ -155,9 +165,9 @@ static const char *run_step(struct regionlog *log, const struct step *step)
 	if (strcmp(name, "disk") == 0)
 		return attach(log, step, LOG_TYPE_DISK);
 	if (strcmp(name, "mark") == 0)
-		return bit(regionlog_mark(log, number(step, 1), number(step, 2)));
+		return changes_bit(regionlog_mark, log, step);
 	if (strcmp(name, "clear") == 0)
-		return bit(regionlog_clear(log, number(step, 1), number(step, 2)));
+		return changes_bit(regionlog_clear, log, step);
 	if (strcmp(name, "fenced") == 0)
 		return bit(regionlog_fenced(log, number(step, 1)));
 	if (strcmp(name, "done") == 0)
