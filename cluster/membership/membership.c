@@ -183,9 +183,27 @@ static bool was_parted_unseen(const struct membership *membership, uint32_t node
 	return with_ring && was_in_last_quorum(membership, node);
 }
 
-bool membership_may_be_the_lost(const struct membership *membership, size_t left)
+/*
+ * There are two ways. With a quorum device, several lost nodes may have had quorum first, if no more are left here; a single
+ * one has most likely died. Or a lost node is in the ring again, and so comes from another one, where it may have had quorum
+ * with the nodes that are missing. No view tells of a node without a daemon, so only quorum can rule out such a return.
+ */
+bool membership_others_may_have_had_quorum(const struct membership *membership,
+					   const uint32_t *nodes, size_t count)
 {
-	return membership->lost.count > 1 && membership->lost.count >= left;
+	const struct nodelist *lost = &membership->lost;
+	bool has_returned = membership->quorum != QUORUM_YES && lost->count > 0;
+	size_t stayed = 0;
+
+	if (lost->count > 1 && lost->count >= count)
+		return true;
+	for (size_t i = 0; i < count; i++)
+		if (nodelist_has(lost, nodes[i]))
+			has_returned = true;
+		else
+			stayed += was_in_last_quorum(membership, nodes[i]);
+	return has_returned && membership->quorate_count > stayed + 1 &&
+	       membership->quorate_count >= 2 * stayed;
 }
 
 static void note_parting(struct membership *membership, const struct view *view)
@@ -357,25 +375,6 @@ bool membership_majority_lost_quorum(const struct membership *membership)
 	return membership->majority_refused;
 }
 
-/*
- * A node that was lost is in the ring again, so it comes from another one. Together with the missing nodes, of which no view
- * tells if they had no daemon, it may have had quorum there.
- */
-static bool has_quorum_changed_sides(const struct membership *membership, const uint32_t *nodes,
-				     size_t count)
-{
-	size_t returned = 0;
-	size_t stayed = 0;
-
-	for (size_t i = 0; i < count; i++)
-		if (nodelist_has(&membership->lost, nodes[i]))
-			returned++;
-		else
-			stayed += was_in_last_quorum(membership, nodes[i]);
-	return returned > 0 && membership->quorate_count > stayed + 1 &&
-	       membership->quorate_count >= 2 * stayed;
-}
-
 void membership_quorum(struct membership *membership, enum quorum quorum, uint64_t ring,
 		       const uint32_t *nodes, size_t count)
 {
@@ -387,15 +386,14 @@ void membership_quorum(struct membership *membership, enum quorum quorum, uint64
 	membership->quorum = quorum;
 	if (quorum != QUORUM_YES)
 		return;
-	if (membership_may_be_the_lost(membership, count) ||
-	    has_quorum_changed_sides(membership, nodes, count))
+	if (membership_others_may_have_had_quorum(membership, nodes, count))
 		membership->cut_off = true;
 	membership->lost.count = 0;
 	membership->ring = ring;
 	membership->quorate_count = count;
 	if (count > 0)
 		memcpy(membership->quorate, nodes, count * sizeof(nodes[0]));
-	/* The view of a merge comes before: in a state exchange the hello has already said what is known. */
+	/* In a state exchange, the decision shows whether another one is needed. */
 	if (!membership->is_exchanging && may_be_behind(membership)) {
 		exchange_call(membership);
 		return;

@@ -60,10 +60,11 @@ struct membership {
 
 struct member *membership_find(const struct membership *membership, uint32_t node);
 /*
- * Several nodes were lost, and no more than these are left: with a quorum device the others may have had quorum first, and
- * have died since, before this node is told anything but that it is quorate. A single node has most likely died itself.
+ * Since nodes were lost, although this node was never told that it had none. `nodes` are those of the ring, or the members
+ * while quorum has not named the ring.
  */
-bool membership_may_be_the_lost(const struct membership *membership, size_t left);
+bool membership_others_may_have_had_quorum(const struct membership *membership,
+					   const uint32_t *nodes, size_t count);
 void membership_become_live(struct membership *membership);
 /* What this node has is not the cluster's state. */
 void membership_step_down(struct membership *membership);

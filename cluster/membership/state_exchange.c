@@ -174,16 +174,27 @@ static void found(struct membership *membership)
 /*
  * A node without a daemon can give quorum first to one partition and then to the other, and the first need not notice that
  * it has lost it. Then both are live when they meet, with one lineage and different states. Older daemons do not notice
- * that, and all must decide alike: so it takes another state exchange, in which this node no longer says that it is live.
+ * that.
  */
-static void doubt_if_both_went_on(struct membership *membership)
+static bool have_both_gone_on(const struct membership *membership)
 {
 	for (size_t i = 0; i < membership->member_count; i++)
-		if (membership->members[i].merged && membership->members[i].state == HELLO_LIVE) {
-			membership->cut_off = true;
-			exchange_call(membership);
-			return;
-		}
+		if (membership->members[i].merged && membership->members[i].state == HELLO_LIVE)
+			return true;
+	return false;
+}
+
+/*
+ * This node's answer was "live", and it may have come to doubt that since. All must decide alike, so it takes another state
+ * exchange, in which it no longer says so. Without quorum, the next quorum calls that one.
+ */
+static void withdraw_answer_if_unsure(struct membership *membership)
+{
+	if (!have_both_gone_on(membership) &&
+	    !(membership->cut_off && membership->quorum == QUORUM_YES))
+		return;
+	membership->cut_off = true;
+	exchange_call(membership);
 }
 
 static void decide(struct membership *membership)
@@ -198,7 +209,7 @@ static void decide(struct membership *membership)
 	else if (self->state != HELLO_LIVE)
 		settle_own_state(membership);
 	else
-		doubt_if_both_went_on(membership);
+		withdraw_answer_if_unsure(membership);
 	for (size_t i = 0; i < membership->member_count; i++)
 		membership->members[i].merged = false;
 	if (membership->quorum == QUORUM_YES)
@@ -244,7 +255,8 @@ void membership_exchange(struct membership *membership, uint64_t exchange)
 	membership->exchange_id = exchange;
 	/* Another one asks because it knows its quorum already: all have to answer alike. */
 	if (membership->quorum != QUORUM_YES &&
-	    membership_may_be_the_lost(membership, membership->member_count))
+	    membership_others_may_have_had_quorum(membership, membership->nodes,
+						  membership->member_count))
 		membership->cut_off = true;
 	for (size_t i = 0; i < membership->member_count; i++)
 		membership->members[i].counted = false;

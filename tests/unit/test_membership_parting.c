@@ -166,6 +166,49 @@ static void a_lost_node_that_gives_quorum_may_have_given_it_to_others(void **sta
 	}
 }
 
+/* The same with two survivors of five, of which one is asked before it has heard of its quorum. */
+static void a_survivor_doubts_before_quorum_has_named_the_lost_node(void **state)
+{
+	static const uint32_t nodes[] = {1, 2, 3, 4, 5};
+	struct world world;
+
+	(void)state;
+	world_init(&world);
+	world_join(&world, (const uint32_t[]){3, 4, 5, 0});
+	world_run(&world);
+	for (uint32_t node = 4; node <= 5; node++) {
+		membership_quorum(world_node(&world, node)->membership, QUORUM_YES, 8, nodes, 5);
+		world_quorum(&world, node, QUORUM_UNSURE);
+	}
+	world_lose(&world, 3, VIEW_NODEDOWN);
+	membership_quorum(world_node(&world, 4)->membership, QUORUM_YES, 16, nodes + 2, 3);
+	world_run(&world);
+	membership_quorum(world_node(&world, 5)->membership, QUORUM_YES, 16, nodes + 2, 3);
+	world_run(&world);
+	assert_true(world_is_equal(&world));
+	assert_true(world_node(&world, 4)->foundings > 0);
+	world_fini(&world);
+}
+
+/* The others take it for the server, so nobody else would serve the joiner. */
+static void one_that_doubts_after_it_has_answered_asks_again(void **state)
+{
+	struct world world;
+
+	(void)state;
+	world_init(&world);
+	world_join(&world, (const uint32_t[]){1, 2, 0});
+	world_run(&world);
+	world_join_one(&world, 3);
+	assert_int_equal(world_next_kind(&world, 1), WIRE_EXCHANGE);
+	world_step(&world, 1);
+	world_quorum(&world, 1, QUORUM_NO);
+	world_quorum(&world, 1, QUORUM_YES);
+	world_run(&world);
+	assert_true(world_is_equal(&world));
+	world_fini(&world);
+}
+
 /*
  * With a quorum device those that were lost may have had quorum first, and have died since. Whoever hears of its own quorum
  * first asks, and the others know as little.
@@ -571,6 +614,8 @@ int main(void)
 			one_that_was_cut_off_and_meets_nobody_does_not_vouch_for_its_state_alone),
 		cmocka_unit_test(founding_a_state_does_not_make_an_outdated_node_vouch),
 		cmocka_unit_test(a_lost_node_that_gives_quorum_may_have_given_it_to_others),
+		cmocka_unit_test(a_survivor_doubts_before_quorum_has_named_the_lost_node),
+		cmocka_unit_test(one_that_doubts_after_it_has_answered_asks_again),
 		cmocka_unit_test(those_left_when_as_many_were_lost_found_the_state_anew),
 		cmocka_unit_test(a_fresh_daemon_does_not_outvote_one_that_knows_something),
 		cmocka_unit_test(a_lost_connection_makes_the_state_stale),
