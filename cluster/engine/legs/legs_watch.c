@@ -127,8 +127,11 @@ bool legs_are_left_alone(const struct engine *engine)
 bool legs_are_handled(const struct engine *engine, const char *uuid)
 {
 	const struct legs_watch *watch = legs_find_watch(engine, uuid);
+	const struct locallog *log = locallog_find(engine, uuid);
+	/* Its labels name them before the helper has looked. */
+	bool is_labelled = log && log->instances && log->instances->args.labelled;
 
-	return watch && watch->views.configured && !legs_are_left_alone(engine);
+	return (is_labelled || (watch && watch->views.configured)) && !legs_are_left_alone(engine);
 }
 
 uint16_t legs_in_use(const struct engine *engine, const struct legs_watch *watch)

@@ -331,13 +331,17 @@ static void open_failed(struct engine *engine, struct locallog *log, struct inst
  * A kernel that is refused in a reconnect asks until its device is back, with its writes and its suspend behind that. The
  * others' daemons have the state: it is served with that, and each access opens the device again (diskjob.c). If they do
  * not have it, but could start the mirror without the device, all regions count as out of sync and the log moves to memory.
+ *
+ * The same goes for a new table of a labelled mirror whose log cannot be read: that is part of a leg, and no administrator
+ * could name another one.
  */
 static bool may_go_on_without_device(const struct engine *engine, const struct locallog *log,
 				     const struct instance *instance)
 {
 	const struct regionlog *state = replica_find(engine->replica, log->uuid);
+	bool is_unreadable_part = instance->args.labelled && instance->handle >= 0;
 
-	if (!instance->reconnect || !membership_is_live(engine->membership))
+	if (!(instance->reconnect || is_unreadable_part) || !membership_is_live(engine->membership))
 		return false;
 	return (state && regionlog_any_attached(state)) ||
 	       (legs_are_watched(engine, log->uuid, &instance->args) &&

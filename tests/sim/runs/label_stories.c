@@ -10,6 +10,7 @@
 #include "tests/sim/runs/faults.h"
 #include "tests/sim/runs/run.h"
 #include "tests/sim/runs/story.h"
+#include "tests/sim/shared/disk.h"
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/users/admin.h"
 #include "tests/sim/users/redefine.h"
@@ -109,6 +110,22 @@ static void tell_log_leaves_failed_leg(struct world *world)
 	run_converge(world);
 	story_expect(world, count_copies(world) - copies == NODES + 1,
 		     "only what the leg has missed is copied, also after a power failure");
+}
+
+/* The leg works otherwise, so nothing is absent at the start. */
+static void tell_start_with_unreadable_log(struct world *world)
+{
+	story_start_fenced(world);
+	story_expect_writes(world);
+	for (uint32_t id = 1; id <= NODES; id++)
+		world->mirrors[0]->log_disk->bad[id] = true;
+	power_cycle(world);
+	story_expect_writes(world);
+	STORY_AWAIT(world, check_all_resynced(world));
+	(void)commands_start_leg(world->nodes[1], world->mirrors[0],
+				 (struct leg_command){.action = LEG_MOVE_LOG, .disk = 1});
+	STORY_AWAIT(world, has_log_on(world, 1));
+	run_converge(world);
 }
 
 /* Node 2 dies together with the leg that has its slot. Within moments, the log is on the other leg. */
@@ -736,6 +753,7 @@ static void labelled_with_quorum_device(struct settings *settings)
 
 const struct story label_stories[] = {
 	STORY(log_leaves_failed_leg, "the log moves to the other leg, and keeps what is missed"),
+	STORY(start_with_unreadable_log, "the mirror starts, and the log can be moved"),
 	STORY(server_joins_as_leg_returns, "a new server learns what the leg has missed"),
 	STORY(slot_is_lost_with_its_leg, "a slot is never read from another log device"),
 	STORY(resync_ends_beside_writes, "a kernel never forgets the error of a flush"),
