@@ -274,6 +274,8 @@ enum load_step logdisk_load_piece(struct engine *engine, struct locallog *log,
 			"%s: cannot read log device %s: %s; treating all regions as out of sync",
 			node_log_name(log->uuid), instance->args.device,
 			strerror((int)-result->result));
+		if (log->disk->load_offset == 0)
+			unseen_start_without_log(engine, log->uuid, &instance->args);
 		regionset_clear(log->disk->loaded.unsynced);
 		log->disk->loaded.valid_count = 0;
 		return LOAD_FOR_ATTACH;

@@ -41,27 +41,23 @@ static bool may_run(const struct engine *engine, uint32_t node, uint64_t since_r
 	       (engine->settings.fencing && nodelist_has(&engine->settings.configured, node));
 }
 
-void unseen_learn_from_log(struct engine *engine, const char *uuid, const uint8_t *block)
+/* Those of `nodes` that are not accounted for become unseen. `why` goes before "node N" in the report. */
+static void suspect(struct engine *engine, const char *uuid, const struct nodelist *nodes,
+		    uint64_t since_ring, const char *why)
 {
 	struct wire_op op = {.kind = OP_UNSEEN};
-	struct disklog_nodes note;
 	struct nodelist unseen = {0};
 
-	if (!disklog_nodes_decode(block, &note) ||
-	    note.lineage == replica_lineage(engine->replica) || PLANTED(FORGET_UNSEEN))
-		return;
-	for (uint32_t i = 0; i < note.count; i++) {
-		uint32_t node = note.nodes[i];
+	for (uint32_t i = 0; i < nodes->count && !PLANTED(FORGET_UNSEEN); i++) {
+		uint32_t node = nodes->nodes[i];
 
 		if (node == engine->settings.node || nodelist_has(&engine->reported, node) ||
 		    attendance_is_stranger(replica_attendance(engine->replica), node) ||
-		    !may_run(engine, node, note.ring))
+		    !may_run(engine, node, since_ring))
 			continue;
-		node_report(
-			engine, REPORT_NOTICE,
-			"%s: the log device names node %u, whose clogd has not reported: it may "
-			"still be writing",
-			node_log_name(uuid), node);
+		node_report(engine, REPORT_NOTICE,
+			    "%s: %s node %u, whose clogd has not reported: it may still be writing",
+			    node_log_name(uuid), why, node);
 		nodelist_add(&unseen, node);
 	}
 	if (unseen.count == 0)
@@ -69,6 +65,30 @@ void unseen_learn_from_log(struct engine *engine, const char *uuid, const uint8_
 	op.regions = memory_copy(unseen.nodes, unseen.count * sizeof(unseen.nodes[0]));
 	op.region_count = unseen.count;
 	node_send(engine, NULL, &op);
+}
+
+void unseen_learn_from_log(struct engine *engine, const char *uuid, const uint8_t *block)
+{
+	struct disklog_nodes note;
+	struct nodelist named = {0};
+
+	if (!disklog_nodes_decode(block, &note) || note.lineage == replica_lineage(engine->replica))
+		return;
+	for (uint32_t i = 0; i < note.count; i++)
+		nodelist_add(&named, note.nodes[i]);
+	suspect(engine, uuid, &named, note.ring, "the log device names");
+}
+
+void unseen_start_without_log(struct engine *engine, const char *uuid, const struct logargs *table)
+{
+	const struct regionlog *state = replica_find(engine->replica, uuid);
+	struct nodelist nodes = engine->settings.configured;
+
+	if (!table->labelled || !engine->settings.fencing || (state && state->region_size_sectors))
+		return;
+	for (uint32_t i = 0; i < engine->seen_fenced.count; i++)
+		nodelist_drop(&nodes, engine->seen_fenced.nodes[i]);
+	suspect(engine, uuid, &nodes, engine->quorum_ring, "no log device rules out");
 }
 
 void unseen_hear(struct engine *engine, uint32_t origin, const struct wire_op *op)

@@ -11,13 +11,19 @@
 #include <stdint.h>
 
 struct engine;
+struct logargs;
 struct regionlog;
 struct wire_op;
 
 /* `block`: the first one of the log device, in both. */
 void unseen_note_on_log(const struct engine *engine, const struct regionlog *state, uint8_t *block);
-/* To be called before the ATTACH is sent. */
+/* Both are to be called before the ATTACH is sent. */
 void unseen_learn_from_log(struct engine *engine, const char *uuid, const uint8_t *block);
+/*
+ * The mirror's log is out of use or unreadable. Unless others run the mirror already, any configured node may be writing to it.
+ * Only labelled mirrors with fencing wait for those: other mirrors are also used beside nodes that never run clogd.
+ */
+void unseen_start_without_log(struct engine *engine, const char *uuid, const struct logargs *table);
 /* For each operation that concerns no single log. */
 void unseen_hear(struct engine *engine, uint32_t origin, const struct wire_op *op);
 /* This daemon's state was replaced, or founded anew. */

@@ -8,6 +8,7 @@
 #include "cluster/engine/marks/updates.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/peers.h"
+#include "cluster/engine/peers/unseen.h"
 #include "cluster/engine/tables/interrupted.h"
 #include "cluster/engine/tables/newtable.h"
 #include "cluster/engine/tables/refusal.h"
@@ -96,6 +97,8 @@ static void send_attach(struct engine *engine, struct locallog *log, struct inst
 
 	if (sync == LOG_SYNC_NONE && was_used_since(engine, log, instance))
 		sync = LOG_SYNC_DEFAULT;
+	if (legs.log_was_in_memory || legs_log_is_in_memory(engine, log->uuid))
+		unseen_start_without_log(engine, log->uuid, &instance->args);
 	take_over_devices(engine, log, instance);
 	log->tables->attach_ticket = op.ticket;
 	if (legs.is_only_one)

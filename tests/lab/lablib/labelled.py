@@ -10,6 +10,7 @@ from .legs import LEGS, wait_well
 from .node import Node
 
 MB = 1 << 20
+LOG_OFFSET = MB
 DATA_OFFSET = 2 * MB
 COMMAND_S = 120
 
@@ -27,6 +28,15 @@ def connect_all(lab: Lab, disks: Sequence[str] = LEGS, nodes: Sequence[Node] | N
 
 def disconnect_all(lab: Lab, disk: str, nodes: Sequence[Node] | None = None) -> None:
     lab.each(lambda node: node.dm_remove(f"d{disk}"), nodes)
+
+
+def spoil_block(node: Node, disk: str, offset: int) -> None:
+    """From now on the 4 KiB at that byte of a connected disk fail."""
+    bad, size, device = offset // 512, 8, node.device(disk)
+    rest = node.device_sectors(disk) - SECTORS_PER_MB - bad - size
+    node.run(f"dmsetup reload d{disk} <<'END'\n0 {bad} linear {device} {SECTORS_PER_MB}\n{bad} {size} error\n"
+             f"{bad + size} {rest} linear {device} {SECTORS_PER_MB + bad + size}\nEND")
+    node.dm_resume(f"d{disk}")
 
 
 def image_of(lab: Lab, disk: str) -> bytes:

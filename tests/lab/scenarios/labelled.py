@@ -5,7 +5,8 @@ import time
 from lablib.cluster import Lab
 from lablib.clustered import fill_legs, wait_until
 from lablib.host.san import San, wwn
-from lablib.labelled import DATA_OFFSET, MB, LabelledMirror, connect, connect_all, disconnect_all, image_of, must, refusal
+from lablib.labelled import (DATA_OFFSET, LOG_OFFSET, MB, LabelledMirror, connect, connect_all, disconnect_all, image_of, must,
+                             refusal, spoil_block)
 from lablib.legs import LEGS, SOON, ManagedMirror, lasting_state, start_daemon, start_daemons_anew, wait_degraded, wait_well
 from lablib.load import VerifiedLoad, await_more_writes, stop_loads
 from lablib.node import Node
@@ -130,6 +131,37 @@ def node_that_no_daemon_has_met_is_waited_for(lab: Lab) -> None:
     assert "node 3 may be writing regions that no daemon knows of" in told
     start_daemon(lab[3], lasting_state, SOON)
     mirror.wait_complete()
+    mirror.down()
+    mirror.assert_same_data()
+
+
+@scenario(**NEEDS, timeout=200)
+def labelled_mirror_starts_without_its_log(lab: Lab) -> None:
+    """A bad sector in the log of a leg that works otherwise. Nothing names the nodes then, so a new daemon waits for all."""
+    begin(lab)
+    mirror = LabelledMirror(lab).create()
+    mirror.wait_complete()
+    mirror.write(lab[2])
+    mirror.down()
+    lab.each(lambda node: node.kill_clogd())
+    lab.each(lambda node: spoil_block(node, "leg0", LOG_OFFSET))
+    lab.each(lambda node: node.run(f"rm -rf /run/clogd {lasting_state(node)}/*"))
+    lab.each(lambda node: start_daemon(node, lasting_state, f"{SOON} --fencing on"), lab.nodes[:2])
+    mirror.up()
+    wait_until(lambda: mirror.status(lab[1])["log_device"].get("in_memory"), "the log is to move to memory")
+    told = lab[1].run(f"{lab.binary('clogctl')} status", check=False).out
+    lab.note(told)
+    assert "node 3 may be writing regions that no daemon knows of" in told
+    assert mirror.status(lab[1])["in_sync"] == 0
+
+    start_daemon(lab[3], lasting_state, f"{SOON} --fencing on")
+    mirror.up()
+    mirror.write(lab[3])
+    wait_until(lambda: (status := mirror.status(lab[1]))["in_sync"] == status["regions"], "all is resynced")
+    lab.note(lab[1].run(f"{lab.binary('clogctl')} status data", check=False).out)
+    must(lab[1], "leg", "data", "replace", "log", B)
+    mirror.wait_complete()
+    lab.each(mirror.verify)
     mirror.down()
     mirror.assert_same_data()
 

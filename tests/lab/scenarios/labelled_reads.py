@@ -4,13 +4,12 @@ import time
 
 from lablib.cluster import Lab
 from lablib.clustered import SECTORS_PER_MB, wait_until
-from lablib.labelled import DATA_OFFSET, MB, LabelledMirror, connect_all, must, refusal
+from lablib.labelled import DATA_OFFSET, MB, LabelledMirror, connect_all, must, refusal, spoil_block
 from lablib.legs import SOON, lasting_state, start_daemon, start_daemons_anew
 from lablib.node import Node
 from lablib.scenario import scenario
 
 DISKS = {"leg0": "17M", "leg1": "17M", "other": "20M", "log": "2M"}
-BAD_SECTORS = 8
 
 
 def read_letters(node: Node) -> str:
@@ -21,11 +20,7 @@ def read_letters(node: Node) -> str:
 
 def spoil_a_block(node: Node) -> None:
     """In the first megabyte of the first leg's data. Not the very first one, which clogd reads to see if the leg works."""
-    bad, disk = (DATA_OFFSET + MB // 2) // 512, node.device("leg0")
-    rest = node.device_sectors("leg0") - SECTORS_PER_MB - bad - BAD_SECTORS
-    node.run(f"dmsetup reload dleg0 <<'END'\n0 {bad} linear {disk} {SECTORS_PER_MB}\n{bad} {BAD_SECTORS} error\n"
-             f"{bad + BAD_SECTORS} {rest} linear {disk} {SECTORS_PER_MB + bad + BAD_SECTORS}\nEND")
-    node.dm_resume("dleg0")
+    spoil_block(node, "leg0", DATA_OFFSET + MB // 2)
 
 
 @scenario(nodes=3, disks=DISKS, modules=("dm_zero",), tags=("labelled",), timeout=180)

@@ -33,16 +33,20 @@ static bool has_mirror(const struct node *node)
 	return false;
 }
 
-/* The header of each of its log devices names the node, and the founder can read it. */
+/*
+ * The header of each of its log devices names the node, and the founder can read it. A labelled mirror with fencing
+ * needs no header: without one, all nodes are waited for.
+ */
 static bool is_named_on_disks(const struct node *node, const struct node *founder)
 {
 	for (uint32_t i = 0; i < node->world->settings.mirror_count; i++) {
 		const struct mapped_device *device = node->kernel->devices[i];
 		const struct mirror *mirror = node->world->mirrors[i];
 
-		if (device && device->live &&
-		    (!mirror->log_disk || mirror_set_has_log_in_memory(device->live) ||
-		     (!mirror->labels && mirror->log_disk->bad[founder->id])))
+		if (!device || !device->live || (mirror->labels && node->world->settings.fencing))
+			continue;
+		if (!mirror->log_disk || mirror_set_has_log_in_memory(device->live) ||
+		    (!mirror->labels && mirror->log_disk->bad[founder->id]))
 			return false;
 	}
 	return !node->world->settings.is_mixed;

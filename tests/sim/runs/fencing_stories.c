@@ -373,10 +373,9 @@ static void tell_copier_is_partitioned(struct world *world)
 	run_converge(world);
 }
 
-/* Node 3 is fenced, and starts the mirror while the other daemons are down. It writes on from then on. */
-static void start_unseen(struct world *world, bool is_reinstalled)
+/* Node 3 is fenced, and boots while the other daemons are down. */
+static void boot_unseen(struct world *world, bool is_reinstalled)
 {
-	story_start_fenced(world);
 	node_power_off(world->nodes[3]);
 	STORY_AWAIT(world, world->nodes[1]->fencings.count && world->nodes[2]->fencings.count);
 	story_run_ms(world, 5000);
@@ -388,9 +387,25 @@ static void start_unseen(struct world *world, bool is_reinstalled)
 	if (is_reinstalled)
 		store_lose(world->nodes[3]);
 	node_power_on(world->nodes[3]);
+}
+
+/* It starts the mirror, and writes on from then on. */
+static void start_unseen(struct world *world, bool is_reinstalled)
+{
+	story_start_fenced(world);
+	boot_unseen(world, is_reinstalled);
 	story_expect_write(world, 3);
 	story_keep_writing(world, 3, 5);
 	story_run_ms(world, 1000);
+}
+
+/* Its daemon ends, and the others have no record of node 3 at all. */
+static void forget_unseen(struct world *world)
+{
+	node_kill_daemon(world->nodes[3]);
+	story_run_ms(world, 1000);
+	for (uint32_t id = 1; id <= 2; id++)
+		world->nodes[id]->fencings.count = 0;
 }
 
 static void start_beside_unseen(struct world *world)
@@ -412,15 +427,48 @@ static void tell_fenced_node_starts_unseen(struct world *world)
 	run_converge(world);
 }
 
-/* The others have no record of node 3 at all. */
 static void tell_new_node_starts_unseen(struct world *world)
 {
 	start_unseen(world, true);
-	node_kill_daemon(world->nodes[3]);
-	story_run_ms(world, 1000);
-	for (uint32_t id = 1; id <= 2; id++)
-		world->nodes[id]->fencings.count = 0;
+	forget_unseen(world);
 	start_beside_unseen(world);
+	run_converge(world);
+}
+
+/* Only the log names node 3, and the others cannot read it. */
+static void tell_unseen_node_and_unreadable_log(struct world *world)
+{
+	uint64_t copies;
+
+	start_unseen(world, true);
+	forget_unseen(world);
+	copies = world->counts.of[COUNT_COPIES];
+	for (uint32_t id = 1; id <= 2; id++)
+		world->mirrors[0]->log_disk->bad[id] = true;
+	for (uint32_t id = 1; id <= 2; id++) {
+		node_start_daemon(world->nodes[id]);
+		admin_create(world->nodes[id], 0);
+	}
+	STORY_AWAIT(world, story_device(world, 1) && story_device(world, 1)->live);
+	story_run_ms(world, 40000);
+	story_expect(world, world->counts.of[COUNT_COPIES] == copies, "nothing is resynced yet");
+	run_converge(world);
+}
+
+/* Node 3 is new, so for all that it knows the others are writing. */
+static void tell_new_node_finds_log_in_memory(struct world *world)
+{
+	uint64_t copies;
+
+	story_start_fenced(world);
+	for (uint32_t id = 1; id <= 3; id++)
+		world->mirrors[0]->log_disk->bad[id] = true;
+	story_expect_writes(world);
+	boot_unseen(world, true);
+	copies = world->counts.of[COUNT_COPIES];
+	STORY_AWAIT(world, story_is_running(world, 3));
+	story_run_ms(world, 20000);
+	story_expect(world, world->counts.of[COUNT_COPIES] == copies, "nothing is resynced yet");
 	run_converge(world);
 }
 
@@ -906,6 +954,10 @@ const struct story fencing_stories[] = {
 		   LOG_TYPE_DISK, with_labels),
 	STORY_WITH(unseen_node_is_partitioned, "also if it is partitioned", 3, LOG_TYPE_DISK,
 		   without_number),
+	STORY_WITH(unseen_node_and_unreadable_log, "or if the others cannot read the one that does",
+		   3, LOG_TYPE_DISK, with_labels),
+	STORY_WITH(new_node_finds_log_in_memory, "any node may, if no log device can name it", 3,
+		   LOG_TYPE_DISK, with_labels),
 	STORY_WITH(fenced_node_is_not_unseen, "but not one that was fenced since", 3, LOG_TYPE_DISK,
 		   with_labels),
 	STORY(mark_needs_receipt, "no write begins whose mark the others may never hear"),
