@@ -507,31 +507,34 @@ static void tell_fenced_node_is_not_unseen(struct world *world)
 
 /* --- a mark that only its sender has heard --- */
 
-/*
- * The node is cut off while it has the token, and loses power in its write if that begins. The region is dirty on the log device
- * anyway, because another node retains a mark there.
- */
+/* The node is cut off while it has the token, and so hears its own mark. It loses power in its write if that begins. */
+static void die_with_mark(struct world *world, uint32_t node, uint32_t block)
+{
+	const struct bus_node *sender = &world->bus.nodes[node];
+	struct story_io *write = story_start_write(world, node, block);
+
+	STORY_AWAIT(world, sender->outbox_count > 0);
+	bus_partition(&world->bus, NODE_BIT(node));
+	STORY_AWAIT(world,
+		    write->is_over || moment_is_torn(world->nodes[node]) || !sender->ring->stalled);
+	node_power_off(world->nodes[node]);
+	bus_heal(&world->bus);
+	story_run_ms(world, 5000);
+	node_power_on(world->nodes[node]);
+	story_run_ms(world, 20000);
+}
+
+/* The region is dirty on the log device anyway, because another node retains a mark there. */
 static void cut_off_with_mark(struct world *world, bool is_writer)
 {
 	story_start_fenced(world);
 	for (uint32_t region = 0; region < 8 && !world->failed; region++) {
 		uint32_t node =
 			is_writer ? story_log_writer(world) : story_log_writer(world) % 3 + 1;
-		const struct bus_node *sender = &world->bus.nodes[node];
-		struct story_io *write;
 
 		story_write(world, node % 3 + 1, REGION(2 * region));
 		story_run_ms(world, 100);
-		write = story_start_write(world, node, REGION(2 * region) + 1);
-		STORY_AWAIT(world, sender->outbox_count > 0);
-		bus_partition(&world->bus, NODE_BIT(node));
-		STORY_AWAIT(world, write->is_over || moment_is_torn(world->nodes[node]) ||
-					   !sender->ring->stalled);
-		node_power_off(world->nodes[node]);
-		bus_heal(&world->bus);
-		story_run_ms(world, 5000);
-		node_power_on(world->nodes[node]);
-		story_run_ms(world, 20000);
+		die_with_mark(world, node, REGION(2 * region) + 1);
 	}
 	run_converge(world);
 }
@@ -546,24 +549,11 @@ static void tell_log_writers_mark_needs_receipt(struct world *world)
 	cut_off_with_mark(world, true);
 }
 
-/* Its wire is cut while it has the token. It hears its own mark, writes one leg, and loses power. */
 static void tell_mark_dies_with_its_sender(struct world *world)
 {
 	story_start(world);
-	for (uint32_t i = 0; i < 16 && !world->failed; i++) {
-		struct story_io *io = story_start_write(world, 1, REGION(i));
-		const struct bus_node *sender = &world->bus.nodes[1];
-
-		STORY_AWAIT(world, sender->outbox_count > 0);
-		bus_partition(&world->bus, NODE_BIT(1));
-		STORY_AWAIT(world, io->is_over || moment_is_torn(world->nodes[1]) ||
-					   !sender->ring->stalled);
-		node_power_off(world->nodes[1]);
-		bus_heal(&world->bus);
-		story_run_ms(world, 5000);
-		node_power_on(world->nodes[1]);
-		story_run_ms(world, 10000);
-	}
+	for (uint32_t region = 0; region < 16 && !world->failed; region++)
+		die_with_mark(world, 1, REGION(region));
 	run_converge(world);
 }
 
