@@ -75,6 +75,20 @@ static int write_zeros(int descriptor, uint64_t offset, uint64_t end)
 	return error;
 }
 
+/* A copy with a bad sector is left as zeros, if the other one shows that the disk has a label. */
+static int read_headers(int descriptor, uint8_t *blocks)
+{
+	int error = read_at(descriptor, blocks, HEADERS_BYTES, LABEL_HEADER_OFFSET);
+	struct label_header header;
+
+	if (!error)
+		return 0;
+	for (size_t at = 0; at < HEADERS_BYTES; at += LABEL_BLOCK_BYTES)
+		if (read_at(descriptor, blocks + at, LABEL_BLOCK_BYTES, LABEL_HEADER_OFFSET + at))
+			memset(blocks + at, 0, LABEL_BLOCK_BYTES);
+	return label_header_decode(blocks, &header) == LABEL_VALID ? 0 : error;
+}
+
 /* Returns the descriptor. A device number may have gone to another disk since it was read. */
 static int open_to_write(const char *number, const char *id)
 {
@@ -85,7 +99,7 @@ static int open_to_write(const char *number, const char *id)
 
 	if (descriptor < 0 || !id)
 		return descriptor;
-	error = read_at(descriptor, blocks, HEADERS_BYTES, LABEL_HEADER_OFFSET);
+	error = read_headers(descriptor, blocks);
 	if (error)
 		return error;
 	return label_header_decode(blocks, &header) == LABEL_VALID && strcmp(header.id, id) == 0
@@ -111,8 +125,7 @@ static int write_headers(int descriptor, const struct label_header *header)
 static int read_label(int descriptor, struct label *label)
 {
 	uint8_t *bytes = new_blocks(LABEL_BYTES);
-	int error = read_at(descriptor, bytes + LABEL_HEADER_OFFSET, HEADERS_BYTES,
-			    LABEL_HEADER_OFFSET);
+	int error = read_headers(descriptor, bytes + LABEL_HEADER_OFFSET);
 
 	if (error || label_header_decode(bytes + LABEL_HEADER_OFFSET, &label->header) == LABEL_NONE)
 		return error;

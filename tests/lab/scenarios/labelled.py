@@ -17,6 +17,7 @@ DISKS = {"leg0": "17M", "leg1": "17M", "other": "20M", "log": "2M"}
 NEEDS = {"nodes": 3, "disks": DISKS, "modules": ("dm_zero",), "tags": ("labelled",)}
 A, B, OTHER = "/dev/mapper/dleg0", "/dev/mapper/dleg1", "/dev/mapper/dother"
 SOME_WRITES = 30
+HEADER_OFFSETS = (4096, 8192)
 
 
 def begin(lab: Lab, disks: tuple[str, ...] = LEGS) -> None:
@@ -164,6 +165,22 @@ def labelled_mirror_starts_without_its_log(lab: Lab) -> None:
     lab.each(mirror.verify)
     mirror.down()
     mirror.assert_same_data()
+
+
+@scenario(**NEEDS | {"nodes": 2}, timeout=150)
+def label_is_read_from_either_header(lab: Lab) -> None:
+    """Each leg has a bad sector in another copy of its header."""
+    begin(lab)
+    mirror = LabelledMirror(lab).create()
+    mirror.wait_complete()
+    mirror.write(lab[1])
+    mirror.down()
+    for disk, offset in zip(LEGS, HEADER_OFFSETS):
+        lab.each(lambda node, disk=disk, offset=offset: spoil_block(node, disk, offset))
+    assert mirror.up() == ""
+    mirror.wait_complete()
+    lab.each(mirror.verify)
+    mirror.down()
 
 
 @scenario(**NEEDS, timeout=200)
