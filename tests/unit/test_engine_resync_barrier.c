@@ -2,6 +2,8 @@
 /* Nodes write the same region all the time, under a table whose writes do not wait for copies: it is copied all the same. */
 #include "tests/unit/unit.h"
 
+#include <errno.h>
+
 #include "cluster/state/mirror_record.h"
 #include "common/regionset.h"
 #include "tests/lib/engine_harness.h"
@@ -191,6 +193,36 @@ static bool must_wait(struct harness *harness, uint32_t node)
 }
 
 /* It would forget the copy if a flush failed before these writes end. */
+/* From then on writes wait for copies, and the thread that waits is the one that would report its own copy. */
+static void copiers_do_not_wait_for_each_other_when_the_legs_change(void **state)
+{
+	const struct legs_entry next = {
+		.configured_id = 5,
+		.configured = 2,
+		.epoch = 2,
+		.layout = {.devices_id = 7, .count = 1, .complete = 1},
+		.previous_id = 6,
+		.region_count = REGIONS,
+	};
+	struct harness *harness = start(TABLE);
+	uint64_t first = harness_get_work(harness, 1, LUID);
+	uint64_t second = harness_get_work(harness, 2, LUID);
+	uint32_t waiting;
+
+	(void)state;
+	for (uint32_t node = 1; node <= NODES; node++)
+		harness_recall_legs(harness_node(harness, node)->engine, &next);
+	waiting = harness_send_regions(harness, 1, ULOG_MARK_REGION, LUID, &second, 1);
+	harness_run(harness);
+	assert_false(harness_is_answered(harness, 1, waiting));
+	assert_int_equal(harness_ask_region(harness, 2, ULOG_MARK_REGION, LUID, first)->error,
+			 -EIO);
+	harness_set_sync(harness, 2, LUID, second, true);
+	harness_advance(harness, 1000);
+	assert_true(harness_is_answered(harness, 1, waiting));
+	harness_end(harness);
+}
+
 static void a_kernel_copies_no_region_while_it_writes_there(void **state)
 {
 	struct harness *harness = start(TABLE);
@@ -256,6 +288,7 @@ int main(void)
 		cmocka_unit_test(a_large_region_gets_more_time),
 		cmocka_unit_test(a_write_goes_on_when_the_copy_ends_or_the_copier_dies),
 		cmocka_unit_test(a_suspend_does_not_wait_for_a_copy),
+		cmocka_unit_test(copiers_do_not_wait_for_each_other_when_the_legs_change),
 		cmocka_unit_test(a_kernel_copies_no_region_while_it_writes_there),
 		cmocka_unit_test(
 			a_resumed_table_with_a_missed_write_copies_nothing_until_it_is_renewed),

@@ -58,7 +58,7 @@ static const struct regionlog_node *find_copier(const struct engine *engine,
 
 /*
  * A region whose copy has failed stays with its node, perhaps for ever. And two nodes that resync may wait for each other:
- * recovery_yield.c prevents that, except after a reconnect.
+ * recovery_yield.c prevents that, except after a reconnect, or if their copies began before the legs changed.
  */
 static bool may_be_stuck(const struct engine *engine, const struct locallog *log,
 			 const struct regionlog_node *other, const struct ulog_request *request)
@@ -79,6 +79,20 @@ static bool is_deadlock(const struct engine *engine, const struct locallog *log,
 	return other->opaque && own && own->opaque;
 }
 
+/*
+ * The table has to be replaced anyway, so a refusal costs little. While the legs change, all nodes wait for its suspend; that
+ * is only at risk if the other node may be waiting for a copy of this one.
+ */
+static bool need_not_wait(const struct engine *engine, const struct locallog *log,
+			  const struct regionlog_node *other)
+{
+	const struct regionlog_node *own = locallog_own_node(engine, log);
+
+	return log->active->needs_table ||
+	       (own && regionset_overlaps(own->working, other->marked) &&
+		legs_of_table(engine, log->uuid, &log->active->args).are_outdated);
+}
+
 enum copywait copywait_judge(const struct engine *engine, const struct locallog *log,
 			     const struct ulog_request *request, uint64_t since_ms)
 {
@@ -90,7 +104,7 @@ enum copywait copywait_judge(const struct engine *engine, const struct locallog 
 		return COPYWAIT_REFUSE;
 	/* The kernel repeats a refused group of marks one by one. */
 	if (may_be_stuck(engine, log, other, request) &&
-	    (log->active->needs_table || engine->now_ms >= since_ms + STUCK_MS))
+	    (need_not_wait(engine, log, other) || engine->now_ms >= since_ms + STUCK_MS))
 		return COPYWAIT_REFUSE;
 	return COPYWAIT_HOLD;
 }
