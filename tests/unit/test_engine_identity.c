@@ -853,13 +853,12 @@ static void a_mirror_that_only_shorter_tables_use_has_different_sizes(void **sta
 	assert_int_equal(load(harness, 3, longer), 0);
 }
 
-static void resize_unnoticed(struct harness *harness, uint32_t node_count, unsigned int sectors)
+static void reload_unnoticed(struct harness *harness, uint32_t node_count, unsigned int sectors)
 {
 	char table[128];
 
 	(void)snprintf(table, sizeof(table), "%u clustered-disk " HARNESS_DEVICE " 1024 devices:5",
 		       sectors);
-	start_on(harness, node_count);
 	for (uint32_t node = 1; node <= node_count; node++) {
 		harness_construct(harness, node, LUID + 1, table);
 		harness_suspend(harness, node, LUID);
@@ -872,6 +871,12 @@ static void resize_unnoticed(struct harness *harness, uint32_t node_count, unsig
 		machines[node].disks.shape.size_sectors = sectors;
 		wait_ms(harness, 1000);
 	}
+}
+
+static void resize_unnoticed(struct harness *harness, uint32_t node_count, unsigned int sectors)
+{
+	start_on(harness, node_count);
+	reload_unnoticed(harness, node_count, sectors);
 	assert_int_equal(machines[1].set.shape.size_sectors, sectors);
 	assert_false(harness_log(harness, 1).sizes_differ);
 }
@@ -884,6 +889,34 @@ static void a_mirror_has_shrunk_when_all_nodes_use_shorter_tables(void **state)
 static void a_node_without_the_mirror_does_not_keep_it_from_shrinking(void **state)
 {
 	resize_unnoticed(*state, NODES - 1, 65536);
+}
+
+/* After a partition, a suspended table looks just like none. */
+static void a_former_user_keeps_it_from_shrinking(void **state)
+{
+	struct harness *harness = *state;
+
+	start_on(harness, NODES);
+	harness_suspend(harness, NODES, LUID);
+	harness_ask(harness, NODES, ULOG_DTR, LUID);
+	reload_unnoticed(harness, NODES - 1, 65536);
+	assert_int_equal(machines[1].set.shape.size_sectors, 131072);
+}
+
+/* The recorded size cannot follow then. */
+static void beside_an_older_daemon_equal_tables_have_equal_sizes(void **state)
+{
+	struct harness *harness = *state;
+
+	start_on(harness, NODES - 1);
+	harness_leave(harness, NODES);
+	harness->add_ports = harness_add_silent_legs;
+	harness_start(harness, NODES);
+	wait_ms(harness, 1000);
+	harness_activate(harness, NODES, LUID, TABLE);
+	reload_unnoticed(harness, NODES, 65536);
+	assert_int_equal(machines[1].set.shape.size_sectors, 131072);
+	assert_false(harness_log(harness, 1).sizes_differ);
 }
 
 /* Otherwise its legs would count as complete as soon as a node with a shorter table has resynced its part. */
@@ -1264,6 +1297,8 @@ int main(void)
 		TEST(a_mirror_that_only_shorter_tables_use_has_different_sizes),
 		TEST(a_mirror_has_shrunk_when_all_nodes_use_shorter_tables),
 		TEST(a_node_without_the_mirror_does_not_keep_it_from_shrinking),
+		TEST(a_former_user_keeps_it_from_shrinking),
+		TEST(beside_an_older_daemon_equal_tables_have_equal_sizes),
 		TEST(a_new_daemon_leaves_a_table_with_wrong_disks_suspended),
 		TEST(a_node_that_has_lost_all_disks_does_not_adopt_a_stranger),
 		TEST(labels_that_prove_the_legs_need_no_witnesses),

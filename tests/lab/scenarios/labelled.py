@@ -328,6 +328,8 @@ def labelled_legs_diverge(lab: Lab) -> None:
     connect_all(lab, ["leg1"])
     wait_until(lambda: mirror.status(lab[1])["legs"][1].get("obstacle"), "clogd has found the other leg")
     show(lab[1], "status", "data")
+    told = "".join(node.clogd_log() for node in lab.nodes)
+    assert "'clogctl leg NAME return 2' overwrites it" in told and "blkdiscard" not in told
     mirror.down()
     assert "diverged" in refusal(lab[2], "up", "data")
     assert image_of(lab, "leg1") == newer
