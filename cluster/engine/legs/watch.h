@@ -141,6 +141,7 @@ struct table_change {
 	uint64_t reloaded_serial; /* requests to reload are done up to this one */
 	uint64_t load_ms;
 	uint32_t tried_id; /* the agreed legs when the helper last began to load a table */
+	bool is_reload; /* that was the live table once more, so the read device was left alone */
 	uint32_t ready_id; /* of the loaded table in CHANGE_SUSPENDED; otherwise 0 */
 	enum change_wait waits_for;
 	int error;           /* of the helper's last run */

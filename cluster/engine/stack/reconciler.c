@@ -182,6 +182,7 @@ static void take_step(struct engine *engine, struct legs_watch *watch)
 		engine->ports.use_legs(engine->ports.context, watch->uuid, configured_id, layout);
 	} else if (is_due_to_load(change) && engine->now_ms >= change->load_ms) {
 		change->tried_id = agreed_id(engine, watch);
+		change->is_reload = !layout;
 		reconciler_event(change, CHANGE_LOAD);
 		engine->ports.change_legs(engine->ports.context, watch->uuid, configured_id,
 					  layout);

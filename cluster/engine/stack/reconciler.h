@@ -55,6 +55,8 @@ bool reconciler_is_live_but_detached(const struct engine *engine, const char *uu
  * the helper has suspended all its devices; then the reconciler releases them.
  */
 bool reconciler_reads_go_on(const struct engine *engine, const char *uuid);
+/* The helper has suspended all devices for the next table. For a mere reload it does not. */
+bool reconciler_has_stopped_reads(const struct engine *engine, const char *uuid);
 /* After FORGET, announce again that the device is live but detached. */
 void reconciler_part_forgotten(struct engine *engine, const char *uuid);
 /* A table was suspended. True: it was live but detached until now. */

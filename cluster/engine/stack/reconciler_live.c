@@ -34,11 +34,17 @@ static void restart_change(struct engine *engine, struct legs_watch *watch)
 	legs_wake(engine);
 }
 
+bool reconciler_has_stopped_reads(const struct engine *engine, const char *uuid)
+{
+	return reconciler_has_next_table(engine, uuid) &&
+	       !legs_find_watch(engine, uuid)->change.is_reload;
+}
+
 bool reconciler_reads_go_on(const struct engine *engine, const char *uuid)
 {
 	const struct mirror_record *record = legs_find_record(engine, uuid);
 
-	return record && label_is_on_mirror(record) && !reconciler_has_next_table(engine, uuid);
+	return record && label_is_on_mirror(record) && !reconciler_has_stopped_reads(engine, uuid);
 }
 
 void reconciler_attached(struct engine *engine, const char *uuid, bool reconnects)

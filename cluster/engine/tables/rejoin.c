@@ -170,7 +170,7 @@ void rejoin_hold_devices(struct engine *engine, struct locallog *log)
 
 	if (!engine->settings.fencing || !table || !table->args.devices_id ||
 	    !was_accepted(table) || (own && own->holds) ||
-	    reconciler_has_next_table(engine, log->uuid) || PLANTED(RETURN_UNSEEN))
+	    reconciler_has_stopped_reads(engine, log->uuid) || PLANTED(RETURN_UNSEEN))
 		return;
 	op.attach.devices_id = table->args.devices_id;
 	op.attach.type = table->args.type;

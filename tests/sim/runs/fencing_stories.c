@@ -141,6 +141,34 @@ static void tell_reader_returns_suspended(struct world *world)
 	run_converge(world);
 }
 
+/* So it is during a reload after an error. Node 3 cannot go on to the next legs, because it cannot save them. */
+static void tell_reader_returns_in_reload(struct world *world)
+{
+	struct story_io *write;
+
+	story_start(world);
+	/* Until the reconciler is next to try, and not a plain suspend and resume. */
+	story_device(world, 3)->administration.held = true;
+	story_legs(world)->broken[3][1] = true;
+	story_start_write(world, 3, REGION(2));
+	STORY_AWAIT(world, world->counts.of[COUNT_LEG_ERRORS] > 0);
+	legs_mend(story_legs(world));
+	story_run_ms(world, 1500);
+	story_device(world, 3)->administration.held = false;
+	STORY_AWAIT(world, story_device(world, 3)->suspended);
+	daemon_pause(world->nodes[3]->daemon, 5 * US_PER_S);
+	bus_partition(&world->bus, NODE_BIT(3));
+	story_run_ms(world, 8000);
+	story_expect(world, story_device(world, 3)->suspended, "its reload waits for quorum");
+	write = write_without_first_leg(world);
+	world->nodes[3]->is_store_full = true;
+	bus_heal(&world->bus);
+	story_run_ms(world, 10000);
+	world->nodes[3]->is_store_full = false;
+	story_wait(write, 30000);
+	run_converge(world);
+}
+
 static void tell_new_daemon_waits_for_reader(struct world *world)
 {
 	struct story_io *write;
@@ -926,6 +954,8 @@ const struct story fencing_stories[] = {
 	STORY_WITH(reader_returns_slowly, "nor while it reads the log device after its return", 3,
 		   LOG_TYPE_DISK, with_labels),
 	STORY_WITH(reader_returns_to_start, "also if the others are starting the mirror", 3,
+		   LOG_TYPE_DISK, with_labels),
+	STORY_WITH(reader_returns_in_reload, "nor if it returns in the middle of a reload", 3,
 		   LOG_TYPE_DISK, with_labels),
 	STORY_WITH(reader_returns_suspended, "nor if it returns with its mirror target suspended",
 		   3, LOG_TYPE_DISK, with_labels),
