@@ -41,9 +41,9 @@ static void is_clean(struct engine *engine, struct locallog *log, struct instanc
 		return;
 	}
 	/* A frozen node may have missed the marks of others. */
-	clean = state && !node_is_frozen(engine) && instance_knows_its_legs(log, instance) &&
-		region < state->region_count && !state->slots.epoch &&
-		regionlog_in_sync(state, (uint32_t)region) &&
+	clean = state && !node_is_frozen(engine) &&
+		instance_knows_its_legs(engine, log, instance) && region < state->region_count &&
+		!state->slots.epoch && regionlog_in_sync(state, (uint32_t)region) &&
 		!regionlog_is_marked(state, (uint32_t)region) &&
 		!marks_is_held(log, (uint32_t)region);
 	reply_u64(engine, request, clean);
@@ -70,7 +70,7 @@ static void status_info(struct engine *engine, struct locallog *log, struct inst
 	char line[ULOG_STATUS_SIZE];
 
 	/* This is how a helper learns that it must not resume the reads (cluster/state/stack.h). */
-	if (instance->args.labelled && !instance_knows_its_legs(log, instance)) {
+	if (instance->args.labelled && !instance_knows_its_legs(engine, log, instance)) {
 		reply_error(engine, request, -EINVAL);
 		return;
 	}

@@ -310,6 +310,36 @@ static void a_node_that_was_cut_off_meanwhile_tells_what_it_wrote(void **state)
 	harness_end(harness);
 }
 
+/* Told "all in sync", its kernel would trust a leg that the others have left. */
+static void a_node_that_was_cut_off_is_told_nothing_of_the_others_legs(void **state)
+{
+	static const uint64_t region = 5;
+	struct harness *harness = harness_new_active(3, LUID, DISK OLD);
+	uint32_t first, last;
+
+	(void)state;
+	harness_cut_off(harness, 3);
+	harness_advance(harness, 3000);
+	for (uint32_t node = 1; node <= 2; node++) {
+		harness_construct(harness, node, LUID2, DISK NEW);
+		harness_suspend(harness, node, LUID);
+	}
+	for (uint32_t node = 1; node <= 2; node++)
+		harness_resume(harness, node, LUID2);
+	harness_recover(harness, 1, LUID2);
+	harness->hold_bus = true;
+	harness_heal(harness);
+	first = last = harness_send_regions(harness, 3, ULOG_IS_CLEAN, LUID, &region, 1);
+	while (harness_step_bus(harness))
+		last = harness_send_regions(harness, 3, ULOG_IS_CLEAN, LUID, &region, 1);
+	harness->hold_bus = false;
+	harness_run(harness);
+	for (uint32_t seq = first; seq <= last; seq++)
+		assert_int_equal(harness_value(harness_answer(harness, 3, seq), 0), 0);
+	assert_refused(harness, 3, LUID);
+	harness_end(harness);
+}
+
 /*
  * The others have changed their legs meanwhile, and have just let go of those too. So this node may
  * use its own, but what is known is true of the others' only.
@@ -470,6 +500,7 @@ int main(void)
 		cmocka_unit_test(nor_does_one_with_regions_of_another_size),
 		cmocka_unit_test(a_change_that_all_daemons_forgot_is_noticed),
 		cmocka_unit_test(a_node_that_was_cut_off_meanwhile_tells_what_it_wrote),
+		cmocka_unit_test(a_node_that_was_cut_off_is_told_nothing_of_the_others_legs),
 		cmocka_unit_test(a_node_that_was_cut_off_brings_its_legs_where_nobody_has_others),
 		cmocka_unit_test(a_table_of_devices_that_were_replaced_meanwhile_is_refused),
 		cmocka_unit_test(legs_that_were_replaced_unheard_are_given_up),

@@ -195,8 +195,14 @@ struct instance *instance_new(struct locallog *log, uint64_t luid)
 	return instance;
 }
 
-bool instance_knows_its_legs(const struct locallog *log, const struct instance *instance)
+bool instance_knows_its_legs(const struct engine *engine, const struct locallog *log,
+			     const struct instance *instance)
 {
+	const struct regionlog *state = locallog_state(engine, log);
+
+	/* After a partition, the state comes before the refusal of the table. */
+	if (state && logargs_devices_differ(instance->args.devices_id, state->devices_id))
+		return false;
 	/* Two tables that met a new daemon share one attachment, whatever their devices are. */
 	if (log->active &&
 	    logargs_devices_differ(instance->args.devices_id, log->active->args.devices_id))

@@ -257,7 +257,8 @@ struct instance *instance_new(struct locallog *log, uint64_t luid);
  * What the state says is true of the live table's legs. Told "all" of one that is
  * not resumed yet, the kernel would take any of its legs for good after an error.
  */
-bool instance_knows_its_legs(const struct locallog *log, const struct instance *instance);
+bool instance_knows_its_legs(const struct engine *engine, const struct locallog *log,
+			     const struct instance *instance);
 /* The table waits for its ATTACH to be ordered. */
 bool instance_is_attaching(const struct instance *instance);
 /* The end of this node's part in the log is under way. */

@@ -19,7 +19,7 @@ static uint64_t count_in_sync(const struct engine *engine, const struct locallog
 {
 	const struct regionlog *state = locallog_state(engine, log);
 	struct table_legs legs = legs_of_table(engine, log->uuid, &instance->args);
-	uint64_t count = state && instance_knows_its_legs(log, instance)
+	uint64_t count = state && instance_knows_its_legs(engine, log, instance)
 				 ? regionlog_sync_count(state, instance->args.region_count)
 				 : 0;
 
