@@ -132,6 +132,7 @@ struct settings {
 		outage_factor; /* times the usual: how long log devices and paths to legs are bad */
 	uint32_t slow_copy_per_mille; /* until the faults end, so many copies pause for seconds */
 	uint64_t copy_pause_us;       /* between the read and the write of a recovery */
+	uint64_t copy_stall_us;       /* the same, but always exactly so long; for stories */
 	uint32_t leg_delay_us;
 	bool volatile_legs;      /* with caches that lose what they have with their power */
 	uint32_t sync_per_mille; /* of a client's calls that are fsync() */

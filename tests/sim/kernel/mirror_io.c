@@ -322,6 +322,9 @@ static void piece_read(void *context, uint32_t leg, int error, uint32_t value)
 	    random_chance(&world->random_io, world->settings.slow_copy_per_mille))
 		clock_after(&world->clock, random_below(&world->random_io, SLOW_COPY_US),
 			    write_piece, piece, value);
+	else if (world->settings.copy_stall_us)
+		clock_after(&world->clock, world->settings.copy_stall_us, write_piece, piece,
+			    value);
 	else if (world->settings.copy_pause_us)
 		clock_after(&world->clock,
 			    random_delay(&world->random_io, world->settings.copy_pause_us),

@@ -273,7 +273,7 @@ uint32_t story_begin_slow_copy(struct world *world, uint32_t region)
 {
 	story_keep_writing(world, 3, region);
 	story_run_ms(world, 1000);
-	world->settings.copy_pause_us = 15 * US_PER_S;
+	world->settings.copy_stall_us = 15 * US_PER_S;
 	node_power_off(world->nodes[3]);
 	if (world->settings.fencing) {
 		story_run_ms(world, 5000);
@@ -282,7 +282,7 @@ uint32_t story_begin_slow_copy(struct world *world, uint32_t region)
 	STORY_AWAIT(world,
 		    story_is_copying(world, 1, region) || story_is_copying(world, 2, region));
 	story_run_ms(world, 500);
-	world->settings.copy_pause_us = 0;
+	world->settings.copy_stall_us = 0;
 	return story_is_copying(world, 1, region) ? 1 : 2;
 }
 
