@@ -60,8 +60,8 @@ struct membership {
 
 struct member *membership_find(const struct membership *membership, uint32_t node);
 /*
- * Since nodes were lost, although this node was never told that it had none. `nodes` are those of the ring, or the members
- * while quorum has not named the ring.
+ * Whether lost nodes may have been quorate without this one, although this node has never heard that it lacked quorum.
+ * `nodes` are those of the ring, or the members while quorum has not named the ring.
  */
 bool membership_others_may_have_had_quorum(const struct membership *membership,
 					   const uint32_t *nodes, size_t count);

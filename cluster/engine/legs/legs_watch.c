@@ -128,7 +128,7 @@ bool legs_are_handled(const struct engine *engine, const char *uuid)
 {
 	const struct legs_watch *watch = legs_find_watch(engine, uuid);
 	const struct locallog *log = locallog_find(engine, uuid);
-	/* Its labels name them before the helper has looked. */
+	/* Labels name the disks before the helper has looked at them. */
 	bool is_labelled = log && log->instances && log->instances->args.labelled;
 
 	return (is_labelled || (watch && watch->views.configured)) && !legs_are_left_alone(engine);

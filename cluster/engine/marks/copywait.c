@@ -80,8 +80,8 @@ static bool is_deadlock(const struct engine *engine, const struct locallog *log,
 }
 
 /*
- * The table has to be replaced anyway, so a refusal costs little. While the legs change, all nodes wait for its suspend; that
- * is only at risk if the other node may be waiting for a copy of this one.
+ * A refusal costs little if the table has to be replaced anyway. While the legs change, a deadlock would also hold up all
+ * other nodes, which wait for this table's suspend. It takes a mark of the other node on a region that this one copies.
  */
 static bool need_not_wait(const struct engine *engine, const struct locallog *log,
 			  const struct regionlog_node *other)
