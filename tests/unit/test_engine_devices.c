@@ -267,6 +267,18 @@ static void a_change_that_all_daemons_forgot_is_noticed(void **state)
 	harness_end(harness);
 }
 
+/* Nodes 1 and 2 change to the new legs together, and resync them. */
+static void change_without_third(struct harness *harness)
+{
+	for (uint32_t node = 1; node <= 2; node++) {
+		harness_construct(harness, node, LUID2, DISK NEW);
+		harness_suspend(harness, node, LUID);
+	}
+	for (uint32_t node = 1; node <= 2; node++)
+		harness_resume(harness, node, LUID2);
+	harness_recover(harness, 1, LUID2);
+}
+
 /* The first leg is still everybody's: what was written there is copied to the new one. */
 static void a_node_that_was_cut_off_meanwhile_tells_what_it_wrote(void **state)
 {
@@ -283,13 +295,7 @@ static void a_node_that_was_cut_off_meanwhile_tells_what_it_wrote(void **state)
 	harness_send_set_sync(harness, 3, LUID, 9, true);
 	held = harness_send_regions(harness, 3, ULOG_MARK_REGION, LUID, &(uint64_t){40}, 1);
 	harness_advance(harness, 3000);
-	for (uint32_t node = 1; node <= 2; node++) {
-		harness_construct(harness, node, LUID2, DISK NEW);
-		harness_suspend(harness, node, LUID);
-	}
-	for (uint32_t node = 1; node <= 2; node++)
-		harness_resume(harness, node, LUID2);
-	harness_recover(harness, 1, LUID2);
+	change_without_third(harness);
 	assert_int_equal(harness_log(harness, 1).in_sync, 128);
 	harness_heal(harness);
 	harness_advance(harness, 3000);
@@ -320,13 +326,7 @@ static void a_node_that_was_cut_off_is_told_nothing_of_the_others_legs(void **st
 	(void)state;
 	harness_cut_off(harness, 3);
 	harness_advance(harness, 3000);
-	for (uint32_t node = 1; node <= 2; node++) {
-		harness_construct(harness, node, LUID2, DISK NEW);
-		harness_suspend(harness, node, LUID);
-	}
-	for (uint32_t node = 1; node <= 2; node++)
-		harness_resume(harness, node, LUID2);
-	harness_recover(harness, 1, LUID2);
+	change_without_third(harness);
 	harness->hold_bus = true;
 	harness_heal(harness);
 	first = last = harness_send_regions(harness, 3, ULOG_IS_CLEAN, LUID, &region, 1);

@@ -192,7 +192,6 @@ static bool must_wait(struct harness *harness, uint32_t node)
 		harness_ask_region(harness, node, ULOG_IS_REMOTE_RECOVERING, LUID, HOT), 0);
 }
 
-/* It would forget the copy if a flush failed before these writes end. */
 /* From then on writes wait for copies, and the thread that waits is the one that would report its own copy. */
 static void copiers_do_not_wait_for_each_other_when_the_legs_change(void **state)
 {
@@ -223,6 +222,7 @@ static void copiers_do_not_wait_for_each_other_when_the_legs_change(void **state
 	harness_end(harness);
 }
 
+/* It would forget the copy if a flush failed before these writes end. */
 static void a_kernel_copies_no_region_while_it_writes_there(void **state)
 {
 	struct harness *harness = start(TABLE);

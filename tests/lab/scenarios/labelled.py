@@ -36,6 +36,12 @@ def show(node: Node, *words: str) -> None:
         node.lab.note(line)
 
 
+def assert_waits_for_node_3(lab: Lab) -> None:
+    told = lab[1].run(f"{lab.binary('clogctl')} status", check=False).out
+    lab.note(told)
+    assert "node 3 may be writing regions that no daemon knows of" in told
+
+
 def assert_only_disks(lab: Lab) -> None:
     for node in lab.nodes:
         assert not [name for name in node.dm_names() if name.startswith("data")], node.dm_names()
@@ -127,9 +133,7 @@ def node_that_no_daemon_has_met_is_waited_for(lab: Lab) -> None:
     for node in lab.nodes[:2]:
         must(node, "up", "--local", "data")
         mirror.verify(node)
-    told = lab[1].run(f"{lab.binary('clogctl')} status", check=False).out
-    lab.note(told)
-    assert "node 3 may be writing regions that no daemon knows of" in told
+    assert_waits_for_node_3(lab)
     start_daemon(lab[3], lasting_state, SOON)
     mirror.wait_complete()
     mirror.down()
@@ -150,16 +154,14 @@ def labelled_mirror_starts_without_its_log(lab: Lab) -> None:
     lab.each(lambda node: start_daemon(node, lasting_state, f"{SOON} --fencing on"), lab.nodes[:2])
     mirror.up()
     wait_until(lambda: mirror.status(lab[1])["log_device"].get("in_memory"), "the log is to move to memory")
-    told = lab[1].run(f"{lab.binary('clogctl')} status", check=False).out
-    lab.note(told)
-    assert "node 3 may be writing regions that no daemon knows of" in told
+    assert_waits_for_node_3(lab)
     assert mirror.status(lab[1])["in_sync"] == 0
 
     start_daemon(lab[3], lasting_state, f"{SOON} --fencing on")
     mirror.up()
     mirror.write(lab[3])
     wait_until(lambda: (status := mirror.status(lab[1]))["in_sync"] == status["regions"], "all is resynced")
-    lab.note(lab[1].run(f"{lab.binary('clogctl')} status data", check=False).out)
+    show(lab[1], "status", "data")
     must(lab[1], "leg", "data", "replace", "log", B)
     mirror.wait_complete()
     lab.each(mirror.verify)

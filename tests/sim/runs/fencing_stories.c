@@ -436,12 +436,17 @@ static void forget_unseen(struct world *world)
 		world->nodes[id]->fencings.count = 0;
 }
 
-static void start_beside_unseen(struct world *world)
+static void start_others(struct world *world)
 {
 	for (uint32_t id = 1; id <= 2; id++) {
 		node_start_daemon(world->nodes[id]);
 		admin_create(world->nodes[id], 0);
 	}
+}
+
+static void start_beside_unseen(struct world *world)
+{
+	start_others(world);
 	story_expect_write(world, 1);
 	story_run_ms(world, 20000);
 	story_expect(world, !check_all_resynced(world), "its regions are not resynced yet");
@@ -473,10 +478,7 @@ static void tell_unseen_node_and_unreadable_log(struct world *world)
 	copies = world->counts.of[COUNT_COPIES];
 	for (uint32_t id = 1; id <= 2; id++)
 		world->mirrors[0]->log_disk->bad[id] = true;
-	for (uint32_t id = 1; id <= 2; id++) {
-		node_start_daemon(world->nodes[id]);
-		admin_create(world->nodes[id], 0);
-	}
+	start_others(world);
 	STORY_AWAIT(world, story_device(world, 1) && story_device(world, 1)->live);
 	story_run_ms(world, 40000);
 	story_expect(world, world->counts.of[COUNT_COPIES] == copies, "nothing is resynced yet");
@@ -489,8 +491,7 @@ static void tell_new_node_finds_log_in_memory(struct world *world)
 	uint64_t copies;
 
 	story_start_fenced(world);
-	for (uint32_t id = 1; id <= 3; id++)
-		world->mirrors[0]->log_disk->bad[id] = true;
+	story_break_log(world);
 	story_expect_writes(world);
 	boot_unseen(world, true);
 	copies = world->counts.of[COUNT_COPIES];
@@ -846,8 +847,7 @@ static void tell_log_returns_with_old_slots(struct world *world)
 	story_run_ms(world, 10000);
 	for (uint32_t region = 0; region < 32; region++)
 		story_write(world, 2, REGION(2 * region));
-	for (uint32_t id = 1; id <= 3; id++)
-		world->mirrors[0]->log_disk->bad[id] = true;
+	story_break_log(world);
 	story_wait(story_start_write(world, 1, REGION(1)), 20000);
 	story_run_ms(world, 20000);
 	story_expect(world, check_all_resynced(world), "the failure is dealt with");

@@ -93,8 +93,7 @@ static void tell_late_write_and_blackout(struct world *world)
 static void tell_log_fails_without_handle_errors(struct world *world)
 {
 	story_start(world);
-	for (uint32_t id = 1; id <= 3; id++)
-		world->mirrors[0]->log_disk->bad[id] = true;
+	story_break_log(world);
 	story_start_write(world, 1, REGION(5));
 	STORY_AWAIT(world, moment_is_torn(world->nodes[1]));
 	story_power_off_all(world);

@@ -10,7 +10,6 @@
 #include "tests/sim/runs/faults.h"
 #include "tests/sim/runs/run.h"
 #include "tests/sim/runs/story.h"
-#include "tests/sim/shared/disk.h"
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/users/admin.h"
 #include "tests/sim/users/redefine.h"
@@ -117,8 +116,7 @@ static void tell_start_with_unreadable_log(struct world *world)
 {
 	story_start_fenced(world);
 	story_expect_writes(world);
-	for (uint32_t id = 1; id <= NODES; id++)
-		world->mirrors[0]->log_disk->bad[id] = true;
+	story_break_log(world);
 	power_cycle(world);
 	story_expect_writes(world);
 	STORY_AWAIT(world, check_all_resynced(world));

@@ -262,6 +262,12 @@ void story_break_leg(struct world *world, uint32_t leg)
 		story_legs(world)->broken[id][leg] = true;
 }
 
+void story_break_log(struct world *world)
+{
+	for (uint32_t id = 1; id <= world->settings.node_count; id++)
+		world->mirrors[0]->log_disk->bad[id] = true;
+}
+
 bool story_is_copying(struct world *world, uint32_t node, uint32_t region)
 {
 	const struct region *entry = story_device(world, node)->live->hash.regions[region];

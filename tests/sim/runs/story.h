@@ -96,7 +96,9 @@ bool story_is_running(struct world *world, uint32_t node);
 void story_expect_write(struct world *world, uint32_t node);
 void story_expect_writes(struct world *world); /* on all nodes */
 void story_reboot(struct world *world, uint32_t node);
-void story_break_leg(struct world *world, uint32_t leg); /* on all nodes */
+/* Both on all nodes. */
+void story_break_leg(struct world *world, uint32_t leg);
+void story_break_log(struct world *world);
 
 struct story {
 	const char *name;
