@@ -107,6 +107,8 @@ struct logdisk_content {
 	uint64_t generation;        /* of the cluster's state when it was read */
 	uint32_t later_id;          /* its device-set number, if identity_log_is_later(); else 0 */
 	bool is_own;                /* clogd has written it for this mirror */
+	/* No node can be writing that it does not name: it has this mirror's header, or the mirror is new. */
+	bool shows_writers;
 };
 
 /* logdisk_load.c: reading a log, at its first attach or again */

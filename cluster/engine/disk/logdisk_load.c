@@ -140,8 +140,10 @@ static void take_header(struct engine *engine, struct locallog *log, const uint8
 	struct table_legs legs;
 
 	disklog_header_decode(bytes, &header);
-	if (disklog_header_kind(&header) != DISKLOG_VALID)
+	if (disklog_header_kind(&header) != DISKLOG_VALID) {
+		log->disk->loaded.shows_writers = !legs_have_history(engine, log->uuid);
 		return;
+	}
 	/* Its legs are others, whatever number they have. */
 	if (disklog_has_other_owner(&header, log->uuid)) {
 		node_report(engine, REPORT_WARNING,
@@ -150,6 +152,7 @@ static void take_header(struct engine *engine, struct locallog *log, const uint8
 		return;
 	}
 	unseen_learn_from_log(engine, log->uuid, bytes);
+	log->disk->loaded.shows_writers = true;
 	if (header.region_size_sectors && header.region_size_sectors != args->region_size_sectors) {
 		node_report(engine, REPORT_WARNING,
 			    "%s: log device %s was written with a region size of %" PRIu32
@@ -274,8 +277,6 @@ enum load_step logdisk_load_piece(struct engine *engine, struct locallog *log,
 			"%s: cannot read log device %s: %s; treating all regions as out of sync",
 			node_log_name(log->uuid), instance->args.device,
 			strerror((int)-result->result));
-		if (log->disk->load_offset == 0)
-			unseen_start_without_log(engine, log->uuid, &instance->args);
 		regionset_clear(log->disk->loaded.unsynced);
 		log->disk->loaded.valid_count = 0;
 		return LOAD_FOR_ATTACH;

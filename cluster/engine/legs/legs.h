@@ -114,6 +114,8 @@ uint16_t legs_places_used(const struct engine *engine, const char *uuid,
 uint16_t legs_empty_spares(const struct engine *engine, const char *uuid,
 			   const struct mirror_shape *shape);
 bool legs_log_is_in_memory(const struct engine *engine, const char *uuid);
+/* The mirror is known to have run: its first resync has ended, or its legs were changed. */
+bool legs_have_history(const struct engine *engine, const char *uuid);
 /* A node reports that a leg in use fails, so the leg is probably about to be dropped. */
 bool legs_are_failing(const struct engine *engine, const char *uuid);
 /* Some leg is not in use, or has just come back, and the regions that it misses are tracked. */

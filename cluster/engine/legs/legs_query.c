@@ -345,6 +345,11 @@ bool legs_are_failing(const struct engine *engine, const char *uuid)
 	return false;
 }
 
+bool legs_have_history(const struct engine *engine, const char *uuid)
+{
+	return legs_find_record(engine, uuid) != NULL;
+}
+
 bool legs_know_any(const struct engine *engine)
 {
 	return legs_next_record(engine, &(size_t){0}) != NULL;

@@ -97,7 +97,7 @@ static void send_attach(struct engine *engine, struct locallog *log, struct inst
 
 	if (sync == LOG_SYNC_NONE && was_used_since(engine, log, instance))
 		sync = LOG_SYNC_DEFAULT;
-	if (legs.log_was_in_memory || legs_log_is_in_memory(engine, log->uuid))
+	if (legs.log_was_in_memory || !statepieces_show_writers(log))
 		unseen_start_without_log(engine, log->uuid, &instance->args);
 	take_over_devices(engine, log, instance);
 	log->tables->attach_ticket = op.ticket;

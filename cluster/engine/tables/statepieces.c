@@ -130,6 +130,11 @@ bool statepieces_record_dirty(const struct locallog *log)
 	return content->is_own && content->unsynced && !regionset_is_empty(content->unsynced);
 }
 
+bool statepieces_show_writers(const struct locallog *log)
+{
+	return log->tables->pieces->content.shows_writers;
+}
+
 void statepieces_finish(struct locallog *log, struct regionlog_attach *attach)
 {
 	struct statepieces *pieces = log->tables->pieces;

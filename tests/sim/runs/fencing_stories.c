@@ -468,21 +468,33 @@ static void tell_new_node_starts_unseen(struct world *world)
 	run_converge(world);
 }
 
-/* Only the log names node 3, and the others cannot read it. */
-static void tell_unseen_node_and_unreadable_log(struct world *world)
+static void start_others_without_resync(struct world *world)
 {
-	uint64_t copies;
+	uint64_t copies = world->counts.of[COUNT_COPIES];
 
-	start_unseen(world, true);
-	forget_unseen(world);
-	copies = world->counts.of[COUNT_COPIES];
-	for (uint32_t id = 1; id <= 2; id++)
-		world->mirrors[0]->log_disk->bad[id] = true;
 	start_others(world);
 	STORY_AWAIT(world, story_device(world, 1) && story_device(world, 1)->live);
 	story_run_ms(world, 40000);
 	story_expect(world, world->counts.of[COUNT_COPIES] == copies, "nothing is resynced yet");
 	run_converge(world);
+}
+
+/* Only the log names node 3, and the others cannot read it. */
+static void tell_unseen_node_and_unreadable_log(struct world *world)
+{
+	start_unseen(world, true);
+	forget_unseen(world);
+	for (uint32_t id = 1; id <= 2; id++)
+		world->mirrors[0]->log_disk->bad[id] = true;
+	start_others_without_resync(world);
+}
+
+static void tell_unseen_node_and_erased_log(struct world *world)
+{
+	start_unseen(world, true);
+	forget_unseen(world);
+	disk_erase(world->mirrors[0]->log_disk);
+	start_others_without_resync(world);
 }
 
 /* Node 3 is new, so for all that it knows the others are writing. */
@@ -976,6 +988,8 @@ const struct story fencing_stories[] = {
 		   without_number),
 	STORY_WITH(unseen_node_and_unreadable_log, "or if the others cannot read the one that does",
 		   3, LOG_TYPE_DISK, with_labels),
+	STORY_WITH(unseen_node_and_erased_log, "or if somebody has erased it", 3, LOG_TYPE_DISK,
+		   with_labels),
 	STORY_WITH(new_node_finds_log_in_memory, "any node may, if no log device can name it", 3,
 		   LOG_TYPE_DISK, with_labels),
 	STORY_WITH(fenced_node_is_not_unseen, "but not one that was fenced since", 3, LOG_TYPE_DISK,
