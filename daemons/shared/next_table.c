@@ -8,10 +8,12 @@
 
 #include "daemons/shared/table_cache.h"
 
-#define ENDING      ".next"
-#define ENDING_SIZE 24
-#define NO_DEVICE   "0:0"
-#define VERSION     1
+#define ENDING ".next"
+/* Holds the size of the next table once the live table has had it. */
+#define GROWN_ENDING ".grown"
+#define ENDING_SIZE  24
+#define NO_DEVICE    "0:0"
+#define VERSION      1
 
 /* --- the file --- */
 
@@ -84,6 +86,7 @@ int next_table_adopt(const char *uuid, uint64_t serial)
 		return -ENODATA;
 	for (size_t place = 0; place < DISK_PLACES; place++)
 		paths[place] = next.paths.paths[place];
+	table_cache_remove(uuid, GROWN_ENDING);
 	error = disk_set_file_store_paths(uuid, next.devices_id, paths);
 	return error ? error : store(uuid, ENDING, &next);
 }
@@ -98,6 +101,7 @@ void next_table_discard(const char *uuid, uint64_t serial)
 void next_table_remove(const char *uuid)
 {
 	table_cache_remove(uuid, ENDING);
+	table_cache_remove(uuid, GROWN_ENDING);
 }
 
 bool next_table_load(const char *uuid, uint32_t devices_id, struct next_table *next)
@@ -174,6 +178,7 @@ int next_table_derive(const char *uuid, uint32_t devices_id, const struct dm_tab
 	if (error)
 		return error;
 	table_cache_store_disks(uuid, NULL, 0);
+	table_cache_remove(uuid, GROWN_ENDING);
 	return store(uuid, ENDING, &next);
 }
 
@@ -187,6 +192,22 @@ uint64_t next_table_agreed_sectors(const char *uuid, const struct next_table *ne
 
 	disk_set_free(&set);
 	return is_agreed ? next->table.length_sectors : 0;
+}
+
+uint64_t next_table_wanted_sectors(const char *uuid, const struct next_table *next,
+				   uint64_t live_sectors)
+{
+	uint64_t agreed = next_table_agreed_sectors(uuid, next);
+	uint64_t grown = 0;
+
+	if (!agreed)
+		return 0;
+	(void)table_cache_read(uuid, GROWN_ENDING, &grown, sizeof(grown));
+	if (grown == agreed)
+		return live_sectors;
+	if (live_sectors >= agreed)
+		(void)table_cache_write(uuid, GROWN_ENDING, &agreed, sizeof(agreed));
+	return agreed;
 }
 
 /* The lower half of leg_disk.mirror is the number of the table that has used the disk, which tells whose places these are. */

@@ -44,6 +44,12 @@ int next_table_find_configured(const char *uuid, uint32_t devices_id, struct dm_
 int next_table_derive(const char *uuid, uint32_t devices_id, const struct dm_table *live);
 /* The size that the cluster has agreed on with this table; 0: it has not. */
 uint64_t next_table_agreed_sectors(const char *uuid, const struct next_table *next);
+/*
+ * That size, until the live table is found to have it, which this notes. From then on it is `live_sectors`: a table that is
+ * shorter again is from an administrator who shrinks the mirror.
+ */
+uint64_t next_table_wanted_sectors(const char *uuid, const struct next_table *next,
+				   uint64_t live_sectors);
 /* Moves what table_cache_load_disks() knows of the disks to their new places, unless that has been done. */
 void next_table_move_disks(const char *uuid, const struct next_table *next);
 

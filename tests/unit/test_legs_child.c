@@ -245,10 +245,12 @@ bool next_table_load(const char *uuid, uint32_t devices_id, struct next_table *n
 	return grown_sectors;
 }
 
-uint64_t next_table_agreed_sectors(const char *uuid, const struct next_table *next)
+uint64_t next_table_wanted_sectors(const char *uuid, const struct next_table *next,
+				   uint64_t live_sectors)
 {
 	(void)uuid;
 	(void)next;
+	(void)live_sectors;
 	return grown_sectors;
 }
 

@@ -70,6 +70,22 @@ static void a_table_counts_only_when_it_is_adopted_and_agreed(void **state)
 	assert_int_equal(next_table_agreed_sectors(UUID, &next), 2048);
 }
 
+static void a_size_is_owed_only_until_the_table_has_had_it(void **state)
+{
+	(void)state;
+	assert_int_equal(next_table_stage(UUID, 1, &replacement), 0);
+	assert_int_equal(next_table_adopt(UUID, 1), 0);
+	assert_int_equal(next_table_wanted_sectors(UUID, &replacement, 1024), 0);
+	publish(6, 2048, 0);
+	assert_int_equal(next_table_wanted_sectors(UUID, &replacement, 1024), 2048);
+	assert_int_equal(next_table_wanted_sectors(UUID, &replacement, 1024), 2048);
+	assert_int_equal(next_table_wanted_sectors(UUID, &replacement, 2048), 2048);
+	assert_int_equal(next_table_wanted_sectors(UUID, &replacement, 1024), 1024);
+	/* It grows again. */
+	assert_int_equal(next_table_adopt(UUID, 1), 0);
+	assert_int_equal(next_table_wanted_sectors(UUID, &replacement, 1024), 2048);
+}
+
 static void what_is_known_of_a_disk_moves_with_it_once(void **state)
 {
 	struct leg_disk disks[2] = {{.device = "8:0", .mirror = 9ULL << 32 | 5},
@@ -183,6 +199,8 @@ int main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(a_table_counts_only_when_it_is_adopted_and_agreed,
+						fake_sysfs_make, fake_sysfs_remove),
+		cmocka_unit_test_setup_teardown(a_size_is_owed_only_until_the_table_has_had_it,
 						fake_sysfs_make, fake_sysfs_remove),
 		cmocka_unit_test_setup_teardown(what_is_known_of_a_disk_moves_with_it_once,
 						fake_sysfs_make, fake_sysfs_remove),

@@ -51,7 +51,8 @@ static void follow_redefinition(const char *uuid, struct legs_mirror *mirror)
 	mirror->has_former_log = false;
 	if (!next_table_load(uuid, mirror->configured.devices_id, &next))
 		return;
-	mirror->redefined_sectors = next_table_agreed_sectors(uuid, &next);
+	mirror->redefined_sectors =
+		next_table_wanted_sectors(uuid, &next, mirror->table.length_sectors);
 	mirror->has_former_log = next.base_id != next.devices_id &&
 				 mirror->live.devices_id == next.base_live_id &&
 				 next.sources[LEGS_LOG_PLACE] != LEGS_LOG_PLACE;
@@ -60,14 +61,13 @@ static void follow_redefinition(const char *uuid, struct legs_mirror *mirror)
 		legs_child_detach_former(&next);
 }
 
-/* A node that was starting a labelled mirror while it grew has had no vote, and so has no next table. */
+/* A labelled mirror never shrinks. A node that was starting it while it grew has had no vote, and so has no next table. */
 static void follow_growth(const char *uuid, struct legs_mirror *mirror)
 {
 	struct disk_set set;
 	uint32_t node;
 
-	if (!mirror->is_labelled || mirror->redefined_sectors ||
-	    !disk_set_file_load(uuid, &set, &node))
+	if (!mirror->is_labelled || !disk_set_file_load(uuid, &set, &node))
 		return;
 	if (set.shape.devices_id == mirror->configured.devices_id)
 		mirror->redefined_sectors = set.shape.size_sectors;

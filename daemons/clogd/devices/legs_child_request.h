@@ -36,8 +36,8 @@ struct legs_mirror {
 	struct mirror_line configured;
 	struct disk_devices disks; /* those that this node would use now */
 
-	uint64_t
-		redefined_sectors; /* the size that the last redefinition has given it; 0: there was none */
+	/* next_table_wanted_sectors() of the last redefinition; 0: there was none. */
+	uint64_t redefined_sectors;
 	bool has_former_log; /* a redefinition has replaced or dropped the log device of the live table */
 
 	/* Masks of places, with LEGS_LOG_PLACE. */

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A mirror grows on one node after the other, while clogd changes its devices itself."""
+"""A mirror grows or shrinks on one node after the other, while clogd changes its devices itself."""
 import contextlib
 from typing import Iterator
 
@@ -26,7 +26,7 @@ def begin(lab: Lab, writers: list[Node]) -> tuple[ManagedMirror, list[VerifiedLo
     return mirror, loads
 
 
-def command_to_enlarge(mirror: ManagedMirror, node: Node, size_mb: int) -> str:
+def command_to_resize(mirror: ManagedMirror, node: Node, size_mb: int) -> str:
     """That of docs/tables.md."""
     mirror.size_mb = size_mb
     name = mirror.name
@@ -35,8 +35,8 @@ def command_to_enlarge(mirror: ManagedMirror, node: Node, size_mb: int) -> str:
             f"dmsetup suspend --noflush --nolockfs {name} && dmsetup resume {name}")
 
 
-def enlarge(mirror: ManagedMirror, node: Node, size_mb: int = NEW_MB) -> None:
-    node.run(command_to_enlarge(mirror, node, size_mb), timeout=PATIENCE_S)
+def resize(mirror: ManagedMirror, node: Node, size_mb: int = NEW_MB) -> None:
+    node.run(command_to_resize(mirror, node, size_mb), timeout=PATIENCE_S)
 
 
 def has_suspended_device(node: Node) -> bool:
@@ -80,10 +80,10 @@ def mirror_grows_while_it_is_being_split(lab: Lab) -> None:
     """Node 2 reloads while clogd has suspended its mirror for the resync that node 1 has caused."""
     mirror, loads = begin(lab, lab.nodes)
     with change_is_held_up(mirror, lab[3]):
-        enlarge(mirror, lab[1])
+        resize(mirror, lab[1])
         wait_until(lambda: helpers(lab[2]) and has_suspended_device(lab[2]), "node 2 waits for node 3", PATIENCE_S)
-        enlarge(mirror, lab[2])
-    enlarge(mirror, lab[3])
+        resize(mirror, lab[2])
+    resize(mirror, lab[3])
     finish(lab, mirror, loads)
 
 
@@ -92,16 +92,35 @@ def mirror_grows_while_a_leg_is_being_dropped(lab: Lab) -> None:
     """Two nodes reload above suspended helper devices. On node 1 the suspend waits for writes; node 2 has none."""
     mirror, loads = begin(lab, [lab[1], lab[3]])
     before = mirror.status(lab[1])["device_set_changes"]
-    enlarge(mirror, lab[3], BETWEEN_MB)
+    resize(mirror, lab[3], BETWEEN_MB)
     wait_split(lab)
     await_more_writes(loads, 10, PATIENCE_S)
     changes = mirror.status(lab[1])["device_set_changes"] - before
     with change_is_held_up(mirror, lab[3]):
         fail_disk(lab, "leg1")
         wait_until(lambda: has_suspended_device(lab[1]) and has_suspended_device(lab[2]), "they wait for node 3", PATIENCE_S)
-        reload = lab[1].start(command_to_enlarge(mirror, lab[1], NEW_MB))
-        enlarge(mirror, lab[2])
+        reload = lab[1].start(command_to_resize(mirror, lab[1], NEW_MB))
+        resize(mirror, lab[2])
     reload.wait(PATIENCE_S)
-    enlarge(mirror, lab[3])
+    resize(mirror, lab[3])
     finish(lab, mirror, loads)
     assert changes == 1, "the mirror was joined again while only node 3 had the new part"
+
+
+@scenario(**NEEDS)
+def degraded_mirror_is_shrunk_after_growth(lab: Lab) -> None:
+    """clogd derives its tables from the administrator's shorter one, and does not bring back the size of `clogctl grow`."""
+    prepare(lab, LEGS, options=SOON)
+    mirror = ManagedMirror(lab, size_mb=OLD_MB).create()
+    wait_well(mirror)
+    lab[1].clogctl("leg", mirror.name, "fail", "2")
+    wait_split(lab)
+    lab[1].clogctl("grow", mirror.name)
+    for node in lab.nodes:
+        resize(mirror, node, BETWEEN_MB)
+    lab[1].clogctl("leg", mirror.name, "return", "2")
+    wait_well(mirror)
+    assert [node.device_sectors(mirror.path) for node in lab.nodes] == [BETWEEN_MB * SECTORS_PER_MB] * 3
+    mirror.remove()
+    assert all(offset >= BETWEEN_MB << 20 for offset in lab.compare("leg0", "leg1"))
+    assert_replicas_agree(lab)

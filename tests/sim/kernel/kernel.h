@@ -82,6 +82,7 @@ struct kernel {
 	struct next_table {
 		const struct definition *base, *definition; /* NULL: there is none */
 		uint32_t region_count;
+		bool has_grown; /* a helper has found that size in the live table */
 	} next_tables[MIRRORS_MAX];
 	uint32_t interrupted; /* also in /run: mirrors (bits) whose standby process was killed */
 	uint32_t guarded;     /* mirrors (bits) whose reconnect that process listens to */

@@ -248,7 +248,7 @@ static void write_behind_former_end(struct world *world)
 	}
 }
 
-static void tell_growth_without_leg(struct world *world)
+static void grow_without_leg(struct world *world)
 {
 	start_with_writers(world);
 	story_break_leg(world, 0);
@@ -256,7 +256,24 @@ static void tell_growth_without_leg(struct world *world)
 	expect_outcome(world, redefine_grow(world->nodes[2], world->mirrors[0], LARGER),
 		       PROPOSAL_ACCEPTED);
 	write_behind_former_end(world);
+}
+
+static void tell_growth_without_leg(struct world *world)
+{
+	grow_without_leg(world);
 	expect_end_with(world, 0, 0);
+}
+
+static void tell_shrink_after_growth(struct world *world)
+{
+	grow_without_leg(world);
+	mirror_resize(world->mirrors[0], LARGER - 1);
+	faults_reload_all(world, 0);
+	story_run_ms(world, 30000);
+	for (uint32_t id = 1; id <= world->settings.node_count; id++)
+		story_expect(world, story_device(world, id)->live->region_count == LARGER - 1,
+			     "each node has the shorter table");
+	run_converge(world);
 }
 
 static void tell_growth_by_hand_without_leg(struct world *world)
@@ -320,6 +337,7 @@ const struct story redefine_stories[] = {
 	STORY(node_has_other_size, "so is one that asks for another size than the others use"),
 	STORY(growth_without_leg, "a leg that is missing while the mirror grows gets the new part"),
 	STORY(growth_by_hand_without_leg, "the same where each node reloads its table"),
+	STORY(shrink_after_growth, "a degraded mirror that is shrunk by hand does not grow again"),
 	STORY(leg_fails_in_growth, "a leg fails during the vote or the change of the tables"),
 };
 const size_t redefine_story_count = sizeof(redefine_stories) / sizeof(redefine_stories[0]);

@@ -335,6 +335,8 @@ static void run_half(const struct command *command, enum stack_barrier barrier)
 		const struct definition *definition = wanted_definition(command, device);
 
 		error = definition ? 0 : -ENODATA;
+		if (!error)
+			legs_look_note_size(device->live, definition);
 		if (!error && command->mirror->labels && barrier == STACK_BARRIER_OPEN)
 			error = helper_secure_labels(layout);
 		if (!error)

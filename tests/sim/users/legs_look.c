@@ -132,13 +132,21 @@ uint32_t legs_look_agreed_size(const struct mirror_set *live, const struct defin
 	if (live->mirror->labels && set && set->shape.devices_id == definition->devices_id)
 		return (uint32_t)(set->shape.size_sectors /
 				  live->mirror->settings.region_size_sectors);
-	return next->definition == definition && set &&
-			       set->shape.devices_id == definition->devices_id &&
-			       set->shape.size_sectors ==
-				       san_shape(&live->mirror->san, definition, next->region_count)
-					       .size_sectors
-		       ? next->region_count
-		       : 0;
+	if (next->definition != definition || !set ||
+	    set->shape.devices_id != definition->devices_id ||
+	    set->shape.size_sectors !=
+		    san_shape(&live->mirror->san, definition, next->region_count).size_sectors)
+		return 0;
+	return next->has_grown ? live->region_count : next->region_count;
+}
+
+void legs_look_note_size(const struct mirror_set *live, const struct definition *definition)
+{
+	struct next_table *next = &live->kernel->next_tables[live->mirror->index];
+	uint32_t agreed = legs_look_agreed_size(live, definition);
+
+	if (agreed && live->region_count >= agreed)
+		next->has_grown = true;
 }
 
 static struct mirror_shape shape_of(const struct mirror_set *live,
@@ -288,6 +296,7 @@ static void run_look(void *context)
 				      device && device->live ? -ENODATA : -ENOENT, &sight);
 		return;
 	}
+	legs_look_note_size(device->live, definition);
 	sight.configured = definition->count;
 	sight.spares = definition->spares;
 	sight.is_changing = device->has_new_legs;

@@ -31,8 +31,9 @@ void legs_look_add_ports(struct engine_ports *ports);
 /* The administrator's table with this number (0: that of the live table), or NULL if this node does not have it. */
 const struct definition *legs_look_definition(const struct mirror_set *live,
 					      uint32_t configured_id);
-/* The size that the cluster has agreed on with this node, in regions; 0: none. */
+/* As next_table_wanted_sectors(), in regions. The second one takes its note, and is for the helper alone. */
 uint32_t legs_look_agreed_size(const struct mirror_set *live, const struct definition *definition);
+void legs_look_note_size(const struct mirror_set *live, const struct definition *definition);
 struct legs_devices legs_look_at_devices(const struct mirror_set *live,
 					 const struct definition *definition);
 /* As in struct stack_observed. `layout` may be NULL. */
