@@ -11,6 +11,7 @@
 #include "daemons/clogd/devices/legs_child_label.h"
 #include "daemons/clogd/devices/legs_child_members.h"
 #include "daemons/clogd/devices/legs_child_request.h"
+#include "daemons/clogd/devices/observe.h"
 #include "daemons/clogd/devices/prepare.h"
 #include "daemons/shared/device_dm.h"
 #include "daemons/shared/device_lock.h"
@@ -308,13 +309,16 @@ int device_dm_find(const char *uuid, struct device_entry *entry)
 	return strcmp(uuid, UUID) == 0 ? 0 : -ENOENT;
 }
 
-/* The other things that this program can do. */
+/* Only the part that says whether a change is needed: -ESTALE then. */
 int legs_child_look(const struct legs_request *request)
 {
-	(void)request;
-	return -ENOSYS;
+	static struct legs_mirror mirror;
+
+	assert_int_equal(legs_child_find(request, &mirror), 0);
+	return observe_has_wrong_form(request, &mirror) ? -ESTALE : 0;
 }
 
+/* The other things that this program can do. */
 int legs_child_identify(const struct legs_request *request)
 {
 	(void)request;
@@ -538,6 +542,22 @@ static void a_longer_table_of_our_own_is_replaced_after_the_mirror_has_shrunk(vo
 	assert_int_equal(find("m")->live.length_sectors, 1024);
 }
 
+/* As when an administrator's reload has overtaken a growth. */
+static void a_table_with_the_wanted_number_is_noticed_if_it_has_yet_to_grow(void **state)
+{
+	(void)state;
+	forget_tables(false);
+	is_changing = false;
+	kept = find("m")->live = mirror_of(1);
+	assert_int_equal(call(LEGS_CHILD_LOOK, "1:1:2:0,1"), 0);
+	grown_sectors = 2048;
+	assert_int_equal(call(LEGS_CHILD_LOOK, "1:1:2:0,1"), ESTALE);
+	assert_int_equal(call(LEGS_CHILD_CHANGE, "1:1:2:0,1"), 0);
+	assert_int_equal(use("1:1:2:0,1"), 0);
+	assert_int_equal(call(LEGS_CHILD_LOOK, "1:1:2:0,1"), 0);
+	grown_sectors = 0;
+}
+
 /* The table has the wanted number, but the second leg has another device number by now. */
 static void a_table_with_other_disks_is_replaced(void **state)
 {
@@ -609,6 +629,7 @@ int main(void)
 		cmocka_unit_test(a_mirror_that_was_left_behind_does_not_count),
 		cmocka_unit_test(a_reload_in_the_middle_of_a_change_keeps_its_length),
 		cmocka_unit_test(a_longer_table_of_our_own_is_replaced_after_the_mirror_has_shrunk),
+		cmocka_unit_test(a_table_with_the_wanted_number_is_noticed_if_it_has_yet_to_grow),
 		cmocka_unit_test(a_table_with_other_disks_is_replaced),
 		cmocka_unit_test(a_mirror_that_is_removed_meanwhile_is_not_made_anew),
 	};

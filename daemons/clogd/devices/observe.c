@@ -124,7 +124,8 @@ bool observe_has_wrong_form(const struct legs_request *request, const struct leg
 	if (!request->has_layout || mirror->live.devices_id != request->layout.devices_id)
 		return false;
 	if (!mirror->is_labelled)
-		return mirror->is_split && !legs_is_split(&request->layout);
+		return (mirror->is_split && !legs_is_split(&request->layout)) ||
+		       mirror->table.length_sectors < mirror->redefined_sectors;
 	if (observe_stack(request, mirror, &observed))
 		return false;
 	wanted = stack_wanted(&request->layout, &observed);

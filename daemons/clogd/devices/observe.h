@@ -16,7 +16,7 @@ const char *observe_name(const struct legs_names *names, enum stack_role role);
 /* `mirror` is what legs_child_find() has just found. 0 or a negative errno. */
 int observe_stack(const struct legs_request *request, const struct legs_mirror *mirror,
 		  struct stack_observed *observed);
-/* The mirror target has the requested layout, but reads take another way than they should. */
+/* The mirror target has the requested layout, but reads take another way than they should, or it has yet to grow. */
 bool observe_has_wrong_form(const struct legs_request *request, const struct legs_mirror *mirror);
 
 #endif

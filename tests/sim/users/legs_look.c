@@ -219,13 +219,16 @@ static bool needs_other_reads(const struct mapped_device *device,
 			      uint16_t failing)
 {
 	const struct read_table *reads = &device->reads.live;
+	bool is_short =
+		device->live->region_count < legs_look_agreed_size(device->live, definition);
 
 	if (!layout->count || layout->devices_id != device->live->devices_id)
 		return false;
+	if (!device->mirror->labels)
+		return is_short;
 	if (reads->errors)
 		return !failing;
-	return reads->count != legs_look_readable_legs(device, layout) ||
-	       device->live->region_count < legs_look_agreed_size(device->live, definition);
+	return reads->count != legs_look_readable_legs(device, layout) || is_short;
 }
 
 /* Reading the labels takes time, in which the device may be removed. */
@@ -306,6 +309,8 @@ static void run_look(void *context)
 	sight.table_id = device->live->devices_id;
 	if (command->mirror->labels)
 		look_at_labels(command, device, definition, &sight);
+	else if (needs_other_reads(device, definition, &daemon->looked_legs[command->index], 0))
+		sight.is_changing = true;
 	if (!daemon->engine)
 		return;
 	if (sight.failing)
