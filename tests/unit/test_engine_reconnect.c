@@ -220,18 +220,36 @@ static void nothing_is_in_sync_when_an_interrupted_kernel_goes_on(void **state)
 	harness_end(harness);
 }
 
-/* Until then it may write to one leg what has been copied already. */
-static void the_resync_is_repeated_when_its_table_is_replaced(void **state)
+/* Node 1 has copied everything beside the interrupted table, which may still write to one leg only. */
+static struct harness *resynced_too_early(void)
 {
 	struct harness *harness = interrupted();
 
-	(void)state;
 	reconnect(harness);
 	harness_suspend(harness, 1, LUID);
 	harness_resume(harness, 1, LUID);
 	assert_int_equal(harness_recover(harness, 1, LUID), REGIONS);
 	harness_advance(harness, 5000);
 	assert_true(is_interrupted(harness));
+	return harness;
+}
+
+/* The next table may attach much later, or never. */
+static void the_resync_is_repeated_when_its_table_is_suspended(void **state)
+{
+	struct harness *harness = resynced_too_early();
+
+	(void)state;
+	harness_suspend(harness, NODE, LUID);
+	assert_int_equal(harness_log(harness, 1).in_sync, 0);
+	harness_end(harness);
+}
+
+static void the_resync_is_repeated_when_its_table_is_replaced(void **state)
+{
+	struct harness *harness = resynced_too_early();
+
+	(void)state;
 	harness_construct(harness, NODE, LUID2, DISK);
 	harness_suspend(harness, NODE, LUID);
 	harness_resume(harness, NODE, LUID2);
@@ -305,6 +323,7 @@ int main(void)
 		cmocka_unit_test(a_daemon_that_stops_leaves_the_guard_in_place),
 		cmocka_unit_test(a_reconnect_that_cannot_be_guarded_has_to_try_again),
 		cmocka_unit_test(nothing_is_in_sync_when_an_interrupted_kernel_goes_on),
+		cmocka_unit_test(the_resync_is_repeated_when_its_table_is_suspended),
 		cmocka_unit_test(the_resync_is_repeated_when_its_table_is_replaced),
 		cmocka_unit_test(a_suspend_does_not_end_the_doubt),
 		cmocka_unit_test(the_others_resync_a_mirror_that_was_removed_without_a_daemon),

@@ -59,6 +59,17 @@ bool interrupted_attaches(struct engine *engine, struct locallog *log, struct in
 	return true;
 }
 
+void interrupted_suspends(struct engine *engine, struct locallog *log,
+			  const struct instance *instance)
+{
+	const struct logargs *table = &instance->args;
+
+	if (!instance->reconnect || !uuidmap_find(&engine->interrupted, log->uuid))
+		return;
+	unmarked_everywhere(log, table->region_count, table->region_size_sectors);
+	unmarked_tell_now(engine, log, table->region_count, table->region_size_sectors);
+}
+
 /* Others use the mirror, and no table of it is known on this node. */
 static bool seems_removed(const struct engine *engine, const struct regionlog *state)
 {

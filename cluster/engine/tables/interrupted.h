@@ -2,7 +2,7 @@
 /*
  * Logs whose kernel was reconnecting when an earlier daemon died, and nobody was left to listen to its RESUME (reconnect.h).
  * The table that reconnected may write any region to the first leg only, without a mark, for as long as it exists. So it is
- * reloaded, and everything is resynced: when it attaches, and once more when it is gone.
+ * reloaded, and everything is resynced: when it attaches, when its writes have ended, and once more when it is gone.
  */
 #ifndef CLOGD_CLUSTER_INTERRUPTED_H
 #define CLOGD_CLUSTER_INTERRUPTED_H
@@ -17,6 +17,9 @@ struct locallog;
 void interrupted_recall(struct engine *engine, const char *uuid);
 /* The table's ATTACH is about to be sent. True: only its first leg can be trusted, and unmarked.h has all regions to tell. */
 bool interrupted_attaches(struct engine *engine, struct locallog *log, struct instance *instance);
+/* Before the table's RELEASE, so that the log device has the regions before the suspend is answered. */
+void interrupted_suspends(struct engine *engine, struct locallog *log,
+			  const struct instance *instance);
 /*
  * With each housekeeping: forgets the logs whose last resync is ordered. A mirror that was removed on this node attaches no
  * more, so its resync is ordered through a log without tables.

@@ -21,6 +21,7 @@
 #include "cluster/engine/recovery/recovery.h"
 #include "cluster/engine/stack/reconciler.h"
 #include "cluster/engine/tables/carried.h"
+#include "cluster/engine/tables/interrupted.h"
 #include "cluster/engine/tables/logfailure.h"
 #include "cluster/engine/tables/newtable.h"
 #include "cluster/engine/tables/orphan.h"
@@ -47,6 +48,7 @@ void suspend_begin(struct engine *engine, struct locallog *log, struct instance 
 		if (other->state == INSTANCE_ACTIVE)
 			was_not_live(log, other);
 	marks_declare_missed(engine, log);
+	interrupted_suspends(engine, log, instance);
 	node_send_simple(engine, log, OP_RELEASE, ++log->ticket);
 	log->tables->release_ticket = log->ticket;
 }
