@@ -940,6 +940,23 @@ static void a_mirror_does_not_shrink_while_a_longer_table_is_suspended(void **st
 	assert_true(harness_log(harness, 2).sizes_differ);
 }
 
+/* Node 1 cannot attach, so only its own daemon knows of its table. */
+static void nor_while_a_longer_table_waits_to_be_attached(void **state)
+{
+	struct harness *harness = *state;
+
+	harness_construct(harness, 1, LUID, TABLE);
+	harness_node(harness, 1)->disk_hangs = true;
+	(void)harness_send(harness, 1, ULOG_RESUME, LUID);
+	wait_ms(harness, 1000);
+	machines[2].disks.shape.size_sectors = 65536;
+	assert_int_equal(
+		start(harness, 2, "65536 clustered-disk " HARNESS_DEVICE " 1024 devices:5"), 0);
+	wait_ms(harness, 2000);
+	assert_int_equal(machines[2].set.shape.size_sectors, 131072);
+	assert_true(harness_log(harness, 2).sizes_differ);
+}
+
 /* A node that has read the labels before the mirror grew starts with the former size. */
 static void a_labelled_mirror_never_shrinks(void **state)
 {
@@ -1278,6 +1295,7 @@ int main(void)
 		TEST(a_mirror_is_as_large_as_the_longest_table_in_use),
 		TEST(a_labelled_mirror_never_shrinks),
 		TEST(a_mirror_does_not_shrink_while_a_longer_table_is_suspended),
+		TEST(nor_while_a_longer_table_waits_to_be_attached),
 		TEST(a_minority_of_daemons_waits_for_a_node_that_is_up),
 		TEST(and_for_a_moment_for_one_that_it_has_never_met),
 		TEST(and_for_one_that_is_not_fenced_yet),

@@ -97,6 +97,27 @@ bool identity_merge_set(struct engine *engine, struct identity_mirror *mirror,
 	return is_adopted;
 }
 
+/*
+ * A shorter table lowers the size unless the state has a longer one, and the state has none of a node that is still waiting
+ * to be attached. So that node objects. Otherwise a leg could count as complete without the end that this table reads.
+ */
+static void restore_size(struct engine *engine, const struct identity_mirror *mirror,
+			 const struct locallog *log)
+{
+	const struct mirror_shape *shape = &mirror->set->shape;
+	struct disk_list list = {.shape = *shape};
+
+	if (!log || node_own_part(engine, mirror->uuid))
+		return;
+	for (const struct instance *table = log->instances; table; table = table->next)
+		if (table->disk_check == DISK_CHECK_PASSED &&
+		    table->args.devices_id == shape->devices_id &&
+		    table->args.length_sectors > list.shape.size_sectors)
+			list.shape.size_sectors = table->args.length_sectors;
+	if (list.shape.size_sectors > shape->size_sectors)
+		(void)identity_propose(engine, mirror, &list, 0, 0);
+}
+
 void identity_hear_set(struct engine *engine, struct identity_mirror *mirror, uint32_t node,
 		       const struct disks_message *message)
 {
@@ -109,6 +130,7 @@ void identity_hear_set(struct engine *engine, struct identity_mirror *mirror, ui
 		return;
 	follow_number(mirror, former_id);
 	mirror->replaced |= message->places;
+	restore_size(engine, mirror, log);
 	if (log && log->active && (node != engine->settings.node || message->places))
 		legs_had_error(engine, mirror->uuid);
 }

@@ -301,13 +301,16 @@ static bool are_all_attached(const struct engine *engine, const struct regionlog
 bool legs_are_partly_used(const struct engine *engine, const struct regionlog *state)
 {
 	const struct mirror_record *record = legs_find_record(engine, state->uuid);
+	struct mirror_shape shape;
 
 	/* Beside an older daemon, the recorded size cannot follow when all nodes have changed to shorter tables. */
-	if (node_some_cannot_read(engine, OP_DISKS) && are_all_attached(engine, state))
+	if (!engine->legs ||
+	    (node_some_cannot_read(engine, OP_DISKS) && are_all_attached(engine, state)))
 		return false;
-	return record && record->disks.shape.devices_id == record->entry.configured_id &&
+	shape = record_table_shape(&engine->legs->records, state->uuid);
+	return shape.devices_id == (record ? record->entry.configured_id : state->devices_id) &&
 	       regionlog_any_attached(state) &&
-	       record->disks.shape.size_sectors > state->region_count * state->region_size_sectors;
+	       shape.size_sectors > state->region_count * state->region_size_sectors;
 }
 
 /* A node that has died or removed the mirror never takes back its last report. */
