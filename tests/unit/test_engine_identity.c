@@ -23,7 +23,8 @@ static struct machine {
 	bool has_used;               /* the mirror, and remembers it */
 	bool is_displaced;           /* its table has other devices open than `disks` */
 	uint32_t identifies;         /* the number of the table that is asked for */
-	bool looks, holds, is_silent, has_wrong_disks, has_not_met_third;
+	uint32_t unmet;              /* a node that its saved list lacks; 0: none */
+	bool looks, holds, is_silent, has_wrong_disks;
 	unsigned int suspensions;
 	struct disk_set set;
 	struct bytes_buffer witness, record;
@@ -112,10 +113,11 @@ static void add_ports(struct engine_ports *ports)
 static void recall(struct harness_node *node)
 {
 	const struct machine *machine = &machines[node->id];
+	struct nodelist met = {.nodes = {1, 2, 3}, .count = NODES};
 
+	nodelist_drop(&met, machine->unmet);
 	if (node->starts > 1)
-		engine_recall_met(node->engine, (const uint32_t[]){1, 2, 3},
-				  NODES - machine->has_not_met_third);
+		engine_recall_met(node->engine, met.nodes, met.count);
 	if (machine->set.generation)
 		engine_recall_disk_set(node->engine, HARNESS_UUID, &machine->set);
 	if (machine->has_used)
@@ -685,6 +687,20 @@ static void a_node_that_failed_to_save_still_knows_whom_to_ask(void **state)
 	assert_non_null(strstr(result.reason, "only node 2 can tell"));
 }
 
+/* A fenced node leaves the list of those that were met. */
+static void also_a_node_that_only_corosync_names(void **state)
+{
+	struct harness *harness = *state;
+	struct engine_start result;
+
+	harness->settings.configured = (struct nodelist){.nodes = {1, 2, 3}, .count = NODES};
+	harness->settings.configured_nodes = NODES;
+	machines[3].unmet = 2;
+	result = start_without_saved_change(harness);
+	assert_int_equal(result.verdict, START_REFUSED);
+	assert_non_null(strstr(result.reason, "only node 2 can tell"));
+}
+
 static void but_asks_no_node_that_was_removed(void **state)
 {
 	struct harness *harness = *state;
@@ -1035,7 +1051,7 @@ static void start_with_vote_of_stranger(struct harness *harness, bool fencing)
 	start_on(harness, 2);
 	harness_node_down(harness, 2);
 	harness_node_down(harness, 1);
-	machines[1].has_not_met_third = true;
+	machines[1].unmet = 3;
 	boot(harness, 1, 0);
 	harness_node(harness, 3)->up = true;
 	harness_quorum(harness, 1, QUORUM_YES);
@@ -1304,6 +1320,7 @@ int main(void)
 		TEST(a_reinstalled_node_does_not_start_alone_with_a_quorum_device),
 		TEST(nor_after_it_has_created_another_mirror),
 		TEST(a_node_that_failed_to_save_still_knows_whom_to_ask),
+		TEST(also_a_node_that_only_corosync_names),
 		TEST(but_asks_no_node_that_was_removed),
 		TEST(nor_if_only_the_other_nodes_change_legs),
 		TEST(a_reinstalled_minority_does_not_take_the_cluster_for_new),

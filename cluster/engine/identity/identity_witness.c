@@ -188,6 +188,16 @@ void witness_note_new_mirror(struct engine *engine)
 		witness_become(engine);
 }
 
+/*
+ * Nodes that have lost their memory do not know who else has run clogd, but Corosync knows how many may have. Without any
+ * record the cluster may be new, and need not wait for all of them.
+ */
+static bool are_enough_without_witness(const struct engine *engine, size_t member_count)
+{
+	return is_majority(engine, member_count) &&
+	       (!legs_know_any(engine) || member_count >= engine->settings.configured_nodes);
+}
+
 enum witness_verdict witness_judge(const struct engine *engine)
 {
 	const struct identity_witness *witness = &engine->identity->witness;
@@ -205,9 +215,8 @@ enum witness_verdict witness_judge(const struct engine *engine)
 	if (2 * witness->witnesses.count > witness->known.count &&
 	    (!engine->settings.minority_may_be_quorate || PLANTED(TRUST_MAJORITY)))
 		return WITNESS_PROVEN;
-	/* A node that has lost its memory does not know who else belongs to the cluster, but Corosync knows how many. */
 	if (witness->heard.count >= witness->known.count &&
-	    (witness->witnesses.count > 0 || is_majority(engine, member_count)))
+	    (witness->witnesses.count > 0 || are_enough_without_witness(engine, member_count)))
 		return WITNESS_PROVEN;
 	if (witness->witnesses.count < member_count)
 		return WITNESS_LACKING;
@@ -264,8 +273,11 @@ static int compare_nodes(const void *one, const void *other)
 
 bool witness_name_missing(const struct engine *engine, char *text, size_t size)
 {
+	const struct nodelist *configured = &engine->settings.configured;
 	struct nodelist missing = engine->identity->witness.known;
 
+	for (uint32_t i = 0; i < configured->count && !witness_is_any_present(engine); i++)
+		nodelist_add(&missing, configured->nodes[i]);
 	for (size_t i = 0; i < engine->cluster_node_count; i++)
 		nodelist_add(&missing, engine->cluster_nodes[i]);
 	for (uint32_t i = missing.count; i-- > 0;)
