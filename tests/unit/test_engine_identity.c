@@ -833,6 +833,21 @@ static void a_reinstalled_node_that_leaves_legs_alone_waits_for_other_daemons(vo
 	assert_int_equal(ask_start(harness, 3, 0, false).verdict, START_READY);
 }
 
+/* Node 1 may have been quorate alone, and have changed the legs. */
+static void a_majority_waits_for_a_node_that_is_up_if_a_minority_can_be_quorate(void **state)
+{
+	struct harness *harness = *state;
+
+	start_on(harness, NODES);
+	power_fails(harness);
+	harness->settings.minority_may_be_quorate = true;
+	harness_node(harness, 1)->up = true;
+	boot(harness, 2, 3);
+	assert_int_equal(ask_start(harness, 3, 0, false).verdict, START_WAITS);
+	boot(harness, 1, 0);
+	assert_int_equal(ask_start(harness, 3, 0, false).verdict, START_READY);
+}
+
 /* Its log device may be blank, or it may have none. */
 static void a_reinstalled_minority_does_not_take_the_cluster_for_new(void **state)
 {
@@ -1323,6 +1338,7 @@ int main(void)
 		TEST(also_a_node_that_only_corosync_names),
 		TEST(but_asks_no_node_that_was_removed),
 		TEST(nor_if_only_the_other_nodes_change_legs),
+		TEST(a_majority_waits_for_a_node_that_is_up_if_a_minority_can_be_quorate),
 		TEST(a_reinstalled_minority_does_not_take_the_cluster_for_new),
 		TEST(a_reinstalled_node_that_leaves_legs_alone_waits_for_other_daemons),
 		TEST(nor_if_its_log_device_has_other_data),

@@ -220,9 +220,11 @@ enum witness_verdict witness_judge(const struct engine *engine)
 		return WITNESS_PROVEN;
 	if (witness->witnesses.count < member_count)
 		return WITNESS_LACKING;
+	if ((!is_majority(engine, member_count) || engine->settings.minority_may_be_quorate) &&
+	    is_any_up_and_unheard(engine))
+		return WITNESS_UNHEARD;
 	/* A node that is not fenced yet may still come back, and tell of a change. */
-	if (!is_majority(engine, member_count) &&
-	    (is_any_up_and_unheard(engine) || unfenced_nodes(engine)->count > 0))
+	if (!is_majority(engine, member_count) && unfenced_nodes(engine)->count > 0)
 		return WITNESS_UNHEARD;
 	return WITNESS_USUAL;
 }

@@ -20,8 +20,9 @@ void unseen_note_on_log(const struct engine *engine, const struct regionlog *sta
 /* Both are to be called before the ATTACH is sent. */
 void unseen_learn_from_log(struct engine *engine, const char *uuid, const uint8_t *block);
 /*
- * The mirror's log is out of use, unreadable or overwritten. Unless others run the mirror already, any configured node may be writing to it.
- * Only labelled mirrors with fencing wait for those: other mirrors are also used beside nodes that never run clogd.
+ * The mirror's log is out of use, unreadable or overwritten. Unless others run the mirror already, any configured node may be
+ * writing to it. Only labelled mirrors with fencing wait for those: other mirrors are also used beside nodes that never run
+ * clogd.
  */
 void unseen_start_without_log(struct engine *engine, const char *uuid, const struct logargs *table);
 /* For each operation that concerns no single log. */
