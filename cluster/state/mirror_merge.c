@@ -245,11 +245,10 @@ static bool has_new_devices(const struct mirror_record *ours, const struct merge
 	       !(is_older(ours, theirs) && disk_set_is_former(&ours->disks, theirs->table_id));
 }
 
-/* The device was out of use, and has missed the changes since. */
+/* The device was out of use, and has missed the changes since. Unless another quorum has taken it back meanwhile. */
 static bool log_was_unused(const struct mirror_record *ours, const struct merge_input *theirs)
 {
-	(void)theirs;
-	return legs_log_lacks_marks(&ours->entry);
+	return legs_log_lacks_marks(&ours->entry) && !(theirs->is_start && is_newer(ours, theirs));
 }
 
 /* Also in the same epoch: if two partitions changed legs, the device names those that were used last. */

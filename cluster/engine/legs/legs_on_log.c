@@ -94,7 +94,8 @@ uint64_t legs_learn_from_log(struct engine *engine, const char *uuid, const stru
 	struct merge_input theirs = {.source = MERGE_FROM_LOG,
 				     .entry = &entry,
 				     .table_id = table->devices_id,
-				     .follows_legs = legs_are_followed(engine, uuid)};
+				     .follows_legs = legs_are_followed(engine, uuid),
+				     .is_start = !state || !regionlog_any_attached(state)};
 	bool was_used;
 
 	if (!engine->ports.look_at_legs || !table->devices_id ||
@@ -102,7 +103,7 @@ uint64_t legs_learn_from_log(struct engine *engine, const char *uuid, const stru
 		return 0;
 	was_used = entry.layout.devices_id == header.devices_id;
 	/* Nodes that use the mirror know better what has become of a change. */
-	if (was_used || !state || !regionlog_any_attached(state))
+	if (was_used || theirs.is_start)
 		learn(engine, uuid, &theirs);
 	return was_used && entry.layout.devices_id == table->devices_id ? entry.epoch : 0;
 }

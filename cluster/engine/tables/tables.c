@@ -193,16 +193,22 @@ static void become_inactive(struct engine *engine, struct locallog *log, struct 
 }
 
 /* A log device that is out of use may be absent. Its table only lasts until clogd has loaded one with the log in memory. */
-static bool needs_log_device(const struct engine *engine, const struct ulog_request *request,
+static bool needs_log_device(const struct engine *engine, const char *uuid,
+			     const struct logargs *args, bool reconnects)
+{
+	return !(legs_log_is_in_memory(engine, uuid) &&
+		 legs_of_table(engine, uuid, args).are_outdated &&
+		 (reconnects || (legs_is_administrators(engine, uuid, args) &&
+				 !legs_are_new(engine, uuid, args))));
+}
+
+/* Such a device is still read if it can be, where another quorum may have taken it back and noted changes on it. */
+static bool opens_log_device(const struct engine *engine, const struct ulog_request *request,
 			     const struct logargs *args)
 {
-	const char *uuid = request->uuid;
-
 	return args->type == LOG_TYPE_DISK &&
-	       !(legs_log_is_in_memory(engine, uuid) &&
-		 legs_of_table(engine, uuid, args).are_outdated &&
-		 (request->reconnect || (legs_is_administrators(engine, uuid, args) &&
-					 !legs_are_new(engine, uuid, args))));
+	       (needs_log_device(engine, request->uuid, args, request->reconnect) ||
+		(!request->reconnect && !identity_needs_no_log(engine, request->uuid)));
 }
 
 static void construct(struct engine *engine, const struct ulog_request *request,
@@ -221,7 +227,7 @@ static void construct(struct engine *engine, const struct ulog_request *request,
 	instance->is_new =
 		!request->reconnect || livetable_was_another(engine, log->uuid, request->luid);
 	recovery_constructed(instance, request->reconnect);
-	if (!needs_log_device(engine, request, args)) {
+	if (!opens_log_device(engine, request, args)) {
 		become_inactive(engine, log, instance);
 		answer_ctr(engine, instance, request);
 		return;
@@ -357,6 +363,19 @@ static void go_on_without_device(struct engine *engine, struct locallog *log,
 	open_ended(engine, log, instance);
 }
 
+/* The log device cannot be used, which refuses the table unless the device is out of use anyway. */
+static void reject_device(struct engine *engine, struct locallog *log, struct instance *instance,
+			  int error, const char *reason)
+{
+	if (needs_log_device(engine, log->uuid, &instance->args, instance->reconnect)) {
+		open_failed(engine, log, instance, error, reason);
+		return;
+	}
+	diskjob_close(engine, instance);
+	instance->major = 0;
+	open_ended(engine, log, instance);
+}
+
 static void read_header(struct engine *engine, struct locallog *log, struct instance *instance)
 {
 	struct disk_job job = {.kind = DISK_READ,
@@ -378,7 +397,7 @@ static void take_device(struct engine *engine, struct locallog *log, struct inst
 			 instance->args.device, instance->args.region_count,
 			 disklog_size_bytes(instance->args.region_count, instance->block_bytes),
 			 instance->size_bytes);
-		open_failed(engine, log, instance, -EINVAL, reason);
+		reject_device(engine, log, instance, -EINVAL, reason);
 		return;
 	}
 	read_header(engine, log, instance);
@@ -396,7 +415,7 @@ static void take_header(struct engine *engine, struct locallog *log, struct inst
 		snprintf(reason, sizeof(reason),
 			 "log device %s has a mirror log of version %" PRIu32 ", not 2",
 			 instance->args.device, header.version);
-		open_failed(engine, log, instance, -EINVAL, reason);
+		reject_device(engine, log, instance, -EINVAL, reason);
 		return;
 	}
 	legs_learn_from_log(engine, log->uuid, &instance->args, result->data);
@@ -421,7 +440,7 @@ void tables_opened(struct engine *engine, struct locallog *log, struct instance 
 		if (may_go_on_without_device(engine, log, instance))
 			go_on_without_device(engine, log, instance, reason);
 		else
-			open_failed(engine, log, instance, (int)result->result, reason);
+			reject_device(engine, log, instance, (int)result->result, reason);
 	} else if (instance->handle < 0) {
 		take_device(engine, log, instance, result);
 	} else {

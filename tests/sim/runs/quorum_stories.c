@@ -132,6 +132,38 @@ static void tell_second_quorum_follows_change(struct world *world)
 	run_converge(world);
 }
 
+/* Node 2 remembers the log device as out of use. Node 1 has used it again since, and has given up the first leg. */
+static void tell_second_quorum_reads_unused_log(struct world *world)
+{
+	story_start_fenced(world);
+	story_break_log(world);
+	story_expect_writes(world);
+	continue_alone(world);
+	faults_mend_disks(world);
+	story_run_ms(world, 90000);
+	story_set_leg_offline(world, 1, 0, true);
+	story_run_ms(world, 3000);
+	story_write(world, 1, REGION(6));
+	hand_over(world);
+	story_expect_write(world, 2);
+	story_wait(story_start_read(world, 2, REGION(6)), 30000);
+	node_power_on(world->nodes[1]);
+	story_expect_writes(world);
+	story_set_leg_offline(world, 1, 0, false);
+	run_converge(world);
+}
+
+static void tell_second_quorum_lacks_unused_log(struct world *world)
+{
+	story_start_fenced(world);
+	story_break_log(world);
+	story_expect_writes(world);
+	continue_alone(world);
+	hand_over(world);
+	story_expect_write(world, 2);
+	run_converge(world);
+}
+
 /* Node 1 may have gone on without the log device, so node 2 resyncs everything. That needs no particular leg. */
 static void tell_second_quorum_loses_first_leg(struct world *world)
 {
@@ -162,6 +194,8 @@ static void without_fencing(struct settings *settings)
 
 const struct story quorum_stories[] = {
 	STORY(second_quorum_follows_change, "the log device has the record also during a change"),
+	STORY(second_quorum_reads_unused_log, "it is read also if it was last seen out of use"),
+	STORY(second_quorum_lacks_unused_log, "but the mirror starts if that device still fails"),
 	STORY(second_quorum_has_replaced_leg, "the log device shows that a leg was replaced"),
 	STORY(second_quorum_has_replaced_log, "so does a log device that was replaced with it"),
 	STORY(second_quorum_has_unknown_number,
