@@ -104,6 +104,17 @@ static const char *frozen_reason(const struct engine *engine)
 	return "this node is joining the cluster; requests wait";
 }
 
+static const char *suspended_reason(const struct locallog *log)
+{
+	if (!log)
+		return "not in use on this node";
+	for (const struct instance *table = log->instances; table; table = table->next)
+		if (table->state == INSTANCE_OPENING)
+			return "a table is being loaded, and waits until its log device answers or "
+			       "fails";
+	return "the device is suspended on this node";
+}
+
 static const char *state_reason(const struct engine *engine, const struct locallog *log,
 				const struct regionlog *state)
 {
@@ -125,7 +136,7 @@ static const char *state_reason(const struct engine *engine, const struct locall
 	if (strcmp(name, "refused") == 0)
 		return refusal_reason(engine, log->uuid, locallog_refused_table(log));
 	if (strcmp(name, "suspended") == 0)
-		return log ? "the device is suspended on this node" : "not in use on this node";
+		return suspended_reason(log);
 	if (node_is_frozen(engine))
 		return frozen_reason(engine);
 	return "reading the state of the regions";

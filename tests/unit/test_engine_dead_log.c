@@ -46,6 +46,18 @@ static void a_device_that_fails_gives_flushes_an_error_and_shows_as_dead(void **
 	harness_end(harness);
 }
 
+static void the_status_names_a_device_that_holds_up_a_start(void **state)
+{
+	struct harness *harness = harness_new(1, NULL);
+
+	(void)state;
+	harness_node(harness, 1)->disk_hangs = true;
+	(void)harness_send_ctr(harness, 1, LUID, DISK, false);
+	harness_advance(harness, 1000);
+	assert_non_null(strstr(harness_log(harness, 1).reason, "until its log device answers"));
+	harness_free(harness);
+}
+
 static void a_device_that_works_again_is_used_again(void **state)
 {
 	struct harness *harness = harness_new_active(2, LUID, DISK " nosync");
@@ -455,6 +467,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_device_that_fails_gives_flushes_an_error_and_shows_as_dead),
+		cmocka_unit_test(the_status_names_a_device_that_holds_up_a_start),
 		cmocka_unit_test(a_device_that_works_again_is_used_again),
 		cmocka_unit_test(with_block_on_error_a_suspend_of_the_daemon_ends_what_waits),
 		cmocka_unit_test(what_was_marked_when_the_log_failed_outlives_the_daemon),
