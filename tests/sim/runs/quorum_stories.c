@@ -135,6 +135,8 @@ static void tell_second_quorum_follows_change(struct world *world)
 /* Node 2 remembers the log device as out of use. Node 1 has used it again since, and has given up the first leg. */
 static void tell_second_quorum_reads_unused_log(struct world *world)
 {
+	struct story_io *write;
+
 	story_start_fenced(world);
 	story_break_log(world);
 	story_expect_writes(world);
@@ -143,10 +145,11 @@ static void tell_second_quorum_reads_unused_log(struct world *world)
 	story_run_ms(world, 90000);
 	story_set_leg_offline(world, 1, 0, true);
 	story_run_ms(world, 3000);
-	story_write(world, 1, REGION(6));
+	write = story_start_write(world, 1, REGION(6));
+	story_wait(write, 5000);
 	hand_over(world);
 	story_expect_write(world, 2);
-	story_wait(story_start_read(world, 2, REGION(6)), 30000);
+	story_expect_read_back(write, 2, 30000);
 	node_power_on(world->nodes[1]);
 	story_expect_writes(world);
 	story_set_leg_offline(world, 1, 0, false);
