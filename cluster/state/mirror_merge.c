@@ -248,7 +248,9 @@ static bool has_new_devices(const struct mirror_record *ours, const struct merge
 /* The device was out of use, and has missed the changes since. Unless another quorum has taken it back meanwhile. */
 static bool log_was_unused(const struct mirror_record *ours, const struct merge_input *theirs)
 {
-	return legs_log_lacks_marks(&ours->entry) && !(theirs->is_start && is_newer(ours, theirs));
+	return legs_log_lacks_marks(&ours->entry) &&
+	       (!is_newer(ours, theirs) ||
+		(theirs->state && regionlog_any_attached(theirs->state)));
 }
 
 /* Also in the same epoch: if two partitions changed legs, the device names those that were used last. */

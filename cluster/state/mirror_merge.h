@@ -42,7 +42,6 @@ struct merge_input {
 	/* From the log device: */
 	uint32_t table_id; /* of the table for which it was read */
 	bool follows_legs; /* this daemon manages the legs of that mirror */
-	bool is_start;     /* no node is attached to the mirror */
 };
 
 enum merge_verdict {

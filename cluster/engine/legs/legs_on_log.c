@@ -93,9 +93,9 @@ uint64_t legs_learn_from_log(struct engine *engine, const char *uuid, const stru
 	struct legs_entry entry;
 	struct merge_input theirs = {.source = MERGE_FROM_LOG,
 				     .entry = &entry,
+				     .state = state,
 				     .table_id = table->devices_id,
-				     .follows_legs = legs_are_followed(engine, uuid),
-				     .is_start = !state || !regionlog_any_attached(state)};
+				     .follows_legs = legs_are_followed(engine, uuid)};
 	bool was_used;
 
 	if (!engine->ports.look_at_legs || !table->devices_id ||
@@ -103,7 +103,7 @@ uint64_t legs_learn_from_log(struct engine *engine, const char *uuid, const stru
 		return 0;
 	was_used = entry.layout.devices_id == header.devices_id;
 	/* Nodes that use the mirror know better what has become of a change. */
-	if (was_used || theirs.is_start)
+	if (was_used || !state || !regionlog_any_attached(state))
 		learn(engine, uuid, &theirs);
 	return was_used && entry.layout.devices_id == table->devices_id ? entry.epoch : 0;
 }
