@@ -89,8 +89,10 @@ enum wire_op_kind {
 	/* Of nodes: */
 	OP_UNSEEN =
 		35, /* a log device names them, and their daemons have not reported (engine/peers/unseen.h) */
+	/* Of a log again. Only in messages: an OP_UPDATE whose regions are written as runs, and which is decoded as OP_UPDATE. */
+	OP_UPDATE_RUNS = 36,
 };
-#define OP_KIND_MAX OP_UNSEEN
+#define OP_KIND_MAX OP_UPDATE_RUNS
 
 /*
  * What an UPDATE without regions says of a node's slot, in a field that older daemons ignore. It is no kind of its own because
@@ -167,6 +169,9 @@ void wire_op_free(struct wire_op *op);
  * with a count of 0: there are none.
  */
 uint32_t *wire_op_regions(const struct regionset *set, uint64_t from, uint32_t *count);
+
+/* This OP_UPDATE takes fewer bytes as OP_UPDATE_RUNS. */
+bool wire_op_is_shorter_in_runs(const struct wire_op *op);
 
 /* Starts a message in an empty buffer. */
 void wire_begin(struct bytes_buffer *buffer, enum wire_kind kind, uint8_t version);

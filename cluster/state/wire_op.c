@@ -58,6 +58,68 @@ static void get_numbers(struct bytes_reader *reader, uint32_t **regions, uint32_
 		(*regions)[i] = bytes_get_u32(reader);
 }
 
+/* A run is a u32, its first number, and a u16, how many follow each other from there. */
+#define RUN_BYTES 6
+
+static uint32_t run_length(const uint32_t *numbers, uint32_t count)
+{
+	uint32_t length = 1;
+
+	while (length < count && numbers[length] == (uint64_t)numbers[0] + length)
+		length++;
+	return length;
+}
+
+static uint32_t count_runs(const uint32_t *numbers, uint32_t count)
+{
+	uint32_t runs = 0;
+
+	for (uint32_t i = 0; i < count; i += run_length(numbers + i, count - i))
+		runs++;
+	return runs;
+}
+
+bool wire_op_is_shorter_in_runs(const struct wire_op *op)
+{
+	uint32_t runs =
+		count_runs(op->regions, op->region_count) + count_runs(op->others, op->other_count);
+
+	return (size_t)runs * RUN_BYTES < (op->region_count + op->other_count) * sizeof(uint32_t);
+}
+
+/* After the count of all numbers. */
+static void put_runs(struct bytes_buffer *buffer, const uint32_t *numbers, uint32_t count)
+{
+	assert(count <= WIRE_REGIONS_MAX);
+	bytes_put_u16(buffer, (uint16_t)count);
+	for (uint32_t i = 0, length; i < count; i += length) {
+		length = run_length(numbers + i, count - i);
+		bytes_put_u32(buffer, numbers[i]);
+		bytes_put_u16(buffer, (uint16_t)length);
+	}
+}
+
+static void get_runs(struct bytes_reader *reader, uint32_t **numbers, uint32_t *count)
+{
+	uint32_t total = bytes_get_u16(reader);
+
+	reader->failed = reader->failed || total > WIRE_REGIONS_MAX;
+	if (reader->failed || total == 0)
+		return;
+	*numbers = memory_new(total, sizeof(**numbers));
+	while (*count < total) {
+		uint32_t first = bytes_get_u32(reader);
+		uint32_t length = bytes_get_u16(reader);
+
+		if (length == 0 || length > total - *count || length - 1 > UINT32_MAX - first) {
+			reader->failed = true;
+			return;
+		}
+		for (uint32_t i = 0; i < length; i++)
+			(*numbers)[(*count)++] = first + i;
+	}
+}
+
 /* Where the state is that an ATTACH brings. */
 enum { STATE_NONE, STATE_HERE, STATE_STAGED };
 
@@ -156,6 +218,11 @@ static void put_body(struct bytes_buffer *buffer, const struct wire_op *op)
 		put_numbers(buffer, op->others, op->other_count);
 		bytes_put_u32(buffer,
 			      op->slot_news ? (uint32_t)op->slot_news << 8 | op->node : op->want);
+		break;
+	case OP_UPDATE_RUNS:
+		assert(!op->slot_news);
+		put_runs(buffer, op->regions, op->region_count);
+		put_runs(buffer, op->others, op->other_count);
 		break;
 	case OP_WANT:
 	case OP_UNSYNC:
@@ -260,6 +327,11 @@ static void get_body(struct bytes_reader *reader, struct wire_op *op)
 		reader->failed = reader->failed || op->want > WIRE_REGIONS_MAX;
 		if (op->kind == OP_UPDATE && op->want)
 			get_slot_news(reader, op);
+		break;
+	case OP_UPDATE_RUNS:
+		op->kind = OP_UPDATE;
+		get_runs(reader, &op->regions, &op->region_count);
+		get_runs(reader, &op->others, &op->other_count);
 		break;
 	case OP_WANT:
 	case OP_UNSYNC:

@@ -27,6 +27,7 @@ static int port_send(void *context, const void *bytes, size_t size)
 	if (!node->member)
 		return -ENOTCONN;
 	node->messages++;
+	node->message_bytes += size;
 	harness_bus_send(node->harness, node->id, bytes, size);
 	return 0;
 }

@@ -43,6 +43,7 @@ struct harness_node {
 	unsigned int starts;
 	/* Since the last harness_count_from_here(). */
 	unsigned int messages, disk_reads, disk_writes;
+	size_t message_bytes;
 	char reports[4096]; /* lines for an operator; what is too much is left out */
 	/* Since the start. */
 	unsigned int cycles, renewals, wakes, errors_reported;

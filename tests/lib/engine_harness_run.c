@@ -147,6 +147,7 @@ void harness_count_from_here(struct harness *harness)
 {
 	for (size_t i = 0; i < harness->node_count; i++) {
 		harness->nodes[i].messages = 0;
+		harness->nodes[i].message_bytes = 0;
 		harness->nodes[i].disk_reads = 0;
 		harness->nodes[i].disk_writes = 0;
 		*harness->nodes[i].reports = '\0';

@@ -43,7 +43,7 @@ static void assert_same_attach(const struct regionlog_attach *one,
 
 static void assert_same_op(const struct wire_op *one, const struct wire_op *other)
 {
-	assert_int_equal(one->kind, other->kind);
+	assert_int_equal(one->kind == OP_UPDATE_RUNS ? OP_UPDATE : one->kind, other->kind);
 	assert_string_equal(one->uuid, other->uuid);
 	assert_int_equal(one->ticket, other->ticket);
 	assert_same_attach(&one->attach, &other->attach);
@@ -217,6 +217,32 @@ static void an_operation_of_an_unknown_kind_is_refused(void **state)
 	assert_int_equal(decode_made(255, "u", NULL, 0), -EBADMSG);
 }
 
+static int decode_run(uint16_t total, uint32_t first, uint16_t length)
+{
+	struct bytes_buffer body = {0};
+	int result;
+
+	bytes_put_u16(&body, total);
+	bytes_put_u32(&body, first);
+	bytes_put_u16(&body, length);
+	bytes_put_u16(&body, 0);
+	result = decode_made(OP_UPDATE_RUNS, "u", body.data, body.size);
+	bytes_free(&body);
+	return result;
+}
+
+static void runs_have_just_the_regions_that_are_announced(void **state)
+{
+	(void)state;
+	assert_int_equal(decode_run(WIRE_REGIONS_MAX, 5, WIRE_REGIONS_MAX), 0);
+	assert_int_equal(decode_run(WIRE_REGIONS_MAX + 1, 5, WIRE_REGIONS_MAX + 1), -EBADMSG);
+	assert_int_equal(decode_run(3, 5, 4), -EBADMSG);
+	assert_int_equal(decode_run(3, 5, 2), -EBADMSG);
+	assert_int_equal(decode_run(3, 5, 0), -EBADMSG);
+	assert_int_equal(decode_run(3, UINT32_MAX - 2, 3), 0);
+	assert_int_equal(decode_run(3, UINT32_MAX - 1, 3), -EBADMSG);
+}
+
 static void only_slots_that_can_be_are_named(void **state)
 {
 	(void)state;
@@ -327,6 +353,7 @@ int main(void)
 		cmocka_unit_test(every_truncated_operation_is_refused),
 		cmocka_unit_test(an_operation_with_bytes_behind_it_is_refused),
 		cmocka_unit_test(an_operation_of_an_unknown_kind_is_refused),
+		cmocka_unit_test(runs_have_just_the_regions_that_are_announced),
 		cmocka_unit_test(only_slots_that_can_be_are_named),
 		cmocka_unit_test(an_operation_on_a_log_needs_a_uuid_and_one_on_a_node_has_none),
 		cmocka_unit_test(more_regions_than_the_limit_are_refused),

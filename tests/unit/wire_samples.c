@@ -2,6 +2,7 @@
 #include "tests/unit/wire_samples.h"
 
 #include <stdarg.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/memory.h"
@@ -254,6 +255,17 @@ static void unseen(struct wire_op *op)
 	op->kind = OP_UNSEEN;
 }
 
+static void update_in_runs(struct wire_op *op)
+{
+	static const uint32_t marked[] = {7, 8, 9, 11, 0xfffffffeU, 0xffffffffU, 0, 1};
+
+	update(op);
+	op->kind = OP_UPDATE_RUNS;
+	free(op->regions);
+	op->regions = memory_copy(marked, sizeof(marked));
+	op->region_count = sizeof(marked) / sizeof(marked[0]);
+}
+
 static void compared(struct wire_op *op)
 {
 	op->kind = OP_COMPARED;
@@ -367,6 +379,7 @@ static void (*const makers[])(struct wire_op *op) = {
 	hold,
 	receipt,
 	unseen,
+	update_in_runs,
 };
 
 const size_t wire_sample_op_count = sizeof(makers) / sizeof(makers[0]);

@@ -83,6 +83,10 @@ void node_send_by(struct engine *engine, struct locallog *log, struct wire_op *o
 		ulog_uuid_copy(op->uuid, log->uuid);
 		log->counters[COUNTER_OPERATIONS]++;
 	}
+	/* Wide marks would fill many packets at once. If one with the token is lost then, all messages wait for a second. */
+	if (op->kind == OP_UPDATE && node_all_read(engine, OP_UPDATE_RUNS) &&
+	    wire_op_is_shorter_in_runs(op))
+		op->kind = OP_UPDATE_RUNS;
 	outbox_operation(engine->outbox, op, membership_version(engine->membership), due_ms);
 	/* If the state exchange finds a member that cannot read it, all drop it, and what follows it in its message. */
 	if (!node_all_read(engine, op->kind))
