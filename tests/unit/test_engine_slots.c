@@ -117,12 +117,12 @@ static void first_writes_wait_for_one_write_and_no_message(void **state)
 		assert_int_equal(harness_node(harness, node)->disk_writes, 100);
 		assert_int_equal(harness_node(harness, node)->messages, 0);
 
-		/* Behind them: one message with all marks, each block of the bitmap once, and receipts or a WRITTEN. */
+		/* Behind them: one message with all marks, one write of the four blocks of the bitmap, and receipts or a WRITTEN. */
 		harness_count_from_here(harness);
 		harness_advance(harness, 200);
 		assert_int_equal(harness_node(harness, 2)->messages, 1);
 		assert_int_equal(harness_node(harness, 1)->messages, node == 1 ? 2 : 1);
-		assert_int_equal(harness_node(harness, 1)->disk_writes, 4);
+		assert_int_equal(harness_node(harness, 1)->disk_writes, 1);
 		for (uint64_t i = 1; i <= 100; i++)
 			assert_false(harness_device_is_clean(device(harness), 997 * i));
 		harness_end(harness);

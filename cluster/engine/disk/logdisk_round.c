@@ -15,12 +15,12 @@
 #include "common/disklog.h"
 #include "common/planted.h"
 
-#define RETRY_MS               2000
-#define RING_PROOF_MS          100
-#define PROBE_AGAIN_MS         500
-#define TELL_MS                5000
-#define ROUND_JOBS_MAX         32
-#define REWRITE_BLOCKS_PER_JOB 16
+#define RETRY_MS       2000
+#define RING_PROOF_MS  100
+#define PROBE_AGAIN_MS 500
+#define TELL_MS        5000
+#define ROUND_JOBS_MAX 32
+#define BLOCKS_PER_JOB 16
 
 static void render_block(const struct engine *engine, const struct locallog *log,
 			 const struct regionlog *state, uint64_t region_count, uint64_t block,
@@ -75,7 +75,7 @@ static uint32_t trimmed(const struct instance *instance, uint64_t region_count, 
 static void write_blocks(struct engine *engine, struct locallog *log, const struct regionlog *state,
 			 uint64_t first, uint32_t count)
 {
-	static uint8_t bytes[REWRITE_BLOCKS_PER_JOB * LOGDISK_BLOCK_BYTES];
+	static uint8_t bytes[BLOCKS_PER_JOB * LOGDISK_BLOCK_BYTES];
 	/* The device writes one of its own blocks whole or not at all, and several in any order. */
 	uint32_t spared =
 		first == 0 && log->disk->round_spares_header ? log->active->block_bytes : 0;
@@ -106,6 +106,18 @@ static uint64_t count_blocks(const struct logdisk *disk, const struct regionlog 
 	       LOGDISK_BLOCK_BYTES;
 }
 
+/* True if that block has changed, and is in no job of this round yet. It is from now on. */
+static bool take_changed(struct logdisk *disk, uint64_t block)
+{
+	for (size_t i = 0; i < disk->changed_count; i++)
+		if (disk->changed[i].block == block && !disk->changed[i].writing) {
+			disk->changed[i].writing = true;
+			return true;
+		}
+	return false;
+}
+
+/* In the order of their changes. Neighbours share a job. */
 static void write_changed(struct engine *engine, struct locallog *log,
 			  const struct regionlog *state)
 {
@@ -113,9 +125,21 @@ static void write_changed(struct engine *engine, struct locallog *log,
 	uint64_t blocks = count_blocks(disk, state);
 
 	for (size_t i = 0; i < disk->changed_count && disk->round_jobs < ROUND_JOBS_MAX; i++) {
+		uint64_t first = disk->changed[i].block;
+		uint32_t count = 1;
+
+		if (disk->changed[i].writing)
+			continue;
 		disk->changed[i].writing = true;
-		if (disk->changed[i].block < blocks) /* the log may have shrunk */
-			write_blocks(engine, log, state, disk->changed[i].block, 1);
+		if (first >= blocks) /* the log has shrunk */
+			continue;
+		for (; count < BLOCKS_PER_JOB && first > 0 && take_changed(disk, first - 1);
+		     count++)
+			first--;
+		while (count < BLOCKS_PER_JOB && first + count < blocks &&
+		       take_changed(disk, first + count))
+			count++;
+		write_blocks(engine, log, state, first, count);
 	}
 }
 
@@ -129,8 +153,7 @@ static void write_rest(struct engine *engine, struct locallog *log, const struct
 	disk->rewrite_writing = disk->rewrite_block;
 	while (disk->rewrite_writing < disk->rewrite_end && disk->round_jobs < ROUND_JOBS_MAX) {
 		uint64_t left = disk->rewrite_end - disk->rewrite_writing;
-		uint32_t count =
-			left < REWRITE_BLOCKS_PER_JOB ? (uint32_t)left : REWRITE_BLOCKS_PER_JOB;
+		uint32_t count = left < BLOCKS_PER_JOB ? (uint32_t)left : BLOCKS_PER_JOB;
 
 		write_blocks(engine, log, state, disk->rewrite_writing, count);
 		disk->rewrite_writing += count;
