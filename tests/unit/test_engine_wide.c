@@ -17,16 +17,18 @@
 #define REGIONS (1024 * GB)
 #define NODE    2 /* that writes; it is not the log writer */
 #define REST_MS 10000
+/* The module keeps the extents of a load that was held up for four hold times, and the daemon gaps for one more. */
+#define HELD_UP_IDLE_US 27000000
 
 /* One job on a fast disk. */
-#define WRITE_US       33
-#define REQUEST_US     30
-#define FIRST_WRITE_MS 1
+#define WRITE_US   33
+#define REQUEST_US 30
 
 static struct {
 	struct harness *harness;
 	struct mark_cache kept;
 	uint64_t random;
+	uint64_t first_write_ms;
 	uint64_t owed_us; /* time that has passed, and that the harness does not know of yet */
 	uint64_t tidied_ms;
 	uint64_t writes, requests, waits;
@@ -69,6 +71,7 @@ static void start(const struct engine_settings *settings, unsigned int how)
 		       REGIONS * 1024ULL, how & LVM ? "" : " devices:6");
 	memset(&load, 0, sizeof(load));
 	load.random = 1;
+	load.first_write_ms = 1;
 	load.harness = harness_new_with(2, settings, harness_add_silent_legs);
 	for (uint32_t node = 1; node <= 2; node++) {
 		struct engine *engine = harness_node(load.harness, node)->engine;
@@ -119,7 +122,7 @@ static uint64_t ask(enum ulog_type type, uint64_t region)
 	load.owed_us += REQUEST_US;
 	if (!harness_is_answered(harness, NODE, seq)) {
 		load.waits++;
-		harness->now_ms += FIRST_WRITE_MS;
+		harness->now_ms += load.first_write_ms;
 		harness_run(harness);
 	}
 	reply = harness_answer(harness, NODE, seq);
@@ -217,7 +220,7 @@ static void with_the_module_they_hardly_ask(void **state)
 	assert_in_range(load.waits, 32 * GB / EXTENT, 5 * 32 * GB / EXTENT);
 	assert_costs_nothing_but_requests(32 * GB, 200);
 	assert_in_range(load.requests, 1, load.writes / 100);
-	pass_us(8000000);
+	pass_us(HELD_UP_IDLE_US);
 	assert_int_equal(dirty(), 0);
 	finish();
 }
@@ -227,8 +230,59 @@ static void marks_stay_narrow_where_writes_are_far_apart(void **state)
 {
 	(void)state;
 	start(NULL, PLAIN);
-	scatter(REGIONS, 6000, 0);
-	assert_in_range(dirty(), 1, 6000);
+	scatter(REGIONS, 12000, 3000);
+	assert_in_range(dirty(), 1, 250 * 7);
+	finish();
+}
+
+/* A bitmap of any kind would hold that load up, and so would not get much dirtier. */
+static void a_slow_log_device_does_not_make_marks_last_longer(void **state)
+{
+	(void)state;
+	start(NULL, PLAIN);
+	load.first_write_ms = 10;
+	scatter(200 * GB, 40000, 0);
+	assert_in_range(dirty(), 1, dirty_in_chunks(7500) / 10);
+	finish();
+}
+
+/* Without the module, this one comes back to an extent only every three seconds even at its full speed. */
+static void a_load_across_a_terabyte_gains_speed_and_keeps_it(void **state)
+{
+	(void)state;
+	for (unsigned int how = PLAIN; how <= MODULE; how++) {
+		start(NULL, how);
+		scatter(REGIONS, 45000, 100);
+		scatter(REGIONS, 25000, 100);
+		assert_in_range(load.waits, 0, load.writes / 50);
+		pass_us(HELD_UP_IDLE_US);
+		assert_int_equal(dirty(), 0);
+		finish();
+	}
+}
+
+/* Once in a while, writes miss one of so many extents for the hold time. */
+static void marks_that_are_idle_by_chance_cost_no_messages(void **state)
+{
+	(void)state;
+	for (unsigned int how = PLAIN; how <= MODULE; how++) {
+		start(NULL, how);
+		scatter(32 * GB, 3000, 0);
+		scatter(32 * GB, 40000, 2000);
+		assert_costs_nothing_but_requests(32 * GB, 2000);
+		finish();
+	}
+}
+
+/* Extents take six bytes each, when they are marked and when their marks end. */
+static void wide_marks_need_few_bytes(void **state)
+{
+	(void)state;
+	start(NULL, PLAIN);
+	scatter(32 * GB, 3000, 0);
+	pass_us(12000000);
+	assert_int_equal(dirty(), 0);
+	assert_in_range(harness_node(load.harness, NODE)->message_bytes, 1, 100 * load.waits);
 	finish();
 }
 
@@ -268,8 +322,8 @@ static void ten_writes_a_second_mark_single_regions_also_after_a_burst(void **st
 	start(NULL, MODULE);
 	scatter(4 * GB, 20000, 100000);
 	assert_in_range(dirty(), 50, 80);
-	scatter(4 * GB, 1000, 0);
-	scatter(4 * GB, 70000, 100000);
+	scatter(32 * GB, 3000, 0);
+	scatter(4 * GB, 100000, 100000);
 	assert_true(dirty() <= dirty_in_chunks(7500) / 10);
 	finish();
 }
@@ -411,6 +465,10 @@ int main(void)
 		cmocka_unit_test(scattered_writes_soon_wait_for_nothing),
 		cmocka_unit_test(with_the_module_they_hardly_ask),
 		cmocka_unit_test(marks_stay_narrow_where_writes_are_far_apart),
+		cmocka_unit_test(a_slow_log_device_does_not_make_marks_last_longer),
+		cmocka_unit_test(a_load_across_a_terabyte_gains_speed_and_keeps_it),
+		cmocka_unit_test(marks_that_are_idle_by_chance_cost_no_messages),
+		cmocka_unit_test(wide_marks_need_few_bytes),
 		cmocka_unit_test(a_load_that_waits_keeps_its_marks_until_it_is_fast),
 		cmocka_unit_test(a_crash_never_costs_more_than_with_chunks),
 		cmocka_unit_test(ten_writes_a_second_mark_single_regions_also_after_a_burst),

@@ -41,20 +41,28 @@ static void flush_waits_for(struct locallog *log, uint64_t ticket)
 		log->marks->flush_ticket = ticket;
 }
 
-static uint32_t choose_width(struct engine *engine, struct locallog *log, uint32_t region)
+/* The regions of a request wait together, and may belong to one write: `is_counted` from its second first write on. */
+static void mark_around(struct engine *engine, struct locallog *log, uint32_t region,
+			bool is_counted)
 {
 	struct marks *marks = log->marks;
 	struct width_limits limits = {
 		.most = retained_extent_regions(engine, log),
 		.room = retained_room(log),
-		.near_writes = engine->settings.widen_after_writes,
+		.writes = engine->settings.widen_after_writes,
 	};
+	uint64_t width, first;
 
 	if (limits.most > engine->settings.mark_ahead_regions)
 		limits.most = engine->settings.mark_ahead_regions;
 	if (limits.most > marks->limit / WIDTH_SHARE)
 		limits.most = marks->limit / WIDTH_SHARE;
-	return width_for_write(&marks->width, region, marks->claimed, &limits, engine->now_ms);
+	if (!is_counted)
+		width_count_write(&marks->width, &limits, engine->now_ms);
+	width = width_for_write(&marks->width, region, marks->claimed, &limits, engine->now_ms);
+	first = region - region % width;
+	if (width > 1)
+		retained_mark_ahead(engine, log, first, first + width);
 }
 
 static void follow_streams(struct engine *engine, struct locallog *log, uint32_t region)
@@ -121,26 +129,20 @@ static void send_staged(struct engine *engine, struct locallog *log, bool waits)
 static void mark_all(struct engine *engine, struct locallog *log,
 		     const struct ulog_request *request)
 {
-	/* One for the request: its regions wait together, and may belong to one write. */
-	uint32_t width = 0;
+	bool has_first_write = false;
 	bool sends;
 
 	for (uint32_t i = 0; i < request->region_count; i++) {
 		uint32_t region = (uint32_t)request->regions[i];
 
 		if (mark(log, region)) {
-			uint64_t first;
-
-			if (width == 0)
-				width = choose_width(engine, log, region);
-			first = region - region % width;
-			if (width > 1)
-				retained_mark_ahead(engine, log, first, first + width);
+			mark_around(engine, log, region, has_first_write);
+			has_first_write = true;
 		}
 		follow_streams(engine, log, region);
 	}
 	sends = !regionset_is_empty(log->marks->staged);
-	send_staged(engine, log, width > 0);
+	send_staged(engine, log, has_first_write);
 	retained_follow_marks(engine, log, sends);
 }
 
@@ -233,7 +235,7 @@ static void answer_settled(struct engine *engine, struct locallog *log)
 			continue;
 		}
 		*at = pending->next;
-		width_count_wait(&log->marks->width, pending->since_ms, engine->now_ms);
+		retained_count_wait(engine, log, pending->since_ms);
 		if (verdict == COPYWAIT_PASS)
 			reply_settled(engine, &pending->request);
 		else

@@ -6,6 +6,11 @@
 #include "cluster/engine/node/livetable.h"
 #include "common/planted.h"
 
+/* The writes of a mirror wait for each request for an extent. The daemon cannot see for how long, and assumes this. */
+#define REQUEST_MS 1
+/* A load that is held up may keep idle extents for so many more hold times. */
+#define EXTRA_HOLDS 3
+
 /* Not while marks may have to end early, because only a suspend gets an extent back. */
 static bool may_lend(const struct engine *engine, const struct locallog *log,
 		     const struct instance *instance)
@@ -33,6 +38,15 @@ static bool fits(const struct marks *marks, uint64_t first, uint64_t end)
 	return regionset_count(marks->lent) + more <= marks->limit - marks->limit / 8;
 }
 
+/* The extra time shrinks slowly, because the module applies each answer to all of its extents at once. */
+static uint32_t idle_ms(const struct engine *engine, const struct marks *marks)
+{
+	uint32_t extra_ms = EXTRA_HOLDS * engine->settings.hold_ms;
+	uint64_t less_ms = width_ms_since_held_up(&marks->width, engine->now_ms) / 2;
+
+	return engine->settings.hold_ms + (less_ms < extra_ms ? extra_ms - (uint32_t)less_ms : 0);
+}
+
 uint32_t extents_lend(struct engine *engine, struct locallog *log, const struct instance *instance,
 		      uint64_t range)
 {
@@ -57,5 +71,6 @@ uint32_t extents_lend(struct engine *engine, struct locallog *log, const struct 
 	else
 		regionset_add_all(marks->lent, regions);
 	regionset_free(regions);
-	return engine->settings.hold_ms;
+	retained_count_wait(engine, log, engine->now_ms - REQUEST_MS);
+	return idle_ms(engine, marks);
 }

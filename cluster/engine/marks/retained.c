@@ -23,8 +23,6 @@
 /* Bytes per second, until this daemon has seen a resync: a hard disk. */
 #define ASSUMED_RESYNC_RATE (100ULL << 20)
 
-/* Times the hold time, while width_is_strained(). */
-#define STRAINED_HOLDS 4
 /* Millions of marks may end at once. They go in small steps, so that no mark that a write waits for is queued behind them. */
 #define LEAVE_AGAIN_MS      2
 #define LEAVE_IN_FLIGHT_MAX 2
@@ -179,12 +177,15 @@ static bool retains(const struct engine *engine, const struct locallog *log)
 	return log->marks->limit > 0 && !engine->quiescing && locallog_state(engine, log);
 }
 
-static uint64_t hold_ms(const struct engine *engine, const struct locallog *log)
+/* A window with a limit could not hold what a load needs that is held up. */
+void retained_count_wait(const struct engine *engine, struct locallog *log, uint64_t since_ms)
 {
-	bool longer = log->marks->limit == RETAINED_MAX &&
-		      width_is_strained(&log->marks->width, engine->now_ms);
+	struct marks *marks = log->marks;
 
-	return (uint64_t)engine->settings.hold_ms * (longer ? STRAINED_HOLDS : 1);
+	if (marks->limit == RETAINED_MAX)
+		window_postpone(marks->window,
+				width_count_wait(&marks->width, since_ms, engine->now_ms),
+				engine->now_ms);
 }
 
 static uint64_t used(const struct marks *marks)
@@ -218,14 +219,53 @@ static void make_room(struct engine *engine, struct locallog *log)
 		shrink(engine, log, limit - limit / 8);
 }
 
+/*
+ * Random writes miss some extents for a while by chance. To end these marks and make them again would cost messages all the
+ * time, and save little after a crash. So this moves regions from `idle` to a new set, wherever
+ * three quarters of their area are `in_use`.
+ */
+static struct regionset *take_gaps(const struct engine *engine, const struct locallog *log,
+				   struct regionset *idle, const struct regionset *in_use)
+{
+	uint64_t area = (uint64_t)WIDTH_AREA_MARKS * retained_extent_regions(engine, log);
+	struct regionset *gaps = regionset_new();
+
+	for (uint64_t first = regionset_next(idle, 0); first != REGION_NONE;
+	     first = regionset_next(idle, first + area)) {
+		first -= first % area;
+		if (regionset_count_range(in_use, first, first + area) >= area / 4 * 3)
+			regionset_add_range(gaps, first, first + area);
+	}
+	regionset_intersect(gaps, idle);
+	regionset_remove_all(idle, gaps);
+	return gaps;
+}
+
 static void take_old(struct engine *engine, struct locallog *log)
 {
 	struct window *window = log->marks->window;
-	uint64_t first_ms, last_ms;
+	struct regionset *idle = NULL, *in_use, *gaps;
+	uint64_t first_ms, last_ms, ended_ms = 0;
 
 	while (window_oldest(window, &first_ms, &last_ms) &&
-	       last_ms + hold_ms(engine, log) <= engine->now_ms)
-		let_go(engine, log, window_take_oldest(window, UINT64_MAX), last_ms);
+	       last_ms + engine->settings.hold_ms <= engine->now_ms) {
+		struct regionset *oldest = window_take_oldest(window, UINT64_MAX);
+
+		if (idle)
+			regionset_add_all(oldest, idle);
+		regionset_free(idle);
+		idle = oldest;
+		ended_ms = last_ms;
+	}
+	if (!idle)
+		return;
+	in_use = regionset_copy(window_regions(window));
+	regionset_add_all(in_use, log->marks->lent);
+	gaps = take_gaps(engine, log, idle, in_use);
+	regionset_free(in_use);
+	window_add_oldest(window, gaps, engine->now_ms);
+	regionset_free(gaps);
+	let_go(engine, log, idle, ended_ms);
 }
 
 bool retained_take_back(struct locallog *log, uint32_t region)
@@ -370,14 +410,19 @@ static void clear_extents(struct engine *engine, struct locallog *log, uint64_t 
 			       ulog_range_end(range, log->active->args.region_count));
 
 	regionset_remove_all(log->marks->lent, regions);
-	/* A suspend ends all marks with one operation. */
-	if (retains(engine, log) &&
-	    (log->active->suspending || hold_ms(engine, log) > engine->settings.hold_ms)) {
-		window_add(log->marks->window, regions, engine->now_ms);
-		regionset_free(regions);
-	} else {
-		let_go(engine, log, regions, engine->now_ms);
+	if (retains(engine, log)) {
+		/* A suspend ends all marks with one operation. */
+		bool keeps_all = log->active->suspending ||
+				 width_is_held_up(&log->marks->width, engine->now_ms);
+		struct regionset *kept =
+			keeps_all ? regionset_copy(regions)
+				  : take_gaps(engine, log, regions, log->marks->lent);
+
+		regionset_remove_all(regions, kept);
+		window_add(log->marks->window, kept, engine->now_ms);
+		regionset_free(kept);
 	}
+	let_go(engine, log, regions, engine->now_ms);
 }
 
 int retained_clear(struct engine *engine, struct locallog *log, const uint64_t *regions,
@@ -428,7 +473,7 @@ static uint64_t oldest_due_ms(const struct engine *engine, const struct locallog
 
 	if (!window_oldest(log->marks->window, &first_ms, &last_ms))
 		return UINT64_MAX;
-	return first_ms + hold_ms(engine, log) + engine->settings.hold_ms / 4;
+	return first_ms + engine->settings.hold_ms + engine->settings.hold_ms / 4;
 }
 
 void retained_let_go(struct engine *engine, struct locallog *log, bool everything)

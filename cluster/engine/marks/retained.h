@@ -34,6 +34,8 @@ void retained_pass(struct engine *engine, struct locallog *log, uint64_t first, 
  * hold time goes with it.
  */
 void retained_follow_marks(struct engine *engine, struct locallog *log, bool sends);
+/* The kernel has waited for marks from then until now. */
+void retained_count_wait(const struct engine *engine, struct locallog *log, uint64_t since_ms);
 /* The region is written again, so its mark must not end. True if it was retained. */
 bool retained_take_back(struct locallog *log, uint32_t region);
 /* The same for many. */

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * How many regions a first write marks. The width doubles while first writes follow each other quickly and fall among
- * other marks, and halves when they do not. It ends at one extent, so every marked extent has had a write.
+ * How many regions a first write marks, and how much longer marks last for a load that has to wait for them. While first
+ * writes follow each other quickly, each marks a share of what is marked around it already, so marks grow only where writes
+ * come back. The width ends at one extent, so every marked extent has had a write.
  */
 #ifndef CLOGD_CLUSTER_WIDTH_H
 #define CLOGD_CLUSTER_WIDTH_H
@@ -11,30 +12,41 @@
 
 struct regionset;
 
+/* The marks around a region are those in its *area*: an aligned range of so many of the widest marks. */
+#define WIDTH_AREA_MARKS 16
+
+/* All zero: there was no write yet. */
 struct width {
-	unsigned int order; /* 2 to this power regions */
-	/* Since `begun_ms`, for at most half a second: */
-	uint64_t begun_ms;
-	uint32_t near_writes;
-	uint64_t waited_ms;
-	uint64_t strained_until_ms;
+	uint64_t counted_since_ms;
+	uint32_t first_writes;
+	uint64_t busy_until_ms;
+
+	uint64_t timed_since_ms;
+	uint64_t waited_ms; /* each wait times its weight */
+	uint32_t weight;    /* of the last first write, in eighths */
+	uint64_t held_up_until_ms;
 };
 
 struct width_limits {
-	uint32_t most;        /* regions that may be marked at once */
-	uint64_t room;        /* regions that fit into the window without pushing others out */
-	uint32_t near_writes; /* in half a second, each among as many others, double the width */
+	uint32_t most; /* regions that may be marked at once */
+	uint64_t room; /* regions that fit into the window without pushing others out */
+	uint32_t
+		writes; /* so many first writes in half a second, among as many marks, get wider ones */
 };
 
-/* The kernel marks a region that is not in `marked`. Returns the size of the aligned range around it that is to be marked. */
+/* A request of the kernel has regions that are not marked. */
+void width_count_write(struct width *width, const struct width_limits *limits, uint64_t now_ms);
+/* For each of these regions: the size of the aligned range around it that is to be marked. */
 uint32_t width_for_write(struct width *width, uint32_t region, const struct regionset *marked,
 			 const struct width_limits *limits, uint64_t now_ms);
-/* The kernel has waited for marks from `since_ms` until now. */
-void width_count_wait(struct width *width, uint64_t since_ms, uint64_t now_ms);
+/* The kernel has waited for marks from `since_ms` until now. Returns by how many ms all marks are to last longer. */
+uint64_t width_count_wait(struct width *width, uint64_t since_ms, uint64_t now_ms);
 /*
- * Marks are wide, and writes still spend much of their time waiting for them. Such a load comes back to an extent
- * late only because it is held up, so marks have to last longer, or it would never get faster.
+ * Writes spend much of their time waiting for marks. Such a load comes back to an extent late only because it is held up,
+ * so its marks have to grow faster and last longer, or it would never gain speed.
  */
-bool width_is_strained(const struct width *width, uint64_t now_ms);
+bool width_is_held_up(const struct width *width, uint64_t now_ms);
+/* 0 while it is; UINT64_MAX: it never was. */
+uint64_t width_ms_since_held_up(const struct width *width, uint64_t now_ms);
 
 #endif

@@ -101,6 +101,17 @@ void window_add(struct window *window, const struct regionset *regions, uint64_t
 	window->newcomers += window->count - before;
 }
 
+void window_add_oldest(struct window *window, const struct regionset *regions, uint64_t now_ms)
+{
+	if (window->generation_count == 0) {
+		window_add(window, regions, now_ms);
+		return;
+	}
+	regionset_add_all(window->generations[0].regions, regions);
+	regionset_add_all(window->all, regions);
+	window->count = regionset_count(window->all);
+}
+
 void window_touch(struct window *window, uint32_t region, uint32_t extent_regions, uint64_t now_ms)
 {
 	struct regionset *regions = newest(window, now_ms)->regions;
@@ -123,6 +134,21 @@ void window_touch(struct window *window, uint32_t region, uint32_t extent_region
 			regionset_remove_range(window->generations[i].regions, first, end);
 	}
 	drop_empty(window);
+}
+
+static uint64_t postponed(uint64_t time_ms, uint64_t ms, uint64_t now_ms)
+{
+	return time_ms + ms < now_ms ? time_ms + ms : now_ms;
+}
+
+void window_postpone(struct window *window, uint64_t ms, uint64_t now_ms)
+{
+	for (size_t i = 0; i < window->generation_count; i++) {
+		struct generation *generation = &window->generations[i];
+
+		generation->first_ms = postponed(generation->first_ms, ms, now_ms);
+		generation->last_ms = postponed(generation->last_ms, ms, now_ms);
+	}
 }
 
 void window_remove(struct window *window, const struct regionset *regions)
