@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Mirrors of the same two legs, made, copied and removed by the same calls: clogd's, and what people could use instead."""
+import os
 import re
 import time
 from typing import Sequence
@@ -12,9 +13,10 @@ from lablib.node import Node
 from lablib.programs.cmirrord import Cmirrord
 from lablib.programs.dm import UDEVLESS
 from lablib.programs.gfs2 import CLUSTER
-from lablib.programs.kernel_module import load_module
+from lablib.programs.kernel_module import load_module, unload_module
 
 PATHS = tuple(f"/dev/mapper/bench-{leg}" for leg in LEGS)
+RIVAL_PATHS = tuple(f"/dev/mapper/rival-{leg}" for leg in LEGS)
 MODULES = ("dm-zero",)                  # clogd uses it while a leg is missing
 SMALL_RESYNC_S = 3                      # until the slot of a dead node is read, and a small resync is over
 
@@ -28,16 +30,19 @@ def make_legs(node: Node, write_ms: int) -> None:
             node.dm_linear(f"bench-{leg}", leg)
 
 
-def make_wide_legs(node: Node, size_mb: int) -> None:
-    """Larger than memory: only the beginning, where Cluster MD has its bitmaps, keeps what is written."""
-    for leg in LEGS:
-        kept = node.device_sectors(leg)
-        node.dm_create(f"bench-{leg}", f"0 {kept} linear {node.device(leg)} 0\n{kept} {size_mb * 2048 - kept} zero")
+def make_wide_legs(node: Node, size_mb: int, paths: Sequence[str]) -> None:
+    """Larger than memory: only the beginning, where the logs and bitmaps are, keeps what is written. That is the first half
+    of a disk for PATHS, and the second for RIVAL_PATHS."""
+    for leg, path in zip(LEGS, paths):
+        kept = node.device_sectors(leg) // 2
+        first = 0 if paths == PATHS else kept
+        node.dm_create(os.path.basename(path),
+                       f"0 {kept} linear {node.device(leg)} {first}\n{kept} {size_mb * 2048 - kept} zero")
 
 
-def remove_legs(node: Node) -> None:
+def remove_legs(node: Node, paths: Sequence[str] = PATHS) -> None:
     """After the mirror: clogd removes what it had put below it some seconds later."""
-    for path in PATHS:
+    for path in paths:
         remove = f"dmsetup remove {UDEVLESS} {path} && rm -f {path}"
         wait_until(lambda command=remove: node.run(command, check=False).status == 0, f"{path} is not in use", 60)
 
@@ -50,6 +55,7 @@ class Contender:
     parts: Sequence[str] = ("hot", "reading", "wide", "copying")   # of contest.PARTS, in which it is measured
     widest_gb = 1024                    # that each node writes in the part "wide"
     path = "/dev/mapper/m"
+    legs = PATHS
     # Ends when the resync does. One process: to start one for each look would take the node's processor from the writers.
     wait_command = "dmsetup wait m 0"
 
@@ -64,7 +70,7 @@ class Contender:
         """After start(), with no mirror there."""
 
     def create(self, in_sync: bool) -> None:
-        """On PATHS. Else all is copied, from now on."""
+        """On its legs. Else all is copied, from now on."""
         raise NotImplementedError
 
     def is_in_sync(self) -> bool:
@@ -104,6 +110,8 @@ class Clogd(Contender):
         self.wait_command = f"{lab.binary('clogctl')} watch --until-in-sync --interval 0.5 m"
 
     def start(self) -> None:
+        # clogctl uses the module wherever it is loaded, so none may be left from another contender.
+        (load_module if self.kernel_log == "clogd" else unload_module)(self.lab, self.nodes)
         self.lab.each(lambda node: start_daemon(node, options=self.options), self.nodes)
         time.sleep(SLOTS_REST_S)
 
@@ -140,10 +148,6 @@ class ClogdWithModule(Clogd):
     parts: Sequence[str] = (*Contender.parts, "crash")
     kernel_log = "clogd"
 
-    def start(self) -> None:
-        load_module(self.lab, self.nodes)
-        super().start()
-
 
 class LabelledClogd(Clogd):
     name, label, parts = "labelled", "clogd, labelled", ("hot", "reading", "wide", "crash")
@@ -158,12 +162,8 @@ class LabelledClogd(Clogd):
 
 
 class LabelledClogdWithModule(LabelledClogd):
-    """clogctl uses the module where it is loaded."""
     name, label = "labelled-module", "clogd, labelled, with dm-log-clogd"
-
-    def start(self) -> None:
-        load_module(self.lab, self.nodes)
-        super().start()
+    kernel_log = "clogd"
 
 
 class ClogdWithoutLogDevice(Clogd):
@@ -206,7 +206,7 @@ class OldCmirrord(Contender):
 
 class ClusterMd(Contender):
     name, label = "md", "Cluster MD"
-    parts = (*Contender.parts, "crash")
+    parts = ("hot", "reading", "copying", "crash")     # in the part "wide" it is the rival of all others
     path = "/dev/md0"
     wait_command = f"mdadm --wait {path}"
 
@@ -218,26 +218,31 @@ class ClusterMd(Contender):
 
     def create(self, in_sync: bool) -> None:
         first, *others = self.nodes
-        first.run(f"mdadm --create {self.path} --run --quiet --metadata=1.2 --level=1 --raid-devices={len(PATHS)} "
+        first.run(f"mdadm --create {self.path} --run --quiet --metadata=1.2 --level=1 --raid-devices={len(self.legs)} "
                   f"--bitmap=clustered --nodes={len(self.nodes) + 1} --home-cluster={CLUSTER} "
-                  f"{'--assume-clean' if in_sync else ''} {' '.join(PATHS)}")
+                  f"{'--assume-clean' if in_sync else ''} {' '.join(self.legs)}")
         for node in others:
-            node.run(f"mdadm --assemble --quiet {self.path} {' '.join(PATHS)}")
+            node.run(f"mdadm --assemble --quiet {self.path} {' '.join(self.legs)}")
 
     def is_in_sync(self) -> bool:
         return "resync" not in self.nodes[0].run("cat /proc/mdstat").out
 
     def bytes_to_resync(self) -> int:
         """From the bitmaps of all nodes, before the survivors notice the death and begin to clear them."""
-        bitmaps = self.nodes[0].run(f"mdadm --examine-bitmap {PATHS[0]}").out
+        bitmaps = self.nodes[0].run(f"mdadm --examine-bitmap {self.legs[0]}").out
         (size, unit), = set(re.findall(r"Chunksize : (\d+) ([KMG])B", bitmaps))
         return sum(map(int, re.findall(r"(\d+) dirty", bitmaps))) * int(size) * 1024 ** ("KMG".index(unit) + 1)
 
     def remove(self) -> None:
         for node in reversed(self.nodes):
             node.run(f"mdadm --stop --quiet {self.path}")
-        for path in PATHS:
+        for path in self.legs:
             self.nodes[0].run(f"mdadm --zero-superblock {path}", check=False)     # a leg that has failed keeps it
+
+
+class RivalMd(ClusterMd):
+    """Runs beside another contender, to take turns with it."""
+    legs = RIVAL_PATHS
 
 
 CONTENDERS = (CoreLog, Clogd, LabelledClogd, ClogdWithModule, LabelledClogdWithModule, ClogdWithoutSlots,

@@ -10,7 +10,7 @@ from lablib.clustered import ClusterMirror
 from lablib.host.errors import LabError
 from lablib.legs import LEGS
 
-from .contenders import Contender, make_legs, make_wide_legs, remove_legs
+from .contenders import Contender, RivalMd, make_legs, make_wide_legs, remove_legs
 from .neighbor import LIMITS, Neighbors
 from .reference import create_reference, remove_reference
 from .report import middle, spread, table
@@ -19,10 +19,10 @@ from .writers import Load, PausedWriters, PreparedWriters, Writers, Written
 LEG_MB = 1024
 DISKS = {"leg0": f"{LEG_MB}M", "leg1": f"{LEG_MB}M", "log": "2M"}
 HOT_MB = 20             # of each node, its own
-# The same in GB, with the seconds that are not counted, because all mirrors are still marking.
-WIDE_GB = {4: 6, 100: 12, 1024: 45}
+# The same for scattered writes, with the seconds that are not counted, because the mirror is still marking.
+WIDE_MB = {HOT_MB: 1, 4 << 10: 5, 100 << 10: 10, 1 << 20: 60}
 FIRST_S = 5             # of these, reported by themselves
-COOL_S = 15             # until no mirror has marks of the last load
+RIVAL_WARM_S = 4        # of its turns, are not counted either
 CRASH_AFTER_S = 15      # longer than any mirror keeps a mark
 WARM_S = 1              # not counted: first writes are another matter
 TURN_S = 0.25           # of a mirror, and of the reference; shorter than any mirror retains marks
@@ -140,24 +140,42 @@ class Contest:
     def _create_wide(self, contender: Contender, gigabytes: int) -> None:
         """With room for that much on each node, behind the part of the legs that keeps data."""
         size_mb = self.lab.node_count * gigabytes * 1024 + 2 * LEG_MB
-        self.lab.each(lambda node: make_wide_legs(node, size_mb), contender.nodes)
+        self.lab.each(lambda node: make_wide_legs(node, size_mb, contender.legs), contender.nodes)
         contender.create(in_sync=True)
 
     def _write_widely(self, contender: Contender) -> None:
-        self._create_wide(contender, contender.widest_gb)
+        rival = RivalMd(self.lab)
+        rival.start()
+        for mirror in (contender, rival):
+            self._create_wide(mirror, contender.widest_gb)
         for load in self._loads(contender, LEAST_AND_MOST):
-            self._note(f"across {HOT_MB} MB", contender, load,
-                       Writers(contender, load, HOT_MB, self.seconds, WARM_S, LEG_MB).end())
-            for gigabytes, warm_s in WIDE_GB.items():
-                if gigabytes > contender.widest_gb:
-                    continue
-                time.sleep(COOL_S)
-                what = f"across {gigabytes} GB"
-                writers = Writers(contender, load, gigabytes * 1024, self.seconds, warm_s, LEG_MB)
+            for size_mb, warm_s in WIDE_MB.items():
+                if size_mb <= contender.widest_gb << 10:
+                    self._write_across(contender, rival, load, size_mb, warm_s)
+        for mirror in (contender, rival):
+            self._remove(mirror)
+        rival.stop()
+
+    def _write_across(self, contender: Contender, rival: Contender, load: Load, size_mb: int, warm_s: int) -> None:
+        """First each mirror alone, because a pause would count as the time of a write. Then in turns.
+
+        The rival begins, so that the contender's marks of the last load have ended when its own begins.
+        """
+        what = f"across {size_mb} MB" if size_mb < 1024 else f"across {size_mb >> 10} GB"
+        own, other = (PausedWriters(mirror, load, size_mb, LEG_MB) for mirror in (contender, rival))
+        for mirror, seconds in ((rival, min(warm_s, FIRST_S)), (contender, warm_s)):
+            writers = Writers(mirror, load, size_mb, self.seconds, seconds, LEG_MB)
+            if seconds >= FIRST_S:
                 writers.await_begin()
-                self.results.add(f"{what}, first {FIRST_S} s: writes per second", contender, load.name, writers.watch(FIRST_S))
-                self._note(what, contender, load, writers.end())
-        self._remove(contender)
+                self.results.add(f"{what}, first {FIRST_S} s: writes per second", mirror, load.name, writers.watch(FIRST_S))
+            self._note(what, mirror, load, writers.end())
+        for _ in range(round(RIVAL_WARM_S / TURN_S)):
+            own.turn(TURN_S)
+            other.turn(TURN_S)
+        for _ in range(math.ceil(self.seconds / TURN_S)):
+            self.results.add(f"{what}, Cluster MD = 1", contender, load.name, own.turn(TURN_S) / other.turn(TURN_S))
+        own.stop()
+        other.stop()
 
     def _crash(self, contender: Contender) -> None:
         """Afterwards all nodes start anew: the resync would take long, and Cluster MD would wait for fencing."""
@@ -175,7 +193,7 @@ class Contest:
 
     def _remove(self, contender: Contender) -> None:
         contender.remove()
-        self.lab.each(remove_legs, contender.nodes)
+        self.lab.each(lambda node: remove_legs(node, contender.legs), contender.nodes)
 
     def _write_while_copying(self, contender: Contender) -> None:
         part_mb = LEG_MB // 4

@@ -105,8 +105,8 @@ class PreparedWriters(Writers):
 class PausedWriters(Writers):
     """They read or write only in turn()."""
 
-    def __init__(self, mirror: Contender | ClusterMirror, load: Load, size_mb: int) -> None:
-        super().__init__(mirror, load, size_mb, runtime_s=3600)
+    def __init__(self, mirror: Contender | ClusterMirror, load: Load, size_mb: int, offset_mb: int = 0) -> None:
+        super().__init__(mirror, load, size_mb, runtime_s=3600, offset_mb=offset_mb)
         self.await_begin()
         self._send(signal.SIGSTOP)
         self.done = sum(self._counts())

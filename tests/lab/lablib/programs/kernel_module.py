@@ -77,10 +77,15 @@ def load_module(lab, nodes: Sequence) -> None:
     lab.each(lambda node: node.run(f"grep -q ^dm_log_clogd /proc/modules || insmod {path}"), nodes)
 
 
+def unload_module(lab, nodes: Sequence) -> None:
+    """Where it is loaded."""
+    lab.each(lambda node: node.run("! grep -q ^dm_log_clogd /proc/modules || rmmod dm_log_clogd"), nodes)
+
+
 @contextlib.contextmanager
 def module_loaded(lab, nodes: Sequence | None = None) -> Iterator[None]:
     """On these nodes (all by default) until the mirrors with such a log are removed, which is the caller's."""
     nodes = list(nodes or lab.nodes)
     load_module(lab, nodes)
     yield
-    lab.each(lambda node: node.run("rmmod dm_log_clogd"), [node for node in nodes if node.is_up])
+    unload_module(lab, [node for node in nodes if node.is_up])
