@@ -100,15 +100,21 @@ int64_t logdisk_backups_were_read(struct engine *engine, struct locallog *log,
 /* A FOUND of this node with this ticket was ordered. */
 void logdisk_backup_confirmed(struct engine *engine, struct locallog *log, uint64_t ticket);
 
+/* What a log device's header was found to be. From HEADER_OF_MIRROR on, it names the nodes that may be writing. */
+enum logdisk_header {
+	HEADER_UNKNOWN,   /* it was not read, cannot be read, or belongs to another mirror */
+	HEADER_BLANK,     /* never written, or overwritten */
+	HEADER_OF_MIRROR, /* but it is outdated, or was written by the kernel */
+	HEADER_CURRENT,   /* clogd has written it for this mirror as it is now */
+};
+
 /* What a log device says. */
 struct logdisk_content {
 	struct regionset *unsynced; /* NULL: nothing was read */
 	uint64_t valid_count;       /* it speaks of these regions, from the first on */
 	uint64_t generation;        /* of the cluster's state when it was read */
 	uint32_t later_id;          /* its device-set number, if identity_log_is_later(); else 0 */
-	bool is_own;                /* clogd has written it for this mirror */
-	/* No node can be writing that it does not name: it has this mirror's header, or the mirror is new. */
-	bool shows_writers;
+	enum logdisk_header header;
 };
 
 /* logdisk_load.c: reading a log, at its first attach or again */

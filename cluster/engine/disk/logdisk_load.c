@@ -141,7 +141,7 @@ static void take_header(struct engine *engine, struct locallog *log, const uint8
 
 	disklog_header_decode(bytes, &header);
 	if (disklog_header_kind(&header) != DISKLOG_VALID) {
-		log->disk->loaded.shows_writers = !legs_have_history(engine, log->uuid);
+		log->disk->loaded.header = HEADER_BLANK;
 		return;
 	}
 	/* Its legs are others, whatever number they have. */
@@ -152,7 +152,7 @@ static void take_header(struct engine *engine, struct locallog *log, const uint8
 		return;
 	}
 	unseen_learn_from_log(engine, log->uuid, bytes);
-	log->disk->loaded.shows_writers = true;
+	log->disk->loaded.header = HEADER_OF_MIRROR;
 	if (header.region_size_sectors && header.region_size_sectors != args->region_size_sectors) {
 		node_report(engine, REPORT_WARNING,
 			    "%s: log device %s was written with a region size of %" PRIu32
@@ -197,7 +197,8 @@ static void take_header(struct engine *engine, struct locallog *log, const uint8
 	if (legs.log_was_in_memory)
 		return;
 	header.region_count = take_slots_header(engine, log, bytes, header.region_count);
-	log->disk->loaded.is_own = header.owner != 0;
+	if (header.owner != 0)
+		log->disk->loaded.header = HEADER_CURRENT;
 	log->disk->loaded.valid_count =
 		header.region_count < args->region_count ? header.region_count : args->region_count;
 }

@@ -87,6 +87,15 @@ static void leave_unread_slots(struct engine *engine, const struct locallog *log
 		peers_give_up_slots(engine, state, "that log device is not in use");
 }
 
+/* No node can be writing that the log's header does not name. With a blank one that is so only for a new mirror. */
+static bool log_shows_writers(const struct engine *engine, const struct locallog *log)
+{
+	enum logdisk_header header = statepieces_header(log);
+
+	return header == HEADER_BLANK ? !legs_have_history(engine, log->uuid)
+				      : header != HEADER_UNKNOWN;
+}
+
 static void send_attach(struct engine *engine, struct locallog *log, struct instance *instance)
 {
 	struct wire_op op = {
@@ -97,7 +106,7 @@ static void send_attach(struct engine *engine, struct locallog *log, struct inst
 
 	if (sync == LOG_SYNC_NONE && was_used_since(engine, log, instance))
 		sync = LOG_SYNC_DEFAULT;
-	if (legs.log_was_in_memory || !statepieces_show_writers(log))
+	if (legs.log_was_in_memory || !log_shows_writers(engine, log))
 		unseen_start_without_log(engine, log->uuid, &instance->args);
 	take_over_devices(engine, log, instance);
 	log->tables->attach_ticket = op.ticket;

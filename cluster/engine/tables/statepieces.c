@@ -127,12 +127,13 @@ bool statepieces_record_dirty(const struct locallog *log)
 {
 	const struct logdisk_content *content = &log->tables->pieces->content;
 
-	return content->is_own && content->unsynced && !regionset_is_empty(content->unsynced);
+	return content->header == HEADER_CURRENT && content->unsynced &&
+	       !regionset_is_empty(content->unsynced);
 }
 
-bool statepieces_show_writers(const struct locallog *log)
+enum logdisk_header statepieces_header(const struct locallog *log)
 {
-	return log->tables->pieces->content.shows_writers;
+	return log->tables->pieces->content.header;
 }
 
 void statepieces_finish(struct locallog *log, struct regionlog_attach *attach)

@@ -23,8 +23,7 @@ void statepieces_abandon(struct engine *engine, struct locallog *log);
 bool statepieces_begin(struct engine *engine, struct locallog *log, struct logdisk_content content);
 /* This mirror's own log, as clogd wrote it, has regions whose legs may differ. */
 bool statepieces_record_dirty(const struct locallog *log);
-/* See logdisk_content.shows_writers. False if nothing was read. */
-bool statepieces_show_writers(const struct locallog *log);
+enum logdisk_header statepieces_header(const struct locallog *log);
 /* What of it is left to be said in the ATTACH: all, or that it went ahead. */
 void statepieces_finish(struct locallog *log, struct regionlog_attach *attach);
 enum pieces {

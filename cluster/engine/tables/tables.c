@@ -372,6 +372,7 @@ static void reject_device(struct engine *engine, struct locallog *log, struct in
 		return;
 	}
 	diskjob_close(engine, instance);
+	/* So the kernel is not told to hold it. A device that is only unreadable for now stays part of the table. */
 	instance->major = 0;
 	open_ended(engine, log, instance);
 }

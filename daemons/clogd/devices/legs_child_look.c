@@ -152,8 +152,8 @@ static void probe_disks(const struct legs_request *request, const struct legs_mi
 }
 
 /* A new table would make the kernel try a leg again that it has stopped reading for a good reason. */
-static bool needs_other_reads(const struct legs_request *request, const struct legs_mirror *mirror,
-			      uint16_t failing)
+static bool needs_other_tables(const struct legs_request *request, const struct legs_mirror *mirror,
+			       uint16_t failing)
 {
 	return !(mirror->is_labelled && failing &&
 		 split_mirror_reads(&mirror->names, NULL).had_errors) &&
@@ -207,7 +207,7 @@ int legs_child_look(const struct legs_request *request)
 	printf("%" PRIu32 " %zu %zu %u %u %d %u %u %s\n", mirror.live.devices_id, disks.count,
 	       mirror.configured.spare_count, failing, errors,
 	       to_reload || table_cache_is_changing(request->uuid) ||
-		       needs_other_reads(request, &mirror, failing & places.live),
+		       needs_other_tables(request, &mirror, failing & places.live),
 	       legs_disks_take(request->uuid, &disks, findings) | rolled_back, may_be_empty,
 	       obstacles);
 	printf(LEGS_CHILD_SILENT " %u\n", silent & ~displaced);

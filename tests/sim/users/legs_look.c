@@ -213,10 +213,10 @@ uint8_t legs_look_readable_legs(const struct mapped_device *device,
 								       : 1;
 }
 
-/* As needs_other_reads() in daemons/clogd/devices/legs_child_look.c. */
-static bool needs_other_reads(const struct mapped_device *device,
-			      const struct definition *definition, const struct legs_layout *layout,
-			      uint16_t failing)
+/* As needs_other_tables() in daemons/clogd/devices/legs_child_look.c. */
+static bool needs_other_tables(const struct mapped_device *device,
+			       const struct definition *definition,
+			       const struct legs_layout *layout, uint16_t failing)
 {
 	const struct read_table *reads = &device->reads.live;
 	bool is_short =
@@ -245,7 +245,7 @@ static void look_at_labels(const struct command *command, const struct mapped_de
 			    command->daemon->looked_offline[command->index], device->suspended,
 			    sight);
 	if (device->live &&
-	    needs_other_reads(device, definition, &layout, (failing | sight->failing) & live))
+	    needs_other_tables(device, definition, &layout, (failing | sight->failing) & live))
 		sight->is_changing = true;
 }
 
@@ -309,7 +309,7 @@ static void run_look(void *context)
 	sight.table_id = device->live->devices_id;
 	if (command->mirror->labels)
 		look_at_labels(command, device, definition, &sight);
-	else if (needs_other_reads(device, definition, &daemon->looked_legs[command->index], 0))
+	else if (needs_other_tables(device, definition, &daemon->looked_legs[command->index], 0))
 		sight.is_changing = true;
 	if (!daemon->engine)
 		return;
