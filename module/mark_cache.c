@@ -181,13 +181,12 @@ bool mark_cache_wants_extent(struct mark_cache *cache, uint64_t region, uint64_t
 	    region != (uint32_t)region || find(cache, region))
 		return false;
 	extent = place_extent(cache, region);
-	if (!extent || (extent->state == EXTENT_WHOLE && !cache->asks_idle_time))
+	if (!extent || extent->state == EXTENT_WHOLE)
 		return false;
 	if (cache->pause_left) {
 		cache->pause_left--;
 		return false;
 	}
-	cache->asks_idle_time = false;
 	cache->is_borrowing = true;
 	cache->has_borrowed = true;
 	*range = range_of_extent(cache, region >> cache->extent_order);
@@ -421,7 +420,6 @@ void mark_cache_tidy(struct mark_cache *cache, uint64_t now_ms)
 	if (cache->is_borrowing)
 		return;
 	tidy_extents(cache, now_ms);
-	cache->asks_idle_time = true;
 	for (i = 0; i < MARK_CACHE_SETS * MARK_CACHE_WAYS && cache->idle_count; i++) {
 		struct cached_mark *mark = &cache->marks[i];
 

@@ -106,9 +106,8 @@ struct mark_cache {
 	unsigned int extent_order; /* an extent has 2 to this power regions */
 	unsigned int extent_count;
 	uint32_t extent_idle_ms; /* as the daemon has said */
-	bool asks_idle_time; /* the daemon may change it, so now and then an extent is borrowed again */
-	bool is_borrowing; /* the daemon's answer is awaited */
-	bool has_borrowed; /* or tried to, since mark_cache_end() */
+	bool is_borrowing;       /* the daemon's answer is awaited */
+	bool has_borrowed;       /* or tried to, since mark_cache_end() */
 	/* After a refusal so many writes do not ask, and more after each further one. */
 	unsigned int pause, pause_left;
 };

@@ -274,6 +274,20 @@ static void marks_that_are_idle_by_chance_cost_no_messages(void **state)
 	}
 }
 
+/* The module borrows some extents again all the time, and so learns of the shorter time. */
+static void extents_last_longer_only_for_a_while_after_a_load_was_held_up(void **state)
+{
+	(void)state;
+	start(NULL, MODULE);
+	scatter(32 * GB, 3000, 0);
+	scatter(32 * GB, 40000, 500);
+	pass_us(6000000);
+	assert_in_range(dirty(), 0, 32 * GB / 4);
+	pass_us(7000000);
+	assert_int_equal(dirty(), 0);
+	finish();
+}
+
 /* Extents take six bytes each, when they are marked and when their marks end. */
 static void wide_marks_need_few_bytes(void **state)
 {
@@ -468,6 +482,7 @@ int main(void)
 		cmocka_unit_test(a_slow_log_device_does_not_make_marks_last_longer),
 		cmocka_unit_test(a_load_across_a_terabyte_gains_speed_and_keeps_it),
 		cmocka_unit_test(marks_that_are_idle_by_chance_cost_no_messages),
+		cmocka_unit_test(extents_last_longer_only_for_a_while_after_a_load_was_held_up),
 		cmocka_unit_test(wide_marks_need_few_bytes),
 		cmocka_unit_test(a_load_that_waits_keeps_its_marks_until_it_is_fast),
 		cmocka_unit_test(a_crash_never_costs_more_than_with_chunks),

@@ -61,6 +61,9 @@ uint32_t extents_lend(struct engine *engine, struct locallog *log, const struct 
 	if (first >= end || !is_settled(marks, first, end) || !fits(marks, first, end) ||
 	    streams_cross(&marks->streams, first, end, engine->now_ms))
 		return 0;
+	/* The module also asks again for an extent of which it has cleared a region. Longer marks would not prevent that. */
+	if (regionset_next(marks->lent, first) >= end)
+		retained_count_wait(engine, log, engine->now_ms - REQUEST_MS);
 	regions = regionset_new();
 	regionset_add_range(regions, first, end);
 	window_remove(marks->window, regions);
@@ -71,6 +74,5 @@ uint32_t extents_lend(struct engine *engine, struct locallog *log, const struct 
 	else
 		regionset_add_all(marks->lent, regions);
 	regionset_free(regions);
-	retained_count_wait(engine, log, engine->now_ms - REQUEST_MS);
 	return idle_ms(engine, marks);
 }

@@ -221,8 +221,8 @@ static void make_room(struct engine *engine, struct locallog *log)
 
 /*
  * Random writes miss some extents for a while by chance. To end these marks and make them again would cost messages all the
- * time, and save little after a crash. So this moves regions from `idle` to a new set, wherever
- * three quarters of their area are `in_use`.
+ * time, and save little after a crash. So this moves regions from `idle` to a new set, wherever three quarters of their
+ * area are `in_use`.
  */
 static struct regionset *take_gaps(const struct engine *engine, const struct locallog *log,
 				   struct regionset *idle, const struct regionset *in_use)

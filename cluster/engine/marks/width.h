@@ -30,8 +30,8 @@ struct width {
 struct width_limits {
 	uint32_t most; /* regions that may be marked at once */
 	uint64_t room; /* regions that fit into the window without pushing others out */
-	uint32_t
-		writes; /* so many first writes in half a second, among as many marks, get wider ones */
+	/* So many first writes in half a second get wider marks: twice as wide among as many marked regions, and so on. */
+	uint32_t writes;
 };
 
 /* A request of the kernel has regions that are not marked. */
