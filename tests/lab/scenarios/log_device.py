@@ -228,7 +228,9 @@ def late_write_of_a_former_log_writer_hides_no_mark(lab: Lab) -> None:
     def start_write(node: Node, into: int) -> None:
         node.start(f"dd if=/dev/urandom of={mirror.path} bs=4k count=1 seek={into * region_bytes // 4096} oflag=direct")
 
-    wait_until(lambda: region in lab.read_log().clean, "the log device has the end of the resync")
+    # Each node keeps the regions that it has copied dirty until it has flushed the legs. The old block must have none of them.
+    regions = mirror.status(former)["regions"]
+    wait_until(lambda: len(lab.read_log().clean) == regions, "the log device has the end of the resync")
     writes = mirror.status(former)["counters"]["log_device_writes"]
     log_gates[former.ident - 1].close()
     start_write(former, 3)
