@@ -17,8 +17,6 @@
 #define REGIONS (1024 * GB)
 #define NODE    2 /* that writes; it is not the log writer */
 #define REST_MS 10000
-/* The module keeps the extents of a load that was held up for four hold times, and the daemon gaps for one more. */
-#define HELD_UP_IDLE_US 27000000
 
 /* One job on a fast disk. */
 #define WRITE_US   33
@@ -220,7 +218,7 @@ static void with_the_module_they_hardly_ask(void **state)
 	assert_in_range(load.waits, 32 * GB / EXTENT, 5 * 32 * GB / EXTENT);
 	assert_costs_nothing_but_requests(32 * GB, 200);
 	assert_in_range(load.requests, 1, load.writes / 100);
-	pass_us(HELD_UP_IDLE_US);
+	pass_us(12000000);
 	assert_int_equal(dirty(), 0);
 	finish();
 }
@@ -246,6 +244,21 @@ static void a_slow_log_device_does_not_make_marks_last_longer(void **state)
 	finish();
 }
 
+static void one_job_on_disks_as_slow_as_the_log_costs_less_than_with_chunks(void **state)
+{
+	static const uint32_t sizes[] = {200 * GB, 400 * GB, REGIONS};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(sizes); i++) {
+		start(NULL, PLAIN);
+		for (int round = 0; round < 10; round++) {
+			scatter(sizes[i], 6000, 1000);
+			assert_in_range(dirty(), 1, dirty_in_chunks(7500));
+		}
+		finish();
+	}
+}
+
 /* Without the module, this one comes back to an extent only every three seconds even at its full speed. */
 static void a_load_across_a_terabyte_gains_speed_and_keeps_it(void **state)
 {
@@ -254,8 +267,8 @@ static void a_load_across_a_terabyte_gains_speed_and_keeps_it(void **state)
 		start(NULL, how);
 		scatter(REGIONS, 45000, 100);
 		scatter(REGIONS, 25000, 100);
-		assert_in_range(load.waits, 0, load.writes / 50);
-		pass_us(HELD_UP_IDLE_US);
+		assert_in_range(load.waits, 0, load.writes / 500);
+		pass_us(75000000);
 		assert_int_equal(dirty(), 0);
 		finish();
 	}
@@ -480,6 +493,7 @@ int main(void)
 		cmocka_unit_test(with_the_module_they_hardly_ask),
 		cmocka_unit_test(marks_stay_narrow_where_writes_are_far_apart),
 		cmocka_unit_test(a_slow_log_device_does_not_make_marks_last_longer),
+		cmocka_unit_test(one_job_on_disks_as_slow_as_the_log_costs_less_than_with_chunks),
 		cmocka_unit_test(a_load_across_a_terabyte_gains_speed_and_keeps_it),
 		cmocka_unit_test(marks_that_are_idle_by_chance_cost_no_messages),
 		cmocka_unit_test(extents_last_longer_only_for_a_while_after_a_load_was_held_up),

@@ -8,8 +8,6 @@
 
 /* The writes of a mirror wait for each request for an extent. The daemon cannot see for how long, and assumes this. */
 #define REQUEST_MS 1
-/* A load that is held up may keep idle extents for so many more hold times. */
-#define EXTRA_HOLDS 3
 
 /* Not while marks may have to end early, because only a suspend gets an extent back. */
 static bool may_lend(const struct engine *engine, const struct locallog *log,
@@ -36,15 +34,6 @@ static bool fits(const struct marks *marks, uint64_t first, uint64_t end)
 	uint64_t more = end - first - regionset_count_range(marks->lent, first, end);
 
 	return regionset_count(marks->lent) + more <= marks->limit - marks->limit / 8;
-}
-
-/* The extra time shrinks slowly, because the module applies each answer to all of its extents at once. */
-static uint32_t idle_ms(const struct engine *engine, const struct marks *marks)
-{
-	uint32_t extra_ms = EXTRA_HOLDS * engine->settings.hold_ms;
-	uint64_t less_ms = width_ms_since_held_up(&marks->width, engine->now_ms) / 2;
-
-	return engine->settings.hold_ms + (less_ms < extra_ms ? extra_ms - (uint32_t)less_ms : 0);
 }
 
 uint32_t extents_lend(struct engine *engine, struct locallog *log, const struct instance *instance,
@@ -74,5 +63,5 @@ uint32_t extents_lend(struct engine *engine, struct locallog *log, const struct 
 	else
 		regionset_add_all(marks->lent, regions);
 	regionset_free(regions);
-	return idle_ms(engine, marks);
+	return retained_hold_ms(engine, log);
 }

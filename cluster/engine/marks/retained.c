@@ -180,12 +180,14 @@ static bool retains(const struct engine *engine, const struct locallog *log)
 /* A window with a limit could not hold what a load needs that is held up. */
 void retained_count_wait(const struct engine *engine, struct locallog *log, uint64_t since_ms)
 {
-	struct marks *marks = log->marks;
+	if (log->marks->limit == RETAINED_MAX)
+		width_count_wait(&log->marks->width, since_ms, engine->settings.hold_ms,
+				 engine->now_ms);
+}
 
-	if (marks->limit == RETAINED_MAX)
-		window_postpone(marks->window,
-				width_count_wait(&marks->width, since_ms, engine->now_ms),
-				engine->now_ms);
+uint32_t retained_hold_ms(const struct engine *engine, const struct locallog *log)
+{
+	return engine->settings.hold_ms + width_extra_hold_ms(&log->marks->width, engine->now_ms);
 }
 
 static uint64_t used(const struct marks *marks)
@@ -248,7 +250,7 @@ static void take_old(struct engine *engine, struct locallog *log)
 	uint64_t first_ms, last_ms, ended_ms = 0;
 
 	while (window_oldest(window, &first_ms, &last_ms) &&
-	       last_ms + engine->settings.hold_ms <= engine->now_ms) {
+	       last_ms + retained_hold_ms(engine, log) <= engine->now_ms) {
 		struct regionset *oldest = window_take_oldest(window, UINT64_MAX);
 
 		if (idle)
@@ -412,11 +414,9 @@ static void clear_extents(struct engine *engine, struct locallog *log, uint64_t 
 	regionset_remove_all(log->marks->lent, regions);
 	if (retains(engine, log)) {
 		/* A suspend ends all marks with one operation. */
-		bool keeps_all = log->active->suspending ||
-				 width_is_held_up(&log->marks->width, engine->now_ms);
 		struct regionset *kept =
-			keeps_all ? regionset_copy(regions)
-				  : take_gaps(engine, log, regions, log->marks->lent);
+			log->active->suspending ? regionset_copy(regions)
+						: take_gaps(engine, log, regions, log->marks->lent);
 
 		regionset_remove_all(regions, kept);
 		window_add(log->marks->window, kept, engine->now_ms);
@@ -460,20 +460,21 @@ static uint32_t find_limit(const struct engine *engine, const struct locallog *l
 	return regions < ENGINE_WINDOW_MAX ? (uint32_t)regions : ENGINE_WINDOW_MAX;
 }
 
-static void set_limit(const struct engine *engine, struct marks *marks, uint32_t limit)
+static void set_limit(const struct engine *engine, struct locallog *log, uint32_t limit)
 {
-	marks->limit = limit;
-	window_size_generations(marks->window, engine->settings.hold_ms / 4, limit / 8);
+	log->marks->limit = limit;
+	window_size_generations(log->marks->window, retained_hold_ms(engine, log) / 4, limit / 8);
 }
 
 /* Later than its time, so that what comes behind it shares the message. */
 static uint64_t oldest_due_ms(const struct engine *engine, const struct locallog *log)
 {
+	uint64_t hold_ms = retained_hold_ms(engine, log);
 	uint64_t first_ms, last_ms;
 
 	if (!window_oldest(log->marks->window, &first_ms, &last_ms))
 		return UINT64_MAX;
-	return first_ms + engine->settings.hold_ms + engine->settings.hold_ms / 4;
+	return hold_ms + (last_ms > first_ms + hold_ms / 4 ? last_ms : first_ms + hold_ms / 4);
 }
 
 void retained_let_go(struct engine *engine, struct locallog *log, bool everything)
@@ -484,7 +485,7 @@ void retained_let_go(struct engine *engine, struct locallog *log, bool everythin
 
 	if (!may_let_go(engine, log))
 		return;
-	set_limit(engine, marks, find_limit(engine, log));
+	set_limit(engine, log, find_limit(engine, log));
 	shrink(engine, log, everything ? 0 : marks->limit);
 	if (oldest_due_ms(engine, log) <= engine->now_ms)
 		take_old(engine, log);
@@ -554,5 +555,5 @@ void retained_drop_all(const struct engine *engine, struct locallog *log)
 	window_clear(marks->window);
 	regionset_clear(marks->unwritten);
 	regionset_clear(marks->leaving);
-	set_limit(engine, marks, log->active ? find_limit(engine, log) : marks->limit);
+	set_limit(engine, log, log->active ? find_limit(engine, log) : marks->limit);
 }

@@ -22,9 +22,10 @@ struct width {
 	uint64_t busy_until_ms;
 
 	uint64_t timed_since_ms;
-	uint64_t waited_ms; /* each wait times its weight */
-	uint32_t weight;    /* of the last first write, in eighths */
-	uint64_t held_up_until_ms;
+	uint64_t waited_ms;     /* each wait times its weight */
+	uint32_t weight;        /* of the last first write, in quarters */
+	uint64_t held_up_ms;    /* when that was observed last; 0: never */
+	uint32_t extra_hold_ms; /* at that time */
 };
 
 struct width_limits {
@@ -39,14 +40,12 @@ void width_count_write(struct width *width, const struct width_limits *limits, u
 /* For each of these regions: the size of the aligned range around it that is to be marked. */
 uint32_t width_for_write(struct width *width, uint32_t region, const struct regionset *marked,
 			 const struct width_limits *limits, uint64_t now_ms);
-/* The kernel has waited for marks from `since_ms` until now. Returns by how many ms all marks are to last longer. */
-uint64_t width_count_wait(struct width *width, uint64_t since_ms, uint64_t now_ms);
 /*
- * Writes spend much of their time waiting for marks. Such a load comes back to an extent late only because it is held up,
- * so its marks have to grow faster and last longer, or it would never gain speed.
+ * The kernel has waited for marks from `since_ms` until now. A load that spends much of its time so is *held up*. It comes back
+ * to an extent late only for that reason, so its marks have to grow faster and last longer, or it would never gain speed.
  */
-bool width_is_held_up(const struct width *width, uint64_t now_ms);
-/* 0 while it is; UINT64_MAX: it never was. */
-uint64_t width_ms_since_held_up(const struct width *width, uint64_t now_ms);
+void width_count_wait(struct width *width, uint64_t since_ms, uint32_t hold_ms, uint64_t now_ms);
+/* By how much marks are to outlast the hold time now. */
+uint32_t width_extra_hold_ms(const struct width *width, uint64_t now_ms);
 
 #endif

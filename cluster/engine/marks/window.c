@@ -136,21 +136,6 @@ void window_touch(struct window *window, uint32_t region, uint32_t extent_region
 	drop_empty(window);
 }
 
-static uint64_t postponed(uint64_t time_ms, uint64_t ms, uint64_t now_ms)
-{
-	return time_ms + ms < now_ms ? time_ms + ms : now_ms;
-}
-
-void window_postpone(struct window *window, uint64_t ms, uint64_t now_ms)
-{
-	for (size_t i = 0; i < window->generation_count; i++) {
-		struct generation *generation = &window->generations[i];
-
-		generation->first_ms = postponed(generation->first_ms, ms, now_ms);
-		generation->last_ms = postponed(generation->last_ms, ms, now_ms);
-	}
-}
-
 void window_remove(struct window *window, const struct regionset *regions)
 {
 	if (!regionset_overlaps(window->all, regions))

@@ -27,8 +27,6 @@ void window_add(struct window *window, const struct regionset *regions, uint64_t
 void window_add_oldest(struct window *window, const struct regionset *regions, uint64_t now_ms);
 /* As window_add(), for one region. If its whole aligned extent is in, all of that is the newest now. */
 void window_touch(struct window *window, uint32_t region, uint32_t extent_regions, uint64_t now_ms);
-/* All regions count as if they had come in so much later, but not later than now. */
-void window_postpone(struct window *window, uint64_t ms, uint64_t now_ms);
 void window_remove(struct window *window, const struct regionset *regions);
 void window_clear(struct window *window);
 
