@@ -246,19 +246,11 @@ static struct regionset *take_gaps(const struct engine *engine, const struct loc
 static void take_old(struct engine *engine, struct locallog *log)
 {
 	struct window *window = log->marks->window;
-	struct regionset *idle = NULL, *in_use, *gaps;
-	uint64_t first_ms, last_ms, ended_ms = 0;
+	uint64_t ended_ms;
+	struct regionset *idle =
+		window_take_aged(window, retained_hold_ms(engine, log), engine->now_ms, &ended_ms);
+	struct regionset *in_use, *gaps;
 
-	while (window_oldest(window, &first_ms, &last_ms) &&
-	       last_ms + retained_hold_ms(engine, log) <= engine->now_ms) {
-		struct regionset *oldest = window_take_oldest(window, UINT64_MAX);
-
-		if (idle)
-			regionset_add_all(oldest, idle);
-		regionset_free(idle);
-		idle = oldest;
-		ended_ms = last_ms;
-	}
 	if (!idle)
 		return;
 	in_use = regionset_copy(window_regions(window));

@@ -192,3 +192,21 @@ struct regionset *window_take_oldest(struct window *window, uint64_t most)
 	window_remove(window, taken);
 	return taken;
 }
+
+struct regionset *window_take_aged(struct window *window, uint64_t age_ms, uint64_t now_ms,
+				   uint64_t *last_ms)
+{
+	struct regionset *taken = NULL;
+
+	for (size_t i = 0;
+	     i < window->generation_count && window->generations[i].last_ms + age_ms <= now_ms;
+	     i++) {
+		if (!taken)
+			taken = regionset_new();
+		regionset_add_all(taken, window->generations[i].regions);
+		*last_ms = window->generations[i].last_ms;
+	}
+	if (taken)
+		window_remove(window, taken);
+	return taken;
+}

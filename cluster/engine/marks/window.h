@@ -34,5 +34,8 @@ void window_clear(struct window *window);
 bool window_oldest(const struct window *window, uint64_t *first_ms, uint64_t *last_ms);
 /* Removes up to `most` regions of that generation, and returns them as a set for the caller to free. */
 struct regionset *window_take_oldest(struct window *window, uint64_t most);
+/* The same for all generations whose last region is at least that old. *last_ms: when the newest of these came. NULL: none is. */
+struct regionset *window_take_aged(struct window *window, uint64_t age_ms, uint64_t now_ms,
+				   uint64_t *last_ms);
 
 #endif

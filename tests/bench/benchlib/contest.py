@@ -159,7 +159,7 @@ class Contest:
     def _write_across(self, contender: Contender, rival: Contender, load: Load, size_mb: int, warm_s: int) -> None:
         """First each mirror alone, because a pause would count as the time of a write. Then in turns.
 
-        The rival begins, so that the contender's marks of the last load have ended when its own begins.
+        The rival begins, which gives the contender's marks of the last load time to end.
         """
         what = f"across {size_mb} MB" if size_mb < 1024 else f"across {size_mb >> 10} GB"
         own, other = (PausedWriters(mirror, load, size_mb, LEG_MB) for mirror in (contender, rival))
