@@ -23,7 +23,7 @@ class Runner:
     def __init__(self, rundir: RunDir, build: str, nodes: int = DEFAULT_NODES,
                  effort: Effort = Effort(), minutes: float | None = None, turn: str = "",
                  kernel_log: str = "userspace") -> None:
-        """After so many minutes no further scenario begins; with which one it begins `turn` decides, any word."""
+        """After so many minutes no further scenario begins; with which one it begins `turn` decides: its name, or any word."""
         self.rundir = rundir
         self.build = build
         self.nodes = nodes
@@ -67,7 +67,8 @@ class Runner:
         """Those that can share a lab side by side, else as registered; begun somewhere, and once round."""
         seen = list(dict.fromkeys(self._resolve(scenario.needs) for scenario in scenarios))
         ordered = sorted(scenarios, key=lambda scenario: seen.index(self._resolve(scenario.needs)))
-        begin = zlib.crc32(self.turn.encode()) % len(ordered)
+        names = [scenario.name for scenario in ordered]
+        begin = names.index(self.turn) if self.turn in names else zlib.crc32(self.turn.encode()) % len(ordered)
         return ordered[begin:] + ordered[:begin]
 
     def _resolve(self, needs: Needs) -> Needs:
