@@ -4,6 +4,7 @@
  *
  *     4 KiB, 8 KiB       two copies of the header, which says which disk of which mirror this is
  *     64 KiB             a ring of records, which say what the mirror consists of and which legs have all data
+ *     512 KiB            a copy of the ring, which is read only if the ring cannot be
  *     log_offset_bytes   room for the mirror's log
  *     data_offset_bytes  the data
  *
@@ -20,8 +21,10 @@
 #define LABEL_HEADER_COPIES 2U
 #define LABEL_RING_OFFSET   65536U
 #define LABEL_RING_BLOCKS   32U
+#define LABEL_RING_BYTES    ((size_t)LABEL_RING_BLOCKS * LABEL_BLOCK_BYTES)
+#define LABEL_COPY_OFFSET   524288U
 /* From the start of the disk to the end of the ring. */
-#define LABEL_BYTES (LABEL_RING_OFFSET + LABEL_RING_BLOCKS * LABEL_BLOCK_BYTES)
+#define LABEL_BYTES (LABEL_RING_OFFSET + LABEL_RING_BYTES)
 
 /* The identity (disk_set.h) of a labelled disk is the prefix and 32 hexadecimal digits; that of its log area has the suffix too. */
 #define LABEL_ID_PREFIX  "label."
@@ -114,6 +117,12 @@ uint64_t label_record_offset(const struct label_record *record);
 bool label_record_is_newer(const struct label_record *one, const struct label_record *other);
 /* `bytes`: the first LABEL_BYTES of a disk. */
 void label_decode(const uint8_t *bytes, struct label *label);
+/*
+ * For a ring with unreadable blocks: `label` was decoded with zeros in their place, and gets the record of `copy`, which has
+ * LABEL_RING_BYTES. Each record is written to the copy first. So a copy that is behind the ring has missed a write, for
+ * example of an older clogd, and may lack the newest record: then the result is false.
+ */
+bool label_decode_copy(const uint8_t *copy, struct label *label);
 
 /* The caller frees `set`. */
 void label_record_get_set(const struct label_record *record, struct disk_set *set);

@@ -291,16 +291,14 @@ uint64_t label_record_offset(const struct label_record *record)
 		       LABEL_BLOCK_BYTES;
 }
 
-void label_decode(const uint8_t *bytes, struct label *label)
+static void decode_ring(const uint8_t *ring, struct label *label)
 {
 	uint64_t generation = 0;
 
 	label->record = (struct label_record){0};
-	label->kind = label_header_decode(bytes + LABEL_HEADER_OFFSET, &label->header);
 	for (size_t i = 0; i < LABEL_RING_BLOCKS && label->kind == LABEL_VALID; i++) {
 		struct label_record record;
-		enum label_kind kind = label_record_decode(
-			bytes + LABEL_RING_OFFSET + i * LABEL_BLOCK_BYTES, &record);
+		enum label_kind kind = label_record_decode(ring + i * LABEL_BLOCK_BYTES, &record);
 
 		/* It may be the newest. */
 		if (kind == LABEL_TOO_NEW)
@@ -313,4 +311,21 @@ void label_decode(const uint8_t *bytes, struct label *label)
 			generation = record.generation;
 	}
 	label->record.generation = generation;
+}
+
+void label_decode(const uint8_t *bytes, struct label *label)
+{
+	label->kind = label_header_decode(bytes + LABEL_HEADER_OFFSET, &label->header);
+	decode_ring(bytes + LABEL_RING_OFFSET, label);
+}
+
+bool label_decode_copy(const uint8_t *copy, struct label *label)
+{
+	const struct label_record readable = label->record;
+
+	decode_ring(copy, label);
+	if (label->kind != LABEL_VALID)
+		return true;
+	return label->record.generation && label->record.generation >= readable.generation &&
+	       !label_record_is_newer(&readable, &label->record);
 }

@@ -55,12 +55,27 @@ static int read_at(int descriptor, uint8_t *bytes, size_t size, uint64_t offset)
 	return length == (ssize_t)size ? 0 : length < 0 ? -errno : -EIO;
 }
 
-static int write_at(int descriptor, const uint8_t *bytes, size_t size, uint64_t offset)
+/* Blocks that cannot be read are left as zeros. */
+static void read_each_block(int descriptor, uint8_t *bytes, size_t size, uint64_t offset)
+{
+	for (size_t at = 0; at < size; at += LABEL_BLOCK_BYTES)
+		if (read_at(descriptor, bytes + at, LABEL_BLOCK_BYTES, offset + at))
+			memset(bytes + at, 0, LABEL_BLOCK_BYTES);
+}
+
+static int write_unflushed(int descriptor, const uint8_t *bytes, size_t size, uint64_t offset)
 {
 	ssize_t length = pwrite(descriptor, bytes, size, (off_t)offset);
 
-	if (length != (ssize_t)size)
-		return length < 0 ? -errno : -EIO;
+	return length == (ssize_t)size ? 0 : length < 0 ? -errno : -EIO;
+}
+
+static int write_at(int descriptor, const uint8_t *bytes, size_t size, uint64_t offset)
+{
+	int error = write_unflushed(descriptor, bytes, size, offset);
+
+	if (error)
+		return error;
 	return fdatasync(descriptor) ? -errno : 0;
 }
 
@@ -83,9 +98,7 @@ static int read_headers(int descriptor, uint8_t *blocks)
 
 	if (!error)
 		return 0;
-	for (size_t at = 0; at < HEADERS_BYTES; at += LABEL_BLOCK_BYTES)
-		if (read_at(descriptor, blocks + at, LABEL_BLOCK_BYTES, LABEL_HEADER_OFFSET + at))
-			memset(blocks + at, 0, LABEL_BLOCK_BYTES);
+	read_each_block(descriptor, blocks, HEADERS_BYTES, LABEL_HEADER_OFFSET);
 	return label_header_decode(blocks, &header) == LABEL_VALID ? 0 : error;
 }
 
@@ -122,6 +135,18 @@ static int write_headers(int descriptor, const struct label_header *header)
 
 /* --- reading --- */
 
+/* A bad sector in the ring may have held the newest record, so the other blocks are not enough. `bytes` has the headers. */
+static bool read_from_copy(int descriptor, uint8_t *bytes, struct label *label)
+{
+	uint8_t *copy = new_blocks(LABEL_RING_BYTES);
+
+	if (read_at(descriptor, copy, LABEL_RING_BYTES, LABEL_COPY_OFFSET))
+		return false;
+	read_each_block(descriptor, bytes + LABEL_RING_OFFSET, LABEL_RING_BYTES, LABEL_RING_OFFSET);
+	label_decode(bytes, label);
+	return label_decode_copy(copy, label);
+}
+
 static int read_label(int descriptor, struct label *label)
 {
 	uint8_t *bytes = new_blocks(LABEL_BYTES);
@@ -129,11 +154,11 @@ static int read_label(int descriptor, struct label *label)
 
 	if (error || label_header_decode(bytes + LABEL_HEADER_OFFSET, &label->header) == LABEL_NONE)
 		return error;
-	/* A bad sector in the ring is an error too: it may have held the newest record. */
-	error = read_at(descriptor, bytes + LABEL_RING_OFFSET, LABEL_BYTES - LABEL_RING_OFFSET,
-			LABEL_RING_OFFSET);
+	error = read_at(descriptor, bytes + LABEL_RING_OFFSET, LABEL_RING_BYTES, LABEL_RING_OFFSET);
+	if (error)
+		return read_from_copy(descriptor, bytes, label) ? 0 : error;
 	label_decode(bytes, label);
-	return error;
+	return 0;
 }
 
 static int read_disk(const void *context, size_t index, void *result)
@@ -220,6 +245,9 @@ static int write_record(const void *context, size_t index, void *result)
 	    label_record_is_newer(&present, write->record))
 		return present.generation >= write->record->generation ? 0 : -ESTALE;
 	label_record_encode(write->record, block);
+	/* A bad sector in the copy must not stop the mirror. Readers notice that the copy is behind. */
+	(void)write_unflushed(descriptor, block, LABEL_BLOCK_BYTES,
+			      offset - LABEL_RING_OFFSET + LABEL_COPY_OFFSET);
 	return write_at(descriptor, block, LABEL_BLOCK_BYTES, offset);
 }
 

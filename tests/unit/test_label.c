@@ -115,6 +115,7 @@ static int begin(void **state)
 
 	(void)state;
 	memset(disks, 0, sizeof(disks));
+	memset(snapshot, 0, sizeof(snapshot));
 	writes_left = INT32_MAX;
 	for (int i = 0; i < DISKS; i++) {
 		struct label_header header = make_header(i);
@@ -155,6 +156,45 @@ static void one_copy_of_the_header_is_enough(void **state)
 	disks[0][LABEL_HEADER_OFFSET + LABEL_BLOCK_BYTES + 100] ^= 1;
 	label_decode(disks[0], &labels[0]);
 	assert_int_equal(labels[0].kind, LABEL_DAMAGED);
+}
+
+/* Returns whether the copy is good for the label of the first disk, once that record's block cannot be read. */
+static bool lose_block(const struct label_record *record, const uint8_t *copy)
+{
+	memset(disks[0] + label_record_offset(record), 0, LABEL_BLOCK_BYTES);
+	label_decode(disks[0], &labels[0]);
+	return label_decode_copy(copy, &labels[0]);
+}
+
+static void the_copy_has_a_change_whose_blocks_are_unreadable(void **state)
+{
+	struct label_record first;
+
+	(void)state;
+	assert_true(change_legs(A, 0));
+	first = newest;
+	first.generation--;
+	memcpy(snapshot, disks[0], LABEL_BYTES);
+	assert_true(lose_block(&newest, snapshot + LABEL_RING_OFFSET));
+	assert_true(lose_block(&first, snapshot + LABEL_RING_OFFSET));
+	assert_int_equal(labels[0].record.generation, newest.generation);
+	assert_int_equal(labels[0].record.entry.layout.count, 1);
+}
+
+static void a_copy_that_an_older_version_left_behind_is_refused(void **state)
+{
+	(void)state;
+	assert_false(lose_block(&newest, snapshot + LABEL_RING_OFFSET));
+	memcpy(snapshot, disks[0], LABEL_BYTES);
+	assert_true(change_legs(A, 0));
+	assert_false(lose_block(&newest, snapshot + LABEL_RING_OFFSET));
+}
+
+static void an_empty_copy_does_not_vouch_for_an_unreadable_ring(void **state)
+{
+	(void)state;
+	memset(disks[0] + LABEL_RING_OFFSET, 0, LABEL_RING_BYTES);
+	assert_false(lose_block(&newest, snapshot + LABEL_RING_OFFSET));
 }
 
 static void patch(uint8_t *block, size_t at)
@@ -455,6 +495,9 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(the_format_is_frozen),
 		TEST(one_copy_of_the_header_is_enough),
+		TEST(the_copy_has_a_change_whose_blocks_are_unreadable),
+		TEST(a_copy_that_an_older_version_left_behind_is_refused),
+		TEST(an_empty_copy_does_not_vouch_for_an_unreadable_ring),
 		TEST(later_fields_are_skipped_and_later_features_refused),
 		TEST(the_largest_record_fits),
 		TEST(there_is_room_to_grow),

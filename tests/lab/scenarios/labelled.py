@@ -18,6 +18,7 @@ NEEDS = {"nodes": 3, "disks": DISKS, "modules": ("dm_zero",), "tags": ("labelled
 A, B, OTHER = "/dev/mapper/dleg0", "/dev/mapper/dleg1", "/dev/mapper/dother"
 SOME_WRITES = 30
 HEADER_OFFSETS = (4096, 8192)
+RING_OFFSET, RING_COPY_OFFSET = 64 << 10, 512 << 10
 
 
 def begin(lab: Lab, disks: tuple[str, ...] = LEGS) -> None:
@@ -183,6 +184,35 @@ def label_is_read_from_either_header(lab: Lab) -> None:
     mirror.wait_complete()
     lab.each(mirror.verify)
     mirror.down()
+
+
+def newest_record_offset(node: Node, leg: int) -> int:
+    """Within the ring."""
+    disk = next(disk for disk in node.clogctl("examine", "--json")["disks"] if disk.get("leg") == leg)
+    return (disk["epoch"] % 4 * 8 + disk["generation"] % 8) * 4096
+
+
+@scenario(**NEEDS | {"nodes": 2}, timeout=200, variants={"ring": {"ring": RING_OFFSET}, "copy": {"ring": RING_COPY_OFFSET}})
+def only_complete_leg_has_a_bad_sector_in_its_label(lab: Lab, ring: int) -> None:
+    """It has the newest record, and fails writes too. The mirror starts without force, until the ring has gone round."""
+    begin(lab)
+    mirror = LabelledMirror(lab).create()
+    mirror.wait_complete()
+    must(lab[1], "leg", "data", "fail", "2")
+    mirror.write(lab[1])
+    mirror.down()
+    offset = ring + newest_record_offset(lab[1], 1)
+    lab.each(lambda node: spoil_block(node, "leg0", offset))
+    assert mirror.states() == {1: "complete", 2: "stale"}
+    for _ in range(3):      # a start and a stop write four of eight blocks
+        mirror.up()
+        lab.each(mirror.verify)
+        mirror.down()
+    mirror.up()
+    must(lab[1], "leg", "data", "return", "2")
+    mirror.wait_complete()
+    mirror.down()
+    mirror.assert_same_data()
 
 
 @scenario(**NEEDS, timeout=200)
