@@ -19,7 +19,8 @@ from .programs.kernel_module import load_module
 from .programs.lvm import Lvm
 from .programs.pacemaker import Pacemaker
 
-STATE_COMMANDS = ("dmsetup table", "timeout 20 dmsetup status", "dmsetup info -c",
+# No signal for dmsetup: with one pending, a kernel that has lost its daemon retries without a pause, and floods the console.
+STATE_COMMANDS = ("dmsetup table", "dmsetup status", "dmsetup info -c",
                   "timeout 20 corosync-quorumtool -s -i", "ps -eLo pid,tid,stat,wchan:32,args",
                   "grep -sH . /sys/block/dm-*/inflight /sys/block/dm-*/stat", "dmesg | tail -n 200")
 LOG_LINES = 10      # of the daemon's log, among the last words
