@@ -201,6 +201,7 @@ static void finish(struct engine *engine)
 		progress_all_logs(engine);
 	if (engine->carried)
 		carried_settle(engine);
+	peers_forget_removed(engine);
 	identity_follow(engine);
 	proposals_follow(engine);
 	if (engine->any_queued)
@@ -366,6 +367,14 @@ void engine_quorum(struct engine *engine, uint64_t now_ms, enum quorum quorum, u
 	preference_follow_all(engine);
 	housekeeping_run(engine);
 	finish_all(engine);
+}
+
+void engine_reconfigure(struct engine *engine, uint64_t now_ms,
+			const struct cluster_config *cluster)
+{
+	arrive(engine, now_ms);
+	engine->settings.cluster = *cluster;
+	finish(engine);
 }
 
 void engine_disconnected(struct engine *engine, uint64_t now_ms)

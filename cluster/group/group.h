@@ -36,6 +36,8 @@ struct group_callbacks {
 		       size_t node_count);
 	/* The connection to the cluster is gone; the group reconnects by itself and a new view follows. */
 	void (*disconnected)(void *context);
+	/* group_votes() has changed since this node first connected. */
+	void (*reconfigured)(void *context);
 };
 
 /*
@@ -57,7 +59,7 @@ void group_dispatch(struct group *group);
  */
 uint32_t group_node(const struct group *group);
 
-/* How the cluster was configured when this node connected. All zero: not known. */
+/* How the cluster is configured. All zero: not known. */
 struct group_votes {
 	uint32_t nodes;               /* also those that were down */
 	uint32_t ids[VIEW_NODES_MAX]; /* of these; 0: not known */

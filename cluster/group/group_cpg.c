@@ -13,10 +13,12 @@
 #include <unistd.h>
 
 #include "cluster/group/group_cpg_internal.h"
+#include "cluster/group/group_cpg_votes.h"
 #include "common/memory.h"
 
 #define EVENTS_PER_DISPATCH 64
 #define RECONNECT_SECONDS   1
+#define DESCRIPTORS         4 /* the timer, and the link's or the attempt's */
 
 static struct group_cpg *cpg_of(const struct group *group)
 {
@@ -59,6 +61,19 @@ static void say_trouble(struct group_cpg *group, const struct cpg_link *link)
 	       link->failed_call, cs_strerror(link->error));
 }
 
+static void take_votes(struct group_cpg *group, const struct group_votes *votes)
+{
+	const struct group_votes *former = &group->group.votes;
+	bool has_changed = memcmp(votes->ids, former->ids, sizeof(votes->ids)) != 0 ||
+			   votes->nodes != former->nodes ||
+			   votes->half_suffices != former->half_suffices ||
+			   votes->minority_suffices != former->minority_suffices;
+
+	group->group.votes = *votes;
+	if (has_changed && group->node)
+		group->callbacks.reconfigured(group->callbacks.context);
+}
+
 static void finish_attempt(struct group_cpg *group)
 {
 	struct cpg_link *link = cpg_link_finish(group->attempt); /* and out of the epoll set */
@@ -73,11 +88,12 @@ static void finish_attempt(struct group_cpg *group)
 		return;
 	}
 	group->last_trouble = NULL;
+	take_votes(group, &link->votes);
 	group->node = link->node;
-	group->group.votes = link->votes;
 	group->link = link;
 	watch(group, link->cpg_descriptor);
 	watch(group, link->quorum_descriptor);
+	watch(group, link->votes_descriptor);
 	qb_log(LOG_INFO, "connected to Corosync as node %u", group->node);
 }
 
@@ -96,6 +112,7 @@ static void drop_link(struct group_cpg *group)
 	/* Left to finalize alone, a descriptor that Corosync's library keeps open would wake us for ever. */
 	(void)epoll_ctl(group->poll, EPOLL_CTL_DEL, link->cpg_descriptor, NULL);
 	(void)epoll_ctl(group->poll, EPOLL_CTL_DEL, link->quorum_descriptor, NULL);
+	(void)epoll_ctl(group->poll, EPOLL_CTL_DEL, link->votes_descriptor, NULL);
 	cpg_link_free(link);
 	group->link = NULL;
 }
@@ -140,6 +157,16 @@ static void dispatch_quorum(struct group_cpg *group)
 		group->broken = true;
 }
 
+static void dispatch_votes(struct group_cpg *group)
+{
+	struct group_votes votes;
+
+	if (cpg_votes_receive(group->link->votes_descriptor, &votes))
+		take_votes(group, &votes);
+	else
+		group->broken = true;
+}
+
 static void dispatch_timer(struct group_cpg *group)
 {
 	uint64_t ticks;
@@ -152,8 +179,8 @@ static void dispatch_timer(struct group_cpg *group)
 
 static void dispatch_ready(struct group_cpg *group)
 {
-	struct epoll_event events[4];
-	int count = epoll_wait(group->poll, events, 4, 0);
+	struct epoll_event events[DESCRIPTORS];
+	int count = epoll_wait(group->poll, events, DESCRIPTORS, 0);
 
 	for (int i = 0; i < count; i++) {
 		int ready = events[i].data.fd;
@@ -166,6 +193,8 @@ static void dispatch_ready(struct group_cpg *group)
 			(void)dispatch_cpg(group);
 		else if (group->link && ready == group->link->quorum_descriptor && !group->broken)
 			dispatch_quorum(group);
+		else if (group->link && ready == group->link->votes_descriptor && !group->broken)
+			dispatch_votes(group);
 	}
 }
 

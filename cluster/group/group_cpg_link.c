@@ -1,19 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cluster/group/group_cpg_link.h"
 
-#include <corosync/cmap.h>
-#include <errno.h>
-#include <pthread.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "cluster/group/group_cpg_votes.h"
+#include "cluster/group/group_thread.h"
 #include "common/memory.h"
 
 void cpg_link_free(struct cpg_link *link)
 {
+	if (link->votes_descriptor >= 0)
+		cpg_votes_end(link->votes_descriptor);
 	if (link->has_quorum)
 		(void)quorum_finalize(link->quorum);
 	if (link->has_cpg)
@@ -60,69 +59,12 @@ static bool connect_quorum(struct cpg_link *link)
 		   "quorum_trackstart");
 }
 
-/* Corosync stores a number as an integer of some width, or as text where it does not know the key. */
-static bool is_above(cmap_handle_t cmap, const char *key, unsigned long limit)
+static bool watch_votes(struct cpg_link *link)
 {
-	uint32_t wide;
-	uint8_t narrow;
-	char *text;
-	bool is_so;
-
-	if (cmap_get_uint32(cmap, key, &wide) == CS_OK)
-		return wide > limit;
-	if (cmap_get_uint8(cmap, key, &narrow) == CS_OK)
-		return narrow > limit;
-	if (cmap_get_string(cmap, key, &text) != CS_OK)
-		return false;
-	is_so = strtoul(text, NULL, 10) > limit;
-	free(text);
-	return is_so;
-}
-
-/* With this algorithm a quorum device has as many votes as all nodes but one. */
-static bool has_last_man_device(cmap_handle_t cmap)
-{
-	char *algorithm;
-	bool is_so;
-
-	if (cmap_get_string(cmap, "quorum.device.net.algorithm", &algorithm) != CS_OK)
-		return false;
-	is_so = strcmp(algorithm, "lms") == 0;
-	free(algorithm);
-	return is_so;
-}
-
-/* See votequorum(5). The entries of corosync.conf's nodelist are numbered from 0. */
-static struct group_votes read_votes(void)
-{
-	struct group_votes votes = {0};
-	cmap_handle_t cmap;
-
-	if (cmap_initialize(&cmap) != CS_OK)
-		return votes;
-	votes.half_suffices =
-		is_above(cmap, "quorum.two_node", 0) ||
-		is_above(cmap, "quorum.auto_tie_breaker", 0) ||
-		cmap_get(cmap, "quorum.device.model", NULL, &(size_t){0}, NULL) == CS_OK;
-	votes.minority_suffices = is_above(cmap, "quorum.last_man_standing", 0) ||
-				  is_above(cmap, "quorum.allow_downscale", 0) ||
-				  is_above(cmap, "quorum.device.votes", 1) ||
-				  has_last_man_device(cmap);
-	for (;; votes.nodes++) {
-		char key[CMAP_KEYNAME_MAXLEN];
-		size_t size;
-
-		(void)snprintf(key, sizeof(key), "nodelist.node.%u.ring0_addr", votes.nodes);
-		if (cmap_get(cmap, key, NULL, &size, NULL) != CS_OK)
-			break;
-		(void)snprintf(key, sizeof(key), "nodelist.node.%u.quorum_votes", votes.nodes);
-		votes.minority_suffices = votes.minority_suffices || is_above(cmap, key, 1);
-		(void)snprintf(key, sizeof(key), "nodelist.node.%u.nodeid", votes.nodes);
-		if (votes.nodes < VIEW_NODES_MAX)
-			(void)cmap_get_uint32(cmap, key, &votes.ids[votes.nodes]);
-	}
-	(void)cmap_finalize(cmap);
-	return votes;
+	link->votes_descriptor = cpg_votes_watch();
+	if (link->votes_descriptor >= 0 && cpg_votes_receive(link->votes_descriptor, &link->votes))
+		return true;
+	return did(link, CS_ERR_LIBRARY, "reading Corosync's configuration");
 }
 
 static bool join(struct cpg_link *link)
@@ -140,55 +82,29 @@ struct handover {
 	struct cpg_link *link;
 };
 
-static void *attempt_run(void *argument)
+static void attempt_run(void *argument, int report)
 {
 	struct cpg_link *link = argument;
 	struct handover handover = {link};
-	int report = link->report;
 
-	if (connect_cpg(link) && connect_quorum(link)) {
-		link->votes = read_votes();
+	if (connect_cpg(link) && connect_quorum(link) && watch_votes(link))
 		(void)join(link);
-	}
 	/* When nobody listens any more, the group was freed meanwhile. */
 	if (send(report, &handover, sizeof(handover), MSG_NOSIGNAL) != sizeof(handover))
 		cpg_link_free(link);
-	close(report);
-	return NULL;
-}
-
-static int start_thread(struct cpg_link *link)
-{
-	pthread_attr_t attributes;
-	pthread_t thread;
-	int error;
-
-	pthread_attr_init(&attributes);
-	pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
-	error = pthread_create(&thread, &attributes, attempt_run, link);
-	pthread_attr_destroy(&attributes);
-	return -error;
 }
 
 int cpg_link_start(const struct cpg_link_request *request)
 {
-	struct cpg_link *link;
-	int pair[2];
-	int error;
+	struct cpg_link *link = memory_new(1, sizeof(*link));
+	int attempt;
 
-	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair))
-		return -errno;
-	link = memory_new(1, sizeof(*link));
 	link->request = *request;
-	link->report = pair[1];
-	error = start_thread(link);
-	if (error) {
-		close(pair[0]);
-		close(pair[1]);
+	link->votes_descriptor = -1;
+	attempt = group_thread_start(attempt_run, link, 0);
+	if (attempt < 0)
 		free(link);
-		return error;
-	}
-	return pair[0];
+	return attempt;
 }
 
 struct cpg_link *cpg_link_finish(int attempt)

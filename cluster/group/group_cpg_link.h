@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * One connection to Corosync: a CPG handle that has joined its group and a
- * quorum handle that tracks. Corosync may hang, or be about to start, and each
- * step waits for its answer: so an attempt runs in a thread of its own, and the
- * link is handed over whole, or with what failed.
+ * One connection to Corosync: a CPG handle that has joined its group, a quorum
+ * handle that tracks, and a watch of the configuration. Corosync may hang, or be
+ * about to start, and each step waits for its answer: so an attempt runs in a
+ * thread of its own, and the link is handed over whole, or with what failed.
  */
 #ifndef CLOGD_CLUSTER_GROUP_CPG_LINK_H
 #define CLOGD_CLUSTER_GROUP_CPG_LINK_H
@@ -33,9 +33,9 @@ struct cpg_link {
 	bool has_quorum;
 	int cpg_descriptor;
 	int quorum_descriptor;
+	int votes_descriptor; /* of cpg_votes_watch(); negative: there is none */
 	uint32_t node;
 	struct group_votes votes;
-	int report;              /* the thread's end of the socket pair */
 	const char *failed_call; /* a literal, or NULL: the link is up */
 	cs_error_t error;
 };
@@ -44,7 +44,7 @@ struct cpg_link {
 int cpg_link_start(const struct cpg_link_request *request);
 /* The outcome, once the descriptor is readable; NULL when there is none. Closes the descriptor. */
 struct cpg_link *cpg_link_finish(int attempt);
-/* Finalizes both handles. */
+/* Ends the watch, and finalizes both handles. */
 void cpg_link_free(struct cpg_link *link);
 
 #endif

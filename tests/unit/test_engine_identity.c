@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "cluster/state/mirror_record.h"
+#include "cluster/state/wire_disks.h"
 #include "tests/lib/engine_harness.h"
 
 #define NODES   3
@@ -23,6 +24,7 @@ static struct machine {
 	bool has_used;               /* the mirror, and remembers it */
 	bool is_displaced;           /* its table has other devices open than `disks` */
 	uint32_t identifies;         /* the number of the table that is asked for */
+	size_t met_count;            /* as saved last */
 	uint32_t unmet;              /* a node that its saved list lacks; 0: none */
 	bool looks, holds, is_silent, has_wrong_disks;
 	unsigned int suspensions;
@@ -75,6 +77,12 @@ static void port_keep_witness(void *context, const void *bytes, size_t size)
 	bytes_put_raw(&machine_of(context)->witness, bytes, size);
 }
 
+static void port_met(void *context, const uint32_t *nodes, size_t count)
+{
+	(void)nodes;
+	machine_of(context)->met_count = count;
+}
+
 static void port_keep_legs(void *context, const char *uuid, const void *bytes, size_t size)
 {
 	(void)uuid;
@@ -105,6 +113,7 @@ static void add_ports(struct engine_ports *ports)
 	ports->identify_disks = port_identify;
 	ports->keep_disk_set = port_keep_set;
 	ports->keep_witness = port_keep_witness;
+	ports->met = port_met;
 	ports->keep_legs = port_keep_legs;
 	ports->keep_devices = port_keep_devices;
 	ports->prepare = port_prepare;
@@ -693,8 +702,8 @@ static void also_a_node_that_only_corosync_names(void **state)
 	struct harness *harness = *state;
 	struct engine_start result;
 
-	harness->settings.configured = (struct nodelist){.nodes = {1, 2, 3}, .count = NODES};
-	harness->settings.configured_nodes = NODES;
+	harness->settings.cluster.nodes = (struct nodelist){.nodes = {1, 2, 3}, .count = NODES};
+	harness->settings.cluster.node_count = NODES;
 	machines[3].unmet = 2;
 	result = start_without_saved_change(harness);
 	assert_int_equal(result.verdict, START_REFUSED);
@@ -705,8 +714,81 @@ static void but_asks_no_node_that_was_removed(void **state)
 {
 	struct harness *harness = *state;
 
-	harness->settings.configured = (struct nodelist){.nodes = {1, 3}, .count = 2};
+	harness->settings.cluster.nodes = (struct nodelist){.nodes = {1, 3}, .count = 2};
 	assert_int_equal(start_without_saved_change(harness).verdict, START_READY);
+}
+
+static void reconfigure(struct harness *harness, uint32_t node, struct nodelist nodes)
+{
+	harness_quorum(harness, node, QUORUM_YES);
+	engine_reconfigure(harness_node(harness, node)->engine, harness->now_ms,
+			   &(struct cluster_config){.node_count = nodes.count, .nodes = nodes});
+	wait_ms(harness, 1000);
+}
+
+static void a_node_is_no_longer_asked_once_it_is_removed(void **state)
+{
+	struct harness *harness = *state;
+
+	harness->settings.cluster.nodes = (struct nodelist){.nodes = {1, 2, 3}, .count = NODES};
+	harness->settings.cluster.node_count = NODES;
+	machines[3].unmet = 2;
+	assert_int_equal(start_without_saved_change(harness).verdict, START_REFUSED);
+	reconfigure(harness, 1, (struct nodelist){.nodes = {1, 3}, .count = 2});
+	assert_int_equal(ask_start(harness, 1, 0, false).verdict, START_READY);
+}
+
+/* Both of its saved lists: the nodes that may be writing, and those that may know the newest legs. */
+static void assert_remembers_nodes(uint32_t node, uint32_t count)
+{
+	const struct bytes_buffer *saved = &machines[node].witness;
+	struct disks_message message;
+
+	assert_int_equal(machines[node].met_count, count);
+	assert_true(disks_message_decode(saved->data, saved->size, false, &message) >= 0);
+	assert_int_equal(message.nodes.count, count);
+}
+
+static void start_with_fencing(struct harness *harness)
+{
+	power_fails(harness);
+	harness->settings.fencing = true;
+	for (uint32_t node = 1; node <= NODES; node++)
+		harness_start(harness, node);
+	wait_ms(harness, 2000);
+	start_on(harness, NODES);
+}
+
+static void a_node_that_has_left_is_forgotten_with_its_entry(void **state)
+{
+	struct harness *harness = *state;
+
+	start_with_fencing(harness);
+	stop(harness, 3);
+	harness_leave(harness, 3);
+	wait_ms(harness, 1000);
+	harness_node(harness, 3)->up = false;
+	reconfigure(harness, 1, (struct nodelist){.nodes = {1, 2, 3}, .count = NODES});
+	assert_remembers_nodes(1, NODES);
+	reconfigure(harness, 1, (struct nodelist){.nodes = {1, 2}, .count = 2});
+	assert_remembers_nodes(1, 2);
+}
+
+/* Its kernel may still be writing. */
+static void but_not_before_it_is_fenced_if_it_had_the_mirror(void **state)
+{
+	struct harness *harness = *state;
+
+	start_with_fencing(harness);
+	harness_mark_flush(harness, 3, LUID, 7);
+	harness_kill(harness, 3);
+	wait_ms(harness, 1000);
+	harness_node(harness, 3)->up = false;
+	reconfigure(harness, 1, (struct nodelist){.nodes = {1, 2}, .count = 2});
+	assert_remembers_nodes(1, NODES);
+	assert_int_equal(engine_fenced(harness_node(harness, 1)->engine, harness->now_ms, 3), 0);
+	wait_ms(harness, 1000);
+	assert_remembers_nodes(1, 2);
 }
 
 /* The log device shows that the cluster is not new. */
@@ -716,7 +798,7 @@ static void start_reinstalled_node_alone(struct harness *harness, bool leaves_le
 	power_fails(harness);
 	reinstall(3);
 	harness->settings.leaves_legs_alone = leaves_legs_alone;
-	harness->settings.configured_nodes = NODES;
+	harness->settings.cluster.node_count = NODES;
 	harness_node(harness, 3)->starts = 0;
 	boot(harness, 3, 0);
 	harness_quorum(harness, 3, QUORUM_YES);
@@ -840,7 +922,7 @@ static void a_majority_waits_for_a_node_that_is_up_if_a_minority_can_be_quorate(
 
 	start_on(harness, NODES);
 	power_fails(harness);
-	harness->settings.minority_may_be_quorate = true;
+	harness->settings.cluster.minority_may_be_quorate = true;
 	harness_node(harness, 1)->up = true;
 	boot(harness, 2, 3);
 	assert_int_equal(ask_start(harness, 3, 0, false).verdict, START_WAITS);
@@ -857,7 +939,7 @@ static void a_reinstalled_minority_does_not_take_the_cluster_for_new(void **stat
 	start_on(harness, NODES);
 	power_fails(harness);
 	reinstall(3);
-	harness->settings.configured_nodes = NODES;
+	harness->settings.cluster.node_count = NODES;
 	harness_node(harness, 3)->starts = 0;
 	boot(harness, 3, 0);
 	assert_int_equal(load(harness, 3, "131072 clustered-core 1024 devices:5"), -EBUSY);
@@ -1036,7 +1118,7 @@ static void a_minority_of_daemons_waits_for_a_node_that_is_up(void **state)
 
 	start_on(harness, NODES);
 	power_fails(harness);
-	harness->settings.configured_nodes = NODES;
+	harness->settings.cluster.node_count = NODES;
 	harness->settings.fencing = true;
 	boot(harness, 2, 0);
 	for (uint32_t node = 1; node <= NODES; node += 2)
@@ -1059,7 +1141,7 @@ static void start_with_vote_of_stranger(struct harness *harness, bool fencing)
 		reinstall(node);
 		harness_node(harness, node)->starts = 0;
 	}
-	harness->settings.configured_nodes = NODES;
+	harness->settings.cluster.node_count = NODES;
 	harness->settings.fencing = fencing;
 	boot(harness, 1, 0);
 	boot(harness, 2, 0);
@@ -1337,6 +1419,9 @@ int main(void)
 		TEST(a_node_that_failed_to_save_still_knows_whom_to_ask),
 		TEST(also_a_node_that_only_corosync_names),
 		TEST(but_asks_no_node_that_was_removed),
+		TEST(a_node_is_no_longer_asked_once_it_is_removed),
+		TEST(a_node_that_has_left_is_forgotten_with_its_entry),
+		TEST(but_not_before_it_is_fenced_if_it_had_the_mirror),
 		TEST(nor_if_only_the_other_nodes_change_legs),
 		TEST(a_majority_waits_for_a_node_that_is_up_if_a_minority_can_be_quorate),
 		TEST(a_reinstalled_minority_does_not_take_the_cluster_for_new),

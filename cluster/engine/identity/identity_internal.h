@@ -68,7 +68,7 @@ enum witness_role {
 struct identity_witness {
 	enum witness_role role;
 	bool is_untold;             /* what this node has said may have been dropped */
-	struct nodelist known;      /* all nodes that ever ran a daemon in this cluster */
+	struct nodelist known;      /* all nodes that have run a daemon, and were not removed */
 	struct nodelist heard;      /* members that have said whether they are witnesses */
 	struct nodelist witnesses;  /* those that are */
 	struct nodelist ever_heard; /* by this daemon */

@@ -14,6 +14,7 @@
 
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/engine/peers/peers.h"
 #include "cluster/engine/peers/unfenced.h"
 #include "common/planted.h"
 #include "common/text_append.h"
@@ -133,7 +134,7 @@ bool witness_is_any_present(const struct engine *engine)
 /* A quorum device lets a minority start, which may consist of nodes that have lost their files. */
 static bool is_most_of_node_list(const struct engine *engine, size_t count)
 {
-	return 2 * count > engine->settings.configured_nodes;
+	return 2 * count > engine->settings.cluster.node_count;
 }
 
 static bool is_majority(const struct engine *engine, size_t count)
@@ -195,7 +196,7 @@ void witness_note_new_mirror(struct engine *engine)
 static bool are_enough_without_witness(const struct engine *engine, size_t member_count)
 {
 	return is_majority(engine, member_count) &&
-	       (!legs_know_any(engine) || member_count >= engine->settings.configured_nodes);
+	       (!legs_know_any(engine) || member_count >= engine->settings.cluster.node_count);
 }
 
 enum witness_verdict witness_judge(const struct engine *engine)
@@ -213,14 +214,15 @@ enum witness_verdict witness_judge(const struct engine *engine)
 	    (may_witness_join(engine, member_count) && !is_majority(engine, member_count)))
 		return WITNESS_UNHEARD;
 	if (2 * witness->witnesses.count > witness->known.count &&
-	    (!engine->settings.minority_may_be_quorate || PLANTED(TRUST_MAJORITY)))
+	    (!engine->settings.cluster.minority_may_be_quorate || PLANTED(TRUST_MAJORITY)))
 		return WITNESS_PROVEN;
 	if (witness->heard.count >= witness->known.count &&
 	    (witness->witnesses.count > 0 || are_enough_without_witness(engine, member_count)))
 		return WITNESS_PROVEN;
 	if (witness->witnesses.count < member_count)
 		return WITNESS_LACKING;
-	if ((!is_majority(engine, member_count) || engine->settings.minority_may_be_quorate) &&
+	if ((!is_majority(engine, member_count) ||
+	     engine->settings.cluster.minority_may_be_quorate) &&
 	    is_any_up_and_unheard(engine))
 		return WITNESS_UNHEARD;
 	/* A node that is not fenced yet may still come back, and tell of a change. */
@@ -248,6 +250,20 @@ static void forget_member(struct engine *engine, uint32_t node)
 		nodelist_drop(&mirror->users, node);
 }
 
+/* A witness knows all that those nodes knew. If they still counted, a cluster would lose its majority as nodes are replaced. */
+static void forget_removed(struct engine *engine, const struct nodelist *gone)
+{
+	struct identity_witness *witness = &engine->identity->witness;
+
+	for (uint32_t i = 0; i < gone->count && witness->role == WITNESS_YES; i++) {
+		if (!nodelist_has(&witness->known, gone->nodes[i]) ||
+		    !peers_is_removed(engine, gone->nodes[i]))
+			continue;
+		nodelist_drop(&witness->known, gone->nodes[i]);
+		save(engine);
+	}
+}
+
 void witness_follow(struct engine *engine)
 {
 	struct identity_witness *witness = &engine->identity->witness;
@@ -258,6 +274,8 @@ void witness_follow(struct engine *engine)
 		if (!membership_is_member(engine->membership, node))
 			forget_member(engine, node);
 	}
+	forget_removed(engine, &engine->departed);
+	forget_removed(engine, &engine->seen_fenced);
 	if (witness->is_untold && node_all_read(engine, OP_DISKS))
 		witness_tell(engine);
 	witness->is_untold = !node_all_read(engine, OP_DISKS);
@@ -275,7 +293,7 @@ static int compare_nodes(const void *one, const void *other)
 
 bool witness_name_missing(const struct engine *engine, char *text, size_t size)
 {
-	const struct nodelist *configured = &engine->settings.configured;
+	const struct nodelist *configured = &engine->settings.cluster.nodes;
 	struct nodelist missing = engine->identity->witness.known;
 
 	for (uint32_t i = 0; i < configured->count && !witness_is_any_present(engine); i++)

@@ -237,6 +237,31 @@ void peers_fenced(struct engine *engine, uint32_t node)
 		keep_met(engine);
 }
 
+bool peers_is_removed(const struct engine *engine, uint32_t node)
+{
+	const struct nodelist *configured = &engine->settings.cluster.nodes;
+	struct nodelist involved;
+
+	if (!nodelist_has(&engine->departed, node) && !nodelist_has(&engine->seen_fenced, node))
+		return false;
+	if (configured->count == 0 || nodelist_has(configured, node) || node_sees(engine, node) ||
+	    node_is_frozen(engine) || !membership_is_live(engine->membership))
+		return false;
+	involved = engine->unfenced;
+	replica_collect_nodes(engine->replica, &involved);
+	return !nodelist_has(&involved, node);
+}
+
+void peers_forget_removed(struct engine *engine)
+{
+	for (uint32_t i = 0; i < engine->departed.count; i++) {
+		uint32_t node = engine->departed.nodes[i];
+
+		if (nodelist_has(&engine->met, node) && peers_is_removed(engine, node))
+			peers_fenced(engine, node);
+	}
+}
+
 void peers_unsync_own(struct engine *engine, const char *uuid)
 {
 	const struct regionlog_node *own = node_own_part(engine, uuid);

@@ -170,6 +170,33 @@ def labelled_mirror_starts_without_its_log(lab: Lab) -> None:
     mirror.assert_same_data()
 
 
+@scenario(**NEEDS, corosync=False, timeout=200)
+def daemons_follow_the_node_list(lab: Lab) -> None:
+    """Node 3 is added to corosync.conf under running daemons. A mirror that starts without its log waits for it too."""
+    first = lab.nodes[:2]
+    lab.each(lambda node: node.start_corosync(node_count=2), first)
+    lab.wait_quorate(2)
+    lab.each(lambda node: start_daemon(node, lasting_state, f"{SOON} --fencing on"), first)
+    connect_all(lab)
+    mirror = LabelledMirror(lab)
+    mirror.nodes = first
+    mirror.create("--nosync").wait_complete()
+    mirror.down()
+    lab.each(lambda node: node.run(node.configure_corosync(3)), first)
+    lab[1].run("corosync-cfgtool -R")
+    lab.each(lambda node: spoil_block(node, "leg0", LOG_OFFSET))
+    mirror.up()
+    wait_until(lambda: "node 3 not confirmed as fenced" in lab[1].clogctl_run("status").out, "a wait for node 3")
+    assert mirror.status(lab[1])["in_sync"] == 0
+
+    lab[3].start_corosync()
+    lab.wait_quorate()
+    start_daemon(lab[3], lasting_state, f"{SOON} --fencing on")
+    wait_until(lambda: (status := mirror.status(lab[1]))["in_sync"] == status["regions"], "all is resynced")
+    mirror.down()
+    lab.each(Node.power_off)
+
+
 @scenario(**NEEDS | {"nodes": 2}, timeout=150)
 def label_is_read_from_either_header(lab: Lab) -> None:
     """Each leg has a bad sector in another copy of its header."""

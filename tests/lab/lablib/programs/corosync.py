@@ -57,14 +57,18 @@ class Corosync:
     corosync = None             # Handle while it runs
     corosync_log_start = 0      # bytes of the log that are of former lives
 
-    def start_corosync(self) -> None:
-        """Returns before it is quorate: see Lab.wait_quorate."""
+    def configure_corosync(self, node_count: int) -> str:
+        """The command that writes corosync.conf for the first nodes of the lab."""
+        device = self.lab.quorum_device
+        conf = corosync_conf(node_count, self.lab.token_ms, self.lab.totem, device.address if device else "")
+        return f"cat >/etc/corosync/corosync.conf <<'END'\n{conf}END\n"
+
+    def start_corosync(self, node_count: int = 0) -> None:
+        """Returns before it is quorate: see Lab.wait_quorate. By default all nodes of the lab are configured."""
         if self.corosync_is_up():
             raise LabError(f"{self.name}: corosync runs already")
-        device = self.lab.quorum_device
-        conf = corosync_conf(self.lab.node_count, self.lab.token_ms, self.lab.totem, device.address if device else "")
         self.corosync_log_start = os.path.getsize(self.logs["corosync"])
-        self.corosync = self.start(f"cat >/etc/corosync/corosync.conf <<'END'\n{conf}END\n{FREE_SHARED_MEMORY}\n"
+        self.corosync = self.start(f"{self.configure_corosync(node_count or self.lab.node_count)}{FREE_SHARED_MEMORY}\n"
                                    f"ulimit -s {STACK_KB}; exec corosync -f >{LOG_LINE} 2>&1")
 
     def start_qdevice(self) -> None:
