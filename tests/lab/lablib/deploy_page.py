@@ -12,7 +12,8 @@ from .node import Node
 PAGE = pathlib.Path(__file__).resolve().parents[3] / "docs/deploy.md"
 AFTER_COROSYNC = "\n## 4. "
 CODE = re.compile(r"^```sh\n(.*?)^```$", re.M | re.S)
-BLOCK = re.compile(r"^# (every|one) node.*\n((?:(?!# (?:every|one) node).*\n)*)", re.M)
+WHERE = "every|one|new|leaving"
+BLOCK = re.compile(rf"^# ({WHERE}) node.*\n((?:(?!# (?:{WHERE}) node).*\n)*)", re.M)
 COMMAND_S = 180
 
 
@@ -51,8 +52,8 @@ def is_whole(node: Node) -> bool:
 
 
 def paste(lab, where: str, commands: str) -> None:
-    """A command that fails ends it, as it would end an administrator's session."""
-    nodes = lab.nodes if where == "every" else [lab[1]]
+    """A command that fails ends it, as it would end an administrator's session. The node that comes or goes is the last."""
+    nodes = {"every": lab.nodes, "one": lab.nodes[:1]}.get(where, lab.nodes[-1:])
     lab.each(lambda node: node.run(f"cd /root; set -e\n{commands}", COMMAND_S), nodes)
     if "restart corosync" in commands:
         wait_until(lambda: all(is_whole(node) for node in lab.nodes), "a cluster of three", COMMAND_S)

@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The tasks of docs/operation.md, pasted on nodes whose disks are LUNs behind multipath."""
+"""The tasks of docs/operation.md, pasted on nodes whose disks are LUNs behind multipath, or on whole Debian systems."""
 from lablib import deploy_page
 from lablib.cluster import Lab
 from lablib.clustered import SECTORS_PER_MB, Stripe, wait_until
 from lablib.host.san import San
-from lablib.labelled import LabelledMirror, image_of, must
+from lablib.labelled import LabelledMirror, connect_all, image_of, must
 from lablib.legs import SOON, lasting_state, start_daemons_anew, wait_degraded, wait_well
 from lablib.load import VerifiedLoad, await_more_writes, stop_loads
+from lablib.node import Node
+from lablib.programs import debian
 from lablib.scenario import scenario
 
 NAME = "mirror-1"
@@ -89,3 +91,76 @@ def san_documented_tasks(lab: Lab) -> None:
     mirror.assert_same_data(2 << 20, ("leg2", "leg3"))
     paste(lab, "Delete a mirror")
     assert must(lab[2], "examine", "--json").out.count(NAME) == 0
+
+
+def list_nodes(lab: Lab, count: int) -> None:
+    """In corosync.conf on these nodes, as an administrator's editor would."""
+    lab.each(lambda node: node.run(node.configure_corosync(count)), lab.nodes[:count])
+
+
+def wait_in_use(mirror: LabelledMirror, idents: list[int]) -> None:
+    def is_so() -> bool:
+        status = mirror.status(mirror.lab[1])
+        return status["attached"] == idents and status["in_sync"] == status["regions"]
+
+    wait_until(is_so, f"the mirror in use on {idents}, and in sync", CHANGE_S)
+
+
+def add_node(lab: Lab, mirror: LabelledMirror) -> None:
+    list_nodes(lab, 3)
+    for where, commands in deploy_page.blocks("operation.md", "Add a node"):
+        deploy_page.paste(lab, where, commands)
+    wait_until(lambda: lab[3].run(f"test -b {mirror.path}", check=False).status == 0, "the new node's device", CHANGE_S)
+    wait_in_use(mirror, [1, 2, 3])
+    mirror.verify(lab[3])
+    mirror.write(lab[3])
+
+
+def remove_node(lab: Lab, mirror: LabelledMirror, first_step: tuple[str, str]) -> None:
+    deploy_page.paste(lab, *first_step)
+    list_nodes(lab, 2)
+    deploy_page.paste(lab, *deploy_page.blocks("operation.md", "Remove a node")[-1])
+    wait_in_use(mirror, [1, 2])
+
+
+def restart_both_daemons(lab: Lab, mirror: LabelledMirror) -> None:
+    """New daemons wait for every node that they remember and cannot see."""
+    lab.each(lambda node: node.run("clogctl stop --force"), mirror.nodes)
+    wait_until(lambda: all(node.run("systemctl is-active clogd", check=False).out == "inactive\n" for node in mirror.nodes),
+               "both daemons have ended")
+    lab.each(lambda node: node.run("systemctl start clogd", CHANGE_S), mirror.nodes)
+    mirror.write(lab[2])
+    wait_until(lambda: all(node.clogctl_run("check").status == 0 for node in mirror.nodes), "nothing waits", CHANGE_S)
+
+
+@scenario(disks={"leg0": "24M", "leg1": "24M"}, memory=debian.MEMORY, modules=debian.MODULES, debian=True, corosync=False,
+          timeout=900, default=False, in_full=True, tags=("documented",))
+def documented_nodes(lab: Lab) -> None:
+    """Two nodes with fencing get a third under writes. It leaves, comes again as a new one, dies, and is removed."""
+    leave, confirm, _ = deploy_page.blocks("operation.md", "Remove a node")
+    mirror = LabelledMirror(lab, NAME)
+    mirror.nodes = lab.nodes[:2]
+    debian.install_clogd(lab)
+    lab.each(lambda node: node.run("mkdir -p /etc/clogd /run/lab; echo 'fencing = on' >>/etc/clogd/clogd.conf"))
+    connect_all(lab)
+    list_nodes(lab, 2)
+    lab.each(lambda node: node.run("systemctl start corosync clogd", CHANGE_S), mirror.nodes)
+    wait_until(lambda: "members 1,2" in lab[1].clogctl_run("status").out, "clogd on both nodes", CHANGE_S)
+    mirror.create()
+    mirror.write(lab[1])
+    loads = [VerifiedLoad(lab[1], mirror.path, 10, 1, rate_iops=10).start()]
+    add_node(lab, mirror)
+    remove_node(lab, mirror, leave)
+    restart_both_daemons(lab, mirror)
+    lab[3].run("rm -r /run/clogd /var/lib/clogd")
+    add_node(lab, mirror)
+    lab[3].power_off()
+    wait_until(lambda: "fenc" in lab[1].clogctl_run("status").out, "a wait for fencing", CHANGE_S)
+    remove_node(lab, mirror, confirm)
+    restart_both_daemons(lab, mirror)
+    await_more_writes(loads, 10)
+    stop_loads(loads)
+    lab.each(mirror.verify, mirror.nodes)
+    mirror.down()
+    mirror.assert_same_data()
+    lab.each(Node.power_off, mirror.nodes)
