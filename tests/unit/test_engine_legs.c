@@ -1721,6 +1721,47 @@ static void a_leg_can_be_taken_out_by_hand(void **state)
 	finish();
 }
 
+/* Runs all jobs until that node begins a look that skips a disk. The caller runs and frees that one. */
+static struct job *await_skipping_look(uint32_t node)
+{
+	for (int ticks = 0; ticks < 100; ticks++) {
+		struct job *job;
+
+		harness_advance(lab.harness, 250);
+		while ((job = next_job())) {
+			if (job->call == LOOK && job->node == node && job->offline)
+				return job;
+			run_job(job);
+			free(job);
+			harness_run(lab.harness);
+		}
+	}
+	fail();
+	return NULL;
+}
+
+static void a_leg_that_is_returned_during_a_look_does_not_fail(void **state)
+{
+	struct job *look;
+
+	(void)state;
+	start(types[1]);
+	assert_int_equal(hold(1, 1, true), ENGINE_OFFLINE_ORDERED);
+	look = await_skipping_look(3);
+	settle();
+	assert_all_have(1, 0, false);
+	write_region(1, MISSED);
+	assert_int_equal(hold(1, 1, false), ENGINE_OFFLINE_ORDERED);
+	settle();
+	assert_int_equal(lab.machines[1].layout.count, 2);
+	run_job(look);
+	free(look);
+	wait_ms(3000);
+	assert_null(strstr(harness_node(lab.harness, 1)->reports, "a leg failed"));
+	assert_int_equal(lab.machines[3].layout.count, 2);
+	finish();
+}
+
 static void an_order_that_cannot_be_followed_is_refused(void **state)
 {
 	(void)state;
@@ -3477,6 +3518,7 @@ int main(void)
 		cmocka_unit_test(an_error_during_a_look_has_the_legs_looked_at_again),
 		cmocka_unit_test(an_idle_kernel_gets_a_reason_to_ask_again),
 		cmocka_unit_test(a_leg_can_be_taken_out_by_hand),
+		cmocka_unit_test(a_leg_that_is_returned_during_a_look_does_not_fail),
 		cmocka_unit_test(an_order_that_cannot_be_followed_is_refused),
 		cmocka_unit_test(switched_off_it_leaves_a_leg_that_fails_alone),
 		cmocka_unit_test(switched_off_it_forgets_legs_that_an_administrator_replaces),

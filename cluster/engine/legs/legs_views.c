@@ -96,6 +96,18 @@ static uint16_t take_replaced(struct engine *engine, struct legs_watch *watch,
 }
 
 /*
+ * An offline disk counts as failing until it has been looked at again. If it was returned during this look, the last view stands:
+ * the server may have put the disk into use on the strength of that.
+ */
+static uint16_t take_skipped(const struct engine *engine, const struct legs_watch *watch,
+			     const struct mirror_record *record)
+{
+	if (!record || !legs_find_heard(watch, engine->settings.node))
+		return watch->look.skipped;
+	return watch->look.skipped & (record->entry.offline | watch->look.sent);
+}
+
+/*
  * A message may be lost in a partition, so only a view that has come back counts. The server may have ignored one of a former
  * table, and would not take a disk back without it.
  */
@@ -135,8 +147,7 @@ void legs_seen(struct engine *engine, const char *uuid, int result, const struct
 		failing = take_errors(engine, watch, sight);
 		failing &= (uint16_t)~legs_still_awaited(engine, watch, sight);
 		watch->look.failing = failing;
-		/* A disk that was skipped has to be looked at before it is used again. */
-		failing |= watch->look.skipped;
+		failing |= take_skipped(engine, watch, record);
 		failing |= legs_find_obstacles(engine, watch, sight);
 		failing |= take_replaced(engine, watch, sight, failing);
 		failing |= legs_spares_seen(engine, watch, sight);
