@@ -370,10 +370,13 @@ void engine_quorum(struct engine *engine, uint64_t now_ms, enum quorum quorum, u
 }
 
 void engine_reconfigure(struct engine *engine, uint64_t now_ms,
-			const struct cluster_config *cluster)
+			const struct engine_settings *settings)
 {
 	arrive(engine, now_ms);
-	engine->settings.cluster = *cluster;
+	engine->settings.configured_nodes = settings->configured_nodes;
+	engine->settings.configured = settings->configured;
+	engine->settings.half_may_be_quorate = settings->half_may_be_quorate;
+	engine->settings.minority_may_be_quorate = settings->minority_may_be_quorate;
 	finish(engine);
 }
 

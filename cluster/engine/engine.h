@@ -86,9 +86,9 @@ void engine_view(struct engine *engine, uint64_t now_ms, const struct view *view
 /* As in group.h. */
 void engine_quorum(struct engine *engine, uint64_t now_ms, enum quorum quorum, uint64_t ring,
 		   const uint32_t *nodes, size_t node_count);
-/* An administrator has changed Corosync's node list, or its rules for quorum. */
+/* An administrator has changed Corosync's node list, or its rules for quorum. Only these settings are taken. */
 void engine_reconfigure(struct engine *engine, uint64_t now_ms,
-			const struct cluster_config *cluster);
+			const struct engine_settings *settings);
 void engine_disconnected(struct engine *engine, uint64_t now_ms);
 void engine_disk_done(struct engine *engine, uint64_t now_ms, const struct disk_result *result);
 void engine_device_cycled(struct engine *engine, uint64_t now_ms, const char *uuid, int result);

@@ -702,8 +702,8 @@ static void also_a_node_that_only_corosync_names(void **state)
 	struct harness *harness = *state;
 	struct engine_start result;
 
-	harness->settings.cluster.nodes = (struct nodelist){.nodes = {1, 2, 3}, .count = NODES};
-	harness->settings.cluster.node_count = NODES;
+	harness->settings.configured = (struct nodelist){.nodes = {1, 2, 3}, .count = NODES};
+	harness->settings.configured_nodes = NODES;
 	machines[3].unmet = 2;
 	result = start_without_saved_change(harness);
 	assert_int_equal(result.verdict, START_REFUSED);
@@ -714,7 +714,7 @@ static void but_asks_no_node_that_was_removed(void **state)
 {
 	struct harness *harness = *state;
 
-	harness->settings.cluster.nodes = (struct nodelist){.nodes = {1, 3}, .count = 2};
+	harness->settings.configured = (struct nodelist){.nodes = {1, 3}, .count = 2};
 	assert_int_equal(start_without_saved_change(harness).verdict, START_READY);
 }
 
@@ -722,7 +722,8 @@ static void reconfigure(struct harness *harness, uint32_t node, struct nodelist 
 {
 	harness_quorum(harness, node, QUORUM_YES);
 	engine_reconfigure(harness_node(harness, node)->engine, harness->now_ms,
-			   &(struct cluster_config){.node_count = nodes.count, .nodes = nodes});
+			   &(struct engine_settings){.configured_nodes = nodes.count,
+						     .configured = nodes});
 	wait_ms(harness, 1000);
 }
 
@@ -730,8 +731,8 @@ static void a_node_is_no_longer_asked_once_it_is_removed(void **state)
 {
 	struct harness *harness = *state;
 
-	harness->settings.cluster.nodes = (struct nodelist){.nodes = {1, 2, 3}, .count = NODES};
-	harness->settings.cluster.node_count = NODES;
+	harness->settings.configured = (struct nodelist){.nodes = {1, 2, 3}, .count = NODES};
+	harness->settings.configured_nodes = NODES;
 	machines[3].unmet = 2;
 	assert_int_equal(start_without_saved_change(harness).verdict, START_REFUSED);
 	reconfigure(harness, 1, (struct nodelist){.nodes = {1, 3}, .count = 2});
@@ -798,7 +799,7 @@ static void start_reinstalled_node_alone(struct harness *harness, bool leaves_le
 	power_fails(harness);
 	reinstall(3);
 	harness->settings.leaves_legs_alone = leaves_legs_alone;
-	harness->settings.cluster.node_count = NODES;
+	harness->settings.configured_nodes = NODES;
 	harness_node(harness, 3)->starts = 0;
 	boot(harness, 3, 0);
 	harness_quorum(harness, 3, QUORUM_YES);
@@ -922,7 +923,7 @@ static void a_majority_waits_for_a_node_that_is_up_if_a_minority_can_be_quorate(
 
 	start_on(harness, NODES);
 	power_fails(harness);
-	harness->settings.cluster.minority_may_be_quorate = true;
+	harness->settings.minority_may_be_quorate = true;
 	harness_node(harness, 1)->up = true;
 	boot(harness, 2, 3);
 	assert_int_equal(ask_start(harness, 3, 0, false).verdict, START_WAITS);
@@ -939,7 +940,7 @@ static void a_reinstalled_minority_does_not_take_the_cluster_for_new(void **stat
 	start_on(harness, NODES);
 	power_fails(harness);
 	reinstall(3);
-	harness->settings.cluster.node_count = NODES;
+	harness->settings.configured_nodes = NODES;
 	harness_node(harness, 3)->starts = 0;
 	boot(harness, 3, 0);
 	assert_int_equal(load(harness, 3, "131072 clustered-core 1024 devices:5"), -EBUSY);
@@ -1118,7 +1119,7 @@ static void a_minority_of_daemons_waits_for_a_node_that_is_up(void **state)
 
 	start_on(harness, NODES);
 	power_fails(harness);
-	harness->settings.cluster.node_count = NODES;
+	harness->settings.configured_nodes = NODES;
 	harness->settings.fencing = true;
 	boot(harness, 2, 0);
 	for (uint32_t node = 1; node <= NODES; node += 2)
@@ -1141,7 +1142,7 @@ static void start_with_vote_of_stranger(struct harness *harness, bool fencing)
 		reinstall(node);
 		harness_node(harness, node)->starts = 0;
 	}
-	harness->settings.cluster.node_count = NODES;
+	harness->settings.configured_nodes = NODES;
 	harness->settings.fencing = fencing;
 	boot(harness, 1, 0);
 	boot(harness, 2, 0);

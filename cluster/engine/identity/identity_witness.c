@@ -134,7 +134,7 @@ bool witness_is_any_present(const struct engine *engine)
 /* A quorum device lets a minority start, which may consist of nodes that have lost their files. */
 static bool is_most_of_node_list(const struct engine *engine, size_t count)
 {
-	return 2 * count > engine->settings.cluster.node_count;
+	return 2 * count > engine->settings.configured_nodes;
 }
 
 static bool is_majority(const struct engine *engine, size_t count)
@@ -196,7 +196,7 @@ void witness_note_new_mirror(struct engine *engine)
 static bool are_enough_without_witness(const struct engine *engine, size_t member_count)
 {
 	return is_majority(engine, member_count) &&
-	       (!legs_know_any(engine) || member_count >= engine->settings.cluster.node_count);
+	       (!legs_know_any(engine) || member_count >= engine->settings.configured_nodes);
 }
 
 enum witness_verdict witness_judge(const struct engine *engine)
@@ -214,15 +214,14 @@ enum witness_verdict witness_judge(const struct engine *engine)
 	    (may_witness_join(engine, member_count) && !is_majority(engine, member_count)))
 		return WITNESS_UNHEARD;
 	if (2 * witness->witnesses.count > witness->known.count &&
-	    (!engine->settings.cluster.minority_may_be_quorate || PLANTED(TRUST_MAJORITY)))
+	    (!engine->settings.minority_may_be_quorate || PLANTED(TRUST_MAJORITY)))
 		return WITNESS_PROVEN;
 	if (witness->heard.count >= witness->known.count &&
 	    (witness->witnesses.count > 0 || are_enough_without_witness(engine, member_count)))
 		return WITNESS_PROVEN;
 	if (witness->witnesses.count < member_count)
 		return WITNESS_LACKING;
-	if ((!is_majority(engine, member_count) ||
-	     engine->settings.cluster.minority_may_be_quorate) &&
+	if ((!is_majority(engine, member_count) || engine->settings.minority_may_be_quorate) &&
 	    is_any_up_and_unheard(engine))
 		return WITNESS_UNHEARD;
 	/* A node that is not fenced yet may still come back, and tell of a change. */
@@ -293,7 +292,7 @@ static int compare_nodes(const void *one, const void *other)
 
 bool witness_name_missing(const struct engine *engine, char *text, size_t size)
 {
-	const struct nodelist *configured = &engine->settings.cluster.nodes;
+	const struct nodelist *configured = &engine->settings.configured;
 	struct nodelist missing = engine->identity->witness.known;
 
 	for (uint32_t i = 0; i < configured->count && !witness_is_any_present(engine); i++)

@@ -30,7 +30,7 @@ bool node_may_be_partitioned(const struct engine *engine, uint32_t node)
 
 struct nodelist node_list_met(const struct engine *engine)
 {
-	const struct nodelist *configured = &engine->settings.cluster.nodes;
+	const struct nodelist *configured = &engine->settings.configured;
 	struct nodelist nodes = {0};
 
 	for (uint32_t i = 0; i < engine->met.count; i++)
@@ -42,7 +42,7 @@ struct nodelist node_list_met(const struct engine *engine)
 /* A fenced node no longer counts as met, but it may have been part of that quorum. */
 bool node_is_majority(const struct engine *engine, uint32_t count)
 {
-	return 2 * count > engine->met.count && 2 * count > engine->settings.cluster.node_count;
+	return 2 * count > engine->met.count && 2 * count > engine->settings.configured_nodes;
 }
 
 void node_report(struct engine *engine, enum report_level level, const char *format, ...)

@@ -296,17 +296,13 @@ struct engine_ports {
 /* Between two looks at a disk that is not in use: for less than that, nobody can tell that it works or is missing. */
 #define ENGINE_LOOK_AT_LEGS_MS 5000
 
-/* From corosync.conf. */
-struct cluster_config {
-	uint32_t node_count;      /* also those that are down; 0: not known */
-	struct nodelist nodes;    /* the IDs of these, as far as they are known */
-	bool half_may_be_quorate; /* with two_node, a tie-breaker or a quorum device */
-	bool minority_may_be_quorate; /* fewer than half of them: by a quorum device, or by unequal votes */
-};
-
 struct engine_settings {
 	uint32_t node; /* own id, not 0 */
-	struct cluster_config cluster;
+	uint32_t
+		configured_nodes; /* how many the cluster has, also those that are down; 0: not known */
+	struct nodelist configured; /* the IDs of these, as far as they are known */
+	bool half_may_be_quorate;   /* with two_node, a tie-breaker or a quorum device */
+	bool minority_may_be_quorate; /* fewer than half of them: by a quorum device, or by unequal votes */
 	/* differs between two starts of a daemon (join ids are drawn from it) */
 	uint64_t join_seed;
 	uint32_t window_regions;     /* retained marks a log and node: 0 retains nothing */

@@ -239,7 +239,7 @@ void peers_fenced(struct engine *engine, uint32_t node)
 
 bool peers_is_removed(const struct engine *engine, uint32_t node)
 {
-	const struct nodelist *configured = &engine->settings.cluster.nodes;
+	const struct nodelist *configured = &engine->settings.configured;
 	struct nodelist involved;
 
 	if (!nodelist_has(&engine->departed, node) && !nodelist_has(&engine->seen_fenced, node))

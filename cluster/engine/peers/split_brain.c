@@ -42,8 +42,7 @@ static void keep_heard(const struct engine *engine)
 static bool may_have_missed_nodes(const struct engine *engine, uint64_t ring)
 {
 	return engine->cluster_node_count == 0 && ring != engine->heard_ring &&
-	       (engine->settings.cluster.minority_may_be_quorate ||
-		engine->settings.cluster.half_may_be_quorate);
+	       (engine->settings.minority_may_be_quorate || engine->settings.half_may_be_quorate);
 }
 
 /* A node that comes may start a daemon of which we never hear, when it is parted from us at once. */
@@ -56,8 +55,7 @@ void split_brain_add_nodes(struct engine *engine, uint64_t ring, const uint32_t 
 	if (count == 0)
 		return;
 	if (may_have_missed_nodes(engine, ring))
-		hear(engine, engine->settings.cluster.nodes.nodes,
-		     engine->settings.cluster.nodes.count);
+		hear(engine, engine->settings.configured.nodes, engine->settings.configured.count);
 	hear(engine, nodes, count);
 	engine->heard_ring = ring;
 	keep_heard(engine);

@@ -38,7 +38,7 @@ static bool may_run(const struct engine *engine, uint32_t node, uint64_t since_r
 	if (fenced_since(engine, node, since_ring))
 		return false;
 	return node_sees(engine, node) ||
-	       (engine->settings.fencing && nodelist_has(&engine->settings.cluster.nodes, node));
+	       (engine->settings.fencing && nodelist_has(&engine->settings.configured, node));
 }
 
 /* Those of `nodes` that are not accounted for become unseen. `why` goes before "node N" in the report. */
@@ -82,7 +82,7 @@ void unseen_learn_from_log(struct engine *engine, const char *uuid, const uint8_
 void unseen_start_without_log(struct engine *engine, const char *uuid, const struct logargs *table)
 {
 	const struct regionlog *state = replica_find(engine->replica, uuid);
-	struct nodelist nodes = engine->settings.cluster.nodes;
+	struct nodelist nodes = engine->settings.configured;
 
 	if (!table->labelled || !engine->settings.fencing || (state && state->region_size_sectors))
 		return;

@@ -124,26 +124,27 @@ static void find_errors_of_before(struct runtime *runtime)
 					find_errors_late, &ignored);
 }
 
-static struct cluster_config read_cluster_config(const struct runtime *runtime)
+static void take_votes(const struct runtime *runtime, struct engine_settings *settings)
 {
 	const struct group_votes votes = group_votes(runtime->group);
-	struct cluster_config cluster = {.node_count = votes.nodes,
-					 .half_may_be_quorate = votes.half_suffices,
-					 .minority_may_be_quorate = votes.minority_suffices};
 
+	settings->configured_nodes = votes.nodes;
 	for (uint32_t i = 0; i < VIEW_NODES_MAX; i++)
 		if (votes.ids[i])
-			nodelist_add(&cluster.nodes, votes.ids[i]);
-	return cluster;
+			nodelist_add(&settings->configured, votes.ids[i]);
+	settings->half_may_be_quorate = votes.half_suffices;
+	settings->minority_may_be_quorate = votes.minority_suffices;
 }
 
 static void reconfigure(void *context)
 {
 	struct runtime *runtime = context;
-	const struct cluster_config cluster = read_cluster_config(runtime);
+	struct engine_settings settings = {0};
 
-	log_info("Corosync's configuration has changed, and has %u nodes now", cluster.node_count);
-	engine_reconfigure(runtime->engine, runtime_now_ms(runtime), &cluster);
+	take_votes(runtime, &settings);
+	log_info("Corosync's configuration has changed, and has %u nodes now",
+		 settings.configured_nodes);
+	engine_reconfigure(runtime->engine, runtime_now_ms(runtime), &settings);
 }
 
 /* Once, when the node's id is known. Only then does the kernel find a log server. */
@@ -157,7 +158,7 @@ static void start_engine(struct runtime *runtime)
 	uint64_t heard_ring = run_state_load_heard(&heard);
 
 	settings.node = group_node(runtime->group);
-	settings.cluster = read_cluster_config(runtime);
+	take_votes(runtime, &settings);
 	settings.leaves_legs_alone = !runtime->options->replace_legs;
 	settings.log_devices_are_shared = !runtime->options->slots;
 	if (!runtime->options->slots)

@@ -151,11 +151,11 @@ static void fill_settings(const struct daemon *daemon, struct engine_settings *s
 
 	engine_settings_init(settings);
 	settings->node = daemon->node->id;
-	settings->cluster.node_count = from->node_count;
+	settings->configured_nodes = from->node_count;
 	for (uint32_t id = 1; id <= from->node_count; id++)
-		nodelist_add(&settings->cluster.nodes, id);
-	settings->cluster.half_may_be_quorate = from->two_node;
-	settings->cluster.minority_may_be_quorate = from->quorum_device;
+		nodelist_add(&settings->configured, id);
+	settings->half_may_be_quorate = from->two_node;
+	settings->minority_may_be_quorate = from->quorum_device;
 	settings->join_seed = random_u64(&daemon->world->random_io);
 	settings->window_regions = from->window_regions;
 	settings->hold_ms = from->hold_ms;
