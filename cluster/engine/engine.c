@@ -75,6 +75,17 @@ void engine_settings_init(struct engine_settings *settings)
 
 /* --- life --- */
 
+void engine_settings_take_votes(struct engine_settings *settings, const struct group_votes *votes)
+{
+	settings->configured_nodes = votes->nodes;
+	settings->configured.count = 0;
+	for (uint32_t i = 0; i < VIEW_NODES_MAX; i++)
+		if (votes->ids[i])
+			nodelist_add(&settings->configured, votes->ids[i]);
+	settings->half_may_be_quorate = votes->half_suffices;
+	settings->minority_may_be_quorate = votes->minority_suffices;
+}
+
 struct engine *engine_new(const struct engine_settings *settings, const struct engine_ports *ports,
 			  uint64_t now_ms)
 {
@@ -201,7 +212,6 @@ static void finish(struct engine *engine)
 		progress_all_logs(engine);
 	if (engine->carried)
 		carried_settle(engine);
-	peers_forget_removed(engine);
 	identity_follow(engine);
 	proposals_follow(engine);
 	if (engine->any_queued)
@@ -215,9 +225,21 @@ static void finish(struct engine *engine)
 	deadline_settle(engine);
 }
 
+static void forget_removed_nodes(struct engine *engine)
+{
+	const struct nodelist removed = peers_list_removed(engine);
+
+	for (uint32_t i = 0; i < removed.count; i++) {
+		if (nodelist_has(&engine->met, removed.nodes[i]))
+			peers_fenced(engine, removed.nodes[i]);
+		identity_forget_node(engine, removed.nodes[i]);
+	}
+}
+
 /* Of inputs that may concern any log. */
 static void finish_all(struct engine *engine)
 {
+	forget_removed_nodes(engine);
 	node_touch_all(engine);
 	finish(engine);
 }
@@ -369,15 +391,11 @@ void engine_quorum(struct engine *engine, uint64_t now_ms, enum quorum quorum, u
 	finish_all(engine);
 }
 
-void engine_reconfigure(struct engine *engine, uint64_t now_ms,
-			const struct engine_settings *settings)
+void engine_reconfigure(struct engine *engine, uint64_t now_ms, const struct group_votes *votes)
 {
 	arrive(engine, now_ms);
-	engine->settings.configured_nodes = settings->configured_nodes;
-	engine->settings.configured = settings->configured;
-	engine->settings.half_may_be_quorate = settings->half_may_be_quorate;
-	engine->settings.minority_may_be_quorate = settings->minority_may_be_quorate;
-	finish(engine);
+	engine_settings_take_votes(&engine->settings, votes);
+	finish_all(engine);
 }
 
 void engine_disconnected(struct engine *engine, uint64_t now_ms)
@@ -725,6 +743,7 @@ void engine_tick(struct engine *engine, uint64_t now_ms)
 	orphan_follow(engine);
 	if (housekeeping_is_due(engine)) {
 		housekeeping_run(engine);
+		forget_removed_nodes(engine);
 		outdated_follow(engine);
 		tables_follow(engine);
 		unmarked_follow(engine);

@@ -32,6 +32,8 @@ struct legs_entry;
 
 /* The defaults; node and join_seed stay 0. */
 void engine_settings_init(struct engine_settings *settings);
+/* Sets those that come from Corosync's configuration. */
+void engine_settings_take_votes(struct engine_settings *settings, const struct group_votes *votes);
 
 struct engine *engine_new(const struct engine_settings *settings, const struct engine_ports *ports,
 			  uint64_t now_ms);
@@ -86,9 +88,8 @@ void engine_view(struct engine *engine, uint64_t now_ms, const struct view *view
 /* As in group.h. */
 void engine_quorum(struct engine *engine, uint64_t now_ms, enum quorum quorum, uint64_t ring,
 		   const uint32_t *nodes, size_t node_count);
-/* An administrator has changed Corosync's node list, or its rules for quorum. Only these settings are taken. */
-void engine_reconfigure(struct engine *engine, uint64_t now_ms,
-			const struct engine_settings *settings);
+/* An administrator has changed Corosync's node list, or its rules for quorum. */
+void engine_reconfigure(struct engine *engine, uint64_t now_ms, const struct group_votes *votes);
 void engine_disconnected(struct engine *engine, uint64_t now_ms);
 void engine_disk_done(struct engine *engine, uint64_t now_ms, const struct disk_result *result);
 void engine_device_cycled(struct engine *engine, uint64_t now_ms, const char *uuid, int result);

@@ -59,13 +59,6 @@ void group_dispatch(struct group *group);
  */
 uint32_t group_node(const struct group *group);
 
-/* How the cluster is configured. All zero: not known. */
-struct group_votes {
-	uint32_t nodes;               /* also those that were down */
-	uint32_t ids[VIEW_NODES_MAX]; /* of these; 0: not known */
-	bool half_suffices;           /* half of them can be quorate */
-	bool minority_suffices;       /* fewer than half of them can be quorate */
-};
 struct group_votes group_votes(const struct group *group);
 
 /* Largest message, bytes. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* One ordered membership change of the group. Node ids are Corosync's, never 0. */
+/* What the group reports: its ordered membership changes, quorum and configuration. Node ids are Corosync's, never 0. */
 #ifndef CLOGD_CLUSTER_VIEW_H
 #define CLOGD_CLUSTER_VIEW_H
 
@@ -37,5 +37,13 @@ struct view {
  * the quorum of that new membership is known: nothing may change meanwhile.
  */
 enum quorum { QUORUM_NO, QUORUM_YES, QUORUM_UNSURE };
+
+/* How the cluster is configured. All zero: not known. */
+struct group_votes {
+	uint32_t nodes;               /* also those that were down */
+	uint32_t ids[VIEW_NODES_MAX]; /* of these; 0: not known */
+	bool half_suffices;           /* half of them can be quorate */
+	bool minority_suffices;       /* fewer than half of them can be quorate */
+};
 
 #endif

@@ -720,10 +720,11 @@ static void but_asks_no_node_that_was_removed(void **state)
 
 static void reconfigure(struct harness *harness, uint32_t node, struct nodelist nodes)
 {
+	struct group_votes votes = {.nodes = nodes.count};
+
+	memcpy(votes.ids, nodes.nodes, nodes.count * sizeof(nodes.nodes[0]));
 	harness_quorum(harness, node, QUORUM_YES);
-	engine_reconfigure(harness_node(harness, node)->engine, harness->now_ms,
-			   &(struct engine_settings){.configured_nodes = nodes.count,
-						     .configured = nodes});
+	engine_reconfigure(harness_node(harness, node)->engine, harness->now_ms, &votes);
 	wait_ms(harness, 1000);
 }
 

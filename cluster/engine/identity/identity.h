@@ -41,6 +41,8 @@ void identity_begin(struct engine *engine);
 void identity_tell_all(struct engine *engine);
 /* Every ordered operation. */
 void identity_hear(struct engine *engine, uint32_t node, const struct wire_op *op);
+/* That node was removed from the cluster. */
+void identity_forget_node(struct engine *engine, uint32_t node);
 /* To be called after each input. */
 void identity_follow(struct engine *engine);
 

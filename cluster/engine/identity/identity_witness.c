@@ -14,7 +14,6 @@
 
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/node.h"
-#include "cluster/engine/peers/peers.h"
 #include "cluster/engine/peers/unfenced.h"
 #include "common/planted.h"
 #include "common/text_append.h"
@@ -249,18 +248,15 @@ static void forget_member(struct engine *engine, uint32_t node)
 		nodelist_drop(&mirror->users, node);
 }
 
-/* A witness knows all that those nodes knew. If they still counted, a cluster would lose its majority as nodes are replaced. */
-static void forget_removed(struct engine *engine, const struct nodelist *gone)
+/* A witness knows all that that node knew. If it still counted, a cluster would lose its majority as nodes are replaced. */
+void identity_forget_node(struct engine *engine, uint32_t node)
 {
-	struct identity_witness *witness = &engine->identity->witness;
+	struct identity_witness *witness = engine->identity ? &engine->identity->witness : NULL;
 
-	for (uint32_t i = 0; i < gone->count && witness->role == WITNESS_YES; i++) {
-		if (!nodelist_has(&witness->known, gone->nodes[i]) ||
-		    !peers_is_removed(engine, gone->nodes[i]))
-			continue;
-		nodelist_drop(&witness->known, gone->nodes[i]);
-		save(engine);
-	}
+	if (!witness || witness->role != WITNESS_YES || !nodelist_has(&witness->known, node))
+		return;
+	nodelist_drop(&witness->known, node);
+	save(engine);
 }
 
 void witness_follow(struct engine *engine)
@@ -273,8 +269,6 @@ void witness_follow(struct engine *engine)
 		if (!membership_is_member(engine->membership, node))
 			forget_member(engine, node);
 	}
-	forget_removed(engine, &engine->departed);
-	forget_removed(engine, &engine->seen_fenced);
 	if (witness->is_untold && node_all_read(engine, OP_DISKS))
 		witness_tell(engine);
 	witness->is_untold = !node_all_read(engine, OP_DISKS);

@@ -28,13 +28,19 @@ bool node_may_be_partitioned(const struct engine *engine, uint32_t node)
 	return !node_sees(engine, node) && !nodelist_has(&engine->departed, node);
 }
 
-struct nodelist node_list_met(const struct engine *engine)
+bool node_is_configured(const struct engine *engine, uint32_t node)
 {
 	const struct nodelist *configured = &engine->settings.configured;
+
+	return configured->count == 0 || nodelist_has(configured, node);
+}
+
+struct nodelist node_list_met(const struct engine *engine)
+{
 	struct nodelist nodes = {0};
 
 	for (uint32_t i = 0; i < engine->met.count; i++)
-		if (configured->count == 0 || nodelist_has(configured, engine->met.nodes[i]))
+		if (node_is_configured(engine, engine->met.nodes[i]))
 			nodelist_add(&nodes, engine->met.nodes[i]);
 	return nodes;
 }

@@ -100,6 +100,8 @@ bool node_is_frozen(const struct engine *engine);
 bool node_sees(const struct engine *engine, uint32_t node);
 /* It is missing from the cluster, and its daemon is not known to have ended before. */
 bool node_may_be_partitioned(const struct engine *engine, uint32_t node);
+/* It is in Corosync's node list, or that list is not known. */
+bool node_is_configured(const struct engine *engine, uint32_t node);
 /* The nodes that were met, without those that have left Corosync's node list: these would never be heard again. */
 struct nodelist node_list_met(const struct engine *engine);
 /* So many nodes have one in common with any earlier quorum. */

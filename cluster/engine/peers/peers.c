@@ -237,29 +237,29 @@ void peers_fenced(struct engine *engine, uint32_t node)
 		keep_met(engine);
 }
 
-bool peers_is_removed(const struct engine *engine, uint32_t node)
+static void add_unconfigured(const struct engine *engine, const struct nodelist *gone,
+			     struct nodelist *nodes)
 {
-	const struct nodelist *configured = &engine->settings.configured;
-	struct nodelist involved;
-
-	if (!nodelist_has(&engine->departed, node) && !nodelist_has(&engine->seen_fenced, node))
-		return false;
-	if (configured->count == 0 || nodelist_has(configured, node) || node_sees(engine, node) ||
-	    node_is_frozen(engine) || !membership_is_live(engine->membership))
-		return false;
-	involved = engine->unfenced;
-	replica_collect_nodes(engine->replica, &involved);
-	return !nodelist_has(&involved, node);
+	for (uint32_t i = 0; i < gone->count; i++)
+		if (!node_is_configured(engine, gone->nodes[i]) &&
+		    !node_sees(engine, gone->nodes[i]))
+			nodelist_add(nodes, gone->nodes[i]);
 }
 
-void peers_forget_removed(struct engine *engine)
+struct nodelist peers_list_removed(const struct engine *engine)
 {
-	for (uint32_t i = 0; i < engine->departed.count; i++) {
-		uint32_t node = engine->departed.nodes[i];
+	struct nodelist removed = {0};
+	struct nodelist involved = engine->unfenced;
 
-		if (nodelist_has(&engine->met, node) && peers_is_removed(engine, node))
-			peers_fenced(engine, node);
-	}
+	if (node_is_frozen(engine) || !membership_is_live(engine->membership))
+		return removed;
+	add_unconfigured(engine, &engine->departed, &removed);
+	add_unconfigured(engine, &engine->seen_fenced, &removed);
+	if (removed.count > 0)
+		replica_collect_nodes(engine->replica, &involved);
+	for (uint32_t i = 0; i < involved.count; i++)
+		nodelist_drop(&removed, involved.nodes[i]);
+	return removed;
 }
 
 void peers_unsync_own(struct engine *engine, const char *uuid)

@@ -40,15 +40,13 @@ uint32_t peers_strangers(const struct engine *engine, uint32_t nodes[VIEW_NODES_
 void peers_meet(struct engine *engine, const uint32_t *nodes, size_t count);
 /* The same for all members of the group. */
 void peers_add_members(struct engine *engine);
-/* A fenced node holds no marks: it does not count as met until it joins again. */
+/* A fenced or removed node holds no marks: it does not count as met until it joins again. */
 void peers_fenced(struct engine *engine, uint32_t node);
 /*
- * The node has left the cluster for good: this daemon has seen it stop clogd or be fenced, it has left nothing to wait for, and
- * it is no longer in Corosync's node list.
+ * The nodes that have left the cluster for good: this daemon has seen them stop clogd or be fenced, they have left nothing to
+ * wait for, and they are no longer in Corosync's node list.
  */
-bool peers_is_removed(const struct engine *engine, uint32_t node);
-/* Such nodes do not count as met either, or the next outage would wait for them to be fenced. */
-void peers_forget_removed(struct engine *engine);
+struct nodelist peers_list_removed(const struct engine *engine);
 /* What this node has marked is out of sync: the legs were not flushed after its writes. */
 void peers_unsync_own(struct engine *engine, const char *uuid);
 /* The device of that log is gone, so its kernel holds nothing. */

@@ -124,33 +124,11 @@ static void find_errors_of_before(struct runtime *runtime)
 					find_errors_late, &ignored);
 }
 
-static void take_votes(const struct runtime *runtime, struct engine_settings *settings)
-{
-	const struct group_votes votes = group_votes(runtime->group);
-
-	settings->configured_nodes = votes.nodes;
-	for (uint32_t i = 0; i < VIEW_NODES_MAX; i++)
-		if (votes.ids[i])
-			nodelist_add(&settings->configured, votes.ids[i]);
-	settings->half_may_be_quorate = votes.half_suffices;
-	settings->minority_may_be_quorate = votes.minority_suffices;
-}
-
-static void reconfigure(void *context)
-{
-	struct runtime *runtime = context;
-	struct engine_settings settings = {0};
-
-	take_votes(runtime, &settings);
-	log_info("Corosync's configuration has changed, and has %u nodes now",
-		 settings.configured_nodes);
-	engine_reconfigure(runtime->engine, runtime_now_ms(runtime), &settings);
-}
-
 /* Once, when the node's id is known. Only then does the kernel find a log server. */
 static void start_engine(struct runtime *runtime)
 {
 	struct engine_settings settings = runtime->options->engine;
+	const struct group_votes votes = group_votes(runtime->group);
 	struct engine_ports ports;
 	uint32_t met[VIEW_NODES_MAX];
 	const struct fencings fencings = run_state_load_fencings();
@@ -158,7 +136,7 @@ static void start_engine(struct runtime *runtime)
 	uint64_t heard_ring = run_state_load_heard(&heard);
 
 	settings.node = group_node(runtime->group);
-	take_votes(runtime, &settings);
+	engine_settings_take_votes(&settings, &votes);
 	settings.leaves_legs_alone = !runtime->options->replace_legs;
 	settings.log_devices_are_shared = !runtime->options->slots;
 	if (!runtime->options->slots)
@@ -316,7 +294,7 @@ static int open_group(struct runtime *runtime)
 		.view = runtime_view,
 		.quorum = runtime_quorum,
 		.disconnected = runtime_disconnected,
-		.reconfigured = reconfigure,
+		.reconfigured = runtime_reconfigured,
 	};
 
 	runtime->group = runtime->options->standalone

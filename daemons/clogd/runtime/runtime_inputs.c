@@ -145,6 +145,15 @@ void runtime_disconnected(void *context)
 	engine_disconnected(runtime->engine, runtime_now_ms(runtime));
 }
 
+void runtime_reconfigured(void *context)
+{
+	struct runtime *runtime = context;
+	const struct group_votes votes = group_votes(runtime->group);
+
+	log_info("Corosync's configuration has changed, and has %u nodes now", votes.nodes);
+	engine_reconfigure(runtime->engine, runtime_now_ms(runtime), &votes);
+}
+
 /* --- inputs from disks and devices --- */
 
 void runtime_disk_done(void *context, const struct disk_result *result)

@@ -72,6 +72,7 @@ void runtime_view(void *context, const struct view *view);
 void runtime_quorum(void *context, enum quorum quorum, uint64_t ring, const uint32_t *nodes,
 		    size_t node_count);
 void runtime_disconnected(void *context);
+void runtime_reconfigured(void *context);
 void runtime_disk_done(void *context, const struct disk_result *result);
 void runtime_device_cycled(void *context, const char *uuid, int result);
 void runtime_device_suspended(void *context, const char *uuid, int result);
