@@ -111,7 +111,7 @@ bool mapped_device_is_unjudged(const struct mapped_device *device)
 {
 	const struct daemon *daemon = device->kernel->node->daemon;
 
-	return daemon && daemon->engine &&
+	return !daemon || !daemon->engine ||
 	       daemon_log_status(daemon, device->mirror->uuid).instance_count == 0;
 }
 

@@ -58,7 +58,10 @@ void mapped_device_resume_top(struct mapped_device *device);
 void mapped_device_submit(struct mapped_device *device, struct bio *bio);
 void mapped_device_end_io(struct bio *bio);
 
-/* A daemon answers the RESUME of a table that it does not know without judging it. Its kernel reconnects before it writes. */
+/*
+ * A daemon answers a RESUME without judging the table if it does not know the table, or is stopping. Its kernel reconnects
+ * before it writes.
+ */
 bool mapped_device_is_unjudged(const struct mapped_device *device);
 
 #endif
