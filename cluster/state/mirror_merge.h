@@ -35,7 +35,8 @@ struct merge_input {
 	/* From a peer: */
 	/* This node has the cluster's state, and that was not founded by nodes that may have been cut off. */
 	bool state_is_proven;
-	bool sender_is_unheard; /* replica_is_unheard() */
+	bool sender_is_unheard;     /* replica_is_unheard() */
+	bool only_sender_has_table; /* it is attached, and this node has no table of the mirror */
 	uint32_t
 		replaced_id; /* of the administrator's table before the present one; 0: not known */
 

@@ -523,6 +523,62 @@ static const char *table_of_record(uint32_t node)
 	return table;
 }
 
+/* The first leg is about to be dropped. The files of node 3 have a change to other disks instead, of which nobody has heard. */
+static void save_unused_disks(struct harness *harness, uint64_t epochs_ahead)
+{
+	struct machine *machine = &machines[3];
+	struct bytes_reader reader;
+	struct legs_entry entry;
+
+	start_on(harness, 2);
+	assert_int_equal(ask_start(harness, 3, 1, false).verdict, START_READY);
+	bytes_reader_init(&reader, machine->record.data, machine->record.size);
+	legs_entry_decode(&reader, &entry);
+	entry.configured_id = machine->set.shape.devices_id = 6;
+	entry.layout.devices_id++;
+	entry.epoch += epochs_ahead;
+	bytes_reset(&machine->record);
+	legs_entry_encode(&entry, &machine->record);
+	disk_set_add_former(&machine->set, 5);
+	machine->set.generation++;
+}
+
+static void assert_has_record_of_node_1(uint32_t node)
+{
+	char table[80];
+
+	strcpy(table, table_of_record(1));
+	assert_string_equal(table_of_record(node), table);
+	assert_int_equal(machines[1].set.shape.devices_id, 5);
+	assert_int_equal(machines[node].set.shape.devices_id, 5);
+}
+
+static void a_node_without_a_table_gives_up_its_unused_disks(void **state)
+{
+	struct harness *harness = *state;
+
+	save_unused_disks(harness, 0);
+	harness_kill(harness, 3);
+	harness_start(harness, 3);
+	wait_ms(harness, 2000);
+	assert_has_record_of_node_1(3);
+}
+
+static void a_node_that_is_overruled_later_gets_the_disks_too(void **state)
+{
+	struct harness *harness = *state;
+	struct engine *engine = harness_node(harness, 3)->engine;
+
+	save_unused_disks(harness, 1);
+	engine_recall_legs(engine, HARNESS_UUID, machines[3].record.data, machines[3].record.size);
+	engine_recall_disk_set(engine, HARNESS_UUID, &machines[3].set);
+	stop(harness, 1);
+	stop(harness, 2);
+	assert_int_equal(start(harness, 1, table_of_record(1)), 0);
+	wait_ms(harness, 2000);
+	assert_has_record_of_node_1(3);
+}
+
 static void absent_disks_are_not_taken_back_on_old_views(void **state)
 {
 	struct harness *harness = *state;
@@ -1399,6 +1455,8 @@ int main(void)
 		TEST(a_former_number_is_refused_unless_it_says_sync),
 		TEST(a_node_that_lacks_a_disk_has_it_taken_out_of_use),
 		TEST(a_cluster_starts_without_an_array),
+		TEST(a_node_without_a_table_gives_up_its_unused_disks),
+		TEST(a_node_that_is_overruled_later_gets_the_disks_too),
 		TEST(absent_disks_are_not_taken_back_on_old_views),
 		TEST(a_former_table_reconnects_without_the_log_device),
 		TEST(a_loaded_table_that_reconnects_is_not_attached),

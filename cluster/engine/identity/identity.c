@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 
+#include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/node.h"
 
 static void free_mirror(void *value)
@@ -37,10 +38,7 @@ void identity_tell_all(struct engine *engine)
 	if (identity->is_untold)
 		return;
 	for (size_t i = 0; (mirror = uuidmap_at(&identity->mirrors, i)); i++)
-		if (mirror->set->shape.devices_id)
-			identity_send(engine, mirror->uuid,
-				      &(struct disks_message){.kind = DISKS_KNOWN,
-							      .set = *mirror->set});
+		legs_tell_disks(engine, mirror->uuid);
 	witness_tell(engine);
 }
 

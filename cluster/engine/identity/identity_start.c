@@ -30,8 +30,7 @@ void identity_learn_label(struct engine *engine, const char *uuid, const struct 
 
 	/* The disks first, as they are saved when a mirror gets other ones. */
 	if (identity_merge_set(engine, mirror, MERGE_FROM_LABEL, set) && identity_can_agree(engine))
-		identity_send(engine, uuid,
-			      &(struct disks_message){.kind = DISKS_KNOWN, .set = *mirror->set});
+		legs_tell_disks(engine, uuid);
 	agrees = !entry || legs_learn_from_label(engine, uuid, entry);
 	mirror->labels = is_proof && agrees ? LABELS_PROVE : LABELS_LEAVE_DOUBT;
 	mirror->labels_ms = engine->now_ms;

@@ -135,6 +135,8 @@ const struct disk_set *legs_disks(struct engine *engine, const char *uuid);
 bool legs_change_disks(struct engine *engine, const char *uuid, const struct disk_set *disks);
 bool legs_merge_disks(struct engine *engine, const char *uuid, enum merge_source source,
 		      const struct disk_set *disks);
+/* Sends them, if any are known. All daemons have to read OP_DISKS. */
+void legs_tell_disks(struct engine *engine, const char *uuid);
 
 /* --- this daemon --- */
 

@@ -31,6 +31,16 @@ static void follow_disks(struct engine *engine, struct legs_watch *watch, uint16
 	legs_spares_changed(engine, watch);
 }
 
+/* The sender's disks lose with its legs. They go second, because the legs in use decide between two disk sets. */
+static void correct_sender(struct engine *engine, const char *uuid, const struct legs_entry *theirs)
+{
+	const struct mirror_record *record = legs_find_record(engine, uuid);
+
+	legs_tell(engine, record, false);
+	if (record->entry.configured_id != theirs->configured_id && node_all_read(engine, OP_DISKS))
+		legs_tell_disks(engine, uuid);
+}
+
 /* False: the change was not taken. */
 static bool take_change(struct engine *engine, const char *uuid, const struct legs_entry *change)
 {
@@ -41,7 +51,7 @@ static bool take_change(struct engine *engine, const char *uuid, const struct le
 	struct merge_result result = legs_merge(engine, uuid, &theirs);
 
 	if (result.must_announce)
-		legs_tell(engine, legs_find_record(engine, uuid), false);
+		correct_sender(engine, uuid, change);
 	if (result.verdict == MERGE_SAME)
 		return legs_apply(engine, uuid, &op);
 	return result.verdict == MERGE_THEIRS;
@@ -102,6 +112,16 @@ static bool is_returning(const struct engine *engine, const struct legs_watch *w
 	return record && record->entry.returning;
 }
 
+/* The state may still call this node attached after a reboot, so it is not asked about this node. */
+static bool has_table_and_we_none(const struct engine *engine, const char *uuid, uint32_t node)
+{
+	const struct regionlog *state = replica_find(engine->replica, uuid);
+	const struct regionlog_node *part = state ? regionlog_find_node(state, node) : NULL;
+
+	return part && part->attached && node != engine->settings.node &&
+	       !locallog_find(engine, uuid);
+}
+
 static void hear_known(struct engine *engine, struct legs_watch *watch, uint32_t node,
 		       const struct legs_message *message)
 {
@@ -116,6 +136,7 @@ static void hear_known(struct engine *engine, struct legs_watch *watch, uint32_t
 		.state_is_proven = !replica_is_unproven(engine->replica) &&
 				   membership_is_live(engine->membership),
 		.sender_is_unheard = replica_is_unheard(engine->replica, node),
+		.only_sender_has_table = has_table_and_we_none(engine, watch->uuid, node),
 		.replaced_id = watch->history.replaced_id,
 	};
 	struct merge_result result = legs_merge(engine, watch->uuid, &theirs);
@@ -123,7 +144,7 @@ static void hear_known(struct engine *engine, struct legs_watch *watch, uint32_t
 	/* All attached nodes overrule it in the same way, so one of them is enough to say so. */
 	if (result.must_announce &&
 	    (result.verdict != MERGE_OVERRULED || is_first(theirs.state, engine->settings.node)))
-		legs_tell(engine, legs_find_record(engine, watch->uuid), false);
+		correct_sender(engine, watch->uuid, &message->entry);
 	if (result.verdict == MERGE_THEIRS || result.verdict == MERGE_COMBINED) {
 		legs_report_dropped(engine, watch, before, false);
 		legs_spares_changed(engine, watch);

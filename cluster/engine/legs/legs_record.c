@@ -7,6 +7,7 @@
 #include "cluster/engine/legs/legs_input.h"
 #include "cluster/engine/legs/legs_internal.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/state/wire_disks.h"
 #include "cluster/state/wire_legs.h"
 
 static void note_id(struct legs_watch *watch, uint32_t devices_id)
@@ -184,6 +185,17 @@ void legs_tell(struct engine *engine, const struct mirror_record *record, bool w
 		message.missed_from = record->missed_from;
 	}
 	send_as(engine, record->uuid, kind_for_records(engine), &message);
+}
+
+void legs_tell_disks(struct engine *engine, const char *uuid)
+{
+	struct disks_message message = {.kind = DISKS_KNOWN, .set = *legs_disks(engine, uuid)};
+	struct bytes_buffer buffer = {0};
+
+	if (!message.set.shape.devices_id)
+		return;
+	disks_message_encode(&message, &buffer);
+	node_send_bytes(engine, uuid, OP_DISKS, &buffer);
 }
 
 void legs_tell_all(struct engine *engine)
