@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A mirror that several nodes have at once, and what must be true of it."""
+import json
 import random
 import time
 from typing import Callable, Sequence
@@ -8,6 +9,7 @@ from .cluster import Lab
 from .host.errors import LabTimeout
 from .host.patience import deadline, nap
 from .node import Node
+from .programs.clogd import NO_DAEMON
 from .programs.fio import FioHandle
 from .programs.stripe import DEPTH, PATTERN_BASE, stripe_command
 
@@ -19,6 +21,7 @@ NOISE_BYTES = 16 << 20
 STREAM = {"rw": "randwrite", "bs": "4k", "ioengine": "libaio", "iodepth": DEPTH, "verify": "pattern", "do_verify": 0,
           "verify_state_save": 0}
 STRIPE_TIMEOUT_S = 120
+START_TIMEOUT_S = 120
 
 
 class ClusterMirror:
@@ -191,6 +194,22 @@ def wait_until(is_so: Callable[[], bool], what: str, timeout: float = 30) -> Non
         if time.monotonic() > until:
             raise LabTimeout(f"not within {timeout} s: {what}")
         nap(AGREE_POLL_S)
+
+
+def _status(node: Node, name: str) -> dict:
+    """Nothing where there is no daemon yet, or it does not know the mirror."""
+    result = node.clogctl_run("status", "--json")
+    logs = [] if result.status == NO_DAEMON else json.loads(result.out)["logs"]
+    return next((log for log in logs if log["name"] == name), {})
+
+
+def wait_in_use(lab: Lab, name: str, idents: list[int]) -> None:
+    """Until it is, on these nodes, and all in sync."""
+    def is_so() -> bool:
+        logs = [_status(lab[ident], name) for ident in idents]
+        return all(log.get("attached") == idents and log["in_sync"] == log["regions"] for log in logs)
+
+    wait_until(is_so, f"{name} in use on {idents}", START_TIMEOUT_S)
 
 
 def out_of_sync(mirror: ClusterMirror, node: Node) -> int:

@@ -61,8 +61,8 @@ class LabelledMirror(ClusterMirror):
 
     is_always_split = True
 
-    def __init__(self, lab: Lab, name: str = "data", legs: Sequence[str] = LEGS) -> None:
-        super().__init__(lab, name)
+    def __init__(self, lab: Lab, name: str = "data", legs: Sequence[str] = LEGS, nodes: Sequence[Node] | None = None) -> None:
+        super().__init__(lab, name, nodes=nodes)
         self.legs = [disk if disk.startswith("/") else f"/dev/mapper/d{disk}" for disk in legs]
         self.written: list[Stripe] = []
 

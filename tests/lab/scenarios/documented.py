@@ -1,15 +1,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The commands of docs/pacemaker.md and docs/lvm.md, run as they stand, on whole Debian systems."""
-import json
 import pathlib
 import re
 
 from lablib import deploy_page
 from lablib.cluster import Lab
-from lablib.clustered import fill_legs, wait_until
+from lablib.clustered import fill_legs, wait_in_use, wait_until
 from lablib.node import Node
 from lablib.programs import debian, pacemaker
-from lablib.programs.clogd import NO_DAEMON
 from lablib.programs.pacemaker import Fencing
 from lablib.scenario import scenario
 
@@ -62,22 +60,6 @@ def configure_fencing(lab: Lab, tool: str, fencing: Fencing) -> None:
 
 def stop(nodes: list[Node]) -> None:
     nodes[0].lab.each(lambda node: node.run("systemctl stop pacemaker", COMMAND_S), nodes)
-
-
-def status(node: Node, name: str) -> dict:
-    """Nothing where there is no daemon yet, or it does not know the mirror."""
-    result = node.clogctl_run("status", "--json")
-    logs = [] if result.status == NO_DAEMON else json.loads(result.out)["logs"]
-    return next((log for log in logs if log["name"] == name), {})
-
-
-def wait_in_use(lab: Lab, name: str, idents: list[int]) -> None:
-    """Until it is, on these nodes, and all in sync."""
-    def is_so() -> bool:
-        logs = [status(lab[ident], name) for ident in idents]
-        return all(log.get("attached") == idents and log["in_sync"] == log["regions"] for log in logs)
-
-    wait_until(is_so, f"{name} in use on {idents}", COMMAND_S)
 
 
 def wait_table(nodes: list[Node], name: str, word: str) -> None:

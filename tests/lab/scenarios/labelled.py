@@ -178,8 +178,7 @@ def daemons_follow_the_node_list(lab: Lab) -> None:
     lab.wait_quorate(2)
     lab.each(lambda node: start_daemon(node, lasting_state, f"{SOON} --fencing on"), first)
     connect_all(lab)
-    mirror = LabelledMirror(lab)
-    mirror.nodes = first
+    mirror = LabelledMirror(lab, nodes=first)
     mirror.create("--nosync").wait_complete()
     mirror.down()
     lab.each(lambda node: node.run(node.configure_corosync(3)), first)

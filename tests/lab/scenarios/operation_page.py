@@ -2,7 +2,7 @@
 """The tasks of docs/operation.md, pasted on nodes whose disks are LUNs behind multipath, or on whole Debian systems."""
 from lablib import deploy_page
 from lablib.cluster import Lab
-from lablib.clustered import SECTORS_PER_MB, Stripe, wait_until
+from lablib.clustered import SECTORS_PER_MB, Stripe, wait_in_use, wait_until
 from lablib.host.san import San
 from lablib.labelled import LabelledMirror, connect_all, image_of, must
 from lablib.legs import SOON, lasting_state, start_daemons_anew, wait_degraded, wait_well
@@ -98,29 +98,21 @@ def list_nodes(lab: Lab, count: int) -> None:
     lab.each(lambda node: node.run(node.configure_corosync(count)), lab.nodes[:count])
 
 
-def wait_in_use(mirror: LabelledMirror, idents: list[int]) -> None:
-    def is_so() -> bool:
-        status = mirror.status(mirror.lab[1])
-        return status["attached"] == idents and status["in_sync"] == status["regions"]
-
-    wait_until(is_so, f"the mirror in use on {idents}, and in sync", CHANGE_S)
-
-
 def add_node(lab: Lab, mirror: LabelledMirror) -> None:
     list_nodes(lab, 3)
     for where, commands in deploy_page.blocks("operation.md", "Add a node"):
         deploy_page.paste(lab, where, commands)
     wait_until(lambda: lab[3].run(f"test -b {mirror.path}", check=False).status == 0, "the new node's device", CHANGE_S)
-    wait_in_use(mirror, [1, 2, 3])
+    wait_in_use(lab, NAME, [1, 2, 3])
     mirror.verify(lab[3])
     mirror.write(lab[3])
 
 
-def remove_node(lab: Lab, mirror: LabelledMirror, first_step: tuple[str, str]) -> None:
+def remove_node(lab: Lab, first_step: tuple[str, str]) -> None:
     deploy_page.paste(lab, *first_step)
     list_nodes(lab, 2)
     deploy_page.paste(lab, *deploy_page.blocks("operation.md", "Remove a node")[-1])
-    wait_in_use(mirror, [1, 2])
+    wait_in_use(lab, NAME, [1, 2])
 
 
 def restart_both_daemons(lab: Lab, mirror: LabelledMirror) -> None:
@@ -138,10 +130,9 @@ def restart_both_daemons(lab: Lab, mirror: LabelledMirror) -> None:
 def documented_nodes(lab: Lab) -> None:
     """Two nodes with fencing get a third under writes. It leaves, comes again as a new one, dies, and is removed."""
     leave, confirm, _ = deploy_page.blocks("operation.md", "Remove a node")
-    mirror = LabelledMirror(lab, NAME)
-    mirror.nodes = lab.nodes[:2]
+    mirror = LabelledMirror(lab, NAME, nodes=lab.nodes[:2])
     debian.install_clogd(lab)
-    lab.each(lambda node: node.run("mkdir -p /etc/clogd /run/lab; echo 'fencing = on' >>/etc/clogd/clogd.conf"))
+    lab.each(lambda node: node.run("mkdir -p /etc/clogd; echo 'fencing = on' >>/etc/clogd/clogd.conf"))
     connect_all(lab)
     list_nodes(lab, 2)
     lab.each(lambda node: node.run("systemctl start corosync clogd", CHANGE_S), mirror.nodes)
@@ -150,13 +141,13 @@ def documented_nodes(lab: Lab) -> None:
     mirror.write(lab[1])
     loads = [VerifiedLoad(lab[1], mirror.path, 10, 1, rate_iops=10).start()]
     add_node(lab, mirror)
-    remove_node(lab, mirror, leave)
+    remove_node(lab, leave)
     restart_both_daemons(lab, mirror)
     lab[3].run("rm -r /run/clogd /var/lib/clogd")
     add_node(lab, mirror)
     lab[3].power_off()
     wait_until(lambda: "fenc" in lab[1].clogctl_run("status").out, "a wait for fencing", CHANGE_S)
-    remove_node(lab, mirror, confirm)
+    remove_node(lab, confirm)
     restart_both_daemons(lab, mirror)
     await_more_writes(loads, 10)
     stop_loads(loads)

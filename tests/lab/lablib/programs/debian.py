@@ -13,7 +13,6 @@ from typing import Callable
 
 from ..host.errors import LabError
 from ..host.uml import NODE_FILES
-from .corosync import corosync_conf
 
 # The host's: what was built here needs its libraries.
 RELEASE = platform.freedesktop_os_release().get("VERSION_CODENAME", "")
@@ -28,9 +27,6 @@ FORBID_SERVICES = "#!/bin/sh\nexit 101\n"
 MEMORY = "768M"
 MODULES = ("overlay", "dlm", "gfs2")
 INSTALL = "cp -r {root}/. / && systemctl daemon-reload"
-START_CLUSTER = """cat >/etc/corosync/corosync.conf <<'END'
-{conf}END
-systemctl start {services}"""
 
 
 def install_clogd(lab) -> None:
@@ -49,8 +45,7 @@ def install_fence_agent(lab) -> None:
 
 def start_cluster(lab, services: str = "corosync pacemaker") -> None:
     """As systemd starts them."""
-    conf = corosync_conf(lab.node_count, lab.token_ms)
-    lab.each(lambda node: node.run(START_CLUSTER.format(conf=conf, services=services), 120))
+    lab.each(lambda node: node.run(f"{node.configure_corosync(lab.node_count)}systemctl start {services}", 120))
 
 
 def made_once(name: str, make: Callable[[str], None]) -> str:
