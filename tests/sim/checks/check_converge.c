@@ -23,12 +23,13 @@ bool check_all_joined(struct world *world)
 	return true;
 }
 
-/* No client waits, no device is in somebody's hands. */
+/* No client waits, no device is in somebody's hands. A node may still be off: one that was frozen is fenced after the faults end. */
 bool check_all_quiet(struct world *world)
 {
 	for (uint32_t id = 1; id <= world->settings.node_count; id++)
 		for (uint32_t i = 0; i < world->settings.mirror_count; i++) {
-			const struct mapped_device *device = world->nodes[id]->kernel->devices[i];
+			const struct kernel *kernel = world->nodes[id]->kernel;
+			const struct mapped_device *device = kernel ? kernel->devices[i] : NULL;
 
 			if (!device || !device->live || device->administration.held ||
 			    device->open_count || device->pending_io || device->suspended)
