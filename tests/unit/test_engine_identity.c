@@ -508,18 +508,24 @@ static void a_cluster_starts_without_an_array(void **state)
 	assert_int_equal(ask_start(harness, 2, 2, false).verdict, START_REFUSED);
 }
 
-/* The table that clogd makes for the legs of that node's record. */
-static const char *table_of_record(uint32_t node)
+static struct legs_entry saved_entry(uint32_t node)
 {
-	static char table[80];
 	struct bytes_reader reader;
 	struct legs_entry entry;
 
 	bytes_reader_init(&reader, machines[node].record.data, machines[node].record.size);
 	legs_entry_decode(&reader, &entry);
+	return entry;
+}
+
+/* The table that clogd makes for the legs of that node's record. */
+static const char *table_of_record(uint32_t node)
+{
+	static char table[80];
+
 	(void)snprintf(table, sizeof(table),
 		       "131072 clustered-disk " HARNESS_DEVICE " 1024 devices:%u",
-		       entry.layout.devices_id);
+		       saved_entry(node).layout.devices_id);
 	return table;
 }
 
@@ -527,13 +533,11 @@ static const char *table_of_record(uint32_t node)
 static void save_unused_disks(struct harness *harness, uint64_t epochs_ahead)
 {
 	struct machine *machine = &machines[3];
-	struct bytes_reader reader;
 	struct legs_entry entry;
 
 	start_on(harness, 2);
 	assert_int_equal(ask_start(harness, 3, 1, false).verdict, START_READY);
-	bytes_reader_init(&reader, machine->record.data, machine->record.size);
-	legs_entry_decode(&reader, &entry);
+	entry = saved_entry(3);
 	entry.configured_id = machine->set.shape.devices_id = 6;
 	entry.layout.devices_id++;
 	entry.epoch += epochs_ahead;
