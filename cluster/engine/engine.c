@@ -225,6 +225,7 @@ static void finish(struct engine *engine)
 	deadline_settle(engine);
 }
 
+/* A removed node must not count as met, or the next outage would wait for it to be fenced. */
 static void forget_removed_nodes(struct engine *engine)
 {
 	const struct nodelist removed = peers_list_removed(engine);

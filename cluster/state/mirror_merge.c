@@ -154,8 +154,8 @@ static bool diverged_and_under_way(const struct mirror_record *ours,
  * Both changes start from the layout in use. The nodes with a table carry theirs out, and this node would otherwise write
  * ours to the labels when it starts the mirror.
  */
-static bool diverged_and_bystander(const struct mirror_record *ours,
-				   const struct merge_input *theirs)
+static bool diverged_and_no_table(const struct mirror_record *ours,
+				  const struct merge_input *theirs)
 {
 	return has_other_layout(ours, theirs) && theirs->only_sender_has_table &&
 	       legs_entry_is_in_use(theirs->state, theirs->entry) &&
@@ -422,7 +422,7 @@ static const struct rule {
 
 	{PEER, "diverged-in-use", diverged_and_in_use, MERGE_THEIRS, replace},
 	{PEER, "diverged-under-way", diverged_and_under_way, MERGE_THEIRS, replace},
-	{PEER, "diverged-bystander", diverged_and_bystander, MERGE_THEIRS, replace},
+	{PEER, "diverged-no-table", diverged_and_no_table, MERGE_THEIRS, replace},
 	{PEER, "diverged-safer", diverged_and_safer, MERGE_THEIRS, replace},
 	{PEER, "diverged-returning", diverged_and_returning, MERGE_COMBINED, miss_all_and_return},
 	{PEER, "diverged", has_other_layout, MERGE_OURS, miss_all},

@@ -180,7 +180,7 @@ static const struct example {
 	{"diverged-under-way", .ours = USED(3, BOTH), .state_id = BOTH, .state_is_idle = true,
 	 .theirs = {.source = MERGE_FROM_PEER, .entry = ENTRY(3, SECOND, BOTH)},
 	 .then = {MERGE_THEIRS, SECOND, 3, .missed = ALL_REGIONS}},
-	{"diverged-bystander", .ours = ENTRY(3, FIRST, BOTH), .state_id = BOTH,
+	{"diverged-no-table", .ours = ENTRY(3, FIRST, BOTH), .state_id = BOTH,
 	 .theirs = {.source = MERGE_FROM_PEER, .entry = ENTRY(3, SECOND, BOTH), .only_sender_has_table = true},
 	 .then = {MERGE_THEIRS, SECOND, 3, .missed = ALL_REGIONS}},
 	/* The sender adopts ours, by "diverged-under-way". */

@@ -90,7 +90,6 @@ struct identity_mirror *identity_find_mirror(const struct engine *engine, const 
 bool identity_is_used_here(const struct engine *engine, const char *uuid);
 /* All members read OP_DISKS, and what is ordered now holds. */
 bool identity_can_agree(const struct engine *engine);
-void identity_send(struct engine *engine, const char *uuid, const struct disks_message *message);
 /* Proposes what disk_set_learn() makes of the set. False: nothing was sent. */
 bool identity_propose(struct engine *engine, const struct identity_mirror *mirror,
 		      const struct disk_list *list, uint16_t replaced, uint16_t trusted);

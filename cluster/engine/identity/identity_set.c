@@ -52,18 +52,10 @@ bool identity_can_agree(const struct engine *engine)
 	return !node_is_frozen(engine) && node_all_read(engine, OP_DISKS);
 }
 
-void identity_send(struct engine *engine, const char *uuid, const struct disks_message *message)
-{
-	struct bytes_buffer buffer = {0};
-
-	disks_message_encode(message, &buffer);
-	node_send_bytes(engine, uuid, OP_DISKS, &buffer);
-}
-
 void identity_propose_set(struct engine *engine, const char *uuid, struct disk_set *next,
 			  uint16_t replaced)
 {
-	identity_send(
+	node_send_disks(
 		engine, uuid,
 		&(struct disks_message){.kind = DISKS_CHANGE, .set = *next, .places = replaced});
 	disk_set_free(next);

@@ -139,10 +139,10 @@ void identity_judge_sight(struct engine *engine, const char *uuid, struct legs_s
 			  disk_set_matching(mirror->set, node, list, DISK_MISPLACED);
 	report_absent(engine, mirror, sight, used);
 	if (mirror->offered && identity_can_agree(engine))
-		identity_send(engine, uuid,
-			      &(struct disks_message){.kind = DISKS_OFFER,
-						      .places = mirror->offered,
-						      .list = *list});
+		node_send_disks(engine, uuid,
+				&(struct disks_message){.kind = DISKS_OFFER,
+							.places = mirror->offered,
+							.list = *list});
 }
 
 void identity_drop_offers(struct identity_mirror *mirror)

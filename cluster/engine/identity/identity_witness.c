@@ -84,11 +84,11 @@ void witness_tell(struct engine *engine)
 		rollback_tell(engine, mirror);
 		if (node_all_read(engine, OP_PROPOSAL) &&
 		    nodelist_has(&mirror->users, engine->settings.node))
-			identity_send(engine, mirror->uuid,
-				      &(struct disks_message){.kind = DISKS_USED});
+			node_send_disks(engine, mirror->uuid,
+					&(struct disks_message){.kind = DISKS_USED});
 	}
 	/* Last, because it tells the others that this node has said all that it remembers. */
-	identity_send(engine, "", &message);
+	node_send_disks(engine, "", &message);
 }
 
 void witness_become(struct engine *engine)
@@ -104,7 +104,7 @@ void witness_become(struct engine *engine)
 
 void witness_overrule(struct engine *engine)
 {
-	identity_send(engine, "", &(struct disks_message){.kind = DISKS_OVERRULE});
+	node_send_disks(engine, "", &(struct disks_message){.kind = DISKS_OVERRULE});
 }
 
 void witness_hear(struct engine *engine, uint32_t node, const struct disks_message *message)

@@ -113,7 +113,7 @@ static bool is_returning(const struct engine *engine, const struct legs_watch *w
 }
 
 /* The state may still call this node attached after a reboot, so it is not asked about this node. */
-static bool has_table_and_we_none(const struct engine *engine, const char *uuid, uint32_t node)
+static bool only_sender_has_table(const struct engine *engine, const char *uuid, uint32_t node)
 {
 	const struct regionlog *state = replica_find(engine->replica, uuid);
 	const struct regionlog_node *part = state ? regionlog_find_node(state, node) : NULL;
@@ -136,7 +136,7 @@ static void hear_known(struct engine *engine, struct legs_watch *watch, uint32_t
 		.state_is_proven = !replica_is_unproven(engine->replica) &&
 				   membership_is_live(engine->membership),
 		.sender_is_unheard = replica_is_unheard(engine->replica, node),
-		.only_sender_has_table = has_table_and_we_none(engine, watch->uuid, node),
+		.only_sender_has_table = only_sender_has_table(engine, watch->uuid, node),
 		.replaced_id = watch->history.replaced_id,
 	};
 	struct merge_result result = legs_merge(engine, watch->uuid, &theirs);

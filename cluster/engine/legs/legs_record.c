@@ -190,12 +190,9 @@ void legs_tell(struct engine *engine, const struct mirror_record *record, bool w
 void legs_tell_disks(struct engine *engine, const char *uuid)
 {
 	struct disks_message message = {.kind = DISKS_KNOWN, .set = *legs_disks(engine, uuid)};
-	struct bytes_buffer buffer = {0};
 
-	if (!message.set.shape.devices_id)
-		return;
-	disks_message_encode(&message, &buffer);
-	node_send_bytes(engine, uuid, OP_DISKS, &buffer);
+	if (message.set.shape.devices_id)
+		node_send_disks(engine, uuid, &message);
 }
 
 void legs_tell_all(struct engine *engine)

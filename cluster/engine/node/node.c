@@ -131,6 +131,14 @@ void node_send_bytes(struct engine *engine, const char *uuid, enum wire_op_kind 
 	node_send(engine, NULL, &op);
 }
 
+void node_send_disks(struct engine *engine, const char *uuid, const struct disks_message *message)
+{
+	struct bytes_buffer buffer = {0};
+
+	disks_message_encode(message, &buffer);
+	node_send_bytes(engine, uuid, OP_DISKS, &buffer);
+}
+
 void node_send_unsynced(struct engine *engine, struct locallog *log, const char *uuid,
 			const struct regionset *regions)
 {

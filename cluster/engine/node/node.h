@@ -12,6 +12,7 @@
 #include "cluster/membership/membership.h"
 #include "cluster/state/nodelist.h"
 #include "cluster/state/replica.h"
+#include "cluster/state/wire_disks.h"
 #include "common/uuidmap.h"
 
 struct carried;   /* carried.c */
@@ -128,6 +129,7 @@ void node_send_of(struct engine *engine, const char *uuid, enum wire_op_kind kin
 /* An operation whose body is encoded already; takes over the buffer. `uuid` may be "". */
 void node_send_bytes(struct engine *engine, const char *uuid, enum wire_op_kind kind,
 		     struct bytes_buffer *body);
+void node_send_disks(struct engine *engine, const char *uuid, const struct disks_message *message);
 /* Tells the cluster that these regions are out of sync. `log` is NULL where this node has no table of it. */
 void node_send_unsynced(struct engine *engine, struct locallog *log, const char *uuid,
 			const struct regionset *regions);
