@@ -46,6 +46,7 @@
 	BUG(MISS_OVERRUN, "miss-overrun",                                                          \
 	    "a daemon goes on after its kernel had to drop requests")                              \
 	BUG(NO_STANDBY, "no-standby", "nobody listens to a reconnect whose daemon has ended")      \
+	BUG(NO_ANCHOR, "no-anchor", "nobody listens when daemon and standby are killed")           \
 	BUG(FORGET_INTERRUPTED, "forget-interrupted",                                              \
 	    "the note of an interrupted reconnect is not read")                                    \
 	BUG(MIXED_LEGS, "mixed-legs", "a node with other legs than the others is not refused")     \

@@ -265,6 +265,7 @@ WRAP(void, settings_draw, struct settings *settings, uint64_t seed)
 	/* The commands for labelled mirrors are not part of a daemon's core, so the simulator has only today's. */
 	__real_settings_draw(settings, seed & ~LABEL_SEEDS);
 	settings->is_mixed = true;
+	settings->lacks_anchor = true; /* as all released daemons do */
 	spare_disks(settings);
 	spare_slots(settings);
 	if (IS_FIRST_RELEASE)

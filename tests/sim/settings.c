@@ -462,6 +462,7 @@ static uint64_t draw_features(struct settings *settings, uint64_t seed)
 	if (random_chance(&random, 300))
 		settings->fault_weights[FAULT_RECONNECT] = (uint32_t)random_between(&random, 1, 10);
 	settings->compares_always = random_chance(&random, 100);
+	settings->lacks_anchor = !is_recommended && random_chance(&random, 500);
 	return features;
 }
 
@@ -535,7 +536,7 @@ bool settings_are_recommended(uint64_t seed)
 
 	settings_draw(&settings, seed);
 	return settings.has_labels && settings.fencing && settings.slot_after_writes &&
-	       settings.fault_weights[FAULT_BAD_DISK];
+	       settings.fault_weights[FAULT_BAD_DISK] && !settings.lacks_anchor;
 }
 
 void settings_calm(struct settings *settings, uint64_t seed, uint32_t node_count,
@@ -627,7 +628,8 @@ void settings_describe(const struct settings *settings, FILE *out)
 		describe_mirror(&settings->mirrors[i], out);
 	fprintf(out,
 		"  bus: order %llu us, deliver %llu us, outbox %u, again %u/1000, "
-		"first quorum %llu ms%s; leg %u us, copy pause %llu ms%s%s; netlink loss %u/1000\n",
+		"first quorum %llu ms%s; leg %u us, copy pause %llu ms%s%s%s; netlink loss "
+		"%u/1000\n",
 		(unsigned long long)settings->bus_order_us,
 		(unsigned long long)settings->bus_deliver_us, settings->bus_outbox_max,
 		settings->bus_again_per_mille,
@@ -636,7 +638,7 @@ void settings_describe(const struct settings *settings, FILE *out)
 		(unsigned long long)(settings->copy_pause_us / US_PER_MS),
 		settings->late_disk_writes ? ", late disk writes" : "",
 		settings->foreign_listener ? ", foreign listener" : "",
-		settings->netlink_loss_per_mille);
+		settings->lacks_anchor ? ", no anchor" : "", settings->netlink_loss_per_mille);
 	fprintf(out, "  legs%s, fsync %u/1000\n",
 		settings->volatile_legs ? " with volatile caches" : "", settings->sync_per_mille);
 	fprintf(out, "  faults for %u s, about every %llu ms:", settings->hurt_s,

@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemons/clogd/kernel/netlink.h"
 
+#include <arpa/inet.h>
+#include <assert.h>
 #include <errno.h>
 #include <libmnl/libmnl.h>
 #include <linux/capability.h>
 #include <linux/connector.h>
+#include <linux/dm-log-userspace.h>
+#include <linux/filter.h>
 #include <linux/netlink.h>
 #include <pthread.h>
 #include <signal.h>
@@ -84,7 +88,51 @@ static void set_buffer(struct netlink *netlink)
 			    strerror(errno));
 }
 
+/* A socket filter reads words as big-endian. */
+static uint32_t anchor_word(size_t index)
+{
+	uint32_t word;
+
+	static_assert(sizeof(NETLINK_ANCHOR_PREFIX) == 3 * sizeof(word) + 1, "three words");
+	memcpy(&word, &NETLINK_ANCHOR_PREFIX[index * sizeof(word)], sizeof(word));
+	return ntohl(word);
+}
+
+#define LOAD_WORD(member, index)                                                              \
+	BPF_STMT(BPF_LD | BPF_W | BPF_ABS, NLMSG_HDRLEN + sizeof(struct cn_msg) +             \
+						   offsetof(struct dm_ulog_request, member) + \
+						   (index) * sizeof(uint32_t))
+#define SKIP_IF_EQUAL(value, equal, other) BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, value, equal, other)
+
+/* For a request that the filter drops, the kernel does not count this socket as a listener. */
+static int filter_for_anchor(const struct netlink *netlink)
+{
+	struct sock_filter steps[] = {
+		LOAD_WORD(request_type, 0),
+		SKIP_IF_EQUAL(ntohl(ULOG_RESUME), 6, 0),
+		LOAD_WORD(uuid, 0),
+		SKIP_IF_EQUAL(anchor_word(0), 0, 5),
+		LOAD_WORD(uuid, 1),
+		SKIP_IF_EQUAL(anchor_word(1), 0, 3),
+		LOAD_WORD(uuid, 2),
+		SKIP_IF_EQUAL(anchor_word(2), 0, 1),
+		BPF_STMT(BPF_RET | BPF_K, MESSAGE_BYTES),
+		BPF_STMT(BPF_RET | BPF_K, 0),
+	};
+	struct sock_fprog filter = {sizeof(steps) / sizeof(steps[0]), steps};
+
+	if (setsockopt(netlink->descriptor, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter)))
+		return -errno;
+	return 0;
+}
+
 /* --- receiving --- */
+
+bool netlink_is_anchor(const struct ulog_request *request)
+{
+	return request->type == ULOG_CTR &&
+	       strncmp(request->uuid, NETLINK_ANCHOR_PREFIX, strlen(NETLINK_ANCHOR_PREFIX)) == 0;
+}
 
 static void refuse(struct netlink *netlink, const struct ulog_request *request, int error)
 {
@@ -154,7 +202,7 @@ static void handle_message(struct netlink *netlink, size_t message_size, bool fr
 		return;
 	}
 	netlink->counters.requests += !request.unanswered;
-	netlink->counters.constructors += request.type == ULOG_CTR;
+	netlink->counters.constructors += request.type == ULOG_CTR && !netlink_is_anchor(&request);
 	netlink->settings.request(netlink->settings.context, &request);
 }
 
@@ -295,11 +343,16 @@ static struct netlink *new_netlink(const struct netlink_settings *settings)
 
 static int start_listening(struct netlink *netlink)
 {
+	int error;
+
 	netlink->socket = open_socket();
 	if (!netlink->socket)
 		return -errno;
 	netlink->descriptor = mnl_socket_get_fd(netlink->socket);
 	set_buffer(netlink);
+	error = netlink->settings.is_for_anchor ? filter_for_anchor(netlink) : 0;
+	if (error)
+		return error;
 	/* Last, when all is ready for what it brings. */
 	if (mnl_socket_bind(netlink->socket, 1U << (CN_IDX_DM - 1), MNL_SOCKET_AUTOPID) < 0)
 		return -errno;

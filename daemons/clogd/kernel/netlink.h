@@ -34,9 +34,13 @@ struct netlink;
 /* By then the kernel has repeated an unanswered request, however late its timer is. */
 #define NETLINK_REPEATED_MS (ULOG_REPEAT_MS + 3000)
 
+/* Begins the log UUID in the CTR of an anchor (anchor.h). The socket's filter compares it in words of four bytes. */
+#define NETLINK_ANCHOR_PREFIX "clogd#anchor"
+
 struct netlink_settings {
 	uint32_t buffer_bytes;
-	bool realtime;     /* the thread has process_hurry() */
+	bool is_for_anchor; /* only RESUME and the CTR of anchors are taken: nobody empties the buffer */
+	bool realtime;      /* the thread has process_hurry() */
 	uint64_t overruns; /* those that were counted before */
 	void *context;
 	/* In a thread of its own, which has the turn (turn.h). */
@@ -46,8 +50,9 @@ struct netlink_settings {
 };
 
 struct netlink_counters {
-	uint64_t requests;     /* good ones that want an answer */
-	uint64_t constructors; /* of these, CTR: one for each table, and for each reconnect */
+	uint64_t requests; /* good ones that want an answer */
+	uint64_t
+		constructors; /* of these, CTR: one for each table of a mirror, and for each reconnect */
 	uint64_t malformed;
 	uint64_t foreign;  /* not from the kernel, or not about logs */
 	uint64_t overruns; /* times the kernel said that requests were lost */
@@ -79,6 +84,7 @@ void netlink_close(struct netlink *netlink); /* after netlink_stop(); NULL is al
 
 /* Answers the kernel, if it waits for that. By whoever has the turn. */
 void netlink_reply(struct netlink *netlink, const struct ulog_reply *reply);
+bool netlink_is_anchor(const struct ulog_request *request);
 const struct netlink_counters *netlink_counters(const struct netlink *netlink);
 
 #endif

@@ -228,11 +228,11 @@ static void port_fenced(void *context)
 
 static bool port_guard_reconnect(void *context, const char *uuid, bool open)
 {
-	struct standby *standby = &((struct runtime *)context)->standby;
+	struct runtime *runtime = context;
 
 	if (open)
-		return standby_open(standby, uuid);
-	standby_close(standby, uuid);
+		return standby_open(&runtime->standby, uuid);
+	standby_close(&runtime->standby, runtime->netlink, uuid);
 	return true;
 }
 

@@ -15,7 +15,7 @@
 
 #include "common/memory.h"
 #include "common/uuidmap.h"
-#include "daemons/clogd/kernel/netlink.h"
+#include "daemons/clogd/kernel/anchor.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/process/process.h"
 #include "daemons/shared/clock.h"
@@ -44,6 +44,7 @@ struct listener {
 	bool is_alone;          /* the daemon has ended */
 	struct uuidmap noted;   /* then: the logs that have a note */
 	size_t notes_left;
+	struct ulog_request anchor; /* the latest CTR of its anchor */
 };
 
 struct noted {
@@ -68,18 +69,18 @@ static void remember(struct listener *listener, const struct ulog_request *reque
 	}
 }
 
-/* The kernel ignores an answer to a request that has had one. */
+/* The kernel ignores an answer to a request that has had one. No RESUME is refused: it may be of an earlier daemon's reconnect. */
 static void answer(struct listener *listener, const struct ulog_request *request)
 {
 	struct noted *noted = uuidmap_find(&listener->noted, request->uuid);
-	bool resumes = noted && request->type == ULOG_RESUME;
+	bool resumes = request->type == ULOG_RESUME;
 	struct ulog_reply reply;
 
 	ulog_reply_init(&reply, request);
 	if (!resumes)
 		ulog_reply_set_no_server(&reply);
 	netlink_reply(listener->netlink, &reply);
-	if (resumes && !noted->is_answered) {
+	if (resumes && noted && !noted->is_answered) {
 		noted->is_answered = true;
 		listener->notes_left--;
 	}
@@ -89,10 +90,14 @@ static void hear(void *context, const struct ulog_request *request)
 {
 	struct listener *listener = context;
 
-	if (listener->is_alone)
+	if (netlink_is_anchor(request)) {
+		if (anchor_belongs_to(request, getpid()))
+			listener->anchor = *request;
+	} else if (listener->is_alone) {
 		answer(listener, request);
-	else if (request->type == ULOG_RESUME)
+	} else if (request->type == ULOG_RESUME) {
 		remember(listener, request);
+	}
 }
 
 static void add_note(void *context, const char *uuid, const uint32_t *numbers, size_t count)
@@ -139,6 +144,8 @@ static void listen_alone(struct listener *listener)
 	for (size_t i = 0; (noted = uuidmap_at(&listener->noted, i)); i++)
 		if (noted->is_answered)
 			(void)run_state_store(RUN_STATE_RECONNECTING, noted->uuid, NULL, 0);
+	if (!listener->notes_left && netlink_is_anchor(&listener->anchor))
+		anchor_release(listener->netlink, &listener->anchor);
 }
 
 static int compare_descriptors(const void *one, const void *other)
@@ -162,6 +169,7 @@ static _Noreturn void run(struct listener *listener, int lifeline, int lock)
 {
 	int kept[] = {netlink_descriptor(listener->netlink), lifeline, lock};
 	sigset_t all;
+	int anchor_error;
 
 	/* Signals that are meant for the daemon's process group. */
 	(void)setpgid(0, 0);
@@ -169,7 +177,8 @@ static _Noreturn void run(struct listener *listener, int lifeline, int lock)
 	(void)sigprocmask(SIG_BLOCK, &all, NULL);
 	(void)prctl(PR_SET_NAME, "clogd-standby");
 	close_all_but(kept, sizeof(kept) / sizeof(kept[0]));
-	(void)!write(lifeline, "", 1);
+	anchor_error = anchor_start();
+	(void)!write(lifeline, &anchor_error, sizeof(anchor_error));
 	listen_beside_daemon(listener, lifeline);
 	listen_alone(listener);
 	_exit(EXIT_SUCCESS);
@@ -198,7 +207,7 @@ static int fork_process(struct standby *standby, struct listener *listener)
 	int locked = lock();
 	int ends[2];
 	int error = 0;
-	char ready;
+	int anchor_error = -ESRCH;
 
 	if (locked < 0)
 		return locked;
@@ -220,7 +229,11 @@ static int fork_process(struct standby *standby, struct listener *listener)
 		return error;
 	}
 	standby->lifeline = ends[0];
-	(void)!TEMP_FAILURE_RETRY(read(standby->lifeline, &ready, 1));
+	(void)!TEMP_FAILURE_RETRY(read(standby->lifeline, &anchor_error, sizeof(anchor_error)));
+	if (anchor_error)
+		log_warning("cannot start clogd-anchor: %s; do not kill clogd and clogd-standby "
+			    "while the kernel reconnects",
+			    strerror(-anchor_error));
 	return 0;
 }
 
@@ -245,9 +258,10 @@ static void reap(struct standby *standby)
 	close(standby->lifeline);
 	(void)TEMP_FAILURE_RETRY(waitpid(standby->pid, NULL, 0));
 	standby->pid = 0;
+	standby->anchor = (struct ulog_request){0};
 }
 
-/* It says nothing after its first byte, so the lifeline is readable only when it is dead. */
+/* It says nothing after it has started, so the lifeline is readable only when it is dead. */
 static bool has_died(const struct standby *standby)
 {
 	return poll(&(struct pollfd){.fd = standby->lifeline, .events = POLLIN}, 1, 0) > 0;
@@ -265,13 +279,46 @@ bool standby_open(struct standby *standby, const char *uuid)
 	return true;
 }
 
-void standby_close(struct standby *standby, const char *uuid)
+static void end_anchor(struct netlink *netlink, const struct ulog_request *request)
+{
+	log_info("clogd-anchor ends: the kernel's \"Error creating mirror dirty log\" is about its "
+		 "dummy table, and harmless");
+	anchor_release(netlink, request);
+}
+
+void standby_close(struct standby *standby, struct netlink *netlink, const char *uuid)
 {
 	(void)run_state_store(RUN_STATE_RECONNECTING, uuid, NULL, 0);
 	if (--standby->open_count > 0 || !standby->pid)
 		return;
 	(void)kill(standby->pid, SIGKILL);
+	if (netlink_is_anchor(&standby->anchor))
+		end_anchor(netlink, &standby->anchor);
 	reap(standby);
+}
+
+static void find_note(void *context, const char *uuid, const uint32_t *numbers, size_t count)
+{
+	(void)uuid, (void)numbers, (void)count;
+	*(bool *)context = true;
+}
+
+/* A note is removed only when its table is gone, so no RESUME of an earlier daemon's reconnect can wait any more. */
+static bool is_any_interrupted(void)
+{
+	bool is_found = false;
+
+	run_state_load(RUN_STATE_INTERRUPTED, &is_found, find_note);
+	return is_found;
+}
+
+void standby_hear_anchor(struct standby *standby, struct netlink *netlink,
+			 const struct ulog_request *request)
+{
+	if (anchor_belongs_to(request, standby->pid))
+		standby->anchor = *request;
+	else if (!is_any_interrupted())
+		end_anchor(netlink, request);
 }
 
 void standby_take_over(struct standby *standby)

@@ -65,7 +65,7 @@ enum violation_kind {
 	X(UNSEEN_NODE, "unseen-node", VIOLATIONS_OF_MARKS | VIOLATIONS_OF_DATA, "reliability.md",   \
 	  "A node that a daemon has never seen")                                                    \
 	X(STANDBY_KILLED, "standby-killed", VIOLATIONS_OF_DATA, "reliability.md",                   \
-	  "killed together")                                                                        \
+	  "Without `clogd-anchor`")                                                                 \
 	X(SAME_UUID, "same-uuid", VIOLATIONS_OF_MARKS | VIOLATIONS_OF_LEGS, "reliability.md",       \
 	  "A second mirror with the same log UUID")                                                 \
 	/* Only in tests/released: a fault of a released daemon that today's cannot make up for. */ \

@@ -135,7 +135,8 @@ static int send_to_server(struct kernel *kernel, struct ulog_request *request,
 {
 	uint8_t bytes[ULOG_REQUEST_BYTES + ULOG_PAYLOAD_MAX];
 	struct daemon *daemon = kernel->node->daemon;
-	bool others_listen = kernel->world->settings.foreign_listener || standby_listens(kernel);
+	bool others_listen =
+		kernel->world->settings.foreign_listener || standby_listens(kernel, request->type);
 	int size = ulog_request_encode(request, bytes, sizeof(bytes)), result;
 
 	if (size < 0) {

@@ -47,9 +47,12 @@ void standby_recall(struct daemon *daemon)
 			engine_recall_interrupted(daemon->engine, daemon->world->mirrors[i]->uuid);
 }
 
-bool standby_listens(const struct kernel *kernel)
+bool standby_listens(const struct kernel *kernel, enum ulog_type type)
 {
-	return kernel->guarded;
+	bool has_anchor =
+		kernel->interrupted && !kernel->world->settings.lacks_anchor && !PLANTED(NO_ANCHOR);
+
+	return kernel->guarded || (has_anchor && type == ULOG_RESUME);
 }
 
 uint64_t standby_answers_for_us(const struct kernel *kernel)

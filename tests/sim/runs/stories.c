@@ -398,6 +398,40 @@ static void tell_standby_dies_in_reconnect(struct world *world)
 	check_legs_equal(world);
 }
 
+/* Without the anchor, that write would have gone to the first leg only. */
+static struct story_io *hold_write_in_reconnect(struct world *world)
+{
+	struct story_io *write;
+
+	story_start(world);
+	story_write(world, 1, REGION(63));
+	story_settle(world);
+	write = story_kill_in_two_reconnects(world, REGION(5));
+	story_run_ms(world, 60000);
+	story_expect(world, !world->nodes[1]->daemon && !write->is_over,
+		     "the write waits for a daemon");
+	return write;
+}
+
+static void tell_write_waits_for_next_daemon(struct world *world)
+{
+	hold_write_in_reconnect(world);
+	node_power_off(world->nodes[1]);
+	story_run_ms(world, 10000);
+	run_converge(world);
+}
+
+static void tell_next_daemon_completes_write(struct world *world)
+{
+	struct story_io *write = hold_write_in_reconnect(world);
+
+	node_start_daemon(world->nodes[1]);
+	story_wait(write, 40000);
+	story_expect_read_back(write, 2, 10000);
+	run_converge(world);
+	story_expect(world, !world->nodes[1]->kernel->interrupted, "the anchor is released");
+}
+
 /* The next daemon of node 1 will trust only the first leg. */
 static void interrupt_reconnect(struct world *world)
 {
@@ -1113,6 +1147,12 @@ static void replaces_legs_alone(struct settings *settings)
 	settings->mirrors[0].handle_errors = true;
 }
 
+static void without_anchor(struct settings *settings)
+{
+	replaces_legs_alone(settings);
+	settings->lacks_anchor = true;
+}
+
 static void replaces_legs(struct settings *settings)
 {
 	settings->clients_per_node = 2;
@@ -1328,13 +1368,17 @@ const struct story stories[] = {
 	 "the same without a log device, and with legs that clogd replaces", 2, LOG_TYPE_CORE,
 	 tell_daemon_ends_in_reconnect, replaces_legs_alone},
 	{"standby_dies_in_reconnect", "the next daemon reloads the table and resyncs everything", 2,
-	 LOG_TYPE_DISK, tell_standby_dies_in_reconnect, replaces_legs_alone},
+	 LOG_TYPE_DISK, tell_standby_dies_in_reconnect, without_anchor},
+	STORY_WITH(write_waits_for_next_daemon, "daemon and standby are killed, then the node", 3,
+		   LOG_TYPE_DISK, replaces_legs_alone),
+	STORY_WITH(next_daemon_completes_write, "daemon and standby are killed again and again", 3,
+		   LOG_TYPE_DISK, replaces_legs_alone),
 	{"first_leg_fails_after_reconnect", "no write goes only to a leg that is being dropped", 3,
-	 LOG_TYPE_DISK, tell_first_leg_fails_after_reconnect, replaces_legs_alone},
+	 LOG_TYPE_DISK, tell_first_leg_fails_after_reconnect, without_anchor},
 	STORY_WITH(read_error_precedes_full_resync, "no node copies from a leg that lacks a write",
-		   3, LOG_TYPE_DISK, replaces_legs_alone),
+		   3, LOG_TYPE_DISK, without_anchor),
 	STORY_WITH(one_change_follows_reconnect, "only the first new table asks for a full resync",
-		   3, LOG_TYPE_DISK, replaces_legs_alone),
+		   3, LOG_TYPE_DISK, without_anchor),
 	{"grow", "a larger table under load", 3, LOG_TYPE_DISK, tell_grow, busy},
 	{"next_segment", "other extents under a core log are resynced completely", 2, LOG_TYPE_CORE,
 	 tell_next_segment, no_clients},

@@ -429,7 +429,7 @@ struct story_io *story_break_reconnect(struct world *world, uint32_t block, enum
 	return io;
 }
 
-struct story_io *story_write_first_leg_only(struct world *world, uint32_t block)
+struct story_io *story_kill_in_two_reconnects(struct world *world, uint32_t block)
 {
 	struct kernel *kernel = world->nodes[1]->kernel;
 	struct story_io *io =
@@ -438,6 +438,13 @@ struct story_io *story_write_first_leg_only(struct world *world, uint32_t block)
 	/* The kernel asks once more before it marks the region. */
 	kernel->trap.type = ULOG_RESUME;
 	kernel->trap.act = node_kill_daemon_and_standby;
+	return io;
+}
+
+struct story_io *story_write_first_leg_only(struct world *world, uint32_t block)
+{
+	struct story_io *io = story_kill_in_two_reconnects(world, block);
+
 	STORY_AWAIT(world, io->is_over);
 	return io;
 }

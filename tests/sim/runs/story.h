@@ -63,7 +63,9 @@ void story_suspend(struct world *world, uint32_t node);
 /* Writes a block on node 1, whose daemon is killed just before that write's request of this type. `end` ends the next one between CTR and RESUME. */
 struct story_io *story_break_reconnect(struct world *world, uint32_t block, enum ulog_type type,
 				       void (*end)(struct node *node));
-/* Kills clogd and its standby on node 1 in two reconnects, so that the kernel writes that block to its first leg only. */
+/* Writes a block on node 1, and has clogd and its standby killed in two reconnects of that write. */
+struct story_io *story_kill_in_two_reconnects(struct world *world, uint32_t block);
+/* The same where there is no anchor, until the kernel has written that block, to its first leg only. */
 struct story_io *story_write_first_leg_only(struct world *world, uint32_t block);
 /* Starts dmsetup resume. */
 void story_resume(struct world *world, uint32_t node);
