@@ -297,8 +297,8 @@ static bool take_live_table(struct engine *engine, struct locallog *log, struct 
 
 void requests_receive(struct engine *engine, const struct ulog_request *request)
 {
-	if (request->type == ULOG_RESUME && !engine->hands_back)
-		reconnect_resumes(engine, request->uuid);
+	if (engine->reconnects.count && !engine->hands_back)
+		reconnect_hear(engine, request);
 	requests_dispatch(engine, request);
 }
 

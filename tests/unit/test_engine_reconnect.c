@@ -66,6 +66,12 @@ static void reconnect(struct harness *harness)
 	harness_resume(harness, NODE, LUID);
 }
 
+/* What the kernel does as soon as its RESUME is answered. */
+static void repeat_request(struct harness *harness)
+{
+	(void)harness_send(harness, NODE, ULOG_GET_SYNC_COUNT, LUID);
+}
+
 static void a_new_table_needs_no_guard(void **state)
 {
 	struct harness *harness = harness_new_active(3, LUID, DISK);
@@ -85,6 +91,7 @@ static void the_guard_lasts_from_ctr_to_resume(void **state)
 	harness_advance(harness, 5000);
 	assert_true(is_guarded(harness));
 	harness_resume(harness, NODE, LUID);
+	repeat_request(harness);
 	harness_advance(harness, 1500);
 	assert_false(is_guarded(harness));
 	assert_int_equal(harness_log(harness, 1).in_sync, REGIONS);
@@ -107,6 +114,31 @@ static void the_guard_lasts_while_resume_waits_for_quorum(void **state)
 	harness_quorum(harness, NODE, QUORUM_YES);
 	harness_advance(harness, 1500);
 	assert_int_equal(harness_answer(harness, NODE, resume)->error, 0);
+	repeat_request(harness);
+	harness_advance(harness, 1500);
+	assert_false(is_guarded(harness));
+	harness_end(harness);
+}
+
+/* The kernel has repeated the RESUME meanwhile, and that was lost: it ignores the answer, and will send a third one. */
+static void the_guard_lasts_until_the_kernel_has_taken_the_answer(void **state)
+{
+	struct harness *harness = restarted();
+	uint32_t resume;
+
+	(void)state;
+	harness_quorum(harness, NODE, QUORUM_NO);
+	assert_int_equal(construct_again(harness), 0);
+	resume = harness_send(harness, NODE, ULOG_RESUME, LUID);
+	repeat_request(harness); /* of another thread */
+	harness_advance(harness, 16000);
+	harness_quorum(harness, NODE, QUORUM_YES);
+	harness_advance(harness, 60000);
+	assert_int_equal(harness_answer(harness, NODE, resume)->error, 0);
+	assert_true(is_guarded(harness));
+	harness_resume(harness, NODE, LUID);
+	repeat_request(harness);
+	harness_advance(harness, 1500);
 	assert_false(is_guarded(harness));
 	harness_end(harness);
 }
@@ -120,6 +152,7 @@ static void the_guard_lasts_however_often_resume_is_lost(void **state)
 	harness_advance(harness, 60000);
 	assert_true(is_guarded(harness));
 	harness_resume(harness, NODE, LUID);
+	repeat_request(harness);
 	harness_advance(harness, 1500);
 	assert_false(is_guarded(harness));
 	harness_end(harness);
@@ -144,6 +177,7 @@ static void the_guard_ends_if_a_repeated_ctr_has_no_resume(void **state)
 	(void)state;
 	assert_int_equal(construct_again(harness), 0);
 	reconnect(harness);
+	repeat_request(harness);
 	harness_advance(harness, 21000);
 	assert_false(is_guarded(harness));
 	harness_end(harness);
@@ -160,6 +194,7 @@ static void the_guard_lasts_until_each_ctr_has_had_its_resume(void **state)
 	harness_advance(harness, 15000);
 	assert_true(is_guarded(harness));
 	harness_resume(harness, NODE, LUID);
+	repeat_request(harness);
 	harness_advance(harness, 1500);
 	assert_false(is_guarded(harness));
 	harness_end(harness);
@@ -315,6 +350,7 @@ int main(void)
 		cmocka_unit_test(a_new_table_needs_no_guard),
 		cmocka_unit_test(the_guard_lasts_from_ctr_to_resume),
 		cmocka_unit_test(the_guard_lasts_while_resume_waits_for_quorum),
+		cmocka_unit_test(the_guard_lasts_until_the_kernel_has_taken_the_answer),
 		cmocka_unit_test(the_guard_lasts_however_often_resume_is_lost),
 		cmocka_unit_test(the_guard_ends_if_the_table_is_destroyed),
 		cmocka_unit_test(the_guard_ends_if_a_repeated_ctr_has_no_resume),

@@ -14,13 +14,18 @@
  */
 #define ROUNDS_UNLIMITED  UINT_MAX
 #define ROUNDS_FOR_RESUME 40
-/* The answer to RESUME may have crossed its repetition. */
+/* The request that followed a RESUME may have come from another thread of the kernel. */
 #define ROUNDS_AFTER_RESUME 2
 
 struct reconnect {
 	char uuid[ULOG_UUID_SIZE];
 	unsigned int resumes_due; /* each thread of the kernel reconnects by itself */
 	unsigned int rounds_left;
+	/*
+	 * No request has followed the answer to the latest RESUME. The kernel ignores an answer once it has repeated the request,
+	 * and that repetition may be lost. Only its next request shows that the answer has counted.
+	 */
+	bool is_unconfirmed;
 };
 
 static bool guard(const struct engine *engine, const char *uuid, bool open)
@@ -45,12 +50,25 @@ bool reconnect_begin(struct engine *engine, const char *uuid)
 	return true;
 }
 
-void reconnect_resumes(struct engine *engine, const char *uuid)
+/* CTR may begin another reconnect. The mirror target never sends IS_CLEAN, nor a request that wants no answer. */
+static bool can_confirm(const struct ulog_request *request)
 {
-	struct reconnect *reconnect = uuidmap_find(&engine->reconnects, uuid);
+	return request->type != ULOG_CTR && request->type != ULOG_IS_CLEAN && !request->unanswered;
+}
+
+void reconnect_hear(struct engine *engine, const struct ulog_request *request)
+{
+	struct reconnect *reconnect = uuidmap_find(&engine->reconnects, request->uuid);
 
 	if (!reconnect)
 		return;
+	if (request->type != ULOG_RESUME) {
+		if (can_confirm(request) &&
+		    !pending_has_resume(locallog_find(engine, request->uuid)))
+			reconnect->is_unconfirmed = false;
+		return;
+	}
+	reconnect->is_unconfirmed = true;
 	if (reconnect->resumes_due)
 		reconnect->resumes_due--;
 	reconnect->rounds_left = reconnect->resumes_due ? ROUNDS_FOR_RESUME : ROUNDS_AFTER_RESUME;
@@ -64,11 +82,12 @@ void reconnect_follow(struct engine *engine)
 	for (size_t i = engine->reconnects.count; i-- > 0;) {
 		struct reconnect *reconnect = uuidmap_at(&engine->reconnects, i);
 		const struct locallog *log = locallog_find(engine, reconnect->uuid);
+		bool has_table = log && log->instances;
 
 		if (reconnect->rounds_left == ROUNDS_UNLIMITED) {
-			if (!log || !log->instances)
+			if (!has_table)
 				reconnect->rounds_left = ROUNDS_FOR_RESUME;
-		} else if (pending_has_resume(log)) {
+		} else if (pending_has_resume(log) || (has_table && reconnect->is_unconfirmed)) {
 			if (reconnect->rounds_left < ROUNDS_AFTER_RESUME)
 				reconnect->rounds_left = ROUNDS_AFTER_RESUME;
 		} else if (--reconnect->rounds_left == 0) {

@@ -13,11 +13,12 @@
 #include <stdbool.h>
 
 struct engine;
+struct ulog_request;
 
 /* Before a reconnect's CTR is answered. False: it cannot be guarded, and has to be refused; the kernel tries again in 2 s. */
 bool reconnect_begin(struct engine *engine, const char *uuid);
-/* A RESUME of that log has come. */
-void reconnect_resumes(struct engine *engine, const char *uuid);
+/* Takes each request of the kernel, before it is answered. */
+void reconnect_hear(struct engine *engine, const struct ulog_request *request);
 /* Ends the guard of reconnects that are over; with each housekeeping. */
 void reconnect_follow(struct engine *engine);
 /* Leaves the guards as they are. */
