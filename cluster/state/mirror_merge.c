@@ -47,6 +47,18 @@ static bool is_based_on_ours(const struct mirror_record *ours, const struct merg
 	return !ours || theirs->entry->previous_id == ours->entry.layout.devices_id;
 }
 
+/*
+ * The log device or a label has told this node of the change before the message came. The change keeps the device-set number,
+ * so it would fit a second time, and leave this node an epoch ahead of the others for good.
+ */
+static bool is_applied_already(const struct mirror_record *ours, const struct merge_input *theirs)
+{
+	return ours && is_based_on_ours(ours, theirs) && !has_other_layout(ours, theirs) &&
+	       theirs->entry->epoch == ours->entry.epoch &&
+	       theirs->entry->layout.complete == ours->entry.layout.complete &&
+	       theirs->entry->only_first_leg_valid == ours->entry.only_first_leg_valid;
+}
+
 /* The server had just started, and mistook the table in use for the administrator's, with all legs. */
 static bool is_stale_proposal(const struct mirror_record *ours, const struct merge_input *theirs)
 {
@@ -393,6 +405,7 @@ static const struct rule {
 	void (*act)(struct mirror_record *ours, const struct merge_input *theirs);
 } rules[] = {
 	{PROPOSAL, "stale-proposal", is_stale_proposal, MERGE_OVERRULED, overrule_proposal},
+	{PROPOSAL, "applied-already", is_applied_already, MERGE_OURS, NULL},
 	{PROPOSAL, "based-on-ours", is_based_on_ours, MERGE_SAME, NULL},
 	{PROPOSAL, "based-on-layout-in-use", changes_layout_in_use, MERGE_THEIRS,
 	 replace_by_proposal},

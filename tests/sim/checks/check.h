@@ -99,6 +99,7 @@ void check_founding(struct daemon *daemon);
 
 /* check_converge.c: once nothing hurts any more, all comes to be well. */
 bool check_all_joined(struct world *world);
+bool check_all_records_agree(struct world *world);
 bool check_all_quiet(struct world *world);
 /* Every region is in sync; clients may be writing. */
 bool check_all_resynced(struct world *world);

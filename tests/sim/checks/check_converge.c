@@ -23,6 +23,31 @@ bool check_all_joined(struct world *world)
 	return true;
 }
 
+/* Each node counts the changes by itself. One that has another epoch never sees the return of a leg end. */
+bool check_all_records_agree(struct world *world)
+{
+	if (!world->settings.replaces_legs || world->settings.is_mixed)
+		return true;
+	for (uint32_t i = 0; i < world->settings.mirror_count; i++) {
+		const struct legs_entry first = store_heard_entry(world->nodes[1], i);
+
+		for (uint32_t id = 2; id <= world->settings.node_count; id++) {
+			const struct legs_entry other = store_heard_entry(world->nodes[id], i);
+
+			if (other.epoch != first.epoch || other.returning != first.returning ||
+			    other.layout.devices_id != first.layout.devices_id) {
+				TRACE(world, id, "has epoch %llu of %s%s, node 1 has %llu%s",
+				      (unsigned long long)other.epoch, world->mirrors[i]->uuid,
+				      other.returning ? ", returning" : "",
+				      (unsigned long long)first.epoch,
+				      first.returning ? ", returning" : "");
+				return false;
+			}
+		}
+	}
+	return true;
+}
+
 /* No client waits, no device is in somebody's hands. A node may still be off: one that was frozen is fenced after the faults end. */
 bool check_all_quiet(struct world *world)
 {

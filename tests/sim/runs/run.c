@@ -119,6 +119,8 @@ void run_converge(struct world *world)
 		    "in sync, and out of it again without a reason");
 	if (!world->failed)
 		check_legs_equal(world);
+	fail_unless(world, world_run_until(world, QUIET_LIMIT_US, check_all_records_agree),
+		    "healed, and the nodes' records of the legs differ");
 }
 
 /* With legs that are equal, and writers that have gone. */
