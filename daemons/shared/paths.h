@@ -11,4 +11,6 @@
 #define PROCESS_TABLE_LOCK PROCESS_RUN_DIR "/%s.lock"
 #define PROCESS_NODE_DIR   "/dev" /* device nodes that udev has not made yet: /run is mounted nodev */
 
+#define DM_CONTROL_PATH "/dev/mapper/control"
+
 #endif

@@ -7,7 +7,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#define CONTROL "/dev/mapper/control"
+#include "daemons/shared/paths.h"
 
 /* linux/dm-ioctl.h of an older kernel may lack it; the number is the kernel's for good. */
 #ifndef DM_DEV_ARM_POLL
@@ -26,7 +26,7 @@ static int arm(int descriptor)
 
 int dm_events_open(void)
 {
-	int descriptor = open(CONTROL, O_RDWR | O_CLOEXEC);
+	int descriptor = open(DM_CONTROL_PATH, O_RDWR | O_CLOEXEC);
 
 	if (descriptor >= 0 && arm(descriptor) < 0) {
 		close(descriptor);

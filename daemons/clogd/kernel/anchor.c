@@ -2,7 +2,6 @@
 /* Without libdevmapper, which cannot be called by two threads at once. */
 #include "daemons/clogd/kernel/anchor.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/dm-ioctl.h>
@@ -15,9 +14,9 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
-#define CONTROL_PATH "/dev/mapper/control"
-#define START_MS     2000
-#define STACK_BYTES  (256 * 1024)
+#include "daemons/shared/paths.h"
+
+#define START_MS 2000
 
 struct anchor {
 	pid_t owner;
@@ -41,20 +40,13 @@ bool anchor_belongs_to(const struct ulog_request *request, pid_t owner)
 {
 	char uuid[ULOG_UUID_SIZE];
 
-	if (!netlink_is_anchor(request))
-		return false;
 	make_uuid(owner, uuid);
 	return strcmp(request->uuid, uuid) == 0;
 }
 
 void anchor_release(struct netlink *netlink, const struct ulog_request *request)
 {
-	struct ulog_reply reply;
-
-	assert(netlink_is_anchor(request));
-	ulog_reply_init(&reply, request);
-	reply.error = -ECANCELED;
-	netlink_reply(netlink, &reply);
+	netlink_refuse(netlink, request, -ECANCELED);
 }
 
 /* --- the process, which must not log --- */
@@ -98,41 +90,28 @@ static void hear(void *context, const struct ulog_request *request)
 	anchor->is_heard |= anchor_belongs_to(request, anchor->owner);
 }
 
-static int start_loading(struct anchor *anchor)
-{
-	pthread_attr_t attributes;
-	pthread_t thread;
-	int error = pthread_attr_init(&attributes);
-
-	if (error)
-		return -error;
-	(void)pthread_attr_setstacksize(&attributes, STACK_BYTES);
-	error = pthread_create(&thread, &attributes, load, anchor);
-	pthread_attr_destroy(&attributes);
-	return -error;
-}
-
 static _Noreturn void run(struct anchor *anchor)
 {
 	struct netlink_settings settings = {.buffer_bytes = NETLINK_BUFFER_MAX,
 					    .is_for_anchor = true,
 					    .context = anchor,
-					    .request = hear};
+					    .anchor = hear};
 	struct netlink *netlink;
+	pthread_t loader;
 	int error;
 
 	(void)prctl(PR_SET_NAME, "clogd-anchor");
 	/* Its owner's socket and locks must go with its owner. */
 	anchor->report = dup2(anchor->report, 0);
 	closefrom(1);
-	anchor->control = open(CONTROL_PATH, O_RDWR | O_CLOEXEC);
+	anchor->control = open(DM_CONTROL_PATH, O_RDWR | O_CLOEXEC);
 	if (anchor->control < 0)
 		report_and_remove(anchor, -errno);
 	error = netlink_open_for_child(&settings, &netlink);
 	if (!error)
 		error = call(anchor, DM_DEV_CREATE);
 	if (!error)
-		error = start_loading(anchor);
+		error = -pthread_create(&loader, NULL, load, anchor);
 	while (!error && !anchor->is_heard) {
 		(void)poll(&(struct pollfd){.fd = netlink_descriptor(netlink), .events = POLLIN}, 1,
 			   -1);

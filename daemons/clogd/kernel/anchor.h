@@ -20,7 +20,7 @@
  * more, or a negative errno, within two seconds. After -ETIMEDOUT it may still come.
  */
 int anchor_start(void);
-/* Is that the CTR of the anchor of this process? */
+/* Is the anchor that has caused this CTR that of this process? */
 bool anchor_belongs_to(const struct ulog_request *request, pid_t owner);
 /* Ends the anchor whose latest CTR that is. */
 void anchor_release(struct netlink *netlink, const struct ulog_request *request);

@@ -128,13 +128,13 @@ static int filter_for_anchor(const struct netlink *netlink)
 
 /* --- receiving --- */
 
-bool netlink_is_anchor(const struct ulog_request *request)
+static bool is_of_anchor(const struct ulog_request *request)
 {
 	return request->type == ULOG_CTR &&
 	       strncmp(request->uuid, NETLINK_ANCHOR_PREFIX, strlen(NETLINK_ANCHOR_PREFIX)) == 0;
 }
 
-static void refuse(struct netlink *netlink, const struct ulog_request *request, int error)
+void netlink_refuse(struct netlink *netlink, const struct ulog_request *request, int error)
 {
 	struct ulog_reply reply;
 
@@ -159,7 +159,7 @@ static void handle_malformed(struct netlink *netlink, const struct ulog_request 
 			  "'%s': %s (%u more before)",
 			  ulog_type_name(request->type), (int)request->type, request->version,
 			  request->uuid, strerror(-error), skipped);
-	refuse(netlink, request, error);
+	netlink_refuse(netlink, request, error);
 }
 
 /* The request inside a datagram of the connector, or NULL when it is about something else. */
@@ -201,9 +201,14 @@ static void handle_message(struct netlink *netlink, size_t message_size, bool fr
 		handle_malformed(netlink, &request, error);
 		return;
 	}
+	if (is_of_anchor(&request)) {
+		netlink->settings.anchor(netlink->settings.context, &request);
+		return;
+	}
 	netlink->counters.requests += !request.unanswered;
-	netlink->counters.constructors += request.type == ULOG_CTR && !netlink_is_anchor(&request);
-	netlink->settings.request(netlink->settings.context, &request);
+	netlink->counters.constructors += request.type == ULOG_CTR;
+	if (netlink->settings.request)
+		netlink->settings.request(netlink->settings.context, &request);
 }
 
 static void handle_receive_error(struct netlink *netlink, int error)

@@ -43,16 +43,18 @@ struct netlink_settings {
 	bool realtime;      /* the thread has process_hurry() */
 	uint64_t overruns; /* those that were counted before */
 	void *context;
-	/* In a thread of its own, which has the turn (turn.h). */
+	/* In a thread of its own, which has the turn (turn.h). May be NULL. */
 	void (*request)(void *context, const struct ulog_request *request);
+	/* Likewise, in place of `request`: the CTR of an anchor. */
+	void (*anchor)(void *context, const struct ulog_request *request);
 	/* Likewise: some never came, and what has come is dealt with. What is known of the kernel's tables may be wrong. */
 	void (*lost)(void *context);
 };
 
 struct netlink_counters {
 	uint64_t requests; /* good ones that want an answer */
-	uint64_t
-		constructors; /* of these, CTR: one for each table of a mirror, and for each reconnect */
+	/* Of these, CTR: one for each table of a mirror, and for each reconnect. */
+	uint64_t constructors;
 	uint64_t malformed;
 	uint64_t foreign;  /* not from the kernel, or not about logs */
 	uint64_t overruns; /* times the kernel said that requests were lost */
@@ -84,7 +86,8 @@ void netlink_close(struct netlink *netlink); /* after netlink_stop(); NULL is al
 
 /* Answers the kernel, if it waits for that. By whoever has the turn. */
 void netlink_reply(struct netlink *netlink, const struct ulog_reply *reply);
-bool netlink_is_anchor(const struct ulog_request *request);
+/* The same with an error, a negative errno. */
+void netlink_refuse(struct netlink *netlink, const struct ulog_request *request, int error);
 const struct netlink_counters *netlink_counters(const struct netlink *netlink);
 
 #endif

@@ -49,6 +49,7 @@ static int open_netlink(struct runtime *runtime)
 		.overruns = overruns,
 		.context = runtime,
 		.request = runtime_request,
+		.anchor = runtime_anchor,
 		.lost = lifecycle_requests_lost,
 	};
 	int error = netlink_open(&settings, &runtime->netlink);

@@ -100,16 +100,19 @@ void runtime_request(void *context, const struct ulog_request *request)
 {
 	struct runtime *runtime = context;
 
-	if (netlink_is_anchor(request)) {
-		standby_hear_anchor(&runtime->standby, runtime->netlink, request);
-		return;
-	}
 	if (request->type == ULOG_CTR || request->type == ULOG_RESUME || request->type == ULOG_DTR)
 		devices_changed(runtime->devices);
 	engine_request(runtime->engine,
 		       takes_last_time(request->type) ? runtime->told_ms : runtime_now_ms(runtime),
 		       request);
 	after_request(runtime);
+}
+
+void runtime_anchor(void *context, const struct ulog_request *request)
+{
+	struct runtime *runtime = context;
+
+	standby_hear_anchor(&runtime->standby, runtime->netlink, request);
 }
 
 /* --- inputs from the cluster --- */

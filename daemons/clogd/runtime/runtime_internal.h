@@ -67,6 +67,7 @@ struct runtime {
 
 /* runtime_inputs.c: callbacks, whose context is the runtime, and the timer's */
 void runtime_request(void *context, const struct ulog_request *request);
+void runtime_anchor(void *context, const struct ulog_request *request);
 void runtime_message(void *context, uint32_t node, const void *bytes, size_t size);
 void runtime_view(void *context, const struct view *view);
 void runtime_quorum(void *context, enum quorum quorum, uint64_t ring, const uint32_t *nodes,

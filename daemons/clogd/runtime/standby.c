@@ -90,14 +90,18 @@ static void hear(void *context, const struct ulog_request *request)
 {
 	struct listener *listener = context;
 
-	if (netlink_is_anchor(request)) {
-		if (anchor_belongs_to(request, getpid()))
-			listener->anchor = *request;
-	} else if (listener->is_alone) {
+	if (listener->is_alone)
 		answer(listener, request);
-	} else if (request->type == ULOG_RESUME) {
+	else if (request->type == ULOG_RESUME)
 		remember(listener, request);
-	}
+}
+
+static void hear_anchor(void *context, const struct ulog_request *request)
+{
+	struct listener *listener = context;
+
+	if (anchor_belongs_to(request, getpid()))
+		listener->anchor = *request;
 }
 
 static void add_note(void *context, const char *uuid, const uint32_t *numbers, size_t count)
@@ -144,7 +148,7 @@ static void listen_alone(struct listener *listener)
 	for (size_t i = 0; (noted = uuidmap_at(&listener->noted, i)); i++)
 		if (noted->is_answered)
 			(void)run_state_store(RUN_STATE_RECONNECTING, noted->uuid, NULL, 0);
-	if (!listener->notes_left && netlink_is_anchor(&listener->anchor))
+	if (!listener->notes_left && listener->anchor.type == ULOG_CTR)
 		anchor_release(listener->netlink, &listener->anchor);
 }
 
@@ -240,8 +244,10 @@ static int fork_process(struct standby *standby, struct listener *listener)
 static void start(struct standby *standby)
 {
 	struct listener listener = {0};
-	struct netlink_settings settings = {
-		.buffer_bytes = NETLINK_BUFFER_DEFAULT, .context = &listener, .request = hear};
+	struct netlink_settings settings = {.buffer_bytes = NETLINK_BUFFER_DEFAULT,
+					    .context = &listener,
+					    .request = hear,
+					    .anchor = hear_anchor};
 	int error = netlink_open_for_child(&settings, &listener.netlink);
 
 	if (!error)
@@ -292,7 +298,7 @@ void standby_close(struct standby *standby, struct netlink *netlink, const char 
 	if (--standby->open_count > 0 || !standby->pid)
 		return;
 	(void)kill(standby->pid, SIGKILL);
-	if (netlink_is_anchor(&standby->anchor))
+	if (standby->anchor.type == ULOG_CTR)
 		end_anchor(netlink, &standby->anchor);
 	reap(standby);
 }
