@@ -225,26 +225,18 @@ static uint16_t find_best(const struct label_record *newest, const struct label_
 	return newest->entry.epoch ? unlabelled & (uint16_t)-unlabelled : 0;
 }
 
-static uint32_t draw_id(const struct label_record *record, uint16_t legs)
-{
-	uint64_t seed[] = {record->entry.epoch, record->generation, legs};
-	uint32_t id = (uint32_t)(bytes_hash(BYTES_HASH_START, seed, sizeof(seed)) >> 16) | 1;
-
-	while (id == record->shape.devices_id || id == record->entry.layout.devices_id)
-		id += 2;
-	return id;
-}
-
 /* The log is kept in memory at first, because nobody knows which legs its device speaks of. */
 static struct legs_entry make_entry(const struct label_record *newest, uint16_t legs)
 {
+	uint64_t seed[] = {newest->entry.epoch, newest->generation, legs};
+	uint32_t id = legs_layout_number(bytes_hash(BYTES_HASH_START, seed, sizeof(seed)),
+					 newest->shape.devices_id, newest->entry.layout.devices_id);
 	struct legs_entry entry = {
 		.configured_id = newest->shape.devices_id,
 		.configured = newest->shape.count,
 		.spares = newest->shape.spares,
 		.epoch = newest->entry.epoch + 1,
-		.layout = {.devices_id = draw_id(newest, legs),
-			   .log_in_memory = newest->shape.has_log},
+		.layout = {.devices_id = id, .log_in_memory = newest->shape.has_log},
 		.offline = newest->entry.offline & (uint16_t)~legs,
 	};
 

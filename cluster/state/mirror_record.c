@@ -141,6 +141,15 @@ bool legs_layout_is_valid(const struct legs_layout *layout, uint8_t configured)
 	return true;
 }
 
+uint32_t legs_layout_number(uint64_t hash, uint32_t configured_id, uint32_t present_id)
+{
+	uint32_t id = (uint32_t)(hash >> 16) | 1;
+
+	while (id == configured_id || id == present_id)
+		id += 2;
+	return id;
+}
+
 bool legs_entry_is_valid(const struct legs_entry *entry)
 {
 	return entry->configured_id != 0 && entry->spares + 2 <= entry->configured &&

@@ -105,6 +105,8 @@ bool legs_is_complete(const struct legs_layout *layout, uint8_t place);
 uint16_t legs_places_in_use(const struct legs_layout *layout);
 uint16_t legs_places_complete(const struct legs_layout *layout);
 bool legs_layout_is_valid(const struct legs_layout *layout, uint8_t configured);
+/* The device-set number for a new layout, from a hash of what makes it new. Never 0, nor one of the two that are in use. */
+uint32_t legs_layout_number(uint64_t hash, uint32_t configured_id, uint32_t present_id);
 
 /* --- entries --- */
 /* The layout is that of the administrator's table. */

@@ -192,14 +192,11 @@ static uint32_t draw_id(const struct legs_question *question, const struct legs_
 	uint8_t shape[] = {layout->complete, layout->log_in_memory};
 	uint64_t hash = bytes_hash(BYTES_HASH_START, &question->configured_id,
 				   sizeof(question->configured_id));
-	uint32_t id;
 
 	hash = bytes_hash(hash, shape, sizeof(shape));
 	hash = bytes_hash(hash, layout->places, layout->count);
-	id = (uint32_t)(bytes_hash(hash, &epoch, sizeof(epoch)) >> 16) | 1;
-	while (id == question->configured_id || id == question->present_id)
-		id += 2;
-	return id;
+	hash = bytes_hash(hash, &epoch, sizeof(epoch));
+	return legs_layout_number(hash, question->configured_id, question->present_id);
 }
 
 static void fill_change(const struct legs_question *question, const struct legs_layout *layout,
