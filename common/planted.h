@@ -49,6 +49,7 @@
 	BUG(NO_ANCHOR, "no-anchor", "nobody listens when daemon and standby are killed")           \
 	BUG(FORGET_INTERRUPTED, "forget-interrupted",                                              \
 	    "the note of an interrupted reconnect is not read")                                    \
+	BUG(COUNT_TWICE, "count-twice", "one node counts the first change of the legs twice")      \
 	BUG(MIXED_LEGS, "mixed-legs", "a node with other legs than the others is not refused")     \
 	BUG(KEEP_BITS, "keep-bits", "a new table of a core log believes the old one's bits")       \
 	BUG(SAME_UUID, "same-uuid",                                                                \

@@ -68,6 +68,9 @@ static void hear_change(struct engine *engine, struct legs_watch *watch,
 	legs_decide_now(engine, watch);
 	if (!take_change(engine, watch->uuid, entry))
 		return;
+	if (PLANTED(COUNT_TWICE) && membership_is_server(engine->membership))
+		legs_apply(engine, watch->uuid,
+			   &(struct record_op){.kind = RECORD_NEXT_EPOCH, .change = entry});
 	legs_report_dropped(engine, watch, before, true);
 	follow_disks(engine, watch, before, was_in_memory);
 	legs_set_needs_epoch(watch, false);
