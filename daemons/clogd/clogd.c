@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "daemons/clogd/devices/device_helper.h"
 #include "daemons/clogd/devices/hang_child.h"
@@ -15,6 +16,7 @@
 #include "daemons/clogd/runtime/runtime.h"
 #include "daemons/clogd/settings/options.h"
 #include "daemons/clogd/store/run_state.h"
+#include "daemons/shared/device_dm.h"
 
 #define EXIT_USAGE 2
 #define NAME       "clogd"
@@ -70,6 +72,19 @@ static int run(const struct options *options)
 	return exit_status;
 }
 
+/*
+ * Not exit(): the destructors of the libraries touch so many pages of a forked process that they take longer than most
+ * helpers work, and writes wait for that when a leg fails.
+ */
+static _Noreturn int run_helper(int argc, char **argv)
+{
+	int status = hang_child_main(argc, argv);
+
+	device_dm_finish();
+	(void)fflush(stdout);
+	_exit(status);
+}
+
 int main(int argc, char **argv)
 {
 	struct options options;
@@ -78,7 +93,7 @@ int main(int argc, char **argv)
 	if (argc > 1 && strcmp(argv[1], DEVICE_HELPER_OPTION) == 0)
 		return hang_child_main(argc, argv);
 	if (argc > 1 && strcmp(argv[1], LAUNCHER_OPTION) == 0)
-		return launcher_main(argc, argv, hang_child_main);
+		return launcher_main(argc, argv, run_helper);
 	switch (options_parse(argc, argv, &options)) {
 	case OPTIONS_DONE:
 		return EXIT_SUCCESS;

@@ -33,6 +33,11 @@ void device_dm_init(void)
 	(void)dm_udev_set_sync_support(0);
 }
 
+void device_dm_finish(void)
+{
+	dm_lib_release();
+}
+
 static struct dm_task *new_task(int type, const struct device_entry *entry)
 {
 	return dm_call_by_number(type, entry->major_number, entry->minor_number);

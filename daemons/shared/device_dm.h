@@ -32,6 +32,8 @@ struct device_list {
 
 /* Once, before any other call. */
 void device_dm_init(void);
+/* Before _exit(): libdevmapper makes and removes its files in /dev/mapper only at the end. */
+void device_dm_finish(void);
 
 /* All such devices. Fills an empty list; 0 or a negative errno. */
 int device_dm_scan(struct device_list *list);
