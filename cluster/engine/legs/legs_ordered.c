@@ -252,6 +252,15 @@ static bool is_live_but_detached(const struct engine *engine, const char *uuid)
 	return watch && watch->live.is_detached;
 }
 
+/* A node has given up its former legs, which a suspended device here may be waiting for. */
+static bool may_open_barrier(const struct engine *engine, const struct wire_op *op)
+{
+	const struct legs_watch *watch =
+		op->kind == OP_REPLACE ? legs_find_watch(engine, op->uuid) : NULL;
+
+	return watch && watch->change.state == CHANGE_SUSPENDED;
+}
+
 void legs_operation_applied(struct engine *engine, const struct wire_op *op)
 {
 	const struct mirror_record *record = legs_find_record(engine, op->uuid);
@@ -261,8 +270,9 @@ void legs_operation_applied(struct engine *engine, const struct wire_op *op)
 		hear_health(engine, watch, op->failed);
 	if (record && op->kind == OP_DEVICES)
 		legs_need_watch(engine, op->uuid)->history.attaching_id = op->attach.devices_id;
-	if (engine->legs && may_end_part(op) &&
-	    (!*op->uuid || is_live_but_detached(engine, op->uuid)))
+	if ((engine->legs && may_end_part(op) &&
+	     (!*op->uuid || is_live_but_detached(engine, op->uuid))) ||
+	    may_open_barrier(engine, op))
 		legs_wake(engine);
 	if (!record || !legs_counts_missed(record) || PLANTED(FORGET_MISSED))
 		return;

@@ -342,8 +342,11 @@ void reconciler_changed(struct engine *engine, const char *uuid, int result, uin
 			reconciler_differs(change, engine->now_ms);
 	}
 	reconciler_live_changed(watch, is_gone || change->state == CHANGE_SUSPENDED);
+	/* The resume is usually moments away, and a look would slow it down while writes wait. */
+	if (change->state == CHANGE_SUSPENDED && legs_find_heard(watch, engine->settings.node))
+		legs_look_at(engine, watch, engine->now_ms + LEGS_AGAIN_MS);
 	/* Also after a failure, whose cause may be a disk in the table. */
-	if (result != -EBUSY && !is_gone)
+	else if (result != -EBUSY && !is_gone)
 		legs_look_at(engine, watch, engine->now_ms);
 	legs_wake(engine);
 }
