@@ -21,6 +21,7 @@
 #define LABEL_HEADER_COPIES 2U
 #define LABEL_RING_OFFSET   65536U
 #define LABEL_RING_BLOCKS   32U
+#define LABEL_EPOCH_BLOCKS  8U /* of the ring, for one epoch */
 #define LABEL_RING_BYTES    ((size_t)LABEL_RING_BLOCKS * LABEL_BLOCK_BYTES)
 #define LABEL_COPY_OFFSET   524288U
 /* From the start of the disk to the end of the ring. */
@@ -52,7 +53,7 @@ struct label_header {
 struct label_member {
 	char id[DISK_ID_SIZE]; /* that of its hardware if it has no label; "": it has neither */
 	uint32_t node;         /* which saw it under that identity */
-	/* The last record that is known to have reached the disk. With an older one, the disk was rolled back. */
+	/* The last record that is known to have reached the disk. A disk that lacks it was rolled back. */
 	uint64_t generation;
 	uint32_t layout_id;
 };
@@ -91,6 +92,8 @@ struct label {
 	struct label_header header; /* if it is valid */
 	/* The newest, with the highest generation that any has. That is 0 if there is none. */
 	struct label_record record;
+	/* For label_has_had(). By generation modulo LABEL_EPOCH_BLOCKS: none from this one on is in the ring. 0: not known. */
+	uint64_t lacks_from[LABEL_EPOCH_BLOCKS];
 };
 
 bool label_is_id(const char *id);
@@ -123,6 +126,11 @@ void label_decode(const uint8_t *bytes, struct label *label);
  * example of an older clogd, and may lack the newest record: then the result is false.
  */
 bool label_decode_copy(const uint8_t *copy, struct label *label);
+/*
+ * Whether the record with that generation can have reached this disk. A later record is no proof: its write may have been
+ * under way while the disk was restored from a snapshot.
+ */
+bool label_has_had(const struct label *label, uint64_t generation);
 
 /* The caller frees `set`. */
 void label_record_get_set(const struct label_record *record, struct disk_set *set);

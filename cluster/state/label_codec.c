@@ -16,7 +16,7 @@
 #define MIB         (UINT64_C(1) << 20)
 #define OFFSET_MAX  (UINT64_C(1) << 50)
 #define COUNTER_MAX (UINT64_MAX / 2) /* so that counters never wrap */
-#define RING_EPOCHS 4U
+#define RING_EPOCHS (LABEL_RING_BLOCKS / LABEL_EPOCH_BLOCKS)
 
 /* --- blocks --- */
 
@@ -282,13 +282,11 @@ enum label_kind label_record_decode(const uint8_t *block, struct label_record *r
 /* Each epoch has its own part of the ring, so that a node that only advances the generation cannot undo a change of legs. */
 uint64_t label_record_offset(const struct label_record *record)
 {
-	const uint64_t part = LABEL_RING_BLOCKS / RING_EPOCHS;
-
 	if (PLANTED(NO_RING))
 		return LABEL_RING_OFFSET;
-	return LABEL_RING_OFFSET +
-	       (record->entry.epoch % RING_EPOCHS * part + record->generation % part) *
-		       LABEL_BLOCK_BYTES;
+	return LABEL_RING_OFFSET + (record->entry.epoch % RING_EPOCHS * LABEL_EPOCH_BLOCKS +
+				    record->generation % LABEL_EPOCH_BLOCKS) *
+					   LABEL_BLOCK_BYTES;
 }
 
 static void decode_ring(const uint8_t *ring, struct label *label)
@@ -296,15 +294,24 @@ static void decode_ring(const uint8_t *ring, struct label *label)
 	uint64_t generation = 0;
 
 	label->record = (struct label_record){0};
+	for (size_t i = 0; i < LABEL_EPOCH_BLOCKS; i++)
+		label->lacks_from[i] = 1;
 	for (size_t i = 0; i < LABEL_RING_BLOCKS && label->kind == LABEL_VALID; i++) {
 		struct label_record record;
 		enum label_kind kind = label_record_decode(ring + i * LABEL_BLOCK_BYTES, &record);
+		uint64_t *lacks_from = &label->lacks_from[i % LABEL_EPOCH_BLOCKS];
 
 		/* It may be the newest. */
 		if (kind == LABEL_TOO_NEW)
 			label->kind = kind;
-		if (kind != LABEL_VALID || strcmp(record.uuid, label->header.uuid) != 0)
+		if (kind == LABEL_NONE)
 			continue;
+		if (kind != LABEL_VALID || strcmp(record.uuid, label->header.uuid) != 0) {
+			*lacks_from = 0;
+			continue;
+		}
+		if (*lacks_from && record.generation >= *lacks_from)
+			*lacks_from = record.generation + 1;
 		if (label_record_is_newer(&record, &label->record))
 			label->record = record;
 		if (record.generation > generation)
@@ -328,4 +335,12 @@ bool label_decode_copy(const uint8_t *copy, struct label *label)
 		return true;
 	return label->record.generation && label->record.generation >= readable.generation &&
 	       !label_record_is_newer(&readable, &label->record);
+}
+
+bool label_has_had(const struct label *label, uint64_t generation)
+{
+	uint64_t lacks_from = label->lacks_from[generation % LABEL_EPOCH_BLOCKS];
+
+	return generation <= label->record.generation &&
+	       (!lacks_from || generation < lacks_from || PLANTED(NO_RING));
 }

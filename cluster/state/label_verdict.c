@@ -93,7 +93,7 @@ enum label_state label_judge(const struct label_record *newest, const struct lab
 
 	if (place < 0)
 		return LABEL_NO_MEMBER;
-	if (label->record.generation < newest->members[place].generation && !PLANTED(MISS_ROLLBACK))
+	if (!label_has_had(label, newest->members[place].generation) && !PLANTED(MISS_ROLLBACK))
 		return LABEL_ROLLED_BACK;
 	if (has_diverged(newest, label, &newest->members[place]))
 		return LABEL_DIVERGED;
@@ -177,6 +177,18 @@ bool label_is_up_to_date(const struct label_record *next, const struct label *la
 	       own->members[place].layout_id == label_record_layout(next).devices_id &&
 	       own->set_generation == next->set_generation &&
 	       own->options_serial == next->options_serial;
+}
+
+void label_next_generation(struct label_record *record, uint16_t places)
+{
+	bool is_spared[LABEL_EPOCH_BLOCKS] = {false};
+
+	for (uint8_t place = 0; place < LEGS_MAX; place++)
+		if ((places & PLACE_BIT(place)) && record->members[place].generation)
+			is_spared[record->members[place].generation % LABEL_EPOCH_BLOCKS] = true;
+	record->generation++;
+	for (size_t i = 0; i < LABEL_EPOCH_BLOCKS; i++)
+		record->generation += is_spared[record->generation % LABEL_EPOCH_BLOCKS];
 }
 
 void label_note_written(struct label_record *record, uint16_t places)

@@ -54,6 +54,11 @@ bool label_follow(struct label_record *record, const struct disk_set *set,
 bool label_is_target(const struct label_record *next, const struct label *label);
 /* The disk has `next`, apart from the generations. */
 bool label_is_up_to_date(const struct label_record *next, const struct label *label);
+/*
+ * Advances the generation for a write to these places. It skips the blocks of the ring in which label_has_had() looks for the
+ * last records that have reached them, unless that leaves none.
+ */
+void label_next_generation(struct label_record *record, uint16_t places);
 /* `record` has reached the disks in these places. */
 void label_note_written(struct label_record *record, uint16_t places);
 /* The layout of `record` may be used when the disks in these places have it. */

@@ -127,7 +127,7 @@ int label_update_write(const struct label_reading *reading, struct label_record 
 	uint16_t targets = find_targets(reading, next);
 	uint16_t written;
 
-	next->generation++;
+	label_next_generation(next, targets);
 	written = write_record(reading, next, targets & complete, timeout_ms);
 	if (!label_is_secured(next, written))
 		return -EIO;

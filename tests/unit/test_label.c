@@ -310,6 +310,41 @@ static void a_rollback_is_noticed_after_one_stop(void **state)
 	assert_int_equal(places(A | B | C, LABEL_SYNCING), B);
 }
 
+/* The write was under way while the disk was restored. */
+static void a_late_record_does_not_cover_up_a_rollback(void **state)
+{
+	(void)state;
+	memcpy(snapshot, disks[1], LABEL_BYTES);
+	assert_true(advance(A | B | C));
+	for (unsigned int later = 0; later < 2 * LABEL_EPOCH_BLOCKS; later++) {
+		struct label_record late;
+
+		memcpy(disks[1], snapshot, LABEL_BYTES);
+		read_disks(A | B | C);
+		late = newest;
+		late.generation += later;
+		label_next_generation(&late, B);
+		late.generation--;
+		assert_int_equal(write_once(&late, B), B);
+		assert_int_equal(places(A | B | C, LABEL_ROLLED_BACK), B);
+		assert_int_equal(places(B, LABEL_ROLLED_BACK), B);
+	}
+}
+
+static void a_torn_record_is_no_rollback(void **state)
+{
+	struct label_record next;
+
+	(void)state;
+	read_disks(A | B | C);
+	next = newest;
+	/* That of the record before the newest, which says that it has reached the disk. */
+	next.generation += LABEL_EPOCH_BLOCKS - 2;
+	writes_left = 0;
+	assert_int_equal(write_once(&next, A), 0);
+	assert_int_equal(places(A | B | C, LABEL_ROLLED_BACK), 0);
+}
+
 static void a_rollback_of_all_legs_is_noticed_by_a_node(void **state)
 {
 	struct label_record saved;
@@ -505,6 +540,8 @@ int main(void)
 		TEST(a_dropped_leg_proves_nothing),
 		TEST(a_leg_that_is_being_synced_may_have_gone_on_alone),
 		TEST(a_rollback_is_noticed_after_one_stop),
+		TEST(a_late_record_does_not_cover_up_a_rollback),
+		TEST(a_torn_record_is_no_rollback),
 		TEST(a_rollback_of_all_legs_is_noticed_by_a_node),
 		TEST(a_record_that_reaches_a_leg_late_is_no_divergence),
 		TEST(nor_if_that_leg_was_still_being_copied_to),
