@@ -95,12 +95,20 @@ static bool is_refused_at_once(const struct engine *engine, const char *uuid,
 	return table->labelled && legs_are_given_up(engine, uuid, table);
 }
 
+/* Whoever resumes the table, and whenever: the first one that is attached with these legs ends the wait of all nodes. */
+static bool awaits_fencing(const struct engine *engine, const char *uuid,
+			   const struct logargs *table)
+{
+	const struct mirror_record *record = legs_find_record(engine, uuid);
+
+	return record && record->entry.layout.devices_id == table->devices_id &&
+	       unfenced_hold_up(engine, record);
+}
+
 bool legs_may_begin(const struct engine *engine, const char *uuid, const struct instance *instance)
 {
-	if (!are_known(engine, &instance->args, uuid, instance->reconnect))
-		return false;
-	if (may_be_resumed_by_hand(engine, uuid, instance) &&
-	    unfenced_hold_up(engine, legs_find_record(engine, uuid)))
+	if (!are_known(engine, &instance->args, uuid, instance->reconnect) ||
+	    awaits_fencing(engine, uuid, &instance->args))
 		return false;
 	if (was_live(engine, uuid, instance))
 		return !legs_are_resumed_early(engine, uuid, instance);

@@ -158,6 +158,10 @@ void resume_table(struct engine *engine, struct locallog *log, struct instance *
 	if (instance->state == INSTANCE_ACTIVE) {
 		/* Asked again: the first answer was lost, or a thread reconnects. Its marks are served by what is attached. */
 		assert(log->active);
+		if (node_is_frozen(engine) && pending_has_resume(log)) {
+			pending_add(engine, log, request, WAIT_RESUME, 0);
+			return;
+		}
 		instance->constructed_again = false;
 		pending_drop_repeated(engine, log, request);
 		reconciler_device_resumed(engine, log->uuid);
@@ -331,13 +335,17 @@ void resume_attached(struct engine *engine, struct locallog *log, const struct w
 		suspend_after_attach(engine, log, instance);
 }
 
+/*
+ * Not while frozen: the ATTACH may have come back in a partition of which this node knew nothing when it was sent. The other nodes
+ * then take its device for suspended, and may stop writing to a leg that it would read.
+ */
 void resume_answer(struct engine *engine, struct locallog *log)
 {
 	const struct instance *instance = log->active;
 	const struct regionlog *state = locallog_state(engine, log);
 	struct pending *pending;
 
-	if (!instance || instance->state != INSTANCE_ACTIVE || !state ||
+	if (!instance || instance->state != INSTANCE_ACTIVE || !state || node_is_frozen(engine) ||
 	    !(state->failed || logdisk_has_attach(log)))
 		return;
 	while ((pending = pending_take(log, WAIT_RESUME, instance->luid))) {

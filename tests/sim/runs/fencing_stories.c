@@ -76,9 +76,30 @@ static void tell_resume_waits_for_fencing(struct world *world)
 	resume_before_fencing(world, true);
 }
 
+/* As when a table that was refused is suspended and resumed, to be attached after all. */
+static void tell_cycle_waits_for_fencing(struct world *world)
+{
+	resume_before_fencing(world, true);
+}
+
 static void tell_unheard_resume_waits_for_fencing(struct world *world)
 {
 	resume_before_fencing(world, false);
+}
+
+/* Its ATTACH is sent before it notices the partition, and comes back in a ring of its own. To the others it is still suspended. */
+static void tell_resume_is_cut_off(struct world *world)
+{
+	story_start(world);
+	story_suspend(world, 3);
+	story_run_ms(world, 1000);
+	bus_partition(&world->bus, NODE_BIT(3));
+	story_resume(world, 3);
+	story_run_ms(world, 40000);
+	story_expect(world, story_device(world, 3)->block_io, "node 3 stays suspended");
+	bus_heal(&world->bus);
+	story_expect_writes(world);
+	run_converge(world);
 }
 
 static void tell_reader_returns(struct world *world)
@@ -962,6 +983,10 @@ const struct story fencing_stories[] = {
 	STORY(reader_is_fenced_first, "no leg is given up while a partitioned node can read it"),
 	STORY(resume_waits_for_fencing, "nor if an administrator resumes the mirror"),
 	STORY(unheard_resume_waits_for_fencing, "or does so while no daemon runs"),
+	STORY_WITH(cycle_waits_for_fencing,
+		   "nor if clogd resumes a labelled one for another reason", 3, LOG_TYPE_DISK,
+		   with_labels),
+	STORY(resume_is_cut_off, "a node that resumes as it is partitioned does not begin to read"),
 	STORY(reader_returns, "its return ends the wait as well"),
 	STORY_WITH(reader_returns_slowly, "nor while it reads the log device after its return", 3,
 		   LOG_TYPE_DISK, with_labels),
