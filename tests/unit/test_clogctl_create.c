@@ -84,7 +84,8 @@ static void force_overrides_only_signatures_and_unused_labels(void **state)
 	(void)state;
 	strcpy(spare->probe.signature.type, "xfs");
 	assert_refused("S has a signature (xfs)");
-	b->disk.label = (struct label){LABEL_VALID, {.name = "old"}, {.generation = 1}};
+	b->disk.label = (struct label){
+		.kind = LABEL_VALID, .header = {.name = "old"}, .record = {.generation = 1}};
 	assert_refused("B has the label of old");
 	request.force = true;
 	assert_size(13 * MIB);
