@@ -66,7 +66,7 @@ static bool reads_given_up(const struct node *node, const struct mirror *mirror)
 		node->is_on ? node->kernel->devices[mirror->index] : NULL;
 
 	/* Which legs are complete is not known of disks that no helper has used yet. Their data is checked all the same. */
-	return device && device->live &&
+	return device && device->live && !device->top.is_removed &&
 	       device->live->definition->devices_id <= mirror->definition->devices_id &&
 	       has_given_up_leg(device) && !waits_for_daemon(node, device->live);
 }

@@ -166,6 +166,7 @@ void mapped_device_resume(struct mapped_device *device, bool drop_first)
 void mapped_device_remove(struct mapped_device *device)
 {
 	trace(device, "remove");
+	device->top.is_removed = true;
 	if (!device->suspended)
 		mapped_device_suspend(device, false);
 	if (device->loaded)

@@ -22,6 +22,7 @@ struct mapped_device {
 	struct {
 		bool blocks_io, suspended;
 		struct list deferred;
+		bool is_removed; /* it goes first: the devices below it may take long */
 	} top;
 	bool suspended;
 	uint64_t resumed_us; /* when that ended last */
