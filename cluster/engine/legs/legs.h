@@ -20,6 +20,7 @@
 #include <stdint.h>
 
 #include "cluster/state/mirror_merge.h"
+#include "cluster/state/nodelist.h"
 
 struct engine;
 struct instance;
@@ -90,7 +91,12 @@ const char *legs_why_not_load(const struct engine *engine, const char *uuid,
 bool legs_are_unheard(const struct engine *engine, const char *uuid, const struct logargs *table);
 /* A RESUME need not wait: all daemons that matter have sent their records, and no kernel may have other legs. */
 bool legs_may_begin(const struct engine *engine, const char *uuid, const struct instance *instance);
-/* All daemons were gone, and another node's kernel has continued with unknown legs: no new table may be used beside it. */
+/*
+ * With fencing, before the agreed legs are used for the first time: the nodes whose daemon has not reported since all were gone,
+ * except those that wait to be fenced. Their kernels may read the former legs, although no daemon remembers that they have a table.
+ */
+struct nodelist legs_list_unheard_readers(const struct engine *engine, const char *uuid);
+/* All daemons were gone, and another node's kernel may have continued with unknown legs: no new table may be used beside it. */
 bool legs_may_be_mixed(const struct engine *engine, const char *uuid, uint32_t table_id);
 /*
  * This table has the latest legs, and was resumed unknown to any daemon while other nodes may have the former ones. It has no

@@ -5,6 +5,7 @@
 #include "cluster/engine/node/livetable.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/unfenced.h"
+#include "cluster/state/attendance.h"
 #include "cluster/state/label.h"
 
 /*
@@ -116,12 +117,32 @@ bool legs_may_begin(const struct engine *engine, const char *uuid, const struct 
 	       is_refused_at_once(engine, uuid, &instance->args);
 }
 
+struct nodelist legs_list_unheard_readers(const struct engine *engine, const char *uuid)
+{
+	const struct regionlog *state = replica_find(engine->replica, uuid);
+	const struct mirror_record *record = legs_find_record(engine, uuid);
+	const struct nodelist *unfenced = unfenced_nodes(engine);
+	struct nodelist nodes;
+
+	if (!engine->settings.fencing || !record || (state && state->devices_id) ||
+	    legs_entry_was_used(&record->entry))
+		return (struct nodelist){0};
+	nodes = replica_attendance(engine->replica)->strangers;
+	for (uint32_t i = 0; i < unfenced->count; i++)
+		nodelist_drop(&nodes, unfenced->nodes[i]);
+	return nodes;
+}
+
 bool legs_may_be_mixed(const struct engine *engine, const char *uuid, uint32_t table_id)
 {
 	const struct regionlog *state = replica_find(engine->replica, uuid);
+	const struct mirror_record *record = legs_find_record(engine, uuid);
 
-	return table_id && legs_find_record(engine, uuid) && state && !state->devices_id &&
-	       regionlog_others_have_devices(state, engine->settings.node);
+	if (!table_id || !record || (state && state->devices_id))
+		return false;
+	return (state && regionlog_others_have_devices(state, engine->settings.node)) ||
+	       (table_id == record->entry.layout.devices_id &&
+		legs_list_unheard_readers(engine, uuid).count > 0);
 }
 
 static bool needs_check(const struct engine *engine, const char *uuid, const struct logargs *table)

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/unfenced.h"
 #include "cluster/engine/stack/reconciler.h"
@@ -73,11 +74,13 @@ size_t reconciler_changing_nodes(const struct engine *engine, const char *uuid,
 {
 	const struct mirror_record *record = legs_find_record(engine, uuid);
 	const struct regionlog *state = replica_find(engine->replica, uuid);
+	const struct nodelist unheard = legs_list_unheard_readers(engine, uuid);
 	size_t count;
 	bool begun;
 
-	if (!record || !state)
-		return 0;
+	memcpy(nodes, unheard.nodes, unheard.count * sizeof(nodes[0]));
+	if (unheard.count > 0 || !record || !state)
+		return unheard.count;
 	/* The first node that uses the new legs does so only after all others have released the former ones. */
 	begun = state->devices_id == record->entry.layout.devices_id;
 	count = list_unattended(engine, record, nodes);
@@ -92,7 +95,8 @@ static const char *const waits[] = {
 	[CHANGE_WAIT_NONE] = NULL,
 	[CHANGE_WAIT_QUORUM] = "this node to be part of a cluster with quorum",
 	[CHANGE_WAIT_RESTART] = "clogd, which is stopping, to run again on this node",
-	[CHANGE_WAIT_UNHEARD] = "clogd on other nodes to find out which legs their kernels use",
+	[CHANGE_WAIT_UNHEARD] = "clogd on other nodes to find out which legs their kernels use: "
+				"start it where it does not run",
 	[CHANGE_WAIT_UNATTENDED] = "clogd to run again on a node where the mirror was suspended",
 	[CHANGE_WAIT_FENCING] =
 		"a failed node to be fenced, because it may still read the former legs",

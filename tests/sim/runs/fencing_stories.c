@@ -102,6 +102,27 @@ static void tell_resume_is_cut_off(struct world *world)
 	run_converge(world);
 }
 
+/* No daemon is left that knows of node 3's table, and the others come back without the first leg. */
+static void tell_reader_has_no_daemon(struct world *world)
+{
+	story_start(world);
+	story_run_ms(world, 5000);
+	node_kill_daemon(world->nodes[3]);
+	node_power_off(world->nodes[1]);
+	node_power_off(world->nodes[2]);
+	san_vanish(&world->mirrors[0]->san, NODE_BIT(1) | NODE_BIT(2), 0);
+	story_run_ms(world, 8000);
+	node_power_on(world->nodes[1]);
+	node_power_on(world->nodes[2]);
+	story_run_ms(world, 60000);
+	story_expect(world, story_device(world, 1) && story_device(world, 1)->reads.suspended,
+		     "node 1 has started the mirror, and waits");
+	node_start_daemon(world->nodes[3]);
+	story_expect_writes(world);
+	faults_mend_disks(world);
+	run_converge(world);
+}
+
 static void tell_reader_returns(struct world *world)
 {
 	struct story_io *write;
@@ -987,6 +1008,9 @@ const struct story fencing_stories[] = {
 		   "nor if clogd resumes a labelled one for another reason", 3, LOG_TYPE_DISK,
 		   with_labels),
 	STORY(resume_is_cut_off, "a node that resumes as it is partitioned does not begin to read"),
+	STORY_WITH(reader_has_no_daemon,
+		   "nor is a leg given up that a node without a daemon may read", 3, LOG_TYPE_DISK,
+		   with_labels),
 	STORY(reader_returns, "its return ends the wait as well"),
 	STORY_WITH(reader_returns_slowly, "nor while it reads the log device after its return", 3,
 		   LOG_TYPE_DISK, with_labels),
