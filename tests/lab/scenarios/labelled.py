@@ -142,6 +142,38 @@ def node_that_no_daemon_has_met_is_waited_for(lab: Lab) -> None:
 
 
 @scenario(**NEEDS, timeout=200)
+def start_without_a_leg_waits_for_a_node_without_daemon(lab: Lab) -> None:
+    """Node 3 still reads the first leg. The other nodes come back without it, and remember nothing of that table."""
+    fencing = f"{SOON} --fencing on"
+    others = lab.nodes[:2]
+    begin(lab)
+    mirror = LabelledMirror(lab).create()
+    mirror.wait_complete()
+    mirror.write(lab[3])
+    lab.each(lambda node: must(node, "down", "--local", "data"), others)
+    lab.each(lambda node: node.kill_clogd())
+    lab.each(lambda node: node.run("rm -rf /run/clogd"), others)
+    disconnect_all(lab, "leg0", others)
+    lab.each(lambda node: start_daemon(node, lasting_state, fencing), others)
+
+    starting = lab[1].start(f"{lab.binary('clogctl')} up --local data")
+    wait_until(lambda: "start it where it does not run" in lab[1].clogctl_run("status").out, "node 1 waits, and says why", 60)
+    lab.note(lab[1].clogctl_run("status").out)
+    assert mirror.status(lab[1])["changing_legs"] == [3]
+    assert "SUSPENDED" in lab[1].run("dmsetup info data-clogd-read").out
+
+    start_daemon(lab[3], lasting_state, fencing)
+    starting.wait(60)
+    mirror.write(lab[1])
+    mirror.verify(lab[3])
+    connect_all(lab, ["leg0"], others)
+    mirror.up()
+    mirror.wait_complete()
+    mirror.down()
+    mirror.assert_same_data()
+
+
+@scenario(**NEEDS, timeout=200)
 def labelled_mirror_starts_without_its_log(lab: Lab) -> None:
     """A bad sector in the log of a leg that works otherwise. Nothing names the nodes then, so a new daemon waits for all."""
     begin(lab)
