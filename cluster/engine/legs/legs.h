@@ -96,7 +96,12 @@ bool legs_may_begin(const struct engine *engine, const char *uuid, const struct 
  * except those that wait to be fenced. Their kernels may read the former legs, although no daemon remembers that they have a table.
  */
 struct nodelist legs_list_unheard_readers(const struct engine *engine, const char *uuid);
-/* All daemons were gone, and another node's kernel may have continued with unknown legs: no new table may be used beside it. */
+/*
+ * The table has the agreed legs, and such a node, or one that is not fenced yet, may read the former ones. It must not be attached,
+ * whoever resumes it: that would end the wait of all nodes.
+ */
+bool legs_await_readers(const struct engine *engine, const char *uuid, const struct logargs *table);
+/* All daemons were gone, and another node's kernel has continued with unknown legs: no new table may be used beside it. */
 bool legs_may_be_mixed(const struct engine *engine, const char *uuid, uint32_t table_id);
 /*
  * This table has the latest legs, and was resumed unknown to any daemon while other nodes may have the former ones. It has no

@@ -96,20 +96,19 @@ static bool is_refused_at_once(const struct engine *engine, const char *uuid,
 	return table->labelled && legs_are_given_up(engine, uuid, table);
 }
 
-/* Whoever resumes the table, and whenever: the first one that is attached with these legs ends the wait of all nodes. */
-static bool awaits_fencing(const struct engine *engine, const char *uuid,
-			   const struct logargs *table)
+bool legs_await_readers(const struct engine *engine, const char *uuid, const struct logargs *table)
 {
 	const struct mirror_record *record = legs_find_record(engine, uuid);
 
 	return record && record->entry.layout.devices_id == table->devices_id &&
-	       unfenced_hold_up(engine, record);
+	       (unfenced_hold_up(engine, record) ||
+		legs_list_unheard_readers(engine, uuid).count > 0);
 }
 
 bool legs_may_begin(const struct engine *engine, const char *uuid, const struct instance *instance)
 {
 	if (!are_known(engine, &instance->args, uuid, instance->reconnect) ||
-	    awaits_fencing(engine, uuid, &instance->args))
+	    legs_await_readers(engine, uuid, &instance->args))
 		return false;
 	if (was_live(engine, uuid, instance))
 		return !legs_are_resumed_early(engine, uuid, instance);
@@ -128,6 +127,8 @@ struct nodelist legs_list_unheard_readers(const struct engine *engine, const cha
 	    legs_entry_was_used(&record->entry))
 		return (struct nodelist){0};
 	nodes = replica_attendance(engine->replica)->strangers;
+	for (uint32_t i = 0; i < engine->suspected.count; i++)
+		nodelist_add(&nodes, engine->suspected.nodes[i]);
 	for (uint32_t i = 0; i < unfenced->count; i++)
 		nodelist_drop(&nodes, unfenced->nodes[i]);
 	return nodes;
@@ -136,13 +137,9 @@ struct nodelist legs_list_unheard_readers(const struct engine *engine, const cha
 bool legs_may_be_mixed(const struct engine *engine, const char *uuid, uint32_t table_id)
 {
 	const struct regionlog *state = replica_find(engine->replica, uuid);
-	const struct mirror_record *record = legs_find_record(engine, uuid);
 
-	if (!table_id || !record || (state && state->devices_id))
-		return false;
-	return (state && regionlog_others_have_devices(state, engine->settings.node)) ||
-	       (table_id == record->entry.layout.devices_id &&
-		legs_list_unheard_readers(engine, uuid).count > 0);
+	return table_id && legs_find_record(engine, uuid) && state && !state->devices_id &&
+	       regionlog_others_have_devices(state, engine->settings.node);
 }
 
 static bool needs_check(const struct engine *engine, const char *uuid, const struct logargs *table)

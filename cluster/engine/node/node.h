@@ -51,6 +51,7 @@ struct engine {
 	struct nodelist unfenced; /* peers/unfenced.c */
 	struct nodelist
 		reported; /* peers/unseen.c: nodes that are present in this state, or were */
+	struct nodelist suspected; /* likewise: by an OP_UNSEEN that has not come back yet */
 	/* peers/fenced.c: other nodes that were fenced and are not back; the last ring in which this one was not frozen. */
 	struct fencings fencings;
 	struct nodelist seen_fenced; /* those of them whose return this daemon cannot have missed */

@@ -59,6 +59,8 @@ static void suspect(struct engine *engine, const char *uuid, const struct nodeli
 			    "%s: %s node %u, whose clogd has not reported: it may still be writing",
 			    node_log_name(uuid), why, node);
 		nodelist_add(&unseen, node);
+		if (!node_some_cannot_read(engine, OP_UNSEEN))
+			nodelist_add(&engine->suspected, node);
 	}
 	if (unseen.count == 0)
 		return;
@@ -93,13 +95,18 @@ void unseen_start_without_log(struct engine *engine, const char *uuid, const str
 
 void unseen_hear(struct engine *engine, uint32_t origin, const struct wire_op *op)
 {
-	if (op->kind == OP_PRESENT)
+	if (op->kind == OP_PRESENT) {
 		nodelist_add(&engine->reported, origin);
-	else if (op->kind == OP_UNSEEN)
+		nodelist_drop(&engine->suspected, origin);
+	} else if (op->kind == OP_UNSEEN) {
 		peers_meet(engine, op->regions, op->region_count);
+		for (uint32_t i = 0; i < op->region_count; i++)
+			nodelist_drop(&engine->suspected, op->regions[i]);
+	}
 }
 
 void unseen_follow_state(struct engine *engine)
 {
 	engine->reported = replica_attendance(engine->replica)->present;
+	engine->suspected = (struct nodelist){0};
 }

@@ -119,7 +119,8 @@ static enum change_wait find_wait(const struct engine *engine, const struct legs
 	/* It no longer listens to the kernel: nobody would learn that the table is live. */
 	if (engine->quiescing)
 		return CHANGE_WAIT_RESTART;
-	if (legs_may_be_mixed(engine, watch->uuid, ready_id))
+	if (legs_may_be_mixed(engine, watch->uuid, ready_id) ||
+	    legs_list_unheard_readers(engine, watch->uuid).count > 0)
 		return CHANGE_WAIT_UNHEARD;
 	if (reconciler_waits_for_unattended(engine, watch, ready_id))
 		return CHANGE_WAIT_UNATTENDED;

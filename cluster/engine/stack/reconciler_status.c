@@ -79,8 +79,10 @@ size_t reconciler_changing_nodes(const struct engine *engine, const char *uuid,
 	bool begun;
 
 	memcpy(nodes, unheard.nodes, unheard.count * sizeof(nodes[0]));
-	if (unheard.count > 0 || !record || !state)
+	if (unheard.count > 0 || !record)
 		return unheard.count;
+	if (!state)
+		return list_unfenced(engine, record, nodes);
 	/* The first node that uses the new legs does so only after all others have released the former ones. */
 	begun = state->devices_id == record->entry.layout.devices_id;
 	count = list_unattended(engine, record, nodes);
@@ -125,6 +127,18 @@ static const char *cure_for_error(const struct engine *engine, const struct legs
 	return NULL;
 }
 
+/* Its RESUME may wait for a node that has turned up since the helper was started. */
+static const char *describe_helper(const struct engine *engine, const char *uuid)
+{
+	const struct mirror_record *record = legs_find_record(engine, uuid);
+
+	if (legs_list_unheard_readers(engine, uuid).count > 0)
+		return waits[CHANGE_WAIT_UNHEARD];
+	if (record && unfenced_hold_up(engine, record))
+		return waits[CHANGE_WAIT_FENCING];
+	return "device-mapper to change the table";
+}
+
 bool reconciler_describe_wait(const struct engine *engine, const char *uuid, char *text,
 			      size_t size)
 {
@@ -136,7 +150,7 @@ bool reconciler_describe_wait(const struct engine *engine, const char *uuid, cha
 	if (watch->change.error)
 		wait = cure_for_error(engine, watch);
 	else if (legs_helper_is_running(watch))
-		wait = "device-mapper to change the table";
+		wait = describe_helper(engine, uuid);
 	else
 		wait = waits[watch->change.waits_for];
 	if (wait)

@@ -106,8 +106,6 @@ static void send_attach(struct engine *engine, struct locallog *log, struct inst
 
 	if (sync == LOG_SYNC_NONE && was_used_since(engine, log, instance))
 		sync = LOG_SYNC_DEFAULT;
-	if (legs.log_was_in_memory || !log_shows_writers(engine, log))
-		unseen_start_without_log(engine, log->uuid, &instance->args);
 	take_over_devices(engine, log, instance);
 	log->tables->attach_ticket = op.ticket;
 	if (legs.is_only_one)
@@ -138,16 +136,32 @@ static void send_attach(struct engine *engine, struct locallog *log, struct inst
 			  instance->args.region_size_sectors);
 }
 
-/* Since its RESUME the node may have learnt of other legs: from the log device, or after a partition. */
+/* A table that reconnects or rejoins is in use already. */
+static bool must_await_readers(const struct engine *engine, const struct locallog *log,
+			       const struct instance *instance)
+{
+	return !instance->ends_early && instance->state != INSTANCE_REATTACHING &&
+	       !instance_is_reconnecting(instance) &&
+	       legs_await_readers(engine, log->uuid, &instance->args);
+}
+
+/* Since its RESUME the node may have learnt of other legs or other nodes: from the log device, or after a partition. */
 static void attach_if_fit(struct engine *engine, struct locallog *log, struct instance *instance)
 {
-	if (instance->ends_early ||
-	    (legs_admit(engine, log->uuid, &instance->args) && !instance->later_id)) {
-		send_attach(engine, log, instance);
+	if (!instance->ends_early &&
+	    (!legs_admit(engine, log->uuid, &instance->args) || instance->later_id)) {
+		statepieces_abandon(engine, log);
+		refusal_of_outdated(engine, log);
 		return;
 	}
-	statepieces_abandon(engine, log);
-	refusal_of_outdated(engine, log);
+	if (legs_of_table(engine, log->uuid, &instance->args).log_was_in_memory ||
+	    !log_shows_writers(engine, log))
+		unseen_start_without_log(engine, log->uuid, &instance->args);
+	log->tables->awaits_readers = must_await_readers(engine, log, instance);
+	if (log->tables->awaits_readers)
+		statepieces_abandon(engine, log);
+	else
+		send_attach(engine, log, instance);
 }
 
 static bool must_load(const struct engine *engine, const struct locallog *log,
@@ -167,6 +181,7 @@ void attach_begin(struct engine *engine, struct locallog *log, struct instance *
 	instance->refused = ATTACH_OK;
 	instance->later_id = 0;
 	instance->is_displaced = false;
+	log->tables->awaits_readers = false;
 	logdisk_reset(log);
 	logdisk_stop_loading(engine, log);
 	statepieces_reset(log);
@@ -206,8 +221,20 @@ void attach_piece_ordered(struct engine *engine, struct locallog *log, const str
 	}
 }
 
+/* A node that has reported may turn out to have a table, with unknown legs. */
+static bool have_readers_gone(const struct engine *engine, const struct locallog *log)
+{
+	const struct instance *instance = log->active;
+
+	if (!log->tables->awaits_readers || !instance || !instance_is_attaching(instance))
+		return false;
+	return instance->ends_early ||
+	       (!node_is_frozen(engine) && !must_await_readers(engine, log, instance) &&
+		!legs_may_be_mixed(engine, log->uuid, instance->args.devices_id));
+}
+
 void attach_follow_others(struct engine *engine, struct locallog *log)
 {
-	if (statepieces_may_begin_anew(engine, log))
+	if (statepieces_may_begin_anew(engine, log) || have_readers_gone(engine, log))
 		attach_begin(engine, log, log->active);
 }

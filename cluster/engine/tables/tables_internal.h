@@ -14,6 +14,7 @@ struct statepieces;
 struct tables {
 	/* Of the table that is attached, or about to be. */
 	uint64_t attach_ticket, release_ticket;
+	bool awaits_readers;  /* the ATTACH is not sent yet: legs_await_readers() */
 	uint64_t ending_ms;   /* since when POSTSUSPEND waits for WAIT_REST; 0: it does not */
 	uint64_t released_ms; /* when the end of its marks was ordered */
 	bool opaque; /* its kernel may write or copy regions that the state does not name, until it suspends */

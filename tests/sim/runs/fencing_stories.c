@@ -539,6 +539,32 @@ static void tell_unseen_node_and_erased_log(struct world *world)
 	start_others_without_resync(world);
 }
 
+static void start_without_leg_of_unseen(struct world *world, uint32_t disk)
+{
+	start_unseen(world, true);
+	world->load_stopped = true;
+	forget_unseen(world);
+	san_vanish(&world->mirrors[0]->san, NODE_BIT(1) | NODE_BIT(2), disk);
+	start_others(world);
+	story_run_ms(world, 60000);
+	story_expect(world, story_device(world, 1) && story_device(world, 1)->reads.suspended,
+		     "node 1 has started the mirror, and waits");
+	node_start_daemon(world->nodes[3]);
+	story_expect_writes(world);
+	faults_mend_disks(world);
+	run_converge(world);
+}
+
+static void tell_unseen_node_reads_leg_with_log(struct world *world)
+{
+	start_without_leg_of_unseen(world, 0);
+}
+
+static void tell_unseen_node_reads_other_leg(struct world *world)
+{
+	start_without_leg_of_unseen(world, 1);
+}
+
 /* Node 3 is new, so for all that it knows the others are writing. */
 static void tell_new_node_finds_log_in_memory(struct world *world)
 {
@@ -1038,6 +1064,12 @@ const struct story fencing_stories[] = {
 	STORY_WITH(unseen_node_and_unreadable_log, "or if the others cannot read the one that does",
 		   3, LOG_TYPE_DISK, with_labels),
 	STORY_WITH(unseen_node_and_erased_log, "or if somebody has erased it", 3, LOG_TYPE_DISK,
+		   with_labels),
+	STORY_WITH(unseen_node_reads_leg_with_log,
+		   "the others do not start without a leg that it reads", 3, LOG_TYPE_DISK,
+		   with_labels),
+	STORY_WITH(unseen_node_reads_other_leg,
+		   "nor if the log device, which names it, is on the other leg", 3, LOG_TYPE_DISK,
 		   with_labels),
 	STORY_WITH(new_node_finds_log_in_memory, "any node may, if no log device can name it", 3,
 		   LOG_TYPE_DISK, with_labels),
