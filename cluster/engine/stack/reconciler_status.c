@@ -97,8 +97,8 @@ static const char *const waits[] = {
 	[CHANGE_WAIT_NONE] = NULL,
 	[CHANGE_WAIT_QUORUM] = "this node to be part of a cluster with quorum",
 	[CHANGE_WAIT_RESTART] = "clogd, which is stopping, to run again on this node",
-	[CHANGE_WAIT_UNHEARD] = "clogd on other nodes to find out which legs their kernels use: "
-				"start it where it does not run",
+	[CHANGE_WAIT_UNHEARD] = ("clogd on other nodes to find out which legs their kernels use: "
+				 "start it where it does not run"),
 	[CHANGE_WAIT_UNATTENDED] = "clogd to run again on a node where the mirror was suspended",
 	[CHANGE_WAIT_FENCING] =
 		"a failed node to be fenced, because it may still read the former legs",
