@@ -91,15 +91,18 @@ const char *legs_why_not_load(const struct engine *engine, const char *uuid,
 bool legs_are_unheard(const struct engine *engine, const char *uuid, const struct logargs *table);
 /* A RESUME need not wait: all daemons that matter have sent their records, and no kernel may have other legs. */
 bool legs_may_begin(const struct engine *engine, const char *uuid, const struct instance *instance);
-/*
- * With fencing, before the agreed legs are used for the first time: the nodes whose daemon has not reported since all were gone,
- * except those that wait to be fenced. Their kernels may read the former legs, although no daemon remembers that they have a table.
- */
-struct nodelist legs_list_unheard_readers(const struct engine *engine, const char *uuid);
-/*
- * The table has the agreed legs, and such a node, or one that is not fenced yet, may read the former ones. It must not be attached,
- * whoever resumes it: that would end the wait of all nodes.
- */
+/* Nodes that may still read the former legs, although the replicated state does not show it. There are none without fencing. */
+struct legs_readers {
+	enum legs_readers_kind {
+		READERS_NONE,
+		READERS_UNHEARD,  /* their daemons have not reported since all were gone */
+		READERS_UNFENCED, /* they have failed, and may only be partitioned */
+	} kind;
+	struct nodelist nodes;
+};
+/* Those for whom the first use of the agreed legs has to wait. If there are both kinds, the unheard ones. */
+struct legs_readers legs_find_readers(const struct engine *engine, const char *uuid);
+/* There are some, and the table has the agreed legs. It must not be attached, whoever resumes it: that would end the wait of all nodes. */
 bool legs_await_readers(const struct engine *engine, const char *uuid, const struct logargs *table);
 /* All daemons were gone, and another node's kernel has continued with unknown legs: no new table may be used beside it. */
 bool legs_may_be_mixed(const struct engine *engine, const char *uuid, uint32_t table_id);

@@ -5,7 +5,7 @@
 #include "cluster/engine/node/livetable.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/unfenced.h"
-#include "cluster/state/attendance.h"
+#include "cluster/engine/peers/unseen.h"
 #include "cluster/state/label.h"
 
 /*
@@ -66,23 +66,25 @@ static bool was_live(const struct engine *engine, const char *uuid, const struct
 				       is_live_with(engine, uuid, instance->args.devices_id));
 }
 
-/*
- * The table has the latest legs, and follows another one on this node. stack/ waits for the other nodes before it resumes
- * such a table, but an administrator does not. Only clogd resumes the mirror target of a labelled mirror.
- */
-static bool may_be_resumed_by_hand(const struct engine *engine, const char *uuid,
-				   const struct instance *instance)
+static bool has_agreed_legs(const struct engine *engine, const char *uuid,
+			    const struct logargs *table)
 {
 	const struct mirror_record *record = legs_find_record(engine, uuid);
 
-	return record && record->entry.layout.devices_id == instance->args.devices_id &&
-	       !label_is_on_mirror(record) && livetable_was_another(engine, uuid, instance->luid);
+	return record && record->entry.layout.devices_id == table->devices_id;
 }
 
+/*
+ * stack/ waits for the other nodes before it resumes a table with other legs, but an administrator does not. A labelled mirror
+ * is different: what an administrator resumes there is the device on top, not the mirror target.
+ */
 bool legs_are_resumed_early(const struct engine *engine, const char *uuid,
 			    const struct instance *instance)
 {
-	return may_be_resumed_by_hand(engine, uuid, instance) && was_live(engine, uuid, instance) &&
+	return has_agreed_legs(engine, uuid, &instance->args) &&
+	       !label_is_on_mirror(legs_find_record(engine, uuid)) &&
+	       livetable_was_another(engine, uuid, instance->luid) &&
+	       was_live(engine, uuid, instance) &&
 	       legs_may_be_mixed(engine, uuid, instance->args.devices_id);
 }
 
@@ -96,13 +98,40 @@ static bool is_refused_at_once(const struct engine *engine, const char *uuid,
 	return table->labelled && legs_are_given_up(engine, uuid, table);
 }
 
-bool legs_await_readers(const struct engine *engine, const char *uuid, const struct logargs *table)
+static struct nodelist list_unheard(const struct engine *engine, const struct mirror_record *record)
+{
+	const struct regionlog *state = replica_find(engine->replica, record->uuid);
+	const struct nodelist *unfenced = unfenced_nodes(engine);
+	struct nodelist nodes;
+
+	if (!engine->settings.fencing || (state && state->devices_id) ||
+	    legs_entry_was_used(&record->entry))
+		return (struct nodelist){0};
+	nodes = unseen_list_unreported(engine);
+	for (uint32_t i = 0; i < unfenced->count; i++)
+		nodelist_drop(&nodes, unfenced->nodes[i]);
+	return nodes;
+}
+
+struct legs_readers legs_find_readers(const struct engine *engine, const char *uuid)
 {
 	const struct mirror_record *record = legs_find_record(engine, uuid);
+	struct nodelist unheard;
 
-	return record && record->entry.layout.devices_id == table->devices_id &&
-	       (unfenced_hold_up(engine, record) ||
-		legs_list_unheard_readers(engine, uuid).count > 0);
+	if (!record)
+		return (struct legs_readers){.kind = READERS_NONE};
+	unheard = list_unheard(engine, record);
+	if (unheard.count > 0)
+		return (struct legs_readers){READERS_UNHEARD, unheard};
+	if (unfenced_hold_up(engine, record))
+		return (struct legs_readers){READERS_UNFENCED, *unfenced_nodes(engine)};
+	return (struct legs_readers){.kind = READERS_NONE};
+}
+
+bool legs_await_readers(const struct engine *engine, const char *uuid, const struct logargs *table)
+{
+	return has_agreed_legs(engine, uuid, table) &&
+	       legs_find_readers(engine, uuid).kind != READERS_NONE;
 }
 
 bool legs_may_begin(const struct engine *engine, const char *uuid, const struct instance *instance)
@@ -114,24 +143,6 @@ bool legs_may_begin(const struct engine *engine, const char *uuid, const struct 
 		return !legs_are_resumed_early(engine, uuid, instance);
 	return !legs_may_be_mixed(engine, uuid, instance->args.devices_id) ||
 	       is_refused_at_once(engine, uuid, &instance->args);
-}
-
-struct nodelist legs_list_unheard_readers(const struct engine *engine, const char *uuid)
-{
-	const struct regionlog *state = replica_find(engine->replica, uuid);
-	const struct mirror_record *record = legs_find_record(engine, uuid);
-	const struct nodelist *unfenced = unfenced_nodes(engine);
-	struct nodelist nodes;
-
-	if (!engine->settings.fencing || !record || (state && state->devices_id) ||
-	    legs_entry_was_used(&record->entry))
-		return (struct nodelist){0};
-	nodes = replica_attendance(engine->replica)->strangers;
-	for (uint32_t i = 0; i < engine->suspected.count; i++)
-		nodelist_add(&nodes, engine->suspected.nodes[i]);
-	for (uint32_t i = 0; i < unfenced->count; i++)
-		nodelist_drop(&nodes, unfenced->nodes[i]);
-	return nodes;
 }
 
 bool legs_may_be_mixed(const struct engine *engine, const char *uuid, uint32_t table_id)

@@ -93,6 +93,15 @@ void unseen_start_without_log(struct engine *engine, const char *uuid, const str
 	suspect(engine, uuid, &nodes, engine->quorum_ring, "no log device rules out");
 }
 
+struct nodelist unseen_list_unreported(const struct engine *engine)
+{
+	struct nodelist nodes = replica_attendance(engine->replica)->strangers;
+
+	for (uint32_t i = 0; i < engine->suspected.count; i++)
+		nodelist_add(&nodes, engine->suspected.nodes[i]);
+	return nodes;
+}
+
 void unseen_hear(struct engine *engine, uint32_t origin, const struct wire_op *op)
 {
 	if (op->kind == OP_PRESENT) {

@@ -10,6 +10,8 @@
 
 #include <stdint.h>
 
+#include "cluster/state/nodelist.h"
+
 struct engine;
 struct logargs;
 struct regionlog;
@@ -25,6 +27,8 @@ void unseen_learn_from_log(struct engine *engine, const char *uuid, const uint8_
  * clogd.
  */
 void unseen_start_without_log(struct engine *engine, const char *uuid, const struct logargs *table);
+/* Nodes that may run, and whose daemon has not reported since all were gone. That includes those of an OP_UNSEEN on its way. */
+struct nodelist unseen_list_unreported(const struct engine *engine);
 /* For each operation that concerns no single log. */
 void unseen_hear(struct engine *engine, uint32_t origin, const struct wire_op *op);
 /* This daemon's state was replaced, or founded anew. */

@@ -8,7 +8,6 @@
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/peers.h"
-#include "cluster/engine/peers/unfenced.h"
 #include "cluster/engine/stack/preference.h"
 #include "cluster/engine/stack/reconciler_internal.h"
 #include "common/planted.h"
@@ -113,18 +112,18 @@ static enum change_wait find_wait(const struct engine *engine, const struct legs
 	uint32_t node = engine->settings.node;
 	uint32_t ready_id = watch->change.ready_id;
 	const struct legs_heard *own = legs_find_heard(watch, node);
+	enum legs_readers_kind readers = legs_find_readers(engine, watch->uuid).kind;
 
 	if (node_is_frozen(engine))
 		return CHANGE_WAIT_QUORUM;
 	/* It no longer listens to the kernel: nobody would learn that the table is live. */
 	if (engine->quiescing)
 		return CHANGE_WAIT_RESTART;
-	if (legs_may_be_mixed(engine, watch->uuid, ready_id) ||
-	    legs_list_unheard_readers(engine, watch->uuid).count > 0)
+	if (legs_may_be_mixed(engine, watch->uuid, ready_id) || readers == READERS_UNHEARD)
 		return CHANGE_WAIT_UNHEARD;
 	if (reconciler_waits_for_unattended(engine, watch, ready_id))
 		return CHANGE_WAIT_UNATTENDED;
-	if (record && unfenced_hold_up(engine, record))
+	if (readers == READERS_UNFENCED)
 		return CHANGE_WAIT_FENCING;
 	if (state && regionlog_has_other_devices(state, node, ready_id) && !PLANTED(EARLY_LEGS))
 		return CHANGE_WAIT_FORMER_LEGS;

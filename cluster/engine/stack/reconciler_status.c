@@ -6,7 +6,6 @@
 
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/node.h"
-#include "cluster/engine/peers/unfenced.h"
 #include "cluster/engine/stack/reconciler.h"
 #include "cluster/engine/stack/reconciler_internal.h"
 
@@ -29,17 +28,6 @@ static size_t list_unattended(const struct engine *engine, const struct mirror_r
 	for (; count < watch->unattended.nodes.count; count++)
 		nodes[count] = watch->unattended.nodes.nodes[count];
 	return count;
-}
-
-static size_t list_unfenced(const struct engine *engine, const struct mirror_record *record,
-			    uint32_t nodes[VIEW_NODES_MAX])
-{
-	const struct nodelist *unfenced = unfenced_nodes(engine);
-
-	if (!unfenced_hold_up(engine, record))
-		return 0;
-	memcpy(nodes, unfenced->nodes, unfenced->count * sizeof(nodes[0]));
-	return unfenced->count;
 }
 
 static size_t list_with_former_legs(const struct regionlog *state, uint32_t nodes[VIEW_NODES_MAX])
@@ -74,21 +62,20 @@ size_t reconciler_changing_nodes(const struct engine *engine, const char *uuid,
 {
 	const struct mirror_record *record = legs_find_record(engine, uuid);
 	const struct regionlog *state = replica_find(engine->replica, uuid);
-	const struct nodelist unheard = legs_list_unheard_readers(engine, uuid);
-	size_t count;
+	const struct legs_readers readers = legs_find_readers(engine, uuid);
+	size_t count = 0;
 	bool begun;
 
-	memcpy(nodes, unheard.nodes, unheard.count * sizeof(nodes[0]));
-	if (unheard.count > 0 || !record)
-		return unheard.count;
-	if (!state)
-		return list_unfenced(engine, record, nodes);
+	if (record && state && readers.kind != READERS_UNHEARD)
+		count = list_unattended(engine, record, nodes);
+	if (count > 0)
+		return count;
+	memcpy(nodes, readers.nodes.nodes, readers.nodes.count * sizeof(nodes[0]));
+	if (readers.kind != READERS_NONE || !record || !state)
+		return readers.nodes.count;
 	/* The first node that uses the new legs does so only after all others have released the former ones. */
 	begun = state->devices_id == record->entry.layout.devices_id;
-	count = list_unattended(engine, record, nodes);
-	if (count == 0)
-		count = list_unfenced(engine, record, nodes);
-	if (count == 0 && !begun)
+	if (!begun)
 		count = list_with_former_legs(state, nodes);
 	return count ? count : list_not_resumed(engine, state, begun, nodes);
 }
@@ -130,13 +117,11 @@ static const char *cure_for_error(const struct engine *engine, const struct legs
 /* Its RESUME may wait for a node that has turned up since the helper was started. */
 static const char *describe_helper(const struct engine *engine, const char *uuid)
 {
-	const struct mirror_record *record = legs_find_record(engine, uuid);
+	enum legs_readers_kind readers = legs_find_readers(engine, uuid).kind;
 
-	if (legs_list_unheard_readers(engine, uuid).count > 0)
-		return waits[CHANGE_WAIT_UNHEARD];
-	if (record && unfenced_hold_up(engine, record))
-		return waits[CHANGE_WAIT_FENCING];
-	return "device-mapper to change the table";
+	if (readers == READERS_NONE)
+		return "device-mapper to change the table";
+	return waits[readers == READERS_UNHEARD ? CHANGE_WAIT_UNHEARD : CHANGE_WAIT_FENCING];
 }
 
 bool reconciler_describe_wait(const struct engine *engine, const char *uuid, char *text,
