@@ -19,15 +19,14 @@
 
 /* Other legs than before, which all nodes change to and which have the same data: the bits of the log hold for them. */
 static void take_over_devices(struct engine *engine, struct locallog *log,
-			      const struct instance *instance)
+			      const struct instance *instance, struct table_legs legs)
 {
 	const struct regionlog *state = locallog_state(engine, log);
 	struct wire_op op = {.kind = OP_DEVICES,
 			     .attach = {.devices_id = instance->args.devices_id,
 					.type = instance->args.type}};
 
-	if (state && state->devices_id != instance->args.devices_id &&
-	    legs_of_table(engine, log->uuid, &instance->args).are_agreed)
+	if (state && state->devices_id != instance->args.devices_id && legs.are_agreed)
 		node_send(engine, log, &op);
 }
 
@@ -36,12 +35,11 @@ static void take_over_devices(struct engine *engine, struct locallog *log,
  * when the log moves to memory. No log writer would ever say that it works again, and each mark would fail.
  */
 static void leave_failed_device(struct engine *engine, struct locallog *log,
-				const struct instance *instance)
+				const struct instance *instance, struct table_legs legs)
 {
 	const struct regionlog *state = locallog_state(engine, log);
 
-	if (state && state->failed && instance->args.type == LOG_TYPE_CORE &&
-	    legs_of_table(engine, log->uuid, &instance->args).are_agreed)
+	if (state && state->failed && instance->args.type == LOG_TYPE_CORE && legs.are_agreed)
 		node_send(engine, log, &(struct wire_op){.kind = OP_HEALTH, .failed = false});
 }
 
@@ -96,17 +94,17 @@ static bool log_shows_writers(const struct engine *engine, const struct locallog
 				      : header != HEADER_UNKNOWN;
 }
 
-static void send_attach(struct engine *engine, struct locallog *log, struct instance *instance)
+static void send_attach(struct engine *engine, struct locallog *log, struct instance *instance,
+			struct table_legs legs)
 {
 	struct wire_op op = {
 		.kind = OP_ATTACH, .ticket = ++log->ticket, .attach = instance_shape(instance)};
-	struct table_legs legs = legs_of_table(engine, log->uuid, &instance->args);
 	enum log_sync sync = newtable_sync(engine, log, instance);
 	bool was_interrupted = interrupted_attaches(engine, log, instance);
 
 	if (sync == LOG_SYNC_NONE && was_used_since(engine, log, instance))
 		sync = LOG_SYNC_DEFAULT;
-	take_over_devices(engine, log, instance);
+	take_over_devices(engine, log, instance, legs);
 	log->tables->attach_ticket = op.ticket;
 	if (legs.is_only_one)
 		sync = LOG_SYNC_NONE;
@@ -123,7 +121,7 @@ static void send_attach(struct engine *engine, struct locallog *log, struct inst
 		instance->state == INSTANCE_REATTACHING || instance_is_reconnecting(instance);
 	statepieces_finish(log, &op.attach);
 	node_send(engine, log, &op);
-	leave_failed_device(engine, log, instance);
+	leave_failed_device(engine, log, instance, legs);
 	leave_unread_slots(engine, log, instance, legs);
 	newtable_declare(engine, log, instance, sync);
 	/*
@@ -140,28 +138,30 @@ static void send_attach(struct engine *engine, struct locallog *log, struct inst
 static bool must_await_readers(const struct engine *engine, const struct locallog *log,
 			       const struct instance *instance)
 {
-	return !instance->ends_early && instance->state != INSTANCE_REATTACHING &&
-	       !instance_is_reconnecting(instance) &&
+	return instance->state != INSTANCE_REATTACHING && !instance_is_reconnecting(instance) &&
 	       legs_await_readers(engine, log->uuid, &instance->args);
 }
 
 /* Since its RESUME the node may have learnt of other legs or other nodes: from the log device, or after a partition. */
 static void attach_if_fit(struct engine *engine, struct locallog *log, struct instance *instance)
 {
+	struct table_legs legs;
+
 	if (!instance->ends_early &&
 	    (!legs_admit(engine, log->uuid, &instance->args) || instance->later_id)) {
 		statepieces_abandon(engine, log);
 		refusal_of_outdated(engine, log);
 		return;
 	}
-	if (legs_of_table(engine, log->uuid, &instance->args).log_was_in_memory ||
-	    !log_shows_writers(engine, log))
+	legs = legs_of_table(engine, log->uuid, &instance->args);
+	if (legs.log_was_in_memory || !log_shows_writers(engine, log))
 		unseen_start_without_log(engine, log->uuid, &instance->args);
-	log->tables->awaits_readers = must_await_readers(engine, log, instance);
-	if (log->tables->awaits_readers)
+	if (!instance->ends_early && must_await_readers(engine, log, instance)) {
 		statepieces_abandon(engine, log);
-	else
-		send_attach(engine, log, instance);
+		log->tables->attach_wait = ATTACH_WAIT_READERS;
+		return;
+	}
+	send_attach(engine, log, instance, legs);
 }
 
 static bool must_load(const struct engine *engine, const struct locallog *log,
@@ -181,7 +181,7 @@ void attach_begin(struct engine *engine, struct locallog *log, struct instance *
 	instance->refused = ATTACH_OK;
 	instance->later_id = 0;
 	instance->is_displaced = false;
-	log->tables->awaits_readers = false;
+	log->tables->attach_wait = ATTACH_WAIT_NONE;
 	logdisk_reset(log);
 	logdisk_stop_loading(engine, log);
 	statepieces_reset(log);
@@ -216,25 +216,33 @@ void attach_piece_ordered(struct engine *engine, struct locallog *log, const str
 		attach_if_fit(engine, log, log->active);
 		break;
 	case PIECES_IN_VAIN:
-		attach_begin(engine, log, log->active);
+		log->tables->attach_wait = ATTACH_WAIT_PIECES;
+		attach_follow_others(engine, log);
 		break;
 	}
 }
 
-/* A node that has reported may turn out to have a table, with unknown legs. */
-static bool have_readers_gone(const struct engine *engine, const struct locallog *log)
+static bool has_wait_ended(const struct engine *engine, const struct locallog *log,
+			   const struct instance *instance)
 {
-	const struct instance *instance = log->active;
-
-	if (!log->tables->awaits_readers || !instance || !instance_is_attaching(instance))
-		return false;
-	return instance->ends_early ||
-	       (!node_is_frozen(engine) && !must_await_readers(engine, log, instance) &&
-		!legs_may_be_mixed(engine, log->uuid, instance->args.devices_id));
+	switch (log->tables->attach_wait) {
+	case ATTACH_WAIT_NONE:
+		break;
+	case ATTACH_WAIT_PIECES:
+		return !statepieces_come_from_another(engine, log->uuid);
+	case ATTACH_WAIT_READERS:
+		/* A node that has reported may turn out to have a table, with unknown legs. */
+		return instance->ends_early ||
+		       (!node_is_frozen(engine) && !must_await_readers(engine, log, instance) &&
+			!legs_may_be_mixed(engine, log->uuid, instance->args.devices_id));
+	}
+	return false;
 }
 
 void attach_follow_others(struct engine *engine, struct locallog *log)
 {
-	if (statepieces_may_begin_anew(engine, log) || have_readers_gone(engine, log))
-		attach_begin(engine, log, log->active);
+	struct instance *instance = log->active;
+
+	if (instance && instance_is_attaching(instance) && has_wait_ended(engine, log, instance))
+		attach_begin(engine, log, instance);
 }

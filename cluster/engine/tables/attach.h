@@ -20,7 +20,7 @@ void attach_loaded(struct engine *engine, struct locallog *log);
 /* An OP_STATE of this node was ordered. `log` may be NULL: it is gone meanwhile. */
 void attach_piece_ordered(struct engine *engine, struct locallog *log, const struct wire_op *op,
 			  bool refused);
-/* The pieces of another node may have come to their end. */
+/* Begins anew if the attach has waited for other nodes, and need not any more. */
 void attach_follow_others(struct engine *engine, struct locallog *log);
 
 #endif

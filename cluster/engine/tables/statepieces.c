@@ -19,7 +19,6 @@ struct statepieces {
 	struct logdisk_content content; /* what is not ordered yet of what was read */
 	uint64_t ticket;                /* of the piece that is on its way */
 	uint64_t ordered_end;           /* regions below it are ordered */
-	bool waits_for_others;          /* another node's are on their way: it will attach first */
 };
 
 #define STRETCH_REGIONS 65536U /* what region sets are packed by */
@@ -167,19 +166,11 @@ void statepieces_abandon(struct engine *engine, struct locallog *log)
 		give_up(engine, log->uuid);
 }
 
-static bool is_staged_elsewhere(const struct engine *engine, const char *uuid)
+bool statepieces_come_from_another(const struct engine *engine, const char *uuid)
 {
 	uint32_t node = replica_staging_node(engine->replica, uuid);
 
 	return node != 0 && node != engine->settings.node;
-}
-
-/* What was sent came to nothing: others attached, or are about to. */
-static enum pieces come_to_nothing(const struct engine *engine, struct locallog *log)
-{
-	statepieces_reset(log);
-	log->tables->pieces->waits_for_others = is_staged_elsewhere(engine, log->uuid);
-	return log->tables->pieces->waits_for_others ? PIECES_UNDER_WAY : PIECES_IN_VAIN;
 }
 
 enum pieces statepieces_ordered(struct engine *engine, struct locallog *log,
@@ -200,8 +191,10 @@ enum pieces statepieces_ordered(struct engine *engine, struct locallog *log,
 		give_up(engine, log->uuid);
 		return PIECES_UNDER_WAY;
 	}
-	if (refused)
-		return come_to_nothing(engine, log);
+	if (refused) {
+		statepieces_reset(log);
+		return PIECES_IN_VAIN;
+	}
 	/* It is in the state now; twice is once too often for a large one. */
 	regionset_remove_range(log->tables->pieces->content.unsynced, op->first, op->end);
 	log->tables->pieces->ordered_end = op->end;
@@ -209,10 +202,4 @@ enum pieces statepieces_ordered(struct engine *engine, struct locallog *log,
 		return PIECES_ORDERED;
 	send_piece(engine, log, next_end(engine, log));
 	return PIECES_UNDER_WAY;
-}
-
-bool statepieces_may_begin_anew(const struct engine *engine, const struct locallog *log)
-{
-	return is_staging(log) && log->tables->pieces->waits_for_others &&
-	       !is_staged_elsewhere(engine, log->uuid);
 }

@@ -34,7 +34,7 @@ enum pieces {
 /* An own piece was ordered. `log` may be NULL: it is gone meanwhile. */
 enum pieces statepieces_ordered(struct engine *engine, struct locallog *log,
 				const struct wire_op *op, bool refused);
-/* This node waited for the end of another one's pieces, and it has come. */
-bool statepieces_may_begin_anew(const struct engine *engine, const struct locallog *log);
+/* Another node's pieces are under way. Those of this node would be refused until they have ended. */
+bool statepieces_come_from_another(const struct engine *engine, const char *uuid);
 
 #endif

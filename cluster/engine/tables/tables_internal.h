@@ -11,10 +11,17 @@
 
 struct statepieces;
 
+/* What other nodes have to do before an attach that has come to a halt begins anew. */
+enum attach_wait {
+	ATTACH_WAIT_NONE,
+	ATTACH_WAIT_PIECES,  /* another node sends the state, and will attach first */
+	ATTACH_WAIT_READERS, /* legs_await_readers() */
+};
+
 struct tables {
 	/* Of the table that is attached, or about to be. */
 	uint64_t attach_ticket, release_ticket;
-	bool awaits_readers;  /* the ATTACH is not sent yet: legs_await_readers() */
+	enum attach_wait attach_wait;
 	uint64_t ending_ms;   /* since when POSTSUSPEND waits for WAIT_REST; 0: it does not */
 	uint64_t released_ms; /* when the end of its marks was ordered */
 	bool opaque; /* its kernel may write or copy regions that the state does not name, until it suspends */
