@@ -107,23 +107,36 @@ void receipts_ask_again(struct locallog *log)
 	log->marks->receipts.asked_ticket = 0;
 }
 
-static bool lacks_receipts(const struct engine *engine, const struct receipts *receipts,
-			   const struct update *update)
+static bool is_unconfirmed(const struct engine *engine, const struct receipts *receipts,
+			   uint64_t position)
 {
 	size_t count = 0;
 
-	if (!update->needs_receipts)
-		return false;
 	for (uint32_t i = 0; i < receipts->heard_count; i++)
-		count += receipts->heard[i].position >= update->position;
+		count += receipts->heard[i].position >= position;
 	return count < count_needed(engine);
 }
 
 bool receipts_await(struct engine *engine, struct locallog *log, const struct update *update)
 {
-	if (!lacks_receipts(engine, &log->marks->receipts, update))
+	if (!update->needs_receipts ||
+	    !is_unconfirmed(engine, &log->marks->receipts, update->position))
 		return false;
 	ask(engine, log, update->ticket);
+	return true;
+}
+
+bool receipts_await_attach(struct engine *engine, struct locallog *log)
+{
+	struct receipts *receipts = &log->marks->receipts;
+
+	if (!engine->settings.fencing)
+		return false;
+	if (receipts->attach_position == 0)
+		receipts->attach_position = replica_position(engine->replica);
+	if (!is_unconfirmed(engine, receipts, receipts->attach_position))
+		return false;
+	ask(engine, log, log->marks->settled_ticket);
 	return true;
 }
 
@@ -134,28 +147,38 @@ static bool has_confirmed(const struct receipts *receipts, uint32_t node, uint64
 	return at < receipts->heard_count && receipts->heard[at].position >= position;
 }
 
-static bool is_any_write_overdue(const struct engine *engine, const struct locallog *log)
+static bool is_overdue(const struct engine *engine, const struct locallog *log, enum wait_for wait)
 {
 	for (const struct pending *pending = log->pending; pending; pending = pending->next)
-		if (pending->wait == WAIT_SETTLED &&
-		    engine->now_ms >= pending->since_ms + OVERDUE_MS)
+		if (pending->wait == wait && engine->now_ms >= pending->since_ms + OVERDUE_MS)
 			return true;
 	return false;
+}
+
+/* 0: no request is overdue that may wait for receipts. */
+static uint64_t overdue_position(const struct engine *engine, const struct locallog *log)
+{
+	const struct receipts *receipts = &log->marks->receipts;
+	const struct update *update = log->marks->updates;
+
+	if (update && update->needs_receipts && update->ticket <= receipts->asked_ticket &&
+	    is_overdue(engine, log, WAIT_SETTLED))
+		return update->position;
+	return is_overdue(engine, log, WAIT_RESUME) ? receipts->attach_position : 0;
 }
 
 uint32_t receipts_missing_node(const struct engine *engine, const struct locallog *log)
 {
 	const struct receipts *receipts = &log->marks->receipts;
-	const struct update *update = log->marks->updates;
+	uint64_t position = overdue_position(engine, log);
 	size_t count;
 	const uint32_t *members = membership_members(engine->membership, &count);
 
-	if (!update || update->ticket > receipts->asked_ticket ||
-	    !lacks_receipts(engine, receipts, update) || !is_any_write_overdue(engine, log))
+	if (position == 0 || !is_unconfirmed(engine, receipts, position))
 		return 0;
 	for (size_t i = 0; i < count; i++)
 		if (members[i] != engine->settings.node &&
-		    !has_confirmed(receipts, members[i], update->position))
+		    !has_confirmed(receipts, members[i], position))
 			return members[i];
 	return 0;
 }

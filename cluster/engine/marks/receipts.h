@@ -2,7 +2,8 @@
 /*
  * Corosync gives a node its own message before the others have it. If that node is cut off just then, it writes until it is
  * fenced, and the others never learn of its mark. So a mark counts only when other daemons have confirmed it (OP_RECEIPT): so
- * many that every part of the cluster that can continue with its state has one of them.
+ * many that every part of the cluster that can continue with its state has one of them. The same holds for an ATTACH, after
+ * which the kernel reads legs that the others must not give up.
  */
 #ifndef CLOGD_CLUSTER_RECEIPTS_H
 #define CLOGD_CLUSTER_RECEIPTS_H
@@ -21,6 +22,8 @@ struct wire_op;
 struct receipts {
 	uint64_t asked_ticket; /* the last request followed the operation with this ticket */
 	uint64_t asked_ms;
+	uint64_t
+		attach_position; /* the ATTACH was ordered here or earlier; 0: no RESUME has waited yet */
 	struct {
 		uint32_t node;
 		uint64_t position; /* it has applied all operations up to this one */
@@ -39,7 +42,9 @@ void receipts_hear(struct engine *engine, struct locallog *log, uint32_t origin,
 void receipts_ask_again(struct locallog *log);
 /* True while an ordered update lacks receipts. Asks for them if that is due. */
 bool receipts_await(struct engine *engine, struct locallog *log, const struct update *update);
-/* A node for whose receipt a write has waited for seconds; 0: none. */
+/* The same for the ATTACH of the active table, which is ordered. Always false without fencing, when nobody waits for readers. */
+bool receipts_await_attach(struct engine *engine, struct locallog *log);
+/* A node for whose receipt a write or a RESUME has waited for seconds; 0: none. */
 uint32_t receipts_missing_node(const struct engine *engine, const struct locallog *log);
 
 #endif

@@ -311,6 +311,14 @@ bool pending_has_resume(const struct locallog *log)
 	return false;
 }
 
+bool pending_has(const struct locallog *log, enum wait_for wait, uint64_t luid)
+{
+	for (const struct pending *pending = log->pending; pending; pending = pending->next)
+		if (pending->wait == wait && pending->request.luid == luid)
+			return true;
+	return false;
+}
+
 struct pending *pending_take(struct locallog *log, enum wait_for wait, uint64_t luid)
 {
 	for (struct pending **at = &log->pending; *at; at = &(*at)->next) {

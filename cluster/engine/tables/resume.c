@@ -8,6 +8,7 @@
 #include "cluster/engine/identity/identity.h"
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/marks/marks.h"
+#include "cluster/engine/marks/receipts.h"
 #include "cluster/engine/node/livetable.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/node/oneleg.h"
@@ -151,6 +152,15 @@ static bool may_be_only_loaded(struct engine *engine, struct locallog *log,
 	return true;
 }
 
+/*
+ * The ATTACH may have come back in a partition of which this node knew nothing when it was sent, or just before one. The other nodes
+ * then take its device for suspended, and may stop writing to a leg that it would read.
+ */
+static bool may_be_unknown_to_others(struct engine *engine, struct locallog *log)
+{
+	return node_is_frozen(engine) || receipts_await_attach(engine, log);
+}
+
 void resume_table(struct engine *engine, struct locallog *log, struct instance *instance,
 		  const struct ulog_request *request)
 {
@@ -158,7 +168,8 @@ void resume_table(struct engine *engine, struct locallog *log, struct instance *
 	if (instance->state == INSTANCE_ACTIVE) {
 		/* Asked again: the first answer was lost, or a thread reconnects. Its marks are served by what is attached. */
 		assert(log->active);
-		if (node_is_frozen(engine) && pending_has_resume(log)) {
+		if (pending_has(log, WAIT_RESUME, instance->luid) &&
+		    may_be_unknown_to_others(engine, log)) {
 			pending_add(engine, log, request, WAIT_RESUME, 0);
 			return;
 		}
@@ -335,18 +346,15 @@ void resume_attached(struct engine *engine, struct locallog *log, const struct w
 		suspend_after_attach(engine, log, instance);
 }
 
-/*
- * Not while frozen: the ATTACH may have come back in a partition of which this node knew nothing when it was sent. The other nodes
- * then take its device for suspended, and may stop writing to a leg that it would read.
- */
 void resume_answer(struct engine *engine, struct locallog *log)
 {
 	const struct instance *instance = log->active;
 	const struct regionlog *state = locallog_state(engine, log);
 	struct pending *pending;
 
-	if (!instance || instance->state != INSTANCE_ACTIVE || !state || node_is_frozen(engine) ||
-	    !(state->failed || logdisk_has_attach(log)))
+	if (!instance || instance->state != INSTANCE_ACTIVE || !state ||
+	    !pending_has(log, WAIT_RESUME, instance->luid) ||
+	    may_be_unknown_to_others(engine, log) || !(state->failed || logdisk_has_attach(log)))
 		return;
 	while ((pending = pending_take(log, WAIT_RESUME, instance->luid))) {
 		reply_error(engine, &pending->request, 0);

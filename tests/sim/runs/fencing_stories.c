@@ -102,6 +102,17 @@ static void tell_resume_is_cut_off(struct world *world)
 	run_converge(world);
 }
 
+static void expect_wait_for_third_daemon(struct world *world)
+{
+	story_run_ms(world, 60000);
+	story_expect(world, story_device(world, 1) && story_device(world, 1)->reads.suspended,
+		     "node 1 has started the mirror, and waits");
+	node_start_daemon(world->nodes[3]);
+	story_expect_writes(world);
+	faults_mend_disks(world);
+	run_converge(world);
+}
+
 /* No daemon is left that knows of node 3's table, and the others come back without the first leg. */
 static void tell_reader_has_no_daemon(struct world *world)
 {
@@ -114,13 +125,7 @@ static void tell_reader_has_no_daemon(struct world *world)
 	story_run_ms(world, 8000);
 	node_power_on(world->nodes[1]);
 	node_power_on(world->nodes[2]);
-	story_run_ms(world, 60000);
-	story_expect(world, story_device(world, 1) && story_device(world, 1)->reads.suspended,
-		     "node 1 has started the mirror, and waits");
-	node_start_daemon(world->nodes[3]);
-	story_expect_writes(world);
-	faults_mend_disks(world);
-	run_converge(world);
+	expect_wait_for_third_daemon(world);
 }
 
 static void tell_reader_returns(struct world *world)
@@ -546,13 +551,7 @@ static void start_without_leg_of_unseen(struct world *world, uint32_t disk)
 	forget_unseen(world);
 	san_vanish(&world->mirrors[0]->san, NODE_BIT(1) | NODE_BIT(2), disk);
 	start_others(world);
-	story_run_ms(world, 60000);
-	story_expect(world, story_device(world, 1) && story_device(world, 1)->reads.suspended,
-		     "node 1 has started the mirror, and waits");
-	node_start_daemon(world->nodes[3]);
-	story_expect_writes(world);
-	faults_mend_disks(world);
-	run_converge(world);
+	expect_wait_for_third_daemon(world);
 }
 
 static void tell_unseen_node_reads_leg_with_log(struct world *world)
@@ -614,7 +613,7 @@ static void tell_fenced_node_is_not_unseen(struct world *world)
 	run_converge(world);
 }
 
-/* --- a mark that only its sender has heard --- */
+/* --- a message that only its sender has heard --- */
 
 /* The node is cut off while it has the token, and so hears its own mark. It loses power in its write if that begins. */
 static void die_with_mark(struct world *world, uint32_t node, uint32_t block)
@@ -663,6 +662,26 @@ static void tell_mark_dies_with_its_sender(struct world *world)
 	story_start(world);
 	for (uint32_t region = 0; region < 16 && !world->failed; region++)
 		die_with_mark(world, 1, REGION(region));
+	run_converge(world);
+}
+
+/* Node 1 may hear its own ATTACH before it notices the partition. To the others it is still suspended. */
+static void tell_attach_needs_receipt(struct world *world)
+{
+	const struct bus_node *sender = &world->bus.nodes[1];
+
+	story_start(world);
+	for (int round = 0; round < 12 && !world->failed; round++) {
+		story_suspend(world, 1);
+		story_run_ms(world, 2000);
+		story_resume(world, 1);
+		STORY_AWAIT(world, sender->outbox_count > 0);
+		bus_partition(&world->bus, NODE_BIT(1));
+		story_run_ms(world, 20000);
+		story_expect(world, story_device(world, 1)->block_io, "node 1 stays suspended");
+		bus_heal(&world->bus);
+		story_expect_writes(world);
+	}
 	run_converge(world);
 }
 
@@ -1080,6 +1099,8 @@ const struct story fencing_stories[] = {
 		   with_labels),
 	STORY_WITH(mark_dies_with_its_sender, "nor with the log in memory", 3, LOG_TYPE_CORE,
 		   story_recommended),
+	STORY_WITH(attach_needs_receipt, "no read begins under a table that they may never hear of",
+		   3, LOG_TYPE_CORE, with_prompt_fencing),
 	STORY(legs_change_in_copy, "also while its own table is being replaced"),
 	STORY(all_daemons_end_in_copy, "and for a copy of which no daemon knows"),
 	STORY(all_daemons_end_in_writes, "nodes that all may be copying do not block each other"),
