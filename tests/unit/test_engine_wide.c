@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/engine/marks/stream.h"
 #include "cluster/state/mirror_record.h"
 #include "common/memory.h"
 #include "module/mark_cache.h"
@@ -373,7 +374,7 @@ static void a_sequential_writer_leaves_little_behind(void **state)
 	(void)state;
 	for (unsigned int how = PLAIN; how <= MODULE; how++)
 		for (size_t i = 0; i < ARRAY_SIZE(regions_per_second); i++) {
-			uint64_t rate = regions_per_second[i], own = 0, chunks = 0;
+			uint64_t rate = regions_per_second[i], most = 0, chunks = 0, looks = 0;
 
 			start(NULL, how);
 			for (uint64_t region = 0; region < 14 * rate; region++) {
@@ -381,12 +382,15 @@ static void a_sequential_writer_leaves_little_behind(void **state)
 				pass_us(1000000 / rate);
 				if (region < 10 * rate || region % 8 != 0)
 					continue;
-				own += dirty();
+				most = dirty() > most ? dirty() : most;
 				chunks += dirty_in_chunks(7500);
+				looks++;
 			}
-			assert_true(own <= chunks / 10);
+			/* Also if the node dies at the worst moment. */
+			assert_in_range(most, 1, chunks / looks / 10);
 			assert_in_range(load.waits, 1, 3);
-			assert_in_range(harness_node(load.harness, NODE)->messages, 14, 5 * 14);
+			assert_in_range(harness_node(load.harness, NODE)->messages, 14,
+					2 * 14000 / STREAM_PERIOD_MS);
 			finish();
 		}
 }

@@ -13,7 +13,7 @@
 #include "common/regionset.h"
 
 #define STREAM_COUNT     16
-#define STREAM_PERIOD_MS 400
+#define STREAM_PERIOD_MS 300
 
 struct stream {
 	uint64_t next;   /* the region that would be marked next */
