@@ -32,12 +32,11 @@ static void read_disks(uint16_t present)
 	assert_true(label_find_newest(&group, NULL, &newest));
 }
 
-static uint16_t write_once(struct label_record *record, uint16_t places)
+static uint16_t put_record(struct label_record *record, uint16_t places)
 {
 	uint8_t block[LABEL_BLOCK_BYTES];
 	uint16_t written = 0;
 
-	record->generation++;
 	label_record_encode(record, block);
 	for (int i = 0; i < DISKS && writes_left >= 0; i++) {
 		if (!(places & (1 << i)))
@@ -50,6 +49,12 @@ static uint16_t write_once(struct label_record *record, uint16_t places)
 	return written;
 }
 
+static uint16_t write_once(struct label_record *record, uint16_t places)
+{
+	label_next_generation(record, places);
+	return put_record(record, places);
+}
+
 /* As a node does. Returns whether it may use the layout. */
 static bool write_record(struct label_record *record, uint16_t present)
 {
@@ -59,7 +64,8 @@ static bool write_record(struct label_record *record, uint16_t present)
 		if (present & (1 << i) && label_is_target(record, &labels[i]))
 			places |= 1 << i;
 	places = write_once(record, places);
-	(void)write_once(record, places);
+	record->generation++;
+	(void)put_record(record, places);
 	return label_is_secured(record, places) && writes_left >= 0;
 }
 
@@ -323,8 +329,6 @@ static void a_late_record_does_not_cover_up_a_rollback(void **state)
 		read_disks(A | B | C);
 		late = newest;
 		late.generation += later;
-		label_next_generation(&late, B);
-		late.generation--;
 		assert_int_equal(write_once(&late, B), B);
 		assert_int_equal(places(A | B | C, LABEL_ROLLED_BACK), B);
 		assert_int_equal(places(B, LABEL_ROLLED_BACK), B);
@@ -339,9 +343,9 @@ static void a_torn_record_is_no_rollback(void **state)
 	read_disks(A | B | C);
 	next = newest;
 	/* That of the record before the newest, which says that it has reached the disk. */
-	next.generation += LABEL_EPOCH_BLOCKS - 2;
+	next.generation += LABEL_EPOCH_BLOCKS - 1;
 	writes_left = 0;
-	assert_int_equal(write_once(&next, A), 0);
+	assert_int_equal(put_record(&next, A), 0);
 	assert_int_equal(places(A | B | C, LABEL_ROLLED_BACK), 0);
 }
 
