@@ -317,6 +317,69 @@ static void a_log_writer_that_waits_for_its_disk_is_not(void **state)
 	harness_end(harness);
 }
 
+static struct harness *start_with_fencing(void)
+{
+	struct engine_settings settings;
+	struct harness *harness;
+
+	engine_settings_init(&settings);
+	settings.fencing = true;
+	harness = harness_new_stopped(2, &settings);
+	harness_start_active(harness, LUID, CORE);
+	return harness;
+}
+
+static void with_fencing_a_resume_waits_for_a_receipt(void **state)
+{
+	struct harness *harness = start_with_fencing();
+	uint32_t resume;
+
+	(void)state;
+	harness_suspend(harness, 1, LUID);
+	harness_node(harness, 2)->refuses_sends = true;
+	resume = harness_send(harness, 1, ULOG_RESUME, LUID);
+	harness_advance(harness, 15000);
+	resume = harness_send_again(harness, 1, resume);
+	harness_advance(harness, 3000);
+	assert_false(harness_is_answered(harness, 1, resume));
+	assert_non_null(strstr(harness_wait_reason(harness_node(harness, 1)->engine, HARNESS_UUID),
+			       "node 2, whose clogd does not answer"));
+
+	harness_node(harness, 2)->refuses_sends = false;
+	harness_advance(harness, 10);
+	assert_true(harness_is_answered(harness, 1, resume));
+	harness_end(harness);
+}
+
+/* Both tables of a device meet the next daemon. A thread of the second one takes over the attachment of the first. */
+static void so_does_that_of_the_other_table(void **state)
+{
+	struct harness *harness = start_with_fencing();
+	uint32_t resumes[2];
+
+	(void)state;
+	harness_kill(harness, 1);
+	harness_start(harness, 1);
+	harness_run(harness);
+	harness_node(harness, 2)->refuses_sends = true;
+	for (size_t i = 0; i < 2; i++) {
+		harness_send_ctr(harness, 1, LUID + 1 - i, CORE, true);
+		harness_run(harness);
+		resumes[i] = harness_send(harness, 1, ULOG_RESUME, LUID + 1 - i);
+		harness_run(harness);
+	}
+	harness_send(harness, 1, ULOG_GET_RESYNC_WORK, LUID);
+	harness_run(harness);
+	for (size_t i = 0; i < 2; i++)
+		assert_false(harness_is_answered(harness, 1, resumes[i]));
+
+	harness_node(harness, 2)->refuses_sends = false;
+	harness_advance(harness, 10);
+	for (size_t i = 0; i < 2; i++)
+		assert_true(harness_is_answered(harness, 1, resumes[i]));
+	harness_end(harness);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -334,6 +397,8 @@ int main(void)
 		cmocka_unit_test(what_flow_control_refuses_is_sent_at_a_tick),
 		cmocka_unit_test(a_daemon_that_confirms_no_mark_is_named),
 		cmocka_unit_test(a_log_writer_that_waits_for_its_disk_is_not),
+		cmocka_unit_test(with_fencing_a_resume_waits_for_a_receipt),
+		cmocka_unit_test(so_does_that_of_the_other_table),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

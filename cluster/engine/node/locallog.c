@@ -311,10 +311,10 @@ bool pending_has_resume(const struct locallog *log)
 	return false;
 }
 
-bool pending_has(const struct locallog *log, enum wait_for wait, uint64_t luid)
+bool pending_has(const struct locallog *log, enum wait_for wait)
 {
 	for (const struct pending *pending = log->pending; pending; pending = pending->next)
-		if (pending->wait == wait && pending->request.luid == luid)
+		if (pending->wait == wait)
 			return true;
 	return false;
 }

@@ -278,8 +278,8 @@ void pending_drop_repeated(const struct engine *engine, struct locallog *log,
 			   const struct ulog_request *request);
 /* A RESUME waits for its answer. `log` may be NULL. */
 bool pending_has_resume(const struct locallog *log);
-/* A request of that table waits for that. */
-bool pending_has(const struct locallog *log, enum wait_for wait, uint64_t luid);
+/* A request of some table waits for that. */
+bool pending_has(const struct locallog *log, enum wait_for wait);
 /* Takes the first that waits for that out of the list, of that table or (0) of any; the caller frees it. NULL: none. */
 struct pending *pending_take(struct locallog *log, enum wait_for wait, uint64_t luid);
 void reply_error(struct engine *engine, const struct ulog_request *request, int error);

@@ -161,6 +161,16 @@ static bool may_be_unknown_to_others(struct engine *engine, struct locallog *log
 	return node_is_frozen(engine) || receipts_await_attach(engine, log);
 }
 
+/* A RESUME that needs no ATTACH of its own must not overtake the one that has sent it. */
+static bool waits_with_first(struct engine *engine, struct locallog *log,
+			     const struct ulog_request *request)
+{
+	if (!pending_has(log, WAIT_RESUME) || !may_be_unknown_to_others(engine, log))
+		return false;
+	pending_add(engine, log, request, WAIT_RESUME, 0);
+	return true;
+}
+
 void resume_table(struct engine *engine, struct locallog *log, struct instance *instance,
 		  const struct ulog_request *request)
 {
@@ -168,11 +178,8 @@ void resume_table(struct engine *engine, struct locallog *log, struct instance *
 	if (instance->state == INSTANCE_ACTIVE) {
 		/* Asked again: the first answer was lost, or a thread reconnects. Its marks are served by what is attached. */
 		assert(log->active);
-		if (pending_has(log, WAIT_RESUME, instance->luid) &&
-		    may_be_unknown_to_others(engine, log)) {
-			pending_add(engine, log, request, WAIT_RESUME, 0);
+		if (waits_with_first(engine, log, request))
 			return;
-		}
 		instance->constructed_again = false;
 		pending_drop_repeated(engine, log, request);
 		reconciler_device_resumed(engine, log->uuid);
@@ -191,7 +198,8 @@ void resume_table(struct engine *engine, struct locallog *log, struct instance *
 	if (is_second_reconnect(engine, log, instance)) {
 		table_event(log, instance, TABLE_SHARES);
 		instance->was_resumed = true;
-		reply_error(engine, request, 0);
+		if (!waits_with_first(engine, log, request))
+			reply_error(engine, request, 0);
 		return;
 	}
 	if (is_late_reconnect(engine, log, instance)) {
@@ -353,10 +361,11 @@ void resume_answer(struct engine *engine, struct locallog *log)
 	struct pending *pending;
 
 	if (!instance || instance->state != INSTANCE_ACTIVE || !state ||
-	    !pending_has(log, WAIT_RESUME, instance->luid) ||
-	    may_be_unknown_to_others(engine, log) || !(state->failed || logdisk_has_attach(log)))
+	    !pending_has(log, WAIT_RESUME) || may_be_unknown_to_others(engine, log) ||
+	    !(state->failed || logdisk_has_attach(log)))
 		return;
-	while ((pending = pending_take(log, WAIT_RESUME, instance->luid))) {
+	/* Also that of a table which has passed the attachment on, because the other one has shown itself to be live. */
+	while ((pending = pending_take(log, WAIT_RESUME, 0))) {
 		reply_error(engine, &pending->request, 0);
 		free(pending);
 	}
