@@ -255,6 +255,37 @@ static void a_kernel_reconnects_while_its_log_device_is_gone(void **state)
 	reconnect_while_the_device(true);
 }
 
+/* The header is written last. Where its block holds the whole bitmap, or seems to, nothing is written before. */
+static void a_round_that_writes_nothing_does_not_show_that_it_works(void **state)
+{
+	(void)state;
+	for (int is_gone = 0; is_gone < 2; is_gone++) {
+		struct harness *harness = harness_new(2, NULL);
+		struct harness_device *device = harness_device(harness, HARNESS_DEVICE);
+
+		device->block_bytes = is_gone ? 512 : 4096;
+		for (uint32_t node = 1; node <= 2; node++)
+			harness_activate(harness, node, LUID, DISK " nosync");
+		harness_suspend(harness, 2, LUID);
+		device->fails = true;
+		device->is_gone = is_gone;
+		assert_int_equal(harness_ask_region(harness, 1, ULOG_FLUSH, LUID, 8)->error, -EIO);
+		harness_kill(harness, 1);
+		harness_start(harness, 1);
+		harness_run(harness);
+		harness_send_ctr(harness, 1, LUID, DISK " nosync", true);
+		harness_resume(harness, 1, LUID);
+		harness_advance(harness, 5000);
+		assert_null(strstr(harness_node(harness, 1)->reports, "works again"));
+		assert_health(harness, 1, 'D');
+
+		device->fails = device->is_gone = false;
+		harness_advance(harness, 5000);
+		assert_health(harness, 1, 'A');
+		harness_end(harness);
+	}
+}
+
 /* Gone for a moment, and not missed: it is opened when it is needed. */
 static void a_device_that_is_back_before_it_is_needed_has_not_failed(void **state)
 {
@@ -477,6 +508,7 @@ int main(void)
 		cmocka_unit_test(with_block_on_error_a_new_table_ends_the_wait_of_a_failed_copy),
 		cmocka_unit_test(a_kernel_reconnects_while_its_log_device_fails),
 		cmocka_unit_test(a_kernel_reconnects_while_its_log_device_is_gone),
+		cmocka_unit_test(a_round_that_writes_nothing_does_not_show_that_it_works),
 		cmocka_unit_test(a_device_that_is_back_before_it_is_needed_has_not_failed),
 		cmocka_unit_test(with_block_on_error_a_new_table_ends_what_waits_in_any_resync),
 		cmocka_unit_test(with_block_on_error_a_reconnected_kernel_is_not_held),

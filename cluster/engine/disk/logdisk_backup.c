@@ -148,7 +148,6 @@ bool logdisk_backup_read(struct engine *engine, struct locallog *log, const stru
 		.length_bytes = DISKBACKUP_BYTES,
 	};
 
-	/* The size of a device that is not open is unknown; a round opens it instead of writing. */
 	if (backup->state != BACKUP_UNREAD && backup->offset_bytes == job.offset_bytes)
 		return false;
 	backup->offset_bytes = job.offset_bytes;

@@ -292,6 +292,25 @@ bool logdisk_may_rest(const struct engine *engine, const struct locallog *log)
 	return logdisk_is_written(log) && !has_to_tell(engine, log);
 }
 
+/* What to write depends on the size of the device and of its blocks, so this round does nothing else. */
+static void open_device(struct engine *engine, struct locallog *log)
+{
+	struct disk_job job = {.kind = DISK_OPEN, .device = log->active->args.device};
+
+	log->disk->round_jobs++;
+	diskjob_start(engine, log, log->active, DISK_FOR_WRITE, &job);
+}
+
+/* It says nothing about the health of the device. One that has failed is tried with its header. */
+static void end_empty_round(struct engine *engine, struct locallog *log,
+			    const struct regionlog *state)
+{
+	log->disk->round_jobs = 0;
+	finish_round(engine, log);
+	if (state->failed)
+		logdisk_note_changed(engine, log);
+}
+
 /* True when there was nothing to write in it, as in a log that shrank: then it has ended. */
 static bool start_round(struct engine *engine, struct locallog *log, const struct regionlog *state)
 {
@@ -307,13 +326,17 @@ static bool start_round(struct engine *engine, struct locallog *log, const struc
 	disk->round_spares_header = disk->header_is_last;
 	/* One job more until all are started: a port that completes early must not end the round. */
 	disk->round_jobs = 1;
-	if (!logdisk_backup_read(engine, log, state)) {
+	if (log->active->handle < 0) {
+		open_device(engine, log);
+	} else if (!logdisk_backup_read(engine, log, state)) {
 		write_changed(engine, log, state);
 		write_rest(engine, log, state);
 		logdisk_backup_write(engine, log, state);
 	}
-	if (disk->round_jobs == 1)
-		return logdisk_round_done(engine, log, 0);
+	if (disk->round_jobs == 1) {
+		end_empty_round(engine, log, state);
+		return true;
+	}
 	disk->round_jobs--;
 	return false;
 }
