@@ -4,12 +4,13 @@
  *
  *     4 KiB, 8 KiB       two copies of the header, which says which disk of which mirror this is
  *     64 KiB             a ring of records, which say what the mirror consists of and which legs have all data
- *     512 KiB            a copy of the ring, which is read only if the ring cannot be
+ *     512 KiB            a copy of the ring
  *     log_offset_bytes   room for the mirror's log
  *     data_offset_bytes  the data
  *
  * Any node writes records, without a lock. A record's block in the ring follows from its epoch and generation, and the newest
- * valid one counts. So a write that is torn or comes late leaves the newest record alone.
+ * valid one counts. So a write that is torn or comes late leaves the newest record alone, unless it is overtaken by a whole turn
+ * of the ring. Even then it spoils only one of the two copies.
  */
 #ifndef CLOGD_CLUSTER_LABEL_H
 #define CLOGD_CLUSTER_LABEL_H
@@ -121,11 +122,11 @@ bool label_record_is_newer(const struct label_record *one, const struct label_re
 /* `bytes`: the first LABEL_BYTES of a disk. */
 void label_decode(const uint8_t *bytes, struct label *label);
 /*
- * For a ring with unreadable blocks: `label` was decoded with zeros in their place, and gets the record of `copy`, which has
- * LABEL_RING_BYTES. Each record is written to the copy first. So a copy that is behind the ring has missed a write, for
- * example of an older clogd, and may lack the newest record: then the result is false.
+ * After label_decode(): adds the records of the ring's copy, which has LABEL_RING_BYTES. Each record is written to the copy first.
+ * So a copy that is behind the ring has missed a write, for example of an older clogd, and cannot stand in for unreadable blocks
+ * of the ring: then the result is false.
  */
-bool label_decode_copy(const uint8_t *copy, struct label *label);
+bool label_add_copy(const uint8_t *copy, struct label *label);
 /*
  * Whether the record with that generation can have reached this disk. A later record is no proof: its write may have been
  * under way while the disk was restored from a snapshot.

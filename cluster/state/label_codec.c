@@ -289,7 +289,8 @@ uint64_t label_record_offset(const struct label_record *record)
 					   LABEL_BLOCK_BYTES;
 }
 
-static void decode_ring(const uint8_t *ring, struct label *label)
+/* A damaged block of the ring may have had any record. One of the copy proves nothing. */
+static void decode_ring(const uint8_t *ring, bool is_copy, struct label *label)
 {
 	uint64_t generation = 0;
 
@@ -307,7 +308,8 @@ static void decode_ring(const uint8_t *ring, struct label *label)
 		if (kind == LABEL_NONE)
 			continue;
 		if (kind != LABEL_VALID || strcmp(record.uuid, label->header.uuid) != 0) {
-			*lacks_from = 0;
+			if (!is_copy)
+				*lacks_from = 0;
 			continue;
 		}
 		if (*lacks_from && record.generation >= *lacks_from)
@@ -323,18 +325,28 @@ static void decode_ring(const uint8_t *ring, struct label *label)
 void label_decode(const uint8_t *bytes, struct label *label)
 {
 	label->kind = label_header_decode(bytes + LABEL_HEADER_OFFSET, &label->header);
-	decode_ring(bytes + LABEL_RING_OFFSET, label);
+	decode_ring(bytes + LABEL_RING_OFFSET, false, label);
 }
 
-bool label_decode_copy(const uint8_t *copy, struct label *label)
+bool label_add_copy(const uint8_t *copy, struct label *label)
 {
-	const struct label_record readable = label->record;
+	struct label other = {.kind = label->kind, .header = label->header};
+	uint64_t generation = label->record.generation;
+	bool is_older;
 
-	decode_ring(copy, label);
+	decode_ring(copy, true, &other);
+	label->kind = other.kind;
 	if (label->kind != LABEL_VALID)
 		return true;
-	return label->record.generation && label->record.generation >= readable.generation &&
-	       !label_record_is_newer(&readable, &label->record);
+	for (size_t i = 0; i < LABEL_EPOCH_BLOCKS; i++)
+		if (label->lacks_from[i] && other.lacks_from[i] > label->lacks_from[i])
+			label->lacks_from[i] = other.lacks_from[i];
+	is_older = label_record_is_newer(&label->record, &other.record);
+	if (label_record_is_newer(&other.record, &label->record))
+		label->record = other.record;
+	label->record.generation =
+		generation > other.record.generation ? generation : other.record.generation;
+	return !is_older && other.record.generation && other.record.generation >= generation;
 }
 
 bool label_has_had(const struct label *label, uint64_t generation)

@@ -135,30 +135,23 @@ static int write_headers(int descriptor, const struct label_header *header)
 
 /* --- reading --- */
 
-/* A bad sector in the ring may have held the newest record, so the other blocks are not enough. `bytes` has the headers. */
-static bool read_from_copy(int descriptor, uint8_t *bytes, struct label *label)
-{
-	uint8_t *copy = new_blocks(LABEL_RING_BYTES);
-
-	if (read_at(descriptor, copy, LABEL_RING_BYTES, LABEL_COPY_OFFSET))
-		return false;
-	read_each_block(descriptor, bytes + LABEL_RING_OFFSET, LABEL_RING_BYTES, LABEL_RING_OFFSET);
-	label_decode(bytes, label);
-	return label_decode_copy(copy, label);
-}
-
 static int read_label(int descriptor, struct label *label)
 {
 	uint8_t *bytes = new_blocks(LABEL_BYTES);
+	uint8_t *ring = bytes + LABEL_RING_OFFSET;
 	int error = read_headers(descriptor, bytes + LABEL_HEADER_OFFSET);
 
 	if (error || label_header_decode(bytes + LABEL_HEADER_OFFSET, &label->header) == LABEL_NONE)
 		return error;
-	error = read_at(descriptor, bytes + LABEL_RING_OFFSET, LABEL_RING_BYTES, LABEL_RING_OFFSET);
+	error = read_at(descriptor, ring, LABEL_RING_BYTES, LABEL_RING_OFFSET);
 	if (error)
-		return read_from_copy(descriptor, bytes, label) ? 0 : error;
+		read_each_block(descriptor, ring, LABEL_RING_BYTES, LABEL_RING_OFFSET);
 	label_decode(bytes, label);
-	return 0;
+	/* A bad sector in the ring may have held the newest record, so the other blocks are not enough. */
+	if (read_at(descriptor, ring, LABEL_RING_BYTES, LABEL_COPY_OFFSET) == 0 &&
+	    label_add_copy(ring, label))
+		return 0;
+	return error;
 }
 
 static int read_disk(const void *context, size_t index, void *result)
@@ -227,6 +220,20 @@ struct record_write {
 	const struct label_record *record;
 };
 
+/* Other nodes may have gone round the ring while this one was held up. Returns the generation of their record, or 0. */
+static uint64_t find_newer(int descriptor, const struct label_record *record)
+{
+	uint8_t *block = new_blocks(LABEL_BLOCK_BYTES);
+	struct label_record present;
+
+	if (read_at(descriptor, block, LABEL_BLOCK_BYTES, label_record_offset(record)) ||
+	    label_record_decode(block, &present) != LABEL_VALID ||
+	    !label_record_is_newer(&present, record))
+		return 0;
+	return present.generation;
+}
+
+/* It looks before each of the two writes, so that one delay cannot put an old record into both copies. */
 static int write_record(const void *context, size_t index, void *result)
 {
 	const struct record_write *write = context;
@@ -234,20 +241,21 @@ static int write_record(const void *context, size_t index, void *result)
 	uint64_t offset = label_record_offset(write->record);
 	uint8_t *block = new_blocks(LABEL_BLOCK_BYTES);
 	int descriptor = open_to_write(disk->number, disk->label.header.id);
-	struct label_record present;
+	uint64_t newer;
 
 	(void)result;
 	if (descriptor < 0)
 		return descriptor;
-	/* Other nodes may have gone round the ring while this one was held up. */
-	if (read_at(descriptor, block, LABEL_BLOCK_BYTES, offset) == 0 &&
-	    label_record_decode(block, &present) == LABEL_VALID &&
-	    label_record_is_newer(&present, write->record))
-		return present.generation >= write->record->generation ? 0 : -ESTALE;
 	label_record_encode(write->record, block);
-	/* A bad sector in the copy must not stop the mirror. Readers notice that the copy is behind. */
-	(void)write_unflushed(descriptor, block, LABEL_BLOCK_BYTES,
-			      offset - LABEL_RING_OFFSET + LABEL_COPY_OFFSET);
+	newer = find_newer(descriptor, write->record);
+	if (!newer) {
+		/* A bad sector in the copy must not stop the mirror. Readers notice that the copy is behind. */
+		(void)write_unflushed(descriptor, block, LABEL_BLOCK_BYTES,
+				      offset - LABEL_RING_OFFSET + LABEL_COPY_OFFSET);
+		newer = find_newer(descriptor, write->record);
+	}
+	if (newer)
+		return newer >= write->record->generation ? 0 : -ESTALE;
 	return write_at(descriptor, block, LABEL_BLOCK_BYTES, offset);
 }
 

@@ -169,7 +169,7 @@ static bool lose_block(const struct label_record *record, const uint8_t *copy)
 {
 	memset(disks[0] + label_record_offset(record), 0, LABEL_BLOCK_BYTES);
 	label_decode(disks[0], &labels[0]);
-	return label_decode_copy(copy, &labels[0]);
+	return label_add_copy(copy, &labels[0]);
 }
 
 static void the_copy_has_a_change_whose_blocks_are_unreadable(void **state)
@@ -185,6 +185,36 @@ static void the_copy_has_a_change_whose_blocks_are_unreadable(void **state)
 	assert_true(lose_block(&first, snapshot + LABEL_RING_OFFSET));
 	assert_int_equal(labels[0].record.generation, newest.generation);
 	assert_int_equal(labels[0].record.entry.layout.count, 1);
+}
+
+/* Returns the state of the first disk after `late` has taken the place of a current record, in one of its rings. */
+static enum label_state judge_overtaken(const struct label_record *late, bool is_in_copy)
+{
+	const uint8_t *spoilt = snapshot, *whole = disks[0];
+	struct label label;
+
+	memcpy(snapshot, disks[0], LABEL_BYTES);
+	label_record_encode(late, snapshot + label_record_offset(late));
+	label_decode(is_in_copy ? whole : spoilt, &label);
+	(void)label_add_copy((is_in_copy ? spoilt : whole) + LABEL_RING_OFFSET, &label);
+	assert_int_equal(label.record.generation, newest.generation);
+	return label_judge(&newest, &label);
+}
+
+static void a_write_that_the_whole_ring_has_overtaken_is_no_rollback(void **state)
+{
+	struct label_record late;
+
+	(void)state;
+	assert_true(change_legs(A | B, 0));
+	late = newest;
+	for (unsigned int i = 0; i < LABEL_RING_BLOCKS / LABEL_EPOCH_BLOCKS; i++)
+		assert_true(change_legs(A, 0));
+	read_disks(A);
+	for (late.generation = 1; late.generation <= LABEL_EPOCH_BLOCKS; late.generation++) {
+		assert_int_equal(judge_overtaken(&late, false), LABEL_COMPLETE);
+		assert_int_equal(judge_overtaken(&late, true), LABEL_COMPLETE);
+	}
 }
 
 static void a_copy_that_an_older_version_left_behind_is_refused(void **state)
@@ -546,6 +576,7 @@ int main(void)
 		TEST(a_rollback_is_noticed_after_one_stop),
 		TEST(a_late_record_does_not_cover_up_a_rollback),
 		TEST(a_torn_record_is_no_rollback),
+		TEST(a_write_that_the_whole_ring_has_overtaken_is_no_rollback),
 		TEST(a_rollback_of_all_legs_is_noticed_by_a_node),
 		TEST(a_record_that_reaches_a_leg_late_is_no_divergence),
 		TEST(nor_if_that_leg_was_still_being_copied_to),

@@ -119,45 +119,74 @@ void label_scan_free(struct label_scan *scan)
 
 /* --- writing --- */
 
+/* The ring's copy follows it directly. */
+#define AREA_BYTES (LABEL_BYTES + LABEL_RING_BYTES)
+
 struct label_write {
 	struct mirror *mirror;
 	struct node *node;
 	uint32_t power_epoch;
 	uint32_t number;
 	uint64_t offset;
-	int result; /* -ETIMEDOUT until it has landed */
+	bool is_to_copy;  /* the write to the ring follows, unless it is given up by then */
+	bool is_given_up; /* its process was killed after the timeout */
+	int result;       /* -ETIMEDOUT until it has landed */
 	struct waitlist waiting;
 	uint8_t block[LABEL_BLOCK_BYTES];
 };
 
+static void put_block(const struct label_write *write, int disk, bool is_to_copy, bool is_torn)
+{
+	struct world *world = write->mirror->world;
+	struct label_area *area = &write->mirror->labels->areas[disk];
+	uint8_t *block = area->bytes + write->offset + (is_to_copy ? LABEL_RING_BYTES : 0);
+
+	for (size_t at = 0; at < LABEL_BLOCK_BYTES; at += SECTOR_BYTES)
+		if (!is_torn || random_chance(&world->random_io, 600))
+			memcpy(block + at, write->block + at, SECTOR_BYTES);
+	label_decode(area->bytes, &area->label);
+	(void)label_add_copy(area->bytes + LABEL_BYTES, &area->label);
+	if (is_torn)
+		COUNT(world, LABELS_TORN);
+	TRACE(world, write->node->id,
+	      "the label of disk %d of %s has epoch %llu, generation %llu%s%s", disk,
+	      write->mirror->uuid, (unsigned long long)area->label.record.entry.epoch,
+	      (unsigned long long)area->label.record.generation, is_to_copy ? " (copy)" : "",
+	      is_torn ? " (torn)" : "");
+}
+
+/* As label_disk.c looks at the ring's block before it writes there. */
+static int follow_copy(const struct label_write *write, int disk)
+{
+	struct label_record present, own;
+
+	(void)label_record_decode(write->block, &own);
+	if (label_record_decode(write->mirror->labels->areas[disk].bytes + write->offset,
+				&present) == LABEL_VALID &&
+	    label_record_is_newer(&present, &own))
+		return present.generation >= own.generation ? 0 : -ESTALE;
+	put_block(write, disk, false, false);
+	return 0;
+}
+
 static void land(void *context, uint64_t argument)
 {
 	struct label_write *write = context;
-	struct world *world = write->mirror->world;
 	bool is_torn = write->node->power_epoch != write->power_epoch;
 	int disk = reach(write->mirror, write->node->id, write->number);
-	struct label_area *area;
 
 	(void)argument;
 	if (!is_torn && hangs(write->mirror, write->node->id, write->number)) {
-		clock_after(&world->clock, LEGS_RETRY_US, land, write, 0);
+		clock_after(&write->mirror->world->clock, LEGS_RETRY_US, land, write, 0);
 		return;
 	}
 	write->result = disk < 0 ? disk : 0;
 	waitlist_wake(&write->waiting);
 	if (disk < 0)
 		return;
-	area = &write->mirror->labels->areas[disk];
-	for (size_t at = 0; at < LABEL_BLOCK_BYTES; at += SECTOR_BYTES)
-		if (!is_torn || random_chance(&world->random_io, 600))
-			memcpy(area->bytes + write->offset + at, write->block + at, SECTOR_BYTES);
-	label_decode(area->bytes, &area->label);
-	if (is_torn)
-		COUNT(world, LABELS_TORN);
-	TRACE(world, write->node->id,
-	      "the label of disk %d of %s has epoch %llu, generation %llu%s", disk,
-	      write->mirror->uuid, (unsigned long long)area->label.record.entry.epoch,
-	      (unsigned long long)area->label.record.generation, is_torn ? " (torn)" : "");
+	put_block(write, disk, write->is_to_copy, is_torn);
+	if (write->is_to_copy && !is_torn && !write->is_given_up)
+		write->result = follow_copy(write, disk);
 }
 
 /* The caller fills in the block before it lets time pass. */
@@ -187,7 +216,8 @@ static int await_write(struct label_write *write, uint64_t until_us)
 
 	if (write->result == -ETIMEDOUT && until_us > world->clock.now_us)
 		(void)waitlist_wait(&write->waiting, until_us - world->clock.now_us);
-	if (write->result == -ETIMEDOUT)
+	write->is_given_up = write->result == -ETIMEDOUT;
+	if (write->is_given_up)
 		COUNT(world, LABELS_LATE);
 	return write->result;
 }
@@ -212,6 +242,11 @@ void label_disk_write_record(const struct label_disk *const *disks, size_t count
 		writes[i] = start_write(number, label_record_offset(record),
 					labels->stalled_until_us[process->node->id][disk]);
 		label_record_encode(record, writes[i]->block);
+		/* Either of the two writes may be the one that takes the time. */
+		writes[i]->is_to_copy = hangs(process->mirror, process->node->id, number) ||
+					process->world->clock.now_us % 2;
+		if (!writes[i]->is_to_copy)
+			put_block(writes[i], disk, true, false);
 	}
 	process_step();
 	for (size_t i = 0; i < count; i++)
@@ -232,8 +267,8 @@ static void erase(struct mirror *mirror, uint32_t disk)
 	struct label_area *area = &mirror->labels->areas[disk];
 
 	if (!area->bytes)
-		area->bytes = arena_new(&mirror->world->arena, LABEL_BYTES);
-	memset(area->bytes, 0, LABEL_BYTES);
+		area->bytes = arena_new(&mirror->world->arena, AREA_BYTES);
+	memset(area->bytes, 0, AREA_BYTES);
 	area->label = (struct label){0};
 	if (!mirror->logs[disk])
 		mirror->logs[disk] = disk_new(mirror->world, mirror, 0);
@@ -280,7 +315,7 @@ void disks_take_snapshot(struct mirror *mirror, uint32_t disk)
 	TRACE(mirror->world, 0, "a snapshot is taken of disk %u of %s", disk, mirror->uuid);
 	labels->snapshot.disk = disk;
 	labels->snapshot.area.label = labels->areas[disk].label;
-	labels->snapshot.area.bytes = arena_copy(arena, labels->areas[disk].bytes, LABEL_BYTES);
+	labels->snapshot.area.bytes = arena_copy(arena, labels->areas[disk].bytes, AREA_BYTES);
 	labels->snapshot.log =
 		arena_copy(arena, mirror->logs[disk]->bytes, mirror->logs[disk]->size_bytes);
 }

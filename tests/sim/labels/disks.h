@@ -15,7 +15,7 @@ struct mirror;
 #define DISKS_MAJOR 8
 
 struct label_area {
-	uint8_t *bytes;     /* LABEL_BYTES; NULL: nothing was ever written */
+	uint8_t *bytes; /* LABEL_BYTES and the copy of the ring; NULL: nothing was ever written */
 	struct label label; /* what they say */
 };
 
