@@ -222,6 +222,17 @@ static int await_write(struct label_write *write, uint64_t until_us)
 	return write->result;
 }
 
+/* Either of the two writes of a record may be the one that takes the time. */
+static bool is_copy_slow(const struct process *process, uint32_t number, int disk)
+{
+	const struct labels *labels = process->mirror->labels;
+	uint64_t now_us = process->world->clock.now_us;
+	bool is_stalled = labels->stalled_until_us[process->node->id][disk] > now_us;
+
+	return hangs(process->mirror, process->node->id, number) ||
+	       (is_stalled && !labels->stalls_between_copies) || now_us % 2;
+}
+
 void label_disk_write_record(const struct label_disk *const *disks, size_t count,
 			     const struct label_record *record, unsigned int timeout_ms,
 			     int *errors)
@@ -242,9 +253,7 @@ void label_disk_write_record(const struct label_disk *const *disks, size_t count
 		writes[i] = start_write(number, label_record_offset(record),
 					labels->stalled_until_us[process->node->id][disk]);
 		label_record_encode(record, writes[i]->block);
-		/* Either of the two writes may be the one that takes the time. */
-		writes[i]->is_to_copy = hangs(process->mirror, process->node->id, number) ||
-					process->world->clock.now_us % 2;
+		writes[i]->is_to_copy = is_copy_slow(process, number, disk);
 		if (!writes[i]->is_to_copy)
 			put_block(writes[i], disk, true, false);
 	}

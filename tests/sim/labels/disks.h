@@ -22,6 +22,7 @@ struct label_area {
 struct labels {
 	struct label_area areas[LEG_DEVICES];
 	uint64_t stalled_until_us[NODES_MAX + 1][LEG_DEVICES]; /* no record lands before */
+	bool stalls_between_copies; /* a stall may also begin after the write to the copy of the ring */
 	struct {
 		uint32_t disk;
 		struct label_area area; /* without bytes: there is no snapshot */

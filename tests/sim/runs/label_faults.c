@@ -61,6 +61,7 @@ void faults_stall_labels(struct world *world)
 			if (nodes & NODE_BIT(id) && disks & (1U << disk))
 				mirror->labels->stalled_until_us[id][disk] =
 					world->clock.now_us + faults_between_ms(world, 1000, 20000);
+	mirror->labels->stalls_between_copies = true;
 	faults_add(world, faults_between_ms(world, 0, 1000));
 }
 
