@@ -445,6 +445,7 @@ static void tell_label_lands_late(struct world *world)
 	uint64_t copies;
 
 	story_start_fenced(world);
+	mirror_of(world)->labels->stalls_between_copies = true;
 	stall_labels(world, 1, world->clock.now_us + 100 * US_PER_S);
 	story_break_leg(world, 0);
 	story_start_write(world, 1, REGION(20));
