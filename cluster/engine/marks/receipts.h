@@ -22,8 +22,8 @@ struct wire_op;
 struct receipts {
 	uint64_t asked_ticket; /* the last request followed the operation with this ticket */
 	uint64_t asked_ms;
-	uint64_t
-		attach_position; /* the ATTACH was ordered here or earlier; 0: no RESUME has waited yet */
+	/* The ATTACH was ordered here or earlier. 0: no RESUME has waited yet. */
+	uint64_t attach_position;
 	struct {
 		uint32_t node;
 		uint64_t position; /* it has applied all operations up to this one */
