@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/engine/marks/stream.h"
 #include "cluster/state/mirror_record.h"
 #include "common/memory.h"
 #include "module/mark_cache.h"
@@ -193,10 +192,9 @@ static void assert_costs_nothing_but_requests(uint32_t regions, uint64_t pause_u
 	scatter(regions, 3500, pause_us);
 	scatter(regions, 7000, pause_us);
 	assert_int_equal(load.waits, 0);
-	/* At the end of the area, two writes may look like a stream that goes on beyond it. */
-	assert_in_range(harness_node(load.harness, NODE)->messages, 0, 4);
+	assert_in_range(harness_node(load.harness, NODE)->messages, 0, 1);
 	assert_in_range(harness_node(load.harness, 1)->disk_writes, 0, 4);
-	assert_in_range(dirty(), regions, regions + 16);
+	assert_int_equal(dirty(), regions);
 }
 
 static void scattered_writes_soon_wait_for_nothing(void **state)
@@ -208,6 +206,19 @@ static void scattered_writes_soon_wait_for_nothing(void **state)
 	assert_costs_nothing_but_requests(4 * GB, 1000);
 	pass_us(7000000);
 	assert_int_equal(dirty(), 0);
+	finish();
+}
+
+/* Random writes do that now and then. */
+static void two_writes_in_a_row_mark_nothing_in_the_next_extent(void **state)
+{
+	(void)state;
+	start(NULL, PLAIN);
+	scatter(4 * GB, 2000, 0);
+	write_region(4 * GB - 3);
+	write_region(4 * GB - 2);
+	pass_us(100000);
+	assert_int_equal(dirty(), 4 * GB);
 	finish();
 }
 
@@ -389,8 +400,7 @@ static void a_sequential_writer_leaves_little_behind(void **state)
 			/* Also if the node dies at the worst moment. */
 			assert_in_range(most, 1, chunks / looks / 10);
 			assert_in_range(load.waits, 1, 3);
-			assert_in_range(harness_node(load.harness, NODE)->messages, 14,
-					2 * 14000 / STREAM_PERIOD_MS);
+			assert_in_range(harness_node(load.harness, NODE)->messages, 14, 93);
 			finish();
 		}
 }
@@ -494,6 +504,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(scattered_writes_soon_wait_for_nothing),
+		cmocka_unit_test(two_writes_in_a_row_mark_nothing_in_the_next_extent),
 		cmocka_unit_test(with_the_module_they_hardly_ask),
 		cmocka_unit_test(marks_stay_narrow_where_writes_are_far_apart),
 		cmocka_unit_test(a_slow_log_device_does_not_make_marks_last_longer),

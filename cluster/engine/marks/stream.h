@@ -31,9 +31,14 @@ struct streams {
 	uint64_t moves;
 };
 
-/* Regions that may be marked ahead: of one stream, and of all that run, who share them. 0: none. */
 struct stream_limits {
+	/* Regions that may be marked ahead: of one stream, and of all that run, who share them. 0: none. */
 	uint32_t each, all;
+	/*
+	 * A short stream may be an accident of random writes, which must not dirty an area that they never touch. So it gets marks
+	 * only up to the next multiple of this many regions. 0: no such limit.
+	 */
+	uint32_t extent;
 };
 
 /*
