@@ -119,6 +119,12 @@ enum label_kind label_record_decode(const uint8_t *block, struct label_record *r
 /* Where on a disk this record belongs. */
 uint64_t label_record_offset(const struct label_record *record);
 bool label_record_is_newer(const struct label_record *one, const struct label_record *other);
+/*
+ * Other nodes may have gone round the ring while the writer of `record` was held up. True if its `block` of the ring has a newer
+ * record, which must stay. The write then ends with `*result`: 0 if the disk has reached that generation, or else -ESTALE.
+ */
+bool label_record_is_overtaken(const struct label_record *record, const uint8_t *block,
+			       int *result);
 /* `bytes`: the first LABEL_BYTES of a disk. */
 void label_decode(const uint8_t *bytes, struct label *label);
 /*

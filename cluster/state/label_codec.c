@@ -3,6 +3,7 @@
 #include "cluster/state/label.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <string.h>
 
 #include "common/planted.h"
@@ -287,6 +288,17 @@ uint64_t label_record_offset(const struct label_record *record)
 	return LABEL_RING_OFFSET + (record->entry.epoch % RING_EPOCHS * LABEL_EPOCH_BLOCKS +
 				    record->generation % LABEL_EPOCH_BLOCKS) *
 					   LABEL_BLOCK_BYTES;
+}
+
+bool label_record_is_overtaken(const struct label_record *record, const uint8_t *block, int *result)
+{
+	struct label_record present;
+
+	if (label_record_decode(block, &present) != LABEL_VALID ||
+	    !label_record_is_newer(&present, record))
+		return false;
+	*result = present.generation >= record->generation ? 0 : -ESTALE;
+	return true;
 }
 
 /* A damaged block of the ring may have had any record. One of the copy proves nothing. */

@@ -220,17 +220,12 @@ struct record_write {
 	const struct label_record *record;
 };
 
-/* Other nodes may have gone round the ring while this one was held up. Returns the generation of their record, or 0. */
-static uint64_t find_newer(int descriptor, const struct label_record *record)
+static bool is_overtaken(int descriptor, const struct label_record *record, int *result)
 {
 	uint8_t *block = new_blocks(LABEL_BLOCK_BYTES);
-	struct label_record present;
 
-	if (read_at(descriptor, block, LABEL_BLOCK_BYTES, label_record_offset(record)) ||
-	    label_record_decode(block, &present) != LABEL_VALID ||
-	    !label_record_is_newer(&present, record))
-		return 0;
-	return present.generation;
+	return read_at(descriptor, block, LABEL_BLOCK_BYTES, label_record_offset(record)) == 0 &&
+	       label_record_is_overtaken(record, block, result);
 }
 
 /* It looks before each of the two writes, so that one delay cannot put an old record into both copies. */
@@ -241,21 +236,19 @@ static int write_record(const void *context, size_t index, void *result)
 	uint64_t offset = label_record_offset(write->record);
 	uint8_t *block = new_blocks(LABEL_BLOCK_BYTES);
 	int descriptor = open_to_write(disk->number, disk->label.header.id);
-	uint64_t newer;
+	int error;
 
 	(void)result;
 	if (descriptor < 0)
 		return descriptor;
 	label_record_encode(write->record, block);
-	newer = find_newer(descriptor, write->record);
-	if (!newer) {
-		/* A bad sector in the copy must not stop the mirror. Readers notice that the copy is behind. */
-		(void)write_unflushed(descriptor, block, LABEL_BLOCK_BYTES,
-				      offset - LABEL_RING_OFFSET + LABEL_COPY_OFFSET);
-		newer = find_newer(descriptor, write->record);
-	}
-	if (newer)
-		return newer >= write->record->generation ? 0 : -ESTALE;
+	if (is_overtaken(descriptor, write->record, &error))
+		return error;
+	/* A bad sector in the copy must not stop the mirror. Readers notice that the copy is behind. */
+	(void)write_unflushed(descriptor, block, LABEL_BLOCK_BYTES,
+			      offset - LABEL_RING_OFFSET + LABEL_COPY_OFFSET);
+	if (is_overtaken(descriptor, write->record, &error))
+		return error;
 	return write_at(descriptor, block, LABEL_BLOCK_BYTES, offset);
 }
 

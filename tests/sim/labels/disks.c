@@ -158,15 +158,14 @@ static void put_block(const struct label_write *write, int disk, bool is_to_copy
 /* As label_disk.c looks at the ring's block before it writes there. */
 static int follow_copy(const struct label_write *write, int disk)
 {
-	struct label_record present, own;
+	const uint8_t *block = write->mirror->labels->areas[disk].bytes + write->offset;
+	struct label_record own;
+	int result = 0;
 
 	(void)label_record_decode(write->block, &own);
-	if (label_record_decode(write->mirror->labels->areas[disk].bytes + write->offset,
-				&present) == LABEL_VALID &&
-	    label_record_is_newer(&present, &own))
-		return present.generation >= own.generation ? 0 : -ESTALE;
-	put_block(write, disk, false, false);
-	return 0;
+	if (!label_record_is_overtaken(&own, block, &result))
+		put_block(write, disk, false, false);
+	return result;
 }
 
 static void land(void *context, uint64_t argument)
@@ -249,6 +248,11 @@ void label_disk_write_record(const struct label_disk *const *disks, size_t count
 		errors[i] = disk < 0 ? disk : -ESTALE;
 		if (disk < 0 ||
 		    strcmp(labels->areas[disk].label.header.id, disks[i]->label.header.id) != 0)
+			continue;
+		if (!hangs(process->mirror, process->node->id, number) &&
+		    label_record_is_overtaken(
+			    record, labels->areas[disk].bytes + label_record_offset(record),
+			    &errors[i]))
 			continue;
 		writes[i] = start_write(number, label_record_offset(record),
 					labels->stalled_until_us[process->node->id][disk]);
