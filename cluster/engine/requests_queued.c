@@ -47,14 +47,6 @@ static struct pending *take_ready(struct engine *engine, struct locallog *log)
 	return NULL;
 }
 
-static bool has_queued(const struct locallog *log)
-{
-	for (const struct pending *pending = log->pending; pending; pending = pending->next)
-		if (pending->wait == WAIT_STATE)
-			return true;
-	return false;
-}
-
 /* One that is started over may end its log or wake another: so each search begins anew. */
 void requests_start_over(struct engine *engine)
 {
@@ -65,7 +57,7 @@ void requests_start_over(struct engine *engine)
 		struct pending *pending = take_ready(engine, log);
 
 		if (!pending) {
-			engine->any_queued = engine->any_queued || has_queued(log);
+			engine->any_queued = engine->any_queued || pending_has(log, WAIT_STATE);
 			log = log->next;
 			continue;
 		}

@@ -295,7 +295,7 @@ bool logdisk_may_rest(const struct engine *engine, const struct locallog *log)
 /* What to write depends on the size of the device and of its blocks, so this round does nothing else. */
 static void open_device(struct engine *engine, struct locallog *log)
 {
-	struct disk_job job = {.kind = DISK_OPEN, .device = log->active->args.device};
+	struct disk_job job = {.kind = DISK_OPEN};
 
 	log->disk->round_jobs++;
 	diskjob_start(engine, log, log->active, DISK_FOR_WRITE, &job);
@@ -305,7 +305,6 @@ static void open_device(struct engine *engine, struct locallog *log)
 static void end_empty_round(struct engine *engine, struct locallog *log,
 			    const struct regionlog *state)
 {
-	log->disk->round_jobs = 0;
 	finish_round(engine, log);
 	if (state->failed)
 		logdisk_note_changed(engine, log);
@@ -324,8 +323,6 @@ static bool start_round(struct engine *engine, struct locallog *log, const struc
 	disk->write_at_ms = UINT64_MAX;
 	disk->round_failed = disk->round_again = false;
 	disk->round_spares_header = disk->header_is_last;
-	/* One job more until all are started: a port that completes early must not end the round. */
-	disk->round_jobs = 1;
 	if (log->active->handle < 0) {
 		open_device(engine, log);
 	} else if (!logdisk_backup_read(engine, log, state)) {
@@ -333,12 +330,10 @@ static bool start_round(struct engine *engine, struct locallog *log, const struc
 		write_rest(engine, log, state);
 		logdisk_backup_write(engine, log, state);
 	}
-	if (disk->round_jobs == 1) {
-		end_empty_round(engine, log, state);
-		return true;
-	}
-	disk->round_jobs--;
-	return false;
+	if (disk->round_jobs > 0)
+		return false;
+	end_empty_round(engine, log, state);
+	return true;
 }
 
 static bool may_start_round(const struct locallog *log)
