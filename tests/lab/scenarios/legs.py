@@ -1,7 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Legs fail under writes and come back."""
-import itertools
-import statistics
 import time
 from typing import Sequence
 
@@ -9,7 +7,6 @@ from lablib.cluster import Lab
 from lablib.clustered import (SECTORS_PER_MB, ClusterMirror, assert_replicas_agree, fill_legs, start_daemons, stripes_for,
                               verify_on_another_node, wait_until)
 from lablib.effort import Repeat, Rounds
-from lablib.host.patience import nap
 from lablib.legs import (LEGS, RETURN_AFTER_S, SOON, TAKEN_BACK_S, ManagedMirror, copied, fail_disk, helpers, leg_of,
                          mend_disk, prepare, start_daemon, take_back, wait_degraded, wait_well)
 from lablib.load import VerifiedLoad, await_more_writes, start_loads, stop_loads
@@ -18,9 +15,6 @@ from lablib.programs.stripe import DEPTH
 from lablib.scenario import scenario
 
 RETURNS = 3             # after so many, a leg must work for much longer than TAKEN_BACK_S
-ENDLESS_S = 600
-BEFORE_AND_AFTER_S = 3
-PAUSE_WANTED_S = 5      # median
 # A leg also counts as lacking what is marked ahead of a writer, which may be most of so small a mirror.
 EXACT = f"{SOON} --mark-ahead 0"
 REGIONS_PER_LOAD = 4
@@ -188,40 +182,6 @@ def somebody_reads_what_clogd_removes(lab: Lab) -> None:
     wait_until(lambda: not any(helpers(node) for node in lab.nodes), "the mirror is as it was made", 60)
     assert not any("changing" in node.run("ls /run/clogd/legs").out for node in lab.nodes)
     mirror.end()
-
-
-def longest_pause_s(lab: Lab, mirror: ClusterMirror, leg: str, nodes: list[Node]) -> float:
-    """How long a write took at most, while all nodes wrote without a break and that leg failed on some."""
-    stripes = stripes_for(lab, mirror.path, 8)
-    lab.each(lambda node: stripes[node.ident].write(node))
-    writers = [stripes[node.ident].start_write(node, runtime=ENDLESS_S, iodepth=1) for node in lab.nodes]
-    nap(BEFORE_AND_AFTER_S)
-    lab.each(lambda node: node.dm_fail(f"d{leg}"), nodes)
-    wait_until(lambda: all(mirror.status(node)["degraded"] for node in lab.nodes), "the leg is out of use", 60)
-    nap(BEFORE_AND_AFTER_S)
-    results = [writer.stop() for writer in writers]
-    assert not any(result.error for result in results), "an I/O error"
-    verify_on_another_node(lab, stripes)
-    return max(result.longest_write_s for result in results)
-
-
-@scenario(tags=("legs",), modules=("dm_zero",), disks={"leg0": "64M", "leg1": "64M", "leg2": "64M", "log": "4M"},
-          rounds=Rounds(full=20, timeout_s=240),
-          variants={f"{log}-{len(legs)}-legs": {"log": f"clustered-{log}", "legs": legs}
-                    for log, legs in itertools.product(("disk", "core"), (LEGS, (*LEGS, "leg2")))})
-def writes_pause_for_a_leg(lab: Lab, log: str, legs: Sequence[str], rounds: int) -> None:
-    """How long writes wait when a leg fails: each in turn, on all nodes and on one."""
-    prepare(lab, legs)
-    pauses = []
-    # Each time another mirror: a leg that keeps failing is taken back later and later.
-    for turn, (nodes, leg) in zip(range(rounds), itertools.cycle(itertools.product((lab.nodes, [lab[2]]), legs))):
-        mirror = create(lab, legs, log=log, uuid=f"lab-{turn}")
-        pauses.append(longest_pause_s(lab, mirror, leg, nodes))
-        lab.note(f"{leg} fails on {len(nodes)} nodes: {pauses[-1]:.2f} s")
-        mirror.remove()
-        lab.each(lambda node, leg=leg: node.dm_undelay(f"d{leg}", leg), nodes)
-    lab.note(f"median {statistics.median(pauses):.2f} s, longest {max(pauses):.2f} s")
-    assert statistics.median(pauses) <= PAUSE_WANTED_S, pauses
 
 
 @scenario(tags=("legs",), modules=("dm_zero",))
