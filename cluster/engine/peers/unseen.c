@@ -35,7 +35,8 @@ void unseen_note_on_log(const struct engine *engine, const struct regionlog *sta
 /* Without fencing, a node outside the cluster counts as dead. With it, only one that is no longer configured does. */
 static bool may_run(const struct engine *engine, uint32_t node, uint64_t since_ring)
 {
-	if (fenced_since(engine, node, since_ring))
+	/* The numbers of two rings without a common node do not tell which was first. */
+	if (nodelist_has(&engine->seen_fenced, node) || fenced_since(engine, node, since_ring))
 		return false;
 	return node_sees(engine, node) ||
 	       (engine->settings.fencing && nodelist_has(&engine->settings.configured, node));
@@ -84,13 +85,11 @@ void unseen_learn_from_log(struct engine *engine, const char *uuid, const uint8_
 void unseen_start_without_log(struct engine *engine, const char *uuid, const struct logargs *table)
 {
 	const struct regionlog *state = replica_find(engine->replica, uuid);
-	struct nodelist nodes = engine->settings.configured;
 
 	if (!table->labelled || !engine->settings.fencing || (state && state->region_size_sectors))
 		return;
-	for (uint32_t i = 0; i < engine->seen_fenced.count; i++)
-		nodelist_drop(&nodes, engine->seen_fenced.nodes[i]);
-	suspect(engine, uuid, &nodes, engine->quorum_ring, "no log device rules out");
+	suspect(engine, uuid, &engine->settings.configured, engine->quorum_ring,
+		"no log device rules out");
 }
 
 struct nodelist unseen_list_unreported(const struct engine *engine)

@@ -854,6 +854,8 @@ static void tell_fenced_node_has_gone_on(struct world *world)
 	story_run_ms(world, 10000);
 	daemon_push_fenced(world->nodes[1]->daemon, 2);
 	story_expect_write(world, 1);
+	/* Node 2 has left this region dirty, and its resync needs no second confirmation. */
+	story_write(world, 1, REGION(16));
 	node_power_on(world->nodes[2]);
 	story_run_ms(world, 10000);
 	story_expect(world, !world->nodes[1]->must_reboot, "it need not reboot again");
