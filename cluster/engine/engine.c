@@ -102,6 +102,7 @@ struct engine *engine_new(const struct engine_settings *settings, const struct e
 	engine->outbox = outbox_new();
 	membership_ports = engine_membership_ports(engine);
 	engine->membership = membership_new(settings->node, settings->join_seed, &membership_ports);
+	membership_configure(engine->membership, settings->configured.count);
 	return engine;
 }
 
@@ -392,10 +393,16 @@ void engine_quorum(struct engine *engine, uint64_t now_ms, enum quorum quorum, u
 	finish_all(engine);
 }
 
+void engine_arrived(struct engine *engine, uint64_t ring, const uint32_t *nodes, size_t node_count)
+{
+	membership_arrived(engine->membership, ring, nodes, node_count);
+}
+
 void engine_reconfigure(struct engine *engine, uint64_t now_ms, const struct group_votes *votes)
 {
 	arrive(engine, now_ms);
 	engine_settings_take_votes(&engine->settings, votes);
+	membership_configure(engine->membership, engine->settings.configured.count);
 	finish_all(engine);
 }
 

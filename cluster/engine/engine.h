@@ -85,9 +85,10 @@ void engine_request(struct engine *engine, uint64_t now_ms, const struct ulog_re
 void engine_message(struct engine *engine, uint64_t now_ms, uint32_t node, const void *bytes,
 		    size_t size);
 void engine_view(struct engine *engine, uint64_t now_ms, const struct view *view);
-/* As in group.h. */
+/* Both as in group.h. */
 void engine_quorum(struct engine *engine, uint64_t now_ms, enum quorum quorum, uint64_t ring,
 		   const uint32_t *nodes, size_t node_count);
+void engine_arrived(struct engine *engine, uint64_t ring, const uint32_t *nodes, size_t node_count);
 /* An administrator has changed Corosync's node list, or its rules for quorum. */
 void engine_reconfigure(struct engine *engine, uint64_t now_ms, const struct group_votes *votes);
 void engine_disconnected(struct engine *engine, uint64_t now_ms);

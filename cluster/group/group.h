@@ -34,6 +34,12 @@ struct group_callbacks {
 	 */
 	void (*quorum)(void *context, enum quorum quorum, uint64_t ring, const uint32_t *nodes,
 		       size_t node_count);
+	/*
+	 * These nodes have come into `ring` from another one, with or without a daemon. Also those that were in this node's last
+	 * ring and have left it in between, which no list of members shows. Comes before the quorum of that ring, and possibly
+	 * before that of an earlier one. `nodes` are borrowed.
+	 */
+	void (*arrived)(void *context, uint64_t ring, const uint32_t *nodes, size_t node_count);
 	/* The connection to the cluster is gone; the group reconnects by itself and a new view follows. */
 	void (*disconnected)(void *context);
 	/* group_votes() has changed since this node first connected. */

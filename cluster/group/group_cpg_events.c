@@ -11,6 +11,13 @@ static struct group_cpg *group_of_cpg(cpg_handle_t handle)
 	return cpg_context_get(handle, &context) == CS_OK ? context : NULL;
 }
 
+static struct group_cpg *group_of_quorum(quorum_handle_t handle)
+{
+	const void *context = NULL;
+
+	return quorum_context_get(handle, &context) == CS_OK ? (void *)(uintptr_t)context : NULL;
+}
+
 static void report_quorum(struct group_cpg *group)
 {
 	enum quorum quorum;
@@ -130,17 +137,28 @@ static void totem_confchg(cpg_handle_t handle, struct cpg_ring_id ring, uint32_t
 static void quorum_notify(quorum_handle_t handle, uint32_t quorate, struct quorum_ring_id ring,
 			  uint32_t member_count, const uint32_t *members)
 {
-	const void *context = NULL;
-	struct group_cpg *group;
+	struct group_cpg *group = group_of_quorum(handle);
 
-	if (quorum_context_get(handle, &context) != CS_OK || !context)
-		return;
-	group = (struct group_cpg *)(uintptr_t)context;
-	if (group->broken)
+	if (!group || group->broken)
 		return;
 	group_quorum_said(&group->quorum, (struct group_ring){.node = ring.nodeid, .seq = ring.seq},
 			  quorate != 0, members, member_count);
 	report_quorum(group);
+}
+
+/* A node that has left and joined again within one change is in both lists (quorum_sync_init() in Corosync's vsf_quorum.c). */
+static void nodelist_notify(quorum_handle_t handle, struct quorum_ring_id ring,
+			    uint32_t member_count, const uint32_t *members, uint32_t joined_count,
+			    const uint32_t *joined, uint32_t left_count, const uint32_t *left)
+{
+	struct group_cpg *group = group_of_quorum(handle);
+
+	(void)member_count;
+	(void)members;
+	(void)left_count;
+	(void)left;
+	if (group && !group->broken && joined_count > 0)
+		group->callbacks.arrived(group->callbacks.context, ring.seq, joined, joined_count);
 }
 
 void group_cpg_set_events(struct cpg_link_request *request)
@@ -155,5 +173,6 @@ void group_cpg_set_events(struct cpg_link_request *request)
 	request->quorum_model = (quorum_model_v1_data_t){
 		.model = QUORUM_MODEL_V1,
 		.quorum_notify_fn = quorum_notify,
+		.nodelist_notify_fn = nodelist_notify,
 	};
 }

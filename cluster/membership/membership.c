@@ -185,25 +185,30 @@ static bool was_parted_unseen(const struct membership *membership, uint32_t node
 
 /*
  * There are two ways. With a quorum device, several lost nodes may have had quorum first, if no more are left here; a single
- * one has most likely died. Or a lost node is in the ring again, and so comes from another one, where it may have had quorum
- * with the nodes that are missing. No view tells of a node without a daemon, so only quorum can rule out such a return.
+ * one has most likely died. Or our last quorum has fallen apart, and nodes come from another ring: there they may have had quorum
+ * with any node that has not stayed with us. A node that was paused meanwhile never hears that it was alone. No view tells of a
+ * node without a daemon, so only quorum can rule out such an arrival.
  */
 bool membership_others_may_have_had_quorum(const struct membership *membership,
 					   const uint32_t *nodes, size_t count)
 {
 	const struct nodelist *lost = &membership->lost;
-	bool has_returned = membership->quorum != QUORUM_YES && lost->count > 0;
+	const struct nodelist *arrived = &membership->arrived;
+	bool has_merged = (membership->quorum == QUORUM_YES ? arrived : lost)->count > 0;
+	size_t all = membership->configured_count > membership->named.count
+			     ? membership->configured_count
+			     : membership->named.count;
 	size_t stayed = 0;
 
 	if (lost->count > 1 && lost->count >= count)
 		return true;
 	for (size_t i = 0; i < count; i++)
 		if (nodelist_has(lost, nodes[i]))
-			has_returned = true;
-		else
+			has_merged = true;
+		else if (!nodelist_has(arrived, nodes[i]))
 			stayed += was_in_last_quorum(membership, nodes[i]);
-	return has_returned && membership->quorate_count > stayed + 1 &&
-	       membership->quorate_count >= 2 * stayed;
+	return has_merged && stayed < membership->quorate_count && all > stayed + 1 &&
+	       all >= 2 * stayed;
 }
 
 static void note_parting(struct membership *membership, const struct view *view)
@@ -335,6 +340,19 @@ void membership_recall_nodes(struct membership *membership, const uint32_t *node
 			nodelist_add(&membership->named, nodes[i]);
 }
 
+void membership_configure(struct membership *membership, size_t node_count)
+{
+	membership->configured_count = node_count;
+}
+
+void membership_arrived(struct membership *membership, uint64_t ring, const uint32_t *nodes,
+			size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		nodelist_add(&membership->arrived, nodes[i]);
+	membership->arrived_ring = ring;
+}
+
 static void hear_nodes(struct membership *membership, enum quorum quorum, const uint32_t *nodes,
 		       size_t count)
 {
@@ -389,6 +407,8 @@ void membership_quorum(struct membership *membership, enum quorum quorum, uint64
 	if (membership_others_may_have_had_quorum(membership, nodes, count))
 		membership->cut_off = true;
 	membership->lost.count = 0;
+	if (ring >= membership->arrived_ring)
+		membership->arrived.count = 0;
 	membership->ring = ring;
 	membership->quorate_count = count;
 	if (count > 0)

@@ -61,6 +61,8 @@ void membership_free(struct membership *membership);
  * can have gone on, and that some of these were fenced says nothing of what they wrote before.
  */
 void membership_recall_nodes(struct membership *membership, const uint32_t *nodes, size_t count);
+/* How many nodes Corosync's node list has; 0: unknown. */
+void membership_configure(struct membership *membership, size_t node_count);
 
 /* Inputs, in their order. */
 void membership_view(struct membership *membership, const struct view *view);
@@ -74,6 +76,9 @@ void membership_ops(struct membership *membership, uint32_t node, const void *by
 /* `ring`, and the nodes in it, as in group.h; 0: not known. */
 void membership_quorum(struct membership *membership, enum quorum quorum, uint64_t ring,
 		       const uint32_t *nodes, size_t count);
+/* As in group.h. It takes effect with the next quorum. */
+void membership_arrived(struct membership *membership, uint64_t ring, const uint32_t *nodes,
+			size_t count);
 /* The connection to the cluster is gone. */
 void membership_disconnected(struct membership *membership);
 /* Sends more of the snapshots that are under way; call when the outbox has room. */

@@ -29,7 +29,10 @@ struct membership {
 	bool cut_off;  /* since the state was certain, others may have gone on without this node */
 	bool outdated; /* others have gone on, or may have: its state may be behind theirs */
 	bool parted;   /* nodes were lost, or all, and no quorum of the rest is known yet */
-	struct nodelist lost; /* since quorum was certain last, or the state was founded */
+	struct nodelist lost;    /* since quorum was certain last, or the state was founded */
+	struct nodelist arrived; /* from other rings, since quorum was certain last */
+	uint64_t arrived_ring;   /* of the last of them */
+	size_t configured_count;
 	enum quorum quorum;
 	uint64_t ring; /* of the last certain quorum, and its nodes */
 	uint32_t quorate[VIEW_NODES_MAX];

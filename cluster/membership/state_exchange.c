@@ -261,6 +261,9 @@ void membership_exchange(struct membership *membership, uint64_t exchange)
 	for (size_t i = 0; i < membership->member_count; i++)
 		membership->members[i].counted = false;
 	membership->answered_live = own_state(membership) == HELLO_LIVE;
+	/* The doubt that they would raise is in this answer already, and must not hit the state that follows from it. */
+	if (!membership->answered_live && membership->quorum != QUORUM_YES)
+		membership->arrived.count = 0;
 	exchange_say_hello(membership, false);
 }
 

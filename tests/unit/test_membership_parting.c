@@ -166,7 +166,54 @@ static void a_lost_node_that_gives_quorum_may_have_given_it_to_others(void **sta
 	}
 }
 
-/* The same with two survivors of five, of which one is asked before it has heard of its quorum. */
+static size_t count_nodes(const uint32_t *nodes)
+{
+	size_t count = 0;
+
+	while (nodes[count])
+		count++;
+	return count;
+}
+
+/* Only node 1 of three runs a daemon, so no view shows any of this. Sets of nodes end with 0. */
+static void nodes_from_another_ring_may_have_had_quorum_there(void **state)
+{
+	static const struct {
+		uint32_t before[4], arrived[4], after[4];
+		unsigned int foundings;
+	} cases[] = {
+		{{1, 2, 3}, {2, 3}, {1, 2, 3}, 1}, /* node 1 was paused */
+		{{1, 2, 3}, {3}, {1, 3}, 1},       /* and node 2 has died since */
+		{{1, 2}, {3}, {1, 3}, 1},          /* node 3 has booted meanwhile */
+		{{1, 2}, {2}, {1, 2}, 1},          /* and is gone again */
+		{{1, 2, 3}, {3}, {1, 2, 3}, 0},    /* node 3 was alone */
+		{{1, 2}, {3}, {1, 2, 3}, 0},       {{1, 2, 3}, {0}, {1, 3}, 0},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct membership *first;
+		struct world world;
+
+		world_init(&world);
+		world_join_one(&world, 1);
+		first = world_node(&world, 1)->membership;
+		membership_configure(first, 3);
+		membership_quorum(first, QUORUM_YES, 8, cases[i].before,
+				  count_nodes(cases[i].before));
+		world_run(&world);
+		membership_arrived(first, 16, cases[i].arrived, count_nodes(cases[i].arrived));
+		world_quorum(&world, 1, QUORUM_UNSURE);
+		membership_quorum(first, QUORUM_YES, 16, cases[i].after,
+				  count_nodes(cases[i].after));
+		world_run(&world);
+		assert_true(is_live(&world, 1));
+		assert_int_equal(world_node(&world, 1)->foundings, cases[i].foundings);
+		world_fini(&world);
+	}
+}
+
+/* A lost node that gives quorum, with two survivors of five, of which one is asked before it has heard of its quorum. */
 static void a_survivor_doubts_before_quorum_has_named_the_lost_node(void **state)
 {
 	static const uint32_t nodes[] = {1, 2, 3, 4, 5};
@@ -614,6 +661,7 @@ int main(void)
 			one_that_was_cut_off_and_meets_nobody_does_not_vouch_for_its_state_alone),
 		cmocka_unit_test(founding_a_state_does_not_make_an_outdated_node_vouch),
 		cmocka_unit_test(a_lost_node_that_gives_quorum_may_have_given_it_to_others),
+		cmocka_unit_test(nodes_from_another_ring_may_have_had_quorum_there),
 		cmocka_unit_test(a_survivor_doubts_before_quorum_has_named_the_lost_node),
 		cmocka_unit_test(one_that_doubts_after_it_has_answered_asks_again),
 		cmocka_unit_test(those_left_when_as_many_were_lost_found_the_state_anew),

@@ -294,6 +294,7 @@ static int open_group(struct runtime *runtime)
 		.message = runtime_message,
 		.view = runtime_view,
 		.quorum = runtime_quorum,
+		.arrived = runtime_arrived,
 		.disconnected = runtime_disconnected,
 		.reconfigured = runtime_reconfigured,
 	};

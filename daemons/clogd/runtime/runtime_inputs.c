@@ -145,6 +145,13 @@ void runtime_quorum(void *context, enum quorum quorum, uint64_t ring, const uint
 	engine_quorum(runtime->engine, runtime_now_ms(runtime), quorum, ring, nodes, node_count);
 }
 
+void runtime_arrived(void *context, uint64_t ring, const uint32_t *nodes, size_t node_count)
+{
+	struct runtime *runtime = context;
+
+	engine_arrived(runtime->engine, ring, nodes, node_count);
+}
+
 void runtime_disconnected(void *context)
 {
 	struct runtime *runtime = context;

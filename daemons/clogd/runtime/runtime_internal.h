@@ -72,6 +72,7 @@ void runtime_message(void *context, uint32_t node, const void *bytes, size_t siz
 void runtime_view(void *context, const struct view *view);
 void runtime_quorum(void *context, enum quorum quorum, uint64_t ring, const uint32_t *nodes,
 		    size_t node_count);
+void runtime_arrived(void *context, uint64_t ring, const uint32_t *nodes, size_t node_count);
 void runtime_disconnected(void *context);
 void runtime_reconfigured(void *context);
 void runtime_disk_done(void *context, const struct disk_result *result);

@@ -26,6 +26,7 @@ enum input_kind {
 	INPUT_MESSAGE,
 	INPUT_VIEW,
 	INPUT_QUORUM,
+	INPUT_ARRIVED,
 	INPUT_DISCONNECTED,
 	INPUT_DISK_DONE,
 	INPUT_CYCLED,
@@ -152,6 +153,7 @@ int daemon_push_request(struct daemon *daemon, const uint8_t *bytes, size_t size
 void daemon_push_message(struct daemon *daemon, const struct bus_entry *entry, uint64_t history);
 void daemon_push_view(struct daemon *daemon, const struct view *view, uint64_t entry_id);
 void daemon_push_quorum(struct daemon *daemon, enum quorum quorum, const struct ring *ring);
+void daemon_push_arrived(struct daemon *daemon, uint32_t nodes, const struct ring *ring);
 void daemon_push_disconnected(struct daemon *daemon);
 void daemon_push_disk_done(struct daemon *daemon, const struct disk_result *result,
 			   size_t data_size);

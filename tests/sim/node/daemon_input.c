@@ -68,6 +68,12 @@ void daemon_push_quorum(struct daemon *daemon, enum quorum quorum, const struct 
 			     .nodes = ring->nodes});
 }
 
+void daemon_push_arrived(struct daemon *daemon, uint32_t nodes, const struct ring *ring)
+{
+	push(daemon, SOURCE_GROUP,
+	     &(struct input){.kind = INPUT_ARRIVED, .ring = ring->number, .nodes = nodes});
+}
+
 void daemon_push_disconnected(struct daemon *daemon)
 {
 	push(daemon, SOURCE_GROUP, &(struct input){.kind = INPUT_DISCONNECTED});
@@ -239,15 +245,31 @@ static void handle_view(struct daemon *daemon, const struct input *input)
 	engine_view(daemon->engine, daemon_now_ms(daemon), input->view);
 }
 
+static size_t list_nodes(uint32_t bits, uint32_t nodes[NODES_MAX])
+{
+	size_t count = 0;
+
+	for (uint32_t id = 1; id <= NODES_MAX; id++)
+		if (bits & NODE_BIT(id))
+			nodes[count++] = id;
+	return count;
+}
+
+static void handle_arrived(struct daemon *daemon, const struct input *input)
+{
+	uint32_t nodes[NODES_MAX];
+	size_t count = list_nodes(input->nodes, nodes);
+
+	TRACE(daemon->world, daemon->node->id, "quorum: nodes %x have arrived", input->nodes >> 1);
+	engine_arrived(daemon->engine, input->ring, nodes, count);
+}
+
 static void handle_quorum(struct daemon *daemon, const struct input *input)
 {
 	static const char *const names[] = {"no", "yes", "unsure"};
 	uint32_t nodes[NODES_MAX];
-	size_t count = 0;
+	size_t count = list_nodes(input->nodes, nodes);
 
-	for (uint32_t id = 1; id <= NODES_MAX; id++)
-		if (input->nodes & NODE_BIT(id))
-			nodes[count++] = id;
 	if (input->quorum == QUORUM_NO)
 		COUNT(daemon->world, FROZEN);
 	TRACE(daemon->world, daemon->node->id, "quorum: %s, nodes %x", names[input->quorum],
@@ -306,6 +328,9 @@ void daemon_handle(struct daemon *daemon, const struct input *input)
 		break;
 	case INPUT_QUORUM:
 		handle_quorum(daemon, input);
+		break;
+	case INPUT_ARRIVED:
+		handle_arrived(daemon, input);
 		break;
 	case INPUT_DISCONNECTED:
 		engine_disconnected(daemon->engine, now_ms);

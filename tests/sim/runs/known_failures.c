@@ -150,7 +150,8 @@ static void tell_resume_during_change(struct world *world)
 	story_set_leg_offline(world, 1, 0, true);
 	story_run_ms(world, 2000);
 	story_write(world, 1, REGION(6));
-	story_wait(story_start_read(world, 3, REGION(6)), 1000);
+	/* If the helper's RESUME still found room, the device stays suspended until the daemon runs again. */
+	story_wait(story_start_read(world, 3, REGION(6)), device->suspended ? 30000 : 1000);
 	story_set_leg_offline(world, 1, 0, false);
 	run_converge(world);
 }

@@ -143,6 +143,10 @@ extern const size_t wide_story_count;
 extern const struct story fencing_stories[];
 extern const size_t fencing_story_count;
 
+/* paused_stories.c */
+extern const struct story paused_stories[];
+extern const size_t paused_story_count;
+
 /* quorum_stories.c */
 extern const struct story quorum_stories[];
 extern const size_t quorum_story_count;

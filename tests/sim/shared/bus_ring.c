@@ -203,6 +203,8 @@ static void enter_ring(struct bus *bus, struct bus_node *node, struct ring *ring
 		push_changes(node, now, VIEW_JOINED, entry_id++);
 		joining &= ~now;
 	}
+	if (node->node->daemon && (ring->nodes & ~fragment))
+		daemon_push_arrived(node->node->daemon, ring->nodes & ~fragment, ring);
 	node->lineage = node->ring->id;
 	node->ring = ring;
 	node->delivered = 0;
@@ -282,6 +284,19 @@ static void name_absent(struct bus *bus, uint32_t nodes)
 	bus->next_entry++;
 }
 
+/*
+ * No timeout ends on a machine whose clock is stopped. So its Corosync may go straight from the ring that the others have left
+ * to their next one, and never report a loss of quorum.
+ */
+static bool is_time_stopped(const struct bus *bus, uint32_t nodes)
+{
+	for (uint32_t id = 1; id <= NODES_MAX; id++)
+		if (nodes == NODE_BIT(id))
+			return bus->world->clock.now_us <=
+			       bus->nodes[id].node->clock_stops_until_us;
+	return false;
+}
+
 static void form(void *context, uint64_t side)
 {
 	struct bus *bus = context;
@@ -292,6 +307,10 @@ static void form(void *context, uint64_t side)
 	for (uint32_t id = 1; id <= NODES_MAX; id++)
 		if (bus->nodes[id].is_up && bus->nodes[id].side == side)
 			nodes |= NODE_BIT(id);
+	if (is_time_stopped(bus, nodes)) {
+		bus_form_later(bus, (uint32_t)side, US_PER_S);
+		return;
+	}
 	part_for_good(bus, nodes);
 	for (uint32_t id = 1; id <= NODES_MAX; id++)
 		if (bus->nodes[id].is_up && bus->nodes[id].side == side) {

@@ -3,7 +3,9 @@
 import contextlib
 import os
 import re
+import signal
 import subprocess
+from typing import Iterator
 
 from .channel import Channel
 from .errors import LabError
@@ -116,6 +118,15 @@ class Kernel:
                 if os.getsid(pid) == self.process.pid:
                     confine(pid, {processor})
         self.processor = processor
+
+    @contextlib.contextmanager
+    def paused(self) -> Iterator[None]:
+        """The machine stands still, though its clock runs on."""
+        self.process.send_signal(signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            self.process.send_signal(signal.SIGCONT)
 
     def wait_ready(self, timeout: float = BOOT_TIMEOUT_S) -> None:
         self.channel.wait_ready(timeout)

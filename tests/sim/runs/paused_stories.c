@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Stories in which node 2 is paused, and never hears that it has no quorum. Meanwhile node 1 has the vote of node 3, which runs
+ * no daemon, and so cannot tell node 2 afterwards what it has missed.
+ */
+#include "tests/sim/node/daemon.h"
+#include "tests/sim/node/moments.h"
+#include "tests/sim/node/node.h"
+#include "tests/sim/runs/faults.h"
+#include "tests/sim/runs/run.h"
+#include "tests/sim/runs/story.h"
+#include "tests/sim/world.h"
+
+#define PAUSE_US (20 * US_PER_S)
+
+static void boot_without_daemon(struct node *node)
+{
+	node->must_reboot = true;
+	node_power_on(node);
+	node->must_reboot = false;
+}
+
+static void confirm_fencing(struct world *world, uint32_t node)
+{
+	for (uint32_t id = 1; id <= world->settings.node_count; id++)
+		if (world->nodes[id]->daemon)
+			daemon_push_fenced(world->nodes[id]->daemon, node);
+}
+
+static void take_down(struct world *world, uint32_t node)
+{
+	node_power_off(world->nodes[node]);
+	story_run_ms(world, 5000);
+	confirm_fencing(world, node);
+	story_run_ms(world, 2000);
+}
+
+/* Node 2 ends up as the log writer, so the death of node 1 is no reason for it to read the log device. */
+static void start_without_third(struct world *world)
+{
+	story_start(world);
+	take_down(world, 3);
+	story_suspend(world, 1);
+	story_resume(world, 1);
+	story_run_ms(world, 2000);
+}
+
+static void end_pause(struct world *world)
+{
+	STORY_AWAIT(world, !node_stands_still(world->nodes[2]));
+	bus_heal(&world->bus);
+	story_run_ms(world, 5000);
+	fencer_start(world);
+	run_converge(world);
+}
+
+/* Node 1 sees one node go and another come, and cannot tell that it was not the paused one itself. */
+static void tell_paused_node_is_replaced(struct world *world)
+{
+	struct story_io *write;
+
+	start_without_third(world);
+	node_freeze(world->nodes[2], PAUSE_US, true, 0);
+	boot_without_daemon(world->nodes[3]);
+	story_run_ms(world, 10000);
+	write = story_start_write(world, 1, REGION(5));
+	story_run_ms(world, 5000);
+	story_expect(world, !write->is_over, "the write waits");
+	end_pause(world);
+	story_wait(write, 0);
+}
+
+/* Node 1 dies in a write. To node 2, the lists of members look as if it had died before it wrote. */
+static void tell_paused_node_misses_a_writer(struct world *world)
+{
+	start_without_third(world);
+	boot_without_daemon(world->nodes[3]);
+	story_run_ms(world, 5000);
+	node_freeze(world->nodes[2], PAUSE_US, true, 0);
+	story_run_ms(world, 10000);
+	story_start_write(world, 1, REGION(5));
+	STORY_AWAIT(world, moment_is_torn(world->nodes[1]));
+	node_power_off(world->nodes[1]);
+	end_pause(world);
+}
+
+static void with_labels(struct settings *settings)
+{
+	story_recommended(settings);
+	settings->has_labels = true;
+}
+
+#define STORY(name, tells) STORY_WITH(name, tells, 3, LOG_TYPE_DISK, with_labels)
+
+const struct story paused_stories[] = {
+	STORY(paused_node_is_replaced, "a node that has booted may have given quorum to others"),
+	STORY(paused_node_misses_a_writer, "so may one that seems to have stayed"),
+};
+const size_t paused_story_count = sizeof(paused_stories) / sizeof(paused_stories[0]);
