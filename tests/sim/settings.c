@@ -530,13 +530,19 @@ bool settings_await_readers(const struct settings *settings)
 	return settings->fencing && !settings->is_mixed;
 }
 
+bool settings_have_full_promise(const struct settings *settings)
+{
+	return settings->has_labels && settings->fencing && !settings->lacks_anchor &&
+	       !settings->is_mixed;
+}
+
 bool settings_are_recommended(uint64_t seed)
 {
 	struct settings settings;
 
 	settings_draw(&settings, seed);
-	return settings.has_labels && settings.fencing && settings.slot_after_writes &&
-	       settings.fault_weights[FAULT_BAD_DISK] && !settings.lacks_anchor;
+	return settings_have_full_promise(&settings) && settings.slot_after_writes &&
+	       settings.fault_weights[FAULT_BAD_DISK];
 }
 
 void settings_calm(struct settings *settings, uint64_t seed, uint32_t node_count,

@@ -196,6 +196,8 @@ uint64_t settings_fresh_seed(uint64_t number);
 bool settings_await_readers(const struct settings *settings);
 /* That seed has labels, fencing and slots, and its legs and log devices fail. */
 bool settings_are_recommended(uint64_t seed);
+/* The cluster has all that the promise in docs/reliability.md rests on. */
+bool settings_have_full_promise(const struct settings *settings);
 /* Everything from the seed. */
 void settings_draw(struct settings *settings, uint64_t seed);
 /* A calm cluster of `node_count` nodes with one mirror of 64 regions, for scenarios. */

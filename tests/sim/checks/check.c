@@ -25,10 +25,18 @@ void check_fail(struct world *world, const char *format, ...)
 	TRACE(world, 0, "FAILED: %s", world->failure);
 }
 
+/* The other cases are documented only for other configurations, whatever exposure.c has found. */
+static uint32_t documented_for(const struct settings *settings)
+{
+	if (!settings_have_full_promise(settings))
+		return ~0U;
+	return EXCUSE_BIT(EACH_LEG_FAILED) | EXCUSE_BIT(FIRST_LEG_IN_RESYNC);
+}
+
 void check_violated(struct world *world, const struct violation *violation, const char *format, ...)
 {
-	uint32_t excuses =
-		excuses_for(exposure_of(violation) | world->checks->excuses, violation->kind);
+	uint32_t exposure = exposure_of(violation) & documented_for(&world->settings);
+	uint32_t excuses = excuses_for(exposure | world->checks->excuses, violation->kind);
 	char text[sizeof(world->failure)];
 	enum excuse excuse;
 	va_list arguments;
