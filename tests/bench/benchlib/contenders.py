@@ -18,7 +18,8 @@ from lablib.programs.kernel_module import load_module, unload_module
 PATHS = tuple(f"/dev/mapper/bench-{leg}" for leg in LEGS)
 RIVAL_PATHS = tuple(f"/dev/mapper/rival-{leg}" for leg in LEGS)
 MODULES = ("dm-zero",)                  # clogd uses it while a leg is missing
-SMALL_RESYNC_S = 3                      # until the slot of a dead node is read, and a small resync is over
+SETTLE_S = 3                            # until the slot of a dead node is read
+READINGS = 5
 
 
 def make_legs(node: Node, write_ms: int) -> None:
@@ -130,7 +131,10 @@ class Clogd(Contender):
         return status["in_sync"] == status["regions"]
 
     def bytes_to_resync(self) -> int:
-        """What is resynced already, and what is left. Copies that are not reported yet count twice: some hundred at most."""
+        """What is resynced already, and what is left.
+
+        A copy counts twice until its node has reported it. So the resync is slowed down, and the lowest reading is taken.
+        """
         def regions() -> int:
             statuses = [self.mirror.status(node) for node in survivors]
             return (statuses[0]["regions"] - statuses[0]["in_sync"]
@@ -139,8 +143,9 @@ class Clogd(Contender):
         survivors = self.nodes[:-1]
         self.lab.wait_quorate([node.ident for node in survivors])
         wait_until(lambda: regions() > 0, "the survivors know what to resync")
-        time.sleep(SMALL_RESYNC_S)
-        return regions() * self.region_sectors * 512
+        survivors[0].clogctl("resync-limit", "1M")
+        time.sleep(SETTLE_S)
+        return min(regions() for _ in range(READINGS)) * self.region_sectors * 512
 
 
 class ClogdWithModule(Clogd):
