@@ -28,6 +28,7 @@
 #include "cluster/engine/node/oneleg.h"
 #include "cluster/engine/node/regionwatch.h"
 #include "cluster/engine/node/reports.h"
+#include "cluster/engine/peers/fenced.h"
 #include "cluster/engine/peers/housekeeping.h"
 #include "cluster/engine/peers/peers.h"
 #include "cluster/engine/peers/split_brain.h"
@@ -211,6 +212,7 @@ static void finish(struct engine *engine)
 {
 	if (split_brain_follow(engine))
 		progress_all_logs(engine);
+	fenced_note_serving(engine);
 	if (engine->carried)
 		carried_settle(engine);
 	identity_follow(engine);
@@ -643,15 +645,13 @@ void engine_disks_surveyed(struct engine *engine, uint64_t now_ms, struct hang_s
 
 int engine_fenced(struct engine *engine, uint64_t now_ms, uint32_t node)
 {
-	struct wire_op op = {.kind = OP_FENCED, .node = node};
-
 	arrive(engine, now_ms);
 	if (!split_brain_awaits_fencing(engine, node))
 		return -ENOENT;
 	/* It would be queued for any length of time, and might then be taken for news of that node's next life. */
 	if (!membership_is_member(engine->membership, engine->settings.node))
 		return -EAGAIN;
-	node_send(engine, NULL, &op);
+	fenced_confirm(engine, node);
 	finish_all(engine);
 	return 0;
 }

@@ -91,8 +91,10 @@ enum wire_op_kind {
 		35, /* a log device names them, and their daemons have not reported (engine/peers/unseen.h) */
 	/* Of a log again. Only in messages: an OP_UPDATE whose regions are written as runs, and which is decoded as OP_UPDATE. */
 	OP_UPDATE_RUNS = 36,
+	/* Of nodes. Only in messages: it counts as OP_FENCED, or as OP_WAS_FENCED if it comes late (engine/peers/fenced.h). */
+	OP_CONFIRMED = 37,
 };
-#define OP_KIND_MAX OP_UPDATE_RUNS
+#define OP_KIND_MAX OP_CONFIRMED
 
 /*
  * What an UPDATE without regions says of a node's slot, in a field that older daemons ignore. It is no kind of its own because
@@ -149,7 +151,7 @@ struct wire_op {
 	uint64_t position;   /* WRITTEN, RECEIPT */
 	bool failed;         /* HEALTH */
 	uint32_t node;       /* those of nodes; SLOT_READ, and with `slot_news` */
-	uint64_t ring;       /* WAS_FENCED: as in struct fencing */
+	uint64_t ring;       /* WAS_FENCED, CONFIRMED: as in struct fencing */
 	bool doubtful;       /* FOUNDED: others may have gone on */
 	uint64_t first, end; /* STATE: all that was read of these regions is in attach.unsynced */
 	struct regionset *marked; /* REJOIN, FOUND; both say the count of regions in `attach` */

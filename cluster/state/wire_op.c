@@ -253,6 +253,7 @@ static void put_body(struct bytes_buffer *buffer, const struct wire_op *op)
 		bytes_put_u32(buffer, op->node);
 		break;
 	case OP_WAS_FENCED:
+	case OP_CONFIRMED:
 		bytes_put_u32(buffer, op->node);
 		bytes_put_u64(buffer, op->ring);
 		break;
@@ -367,6 +368,7 @@ static void get_body(struct bytes_reader *reader, struct wire_op *op)
 		op->node = bytes_get_u32(reader);
 		break;
 	case OP_WAS_FENCED:
+	case OP_CONFIRMED:
 		op->node = bytes_get_u32(reader);
 		op->ring = bytes_get_u64(reader);
 		break;
@@ -419,7 +421,7 @@ static void get_body(struct bytes_reader *reader, struct wire_op *op)
 static bool is_of_node(enum wire_op_kind kind)
 {
 	return (kind >= OP_NODE_DOWN && kind <= OP_FOUNDED) || kind == OP_PRESENT ||
-	       kind == OP_WAS_FENCED || kind == OP_UNSEEN;
+	       kind == OP_WAS_FENCED || kind == OP_UNSEEN || kind == OP_CONFIRMED;
 }
 
 /* Others would drop what does not, and all that comes behind it in the same message. */

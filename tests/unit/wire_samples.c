@@ -230,6 +230,12 @@ static void was_fenced(struct wire_op *op)
 	op->ring = 0x0102030405060708;
 }
 
+static void confirmed(struct wire_op *op)
+{
+	was_fenced(op);
+	op->kind = OP_CONFIRMED;
+}
+
 static void devices(struct wire_op *op)
 {
 	op->kind = OP_DEVICES;
@@ -380,6 +386,7 @@ static void (*const makers[])(struct wire_op *op) = {
 	receipt,
 	unseen,
 	update_in_runs,
+	confirmed,
 };
 
 const size_t wire_sample_op_count = sizeof(makers) / sizeof(makers[0]);
@@ -389,7 +396,8 @@ void wire_sample_op(size_t index, struct wire_op *op)
 	*op = (struct wire_op){.ticket = 0x1122 + index};
 	makers[index](op);
 	if ((op->kind < OP_NODE_DOWN || op->kind > OP_FOUNDED) && op->kind != OP_PRESENT &&
-	    op->kind != OP_WAS_FENCED && op->kind != OP_UNSEEN && makers[index] != limit_of_all)
+	    op->kind != OP_WAS_FENCED && op->kind != OP_UNSEEN && op->kind != OP_CONFIRMED &&
+	    makers[index] != limit_of_all)
 		strcpy(op->uuid, WIRE_SAMPLE_UUID);
 }
 

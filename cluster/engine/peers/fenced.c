@@ -53,13 +53,32 @@ static uint64_t last_quorate_ring(const struct engine *engine)
 							   : engine->serving_ring;
 }
 
-/* A confirmation that is ordered after the node has got the state was meant for the node before its reboot. */
-static void hear_confirmation(struct engine *engine, uint32_t node)
+/* A daemon that is not present may be frozen until the confirmation counts, so its own must not look late. */
+void fenced_confirm(struct engine *engine, uint32_t node)
+{
+	struct wire_op op = {.kind = OP_CONFIRMED, .node = node, .ring = last_quorate_ring(engine)};
+
+	if (membership_find_unable(engine->membership, wire_capability(OP_CONFIRMED)) ||
+	    !replica_is_present(engine->replica, engine->settings.node))
+		op.kind = OP_FENCED;
+	node_send(engine, NULL, &op);
+}
+
+enum wire_op_kind fenced_judge_confirmation(const struct engine *engine, uint32_t origin)
+{
+	return replica_is_present(engine->replica, origin) ? OP_FENCED : OP_WAS_FENCED;
+}
+
+/*
+ * A confirmation that is ordered after the node has got the state was meant for the node before its reboot. `ring`: in which it
+ * was given; 0: unknown.
+ */
+static void hear_confirmation(struct engine *engine, uint32_t node, uint64_t ring)
 {
 	if (node == engine->settings.node && !membership_is_live(engine->membership)) {
 		stop_if_stale(engine);
 	} else if (!membership_is_member(engine->membership, node)) {
-		add(engine, node, last_quorate_ring(engine));
+		add(engine, node, ring ? ring : last_quorate_ring(engine));
 		nodelist_add(&engine->seen_fenced, node);
 	}
 }
@@ -82,7 +101,7 @@ static void hear_reminder(struct engine *engine, uint32_t node, uint64_t ring)
 void fenced_hear(struct engine *engine, uint32_t origin, const struct wire_op *op)
 {
 	if (op->kind == OP_FENCED && engine->settings.fencing)
-		hear_confirmation(engine, op->node);
+		hear_confirmation(engine, op->node, op->ring);
 	else if (op->kind == OP_WAS_FENCED && engine->settings.fencing)
 		hear_reminder(engine, op->node, op->ring);
 	else if (op->kind == OP_PRESENT)
@@ -165,7 +184,8 @@ void fenced_drop_returned(struct engine *engine)
 
 void fenced_note_serving(struct engine *engine)
 {
-	if (!engine->settings.fencing || engine->serving_ring == engine->quorum_ring)
+	if (!engine->settings.fencing || engine->serving_ring == engine->quorum_ring ||
+	    node_is_frozen(engine))
 		return;
 	engine->serving_ring = engine->quorum_ring;
 	if (engine->ports.keep_serving_ring)

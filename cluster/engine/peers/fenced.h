@@ -14,9 +14,17 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct engine;
-struct wire_op;
+#include "cluster/state/wire.h"
 
+struct engine;
+
+/* Tells all daemons that this node has been told of a fencing. */
+void fenced_confirm(struct engine *engine, uint32_t node);
+/*
+ * What an OP_CONFIRMED of that sender counts as. It may have waited in a paused machine, while the fenced node was rebooted and
+ * began to write again. The others have gone on without the sender then, so it is not present in their state.
+ */
+enum wire_op_kind fenced_judge_confirmation(const struct engine *engine, uint32_t origin);
 /* For each operation that concerns no single log, before the state applies it. */
 void fenced_hear(struct engine *engine, uint32_t origin, const struct wire_op *op);
 /* This daemon's state is replaced, so it may have missed operations. */
@@ -32,8 +40,9 @@ void fenced_tell_joiner(struct engine *engine);
  * that it has founded must stay unproven.
  */
 bool fenced_awaits_daemons(const struct engine *engine);
-/* Both are to be called now and then while this node has quorum and the state. */
+/* To be called now and then while this node has quorum and the state. */
 void fenced_drop_returned(struct engine *engine);
+/* After each input: a node may be cut off as soon as it has begun to serve. */
 void fenced_note_serving(struct engine *engine);
 
 #endif

@@ -185,7 +185,6 @@ void housekeeping_run(struct engine *engine)
 	if (node_is_frozen(engine))
 		return;
 	fenced_drop_returned(engine);
-	fenced_note_serving(engine);
 	say_present_again(engine);
 	membership_thawed(engine->membership);
 	wake_own_kernel(engine);

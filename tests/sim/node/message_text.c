@@ -43,6 +43,7 @@ static const char *const op_names[OP_KIND_MAX + 1] = {
 	[OP_HANGS] = "HANGS",
 	[OP_GENERATIONS] = "GENERATIONS",
 	[OP_WAS_FENCED] = "WAS_FENCED",
+	[OP_CONFIRMED] = "CONFIRMED",
 	[OP_HOLD] = "HOLD",
 	[OP_RECEIPT] = "RECEIPT",
 	[OP_UNSEEN] = "UNSEEN",

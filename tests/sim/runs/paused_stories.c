@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Stories in which node 2 is paused, and never hears that it has no quorum. Meanwhile node 1 has the vote of node 3, which runs
- * no daemon, and so cannot tell node 2 afterwards what it has missed.
- */
+/* Stories in which node 2 is paused with its clock, and so never hears that it has no quorum. */
+#include "cluster/engine/peers/split_brain.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/moments.h"
 #include "tests/sim/node/node.h"
@@ -70,7 +68,7 @@ static void tell_paused_node_is_replaced(struct world *world)
 	story_wait(write, 0);
 }
 
-/* Node 1 dies in a write. To node 2, the lists of members look as if it had died before it wrote. */
+/* Node 1 has the vote of node 3, and dies in a write. To node 2, the lists of members look as if it had died before it wrote. */
 static void tell_paused_node_misses_a_writer(struct world *world)
 {
 	start_without_third(world);
@@ -81,6 +79,45 @@ static void tell_paused_node_misses_a_writer(struct world *world)
 	story_start_write(world, 1, REGION(5));
 	STORY_AWAIT(world, moment_is_torn(world->nodes[1]));
 	node_power_off(world->nodes[1]);
+	end_pause(world);
+}
+
+/* Node 2 is paused just as it is told that node 3 is fenced. It passes that on when node 3 has long been rebooted. */
+static void delay_confirmation(struct world *world)
+{
+	story_start(world);
+	node_power_off(world->nodes[3]);
+	story_run_ms(world, 5000);
+	node_freeze(world->nodes[2], PAUSE_US, true, 0);
+	confirm_fencing(world, 3);
+	node_power_on(world->nodes[3]);
+	STORY_AWAIT(world, story_is_running(world, 3));
+}
+
+static void tell_paused_node_confirms_former_boot(struct world *world)
+{
+	delay_confirmation(world);
+	story_run_ms(world, 3000);
+	story_keep_writing(world, 3, 40);
+	story_run_ms(world, 1000);
+	bus_partition(&world->bus, NODE_BIT(3));
+	STORY_AWAIT(world, !node_stands_still(world->nodes[2]));
+	bus_partition(&world->bus, NODE_BIT(1) | NODE_BIT(2));
+	story_run_ms(world, 15000);
+	story_expect(world, bus_is_quorate(&world->bus, 1), "nodes 1 and 2 have quorum");
+	story_expect(world, split_brain_awaits_fencing(world->nodes[1]->daemon->engine, 3),
+		     "node 3 is still to be fenced");
+	end_pause(world);
+}
+
+static void tell_paused_node_confirms_late(struct world *world)
+{
+	delay_confirmation(world);
+	node_power_off(world->nodes[1]);
+	STORY_AWAIT(world, !node_stands_still(world->nodes[2]));
+	bus_heal(&world->bus);
+	story_run_ms(world, 5000);
+	story_expect(world, !world->nodes[3]->must_reboot, "node 3 need not reboot again");
 	end_pause(world);
 }
 
@@ -95,5 +132,7 @@ static void with_labels(struct settings *settings)
 const struct story paused_stories[] = {
 	STORY(paused_node_is_replaced, "a node that has booted may have given quorum to others"),
 	STORY(paused_node_misses_a_writer, "so may one that seems to have stayed"),
+	STORY(paused_node_confirms_late, "an old confirmation does not stop a rebooted node"),
+	STORY(paused_node_confirms_former_boot, "nor does it count when that node is lost again"),
 };
 const size_t paused_story_count = sizeof(paused_stories) / sizeof(paused_stories[0]);
