@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Stories in which node 2 is paused with its clock, and so never hears that it has no quorum. */
-#include "cluster/engine/peers/split_brain.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/moments.h"
 #include "tests/sim/node/node.h"
@@ -96,6 +95,8 @@ static void delay_confirmation(struct world *world)
 
 static void tell_paused_node_confirms_former_boot(struct world *world)
 {
+	struct engine_status status;
+
 	delay_confirmation(world);
 	story_run_ms(world, 3000);
 	story_keep_writing(world, 3, 40);
@@ -105,8 +106,8 @@ static void tell_paused_node_confirms_former_boot(struct world *world)
 	bus_partition(&world->bus, NODE_BIT(1) | NODE_BIT(2));
 	story_run_ms(world, 15000);
 	story_expect(world, bus_is_quorate(&world->bus, 1), "nodes 1 and 2 have quorum");
-	story_expect(world, split_brain_awaits_fencing(world->nodes[1]->daemon->engine, 3),
-		     "node 3 is still to be fenced");
+	engine_status(world->nodes[1]->daemon->engine, &status);
+	story_expect(world, nodelist_has(&status.unfenced, 3), "node 3 is still to be fenced");
 	end_pause(world);
 }
 
