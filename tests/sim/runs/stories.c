@@ -134,9 +134,11 @@ static void tell_kept_mark_ends(struct world *world)
 
 	story_start(world);
 	log = story_device(world, 1)->live->log;
-	story_write(world, 1, REGION(5));
-	STORY_AWAIT(world, !log->promised[5]);
-	story_start_endless_writer(world, 1, REGION(5), 20 * US_PER_MS);
+	for (uint32_t region = 5; region < 60; region += 10) {
+		story_write(world, 1, REGION(region));
+		STORY_AWAIT(world, !log->promised[region]);
+		story_start_endless_writer(world, 1, REGION(region), 20 * US_PER_MS);
+	}
 	story_run_ms(world, 5000);
 	story_settle(world);
 }

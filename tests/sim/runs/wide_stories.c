@@ -4,6 +4,8 @@
 #include "tests/sim/node/node.h"
 #include "tests/sim/runs/run.h"
 #include "tests/sim/runs/story.h"
+#include "tests/sim/shared/disk.h"
+#include "tests/sim/shared/mirror.h"
 
 #define EXTENT_REGIONS 8
 #define REGIONS        128
@@ -120,6 +122,26 @@ static void tell_extents_and_missing_leg(struct world *world)
 	run_converge(world);
 }
 
+/*
+ * No write waits for the marks ahead of a sequential writer, so another one can reach them before they are settled. The module
+ * asks for an extent only now and then, which is why many lengths are tried.
+ */
+static void tell_extent_ahead_of_stream(struct world *world)
+{
+	story_start(world);
+	world->mirrors[0]->log_disk->slow_factor = 50;
+	for (uint32_t length = 16; length < 80; length++) {
+		for (uint32_t region = 0; region < length; region++)
+			story_write(world, 2, REGION(region));
+		story_write(world, 2, REGION(length + 2 * EXTENT_REGIONS));
+		/* So that the daemon forgets this stream. */
+		story_suspend(world, 2);
+		story_resume(world, 2);
+		story_run_ms(world, 3000);
+	}
+	story_settle(world);
+}
+
 static void wide(struct settings *settings)
 {
 	settings->clients_per_node = 0;
@@ -138,6 +160,13 @@ static void wide_with_slots(struct settings *settings)
 	settings->slot_after_writes = 1;
 }
 
+static void only_streams(struct settings *settings)
+{
+	wide(settings);
+	settings->mark_ahead_regions = 4 * EXTENT_REGIONS;
+	settings->widen_after_writes = REGIONS;
+}
+
 static void wide_and_busy(struct settings *settings)
 {
 	wide_with_slots(settings);
@@ -152,6 +181,8 @@ const struct story wide_stories[] = {
 	 LOG_TYPE_DISK, tell_extents, wide},
 	{"extent_behind_slot", "an extent is not lent before the log device has all of it", 3,
 	 LOG_TYPE_DISK, tell_extent_behind_slot, wide_with_slots},
+	{"extent_ahead_of_stream", "nor one that is marked ahead", 3, LOG_TYPE_DISK,
+	 tell_extent_ahead_of_stream, only_streams},
 	{"extents_and_daemon_restarts", "daemons die while their kernels have extents", 3,
 	 LOG_TYPE_DISK, tell_extents_and_daemon_restarts, wide_and_busy},
 	{"extents_and_partition", "a node is cut off while its kernel has extents", 3,
