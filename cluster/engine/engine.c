@@ -645,15 +645,13 @@ void engine_disks_surveyed(struct engine *engine, uint64_t now_ms, struct hang_s
 
 int engine_fenced(struct engine *engine, uint64_t now_ms, uint32_t node)
 {
+	int error;
+
 	arrive(engine, now_ms);
-	if (!split_brain_awaits_fencing(engine, node))
-		return -ENOENT;
-	/* It would be queued for any length of time, and might then be taken for news of that node's next life. */
-	if (!membership_is_member(engine->membership, engine->settings.node))
-		return -EAGAIN;
-	fenced_confirm(engine, node);
-	finish_all(engine);
-	return 0;
+	error = split_brain_awaits_fencing(engine, node) ? fenced_confirm(engine, node) : -ENOENT;
+	if (!error)
+		finish_all(engine);
+	return error;
 }
 
 int engine_watch_region(struct engine *engine, uint64_t now_ms, const char *uuid, uint32_t region,

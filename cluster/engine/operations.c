@@ -311,7 +311,7 @@ int operations_apply(struct engine *engine, uint32_t origin, const void *bytes, 
 		/* Each has a position of its own: what is said of one must not cover the next. */
 		replica_advance(engine->replica);
 		if (op.kind == OP_CONFIRMED)
-			op.kind = fenced_judge_confirmation(engine, origin);
+			op.kind = fenced_judge_confirmation(engine, origin, op.node);
 		if (op.uuid[0])
 			apply_one(engine, origin, &op);
 		else

@@ -455,6 +455,11 @@ bool membership_is_live(const struct membership *membership)
 	return membership->live && !membership->cut_off;
 }
 
+bool membership_applies_ops(const struct membership *membership)
+{
+	return membership->live;
+}
+
 bool membership_is_member(const struct membership *membership, uint32_t node)
 {
 	return membership_find(membership, node) != NULL;

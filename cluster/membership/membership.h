@@ -85,6 +85,8 @@ void membership_disconnected(struct membership *membership);
 void membership_pump(struct membership *membership);
 
 bool membership_is_live(const struct membership *membership);
+/* It has joined, and follows the order of its partition. That also holds while it is cut off, and so not live. */
+bool membership_applies_ops(const struct membership *membership);
 bool membership_is_member(const struct membership *membership, uint32_t node);
 /*
  * When the state was founded anew, this member was no further behind than the

@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "cluster/engine/node/node.h"
 #include "tests/lib/engine_harness.h"
 
 #define CORE "131072 clustered-core 1024 nosync"
@@ -812,6 +813,39 @@ static void a_daemon_that_has_not_joined_queues_no_confirmation(void **state)
 	engine_free(engine);
 }
 
+/* Node 1 is frozen until its own confirmation counts. */
+static void a_daemon_that_was_taken_for_fenced_confirms_once_it_is_present_again(void **state)
+{
+	struct engine_settings settings;
+	struct harness_node *survivor;
+	struct harness *harness;
+
+	(void)state;
+	engine_settings_init(&settings);
+	settings.fencing = true;
+	harness = harness_new(2, &settings);
+	survivor = harness_node(harness, 1);
+	for (uint32_t node = 1; node <= 2; node++)
+		harness_activate(harness, node, LUID, DISK);
+	harness_advance(harness, 2000);
+	node_send(survivor->engine, NULL, &(struct wire_op){.kind = OP_FENCED, .node = 1});
+	engine_tick(survivor->engine, harness->now_ms);
+	harness_run(harness);
+	harness_node_down(harness, 2);
+	node_send(survivor->engine, NULL,
+		  &(struct wire_op){.kind = OP_CONFIRMED, .node = 2, .ring = 1});
+	engine_tick(survivor->engine, harness->now_ms);
+	harness_run(harness);
+	assert_non_null(strstr(survivor->reports, "the fencing of node 2: that does not count"));
+	assert_int_equal(engine_fenced(survivor->engine, harness->now_ms, 2), -EAGAIN);
+	harness_advance(harness, 1000);
+	assert_string_equal(harness_log(harness, 1).state, "frozen");
+	assert_int_equal(engine_fenced(survivor->engine, harness->now_ms, 2), 0);
+	harness_advance(harness, 1000);
+	assert_string_not_equal(harness_log(harness, 1).state, "frozen");
+	harness_free(harness);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -848,6 +882,8 @@ int main(void)
 		cmocka_unit_test(a_daemon_that_ends_lets_go_of_what_the_kernel_does_not_hold),
 		cmocka_unit_test(what_was_written_until_an_end_without_quorum_is_told),
 		cmocka_unit_test(an_end_without_quorum_outlives_a_state_without_quorum),
+		cmocka_unit_test(
+			a_daemon_that_was_taken_for_fenced_confirms_once_it_is_present_again),
 		cmocka_unit_test(a_daemon_that_has_not_joined_queues_no_confirmation),
 	};
 

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cluster/engine/peers/fenced.h"
 
+#include <errno.h>
+
 #include "cluster/engine/node/livetable.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/peers.h"
@@ -53,20 +55,29 @@ static uint64_t last_quorate_ring(const struct engine *engine)
 							   : engine->serving_ring;
 }
 
-/* A daemon that is not present may be frozen until the confirmation counts, so its own must not look late. */
-void fenced_confirm(struct engine *engine, uint32_t node)
+int fenced_confirm(struct engine *engine, uint32_t node)
 {
 	struct wire_op op = {.kind = OP_CONFIRMED, .node = node, .ring = last_quorate_ring(engine)};
 
-	if (membership_find_unable(engine->membership, wire_capability(OP_CONFIRMED)) ||
+	/* It would be queued behind this daemon's OP_PRESENT, for any length of time, and nobody could tell that it is late. */
+	if (!membership_is_member(engine->membership, engine->settings.node) ||
 	    !replica_is_present(engine->replica, engine->settings.node))
+		return -EAGAIN;
+	if (membership_find_unable(engine->membership, wire_capability(OP_CONFIRMED)))
 		op.kind = OP_FENCED;
 	node_send(engine, NULL, &op);
+	return 0;
 }
 
-enum wire_op_kind fenced_judge_confirmation(const struct engine *engine, uint32_t origin)
+enum wire_op_kind fenced_judge_confirmation(struct engine *engine, uint32_t origin, uint32_t node)
 {
-	return replica_is_present(engine->replica, origin) ? OP_FENCED : OP_WAS_FENCED;
+	if (replica_is_present(engine->replica, origin))
+		return OP_FENCED;
+	node_report(engine, REPORT_WARNING,
+		    "node %u was out of the cluster when it confirmed the fencing of node %u: "
+		    "that does not count; confirm it again if clogctl status still asks for it",
+		    origin, node);
+	return OP_WAS_FENCED;
 }
 
 /*

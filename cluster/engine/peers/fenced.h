@@ -18,13 +18,13 @@
 
 struct engine;
 
-/* Tells all daemons that this node has been told of a fencing. */
-void fenced_confirm(struct engine *engine, uint32_t node);
+/* Tells all daemons that this node has been told of a fencing. 0; -EAGAIN: this daemon has not joined them yet. */
+int fenced_confirm(struct engine *engine, uint32_t node);
 /*
  * What an OP_CONFIRMED of that sender counts as. It may have waited in a paused machine, while the fenced node was rebooted and
- * began to write again. The others have gone on without the sender then, so it is not present in their state.
+ * began to write again. The others have gone on without the sender then, so it is not present in their state. That is logged.
  */
-enum wire_op_kind fenced_judge_confirmation(const struct engine *engine, uint32_t origin);
+enum wire_op_kind fenced_judge_confirmation(struct engine *engine, uint32_t origin, uint32_t node);
 /* For each operation that concerns no single log, before the state applies it. */
 void fenced_hear(struct engine *engine, uint32_t origin, const struct wire_op *op);
 /* This daemon's state is replaced, so it may have missed operations. */

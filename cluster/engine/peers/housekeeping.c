@@ -27,7 +27,7 @@ uint64_t housekeeping_deadline(const struct engine *engine)
 {
 	bool needed = engine->logs || replica_log_count(engine->replica) > 0 ||
 		      replica_is_unproven(engine->replica) || engine->reconnects.count > 0 ||
-		      (membership_is_live(engine->membership) &&
+		      (membership_applies_ops(engine->membership) &&
 		       !replica_is_present(engine->replica, engine->settings.node));
 
 	return needed ? engine->housekeeping_ms : UINT64_MAX;
@@ -177,11 +177,20 @@ static void say_present_again(struct engine *engine)
 		node_send(engine, NULL, &(struct wire_op){.kind = OP_PRESENT});
 }
 
+static bool awaits_other_half(const struct engine *engine)
+{
+	return membership_applies_ops(engine->membership) && !engine->was_fenced &&
+	       split_brain_other_half(engine).count > 0;
+}
+
 void housekeeping_run(struct engine *engine)
 {
 	engine->housekeeping_ms = engine->now_ms + HOUSEKEEPING_MS;
 	livetable_tidy(engine);
 	prove_state(engine);
+	/* That wait ends only with a confirmation, and a confirmation counts only from a daemon that is present. */
+	if (awaits_other_half(engine))
+		say_present_again(engine);
 	if (node_is_frozen(engine))
 		return;
 	fenced_drop_returned(engine);

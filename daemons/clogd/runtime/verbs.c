@@ -125,7 +125,7 @@ static void run_fenced(struct runtime *runtime, uint64_t call, const char *words
 			: -ENOENT;
 	if (error == -EAGAIN) {
 		answer(runtime, call, CTL_ATTENTION,
-		       "clogd has not joined the cluster yet: try again\n");
+		       "clogd has not joined the cluster yet: try again, or on another node\n");
 		return;
 	}
 	if (error) {
