@@ -405,6 +405,34 @@ static void a_sequential_writer_leaves_little_behind(void **state)
 		}
 }
 
+static uint64_t waits_in_a_gigabyte_from(uint64_t first)
+{
+	load.waits = 0;
+	for (uint64_t region = first; region < first + GB; region++) {
+		write_region(region);
+		pass_us(2000);
+	}
+	return load.waits;
+}
+
+static void a_sequential_writer_hardly_waits_wherever_it_begins(void **state)
+{
+	static const uint64_t firsts[] = {GB - 200, GB - 9, GB - 2, GB, GB + 5};
+
+	(void)state;
+	for (unsigned int how = PLAIN; how <= MODULE; how++)
+		for (size_t i = 0; i < ARRAY_SIZE(firsts); i++) {
+			start(NULL, how);
+			assert_in_range(waits_in_a_gigabyte_from(firsts[i]), 1, 3);
+			finish();
+			/* The node uses its slot then, and each batch of marks ahead takes one write to that. */
+			start(NULL, how);
+			scatter(GB, 500, 0);
+			assert_in_range(waits_in_a_gigabyte_from(firsts[i]), 1, 22);
+			finish();
+		}
+}
+
 static void one_that_goes_round_in_a_circle_ends_up_retained(void **state)
 {
 	(void)state;
@@ -518,6 +546,7 @@ int main(void)
 		cmocka_unit_test(ten_writes_a_second_mark_single_regions_also_after_a_burst),
 		cmocka_unit_test(writes_far_from_each_other_mark_single_regions),
 		cmocka_unit_test(a_sequential_writer_leaves_little_behind),
+		cmocka_unit_test(a_sequential_writer_hardly_waits_wherever_it_begins),
 		cmocka_unit_test(one_that_goes_round_in_a_circle_ends_up_retained),
 		cmocka_unit_test(limits_hold),
 		cmocka_unit_test(only_what_is_marked_is_lent),

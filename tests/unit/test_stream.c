@@ -4,9 +4,10 @@
 
 #include "cluster/engine/marks/stream.h"
 
-#define MOST 64
+#define MOST   64
+#define EXTENT 1000000
 
-static const struct stream_limits ample = {.each = MOST, .all = 8 * MOST};
+static const struct stream_limits ample = {.each = MOST, .all = 8 * MOST, .extent = EXTENT};
 
 struct marks {
 	struct streams streams;
@@ -112,7 +113,7 @@ static void streams_share_their_messages(void **state)
 
 static void streams_share_what_may_be_ahead(void **state)
 {
-	static const struct stream_limits shared = {.each = 64, .all = 64};
+	static const struct stream_limits shared = {.each = 64, .all = 64, .extent = EXTENT};
 	struct marks marks = marks_new(&shared);
 
 	(void)state;
@@ -132,7 +133,7 @@ static void streams_share_what_may_be_ahead(void **state)
 /* Random writes to some regions look like streams that begin. */
 static void short_ones_leave_the_rest_to_a_long_one(void **state)
 {
-	static const struct stream_limits shared = {.each = 256, .all = 256};
+	static const struct stream_limits shared = {.each = 256, .all = 256, .extent = EXTENT};
 	struct marks marks = marks_new(&shared);
 
 	(void)state;
@@ -148,7 +149,7 @@ static void short_ones_leave_the_rest_to_a_long_one(void **state)
 /* Random writes to a hot set look like long streams, for which nothing need be marked. */
 static void nor_is_a_stream_held_up_by_what_is_marked_already(void **state)
 {
-	static const struct stream_limits shared = {.each = 256, .all = 256};
+	static const struct stream_limits shared = {.each = 256, .all = 256, .extent = EXTENT};
 	struct marks marks = marks_new(&shared);
 
 	(void)state;
@@ -221,7 +222,8 @@ static void marks_that_were_let_go_unused_make_the_distance_shorter(void **state
 
 static void none_is_marked_ahead_when_none_may_be(void **state)
 {
-	static const struct stream_limits none[] = {{.each = 0, .all = 64}, {.each = 64, .all = 0}};
+	static const struct stream_limits none[] = {{.each = 0, .all = 64, .extent = EXTENT},
+						    {.each = 64, .all = 0, .extent = EXTENT}};
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(none); i++) {

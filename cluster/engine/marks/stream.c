@@ -158,7 +158,7 @@ static bool reach_out(const struct streams *streams, struct stream *stream,
 		stream->length = 1;
 		return false;
 	}
-	if (limits->extent && stream->length < CERTAIN_REGIONS)
+	if (stream->length < CERTAIN_REGIONS)
 		*end = smaller(*end, ((stream->next - 1) / limits->extent + 1) * limits->extent);
 	if (*first >= *end)
 		return false;

@@ -36,7 +36,7 @@ struct stream_limits {
 	uint32_t each, all;
 	/*
 	 * A short stream may be an accident of random writes, which must not dirty an area that they never touch. So it gets marks
-	 * only up to the next multiple of this many regions. 0: no such limit.
+	 * only up to the next multiple of this many regions, which is not 0.
 	 */
 	uint32_t extent;
 };
