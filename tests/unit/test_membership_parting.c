@@ -2,6 +2,7 @@
 /* Partings and what comes of them, hellos that are no answers, and random lives. */
 #include "tests/unit/unit.h"
 
+#include "cluster/membership/membership_internal.h"
 #include "tests/unit/membership_world.h"
 
 #define LARGE (150U * 1024U) /* a snapshot of three pieces */
@@ -211,6 +212,54 @@ static void nodes_from_another_ring_may_have_had_quorum_there(void **state)
 		assert_int_equal(world_node(&world, 1)->foundings, cases[i].foundings);
 		world_fini(&world);
 	}
+}
+
+static const uint32_t three[] = {1, 2, 3};
+
+/* Node 1 was paused, and hears that the others come from another ring. */
+static struct membership *begin_arrival(struct world *world)
+{
+	struct membership *first;
+
+	world_init(world);
+	world_join_one(world, 1);
+	first = world_node(world, 1)->membership;
+	membership_quorum(first, QUORUM_YES, 8, three, 3);
+	world_run(world);
+	membership_arrived(first, 16, three + 1, 2);
+	return first;
+}
+
+/* Corosync's services report independently of each other. */
+static void an_arrival_outlasts_a_late_report_of_an_earlier_quorum(void **state)
+{
+	struct world world;
+	struct membership *first = begin_arrival(&world);
+
+	(void)state;
+	membership_quorum(first, QUORUM_YES, 12, three, 3);
+	assert_true(membership_others_may_have_had_quorum(first, three, 3));
+	membership_quorum(first, QUORUM_YES, 16, three, 3);
+	assert_false(membership_others_may_have_had_quorum(first, three, 3));
+	world_fini(&world);
+}
+
+static void an_arrival_does_not_outdate_a_state_that_was_founded_after_it(void **state)
+{
+	struct world world;
+	struct membership *first = begin_arrival(&world);
+
+	(void)state;
+	world_quorum(&world, 1, QUORUM_NO);
+	world_quorum(&world, 1, QUORUM_UNSURE);
+	world_join_one(&world, 2);
+	world_run(&world);
+	assert_int_equal(world_node(&world, 1)->foundings, 1);
+	membership_quorum(first, QUORUM_YES, 16, three, 3);
+	world_run(&world);
+	assert_int_equal(world_node(&world, 1)->foundings, 1);
+	assert_int_equal(world_node(&world, 1)->loads, 0);
+	world_fini(&world);
 }
 
 /* A lost node that gives quorum, with two survivors of five, of which one is asked before it has heard of its quorum. */
@@ -662,6 +711,8 @@ int main(void)
 		cmocka_unit_test(founding_a_state_does_not_make_an_outdated_node_vouch),
 		cmocka_unit_test(a_lost_node_that_gives_quorum_may_have_given_it_to_others),
 		cmocka_unit_test(nodes_from_another_ring_may_have_had_quorum_there),
+		cmocka_unit_test(an_arrival_outlasts_a_late_report_of_an_earlier_quorum),
+		cmocka_unit_test(an_arrival_does_not_outdate_a_state_that_was_founded_after_it),
 		cmocka_unit_test(a_survivor_doubts_before_quorum_has_named_the_lost_node),
 		cmocka_unit_test(one_that_doubts_after_it_has_answered_asks_again),
 		cmocka_unit_test(those_left_when_as_many_were_lost_found_the_state_anew),
