@@ -140,9 +140,7 @@ static void tell_resume_during_change(struct world *world)
 	story_set_leg_offline(world, 1, 1, true);
 	story_run_ms(world, 5000);
 	story_set_leg_offline(world, 1, 1, false);
-	STORY_AWAIT(world, device->suspended && !device->administration.held);
-	daemon_pause(daemon, 15 * US_PER_S);
-	story_run_ms(world, 1);
+	STORY_AWAIT(world, device->suspended && !device->administration.held && !daemon->draining);
 	daemon_overrun(daemon, 15 * US_PER_S);
 	story_run_ms(world, 200);
 	story_resume(world, 3);
@@ -150,8 +148,7 @@ static void tell_resume_during_change(struct world *world)
 	story_set_leg_offline(world, 1, 0, true);
 	story_run_ms(world, 2000);
 	story_write(world, 1, REGION(6));
-	/* If the helper's RESUME still found room, the device stays suspended until the daemon runs again. */
-	story_wait(story_start_read(world, 3, REGION(6)), device->suspended ? 30000 : 1000);
+	story_wait(story_start_read(world, 3, REGION(6)), 1000);
 	story_set_leg_offline(world, 1, 0, false);
 	run_converge(world);
 }
