@@ -25,7 +25,7 @@ struct node *node_new(struct world *world, uint32_t id)
 	return node;
 }
 
-void node_power_on(struct node *node)
+static void power_on(struct node *node, bool starts_daemon)
 {
 	struct world *world = node->world;
 
@@ -38,7 +38,8 @@ void node_power_on(struct node *node)
 	node->kernel = kernel_new(node);
 	node->daemon_wanted = true;
 	bus_start(&world->bus, node->id);
-	node_start_daemon(node);
+	if (starts_daemon)
+		node_start_daemon(node);
 	for (uint32_t i = 0; i < world->settings.mirror_count; i++) {
 		if (node->has_device[i])
 			admin_create(node, i);
@@ -47,6 +48,16 @@ void node_power_on(struct node *node)
 	}
 	if (world->settings.verifies)
 		verifier_start(node);
+}
+
+void node_power_on(struct node *node)
+{
+	power_on(node, true);
+}
+
+void node_power_on_without_daemon(struct node *node)
+{
+	power_on(node, false);
 }
 
 static void count_torn(const struct node *node)

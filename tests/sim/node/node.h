@@ -56,6 +56,7 @@ struct node {
 struct node *node_new(struct world *world, uint32_t id);
 /* Power: the kernel boots, corosync and clogd start, then the configured devices are made. */
 void node_power_on(struct node *node);
+void node_power_on_without_daemon(struct node *node);
 void node_power_off(struct node *node);
 void node_kill_daemon(struct node *node);
 /* killall -9 */

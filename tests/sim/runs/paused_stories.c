@@ -10,13 +10,6 @@
 
 #define PAUSE_US (20 * US_PER_S)
 
-static void boot_without_daemon(struct node *node)
-{
-	node->must_reboot = true;
-	node_power_on(node);
-	node->must_reboot = false;
-}
-
 static void confirm_fencing(struct world *world, uint32_t node)
 {
 	for (uint32_t id = 1; id <= world->settings.node_count; id++)
@@ -42,11 +35,16 @@ static void start_without_third(struct world *world)
 	story_run_ms(world, 2000);
 }
 
-static void end_pause(struct world *world)
+static void await_return(struct world *world)
 {
 	STORY_AWAIT(world, !node_stands_still(world->nodes[2]));
 	bus_heal(&world->bus);
 	story_run_ms(world, 5000);
+}
+
+static void end_pause(struct world *world)
+{
+	await_return(world);
 	fencer_start(world);
 	run_converge(world);
 }
@@ -58,7 +56,7 @@ static void tell_paused_node_is_replaced(struct world *world)
 
 	start_without_third(world);
 	node_freeze(world->nodes[2], PAUSE_US, true, 0);
-	boot_without_daemon(world->nodes[3]);
+	node_power_on_without_daemon(world->nodes[3]);
 	story_run_ms(world, 10000);
 	write = story_start_write(world, 1, REGION(5));
 	story_run_ms(world, 5000);
@@ -71,7 +69,7 @@ static void tell_paused_node_is_replaced(struct world *world)
 static void tell_paused_node_misses_a_writer(struct world *world)
 {
 	start_without_third(world);
-	boot_without_daemon(world->nodes[3]);
+	node_power_on_without_daemon(world->nodes[3]);
 	story_run_ms(world, 5000);
 	node_freeze(world->nodes[2], PAUSE_US, true, 0);
 	story_run_ms(world, 10000);
@@ -115,9 +113,7 @@ static void tell_paused_node_confirms_late(struct world *world)
 {
 	delay_confirmation(world);
 	node_power_off(world->nodes[1]);
-	STORY_AWAIT(world, !node_stands_still(world->nodes[2]));
-	bus_heal(&world->bus);
-	story_run_ms(world, 5000);
+	await_return(world);
 	story_expect(world, !world->nodes[3]->must_reboot, "node 3 need not reboot again");
 	end_pause(world);
 }
