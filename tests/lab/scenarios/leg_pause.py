@@ -12,6 +12,7 @@ from lablib.labelled import LabelledMirror, connect_all
 from lablib.legs import LEGS, prepare, start_daemons_anew, wait_degraded
 from lablib.node import Node
 from lablib.scenario import scenario
+from scenarios.legs import create as create_in_sync
 
 DISKS = {"leg0": "64M", "leg1": "64M", "leg2": "64M", "log": "4M"}
 TWO_AND_THREE = (LEGS, (*LEGS, "leg2"))
@@ -35,6 +36,8 @@ def longest_pause_s(lab: Lab, mirror: ClusterMirror, device: str, nodes: Sequenc
     lab.each(lambda node: node.dm_resume(device), nodes)
     nap(BEFORE_AND_AFTER_S)
     wait_degraded(mirror)
+    # A later step of the change may suspend the mirror again.
+    nap(BEFORE_AND_AFTER_S)
     results = [writer.stop() for writer in writers]
     assert not any(result.error for result in results), "an I/O error"
     verify_on_another_node(lab, stripes)
@@ -67,14 +70,8 @@ def measure(lab: Lab, legs: Sequence[str], rounds: int, create: Callable[[int], 
                     for log, legs in itertools.product(("disk", "core"), TWO_AND_THREE)})
 def writes_pause_for_a_leg(lab: Lab, log: str, legs: Sequence[str], rounds: int) -> None:
     """How long writes wait when a leg of a table with a device-set number fails."""
-    def create(turn: int) -> ClusterMirror:
-        mirror = ClusterMirror(lab, uuid=f"lab-{turn}", log=log, legs=[f"/dev/mapper/d{leg}" for leg in legs],
-                               words=["devices:5"]).create()
-        mirror.wait_in_sync()
-        return mirror
-
     prepare(lab, legs)
-    measure(lab, legs, rounds, create)
+    measure(lab, legs, rounds, lambda turn: create_in_sync(lab, legs, uuid=f"lab-{turn}", log=log))
 
 
 @scenario(tags=("legs",), modules=("dm_zero",), disks=DISKS, rounds=Rounds(full=20, timeout_s=240),

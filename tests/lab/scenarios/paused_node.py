@@ -28,7 +28,7 @@ def paused_node_misses_a_writer(lab: Lab) -> None:
         lab.wait_quorate([writer.ident, standby.ident])
     lab.wait_quorate()
     wait_until(lambda: f"node {writer.ident} is gone" in paused.clogd_log(), "the daemon has noticed the death")
-    lab.note(f"the paused node {'heard' if 'quorum lost' in paused.clogd_log() else 'never heard'} that it had no quorum")
+    assert "quorum lost" not in paused.clogd_log(), "the paused node heard that it had no quorum: this proves nothing"
     must(paused, "fenced", str(writer.ident))
     wait_until(lambda: "may have missed writes" in paused.clogd_log(), "the log device is read again")
     status = paused.clogctl_run("status")
