@@ -68,7 +68,7 @@ static void share_generations(struct runtime *runtime, const struct label_record
 				 &generations);
 }
 
-void labels_advanced(struct runtime *runtime, const char *uuid)
+void labels_helper_ended(struct runtime *runtime, const char *uuid)
 {
 	struct label_record record;
 

@@ -14,8 +14,8 @@ void labels_recall(void);
 void labels_publish_entry(const char *uuid, const void *bytes, size_t size);
 /* The helper has found newer labels than the record, which an earlier daemon could not save. */
 void labels_catch_up(struct runtime *runtime, const char *uuid);
-/* The helper has tried to write the next generation. */
-void labels_advanced(struct runtime *runtime, const char *uuid);
+/* After each helper that may have written labels: all nodes save their generations, which reveal a later rollback. */
+void labels_helper_ended(struct runtime *runtime, const char *uuid);
 /* The verb "label" (verbs.h). */
 void labels_verb(struct runtime *runtime, uint64_t call, const char *words);
 

@@ -213,6 +213,7 @@ static void seen(void *context, const char *uuid, int result, const struct legs_
 	if (result == 0 && sight->table_id && sight->silent)
 		hang_watch_suspect(runtime->hang_watch);
 	engine_legs_seen(runtime->engine, runtime_now_ms(runtime), uuid, result, sight);
+	labels_helper_ended(runtime, uuid);
 }
 
 static void changed(void *context, const char *uuid, int result, uint32_t ready_id)
@@ -223,6 +224,7 @@ static void changed(void *context, const char *uuid, int result, uint32_t ready_
 	engine_legs_changed(runtime->engine, runtime_now_ms(runtime), uuid, result, ready_id);
 	if (result == -ESTALE)
 		labels_catch_up(runtime, uuid);
+	labels_helper_ended(runtime, uuid);
 }
 
 static void advanced(void *context, const char *uuid)
@@ -230,7 +232,7 @@ static void advanced(void *context, const char *uuid)
 	struct runtime *runtime = context;
 
 	removals_helper_ended(&runtime->removals, uuid);
-	labels_advanced(runtime, uuid);
+	labels_helper_ended(runtime, uuid);
 }
 
 static void failed(void *context, const char *uuid)

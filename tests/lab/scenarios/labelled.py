@@ -402,6 +402,27 @@ def labelled_leg_is_rolled_back_after_a_crash(lab: Lab) -> None:
 
 
 @scenario(**NEEDS, timeout=240)
+def labelled_leg_is_rolled_back_after_a_change(lab: Lab) -> None:
+    """The only complete leg is restored to a time before the other one failed. Only the nodes know that, and they refuse it."""
+    begin(lab)
+    mirror = LabelledMirror(lab).create()
+    mirror.wait_complete()
+    snapshot = image_of(lab, "leg0")
+    fail_leg(mirror, "leg1")
+    mirror.write(lab[3])
+    lab.power_off()
+    lab.disks.write("leg0", 0, snapshot)
+    lab.boot()
+    lab.each(lambda node: start_daemon(node, lasting_state, SOON))
+    connect_all(lab, LEGS)
+    assert "rolled back" in refusal(lab[2], "up", "data")
+    assert "forced to start" in mirror.up("--force")
+    mirror.wait_complete()
+    mirror.down()
+    mirror.assert_same_data()
+
+
+@scenario(**NEEDS, timeout=240)
 def labelled_legs_diverge(lab: Lab) -> None:
     """After a forced start from a stale leg the other one is not overwritten, nor used, until the administrator says so."""
     begin(lab)

@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <string.h>
 
-#include "cluster/state/label_generations.h"
 #include "cluster/state/label_verdict.h"
 #include "daemons/clogctl/commands/labelled_command.h"
 #include "daemons/clogctl/commands/start_ask.h"
@@ -102,13 +101,8 @@ bool labelled_tell_daemon(const char *action, const char *uuid)
 		return false;
 	if (strcmp(action, "keep") == 0) {
 		store_keep_label(daemon, process->mirror->index, record);
-		if (record) {
-			const struct label_generations generations = label_generations_of(record);
-
-			engine_learn_generations(daemon->engine, daemon_now_ms(daemon), uuid,
-						 &generations);
-			daemon_settle(daemon);
-		}
+		store_share_generations(daemon, uuid);
+		daemon_settle(daemon);
 		return true;
 	}
 	if (!record)

@@ -355,6 +355,7 @@ void daemon_handle(struct daemon *daemon, const struct input *input)
 		break;
 	case INPUT_LEGS_SEEN:
 		engine_legs_seen(daemon->engine, now_ms, input->uuid, input->result, input->sight);
+		store_share_generations(daemon, input->uuid);
 		break;
 	case INPUT_DISKS_IDENTIFIED:
 		engine_disks_identified(daemon->engine, now_ms, input->uuid, input->result,
@@ -363,6 +364,7 @@ void daemon_handle(struct daemon *daemon, const struct input *input)
 	case INPUT_LEGS_CHANGED:
 		engine_legs_changed(daemon->engine, now_ms, input->uuid, input->result,
 				    input->ready_id);
+		store_share_generations(daemon, input->uuid);
 		break;
 	case INPUT_PREPARED:
 		engine_prepared(daemon->engine, now_ms, input->uuid, input->serial, input->vote);

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "cluster/state/label_generations.h"
 #include "cluster/state/mirror_record.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/kernel.h"
@@ -183,4 +184,16 @@ void store_lose(struct node *node)
 	node->fencings.count = 0;
 	memset(node->kept_comparisons, 0, sizeof(node->kept_comparisons));
 	memset(node->used_devices, 0, sizeof(node->used_devices));
+}
+
+void store_share_generations(struct daemon *daemon, const char *uuid)
+{
+	const struct label_record *record =
+		daemon->node->kernel->label_records[legs_look_index_of(daemon, uuid)];
+	struct label_generations generations;
+
+	if (!record)
+		return;
+	generations = label_generations_of(record);
+	engine_learn_generations(daemon->engine, daemon_now_ms(daemon), uuid, &generations);
 }

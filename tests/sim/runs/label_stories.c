@@ -415,6 +415,21 @@ static void tell_only_leg_is_rolled_back(struct world *world)
 	run_converge(world);
 }
 
+/* Both labels are as they were before the second leg failed. No leg has the last write, so the mirror stays down. */
+static void tell_only_leg_is_rolled_back_after_change(struct world *world)
+{
+	story_start_fenced(world);
+	disks_take_snapshot(mirror_of(world), 0);
+	story_break_leg(world, 1);
+	story_write(world, 1, REGION(3));
+	story_run_ms(world, 100);
+	story_power_off_all(world);
+	faults_mend_disks(world);
+	disks_roll_back(mirror_of(world));
+	world_start(world);
+	expect_no_start(world);
+}
+
 static void tell_leg_is_rolled_back_after_crash(struct world *world)
 {
 	uint64_t copies;
@@ -775,6 +790,7 @@ const struct story label_stories[] = {
 	      "nodes that remember start without the leg with the log"),
 	STORY(leg_is_rolled_back, "a leg that is restored from a snapshot gets a full copy"),
 	STORY(only_leg_is_rolled_back, "every node notices that, also without the other leg"),
+	STORY(only_leg_is_rolled_back_after_change, "also soon after a change of the legs"),
 	STORY(leg_is_rolled_back_after_crash,
 	      "and if the mirror has never stopped since the snapshot"),
 	STORY(label_lands_late, "a write that has timed out does not hide later records"),
