@@ -47,6 +47,7 @@ struct identity_mirror {
 	struct label_generations generations;
 	uint64_t
 		advance_ms; /* when the labels are due for their next generation; 0: nothing was written */
+	bool is_idle; /* since they were last due, so the next generation follows all writes */
 
 	/* identity_start.c */
 	enum label_evidence labels;
@@ -123,7 +124,7 @@ void identity_drop_offers(struct identity_mirror *mirror);
 /* --- identity_rollback.c --- */
 void rollback_tell(struct engine *engine, const struct identity_mirror *mirror);
 void rollback_hear_generations(struct engine *engine, uint32_t node, const struct wire_op *op);
-/* An OP_UPDATE was ordered. */
+/* The mirror may have been written: its marks change, or a daemon joins it that has not seen the earlier ones. */
 void rollback_hear_marks(struct engine *engine, const char *uuid);
 
 /* --- identity_witness.c --- */

@@ -34,6 +34,8 @@ static bool merge(const struct engine *engine, struct identity_mirror *mirror,
 
 	if (!label_generations_merge(&mirror->generations, generations))
 		return false;
+	if (mirror->is_idle)
+		mirror->advance_ms = 0;
 	label_generations_encode(&mirror->generations, &buffer);
 	engine->ports.keep_generations(engine->ports.context, mirror->uuid, buffer.data,
 				       buffer.size);
@@ -77,7 +79,10 @@ void rollback_hear_marks(struct engine *engine, const char *uuid)
 {
 	struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
 
-	if (mirror && mirror->generations.count && !mirror->advance_ms)
+	if (!mirror || !mirror->generations.count)
+		return;
+	mirror->is_idle = false;
+	if (!mirror->advance_ms)
 		mirror->advance_ms = engine->now_ms + ADVANCE_MS;
 }
 
@@ -106,9 +111,10 @@ void identity_advance_labels(struct engine *engine)
 		/* All nodes are changing their tables. */
 		if (state && !regionlog_any_attached(state))
 			continue;
+		/* They stay due until a new generation is known: the helper may fail, or its node. */
+		mirror->advance_ms = state ? engine->now_ms + ADVANCE_MS : 0;
 		/* Regions that stay marked are written without any message. */
-		mirror->advance_ms =
-			state && regionlog_dirty_count(state) ? engine->now_ms + ADVANCE_MS : 0;
+		mirror->is_idle = !state || !regionlog_dirty_count(state);
 		if (state && is_turn_of_this_node(engine, state) && !PLANTED(IDLE_LABELS))
 			engine->ports.advance_labels(engine->ports.context, mirror->uuid);
 	}
