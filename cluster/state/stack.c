@@ -323,7 +323,16 @@ static struct stack_step prepare_without_disk(const struct stack_wanted *wanted,
 	return mirror->suspended ? wait_because(STACK_AT_BARRIER) : step_of(STACK_SUSPEND, role);
 }
 
-/* The legs in use stay the same, so no other node is concerned, and writes go on. */
+static bool wants_fewer_reads(const struct stack_wanted *wanted,
+			      const struct stack_observed *observed)
+{
+	return wanted->tables[STACK_READ].legs < observed->devices[STACK_READ].live.legs;
+}
+
+/*
+ * The legs in use stay the same, so no other node is concerned, and writes go on. But a refused table may happen to have the
+ * layout that comes next. Its legs are not certain to be complete until the other nodes have stopped writing under the old one.
+ */
 static bool needs_only_reads(const struct stack_wanted *wanted,
 			     const struct stack_observed *observed)
 {
@@ -332,15 +341,15 @@ static bool needs_only_reads(const struct stack_wanted *wanted,
 	return !wanted->is_reload && !observed->has_begun && wants_split(wanted) &&
 	       stack_is_split(observed) && !is_top_short(observed) &&
 	       is_idle(&observed->devices[STACK_TOP]) && is_idle(write) &&
-	       is_wanted(wanted, &write->live);
+	       is_wanted(wanted, &write->live) &&
+	       (!observed->is_layout_unused || wants_fewer_reads(wanted, observed));
 }
 
 /* This must not wait for an absent disk: if that is the first leg, reads would fall back on one that lacks data. */
 static bool needs_only_fewer_reads(const struct stack_wanted *wanted,
 				   const struct stack_observed *observed)
 {
-	return needs_only_reads(wanted, observed) &&
-	       wanted->tables[STACK_READ].legs < observed->devices[STACK_READ].live.legs;
+	return needs_only_reads(wanted, observed) && wants_fewer_reads(wanted, observed);
 }
 
 static struct stack_step prepare(const struct stack_wanted *wanted,

@@ -75,6 +75,7 @@ struct stack_observed {
 	/* Of a labelled mirror: stack_readable_legs() for the wanted layout. 0 for any other mirror. */
 	uint8_t readable_legs;
 	uint8_t read_position; /* of the leg that this node is to read; below `readable_legs`, or 0 */
+	bool is_layout_unused; /* of a labelled mirror: it was only decided on, and may be withdrawn */
 	uint64_t reserved_sectors; /* the top device of the split mirror is shorter by so much */
 	/* What the last redefinition has given the mirror, which its live table may not have yet. All zero: there was none. */
 	uint64_t redefined_sectors;

@@ -135,6 +135,8 @@ static const struct example {
 	{"labelled, a leg fails", {LABELLED(1, READS(2, .had_errors = true)), .readable_legs = 1}, &one_leg,
 	 LOWER_STEPS, .second_half = LOWER_RESUMES},
 	{"labelled, the resync ends", {LABELLED(7, LINEAR), .readable_legs = 2}, &whole, LOWER_STEPS, .second_half = LOWER_RESUMES},
+	{"labelled, it ends while a refused table has all legs", {LABELLED(1, LINEAR), .readable_legs = 2, .is_layout_unused = true},
+	 &whole, LOWER_STEPS, .second_half = LOWER_RESUMES},
 	{"labelled, reload", {LABELLED(1, READS(2)), .readable_legs = 1}, NULL,
 	 "load write, suspend write, barrier", .second_half = "resume write, done"},
 

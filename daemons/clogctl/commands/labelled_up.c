@@ -587,7 +587,8 @@ static size_t count_readable_legs(const struct attempt *attempt)
 
 	if (PLANTED(READ_ANY_LEG))
 		return entry->layout.count ? entry->layout.count : 1;
-	return legs_is_as_configured(entry) && !attempt->answer.first_leg
+	return legs_is_as_configured(entry) && legs_entry_was_used(entry) &&
+			       !attempt->answer.first_leg
 		       ? stack_readable_legs(entry)
 		       : 1;
 }

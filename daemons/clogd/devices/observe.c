@@ -88,6 +88,7 @@ static void choose_reads(const struct legs_request *request, struct stack_observ
 	    entry.layout.devices_id != request->layout.devices_id)
 		return;
 	observed->readable_legs = stack_readable_legs(&entry);
+	observed->is_layout_unused = !legs_entry_was_used(&entry);
 	position = place < 0 ? -1 : stack_position_to_read(&entry, (uint8_t)place);
 	observed->read_position = position < 0 ? 0 : (uint8_t)position;
 }

@@ -140,6 +140,7 @@ static void tell_resume_during_change(struct world *world)
 	story_set_leg_offline(world, 1, 1, true);
 	story_run_ms(world, 5000);
 	story_set_leg_offline(world, 1, 1, false);
+	/* A daemon that is about to read its socket would notice the overrun at once. */
 	STORY_AWAIT(world, device->suspended && !device->administration.held && !daemon->draining);
 	daemon_overrun(daemon, 15 * US_PER_S);
 	story_run_ms(world, 200);

@@ -110,7 +110,13 @@ static struct stack_observed observe(const struct command *command,
 	mirror->live.displaced = devices.displaced;
 	observed.devices[STACK_READ].exists = is_split(device->live);
 	if (command->mirror->labels) {
+		const struct legs_entry entry =
+			store_published_entry(command->node, command->index);
+
 		top->suspended = device->top.suspended;
+		observed.is_layout_unused = layout &&
+					    entry.layout.devices_id == layout->devices_id &&
+					    !legs_entry_was_used(&entry);
 		observed.readable_legs = legs_look_readable_legs(device, layout);
 		observed.devices[STACK_READ].suspended = device->reads.suspended;
 		observed.devices[STACK_READ].live = describe_reads(&device->reads.live);
