@@ -2,7 +2,6 @@
 /* Partings and what comes of them, hellos that are no answers, and random lives. */
 #include "tests/unit/unit.h"
 
-#include "cluster/membership/membership_internal.h"
 #include "tests/unit/membership_world.h"
 
 #define LARGE (150U * 1024U) /* a snapshot of three pieces */
@@ -238,9 +237,12 @@ static void an_arrival_outlasts_a_late_report_of_an_earlier_quorum(void **state)
 
 	(void)state;
 	membership_quorum(first, QUORUM_YES, 12, three, 3);
-	assert_true(membership_others_may_have_had_quorum(first, three, 3));
+	world_run(&world);
 	membership_quorum(first, QUORUM_YES, 16, three, 3);
-	assert_false(membership_others_may_have_had_quorum(first, three, 3));
+	assert_false(is_live(&world, 1));
+	world_run(&world);
+	membership_quorum(first, QUORUM_YES, 16, three, 3);
+	assert_true(is_live(&world, 1));
 	world_fini(&world);
 }
 
