@@ -186,6 +186,8 @@ static void follow_disk(struct engine *engine, struct locallog *log, uint32_t or
 	logdisk_node_is_back(engine, log, origin);
 	if (op->kind == OP_WRITTEN && op->position == 0)
 		logdisk_node_is_idle(engine, log, origin);
+	if (op->kind == OP_DETACH)
+		logdisk_node_detached(engine, log, origin);
 	if (op->kind == OP_FOUND && regionset_is_empty(op->marked))
 		logdisk_asked_if_idle(log);
 	for (uint32_t i = 0; i < outcome->changed_count; i++) {

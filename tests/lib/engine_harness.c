@@ -398,7 +398,7 @@ static void quorum_of_sides(struct harness *harness)
 		for (size_t j = 0; j < harness->node_count; j++)
 			if (harness->nodes[j].side == it->side && harness->nodes[j].up)
 				nodes[count++] = harness->nodes[j].id;
-		if (it->engine)
+		if (it->engine && !it->quorum_is_late)
 			engine_quorum(it->engine, harness->now_ms,
 				      it->side == 0 ? QUORUM_YES : QUORUM_NO, 0, nodes, count);
 	}

@@ -39,6 +39,7 @@ struct harness_node {
 	bool member;           /* of the group, as far as views were delivered */
 	unsigned int side;     /* of a partition */
 	bool refuses_sends;    /* -EAGAIN */
+	bool quorum_is_late;   /* a partition or its end does not report the quorum */
 	bool disk_hangs;       /* its jobs are kept back */
 	unsigned int starts;
 	/* Since the last harness_count_from_here(). */

@@ -161,25 +161,88 @@ static void without_fencing_it_lasts_until_the_node_is_back(void **state)
 	harness_end(harness);
 }
 
-static void a_node_that_returns_ends_it_when_its_write_is_over(void **state)
+/* Node 3 is the log writer. */
+static struct harness *start_with_hanging_write(void)
 {
 	struct harness *harness = harness_new(3, NULL);
 
-	(void)state;
 	for (uint32_t node = 3; node >= 1; node--)
 		harness_activate(harness, node, LUID, DISK " nosync");
 	harness_node(harness, 3)->disk_hangs = true;
 	harness_send_regions(harness, 1, ULOG_FLUSH, LUID, &(uint64_t){MARKED}, 1);
 	harness_run(harness);
-	harness_cut_off(harness, 3);
-	harness_advance(harness, 1000);
-	harness_heal(harness);
+	return harness;
+}
+
+static void assert_backup_ends_with_that_write(struct harness *harness)
+{
 	harness_advance(harness, 30000);
 	assert_int_equal(backup(harness).region_count, REGIONS);
+	assert_int_equal(backup(harness).writer_count, 1);
+	assert_int_equal(backup(harness).writers[0], 3);
 	harness_node(harness, 3)->disk_hangs = false;
 	harness_advance(harness, 100);
 	assert_int_equal(backup(harness).region_count, 0);
 	harness_end(harness);
+}
+
+static void a_node_that_returns_ends_it_when_its_write_is_over(void **state)
+{
+	struct harness *harness = start_with_hanging_write();
+
+	(void)state;
+	harness_cut_off(harness, 3);
+	harness_advance(harness, 1000);
+	harness_heal(harness);
+	assert_backup_ends_with_that_write(harness);
+}
+
+/* Node 3 is lost and has rejoined before this node has quorum again. */
+static void lose_writer_unnoticed_by(struct harness *harness, uint32_t node)
+{
+	harness_node(harness, node)->quorum_is_late = true;
+	harness_quorum(harness, node, QUORUM_UNSURE);
+	harness_cut_off(harness, 3);
+	harness_run(harness);
+	harness_heal(harness);
+	harness_run(harness);
+	harness_quorum(harness, node, QUORUM_YES);
+	harness_advance(harness, 100);
+}
+
+static void the_former_writer_may_be_back_before_the_next_takes_over(void **state)
+{
+	struct harness *harness = start_with_hanging_write();
+
+	(void)state;
+	lose_writer_unnoticed_by(harness, 1);
+	assert_backup_ends_with_that_write(harness);
+}
+
+static void a_writer_whose_device_failed_has_named_no_former_one(void **state)
+{
+	struct harness *harness = start_with_hanging_write();
+
+	(void)state;
+	device(harness)->fails = true;
+	lose_writer_unnoticed_by(harness, 2);
+	harness_suspend(harness, 1, LUID);
+	device(harness)->fails = false;
+	assert_backup_ends_with_that_write(harness);
+}
+
+static void a_former_writer_detaches_when_its_write_is_over(void **state)
+{
+	struct harness *harness = start_with_hanging_write();
+	uint32_t seq;
+
+	(void)state;
+	lose_writer_unnoticed_by(harness, 1);
+	harness_ask(harness, 3, ULOG_PRESUSPEND, LUID);
+	seq = harness_send(harness, 3, ULOG_POSTSUSPEND, LUID);
+	harness_advance(harness, 3000);
+	assert_false(harness_is_answered(harness, 3, seq));
+	assert_backup_ends_with_that_write(harness);
 }
 
 static void reconnect(struct harness *harness, uint32_t node)
@@ -319,6 +382,9 @@ int main(void)
 		cmocka_unit_test(it_lasts_until_all_former_writers_are_fenced),
 		cmocka_unit_test(without_fencing_it_lasts_until_the_node_is_back),
 		cmocka_unit_test(a_node_that_returns_ends_it_when_its_write_is_over),
+		cmocka_unit_test(the_former_writer_may_be_back_before_the_next_takes_over),
+		cmocka_unit_test(a_writer_whose_device_failed_has_named_no_former_one),
+		cmocka_unit_test(a_former_writer_detaches_when_its_write_is_over),
 		cmocka_unit_test(a_node_that_has_yet_to_attach_again_may_have_been_the_writer),
 		cmocka_unit_test(it_ends_when_that_node_has_no_table),
 		cmocka_unit_test(a_writer_begins_none_before_a_message_has_come_back),

@@ -345,7 +345,7 @@ void logdisk_reset(struct locallog *log)
 	regionset_clear(disk->repeated);
 	disk->recheck = RECHECK_NONE;
 	disk->backup.state = BACKUP_UNREAD;
-	disk->backup.has_told_idle = false;
+	disk->backup.has_told_idle = disk->backup.is_handed_over = false;
 	disk->writer = 0;
 	disk->region_count = disk->missed_epoch = 0;
 	disk->slots_ended = disk->regions_before_slots = disk->slots_job = 0;

@@ -92,6 +92,8 @@ uint64_t logdisk_slots_deadline(const struct engine *engine, const struct locall
 bool logdisk_lacks_backup(const struct engine *engine, const struct locallog *log);
 /* That node has no write of the bitmap under way. It says so by a WRITTEN of position 0, when it has attached or is asked. */
 void logdisk_node_is_idle(struct engine *engine, struct locallog *log, uint32_t node);
+/* That node's DETACH was applied. */
+void logdisk_node_detached(struct engine *engine, struct locallog *log, uint32_t node);
 /* The log writer asks by an empty FOUND. */
 void logdisk_asked_if_idle(struct locallog *log);
 /* The read of all nodes' backups has ended. Returns the result for logdisk_round_done(): nothing was written. */

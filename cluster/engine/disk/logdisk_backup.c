@@ -56,7 +56,7 @@ bool logdisk_lacks_backup(const struct engine *engine, const struct locallog *lo
 
 static bool is_attached(const struct regionlog *state, uint32_t node)
 {
-	const struct regionlog_node *entry = regionlog_find_node(state, node);
+	const struct regionlog_node *entry = state ? regionlog_find_node(state, node) : NULL;
 
 	return entry && regionlog_is_served(entry) && !entry->lost;
 }
@@ -69,17 +69,28 @@ static void add_unheard(struct logdisk_backup *backup, uint32_t node)
 	nodelist_add(&backup->unheard, node);
 }
 
+void logdisk_node_detached(struct engine *engine, struct locallog *log, uint32_t node)
+{
+	const struct regionlog *state = locallog_state(engine, log);
+
+	log->disk->backup.is_handed_over = state && !state->failed && node == log->disk->writer &&
+					   state->writer == engine->settings.node;
+}
+
 void logdisk_backup_take_over(struct engine *engine, struct locallog *log,
 			      const struct regionlog *state)
 {
 	const struct nodelist forgotten = unfenced_may_run(engine);
 	struct logdisk_backup *backup = &log->disk->backup;
 
-	/* Any of them may have been the writer before this node attached, or before the state was in doubt. */
+	/*
+	 * Any of them may have been the writer before this node attached, or before the state was in doubt. Even one that is
+	 * attached may have been lost in between, while this node had no quorum or no state.
+	 */
 	for (size_t i = 0; i < state->node_count; i++) {
 		const struct regionlog_node *entry = &state->nodes[i];
 
-		if (entry->lost || entry->absent) {
+		if (entry->lost || entry->absent || (entry->attached && !backup->is_handed_over)) {
 			nodelist_add(&backup->former_writers, entry->node);
 			nodelist_drop(&backup->unheard, entry->node);
 		} else if (regionlog_awaits_fencing(entry)) {
@@ -109,10 +120,8 @@ static void drop_nodes_without_table(const struct engine *engine, struct logdisk
 
 void logdisk_node_is_idle(struct engine *engine, struct locallog *log, uint32_t node)
 {
-	const struct regionlog *state = locallog_state(engine, log);
-
 	/* Before it has rejoined, it may still take itself for the writer. */
-	if (state && is_attached(state, node))
+	if (is_attached(locallog_state(engine, log), node))
 		logdisk_drop_former_writer(&log->disk->backup, node);
 }
 
@@ -207,10 +216,11 @@ void logdisk_backup_confirmed(struct engine *engine, struct locallog *log, uint6
 		return;
 	backup->state = BACKUP_ON;
 	for (size_t i = 0; i < backup->former_writers.count; i++)
-		node_report(engine, REPORT_INFO,
-			    "%s: keeping a backup of the bitmap until node %" PRIu32
-			    " is fenced or back: it may still write to the log device",
-			    node_log_name(log->uuid), backup->former_writers.nodes[i]);
+		if (!is_attached(locallog_state(engine, log), backup->former_writers.nodes[i]))
+			node_report(engine, REPORT_INFO,
+				    "%s: keeping a backup of the bitmap until node %" PRIu32
+				    " is fenced or back: it may still write to the log device",
+				    node_log_name(log->uuid), backup->former_writers.nodes[i]);
 }
 
 /* --- keeping this node's --- */

@@ -33,6 +33,7 @@ enum backup_state {
 struct logdisk_backup {
 	struct nodelist former_writers; /* that may still write; kept by every node */
 	struct nodelist unheard; /* of these: all that is known is that they may have a table */
+	bool is_handed_over; /* the last writer has detached, and left its former writers on the device */
 	bool has_told_idle;
 	enum backup_state state;
 	uint64_t offset_bytes; /* 0: this node has no block on the device */

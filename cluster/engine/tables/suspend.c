@@ -352,10 +352,11 @@ static bool may_detach(const struct engine *engine, const struct locallog *log)
 
 	if (log->active->args.type == LOG_TYPE_CORE)
 		return true;
-	if (!logdisk_is_writer(engine, log))
-		return need_not_wait_for_writer(engine, log, state);
+	/* Even if another node is the writer by now: later ones expect no write from a node that has detached. */
 	if (!logdisk_is_quiet(log))
 		return false;
+	if (!logdisk_is_writer(engine, log))
+		return need_not_wait_for_writer(engine, log, state);
 	return !state || state->failed || logdisk_is_written(log);
 }
 
