@@ -18,6 +18,20 @@ int stack_position_to_read(const struct legs_entry *entry, uint8_t place)
 	return -1;
 }
 
+void stack_choose_reads(struct stack_observed *observed, const struct legs_layout *layout,
+			const struct legs_entry *entry, int preferred)
+{
+	int position;
+
+	observed->readable_legs = 1;
+	if (!layout || entry->layout.devices_id != layout->devices_id)
+		return;
+	observed->readable_legs = stack_readable_legs(entry);
+	observed->is_layout_unused = !legs_entry_was_used(entry);
+	position = preferred < 0 ? -1 : stack_position_to_read(entry, (uint8_t)preferred);
+	observed->read_position = position < 0 ? 0 : (uint8_t)position;
+}
+
 bool stack_is_split(const struct stack_observed *observed)
 {
 	return observed->devices[STACK_TOP].live.target == STACK_DELAY;

@@ -139,6 +139,12 @@ struct stack_step {
 uint8_t stack_readable_legs(const struct legs_entry *entry);
 /* The position of that leg in the entry's layout, or -1 if it is not one of these. */
 int stack_position_to_read(const struct legs_entry *entry, uint8_t place);
+/*
+ * Fills in what a labelled mirror is to read under `layout`, which may be NULL. `entry` is the one that the daemon has
+ * published. If that has another layout, only the first leg is read until the next look. `preferred`: a place, or -1.
+ */
+void stack_choose_reads(struct stack_observed *observed, const struct legs_layout *layout,
+			const struct legs_entry *entry, int preferred);
 bool stack_is_split(const struct stack_observed *observed);
 /* `layout` NULL asks for a reload. The length is the present one, unless a redefinition has given the mirror more. */
 struct stack_wanted stack_wanted(const struct legs_layout *layout,

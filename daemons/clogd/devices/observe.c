@@ -76,21 +76,13 @@ static int observe_device(const struct legs_request *request, const struct legs_
 	return error;
 }
 
-/* The daemon may have published a later layout than the requested one. The next look corrects a count that is too low. */
 static void choose_reads(const struct legs_request *request, struct stack_observed *observed)
 {
-	int place = label_file_load_preferred(request->uuid);
-	struct legs_entry entry;
-	int position;
+	struct legs_entry entry = {0};
+	bool is_known = request->has_layout && label_file_load_entry(request->uuid, &entry);
 
-	observed->readable_legs = 1;
-	if (!request->has_layout || !label_file_load_entry(request->uuid, &entry) ||
-	    entry.layout.devices_id != request->layout.devices_id)
-		return;
-	observed->readable_legs = stack_readable_legs(&entry);
-	observed->is_layout_unused = !legs_entry_was_used(&entry);
-	position = place < 0 ? -1 : stack_position_to_read(&entry, (uint8_t)place);
-	observed->read_position = position < 0 ? 0 : (uint8_t)position;
+	stack_choose_reads(observed, is_known ? &request->layout : NULL, &entry,
+			   label_file_load_preferred(request->uuid));
 }
 
 int observe_stack(const struct legs_request *request, const struct legs_mirror *mirror,

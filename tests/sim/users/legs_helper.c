@@ -114,10 +114,7 @@ static struct stack_observed observe(const struct command *command,
 			store_published_entry(command->node, command->index);
 
 		top->suspended = device->top.suspended;
-		observed.is_layout_unused = layout &&
-					    entry.layout.devices_id == layout->devices_id &&
-					    !legs_entry_was_used(&entry);
-		observed.readable_legs = legs_look_readable_legs(device, layout);
+		stack_choose_reads(&observed, layout, &entry, -1);
 		observed.devices[STACK_READ].suspended = device->reads.suspended;
 		observed.devices[STACK_READ].live = describe_reads(&device->reads.live);
 		observed.devices[STACK_READ].loaded = describe_reads(&device->reads.loaded);

@@ -202,15 +202,15 @@ struct legs_devices legs_look_at_devices(const struct mirror_set *live,
 	return devices;
 }
 
-/* As daemons/clogd/devices/observe.c. */
-uint8_t legs_look_readable_legs(const struct mapped_device *device,
-				const struct legs_layout *layout)
+static uint8_t count_readable_legs(const struct mapped_device *device,
+				   const struct legs_layout *layout)
 {
 	const struct legs_entry entry =
 		store_published_entry(device->kernel->node, device->mirror->index);
+	struct stack_observed observed = {0};
 
-	return layout && entry.layout.devices_id == layout->devices_id ? stack_readable_legs(&entry)
-								       : 1;
+	stack_choose_reads(&observed, layout, &entry, -1);
+	return observed.readable_legs;
 }
 
 /* As needs_other_tables() in daemons/clogd/devices/legs_child_look.c. */
@@ -228,7 +228,7 @@ static bool needs_other_tables(const struct mapped_device *device,
 		return is_short;
 	if (reads->errors)
 		return !failing;
-	return reads->count != legs_look_readable_legs(device, layout) || is_short;
+	return reads->count != count_readable_legs(device, layout) || is_short;
 }
 
 /* Reading the labels takes time, in which the device may be removed. */

@@ -36,9 +36,6 @@ uint32_t legs_look_agreed_size(const struct mirror_set *live, const struct defin
 void legs_look_note_size(const struct mirror_set *live, const struct definition *definition);
 struct legs_devices legs_look_at_devices(const struct mirror_set *live,
 					 const struct definition *definition);
-/* As in struct stack_observed. `layout` may be NULL. */
-uint8_t legs_look_readable_legs(const struct mapped_device *device,
-				const struct legs_layout *layout);
 /* For the port read_errors. */
 void legs_helper_read_errors(struct daemon *daemon, const char *uuid);
 /* A new daemon looks for errors, and for what an earlier one has left suspended. */
