@@ -38,9 +38,14 @@ void helper_refresh_labels(void)
 void helper_advance_labels(void)
 {
 	const struct legs_request request = request_for(NULL);
+	struct daemon *daemon;
 
 	(void)legs_child_advance_labels(&request);
-	(void)labelled_tell_daemon("keep", request.uuid);
+	daemon = node_listening_daemon(process_current()->node);
+	if (daemon) {
+		store_share_generations(daemon, request.uuid);
+		daemon_settle(daemon);
+	}
 }
 
 void helper_catch_up(void)
