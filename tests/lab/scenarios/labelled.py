@@ -373,6 +373,14 @@ def labelled_leg_is_rolled_back_or_cloned(lab: Lab) -> None:
     assert_only_disks(lab)
 
 
+def restore_in_power_failure(lab: Lab, leg: str, snapshot: bytes) -> None:
+    lab.power_off()
+    lab.disks.write(leg, 0, snapshot)
+    lab.boot()
+    lab.each(lambda node: start_daemon(node, lasting_state, SOON))
+    connect_all(lab, LEGS)
+
+
 @scenario(**NEEDS, timeout=300)
 def labelled_leg_is_rolled_back_after_a_crash(lab: Lab) -> None:
     """The labels of a running mirror get a new generation after a write, so a snapshot shows without a clean stop too."""
@@ -389,11 +397,7 @@ def labelled_leg_is_rolled_back_after_a_crash(lab: Lab) -> None:
     snapshot, before = image_of(lab, "leg0"), generation()
     mirror.write(lab[3])
     wait_until(has_advanced, "the labels have a new generation", 90)
-    lab.power_off()
-    lab.disks.write("leg0", 0, snapshot)
-    lab.boot()
-    lab.each(lambda node: start_daemon(node, lasting_state, SOON))
-    connect_all(lab, LEGS)
+    restore_in_power_failure(lab, "leg0", snapshot)
     assert "rolled back" in mirror.up()
     lab.each(mirror.verify)
     mirror.wait_complete()
@@ -410,11 +414,7 @@ def labelled_leg_is_rolled_back_after_a_change(lab: Lab) -> None:
     snapshot = image_of(lab, "leg0")
     fail_leg(mirror, "leg1")
     mirror.write(lab[3])
-    lab.power_off()
-    lab.disks.write("leg0", 0, snapshot)
-    lab.boot()
-    lab.each(lambda node: start_daemon(node, lasting_state, SOON))
-    connect_all(lab, LEGS)
+    restore_in_power_failure(lab, "leg0", snapshot)
     assert "rolled back" in refusal(lab[2], "up", "data")
     assert "forced to start" in mirror.up("--force")
     mirror.wait_complete()
