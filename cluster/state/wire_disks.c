@@ -3,6 +3,9 @@
 
 #include <errno.h>
 
+/* Older daemons take any value but 0 for a witness. */
+#define UP_TO_DATE_WITNESS 2
+
 void disks_message_free(struct disks_message *message)
 {
 	disk_set_free(&message->set);
@@ -24,7 +27,8 @@ void disks_message_encode(const struct disks_message *message, struct bytes_buff
 		disk_list_encode(&message->list, buffer);
 		break;
 	case DISKS_WITNESS:
-		bytes_put_u8(buffer, message->is_witness);
+		bytes_put_u8(buffer,
+			     message->is_up_to_date ? UP_TO_DATE_WITNESS : message->is_witness);
 		bytes_put_u8(buffer, (uint8_t)message->nodes.count);
 		for (uint32_t i = 0; i < message->nodes.count; i++)
 			bytes_put_u32(buffer, message->nodes.nodes[i]);
@@ -37,10 +41,11 @@ void disks_message_encode(const struct disks_message *message, struct bytes_buff
 
 static void get_witness(struct bytes_reader *reader, struct disks_message *message)
 {
-	uint8_t count;
+	uint8_t role = bytes_get_u8(reader);
+	uint8_t count = bytes_get_u8(reader);
 
-	message->is_witness = bytes_get_u8(reader) != 0;
-	count = bytes_get_u8(reader);
+	message->is_witness = role != 0;
+	message->is_up_to_date = role == UP_TO_DATE_WITNESS;
 	for (uint8_t i = 0; i < count; i++)
 		nodelist_add(&message->nodes, bytes_get_u32(reader));
 	if (message->nodes.count != count || nodelist_has(&message->nodes, 0))

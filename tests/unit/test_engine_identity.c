@@ -992,6 +992,69 @@ static void a_majority_waits_for_a_node_that_is_up_if_a_minority_can_be_quorate(
 	assert_int_equal(ask_start(harness, 3, 0, false).verdict, START_READY);
 }
 
+static void fence_others(struct harness *harness, uint32_t survivor)
+{
+	wait_ms(harness, 2000);
+	for (uint32_t node = 1; node <= NODES; node++)
+		if (node != survivor)
+			assert_int_equal(engine_fenced(harness_node(harness, survivor)->engine,
+						       harness->now_ms, node),
+					 0);
+	wait_ms(harness, 2000);
+}
+
+/* With fencing and a quorum device. No node has the mirror, and node 1 survives the two others. */
+static void survive_alone(struct harness *harness)
+{
+	start_on(harness, NODES);
+	power_fails(harness);
+	harness->settings.fencing = harness->settings.minority_may_be_quorate = true;
+	boot(harness, 1, 2);
+	boot(harness, 3, 0);
+	harness_node_down(harness, 2);
+	harness_node_down(harness, 3);
+	fence_others(harness, 1);
+}
+
+static void a_survivor_starts_alone_and_so_does_a_node_that_has_met_it(void **state)
+{
+	struct harness *harness = *state;
+
+	survive_alone(harness);
+	assert_int_equal(ask_start(harness, 1, 0, false).verdict, START_READY);
+	boot(harness, 2, 0);
+	harness_node_down(harness, 1);
+	fence_others(harness, 2);
+	assert_int_equal(start(harness, 2, TABLE), 0);
+}
+
+static void a_node_that_was_away_starts_alone_only_by_force(void **state)
+{
+	struct harness *harness = *state;
+
+	survive_alone(harness);
+	power_fails(harness);
+	boot(harness, 2, 0);
+	fence_others(harness, 2);
+	assert_int_equal(ask_start(harness, 2, 0, false).verdict, START_REFUSED);
+	assert_int_equal(load(harness, 2, TABLE), -EBUSY);
+	assert_said(harness, 2, "it has no labels, so only nodes 1, 3 can tell");
+	assert_int_equal(ask_start(harness, 2, 0, true).verdict, START_READY);
+	assert_int_equal(start(harness, 2, TABLE), 0);
+}
+
+static void a_survivor_that_has_lost_quorum_needs_the_others(void **state)
+{
+	struct harness *harness = *state;
+
+	survive_alone(harness);
+	harness_quorum(harness, 1, QUORUM_NO);
+	harness_quorum(harness, 1, QUORUM_YES);
+	assert_int_equal(ask_start(harness, 1, 0, false).verdict, START_REFUSED);
+	boot(harness, 2, 3);
+	assert_int_equal(ask_start(harness, 1, 0, false).verdict, START_READY);
+}
+
 /* Its log device may be blank, or it may have none. */
 static void a_reinstalled_minority_does_not_take_the_cluster_for_new(void **state)
 {
@@ -1489,6 +1552,9 @@ int main(void)
 		TEST(nor_if_only_the_other_nodes_change_legs),
 		TEST(a_majority_waits_for_a_node_that_is_up_if_a_minority_can_be_quorate),
 		TEST(a_reinstalled_minority_does_not_take_the_cluster_for_new),
+		TEST(a_survivor_starts_alone_and_so_does_a_node_that_has_met_it),
+		TEST(a_node_that_was_away_starts_alone_only_by_force),
+		TEST(a_survivor_that_has_lost_quorum_needs_the_others),
 		TEST(a_reinstalled_node_that_leaves_legs_alone_waits_for_other_daemons),
 		TEST(nor_if_its_log_device_has_other_data),
 		TEST(nor_without_a_log_device_unless_it_is_forced),

@@ -44,10 +44,10 @@ void identity_tell_all(struct engine *engine)
 
 void identity_follow(struct engine *engine)
 {
-	if (!engine->ports.identify_disks || !engine->identity ||
-	    !membership_is_live(engine->membership))
+	if (!engine->ports.identify_disks || !engine->identity)
 		return;
-	if (engine->identity->is_untold || node_some_cannot_read(engine, OP_DISKS))
+	if (membership_is_live(engine->membership) &&
+	    (engine->identity->is_untold || node_some_cannot_read(engine, OP_DISKS)))
 		identity_tell_all(engine);
 	witness_follow(engine);
 }

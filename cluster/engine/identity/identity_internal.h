@@ -68,6 +68,8 @@ enum witness_role {
 /* Owned by identity_witness.c. */
 struct identity_witness {
 	enum witness_role role;
+	/* This daemon knew the latest records, and has had quorum since. Not saved: others may go on while it is down. */
+	bool is_up_to_date;
 	bool is_untold;             /* what this node has said may have been dropped */
 	struct nodelist known;      /* all nodes that have run a daemon, and were not removed */
 	struct nodelist heard;      /* members that have said whether they are witnesses */
@@ -135,6 +137,8 @@ enum witness_verdict {
 	WITNESS_LACKING, /* nodes that are away may know better */
 };
 enum witness_verdict witness_judge(const struct engine *engine);
+/* No member has lost its memory, but the missing nodes may have had quorum without any of them. Only with fencing. */
+bool witness_may_be_outdated(const struct engine *engine);
 /*
  * Most nodes are here, and have used the mirror. Labels may describe one of which the cluster knows nothing, because its
  * nodes were reinstalled or the disks come from elsewhere; then it does not help that all nodes are here.
@@ -153,7 +157,7 @@ bool witness_is_any_present(const struct engine *engine);
 bool witness_are_most_nodes_up(const struct engine *engine);
 void witness_tell(struct engine *engine);
 void witness_hear(struct engine *engine, uint32_t node, const struct disks_message *message);
-/* Forgets what daemons have said that are not members any more. */
+/* After each input. Forgets what daemons have said that are not members any more. */
 void witness_follow(struct engine *engine);
 
 #endif

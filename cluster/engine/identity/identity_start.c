@@ -124,10 +124,13 @@ static bool seems_new_cluster(const struct engine *engine, const struct identity
 	       !(mirror && (mirror->set->generation || mirror->has_history));
 }
 
+/* Without labels, nothing on the disks shows that other nodes have given up a leg together with the log device. */
 static bool lacks_witnesses(const struct engine *engine, const char *uuid,
 			    const struct logargs *table)
 {
-	return needs_witnesses(engine, uuid, table) && witness_judge(engine) == WITNESS_LACKING;
+	return needs_witnesses(engine, uuid, table) &&
+	       (witness_judge(engine) == WITNESS_LACKING ||
+		(!table->labelled && witness_may_be_outdated(engine)));
 }
 
 static bool must_ask_for_witnesses(const struct engine *engine, const char *uuid,
@@ -137,7 +140,10 @@ static bool must_ask_for_witnesses(const struct engine *engine, const char *uuid
 
 	if (!lacks_witnesses(engine, uuid, table) || seems_new_cluster(engine, mirror, table))
 		return false;
-	ask_for_nodes(engine, mirror, "a node is new or has lost its files in /var/lib/clogd",
+	ask_for_nodes(engine, mirror,
+		      witness_may_be_outdated(engine)
+			      ? "other nodes may have used it alone, and it has no labels"
+			      : "a node is new or has lost its files in /var/lib/clogd",
 		      reason, size);
 	return true;
 }
@@ -174,8 +180,10 @@ bool identity_log_is_later(const struct engine *engine, const char *uuid, uint32
 {
 	const struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
 
+	/* The record may be from that very log device, and then leads from this table to the later number. */
 	return mirror && may_be_later_id(engine, mirror, id_on_log) &&
-	       legs_configured_id(engine, uuid, table_id) == mirror->set->shape.devices_id &&
+	       (table_id == mirror->set->shape.devices_id ||
+		legs_configured_id(engine, uuid, table_id) == mirror->set->shape.devices_id) &&
 	       !is_in_use(engine, uuid);
 }
 
@@ -331,6 +339,7 @@ static enum start_verdict start(struct engine *engine, const char *uuid, uint32_
 	const struct regionlog *state = replica_find(engine->replica, uuid);
 	bool is_known = mirror && mirror->set->shape.devices_id == devices_id;
 	struct logargs table = {.devices_id = devices_id,
+				.labelled = mirror && mirror->labels != LABELS_UNREAD,
 				.type = is_known && !mirror->set->shape.has_log ? LOG_TYPE_CORE
 										: LOG_TYPE_DISK};
 

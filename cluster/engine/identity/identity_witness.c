@@ -5,6 +5,9 @@
  * Every daemon of a quorum saves each change of legs, and two quorums have a node in common. That proves nothing if the
  * common node has been reinstalled. So a node that starts without saved state is no witness, until it has heard from all
  * nodes, or from witnesses that are a majority. Where a minority can be quorate, a majority may have missed a change.
+ *
+ * With two_node or a quorum device, two quorums need not have a node in common. The survivors of a failure are up to date,
+ * because the other nodes could not have changed any legs without fencing them. Nodes that start by themselves may not be.
  */
 #include "cluster/engine/identity/identity_internal.h"
 
@@ -87,6 +90,7 @@ void witness_tell(struct engine *engine)
 			node_send_disks(engine, mirror->uuid,
 					&(struct disks_message){.kind = DISKS_USED});
 	}
+	message.is_up_to_date = message.is_witness && engine->identity->witness.is_up_to_date;
 	/* Last, because it tells the others that this node has said all that it remembers. */
 	node_send_disks(engine, "", &message);
 }
@@ -95,6 +99,7 @@ void witness_become(struct engine *engine)
 {
 	struct identity_witness *witness = &identity_need(engine)->witness;
 
+	witness->is_up_to_date = true;
 	if (witness->role == WITNESS_YES)
 		return;
 	witness->role = WITNESS_YES;
@@ -114,6 +119,8 @@ void witness_hear(struct engine *engine, uint32_t node, const struct disks_messa
 
 	nodelist_add(&witness->heard, node);
 	nodelist_add(&witness->ever_heard, node);
+	if (message->is_up_to_date && node != engine->settings.node)
+		witness->is_up_to_date = true;
 	if (message->is_witness || PLANTED(ANY_WITNESS))
 		nodelist_add(&witness->witnesses, node);
 	else
@@ -229,6 +236,13 @@ enum witness_verdict witness_judge(const struct engine *engine)
 	return WITNESS_USUAL;
 }
 
+bool witness_may_be_outdated(const struct engine *engine)
+{
+	return engine->settings.fencing && !engine->identity->witness.is_up_to_date &&
+	       (engine->settings.minority_may_be_quorate || !witness_are_most_nodes_up(engine)) &&
+	       node_all_read(engine, OP_DISKS) && witness_judge(engine) == WITNESS_USUAL;
+}
+
 bool witness_knows_mirror(const struct engine *engine, const struct identity_mirror *mirror)
 {
 	size_t twice = 2 * (size_t)mirror->users.count;
@@ -263,6 +277,10 @@ void witness_follow(struct engine *engine)
 {
 	struct identity_witness *witness = &engine->identity->witness;
 
+	if (engine->quorum == QUORUM_NO)
+		witness->is_up_to_date = false;
+	if (!membership_is_live(engine->membership))
+		return;
 	for (uint32_t i = witness->heard.count; i-- > 0;) {
 		uint32_t node = witness->heard.nodes[i];
 
@@ -272,7 +290,8 @@ void witness_follow(struct engine *engine)
 	if (witness->is_untold && node_all_read(engine, OP_DISKS))
 		witness_tell(engine);
 	witness->is_untold = !node_all_read(engine, OP_DISKS);
-	if (witness->role != WITNESS_YES && witness_judge(engine) == WITNESS_PROVEN)
+	if ((witness->role != WITNESS_YES || !witness->is_up_to_date) &&
+	    witness_judge(engine) == WITNESS_PROVEN)
 		witness_become(engine);
 }
 

@@ -19,6 +19,7 @@ SAN_DISKS = {"leg0": "8M", "leg1": "8M", "other": "8M", "log": "1M"}
 SAN = San(arrays=(("leg0", "log", "other"), ("leg1",)), unexported=("other",))
 START_S = 90
 REFUSED = 2
+FENCING = f"{SOON} --fencing on"
 
 
 class Unit(ManagedMirror):
@@ -26,13 +27,13 @@ class Unit(ManagedMirror):
         super().__init__(lab, legs=[f"{NAMES}/leg-a", f"{NAMES}/leg-b"], logdev=f"{NAMES}/log", devices_id=1)
         self.written: list[Stripe] = []
 
-    def make_table(self, node: Node) -> Result:
-        words = " ".join(self.table_words(node))
+    def make_table(self, node: Node, *options: str) -> Result:
+        words = " ".join([*self.table_words(node), *options])
         return node.run(f"STATE_DIRECTORY={lasting_state(node)} {self.lab.binary('clogctl')} {words}", START_S, check=False)
 
-    def start_on(self, node: Node) -> str:
+    def start_on(self, node: Node, *options: str) -> str:
         """At the first try, as the resource agent must. Returns the warnings."""
-        table = self.make_table(node)
+        table = self.make_table(node, *options)
         assert table.status == 0, table
         node.dm_create(self.name, table.out.strip())
         self.wait_active(node)
@@ -240,9 +241,9 @@ def agent_starts_without_an_array(lab: Lab) -> None:
 
 # --- the SAN ---
 
-def deploy_on_san(lab: Lab) -> Unit:
+def deploy_on_san(lab: Lab, options: str = SOON) -> Unit:
     fill_legs(lab)
-    start_daemons_anew(lab, lasting_state, SOON)
+    start_daemons_anew(lab, lasting_state, options)
     lab.each(name_disks)
     unit = Unit(lab)
     unit.start()
@@ -251,7 +252,7 @@ def deploy_on_san(lab: Lab) -> Unit:
     return unit
 
 
-def boot(lab: Lab, nodes: Sequence[Node], leg_a: str = "leg0") -> None:
+def boot(lab: Lab, nodes: Sequence[Node], leg_a: str = "leg0", options: str = SOON) -> None:
     """Up to where the unit starts. The nodes log in to the arrays that are on."""
     def start_services(node: Node) -> None:
         node.wait_ready()
@@ -263,8 +264,12 @@ def boot(lab: Lab, nodes: Sequence[Node], leg_a: str = "leg0") -> None:
     for node in nodes:
         node.boot(wait=False)
     lab.each(start_services, nodes)
-    lab.wait_quorate([node.ident for node in lab.nodes if node.is_up])
-    lab.each(lambda node: start_daemon(node, lasting_state, SOON), nodes)
+    idents = [node.ident for node in lab.nodes if node.is_up]
+    if len(idents) == 1:    # two_node implies wait_for_all
+        wait_until(lambda: nodes[0].quorum().members == idents, "Corosync has a ring")
+        nodes[0].run("corosync-cmapctl -s quorum.cancel_wait_for_all u8 1")
+    lab.wait_quorate(idents)
+    lab.each(lambda node: start_daemon(node, lasting_state, options), nodes)
 
 
 def switch_off_under_writes(unit: Unit, array: Array, nodes: Sequence[Node]) -> None:
@@ -339,3 +344,38 @@ def san_disk_is_exchanged_and_a_node_reinstalled(lab: Lab) -> None:
     unit.verify()
     unit.stop()
     lab.assert_same("other", "leg1")
+
+
+def confirm_fencing(survivor: Node, victim: Node) -> None:
+    wait_until(lambda: survivor.clogctl_run("fenced", str(victim.ident)).status == 0, f"{victim} counts as fenced")
+
+
+@scenario(tags=("san", "legs", "start"), nodes=2, disks=SAN_DISKS, san=SAN, modules=("dm_zero",), timeout=600)
+def san_nodes_have_quorum_in_turn(lab: Lab) -> None:
+    """Node 1 alone gives up the first leg and the log device. Node 2 alone sees healthy disks, and does not start."""
+    unit, array = deploy_on_san(lab, FENCING), lab.arrays[0]
+    unit.stop()
+    lab[2].power_off()
+    lab.wait_quorate([1])
+    confirm_fencing(lab[1], lab[2])
+    unit.start_on(lab[1])
+    switch_off_under_writes(unit, array, [lab[1]])
+    lab[1].power_off()
+    array.boot()
+
+    boot(lab, [lab[2]], options=FENCING)
+    confirm_fencing(lab[2], lab[1])
+    assert "only node 1 can tell" in unit.refusal_on(lab[2])
+    boot(lab, [lab[1]], options=FENCING)
+    unit.start()
+    unit.verify()
+    wait_well(unit)
+    unit.stop()
+    lab.assert_same("leg0", "leg1")
+
+    lab.power_off()
+    boot(lab, [lab[2]], options=FENCING)
+    confirm_fencing(lab[2], lab[1])
+    unit.start_on(lab[2], "--force")
+    unit.verify([lab[2]])
+    lab.power_off()

@@ -146,8 +146,9 @@ void check_founding(struct daemon *daemon)
 		    bus_in_one_ring(&world->bus, id, daemon->node->id))
 			return;
 	}
-	for (uint32_t i = 0; i < world->settings.mirror_count; i++)
-		check_legs(daemon->node, world->mirrors[i]);
+	if (!settings_await_readers(&world->settings))
+		for (uint32_t i = 0; i < world->settings.mirror_count; i++)
+			check_legs(daemon->node, world->mirrors[i]);
 	for (uint32_t id = 1; id <= world->settings.node_count; id++) {
 		if (!may_write_unknown(daemon, id))
 			continue;

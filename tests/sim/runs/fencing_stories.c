@@ -1035,7 +1035,7 @@ static void with_labels(struct settings *settings)
 
 static void with_quorum_device(struct settings *settings)
 {
-	with_prompt_fencing(settings);
+	with_labels(settings);
 	settings->quorum_device = true;
 }
 

@@ -197,7 +197,6 @@ static void tell_unfenced_node_returns(struct world *world)
 static void continue_alone(struct world *world)
 {
 	story_start(world);
-	fencer_start(world);
 	node_power_off(world->nodes[2]);
 	story_run_ms(world, 15000);
 }
@@ -276,7 +275,7 @@ static void with_fencing(struct settings *settings)
 
 static void with_quorum_device(struct settings *settings)
 {
-	with_fencing(settings);
+	with_legs(settings);
 	settings->quorum_device = true;
 }
 

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Stories about two quorums without a common node, and mirrors without labels. Node 1 continues alone with the votes of a
- * quorum device and changes the disks. Then it dies, and only the log device can tell node 2 of that.
+ * quorum device and changes the disks. Then it dies, and only the log device can tell node 2 of that. With fencing,
+ * node 2 does not rely on that device.
  */
+#include "cluster/state/mirror_record.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/node/daemon.h"
@@ -23,11 +25,16 @@ static void continue_alone(struct world *world)
 	story_run_ms(world, 15000);
 }
 
+static void start_second(struct world *world)
+{
+	node_power_on(world->nodes[2]);
+	story_run_ms(world, 30000);
+}
+
 static void hand_over(struct world *world)
 {
 	node_power_off(world->nodes[1]);
-	node_power_on(world->nodes[2]);
-	story_run_ms(world, 30000);
+	start_second(world);
 }
 
 static void redefine(struct world *world, const struct definition *next)
@@ -53,7 +60,7 @@ static void tell_second_quorum_has_replaced_leg(struct world *world)
 {
 	struct definition next = *world->mirrors[0]->definition;
 
-	story_start_fenced(world);
+	story_start(world);
 	continue_alone(world);
 	next.disks[0] = next.disks[1];
 	next.disks[1] = NEW_DISK;
@@ -62,11 +69,10 @@ static void tell_second_quorum_has_replaced_leg(struct world *world)
 	expect_refusal(world);
 }
 
-static void tell_second_quorum_has_replaced_log(struct world *world)
+static void replace_leg_and_log_alone(struct world *world)
 {
 	struct definition next = *world->mirrors[0]->definition;
 
-	story_start_fenced(world);
 	continue_alone(world);
 	next.disks[0] = next.disks[1];
 	next.disks[1] = NEW_DISK;
@@ -76,12 +82,28 @@ static void tell_second_quorum_has_replaced_log(struct world *world)
 	expect_refusal(world);
 }
 
+static void tell_second_quorum_has_replaced_log(struct world *world)
+{
+	story_start(world);
+	STORY_AWAIT(world, store_heard_entry(world->nodes[2], 0).epoch);
+	replace_leg_and_log_alone(world);
+}
+
+/* Node 2 dies during the first resync, so its first record of the legs is the one on the old log device. */
+static void tell_second_quorum_has_no_record(struct world *world)
+{
+	world_start(world);
+	run_start_checks(world);
+	STORY_AWAIT(world, story_is_running(world, 1) && story_is_running(world, 2));
+	replace_leg_and_log_alone(world);
+}
+
 /* Node 2's unit has the new disks, but nothing there can tell which of them node 1 has used. */
 static void tell_second_quorum_has_unknown_number(struct world *world)
 {
 	struct definition next = *world->mirrors[0]->definition;
 
-	story_start_fenced(world);
+	story_start(world);
 	continue_alone(world);
 	if (world->mirrors[0]->log_disk)
 		world->mirrors[0]->log_disk->bad[1] = true;
@@ -113,7 +135,7 @@ static void tell_running_node_finds_replaced_leg(struct world *world)
 /* Node 2 knows only the first leg. Node 1 takes the second one back, and dies while it gives up the first. */
 static void tell_second_quorum_follows_change(struct world *world)
 {
-	story_start_fenced(world);
+	story_start(world);
 	story_set_leg_offline(world, 1, 1, true);
 	story_run_ms(world, 3000);
 	continue_alone(world);
@@ -137,7 +159,7 @@ static void tell_second_quorum_reads_unused_log(struct world *world)
 {
 	struct story_io *write;
 
-	story_start_fenced(world);
+	story_start(world);
 	story_break_log(world);
 	story_expect_writes(world);
 	continue_alone(world);
@@ -158,7 +180,7 @@ static void tell_second_quorum_reads_unused_log(struct world *world)
 
 static void tell_second_quorum_lacks_unused_log(struct world *world)
 {
-	story_start_fenced(world);
+	story_start(world);
 	story_break_log(world);
 	story_expect_writes(world);
 	continue_alone(world);
@@ -181,7 +203,35 @@ static void tell_second_quorum_loses_first_leg(struct world *world)
 	run_converge(world);
 }
 
-static void with_quorum_device(struct settings *settings)
+/* Node 2 would copy the leg that node 1 has given up over the other one. */
+static void tell_second_quorum_may_have_old_leg(struct world *world)
+{
+	story_start_fenced(world);
+	continue_alone(world);
+	story_break_leg(world, 0);
+	story_expect_write(world, 1);
+	node_power_off(world->nodes[1]);
+	faults_mend_disks(world);
+	start_second(world);
+	expect_refusal(world);
+}
+
+/* Node 1 dies in a write that only its log in memory knew of. */
+static void tell_second_quorum_may_have_old_log(struct world *world)
+{
+	story_start_fenced(world);
+	continue_alone(world);
+	story_break_log(world);
+	story_expect_write(world, 1);
+	story_start_endless_writer(world, 1, REGION(5), 0);
+	story_run_ms(world, 5000);
+	node_power_off(world->nodes[1]);
+	faults_mend_disks(world);
+	start_second(world);
+	expect_refusal(world);
+}
+
+static void with_fencing(struct settings *settings)
 {
 	story_recommended(settings);
 	settings->quorum_device = true;
@@ -189,26 +239,28 @@ static void with_quorum_device(struct settings *settings)
 
 static void without_fencing(struct settings *settings)
 {
-	with_quorum_device(settings);
+	with_fencing(settings);
 	settings->fencing = false;
 }
 
-#define STORY(name, tells) STORY_WITH(name, tells, 2, LOG_TYPE_DISK, with_quorum_device)
+#define STORY(name, tells) STORY_WITH(name, tells, 2, LOG_TYPE_DISK, without_fencing)
 
 const struct story quorum_stories[] = {
+	STORY_WITH(second_quorum_may_have_old_leg, "a node that was away does not start alone", 2,
+		   LOG_TYPE_CORE, with_fencing),
+	STORY_WITH(second_quorum_may_have_old_log, "not even if it can read the log device", 2,
+		   LOG_TYPE_DISK, with_fencing),
 	STORY(second_quorum_follows_change, "the log device has the record also during a change"),
 	STORY(second_quorum_reads_unused_log, "it is read also if it was last seen out of use"),
 	STORY(second_quorum_lacks_unused_log, "but the mirror starts if that device still fails"),
 	STORY(second_quorum_has_replaced_leg, "the log device shows that a leg was replaced"),
 	STORY(second_quorum_has_replaced_log, "so does a log device that was replaced with it"),
+	STORY(second_quorum_has_no_record, "also to a node that has no record yet"),
 	STORY(second_quorum_has_unknown_number,
 	      "nor does it start new disks that the log device does not know"),
 	{"second_quorum_has_unknown_number_in_memory", "nor if there is no log device", 2,
-	 LOG_TYPE_CORE, tell_second_quorum_has_unknown_number, with_quorum_device},
-	STORY_WITH(second_quorum_loses_first_leg, "a doubt about the log is none about the legs", 2,
-		   LOG_TYPE_DISK, without_fencing),
-	STORY_WITH(running_node_finds_replaced_leg,
-		   "it also stops a node that has the mirror running", 2, LOG_TYPE_DISK,
-		   without_fencing),
+	 LOG_TYPE_CORE, tell_second_quorum_has_unknown_number, without_fencing},
+	STORY(second_quorum_loses_first_leg, "a doubt about the log is none about the legs"),
+	STORY(running_node_finds_replaced_leg, "it also stops a node that has the mirror running"),
 };
 const size_t quorum_story_count = sizeof(quorum_stories) / sizeof(quorum_stories[0]);
