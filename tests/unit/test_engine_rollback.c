@@ -130,6 +130,20 @@ static void a_new_daemon_makes_up_for_writes_before_its_time(void **state)
 	assert_advances_once_more(harness);
 }
 
+/* The daemons that stayed cannot know what that node wrote meanwhile. */
+static void a_node_that_rejoins_may_have_written(void **state)
+{
+	struct harness *harness = start_and_write();
+
+	(void)state;
+	harness_cut_off(harness, 2);
+	assert_int_equal(helpers_in_a_minute(harness), 1);
+	end_helper(harness, true);
+	assert_int_equal(helpers_in_a_minute(harness), 0);
+	harness_heal(harness);
+	assert_advances_once_more(harness);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -137,6 +151,7 @@ int main(void)
 		cmocka_unit_test(a_helper_that_fails_is_started_again),
 		cmocka_unit_test(a_write_while_the_helper_runs_needs_another_one),
 		cmocka_unit_test(a_new_daemon_makes_up_for_writes_before_its_time),
+		cmocka_unit_test(a_node_that_rejoins_may_have_written),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
