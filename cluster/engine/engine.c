@@ -509,6 +509,11 @@ void engine_recall_disk_set(struct engine *engine, const char *uuid, const struc
 	identity_recall_set(engine, uuid, set);
 }
 
+void engine_recall_up_to_date_ring(struct engine *engine, uint64_t ring)
+{
+	identity_recall_up_to_date_ring(engine, ring);
+}
+
 void engine_recall_witness(struct engine *engine, const void *bytes, size_t size)
 {
 	identity_recall_witness(engine, bytes, size);

@@ -63,6 +63,8 @@ void engine_recall_met(struct engine *engine, const uint32_t *nodes, size_t coun
 /* What was given to `keep_fencings` and `keep_serving_ring`, or an empty list and 0; before any input. */
 void engine_recall_fencings(struct engine *engine, const struct fencings *fencings,
 			    uint64_t serving_ring);
+/* What was given to `keep_up_to_date_ring`, or 0; before any input. */
+void engine_recall_up_to_date_ring(struct engine *engine, uint64_t ring);
 /* What was given to `keep_heard`; before any input. */
 void engine_recall_heard(struct engine *engine, const struct nodelist *nodes, uint64_t ring);
 /* What was given to `keep_legs`; before any input. */

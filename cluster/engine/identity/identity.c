@@ -46,10 +46,12 @@ void identity_follow(struct engine *engine)
 {
 	if (!engine->ports.identify_disks || !engine->identity)
 		return;
-	if (membership_is_live(engine->membership) &&
-	    (engine->identity->is_untold || node_some_cannot_read(engine, OP_DISKS)))
-		identity_tell_all(engine);
-	witness_follow(engine);
+	if (membership_is_live(engine->membership)) {
+		if (engine->identity->is_untold || node_some_cannot_read(engine, OP_DISKS))
+			identity_tell_all(engine);
+		witness_follow(engine);
+	}
+	witness_follow_quorum(engine);
 }
 
 static void hear_message(struct engine *engine, uint32_t node, const char *uuid,

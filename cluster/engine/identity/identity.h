@@ -28,6 +28,7 @@ void identity_free(struct engine *engine);
 /* What an earlier daemon has saved; before any input. */
 void identity_recall_set(struct engine *engine, const char *uuid, const struct disk_set *set);
 void identity_recall_witness(struct engine *engine, const void *bytes, size_t size);
+void identity_recall_up_to_date_ring(struct engine *engine, uint64_t ring);
 void identity_recall_generations(struct engine *engine, const char *uuid, const void *bytes,
 				 size_t size);
 

@@ -68,9 +68,10 @@ enum witness_role {
 /* Owned by identity_witness.c. */
 struct identity_witness {
 	enum witness_role role;
-	/* This daemon knew the latest records, and has had quorum since. Not saved: others may go on while it is down. */
-	bool is_up_to_date;
-	bool is_untold;             /* what this node has said may have been dropped */
+	bool is_up_to_date; /* this node knew the latest records, and has had quorum since */
+	uint64_t
+		up_to_date_ring; /* the last ring in which it was, also under an earlier daemon; 0: none */
+	bool is_untold;          /* what this node has said may have been dropped */
 	struct nodelist known;      /* all nodes that have run a daemon, and were not removed */
 	struct nodelist heard;      /* members that have said whether they are witnesses */
 	struct nodelist witnesses;  /* those that are */
@@ -157,7 +158,9 @@ bool witness_is_any_present(const struct engine *engine);
 bool witness_are_most_nodes_up(const struct engine *engine);
 void witness_tell(struct engine *engine);
 void witness_hear(struct engine *engine, uint32_t node, const struct disks_message *message);
-/* After each input. Forgets what daemons have said that are not members any more. */
+/* Forgets what daemons have said that are not members any more. */
 void witness_follow(struct engine *engine);
+/* After each input: decides whether this node is up to date. */
+void witness_follow_quorum(struct engine *engine);
 
 #endif

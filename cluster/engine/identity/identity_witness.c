@@ -57,6 +57,12 @@ void identity_recall_witness(struct engine *engine, const void *bytes, size_t si
 	witness->known = message.nodes;
 }
 
+void identity_recall_up_to_date_ring(struct engine *engine, uint64_t ring)
+{
+	if (ring)
+		identity_need(engine)->witness.up_to_date_ring = ring;
+}
+
 void identity_begin(struct engine *engine)
 {
 	struct identity_witness *witness;
@@ -277,10 +283,6 @@ void witness_follow(struct engine *engine)
 {
 	struct identity_witness *witness = &engine->identity->witness;
 
-	if (engine->quorum == QUORUM_NO)
-		witness->is_up_to_date = false;
-	if (!membership_is_live(engine->membership))
-		return;
 	for (uint32_t i = witness->heard.count; i-- > 0;) {
 		uint32_t node = witness->heard.nodes[i];
 
@@ -290,9 +292,42 @@ void witness_follow(struct engine *engine)
 	if (witness->is_untold && node_all_read(engine, OP_DISKS))
 		witness_tell(engine);
 	witness->is_untold = !node_all_read(engine, OP_DISKS);
-	if ((witness->role != WITNESS_YES || !witness->is_up_to_date) &&
-	    witness_judge(engine) == WITNESS_PROVEN)
+	if (witness->role != WITNESS_YES && witness_judge(engine) == WITNESS_PROVEN)
 		witness_become(engine);
+}
+
+static void keep_up_to_date_ring(struct engine *engine, uint64_t ring)
+{
+	struct identity_witness *witness = &engine->identity->witness;
+
+	if (witness->up_to_date_ring != ring && engine->ports.keep_up_to_date_ring)
+		engine->ports.keep_up_to_date_ring(engine->ports.context, ring);
+	witness->up_to_date_ring = ring;
+}
+
+/* If the ring is the one that the last daemon left, all nodes that can have made a change since are still here. */
+static bool has_caught_up(const struct engine *engine)
+{
+	uint64_t ring = engine->identity->witness.up_to_date_ring;
+	enum witness_verdict verdict = witness_judge(engine);
+
+	return verdict == WITNESS_PROVEN ||
+	       (verdict == WITNESS_USUAL && ring && ring == engine->quorum_ring &&
+		!is_any_up_and_unheard(engine));
+}
+
+void witness_follow_quorum(struct engine *engine)
+{
+	struct identity_witness *witness = &engine->identity->witness;
+
+	if (!witness->is_up_to_date && !has_caught_up(engine))
+		return;
+	witness->is_up_to_date = engine->quorum != QUORUM_NO;
+	if (!witness->is_up_to_date)
+		keep_up_to_date_ring(engine, 0);
+	else if (!node_is_frozen(
+			 engine)) /* messages of the last ring may still be waiting otherwise */
+		keep_up_to_date_ring(engine, engine->quorum_ring);
 }
 
 static int compare_nodes(const void *one, const void *other)

@@ -278,6 +278,8 @@ struct engine_ports {
 	void (*keep_fencings)(void *context, const struct fencings *fencings);
 	/* Keep until the next boot the last ring in which this node had quorum and the state. May be NULL. */
 	void (*keep_serving_ring)(void *context, uint64_t ring);
+	/* The same for the last ring in which it knew the latest legs of all mirrors; 0: none. May be NULL. */
+	void (*keep_up_to_date_ring)(void *context, uint64_t ring);
 	/* Keep, over reboots too, the nodes on which a clogd was ever met. NULL: nothing is kept. */
 	void (*met)(void *context, const uint32_t *nodes, size_t count);
 	/* Keep until the next boot the nodes that may have been running since they were last fenced, as of this ring. May be NULL. */

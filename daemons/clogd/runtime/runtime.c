@@ -157,7 +157,8 @@ static void start_engine(struct runtime *runtime)
 	engine_recall_met(runtime->engine, met, run_state_load_met(met, VIEW_NODES_MAX));
 	legs_link_recall(runtime);
 	engine_recall_heard(runtime->engine, &heard, heard_ring);
-	engine_recall_fencings(runtime->engine, &fencings, run_state_load_serving_ring());
+	engine_recall_fencings(runtime->engine, &fencings, run_state_load_ring(RING_SERVING));
+	engine_recall_up_to_date_ring(runtime->engine, run_state_load_ring(RING_UP_TO_DATE));
 	if (open_netlink(runtime)) {
 		lifecycle_stop(runtime, EXIT_FAILURE);
 		return;

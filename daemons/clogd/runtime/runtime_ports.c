@@ -214,7 +214,13 @@ static void port_keep_fencings(void *context, const struct fencings *fencings)
 static void port_keep_serving_ring(void *context, uint64_t ring)
 {
 	(void)context;
-	run_state_store_serving_ring(ring);
+	run_state_store_ring(RING_SERVING, ring);
+}
+
+static void port_keep_up_to_date_ring(void *context, uint64_t ring)
+{
+	(void)context;
+	run_state_store_ring(RING_UP_TO_DATE, ring);
 }
 
 static void port_fenced(void *context)
@@ -277,6 +283,7 @@ void runtime_ports_init(struct runtime *runtime, struct engine_ports *ports)
 		.fenced = port_fenced,
 		.keep_fencings = port_keep_fencings,
 		.keep_serving_ring = port_keep_serving_ring,
+		.keep_up_to_date_ring = port_keep_up_to_date_ring,
 		.prepare = proposals_prepare,
 		.guard_reconnect = port_guard_reconnect,
 		.forget_interrupted = port_forget_interrupted,

@@ -20,7 +20,6 @@
 #define PARENT "/run/clogd"
 #define FENCED PARENT "/fenced"
 #define HEARD  PARENT "/unfenced"
-#define RING   PARENT "/ring"
 /* In $STATE_DIRECTORY: */
 #define MET      "nodes"
 #define FENCINGS "fencings"
@@ -305,22 +304,27 @@ struct fencings run_state_load_fencings(void)
 	return fencings;
 }
 
-void run_state_store_serving_ring(uint64_t ring)
+static const char *const ring_files[] = {
+	[RING_SERVING] = PARENT "/ring",
+	[RING_UP_TO_DATE] = PARENT "/up-to-date",
+};
+
+void run_state_store_ring(enum run_state_ring which, uint64_t ring)
 {
 	uint32_t numbers[2];
 	int error;
 
 	split_halves(ring, numbers);
-	error = write_numbers(RING, NULL, numbers, 2);
+	error = write_numbers(ring_files[which], NULL, numbers, 2);
 	if (error)
-		log_warning("cannot write " RING ": %s", strerror(-error));
+		log_warning("cannot write %s: %s", ring_files[which], strerror(-error));
 }
 
-uint64_t run_state_load_serving_ring(void)
+uint64_t run_state_load_ring(enum run_state_ring which)
 {
 	uint32_t numbers[2];
 
-	return load_numbers(RING, numbers, 2) == 2 ? join_halves(numbers) : 0;
+	return load_numbers(ring_files[which], numbers, 2) == 2 ? join_halves(numbers) : 0;
 }
 
 void run_state_store_fenced(void)

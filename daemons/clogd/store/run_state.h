@@ -63,9 +63,13 @@ uint64_t run_state_load_heard(struct nodelist *nodes);
 void run_state_store_fencings(const struct fencings *fencings);
 struct fencings run_state_load_fencings(void);
 
-/* The last ring in which this node had quorum and the cluster's state; 0: none since the boot. */
-void run_state_store_serving_ring(uint64_t ring);
-uint64_t run_state_load_serving_ring(void);
+/* Numbers of Corosync's rings, kept until the next boot; 0: none. */
+enum run_state_ring {
+	RING_SERVING,    /* the last in which this node had quorum and the cluster's state */
+	RING_UP_TO_DATE, /* the last in which it knew the latest legs of all mirrors */
+};
+void run_state_store_ring(enum run_state_ring which, uint64_t ring);
+uint64_t run_state_load_ring(enum run_state_ring which);
 
 /* This node was fenced while it used mirrors. That holds until it is rebooted. */
 void run_state_store_fenced(void);

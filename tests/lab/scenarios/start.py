@@ -358,6 +358,8 @@ def san_nodes_have_quorum_in_turn(lab: Lab) -> None:
     lab[2].power_off()
     lab.wait_quorate([1])
     confirm_fencing(lab[1], lab[2])
+    lab[1].check_clogd()
+    start_daemon(lab[1], lasting_state, FENCING)
     unit.start_on(lab[1])
     switch_off_under_writes(unit, array, [lab[1]])
     lab[1].power_off()

@@ -62,7 +62,7 @@ struct kernel {
 		size_t count;
 	} remembered[MIRRORS_MAX], unattended[MIRRORS_MAX];
 	struct nodelist heard; /* also in /run */
-	uint64_t heard_ring, serving_ring;
+	uint64_t heard_ring, serving_ring, up_to_date_ring;
 	struct {
 		uint32_t regions[REGIONS_MAX];
 		size_t count;

@@ -182,6 +182,7 @@ static void recall(struct daemon *daemon)
 	store_recall(daemon);
 	standby_recall(daemon);
 	engine_recall_fencings(daemon->engine, &daemon->node->fencings, kernel->serving_ring);
+	engine_recall_up_to_date_ring(daemon->engine, kernel->up_to_date_ring);
 	engine_recall_heard(daemon->engine, &kernel->heard, kernel->heard_ring);
 	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++) {
 		if (kernel->remembered[i].count)

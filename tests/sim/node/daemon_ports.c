@@ -267,6 +267,11 @@ static void port_keep_serving_ring(void *context, uint64_t ring)
 	((struct daemon *)context)->node->kernel->serving_ring = ring;
 }
 
+static void port_keep_up_to_date_ring(void *context, uint64_t ring)
+{
+	((struct daemon *)context)->node->kernel->up_to_date_ring = ring;
+}
+
 static void port_fenced(void *context)
 {
 	struct daemon *daemon = context;
@@ -326,6 +331,7 @@ const struct engine_ports daemon_ports = {
 	.fenced = port_fenced,
 	.keep_fencings = port_keep_fencings,
 	.keep_serving_ring = port_keep_serving_ring,
+	.keep_up_to_date_ring = port_keep_up_to_date_ring,
 	.guard_reconnect = standby_guard,
 	.forget_interrupted = standby_forget,
 };

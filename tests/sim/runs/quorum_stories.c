@@ -14,6 +14,7 @@
 #include "tests/sim/runs/story.h"
 #include "tests/sim/shared/disk.h"
 #include "tests/sim/shared/mirror.h"
+#include "tests/sim/users/admin.h"
 #include "tests/sim/users/redefine.h"
 #include "tests/sim/world.h"
 
@@ -231,6 +232,46 @@ static void tell_second_quorum_may_have_old_log(struct world *world)
 	expect_refusal(world);
 }
 
+/* The new daemon has to load a table that no node uses, to finish a change of legs. */
+static void tell_survivor_restarts_daemon(struct world *world)
+{
+	struct story_io *write;
+
+	story_start_fenced(world);
+	continue_alone(world);
+	story_break_leg(world, 0);
+	write = story_start_write(world, 1, REGION(5));
+	STORY_AWAIT(world, story_device(world, 1)->suspended);
+	node_kill_daemon(world->nodes[1]);
+	story_run_ms(world, 1000);
+	node_start_daemon(world->nodes[1]);
+	story_wait(write, 30000);
+	story_expect_read_back(write, 1, 30000);
+	story_break_log(world);
+	story_write(world, 1, REGION(50));
+	run_converge(world);
+}
+
+/* Node 2 stays up without its mirror and daemon, and so misses what node 1 does before it dies. */
+static void tell_survivor_has_missed_change(struct world *world)
+{
+	world->nodes[2]->has_device[0] = false;
+	world_start(world);
+	run_start_checks(world);
+	fencer_start(world);
+	story_run_ms(world, 15000);
+	node_kill_daemon(world->nodes[2]);
+	story_break_leg(world, 0);
+	story_expect_write(world, 1);
+	node_power_off(world->nodes[1]);
+	faults_mend_disks(world);
+	story_run_ms(world, 15000);
+	node_start_daemon(world->nodes[2]);
+	admin_create(world->nodes[2], 0);
+	story_run_ms(world, 30000);
+	expect_refusal(world);
+}
+
 static void with_fencing(struct settings *settings)
 {
 	story_recommended(settings);
@@ -250,6 +291,10 @@ const struct story quorum_stories[] = {
 		   LOG_TYPE_CORE, with_fencing),
 	STORY_WITH(second_quorum_may_have_old_log, "not even if it can read the log device", 2,
 		   LOG_TYPE_DISK, with_fencing),
+	STORY_WITH(survivor_restarts_daemon, "but a running mirror goes on", 2, LOG_TYPE_DISK,
+		   with_fencing),
+	STORY_WITH(survivor_has_missed_change, "a node whose daemon was down counts as away", 2,
+		   LOG_TYPE_CORE, with_fencing),
 	STORY(second_quorum_follows_change, "the log device has the record also during a change"),
 	STORY(second_quorum_reads_unused_log, "it is read also if it was last seen out of use"),
 	STORY(second_quorum_lacks_unused_log, "but the mirror starts if that device still fails"),
