@@ -1043,16 +1043,38 @@ static void a_node_that_was_away_starts_alone_only_by_force(void **state)
 	assert_int_equal(start(harness, 2, TABLE), 0);
 }
 
+static void lose_quorum_briefly(struct harness *harness, uint32_t node)
+{
+	harness_quorum(harness, node, QUORUM_NO);
+	wait_ms(harness, 1000);
+	harness_quorum(harness, node, QUORUM_YES);
+	wait_ms(harness, 3000);
+}
+
 static void a_survivor_that_has_lost_quorum_needs_the_others(void **state)
 {
 	struct harness *harness = *state;
 
 	survive_alone(harness);
-	harness_quorum(harness, 1, QUORUM_NO);
-	harness_quorum(harness, 1, QUORUM_YES);
+	lose_quorum_briefly(harness, 1);
 	assert_int_equal(ask_start(harness, 1, 0, false).verdict, START_REFUSED);
 	boot(harness, 2, 3);
 	assert_int_equal(ask_start(harness, 1, 0, false).verdict, START_READY);
+}
+
+/* No node uses it for a moment in each change of legs too. */
+static void but_not_for_a_mirror_that_it_has_used_since(void **state)
+{
+	struct harness *harness = *state;
+
+	survive_alone(harness);
+	start_on(harness, 1);
+	lose_quorum_briefly(harness, 1);
+	stop(harness, 1);
+	start_on(harness, 1);
+	stop(harness, 1);
+	lose_quorum_briefly(harness, 1);
+	assert_int_equal(ask_start(harness, 1, 0, false).verdict, START_REFUSED);
 }
 
 /* Its log device may be blank, or it may have none. */
@@ -1555,6 +1577,7 @@ int main(void)
 		TEST(a_survivor_starts_alone_and_so_does_a_node_that_has_met_it),
 		TEST(a_node_that_was_away_starts_alone_only_by_force),
 		TEST(a_survivor_that_has_lost_quorum_needs_the_others),
+		TEST(but_not_for_a_mirror_that_it_has_used_since),
 		TEST(a_reinstalled_node_that_leaves_legs_alone_waits_for_other_daemons),
 		TEST(nor_if_its_log_device_has_other_data),
 		TEST(nor_without_a_log_device_unless_it_is_forced),

@@ -40,8 +40,10 @@ struct identity_mirror {
 	char *refusal;            /* owned, or NULL */
 	uint64_t forced_ms;       /* when the administrator vouched for the next table; 0: never */
 
-	/* identity_witness.c: members that are witnesses of this very mirror */
-	struct nodelist users;
+	/* identity_witness.c */
+	struct nodelist users; /* members that are witnesses of this very mirror */
+	uint64_t
+		used_ms; /* when it was last seen in use while this node was not up to date; 0: never */
 
 	/* identity_rollback.c */
 	struct label_generations generations;
@@ -71,7 +73,8 @@ struct identity_witness {
 	bool is_up_to_date; /* this node knew the latest records, and has had quorum since */
 	uint64_t
 		up_to_date_ring; /* the last ring in which it was, also under an earlier daemon; 0: none */
-	bool is_untold;          /* what this node has said may have been dropped */
+	uint64_t inquorate_ms;      /* when this node was last seen without quorum */
+	bool is_untold;             /* what this node has said may have been dropped */
 	struct nodelist known;      /* all nodes that have run a daemon, and were not removed */
 	struct nodelist heard;      /* members that have said whether they are witnesses */
 	struct nodelist witnesses;  /* those that are */
@@ -90,6 +93,8 @@ struct identity *identity_need(struct engine *engine);
 struct identity_mirror *identity_need_mirror(struct engine *engine, const char *uuid);
 /* NULL: there is none. */
 struct identity_mirror *identity_find_mirror(const struct engine *engine, const char *uuid);
+/* Some node is attached to its log. */
+bool identity_is_in_use(const struct engine *engine, const char *uuid);
 /* This node has the mirror, live or suspended. */
 bool identity_is_used_here(const struct engine *engine, const char *uuid);
 /* All members read OP_DISKS, and what is ordered now holds. */
@@ -138,8 +143,10 @@ enum witness_verdict {
 	WITNESS_LACKING, /* nodes that are away may know better */
 };
 enum witness_verdict witness_judge(const struct engine *engine);
-/* No member has lost its memory, but the missing nodes may have had quorum without any of them. Only with fencing. */
-bool witness_may_be_outdated(const struct engine *engine);
+/* No member has lost its memory, but the missing nodes may have changed that mirror by themselves. Only with fencing. */
+bool witness_may_be_outdated(const struct engine *engine, const char *uuid);
+/* An operation on that log was applied. */
+void witness_note_use(struct engine *engine, const char *uuid);
 /*
  * Most nodes are here, and have used the mirror. Labels may describe one of which the cluster knows nothing, because its
  * nodes were reinstalled or the disks come from elsewhere; then it does not help that all nodes are here.

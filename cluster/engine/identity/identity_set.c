@@ -40,6 +40,13 @@ void identity_recall_set(struct engine *engine, const char *uuid, const struct d
 					 MERGE_FROM_FILE, set);
 }
 
+bool identity_is_in_use(const struct engine *engine, const char *uuid)
+{
+	const struct regionlog *state = replica_find(engine->replica, uuid);
+
+	return state && regionlog_any_attached(state);
+}
+
 bool identity_is_used_here(const struct engine *engine, const char *uuid)
 {
 	const struct regionlog_node *own = node_own_part(engine, uuid);

@@ -15,13 +15,6 @@
 /* From reading the labels until the table is loaded. */
 #define LABELS_MS 60000
 
-static bool is_in_use(const struct engine *engine, const char *uuid)
-{
-	const struct regionlog *state = replica_find(engine->replica, uuid);
-
-	return state && regionlog_any_attached(state);
-}
-
 void identity_learn_label(struct engine *engine, const char *uuid, const struct disk_set *set,
 			  const struct legs_entry *entry, bool is_proof)
 {
@@ -83,7 +76,7 @@ static bool needs_witnesses(const struct engine *engine, const char *uuid,
 			    const struct logargs *table)
 {
 	return engine->ports.identify_disks && engine->identity && table->sync != LOG_SYNC_FORCE &&
-	       may_have_other_legs(engine, uuid, table) && !is_in_use(engine, uuid) &&
+	       may_have_other_legs(engine, uuid, table) && !identity_is_in_use(engine, uuid) &&
 	       !identity_is_used_here(engine, uuid) && !do_labels_prove(engine, uuid);
 }
 
@@ -130,7 +123,7 @@ static bool lacks_witnesses(const struct engine *engine, const char *uuid,
 {
 	return needs_witnesses(engine, uuid, table) &&
 	       (witness_judge(engine) == WITNESS_LACKING ||
-		(!table->labelled && witness_may_be_outdated(engine)));
+		(!table->labelled && witness_may_be_outdated(engine, uuid)));
 }
 
 static bool must_ask_for_witnesses(const struct engine *engine, const char *uuid,
@@ -141,7 +134,7 @@ static bool must_ask_for_witnesses(const struct engine *engine, const char *uuid
 	if (!lacks_witnesses(engine, uuid, table) || seems_new_cluster(engine, mirror, table))
 		return false;
 	ask_for_nodes(engine, mirror,
-		      witness_may_be_outdated(engine)
+		      witness_may_be_outdated(engine, uuid)
 			      ? "other nodes may have used it alone, and it has no labels"
 			      : "a node is new or has lost its files in /var/lib/clogd",
 		      reason, size);
@@ -184,7 +177,7 @@ bool identity_log_is_later(const struct engine *engine, const char *uuid, uint32
 	return mirror && may_be_later_id(engine, mirror, id_on_log) &&
 	       (table_id == mirror->set->shape.devices_id ||
 		legs_configured_id(engine, uuid, table_id) == mirror->set->shape.devices_id) &&
-	       !is_in_use(engine, uuid);
+	       !identity_is_in_use(engine, uuid);
 }
 
 /* Missing nodes may have given the mirror the number that the table or the log device has. */
@@ -233,7 +226,8 @@ static bool has_other_size(const struct engine *engine, const struct identity_mi
 
 	if (table->devices_id != mirror->set->shape.devices_id ||
 	    table->length_sectors == mirror->set->shape.size_sectors ||
-	    !is_in_use(engine, mirror->uuid) || identity_is_used_here(engine, mirror->uuid) ||
+	    !identity_is_in_use(engine, mirror->uuid) ||
+	    identity_is_used_here(engine, mirror->uuid) ||
 	    has_table_of_size(engine, mirror->uuid, table->length_sectors) ||
 	    table->region_size_sectors != state->region_size_sectors || PLANTED(ANY_SIZE))
 		return false;
@@ -286,7 +280,8 @@ static bool lacks_proof(const struct engine *engine, const char *uuid, uint16_t 
 {
 	const struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
 
-	if (is_in_use(engine, uuid) || present & LEGS_LOG_BIT || do_labels_prove(engine, uuid))
+	if (identity_is_in_use(engine, uuid) || present & LEGS_LOG_BIT ||
+	    do_labels_prove(engine, uuid))
 		return false;
 	return witness_judge(engine) != WITNESS_PROVEN ||
 	       (mirror && mirror->labels != LABELS_UNREAD && !witness_knows_mirror(engine, mirror));
@@ -328,7 +323,8 @@ static enum start_verdict start_without(struct engine *engine, const struct iden
 static bool are_generations_unheard(const struct engine *engine,
 				    const struct identity_mirror *mirror)
 {
-	return mirror && mirror->labels != LABELS_UNREAD && !is_in_use(engine, mirror->uuid) &&
+	return mirror && mirror->labels != LABELS_UNREAD &&
+	       !identity_is_in_use(engine, mirror->uuid) &&
 	       witness_judge(engine) == WITNESS_UNHEARD;
 }
 

@@ -242,9 +242,26 @@ enum witness_verdict witness_judge(const struct engine *engine)
 	return WITNESS_USUAL;
 }
 
-bool witness_may_be_outdated(const struct engine *engine)
+/* A mirror that has kept running cannot have been changed elsewhere: that would have taken the fencing of its nodes. */
+void witness_note_use(struct engine *engine, const char *uuid)
 {
-	return engine->settings.fencing && !engine->identity->witness.is_up_to_date &&
+	struct identity_mirror *mirror;
+
+	if (!engine->identity || engine->identity->witness.is_up_to_date || node_is_frozen(engine))
+		return;
+	mirror = identity_find_mirror(engine, uuid);
+	if (mirror && identity_is_in_use(engine, uuid))
+		mirror->used_ms = engine->now_ms;
+}
+
+bool witness_may_be_outdated(const struct engine *engine, const char *uuid)
+{
+	const struct identity_witness *witness = &engine->identity->witness;
+	const struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
+
+	if (witness->is_up_to_date || (mirror && mirror->used_ms > witness->inquorate_ms))
+		return false;
+	return engine->settings.fencing &&
 	       (engine->settings.minority_may_be_quorate || !witness_are_most_nodes_up(engine)) &&
 	       node_all_read(engine, OP_DISKS) && witness_judge(engine) == WITNESS_USUAL;
 }
@@ -320,6 +337,8 @@ void witness_follow_quorum(struct engine *engine)
 {
 	struct identity_witness *witness = &engine->identity->witness;
 
+	if (engine->quorum == QUORUM_NO)
+		witness->inquorate_ms = engine->now_ms;
 	if (!witness->is_up_to_date && !has_caught_up(engine))
 		return;
 	witness->is_up_to_date = engine->quorum != QUORUM_NO;
