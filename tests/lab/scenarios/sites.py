@@ -137,6 +137,14 @@ class Sites:
         self.lab.note(f"{survivor} goes on; its writes waited for {longest_s[survivor]:.0f} s")
         return survivor
 
+    def await_log_on_disk(self, survivor: Node) -> None:
+        """Until then, only the survivor's memory has what the lost leg misses."""
+        began = time.monotonic()
+        wait_until(lambda: log_of(survivor)["type"] == "clustered-disk", "the log has moved to the other leg")
+        self.lab.note(f"the log was in memory for another {time.monotonic() - began:.0f} s")
+        count = len(survivor.written_files())
+        wait_until(lambda: len(survivor.written_files()) > count + 1, "a file is written with the new log")
+
     def bring_back(self, lost: Node, by_command: bool) -> None:
         """Boots all that is off."""
         lab = self.lab
@@ -199,6 +207,7 @@ def site_is_lost(lab: Lab, rounds: int, lost: int, blackout: bool = False) -> No
             survivor.assert_sees_all_files(SHARED)
             copied = 0 if blackout else log_of(survivor)["counters"]["regions_recovered"]
             if blackout:
+                sites.await_log_on_disk(survivor)
                 del sites.writers[survivor]
                 for machine in (survivor, sites.array_of(survivor), lab.quorum_device):
                     machine.power_off()
