@@ -141,6 +141,8 @@ class Kernel:
     def power_off(self) -> None:
         if self.process is None:
             return
+        # A group is killed one process after the other, and the kernel panics if it sees one of its own go first.
+        self.process.send_signal(signal.SIGSTOP)
         kill_group(self.process.pid)
         self.process.wait()     # its status was collected with the group's
         self.reaper.drop_group(self.process.pid)
