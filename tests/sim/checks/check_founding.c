@@ -146,6 +146,7 @@ void check_founding(struct daemon *daemon)
 		    bus_in_one_ring(&world->bus, id, daemon->node->id))
 			return;
 	}
+	/* Daemons that rely on fencing refuse to start from legs that may be old, so that needs no excuse. */
 	if (!settings_await_readers(&world->settings))
 		for (uint32_t i = 0; i < world->settings.mirror_count; i++)
 			check_legs(daemon->node, world->mirrors[i]);

@@ -41,6 +41,7 @@ void helper_advance_labels(void)
 	struct daemon *daemon;
 
 	(void)legs_child_advance_labels(&request);
+	process_step();
 	daemon = node_listening_daemon(process_current()->node);
 	if (daemon) {
 		store_share_generations(daemon, request.uuid);
