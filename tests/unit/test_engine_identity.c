@@ -28,6 +28,7 @@ static struct machine {
 	uint32_t unmet;              /* a node that its saved list lacks; 0: none */
 	bool looks, holds, is_silent, has_wrong_disks;
 	unsigned int suspensions;
+	uint64_t up_to_date_ring;
 	struct disk_set set;
 	struct bytes_buffer witness, record;
 } machines[NODES + 1];
@@ -77,6 +78,11 @@ static void port_keep_witness(void *context, const void *bytes, size_t size)
 	bytes_put_raw(&machine_of(context)->witness, bytes, size);
 }
 
+static void port_keep_up_to_date_ring(void *context, uint64_t ring)
+{
+	machine_of(context)->up_to_date_ring = ring;
+}
+
 static void port_met(void *context, const uint32_t *nodes, size_t count)
 {
 	(void)nodes;
@@ -113,6 +119,7 @@ static void add_ports(struct engine_ports *ports)
 	ports->identify_disks = port_identify;
 	ports->keep_disk_set = port_keep_set;
 	ports->keep_witness = port_keep_witness;
+	ports->keep_up_to_date_ring = port_keep_up_to_date_ring;
 	ports->met = port_met;
 	ports->keep_legs = port_keep_legs;
 	ports->keep_devices = port_keep_devices;
@@ -125,6 +132,7 @@ static void recall(struct harness_node *node)
 	struct nodelist met = {.nodes = {1, 2, 3}, .count = NODES};
 
 	nodelist_drop(&met, machine->unmet);
+	engine_recall_up_to_date_ring(node->engine, machine->up_to_date_ring);
 	if (node->starts > 1)
 		engine_recall_met(node->engine, met.nodes, met.count);
 	if (machine->set.generation)
@@ -1062,6 +1070,28 @@ static void a_survivor_that_has_lost_quorum_needs_the_others(void **state)
 	assert_int_equal(ask_start(harness, 1, 0, false).verdict, START_READY);
 }
 
+/* A quorum device can take its votes away and give them back without a new ring. */
+static void set_quorum_in_one_ring(struct harness *harness, uint32_t node, enum quorum quorum)
+{
+	engine_quorum(harness_node(harness, node)->engine, harness->now_ms, quorum, 7, &node, 1);
+	wait_ms(harness, 3000);
+}
+
+static void also_if_its_daemon_was_starting_then(void **state)
+{
+	struct harness *harness = *state;
+
+	survive_alone(harness);
+	set_quorum_in_one_ring(harness, 1, QUORUM_YES);
+	assert_int_not_equal(machines[1].up_to_date_ring, 0);
+	harness_leave(harness, 1);
+	harness_start(harness, 1);
+	set_quorum_in_one_ring(harness, 1, QUORUM_NO);
+	set_quorum_in_one_ring(harness, 1, QUORUM_YES);
+	fence_others(harness, 1);
+	assert_int_equal(ask_start(harness, 1, 0, false).verdict, START_REFUSED);
+}
+
 /* No node uses it for a moment in each change of legs too. */
 static void but_not_for_a_mirror_that_it_has_used_since(void **state)
 {
@@ -1577,6 +1607,7 @@ int main(void)
 		TEST(a_survivor_starts_alone_and_so_does_a_node_that_has_met_it),
 		TEST(a_node_that_was_away_starts_alone_only_by_force),
 		TEST(a_survivor_that_has_lost_quorum_needs_the_others),
+		TEST(also_if_its_daemon_was_starting_then),
 		TEST(but_not_for_a_mirror_that_it_has_used_since),
 		TEST(a_reinstalled_node_that_leaves_legs_alone_waits_for_other_daemons),
 		TEST(nor_if_its_log_device_has_other_data),

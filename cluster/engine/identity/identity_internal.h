@@ -42,13 +42,13 @@ struct identity_mirror {
 
 	/* identity_witness.c */
 	struct nodelist users; /* members that are witnesses of this very mirror */
-	uint64_t
-		used_ms; /* when it was last seen in use while this node was not up to date; 0: never */
+	/* When it was last seen in use while this node was not up to date; 0: never. */
+	uint64_t used_ms;
 
 	/* identity_rollback.c */
 	struct label_generations generations;
-	uint64_t
-		advance_ms; /* when the labels are due for their next generation; 0: nothing was written */
+	/* When the labels are due for their next generation; 0: nothing was written. */
+	uint64_t advance_ms;
 	bool is_idle; /* since they were last due, so the next generation follows all writes */
 
 	/* identity_start.c */
@@ -71,8 +71,8 @@ enum witness_role {
 struct identity_witness {
 	enum witness_role role;
 	bool is_up_to_date; /* this node knew the latest records, and has had quorum since */
-	uint64_t
-		up_to_date_ring; /* the last ring in which it was, also under an earlier daemon; 0: none */
+	/* The last ring in which it was, also under an earlier daemon; 0: none. */
+	uint64_t up_to_date_ring;
 	uint64_t inquorate_ms;      /* when this node was last seen without quorum */
 	bool is_untold;             /* what this node has said may have been dropped */
 	struct nodelist known;      /* all nodes that have run a daemon, and were not removed */

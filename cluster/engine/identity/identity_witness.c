@@ -337,15 +337,17 @@ void witness_follow_quorum(struct engine *engine)
 {
 	struct identity_witness *witness = &engine->identity->witness;
 
-	if (engine->quorum == QUORUM_NO)
+	if (engine->quorum == QUORUM_NO) {
 		witness->inquorate_ms = engine->now_ms;
-	if (!witness->is_up_to_date && !has_caught_up(engine))
+		witness->is_up_to_date = false;
+		/* A new daemon has neither quorum nor a ring until Corosync has answered. */
+		if (engine->quorum_ring)
+			keep_up_to_date_ring(engine, 0);
 		return;
-	witness->is_up_to_date = engine->quorum != QUORUM_NO;
-	if (!witness->is_up_to_date)
-		keep_up_to_date_ring(engine, 0);
-	else if (!node_is_frozen(
-			 engine)) /* messages of the last ring may still be waiting otherwise */
+	}
+	witness->is_up_to_date = witness->is_up_to_date || has_caught_up(engine);
+	/* While this node is frozen, messages of the last ring may still be waiting. */
+	if (witness->is_up_to_date && !node_is_frozen(engine))
 		keep_up_to_date_ring(engine, engine->quorum_ring);
 }
 
