@@ -62,19 +62,13 @@ void engine_status(const struct engine *engine, struct engine_status *status)
 	status->members = membership_members(engine->membership, &status->member_count);
 }
 
-/* Of one that is known here, or to the cluster. */
-static const char *uuid_of(const struct locallog *log, const struct regionlog *state)
-{
-	return log ? log->uuid : state->uuid;
-}
-
-static const char *log_state(const struct engine *engine, const struct locallog *log,
-			     const struct regionlog *state)
+static const char *log_state(const struct engine *engine, const char *uuid,
+			     const struct locallog *log, const struct regionlog *state)
 {
 	if (log && log->active && instance_is_attaching(log->active))
 		return "joining";
 	if (!(log && log->active) &&
-	    ((log && locallog_refused_table(log)) || outdated_reason(engine, uuid_of(log, state))))
+	    ((log && locallog_refused_table(log)) || outdated_reason(engine, uuid)))
 		return "refused";
 	if (!log || (!log->active && !(pending_has_resume(log) && node_is_frozen(engine))))
 		return "suspended";
@@ -115,18 +109,18 @@ static const char *suspended_reason(const struct locallog *log)
 	return "the device is suspended on this node";
 }
 
-static const char *state_reason(const struct engine *engine, const struct locallog *log,
-				const struct regionlog *state)
+static const char *state_reason(const struct engine *engine, const char *uuid,
+				const struct locallog *log, const struct regionlog *state)
 {
-	const char *name = log_state(engine, log, state);
-	const char *outdated = outdated_reason(engine, uuid_of(log, state));
+	const char *name = log_state(engine, uuid, log, state);
+	const char *outdated = outdated_reason(engine, uuid);
 
 	if (strcmp(name, "active") == 0)
 		return log && locallog_refused_table(log)
 			       ? refusal_reason(engine, log->uuid, locallog_refused_table(log))
 			       : "";
 	if (strcmp(name, "failed") == 0)
-		return legs_are_handled(engine, uuid_of(log, state))
+		return legs_are_handled(engine, uuid)
 			       ? "the log device cannot be written; clogd is moving the log to "
 				 "memory"
 			       : "the log device cannot be written; reload the table with a "
@@ -176,7 +170,7 @@ struct lists {
 	uint32_t log_failing_on[VIEW_NODES_MAX];
 	char legs_reason[160];
 	char hang_reason[HANG_TEXT_SIZE];
-	char waiting_reason[192];
+	char waiting_reason[400];
 	char change_waits_for[256];
 };
 
@@ -445,13 +439,18 @@ static void describe_waiting(const struct engine *engine, const struct locallog 
 static void describe_change(const struct engine *engine, struct lists *lists,
 			    struct engine_log_status *status)
 {
-	if (reconciler_describe_wait(engine, status->uuid, lists->change_waits_for,
-				     sizeof(lists->change_waits_for)))
+	char *reason = lists->waiting_reason;
+	size_t size = sizeof(lists->waiting_reason);
+	bool is_changing = reconciler_describe_wait(engine, status->uuid, lists->change_waits_for,
+						    sizeof(lists->change_waits_for));
+
+	if (is_changing)
 		status->change_waits_for = lists->change_waits_for;
-	if (!reconciler_describe_unreadable(engine, status->uuid, lists->waiting_reason,
-					    sizeof(lists->waiting_reason)))
+	/* A daemon that has started during a change may not be allowed to load the next table. */
+	if (!(is_changing && identity_awaits_nodes(engine, status->uuid, reason, size)) &&
+	    !reconciler_describe_unreadable(engine, status->uuid, reason, size))
 		return;
-	status->reason = lists->waiting_reason;
+	status->reason = reason;
 	status->writes_wait = true;
 }
 
@@ -472,15 +471,15 @@ size_t engine_hanging_nodes(const struct engine *engine, const char *uuid, uint8
 	return hangs_nodes(engine, uuid, place, nodes);
 }
 
-static void visit_log(const struct engine *engine, const struct locallog *log,
+static void visit_log(const struct engine *engine, const char *uuid, const struct locallog *log,
 		      const struct regionlog *state, void *context,
 		      void (*visit)(void *context, const struct engine_log_status *log))
 {
 	struct lists *lists = memory_new(1, sizeof(*lists));
 	struct engine_log_status status = {
-		.uuid = uuid_of(log, state),
-		.state = log_state(engine, log, state),
-		.reason = state_reason(engine, log, state),
+		.uuid = uuid,
+		.state = log_state(engine, uuid, log, state),
+		.reason = state_reason(engine, uuid, log, state),
 		.device = "",
 		.health = 'A',
 		.resync_limit = recovery_limit(engine, log),
@@ -501,26 +500,38 @@ static void visit_log(const struct engine *engine, const struct locallog *log,
 	free(lists);
 }
 
-/* Both lists are ordered by uuid: they are walked side by side. */
+/* NULL stands for the end of a list. */
+static const char *earlier_uuid(const char *one, const char *other)
+{
+	return !other || (one && strcmp(one, other) <= 0) ? one : other;
+}
+
+/* Merges three sorted lists. A mirror that was suspended when this daemon started may only be among the failed changes. */
 void engine_status_logs(const struct engine *engine, void *context,
 			void (*visit)(void *context, const struct engine_log_status *log))
 {
 	const struct locallog *log = engine->logs;
 	size_t count = replica_log_count(engine->replica);
 	size_t next = 0;
+	size_t next_failed = 0;
+	const char *failed = reconciler_next_failed(engine, &next_failed);
 
-	while (log || next < count) {
+	while (log || next < count || failed) {
 		const struct regionlog *state =
 			next < count ? replica_log(engine->replica, next) : NULL;
-		int order = !log ? 1 : !state ? -1 : strcmp(log->uuid, state->uuid);
+		const char *uuid = earlier_uuid(
+			earlier_uuid(log ? log->uuid : NULL, state ? state->uuid : NULL), failed);
+		bool has_log = log && strcmp(log->uuid, uuid) == 0;
+		bool has_state = state && strcmp(state->uuid, uuid) == 0;
 
-		/* Constructed here and attached nowhere yet; known to both; or to the others only. */
-		visit_log(engine, order <= 0 ? log : NULL, order >= 0 ? state : NULL, context,
+		visit_log(engine, uuid, has_log ? log : NULL, has_state ? state : NULL, context,
 			  visit);
-		if (order <= 0)
+		if (has_log)
 			log = log->next;
-		if (order >= 0)
+		if (has_state)
 			next++;
+		if (failed && strcmp(failed, uuid) == 0)
+			failed = reconciler_next_failed(engine, &next_failed);
 	}
 }
 

@@ -52,6 +52,11 @@ void identity_learn_from_log(struct engine *engine, const char *uuid, const stru
 		identity_need_mirror(engine, uuid)->has_history = true;
 }
 
+static bool has_labels(const struct identity_mirror *mirror)
+{
+	return mirror && mirror->labels != LABELS_UNREAD;
+}
+
 static bool do_labels_prove(const struct engine *engine, const char *uuid)
 {
 	const struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
@@ -85,8 +90,8 @@ bool identity_is_early(const struct engine *engine, const char *uuid, const stru
 	return needs_witnesses(engine, uuid, table) && witness_judge(engine) == WITNESS_UNHEARD;
 }
 
-static void ask_for_nodes(const struct engine *engine, const struct identity_mirror *mirror,
-			  const char *cause, char *reason, size_t size)
+static void ask_for_nodes(const struct engine *engine, bool is_labelled, const char *cause,
+			  char *reason, size_t size)
 {
 	char nodes[NODES_TEXT_SIZE];
 
@@ -102,7 +107,7 @@ static void ask_for_nodes(const struct engine *engine, const struct identity_mir
 	text_append(
 		reason, size,
 		". If that is impossible, 'clogctl %s --force' goes on, and may lose recent writes",
-		mirror && mirror->labels != LABELS_UNREAD ? "up" : "table");
+		is_labelled ? "up" : "table");
 }
 
 /*
@@ -133,12 +138,33 @@ static bool must_ask_for_witnesses(const struct engine *engine, const char *uuid
 
 	if (!lacks_witnesses(engine, uuid, table) || seems_new_cluster(engine, mirror, table))
 		return false;
-	ask_for_nodes(engine, mirror,
+	ask_for_nodes(engine, table->labelled,
 		      witness_may_be_outdated(engine, uuid)
 			      ? "other nodes may have used it alone, and it has no labels"
 			      : "a node is new or has lost its files in /var/lib/clogd",
 		      reason, size);
 	return true;
+}
+
+/* What matters here of a table that has not been loaded yet. */
+static struct logargs likely_table(const struct identity_mirror *mirror, uint32_t devices_id)
+{
+	bool is_known = mirror && mirror->set->shape.devices_id == devices_id;
+
+	return (struct logargs){
+		.devices_id = devices_id,
+		.labelled =
+			has_labels(mirror) ||
+			(is_known && label_is_id(disk_set_id_at(mirror->set, 0, LABEL_ID_PREFIX))),
+		.type = is_known && !mirror->set->shape.has_log ? LOG_TYPE_CORE : LOG_TYPE_DISK};
+}
+
+bool identity_awaits_nodes(const struct engine *engine, const char *uuid, char *reason, size_t size)
+{
+	const struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
+	struct logargs table = likely_table(mirror, mirror ? mirror->set->shape.devices_id : 0);
+
+	return must_ask_for_witnesses(engine, uuid, &table, reason, size);
 }
 
 static bool is_former(const struct engine *engine, const struct identity_mirror *mirror,
@@ -191,8 +217,8 @@ static bool has_unknown_id(const struct engine *engine, const struct identity_mi
 		return false;
 	if (id_on_log != table->devices_id && legs_is_administrators(engine, uuid, table) &&
 	    may_be_later_id(engine, mirror, table->devices_id)) {
-		ask_for_nodes(engine, mirror, "the nodes here do not know this device-set number",
-			      reason, size);
+		ask_for_nodes(engine, table->labelled,
+			      "the nodes here do not know this device-set number", reason, size);
 		return true;
 	}
 	if (!identity_log_is_later(engine, uuid, table->devices_id, id_on_log))
@@ -284,7 +310,7 @@ static bool lacks_proof(const struct engine *engine, const char *uuid, uint16_t 
 	    do_labels_prove(engine, uuid))
 		return false;
 	return witness_judge(engine) != WITNESS_PROVEN ||
-	       (mirror && mirror->labels != LABELS_UNREAD && !witness_knows_mirror(engine, mirror));
+	       (has_labels(mirror) && !witness_knows_mirror(engine, mirror));
 }
 
 bool identity_needs_no_log(const struct engine *engine, const char *uuid)
@@ -304,7 +330,7 @@ static enum start_verdict start_without(struct engine *engine, const struct iden
 			   "has 'replace-legs = off' or an older clogd");
 	if (!force &&
 	    lacks_proof(engine, mirror->uuid, answer->places_in_use & (uint16_t)~absent)) {
-		ask_for_nodes(engine, mirror,
+		ask_for_nodes(engine, has_labels(mirror),
 			      "a disk in use is missing, and no log device can be read",
 			      answer->reason, sizeof(answer->reason));
 		return START_REFUSED;
@@ -323,8 +349,7 @@ static enum start_verdict start_without(struct engine *engine, const struct iden
 static bool are_generations_unheard(const struct engine *engine,
 				    const struct identity_mirror *mirror)
 {
-	return mirror && mirror->labels != LABELS_UNREAD &&
-	       !identity_is_in_use(engine, mirror->uuid) &&
+	return has_labels(mirror) && !identity_is_in_use(engine, mirror->uuid) &&
 	       witness_judge(engine) == WITNESS_UNHEARD;
 }
 
@@ -334,10 +359,7 @@ static enum start_verdict start(struct engine *engine, const char *uuid, uint32_
 	struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
 	const struct regionlog *state = replica_find(engine->replica, uuid);
 	bool is_known = mirror && mirror->set->shape.devices_id == devices_id;
-	struct logargs table = {.devices_id = devices_id,
-				.labelled = mirror && mirror->labels != LABELS_UNREAD,
-				.type = is_known && !mirror->set->shape.has_log ? LOG_TYPE_CORE
-										: LOG_TYPE_DISK};
+	struct logargs table = likely_table(mirror, devices_id);
 
 	answer->first_leg = legs_first(engine, uuid, devices_id);
 	answer->used_here = identity_is_used_here(engine, uuid);
@@ -365,10 +387,10 @@ static enum start_verdict start(struct engine *engine, const char *uuid, uint32_
 	if (must_ask_for_witnesses(engine, uuid, &table, answer->reason, sizeof(answer->reason)))
 		return START_REFUSED;
 	/* A log that is on a leg is as old as that leg. */
-	if (mirror && mirror->labels != LABELS_UNREAD && !force && !answer->used_here &&
-	    lacks_proof(engine, uuid, 0)) {
-		ask_for_nodes(engine, mirror, "a leg is missing that may have a newer label",
-			      answer->reason, sizeof(answer->reason));
+	if (has_labels(mirror) && !force && !answer->used_here && lacks_proof(engine, uuid, 0)) {
+		ask_for_nodes(engine, has_labels(mirror),
+			      "a leg is missing that may have a newer label", answer->reason,
+			      sizeof(answer->reason));
 		return START_REFUSED;
 	}
 	if (is_known && (absent & answer->places_in_use))

@@ -88,6 +88,8 @@ bool reconciler_describe_wait(const struct engine *engine, const char *uuid, cha
 /* A sentence if the device stays suspended because the leg that it would read fails here. False, and no text, if not. */
 bool reconciler_describe_unreadable(const struct engine *engine, const char *uuid, char *text,
 				    size_t size);
+/* Iterates over the uuids of the mirrors whose table could not be changed, ascending. `*cursor` starts at 0; NULL at the end. */
+const char *reconciler_next_failed(const struct engine *engine, size_t *cursor);
 /* The table has to change, and somebody else has been holding the device for seconds. */
 bool reconciler_is_locked_out(const struct engine *engine, const char *uuid);
 

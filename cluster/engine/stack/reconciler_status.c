@@ -124,6 +124,16 @@ static const char *describe_helper(const struct engine *engine, const char *uuid
 	return waits[readers == READERS_UNHEARD ? CHANGE_WAIT_UNHEARD : CHANGE_WAIT_FENCING];
 }
 
+const char *reconciler_next_failed(const struct engine *engine, size_t *cursor)
+{
+	const struct legs_watch *watch;
+
+	while ((watch = legs_watch_at(engine, (*cursor)++)))
+		if (watch->change.state != CHANGE_SETTLED && watch->change.error)
+			return watch->uuid;
+	return NULL;
+}
+
 bool reconciler_describe_wait(const struct engine *engine, const char *uuid, char *text,
 			      size_t size)
 {

@@ -674,6 +674,9 @@ static enum outcome confirm_running(struct attempt *attempt)
 	if (label_options_apply(&up->options, &attempt->record) ||
 	    label_has_option(&attempt->record, LABELLED_UNFINISHED))
 		(void)update_labels(attempt, 0);
+	/* A daemon that has started during a change of legs may be waiting for other nodes. */
+	if (up->force)
+		(void)labelled_tell_daemon("prove", attempt->mirror->uuid);
 	return await_attached(attempt);
 }
 

@@ -381,3 +381,27 @@ def san_nodes_have_quorum_in_turn(lab: Lab) -> None:
     unit.start_on(lab[2], "--force")
     unit.verify([lab[2]])
     lab.power_off()
+
+
+@scenario(tags=("san", "legs", "start"), nodes=2, disks=SAN_DISKS, san=SAN, modules=("dm_zero",), timeout=300)
+def san_survivor_waits_in_a_change(lab: Lab) -> None:
+    """Node 2 dies while node 1 has the mirror suspended and no daemon. The status says what ends the wait."""
+    unit, node = deploy_on_san(lab, FENCING), lab[1]
+    # A table that was loaded by hand keeps node 2 from following the change.
+    lab[2].run(f"dmsetup load {unit.name} --table '0 8 zero'")
+    lab.arrays[1].power_off()
+    writer = node.start(f"dd if={unit.path} of={unit.path} bs=4k count=1 iflag=direct oflag=direct")
+    wait_until(lambda: "SUSPENDED" in node.run(f"dmsetup info {unit.name}").out, "the change has begun")
+    node.kill_clogd()
+    lab[2].power_off()
+    lab.wait_quorate([1])
+    start_daemon(node, lasting_state, FENCING)
+    confirm_fencing(node, lab[2])
+    wait_until(lambda: "only node 2 can tell" in " ".join(node.clogctl_run("status", unit.name).out.split()),
+               "the status names the missing node")
+    assert unit.make_table(node, "--force").status == 0
+    unit.wait_active(node)
+    assert writer.wait().status == 0
+    unit.write(node)
+    unit.verify([node])
+    lab.power_off()

@@ -78,6 +78,11 @@ static bool run_up(const struct labelled_up *up)
 	return !status;
 }
 
+void commands_force_up(void)
+{
+	(void)run_up(&(struct labelled_up){.force = true});
+}
+
 bool commands_down(void)
 {
 	const char *word = process_current()->mirror->uuid;

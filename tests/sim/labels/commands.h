@@ -14,6 +14,8 @@ struct node;
 
 /* As the unit at boot: tries until the mirror is up here, or no longer wanted. Node 1 creates it first, or finishes that. */
 void commands_up(void);
+/* `clogctl up --force`, once. */
+void commands_force_up(void);
 /* False: it is still up. */
 bool commands_down(void);
 

@@ -4,6 +4,7 @@
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/labels/commands.h"
 #include "tests/sim/labels/disks.h"
+#include "tests/sim/labels/process.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/node/store.h"
@@ -371,6 +372,37 @@ static void tell_all_nodes_are_reinstalled(struct world *world)
 	faults_mend_disks(world);
 	start_reinstalled(world);
 	story_expect_writes(world);
+	run_converge(world);
+}
+
+static void force_up(void *context)
+{
+	struct node *node = context;
+
+	process_enter(node, mirror_of(node->world));
+	commands_force_up();
+}
+
+/* Only the labels have let node 1 start, and its next daemon has not seen them. */
+static void tell_reinstalled_node_waits_in_change(struct world *world)
+{
+	struct node *node = world->nodes[1];
+	struct story_io *write;
+
+	story_start_fenced(world);
+	story_power_off_all(world);
+	store_lose(node);
+	node_power_on(node);
+	story_run_ms(world, 60000);
+	story_expect_write(world, 1);
+	write = story_kill_daemon_in_change(world);
+	story_run_ms(world, 1000);
+	node_start_daemon(node);
+	story_run_ms(world, 30000);
+	story_expect_wait_reason(world, 1, "'clogctl up --force'");
+	fiber_spawn(node->kernel->fibers, force_up, node);
+	story_wait(write, 30000);
+	story_expect_read_back(write, 1, 30000);
 	run_converge(world);
 }
 
@@ -786,6 +818,8 @@ const struct story label_stories[] = {
 		   NODES, LOG_TYPE_DISK, labelled_with_quorum_device),
 	STORY(witness_has_not_saved_change, "nor does a node whose /var was full"),
 	STORY(all_nodes_are_reinstalled, "the labels alone tell which leg is the newest"),
+	STORY_WITH(reinstalled_node_waits_in_change, "up --force also continues a suspended mirror",
+		   2, LOG_TYPE_DISK, labelled_with_quorum_device),
 	STORY(labelled_starts_without_leg,
 	      "nodes that remember start without the leg with the log"),
 	STORY(leg_is_rolled_back, "a leg that is restored from a snapshot gets a full copy"),

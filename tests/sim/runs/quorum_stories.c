@@ -20,6 +20,14 @@
 
 #define NEW_DISK 3
 
+static void start_cluster(struct world *world)
+{
+	if (world->settings.fencing)
+		story_start_fenced(world);
+	else
+		story_start(world);
+}
+
 static void continue_alone(struct world *world)
 {
 	node_power_off(world->nodes[2]);
@@ -32,10 +40,26 @@ static void start_second(struct world *world)
 	story_run_ms(world, 30000);
 }
 
+/* As `clogctl table --force`. */
+static void force_start(struct world *world, uint32_t id)
+{
+	const struct mirror *mirror = world->mirrors[0];
+	struct daemon *daemon = world->nodes[id]->daemon;
+	struct engine_start answer;
+
+	engine_start_mirror(daemon->engine, daemon_now_ms(daemon), mirror->uuid,
+			    mirror->definition->devices_id, 0, true, &answer);
+	daemon_settle(daemon);
+}
+
 static void hand_over(struct world *world)
 {
 	node_power_off(world->nodes[1]);
 	start_second(world);
+	if (world->settings.fencing) {
+		force_start(world, 2);
+		story_run_ms(world, 30000);
+	}
 }
 
 static void redefine(struct world *world, const struct definition *next)
@@ -136,7 +160,7 @@ static void tell_running_node_finds_replaced_leg(struct world *world)
 /* Node 2 knows only the first leg. Node 1 takes the second one back, and dies while it gives up the first. */
 static void tell_second_quorum_follows_change(struct world *world)
 {
-	story_start(world);
+	start_cluster(world);
 	story_set_leg_offline(world, 1, 1, true);
 	story_run_ms(world, 3000);
 	continue_alone(world);
@@ -160,7 +184,7 @@ static void tell_second_quorum_reads_unused_log(struct world *world)
 {
 	struct story_io *write;
 
-	story_start(world);
+	start_cluster(world);
 	story_break_log(world);
 	story_expect_writes(world);
 	continue_alone(world);
@@ -232,17 +256,32 @@ static void tell_second_quorum_may_have_old_log(struct world *world)
 	expect_refusal(world);
 }
 
-/* The new daemon has to load a table that no node uses, to finish a change of legs. */
+/* Node 1 cannot know what node 2 did before it died. */
+static void tell_survivor_waits_in_change(struct world *world)
+{
+	struct story_io *write;
+
+	story_start_fenced(world);
+	write = story_kill_daemon_in_change(world);
+	continue_alone(world);
+	node_start_daemon(world->nodes[1]);
+	story_run_ms(world, 30000);
+	story_expect(world, story_device(world, 1)->suspended, "node 1 waits");
+	story_expect_wait_reason(world, 1, "only node 2 can tell");
+	story_expect_wait_reason(world, 1, "'clogctl table --force'");
+	force_start(world, 1);
+	story_wait(write, 30000);
+	story_expect_read_back(write, 1, 30000);
+	run_converge(world);
+}
+
 static void tell_survivor_restarts_daemon(struct world *world)
 {
 	struct story_io *write;
 
 	story_start_fenced(world);
 	continue_alone(world);
-	story_break_leg(world, 0);
-	write = story_start_write(world, 1, REGION(5));
-	STORY_AWAIT(world, story_device(world, 1)->suspended);
-	node_kill_daemon(world->nodes[1]);
+	write = story_kill_daemon_in_change(world);
 	story_run_ms(world, 1000);
 	node_start_daemon(world->nodes[1]);
 	story_wait(write, 30000);
@@ -293,10 +332,17 @@ const struct story quorum_stories[] = {
 		   LOG_TYPE_DISK, with_fencing),
 	STORY_WITH(survivor_restarts_daemon, "but a running mirror goes on", 2, LOG_TYPE_DISK,
 		   with_fencing),
+	STORY_WITH(survivor_waits_in_change,
+		   "unless the other node died meanwhile; the status says so", 2, LOG_TYPE_DISK,
+		   with_fencing),
 	STORY_WITH(survivor_has_missed_change, "a node whose daemon was down counts as away", 2,
 		   LOG_TYPE_CORE, with_fencing),
 	STORY(second_quorum_follows_change, "the log device has the record also during a change"),
 	STORY(second_quorum_reads_unused_log, "it is read also if it was last seen out of use"),
+	{"forced_start_follows_change", "with fencing, a forced start reads that record too", 2,
+	 LOG_TYPE_DISK, tell_second_quorum_follows_change, with_fencing},
+	{"forced_start_reads_unused_log", "also from a log device last seen out of use", 2,
+	 LOG_TYPE_DISK, tell_second_quorum_reads_unused_log, with_fencing},
 	STORY(second_quorum_lacks_unused_log, "but the mirror starts if that device still fails"),
 	STORY(second_quorum_has_replaced_leg, "the log device shows that a leg was replaced"),
 	STORY(second_quorum_has_replaced_log, "so does a log device that was replaced with it"),

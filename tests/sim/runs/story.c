@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tests/sim/runs/story.h"
 
+#include <string.h>
+
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/kernel.h"
 #include "tests/sim/node/daemon.h"
@@ -462,4 +464,35 @@ void story_tell(const struct story *story, uint64_t telling, const struct trace 
 	world = world_new(&settings, trace);
 	story->tell(world);
 	run_end(world, result);
+}
+
+struct story_io *story_kill_daemon_in_change(struct world *world)
+{
+	struct story_io *write;
+
+	story_break_leg(world, 0);
+	write = story_start_write(world, 1, REGION(5));
+	STORY_AWAIT(world, story_device(world, 1)->suspended);
+	node_kill_daemon(world->nodes[1]);
+	return write;
+}
+
+struct wanted_reason {
+	const char *words;
+	bool is_found;
+};
+
+static void find_reason(void *context, const struct engine_log_status *log)
+{
+	struct wanted_reason *wanted = context;
+
+	wanted->is_found |= log->writes_wait && strstr(log->reason, wanted->words);
+}
+
+void story_expect_wait_reason(struct world *world, uint32_t node, const char *words)
+{
+	struct wanted_reason wanted = {.words = words};
+
+	engine_status_logs(world->nodes[node]->daemon->engine, &wanted, find_reason);
+	story_expect(world, wanted.is_found, "the status says why writes wait");
 }

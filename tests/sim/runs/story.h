@@ -169,4 +169,9 @@ struct known_failure {
 extern const struct known_failure known_failures[];
 extern const size_t known_failure_count;
 
+/* The first leg fails, and node 1's daemon dies while the mirror is suspended for the change. Returns a write that waits. */
+struct story_io *story_kill_daemon_in_change(struct world *world);
+/* That node's status says that writes wait, and has these words in the reason. */
+void story_expect_wait_reason(struct world *world, uint32_t node, const char *words);
+
 #endif
