@@ -241,11 +241,15 @@ static bool can_send(const struct engine *engine)
 }
 
 /* The state forgets a node whose daemon ends while its mirror target is suspended. A labelled mirror is read all the same. */
-static bool has_unmet_reads(const struct engine *engine, const char *uuid)
+static bool has_unmet_reads(const struct engine *engine, const struct legs_watch *watch)
 {
+	const char *uuid = watch->uuid;
 	const struct locallog *log = locallog_find(engine, uuid);
 	uint64_t luid = livetable_luid(engine, uuid);
 
+	/* Reads stay stopped until the next table's RESUME is answered, which would wait for any node that counts as live. */
+	if (watch->change.state == CHANGE_RESUMING && !watch->change.is_reload)
+		return false;
 	return luid && !(log && instance_find(log, luid)) && !node_own_part(engine, uuid) &&
 	       reconciler_reads_go_on(engine, uuid);
 }
@@ -256,7 +260,7 @@ bool reconciler_must_announce_live(const struct engine *engine, const struct leg
 	const struct regionlog_node *own = node_own_part(engine, watch->uuid);
 	const struct locallog *log = locallog_find(engine, watch->uuid);
 
-	return (watch->live.is_detached || has_unmet_reads(engine, watch->uuid)) &&
+	return (watch->live.is_detached || has_unmet_reads(engine, watch)) &&
 	       !(log && log->active) &&
 	       !(own && (regionlog_may_write(own) || state->node_count == 1));
 }

@@ -375,6 +375,48 @@ static void tell_all_nodes_are_reinstalled(struct world *world)
 	run_converge(world);
 }
 
+/* Two nodes that count as live while they resume would wait for each other. */
+static void expect_first_is_not_awaited(void *world, const struct engine_log_status *log)
+{
+	story_expect(world,
+		     !(log->lost_count && log->lost[0] == 1) &&
+			     !(log->unheard_count && log->unheard[0] == 1),
+		     "node 1 does not announce its suspended table as live");
+}
+
+/* The new daemons have never met the live tables. All resume at once, when the last of them has started. */
+static void tell_new_daemons_resume_together(struct world *world)
+{
+	struct story_io *write;
+
+	story_start_fenced(world);
+	story_device(world, NODES)->administration.held = true;
+	story_break_leg(world, 0);
+	write = story_start_write(world, 1, REGION(5));
+	STORY_AWAIT(world, story_device(world, 1)->suspended && story_device(world, 2)->suspended);
+	story_run_ms(world, 500);
+	story_device(world, NODES)->administration.held = false;
+	STORY_AWAIT(world, story_device(world, NODES)->suspended);
+	for (uint32_t id = 1; id <= NODES; id++)
+		node_kill_daemon(world->nodes[id]);
+	for (uint32_t id = 1; id <= NODES; id++) {
+		story_run_ms(world, 3000);
+		node_start_daemon(world->nodes[id]);
+	}
+	/* Slow label writes leave time between a daemon's decision to resume and its kernel's request. */
+	for (int step = 0; step < 200; step++) {
+		for (uint32_t id = 1; id <= NODES; id++)
+			mirror_of(world)->labels->stalled_until_us[id][1] =
+				world->clock.now_us + 400 * US_PER_MS;
+		story_run_ms(world, 100);
+		engine_status_logs(world->nodes[2]->daemon->engine, world,
+				   expect_first_is_not_awaited);
+	}
+	story_wait(write, 30000);
+	story_expect_writes(world);
+	run_converge(world);
+}
+
 static void force_up(void *context)
 {
 	struct node *node = context;
@@ -820,6 +862,7 @@ const struct story label_stories[] = {
 	STORY(all_nodes_are_reinstalled, "the labels alone tell which leg is the newest"),
 	STORY_WITH(reinstalled_node_waits_in_change, "up --force also continues a suspended mirror",
 		   2, LOG_TYPE_DISK, labelled_with_quorum_device),
+	STORY(new_daemons_resume_together, "and do not wait for each other's former tables"),
 	STORY(labelled_starts_without_leg,
 	      "nodes that remember start without the leg with the log"),
 	STORY(leg_is_rolled_back, "a leg that is restored from a snapshot gets a full copy"),
