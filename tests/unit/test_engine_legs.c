@@ -2896,25 +2896,48 @@ static void a_node_that_returns_during_a_change_gets_the_legs_of_the_others(void
 	expect_no_write_to_former_legs();
 }
 
+static void order_record(uint32_t node, struct legs_entry entry)
+{
+	struct bytes_buffer buffer = {0};
+
+	legs_message_encode(&(struct legs_message){.kind = LEGS_MESSAGE_KNOWN, .entry = entry},
+			    &buffer);
+	harness_order(lab.harness, node,
+		      &(struct wire_op){.kind = OP_LEGS,
+					.bytes = buffer.data,
+					.byte_count = (uint32_t)buffer.size});
+}
+
+/* Node 3 has missed the end of a leg's return, and its record is ordered only after the next change. */
+static void a_return_that_one_node_remembers_ends_after_a_change(void **state)
+{
+	struct legs_entry entry;
+
+	(void)state;
+	start(types[0]);
+	entry = read_kept(&lab.machines[3]);
+	entry.returning = true;
+	harness_recall_legs(harness_node(lab.harness, 3)->engine, &entry);
+	fail_leg(1, 1);
+	assert_true(read_kept(&lab.machines[3]).returning);
+	order_record(3, entry);
+	wait_ms(10000);
+	for (uint32_t node = 1; node <= NODES; node++)
+		assert_false(read_kept(&lab.machines[node]).returning);
+	finish();
+}
+
 /* The others' word reaches it before the state exchange has found that its own state does not count. */
 static void a_node_that_was_cut_off_does_not_insist_on_its_legs(void **state)
 {
-	struct legs_message news = {.kind = LEGS_MESSAGE_KNOWN};
-	struct bytes_buffer buffer = {0};
-
 	(void)state;
 	start(types[0]);
 	harness_cut_off(lab.harness, 3);
 	fail_leg(0, 1);
 	remove_mirror(1);
 	remove_mirror(2);
-	news.entry = read_kept(&lab.machines[1]);
-	legs_message_encode(&news, &buffer);
 	harness_heal(lab.harness);
-	harness_order(lab.harness, 1,
-		      &(struct wire_op){.kind = OP_LEGS,
-					.bytes = buffer.data,
-					.byte_count = (uint32_t)buffer.size});
+	order_record(1, read_kept(&lab.machines[1]));
 	expect_no_write_to_former_legs();
 }
 
@@ -3590,6 +3613,7 @@ int main(void)
 		cmocka_unit_test(
 			only_who_keeps_writing_the_last_region_is_told_to_ask_no_more_and_once),
 		cmocka_unit_test(who_asks_no_more_finds_the_last_region_in_sync_and_resyncs_on),
+		cmocka_unit_test(a_return_that_one_node_remembers_ends_after_a_change),
 		cmocka_unit_test(marks_are_retained_until_the_resync_comes_near),
 		cmocka_unit_test(a_suspended_table_that_reconnects_does_not_stay_attached),
 		cmocka_unit_test(a_faster_resync_ends_retained_marks_further_ahead),

@@ -125,6 +125,17 @@ static bool only_sender_has_table(const struct engine *engine, const char *uuid,
 	       !locallog_find(engine, uuid);
 }
 
+/* This node's record was ordered after a change, so the others have ignored it. Only the server can end the return of a leg. */
+static void repeat_overtaken_return(struct engine *engine, const char *uuid,
+				    const struct legs_entry *sent)
+{
+	const struct mirror_record *record = legs_find_record(engine, uuid);
+
+	if (sent->returning && record && record->entry.returning &&
+	    sent->epoch < record->entry.epoch)
+		legs_tell(engine, record, false);
+}
+
 static void hear_known(struct engine *engine, struct legs_watch *watch, uint32_t node,
 		       const struct legs_message *message)
 {
@@ -160,6 +171,8 @@ static void hear_known(struct engine *engine, struct legs_watch *watch, uint32_t
 	/* A daemon that has missed the end of a leg's return begins it again, and does not know how little is left. */
 	if (node == engine->settings.node || (!was_returning && is_returning(engine, watch)))
 		tell_missed(engine, watch, message);
+	if (node == engine->settings.node)
+		repeat_overtaken_return(engine, watch->uuid, &message->entry);
 }
 
 static void hear_next_epoch(struct engine *engine, struct legs_watch *watch,
