@@ -562,6 +562,15 @@ static int update_labels(const struct attempt *attempt, uint32_t layout_id)
 	return error;
 }
 
+/* A daemon that has started during a change of legs may need nodes that are away before it loads the next table. */
+static void force_change(struct attempt *attempt)
+{
+	attempt->start->has_forced = labelled_tell_daemon("prove", attempt->mirror->uuid);
+	if (attempt->start->has_forced)
+		warn(attempt, "forced to go on without the absent nodes; what they wrote only to "
+			      "other legs is lost");
+}
+
 /* A table that clogd has to change first is attached only afterwards. */
 static enum outcome await_attached(struct attempt *attempt)
 {
@@ -572,6 +581,9 @@ static enum outcome await_attached(struct attempt *attempt)
 				&attempt->answer);
 		if (attempt->answer.used_here)
 			return UP_DONE;
+		if (attempt->answer.verdict == ANSWER_REFUSED && attempt->up->force &&
+		    !attempt->start->has_forced)
+			force_change(attempt);
 		if (clock_now_ms() >= until_ms)
 			return refuse(attempt,
 				      "its device exists, but writes wait: see 'clogctl status %s'",
@@ -674,9 +686,6 @@ static enum outcome confirm_running(struct attempt *attempt)
 	if (label_options_apply(&up->options, &attempt->record) ||
 	    label_has_option(&attempt->record, LABELLED_UNFINISHED))
 		(void)update_labels(attempt, 0);
-	/* A daemon that has started during a change of legs may be waiting for other nodes. */
-	if (up->force)
-		(void)labelled_tell_daemon("prove", attempt->mirror->uuid);
 	return await_attached(attempt);
 }
 
