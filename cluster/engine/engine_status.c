@@ -15,6 +15,7 @@
 #include "cluster/engine/marks/marks.h"
 #include "cluster/engine/marks/receipts.h"
 #include "cluster/engine/node/comparisons.h"
+#include "cluster/engine/node/livetable.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/fenced.h"
 #include "cluster/engine/peers/split_brain.h"
@@ -170,7 +171,7 @@ struct lists {
 	uint32_t log_failing_on[VIEW_NODES_MAX];
 	char legs_reason[160];
 	char hang_reason[HANG_TEXT_SIZE];
-	char waiting_reason[400];
+	char waiting_reason[ENGINE_REASON_SIZE];
 	char change_waits_for[256];
 };
 
@@ -436,22 +437,27 @@ static void describe_waiting(const struct engine *engine, const struct locallog 
 	status->writes_wait = true;
 }
 
-static void describe_change(const struct engine *engine, struct lists *lists,
-			    struct engine_log_status *status)
+static void describe_change(const struct engine *engine, const struct locallog *log,
+			    struct lists *lists, struct engine_log_status *status)
 {
-	char *reason = lists->waiting_reason;
-	size_t size = sizeof(lists->waiting_reason);
-	bool is_changing = reconciler_describe_wait(engine, status->uuid, lists->change_waits_for,
-						    sizeof(lists->change_waits_for));
+	const char *refusal = reconciler_refusal(engine, status->uuid);
 
-	if (is_changing)
+	if (reconciler_describe_wait(engine, status->uuid, lists->change_waits_for,
+				     sizeof(lists->change_waits_for))) {
 		status->change_waits_for = lists->change_waits_for;
-	/* A daemon that has started during a change may not be allowed to load the next table. */
-	if (!(is_changing && identity_awaits_nodes(engine, status->uuid, reason, size)) &&
-	    !reconciler_describe_unreadable(engine, status->uuid, reason, size))
-		return;
-	status->reason = reason;
-	status->writes_wait = true;
+		/* A suspended kernel has no reason to contact a new daemon. */
+		if (!log && !outdated_reason(engine, status->uuid) &&
+		    livetable_luid(engine, status->uuid))
+			status->reason = "its table is being changed on this node";
+	}
+	if (refusal) {
+		status->reason = refusal;
+		status->writes_wait |= !(log && log->active);
+	} else if (reconciler_describe_unreadable(engine, status->uuid, lists->waiting_reason,
+						  sizeof(lists->waiting_reason))) {
+		status->reason = lists->waiting_reason;
+		status->writes_wait = true;
+	}
 }
 
 /* Whatever else waits is likely to wait for this, unless the mirror cannot be used anyway. */
@@ -494,7 +500,7 @@ static void visit_log(const struct engine *engine, const char *uuid, const struc
 	list_other_half(engine, lists, &status);
 	describe_legs(engine, lists, &status);
 	describe_waiting(engine, log, lists, &status);
-	describe_change(engine, lists, &status);
+	describe_change(engine, log, lists, &status);
 	describe_hangs(engine, lists, &status);
 	visit(context, &status);
 	free(lists);

@@ -25,9 +25,9 @@ bool label_is_id(const char *id)
 	       (!id[ID_LENGTH] || strcmp(id + ID_LENGTH, LABEL_LOG_SUFFIX) == 0);
 }
 
-bool label_is_on_mirror(const struct mirror_record *record)
+bool label_is_on_disks(const struct disk_set *disks)
 {
-	return label_is_id(disk_set_id_at(&record->disks, 0, LABEL_ID_PREFIX));
+	return label_is_id(disk_set_id_at(disks, 0, LABEL_ID_PREFIX));
 }
 
 bool label_is_log_of(const char *id, const char *disk_id)

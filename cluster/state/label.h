@@ -99,7 +99,7 @@ struct label {
 
 bool label_is_id(const char *id);
 /* Whether that mirror is a labelled one: its first leg has such an identity. */
-bool label_is_on_mirror(const struct mirror_record *record);
+bool label_is_on_disks(const struct disk_set *disks);
 /* Whether `id` is the identity of the log area on the disk `disk_id`. */
 bool label_is_log_of(const char *id, const char *disk_id);
 

@@ -53,9 +53,6 @@ void identity_learn_from_log(struct engine *engine, const char *uuid, const stru
 			     const struct disklog_header *header, bool has_record);
 /* It will be known in a moment whether this table may be loaded. */
 bool identity_is_early(const struct engine *engine, const char *uuid, const struct logargs *table);
-/* Fills `reason` if the mirror's tables are refused because only nodes that are away can tell which leg is the newest. */
-bool identity_awaits_nodes(const struct engine *engine, const char *uuid, char *reason,
-			   size_t size);
 /*
  * Fills `reason` if the table must not be loaded. `id_on_log` is from legs_configured_on_log(). It is NULL if there is no log
  * device, or if that has not been read: ask again then.

@@ -52,7 +52,7 @@ void identity_learn_from_log(struct engine *engine, const char *uuid, const stru
 		identity_need_mirror(engine, uuid)->has_history = true;
 }
 
-static bool has_labels(const struct identity_mirror *mirror)
+static bool were_labels_read(const struct identity_mirror *mirror)
 {
 	return mirror && mirror->labels != LABELS_UNREAD;
 }
@@ -144,27 +144,6 @@ static bool must_ask_for_witnesses(const struct engine *engine, const char *uuid
 			      : "a node is new or has lost its files in /var/lib/clogd",
 		      reason, size);
 	return true;
-}
-
-/* What matters here of a table that has not been loaded yet. */
-static struct logargs likely_table(const struct identity_mirror *mirror, uint32_t devices_id)
-{
-	bool is_known = mirror && mirror->set->shape.devices_id == devices_id;
-
-	return (struct logargs){
-		.devices_id = devices_id,
-		.labelled =
-			has_labels(mirror) ||
-			(is_known && label_is_id(disk_set_id_at(mirror->set, 0, LABEL_ID_PREFIX))),
-		.type = is_known && !mirror->set->shape.has_log ? LOG_TYPE_CORE : LOG_TYPE_DISK};
-}
-
-bool identity_awaits_nodes(const struct engine *engine, const char *uuid, char *reason, size_t size)
-{
-	const struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
-	struct logargs table = likely_table(mirror, mirror ? mirror->set->shape.devices_id : 0);
-
-	return must_ask_for_witnesses(engine, uuid, &table, reason, size);
 }
 
 static bool is_former(const struct engine *engine, const struct identity_mirror *mirror,
@@ -310,7 +289,7 @@ static bool lacks_proof(const struct engine *engine, const char *uuid, uint16_t 
 	    do_labels_prove(engine, uuid))
 		return false;
 	return witness_judge(engine) != WITNESS_PROVEN ||
-	       (has_labels(mirror) && !witness_knows_mirror(engine, mirror));
+	       (were_labels_read(mirror) && !witness_knows_mirror(engine, mirror));
 }
 
 bool identity_needs_no_log(const struct engine *engine, const char *uuid)
@@ -330,7 +309,7 @@ static enum start_verdict start_without(struct engine *engine, const struct iden
 			   "has 'replace-legs = off' or an older clogd");
 	if (!force &&
 	    lacks_proof(engine, mirror->uuid, answer->places_in_use & (uint16_t)~absent)) {
-		ask_for_nodes(engine, has_labels(mirror),
+		ask_for_nodes(engine, were_labels_read(mirror),
 			      "a disk in use is missing, and no log device can be read",
 			      answer->reason, sizeof(answer->reason));
 		return START_REFUSED;
@@ -349,7 +328,7 @@ static enum start_verdict start_without(struct engine *engine, const struct iden
 static bool are_generations_unheard(const struct engine *engine,
 				    const struct identity_mirror *mirror)
 {
-	return has_labels(mirror) && !identity_is_in_use(engine, mirror->uuid) &&
+	return were_labels_read(mirror) && !identity_is_in_use(engine, mirror->uuid) &&
 	       witness_judge(engine) == WITNESS_UNHEARD;
 }
 
@@ -359,7 +338,11 @@ static enum start_verdict start(struct engine *engine, const char *uuid, uint32_
 	struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
 	const struct regionlog *state = replica_find(engine->replica, uuid);
 	bool is_known = mirror && mirror->set->shape.devices_id == devices_id;
-	struct logargs table = likely_table(mirror, devices_id);
+	struct logargs table = {.devices_id = devices_id,
+				.labelled = were_labels_read(mirror) ||
+					    (is_known && label_is_on_disks(mirror->set)),
+				.type = is_known && !mirror->set->shape.has_log ? LOG_TYPE_CORE
+										: LOG_TYPE_DISK};
 
 	answer->first_leg = legs_first(engine, uuid, devices_id);
 	answer->used_here = identity_is_used_here(engine, uuid);
@@ -387,8 +370,9 @@ static enum start_verdict start(struct engine *engine, const char *uuid, uint32_
 	if (must_ask_for_witnesses(engine, uuid, &table, answer->reason, sizeof(answer->reason)))
 		return START_REFUSED;
 	/* A log that is on a leg is as old as that leg. */
-	if (has_labels(mirror) && !force && !answer->used_here && lacks_proof(engine, uuid, 0)) {
-		ask_for_nodes(engine, has_labels(mirror),
+	if (were_labels_read(mirror) && !force && !answer->used_here &&
+	    lacks_proof(engine, uuid, 0)) {
+		ask_for_nodes(engine, table.labelled,
 			      "a leg is missing that may have a newer label", answer->reason,
 			      sizeof(answer->reason));
 		return START_REFUSED;

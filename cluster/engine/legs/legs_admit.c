@@ -82,7 +82,7 @@ bool legs_are_resumed_early(const struct engine *engine, const char *uuid,
 			    const struct instance *instance)
 {
 	return has_agreed_legs(engine, uuid, &instance->args) &&
-	       !label_is_on_mirror(legs_find_record(engine, uuid)) &&
+	       !label_is_on_disks(&legs_find_record(engine, uuid)->disks) &&
 	       livetable_was_another(engine, uuid, instance->luid) &&
 	       was_live(engine, uuid, instance) &&
 	       legs_may_be_mixed(engine, uuid, instance->args.devices_id);

@@ -148,6 +148,10 @@ struct table_change {
 	uint32_t busy_tries; /* runs in a row that found somebody else changing the device */
 	uint64_t release_ms; /* when to announce next that the former devices are released */
 	uint64_t probe_ms;   /* when to test next whether this daemon has caught up */
+
+	/* Why this daemon last refused the helper's table, or "". Device-mapper tells the helper only EINVAL. */
+	char refusal[ENGINE_REASON_SIZE];
+	uint64_t refused_serial; /* `serial` at that time */
 };
 
 /* stack/reconciler_live.c: whether this node's device is live, where its requests do not show that. */

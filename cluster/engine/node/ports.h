@@ -111,14 +111,15 @@ enum start_verdict {
 	START_WAITS, /* ask again soon */
 	START_REFUSED,
 };
+#define ENGINE_REASON_SIZE 512
 struct engine_start {
 	enum start_verdict verdict;
 	uint8_t first_leg; /* the place of the leg that the table has to name first */
 	/* Those whose disks the table needs, with LEGS_LOG_PLACE; 0: the number has no disk set. */
 	uint16_t places_in_use;
 	bool used_by_others, used_here;
-	uint64_t generations[LEGS_MAX]; /* that the label in each place is known to have reached */
-	char reason[512];               /* unless it is ready: why, and what to do */
+	uint64_t generations[LEGS_MAX];  /* that the label in each place is known to have reached */
+	char reason[ENGINE_REASON_SIZE]; /* unless it is ready: why, and what to do */
 };
 /* What becomes of an administrator's order to take a leg out of use, or back. */
 enum engine_offline {

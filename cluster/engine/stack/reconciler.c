@@ -3,6 +3,7 @@
 #include "cluster/engine/stack/reconciler.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "cluster/engine/legs/legs.h"
@@ -296,7 +297,7 @@ static void report_failure(struct engine *engine, const struct legs_watch *watch
 			    "hand or a table was loaded: unless a disk is being replaced, run "
 			    "'dmsetup resume' or 'dmsetup clear'",
 			    node_log_name(watch->uuid));
-	if (result != -EBUSY && result != -EAGAIN)
+	if (result != -EBUSY && result != -EAGAIN && !*watch->change.refusal)
 		node_report(engine, REPORT_ERROR, "%s: its table cannot be changed: %s",
 			    node_log_name(watch->uuid), error_text(result));
 }
@@ -307,6 +308,19 @@ void reconciler_renewal_failed(struct engine *engine, const char *uuid, int erro
 
 	if (watch && legs_may_lack_disk(error))
 		legs_want_check(engine, watch);
+}
+
+bool reconciler_load_refused(struct engine *engine, const char *uuid, const char *reason)
+{
+	struct legs_watch *watch = legs_find_watch(engine, uuid);
+
+	if (!watch || !legs_helper_is_running(watch))
+		return true;
+	watch->change.refused_serial = watch->change.serial;
+	if (strcmp(watch->change.refusal, reason) == 0)
+		return false;
+	(void)snprintf(watch->change.refusal, sizeof(watch->change.refusal), "%s", reason);
+	return true;
 }
 
 void reconciler_changed(struct engine *engine, const char *uuid, int result, uint32_t ready_id)
@@ -324,6 +338,8 @@ void reconciler_changed(struct engine *engine, const char *uuid, int result, uin
 	/* A failure with former legs says nothing about the next table, for which all nodes wait. */
 	is_overtaken = change->tried_id != agreed_id(engine, watch);
 	change->error = is_gone ? 0 : result;
+	if (!change->error || change->refused_serial != change->serial)
+		*change->refusal = '\0';
 	change->busy_tries = result == -EBUSY ? change->busy_tries + 1 : 0;
 	if (change->error) {
 		reconciler_event(change, CHANGE_FAILED);
@@ -364,6 +380,7 @@ void reconciler_cancel(struct engine *engine, const char *uuid)
 
 	watch->change.target_serial = watch->target.serial;
 	watch->change.error = 0;
+	*watch->change.refusal = '\0';
 	if (!legs_helper_is_running(watch))
 		reconciler_event(&watch->change, CHANGE_CANCELLED);
 }

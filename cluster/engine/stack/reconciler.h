@@ -57,6 +57,8 @@ bool reconciler_is_live_but_detached(const struct engine *engine, const char *uu
 bool reconciler_reads_go_on(const struct engine *engine, const char *uuid);
 /* The helper has suspended all devices for the next table. For a mere reload it does not. */
 bool reconciler_has_stopped_reads(const struct engine *engine, const char *uuid);
+/* A table was not loaded. False: clogd's last attempt to change the table was refused for the same reason. */
+bool reconciler_load_refused(struct engine *engine, const char *uuid, const char *reason);
 /* After FORGET, announce again that the device is live but detached. */
 void reconciler_part_forgotten(struct engine *engine, const char *uuid);
 /* A table was suspended. True: it was live but detached until now. */
@@ -88,6 +90,8 @@ bool reconciler_describe_wait(const struct engine *engine, const char *uuid, cha
 /* A sentence if the device stays suspended because the leg that it would read fails here. False, and no text, if not. */
 bool reconciler_describe_unreadable(const struct engine *engine, const char *uuid, char *text,
 				    size_t size);
+/* Why this daemon refuses the table that the mirror is to change to, or NULL. Valid until the next event. */
+const char *reconciler_refusal(const struct engine *engine, const char *uuid);
 /* Iterates over the uuids of the mirrors whose table could not be changed, ascending. `*cursor` starts at 0; NULL at the end. */
 const char *reconciler_next_failed(const struct engine *engine, size_t *cursor);
 /* The table has to change, and somebody else has been holding the device for seconds. */

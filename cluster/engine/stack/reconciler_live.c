@@ -44,7 +44,8 @@ bool reconciler_reads_go_on(const struct engine *engine, const char *uuid)
 {
 	const struct mirror_record *record = legs_find_record(engine, uuid);
 
-	return record && label_is_on_mirror(record) && !reconciler_has_stopped_reads(engine, uuid);
+	return record && label_is_on_disks(&record->disks) &&
+	       !reconciler_has_stopped_reads(engine, uuid);
 }
 
 void reconciler_attached(struct engine *engine, const char *uuid, bool reconnects)
@@ -247,7 +248,7 @@ static bool has_unmet_reads(const struct engine *engine, const struct legs_watch
 	const struct locallog *log = locallog_find(engine, uuid);
 	uint64_t luid = livetable_luid(engine, uuid);
 
-	/* Reads stay stopped until the next table's RESUME is answered, which would wait for any node that counts as live. */
+	/* Reads stay stopped until the next table's RESUME is answered, which would wait for any other node that counts as live. */
 	if (watch->change.state == CHANGE_RESUMING && !watch->change.is_reload)
 		return false;
 	return luid && !(log && instance_find(log, luid)) && !node_own_part(engine, uuid) &&

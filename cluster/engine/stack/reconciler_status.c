@@ -111,7 +111,7 @@ static const char *cure_for_error(const struct engine *engine, const struct legs
 		return "this node to save which legs are in use";
 	if (watch->change.error == -ENXIO)
 		return "a disk that is absent on this node, or is not the right one";
-	return NULL;
+	return *watch->change.refusal ? "clogd to accept the next table" : NULL;
 }
 
 /* Its RESUME may wait for a node that has turned up since the helper was started. */
@@ -124,12 +124,24 @@ static const char *describe_helper(const struct engine *engine, const char *uuid
 	return waits[readers == READERS_UNHEARD ? CHANGE_WAIT_UNHEARD : CHANGE_WAIT_FENCING];
 }
 
+static bool has_failed(const struct legs_watch *watch)
+{
+	return watch->change.state != CHANGE_SETTLED && watch->change.error;
+}
+
+const char *reconciler_refusal(const struct engine *engine, const char *uuid)
+{
+	const struct legs_watch *watch = legs_find_watch(engine, uuid);
+
+	return watch && has_failed(watch) && *watch->change.refusal ? watch->change.refusal : NULL;
+}
+
 const char *reconciler_next_failed(const struct engine *engine, size_t *cursor)
 {
 	const struct legs_watch *watch;
 
 	while ((watch = legs_watch_at(engine, (*cursor)++)))
-		if (watch->change.state != CHANGE_SETTLED && watch->change.error)
+		if (has_failed(watch))
 			return watch->uuid;
 	return NULL;
 }

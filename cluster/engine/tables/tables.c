@@ -30,7 +30,6 @@
 #include "common/disklog.h"
 
 #define LOAD_WAITS_MS 10000
-#define REASON_SIZE   400
 
 void tables_free_all(struct engine *engine)
 {
@@ -122,20 +121,22 @@ static void answer_ctr(struct engine *engine, const struct instance *instance,
 static void refuse_ctr(struct engine *engine, const struct ulog_request *request, int error,
 		       const char *reason)
 {
-	node_report(engine, REPORT_ERROR, "%s: table refused: %s (\"%s\")",
-		    node_log_name(request->uuid), reason, request->constructor);
+	if (request->reconnect || reconciler_load_refused(engine, request->uuid, reason))
+		node_report(engine, REPORT_ERROR, "%s: table refused: %s (\"%s\")",
+			    node_log_name(request->uuid), reason, request->constructor);
 	reply_error(engine, request, error);
 }
 
 /* By what is known of the mirror's legs and disks. For `id_on_log`, see identity_refuses_load(). */
 static bool is_unfit(const struct engine *engine, const char *uuid, const struct logargs *args,
-		     const uint32_t *id_on_log, char reason[REASON_SIZE])
+		     const uint32_t *id_on_log, char reason[ENGINE_REASON_SIZE])
 {
 	const char *legs = legs_why_not_load(engine, uuid, args);
 
 	if (legs)
-		snprintf(reason, REASON_SIZE, "%s", legs);
-	return legs || identity_refuses_load(engine, uuid, args, id_on_log, reason, REASON_SIZE);
+		snprintf(reason, ENGINE_REASON_SIZE, "%s", legs);
+	return legs ||
+	       identity_refuses_load(engine, uuid, args, id_on_log, reason, ENGINE_REASON_SIZE);
 }
 
 /* A log has one shape in the whole cluster as long as somebody uses it. */
@@ -144,7 +145,7 @@ static bool fits_cluster(struct engine *engine, const struct ulog_request *reque
 {
 	struct table_legs table = legs_of_table(engine, request->uuid, args);
 	const struct regionlog *state = replica_find(engine->replica, request->uuid);
-	char reason[REASON_SIZE];
+	char reason[ENGINE_REASON_SIZE];
 
 	if (!request->reconnect && is_unfit(engine, request->uuid, args, NULL, reason)) {
 		refuse_ctr(engine, request, -EBUSY, reason);
@@ -408,7 +409,7 @@ static void take_header(struct engine *engine, struct locallog *log, struct inst
 			const struct disk_result *result)
 {
 	struct disklog_header header;
-	char reason[REASON_SIZE];
+	char reason[ENGINE_REASON_SIZE];
 	uint32_t id_on_log;
 
 	disklog_header_decode(result->data, &header);

@@ -399,6 +399,7 @@ def san_survivor_waits_in_a_change(lab: Lab) -> None:
     confirm_fencing(node, lab[2])
     wait_until(lambda: "only node 2 can tell" in " ".join(node.clogctl_run("status", unit.name).out.split()),
                "the status names the missing node")
+    assert "Invalid argument" not in node.clogctl_run("status", unit.name).out
     assert unit.make_table(node, "--force").status == 0
     unit.wait_active(node)
     assert writer.wait().status == 0

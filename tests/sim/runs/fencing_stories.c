@@ -301,21 +301,15 @@ static void tell_last_user_loses_daemon(struct world *world)
 
 /* --- a copy whose end nobody reports --- */
 
-static void note_waiting(void *context, const struct engine_log_status *log)
-{
-	*(bool *)context = log->writes_wait && strstr(log->reason, "may still be resyncing");
-}
-
 static struct story_io *write_under_copy(struct world *world, uint32_t writer)
 {
 	struct story_io *write = story_start_write(world, writer, REGION(5));
-	bool is_said = false;
 
 	for (uint32_t i = 1; i < BLOCKS_PER_REGION; i++)
 		story_start_write(world, writer, REGION(5) + i);
 	story_run_ms(world, 20000);
-	engine_status_logs(world->nodes[writer]->daemon->engine, &is_said, note_waiting);
-	story_expect(world, !write->is_over && is_said, "the write waits, and the status says why");
+	story_expect(world, !write->is_over, "the write waits");
+	story_expect_wait_reason(world, writer, "may still be resyncing");
 	return write;
 }
 
