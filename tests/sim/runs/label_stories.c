@@ -384,8 +384,16 @@ static void expect_first_is_not_awaited(void *world, const struct engine_log_sta
 		     "node 1 does not announce its suspended table as live");
 }
 
-/* The new daemons have never met the live tables. All resume at once, when the last of them has started. */
-static void tell_new_daemons_resume_together(struct world *world)
+/* Slow label writes leave time between a daemon's decision to resume and its kernel's request. */
+static void stall_second_label(struct world *world, uint64_t ms)
+{
+	for (uint32_t id = 1; id <= NODES; id++)
+		mirror_of(world)->labels->stalled_until_us[id][1] =
+			world->clock.now_us + ms * US_PER_MS;
+}
+
+/* Returns a write that waits, as soon as the last node has suspended the mirror to drop the first leg. */
+static struct story_io *suspend_all_for_change(struct world *world)
 {
 	struct story_io *write;
 
@@ -397,22 +405,43 @@ static void tell_new_daemons_resume_together(struct world *world)
 	story_run_ms(world, 500);
 	story_device(world, NODES)->administration.held = false;
 	STORY_AWAIT(world, story_device(world, NODES)->suspended);
+	return write;
+}
+
+/* The new daemons have never met the live tables. All resume at once, when the last of them has started. */
+static void tell_new_daemons_resume_together(struct world *world)
+{
+	struct story_io *write = suspend_all_for_change(world);
+
 	for (uint32_t id = 1; id <= NODES; id++)
 		node_kill_daemon(world->nodes[id]);
 	for (uint32_t id = 1; id <= NODES; id++) {
 		story_run_ms(world, 3000);
 		node_start_daemon(world->nodes[id]);
 	}
-	/* Slow label writes leave time between a daemon's decision to resume and its kernel's request. */
 	for (int step = 0; step < 200; step++) {
-		for (uint32_t id = 1; id <= NODES; id++)
-			mirror_of(world)->labels->stalled_until_us[id][1] =
-				world->clock.now_us + 400 * US_PER_MS;
+		stall_second_label(world, 400);
 		story_run_ms(world, 100);
 		engine_status_logs(world->nodes[2]->daemon->engine, world,
 				   expect_first_is_not_awaited);
 	}
 	story_wait(write, 30000);
+	story_expect_writes(world);
+	run_converge(world);
+}
+
+/* A node that rejoins claims the legs of its last live table, although the next one is about to resume. */
+static void tell_nodes_rejoin_while_resuming(struct world *world)
+{
+	struct story_io *write = suspend_all_for_change(world);
+
+	stall_second_label(world, 900);
+	story_run_ms(world, 100);
+	bus_partition(&world->bus, NODE_BIT(1));
+	bus_partition(&world->bus, NODE_BIT(2));
+	story_run_ms(world, 4000);
+	bus_heal(&world->bus);
+	story_wait(write, 60000);
 	story_expect_writes(world);
 	run_converge(world);
 }
@@ -863,6 +892,7 @@ const struct story label_stories[] = {
 	STORY_WITH(reinstalled_node_waits_in_change, "up --force also continues a suspended mirror",
 		   2, LOG_TYPE_DISK, labelled_with_quorum_device),
 	STORY(new_daemons_resume_together, "and do not wait for each other's former tables"),
+	STORY(nodes_rejoin_while_resuming, "a change of legs ends after all have lost quorum"),
 	STORY(labelled_starts_without_leg,
 	      "nodes that remember start without the leg with the log"),
 	STORY(leg_is_rolled_back, "a leg that is restored from a snapshot gets a full copy"),
