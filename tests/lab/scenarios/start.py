@@ -400,6 +400,8 @@ def san_survivor_waits_in_a_change(lab: Lab) -> None:
     wait_until(lambda: "only node 2 can tell" in " ".join(node.clogctl_run("status", unit.name).out.split()),
                "the status names the missing node")
     assert "Invalid argument" not in node.clogctl_run("status", unit.name).out
+    wait_until(lambda: node.run("dmesg").out.count("Error creating mirror dirty log") >= 5, "several attempts")
+    assert node.all_clogd_logs().count("table refused") == 1
     assert unit.make_table(node, "--force").status == 0
     unit.wait_active(node)
     assert writer.wait().status == 0
