@@ -64,7 +64,9 @@ static enum record_result change_legs(struct draft *draft, const struct mirror_r
 	if (!(present && legs_any_missing(present)) && legs_any_missing(next) &&
 	    !next->entry.returning) {
 		draft->clears_missed = true;
-		next->missed_from = next->entry.region_count;
+		/* Until a node attaches, only the log device knows all dirty regions, and it may never be read again. */
+		next->missed_from =
+			state && !regionlog_needs_attach(state) ? state->region_count : 0;
 	}
 	/* Before the first change, spares are blank. */
 	record_update_stale(next,

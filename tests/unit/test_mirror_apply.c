@@ -206,6 +206,8 @@ static enum record_result apply(struct record_table *table, struct record_op op)
 {
 	const struct mirror_record *record = record_table_find(table, UUID);
 	struct regionlog log = {.devices_id = record ? record->entry.previous_id : BOTH,
+				.type = LOG_TYPE_CORE,
+				.region_size_sectors = 1024,
 				.region_count = REGIONS,
 				.unsynced = set_of(1)};
 	enum record_result result;
@@ -280,6 +282,41 @@ static void a_node_that_missed_a_change_knows_that_a_spare_is_blank(void **state
 	assert_spare_lacks_everything(&table);
 }
 
+static unsigned int missed_after_drop(bool is_attached)
+{
+	struct regionset *none = regionset_new();
+	struct regionlog_node node = {.node = 1,
+				      .attached = is_attached,
+				      .marked = none,
+				      .primary_only = none,
+				      .working = none};
+	const struct regionlog log = {.devices_id = BOTH,
+				      .type = LOG_TYPE_DISK,
+				      .region_size_sectors = 1024,
+				      .region_count = REGIONS,
+				      .unsynced = none,
+				      .nodes = &node,
+				      .node_count = 1};
+	struct record_table table = {0};
+	unsigned int missed;
+
+	record_apply(&table, UUID,
+		     &(struct record_op){.kind = RECORD_CHANGE,
+					 .change = ENTRY(1, FIRST, BOTH),
+					 .state = &log});
+	missed = missed_by(record_table_find(&table, UUID));
+	record_table_free(&table);
+	regionset_free(none);
+	return missed;
+}
+
+static void a_leg_that_goes_before_the_log_device_is_read_lacks_everything(void **state)
+{
+	(void)state;
+	assert_int_equal(missed_after_drop(true), 0);
+	assert_int_equal(missed_after_drop(false), ALL_REGIONS);
+}
+
 static void a_leg_that_is_offline_is_not_lost(void **state)
 {
 	(void)state;
@@ -289,13 +326,14 @@ static void a_leg_that_is_offline_is_not_lost(void **state)
 
 int main(void)
 {
-	struct CMUnitTest tests[2 + ARRAY_SIZE(examples)] = {
+	struct CMUnitTest tests[3 + ARRAY_SIZE(examples)] = {
 		cmocka_unit_test(a_node_that_missed_a_change_knows_that_a_spare_is_blank),
+		cmocka_unit_test(a_leg_that_goes_before_the_log_device_is_read_lacks_everything),
 		cmocka_unit_test(a_leg_that_is_offline_is_not_lost),
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(examples); i++)
-		tests[2 + i] =
+		tests[3 + i] =
 			(struct CMUnitTest){.name = examples[i].name,
 					    .test_func = check_example,
 					    .initial_state = (void *)(uintptr_t)&examples[i]};
