@@ -41,10 +41,24 @@ static void carry_over(struct legs_entry *next, const struct mirror_record *pres
 	next->readd = still_to_readd(&present->entry, change);
 }
 
-static enum record_result change_legs(struct draft *draft, const struct mirror_record *present,
-				      const struct legs_entry *change,
-				      const struct regionlog *state)
+/* Without a record, any leg may have been in use. */
+static bool drops_leg(const struct mirror_record *present, const struct legs_entry *change)
 {
+	return !present ||
+	       legs_places_in_use(&present->entry.layout) & legs_places_not_in_use(change);
+}
+
+/* Until a node attaches, only the log device knows all dirty regions, and it may never be read again. */
+static bool knows_dirty_regions(const struct record_op *op)
+{
+	return op->state && !op->state_is_unproven && !regionlog_needs_attach(op->state);
+}
+
+static enum record_result change_legs(struct draft *draft, const struct mirror_record *present,
+				      const struct record_op *op)
+{
+	const struct legs_entry *change = op->change;
+	const struct regionlog *state = op->state;
 	struct mirror_record *next = &draft->record;
 
 	if (!legs_entry_is_valid(change) ||
@@ -64,10 +78,10 @@ static enum record_result change_legs(struct draft *draft, const struct mirror_r
 	if (!(present && legs_any_missing(present)) && legs_any_missing(next) &&
 	    !next->entry.returning) {
 		draft->clears_missed = true;
-		/* Until a node attaches, only the log device knows all dirty regions, and it may never be read again. */
-		next->missed_from =
-			state && !regionlog_needs_attach(state) ? state->region_count : 0;
+		next->missed_from = next->entry.region_count;
 	}
+	if (drops_leg(present, change) && !knows_dirty_regions(op))
+		next->missed_from = 0;
 	/* Before the first change, spares are blank. */
 	record_update_stale(next,
 			    present ? legs_stale_places(present) : legs_places_of_spares(change));
@@ -80,7 +94,7 @@ static enum record_result redefine(struct draft *draft, const struct record_op *
 	struct mirror_record moved = *next;
 
 	moved.entry = redefine_entry(next, op->redefinition);
-	if (change_legs(draft, &moved, op->change, op->state) == RECORD_REJECTED)
+	if (change_legs(draft, &moved, op) == RECORD_REJECTED)
 		return RECORD_REJECTED;
 	/* Growth: the change has left only one leg complete, so the larger tables will be no news. */
 	if (op->change->region_count > next->entry.region_count)
@@ -204,7 +218,7 @@ static enum record_result build(struct draft *draft, const struct mirror_record 
 
 	switch (op->kind) {
 	case RECORD_CHANGE:
-		return change_legs(draft, present, op->change, op->state);
+		return change_legs(draft, present, op);
 	case RECORD_REDEFINE:
 		return redefine(draft, op);
 	case RECORD_ABANDON:

@@ -58,6 +58,7 @@ struct record_op {
 	const struct disk_set *disks;
 	const struct legs_entry *change;
 	const struct regionlog *state; /* at this position in the order; NULL: there is none */
+	bool state_is_unproven;        /* other nodes may have written what `state` does not show */
 	const struct regionlog_attach *attach;
 	const struct wire_op *ordered;
 	uint64_t epoch;

@@ -74,6 +74,9 @@ static const struct example {
 	{"tracking starts when a leg goes", USUAL(3, BOTH, BOTH),
 	 {.kind = RECORD_CHANGE, .change = ENTRY(9, FIRST, BOTH)},
 	 RECORD_MUST_SAVE, USUAL(4, FIRST, BOTH), DIRTY},
+	{"but not from an unproven state", USUAL(3, BOTH, BOTH),
+	 {.kind = RECORD_CHANGE, .change = ENTRY(9, FIRST, BOTH), .state_is_unproven = true},
+	 RECORD_MUST_SAVE, USUAL(4, FIRST, BOTH), DIRTY | ALL_REGIONS},
 	{"a change that was decided before the mirror grew", USUAL(3, BOTH, BOTH, .only_first_leg_valid = true),
 	 {.kind = RECORD_CHANGE, .change = ENTRY(4, BOTH, BOTH, .region_count = REGIONS / 2)},
 	 RECORD_MUST_SAVE, USUAL(4, BOTH, BOTH, .only_first_leg_valid = true), EARLIER},
@@ -282,14 +285,13 @@ static void a_node_that_missed_a_change_knows_that_a_spare_is_blank(void **state
 	assert_spare_lacks_everything(&table);
 }
 
-static unsigned int missed_after_drop(bool is_attached)
+/* Only the last of these changes may find no node attached. */
+static unsigned int missed_after(const struct legs_entry *const *changes, size_t count,
+				 bool is_attached)
 {
 	struct regionset *none = regionset_new();
-	struct regionlog_node node = {.node = 1,
-				      .attached = is_attached,
-				      .marked = none,
-				      .primary_only = none,
-				      .working = none};
+	struct regionlog_node node = {
+		.node = 1, .marked = none, .primary_only = none, .working = none};
 	const struct regionlog log = {.devices_id = BOTH,
 				      .type = LOG_TYPE_DISK,
 				      .region_size_sectors = 1024,
@@ -300,10 +302,13 @@ static unsigned int missed_after_drop(bool is_attached)
 	struct record_table table = {0};
 	unsigned int missed;
 
-	record_apply(&table, UUID,
-		     &(struct record_op){.kind = RECORD_CHANGE,
-					 .change = ENTRY(1, FIRST, BOTH),
-					 .state = &log});
+	for (size_t i = 0; i < count; i++) {
+		const struct record_op op = {
+			.kind = RECORD_CHANGE, .change = changes[i], .state = &log};
+
+		node.attached = is_attached || i + 1 < count;
+		assert_int_equal(record_apply(&table, UUID, &op), RECORD_MUST_SAVE);
+	}
 	missed = missed_by(record_table_find(&table, UUID));
 	record_table_free(&table);
 	regionset_free(none);
@@ -312,9 +317,14 @@ static unsigned int missed_after_drop(bool is_attached)
 
 static void a_leg_that_goes_before_the_log_device_is_read_lacks_everything(void **state)
 {
+	const struct legs_entry *changes[] = {ENTRY(1, FIRST, BOTH), ENTRY(2, BACK, FIRST),
+					      ENTRY(3, FIRST, BACK)};
+
 	(void)state;
-	assert_int_equal(missed_after_drop(true), 0);
-	assert_int_equal(missed_after_drop(false), ALL_REGIONS);
+	assert_int_equal(missed_after(changes, 1, false), ALL_REGIONS);
+	assert_int_equal(missed_after(changes, 2, false), 0);
+	assert_int_equal(missed_after(changes, 3, false), ALL_REGIONS);
+	assert_int_equal(missed_after(changes, 3, true), 0);
 }
 
 static void a_leg_that_is_offline_is_not_lost(void **state)

@@ -47,7 +47,10 @@ static bool take_change(struct engine *engine, const char *uuid, const struct le
 	const struct regionlog *state = replica_find(engine->replica, uuid);
 	struct merge_input theirs = {
 		.source = MERGE_FROM_PROPOSAL, .entry = change, .state = state};
-	struct record_op op = {.kind = RECORD_CHANGE, .change = change, .state = state};
+	struct record_op op = {.kind = RECORD_CHANGE,
+			       .change = change,
+			       .state = state,
+			       .state_is_unproven = replica_is_unproven(engine->replica)};
 	struct merge_result result = legs_merge(engine, uuid, &theirs);
 
 	if (result.must_announce)

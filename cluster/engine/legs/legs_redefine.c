@@ -234,7 +234,8 @@ bool legs_redefine(struct engine *engine, const char *uuid, const struct redefin
 			       .redefinition = redefinition,
 			       .disks = disks,
 			       .change = change,
-			       .state = replica_find(engine->replica, uuid)};
+			       .state = replica_find(engine->replica, uuid),
+			       .state_is_unproven = replica_is_unproven(engine->replica)};
 
 	if (!legs_apply(engine, uuid, &op))
 		return false;
