@@ -99,8 +99,12 @@ static const char *frozen_reason(const struct engine *engine)
 	return "this node is joining the cluster; requests wait";
 }
 
-static const char *suspended_reason(const struct locallog *log)
+static const char *suspended_reason(const struct engine *engine, const char *uuid,
+				    const struct locallog *log)
 {
+	/* A suspended kernel has no reason to contact a new daemon. */
+	if (!log && livetable_luid(engine, uuid) && reconciler_is_changing(engine, uuid))
+		return "its table is being changed on this node";
 	if (!log)
 		return "not in use on this node";
 	for (const struct instance *table = log->instances; table; table = table->next)
@@ -131,7 +135,7 @@ static const char *state_reason(const struct engine *engine, const char *uuid,
 	if (strcmp(name, "refused") == 0)
 		return refusal_reason(engine, log->uuid, locallog_refused_table(log));
 	if (strcmp(name, "suspended") == 0)
-		return suspended_reason(log);
+		return suspended_reason(engine, uuid, log);
 	if (node_is_frozen(engine))
 		return frozen_reason(engine);
 	return "reading the state of the regions";
@@ -443,14 +447,9 @@ static void describe_change(const struct engine *engine, const struct locallog *
 	const char *refusal = reconciler_refusal(engine, status->uuid);
 
 	if (reconciler_describe_wait(engine, status->uuid, lists->change_waits_for,
-				     sizeof(lists->change_waits_for))) {
+				     sizeof(lists->change_waits_for)))
 		status->change_waits_for = lists->change_waits_for;
-		/* A suspended kernel has no reason to contact a new daemon. */
-		if (!log && !outdated_reason(engine, status->uuid) &&
-		    livetable_luid(engine, status->uuid))
-			status->reason = "its table is being changed on this node";
-	}
-	if (refusal) {
+	if (refusal && strcmp(status->state, "frozen") != 0) {
 		status->reason = refusal;
 		status->writes_wait |= !(log && log->active);
 	} else if (reconciler_describe_unreadable(engine, status->uuid, lists->waiting_reason,

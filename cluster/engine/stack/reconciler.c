@@ -310,7 +310,7 @@ void reconciler_renewal_failed(struct engine *engine, const char *uuid, int erro
 		legs_want_check(engine, watch);
 }
 
-bool reconciler_load_refused(struct engine *engine, const char *uuid, const char *reason)
+bool reconciler_note_refusal(struct engine *engine, const char *uuid, const char *reason)
 {
 	struct legs_watch *watch = legs_find_watch(engine, uuid);
 

@@ -58,7 +58,7 @@ bool reconciler_reads_go_on(const struct engine *engine, const char *uuid);
 /* The helper has suspended all devices for the next table. For a mere reload it does not. */
 bool reconciler_has_stopped_reads(const struct engine *engine, const char *uuid);
 /* A table was not loaded. False: clogd's last attempt to change the table was refused for the same reason. */
-bool reconciler_load_refused(struct engine *engine, const char *uuid, const char *reason);
+bool reconciler_note_refusal(struct engine *engine, const char *uuid, const char *reason);
 /* After FORGET, announce again that the device is live but detached. */
 void reconciler_part_forgotten(struct engine *engine, const char *uuid);
 /* A table was suspended. True: it was live but detached until now. */
@@ -84,6 +84,8 @@ bool reconciler_has_next_table(const struct engine *engine, const char *uuid);
 /* The nodes that a change of legs is waiting for. Returns how many there are. */
 size_t reconciler_changing_nodes(const struct engine *engine, const char *uuid,
 				 uint32_t nodes[VIEW_NODES_MAX]);
+/* clogd has yet to change or reload this node's table. */
+bool reconciler_is_changing(const struct engine *engine, const char *uuid);
 /* What the change of this node's table waits for, to follow the words "waits for". False, and no text: nothing. */
 bool reconciler_describe_wait(const struct engine *engine, const char *uuid, char *text,
 			      size_t size);

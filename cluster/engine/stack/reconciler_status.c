@@ -146,6 +146,13 @@ const char *reconciler_next_failed(const struct engine *engine, size_t *cursor)
 	return NULL;
 }
 
+bool reconciler_is_changing(const struct engine *engine, const char *uuid)
+{
+	const struct legs_watch *watch = legs_find_watch(engine, uuid);
+
+	return watch && watch->change.state != CHANGE_SETTLED;
+}
+
 bool reconciler_describe_wait(const struct engine *engine, const char *uuid, char *text,
 			      size_t size)
 {

@@ -121,7 +121,7 @@ static void answer_ctr(struct engine *engine, const struct instance *instance,
 static void refuse_ctr(struct engine *engine, const struct ulog_request *request, int error,
 		       const char *reason)
 {
-	if (request->reconnect || reconciler_load_refused(engine, request->uuid, reason))
+	if (request->reconnect || reconciler_note_refusal(engine, request->uuid, reason))
 		node_report(engine, REPORT_ERROR, "%s: table refused: %s (\"%s\")",
 			    node_log_name(request->uuid), reason, request->constructor);
 	reply_error(engine, request, error);
