@@ -384,12 +384,10 @@ static void expect_first_is_not_awaited(void *world, const struct engine_log_sta
 		     "node 1 does not announce its suspended table as live");
 }
 
-/* Slow label writes leave time between a daemon's decision to resume and its kernel's request. */
-static void stall_second_label(struct world *world, uint64_t ms)
+static void stall_labels(struct world *world, uint32_t disk, uint64_t until_us)
 {
-	for (uint32_t id = 1; id <= NODES; id++)
-		mirror_of(world)->labels->stalled_until_us[id][1] =
-			world->clock.now_us + ms * US_PER_MS;
+	for (uint32_t id = 1; id <= world->settings.node_count; id++)
+		mirror_of(world)->labels->stalled_until_us[id][disk] = until_us;
 }
 
 /* Returns a write that waits, as soon as the last node has suspended the mirror to drop the first leg. */
@@ -419,8 +417,9 @@ static void tell_new_daemons_resume_together(struct world *world)
 		story_run_ms(world, 3000);
 		node_start_daemon(world->nodes[id]);
 	}
+	/* Slow label writes leave time between a daemon's decision to resume and its kernel's request. */
 	for (int step = 0; step < 200; step++) {
-		stall_second_label(world, 400);
+		stall_labels(world, 1, world->clock.now_us + 400 * US_PER_MS);
 		story_run_ms(world, 100);
 		engine_status_logs(world->nodes[2]->daemon->engine, world,
 				   expect_first_is_not_awaited);
@@ -435,7 +434,7 @@ static void tell_nodes_rejoin_while_resuming(struct world *world)
 {
 	struct story_io *write = suspend_all_for_change(world);
 
-	stall_second_label(world, 900);
+	stall_labels(world, 1, world->clock.now_us + 900 * US_PER_MS);
 	story_run_ms(world, 100);
 	bus_partition(&world->bus, NODE_BIT(1));
 	bus_partition(&world->bus, NODE_BIT(2));
@@ -549,12 +548,6 @@ static void tell_leg_is_rolled_back_after_crash(struct world *world)
 	story_expect_writes(world);
 	run_converge(world);
 	story_expect(world, count_copies(world) - copies >= REGIONS, "the leg gets a full copy");
-}
-
-static void stall_labels(struct world *world, uint32_t disk, uint64_t until_us)
-{
-	for (uint32_t id = 1; id <= world->settings.node_count; id++)
-		mirror_of(world)->labels->stalled_until_us[id][disk] = until_us;
 }
 
 /* A node writes the record that drops a leg. That lands when the leg is back, and has a later one. */
