@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Stories about labelled mirrors. */
+#include <string.h>
+
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/labels/commands.h"
@@ -404,6 +406,33 @@ static struct story_io *suspend_all_for_change(struct world *world)
 	story_device(world, NODES)->administration.held = false;
 	STORY_AWAIT(world, story_device(world, NODES)->suspended);
 	return write;
+}
+
+static void note_table_is_changed(void *is_said, const struct engine_log_status *log)
+{
+	*(bool *)is_said = strstr(log->reason, "its table is being changed") != NULL;
+}
+
+static bool says_table_is_changed(const struct node *node)
+{
+	bool is_said = false;
+
+	engine_status_logs(node->daemon->engine, &is_said, note_table_is_changed);
+	return is_said;
+}
+
+/* A suspended kernel does not contact the new daemon. */
+static void tell_new_daemon_reports_change(struct world *world)
+{
+	struct story_io *write;
+
+	story_start_fenced(world);
+	write = story_kill_daemon_in_change(world);
+	story_run_ms(world, 1000);
+	node_start_daemon(world->nodes[1]);
+	STORY_AWAIT(world, says_table_is_changed(world->nodes[1]));
+	story_wait(write, 30000);
+	run_converge(world);
 }
 
 /* The new daemons have never met the live tables. All resume at once, when the last of them has started. */
@@ -884,6 +913,7 @@ const struct story label_stories[] = {
 	STORY(all_nodes_are_reinstalled, "the labels alone tell which leg is the newest"),
 	STORY_WITH(reinstalled_node_waits_in_change, "up --force also continues a suspended mirror",
 		   2, LOG_TYPE_DISK, labelled_with_quorum_device),
+	STORY(new_daemon_reports_change, "and does not call a suspended mirror unused"),
 	STORY(new_daemons_resume_together, "and do not wait for each other's former tables"),
 	STORY(nodes_rejoin_while_resuming, "a change of legs ends after all have lost quorum"),
 	STORY(labelled_starts_without_leg,
