@@ -82,7 +82,7 @@ class Contender:
         raise NotImplementedError
 
     def remove(self) -> None:
-        self.lab.each(lambda node: node.dm_remove("m"), self.nodes)
+        self.lab.each(lambda node: node.dm_remove_mirror("m"), self.nodes)
 
 
 class CoreLog(Contender):

@@ -49,7 +49,7 @@ class ClusterMirror:
         self.lab.each(self.remove_on, self.nodes)
 
     def remove_on(self, node: Node) -> None:
-        node.dm_remove(self.name)
+        node.dm_remove_mirror(self.name)
 
     def suspend(self, flush: bool = True) -> None:
         self.lab.each(lambda node: node.dm_suspend(self.name, flush), self.nodes)

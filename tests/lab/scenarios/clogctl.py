@@ -221,7 +221,7 @@ def commands_on_a_node_to_be_fenced(lab: Lab) -> None:
     assert lab[1].clogctl("fenced", "3") == "node 3 counts as fenced\n"
     for node in lab.nodes[:2]:
         wait_until(lambda: check(node)[0] == OK, f"{node}: what node 3 wrote is copied")
-        node.dm_remove("m")
+        node.dm_remove_mirror("m")
     lab.assert_same("leg0", "leg1")
 
 
@@ -321,7 +321,7 @@ def table_lines(lab: Lab) -> None:
              "dmsetup create --noudevsync --noudevrules m --table \"$table\" && dmsetup mknodes m")
     node.wait_in_sync("m")
     assert check(node) == (OK, "1 log in sync, quorate")
-    node.dm_remove("m")
+    node.dm_remove_mirror("m")
 
 
 @scenario(tags=TAGS)

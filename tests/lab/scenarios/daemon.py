@@ -80,7 +80,7 @@ def standalone_mirror_works(lab: Lab) -> None:
         node.fio(path, rw="randwrite", runtime=2)
         logs = node.clogctl("status", "--json")["logs"]
         assert [entry["name"] for entry in logs] == ["m"], logs
-        node.dm_remove("m")
+        node.dm_remove_mirror("m")
     lab.assert_same("leg0", "leg1")
 
 
@@ -97,7 +97,7 @@ def killed_daemon_comes_back_under_writes(lab: Lab) -> None:
     time.sleep(1)
     node.start_clogd("--standalone")
     job.wait(120)
-    node.dm_remove("m")
+    node.dm_remove_mirror("m")
     lab.assert_same("leg0", "leg1")
 
 
@@ -114,7 +114,7 @@ def stopped_daemon_leaves_a_clean_log(lab: Lab) -> None:
     lab.note(f"stopped in {time.monotonic() - start:.1f} s")
     assert len(lab.read_log("log", 128).clean) == 128
     node.start_clogd("--standalone")
-    node.dm_remove("m")
+    node.dm_remove_mirror("m")
 
 
 @scenario(timeout=180, tags=("daemon",))
@@ -135,7 +135,7 @@ def dead_writer_is_recovered_by_the_others(lab: Lab) -> None:
         node.wait_in_sync("m")
     lab.note(f"recovered after {time.monotonic() - start:.1f} s")
     for node in (lab[2], lab[3]):
-        node.dm_remove("m")
+        node.dm_remove_mirror("m")
     lab.assert_same("leg0", "leg1")
 
 
@@ -160,7 +160,7 @@ def corosync_dies_and_comes_back(lab: Lab) -> None:
     for other in lab.nodes:
         other.wait_in_sync("m")
     for other in lab.nodes:
-        other.dm_remove("m")
+        other.dm_remove_mirror("m")
     lab.assert_same("leg0", "leg1")
 
 
@@ -185,4 +185,4 @@ EOF""")
     counters = node.clogctl("status", "--json")["node"]["counters"]
     assert counters["kernel_foreign"] >= 18, counters
     assert counters["kernel_malformed"] == 0, counters
-    node.dm_remove("m")
+    node.dm_remove_mirror("m")

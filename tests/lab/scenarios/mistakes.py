@@ -74,7 +74,7 @@ def table_refuses_mistakes(lab: Lab) -> None:
     assert accepted(node, unit) == table
     wait_until(lambda: node.clogctl_run("status").status == 0 and not helpers(node), "the first resync has ended", 60)
     refused(node, f"--log {a} {log} {b}", f"leg {log} has a mirror log")
-    node.dm_remove("m")
+    node.dm_remove_mirror("m")
     assert accepted(node, unit) == table
     node.run(f"mkfs.ext4 -qF {b} && mkfs.ext4 -qF {c}")
     assert accepted(node, unit, f"warning: spare {c} is not empty") == table

@@ -56,7 +56,7 @@ def next_segment_is_copied(lab: Lab, restarts: bool) -> None:
     assert sum(counter(node, "regions_recovered") for node in lab.nodes) == copied
     status, said = lab[1].verify("m")
     assert status == 0 and said["finished"], said
-    lab.each(lambda node: node.dm_remove("m"))
+    lab.each(lambda node: node.dm_remove_mirror("m"))
     lab.assert_same("leg0", "leg1")
 
 
@@ -142,7 +142,7 @@ def outdated_devices_are_not_read(lab: Lab) -> None:
     assert read.wait().out == start_read(lab[1], mirror.path).wait().out
     wait_until(lambda: mirror.status(node)["state"] == "active", "the node has the new devices")
     assert mirror.status(node)["reason"] == ""
-    node.dm_remove("m")
+    node.dm_remove_mirror("m")
     others.assert_equal_legs()
     others.remove()
     lab.assert_same("leg1", "leg2")

@@ -43,7 +43,7 @@ class Unit(ManagedMirror):
         return "".join(self.lab.each(self.start_on))
 
     def stop_on(self, node: Node) -> None:
-        node.dm_remove(self.name)
+        node.dm_remove_mirror(self.name)
         node.run(f"for way in write read; do dmsetup remove --retry {self.name}-clogd-$way; done", check=False)
 
     def stop(self) -> None:

@@ -35,7 +35,7 @@ def paste_recipe(lab: Lab) -> None:
 
 def stop(node: Node) -> None:
     """As the unit of docs/tables.md."""
-    node.dm_remove(NAME)
+    node.dm_remove_mirror(NAME)
     node.run(f"for way in write read; do dmsetup remove --retry {NAME}-clogd-$way; done", check=False)
 
 

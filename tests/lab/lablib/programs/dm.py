@@ -66,9 +66,13 @@ class DeviceMapper:
     def dm_resume(self, name: str, timeout: float = 30) -> None:
         self.run(f"dmsetup resume {self._udev_options} {name}", timeout)
 
-    def dm_remove(self, name: str, timeout: float = 30) -> None:
-        retry = "--retry" if self.lab.san else ""       # udev opens a device after each writer has closed it
-        self.run(f"dmsetup remove {self._udev_options} {retry} {name} && rm -f /dev/mapper/{name}", timeout)
+    def dm_remove(self, name: str, timeout: float = 30, retry: bool = False) -> None:
+        option = "--retry" if retry or self.lab.san else ""     # udev opens a device after each writer has closed it
+        self.run(f"dmsetup remove {self._udev_options} {option} {name} && rm -f /dev/mapper/{name}", timeout)
+
+    def dm_remove_mirror(self, name: str) -> None:
+        """As docs/tables.md says: clogd may be reading a block of it."""
+        self.dm_remove(name, retry=True)
 
     def dm_names(self) -> list[str]:
         lines = self.run("dmsetup ls").out.splitlines()
