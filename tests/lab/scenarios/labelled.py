@@ -12,6 +12,7 @@ from lablib.load import VerifiedLoad, await_more_writes, stop_loads
 from lablib.node import Node
 from lablib.programs import debian
 from lablib.scenario import scenario
+from scenarios.start import FENCING, confirm_fencing, lose_node_2_in_a_change
 
 DISKS = {"leg0": "17M", "leg1": "17M", "other": "20M", "log": "2M"}
 NEEDS = {"nodes": 3, "disks": DISKS, "modules": ("dm_zero",), "tags": ("labelled",)}
@@ -420,6 +421,28 @@ def labelled_leg_is_rolled_back_after_a_change(lab: Lab) -> None:
     mirror.wait_complete()
     mirror.down()
     mirror.assert_same_data()
+
+
+@scenario(**NEEDS | {"nodes": 2}, timeout=240)
+def labelled_survivor_is_forced_in_a_change(lab: Lab) -> None:
+    """Node 1 has also lost its saved records. `up --force` ends the wait, and warns only if it has forced something."""
+    node = lab[1]
+    start_daemons_anew(lab, lasting_state, FENCING)
+    connect_all(lab)
+    mirror = LabelledMirror(lab).create()
+    mirror.wait_complete()
+    mirror.write(lab[2])
+    assert "forced" not in mirror.up("--force")
+    writer = lose_node_2_in_a_change(mirror, lambda: lab.each(lambda one: one.dm_fail("dleg1")))
+    node.run(f"rm -r {lasting_state(node)}/*")
+    start_daemon(node, lasting_state, FENCING)
+    confirm_fencing(node, lab[2])
+    wait_until(lambda: "'clogctl up --force'" in " ".join(node.clogctl_run("status", "data").out.split()),
+               "the status names the command")
+    assert "forced to go on without the absent nodes" in mirror.up("--force")
+    assert writer.wait().status == 0
+    mirror.write(node)
+    mirror.verify(node)
 
 
 @scenario(**NEEDS, timeout=240)

@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The unit of docs/tables.md starts a mirror, unchanged, after its disks have gone, been renamed or exchanged."""
 import random
-from typing import Sequence
+from typing import Callable, Sequence
 
 from lablib.cluster import Lab
-from lablib.clustered import SECTORS_PER_MB, Stripe, fill_legs, wait_until
-from lablib.host.channel import Result
+from lablib.clustered import SECTORS_PER_MB, ClusterMirror, Stripe, fill_legs, wait_until
+from lablib.host.channel import Handle, Result
 from lablib.host.san import Array, San, disk_identity
 from lablib.legs import (LEGS, SOON, ManagedMirror, lasting_state, prepare, start_daemon, start_daemons_anew, take_back,
                          wait_degraded, wait_well)
@@ -383,25 +383,32 @@ def san_nodes_have_quorum_in_turn(lab: Lab) -> None:
     lab.power_off()
 
 
+def lose_node_2_in_a_change(mirror: ClusterMirror, fail_leg: Callable[[], object]) -> Handle:
+    """Leaves node 1 with the mirror suspended and without a daemon. Returns a write that waits there."""
+    lab, node = mirror.lab, mirror.lab[1]
+    # A table that was loaded by hand keeps node 2 from following the change.
+    lab[2].run(f"dmsetup load {mirror.name} --table '0 8 zero'")
+    fail_leg()
+    writer = node.start(f"dd if={mirror.path} of={mirror.path} bs=4k count=1 iflag=direct oflag=direct")
+    wait_until(lambda: "SUSPENDED" in node.run("dmsetup info").out, "the change has begun")
+    node.kill_clogd()
+    lab[2].power_off()
+    lab.wait_quorate([1])
+    return writer
+
+
 @scenario(tags=("san", "legs", "start"), nodes=2, disks=SAN_DISKS, san=SAN, modules=("dm_zero",), timeout=300)
 def san_survivor_waits_in_a_change(lab: Lab) -> None:
     """Node 2 dies while node 1 has the mirror suspended and no daemon. The status says what ends the wait."""
     unit, node = deploy_on_san(lab, FENCING), lab[1]
-    # A table that was loaded by hand keeps node 2 from following the change.
-    lab[2].run(f"dmsetup load {unit.name} --table '0 8 zero'")
-    lab.arrays[1].power_off()
-    writer = node.start(f"dd if={unit.path} of={unit.path} bs=4k count=1 iflag=direct oflag=direct")
-    wait_until(lambda: "SUSPENDED" in node.run(f"dmsetup info {unit.name}").out, "the change has begun")
-    node.kill_clogd()
-    lab[2].power_off()
-    lab.wait_quorate([1])
+    writer = lose_node_2_in_a_change(unit, lab.arrays[1].power_off)
     start_daemon(node, lasting_state, FENCING)
     confirm_fencing(node, lab[2])
     wait_until(lambda: "only node 2 can tell" in " ".join(node.clogctl_run("status", unit.name).out.split()),
                "the status names the missing node")
     assert "Invalid argument" not in node.clogctl_run("status", unit.name).out
     wait_until(lambda: node.run("dmesg").out.count("Error creating mirror dirty log") >= 5, "several attempts")
-    assert node.all_clogd_logs().count("table refused") == 1
+    assert node.clogd_log().count("table refused") == 1
     assert unit.make_table(node, "--force").status == 0
     unit.wait_active(node)
     assert writer.wait().status == 0
