@@ -411,13 +411,10 @@ static bool say_awaited_node(const struct engine *engine, const struct locallog 
 static void describe_waiting(const struct engine *engine, const struct locallog *log,
 			     struct lists *lists, struct engine_log_status *status)
 {
-	bool is_suspended = strcmp(status->state, "suspended") == 0;
 	enum legs_reason stuck;
 	uint32_t node = 0;
 
-	status->writes_wait = !is_suspended && strcmp(status->state, "active") != 0;
-	if (strcmp(status->state, "frozen") == 0 || strcmp(status->state, "refused") == 0 ||
-	    (is_suspended && !is_changing_legs(engine, status)))
+	if (strcmp(status->state, "suspended") == 0 && !is_changing_legs(engine, status))
 		return;
 	if (log && recovery_holds_writes(engine, log)) {
 		status->reason = "a leg failed on this node: writes can wait until it works again "
@@ -446,10 +443,7 @@ static void describe_change(const struct engine *engine, const struct locallog *
 {
 	const char *refusal = reconciler_refusal(engine, status->uuid);
 
-	if (reconciler_describe_wait(engine, status->uuid, lists->change_waits_for,
-				     sizeof(lists->change_waits_for)))
-		status->change_waits_for = lists->change_waits_for;
-	if (refusal && strcmp(status->state, "frozen") != 0) {
+	if (refusal) {
 		status->reason = refusal;
 		status->writes_wait |= !(log && log->active);
 	} else if (reconciler_describe_unreadable(engine, status->uuid, lists->waiting_reason,
@@ -459,15 +453,32 @@ static void describe_change(const struct engine *engine, const struct locallog *
 	}
 }
 
-/* Whatever else waits is likely to wait for this, unless the mirror cannot be used anyway. */
+/* Whatever else waits is likely to wait for this. */
 static void describe_hangs(const struct engine *engine, struct lists *lists,
 			   struct engine_log_status *status)
 {
-	if (strcmp(status->state, "frozen") == 0 || strcmp(status->state, "refused") == 0 ||
-	    !hangs_describe(engine, status->uuid, lists->hang_reason, sizeof(lists->hang_reason)))
+	if (!hangs_describe(engine, status->uuid, lists->hang_reason, sizeof(lists->hang_reason)))
 		return;
 	status->reason = lists->hang_reason;
 	status->writes_wait = true;
+}
+
+/* A later reason replaces an earlier one. None matters while the node is frozen, and only the next table ends a refusal. */
+static void explain_waits(const struct engine *engine, const struct locallog *log,
+			  struct lists *lists, struct engine_log_status *status)
+{
+	status->writes_wait =
+		strcmp(status->state, "suspended") != 0 && strcmp(status->state, "active") != 0;
+	if (reconciler_describe_wait(engine, status->uuid, lists->change_waits_for,
+				     sizeof(lists->change_waits_for)))
+		status->change_waits_for = lists->change_waits_for;
+	if (strcmp(status->state, "refused") == 0) {
+		describe_change(engine, log, lists, status);
+	} else if (strcmp(status->state, "frozen") != 0) {
+		describe_waiting(engine, log, lists, status);
+		describe_change(engine, log, lists, status);
+		describe_hangs(engine, lists, status);
+	}
 }
 
 size_t engine_hanging_nodes(const struct engine *engine, const char *uuid, uint8_t place,
@@ -498,9 +509,7 @@ static void visit_log(const struct engine *engine, const char *uuid, const struc
 	status.comparison = comparisons_find(engine, status.uuid);
 	list_other_half(engine, lists, &status);
 	describe_legs(engine, lists, &status);
-	describe_waiting(engine, log, lists, &status);
-	describe_change(engine, log, lists, &status);
-	describe_hangs(engine, lists, &status);
+	explain_waits(engine, log, lists, &status);
 	visit(context, &status);
 	free(lists);
 }

@@ -159,7 +159,7 @@ bool reconciler_describe_wait(const struct engine *engine, const char *uuid, cha
 	const struct legs_watch *watch = legs_find_watch(engine, uuid);
 	const char *wait;
 
-	if (!watch || watch->change.state == CHANGE_SETTLED)
+	if (!reconciler_is_changing(engine, uuid))
 		return false;
 	if (watch->change.error)
 		wait = cure_for_error(engine, watch);
