@@ -78,9 +78,9 @@ struct regionlog_attach {
 	enum log_type type;
 	uint32_t region_size_sectors;
 	uint64_t region_count;
-	uint32_t devices_id;  /* 0: unknown */
-	enum log_sync sync;   /* LOG_SYNC_DEFAULT for all but the first resume of an instance */
-	bool reconnect;       /* the kernel had the mirror resumed before this daemon started */
+	uint32_t devices_id; /* 0: unknown */
+	enum log_sync sync;  /* LOG_SYNC_DEFAULT for all but the first resume of an instance */
+	bool reconnect; /* the table was live before this daemon started, and may write what nobody knows */
 	uint64_t generation;  /* that the log had when its device was read */
 	uint64_t valid_count; /* the device has bits for the regions below it */
 	/*

@@ -117,8 +117,10 @@ static void send_attach(struct engine *engine, struct locallog *log, struct inst
 		unmarked_everywhere(log, instance->args.region_count,
 				    instance->args.region_size_sectors);
 	op.attach.sync = sync;
-	op.attach.reconnect =
-		instance->state == INSTANCE_REATTACHING || instance_is_reconnecting(instance);
+	/* An interrupted table writes without marks after a suspend too, so no resync may count while it is live. */
+	op.attach.reconnect = instance->state == INSTANCE_REATTACHING ||
+			      instance_is_reconnecting(instance) ||
+			      (was_interrupted && instance->reconnect);
 	statepieces_finish(log, &op.attach);
 	node_send(engine, log, &op);
 	leave_failed_device(engine, log, instance, legs);

@@ -3,6 +3,7 @@
  * Logs whose kernel was reconnecting when an earlier daemon died, and nobody was left to listen to its RESUME (reconnect.h).
  * The table that reconnected may write any region to the first leg only, without a mark, for as long as it exists. So it is
  * reloaded, and everything is resynced: when it attaches, when its writes have ended, and once more when it is gone.
+ * Its node is opaque (regionlog.h) whenever that table is live, so that the legs never count as equal meanwhile.
  */
 #ifndef CLOGD_CLUSTER_INTERRUPTED_H
 #define CLOGD_CLUSTER_INTERRUPTED_H

@@ -408,19 +408,6 @@ static struct story_io *suspend_all_for_change(struct world *world)
 	return write;
 }
 
-static void note_table_is_changed(void *is_said, const struct engine_log_status *log)
-{
-	*(bool *)is_said = strstr(log->reason, "its table is being changed") != NULL;
-}
-
-static bool says_table_is_changed(const struct node *node)
-{
-	bool is_said = false;
-
-	engine_status_logs(node->daemon->engine, &is_said, note_table_is_changed);
-	return is_said;
-}
-
 /* A suspended kernel does not contact the new daemon. */
 static void tell_new_daemon_reports_change(struct world *world)
 {
@@ -430,7 +417,7 @@ static void tell_new_daemon_reports_change(struct world *world)
 	write = story_kill_daemon_in_change(world);
 	story_run_ms(world, 1000);
 	node_start_daemon(world->nodes[1]);
-	STORY_AWAIT(world, says_table_is_changed(world->nodes[1]));
+	STORY_AWAIT(world, strstr(story_status(world, 1).reason, "its table is being changed"));
 	story_wait(write, 30000);
 	run_converge(world);
 }

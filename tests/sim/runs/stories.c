@@ -471,6 +471,33 @@ static void tell_read_error_precedes_full_resync(struct world *world)
 	run_converge(world);
 }
 
+/* An administrator holds the device when the next daemon wants to reload it, and then resumes the same table. */
+static void tell_interrupted_table_is_resumed(struct world *world)
+{
+	struct story_io *write;
+
+	story_start(world);
+	story_write(world, 1, REGION(63));
+	story_settle(world);
+	story_device(world, 1)->administration.held = true;
+	interrupt_reconnect(world);
+	node_start_daemon(world->nodes[1]);
+	story_wait(story_start_read(world, 1, REGION(6)), 10000);
+	story_run_ms(world, 500);
+	story_device(world, 1)->administration.held = false;
+	story_suspend(world, 1);
+	story_resume(world, 1);
+	story_run_ms(world, 100);
+	story_device(world, 1)->administration.held = true;
+	story_run_ms(world, 3000);
+	story_expect(world, story_status(world, 2).in_sync == 0, "the resync waits for the reload");
+	story_device(world, 1)->administration.held = false;
+	write = story_start_write(world, 2, REGION(50));
+	story_wait(write, 15000);
+	story_expect_read_back(write, 1, 10000);
+	run_converge(world);
+}
+
 /* The write to the first leg holds up the resync, so the legs are changed while the next daemon still has its note. */
 static void tell_one_change_follows_reconnect(struct world *world)
 {
@@ -1379,6 +1406,9 @@ const struct story stories[] = {
 	 LOG_TYPE_DISK, tell_first_leg_fails_after_reconnect, without_anchor},
 	STORY_WITH(read_error_precedes_full_resync, "no node copies from a leg that lacks a write",
 		   3, LOG_TYPE_DISK, without_anchor),
+	STORY_WITH(interrupted_table_is_resumed,
+		   "nothing counts as in sync while a table may write to one leg", 3, LOG_TYPE_DISK,
+		   without_anchor),
 	STORY_WITH(one_change_follows_reconnect, "only the first new table asks for a full resync",
 		   3, LOG_TYPE_DISK, without_anchor),
 	{"grow", "a larger table under load", 3, LOG_TYPE_DISK, tell_grow, busy},

@@ -477,22 +477,27 @@ struct story_io *story_kill_daemon_in_change(struct world *world)
 	return write;
 }
 
-struct wanted_reason {
-	const char *words;
-	bool is_found;
-};
-
-static void find_reason(void *context, const struct engine_log_status *log)
+static void copy_status(void *context, const struct engine_log_status *log)
 {
-	struct wanted_reason *wanted = context;
+	struct story_status *status = context;
 
-	wanted->is_found |= log->writes_wait && strstr(log->reason, wanted->words);
+	status->in_sync = log->in_sync;
+	status->writes_wait = log->writes_wait;
+	snprintf(status->reason, sizeof(status->reason), "%s", log->reason);
+}
+
+struct story_status story_status(struct world *world, uint32_t node)
+{
+	struct story_status status = {0};
+
+	engine_status_logs(world->nodes[node]->daemon->engine, &status, copy_status);
+	return status;
 }
 
 void story_expect_wait_reason(struct world *world, uint32_t node, const char *words)
 {
-	struct wanted_reason wanted = {.words = words};
+	const struct story_status status = story_status(world, node);
 
-	engine_status_logs(world->nodes[node]->daemon->engine, &wanted, find_reason);
-	story_expect(world, wanted.is_found, "the status says why writes wait");
+	story_expect(world, status.writes_wait && strstr(status.reason, words),
+		     "the status says why writes wait");
 }

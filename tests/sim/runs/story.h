@@ -171,6 +171,15 @@ extern const size_t known_failure_count;
 
 /* The first leg fails, and node 1's daemon dies while the mirror is suspended for the change. Returns a write that waits. */
 struct story_io *story_kill_daemon_in_change(struct world *world);
+
+struct story_status {
+	uint64_t in_sync; /* regions */
+	bool writes_wait;
+	char reason[1024];
+};
+
+/* Of a story's only mirror. All zero if that node's daemon does not list it. */
+struct story_status story_status(struct world *world, uint32_t node);
 /* That node's status says that writes wait, and has these words in the reason. */
 void story_expect_wait_reason(struct world *world, uint32_t node, const char *words);
 
