@@ -97,7 +97,7 @@ def killed_daemon_comes_back_under_writes(lab: Lab) -> None:
     time.sleep(1)
     node.start_clogd("--standalone")
     job.wait(120)
-    node.dm_remove_mirror("m")
+    node.dm_remove("m")
     lab.assert_same("leg0", "leg1")
 
 
@@ -114,7 +114,7 @@ def stopped_daemon_leaves_a_clean_log(lab: Lab) -> None:
     lab.note(f"stopped in {time.monotonic() - start:.1f} s")
     assert len(lab.read_log("log", 128).clean) == 128
     node.start_clogd("--standalone")
-    node.dm_remove_mirror("m")
+    node.dm_remove("m")
 
 
 @scenario(timeout=180, tags=("daemon",))

@@ -76,7 +76,8 @@ def leg_is_replaced(lab: Lab, number: int = 2, fails: bool = False, give: Callab
     mirror.remove_on(lab[3])
     if lab[3].run(f"dmsetup create {UDEVLESS} m --table '{former_line}'", check=False).status == 0:
         wait_until(lambda: mirror.status(lab[3])["state"] == "active" and not is_open(lab[3], old), "the new leg is used")
-    lab[3].run(f"dmsetup remove {UDEVLESS} m", check=False)
+    if "m" in lab[3].dm_names():
+        mirror.remove_on(lab[3])
     lab.each(mirror.remove_on, lab.nodes[:2])
     lab.assert_same(stays, "leg2")
     assert_replicas_agree(lab)

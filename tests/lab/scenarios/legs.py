@@ -438,4 +438,4 @@ def legs_are_flushed_before_regions_are_clean(lab: Lab, cache: str) -> None:
     wait_until(lambda: node.clogctl("status", "--json")["logs"][0]["dirty"] == 0, "the region is clean", 60)
     made = [after - old for after, old in zip(flushes(), before)]
     assert all(made) if cache == "write back" else not any(made), made
-    node.dm_remove_mirror("m")
+    node.dm_remove("m")

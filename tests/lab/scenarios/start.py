@@ -390,7 +390,8 @@ def lose_node_2_in_a_change(mirror: ClusterMirror, fail_leg: Callable[[], object
     lab[2].run(f"dmsetup load {mirror.name} --table '0 8 zero'")
     fail_leg()
     writer = node.start(f"dd if={mirror.path} of={mirror.path} bs=4k count=1 iflag=direct oflag=direct")
-    wait_until(lambda: "SUSPENDED" in node.run("dmsetup info").out, "the change has begun")
+    device = f"{mirror.name}-clogd-write" if mirror.is_always_split else mirror.name
+    wait_until(lambda: "SUSPENDED" in node.run(f"dmsetup info {device}").out, "the change has begun")
     node.kill_clogd()
     lab[2].power_off()
     lab.wait_quorate([1])
