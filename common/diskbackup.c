@@ -28,6 +28,36 @@ uint64_t diskbackup_offset(uint64_t device_bytes, uint64_t region_count,
 	return slots && behind + DISKBACKUP_BYTES <= device_bytes ? behind : 0;
 }
 
+/* 0: there is no higher ID. */
+static uint32_t next_node(uint32_t after, const uint32_t *nodes, size_t count)
+{
+	uint32_t next = 0;
+
+	for (size_t i = 0; i < count; i++)
+		if (nodes[i] > after && (!next || nodes[i] < next))
+			next = nodes[i];
+	return next;
+}
+
+int diskbackup_block_of(uint32_t node, const uint32_t *nodes, size_t count)
+{
+	bool is_taken[DISKBACKUP_NODES] = {false};
+	uint32_t other = 0;
+
+	if (node <= DISKBACKUP_NODES)
+		return (int)node - 1;
+	for (size_t i = 0; i < DISKBACKUP_NODES && (other = next_node(other, nodes, count)); i++) {
+		uint32_t block = (other - 1) % DISKBACKUP_NODES;
+
+		while (is_taken[block])
+			block = (block + 1) % DISKBACKUP_NODES;
+		if (other == node)
+			return (int)block;
+		is_taken[block] = true;
+	}
+	return -1;
+}
+
 static uint64_t regions_per_bit(const struct diskbackup *backup)
 {
 	return (backup->region_count + BITS - 1) / BITS;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Backups of the bitmap on a log device (disklog.h). A former log writer may still write an old block of the bitmap, but never
- * the backup of another node: each has a block of its own, in the order of the node IDs. Little endian; bytes in, values out.
+ * the backup of another node: each has a block of its own. Little endian; bytes in, values out.
  *
  * A block has a magic number (64 bits), a hash of the rest (64), disklog_owner() (32), the members of struct diskbackup in
  * their order (64, 64, 64, and 32 for the count and for each node), and from byte 512 on the bits. A bit that is set says
@@ -18,7 +18,7 @@
 
 #include "common/diskslots.h"
 
-#define DISKBACKUP_NODES       DISKSLOTS_NODES /* the IDs from 1 to this one have a block */
+#define DISKBACKUP_NODES       DISKSLOTS_NODES /* so many have a block */
 #define DISKBACKUP_BLOCK_BYTES 4096U
 #define DISKBACKUP_BYTES       (DISKBACKUP_NODES * DISKBACKUP_BLOCK_BYTES)
 #define DISKBACKUP_WRITERS_MAX 64U
@@ -35,6 +35,12 @@ struct diskbackup {
 /* Where the blocks are, in bytes: next to the slots. 0: there is no room for them. */
 uint64_t diskbackup_offset(uint64_t device_bytes, uint64_t region_count,
 			   uint32_t region_size_sectors);
+/*
+ * The number of a node's block; -1: it has none. An ID up to DISKBACKUP_NODES always has the same. Higher IDs must be among
+ * `nodes`, the whole cluster in any order. From the lowest on, each takes the first free block from its remainder on. So a
+ * block moves only if a node is added or removed that competes for it.
+ */
+int diskbackup_block_of(uint32_t node, const uint32_t *nodes, size_t count);
 
 /*
  * Into block[DISKBACKUP_BLOCK_BYTES]. A region is dirty if it is in one of the sets, or not below `dirty_from`. Returns the

@@ -149,10 +149,37 @@ static void so_does_a_header_that_hides_the_slots(void **state)
 	assert_dirty(REGIONS, 0, 0, REGIONS);
 }
 
+static void high_node_ids_take_free_blocks(void **state)
+{
+	const uint32_t nodes[] = {101, 64, 33, 1, 32, UINT32_MAX};
+	const int blocks[] = {4, 2, 1, 0, 31, 30};
+
+	(void)state;
+	for (size_t i = 0; i < 6; i++)
+		assert_int_equal(diskbackup_block_of(nodes[i], nodes, 6), blocks[i]);
+	assert_int_equal(diskbackup_block_of(101, nodes, 1), 4);
+	assert_int_equal(diskbackup_block_of(102, nodes, 6), -1);
+	assert_int_equal(diskbackup_block_of(7, nodes, 0), 6);
+}
+
+static void no_block_is_given_twice(void **state)
+{
+	uint32_t nodes[DISKBACKUP_NODES + 1];
+
+	(void)state;
+	for (uint32_t i = 0; i <= DISKBACKUP_NODES; i++)
+		nodes[i] = 1 + 256 * i;
+	for (uint32_t i = 0; i <= DISKBACKUP_NODES; i++)
+		assert_int_equal(diskbackup_block_of(nodes[i], nodes, DISKBACKUP_NODES + 1),
+				 i < DISKBACKUP_NODES ? (int)i : -1);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(they_are_next_to_the_slots),
+		cmocka_unit_test(high_node_ids_take_free_blocks),
+		cmocka_unit_test(no_block_is_given_twice),
 		cmocka_unit_test_setup(the_format_is_fixed, erase),
 		cmocka_unit_test_setup(other_contents_are_no_backup, erase),
 		cmocka_unit_test_setup(only_the_newest_counts, erase),

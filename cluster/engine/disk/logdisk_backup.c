@@ -34,13 +34,18 @@ static uint64_t find_offset(const struct locallog *log, const struct regionlog *
 		       : offset;
 }
 
+/* Of this node's block; 0: it has none. */
 static uint64_t own_offset(const struct engine *engine, const struct locallog *log,
 			   const struct regionlog *state)
 {
-	if (engine->settings.node > DISKBACKUP_NODES || PLANTED(NO_BACKUP) ||
+	const struct nodelist *nodes = &engine->settings.configured;
+	int block = diskbackup_block_of(engine->settings.node, nodes->nodes, nodes->count);
+	uint64_t offset = find_offset(log, state);
+
+	if (!offset || block < 0 || PLANTED(NO_BACKUP) ||
 	    (engine->settings.log_devices_are_shared && !log->active->args.labelled))
 		return 0;
-	return find_offset(log, state);
+	return offset + (uint64_t)block * DISKBACKUP_BLOCK_BYTES;
 }
 
 bool logdisk_lacks_backup(const struct engine *engine, const struct locallog *log)
@@ -150,19 +155,20 @@ void logdisk_tell_idle(struct engine *engine, struct locallog *log, const struct
 bool logdisk_backup_read(struct engine *engine, struct locallog *log, const struct regionlog *state)
 {
 	struct logdisk_backup *backup = &log->disk->backup;
+	uint64_t own = own_offset(engine, log, state);
 	struct disk_job job = {
 		.kind = DISK_READ,
 		.handle = log->active->handle,
-		.offset_bytes = own_offset(engine, log, state),
+		.offset_bytes = find_offset(log, state),
 		.length_bytes = DISKBACKUP_BYTES,
 	};
 
-	if (backup->state != BACKUP_UNREAD && backup->offset_bytes == job.offset_bytes)
+	if (backup->state != BACKUP_UNREAD && backup->offset_bytes == own)
 		return false;
-	backup->offset_bytes = job.offset_bytes;
+	backup->offset_bytes = own;
 	backup->serial = backup->written_hash = 0;
-	backup->state = job.offset_bytes ? BACKUP_READING : BACKUP_OFF;
-	if (!job.offset_bytes)
+	backup->state = own ? BACKUP_READING : BACKUP_OFF;
+	if (!own)
 		return false;
 	log->disk->round_jobs++;
 	diskjob_start(engine, log, log->active, DISK_FOR_BACKUPS, &job);
@@ -279,8 +285,7 @@ void logdisk_backup_write(struct engine *engine, struct locallog *log,
 	struct disk_job job = {
 		.kind = DISK_WRITE,
 		.handle = log->active->handle,
-		.offset_bytes = backup->offset_bytes +
-				(uint64_t)(engine->settings.node - 1) * DISKBACKUP_BLOCK_BYTES,
+		.offset_bytes = backup->offset_bytes,
 		.length_bytes = sizeof(block),
 		.data = block,
 	};

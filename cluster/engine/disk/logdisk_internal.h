@@ -36,7 +36,7 @@ struct logdisk_backup {
 	bool is_handed_over; /* the last writer has detached, and left its former writers on the device */
 	bool has_told_idle;
 	enum backup_state state;
-	uint64_t offset_bytes; /* 0: this node has no block on the device */
+	uint64_t offset_bytes; /* of this node's block; 0: it has none */
 	uint64_t serial;       /* 0: it writes none */
 	uint64_t ticket;       /* that confirms */
 	uint64_t ending_position;

@@ -160,7 +160,8 @@ static void print_unprotected(const struct node_status *node, const struct log_s
 		{log->lacks_backup && (node->members.count > 1 || !node->quorate),
 		 "this node cannot keep a backup of the log, so a late write of a failed node may "
 		 "hide "
-		 "dirty regions. It needs a node ID of at most 32, 'slots = on', and a log device "
+		 "dirty regions. It needs at most 32 nodes in corosync.conf, 'slots = on', and a "
+		 "log device "
 		 "that is smaller than the mirror and has 384 KiB more than the log needs"},
 	};
 

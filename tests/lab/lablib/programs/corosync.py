@@ -26,13 +26,13 @@ class Quorum(NamedTuple):
     members: list[int]
 
 
-def corosync_conf(node_count: int, token_ms: int, totem: str = "", quorum_device: str = "") -> str:
+def corosync_conf(node_count: int, token_ms: int, totem: str = "", quorum_device: str = "", id_step: int = 1) -> str:
     """`quorum_device` is its address. Without one, either of two nodes is quorate alone, as votequorum(5) suggests."""
     votes = f"\texpected_votes: {node_count}\n" + ("\ttwo_node: 1\n" if node_count == 2 else "")
     if quorum_device:
         votes = (f"\tdevice {{\n\t\tmodel: net\n\t\tvotes: 1\n\t\tnet {{\n\t\t\thost: {quorum_device}\n"
                  "\t\t\talgorithm: ffsplit\n\t\t\ttls: off\n\t\t}\n\t}\n")
-    nodes = "".join(f"\tnode {{\n\t\tring0_addr: {address(ident)}\n\t\tname: node{ident}\n\t\tnodeid: {ident}\n\t}}\n"
+    nodes = "".join(f"\tnode {{\n\t\tring0_addr: {address(ident)}\n\t\tname: node{ident}\n\t\tnodeid: {ident * id_step}\n\t}}\n"
                     for ident in range(1, node_count + 1))
     return (f"totem {{\n\tversion: 2\n\tcluster_name: lab\n\ttransport: knet\n\tcrypto_cipher: none\n"
             f"\tcrypto_hash: none\n\ttoken: {token_ms}\n\t{totem}\n"
@@ -57,18 +57,21 @@ class Corosync:
     corosync = None             # Handle while it runs
     corosync_log_start = 0      # bytes of the log that are of former lives
 
-    def configure_corosync(self, node_count: int) -> str:
+    def configure_corosync(self, node_count: int, id_step: int = 1) -> str:
         """The command that writes corosync.conf for the first nodes of the lab."""
         device = self.lab.quorum_device
-        conf = corosync_conf(node_count, self.lab.token_ms, self.lab.totem, device.address if device else "")
+        conf = corosync_conf(node_count, self.lab.token_ms, self.lab.totem, device.address if device else "", id_step)
         return f"cat >/etc/corosync/corosync.conf <<'END'\n{conf}END\n"
 
-    def start_corosync(self, node_count: int = 0) -> None:
-        """Returns before it is quorate: see Lab.wait_quorate. By default all nodes of the lab are configured."""
+    def start_corosync(self, node_count: int = 0, id_step: int = 1) -> None:
+        """Returns before it is quorate: see Lab.wait_quorate. By default all nodes of the lab are configured.
+
+        Node IDs are the multiples of `id_step`. Lab.wait_quorate works only with 1.
+        """
         if self.corosync_is_up():
             raise LabError(f"{self.name}: corosync runs already")
         self.corosync_log_start = os.path.getsize(self.logs["corosync"])
-        self.corosync = self.start(f"{self.configure_corosync(node_count or self.lab.node_count)}{FREE_SHARED_MEMORY}\n"
+        self.corosync = self.start(f"{self.configure_corosync(node_count or self.lab.node_count, id_step)}{FREE_SHARED_MEMORY}\n"
                                    f"ulimit -s {STACK_KB}; exec corosync -f >{LOG_LINE} 2>&1")
 
     def start_qdevice(self) -> None:
