@@ -453,6 +453,18 @@ static void describe_change(const struct engine *engine, const struct locallog *
 	}
 }
 
+static void describe_reconnect(const struct locallog *log, struct engine_log_status *status)
+{
+	for (const struct instance *table = log ? log->instances : NULL; table;
+	     table = table->next) {
+		if (!table->lacks_guard)
+			continue;
+		status->reason = "I/O waits because clogd cannot start clogd-anchor or write to "
+				 "/run/clogd: its log says why, and it keeps trying";
+		status->writes_wait = true;
+	}
+}
+
 /* Whatever else waits is likely to wait for this. */
 static void describe_hangs(const struct engine *engine, struct lists *lists,
 			   struct engine_log_status *status)
@@ -477,6 +489,7 @@ static void explain_waits(const struct engine *engine, const struct locallog *lo
 	} else if (strcmp(status->state, "frozen") != 0) {
 		describe_waiting(engine, log, lists, status);
 		describe_change(engine, log, lists, status);
+		describe_reconnect(log, status);
 		describe_hangs(engine, lists, status);
 	}
 }

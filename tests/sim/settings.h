@@ -123,7 +123,7 @@ struct settings {
 	bool log_has_room; /* for backups of the bitmap */
 	/* Somebody else listens to the connector group: no -ESRCH while the daemon is away. */
 	bool foreign_listener;
-	bool lacks_anchor; /* clogd-anchor cannot be started */
+	bool lacks_anchor; /* clogd-anchor cannot be started at the first attempt */
 
 	uint32_t clients_per_node;
 	uint64_t think_us;

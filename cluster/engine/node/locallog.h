@@ -70,6 +70,7 @@ struct instance {
 	enum instance_state state;
 	bool reconnect; /* its kernel knew an earlier daemon */
 	bool constructed_again; /* by its kernel, though it was known here: a late answer of an earlier daemon; a RESUME follows */
+	bool lacks_guard; /* its last attempt to reconnect was refused (tables/reconnect.h) */
 	bool was_resumed;
 	/* Suspended, it was attached again by a reconnect: perhaps only for a thread that asks late (log->live_luid tells). */
 	bool may_be_suspended;

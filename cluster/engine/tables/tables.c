@@ -97,13 +97,15 @@ static void drop_luid_elsewhere(struct engine *engine, const struct ulog_request
 	}
 }
 
-static void answer_ctr(struct engine *engine, const struct instance *instance,
+static void answer_ctr(struct engine *engine, struct instance *instance,
 		       const struct ulog_request *request)
 {
 	struct ulog_reply reply;
 	char device[32];
 
-	if (request->reconnect && !reconnect_begin(engine, request->uuid)) {
+	instance->lacks_guard = request->reconnect &&
+				!reconnect_begin(engine, request->uuid, instance->args.labelled);
+	if (instance->lacks_guard) {
 		reply_error(engine, request, -EIO);
 		return;
 	}

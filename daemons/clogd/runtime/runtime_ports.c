@@ -232,12 +232,12 @@ static void port_fenced(void *context)
 	lifecycle_stop(runtime, RUNTIME_EXIT_FENCED);
 }
 
-static bool port_guard_reconnect(void *context, const char *uuid, bool open)
+static bool port_guard_reconnect(void *context, const char *uuid, enum reconnect_guard guard)
 {
 	struct runtime *runtime = context;
 
-	if (open)
-		return standby_open(&runtime->standby, uuid);
+	if (guard != GUARD_NONE)
+		return standby_open(&runtime->standby, uuid, guard == GUARD_REQUIRED);
 	standby_close(&runtime->standby, runtime->netlink, uuid);
 	return true;
 }

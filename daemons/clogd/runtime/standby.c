@@ -27,6 +27,8 @@
 #define LISTEN_MIN_MS 100
 #define LISTEN_MAX_MS 2000
 #define POLL_MS       10
+/* Each attempt to start an anchor can block the daemon, and one that was slow may still come. */
+#define RETRY_MS 5000
 
 static const uint32_t note = 1;
 
@@ -234,10 +236,13 @@ static int fork_process(struct standby *standby, struct listener *listener)
 	}
 	standby->lifeline = ends[0];
 	(void)!TEMP_FAILURE_RETRY(read(standby->lifeline, &anchor_error, sizeof(anchor_error)));
+	standby->has_anchor = !anchor_error;
+	standby->retry_ms = clock_now_ms() + RETRY_MS;
 	if (anchor_error)
-		log_warning("cannot start clogd-anchor: %s; do not kill clogd and clogd-standby "
-			    "while the kernel reconnects",
-			    strerror(-anchor_error));
+		log_warning(
+			"cannot start clogd-anchor: %s; labelled mirrors wait for it. With others, "
+			"do not kill clogd and clogd-standby while the kernel reconnects",
+			strerror(-anchor_error));
 	return 0;
 }
 
@@ -254,8 +259,8 @@ static void start(struct standby *standby)
 		error = fork_process(standby, &listener);
 	netlink_close(listener.netlink);
 	if (error)
-		log_warning("cannot start clogd-standby: %s; if clogd dies while the kernel "
-			    "reconnects, a full resync follows",
+		log_warning("cannot start clogd-standby: %s; labelled mirrors wait for it. Others "
+			    "get a full resync if clogd dies while the kernel reconnects",
 			    strerror(-error));
 }
 
@@ -264,6 +269,7 @@ static void reap(struct standby *standby)
 	close(standby->lifeline);
 	(void)TEMP_FAILURE_RETRY(waitpid(standby->pid, NULL, 0));
 	standby->pid = 0;
+	standby->has_anchor = false;
 	standby->anchor = (struct ulog_request){0};
 }
 
@@ -273,15 +279,20 @@ static bool has_died(const struct standby *standby)
 	return poll(&(struct pollfd){.fd = standby->lifeline, .events = POLLIN}, 1, 0) > 0;
 }
 
-bool standby_open(struct standby *standby, const char *uuid)
+bool standby_open(struct standby *standby, const char *uuid, bool needs_anchor)
 {
-	if (!run_state_store(RUN_STATE_RECONNECTING, uuid, &note, 1))
-		return false;
-	standby->open_count++;
-	if (standby->pid && has_died(standby))
+	bool retries = needs_anchor && !standby->has_anchor && clock_now_ms() >= standby->retry_ms;
+
+	if (standby->pid && (retries || has_died(standby))) {
+		(void)kill(standby->pid, SIGKILL);
 		reap(standby);
+	}
 	if (!standby->pid)
 		start(standby);
+	if ((needs_anchor && !standby->has_anchor) ||
+	    !run_state_store(RUN_STATE_RECONNECTING, uuid, &note, 1))
+		return false;
+	standby->open_count++;
 	return true;
 }
 
@@ -321,10 +332,12 @@ static bool is_any_interrupted(void)
 void standby_hear_anchor(struct standby *standby, struct netlink *netlink,
 			 const struct ulog_request *request)
 {
-	if (anchor_belongs_to(request, standby->pid))
+	if (anchor_belongs_to(request, standby->pid)) {
 		standby->anchor = *request;
-	else if (!is_any_interrupted())
+		standby->has_anchor = true;
+	} else if (!is_any_interrupted()) {
 		end_anchor(netlink, request);
+	}
 }
 
 void standby_take_over(struct standby *standby)

@@ -12,6 +12,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 #include <sys/types.h>
 
 #include "daemons/clogd/kernel/netlink.h"
@@ -23,6 +24,8 @@ struct standby {
 	pid_t pid;                  /* 0: there is no process */
 	int lifeline;               /* with a process: it takes over when this is closed */
 	struct ulog_request anchor; /* the latest CTR of its anchor; all zero: none */
+	bool has_anchor;
+	uint64_t retry_ms; /* without one: when the process may be replaced, by clock_now_ms() */
 };
 
 /*
@@ -32,8 +35,11 @@ struct standby {
 void standby_find_interrupted(void *context, run_state_fn *take);
 void standby_forget_interrupted(const char *uuid);
 
-/* False: the note cannot be stored, which is logged. Without a process, for lack of memory say, the note has to do. */
-bool standby_open(struct standby *standby, const char *uuid);
+/*
+ * False, which is logged: the note cannot be stored, or an anchor is needed and cannot be started, for lack of memory say.
+ * If none is needed, the note alone has to do then.
+ */
+bool standby_open(struct standby *standby, const char *uuid, bool needs_anchor);
 void standby_close(struct standby *standby, struct netlink *netlink, const char *uuid);
 /* Takes the CTR of any anchor, and ends those that are not needed any more. */
 void standby_hear_anchor(struct standby *standby, struct netlink *netlink,

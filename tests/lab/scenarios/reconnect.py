@@ -8,9 +8,11 @@ import time
 from lablib.cluster import Lab
 from lablib.clustered import ClusterMirror, fill_legs, start_daemons, wait_until
 from lablib.host.channel import Handle
-from lablib.legs import copied
+from lablib.labelled import LabelledMirror
+from lablib.legs import SOON, copied, lasting_state, start_daemon
 from lablib.node import Node
 from lablib.scenario import scenario
+from scenarios.labelled import NEEDS, begin
 
 REPEATED_S = 18     # the kernel repeats an unanswered request after 15 s
 GIVEN_UP = "Error trying to resume userspace log"
@@ -77,3 +79,58 @@ def daemon_dies_in_a_reconnect(lab: Lab, kills_all: bool, has_anchor: bool) -> N
     assert ("was killed while the kernel was reconnecting" in node.all_clogd_logs()[earlier:]) == kills_all
     wait_until(lambda: not runs(node, "clogd-anchor"), "all anchors to end", 2 * REPEATED_S)
     mirror.end()
+
+
+@scenario(tags=("restart",), timeout=240)
+def interrupted_table_is_resumed(lab: Lab) -> None:
+    """The next daemon cannot reload the table at once, and an administrator resumes it. The resync waits for the reload."""
+    fill_legs(lab)
+    start_daemons(lab)
+    mirror = ClusterMirror(lab).create()
+    mirror.wait_in_sync()
+    node = lab[3]
+    node.run(f"dmsetup load {mirror.name} --table '0 8 error'")     # clogd leaves the device alone then
+    writer = hold_in_reconnect(lab, mirror, node, has_anchor=False)
+    node.run("pkill -KILL -x clogd-standby")
+    node.kill_clogd()
+    wait_until(lambda: GIVEN_UP in node.run("dmesg").out, "the kernel to give up", 2 * REPEATED_S)
+    lab.heal()
+    lab.wait_quorate()
+    node.start_clogd()
+    writer.wait(60)
+    wait_until(lambda: "cannot suspend and resume" in node.clogd_log(), "the reload to fail")
+    node.dm_suspend(mirror.name, flush=False)
+    node.run(f"dmsetup clear {mirror.name} && dmsetup resume --noudevsync {mirror.name} && "
+             f"dmsetup load {mirror.name} --table '0 8 error'")
+    time.sleep(REPEATED_S)      # much longer than a resync takes
+    said = lab[1].clogctl_run("status", mirror.name).out
+    assert "resync waits" in " ".join(said.split()), said
+    node.run(f"dmsetup clear {mirror.name}")
+    wait_until(lambda: not node.run("find /run/clogd -path '*/interrupted/*'").out, "the reload", 90)
+    mirror.wait_in_sync()
+    lab.assert_same("leg0", "leg1")
+    mirror.end()
+
+
+@scenario(**NEEDS, timeout=180)
+def labelled_mirror_waits_for_its_anchor(lab: Lab) -> None:
+    """While clogd-anchor cannot start, the kernel may not reconnect, and the status says so. Then the write goes on by itself."""
+    begin(lab)
+    mirror = LabelledMirror(lab).create()
+    mirror.wait_complete()
+    node = lab[3]
+    node.kill_clogd()
+    writer = node.start(f"dd if=/dev/urandom of={mirror.path} bs=4k count=1 seek=1000 oflag=direct")
+    node.run(f"mount --bind /dev/null {CONTROL}")
+    start_daemon(node, lasting_state, SOON)
+    wait_until(lambda: node.clogd_log().count("cannot start clogd-anchor") >= 2, "two attempts")
+    status = node.clogctl_run("status")
+    assert status.status != 0 and "clogd-anchor" in status.out, status
+    lab.note(status.out)
+    assert not writer.done.is_set()
+    node.run(f"umount --lazy {CONTROL}")
+    writer.wait(60)
+    mirror.wait_complete()
+    wait_until(lambda: not runs(node, "clogd-anchor") and not runs(node, "clogd-standby"), "both helpers to end", 60)
+    mirror.down()
+    mirror.assert_same_data()

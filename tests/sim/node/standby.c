@@ -10,8 +10,9 @@
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/world.h"
 
-#define WAKE_US   10
-#define LINGER_US (100 * US_PER_MS)
+#define WAKE_US     10
+#define LINGER_US   (100 * US_PER_MS)
+#define SHORTAGE_US (3 * US_PER_S) /* after which a daemon that insists gets its anchor */
 
 static uint32_t bit_of(const struct world *world, const char *uuid)
 {
@@ -21,12 +22,17 @@ static uint32_t bit_of(const struct world *world, const char *uuid)
 	return 0;
 }
 
-bool standby_guard(void *context, const char *uuid, bool open)
+bool standby_guard(void *context, const char *uuid, enum reconnect_guard guard)
 {
 	const struct daemon *daemon = context;
 	struct kernel *kernel = daemon->node->kernel;
 
-	if (!open)
+	if (guard == GUARD_REQUIRED && daemon->world->settings.lacks_anchor) {
+		if (daemon->world->clock.now_us < daemon->started_us + SHORTAGE_US)
+			return false;
+		kernel->got_late_anchor = true;
+	}
+	if (guard == GUARD_NONE)
 		kernel->guarded &= ~bit_of(daemon->world, uuid);
 	else if (!PLANTED(NO_STANDBY))
 		kernel->guarded |= bit_of(daemon->world, uuid);
@@ -49,8 +55,9 @@ void standby_recall(struct daemon *daemon)
 
 bool standby_listens(const struct kernel *kernel, enum ulog_type type)
 {
-	bool has_anchor =
-		kernel->interrupted && !kernel->world->settings.lacks_anchor && !PLANTED(NO_ANCHOR);
+	bool has_anchor = kernel->interrupted &&
+			  (!kernel->world->settings.lacks_anchor || kernel->got_late_anchor) &&
+			  !PLANTED(NO_ANCHOR);
 
 	return kernel->guarded || (has_anchor && type == ULOG_RESUME);
 }

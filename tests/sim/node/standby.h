@@ -10,13 +10,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "cluster/engine/node/ports.h"
 #include "common/ulog.h"
 
 struct daemon;
 struct kernel;
 
 /* The engine's ports guard_reconnect and forget_interrupted. */
-bool standby_guard(void *context, const char *uuid, bool open);
+bool standby_guard(void *context, const char *uuid, enum reconnect_guard guard);
 void standby_forget(void *context, const char *uuid);
 /* Gives a new daemon the notes that are left. */
 void standby_recall(struct daemon *daemon);

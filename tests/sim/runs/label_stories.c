@@ -408,6 +408,30 @@ static struct story_io *suspend_all_for_change(struct world *world)
 	return write;
 }
 
+static void tell_reconnect_waits_for_anchor(struct world *world)
+{
+	struct node *node = world->nodes[1];
+	struct story_io *write;
+
+	story_start_fenced(world);
+	node_kill_daemon(node);
+	write = story_start_write(world, 1, REGION(5));
+	node->kernel->trap.type = ULOG_RESUME;
+	node->kernel->trap.act = node_kill_daemon_and_standby;
+	node_start_daemon(node);
+	story_run_ms(world, 2500);
+	story_expect(world, node->daemon, "the kernel has not reconnected");
+	if (node->daemon)
+		story_expect_wait_reason(world, 1, "clogd-anchor");
+	STORY_AWAIT(world, !node->daemon);
+	story_run_ms(world, 20000);
+	story_expect(world, !write->is_over, "the write waits for a daemon");
+	node_start_daemon(node);
+	story_wait(write, 40000);
+	story_expect_read_back(write, 2, 10000);
+	run_converge(world);
+}
+
 /* A suspended kernel does not contact the new daemon. */
 static void tell_new_daemon_reports_change(struct world *world)
 {
@@ -875,6 +899,12 @@ static void labelled_with_quorum_device(struct settings *settings)
 	settings->quorum_device = true;
 }
 
+static void without_anchor(struct settings *settings)
+{
+	labelled(settings);
+	settings->lacks_anchor = true;
+}
+
 #define STORY(name, tells) STORY_WITH(name, tells, NODES, LOG_TYPE_DISK, labelled)
 
 const struct story label_stories[] = {
@@ -900,6 +930,8 @@ const struct story label_stories[] = {
 	STORY(all_nodes_are_reinstalled, "the labels alone tell which leg is the newest"),
 	STORY_WITH(reinstalled_node_waits_in_change, "up --force also continues a suspended mirror",
 		   2, LOG_TYPE_DISK, labelled_with_quorum_device),
+	STORY_WITH(reconnect_waits_for_anchor, "so killing clogd and its standby loses no write",
+		   NODES, LOG_TYPE_DISK, without_anchor),
 	STORY(new_daemon_reports_change, "and does not call a suspended mirror unused"),
 	STORY(new_daemons_resume_together, "and do not wait for each other's former tables"),
 	STORY(nodes_rejoin_while_resuming, "a change of legs ends after all have lost quorum"),
