@@ -66,7 +66,8 @@ static void say_unheard(const struct log_status *log, struct trouble *trouble)
 	text_nodes(nodes, sizeof(nodes), &log->unheard);
 	text_append(trouble->text, sizeof(trouble->text),
 		    "%s may be writing regions that no daemon knows of, resync waits; start clogd "
-		    "there, or power the node off and run 'clogctl fenced %" PRIu64 "'",
+		    "there, or power the node off and run 'clogctl fenced %" PRIu64
+		    "'. If clogd runs there, its log says why it cannot suspend the mirror",
 		    nodes, log->unheard.ids[0]);
 }
 
