@@ -113,17 +113,20 @@ static int read_log(struct device_entry *entry)
 	return error;
 }
 
-static void add_entry(struct device_list *list, const struct dm_names *device)
+static int add_entry(struct device_list *list, const struct dm_names *device)
 {
 	struct device_entry entry = {
 		.major_number = major(device->dev),
 		.minor_number = minor(device->dev),
 	};
+	int error = read_log(&entry);
 
-	if (read_log(&entry))
-		return;
+	/* -EIO is not from the kernel: libdevmapper rejects a device whose name or UUID it cannot decode. */
+	if (error)
+		return error == -ENOENT || error == -ENXIO || error == -EIO ? 0 : error;
 	(void)snprintf(entry.name, sizeof(entry.name), "%s", device->name);
 	device_list_add(list, &entry);
+	return 0;
 }
 
 int device_dm_scan(struct device_list *list)
@@ -133,8 +136,8 @@ int device_dm_scan(struct device_list *list)
 	int error = dm_call_run(task);
 
 	device = error ? NULL : dm_task_get_names(task);
-	while (device && device->dev) {
-		add_entry(list, device);
+	while (!error && device && device->dev) {
+		error = add_entry(list, device);
 		if (!device->next)
 			break;
 		device = (const struct dm_names *)(const void *)((const char *)device +
@@ -150,25 +153,26 @@ static bool is_plain(const char *name)
 	return !name[strspn(name, PLAIN_LETTERS)];
 }
 
-/* False: there is no such device, or it has no log of clogd's. */
-static bool read_named(const char *name, const char *suffix, struct device_entry *entry)
+/* Adds the device if it exists and has a log of clogd's. False: that could not be found out. */
+static bool add_named(struct device_list *list, const char *name, const char *suffix)
 {
+	struct device_entry entry = {0};
 	struct dm_task *task;
 	struct dm_info info;
-	bool is_found;
+	int error;
 
-	if (snprintf(entry->name, sizeof(entry->name), "%s%s", name, suffix) >=
-	    (int)sizeof(entry->name))
-		return false;
-	task = dm_call_by_name(DM_DEVICE_TABLE, entry->name);
-	is_found = dm_call_run(task) == 0 && dm_task_get_info(task, &info) && info.exists &&
-		   find_log(task, entry);
-	if (is_found) {
-		entry->major_number = info.major;
-		entry->minor_number = info.minor;
+	if (snprintf(entry.name, sizeof(entry.name), "%s%s", name, suffix) >=
+	    (int)sizeof(entry.name))
+		return true;
+	task = dm_call_by_name(DM_DEVICE_TABLE, entry.name);
+	error = dm_call_run(task);
+	if (!error && dm_task_get_info(task, &info) && info.exists && find_log(task, &entry)) {
+		entry.major_number = info.major;
+		entry.minor_number = info.minor;
+		device_list_add(list, &entry);
 	}
 	dm_call_free(task);
-	return is_found;
+	return !error || error == -ENXIO;
 }
 
 static void name_top(const char *name, char top[DEVICE_NAME_SIZE])
@@ -192,20 +196,17 @@ static bool has_top(char *const *names, size_t count, const char *top)
 
 int device_dm_scan_named(char *const *names, struct device_list *list)
 {
-	for (size_t i = 0; names[i]; i++)
-		if (!is_plain(names[i]))
-			return device_dm_scan(list);
 	for (size_t i = 0; names[i]; i++) {
-		struct device_entry entry = {0};
 		char top[DEVICE_NAME_SIZE];
 
 		name_top(names[i], top);
 		if (has_top(names, i, top))
 			continue;
-		if (read_named(top, "", &entry))
-			device_list_add(list, &entry);
-		if (read_named(top, LEGS_WRITE_SUFFIX, &entry))
-			device_list_add(list, &entry);
+		if (!is_plain(top) || !add_named(list, top, "") ||
+		    !add_named(list, top, LEGS_WRITE_SUFFIX)) {
+			device_list_free(list);
+			return device_dm_scan(list);
+		}
 	}
 	device_list_sort(list);
 	return 0;

@@ -46,7 +46,7 @@ int device_dm_scan_named(char *const *names, struct device_list *list);
 #define LABELLED_UUID_DIGITS 8
 /* As device_dm_scan(), but it need only have the devices with this log. Reads all devices, unless the UUID tells the name. */
 int device_dm_scan_log(const char *uuid, struct device_list *list);
-/* One of these; -ENOENT: there is none. */
+/* One of these. -ENOENT only if device-mapper has said that there is none: the daemon then takes the mirror for removed. */
 int device_dm_find(const char *uuid, struct device_entry *entry);
 void device_list_add(struct device_list *list, const struct device_entry *entry);
 void device_list_free(struct device_list *list);

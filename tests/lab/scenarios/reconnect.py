@@ -128,6 +128,7 @@ def labelled_mirror_waits_for_its_anchor(lab: Lab) -> None:
     assert status.status != 0 and "clogd-anchor" in status.out, status
     lab.note(status.out)
     assert not writer.done.is_set()
+    assert node.ident in mirror.status(lab[1])["attached"], "a mirror that cannot be looked up was taken for removed"
     node.run(f"umount --lazy {CONTROL}")
     writer.wait(60)
     mirror.wait_complete()
