@@ -171,6 +171,12 @@ static void port_keep_disk_set(void *context, const char *uuid, const struct rel
 {
 	ports_of(context)->keep_disk_set(context, uuid, NEW(disk_set, set));
 }
+
+static bool port_guard_reconnect(void *context, const char *uuid, bool open)
+{
+	return ports_of(context)->guard_reconnect(context, uuid,
+						  open ? GUARD_IF_POSSIBLE : GUARD_NONE);
+}
 #endif
 
 #if KNOWS_PROPOSALS
@@ -203,6 +209,7 @@ static struct released_engine_ports old_ports(const struct engine_ports *from)
 #endif
 #if KNOWS_DISKS
 	TRANSLATE_PORT(keep_disk_set);
+	TRANSLATE_PORT(guard_reconnect);
 #endif
 #if KNOWS_PROPOSALS
 	TRANSLATE_PORT(prepare);

@@ -261,6 +261,9 @@ void recovery_cycled(struct engine *engine, struct locallog *log, int result)
 	node_report(engine, result == -EBUSY ? REPORT_INFO : REPORT_WARNING,
 		    "%s: cannot suspend and resume the mirror: %s; retrying in %d s",
 		    node_log_name(log->uuid), strerror(-result), CYCLE_AGAIN_MS / 1000);
+	/* No table was loaded, so there is no reason to pause before the next one. */
+	if (result == -EBUSY)
+		log->recovery->renew_again_ms = 0;
 	log->recovery->cycle_wanted = true;
 	log->recovery->cycle_again_ms = engine->now_ms + CYCLE_AGAIN_MS;
 }

@@ -25,6 +25,7 @@ struct task {
 	struct lane lane;
 	struct task *next; /* in one of the lists of struct devices */
 	bool again;        /* it was requested again while it ran */
+	bool owes_renewal; /* and then with its table loaded anew */
 	enum device_action action;
 	char devices_id[16];       /* for DEVICE_SUSPEND and DEVICE_RESUME */
 	struct device_entry entry; /* the name is empty if the device must be searched for */
@@ -125,6 +126,8 @@ static void done_cycle(struct work *work)
 	count_cycle(devices, task->result);
 	if (task->again) {
 		task->again = false;
+		if (task->owes_renewal)
+			task->action = DEVICE_RENEW;
 		workers_submit(devices->settings.workers, &task->lane, &task->work);
 		return;
 	}
@@ -252,10 +255,12 @@ static void start_cycle(struct devices *devices, const char *uuid, enum device_a
 	struct task *task = find_task(devices->cycles, uuid);
 
 	/* No second helper beside the first: a suspend can wait long for a request that a dead daemon never answered. */
-	if (task)
+	if (task) {
 		task->again = true;
-	else
+		task->owes_renewal |= action == DEVICE_RENEW;
+	} else {
 		start_task(devices, &devices->cycles, uuid, action, done_cycle);
+	}
 }
 
 void device_cycle(struct devices *devices, const char *uuid)

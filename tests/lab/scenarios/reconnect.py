@@ -77,6 +77,7 @@ def daemon_dies_in_a_reconnect(lab: Lab, kills_all: bool, has_anchor: bool) -> N
     lab.assert_same("leg0", "leg1")
     assert (copied(mirror) - before >= regions) == kills_all
     assert ("was killed while the kernel was reconnecting" in node.all_clogd_logs()[earlier:]) == kills_all
+    assert node.clogd_log().count("suspending the mirror for a moment") <= 2, "a suspend took the place of the reload"
     wait_until(lambda: not runs(node, "clogd-anchor"), "all anchors to end", 2 * REPEATED_S)
     mirror.end()
 

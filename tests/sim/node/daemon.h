@@ -108,6 +108,7 @@ struct daemon {
 	/* Its helper suspends and resumes that mirror; asked for meanwhile, it does so once more. */
 	bool cycling[MIRRORS_MAX];
 	bool cycle_again[MIRRORS_MAX];
+	bool owes_renewal[MIRRORS_MAX];
 	const struct legs_layout
 		*wanted_legs[MIRRORS_MAX];    /* by its other helper; NULL: as they are */
 	uint32_t changes_before[MIRRORS_MAX]; /* legs->changes when that helper was started */

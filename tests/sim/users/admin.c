@@ -406,9 +406,10 @@ static void run_cycle_for_daemon(void *context)
 
 	do {
 		daemon->cycle_again[command->index] = false;
+		command->flag |= daemon->owes_renewal[command->index];
 		result = cycle_if_idle(command);
 	} while (daemon->engine && daemon->cycle_again[command->index]);
-	daemon->cycling[command->index] = false;
+	daemon->cycling[command->index] = daemon->owes_renewal[command->index] = false;
 	if (daemon->engine)
 		daemon_push_cycled(daemon, command->mirror->uuid, result);
 }
@@ -427,6 +428,7 @@ void admin_cycle_for_daemon(struct daemon *daemon, const char *uuid, bool renew)
 		return;
 	}
 	daemon->cycle_again[index] = daemon->cycling[index];
+	daemon->owes_renewal[index] |= renew;
 	if (daemon->cycling[index])
 		return;
 	daemon->cycling[index] = true;
