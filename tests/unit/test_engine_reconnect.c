@@ -255,38 +255,54 @@ static void nothing_is_in_sync_when_an_interrupted_kernel_goes_on(void **state)
 	harness_end(harness);
 }
 
-/* Node 1 has copied everything beside the interrupted table, which may still write to one leg only. */
-static struct harness *resynced_too_early(void)
+static uint64_t resync_on_other_node(struct harness *harness)
 {
-	struct harness *harness = interrupted();
-
-	reconnect(harness);
 	harness_suspend(harness, 1, LUID);
 	harness_resume(harness, 1, LUID);
-	assert_int_equal(harness_recover(harness, 1, LUID), REGIONS);
-	harness_advance(harness, 5000);
-	assert_true(is_interrupted(harness));
-	return harness;
+	return harness_recover(harness, 1, LUID);
 }
 
 /* The next table may attach much later, or never. */
-static void the_resync_is_repeated_when_its_table_is_suspended(void **state)
+static void the_resync_runs_only_while_its_table_is_suspended(void **state)
 {
-	struct harness *harness = resynced_too_early();
+	struct harness *harness = interrupted();
 
 	(void)state;
+	reconnect(harness);
+	assert_int_equal(resync_on_other_node(harness), 0);
 	harness_suspend(harness, NODE, LUID);
+	assert_int_equal(resync_on_other_node(harness), REGIONS);
+	harness_resume(harness, NODE, LUID);
+	assert_int_equal(resync_on_other_node(harness), 0);
 	assert_int_equal(harness_log(harness, 1).in_sync, 0);
+	harness_end(harness);
+}
+
+static void a_reload_that_found_the_device_busy_is_repeated(void **state)
+{
+	struct harness *harness = interrupted();
+	struct harness_node *node = harness_node(harness, NODE);
+
+	(void)state;
+	reconnect(harness);
+	harness_advance(harness, 1000);
+	engine_device_cycled(node->engine, harness->now_ms, HARNESS_UUID, -EBUSY);
+	harness_advance(harness, 6000);
+	assert_int_equal(node->renewals, 2);
 	harness_end(harness);
 }
 
 static void the_resync_is_repeated_when_its_table_is_replaced(void **state)
 {
-	struct harness *harness = resynced_too_early();
+	struct harness *harness = interrupted();
 
 	(void)state;
+	reconnect(harness);
 	harness_construct(harness, NODE, LUID2, DISK);
 	harness_suspend(harness, NODE, LUID);
+	assert_int_equal(resync_on_other_node(harness), REGIONS);
+	harness_advance(harness, 5000);
+	assert_true(is_interrupted(harness));
 	harness_resume(harness, NODE, LUID2);
 	assert_int_equal(harness_ask(harness, NODE, ULOG_DTR, LUID)->error, 0);
 	assert_int_equal(harness_log(harness, 1).in_sync, 0);
@@ -359,7 +375,8 @@ int main(void)
 		cmocka_unit_test(a_daemon_that_stops_leaves_the_guard_in_place),
 		cmocka_unit_test(a_reconnect_that_cannot_be_guarded_has_to_try_again),
 		cmocka_unit_test(nothing_is_in_sync_when_an_interrupted_kernel_goes_on),
-		cmocka_unit_test(the_resync_is_repeated_when_its_table_is_suspended),
+		cmocka_unit_test(the_resync_runs_only_while_its_table_is_suspended),
+		cmocka_unit_test(a_reload_that_found_the_device_busy_is_repeated),
 		cmocka_unit_test(the_resync_is_repeated_when_its_table_is_replaced),
 		cmocka_unit_test(a_suspend_does_not_end_the_doubt),
 		cmocka_unit_test(the_others_resync_a_mirror_that_was_removed_without_a_daemon),

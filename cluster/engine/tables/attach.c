@@ -120,7 +120,7 @@ static void send_attach(struct engine *engine, struct locallog *log, struct inst
 	/* An interrupted table writes without marks after a suspend too, so no resync may count while it is live. */
 	op.attach.reconnect = instance->state == INSTANCE_REATTACHING ||
 			      instance_is_reconnecting(instance) ||
-			      (was_interrupted && instance->reconnect);
+			      interrupted_is_table(engine, log, instance);
 	statepieces_finish(log, &op.attach);
 	node_send(engine, log, &op);
 	leave_failed_device(engine, log, instance, legs);

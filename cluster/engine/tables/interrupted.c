@@ -59,12 +59,18 @@ bool interrupted_attaches(struct engine *engine, struct locallog *log, struct in
 	return true;
 }
 
+bool interrupted_is_table(const struct engine *engine, const struct locallog *log,
+			  const struct instance *instance)
+{
+	return instance->reconnect && uuidmap_find(&engine->interrupted, log->uuid);
+}
+
 void interrupted_suspends(struct engine *engine, struct locallog *log,
 			  const struct instance *instance)
 {
 	const struct logargs *table = &instance->args;
 
-	if (!instance->reconnect || !uuidmap_find(&engine->interrupted, log->uuid))
+	if (!interrupted_is_table(engine, log, instance))
 		return;
 	unmarked_everywhere(log, table->region_count, table->region_size_sectors);
 	unmarked_tell_now(engine, log, table->region_count, table->region_size_sectors);

@@ -18,6 +18,9 @@ struct locallog;
 void interrupted_recall(struct engine *engine, const char *uuid);
 /* The table's ATTACH is about to be sent. True: only its first leg can be trusted, and unmarked.h has all regions to tell. */
 bool interrupted_attaches(struct engine *engine, struct locallog *log, struct instance *instance);
+/* This table may be the one that writes to the first leg only. */
+bool interrupted_is_table(const struct engine *engine, const struct locallog *log,
+			  const struct instance *instance);
 /* Before the table's RELEASE, so that the log device has the regions before the suspend is answered. */
 void interrupted_suspends(struct engine *engine, struct locallog *log,
 			  const struct instance *instance);

@@ -15,6 +15,7 @@
 #include "cluster/engine/recovery/recovery.h"
 #include "cluster/engine/stack/reconciler.h"
 #include "cluster/engine/tables/attach.h"
+#include "cluster/engine/tables/interrupted.h"
 #include "cluster/engine/tables/logfailure.h"
 #include "cluster/engine/tables/newtable.h"
 #include "cluster/engine/tables/othermirror.h"
@@ -321,6 +322,11 @@ static void attached(struct engine *engine, struct locallog *log, enum log_sync 
 	outdated_attached(engine, log);
 	if (instance->args.devices_id)
 		reconciler_attached(engine, log->uuid, reconnects);
+	/* An ATTACH does not make a node opaque that still counts as attached. */
+	if (!log->tables->opaque && interrupted_is_table(engine, log, instance)) {
+		log->tables->opaque = true;
+		rejoin_cluster(engine, log);
+	}
 	/* The device may have failed before this node followed the mirror's disks. */
 	if (instance->args.type == LOG_TYPE_DISK && outcome->log->failed)
 		legs_log_health_changed(engine, log->uuid);

@@ -82,6 +82,12 @@ def daemon_dies_in_a_reconnect(lab: Lab, kills_all: bool, has_anchor: bool) -> N
     mirror.end()
 
 
+def assert_resync_waits(mirror: ClusterMirror) -> None:
+    time.sleep(7)       # longer than a resync takes
+    said = mirror.lab[1].clogctl_run("status", mirror.name).out
+    assert "resync waits" in " ".join(said.split()), said
+
+
 @scenario(tags=("restart",), timeout=240)
 def interrupted_table_is_resumed(lab: Lab) -> None:
     """The next daemon cannot reload the table at once, and an administrator resumes it. The resync waits for the reload."""
@@ -100,12 +106,11 @@ def interrupted_table_is_resumed(lab: Lab) -> None:
     node.start_clogd()
     writer.wait(60)
     wait_until(lambda: "cannot suspend and resume" in node.clogd_log(), "the reload to fail")
+    assert_resync_waits(mirror)
     node.dm_suspend(mirror.name, flush=False)
     node.run(f"dmsetup clear {mirror.name} && dmsetup resume --noudevsync {mirror.name} && "
              f"dmsetup load {mirror.name} --table '0 8 error'")
-    time.sleep(REPEATED_S)      # much longer than a resync takes
-    said = lab[1].clogctl_run("status", mirror.name).out
-    assert "resync waits" in " ".join(said.split()), said
+    assert_resync_waits(mirror)
     node.run(f"dmsetup clear {mirror.name}")
     wait_until(lambda: not node.run("find /run/clogd -path '*/interrupted/*'").out, "the reload", 90)
     mirror.wait_in_sync()

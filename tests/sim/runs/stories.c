@@ -498,7 +498,7 @@ static void tell_interrupted_table_is_resumed(struct world *world)
 	run_converge(world);
 }
 
-/* The write to the first leg holds up the resync, so the legs are changed while the next daemon still has its note. */
+/* The reload finds the device busy, so the legs are changed while the next daemon still has its note. */
 static void tell_one_change_follows_reconnect(struct world *world)
 {
 	struct story_io *write;
@@ -509,10 +509,13 @@ static void tell_one_change_follows_reconnect(struct world *world)
 		story_write(world, id, REGION(63));
 	story_settle(world);
 	epoch = store_published_entry(world->nodes[2], 0).epoch;
+	story_device(world, 1)->administration.held = true;
 	interrupt_reconnect(world);
 	write = story_start_write(world, 1, REGION(50));
 	node_start_daemon(world->nodes[1]);
 	story_wait(write, 40000);
+	STORY_AWAIT(world, store_published_entry(world->nodes[2], 0).epoch > epoch);
+	story_device(world, 1)->administration.held = false;
 	story_run_ms(world, 30000);
 	story_expect(
 		world, store_published_entry(world->nodes[2], 0).epoch <= epoch + 3,
