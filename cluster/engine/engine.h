@@ -265,7 +265,8 @@ struct engine_log_status {
 	/* None where clogd has never handled the legs of this mirror, or does not know them yet. */
 	const struct engine_leg_status *legs;
 	size_t leg_count;
-	bool degraded; /* not all legs, or not the log device, are in use with all data */
+	bool degraded;         /* not all legs, or not the log device, are in use with all data */
+	bool resync_finishing; /* all regions are in sync, but no other leg can replace the first yet */
 	bool left_alone; /* no disk is taken out of use, or back: some daemon is older, or switched off */
 	uint64_t missed; /* regions that a leg that is not in use lacks */
 	/* Of the log device, as `id` and `verified` of a leg. */

@@ -306,6 +306,7 @@ static void describe_legs(const struct engine *engine, struct lists *lists,
 	preference_describe(engine, status->uuid, lists->legs, status->leg_count);
 	status->log_id = identity_of_log_device(engine, status->uuid, &status->log_verified);
 	status->legs = lists->legs;
+	status->resync_finishing = legs_resync_is_finishing(engine, status->uuid);
 	status->left_alone = legs_are_left_alone(engine);
 	status->changing_count = reconciler_changing_nodes(engine, status->uuid, lists->changing);
 	status->changing = lists->changing;

@@ -370,6 +370,9 @@ static void the_overview_has_a_word_for_the_disks(void **state)
 		{NUMBERED("active", 128, LEGS(IN_USE)), "  ok\n", true},
 		{NUMBERED("active", 9, LEGS("{\"state\":\"copying\"}")), "  resyncing\n", false},
 		{NUMBERED("active", 128, LEGS("{\"state\":\"copying\"}")), "  ok\n", false},
+		{NUMBERED("active", 128, LEGS(IN_USE) "\"resync_finishing\":true,"), "  ok\n",
+		 false},
+		{NUMBERED("active", 128, LEGS(IN_USE) "\"changing_legs\":[2],"), "  ok\n", false},
 		/* With one leg all regions may count as in sync. */
 		{NUMBERED("active", 128, LEGS("{\"state\":\"not in use\"}")), "  degraded\n",
 		 false},

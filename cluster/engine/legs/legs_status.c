@@ -2,6 +2,7 @@
 /* The state of each leg, and why writes wait, for the status. */
 #include "cluster/engine/legs/legs_status.h"
 
+#include "cluster/engine/legs/legs.h"
 #include "cluster/engine/legs/legs_internal.h"
 #include "cluster/engine/node/node.h"
 
@@ -66,6 +67,17 @@ size_t legs_status(const struct engine *engine, const char *uuid, struct engine_
 		leg->failing_count = legs_failing_on(engine, watch, place, leg->failing_on);
 	}
 	return count;
+}
+
+bool legs_resync_is_finishing(const struct engine *engine, const char *uuid)
+{
+	const struct regionlog *state = replica_find(engine->replica, uuid);
+	const struct mirror_record *record = legs_find_record(engine, uuid);
+
+	if (!state || !state->devices_id || !legs_are_handled(engine, uuid) ||
+	    !legs_is_in_sync(state))
+		return false;
+	return !record || (record->entry.only_first_leg_valid && record->entry.layout.complete > 1);
 }
 
 void legs_report_dropped(struct engine *engine, const struct legs_watch *watch, uint16_t before,

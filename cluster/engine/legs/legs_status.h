@@ -11,6 +11,11 @@ struct engine;
 /* Fills at most LEGS_MAX entries, and how many regions a leg that is not in use lacks. Returns how many legs there are. */
 size_t legs_status(const struct engine *engine, const char *uuid, struct engine_leg_status *legs,
 		   uint64_t *missed);
+/*
+ * All regions are in sync, but the record still trusts only the first leg, although legs_status() lists others as "in use".
+ * The mirror would not start without that leg.
+ */
+bool legs_resync_is_finishing(const struct engine *engine, const char *uuid);
 /* The nodes that have reported that the log device fails. Returns how many there are. */
 size_t legs_log_fails_on(const struct engine *engine, const char *uuid,
 			 uint32_t nodes[VIEW_NODES_MAX]);

@@ -208,6 +208,7 @@ static void parse_log(struct json_object *object, struct log_status *log)
 		.log_in_memory_s = json_number(device, "in_memory_s"),
 		.log_failing_on = parse_ids(json_member(device, "failing_on")),
 		.degraded = json_flag(object, "degraded"),
+		.resync_finishing = json_flag(object, "resync_finishing"),
 		.missed = json_number(object, "missed"),
 		.left_alone = json_flag(object, "disks_left_alone"),
 		.changing = parse_ids(json_member(object, "changing_legs")),
@@ -364,7 +365,7 @@ bool log_is_resyncing(const struct log_status *log)
 
 /*
  * A daemon that was restarted knows no regions until a kernel has reconnected. A leg can stand in for another one only when
- * all nodes count it as complete, which is a moment after its last region was copied.
+ * all nodes count it as complete and have updated their tables and the labels, a moment after its last region was copied.
  */
 bool log_is_in_sync(const struct log_status *log)
 {
@@ -372,7 +373,8 @@ bool log_is_in_sync(const struct log_status *log)
 		if (is_missing(&log->legs[i]) ||
 		    (!log->left_alone && strcmp(log->legs[i].state, "copying") == 0))
 			return false;
-	return log->regions && log->in_sync >= log->regions && !log_lacks_leg(log);
+	return log->regions && log->in_sync >= log->regions && !log_lacks_leg(log) &&
+	       !log->resync_finishing && !log->changing.count;
 }
 
 uint64_t log_unsynced_bytes(const struct log_status *log)

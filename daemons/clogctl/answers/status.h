@@ -115,7 +115,8 @@ struct log_status {
 	struct id_list log_failing_on;
 	uint64_t log_in_memory_s; /* for how long; 0: not known */
 	bool degraded;            /* it works, but not on all its disks */
-	struct leg_status *legs;  /* none where clogd has never handled them */
+	bool resync_finishing;   /* all is copied, but only the first leg is recorded as complete */
+	struct leg_status *legs; /* none where clogd has never handled them */
 	size_t leg_count;
 	struct hanging_disk *hanging; /* also where `legs` is empty */
 	size_t hanging_count;

@@ -159,10 +159,9 @@ static void print_unprotected(const struct node_status *node, const struct log_s
 		 "nodes. Add one with 'clogctl table --log'"},
 		{log->lacks_backup && (node->members.count > 1 || !node->quorate),
 		 "this node cannot keep a backup of the log, so a late write of a failed node may "
-		 "hide "
-		 "dirty regions. It needs at most 32 nodes in corosync.conf, 'slots = on', and a "
-		 "log device "
-		 "that is smaller than the mirror and has 384 KiB more than the log needs"},
+		 "hide dirty regions. It needs at most 32 nodes in corosync.conf, 'slots = on', "
+		 "and a log device that is smaller than the mirror and has 384 KiB more than the "
+		 "log needs"},
 	};
 
 	for (size_t i = 0; i < sizeof(gaps) / sizeof(gaps[0]); i++)
@@ -203,6 +202,9 @@ static void print_sync(const struct log_status *log, const struct page *page)
 		append_regions(text, log, log->regions - log->in_sync);
 	}
 	print_subject(page, "in sync", text);
+	if (log->resync_finishing)
+		print_subject(page, "resyncing",
+			      "finishing: the mirror still depends on its first leg");
 	if (log->in_sync == log->regions ||
 	    (!log->recovering.count && !log->resync_limit && !log->resync_rate))
 		return;

@@ -323,6 +323,7 @@ static void add_log(void *context, const struct engine_log_status *log)
 	json_add(object, "marked", make_marked(log));
 	json_add(object, "legs", make_legs(log, visit->sources));
 	json_add_bool(object, "degraded", log->degraded);
+	json_add_bool(object, "resync_finishing", log->resync_finishing);
 	json_add_bool(object, "sizes_differ", log->sizes_differ);
 	json_add_number(object, "missed", log->missed);
 	json_add_bool(object, "disks_left_alone", log->left_alone);

@@ -95,7 +95,7 @@ static void visit(void *context, const struct engine_log_status *log)
 	FILE *out = sum->world->trace.explain;
 
 	sum->logs++;
-	if (log->in_sync != log->regions || log->dirty || log->degraded ||
+	if (log->in_sync != log->regions || log->dirty || log->degraded || log->resync_finishing ||
 	    log->attached_count != sum->world->settings.node_count)
 		sum->fine = false;
 	if (sum->is_explaining)
@@ -107,7 +107,9 @@ static void visit(void *context, const struct engine_log_status *log)
 			(unsigned long long)log->retained, log->attached_count,
 			log->recovering_count, log->health,
 			log->waits_for_fencing ? ", waits for fencing" : "",
-			log->degraded ? ", degraded" : "");
+			log->degraded           ? ", degraded"
+			: log->resync_finishing ? ", finishing"
+						: "");
 }
 
 bool check_all_in_sync(struct world *world)

@@ -146,7 +146,7 @@ static void look_for_trouble(void *context, const struct engine_log_status *log)
 	bool *is_well = context;
 
 	*is_well = *is_well && log->in_sync == log->regions && !log->degraded &&
-		   !log->changing_count && log->attached_count;
+		   !log->resync_finishing && !log->changing_count && log->attached_count;
 	for (size_t i = 0; i < log->leg_count; i++)
 		*is_well = *is_well && !log->legs[i].failing_count;
 }

@@ -6,6 +6,7 @@
 #include "tests/sim/settings.h"
 
 struct node;
+struct mirror;
 struct world;
 
 /* Starts the row of faults of this seed; it ends with faults_heal(). */
@@ -26,6 +27,10 @@ bool faults_repair(struct world *world);
 void faults_reboot_stopped(struct world *world);
 /* All nodes load the newest table. */
 void faults_reload_all(struct world *world, uint32_t mirror);
+
+/* disk_faults.c */
+/* All legs have all data, and all nodes have saved that: the mirror survives if one disk is destroyed now. */
+bool faults_can_lose_disk(struct mirror *mirror);
 
 /* fault_kinds.c */
 void faults_run_kind(struct world *world, enum fault_kind kind);

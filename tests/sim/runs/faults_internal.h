@@ -16,8 +16,6 @@ uint64_t faults_between_ms(struct world *world, uint64_t low, uint64_t high);
 void faults_cut_power(struct node *node);
 
 /* disk_faults.c */
-/* All legs have all data, and all nodes have saved that: the mirror survives if one disk is destroyed now. */
-bool faults_can_lose_disk(struct mirror *mirror);
 void faults_vanish(struct world *world);
 void faults_confuse_names(struct world *world);
 void faults_exchange(struct world *world);

@@ -526,6 +526,22 @@ static void tell_labelled_starts_without_leg(struct world *world)
 	run_converge(world);
 }
 
+/* Node 3 returns without its proof that it has saved every change, so only the first leg is trusted until the resync ends. */
+static void tell_first_leg_is_lost_as_resync_ends(struct world *world)
+{
+	story_start_fenced(world);
+	story_expect_writes(world);
+	story_power_off_all(world);
+	world->nodes[3]->store.witness.size = 1;
+	world_start(world);
+	STORY_AWAIT(world, store_heard_entry(world->nodes[1], 0).only_first_leg_valid);
+	STORY_AWAIT(world, faults_can_lose_disk(mirror_of(world)));
+	san_vanish(&mirror_of(world)->san, world->all_nodes, 0);
+	power_cycle(world);
+	story_expect_writes(world);
+	run_converge(world);
+}
+
 /* Node 2 stops the mirror. Then all nodes are off, and the first leg is as it was before the last writes. */
 static void roll_back_after_clean_stop(struct world *world)
 {
@@ -937,6 +953,7 @@ const struct story label_stories[] = {
 	STORY(nodes_rejoin_while_resuming, "a change of legs ends after all have lost quorum"),
 	STORY(labelled_starts_without_leg,
 	      "nodes that remember start without the leg with the log"),
+	STORY(first_leg_is_lost_as_resync_ends, "as soon as the status calls the resync finished"),
 	STORY(leg_is_rolled_back, "a leg that is restored from a snapshot gets a full copy"),
 	STORY(only_leg_is_rolled_back, "every node notices that, also without the other leg"),
 	STORY(only_leg_is_rolled_back_after_change, "also soon after a change of the legs"),
