@@ -437,7 +437,7 @@ void engine_device_cycled(struct engine *engine, uint64_t now_ms, const char *uu
 	/* One without a table only has requests that wait. */
 	if (log && log->instances)
 		recovery_cycled(engine, log, result);
-	else if (result == -ENOENT)
+	else if (result == DEVICE_GONE)
 		peers_device_gone(engine, uuid);
 	finish_all(engine);
 }

@@ -97,7 +97,7 @@ void engine_disconnected(struct engine *engine, uint64_t now_ms);
 void engine_disk_done(struct engine *engine, uint64_t now_ms, const struct disk_result *result);
 void engine_device_cycled(struct engine *engine, uint64_t now_ms, const char *uuid, int result);
 /*
- * Answer of suspend_device: 0; -ENOENT: no device has that table; -EBUSY: somebody else changes it; -EPERM and -EOPNOTSUPP: it
+ * Answer of suspend_device: 0; DEVICE_GONE: no device has that table; -EBUSY: somebody else changes it; -EPERM and -EOPNOTSUPP: it
  * must not be suspended, for the system runs from it, or a leg is not in use; or another negative errno.
  */
 void engine_device_suspended(struct engine *engine, uint64_t now_ms, const char *uuid, int result);

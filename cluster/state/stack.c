@@ -527,7 +527,7 @@ int stack_result(struct stack_step step)
 		[STACK_BUSY] = -EBUSY,
 		[STACK_TABLE_REPLACED] = -EBUSY,
 		[STACK_LACKS_DISK] = -ENXIO,
-		[STACK_GONE] = -ENOENT,
+		[STACK_GONE] = DEVICE_GONE,
 	};
 
 	return results[step.reason];

@@ -23,6 +23,7 @@
 #include <stdint.h>
 
 #include "cluster/state/mirror_record.h"
+#include "common/device_gone.h"
 
 enum stack_role {
 	STACK_TOP,
@@ -164,7 +165,7 @@ struct stack_table stack_table_to_load(const struct stack_wanted *wanted,
  */
 int stack_advance(struct stack_observed *observed, const struct stack_wanted *wanted,
 		  struct stack_step step, int result);
-/* What the engine is told of a STACK_DONE or STACK_WAIT: 0, -EBUSY, -ENXIO or -ENOENT. */
+/* What the engine is told of a STACK_DONE or STACK_WAIT: 0, -EBUSY, -ENXIO or DEVICE_GONE. */
 int stack_result(struct stack_step step);
 /* The device-set number that the mirror is to have. */
 uint32_t stack_wanted_id(const struct stack_wanted *wanted);

@@ -239,7 +239,7 @@ int device_dm_find(const char *uuid, struct device_entry *entry)
 	if (found)
 		*entry = *found;
 	else if (!error)
-		error = -ENOENT;
+		error = DEVICE_GONE;
 	device_list_free(&list);
 	return error;
 }
@@ -308,17 +308,20 @@ int device_dm_legs(const struct device_entry *entry, struct device_legs *legs)
 	return error || legs->count > 0 ? error : -ENOENT;
 }
 
-bool device_dm_has_devices(const struct device_entry *entry, uint32_t devices_id)
+int device_dm_check_devices(const struct device_entry *entry, uint32_t devices_id)
 {
 	struct dm_task *task = new_task(DM_DEVICE_TABLE, entry);
 	struct mirrors mirrors = {.task = task};
-	const char *parameters = dm_call_run(task) == 0 ? next_mirror(&mirrors) : NULL;
+	int error = dm_call_run(task);
+	const char *parameters = error ? NULL : next_mirror(&mirrors);
 	struct mirror_line line;
 	bool has_them = parameters && mirror_line_parse(parameters, &line) == 0 &&
 			line.devices_id == devices_id;
 
 	dm_call_free(task);
-	return has_them;
+	if (error && error != -ENXIO)
+		return error;
+	return has_them ? 0 : DEVICE_GONE;
 }
 
 int device_dm_errors(const struct device_entry *entry)

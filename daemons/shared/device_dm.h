@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "common/device_gone.h"
 #include "common/ulog.h"
 #include "daemons/shared/mirror_line.h"
 #include "daemons/shared/write_cache.h"
@@ -35,7 +36,7 @@ void device_dm_init(void);
 /* Before _exit(): libdevmapper makes and removes its files in /dev/mapper only at the end. */
 void device_dm_finish(void);
 
-/* All such devices. Fills an empty list; 0 or a negative errno. */
+/* All such devices, except any whose name or UUID libdevmapper cannot decode. Fills an empty list; 0 or a negative errno. */
 int device_dm_scan(struct device_list *list);
 /*
  * The same, but it need only have the mirrors that have or had a device with one of these names, which end with NULL and are
@@ -46,7 +47,7 @@ int device_dm_scan_named(char *const *names, struct device_list *list);
 #define LABELLED_UUID_DIGITS 8
 /* As device_dm_scan(), but it need only have the devices with this log. Reads all devices, unless the UUID tells the name. */
 int device_dm_scan_log(const char *uuid, struct device_list *list);
-/* One of these. -ENOENT only if device-mapper has said that there is none: the daemon then takes the mirror for removed. */
+/* One of these. 0, DEVICE_GONE, or another negative errno. */
 int device_dm_find(const char *uuid, struct device_entry *entry);
 void device_list_add(struct device_list *list, const struct device_entry *entry);
 void device_list_free(struct device_list *list);
@@ -61,8 +62,8 @@ struct device_legs {
 /* The legs of its live table. 0, -ENOENT when it does not hold that log, or another negative errno. */
 int device_dm_legs(const struct device_entry *entry, struct device_legs *legs);
 
-/* Whether its live table has that device-set number. */
-bool device_dm_has_devices(const struct device_entry *entry, uint32_t devices_id);
+/* 0 if its live table has that device-set number, DEVICE_GONE if not, or another negative errno. */
+int device_dm_check_devices(const struct device_entry *entry, uint32_t devices_id);
 
 /* -EREMOTEIO: under its live table, the kernel had errors of legs that it writes to. Else 0, or another negative errno. */
 int device_dm_errors(const struct device_entry *entry);

@@ -18,7 +18,7 @@ int device_lock_open(const char *name)
 	(void)snprintf(path, sizeof(path), PROCESS_TABLE_LOCK, name);
 	descriptor = open(path, O_RDONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
 	if (descriptor < 0)
-		return errno == ENOENT ? -ENOLCK : -errno;
+		return -errno;
 	if (flock(descriptor, LOCK_EX | LOCK_NB) == 0)
 		return descriptor;
 	close(descriptor);

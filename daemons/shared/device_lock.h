@@ -6,10 +6,7 @@
 #ifndef CLOGD_DAEMONS_DEVICE_LOCK_H
 #define CLOGD_DAEMONS_DEVICE_LOCK_H
 
-/*
- * Held as long as this process lives. 0, -EBUSY when somebody has it, or another negative errno. That is never -ENOENT, which
- * would mean that the device is gone.
- */
+/* Held as long as this process lives. 0, -EBUSY when somebody has it, or another negative errno. */
 int device_lock_name(const char *name);
 /* The same, held until the descriptor that it returns is closed. */
 int device_lock_open(const char *name);

@@ -24,6 +24,9 @@
 /* The fourth has labels, and changes a mirror's disks by a vote. */
 #define KNOWS_PROPOSALS (RELEASED_NUMBER >= 4)
 
+/* Those before the fifth expect -ENOENT instead. */
+#define KNOWS_DEVICE_GONE (RELEASED_NUMBER >= 5)
+
 #define LIST_MAX 64 /* entries of a list in a status */
 
 static struct released *running;
@@ -283,9 +286,11 @@ WRAP(void, engine_free, struct engine *engine)
 /* The same with a constant engine. */
 #define QUERY(result, name, parameters, arguments) \
 	PASS_ON(result, name, const struct engine *engine, parameters, arguments, arguments)
+#define OLD_RESULT(result) ((result) == DEVICE_GONE && !KNOWS_DEVICE_GONE ? -ENOENT : (result))
 /* The answer of a port that has only a result. */
-#define FORWARD_RESULT(name) \
-	FORWARD(void, name, (uint64_t now_ms, const char *uuid, int result), (now_ms, uuid, result))
+#define FORWARD_RESULT(name)                                                   \
+	TRANSLATE(void, name, (uint64_t now_ms, const char *uuid, int result), \
+		  (now_ms, uuid, result), (now_ms, uuid, OLD_RESULT(result)))
 
 FORWARD(void, engine_recall, (const char *uuid, const uint32_t *nodes, size_t count),
 	(uuid, nodes, count))
@@ -345,9 +350,9 @@ FORWARD_RESULT(engine_device_suspended)
 FORWARD_RESULT(engine_legs_flushed)
 FORWARD_RESULT(engine_errors_read)
 FORWARD_RESULT(engine_live_found)
-FORWARD(void, engine_legs_changed,
-	(uint64_t now_ms, const char *uuid, int result, uint32_t ready_id),
-	(now_ms, uuid, result, ready_id))
+TRANSLATE(void, engine_legs_changed,
+	  (uint64_t now_ms, const char *uuid, int result, uint32_t ready_id),
+	  (now_ms, uuid, result, ready_id), (now_ms, uuid, OLD_RESULT(result), ready_id))
 FORWARD(void, engine_leg_failed, (uint64_t now_ms, const char *uuid), (now_ms, uuid))
 FORWARD(enum engine_offline, engine_set_leg_offline,
 	(uint64_t now_ms, const char *uuid, unsigned int place, bool offline),

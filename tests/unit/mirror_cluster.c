@@ -151,11 +151,11 @@ static void answer_helper(struct harness *harness, uint32_t node)
 	if (asked.identifies)
 		engine_disks_identified(engine, harness->now_ms, HARNESS_UUID, 0, &sight.disks);
 	if (asked.looks)
-		engine_legs_seen(engine, harness->now_ms, HARNESS_UUID, machine->luid ? 0 : -ENOENT,
-				 &sight);
+		engine_legs_seen(engine, harness->now_ms, HARNESS_UUID,
+				 machine->luid ? 0 : DEVICE_GONE, &sight);
 	if (asked.changes && (!machine->luid || asked.layout.devices_id == machine->table_id)) {
 		engine_legs_changed(engine, harness->now_ms, HARNESS_UUID,
-				    machine->luid ? 0 : -ENOENT, 0);
+				    machine->luid ? 0 : DEVICE_GONE, 0);
 	} else if (asked.changes) {
 		construct(harness, node, machine->luid + 1, &asked.layout, "");
 		harness_suspend(harness, node, machine->luid);

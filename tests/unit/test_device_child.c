@@ -88,10 +88,10 @@ int device_dm_legs(const struct device_entry *entry, struct device_legs *legs)
 	return -ENOSYS;
 }
 
-bool device_dm_has_devices(const struct device_entry *entry, uint32_t devices_id)
+int device_dm_check_devices(const struct device_entry *entry, uint32_t devices_id)
 {
 	(void)entry, (void)devices_id;
-	return false;
+	return -ENOSYS;
 }
 
 int device_dm_errors(const struct device_entry *entry)

@@ -154,7 +154,11 @@ static void a_dead_node_that_is_back_with_a_daemon_speaks_for_itself(void **stat
 	assert_int_equal(engine_fenced(harness_node(harness, 1)->engine, harness->now_ms, 2),
 			 -ENOENT);
 	assert_string_equal(back->cycle_uuid, HARNESS_UUID);
+	/* A missing lock directory, say, proves nothing about the mirror. */
 	engine_device_cycled(back->engine, harness->now_ms, HARNESS_UUID, -ENOENT);
+	harness_advance(harness, 1000);
+	assert_true(harness_log(harness, 1).waits_for_fencing);
+	engine_device_cycled(back->engine, harness->now_ms, HARNESS_UUID, DEVICE_GONE);
 	harness_advance(harness, 1000);
 	assert_false(harness_log(harness, 1).waits_for_fencing);
 	assert_int_equal(harness_get_work(harness, 1, LUID), 7);

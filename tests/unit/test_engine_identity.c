@@ -171,7 +171,7 @@ static void answer(struct harness *harness, uint32_t node)
 			&machine->disks);
 	if (asked.looks)
 		engine_legs_seen(engine, harness->now_ms, HARNESS_UUID,
-				 engine_has_table(engine, HARNESS_UUID) ? 0 : -ENOENT, &sight);
+				 engine_has_table(engine, HARNESS_UUID) ? 0 : DEVICE_GONE, &sight);
 	if (asked.holds)
 		engine_device_suspended(engine, harness->now_ms, HARNESS_UUID, 0);
 }

@@ -312,7 +312,7 @@ static void dtr_of_an_unknown_instance_ends_nothing_while_its_device_is_there(vo
 	assert_int_equal(harness_log(harness, 1).attached_count, 2);
 	assert_true(harness_node(harness, 2)->cycles > cycles);
 	engine_device_cycled(harness_node(harness, 2)->engine, harness->now_ms, HARNESS_UUID,
-			     -ENOENT);
+			     DEVICE_GONE);
 	harness_advance(harness, 1000);
 	assert_int_equal(harness_log(harness, 1).dirty, 0);
 	assert_int_equal(harness_log(harness, 1).attached_count, 1);

@@ -304,7 +304,7 @@ static void one_that_was_removed_while_no_daemon_ran_is_forgotten(void **state)
 	(void)state;
 	restart_daemon(harness);
 	harness_advance(harness, 1000);
-	answer(harness, -ENOENT);
+	answer(harness, DEVICE_GONE);
 	assert_string_equal(harness_log(harness, 2).state, "suspended");
 	assert_int_equal(seen.suspended_id, 0);
 	harness_advance(harness, 20000);

@@ -329,7 +329,7 @@ static void the_others_resync_a_mirror_that_was_removed_without_a_daemon(void **
 
 	(void)state;
 	engine_device_cycled(harness_node(harness, NODE)->engine, harness->now_ms, HARNESS_UUID,
-			     -ENOENT);
+			     DEVICE_GONE);
 	harness_advance(harness, 2000);
 	assert_int_equal(harness_log(harness, 1).in_sync, 0);
 	assert_false(is_interrupted(harness));
@@ -354,7 +354,7 @@ static void a_mirror_whose_table_is_unknown_is_not_taken_for_removed(void **stat
 	harness_advance(harness, 3000);
 	assert_true(is_interrupted(harness));
 	assert_int_equal(node->cycles, 1);
-	engine_device_cycled(node->engine, harness->now_ms, HARNESS_UUID, -ENOENT);
+	engine_device_cycled(node->engine, harness->now_ms, HARNESS_UUID, DEVICE_GONE);
 	harness_advance(harness, 2000);
 	assert_false(is_interrupted(harness));
 	harness_end(harness);

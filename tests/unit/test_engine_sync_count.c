@@ -190,7 +190,7 @@ static void a_kernel_whose_errors_cannot_be_read_does_not_wait_for_ever(void **s
 	question = ask_again(harness);
 	harness_advance(harness, 3000);
 	assert_int_equal(count_in(harness, question), 127);
-	answer(harness, -ENOENT);
+	answer(harness, DEVICE_GONE);
 	question = ask_again(harness);
 	assert_int_equal(reads, 2);
 	answer(harness, 0);

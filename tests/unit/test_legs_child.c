@@ -306,7 +306,7 @@ int device_dm_find(const char *uuid, struct device_entry *entry)
 	*entry = (struct device_entry){.uuid = UUID};
 	(void)snprintf(entry->name, sizeof(entry->name), "%s",
 		       find("m-clogd-write")->live.type[0] ? "m-clogd-write" : "m");
-	return strcmp(uuid, UUID) == 0 ? 0 : -ENOENT;
+	return strcmp(uuid, UUID) == 0 ? 0 : DEVICE_GONE;
 }
 
 /* Only the part that says whether a change is needed: -ESTALE then. */
@@ -610,7 +610,7 @@ static void a_mirror_that_is_removed_meanwhile_is_not_made_anew(void **state)
 			find("m-clogd-write")->live = *changes[i].write;
 		kept = usual;
 		is_removed_meanwhile = true;
-		assert_int_equal(call(LEGS_CHILD_CHANGE, changes[i].layout), ENOENT);
+		assert_int_equal(call(LEGS_CHILD_CHANGE, changes[i].layout), -DEVICE_GONE);
 		is_removed_meanwhile = false;
 		assert_false(is_anything_left() || is_changing);
 	}

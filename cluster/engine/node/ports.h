@@ -15,6 +15,7 @@
 #include "cluster/state/nodelist.h"
 #include "cluster/state/proposal.h"
 #include "common/comparison.h"
+#include "common/device_gone.h"
 #include "common/ulog.h"
 
 enum disk_job_kind {

@@ -326,7 +326,7 @@ bool reconciler_note_refusal(struct engine *engine, const char *uuid, const char
 void reconciler_changed(struct engine *engine, const char *uuid, int result, uint32_t ready_id)
 {
 	struct legs_watch *watch = legs_find_watch(engine, uuid);
-	bool is_gone = result == -ENOENT;
+	bool is_gone = result == DEVICE_GONE;
 	struct table_change *change;
 	bool has_lacked_disk;
 	bool is_overtaken;

@@ -84,7 +84,7 @@ static bool seems_removed(const struct engine *engine, const struct regionlog *s
 	       !regionlog_find_node(state, engine->settings.node);
 }
 
-/* The next table may have been resumed while no daemon knew it. It reconnects for this; without one, the answer is -ENOENT. */
+/* The next table may have been resumed while no daemon knew it. It reconnects for this; without one, the answer is DEVICE_GONE. */
 static void look_for_device(struct engine *engine, struct interrupted *entry)
 {
 	if (engine->now_ms < entry->ask_ms)

@@ -318,7 +318,7 @@ static void is_not_suspended(struct engine *engine, struct outdated *known, int 
 	if (known->is_unsure || !known->suspended_id)
 		return;
 	set_suspended(engine, known, 0);
-	if (error == -ENOENT)
+	if (error == DEVICE_GONE)
 		return;
 	known->again_ms = UINT64_MAX;
 	node_report(
@@ -342,7 +342,7 @@ void outdated_answered(struct engine *engine, const char *uuid, int result)
 		is_suspended(engine, known);
 	else if (asked)
 		is_not_suspended(engine, known, result);
-	else if (result == 0 || result == -ENOENT)
+	else if (result == 0 || result == DEVICE_GONE)
 		outdated_table_gone(engine, uuid);
 }
 

@@ -19,13 +19,13 @@ struct devices_settings {
 	const char *node_directory; /* borrowed: where device nodes may be made that /dev lacks */
 	void *context;
 	/*
-	 * A device_cycle() has ended. 0; -ENOENT: no device has that log now;
+	 * A device_cycle() has ended. 0; DEVICE_GONE: no device has that log now;
 	 * -EBUSY: somebody else has suspended the device or loaded a new table for
 	 * it, and will resume it; or what device-mapper said.
 	 */
 	void (*cycled)(void *context, const char *uuid, int result);
 	/*
-	 * A device_set_suspended() has ended. As `cycled`, but -ENOENT may also mean that the device has another table. It was
+	 * A device_set_suspended() has ended. As `cycled`, but DEVICE_GONE may also mean that the device has another table. It was
 	 * not suspended if the result is -EPERM (the system runs from it) or -EOPNOTSUPP (the mirror is split).
 	 */
 	void (*suspended)(void *context, const char *uuid, int result);

@@ -135,8 +135,10 @@ static int release(const struct device_entry *entry)
 /* Since that was decided, the device may have got another table. */
 static int set_suspended(const struct device_entry *entry, char *const *words)
 {
-	if (!device_dm_has_devices(entry, (uint32_t)strtoul(words[3], NULL, 10)))
-		return -ENOENT;
+	int error = device_dm_check_devices(entry, (uint32_t)strtoul(words[3], NULL, 10));
+
+	if (error)
+		return error;
 	return strcmp(words[0], DEVICE_HELPER_SUSPEND) == 0 ? hold(entry) : release(entry);
 }
 

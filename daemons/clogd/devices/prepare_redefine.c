@@ -419,8 +419,8 @@ static bool prepare(const struct prepare_request *request, struct vote *vote, bo
 		return vote_refuse(vote, "its clogd cannot read the request");
 	search.configured_id = preparation.text.redefinition.base_id;
 	error = legs_child_find(&search, &preparation.mirror);
-	if (error == -ENOENT && only_checks)
-		return true;
+	if (error == DEVICE_GONE)
+		return only_checks || vote_refuse(vote, "the mirror has been stopped there");
 	if (error)
 		return vote_refuse(vote, "the mirror's table cannot be read: %s", strerror(-error));
 	disk_set_file_load_paths(request->uuid, search.configured_id, &preparation.paths);

@@ -186,8 +186,7 @@ static int spawn_with(int requests, pid_t *pid)
 	if (!error)
 		error = spawn(&actions, pid);
 	(void)posix_spawn_file_actions_destroy(&actions);
-	/* Callers would take -ENOENT for a helper's answer that a mirror is gone. */
-	return error == ENOENT ? -ENOEXEC : -error;
+	return -error;
 }
 
 static int start_launcher(void)

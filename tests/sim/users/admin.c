@@ -369,7 +369,7 @@ static int cycle_if_idle(const struct command *command)
 	int error = 0;
 
 	if (!device || !device->live)
-		return -ENOENT;
+		return DEVICE_GONE;
 	if (device->administration.held || device->suspended || device->loaded)
 		return -EBUSY;
 	fiber_lock(&device->administration);
@@ -443,7 +443,7 @@ static int hold_if_idle(const struct command *command)
 
 	if (!device || !device->live ||
 	    device->live->devices_id != command->daemon->held_devices[command->index])
-		return -ENOENT;
+		return DEVICE_GONE;
 	if (device->administration.held || (device->loaded && device->suspended != held))
 		return -EBUSY;
 	if (held && !device->suspended && device->live->reads_pass_by)
@@ -550,7 +550,7 @@ void admin_flush_legs_for_daemon(struct daemon *daemon, const char *uuid)
 	device = daemon->node->kernel->devices[index];
 	*flush = (struct flush){.daemon = daemon, .mirror = world->mirrors[index]};
 	if (!flush->mirror->legs.is_volatile || !device || !device->live) {
-		flush->result = flush->mirror->legs.is_volatile ? -ENOENT : LEGS_WITHOUT_CACHE;
+		flush->result = flush->mirror->legs.is_volatile ? DEVICE_GONE : LEGS_WITHOUT_CACHE;
 		clock_after(&world->clock, random_delay(&world->random_io, 5 * US_PER_MS),
 			    end_flush, flush, 0);
 		return;

@@ -326,7 +326,7 @@ static void run_half(const struct command *command, enum stack_barrier barrier)
 	const struct legs_layout *layout = command->daemon->wanted_legs[command->index];
 	struct mapped_device *device;
 	uint32_t ready_id = 0;
-	int error = -ENOENT;
+	int error = DEVICE_GONE;
 
 	legs_look_take_time(command);
 	device = command->kernel->devices[command->index];

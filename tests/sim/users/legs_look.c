@@ -75,7 +75,7 @@ static void run_read_errors(void *context)
 {
 	const struct command *command = context;
 	const struct mapped_device *device;
-	int result = -ENOENT;
+	int result = DEVICE_GONE;
 
 	legs_look_take_time(command);
 	device = command->kernel->devices[command->index];
@@ -296,7 +296,7 @@ static void run_look(void *context)
 			: NULL;
 	if (!definition) {
 		daemon_push_legs_seen(daemon, command->mirror->uuid,
-				      device && device->live ? -ENODATA : -ENOENT, &sight);
+				      device && device->live ? -ENODATA : DEVICE_GONE, &sight);
 		return;
 	}
 	legs_look_note_size(device->live, definition);
@@ -343,7 +343,7 @@ static void run_identify(void *context)
 	const struct command *command = context;
 	const struct mapped_device *device;
 	struct disk_list list = {0};
-	int result = -ENOENT;
+	int result = DEVICE_GONE;
 
 	legs_look_take_time(command);
 	device = command->kernel->devices[command->index];
