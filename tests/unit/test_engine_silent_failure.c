@@ -178,6 +178,13 @@ static void what_missed_a_leg_is_tried_again_less_and_less_often(void **state)
 		harness_advance(harness, 4000);
 		assert_int_equal(node->renewals, renewals + 1);
 	}
+	/* A busy device is tried again soon, but does not reset the pause. */
+	engine_device_cycled(node->engine, harness->now_ms, HARNESS_UUID, -EBUSY);
+	harness_advance(harness, 6000);
+	assert_int_equal(node->renewals, 4);
+	engine_device_cycled(node->engine, harness->now_ms, HARNESS_UUID, 0);
+	harness_advance(harness, 37000);
+	assert_int_equal(node->renewals, 4);
 	harness_end(harness);
 }
 

@@ -210,7 +210,7 @@ static bool take_reason_to_renew(const struct engine *engine, struct locallog *l
 	bool is_wanted = log->active->wants_table;
 
 	if (needs_table(engine, log)) {
-		count_renewal(engine, log->recovery);
+		log->recovery->renewing = true;
 		return true;
 	}
 	log->active->wants_table = false;
@@ -252,7 +252,10 @@ bool recovery_is_cycling(const struct locallog *log)
 
 void recovery_cycled(struct engine *engine, struct locallog *log, int result)
 {
-	log->recovery->cycling = false;
+	/* On a busy device, no table was tried. */
+	if (log->recovery->renewing && result != -EBUSY)
+		count_renewal(engine, log->recovery);
+	log->recovery->cycling = log->recovery->renewing = false;
 	log->recovery->cycle_again_ms = engine->now_ms + CYCLE_PAUSE_MS;
 	if (result == 0)
 		return;
@@ -261,9 +264,6 @@ void recovery_cycled(struct engine *engine, struct locallog *log, int result)
 	node_report(engine, result == -EBUSY ? REPORT_INFO : REPORT_WARNING,
 		    "%s: cannot suspend and resume the mirror: %s; retrying in %d s",
 		    node_log_name(log->uuid), strerror(-result), CYCLE_AGAIN_MS / 1000);
-	/* No table was loaded, so there is no reason to pause before the next one. */
-	if (result == -EBUSY)
-		log->recovery->renew_again_ms = 0;
 	log->recovery->cycle_wanted = true;
 	log->recovery->cycle_again_ms = engine->now_ms + CYCLE_AGAIN_MS;
 }
