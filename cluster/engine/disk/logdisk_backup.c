@@ -159,7 +159,6 @@ bool logdisk_backup_read(struct engine *engine, struct locallog *log, const stru
 	struct disk_job job = {
 		.kind = DISK_READ,
 		.handle = log->active->handle,
-		.offset_bytes = find_offset(log, state),
 		.length_bytes = DISKBACKUP_BYTES,
 	};
 
@@ -170,6 +169,7 @@ bool logdisk_backup_read(struct engine *engine, struct locallog *log, const stru
 	backup->state = own ? BACKUP_READING : BACKUP_OFF;
 	if (!own)
 		return false;
+	job.offset_bytes = find_offset(log, state);
 	log->disk->round_jobs++;
 	diskjob_start(engine, log, log->active, DISK_FOR_BACKUPS, &job);
 	return true;

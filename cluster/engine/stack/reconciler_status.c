@@ -124,16 +124,21 @@ static const char *describe_helper(const struct engine *engine, const char *uuid
 	return waits[readers == READERS_UNHEARD ? CHANGE_WAIT_UNHEARD : CHANGE_WAIT_FENCING];
 }
 
+static bool is_changing(const struct legs_watch *watch)
+{
+	return watch && watch->change.state != CHANGE_SETTLED;
+}
+
 static bool has_failed(const struct legs_watch *watch)
 {
-	return watch->change.state != CHANGE_SETTLED && watch->change.error;
+	return is_changing(watch) && watch->change.error;
 }
 
 const char *reconciler_refusal(const struct engine *engine, const char *uuid)
 {
 	const struct legs_watch *watch = legs_find_watch(engine, uuid);
 
-	return watch && has_failed(watch) && *watch->change.refusal ? watch->change.refusal : NULL;
+	return has_failed(watch) && *watch->change.refusal ? watch->change.refusal : NULL;
 }
 
 const char *reconciler_next_failed(const struct engine *engine, size_t *cursor)
@@ -148,9 +153,7 @@ const char *reconciler_next_failed(const struct engine *engine, size_t *cursor)
 
 bool reconciler_is_changing(const struct engine *engine, const char *uuid)
 {
-	const struct legs_watch *watch = legs_find_watch(engine, uuid);
-
-	return watch && watch->change.state != CHANGE_SETTLED;
+	return is_changing(legs_find_watch(engine, uuid));
 }
 
 bool reconciler_describe_wait(const struct engine *engine, const char *uuid, char *text,
@@ -159,7 +162,7 @@ bool reconciler_describe_wait(const struct engine *engine, const char *uuid, cha
 	const struct legs_watch *watch = legs_find_watch(engine, uuid);
 	const char *wait;
 
-	if (!reconciler_is_changing(engine, uuid))
+	if (!is_changing(watch))
 		return false;
 	if (watch->change.error)
 		wait = cure_for_error(engine, watch);

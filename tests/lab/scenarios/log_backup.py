@@ -2,6 +2,7 @@
 """The backup of the bitmap, which a log writer keeps while a former one may still write."""
 from lablib.cluster import Lab
 from lablib.clustered import ClusterMirror, start_daemons, wait_until
+from lablib.legs import copied
 from lablib.node import Node
 from lablib.scenario import scenario
 
@@ -42,6 +43,6 @@ def late_log_write_with_high_node_ids(lab: Lab) -> None:
     mirror = ClusterMirror(lab).create()
     mirror.wait_in_sync()
     lab.assert_same("leg0", "leg1")
-    assert sum(mirror.status(node)["counters"]["regions_recovered"] for node in lab.nodes) < regions
+    assert copied(mirror) < regions
     mirror.remove()
     lab.power_off()     # the next scenario needs the usual IDs

@@ -381,7 +381,7 @@ static int cycle_if_idle(const struct command *command)
 		.first_leg = device->live->first_leg,
 		.devices = &device->live->devices,
 	};
-	if (command->flag) {
+	if (command->daemon->owes_renewal[command->index]) {
 		COUNT(command->node->world, RENEWALS);
 		error = mapped_device_load(device, &same);
 	}
@@ -406,7 +406,6 @@ static void run_cycle_for_daemon(void *context)
 
 	do {
 		daemon->cycle_again[command->index] = false;
-		command->flag |= daemon->owes_renewal[command->index];
 		result = cycle_if_idle(command);
 	} while (daemon->engine && daemon->cycle_again[command->index]);
 	daemon->cycling[command->index] = daemon->owes_renewal[command->index] = false;
@@ -432,7 +431,7 @@ void admin_cycle_for_daemon(struct daemon *daemon, const char *uuid, bool renew)
 	if (daemon->cycling[index])
 		return;
 	daemon->cycling[index] = true;
-	admin_start(daemon->node, index, renew, run_cycle_for_daemon);
+	admin_start(daemon->node, index, false, run_cycle_for_daemon);
 }
 
 /* Also a helper process: it has the lock for as long as it takes. */
