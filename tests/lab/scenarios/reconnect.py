@@ -11,6 +11,7 @@ from lablib.host.channel import Handle
 from lablib.labelled import LabelledMirror
 from lablib.legs import SOON, copied, lasting_state, start_daemon
 from lablib.node import Node
+from lablib.programs.dm import table_lock
 from lablib.scenario import scenario
 from scenarios.labelled import NEEDS, begin
 
@@ -108,7 +109,7 @@ def interrupted_table_is_resumed(lab: Lab) -> None:
     wait_until(lambda: "cannot suspend and resume" in node.clogd_log(), "the reload to fail")
     assert_resync_waits(mirror)
     node.dm_suspend(mirror.name, flush=False)
-    node.run(f"dmsetup clear {mirror.name} && dmsetup resume --noudevsync {mirror.name} && "
+    node.run(f"{table_lock(mirror.name)} dmsetup clear {mirror.name} && dmsetup resume --noudevsync {mirror.name} && "
              f"dmsetup load {mirror.name} --table '0 8 error'")
     assert_resync_waits(mirror)
     node.run(f"dmsetup clear {mirror.name}")

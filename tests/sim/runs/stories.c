@@ -490,7 +490,8 @@ static void tell_interrupted_table_is_resumed(struct world *world)
 	story_run_ms(world, 100);
 	story_device(world, 1)->administration.held = true;
 	story_run_ms(world, 3000);
-	story_expect(world, story_status(world, 2).in_sync == 0, "the resync waits for the reload");
+	story_expect(world, story_status(world, 2).out_of_sync == world->mirrors[0]->region_count,
+		     "the resync waits for the reload");
 	story_device(world, 1)->administration.held = false;
 	write = story_start_write(world, 2, REGION(50));
 	story_wait(write, 15000);

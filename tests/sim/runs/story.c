@@ -481,7 +481,7 @@ static void copy_status(void *context, const struct engine_log_status *log)
 {
 	struct story_status *status = context;
 
-	status->in_sync = log->in_sync;
+	status->out_of_sync = log->regions - log->in_sync;
 	status->writes_wait = log->writes_wait;
 	snprintf(status->reason, sizeof(status->reason), "%s", log->reason);
 }

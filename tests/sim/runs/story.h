@@ -173,7 +173,7 @@ extern const size_t known_failure_count;
 struct story_io *story_kill_daemon_in_change(struct world *world);
 
 struct story_status {
-	uint64_t in_sync; /* regions */
+	uint64_t out_of_sync; /* regions */
 	bool writes_wait;
 	char reason[1024];
 };
