@@ -153,17 +153,13 @@ static enum record_result set_spares(struct legs_entry *entry, uint8_t spares)
 static enum record_result use_layout(struct legs_entry *entry,
 				     const struct regionlog_attach *attach)
 {
-	/* The first user of the log device rewrites it. */
-	bool log_is_old = entry->log_is_old && attach->type != LOG_TYPE_DISK;
-
 	if (attach->devices_id != entry->layout.devices_id)
 		return RECORD_REJECTED;
 	if (legs_need_full_copy(entry) && attach->sync == LOG_SYNC_FORCE)
 		entry->returning = false;
-	if (legs_entry_was_used(entry) && entry->log_is_old == log_is_old)
+	if (legs_entry_was_used(entry))
 		return RECORD_APPLIED;
 	entry->previous_id = entry->layout.devices_id;
-	entry->log_is_old = log_is_old;
 	return RECORD_MUST_SAVE;
 }
 
@@ -211,6 +207,20 @@ static enum record_result distrust_log(struct legs_entry *entry)
 	return RECORD_MUST_SAVE;
 }
 
+/*
+ * The first table that uses the device again starts with all regions in sync or with none, and is resumed only when the
+ * device has been rewritten. With all in sync, the old bitmap hides nothing. With none, the first copy proves the rewrite.
+ */
+static enum record_result trust_log(struct legs_entry *entry, const struct regionlog *state)
+{
+	if (!entry->log_is_old || !state || state->type != LOG_TYPE_DISK || state->failed ||
+	    state->devices_id != entry->layout.devices_id ||
+	    regionlog_sync_count(state, state->region_count) == 0)
+		return RECORD_APPLIED;
+	entry->log_is_old = false;
+	return RECORD_MUST_SAVE;
+}
+
 static enum record_result build(struct draft *draft, const struct mirror_record *present,
 				const struct record_op *op)
 {
@@ -245,6 +255,8 @@ static enum record_result build(struct draft *draft, const struct mirror_record 
 		return end_return(draft, op->epoch);
 	case RECORD_DISTRUST_LOG:
 		return distrust_log(entry);
+	case RECORD_TRUST_LOG:
+		return trust_log(entry, op->state);
 	case RECORD_DISTRUST_LEGS:
 		entry->only_first_leg_valid = true;
 		return RECORD_MUST_SAVE;

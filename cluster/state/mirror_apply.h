@@ -46,6 +46,8 @@ enum record_op_kind {
 	RECORD_RESYNC_QUEUED,
 	/* The log device may lack marks, so its next user has to rewrite it. */
 	RECORD_DISTRUST_LOG,
+	/* `state`, after an attach or a copy: ends that distrust if the device can no longer hide a difference. */
+	RECORD_TRUST_LOG,
 	/* A later change may have been lost, which can have dropped any leg but the first. */
 	RECORD_DISTRUST_LEGS,
 	/* The administrator has given the mirror other devices: the entry is removed. */

@@ -47,8 +47,8 @@ struct legs_entry {
 	struct legs_layout layout;
 	/* The layout that was used last: the present one, or the one before if no node has used the present one yet. */
 	uint32_t previous_id;
-	bool log_is_old; /* the log was in memory before, and no table has used its device since */
-	bool returning;  /* a leg is back, and the regions that it missed are not out of sync yet */
+	bool log_is_old; /* the log was in memory, and its device may not have been rewritten since */
+	bool returning; /* a leg is back, and the regions that it missed are not out of sync yet */
 	uint8_t returns; /* how often a leg came back: one that keeps failing is taken back ever later */
 	uint16_t offline; /* an administrator has taken them out of use */
 	uint16_t readd;   /* an administrator wants them back as soon as they work */
@@ -132,7 +132,7 @@ uint8_t legs_lost(const struct legs_entry *entry);
 uint16_t legs_places_of_spares(const struct legs_entry *entry);
 /* No other leg has all data and is online. */
 bool legs_is_last_complete(const struct legs_entry *entry, uint8_t place);
-/* The log is in memory, or was, and no table has used its device since. */
+/* The log is in memory, or was, and its device may not have been rewritten since. */
 bool legs_log_lacks_marks(const struct legs_entry *entry);
 /* For an entry that is to be proposed: the administrator's table has so many more spares, after those that it had. */
 void legs_entry_add_spares(struct legs_entry *entry, uint8_t count);

@@ -138,7 +138,7 @@ static const struct example {
 
 	{"the first use, with the log device", USUAL(3, FIRST, BOTH, .log_is_old = true),
 	 {.kind = RECORD_USE, ATTACH(.devices_id = FIRST, .type = LOG_TYPE_DISK)},
-	 RECORD_MUST_SAVE, USUAL(3, FIRST, FIRST), EARLIER},
+	 RECORD_MUST_SAVE, USUAL(3, FIRST, FIRST, .log_is_old = true), EARLIER},
 	{"a later use, without it", USUAL(3, FIRST, FIRST, .log_is_old = true),
 	 {.kind = RECORD_USE, ATTACH(.devices_id = FIRST, .type = LOG_TYPE_CORE)},
 	 RECORD_APPLIED, NULL, EARLIER},
@@ -242,6 +242,36 @@ static void assert_same_entry(const struct legs_entry *one, const struct legs_en
 	bytes_free(&bytes[1]);
 }
 
+static bool trusts_log(struct regionlog state, uint64_t out_of_sync)
+{
+	struct record_table table = {0};
+	bool is_old;
+
+	state.region_count = REGIONS;
+	state.unsynced = regionset_new();
+	regionset_add_range(state.unsynced, 0, out_of_sync);
+	receive(&table, USUAL(3, BOTH, BOTH, .log_is_old = true), false);
+	record_apply(&table, UUID, &(struct record_op){.kind = RECORD_TRUST_LOG, .state = &state});
+	is_old = record_table_find(&table, UUID)->entry.log_is_old;
+	regionset_free(state.unsynced);
+	record_table_free(&table);
+	return !is_old;
+}
+
+static void an_old_log_device_counts_once_it_is_in_use_with_a_region_in_sync(void **state)
+{
+	const struct regionlog in_use = {.type = LOG_TYPE_DISK, .devices_id = BOTH};
+
+	(void)state;
+	assert_true(trusts_log(in_use, 0));
+	assert_true(trusts_log(in_use, REGIONS - 1));
+	assert_false(trusts_log(in_use, REGIONS));
+	assert_false(trusts_log((struct regionlog){.type = LOG_TYPE_CORE, .devices_id = BOTH}, 0));
+	assert_false(trusts_log((struct regionlog){.type = LOG_TYPE_DISK, .devices_id = FIRST}, 0));
+	assert_false(trusts_log(
+		(struct regionlog){.type = LOG_TYPE_DISK, .devices_id = BOTH, .failed = true}, 0));
+}
+
 static void check_example(void **state)
 {
 	const struct example *example = *state;
@@ -336,14 +366,15 @@ static void a_leg_that_is_offline_is_not_lost(void **state)
 
 int main(void)
 {
-	struct CMUnitTest tests[3 + ARRAY_SIZE(examples)] = {
+	struct CMUnitTest tests[4 + ARRAY_SIZE(examples)] = {
 		cmocka_unit_test(a_node_that_missed_a_change_knows_that_a_spare_is_blank),
 		cmocka_unit_test(a_leg_that_goes_before_the_log_device_is_read_lacks_everything),
 		cmocka_unit_test(a_leg_that_is_offline_is_not_lost),
+		cmocka_unit_test(an_old_log_device_counts_once_it_is_in_use_with_a_region_in_sync),
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(examples); i++)
-		tests[3 + i] =
+		tests[4 + i] =
 			(struct CMUnitTest){.name = examples[i].name,
 					    .test_func = check_example,
 					    .initial_state = (void *)(uintptr_t)&examples[i]};

@@ -277,6 +277,15 @@ static bool may_open_barrier(const struct engine *engine, const struct wire_op *
 	return watch && watch->change.state == CHANGE_SUSPENDED;
 }
 
+static void follow_log_rewrite(struct engine *engine, const struct mirror_record *record)
+{
+	if (record->entry.log_is_old)
+		legs_apply(
+			engine, record->uuid,
+			&(struct record_op){.kind = RECORD_TRUST_LOG,
+					    .state = replica_find(engine->replica, record->uuid)});
+}
+
 void legs_operation_applied(struct engine *engine, const struct wire_op *op)
 {
 	const struct mirror_record *record = legs_find_record(engine, op->uuid);
@@ -284,6 +293,8 @@ void legs_operation_applied(struct engine *engine, const struct wire_op *op)
 
 	if (watch)
 		hear_health(engine, watch, op->failed);
+	if (record && op->kind == OP_WORK && op->region_count)
+		follow_log_rewrite(engine, record);
 	if (record && op->kind == OP_DEVICES)
 		legs_need_watch(engine, op->uuid)->history.attaching_id = op->attach.devices_id;
 	if ((engine->legs && may_end_part(op) &&
@@ -317,6 +328,7 @@ bool legs_table_used(struct engine *engine, const char *uuid, const struct regio
 	if (!record)
 		return false;
 	legs_apply(engine, uuid, &(struct record_op){.kind = RECORD_USE, .attach = attach});
+	follow_log_rewrite(engine, record);
 	if (was_agreed || !legs_is_others_table(record, attach->devices_id, attach->sync)) {
 		legs_apply(engine, uuid,
 			   &(struct record_op){.kind = RECORD_RESIZE, .attach = attach});

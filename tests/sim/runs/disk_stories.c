@@ -434,41 +434,82 @@ static void tell_log_is_exchanged_while_down(struct world *world)
 	exchange_while_down(world, SAN_LOG);
 }
 
-static bool all_have_old_log(const struct world *world, bool is_old)
+/* All nodes have saved that the log is to be on its device, and whether a table has attached with it. */
+static bool log_is_back(const struct world *world, bool was_used)
 {
 	for (uint32_t id = 1; id <= world->settings.node_count; id++) {
 		struct legs_entry entry = store_heard_entry(world->nodes[id], 0);
 
-		if (entry.layout.log_in_memory || entry.log_is_old != is_old)
+		if (entry.layout.log_in_memory || legs_entry_was_used(&entry) != was_used)
 			return false;
 	}
 	return true;
 }
 
-/* The first power failure loses the log in memory. The second comes before the full resync is on the log device. */
-static void tell_log_returns_in_two_blackouts(struct world *world)
+static void move_log_to_memory(struct world *world)
 {
-	struct disk *disk = world->mirrors[0]->log_disk;
-	uint64_t copies;
-
 	story_start_fenced(world);
-	for (uint32_t id = 1; id <= world->settings.node_count; id++)
-		disk->bad[id] = true;
+	story_break_log(world);
 	story_expect_writes(world);
 	faults_mend_disks(world);
-	STORY_AWAIT(world, all_have_old_log(world, true));
+}
+
+/* The first power failure loses the log in memory. The second comes before the full resync is on the log device. */
+static void return_log_in_two_blackouts(struct world *world)
+{
+	struct disk *disk = world->mirrors[0]->log_disk;
+
+	STORY_AWAIT(world, log_is_back(world, false));
 	story_power_off_all(world);
 	disk->slow_factor = 1000;
 	world_start(world);
-	STORY_AWAIT(world, all_have_old_log(world, false));
+	STORY_AWAIT(world, log_is_back(world, true));
 	story_power_off_all(world);
 	disk->slow_factor = 1;
-	copies = world->counts.of[COUNT_COPIES];
-	run_converge(world);
+}
+
+static void expect_full_resync_at_start(struct world *world)
+{
+	uint64_t copies = world->counts.of[COUNT_COPIES];
+
+	world_start(world);
+	story_expect_writes(world);
+	STORY_AWAIT(world, story_status(world, 1).out_of_sync == 0);
 	story_expect(world,
-		     world->counts.of[COUNT_COPIES] - copies >=
-			     story_device(world, 1)->live->region_count,
+		     world->counts.of[COUNT_COPIES] - copies >= world->mirrors[0]->region_count,
 		     "everything is copied");
+	run_converge(world);
+}
+
+static void tell_log_returns_in_two_blackouts(struct world *world)
+{
+	move_log_to_memory(world);
+	return_log_in_two_blackouts(world);
+	expect_full_resync_at_start(world);
+}
+
+/* Node 3 is late for the move to memory, and still writes the log device when that works again. */
+static void tell_returning_log_knows_its_failure(struct world *world)
+{
+	story_start_fenced(world);
+	story_device(world, 3)->administration.held = true;
+	story_break_log(world);
+	story_start_write(world, 1, REGION(1));
+	STORY_AWAIT(world, store_heard_entry(world->nodes[3], 0).layout.log_in_memory);
+	faults_mend_disks(world);
+	story_run_ms(world, 3000);
+	fiber_unlock(&story_device(world, 3)->administration);
+	story_expect_writes(world);
+	return_log_in_two_blackouts(world);
+	expect_full_resync_at_start(world);
+}
+
+static void tell_leg_goes_before_log_is_rewritten(struct world *world)
+{
+	move_log_to_memory(world);
+	return_log_in_two_blackouts(world);
+	san_vanish(san_of(world), world->all_nodes, 2);
+	expect_full_resync_at_start(world);
 }
 
 /* --- /var/lib/clogd --- */
@@ -781,6 +822,10 @@ const struct story disk_stories[] = {
 		   LOG_TYPE_DISK, story_recommended),
 	{"log_returns_in_two_blackouts", "a log device counts only when it has been rewritten", 3,
 	 LOG_TYPE_DISK, tell_log_returns_in_two_blackouts, story_recommended},
+	{"returning_log_knows_its_failure", "whatever record it has", 3, LOG_TYPE_DISK,
+	 tell_returning_log_knows_its_failure, story_recommended},
+	{"leg_goes_before_log_is_rewritten", "and also if the legs change in between", 3,
+	 LOG_TYPE_DISK, tell_leg_goes_before_log_is_rewritten, story_with_three_legs},
 	{"node_starts_without_array", "a node reboots while a leg and the log device are absent", 3,
 	 LOG_TYPE_DISK, tell_node_starts_without_array, story_recommended},
 	{"only_one_node_lacks_array", "the others drop the disks that a starting node lacks", 3,
