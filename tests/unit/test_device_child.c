@@ -15,6 +15,7 @@
 #define TYPED   "gr\303\266\303\237e"
 
 static struct device_state device;
+static int state_error;
 static const char *locked_by_others; /* a name, or NULL */
 static char done[256];
 
@@ -42,7 +43,7 @@ int device_dm_state(const struct device_entry *entry, struct device_state *state
 {
 	(void)entry;
 	*state = device;
-	return 0;
+	return state_error;
 }
 
 int device_dm_suspend(const struct device_entry *entry)
@@ -67,8 +68,11 @@ int device_dm_scan(struct device_list *list)
 
 int device_dm_scan_log(const char *uuid, struct device_list *list)
 {
-	(void)uuid, (void)list;
-	return -ENOSYS;
+	static struct device_entry entry;
+
+	ulog_uuid_copy(entry.uuid, uuid);
+	*list = (struct device_list){.entries = &entry, .count = 1};
+	return 0;
 }
 
 void device_list_free(struct device_list *list)
@@ -146,11 +150,27 @@ static void a_mirror_that_is_locked_by_either_is_left_alone(void **state)
 	assert_string_equal(done, "lock " MANGLED ", ");
 }
 
+static void a_device_that_cannot_be_asked_may_be_live(void **state)
+{
+	char *argv[] = {
+		"clogd", DEVICE_HELPER_OPTION, DEVICE_HELPER_LIVE, "LVM-log", "253:1", "/nowhere",
+		NULL};
+
+	(void)state;
+	state_error = -ENOMEM;
+	assert_int_equal(device_child_main(6, argv), ENOMEM);
+	state_error = -ENXIO;
+	assert_int_equal(device_child_main(6, argv), 0);
+	state_error = 0;
+	assert_int_equal(device_child_main(6, argv), EEXIST);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(both_spellings_of_a_name_are_locked_first),
 		cmocka_unit_test(a_mirror_that_is_locked_by_either_is_left_alone),
+		cmocka_unit_test(a_device_that_cannot_be_asked_may_be_live),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

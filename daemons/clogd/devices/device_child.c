@@ -177,8 +177,12 @@ static int find_live(const char *uuid)
 	for (size_t i = 0; !error && i < list.count; i++) {
 		struct device_state state;
 
-		if (strcmp(list.entries[i].uuid, uuid) == 0 &&
-		    device_dm_state(&list.entries[i], &state) == 0 && !state.suspended)
+		if (strcmp(list.entries[i].uuid, uuid) != 0)
+			continue;
+		error = device_dm_state(&list.entries[i], &state);
+		if (error == -ENXIO)
+			error = 0;
+		else if (!error && !state.suspended)
 			error = -EEXIST;
 	}
 	device_list_free(&list);
