@@ -299,7 +299,8 @@ static void settle(void)
 	struct job *job;
 
 	harness_run(lab.harness);
-	while ((job = next_job())) {
+	for (unsigned int count = 0; (job = next_job()); count++) {
+		assert_in_range(count, 0, 1000); /* or tables are changed without end */
 		run_job(job);
 		free(job);
 		harness_run(lab.harness);

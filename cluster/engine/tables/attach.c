@@ -49,17 +49,20 @@ static void leave_failed_device(struct engine *engine, struct locallog *log,
  * regions nobody has copied: both cost a whole copy.
  */
 static enum log_sync sync_of_memory(const struct engine *engine, const struct locallog *log,
-				    const struct instance *instance)
+				    const struct instance *instance, struct table_legs legs)
 {
 	const struct regionlog *state = locallog_state(engine, log);
 
 	if (state && regionlog_any_attached(state))
 		return LOG_SYNC_DEFAULT;
-	return state && state->region_count >= instance->args.region_count &&
-			       regionlog_sync_count(state, state->region_count) ==
-				       state->region_count
-		       ? LOG_SYNC_NONE
-		       : LOG_SYNC_FORCE;
+	if (state && state->region_count >= instance->args.region_count &&
+	    regionlog_sync_count(state, state->region_count) == state->region_count)
+		return LOG_SYNC_NONE;
+	/*
+	 * Both copy everything, because no bit of the device counts. LOG_SYNC_FORCE also leads to a table that reads only the
+	 * first leg, so such a table must not ask for it again.
+	 */
+	return legs.writes_may_pass ? LOG_SYNC_DEFAULT : LOG_SYNC_FORCE;
 }
 
 /*
@@ -111,7 +114,7 @@ static void send_attach(struct engine *engine, struct locallog *log, struct inst
 	else if (was_interrupted || legs.needs_full_copy)
 		sync = LOG_SYNC_FORCE;
 	else if (legs.log_was_in_memory)
-		sync = sync_of_memory(engine, log, instance);
+		sync = sync_of_memory(engine, log, instance, legs);
 	/* Not LOG_SYNC_FORCE, after which the first leg must not fail: the legs differ only in unfinished writes. */
 	if (!legs.is_only_one && legs_log_is_in_doubt(engine, log->uuid, instance->args.devices_id))
 		unmarked_everywhere(log, instance->args.region_count,
@@ -122,6 +125,9 @@ static void send_attach(struct engine *engine, struct locallog *log, struct inst
 			      instance_is_reconnecting(instance) ||
 			      interrupted_is_table(engine, log, instance);
 	statepieces_finish(log, &op.attach);
+	/* This may have become known only after the device was read. */
+	if (legs.log_was_in_memory)
+		op.attach.valid_count = 0;
 	node_send(engine, log, &op);
 	leave_failed_device(engine, log, instance, legs);
 	leave_unread_slots(engine, log, instance, legs);
