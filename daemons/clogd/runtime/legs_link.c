@@ -15,6 +15,7 @@
 #include "daemons/clogd/runtime/preferences.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
 #include "daemons/clogd/runtime/tending.h"
+#include "daemons/clogd/store/run_state.h"
 #include "daemons/shared/disk_set_file.h"
 #include "daemons/shared/label_file.h"
 #include "daemons/shared/legs_file.h"
@@ -318,10 +319,17 @@ static void recall_devices(void *context, const char *uuid, const void *bytes, s
 		engine_recall_devices(context, uuid, devices_id, changeovers);
 }
 
+static void take_disk_set(struct runtime *runtime, const char *uuid, const struct disk_set *set)
+{
+	struct bytes_buffer buffer = {0};
+
+	publish_disk_set(runtime, uuid, set, &buffer);
+	engine_recall_disk_set(runtime->engine, uuid, set);
+	bytes_free(&buffer);
+}
+
 static void recall_disk_set(void *context, const char *uuid, const void *bytes, size_t size)
 {
-	struct runtime *runtime = context;
-	struct bytes_buffer buffer = {0};
 	struct disk_set set;
 	uint32_t node;
 
@@ -331,9 +339,26 @@ static void recall_disk_set(void *context, const char *uuid, const void *bytes, 
 			    uuid, legs_file_parent());
 		return;
 	}
-	publish_disk_set(runtime, uuid, &set, &buffer);
-	engine_recall_disk_set(runtime->engine, uuid, &set);
-	bytes_free(&buffer);
+	take_disk_set(context, uuid, &set);
+	disk_set_free(&set);
+}
+
+/*
+ * A labelled mirror cannot change its legs without its disk set, which "clogctl up" provides. If the saved one is lost while
+ * the mirror runs, the copy of its label in /run still has it.
+ */
+static void recall_disks_of_table(void *context, const char *uuid, const uint32_t *numbers,
+				  size_t count)
+{
+	struct label_record record;
+	struct disk_set set;
+	uint32_t node;
+
+	(void)numbers, (void)count;
+	if (!disk_set_file_load(uuid, &set, &node) && label_file_load(uuid, &record)) {
+		label_record_get_set(&record, &set);
+		take_disk_set(context, uuid, &set);
+	}
 	disk_set_free(&set);
 }
 
@@ -357,6 +382,7 @@ void legs_link_recall(struct runtime *runtime)
 	legs_file_load(LEGS_FILE_DEVICES, runtime->engine, recall_devices);
 	disk_set_file_withdraw_all();
 	leg_saves_recall(runtime->leg_saves, LEGS_FILE_DISK_SET, runtime, recall_disk_set);
+	run_state_load(RUN_STATE_LIVE, runtime, recall_disks_of_table);
 	legs_file_load(LEGS_FILE_WITNESS, runtime->engine, recall_witness);
 	legs_file_load(LEGS_FILE_GENERATIONS, runtime->engine, recall_generations);
 	preferences_recall(runtime);

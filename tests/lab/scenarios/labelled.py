@@ -423,15 +423,19 @@ def labelled_leg_is_rolled_back_after_a_change(lab: Lab) -> None:
     mirror.assert_same_data()
 
 
-@scenario(**NEEDS | {"nodes": 2}, timeout=240)
-def labelled_survivor_is_forced_in_a_change(lab: Lab) -> None:
-    """Node 1 has also lost its saved records. `up --force` ends the wait, and warns only if it has forced something."""
-    node = lab[1]
+def create_with_fencing(lab: Lab) -> LabelledMirror:
     start_daemons_anew(lab, lasting_state, FENCING)
     connect_all(lab)
     mirror = LabelledMirror(lab).create()
     mirror.wait_complete()
     mirror.write(lab[2])
+    return mirror
+
+
+@scenario(**NEEDS | {"nodes": 2}, timeout=240)
+def labelled_survivor_is_forced_in_a_change(lab: Lab) -> None:
+    """Node 1 has also lost its saved records. `up --force` ends the wait, and warns only if it has forced something."""
+    mirror, node = create_with_fencing(lab), lab[1]
     assert "forced" not in mirror.up("--force")
     writer = lose_node_2_in_a_change(mirror, lambda: lab.each(lambda one: one.dm_fail("dleg1")))
     node.run(f"rm -r {lasting_state(node)}/*")
@@ -441,6 +445,34 @@ def labelled_survivor_is_forced_in_a_change(lab: Lab) -> None:
                "the status names the command")
     assert "forced to go on without the absent nodes" in mirror.up("--force")
     assert writer.wait().status == 0
+    mirror.write(node)
+    mirror.verify(node)
+
+
+@scenario(**NEEDS | {"nodes": 2}, timeout=240)
+def labelled_survivor_loses_its_records_in_a_suspend(lab: Lab) -> None:
+    """Its daemon dies before it has answered the suspend. The next one takes the disks from the label, and ends the change."""
+    mirror, node = create_with_fencing(lab), lab[1]
+    header = lab.disks.read("leg0", MB + LOG_OFFSET, 512)
+    lab.each(lambda one: one.run("dmsetup load data --table '0 8 zero'"))    # holds up the change
+    lab.each(lambda one: one.dm_fail("dleg1"))
+    writer = node.start(f"dd if={mirror.path} of={mirror.path} bs=4k count=1 iflag=direct oflag=direct")
+    wait_until(lambda: mirror.status(node)["degraded"], "the change is decided")
+    _, sectors, _, disk, offset = node.run("dmsetup table dleg0").out.split()
+    node.dm_reload("dleg0", f"0 {sectors} delay {disk} {offset} 0 {disk} {offset} 2000")    # a suspend ends with a flush
+    node.dm_resume("dleg0")
+    node.run("dmsetup clear data")
+    wait_until(lambda: "SUSPENDED" in node.run("dmsetup info data-clogd-write").out, "the suspend")
+    node.kill_clogd()
+    lab[2].power_off()
+    node.run(f"rm -r {lasting_state(node)}/*")
+    node.dm_reload("dleg0", f"0 {sectors} linear {disk} {offset}")
+    node.dm_resume("dleg0")
+    lab.wait_quorate([1])
+    lab.disks.write("leg0", MB + LOG_OFFSET, header)     # as if the change had not reached the log yet
+    start_daemon(node, lasting_state, FENCING)
+    confirm_fencing(node, lab[2])
+    assert writer.wait(60).status == 0
     mirror.write(node)
     mirror.verify(node)
 

@@ -10,6 +10,7 @@ from lablib.host.san import Array, San, disk_identity
 from lablib.legs import (LEGS, SOON, ManagedMirror, lasting_state, prepare, start_daemon, start_daemons_anew, take_back,
                          wait_degraded, wait_well)
 from lablib.node import Node
+from lablib.programs.dm import table_lock
 from lablib.scenario import scenario
 
 NAMES = "/run/names"    # as /dev/disk/by-id, but a scenario decides where they lead
@@ -392,6 +393,7 @@ def lose_node_2_in_a_change(mirror: ClusterMirror, fail_leg: Callable[[], object
     writer = node.start(f"dd if={mirror.path} of={mirror.path} bs=4k count=1 iflag=direct oflag=direct")
     device = f"{mirror.name}-clogd-write" if mirror.is_always_split else mirror.name
     wait_until(lambda: "SUSPENDED" in node.run(f"dmsetup info {device}").out, "the change has begun")
+    node.run(table_lock(mirror.name))       # the kernel shows the suspend before clogd has heard of its end
     node.kill_clogd()
     lab[2].power_off()
     lab.wait_quorate([1])
