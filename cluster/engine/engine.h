@@ -71,7 +71,7 @@ void engine_recall_heard(struct engine *engine, const struct nodelist *nodes, ui
 void engine_recall_legs(struct engine *engine, const char *uuid, const void *bytes, size_t size);
 /*
  * What was given to `keep_disk_set`, `keep_witness` and `keep_generations`; after engine_recall_legs() and
- * engine_recall_met(), before any input.
+ * engine_recall_met(), before any input. The witness also comes after the disk sets and engine_recall_devices().
  */
 void engine_recall_disk_set(struct engine *engine, const char *uuid, const struct disk_set *set);
 void engine_recall_witness(struct engine *engine, const void *bytes, size_t size);

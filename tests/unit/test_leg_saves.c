@@ -212,14 +212,12 @@ static void assert_witness(const char *expected)
 	assert_string_equal(text, expected);
 }
 
-static void the_witness_file_is_void_while_a_record_is_unsaved(void **state)
+static void check_unsaved(struct place *place, enum legs_file what)
 {
-	struct place *place = *state;
-
 	leg_saves_add(place->saves, LEGS_FILE_WITNESS, LEGS_FILE_NODE, "older", 5);
 	save_all(place);
 	set_full(true);
-	leg_saves_add(place->saves, LEGS_FILE_USE, UUID, "a", 1);
+	leg_saves_add(place->saves, what, UUID, "a", 1);
 	save_all(place);
 	set_full(false);
 	assert_witness("o");
@@ -229,9 +227,16 @@ static void the_witness_file_is_void_while_a_record_is_unsaved(void **state)
 	leg_saves_retry(place->saves);
 	save_all(place);
 	assert_witness("newer");
-	leg_saves_add(place->saves, LEGS_FILE_USE, UUID, NULL, 0);
+	leg_saves_add(place->saves, what, UUID, NULL, 0);
 	leg_saves_add(place->saves, LEGS_FILE_WITNESS, LEGS_FILE_NODE, NULL, 0);
 	save_all(place);
+}
+
+static void the_witness_file_is_void_while_a_record_is_unsaved(void **state)
+{
+	check_unsaved(*state, LEGS_FILE_USE);
+	check_unsaved(*state, LEGS_FILE_DISK_SET);
+	check_unsaved(*state, LEGS_FILE_GENERATIONS);
 }
 
 static void the_first_leg_and_a_log_in_memory_have_to_be_saved(void **state)

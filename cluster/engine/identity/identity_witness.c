@@ -41,6 +41,16 @@ static void save(const struct engine *engine)
 	bytes_free(&buffer);
 }
 
+/* With outdated generations, this node would vouch for a leg that was rolled back. It counts again when it attaches. */
+static void forget_own_use(const struct engine *engine)
+{
+	struct identity_mirror *mirror;
+
+	for (size_t i = 0; (mirror = uuidmap_at(&engine->identity->mirrors, i)); i++)
+		if (label_is_on_disks(mirror->set))
+			nodelist_drop(&mirror->users, engine->settings.node);
+}
+
 void identity_recall_witness(struct engine *engine, const void *bytes, size_t size)
 {
 	struct identity_witness *witness = &identity_need(engine)->witness;
@@ -51,6 +61,7 @@ void identity_recall_witness(struct engine *engine, const void *bytes, size_t si
 	if (disks_message_decode(bytes, size, false, &message) < 0) {
 		witness->known = node_list_met(engine);
 		legs_distrust_saved(engine);
+		forget_own_use(engine);
 		return;
 	}
 	witness->role = message.is_witness ? WITNESS_YES : WITNESS_NO;

@@ -73,9 +73,11 @@ static void submit(struct leg_saves *saves, struct work *work)
 	workers_submit(saves->workers, &saves->lane, work);
 }
 
+/* All that a start relies on when it takes this node's word for a missing leg. */
 static bool is_record(const struct save *save)
 {
-	return save->what == LEGS_FILE_USE || save->what == LEGS_FILE_DISK_SET;
+	return save->what == LEGS_FILE_USE || save->what == LEGS_FILE_DISK_SET ||
+	       save->what == LEGS_FILE_GENERATIONS;
 }
 
 static void hold_witness(void *context, const char *uuid, const void *bytes, size_t size)

@@ -73,6 +73,7 @@ struct kernel {
 	uint32_t suspended_id[MIRRORS_MAX];                    /* also in /run */
 	bool has_wrong_disks[MIRRORS_MAX];                     /* that is why it was suspended */
 	const struct disk_set *disk_sets[MIRRORS_MAX];         /* also in /run; or NULL */
+	struct store_file generations[MIRRORS_MAX];            /* also in /run */
 	struct store_file legs_entries[MIRRORS_MAX];           /* also in /run */
 	const struct label_record *label_records[MIRRORS_MAX]; /* also in /run; or NULL */
 	/* Of labelled mirrors: the lock of "clogctl up" and "down", and whether the unit that starts them runs. */

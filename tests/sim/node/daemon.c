@@ -197,10 +197,6 @@ static void recall(struct daemon *daemon)
 		if (daemon->node->kept_comparisons[i].node)
 			engine_recall_comparison(daemon->engine, daemon->world->mirrors[i]->uuid,
 						 &daemon->node->kept_comparisons[i]);
-		if (daemon->node->used_devices[i].id)
-			engine_recall_devices(daemon->engine, daemon->world->mirrors[i]->uuid,
-					      daemon->node->used_devices[i].id,
-					      daemon->node->used_devices[i].changeovers);
 		if (kernel->suspended_id[i])
 			engine_recall_suspended(daemon->engine, daemon->world->mirrors[i]->uuid,
 						kernel->suspended_id[i]);

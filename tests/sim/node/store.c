@@ -29,6 +29,14 @@ static struct store_file copy_file(struct daemon *daemon, const void *bytes, siz
 				   size};
 }
 
+/* As store/leg_saves.h says. */
+static void save_record(struct daemon *daemon)
+{
+	daemon->node->has_unsaved = !store_retry(daemon);
+	if (daemon->node->has_unsaved)
+		daemon->node->store.witness = copy_file(daemon, "", 1);
+}
+
 static void port_keep_legs(void *context, const char *uuid, const void *bytes, size_t size)
 {
 	struct daemon *daemon = context;
@@ -37,10 +45,7 @@ static void port_keep_legs(void *context, const char *uuid, const void *bytes, s
 	daemon->node->heard_legs[index] = daemon->to_store.legs[index] =
 		copy_file(daemon, bytes, size);
 	daemon->node->kernel->legs_entries[index] = daemon->to_store.legs[index];
-	daemon->node->has_unsaved = !store_retry(daemon);
-	/* As store/leg_saves.h says. */
-	if (daemon->node->has_unsaved)
-		daemon->node->store.witness = copy_file(daemon, "", 1);
+	save_record(daemon);
 }
 
 static void port_keep_disk_set(void *context, const char *uuid, const struct disk_set *set)
@@ -69,10 +74,11 @@ static void port_keep_witness(void *context, const void *bytes, size_t size)
 static void port_keep_generations(void *context, const char *uuid, const void *bytes, size_t size)
 {
 	struct daemon *daemon = context;
+	uint32_t index = legs_look_index_of(daemon, uuid);
 
-	daemon->to_store.generations[legs_look_index_of(daemon, uuid)] =
+	daemon->node->kernel->generations[index] = daemon->to_store.generations[index] =
 		copy_file(daemon, bytes, size);
-	(void)store_retry(daemon);
+	save_record(daemon);
 }
 
 void store_add_ports(struct engine_ports *ports)
@@ -90,6 +96,7 @@ static void recall_mirror(struct daemon *daemon, uint32_t index)
 	struct kernel *kernel = daemon->node->kernel;
 	const char *uuid = daemon->world->mirrors[index]->uuid;
 	struct store_file *legs = &daemon->to_store.legs[index];
+	struct store_file *generations = &daemon->to_store.generations[index];
 
 	if (!kernel->label_records[index])
 		kernel->label_records[index] = store->labels[index];
@@ -100,9 +107,11 @@ static void recall_mirror(struct daemon *daemon, uint32_t index)
 		engine_recall_legs(daemon->engine, uuid, legs->bytes, legs->size);
 	}
 	kernel->legs_entries[index] = *legs;
-	if (store->generations[index].size)
-		engine_recall_generations(daemon->engine, uuid, store->generations[index].bytes,
-					  store->generations[index].size);
+	if (kernel->generations[index].size)
+		*generations = kernel->generations[index];
+	if (generations->size)
+		engine_recall_generations(daemon->engine, uuid, generations->bytes,
+					  generations->size);
 	if (!kernel->disk_sets[index])
 		kernel->disk_sets[index] = store->disk_sets[index];
 	daemon->to_store.disk_sets[index] = kernel->disk_sets[index];
@@ -119,6 +128,10 @@ void store_recall(struct daemon *daemon)
 		struct mirror *mirror = daemon->world->mirrors[i];
 
 		recall_mirror(daemon, i);
+		if (daemon->node->used_devices[i].id)
+			engine_recall_devices(daemon->engine, mirror->uuid,
+					      daemon->node->used_devices[i].id,
+					      daemon->node->used_devices[i].changeovers);
 		if (daemon->node->has_unsaved || daemon->leaves_legs_alone)
 			mirror->may_trust_only_first_leg = true;
 		if (daemon->node->has_unsaved && mirror->labels && mirror->legs.exchanged)

@@ -545,7 +545,6 @@ static void tell_first_leg_is_lost_as_resync_ends(struct world *world)
 /* Node 2 stops the mirror. Then all nodes are off, and the first leg is as it was before the last writes. */
 static void roll_back_after_clean_stop(struct world *world)
 {
-	story_start_fenced(world);
 	disks_take_snapshot(mirror_of(world), 0);
 	story_expect_writes(world);
 	admin_remove(world->nodes[2], 0, true);
@@ -556,6 +555,7 @@ static void roll_back_after_clean_stop(struct world *world)
 
 static void tell_leg_is_rolled_back(struct world *world)
 {
+	story_start_fenced(world);
 	roll_back_after_clean_stop(world);
 	world_start(world);
 	story_expect_writes(world);
@@ -565,10 +565,25 @@ static void tell_leg_is_rolled_back(struct world *world)
 /* The other leg is absent, and the one node that has written the labels since the snapshot stays off. */
 static void tell_only_leg_is_rolled_back(struct world *world)
 {
+	story_start_fenced(world);
 	roll_back_after_clean_stop(world);
 	san_vanish(&mirror_of(world)->san, world->all_nodes, 1);
 	node_power_on(world->nodes[1]);
 	node_power_on(world->nodes[3]);
+	expect_no_start(world);
+	run_converge(world);
+}
+
+static void tell_rollback_follows_full_stores(struct world *world)
+{
+	story_start_fenced(world);
+	for (uint32_t id = 1; id <= NODES; id++)
+		world->nodes[id]->is_store_full = true;
+	roll_back_after_clean_stop(world);
+	for (uint32_t id = 1; id <= NODES; id++)
+		world->nodes[id]->is_store_full = false;
+	san_vanish(&mirror_of(world)->san, world->all_nodes, 1);
+	world_start(world);
 	expect_no_start(world);
 	run_converge(world);
 }
@@ -956,6 +971,8 @@ const struct story label_stories[] = {
 	STORY(first_leg_is_lost_as_resync_ends, "as soon as the status calls the resync finished"),
 	STORY(leg_is_rolled_back, "a leg that is restored from a snapshot gets a full copy"),
 	STORY(only_leg_is_rolled_back, "every node notices that, also without the other leg"),
+	STORY(rollback_follows_full_stores,
+	      "a node that could not save does not vouch for the leg"),
 	STORY(only_leg_is_rolled_back_after_change, "also soon after a change of the legs"),
 	STORY(leg_is_rolled_back_after_crash,
 	      "and if the mirror has never stopped since the snapshot"),
