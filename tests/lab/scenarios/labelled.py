@@ -423,6 +423,30 @@ def labelled_leg_is_rolled_back_after_a_change(lab: Lab) -> None:
     mirror.assert_same_data()
 
 
+@scenario(**NEEDS, timeout=240)
+def labelled_leg_is_rolled_back_while_saves_fail(lab: Lab) -> None:
+    """No node has saved how far the labels have got, so the leg does not start alone. The other one shows the rollback."""
+    begin(lab)
+    mirror = LabelledMirror(lab).create()
+    mirror.wait_complete()
+    lab.each(lambda node: node.run(f"cd {lasting_state(node)}/legs && for file in *.seen *.label; do "
+                                   "until mkdir $file.new; do sleep 0.1; done; done"))
+    snapshot = image_of(lab, "leg0")
+    mirror.write(lab[3])
+    mirror.down()
+    wait_until(lambda: all("cannot save" in node.clogd_log() for node in lab.nodes), "the saves to fail")
+    restore_in_power_failure(lab, "leg0", snapshot)
+    lab.each(lambda node: node.run(f"rmdir {lasting_state(node)}/legs/*.new"))
+    disconnect_all(lab, "leg1")
+    assert "too few nodes remember" in refusal(lab[2], "up", "data")
+    connect_all(lab, ("leg1",))
+    assert "rolled back" in mirror.up("--force")
+    lab.each(mirror.verify)
+    mirror.wait_complete()
+    mirror.down()
+    mirror.assert_same_data()
+
+
 def create_with_fencing(lab: Lab) -> LabelledMirror:
     start_daemons_anew(lab, lasting_state, FENCING)
     connect_all(lab)
