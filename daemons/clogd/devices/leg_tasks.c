@@ -225,7 +225,7 @@ static void done_ending(struct work *work)
 		log_warning("%s: what was replacing a device was killed while the mirror was "
 			    "suspended; it continues with device set %" PRIu32,
 			    ending->name, ending->devices_id);
-	else if (ending->result && ending->result != -EAGAIN && ending->result != DEVICE_GONE)
+	else if (ending->result && ending->result != -EAGAIN && ending->result != -ENOENT)
 		log_error("%s: what was replacing a device was killed, and the mirror cannot be "
 			  "resumed: %s",
 			  ending->name, strerror(-ending->result));
