@@ -329,11 +329,15 @@ static void one_that_cannot_be_suspended_goes_on_as_before(void **state)
 	assert_int_equal(harness_node(harness, 2)->errors_reported, errors);
 	harness_advance(harness, 2000);
 	assert_int_equal(seen.suspends, 2);
+	/* an error that may pass */
+	answer(harness, -ENOMEM);
+	harness_advance(harness, 6000);
+	assert_int_equal(seen.suspends, 3);
 	/* the system runs from it */
 	answer(harness, -EPERM);
 	harness_advance(harness, 20000);
-	assert_int_equal(seen.suspends, 2);
-	assert_int_equal(harness_node(harness, 2)->errors_reported, errors + 1);
+	assert_int_equal(seen.suspends, 3);
+	assert_int_equal(harness_node(harness, 2)->errors_reported, errors + 2);
 	assert_state(harness, "refused", "device-set number");
 	harness_end(harness);
 }

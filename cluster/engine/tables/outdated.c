@@ -15,6 +15,7 @@
 /* Whoever changes the tables of all nodes may be about to change this one. */
 #define SUSPEND_AFTER_MS 2000
 #define AGAIN_MS         1000
+#define AFTER_ERROR_MS   5000
 
 struct outdated {
 	char uuid[ULOG_UUID_SIZE];
@@ -320,7 +321,8 @@ static void is_not_suspended(struct engine *engine, struct outdated *known, int 
 	set_suspended(engine, known, 0);
 	if (error == DEVICE_GONE)
 		return;
-	known->again_ms = UINT64_MAX;
+	known->again_ms = error == -EPERM || error == -EOPNOTSUPP ? UINT64_MAX
+								  : engine->now_ms + AFTER_ERROR_MS;
 	node_report(
 		engine, REPORT_ERROR,
 		"%s: %s, and it reads old data: load the table that %s. It is not suspended: %s",
