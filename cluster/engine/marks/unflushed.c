@@ -152,7 +152,7 @@ static void failed(struct engine *engine, struct locallog *log, int result)
 	if (!unflushed->failing && unflushed->last == LAST_FLUSH_NONE)
 		node_report(engine, REPORT_WARNING,
 			    "%s: cannot flush the write caches of the legs: %s; regions stay dirty",
-			    node_log_name(log->uuid), strerror(-result));
+			    node_log_name(log->uuid), device_strerror(result));
 	unflushed->failing = true;
 }
 

@@ -205,16 +205,18 @@ static void count_renewal(const struct engine *engine, struct recovery *recovery
 }
 
 /* A table that is only wanted is tried once, and is no sign of a failing leg. */
-static bool take_reason_to_renew(const struct engine *engine, struct locallog *log)
+static bool renew_if_due(const struct engine *engine, struct locallog *log)
 {
-	bool is_wanted = log->active->wants_table;
-
 	if (needs_table(engine, log)) {
-		log->recovery->renewing = true;
-		return true;
+		log->recovery->cycle = CYCLE_RENEWING;
+	} else if (log->active->wants_table) {
+		log->active->wants_table = false;
+		log->recovery->cycle = CYCLE_RUNNING;
+	} else {
+		return false;
 	}
-	log->active->wants_table = false;
-	return is_wanted;
+	engine->ports.renew_device(engine->ports.context, log->uuid);
+	return true;
 }
 
 void recovery_check_hint(struct engine *engine, struct locallog *log)
@@ -222,7 +224,7 @@ void recovery_check_hint(struct engine *engine, struct locallog *log)
 	const struct regionlog *state = locallog_state(engine, log);
 	const char *reason;
 
-	if (log->recovery->cycling || node_is_frozen(engine) || !state || !log->active ||
+	if (recovery_is_cycling(log) || node_is_frozen(engine) || !state || !log->active ||
 	    log->active->state != INSTANCE_ACTIVE || engine->now_ms < log->recovery->cycle_again_ms)
 		return;
 	/* It is being given a table with other legs, which does as much. */
@@ -231,31 +233,28 @@ void recovery_check_hint(struct engine *engine, struct locallog *log)
 	/* The suspend would wait until that disk is given up, and the resume might have to read the log from it. */
 	if (hangs_any_here(engine, log->uuid))
 		return;
-	if (engine->ports.renew_device && take_reason_to_renew(engine, log)) {
-		log->recovery->cycling = true;
-		engine->ports.renew_device(engine->ports.context, log->uuid);
+	if (engine->ports.renew_device && renew_if_due(engine, log))
 		return;
-	}
 	reason = reason_to_cycle(engine, log, state);
 	if (!reason)
 		return;
 	node_report(engine, REPORT_INFO, "%s: suspending the mirror for a moment: %s",
 		    node_log_name(log->uuid), reason);
-	log->recovery->cycling = true;
+	log->recovery->cycle = CYCLE_RUNNING;
 	engine->ports.cycle_device(engine->ports.context, log->uuid);
 }
 
 bool recovery_is_cycling(const struct locallog *log)
 {
-	return log->recovery->cycling;
+	return log->recovery->cycle != CYCLE_NONE;
 }
 
 void recovery_cycled(struct engine *engine, struct locallog *log, int result)
 {
 	/* On a busy device, no table was tried. */
-	if (log->recovery->renewing && result != -EBUSY)
+	if (log->recovery->cycle == CYCLE_RENEWING && result != -EBUSY)
 		count_renewal(engine, log->recovery);
-	log->recovery->cycling = log->recovery->renewing = false;
+	log->recovery->cycle = CYCLE_NONE;
 	log->recovery->cycle_again_ms = engine->now_ms + CYCLE_PAUSE_MS;
 	if (result == 0)
 		return;
@@ -263,7 +262,7 @@ void recovery_cycled(struct engine *engine, struct locallog *log, int result)
 	/* Who changes its table holds it for a moment. */
 	node_report(engine, result == -EBUSY ? REPORT_INFO : REPORT_WARNING,
 		    "%s: cannot suspend and resume the mirror: %s; retrying in %d s",
-		    node_log_name(log->uuid), strerror(-result), CYCLE_AGAIN_MS / 1000);
+		    node_log_name(log->uuid), device_strerror(result), CYCLE_AGAIN_MS / 1000);
 	log->recovery->cycle_wanted = true;
 	log->recovery->cycle_again_ms = engine->now_ms + CYCLE_AGAIN_MS;
 }

@@ -39,8 +39,11 @@ struct recovery {
 	uint64_t
 		paid_until_us; /* at its part of the limit, this node would have copied until then what it was given */
 
-	bool cycling;      /* its device is being suspended and resumed */
-	bool renewing;     /* with a new table, because of a leg that may be failing */
+	enum {
+		CYCLE_NONE,
+		CYCLE_RUNNING,  /* its device is being suspended and resumed */
+		CYCLE_RENEWING, /* the same with a new table, because of a leg that may be failing */
+	} cycle;
 	bool cycle_wanted; /* the state changed so that this may be needed */
 	uint64_t cycle_again_ms;
 	uint64_t renew_again_ms; /* its table is not loaded anew before */
