@@ -52,6 +52,7 @@ static void begin_stop(struct runtime *runtime)
 	qb_loop_timer_handle ignored;
 
 	runtime->stopping = true;
+	leg_saves_retry(runtime->leg_saves);
 	if (runtime->netlink)
 		netlink_stop_listening(runtime->netlink);
 	(void)qb_loop_timer_add(runtime->loop, QB_LOOP_MED, STOP_WAIT_NS, runtime, stop_late,

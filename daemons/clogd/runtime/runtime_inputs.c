@@ -81,6 +81,7 @@ void runtime_tick(struct runtime *runtime)
 	runtime->armed_ms = RUNTIME_NEVER;
 	if (runtime->engine)
 		engine_tick(runtime->engine, runtime_now_ms(runtime));
+	leg_saves_tick(runtime->leg_saves, runtime->told_ms);
 }
 
 /* --- inputs from the kernel --- */

@@ -9,6 +9,8 @@
 #include "common/ulog.h"
 #include "daemons/clogd/process/log.h"
 
+#define RETRY_MS 5000
+
 struct leg_saves {
 	struct workers *workers;
 	const char *unsaved_directory;
@@ -16,6 +18,7 @@ struct leg_saves {
 	size_t pending;
 	struct save *failed; /* the latest of each file, if it failed */
 	bool must_restore;   /* the witness file, as soon as nothing else is unsaved */
+	uint64_t retry_ms;   /* when leg_saves_tick() tries next */
 
 	/* Only the lane's thread uses these. */
 	bool is_withdrawn;           /* the witness file is truncated */
@@ -234,6 +237,14 @@ void leg_saves_retry(struct leg_saves *saves)
 	for (const struct save *save = saves->failed; save; save = save->next_failed)
 		leg_saves_add(saves, save->what, save->uuid, save->bytes, save->size);
 	restore_witness(saves);
+}
+
+void leg_saves_tick(struct leg_saves *saves, uint64_t now_ms)
+{
+	if (now_ms < saves->retry_ms)
+		return;
+	saves->retry_ms = now_ms + RETRY_MS;
+	leg_saves_retry(saves);
 }
 
 int leg_saves_error(struct leg_saves *saves, const char *uuid)
