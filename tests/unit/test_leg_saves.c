@@ -239,6 +239,27 @@ static void the_witness_file_is_void_while_a_record_is_unsaved(void **state)
 	check_unsaved(*state, LEGS_FILE_GENERATIONS);
 }
 
+static void a_failed_save_is_retried_until_it_succeeds(void **state)
+{
+	struct place *place = *state;
+	uint64_t due_ms;
+
+	set_full(true);
+	leg_saves_add(place->saves, LEGS_FILE_USE, UUID, "a", 1);
+	save_all(place);
+	due_ms = leg_saves_follow(place->saves, 1);
+	save_all(place);
+	set_full(false);
+	assert_int_equal(leg_saves_follow(place->saves, due_ms - 1), due_ms);
+	assert_false(leg_saves_are_pending(place->saves));
+	(void)leg_saves_follow(place->saves, due_ms);
+	save_all(place);
+	assert_int_equal(leg_saves_error(place->saves, UUID), 0);
+	assert_int_equal(leg_saves_follow(place->saves, due_ms), UINT64_MAX);
+	leg_saves_add(place->saves, LEGS_FILE_USE, UUID, NULL, 0);
+	save_all(place);
+}
+
 static void the_first_leg_and_a_log_in_memory_have_to_be_saved(void **state)
 {
 	const struct legs_layout first = {.devices_id = 7, .count = 1, .complete = 1};
@@ -271,6 +292,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(the_first_leg_and_a_log_in_memory_have_to_be_saved,
 						make_place, remove_place),
 		cmocka_unit_test_setup_teardown(the_witness_file_is_void_while_a_record_is_unsaved,
+						make_place, remove_place),
+		cmocka_unit_test_setup_teardown(a_failed_save_is_retried_until_it_succeeds,
 						make_place, remove_place),
 		cmocka_unit_test_setup_teardown(the_next_daemon_gets_what_was_not_saved, make_place,
 						remove_place),

@@ -61,6 +61,7 @@ void runtime_after_input(struct runtime *runtime)
 		lifecycle_stop(runtime, EXIT_SUCCESS);
 	blockio_start(runtime->blockio);
 	set_timer(runtime, removals_follow(&runtime->removals, runtime->told_ms));
+	set_timer(runtime, leg_saves_follow(runtime->leg_saves, runtime->told_ms));
 	set_timer(runtime, engine_deadline_ms(runtime->engine));
 }
 
@@ -81,7 +82,6 @@ void runtime_tick(struct runtime *runtime)
 	runtime->armed_ms = RUNTIME_NEVER;
 	if (runtime->engine)
 		engine_tick(runtime->engine, runtime_now_ms(runtime));
-	leg_saves_tick(runtime->leg_saves, runtime->told_ms);
 }
 
 /* --- inputs from the kernel --- */

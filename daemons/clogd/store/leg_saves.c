@@ -18,7 +18,7 @@ struct leg_saves {
 	size_t pending;
 	struct save *failed; /* the latest of each file, if it failed */
 	bool must_restore;   /* the witness file, as soon as nothing else is unsaved */
-	uint64_t retry_ms;   /* when leg_saves_tick() tries next */
+	uint64_t retry_ms;   /* when leg_saves_follow() tries next */
 
 	/* Only the lane's thread uses these. */
 	bool is_withdrawn;           /* the witness file is truncated */
@@ -239,12 +239,15 @@ void leg_saves_retry(struct leg_saves *saves)
 	restore_witness(saves);
 }
 
-void leg_saves_tick(struct leg_saves *saves, uint64_t now_ms)
+uint64_t leg_saves_follow(struct leg_saves *saves, uint64_t now_ms)
 {
-	if (now_ms < saves->retry_ms)
-		return;
-	saves->retry_ms = now_ms + RETRY_MS;
-	leg_saves_retry(saves);
+	if (!saves->failed && !saves->must_restore)
+		return UINT64_MAX;
+	if (now_ms >= saves->retry_ms) {
+		saves->retry_ms = now_ms + RETRY_MS;
+		leg_saves_retry(saves);
+	}
+	return saves->retry_ms;
 }
 
 int leg_saves_error(struct leg_saves *saves, const char *uuid)

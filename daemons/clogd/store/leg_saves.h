@@ -32,8 +32,8 @@ void leg_saves_recall(struct leg_saves *saves, enum legs_file what, void *contex
 				   size_t size));
 /* Tries the saves that have failed again, unless others are under way. */
 void leg_saves_retry(struct leg_saves *saves);
-/* The same every few seconds, so that a node without a running mirror recovers too. */
-void leg_saves_tick(struct leg_saves *saves, uint64_t now_ms);
+/* The same every few seconds, so that a node without a running mirror recovers too. Returns when to call it again, or UINT64_MAX. */
+uint64_t leg_saves_follow(struct leg_saves *saves, uint64_t now_ms);
 /* The negative errno with which the latest save of the legs that this mirror uses has failed, or 0. */
 int leg_saves_error(struct leg_saves *saves, const char *uuid);
 /*
