@@ -558,6 +558,11 @@ void engine_learn_generations(struct engine *engine, uint64_t now_ms, const char
 	finish(engine);
 }
 
+void engine_trust_labels(struct engine *engine, const char *uuid)
+{
+	identity_trust_generations(engine, uuid);
+}
+
 void engine_propose(struct engine *engine, uint64_t now_ms, const char *uuid,
 		    const struct proposal *proposal, struct proposal_status *answer)
 {

@@ -71,7 +71,7 @@ void engine_recall_heard(struct engine *engine, const struct nodelist *nodes, ui
 void engine_recall_legs(struct engine *engine, const char *uuid, const void *bytes, size_t size);
 /*
  * What was given to `keep_disk_set`, `keep_witness` and `keep_generations`; after engine_recall_legs() and
- * engine_recall_met(), before any input. The witness also comes after the disk sets and engine_recall_devices().
+ * engine_recall_met(), before any input. The witness comes last, because it says whether the others can be trusted.
  */
 void engine_recall_disk_set(struct engine *engine, const char *uuid, const struct disk_set *set);
 void engine_recall_witness(struct engine *engine, const void *bytes, size_t size);
@@ -134,6 +134,8 @@ void engine_learn_label(struct engine *engine, uint64_t now_ms, const char *uuid
 /* This node has written or read the labels of a mirror. All daemons are told, and engine_start_mirror() gives it back. */
 void engine_learn_generations(struct engine *engine, uint64_t now_ms, const char *uuid,
 			      const struct label_generations *generations);
+/* The administrator has forced a start: the labels count, even if this node could not save how far they had got. */
+void engine_trust_labels(struct engine *engine, const char *uuid);
 /* Asks all nodes for something (proposals/proposals.h). The answer is PROPOSAL_VOTING, or PROPOSAL_REFUSED with a reason. */
 void engine_propose(struct engine *engine, uint64_t now_ms, const char *uuid,
 		    const struct proposal *proposal, struct proposal_status *answer);

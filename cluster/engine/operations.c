@@ -153,6 +153,8 @@ static void follow_legs(struct engine *engine, uint32_t origin, const struct wir
 	} else if (op->kind == OP_ATTACH && !outcome->refused && outcome->attach != ATTACH_STALE) {
 		if (op->attach.devices_id)
 			identity_note_user(engine, op->uuid, origin);
+		if (origin == engine->settings.node)
+			identity_trust_generations(engine, op->uuid);
 		if (legs_table_used(engine, op->uuid, &op->attach))
 			reconciler_cancel(engine, op->uuid);
 	} else if (op->kind == OP_PRESENT) {

@@ -34,6 +34,8 @@ void identity_recall_generations(struct engine *engine, const char *uuid, const 
 
 /* That node has attached the mirror, or remembers that it has; so it has saved the changes of which it was told since. */
 void identity_note_user(struct engine *engine, const char *uuid, uint32_t node);
+/* This node has attached the mirror or forced its start, so no later generations of its labels matter. */
+void identity_trust_generations(struct engine *engine, const char *uuid);
 
 /* --- the other daemons --- */
 /* To be called before each change of the membership, and so before anything is heard. */

@@ -47,6 +47,8 @@ struct identity_mirror {
 
 	/* identity_rollback.c */
 	struct label_generations generations;
+	/* A save has failed, and this node has not attached the mirror since. Saved with the generations. */
+	bool may_lack_generations;
 	/* When the labels are due for their next generation; 0: nothing was written. */
 	uint64_t advance_ms;
 	bool is_idle; /* since they were last due, so the next generation follows all writes */
@@ -130,6 +132,8 @@ void identity_hear_offer(struct engine *engine, struct identity_mirror *mirror, 
 void identity_drop_offers(struct identity_mirror *mirror);
 
 /* --- identity_rollback.c --- */
+/* The last daemon could not save everything: sets `may_lack_generations` for all labelled mirrors. */
+void rollback_distrust_saved(struct engine *engine);
 void rollback_tell(struct engine *engine, const struct identity_mirror *mirror);
 void rollback_hear_generations(struct engine *engine, uint32_t node, const struct wire_op *op);
 /* The mirror may have been written: its marks change, or a daemon joins it that has not seen the earlier ones. */
@@ -147,6 +151,8 @@ enum witness_verdict witness_judge(const struct engine *engine);
 bool witness_may_be_outdated(const struct engine *engine, const char *uuid);
 /* An operation on that log was applied. */
 void witness_note_use(struct engine *engine, const char *uuid);
+/* The members that have used the mirror, and have saved all that they have heard of it since. */
+size_t witness_count_users(const struct engine *engine, const struct identity_mirror *mirror);
 /*
  * Most nodes are here, and have used the mirror. Labels may describe one of which the cluster knows nothing, because its
  * nodes were reinstalled or the disks come from elsewhere; then it does not help that all nodes are here.

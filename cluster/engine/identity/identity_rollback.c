@@ -12,6 +12,8 @@
 
 /* From a write until the labels get their next generation. Each time costs a helper, and a saved file on every node. */
 #define ADVANCE_MS 60000
+/* Precedes saved generations that may be outdated. Their encoding begins with a count, which is never that high. */
+#define OUTDATED_PREFIX 0xff
 
 /* --- the generations --- */
 
@@ -26,31 +28,68 @@ void rollback_tell(struct engine *engine, const struct identity_mirror *mirror)
 	node_send_bytes(engine, mirror->uuid, OP_GENERATIONS, &buffer);
 }
 
-/* Returns whether any of them is news. */
-static bool merge(const struct engine *engine, struct identity_mirror *mirror,
-		  const struct label_generations *generations)
+static void save(const struct engine *engine, const struct identity_mirror *mirror)
 {
 	struct bytes_buffer buffer = {0};
 
-	if (!label_generations_merge(&mirror->generations, generations))
-		return false;
-	if (mirror->is_idle)
-		mirror->advance_ms = 0;
+	if (mirror->may_lack_generations)
+		bytes_put_u8(&buffer, OUTDATED_PREFIX);
 	label_generations_encode(&mirror->generations, &buffer);
 	engine->ports.keep_generations(engine->ports.context, mirror->uuid, buffer.data,
 				       buffer.size);
 	bytes_free(&buffer);
+}
+
+/* Returns whether any of them is news. */
+static bool merge(const struct engine *engine, struct identity_mirror *mirror,
+		  const struct label_generations *generations)
+{
+	if (!label_generations_merge(&mirror->generations, generations))
+		return false;
+	if (mirror->is_idle)
+		mirror->advance_ms = 0;
+	save(engine, mirror);
 	return true;
 }
 
 void identity_recall_generations(struct engine *engine, const char *uuid, const void *bytes,
 				 size_t size)
 {
+	const uint8_t *saved = bytes;
+	size_t prefix = size && saved[0] == OUTDATED_PREFIX ? 1 : 0;
 	struct label_generations generations;
+	struct identity_mirror *mirror;
+	bool is_valid;
 
-	if (*uuid && strlen(uuid) < ULOG_UUID_SIZE &&
-	    label_generations_decode(bytes, size, &generations))
-		identity_need_mirror(engine, uuid)->generations = generations;
+	if (!*uuid || strlen(uuid) >= ULOG_UUID_SIZE)
+		return;
+	mirror = identity_need_mirror(engine, uuid);
+	is_valid = label_generations_decode(saved + prefix, size - prefix, &generations);
+	if (is_valid)
+		mirror->generations = generations;
+	mirror->may_lack_generations = prefix || !is_valid;
+}
+
+void rollback_distrust_saved(struct engine *engine)
+{
+	struct identity_mirror *mirror;
+
+	for (size_t i = 0; (mirror = uuidmap_at(&engine->identity->mirrors, i)); i++) {
+		if (mirror->may_lack_generations || !label_is_on_disks(mirror->set))
+			continue;
+		mirror->may_lack_generations = true;
+		save(engine, mirror);
+	}
+}
+
+void identity_trust_generations(struct engine *engine, const char *uuid)
+{
+	struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
+
+	if (!mirror || !mirror->may_lack_generations)
+		return;
+	mirror->may_lack_generations = false;
+	save(engine, mirror);
 }
 
 void identity_learn_generations(struct engine *engine, const char *uuid,

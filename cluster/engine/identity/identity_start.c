@@ -332,6 +332,26 @@ static bool are_generations_unheard(const struct engine *engine,
 	       witness_judge(engine) == WITNESS_UNHEARD;
 }
 
+/* Only for labels that were read, and a mirror that this node does not have yet. */
+static bool may_labels_be_outdated(const struct engine *engine,
+				   const struct identity_mirror *mirror, char *reason, size_t size)
+{
+	/* A log that is on a leg is as old as that leg. */
+	if (lacks_proof(engine, mirror->uuid, 0)) {
+		ask_for_nodes(engine, true, "a leg is missing that may have a newer label", reason,
+			      size);
+		return true;
+	}
+	if (!mirror->may_lack_generations || witness_count_users(engine, mirror) > 0 ||
+	    identity_is_in_use(engine, mirror->uuid))
+		return false;
+	(void)snprintf(
+		reason, size,
+		"clogd could not save its state in /var/lib/clogd, so it cannot tell whether the "
+		"legs were restored from a snapshot");
+	return true;
+}
+
 static enum start_verdict start(struct engine *engine, const char *uuid, uint32_t devices_id,
 				uint16_t absent, bool force, struct engine_start *answer)
 {
@@ -369,14 +389,9 @@ static enum start_verdict start(struct engine *engine, const char *uuid, uint32_
 	}
 	if (must_ask_for_witnesses(engine, uuid, &table, answer->reason, sizeof(answer->reason)))
 		return START_REFUSED;
-	/* A log that is on a leg is as old as that leg. */
 	if (were_labels_read(mirror) && !force && !answer->used_here &&
-	    lacks_proof(engine, uuid, 0)) {
-		ask_for_nodes(engine, table.labelled,
-			      "a leg is missing that may have a newer label", answer->reason,
-			      sizeof(answer->reason));
+	    may_labels_be_outdated(engine, mirror, answer->reason, sizeof(answer->reason)))
 		return START_REFUSED;
-	}
 	if (is_known && (absent & answer->places_in_use))
 		return start_without(engine, mirror, absent, force, answer);
 	return START_READY;

@@ -41,16 +41,6 @@ static void save(const struct engine *engine)
 	bytes_free(&buffer);
 }
 
-/* With outdated generations, this node would vouch for a leg that was rolled back. It counts again when it attaches. */
-static void forget_own_use(const struct engine *engine)
-{
-	struct identity_mirror *mirror;
-
-	for (size_t i = 0; (mirror = uuidmap_at(&engine->identity->mirrors, i)); i++)
-		if (label_is_on_disks(mirror->set))
-			nodelist_drop(&mirror->users, engine->settings.node);
-}
-
 void identity_recall_witness(struct engine *engine, const void *bytes, size_t size)
 {
 	struct identity_witness *witness = &identity_need(engine)->witness;
@@ -61,7 +51,7 @@ void identity_recall_witness(struct engine *engine, const void *bytes, size_t si
 	if (disks_message_decode(bytes, size, false, &message) < 0) {
 		witness->known = node_list_met(engine);
 		legs_distrust_saved(engine);
-		forget_own_use(engine);
+		rollback_distrust_saved(engine);
 		return;
 	}
 	witness->role = message.is_witness ? WITNESS_YES : WITNESS_NO;
@@ -102,7 +92,7 @@ void witness_tell(struct engine *engine)
 
 	for (size_t i = 0; (mirror = uuidmap_at(&engine->identity->mirrors, i)); i++) {
 		rollback_tell(engine, mirror);
-		if (node_all_read(engine, OP_PROPOSAL) &&
+		if (node_all_read(engine, OP_PROPOSAL) && !mirror->may_lack_generations &&
 		    nodelist_has(&mirror->users, engine->settings.node))
 			node_send_disks(engine, mirror->uuid,
 					&(struct disks_message){.kind = DISKS_USED});
@@ -277,9 +267,16 @@ bool witness_may_be_outdated(const struct engine *engine, const char *uuid)
 	       node_all_read(engine, OP_DISKS) && witness_judge(engine) == WITNESS_USUAL;
 }
 
+size_t witness_count_users(const struct engine *engine, const struct identity_mirror *mirror)
+{
+	if (mirror->may_lack_generations && nodelist_has(&mirror->users, engine->settings.node))
+		return mirror->users.count - 1;
+	return mirror->users.count;
+}
+
 bool witness_knows_mirror(const struct engine *engine, const struct identity_mirror *mirror)
 {
-	size_t twice = 2 * (size_t)mirror->users.count;
+	size_t twice = 2 * witness_count_users(engine, mirror);
 
 	return twice > engine->identity->witness.known.count && twice > engine->cluster_node_count;
 }

@@ -444,7 +444,9 @@ static enum outcome tell_daemon(struct attempt *attempt)
 
 	if (store_record(attempt, UP_GO_ON) != UP_GO_ON)
 		return UP_FAILED;
-	if (!labelled_tell_daemon(is_proof ? "prove" : "learn", record->uuid))
+	/* Older daemons neither know "trust" nor need it. */
+	if (!(attempt->start->has_forced && labelled_tell_daemon("trust", record->uuid)) &&
+	    !labelled_tell_daemon(is_proof ? "prove" : "learn", record->uuid))
 		return refuse(attempt, "clogd does not take its label: it may be an older version");
 	if (is_destroyed(record->uuid)) {
 		labelled_forget(record->uuid);

@@ -98,7 +98,8 @@ static void answer(struct runtime *runtime, uint64_t call, enum ctl_status statu
 
 void labels_verb(struct runtime *runtime, uint64_t call, const char *words)
 {
-	bool is_proof = strncmp(words, "prove ", strlen("prove ")) == 0;
+	bool is_trusted = strncmp(words, "trust ", strlen("trust ")) == 0;
+	bool is_proof = is_trusted || strncmp(words, "prove ", strlen("prove ")) == 0;
 	bool teaches = is_proof || strncmp(words, "learn ", strlen("learn ")) == 0;
 	const char *uuid = words + strcspn(words, " ");
 	struct label_record record;
@@ -107,7 +108,7 @@ void labels_verb(struct runtime *runtime, uint64_t call, const char *words)
 	if ((!teaches && strncmp(words, "keep ", strlen("keep ")) != 0) || !*++uuid ||
 	    strlen(uuid) >= ULOG_UUID_SIZE) {
 		answer(runtime, call, CTL_USAGE,
-		       "label: keep, learn or prove, and a uuid are required\n");
+		       "label: keep, learn, prove or trust, and a uuid are required\n");
 		return;
 	}
 	is_known = label_file_load(uuid, &record);
@@ -116,6 +117,8 @@ void labels_verb(struct runtime *runtime, uint64_t call, const char *words)
 		       is_known ? "clogd waits for Corosync\n" : "no label has this uuid\n");
 		return;
 	}
+	if (is_trusted)
+		engine_trust_labels(runtime->engine, uuid);
 	if (teaches)
 		learn(runtime, &record, is_proof);
 	else

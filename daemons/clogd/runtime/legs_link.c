@@ -383,9 +383,9 @@ void legs_link_recall(struct runtime *runtime)
 	disk_set_file_withdraw_all();
 	leg_saves_recall(runtime->leg_saves, LEGS_FILE_DISK_SET, runtime, recall_disk_set);
 	run_state_load(RUN_STATE_LIVE, runtime, recall_disks_of_table);
-	legs_file_load(LEGS_FILE_WITNESS, runtime->engine, recall_witness);
 	leg_saves_recall(runtime->leg_saves, LEGS_FILE_GENERATIONS, runtime->engine,
 			 recall_generations);
+	legs_file_load(LEGS_FILE_WITNESS, runtime->engine, recall_witness);
 	preferences_recall(runtime);
 	verified_load(runtime->engine, recall_result);
 }

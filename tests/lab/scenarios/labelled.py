@@ -3,7 +3,7 @@
 import time
 
 from lablib.cluster import Lab
-from lablib.clustered import fill_legs, wait_until
+from lablib.clustered import SECTORS_PER_MB, fill_legs, wait_until
 from lablib.host.san import San, wwn
 from lablib.labelled import (DATA_OFFSET, LOG_OFFSET, MB, LabelledMirror, connect, connect_all, disconnect_all, image_of, must,
                              refusal, spoil_block)
@@ -423,26 +423,64 @@ def labelled_leg_is_rolled_back_after_a_change(lab: Lab) -> None:
     mirror.assert_same_data()
 
 
-@scenario(**NEEDS, timeout=240)
-def labelled_leg_is_rolled_back_while_saves_fail(lab: Lab) -> None:
-    """No node has saved how far the labels have got, so the leg does not start alone. The other one shows the rollback."""
+def create_with_failing_saves(lab: Lab) -> LabelledMirror:
     begin(lab)
     mirror = LabelledMirror(lab).create()
     mirror.wait_complete()
     lab.each(lambda node: node.run(f"cd {lasting_state(node)}/legs && for file in *.seen *.label; do "
                                    "until mkdir $file.new; do sleep 0.1; done; done"))
+    return mirror
+
+
+def stop_unsaved(mirror: LabelledMirror) -> None:
+    mirror.down()
+    wait_until(lambda: all("cannot save" in node.clogd_log() for node in mirror.lab.nodes), "the saves to fail")
+
+
+def allow_saves(lab: Lab) -> None:
+    lab.each(lambda node: node.run(f"rmdir {lasting_state(node)}/legs/*.new"))
+    wait_until(lambda: all(node.run(f"find {lasting_state(node)}/legs -name '*.node' -size +6c").out for node in lab.nodes),
+               "the witness files are no longer truncated")
+
+
+@scenario(**NEEDS, timeout=240)
+def labelled_leg_is_rolled_back_while_saves_fail(lab: Lab) -> None:
+    """No node has saved how far the labels have got, so the leg does not start alone. The other one shows the rollback."""
+    mirror = create_with_failing_saves(lab)
     snapshot = image_of(lab, "leg0")
     mirror.write(lab[3])
-    mirror.down()
-    wait_until(lambda: all("cannot save" in node.clogd_log() for node in lab.nodes), "the saves to fail")
+    stop_unsaved(mirror)
     restore_in_power_failure(lab, "leg0", snapshot)
-    lab.each(lambda node: node.run(f"rmdir {lasting_state(node)}/legs/*.new"))
+    allow_saves(lab)
     disconnect_all(lab, "leg1")
+    assert "too few nodes remember" in refusal(lab[2], "up", "data")
+    lab.each(lambda node: node.kill_clogd())
+    lab.each(lambda node: start_daemon(node, lasting_state, SOON))
     assert "too few nodes remember" in refusal(lab[2], "up", "data")
     connect_all(lab, ("leg1",))
     assert "rolled back" in mirror.up("--force")
     lab.each(mirror.verify)
     mirror.wait_complete()
+    mirror.down()
+    mirror.assert_same_data()
+
+
+@scenario(**NEEDS, timeout=240)
+def labelled_mirror_is_forced_once_after_saves_fail(lab: Lab) -> None:
+    """No node could notice a rollback of both legs, so the administrator has to rule that out."""
+    mirror = create_with_failing_saves(lab)
+    mirror.write(lab[3])
+    stop_unsaved(mirror)
+    restore_in_power_failure(lab, "leg0", image_of(lab, "leg0"))
+    allow_saves(lab)
+    assert "could not save its state" in refusal(lab[2], "up", "data")
+    mirror.up("--force")
+    mirror.wait_complete()
+    mirror.down()
+    lab.each(lambda node: node.kill_clogd())
+    lab.each(lambda node: start_daemon(node, lasting_state, SOON))
+    mirror.up()
+    lab.each(mirror.verify)
     mirror.down()
     mirror.assert_same_data()
 
@@ -482,16 +520,13 @@ def labelled_survivor_loses_its_records_in_a_suspend(lab: Lab) -> None:
     lab.each(lambda one: one.dm_fail("dleg1"))
     writer = node.start(f"dd if={mirror.path} of={mirror.path} bs=4k count=1 iflag=direct oflag=direct")
     wait_until(lambda: mirror.status(node)["degraded"], "the change is decided")
-    _, sectors, _, disk, offset = node.run("dmsetup table dleg0").out.split()
-    node.dm_reload("dleg0", f"0 {sectors} delay {disk} {offset} 0 {disk} {offset} 2000")    # a suspend ends with a flush
-    node.dm_resume("dleg0")
+    node.dm_slow_down("dleg0", "leg0", 2000, SECTORS_PER_MB)    # a suspend ends with a flush
     node.run("dmsetup clear data")
     wait_until(lambda: "SUSPENDED" in node.run("dmsetup info data-clogd-write").out, "the suspend")
     node.kill_clogd()
     lab[2].power_off()
     node.run(f"rm -r {lasting_state(node)}/*")
-    node.dm_reload("dleg0", f"0 {sectors} linear {disk} {offset}")
-    node.dm_resume("dleg0")
+    node.dm_undelay("dleg0", "leg0", SECTORS_PER_MB)
     lab.wait_quorate([1])
     lab.disks.write("leg0", MB + LOG_OFFSET, header)     # as if the change had not reached the log yet
     start_daemon(node, lasting_state, FENCING)

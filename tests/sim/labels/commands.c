@@ -22,6 +22,16 @@
 
 /* --- messages --- */
 
+/* The administrator follows the advice to force a start only if its cause is real. */
+static void consider_force(const struct process *process, const char *refusal)
+{
+	struct labels *labels = process->mirror->labels;
+
+	if ((labels->unsaved & NODE_BIT(process->node->id) && strstr(refusal, "could not save")) ||
+	    (labels->unsaved && process->mirror->legs.exchanged && strstr(refusal, "--force")))
+		labels->needs_force = true;
+}
+
 int command_fail_to(const struct command *command, const char *format, ...)
 {
 	const struct process *process = process_current();
@@ -33,6 +43,7 @@ int command_fail_to(const struct command *command, const char *format, ...)
 	vsnprintf(text, sizeof(text), format, values);
 	va_end(values);
 	TRACE(process->world, process->node->id, "clogctl: %s", text);
+	consider_force(process, text);
 	return CTL_ATTENTION;
 }
 

@@ -29,10 +29,11 @@ struct labels {
 		uint8_t *log;
 	} snapshot;
 	/*
-	 * A daemon has started after a failure to save a record, and found a leg rolled back. It cannot rule out that the other
-	 * legs were dropped, so only an administrator can start the mirror. The same holds if half of the nodes were reinstalled since.
+	 * Only an administrator can start the mirror. After a failure to save, daemons cannot rule out that all legs were rolled
+	 * back, or, if one was, that the others were dropped. The latter also holds if half of the nodes were reinstalled since.
 	 */
 	bool needs_force;
+	uint32_t unsaved; /* nodes, as bits: a daemon has started there after a failure to save */
 	uint32_t reinstalled; /* nodes, as bits: while a leg was rolled back */
 	/* How far "clogctl create" has come. */
 	enum { CREATION_BEGUN, CREATION_STARTED, CREATION_FINISHED } creation;

@@ -109,10 +109,12 @@ bool labelled_tell_daemon(const char *action, const char *uuid)
 		return false;
 	TRACE(process->world, process->node->id, "label %s %s: epoch %llu, number %u", action, uuid,
 	      (unsigned long long)record->entry.epoch, label_record_layout(record).devices_id);
+	if (strcmp(action, "trust") == 0)
+		engine_trust_labels(daemon->engine, uuid);
 	label_record_get_set(record, &set);
 	engine_learn_label(daemon->engine, daemon_now_ms(daemon), uuid, &set,
 			   record->entry.epoch ? &record->entry : NULL,
-			   strcmp(action, "prove") == 0);
+			   strcmp(action, "learn") != 0);
 	disk_set_free(&set);
 	daemon_settle(daemon);
 	return true;

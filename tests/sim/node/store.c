@@ -60,7 +60,7 @@ static void port_keep_disk_set(void *context, const char *uuid, const struct dis
 	if (set->id_count)
 		copy->ids = arena_copy(arena, set->ids, set->id_count * sizeof(*set->ids));
 	daemon->node->kernel->disk_sets[index] = daemon->to_store.disk_sets[index] = copy;
-	(void)store_retry(daemon);
+	save_record(daemon);
 }
 
 static void port_keep_witness(void *context, const void *bytes, size_t size)
@@ -134,8 +134,8 @@ void store_recall(struct daemon *daemon)
 					      daemon->node->used_devices[i].changeovers);
 		if (daemon->node->has_unsaved || daemon->leaves_legs_alone)
 			mirror->may_trust_only_first_leg = true;
-		if (daemon->node->has_unsaved && mirror->labels && mirror->legs.exchanged)
-			mirror->labels->needs_force = true;
+		if (daemon->node->has_unsaved && mirror->labels)
+			mirror->labels->unsaved |= NODE_BIT(daemon->node->id);
 		/* Where quorums need not share a node, one that has only heard of a change later is as good as one that has not. */
 		if (daemon->node->has_unsaved &&
 		    (daemon->world->settings.quorum_device || daemon->world->settings.two_node))

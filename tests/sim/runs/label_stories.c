@@ -574,9 +574,9 @@ static void tell_only_leg_is_rolled_back(struct world *world)
 	run_converge(world);
 }
 
-static void tell_rollback_follows_full_stores(struct world *world)
+/* The second leg is absent. Each daemon is restarted once more after it could save again. */
+static void expect_no_start_after_full_stores(struct world *world)
 {
-	story_start_fenced(world);
 	for (uint32_t id = 1; id <= NODES; id++)
 		world->nodes[id]->is_store_full = true;
 	roll_back_after_clean_stop(world);
@@ -585,7 +585,26 @@ static void tell_rollback_follows_full_stores(struct world *world)
 	san_vanish(&mirror_of(world)->san, world->all_nodes, 1);
 	world_start(world);
 	expect_no_start(world);
+	story_power_off_all(world);
+	world_start(world);
+	expect_no_start(world);
+}
+
+static void tell_rollback_follows_full_stores(struct world *world)
+{
+	story_start_fenced(world);
+	expect_no_start_after_full_stores(world);
 	run_converge(world);
+}
+
+/* Its label proves that no other leg is newer. No leg has the last writes, so the mirror stays down. */
+static void tell_last_leg_is_rolled_back_after_full_stores(struct world *world)
+{
+	story_start_fenced(world);
+	san_vanish(&mirror_of(world)->san, world->all_nodes, 1);
+	story_expect_writes(world);
+	story_run_ms(world, 15000);
+	expect_no_start_after_full_stores(world);
 }
 
 /* Both labels are as they were before the second leg failed. No leg has the last write, so the mirror stays down. */
@@ -973,6 +992,7 @@ const struct story label_stories[] = {
 	STORY(only_leg_is_rolled_back, "every node notices that, also without the other leg"),
 	STORY(rollback_follows_full_stores,
 	      "a node that could not save does not vouch for the leg"),
+	STORY(last_leg_is_rolled_back_after_full_stores, "nor does it believe the leg's own label"),
 	STORY(only_leg_is_rolled_back_after_change, "also soon after a change of the legs"),
 	STORY(leg_is_rolled_back_after_crash,
 	      "and if the mirror has never stopped since the snapshot"),

@@ -93,14 +93,14 @@ class DeviceMapper:
         self.run(f"echo \"$(lsblk --noheadings --nodeps --output MAJ:MIN {self.device(disk)}) {mb_per_s * 1000 * 1000}\" "
                  f">{groups}/blkio.throttle.write_bps_device")
 
-    def dm_undelay(self, name: str, disk: str) -> None:
-        """From now on it is as fast, and as well, as the disk below."""
-        self._dm_become(name, self._linear(disk))
+    def dm_undelay(self, name: str, disk: str, offset: int = 0) -> None:
+        """From now on it is as fast, and as well, as the disk below, on which it begins at sector `offset`."""
+        self._dm_become(name, self._linear(disk, offset))
 
-    def dm_slow_down(self, name: str, disk: str, write_ms: int) -> None:
+    def dm_slow_down(self, name: str, disk: str, write_ms: int, offset: int = 0) -> None:
         """From now on its writes are late."""
-        device = self.device(disk)
-        self._dm_become(name, f"0 {self.device_sectors(disk)} delay {device} 0 0 {device} 0 {write_ms}")
+        start = f"{self.device(disk)} {offset}"
+        self._dm_become(name, f"0 {self.device_sectors(disk) - offset} delay {start} 0 {start} {write_ms}")
 
     def dm_linear(self, name: str, disk: str) -> str:
         """A disk above a disk, whose table can later be reloaded to "error". Returns its path."""
@@ -125,8 +125,8 @@ class DeviceMapper:
         self.run(f"{table_lock(mirror)} {becoming(name, self._unwritable(disk))} && until {has_met}; do :; done && "
                  f"{becoming(name, self._linear(disk))}")
 
-    def _linear(self, disk: str) -> str:
-        return f"0 {self.device_sectors(disk)} linear {self.device(disk)} 0"
+    def _linear(self, disk: str, offset: int = 0) -> str:
+        return f"0 {self.device_sectors(disk) - offset} linear {self.device(disk)} {offset}"
 
     def _unwritable(self, disk: str) -> str:
         return f"0 {self.device_sectors(disk)} flakey {self.device(disk)} 0 0 1 1 error_writes"
