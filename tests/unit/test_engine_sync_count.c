@@ -120,6 +120,35 @@ static void a_status_that_got_less_does_not_make_a_labelled_table_late(void **st
 	harness_end(harness);
 }
 
+/* The kernel repeats a question whose answer it has not got. Here it then hears less, because errors are being read. */
+static void lose_first_answer(uint64_t repeat_ms, uint64_t pause_ms)
+{
+	struct harness *harness = start(DISK " nosync labelled devices:1");
+	uint32_t question;
+
+	assert_int_equal(harness_sync_count(harness, 1, LUID), 128);
+	harness_advance(harness, repeat_ms);
+	(void)ask_again(harness);
+	ask_status(harness);
+	assert_int_equal(harness_sync_count(harness, 1, LUID), 127);
+	answer(harness, 0);
+	(void)harness_ask(harness, 1, ULOG_STATUS_INFO, LUID);
+	harness_advance(harness, pause_ms);
+	question = harness_send(harness, 1, ULOG_GET_SYNC_COUNT, LUID);
+	harness_advance(harness, 10);
+	answer(harness, 0);
+	assert_int_equal(count_in(harness, question), 127);
+	harness_end(harness);
+}
+
+static void a_labelled_table_that_missed_the_answer_is_late(void **state)
+{
+	(void)state;
+	lose_first_answer(15000, 10);
+	lose_first_answer(15000, 2000);
+	lose_first_answer(10, 2000);
+}
+
 static void nothing_is_read_while_nothing_happens(void **state)
 {
 	struct harness *harness = start(DISK " nosync");
@@ -204,6 +233,7 @@ int main(void)
 		cmocka_unit_test(the_first_question_comes_before_any_error),
 		cmocka_unit_test(later_its_errors_are_read_before_the_answer),
 		cmocka_unit_test(a_status_that_got_less_does_not_make_a_labelled_table_late),
+		cmocka_unit_test(a_labelled_table_that_missed_the_answer_is_late),
 		cmocka_unit_test(nothing_is_read_while_nothing_happens),
 		cmocka_unit_test(one_with_errors_keeps_them_and_gets_another_table),
 		cmocka_unit_test(after_a_resync_they_are_read_as_well),

@@ -22,6 +22,11 @@ void silentfailure_counted(const struct engine *engine, struct instance *instanc
 	instance->count.is_unproven = instance->count.is_unproven || !instance->count.is_known;
 }
 
+bool silentfailure_has_heard_all(const struct instance *instance)
+{
+	return instance->count.is_known && instance->count.asked == 0;
+}
+
 void silentfailure_cleared(struct instance *instance)
 {
 	instance->count.is_unproven = false;
@@ -120,7 +125,10 @@ void silentfailure_follow(struct engine *engine, struct locallog *log)
 	instance->count.asked = instance->count.asked_all = 0;
 	if ((asked + asked_all > 0 && instance->count.is_known) || asked_all > 1)
 		silentfailure_noticed(engine, log, instance);
-	if (asked_all > 0 && !instance->count.is_known) {
+	/* The worker of a labelled mirror is never told "all" after less, so less is what it has heard last. */
+	if (asked > 0 && instance->args.labelled) {
+		instance->count.is_known = false;
+	} else if (asked_all > 0 && !instance->count.is_known) {
 		instance->count.is_known = true;
 		have_it_ask(engine, log, instance);
 	}

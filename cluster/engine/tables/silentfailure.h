@@ -25,6 +25,8 @@ struct locallog;
 
 /* GET_SYNC_COUNT was answered; `all`: as many as there are. */
 void silentfailure_counted(const struct engine *engine, struct instance *instance, bool all);
+/* Its worker was told "all", and nothing else since. An answer can get lost: the worker then asks again, and may hear less. */
+bool silentfailure_has_heard_all(const struct instance *instance);
 /* It has cleared regions that it had marked, as it never does after a failure. */
 void silentfailure_cleared(struct instance *instance);
 /* The table has become active. */
