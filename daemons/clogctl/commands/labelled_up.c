@@ -300,10 +300,10 @@ static enum outcome refuse_or_force(struct attempt *attempt)
 	if (!plan_force(attempt, &forced, names, sizeof(names)))
 		return UP_FAILED;
 	if (!is_forced) {
-		text_append(
-			attempt->reason, sizeof(attempt->reason),
-			"; --force starts from %s, and loses the writes that only other legs have",
-			names);
+		text_append(attempt->reason, sizeof(attempt->reason),
+			    "; 'clogctl up --force' starts from %s, and loses the writes that only "
+			    "other legs have",
+			    names);
 		return UP_FAILED;
 	}
 	attempt->start->has_forced = true;

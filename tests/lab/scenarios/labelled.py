@@ -294,7 +294,7 @@ def labelled_mirror_loses_leg_and_power(lab: Lab) -> None:
     mirror.down()
     disconnect_all(lab, "leg1")
     connect_all(lab, ["leg0"])
-    assert "--force starts from /dev/mapper/dleg0" in refusal(lab[2], "up", "data")
+    assert "'clogctl up --force' starts from /dev/mapper/dleg0" in refusal(lab[2], "up", "data")
     assert_only_disks(lab)
     disconnect_all(lab, "leg0")
     connect_all(lab, ["leg1"])
@@ -473,7 +473,8 @@ def labelled_mirror_is_forced_once_after_saves_fail(lab: Lab) -> None:
     stop_unsaved(mirror)
     restore_in_power_failure(lab, "leg0", image_of(lab, "leg0"))
     allow_saves(lab)
-    assert "could not save its state" in refusal(lab[2], "up", "data")
+    reason = refusal(lab[2], "up", "data")
+    assert "could not save its state" in reason and "'clogctl up --force'" in reason
     mirror.up("--force")
     mirror.wait_complete()
     mirror.down()

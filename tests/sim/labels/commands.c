@@ -154,10 +154,12 @@ static bool write_labels(struct label_reading *reading)
 	return label_update_write(reading, &record, LABEL_DISK_PATIENT_MS) == 0;
 }
 
-static bool create(void)
+/* `is_forced`: the labels are written, and the administrator finishes the creation with "clogctl up --force". */
+static bool create(bool is_forced)
 {
 	const struct mirror *mirror = process_current()->mirror;
-	struct labelled_up up = {.is_nosync = mirror->settings.sync == LOG_SYNC_NONE};
+	struct labelled_up up = {.is_nosync = mirror->settings.sync == LOG_SYNC_NONE && !is_forced,
+				 .force = is_forced};
 	struct label_reading *reading = process_new(1, sizeof(*reading));
 	bool has_labels = mirror->labels->creation != CREATION_BEGUN || write_labels(reading);
 
@@ -189,7 +191,7 @@ void commands_up(void)
 		await_daemon();
 		if (!node->has_device[index] ||
 		    (node->id == 1 && labels->creation != CREATION_FINISHED
-			     ? create()
+			     ? create(is_forced)
 			     : run_up(&(struct labelled_up){.force = is_forced})))
 			break;
 		process_pause_ms(UNIT_AGAIN_MS);
