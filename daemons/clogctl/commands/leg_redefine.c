@@ -42,6 +42,12 @@ static int find_place(struct redefine *redefine, uint8_t count, uint8_t *place)
 	*place = number == LEG_NAME_LOG ? LEGS_LOG_PLACE : (uint8_t)(number - 1);
 	if (failed)
 		return failed;
+	if (number > count && number <= redefine->mirror.shape.count)
+		return command_fail_to(
+			redefine->command,
+			"leg %" PRIu32
+			" of %s is a spare: 'remove' it, then 'add --spare' the new disk",
+			number, title);
 	if (number > count)
 		return command_fail_to(redefine->command,
 				       "%s has no leg %" PRIu32 ": its legs are 1 to %d", title,

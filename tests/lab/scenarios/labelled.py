@@ -349,6 +349,26 @@ def labelled_disk_with_later_data_is_not_overwritten(lab: Lab) -> None:
 
 
 @scenario(**NEEDS, timeout=200)
+def labelled_spare_has_lost_its_label(lab: Lab) -> None:
+    """As after a repeated command that has failed. The status names the spare, and the disk can be added again."""
+    begin(lab, (*LEGS, "other"))
+    mirror = LabelledMirror(lab).create("--nosync")
+    blank = image_of(lab, "other")
+    must(lab[1], "leg", "data", "add", "--spare", OTHER)
+    mirror.write(lab[2])
+    mirror.down()
+    lab.disks.write("other", 0, blank)
+    mirror.up()
+    wait_until(lambda: "a spare, failed" in lab[1].clogctl_run("status", "data").out, "the status names the spare", 90)
+    assert "is a spare: 'remove' it" in refusal(lab[1], "leg", "data", "replace", "3", OTHER)
+    must(lab[1], "leg", "data", "remove", "3")
+    must(lab[1], "leg", "data", "add", "--spare", OTHER)
+    wait_until(lambda: not any(mirror.status(node)["degraded"] for node in lab.nodes), "the spare works", 90)
+    lab.each(mirror.verify)
+    mirror.down()
+
+
+@scenario(**NEEDS, timeout=200)
 def labelled_leg_is_rolled_back_or_cloned(lab: Lab) -> None:
     """A first leg that was restored from a snapshot gets a full copy. A clone is refused, beside its original or alone."""
     begin(lab)
