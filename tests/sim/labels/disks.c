@@ -300,6 +300,7 @@ int disks_format(uint32_t disk, const char *replaces)
 	if (error < 0)
 		return error;
 	san_new_label_id(&mirror->san, disk, header.id);
+	memcpy(mirror->labels->given_ids[disk], header.id, DISK_ID_SIZE);
 	TRACE(process->world, process->node->id, "disk %u of %s is labelled", disk, mirror->uuid);
 	snprintf(header.name, sizeof(header.name), "%s", mirror->uuid);
 	snprintf(header.uuid, sizeof(header.uuid), "%s", mirror->uuid);

@@ -21,6 +21,7 @@ struct label_area {
 
 struct labels {
 	struct label_area areas[LEG_DEVICES];
+	char given_ids[LEG_DEVICES][DISK_ID_SIZE];             /* by the last disks_format() */
 	uint64_t stalled_until_us[NODES_MAX + 1][LEG_DEVICES]; /* no record lands before */
 	bool stalls_between_copies; /* a stall may also begin after the write to the copy of the ring */
 	struct {

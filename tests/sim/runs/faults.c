@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "tests/sim/kernel/mapped_device.h"
+#include "tests/sim/labels/commands.h"
 #include "tests/sim/labels/disks.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
@@ -161,6 +162,33 @@ static void return_doubtful_leg(struct daemon *daemon, const struct mirror *mirr
 					     (unsigned int)doubtful.place, false);
 }
 
+/*
+ * Only a node that has failed since had saved that a disk was added, and the administrator has labelled it again, for another
+ * command. The mirror now lacks a disk that never had data, and reports it as failed. True: it is being taken out.
+ */
+static bool drop_relabelled_disk(struct node *node, struct mirror *mirror)
+{
+	const struct disk_set *set = node->kernel->disk_sets[mirror->index];
+
+	if (node->id != 1 || !set || set->shape.devices_id != mirror->definition->devices_id)
+		return false;
+	for (uint8_t place = 0; place < mirror->definition->count; place++) {
+		uint32_t disk = mirror->definition->disks[place];
+		bool is_spare = place >= set->shape.count - set->shape.spares;
+
+		if (disk_set_place_of(set, mirror->labels->given_ids[disk]) >= 0)
+			continue;
+		TRACE(node->world, node->id, "disk %u has another label, and is taken out", disk);
+		(void)commands_start_leg(
+			node, mirror,
+			(struct leg_command){.action = is_spare ? LEG_REMOVE : LEG_REPLACE,
+					     .disk = disk,
+					     .new_disk = redefine_free_disk(mirror)});
+		return true;
+	}
+	return false;
+}
+
 /* clogd repairs all that has failed. What is left is a table that it has refused, or that has another size. */
 static bool correct_table(struct node *node, const struct mapped_device *device)
 {
@@ -168,8 +196,11 @@ static bool correct_table(struct node *node, const struct mapped_device *device)
 
 	if (mirror->commands)
 		return true;
-	if (mirror->labels && node->world->is_healing && node->daemon)
+	if (mirror->labels && node->world->is_healing && node->daemon) {
 		return_doubtful_leg(node->daemon, mirror);
+		if (drop_relabelled_disk(node, mirror))
+			return true;
+	}
 	if (!mirror_set_has_wrong_disk(device->live) && !has_wrong_spare(device->live) &&
 	    !node->kernel->has_wrong_disks[mirror->index] && redefine_is_left_to_clogd(device))
 		return device->live->region_count != mirror->region_count;
