@@ -4,6 +4,7 @@
 
 #include <errno.h>
 
+#include "cluster/state/wire.h"
 #include "common/diskbackup.h"
 #include "common/disklog.h"
 #include "tests/lib/engine_harness.h"
@@ -371,6 +372,62 @@ static void the_status_claims_nothing_of_a_log_without_a_size(void **state)
 	harness_end(harness);
 }
 
+/* Only opening the device waits for the writes of the daemon that was killed. */
+static void a_new_daemon_without_the_device_does_not_end_it(void **state)
+{
+	struct harness *harness = start();
+
+	(void)state;
+	harness_kill(harness, 1);
+	harness_advance(harness, 100);
+	device(harness)->is_gone = true;
+	reconnect(harness, 1);
+	assert_int_equal(harness_log(harness, 2).attached_count, 3);
+	assert_int_equal(backup(harness).region_count, REGIONS);
+	harness_end(harness);
+}
+
+/* Node 1 alone is attached. Its next daemon detaches it without having opened the device. */
+static void kill_and_suspend_writer(struct harness *harness)
+{
+	harness_kill(harness, 1);
+	harness_advance(harness, 100);
+	harness_start(harness, 1);
+	harness_run(harness);
+	harness_ask(harness, 1, ULOG_POSTSUSPEND, LUID);
+}
+
+static void a_killed_writer_may_be_suspended_before_the_next_starts(void **state)
+{
+	struct harness *harness = harness_new(3, NULL);
+
+	(void)state;
+	harness_activate(harness, 1, LUID, DISK " nosync devices:1");
+	kill_and_suspend_writer(harness);
+	harness_activate(harness, 2, LUID, DISK " devices:1");
+	harness_mark_flush(harness, 2, LUID, MARKED);
+	assert_int_equal(backup(harness).writer_count, 1);
+	harness_end(harness);
+}
+
+static void a_writer_may_be_killed_while_all_change_their_tables(void **state)
+{
+	struct harness *harness = harness_new_active(2, LUID, DISK " nosync devices:1");
+
+	(void)state;
+	for (uint32_t node = 1; node <= 2; node++)
+		harness_construct(harness, node, LUID + 1, DISK " devices:2");
+	harness_suspend(harness, 2, LUID);
+	kill_and_suspend_writer(harness);
+	/* As its daemon does when it finds the next table loaded. */
+	harness_order(harness, 1, &(struct wire_op){.kind = OP_REPLACE});
+	harness_run(harness);
+	harness_resume(harness, 2, LUID + 1);
+	harness_mark_flush(harness, 2, LUID + 1, MARKED);
+	assert_int_equal(backup(harness).writer_count, 1);
+	harness_end(harness);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -390,6 +447,9 @@ int main(void)
 		cmocka_unit_test(a_writer_begins_none_before_a_message_has_come_back),
 		cmocka_unit_test(backups_that_cannot_be_read_fail_the_device),
 		cmocka_unit_test(the_status_claims_nothing_of_a_log_without_a_size),
+		cmocka_unit_test(a_new_daemon_without_the_device_does_not_end_it),
+		cmocka_unit_test(a_killed_writer_may_be_suspended_before_the_next_starts),
+		cmocka_unit_test(a_writer_may_be_killed_while_all_change_their_tables),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

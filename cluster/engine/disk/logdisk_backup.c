@@ -82,15 +82,23 @@ void logdisk_node_detached(struct engine *engine, struct locallog *log, uint32_t
 					   state->writer == engine->settings.node;
 }
 
+void logdisk_backup_note_absent(struct locallog *log, const struct regionlog *state)
+{
+	for (size_t i = 0; i < state->node_count; i++)
+		if (state->nodes[i].absent && !state->writer)
+			add_unheard(&log->disk->backup, state->nodes[i].node);
+}
+
 void logdisk_backup_take_over(struct engine *engine, struct locallog *log,
-			      const struct regionlog *state)
+			      const struct regionlog *state, bool is_first)
 {
 	const struct nodelist forgotten = unfenced_may_run(engine);
 	struct logdisk_backup *backup = &log->disk->backup;
 
 	/*
 	 * Any of them may have been the writer before this node attached, or before the state was in doubt. Even one that is
-	 * attached may have been lost in between, while this node had no quorum or no state.
+	 * attached may have been lost in between, while this node had no quorum or no state. One that is suspended may
+	 * have been detached by a new daemon, which has not waited for the writes of the killed one.
 	 */
 	for (size_t i = 0; i < state->node_count; i++) {
 		const struct regionlog_node *entry = &state->nodes[i];
@@ -98,7 +106,8 @@ void logdisk_backup_take_over(struct engine *engine, struct locallog *log,
 		if (entry->lost || entry->absent || (entry->attached && !backup->is_handed_over)) {
 			nodelist_add(&backup->former_writers, entry->node);
 			nodelist_drop(&backup->unheard, entry->node);
-		} else if (regionlog_awaits_fencing(entry)) {
+		} else if (regionlog_awaits_fencing(entry) ||
+			   (regionlog_has_its_devices(entry) && is_first)) {
 			add_unheard(backup, entry->node);
 		}
 	}
@@ -136,17 +145,19 @@ void logdisk_asked_if_idle(struct locallog *log)
 	log->disk->backup.has_told_idle = false;
 }
 
-/* A node may rejoin while its last round is still under way, so it says separately when that has ended. */
+/*
+ * A node may rejoin while its last round is still under way, so it says separately when that has ended. Only opening the device
+ * proves that the writes of an earlier daemon have ended.
+ */
 void logdisk_tell_idle(struct engine *engine, struct locallog *log, const struct regionlog *state)
 {
 	struct logdisk_backup *backup = &log->disk->backup;
 
-	if (backup->has_told_idle || !logdisk_is_quiet(log) ||
+	if (backup->has_told_idle || log->active->handle < 0 || !logdisk_is_quiet(log) ||
 	    !is_attached(state, engine->settings.node))
 		return;
 	backup->has_told_idle = true;
-	if (state->writer != engine->settings.node &&
-	    (log->active->handle < 0 || find_offset(log, state)))
+	if (state->writer != engine->settings.node && find_offset(log, state))
 		node_send(engine, log, &(struct wire_op){.kind = OP_WRITTEN, .position = 0});
 }
 

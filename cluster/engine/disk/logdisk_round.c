@@ -402,6 +402,7 @@ static void follow_writer(struct engine *engine, struct locallog *log,
 {
 	struct logdisk *disk = log->disk;
 	const struct regionlog_node *entry;
+	bool is_first = !disk->writer;
 	bool is_lost; /* the node itself, not only its daemon or its part in this log */
 
 	if (state->writer == disk->writer)
@@ -416,7 +417,7 @@ static void follow_writer(struct engine *engine, struct locallog *log,
 	if (state->writer != engine->settings.node)
 		return;
 	logdisk_take_over(engine, log);
-	logdisk_backup_take_over(engine, log, state);
+	logdisk_backup_take_over(engine, log, state, is_first);
 	/* The last writer may have owed the header a node. */
 	if (is_lost || (entry && entry->absent))
 		logdisk_note_changed(engine, log);
@@ -442,7 +443,8 @@ static bool write_what_is_due(struct engine *engine, struct locallog *log,
 	bool ended = false;
 
 	while (round_is_due(engine, log, state)) {
-		if (!ring_is_whole(engine)) {
+		/* The probe would vouch for an earlier daemon too, whose writes only an open waits for. */
+		if (log->active->handle >= 0 && !ring_is_whole(engine)) {
 			probe_ring(engine, log);
 			break;
 		}
@@ -458,7 +460,10 @@ bool logdisk_follow(struct engine *engine, struct locallog *log)
 	const struct regionlog *state = locallog_state(engine, log);
 	bool ended;
 
-	if (!state || node_is_frozen(engine))
+	if (!state)
+		return false;
+	logdisk_backup_note_absent(log, state);
+	if (node_is_frozen(engine))
 		return false;
 	/* The state that was fetched is from before what this node has sent: that may make another one the writer. */
 	if (!replica_is_present(engine->replica, engine->settings.node))
