@@ -257,6 +257,73 @@ static void the_legs_are_found_before_the_first_copy_is_reported(void **state)
 	harness_end(harness);
 }
 
+/* Returns the POSTSUSPEND, which waits for the legs. */
+static uint32_t suspend_after_restart(struct harness *harness)
+{
+	harness_kill(harness, 1);
+	harness_run(harness);
+	harness_start(harness, 1);
+	harness_run(harness);
+	return harness_send(harness, 1, ULOG_POSTSUSPEND, LUID);
+}
+
+static void reconnect(struct harness *harness)
+{
+	harness_send_ctr(harness, 1, LUID, DISK " nosync", true);
+	harness_run(harness);
+	harness_resume(harness, 1, LUID);
+}
+
+static void a_table_that_reconnects_during_its_suspend_attaches_again(void **state)
+{
+	struct harness *harness = after_a_write(0);
+	uint32_t suspend = suspend_after_restart(harness);
+
+	(void)state;
+	harness_advance(harness, 2000);
+	reconnect(harness);
+	harness_advance(harness, 10000);
+	assert_int_equal(harness_answer(harness, 1, suspend)->error, 0);
+	assert_int_equal(harness_sync_count(harness, 2, LUID), 127);
+	harness_resume(harness, 1, LUID);
+	assert_int_equal(harness_log(harness, 2).attached_count, 2);
+	harness_end(harness);
+}
+
+static void a_repeated_suspend_ends_an_unknown_table_once(void **state)
+{
+	struct harness *harness = after_a_write(0);
+	uint32_t suspend = harness_send_again(harness, 1, suspend_after_restart(harness));
+
+	(void)state;
+	answer(harness, 0);
+	assert_int_equal(harness_answer(harness, 1, suspend)->error, 0);
+	reconnect(harness);
+	harness_advance(harness, 20000);
+	assert_int_equal(harness_log(harness, 2).attached_count, 2);
+	harness_end(harness);
+}
+
+static void a_flush_that_was_given_up_does_not_count_for_later_writes(void **state)
+{
+	struct harness *harness = after_a_write(0);
+	uint64_t dirty;
+
+	(void)state;
+	(void)suspend_after_restart(harness);
+	harness_advance(harness, 6000);
+	reconnect(harness);
+	harness_mark_flush(harness, 1, LUID, 50);
+	harness_clear(harness, 1, LUID, 50);
+	harness_advance(harness, 20000);
+	dirty = harness_log(harness, 2).dirty;
+	assert_int_equal(--flushes, 1);
+	answer(harness, LEGS_WITHOUT_CACHE);
+	harness_advance(harness, 20000);
+	assert_int_equal(harness_log(harness, 2).dirty, dirty);
+	harness_end(harness);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -272,6 +339,9 @@ int main(void)
 		cmocka_unit_test(a_resync_has_the_legs_flushed_every_five_seconds),
 		cmocka_unit_test(written_regions_do_not_wait_so_long),
 		cmocka_unit_test(the_legs_are_found_before_the_first_copy_is_reported),
+		cmocka_unit_test(a_table_that_reconnects_during_its_suspend_attaches_again),
+		cmocka_unit_test(a_repeated_suspend_ends_an_unknown_table_once),
+		cmocka_unit_test(a_flush_that_was_given_up_does_not_count_for_later_writes),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -14,7 +14,7 @@ struct ulog_request;
 
 /* POSTSUSPEND: answered when it is over. */
 void orphan_end(struct engine *engine, const struct ulog_request *request);
-/* An answer to a flush of the legs. False: none waits for it. */
+/* An answer to a flush of the legs. False: the flush was not for such a table. */
 bool orphan_flushed(struct engine *engine, const char *uuid, int result);
 /* Those whose legs do not answer end without that. */
 void orphan_follow(struct engine *engine);
