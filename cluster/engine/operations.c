@@ -39,7 +39,7 @@ static void own_operation(struct engine *engine, struct locallog *log, const str
 			  const struct replica_outcome *outcome)
 {
 	/* A REJOIN that is refused brought nothing: what waits for it waits for the next. */
-	if (op->kind == OP_REJOIN && (outcome->refused || rejoin_is_outdated(engine, log))) {
+	if (op->kind == OP_REJOIN && (outcome->refused || rejoin_needs_attach(engine, log))) {
 		rejoin_by_attach(engine, log);
 		return;
 	}

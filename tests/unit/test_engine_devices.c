@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "cluster/state/wire.h"
 #include "tests/lib/engine_harness.h"
 
 #define CORE  "131072 clustered-core 1024 nosync"
@@ -484,6 +485,38 @@ static void the_end_of_a_former_table_ends_no_marks(void **state)
 	harness_end(harness);
 }
 
+/* The last other node lets go of its legs at any moment of the rejoin. */
+static void a_node_never_rejoins_the_state_of_other_legs(void **state)
+{
+	bool is_rejoining = true;
+
+	(void)state;
+	for (unsigned int steps = 1; is_rejoining; steps++) {
+		struct harness *harness = harness_new_active(3, LUID, CORE OLD);
+
+		harness_cut_off(harness, 3);
+		for (uint32_t node = 1; node <= 2; node++) {
+			harness_construct(harness, node, LUID2, CORE NEW);
+			harness_suspend(harness, node, LUID);
+		}
+		harness_resume(harness, 1, LUID2);
+		harness_recover(harness, 1, LUID2);
+		harness_suspend(harness, 1, LUID2);
+		harness->hold_bus = true;
+		harness_heal(harness);
+		for (unsigned int i = 0; i < steps; i++)
+			is_rejoining = harness_step_bus(harness);
+		harness_order(harness, 1, &(struct wire_op){.kind = OP_REPLACE});
+		harness->hold_bus = false;
+		harness_advance(harness, 3000);
+		if (harness_log(harness, 1).attached_count) {
+			assert_int_equal(harness_log(harness, 1).devices_id, 1);
+			assert_int_equal(harness_log(harness, 1).in_sync, 0);
+		}
+		harness_end(harness);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -506,6 +539,7 @@ int main(void)
 		cmocka_unit_test(legs_that_were_replaced_unheard_are_given_up),
 		cmocka_unit_test(so_are_legs_that_are_replaced_after_a_suspend),
 		cmocka_unit_test(the_end_of_a_former_table_ends_no_marks),
+		cmocka_unit_test(a_node_never_rejoins_the_state_of_other_legs),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

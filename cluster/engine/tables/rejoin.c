@@ -146,6 +146,12 @@ static bool brings_other_devices(const struct engine *engine, const struct local
 	       !legs_of_table(engine, log->uuid, table).are_outdated;
 }
 
+bool rejoin_needs_attach(const struct engine *engine, const struct locallog *log)
+{
+	return log->active &&
+	       (rejoin_is_outdated(engine, log) || brings_other_devices(engine, log));
+}
+
 /* The others use other devices by now: they only keep what it names, and take it for out of sync when its table has ended. */
 static bool will_be_refused(const struct engine *engine, const struct locallog *log)
 {

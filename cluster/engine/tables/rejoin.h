@@ -23,6 +23,11 @@ void rejoin_hold_devices(struct engine *engine, struct locallog *log);
 void rejoin_hold_ordered(struct engine *engine, const char *uuid);
 /* The nodes have given up the legs of the table that is attached. rejoin_by_attach() refuses it then. */
 bool rejoin_is_outdated(const struct engine *engine, const struct locallog *log);
+/*
+ * This node's OP_REJOIN was accepted, but its table has other legs than the record or the state. Both may have changed since it
+ * was sent.
+ */
+bool rejoin_needs_attach(const struct engine *engine, const struct locallog *log);
 /* Everybody has let the log go, or its state is in doubt: it starts from its device. */
 void rejoin_by_attach(struct engine *engine, struct locallog *log);
 /* Two tables met this daemon, and that one turns out to be live: the node is attached with it. */
