@@ -41,30 +41,6 @@ static void add_facts(struct label_record *newest, const struct label_record *ot
 	}
 }
 
-bool label_find_newest(const struct label_group *group, const struct label_record *saved,
-		       struct label_record *newest)
-{
-	*newest = saved ? *saved : (struct label_record){0};
-	for (size_t i = 0; i < group->count; i++)
-		if (label_record_is_newer(&group->labels[i]->record, newest))
-			*newest = group->labels[i]->record;
-	for (size_t i = 0; i < group->count; i++)
-		add_facts(newest, &group->labels[i]->record);
-	if (saved)
-		add_facts(newest, saved);
-	return newest->generation > 0;
-}
-
-void label_add_generations(struct label_record *newest, const uint64_t generations[LEGS_MAX])
-{
-	for (uint8_t place = 0; place < LEGS_MAX; place++) {
-		if (generations[place] > newest->members[place].generation)
-			newest->members[place].generation = generations[place];
-		if (generations[place] > newest->generation)
-			newest->generation = generations[place];
-	}
-}
-
 /* Its record is not the one that the newest knows it to have, and writes under it went to none of the complete legs. */
 static bool has_diverged(const struct label_record *newest, const struct label *label,
 			 const struct label_member *member)
@@ -84,6 +60,68 @@ static bool has_diverged(const struct label_record *newest, const struct label *
 			return false;
 	}
 	return true;
+}
+
+/* The newest record knows that disk to have this very layout, and so descends from it. */
+static bool is_ancestor(const struct label_record *newest, const struct label *label)
+{
+	int place = label_record_place_of(newest, label->header.id);
+
+	return place >= 0 &&
+	       newest->members[place].layout_id == label_record_layout(&label->record).devices_id;
+}
+
+/* The leg that got this disk's last writes too may have left since, after the complete legs were copied from it. */
+static bool is_in_history(const struct label_record *newest, const struct label_group *group,
+			  const struct label *label, const struct label_member *member)
+{
+	for (size_t i = 0; i < group->count; i++) {
+		const struct label *other = group->labels[i];
+
+		if (other->record.entry.epoch > label->record.entry.epoch &&
+		    is_ancestor(newest, other) && !has_diverged(&other->record, label, member))
+			return true;
+	}
+	return false;
+}
+
+/* A label may reach a leg that is being dropped, without any other label learning of it. */
+static void add_late_layouts(struct label_record *newest, const struct label_group *group)
+{
+	for (size_t i = 0; i < group->count; i++) {
+		const struct label *label = group->labels[i];
+		int place = label_record_place_of(newest, label->header.id);
+		struct label_member *member = place >= 0 ? &newest->members[place] : NULL;
+
+		if (member && member->layout_id && has_diverged(newest, label, member) &&
+		    is_in_history(newest, group, label, member))
+			member->layout_id = label_record_layout(&label->record).devices_id;
+	}
+}
+
+bool label_find_newest(const struct label_group *group, const struct label_record *saved,
+		       struct label_record *newest)
+{
+	*newest = saved ? *saved : (struct label_record){0};
+	for (size_t i = 0; i < group->count; i++)
+		if (label_record_is_newer(&group->labels[i]->record, newest))
+			*newest = group->labels[i]->record;
+	for (size_t i = 0; i < group->count; i++)
+		add_facts(newest, &group->labels[i]->record);
+	if (saved)
+		add_facts(newest, saved);
+	add_late_layouts(newest, group);
+	return newest->generation > 0;
+}
+
+void label_add_generations(struct label_record *newest, const uint64_t generations[LEGS_MAX])
+{
+	for (uint8_t place = 0; place < LEGS_MAX; place++) {
+		if (generations[place] > newest->members[place].generation)
+			newest->members[place].generation = generations[place];
+		if (generations[place] > newest->generation)
+			newest->generation = generations[place];
+	}
 }
 
 enum label_state label_judge(const struct label_record *newest, const struct label *label)

@@ -446,6 +446,39 @@ static void legs_that_ran_apart_have_diverged(void **state)
 	assert_int_equal(places(A | B | C, LABEL_ROLLED_BACK), B | C);
 }
 
+/* B's last record has A in use, and A's label shows that C was copied from it afterwards. */
+static void a_former_leg_shows_that_a_late_record_is_no_divergence(void **state)
+{
+	struct label_record late;
+
+	(void)state;
+	assert_true(change_legs(A | B | C, 0));
+	read_disks(A | B);
+	late = newest;
+	set_legs(&late, A | B, 0);
+	assert_true(change_legs(A, 0));
+	assert_true(change_legs(A, C));
+	assert_true(change_legs(A | C, 0));
+	assert_true(change_legs(C, 0));
+	(void)write_once(&late, B);
+	assert_int_equal(places(B | C, LABEL_DIVERGED), B);
+	assert_int_equal(places(A | B | C, LABEL_STALE), A | B);
+}
+
+static void legs_that_ran_apart_together_do_not_vouch_for_each_other(void **state)
+{
+	(void)state;
+	assert_true(change_legs(A | B | C, 0));
+	assert_true(change_legs(B | C, 0));
+	assert_true(change_legs(C, 0));
+	read_disks(A);
+	assert_int_equal(label_force(&newest, &group, 0), A);
+	assert_true(write_record(&newest, A));
+	for (int i = 0; i < 2; i++)
+		assert_true(change_legs(A, 0));
+	assert_int_equal(places(A | B | C, LABEL_DIVERGED), B | C);
+}
+
 static void a_forced_start_spares_the_newer_leg_that_a_node_remembers(void **state)
 {
 	struct label_record saved;
@@ -581,6 +614,8 @@ int main(void)
 		TEST(a_record_that_reaches_a_leg_late_is_no_divergence),
 		TEST(nor_if_that_leg_was_still_being_copied_to),
 		TEST(legs_that_ran_apart_have_diverged),
+		TEST(a_former_leg_shows_that_a_late_record_is_no_divergence),
+		TEST(legs_that_ran_apart_together_do_not_vouch_for_each_other),
 		TEST(a_forced_start_spares_the_newer_leg_that_a_node_remembers),
 		TEST(not_even_force_starts_from_half_a_copy),
 		TEST(force_prefers_a_doubted_leg_to_one_that_was_rolled_back),
