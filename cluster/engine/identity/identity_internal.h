@@ -24,6 +24,7 @@ enum label_evidence {
 	LABELS_UNREAD, /* or the mirror has none */
 	LABELS_PROVE,
 	LABELS_LEAVE_DOUBT,
+	LABELS_DISAGREE, /* no leg is missing, but the daemon's record has another layout */
 };
 
 struct identity_mirror {

@@ -25,7 +25,10 @@ void identity_learn_label(struct engine *engine, const char *uuid, const struct 
 	if (identity_merge_set(engine, mirror, MERGE_FROM_LABEL, set) && identity_can_agree(engine))
 		legs_tell_disks(engine, uuid);
 	agrees = !entry || legs_learn_from_label(engine, uuid, entry);
-	mirror->labels = is_proof && agrees ? LABELS_PROVE : LABELS_LEAVE_DOUBT;
+	if (!is_proof)
+		mirror->labels = LABELS_LEAVE_DOUBT;
+	else
+		mirror->labels = agrees ? LABELS_PROVE : LABELS_DISAGREE;
 	mirror->labels_ms = engine->now_ms;
 }
 
@@ -102,7 +105,7 @@ static void ask_for_nodes(const struct engine *engine, bool is_labelled, const c
 	else
 		(void)snprintf(reason, size,
 			       "%s, and too few nodes remember which leg is the newest: connect "
-			       "the missing disk",
+			       "any missing disk",
 			       cause);
 	text_append(
 		reason, size,
@@ -338,17 +341,19 @@ static bool may_labels_be_outdated(const struct engine *engine,
 {
 	/* A log that is on a leg is as old as that leg. */
 	if (lacks_proof(engine, mirror->uuid, 0)) {
-		ask_for_nodes(engine, true, "a leg is missing that may have a newer label", reason,
-			      size);
+		ask_for_nodes(engine, true,
+			      mirror->labels == LABELS_DISAGREE
+				      ? "its labels differ from the state in /var/lib/clogd"
+				      : "a leg is missing that may have a newer label",
+			      reason, size);
 		return true;
 	}
 	if (!mirror->may_lack_generations || witness_count_users(engine, mirror) > 0 ||
 	    identity_is_in_use(engine, mirror->uuid))
 		return false;
-	(void)snprintf(
-		reason, size,
-		"clogd could not save its state in /var/lib/clogd, so it cannot tell whether the "
-		"legs were restored from a snapshot");
+	(void)snprintf(reason, size,
+		       "clogd could not save its state in /var/lib/clogd, or read it back, so it "
+		       "cannot tell whether the legs were restored from a snapshot");
 	return true;
 }
 

@@ -293,8 +293,8 @@ static enum outcome refuse_or_force(struct attempt *attempt)
 		return accept_clones(attempt);
 	if (has_clones) {
 		text_append(attempt->reason, sizeof(attempt->reason),
-			    "; with --force the clone takes the place of the original, whose later "
-			    "writes are lost");
+			    "; with 'clogctl up --force' the clone takes the place of the "
+			    "original, whose later writes are lost");
 		return UP_FAILED;
 	}
 	if (!plan_force(attempt, &forced, names, sizeof(names)))
@@ -436,17 +436,23 @@ static enum outcome check_generations(struct attempt *attempt)
 	return UP_GO_ON;
 }
 
+/* Older daemons neither know "trust" nor need it. */
+static bool tell_daemon_to_trust(const char *uuid)
+{
+	return labelled_tell_daemon("trust", uuid) || labelled_tell_daemon("prove", uuid);
+}
+
 static enum outcome tell_daemon(struct attempt *attempt)
 {
 	struct label_record *record = &attempt->record;
-	bool is_proof = label_is_proof(record, &attempt->reading->group) ||
-			was_never_started(record) || attempt->start->has_forced;
+	bool is_proof =
+		label_is_proof(record, &attempt->reading->group) || was_never_started(record);
 
 	if (store_record(attempt, UP_GO_ON) != UP_GO_ON)
 		return UP_FAILED;
-	/* Older daemons neither know "trust" nor need it. */
-	if (!(attempt->start->has_forced && labelled_tell_daemon("trust", record->uuid)) &&
-	    !labelled_tell_daemon(is_proof ? "prove" : "learn", record->uuid))
+	if (!(attempt->start->has_forced
+		      ? tell_daemon_to_trust(record->uuid)
+		      : labelled_tell_daemon(is_proof ? "prove" : "learn", record->uuid)))
 		return refuse(attempt, "clogd does not take its label: it may be an older version");
 	if (is_destroyed(record->uuid)) {
 		labelled_forget(record->uuid);
@@ -567,7 +573,7 @@ static int update_labels(const struct attempt *attempt, uint32_t layout_id)
 /* A daemon that has started during a change of legs may need nodes that are away before it loads the next table. */
 static void force_change(struct attempt *attempt)
 {
-	attempt->start->has_forced = labelled_tell_daemon("prove", attempt->mirror->uuid);
+	attempt->start->has_forced = tell_daemon_to_trust(attempt->mirror->uuid);
 	if (attempt->start->has_forced)
 		warn(attempt, "forced to go on without the absent nodes; what they wrote only to "
 			      "other legs is lost");

@@ -27,7 +27,7 @@ static void consider_force(const struct process *process, const char *refusal)
 {
 	struct labels *labels = process->mirror->labels;
 
-	if ((labels->unsaved & NODE_BIT(process->node->id) && strstr(refusal, "could not save")) ||
+	if ((labels->unsaved & NODE_BIT(process->node->id) && strstr(refusal, "state in /var")) ||
 	    (labels->unsaved && process->mirror->legs.exchanged && strstr(refusal, "--force")))
 		labels->needs_force = true;
 }
