@@ -15,6 +15,7 @@
 #include "cluster/engine/operations.h"
 #include "cluster/engine/peers/fenced.h"
 #include "cluster/engine/peers/housekeeping.h"
+#include "cluster/engine/peers/old_writes.h"
 #include "cluster/engine/peers/peers.h"
 #include "cluster/engine/peers/unfenced.h"
 #include "cluster/engine/peers/unseen.h"
@@ -47,6 +48,7 @@ static void port_save(void *context, struct bytes_buffer *buffer)
 	identity_tell_all(engine);
 	unfenced_tell(engine);
 	fenced_tell_joiner(engine);
+	old_writes_tell_joiner(engine);
 }
 
 static void lose_track(struct engine *engine)
@@ -73,6 +75,7 @@ static int port_load(void *context, const void *bytes, size_t size)
 		peers_expect_again(engine);
 	replica_free(engine->replica);
 	engine->replica = replica;
+	old_writes_forget(engine);
 	lose_track(engine);
 	for (struct locallog *log = engine->logs; log; log = log->next) {
 		logdisk_reset(log);
@@ -166,6 +169,7 @@ static void port_live(void *context)
 		return;
 	node_report(engine, REPORT_NOTICE, "joined: this node has the cluster's state");
 	node_touch_all(engine);
+	old_writes_follow(engine);
 	unfenced_follow_state(engine);
 	peers_deny_death(engine);
 	/* Before a reconnecting instance attaches, and takes over what is said here. */

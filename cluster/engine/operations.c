@@ -14,6 +14,7 @@
 #include "cluster/engine/node/regionwatch.h"
 #include "cluster/engine/peers/fenced.h"
 #include "cluster/engine/peers/housekeeping.h"
+#include "cluster/engine/peers/old_writes.h"
 #include "cluster/engine/peers/peers.h"
 #include "cluster/engine/peers/split_brain.h"
 #include "cluster/engine/peers/unfenced.h"
@@ -289,6 +290,7 @@ static void node_operation(struct engine *engine, uint32_t origin, const struct 
 		peers_fenced(engine, op->node);
 	unfenced_hear(engine, origin, op);
 	unseen_hear(engine, origin, op);
+	old_writes_hear(engine, op);
 	for (struct locallog *log = engine->logs; log; log = log->next) {
 		/* Without fencing it only says that nobody waits for that node any more. */
 		if (op->kind == OP_FENCED && engine->settings.fencing)

@@ -93,8 +93,10 @@ enum wire_op_kind {
 	OP_UPDATE_RUNS = 36,
 	/* Of nodes. Only in messages: it counts as OP_FENCED, or as OP_WAS_FENCED if it comes late (engine/peers/fenced.h). */
 	OP_CONFIRMED = 37,
+	/* Of a node: whether a killed daemon's writes are under way there (engine/peers/old_writes.h). Changes no state. */
+	OP_OLD_WRITES = 38,
 };
-#define OP_KIND_MAX OP_CONFIRMED
+#define OP_KIND_MAX OP_OLD_WRITES
 
 /*
  * What an UPDATE without regions says of a node's slot, in a field that older daemons ignore. It is no kind of its own because
@@ -150,6 +152,7 @@ struct wire_op {
 	uint32_t want;       /* WORK: regions to be handed out, at most WIRE_REGIONS_MAX */
 	uint64_t position;   /* WRITTEN, RECEIPT */
 	bool failed;         /* HEALTH */
+	bool pending;        /* OLD_WRITES */
 	uint32_t node;       /* those of nodes; SLOT_READ, and with `slot_news` */
 	uint64_t ring;       /* WAS_FENCED, CONFIRMED: as in struct fencing */
 	bool doubtful;       /* FOUNDED: others may have gone on */

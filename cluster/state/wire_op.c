@@ -237,6 +237,10 @@ static void put_body(struct bytes_buffer *buffer, const struct wire_op *op)
 	case OP_HEALTH:
 		bytes_put_u8(buffer, op->failed);
 		break;
+	case OP_OLD_WRITES:
+		bytes_put_u32(buffer, op->node);
+		bytes_put_u8(buffer, op->pending);
+		break;
 	case OP_REJOIN:
 		put_attach(buffer, &op->attach);
 		regionset_encode(op->marked, buffer);
@@ -347,6 +351,10 @@ static void get_body(struct bytes_reader *reader, struct wire_op *op)
 	case OP_HEALTH:
 		op->failed = bytes_get_u8(reader) != 0;
 		break;
+	case OP_OLD_WRITES:
+		op->node = bytes_get_u32(reader);
+		op->pending = bytes_get_u8(reader) != 0;
+		break;
 	case OP_REJOIN:
 		get_attach(reader, &op->attach);
 		if (!reader->failed)
@@ -421,7 +429,8 @@ static void get_body(struct bytes_reader *reader, struct wire_op *op)
 static bool is_of_node(enum wire_op_kind kind)
 {
 	return (kind >= OP_NODE_DOWN && kind <= OP_FOUNDED) || kind == OP_PRESENT ||
-	       kind == OP_WAS_FENCED || kind == OP_UNSEEN || kind == OP_CONFIRMED;
+	       kind == OP_WAS_FENCED || kind == OP_UNSEEN || kind == OP_CONFIRMED ||
+	       kind == OP_OLD_WRITES;
 }
 
 /* Others would drop what does not, and all that comes behind it in the same message. */

@@ -16,6 +16,7 @@
 #define JOBS       600 /* more than the ring of io_uring takes */
 #define UUID       "log"
 #define WAIT_MS    10000
+#define STARTED_MS 5 /* before any real daemon of this machine */
 
 /* A file to work on, and what has been completed. */
 struct bench {
@@ -83,6 +84,7 @@ static int set_up(void **state, enum blockio_kind kind)
 		.kind = kind,
 		.node_directory = "/tmp",
 		.roots = &FAKE_ROOTS,
+		.started_ms = STARTED_MS,
 		.context = bench,
 		.done = record,
 	};
@@ -317,6 +319,29 @@ static void a_log_device_is_opened_by_its_identity(void **state)
 	assert_int_equal(fake_sysfs_remove(NULL), 0);
 }
 
+/* Returns a descriptor with the lock that a daemon of that start takes. */
+static int lock_as_daemon(const struct bench *bench, off_t started_ms)
+{
+	struct flock lock = {
+		.l_type = F_RDLCK, .l_start = ((off_t)1 << 62) + started_ms, .l_len = 1};
+	int descriptor = open(bench->path, O_RDONLY | O_CLOEXEC);
+
+	assert_int_equal(fcntl(descriptor, F_OFD_SETLK, &lock), 0);
+	return descriptor;
+}
+
+static void old_writes_end_with_the_lock_of_their_daemon(void **state)
+{
+	struct bench *bench = bench_of(state);
+	int earlier = lock_as_daemon(bench, STARTED_MS - 1);
+	int own = lock_as_daemon(bench, STARTED_MS);
+
+	assert_true(blockio_has_old_writes(bench->blockio));
+	close(earlier);
+	assert_false(blockio_has_old_writes(bench->blockio));
+	close(own);
+}
+
 #define ON_BOTH(test)                                                    \
 	{#test " (threads)", test, set_up_threads, tear_down, NULL},     \
 	{                                                                \
@@ -332,6 +357,7 @@ int main(void)
 		ON_BOTH(reading_past_the_end_is_an_error),
 		ON_BOTH(many_jobs_all_end_once),
 		ON_BOTH(a_device_is_closing_until_its_descriptor_is_gone),
+		ON_BOTH(old_writes_end_with_the_lock_of_their_daemon),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -387,11 +387,25 @@ static void a_new_daemon_without_the_device_does_not_end_it(void **state)
 	harness_end(harness);
 }
 
+static bool has_old_writes; /* node 1 */
+
+static bool port_has_old_writes(void *context)
+{
+	return has_old_writes && ((struct harness_node *)context)->id == 1;
+}
+
+static void add_old_writes(struct engine_ports *ports)
+{
+	ports->has_old_writes = port_has_old_writes;
+}
+
 /* Node 1 alone is attached. Its next daemon detaches it without having opened the device. */
 static void kill_and_suspend_writer(struct harness *harness)
 {
 	harness_kill(harness, 1);
 	harness_advance(harness, 100);
+	has_old_writes = true;
+	harness->add_ports = add_old_writes;
 	harness_start(harness, 1);
 	harness_run(harness);
 	harness_ask(harness, 1, ULOG_POSTSUSPEND, LUID);
@@ -428,6 +442,26 @@ static void a_writer_may_be_killed_while_all_change_their_tables(void **state)
 	harness_end(harness);
 }
 
+/* The next writer's daemon starts only after that. */
+static void it_lasts_as_long_as_the_writes_of_a_node_without_a_table(void **state)
+{
+	struct harness *harness = harness_new(3, NULL);
+
+	(void)state;
+	harness_leave(harness, 2);
+	harness_activate(harness, 1, LUID, DISK " nosync");
+	kill_and_suspend_writer(harness);
+	harness_ask(harness, 1, ULOG_DTR, LUID);
+	harness_start(harness, 2);
+	harness_activate(harness, 2, LUID, DISK);
+	harness_advance(harness, 30000);
+	assert_int_equal(backup(harness).region_count, REGIONS);
+	has_old_writes = false;
+	harness_advance(harness, 1000);
+	assert_int_equal(backup(harness).region_count, 0);
+	harness_end(harness);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -450,6 +484,7 @@ int main(void)
 		cmocka_unit_test(a_new_daemon_without_the_device_does_not_end_it),
 		cmocka_unit_test(a_killed_writer_may_be_suspended_before_the_next_starts),
 		cmocka_unit_test(a_writer_may_be_killed_while_all_change_their_tables),
+		cmocka_unit_test(it_lasts_as_long_as_the_writes_of_a_node_without_a_table),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

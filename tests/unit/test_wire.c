@@ -52,6 +52,7 @@ static void assert_same_op(const struct wire_op *one, const struct wire_op *othe
 	assert_int_equal(one->want, other->want);
 	assert_int_equal(one->position, other->position);
 	assert_int_equal(one->failed, other->failed);
+	assert_int_equal(one->pending, other->pending);
 	assert_int_equal(one->node, other->node);
 	assert_int_equal(one->first, other->first);
 	assert_int_equal(one->end, other->end);

@@ -236,6 +236,13 @@ static void confirmed(struct wire_op *op)
 	op->kind = OP_CONFIRMED;
 }
 
+static void old_writes(struct wire_op *op)
+{
+	op->kind = OP_OLD_WRITES;
+	op->node = 3;
+	op->pending = true;
+}
+
 static void devices(struct wire_op *op)
 {
 	op->kind = OP_DEVICES;
@@ -387,6 +394,7 @@ static void (*const makers[])(struct wire_op *op) = {
 	unseen,
 	update_in_runs,
 	confirmed,
+	old_writes,
 };
 
 const size_t wire_sample_op_count = sizeof(makers) / sizeof(makers[0]);
@@ -397,7 +405,7 @@ void wire_sample_op(size_t index, struct wire_op *op)
 	makers[index](op);
 	if ((op->kind < OP_NODE_DOWN || op->kind > OP_FOUNDED) && op->kind != OP_PRESENT &&
 	    op->kind != OP_WAS_FENCED && op->kind != OP_UNSEEN && op->kind != OP_CONFIRMED &&
-	    makers[index] != limit_of_all)
+	    op->kind != OP_OLD_WRITES && makers[index] != limit_of_all)
 		strcpy(op->uuid, WIRE_SAMPLE_UUID);
 }
 

@@ -12,6 +12,7 @@
 #include "cluster/engine/disk/diskjob.h"
 #include "cluster/engine/disk/logdisk_internal.h"
 #include "cluster/engine/legs/legs.h"
+#include "cluster/engine/peers/old_writes.h"
 #include "cluster/engine/peers/unfenced.h"
 #include "common/diskbackup.h"
 #include "common/disklog.h"
@@ -82,23 +83,16 @@ void logdisk_node_detached(struct engine *engine, struct locallog *log, uint32_t
 					   state->writer == engine->settings.node;
 }
 
-void logdisk_backup_note_absent(struct locallog *log, const struct regionlog *state)
-{
-	for (size_t i = 0; i < state->node_count; i++)
-		if (state->nodes[i].absent && !state->writer)
-			add_unheard(&log->disk->backup, state->nodes[i].node);
-}
-
 void logdisk_backup_take_over(struct engine *engine, struct locallog *log,
-			      const struct regionlog *state, bool is_first)
+			      const struct regionlog *state)
 {
 	const struct nodelist forgotten = unfenced_may_run(engine);
+	const struct nodelist *killed = old_writes_nodes(engine);
 	struct logdisk_backup *backup = &log->disk->backup;
 
 	/*
 	 * Any of them may have been the writer before this node attached, or before the state was in doubt. Even one that is
-	 * attached may have been lost in between, while this node had no quorum or no state. One that is suspended may
-	 * have been detached by a new daemon, which has not waited for the writes of the killed one.
+	 * attached may have been lost in between, while this node had no quorum or no state.
 	 */
 	for (size_t i = 0; i < state->node_count; i++) {
 		const struct regionlog_node *entry = &state->nodes[i];
@@ -106,14 +100,15 @@ void logdisk_backup_take_over(struct engine *engine, struct locallog *log,
 		if (entry->lost || entry->absent || (entry->attached && !backup->is_handed_over)) {
 			nodelist_add(&backup->former_writers, entry->node);
 			nodelist_drop(&backup->unheard, entry->node);
-		} else if (regionlog_awaits_fencing(entry) ||
-			   (regionlog_has_its_devices(entry) && is_first)) {
+		} else if (regionlog_awaits_fencing(entry)) {
 			add_unheard(backup, entry->node);
 		}
 	}
 	/* The state forgets a lost node that has no marks, and without fencing any lost node. */
 	for (uint32_t i = 0; i < forgotten.count; i++)
 		add_unheard(backup, forgotten.nodes[i]);
+	for (uint32_t i = 0; i < killed->count; i++)
+		add_unheard(backup, killed->nodes[i]);
 	logdisk_drop_former_writer(backup, engine->settings.node);
 	backup->state = BACKUP_UNREAD;
 	if (backup->former_writers.count && own_offset(engine, log, state))
@@ -127,7 +122,9 @@ static void drop_nodes_without_table(const struct engine *engine, struct logdisk
 	for (size_t i = backup->unheard.count; i-- > 0;) {
 		uint32_t node = backup->unheard.nodes[i];
 
-		if (!regionlog_find_node(state, node) && replica_is_present(engine->replica, node))
+		if (!regionlog_find_node(state, node) &&
+		    replica_is_present(engine->replica, node) &&
+		    !nodelist_has(old_writes_nodes(engine), node))
 			logdisk_drop_former_writer(backup, node);
 	}
 }

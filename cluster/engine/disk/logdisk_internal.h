@@ -140,11 +140,8 @@ void logdisk_recheck(struct engine *engine, struct locallog *log);
 
 /* That node cannot write the bitmap any more. */
 void logdisk_drop_former_writer(struct logdisk_backup *backup, uint32_t node);
-/* Remembers daemons that have died while no node could take over: the state forgets that once their nodes have detached. */
-void logdisk_backup_note_absent(struct locallog *log, const struct regionlog *state);
-/* `is_first`: this node has seen no other writer since it attached. */
 void logdisk_backup_take_over(struct engine *engine, struct locallog *log,
-			      const struct regionlog *state, bool is_first);
+			      const struct regionlog *state);
 /* Says that this node has no write of the bitmap under way, if the writer may be waiting for that. */
 void logdisk_tell_idle(struct engine *engine, struct locallog *log, const struct regionlog *state);
 /* Ends the backup when no former writer is left. */

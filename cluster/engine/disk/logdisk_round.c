@@ -402,7 +402,6 @@ static void follow_writer(struct engine *engine, struct locallog *log,
 {
 	struct logdisk *disk = log->disk;
 	const struct regionlog_node *entry;
-	bool is_first = !disk->writer;
 	bool is_lost; /* the node itself, not only its daemon or its part in this log */
 
 	if (state->writer == disk->writer)
@@ -417,7 +416,7 @@ static void follow_writer(struct engine *engine, struct locallog *log,
 	if (state->writer != engine->settings.node)
 		return;
 	logdisk_take_over(engine, log);
-	logdisk_backup_take_over(engine, log, state, is_first);
+	logdisk_backup_take_over(engine, log, state);
 	/* The last writer may have owed the header a node. */
 	if (is_lost || (entry && entry->absent))
 		logdisk_note_changed(engine, log);
@@ -460,10 +459,7 @@ bool logdisk_follow(struct engine *engine, struct locallog *log)
 	const struct regionlog *state = locallog_state(engine, log);
 	bool ended;
 
-	if (!state)
-		return false;
-	logdisk_backup_note_absent(log, state);
-	if (node_is_frozen(engine))
+	if (!state || node_is_frozen(engine))
 		return false;
 	/* The state that was fetched is from before what this node has sent: that may make another one the writer. */
 	if (!replica_is_present(engine->replica, engine->settings.node))

@@ -48,7 +48,8 @@ struct engine {
 	uint64_t heard_ring;
 	struct nodelist
 		departed; /* their daemons were seen to end, and they did not come again since */
-	struct nodelist unfenced; /* peers/unfenced.c */
+	struct nodelist unfenced;   /* peers/unfenced.c */
+	struct nodelist old_writes; /* peers/old_writes.c */
 	struct nodelist
 		reported; /* peers/unseen.c: nodes that are present in this state, or were */
 	struct nodelist suspected; /* likewise: by an OP_UNSEEN that has not come back yet */

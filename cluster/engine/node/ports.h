@@ -300,6 +300,8 @@ struct engine_ports {
 	bool (*guard_reconnect)(void *context, const char *uuid, enum reconnect_guard guard);
 	/* Until this is called, each daemon of this boot is to be given engine_recall_interrupted. */
 	void (*forget_interrupted)(void *context, const char *uuid);
+	/* Whether an earlier daemon's write to any log device may still be under way. NULL: none outlives its daemon. */
+	bool (*has_old_writes)(void *context);
 };
 
 #define ENGINE_WINDOW_MAX (1U << 20) /* regions */

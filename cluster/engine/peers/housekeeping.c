@@ -5,6 +5,7 @@
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/node/regionwatch.h"
 #include "cluster/engine/peers/fenced.h"
+#include "cluster/engine/peers/old_writes.h"
 #include "cluster/engine/peers/peers.h"
 #include "cluster/engine/peers/split_brain.h"
 #include "common/memory.h"
@@ -27,6 +28,7 @@ uint64_t housekeeping_deadline(const struct engine *engine)
 {
 	bool needed = engine->logs || replica_log_count(engine->replica) > 0 ||
 		      replica_is_unproven(engine->replica) || engine->reconnects.count > 0 ||
+		      old_writes_nodes(engine)->count > 0 ||
 		      (membership_applies_ops(engine->membership) &&
 		       !replica_is_present(engine->replica, engine->settings.node));
 
@@ -194,6 +196,7 @@ void housekeeping_run(struct engine *engine)
 	if (node_is_frozen(engine))
 		return;
 	fenced_drop_returned(engine);
+	old_writes_follow(engine);
 	say_present_again(engine);
 	membership_thawed(engine->membership);
 	wake_own_kernel(engine);

@@ -21,6 +21,7 @@ struct blockio {
 	size_t file_count;
 	size_t jobs;                    /* under way, of any kind */
 	struct blockio_file *unsettled; /* those that are being opened or closed */
+	bool have_old_writes_ended;
 };
 
 struct blockio *blockio_new(const struct blockio_settings *settings)
@@ -43,6 +44,14 @@ struct blockio *blockio_new(const struct blockio_settings *settings)
 	}
 	blockio->buffers = buffers_new();
 	return blockio;
+}
+
+bool blockio_has_old_writes(struct blockio *blockio)
+{
+	if (!blockio->have_old_writes_ended)
+		blockio->have_old_writes_ended =
+			!blockio_find_earlier_lock(blockio->settings.started_ms);
+	return !blockio->have_old_writes_ended;
 }
 
 bool blockio_is_idle(const struct blockio *blockio)

@@ -58,5 +58,7 @@ void blockio_job_done(struct blockio_job *job);
 
 /* Opens the job's device and fills its result in. Blocks. Returns the descriptor or a negative errno. */
 int blockio_open(struct blockio_job *job, const struct blockio_settings *settings);
+/* Whether a daemon that started before then still has a log device open. True also if that cannot be told. */
+bool blockio_find_earlier_lock(uint64_t started_ms);
 
 #endif

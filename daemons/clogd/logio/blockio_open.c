@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <linux/fs.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
@@ -143,6 +144,31 @@ static int await_earlier_daemons(int descriptor, uint64_t started_ms)
 	if (!error)
 		error = lock_range(descriptor, F_UNLCK, 0, started_ms);
 	return error ? error : lock_range(descriptor, F_RDLCK, started_ms, 1);
+}
+
+/* A line of /proc/locks ends with the last byte of the lock. */
+static bool is_earlier_lock(const char *line, uint64_t started_ms)
+{
+	const char *last = strrchr(line, ' ');
+	uint64_t end = last ? strtoull(last, NULL, 10) : 0;
+
+	return strstr(line, ": OFDLCK ") && strstr(line, " READ ") && end >= LOCKS_OFFSET &&
+	       end < LOCKS_OFFSET + started_ms;
+}
+
+/* The devices themselves are not asked: which they are is unknown, and opening one may block. */
+bool blockio_find_earlier_lock(uint64_t started_ms)
+{
+	FILE *locks = fopen("/proc/locks", "re");
+	bool is_found = false;
+	char line[256];
+
+	if (!locks)
+		return true;
+	while (!is_found && fgets(line, sizeof(line), locks))
+		is_found = is_earlier_lock(line, started_ms);
+	fclose(locks);
+	return is_found;
 }
 
 int blockio_open(struct blockio_job *job, const struct blockio_settings *settings)

@@ -232,6 +232,11 @@ static void port_fenced(void *context)
 	lifecycle_stop(runtime, RUNTIME_EXIT_FENCED);
 }
 
+static bool port_has_old_writes(void *context)
+{
+	return blockio_has_old_writes(((struct runtime *)context)->blockio);
+}
+
 static bool port_guard_reconnect(void *context, const char *uuid, enum reconnect_guard guard)
 {
 	struct runtime *runtime = context;
@@ -286,6 +291,7 @@ void runtime_ports_init(struct runtime *runtime, struct engine_ports *ports)
 		.keep_up_to_date_ring = port_keep_up_to_date_ring,
 		.prepare = proposals_prepare,
 		.guard_reconnect = port_guard_reconnect,
+		.has_old_writes = port_has_old_writes,
 		.forget_interrupted = port_forget_interrupted,
 	};
 	legs_link_ports(ports);

@@ -212,46 +212,81 @@ def next_daemon_waits_for_a_write_of_the_killed_one(lab: Lab) -> None:
     lab.assert_same("leg0", "leg1", 2 * PART_MB << 20)
 
 
+class LateLogWrite:
+    """A mirror in sync whose log writer has a write of the bitmap held back."""
+    REGION_BYTES = 1 << 19
+
+    def __init__(self, lab: Lab) -> None:
+        start_daemons(lab, "--mark-ahead 0")
+        self.lab = lab
+        self.log_gates = lab.each(lambda node: Gate(node, "log"))
+        self.leg_gates = lab.each(lambda node: Gate(node, "leg1"))
+        self.mirror = ClusterMirror(lab, legs=["leg0", self.leg_gates[0].path], logdev=self.log_gates[0].path,
+                                    region_size=self.REGION_BYTES // 512).create()
+        self.mirror.wait_in_sync()
+        self.former = lab[self.mirror.status(lab[1])["writer"]]
+        self.others = [node for node in lab.nodes if node is not self.former]
+        # Each node keeps the regions that it has copied dirty until it has flushed the legs. The old block must have none.
+        regions = self.mirror.status(self.former)["regions"]
+        wait_until(lambda: len(lab.read_log().clean) == regions, "the log device has the end of the resync")
+
+    def write_command(self, region: int) -> str:
+        return f"dd if=/dev/urandom of={self.mirror.path} bs=4k count=1 seek={region * self.REGION_BYTES // 4096} oflag=direct"
+
+    def hold_next_write(self, cause: str = "true") -> None:
+        def count() -> int:
+            return self.mirror.status(self.former)["counters"]["log_device_writes"]
+
+        self.log_gates[self.former.ident - 1].close()
+        writes = count()
+        self.former.start(cause)
+        wait_until(lambda: count() > writes, "a write waits for the log device")
+
+    def assert_hides_no_mark(self) -> None:
+        """It lands after the last repetition of the next writer, and all nodes lose power."""
+        lab, mirror, region = self.lab, self.mirror, 77
+        time.sleep(REPETITIONS_S)
+        self.leg_gates[self.others[0].ident - 1].close()
+        self.others[0].start(self.write_command(region))
+        wait_until(lambda: bool(lab.compare("leg0", "leg1")), "the legs differ")
+        assert region not in lab.read_log().clean
+        self.log_gates[self.former.ident - 1].open()
+        wait_until(lambda: region in lab.read_log().clean, "the old block lands")
+        lab.each(Node.power_off)
+
+        lab.boot()
+        start_daemons(lab)
+        lab.each(lambda node: (Gate(node, "log"), Gate(node, "leg1")))
+        lab.each(mirror.create_on)
+        mirror.wait_in_sync()
+        resynced = sum(mirror.status(node)["counters"]["regions_recovered"] for node in lab.nodes)
+        assert 1 <= resynced <= 2, resynced
+        mirror.end()
+
+
 @scenario(tags=TAGS, timeout=180)
 def late_write_of_a_former_log_writer_hides_no_mark(lab: Lab) -> None:
     """It lands after its successor's last repetition, and all nodes lose power: the backup has the dirty region."""
-    region_bytes, region = 1 << 19, 77
-    start_daemons(lab, "--mark-ahead 0")
-    log_gates = lab.each(lambda node: Gate(node, "log"))
-    leg_gates = lab.each(lambda node: Gate(node, "leg1"))
-    mirror = ClusterMirror(lab, legs=["leg0", leg_gates[0].path], logdev=log_gates[0].path,
-                           region_size=region_bytes // 512).create()
-    mirror.wait_in_sync()
-    former = lab[mirror.status(lab[1])["writer"]]
-    others = [node for node in lab.nodes if node is not former]
+    late = LateLogWrite(lab)
+    late.hold_next_write(cause=late.write_command(3))
+    lab.cut_off(late.former)
+    wait_until(lambda: late.mirror.status(late.others[0])["writer"] != late.former.ident, "another log writer")
+    late.assert_hides_no_mark()
 
-    def start_write(node: Node, into: int) -> None:
-        node.start(f"dd if=/dev/urandom of={mirror.path} bs=4k count=1 seek={into * region_bytes // 4096} oflag=direct")
 
-    # Each node keeps the regions that it has copied dirty until it has flushed the legs. The old block must have none of them.
-    regions = mirror.status(former)["regions"]
-    wait_until(lambda: len(lab.read_log().clean) == regions, "the log device has the end of the resync")
-    writes = mirror.status(former)["counters"]["log_device_writes"]
-    log_gates[former.ident - 1].close()
-    start_write(former, 3)
-    wait_until(lambda: mirror.status(former)["counters"]["log_device_writes"] > writes, "a write waits for the log device")
-    lab.cut_off(former)
-    wait_until(lambda: mirror.status(others[0])["writer"] != former.ident, "another log writer")
-    time.sleep(REPETITIONS_S)
-
-    leg_gates[others[0].ident - 1].close()
-    start_write(others[0], region)
-    wait_until(lambda: bool(lab.compare("leg0", "leg1")), "the legs differ")
-    assert region not in lab.read_log().clean
-    log_gates[former.ident - 1].open()
-    wait_until(lambda: region in lab.read_log().clean, "the old block lands")
-    lab.each(Node.power_off)
-
-    lab.boot()
-    start_daemons(lab)
-    lab.each(lambda node: (Gate(node, "log"), Gate(node, "leg1")))
-    lab.each(mirror.create_on)
-    mirror.wait_in_sync()
-    resynced = sum(mirror.status(node)["counters"]["regions_recovered"] for node in lab.nodes)
-    assert 1 <= resynced <= 2, resynced
-    mirror.end()
+@scenario(tags=TAGS, timeout=180)
+def late_write_of_a_killed_log_writer_hides_no_mark(lab: Lab) -> None:
+    """No other node has the mirror when the daemon is killed. Its next daemon detaches the node before another starts."""
+    late = LateLogWrite(lab)
+    for node in late.others:
+        late.mirror.remove_on(node)
+    # The write that is held makes the region clean again, so the kernel waits for nothing and can be suspended.
+    late.former.run(late.write_command(3))
+    late.hold_next_write()
+    late.former.kill_clogd()
+    late.former.start_clogd()
+    wait_until(lambda: "-> OFDLCK" in late.former.run("cat /proc/locks").out, "the open waits for the killed daemon's lock", 40)
+    late.mirror.create_on(late.others[0])
+    # It would attach as soon as the old block has landed, and have the bitmap written anew.
+    late.former.kill_clogd()
+    late.assert_hides_no_mark()

@@ -126,6 +126,19 @@ static void port_suspend_device(void *context, const char *uuid, uint32_t device
 	admin_hold_for_daemon(context, uuid, devices_id, suspended);
 }
 
+static bool port_has_old_writes(void *context)
+{
+	const struct daemon *daemon = context;
+
+	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++)
+		for (uint32_t log = 0; log < LEG_DEVICES; log++)
+			for (const struct disk *disk = daemon->world->mirrors[i]->logs[log]; disk;
+			     disk = disk->former)
+				if (disk_has_old_writes(disk, daemon))
+					return true;
+	return false;
+}
+
 static void port_flush_legs(void *context, const char *uuid)
 {
 	admin_flush_legs_for_daemon(context, uuid);
@@ -333,5 +346,6 @@ const struct engine_ports daemon_ports = {
 	.keep_serving_ring = port_keep_serving_ring,
 	.keep_up_to_date_ring = port_keep_up_to_date_ring,
 	.guard_reconnect = standby_guard,
+	.has_old_writes = port_has_old_writes,
 	.forget_interrupted = standby_forget,
 };

@@ -384,14 +384,19 @@ static void report(struct disk_access *access)
 	daemon_push_disk_done(access->daemon, &result, access->length);
 }
 
-/* As daemons/clogd/logio/blockio_open.c does. Released daemons take no lock for that. */
+/* Released daemons take no lock that would show it. */
+bool disk_has_old_writes(const struct disk *disk, const struct daemon *daemon)
+{
+	uint32_t node = daemon->node->id;
+
+	return disk->writes_of[node] && disk->writers[node] != daemon &&
+	       !disk->world->settings.released_daemons;
+}
+
+/* As daemons/clogd/logio/blockio_open.c does. */
 static bool awaits_earlier_daemon(const struct disk_access *access)
 {
-	const struct disk *disk = access->disk;
-	uint32_t node = access->node->id;
-
-	return access->kind == DISK_OPEN && disk->writes_of[node] &&
-	       disk->writers[node] != access->daemon && !disk->world->settings.released_daemons;
+	return access->kind == DISK_OPEN && disk_has_old_writes(access->disk, access->daemon);
 }
 
 static void finish(void *context, uint64_t argument)

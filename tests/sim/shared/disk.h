@@ -71,6 +71,8 @@ bool disk_has_backup(const struct disk *disk); /* that is not void */
 bool disk_has_log(const struct disk *disk);
 /* Does a write take so long that marks of before may still wait for it? */
 bool disk_hangs(const struct disk *disk);
+/* An earlier daemon of the same node has a write under way. */
+bool disk_has_old_writes(const struct disk *disk, const struct daemon *daemon);
 /*
  * Has a late write removed the region's mark, or made the slots void, and was that not written again since? Always false
  * where the log writer can keep a backup.
