@@ -167,7 +167,7 @@ bool recovery_may_rest(const struct locallog *log)
 	const struct recovery *recovery = log->recovery;
 
 	return !recovery_is_copying(log) && regionset_is_empty(recovery->copied) &&
-	       !recovery->work_asked && !recovery_is_cycling(log) && !recovery->cycle_wanted;
+	       !recovery->work_asked && recovery->cycle == CYCLE_NONE && !recovery->cycle_wanted;
 }
 
 static bool give_work(struct engine *engine, struct locallog *log, struct instance *instance,
