@@ -47,7 +47,7 @@ struct blockio *blockio_new(const struct blockio_settings *settings);
 bool blockio_is_idle(const struct blockio *blockio);
 /* A device of that log may be open without a handle for it: its OPEN or its CLOSE has not ended. */
 bool blockio_is_opening_or_closing(const struct blockio *blockio, const char *uuid);
-/* Whether a write of an earlier daemon may still be under way. Cheap once it has been false. */
+/* Whether a write of an earlier daemon may still be under way. Takes an RCU grace period, until it has been false once. */
 bool blockio_has_old_writes(struct blockio *blockio);
 /* Jobs under way are given up; their completions do not come. */
 void blockio_free(struct blockio *blockio);

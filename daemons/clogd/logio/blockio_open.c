@@ -167,6 +167,7 @@ bool blockio_find_earlier_lock(uint64_t started_ms)
 		return true;
 	while (!is_found && fgets(line, sizeof(line), locks))
 		is_found = is_earlier_lock(line, started_ms);
+	is_found = is_found || ferror(locks);
 	fclose(locks);
 	return is_found;
 }
