@@ -217,7 +217,8 @@ class LateLogWrite:
     REGION_BYTES = 1 << 19
 
     def __init__(self, lab: Lab) -> None:
-        start_daemons(lab, "--mark-ahead 0")
+        # A region stays dirty for long enough to hold the write that makes it clean.
+        start_daemons(lab, "--mark-ahead 0 --hold 15000")
         self.lab = lab
         self.log_gates = lab.each(lambda node: Gate(node, "log"))
         self.leg_gates = lab.each(lambda node: Gate(node, "leg1"))
