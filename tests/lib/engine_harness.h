@@ -199,6 +199,9 @@ void harness_activate(struct harness *harness, uint32_t node, uint64_t luid,
 		      const char *constructor);
 void harness_suspend(struct harness *harness, uint32_t node, uint64_t luid);
 void harness_resume(struct harness *harness, uint32_t node, uint64_t luid);
+/* What the kernel sends to a daemon that does not know its table: CTR and RESUME. */
+void harness_reconnect(struct harness *harness, uint32_t node, uint64_t luid,
+		       const char *constructor);
 void harness_mark_flush(struct harness *harness, uint32_t node, uint64_t luid, uint64_t region);
 void harness_clear(struct harness *harness, uint32_t node, uint64_t luid, uint64_t region);
 /* Asks for work until there is none and copies it all. Returns how many regions it copied. */

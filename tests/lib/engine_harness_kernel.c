@@ -88,6 +88,16 @@ void harness_activate(struct harness *harness, uint32_t node, uint64_t luid,
 	harness_resume(harness, node, luid);
 }
 
+void harness_reconnect(struct harness *harness, uint32_t node, uint64_t luid,
+		       const char *constructor)
+{
+	uint32_t seq = harness_send_ctr(harness, node, luid, constructor, true);
+
+	harness_run(harness);
+	assert_int_equal(harness_answer(harness, node, seq)->error, 0);
+	harness_resume(harness, node, luid);
+}
+
 void harness_suspend(struct harness *harness, uint32_t node, uint64_t luid)
 {
 	must(harness, node, ULOG_PRESUSPEND, luid);

@@ -809,10 +809,8 @@ static void reconnect(uint32_t node)
 	char text[128];
 
 	harness_run(lab.harness);
-	harness_send_ctr(lab.harness, node, machine->luid,
-			 constructor(machine->table_id, false, text), true);
-	harness_run(lab.harness);
-	harness_resume(lab.harness, node, machine->luid);
+	harness_reconnect(lab.harness, node, machine->luid,
+			  constructor(machine->table_id, false, text));
 }
 
 static void restart_daemon(uint32_t node)

@@ -224,16 +224,6 @@ static void restart(struct harness *harness, uint32_t node)
 	harness_run(harness);
 }
 
-static void reconnect(struct harness *harness, uint32_t node, uint64_t luid,
-		      const char *constructor)
-{
-	uint32_t seq = harness_send_ctr(harness, node, luid, constructor, true);
-
-	harness_run(harness);
-	assert_int_equal(harness_answer(harness, node, seq)->error, 0);
-	harness_resume(harness, node, luid);
-}
-
 /* The daemon meets it only after the former table is destroyed. */
 static void a_segment_that_an_earlier_daemon_saw_loaded_is_copied(void **state)
 {
@@ -244,7 +234,7 @@ static void a_segment_that_an_earlier_daemon_saw_loaded_is_copied(void **state)
 	restart(harness, 1);
 	take(harness, 1, LUID2, LUID);
 	assert_int_equal(harness_ask(harness, 1, ULOG_GET_RESYNC_WORK, LUID2)->error, -ESRCH);
-	reconnect(harness, 1, LUID2, CORE);
+	harness_reconnect(harness, 1, LUID2, CORE);
 	assert_int_equal(harness_log(harness, 1).in_sync, 0);
 	harness_end(harness);
 }
@@ -256,9 +246,9 @@ static void a_late_clear_of_the_former_table_ends_no_mark(void **state)
 
 	(void)state;
 	restart(harness, 1);
-	reconnect(harness, 1, LUID2, CORE " devices:1");
+	harness_reconnect(harness, 1, LUID2, CORE " devices:1");
 	harness_mark_flush(harness, 1, LUID2, 5);
-	reconnect(harness, 1, LUID, CORE " devices:1");
+	harness_reconnect(harness, 1, LUID, CORE " devices:1");
 	harness_clear(harness, 1, LUID, 5);
 	harness_advance(harness, 120000);
 	assert_false(harness_value(harness_ask_region(harness, 2, ULOG_IS_CLEAN, LUID, 5), 0));
@@ -317,7 +307,7 @@ static void take_under_another_daemon(size_t nodes, enum end end, bool destroyed
 		take(harness, 2, LUID2, LUID);
 		assert_int_equal(harness_log(harness, 2).in_sync, 0);
 	}
-	reconnect(harness, 1, LUID2, CORE);
+	harness_reconnect(harness, 1, LUID2, CORE);
 	assert_int_equal(harness_log(harness, 1).in_sync, 0);
 	assert_int_equal(harness_sync_count(harness, 1, LUID2), 0);
 	/* With unknown writes it has to suspend before it copies. */
@@ -326,7 +316,7 @@ static void take_under_another_daemon(size_t nodes, enum end end, bool destroyed
 	harness_recover(harness, 1, LUID2);
 	/* it is the live one from here on */
 	restart(harness, 1);
-	reconnect(harness, 1, LUID2, CORE);
+	harness_reconnect(harness, 1, LUID2, CORE);
 	assert_int_equal(harness_log(harness, 1).in_sync, nodes > 1 ? REGIONS : 0);
 	harness_end(harness);
 }
@@ -356,7 +346,7 @@ static void also_when_the_old_table_is_destroyed_first(void **state)
 	assert_int_equal(harness_ask(harness, 1, ULOG_RESUME, LUID2)->error, 0);
 	assert_int_equal(harness_ask(harness, 1, ULOG_DTR, LUID)->error, 0);
 	restart(harness, 1);
-	reconnect(harness, 1, LUID2, CORE);
+	harness_reconnect(harness, 1, LUID2, CORE);
 	assert_int_equal(harness_sync_count(harness, 1, LUID2), 0);
 	harness_end(harness);
 }
@@ -367,7 +357,7 @@ static void a_kernel_that_reconnects_with_its_live_table_keeps_what_is_in_sync(v
 
 	(void)state;
 	restart(harness, 1);
-	reconnect(harness, 1, LUID, CORE);
+	harness_reconnect(harness, 1, LUID, CORE);
 	assert_int_equal(harness_log(harness, 1).in_sync, REGIONS);
 	harness_end(harness);
 }
@@ -384,7 +374,7 @@ static struct harness *suspended_by_another_daemon(void)
 	harness_ask(harness, 2, ULOG_DTR, LUID);
 	harness_construct(harness, 1, LUID2, CORE);
 	restart(harness, 1);
-	reconnect(harness, 1, LUID, CORE);
+	harness_reconnect(harness, 1, LUID, CORE);
 	harness_suspend(harness, 1, LUID);
 	return harness;
 }
@@ -407,12 +397,12 @@ static void nor_one_whose_old_table_comes_again(void **state)
 	(void)state;
 	assert_int_equal(harness_ask(harness, 1, ULOG_RESUME, LUID2)->error, 0);
 	assert_int_equal(harness_ask(harness, 1, ULOG_GET_RESYNC_WORK, LUID2)->error, -ESRCH);
-	reconnect(harness, 1, LUID, CORE);
+	harness_reconnect(harness, 1, LUID, CORE);
 	assert_int_equal(harness_log(harness, 1).attached_count, 0);
 	harness_activate(harness, 2, LUID3, CORE);
 	assert_int_equal(harness_log(harness, 2).in_sync, 0);
 	assert_int_equal(harness_ask(harness, 1, ULOG_DTR, LUID)->error, 0);
-	reconnect(harness, 1, LUID2, CORE);
+	harness_reconnect(harness, 1, LUID2, CORE);
 	assert_int_equal(harness_log(harness, 1).attached_count, 2);
 	harness_end(harness);
 }
@@ -472,7 +462,7 @@ static void one_that_is_suspended_in_passing_keeps_what_is_in_sync_under_any_dae
 	(void)state;
 	for (uint32_t node = 1; node <= 2; node++) {
 		restart(harness, node);
-		reconnect(harness, node, LUID, CORE);
+		harness_reconnect(harness, node, LUID, CORE);
 	}
 	for (unsigned int times = 0; times < 2; times++) {
 		for (uint32_t node = 1; node <= 2; node++)
