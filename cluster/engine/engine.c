@@ -449,12 +449,14 @@ void engine_device_suspended(struct engine *engine, uint64_t now_ms, const char 
 	finish(engine);
 }
 
-void engine_legs_flushed(struct engine *engine, uint64_t now_ms, const char *uuid, int result)
+void engine_legs_flushed(struct engine *engine, uint64_t now_ms, const char *uuid, uint64_t serial,
+			 int result)
 {
 	struct locallog *log = locallog_find(engine, uuid);
 
 	arrive(engine, now_ms);
-	if (!orphan_flushed(engine, uuid, result) && log) {
+	orphan_flushed(engine, serial, result);
+	if (log && unflushed_awaits(log, serial)) {
 		node_touch_log(engine, log);
 		retained_legs_flushed(engine, log, result);
 		unflushed_follow_resync(engine, log);

@@ -102,7 +102,8 @@ void engine_device_cycled(struct engine *engine, uint64_t now_ms, const char *uu
  */
 void engine_device_suspended(struct engine *engine, uint64_t now_ms, const char *uuid, int result);
 /* Answer of flush_legs: 0, LEGS_WITHOUT_CACHE, or a negative errno. */
-void engine_legs_flushed(struct engine *engine, uint64_t now_ms, const char *uuid, int result);
+void engine_legs_flushed(struct engine *engine, uint64_t now_ms, const char *uuid, uint64_t serial,
+			 int result);
 /* Answer of read_errors: 0, LEGS_HAD_ERRORS, or a negative errno. */
 void engine_errors_read(struct engine *engine, uint64_t now_ms, const char *uuid, int result);
 /* Answer of find_live: 1, 0 or a negative errno. */

@@ -143,6 +143,11 @@ static void port_report(void *context, enum released_report_level level, const c
 }
 
 #if KNOWS_LEGS
+static void port_flush_legs(void *context, const char *uuid)
+{
+	ports_of(context)->flush_legs(context, uuid, 0);
+}
+
 static void port_look_at_legs(void *context, const char *uuid, uint32_t configured_id,
 			      const struct released_legs_layout *layout, uint16_t offline)
 {
@@ -205,6 +210,7 @@ static struct released_engine_ports old_ports(const struct engine_ports *from)
 	TRANSLATE_PORT(disk);
 	TRANSLATE_PORT(report);
 #if KNOWS_LEGS
+	TRANSLATE_PORT(flush_legs);
 	TRANSLATE_PORT(look_at_legs);
 	TRANSLATE_PORT(change_legs);
 	TRANSLATE_PORT(use_legs);
@@ -347,7 +353,9 @@ FORWARD(void, engine_recall_devices, (const char *uuid, uint32_t id, uint64_t ch
 FORWARD(void, engine_recall_legs, (const char *uuid, const void *bytes, size_t size),
 	(uuid, bytes, size))
 FORWARD_RESULT(engine_device_suspended)
-FORWARD_RESULT(engine_legs_flushed)
+TRANSLATE(void, engine_legs_flushed,
+	  (uint64_t now_ms, const char *uuid, uint64_t serial, int result),
+	  (now_ms, uuid, serial, result), (now_ms, uuid, OLD_RESULT(result)))
 FORWARD_RESULT(engine_errors_read)
 FORWARD_RESULT(engine_live_found)
 TRANSLATE(void, engine_legs_changed,

@@ -83,10 +83,11 @@ static void port_prepare(void *context, const char *uuid, uint64_t serial,
 	machine_of(context)->preparations++;
 }
 
-static void port_flush(void *context, const char *uuid)
+static void port_flush(void *context, const char *uuid, uint64_t serial)
 {
 	(void)uuid;
 	machine_of(context)->flushes++;
+	machine_of(context)->last_flush = serial;
 }
 
 static void add_ports(struct engine_ports *ports)

@@ -13,12 +13,14 @@
 #define LUID 0xffff888012340000ULL
 
 static unsigned int flushes; /* asked for, and not answered */
+static uint64_t last_flush;
 
-static void port_flush_legs(void *context, const char *uuid)
+static void port_flush_legs(void *context, const char *uuid, uint64_t serial)
 {
 	(void)context;
 	assert_string_equal(uuid, HARNESS_UUID);
 	flushes++;
+	last_flush = serial;
 }
 
 static void add_ports(struct engine_ports *ports)
@@ -32,13 +34,18 @@ static struct harness *with_caches(const char *constructor)
 	return harness_new_active_with(2, LUID, constructor, add_ports);
 }
 
+static void answer_one(struct harness *harness, uint64_t serial, int result)
+{
+	flushes--;
+	engine_legs_flushed(harness_node(harness, 1)->engine, harness->now_ms, HARNESS_UUID, serial,
+			    result);
+	harness_run(harness);
+}
+
 static void answer(struct harness *harness, int result)
 {
 	assert_int_equal(flushes, 1);
-	flushes = 0;
-	engine_legs_flushed(harness_node(harness, 1)->engine, harness->now_ms, HARNESS_UUID,
-			    result);
-	harness_run(harness);
+	answer_one(harness, last_flush, result);
 }
 
 /* As after the first write: the legs were looked at once. */
@@ -267,13 +274,6 @@ static uint32_t suspend_after_restart(struct harness *harness)
 	return harness_send(harness, 1, ULOG_POSTSUSPEND, LUID);
 }
 
-static void reconnect(struct harness *harness)
-{
-	harness_send_ctr(harness, 1, LUID, DISK " nosync", true);
-	harness_run(harness);
-	harness_resume(harness, 1, LUID);
-}
-
 static void a_table_that_reconnects_during_its_suspend_attaches_again(void **state)
 {
 	struct harness *harness = after_a_write(0);
@@ -281,7 +281,7 @@ static void a_table_that_reconnects_during_its_suspend_attaches_again(void **sta
 
 	(void)state;
 	harness_advance(harness, 2000);
-	reconnect(harness);
+	harness_reconnect(harness, 1, LUID, DISK " nosync");
 	harness_advance(harness, 10000);
 	assert_int_equal(harness_answer(harness, 1, suspend)->error, 0);
 	assert_int_equal(harness_sync_count(harness, 2, LUID), 127);
@@ -298,29 +298,60 @@ static void a_repeated_suspend_ends_an_unknown_table_once(void **state)
 	(void)state;
 	answer(harness, 0);
 	assert_int_equal(harness_answer(harness, 1, suspend)->error, 0);
-	reconnect(harness);
+	harness_reconnect(harness, 1, LUID, DISK " nosync");
 	harness_advance(harness, 20000);
 	assert_int_equal(harness_log(harness, 2).attached_count, 2);
 	harness_end(harness);
 }
 
-static void a_flush_that_was_given_up_does_not_count_for_later_writes(void **state)
+/* With one flush that nothing waits for any more: writes, and has that flush succeed after the next one has failed. */
+static void assert_old_flush_cleans_nothing(struct harness *harness, uint64_t old_flush)
 {
-	struct harness *harness = after_a_write(0);
 	uint64_t dirty;
 
-	(void)state;
-	(void)suspend_after_restart(harness);
-	harness_advance(harness, 6000);
-	reconnect(harness);
 	harness_mark_flush(harness, 1, LUID, 50);
 	harness_clear(harness, 1, LUID, 50);
 	harness_advance(harness, 20000);
 	dirty = harness_log(harness, 2).dirty;
-	assert_int_equal(--flushes, 1);
-	answer(harness, LEGS_WITHOUT_CACHE);
+	assert_int_equal(flushes, 2);
+	answer_one(harness, last_flush, -EIO);
+	harness_advance(harness, 20000);
+	answer_one(harness, old_flush, LEGS_WITHOUT_CACHE);
 	harness_advance(harness, 20000);
 	assert_int_equal(harness_log(harness, 2).dirty, dirty);
+	answer(harness, 0);
+	harness_advance(harness, 20000);
+	assert_true(harness_log(harness, 2).dirty < dirty);
+}
+
+static void a_flush_that_was_given_up_does_not_count_for_later_writes(void **state)
+{
+	struct harness *harness = after_a_write(0);
+	uint64_t old_flush;
+
+	(void)state;
+	(void)suspend_after_restart(harness);
+	harness_advance(harness, 6000);
+	old_flush = last_flush;
+	harness_reconnect(harness, 1, LUID, DISK " nosync");
+	assert_old_flush_cleans_nothing(harness, old_flush);
+	harness_end(harness);
+}
+
+static void nor_does_a_flush_for_a_mirror_that_was_removed(void **state)
+{
+	struct harness *harness = after_a_write(0);
+	uint64_t old_flush;
+
+	(void)state;
+	(void)harness_send(harness, 1, ULOG_PRESUSPEND, LUID);
+	(void)harness_send(harness, 1, ULOG_POSTSUSPEND, LUID);
+	harness_advance(harness, 60000);
+	(void)harness_send(harness, 1, ULOG_DTR, LUID);
+	harness_advance(harness, 60000);
+	old_flush = last_flush;
+	harness_activate(harness, 1, LUID, DISK " nosync");
+	assert_old_flush_cleans_nothing(harness, old_flush);
 	harness_end(harness);
 }
 
@@ -342,6 +373,7 @@ int main(void)
 		cmocka_unit_test(a_table_that_reconnects_during_its_suspend_attaches_again),
 		cmocka_unit_test(a_repeated_suspend_ends_an_unknown_table_once),
 		cmocka_unit_test(a_flush_that_was_given_up_does_not_count_for_later_writes),
+		cmocka_unit_test(nor_does_a_flush_for_a_mirror_that_was_removed),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

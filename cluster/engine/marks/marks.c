@@ -188,11 +188,6 @@ bool marks_flush_at_end(struct engine *engine, struct locallog *log, uint64_t en
 	return unflushed->last == LAST_FLUSH_DONE || unflushed->last == LAST_FLUSH_FAILED;
 }
 
-bool marks_is_flushing(const struct locallog *log)
-{
-	return log->marks->unflushed.flushing;
-}
-
 bool marks_await_flush(const struct locallog *log)
 {
 	const struct unflushed *unflushed = &log->marks->unflushed;

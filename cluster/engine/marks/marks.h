@@ -48,7 +48,6 @@ void marks_miss_held(struct engine *engine, struct locallog *log);
  * that has failed, and when none has a volatile cache. No flush is under way then: who removes a mirror removes its legs.
  */
 bool marks_flush_at_end(struct engine *engine, struct locallog *log, uint64_t ended_ms);
-bool marks_is_flushing(const struct locallog *log);
 /* Marks are about to end: they wait for their message, or for a flush of the legs that may succeed yet. */
 bool marks_await_flush(const struct locallog *log);
 /* marks_flush_at_end() was asked, and they may not have it: declared when marks_declare_missed() is called. */

@@ -30,7 +30,7 @@ void unflushed_forget(struct unflushed *unflushed)
 {
 	regionset_clear(unflushed->waiting);
 	regionset_clear(unflushed->begun);
-	unflushed->outdated = unflushed->flushing;
+	unflushed->outdated = unflushed->flushing != 0;
 	unflushed->failing = unflushed->has_writes = false;
 	unflushed->safe_ms = unflushed->again_ms = unflushed->copied_ms = 0;
 	unflushed->last = LAST_FLUSH_NONE;
@@ -119,11 +119,11 @@ void unflushed_follow(struct engine *engine, struct locallog *log)
 	if (unflushed->last == LAST_FLUSH_WANTED)
 		unflushed->last = LAST_FLUSH_BEGUN;
 	unflushed->has_writes = false;
-	unflushed->flushing = true;
+	unflushed->flushing = ++engine->last_flush;
 	unflushed->begun_ms = engine->now_ms;
 	unflushed->again_ms = engine->now_ms + PAUSE_MS;
 	log->counters[COUNTER_LEG_FLUSHES]++;
-	engine->ports.flush_legs(engine->ports.context, log->uuid);
+	engine->ports.flush_legs(engine->ports.context, log->uuid, unflushed->flushing);
 }
 
 void unflushed_follow_resync(struct engine *engine, struct locallog *log)
@@ -156,12 +156,18 @@ static void failed(struct engine *engine, struct locallog *log, int result)
 	unflushed->failing = true;
 }
 
+bool unflushed_awaits(const struct locallog *log, uint64_t serial)
+{
+	return log->marks->unflushed.flushing == serial;
+}
+
 bool unflushed_ended(struct engine *engine, struct locallog *log, int result)
 {
 	struct unflushed *unflushed = &log->marks->unflushed;
 	bool outdated = unflushed->outdated;
 
-	unflushed->flushing = unflushed->outdated = false;
+	unflushed->flushing = 0;
+	unflushed->outdated = false;
 	if (outdated)
 		return false;
 	if (unflushed->last == LAST_FLUSH_BEGUN)

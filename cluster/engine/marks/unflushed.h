@@ -26,8 +26,8 @@ struct unflushed {
 	struct regionset *waiting; /* for the next flush */
 	struct regionset *begun;   /* for the one that is under way */
 	bool has_writes;           /* `waiting` has more than copies of a resync */
-	bool flushing;
-	bool outdated; /* the one that is under way was begun for another table */
+	uint64_t flushing;         /* the serial number of the one that is under way; 0: none */
+	bool outdated;             /* the one that is under way was begun for another table */
 	bool failing;
 	uint64_t begun_ms;
 	uint64_t safe_ms;     /* what had ended before is on stable storage; 0: not known */
@@ -57,7 +57,9 @@ void unflushed_follow(struct engine *engine, struct locallog *log);
  * mirror may start with that leg alone. Keeps log->are_copies_flushed up to date.
  */
 void unflushed_follow_resync(struct engine *engine, struct locallog *log);
-/* A flush has ended (ports.h): true when `begun`, and what waited if the legs have no such caches, is safe now. */
+/* A flush may outlast the table that it was for, and then proves nothing about the writes of the next. */
+bool unflushed_awaits(const struct locallog *log, uint64_t serial);
+/* That flush has ended (ports.h): true when `begun`, and what waited if the legs have no such caches, is safe now. */
 bool unflushed_ended(struct engine *engine, struct locallog *log, int result);
 
 #endif

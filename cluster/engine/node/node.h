@@ -76,6 +76,7 @@ struct engine {
 	struct uuidmap reconnects;  /* tables/reconnect.c */
 	struct uuidmap interrupted; /* tables/interrupted.c */
 	struct orphan *orphans;
+	uint64_t last_flush;         /* of any mirror's legs: its serial number */
 	struct uuidmap outdated;     /* tables/outdated.c */
 	struct legs *legs;           /* NULL: it never had to do with any */
 	struct identity *identity;   /* NULL: the same */

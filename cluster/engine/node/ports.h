@@ -176,9 +176,9 @@ struct engine_ports {
 			       bool suspended);
 	/*
 	 * Flush the caches that the legs of this node's device with the log may lose with their power. Answered by
-	 * engine_legs_flushed. NULL: the legs are taken to have none.
+	 * engine_legs_flushed with the same `serial`, in any order. NULL: the legs are taken to have none.
 	 */
-	void (*flush_legs)(void *context, const char *uuid);
+	void (*flush_legs)(void *context, const char *uuid, uint64_t serial);
 	/*
 	 * Read whether the kernel had errors of legs that it writes to, under the present table of this node's device with the
 	 * log. Answered by engine_errors_read. NULL: nobody can.

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/engine/marks/marks.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/peers.h"
 #include "cluster/engine/stack/reconciler.h"
@@ -14,25 +13,20 @@
 
 #define FLUSH_MS 5000
 
-/* Lasts until its flush has ended, so that the answer is not taken for that of a later flush. */
 struct orphan {
 	struct orphan *next;
-	uint64_t give_up_ms; /* UINT64_MAX: the request no longer waits for the flush */
+	uint64_t flush; /* the serial number of the one that the request waits for */
+	uint64_t give_up_ms;
 	struct ulog_request request;
 };
 
-static struct orphan **find(struct engine *engine, const char *uuid)
+static struct orphan *find(const struct engine *engine, const struct ulog_request *request)
 {
-	struct orphan **at = &engine->orphans;
-
-	while (*at && strcmp((*at)->request.uuid, uuid) != 0)
-		at = &(*at)->next;
-	return at;
-}
-
-static bool is_waiting(const struct orphan *orphan)
-{
-	return orphan->give_up_ms != UINT64_MAX;
+	for (struct orphan *orphan = engine->orphans; orphan; orphan = orphan->next)
+		if (orphan->request.luid == request->luid &&
+		    strcmp(orphan->request.uuid, request->uuid) == 0)
+			return orphan;
+	return NULL;
 }
 
 static void detach(struct engine *engine, const struct ulog_request *request, bool flushed)
@@ -57,11 +51,10 @@ static void detach(struct engine *engine, const struct ulog_request *request, bo
 void orphan_end(struct engine *engine, const struct ulog_request *request)
 {
 	const struct regionlog_node *own = node_own_part(engine, request->uuid);
-	const struct locallog *log = locallog_find(engine, request->uuid);
-	struct orphan *orphan = *find(engine, request->uuid);
+	struct orphan *orphan = find(engine, request);
 
 	/* The kernel has repeated the request. */
-	if (orphan && is_waiting(orphan) && orphan->request.luid == request->luid) {
+	if (orphan) {
 		orphan->request = *request;
 		return;
 	}
@@ -70,40 +63,41 @@ void orphan_end(struct engine *engine, const struct ulog_request *request)
 		detach(engine, request, true);
 		return;
 	}
-	/* Its answer would be taken for that of a later one. */
-	if (orphan || (log && marks_is_flushing(log))) {
-		detach(engine, request, false);
-		return;
-	}
 	orphan = memory_new(1, sizeof(*orphan));
+	orphan->flush = ++engine->last_flush;
 	orphan->give_up_ms = engine->now_ms + FLUSH_MS;
 	orphan->request = *request;
 	orphan->next = engine->orphans;
 	engine->orphans = orphan;
-	engine->ports.flush_legs(engine->ports.context, request->uuid);
+	engine->ports.flush_legs(engine->ports.context, request->uuid, orphan->flush);
 }
 
-bool orphan_flushed(struct engine *engine, const char *uuid, int result)
+static void end_wait(struct engine *engine, struct orphan **at, bool flushed)
 {
-	struct orphan **at = find(engine, uuid);
 	struct orphan *orphan = *at;
 
-	if (!orphan)
-		return false;
 	*at = orphan->next;
-	if (is_waiting(orphan))
-		detach(engine, &orphan->request, result >= 0);
+	detach(engine, &orphan->request, flushed);
 	free(orphan);
-	return true;
+}
+
+void orphan_flushed(struct engine *engine, uint64_t serial, int result)
+{
+	struct orphan **at = &engine->orphans;
+
+	while (*at && (*at)->flush != serial)
+		at = &(*at)->next;
+	if (*at)
+		end_wait(engine, at, result >= 0);
 }
 
 void orphan_follow(struct engine *engine)
 {
-	for (struct orphan *orphan = engine->orphans; orphan; orphan = orphan->next) {
-		if (engine->now_ms < orphan->give_up_ms)
-			continue;
-		orphan->give_up_ms = UINT64_MAX;
-		detach(engine, &orphan->request, false);
+	for (struct orphan **at = &engine->orphans; *at;) {
+		if (engine->now_ms >= (*at)->give_up_ms)
+			end_wait(engine, at, false);
+		else
+			at = &(*at)->next;
 	}
 }
 

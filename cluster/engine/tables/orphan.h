@@ -6,7 +6,6 @@
 #ifndef CLOGD_CLUSTER_ORPHAN_H
 #define CLOGD_CLUSTER_ORPHAN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct engine;
@@ -14,8 +13,8 @@ struct ulog_request;
 
 /* POSTSUSPEND: answered when it is over. */
 void orphan_end(struct engine *engine, const struct ulog_request *request);
-/* An answer to a flush of the legs. False: the flush was not for such a table. */
-bool orphan_flushed(struct engine *engine, const char *uuid, int result);
+/* For each answer to a flush of the legs. */
+void orphan_flushed(struct engine *engine, uint64_t serial, int result);
 /* Those whose legs do not answer end without that. */
 void orphan_follow(struct engine *engine);
 void orphan_free_all(struct engine *engine);

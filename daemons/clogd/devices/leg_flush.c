@@ -30,6 +30,7 @@ struct task {
 	struct lane lane;
 	struct leg_flush *flush;
 	char uuid[ULOG_UUID_SIZE];
+	uint64_t serial;
 	struct numbers known, found;
 	int result;
 };
@@ -93,16 +94,17 @@ static void done(struct work *work)
 	struct task *task = (struct task *)work;
 
 	remember(task->flush, task);
-	task->flush->flushed(task->flush->context, task->uuid, task->result);
+	task->flush->flushed(task->flush->context, task->uuid, task->serial, task->result);
 	free(task);
 }
 
-void leg_flush_start(struct leg_flush *flush, const char *uuid)
+void leg_flush_start(struct leg_flush *flush, const char *uuid, uint64_t serial)
 {
 	struct task *task = memory_new(1, sizeof(*task));
 	const struct leg_flush_known *known = *find(flush, uuid);
 
 	task->flush = flush;
+	task->serial = serial;
 	ulog_uuid_copy(task->uuid, uuid);
 	if (known)
 		task->known = known->numbers;

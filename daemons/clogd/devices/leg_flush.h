@@ -6,6 +6,8 @@
 #ifndef CLOGD_DAEMONS_LEG_FLUSH_H
 #define CLOGD_DAEMONS_LEG_FLUSH_H
 
+#include <stdint.h>
+
 #include "daemons/clogd/process/workers.h"
 
 struct leg_flush_known;
@@ -15,12 +17,12 @@ struct leg_flush {
 	const char *node_directory; /* borrowed: where device nodes may be made that /dev lacks */
 	void *context;
 	/* As engine_legs_flushed takes it. */
-	void (*flushed)(void *context, const char *uuid, int result);
+	void (*flushed)(void *context, const char *uuid, uint64_t serial, int result);
 	struct leg_flush_known *known; /* its own; NULL at first */
 };
 
 /* One answer comes for each call. */
-void leg_flush_start(struct leg_flush *flush, const char *uuid);
+void leg_flush_start(struct leg_flush *flush, const char *uuid, uint64_t serial);
 void leg_flush_free(struct leg_flush *flush); /* what it holds */
 
 #endif

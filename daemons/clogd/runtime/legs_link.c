@@ -243,12 +243,12 @@ static void failed(void *context, const char *uuid)
 	engine_leg_failed(runtime->engine, runtime_now_ms(runtime), uuid);
 }
 
-static void flushed(void *context, const char *uuid, int result)
+static void flushed(void *context, const char *uuid, uint64_t serial, int result)
 {
 	struct runtime *runtime = context;
 
 	removals_helper_ended(&runtime->removals, uuid);
-	engine_legs_flushed(runtime->engine, runtime_now_ms(runtime), uuid, result);
+	engine_legs_flushed(runtime->engine, runtime_now_ms(runtime), uuid, serial, result);
 }
 
 void legs_link_init(struct runtime *runtime)

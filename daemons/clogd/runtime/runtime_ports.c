@@ -63,12 +63,12 @@ static void port_suspend_device(void *context, const char *uuid, uint32_t device
 	device_set_suspended(((struct runtime *)context)->devices, uuid, devices_id, suspended);
 }
 
-static void port_flush_legs(void *context, const char *uuid)
+static void port_flush_legs(void *context, const char *uuid, uint64_t serial)
 {
 	struct runtime *runtime = context;
 
 	removals_helper_begins(&runtime->removals, uuid);
-	leg_flush_start(&runtime->leg_flush, uuid);
+	leg_flush_start(&runtime->leg_flush, uuid, serial);
 }
 
 static void port_read_errors(void *context, const char *uuid)

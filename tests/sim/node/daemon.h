@@ -162,7 +162,7 @@ void daemon_push_cycled(struct daemon *daemon, const char *uuid, int result);
 void daemon_push_held(struct daemon *daemon, const char *uuid, int result);
 void daemon_push_live_found(struct daemon *daemon, const char *uuid, int result);
 void daemon_push_errors_read(struct daemon *daemon, const char *uuid, int result);
-void daemon_push_flushed(struct daemon *daemon, const char *uuid, int result);
+void daemon_push_flushed(struct daemon *daemon, const char *uuid, uint64_t serial, int result);
 void daemon_push_legs_seen(struct daemon *daemon, const char *uuid, int result,
 			   const struct legs_sight *sight);
 void daemon_push_disks_identified(struct daemon *daemon, const char *uuid, int result,

@@ -113,10 +113,11 @@ void daemon_push_errors_read(struct daemon *daemon, const char *uuid, int result
 	     &(struct input){.kind = INPUT_ERRORS_READ, .uuid = uuid, .result = result});
 }
 
-void daemon_push_flushed(struct daemon *daemon, const char *uuid, int result)
+void daemon_push_flushed(struct daemon *daemon, const char *uuid, uint64_t serial, int result)
 {
 	push(daemon, SOURCE_ADMIN,
-	     &(struct input){.kind = INPUT_LEGS_FLUSHED, .uuid = uuid, .result = result});
+	     &(struct input){
+		     .kind = INPUT_LEGS_FLUSHED, .uuid = uuid, .serial = serial, .result = result});
 }
 
 void daemon_push_legs_seen(struct daemon *daemon, const char *uuid, int result,
@@ -351,7 +352,8 @@ void daemon_handle(struct daemon *daemon, const struct input *input)
 		engine_errors_read(daemon->engine, now_ms, input->uuid, input->result);
 		break;
 	case INPUT_LEGS_FLUSHED:
-		engine_legs_flushed(daemon->engine, now_ms, input->uuid, input->result);
+		engine_legs_flushed(daemon->engine, now_ms, input->uuid, input->serial,
+				    input->result);
 		break;
 	case INPUT_LEGS_SEEN:
 		engine_legs_seen(daemon->engine, now_ms, input->uuid, input->result, input->sight);

@@ -139,9 +139,9 @@ static bool port_has_old_writes(void *context)
 	return false;
 }
 
-static void port_flush_legs(void *context, const char *uuid)
+static void port_flush_legs(void *context, const char *uuid, uint64_t serial)
 {
-	admin_flush_legs_for_daemon(context, uuid);
+	admin_flush_legs_for_daemon(context, uuid, serial);
 }
 
 static void port_read_errors(void *context, const char *uuid)

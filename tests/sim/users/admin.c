@@ -507,6 +507,7 @@ void admin_find_live_for_daemon(struct daemon *daemon, const char *uuid)
 
 struct flush {
 	struct daemon *daemon;
+	uint64_t serial;
 	struct mirror *mirror;
 	uint32_t left;
 	int result;
@@ -518,7 +519,8 @@ static void end_flush(void *context, uint64_t argument)
 
 	(void)argument;
 	if (flush->daemon->engine)
-		daemon_push_flushed(flush->daemon, flush->mirror->uuid, flush->result);
+		daemon_push_flushed(flush->daemon, flush->mirror->uuid, flush->serial,
+				    flush->result);
 }
 
 static void leg_flushed(void *context, uint32_t leg, int error, uint32_t value)
@@ -534,7 +536,7 @@ static void leg_flushed(void *context, uint32_t leg, int error, uint32_t value)
 }
 
 /* The helper process: it finds the legs by the device's table, or, while that is being removed, by what it found before. */
-void admin_flush_legs_for_daemon(struct daemon *daemon, const char *uuid)
+void admin_flush_legs_for_daemon(struct daemon *daemon, const char *uuid, uint64_t serial)
 {
 	struct world *world = daemon->world;
 	struct flush *flush = arena_new(&world->arena, sizeof(*flush));
@@ -547,7 +549,8 @@ void admin_flush_legs_for_daemon(struct daemon *daemon, const char *uuid)
 		return;
 	}
 	device = daemon->node->kernel->devices[index];
-	*flush = (struct flush){.daemon = daemon, .mirror = world->mirrors[index]};
+	*flush =
+		(struct flush){.daemon = daemon, .serial = serial, .mirror = world->mirrors[index]};
 	if (!flush->mirror->legs.is_volatile || !device || !device->live) {
 		flush->result = flush->mirror->legs.is_volatile ? DEVICE_GONE : LEGS_WITHOUT_CACHE;
 		clock_after(&world->clock, random_delay(&world->random_io, 5 * US_PER_MS),

@@ -30,7 +30,7 @@ void admin_cycle_for_daemon(struct daemon *daemon, const char *uuid, bool renew)
 void admin_find_live_for_daemon(struct daemon *daemon, const char *uuid);
 /* Suspends it for good, or resumes it, if it has these devices. */
 void admin_hold_for_daemon(struct daemon *daemon, const char *uuid, uint32_t devices_id, bool held);
-void admin_flush_legs_for_daemon(struct daemon *daemon, const char *uuid);
+void admin_flush_legs_for_daemon(struct daemon *daemon, const char *uuid, uint64_t serial);
 void admin_wake(struct node *node, const char *uuid);
 
 #endif
