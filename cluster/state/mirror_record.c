@@ -210,6 +210,15 @@ void legs_entry_decode(struct bytes_reader *reader, struct legs_entry *entry)
 		reader->failed = true;
 }
 
+bool legs_entry_load(const void *bytes, size_t size, struct legs_entry *entry)
+{
+	struct bytes_reader reader;
+
+	bytes_reader_init(&reader, bytes, size);
+	legs_entry_decode(&reader, entry);
+	return bytes_reader_done(&reader);
+}
+
 uint16_t legs_places_of_spares(const struct legs_entry *entry)
 {
 	return (uint16_t)((1U << entry->configured) - (1U << legs_wanted(entry)));

@@ -144,6 +144,8 @@ bool legs_unpack_count(uint8_t packed, uint8_t *configured, uint8_t *spares);
 void legs_entry_encode(const struct legs_entry *entry, struct bytes_buffer *buffer);
 /* Fails the reader if the entry is invalid. */
 void legs_entry_decode(struct bytes_reader *reader, struct legs_entry *entry);
+/* The same for bytes that hold nothing else. False: invalid. */
+bool legs_entry_load(const void *bytes, size_t size, struct legs_entry *entry);
 
 /* --- records --- */
 bool legs_any_missing(const struct mirror_record *record);

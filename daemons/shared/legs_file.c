@@ -118,38 +118,67 @@ int legs_file_truncate(enum legs_file what, const char *uuid)
 	return error;
 }
 
-void legs_file_load_from(const char *parent, enum legs_file what, void *context,
-			 void (*take)(void *context, const char *uuid, const void *bytes,
-				      size_t size))
+/* False: the file is damaged. */
+static bool load_file(int directory_descriptor, const char *name,
+		      const struct legs_file_reader *reader)
+{
+	char bytes[ULOG_UUID_SIZE + LEGS_FILE_BYTES_MAX];
+	char expected[ULOG_UUID_FILE_SIZE];
+	int descriptor = openat(directory_descriptor, name, O_RDONLY | O_CLOEXEC);
+	ssize_t size = descriptor < 0 ? -1 : read(descriptor, bytes, sizeof(bytes));
+	size_t uuid_size = size > 0 ? strnlen(bytes, (size_t)size) + 1 : 0;
+
+	if (descriptor >= 0)
+		close(descriptor);
+	if (uuid_size <= 1 || uuid_size > ULOG_UUID_SIZE || uuid_size >= (size_t)size)
+		return false;
+	ulog_uuid_file(bytes, expected);
+	return strncmp(name, expected, strlen(expected)) == 0 &&
+	       reader->take(reader->context, bytes, bytes + uuid_size, (size_t)size - uuid_size);
+}
+
+void legs_file_load_from(const char *parent, enum legs_file what,
+			 const struct legs_file_reader *reader)
 {
 	char path[PATH_MAX];
-	char bytes[ULOG_UUID_SIZE + LEGS_FILE_BYTES_MAX];
 	const struct dirent *entry;
 	DIR *files = directory(parent, path) ? opendir(path) : NULL;
 
 	while (files && (entry = readdir(files))) {
-		int descriptor;
-		ssize_t size;
-		size_t uuid_size;
+		char file[PATH_MAX + sizeof(entry->d_name)];
 
 		/* This also skips temporary files that a crash has left. */
-		if (strlen(entry->d_name) != 16 + strlen(endings[what]) ||
+		if (strspn(entry->d_name, "0123456789abcdef") != 16 ||
 		    strcmp(entry->d_name + 16, endings[what]) != 0)
 			continue;
-		descriptor = openat(dirfd(files), entry->d_name, O_RDONLY | O_CLOEXEC);
-		size = descriptor < 0 ? -1 : read(descriptor, bytes, sizeof(bytes));
-		if (descriptor >= 0)
-			close(descriptor);
-		uuid_size = size > 0 ? strnlen(bytes, (size_t)size) + 1 : 0;
-		if (uuid_size > 1 && uuid_size < (size_t)size)
-			take(context, bytes, bytes + uuid_size, (size_t)size - uuid_size);
+		if (load_file(dirfd(files), entry->d_name, reader) || !reader->damaged)
+			continue;
+		(void)snprintf(file, sizeof(file), "%s/%s", path, entry->d_name);
+		reader->damaged(reader->context, file);
 	}
 	if (files)
 		(void)closedir(files);
 }
 
+struct unchecked {
+	void *context;
+	void (*take)(void *context, const char *uuid, const void *bytes, size_t size);
+};
+
+static bool take_unchecked(void *context, const char *uuid, const void *bytes, size_t size)
+{
+	const struct unchecked *unchecked = context;
+
+	unchecked->take(unchecked->context, uuid, bytes, size);
+	return true;
+}
+
 void legs_file_load(enum legs_file what, void *context,
 		    void (*take)(void *context, const char *uuid, const void *bytes, size_t size))
 {
-	legs_file_load_from(legs_file_parent(), what, context, take);
+	struct unchecked unchecked = {context, take};
+
+	legs_file_load_from(legs_file_parent(), what,
+			    &(struct legs_file_reader){.context = &unchecked,
+						       .take = take_unchecked});
 }

@@ -25,6 +25,13 @@ enum legs_file {
 #define LEGS_FILE_NODE      "node"
 #define LEGS_FILE_BYTES_MAX (20 * 1024)
 
+struct legs_file_reader {
+	void *context;
+	bool (*take)(void *context, const char *uuid, const void *bytes, size_t size);
+	/* For a file that cannot be read, or for which `take` has returned false. May be NULL. */
+	void (*damaged)(void *context, const char *path);
+};
+
 /* The directory that should have it. */
 const char *legs_file_parent(void);
 /* False: nothing can be kept there, as the file system is full or read-only. True promises nothing. */
@@ -40,8 +47,7 @@ void legs_file_load(enum legs_file what, void *context,
 /* The same with another directory in the place of legs_file_parent(). It must exist. */
 int legs_file_store_in(const char *parent, enum legs_file what, const char *uuid, const void *bytes,
 		       size_t size);
-void legs_file_load_from(const char *parent, enum legs_file what, void *context,
-			 void (*take)(void *context, const char *uuid, const void *bytes,
-				      size_t size));
+void legs_file_load_from(const char *parent, enum legs_file what,
+			 const struct legs_file_reader *reader);
 
 #endif

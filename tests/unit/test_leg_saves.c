@@ -11,6 +11,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "common/ulog.h"
 #include "daemons/clogd/store/leg_saves.h"
 
 #define UUID    "LVM-saved"
@@ -166,13 +167,20 @@ static void a_failed_save_is_told_to_the_change_and_repeated(void **state)
 	save_all(place);
 }
 
+static bool take_letter(void *context, const char *uuid, const void *bytes, size_t size)
+{
+	(void)uuid;
+	*(char *)context = *(const char *)bytes;
+	return size == 1;
+}
+
 static char recalled(struct place *place)
 {
 	char found = '-';
 
 	leg_saves_free(place->saves);
 	place->saves = leg_saves_new(place->workers, place->unsaved);
-	leg_saves_recall(place->saves, LEGS_FILE_USE, &found, take);
+	leg_saves_recall(place->saves, LEGS_FILE_USE, &found, take_letter);
 	save_all(place);
 	return found;
 }
@@ -239,6 +247,41 @@ static void the_witness_file_is_void_while_a_record_is_unsaved(void **state)
 	check_unsaved(*state, LEGS_FILE_GENERATIONS);
 }
 
+/* Whether the next daemon gets the witness file, if a record's file has these contents. */
+static bool stays_witness(struct place *place, const char *contents, size_t size)
+{
+	char name[ULOG_UUID_FILE_SIZE];
+	char witness[2] = "-";
+	char path[128];
+	FILE *file;
+
+	assert_int_equal(legs_file_store(LEGS_FILE_WITNESS, LEGS_FILE_NODE, "w", 1), 0);
+	ulog_uuid_file(UUID, name);
+	(void)snprintf(path, sizeof(path), "%s/legs/%s", place->directory, name);
+	file = fopen(path, "we");
+	assert_non_null(file);
+	assert_int_equal(fwrite(contents, 1, size, file), size);
+	assert_int_equal(fclose(file), 0);
+
+	(void)recalled(place);
+	leg_saves_recall(place->saves, LEGS_FILE_WITNESS, witness, take_letter);
+	save_all(place);
+	assert_witness(witness);
+	assert_int_equal(unlink(path), 0);
+	assert_int_equal(legs_file_store(LEGS_FILE_WITNESS, LEGS_FILE_NODE, NULL, 0), 0);
+	return *witness == 'w';
+}
+
+static void a_damaged_record_makes_the_witness_file_void(void **state)
+{
+	assert_true(stays_witness(*state, UUID "\0a", sizeof(UUID) + 1));
+	assert_false(stays_witness(*state, UUID "\0ab", sizeof(UUID) + 2));
+	assert_false(stays_witness(*state, UUID, sizeof(UUID)));
+	assert_false(stays_witness(*state, "other\0a", 7));
+	assert_false(stays_witness(*state, "\0\0\0", 4));
+	assert_false(stays_witness(*state, "", 0));
+}
+
 static void a_failed_save_is_retried_until_it_succeeds(void **state)
 {
 	struct place *place = *state;
@@ -298,6 +341,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(the_next_daemon_gets_what_was_not_saved, make_place,
 						remove_place),
 		cmocka_unit_test_setup_teardown(a_failed_save_is_told_to_the_change_and_repeated,
+						make_place, remove_place),
+		cmocka_unit_test_setup_teardown(a_damaged_record_makes_the_witness_file_void,
 						make_place, remove_place),
 	};
 

@@ -133,7 +133,7 @@ void identity_hear_offer(struct engine *engine, struct identity_mirror *mirror, 
 void identity_drop_offers(struct identity_mirror *mirror);
 
 /* --- identity_rollback.c --- */
-/* The last daemon could not save everything: sets `may_lack_generations` for all labelled mirrors. */
+/* The saved state is incomplete: sets `may_lack_generations` for all mirrors that may have labels. */
 void rollback_distrust_saved(struct engine *engine);
 void rollback_tell(struct engine *engine, const struct identity_mirror *mirror);
 void rollback_hear_generations(struct engine *engine, uint32_t node, const struct wire_op *op);

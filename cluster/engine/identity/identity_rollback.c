@@ -75,7 +75,9 @@ void rollback_distrust_saved(struct engine *engine)
 	struct identity_mirror *mirror;
 
 	for (size_t i = 0; (mirror = uuidmap_at(&engine->identity->mirrors, i)); i++) {
-		if (mirror->may_lack_generations || !label_is_on_disks(mirror->set))
+		/* If its disk set is lost too, it may have labels. */
+		if (mirror->may_lack_generations ||
+		    (mirror->set->generation && !label_is_on_disks(mirror->set)))
 			continue;
 		mirror->may_lack_generations = true;
 		save(engine, mirror);

@@ -41,15 +41,12 @@ static bool read_header(const char *uuid, const uint8_t *block, struct disklog_h
 static bool read_note(const uint8_t *block, const struct disklog_header *header,
 		      struct legs_entry *entry)
 {
-	struct bytes_reader reader;
 	size_t size;
 	const uint8_t *note = disklog_note_decode(block, &size);
 
 	if (!note)
 		return false;
-	bytes_reader_init(&reader, note, size);
-	legs_entry_decode(&reader, entry);
-	return bytes_reader_done(&reader) && belongs_to(entry, header->devices_id);
+	return legs_entry_load(note, size, entry) && belongs_to(entry, header->devices_id);
 }
 
 uint32_t legs_configured_on_log(const struct engine *engine, const char *uuid, const uint8_t *block)

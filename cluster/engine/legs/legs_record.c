@@ -137,13 +137,10 @@ bool legs_merge_disks(struct engine *engine, const char *uuid, enum merge_source
 
 void legs_recall(struct engine *engine, const char *uuid, const void *bytes, size_t size)
 {
-	struct bytes_reader reader;
 	struct legs_entry entry;
 
 	assert(engine->ports.look_at_legs);
-	bytes_reader_init(&reader, bytes, size);
-	legs_entry_decode(&reader, &entry);
-	if (strlen(uuid) < ULOG_UUID_SIZE && bytes_reader_done(&reader))
+	if (strlen(uuid) < ULOG_UUID_SIZE && legs_entry_load(bytes, size, &entry))
 		legs_merge(engine, uuid,
 			   &(struct merge_input){.source = MERGE_FROM_FILE, .entry = &entry});
 }

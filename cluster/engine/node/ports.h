@@ -266,7 +266,7 @@ struct engine_ports {
 	void (*keep_witness)(void *context, const void *bytes, size_t size);
 	/*
 	 * Write the labels of this node's mirror with their next generation; engine_learn_generations() follows if that succeeds.
-	 * This and the next are needed only for labelled mirrors.
+	 * Needed only for labelled mirrors.
 	 */
 	void (*advance_labels)(void *context, const char *uuid);
 	/* Keep, over reboots too, what engine_recall_generations takes. */

@@ -38,12 +38,9 @@ static bool is_our_number(const struct search *search, uint64_t devices_id)
 /* False: it is damaged, or about other devices. */
 static bool take_legs(struct search *search, const void *bytes, size_t size)
 {
-	struct bytes_reader reader;
 	struct legs_entry entry;
 
-	bytes_reader_init(&reader, bytes, size);
-	legs_entry_decode(&reader, &entry);
-	if (!bytes_reader_done(&reader) || !is_our_number(search, entry.configured_id))
+	if (!legs_entry_load(bytes, size, &entry) || !is_our_number(search, entry.configured_id))
 		return false;
 	if (!legs_is_as_configured(&entry))
 		search->survey->legs_changed = true;

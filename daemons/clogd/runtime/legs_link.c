@@ -279,10 +279,15 @@ void legs_link_init(struct runtime *runtime)
 	});
 }
 
-static void recall(void *context, const char *uuid, const void *bytes, size_t size)
+static bool recall(void *context, const char *uuid, const void *bytes, size_t size)
 {
+	struct legs_entry entry;
+
+	if (!legs_entry_load(bytes, size, &entry))
+		return false;
 	labels_publish_entry(uuid, bytes, size);
 	engine_recall_legs(context, uuid, bytes, size);
+	return true;
 }
 
 static void recall_outages(void *context, const char *uuid, const void *bytes, size_t size)
@@ -328,19 +333,16 @@ static void take_disk_set(struct runtime *runtime, const char *uuid, const struc
 	bytes_free(&buffer);
 }
 
-static void recall_disk_set(void *context, const char *uuid, const void *bytes, size_t size)
+static bool recall_disk_set(void *context, const char *uuid, const void *bytes, size_t size)
 {
 	struct disk_set set;
 	uint32_t node;
 
-	if (!disk_set_file_decode(bytes, size, &set, &node)) {
-		log_warning("%s: the identities of its disks that are saved in %s cannot be read, "
-			    "and are learned again",
-			    uuid, legs_file_parent());
-		return;
-	}
+	if (!disk_set_file_decode(bytes, size, &set, &node))
+		return false;
 	take_disk_set(context, uuid, &set);
 	disk_set_free(&set);
+	return true;
 }
 
 /*
@@ -362,15 +364,18 @@ static void recall_disks_of_table(void *context, const char *uuid, const uint32_
 	disk_set_free(&set);
 }
 
-static void recall_witness(void *context, const char *name, const void *bytes, size_t size)
+/* The engine itself distrusts a witness file, or generations, that it cannot decode. */
+static bool recall_witness(void *context, const char *name, const void *bytes, size_t size)
 {
 	(void)name;
 	engine_recall_witness(context, bytes, size);
+	return true;
 }
 
-static void recall_generations(void *context, const char *uuid, const void *bytes, size_t size)
+static bool recall_generations(void *context, const char *uuid, const void *bytes, size_t size)
 {
 	engine_recall_generations(context, uuid, bytes, size);
+	return true;
 }
 
 void legs_link_recall(struct runtime *runtime)
@@ -385,7 +390,7 @@ void legs_link_recall(struct runtime *runtime)
 	run_state_load(RUN_STATE_LIVE, runtime, recall_disks_of_table);
 	leg_saves_recall(runtime->leg_saves, LEGS_FILE_GENERATIONS, runtime->engine,
 			 recall_generations);
-	legs_file_load(LEGS_FILE_WITNESS, runtime->engine, recall_witness);
+	leg_saves_recall(runtime->leg_saves, LEGS_FILE_WITNESS, runtime->engine, recall_witness);
 	preferences_recall(runtime);
 	verified_load(runtime->engine, recall_result);
 }

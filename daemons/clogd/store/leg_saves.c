@@ -18,6 +18,7 @@ struct leg_saves {
 	size_t pending;
 	struct save *failed; /* the latest of each file, if it failed */
 	bool must_restore;   /* the witness file, as soon as nothing else is unsaved */
+	bool has_lost;       /* a file that was to be recalled is damaged */
 	uint64_t retry_ms;   /* when leg_saves_follow() tries next */
 
 	/* Only the lane's thread uses these. */
@@ -208,25 +209,46 @@ struct recall {
 	struct leg_saves *saves;
 	enum legs_file what;
 	void *context;
-	void (*take)(void *context, const char *uuid, const void *bytes, size_t size);
+	bool (*take)(void *context, const char *uuid, const void *bytes, size_t size);
 };
 
-static void take_unsaved(void *context, const char *uuid, const void *bytes, size_t size)
+static bool take_stored(void *context, const char *uuid, const void *bytes, size_t size)
 {
 	const struct recall *recall = context;
 
-	if (strlen(uuid) >= ULOG_UUID_SIZE)
-		return;
+	return recall->take(recall->context, uuid, bytes, size);
+}
+
+static bool take_unsaved(void *context, const char *uuid, const void *bytes, size_t size)
+{
+	const struct recall *recall = context;
+
 	leg_saves_add(recall->saves, recall->what, uuid, bytes, size);
-	recall->take(recall->context, uuid, bytes, size);
+	return take_stored(context, uuid, bytes, size);
+}
+
+static void note_damage(void *context, const char *path)
+{
+	const struct recall *recall = context;
+
+	log_error("%s is damaged, so this node relies on the others to know which legs are the "
+		  "newest; remove the file if this message comes again",
+		  path);
+	recall->saves->has_lost = true;
 }
 
 void leg_saves_recall(struct leg_saves *saves, enum legs_file what, void *context,
-		      void (*take)(void *context, const char *uuid, const void *bytes, size_t size))
+		      bool (*take)(void *context, const char *uuid, const void *bytes, size_t size))
 {
-	legs_file_load(what, context, take);
-	legs_file_load_from(saves->unsaved_directory, what,
-			    &(struct recall){saves, what, context, take}, take_unsaved);
+	struct recall recall = {saves, what, context, take};
+	struct legs_file_reader reader = {&recall, take_stored, note_damage};
+
+	legs_file_load_from(legs_file_parent(), what, &reader);
+	reader.take = take_unsaved;
+	legs_file_load_from(saves->unsaved_directory, what, &reader);
+	/* Saved too: the damaged file may be replaced by an outdated record from another node. */
+	if (what == LEGS_FILE_WITNESS && saves->has_lost)
+		(void)take_unsaved(&recall, LEGS_FILE_NODE, "", 1);
 }
 
 /* Behind a save that is pending, an older version of its file would be the one that stays. */
@@ -304,14 +326,11 @@ struct saved {
 static void take_saved(void *context, const char *uuid, const void *bytes, size_t size)
 {
 	struct saved *saved = context;
-	struct bytes_reader reader;
 	struct legs_entry entry;
 
 	if (strcmp(uuid, saved->uuid) != 0)
 		return;
-	bytes_reader_init(&reader, bytes, size);
-	legs_entry_decode(&reader, &entry);
-	if (!bytes_reader_done(&reader))
+	if (!legs_entry_load(bytes, size, &entry))
 		return;
 	saved->has_other_disks = entry.configured_id != saved->configured_id;
 	saved->first_leg = entry.layout.places[0];

@@ -26,9 +26,12 @@ void leg_saves_free(struct leg_saves *saves);
 /* As legs_file_store(); `bytes` are copied. A failure is logged. */
 void leg_saves_add(struct leg_saves *saves, enum legs_file what, const char *uuid,
 		   const void *bytes, size_t size);
-/* As legs_file_load(), followed by the records that an earlier daemon could not save. These are saved again. */
+/*
+ * As legs_file_load(), followed by the records that an earlier daemon could not save. These are saved again. `take` returns
+ * false for a damaged one. Recall the witness file last: if any file was damaged, a truncated one follows it and takes its place.
+ */
 void leg_saves_recall(struct leg_saves *saves, enum legs_file what, void *context,
-		      void (*take)(void *context, const char *uuid, const void *bytes,
+		      bool (*take)(void *context, const char *uuid, const void *bytes,
 				   size_t size));
 /* Tries the saves that have failed again, unless others are under way. */
 void leg_saves_retry(struct leg_saves *saves);

@@ -506,6 +506,29 @@ def labelled_mirror_is_forced_once_after_saves_fail(lab: Lab) -> None:
     mirror.assert_same_data()
 
 
+@scenario(**NEEDS, timeout=240,
+          variants={"empty": {"cut": "0 *.seen *.label *.set"}, "cut-short": {"cut": "-3 *.seen *.label"}})
+def labelled_leg_is_rolled_back_and_saved_files_are(lab: Lab, cut: str) -> None:
+    """No node can read how far the labels have got, so the leg does not start alone."""
+    begin(lab)
+    mirror = LabelledMirror(lab).create()
+    mirror.wait_complete()
+    snapshot = image_of(lab, "leg0")
+    mirror.write(lab[3])
+    mirror.down()
+    lab.each(lambda node: node.kill_clogd())
+    lab.each(lambda node: node.run(f"cd {lasting_state(node)}/legs && truncate -s {cut} && sync"))
+    restore_in_power_failure(lab, "leg0", snapshot)
+    disconnect_all(lab, "leg1")
+    assert "too few nodes remember" in refusal(lab[2], "up", "data")
+    connect_all(lab, ("leg1",))
+    assert "rolled back" in mirror.up("--force")
+    lab.each(mirror.verify)
+    mirror.wait_complete()
+    mirror.down()
+    mirror.assert_same_data()
+
+
 def create_with_fencing(lab: Lab) -> LabelledMirror:
     start_daemons_anew(lab, lasting_state, FENCING)
     connect_all(lab)

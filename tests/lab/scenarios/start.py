@@ -317,8 +317,8 @@ def exchange_first_leg(unit: Unit) -> None:
     unit.assert_equal_legs()
 
 
-def reinstall_a_witness(unit: Unit) -> None:
-    """Only nodes 1 and 2 know that the first leg is behind."""
+def make_a_witness_forget(unit: Unit, leg_a: str, forget: Callable[[Node], object]) -> None:
+    """Only nodes 1 and 2 know that the first leg is behind. `forget` gets node 1, while it is off."""
     lab, array = unit.lab, unit.lab.arrays[0]
     unit.stop_on(lab[3])
     lab[3].power_off()
@@ -326,11 +326,11 @@ def reinstall_a_witness(unit: Unit) -> None:
     switch_off_under_writes(unit, array, lab.nodes[:2])
     lab.power_off()
     array.boot()
-    lab[1].forget_mirrors()
-    boot(lab, [lab[1], lab[3]], "other")
+    forget(lab[1])
+    boot(lab, [lab[1], lab[3]], leg_a)
     for refusal in lab.each(unit.refusal_on, [lab[1], lab[3]]):
         assert "node 2" in refusal, refusal
-    boot(lab, [lab[2]], "other")
+    boot(lab, [lab[2]], leg_a)
     unit.start()
     unit.verify()
 
@@ -340,11 +340,28 @@ def san_disk_is_exchanged_and_a_node_reinstalled(lab: Lab) -> None:
     """No node reads a blank disk that has the first leg's name, or an old leg that only an absent node knows to be old."""
     unit = deploy_on_san(lab)
     exchange_first_leg(unit)
-    reinstall_a_witness(unit)
+    make_a_witness_forget(unit, "other", Node.forget_mirrors)
     wait_well(unit)
     unit.verify()
     unit.stop()
     lab.assert_same("other", "leg1")
+
+
+@scenario(tags=("san", "legs", "start"), nodes=3, disks=SAN_DISKS, san=SAN, modules=("dm_zero",), timeout=600)
+def san_node_has_a_damaged_record(lab: Lab) -> None:
+    """Its other files are intact. It names the file, and does not vouch for a leg that only an absent node knows to be old."""
+    def cut_record(node: Node) -> None:
+        node.boot()
+        node.run(f"truncate -s -3 {lasting_state(node)}/legs/???????????????? && sync")
+        node.power_off()
+
+    unit = deploy_on_san(lab)
+    make_a_witness_forget(unit, "leg0", cut_record)
+    last_logs = [node.all_clogd_logs().rsplit("connected to Corosync", 1)[1] for node in lab.nodes]
+    assert [log.count("is damaged") for log in last_logs] == [1, 0, 0], last_logs
+    wait_well(unit)
+    unit.verify()
+    unit.end()
 
 
 def confirm_fencing(survivor: Node, victim: Node) -> None:
