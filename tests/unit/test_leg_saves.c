@@ -169,8 +169,8 @@ static void a_failed_save_is_told_to_the_change_and_repeated(void **state)
 
 static bool take_letter(void *context, const char *uuid, const void *bytes, size_t size)
 {
-	(void)uuid;
-	*(char *)context = *(const char *)bytes;
+	if (size == 1)
+		take(context, uuid, bytes, size);
 	return size == 1;
 }
 
@@ -247,6 +247,13 @@ static void the_witness_file_is_void_while_a_record_is_unsaved(void **state)
 	check_unsaved(*state, LEGS_FILE_GENERATIONS);
 }
 
+static bool take_witness(void *context, const char *name, const void *bytes, size_t size)
+{
+	assert_string_equal(name, LEGS_FILE_NODE);
+	copy_text(context, name, bytes, size);
+	return true;
+}
+
 /* Whether the next daemon gets the witness file, if a record's file has these contents. */
 static bool stays_witness(struct place *place, const char *contents, size_t size)
 {
@@ -264,7 +271,7 @@ static bool stays_witness(struct place *place, const char *contents, size_t size
 	assert_int_equal(fclose(file), 0);
 
 	(void)recalled(place);
-	leg_saves_recall(place->saves, LEGS_FILE_WITNESS, witness, take_letter);
+	leg_saves_recall(place->saves, LEGS_FILE_WITNESS, witness, take_witness);
 	save_all(place);
 	assert_witness(witness);
 	assert_int_equal(unlink(path), 0);
