@@ -457,6 +457,18 @@ def stop_unsaved(mirror: LabelledMirror) -> None:
     wait_until(lambda: all("cannot save" in node.clogd_log() for node in mirror.lab.nodes), "the saves to fail")
 
 
+def assert_needs_second_leg(mirror: LabelledMirror) -> None:
+    """The first leg was rolled back, and the second one is disconnected."""
+    lab = mirror.lab
+    assert "too few nodes remember" in refusal(lab[2], "up", "data")
+    connect_all(lab, ("leg1",))
+    assert "rolled back" in mirror.up("--force")
+    lab.each(mirror.verify)
+    mirror.wait_complete()
+    mirror.down()
+    mirror.assert_same_data()
+
+
 def allow_saves(lab: Lab) -> None:
     lab.each(lambda node: node.run(f"rmdir {lasting_state(node)}/legs/*.new"))
     wait_until(lambda: all(node.run(f"find {lasting_state(node)}/legs -name '*.node' -size +6c").out for node in lab.nodes),
@@ -476,13 +488,7 @@ def labelled_leg_is_rolled_back_while_saves_fail(lab: Lab) -> None:
     assert "too few nodes remember" in refusal(lab[2], "up", "data")
     lab.each(lambda node: node.kill_clogd())
     lab.each(lambda node: start_daemon(node, lasting_state, SOON))
-    assert "too few nodes remember" in refusal(lab[2], "up", "data")
-    connect_all(lab, ("leg1",))
-    assert "rolled back" in mirror.up("--force")
-    lab.each(mirror.verify)
-    mirror.wait_complete()
-    mirror.down()
-    mirror.assert_same_data()
+    assert_needs_second_leg(mirror)
 
 
 @scenario(**NEEDS, timeout=240)
@@ -520,13 +526,7 @@ def labelled_leg_is_rolled_back_and_saved_files_are(lab: Lab, cut: str) -> None:
     lab.each(lambda node: node.run(f"cd {lasting_state(node)}/legs && truncate -s {cut} && sync"))
     restore_in_power_failure(lab, "leg0", snapshot)
     disconnect_all(lab, "leg1")
-    assert "too few nodes remember" in refusal(lab[2], "up", "data")
-    connect_all(lab, ("leg1",))
-    assert "rolled back" in mirror.up("--force")
-    lab.each(mirror.verify)
-    mirror.wait_complete()
-    mirror.down()
-    mirror.assert_same_data()
+    assert_needs_second_leg(mirror)
 
 
 def create_with_fencing(lab: Lab) -> LabelledMirror:
