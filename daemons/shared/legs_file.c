@@ -21,7 +21,7 @@
 static const char DEFAULT_DIRECTORY[] = "/var/lib/clogd";
 
 /* Behind the 16 letters that stand for the uuid. */
-static const char *const endings[] = {
+static const char *const endings[LEGS_FILE_KINDS] = {
 	[LEGS_FILE_USE] = "",
 	[LEGS_FILE_OUTAGES] = ".out",
 	[LEGS_FILE_COMPARISON] = ".equal",
@@ -60,17 +60,33 @@ bool legs_file_works(void)
 	       (space.f_ffree > 0 || space.f_files == 0);
 }
 
-static int find_path(const char *parent, enum legs_file what, const char *uuid, char path[PATH_MAX])
+void legs_file_name(enum legs_file what, const char *uuid, char name[LEGS_FILE_NAME_SIZE])
 {
-	char file[ULOG_UUID_FILE_SIZE];
+	ulog_uuid_file(uuid, name);
+	text_append(name, LEGS_FILE_NAME_SIZE, "%s", endings[what]);
+}
 
+static int path_in(const char *parent, const char *name, char path[PATH_MAX])
+{
 	if (!directory(parent, path))
 		return -ENAMETOOLONG;
 	if (mkdir(path, 0700) < 0 && errno != EEXIST)
 		return -errno;
-	ulog_uuid_file(uuid, file);
-	text_append(path, PATH_MAX, "/%s%s", file, endings[what]);
+	text_append(path, PATH_MAX, "/%s", name);
 	return 0;
+}
+
+int legs_file_path(const char *name, char path[PATH_MAX])
+{
+	return path_in(legs_file_parent(), name, path);
+}
+
+static int find_path(const char *parent, enum legs_file what, const char *uuid, char path[PATH_MAX])
+{
+	char name[LEGS_FILE_NAME_SIZE];
+
+	legs_file_name(what, uuid, name);
+	return path_in(parent, name, path);
 }
 
 /* A file has the uuid, a NUL, and the bytes. */

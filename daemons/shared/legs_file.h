@@ -7,6 +7,7 @@
 #ifndef CLOGD_DAEMONS_LEGS_FILE_H
 #define CLOGD_DAEMONS_LEGS_FILE_H
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -20,10 +21,12 @@ enum legs_file {
 	LEGS_FILE_GENERATIONS, /* those that any node has seen in its labels */
 	LEGS_FILE_PREFERENCE,  /* the identity of the disk that this node prefers to read */
 	LEGS_FILE_WITNESS,     /* one for the node, under LEGS_FILE_NODE instead of a uuid */
+	LEGS_FILE_KINDS,
 };
 
 #define LEGS_FILE_NODE      "node"
 #define LEGS_FILE_BYTES_MAX (20 * 1024)
+#define LEGS_FILE_NAME_SIZE 24
 
 struct legs_file_reader {
 	void *context;
@@ -34,6 +37,9 @@ struct legs_file_reader {
 
 /* The directory that should have it. */
 const char *legs_file_parent(void);
+void legs_file_name(enum legs_file what, const char *uuid, char name[LEGS_FILE_NAME_SIZE]);
+/* Of a file in the directory, which is created if necessary. 0 or a negative errno. */
+int legs_file_path(const char *name, char path[PATH_MAX]);
 /* False: nothing can be kept there, as the file system is full or read-only. True promises nothing. */
 bool legs_file_works(void);
 /* On stable storage when it returns; size 0 removes it. 0 or a negative errno. */

@@ -11,10 +11,11 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "common/ulog.h"
 #include "daemons/clogd/store/leg_saves.h"
+#include "daemons/shared/atomic_file.h"
 
 #define UUID    "LVM-saved"
+#define INDEX   "records.index"
 #define WAIT_MS 60000
 
 struct place {
@@ -180,6 +181,7 @@ static char recalled(struct place *place)
 
 	leg_saves_free(place->saves);
 	place->saves = leg_saves_new(place->workers, place->unsaved);
+	leg_saves_load_index(place->saves);
 	leg_saves_recall(place->saves, LEGS_FILE_USE, &found, take_letter);
 	save_all(place);
 	return found;
@@ -254,29 +256,104 @@ static bool take_witness(void *context, const char *name, const void *bytes, siz
 	return true;
 }
 
-/* Whether the next daemon gets the witness file, if a record's file has these contents. */
-static bool stays_witness(struct place *place, const char *contents, size_t size)
+static void save(struct place *place, enum legs_file what, const char *text)
 {
-	char name[ULOG_UUID_FILE_SIZE];
+	leg_saves_add(place->saves, what, what == LEGS_FILE_WITNESS ? LEGS_FILE_NODE : UUID, text,
+		      strlen(text));
+	save_all(place);
+}
+
+/* Without `contents` it deletes the file. */
+static void overwrite(const char *name, const char *contents, size_t size)
+{
+	char path[PATH_MAX];
+
+	assert_int_equal(legs_file_path(name, path), 0);
+	assert_int_equal(contents ? atomic_file_write(path, contents, size, 0) : unlink(path), 0);
+}
+
+/* Whether the next daemon gets the witness file, if this one saves it now. */
+static bool restarts_as_witness(struct place *place)
+{
 	char witness[2] = "-";
-	char path[128];
-	FILE *file;
 
-	assert_int_equal(legs_file_store(LEGS_FILE_WITNESS, LEGS_FILE_NODE, "w", 1), 0);
-	ulog_uuid_file(UUID, name);
-	(void)snprintf(path, sizeof(path), "%s/legs/%s", place->directory, name);
-	file = fopen(path, "we");
-	assert_non_null(file);
-	assert_int_equal(fwrite(contents, 1, size, file), size);
-	assert_int_equal(fclose(file), 0);
-
+	save(place, LEGS_FILE_WITNESS, "w");
 	(void)recalled(place);
 	leg_saves_recall(place->saves, LEGS_FILE_WITNESS, witness, take_witness);
 	save_all(place);
 	assert_witness(witness);
-	assert_int_equal(unlink(path), 0);
-	assert_int_equal(legs_file_store(LEGS_FILE_WITNESS, LEGS_FILE_NODE, NULL, 0), 0);
+	save(place, LEGS_FILE_WITNESS, "");
 	return *witness == 'w';
+}
+
+/* The same if a record's file has these contents. */
+static bool stays_witness(struct place *place, const char *contents, size_t size)
+{
+	char name[LEGS_FILE_NAME_SIZE];
+	bool is_witness;
+
+	legs_file_name(LEGS_FILE_USE, UUID, name);
+	overwrite(name, contents, size);
+	is_witness = restarts_as_witness(place);
+	save(place, LEGS_FILE_USE, "");
+	return is_witness;
+}
+
+static void a_deleted_record_makes_the_witness_file_void_once(void **state)
+{
+	const enum legs_file records[] = {LEGS_FILE_USE, LEGS_FILE_DISK_SET, LEGS_FILE_GENERATIONS};
+
+	for (size_t i = 0; i < sizeof(records) / sizeof(*records); i++) {
+		save(*state, records[i], "a");
+		assert_int_equal(legs_file_store(records[i], UUID, NULL, 0), 0);
+		assert_false(restarts_as_witness(*state));
+		assert_true(restarts_as_witness(*state));
+	}
+}
+
+static void a_record_that_the_daemon_has_removed_is_not_missed(void **state)
+{
+	save(*state, LEGS_FILE_USE, "a");
+	assert_true(restarts_as_witness(*state));
+	save(*state, LEGS_FILE_USE, "");
+	assert_true(restarts_as_witness(*state));
+}
+
+static void records_of_an_older_daemon_are_indexed(void **state)
+{
+	assert_int_equal(legs_file_store(LEGS_FILE_USE, UUID, "a", 1), 0);
+	assert_int_equal(recalled(*state), 'a');
+	overwrite(INDEX, NULL, 0);
+	assert_true(restarts_as_witness(*state));
+	assert_false(stays_witness(*state, NULL, 0));
+}
+
+static void emptying_the_directory_under_the_daemon_is_noticed(void **state)
+{
+	save(*state, LEGS_FILE_USE, "a");
+	overwrite(INDEX, NULL, 0);
+	assert_false(stays_witness(*state, NULL, 0));
+}
+
+static void a_damaged_index_makes_the_witness_file_void_once(void **state)
+{
+	for (size_t size = 0; size <= 4; size++) {
+		overwrite(INDEX, "ab\0\n", size);
+		assert_false(restarts_as_witness(*state));
+		assert_true(restarts_as_witness(*state));
+	}
+}
+
+static void a_loss_is_recorded_on_a_full_file_system(void **state)
+{
+	save(*state, LEGS_FILE_WITNESS, "witness");
+	save(*state, LEGS_FILE_USE, "a");
+	assert_int_equal(legs_file_store(LEGS_FILE_USE, UUID, NULL, 0), 0);
+	set_full(true);
+	(void)recalled(*state);
+	set_full(false);
+	assert_witness("w");
+	save(*state, LEGS_FILE_WITNESS, "");
 }
 
 static void a_damaged_record_makes_the_witness_file_void(void **state)
@@ -350,6 +427,18 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_failed_save_is_told_to_the_change_and_repeated,
 						make_place, remove_place),
 		cmocka_unit_test_setup_teardown(a_damaged_record_makes_the_witness_file_void,
+						make_place, remove_place),
+		cmocka_unit_test_setup_teardown(a_deleted_record_makes_the_witness_file_void_once,
+						make_place, remove_place),
+		cmocka_unit_test_setup_teardown(a_record_that_the_daemon_has_removed_is_not_missed,
+						make_place, remove_place),
+		cmocka_unit_test_setup_teardown(records_of_an_older_daemon_are_indexed, make_place,
+						remove_place),
+		cmocka_unit_test_setup_teardown(emptying_the_directory_under_the_daemon_is_noticed,
+						make_place, remove_place),
+		cmocka_unit_test_setup_teardown(a_damaged_index_makes_the_witness_file_void_once,
+						make_place, remove_place),
+		cmocka_unit_test_setup_teardown(a_loss_is_recorded_on_a_full_file_system,
 						make_place, remove_place),
 	};
 

@@ -380,6 +380,7 @@ static bool recall_generations(void *context, const char *uuid, const void *byte
 
 void legs_link_recall(struct runtime *runtime)
 {
+	leg_saves_load_index(runtime->leg_saves);
 	labels_recall();
 	leg_saves_recall(runtime->leg_saves, LEGS_FILE_USE, runtime->engine, recall);
 	legs_file_load(LEGS_FILE_OUTAGES, &runtime->outages, recall_outages);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemons/clogd/store/leg_saves.h"
 
+#include <errno.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -8,6 +10,7 @@
 #include "common/memory.h"
 #include "common/ulog.h"
 #include "daemons/clogd/process/log.h"
+#include "daemons/clogd/store/legs_index.h"
 
 #define RETRY_MS 5000
 
@@ -18,10 +21,14 @@ struct leg_saves {
 	size_t pending;
 	struct save *failed; /* the latest of each file, if it failed */
 	bool must_restore;   /* the witness file, as soon as nothing else is unsaved */
-	bool has_lost;       /* a file that was to be recalled is damaged */
+	bool has_lost;       /* a file that was to be recalled is damaged or missing */
 	uint64_t retry_ms;   /* when leg_saves_follow() tries next */
 
-	/* Only the lane's thread uses these. */
+	/* Set with `has_lost`. The lane's thread clears it when it truncates the witness file. */
+	atomic_bool must_truncate;
+
+	/* Only the lane's thread uses these, once the index is loaded. */
+	struct legs_index index;
 	bool is_withdrawn;           /* the witness file is truncated */
 	struct bytes_buffer witness; /* what it is to have afterwards */
 };
@@ -67,6 +74,7 @@ void leg_saves_free(struct leg_saves *saves)
 		saves->failed = save->next_failed;
 		free(save);
 	}
+	legs_index_free(&saves->index);
 	bytes_free(&saves->witness);
 	free(saves);
 }
@@ -78,10 +86,47 @@ static void submit(struct leg_saves *saves, struct work *work)
 }
 
 /* All that a start relies on when it takes this node's word for a missing leg. */
-static bool is_record(const struct save *save)
+static bool is_record(enum legs_file what)
 {
-	return save->what == LEGS_FILE_USE || save->what == LEGS_FILE_DISK_SET ||
-	       save->what == LEGS_FILE_GENERATIONS;
+	return what == LEGS_FILE_USE || what == LEGS_FILE_DISK_SET || what == LEGS_FILE_GENERATIONS;
+}
+
+/* A new index or record erases the evidence of a loss, so the witness file is truncated before either is written. */
+static int store_index(struct leg_saves *saves)
+{
+	if (atomic_exchange(&saves->must_truncate, false)) {
+		int error = legs_file_truncate(LEGS_FILE_WITNESS, LEGS_FILE_NODE);
+
+		if (error && error != -ENOENT) {
+			saves->must_truncate = true;
+			return error;
+		}
+	}
+	return legs_index_store(&saves->index);
+}
+
+/* If the directory was emptied under the daemon, the witness file must not come back without the index. */
+static int store_witness(struct leg_saves *saves, const void *bytes, size_t size)
+{
+	int error = store_index(saves);
+
+	return error ? error : legs_file_store(LEGS_FILE_WITNESS, LEGS_FILE_NODE, bytes, size);
+}
+
+static int store_indexed(const struct save *save)
+{
+	struct leg_saves *saves = save->saves;
+	int error;
+
+	if (save->size == 0)
+		legs_index_remove(&saves->index, save->what, save->uuid);
+	error = store_index(saves);
+	if (!error)
+		error = legs_file_store(save->what, save->uuid, save->bytes, save->size);
+	if (error || save->size == 0)
+		return error;
+	legs_index_add(&saves->index, save->what, save->uuid);
+	return store_index(saves);
 }
 
 static void hold_witness(void *context, const char *uuid, const void *bytes, size_t size)
@@ -105,7 +150,7 @@ static void store_record(struct save *save)
 {
 	const char *unsaved = save->saves->unsaved_directory;
 
-	save->error = legs_file_store(save->what, save->uuid, save->bytes, save->size);
+	save->error = store_indexed(save);
 	if (save->error) {
 		withdraw_witness(save->saves);
 		(void)mkdir(unsaved, 0700);
@@ -121,12 +166,13 @@ static void run_save(struct work *work)
 	struct leg_saves *saves = save->saves;
 
 	if (save->restores) {
-		save->error = legs_file_store(save->what, save->uuid, saves->witness.data,
-					      saves->witness.size);
+		save->error = store_witness(saves, saves->witness.data, saves->witness.size);
 		saves->is_withdrawn = save->error != 0;
 	} else if (save->what == LEGS_FILE_WITNESS && saves->is_withdrawn) {
 		hold_witness(saves, save->uuid, save->bytes, save->size);
-	} else if (is_record(save)) {
+	} else if (save->what == LEGS_FILE_WITNESS) {
+		save->error = store_witness(saves, save->bytes, save->size);
+	} else if (is_record(save->what)) {
 		store_record(save);
 	} else {
 		save->error = legs_file_store(save->what, save->uuid, save->bytes, save->size);
@@ -153,7 +199,7 @@ static void save_done(struct work *work)
 	struct save *former = *at;
 
 	saves->pending--;
-	if (save->error && (is_record(save) || save->restores))
+	if (save->error && (is_record(save->what) || save->restores))
 		saves->must_restore = true;
 	if (save->error && !former && !save->restores)
 		log_warning("%s: cannot save in %s what is known of its legs: %s", save->uuid,
@@ -205,6 +251,50 @@ void leg_saves_add(struct leg_saves *saves, enum legs_file what, const char *uui
 	submit(saves, &save_new(saves, what, uuid, bytes, size)->work);
 }
 
+static void note_loss(struct leg_saves *saves)
+{
+	if (saves->has_lost)
+		return;
+	log_error("this node has lost saved state, so it relies on the others to know which legs "
+		  "are the newest");
+	saves->has_lost = true;
+	saves->must_truncate = true;
+}
+
+struct indexing {
+	struct work work; /* first */
+	struct leg_saves *saves;
+};
+
+/* An older daemon lists nothing. After a failure, the next save of a record tries again and reports it. */
+static void run_indexing(struct work *work)
+{
+	struct leg_saves *saves = ((struct indexing *)work)->saves;
+
+	for (enum legs_file what = 0; what < LEGS_FILE_KINDS; what++)
+		if (is_record(what))
+			legs_index_add_existing(&saves->index, what);
+	(void)store_index(saves);
+}
+
+static void indexing_done(struct work *work)
+{
+	((struct indexing *)work)->saves->pending--;
+	free(work);
+}
+
+void leg_saves_load_index(struct leg_saves *saves)
+{
+	struct indexing *indexing = memory_new(1, sizeof(*indexing));
+
+	if (!legs_index_load(&saves->index))
+		note_loss(saves);
+	indexing->work.run = run_indexing;
+	indexing->work.done = indexing_done;
+	indexing->saves = saves;
+	submit(saves, &indexing->work);
+}
+
 struct recall {
 	struct leg_saves *saves;
 	enum legs_file what;
@@ -231,10 +321,8 @@ static void note_damage(void *context, const char *path)
 {
 	const struct recall *recall = context;
 
-	log_error("%s is damaged, so this node relies on the others to know which legs are the "
-		  "newest; remove the file if this message comes again",
-		  path);
-	recall->saves->has_lost = true;
+	log_error("%s is damaged; remove the file if this message comes again", path);
+	note_loss(recall->saves);
 }
 
 void leg_saves_recall(struct leg_saves *saves, enum legs_file what, void *context,
@@ -246,7 +334,7 @@ void leg_saves_recall(struct leg_saves *saves, enum legs_file what, void *contex
 	legs_file_load_from(legs_file_parent(), what, &reader);
 	reader.take = take_unsaved;
 	legs_file_load_from(saves->unsaved_directory, what, &reader);
-	/* Saved too: the damaged file may be replaced by an outdated record from another node. */
+	/* Saved too: the lost file may be replaced by an outdated record from another node. */
 	if (what == LEGS_FILE_WITNESS && saves->has_lost)
 		(void)take_unsaved(&recall, LEGS_FILE_NODE, "", 1);
 }

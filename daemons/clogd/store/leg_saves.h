@@ -23,12 +23,15 @@ struct leg_saves;
 struct leg_saves *leg_saves_new(struct workers *workers, const char *unsaved_directory);
 void leg_saves_free(struct leg_saves *saves);
 
+/* Finds out whether a record's file is missing. Once, before any record or witness file is recalled or saved. */
+void leg_saves_load_index(struct leg_saves *saves);
 /* As legs_file_store(); `bytes` are copied. A failure is logged. */
 void leg_saves_add(struct leg_saves *saves, enum legs_file what, const char *uuid,
 		   const void *bytes, size_t size);
 /*
  * As legs_file_load(), followed by the records that an earlier daemon could not save. These are saved again. `take` returns
- * false for a damaged one. Recall the witness file last: if any file was damaged, a truncated one follows it and takes its place.
+ * false for a damaged one. Recall the witness file last: if any file was damaged or missing, a truncated one follows it and
+ * takes its place.
  */
 void leg_saves_recall(struct leg_saves *saves, enum legs_file what, void *context,
 		      bool (*take)(void *context, const char *uuid, const void *bytes,

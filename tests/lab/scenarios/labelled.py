@@ -513,8 +513,10 @@ def labelled_mirror_is_forced_once_after_saves_fail(lab: Lab) -> None:
 
 
 @scenario(**NEEDS, timeout=240,
-          variants={"empty": {"cut": "0 *.seen *.label *.set"}, "cut-short": {"cut": "-3 *.seen *.label"}})
-def labelled_leg_is_rolled_back_and_saved_files_are(lab: Lab, cut: str) -> None:
+          variants={"empty": {"spoil": "truncate -s 0 *.seen *.label *.set"},
+                    "cut-short": {"spoil": "truncate -s -3 *.seen *.label"},
+                    "deleted": {"spoil": "rm *.seen *.label"}})
+def labelled_leg_is_rolled_back_and_saved_files_are(lab: Lab, spoil: str) -> None:
     """No node can read how far the labels have got, so the leg does not start alone."""
     begin(lab)
     mirror = LabelledMirror(lab).create()
@@ -523,7 +525,7 @@ def labelled_leg_is_rolled_back_and_saved_files_are(lab: Lab, cut: str) -> None:
     mirror.write(lab[3])
     mirror.down()
     lab.each(lambda node: node.kill_clogd())
-    lab.each(lambda node: node.run(f"cd {lasting_state(node)}/legs && truncate -s {cut} && sync"))
+    lab.each(lambda node: node.run(f"cd {lasting_state(node)}/legs && {spoil} && sync"))
     restore_in_power_failure(lab, "leg0", snapshot)
     disconnect_all(lab, "leg1")
     assert_needs_second_leg(mirror)

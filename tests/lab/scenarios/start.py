@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The unit of docs/tables.md starts a mirror, unchanged, after its disks have gone, been renamed or exchanged."""
 import random
+import re
 from typing import Callable, Sequence
 
 from lablib.cluster import Lab
@@ -347,18 +348,20 @@ def san_disk_is_exchanged_and_a_node_reinstalled(lab: Lab) -> None:
     lab.assert_same("other", "leg1")
 
 
-@scenario(tags=("san", "legs", "start"), nodes=3, disks=SAN_DISKS, san=SAN, modules=("dm_zero",), timeout=600)
-def san_node_has_a_damaged_record(lab: Lab) -> None:
+@scenario(tags=("san", "legs", "start"), nodes=3, disks=SAN_DISKS, san=SAN, modules=("dm_zero",), timeout=600,
+          variants={"damaged-record": {"spoil": "truncate -s -3", "message": "is damaged"},
+                    "missing-record": {"spoil": "rm", "message": "is missing"}})
+def san_node_has_a(lab: Lab, spoil: str, message: str) -> None:
     """Its other files are intact. It names the file, and does not vouch for a leg that only an absent node knows to be old."""
-    def cut_record(node: Node) -> None:
+    def spoil_record(node: Node) -> None:
         node.boot()
-        node.run(f"truncate -s -3 {lasting_state(node)}/legs/???????????????? && sync")
+        node.run(f"{spoil} {lasting_state(node)}/legs/???????????????? && sync")
         node.power_off()
 
     unit = deploy_on_san(lab)
-    make_a_witness_forget(unit, "leg0", cut_record)
+    make_a_witness_forget(unit, "leg0", spoil_record)
     last_logs = [node.all_clogd_logs().rsplit("connected to Corosync", 1)[1] for node in lab.nodes]
-    assert [log.count("is damaged") for log in last_logs] == [1, 0, 0], last_logs
+    assert [len(re.findall(f"/legs/[0-9a-f]+ {message}", log)) for log in last_logs] == [1, 0, 0], last_logs
     wait_well(unit)
     unit.verify()
     unit.end()

@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemons/clogd/store/legs_index.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/bytes.h"
+#include "common/memory.h"
+#include "daemons/clogd/process/log.h"
+#include "daemons/shared/atomic_file.h"
+
+#define INDEX_NAME "records.index"
+
+/* False: it was listed already. */
+static bool add_name(struct legs_index *index, const char *name)
+{
+	char *copy;
+
+	if (uuidmap_find(&index->names, name))
+		return false;
+	copy = memory_string(name);
+	uuidmap_add(&index->names, copy, copy);
+	return true;
+}
+
+/* False: the file is damaged. */
+static bool read_names(struct legs_index *index, FILE *file)
+{
+	char name[LEGS_FILE_NAME_SIZE + 1];
+	char path[PATH_MAX];
+
+	while (fgets(name, sizeof(name), file)) {
+		size_t length = strspn(name, ".0123456789abcdefghijklmnopqrstuvwxyz");
+
+		if (length == 0 || name[length] != '\n')
+			return false;
+		name[length] = '\0';
+		if (legs_file_path(name, path) == 0 && access(path, F_OK) == 0) {
+			(void)add_name(index, name);
+		} else {
+			log_error("%s is missing", path);
+			index->is_dirty = true;
+		}
+	}
+	return !ferror(file) && ftell(file) > 0;
+}
+
+bool legs_index_load(struct legs_index *index)
+{
+	char path[PATH_MAX];
+	FILE *file;
+
+	if (legs_file_path(INDEX_NAME, path))
+		return true;
+	file = fopen(path, "re");
+	if (file ? !read_names(index, file) : errno != ENOENT) {
+		log_error("%s is damaged", path);
+		index->is_dirty = true;
+	}
+	if (file)
+		(void)fclose(file);
+	return !index->is_dirty;
+}
+
+void legs_index_add(struct legs_index *index, enum legs_file what, const char *uuid)
+{
+	char name[LEGS_FILE_NAME_SIZE];
+
+	legs_file_name(what, uuid, name);
+	if (add_name(index, name))
+		index->is_dirty = true;
+}
+
+struct search {
+	struct legs_index *index;
+	enum legs_file what;
+};
+
+static void add_found(void *context, const char *uuid, const void *bytes, size_t size)
+{
+	const struct search *search = context;
+
+	(void)bytes;
+	(void)size;
+	legs_index_add(search->index, search->what, uuid);
+}
+
+void legs_index_add_existing(struct legs_index *index, enum legs_file what)
+{
+	legs_file_load(what, &(struct search){index, what}, add_found);
+}
+
+void legs_index_remove(struct legs_index *index, enum legs_file what, const char *uuid)
+{
+	char name[LEGS_FILE_NAME_SIZE];
+	char *listed;
+
+	legs_file_name(what, uuid, name);
+	listed = uuidmap_remove(&index->names, name);
+	if (listed)
+		index->is_dirty = true;
+	free(listed);
+}
+
+int legs_index_store(struct legs_index *index)
+{
+	struct bytes_buffer text = {0};
+	char path[PATH_MAX];
+	const char *name;
+	int error = legs_file_path(INDEX_NAME, path);
+
+	if (error || (!index->is_dirty && access(path, F_OK) == 0))
+		return error;
+	for (size_t i = 0; (name = uuidmap_at(&index->names, i)); i++) {
+		bytes_put_raw(&text, name, strlen(name));
+		bytes_put_raw(&text, "\n", 1);
+	}
+	if (text.size)
+		error = atomic_file_write(path, text.data, text.size, ATOMIC_FILE_DURABLE);
+	else if (unlink(path) < 0 && errno != ENOENT)
+		error = -errno;
+	bytes_free(&text);
+	index->is_dirty = error != 0;
+	return error;
+}
+
+void legs_index_free(struct legs_index *index)
+{
+	uuidmap_clear(&index->names, free);
+}
