@@ -13,6 +13,7 @@ WRITTEN_AT = 8 << 20
 
 
 def start_cluster(lab: Lab) -> None:
+    lab.each(Node.boot)
     lab.each(lambda node: node.start_corosync(id_step=ID_STEP))
     wait_until(lambda: all(len(node.quorum().members) == lab.node_count for node in lab.nodes), "all nodes to meet", 60)
     start_daemons(lab, OPTIONS)
@@ -21,7 +22,7 @@ def start_cluster(lab: Lab) -> None:
 @scenario(tags=("death", "fencing"), timeout=180)
 def late_log_write_with_high_node_ids(lab: Lab) -> None:
     """A lost log writer's old bitmap lands just before the power fails. The region that was being written is resynced."""
-    lab.each(Node.stop_corosync)
+    lab.power_off()     # else /run names the former IDs, and the daemons wait until those are fenced
     start_cluster(lab)
     mirror = ClusterMirror(lab, nodes=[lab[1]]).create()     # alone, so that it is the log writer
     mirror.wait_in_sync()
@@ -38,7 +39,6 @@ def late_log_write_with_high_node_ids(lab: Lab) -> None:
     lab.disks.write("log", 0, clean_bitmap)
     lab.disks.write("leg1", WRITTEN_AT, b"the last write has missed this leg")
 
-    lab.each(Node.boot)
     start_cluster(lab)
     mirror = ClusterMirror(lab).create()
     mirror.wait_in_sync()
