@@ -322,7 +322,9 @@ static void a_record_that_the_daemon_has_removed_is_not_missed(void **state)
 static void records_of_an_older_daemon_are_indexed(void **state)
 {
 	assert_int_equal(legs_file_store(LEGS_FILE_USE, UUID, "a", 1), 0);
+	assert_int_equal(legs_file_store(LEGS_FILE_WITNESS, LEGS_FILE_NODE, "older", 5), 0);
 	assert_int_equal(recalled(*state), 'a');
+	assert_witness("older");
 	overwrite(INDEX, NULL, 0);
 	assert_true(restarts_as_witness(*state));
 	assert_false(stays_witness(*state, NULL, 0));

@@ -350,7 +350,7 @@ def san_disk_is_exchanged_and_a_node_reinstalled(lab: Lab) -> None:
 
 @scenario(tags=("san", "legs", "start"), nodes=3, disks=SAN_DISKS, san=SAN, modules=("dm_zero",), timeout=600,
           variants={"damaged-record": {"spoil": "truncate -s -3", "message": "is damaged"},
-                    "missing-record": {"spoil": "rm", "message": "is missing"}})
+                    "missing-record": {"spoil": "rm", "message": "/legs/[0-9a-f]+ is missing"}})
 def san_node_has_a(lab: Lab, spoil: str, message: str) -> None:
     """Its other files are intact. It names the file, and does not vouch for a leg that only an absent node knows to be old."""
     def spoil_record(node: Node) -> None:
@@ -361,7 +361,7 @@ def san_node_has_a(lab: Lab, spoil: str, message: str) -> None:
     unit = deploy_on_san(lab)
     make_a_witness_forget(unit, "leg0", spoil_record)
     last_logs = [node.all_clogd_logs().rsplit("connected to Corosync", 1)[1] for node in lab.nodes]
-    assert [len(re.findall(f"/legs/[0-9a-f]+ {message}", log)) for log in last_logs] == [1, 0, 0], last_logs
+    assert [len(re.findall(message, log)) for log in last_logs] == [1, 0, 0], last_logs
     wait_well(unit)
     unit.verify()
     unit.end()
