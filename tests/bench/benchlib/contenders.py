@@ -77,6 +77,10 @@ class Contender:
     def is_in_sync(self) -> bool:
         raise NotImplementedError
 
+    def dirty_bytes(self) -> int:
+        """Of the last node. The second one is asked, because it has another processor."""
+        raise NotImplementedError
+
     def bytes_to_resync(self) -> int:
         """The last node, the only one that wrote, has just lost its power. Does not wait for the end of the resync."""
         raise NotImplementedError
@@ -129,6 +133,9 @@ class Clogd(Contender):
     def is_in_sync(self) -> bool:
         status = self.mirror.status(self.nodes[0])
         return status["in_sync"] == status["regions"]
+
+    def dirty_bytes(self) -> int:
+        return self.mirror.status(self.nodes[1])["dirty"] * self.region_sectors * 512
 
     def bytes_to_resync(self) -> int:
         """What is resynced already, and what is left.
@@ -232,11 +239,16 @@ class ClusterMd(Contender):
     def is_in_sync(self) -> bool:
         return "resync" not in self.nodes[0].run("cat /proc/mdstat").out
 
-    def bytes_to_resync(self) -> int:
-        """From the bitmaps of all nodes, before the survivors notice the death and begin to clear them."""
-        bitmaps = self.nodes[0].run(f"mdadm --examine-bitmap {self.legs[0]}").out
+    def dirty_bytes(self) -> int:
+        bitmaps = self.nodes[1].run(f"mdadm --examine-bitmap {self.legs[0]}").out
         (size, unit), = set(re.findall(r"Chunksize : (\d+) ([KMG])B", bitmaps))
-        return sum(map(int, re.findall(r"(\d+) dirty", bitmaps))) * int(size) * 1024 ** ("KMG".index(unit) + 1)
+        # Each node has a bitmap, in the order of assembly. That of the first is all dirty for a while after the creation.
+        chunks = re.findall(r"(\d+) dirty", bitmaps)[len(self.nodes) - 1]
+        return int(chunks) * int(size) * 1024 ** ("KMG".index(unit) + 1)
+
+    def bytes_to_resync(self) -> int:
+        """Before the survivors notice the death, and begin to clear the bitmaps."""
+        return self.dirty_bytes()
 
     def remove(self) -> None:
         for node in reversed(self.nodes):

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """4 KiB reads and writes of cluster mirrors: in sync, during a complete resync, with a leg missing, and up to a crash."""
 import math
+import statistics
 import time
 from dataclasses import dataclass, field
 from typing import Callable, Sequence
@@ -13,8 +14,8 @@ from lablib.legs import LEGS
 from .contenders import Contender, RivalMd, make_legs, make_wide_legs, remove_legs
 from .neighbor import LIMITS, Neighbors
 from .reference import create_reference, remove_reference
-from .report import middle, spread, table
-from .writers import Load, PausedWriters, PreparedWriters, Writers, Written
+from .report import middle, number, spread, table
+from .writers import ENDLESS_S, Load, PausedWriters, PreparedWriters, Writers, Written
 
 LEG_MB = 1024
 DISKS = {"leg0": f"{LEG_MB}M", "leg1": f"{LEG_MB}M", "log": "2M"}
@@ -22,8 +23,8 @@ HOT_MB = 20             # of each node, its own
 # The same for scattered writes, with the seconds that are not counted, because the mirror is still marking.
 WIDE_MB = {HOT_MB: 1, 4 << 10: 5, 100 << 10: 10, 1 << 20: 60}
 FIRST_S = 5             # of these, reported by themselves
-RIVAL_WARM_S = 4        # of its turns, are not counted either
-CRASH_AFTER_S = 15      # longer than any mirror keeps a mark
+RIVAL_MARKS_MB = 1 << 16    # at least, in one turn; the turns that it needs for its marks are not counted either
+MD_CYCLE_S = 5          # Cluster MD clears its bitmap so often, and keeps a mark for up to two cycles
 WARM_S = 1              # not counted: first writes are another matter
 TURN_S = 0.25           # of a mirror, and of the reference; shorter than any mirror retains marks
 WRITE_MS = 10           # of the legs that are copied: as slow as disks, so that it takes a while
@@ -38,18 +39,22 @@ SEQUENTIAL = (Load(1, 1, "write"), Load(1, 8, "write"))
 READING = (Load(1, 1, "randread"), Load(1, 8, "randread"))
 LEAST_AND_MOST = (LOADS[0], LOADS[-1])
 # With the GB across which one node writes.
-BEFORE_A_CRASH = {"10 per second, 100 GB": (Load(1, 1, per_second=10), 100), "sequential": (SEQUENTIAL[0], 100),
-                  "random, 4 GB": (LOADS[0], 4), "random, 100 GB": (LOADS[0], 100)}
+BEFORE_A_CRASH = {"10 per second, 100 GB": (Load(1, 1, per_second=10), 100),
+                  "1000 per second, 1 TB": (Load(1, 1, per_second=1000), 1024),
+                  "sequential, 200 MiB/s": (Load(1, 1, "write", per_second=200, block_kb=1024), 100),
+                  "full speed, 100 GB": (LOADS[0], 100)}
 
 
 @dataclass
 class Results:
-    """cells[what][contender][load] has a figure for each round, or for each turn of each."""
+    """cells[what][contender][load] has a figure for each round."""
+    say: Callable[[str], None]
     cells: dict[str, dict[str, dict[str, list[float]]]] = field(default_factory=dict)
     left_out: dict[str, str] = field(default_factory=dict)
 
     def add(self, what: str, contender: Contender, load: str, value: float) -> None:
         self.cells.setdefault(what, {}).setdefault(contender.label, {}).setdefault(load, []).append(value)
+        self.say(f"{contender.label}; {load}; {what}: {number(value)}")
 
 
 class Contest:
@@ -58,14 +63,14 @@ class Contest:
         self.parts = parts
         self.seconds = seconds
         self.say = say
-        self.results = Results()
+        self.results = Results(say)
 
     def run(self, kinds: Sequence[type[Contender]], rounds: int) -> Results:
-        for number in range(1, rounds + 1):
+        for count in range(1, rounds + 1):
             for kind in kinds:
                 if kind.name not in self.results.left_out:
                     self._run_one(kind(self.lab))
-            self.say(f"round {number} of {rounds} is done")
+            self.say(f"round {count} of {rounds} is done")
         return self.results
 
     def _run_one(self, contender: Contender) -> None:
@@ -104,16 +109,21 @@ class Contest:
         for load in self._loads(contender, loads):
             self._note(what, contender, load, Writers(contender, load, size_mb, self.seconds, WARM_S).end())
 
+    def _compare(self, own: PausedWriters, other: PausedWriters, warm_turns: int = 0) -> tuple[float, float]:
+        """The medians of the speed of `own`, and of its ratio to that of `other`. Stops both."""
+        count = warm_turns + math.ceil(self.seconds / TURN_S)
+        turns = [(own.turn(TURN_S), other.turn(TURN_S)) for _ in range(count)][warm_turns:]
+        own.stop()
+        other.stop()
+        return statistics.median(speed for speed, _ in turns), statistics.median(speed / base for speed, base in turns)
+
     def _take_turns(self, what: str, contender: Contender, reference: ClusterMirror, loads: Sequence[Load]) -> None:
         for load in self._loads(contender, loads):
             other = PausedWriters(reference, load, HOT_MB)
             own = PausedWriters(contender, load, HOT_MB)
-            for _ in range(math.ceil(self.seconds / TURN_S)):
-                done = own.turn(TURN_S)
-                self.results.add(f"{what}, core log = 1", contender, load.name, done / other.turn(TURN_S))
-                self.results.add(f"{what} per second", contender, load.name, done)
-            own.stop()
-            other.stop()
+            per_second, ratio = self._compare(own, other)
+            self.results.add(f"{what}, core log = 1", contender, load.name, ratio)
+            self.results.add(f"{what} per second", contender, load.name, per_second)
 
     def _write_hot_data(self, contender: Contender) -> None:
         self.lab.each(lambda node: make_legs(node, 0), contender.nodes)
@@ -163,33 +173,42 @@ class Contest:
         """
         what = f"across {size_mb} MB" if size_mb < 1024 else f"across {size_mb >> 10} GB"
         own, other = (PausedWriters(mirror, load, size_mb, LEG_MB) for mirror in (contender, rival))
+        alone = {}
         for mirror, seconds in ((rival, min(warm_s, FIRST_S)), (contender, warm_s)):
             writers = Writers(mirror, load, size_mb, self.seconds, seconds, LEG_MB)
             if seconds >= FIRST_S:
                 writers.await_begin()
                 self.results.add(f"{what}, first {FIRST_S} s: writes per second", mirror, load.name, writers.watch(FIRST_S))
-            self._note(what, mirror, load, writers.end())
-        for _ in range(round(RIVAL_WARM_S / TURN_S)):
-            own.turn(TURN_S)
-            other.turn(TURN_S)
-        for _ in range(math.ceil(self.seconds / TURN_S)):
-            self.results.add(f"{what}, Cluster MD = 1", contender, load.name, own.turn(TURN_S) / other.turn(TURN_S))
-        own.stop()
-        other.stop()
+            alone[mirror] = writers.end()
+            self._note(what, mirror, load, alone[mirror])
+        _, ratio = self._compare(own, other, warm_turns=2 + size_mb // RIVAL_MARKS_MB)
+        self.results.add(f"{what}, Cluster MD = 1", contender, load.name, ratio)
+        self.results.add(f"{what}: 99th percentile, Cluster MD = 1", contender, load.name,
+                         alone[contender].p99_ms / alone[rival].p99_ms)
 
     def _crash(self, contender: Contender) -> None:
         """Afterwards all nodes start anew: the resync would take long, and Cluster MD would wait for fencing."""
         for name, (load, gigabytes) in BEFORE_A_CRASH.items():
             self._create_wide(contender, gigabytes)
             victim = contender.nodes[-1]
-            writers = Writers(contender, load, gigabytes * 1024, 10 * CRASH_AFTER_S, offset_mb=LEG_MB, nodes=[victim])
+            writers = Writers(contender, load, gigabytes * 1024, ENDLESS_S, offset_mb=LEG_MB, nodes=[victim])
             writers.await_begin()
-            self.results.add("before a crash: writes per second", contender, name, writers.watch(CRASH_AFTER_S))
+            self.results.add("before a crash: writes per second", contender, name, writers.watch(2 * MD_CYCLE_S))
+            self._watch_dirty(contender, name)
             victim.power_off()
             self.results.add("resynced after a crash, MiB", contender, name, contender.bytes_to_resync() / 2**20)
             self.lab.power_off()
             self.lab.reset()
             contender.start()
+
+    def _watch_dirty(self, contender: Contender, load: str) -> None:
+        """Marks end in batches, so the cost of a single crash depends on its moment."""
+        until = time.monotonic() + MD_CYCLE_S
+        readings = []
+        while time.monotonic() < until:
+            readings.append(contender.dirty_bytes() / 2**20)
+        self.results.add("dirty before a crash, mean, MiB", contender, load, statistics.mean(readings))
+        self.results.add("dirty before a crash, most, MiB", contender, load, max(readings))
 
     def _remove(self, contender: Contender) -> None:
         contender.remove()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""fio with blocks of 4 KiB, on one node of a mirror or on several."""
+"""fio on one node of a mirror or on several."""
 import signal
 import time
 from dataclasses import dataclass
@@ -14,6 +14,7 @@ from .contenders import Contender
 
 JOB_PIPE = "/run/fio-job"
 LOAD_S = 3              # for fio to load its libraries
+ENDLESS_S = 3600
 
 
 @dataclass(frozen=True)
@@ -22,6 +23,7 @@ class Load:
     jobs: int
     pattern: str = "randwrite"
     per_second: int = 0     # of each job; 0: as many as it can
+    block_kb: int = 4
 
     @property
     def name(self) -> str:
@@ -45,7 +47,7 @@ class Writers:
         self.nodes = list(nodes) or mirror.nodes[:load.nodes]
         self.handles = [self._start(node, rw=load.pattern, numjobs=load.jobs, thread=1, norandommap=1, ramp_time=warm_s,
                                     offset=f"{offset_mb + place * size_mb}M", size=f"{size_mb}M", runtime=runtime_s,
-                                    rate_iops=load.per_second or None)
+                                    rate_iops=load.per_second or None, bs=f"{load.block_kb}k")
                         for place, node in enumerate(self.nodes)]
 
     def _start(self, node: Node, **options) -> FioHandle:
@@ -106,7 +108,7 @@ class PausedWriters(Writers):
     """They read or write only in turn()."""
 
     def __init__(self, mirror: Contender | ClusterMirror, load: Load, size_mb: int, offset_mb: int = 0) -> None:
-        super().__init__(mirror, load, size_mb, runtime_s=3600, offset_mb=offset_mb)
+        super().__init__(mirror, load, size_mb, runtime_s=ENDLESS_S, offset_mb=offset_mb)
         self.await_begin()
         self._send(signal.SIGSTOP)
         self.done = sum(self._counts())
