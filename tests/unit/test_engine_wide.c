@@ -21,13 +21,16 @@
 /* One job on a fast disk. */
 #define WRITE_US   33
 #define REQUEST_US 30
+#define JOBS_MAX   8
 
 static struct {
 	struct harness *harness;
 	struct mark_cache kept;
 	uint64_t random;
 	uint64_t first_write_ms;
-	uint64_t owed_us; /* time that has passed, and that the harness does not know of yet */
+	uint64_t unseen_us; /* what such a write waits besides, in the kernel or for a processor */
+	uint32_t jobs;      /* whose writes the kernel takes together */
+	uint64_t owed_us;   /* time that has passed, and that the harness does not know of yet */
 	uint64_t tidied_ms;
 	uint64_t writes, requests, waits;
 	uint64_t written_ms[REGIONS / EXTENT]; /* when each extent was written last */
@@ -70,6 +73,7 @@ static void start(const struct engine_settings *settings, unsigned int how)
 	memset(&load, 0, sizeof(load));
 	load.random = 1;
 	load.first_write_ms = 1;
+	load.jobs = 1;
 	load.harness = harness_new_with(2, settings, harness_add_silent_legs);
 	for (uint32_t node = 1; node <= 2; node++) {
 		struct engine *engine = harness_node(load.harness, node)->engine;
@@ -110,16 +114,17 @@ static void pass_us(uint64_t us)
 	}
 }
 
-static uint64_t ask(enum ulog_type type, uint64_t region)
+static uint64_t ask_for(enum ulog_type type, const uint64_t *regions, uint32_t count)
 {
 	struct harness *harness = load.harness;
-	uint32_t seq = harness_send_regions(harness, NODE, type, LUID, &region, 1);
+	uint32_t seq = harness_send_regions(harness, NODE, type, LUID, regions, count);
 	const struct ulog_reply *reply;
 
 	load.requests++;
 	load.owed_us += REQUEST_US;
 	if (!harness_is_answered(harness, NODE, seq)) {
 		load.waits++;
+		load.owed_us += load.unseen_us;
 		harness->now_ms += load.first_write_ms;
 		harness_run(harness);
 	}
@@ -130,30 +135,65 @@ static uint64_t ask(enum ulog_type type, uint64_t region)
 	return reply->data_size ? harness_value(reply, 0) : 0;
 }
 
+static uint64_t ask(enum ulog_type type, uint64_t region)
+{
+	return ask_for(type, &region, 1);
+}
+
 /* What module/main.c does, up to the moment at which the legs are written. */
-static void begin_write(uint64_t region)
+static void begin_writes(const uint64_t *regions, uint32_t count)
 {
 	struct mark_cache *kept = &load.kept;
-	uint64_t now_ms = load.harness->now_ms, asked;
+	uint64_t now_ms = load.harness->now_ms, extent, marks[JOBS_MAX + 1];
+	uint32_t mark_count = 0;
 
-	assert_true(mark_cache_may_write(kept, region, 0));
-	if (mark_cache_wants_extent(kept, region, &asked))
-		mark_cache_borrowed(kept, region, (int)ask(ULOG_IS_CLEAN, asked), now_ms);
-	if (!mark_cache_mark(kept, region))
-		ask(ULOG_MARK_REGION, region);
-	if (mark_cache_must_ask(kept, now_ms, &asked))
-		ask(ULOG_MARK_REGION, asked);
+	for (uint32_t i = 0; i < count; i++) {
+		assert_true(mark_cache_may_write(kept, regions[i], 0));
+		if (mark_cache_wants_extent(kept, regions[i], &extent))
+			mark_cache_borrowed(kept, regions[i], (int)ask(ULOG_IS_CLEAN, extent),
+					    now_ms);
+	}
+	for (uint32_t i = 0; i < count; i++)
+		if (!mark_cache_mark(kept, regions[i]))
+			marks[mark_count++] = regions[i];
+	if (mark_cache_must_ask(kept, now_ms, &marks[mark_count]))
+		mark_count++;
+	if (mark_count)
+		ask_for(ULOG_MARK_REGION, marks, mark_count);
 	mark_cache_flushed(kept, now_ms, true);
+}
+
+static void write_regions(const uint64_t *regions, uint32_t count)
+{
+	begin_writes(regions, count);
+	for (uint32_t i = 0; i < count; i++) {
+		if (!mark_cache_clear(&load.kept, regions[i], load.harness->now_ms))
+			ask(ULOG_CLEAR_REGION, regions[i]);
+		load.written_ms[regions[i] / EXTENT] = load.harness->now_ms;
+	}
+	load.writes += count;
+	pass_us((uint64_t)count * WRITE_US);
 }
 
 static void write_region(uint64_t region)
 {
-	begin_write(region);
-	if (!mark_cache_clear(&load.kept, region, load.harness->now_ms))
-		ask(ULOG_CLEAR_REGION, region);
-	load.writes++;
-	load.written_ms[region / EXTENT] = load.harness->now_ms;
-	pass_us(WRITE_US);
+	write_regions(&region, 1);
+}
+
+static uint64_t random_region(uint32_t regions)
+{
+	load.random = load.random * 6364136223846793005ULL + 1442695040888963407ULL;
+	return (load.random >> 33) % regions;
+}
+
+/* One write of each job. */
+static void write_at_random(uint32_t regions)
+{
+	uint64_t chosen[JOBS_MAX] = {0};
+
+	for (uint32_t i = 0; i < load.jobs; i++)
+		chosen[i] = random_region(regions);
+	write_regions(chosen, load.jobs);
 }
 
 static uint64_t dirty(void)
@@ -180,9 +220,20 @@ static void scatter(uint32_t regions, uint64_t ms, uint64_t pause_us)
 	load.writes = load.requests = load.waits = 0;
 	harness_count_from_here(load.harness);
 	while (load.harness->now_ms < end_ms) {
-		load.random = load.random * 6364136223846793005ULL + 1442695040888963407ULL;
-		write_region((load.random >> 33) % regions);
+		write_at_random(regions);
 		pass_us(pause_us);
+	}
+}
+
+/* So many writes in one second, if it can. Unlike that of scatter(), this load gains no speed from marks. */
+static void scatter_at_rate(uint32_t regions, uint64_t writes)
+{
+	uint64_t begun_ms = load.harness->now_ms;
+
+	for (uint64_t done = load.jobs; done <= writes; done += load.jobs) {
+		write_at_random(regions);
+		while (load.harness->now_ms < begun_ms + done * 1000 / writes)
+			pass_us(1000);
 	}
 }
 
@@ -277,13 +328,58 @@ static void a_load_across_a_terabyte_gains_speed_and_keeps_it(void **state)
 	(void)state;
 	for (unsigned int how = PLAIN; how <= MODULE; how++) {
 		start(NULL, how);
-		scatter(REGIONS, 45000, 100);
+		scatter(REGIONS, 30000, 100);
 		scatter(REGIONS, 25000, 100);
 		assert_in_range(load.waits, 0, load.writes / 500);
 		pass_us(75000000);
 		assert_int_equal(dirty(), 0);
 		finish();
 	}
+}
+
+/* The daemon sees less than half of each wait. Until nearly everything is marked, each request has a first write. */
+static void jobs_on_a_busy_node_gain_speed_too(void **state)
+{
+	const uint32_t regions = REGIONS - 3 * EXTENT;
+
+	(void)state;
+	start(NULL, MODULE);
+	load.jobs = 4;
+	load.first_write_ms = 2;
+	load.unseen_us = 1800;
+	scatter(regions, 40000, 200);
+	scatter(regions, 2000, 200);
+	assert_in_range(load.waits, 0, load.writes / 500);
+	assert_in_range(dirty(), regions - GB, regions);
+	finish();
+}
+
+/* It waits for 80% of its time at first, but ordinary marks relieve it. */
+static void a_fixed_rate_that_the_log_can_carry_costs_less_than_with_chunks(void **state)
+{
+	(void)state;
+	for (unsigned int how = PLAIN; how <= MODULE; how++) {
+		start(NULL, how);
+		for (int second = 0; second < 25; second++) {
+			scatter_at_rate(400 * GB, 800);
+			assert_in_range(dirty(), 1, dirty_in_chunks(7500));
+		}
+		finish();
+	}
+}
+
+static void a_load_that_is_soon_fast_marks_only_extents_that_it_writes(void **state)
+{
+	(void)state;
+	start(NULL, PLAIN);
+	while (load.writes < 20000) {
+		uint64_t region = random_region(100 * GB);
+
+		if (region / EXTENT % 8 != 3)
+			write_region(region);
+	}
+	assert_in_range(dirty(), 80 * GB, dirty_in_chunks(7500));
+	finish();
 }
 
 /* Once in a while, writes miss one of so many extents for the hold time. */
@@ -505,7 +601,7 @@ static void of_an_extent_only_the_uncleared_region_is_out_of_sync(void **state)
 	write_region(700);
 	write_region(780);
 	load.requests = 0;
-	begin_write(777);
+	begin_writes(&(uint64_t){777}, 1);
 	assert_int_equal(load.requests, 0);
 	load.harness->keeps_marks = true;
 	harness_ask(load.harness, NODE, ULOG_PRESUSPEND, LUID);
@@ -538,6 +634,9 @@ int main(void)
 		cmocka_unit_test(a_slow_log_device_does_not_make_marks_last_longer),
 		cmocka_unit_test(one_job_on_disks_as_slow_as_the_log_costs_less_than_with_chunks),
 		cmocka_unit_test(a_load_across_a_terabyte_gains_speed_and_keeps_it),
+		cmocka_unit_test(jobs_on_a_busy_node_gain_speed_too),
+		cmocka_unit_test(a_fixed_rate_that_the_log_can_carry_costs_less_than_with_chunks),
+		cmocka_unit_test(a_load_that_is_soon_fast_marks_only_extents_that_it_writes),
 		cmocka_unit_test(marks_that_are_idle_by_chance_cost_no_messages),
 		cmocka_unit_test(extents_last_longer_only_for_a_while_after_a_load_was_held_up),
 		cmocka_unit_test(wide_marks_need_few_bytes),

@@ -51,18 +51,19 @@ static void mark_around(struct engine *engine, struct locallog *log, uint32_t re
 		.room = retained_room(log),
 		.writes = engine->settings.widen_after_writes,
 	};
-	uint64_t width, first;
+	struct width_range range;
 
+	if (limits.room > engine->settings.mark_ahead_regions)
+		limits.room = engine->settings.mark_ahead_regions;
 	if (limits.most > engine->settings.mark_ahead_regions)
 		limits.most = engine->settings.mark_ahead_regions;
 	if (limits.most > marks->limit / WIDTH_SHARE)
 		limits.most = marks->limit / WIDTH_SHARE;
 	if (!is_counted)
 		width_count_write(&marks->width, &limits, engine->now_ms);
-	width = width_for_write(&marks->width, region, marks->claimed, &limits, engine->now_ms);
-	first = region - region % width;
-	if (width > 1)
-		retained_mark_ahead(engine, log, first, first + width);
+	range = width_for_write(&marks->width, region, marks->claimed, &limits, engine->now_ms);
+	if (range.end - range.first > 1)
+		retained_mark_ahead(engine, log, range.first, range.end);
 }
 
 static void follow_streams(struct engine *engine, struct locallog *log, uint32_t region)
@@ -236,7 +237,8 @@ static void answer_settled(struct engine *engine, struct locallog *log)
 			continue;
 		}
 		*at = pending->next;
-		retained_count_wait(engine, log, pending->since_ms);
+		retained_count_wait(engine, log, (engine->now_ms - pending->since_ms) * 1000,
+				    pending->request.region_count);
 		if (verdict == COPYWAIT_PASS)
 			reply_settled(engine, &pending->request);
 		else

@@ -7,7 +7,7 @@
 #include "common/planted.h"
 
 /* The writes of a mirror wait for each request for an extent. The daemon cannot see for how long, and assumes this. */
-#define REQUEST_MS 1
+#define REQUEST_US 200
 
 /* Not while marks may have to end early, because only a suspend gets an extent back. */
 static bool may_lend(const struct engine *engine, const struct locallog *log,
@@ -52,7 +52,7 @@ uint32_t extents_lend(struct engine *engine, struct locallog *log, const struct 
 		return 0;
 	/* The module also asks again for an extent of which it has cleared a region. Longer marks would not prevent that. */
 	if (regionset_next(marks->lent, first) >= end)
-		retained_count_wait(engine, log, engine->now_ms - REQUEST_MS);
+		retained_count_wait(engine, log, REQUEST_US, 1);
 	regions = regionset_new();
 	regionset_add_range(regions, first, end);
 	window_remove(marks->window, regions);

@@ -178,16 +178,19 @@ static bool retains(const struct engine *engine, const struct locallog *log)
 }
 
 /* A window with a limit could not hold what a load needs that is held up. */
-void retained_count_wait(const struct engine *engine, struct locallog *log, uint64_t since_ms)
+void retained_count_wait(const struct engine *engine, struct locallog *log, uint64_t waited_us,
+			 uint32_t regions)
 {
 	if (log->marks->limit == RETAINED_MAX)
-		width_count_wait(&log->marks->width, since_ms, engine->settings.hold_ms,
+		width_count_wait(&log->marks->width, waited_us, regions, engine->settings.hold_ms,
 				 engine->now_ms);
 }
 
 uint32_t retained_hold_ms(const struct engine *engine, const struct locallog *log)
 {
-	return engine->settings.hold_ms + width_extra_hold_ms(&log->marks->width, engine->now_ms);
+	uint32_t needed_ms = width_hold_ms(&log->marks->width, engine->now_ms);
+
+	return needed_ms > engine->settings.hold_ms ? needed_ms : engine->settings.hold_ms;
 }
 
 static uint64_t used(const struct marks *marks)

@@ -8,11 +8,13 @@
 #define HELD_UP_PERCENT 60
 /* How long one such observation counts. */
 #define HELD_UP_MS 2000
-/* Its marks grow so many times as fast, and last up to as many hold times. */
-#define HELD_UP_FACTOR 8
+/* Its marks last up to so many hold times. */
+#define HOLD_TIMES_MAX 8
+/* If it needs them for so long, and has marked this much of its areas, it also gets extents that it has not written yet. */
+#define GAPS_HOLD_MS 10000
+#define GAPS_PERCENT 50
 /* What a wait takes beyond this is the time of a slow disk. The load would be slow without any first writes too. */
-#define WAIT_MAX_MS 4
-#define WEIGHT_ONE  4
+#define WAIT_MAX_US 4000
 
 /* `number` is rounded down; 1 for 0. */
 static uint32_t power_of_two(uint64_t number)
@@ -34,66 +36,108 @@ void width_count_write(struct width *width, const struct width_limits *limits, u
 		width->busy_until_ms = now_ms + PERIOD_MS;
 }
 
-/*
- * The more of an area is marked, the less can longer marks add to the cost of a crash, so the shorter are the waits that
- * justify them. A wait counts three times where three quarters are marked, and 57 times where one extent is missing.
- */
-static uint32_t weight_of_wait(uint64_t marked, uint64_t area)
+static struct width_range around(uint32_t region, uint64_t regions)
 {
-	uint64_t left =
-		area - marked > area / WIDTH_AREA_MARKS ? area - marked : area / WIDTH_AREA_MARKS;
+	uint64_t first = region - region % regions;
 
-	return WEIGHT_ONE + (uint32_t)(marked * marked / (left * left));
+	return (struct width_range){first, first + regions};
 }
 
-uint32_t width_for_write(struct width *width, uint32_t region, const struct regionset *marked,
-			 const struct width_limits *limits, uint64_t now_ms)
+static uint64_t count_unmarked(const struct regionset *marked, uint64_t first, uint64_t end)
 {
-	uint64_t area = (uint64_t)WIDTH_AREA_MARKS * power_of_two(limits->most);
-	uint64_t first = region - region % area;
-	uint64_t near = regionset_count_range(marked, first, first + area);
+	return end - first - regionset_count_range(marked, first, end);
+}
+
+/*
+ * Random writes take much longer to hit the last extents of an area than the first ones. So this widens an extent by its
+ * neighbors, but not beyond the outermost marks: the working set may end within the area.
+ */
+static struct width_range close_gaps(struct width_range range, struct width_range area,
+				     const struct regionset *marked, uint64_t room)
+{
+	uint64_t step = range.end - range.first;
+
+	while (regionset_next(marked, area.first) < range.first &&
+	       count_unmarked(marked, range.first - step, range.end) <= room)
+		range.first -= step;
+	while (regionset_next(marked, range.end) < area.end &&
+	       count_unmarked(marked, range.first, range.end + step) <= room)
+		range.end += step;
+	return range;
+}
+
+struct width_range width_for_write(struct width *width, uint32_t region,
+				   const struct regionset *marked,
+				   const struct width_limits *limits, uint64_t now_ms)
+{
+	uint64_t size = (uint64_t)WIDTH_AREA_MARKS * power_of_two(limits->most);
+	struct width_range area = around(region, size);
+	uint64_t near = regionset_count_range(marked, area.first, area.end);
 	uint32_t most = power_of_two(limits->room < limits->most ? limits->room : limits->most);
+	bool is_busy = now_ms < width->busy_until_ms;
+	bool is_held_up = is_busy && width->held_up_ms && now_ms < width->held_up_ms + HELD_UP_MS;
 	uint32_t regions = 1;
 
-	width->weight = weight_of_wait(near, area);
+	width->period.marked += near;
+	width->period.regions += size;
+	if (is_held_up && width->hold_ms >= GAPS_HOLD_MS && width->marked_percent >= GAPS_PERCENT)
+		return close_gaps(around(region, most), area, marked, limits->room);
 	/* A steady load leaves a gap now and then. These first writes are too few to count as busy, but they never end. */
-	if (near >= area / 8 * 7)
-		return most;
-	if (now_ms >= width->busy_until_ms)
-		return 1;
-	if (width->held_up_ms && now_ms < width->held_up_ms + HELD_UP_MS)
-		near *= HELD_UP_FACTOR;
-	while (regions < most && near >= (uint64_t)regions * limits->writes)
+	if ((is_held_up && near > 0) || near >= size / 8 * 7)
+		return around(region, most);
+	while (is_busy && regions < most && near >= (uint64_t)regions * limits->writes)
 		regions *= 2;
-	return regions;
+	return around(region, regions);
 }
 
 /*
- * The extra time grows faster than marks age, so none ends while the load is held up. It shrinks slowly: the load then meets the
- * first marks that have ended while most are still there.
+ * The more of its areas a load has marked, the less can longer marks add to the cost of a crash, so the shorter are the waits that
+ * justify them. A wait counts three times where three quarters are marked, and about 60 times where one extent is missing.
  */
-void width_count_wait(struct width *width, uint64_t since_ms, uint32_t hold_ms, uint64_t now_ms)
+static uint64_t weigh(uint64_t waited_us, uint64_t marked_percent)
 {
-	uint64_t waited_ms = now_ms - since_ms < WAIT_MAX_MS ? now_ms - since_ms : WAIT_MAX_MS;
-	uint64_t period_ms = now_ms - width->timed_since_ms;
+	uint64_t least = 100 / WIDTH_AREA_MARKS;
+	uint64_t left = 100 - marked_percent > least ? 100 - marked_percent : least;
 
-	width->waited_ms += waited_ms * width->weight;
-	if (period_ms < PERIOD_MS)
-		return;
-	if (width->waited_ms * 100 > period_ms * WEIGHT_ONE * HELD_UP_PERCENT) {
-		uint64_t extra_ms = width_extra_hold_ms(width, now_ms) + 2 * period_ms;
-		uint32_t most_ms = (HELD_UP_FACTOR - 1) * hold_ms;
-
-		width->extra_hold_ms = extra_ms < most_ms ? (uint32_t)extra_ms : most_ms;
-		width->held_up_ms = now_ms;
-	}
-	width->timed_since_ms = now_ms;
-	width->waited_ms = 0;
+	return waited_us + waited_us * marked_percent * marked_percent / (4 * left * left);
 }
 
-uint32_t width_extra_hold_ms(const struct width *width, uint64_t now_ms)
+/*
+ * The hold time grows faster than marks age, so none ends while the load is held up. It shrinks slowly: the load then meets the
+ * first marks that have ended while most are still there.
+ */
+static void end_period(struct width *width, uint32_t hold_ms, uint64_t now_ms)
+{
+	const struct width_period *period = &width->period;
+	uint64_t period_ms = now_ms - period->since_ms;
+
+	if (period->regions)
+		width->marked_percent = (uint32_t)(100 * period->marked / period->regions);
+	if (weigh(period->waited_us, width->marked_percent) * 100 >
+	    period_ms * 1000 * HELD_UP_PERCENT) {
+		uint64_t needed_ms = width_hold_ms(width, now_ms) + 2 * period_ms;
+		uint32_t most_ms = HOLD_TIMES_MAX * hold_ms;
+
+		width->hold_ms = needed_ms < most_ms ? (uint32_t)needed_ms : most_ms;
+		width->held_up_ms = now_ms;
+	}
+	width->period = (struct width_period){.since_ms = now_ms};
+}
+
+void width_count_wait(struct width *width, uint64_t waited_us, uint32_t regions, uint32_t hold_ms,
+		      uint64_t now_ms)
+{
+	uint64_t counted_us = waited_us < WAIT_MAX_US ? waited_us : WAIT_MAX_US;
+
+	/* The kernel has one request under way. Writes that share one have queued up behind the last, and so wait twice. */
+	width->period.waited_us += regions > 1 ? 2 * counted_us : counted_us;
+	if (now_ms >= width->period.since_ms + PERIOD_MS)
+		end_period(width, hold_ms, now_ms);
+}
+
+uint32_t width_hold_ms(const struct width *width, uint64_t now_ms)
 {
 	uint64_t less_ms = (now_ms - width->held_up_ms) / 4;
 
-	return less_ms < width->extra_hold_ms ? width->extra_hold_ms - (uint32_t)less_ms : 0;
+	return less_ms < width->hold_ms ? width->hold_ms - (uint32_t)less_ms : 0;
 }
