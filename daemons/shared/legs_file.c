@@ -66,6 +66,17 @@ void legs_file_name(enum legs_file what, const char *uuid, char name[LEGS_FILE_N
 	text_append(name, LEGS_FILE_NAME_SIZE, "%s", endings[what]);
 }
 
+enum legs_file legs_file_kind(const char *name)
+{
+	enum legs_file what = 0;
+
+	if (strspn(name, "0123456789abcdef") != 16)
+		return LEGS_FILE_KINDS;
+	while (what < LEGS_FILE_KINDS && strcmp(name + 16, endings[what]) != 0)
+		what++;
+	return what;
+}
+
 static int path_in(const char *parent, const char *name, char path[PATH_MAX])
 {
 	if (!directory(parent, path))
@@ -163,9 +174,7 @@ void legs_file_load_from(const char *parent, enum legs_file what,
 	while (files && (entry = readdir(files))) {
 		char file[PATH_MAX + sizeof(entry->d_name)];
 
-		/* This also skips temporary files that a crash has left. */
-		if (strspn(entry->d_name, "0123456789abcdef") != 16 ||
-		    strcmp(entry->d_name + 16, endings[what]) != 0)
+		if (legs_file_kind(entry->d_name) != what)
 			continue;
 		if (load_file(dirfd(files), entry->d_name, reader) || !reader->damaged)
 			continue;

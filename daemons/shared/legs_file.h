@@ -38,6 +38,8 @@ struct legs_file_reader {
 /* The directory that should have it. */
 const char *legs_file_parent(void);
 void legs_file_name(enum legs_file what, const char *uuid, char name[LEGS_FILE_NAME_SIZE]);
+/* LEGS_FILE_KINDS for any other name, such as that of a temporary file. */
+enum legs_file legs_file_kind(const char *name);
 /* Of a file in the directory, which is created if necessary. 0 or a negative errno. */
 int legs_file_path(const char *name, char path[PATH_MAX]);
 /* False: nothing can be kept there, as the file system is full or read-only. True promises nothing. */

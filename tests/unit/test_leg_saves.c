@@ -68,6 +68,13 @@ static void save_all(struct place *place)
 		dispatch(place);
 }
 
+static void save(struct place *place, enum legs_file what, const char *text)
+{
+	leg_saves_add(place->saves, what, what == LEGS_FILE_WITNESS ? LEGS_FILE_NODE : UUID, text,
+		      strlen(text));
+	save_all(place);
+}
+
 static void take(void *context, const char *uuid, const void *bytes, size_t size)
 {
 	assert_string_equal(uuid, UUID);
@@ -92,8 +99,7 @@ static void the_last_one_stays(void **state)
 		leg_saves_add(place->saves, LEGS_FILE_USE, UUID, at, 1);
 	save_all(place);
 	assert_int_equal(saved(), 'h');
-	leg_saves_add(place->saves, LEGS_FILE_USE, UUID, NULL, 0);
-	save_all(place);
+	save(place, LEGS_FILE_USE, "");
 	assert_int_equal(saved(), '-');
 }
 
@@ -131,8 +137,7 @@ static void a_change_comes_after_what_is_to_be_saved(void **state)
 			dispatch(place);
 		assert_int_equal(change.found, pending ? 'h' : '-');
 	}
-	leg_saves_add(place->saves, LEGS_FILE_USE, UUID, NULL, 0);
-	save_all(place);
+	save(place, LEGS_FILE_USE, "");
 }
 
 /* As a full file system: files can be made, but not written. */
@@ -164,8 +169,7 @@ static void a_failed_save_is_told_to_the_change_and_repeated(void **state)
 	save_all(place);
 	assert_int_equal(leg_saves_error(place->saves, UUID), 0);
 	assert_int_equal(saved(), 'b');
-	leg_saves_add(place->saves, LEGS_FILE_USE, UUID, NULL, 0);
-	save_all(place);
+	save(place, LEGS_FILE_USE, "");
 }
 
 static bool take_letter(void *context, const char *uuid, const void *bytes, size_t size)
@@ -191,11 +195,9 @@ static void the_next_daemon_gets_what_was_not_saved(void **state)
 {
 	struct place *place = *state;
 
-	leg_saves_add(place->saves, LEGS_FILE_USE, UUID, "a", 1);
-	save_all(place);
+	save(place, LEGS_FILE_USE, "a");
 	assert_int_equal(setenv("STATE_DIRECTORY", "/dev/null", 1), 0);
-	leg_saves_add(place->saves, LEGS_FILE_USE, UUID, "b", 1);
-	save_all(place);
+	save(place, LEGS_FILE_USE, "b");
 	assert_int_equal(recalled(place), 'b');
 	assert_int_equal(leg_saves_error(place->saves, UUID), -ENOTDIR);
 
@@ -203,8 +205,7 @@ static void the_next_daemon_gets_what_was_not_saved(void **state)
 	assert_int_equal(saved(), 'a');
 	assert_int_equal(recalled(place), 'b');
 	assert_int_equal(saved(), 'b');
-	leg_saves_add(place->saves, LEGS_FILE_USE, UUID, NULL, 0);
-	save_all(place);
+	save(place, LEGS_FILE_USE, "");
 	assert_int_equal(recalled(place), '-');
 }
 
@@ -224,22 +225,18 @@ static void assert_witness(const char *expected)
 
 static void check_unsaved(struct place *place, enum legs_file what)
 {
-	leg_saves_add(place->saves, LEGS_FILE_WITNESS, LEGS_FILE_NODE, "older", 5);
-	save_all(place);
+	save(place, LEGS_FILE_WITNESS, "older");
 	set_full(true);
-	leg_saves_add(place->saves, what, UUID, "a", 1);
-	save_all(place);
+	save(place, what, "a");
 	set_full(false);
 	assert_witness("o");
-	leg_saves_add(place->saves, LEGS_FILE_WITNESS, LEGS_FILE_NODE, "newer", 5);
-	save_all(place);
+	save(place, LEGS_FILE_WITNESS, "newer");
 	assert_witness("o");
 	leg_saves_retry(place->saves);
 	save_all(place);
 	assert_witness("newer");
 	leg_saves_add(place->saves, what, UUID, NULL, 0);
-	leg_saves_add(place->saves, LEGS_FILE_WITNESS, LEGS_FILE_NODE, NULL, 0);
-	save_all(place);
+	save(place, LEGS_FILE_WITNESS, "");
 }
 
 static void the_witness_file_is_void_while_a_record_is_unsaved(void **state)
@@ -254,13 +251,6 @@ static bool take_witness(void *context, const char *name, const void *bytes, siz
 	assert_string_equal(name, LEGS_FILE_NODE);
 	copy_text(context, name, bytes, size);
 	return true;
-}
-
-static void save(struct place *place, enum legs_file what, const char *text)
-{
-	leg_saves_add(place->saves, what, what == LEGS_FILE_WITNESS ? LEGS_FILE_NODE : UUID, text,
-		      strlen(text));
-	save_all(place);
 }
 
 /* Without `contents` it deletes the file. */
@@ -374,8 +364,7 @@ static void a_failed_save_is_retried_until_it_succeeds(void **state)
 	uint64_t due_ms;
 
 	set_full(true);
-	leg_saves_add(place->saves, LEGS_FILE_USE, UUID, "a", 1);
-	save_all(place);
+	save(place, LEGS_FILE_USE, "a");
 	due_ms = leg_saves_follow(place->saves, 1);
 	save_all(place);
 	set_full(false);
@@ -385,8 +374,7 @@ static void a_failed_save_is_retried_until_it_succeeds(void **state)
 	save_all(place);
 	assert_int_equal(leg_saves_error(place->saves, UUID), 0);
 	assert_int_equal(leg_saves_follow(place->saves, due_ms), UINT64_MAX);
-	leg_saves_add(place->saves, LEGS_FILE_USE, UUID, NULL, 0);
-	save_all(place);
+	save(place, LEGS_FILE_USE, "");
 }
 
 static void the_first_leg_and_a_log_in_memory_have_to_be_saved(void **state)

@@ -85,12 +85,6 @@ static void submit(struct leg_saves *saves, struct work *work)
 	workers_submit(saves->workers, &saves->lane, work);
 }
 
-/* All that a start relies on when it takes this node's word for a missing leg. */
-static bool is_record(enum legs_file what)
-{
-	return what == LEGS_FILE_USE || what == LEGS_FILE_DISK_SET || what == LEGS_FILE_GENERATIONS;
-}
-
 /* A new index or record erases the evidence of a loss, so the witness file is truncated before either is written. */
 static int store_index(struct leg_saves *saves)
 {
@@ -172,7 +166,7 @@ static void run_save(struct work *work)
 		hold_witness(saves, save->uuid, save->bytes, save->size);
 	} else if (save->what == LEGS_FILE_WITNESS) {
 		save->error = store_witness(saves, save->bytes, save->size);
-	} else if (is_record(save->what)) {
+	} else if (legs_index_covers(save->what)) {
 		store_record(save);
 	} else {
 		save->error = legs_file_store(save->what, save->uuid, save->bytes, save->size);
@@ -199,7 +193,7 @@ static void save_done(struct work *work)
 	struct save *former = *at;
 
 	saves->pending--;
-	if (save->error && (is_record(save->what) || save->restores))
+	if (save->error && (legs_index_covers(save->what) || save->restores))
 		saves->must_restore = true;
 	if (save->error && !former && !save->restores)
 		log_warning("%s: cannot save in %s what is known of its legs: %s", save->uuid,
@@ -266,15 +260,10 @@ struct indexing {
 	struct leg_saves *saves;
 };
 
-/* An older daemon lists nothing. After a failure, the next save of a record tries again and reports it. */
+/* After a failure, the next save of a record tries again and reports it. */
 static void run_indexing(struct work *work)
 {
-	struct leg_saves *saves = ((struct indexing *)work)->saves;
-
-	for (enum legs_file what = 0; what < LEGS_FILE_KINDS; what++)
-		if (is_record(what))
-			legs_index_add_existing(&saves->index, what);
-	(void)store_index(saves);
+	(void)store_index(((struct indexing *)work)->saves);
 }
 
 static void indexing_done(struct work *work)

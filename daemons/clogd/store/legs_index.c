@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemons/clogd/store/legs_index.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +14,11 @@
 #include "daemons/shared/atomic_file.h"
 
 #define INDEX_NAME "records.index"
+
+bool legs_index_covers(enum legs_file what)
+{
+	return what == LEGS_FILE_USE || what == LEGS_FILE_DISK_SET || what == LEGS_FILE_GENERATIONS;
+}
 
 /* False: it was listed already. */
 static bool add_name(struct legs_index *index, const char *name)
@@ -27,10 +33,10 @@ static bool add_name(struct legs_index *index, const char *name)
 }
 
 /* False: the file is damaged. */
-static bool read_names(struct legs_index *index, FILE *file)
+static bool read_names(struct legs_index *index, FILE *file, const char *directory)
 {
 	char name[LEGS_FILE_NAME_SIZE + 1];
-	char path[PATH_MAX];
+	char path[PATH_MAX + sizeof(name)];
 
 	while (fgets(name, sizeof(name), file)) {
 		size_t length = strspn(name, ".0123456789abcdefghijklmnopqrstuvwxyz");
@@ -38,7 +44,8 @@ static bool read_names(struct legs_index *index, FILE *file)
 		if (length == 0 || name[length] != '\n')
 			return false;
 		name[length] = '\0';
-		if (legs_file_path(name, path) == 0 && access(path, F_OK) == 0) {
+		(void)snprintf(path, sizeof(path), "%s%s", directory, name);
+		if (access(path, F_OK) == 0) {
 			(void)add_name(index, name);
 		} else {
 			log_error("%s is missing", path);
@@ -48,21 +55,39 @@ static bool read_names(struct legs_index *index, FILE *file)
 	return !ferror(file) && ftell(file) > 0;
 }
 
+/* An older daemon lists nothing, and a crash may come between a file and its entry. */
+static void add_unlisted(struct legs_index *index, const char *directory)
+{
+	DIR *files = opendir(directory);
+	const struct dirent *entry;
+
+	if (!files)
+		return;
+	while ((entry = readdir(files)))
+		if (legs_index_covers(legs_file_kind(entry->d_name)) &&
+		    add_name(index, entry->d_name))
+			index->is_dirty = true;
+	(void)closedir(files);
+}
+
 bool legs_index_load(struct legs_index *index)
 {
-	char path[PATH_MAX];
+	char directory[PATH_MAX], path[PATH_MAX];
+	bool is_intact;
 	FILE *file;
 
-	if (legs_file_path(INDEX_NAME, path))
+	if (legs_file_path("", directory) || legs_file_path(INDEX_NAME, path))
 		return true;
 	file = fopen(path, "re");
-	if (file ? !read_names(index, file) : errno != ENOENT) {
+	if (file ? !read_names(index, file, directory) : errno != ENOENT) {
 		log_error("%s is damaged", path);
 		index->is_dirty = true;
 	}
 	if (file)
 		(void)fclose(file);
-	return !index->is_dirty;
+	is_intact = !index->is_dirty;
+	add_unlisted(index, directory);
+	return is_intact;
 }
 
 void legs_index_add(struct legs_index *index, enum legs_file what, const char *uuid)
@@ -72,25 +97,6 @@ void legs_index_add(struct legs_index *index, enum legs_file what, const char *u
 	legs_file_name(what, uuid, name);
 	if (add_name(index, name))
 		index->is_dirty = true;
-}
-
-struct search {
-	struct legs_index *index;
-	enum legs_file what;
-};
-
-static void add_found(void *context, const char *uuid, const void *bytes, size_t size)
-{
-	const struct search *search = context;
-
-	(void)bytes;
-	(void)size;
-	legs_index_add(search->index, search->what, uuid);
-}
-
-void legs_index_add_existing(struct legs_index *index, enum legs_file what)
-{
-	legs_file_load(what, &(struct search){index, what}, add_found);
 }
 
 void legs_index_remove(struct legs_index *index, enum legs_file what, const char *uuid)

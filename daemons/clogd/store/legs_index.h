@@ -19,11 +19,12 @@ struct legs_index {
 	bool is_dirty; /* the file may have other names */
 };
 
-/* Reads it into an empty index, without the files that are missing. Logs those; false if there are any, or if it is damaged. */
+/* True for the *records*: all that a start relies on when it takes this node's word for a missing leg. */
+bool legs_index_covers(enum legs_file what);
+/* Fills an empty index with the records that exist. Logs those that are missing; false if there are any, or if the list is damaged. */
 bool legs_index_load(struct legs_index *index);
-/* These three change it only in memory. */
+/* These two change it only in memory. */
 void legs_index_add(struct legs_index *index, enum legs_file what, const char *uuid);
-void legs_index_add_existing(struct legs_index *index, enum legs_file what);
 void legs_index_remove(struct legs_index *index, enum legs_file what, const char *uuid);
 /* Writes it if it has changed or its file was deleted. 0 or a negative errno. */
 int legs_index_store(struct legs_index *index);
