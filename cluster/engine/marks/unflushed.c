@@ -119,11 +119,10 @@ void unflushed_follow(struct engine *engine, struct locallog *log)
 	if (unflushed->last == LAST_FLUSH_WANTED)
 		unflushed->last = LAST_FLUSH_BEGUN;
 	unflushed->has_writes = false;
-	unflushed->flushing = ++engine->last_flush;
 	unflushed->begun_ms = engine->now_ms;
 	unflushed->again_ms = engine->now_ms + PAUSE_MS;
 	log->counters[COUNTER_LEG_FLUSHES]++;
-	engine->ports.flush_legs(engine->ports.context, log->uuid, unflushed->flushing);
+	unflushed->flushing = node_flush_legs(engine, log->uuid);
 }
 
 void unflushed_follow_resync(struct engine *engine, struct locallog *log)

@@ -180,3 +180,9 @@ void node_log_is_gone(struct engine *engine, const struct locallog *log)
 		engine->touched = NULL;
 	engine->touched_all = true;
 }
+
+uint64_t node_flush_legs(struct engine *engine, const char *uuid)
+{
+	engine->ports.flush_legs(engine->ports.context, uuid, ++engine->last_flush);
+	return engine->last_flush;
+}

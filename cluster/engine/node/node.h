@@ -117,6 +117,8 @@ const struct regionlog_node *node_own_part(const struct engine *engine, const ch
 /* Whether the members can read operations of that kind (wire.h). During a state exchange both may be false: it is not known yet. */
 bool node_all_read(const struct engine *engine, enum wire_op_kind kind);
 bool node_some_cannot_read(const struct engine *engine, enum wire_op_kind kind);
+/* Begins a flush of that mirror's legs (ports.h). Returns its serial number, which is never 0. */
+uint64_t node_flush_legs(struct engine *engine, const char *uuid);
 /*
  * Puts an operation in the order; of a log it gets the uuid (NULL: it has what it needs). Frees what the op holds. One that
  * some member cannot read (wire.h) is lost, but no other one with it.

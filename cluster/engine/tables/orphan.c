@@ -64,12 +64,11 @@ void orphan_end(struct engine *engine, const struct ulog_request *request)
 		return;
 	}
 	orphan = memory_new(1, sizeof(*orphan));
-	orphan->flush = ++engine->last_flush;
 	orphan->give_up_ms = engine->now_ms + FLUSH_MS;
 	orphan->request = *request;
 	orphan->next = engine->orphans;
 	engine->orphans = orphan;
-	engine->ports.flush_legs(engine->ports.context, request->uuid, orphan->flush);
+	orphan->flush = node_flush_legs(engine, request->uuid);
 }
 
 static void end_wait(struct engine *engine, struct orphan **at, bool flushed)
