@@ -32,6 +32,7 @@ static struct {
 	uint32_t jobs;      /* whose writes the kernel takes together */
 	uint64_t owed_us;   /* time that has passed, and that the harness does not know of yet */
 	uint64_t tidied_ms;
+	uint64_t flushing; /* the serial number of a flush of the legs; 0: none is under way */
 	uint64_t writes, requests, waits;
 	uint64_t written_ms[REGIONS / EXTENT]; /* when each extent was written last */
 } load;
@@ -62,7 +63,30 @@ static void recall_legs(struct engine *engine)
 	harness_recall_legs(engine, &entry);
 }
 
-enum { PLAIN = 0, MODULE = 1, LVM = 2 };
+static void port_flush_legs(void *context, const char *uuid, uint64_t serial)
+{
+	(void)context;
+	(void)uuid;
+	load.flushing = serial;
+}
+
+static void add_legs_with_caches(struct engine_ports *ports)
+{
+	harness_add_silent_legs(ports);
+	ports->flush_legs = port_flush_legs;
+}
+
+static void end_flush(void)
+{
+	uint64_t serial = load.flushing;
+
+	load.flushing = 0;
+	if (serial)
+		engine_legs_flushed(harness_node(load.harness, NODE)->engine, load.harness->now_ms,
+				    HARNESS_UUID, serial, 0);
+}
+
+enum { PLAIN = 0, MODULE = 1, CACHES = 2, LVM = 4 };
 
 static void start(const struct engine_settings *settings, unsigned int how)
 {
@@ -74,7 +98,8 @@ static void start(const struct engine_settings *settings, unsigned int how)
 	load.random = 1;
 	load.first_write_ms = 1;
 	load.jobs = 1;
-	load.harness = harness_new_with(2, settings, harness_add_silent_legs);
+	load.harness = harness_new_with(
+		2, settings, how & CACHES ? add_legs_with_caches : harness_add_silent_legs);
 	for (uint32_t node = 1; node <= 2; node++) {
 		struct engine *engine = harness_node(load.harness, node)->engine;
 
@@ -106,6 +131,7 @@ static void pass_us(uint64_t us)
 		uint64_t ms = load.owed_us >= 100000 ? 100 : load.owed_us / 1000;
 
 		load.owed_us -= ms * 1000;
+		end_flush();
 		harness_advance(load.harness, ms);
 		if (load.harness->now_ms >= load.tidied_ms + 500) {
 			load.tidied_ms = load.harness->now_ms;
@@ -479,7 +505,7 @@ static void a_sequential_writer_leaves_little_behind(void **state)
 	static const uint64_t regions_per_second[] = {40, 240};
 
 	(void)state;
-	for (unsigned int how = PLAIN; how <= MODULE; how++)
+	for (unsigned int how = PLAIN; how <= (MODULE | CACHES); how++)
 		for (size_t i = 0; i < ARRAY_SIZE(regions_per_second); i++) {
 			uint64_t rate = regions_per_second[i], most = 0, chunks = 0, looks = 0;
 
@@ -496,7 +522,9 @@ static void a_sequential_writer_leaves_little_behind(void **state)
 			/* Also if the node dies at the worst moment. */
 			assert_in_range(most, 1, chunks / looks / 10);
 			assert_in_range(load.waits, 1, 3);
-			assert_in_range(harness_node(load.harness, NODE)->messages, 14, 93);
+			/* Each flush of the legs ends marks. */
+			assert_in_range(harness_node(load.harness, NODE)->messages, 14,
+					how & CACHES ? 93 + 35 : 93);
 			finish();
 		}
 }

@@ -343,6 +343,7 @@ void retained_pass(struct engine *engine, struct locallog *log, uint64_t first, 
 
 	regionset_remove_all(passed, log->marks->unwritten);
 	let_go(engine, log, passed, engine->now_ms);
+	unflushed_follow_stream(engine, log);
 }
 
 void retained_follow_marks(struct engine *engine, struct locallog *log, bool sends)

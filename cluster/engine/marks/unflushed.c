@@ -12,6 +12,8 @@
 #define FAILED_MS 5000
 /* The same for copies alone. Each flush takes a process and the disks' time from writers; a crash repeats so much of a resync. */
 #define RESYNC_PAUSE_MS 5000
+/* The same behind a sequential writer. What it has written since the last flush is most of what its crash costs. */
+#define STREAM_PAUSE_MS 400
 /* How long legs without a volatile cache are taken to have none. */
 #define NO_CACHE_MS 60000
 
@@ -123,6 +125,15 @@ void unflushed_follow(struct engine *engine, struct locallog *log)
 	unflushed->again_ms = engine->now_ms + PAUSE_MS;
 	log->counters[COUNTER_LEG_FLUSHES]++;
 	unflushed->flushing = node_flush_legs(engine, log->uuid);
+}
+
+void unflushed_follow_stream(struct engine *engine, struct locallog *log)
+{
+	struct unflushed *unflushed = &log->marks->unflushed;
+
+	if (!unflushed->failing && unflushed->again_ms > unflushed->begun_ms + STREAM_PAUSE_MS)
+		unflushed->again_ms = unflushed->begun_ms + STREAM_PAUSE_MS;
+	unflushed_follow(engine, log);
 }
 
 void unflushed_follow_resync(struct engine *engine, struct locallog *log)

@@ -52,6 +52,8 @@ uint64_t unflushed_count(const struct unflushed *unflushed);
 
 /* Begins a flush when it is time for one. */
 void unflushed_follow(struct engine *engine, struct locallog *log);
+/* The same when a sequential writer has left marks behind: that time comes sooner. */
+void unflushed_follow_stream(struct engine *engine, struct locallog *log);
 /*
  * A leg may count as complete only when its copies are on stable storage. Their marks are not enough: after a power failure the
  * mirror may start with that leg alone. Keeps log->are_copies_flushed up to date.
