@@ -23,7 +23,7 @@ HOT_MB = 20             # of each node, its own
 # The same for scattered writes, with the seconds that are not counted, because the mirror is still marking.
 WIDE_MB = {HOT_MB: 1, 4 << 10: 5, 100 << 10: 10, 1 << 20: 60}
 FIRST_S = 5             # of these, reported by themselves
-RIVAL_MARKS_MB = 1 << 16    # at least, in one turn; the turns that it needs for its marks are not counted either
+RIVAL_MB_PER_S = 1 << 17    # so fast Cluster MD marks an area, at least; that time is not counted either
 MD_CYCLE_S = 5          # Cluster MD clears its bitmap so often, and keeps a mark for up to two cycles
 WARM_S = 1              # not counted: first writes are another matter
 TURN_S = 0.25           # of a mirror, and of the reference; shorter than any mirror retains marks
@@ -173,16 +173,19 @@ class Contest:
         """
         what = f"across {size_mb} MB" if size_mb < 1024 else f"across {size_mb >> 10} GB"
         own, other = (PausedWriters(mirror, load, size_mb, LEG_MB) for mirror in (contender, rival))
+        rival_warm_s = size_mb / RIVAL_MB_PER_S
         alone = {}
-        for mirror, seconds in ((rival, min(warm_s, FIRST_S)), (contender, warm_s)):
+        for mirror, seconds in ((rival, min(warm_s, FIRST_S + round(rival_warm_s))), (contender, warm_s)):
             writers = Writers(mirror, load, size_mb, self.seconds, seconds, LEG_MB)
             if seconds >= FIRST_S:
                 writers.await_begin()
                 self.results.add(f"{what}, first {FIRST_S} s: writes per second", mirror, load.name, writers.watch(FIRST_S))
             alone[mirror] = writers.end()
             self._note(what, mirror, load, alone[mirror])
-        _, ratio = self._compare(own, other, warm_turns=2 + size_mb // RIVAL_MARKS_MB)
+        _, ratio = self._compare(own, other, warm_turns=2 + round(rival_warm_s / TURN_S))
         self.results.add(f"{what}, Cluster MD = 1", contender, load.name, ratio)
+        self.results.add(f"{what}, not in turns, Cluster MD = 1", contender, load.name,
+                         alone[contender].per_second / alone[rival].per_second)
         self.results.add(f"{what}: 99th percentile, Cluster MD = 1", contender, load.name,
                          alone[contender].p99_ms / alone[rival].p99_ms)
 
