@@ -52,9 +52,9 @@ struct width_range width_for_write(struct width *width, uint32_t region,
 				   const struct regionset *marked,
 				   const struct width_limits *limits, uint64_t now_ms);
 /*
- * A request with so many regions has waited for marks. A load that spends much of its time so is
- * *held up*. It comes back to an extent late only for that reason, so it needs whole extents, and for longer than the configured
- * `hold_ms`, or it would never gain speed.
+ * A request with so many regions has waited for marks. A load that spends much of its time so is *held up*. It comes back to
+ * an extent late only for that reason, so it needs whole extents, and for longer than the configured `hold_ms`, or it
+ * would never gain speed.
  */
 void width_count_wait(struct width *width, uint64_t waited_us, uint32_t regions, uint32_t hold_ms,
 		      uint64_t now_ms);
