@@ -408,6 +408,20 @@ static void a_load_that_is_soon_fast_marks_only_extents_that_it_writes(void **st
 	finish();
 }
 
+/* The first writes to its last extent are too few to count as busy, and most of its area is never marked. */
+static void a_small_working_set_is_marked_completely(void **state)
+{
+	(void)state;
+	for (unsigned int how = PLAIN; how <= MODULE; how++) {
+		start(NULL, how);
+		scatter(9 * EXTENT, 1000, 0);
+		scatter(9 * EXTENT, 5000, 6000);
+		scatter(10 * EXTENT, 15000, 6000);
+		assert_costs_nothing_but_requests(10 * EXTENT, 6000);
+		finish();
+	}
+}
+
 /* Once in a while, writes miss one of so many extents for the hold time. */
 static void marks_that_are_idle_by_chance_cost_no_messages(void **state)
 {
@@ -665,6 +679,7 @@ int main(void)
 		cmocka_unit_test(jobs_on_a_busy_node_gain_speed_too),
 		cmocka_unit_test(a_fixed_rate_that_the_log_can_carry_costs_less_than_with_chunks),
 		cmocka_unit_test(a_load_that_is_soon_fast_marks_only_extents_that_it_writes),
+		cmocka_unit_test(a_small_working_set_is_marked_completely),
 		cmocka_unit_test(marks_that_are_idle_by_chance_cost_no_messages),
 		cmocka_unit_test(extents_last_longer_only_for_a_while_after_a_load_was_held_up),
 		cmocka_unit_test(wide_marks_need_few_bytes),

@@ -74,6 +74,7 @@ struct width_range width_for_write(struct width *width, uint32_t region,
 	struct width_range area = around(region, size);
 	uint64_t near = regionset_count_range(marked, area.first, area.end);
 	uint32_t most = power_of_two(limits->room < limits->most ? limits->room : limits->most);
+	struct width_range extent = around(region, most);
 	bool is_busy = now_ms < width->busy_until_ms;
 	bool is_held_up = is_busy && width->held_up_ms && now_ms < width->held_up_ms + HELD_UP_MS;
 	uint32_t regions = 1;
@@ -81,10 +82,13 @@ struct width_range width_for_write(struct width *width, uint32_t region,
 	width->period.marked += near;
 	width->period.regions += size;
 	if (is_held_up && width->hold_ms >= GAPS_HOLD_MS && width->marked_percent >= GAPS_PERCENT)
-		return close_gaps(around(region, most), area, marked, limits->room);
+		return close_gaps(extent, area, marked, limits->room);
+	if (is_held_up && near > 0)
+		return extent;
 	/* A steady load leaves a gap now and then. These first writes are too few to count as busy, but they never end. */
-	if ((is_held_up && near > 0) || near >= size / 8 * 7)
-		return around(region, most);
+	if (near >= size / 8 * 7 ||
+	    regionset_count_range(marked, extent.first, extent.end) > most / 4)
+		return extent;
 	while (is_busy && regions < most && near >= (uint64_t)regions * limits->writes)
 		regions *= 2;
 	return around(region, regions);
