@@ -13,17 +13,25 @@
 /* While the log was fine, a suspend that was under way when its kernel reconnected has ended in that time. */
 #define SUSPEND_MS 60000U
 
+/* clogd cannot load the table that the cluster has agreed on while somebody's suspend has the device's lock. */
+static bool has_next_table(const struct engine *engine, const struct locallog *log)
+{
+	return locallog_has_new_table(log) ||
+	       legs_of_table(engine, log->uuid, &log->active->args).are_outdated;
+}
+
 /*
  * A suspend waits for the kernel's mark, and with a device that is gone for good nothing else would end it. Before it
- * says PRESUSPEND it waits for its copy, whose end the same thread tells: so during a resync it shows by the table that
- * was loaded. It says it once, perhaps before its mark made it reconnect: then it does not show at all. Of its
+ * says PRESUSPEND it waits for its copy, whose end the same thread tells: so during a resync it shows by the next
+ * table. It says it once, perhaps before its mark made it reconnect: then it does not show at all. Of its
  * own suspends the daemon knows anyway.
  */
-static bool is_being_replaced(const struct locallog *log, const struct regionlog *state)
+static bool is_being_replaced(const struct engine *engine, const struct locallog *log,
+			      const struct regionlog *state)
 {
 	return log->active->suspending || recovery_is_cycling(log) ||
 	       log->tables->failed_ms < log->active->unheard_until_ms ||
-	       (!regionset_is_empty(state->unsynced) && locallog_has_new_table(log));
+	       (!regionset_is_empty(state->unsynced) && has_next_table(engine, log));
 }
 
 uint64_t logfailure_unheard_until(const struct engine *engine, const struct instance *instance)
@@ -31,16 +39,18 @@ uint64_t logfailure_unheard_until(const struct engine *engine, const struct inst
 	return instance_is_reconnecting(instance) ? engine->now_ms + SUSPEND_MS : 0;
 }
 
-static bool is_held(const struct locallog *log, const struct regionlog *state)
+static bool is_held(const struct engine *engine, const struct locallog *log,
+		    const struct regionlog *state)
 {
-	return log->active && log->active->args.block_on_error && !is_being_replaced(log, state);
+	return log->active && log->active->args.block_on_error &&
+	       !is_being_replaced(engine, log, state);
 }
 
 bool logfailure_is_answered(const struct engine *engine, const struct locallog *log)
 {
 	const struct regionlog *state = locallog_state(engine, log);
 
-	return state && state->failed && !is_held(log, state);
+	return state && state->failed && !is_held(engine, log, state);
 }
 
 /*

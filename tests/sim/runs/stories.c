@@ -793,6 +793,26 @@ static void tell_dead_log_is_replaced_in_recovery(struct world *world)
 	replace_dead_log(world, NULL);
 }
 
+/*
+ * The suspend has the device's lock, so clogd cannot load the table without the log device. It waits for a copy, which the
+ * kernel cannot report while it waits for a mark.
+ */
+static void tell_log_dies_under_a_suspend(struct world *world)
+{
+	struct story_io *write;
+	uint32_t copier;
+
+	story_start(world);
+	copier = story_begin_slow_copy(world, 5);
+	admin_cycle(world->nodes[copier], 0, true);
+	story_run_ms(world, 100);
+	story_break_log(world);
+	write = story_start_write(world, copier, REGION(20));
+	story_wait(write, 60000);
+	story_expect_read_back(write, 3 - copier, 30000);
+	run_converge(world);
+}
+
 /* --- quorum --- */
 
 /* The minority is cut off while all write: it freezes, comes back, and nobody has lost a write. */
@@ -1230,6 +1250,12 @@ static void slow_legs(struct settings *settings)
 	settings->leg_delay_us = 20000;
 }
 
+static void recommended_with_block_on_error(struct settings *settings)
+{
+	story_recommended(settings);
+	settings->mirrors[0].block_on_error = true;
+}
+
 static void block_on_error(struct settings *settings)
 {
 	slow_legs(settings);
@@ -1447,6 +1473,9 @@ const struct story stories[] = {
 	 tell_dead_log_is_replaced_by_other_daemons, block_on_error},
 	{"dead_log_is_replaced_in_recovery", "the same while all is copied", 3, LOG_TYPE_DISK,
 	 tell_dead_log_is_replaced_in_recovery, block_on_error},
+	STORY_WITH(log_dies_under_a_suspend,
+		   "the log moves to memory although a suspend waits for a copy", 3, LOG_TYPE_DISK,
+		   recommended_with_block_on_error),
 	{"first_leg_is_wrong", "where it differs, it gets the data of another leg", 3,
 	 LOG_TYPE_DISK, tell_first_leg_is_wrong, replaces_legs_alone},
 	{"leg_is_taken_out", "a leg stays out of use until an administrator returns it", 3,
