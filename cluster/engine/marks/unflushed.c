@@ -33,8 +33,8 @@ void unflushed_forget(struct unflushed *unflushed)
 	regionset_clear(unflushed->waiting);
 	regionset_clear(unflushed->begun);
 	unflushed->outdated = unflushed->flushing != 0;
-	unflushed->failing = unflushed->has_writes = false;
-	unflushed->safe_ms = unflushed->again_ms = unflushed->copied_ms = 0;
+	unflushed->failing = unflushed->has_writes = unflushed->has_stream = false;
+	unflushed->safe_ms = unflushed->begun_ms = unflushed->copied_ms = 0;
 	unflushed->last = LAST_FLUSH_NONE;
 }
 
@@ -88,17 +88,26 @@ static bool may_lose_copies(const struct engine *engine, const struct locallog *
 	return copied_ms && unflushed_may_lose(engine, log, copied_ms - 1);
 }
 
+static uint64_t pause_ms(const struct engine *engine, const struct locallog *log)
+{
+	const struct unflushed *unflushed = &log->marks->unflushed;
+
+	if (unflushed->begun_ms == 0 || may_lose_copies(engine, log))
+		return 0;
+	if (!unflushed->has_writes && resyncs(engine, log))
+		return RESYNC_PAUSE_MS;
+	return unflushed->has_stream ? STREAM_PAUSE_MS : PAUSE_MS;
+}
+
 static bool is_due(const struct engine *engine, const struct locallog *log)
 {
 	const struct unflushed *unflushed = &log->marks->unflushed;
 
-	if (unflushed->last == LAST_FLUSH_WANTED || engine->quiescing ||
-	    (may_lose_copies(engine, log) && !unflushed->failing))
+	if (unflushed->last == LAST_FLUSH_WANTED || engine->quiescing)
 		return true;
-	if (unflushed->safe_ms != 0 && !unflushed->has_writes && resyncs(engine, log) &&
-	    engine->now_ms < unflushed->begun_ms + RESYNC_PAUSE_MS)
-		return false;
-	return engine->now_ms >= unflushed->again_ms;
+	if (unflushed->failing)
+		return engine->now_ms >= unflushed->failed_ms + FAILED_MS;
+	return engine->now_ms >= unflushed->begun_ms + pause_ms(engine, log);
 }
 
 /* The first one only finds the legs, and whether they have such caches: who removes a mirror gives no time for that. */
@@ -120,19 +129,15 @@ void unflushed_follow(struct engine *engine, struct locallog *log)
 	regionset_move(unflushed->begun, unflushed->waiting);
 	if (unflushed->last == LAST_FLUSH_WANTED)
 		unflushed->last = LAST_FLUSH_BEGUN;
-	unflushed->has_writes = false;
+	unflushed->has_writes = unflushed->has_stream = false;
 	unflushed->begun_ms = engine->now_ms;
-	unflushed->again_ms = engine->now_ms + PAUSE_MS;
 	log->counters[COUNTER_LEG_FLUSHES]++;
 	unflushed->flushing = node_flush_legs(engine, log->uuid);
 }
 
 void unflushed_follow_stream(struct engine *engine, struct locallog *log)
 {
-	struct unflushed *unflushed = &log->marks->unflushed;
-
-	if (!unflushed->failing && unflushed->again_ms > unflushed->begun_ms + STREAM_PAUSE_MS)
-		unflushed->again_ms = unflushed->begun_ms + STREAM_PAUSE_MS;
+	log->marks->unflushed.has_stream = true;
 	unflushed_follow(engine, log);
 }
 
@@ -158,7 +163,7 @@ static void failed(struct engine *engine, struct locallog *log, int result)
 
 	regionset_add_all(unflushed->waiting, unflushed->begun);
 	regionset_clear(unflushed->begun);
-	unflushed->again_ms = engine->now_ms + FAILED_MS;
+	unflushed->failed_ms = engine->now_ms;
 	if (!unflushed->failing && unflushed->last == LAST_FLUSH_NONE)
 		node_report(engine, REPORT_WARNING,
 			    "%s: cannot flush the write caches of the legs: %s; regions stay dirty",
