@@ -348,6 +348,20 @@ static void one_job_on_disks_as_slow_as_the_log_costs_less_than_with_chunks(void
 	}
 }
 
+static void a_write_across_two_regions_waits_only_once(void **state)
+{
+	(void)state;
+	start(NULL, PLAIN);
+	while (load.writes < 40000) {
+		uint64_t first = random_region(REGIONS / 2) * 2;
+
+		write_regions((uint64_t[]){first + 1, first}, 2);
+		pass_us(1000);
+	}
+	assert_in_range(dirty(), 1, dirty_in_chunks(7500));
+	finish();
+}
+
 /* Without the module, this one comes back to an extent only every three seconds even at its full speed. */
 static void a_load_across_a_terabyte_gains_speed_and_keeps_it(void **state)
 {
@@ -381,7 +395,7 @@ static void jobs_on_a_busy_node_gain_speed_too(void **state)
 }
 
 /* It waits for 80% of its time at first, but ordinary marks relieve it. */
-static void a_fixed_rate_that_the_log_can_carry_costs_less_than_with_chunks(void **state)
+static void a_fixed_rate_across_400_gb_costs_less_than_with_chunks(void **state)
 {
 	(void)state;
 	for (unsigned int how = PLAIN; how <= MODULE; how++) {
@@ -675,9 +689,10 @@ int main(void)
 		cmocka_unit_test(marks_stay_narrow_where_writes_are_far_apart),
 		cmocka_unit_test(a_slow_log_device_does_not_make_marks_last_longer),
 		cmocka_unit_test(one_job_on_disks_as_slow_as_the_log_costs_less_than_with_chunks),
+		cmocka_unit_test(a_write_across_two_regions_waits_only_once),
 		cmocka_unit_test(a_load_across_a_terabyte_gains_speed_and_keeps_it),
 		cmocka_unit_test(jobs_on_a_busy_node_gain_speed_too),
-		cmocka_unit_test(a_fixed_rate_that_the_log_can_carry_costs_less_than_with_chunks),
+		cmocka_unit_test(a_fixed_rate_across_400_gb_costs_less_than_with_chunks),
 		cmocka_unit_test(a_load_that_is_soon_fast_marks_only_extents_that_it_writes),
 		cmocka_unit_test(a_small_working_set_is_marked_completely),
 		cmocka_unit_test(marks_that_are_idle_by_chance_cost_no_messages),

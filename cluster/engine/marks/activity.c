@@ -50,6 +50,7 @@ static void mark_around(struct engine *engine, struct locallog *log, uint32_t re
 		.most = retained_extent_regions(engine, log),
 		.room = retained_room(log),
 		.writes = engine->settings.widen_after_writes,
+		.hold_ms = engine->settings.hold_ms,
 	};
 	struct width_range range;
 
@@ -223,6 +224,16 @@ static void refuse_mark(struct engine *engine, struct locallog *log,
 	reply_error(engine, request, -EIO);
 }
 
+/* The kernel splits a large write into adjacent regions, and may name them in any order. */
+static bool has_several_writes(const struct ulog_request *request)
+{
+	for (uint32_t i = 1; i < request->region_count; i++)
+		if (request->regions[i] >= request->regions[0] + request->region_count ||
+		    request->regions[0] >= request->regions[i] + request->region_count)
+			return true;
+	return false;
+}
+
 static void answer_settled(struct engine *engine, struct locallog *log)
 {
 	for (struct pending **at = &log->pending; *at;) {
@@ -238,7 +249,7 @@ static void answer_settled(struct engine *engine, struct locallog *log)
 		}
 		*at = pending->next;
 		retained_count_wait(engine, log, (engine->now_ms - pending->since_ms) * 1000,
-				    pending->request.region_count);
+				    has_several_writes(&pending->request));
 		if (verdict == COPYWAIT_PASS)
 			reply_settled(engine, &pending->request);
 		else

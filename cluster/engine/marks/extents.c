@@ -52,7 +52,7 @@ uint32_t extents_lend(struct engine *engine, struct locallog *log, const struct 
 		return 0;
 	/* The module also asks again for an extent of which it has cleared a region. Longer marks would not prevent that. */
 	if (regionset_next(marks->lent, first) >= end)
-		retained_count_wait(engine, log, REQUEST_US, 1);
+		retained_count_wait(engine, log, REQUEST_US, false);
 	regions = regionset_new();
 	regionset_add_range(regions, first, end);
 	window_remove(marks->window, regions);

@@ -179,10 +179,10 @@ static bool retains(const struct engine *engine, const struct locallog *log)
 
 /* A window with a limit could not hold what a load needs that is held up. */
 void retained_count_wait(const struct engine *engine, struct locallog *log, uint64_t waited_us,
-			 uint32_t regions)
+			 bool is_shared)
 {
 	if (log->marks->limit == RETAINED_MAX)
-		width_count_wait(&log->marks->width, waited_us, regions, engine->settings.hold_ms,
+		width_count_wait(&log->marks->width, waited_us, is_shared, engine->settings.hold_ms,
 				 engine->now_ms);
 }
 

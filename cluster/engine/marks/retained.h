@@ -34,9 +34,9 @@ void retained_pass(struct engine *engine, struct locallog *log, uint64_t first, 
  * hold time goes with it.
  */
 void retained_follow_marks(struct engine *engine, struct locallog *log, bool sends);
-/* A request of the kernel with so many regions has waited for marks. */
+/* A request of the kernel has waited for marks; `is_shared`: on behalf of several writes. */
 void retained_count_wait(const struct engine *engine, struct locallog *log, uint64_t waited_us,
-			 uint32_t regions);
+			 bool is_shared);
 /* How long a mark lasts after its last write, for the present load. */
 uint32_t retained_hold_ms(const struct engine *engine, const struct locallog *log);
 /* The region is written again, so its mark must not end. True if it was retained. */

@@ -10,9 +10,9 @@
 #define HELD_UP_MS 2000
 /* Its marks last up to so many hold times. */
 #define HOLD_TIMES_MAX 8
-/* If it needs them for so long, and has marked this much of its areas, it also gets extents that it has not written yet. */
-#define GAPS_HOLD_MS 10000
-#define GAPS_PERCENT 50
+/* If it needs them for so many, and has marked this much of its areas, it also gets extents that it has not written yet. */
+#define GAPS_HOLD_TIMES 2
+#define GAPS_PERCENT    50
 /* What a wait takes beyond this is the time of a slow disk. The load would be slow without any first writes too. */
 #define WAIT_MAX_US 4000
 
@@ -81,7 +81,8 @@ struct width_range width_for_write(struct width *width, uint32_t region,
 
 	width->period.marked += near;
 	width->period.regions += size;
-	if (is_held_up && width->hold_ms >= GAPS_HOLD_MS && width->marked_percent >= GAPS_PERCENT)
+	if (is_held_up && width->hold_ms >= GAPS_HOLD_TIMES * limits->hold_ms &&
+	    width->marked_percent >= GAPS_PERCENT)
 		return close_gaps(extent, area, marked, limits->room);
 	if (is_held_up && near > 0)
 		return extent;
@@ -128,13 +129,13 @@ static void end_period(struct width *width, uint32_t hold_ms, uint64_t now_ms)
 	width->period = (struct width_period){.since_ms = now_ms};
 }
 
-void width_count_wait(struct width *width, uint64_t waited_us, uint32_t regions, uint32_t hold_ms,
+void width_count_wait(struct width *width, uint64_t waited_us, bool is_shared, uint32_t hold_ms,
 		      uint64_t now_ms)
 {
 	uint64_t counted_us = waited_us < WAIT_MAX_US ? waited_us : WAIT_MAX_US;
 
 	/* The kernel has one request under way. Writes that share one have queued up behind the last, and so wait twice. */
-	width->period.waited_us += regions > 1 ? 2 * counted_us : counted_us;
+	width->period.waited_us += is_shared ? 2 * counted_us : counted_us;
 	if (now_ms >= width->period.since_ms + PERIOD_MS)
 		end_period(width, hold_ms, now_ms);
 }

@@ -39,6 +39,7 @@ struct width_limits {
 	uint64_t room; /* regions that one write may add to the marks */
 	/* So many first writes in half a second get wider marks: twice as wide among as many marked regions, and so on. */
 	uint32_t writes;
+	uint32_t hold_ms; /* as configured */
 };
 
 struct width_range {
@@ -52,11 +53,11 @@ struct width_range width_for_write(struct width *width, uint32_t region,
 				   const struct regionset *marked,
 				   const struct width_limits *limits, uint64_t now_ms);
 /*
- * A request with so many regions has waited for marks. A load that spends much of its time so is *held up*. It comes back to
- * an extent late only for that reason, so it needs whole extents, and for longer than the configured `hold_ms`, or it
- * would never gain speed.
+ * A request has waited for marks; `is_shared`: on behalf of several writes. A load that spends much of its time so is *held up*.
+ * It comes back to an extent late only for that reason, so it needs whole extents, and for longer than the configured
+ * `hold_ms`, or it would never gain speed.
  */
-void width_count_wait(struct width *width, uint64_t waited_us, uint32_t regions, uint32_t hold_ms,
+void width_count_wait(struct width *width, uint64_t waited_us, bool is_shared, uint32_t hold_ms,
 		      uint64_t now_ms);
 /* How long marks have to last now for that reason. May be less than the configured time. */
 uint32_t width_hold_ms(const struct width *width, uint64_t now_ms);
