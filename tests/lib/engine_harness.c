@@ -233,6 +233,27 @@ void harness_add_silent_legs(struct engine_ports *ports)
 	ports->change_legs = ports->use_legs = port_change;
 }
 
+static void port_flush_legs(void *context, const char *uuid, uint64_t serial)
+{
+	struct harness_node *node = context;
+
+	assert_string_equal(uuid, HARNESS_UUID);
+	node->flushes++;
+	node->last_flush = serial;
+}
+
+void harness_add_caches(struct engine_ports *ports)
+{
+	ports->flush_legs = port_flush_legs;
+}
+
+void harness_end_flush(struct harness_node *node, uint64_t serial, int result)
+{
+	assert_true(node->flushes > 0);
+	node->flushes--;
+	engine_legs_flushed(node->engine, node->harness->now_ms, HARNESS_UUID, serial, result);
+}
+
 void harness_recall_legs(struct engine *engine, const struct legs_entry *entry)
 {
 	struct bytes_buffer buffer = {0};

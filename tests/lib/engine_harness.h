@@ -49,6 +49,8 @@ struct harness_node {
 	/* Since the start. */
 	unsigned int cycles, renewals, wakes, errors_reported;
 	char cycle_uuid[ULOG_UUID_SIZE];
+	unsigned int flushes; /* of the legs: asked for, and not answered */
+	uint64_t last_flush;  /* its serial number */
 	/* The last answer to engine_end_watch(); 0: none. */
 	uint64_t watch_call;
 	bool watch_quiet;
@@ -121,6 +123,10 @@ struct harness *harness_new_with(size_t node_count, const struct engine_settings
 struct harness *harness_new_stopped(size_t node_count, const struct engine_settings *settings);
 /* For `add_ports`: helpers for legs that never answer. */
 void harness_add_silent_legs(struct engine_ports *ports);
+/* For `add_ports`: the legs need flushes, which the test answers with harness_end_flush(). */
+void harness_add_caches(struct engine_ports *ports);
+/* Does not run the bus. `result` as for engine_legs_flushed(). */
+void harness_end_flush(struct harness_node *node, uint64_t serial, int result);
 /* As if an earlier daemon had saved this record of the legs of HARNESS_UUID. */
 void harness_recall_legs(struct engine *engine, const struct legs_entry *entry);
 void harness_free(struct harness *harness);

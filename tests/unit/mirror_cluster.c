@@ -83,16 +83,10 @@ static void port_prepare(void *context, const char *uuid, uint64_t serial,
 	machine_of(context)->preparations++;
 }
 
-static void port_flush(void *context, const char *uuid, uint64_t serial)
-{
-	(void)uuid;
-	machine_of(context)->flushes++;
-	machine_of(context)->last_flush = serial;
-}
-
 static void add_ports(struct engine_ports *ports)
 {
-	ports->flush_legs = machine_of(ports->context)->has_cache ? port_flush : NULL;
+	if (machine_of(ports->context)->has_cache)
+		harness_add_caches(ports);
 	ports->look_at_legs = port_look;
 	ports->change_legs = port_change;
 	ports->use_legs = port_use;

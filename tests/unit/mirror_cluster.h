@@ -19,10 +19,8 @@ struct machine {
 	struct legs_entry entry;
 	uint16_t failing, replaced; /* as in struct legs_sight */
 	bool has_cache;             /* its legs need flushes, which the test answers */
-	unsigned int flushes;
-	uint64_t last_flush; /* its serial number */
-	bool is_labelled;    /* its tables have that word */
-	bool is_stuck;       /* its helper does not answer */
+	bool is_labelled;           /* its tables have that word */
+	bool is_stuck;              /* its helper does not answer */
 	/* What was asked. */
 	uint16_t preferred; /* a bit for the place that its read device is to try first */
 	bool identifies, looks, changes, uses;

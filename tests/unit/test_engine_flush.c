@@ -12,40 +12,30 @@
 #define DISK "131072 clustered-disk " HARNESS_DEVICE " 1024"
 #define LUID 0xffff888012340000ULL
 
-static unsigned int flushes; /* asked for, and not answered */
-static uint64_t last_flush;
-
-static void port_flush_legs(void *context, const char *uuid, uint64_t serial)
-{
-	(void)context;
-	assert_string_equal(uuid, HARNESS_UUID);
-	flushes++;
-	last_flush = serial;
-}
-
-static void add_ports(struct engine_ports *ports)
-{
-	ports->flush_legs = port_flush_legs;
-}
-
 static struct harness *with_caches(const char *constructor)
 {
-	flushes = 0;
-	return harness_new_active_with(2, LUID, constructor, add_ports);
+	return harness_new_active_with(2, LUID, constructor, harness_add_caches);
+}
+
+static unsigned int flushes(struct harness *harness)
+{
+	unsigned int count = 0;
+
+	for (size_t i = 0; i < harness->node_count; i++)
+		count += harness->nodes[i].flushes;
+	return count;
 }
 
 static void answer_one(struct harness *harness, uint64_t serial, int result)
 {
-	flushes--;
-	engine_legs_flushed(harness_node(harness, 1)->engine, harness->now_ms, HARNESS_UUID, serial,
-			    result);
+	harness_end_flush(harness_node(harness, 1), serial, result);
 	harness_run(harness);
 }
 
 static void answer(struct harness *harness, int result)
 {
-	assert_int_equal(flushes, 1);
-	answer_one(harness, last_flush, result);
+	assert_int_equal(flushes(harness), 1);
+	answer_one(harness, harness_node(harness, 1)->last_flush, result);
 }
 
 /* As after the first write: the legs were looked at once. */
@@ -71,7 +61,7 @@ static void a_region_is_clean_when_the_legs_were_flushed(void **state)
 	answer(harness, 0);
 	assert_int_equal(harness_log(harness, 2).dirty, 0);
 	harness_advance(harness, 20000);
-	assert_int_equal(flushes, 0);
+	assert_int_equal(flushes(harness), 0);
 	harness_end(harness);
 }
 
@@ -81,10 +71,10 @@ static void legs_without_a_cache_are_not_flushed(void **state)
 
 	(void)state;
 	harness_advance(harness, 20000);
-	assert_int_equal(flushes, 0);
+	assert_int_equal(flushes(harness), 0);
 	assert_int_equal(harness_log(harness, 2).dirty, 0);
 	harness_suspend(harness, 1, LUID);
-	assert_int_equal(flushes, 0);
+	assert_int_equal(flushes(harness), 0);
 	harness_end(harness);
 }
 
@@ -196,7 +186,7 @@ static void what_was_copied_is_marked_until_the_flush(void **state)
 	harness_advance(harness, 1000);
 	answer(harness, 0);
 	harness_advance(harness, 2000);
-	if (flushes)
+	if (flushes(harness))
 		answer(harness, 0);
 	assert_int_equal(harness_log(harness, 2).dirty, 0);
 	harness_end(harness);
@@ -217,8 +207,8 @@ static unsigned int flushes_of_a_resync(struct harness *harness, unsigned int se
 			harness_clear(harness, 1, LUID, i);
 		}
 		harness_advance(harness, 500);
-		count += flushes;
-		if (flushes)
+		count += flushes(harness);
+		if (flushes(harness))
 			answer(harness, 0);
 	}
 	return count;
@@ -242,9 +232,8 @@ static void written_regions_do_not_wait_so_long(void **state)
 	(void)state;
 	engine_settings_init(&settings);
 	settings.window_regions = 0;
-	flushes = 0;
 	harness = harness_new_stopped(1, &settings);
-	harness->add_ports = add_ports;
+	harness->add_ports = harness_add_caches;
 	harness_start_active(harness, LUID, CORE);
 	assert_in_range(flushes_of_a_resync(harness, 20, true), 19, 20);
 	harness_end(harness);
@@ -260,7 +249,7 @@ static void the_legs_are_found_before_the_first_copy_is_reported(void **state)
 	harness_advance(harness, 1000);
 	answer(harness, 0);
 	harness_advance(harness, 5000);
-	assert_int_equal(flushes, 0);
+	assert_int_equal(flushes(harness), 0);
 	harness_end(harness);
 }
 
@@ -313,8 +302,8 @@ static void assert_old_flush_cleans_nothing(struct harness *harness, uint64_t ol
 	harness_clear(harness, 1, LUID, 50);
 	harness_advance(harness, 20000);
 	dirty = harness_log(harness, 2).dirty;
-	assert_int_equal(flushes, 2);
-	answer_one(harness, last_flush, -EIO);
+	assert_int_equal(flushes(harness), 2);
+	answer_one(harness, harness_node(harness, 1)->last_flush, -EIO);
 	harness_advance(harness, 20000);
 	answer_one(harness, old_flush, LEGS_WITHOUT_CACHE);
 	harness_advance(harness, 20000);
@@ -332,7 +321,7 @@ static void a_flush_that_was_given_up_does_not_count_for_later_writes(void **sta
 	(void)state;
 	(void)suspend_after_restart(harness);
 	harness_advance(harness, 6000);
-	old_flush = last_flush;
+	old_flush = harness_node(harness, 1)->last_flush;
 	harness_reconnect(harness, 1, LUID, DISK " nosync");
 	assert_old_flush_cleans_nothing(harness, old_flush);
 	harness_end(harness);
@@ -349,7 +338,7 @@ static void nor_does_a_flush_for_a_mirror_that_was_removed(void **state)
 	harness_advance(harness, 60000);
 	(void)harness_send(harness, 1, ULOG_DTR, LUID);
 	harness_advance(harness, 60000);
-	old_flush = last_flush;
+	old_flush = harness_node(harness, 1)->last_flush;
 	harness_activate(harness, 1, LUID, DISK " nosync");
 	assert_old_flush_cleans_nothing(harness, old_flush);
 	harness_end(harness);

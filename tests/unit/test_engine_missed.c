@@ -154,10 +154,9 @@ static void a_leg_is_complete_only_after_a_flush(void **state)
 	machines[1].has_cache = true;
 	harness = cluster_start(NODES, false);
 	cluster_wait_ms(harness, 5000);
-	assert_int_equal(machines[1].flushes, 1);
+	assert_int_equal(harness_node(harness, 1)->flushes, 1);
 	assert_int_equal(machines[2].entry.epoch, 0);
-	engine_legs_flushed(harness_node(harness, 1)->engine, harness->now_ms, HARNESS_UUID,
-			    machines[1].last_flush, 0);
+	harness_end_flush(harness_node(harness, 1), harness_node(harness, 1)->last_flush, 0);
 	cluster_wait_ms(harness, 1000);
 	cluster_assert_legs(5, "01");
 	cluster_end(harness);
@@ -197,9 +196,8 @@ static void the_same_if_the_server_does_not_use_the_mirror(void **state)
 	cluster_start_mirror(harness, 3);
 	cluster_wait_ms(harness, 5000);
 	assert_int_equal(machines[3].entry.epoch, 0);
-	assert_int_equal(machines[2].flushes, 1);
-	engine_legs_flushed(harness_node(harness, 2)->engine, harness->now_ms, HARNESS_UUID,
-			    machines[2].last_flush, 0);
+	assert_int_equal(harness_node(harness, 2)->flushes, 1);
+	harness_end_flush(harness_node(harness, 2), harness_node(harness, 2)->last_flush, 0);
 	cluster_wait_ms(harness, 1000);
 	assert_int_equal(machines[1].entry.layout.complete, 2);
 	assert_int_equal(machines[3].entry.layout.complete, 2);

@@ -32,7 +32,6 @@ static struct {
 	uint32_t jobs;      /* whose writes the kernel takes together */
 	uint64_t owed_us;   /* time that has passed, and that the harness does not know of yet */
 	uint64_t tidied_ms;
-	uint64_t flushing; /* the serial number of a flush of the legs; 0: none is under way */
 	uint64_t writes, requests, waits;
 	uint64_t written_ms[REGIONS / EXTENT]; /* when each extent was written last */
 } load;
@@ -63,27 +62,18 @@ static void recall_legs(struct engine *engine)
 	harness_recall_legs(engine, &entry);
 }
 
-static void port_flush_legs(void *context, const char *uuid, uint64_t serial)
-{
-	(void)context;
-	(void)uuid;
-	load.flushing = serial;
-}
-
 static void add_legs_with_caches(struct engine_ports *ports)
 {
 	harness_add_silent_legs(ports);
-	ports->flush_legs = port_flush_legs;
+	harness_add_caches(ports);
 }
 
 static void end_flush(void)
 {
-	uint64_t serial = load.flushing;
+	struct harness_node *node = harness_node(load.harness, NODE);
 
-	load.flushing = 0;
-	if (serial)
-		engine_legs_flushed(harness_node(load.harness, NODE)->engine, load.harness->now_ms,
-				    HARNESS_UUID, serial, 0);
+	if (node->flushes)
+		harness_end_flush(node, node->last_flush, 0);
 }
 
 enum { PLAIN = 0, MODULE = 1, CACHES = 2, LVM = 4 };
