@@ -24,6 +24,7 @@ HOT_MB = 20             # of each node, its own
 WIDE_MB = {HOT_MB: 1, 4 << 10: 5, 100 << 10: 10, 1 << 20: 60}
 FIRST_S = 5             # of these, reported by themselves
 RIVAL_MB_PER_S = 1 << 17    # so fast Cluster MD marks an area, at least; that time is not counted either
+RIVAL_WARM_S = 4        # nor are so many seconds of its turns, at least
 MD_CYCLE_S = 5          # Cluster MD clears its bitmap so often, and keeps a mark for up to two cycles
 WARM_S = 1              # not counted: first writes are another matter
 TURN_S = 0.25           # of a mirror, and of the reference; shorter than any mirror retains marks
@@ -42,6 +43,7 @@ LEAST_AND_MOST = (LOADS[0], LOADS[-1])
 BEFORE_A_CRASH = {"10 per second, 100 GB": (Load(1, 1, per_second=10), 100),
                   "1000 per second, 1 TB": (Load(1, 1, per_second=1000), 1024),
                   "sequential, 200 MiB/s": (Load(1, 1, "write", per_second=200, block_kb=1024), 100),
+                  "full speed, 4 GB": (LOADS[0], 4),
                   "full speed, 100 GB": (LOADS[0], 100)}
 
 
@@ -182,7 +184,7 @@ class Contest:
                 self.results.add(f"{what}, first {FIRST_S} s: writes per second", mirror, load.name, writers.watch(FIRST_S))
             alone[mirror] = writers.end()
             self._note(what, mirror, load, alone[mirror])
-        _, ratio = self._compare(own, other, warm_turns=2 + round(rival_warm_s / TURN_S))
+        _, ratio = self._compare(own, other, warm_turns=2 + round(max(rival_warm_s, RIVAL_WARM_S) / TURN_S))
         self.results.add(f"{what}, Cluster MD = 1", contender, load.name, ratio)
         self.results.add(f"{what}, not in turns, Cluster MD = 1", contender, load.name,
                          alone[contender].per_second / alone[rival].per_second)
