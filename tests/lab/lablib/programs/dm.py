@@ -17,7 +17,7 @@ STAT_POLL_S = 0.05
 
 
 def table_lock(name: str) -> str:
-    """Before a dmsetup that suspends or loads, as clogd(8) says: clogd does not suspend the mirror itself meanwhile."""
+    """Before a dmsetup that suspends or loads: clogd does not suspend the mirror itself meanwhile."""
     return f"mkdir -p /run/clogd; exec 9>/run/clogd/{name}.lock; flock --timeout {TABLE_LOCK_S} 9;"
 
 
