@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Whoever suspends a device or loads a table for it holds this lock (clogd(8)). There is one lock file for each device
- * name.
+ * Whoever loads a table for a device holds this lock (clogd(8)), and clogd's helpers also while they suspend it. There is one
+ * lock file for each device name.
  */
 #ifndef CLOGD_DAEMONS_DEVICE_LOCK_H
 #define CLOGD_DAEMONS_DEVICE_LOCK_H

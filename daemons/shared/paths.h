@@ -7,7 +7,7 @@
 #define PROCESS_RUN_DIR "/run/clogd"
 #endif
 #define PROCESS_BLACKBOX PROCESS_RUN_DIR "/blackbox" /* where the flight recorder is written */
-/* For the name of a mirror: locked (flock) by whoever suspends it or loads a table for it. */
+/* For the name of a mirror: the lock of device_lock.h. */
 #define PROCESS_TABLE_LOCK PROCESS_RUN_DIR "/%s.lock"
 #define PROCESS_NODE_DIR   "/dev" /* device nodes that udev has not made yet: /run is mounted nodev */
 
