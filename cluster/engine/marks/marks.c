@@ -192,7 +192,8 @@ bool marks_await_flush(const struct locallog *log)
 {
 	const struct unflushed *unflushed = &log->marks->unflushed;
 
-	return (unflushed_count(unflushed) > 0 && !unflushed->failing) || retained_are_leaving(log);
+	return (unflushed_count(unflushed) > 0 && !unflushed->retry_ms) ||
+	       retained_are_leaving(log);
 }
 
 void marks_miss_unflushed(struct locallog *log)

@@ -33,8 +33,8 @@ void unflushed_forget(struct unflushed *unflushed)
 	regionset_clear(unflushed->waiting);
 	regionset_clear(unflushed->begun);
 	unflushed->outdated = unflushed->flushing != 0;
-	unflushed->failing = unflushed->has_writes = unflushed->has_stream = false;
-	unflushed->safe_ms = unflushed->begun_ms = unflushed->copied_ms = 0;
+	unflushed->has_writes = unflushed->has_stream = false;
+	unflushed->safe_ms = unflushed->begun_ms = unflushed->retry_ms = unflushed->copied_ms = 0;
 	unflushed->last = LAST_FLUSH_NONE;
 }
 
@@ -105,8 +105,8 @@ static bool is_due(const struct engine *engine, const struct locallog *log)
 
 	if (unflushed->last == LAST_FLUSH_WANTED || engine->quiescing)
 		return true;
-	if (unflushed->failing)
-		return engine->now_ms >= unflushed->failed_ms + FAILED_MS;
+	if (unflushed->retry_ms)
+		return engine->now_ms >= unflushed->retry_ms;
 	return engine->now_ms >= unflushed->begun_ms + pause_ms(engine, log);
 }
 
@@ -163,12 +163,11 @@ static void failed(struct engine *engine, struct locallog *log, int result)
 
 	regionset_add_all(unflushed->waiting, unflushed->begun);
 	regionset_clear(unflushed->begun);
-	unflushed->failed_ms = engine->now_ms;
-	if (!unflushed->failing && unflushed->last == LAST_FLUSH_NONE)
+	if (!unflushed->retry_ms && unflushed->last == LAST_FLUSH_NONE)
 		node_report(engine, REPORT_WARNING,
 			    "%s: cannot flush the write caches of the legs: %s; regions stay dirty",
 			    node_log_name(log->uuid), device_strerror(result));
-	unflushed->failing = true;
+	unflushed->retry_ms = engine->now_ms + FAILED_MS;
 }
 
 bool unflushed_awaits(const struct locallog *log, uint64_t serial)
@@ -191,7 +190,7 @@ bool unflushed_ended(struct engine *engine, struct locallog *log, int result)
 		failed(engine, log, result);
 		return false;
 	}
-	unflushed->failing = false;
+	unflushed->retry_ms = 0;
 	unflushed->safe_ms = unflushed->begun_ms;
 	if (result == LEGS_WITHOUT_CACHE) {
 		unflushed->safe_ms = engine->now_ms + NO_CACHE_MS;

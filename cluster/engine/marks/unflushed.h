@@ -29,12 +29,11 @@ struct unflushed {
 	bool has_stream;           /* a sequential writer has left marks there */
 	uint64_t flushing;         /* the serial number of the one that is under way; 0: none */
 	bool outdated;             /* the one that is under way was begun for another table */
-	bool failing;
-	uint64_t begun_ms;    /* of the last flush; 0: there was none */
-	uint64_t failed_ms;   /* of the last flush, while `failing` */
-	uint64_t safe_ms;     /* what had ended before is on stable storage; 0: not known */
-	uint64_t copied_ms;   /* when a resync ended that makes a leg complete; 0: none has */
-	enum last_flush last; /* of a table that is suspended */
+	uint64_t begun_ms;         /* of the last flush; 0: there was none */
+	uint64_t retry_ms;         /* when a failed flush is repeated; 0: the last did not fail */
+	uint64_t safe_ms;          /* what had ended before is on stable storage; 0: not known */
+	uint64_t copied_ms;        /* when a resync ended that makes a leg complete; 0: none has */
+	enum last_flush last;      /* of a table that is suspended */
 };
 
 void unflushed_init(struct unflushed *unflushed);
