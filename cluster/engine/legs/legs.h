@@ -51,6 +51,8 @@ struct table_legs {
 	uint32_t former_id;     /* the number that the log device may still have */
 };
 
+/* `are_outdated` of this node's active table; false if there is none. */
+bool legs_table_is_outdated(const struct engine *engine, const char *uuid);
 struct table_legs legs_of_table(const struct engine *engine, const char *uuid,
 				const struct logargs *table);
 /*

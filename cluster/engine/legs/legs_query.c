@@ -40,6 +40,13 @@ struct table_legs legs_of_table(const struct engine *engine, const char *uuid,
 	};
 }
 
+bool legs_table_is_outdated(const struct engine *engine, const char *uuid)
+{
+	const struct locallog *log = locallog_find(engine, uuid);
+
+	return log && log->active && legs_of_table(engine, uuid, &log->active->args).are_outdated;
+}
+
 uint8_t legs_first(const struct engine *engine, const char *uuid, uint32_t table_id)
 {
 	const struct mirror_record *record = legs_find_record(engine, uuid);

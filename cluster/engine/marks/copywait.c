@@ -90,7 +90,7 @@ static bool need_not_wait(const struct engine *engine, const struct locallog *lo
 
 	return log->active->needs_table ||
 	       (own && regionset_overlaps(own->working, other->marked) &&
-		legs_of_table(engine, log->uuid, &log->active->args).are_outdated);
+		legs_table_is_outdated(engine, log->uuid));
 }
 
 enum copywait copywait_judge(const struct engine *engine, const struct locallog *log,

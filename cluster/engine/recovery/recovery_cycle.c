@@ -228,7 +228,7 @@ void recovery_check_hint(struct engine *engine, struct locallog *log)
 	    log->active->state != INSTANCE_ACTIVE || engine->now_ms < log->recovery->cycle_again_ms)
 		return;
 	/* It is being given a table with other legs, which does as much. */
-	if (legs_of_table(engine, log->uuid, &log->active->args).are_outdated)
+	if (legs_table_is_outdated(engine, log->uuid))
 		return;
 	/* The suspend would wait until that disk is given up, and the resume might have to read the log from it. */
 	if (hangs_any_here(engine, log->uuid))

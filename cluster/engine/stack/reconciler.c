@@ -39,20 +39,13 @@ static uint32_t agreed_id(const struct engine *engine, const struct legs_watch *
 
 /* --- compare --- */
 
-static bool has_outdated_table(const struct engine *engine, const char *uuid)
-{
-	const struct locallog *log = locallog_find(engine, uuid);
-
-	return log && log->active && legs_of_table(engine, uuid, &log->active->args).are_outdated;
-}
-
 static void compare(struct engine *engine, struct legs_watch *watch)
 {
 	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 	struct table_change *change = &watch->change;
 
 	/* It could not be loaded again, and the next one clears the errors as well. */
-	if (has_outdated_table(engine, watch->uuid))
+	if (legs_table_is_outdated(engine, watch->uuid))
 		change->reloaded_serial = watch->target.serial;
 	if (change->state == CHANGE_SUSPENDED) {
 		if (!record || record->entry.layout.devices_id == change->ready_id)
@@ -62,7 +55,7 @@ static void compare(struct engine *engine, struct legs_watch *watch)
 		reconciler_differs(change, engine->now_ms);
 	} else if (change->target_serial != watch->target.serial) {
 		reconciler_differs(change, engine->now_ms);
-	} else if (change->state == CHANGE_SETTLED && has_outdated_table(engine, watch->uuid)) {
+	} else if (change->state == CHANGE_SETTLED && legs_table_is_outdated(engine, watch->uuid)) {
 		/* Others change tables too, so the helper may have found nothing to do. All nodes would wait for this one. */
 		reconciler_differs(change, engine->now_ms + RECHECK_MS);
 	}

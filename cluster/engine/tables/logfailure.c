@@ -16,8 +16,7 @@
 /* clogd cannot load the table that the cluster has agreed on while somebody's suspend has the device's lock. */
 static bool has_next_table(const struct engine *engine, const struct locallog *log)
 {
-	return locallog_has_new_table(log) ||
-	       legs_of_table(engine, log->uuid, &log->active->args).are_outdated;
+	return locallog_has_new_table(log) || legs_table_is_outdated(engine, log->uuid);
 }
 
 /*
