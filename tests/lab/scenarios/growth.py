@@ -1,8 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A mirror grows or shrinks on one node after the other, while clogd changes its devices itself."""
-import contextlib
-from typing import Iterator
-
 from lablib.cluster import Lab
 from lablib.clustered import SECTORS_PER_MB, assert_replicas_agree, stripes_for, verify_on_another_node, wait_until
 from lablib.legs import LEGS, SOON, ManagedMirror, fail_disk, helpers, mend_disk, prepare, wait_well
@@ -48,17 +45,6 @@ def wait_split(lab: Lab) -> None:
                "reads bypass the mirror on all nodes", PATIENCE_S)
 
 
-@contextlib.contextmanager
-def change_is_held_up(mirror: ManagedMirror, node: Node) -> Iterator[None]:
-    """clogd cannot change the mirror on that node, so the others stay suspended with their new tables loaded."""
-    flag = "/run/lab/locked"
-    holder = node.start(f"flock /run/clogd/{mirror.name}.lock sh -c 'touch {flag}; while [ -e {flag} ]; do sleep 0.1; done'")
-    node.run(f"until [ -e {flag} ]; do sleep 0.1; done")
-    yield
-    node.run(f"rm {flag}")
-    holder.wait()
-
-
 def finish(lab: Lab, mirror: ManagedMirror, loads: list[VerifiedLoad]) -> None:
     """Writes continue, and in the end all nodes have the new size and equal legs."""
     wait_split(lab)
@@ -79,7 +65,7 @@ def finish(lab: Lab, mirror: ManagedMirror, loads: list[VerifiedLoad]) -> None:
 def mirror_grows_while_it_is_being_split(lab: Lab) -> None:
     """Node 2 reloads while clogd has suspended its mirror for the resync that node 1 has caused."""
     mirror, loads = begin(lab, lab.nodes)
-    with change_is_held_up(mirror, lab[3]):
+    with lab[3].dm_locked(mirror.name):
         resize(mirror, lab[1])
         wait_until(lambda: helpers(lab[2]) and has_suspended_device(lab[2]), "node 2 waits for node 3", PATIENCE_S)
         resize(mirror, lab[2])
@@ -96,7 +82,7 @@ def mirror_grows_while_a_leg_is_being_dropped(lab: Lab) -> None:
     wait_split(lab)
     await_more_writes(loads, 10, PATIENCE_S)
     changes = mirror.status(lab[1])["device_set_changes"] - before
-    with change_is_held_up(mirror, lab[3]):
+    with lab[3].dm_locked(mirror.name):
         fail_disk(lab, "leg1")
         wait_until(lambda: has_suspended_device(lab[1]) and has_suspended_device(lab[2]), "they wait for node 3", PATIENCE_S)
         reload = lab[1].start(command_to_resize(mirror, lab[1], NEW_MB))

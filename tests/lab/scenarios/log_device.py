@@ -7,10 +7,9 @@ from lablib.cluster import Lab
 from lablib.clustered import (ClusterMirror, Gate, assert_replicas_agree, blocks_of, die_writing_everywhere, fill_legs,
                               out_of_sync, start_daemons, wait_until)
 from lablib.effort import Rounds
-from lablib.legs import ManagedMirror, fail_disk, prepare, wait_well
+from lablib.legs import ManagedMirror, fail_disk, mend_disk, prepare, wait_well
 from lablib.load import VerifiedLoad, await_more_writes, start_loads, stop_loads
 from lablib.node import Node
-from lablib.programs.dm import table_lock
 from lablib.programs.fio import FioResult
 from lablib.programs.stripe import DEPTH
 from lablib.scenario import scenario
@@ -139,23 +138,20 @@ def log_device_dies_under_a_locked_suspend(lab: Lab) -> None:
     mirror = ManagedMirror(lab, logdev="/dev/mapper/dlog")
     lab.each(lambda node: node.dm_create(mirror.name, node.clogctl(*mirror.table_words(node), "--block-on-error").strip()))
     wait_well(mirror)
-    node, survivors, flag = lab[1], lab.nodes[:2], "/run/lab/locked"
+    node, survivors = lab[1], lab.nodes[:2]
     copied = mirror.status(node)["counters"]["regions_recovered"]
     lab.each(lambda node: node.dm_slow_down("dleg1", "leg1", SLOW_MS), survivors)
     die_writing_everywhere(mirror, lab[3], survivors)
     wait_until(lambda: mirror.status(node)["counters"]["regions_recovered"] > copied, "the node resyncs")
     wait_until(lambda: 0 in lab.read_log().clean, "the first region is clean")
-    suspend = node.start(f"{table_lock(mirror.name)} sh -c 'touch {flag}; while [ -e {flag} ]; do sleep 0.1; done; "
-                         f"dmsetup suspend --noflush --nolockfs {mirror.name} && dmsetup resume --noudevsync {mirror.name}'")
-    node.run(f"until [ -e {flag} ]; do sleep 0.1; done")
-    fail_disk(lab, "log", survivors)
-    write = node.start(f"dd if=/dev/urandom of={mirror.path} bs=4k count=1 oflag=direct")
-    wait_until(lambda: mirror.status(node)["log_device"]["in_memory"], "the log is to move to memory")
-    assert not write.poll(), "a write ended while the log could not be written"
-    node.run(f"rm {flag}")
-    suspend.wait(20)
+    suspend = f"dmsetup suspend --noflush --nolockfs {mirror.name} && dmsetup resume --noudevsync {mirror.name}"
+    with node.dm_locked(mirror.name, then=suspend, timeout=20):
+        fail_disk(lab, "log", survivors)
+        write = node.start(f"dd if=/dev/urandom of={mirror.path} bs=4k count=1 oflag=direct")
+        wait_until(lambda: mirror.status(node)["log_device"]["in_memory"], "the log is to move to memory")
+        assert not write.poll(), "a write ended while the log could not be written"
     write.wait(60)
-    lab.each(lambda node: node.dm_undelay("dleg1", "leg1"), survivors)
+    mend_disk(lab, "leg1", survivors)
     wait_until(lambda: out_of_sync(mirror, node) == 0, "the resync", 60)
     lab.assert_same("leg0", "leg1")
 

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Device-mapper devices of a node."""
+import contextlib
 import shlex
 import time
-from typing import Sequence
+from typing import Iterator, Sequence
 
 from ..host.channel import Handle
 from ..host.errors import LabTimeout
@@ -55,6 +56,16 @@ class DeviceMapper:
         options = f"{self._udev_options} --uuid {uuid}" if uuid else self._udev_options
         self.run(f"dmsetup create {options} {name} --table {shlex.quote(table)} && dmsetup mknodes {name}", timeout)
         return f"/dev/mapper/{name}"
+
+    @contextlib.contextmanager
+    def dm_locked(self, name: str, then: str = "true", timeout: float = 60) -> Iterator[None]:
+        """Holds the mirror's lock, so that clogd cannot change its table here. `then` runs last, still under the lock."""
+        flag = "/run/lab/locked"
+        holder = self.start(f"{table_lock(name)} touch {flag}; while [ -e {flag} ]; do sleep 0.1; done; {then}")
+        self.run(f"until [ -e {flag} ]; do sleep 0.1; done")
+        yield
+        self.run(f"rm {flag}")
+        holder.wait(timeout)
 
     def dm_reload(self, name: str, table: str, timeout: float = 30) -> None:
         """Loads a table beside the live one; a resume makes it live."""
