@@ -426,6 +426,17 @@ static void a_small_working_set_is_marked_completely(void **state)
 	}
 }
 
+/* The last area gets ten writes per second. */
+static void a_large_working_set_is_marked_completely(void **state)
+{
+	(void)state;
+	start(NULL, PLAIN);
+	scatter(99 * GB, 4000, 0);
+	scatter(100 * GB, 15000, 900);
+	assert_costs_nothing_but_requests(100 * GB, 600);
+	finish();
+}
+
 /* Once in a while, writes miss one of so many extents for the hold time. */
 static void marks_that_are_idle_by_chance_cost_no_messages(void **state)
 {
@@ -685,6 +696,7 @@ int main(void)
 		cmocka_unit_test(a_fixed_rate_across_400_gb_costs_less_than_with_chunks),
 		cmocka_unit_test(a_load_that_is_soon_fast_marks_only_extents_that_it_writes),
 		cmocka_unit_test(a_small_working_set_is_marked_completely),
+		cmocka_unit_test(a_large_working_set_is_marked_completely),
 		cmocka_unit_test(marks_that_are_idle_by_chance_cost_no_messages),
 		cmocka_unit_test(extents_last_longer_only_for_a_while_after_a_load_was_held_up),
 		cmocka_unit_test(wide_marks_need_few_bytes),

@@ -66,6 +66,14 @@ static struct width_range close_gaps(struct width_range range, struct width_rang
 	return range;
 }
 
+/* More than first writes could keep marked that are too few to count as busy, even with a whole extent for each. */
+static bool has_large_working_set(const struct regionset *marked, const struct width_limits *limits)
+{
+	uint64_t periods = 2 * ((uint64_t)limits->hold_ms / PERIOD_MS + 1);
+
+	return regionset_count(marked) > periods * limits->writes * limits->most;
+}
+
 struct width_range width_for_write(struct width *width, uint32_t region,
 				   const struct regionset *marked,
 				   const struct width_limits *limits, uint64_t now_ms)
@@ -86,8 +94,8 @@ struct width_range width_for_write(struct width *width, uint32_t region,
 		return close_gaps(extent, area, marked, limits->room);
 	if (is_held_up && near > 0)
 		return extent;
-	/* A steady load leaves a gap now and then. These first writes are too few to count as busy, but they never end. */
-	if (near >= size / 8 * 7 ||
+	/* The first writes to the last extents of a working set are too few to count as busy, but they would never end. */
+	if ((!is_busy && has_large_working_set(marked, limits)) ||
 	    regionset_count_range(marked, extent.first, extent.end) > most / 4)
 		return extent;
 	while (is_busy && regions < most && near >= (uint64_t)regions * limits->writes)
