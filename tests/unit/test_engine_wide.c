@@ -476,18 +476,50 @@ static void wide_marks_need_few_bytes(void **state)
 	finish();
 }
 
-/* It takes more than the hold time to mark everything. */
-static void a_load_that_waits_keeps_its_marks_until_it_is_fast(void **state)
+static void start_with_hold(uint32_t hold_ms)
 {
 	struct engine_settings settings;
 
-	(void)state;
 	engine_settings_init(&settings);
-	settings.hold_ms = 500;
+	settings.hold_ms = hold_ms;
 	start(&settings, PLAIN);
+}
+
+/* It takes more than the hold time to mark everything. */
+static void a_load_that_waits_keeps_its_marks_until_it_is_fast(void **state)
+{
+	(void)state;
+	start_with_hold(500);
 	scatter(52 * GB, 6000, 0);
 	scatter(52 * GB, 3000, 0);
 	assert_in_range(load.waits, 0, load.writes / 50);
+	finish();
+}
+
+/* Even at full speed, half of its writes return to an extent later than the hold time. */
+static void longer_marks_last_as_long_as_they_keep_a_load_fast(void **state)
+{
+	(void)state;
+	start_with_hold(1000);
+	load.first_write_ms = 2;
+	scatter(200 * GB, 25000, 330);
+	scatter(200 * GB, 35000, 330);
+	assert_int_equal(load.waits, 0);
+	scatter(200 * GB, 60000, 5000);
+	assert_in_range(dirty(), 1, dirty_in_chunks(1500));
+	finish();
+}
+
+/* These jobs miss a fifth of the extents even for the longest hold time. */
+static void slow_jobs_keep_the_gaps_that_were_closed_for_them(void **state)
+{
+	(void)state;
+	start_with_hold(1000);
+	load.jobs = 5;
+	load.first_write_ms = 4;
+	scatter(200 * GB, 40000, 7000);
+	scatter(200 * GB, 20000, 7000);
+	assert_in_range(load.waits, 0, load.writes / 200);
 	finish();
 }
 
@@ -701,6 +733,8 @@ int main(void)
 		cmocka_unit_test(extents_last_longer_only_for_a_while_after_a_load_was_held_up),
 		cmocka_unit_test(wide_marks_need_few_bytes),
 		cmocka_unit_test(a_load_that_waits_keeps_its_marks_until_it_is_fast),
+		cmocka_unit_test(longer_marks_last_as_long_as_they_keep_a_load_fast),
+		cmocka_unit_test(slow_jobs_keep_the_gaps_that_were_closed_for_them),
 		cmocka_unit_test(a_crash_never_costs_more_than_with_chunks),
 		cmocka_unit_test(ten_writes_a_second_mark_single_regions_also_after_a_burst),
 		cmocka_unit_test(writes_far_from_each_other_mark_single_regions),

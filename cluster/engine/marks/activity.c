@@ -144,6 +144,8 @@ static void mark_all(struct engine *engine, struct locallog *log,
 		}
 		follow_streams(engine, log, region);
 	}
+	if (!has_first_write)
+		retained_count_hit(engine, log, request->regions, request->region_count);
 	sends = !regionset_is_empty(log->marks->staged);
 	send_staged(engine, log, has_first_write);
 	retained_follow_marks(engine, log, sends);

@@ -186,6 +186,21 @@ void retained_count_wait(const struct engine *engine, struct locallog *log, uint
 				 engine->now_ms);
 }
 
+void retained_count_hit(const struct engine *engine, struct locallog *log, const uint64_t *regions,
+			uint32_t count)
+{
+	uint32_t hold_ms = engine->settings.hold_ms;
+
+	if (log->marks->limit != RETAINED_MAX || retained_hold_ms(engine, log) == hold_ms)
+		return;
+	for (uint32_t i = 0; i < count; i++)
+		if (window_has_aged(log->marks->window, (uint32_t)regions[i], hold_ms,
+				    engine->now_ms)) {
+			width_count_avoided_wait(&log->marks->width, hold_ms, engine->now_ms);
+			return;
+		}
+}
+
 uint32_t retained_hold_ms(const struct engine *engine, const struct locallog *log)
 {
 	uint32_t needed_ms = width_hold_ms(&log->marks->width, engine->now_ms);
@@ -226,19 +241,21 @@ static void make_room(struct engine *engine, struct locallog *log)
 
 /*
  * Random writes miss some extents for a while by chance. To end these marks and make them again would cost messages all the
- * time, and save little after a crash. So this moves regions from `idle` to a new set, wherever three quarters of their
- * area are `in_use`.
+ * time, and save little after a crash. So this moves regions from `idle` to a new set, wherever most of their
+ * area is `in_use`.
  */
 static struct regionset *take_gaps(const struct engine *engine, const struct locallog *log,
 				   struct regionset *idle, const struct regionset *in_use)
 {
 	uint64_t area = (uint64_t)WIDTH_AREA_MARKS * retained_extent_regions(engine, log);
+	uint32_t percent =
+		width_gaps_percent(&log->marks->width, engine->settings.hold_ms, engine->now_ms);
 	struct regionset *gaps = regionset_new();
 
 	for (uint64_t first = regionset_next(idle, 0); first != REGION_NONE;
 	     first = regionset_next(idle, first + area)) {
 		first -= first % area;
-		if (regionset_count_range(in_use, first, first + area) >= area / 4 * 3)
+		if (regionset_count_range(in_use, first, first + area) >= area * percent / 100)
 			regionset_add_range(gaps, first, first + area);
 	}
 	regionset_intersect(gaps, idle);

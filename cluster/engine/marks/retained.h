@@ -37,6 +37,9 @@ void retained_follow_marks(struct engine *engine, struct locallog *log, bool sen
 /* A request of the kernel has waited for marks; `is_shared`: on behalf of several writes. */
 void retained_count_wait(const struct engine *engine, struct locallog *log, uint64_t waited_us,
 			 bool is_shared);
+/* A request has found all of its regions marked. */
+void retained_count_hit(const struct engine *engine, struct locallog *log, const uint64_t *regions,
+			uint32_t count);
 /* How long a mark lasts after its last write, for the present load. */
 uint32_t retained_hold_ms(const struct engine *engine, const struct locallog *log);
 /* The region is written again, so its mark must not end. True if it was retained. */

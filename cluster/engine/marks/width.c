@@ -13,6 +13,8 @@
 /* If it needs them for so many, and has marked this much of its areas, it also gets extents that it has not written yet. */
 #define GAPS_HOLD_TIMES 2
 #define GAPS_PERCENT    50
+/* Idle marks are kept where this much of their area is in use. GAPS_PERCENT is enough if marks cannot last any longer. */
+#define KEEP_PERCENT 75
 /* What a wait takes beyond this is the time of a slow disk. The load would be slow without any first writes too. */
 #define WAIT_MAX_US 4000
 
@@ -119,15 +121,21 @@ static uint64_t weigh(uint64_t waited_us, uint64_t marked_percent)
  * The hold time grows faster than marks age, so none ends while the load is held up. It shrinks slowly: the load then meets the
  * first marks that have ended while most are still there.
  */
-static void end_period(struct width *width, uint32_t hold_ms, uint64_t now_ms)
+static void end_period_if_due(struct width *width, uint32_t hold_ms, uint64_t now_ms)
 {
 	const struct width_period *period = &width->period;
 	uint64_t period_ms = now_ms - period->since_ms;
+	uint64_t held_up_us = period_ms * 1000 * HELD_UP_PERCENT / 100;
 
+	if (period_ms < PERIOD_MS)
+		return;
 	if (period->regions)
 		width->marked_percent = (uint32_t)(100 * period->marked / period->regions);
-	if (weigh(period->waited_us, width->marked_percent) * 100 >
-	    period_ms * 1000 * HELD_UP_PERCENT) {
+	/* Rare waits would mislead: they take longer, because they need a message. */
+	if (period->waited_us > held_up_us)
+		width->wait_us = (uint32_t)(period->waited_us / period->waits);
+	if (weigh(period->waited_us, width->marked_percent) > held_up_us ||
+	    period->avoided_us > held_up_us) {
 		uint64_t needed_ms = width_hold_ms(width, now_ms) + 2 * period_ms;
 		uint32_t most_ms = HOLD_TIMES_MAX * hold_ms;
 
@@ -144,8 +152,21 @@ void width_count_wait(struct width *width, uint64_t waited_us, bool is_shared, u
 
 	/* The kernel has one request under way. Writes that share one have queued up behind the last, and so wait twice. */
 	width->period.waited_us += is_shared ? 2 * counted_us : counted_us;
-	if (now_ms >= width->period.since_ms + PERIOD_MS)
-		end_period(width, hold_ms, now_ms);
+	width->period.waits++;
+	end_period_if_due(width, hold_ms, now_ms);
+}
+
+void width_count_avoided_wait(struct width *width, uint32_t hold_ms, uint64_t now_ms)
+{
+	width->period.avoided_us += width->wait_us;
+	end_period_if_due(width, hold_ms, now_ms);
+}
+
+uint32_t width_gaps_percent(const struct width *width, uint32_t hold_ms, uint64_t now_ms)
+{
+	bool is_at_limit = width_hold_ms(width, now_ms) > (HOLD_TIMES_MAX - 1) * hold_ms;
+
+	return is_at_limit ? GAPS_PERCENT : KEEP_PERCENT;
 }
 
 uint32_t width_hold_ms(const struct width *width, uint64_t now_ms)

@@ -18,7 +18,7 @@ struct regionset;
 /* What is observed for about half a second. Single areas differ too much by chance. */
 struct width_period {
 	uint64_t since_ms;
-	uint64_t waited_us;
+	uint64_t waits, waited_us, avoided_us;
 	uint64_t marked, regions; /* of the area of each first write, summed up */
 };
 
@@ -32,6 +32,7 @@ struct width {
 	uint32_t marked_percent; /* of the areas of the last period that had first writes */
 	uint64_t held_up_ms;     /* when the load was held up last; 0: never */
 	uint32_t hold_ms;        /* width_hold_ms() at that time */
+	uint32_t wait_us;        /* of one request, when waits last took most of a period */
 };
 
 struct width_limits {
@@ -59,7 +60,14 @@ struct width_range width_for_write(struct width *width, uint32_t region,
  */
 void width_count_wait(struct width *width, uint64_t waited_us, bool is_shared, uint32_t hold_ms,
 		      uint64_t now_ms);
-/* How long marks have to last now for that reason. May be less than the configured time. */
+/*
+ * A request would have waited if marks lasted only for `hold_ms`. That counts too: otherwise a load would lose its longer marks as
+ * soon as they have made it fast.
+ */
+void width_count_avoided_wait(struct width *width, uint32_t hold_ms, uint64_t now_ms);
+/* Idle marks are kept while so much of their area is in use. */
+uint32_t width_gaps_percent(const struct width *width, uint32_t hold_ms, uint64_t now_ms);
+/* How long marks have to last now for a load that is held up. May be less than the configured time. */
 uint32_t width_hold_ms(const struct width *width, uint64_t now_ms);
 
 #endif

@@ -155,6 +155,21 @@ void window_clear(struct window *window)
 	window->count = 0;
 }
 
+static bool is_aged(const struct window *window, size_t generation, uint64_t age_ms,
+		    uint64_t now_ms)
+{
+	return generation < window->generation_count &&
+	       window->generations[generation].last_ms + age_ms <= now_ms;
+}
+
+bool window_has_aged(const struct window *window, uint32_t region, uint64_t age_ms, uint64_t now_ms)
+{
+	for (size_t i = 0; is_aged(window, i, age_ms, now_ms); i++)
+		if (regionset_contains(window->generations[i].regions, region))
+			return true;
+	return false;
+}
+
 bool window_oldest(const struct window *window, uint64_t *first_ms, uint64_t *last_ms)
 {
 	if (window->generation_count == 0)
@@ -198,9 +213,7 @@ struct regionset *window_take_aged(struct window *window, uint64_t age_ms, uint6
 {
 	struct regionset *taken = NULL;
 
-	for (size_t i = 0;
-	     i < window->generation_count && window->generations[i].last_ms + age_ms <= now_ms;
-	     i++) {
+	for (size_t i = 0; is_aged(window, i, age_ms, now_ms); i++) {
 		if (!taken)
 			taken = regionset_new();
 		regionset_add_all(taken, window->generations[i].regions);

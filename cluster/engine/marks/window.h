@@ -30,6 +30,9 @@ void window_touch(struct window *window, uint32_t region, uint32_t extent_region
 void window_remove(struct window *window, const struct regionset *regions);
 void window_clear(struct window *window);
 
+/* Is the region in a generation whose last region is at least that old? */
+bool window_has_aged(const struct window *window, uint32_t region, uint64_t age_ms,
+		     uint64_t now_ms);
 /* When the oldest generation got its first region, and its last one. False: the window is empty. */
 bool window_oldest(const struct window *window, uint64_t *first_ms, uint64_t *last_ms);
 /* Removes up to `most` regions of that generation, and returns them as a set for the caller to free. */
