@@ -55,6 +55,7 @@ class Contender:
     goes_on_without_a_leg = True        # with no help
     parts: Sequence[str] = ("hot", "reading", "wide", "copying")   # of contest.PARTS, in which it is measured
     widest_gb = 1024                    # that each node writes in the part "wide"
+    kernel_log = "userspace"            # "clogd": the module
     path = "/dev/mapper/m"
     legs = PATHS
     # Ends when the resync does. One process: to start one for each look would take the node's processor from the writers.
@@ -107,7 +108,6 @@ class Clogd(Contender):
     options = ""
     log = "clustered-disk"
     region_sectors = 1024
-    kernel_log = "userspace"
     mirrors = 0
 
     def __init__(self, lab: Lab) -> None:

@@ -22,6 +22,7 @@ DISKS = {"leg0": f"{LEG_MB}M", "leg1": f"{LEG_MB}M", "log": "2M"}
 HOT_MB = 20             # of each node, its own
 # The same for scattered writes, with the seconds that are not counted, because the mirror is still marking.
 WIDE_MB = {HOT_MB: 1, 4 << 10: 5, 100 << 10: 10, 1 << 20: 60}
+WIDE_MB_WITHOUT_MODULE = WIDE_MB | {100 << 10: 20, 1 << 20: 150}    # fewer writes need longer to hit the last extents
 FIRST_S = 5             # of these, reported by themselves
 RIVAL_MB_PER_S = 1 << 17    # so fast Cluster MD marks an area, at least; that time is not counted either
 RIVAL_WARM_S = 4        # nor are so many seconds of its turns, at least
@@ -161,7 +162,7 @@ class Contest:
         for mirror in (contender, rival):
             self._create_wide(mirror, contender.widest_gb)
         for load in self._loads(contender, LEAST_AND_MOST):
-            for size_mb, warm_s in WIDE_MB.items():
+            for size_mb, warm_s in (WIDE_MB if contender.kernel_log == "clogd" else WIDE_MB_WITHOUT_MODULE).items():
                 if size_mb <= contender.widest_gb << 10:
                     self._write_across(contender, rival, load, size_mb, warm_s)
         for mirror in (contender, rival):

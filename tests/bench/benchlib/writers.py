@@ -44,6 +44,7 @@ class Writers:
         self.lab = mirror.lab
         self.path = mirror.path
         self.jobs = load.jobs
+        self.warm_s = warm_s
         self.nodes = list(nodes) or mirror.nodes[:load.nodes]
         self.handles = [self._start(node, rw=load.pattern, numjobs=load.jobs, thread=1, norandommap=1, ramp_time=warm_s,
                                     offset=f"{offset_mb + place * size_mb}M", size=f"{size_mb}M", runtime=runtime_s,
@@ -54,7 +55,7 @@ class Writers:
         return node.start_fio(self.path, **options)
 
     def _wait(self, early: bool) -> list[FioResult]:
-        results = [handle.stop(60) if early else handle.wait() for handle in self.handles]
+        results = [handle.stop(60) if early else handle.wait(self.warm_s + 120) for handle in self.handles]
         for result, handle in zip(results, self.handles):
             assert not result.error, f"fio failed with error {result.error}: {handle.handle.wait(check=False).err}"
         return results
