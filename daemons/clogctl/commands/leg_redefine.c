@@ -316,6 +316,8 @@ static int run(struct redefine *redefine)
 		name_subject(redefine, number);
 		if (number == LEG_NAME_LOG)
 			redefine->parameter = "log";
+		else
+			redefine->has_leg_number = true;
 	}
 	failed = redefine_run(redefine);
 	if (failed)

@@ -327,11 +327,12 @@ static int try_once(struct attempt *attempt)
 	redefine->was_done = redefine->is_done && redefine->is_done(redefine);
 	if (redefine->was_done)
 		return 0;
-	/* The numbers of legs may mean others now. */
-	if (mirror->shape.devices_id != redefine->first_id && redefine->is_done) {
-		(void)redefine_plan_refuse(
-			&redefine->plan,
-			"another command has changed the mirror's disks meanwhile");
+	if (mirror->shape.devices_id != redefine->first_id && redefine->has_leg_number) {
+		(void)redefine_plan_refuse(&redefine->plan,
+					   "the mirror's disks have changed meanwhile, so that "
+					   "number may mean another "
+					   "leg now: see 'clogctl status %s'",
+					   mirror->log->title);
 		return CTL_ATTENTION;
 	}
 	failed = redefine->make_plan(redefine);
@@ -349,7 +350,7 @@ static int try_once(struct attempt *attempt)
 	return check_state(redefine) ? carry_out(attempt) : CTL_ATTENTION;
 }
 
-/* A command on another node has come first, or a cancelled proposal has used up the number. */
+/* Another command or clogd's removal of a replaced leg has come first, or a cancelled proposal has used up the number. */
 static bool is_overtaken(const struct attempt *attempt)
 {
 	const struct defined_mirror *mirror = &attempt->redefine->mirror;

@@ -29,6 +29,7 @@ struct redefine {
 		parameter; /* of the resource agent, to be changed instead if Pacemaker manages the mirror; NULL: no matter */
 	uint32_t devices_id; /* the number that is wanted; 0: any */
 	enum redefine_overwrite overwrite;
+	bool has_leg_number; /* a leg is named so; then the plan is not made again if other changes come first */
 	bool is_dry_run;
 	uint32_t timeout_s; /* for each of the steps */
 	char subject[32];   /* what a refusal says is unchanged, such as "leg 2"; "": the mirror */
