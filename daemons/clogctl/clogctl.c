@@ -32,7 +32,7 @@ static void print_help(void)
 	      "                 and examples\n"
 	      "  -V, --version  print the version and exit\n"
 	      "\n"
-	      "LOG is the name of the mirror's device (mirror-1, /dev/mapper/mirror-1), the\n"
+	      "NAME is the name of the mirror's device (mirror-1, /dev/mapper/mirror-1), the\n"
 	      "UUID of its log, or a unique end of that UUID.\n"
 	      "\n"
 	      "Exit status: 0 success; 1 something needs attention, or the request could not be\n"

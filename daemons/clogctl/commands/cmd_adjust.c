@@ -236,7 +236,7 @@ static int run(const struct command *command, int argc, char **argv)
 
 const struct command adjust_command = {
 	.name = "adjust",
-	.arguments = "LOG [--log DEVICE] [OPTION]... LEG LEG...",
+	.arguments = "NAME [--log DEVICE] [OPTION]... LEG LEG...",
 	.summary = "give a mirror that is in use exactly these disks, on all nodes",
 	.help = "Compares a mirror that is active on this node with the disks and options that\n"
 		"are given, and changes it on all nodes if they differ. It prints what it has\n"
@@ -263,7 +263,7 @@ const struct command adjust_command = {
 		"                      nothing\n"
 		"\n"
 		"Exit status: 0 the mirror is as given; data may still be copied; 1 refused, with\n"
-		"the reason, or not done yet; 2 no daemon, no such log, or wrong usage.\n"
+		"the reason, or not done yet; 2 no daemon, no such mirror, or wrong usage.\n"
 		"\n"
 		"Examples:\n"
 		"  clogctl adjust mirror-1 --log /dev/vg/log-2 /dev/vg/leg-a /dev/vg/leg-c\n",

@@ -52,18 +52,19 @@ static int run(const struct command *command, int argc, char **argv)
 
 const struct command check_command = {
 	.name = "check",
-	.arguments = "[LOG...]",
+	.arguments = "[NAME...]",
 	.summary = "check for a monitoring system: one line, plugin exit status",
 	.help = "A plugin for Nagios, Icinga, Checkmk and similar systems: one line with\n"
-		"performance data. With names, only these logs are checked, and a missing one is\n"
-		"critical. Run it as root, or as a member of the group set with clogd --group.\n"
+		"performance data. With names, only these mirrors are checked, and a missing one\n"
+		"is critical. Run it as root, or as a member of the group set with clogd --group.\n"
 		"\n"
 		"Exit status:\n"
-		"  0  OK        all logs in sync, the node quorate\n"
-		"  1  WARNING   a log is out of sync, joining or lacks a disk, or its legs differ\n"
-		"  2  CRITICAL  a log is frozen, refused or failed, its device is dead, a dead\n"
-		"               node is not fenced yet, no quorum, no daemon, or a named log is\n"
-		"               missing\n"
+		"  0  OK        all mirrors in sync, the node quorate\n"
+		"  1  WARNING   a mirror is out of sync, joining or lacks a disk, or its legs\n"
+		"               differ\n"
+		"  2  CRITICAL  a mirror is frozen, refused or failed, its log device is dead, a\n"
+		"               dead node is not fenced yet, no quorum, no daemon, or a named\n"
+		"               mirror is missing\n"
 		"  3  UNKNOWN   clogd does not answer this user, or wrong usage\n"
 		"\n"
 		"Examples:\n"

@@ -81,7 +81,7 @@ static int run(const struct command *command, int argc, char **argv)
 
 const struct command grow_command = {
 	.name = "grow",
-	.arguments = "LOG [--size SIZE] [--dry-run]",
+	.arguments = "NAME [--size SIZE] [--dry-run]",
 	.summary = "enlarge a mirror that is in use, on all nodes",
 	.help = "Enlarges a mirror on all nodes, while it is in use. First enlarge all its disks,\n"
 		"and rescan them on every node. Then run this on one node, and last enlarge the\n"
@@ -95,7 +95,7 @@ const struct command grow_command = {
 		"\n"
 		"Exit status: 0 the mirror has that size; its new part may still be resynced;\n"
 		"1 refused, with the node and the reason, or not done after 30 seconds; 2 no\n"
-		"daemon, no such log, or wrong usage.\n"
+		"daemon, no such mirror, or wrong usage.\n"
 		"\n"
 		"Examples:\n"
 		"  clogctl grow mirror-1\n"

@@ -33,7 +33,7 @@ static int order_leg(const struct command *command, const struct leg_request *re
 	return leg_order_run(&order, request->log);
 }
 
-/* `words`: LOG, the action, and what follows it. */
+/* `words`: NAME, the action, and what follows it. */
 static int act(const struct command *command, struct leg_request *request, int count, char **words)
 {
 	const char *action = count > 1 ? words[1] : "";
@@ -43,17 +43,17 @@ static int act(const struct command *command, struct leg_request *request, int c
 		return command_fail(command, "'--spare' goes only with 'add'");
 	if (strcmp(action, "replace") == 0) {
 		if (count != 4)
-			return command_fail(command, "expected a log, 'replace', a leg or "
+			return command_fail(command, "expected a mirror, 'replace', a leg or "
 						     "'log', and the device that takes its place");
 		request->leg = words[2];
 		request->disk = words[3];
 		return leg_redefine_replace(command, request);
 	}
 	if (count != 3)
-		return command_fail(
-			command,
-			"expected LOG fail LEG, LOG return LEG, LOG add DEVICE, LOG remove LEG, "
-			"LOG prefer LEG|none, or LOG replace LEG|log DEVICE");
+		return command_fail(command,
+				    "expected NAME fail LEG, NAME return LEG, NAME add DEVICE, "
+				    "NAME remove LEG, "
+				    "NAME prefer LEG|none, or NAME replace LEG|log DEVICE");
 	if (strcmp(action, "add") == 0) {
 		request->disk = words[2];
 		return leg_redefine_add(command, request);
@@ -95,10 +95,10 @@ static int run(const struct command *command, int argc, char **argv)
 
 const struct command leg_command = {
 	.name = "leg",
-	.arguments = "LOG fail|return|remove LEG\n"
-		     "       clogctl leg LOG replace LEG|log DEVICE\n"
-		     "       clogctl leg LOG add DEVICE [--spare]\n"
-		     "       clogctl leg LOG prefer LEG|none",
+	.arguments = "NAME fail|return|remove LEG\n"
+		     "       clogctl leg NAME replace LEG|log DEVICE\n"
+		     "       clogctl leg NAME add DEVICE [--spare]\n"
+		     "       clogctl leg NAME prefer LEG|none",
 	.summary = "add, remove or replace a leg, or take it out of use and back",
 	.help = "Changes the disks of a mirror that is in use. Run it on one node: all nodes\n"
 		"change together, or none does, even if the command or a node dies.\n"
@@ -133,8 +133,8 @@ const struct command leg_command = {
 		"to change that unit. Do so at once, on all nodes.\n"
 		"\n"
 		"Exit status: 0 done; data may still be copied; 1 refused, with the reason, or\n"
-		"not done after 30 seconds, with what is waited for; 2 no daemon, no such log, or\n"
-		"wrong usage.\n"
+		"not done after 30 seconds, with what is waited for; 2 no daemon, no such mirror,\n"
+		"or wrong usage.\n"
 		"\n"
 		"Examples:\n"
 		"  clogctl leg mirror-1 fail 2\n"

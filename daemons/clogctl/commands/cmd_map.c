@@ -118,8 +118,8 @@ static int run(const struct command *command, int argc, char **argv)
 	}
 	if (argc - optind != 1)
 		return command_fail(command, optind == argc
-						     ? "which log? 'clogctl status' lists them"
-						     : "one log at a time");
+						     ? "which mirror? 'clogctl status' lists them"
+						     : "one mirror at a time");
 	picture.width = picture.form == OPTION_SVG ? SVG_WIDTH : text_width();
 	if (!picture.rows)
 		picture.rows = picture.form == OPTION_SVG ? SVG_ROWS : ROWS;
@@ -133,8 +133,8 @@ static int run(const struct command *command, int argc, char **argv)
 
 const struct command map_command = {
 	.name = "map",
-	.arguments = "[--svg | --json] [--rows N] LOG",
-	.summary = "draw the regions of a log",
+	.arguments = "[--svg | --json] [--rows N] NAME",
+	.summary = "draw the regions of a mirror",
 	.help = "Shows which regions are in sync, dirty, retained, out of sync or being resynced:\n"
 		"one character per region or, for larger mirrors, per group of regions; a group\n"
 		"shows its worst region. Each row starts with the number of its first region.\n"
@@ -143,7 +143,8 @@ const struct command map_command = {
 		"  --json    the counts per character, for programs\n"
 		"  --rows N  maximum number of rows, 1 to 64; default 16, with --svg 32\n"
 		"\n"
-		"Exit status: 0; 1 no node uses the log; 2 no daemon, no such log, wrong usage.\n"
+		"Exit status: 0; 1 no node uses the mirror; 2 no daemon, no such mirror, or wrong\n"
+		"usage.\n"
 		"\n"
 		"Examples:\n"
 		"  clogctl map mirror-1\n"

@@ -27,8 +27,8 @@ const struct command metrics_command = {
 	.name = "metrics",
 	.arguments = "",
 	.summary = "print metrics for Prometheus (OpenMetrics)",
-	.help = "Prints gauges and counters of this node and of all logs in the OpenMetrics text\n"
-		"format. For the textfile collector of node_exporter, run the command from a\n"
+	.help = "Prints gauges and counters of this node and of all mirrors in the OpenMetrics\n"
+		"text format. For the textfile collector of node_exporter, run the command from a\n"
 		"timer, and write to another name first, so that no incomplete file is read.\n"
 		"\n"
 		"Exit status: 0; 2 no daemon, or wrong usage.\n"

@@ -29,7 +29,7 @@ static int run(const struct command *command, int argc, char **argv)
 		}
 	}
 	if (argc > 2)
-		return command_fail(command, "expected a rate and at most one log");
+		return command_fail(command, "expected a rate and at most one mirror");
 	if (!rate_parse_limit(argv[0], &rate))
 		return command_fail(command, "'%s' is not " RATE_LIMIT_WORDS, argv[0]);
 	rate_show_limit(limit, rate);
@@ -47,7 +47,7 @@ static int run(const struct command *command, int argc, char **argv)
 
 const struct command resync_limit_command = {
 	.name = "resync-limit",
-	.arguments = "[RATE|none [LOG]]",
+	.arguments = "[RATE|none [NAME]]",
 	.summary = "show or set how fast mirrors are resynced",
 	.help = "Shows or sets how fast all nodes together resync a mirror. A limit leaves other\n"
 		"mirrors on the same disks their speed. Regions that a write waits for are\n"
@@ -56,12 +56,12 @@ const struct command resync_limit_command = {
 		"RATE is in bytes per second with K, M, G or T (powers of 1024), at least 64K:\n"
 		"100M, 100MB/s, 1.5G. 'none' or 'off' removes the limit.\n"
 		"\n"
-		"With LOG, the limit is that of this mirror, until it is deactivated; without,\n"
+		"With NAME, the limit is that of this mirror, until it is deactivated; without,\n"
 		"that of all mirrors. It holds on all nodes; where clogd is started later, the\n"
 		"setting 'resync-limit' holds, which is permanent.\n"
 		"\n"
 		"Exit status: 0 done; 1 no node uses the mirror any more; 2 no daemon, no such\n"
-		"log, or wrong usage.\n"
+		"mirror, or wrong usage.\n"
 		"\n"
 		"Examples:\n"
 		"  clogctl resync-limit\n"

@@ -77,29 +77,31 @@ static int run(const struct command *command, int argc, char **argv)
 	if (digests && !as_json)
 		return command_fail(command, "'--digests' goes with '--json' only");
 	if (as_json && optind < argc)
-		return command_fail(command, "'--json' prints all logs: unexpected argument '%s'",
+		return command_fail(command,
+				    "'--json' prints all mirrors: unexpected argument '%s'",
 				    argv[optind]);
 	return as_json ? print_json(digests) : print_text(command, argv + optind, argc - optind);
 }
 
 const struct command status_command = {
 	.name = "status",
-	.arguments = "[--json [--digests] | LOG...]",
-	.summary = "show this node and all logs, or everything about some",
-	.help = "Without names: a line for this node, a line per log that any node of the\n"
+	.arguments = "[--json [--digests] | NAME...]",
+	.summary = "show this node and all mirrors, or everything about some",
+	.help = "Without names: a line for this node, a line per mirror that any node of the\n"
 		"cluster uses, and below them what needs attention, with the remedy. With\n"
-		"names: everything known about these logs, such as the state of each disk, why\n"
-		"one is frozen or failed, what is left to resync, what a crash of a node would\n"
-		"cost now, and which protection is missing.\n"
+		"names: everything known about these mirrors, such as the state of each disk,\n"
+		"why one is frozen or failed, what is left to resync, what a crash of a node\n"
+		"would cost now, and which protection is missing.\n"
 		"\n"
 		"  --json     everything, for programs\n"
 		"  --digests  with --json: digests of the replicated state, equal on all nodes;\n"
 		"             computing them takes longer the more is out of sync\n"
 		"\n"
-		"Exit status: 0 all is well; 1 something needs attention: a log is out of sync,\n"
+		"Exit status: 0 all is well; 1 something needs attention: a mirror is out of "
+		"sync,\n"
 		"joining, frozen, refused or failed, lacks a disk or waits for fencing, the legs\n"
 		"or sizes of a mirror differ, or the node has no quorum; 2 no daemon, no such\n"
-		"log, or wrong usage.\n"
+		"mirror, or wrong usage.\n"
 		"\n"
 		"Examples:\n"
 		"  clogctl status\n"

@@ -205,7 +205,7 @@ static int run(const struct command *command, int argc, char **argv)
 
 const struct command verify_command = {
 	.name = "verify",
-	.arguments = "[OPTION ...] LOG...|--all",
+	.arguments = "[OPTION ...] NAME...|--all",
 	.summary = "compare the legs of mirrors while they are in use",
 	.help = "Reads all legs of mirrors in use, and prints where they differ. Writes that are\n"
 		"under way are not reported as differences. After each read the command rests for\n"
@@ -230,7 +230,7 @@ const struct command verify_command = {
 		"explain them. Only '--copy-from' copies such zeros from the first leg.\n"
 		"\n"
 		"Exit status: 0 the legs are equal; 1 they differ, or not everything could be\n"
-		"compared; 2 no daemon, no such log, or wrong usage.\n"
+		"compared; 2 no daemon, no such mirror, or wrong usage.\n"
 		"\n"
 		"Examples:\n"
 		"  clogctl verify mirror-1\n"

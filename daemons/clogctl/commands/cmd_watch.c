@@ -340,8 +340,8 @@ static int run(const struct command *command, int argc, char **argv)
 
 const struct command watch_command = {
 	.name = "watch",
-	.arguments = "[--interval TIME] [--until-in-sync] [LOG...]",
-	.summary = "follow all logs, or some, live",
+	.arguments = "[--interval TIME] [--until-in-sync] [NAME...]",
+	.summary = "follow all mirrors, or some, live",
 	.help = "On a terminal: a page that is refreshed, with a progress bar, the resync rate\n"
 		"(over ten seconds), the time left, the number of dirty regions, and the requests\n"
 		"of this node's kernel per second. Otherwise: a line with a timestamp per change.\n"
@@ -349,9 +349,9 @@ const struct command watch_command = {
 		"\n"
 		"  --interval TIME  refresh interval, 100ms to 1h; default 1s. A number alone\n"
 		"                   means seconds\n"
-		"  --until-in-sync  exit when all logs shown are in sync on all their legs\n"
+		"  --until-in-sync  exit when all mirrors shown are in sync on all their legs\n"
 		"\n"
-		"Exit status: 0; 2 no daemon at the start, no such log, or wrong usage.\n"
+		"Exit status: 0; 2 no daemon at the start, no such mirror, or wrong usage.\n"
 		"\n"
 		"Examples:\n"
 		"  clogctl watch\n"

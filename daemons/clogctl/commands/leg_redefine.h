@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* `clogctl leg LOG replace|add|remove`. Each returns the exit status; a failure has been reported. */
+/* `clogctl leg NAME replace|add|remove`. Each returns the exit status; a failure has been reported. */
 #ifndef CLOGD_CLOGCTL_LEG_REDEFINE_H
 #define CLOGD_CLOGCTL_LEG_REDEFINE_H
 
