@@ -149,7 +149,9 @@ class Node(Machine, Corosync, Clogd, DeviceMapper, Gfs2, Initiator, Lvm, Pacemak
     def _kernel_arguments(self) -> list[str]:
         lab = self.lab
         memory_mb = int(lab.memory.removesuffix("M")) + KERNEL_EXTRA_MB
+        system = f"system{self.ident}"
         return [f"mem={memory_mb}M", lab.switch.port(self.ident), f"lab.name={self.name}",
                 f"lab.address={self.address}", *(f"lab.module={module}" for module in lab.modules),
                 f"lab.cores={lab.rundir.path}", f"lab.writable={lab.rundir.path}", f"lab.writable={lab.build}",
-                *([f"lab.tree={lab.tree}"] if lab.tree else []), *lab.disks.arguments(lab.attached_disks)]
+                *([f"lab.tree={lab.tree}"] if lab.tree else []), *lab.disks.arguments(lab.attached_disks),
+                *([f"lab.system={lab.disks.device(system)}"] if system in lab.attached_disks else [])]

@@ -16,15 +16,15 @@ from lablib.scenario import scenario
 DISKS = {"leg0": "64M", "leg1": "64M", "leg2": "64M", "log": "4M", "log2": "4M"}
 LINKS = {"leg-a": "leg0", "leg-b": "leg1", "leg-c": "leg2", "log": "log", "log-2": "log2"}
 MIRROR = "/dev/mapper/mirror-1"
+DATA = "/srv/data"
 SIGSEGV, SIGSTOP = 11, 19
 STATUS_S = 10       # it is said anew every two seconds
 REFUSED = "active mirrors need it: mirror-1"
 
 
-def paste_page(lab: Lab) -> None:
-    """docs/deploy.md; then its mirror gives way to that of docs/tables.md."""
-    destroy = ("one", "clogctl destroy --force mirror-1")
-    for where, commands in (*deploy_page.blocks(), destroy, *deploy_page.blocks("tables.md", "Start it at boot")):
+def paste_page(lab: Lab, *more: tuple[str, str]) -> None:
+    """docs/deploy.md, and more blocks."""
+    for where, commands in (*deploy_page.blocks(), *more):
         deploy_page.paste(lab, where, commands)
         if "--now clogd" in commands:
             wait_until(lambda: all(is_member(lab, node) for node in lab.nodes), "clogd on all nodes", COMMAND_S)
@@ -106,7 +106,7 @@ def deployed(lab: Lab) -> None:
     deploy_page.link_disks(lab, LINKS)
     package = deploy_page.build_package(lab)
     assert len(deploy_page.blocks()) == 9, deploy_page.blocks()
-    paste_page(lab)
+    paste_page(lab, *deploy_page.blocks("operation.md", "Delete a mirror"), *deploy_page.blocks("tables.md", "Start it at boot"))
     lab.each(is_spared)
     lab[1].wait_in_sync("mirror-1", COMMAND_S)
     node = lab[2]
@@ -136,6 +136,48 @@ def deployed(lab: Lab) -> None:
     lab.each(lambda each: each.run("systemctl stop mirror-1 clogd && dpkg -r clogd", COMMAND_S))
     lab.assert_same("leg0", "leg2")
     lab.each(Node.power_off)
+
+
+def wait_mounted(lab: Lab) -> None:
+    wait_serving(lab)
+    wait_until(lambda: lab[1].run(f"mountpoint {DATA}", check=False).status == 0, "the file system is mounted", COMMAND_S)
+    wait_until(lambda: all(node.clogctl_run("check").status == 0 for node in lab.nodes), "all is well", COMMAND_S)
+
+
+def needs_attention(node: Node) -> bool:
+    return node.clogctl_run("status").status != 0
+
+
+@scenario(disks={"leg0": "32M", "leg1": "32M", "system1": "256M", "system2": "256M", "system3": "256M"}, memory=debian.MEMORY,
+          modules=debian.MODULES, debian=True, corosync=False, timeout=1200, default=False, in_full=True, tags=("documented",))
+def documented_boot(lab: Lab) -> None:
+    """docs/deploy.md and an entry in fstab. All comes back by itself after a shutdown, a node's death and a power failure."""
+    fill_legs(lab)
+    deploy_page.link_disks(lab, {"leg-a": "leg0", "leg-b": "leg1"})
+    deploy_page.build_package(lab)
+    paste_page(lab, ("one", f"mkfs.ext4 -q {MIRROR}"), *deploy_page.blocks("operation.md", "Mount a file system at boot"))
+    lab.each(lambda node: node.run("sync"))
+
+    lab[1].run(f"echo before the shutdown >{DATA}/file")
+    lab[1].start("systemctl poweroff")
+    wait_until(lambda: not lab[1].is_up, "node 1 is off", COMMAND_S)
+    wait_until(lambda: is_attached(lab, [2, 3]) and not needs_attention(lab[2]), "nothing waits for node 1", COMMAND_S)
+    lab[1].power_off()
+    lab[1].boot()
+    wait_mounted(lab)
+
+    lab[3].power_off()
+    wait_until(lambda: "clogctl fenced 3" in lab[1].clogctl_run("status").out, "a wait for fencing", COMMAND_S)
+    deploy_page.paste(lab, *deploy_page.blocks("operation.md", "When a node fails")[0])
+    wait_until(lambda: not needs_attention(lab[1]), "nothing waits for node 3", COMMAND_S)
+
+    lab[1].run(f"echo before the power failure >>{DATA}/file && sync {DATA}/file")
+    lab.power_off()
+    lab.boot()
+    wait_mounted(lab)
+    assert lab[1].run(f"cat {DATA}/file").out == "before the shutdown\nbefore the power failure\n"
+    lab[2].run("clogctl verify mirror-1", COMMAND_S)
+    lab.power_off()
 
 
 def node_status(node: Node) -> dict:

@@ -3,8 +3,8 @@
 from lablib import deploy_page
 from lablib.cluster import Lab
 from lablib.clustered import SECTORS_PER_MB, Stripe, wait_in_use, wait_until
-from lablib.host.san import San
-from lablib.labelled import LabelledMirror, connect_all, image_of, must
+from lablib.host.san import Array, San
+from lablib.labelled import LabelledMirror, connect_all, image_of, must, refusal
 from lablib.legs import SOON, lasting_state, start_daemons_anew, wait_degraded, wait_well
 from lablib.load import VerifiedLoad, await_more_writes, stop_loads
 from lablib.node import Node
@@ -12,9 +12,11 @@ from lablib.programs import debian
 from lablib.scenario import scenario
 
 NAME = "mirror-1"
-LINKS = {"leg-a": "leg0", "leg-b": "leg1", "leg-c": "leg2", "leg-d": "leg3"}
-DISKS = {"leg0": "8M", "leg1": "12M", "leg2": "16M", "leg3": "16M"}
-SAN = San(arrays=(("leg0", "leg2"), ("leg1", "leg3")))
+LINKS = {"leg-a": "leg0", "leg-b": "leg1", "leg-c": "leg2", "leg-d": "leg3", "new-a": "new0", "new-b": "new1"}
+DISKS = {"leg0": "8M", "leg1": "12M", "leg2": "24M", "leg3": "24M"}
+SAN = San(arrays=(("leg0", "leg2"), ("leg1", "leg3")), growing=("leg2", "leg3"))
+OLD_AND_NEW_ARRAYS = San(arrays=(("leg0", "leg1"), ("new0",), ("leg2", "new1")))
+POWER_FAILURE = "After a power failure of the whole cluster"
 OPTIONS = f"{SOON} --fencing on"
 CHANGE_S = 120
 
@@ -26,14 +28,27 @@ def paste(lab: Lab, heading: str, block: int = 0) -> None:
     deploy_page.paste(lab, where, commands.replace("clogctl ", f"{lab.binary('clogctl')} "))
 
 
+def lose_the_power(lab: Lab, array: Array) -> None:
+    """All nodes come back, with only this array."""
+    lab.each(lambda node: node.power_off())
+    lab.each(lambda node: node.boot())
+    if not array.is_up:
+        array.boot()
+    lab.each(lambda node: (node.start_initiator(), node.log_in(array), node.start_corosync()))
+    lab.wait_quorate()
+    lab.each(lambda node: node.start_clogd(OPTIONS, env=f"STATE_DIRECTORY={lasting_state(node)}"))
+
+
 def move_to_other_disks(lab: Lab, mirror: LabelledMirror) -> None:
     """From the disk that had the data, and its mirror, to two larger ones."""
     loads = [VerifiedLoad(node, mirror.path, 5 + node.ident, 1, rate_iops=20).start() for node in lab.nodes]
     paste(lab, "Replace a disk")
-    wait_until(lambda: len(mirror.status(lab[1])["legs"]) == 2, "the old leg has left", CHANGE_S)
     paste(lab, "Add or remove a disk")
+    for array, disk in zip(lab.arrays, SAN.growing):
+        array.enlarge(disk)
     paste(lab, "Enlarge the mirror")
-    assert all(node.device_sectors(mirror.path) == 14 * SECTORS_PER_MB for node in lab.nodes)
+    paste(lab, "Enlarge the mirror", 1)
+    assert all(node.device_sectors(mirror.path) == 22 * SECTORS_PER_MB for node in lab.nodes)
     await_more_writes(loads, 10)
     stop_loads(loads)
     mirror.wait_complete()
@@ -60,12 +75,8 @@ def lose_an_array_and_the_power(lab: Lab, mirror: LabelledMirror) -> None:
     wait_degraded(mirror)
     wait_until(has_log_on_a_disk, "the log is on the other leg", CHANGE_S)
     mirror.write(lab[2])
-    lab.each(lambda node: node.power_off())
-    lab.each(lambda node: node.boot())
-    lab.each(lambda node: (node.start_initiator(), node.log_in(lab.arrays[1]), node.start_corosync()))
-    lab.wait_quorate()
-    lab.each(lambda node: node.start_clogd(OPTIONS, env=f"STATE_DIRECTORY={lasting_state(node)}"))
-    paste(lab, "After a power failure of the whole cluster")
+    lose_the_power(lab, lab.arrays[1])
+    paste(lab, POWER_FAILURE)
     lab.each(mirror.verify)
     lab.arrays[0].boot()
     lab.each(lambda node: node.log_in(lab.arrays[0]))
@@ -91,6 +102,43 @@ def san_documented_tasks(lab: Lab) -> None:
     mirror.assert_same_data(2 << 20, ("leg2", "leg3"))
     paste(lab, "Delete a mirror")
     assert must(lab[2], "examine", "--json").out.count(NAME) == 0
+
+
+@scenario(tags=("san", "manual", "labelled"), nodes=2, disks=dict.fromkeys(OLD_AND_NEW_ARRAYS.disks, "12M"),
+          san=OLD_AND_NEW_ARRAYS, modules=("dm_zero",), timeout=900)
+def san_documented_losses(lab: Lab) -> None:
+    """Under writes, a mirror leaves an array that is then switched off, and a LUN is deleted. Then its newest leg is lost."""
+    old, first, second = lab.arrays
+    start_daemons_anew(lab, lasting_state, OPTIONS)
+    mirror = LabelledMirror(lab, NAME, [lab[1].device(leg) for leg in old.disks]).create()
+    mirror.write(lab[1])
+    wait_well(mirror)
+    loads = [VerifiedLoad(node, mirror.path, 5 + node.ident, 1, rate_iops=20).start() for node in lab.nodes]
+    paste(lab, "Move to other arrays")
+    wait_until(lambda: len(mirror.status(lab[1])["legs"]) == 2, "the old legs have left", CHANGE_S)
+    old.power_off()
+    lab.each(lambda node: node.log_out(old))
+    mirror.write(lab[2])
+    mirror.wait_complete()
+
+    second.export("leg2")
+    lab.each(lambda node: (node.log_out(second), node.log_in(second)))
+    wait_degraded(mirror)
+    paste(lab, "Replace a disk", 1)
+    await_more_writes(loads, 10)
+    stop_loads(loads)
+    mirror.wait_complete()
+
+    second.power_off()
+    Stripe(mirror.path, 9, 8, 1).write(lab[1])
+    wait_degraded(mirror)
+    first.power_off()
+    lose_the_power(lab, second)
+    assert "--force" in refusal(lab[1], "up", NAME)
+    paste(lab, POWER_FAILURE, 1)
+    mirror.write(lab[2])
+    lab.each(mirror.verify)
+    mirror.down()
 
 
 def list_nodes(lab: Lab, count: int) -> None:
@@ -129,7 +177,8 @@ def restart_both_daemons(lab: Lab, mirror: LabelledMirror) -> None:
           timeout=900, default=False, in_full=True, tags=("documented",))
 def documented_nodes(lab: Lab) -> None:
     """Two nodes with fencing get a third under writes. It leaves, comes again as a new one, dies, and is removed."""
-    leave, confirm, _ = deploy_page.blocks("operation.md", "Remove a node")
+    leave, _ = deploy_page.blocks("operation.md", "Remove a node")
+    [confirm] = deploy_page.blocks("operation.md", "When a node fails")
     mirror = LabelledMirror(lab, NAME, nodes=lab.nodes[:2])
     debian.install_clogd(lab)
     lab.each(lambda node: node.run("mkdir -p /etc/clogd; echo 'fencing = on' >>/etc/clogd/clogd.conf"))

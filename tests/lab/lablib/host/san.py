@@ -34,6 +34,7 @@ class San:
     no_path_retry: str = "fail"             # as in multipath.conf(5)
     large_sectors: tuple[str, ...] = ()     # disks whose sectors have 4096 bytes
     unexported: tuple[str, ...] = ()        # disks that are no LUN until Array.export() names them
+    growing: tuple[str, ...] = ()           # disks whose LUNs have half their size until Array.enlarge()
     quorum_device: bool = False             # one more machine, which runs corosync-qnetd
 
     @property
@@ -68,6 +69,7 @@ class Array(Machine):
         self.images = images
         self.disks = san.arrays[index]
         self.luns = self._first_luns()
+        self._halved = set(san.growing)
         self._portal_group = f"{CONFIGFS}/target/iscsi/{self.target}/tpgt_1"
         self.kernel = Kernel(self.name, processor_for(ident), rundir,
                              [f"mem={MEMORY}", switch.port(ident), f"lab.name={self.name}", f"lab.address={address(ident)}",
@@ -87,6 +89,7 @@ class Array(Machine):
         """Off, and with the LUNs of the beginning."""
         self.power_off()
         self.luns = self._first_luns()
+        self._halved = set(self.san.growing)
 
     def export(self, *disks: str) -> None:
         """These are LUN 0, 1, ... from now on, or from the next boot. Nodes are not told: they log in again, or rescan."""
@@ -99,6 +102,11 @@ class Array(Machine):
                       *(self._add_lun(number, new) for number, _, new in changes if new))
         self.luns = disks
 
+    def enlarge(self, disk: str) -> None:
+        """Its LUN gets the size of the whole disk. Nodes are not told: they rescan."""
+        self._halved.remove(disk)
+        self._run(f"dmsetup load {disk} --table '{self._table(disk)}'", f"dmsetup resume --noudevsync --nolockfs {disk}")
+
     def hang(self) -> None:
         """It completes no read or write until resume(), but still answers pings, so the connections stay up."""
         self._run(*(f"dmsetup suspend --noudevsync --nolockfs {disk}" for disk in self.disks))
@@ -109,11 +117,14 @@ class Array(Machine):
     def _first_luns(self) -> tuple[str, ...]:
         return tuple(disk for disk in self.disks if disk not in self.san.unexported)
 
+    def _table(self, disk: str) -> str:
+        sectors = self.images.sizes[disk] // SECTOR_BYTES
+        return f"0 {sectors // 2 if disk in self._halved else sectors} linear {self.images.device(disk)} 0"
+
     def _add_backstore(self, disk: str) -> str:
         """On a linear device, which hang() can suspend."""
         store = f"{BACKSTORES}/{disk}"
-        table = f"0 {self.images.sizes[disk] // SECTOR_BYTES} linear {self.images.device(disk)} 0"
-        return (f"dmsetup create --noudevsync {disk} --table '{table}'\n"
+        return (f"dmsetup create --noudevsync {disk} --table '{self._table(disk)}'\n"
                 f"dmsetup mknodes {disk}\n"
                 f"mkdir -p {store}\n"
                 f"echo udev_path=/dev/mapper/{disk} >{store}/control\n"

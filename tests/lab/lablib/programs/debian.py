@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Whole Debian systems as nodes: systemd, udev, packages, nothing of the host's but clogd as it was built.
 
-All nodes share one tree of files below a layer of their own in memory (node/init-debian). The tree is made once a
-machine, and kept.
+All nodes share one tree of files below a layer of their own (node/init-debian). The tree is made once a machine, and kept.
 """
 import fcntl
 import os
@@ -19,7 +18,8 @@ RELEASE = platform.freedesktop_os_release().get("VERSION_CODENAME", "")
 CACHE = os.environ.get("CLOGD_LAB_CACHE", "/var/cache/clogd-lab")
 BASE = "systemd,systemd-sysv,dbus,udev,kmod,iproute2,procps"
 PACKAGES = ("dmsetup", "corosync", "pacemaker", "pacemaker-cli-utils", "resource-agents", "crmsh", "pcs",
-            "dlm-controld", "gfs2-utils", "lvm2", "lvm2-lockd", "fio", "libroaring0", "liburing2", "libmnl0", "libjson-c5")
+            "dlm-controld", "gfs2-utils", "lvm2", "lvm2-lockd", "e2fsprogs", "fio",
+            "libroaring0", "liburing2", "libmnl0", "libjson-c5")
 # Started by a scenario, or by Pacemaker.
 SERVICES = ("corosync", "pacemaker", "pcsd", "pcsd-ruby", "logd", "dlm", "lvmlockd", "lvmlocks")
 # What is installed must not be started in the tree.
@@ -61,7 +61,7 @@ def made_once(name: str, make: Callable[[str], None]) -> str:
 
 def tree() -> str:
     """Where the tree is; makes it where it is missing, in some minutes, with root and a network."""
-    return made_once(f"{RELEASE}-1", _make)
+    return made_once(f"{RELEASE}-2", _make)
 
 
 def package_source() -> str:
