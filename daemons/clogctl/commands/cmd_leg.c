@@ -52,8 +52,8 @@ static int act(const struct command *command, struct leg_request *request, int c
 	if (count != 3)
 		return command_fail(command,
 				    "expected NAME fail LEG, NAME return LEG, NAME add DEVICE, "
-				    "NAME remove LEG, "
-				    "NAME prefer LEG|none, or NAME replace LEG|log DEVICE");
+				    "NAME remove LEG, NAME prefer LEG|none, or NAME replace "
+				    "LEG|log DEVICE");
 	if (strcmp(action, "add") == 0) {
 		request->disk = words[2];
 		return leg_redefine_add(command, request);

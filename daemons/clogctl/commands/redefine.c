@@ -330,8 +330,8 @@ static int try_once(struct attempt *attempt)
 	if (mirror->shape.devices_id != redefine->first_id && redefine->has_leg_number) {
 		(void)redefine_plan_refuse(&redefine->plan,
 					   "the mirror's disks have changed meanwhile, so that "
-					   "number may mean another "
-					   "leg now: see 'clogctl status %s'",
+					   "number may mean another leg now: see "
+					   "'clogctl status %s'",
 					   mirror->log->title);
 		return CTL_ATTENTION;
 	}
