@@ -55,6 +55,7 @@ class Contender:
     goes_on_without_a_leg = True        # with no help
     parts: Sequence[str] = ("hot", "reading", "wide", "copying")   # of contest.PARTS, in which it is measured
     widest_gb = 1024                    # that each node writes in the part "wide"
+    marks_widely = False                # in that part it gains speed until dirty_bytes() has the whole area
     kernel_log = "userspace"            # "clogd": the module
     path = "/dev/mapper/m"
     legs = PATHS
@@ -105,6 +106,7 @@ class CoreLog(Contender):
 class Clogd(Contender):
     name, label = "clogd", "clogd"
     parts: Sequence[str] = (*Contender.parts, "neighbor", "crash")
+    marks_widely = True
     options = ""
     log = "clustered-disk"
     region_sectors = 1024
@@ -193,6 +195,7 @@ class ClogdWithFixedWindow(Clogd):
     """As with LVM's tables."""
     name, label, parts = "window", "clogd, window = 1024", ("wide",)
     options = "--window 1024"
+    marks_widely = False
 
 
 class OldCmirrord(Contender):

@@ -20,10 +20,11 @@ from .writers import ENDLESS_S, Load, PausedWriters, PreparedWriters, Writers, W
 LEG_MB = 1024
 DISKS = {"leg0": f"{LEG_MB}M", "leg1": f"{LEG_MB}M", "log": "2M"}
 HOT_MB = 20             # of each node, its own
-# The same for scattered writes, with the seconds that are not counted, because the mirror is still marking.
-WIDE_MB = {HOT_MB: 1, 4 << 10: 5, 100 << 10: 10, 1 << 20: 60}
-WIDE_MB_WITHOUT_MODULE = WIDE_MB | {100 << 10: 20, 1 << 20: 150}    # fewer writes need longer to hit the last extents
+WIDE_MB = (HOT_MB, 4 << 10, 100 << 10, 1 << 20)     # the same for scattered writes
 FIRST_S = 5             # of these, reported by themselves
+MARKED_SHARE = 0.9999   # of its area: a load is measured from then on. Even a few first writes would slow it down
+MARKING_MAX_S = 180     # or after this time
+MARKING_POLL_S = 2      # the status takes time from the writers
 RIVAL_MB_PER_S = 1 << 17    # so fast Cluster MD marks an area, at least; that time is not counted either
 RIVAL_WARM_S = 4        # nor are so many seconds of its turns, at least
 MD_CYCLE_S = 5          # Cluster MD clears its bitmap so often, and keeps a mark for up to two cycles
@@ -162,14 +163,26 @@ class Contest:
         for mirror in (contender, rival):
             self._create_wide(mirror, contender.widest_gb)
         for load in self._loads(contender, LEAST_AND_MOST):
-            for size_mb, warm_s in (WIDE_MB if contender.kernel_log == "clogd" else WIDE_MB_WITHOUT_MODULE).items():
+            for size_mb in WIDE_MB:
                 if size_mb <= contender.widest_gb << 10:
-                    self._write_across(contender, rival, load, size_mb, warm_s)
+                    self._write_across(contender, rival, load, size_mb)
         for mirror in (contender, rival):
             self._remove(mirror)
         rival.stop()
 
-    def _write_across(self, contender: Contender, rival: Contender, load: Load, size_mb: int, warm_s: int) -> None:
+    def _warm_up(self, what: str, contender: Contender, load: Load, size_mb: int, writers: PausedWriters) -> None:
+        """How long a mirror needs to mark an area depends on the machine, so it is a result."""
+        begun = time.monotonic()
+        writers.resume()
+        self.results.add(f"{what}, first {FIRST_S} s: writes per second", contender, load.name, writers.watch(FIRST_S))
+        if contender.marks_widely:
+            wanted = MARKED_SHARE * load.nodes * size_mb * 2**20
+            while contender.dirty_bytes() < wanted and time.monotonic() < begun + MARKING_MAX_S:
+                time.sleep(MARKING_POLL_S)
+            self.results.add(f"{what}: marked after, s", contender, load.name, time.monotonic() - begun)
+        writers.pause()
+
+    def _write_across(self, contender: Contender, rival: Contender, load: Load, size_mb: int) -> None:
         """First each mirror alone, because a pause would count as the time of a write. Then in turns.
 
         The rival begins, which gives the contender's marks of the last load time to end.
@@ -178,12 +191,10 @@ class Contest:
         own, other = (PausedWriters(mirror, load, size_mb, LEG_MB) for mirror in (contender, rival))
         rival_warm_s = size_mb / RIVAL_MB_PER_S
         alone = {}
-        for mirror, seconds in ((rival, min(warm_s, FIRST_S + round(rival_warm_s))), (contender, warm_s)):
-            writers = Writers(mirror, load, size_mb, self.seconds, seconds, LEG_MB)
-            if seconds >= FIRST_S:
-                writers.await_begin()
-                self.results.add(f"{what}, first {FIRST_S} s: writes per second", mirror, load.name, writers.watch(FIRST_S))
-            alone[mirror] = writers.end()
+        for mirror, paused, warm_s in ((rival, other, round(rival_warm_s)), (contender, own, 0)):
+            if size_mb > HOT_MB:
+                self._warm_up(what, mirror, load, size_mb, paused)
+            alone[mirror] = Writers(mirror, load, size_mb, self.seconds, WARM_S + warm_s, LEG_MB).end()
             self._note(what, mirror, load, alone[mirror])
         _, ratio = self._compare(own, other, warm_turns=2 + round(max(rival_warm_s, RIVAL_WARM_S) / TURN_S))
         self.results.add(f"{what}, Cluster MD = 1", contender, load.name, ratio)

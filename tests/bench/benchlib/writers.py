@@ -106,28 +106,34 @@ class PreparedWriters(Writers):
 
 
 class PausedWriters(Writers):
-    """They read or write only in turn()."""
+    """They read or write only in turn(), and from resume() to pause()."""
 
     def __init__(self, mirror: Contender | ClusterMirror, load: Load, size_mb: int, offset_mb: int = 0) -> None:
         super().__init__(mirror, load, size_mb, runtime_s=ENDLESS_S, offset_mb=offset_mb)
         self.await_begin()
-        self._send(signal.SIGSTOP)
+        self.pause()
         self.done = sum(self._counts())
 
     def _send(self, number: int) -> None:
         for handle in self.handles:
             handle.handle.kill(number)
 
+    def pause(self) -> None:
+        self._send(signal.SIGSTOP)
+
+    def resume(self) -> None:
+        self._send(signal.SIGCONT)
+
     def turn(self, seconds: float) -> float:
         """Reads and writes per second of all."""
         begun = time.monotonic()
-        self._send(signal.SIGCONT)
+        self.resume()
         time.sleep(seconds)
-        self._send(signal.SIGSTOP)
+        self.pause()
         taken = time.monotonic() - begun
         before, self.done = self.done, sum(self._counts())
         return (self.done - before) / taken
 
     def stop(self) -> None:
-        self._send(signal.SIGCONT)
+        self.resume()
         self._wait(early=True)
