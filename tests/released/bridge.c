@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "cluster/engine/legs/legs.h"
+#include "cluster/state/label_generations.h"
 #include "cluster/state/mirror_record.h"
 #include "common/memory.h"
 #include "tests/released/mixed.h"
@@ -26,6 +27,9 @@
 
 /* Those before the fifth expect -ENOENT instead. */
 #define KNOWS_DEVICE_GONE (RELEASED_NUMBER >= 5)
+
+/* The fifth also saves fencings and the generations of labels, numbers its flushes, and is asked about disks that hang. */
+#define KNOWS_FENCINGS (RELEASED_NUMBER >= 5)
 
 #define LIST_MAX 64 /* entries of a list in a status */
 
@@ -59,6 +63,11 @@ MEMBERS_OF_engine_limit(SAME_VALUE);
 #define COPY_MEMBER(name)                                                                          \
 	static_assert(sizeof(to->name) == sizeof(from->name), #name " has changed: translate it"); \
 	memcpy(&to->name, &from->name, sizeof(to->name));
+
+/* For structs that are passed on as they are. */
+#define SAME_SIZE(type)                                                      \
+	static_assert(sizeof(struct type) == sizeof(struct released_##type), \
+		      #type " has changed: translate it")
 
 /* Defines old_TYPE() or new_TYPE(), which return `to`, or NULL for NULL. Members that point to structs are the caller's job. */
 #define CONVERSION(function, to_type, from_type, members)                                 \
@@ -103,9 +112,7 @@ TO_OLD(disk_set);
 TO_NEW(disk_set);
 TO_NEW(engine_start);
 MEMBERS_OF_start_verdict(SAME_VALUE);
-/* The identities of a set are passed on as they are. */
-static_assert(sizeof(struct disk_set_id) == sizeof(struct released_disk_set_id),
-	      "disk_set_id has changed: translate it");
+SAME_SIZE(disk_set_id);
 #endif
 
 #if KNOWS_PROPOSALS
@@ -114,6 +121,19 @@ TO_OLD(proposal);
 TO_OLD(vote);
 TO_NEW(proposal);
 TO_NEW(proposal_status);
+#endif
+
+#if KNOWS_FENCINGS
+TO_OLD(fencings);
+TO_OLD(hang_survey);
+TO_OLD(nodelist);
+TO_NEW(fencings);
+TO_NEW(nodelist);
+MEMBERS_OF_reconnect_guard(SAME_VALUE);
+SAME_SIZE(hang_mirror);
+SAME_SIZE(hang_queue);
+SAME_SIZE(hang_use);
+SAME_SIZE(label_generations);
 #endif
 
 /* --- ports: from the released daemon into today's world --- */
@@ -142,12 +162,14 @@ static void port_report(void *context, enum released_report_level level, const c
 	ports_of(context)->report(context, (enum report_level)level, text);
 }
 
-#if KNOWS_LEGS
+#if KNOWS_LEGS && !KNOWS_FENCINGS
 static void port_flush_legs(void *context, const char *uuid)
 {
 	ports_of(context)->flush_legs(context, uuid, 0);
 }
+#endif
 
+#if KNOWS_LEGS
 static void port_look_at_legs(void *context, const char *uuid, uint32_t configured_id,
 			      const struct released_legs_layout *layout, uint16_t offline)
 {
@@ -179,7 +201,25 @@ static void port_keep_disk_set(void *context, const char *uuid, const struct rel
 {
 	ports_of(context)->keep_disk_set(context, uuid, NEW(disk_set, set));
 }
+#endif
 
+#if KNOWS_FENCINGS
+static void port_keep_fencings(void *context, const struct released_fencings *fencings)
+{
+	ports_of(context)->keep_fencings(context, NEW(fencings, fencings));
+}
+
+static void port_keep_heard(void *context, const struct released_nodelist *nodes, uint64_t ring)
+{
+	ports_of(context)->keep_heard(context, NEW(nodelist, nodes), ring);
+}
+
+static bool port_guard_reconnect(void *context, const char *uuid,
+				 enum released_reconnect_guard guard)
+{
+	return ports_of(context)->guard_reconnect(context, uuid, (enum reconnect_guard)guard);
+}
+#elif KNOWS_DISKS
 static bool port_guard_reconnect(void *context, const char *uuid, bool open)
 {
 	return ports_of(context)->guard_reconnect(context, uuid,
@@ -209,8 +249,13 @@ static struct released_engine_ports old_ports(const struct engine_ports *from)
 	TRANSLATE_PORT(reply);
 	TRANSLATE_PORT(disk);
 	TRANSLATE_PORT(report);
-#if KNOWS_LEGS
+#if KNOWS_FENCINGS
+	TRANSLATE_PORT(keep_fencings);
+	TRANSLATE_PORT(keep_heard);
+#elif KNOWS_LEGS
 	TRANSLATE_PORT(flush_legs);
+#endif
+#if KNOWS_LEGS
 	TRANSLATE_PORT(look_at_legs);
 	TRANSLATE_PORT(change_legs);
 	TRANSLATE_PORT(use_legs);
@@ -353,9 +398,6 @@ FORWARD(void, engine_recall_devices, (const char *uuid, uint32_t id, uint64_t ch
 FORWARD(void, engine_recall_legs, (const char *uuid, const void *bytes, size_t size),
 	(uuid, bytes, size))
 FORWARD_RESULT(engine_device_suspended)
-TRANSLATE(void, engine_legs_flushed,
-	  (uint64_t now_ms, const char *uuid, uint64_t serial, int result),
-	  (now_ms, uuid, serial, result), (now_ms, uuid, OLD_RESULT(result)))
 FORWARD_RESULT(engine_errors_read)
 FORWARD_RESULT(engine_live_found)
 TRANSLATE(void, engine_legs_changed,
@@ -434,6 +476,28 @@ WRAP(void, engine_start_mirror, struct engine *engine, uint64_t now_ms, const ch
 #endif
 }
 
+#if KNOWS_FENCINGS
+FORWARD(void, engine_recall_unattended, (const char *uuid, const uint32_t *nodes, size_t count),
+	(uuid, nodes, count))
+FORWARD(void, engine_recall_error, (const char *uuid), (uuid))
+FORWARD(void, engine_recall_up_to_date_ring, (uint64_t ring), (ring))
+FORWARD(void, engine_recall_generations, (const char *uuid, const void *bytes, size_t size),
+	(uuid, bytes, size))
+FORWARD(void, engine_arrived, (uint64_t ring, const uint32_t *nodes, size_t count),
+	(ring, nodes, count))
+FORWARD(void, engine_trust_labels, (const char *uuid), (uuid))
+FORWARD(void, engine_legs_flushed, (uint64_t now_ms, const char *uuid, uint64_t serial, int result),
+	(now_ms, uuid, serial, result))
+TRANSLATE(void, engine_recall_fencings, (const struct fencings *fencings, uint64_t ring),
+	  (fencings, ring), (OLD(fencings, fencings), ring))
+TRANSLATE(void, engine_recall_heard, (const struct nodelist *nodes, uint64_t ring), (nodes, ring),
+	  (OLD(nodelist, nodes), ring))
+TRANSLATE(void, engine_learn_generations,
+	  (uint64_t now_ms, const char *uuid, const struct label_generations *generations),
+	  (now_ms, uuid, generations), (now_ms, uuid, (const void *)generations))
+TRANSLATE(void, engine_disks_surveyed, (uint64_t now_ms, struct hang_survey *survey),
+	  (now_ms, survey), (now_ms, OLD(hang_survey, survey)))
+#else
 /* An earlier daemon gives up no disk that hangs, as with disk-timeout = off. */
 WRAP(void, engine_disks_surveyed, struct engine *engine, uint64_t now_ms,
      struct hang_survey *survey)
@@ -441,6 +505,13 @@ WRAP(void, engine_disks_surveyed, struct engine *engine, uint64_t now_ms,
 	if (!released_of(engine))
 		__real_engine_disks_surveyed(engine, now_ms, survey);
 }
+#endif
+
+#if KNOWS_LEGS && !KNOWS_FENCINGS
+TRANSLATE(void, engine_legs_flushed,
+	  (uint64_t now_ms, const char *uuid, uint64_t serial, int result),
+	  (now_ms, uuid, serial, result), (now_ms, uuid, OLD_RESULT(result)))
+#endif
 
 /* An earlier daemon takes no proposals. */
 WRAP(void, engine_propose, struct engine *engine, uint64_t now_ms, const char *uuid,

@@ -214,15 +214,17 @@ WRAP(void, check_copied, const struct mirror_set *set, uint32_t leg, uint32_t bl
 	__real_check_copied(set, leg, block);
 }
 
-/* --- all releases --- */
+/* --- the first four releases --- */
 
 /* They give a kernel regions to copy that it is writing. */
 WRAP(void, check_copy_is_forgotten, const struct mirror_set *set, uint32_t region)
 {
-	if (was_released & NODE_BIT(set->hash.log->kernel->node->id))
+	if (RELEASED_NUMBER <= 4 && was_released & NODE_BIT(set->hash.log->kernel->node->id))
 		exposure_to_old_release(set->mirror->world);
 	__real_check_copy_is_forgotten(set, region);
 }
+
+/* --- all releases --- */
 
 bool mixed_starts_released(const struct engine_settings *settings)
 {
@@ -262,10 +264,14 @@ WRAP(void, settings_draw, struct settings *settings, uint64_t seed)
 	was_released = 0;
 	memset(starts, 0, sizeof(starts));
 	memset(last_released, 0, sizeof(last_released));
-	/* The commands for labelled mirrors are not part of a daemon's core, so the simulator has only today's. */
+	/* Later releases keep all of today's promises. The commands for labelled mirrors are today's: they are not in the core. */
+	if (RELEASED_NUMBER > 4) {
+		__real_settings_draw(settings, seed);
+		return;
+	}
 	__real_settings_draw(settings, seed & ~LABEL_SEEDS);
 	settings->is_mixed = true;
-	settings->lacks_anchor = true; /* as all released daemons do */
+	settings->lacks_anchor = true; /* as these releases do */
 	spare_disks(settings);
 	spare_slots(settings);
 	if (IS_FIRST_RELEASE)

@@ -11,6 +11,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster/state/label_generations.h"
+#include "cluster/state/label_verdict.h"
 #include "cluster/state/mirror_record.h"
 #include "cluster/state/regionlog.h"
 #include "cluster/state/replica.h"
@@ -20,9 +22,12 @@
 #include "daemons/clogctl/verify/result.h"
 #include "daemons/clogd/control/outages.h"
 #include "daemons/clogd/control/verified.h"
+#include "daemons/clogd/store/legs_index.h"
 #include "daemons/clogd/store/run_state.h"
 #include "daemons/shared/disk_set_file.h"
+#include "daemons/shared/label_file.h"
 #include "daemons/shared/legs_file.h"
+#include "daemons/shared/next_table.h"
 #include "daemons/shared/replace_note.h"
 #include "daemons/shared/table_cache.h"
 #include "tests/lib/engine_harness.h"
@@ -439,6 +444,150 @@ static void the_note_of_legs_on_a_log_device_is_read(void **state)
 	assert_first_leg_is_out(&reader);
 }
 
+/* --- a labelled mirror --- */
+
+/*
+ * Three nodes with fencing used the mirror "data", of two legs and a spare. Node 1, whose files these are, preferred the second
+ * leg. The first leg was taken out by hand, so the log moved to the second, and more was written. Then node 3 lost power, and
+ * was fenced. Each disk's file has its first two MiB: the label and the log area.
+ */
+#define LABELLED_UUID "c78c7a0c-data"
+#define STALE_ID      "label.c867a3f1733c7fc8172ea18ec78c7a0c"
+#define COMPLETE_ID   "label.8edd22bb6339929e6e1fd76361ed922a"
+#define METADATA_SIZE (2U << 20)
+
+static void read_label(const char *name, struct label *label)
+{
+	uint8_t *bytes = memory_new(1, METADATA_SIZE);
+
+	(void)read_hex(name, bytes, METADATA_SIZE);
+	label_decode(bytes, label);
+	assert_int_equal(label->kind, LABEL_VALID);
+	(void)label_add_copy(bytes + LABEL_COPY_OFFSET, label);
+	assert_string_equal(label->header.name, "data");
+	assert_string_equal(label->header.uuid, LABELLED_UUID);
+	assert_int_equal(label->header.data_offset_bytes, METADATA_SIZE);
+	free(bytes);
+}
+
+static void assert_is_newest_record(const struct label_record *record)
+{
+	assert_string_equal(record->cluster, "lab");
+	assert_string_equal(record->members[0].id, STALE_ID);
+	assert_true(label_is_log_of(record->members[LEGS_LOG_PLACE].id, COMPLETE_ID));
+	assert_true(label_has_option(record, "size=reserve"));
+	assert_int_equal(record->region_size_sectors, 1024);
+	assert_int_equal(record->shape.size_sectors, 27 * 1024);
+	assert_int_equal(record->shape.spares, 1);
+	assert_int_equal(record->entry.epoch, 3);
+}
+
+static void labels_say_which_leg_is_complete(void **state)
+{
+	struct label stale;
+	struct label complete;
+	struct label spare;
+	const struct label_group group = {{&stale, &complete, &spare}, 3};
+	struct label_record newest;
+
+	(void)state;
+	read_label("stale-leg.hex", &stale);
+	read_label("complete-leg.hex", &complete);
+	read_label("spare.hex", &spare);
+	assert_false(label_is_clone(&stale.header, "naa.6001405d40bedf6904d84ee1970ca4aa"));
+	assert_true(label_is_clone(&stale.header, complete.header.hardware_id));
+	assert_true(label_find_newest(&group, NULL, &newest));
+	assert_is_newest_record(&newest);
+	assert_true(label_is_proof(&newest, &group));
+	assert_int_equal(label_judge(&newest, &stale), LABEL_STALE);
+	assert_int_equal(label_judge(&newest, &complete), LABEL_COMPLETE);
+	assert_int_equal(label_judge(&newest, &spare), LABEL_SPARE);
+}
+
+static void the_log_area_of_a_labelled_disk_is_read(void **state)
+{
+	uint8_t *bytes = memory_new(1, METADATA_SIZE);
+	struct disklog_header header;
+	struct label label;
+
+	(void)state;
+	(void)read_hex("complete-leg.hex", bytes, METADATA_SIZE);
+	label_decode(bytes, &label);
+	disklog_header_decode(bytes + label.header.log_offset_bytes, &header);
+	assert_int_equal(header.owner, disklog_owner(LABELLED_UUID));
+	assert_int_equal(header.devices_id, label.record.entry.layout.devices_id);
+	free(bytes);
+}
+
+static void take_labelled(void *context, const char *uuid, const void *bytes, size_t size)
+{
+	assert_string_equal(uuid, LABELLED_UUID);
+	bytes_reset(context);
+	bytes_put_raw(context, bytes, size);
+}
+
+static void the_saved_files_of_a_labelled_mirror_are_read(void **state)
+{
+	struct label_generations generations;
+	struct bytes_buffer file = {0};
+	struct legs_index index = {0};
+	struct label_record record;
+	struct legs_entry entry;
+
+	(void)state;
+	legs_file_load(LEGS_FILE_LABEL, &file, take_labelled);
+	assert_int_equal(file.size, LABEL_BLOCK_BYTES);
+	assert_int_equal(label_record_decode(file.data, &record), LABEL_VALID);
+	assert_string_equal(record.members[1].id, COMPLETE_ID);
+
+	legs_file_load(LEGS_FILE_USE, &file, take_labelled);
+	assert_true(legs_entry_load(file.data, file.size, &entry));
+	assert_false(legs_uses(&entry.layout, 0));
+	assert_true(legs_is_complete(&entry.layout, 1));
+
+	legs_file_load(LEGS_FILE_GENERATIONS, &file, take_labelled);
+	assert_true(label_generations_decode(file.data, file.size, &generations));
+	assert_int_equal(label_generations_find(&generations, STALE_ID), 8);
+
+	legs_file_load(LEGS_FILE_PREFERENCE, &file, take_labelled);
+	assert_int_equal(file.size, strlen(COMPLETE_ID));
+	assert_memory_equal(file.data, COMPLETE_ID, file.size);
+	bytes_free(&file);
+
+	assert_true(legs_index_load(&index));
+	legs_index_free(&index);
+}
+
+static void the_published_files_of_a_labelled_mirror_are_read(void **state)
+{
+	struct label_record record;
+	struct next_table next;
+
+	(void)state;
+	assert_true(label_file_load(LABELLED_UUID, &record));
+	assert_true(label_file_follow_daemon(&record));
+	assert_is_newest_record(&record);
+	assert_int_equal(label_file_load_preferred(LABELLED_UUID), 1);
+	assert_true(next_table_load(LABELLED_UUID, 2, &next));
+	assert_int_equal(next.base_id, 1);
+	assert_string_equal(next.leaving[LEGS_LOG_PLACE], STALE_ID LABEL_LOG_SUFFIX);
+}
+
+static void fencings_and_rings_are_read(void **state)
+{
+	const struct fencings fencings = run_state_load_fencings();
+	struct nodelist heard;
+
+	(void)state;
+	assert_int_equal(fencings.count, 1);
+	assert_int_equal(fencings.entries[0].node, 3);
+	assert_int_equal(run_state_load_heard(&heard), 17);
+	assert_true(nodelist_has(&heard, 2));
+	assert_false(nodelist_has(&heard, 3));
+	assert_int_equal(run_state_load_ring(RING_SERVING), 17);
+	assert_int_equal(run_state_load_ring(RING_UP_TO_DATE), 17);
+}
+
 #define OF_RELEASE(commit, test)                                      \
 	{                                                             \
 		commit ": " #test, test, choose_release, NULL, commit \
@@ -466,6 +615,12 @@ int main(void)
 		OF_RELEASE("9bfa518", a_snapshot_with_slots_means_the_same),
 
 		OF_RELEASE("6f5c16c", the_disk_set_and_the_witness_are_read),
+
+		OF_RELEASE("91722f63", labels_say_which_leg_is_complete),
+		OF_RELEASE("91722f63", the_log_area_of_a_labelled_disk_is_read),
+		OF_RELEASE("91722f63", the_saved_files_of_a_labelled_mirror_are_read),
+		OF_RELEASE("91722f63", the_published_files_of_a_labelled_mirror_are_read),
+		OF_RELEASE("91722f63", fencings_and_rings_are_read),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -18,6 +18,7 @@ from .programs.initiator import Initiator
 from .programs.kernel_module import load_module
 from .programs.lvm import Lvm
 from .programs.pacemaker import Pacemaker
+from .programs.released import TODAY
 
 # No signal for dmsetup: with one pending, a kernel that has lost its daemon retries without a pause, and floods the console.
 STATE_COMMANDS = ("dmsetup table", "dmsetup status", "dmsetup info -c",
@@ -104,6 +105,7 @@ class Node(Machine, Corosync, Clogd, DeviceMapper, Gfs2, Initiator, Lvm, Pacemak
 
         Raises AssertionError if clogd ended by itself or does not end well, which is a finding.
         """
+        self.version = TODAY
         if not self.is_up:
             self.forget_mirrors()
             return

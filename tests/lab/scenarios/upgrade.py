@@ -1,8 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A cluster is upgraded node by node from a released version, and goes back (docs/upgrade.md).
-
-The released programs are built from their own sources, once a machine; tests/released/source says where these are from.
-"""
+"""A cluster is upgraded node by node from a released version, and goes back (docs/upgrade.md)."""
 import os
 import shutil
 import time
@@ -15,16 +12,14 @@ from lablib.legs import (LEGS, ManagedMirror, copied, fail_disk, lasting_state, 
                          wait_degraded, wait_well)
 from lablib.load import VerifiedLoad, await_more_writes, start_loads, stop_loads
 from lablib.node import Node
-from lablib.programs.clogd import LOG_LINE, SIGTERM
-from lablib.programs.debian import RELEASE, made_once, run_tool
+from lablib.programs.clogd import SIGTERM
+from lablib.programs.debian import run_tool
 from lablib.programs.kernel_module import build_module, load_module
+from lablib.programs.released import RELEASES, SOURCE, TODAY, released
 from lablib.scenario import scenario
 
 TAGS = ("upgrade",)
-SOURCE = os.path.join(os.path.dirname(__file__), "../../released/source")
-PROGRAMS = ("clogd", "clogctl")
-TODAY = "today"     # a version is this, or the commit of a release
-FIRST_RELEASE, *LATER_RELEASES = run_tool([SOURCE, "--list"]).split()     # the first has no failing legs, slots or module
+FIRST_RELEASE, *LATER_RELEASES = RELEASES     # the first has no failing legs, slots or module
 FIRST_WRITES = "--mark-ahead 0 --window 16"     # nearly every write is a first one, so that nodes use their slots
 REGIONS = 4096      # small ones, for the same reason
 WRITES = 50         # of each node, between two steps: the mirrors go on
@@ -35,34 +30,9 @@ def variants(releases: Sequence[str]) -> dict[str, dict]:
     return {release: {"release": release} for release in releases}
 
 
-def released(release: str) -> str:
-    """The directory of its programs; makes it where it is missing, in a minute."""
-    return made_once(f"clogd-{release}-{RELEASE}", lambda path: _make(release, path))
-
-
-def _make(release: str, path: str) -> None:
-    part = path + ".part"
-    shutil.rmtree(part, ignore_errors=True)
-    run_tool([SOURCE, release, part])
-    # Compiling takes longer than the scenarios do, so it is optimized less.
-    run_tool(["sh", "-c", "./autogen.sh && ./configure --disable-dependency-tracking CFLAGS='-Og -g1'"], part)
-    run_tool(["make", f"-j{os.cpu_count()}", *PROGRAMS], part)
-    os.mkdir(path + ".new")
-    for program in PROGRAMS:
-        os.rename(os.path.join(part, program), os.path.join(path + ".new", program))
-    os.rename(path + ".new", path)
-    shutil.rmtree(part)
-
-
 def start_version(node: Node, version: str, options: str = "") -> None:
     """As Node.start_clogd; of any version. What it saves outlives the node's power."""
-    env = f"STATE_DIRECTORY={lasting_state(node)}"
-    if version == TODAY:
-        node.start_clogd(options, env)
-        return
-    node.clogd_signalled = False
-    node.clogd = node.start(f"exec env {env} {released(version)}/clogd -f {options} >{LOG_LINE} 2>&1")
-    node.wait_clogd()
+    node.start_clogd(options, f"STATE_DIRECTORY={lasting_state(node)}", version=version)
 
 
 def await_slot_writes(mirror: ClusterMirror, nodes: Sequence[Node]) -> None:
@@ -78,7 +48,7 @@ class VersionMirror(ManagedMirror):
 
     def __init__(self, lab: Lab, version: str) -> None:
         super().__init__(lab)
-        self.clogctl = lab.binary("clogctl") if version == TODAY else f"{released(version)}/clogctl"
+        self.clogctl = lab[1].binary("clogctl", version)
         lab.each(lambda node: [node.dm_linear(f"d{leg}", leg) for leg in LEGS])
 
     def create_on(self, node: Node) -> None:

@@ -7,6 +7,7 @@ import time
 from ..host.channel import SIGKILL, Handle, Result
 from ..host.errors import LabError, LabTimeout
 from ..host.patience import deadline, nap
+from .released import TODAY, released
 
 LOG_LINE = "/dev/ttyS2"
 NO_DAEMON = 2       # clogctl's exit status
@@ -21,12 +22,17 @@ class Clogd:
 
     clogd = None                # Handle while it runs, and after
     clogd_signalled = False
+    version = TODAY             # of the clogd and clogctl that it starts; a scenario may set it to one of RELEASES
 
-    def start_clogd(self, args: str = "", env: str = "", wait: bool = True, timeout: float = 30) -> None:
+    def binary(self, name: str, version: str = "") -> str:
+        version = version or self.version
+        return self.lab.binary(name) if version == TODAY else f"{released(version)}/{name}"
+
+    def start_clogd(self, args: str = "", env: str = "", wait: bool = True, timeout: float = 30, version: str = "") -> None:
         """`env` is NAME=value words before the command. Waits until it serves the kernel."""
         if self.clogd_is_up():
             raise LabError(f"{self.name}: clogd runs already")
-        binary = self.lab.binary("clogd")
+        binary = self.binary("clogd", version)
         self.clogd_signalled = False
         self.clogd = self.start(f"exec env {env} {binary} -f {args} >{LOG_LINE} 2>&1")
         if wait:
@@ -74,7 +80,7 @@ class Clogd:
         return self.all_clogd_logs().rsplit("serving the kernel", 1)[1]
 
     def clogctl_run(self, *words: str, timeout: float = 30) -> Result:
-        return self.run(" ".join([self.lab.binary("clogctl"), *words]), timeout, check=False)
+        return self.run(" ".join([self.binary("clogctl"), *words]), timeout, check=False)
 
     def clogctl(self, *words: str, timeout: float = 30):
         """What it prints: parsed where --json is among the words, text else. Its status may be 0 or 1."""
@@ -85,10 +91,10 @@ class Clogd:
 
     def start_replace_leg(self, mirror: str, number: int | str, device: str) -> Handle:
         """To be given on each node of the mirror; "log" stands for the log device."""
-        return self.start(f"exec {self.lab.binary('clogctl')} leg {mirror} replace {number} {device}")
+        return self.start(f"exec {self.binary('clogctl')} leg {mirror} replace {number} {device}")
 
     def start_verify(self, mirror: str, *words: str) -> Handle:
-        return self.start(f"exec env {KEPT} {self.lab.binary('clogctl')} verify {' '.join(words)} {mirror}")
+        return self.start(f"exec env {KEPT} {self.binary('clogctl')} verify {' '.join(words)} {mirror}")
 
     def verify(self, mirror: str, timeout: float = 150) -> tuple[int, dict]:
         """Compares the legs of a mirror in use: the exit status, and what is said of the mirror."""

@@ -1,0 +1,30 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""clogd and clogctl of released versions. They are built once a machine, from the sources that tests/released/source gives."""
+import os
+import shutil
+
+from .debian import RELEASE, made_once, run_tool
+
+SOURCE = os.path.join(os.path.dirname(__file__), "../../../released/source")
+PROGRAMS = ("clogd", "clogctl")
+TODAY = "today"     # a version is this, or the commit of a release
+RELEASES = run_tool([SOURCE, "--list"]).split()
+
+
+def released(release: str) -> str:
+    """The directory of its programs; makes it where it is missing, in a minute."""
+    return made_once(f"clogd-{release}-{RELEASE}", lambda path: _make(release, path))
+
+
+def _make(release: str, path: str) -> None:
+    part = path + ".part"
+    shutil.rmtree(part, ignore_errors=True)
+    run_tool([SOURCE, release, part])
+    # Compiling takes longer than the scenarios do, so it is optimized less.
+    run_tool(["sh", "-c", "./autogen.sh && ./configure --disable-dependency-tracking CFLAGS='-Og -g1'"], part)
+    run_tool(["make", f"-j{os.cpu_count()}", *PROGRAMS], part)
+    os.mkdir(path + ".new")
+    for program in PROGRAMS:
+        os.rename(os.path.join(part, program), os.path.join(path + ".new", program))
+    os.rename(path + ".new", path)
+    shutil.rmtree(part)

@@ -1,0 +1,88 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Labelled mirrors under the last release and today's version. A node has clogd and clogctl of the same one."""
+from lablib.cluster import Lab
+from lablib.clustered import wait_until
+from lablib.labelled import LabelledMirror, connect_all, must
+from lablib.legs import LEGS, SOON, lasting_state, start_daemon, take_back, wait_well
+from lablib.load import await_more_writes, stop_loads
+from lablib.node import Node
+from lablib.programs.clogd import SIGTERM
+from lablib.programs.released import RELEASES, TODAY, released
+from lablib.scenario import scenario
+from scenarios.labelled import A, NEEDS, OTHER, SOME_WRITES, begin, fail_leg, mend_leg, start_loads
+
+RELEASE = RELEASES[-1]
+UPGRADE = {**NEEDS, "tags": ("upgrade", "labelled"), "timeout": 400}
+
+
+def begin_with(lab: Lab, version: str, disks: tuple[str, ...] = LEGS) -> LabelledMirror:
+    released(RELEASE)
+    for node in lab.nodes:
+        node.version = version
+    begin(lab, disks)
+    mirror = LabelledMirror(lab).create()
+    mirror.wait_complete()
+    mirror.write(lab[1])
+    return mirror
+
+
+def install(mirror: LabelledMirror, node: Node, version: str) -> None:
+    """As a package does it. The new clogctl is there before the old daemon ends, and the old one may outlive it."""
+    former, node.version = node.version, version
+    assert mirror.status(node)["state"] == "active"
+    assert node.kill_clogd(SIGTERM).status == 0
+    start_daemon(node, lasting_state, SOON)
+    mirror.wait_active(node)
+    assert "active" in node.run(f"{node.binary('clogctl', former)} status data", check=False).out
+
+
+def boot(lab: Lab, version: str) -> None:
+    """After a power failure."""
+    lab.each(Node.power_off)
+    lab.boot()
+    connect_all(lab)
+    for node in lab.nodes:
+        node.version = version
+    lab.each(lambda node: start_daemon(node, lasting_state, SOON))
+    lab.each(lambda node: must(node, "up", "--boot"))
+
+
+@scenario(**UPGRADE)
+def labelled_mirror_is_upgraded_and_goes_back(lab: Lab) -> None:
+    """Node by node under verified writes. While the versions differ, a leg fails and returns, and each version replaces one."""
+    first, second, third = lab.nodes
+    mirror = begin_with(lab, RELEASE, (*LEGS, "other"))
+    loads = start_loads(mirror)
+    for version, leaving, coming in ((TODAY, A, OTHER), (RELEASE, OTHER, A)):
+        install(mirror, first, version)
+        await_more_writes(loads, SOME_WRITES)
+        fail_leg(mirror, "leg1")
+        # Its successor reads what the other version has saved about the legs.
+        install(mirror, second, version)
+        mend_leg(lab, "leg1")
+        take_back(mirror, third, 1 + [leg["state"] for leg in mirror.status(third)["legs"]].index("not in use"))
+        must(first, "leg", "data", "replace", leaving, coming, "--force")
+        wait_until(lambda: all(len(mirror.status(node)["legs"]) == 2 for node in lab.nodes), "the old leg has left", 90)
+        mirror.wait_complete()
+        install(mirror, third, version)
+        await_more_writes(loads, SOME_WRITES)
+    stop_loads(loads)
+    lab.each(mirror.verify)
+    mirror.down()
+    mirror.assert_same_data()
+
+
+@scenario(**UPGRADE, variants={"upgraded": {"maker": RELEASE, "other": TODAY},
+                               "downgraded": {"maker": TODAY, "other": RELEASE}})
+def labelled_mirror_starts_at_boot(lab: Lab, maker: str, other: str) -> None:
+    """One version makes a mirror, whose first leg fails. The other starts it at boot, from the second leg; then the maker again."""
+    mirror = begin_with(lab, maker)
+    fail_leg(mirror, "leg0")
+    mirror.write(lab[2])
+    for version in (other, maker):
+        boot(lab, version)
+        lab.each(mirror.verify)
+        mirror.write(lab[3])
+        wait_well(mirror)
+    mirror.down()
+    mirror.assert_same_data()
