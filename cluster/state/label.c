@@ -178,3 +178,73 @@ bool label_set_option(struct label_record *record, const char *option, bool is_s
 	record->options_serial++;
 	return true;
 }
+
+/* --- WWIDs --- */
+
+#define WWID_KEY      "wwid."
+#define WWID_DIGITS   8
+#define WWID_KEY_SIZE (sizeof(WWID_KEY) + WWID_DIGITS + 1) /* with '=' and NUL */
+#define WWIDS_END     (LABEL_OPTIONS_SIZE * 3 / 4)
+
+static void make_wwid_key(const char *id, char key[WWID_KEY_SIZE])
+{
+	(void)snprintf(key, WWID_KEY_SIZE, WWID_KEY "%.*s=", WWID_DIGITS,
+		       id + strlen(LABEL_ID_PREFIX));
+}
+
+bool label_record_get_wwid(const struct label_record *record, const char *id,
+			   char wwid[DISK_ID_SIZE])
+{
+	char key[WWID_KEY_SIZE];
+	const char *value;
+
+	if (!label_is_id(id))
+		return false;
+	make_wwid_key(id, key);
+	value = strstr(record->options, key);
+	if (!value)
+		return false;
+	value += strlen(key);
+	(void)snprintf(wwid, DISK_ID_SIZE, "%.*s", (int)strcspn(value, " "), value);
+	return true;
+}
+
+void label_record_get_options(const struct label_record *record, char options[LABEL_OPTIONS_SIZE])
+{
+	const char *word = record->options;
+
+	*options = '\0';
+	while (*(word += strspn(word, " "))) {
+		size_t length = strcspn(word, " ");
+
+		if (strncmp(word, WWID_KEY, strlen(WWID_KEY)) != 0)
+			text_append(options, LABEL_OPTIONS_SIZE, "%s%.*s", *options ? " " : "",
+				    (int)length, word);
+		word += length;
+	}
+}
+
+/* They are all written anew, which drops those of disks that have left. */
+void label_record_put_wwid(struct label_record *record, const struct label_header *header)
+{
+	char options[LABEL_OPTIONS_SIZE];
+
+	label_record_get_options(record, options);
+	for (uint8_t place = 0; place < record->shape.count; place++) {
+		const char *id = record->members[place].id;
+		char wwid[DISK_ID_SIZE] = "";
+		char key[WWID_KEY_SIZE];
+
+		/* Any other identity may mean nothing on another node. */
+		if (strcmp(id, header->id) != 0)
+			(void)label_record_get_wwid(record, id, wwid);
+		else if (disk_id_is_global(header->hardware_id))
+			memcpy(wwid, header->hardware_id, sizeof(wwid));
+		if (!*wwid || strlen(options) + WWID_KEY_SIZE + strlen(wwid) > WWIDS_END)
+			continue;
+		make_wwid_key(id, key);
+		text_append(options, sizeof(options), "%s%s%s", *options ? " " : "", key, wwid);
+	}
+	memset(record->options, 0, sizeof(record->options));
+	memcpy(record->options, options, strlen(options));
+}

@@ -153,4 +153,17 @@ bool label_has_option(const struct label_record *record, const char *option);
 /* Adds or removes it. False: there is no room. */
 bool label_set_option(struct label_record *record, const char *option, bool is_set);
 
+/*
+ * The options also have the WWIDs of the disks, as wwid.DIGITS=WWID with the first digits of a disk's identity, so that a
+ * node can name a disk that it has never seen. They serve only messages, and do not count as a change of the options.
+ */
+
+/* Takes that of a member from its header, unless that leaves little room for other options. */
+void label_record_put_wwid(struct label_record *record, const struct label_header *header);
+/* False, and `wwid` is unchanged: it has none for the disk with that identity. */
+bool label_record_get_wwid(const struct label_record *record, const char *id,
+			   char wwid[DISK_ID_SIZE]);
+/* The options without them. */
+void label_record_get_options(const struct label_record *record, char options[LABEL_OPTIONS_SIZE]);
+
 #endif

@@ -138,6 +138,28 @@ static bool from_multipath(const char *wwid, char id[DISK_ID_SIZE])
 	return true;
 }
 
+bool disk_id_is_named(const char *id, const char *word)
+{
+	static const char *const prefixes[] = {"/dev/disk/by-id/",
+					       "/dev/mapper/",
+					       "dm-uuid-",
+					       DISK_ID_MULTIPATH,
+					       "scsi-",
+					       "nvme-",
+					       "wwn-",
+					       "0x"};
+	const char *dot = strchr(id, '.');
+	char named[DISK_ID_SIZE] = "";
+
+	for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++)
+		if (after(word, prefixes[i]))
+			word = after(word, prefixes[i]);
+	if (!dot)
+		return false;
+	return strcasecmp(word, id) == 0 || strcasecmp(word, dot + 1) == 0 ||
+	       (from_multipath(word, named) && strcmp(named, id) == 0);
+}
+
 void disk_id_to_dm_uuid(const char *id, char uuid[DISK_ID_DM_UUID_SIZE])
 {
 	(void)snprintf(uuid, DISK_ID_DM_UUID_SIZE, MEMBER_PREFIX "%.*s%s", LABEL_ID_DIGITS,

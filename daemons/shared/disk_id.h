@@ -22,6 +22,12 @@ enum disk_id_source {
 void disk_id_make(enum disk_id_source source, const char *value, unsigned partition,
 		  char id[DISK_ID_SIZE]);
 
+/*
+ * Whether `word` is that identity in one of the spellings that people copy: as it is, without its kind, as multipath or
+ * lsblk prints a WWID, or as a name in /dev/disk/by-id or /dev/mapper, which need not exist.
+ */
+bool disk_id_is_named(const char *id, const char *word);
+
 /* The device-mapper UUID of a multipath device begins with this. */
 #define DISK_ID_MULTIPATH "mpath-"
 bool disk_id_is_multipath(const char *dm_uuid);

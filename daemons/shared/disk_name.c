@@ -8,7 +8,9 @@
 #include <string.h>
 
 #include "cluster/state/label.h"
+#include "common/text_append.h"
 #include "daemons/shared/disk_id.h"
+#include "daemons/shared/leg_disk.h"
 #include "daemons/shared/sysfs.h"
 
 #define MAPPED_NAME_SIZE 128
@@ -39,16 +41,22 @@ static bool descend(char folder[PATH_MAX])
 	return found;
 }
 
-void disk_name(const struct disk_roots *roots, const char *number, char name[DISK_NAME_SIZE])
+static bool find_folder(const struct disk_roots *roots, const char *number, char folder[PATH_MAX])
 {
 	char link[PATH_MAX];
+
+	(void)snprintf(link, sizeof(link), "%s/%s", roots->sysfs, number);
+	return *number && realpath(link, folder) &&
+	       (!is_on_labelled_disk(folder) || descend(folder));
+}
+
+void disk_name(const struct disk_roots *roots, const char *number, char name[DISK_NAME_SIZE])
+{
 	char folder[PATH_MAX];
 	char mapped[MAPPED_NAME_SIZE];
 
 	*name = '\0';
-	(void)snprintf(link, sizeof(link), "%s/%s", roots->sysfs, number);
-	if (!*number || !realpath(link, folder) ||
-	    (is_on_labelled_disk(folder) && !descend(folder)))
+	if (!find_folder(roots, number, folder))
 		return;
 	if (sysfs_read_line(folder, "dm/name", mapped, sizeof(mapped))) {
 		(void)snprintf(name, DISK_NAME_SIZE, "/dev/mapper/%s", mapped);
@@ -58,4 +66,36 @@ void disk_name(const struct disk_roots *roots, const char *number, char name[DIS
 	/* sysfs spells cciss/c0d0 as cciss!c0d0. */
 	for (char *mark = name; (mark = strchr(mark, '!'));)
 		*mark = '/';
+}
+
+void disk_name_wwid(const struct disk_roots *roots, const char *number, char wwid[DISK_ID_SIZE])
+{
+	char folder[PATH_MAX];
+
+	*wwid = '\0';
+	if (find_folder(roots, number, folder))
+		leg_disk_wwid(folder, wwid);
+}
+
+/* Other identities say what they are: serial.X, lvm.X. */
+static bool is_wwid(const char *id)
+{
+	static const char *const kinds[] = {"naa.", "eui.", "uuid.", "t10."};
+
+	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
+		if (strncmp(id, kinds[i], strlen(kinds[i])) == 0)
+			return true;
+	return false;
+}
+
+struct disk_text disk_name_text(const char *path, const char *wwid, const char *last_path)
+{
+	struct disk_text disk = {""};
+
+	text_append(disk.text, sizeof(disk.text), "%s%s%s%s", path, *path && *wwid ? ", " : "",
+		    is_wwid(wwid) ? "WWID " : "", wwid);
+	if (!*path && *last_path)
+		text_append(disk.text, sizeof(disk.text), "%slast seen as %s", *wwid ? ", " : "",
+			    last_path);
+	return disk;
 }

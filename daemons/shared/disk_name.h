@@ -14,4 +14,17 @@
  */
 void disk_name(const struct disk_roots *roots, const char *number, char name[DISK_NAME_SIZE]);
 
+/* The WWID of that disk, in the form of an identity (disk_set.h), or "". */
+void disk_name_wwid(const struct disk_roots *roots, const char *number, char wwid[DISK_ID_SIZE]);
+
+struct disk_text {
+	char text[DISK_NAME_SIZE + DISK_ID_SIZE + sizeof("WWID , last seen as ")];
+};
+
+/*
+ * For messages: "/dev/sdb, WWID naa.6001...", or without a `path`, "WWID naa.6001..., last seen as /dev/sdb". What is "" is
+ * left out.
+ */
+struct disk_text disk_name_text(const char *path, const char *wwid, const char *last_path);
+
 #endif

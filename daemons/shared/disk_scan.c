@@ -13,6 +13,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "cluster/state/label.h"
 #include "common/memory.h"
 #include "daemons/shared/device_node.h"
 #include "daemons/shared/disk_id.h"
@@ -194,6 +195,23 @@ void disk_scan_free(struct disk_scan *scan)
 	free(scan->ids);
 	free(scan->numbers);
 	*scan = (struct disk_scan){0};
+}
+
+bool disk_scan_find_wwid(const struct disk_roots *roots, const char *word,
+			 char number[DISK_NUMBER_SIZE])
+{
+	struct disk_scan scan;
+	size_t found = 0;
+
+	disk_scan_all(roots, &scan);
+	for (size_t i = 0; i < scan.count; i++) {
+		if (label_is_id(scan.ids[i]) || !disk_id_is_named(scan.ids[i], word))
+			continue;
+		memcpy(number, scan.numbers[i], DISK_NUMBER_SIZE);
+		found++;
+	}
+	disk_scan_free(&scan);
+	return found == 1;
 }
 
 static bool is_worth_scanning(const struct disk_set *set,

@@ -42,6 +42,9 @@ struct disk_scan {
 };
 void disk_scan_all(const struct disk_roots *roots, struct disk_scan *scan);
 void disk_scan_free(struct disk_scan *scan);
+/* The one among them whose WWID `word` is (disk_id_is_named()). False: there is none, or more than one. */
+bool disk_scan_find_wwid(const struct disk_roots *roots, const char *word,
+			 char number[DISK_NUMBER_SIZE]);
 
 /*
  * Changes `disks` from those that are named to those that disk_set_choose() chooses; a stranger stays in its place. Scans only

@@ -6,7 +6,8 @@
 #ifndef CLOGD_DAEMONS_DISK_SET_FILE_H
 #define CLOGD_DAEMONS_DISK_SET_FILE_H
 
-#include "cluster/state/disk_set.h"
+#include "cluster/state/label.h"
+#include "daemons/shared/disk_name.h"
 
 /* --- the cluster's disk set, with the id of this node --- */
 
@@ -33,5 +34,32 @@ struct disk_paths {
 int disk_set_file_store_paths(const char *uuid, uint32_t devices_id,
 			      const char *const paths[DISK_PLACES]);
 void disk_set_file_load_paths(const char *uuid, uint32_t devices_id, struct disk_paths *paths);
+
+/* --- how this node saw the disks last, so that it can name those that are gone --- */
+
+struct seen_disk {
+	char id[DISK_ID_SIZE];   /* in the disk set; "": this entry is unused */
+	char wwid[DISK_ID_SIZE]; /* or "" */
+	char path[DISK_NAME_SIZE];
+};
+
+/* The latest first. Disks that have left the mirror stay until their room is needed. */
+struct seen_disks {
+	struct seen_disk disks[DISK_PLACES];
+};
+
+/* Returns whether `seen` has changed. A disk without a WWID keeps the one that it had. */
+bool disk_set_file_note_seen(struct seen_disks *seen, const struct seen_disk *disk);
+/* The contents of the published file, and of the saved one (LEGS_FILE_SEEN_DISKS). */
+void disk_set_file_encode_seen(const struct seen_disks *seen, struct bytes_buffer *buffer);
+/* Size 0 removes the file. */
+void disk_set_file_publish_seen(const char *uuid, const void *bytes, size_t size);
+void disk_set_file_load_seen(const char *uuid, struct seen_disks *seen);
+/*
+ * What is known of the disk with that identity, or of the disk that has that log area. The WWID in `record`, which may be NULL,
+ * goes before the one that this node has seen. A disk without a label has its identity as its WWID.
+ */
+struct seen_disk disk_set_file_find_seen(const char *uuid, const struct label_record *record,
+					 const char *id);
 
 #endif

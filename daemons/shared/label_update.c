@@ -127,6 +127,8 @@ int label_update_write(const struct label_reading *reading, struct label_record 
 	uint16_t targets = find_targets(reading, next);
 	uint16_t written;
 
+	for (size_t i = 0; i < reading->group.count; i++)
+		label_record_put_wwid(next, &reading->group.labels[i]->header);
 	label_next_generation(next, targets);
 	written = write_record(reading, next, targets & complete, timeout_ms);
 	if (!label_is_secured(next, written))

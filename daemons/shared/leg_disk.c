@@ -38,7 +38,7 @@ static uint64_t read_number(const char *folder, const char *name)
 	return read_word(folder, name, word, sizeof(word)) ? strtoull(word, NULL, 10) : 0;
 }
 
-static void read_ids(const char *folder, struct leg_disk *disk)
+static void read_ids(const char *folder, bool reads_serial, struct leg_disk *disk)
 {
 	static const struct {
 		const char *file;
@@ -55,7 +55,8 @@ static void read_ids(const char *folder, struct leg_disk *disk)
 	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
 		/* A partition has the attributes of its disk one level up. */
 		(void)snprintf(name, sizeof(name), "%s%s", partition ? "../" : "", files[i].file);
-		if (!read_word(folder, name, value, sizeof(value)))
+		if ((files[i].source == DISK_ID_SERIAL && !reads_serial) ||
+		    !read_word(folder, name, value, sizeof(value)))
 			continue;
 		/* What a driver prints for a serial number that was never set, as User-Mode Linux does. */
 		if (strcmp(value, "(null)") == 0)
@@ -78,7 +79,15 @@ void leg_disk_identify(const char *sysfs, const char *device, struct leg_disk *d
 	disk->sequence = read_number(folder, "diskseq");
 	if (!disk->sequence)
 		disk->sequence = read_number(folder, "../diskseq");
-	read_ids(folder, disk);
+	read_ids(folder, true, disk);
+}
+
+void leg_disk_wwid(const char *folder, char wwid[DISK_ID_SIZE])
+{
+	struct leg_disk disk = {0};
+
+	read_ids(folder, false, &disk);
+	memcpy(wwid, disk.identity, DISK_ID_SIZE);
 }
 
 uint32_t leg_disk_sector_bytes(const char *sysfs, const char *device)

@@ -33,6 +33,11 @@ struct leg_disk {
 
 /* `sysfs` is LEG_DISK_SYSFS. A device that is not there has neither a sequence nor an id. */
 void leg_disk_identify(const char *sysfs, const char *device, struct leg_disk *disk);
+/*
+ * The identity of the device with that folder in sysfs, unless it is a serial number: to read that, the kernel may ask the
+ * disk, and wait for it.
+ */
+void leg_disk_wwid(const char *folder, char wwid[DISK_ID_SIZE]);
 /* Its logical sector size; 0: it is not there. */
 uint32_t leg_disk_sector_bytes(const char *sysfs, const char *device);
 /*

@@ -30,6 +30,7 @@ static const char *const endings[LEGS_FILE_KINDS] = {
 	[LEGS_FILE_LABEL] = ".label",
 	[LEGS_FILE_GENERATIONS] = ".seen",
 	[LEGS_FILE_PREFERENCE] = ".reads",
+	[LEGS_FILE_SEEN_DISKS] = ".names",
 	[LEGS_FILE_WITNESS] = ".node",
 };
 

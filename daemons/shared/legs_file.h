@@ -20,6 +20,7 @@ enum legs_file {
 	LEGS_FILE_LABEL,       /* the newest record of its labels that this node has seen */
 	LEGS_FILE_GENERATIONS, /* those that any node has seen in its labels */
 	LEGS_FILE_PREFERENCE,  /* the identity of the disk that this node prefers to read */
+	LEGS_FILE_SEEN_DISKS,  /* the names that its disks had last on this node: disk_set_file.h */
 	LEGS_FILE_WITNESS,     /* one for the node, under LEGS_FILE_NODE instead of a uuid */
 	LEGS_FILE_KINDS,
 };

@@ -195,6 +195,59 @@ static void a_labelled_disk_is_named_instead_of_the_device_on_it(void **state)
 	assert_string_equal(name_of("254:3"), "");
 }
 
+static void a_wwid_is_known_in_all_its_spellings(void **state)
+{
+	static const char *const spellings[] = {
+		"naa." WWN,
+		WWN,
+		"3" WWN,
+		"0x" WWN,
+		"/dev/mapper/3" WWN,
+		"/dev/disk/by-id/wwn-0x" WWN,
+		"/dev/disk/by-id/scsi-3" WWN,
+		"/dev/disk/by-id/dm-uuid-mpath-3" WWN,
+	};
+	static const char *const others[] = {"",
+					     "naa.",
+					     "0x",
+					     "eui." WWN,
+					     "2" WWN,
+					     WWN "0",
+					     "/dev/disk/by-id/wwn-0x" WWN "-part1"};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(spellings); i++)
+		assert_true(disk_id_is_named("naa." WWN, spellings[i]));
+	for (size_t i = 0; i < ARRAY_SIZE(others); i++)
+		assert_false(disk_id_is_named("naa." WWN, others[i]));
+	assert_false(disk_id_is_named("", ""));
+}
+
+static void a_disk_that_is_gone_is_named_as_it_was_seen(void **state)
+{
+	struct seen_disk disk = {"label.1", "naa." WWN, "/dev/sdb"};
+	struct seen_disks seen = {0};
+
+	(void)state;
+	assert_true(disk_set_file_note_seen(&seen, &disk));
+	assert_false(disk_set_file_note_seen(&seen, &disk));
+	/* Disks that come and go do not push out one that is seen again and again. */
+	for (int i = 0; i < 2 * DISK_PLACES; i++) {
+		struct seen_disk other = {0};
+
+		(void)snprintf(other.id, sizeof(other.id), "naa.%d", i);
+		assert_true(disk_set_file_note_seen(&seen, &other));
+		assert_false(disk_set_file_note_seen(&seen, &disk));
+	}
+	/* A device that has failed may not tell its WWID any more. */
+	assert_true(disk_set_file_note_seen(&seen, &(struct seen_disk){"label.1", "", "/dev/sdc"}));
+	disk = seen.disks[0];
+	assert_string_equal(disk_name_text("", disk.wwid, disk.path).text,
+			    "WWID naa." WWN ", last seen as /dev/sdc");
+	assert_string_equal(disk_name_text("/dev/vdb", "serial.x", disk.path).text,
+			    "/dev/vdb, serial.x");
+}
+
 static void a_set_is_read_only_as_it_was_written(void **state)
 {
 	struct disk_set_id id = {.node = 2, .id = "naa." WWN};
@@ -250,6 +303,8 @@ int main(void)
 		WITH_FILES(a_mirror_is_not_listed),
 		WITH_FILES(a_placeholder_is_absent_and_a_disk_without_identity_is_not),
 		WITH_FILES(a_labelled_disk_is_named_instead_of_the_device_on_it),
+		WITH_FILES(a_wwid_is_known_in_all_its_spellings),
+		WITH_FILES(a_disk_that_is_gone_is_named_as_it_was_seen),
 		WITH_FILES(a_set_is_read_only_as_it_was_written),
 		WITH_FILES(paths_belong_to_one_device_set_number),
 	};

@@ -1399,7 +1399,7 @@ static void labels_that_prove_the_legs_need_no_witnesses(void **state)
 	learn_label(harness, 1, false);
 	result = ask_start(harness, 1, 0, false);
 	assert_int_equal(result.verdict, START_REFUSED);
-	assert_non_null(strstr(result.reason, "'clogctl up --force'"));
+	assert_non_null(strstr(result.reason, "'clogctl up --force " HARNESS_UUID "'"));
 	learn_label(harness, 1, true);
 	result = ask_start(harness, 1, 0, false);
 	assert_int_equal(result.verdict, START_READY);

@@ -592,6 +592,34 @@ static void the_power_may_fail_during_any_write(void **state)
 
 #define TEST(name) cmocka_unit_test_setup(name, begin)
 
+static void the_options_have_the_wwids_of_the_members(void **state)
+{
+	struct label_header first = {.id = "label.11111111111111111111111111111111",
+				     .hardware_id = "naa.61"};
+	struct label_header second = {.id = "label.22222222222222222222222222222222",
+				      .hardware_id = "naa.62"};
+	struct label_record record = {.shape.count = 2, .options = "later=word"};
+	char options[LABEL_OPTIONS_SIZE];
+	char wwid[DISK_ID_SIZE];
+
+	(void)state;
+	memcpy(record.members[0].id, first.id, DISK_ID_SIZE);
+	memcpy(record.members[1].id, second.id, DISK_ID_SIZE);
+	label_record_put_wwid(&record, &first);
+	label_record_put_wwid(&record, &second);
+	assert_string_equal(record.options, "later=word wwid.11111111=naa.61 wwid.22222222=naa.62");
+	assert_int_equal(record.options_serial, 0);
+	assert_true(label_record_get_wwid(&record, first.id, wwid));
+	assert_string_equal(wwid, "naa.61");
+	label_record_get_options(&record, options);
+	assert_string_equal(options, "later=word");
+
+	record.shape.count = 1;
+	label_record_put_wwid(&record, &second);
+	assert_false(label_record_get_wwid(&record, second.id, wwid));
+	assert_true(label_record_get_wwid(&record, first.id, wwid));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -604,6 +632,7 @@ int main(void)
 		TEST(the_largest_record_fits),
 		TEST(there_is_room_to_grow),
 		TEST(unknown_options_are_preserved),
+		TEST(the_options_have_the_wwids_of_the_members),
 		TEST(a_dropped_leg_proves_nothing),
 		TEST(a_leg_that_is_being_synced_may_have_gone_on_alone),
 		TEST(a_rollback_is_noticed_after_one_stop),

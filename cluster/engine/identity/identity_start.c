@@ -93,8 +93,8 @@ bool identity_is_early(const struct engine *engine, const char *uuid, const stru
 	return needs_witnesses(engine, uuid, table) && witness_judge(engine) == WITNESS_UNHEARD;
 }
 
-static void ask_for_nodes(const struct engine *engine, bool is_labelled, const char *cause,
-			  char *reason, size_t size)
+static void ask_for_nodes(const struct engine *engine, const char *uuid, bool is_labelled,
+			  const char *cause, char *reason, size_t size)
 {
 	char nodes[NODES_TEXT_SIZE];
 
@@ -107,10 +107,10 @@ static void ask_for_nodes(const struct engine *engine, bool is_labelled, const c
 			       "%s, and too few nodes remember which leg is the newest: connect "
 			       "any missing disk",
 			       cause);
-	text_append(
-		reason, size,
-		". If that is impossible, 'clogctl %s --force' goes on, and may lose recent writes",
-		is_labelled ? "up" : "table");
+	text_append(reason, size,
+		    ". If that is impossible, 'clogctl %s --force%s%s' goes on, and may lose "
+		    "recent writes",
+		    is_labelled ? "up" : "table", is_labelled ? " " : "", is_labelled ? uuid : "");
 }
 
 /*
@@ -141,7 +141,7 @@ static bool must_ask_for_witnesses(const struct engine *engine, const char *uuid
 
 	if (!lacks_witnesses(engine, uuid, table) || seems_new_cluster(engine, mirror, table))
 		return false;
-	ask_for_nodes(engine, table->labelled,
+	ask_for_nodes(engine, uuid, table->labelled,
 		      witness_may_be_outdated(engine, uuid)
 			      ? "other nodes may have used it alone, and it has no labels"
 			      : "a node is new or has lost its files in /var/lib/clogd",
@@ -199,7 +199,7 @@ static bool has_unknown_id(const struct engine *engine, const struct identity_mi
 		return false;
 	if (id_on_log != table->devices_id && legs_is_administrators(engine, uuid, table) &&
 	    may_be_later_id(engine, mirror, table->devices_id)) {
-		ask_for_nodes(engine, table->labelled,
+		ask_for_nodes(engine, uuid, table->labelled,
 			      "the nodes here do not know this device-set number", reason, size);
 		return true;
 	}
@@ -312,7 +312,7 @@ static enum start_verdict start_without(struct engine *engine, const struct iden
 			   "has 'replace-legs = off' or an older clogd");
 	if (!force &&
 	    lacks_proof(engine, mirror->uuid, answer->places_in_use & (uint16_t)~absent)) {
-		ask_for_nodes(engine, were_labels_read(mirror),
+		ask_for_nodes(engine, mirror->uuid, were_labels_read(mirror),
 			      "a disk in use is missing, and no log device can be read",
 			      answer->reason, sizeof(answer->reason));
 		return START_REFUSED;
@@ -341,7 +341,7 @@ static bool may_labels_be_outdated(const struct engine *engine,
 {
 	/* A log that is on a leg is as old as that leg. */
 	if (lacks_proof(engine, mirror->uuid, 0)) {
-		ask_for_nodes(engine, true,
+		ask_for_nodes(engine, mirror->uuid, true,
 			      mirror->labels == LABELS_DISAGREE
 				      ? "its labels differ from the state in /var/lib/clogd"
 				      : "a leg is missing that may have a newer label",

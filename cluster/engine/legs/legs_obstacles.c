@@ -166,8 +166,8 @@ void legs_describe_obstacle(const struct engine *engine, const struct legs_watch
 	if (disk->obstacle == OBSTACLE_DATA && has_label(engine, watch, place))
 		(void)snprintf(text, size,
 			       "it has diverged, and may have writes that the other legs lack; "
-			       "'clogctl leg NAME return %u' overwrites it",
-			       place + 1);
+			       "'clogctl leg %s return %u' overwrites it",
+			       watch->uuid, place + 1);
 	else if (taker)
 		(void)snprintf(text, size,
 			       "it is not empty, and may be the spare that mirror %s has taken; if "

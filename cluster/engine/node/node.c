@@ -158,7 +158,8 @@ const char *node_log_name(const char *uuid)
 {
 	size_t length = strlen(uuid);
 
-	return length > 16 ? uuid + length - 16 : uuid;
+	return length > 16 && strncmp(uuid, "LVM-", strlen("LVM-")) == 0 ? uuid + length - 16
+									 : uuid;
 }
 
 void node_touch_log(struct engine *engine, struct locallog *log)

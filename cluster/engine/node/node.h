@@ -138,7 +138,7 @@ void node_send_disks(struct engine *engine, const char *uuid, const struct disks
 /* Tells the cluster that these regions are out of sync. `log` is NULL where this node has no table of it. */
 void node_send_unsynced(struct engine *engine, struct locallog *log, const char *uuid,
 			const struct regionset *regions);
-/* The tail of a uuid, by which people know a log. */
+/* What messages call a log: its uuid, or only the tail of one of LVM's, which are long and say nothing. */
 const char *node_log_name(const char *uuid);
 
 /*

@@ -10,6 +10,7 @@
 #include "daemons/clogctl/commands/create_check.h"
 #include "daemons/clogctl/commands/disk_token.h"
 #include "daemons/clogctl/commands/labelled_up.h"
+#include "daemons/clogctl/commands/leg_name.h"
 #include "daemons/clogctl/commands/on_node.h"
 #include "daemons/clogctl/commands/propose.h"
 #include "daemons/clogctl/commands/table_line.h"
@@ -106,8 +107,9 @@ static int parse(int argc, char **argv, struct creation *creation)
 	for (size_t i = 0; i < request->count && !status; i++) {
 		struct create_disk *disk = &request->disks[i];
 
-		disk->path =
-			i < leg_count ? argv[(size_t)optind + i] : creation->spares[i - leg_count];
+		disk->path = leg_name_new_disk(i < leg_count ? argv[(size_t)optind + i]
+							     : creation->spares[i - leg_count],
+					       disk->found);
 		status = labelled_resolve(command, disk->path, disk->disk.number);
 	}
 	return status;

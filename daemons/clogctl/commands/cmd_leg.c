@@ -37,6 +37,7 @@ static int order_leg(const struct command *command, const struct leg_request *re
 static int act(const struct command *command, struct leg_request *request, int count, char **words)
 {
 	const char *action = count > 1 ? words[1] : "";
+	char path[DISK_NAME_SIZE];
 
 	request->log = words[0];
 	if (request->is_spare && strcmp(action, "add") != 0)
@@ -46,7 +47,7 @@ static int act(const struct command *command, struct leg_request *request, int c
 			return command_fail(command, "expected a mirror, 'replace', a leg or "
 						     "'log', and the device that takes its place");
 		request->leg = words[2];
-		request->disk = words[3];
+		request->disk = leg_name_new_disk(words[3], path);
 		return leg_redefine_replace(command, request);
 	}
 	if (count != 3)
@@ -55,7 +56,7 @@ static int act(const struct command *command, struct leg_request *request, int c
 				    "NAME remove LEG, NAME prefer LEG|none, or NAME replace "
 				    "LEG|log DEVICE");
 	if (strcmp(action, "add") == 0) {
-		request->disk = words[2];
+		request->disk = leg_name_new_disk(words[2], path);
 		return leg_redefine_add(command, request);
 	}
 	request->leg = words[2];
@@ -120,9 +121,10 @@ const struct command leg_command = {
 		"  --force    overwrite DEVICE even if it is not empty\n"
 		"  --dry-run  check on all nodes and print what would change, but change nothing\n"
 		"\n"
-		"LEG is the leg's position in the mirror's table, starting with 1, or any name of\n"
-		"its disk on this node. DEVICE must be empty, and unused on all nodes. It may\n"
-		"have other names there.\n"
+		"LEG is the leg's position in the mirror's table, starting with 1, the WWID of\n"
+		"its disk, or any name that the disk has or had last on this node. DEVICE is a\n"
+		"path or a WWID. It must be empty, and unused on all nodes. It may have other\n"
+		"names there.\n"
 		"\n"
 		"'fail' and 'return' require the setting 'replace-legs = on' on all nodes. Do not\n"
 		"remove a disk unless the command has ended with 0. If something else has written\n"

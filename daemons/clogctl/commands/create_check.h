@@ -9,7 +9,8 @@
 #include "daemons/clogctl/commands/labelled_command.h"
 
 struct create_disk {
-	const char *path; /* as it was given */
+	char found[DISK_NAME_SIZE]; /* room for `path`, if the disk was named by its WWID */
+	const char *path;           /* as it was given */
 	struct label_disk disk;
 	struct disk_probe probe;
 	struct disk_extent extent;

@@ -8,6 +8,7 @@
 #include "common/memory.h"
 #include "daemons/clogctl/answers/json_read.h"
 #include "daemons/clogctl/print/text.h"
+#include "daemons/shared/disk_set_file.h"
 
 static void add_text(struct json_object *object, const char *key, const char *text)
 {
@@ -88,12 +89,16 @@ static struct json_object *describe_others(const struct label_reading *reading)
 	for (uint8_t place = 0; place < newest->shape.count; place++) {
 		const char *id = newest->members[place].id;
 		struct json_object *object;
+		struct seen_disk seen;
 
 		if (label_reading_find(reading, id))
 			continue;
+		seen = disk_set_file_find_seen(newest->uuid, newest, id);
 		object = json_object_new_object();
 		add_number(object, "leg", place + 1U);
 		add_text(object, "id", id);
+		add_text(object, "wwid", seen.wwid);
+		add_text(object, "last_path", seen.path);
 		add_flag(object, "labelled", label_is_id(id));
 		add_text(object, "state",
 			 legs_is_complete(&layout, place) ? "complete"
@@ -108,7 +113,9 @@ static struct json_object *describe_mirror(const struct label_reading *reading)
 {
 	const struct label_record *newest = &reading->newest;
 	struct json_object *object = json_object_new_object();
+	char options[LABEL_OPTIONS_SIZE];
 
+	label_record_get_options(newest, options);
 	add_text(object, "name", newest->name);
 	add_text(object, "uuid", newest->uuid);
 	add_text(object, "cluster", newest->cluster);
@@ -118,7 +125,7 @@ static struct json_object *describe_mirror(const struct label_reading *reading)
 		 (label_has_option(newest, LABELLED_RESERVE) ? newest->region_size_sectors : 0)) *
 			SECTOR_BYTES);
 	add_number(object, "region_size", (uint64_t)newest->region_size_sectors * SECTOR_BYTES);
-	add_text(object, "options", newest->options);
+	add_text(object, "options", options);
 	add_flag(object, "proven",
 		 label_is_proof(newest, &reading->group) &&
 			 !label_places(newest, &reading->group, LABEL_DIVERGED));
@@ -195,14 +202,15 @@ static bool is_leg_of(struct json_object *disk, struct json_object *mirror)
 
 static void print_leg(struct json_object *disk, FILE *out)
 {
+	struct disk_text wwid = disk_name_text("", json_string(disk, "hardware_id"), "");
 	char offset[TEXT_NUMBER];
 
 	text_bytes(offset, sizeof(offset), json_number(disk, "data_offset"));
-	fprintf(out, "  leg %" PRIu64 "  %s: %s%s%s; generation %" PRIu64 ", data offset %s\n",
+	fprintf(out, "  leg %" PRIu64 "  %s: %s%s%s; generation %" PRIu64 ", data offset %s%s%s\n",
 		json_number(disk, "leg"), json_string(disk, "device"), json_string(disk, "state"),
 		json_flag(disk, "newest") ? ", newest" : "",
 		json_flag(disk, "has_log") ? ", has the log" : "", json_number(disk, "generation"),
-		offset);
+		offset, *wwid.text ? ", " : "", wwid.text);
 }
 
 static void print_mirror(struct json_object *mirror, struct json_object *disks, FILE *out)
@@ -229,9 +237,11 @@ static void print_mirror(struct json_object *mirror, struct json_object *disks, 
 	}
 	for (size_t i = 0; i < json_length(others); i++) {
 		struct json_object *leg = json_at(others, i);
+		struct disk_text disk =
+			disk_name_text("", json_string(leg, "wwid"), json_string(leg, "last_path"));
 
 		fprintf(out, "  leg %" PRIu64 "  %s: %s; last known as %s\n",
-			json_number(leg, "leg"), json_string(leg, "id"),
+			json_number(leg, "leg"), *disk.text ? disk.text : json_string(leg, "id"),
 			json_flag(leg, "labelled") ? "absent" : "has no label",
 			json_string(leg, "state"));
 	}

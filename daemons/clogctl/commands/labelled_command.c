@@ -27,11 +27,16 @@ int labelled_need_root(const struct command *command)
 
 int labelled_resolve(const struct command *command, const char *word, char number[DISK_NUMBER_SIZE])
 {
+	int error;
+
 	if (disk_scan_resolve(word, number))
 		return 0;
 	if (access(word, F_OK) == 0)
 		return command_fail(command, "'%s' is not a block device", word);
-	return command_fail(command, "'%s': %s", word, strerror(errno));
+	error = errno;
+	if (disk_scan_find_wwid(&DISK_ROOTS, word, number))
+		return 0;
+	return command_fail(command, "'%s': %s", word, strerror(error));
 }
 
 static void read_cluster_name(char name[LABEL_CLUSTER_SIZE])

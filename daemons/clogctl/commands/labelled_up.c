@@ -204,6 +204,17 @@ static uint16_t flawed_places(const struct attempt *attempt)
 	return mirror_shape_places(&attempt->record.shape) & ~places_with(attempt, FLAW_NONE);
 }
 
+static struct disk_text describe_disk(const struct attempt *attempt, uint8_t place)
+{
+	const char *id = attempt->record.members[place].id;
+	const char *number = attempt->places[place].number;
+	struct seen_disk seen = disk_set_file_find_seen(attempt->record.uuid, &attempt->record, id);
+
+	if (*number)
+		return disk_name_text(labelled_disk_name(number).text, "", "");
+	return disk_name_text("", *seen.wwid || *seen.path ? seen.wwid : id, seen.path);
+}
+
 /* Appends a clause for each of these places that has a flaw. A log area shares that of its leg. */
 static void describe_flaws(const struct attempt *attempt, uint16_t places, char *text, size_t size)
 {
@@ -216,7 +227,6 @@ static void describe_flaws(const struct attempt *attempt, uint16_t places, char 
 
 	for (uint8_t place = 0; place < DISK_PLACES; place++) {
 		const char *id = attempt->record.members[place].id;
-		const char *number = attempt->places[place].number;
 
 		if (!(places & flawed_places(attempt) & PLACE_BIT(place)) ||
 		    (place == LEGS_LOG_PLACE && label_is_id(id)))
@@ -226,7 +236,7 @@ static void describe_flaws(const struct attempt *attempt, uint16_t places, char 
 			text_append(text, size, "the log device");
 		else
 			text_append(text, size, "leg %d", place + 1);
-		text_append(text, size, " (%s) %s", *number ? labelled_disk_name(number).text : id,
+		text_append(text, size, " (%s) %s", describe_disk(attempt, place).text,
 			    flaws[attempt->places[place].flaw]);
 	}
 }
@@ -293,17 +303,18 @@ static enum outcome refuse_or_force(struct attempt *attempt)
 		return accept_clones(attempt);
 	if (has_clones) {
 		text_append(attempt->reason, sizeof(attempt->reason),
-			    "; with 'clogctl up --force' the clone takes the place of the "
-			    "original, whose later writes are lost");
+			    "; with 'clogctl up --force %s' the clone takes the place of the "
+			    "original, whose later writes are lost",
+			    attempt->mirror->name);
 		return UP_FAILED;
 	}
 	if (!plan_force(attempt, &forced, names, sizeof(names)))
 		return UP_FAILED;
 	if (!is_forced) {
 		text_append(attempt->reason, sizeof(attempt->reason),
-			    "; 'clogctl up --force' starts from %s, and loses the writes that only "
-			    "other legs have",
-			    names);
+			    "; 'clogctl up --force %s' starts from %s, and loses the writes that "
+			    "only other legs have",
+			    attempt->mirror->name, names);
 		return UP_FAILED;
 	}
 	attempt->start->has_forced = true;
@@ -501,8 +512,8 @@ static enum outcome drop_lacking(struct attempt *attempt)
 		text_append(
 			attempt->reason, sizeof(attempt->reason),
 			", and other nodes use that leg: give this node the same disk, or take the "
-			"leg out with 'clogctl leg %s fail'",
-			attempt->mirror->name);
+			"leg out with 'clogctl leg %s fail %d'",
+			attempt->mirror->name, __builtin_ctz(lacking & ~absent) + 1);
 		return UP_FAILED;
 	}
 	if (!(legs_places_complete(&layout) & ~lacking)) {

@@ -9,9 +9,10 @@
 
 /*
  * `word` is a number, "log", or a disk: any path to it, its name in /dev or /dev/mapper, MAJOR:MINOR, one of the paths of a
- * multipath device, its identity, or the name that it had when the mirror started. The disk is not opened, because it may
- * hang. The first leg is 1, and spares follow the legs; a number is not checked against the mirror. Returns 0, or the exit
- * status of a failure that has been reported.
+ * multipath device, or its WWID (disk_id_is_named()). A disk that is gone also goes by the name that it had last, or when the
+ * mirror started. Because a disk may hang, it is read only if nothing else can tell, and with a time limit. The first leg is 1,
+ * and spares follow the legs; a number is not checked against the mirror. Returns 0, or the exit status of a failure that has
+ * been reported.
  */
 int leg_name_find(const struct command *command, const char *log, const char *word,
 		  uint32_t *number);
@@ -20,6 +21,10 @@ int leg_name_resolve(const struct command *command, const struct defined_mirror 
 		     const char *word, uint32_t *number);
 /* The place of the one disk that the word names, or -1. It reports nothing. */
 int leg_name_place(const struct defined_mirror *mirror, const char *word);
+/* The disk in that place, for messages: its path and WWID, or what is known of it if it is absent. */
+struct disk_text leg_name_text(const struct defined_mirror *mirror, uint8_t place);
+/* For a disk that is to join a mirror: its path if `word` is its WWID, else `word`. */
+const char *leg_name_new_disk(const char *word, char path[DISK_NAME_SIZE]);
 /* Only for a number or "log". */
 bool leg_name_parse(const char *word, uint32_t *number);
 /* The word named a disk before the mirror's last redefinition, which has removed it. */

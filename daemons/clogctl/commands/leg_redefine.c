@@ -155,14 +155,15 @@ static bool is_removed(struct redefine *redefine)
 	struct disk_devices former;
 	struct disk_paths paths;
 	struct label label;
-	uint32_t number;
+	int place = leg_name_place(mirror, request->leg);
 
-	if (leg_name_place(mirror, request->leg) < 0 &&
-	    redefine_label_relation(mirror, request->leg, &label) == RELATION_STRAY)
+	if (place == LEGS_LOG_PLACE)
+		return false;
+	if (place < 0 && redefine_label_relation(mirror, request->leg, &label) == RELATION_STRAY)
 		return true;
 	defined_mirror_former(mirror, &former, &paths);
 	if (former.list.shape.count <= mirror->shape.count ||
-	    (leg_name_parse(request->leg, &number) && mirror->last.base_id != redefine->first_id))
+	    (redefine->has_leg_number && mirror->last.base_id != redefine->first_id))
 		return false;
 	return leg_name_has_left(mirror, request->leg) && take_last(redefine, -1);
 }
@@ -272,6 +273,13 @@ static void say_unit(const struct redefine *redefine)
 	printf("\n");
 }
 
+static struct disk_text name_leg(const struct defined_mirror *mirror, const char *id)
+{
+	int place = disk_set_place_of(&mirror->set, id);
+
+	return place < 0 ? disk_name_text("", id, "") : leg_name_text(mirror, (uint8_t)place);
+}
+
 static void say_result(const struct redefine *redefine)
 {
 	const struct leg_request *request = redefine->request;
@@ -285,8 +293,12 @@ static void say_result(const struct redefine *redefine)
 
 	if (!mirror->has_labels)
 		say_unit(redefine);
+	/* clogd itself names the leg for the log by the identity in its label. */
 	if (is_log)
-		printf("%s has the log of %s now\n", request->disk, title);
+		printf("%s has the log of %s now\n",
+		       label_is_id(request->disk) ? name_leg(mirror, request->disk).text
+						  : request->disk,
+		       title);
 	else if (request->is_spare)
 		printf("%s is a spare of %s now\n", request->disk, title);
 	else if (request->disk)

@@ -10,7 +10,10 @@
 #include <unistd.h>
 
 #include "common/level_text.h"
+#include "common/memory.h"
 #include "common/printable.h"
+#include "common/ulog.h"
+#include "common/uuidmap.h"
 #include "daemons/shared/clock.h"
 
 #define BLACKBOX_BYTES (256 * 1024)
@@ -18,15 +21,50 @@
 
 static int current_priority;
 
+struct name {
+	char uuid[ULOG_UUID_SIZE];
+	char text[];
+};
+static struct uuidmap names;
+
+void log_set_name(const char *uuid, const char *name)
+{
+	struct name *entry;
+
+	free(uuidmap_remove(&names, uuid));
+	if (!name)
+		return;
+	entry = memory_new(1, sizeof(*entry) + strlen(name) + 1);
+	ulog_uuid_copy(entry->uuid, uuid);
+	memcpy(entry->text, name, strlen(name) + 1);
+	uuidmap_add(&names, entry->uuid, entry);
+}
+
+const char *log_name(const char *uuid)
+{
+	const struct name *entry = uuidmap_find(&names, uuid);
+
+	return entry ? entry->text : uuid;
+}
+
 void log_format(char text[QB_LOG_MAX_LEN], const char *format, ...)
 {
 	char raw[QB_LOG_MAX_LEN];
+	char *colon;
+	size_t length = 0;
 	va_list values;
 
 	va_start(values, format);
 	(void)vsnprintf(raw, sizeof(raw), format, values);
 	va_end(values);
-	printable_copy(text, QB_LOG_MAX_LEN, raw);
+	colon = strstr(raw, ": ");
+	if (colon) {
+		*colon = '\0';
+		printable_copy(text, QB_LOG_MAX_LEN, log_name(raw));
+		*colon = ':';
+		length = strlen(text);
+	}
+	printable_copy(text + length, QB_LOG_MAX_LEN - length, colon ? colon : raw);
 }
 
 const char *log_level(void)
@@ -122,6 +160,7 @@ void log_detach(void)
 void log_close(void)
 {
 	qb_log_fini();
+	uuidmap_clear(&names, free);
 }
 
 int log_dump(const char *path)

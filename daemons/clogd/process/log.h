@@ -29,6 +29,11 @@
 void log_format(char text[QB_LOG_MAX_LEN], const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 
+/* From now on a line that begins with "UUID:" begins with the mirror's name instead. NULL ends that. */
+void log_set_name(const char *uuid, const char *name);
+/* That name, or else `uuid`. */
+const char *log_name(const char *uuid);
+
 /* `priority` is syslog's. Lines go to standard error, at once, until log_start(). */
 void log_open(const char *name, int priority);
 /* From here on through a thread, and to syslog too when in the background. */

@@ -9,6 +9,7 @@
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/runtime/preferences.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
+#include "daemons/shared/disk_set_file.h"
 #include "daemons/shared/label_file.h"
 #include "daemons/shared/paths.h"
 
@@ -23,10 +24,24 @@ static void recall_record(void *context, const char *uuid, const void *bytes, si
 		(void)label_file_store(&record);
 }
 
+static void recall_name(void *context, const struct label_record *record)
+{
+	(void)context;
+	log_set_name(record->uuid, record->name);
+}
+
+static void recall_seen_disks(void *context, const char *uuid, const void *bytes, size_t size)
+{
+	(void)context;
+	disk_set_file_publish_seen(uuid, bytes, size);
+}
+
 void labels_recall(void)
 {
 	label_file_withdraw_entries();
 	legs_file_load(LEGS_FILE_LABEL, NULL, recall_record);
+	label_file_list(NULL, recall_name);
+	legs_file_load(LEGS_FILE_SEEN_DISKS, NULL, recall_seen_disks);
 }
 
 void labels_publish_entry(const char *uuid, const void *bytes, size_t size)
@@ -80,10 +95,13 @@ static void keep(struct runtime *runtime, const char *uuid, const struct label_r
 {
 	uint8_t block[LABEL_BLOCK_BYTES] = {0};
 
-	if (record)
+	if (record) {
 		label_record_encode(record, block);
-	else
+	} else {
 		preferences_forget(runtime, uuid);
+		leg_saves_add(runtime->leg_saves, LEGS_FILE_SEEN_DISKS, uuid, block, 0);
+		disk_set_file_publish_seen(uuid, NULL, 0);
+	}
 	leg_saves_add(runtime->leg_saves, LEGS_FILE_LABEL, uuid, block, record ? sizeof(block) : 0);
 	if (record && runtime->engine) {
 		share_generations(runtime, record);
@@ -112,6 +130,7 @@ void labels_verb(struct runtime *runtime, uint64_t call, const char *words)
 		return;
 	}
 	is_known = label_file_load(uuid, &record);
+	log_set_name(uuid, is_known ? record.name : NULL);
 	if (teaches && (!is_known || !runtime->engine)) {
 		answer(runtime, call, CTL_ATTENTION,
 		       is_known ? "clogd waits for Corosync\n" : "no label has this uuid\n");

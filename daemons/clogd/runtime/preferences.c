@@ -62,8 +62,11 @@ static const char *prefer(struct runtime *runtime, const char *uuid, unsigned in
 		return "clogd cannot save that, because the file system of its state directory is "
 		       "full or read-only\n";
 	set(runtime, uuid, leg ? record.members[leg - 1].id : "");
-	log_notice("an administrator lets this node prefer %s of %s for reading",
-		   leg ? record.members[leg - 1].id : "no leg", uuid);
+	if (leg)
+		log_notice("%s: an administrator lets this node prefer leg %u for reading", uuid,
+			   leg);
+	else
+		log_notice("%s: an administrator lets this node prefer no leg for reading", uuid);
 	return NULL;
 }
 

@@ -57,7 +57,7 @@ void verbs_leg(struct runtime *runtime, uint64_t call, const char *words)
 		answer(runtime, call, CTL_ATTENTION, text);
 		return;
 	}
-	log_notice("an administrator takes leg %u of %s %s", leg, words + length,
+	log_notice("an administrator takes leg %u of %s %s", leg, log_name(words + length),
 		   offline ? "out of use" : "back into use");
 	(void)snprintf(text, sizeof(text),
 		       offline ? "leg %u is taken out of use\n"

@@ -104,7 +104,7 @@ def labelled_mirror_lives(lab: Lab) -> None:
 
     reinstall_all(lab)
     disconnect_all(lab, "leg1", [lab[3]])
-    assert "leg 2 (label." in refusal(lab[3], "up", "data")
+    assert f"leg 2 (WWID naa.{wwn('leg1')})" in refusal(lab[3], "up", "data")
     connect(lab[3], "leg1")
     must(lab[3], "up", "--all")
     lab.each(mirror.verify)
@@ -294,7 +294,7 @@ def labelled_mirror_loses_leg_and_power(lab: Lab) -> None:
     mirror.down()
     disconnect_all(lab, "leg1")
     connect_all(lab, ["leg0"])
-    assert "'clogctl up --force' starts from /dev/mapper/dleg0" in refusal(lab[2], "up", "data")
+    assert "'clogctl up --force data' starts from /dev/mapper/dleg0" in refusal(lab[2], "up", "data")
     assert_only_disks(lab)
     disconnect_all(lab, "leg0")
     connect_all(lab, ["leg1"])
@@ -500,7 +500,7 @@ def labelled_mirror_is_forced_once_after_saves_fail(lab: Lab) -> None:
     restore_in_power_failure(lab, "leg0", image_of(lab, "leg0"))
     allow_saves(lab)
     reason = refusal(lab[2], "up", "data")
-    assert "could not save its state" in reason and "'clogctl up --force'" in reason
+    assert "could not save its state" in reason and "'clogctl up --force " in reason
     mirror.up("--force")
     mirror.wait_complete()
     mirror.down()
@@ -549,7 +549,7 @@ def labelled_survivor_is_forced_in_a_change(lab: Lab) -> None:
     node.run(f"rm -r {lasting_state(node)}/*")
     start_daemon(node, lasting_state, FENCING)
     confirm_fencing(node, lab[2])
-    wait_until(lambda: "'clogctl up --force'" in " ".join(node.clogctl_run("status", "data").out.split()),
+    wait_until(lambda: "'clogctl up --force " in " ".join(node.clogctl_run("status", "data").out.split()),
                "the status names the command")
     assert "forced to go on without the absent nodes" in mirror.up("--force")
     assert writer.wait().status == 0
@@ -600,7 +600,7 @@ def labelled_legs_diverge(lab: Lab) -> None:
     wait_until(lambda: mirror.status(lab[1])["legs"][1].get("obstacle"), "clogd has found the other leg")
     show(lab[1], "status", "data")
     told = "".join(node.clogd_log() for node in lab.nodes)
-    assert "'clogctl leg NAME return 2' overwrites it" in told and "blkdiscard" not in told
+    assert f"'clogctl leg {mirror.uuid} return 2' overwrites it" in told and "blkdiscard" not in told
     mirror.down()
     assert "diverged" in refusal(lab[2], "up", "data")
     assert image_of(lab, "leg1") == newer

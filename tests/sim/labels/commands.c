@@ -8,6 +8,7 @@
 #include "common/text_append.h"
 #include "daemons/clogctl/commands/labelled_down.h"
 #include "daemons/clogctl/commands/labelled_up.h"
+#include "daemons/shared/disk_set_file.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/labels/disks.h"
 #include "tests/sim/labels/process.h"
@@ -56,6 +57,21 @@ void disk_name(const struct disk_roots *roots, const char *number, char name[DIS
 {
 	(void)roots;
 	snprintf(name, DISK_NAME_SIZE, "%s", number);
+}
+
+struct disk_text disk_name_text(const char *path, const char *wwid, const char *last_path)
+{
+	struct disk_text disk;
+
+	snprintf(disk.text, sizeof(disk.text), "%s%s%s", path, wwid, last_path);
+	return disk;
+}
+
+struct seen_disk disk_set_file_find_seen(const char *uuid, const struct label_record *record,
+					 const char *id)
+{
+	(void)uuid, (void)record, (void)id;
+	return (struct seen_disk){0};
 }
 
 /* --- up and down --- */

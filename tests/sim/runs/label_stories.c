@@ -509,7 +509,7 @@ static void tell_reinstalled_node_waits_in_change(struct world *world)
 	story_run_ms(world, 1000);
 	node_start_daemon(node);
 	story_run_ms(world, 30000);
-	story_expect_wait_reason(world, 1, "'clogctl up --force'");
+	story_expect_wait_reason(world, 1, "'clogctl up --force ");
 	fiber_spawn(node->kernel->fibers, force_up, node);
 	story_wait(write, 30000);
 	story_expect_read_back(write, 1, 30000);
