@@ -196,17 +196,21 @@ bool label_record_get_wwid(const struct label_record *record, const char *id,
 			   char wwid[DISK_ID_SIZE])
 {
 	char key[WWID_KEY_SIZE];
-	const char *value;
 
 	if (!label_is_id(id))
 		return false;
 	make_wwid_key(id, key);
-	value = strstr(record->options, key);
-	if (!value)
-		return false;
-	value += strlen(key);
-	(void)snprintf(wwid, DISK_ID_SIZE, "%.*s", (int)strcspn(value, " "), value);
-	return true;
+	for (const char *word = record->options; *word; word += strspn(word, " ")) {
+		size_t length = strcspn(word, " ");
+
+		if (strncmp(word, key, strlen(key)) == 0) {
+			(void)snprintf(wwid, DISK_ID_SIZE, "%.*s", (int)(length - strlen(key)),
+				       word + strlen(key));
+			return true;
+		}
+		word += length;
+	}
+	return false;
 }
 
 void label_record_get_options(const struct label_record *record, char options[LABEL_OPTIONS_SIZE])

@@ -273,11 +273,16 @@ static void say_unit(const struct redefine *redefine)
 	printf("\n");
 }
 
-static struct disk_text name_leg(const struct defined_mirror *mirror, const char *id)
+/* clogd itself names the leg for the log by the identity in its label, which means nothing to the reader of its log. */
+static void say_log(const struct defined_mirror *mirror, const char *word)
 {
-	int place = disk_set_place_of(&mirror->set, id);
+	int place = label_is_id(word) ? disk_set_place_of(&mirror->set, word) : -1;
 
-	return place < 0 ? disk_name_text("", id, "") : leg_name_text(mirror, (uint8_t)place);
+	if (place < 0)
+		printf("%s", word);
+	else
+		printf("leg %d (%s)", place + 1, leg_name_text(mirror, (uint8_t)place).text);
+	printf(" has the log of %s now\n", mirror->log->title);
 }
 
 static void say_result(const struct redefine *redefine)
@@ -293,12 +298,8 @@ static void say_result(const struct redefine *redefine)
 
 	if (!mirror->has_labels)
 		say_unit(redefine);
-	/* clogd itself names the leg for the log by the identity in its label. */
 	if (is_log)
-		printf("%s has the log of %s now\n",
-		       label_is_id(request->disk) ? name_leg(mirror, request->disk).text
-						  : request->disk,
-		       title);
+		say_log(mirror, request->disk);
 	else if (request->is_spare)
 		printf("%s is a spare of %s now\n", request->disk, title);
 	else if (request->disk)
