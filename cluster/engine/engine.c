@@ -477,6 +477,19 @@ void engine_errors_read(struct engine *engine, uint64_t now_ms, const char *uuid
 	finish(engine);
 }
 
+void engine_region_repaired(struct engine *engine, uint64_t now_ms, const char *uuid,
+			    const struct repair_result *result)
+{
+	struct locallog *log = locallog_find(engine, uuid);
+
+	arrive(engine, now_ms);
+	if (log) {
+		node_touch_log(engine, log);
+		recovery_repaired(engine, log, result);
+	}
+	finish(engine);
+}
+
 void engine_live_found(struct engine *engine, uint64_t now_ms, const char *uuid, int result)
 {
 	arrive(engine, now_ms);
@@ -593,6 +606,12 @@ void engine_legs_changed(struct engine *engine, uint64_t now_ms, const char *uui
 	arrive(engine, now_ms);
 	reconciler_changed(engine, uuid, result, ready_id);
 	finish(engine);
+}
+
+void engine_note_replaced_legs(struct engine *engine, const char *uuid, uint32_t devices_id,
+			       uint16_t places)
+{
+	legs_note_replaced(engine, uuid, devices_id, places);
 }
 
 enum engine_offline engine_set_leg_offline(struct engine *engine, uint64_t now_ms, const char *uuid,

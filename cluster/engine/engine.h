@@ -104,6 +104,9 @@ void engine_device_suspended(struct engine *engine, uint64_t now_ms, const char 
 /* Answer of flush_legs: 0, LEGS_WITHOUT_CACHE, or a negative errno. */
 void engine_legs_flushed(struct engine *engine, uint64_t now_ms, const char *uuid, uint64_t serial,
 			 int result);
+/* Answer of repair_region; all zero if the helper has failed. */
+void engine_region_repaired(struct engine *engine, uint64_t now_ms, const char *uuid,
+			    const struct repair_result *result);
 /* Answer of read_errors: 0, LEGS_HAD_ERRORS, or a negative errno. */
 void engine_errors_read(struct engine *engine, uint64_t now_ms, const char *uuid, int result);
 /* Answer of find_live: 1, 0 or a negative errno. */
@@ -152,6 +155,9 @@ void engine_prepared(struct engine *engine, uint64_t now_ms, const char *uuid, u
  */
 enum engine_offline engine_set_leg_offline(struct engine *engine, uint64_t now_ms, const char *uuid,
 					   unsigned int place, bool offline);
+/* For the status: under the layout with that number, these places have legs that stay although their successors are complete. */
+void engine_note_replaced_legs(struct engine *engine, const char *uuid, uint32_t devices_id,
+			       uint16_t places);
 /* This node prefers to read the disk with this identity (stack/preference.h); "": none. */
 void engine_prefer_disk(struct engine *engine, uint64_t now_ms, const char *uuid, const char *id);
 /* The same, from an earlier daemon and before the first input. */
@@ -287,6 +293,9 @@ struct engine_log_status {
 	uint64_t changing_ms; /* for how long there have been such nodes */
 	/* What the change of this node's table waits for, half a sentence; NULL: nothing. */
 	const char *change_waits_for;
+	/* The resync cannot end, because no complete leg can read these. Count 0: none are known. */
+	struct sector_range lost_sectors;
+	bool repairs_sectors; /* a resync takes from another leg what the first one cannot read */
 	const struct comparison *comparison; /* the last one, of any node; NULL: none is known */
 	bool sizes_differ;                   /* the attached nodes have tables of different sizes */
 	bool resting;                        /* ticks pass it over until an input is about it */

@@ -279,6 +279,8 @@ static void describe_local(const struct engine *engine, const struct locallog *l
 	status->retained = marks_retained_count(log);
 	status->window_regions = marks_window_regions(log);
 	status->resting = log->resting;
+	status->repairs_sectors = recovery_repairs_sectors(engine, log);
+	status->lost_sectors = recovery_lost_sectors(engine, log);
 	status->log_lacks_backup = logdisk_lacks_backup(engine, log);
 	status->resync_rate = trend_bytes_per_second(engine, log);
 	status->changing_ms = trend_changing_ms(engine, log);

@@ -101,6 +101,8 @@ static void local_effects(struct engine *engine, struct locallog *log, uint32_t 
 		rejoin_by_attach(engine, log);
 	if (op->kind == OP_WANT)
 		recovery_wanted(engine, log);
+	if (op->kind == OP_UNSYNC)
+		recovery_unsync_ordered(log);
 	if (regionwatch_is_end(op))
 		slot_end(engine, log);
 	if (may_unsync(op))

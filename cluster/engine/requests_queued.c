@@ -6,6 +6,7 @@
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/marks/resync_barrier.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/engine/recovery/recovery.h"
 #include "cluster/engine/requests.h"
 #include "cluster/engine/tables/othermirror.h"
 #include "cluster/engine/tables/tables.h"
@@ -31,6 +32,7 @@ static bool is_ready(const struct engine *engine, const struct pending *pending)
 			log->active->state == INSTANCE_ACTIVE);
 	return instance->state != INSTANCE_OPENING && !instance_is_attaching(instance) &&
 	       !instance_is_reconnecting(instance) &&
+	       !recovery_awaits_repair(log, &pending->request) &&
 	       !resync_barrier_must_wait(engine, log, &pending->request, pending->since_ms);
 }
 

@@ -86,6 +86,13 @@ const char *redefinition_misfit(const struct redefinition *redefinition,
 							   : NULL;
 }
 
+bool redefine_may_drop_replaced(const struct legs_layout *layout, uint8_t legs, uint16_t replaced,
+				uint8_t place)
+{
+	return __builtin_popcount(legs_places_complete(layout) & ~PLACE_BIT(place)) >=
+	       legs - __builtin_popcount(replaced);
+}
+
 void redefine_disks(const struct disk_set *disks, const struct redefinition *redefinition,
 		    struct disk_set *next)
 {

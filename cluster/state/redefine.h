@@ -13,6 +13,12 @@ const char *redefinition_misfit(const struct redefinition *redefinition,
 				const struct disk_set *disks);
 /* The places that get a disk which the mirror does not have yet. */
 uint16_t redefinition_new_places(const struct redefinition *redefinition);
+/*
+ * Whether the leg in that place may leave, now that its successor is complete. The mirror has so many `legs`, without spares, and
+ * is meant to keep all but those in the places `replaced`. The leg stays while fewer than that are complete without it.
+ */
+bool redefine_may_drop_replaced(const struct legs_layout *layout, uint8_t legs, uint16_t replaced,
+				uint8_t place);
 
 /* Fills `next` with the next generation of `disks`, without identities of new disks. The caller frees it. */
 void redefine_disks(const struct disk_set *disks, const struct redefinition *redefinition,

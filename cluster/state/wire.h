@@ -130,6 +130,8 @@ enum slot_news {
 #define OP_KIND_BASE OP_REPLACE
 /* The abilities of this daemon. Those that are not kinds of operations take bits from the highest down. */
 #define WIRE_CAPABILITIES ((uint32_t)((UINT64_C(1) << (OP_KIND_MAX - OP_KIND_BASE)) - 1))
+/* It repairs a region that its kernel could not copy, rather than giving up the first leg (state/repair.h). */
+#define WIRE_REPAIRS_SECTORS (UINT32_C(1) << 31)
 /* The ability that a daemon needs to read this kind; 0: none. */
 uint32_t wire_capability(uint8_t kind);
 /*

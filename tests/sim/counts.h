@@ -28,6 +28,7 @@
 	X(REQUEUED, "writes given back by a suspend")                          \
 	X(LOG_FAILURES, "logs that failed for their kernel")                   \
 	X(LEG_ERRORS, "errors of legs")                                        \
+	X(REPAIR_WRITES, "writes of a helper that repairs a region")           \
 	X(BAD_READS, "reads of an unreadable sector")                          \
 	X(RELEASES, "hanging legs whose I/O a daemon has ended")               \
 	X(FLUSH_FAILURES, "cache flushes that failed on a leg")                \

@@ -17,11 +17,21 @@ static void writes_that_a_leg_missed_count(void **state)
 	}
 }
 
-static void a_place_that_cannot_be_read_counts_only_beside_another_complete_leg(void **state)
+static void a_place_that_cannot_be_read_counts_only_if_all_legs_are_complete(void **state)
 {
 	(void)state;
 	assert_false(leg_errors_count("SA", 0, 1, false));
-	assert_true(leg_errors_count("SAA", 0, 2, false));
+	assert_false(leg_errors_count("SAA", 0, 2, false));
+	assert_true(leg_errors_count("SA", 0, 2, false));
+}
+
+static void a_copy_reads_the_first_leg_and_writes_the_others(void **state)
+{
+	(void)state;
+	assert_true(leg_errors_are_of_reads("SS", 0));
+	assert_false(leg_errors_are_of_reads("SS", 1));
+	assert_true(leg_errors_are_of_reads("DR", 1));
+	assert_false(leg_errors_are_of_reads("DR", 0));
 }
 
 /* A kernel reads no leg again that it had any error of: two disks with a bad sector each would end all reads. */
@@ -52,8 +62,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(writes_that_a_leg_missed_count),
 		cmocka_unit_test(an_error_of_the_first_leg_stops_reads_during_a_resync),
-		cmocka_unit_test(
-			a_place_that_cannot_be_read_counts_only_beside_another_complete_leg),
+		cmocka_unit_test(a_place_that_cannot_be_read_counts_only_if_all_legs_are_complete),
+		cmocka_unit_test(a_copy_reads_the_first_leg_and_writes_the_others),
 		cmocka_unit_test(errors_of_reads_count_when_no_leg_is_left_to_read),
 	};
 

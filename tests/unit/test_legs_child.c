@@ -274,9 +274,16 @@ void legs_child_detach_former(const struct next_table *next)
 	(void)next;
 }
 
-int legs_child_tend(const char *uuid)
+int legs_child_repair(const char *uuid, const char *task_word, const char *directory)
+{
+	(void)uuid, (void)task_word, (void)directory;
+	return -ENOSYS;
+}
+
+int legs_child_tend(const char *uuid, uint16_t *places)
 {
 	(void)uuid;
+	*places = 0;
 	return -ENOSYS;
 }
 

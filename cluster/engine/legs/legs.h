@@ -60,6 +60,8 @@ struct table_legs legs_of_table(const struct engine *engine, const char *uuid,
  * legs that lack data. The kernel copies from the first leg to all others, so a resync of those overwrites these too.
  */
 bool legs_are_complete(const struct engine *engine, const char *uuid, uint32_t table_id);
+/* How many legs of such a table, from the first on, a resync may copy from: all complete ones, or only the first. */
+uint8_t legs_count_sources(const struct engine *engine, const char *uuid, uint32_t table_id);
 /* The table is outdated, and other nodes may have used later legs already: it must not be used any more. */
 bool legs_are_given_up(const struct engine *engine, const char *uuid, const struct logargs *table);
 /* The layout with this number is agreed, and was chosen to follow the one in the replicated state. */

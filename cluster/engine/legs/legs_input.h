@@ -25,6 +25,9 @@ void legs_seen(struct engine *engine, const char *uuid, int result, const struct
 /* An administrator wants a leg not to be used, or to be taken back as soon as it works. */
 enum engine_offline legs_set_offline(struct engine *engine, const char *uuid, unsigned int place,
 				     bool offline);
+/* As engine_note_replaced_legs(). */
+void legs_note_replaced(struct engine *engine, const char *uuid, uint32_t devices_id,
+			uint16_t places);
 /*
  * The missed regions of a returned leg are in the order up to this position, and must reach the log device; 0: nothing
  * must. legs_are_on_log() says that they have.

@@ -135,6 +135,13 @@ bool legs_are_complete(const struct engine *engine, const char *uuid, uint32_t t
 	       has_second_leg(&record->entry) && !record->entry.only_first_leg_valid;
 }
 
+uint8_t legs_count_sources(const struct engine *engine, const char *uuid, uint32_t table_id)
+{
+	return legs_are_complete(engine, uuid, table_id)
+		       ? legs_count_complete(&legs_find_record(engine, uuid)->entry)
+		       : 1;
+}
+
 bool legs_log_is_in_doubt(const struct engine *engine, const char *uuid, uint32_t table_id)
 {
 	const struct legs_watch *watch = legs_find_watch(engine, uuid);

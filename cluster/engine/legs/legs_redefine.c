@@ -108,6 +108,20 @@ static struct objection check_legs(const struct legs_entry *moved,
 	return for_good(NULL);
 }
 
+static bool removes_leg(const struct legs_entry *present, const struct redefinition *redefinition)
+{
+	return redefinition->has_labels &&
+	       redefinition->shape.count - redefinition->shape.spares < legs_wanted(present);
+}
+
+/* clogd removes a replaced leg by itself, and another leg may fail between that decision and its proposal. */
+static bool gives_up_redundancy(const struct legs_entry *present, const struct legs_entry *moved,
+				const struct redefinition *redefinition)
+{
+	return removes_leg(present, redefinition) && legs_count_complete(present) > 1 &&
+	       moved->layout.count == 1 && legs_lost(moved);
+}
+
 static struct objection plan(struct engine *engine, const struct regionlog *state,
 			     const struct redefinition *redefinition, struct legs_entry *change)
 {
@@ -128,6 +142,10 @@ static struct objection plan(struct engine *engine, const struct regionlog *stat
 
 	if (objection.reason)
 		return objection;
+	if (gives_up_redundancy(&present.entry, &moved.entry, redefinition))
+		return for_good(
+			"another leg has failed, so only one copy of the data would be left: "
+			"remove or replace the failed leg first");
 	if (legs_can_agree(engine))
 		legs_decide_redefinition(&question, fresh_places(&present, redefinition), grows,
 					 change);
@@ -183,13 +201,13 @@ struct objection legs_plan_redefinition(struct engine *engine, const char *uuid,
 	return objection.reason ? objection : plan(engine, state, redefinition, change);
 }
 
-/* By their present places. */
-static uint16_t disks_to_fill(const struct redefinition *redefinition,
-			      const struct legs_layout *next)
+/* The present places of the legs that `next` has from position `from` up to `end`. */
+static uint16_t present_places(const struct redefinition *redefinition,
+			       const struct legs_layout *next, uint8_t from, uint8_t end)
 {
 	uint16_t places = 0;
 
-	for (uint8_t i = next->complete; i < next->count; i++) {
+	for (uint8_t i = from; i < end; i++) {
 		uint8_t source = redefinition->sources[next->places[i]];
 
 		if (source < LEGS_MAX)
@@ -206,17 +224,17 @@ struct objection legs_vote_on_redefinition(struct engine *engine, const char *uu
 	const struct legs_entry present = present_record(engine, uuid, false).entry;
 	uint16_t failing = watch ? watch->look.failing : 0;
 	uint16_t unusable_spares = watch ? watch->look.sent & legs_places_of_spares(&present) : 0;
+	const struct legs_layout *next = &change->layout;
+	uint16_t complete = present_places(redefinition, next, 0, next->complete);
 
-	if (unusable_spares & disks_to_fill(redefinition, &change->layout))
+	if (unusable_spares & present_places(redefinition, next, next->complete, next->count))
 		return for_good("the spare that would become a leg cannot be used there: "
 				"'clogctl status' on that node says why");
-	for (uint8_t i = 0; i < change->layout.complete; i++) {
-		uint8_t source = redefinition->sources[change->layout.places[i]];
-
-		if (source < LEGS_MAX && !(failing & (1U << source)))
-			return for_good(NULL);
-	}
-	return for_good("the leg that would be copied to the others has failed there");
+	if (!(complete & ~failing))
+		return for_good("the leg that would be copied to the others has failed there");
+	if (complete & failing && removes_leg(&present, redefinition))
+		return for_now("another leg is just failing there");
+	return for_good(NULL);
 }
 
 uint64_t legs_epoch(const struct engine *engine, const char *uuid)

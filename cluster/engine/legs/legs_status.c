@@ -3,6 +3,7 @@
 #include "cluster/engine/legs/legs_status.h"
 
 #include "cluster/engine/legs/legs.h"
+#include "cluster/engine/legs/legs_input.h"
 #include "cluster/engine/legs/legs_internal.h"
 #include "cluster/engine/node/node.h"
 
@@ -40,6 +41,17 @@ static uint64_t count_missed(const struct engine *engine, const struct mirror_re
 	return regionset_count_range(record->missed, 0, known) + count - known;
 }
 
+void legs_note_replaced(struct engine *engine, const char *uuid, uint32_t devices_id,
+			uint16_t places)
+{
+	struct legs_watch *watch = legs_find_watch(engine, uuid);
+
+	if (!watch)
+		return;
+	watch->replaced = places;
+	watch->replaced_id = devices_id;
+}
+
 size_t legs_status(const struct engine *engine, const char *uuid, struct engine_leg_status *legs,
 		   uint64_t *missed)
 {
@@ -61,6 +73,8 @@ size_t legs_status(const struct engine *engine, const char *uuid, struct engine_
 				leg->patience_ms = legs_patience_ms(
 					engine->settings.return_after_ms, record->entry.returns);
 		}
+		leg->is_replaced = watch && record && watch->replaced & PLACE_BIT(place) &&
+				   watch->replaced_id == record->entry.layout.devices_id;
 		if (!watch || leg->offline)
 			continue;
 		legs_describe_obstacle(engine, watch, place, leg->obstacle, sizeof(leg->obstacle));

@@ -54,11 +54,14 @@ static bool gets_other_table(const struct engine *engine, const char *uuid, uint
  * The kernel had errors on legs that work now. It holds the failed writes until its table is replaced, so this node
  * reloads the same table. If the errors come back at once, the leg counts as failing. A table cannot be loaded while
  * its log device is unreadable, so all nodes must give that up then. Returns what counts as failing.
+ *
+ * Failed reads never make a leg that answers count as failing: it may have the only copy of another leg's bad sector.
  */
 static uint16_t take_errors(struct engine *engine, struct legs_watch *watch,
 			    const struct legs_sight *sight)
 {
 	uint16_t passed = sight->errors & (uint16_t)~sight->failing;
+	uint16_t refused = passed & (uint16_t)~sight->read_errors;
 	uint16_t blocks = sight->failing & LEGS_LOG_BIT ? LEGS_LOG_BLOCKS : 0;
 
 	if (legs_may_lack_disk(watch->change.error))
@@ -66,9 +69,13 @@ static uint16_t take_errors(struct engine *engine, struct legs_watch *watch,
 	if (!passed || !legs_look_is_current(watch) || sight->is_changing ||
 	    gets_other_table(engine, watch->uuid, sight->table_id))
 		return sight->failing;
+	if (!refused) {
+		legs_want_reload(engine, watch);
+		return sight->failing | blocks;
+	}
 	if (watch->look.reloaded_ms && engine->now_ms < watch->look.reloaded_ms + RELOAD_MS) {
-		legs_disks_refuse_writes(engine, watch, passed);
-		return sight->failing | blocks | passed;
+		legs_disks_refuse_writes(engine, watch, refused);
+		return sight->failing | blocks | refused;
 	}
 	node_report(engine, REPORT_WARNING,
 		    "%s: a leg had errors and works again: repeating its writes",

@@ -187,6 +187,9 @@ struct legs_watch {
 	uint64_t look_ms, decide_ms;
 	uint64_t start_again_ms; /* legs_start.c sends nothing before that */
 	uint16_t given_up;       /* legs_silent.c: disks that hang here, and count as failing */
+	/* legs_status.c: legs that stay under the layout `replaced_id`, although their successors are complete. */
+	uint16_t replaced;
+	uint32_t replaced_id;
 	struct legs_look look;
 	struct legs_views views;
 	struct legs_disk disks[DISK_PLACES];

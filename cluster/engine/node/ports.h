@@ -14,6 +14,7 @@
 #include "cluster/state/fencings.h"
 #include "cluster/state/nodelist.h"
 #include "cluster/state/proposal.h"
+#include "cluster/state/repair.h"
 #include "common/comparison.h"
 #include "common/device_gone.h"
 #include "common/ulog.h"
@@ -77,11 +78,12 @@ enum disk_obstacle {
 struct legs_sight {
 	uint32_t
 		table_id; /* devices_id of the live table; 0: it has none, and its legs are left alone */
-	uint8_t configured; /* legs and spares in the administrator's table */
-	uint8_t spares;     /* of them */
-	uint16_t failing;   /* they do not answer, or answer with errors */
-	uint16_t silent;    /* of these: their only fault is that they do not answer */
-	uint16_t errors;    /* the kernel had errors of them under its present table */
+	uint8_t configured;   /* legs and spares in the administrator's table */
+	uint8_t spares;       /* of them */
+	uint16_t failing;     /* they do not answer, or answer with errors */
+	uint16_t silent;      /* of these: their only fault is that they do not answer */
+	uint16_t errors;      /* the kernel had errors of them under its present table */
+	uint16_t read_errors; /* of these: only reads have failed, as they do at a bad sector */
 	bool is_changing; /* this daemon or an earlier one has begun a change of legs, and not finished it */
 	/* Not in use, and another disk than when they were: it lacks everything. */
 	uint16_t replaced;
@@ -96,7 +98,8 @@ struct engine_leg_status {
 	const char *state; /* in use, copying (in use, and lacks data), not in use, spare */
 	uint32_t failing_on[VIEW_NODES_MAX]; /* nodes, ascending */
 	size_t failing_count;
-	bool offline; /* an administrator has taken it out of use */
+	bool offline;     /* an administrator has taken it out of use */
+	bool is_replaced; /* its successor is complete, but it stays because another leg is not */
 	/* Not in use: how long it has to work on all nodes until it is taken back; 0: it is as soon as it works. */
 	uint64_t patience_ms;
 	char obstacle
@@ -184,6 +187,11 @@ struct engine_ports {
 	 * log. Answered by engine_errors_read. NULL: nobody can.
 	 */
 	void (*read_errors)(void *context, const char *uuid);
+	/*
+	 * Run repair_region() on the legs of this node's device with the log, after any such run of an earlier daemon has ended.
+	 * Answered by engine_region_repaired. NULL: nobody can.
+	 */
+	void (*repair_region)(void *context, const char *uuid, const struct repair_task *task);
 	/*
 	 * Counts what device-mapper told of any device of this node: an error of a leg is among it, some microseconds late.
 	 * 0, or NULL: that is not known, and errors are read.

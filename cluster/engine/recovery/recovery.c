@@ -184,6 +184,7 @@ static bool give_work(struct engine *engine, struct locallog *log, struct instan
 	assert(!recovery_is_copied(log, (uint32_t)region));
 	recovery_count_given(engine, log);
 	log->recovery->started = log->recovery->given = region;
+	log->recovery->repair.verdict = REPAIR_PENDING;
 	log->recovery->blocked_ms = 0;
 	instance->wants_work = false;
 	reply_pair(engine, request, 1, region);
@@ -321,8 +322,7 @@ static void one_leg_only(struct engine *engine, struct locallog *log, struct ins
 	uint32_t region = (uint32_t)request->regions[0];
 
 	/* The copy itself failed, and another one would fail in the same way. With a bad disk all would. */
-	if (log->recovery->started == region ||
-	    regionset_contains(log->recovery->inherited, region)) {
+	if (recovery_was_copying(log, region)) {
 		log->recovery->started = REGION_NONE;
 		regionset_clear(log->recovery->inherited);
 		recovery_count_failed(engine, log, region);
@@ -340,6 +340,28 @@ static void one_leg_only(struct engine *engine, struct locallog *log, struct ins
 	legs_had_error(engine, log->uuid);
 }
 
+static void copy_or_write_failed(struct engine *engine, struct locallog *log,
+				 struct instance *instance, const struct ulog_request *request)
+{
+	uint32_t region = (uint32_t)request->regions[0];
+
+	switch (recovery_repair(engine, log, region)) {
+	case REPAIR_PENDING:
+		pending_add(engine, log, request, WAIT_STATE, 0);
+		break;
+	case REPAIR_COPIED:
+		/* Such a kernel would make its next copy from another leg. */
+		instance->needs_table = instance->needs_table || instance->was_in_sync;
+		copied(engine, log, instance, region);
+		reply_error(engine, request, 0);
+		legs_had_error(engine, log->uuid);
+		break;
+	case REPAIR_FAILED:
+		one_leg_only(engine, log, instance, request);
+		break;
+	}
+}
+
 void recovery_set_sync(struct engine *engine, struct locallog *log, struct instance *instance,
 		       const struct ulog_request *request)
 {
@@ -355,7 +377,7 @@ void recovery_set_sync(struct engine *engine, struct locallog *log, struct insta
 	} else if (node_is_frozen(engine)) {
 		pending_add(engine, log, request, WAIT_STATE, 0);
 	} else {
-		one_leg_only(engine, log, instance, request);
+		copy_or_write_failed(engine, log, instance, request);
 	}
 }
 
@@ -375,7 +397,9 @@ static bool waits_in_vain(const struct engine *engine, const struct locallog *lo
 			  const struct instance *instance, const struct regionlog *state,
 			  uint32_t region)
 {
-	if (!legs_of_table(engine, log->uuid, &instance->args).writes_may_pass)
+	struct table_legs legs = legs_of_table(engine, log->uuid, &instance->args);
+
+	if (!legs.writes_may_pass && !(legs.is_split && legs.has_second_leg))
 		return false;
 	for (size_t i = 0; i < state->node_count; i++)
 		if (regionset_contains(state->nodes[i].primary_only, region))

@@ -6,6 +6,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "cluster/state/repair.h"
+
 struct engine;
 struct instance;
 struct locallog;
@@ -62,6 +64,17 @@ bool recovery_in_sync(struct engine *engine, struct locallog *log, struct instan
 		      uint32_t region);
 /* An OP_WORK of this node was ordered. */
 void recovery_ordered(struct engine *engine, struct locallog *log, const struct wire_op *op);
+/* An OP_UNSYNC of any node was ordered. */
+void recovery_unsync_ordered(struct locallog *log);
+/* The answer to ports->repair_region. */
+void recovery_repaired(struct engine *engine, struct locallog *log,
+		       const struct repair_result *result);
+/* That request, if it waits, is not to be started over yet. */
+bool recovery_awaits_repair(const struct locallog *log, const struct ulog_request *request);
+/* Whichever node resyncs a region, it takes from another leg what the first one cannot read. */
+bool recovery_repairs_sectors(const struct engine *engine, const struct locallog *log);
+/* The first sectors that keep the resync from ending, because no complete leg can read them. Count 0: none are known. */
+struct sector_range recovery_lost_sectors(const struct engine *engine, const struct locallog *log);
 /* Its kernel stops copying: all that is left goes back. */
 void recovery_stop(struct engine *engine, struct locallog *log);
 /* Has the device suspended and resumed when its kernel needs that (recovery_cycle.c); and what came of it. */

@@ -80,6 +80,12 @@ bool recovery_is_copying(const struct locallog *log)
 	       !regionset_is_empty(log->recovery->inherited);
 }
 
+bool recovery_was_copying(const struct locallog *log, uint32_t region)
+{
+	return log->recovery->started == region ||
+	       regionset_contains(log->recovery->inherited, region);
+}
+
 bool recovery_is_copied(const struct locallog *log, uint32_t region)
 {
 	return regionset_contains(log->recovery->copied, region) ||

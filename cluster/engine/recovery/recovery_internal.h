@@ -7,6 +7,24 @@
 #include "cluster/engine/recovery/recovery.h"
 #include "common/regionset.h"
 
+/* What the helper of recovery_repair.c is running for. */
+enum repair_helper {
+	HELPER_NONE,
+	HELPER_COPIES,
+	HELPER_AWAITS_EARLIER, /* it only reads, and so ends after the helper of an earlier daemon */
+	HELPER_EXAMINES,       /* it only reads, and no request waits for it */
+};
+
+enum repair_verdict { REPAIR_PENDING, REPAIR_COPIED, REPAIR_FAILED };
+
+struct repair_state {
+	enum repair_helper helper;
+	uint32_t region;             /* of the last helper */
+	enum repair_verdict verdict; /* of that helper, until the waiting request has taken it */
+	bool is_examined;            /* no copy has failed since HELPER_EXAMINES began */
+	struct sector_range lost;    /* what that has found */
+};
+
 /* A region goes from `started` to `copied` to `reported`, and is out of this node's hands when the report is ordered. */
 struct recovery {
 	uint64_t started;           /* the kernel copies it now; REGION_NONE: none */
@@ -27,6 +45,8 @@ struct recovery {
 	uint64_t work_asked_ms;      /* when the last one was sent */
 	struct regionset *want_sent; /* writes wait for these, as the cluster was told */
 	uint64_t wake_again_ms;      /* the kernel is not woken for work before */
+
+	struct repair_state repair;
 
 	/* recovery_last.c */
 	uint32_t last_questions; /* about the last region, in a row */
@@ -80,6 +100,8 @@ uint64_t recovery_next(const struct engine *engine, const struct locallog *log);
 uint64_t recovery_count_left(const struct engine *engine, const struct locallog *log);
 /* It is still in the hands of this node, which waits for its report: given to the kernel again, it would be copied for nobody. */
 bool recovery_is_copied(const struct locallog *log, uint32_t region);
+/* The kernel was given it to copy, by this daemon or an earlier one, and has not reported on it. */
+bool recovery_was_copying(const struct locallog *log, uint32_t region);
 void recovery_report(struct engine *engine, struct locallog *log);
 /* Reports what is copied, and gives back the rest of these regions. The kernel must not be copying any of them. */
 void recovery_give_back(struct engine *engine, struct locallog *log,
@@ -115,6 +137,12 @@ void recovery_count_failed(const struct engine *engine, struct locallog *log, ui
 bool recovery_a_leg_failed(const struct regionlog *state);
 /* Lets the kernel have them again, when it is time. */
 void recovery_retry_failed(const struct engine *engine, struct locallog *log);
+
+/* recovery_repair.c: regions with bad sectors */
+/* The kernel reports that the region is out of sync. Unless the verdict is pending, the request can be answered. */
+enum repair_verdict recovery_repair(struct engine *engine, struct locallog *log, uint32_t region);
+/* Has the helper look for lost sectors in the first region that could not be copied, when that is due. */
+void recovery_examine_failed(struct engine *engine, struct locallog *log);
 
 /* recovery_limit.c: how fast this node copies */
 /* The kernel was given a region to copy. */

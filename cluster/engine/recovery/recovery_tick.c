@@ -62,6 +62,7 @@ void recovery_tick(struct engine *engine, struct locallog *log)
 	if (!may_copy(engine, log))
 		return;
 	recovery_retry_failed(engine, log);
+	recovery_examine_failed(engine, log);
 	recovery_yield(engine, log);
 	/* An idle kernel does not ask again by itself: what it has copied would not be reported. */
 	if (!regionset_is_empty(log->recovery->copied) && log->recovery->started == REGION_NONE &&

@@ -48,8 +48,11 @@ bool recovery_let_writes_pass(const struct engine *engine, struct locallog *log,
 			      struct instance *instance)
 {
 	if (instance != log->active ||
-	    !legs_are_complete(engine, log->uuid, instance->args.devices_id) ||
-	    recovery_a_leg_failed(locallog_state(engine, log)))
+	    !legs_are_complete(engine, log->uuid, instance->args.devices_id))
+		return false;
+	/* The copy to an incomplete leg may fail for ever, at a sector that no other leg can read. */
+	if (recovery_a_leg_failed(locallog_state(engine, log)) &&
+	    !legs_of_table(engine, log->uuid, &instance->args).is_split)
 		return false;
 	instance->writes_beside_resync = true;
 	return !recovery_is_copying(log) || !recovery_must_yield(engine, log);
@@ -58,7 +61,7 @@ bool recovery_let_writes_pass(const struct engine *engine, struct locallog *log,
 void recovery_yield(struct engine *engine, struct locallog *log)
 {
 	const struct regionlog_node *own = locallog_own_node(engine, log);
-	const struct recovery *recovery = log->recovery;
+	struct recovery *recovery = log->recovery;
 	const struct regionset *unwanted;
 	struct regionset *regions;
 
@@ -69,11 +72,14 @@ void recovery_yield(struct engine *engine, struct locallog *log)
 	if (regionset_is_empty(unwanted))
 		return;
 	regions = regionset_copy(unwanted);
+	/* A region whose copy has failed stays here, unless another node wants to write it. That may heal it. */
+	regionset_remove_all(regions, recovery->failed);
+	regionset_add_all(regions, own->tainted);
+	recovery->failed_used |= regionset_overlaps(recovery->failed, own->tainted);
 	if (recovery->started != REGION_NONE)
 		regionset_remove(regions, (uint32_t)recovery->started);
 	regionset_remove_all(regions, recovery->inherited);
 	regionset_remove_all(regions, recovery->reported);
-	regionset_remove_all(regions, recovery->failed);
 	if (!regionset_is_empty(regions))
 		recovery_give_back(engine, log, regions);
 	regionset_free(regions);

@@ -120,6 +120,7 @@ static struct disk_status parse_disk(struct json_object *object)
 
 	return (struct disk_status){
 		.path = path,
+		.device = json_string(object, "device"),
 		.is_absent = json_member(object, "path") && !*path,
 		.id = json_string(object, "id"),
 		.is_unverified = json_member(object, "verified") && !json_flag(object, "verified"),
@@ -137,6 +138,7 @@ static void parse_legs(struct json_object *array, struct log_status *log)
 			.state = json_string(leg, "state"),
 			.preferred = json_string(leg, "preferred"),
 			.taken_out = json_flag(leg, "taken_out"),
+			.is_replaced = json_flag(leg, "replaced"),
 			.obstacle = json_string(leg, "obstacle"),
 			.disk = parse_disk(leg),
 			.lacking_regions = json_number(leg, "lacks"),
@@ -217,6 +219,9 @@ static void parse_log(struct json_object *object, struct log_status *log)
 		.sizes_differ = json_flag(object, "sizes_differ"),
 		.waits_for_fencing = json_flag(object, "waits_for_fencing"),
 		.instances = json_length(json_member(object, "instances")),
+		.lost_sector = json_number(json_member(object, "lost_sectors"), "first"),
+		.lost_sector_count = json_number(json_member(object, "lost_sectors"), "count"),
+		.repairs_sectors = json_flag(object, "repairs_sectors"),
 		.verified = {.node = json_number(verified, "node"),
 			     .ended_s = json_number(verified, "ended"),
 			     .regions = json_number(verified, "regions"),

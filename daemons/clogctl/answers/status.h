@@ -54,8 +54,9 @@ struct verified_status {
 /* Which disk a leg or the log device is. */
 struct disk_status {
 	const char *path; /* its name on this node; "": it is absent, or this node has not looked */
-	bool is_absent;   /* on this node */
-	const char *id;   /* the identity under which the cluster knows it; or "" */
+	const char *device; /* MAJOR:MINOR of what this node's table has for it; or "" */
+	bool is_absent;     /* on this node */
+	const char *id;     /* the identity under which the cluster knows it; or "" */
 	bool is_unverified; /* this node cannot tell whether it has that disk */
 };
 
@@ -65,7 +66,8 @@ struct leg_status {
 	const char *state;     /* "in use", "copying", "not in use" */
 	const char *preferred; /* for reading on this node: "read", "waiting", or "" if it is not */
 	bool taken_out;        /* an administrator wants it out of use */
-	const char *obstacle;  /* why this node does not use a disk that answers; or "" */
+	bool is_replaced; /* its successor is complete, but it stays because another leg is not */
+	const char *obstacle; /* why this node does not use a disk that answers; or "" */
 	uint64_t lacking_regions;
 	struct id_list failing_on;
 	/* Of one that is not in use: */
@@ -128,6 +130,9 @@ struct log_status {
 	bool sizes_differ;            /* between the tables of the nodes */
 	bool waits_for_fencing;
 	size_t instances; /* tables on this node */
+	/* The resync cannot end, because no complete leg can read so many sectors from that one on. */
+	uint64_t lost_sector, lost_sector_count;
+	bool repairs_sectors; /* a resync takes from another leg what the first one cannot read */
 	struct verified_status verified;
 	struct counter_list counters;
 };

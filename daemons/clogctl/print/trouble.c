@@ -153,6 +153,36 @@ static void say_difference(const struct log_status *log, struct trouble *trouble
 			    log->verified.node);
 }
 
+static void say_replaced(const struct log_status *log, struct trouble *trouble)
+{
+	for (size_t i = 0; i < log->leg_count; i++)
+		if (log->legs[i].is_replaced)
+			text_append(
+				trouble->text, sizeof(trouble->text),
+				"%sleg %zu has been replaced, but stays until all other legs are "
+				"complete, so that no copy of the data is given up",
+				*trouble->text ? "; " : "", i + 1);
+}
+
+static void say_unreadable(const struct log_status *log, struct trouble *trouble)
+{
+	text_append(trouble->text, sizeof(trouble->text),
+		    "a leg has bad sectors in %" PRIu64 " region%s, as 'clogctl verify' found; "
+		    "'clogctl verify --copy %s' rewrites them from another leg",
+		    log->verified.unreadable, log->verified.unreadable == 1 ? "" : "s", log->title);
+}
+
+static void say_lost_sectors(const struct log_status *log, struct trouble *trouble)
+{
+	text_append(trouble->text, sizeof(trouble->text),
+		    "the resync cannot end, because no complete leg can read sector %" PRIu64
+		    "; restore the data there, or give it up with 'dd if=/dev/zero "
+		    "of=/dev/mapper/%s bs=%" PRIu64 " seek=%" PRIu64
+		    " count=1 oflag=direct,seek_bytes'",
+		    log->lost_sector, log->name, log->lost_sector_count * SECTOR_BYTES,
+		    log->lost_sector * SECTOR_BYTES);
+}
+
 size_t log_troubles(const struct log_status *log, struct trouble *troubles)
 {
 	const struct {
@@ -167,11 +197,13 @@ size_t log_troubles(const struct log_status *log, struct trouble *troubles)
 			 (is_in_state(log, "active") && *log->reason && !log->degraded) ||
 			 is_stuck(log),
 		 SEVERITY_CRITICAL, say_reason, false},
+		{log->lost_sector_count > 0, SEVERITY_CRITICAL, say_lost_sectors, false},
 		/* It works, and the next failure may be one too many. */
 		{(is_in_state(log, "active") && log->degraded) || log_lacks_leg(log),
 		 SEVERITY_WARNING, say_legs, false},
 		{is_in_state(log, "active") || is_stuck(log), SEVERITY_WARNING, say_failing_legs,
 		 false},
+		{true, SEVERITY_WARNING, say_replaced, false},
 		{is_in_state(log, "active") && log->log_in_memory, SEVERITY_WARNING, say_log_device,
 		 false},
 		{log->changing.count > 0,
@@ -189,6 +221,7 @@ size_t log_troubles(const struct log_status *log, struct trouble *troubles)
 		{log->in_sync < log->regions && !log_lacks_leg(log), SEVERITY_WARNING, say_unsynced,
 		 true},
 		{log->verified.differing > 0, SEVERITY_WARNING, say_difference, false},
+		{log->verified.unreadable > 0, SEVERITY_WARNING, say_unreadable, false},
 	};
 	size_t count = 0;
 

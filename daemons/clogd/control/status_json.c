@@ -176,6 +176,8 @@ static struct json_object *make_legs(const struct engine_log_status *log,
 		json_add_ids(entry, "failing_on", log->legs[i].failing_on,
 			     log->legs[i].failing_count);
 		json_add_bool(entry, "taken_out", log->legs[i].offline);
+		if (log->legs[i].is_replaced)
+			json_add_bool(entry, "replaced", true);
 		if (log->legs[i].is_preferred)
 			json_add_string(entry, "preferred",
 					log->legs[i].is_read ? "read" : "waiting");
@@ -241,6 +243,15 @@ static struct json_object *make_hanging(const struct engine *engine, const char 
 		json_object_array_add(array, entry);
 	}
 	return array;
+}
+
+static struct json_object *make_sectors(struct sector_range range)
+{
+	struct json_object *object = json_object_new_object();
+
+	json_add_number(object, "first", range.first);
+	json_add_number(object, "count", range.count);
+	return object;
 }
 
 static struct json_object *make_verified(const struct comparison *last)
@@ -335,6 +346,9 @@ static void add_log(void *context, const struct engine_log_status *log)
 	json_add_bool(object, "waits_for_fencing", log->waits_for_fencing);
 	json_add_ids(object, "unfenced", log->lost, log->lost_count);
 	json_add_ids(object, "unknown_writes", log->unheard, log->unheard_count);
+	json_add_bool(object, "repairs_sectors", log->repairs_sectors);
+	if (log->lost_sectors.count)
+		json_add(object, "lost_sectors", make_sectors(log->lost_sectors));
 	if (log->comparison)
 		json_add(object, "verified", make_verified(log->comparison));
 	add_former_names(object, log);

@@ -5,13 +5,19 @@
 
 #include "daemons/shared/mirror_line.h"
 
-/*
- * Copies read the first leg, so a failed one says of it that a place cannot be read. Another complete leg takes over then.
- * Is there none, another table would only meet that place again: nothing is held for it, and the other regions are copied.
- */
-static bool is_unreadable_place(char letter, size_t leg, size_t complete)
+/* Copies read the first leg, so a failed one says of it that a place cannot be read. */
+bool leg_errors_are_of_reads(const char *letters, size_t leg)
 {
-	return letter == 'S' && leg == 0 && complete == 1;
+	return letters[leg] == 'R' || (letters[leg] == 'S' && leg == 0);
+}
+
+/*
+ * While a leg is incomplete, reads go past the mirror target, and it goes on copying from the first leg. Nothing is held for a
+ * place that this leg cannot read, and another table would only meet that place again.
+ */
+static bool is_unreadable_place(const char *letters, size_t leg, size_t complete)
+{
+	return leg_errors_are_of_reads(letters, leg) && complete < strlen(letters);
 }
 
 /* After an error the kernel reads another leg, and never goes back: with the last one it fails all reads. */
@@ -38,5 +44,5 @@ bool leg_errors_count(const char *letters, size_t leg, size_t complete, bool is_
 	if (is_none_read(letters) || (is_resyncing && stops_reads_in_resync(letter, leg, complete)))
 		return true;
 	return strchr(MIRROR_LETTERS_OF_WRITES, letter) &&
-	       !is_unreadable_place(letter, leg, complete);
+	       !is_unreadable_place(letters, leg, complete);
 }

@@ -11,5 +11,7 @@
  * legs, the first ones, are known to have all data. `is_resyncing` as mirror_line_is_resyncing() says.
  */
 bool leg_errors_count(const char *letters, size_t leg, size_t complete, bool is_resyncing);
+/* No write to that leg has failed, but a read has. */
+bool leg_errors_are_of_reads(const char *letters, size_t leg);
 
 #endif

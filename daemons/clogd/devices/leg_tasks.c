@@ -96,6 +96,7 @@ static void take_sight(void *into, const char *answer)
 
 	take_disks(task, answer);
 	(void)sscanf(answer, LEGS_CHILD_SILENT " %" SCNu16, &task->sight.silent);
+	(void)sscanf(answer, LEGS_CHILD_READ_ERRORS " %" SCNu16, &task->sight.read_errors);
 	/* After a downgrade of the package, the helper of a running daemon prints only seven words. */
 	if (sscanf(answer, "%" SCNu32 " %u %u %u %u %u %u %u %16s", &task->sight.table_id,
 		   &configured, &spares, &failing, &errors, &changing, &replaced, &may_be_empty,
@@ -191,6 +192,64 @@ void leg_tasks_start(const struct leg_tasks *tasks, enum leg_task what, const ch
 	else
 		leg_saves_submit_after(tasks->saves, task->uuid, &task->save_error, &task->lane,
 				       &task->work);
+}
+
+/* --- repairs --- */
+
+struct repairing {
+	struct work work; /* first */
+	struct lane lane;
+	const struct leg_tasks *tasks;
+	char uuid[ULOG_UUID_SIZE];
+	char task[80];
+	int error;
+	struct repair_result result;
+};
+
+static void take_repair(void *into, const char *answer)
+{
+	struct repair_result result;
+	int is_in_sync;
+
+	if (sscanf(answer, "%d %" SCNu64 " %" SCNu64 " %" SCNu64, &is_in_sync,
+		   &result.rescued_sectors, &result.lost.first, &result.lost.count) != 4)
+		return;
+	result.is_in_sync = is_in_sync;
+	((struct repairing *)into)->result = result;
+}
+
+static void run_repair(struct work *work)
+{
+	struct repairing *repair = (struct repairing *)work;
+	const char *words[] = {LEGS_CHILD_REPAIR, repair->uuid, repair->task,
+			       repair->tasks->node_directory, NULL};
+
+	repair->error = device_helper_ask(words, repair, take_repair);
+}
+
+static void done_repair(struct work *work)
+{
+	struct repairing *repair = (struct repairing *)work;
+
+	if (repair->error)
+		log_warning("%s: cannot look for bad sectors: %s", repair->uuid,
+			    device_strerror(repair->error));
+	repair->tasks->repaired(repair->tasks->context, repair->uuid, &repair->result);
+	free(repair);
+}
+
+void leg_tasks_repair(const struct leg_tasks *tasks, const char *uuid,
+		      const struct repair_task *task)
+{
+	struct repairing *repair = memory_new(1, sizeof(*repair));
+
+	repair->work = (struct work){.run = run_repair, .done = done_repair};
+	repair->tasks = tasks;
+	ulog_uuid_copy(repair->uuid, uuid);
+	(void)snprintf(repair->task, sizeof(repair->task),
+		       "%" PRIu32 ":%" PRIu64 ":%" PRIu64 ":%u:%d", task->devices_id,
+		       task->region.first, task->region.count, task->complete, task->may_write);
+	workers_submit(tasks->workers, &repair->lane, &repair->work);
 }
 
 /* --- replacements that nobody ends --- */

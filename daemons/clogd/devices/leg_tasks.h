@@ -29,6 +29,8 @@ struct leg_tasks {
 	void (*changed)(void *context, const char *uuid, int result, uint32_t ready_id);
 	/* The end of LEG_ADVANCE. The record in /run says how far it has come. */
 	void (*advanced)(void *context, const char *uuid);
+	/* As engine_region_repaired() takes it. */
+	void (*repaired)(void *context, const char *uuid, const struct repair_result *result);
 	/* Before an answer that tells of disks: which devices they are. */
 	void (*located)(void *context, const char *uuid, const struct disk_devices *disks);
 };
@@ -41,6 +43,9 @@ enum leg_task { LEG_IDENTIFY, LEG_LOOK, LEG_CHANGE, LEG_USE, LEG_ADVANCE };
  */
 void leg_tasks_start(const struct leg_tasks *tasks, enum leg_task what, const char *uuid,
 		     uint32_t configured_id, const struct legs_layout *layout, uint16_t offline);
+/* As the port repair_region. One answer comes for each call. */
+void leg_tasks_repair(const struct leg_tasks *tasks, const char *uuid,
+		      const struct repair_task *task);
 /* Resumes a mirror that a killed command has left suspended (replace_note.h), and says so. No answer. */
 void leg_tasks_end_replacement(struct leg_tasks *tasks, const char *name,
 			       struct replace_cluster cluster);

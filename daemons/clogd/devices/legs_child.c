@@ -83,6 +83,16 @@ static int end_replacement(const char *name, const char *word)
 	return fflush(stdout) ? -EIO : 0;
 }
 
+static int tend(const char *uuid)
+{
+	uint16_t kept = 0;
+	int error = legs_child_tend(uuid, &kept);
+
+	if (kept)
+		printf(LEGS_CHILD_KEPT " %u\n", kept);
+	return fflush(stdout) ? -EIO : error;
+}
+
 int legs_child_main(int argc, char **argv)
 {
 	if (argc == 7 && strcmp(argv[2], PREPARE_ACTION) == 0)
@@ -93,8 +103,10 @@ int legs_child_main(int argc, char **argv)
 	if (strcmp(argv[2], LEGS_CHILD_ERRORS) == 0)
 		return -legs_child_errors(argv + 3);
 	if (argc == 4 && strcmp(argv[2], LEGS_CHILD_TEND) == 0)
-		return -legs_child_tend(argv[3]);
+		return -tend(argv[3]);
 	if (argc == 5 && strcmp(argv[2], LEGS_CHILD_END) == 0)
 		return -end_replacement(argv[3], argv[4]);
+	if (argc == 6 && strcmp(argv[2], LEGS_CHILD_REPAIR) == 0)
+		return -legs_child_repair(argv[3], argv[4], argv[5]);
 	return argc == 7 ? act(argv + 2) : EINVAL;
 }

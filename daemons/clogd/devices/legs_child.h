@@ -28,6 +28,9 @@
 /* Names of devices, or none for all; prints the uuids of their mirrors whose kernel had errors of a leg. */
 #define LEGS_CHILD_ERRORS "legs-errors"
 #define LEGS_CHILD_TEND   "legs-tend" /* UUID; as legs_child_tend() */
+#define LEGS_CHILD_KEPT   "kept"      /* it prints this word and these places, if there are any */
+/* UUID TASK DIRECTORY, with the members of struct repair_task joined by colons; prints those of struct repair_result. */
+#define LEGS_CHILD_REPAIR "legs-repair"
 #define LEGS_CHILD_END \
 	"legs-end" /* NAME CHANGEOVERS:ID; ends what replace_note.h tells of, and prints the device-set number */
 
@@ -46,6 +49,8 @@
 #define LEGS_CHILD_DISK  "disk"
 /* A look also prints a line with this word and legs_sight.silent. */
 #define LEGS_CHILD_SILENT "silent"
+/* And one with legs_sight.read_errors, if there are any. */
+#define LEGS_CHILD_READ_ERRORS "read-errors"
 
 /* As device_child_main(), which gets the calls that are not about legs. */
 int legs_child_main(int argc, char **argv);

@@ -33,7 +33,9 @@ static bool read_status(const char *name, struct kernel_status *status)
 	return true;
 }
 
-static uint16_t read_errors(const struct legs_request *request, const struct legs_mirror *mirror)
+/* Returns legs_sight.errors, and adds legs_sight.read_errors to `of_reads`. */
+static uint16_t read_errors(const struct legs_request *request, const struct legs_mirror *mirror,
+			    uint16_t *of_reads)
 {
 	/* Without a layout the first resync has not ended, and only the first leg is complete. */
 	size_t complete = request->has_layout ? request->layout.complete : 1;
@@ -45,9 +47,12 @@ static uint16_t read_errors(const struct legs_request *request, const struct leg
 	for (size_t i = 0; i < mirror->live.leg_count && status.letters[i]; i++) {
 		int place = mirror->place_of_leg[i];
 
-		if (place >= 0 &&
-		    leg_errors_count(status.letters, i, complete, status.is_resyncing))
-			errors |= (uint16_t)(1U << place);
+		if (place < 0 ||
+		    !leg_errors_count(status.letters, i, complete, status.is_resyncing))
+			continue;
+		errors |= (uint16_t)(1U << place);
+		if (leg_errors_are_of_reads(status.letters, i))
+			*of_reads |= (uint16_t)(1U << place);
 	}
 	return errors;
 }
@@ -169,6 +174,7 @@ int legs_child_look(const struct legs_request *request)
 	struct legs_places places;
 	struct dm_state state;
 	uint16_t errors;
+	uint16_t errors_of_reads = 0;
 	uint16_t failing;
 	uint16_t silent = 0;
 	uint16_t displaced;
@@ -185,7 +191,7 @@ int legs_child_look(const struct legs_request *request)
 	places = find_places(request, &mirror);
 	legs_disks_find(request->uuid, mirror.names.user, &mirror.configured, &places, &disks);
 	/* Before the probes, or a leg that fails in between would seem to work again. A later error causes another look. */
-	errors = read_errors(request, &mirror);
+	errors = read_errors(request, &mirror, &errors_of_reads);
 	probe_disks(request, &mirror, &disks, places.live | places.agreed, findings);
 	rolled_back =
 		legs_child_judge_labels(request, &mirror, places.live | places.agreed, findings);
@@ -211,6 +217,8 @@ int legs_child_look(const struct legs_request *request)
 	       legs_disks_take(request->uuid, &disks, findings) | rolled_back, may_be_empty,
 	       obstacles);
 	printf(LEGS_CHILD_SILENT " %u\n", silent & ~displaced);
+	if (errors_of_reads)
+		printf(LEGS_CHILD_READ_ERRORS " %u\n", errors_of_reads);
 	legs_child_print_disks(&mirror.disks, mirror.unusable);
 	return fflush(stdout) ? -EIO : 0;
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster/state/redefine.h"
 #include "daemons/clogd/devices/prepare_label.h"
 #include "daemons/shared/label_file.h"
 #include "daemons/shared/label_member.h"
@@ -71,23 +72,33 @@ static const char *find_leg_for_log(const struct label_record *record,
 	return found;
 }
 
-/* 0, with "" if there is none, or a negative errno. */
-static int find_replaced_leg(const struct label_record *record, const struct legs_layout *layout,
-			     char old[DISK_ID_SIZE])
+/* Masks of places. */
+struct replacements {
+	uint16_t begun; /* a leg in use is the successor of these */
+	uint16_t done;  /* and it is complete */
+};
+
+/* Returns 0, or the negative errno of a label that cannot be read. */
+static int find_replacements(const struct label_record *record, const struct legs_layout *layout,
+			     struct replacements *found)
 {
 	int error = 0;
 
-	for (uint8_t i = 0; i < layout->complete && record->shape.count - record->shape.spares > 2;
+	for (uint8_t i = 0; i < layout->count && record->shape.count - record->shape.spares > 2;
 	     i++) {
 		const char *id = record->members[layout->places[i]].id;
-		int result = label_is_id(id) ? label_member_replaces(id, old) : 1;
+		char old[DISK_ID_SIZE] = "";
+		int result = label_is_id(id) ? label_member_replaces(id, old) : 0;
+		int place = *old ? label_record_place_of(record, old) : -1;
 
-		if (result == 0 && *old && label_record_place_of(record, old) >= 0)
-			return 0;
 		if (result < 0)
 			error = result;
+		if (place < 0)
+			continue;
+		found->begun |= PLACE_BIT(place);
+		if (i < layout->complete)
+			found->done |= PLACE_BIT(place);
 	}
-	*old = '\0';
 	return error;
 }
 
@@ -101,14 +112,15 @@ static int become_clogctl(const char *uuid, const char *action, const char *leg,
 	return -errno;
 }
 
-int legs_child_tend(const char *uuid)
+int legs_child_tend(const char *uuid, uint16_t *kept)
 {
 	struct label_record record;
 	struct legs_layout layout;
-	char old[DISK_ID_SIZE];
+	struct replacements replacements = {0};
 	const char *leg;
 	int error;
 
+	*kept = 0;
 	if (!label_file_load(uuid, &record))
 		return 0;
 	if (!label_file_follow_daemon(&record))
@@ -117,6 +129,12 @@ int legs_child_tend(const char *uuid)
 	leg = find_leg_for_log(&record, &layout);
 	if (leg)
 		return become_clogctl(uuid, "replace", "log", leg);
-	error = find_replaced_leg(&record, &layout, old);
-	return *old ? become_clogctl(uuid, "remove", old, NULL) : error;
+	error = find_replacements(&record, &layout, &replacements);
+	for (uint8_t place = 0; place < LEGS_MAX; place++)
+		if (replacements.done & PLACE_BIT(place) &&
+		    redefine_may_drop_replaced(&layout, record.shape.count - record.shape.spares,
+					       replacements.begun, place))
+			return become_clogctl(uuid, "remove", record.members[place].id, NULL);
+	*kept = replacements.done;
+	return error;
 }

@@ -14,8 +14,9 @@ bool legs_child_attach_members(const char *uuid, const char *name, const struct 
 void legs_child_detach_former(const struct next_table *next);
 /*
  * Has clogctl make a redefinition if one is due, and passes on what that prints. The log moves to another leg when its own is
- * out of use, and a leg leaves when the one that replaces it is complete. 0 if none is due, or a negative errno.
+ * out of use, and a leg leaves when the one that replaces it is complete, and enough others are. 0 if none is due, or a
+ * negative errno. `kept` gets the places of the replaced legs that have to stay.
  */
-int legs_child_tend(const char *uuid);
+int legs_child_tend(const char *uuid, uint16_t *kept);
 
 #endif

@@ -84,5 +84,6 @@ int legs_child_identify(const struct legs_request *request);
 int legs_child_errors(char *const *names); /* ended by NULL */
 int legs_child_change(const struct legs_request *request);
 int legs_child_use(const struct legs_request *request);
+int legs_child_repair(const char *uuid, const char *task_word, const char *directory);
 
 #endif

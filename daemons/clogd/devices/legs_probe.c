@@ -21,21 +21,35 @@
 #define EXAMINE_MS  5000
 #define END_MS      500
 
+#define NEARBY_BLOCKS 256 /* bad sectors tend to come in runs */
+
 /* The probe of another mirror may have the same spare open for an instant. */
 #define BUSY_TRIES    3
 #define BUSY_PAUSE_MS 50
 
-/* First, middle and last block: a path that is dead fails at each, a table that lost a part of a disk at one. */
-static bool can_be_read(int descriptor, const struct legs_probe *probe)
+static bool can_read_block(int descriptor, uint64_t offset_sectors, uint64_t block)
 {
 	static _Alignas(BLOCK_BYTES) uint8_t buffer[BLOCK_BYTES];
-	uint64_t first = probe->offset_sectors * 512;
-	uint64_t blocks = probe->length_sectors * 512 / BLOCK_BYTES;
-	uint64_t places[] = {0, blocks / 2, blocks ? blocks - 1 : 0};
+
+	return pread(descriptor, buffer, BLOCK_BYTES,
+		     (off_t)(offset_sectors * 512 + block * BLOCK_BYTES)) == BLOCK_BYTES;
+}
+
+/*
+ * First, middle and last block: a path that is dead fails at each, a table that lost a part of a disk at one. A bad sector
+ * may happen to be in such a place, so another block nearby stands in for one that fails.
+ */
+bool legs_probe_can_read(int descriptor, uint64_t offset_sectors, uint64_t length_sectors)
+{
+	uint64_t blocks = length_sectors * 512 / BLOCK_BYTES;
+	uint64_t last = blocks ? blocks - 1 : 0;
+	uint64_t step = blocks / 8 < NEARBY_BLOCKS ? blocks / 8 : NEARBY_BLOCKS;
+	const uint64_t places[][2] = {
+		{0, step}, {blocks / 2, blocks / 2 + step}, {last, last - step}};
 
 	for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++)
-		if (pread(descriptor, buffer, BLOCK_BYTES,
-			  (off_t)(first + places[i] * BLOCK_BYTES)) != BLOCK_BYTES)
+		if (!can_read_block(descriptor, offset_sectors, places[i][0]) &&
+		    !can_read_block(descriptor, offset_sectors, places[i][1]))
 			return false;
 	return true;
 }
@@ -56,8 +70,8 @@ static bool works(const struct legs_probe *probe, const char *directory)
 
 	if (descriptor < 0)
 		return false;
-	is_well =
-		can_be_read(descriptor, probe) && (!probe->is_unused || seems_writable(descriptor));
+	is_well = legs_probe_can_read(descriptor, probe->offset_sectors, probe->length_sectors) &&
+		  (!probe->is_unused || seems_writable(descriptor));
 	close(descriptor);
 	return is_well;
 }

@@ -42,4 +42,7 @@ struct legs_probe {
 void legs_probe_all(const struct legs_probe *probes, size_t count, const char *directory,
 		    struct legs_finding *findings);
 
+/* Whether the disk can be read there, bad sectors aside. `descriptor` is open with O_DIRECT. */
+bool legs_probe_can_read(int descriptor, uint64_t offset_sectors, uint64_t length_sectors);
+
 #endif

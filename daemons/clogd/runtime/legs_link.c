@@ -127,6 +127,14 @@ static void port_advance(void *context, const char *uuid)
 	leg_tasks_start(&runtime->legs, LEG_ADVANCE, uuid, 0, NULL, 0);
 }
 
+static void port_repair(void *context, const char *uuid, const struct repair_task *task)
+{
+	struct runtime *runtime = context;
+
+	removals_helper_begins(&runtime->removals, uuid);
+	leg_tasks_repair(&runtime->legs, uuid, task);
+}
+
 static void port_keep_generations(void *context, const char *uuid, const void *bytes, size_t size)
 {
 	leg_saves_add(((struct runtime *)context)->leg_saves, LEGS_FILE_GENERATIONS, uuid, bytes,
@@ -164,6 +172,7 @@ void legs_link_ports(struct engine_ports *ports)
 	ports->keep_witness = port_keep_witness;
 	ports->advance_labels = port_advance;
 	ports->keep_generations = port_keep_generations;
+	ports->repair_region = port_repair;
 	ports->leg_went = port_went;
 }
 
@@ -236,6 +245,14 @@ static void advanced(void *context, const char *uuid)
 	labels_helper_ended(runtime, uuid);
 }
 
+static void repaired(void *context, const char *uuid, const struct repair_result *result)
+{
+	struct runtime *runtime = context;
+
+	removals_helper_ended(&runtime->removals, uuid);
+	engine_region_repaired(runtime->engine, runtime_now_ms(runtime), uuid, result);
+}
+
 static void failed(void *context, const char *uuid)
 {
 	struct runtime *runtime = context;
@@ -270,6 +287,7 @@ void legs_link_init(struct runtime *runtime)
 		.seen = seen,
 		.changed = changed,
 		.advanced = advanced,
+		.repaired = repaired,
 	};
 	runtime->error_watch = error_watch_new(&(struct error_watch_settings){
 		.workers = runtime->workers,

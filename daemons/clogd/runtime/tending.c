@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemons/clogd/runtime/tending.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -29,6 +30,7 @@ struct tending {
 	struct tended mirror;
 	unsigned int tries;
 	int result;
+	uint16_t kept;  /* as legs_child_tend() has it */
 	char said[512]; /* the first line */
 };
 
@@ -36,7 +38,7 @@ static void take_line(void *into, const char *line)
 {
 	struct tending *tending = into;
 
-	if (!*tending->said)
+	if (sscanf(line, LEGS_CHILD_KEPT " %" SCNu16, &tending->kept) != 1 && !*tending->said)
 		(void)snprintf(tending->said, sizeof(tending->said), "%.*s",
 			       (int)strcspn(line, "\n"), line);
 }
@@ -49,6 +51,7 @@ static void run(struct work *work)
 	if (tending->tries++)
 		clock_pause_ms(AGAIN_MS);
 	*tending->said = '\0';
+	tending->kept = 0;
 	tending->result = device_helper_ask(words, tending, take_line);
 }
 
@@ -58,6 +61,9 @@ static void done(struct work *work)
 	struct runtime *runtime = tending->runtime;
 	const struct tended *tended = uuidmap_find(&runtime->tended, tending->mirror.uuid);
 
+	if (tended && tended->table_id == tending->mirror.table_id)
+		engine_note_replaced_legs(runtime->engine, tended->uuid, tended->table_id,
+					  tending->kept);
 	if (!tending->result && *tending->said)
 		log_notice("%s: %s", tending->mirror.uuid, tending->said);
 	if (!tending->result || !tended || tended->table_id != tending->mirror.table_id ||

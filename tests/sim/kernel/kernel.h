@@ -85,6 +85,7 @@ struct kernel {
 		uint32_t region_count;
 		bool has_grown; /* a helper has found that size in the live table */
 	} next_tables[MIRRORS_MAX];
+	struct fiber_mutex repair_locks[MIRRORS_MAX]; /* users/repair_helper.h */
 	uint32_t interrupted; /* also in /run: mirrors (bits) whose standby process was killed */
 	uint32_t guarded;     /* mirrors (bits) whose reconnect that process listens to */
 	uint64_t standby_until_us; /* it answers in place of the daemon */

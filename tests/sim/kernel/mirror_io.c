@@ -109,6 +109,7 @@ static void write_done(void *context, uint32_t leg, int error, uint32_t value)
 	for (uint32_t i = 0; i < set->leg_count; i++)
 		if (bio->error_legs & (1U << i))
 			fail_mirror(set, i, false);
+	set->dead_legs |= bio->error_legs;
 	should_wake = list_is_empty(&set->failures);
 	list_append(&set->failures, &bio->list);
 	if (should_wake)

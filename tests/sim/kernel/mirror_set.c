@@ -121,7 +121,7 @@ static void do_recovery(struct mirror_set *set)
 	set->leg_failure = false;
 	for (uint32_t i = 0; i < SET_LEGS_MAX; i++)
 		set->error_count[i] = 0;
-	set->write_errors = 0;
+	set->write_errors = set->dead_legs = 0;
 }
 
 static void do_reads(struct mirror_set *set, struct list *reads)

@@ -36,6 +36,7 @@ struct mirror_set {
 	uint32_t default_mirror;          /* index into leg_order */
 	uint32_t error_count[SET_LEGS_MAX];
 	uint32_t write_errors; /* bits by index: a write, a flush or a copy failed */
+	uint32_t dead_legs;    /* of these: not only a copy */
 	struct list reads;
 	struct list writes;
 	struct list failures;

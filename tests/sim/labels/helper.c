@@ -103,12 +103,15 @@ void helper_tend(struct daemon *daemon, const struct legs_sight *sight)
 	const struct mirror *mirror = process_current()->mirror;
 	const struct mirror_shape *shape = &sight->disks.shape;
 	uint32_t *tended = &daemon->tended_ids[mirror->index];
+	uint16_t kept = 0;
 
 	if (sight->is_changing || *tended == sight->table_id)
 		return;
 	*tended = sight->table_id;
 	if (shape->count - shape->spares <= 2 && sight->table_id == shape->devices_id)
 		return;
-	while (daemon->engine && *tended == sight->table_id && legs_child_tend(mirror->uuid))
+	while (daemon->engine && *tended == sight->table_id && legs_child_tend(mirror->uuid, &kept))
 		process_pause_ms(TEND_AGAIN_MS);
+	if (daemon->engine && *tended == sight->table_id)
+		engine_note_replaced_legs(daemon->engine, mirror->uuid, sight->table_id, kept);
 }

@@ -34,6 +34,7 @@ enum input_kind {
 	INPUT_HELD,
 	INPUT_LIVE_FOUND,
 	INPUT_ERRORS_READ,
+	INPUT_REPAIRED,
 	INPUT_LEGS_SEEN,
 	INPUT_DISKS_IDENTIFIED,
 	INPUT_LEGS_CHANGED,
@@ -66,6 +67,7 @@ struct input {
 	uint32_t ready_id;
 	uint64_t serial;
 	const struct vote *vote;
+	struct repair_result repair;
 };
 
 struct input_queue {
@@ -162,6 +164,8 @@ void daemon_push_cycled(struct daemon *daemon, const char *uuid, int result);
 void daemon_push_held(struct daemon *daemon, const char *uuid, int result);
 void daemon_push_live_found(struct daemon *daemon, const char *uuid, int result);
 void daemon_push_errors_read(struct daemon *daemon, const char *uuid, int result);
+void daemon_push_repaired(struct daemon *daemon, const char *uuid,
+			  const struct repair_result *result);
 void daemon_push_flushed(struct daemon *daemon, const char *uuid, uint64_t serial, int result);
 void daemon_push_legs_seen(struct daemon *daemon, const char *uuid, int result,
 			   const struct legs_sight *sight);

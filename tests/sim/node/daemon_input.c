@@ -113,6 +113,13 @@ void daemon_push_errors_read(struct daemon *daemon, const char *uuid, int result
 	     &(struct input){.kind = INPUT_ERRORS_READ, .uuid = uuid, .result = result});
 }
 
+void daemon_push_repaired(struct daemon *daemon, const char *uuid,
+			  const struct repair_result *result)
+{
+	push(daemon, SOURCE_ADMIN,
+	     &(struct input){.kind = INPUT_REPAIRED, .uuid = uuid, .repair = *result});
+}
+
 void daemon_push_flushed(struct daemon *daemon, const char *uuid, uint64_t serial, int result)
 {
 	push(daemon, SOURCE_ADMIN,
@@ -350,6 +357,9 @@ void daemon_handle(struct daemon *daemon, const struct input *input)
 		break;
 	case INPUT_ERRORS_READ:
 		engine_errors_read(daemon->engine, now_ms, input->uuid, input->result);
+		break;
+	case INPUT_REPAIRED:
+		engine_region_repaired(daemon->engine, now_ms, input->uuid, &input->repair);
 		break;
 	case INPUT_LEGS_FLUSHED:
 		engine_legs_flushed(daemon->engine, now_ms, input->uuid, input->serial,

@@ -155,6 +155,10 @@ extern const size_t quorum_story_count;
 extern const struct story silent_stories[];
 extern const size_t silent_story_count;
 
+/* sector_stories.c */
+extern const struct story sector_stories[];
+extern const size_t sector_story_count;
+
 /* late_stories.c */
 extern const struct story late_stories[];
 extern const size_t late_story_count;

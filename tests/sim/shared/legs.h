@@ -57,6 +57,7 @@ struct legs {
 	bool broken[NODES_MAX + 1][LEG_DEVICES];    /* paths, by node */
 	bool bad_flush[NODES_MAX + 1][LEG_DEVICES]; /* flushes fail, the rest works */
 	bool unreadable[LEG_DEVICES][BLOCKS_MAX];   /* until it is written */
+	uint64_t repair_delay_us; /* so long a write of users/repair_helper.h is on its way */
 	/* Multipath queues the I/O while the path is broken, but not while a daemon has released it. */
 	bool queues[NODES_MAX + 1][LEG_DEVICES];
 	uint64_t released_until_us[NODES_MAX + 1][LEG_DEVICES];

@@ -13,6 +13,7 @@
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/users/admin_internal.h"
 #include "tests/sim/users/redefine.h"
+#include "tests/sim/users/repair_helper.h"
 #include "tests/sim/world.h"
 
 /* What a node says is with all others then, and their helpers are through with what they began before. */
@@ -420,6 +421,7 @@ static void port_advance(void *context, const char *uuid)
 void legs_helper_add_ports(struct engine_ports *ports)
 {
 	legs_look_add_ports(ports);
+	repair_helper_add_ports(ports);
 	ports->change_legs = port_change;
 	ports->use_legs = port_use;
 	ports->advance_labels = port_advance;

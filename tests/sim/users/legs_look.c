@@ -6,6 +6,7 @@
 
 #include "cluster/state/mirror_record.h"
 #include "cluster/state/stack.h"
+#include "daemons/clogd/devices/leg_errors.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/labels/helper.h"
 #include "tests/sim/labels/process.h"
@@ -54,21 +55,30 @@ static bool is_resyncing(const struct mirror_set *set)
 	return log.in_sync < log.regions;
 }
 
-/* The legs whose errors count by the rules of leg_errors.c, by place. */
-static uint16_t read_errors(const struct mirror_set *set, const struct definition *definition,
-			    size_t complete)
+/* As in the kernel's status. */
+static char letter_of(const struct mirror_set *set, uint32_t index)
 {
-	uint32_t counted = set->write_errors;
-	uint16_t errors = 0;
+	if (set->write_errors & (1U << index))
+		return set->dead_legs & (1U << index) ? 'D' : 'S';
+	return set->error_count[index] ? 'R' : 'A';
+}
 
-	if (!counted && !mirror_set_any_valid(set))
-		counted = ~0U;
-	if (set->error_count[0] && complete > 1 && is_resyncing(set))
-		counted |= 1;
+/* As in daemons/clogd/devices/legs_child_look.c. */
+static void read_errors(const struct mirror_set *set, const struct definition *definition,
+			const struct legs_layout *layout, struct legs_sight *sight)
+{
+	char letters[SET_LEGS_MAX + 1] = "";
+
 	for (uint32_t i = 0; i < set->leg_count; i++)
-		if (counted & (1U << i))
-			errors |= place_bit(set, i, definition);
-	return errors;
+		letters[i] = letter_of(set, i);
+	for (uint32_t i = 0; i < set->leg_count; i++) {
+		if (!leg_errors_count(letters, i, layout->count ? layout->complete : 1,
+				      is_resyncing(set)))
+			continue;
+		sight->errors |= place_bit(set, i, definition);
+		if (leg_errors_are_of_reads(letters, i))
+			sight->read_errors |= place_bit(set, i, definition);
+	}
 }
 
 static void run_read_errors(void *context)
@@ -304,8 +314,7 @@ static void run_look(void *context)
 	sight.spares = definition->spares;
 	sight.is_changing = device->has_new_legs;
 	probe(device->live, definition, &daemon->looked_legs[command->index], &sight);
-	sight.errors =
-		read_errors(device->live, definition, daemon->looked_legs[command->index].complete);
+	read_errors(device->live, definition, &daemon->looked_legs[command->index], &sight);
 	sight.table_id = device->live->devices_id;
 	if (command->mirror->labels)
 		look_at_labels(command, device, definition, &sight);
@@ -398,9 +407,10 @@ static void run_find(void *context)
 
 	legs_look_take_time(command);
 	device = command->kernel->devices[command->index];
-	if (command->daemon->engine && device && device->live &&
-	    (device->has_new_legs || device->reads.live.errors ||
-	     read_errors(device->live, device->live->definition, 1)))
+	if (!command->daemon->engine || !device || !device->live)
+		return;
+	if (device->has_new_legs || device->reads.live.errors || device->live->write_errors ||
+	    !mirror_set_any_valid(device->live))
 		daemon_push_leg_failed(command->daemon, command->mirror->uuid);
 }
 
