@@ -112,27 +112,27 @@ class PausedWriters(Writers):
         super().__init__(mirror, load, size_mb, runtime_s=ENDLESS_S, offset_mb=offset_mb)
         self.await_begin()
         self.pause()
-        self.done = sum(self._counts())
 
     def _send(self, number: int) -> None:
         for handle in self.handles:
             handle.handle.kill(number)
 
     def pause(self) -> None:
+        """Notes when, and how much they have done by now: the next turn counts from there."""
         self._send(signal.SIGSTOP)
+        self.paused_at = time.monotonic()
+        self.done = sum(self._counts())
 
     def resume(self) -> None:
         self._send(signal.SIGCONT)
 
     def turn(self, seconds: float) -> float:
         """Reads and writes per second of all."""
-        begun = time.monotonic()
+        before, begun = self.done, time.monotonic()
         self.resume()
         time.sleep(seconds)
         self.pause()
-        taken = time.monotonic() - begun
-        before, self.done = self.done, sum(self._counts())
-        return (self.done - before) / taken
+        return (self.done - before) / (self.paused_at - begun)
 
     def stop(self) -> None:
         self.resume()

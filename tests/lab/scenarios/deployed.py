@@ -161,8 +161,9 @@ def documented_boot(lab: Lab) -> None:
     lab[1].run(f"echo before the shutdown >{DATA}/file")
     lab[1].start("systemctl poweroff")
     wait_until(lambda: not lab[1].is_up, "node 1 is off", COMMAND_S)
-    wait_until(lambda: is_attached(lab, [2, 3]) and not needs_attention(lab[2]), "nothing waits for node 1", COMMAND_S)
-    lab[1].power_off()
+    wait_until(lambda: is_attached(lab, [2, 3]) and not any(needs_attention(node) for node in lab.nodes[1:]),
+               "nothing waits for node 1", COMMAND_S)
+    lab[1].power_off()      # it is off already: this only frees what its kernel had, so that it can boot again
     lab[1].boot()
     wait_mounted(lab)
 

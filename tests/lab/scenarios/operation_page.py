@@ -5,7 +5,7 @@ from lablib.cluster import Lab
 from lablib.clustered import SECTORS_PER_MB, Stripe, wait_in_use, wait_until
 from lablib.host.san import Array, San
 from lablib.labelled import LabelledMirror, connect_all, image_of, must, refusal
-from lablib.legs import SOON, lasting_state, start_daemons_anew, wait_degraded, wait_well
+from lablib.legs import SOON, lasting_state, start_daemon, start_daemons_anew, wait_degraded, wait_well
 from lablib.load import VerifiedLoad, await_more_writes, stop_loads
 from lablib.node import Node
 from lablib.programs import debian
@@ -30,18 +30,23 @@ def paste(lab: Lab, heading: str, block: int = 0) -> None:
 
 def lose_the_power(lab: Lab, array: Array) -> None:
     """All nodes come back, with only this array."""
-    lab.each(lambda node: node.power_off())
+    lab.power_off()
     lab.each(lambda node: node.boot())
     if not array.is_up:
         array.boot()
     lab.each(lambda node: (node.start_initiator(), node.log_in(array), node.start_corosync()))
     lab.wait_quorate()
-    lab.each(lambda node: node.start_clogd(OPTIONS, env=f"STATE_DIRECTORY={lasting_state(node)}"))
+    lab.each(lambda node: start_daemon(node, lasting_state, OPTIONS))
+
+
+def start_loads(mirror: LabelledMirror) -> list[VerifiedLoad]:
+    """Behind what LabelledMirror.write() uses, and slow enough for the SAN."""
+    return [VerifiedLoad(node, mirror.path, 5 + node.ident, 1, rate_iops=20).start() for node in mirror.nodes]
 
 
 def move_to_other_disks(lab: Lab, mirror: LabelledMirror) -> None:
     """From the disk that had the data, and its mirror, to two larger ones."""
-    loads = [VerifiedLoad(node, mirror.path, 5 + node.ident, 1, rate_iops=20).start() for node in lab.nodes]
+    loads = start_loads(mirror)
     paste(lab, "Replace a disk")
     paste(lab, "Add or remove a disk")
     for array, disk in zip(lab.arrays, SAN.growing):
@@ -113,7 +118,7 @@ def san_documented_losses(lab: Lab) -> None:
     mirror = LabelledMirror(lab, NAME, [lab[1].device(leg) for leg in old.disks]).create()
     mirror.write(lab[1])
     wait_well(mirror)
-    loads = [VerifiedLoad(node, mirror.path, 5 + node.ident, 1, rate_iops=20).start() for node in lab.nodes]
+    loads = start_loads(mirror)
     paste(lab, "Move to other arrays")
     wait_until(lambda: len(mirror.status(lab[1])["legs"]) == 2, "the old legs have left", CHANGE_S)
     old.power_off()
