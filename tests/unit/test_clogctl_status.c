@@ -404,6 +404,21 @@ static void the_overview_has_a_word_for_the_disks(void **state)
 	}
 }
 
+static void an_absent_disk_is_named_by_its_wwid_and_last_path(void **state)
+{
+	static const char json[] = SAMPLE_STATUS(
+		SAMPLE_LOG("m", "u", "active", "", 128,
+			   "\"legs\":[{\"state\":\"not in use\",\"path\":\"\",\"id\":\"label.1\","
+			   "\"last_path\":\"/dev/sdb\",\"wwid\":\"naa.1\"}],"));
+	char *text = print_log(json);
+
+	(void)state;
+	assert_says(text, "(absent)  not in use, naa.1, last seen as /dev/sdb\n");
+	assert_says(text, "its disk: WWID naa.1, last seen as /dev/sdb");
+	assert_silent(text, "label.");
+	free(text);
+}
+
 static void each_disk_has_a_line(void **state)
 {
 	char *text = print_log(SAMPLE_STATUS(SAMPLE_DISKS));
@@ -664,6 +679,7 @@ int main(void)
 		cmocka_unit_test(a_disk_that_cannot_be_verified_is_only_remarked_on),
 		cmocka_unit_test(the_overview_has_a_word_for_the_disks),
 		cmocka_unit_test(a_disk_that_hangs_is_named),
+		cmocka_unit_test(an_absent_disk_is_named_by_its_wwid_and_last_path),
 		cmocka_unit_test(each_disk_has_a_line),
 		cmocka_unit_test(missing_protection_is_named_but_is_no_trouble),
 		cmocka_unit_test(different_sizes_and_a_change_that_waits_are_warned_of),

@@ -122,6 +122,8 @@ static struct disk_status parse_disk(struct json_object *object)
 		.path = path,
 		.device = json_string(object, "device"),
 		.is_absent = json_member(object, "path") && !*path,
+		.last_path = json_string(object, "last_path"),
+		.wwid = json_string(object, "wwid"),
 		.id = json_string(object, "id"),
 		.is_unverified = json_member(object, "verified") && !json_flag(object, "verified"),
 	};

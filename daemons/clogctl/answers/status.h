@@ -54,10 +54,12 @@ struct verified_status {
 /* Which disk a leg or the log device is. */
 struct disk_status {
 	const char *path; /* its name on this node; "": it is absent, or this node has not looked */
-	const char *device; /* MAJOR:MINOR of what this node's table has for it; or "" */
-	bool is_absent;     /* on this node */
-	const char *id;     /* the identity under which the cluster knows it; or "" */
-	bool is_unverified; /* this node cannot tell whether it has that disk */
+	const char *device;    /* MAJOR:MINOR of what this node's table has for it; or "" */
+	bool is_absent;        /* on this node */
+	const char *last_path; /* its name when this node last had it; or "" */
+	const char *wwid;      /* of the disk itself, also if it has a label; or "" */
+	const char *id;        /* the identity under which the cluster knows it; or "" */
+	bool is_unverified;    /* this node cannot tell whether it has that disk */
 };
 
 /* A leg of the administrator's table. */

@@ -8,6 +8,7 @@
 
 #include "common/text_append.h"
 #include "daemons/clogctl/print/text.h"
+#include "daemons/shared/disk_name.h"
 
 static void say_since(const struct leg_status *leg, char *text, size_t size)
 {
@@ -58,8 +59,12 @@ static void say_next(const struct log_status *log, size_t number, char *text, si
 
 static void say_path(const struct leg_status *leg, char *text, size_t size)
 {
-	if (*leg->disk.path)
-		text_append(text, size, "; on this node it is %s", leg->disk.path);
+	const struct disk_status *disk = &leg->disk;
+	struct disk_text name = disk_name_text(disk->path, disk->wwid, disk->last_path);
+
+	if (*name.text)
+		text_append(text, size, "; %s %s",
+			    *disk->path ? "on this node it is" : "its disk:", name.text);
 }
 
 /* A spare may well be out of use, but should work. */
@@ -137,8 +142,13 @@ static void say_lacking(const struct log_status *log, const struct leg_status *l
 static void say_identity(const struct log_status *log, const struct disk_status *disk, bool in_use,
 			 char *text, size_t size)
 {
-	if (*disk->id)
-		text_append(text, size, ", %s", disk->id);
+	/* The identity is the WWID unless the disk has a label. */
+	const char *wwid = disk_has_label(disk) ? disk->wwid : disk->id;
+
+	if (*wwid)
+		text_append(text, size, ", %s", wwid);
+	if (!*disk->path && *disk->last_path)
+		text_append(text, size, ", last seen as %s", disk->last_path);
 	if (disk->is_unverified && in_use && !disk->is_absent && strcmp(log->state, "active") == 0)
 		text_append(text, size, "; clogd cannot verify this node's disk: %s",
 			    *disk->id ? "it has no identity of that kind"

@@ -472,6 +472,14 @@ static void end_disk_info(const struct log_status *log, const struct disk_sample
 	fputs("} 1\n", out);
 }
 
+static void end_disk_name(const struct log_status *log, const struct disk_sample *sample, FILE *out)
+{
+	(void)log;
+	print_label("wwid", sample->disk->wwid, false, out);
+	print_label("last_path", sample->disk->last_path, false, out);
+	fputs("} 1\n", out);
+}
+
 static void end_disk_lacking(const struct log_status *log, const struct disk_sample *sample,
 			     FILE *out)
 {
@@ -502,6 +510,10 @@ static void print_disks(const struct status *status, FILE *out)
 		{{"disk_info", "gauge", "",
 		  "Name on this node, identity and state of a leg or log device; always 1."},
 		 end_disk_info},
+		{{"disk_name_info", "gauge", "",
+		  "WWID of a disk and its last name on this node, also while it is absent; always "
+		  "1."},
+		 end_disk_name},
 		{{"disk_lacking_bytes", "gauge", "bytes",
 		  "Bytes that have to be copied to a disk."},
 		 end_disk_lacking},

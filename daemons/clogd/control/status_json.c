@@ -163,6 +163,14 @@ static const struct leg_devices *find_devices(const struct engine_log_status *lo
 	return sources->leg_devices ? uuidmap_find(sources->leg_devices, log->uuid) : NULL;
 }
 
+static void add_names(struct json_object *disk, const struct leg_devices *devices, size_t place)
+{
+	json_add_string(disk, "path", devices->names[place]);
+	json_add_string(disk, "last_path",
+			*devices->names[place] ? devices->names[place] : devices->seen[place].path);
+	json_add_string(disk, "wwid", devices->seen[place].wwid);
+}
+
 static struct json_object *make_legs(const struct engine_log_status *log,
 				     const struct status_sources *sources)
 {
@@ -186,7 +194,7 @@ static struct json_object *make_legs(const struct engine_log_status *log,
 		json_add_bool(entry, "verified", log->legs[i].verified);
 		if (devices) {
 			json_add_string(entry, "device", devices->numbers[i]);
-			json_add_string(entry, "path", devices->names[i]);
+			add_names(entry, devices, i);
 		}
 		json_add_number(entry, "lacks", lacking_regions(log, &log->legs[i]));
 		if (*log->legs[i].obstacle)
@@ -220,7 +228,7 @@ static struct json_object *make_log_device(const struct engine_log_status *log,
 		json_add_string(device, "id", log->log_id);
 	json_add_bool(device, "verified", log->log_verified);
 	if (devices)
-		json_add_string(device, "path", devices->names[LEGS_LOG_PLACE]);
+		add_names(device, devices, LEGS_LOG_PLACE);
 	return device;
 }
 

@@ -10,7 +10,7 @@
 #include "daemons/clogd/control/outages.h"
 #include "daemons/clogd/devices/device.h"
 #include "daemons/clogd/kernel/netlink.h"
-#include "daemons/shared/disk_name.h"
+#include "daemons/shared/disk_set_file.h"
 
 enum status_detail {
 	STATUS_BRIEF, /* logs without counters: half as long */
@@ -23,6 +23,7 @@ struct leg_devices {
 	char uuid[ULOG_UUID_SIZE];
 	char numbers[DISK_PLACES][DISK_NUMBER_SIZE]; /* MAJOR:MINOR by place; "": absent */
 	char names[DISK_PLACES][DISK_NAME_SIZE];
+	struct seen_disk seen[DISK_PLACES]; /* also of those that are absent */
 };
 
 struct status_sources {

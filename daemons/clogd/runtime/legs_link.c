@@ -11,6 +11,7 @@
 #include "daemons/clogd/devices/legs_child.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/process/process.h"
+#include "daemons/clogd/runtime/disk_names.h"
 #include "daemons/clogd/runtime/labels.h"
 #include "daemons/clogd/runtime/preferences.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
@@ -49,8 +50,11 @@ static void port_use(void *context, const char *uuid, uint32_t configured_id,
 
 static void port_keep(void *context, const char *uuid, const void *bytes, size_t size)
 {
+	struct runtime *runtime = context;
+
+	disk_names_report_change(uuidmap_find(&runtime->leg_devices, uuid), bytes, size);
 	labels_publish_entry(uuid, bytes, size);
-	leg_saves_add(((struct runtime *)context)->leg_saves, LEGS_FILE_USE, uuid, bytes, size);
+	leg_saves_add(runtime->leg_saves, LEGS_FILE_USE, uuid, bytes, size);
 }
 
 static void port_prefer(void *context, const char *uuid, int place)
@@ -197,9 +201,7 @@ static void located(void *context, const char *uuid, const struct disk_devices *
 		ulog_uuid_copy(devices->uuid, uuid);
 		uuidmap_add(&runtime->leg_devices, devices->uuid, devices);
 	}
-	memcpy(devices->numbers, disks->numbers, sizeof(devices->numbers));
-	for (size_t place = 0; place < DISK_PLACES; place++)
-		disk_name(&DISK_ROOTS, disks->numbers[place], devices->names[place]);
+	disk_names_follow(runtime->leg_saves, disks, devices);
 }
 
 void legs_link_table_removed(struct runtime *runtime, const char *uuid)
