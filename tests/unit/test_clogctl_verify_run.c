@@ -35,9 +35,10 @@ static struct {
 	size_t zero_leg;     /* has zeros from byte `zeros_from` up to `zeros_to` */
 	uint64_t zeros_from, zeros_to;
 	uint64_t discarded_bytes;
-	char copied[256]; /* regions, as the daemon was asked */
-	char read[256];   /* whose legs were looked for */
-	char said[1024];  /* to the daemon, of results */
+	uint64_t bad_sector[2]; /* of each leg; 0: none. Any copy heals the second leg. */
+	char copied[256];       /* regions, as the daemon was asked */
+	char read[256];         /* whose legs were looked for */
+	char said[1024];        /* to the daemon, of results */
 	uint8_t legs[2][VERIFIER_PIECE_BYTES];
 } lab;
 
@@ -49,8 +50,10 @@ int client_ask(const char *line, struct answer *answer)
 
 	if (strncmp(line, "verify done ", 12) == 0)
 		text_append(lab.said, sizeof(lab.said), "%s\n", line + 12);
-	if (strncmp(line, "verify copy ", 12) == 0)
+	if (strncmp(line, "verify copy ", 12) == 0) {
 		text_append(lab.copied, sizeof(lab.copied), "%s", line + 12);
+		lab.bad_sector[1] = 0;
+	}
 	*answer = (struct answer){.status = CTL_FINE, .text = memory_string(text)};
 	answer->size = strlen(answer->text);
 	return 0;
@@ -60,7 +63,8 @@ int client_ask(const char *line, struct answer *answer)
 
 int leg_reader_find(const char *uuid, struct leg_reader *reader)
 {
-	*reader = (struct leg_reader){.bytes = LEG_BYTES, .digest = 1, .count = 2};
+	*reader = (struct leg_reader){
+		.bytes = LEG_BYTES, .digest = 1, .count = 2, .sector_bytes = 512};
 	text_append(lab.read, sizeof(lab.read), "%s ", uuid);
 	strcpy(reader->uuid, uuid);
 	strcpy(reader->legs[0].name, "/dev/a");
@@ -113,9 +117,17 @@ const uint8_t *const *leg_reader_read(struct leg_reader *reader, uint64_t offset
 		memset(lab.legs[lab.zero_leg] + (from - offset), 0, to - from);
 	if (lab.differs_at >= offset && lab.differs_at < offset + bytes)
 		lab.legs[1][lab.differs_at - offset]++;
-	for (size_t leg = 0; leg < 2; leg++)
+	reader->failed_legs = 0;
+	for (size_t leg = 0; leg < 2; leg++) {
+		uint64_t bad = lab.bad_sector[leg] * 512;
+
 		reader->contents[leg] = lab.legs[leg];
-	return reader->contents;
+		if (!bad || bad < offset || bad >= offset + bytes)
+			continue;
+		memset(lab.legs[leg], 0, bytes);
+		reader->failed_legs |= (uint16_t)(1U << leg);
+	}
+	return reader->failed_legs ? NULL : reader->contents;
 }
 
 /* --- time, and the terminal --- */
@@ -184,7 +196,7 @@ static int begin(void **state)
 	strcpy(directory + sizeof(directory) - 7, "XXXXXX");
 	lab.now_ms = 5000;
 	lab.differs_at = LEG_BYTES;
-	lab.zeros_to = lab.discarded_bytes = 0;
+	lab.zeros_to = lab.discarded_bytes = lab.bad_sector[0] = lab.bad_sector[1] = 0;
 	return mkdtemp(directory) ? setenv("STATE_DIRECTORY", directory, 1) : -1;
 }
 
@@ -353,6 +365,54 @@ static void zeros_on_the_first_leg_are_copied_only_if_it_is_named(void **state)
 	assert_string_equal(lab.copied, "5-6 uuid-m");
 }
 
+static void bad_sectors_are_named_and_hide_no_difference(void **state)
+{
+	char text[4096];
+
+	(void)state;
+	put_zeros(0, 0, 0);
+	lab.bad_sector[0] = 5 * 1024 + 9;
+	lab.bad_sector[1] = 5 * 1024 + 10;
+	lab.differs_at = (5 * 1024 + 11) * 512;
+	assert_int_equal(run("m", text, sizeof(text)), CTL_ATTENTION);
+	assert_says(text, "m: region 5: cannot read /dev/a at sector 5129\n"
+			  "m: region 5: cannot read /dev/b at sector 5130\n");
+	assert_says(text, "128 regions read, 1 differs, 1 unreadable\n");
+	lab.bad_sector[1] = lab.bad_sector[0];
+	assert_int_equal(run("m", text, sizeof(text)), CTL_ATTENTION);
+	assert_says(text, "m: region 5: no leg can read sector 5129\n");
+}
+
+/* The daemon of the sample does not say that it repairs sectors. */
+static void bad_sectors_are_rewritten_only_where_the_copy_can_end(void **state)
+{
+	char text[4096];
+
+	(void)state;
+	put_zeros(0, 0, 0);
+	lab.later_logs = lab.logs;
+	lab.bad_sector[0] = 5 * 1024;
+	lab.bad_sector[1] = 9 * 1024;
+	assert_int_equal(run("--copy m", text, sizeof(text)), CTL_ATTENTION);
+	assert_string_equal(lab.copied, "9-9 uuid-m");
+	assert_says(text, "region 5 is left alone: sector 5120 of the first leg");
+	assert_says(text, "the bad sectors of 1 region have been rewritten");
+	assert_says(lab.said, " 128 0 0 1 0 uuid-m\n");
+}
+
+static void a_bad_sector_is_no_reason_to_copy_zeros_from_the_first_leg(void **state)
+{
+	char text[4096];
+
+	(void)state;
+	put_zeros(0, 5, 1);
+	lab.later_logs = lab.logs;
+	lab.bad_sector[1] = 5 * 1024 + 9;
+	assert_int_equal(run("--copy m", text, sizeof(text)), CTL_ATTENTION);
+	assert_string_equal(lab.copied, "");
+	assert_says(lab.said, " 128 1 0 1 0 uuid-m\n");
+}
+
 static void what_an_older_version_excused_is_read_again(void **state)
 {
 	struct result result;
@@ -394,6 +454,12 @@ int main(void)
 						begin, end),
 		cmocka_unit_test_setup_teardown(
 			zeros_on_the_first_leg_are_copied_only_if_it_is_named, begin, end),
+		cmocka_unit_test_setup_teardown(bad_sectors_are_named_and_hide_no_difference, begin,
+						end),
+		cmocka_unit_test_setup_teardown(
+			bad_sectors_are_rewritten_only_where_the_copy_can_end, begin, end),
+		cmocka_unit_test_setup_teardown(
+			a_bad_sector_is_no_reason_to_copy_zeros_from_the_first_leg, begin, end),
 		cmocka_unit_test_setup_teardown(what_an_older_version_excused_is_read_again, begin,
 						end),
 	};

@@ -21,8 +21,8 @@ static int order_leg(const struct command *command, const struct leg_request *re
 	struct leg_order order = {.command = command, .out = out, .done = stdout};
 	int failed;
 
-	if (request->force || request->is_dry_run)
-		return command_fail(command, "'fail' and 'return' have no options");
+	if (request->is_dry_run || (request->force && !out))
+		return command_fail(command, "'return' has no options, and 'fail' only '--force'");
 	failed = leg_name_find(command, request->log, request->leg, &order.number);
 	if (failed)
 		return failed;
@@ -30,6 +30,7 @@ static int order_leg(const struct command *command, const struct leg_request *re
 		return command_fail(command,
 				    "'%s' is the log device, not a leg: it can only be replaced",
 				    request->leg);
+	order.spares_only_copy = out && !request->force;
 	return leg_order_run(&order, request->log);
 }
 
@@ -118,7 +119,8 @@ const struct command leg_command = {
 		"          death, nodes may then disagree about its unfinished writes\n"
 		"\n"
 		"  --spare    add DEVICE as a spare, which replaces a leg that fails\n"
-		"  --force    overwrite DEVICE even if it is not empty\n"
+		"  --force    overwrite DEVICE even if it is not empty; give up a leg even if\n"
+		"             'verify' has found a sector that only this leg can read\n"
 		"  --dry-run  check on all nodes and print what would change, but change nothing\n"
 		"\n"
 		"LEG is the leg's position in the mirror's table, starting with 1, the WWID of\n"

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/text_append.h"
+#include "daemons/clogctl/commands/verify_legs.h"
 #include "daemons/clogctl/print/text.h"
 #include "daemons/shared/clock.h"
 
@@ -35,7 +36,12 @@ static int send_order(struct leg_order *order)
 	struct answer answer;
 	int error;
 	int failed = 0;
+	char reason[VERIFY_LEGS_REASON_SIZE];
 
+	if (order->spares_only_copy &&
+	    verify_legs_is_needed(order->log, order->number - 1, reason, sizeof(reason)))
+		return command_fail_to(order->command, "%s: leg %" PRIu32 " stays in use: %s",
+				       order->log->title, order->number, reason);
 	(void)snprintf(line, sizeof(line), "leg %s %" PRIu32 " %s", order->out ? "fail" : "return",
 		       order->number, order->uuid);
 	error = client_ask(line, &answer);

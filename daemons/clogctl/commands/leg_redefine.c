@@ -8,6 +8,7 @@
 #include "daemons/clogctl/commands/leg_name.h"
 #include "daemons/clogctl/commands/redefine.h"
 #include "daemons/clogctl/commands/redefine_label.h"
+#include "daemons/clogctl/commands/verify_legs.h"
 
 static struct redefine begin(const struct command *command, struct leg_request *request)
 {
@@ -203,6 +204,15 @@ static bool plan_labelled_leg(struct redefine *redefine, uint8_t place)
 	return redefine_plan_replace(&redefine->plan, log, place, request->disk);
 }
 
+/* For a leg that leaves at once. */
+static bool may_give_up(struct redefine *redefine, uint8_t place)
+{
+	char reason[VERIFY_LEGS_REASON_SIZE];
+
+	return !verify_legs_is_needed(redefine->mirror.log, place, reason, sizeof(reason)) ||
+	       redefine_plan_refuse(&redefine->plan, "%s", reason);
+}
+
 static int plan_replace(struct redefine *redefine)
 {
 	const struct leg_request *request = redefine->request;
@@ -214,7 +224,8 @@ static int plan_replace(struct redefine *redefine)
 	if (failed)
 		return failed;
 	if (!redefine->mirror.has_labels)
-		is_made = redefine_plan_replace(&redefine->plan, redefine->mirror.log, place,
+		is_made = may_give_up(redefine, place) &&
+			  redefine_plan_replace(&redefine->plan, redefine->mirror.log, place,
 						request->disk);
 	else
 		is_made = place == LEGS_LOG_PLACE ? plan_labelled_log(redefine)
@@ -244,6 +255,8 @@ static int plan_remove(struct redefine *redefine)
 		return command_fail_to(redefine->command,
 				       "'%s' is the log device, not a leg: it can only be replaced",
 				       request->leg);
+	if (!request->force && !may_give_up(redefine, place))
+		return CTL_ATTENTION;
 	return redefine_plan_remove(&redefine->plan, redefine->mirror.log, place) ? 0
 										  : CTL_ATTENTION;
 }

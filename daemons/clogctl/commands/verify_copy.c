@@ -5,11 +5,20 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/state/disk_set.h"
 #include "common/text_append.h"
 #include "common/ulog.h"
 #include "daemons/clogctl/commands/leg_order.h"
+#include "daemons/shared/clock.h"
 
 #define RANGE_SIZE 24 /* of two regions, a dash and a comma */
+
+#define LOOK_MS    100
+#define ORDERED_MS 3000 /* by then the daemon has the regions out of sync */
+#define COPY_MS    300000
+
+/* By whose name failures are said. */
+static const struct command command = {.name = "verify"};
 
 uint64_t verify_copy_list(const struct regionset *regions, uint64_t from, char *text, size_t size)
 {
@@ -53,24 +62,47 @@ static bool order_copy(const char *uuid, const struct regionset *regions)
  * The kernel copies from the first leg in use. So the legs before the right one are taken out of use, and lack these
  * regions when they come back.
  */
-bool verify_copy(const char *uuid, const struct regionset *regions, size_t source, FILE *out)
+bool verify_copy(const char *uuid, const struct regionset *regions, uint16_t passed_over, FILE *out)
 {
-	static const struct command command = {.name = "verify"};
 	struct leg_order order = {.command = &command, .done = out, .out = true};
-	uint32_t taken = 0;
+	uint16_t taken = 0;
 	bool is_done = true;
 
-	while (is_done && taken < source) {
-		order.number = taken + 1;
+	for (uint32_t place = 0; is_done && place < LEGS_MAX; place++) {
+		if (!(passed_over & PLACE_BIT(place)))
+			continue;
+		order.number = place + 1;
 		is_done = leg_order_run(&order, uuid) == CTL_FINE;
-		if (!order.is_sent)
-			break;
-		taken++;
+		if (order.is_sent)
+			taken |= PLACE_BIT(place);
 	}
 	is_done = is_done && order_copy(uuid, regions);
-	for (order.out = false; taken > 0; taken--) {
-		order.number = taken;
-		(void)leg_order_run(&order, uuid);
-	}
+	order.out = false;
+	for (order.number = LEGS_MAX; order.number > 0; order.number--)
+		if (taken & PLACE_BIT(order.number - 1))
+			(void)leg_order_run(&order, uuid);
 	return is_done;
+}
+
+bool verify_copy_wait(const char *uuid)
+{
+	char word[ULOG_UUID_SIZE];
+	char *words[] = {word};
+	bool has_begun = false;
+
+	ulog_uuid_copy(word, uuid);
+	for (unsigned int waited_ms = 0; waited_ms < COPY_MS; waited_ms += LOOK_MS) {
+		struct status status;
+		bool is_over;
+
+		if (command_ask_logs(&command, COMMAND_BRIEF, words, 1, &status))
+			return false;
+		is_over = status.logs[0].in_sync == status.logs[0].regions;
+		status_free(&status);
+		if (is_over && (has_begun || waited_ms >= ORDERED_MS))
+			return true;
+		has_begun = has_begun || !is_over;
+		clock_pause_ms(LOOK_MS);
+	}
+	return false;
 }

@@ -13,9 +13,12 @@
 /* "3-3,5-9", as many as fit, from that region on. Returns the region to continue with, or REGION_NONE. */
 uint64_t verify_copy_list(const struct regionset *regions, uint64_t from, char *text, size_t size);
 /*
- * From the leg `source`, the first being 0, to the others. False when the daemons refuse. What becomes of other legs
- * meanwhile is said on `out`, or nowhere.
+ * From the first leg in use that is not among the places `passed_over`, a bit each, to the others. False when the daemons refuse.
+ * What becomes of those legs meanwhile is said on `out`, or nowhere.
  */
-bool verify_copy(const char *uuid, const struct regionset *regions, size_t source, FILE *out);
+bool verify_copy(const char *uuid, const struct regionset *regions, uint16_t passed_over,
+		 FILE *out);
+/* Waits for the end of a copy that was just ordered. False: it has not ended within minutes. */
+bool verify_copy_wait(const char *uuid);
 
 #endif

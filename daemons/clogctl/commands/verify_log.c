@@ -10,10 +10,14 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "cluster/state/disk_set.h"
+#include "common/text_append.h"
 #include "daemons/clogctl/commands/command.h"
 #include "daemons/clogctl/commands/verify_copy.h"
+#include "daemons/clogctl/commands/verify_legs.h"
 #include "daemons/clogctl/print/text.h"
 #include "daemons/clogctl/print/verify_text.h"
+#include "daemons/clogctl/verify/bad_sectors.h"
 #include "daemons/clogctl/verify/discards.h"
 #include "daemons/clogctl/verify/leg_reader.h"
 #include "daemons/clogctl/verify/pace.h"
@@ -22,7 +26,8 @@
 #define BATCH_MS       200 /* so long the legs are open at once: meanwhile they cannot be removed */
 #define PROGRESS_MS    500
 #define FINDINGS_MAX   100 /* of a mirror that are printed */
-#define UNREADABLE_MAX 16  /* then a leg is taken for broken */
+#define UNREADABLE_MAX 16  /* regions that are bad all over: then a leg is taken for broken */
+#define LEGS_TEXT_SIZE 768
 #define MS_PER_S       1000
 #define CLEAR_LINE     "\r\033[K"
 
@@ -43,8 +48,9 @@ struct session {
 	uint64_t said_ms;  /* the progress */
 	bool has_progress; /* on the terminal's last line */
 	size_t findings;
+	size_t failed_regions;      /* with more bad sectors than could be read around */
 	struct json_object *object; /* for programs; or NULL */
-	struct json_object *places; /* a member of it */
+	struct json_object *places, *bad_sectors; /* members of it */
 };
 
 /* --- time and signals --- */
@@ -137,6 +143,28 @@ say(struct session *session, const char *format, ...)
 		printf("%s: %s\n", session->log->title, text);
 }
 
+static struct verify_subject subject_of(const struct session *session)
+{
+	return (struct verify_subject){
+		.title = session->log->title,
+		.region_sectors = session->log->region_bytes / SECTOR_BYTES,
+		.sectors = session->legs.bytes / SECTOR_BYTES,
+		.legs = session->names,
+		.leg_count = session->legs.count,
+		.failed_leg = session->names[session->legs.failed],
+		.error = strerror(-session->legs.error),
+	};
+}
+
+/* Counts one more. False: enough have been told. */
+static bool may_tell_finding(struct session *session)
+{
+	clear_progress(session);
+	if (session->findings++ == FINDINGS_MAX)
+		say(session, "further differences are only counted");
+	return session->findings <= FINDINGS_MAX;
+}
+
 /* --- the verifier's ports --- */
 
 static uint64_t port_now_ms(void *context)
@@ -145,12 +173,36 @@ static uint64_t port_now_ms(void *context)
 	return verify_log_now_ms();
 }
 
+static void found_bad_sectors(struct session *session, uint32_t region,
+			      const struct bad_sectors *bad)
+{
+	struct verify_subject subject = subject_of(session);
+
+	if (!regionset_add(session->result.found[FINDING_UNREADABLE], region) ||
+	    !may_tell_finding(session))
+		return;
+	if (session->object)
+		verify_add_bad_sectors(&subject, region, bad, session->bad_sectors);
+	else
+		verify_print_bad_sectors(&subject, region, bad, stdout);
+	(void)fflush(stdout);
+}
+
+/* After an error in several regions, the verifier reads them one by one. */
 static const uint8_t *const *port_read(void *context, uint64_t offset, size_t bytes)
 {
 	struct session *session = context;
+	uint64_t region = offset / session->log->region_bytes;
+	struct bad_sectors bad = {0};
+	const uint8_t *const *legs;
 
 	session->bytes_read += bytes;
-	return leg_reader_read(&session->legs, offset, bytes);
+	if ((offset + bytes - 1) / session->log->region_bytes != region)
+		return leg_reader_read(&session->legs, offset, bytes);
+	legs = bad_sectors_read(&session->legs, offset, bytes, &bad);
+	if (legs && bad.legs)
+		found_bad_sectors(session, (uint32_t)region, &bad);
+	return legs;
 }
 
 /* QUIET with the number in the answer, if there is one. */
@@ -203,15 +255,7 @@ static enum verifier_word port_end_watch(void *context, uint64_t watch)
 static void port_found(void *context, const struct finding *finding)
 {
 	struct session *session = context;
-	struct verify_subject subject = {
-		.title = session->log->title,
-		.region_sectors = session->log->region_bytes / SECTOR_BYTES,
-		.sectors = session->legs.bytes / SECTOR_BYTES,
-		.legs = session->names,
-		.leg_count = session->legs.count,
-		.failed_leg = session->names[session->legs.failed],
-		.error = strerror(-session->legs.error),
-	};
+	struct verify_subject subject = subject_of(session);
 	bool differs = finding->kind == FINDING_ZEROED || finding->kind == FINDING_UNPROVEN;
 	uint16_t zero_legs = differs ? differences_zero_legs(finding->differences) : 0;
 
@@ -221,12 +265,10 @@ static void port_found(void *context, const struct finding *finding)
 	(void)regionset_add(session->result.found[finding->kind], finding->region);
 	if (zero_legs & 1)
 		(void)regionset_add(session->result.zeroed_first, finding->region);
-	if (finding->kind == FINDING_UNSYNCED || session->findings > FINDINGS_MAX)
+	session->failed_regions += finding->kind == FINDING_UNREADABLE;
+	if (finding->kind == FINDING_UNSYNCED || !may_tell_finding(session))
 		return;
-	clear_progress(session);
-	if (session->findings++ == FINDINGS_MAX)
-		say(session, "further differences are only counted");
-	else if (session->object)
+	if (session->object)
 		verify_add_finding(&subject, finding, session->places);
 	else
 		verify_print_finding(&subject, finding, stdout);
@@ -238,11 +280,17 @@ static void port_found(void *context, const struct finding *finding)
 /* The kernel copies from the first leg: another one has to become the first for that. */
 static int find_source(struct session *session)
 {
-	const char *path = session->options->source;
+	const char *word = session->options->source;
+	char legs[LEGS_TEXT_SIZE] = "";
 
-	session->source = path ? leg_reader_find_leg(&session->legs, path) : 0;
+	for (size_t leg = 0; leg < session->legs.count; leg++)
+		text_append(legs, sizeof(legs), "%s%zu (%s)", leg ? ", " : "",
+			    verify_legs_place(session->log, &session->legs, leg) + 1,
+			    session->names[leg]);
+	session->source = word ? verify_legs_find(session->log, &session->legs, word) : 0;
 	if (session->source == session->legs.count)
-		say(session, "not verified: %s is none of its legs", path);
+		say(session, "not verified: %s is none of its legs in use, which are %s", word,
+		    legs);
 	else if (session->source > 0 && session->log->degraded)
 		say(session, "not verified: '--copy-from' needs all legs in use");
 	else if (session->source > 0 && !session->log->leg_count)
@@ -279,7 +327,7 @@ static int prepare(struct session *session)
 	else if (log->degraded)
 		say(session, "only the legs in use are compared: %s", log->reason);
 	for (size_t leg = 0; leg < session->legs.count; leg++)
-		session->names[leg] = session->legs.legs[leg].name;
+		session->names[leg] = verify_legs_name(log, &session->legs, leg);
 	if (error || session->legs.count < 2)
 		return error ? error : -EAGAIN;
 	return find_source(session);
@@ -314,7 +362,8 @@ static void recall(struct session *session)
 		return;
 	result_free(result);
 	if (load(session, RESULT_FINISHED, regions, result) && session->options->copies &&
-	    (result_count_differing(result) || result_count(result, FINDING_UNPROVEN)))
+	    (result_count_differing(result) || result_count(result, FINDING_UNPROVEN) ||
+	     result_count(result, FINDING_UNREADABLE)))
 		return;
 	result_free(result);
 	result_init(result);
@@ -342,14 +391,6 @@ static enum verifier_state run_batch(struct session *session, uint64_t *rest_ms)
 	if (state == VERIFIER_WAITS && next_ms > now_ms + *rest_ms)
 		*rest_ms = next_ms - now_ms;
 	return state;
-}
-
-static bool has_broken_leg(const struct session *session)
-{
-	const struct result *result = &session->result;
-
-	return regionset_count_range(result->found[FINDING_UNREADABLE], session->first_region,
-				     result->regions) >= UNREADABLE_MAX;
 }
 
 /* True when all is read; otherwise why not has been said. */
@@ -380,7 +421,7 @@ static bool compare(struct session *session)
 		state = run_batch(session, &rest_ms);
 		leg_reader_close(&session->legs);
 		show_progress(session);
-		if (has_broken_leg(session)) {
+		if (session->failed_regions >= UNREADABLE_MAX) {
 			say(session, "stopped: cannot read %s",
 			    session->names[session->legs.failed]);
 			session->leg_failed = true;
@@ -392,40 +433,149 @@ static bool compare(struct session *session)
 
 /* --- the end --- */
 
+static bool order_copy(struct session *session, const struct regionset *regions, size_t source)
+{
+	uint16_t passed_over = 0;
+
+	for (size_t leg = 0; leg < source; leg++)
+		passed_over |= PLACE_BIT(verify_legs_place(session->log, &session->legs, leg));
+	clear_progress(session);
+	if (leg_reader_is_current(&session->legs) &&
+	    verify_copy(session->legs.uuid, regions, passed_over, session->object ? NULL : stdout))
+		return true;
+	say(session,
+	    "nothing was copied: clogd does not permit it now. 'clogctl status' shows why");
+	return false;
+}
+
 /* Once, at the end: each node suspends and resumes the mirror for it. */
 static void copy_regions(struct session *session, const struct regionset *regions)
 {
-	clear_progress(session);
-	if (!leg_reader_is_current(&session->legs) ||
-	    !verify_copy(session->legs.uuid, regions, session->source,
-			 session->object ? NULL : stdout)) {
-		say(session,
-		    "nothing was copied: clogd does not permit it now. 'clogctl status' shows why");
+	if (regionset_is_empty(regions) || !order_copy(session, regions, session->source))
 		return;
-	}
 	say(session, "%" PRIu64 " region%s copied from %s to the other legs now",
 	    regionset_count(regions), regionset_count(regions) == 1 ? " is" : "s are",
 	    session->names[session->source]);
 	for (size_t kind = 0; kind < FINDING_KINDS; kind++)
-		regionset_remove_all(session->result.found[kind], regions);
+		if (kind != FINDING_UNREADABLE)
+			regionset_remove_all(session->result.found[kind], regions);
 	regionset_remove_all(session->result.zeroed_first, regions);
 }
 
-/* Zeros on the first leg are what an erased disk looks like: they replace data only if that leg was asked for by name. */
-static void copy_differences(struct session *session)
+/* Whether a resync of the region from that leg can end, and loses nothing. If not, it says why. */
+static bool may_resync(struct session *session, uint64_t region, size_t source)
+{
+	struct bad_sectors bad;
+
+	if (!bad_sectors_find(&session->legs, region, session->log->region_bytes, &bad))
+		say(session,
+		    "region %" PRIu64 " is left alone: too much of it cannot be read on %s", region,
+		    session->names[session->legs.failed]);
+	/* The legs before that one would be out of use, and could not help out. */
+	else if (source > 0 && bad.legs & (1U << source))
+		say(session,
+		    "region %" PRIu64
+		    " is left alone: its legs differ, and %s cannot read sector %" PRIu64
+		    ". Write that sector through the mirror, and verify again",
+		    region, session->names[source], bad.first[source]);
+	else if (source == 0 && bad.legs & 1 && !session->log->repairs_sectors)
+		say(session,
+		    "region %" PRIu64 " is left alone: sector %" PRIu64
+		    " of the first leg is rewritten "
+		    "only if all nodes run this version of clogd, and it handles the mirror's "
+		    "disks",
+		    region, bad.first[0]);
+	else
+		return true;
+	return false;
+}
+
+/*
+ * Takes the regions that must not be copied out of `differing`. Adds to `equal` those that have bad sectors and no differences,
+ * and can be resynced.
+ */
+static void sort_unreadable(struct session *session, struct regionset *differing,
+			    struct regionset *equal)
 {
 	const struct result *result = &session->result;
-	struct regionset *regions = regionset_new();
-	uint64_t spared = session->options->source ? 0 : regionset_count(result->zeroed_first);
+	const struct regionset *regions = result->found[FINDING_UNREADABLE];
 
-	regionset_add_all(regions, result->found[FINDING_DIFFERS]);
-	regionset_add_all(regions, result->found[FINDING_ZEROED]);
-	regionset_add_all(regions, result->found[FINDING_UNPROVEN]);
+	for (uint64_t region = regionset_next(regions, 0); region != REGION_NONE;
+	     region = regionset_next(regions, region + 1)) {
+		if (regionset_contains(differing, (uint32_t)region)) {
+			if (!may_resync(session, region, session->source))
+				(void)regionset_remove(differing, (uint32_t)region);
+		} else if (!regionset_contains(result->zeroed_first, (uint32_t)region) &&
+			   may_resync(session, region, 0)) {
+			(void)regionset_add(equal, (uint32_t)region);
+		}
+	}
+}
+
+/* Waits for the copies, and forgets the bad sectors that are gone. Returns the legs that still have some, a bit each. */
+static uint16_t read_bad_sectors_again(struct session *session)
+{
+	struct regionset *regions = session->result.found[FINDING_UNREADABLE];
+	uint16_t legs = 0;
+	struct bad_sectors bad;
+
+	if (regionset_is_empty(regions))
+		return 0;
+	(void)verify_copy_wait(session->legs.uuid);
+	for (uint64_t region = regionset_next(regions, 0); region != REGION_NONE;
+	     region = regionset_next(regions, region + 1)) {
+		if (bad_sectors_find(&session->legs, region, session->log->region_bytes, &bad) &&
+		    !bad.legs)
+			(void)regionset_remove(regions, (uint32_t)region);
+		legs |= bad.legs;
+	}
+	return legs;
+}
+
+static void say_rewritten(struct session *session, uint64_t before)
+{
+	uint64_t left = result_count(&session->result, FINDING_UNREADABLE);
+
+	if (before > left)
+		say(session, "the bad sectors of %" PRIu64 " region%s have been rewritten",
+		    before - left, before - left == 1 ? "" : "s");
+	if (left)
+		say(session, "%" PRIu64 " region%s bad sectors: 'clogctl verify %s' names them",
+		    left, left == 1 ? " still has" : "s still have", session->log->title);
+}
+
+/*
+ * A resync rewrites bad sectors. They come first, because a source other than the first leg is the only complete one for a while.
+ * Zeros on the first leg are what an erased disk looks like: they replace data only if that leg was asked for by name.
+ */
+static void repair(struct session *session)
+{
+	const struct result *result = &session->result;
+	struct regionset *differing = regionset_new();
+	struct regionset *equal = regionset_new();
+	uint64_t spared = session->options->source ? 0 : regionset_count(result->zeroed_first);
+	uint64_t unreadable = result_count(result, FINDING_UNREADABLE);
+	uint16_t bad_legs;
+
+	regionset_add_all(differing, result->found[FINDING_DIFFERS]);
+	regionset_add_all(differing, result->found[FINDING_ZEROED]);
+	regionset_add_all(differing, result->found[FINDING_UNPROVEN]);
 	if (spared)
-		regionset_remove_all(regions, result->zeroed_first);
-	if (!regionset_is_empty(regions))
-		copy_regions(session, regions);
-	regionset_free(regions);
+		regionset_remove_all(differing, result->zeroed_first);
+	sort_unreadable(session, differing, equal);
+	if (!regionset_is_empty(equal))
+		(void)order_copy(session, equal, 0);
+	bad_legs = read_bad_sectors_again(session);
+	if (session->source > 0 && bad_legs & (1U << session->source)) {
+		say(session, "no differences were copied, because %s has bad sectors",
+		    session->names[session->source]);
+	} else if (!regionset_is_empty(differing)) {
+		copy_regions(session, differing);
+		(void)read_bad_sectors_again(session);
+	}
+	say_rewritten(session, unreadable);
+	regionset_free(differing);
+	regionset_free(equal);
 	if (spared)
 		say(session,
 		    "%" PRIu64 " region%s not copied, because the zeros are on the first leg, %s: "
@@ -449,7 +599,8 @@ static void keep(struct session *session)
 		fprintf(stderr, "clogctl verify: cannot save the result: %s\n", strerror(-error));
 	}
 	/* Until all is read, only what was found is news. */
-	if (!result_is_finished(&session->result) && !result_count_differing(&session->result))
+	if (!result_is_finished(&session->result) && !result_count_differing(&session->result) &&
+	    !result_count(&session->result, FINDING_UNREADABLE))
 		return;
 	result_summary(&session->result, summary, sizeof(summary));
 	(void)snprintf(line, sizeof(line), "verify done %s", summary);
@@ -512,7 +663,7 @@ static int run(struct session *session)
 	else
 		printf("%s: %s\n", session->log->title, summary);
 	if (is_done && session->options->copies)
-		copy_differences(session);
+		repair(session);
 	keep(session);
 	return is_fine ? CTL_FINE : CTL_ATTENTION;
 }
@@ -528,6 +679,8 @@ int verify_log(const struct log_status *log, const struct verify_options *option
 		json_object_object_add(session.object, "uuid", json_object_new_string(log->uuid));
 		json_object_object_add(session.object, "name", json_object_new_string(log->name));
 		json_object_object_add(session.object, "places", session.places);
+		session.bad_sectors = json_object_new_array();
+		json_object_object_add(session.object, "bad_sectors", session.bad_sectors);
 		json_object_array_add(options->all, session.object);
 	}
 	if (!prepare(&session)) {

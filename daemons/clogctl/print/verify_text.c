@@ -116,6 +116,19 @@ void verify_print_finding(const struct verify_subject *subject, const struct fin
 	}
 }
 
+void verify_print_bad_sectors(const struct verify_subject *subject, uint32_t region,
+			      const struct bad_sectors *bad, FILE *out)
+{
+	for (size_t leg = 0; leg < subject->leg_count; leg++)
+		if (bad->legs & (1U << leg))
+			fprintf(out,
+				"%s: region %" PRIu32 ": cannot read %s at sector %" PRIu64 "\n",
+				subject->title, region, subject->legs[leg], bad->first[leg]);
+	if (bad->any_lost)
+		fprintf(out, "%s: region %" PRIu32 ": no leg can read sector %" PRIu64 "\n",
+			subject->title, region, bad->lost);
+}
+
 /* --- for programs --- */
 
 static void add_number(struct json_object *object, const char *key, uint64_t number)
@@ -154,6 +167,22 @@ void verify_add_finding(const struct verify_subject *subject, const struct findi
 				       json_object_new_boolean(finding->kind != FINDING_UNPROVEN));
 		json_object_object_add(object, "zeroed",
 				       json_object_new_boolean(finding->kind == FINDING_ZEROED));
+		json_object_array_add(array, object);
+	}
+}
+
+void verify_add_bad_sectors(const struct verify_subject *subject, uint32_t region,
+			    const struct bad_sectors *bad, struct json_object *array)
+{
+	for (size_t leg = 0; leg < subject->leg_count; leg++) {
+		struct json_object *object;
+
+		if (!(bad->legs & (1U << leg)))
+			continue;
+		object = json_object_new_object();
+		add_number(object, "region", region);
+		add_number(object, "sector", bad->first[leg]);
+		json_object_object_add(object, "leg", json_object_new_string(subject->legs[leg]));
 		json_object_array_add(array, object);
 	}
 }

@@ -6,6 +6,7 @@
 #include <json-c/json.h>
 #include <stdio.h>
 
+#include "daemons/clogctl/verify/bad_sectors.h"
 #include "daemons/clogctl/verify/result.h"
 #include "daemons/clogctl/verify/verifier.h"
 
@@ -30,5 +31,10 @@ void verify_add_finding(const struct verify_subject *subject, const struct findi
 void verify_summary(const struct result *result, char *text, size_t size);
 /* The counts as members of an object. */
 void verify_add_result(const struct result *result, struct json_object *object);
+/* A line for each leg that has bad sectors in the region, or an object in an array. */
+void verify_print_bad_sectors(const struct verify_subject *subject, uint32_t region,
+			      const struct bad_sectors *bad, FILE *out);
+void verify_add_bad_sectors(const struct verify_subject *subject, uint32_t region,
+			    const struct bad_sectors *bad, struct json_object *array);
 
 #endif

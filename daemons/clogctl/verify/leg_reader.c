@@ -6,10 +6,12 @@
 #include <inttypes.h>
 #include <libgen.h>
 #include <limits.h>
+#include <linux/fs.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
@@ -207,16 +209,27 @@ uint64_t leg_reader_discarded_bytes(const struct leg_reader *reader)
 
 /* --- reading --- */
 
+static void note_sector_size(struct leg_reader *reader, int descriptor)
+{
+	unsigned int bytes;
+
+	if (ioctl(descriptor, BLKPBSZGET, &bytes) == 0 && bytes > reader->sector_bytes)
+		reader->sector_bytes = bytes;
+}
+
 int leg_reader_open(struct leg_reader *reader)
 {
+	reader->sector_bytes = SECTOR;
 	for (size_t i = 0; i < reader->count; i++) {
 		struct leg *leg = &reader->legs[i];
 
 		leg->descriptor =
 			device_node_open(NODE_DIRECTORY, leg->major_number, leg->minor_number,
 					 O_RDONLY | O_DIRECT | O_CLOEXEC);
-		if (leg->descriptor >= 0)
+		if (leg->descriptor >= 0) {
+			note_sector_size(reader, leg->descriptor);
 			continue;
+		}
 		reader->failed = i;
 		reader->error = leg->descriptor;
 		leg->descriptor = -1;
@@ -268,8 +281,8 @@ static void *read_leg(void *context)
 const uint8_t *const *leg_reader_read(struct leg_reader *reader, uint64_t offset, size_t bytes)
 {
 	struct reading readings[MIRROR_LEGS_MAX];
-	bool is_read = true;
 
+	reader->failed_legs = 0;
 	for (size_t i = reader->count; i-- > 0;) {
 		struct reading *reading = &readings[i];
 
@@ -285,9 +298,9 @@ const uint8_t *const *leg_reader_read(struct leg_reader *reader, uint64_t offset
 			(void)pthread_join(readings[i].thread, NULL);
 		if (!readings[i].error)
 			continue;
-		is_read = false;
+		reader->failed_legs |= (uint16_t)(1U << i);
 		reader->failed = i;
 		reader->error = readings[i].error;
 	}
-	return is_read ? reader->contents : NULL;
+	return reader->failed_legs ? NULL : reader->contents;
 }

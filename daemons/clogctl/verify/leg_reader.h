@@ -30,8 +30,10 @@ struct leg_reader {
 	struct leg legs[MIRROR_LEGS_MAX];
 	size_t count; /* without what clogd uses in the place of a missing one: may be 1 */
 	const uint8_t *contents[MIRROR_LEGS_MAX]; /* as leg_reader_read() returns it */
-	size_t failed;                            /* the leg that could not be read last */
-	int error;                                /* and why */
+	size_t sector_bytes;  /* the least that can be read or go bad; known once they are open */
+	uint16_t failed_legs; /* bits: those that the last read has failed on */
+	size_t failed;        /* the leg that could not be read last */
+	int error;            /* and why */
 };
 
 /* Finds them closed. 0; -ENOENT: no device here has that log; -ENODATA: it is only a part of its device; or another negative errno. */
@@ -48,7 +50,7 @@ int leg_reader_open(struct leg_reader *reader);
 void leg_reader_close(struct leg_reader *reader);
 /*
  * The same place of each leg, all read at once; at most VERIFIER_PIECE_BYTES, borrowed until the next call. NULL when one
- * cannot be read: `failed` and `error` say which, and why.
+ * cannot be read: `failed` and `error` say which, and why. `contents` still has the legs that are not among `failed_legs`.
  */
 const uint8_t *const *leg_reader_read(struct leg_reader *reader, uint64_t offset, size_t bytes);
 
