@@ -9,6 +9,10 @@
 
 #include "daemons/shared/dm.h"
 
+#define CACHE_TARGET   "log-writes"
+#define CACHE_SECTORS  128 /* a multiple of any sector size */
+#define ZERO_NAME_SIZE 128 /* DM_NAME_LEN */
+
 int dm_table_state(const char *name, struct dm_state *state)
 {
 	struct dm_task *task = dm_call_by_name(DM_DEVICE_INFO, name);
@@ -31,6 +35,17 @@ int dm_table_state(const char *name, struct dm_state *state)
 	return error;
 }
 
+static bool is_final_cache_target(struct dm_task *task, void *target)
+{
+	uint64_t start;
+	uint64_t length;
+	char *type = NULL;
+	char *parameters = NULL;
+
+	return !dm_get_next_target(task, target, &start, &length, &type, &parameters) && type &&
+	       strcmp(type, CACHE_TARGET) == 0;
+}
+
 static int read_target(struct dm_task *task, struct dm_table *table)
 {
 	uint64_t start;
@@ -43,7 +58,8 @@ static int read_target(struct dm_task *task, struct dm_table *table)
 	if (!error) {
 		next = dm_get_next_target(task, NULL, &start, &table->length_sectors, &type,
 					  &parameters);
-		if (!type || next || start != 0 || !parameters ||
+		table->claims_write_cache = next && is_final_cache_target(task, next);
+		if (!type || (next && !table->claims_write_cache) || start != 0 || !parameters ||
 		    strlen(parameters) >= sizeof(table->parameters))
 			error = -ENODATA;
 	}
@@ -87,13 +103,70 @@ static bool lacks_target(const char *type)
 	return lacks;
 }
 
-int dm_table_load(const char *name, const struct dm_table *table)
+/* `cache_parameters`: of the CACHE_TARGET that is to follow; NULL: none is. */
+static int load_targets(const char *name, const struct dm_table *table,
+			const char *cache_parameters)
 {
 	struct dm_task *task = dm_call_by_name(DM_DEVICE_RELOAD, name);
-	int error =
-		dm_call_finish(task, task && dm_task_add_target(task, 0, table->length_sectors,
-								table->type, table->parameters));
+	bool is_set_up = task && dm_task_add_target(task, 0, table->length_sectors, table->type,
+						    table->parameters);
 
+	if (is_set_up && cache_parameters)
+		is_set_up = dm_task_add_target(task, table->length_sectors, CACHE_SECTORS,
+					       CACHE_TARGET, cache_parameters);
+	return dm_call_finish(task, is_set_up);
+}
+
+static int remove_when_closed(const char *name)
+{
+	struct dm_task *task = dm_call_by_name(DM_DEVICE_REMOVE, name);
+
+	return dm_call_finish(task, task && dm_task_deferred_remove(task));
+}
+
+/* An existing one must not disappear now: log-writes would write to the next device that gets its number. */
+static int keep_zero_device(const char *name, struct dm_state *state)
+{
+	const struct dm_table table = {.type = "zero", .length_sectors = CACHE_SECTORS};
+	struct dm_task *task = dm_call_by_name(DM_DEVICE_TARGET_MSG, name);
+	int error =
+		dm_call_finish(task, task && dm_task_set_message(task, "@cancel_deferred_remove"));
+
+	if (error == -ENXIO)
+		error = dm_table_create_internal(name);
+	if (!error)
+		error = dm_table_state(name, state);
+	if (error || state->has_live)
+		return error;
+	error = load_targets(name, &table, NULL);
+	return error ? error : dm_table_resume(name, true);
+}
+
+static int load_with_cache(const char *name, const struct dm_table *table)
+{
+	char parameters[2 * DM_NUMBER_SIZE];
+	char zero[ZERO_NAME_SIZE];
+	struct dm_state state;
+	int error;
+
+	if (snprintf(zero, sizeof(zero), "%s" DM_ZERO_SUFFIX, name) >= (int)sizeof(zero))
+		return -ENAMETOOLONG;
+	error = keep_zero_device(zero, &state);
+	if (!error) {
+		(void)snprintf(parameters, sizeof(parameters), "%s %s", state.number, state.number);
+		error = load_targets(name, table, parameters);
+	}
+	(void)remove_when_closed(zero);
+	return error;
+}
+
+int dm_table_load(const char *name, const struct dm_table *table)
+{
+	int error;
+
+	if (table->claims_write_cache && load_with_cache(name, table) == 0)
+		return 0;
+	error = load_targets(name, table, NULL);
 	return error == -EINVAL && lacks_target(table->type) ? -ENOPKG : error;
 }
 
@@ -169,7 +242,6 @@ int dm_table_remove(const char *name)
 {
 	int error = dm_call_finish(dm_call_by_name(DM_DEVICE_REMOVE, name), true);
 	struct dm_state state;
-	struct dm_task *task;
 
 	if (error != -EBUSY)
 		return error;
@@ -177,8 +249,5 @@ int dm_table_remove(const char *name)
 	if (dm_table_state(name, &state) < 0 || !state.suspended || state.has_loaded)
 		return -EBUSY;
 	error = fail_all(name);
-	if (error)
-		return error;
-	task = dm_call_by_name(DM_DEVICE_REMOVE, name);
-	return dm_call_finish(task, task && dm_task_deferred_remove(task));
+	return error ? error : remove_when_closed(name);
 }

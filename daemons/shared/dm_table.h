@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Reads and changes device-mapper devices by name. Their tables have a single target. Never call this in the daemon
+ * Reads and changes device-mapper devices by name. Their tables have a single target for data. Never call this in the daemon
  * (device_helper.h says why). Errors are negative errno values.
  */
 #ifndef CLOGD_DAEMONS_DM_TABLE_H
@@ -15,7 +15,16 @@ struct dm_table {
 	char type[32]; /* of the target; "" where there is no table */
 	uint64_t length_sectors;
 	char parameters[MIRROR_LINE_SIZE];
+	/*
+	 * The device is to say that it has a write cache, whatever is below it. The kernel lets only a few targets say so. The
+	 * simplest is log-writes, so a few sectors of that follow the target above. They get no I/O, and are mapped to a device
+	 * of zeroes, which has this device's name and DM_ZERO_SUFFIX, and disappears with the last table that uses it.
+	 * If the kernel lacks one of these targets, the table is loaded without them.
+	 */
+	bool claims_write_cache;
 };
+
+#define DM_ZERO_SUFFIX "-zero"
 
 #define DM_NUMBER_SIZE 24
 

@@ -14,7 +14,7 @@ DISKS = {"leg0": "17M", "leg1": "17M", "other": "20M", "log": "2M"}
 
 def read_letters(node: Node) -> str:
     """One for each leg that the read device may use; "" if that is the first leg alone."""
-    words = node.run("dmsetup status data-clogd-read").out.split()
+    words = node.run("dmsetup status data-clogd-read").out.splitlines()[0].split()
     return words[-3] if words[2] == "mirror" else ""
 
 
