@@ -32,6 +32,8 @@ struct status_sources {
 	const struct devices *devices;
 	const struct outages *outages;     /* NULL: nothing is known */
 	const struct uuidmap *leg_devices; /* likewise */
+	const struct uuidmap *hazards;     /* of devices/hazards.h; likewise */
+	const char *log_io;                /* blockio_engine(); likewise */
 	const char *version;
 	const char *log_level;
 	uint64_t uptime_seconds;

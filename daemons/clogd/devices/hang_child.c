@@ -15,6 +15,7 @@
 #include "daemons/clogd/devices/device_helper.h"
 #include "daemons/clogd/devices/hang_probe.h"
 #include "daemons/clogd/devices/legs_child.h"
+#include "daemons/clogd/devices/limits_child.h"
 #include "daemons/clogd/devices/multipath.h"
 #include "daemons/clogd/devices/probe_limit.h"
 #include "daemons/shared/disk_scan.h"
@@ -296,6 +297,10 @@ int hang_child_main(int argc, char **argv)
 {
 	bool surveys = argc == 4 && strcmp(argv[2], HANG_CHILD_SURVEY) == 0;
 
+	if (argc > 3 && strcmp(argv[2], LIMITS_CHILD_UPDATE) == 0) {
+		device_dm_init();
+		return -limits_child_update(argv + 3);
+	}
 	if (!surveys && (argc != 4 || strcmp(argv[2], HANG_CHILD_RELEASE) != 0))
 		return legs_child_main(argc, argv);
 	device_dm_init();

@@ -38,47 +38,78 @@ static bool uses(const char *folder, const char *device, unsigned depth)
 	return found;
 }
 
-/* Some file systems have a number of their own, and name their device only. */
-static bool is_mount_of_system(const char *line, unsigned *major_number, unsigned *minor_number)
+static bool find_node(const char *path, char device[DISK_NUMBER_SIZE])
 {
-	const char *source = strstr(line, " - ");
-	char place[PATH_MAX];
-	char device[PATH_MAX];
 	struct stat status;
 
-	_Static_assert(PATH_MAX == 4096, "the widths below");
-	if (sscanf(line, "%*u %*u %u:%u %*s %4095s", major_number, minor_number, place) != 3 ||
-	    (strcmp(place, "/") != 0 && strcmp(place, "/usr") != 0))
+	if (strncmp(path, "/dev/", strlen("/dev/")) != 0 || stat(path, &status) ||
+	    !S_ISBLK(status.st_mode))
 		return false;
-	if (*major_number == 0 && source && sscanf(source, " - %*s %4095s", device) == 1 &&
-	    stat(device, &status) == 0 && S_ISBLK(status.st_mode)) {
-		*major_number = major(status.st_rdev);
-		*minor_number = minor(status.st_rdev);
-	}
-	return *major_number != 0;
+	(void)snprintf(device, DISK_NUMBER_SIZE, "%u:%u", major(status.st_rdev),
+		       minor(status.st_rdev));
+	return true;
+}
+
+static bool is_within(const char *path, const char *directory)
+{
+	size_t length = strlen(directory);
+
+	return strcmp(directory, "/") == 0 || (strncmp(path, directory, length) == 0 &&
+					       (path[length] == '/' || path[length] == '\0'));
+}
+
+/* Some file systems have a number of their own, and name their device only. */
+static bool find_mounted(const char *line, char device[DISK_NUMBER_SIZE])
+{
+	const char *source = strstr(line, " - ");
+	char path[PATH_MAX];
+
+	_Static_assert(PATH_MAX == 4096 && DISK_NUMBER_SIZE == 24, "the widths in this file");
+	if (sscanf(line, "%*u %*u %23s", device) == 1 && *device != '0')
+		return true;
+	return source && sscanf(source, " - %*s %4095s", path) == 1 && find_node(path, device);
+}
+
+bool system_disk_of(const char *mountinfo, const char *path, char device[DISK_NUMBER_SIZE])
+{
+	char line[LINE_SIZE];
+	char place[PATH_MAX];
+	size_t longest = 0;
+	bool found = false;
+	FILE *file;
+
+	if (find_node(path, device))
+		return true;
+	file = fopen(mountinfo, "re");
+	if (!file)
+		return false;
+	/* Of two mounts in one place, the later one hides the other. */
+	while (fgets(line, sizeof(line), file))
+		if (sscanf(line, "%*u %*u %*s %*s %4095s", place) == 1 && is_within(path, place) &&
+		    strlen(place) >= longest) {
+			longest = strlen(place);
+			found = find_mounted(line, device);
+		}
+	(void)fclose(file);
+	return found;
 }
 
 bool system_disk_is(const char *mountinfo, const char *sysfs, unsigned major_number,
 		    unsigned minor_number)
 {
-	char device[32];
-	char line[LINE_SIZE];
-	FILE *file = fopen(mountinfo, "re");
+	static const char *const paths[] = {"/", "/usr"};
+	char device[DISK_NUMBER_SIZE];
 	bool found = false;
 
 	(void)snprintf(device, sizeof(device), "%u:%u", major_number, minor_number);
-	while (file && !found && fgets(line, sizeof(line), file)) {
-		unsigned mounted_major;
-		unsigned mounted_minor;
+	for (size_t i = 0; !found && i < sizeof(paths) / sizeof(paths[0]); i++) {
+		char mounted[DISK_NUMBER_SIZE];
 		char folder[PATH_MAX];
 
-		if (!is_mount_of_system(line, &mounted_major, &mounted_minor))
+		if (!system_disk_of(mountinfo, paths[i], mounted))
 			continue;
-		(void)snprintf(folder, sizeof(folder), "%s/dev/block/%u:%u", sysfs, mounted_major,
-			       mounted_minor);
+		(void)snprintf(folder, sizeof(folder), "%s/dev/block/%s", sysfs, mounted);
 		found = uses(folder, device, 0);
 	}
-	if (file)
-		(void)fclose(file);
 	return found;
 }

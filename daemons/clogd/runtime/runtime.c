@@ -228,6 +228,7 @@ static int32_t on_dm_event(int32_t descriptor, int32_t events, void *data)
 	runtime->dm_event_count++;
 	dm_events_take(descriptor);
 	hang_watch_event(runtime->hang_watch);
+	limits_link_event(runtime);
 	if (runtime->engine)
 		error_watch_event(runtime->error_watch);
 	return 0;
@@ -281,6 +282,7 @@ static int open_disks(struct runtime *runtime)
 	runtime->dm_events = dm_events_open();
 	legs_link_init(runtime);
 	hangs_link_init(runtime);
+	limits_link_init(runtime);
 	error = watch(runtime, runtime->dm_events, on_dm_event);
 	if (error)
 		return error;
@@ -392,6 +394,7 @@ static void close_all(struct runtime *runtime)
 	if (runtime->dm_events > 0)
 		close(runtime->dm_events);
 	hang_watch_free(runtime->hang_watch);
+	limits_link_free(&runtime->limits);
 	leg_saves_free(runtime->leg_saves);
 	if (runtime->timer > 0)
 		close(runtime->timer);

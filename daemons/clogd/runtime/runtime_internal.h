@@ -18,6 +18,7 @@
 #include "daemons/clogd/logio/blockio.h"
 #include "daemons/clogd/process/turn.h"
 #include "daemons/clogd/process/workers.h"
+#include "daemons/clogd/runtime/limits_link.h"
 #include "daemons/clogd/runtime/removals.h"
 #include "daemons/clogd/runtime/standby.h"
 #include "daemons/clogd/runtime/verbs.h"
@@ -36,6 +37,7 @@ struct runtime {
 	struct leg_saves *leg_saves; /* owned */
 	struct leg_tasks legs;
 	struct leg_flush leg_flush;
+	struct limits_link limits;
 	struct error_watch *error_watch; /* owned */
 	struct hang_watch *hang_watch;   /* owned */
 	int dm_events;                   /* -1: none */

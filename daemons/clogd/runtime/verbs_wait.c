@@ -6,6 +6,7 @@
 #include "common/memory.h"
 #include "config.h"
 #include "daemons/clogd/control/status_json.h"
+#include "daemons/clogd/devices/limits_watch.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
 
@@ -19,6 +20,8 @@ static char *make_status(const struct runtime *runtime, enum status_detail detai
 		.devices = runtime->devices,
 		.outages = &runtime->outages,
 		.leg_devices = &runtime->leg_devices,
+		.hazards = limits_watch_hazards(runtime->limits.watch),
+		.log_io = blockio_engine(runtime->blockio),
 		.version = PACKAGE_VERSION,
 		.log_level = log_level(),
 		.uptime_seconds = (clock_now_ms() - runtime->started_ms) / 1000,
