@@ -101,9 +101,9 @@ static void a_log_goes_by_many_names(void **state)
 		{"/dev/mapper/fine", "LVM-abcfine", ""},
 		{"LVM-abcmarked", "LVM-abcmarked", ""},
 		{"marked", "LVM-abcmarked", ""},
+		{"cfrozen", "LVM-abcfrozen", ""},
 		{"n", NULL,
-		 "'n': 2 logs have a UUID with this end; give more of it: LVM-abcfrozen, LVM-rn"},
-		{"en", "LVM-abcfrozen", ""},
+		 "'n': 2 logs have a UUID with this end; give more of it: LVM-rn, LVM-sn"},
 		{"rn", "LVM-rn", ""},
 		{"LVM", NULL, "'LVM': no log with this device"},
 		{"", NULL, "'': no log with this device"},
@@ -111,7 +111,8 @@ static void a_log_goes_by_many_names(void **state)
 	};
 	struct status status = sample_status(SAMPLE_STATUS(
 		SAMPLE_FINE "," SAMPLE_MARKED "," SAMPLE_FROZEN
-			    "," SAMPLE_LOG("other", "LVM-rn", "active", "", 128, "")));
+			    "," SAMPLE_LOG("other", "LVM-rn", "active", "", 128, "") "," SAMPLE_LOG(
+				    "fifth", "LVM-sn", "active", "", 128, "")));
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -137,6 +138,34 @@ static void a_name_wins_over_an_end_of_a_uuid(void **state)
 
 	(void)state;
 	assert_string_equal(find_log(&status, "one", reason, sizeof(reason))->uuid, "LVM-two");
+	status_free(&status);
+}
+
+static void the_end_of_a_name_means_no_mirror(void **state)
+{
+	static const char *const words[] = {"data", "a", "/dev/mapper/data"};
+	char reason[512];
+	struct status status = sample_status(
+		SAMPLE_STATUS(SAMPLE_LOG("app-data", "a693b98e-app-data", "active", "", 128, "")));
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(words); i++)
+		assert_null(find_log(&status, words[i], reason, sizeof(reason)));
+	assert_non_null(find_log(&status, "693b98e-app-data", reason, sizeof(reason)));
+	status_free(&status);
+}
+
+static void a_word_for_two_mirrors_means_neither(void **state)
+{
+	char reason[512];
+	struct status status = sample_status(SAMPLE_STATUS(SAMPLE_LOG(
+		"a", "b", "active", "", 128, "") "," SAMPLE_LOG("b", "c", "active", "", 128, "")));
+
+	(void)state;
+	assert_null(find_log(&status, "b", reason, sizeof(reason)));
+	assert_says(reason, "give /dev/mapper/b or a");
+	assert_string_equal(find_log(&status, "/dev/mapper/b", reason, sizeof(reason))->uuid, "c");
+	assert_string_equal(find_log(&status, "a", reason, sizeof(reason))->uuid, "b");
 	status_free(&status);
 }
 
@@ -671,6 +700,8 @@ int main(void)
 		cmocka_unit_test(what_is_no_status_is_refused),
 		cmocka_unit_test(a_log_goes_by_many_names),
 		cmocka_unit_test(a_name_wins_over_an_end_of_a_uuid),
+		cmocka_unit_test(the_end_of_a_name_means_no_mirror),
+		cmocka_unit_test(a_word_for_two_mirrors_means_neither),
 		cmocka_unit_test(only_named_logs_are_kept_in_order),
 		cmocka_unit_test(the_worst_log_decides),
 		cmocka_unit_test(the_table_has_a_line_a_log_and_says_what_to_do),

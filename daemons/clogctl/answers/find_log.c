@@ -9,6 +9,7 @@
 #include "common/memory.h"
 #include "common/printable.h"
 #include "common/text_append.h"
+#include "daemons/shared/label_file.h"
 
 #define MAPPER    "/dev/mapper/"
 #define NAMED_MAX 6 /* logs named in a message */
@@ -24,19 +25,24 @@ static bool ends_with(const char *uuid, const char *tail)
 }
 
 /* By its name in either spelling, typed or as /dev/mapper has it; libdevmapper gives the daemon one or the other. */
-static bool is_called(const struct log_status *log, const char *word)
+static bool is_called(const struct log_status *log, const char *name)
 {
-	const char *name =
-		strncmp(word, MAPPER, sizeof(MAPPER) - 1) == 0 ? word + sizeof(MAPPER) - 1 : word;
 	char plain[WORD_SIZE];
 
-	if (strcmp(log->uuid, word) == 0)
-		return true;
 	(void)log_plain_name(plain, sizeof(plain), name);
 	return *log->name && (strcmp(log->name, name) == 0 || strcmp(log->title, plain) == 0);
 }
 
-/* "a, b and 3 more" of the logs whose UUID ends in `tail`; "" fits all. */
+/*
+ * A UUID often ends with the name of its mirror. The end of a name is no abbreviation: "data" does not mean "app-data", but a
+ * mirror that is stopped, or it was mistyped.
+ */
+static bool is_abbreviated(const struct log_status *log, const char *tail)
+{
+	return ends_with(log->uuid, tail) && !ends_with(log->name, tail);
+}
+
+/* "a, b and 3 more" of the logs that `tail` abbreviates; "" fits all. */
 static void name_logs(const struct status *status, const char *tail, char *text, size_t size)
 {
 	size_t named = 0;
@@ -45,7 +51,7 @@ static void name_logs(const struct status *status, const char *tail, char *text,
 	for (size_t i = 0; i < status->log_count; i++) {
 		const struct log_status *log = &status->logs[i];
 
-		if (*tail && !ends_with(log->uuid, tail))
+		if (*tail && !is_abbreviated(log, tail))
 			continue;
 		if (fitting++ < NAMED_MAX) {
 			text_append(text, size, "%s%s", named++ ? ", " : "",
@@ -57,38 +63,22 @@ static void name_logs(const struct status *status, const char *tail, char *text,
 }
 
 static const struct log_status *find_by_tail(const struct status *status, const char *tail,
-					     size_t *count)
+					     char *reason, size_t reason_size)
 {
 	const struct log_status *found = NULL;
+	size_t count = 0;
 
-	*count = 0;
 	for (size_t i = 0; i < status->log_count; i++)
-		if (ends_with(status->logs[i].uuid, tail)) {
+		if (is_abbreviated(&status->logs[i], tail)) {
 			found = &status->logs[i];
-			++*count;
+			count++;
 		}
-	return found;
-}
-
-const struct log_status *find_log(const struct status *status, const char *typed, char *reason,
-				  size_t reason_size)
-{
-	const struct log_status *found;
-	char word[WORD_SIZE]; /* as a status shows it */
-	size_t count;
-
-	printable_copy(word, sizeof(word), typed);
-	for (size_t i = 0; i < status->log_count; i++)
-		if (is_called(&status->logs[i], word))
-			return &status->logs[i];
-	found = find_by_tail(status, word, &count);
 	if (count == 1)
 		return found;
-	(void)snprintf(reason, reason_size, "'%s': ", word);
 	if (count) {
 		text_append(reason, reason_size,
 			    "%zu logs have a UUID with this end; give more of it: ", count);
-		name_logs(status, word, reason, reason_size);
+		name_logs(status, tail, reason, reason_size);
 	} else if (status->log_count) {
 		text_append(reason, reason_size,
 			    "no log with this device, UUID or end of a UUID; there are: ");
@@ -97,6 +87,77 @@ const struct log_status *find_log(const struct status *status, const char *typed
 		text_append(reason, reason_size, "there are no logs");
 	}
 	return NULL;
+}
+
+static const struct log_status *find_by_uuid(const struct status *status, const char *uuid)
+{
+	for (size_t i = 0; i < status->log_count; i++)
+		if (strcmp(status->logs[i].uuid, uuid) == 0)
+			return &status->logs[i];
+	return NULL;
+}
+
+/* A labelled mirror keeps its name while it is stopped, and before the daemon has seen its device. */
+struct labelled_search {
+	const struct status *status;
+	const char *name;
+	bool is_known;
+	const struct log_status *log;
+};
+
+static void match_record(void *context, const struct label_record *record)
+{
+	struct labelled_search *search = context;
+
+	if (strcmp(record->name, search->name) != 0)
+		return;
+	search->is_known = true;
+	if (!search->log)
+		search->log = find_by_uuid(search->status, record->uuid);
+}
+
+static const struct log_status *find(const struct status *status, const char *word, char *reason,
+				     size_t reason_size)
+{
+	const char *name =
+		strncmp(word, MAPPER, strlen(MAPPER)) == 0 ? word + strlen(MAPPER) : word;
+	const struct log_status *by_uuid = find_by_uuid(status, word);
+	struct labelled_search labelled = {.status = status, .name = name};
+
+	for (size_t i = 0; i < status->log_count; i++) {
+		const struct log_status *log = &status->logs[i];
+
+		if (!is_called(log, name))
+			continue;
+		if (!by_uuid || by_uuid == log)
+			return log;
+		text_append(reason, reason_size,
+			    "that is the name of one mirror and the UUID of another: give " MAPPER
+			    "%s or %s",
+			    log->name, by_uuid->title);
+		return NULL;
+	}
+	if (by_uuid)
+		return by_uuid;
+	label_file_list(&labelled, match_record);
+	if (!labelled.is_known)
+		return find_by_tail(status, word, reason, reason_size);
+	text_append(reason, reason_size, "that mirror is not up on this node");
+	return labelled.log;
+}
+
+const struct log_status *find_log(const struct status *status, const char *typed, char *reason,
+				  size_t reason_size)
+{
+	const struct log_status *found;
+	char word[WORD_SIZE]; /* as a status shows it */
+
+	printable_copy(word, sizeof(word), typed);
+	(void)snprintf(reason, reason_size, "'%s': ", word);
+	found = find(status, word, reason, reason_size);
+	if (found)
+		*reason = '\0';
+	return found;
 }
 
 static void free_all_but(struct status *status, const struct log_status *kept, size_t kept_count)

@@ -6,9 +6,9 @@
 #include "daemons/clogctl/answers/status.h"
 
 /*
- * The log with that device-mapper name (a path below /dev/mapper too), that
- * UUID, or else the only one whose UUID ends so. NULL with a line in
- * reason[] that begins with the word: that there is none, or which fit.
+ * The log with that device-mapper name (a path below /dev/mapper too) or UUID, or else the only one whose UUID ends so. Neither
+ * the end of a name nor the name of a labelled mirror that is stopped counts as such an end. NULL with a line in reason[] that
+ * begins with the word: that there is none, or which fit.
  */
 const struct log_status *find_log(const struct status *status, const char *typed, char *reason,
 				  size_t reason_size);
