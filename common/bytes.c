@@ -195,3 +195,8 @@ uint64_t bytes_hash(uint64_t hash, const void *bytes, size_t size)
 		hash = (hash ^ at[i]) * FNV_PRIME;
 	return hash;
 }
+
+bool bytes_are_zero(const uint8_t *bytes, size_t size)
+{
+	return !size || (!bytes[0] && memcmp(bytes, bytes + 1, size - 1) == 0);
+}

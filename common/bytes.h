@@ -62,4 +62,6 @@ void bytes_free(struct bytes_buffer *buffer);
 #define BYTES_HASH_START 0xcbf29ce484222325ULL
 uint64_t bytes_hash(uint64_t hash, const void *bytes, size_t size);
 
+bool bytes_are_zero(const uint8_t *bytes, size_t size);
+
 #endif

@@ -30,14 +30,6 @@ static void folder_of(const struct disk_roots *roots, const char *number, char f
 	(void)snprintf(folder, FOLDER_SIZE, "%s/%s", roots->sysfs, number);
 }
 
-static bool begins_with(const char *folder, const char *name, const char *prefix)
-{
-	char line[32];
-
-	return sysfs_read_line(folder, name, line, sizeof(line)) &&
-	       strncmp(line, prefix, strlen(prefix)) == 0;
-}
-
 bool disk_scan_resolve(const char *name, char number[DISK_NUMBER_SIZE])
 {
 	unsigned major_number;
@@ -63,7 +55,7 @@ void disk_scan_put(const struct disk_roots *roots, struct disk_devices *disks, u
 
 	folder_of(roots, number, folder);
 	if (*number && access(folder, F_OK) == 0 &&
-	    !begins_with(folder, "dm/name", DISK_PLACEHOLDER_PREFIX)) {
+	    !sysfs_begins_with(folder, "dm/name", DISK_PLACEHOLDER_PREFIX)) {
 		leg_disk_identify(roots->sysfs, number, &disk);
 		disks->list.absent &= (uint16_t) ~(1U << place);
 	} else {
@@ -90,7 +82,7 @@ static bool is_held_by_multipath(const char *folder)
 	bool held = false;
 
 	for (size_t i = 0; i < holders.gl_pathc && !held; i++)
-		held = begins_with(holders.gl_pathv[i], "dm/uuid", DISK_ID_MULTIPATH);
+		held = sysfs_begins_with(holders.gl_pathv[i], "dm/uuid", DISK_ID_MULTIPATH);
 	globfree(&holders);
 	return held;
 }
@@ -101,8 +93,8 @@ static bool gets_udev_entry(const struct disk_roots *roots, const char *folder)
 	char control[PATH_MAX];
 
 	(void)snprintf(control, sizeof(control), "%s/../control", roots->udev);
-	return access(control, F_OK) == 0 &&
-	       (begins_with(folder, "device/wwid", "") || begins_with(folder, "wwid", ""));
+	return access(control, F_OK) == 0 && (sysfs_begins_with(folder, "device/wwid", "") ||
+					      sysfs_begins_with(folder, "wwid", ""));
 }
 
 /* The value is 2 while multipath waits whether a second path appears. A new disk is in sysfs before udev has decided. */
@@ -131,7 +123,7 @@ bool disk_scan_is_path(const struct disk_roots *roots, const char *number)
 	char whole[DISK_NUMBER_SIZE];
 
 	folder_of(roots, number, folder);
-	if (begins_with(folder, "partition", "") &&
+	if (sysfs_begins_with(folder, "partition", "") &&
 	    sysfs_read_line(folder, "../dev", whole, sizeof(whole))) {
 		number = whole;
 		folder_of(roots, number, folder);
@@ -146,7 +138,7 @@ static bool may_be_mirror(const char *folder, const char *id)
 	size_t count;
 
 	if (strncmp(id, "dm.", strlen("dm.")) != 0 ||
-	    begins_with(folder, "dm/uuid", DISK_ID_MULTIPATH))
+	    sysfs_begins_with(folder, "dm/uuid", DISK_ID_MULTIPATH))
 		return false;
 	slaves = list_links(folder, "slaves");
 	count = slaves.gl_pathc;
@@ -163,7 +155,7 @@ static void add_candidate(const struct disk_roots *roots, const char *number,
 	folder_of(roots, number, folder);
 	leg_disk_identify(roots->sysfs, number, &disk);
 	/* A map has the size 0 until it gets its table. */
-	if (!*disk.identity || begins_with(folder, "size", "0") ||
+	if (!*disk.identity || sysfs_begins_with(folder, "size", "0") ||
 	    disk_scan_is_path(roots, number) || may_be_mirror(folder, disk.identity))
 		return;
 	scan->ids[scan->count] = memory_copy(disk.identity, strlen(disk.identity) + 1);

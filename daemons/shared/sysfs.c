@@ -22,3 +22,11 @@ bool sysfs_read_line(const char *folder, const char *name, char *line, size_t si
 		line[strcspn(line, "\n")] = '\0';
 	return read;
 }
+
+bool sysfs_begins_with(const char *folder, const char *name, const char *prefix)
+{
+	char line[32];
+
+	return sysfs_read_line(folder, name, line, sizeof(line)) &&
+	       strncmp(line, prefix, strlen(prefix)) == 0;
+}

@@ -82,7 +82,7 @@ static int read_disk(int descriptor, struct disk_probe *probe)
 				   &probe->signature))
 		return -EIO;
 	memcpy(probe->first_sector, start, sizeof(probe->first_sector));
-	probe->is_blank = start[0] == 0 && memcmp(start, start + 1, sizeof(start) - 1) == 0;
+	probe->is_blank = bytes_are_zero(start, sizeof(start));
 	probe->digest = bytes_hash(BYTES_HASH_START, start, sizeof(start));
 	probe->file_system_bytes = file_system_bytes(probe->signature.type, start);
 	return 0;
