@@ -109,6 +109,7 @@
 	BUG(ANY_LABEL, "any-label", "the label of one leg proves that it is the newest")           \
 	BUG(STALE_LABELS, "stale-labels", "other legs are used before their labels say so")        \
 	BUG(MISS_ROLLBACK, "miss-rollback", "a leg that was rolled back counts as complete")       \
+	BUG(MISS_OVERWRITE, "miss-overwrite", "a leg that was overwritten counts as complete")     \
 	BUG(KEEP_GENERATIONS, "keep-generations",                                                  \
 	    "other nodes are not told the generations of labels")                                  \
 	BUG(IDLE_LABELS, "idle-labels", "labels get no new generation while the mirror runs")      \

@@ -155,6 +155,22 @@ bool label_has_option(const struct label_record *record, const char *option)
 	return record->options[find_option(record->options, option)] != '\0';
 }
 
+bool label_find_key(const struct label_record *record, const char *key,
+		    char option[LABEL_OPTIONS_SIZE])
+{
+	for (const char *word = record->options; *word; word += strspn(word, " ")) {
+		size_t length = strcspn(word, " ");
+
+		if (strncmp(word, key, strlen(key)) == 0 && word[strlen(key)] == '=') {
+			memcpy(option, word, length);
+			option[length] = '\0';
+			return true;
+		}
+		word += length;
+	}
+	return false;
+}
+
 bool label_set_option(struct label_record *record, const char *option, bool is_set)
 {
 	char *word = record->options + find_option(record->options, option);

@@ -5,12 +5,15 @@
  *     4 KiB, 8 KiB       two copies of the header, which says which disk of which mirror this is
  *     64 KiB             a ring of records, which say what the mirror consists of and which legs have all data
  *     512 KiB            a copy of the ring
+ *     640 KiB            a backup of the header, beyond what partition tables and most superblocks reach
  *     log_offset_bytes   room for the mirror's log
  *     data_offset_bytes  the data
  *
  * Any node writes records, without a lock. A record's block in the ring follows from its epoch and generation, and the newest
  * valid one counts. So a write that is torn or comes late leaves the newest record alone, unless it is overtaken by a whole turn
  * of the ring. Even then it spoils only one of the two copies.
+ *
+ * The blocks before and after the headers are zeros. Nearly every program that formats a disk writes there, and so leaves a trace.
  */
 #ifndef CLOGD_CLUSTER_LABEL_H
 #define CLOGD_CLUSTER_LABEL_H
@@ -25,6 +28,7 @@
 #define LABEL_EPOCH_BLOCKS  8U /* of the ring, for one epoch */
 #define LABEL_RING_BYTES    ((size_t)LABEL_RING_BLOCKS * LABEL_BLOCK_BYTES)
 #define LABEL_COPY_OFFSET   524288U
+#define LABEL_BACKUP_OFFSET (LABEL_COPY_OFFSET + LABEL_RING_BYTES)
 /* From the start of the disk to the end of the ring. */
 #define LABEL_BYTES (LABEL_RING_OFFSET + LABEL_RING_BYTES)
 
@@ -83,14 +87,17 @@ struct label_record {
 
 enum label_kind {
 	LABEL_NONE,
-	LABEL_DAMAGED, /* it has the magic number, and no valid header */
+	LABEL_DAMAGED, /* it has the magic number or a record, and no valid header */
 	LABEL_TOO_NEW, /* it needs a feature that this version lacks */
 	LABEL_VALID,
 };
 
 struct label {
 	enum label_kind kind;
-	struct label_header header; /* if it is valid */
+	struct label_header header; /* of a damaged label at most the name and UUID of its record */
+	/* Another program has written to the disk, or its label has decayed. Its data may be anything. */
+	bool is_overwritten;
+	bool has_blank_log; /* no log has been written to its log area, or that was erased */
 	/* The newest, with the highest generation that any has. That is 0 if there is none. */
 	struct label_record record;
 	/* For label_has_had(). By generation modulo LABEL_EPOCH_BLOCKS: none from this one on is in the ring. 0: not known. */
@@ -128,6 +135,15 @@ bool label_record_is_overtaken(const struct label_record *record, const uint8_t 
 /* `bytes`: the first LABEL_BYTES of a disk. */
 void label_decode(const uint8_t *bytes, struct label *label);
 /*
+ * After label_decode() has found the label damaged: takes the header from its backup, if the ring has a record of that mirror.
+ * Older versions leave the backup behind when they erase a label, so alone it means nothing.
+ */
+void label_add_backup(const uint8_t *bytes, const uint8_t *backup, struct label *label);
+/* After label_decode(): adds what the first block of the log area shows. */
+void label_add_log(const uint8_t *block, struct label *label);
+/* The block begins like a header or a record, valid or not. */
+bool label_has_magic(const uint8_t *block);
+/*
  * After label_decode(): adds the records of the ring's copy, which has LABEL_RING_BYTES. Each record is written to the copy first.
  * So a copy that is behind the ring has missed a write, for example of an older clogd, and cannot stand in for unreadable blocks
  * of the ring: then the result is false.
@@ -150,6 +166,9 @@ struct legs_layout label_record_layout(const struct label_record *record);
 
 /* `option`: KEY=VALUE. */
 bool label_has_option(const struct label_record *record, const char *option);
+/* Copies the first option with that key. False: there is none. */
+bool label_find_key(const struct label_record *record, const char *key,
+		    char option[LABEL_OPTIONS_SIZE]);
 /* Adds or removes it. False: there is no room. */
 bool label_set_option(struct label_record *record, const char *option, bool is_set);
 

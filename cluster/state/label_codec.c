@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "common/disklog.h"
 #include "common/planted.h"
 
 #define MAGIC_BYTES  8
@@ -334,10 +335,73 @@ static void decode_ring(const uint8_t *ring, bool is_copy, struct label *label)
 	label->record.generation = generation;
 }
 
+/* The two headers may differ in their hardware_id, which is changed in one after the other. */
+static bool is_intact(const uint8_t *bytes, const struct label_header *header)
+{
+	const size_t end = LABEL_HEADER_OFFSET + (size_t)LABEL_HEADER_COPIES * LABEL_BLOCK_BYTES;
+	struct label_header copy;
+
+	for (size_t at = LABEL_HEADER_OFFSET; at < end; at += LABEL_BLOCK_BYTES)
+		if (decode_header(bytes + at, &copy) != LABEL_VALID ||
+		    strcmp(copy.id, header->id) != 0)
+			return false;
+	return bytes_are_zero(bytes, LABEL_HEADER_OFFSET) &&
+	       bytes_are_zero(bytes + end, LABEL_RING_OFFSET - end);
+}
+
+/* Without a header, any record of the ring tells which mirror the disk is from. */
+static void salvage_record(const uint8_t *ring, struct label *label)
+{
+	for (size_t i = 0; i < LABEL_RING_BLOCKS; i++) {
+		struct label_record record;
+
+		if (label_record_decode(ring + i * LABEL_BLOCK_BYTES, &record) != LABEL_VALID ||
+		    !label_record_is_newer(&record, &label->record))
+			continue;
+		label->kind = LABEL_DAMAGED;
+		label->record = record;
+		memcpy(label->header.name, record.name, sizeof(record.name));
+		memcpy(label->header.uuid, record.uuid, sizeof(record.uuid));
+	}
+}
+
 void label_decode(const uint8_t *bytes, struct label *label)
 {
 	label->kind = label_header_decode(bytes + LABEL_HEADER_OFFSET, &label->header);
+	label->is_overwritten = label->kind == LABEL_VALID && !is_intact(bytes, &label->header);
+	label->has_blank_log = false;
 	decode_ring(bytes + LABEL_RING_OFFSET, false, label);
+	if (label->kind == LABEL_NONE || label->kind == LABEL_DAMAGED)
+		salvage_record(bytes + LABEL_RING_OFFSET, label);
+}
+
+void label_add_backup(const uint8_t *bytes, const uint8_t *backup, struct label *label)
+{
+	struct label_header header;
+
+	if (label->kind != LABEL_DAMAGED || decode_header(backup, &header) != LABEL_VALID ||
+	    strcmp(header.uuid, label->record.uuid) != 0)
+		return;
+	*label = (struct label){.kind = LABEL_VALID, .header = header, .is_overwritten = true};
+	decode_ring(bytes + LABEL_RING_OFFSET, false, label);
+}
+
+void label_add_log(const uint8_t *block, struct label *label)
+{
+	struct disklog_header log;
+
+	disklog_header_decode(block, &log);
+	if (disklog_header_kind(&log) != DISKLOG_NEW)
+		return;
+	label->has_blank_log = true;
+	/* The header has one sector. A power failure may tear the first write of a log behind it. */
+	label->is_overwritten |= !bytes_are_zero(block, 512);
+}
+
+bool label_has_magic(const uint8_t *block)
+{
+	return memcmp(block, HEADER_MAGIC, MAGIC_BYTES) == 0 ||
+	       memcmp(block, RECORD_MAGIC, MAGIC_BYTES) == 0;
 }
 
 bool label_add_copy(const uint8_t *copy, struct label *label)

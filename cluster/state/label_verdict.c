@@ -128,13 +128,18 @@ enum label_state label_judge(const struct label_record *newest, const struct lab
 {
 	struct legs_layout layout = label_record_layout(newest);
 	int place = label_record_place_of(newest, label->header.id);
+	bool is_current;
 
 	if (place < 0)
 		return LABEL_NO_MEMBER;
-	if (!label_has_had(label, newest->members[place].generation) && !PLANTED(MISS_ROLLBACK))
-		return LABEL_ROLLED_BACK;
-	if (has_diverged(newest, label, &newest->members[place]))
+	is_current =
+		label_has_had(label, newest->members[place].generation) || PLANTED(MISS_ROLLBACK);
+	if (is_current && has_diverged(newest, label, &newest->members[place]))
 		return LABEL_DIVERGED;
+	if (label->is_overwritten && !PLANTED(MISS_OVERWRITE))
+		return LABEL_OVERWRITTEN;
+	if (!is_current)
+		return LABEL_ROLLED_BACK;
 	if (legs_uses(&layout, (uint8_t)place))
 		return legs_is_complete(&layout, (uint8_t)place) ? LABEL_COMPLETE : LABEL_SYNCING;
 	return place >= newest->shape.count - newest->shape.spares &&
@@ -166,6 +171,21 @@ bool label_is_clone(const struct label_header *header, const char *hardware_id)
 	       strcmp(original, hardware_id) != 0;
 }
 
+uint16_t label_find_erased_log(const struct label_record *newest, const struct label_group *group)
+{
+	uint16_t complete = label_places(newest, group, LABEL_COMPLETE);
+
+	for (size_t i = 0; i < group->count && !legs_log_lacks_marks(&newest->entry); i++) {
+		const struct label *label = group->labels[i];
+		int place = label_record_place_of(newest, label->header.id);
+
+		if (place >= 0 && label->has_blank_log && (complete & ~PLACE_BIT(place)) &&
+		    label_is_log_of(newest->members[LEGS_LOG_PLACE].id, label->header.id))
+			return complete & PLACE_BIT(place);
+	}
+	return 0;
+}
+
 /* Also the legs that are being copied to: one of them may have become complete, and have gone on alone. */
 bool label_is_proof(const struct label_record *newest, const struct label_group *group)
 {
@@ -191,13 +211,14 @@ bool label_follow(struct label_record *record, const struct disk_set *set,
 	return true;
 }
 
-/* A disk that was rolled back is taken into use only for a full copy. */
+/* A disk that was rolled back is taken into use only for a full copy. One that was overwritten needs a new label first. */
 bool label_is_target(const struct label_record *next, const struct label *label)
 {
 	struct legs_layout layout = label_record_layout(next);
 	int place = label_record_place_of(next, label->header.id);
 
-	if (place < 0 || !legs_uses(&layout, (uint8_t)place))
+	if (place < 0 || !legs_uses(&layout, (uint8_t)place) ||
+	    (label->is_overwritten && !PLANTED(MISS_OVERWRITE)))
 		return false;
 	return !legs_is_complete(&layout, (uint8_t)place) ||
 	       label_judge(next, label) == LABEL_COMPLETE;
@@ -263,7 +284,7 @@ static uint16_t find_best(const struct label_record *newest, const struct label_
 		bool is_mixed =
 			state == LABEL_SYNCING && label->record.entry.epoch != newest->entry.epoch;
 
-		if (state != LABEL_NO_MEMBER && !is_mixed &&
+		if (state != LABEL_NO_MEMBER && !is_mixed && !label->is_overwritten &&
 		    calls_complete(&label->record, label->header.id) &&
 		    (!best || label_record_is_newer(&label->record, &best->record)))
 			best = label;
@@ -299,16 +320,8 @@ static struct legs_entry make_entry(const struct label_record *newest, uint16_t 
 	return entry;
 }
 
-uint16_t label_force(struct label_record *newest, const struct label_group *group,
-		     uint16_t unlabelled)
+static void force_legs(struct label_record *newest, const struct label_group *group, uint16_t legs)
 {
-	uint16_t legs = label_places(newest, group, LABEL_COMPLETE) |
-			(unlabelled & complete_places(newest));
-
-	if (!legs)
-		legs = find_best(newest, group, unlabelled);
-	if (!legs)
-		return 0;
 	newest->entry = make_entry(newest, legs);
 	newest->generation += FORCE_GENERATIONS;
 	/* An absent disk may have writes that these legs lack. Its layout does not lead up to the forced one. */
@@ -324,5 +337,30 @@ uint16_t label_force(struct label_record *newest, const struct label_group *grou
 			label->record.generation + !(legs & PLACE_BIT(place));
 		newest->members[place].layout_id = label_record_layout(&label->record).devices_id;
 	}
+}
+
+uint16_t label_force(struct label_record *newest, const struct label_group *group,
+		     uint16_t unlabelled)
+{
+	uint16_t legs = label_places(newest, group, LABEL_COMPLETE) |
+			(unlabelled & complete_places(newest));
+
+	if (!legs)
+		legs = find_best(newest, group, unlabelled);
+	if (legs)
+		force_legs(newest, group, legs);
 	return legs;
+}
+
+void label_force_leg(struct label_record *newest, const struct label_group *group, uint8_t place)
+{
+	/* Its rings may be empty. */
+	newest->members[place].generation = 0;
+	force_legs(newest, group, PLACE_BIT(place));
+}
+
+bool label_was_complete(const struct label_record *newest, const struct label *label)
+{
+	return calls_complete(newest, label->header.id) ||
+	       calls_complete(&label->record, label->header.id);
 }

@@ -20,6 +20,7 @@ enum label_state {
 	LABEL_STALE,   /* out of use, and lacks what was written since */
 	LABEL_SPARE,
 	LABEL_ROLLED_BACK, /* it has had a newer record than it has now, so it may lack anything */
+	LABEL_OVERWRITTEN, /* another program has written to it, so it may have anything */
 	LABEL_DIVERGED,    /* it was used without legs that the newest record calls complete */
 	LABEL_NO_MEMBER,   /* it has left the mirror, or has not joined it */
 };
@@ -44,6 +45,11 @@ uint16_t label_places(const struct label_record *newest, const struct label_grou
 		      enum label_state state);
 /* The label was copied to the disk that has this identity. That shows only where identities are globally unique. */
 bool label_is_clone(const struct label_header *header, const char *hardware_id);
+/*
+ * The place of the leg whose log has been erased, while another complete leg of the group is intact; else 0. For a mirror that
+ * no node uses. Whatever has erased the log may have reached the data, and the full resync that follows must not copy from there.
+ */
+uint16_t label_find_erased_log(const struct label_record *newest, const struct label_group *group);
 /* The labels alone prove that `newest` is the last layout that was used. */
 bool label_is_proof(const struct label_record *newest, const struct label_group *group);
 
@@ -71,5 +77,9 @@ bool label_is_secured(const struct label_record *record, uint16_t places);
  */
 uint16_t label_force(struct label_record *newest, const struct label_group *group,
 		     uint16_t unlabelled);
+/* The same with the leg in that place, whatever state it is in. */
+void label_force_leg(struct label_record *newest, const struct label_group *group, uint8_t place);
+/* By `newest` or by its own record, the disk with this valid label has had all data at some time. */
+bool label_was_complete(const struct label_record *newest, const struct label *label);
 
 #endif

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cluster/state/label_generations.h"
+#include "cluster/state/label_owner.h"
 #include "cluster/state/label_verdict.h"
 #include "tests/fuzz/fuzz.h"
 
@@ -55,6 +56,7 @@ static void check_set(const struct label_record *record)
 static void try_record(const uint8_t *data, size_t size)
 {
 	static uint8_t block[LABEL_BLOCK_BYTES];
+	static const struct label_cluster cluster = {.nodes = "1"};
 	struct label label = {.kind = LABEL_VALID};
 	struct label_group group = {.labels = {&label}, .count = 1};
 	struct label_record newest;
@@ -73,6 +75,8 @@ static void try_record(const uint8_t *data, size_t size)
 	(void)label_force(&newest, &group, 1);
 	layout = label_record_layout(&newest);
 	assert(legs_layout_is_valid(&layout, newest.shape.count));
+	label_set_owner(&newest, &cluster);
+	(void)label_find_owner(&newest, &cluster, false, true);
 	if (label_set_option(&newest, "a=b", true))
 		assert(label_has_option(&newest, "a=b"));
 	(void)label_set_option(&newest, "a=b", false);

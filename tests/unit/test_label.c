@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cluster/state/label_verdict.h"
+#include "common/disklog.h"
 
 #define A      0x1
 #define B      0x2
@@ -154,14 +155,92 @@ static void the_format_is_frozen(void **state)
 	assert_int_equal(bytes_hash(BYTES_HASH_START, disks[0], LABEL_BYTES), 0x3d5467a166e4669a);
 }
 
-static void one_copy_of_the_header_is_enough(void **state)
+static void one_copy_of_the_header_tells_the_disk(void **state)
 {
 	(void)state;
 	disks[0][LABEL_HEADER_OFFSET + 100] ^= 1;
-	assert_int_equal(places(A, LABEL_COMPLETE), A);
+	assert_int_equal(places(A, LABEL_OVERWRITTEN), A);
 	disks[0][LABEL_HEADER_OFFSET + LABEL_BLOCK_BYTES + 100] ^= 1;
 	label_decode(disks[0], &labels[0]);
 	assert_int_equal(labels[0].kind, LABEL_DAMAGED);
+}
+
+static void a_trace_of_another_program_makes_a_leg_no_source(void **state)
+{
+	static const size_t offsets[] = {0, 4095, 4096, 8192 + 100, 12288, LABEL_RING_OFFSET - 1};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(offsets); i++) {
+		disks[0][offsets[i]] ^= 1;
+		assert_int_equal(places(A | B | C, LABEL_OVERWRITTEN), A);
+		assert_false(label_is_target(&newest, &labels[0]));
+		assert_false(label_is_proof(&newest, &group));
+		assert_int_equal(label_force(&newest, &group, 0), B | C);
+		read_disks(A);
+		assert_int_equal(label_force(&newest, &group, 0), 0);
+		disks[0][offsets[i]] ^= 1;
+	}
+	assert_int_equal(places(A | B | C, LABEL_COMPLETE), A | B | C);
+}
+
+static void the_backup_counts_only_beside_a_record(void **state)
+{
+	uint8_t backup[LABEL_BLOCK_BYTES];
+	struct label *label = &labels[0];
+
+	(void)state;
+	memcpy(backup, disks[0] + LABEL_HEADER_OFFSET, sizeof(backup));
+	memset(disks[0], 0, LABEL_RING_OFFSET);
+	label_decode(disks[0], label);
+	assert_int_equal(label->kind, LABEL_DAMAGED);
+	assert_string_equal(label->header.name, "data");
+	label_add_backup(disks[0], backup, label);
+	assert_int_equal(label->kind, LABEL_VALID);
+	assert_int_equal(label_judge(&newest, label), LABEL_OVERWRITTEN);
+
+	/* As an older version erases a label. */
+	memset(disks[0], 0, LABEL_BYTES);
+	label_decode(disks[0], label);
+	label_add_backup(disks[0], backup, label);
+	assert_int_equal(label->kind, LABEL_NONE);
+}
+
+static void a_leg_whose_log_is_gone_yields_to_another(void **state)
+{
+	uint8_t log[LABEL_BLOCK_BYTES] = {0};
+
+	(void)state;
+	read_disks(A | B);
+	label_add_log(log, &labels[1]);
+	assert_int_equal(label_find_erased_log(&newest, &group), 0);
+	label_add_log(log, &labels[0]);
+	assert_int_equal(label_find_erased_log(&newest, &group), A);
+	newest.entry.log_is_old = true;
+	assert_int_equal(label_find_erased_log(&newest, &group), 0);
+	read_disks(A);
+	label_add_log(log, &labels[0]);
+	assert_int_equal(label_find_erased_log(&newest, &group), 0);
+
+	log[100] = 1;
+	label_add_log(log, &labels[0]);
+	assert_int_equal(label_judge(&newest, &labels[0]), LABEL_OVERWRITTEN);
+	disklog_header_encode(
+		&(struct disklog_header){.magic = DISKLOG_MAGIC, .version = DISKLOG_VERSION}, log);
+	read_disks(A | B);
+	label_add_log(log, &labels[0]);
+	assert_int_equal(label_judge(&newest, &labels[0]), LABEL_COMPLETE);
+	assert_int_equal(label_find_erased_log(&newest, &group), 0);
+}
+
+static void a_leg_without_records_can_be_made_the_only_one(void **state)
+{
+	(void)state;
+	memset(disks[1] + LABEL_RING_OFFSET, 0, LABEL_RING_BYTES);
+	assert_int_equal(places(A | B, LABEL_ROLLED_BACK), B);
+	label_force_leg(&newest, &group, 1);
+	assert_true(write_record(&newest, A | B));
+	assert_int_equal(places(A | B | C, LABEL_COMPLETE), B);
+	assert_true(is_proof(B));
 }
 
 /* Returns whether the copy is good for the label of the first disk, once that record's block cannot be read. */
@@ -624,7 +703,11 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(the_format_is_frozen),
-		TEST(one_copy_of_the_header_is_enough),
+		TEST(one_copy_of_the_header_tells_the_disk),
+		TEST(a_trace_of_another_program_makes_a_leg_no_source),
+		TEST(the_backup_counts_only_beside_a_record),
+		TEST(a_leg_whose_log_is_gone_yields_to_another),
+		TEST(a_leg_without_records_can_be_made_the_only_one),
 		TEST(the_copy_has_a_change_whose_blocks_are_unreadable),
 		TEST(a_copy_that_an_older_version_left_behind_is_refused),
 		TEST(an_empty_copy_does_not_vouch_for_an_unreadable_ring),
