@@ -10,6 +10,7 @@ struct json_object *label_task_check_encode(const struct label_task_check *check
 
 	json_object_object_add(json, "task", json_object_new_string(LABEL_TASK_CHECK));
 	json_object_object_add(json, "name", json_object_new_string(check->name));
+	json_object_object_add(json, "claim", json_object_new_string(check->claim));
 	json_object_object_add(json, "disks", disks);
 	for (size_t i = 0; i < check->count; i++) {
 		const struct label_task_disk *from = &check->disks[i];
@@ -46,6 +47,8 @@ bool label_task_check_decode(struct json_object *json, struct label_task_check *
 	    !json_object_is_type(disks, json_type_array) ||
 	    json_object_array_length(disks) > LEGS_MAX)
 		return false;
+	/* Older commands send none. */
+	(void)get_text(json, "claim", check->claim, sizeof(check->claim));
 	for (; check->count < json_object_array_length(disks); check->count++) {
 		struct json_object *from = json_object_array_get_idx(disks, check->count);
 		struct label_task_disk *to = &check->disks[check->count];

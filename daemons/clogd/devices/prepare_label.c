@@ -15,6 +15,8 @@
 #include "daemons/shared/dm_table.h"
 #include "daemons/shared/label_task.h"
 #include "daemons/shared/leg_disk.h"
+#include "daemons/shared/name_claim.h"
+#include "daemons/shared/paths.h"
 
 /* --- clogctl --- */
 
@@ -136,6 +138,8 @@ bool prepare_check_creation(const struct prepare_request *request, struct vote *
 		return vote_refuse(vote, "its clogd cannot read the request");
 	if (dm_table_state(check.name, &state) == 0 && state.exists)
 		return vote_refuse(vote, "it has a device /dev/mapper/%s already", check.name);
+	if (*check.claim && !name_claim_check(PROCESS_RUN_DIR, check.name, check.claim))
+		return vote_refuse(vote, "another command is creating %s there", check.name);
 	for (size_t i = 0; i < check.count; i++)
 		if (!check_disk(request, &check.disks[i], vote))
 			return false;
