@@ -6,6 +6,7 @@
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/types.h>
 #include <unistd.h>
 
@@ -58,15 +59,11 @@ static bool find_label(const struct disk_area *area, struct disk_signature *sign
 /* Results of blkid_do_safeprobe(). */
 enum { PROBE_AMBIVALENT = -2, PROBE_ERROR = -1, PROBE_FOUND = 0 };
 
-int disk_content_signature(const struct disk_area *area, struct disk_signature *signature)
+static int probe_signature(const struct disk_area *area, struct disk_signature *signature)
 {
+	blkid_probe probe = blkid_new_probe();
 	int result = PROBE_ERROR;
-	blkid_probe probe;
 
-	*signature = (struct disk_signature){0};
-	if (find_label(area, signature))
-		return 0;
-	probe = blkid_new_probe();
 	if (!probe)
 		return -EIO;
 	if (blkid_probe_set_device(probe, area->descriptor,
@@ -81,6 +78,30 @@ int disk_content_signature(const struct disk_area *area, struct disk_signature *
 		(void)snprintf(signature->type, sizeof(signature->type), "several signatures");
 	blkid_free_probe(probe);
 	return result == PROBE_ERROR ? -EIO : 0;
+}
+
+int disk_content_signature(const struct disk_area *area, struct disk_signature *signature)
+{
+	*signature = (struct disk_signature){0};
+	return find_label(area, signature) ? 0 : probe_signature(area, signature);
+}
+
+int disk_content_signature_in(const struct disk_excerpt *excerpts, size_t count,
+			      uint64_t disk_bytes, struct disk_signature *signature)
+{
+	int image = memfd_create("disk", MFD_CLOEXEC);
+	int error = image < 0 || ftruncate(image, (off_t)disk_bytes) ? -EIO : 0;
+
+	*signature = (struct disk_signature){0};
+	for (const struct disk_excerpt *part = excerpts; part < excerpts + count && !error; part++)
+		if (pwrite(image, part->bytes, part->size, (off_t)part->offset_bytes) !=
+		    (ssize_t)part->size)
+			error = -EIO;
+	if (!error)
+		error = probe_signature(&(struct disk_area){.descriptor = image}, signature);
+	if (image >= 0)
+		close(image);
+	return error;
 }
 
 int disk_content_erase_signatures(int descriptor)
@@ -173,7 +194,7 @@ static bool is_unused(void *context, uint64_t at, const uint8_t *block)
 		disklog_header_decode(block, &header);
 		return disklog_header_kind(&header) == DISKLOG_NEW;
 	}
-	return (block[0] == 0 && memcmp(block, block + 1, BLOCK_BYTES - 1) == 0) ||
+	return bytes_are_zero(block, BLOCK_BYTES) ||
 	       (exception->is_own && exception->is_own(block));
 }
 

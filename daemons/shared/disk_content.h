@@ -4,6 +4,7 @@
 #define CLOGD_DAEMONS_DISK_CONTENT_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 /* What refusals advise: after it disk_content_is_empty() is true. It writes zeros where the disk cannot discard. */
@@ -20,14 +21,26 @@ struct disk_area {
 /* The type of the signature of a labelled mirror's disk. */
 #define DISK_CONTENT_LABEL "clogd_label"
 
+#define DISK_SIGNATURE_TYPE_SIZE 32
+
 /* A label of clogd's, or the file system, volume or partition table that libblkid finds. */
 struct disk_signature {
-	char type[32];  /* "": there is none */
+	char type[DISK_SIGNATURE_TYPE_SIZE]; /* "": there is none */
 	char uuid[128]; /* with that of the member, in an array or a pool; "": it has none */
 };
 
 /* 0, or -EIO. */
 int disk_content_signature(const struct disk_area *area, struct disk_signature *signature);
+/* A part of a disk, in memory. */
+struct disk_excerpt {
+	const uint8_t *bytes;
+	size_t size;
+	uint64_t offset_bytes;
+};
+
+/* What libblkid would find on a disk of `disk_bytes` that has zeros everywhere else. 0, or -EIO. */
+int disk_content_signature_in(const struct disk_excerpt *excerpts, size_t count,
+			      uint64_t disk_bytes, struct disk_signature *signature);
 /* As wipefs does, on a disk that is open for reading and writing. 0, or -EIO. */
 int disk_content_erase_signatures(int descriptor);
 /* Both have a signature of the same type, with the same UUID. */

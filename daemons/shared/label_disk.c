@@ -19,13 +19,17 @@
 #include "common/memory.h"
 #include "daemons/shared/device_node.h"
 #include "daemons/shared/disk_content.h"
+#include "daemons/shared/disk_medium.h"
 #include "daemons/shared/disk_work.h"
+#include "daemons/shared/label_file.h"
 #include "daemons/shared/leg_disk.h"
 #include "daemons/shared/paths.h"
 
 #define HEADERS_BYTES ((size_t)LABEL_HEADER_COPIES * LABEL_BLOCK_BYTES)
 #define MIB           (UINT64_C(1) << 20)
-#define FORMAT_MS     120000
+/* The end of a disk, where MD and the RAID of some firmware have their only superblock. */
+#define TAIL_BYTES (UINT64_C(128) << 10)
+#define FORMAT_MS  120000
 
 /* --- in the child, which ends without closing or freeing anything --- */
 
@@ -55,12 +59,20 @@ static int read_at(int descriptor, uint8_t *bytes, size_t size, uint64_t offset)
 	return length == (ssize_t)size ? 0 : length < 0 ? -errno : -EIO;
 }
 
-/* Blocks that cannot be read are left as zeros. */
-static void read_each_block(int descriptor, uint8_t *bytes, size_t size, uint64_t offset)
+/* Blocks that cannot be read are left as zeros. Returns the last error. */
+static int read_each_block(int descriptor, uint8_t *bytes, size_t size, uint64_t offset)
 {
-	for (size_t at = 0; at < size; at += LABEL_BLOCK_BYTES)
-		if (read_at(descriptor, bytes + at, LABEL_BLOCK_BYTES, offset + at))
+	int error = 0;
+
+	for (size_t at = 0; at < size; at += LABEL_BLOCK_BYTES) {
+		int result = read_at(descriptor, bytes + at, LABEL_BLOCK_BYTES, offset + at);
+
+		if (result) {
 			memset(bytes + at, 0, LABEL_BLOCK_BYTES);
+			error = result;
+		}
+	}
+	return error;
 }
 
 static int write_unflushed(int descriptor, const uint8_t *bytes, size_t size, uint64_t offset)
@@ -90,16 +102,20 @@ static int write_zeros(int descriptor, uint64_t offset, uint64_t end)
 	return error;
 }
 
-/* A copy with a bad sector is left as zeros, if the other one shows that the disk has a label. */
+/* A bad sector is no trace of another program. So if one copy has one, the other takes its place. */
 static int read_headers(int descriptor, uint8_t *blocks)
 {
 	int error = read_at(descriptor, blocks, HEADERS_BYTES, LABEL_HEADER_OFFSET);
 	struct label_header header;
 
-	if (!error)
-		return 0;
-	read_each_block(descriptor, blocks, HEADERS_BYTES, LABEL_HEADER_OFFSET);
-	return label_header_decode(blocks, &header) == LABEL_VALID ? 0 : error;
+	for (size_t at = 0; at < HEADERS_BYTES && error; at += LABEL_BLOCK_BYTES) {
+		if (read_at(descriptor, blocks, LABEL_BLOCK_BYTES, LABEL_HEADER_OFFSET + at))
+			continue;
+		memcpy(blocks + LABEL_BLOCK_BYTES, blocks, LABEL_BLOCK_BYTES);
+		if (label_header_decode(blocks, &header) == LABEL_VALID)
+			return 0;
+	}
+	return error;
 }
 
 /* Returns the descriptor. A device number may have gone to another disk since it was read. */
@@ -120,38 +136,121 @@ static int open_to_write(const char *number, const char *id)
 		       : -ESTALE;
 }
 
+static int write_header_at(int descriptor, const struct label_header *header, uint64_t offset)
+{
+	uint8_t *block = new_blocks(LABEL_BLOCK_BYTES);
+
+	label_header_encode(header, block);
+	return write_at(descriptor, block, LABEL_BLOCK_BYTES, offset);
+}
+
 /* One copy after the other, so that a power failure leaves one whole. */
 static int write_headers(int descriptor, const struct label_header *header)
 {
-	uint8_t *block = new_blocks(LABEL_BLOCK_BYTES);
-	int error = 0;
+	int error = write_header_at(descriptor, header, LABEL_BACKUP_OFFSET);
 
-	label_header_encode(header, block);
-	for (size_t i = 0; i < LABEL_HEADER_COPIES && !error; i++)
-		error = write_at(descriptor, block, LABEL_BLOCK_BYTES,
-				 LABEL_HEADER_OFFSET + i * LABEL_BLOCK_BYTES);
+	for (size_t at = 0; at < HEADERS_BYTES && !error; at += LABEL_BLOCK_BYTES)
+		error = write_header_at(descriptor, header, LABEL_HEADER_OFFSET + at);
 	return error;
+}
+
+/* The part of the last TAIL_BYTES that is behind the mirror's data; it may be empty. */
+static struct disk_excerpt find_tail(const struct label_header *header, uint64_t size_sectors,
+				     uint64_t disk_bytes)
+{
+	uint64_t end = disk_bytes - disk_bytes % LABEL_BLOCK_BYTES;
+	uint64_t start = header->data_offset_bytes + size_sectors * 512 + LABEL_BLOCK_BYTES - 1;
+
+	start -= start % LABEL_BLOCK_BYTES;
+	if (start + TAIL_BYTES < end)
+		start = end - TAIL_BYTES;
+	return (struct disk_excerpt){.size = start < end ? end - start : 0, .offset_bytes = start};
 }
 
 /* --- reading --- */
 
-static int read_label(int descriptor, struct label *label)
+/* Fills in LABEL_BYTES. `ring_error`: blocks of the ring cannot be read. */
+static int read_front(int descriptor, uint8_t *bytes, int *ring_error)
 {
-	uint8_t *bytes = new_blocks(LABEL_BYTES);
-	uint8_t *ring = bytes + LABEL_RING_OFFSET;
-	int error = read_headers(descriptor, bytes + LABEL_HEADER_OFFSET);
+	const size_t behind = LABEL_HEADER_OFFSET + HEADERS_BYTES;
+	int error;
 
-	if (error || label_header_decode(bytes + LABEL_HEADER_OFFSET, &label->header) == LABEL_NONE)
-		return error;
-	error = read_at(descriptor, ring, LABEL_RING_BYTES, LABEL_RING_OFFSET);
-	if (error)
-		read_each_block(descriptor, ring, LABEL_RING_BYTES, LABEL_RING_OFFSET);
-	label_decode(bytes, label);
-	/* A bad sector in the ring may have held the newest record, so the other blocks are not enough. */
-	if (read_at(descriptor, ring, LABEL_RING_BYTES, LABEL_COPY_OFFSET) == 0 &&
-	    label_add_copy(ring, label))
+	*ring_error = 0;
+	if (read_at(descriptor, bytes, LABEL_BYTES, 0) == 0)
 		return 0;
-	return error;
+	error = read_headers(descriptor, bytes + LABEL_HEADER_OFFSET);
+	if (error)
+		return error;
+	(void)read_each_block(descriptor, bytes, LABEL_HEADER_OFFSET, 0);
+	(void)read_each_block(descriptor, bytes + behind, LABEL_RING_OFFSET - behind, behind);
+	*ring_error = read_each_block(descriptor, bytes + LABEL_RING_OFFSET, LABEL_RING_BYTES,
+				      LABEL_RING_OFFSET);
+	return 0;
+}
+
+/* libblkid gets only what is outside the mirror's data, which may look like anything. */
+static void find_signature(int descriptor, const uint8_t *front, struct label_disk *disk)
+{
+	struct label *label = &disk->label;
+	uint64_t disk_bytes = disk->sectors * 512;
+	uint8_t *tail = new_blocks(TAIL_BYTES);
+	struct disk_excerpt parts[] = {
+		{.bytes = front, .size = LABEL_BYTES},
+		find_tail(&label->header, label->record.shape.size_sectors, disk_bytes),
+	};
+	struct disk_signature signature;
+
+	parts[1].bytes = tail;
+	if (!label->record.generation || !parts[1].size ||
+	    read_at(descriptor, tail, parts[1].size, parts[1].offset_bytes) ||
+	    bytes_are_zero(tail, parts[1].size))
+		parts[1].size = 0;
+	if ((!label->is_overwritten && !parts[1].size) ||
+	    disk_content_signature_in(parts, 2, disk_bytes, &signature) || !*signature.type)
+		return;
+	label->is_overwritten = true;
+	memcpy(disk->signature, signature.type, sizeof(disk->signature));
+}
+
+static int read_label(int descriptor, struct label_disk *disk)
+{
+	struct label *label = &disk->label;
+	uint8_t *front = new_blocks(LABEL_BYTES);
+	uint8_t *copy = new_blocks(LABEL_RING_BYTES);
+	uint8_t *backup = new_blocks(LABEL_BLOCK_BYTES);
+	uint8_t *block = new_blocks(LABEL_BLOCK_BYTES);
+	int ring_error;
+	int error = read_front(descriptor, front, &ring_error);
+
+	if (error)
+		return error;
+	label_decode(front, label);
+	if (label->kind == LABEL_NONE)
+		return 0;
+	(void)read_each_block(descriptor, backup, LABEL_BLOCK_BYTES, LABEL_BACKUP_OFFSET);
+	label_add_backup(front, backup, label);
+	/* A bad sector in the ring may have held the newest record, so the other blocks are not enough. */
+	if (read_at(descriptor, copy, LABEL_RING_BYTES, LABEL_COPY_OFFSET) == 0 &&
+	    label_add_copy(copy, label))
+		ring_error = 0;
+	if (ring_error || label->kind != LABEL_VALID)
+		return ring_error;
+	label_header_encode(&label->header, block);
+	disk->lacks_backup = memcmp(block, backup, LABEL_BLOCK_BYTES) != 0;
+	if (read_at(descriptor, block, LABEL_BLOCK_BYTES, label->header.log_offset_bytes) == 0)
+		label_add_log(block, label);
+	find_signature(descriptor, front, disk);
+	return 0;
+}
+
+/* A leg without a label has the mirror's data from its first sector on, and a guest that runs clogd may put a label there. */
+static bool is_label_in_data(const struct label_disk *disk)
+{
+	const char *labelled_id = disk->label.header.hardware_id;
+
+	return disk->label.kind != LABEL_TOO_NEW && *disk->hardware_id &&
+	       strcmp(labelled_id, disk->hardware_id) != 0 &&
+	       label_file_has_unlabelled(disk->hardware_id, labelled_id);
 }
 
 static int read_disk(const void *context, size_t index, void *result)
@@ -162,6 +261,7 @@ static int read_disk(const void *context, size_t index, void *result)
 	struct leg_disk hardware;
 	int sector_bytes;
 	uint64_t bytes;
+	int error;
 
 	if (descriptor < 0)
 		return descriptor;
@@ -173,7 +273,13 @@ static int read_disk(const void *context, size_t index, void *result)
 	disk->sector_bytes = (uint32_t)sector_bytes;
 	leg_disk_identify(LEG_DISK_SYSFS, number, &hardware);
 	memcpy(disk->hardware_id, hardware.identity, DISK_ID_SIZE);
-	return bytes < LABEL_BYTES ? 0 : read_label(descriptor, &disk->label);
+	error = bytes < LABEL_BYTES ? 0 : read_label(descriptor, disk);
+	if (error || disk->label.kind == LABEL_NONE)
+		return error;
+	disk->medium = disk_medium_of(LEG_DISK_SYSFS, number);
+	if (is_label_in_data(disk))
+		disk->label = (struct label){0};
+	return 0;
 }
 
 void label_disk_read(struct label_disk *disks, size_t count, unsigned int timeout_ms)
@@ -203,7 +309,7 @@ bool label_disk_is(const struct label_disk *disk, const char *id)
 
 bool label_disk_is_clone(const struct label_disk *disk)
 {
-	return label_is_clone(&disk->label.header, disk->hardware_id);
+	return label_is_copied(&disk->label.header, disk->hardware_id, disk->medium);
 }
 
 const char *label_disk_error_text(int error)
@@ -241,6 +347,8 @@ static int write_record(const void *context, size_t index, void *result)
 	(void)result;
 	if (descriptor < 0)
 		return descriptor;
+	if (disk->lacks_backup)
+		(void)write_header_at(descriptor, &disk->label.header, LABEL_BACKUP_OFFSET);
 	label_record_encode(write->record, block);
 	if (is_overtaken(descriptor, write->record, &error))
 		return error;
@@ -287,6 +395,8 @@ struct header_write {
 	const char *number;
 	const char *id; /* that the disk must have; or NULL */
 	const struct label_header *header;
+	bool keeps;            /* the data in a format, the records in a restoration */
+	uint64_t size_sectors; /* for a restoration */
 };
 
 static int change_header(int (*run)(const void *context, size_t index, void *result),
@@ -315,13 +425,62 @@ static int format(const void *context, size_t index, void *result)
 	(void)posix_fadvise(cached, 0, 0, POSIX_FADV_DONTNEED);
 	error = disk_content_erase_signatures(cached);
 	if (!error)
-		error = write_zeros(direct, 0, write->header->data_offset_bytes + MIB);
+		error = write_zeros(direct, 0,
+				    write->header->data_offset_bytes + (write->keeps ? 0 : MIB));
 	return error ? error : write_headers(direct, write->header);
 }
 
-int label_disk_format(const char *number, const struct label_header *header)
+int label_disk_format(const char *number, const struct label_header *header, bool keeps_data)
 {
-	return change_header(format, (struct header_write){number, NULL, header}, FORMAT_MS);
+	return change_header(
+		format,
+		(struct header_write){.number = number, .header = header, .keeps = keeps_data},
+		FORMAT_MS);
+}
+
+/* The headers come last: until then the disk still shows as overwritten, or as rolled back. */
+static int restore(const void *context, size_t index, void *result)
+{
+	const struct header_write *write = context;
+	const struct label_header *header = write->header;
+	int descriptor = open_to_write(write->number, NULL);
+	struct label_disk disk = {0};
+	struct disk_excerpt tail;
+	int error = descriptor < 0 ? descriptor : read_disk(&write->number, 0, &disk);
+
+	(void)index;
+	(void)result;
+	if (error)
+		return error;
+	/* Another node may have been quicker, or the device number has gone to another disk. */
+	if (strcmp(disk.label.header.id, write->id) != 0 ||
+	    (*write->id && !disk.label.is_overwritten))
+		return -ESTALE;
+	tail = find_tail(header, write->size_sectors, disk.sectors * 512);
+
+	const uint64_t ranges[][2] = {
+		{LABEL_COPY_OFFSET, write->keeps ? 0 : LABEL_BACKUP_OFFSET},
+		{LABEL_RING_OFFSET, write->keeps ? 0 : LABEL_BYTES},
+		{tail.offset_bytes, tail.offset_bytes + tail.size},
+		{header->log_offset_bytes, header->log_offset_bytes + LABEL_BLOCK_BYTES},
+		{LABEL_HEADER_OFFSET + HEADERS_BYTES, LABEL_RING_OFFSET},
+		{0, LABEL_HEADER_OFFSET},
+	};
+	for (size_t i = 0; i < sizeof(ranges) / sizeof(ranges[0]) && !error; i++)
+		error = write_zeros(descriptor, ranges[i][0], ranges[i][1]);
+	return error ? error : write_headers(descriptor, header);
+}
+
+int label_disk_restore(const struct label_disk *disk, const struct label_header *header,
+		       uint64_t size_sectors, bool keeps_records)
+{
+	return change_header(restore,
+			     (struct header_write){.number = disk->number,
+						   .id = disk->label.header.id,
+						   .header = header,
+						   .keeps = keeps_records,
+						   .size_sectors = size_sectors},
+			     LABEL_DISK_PATIENT_MS);
 }
 
 static int replace_header(const void *context, size_t index, void *result)
@@ -336,25 +495,49 @@ static int replace_header(const void *context, size_t index, void *result)
 
 int label_disk_write_header(const char *number, const struct label_header *header)
 {
-	return change_header(replace_header, (struct header_write){number, header->id, header},
-			     LABEL_DISK_PATIENT_MS);
+	return change_header(
+		replace_header,
+		(struct header_write){.number = number, .id = header->id, .header = header},
+		LABEL_DISK_PATIENT_MS);
+}
+
+/* Erases those of the blocks that have a header or a record, or cannot be read. */
+static int erase_blocks(int descriptor, uint64_t offset, uint64_t end)
+{
+	const uint8_t *zeros = new_blocks(LABEL_BLOCK_BYTES);
+	uint8_t *block = new_blocks(LABEL_BLOCK_BYTES);
+	int error = 0;
+
+	for (; offset < end && !error; offset += LABEL_BLOCK_BYTES)
+		if (read_at(descriptor, block, LABEL_BLOCK_BYTES, offset) || label_has_magic(block))
+			error = write_unflushed(descriptor, zeros, LABEL_BLOCK_BYTES, offset);
+	return error || fdatasync(descriptor) == 0 ? error : -errno;
 }
 
 /* The headers go first: a disk with half a ring would look like an older state of itself. */
 static int erase(const void *context, size_t index, void *result)
 {
+	static const uint64_t ranges[][2] = {
+		{LABEL_BACKUP_OFFSET, LABEL_BACKUP_OFFSET + LABEL_BLOCK_BYTES},
+		{LABEL_HEADER_OFFSET, LABEL_HEADER_OFFSET + HEADERS_BYTES},
+		{LABEL_RING_OFFSET, LABEL_BYTES},
+	};
 	const struct header_write *write = context;
-	int descriptor = open_to_write(write->number, write->id);
-	int error = descriptor < 0 ? descriptor
-				   : write_zeros(descriptor, LABEL_HEADER_OFFSET,
-						 LABEL_HEADER_OFFSET + HEADERS_BYTES);
+	int descriptor = open_to_write(write->number, NULL);
+	struct label_disk disk = {0};
+	int error = descriptor < 0 ? descriptor : read_disk(&write->number, 0, &disk);
 
 	(void)index;
 	(void)result;
-	return error ? error : write_zeros(descriptor, LABEL_RING_OFFSET, LABEL_BYTES);
+	if (!error && write->id && !label_disk_is(&disk, write->id))
+		return -ESTALE;
+	for (size_t i = 0; i < sizeof(ranges) / sizeof(ranges[0]) && !error; i++)
+		error = erase_blocks(descriptor, ranges[i][0], ranges[i][1]);
+	return error;
 }
 
 int label_disk_erase(const char *number, const char *id)
 {
-	return change_header(erase, (struct header_write){number, id, NULL}, LABEL_DISK_PATIENT_MS);
+	return change_header(erase, (struct header_write){.number = number, .id = id},
+			     LABEL_DISK_PATIENT_MS);
 }

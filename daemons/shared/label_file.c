@@ -56,6 +56,35 @@ void label_file_list(void *context, void (*take)(void *context, const struct lab
 	globfree(&found);
 }
 
+struct unlabelled_search {
+	const char *hardware_id, *other_id;
+	bool is_found;
+};
+
+static void search_unlabelled(void *context, const struct label_record *record)
+{
+	struct unlabelled_search *search = context;
+	struct disk_set set;
+	uint32_t node;
+	int place;
+
+	/* The daemon's set has the identities that all nodes see. */
+	if (!disk_set_file_load(record->uuid, &set, &node))
+		label_record_get_set(record, &set);
+	place = disk_set_place_of(&set, search->hardware_id);
+	search->is_found |= place >= 0 && place != disk_set_place_of(&set, search->other_id);
+	disk_set_free(&set);
+}
+
+bool label_file_has_unlabelled(const char *hardware_id, const char *other_id)
+{
+	struct unlabelled_search search = {.hardware_id = hardware_id, .other_id = other_id};
+
+	if (!label_is_id(hardware_id))
+		label_file_list(&search, search_unlabelled);
+	return search.is_found;
+}
+
 void label_file_set_down(const char *uuid, bool is_down)
 {
 	if (is_down)

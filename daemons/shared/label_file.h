@@ -15,6 +15,12 @@ int label_file_store(const struct label_record *record);
 bool label_file_load(const char *uuid, struct label_record *record);
 void label_file_remove(const char *uuid);
 void label_file_list(void *context, void (*take)(void *context, const struct label_record *record));
+/*
+ * Whether one of these mirrors uses the disk with that identity without a label, and no node knows that disk as `other_id`, which
+ * may be "".
+ */
+bool label_file_has_unlabelled(const char *hardware_id, const char *other_id);
+
 /* Whether "clogctl down" was the last command for the mirror since this node booted. */
 void label_file_set_down(const char *uuid, bool is_down);
 bool label_file_is_down(const char *uuid);

@@ -298,7 +298,7 @@ int label_member_create(const char *uuid, const char *disk, uint64_t size_sector
 			       name, member.sectors, size_sectors + header.data_offset_bytes / 512);
 		return -ENOSPC;
 	}
-	error = member.error ? member.error : label_disk_format(disk, &header);
+	error = member.error ? member.error : label_disk_format(disk, &header, false);
 	if (error)
 		(void)snprintf(reason, size, "cannot label %s: %s", name,
 			       label_disk_error_text(error));

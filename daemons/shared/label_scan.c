@@ -21,14 +21,6 @@ static void folder_of(const char *number, char folder[FOLDER_SIZE])
 		       number);
 }
 
-static bool begins_with(const char *folder, const char *name, const char *prefix)
-{
-	char line[32];
-
-	return sysfs_read_line(folder, name, line, sizeof(line)) &&
-	       strncmp(line, prefix, strlen(prefix)) == 0;
-}
-
 static glob_t list_holders(const char *folder)
 {
 	char pattern[PATH_MAX];
@@ -57,8 +49,9 @@ static bool is_candidate(const char *number, enum label_scan_scope scope)
 	    strncmp(number, "2:", 2) == 0 || strncmp(number, "11:", 3) == 0)
 		return false;
 	folder_of(number, folder);
-	return !begins_with(folder, "size", "0") && !begins_with(folder, "dm/uuid", "LVM-clogd0") &&
-	       !begins_with(folder, "dm/suspended", "1") &&
+	return !sysfs_begins_with(folder, "size", "0") &&
+	       !sysfs_begins_with(folder, "dm/uuid", "LVM-clogd0") &&
+	       !sysfs_begins_with(folder, "dm/suspended", "1") &&
 	       !(scope == LABEL_SCAN_FREE && has_holders(folder)) &&
 	       !disk_scan_is_path(&DISK_ROOTS, number);
 }
@@ -87,6 +80,16 @@ static bool has_same_label(const struct label_disk *one, const struct label_disk
 	       strcmp(one->label.header.id, other->label.header.id) == 0;
 }
 
+/* What a volume holds is not the business of the mirror whose disk was copied there. */
+static bool is_image_of(const struct label_disk *disk, const struct label_disk *original)
+{
+	return disk->medium == LABEL_ON_VOLUME &&
+	       !label_fits_device(&disk->label.header, disk->hardware_id, disk->medium) &&
+	       label_fits_device(&original->label.header, original->hardware_id,
+				 original->medium) &&
+	       !is_below(original->number, disk->number);
+}
+
 /* Devices with the same label are neighbours. */
 static bool is_covered(const struct label_scan *scan, size_t index)
 {
@@ -96,7 +99,8 @@ static bool is_covered(const struct label_scan *scan, size_t index)
 		index--;
 	for (; index < scan->count && has_same_label(&scan->disks[index], disk); index++)
 		if (&scan->disks[index] != disk &&
-		    is_below(disk->number, scan->disks[index].number))
+		    (is_below(disk->number, scan->disks[index].number) ||
+		     is_image_of(disk, &scan->disks[index])))
 			return true;
 	return false;
 }

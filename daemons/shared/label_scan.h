@@ -16,7 +16,8 @@ enum label_scan_scope {
 	LABEL_SCAN_FREE, /* only devices that no other one is built on */
 };
 
-/* Of the devices that show the same disk it takes the topmost one, such as a multipath map rather than its paths. */
+/* Of the devices that show the same disk it takes the topmost one, such as a multipath map rather than its paths. It leaves
+ * out a volume that holds an image of a disk which is here too. */
 void label_scan_take(enum label_scan_scope scope, unsigned int timeout_ms, struct label_scan *scan);
 /*
  * Makes the next forks cheap on kernels that copy the mappings of shared pages too, as User-Mode Linux does. The scan keeps its

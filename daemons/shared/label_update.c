@@ -201,12 +201,24 @@ static int update_labels(const struct label_record *daemons, const struct label_
 	if (error)
 		return error;
 	if (update->cluster)
-		(void)snprintf(next.cluster, sizeof(next.cluster), "%s", update->cluster);
+		label_set_owner(&next, update->cluster);
 	(void)label_options_apply(&update->options, &next);
 	if (update->advances || !is_up_to_date(reading, &next))
 		return label_update_write(reading, &next, update->timeout_ms);
 	(void)label_file_store(&next);
 	return 0;
+}
+
+static bool has_spoilt_leg(const struct label_reading *reading)
+{
+	for (size_t i = 0; i < reading->count; i++) {
+		const struct label_disk *disk = &reading->disks[i];
+
+		if (!disk->error && (!is_of(disk, reading->newest.uuid) ||
+				     !label_is_target(&reading->newest, &disk->label)))
+			return true;
+	}
+	return false;
 }
 
 int label_update(const char *uuid, const struct label_update *update)
@@ -221,6 +233,8 @@ int label_update(const char *uuid, const struct label_update *update)
 		return -EBUSY;
 	reading = memory_new(1, sizeof(*reading));
 	error = update_labels(&daemons, update, reading);
+	if (update->checks_legs && has_spoilt_leg(reading))
+		error = -EUCLEAN;
 	free(reading);
 	return error;
 }

@@ -47,8 +47,10 @@ struct label_update {
 	/* The layout that this node is about to use. 0: none, and the labels keep the one that they have. */
 	uint32_t layout_id;
 	bool advances; /* the generation, even if nothing else changes */
+	bool checks_legs; /* -EUCLEAN, after the write, if a leg in use was overwritten or rolled back */
 	struct label_options options;
-	const char *cluster; /* its name; NULL: it stays */
+	const struct label_cluster
+		*cluster; /* that owns it from now on; NULL: the same as before */
 	unsigned int timeout_ms;
 };
 

@@ -46,6 +46,17 @@ static void assert_refused(const char *words)
 		fail_msg("\"%s\" lacks \"%s\"", plan.reason, words);
 }
 
+static void force_does_not_create_a_damaged_mirror_anew(void **state)
+{
+	(void)state;
+	request.force = true;
+	b->disk.label = (struct label){
+		.kind = LABEL_DAMAGED, .header.name = "data", .record.generation = 2};
+	assert_refused("clogctl repair");
+	request.name = "other";
+	assert_size(13 * MIB);
+}
+
 static void the_smallest_leg_decides_the_size(void **state)
 {
 	(void)state;
@@ -157,6 +168,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(the_smallest_leg_decides_the_size),
+		TEST(force_does_not_create_a_damaged_mirror_anew),
 		TEST(sectors_and_regions_must_fit),
 		TEST(force_overrides_only_signatures_and_unused_labels),
 		TEST(an_interrupted_creation_leaves_nothing_in_the_way),

@@ -168,6 +168,12 @@ void legs_describe_obstacle(const struct engine *engine, const struct legs_watch
 			       "it has diverged, and may have writes that the other legs lack; "
 			       "'clogctl leg %s return %u' overwrites it",
 			       watch->uuid, place + 1);
+	else if (disk->obstacle == OBSTACLE_SIGNATURE)
+		(void)snprintf(
+			text, size,
+			"another program has formatted it, see 'clogctl examine'; if nothing "
+			"needs that data, 'clogctl leg %s return %u' overwrites it",
+			watch->uuid, place + 1);
 	else if (taker)
 		(void)snprintf(text, size,
 			       "it is not empty, and may be the spare that mirror %s has taken; if "

@@ -71,6 +71,7 @@ enum disk_obstacle {
 	OBSTACLE_BUSY,    /* it is mounted, or part of another device */
 	OBSTACLE_DATA,    /* it is not empty, and its data is not known to be this mirror's */
 	OBSTACLE_SECTORS, /* its sectors are larger than the mirror's */
+	OBSTACLE_SIGNATURE, /* it has the mirror's label, and another program has formatted it since */
 	OBSTACLE_UNEXAMINED,
 };
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Checks the disks on this node and then on all, labels them, and starts the mirror on this node and then on all. */
+#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,6 +18,8 @@
 #include "daemons/clogctl/print/text.h"
 #include "daemons/shared/device_dm.h"
 #include "daemons/shared/label_task.h"
+#include "daemons/shared/name_claim.h"
+#include "daemons/shared/paths.h"
 
 #define CHECK_S 60
 
@@ -142,20 +145,28 @@ static bool holds_name(const struct creation *creation, const struct label_readi
 	return reading->group.count > (creation->request.force ? count_given(creation, record) : 0);
 }
 
-/* Sets the UUID if an earlier command was interrupted after it had labelled these disks. */
-static int check_name(struct creation *creation)
+static void scan(struct creation *creation)
+{
+	labelled_list_free(&creation->list);
+	labelled_list_take(&creation->list);
+	labelled_list_judge(&creation->list, &creation->node.cluster);
+}
+
+/* Unless `may_finish` is false, it sets the UUID if an earlier command was interrupted after it had labelled these disks. */
+static int check_name(struct creation *creation, bool may_finish)
 {
 	const struct create_request *request = &creation->request;
 	int status = CTL_FINE;
 
+	scan(creation);
 	for (size_t i = 0; i < creation->list.count && !status; i++) {
 		const struct labelled_mirror *mirror = &creation->list.mirrors[i];
 		struct label_reading *reading;
 
-		if (strcmp(mirror->name, request->name) != 0)
+		if (strcmp(mirror->name, request->name) != 0 || mirror->owner != LABEL_OWN)
 			continue;
 		reading = labelled_list_read(&creation->list, mirror->uuid);
-		if (label_has_option(&reading->newest, LABELLED_UNFINISHED) &&
+		if (may_finish && label_has_option(&reading->newest, LABELLED_UNFINISHED) &&
 		    reading->newest.shape.count == request->count &&
 		    count_given(creation, &reading->newest) == request->count)
 			memcpy(creation->uuid, mirror->uuid, sizeof(creation->uuid));
@@ -222,7 +233,21 @@ static int prove_shared(const struct creation *creation, struct label_task_check
 	return status;
 }
 
-static int check_nodes(const struct creation *creation)
+/* It lasts until this process ends. */
+static int claim_name(const struct creation *creation, struct label_task_check *check)
+{
+	int claim = name_claim_announce(PROCESS_RUN_DIR, check->name, creation->uuid);
+
+	memcpy(check->claim, creation->uuid, sizeof(check->claim));
+	if (claim == -EBUSY)
+		return command_fail_to(creation->command, "another command is creating %s",
+				       check->name);
+	return claim < 0 ? command_fail_to(creation->command, "cannot write to %s: %s",
+					   PROCESS_RUN_DIR, strerror(-claim))
+			 : CTL_FINE;
+}
+
+static int check_nodes(struct creation *creation)
 {
 	const struct create_request *request = &creation->request;
 	struct label_task_check check = {.count = request->count};
@@ -237,8 +262,16 @@ static int check_nodes(const struct creation *creation)
 		check.disks[i].is_kept = is_kept(creation, i);
 		check.disks[i].has_signature = *request->disks[i].probe.signature.type;
 	}
-	status = ask_nodes(creation, &check);
-	return status || creation->is_dry_run ? status : prove_shared(creation, &check);
+	if (creation->is_dry_run)
+		return ask_nodes(creation, &check);
+	status = claim_name(creation, &check);
+	if (!status)
+		status = ask_nodes(creation, &check);
+	/* The command that had the name until a moment ago may have labelled its disks, and been killed. */
+	if (!status)
+		status = check_name(creation, false);
+	*check.claim = '\0';
+	return status ? status : prove_shared(creation, &check);
 }
 
 /* --- the labels --- */
@@ -282,7 +315,7 @@ static void make_record(const struct creation *creation, struct label_record *re
 	};
 	memcpy(record->name, creation->headers[0].name, sizeof(record->name));
 	memcpy(record->uuid, creation->uuid, sizeof(record->uuid));
-	memcpy(record->cluster, creation->node.cluster, sizeof(record->cluster));
+	label_set_owner(record, &creation->node.cluster);
 	for (size_t i = 0; i < request->count; i++) {
 		const struct label_header *header = &creation->headers[i];
 
@@ -300,12 +333,14 @@ static int write_labels(const struct creation *creation)
 {
 	const struct create_request *request = &creation->request;
 	struct label_reading *reading = memory_new(1, sizeof(*reading));
+	/* As with mdadm --assume-clean, that is how people try to get at the data of a mirror that has lost its labels. */
+	bool keeps_data = creation->is_nosync && request->force;
 	struct label_record record;
 	int status = CTL_FINE;
 
 	for (size_t i = request->keeps_data; i < request->count && !status; i++) {
 		const struct create_disk *disk = &request->disks[i];
-		int error = label_disk_format(disk->disk.number, &creation->headers[i]);
+		int error = label_disk_format(disk->disk.number, &creation->headers[i], keeps_data);
 
 		if (error)
 			status = command_fail_to(creation->command, "cannot label %s: %s",
@@ -344,8 +379,7 @@ static int start(struct creation *creation)
 	const char *uuid = creation->uuid;
 	int status;
 
-	labelled_list_free(&creation->list);
-	labelled_list_take(&creation->list);
+	scan(creation);
 	status = labelled_up(&up, &creation->list, &uuid, 1);
 	if (!status)
 		status = on_all_nodes(creation->command, ON_NODE_UP, &uuid, 1);
@@ -395,8 +429,7 @@ static int create(struct creation *creation)
 			"write to the mirror when the others have given it up: set up "
 			"fencing ('man clogd.conf'), or accept that with --without-fencing");
 	create_check_survey(&creation->request);
-	labelled_list_take(&creation->list);
-	status = check_name(creation);
+	status = check_name(creation, true);
 	if (status)
 		return status;
 	if (*creation->uuid && creation->is_dry_run)
@@ -451,7 +484,8 @@ const struct command create_command = {
 		"                      others must be larger, by 2 MiB and 4 MiB for each TiB\n"
 		"  --nosync            treat the disks as equal: no initial copy\n"
 		"  --without-fencing   needed if there are several nodes and no fencing\n"
-		"  --force             overwrite signatures, and labels of mirrors that are down\n"
+		"  --force             overwrite signatures, and labels of mirrors that are down.\n"
+		"                      With --nosync, what is behind the new labels stays\n"
 		"  --dry-run           only check, and say what would be done\n"
 		"\n"
 		"SIZE is a number of 512-byte sectors, or of bytes with K, M, G or T.\n"

@@ -92,17 +92,17 @@ static int erase_labels(const struct destruction *destruction)
 	return status;
 }
 
-static int destroy(const struct destruction *destruction, const char *cluster)
+static int destroy(const struct destruction *destruction)
 {
 	const struct command *command = destruction->command;
 	const struct label_record *record = &destruction->record;
 	const char *uuid = record->uuid;
 	int status;
 
-	if (!record->generation || strcmp(record->cluster, cluster) != 0)
+	if (!record->generation)
 		return command_fail_to(
-			command, "its disks belong to another cluster, or are clones: destroy "
-				 "the mirror there, or use 'clogctl wipe'");
+			command, "only clones of its disks, or damaged labels, are here: erase "
+				 "each with 'clogctl wipe'");
 	status = on_all_nodes(command, ON_NODE_CHECK_DOWN, &uuid, 1);
 	if (status)
 		return status;
@@ -148,12 +148,19 @@ static int run(const struct command *command, int argc, char **argv)
 	if (status)
 		return status;
 	labelled_list_take(&list);
+	labelled_list_judge(&list, &node.cluster);
 	mirror = labelled_list_find(&list, argv[optind], reason);
-	if (mirror) {
+	if (mirror && mirror->owner != LABEL_OWN) {
+		labelled_describe_owner(mirror, reason, sizeof(reason));
+		status = command_fail_to(command,
+					 "%s: %s; destroy it where it is used, or erase each label "
+					 "with 'clogctl wipe'",
+					 argv[optind], reason);
+	} else if (mirror) {
 		destruction.reading = labelled_list_read(&list, mirror->uuid);
 		destruction.record = destruction.reading->newest;
 		(void)label_file_follow_daemon(&destruction.record);
-		status = destroy(&destruction, node.cluster);
+		status = destroy(&destruction);
 	} else {
 		status = command_fail_to(command, "%s: %s", argv[optind], reason);
 	}

@@ -11,25 +11,32 @@ static const struct option options[] = {
 	{NULL, 0, NULL, 0},
 };
 
-/* A name that was mistyped must not look like a mirror that has stopped. */
+/* Neither a name that was mistyped nor another cluster's mirror must look like a mirror that has stopped. */
 static int check_names(const struct command *command, const char *const *words, size_t count)
 {
 	struct labelled_list list;
-	bool has_scanned = false;
+	struct label_cluster cluster;
+	bool are_remembered = true;
 	int status = CTL_FINE;
 
 	labelled_list_recall(&list);
+	for (size_t i = 0; i < count; i++)
+		are_remembered = are_remembered && labelled_list_has(&list, words[i]);
+	labelled_list_free(&list);
+	if (are_remembered)
+		return CTL_FINE;
+	labelled_read_cluster(&cluster);
+	labelled_list_take(&list);
+	labelled_list_judge(&list, &cluster);
 	for (size_t i = 0; i < count && !status; i++) {
 		char reason[LABELLED_REASON_SIZE];
+		const struct labelled_mirror *mirror = labelled_list_find(&list, words[i], reason);
 
-		if (!labelled_list_has(&list, words[i]) && !has_scanned) {
-			labelled_list_free(&list);
-			labelled_list_take(&list);
-			has_scanned = true;
-		}
-		if (!labelled_list_has(&list, words[i]) &&
-		    !labelled_list_find(&list, words[i], reason))
-			status = command_fail_to(command, "%s: %s", words[i], reason);
+		if (labelled_list_has(&list, words[i]))
+			continue;
+		if (mirror)
+			labelled_describe_owner(mirror, reason, sizeof(reason));
+		status = command_fail_to(command, "%s: %s", words[i], reason);
 	}
 	labelled_list_free(&list);
 	return status;

@@ -12,11 +12,14 @@ static const struct option options[] = {
 
 static int report(const struct label_disk *named, size_t count, bool as_json)
 {
+	struct label_cluster cluster;
 	struct labelled_list list;
 	struct json_object *found;
 	int status = CTL_FINE;
 
+	labelled_read_cluster(&cluster);
 	labelled_list_take(&list);
+	labelled_list_judge(&list, &cluster);
 	found = examine_report(&list, count ? named : NULL, count);
 	if (as_json)
 		puts(json_object_to_json_string_ext(found, JSON_C_TO_STRING_NOSLASHESCAPE));

@@ -64,6 +64,7 @@ static int start(struct request *request)
 	status = labelled_await_daemon(up->command, &up->node);
 	if (status)
 		return status;
+	labelled_list_judge(&request->list, &up->node.cluster);
 	if (request->is_all || request->is_boot)
 		request->words =
 			labelled_all_choose(up, &request->list, request->is_boot, &request->count);
@@ -132,7 +133,8 @@ const struct command up_command = {
 		"that\n"
 		"             were stopped since this node booted; for clogd-up.service\n"
 		"  --force    start from the best leg that is here, even if it is stale, rolled\n"
-		"             back or a clone. What only other legs have is lost\n"
+		"             back or a clone. What only other legs have is lost. Also takes over\n"
+		"             a mirror of another cluster\n"
 		"  --dry-run  only check, and say what would be done\n"
 		"\n"
 		"Exit status: 0 all are up; 1 one was refused; 2 no daemon, or wrong usage.\n"

@@ -5,6 +5,7 @@
 #include "daemons/clogctl/commands/disk_probe.h"
 #include "daemons/clogctl/commands/disk_users.h"
 #include "daemons/clogctl/commands/labelled_command.h"
+#include "daemons/shared/label_file.h"
 #include "daemons/shared/paths.h"
 
 static const struct option options[] = {
@@ -36,6 +37,18 @@ static int report_no_label(const struct wipe *wipe)
 	return CTL_FINE;
 }
 
+/* What this node cannot know about a label's mirror. */
+static const char *find_doubt(const struct label *label, enum labelled_use use)
+{
+	struct label_record remembered;
+
+	if (use == LABELLED_NO_DAEMON)
+		return " (without clogd it is not known whether other nodes use it)";
+	if (!label_file_load(label->header.uuid, &remembered))
+		return " (this node does not know that mirror, so another cluster may be using it)";
+	return "";
+}
+
 static int erase(const struct wipe *wipe, enum labelled_use use)
 {
 	const struct label *label = &wipe->disk.label;
@@ -48,10 +61,7 @@ static int erase(const struct wipe *wipe, enum labelled_use use)
 	}
 	if (!wipe->force &&
 	    !confirm(wipe->command, "%s has the label of %s, and loses its copy of the data%s",
-		     wipe->path, name,
-		     use == LABELLED_NO_DAEMON
-			     ? " (without clogd it is not known whether other nodes use it)"
-			     : ""))
+		     wipe->path, name, find_doubt(label, use)))
 		return CTL_ATTENTION;
 	error = label_disk_erase(wipe->disk.number,
 				 label->kind == LABEL_VALID ? label->header.id : NULL);

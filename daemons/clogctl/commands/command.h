@@ -44,6 +44,7 @@ extern const struct command up_command;
 extern const struct command verify_command;
 extern const struct command watch_command;
 extern const struct command wipe_command;
+extern const struct command repair_command;
 
 void command_print_help(const struct command *command);
 

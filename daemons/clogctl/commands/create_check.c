@@ -118,6 +118,13 @@ static bool check_contents(const struct create_request *request, const struct cr
 			      "%s has no WWID, serial number or UUID, and without a label it could "
 			      "not be found again: give it one, for example in the hypervisor",
 			      disk->path);
+	/* A new mirror would not know which of the legs has the newest data, nor perhaps where that begins. */
+	if ((label->kind == LABEL_DAMAGED || label->is_overwritten) && label->record.generation &&
+	    strcmp(mirror, request->name) == 0)
+		return refuse(plan,
+			      "%s has a damaged label of %s: to keep the data, see 'clogctl repair "
+			      "--help'; to give it up, erase the label with 'clogctl wipe'",
+			      disk->path, mirror);
 	if (request->force || is_left_over(request, label))
 		return true;
 	if (label->kind != LABEL_NONE)

@@ -38,6 +38,7 @@ static const char *state_of(const struct label_disk *disk, const struct label_re
 		[LABEL_STALE] = "stale",
 		[LABEL_SPARE] = "spare",
 		[LABEL_ROLLED_BACK] = "rolled back",
+		[LABEL_OVERWRITTEN] = "overwritten",
 		[LABEL_DIVERGED] = "diverged",
 		[LABEL_NO_MEMBER] = "not in a mirror",
 	};
@@ -58,10 +59,14 @@ static struct json_object *describe_disk(const struct label_disk *disk,
 
 	add_text(object, "device", labelled_disk_name(disk->number).text);
 	add_text(object, "state", state_of(disk, newest));
+	if (*header->uuid) {
+		add_text(object, "mirror", header->name);
+		add_text(object, "uuid", header->uuid);
+	}
 	if (disk->label.kind != LABEL_VALID)
 		return object;
-	add_text(object, "mirror", header->name);
-	add_text(object, "uuid", header->uuid);
+	if (*disk->signature)
+		add_text(object, "signature", disk->signature);
 	add_text(object, "id", header->id);
 	add_text(object, "hardware_id", header->hardware_id);
 	add_number(object, "leg", (uint64_t)leg);
@@ -109,7 +114,8 @@ static struct json_object *describe_others(const struct label_reading *reading)
 	return others;
 }
 
-static struct json_object *describe_mirror(const struct label_reading *reading)
+static struct json_object *describe_mirror(const struct labelled_mirror *mirror,
+					   const struct label_reading *reading)
 {
 	const struct label_record *newest = &reading->newest;
 	struct json_object *object = json_object_new_object();
@@ -119,6 +125,7 @@ static struct json_object *describe_mirror(const struct label_reading *reading)
 	add_text(object, "name", newest->name);
 	add_text(object, "uuid", newest->uuid);
 	add_text(object, "cluster", newest->cluster);
+	add_flag(object, "own", mirror->owner == LABEL_OWN);
 	add_number(
 		object, "size",
 		(newest->shape.size_sectors -
@@ -139,14 +146,16 @@ static bool is_of_mirror(const struct label_disk *disk, const char *uuid)
 }
 
 /* Sets `done` for the disks that it has added. */
-static void add_mirror(const struct labelled_list *list, const char *uuid,
+static void add_mirror(const struct labelled_list *list, const struct labelled_mirror *mirror,
 		       const struct label_disk *disks, size_t count, bool *done,
 		       struct json_object *report)
 {
+	const char *uuid = mirror->uuid;
 	struct label_reading *reading = labelled_list_read(list, uuid);
 
 	if (reading->newest.generation)
-		json_object_array_add(json_member(report, "mirrors"), describe_mirror(reading));
+		json_object_array_add(json_member(report, "mirrors"),
+				      describe_mirror(mirror, reading));
 	for (int place = 0; place < LEGS_MAX; place++)
 		for (size_t i = 0; i < count; i++) {
 			struct label_disk disk = disks[i];
@@ -182,7 +191,7 @@ struct json_object *examine_report(const struct labelled_list *list, const struc
 		for (size_t j = 0; j < count && !is_wanted; j++)
 			is_wanted = is_of_mirror(&disks[j], list->mirrors[i].uuid);
 		if (is_wanted)
-			add_mirror(list, list->mirrors[i].uuid, disks, count, done, report);
+			add_mirror(list, &list->mirrors[i], disks, count, done, report);
 	}
 	for (size_t i = 0; i < count; i++)
 		if (!done[i])
@@ -206,8 +215,10 @@ static void print_leg(struct json_object *disk, FILE *out)
 	char offset[TEXT_NUMBER];
 
 	text_bytes(offset, sizeof(offset), json_number(disk, "data_offset"));
-	fprintf(out, "  leg %" PRIu64 "  %s: %s%s%s; generation %" PRIu64 ", data offset %s%s%s\n",
+	fprintf(out,
+		"  leg %" PRIu64 "  %s: %s%s%s%s%s; generation %" PRIu64 ", data offset %s%s%s\n",
 		json_number(disk, "leg"), json_string(disk, "device"), json_string(disk, "state"),
+		*json_string(disk, "signature") ? " with " : "", json_string(disk, "signature"),
 		json_flag(disk, "newest") ? ", newest" : "",
 		json_flag(disk, "has_log") ? ", has the log" : "", json_number(disk, "generation"),
 		offset, *wwid.text ? ", " : "", wwid.text);
@@ -245,6 +256,8 @@ static void print_mirror(struct json_object *mirror, struct json_object *disks, 
 			json_flag(leg, "labelled") ? "absent" : "has no label",
 			json_string(leg, "state"));
 	}
+	if (!json_flag(mirror, "own"))
+		fputs("  It is not known to be this cluster's, and is not started at boot.\n", out);
 	if (!json_flag(mirror, "proven"))
 		fputs("  These labels alone do not prove which leg is the newest.\n", out);
 	if (best)

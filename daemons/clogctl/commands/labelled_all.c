@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/memory.h"
+#include "common/text_append.h"
 #include "daemons/clogctl/commands/labelled_cib.h"
 #include "daemons/shared/label_file.h"
 
@@ -15,6 +16,12 @@ static bool is_for_boot(const struct label_record *record)
 	       !label_file_is_down(record->uuid) && !labelled_cib_has(LABELLED_CIB, record->name);
 }
 
+/* Disks that were given to something else may keep the remains of a label for years. */
+static bool is_abandoned(const struct labelled_mirror *mirror)
+{
+	return !mirror->is_intact && !mirror->is_remembered;
+}
+
 bool labelled_all_any_for_boot(const struct labelled_list *list)
 {
 	bool is_found = false;
@@ -22,27 +29,31 @@ bool labelled_all_any_for_boot(const struct labelled_list *list)
 	for (size_t i = 0; i < list->count && !is_found; i++) {
 		struct label_reading *reading = labelled_list_read(list, list->mirrors[i].uuid);
 
-		is_found = reading->newest.generation && is_for_boot(&reading->newest);
+		is_found = reading->newest.generation && is_for_boot(&reading->newest) &&
+			   !is_abandoned(&list->mirrors[i]);
 		free(reading);
 	}
 	return is_found;
 }
 
-/* A SAN may show this node the disks of other clusters, and clones. */
 static bool is_wanted(const struct labelled_up *up, const struct labelled_list *list,
 		      const struct labelled_mirror *mirror, bool is_boot)
 {
 	struct label_reading *reading = labelled_list_read(list, mirror->uuid);
-	const struct label_record *record = &reading->newest;
-	bool is_own = record->generation && strcmp(record->cluster, up->node.cluster) == 0;
-	bool is_started = is_own && (!is_boot || is_for_boot(record));
+	bool is_started = !is_boot || is_for_boot(&reading->newest);
+	char reason[LABELLED_REASON_SIZE] = "";
 
-	if (!is_own)
+	if (is_abandoned(mirror))
+		text_append(reason, sizeof(reason), "all its labels here are damaged");
+	else if (mirror->owner != LABEL_OWN)
+		labelled_describe_owner(mirror, reason, sizeof(reason));
+	else if (!reading->newest.generation)
+		text_append(reason, sizeof(reason), "only clones of its disks are here");
+	if (*reason)
 		(void)command_fail_to(up->command, "warning: %s is left alone: %s", mirror->name,
-				      record->generation ? "it belongs to another cluster"
-							 : "only clones of its disks are here");
+				      reason);
 	free(reading);
-	return is_started;
+	return is_started && !*reason;
 }
 
 /* By their names, so that one that is ambiguous is refused. */

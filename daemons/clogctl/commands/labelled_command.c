@@ -3,6 +3,7 @@
 
 #include <corosync/cmap.h>
 #include <errno.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -39,22 +40,56 @@ int labelled_resolve(const struct command *command, const char *word, char numbe
 	return command_fail(command, "'%s': %s", word, strerror(error));
 }
 
-static void read_cluster_name(char name[LABEL_CLUSTER_SIZE])
+/* Adds a text of Corosync's configuration to a hash. False: there is no such key. */
+static bool hash_node_key(cmap_handle_t cmap, unsigned int index, const char *member,
+			  uint64_t *hash)
 {
-	cmap_handle_t cmap;
+	char key[CMAP_KEYNAME_MAXLEN];
 	char *text;
 
-	*name = '\0';
+	(void)snprintf(key, sizeof(key), "nodelist.node.%u.%s", index, member);
+	if (cmap_get_string(cmap, key, &text) != CS_OK)
+		return false;
+	*hash = bytes_hash(*hash, text, strlen(text) + 1);
+	free(text);
+	return true;
+}
+
+/* The order of the nodes does not matter. 0: there is no node list. */
+static uint64_t hash_node_list(cmap_handle_t cmap)
+{
+	uint64_t sum = 0;
+
+	for (unsigned int index = 0;; index++) {
+		uint64_t hash = BYTES_HASH_START;
+		bool has_name = hash_node_key(cmap, index, "name", &hash);
+
+		if (!hash_node_key(cmap, index, "ring0_addr", &hash) && !has_name)
+			return sum;
+		sum += hash;
+	}
+}
+
+void labelled_read_cluster(struct label_cluster *cluster)
+{
+	cmap_handle_t cmap;
+	uint64_t nodes;
+	char *text;
+
+	*cluster = (struct label_cluster){0};
 	if (cmap_initialize(&cmap) != CS_OK)
 		return;
 	if (cmap_get_string(cmap, "totem.cluster_name", &text) == CS_OK) {
-		(void)snprintf(name, LABEL_CLUSTER_SIZE, "%s", text);
+		(void)snprintf(cluster->name, sizeof(cluster->name), "%s", text);
 		free(text);
 	}
+	nodes = hash_node_list(cmap);
 	(void)cmap_finalize(cmap);
-	for (; *name; name++)
-		if (*name < ' ' || *name > '~')
-			*name = '?';
+	if (nodes)
+		(void)snprintf(cluster->nodes, sizeof(cluster->nodes), "%016" PRIx64, nodes);
+	for (char *at = cluster->name; *at; at++)
+		if (*at < ' ' || *at > '~')
+			*at = '?';
 }
 
 int labelled_await_daemon(const struct command *command, struct labelled_node *node)
@@ -80,7 +115,7 @@ int labelled_await_daemon(const struct command *command, struct labelled_node *n
 					 "start Corosync and clogd on more nodes");
 		clock_pause_ms(AGAIN_MS);
 	}
-	read_cluster_name(node->cluster);
+	labelled_read_cluster(&node->cluster);
 	return 0;
 }
 

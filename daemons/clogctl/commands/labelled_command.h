@@ -3,11 +3,12 @@
 #ifndef CLOGD_CLOGCTL_LABELLED_COMMAND_H
 #define CLOGD_CLOGCTL_LABELLED_COMMAND_H
 
+#include "cluster/state/label_owner.h"
 #include "daemons/clogctl/commands/command.h"
 #include "daemons/clogctl/commands/labelled_list.h"
 
 struct labelled_node {
-	char cluster[LABEL_CLUSTER_SIZE]; /* as in a label */
+	struct label_cluster cluster;
 	size_t member_count;
 	bool has_fencing;
 };
@@ -17,6 +18,8 @@ int labelled_need_root(const struct command *command);
 /* The device that a path or MAJOR:MINOR names. */
 int labelled_resolve(const struct command *command, const char *word,
 		     char number[DISK_NUMBER_SIZE]);
+/* From Corosync; all empty if that does not run. */
+void labelled_read_cluster(struct label_cluster *cluster);
 /* Waits a while for a daemon that has just started to join the cluster and to have quorum. */
 int labelled_await_daemon(const struct command *command, struct labelled_node *node);
 

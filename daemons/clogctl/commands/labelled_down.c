@@ -100,18 +100,27 @@ static int stop_mirror(const struct command *command, const struct labelled_mirr
 	return status;
 }
 
-/* `word` NULL: all. Several mirrors may have had the same name. */
+static bool has_uuid(const struct labelled_list *list, const char *word)
+{
+	for (size_t i = 0; i < list->count; i++)
+		if (strcmp(list->mirrors[i].uuid, word) == 0)
+			return true;
+	return false;
+}
+
+/* `word` NULL: all. A UUID wins over a name, as in labelled_list_find(). Several mirrors may have had the same name. */
 static int stop_matching(const struct command *command, const struct labelled_list *list,
 			 const char *word, bool is_dry_run)
 {
 	const char *name = word ? labelled_plain_name(word) : "";
+	bool is_uuid = word && has_uuid(list, word);
 	bool is_found = false;
 	int status = CTL_FINE;
 
 	for (size_t i = 0; i < list->count; i++) {
 		const struct labelled_mirror *mirror = &list->mirrors[i];
 
-		if (!word || strcmp(mirror->name, name) == 0 || strcmp(mirror->uuid, word) == 0) {
+		if (!word || strcmp(is_uuid ? mirror->uuid : mirror->name, name) == 0) {
 			int failed = stop_mirror(command, mirror, is_dry_run, &is_found);
 
 			status = failed ? failed : status;

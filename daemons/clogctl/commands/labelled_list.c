@@ -6,12 +6,16 @@
 #include <string.h>
 
 #include "common/memory.h"
+#include "daemons/clogctl/commands/start_ask.h"
+#include "daemons/shared/clock.h"
 #include "daemons/shared/disk_placeholder.h"
+#include "daemons/shared/disk_set_file.h"
 #include "daemons/shared/label_file.h"
 #include "daemons/shared/legs_plan.h"
 
 /* It leaves room for the suffixes of the UUID and of the devices below the mirror. */
 #define NAME_LENGTH_MAX 64
+#define AGAIN_MS        100
 
 static struct labelled_mirror *need_mirror(struct labelled_list *list,
 					   const struct label_record *record)
@@ -62,11 +66,94 @@ void labelled_list_take(struct labelled_list *list)
 	label_scan_take(LABEL_SCAN_ALL, LABEL_DISK_HURRIED_MS, &list->scan);
 	for (size_t i = 0; i < list->scan.count; i++) {
 		const struct label *label = &list->scan.disks[i].label;
+		struct labelled_mirror *mirror;
 
-		if (label->kind == LABEL_VALID && label->record.generation)
-			need_mirror(list, &label->record)->is_on_disks = true;
+		if (label->kind == LABEL_TOO_NEW || !label->record.generation)
+			continue;
+		mirror = need_mirror(list, &label->record);
+		mirror->is_on_disks = true;
+		mirror->is_intact |= label->kind == LABEL_VALID && !label->is_overwritten;
 	}
 	sort_mirrors(list);
+}
+
+/* Every daemon saves the disks of all mirrors that any node has used, and tells a daemon that joins. */
+static bool is_known_to_cluster(const char *uuid)
+{
+	struct disk_set set;
+	uint32_t node;
+	bool is_known = disk_set_file_load(uuid, &set, &node);
+
+	disk_set_free(&set);
+	return is_known;
+}
+
+static void judge(const struct labelled_list *list, const struct label_cluster *cluster,
+		  struct labelled_mirror *mirror)
+{
+	struct label_record newest = {0};
+	bool is_known = label_file_load(mirror->uuid, &newest) || is_known_to_cluster(mirror->uuid);
+	size_t count;
+	const struct label_disk *disks = label_scan_of_mirror(&list->scan, mirror->uuid, &count);
+	bool all_fit = true;
+
+	for (const struct label_disk *disk = disks; count--; disk++) {
+		const struct label_header *header = &disk->label.header;
+		const struct label_disk *twin;
+		const struct label_disk *best =
+			label_scan_find(&list->scan, mirror->uuid, header->id, &twin);
+
+		/* A copy beside its original says nothing. */
+		if (best && best != disk)
+			continue;
+		if (label_record_is_newer(&disk->label.record, &newest))
+			newest = disk->label.record;
+		all_fit = all_fit && label_fits_device(header, disk->hardware_id, disk->medium);
+	}
+	mirror->owner = label_find_owner(&newest, cluster, is_known, all_fit);
+	memcpy(mirror->cluster, newest.cluster, sizeof(mirror->cluster));
+}
+
+/* Any device-set number will do for that question. */
+static bool has_daemon_heard(const char *uuid)
+{
+	struct start_answer answer;
+
+	(void)start_ask(uuid, 1, 0, false, &answer);
+	return answer.verdict != ANSWER_WAITS;
+}
+
+void labelled_list_judge(struct labelled_list *list, const struct label_cluster *cluster)
+{
+	uint64_t until_ms = clock_now_ms() + START_PATIENCE_MS;
+
+	for (size_t i = 0; i < list->count; i++) {
+		struct labelled_mirror *mirror = &list->mirrors[i];
+
+		judge(list, cluster, mirror);
+		if (mirror->owner == LABEL_OWN || mirror->owner == LABEL_OTHER_CLUSTER)
+			continue;
+		while (!has_daemon_heard(mirror->uuid) && clock_now_ms() < until_ms)
+			clock_pause_ms(AGAIN_MS);
+		judge(list, cluster, mirror);
+	}
+}
+
+void labelled_describe_owner(const struct labelled_mirror *mirror, char *text, size_t size)
+{
+	static const char *const doubts[] = {
+		[LABEL_OTHER_NODES] = "its labels name another cluster with the same name",
+		[LABEL_OTHER_DEVICE] = "its labels may be those of a guest or of another host",
+		[LABEL_UNLABELLED_DISK] = "it names a disk that has no label",
+	};
+
+	if (mirror->owner != LABEL_OTHER_CLUSTER)
+		(void)snprintf(text, size, "it is not known to any node of this cluster, and %s",
+			       doubts[mirror->owner]);
+	else if (*mirror->cluster)
+		(void)snprintf(text, size, "it belongs to the cluster '%s'", mirror->cluster);
+	else
+		(void)snprintf(text, size, "it belongs to a standalone node");
 }
 
 void labelled_list_free(struct labelled_list *list)
@@ -99,28 +186,35 @@ const char *labelled_name_flaw(const char *name)
 	return NULL;
 }
 
-/* A node may remember a mirror that was destroyed while it was down, and see the old disk of another one. */
-static int rank(const struct labelled_mirror *mirror)
+/*
+ * How well the word fits; 0: not at all. A node may remember a mirror that was destroyed while it was down, and see the old disk
+ * of another one.
+ */
+static int rank(const struct labelled_mirror *mirror, const char *word)
 {
-	return 2 * mirror->is_on_disks + mirror->is_remembered;
+	bool has_name = strcmp(mirror->name, labelled_plain_name(word)) == 0;
+
+	if (!has_name && strcmp(mirror->uuid, word) != 0)
+		return 0;
+	return 1 + 8 * (mirror->owner == LABEL_OWN) + 4 * !has_name + 2 * mirror->is_on_disks +
+	       mirror->is_remembered;
 }
 
 const struct labelled_mirror *labelled_list_find(const struct labelled_list *list, const char *word,
 						 char reason[LABELLED_REASON_SIZE])
 {
-	const char *name = labelled_plain_name(word);
 	const struct labelled_mirror *found = NULL;
 	const struct labelled_mirror *namesake = NULL;
+	int best = 0;
 
 	for (size_t i = 0; i < list->count; i++) {
-		const struct labelled_mirror *mirror = &list->mirrors[i];
+		int fit = rank(&list->mirrors[i], word);
 
-		if (strcmp(mirror->uuid, word) == 0 && strcmp(mirror->name, name) != 0)
-			return mirror;
-		if (strcmp(mirror->name, name) != 0 || (found && rank(mirror) < rank(found)))
+		if (!fit || fit < best)
 			continue;
-		namesake = found && rank(mirror) == rank(found) ? found : NULL;
-		found = mirror;
+		namesake = fit == best ? found : NULL;
+		found = &list->mirrors[i];
+		best = fit;
 	}
 	if (!found)
 		(void)snprintf(reason, LABELLED_REASON_SIZE,
@@ -135,7 +229,8 @@ const struct labelled_mirror *labelled_list_find(const struct labelled_list *lis
 bool labelled_list_has(const struct labelled_list *list, const char *word)
 {
 	for (size_t i = 0; i < list->count; i++)
-		if (strcmp(list->mirrors[i].name, labelled_plain_name(word)) == 0)
+		if (rank(&list->mirrors[i], word) &&
+		    (list->mirrors[i].is_remembered || list->mirrors[i].owner == LABEL_OWN))
 			return true;
 	return false;
 }

@@ -23,7 +23,10 @@ struct labelled_mirror {
 	char name[LABEL_NAME_SIZE];
 	char uuid[ULOG_UUID_SIZE];
 	bool is_on_disks; /* a disk here has a record of it */
+	bool is_intact;   /* such a disk is not damaged */
 	bool is_remembered;
+	enum label_owner owner; /* LABEL_OWN until labelled_list_judge() */
+	char cluster[LABEL_CLUSTER_SIZE];
 };
 
 struct labelled_list {
@@ -35,12 +38,19 @@ struct labelled_list {
 void labelled_list_take(struct labelled_list *list);
 /* Without reading any disk. */
 void labelled_list_recall(struct labelled_list *list);
+/* Finds out whose each mirror is. If one is in doubt, it waits a while for the daemon to hear what other nodes remember. */
+void labelled_list_judge(struct labelled_list *list, const struct label_cluster *cluster);
 void labelled_list_free(struct labelled_list *list);
-/* `word`: a UUID, or a name, also with "/dev/mapper/". NULL, with the reason: there is none, or more than one. */
+/*
+ * `word`: a name, also with "/dev/mapper/", or a UUID. A mirror of this cluster wins over any other. NULL, with the reason: there
+ * is none, or more than one.
+ */
 const struct labelled_mirror *labelled_list_find(const struct labelled_list *list, const char *word,
 						 char reason[LABELLED_REASON_SIZE]);
-/* At least one mirror has that name. */
+/* The word fits at least one mirror that this node remembers, or that is this cluster's. */
 bool labelled_list_has(const struct labelled_list *list, const char *word);
+/* Why a mirror does not count as this cluster's, as a sentence that begins with "it". */
+void labelled_describe_owner(const struct labelled_mirror *mirror, char *text, size_t size);
 /* Reads the mirror's labels again, from one device for each disk (label_scan_find()). The caller frees the result. */
 struct label_reading *labelled_list_read(const struct labelled_list *list, const char *uuid);
 

@@ -42,6 +42,8 @@ struct start {
 	bool has_accepted_clones, has_forced;
 	/* Once is enough. Each time takes blocks of the ring, on which a stalled write may still land. */
 	bool has_advanced;
+	/* The place from label_find_erased_log(), which no longer finds it once that leg is out of use. */
+	uint16_t erased_log;
 };
 
 /* Why a disk cannot be used. */
@@ -50,6 +52,8 @@ enum flaw {
 	FLAW_ABSENT,
 	FLAW_CLONE,
 	FLAW_ROLLED_BACK,
+	FLAW_OVERWRITTEN,
+	FLAW_LOG_ERASED,
 	FLAW_TOO_SMALL,
 };
 
@@ -124,8 +128,12 @@ static void look_at_labelled(struct attempt *attempt, uint8_t place)
 		return;
 	if (label_disk_is_clone(disk))
 		flaw = FLAW_CLONE;
+	else if (label_judge(record, &disk->label) == LABEL_OVERWRITTEN)
+		flaw = FLAW_OVERWRITTEN;
 	else if (label_judge(record, &disk->label) == LABEL_ROLLED_BACK)
 		flaw = FLAW_ROLLED_BACK;
+	else if (attempt->start->erased_log & PLACE_BIT(place))
+		flaw = FLAW_LOG_ERASED;
 	else if (label_room_sectors(&disk->label.header, disk->sectors,
 				    record->region_size_sectors) < record->shape.size_sectors)
 		flaw = FLAW_TOO_SMALL;
@@ -156,7 +164,7 @@ static void look_at_unlabelled(struct attempt *attempt, uint16_t places)
 			continue;
 		memcpy(disk.number, disks.numbers[place], DISK_NUMBER_SIZE);
 		label_disk_read(&disk, 1, LABEL_DISK_PATIENT_MS);
-		/* With a label, it has been given to another mirror since. */
+		/* With a label that was written for it, it has been given to another mirror since. */
 		if (disk.error || disk.label.kind != LABEL_NONE)
 			continue;
 		memcpy(attempt->places[place].number, disk.number, DISK_NUMBER_SIZE);
@@ -172,6 +180,11 @@ static void look_at_disks(struct attempt *attempt)
 	const struct label_record *record = &attempt->record;
 	uint16_t unlabelled = 0;
 
+	if (attempt->answer.used_by_others)
+		attempt->start->erased_log = 0;
+	else if (!legs_log_lacks_marks(&record->entry))
+		attempt->start->erased_log =
+			label_find_erased_log(record, &attempt->reading->group);
 	memset(attempt->places, 0, sizeof(attempt->places));
 	for (uint8_t place = 0; place < DISK_PLACES; place++) {
 		if (!(mirror_shape_places(&record->shape) & PLACE_BIT(place)))
@@ -222,6 +235,8 @@ static void describe_flaws(const struct attempt *attempt, uint16_t places, char 
 		[FLAW_ABSENT] = "is absent or cannot be read",
 		[FLAW_CLONE] = "is a clone of the disk that was labelled",
 		[FLAW_ROLLED_BACK] = "was rolled back to an earlier state",
+		[FLAW_OVERWRITTEN] = "has been written to by another program",
+		[FLAW_LOG_ERASED] = "has lost its log, and so may have lost data",
 		[FLAW_TOO_SMALL] = "is smaller than the mirror, and may need a rescan",
 	};
 
@@ -238,6 +253,8 @@ static void describe_flaws(const struct attempt *attempt, uint16_t places, char 
 			text_append(text, size, "leg %d", place + 1);
 		text_append(text, size, " (%s) %s", describe_disk(attempt, place).text,
 			    flaws[attempt->places[place].flaw]);
+		if (attempt->places[place].disk && *attempt->places[place].disk->signature)
+			text_append(text, size, " (%s)", attempt->places[place].disk->signature);
 	}
 }
 
@@ -287,6 +304,49 @@ static uint16_t plan_force(const struct attempt *attempt, struct label_record *f
 	return legs;
 }
 
+/* A disk that is here, but whose label is damaged or was overwritten; NULL: there is none. A complete leg is best. */
+static const struct label_disk *find_damaged(const struct attempt *attempt)
+{
+	struct legs_layout layout = label_record_layout(&attempt->record);
+	uint16_t places = places_with(attempt, FLAW_OVERWRITTEN) & legs_places_complete(&layout);
+	size_t count;
+	const struct label_disk *disks =
+		label_scan_of_mirror(&attempt->list->scan, attempt->mirror->uuid, &count);
+
+	if (places)
+		return attempt->places[__builtin_ctz(places)].disk;
+	for (size_t i = 0; i < count; i++)
+		if (disks[i].label.kind == LABEL_DAMAGED)
+			return &disks[i];
+	return NULL;
+}
+
+/* If no complete leg is fit to start from, one whose label is damaged or gone may still have the data. */
+static void advise_repair(struct attempt *attempt)
+{
+	struct legs_layout layout = label_record_layout(&attempt->record);
+	uint16_t complete = legs_places_complete(&layout);
+	const struct label_disk *disk = find_damaged(attempt);
+	const size_t size = sizeof(attempt->reason);
+
+	if (complete & ~flawed_places(attempt))
+		return;
+	if (disk && disk->label.kind == LABEL_VALID)
+		text_append(
+			attempt->reason, size,
+			"; check its data ('clogctl examine' shows how), and if that is intact, "
+			"run 'clogctl repair --keep-data %s'",
+			labelled_disk_name(disk->number).text);
+	else if (disk)
+		text_append(attempt->reason, size,
+			    "; %s has a damaged label of this mirror: see 'clogctl repair --help'",
+			    labelled_disk_name(disk->number).text);
+	else if (complete & places_with(attempt, FLAW_ABSENT))
+		text_append(attempt->reason, size,
+			    "; if the disk is here but has lost its label, see 'clogctl repair "
+			    "--help'");
+}
+
 /* For a refusal that an administrator may overrule. Its reason is in `attempt` already. */
 static enum outcome refuse_or_force(struct attempt *attempt)
 {
@@ -308,6 +368,7 @@ static enum outcome refuse_or_force(struct attempt *attempt)
 			    attempt->mirror->name);
 		return UP_FAILED;
 	}
+	advise_repair(attempt);
 	if (!plan_force(attempt, &forced, names, sizeof(names)))
 		return UP_FAILED;
 	if (!is_forced) {
@@ -397,6 +458,8 @@ static enum outcome read_labels(struct attempt *attempt)
 	/* Nothing but clones. */
 	for (size_t i = 0; i < attempt->reading->count && !record->generation; i++)
 		*record = attempt->reading->disks[i].label.record;
+	if (!record->generation && find_damaged(attempt))
+		return refuse(attempt, "its labels are damaged: see 'clogctl repair --help'");
 	if (!record->generation)
 		return is_patient(attempt) ? UP_AGAIN
 					   : refuse(attempt, "its labels cannot be read");
@@ -407,16 +470,12 @@ static enum outcome read_labels(struct attempt *attempt)
 		if (attempt->reading->newest.generation)
 			*record = attempt->reading->newest;
 	}
-	if (strcmp(record->cluster, up->node.cluster) != 0 && !attempt->answer.used_by_others &&
-	    !up->force)
-		return refuse(
-			attempt,
-			"it belongs to %s '%s', where it may be in use: if it is not, --force "
-			"takes it over",
-			*record->cluster ? "the cluster"
-					 : "a standalone node with the cluster name",
-			record->cluster);
-	return UP_GO_ON;
+	if (attempt->mirror->owner == LABEL_OWN || attempt->answer.used_by_others || up->force)
+		return UP_GO_ON;
+	labelled_describe_owner(attempt->mirror, attempt->reason, sizeof(attempt->reason));
+	text_append(attempt->reason, sizeof(attempt->reason),
+		    "; if it is not in use elsewhere, 'clogctl up --force %s' takes it over", uuid);
+	return UP_FAILED;
 }
 
 /* The first start advances the generation. Before it, not even a leg without a label can have gone on alone. */
@@ -479,6 +538,17 @@ static enum outcome tell_daemon(struct attempt *attempt)
 
 /* --- whether it may start --- */
 
+/* The daemon's refusals advise --force, which needs a leg to start from. */
+static bool is_beyond_force(const struct attempt *attempt)
+{
+	struct label_record forced;
+	char names[LABELLED_REASON_SIZE / 2];
+
+	return attempt->answer.verdict == ANSWER_REFUSED && !attempt->answer.used_by_others &&
+	       !places_with(attempt, FLAW_CLONE) &&
+	       !plan_force(attempt, &forced, names, sizeof(names));
+}
+
 static enum outcome follow_answer(struct attempt *attempt)
 {
 	const struct start_answer *answer = &attempt->answer;
@@ -491,7 +561,7 @@ static enum outcome follow_answer(struct attempt *attempt)
 		return UP_AGAIN;
 	describe_flaws(attempt, answer->places_in_use, attempt->reason, sizeof(attempt->reason));
 	text_append(attempt->reason, sizeof(attempt->reason), "%s%s", *attempt->reason ? "; " : "",
-		    answer->reason);
+		    is_beyond_force(attempt) ? "no other leg has all data" : answer->reason);
 	return answer->verdict == ANSWER_WAITS ? UP_FAILED : refuse_or_force(attempt);
 }
 
@@ -500,11 +570,14 @@ static enum outcome drop_lacking(struct attempt *attempt)
 	uint16_t in_use = attempt->answer.places_in_use;
 	uint16_t lacking = flawed_places(attempt) & in_use;
 	uint16_t absent = places_with(attempt, FLAW_ABSENT);
+	uint16_t lasting = places_with(attempt, FLAW_ROLLED_BACK) |
+			   places_with(attempt, FLAW_OVERWRITTEN) |
+			   places_with(attempt, FLAW_LOG_ERASED);
 	struct legs_layout layout = label_record_layout(&attempt->record);
 
 	if (!lacking)
 		return UP_GO_ON;
-	if ((lacking & ~places_with(attempt, FLAW_ROLLED_BACK)) && is_patient(attempt))
+	if ((lacking & ~lasting) && is_patient(attempt))
 		return UP_AGAIN;
 	describe_flaws(attempt, lacking, attempt->reason, sizeof(attempt->reason));
 	/* This node would take another disk for that leg than the others. */
@@ -518,7 +591,8 @@ static enum outcome drop_lacking(struct attempt *attempt)
 	}
 	if (!(legs_places_complete(&layout) & ~lacking)) {
 		text_append(attempt->reason, sizeof(attempt->reason),
-			    "; no other leg has all data: connect that disk");
+			    "; no other leg has all data%s",
+			    lacking & ~lasting ? ": connect that disk" : "");
 		return refuse_or_force(attempt);
 	}
 	if (attempt->up->is_dry_run)
@@ -545,10 +619,11 @@ static enum outcome map_disks(struct attempt *attempt, char devices[DISK_PLACES]
 			continue;
 		/* clogd finds a disk that is left out here when that can be used. */
 		if (label_is_id(id))
-			error = label_member_map(
-				record->name, id,
-				flaw == FLAW_TOO_SMALL ? NULL : attempt->places[place].disk,
-				devices[place]);
+			error = label_member_map(record->name, id,
+						 flaw == FLAW_TOO_SMALL || flaw == FLAW_OVERWRITTEN
+							 ? NULL
+							 : attempt->places[place].disk,
+						 devices[place]);
 		else if (flaw != FLAW_NONE)
 			error = disk_placeholder(place, devices[place]);
 		else
@@ -571,7 +646,7 @@ static int update_labels(const struct attempt *attempt, uint32_t layout_id)
 		.advances = layout_id && !attempt->answer.used_by_others &&
 			    !attempt->start->has_advanced,
 		.options = up->options,
-		.cluster = up->node.cluster,
+		.cluster = &up->node.cluster,
 		.timeout_ms = LABEL_DISK_PATIENT_MS,
 	};
 	int error = label_update(attempt->mirror->uuid, &update);
@@ -781,6 +856,7 @@ int labelled_up(const struct labelled_up *up, struct labelled_list *list, const 
 		waited_ms = clock_now_ms() - begun_ms;
 		labelled_list_free(list);
 		labelled_list_take(list);
+		labelled_list_judge(list, &up->node.cluster);
 	}
 	free(starts);
 	return status;

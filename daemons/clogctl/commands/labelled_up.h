@@ -16,7 +16,7 @@ struct labelled_up {
 
 /*
  * Starts the mirrors that these words name (labelled_list_find()), side by side, and waits a while for disks and nodes that
- * are late. `list` has been taken, and is taken again as needed. Returns the exit status; failures have been reported.
+ * are late. `list` has been taken and judged, and is taken again as needed. Returns the exit status; failures have been reported.
  */
 int labelled_up(const struct labelled_up *up, struct labelled_list *list, const char *const *words,
 		size_t count);

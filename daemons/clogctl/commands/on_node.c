@@ -120,6 +120,7 @@ static int start(enum on_node_action action, const char *const *words, size_t co
 	if (status)
 		return status;
 	labelled_list_take(&list);
+	labelled_list_judge(&list, &up.node.cluster);
 	status = count ? labelled_up(&up, &list, words, count) : start_all(&up, &list);
 	labelled_list_free(&list);
 	return status;
@@ -139,7 +140,7 @@ static int remember(const char *const *words)
 
 	if (status || label_file_load(words[1], &known))
 		return status;
-	memcpy(record.cluster, node.cluster, sizeof(record.cluster));
+	memcpy(record.cluster, node.cluster.name, sizeof(record.cluster));
 	if (!copy_word(record.name, sizeof(record.name), words[0]) ||
 	    !copy_word(record.uuid, sizeof(record.uuid), words[1]) ||
 	    !text_parse_id(words[2], &record.region_size_sectors) ||

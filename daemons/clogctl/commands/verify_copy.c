@@ -6,10 +6,13 @@
 #include <string.h>
 
 #include "cluster/state/disk_set.h"
+#include "common/memory.h"
 #include "common/text_append.h"
 #include "common/ulog.h"
 #include "daemons/clogctl/commands/leg_order.h"
 #include "daemons/shared/clock.h"
+#include "daemons/shared/label_file.h"
+#include "daemons/shared/label_update.h"
 
 #define RANGE_SIZE 24 /* of two regions, a dash and a comma */
 
@@ -56,6 +59,24 @@ static bool order_copy(const char *uuid, const struct regionset *regions)
 			return false;
 	}
 	return true;
+}
+
+int verify_copy_find_overwritten(const char *uuid)
+{
+	struct label_reading *reading;
+	struct label_record record;
+	struct legs_layout layout;
+	uint16_t places;
+
+	if (!label_file_load(uuid, &record) || !label_file_follow_daemon(&record))
+		return 0;
+	layout = label_record_layout(&record);
+	reading = memory_new(1, sizeof(*reading));
+	label_reading_take_members(&record, legs_places_in_use(&layout), LABEL_DISK_PATIENT_MS,
+				   reading);
+	places = label_places(&record, &reading->group, LABEL_OVERWRITTEN);
+	free(reading);
+	return __builtin_ffs(places);
 }
 
 /*

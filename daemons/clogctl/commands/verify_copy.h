@@ -20,5 +20,10 @@ bool verify_copy(const char *uuid, const struct regionset *regions, uint16_t pas
 		 FILE *out);
 /* Waits for the end of a copy that was just ordered. False: it has not ended within minutes. */
 bool verify_copy_wait(const char *uuid);
+/*
+ * The number of a leg in use that another program has written to, by its label; 0: there is none. The daemon reads the labels only
+ * after writes, so it may not have noticed yet.
+ */
+int verify_copy_find_overwritten(const char *uuid);
 
 #endif

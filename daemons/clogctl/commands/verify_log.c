@@ -435,11 +435,19 @@ static bool compare(struct session *session)
 
 static bool order_copy(struct session *session, const struct regionset *regions, size_t source)
 {
+	int overwritten = verify_copy_find_overwritten(session->legs.uuid);
 	uint16_t passed_over = 0;
 
 	for (size_t leg = 0; leg < source; leg++)
 		passed_over |= PLACE_BIT(verify_legs_place(session->log, &session->legs, leg));
 	clear_progress(session);
+	if (overwritten) {
+		say(session,
+		    "nothing was copied, because another program has written to leg %d: take that "
+		    "out with 'clogctl leg %s fail %d', and see 'clogctl examine'",
+		    overwritten, session->log->title, overwritten);
+		return false;
+	}
 	if (leg_reader_is_current(&session->legs) &&
 	    verify_copy(session->legs.uuid, regions, passed_over, session->object ? NULL : stdout))
 		return true;

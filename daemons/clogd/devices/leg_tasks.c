@@ -165,7 +165,7 @@ static void done(struct work *work)
 	else if (task->what == LEG_LOOK)
 		tasks->seen(tasks->context, task->uuid, task->result, &task->sight);
 	else if (task->what == LEG_ADVANCE)
-		tasks->advanced(tasks->context, task->uuid);
+		tasks->advanced(tasks->context, task->uuid, task->result);
 	else
 		tasks->changed(tasks->context, task->uuid, task->result, task->ready_id);
 	free(task);

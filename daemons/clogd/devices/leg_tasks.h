@@ -28,7 +28,7 @@ struct leg_tasks {
 	void (*seen)(void *context, const char *uuid, int result, const struct legs_sight *sight);
 	void (*changed)(void *context, const char *uuid, int result, uint32_t ready_id);
 	/* The end of LEG_ADVANCE. The record in /run says how far it has come. */
-	void (*advanced)(void *context, const char *uuid);
+	void (*advanced)(void *context, const char *uuid, int result);
 	/* As engine_region_repaired() takes it. */
 	void (*repaired)(void *context, const char *uuid, const struct repair_result *result);
 	/* Before an answer that tells of disks: which devices they are. */

@@ -29,7 +29,8 @@ void legs_child_refresh_labels(const struct legs_request *request)
 
 int legs_child_advance_labels(const struct legs_request *request)
 {
-	const struct label_update update = {.advances = true, .timeout_ms = LABEL_DISK_HURRIED_MS};
+	const struct label_update update = {
+		.advances = true, .checks_legs = true, .timeout_ms = LABEL_DISK_HURRIED_MS};
 
 	return label_update(request->uuid, &update);
 }
@@ -99,7 +100,8 @@ static void judge_unused(struct look *look, uint8_t place)
 	disk.error = label_member_disk(id, disk.number);
 	if (!disk.error)
 		label_disk_read(&disk, 1, LABEL_DISK_HURRIED_MS);
-	if (disk.error || !label_disk_is(&disk, id) || label_disk_is_clone(&disk)) {
+	if (disk.error || !label_disk_is(&disk, id) || label_disk_is_clone(&disk) ||
+	    disk.label.is_overwritten) {
 		finding->works = false;
 		if (disk.error && !has_vanished(disk.error))
 			return;
@@ -118,8 +120,34 @@ static void judge_unused(struct look *look, uint8_t place)
 		finding->obstacle = OBSTACLE_NONE;
 }
 
+/*
+ * A disk that is out of use, and was overwritten, gets its label back and then a full copy. But a signature means that somebody
+ * has data there, and may still be writing from another host: then the disk stays free until an administrator gives it back.
+ */
+static void reclaim(struct look *look, uint8_t place, const struct label_disk *disk)
+{
+	const struct label *label = &disk->label;
+	bool is_wanted = look->newest.entry.readd & PLACE_BIT(place);
+	enum disk_obstacle obstacle = OBSTACLE_NONE;
+
+	if (label_record_is_newer(&label->record, &look->newest))
+		return;
+	if (!is_wanted && *disk->signature)
+		obstacle = OBSTACLE_SIGNATURE;
+	else if (!is_wanted && label_judge(&look->newest, label) == LABEL_DIVERGED)
+		obstacle = OBSTACLE_DATA;
+	else if (label_member_remap(label->header.id, disk) == -EBUSY)
+		obstacle = OBSTACLE_BUSY;
+	else
+		(void)label_disk_restore(disk, &label->header, look->newest.shape.size_sectors,
+					 false);
+	look->replaced |= PLACE_BIT(place);
+	if (obstacle != OBSTACLE_NONE)
+		look->findings[place] = (struct legs_finding){.works = true, .obstacle = obstacle};
+}
+
 /* The next look probes what this one finds. */
-static void search(const struct look *look)
+static void search(struct look *look)
 {
 	struct label_scan scan;
 
@@ -133,8 +161,10 @@ static void search(const struct look *look)
 		if (!(look->lost & PLACE_BIT(place)) || !disk || label_disk_is_clone(disk) ||
 		    (twin && !label_disk_is_clone(twin)))
 			continue;
-		if (!(look->in_use & PLACE_BIT(place)) ||
-		    label_is_target(&look->newest, &disk->label))
+		if (!(look->in_use & PLACE_BIT(place)) && disk->label.is_overwritten)
+			reclaim(look, place, disk);
+		else if (!(look->in_use & PLACE_BIT(place)) ||
+			 label_is_target(&look->newest, &disk->label))
 			(void)label_member_remap(id, disk);
 	}
 	label_scan_free(&scan);

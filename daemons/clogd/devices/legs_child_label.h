@@ -10,7 +10,10 @@
 int legs_child_secure_labels(const struct legs_request *request);
 /* After a change of the record that needed no new table, such as the end of the first copy. */
 void legs_child_refresh_labels(const struct legs_request *request);
-/* Writes them with their next generation, so that a snapshot from before shows as one. 0 or a negative errno. */
+/*
+ * Writes them with their next generation, so that a snapshot from before shows as one. 0 or a negative errno; -EUCLEAN: a leg in
+ * use has been overwritten or rolled back, so the legs need a look.
+ */
 int legs_child_advance_labels(const struct legs_request *request);
 /*
  * Corrects what the probes have found: whether a labelled disk may be overwritten follows from its label, not from its data.

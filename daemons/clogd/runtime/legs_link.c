@@ -239,11 +239,13 @@ static void changed(void *context, const char *uuid, int result, uint32_t ready_
 	labels_helper_ended(runtime, uuid);
 }
 
-static void advanced(void *context, const char *uuid)
+static void advanced(void *context, const char *uuid, int result)
 {
 	struct runtime *runtime = context;
 
 	removals_helper_ended(&runtime->removals, uuid);
+	if (result == -EUCLEAN)
+		engine_leg_failed(runtime->engine, runtime_now_ms(runtime), uuid);
 	labels_helper_ended(runtime, uuid);
 }
 

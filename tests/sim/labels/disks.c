@@ -45,6 +45,17 @@ static bool hangs(const struct mirror *mirror, uint32_t node, uint32_t number)
 
 /* --- reading --- */
 
+static void read_area(const struct mirror *mirror, int index, struct label_disk *disk)
+{
+	const struct label_area *area = &mirror->labels->areas[index];
+
+	disk->label = area->label;
+	if (area->label.kind == LABEL_VALID && mirror->logs[index])
+		label_add_log(mirror->logs[index]->bytes, &disk->label);
+	if (area->has_signature)
+		snprintf(disk->signature, sizeof(disk->signature), "LVM2_member");
+}
+
 void label_disk_read(struct label_disk *disks, size_t count, unsigned int timeout_ms)
 {
 	const struct process *process = process_current();
@@ -65,8 +76,11 @@ void label_disk_read(struct label_disk *disks, size_t count, unsigned int timeou
 		disk->error = index < 0 ? index : 0;
 		disk->sectors = index < 0 ? 0 : DISK_SECTORS;
 		disk->sector_bytes = index < 0 ? 0 : SECTOR_BYTES;
-		disk->label =
-			index < 0 ? (struct label){0} : process->mirror->labels->areas[index].label;
+		disk->medium = LABEL_ON_DISK;
+		disk->label = (struct label){0};
+		*disk->signature = '\0';
+		if (index >= 0)
+			read_area(process->mirror, index, disk);
 	}
 }
 
@@ -283,9 +297,38 @@ static void erase(struct mirror *mirror, uint32_t disk)
 		area->bytes = arena_new(&mirror->world->arena, AREA_BYTES);
 	memset(area->bytes, 0, AREA_BYTES);
 	area->label = (struct label){0};
+	area->has_signature = false;
 	if (!mirror->logs[disk])
 		mirror->logs[disk] = disk_new(mirror->world, mirror, 0);
 	disk_erase(mirror->logs[disk]);
+}
+
+/* Only the daemon's helper calls it, which keeps no records. */
+int label_disk_restore(const struct label_disk *disk, const struct label_header *header,
+		       uint64_t size_sectors, bool keeps_records)
+{
+	const struct process *process = process_current();
+	struct mirror *mirror = process->mirror;
+	struct label_disk now = *disk;
+	struct label_area *area;
+	int index;
+
+	(void)size_sectors;
+	(void)keeps_records;
+	process_step();
+	label_disk_read(&now, 1, LABEL_DISK_PATIENT_MS);
+	if (!label_disk_is(&now, header->id) || !now.label.is_overwritten)
+		return now.error ? now.error : -ESTALE;
+	index = reach(mirror, process->node->id, san_parse_number(disk->number));
+	area = &mirror->labels->areas[index];
+	TRACE(process->world, process->node->id, "the label of disk %d of %s is restored", index,
+	      mirror->uuid);
+	erase(mirror, (uint32_t)index);
+	for (size_t copy = 0; copy < LABEL_HEADER_COPIES; copy++)
+		label_header_encode(header,
+				    area->bytes + LABEL_HEADER_OFFSET + copy * LABEL_BLOCK_BYTES);
+	label_decode(area->bytes, &area->label);
+	return 0;
 }
 
 int disks_format(uint32_t disk, const char *replaces)
@@ -362,6 +405,20 @@ void disks_roll_back(struct mirror *mirror)
 	labels->areas[disk] = labels->snapshot.area;
 	labels->snapshot.area.bytes = NULL;
 	disk_restore(mirror->logs[disk], labels->snapshot.log);
+	mirror->legs.exchanged |= 1U << disk;
+	mirror->exchanged = disk;
+}
+
+void disks_overwrite(struct mirror *mirror, uint32_t disk, bool has_signature)
+{
+	struct label_area *area = &mirror->labels->areas[disk];
+
+	TRACE(mirror->world, 0, "another program overwrites disk %u of %s", disk, mirror->uuid);
+	memset(area->bytes + LABEL_HEADER_OFFSET, 0x5a, SECTOR_BYTES);
+	label_decode(area->bytes, &area->label);
+	(void)label_add_copy(area->bytes + LABEL_BYTES, &area->label);
+	area->has_signature = has_signature;
+	disk_erase(mirror->logs[disk]);
 	mirror->legs.exchanged |= 1U << disk;
 	mirror->exchanged = disk;
 }

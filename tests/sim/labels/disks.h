@@ -17,6 +17,7 @@ struct mirror;
 struct label_area {
 	uint8_t *bytes; /* LABEL_BYTES and the copy of the ring; NULL: nothing was ever written */
 	struct label label; /* what they say */
+	bool has_signature; /* of another program */
 };
 
 struct labels {
@@ -51,6 +52,12 @@ void disks_take_snapshot(struct mirror *mirror, uint32_t disk);
 bool disks_snapshot_is_outdated(const struct mirror *mirror);
 /* Its label and its log area are those of the snapshot again. Its data is worthless, as that of an exchanged disk (legs.h). */
 void disks_roll_back(struct mirror *mirror);
+
+/*
+ * Another program formats the disk, and writes to it. One header, the log and the data are worthless. Unless it `has_signature`,
+ * that has been erased again.
+ */
+void disks_overwrite(struct mirror *mirror, uint32_t disk, bool has_signature);
 
 /* The label of that disk has other legs in use, and the mirror has none of these any more. */
 bool disks_label_names_former_legs(const struct mirror *mirror, uint32_t disk);

@@ -12,6 +12,8 @@
 #include "tests/sim/node/node.h"
 #include "tests/sim/shared/mirror.h"
 
+#include <errno.h>
+
 #define TEND_AGAIN_MS 5000
 
 static struct legs_request request_for(const struct legs_layout *layout)
@@ -38,12 +40,14 @@ void helper_refresh_labels(void)
 void helper_advance_labels(void)
 {
 	const struct legs_request request = request_for(NULL);
+	int result = legs_child_advance_labels(&request);
 	struct daemon *daemon;
 
-	(void)legs_child_advance_labels(&request);
 	process_step();
 	daemon = node_listening_daemon(process_current()->node);
 	if (daemon) {
+		if (result == -EUCLEAN)
+			engine_leg_failed(daemon->engine, daemon_now_ms(daemon), request.uuid);
 		store_share_generations(daemon, request.uuid);
 		daemon_settle(daemon);
 	}

@@ -79,10 +79,16 @@ static void restore(void *context, uint64_t argument)
 		return;
 	}
 	faults_run_kind(world, FAULT_BLACKOUT);
-	disks_roll_back(mirror);
+	if (world->clock.now_us % 3) {
+		disks_roll_back(mirror);
+		return;
+	}
+	mirror->labels->snapshot.area.bytes = NULL;
+	disks_overwrite(mirror, mirror->labels->snapshot.disk, false);
 }
 
-/* A snapshot, then a stop of the mirror on one node, and the rollback as soon as another leg has all data. */
+/* A snapshot, then a stop of the mirror on one node, and the rollback as soon as another leg has all data. Now and then another
+ * program overwrites that disk instead. */
 void faults_roll_back(struct world *world)
 {
 	struct mirror *mirror = world->mirrors[faults_any_mirror(world)];

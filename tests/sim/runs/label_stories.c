@@ -13,6 +13,7 @@
 #include "tests/sim/runs/faults.h"
 #include "tests/sim/runs/run.h"
 #include "tests/sim/runs/story.h"
+#include "tests/sim/shared/disk.h"
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/users/admin.h"
 #include "tests/sim/users/redefine.h"
@@ -640,6 +641,50 @@ static void tell_leg_is_rolled_back_after_crash(struct world *world)
 	story_expect(world, count_copies(world) - copies >= REGIONS, "the leg gets a full copy");
 }
 
+static void overwrite_first_leg(struct world *world, bool has_signature)
+{
+	story_start_fenced(world);
+	story_expect_writes(world);
+	story_power_off_all(world);
+	disks_overwrite(mirror_of(world), 0, has_signature);
+	world_start(world);
+	story_expect_writes(world);
+}
+
+static void tell_leg_is_overwritten(struct world *world)
+{
+	overwrite_first_leg(world, false);
+	run_converge(world);
+}
+
+static void tell_leg_is_formatted(struct world *world)
+{
+	const struct label_area *area;
+
+	overwrite_first_leg(world, true);
+	area = &mirror_of(world)->labels->areas[0];
+	story_run_ms(world, 200000);
+	story_expect(world, area->has_signature, "the other program keeps the disk");
+	story_set_leg_offline(world, 1, 0, false);
+	run_converge(world);
+	story_expect(world, !area->label.is_overwritten, "the disk has its label back");
+}
+
+/* Nothing but the log shows it. */
+static void tell_log_is_erased(struct world *world)
+{
+	story_start_fenced(world);
+	story_expect_writes(world);
+	story_run_ms(world, 10000);
+	story_power_off_all(world);
+	disk_erase(mirror_of(world)->logs[0]);
+	mirror_of(world)->legs.exchanged |= 1U;
+	mirror_of(world)->exchanged = 0;
+	world_start(world);
+	story_expect_writes(world);
+	run_converge(world);
+}
+
 /* A node writes the record that drops a leg. That lands when the leg is back, and has a later one. */
 static void tell_label_lands_late(struct world *world)
 {
@@ -989,7 +1034,11 @@ const struct story label_stories[] = {
 	      "nodes that remember start without the leg with the log"),
 	STORY(first_leg_is_lost_as_resync_ends, "as soon as the status calls the resync finished"),
 	STORY(leg_is_rolled_back, "a leg that is restored from a snapshot gets a full copy"),
-	STORY(only_leg_is_rolled_back, "every node notices that, also without the other leg"),
+	STORY(leg_is_overwritten, "so does one that another program has written to"),
+	STORY(leg_is_formatted,
+	      "with that program's signature, only when an administrator says so"),
+	STORY(log_is_erased, "the resync after the loss of a log does not copy from its leg"),
+	STORY(only_leg_is_rolled_back, "every node notices a rollback, also without the other leg"),
 	STORY(rollback_follows_full_stores,
 	      "a node that could not save does not vouch for the leg"),
 	STORY(last_leg_is_rolled_back_after_full_stores, "nor does it believe the leg's own label"),
