@@ -63,16 +63,19 @@ class Corosync:
         conf = corosync_conf(node_count, self.lab.token_ms, self.lab.totem, device.address if device else "", id_step)
         return f"cat >/etc/corosync/corosync.conf <<'END'\n{conf}END\n"
 
-    def start_corosync(self, node_count: int = 0, id_step: int = 1) -> None:
+    def start_corosync(self, node_count: int = 0, id_step: int = 1, edit: str = "") -> None:
         """Returns before it is quorate: see Lab.wait_quorate. By default all nodes of the lab are configured.
 
-        Node IDs are the multiples of `id_step`. Lab.wait_quorate works only with 1.
+        Node IDs are the multiples of `id_step`. Lab.wait_quorate works only with 1. `edit` is a script of sed for the
+        configuration.
         """
         if self.corosync_is_up():
             raise LabError(f"{self.name}: corosync runs already")
         self.corosync_log_start = os.path.getsize(self.logs["corosync"])
-        self.corosync = self.start(f"{self.configure_corosync(node_count or self.lab.node_count, id_step)}{FREE_SHARED_MEMORY}\n"
-                                   f"ulimit -s {STACK_KB}; exec corosync -f >{LOG_LINE} 2>&1")
+        configure = self.configure_corosync(node_count or self.lab.node_count, id_step)
+        if edit:
+            configure += f"sed -i '{edit}' /etc/corosync/corosync.conf\n"
+        self.corosync = self.start(f"{configure}{FREE_SHARED_MEMORY}\nulimit -s {STACK_KB}; exec corosync -f >{LOG_LINE} 2>&1")
 
     def start_qdevice(self) -> None:
         """Only when the node has joined the others. If it registers meanwhile, their Corosync 3.1.7 can fail an assertion
