@@ -66,6 +66,7 @@ static void parse_node(struct json_object *object, struct node_status *node)
 		.other_half = parse_ids(json_member(object, "rivals")),
 		.unfenced = parse_ids(json_member(object, "unfenced")),
 		.uptime_seconds = json_number(object, "uptime_s"),
+		.lacks_io_uring = strcmp(json_string(object, "log_io"), "threads") == 0,
 		.log_level = json_string(object, "log_level"),
 		.window_regions = json_number(settings, "window"),
 		.hold_ms = json_number(settings, "hold_ms"),
@@ -174,6 +175,17 @@ static void free_legs(struct log_status *log)
 	free(log->hanging);
 }
 
+static struct hazard_status parse_hazards(struct json_object *object)
+{
+	return (struct hazard_status){
+		.swap = json_string(object, "swap"),
+		.state_directory = json_string(object, "state_directory"),
+		.no_flush_above = json_string(object, "no_flush_above"),
+		.no_flush_below = json_string(object, "no_flush_below"),
+		.no_cache_claimed = json_string(object, "no_cache_claimed"),
+	};
+}
+
 static void parse_log(struct json_object *object, struct log_status *log)
 {
 	struct json_object *device = json_member(object, "log_device");
@@ -224,6 +236,7 @@ static void parse_log(struct json_object *object, struct log_status *log)
 		.lost_sector = json_number(json_member(object, "lost_sectors"), "first"),
 		.lost_sector_count = json_number(json_member(object, "lost_sectors"), "count"),
 		.repairs_sectors = json_flag(object, "repairs_sectors"),
+		.hazards = parse_hazards(json_member(object, "hazards")),
 		.verified = {.node = json_number(verified, "node"),
 			     .ended_s = json_number(verified, "ended"),
 			     .regions = json_number(verified, "regions"),

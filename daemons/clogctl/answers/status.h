@@ -84,6 +84,15 @@ struct hanging_disk {
 	struct id_list nodes;
 };
 
+/* What is wrong around the mirror on this node. Each is the path of a device or file, or "". */
+struct hazard_status {
+	const char *swap;
+	const char *state_directory;
+	const char *no_flush_above;
+	const char *no_flush_below;
+	const char *no_cache_claimed;
+};
+
 struct log_status {
 	const char *uuid;
 	const char *
@@ -135,6 +144,7 @@ struct log_status {
 	/* The resync cannot end, because no complete leg can read so many sectors from that one on. */
 	uint64_t lost_sector, lost_sector_count;
 	bool repairs_sectors; /* a resync takes from another leg what the first one cannot read */
+	struct hazard_status hazards;
 	struct verified_status verified;
 	struct counter_list counters;
 };
@@ -153,6 +163,7 @@ struct node_status {
 	uint64_t window_regions;
 	uint64_t hold_ms;
 	bool fencing;
+	bool lacks_io_uring;
 	struct counter_list counters;
 };
 

@@ -722,6 +722,10 @@ static enum outcome create_devices(struct attempt *attempt)
 						 count_readable_legs(attempt))))
 		(void)refuse(attempt, "the kernel or clogd refuses its table (%s): see their logs",
 			     strerror(-error));
+	if (error == -ENOPKG)
+		return refuse(attempt,
+			      "the kernel lacks the module dm-mirror or dm-delay: install "
+			      "the kernel's modules, and run 'modprobe -a dm-mirror dm-delay'");
 	/* Another node may have changed the legs meanwhile. */
 	if (error)
 		return is_patient(attempt) ? UP_AGAIN : UP_FAILED;

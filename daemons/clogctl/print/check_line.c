@@ -118,6 +118,8 @@ enum check_state check_print(const struct status *status, FILE *out)
 		text_append(said.text, sizeof(said.text), "; and %zu more", said.more);
 	if (severity == SEVERITY_WARNING)
 		say_counts(&said, status);
+	if (status->node.lacks_io_uring)
+		text_append(said.text, sizeof(said.text), "; io_uring is not in use");
 	fprintf(out, "CLOGD %s - ", words[severity]);
 	print_text(said.text, out);
 	print_data(status, out);

@@ -130,12 +130,22 @@ static void print_disks(const struct log_status *log, const struct page *page)
 	print_disk(page, "log device", path_of(&log->log_disk), width, text);
 }
 
+/* A mirror that was created with --keep-data has one leg without a label, and is protected like any labelled one. */
+static bool lacks_labels(const struct log_status *log)
+{
+	for (size_t i = 0; i < log->leg_count; i++)
+		if (disk_has_label(&log->legs[i].disk))
+			return false;
+	return log->leg_count > 0;
+}
+
 /* These are choices of the administrator and no faults, so they do not change the exit status. */
 static void print_unprotected(const struct node_status *node, const struct log_status *log,
 			      const struct page *page)
 {
 	bool is_unnumbered = log->attached.count && !log->devices_id;
 	bool is_lvms = strncmp(log->uuid, "LVM-", strlen("LVM-")) == 0;
+	char no_flush[LINE_SIZE];
 	const struct {
 		bool is_so;
 		const char *text;
@@ -162,8 +172,24 @@ static void print_unprotected(const struct node_status *node, const struct log_s
 		 "hide dirty regions. It needs at most 32 nodes in corosync.conf, 'slots = on', "
 		 "and a log device that is smaller than the mirror and has 384 KiB more than the "
 		 "log needs"},
+		{log->devices_id && lacks_labels(log),
+		 "the legs have no labels, so some failures can lose completed writes. Use a "
+		 "mirror "
+		 "of 'clogctl create', or run 'clogctl adopt' and replace the legs"},
+		{node->lacks_io_uring, STATUS_NO_IO_URING},
+		{*log->hazards.no_flush_below, no_flush},
+		{*log->hazards.no_cache_claimed,
+		 "the kernel lacks the module dm-log-writes or dm-zero, so a device on this mirror "
+		 "will pass no flushes on to a leg with a write cache that comes later. Install "
+		 "them, and stop and start the mirror"},
 	};
 
+	(void)snprintf(
+		no_flush, sizeof(no_flush),
+		"%s passes no flushes on, but a disk below it has a write cache. Unless that "
+		"survives a power failure, reload the device ('multipath -r' for a multipath "
+		"device)",
+		log->hazards.no_flush_below);
 	for (size_t i = 0; i < sizeof(gaps) / sizeof(gaps[0]); i++)
 		if (gaps[i].is_so)
 			print_subject(page, "unprotected", gaps[i].text);

@@ -207,6 +207,16 @@ static void print_unfenced_note(const struct status *status, const struct status
 	fputc('\n', out);
 }
 
+static void print_io_uring_note(const struct node_status *node, const struct status_look *look,
+				FILE *out)
+{
+	if (!node->lacks_io_uring)
+		return;
+	fputc('\n', out);
+	text_fold(out, "unprotected: " STATUS_NO_IO_URING, 0, INDENT, look->width);
+	fputc('\n', out);
+}
+
 /* What the table says already, that a log is being copied, is not said again. */
 static void print_notes(const struct status *status, const struct status_look *look, FILE *out)
 {
@@ -239,6 +249,7 @@ void status_print(const struct status *status, const struct status_look *look, F
 	status_print_node(status, look->colour, out);
 	if (!status->log_count) {
 		fputs("no logs\n", out);
+		print_io_uring_note(&status->node, look, out);
 		return;
 	}
 	widen(widths, &titles);
@@ -256,4 +267,5 @@ void status_print(const struct status *status, const struct status_look *look, F
 	print_notes(status, look, out);
 	print_node_note(&status->node, look, out);
 	print_unfenced_note(status, look, out);
+	print_io_uring_note(&status->node, look, out);
 }

@@ -8,6 +8,12 @@
 
 #include "daemons/clogctl/answers/status.h"
 
+#define STATUS_NO_IO_URING                                                                        \
+	"clogd does not use io_uring, so if it is killed while a log device hangs, no other "     \
+	"clogd "                                                                                  \
+	"can start on this node. Set 'io-uring = on' and the sysctl kernel.io_uring_disabled to " \
+	"0 or 1, and restart clogd"
+
 struct status_look {
 	bool colour;
 	int width; /* of the terminal; 0: lines may have any length */

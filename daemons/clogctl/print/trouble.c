@@ -183,6 +183,32 @@ static void say_lost_sectors(const struct log_status *log, struct trouble *troub
 		    log->lost_sector * SECTOR_BYTES);
 }
 
+static void say_swap(const struct log_status *log, struct trouble *trouble)
+{
+	text_append(trouble->text, sizeof(trouble->text),
+		    "the swap space %s is on this mirror, so this node may hang when a leg fails; "
+		    "run 'swapoff %s', and swap to a local disk",
+		    log->hazards.swap, log->hazards.swap);
+}
+
+static void say_state_directory(const struct log_status *log, struct trouble *trouble)
+{
+	text_append(trouble->text, sizeof(trouble->text),
+		    "clogd's directory %s is on this mirror, so writes may hang when a leg fails; "
+		    "move it to a local disk",
+		    log->hazards.state_directory);
+}
+
+static void say_no_flush(const struct log_status *log, struct trouble *trouble)
+{
+	text_append(
+		trouble->text, sizeof(trouble->text),
+		"a leg has a write cache, but %s passes no flushes on to it, so a power failure "
+		"may lose completed writes; on this node, run 'lvchange --refresh' if that is a "
+		"logical volume, or else stop and start that device",
+		log->hazards.no_flush_above);
+}
+
 size_t log_troubles(const struct log_status *log, struct trouble *troubles)
 {
 	const struct {
@@ -211,6 +237,9 @@ size_t log_troubles(const struct log_status *log, struct trouble *troubles)
 		 say_changing, false},
 		{!log->changing.count && *log->change_waits_for, SEVERITY_WARNING,
 		 say_changing_here, false},
+		{*log->hazards.no_flush_above, SEVERITY_WARNING, say_no_flush, false},
+		{*log->hazards.swap, SEVERITY_WARNING, say_swap, false},
+		{*log->hazards.state_directory, SEVERITY_WARNING, say_state_directory, false},
 		{log->sizes_differ, SEVERITY_WARNING, say_sizes, false},
 		/* To a node that is cut off all others look dead. */
 		{log->waits_for_fencing && !is_in_state(log, "frozen"), SEVERITY_CRITICAL,

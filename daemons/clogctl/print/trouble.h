@@ -17,7 +17,7 @@ struct trouble {
 	char text[800]; /* one line, without the name of the log */
 };
 
-#define TROUBLES_MAX 15
+#define TROUBLES_MAX 18
 
 /* The gravest first; returns how many. */
 size_t log_troubles(const struct log_status *log, struct trouble *troubles);

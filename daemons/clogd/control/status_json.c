@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "daemons/clogd/control/json_add.h"
+#include "daemons/clogd/devices/hazards.h"
 
 /* As a string: a JSON number would lose bits in most readers. */
 static void add_digest(struct json_object *object, uint64_t digest)
@@ -84,6 +85,8 @@ static struct json_object *make_node(const struct status_sources *sources)
 	if (sources->engine && sources->detail == STATUS_DIGESTS)
 		add_digest(node, engine_digest(sources->engine, &position));
 	json_add_string(node, "log_level", sources->log_level);
+	if (sources->log_io)
+		json_add_string(node, "log_io", sources->log_io);
 	if (status.settings)
 		json_add(node, "settings", make_settings(status.settings));
 	counters = make_counters(status.counters, status.counter_count);
@@ -262,6 +265,24 @@ static struct json_object *make_sectors(struct sector_range range)
 	return object;
 }
 
+static struct json_object *make_hazards(const struct uuidmap *all, const char *device)
+{
+	static const char *const names[HAZARDS] = {
+		[HAZARD_SWAP] = "swap",
+		[HAZARD_STATE_DIRECTORY] = "state_directory",
+		[HAZARD_NO_FLUSH_ABOVE] = "no_flush_above",
+		[HAZARD_NO_FLUSH_BELOW] = "no_flush_below",
+		[HAZARD_NO_CACHE_CLAIMED] = "no_cache_claimed",
+	};
+	const struct device_hazards *hazards = all ? uuidmap_find(all, device) : NULL;
+	struct json_object *object = json_object_new_object();
+
+	for (size_t i = 0; hazards && i < HAZARDS; i++)
+		if (*hazards->paths[i])
+			json_add_string(object, names[i], hazards->paths[i]);
+	return object;
+}
+
 static struct json_object *make_verified(const struct comparison *last)
 {
 	struct json_object *object = json_object_new_object();
@@ -347,6 +368,7 @@ static void add_log(void *context, const struct engine_log_status *log)
 	json_add_number(object, "missed", log->missed);
 	json_add_bool(object, "disks_left_alone", log->left_alone);
 	json_add(object, "hanging", make_hanging(visit->sources->engine, log->uuid));
+	json_add(object, "hazards", make_hazards(visit->sources->hazards, device));
 	json_add_ids(object, "changing_legs", log->changing, log->changing_count);
 	json_add_string(object, "change_waits_for",
 			log->change_waits_for ? log->change_waits_for : "");

@@ -1,0 +1,315 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A mirror has the queue limits of its legs after each kind of change, and fsync reaches the legs through all that is on it."""
+from typing import Sequence
+
+from lablib.cluster import Lab
+from lablib.clustered import SECTORS_PER_MB, ClusterMirror, wait_until
+from lablib.labelled import LabelledMirror, connect_all, disconnect_all, must, refusal
+from lablib.legs import SOON, ManagedMirror, start_daemon, wait_well
+from lablib.load import VerifiedLoad, await_more_writes
+from lablib.node import Node
+from lablib.programs.dm import in_sysfs
+from lablib.programs.released import TODAY
+from lablib.scenario import scenario
+
+DISKS = {"leg0": "17M", "leg1": "17M", "leg2": "17M", "leg3": "17M", "log": "3M"}
+NEEDS = {"nodes": 1, "corosync": False, "disks": DISKS, "modules": ("dm_zero",), "timeout": 240, "tags": ("limits",)}
+BEFORE_FLUSHES = "91722f63"     # its top devices took flushes only if a leg had a cache
+OPTIONS = f"--standalone --hold 1000 {SOON}"
+FSYNCS = 50
+FLUSHES_WORD = 15       # of a device's stat
+# All that a stacked device takes over from those below it, but write_cache, fua and write_zeroes_max_bytes.
+LIMITS = ("logical_block_size", "physical_block_size", "minimum_io_size", "optimal_io_size", "../alignment_offset",
+          "max_sectors_kb", "max_hw_sectors_kb", "max_segments", "max_segment_size", "discard_max_bytes",
+          "discard_granularity", "stable_writes", "rotational")
+PLAIN = {"write_cache": "write through", "rotational": "0", "stable_writes": "0", "max_sectors_kb": "64"}
+CACHED = {"write_cache": "write back", "rotational": "1", "stable_writes": "1", "max_sectors_kb": "32"}
+SYNCED_WRITES = """python3 -I - <<'END'
+import mmap, os
+block = mmap.mmap(-1, 4096)
+device = os.open("{path}", os.O_WRONLY | os.O_DIRECT | {flags})
+for _ in range({count}):
+    os.pwrite(device, block, 0)
+    {sync}
+END"""
+
+
+def folder(node: Node, disk: str) -> str:
+    return f"/sys/block/{node.device(disk).rsplit('/', 1)[1]}"
+
+
+def tune(node: Node, disk: str, limits: dict[str, str]) -> None:
+    node.run(" && ".join(f"echo '{value}' >{folder(node, disk)}/queue/{name}" for name, value in limits.items()))
+
+
+def begin(lab: Lab, cached: Sequence[str] = (), version: str = TODAY) -> Node:
+    node = lab[1]
+    node.version = version
+    for disk in DISKS:
+        tune(node, disk, CACHED if disk in cached else PLAIN)
+    node.run("rm -rf /var/log/legs")
+    start_daemon(node, options=OPTIONS)
+    connect_all(lab, [disk for disk in DISKS if disk != "log"])
+    return node
+
+
+def limits_of(node: Node, name: str) -> dict[str, str]:
+    return dict(zip(LIMITS, node.run(f"{in_sysfs(name)} cd $at/queue && cat {' '.join(LIMITS)}").out.split(), strict=True))
+
+
+def has_cache(node: Node, name: str) -> bool:
+    return node.sysfs_line(name, "queue/write_cache").strip() == "write back"
+
+
+def assert_follows(node: Node, name: str, leg: str) -> None:
+    """The mirror gets all limits of that leg, which is its strictest one."""
+    wanted = limits_of(node, leg)
+    try:
+        wait_until(lambda: limits_of(node, name) == wanted, f"{name} has the limits of {leg}")
+    finally:
+        assert limits_of(node, name) == wanted, (limits_of(node, name), wanted)
+    # dm-mirror cannot pass this request on.
+    assert node.sysfs_line(name, "queue/write_zeroes_max_bytes").strip() == "0"
+
+
+def stack_volume(node: Node, mirror: ClusterMirror) -> str:
+    """Like a logical volume, it takes over the mirror's limits now."""
+    return node.dm_create("volume", f"0 {SECTORS_PER_MB} linear {mirror.path} {SECTORS_PER_MB}")
+
+
+def flushes(node: Node, disks: Sequence[str]) -> list[int]:
+    lines = node.run("cat " + " ".join(f"{folder(node, disk)}/stat" for disk in disks)).out.splitlines()
+    return [int(line.split()[FLUSHES_WORD]) for line in lines]
+
+
+def assert_flushed(node: Node, path: str, disks: Sequence[str]) -> None:
+    """Each fsync, and each write with O_DSYNC, makes each of these disks flush its cache."""
+    for flags, sync in (("0", "os.fsync(device)"), ("os.O_DSYNC", "")):
+        before = flushes(node, disks)
+        node.run(SYNCED_WRITES.format(path=path, flags=flags, sync=sync, count=FSYNCS))
+        made = [after - old for after, old in zip(flushes(node, disks), before)]
+        assert min(made) >= FSYNCS, f"{FSYNCS} synchronous writes to {path} have made {made} flushes on {disks}"
+
+
+def assert_clogd_flushes(node: Node, mirror: ClusterMirror, disks: Sequence[str]) -> None:
+    """A region that was written without fsync becomes clean only after a flush."""
+    wait_until(lambda: mirror.status(node)["dirty"] == 0, "all regions are clean", 60)
+    before = flushes(node, disks)
+    node.run(f"dd if=/dev/zero of={mirror.path} bs=4k count=1 seek=1024 oflag=direct")
+    wait_until(lambda: mirror.status(node)["dirty"] == 0, "the region is clean", 60)
+    assert all(after > old for after, old in zip(flushes(node, disks), before))
+
+
+def switch_cache_on(node: Node, disk: str) -> None:
+    """As after a rescan of the disk, and a reload of its multipath device."""
+    tune(node, disk, {"write_cache": "write back"})
+    node.dm_undelay(f"d{disk}", disk, SECTORS_PER_MB)
+
+
+def replace(mirror: ClusterMirror, node: Node, old: str, new: str) -> None:
+    must(node, "leg", mirror.name, "replace", f"/dev/mapper/d{old}", f"/dev/mapper/d{new}")
+    wait_until(lambda: f"/dev/mapper/d{old}" not in [leg["path"] for leg in mirror.status(node)["legs"]], "the leg has left", 60)
+    wait_well(mirror)
+
+
+def assert_warned(node: Node, *words: str) -> None:
+    wait_until(lambda: node.clogctl_run("check").status == 1, "check warns")
+    for command in ("check", "status"):
+        result = node.clogctl_run(command)
+        assert result.status == 1 and all(word in result.out for word in words), result
+    node.lab.note(result.out)
+
+
+@scenario(**NEEDS)
+def limits_follow_replaced_legs(lab: Lab) -> None:
+    """Legs without a cache are replaced by stricter ones with a cache, and these by the former."""
+    node = begin(lab, cached=("leg2", "leg3"))
+    mirror = LabelledMirror(lab).create()
+    mirror.wait_complete()
+    volume = stack_volume(node, mirror)
+    assert_follows(node, "data", "dleg0")
+    load = VerifiedLoad(node, mirror.path, 8, size_mb=1).start()
+    replace(mirror, node, "leg0", "leg2")
+    assert_flushed(node, volume, ["leg2"])
+    replace(mirror, node, "leg1", "leg3")
+    assert_follows(node, "data", "dleg2")
+    assert_flushed(node, volume, ["leg2", "leg3"])
+    await_more_writes([load], 10)
+    load.stop()
+    load.verify(node)
+    assert_clogd_flushes(node, mirror, ["leg2", "leg3"])
+
+    for old, new in (("leg2", "leg0"), ("leg3", "leg1")):
+        node.run(f"blkdiscard -zf /dev/mapper/d{new}")
+        replace(mirror, node, old, new)
+    assert_follows(node, "data", "dleg0")
+    assert has_cache(node, "data")
+    node.dm_remove("volume")
+    mirror.down()
+    assert not [name for name in node.dm_names() if name.startswith("data")], node.dm_names()
+
+
+@scenario(**NEEDS)
+def limits_follow_an_added_leg(lab: Lab) -> None:
+    """The new leg has larger physical sectors and no discard. The mirror loses that with it, and gets it back."""
+    node = begin(lab)
+    mirror = LabelledMirror(lab).create()
+    mirror.wait_complete()
+    node.run("modprobe sd_mod && modprobe scsi_debug dev_size_mb=32 physblk_exp=3 opt_blks=0 delay=0 && "
+             "until [ -b /dev/sda ]; do sleep 0.1; done")
+    must(node, "leg", "data", "add", "/dev/sda")
+    wait_well(mirror)
+    assert_follows(node, "data", "data-clogd-write")
+    limits = limits_of(node, "data")
+    assert limits["physical_block_size"] == "4096" and limits["discard_max_bytes"] == "0", limits
+    must(node, "leg", "data", "remove", "3")
+    assert_follows(node, "data", "dleg0")
+    mirror.down()
+    node.run("modprobe -r scsi_debug")
+
+
+@scenario(**NEEDS)
+def limits_follow_a_spare(lab: Lab) -> None:
+    """Only the spare has a cache."""
+    node = begin(lab, cached=("leg2",))
+    mirror = LabelledMirror(lab).create("--spare", "/dev/mapper/dleg2")
+    wait_well(mirror)
+    volume = stack_volume(node, mirror)
+    node.dm_fail("dleg1")
+    node.run(f"dd if=/dev/zero of={volume} bs=4k count=1 oflag=direct")
+    wait_until(lambda: mirror.status(node)["legs"][2]["state"] == "in use", "the spare is in use", 90)
+    assert_flushed(node, volume, ["leg2"])
+    assert_follows(node, "data", "dleg2")
+
+
+@scenario(**NEEDS)
+def limits_follow_a_leg_that_was_absent(lab: Lab) -> None:
+    """The mirror starts without its only leg with a cache. When that is back, it gets flushes, and discards work."""
+    node = begin(lab, cached=("leg1",))
+    mirror = LabelledMirror(lab).create()
+    mirror.wait_complete()
+    mirror.down()
+    disconnect_all(lab, "leg1")
+    mirror.up()
+    volume = stack_volume(node, mirror)
+    node.run(f"dd if=/dev/zero of={volume} bs=4k count=1 oflag=direct conv=fsync")
+    connect_all(lab, ["leg1"])
+    mirror.wait_complete()
+    assert_flushed(node, volume, ["leg1"])
+    assert_follows(node, "data", "dleg1")
+    node.run(f"blkdiscard -f --length 1M {mirror.path}")
+
+
+@scenario(**NEEDS)
+def limits_follow_a_cache_that_is_switched_on(lab: Lab) -> None:
+    """An array switches its cache on under a running mirror. A limit that an administrator has set stays."""
+    node = begin(lab)
+    mirror = LabelledMirror(lab).create()
+    mirror.wait_complete()
+    volume = stack_volume(node, mirror)
+    node.run(f"{in_sysfs('data')} echo 16 >$at/queue/max_sectors_kb")
+    tune(node, "leg0", {"write_cache": "write back"})
+    wait_until(lambda: "/dev/mapper/dleg0 passes no flushes on" in node.clogctl("status", "data"), "the status names the LUN")
+    assert limits_of(node, "data")["max_sectors_kb"] == "16"
+
+    for disk in ("leg0", "leg1"):
+        switch_cache_on(node, disk)
+    wait_until(lambda: all(has_cache(node, name) for name in node.dm_names() if name.startswith("data") and "zero" not in name),
+               "all devices of the mirror take flushes, also that of its log")
+    assert_flushed(node, volume, ["leg0", "leg1"])
+    assert_clogd_flushes(node, mirror, ["leg0", "leg1"])
+    assert not mirror.status(node)["hazards"]
+
+
+@scenario(**NEEDS, variants={"": {"is_numbered": True}, "or-number": {"is_numbered": False}})
+def limits_follow_a_cache_without_labels(lab: Lab, is_numbered: bool) -> None:
+    """A mirror from a table follows its legs too, but not its log device. A volume on it is named until it is reloaded."""
+    node = begin(lab, cached=("log",))
+    if is_numbered:
+        mirror = ManagedMirror(lab).create()
+    else:
+        mirror = ClusterMirror(lab)
+        node.mirror_create(mirror.name, mirror.uuid, legs=["/dev/mapper/dleg0", "/dev/mapper/dleg1"])
+    wait_well(mirror)
+    volume = stack_volume(node, mirror)
+    assert not has_cache(node, mirror.name)
+    switch_cache_on(node, "leg1")
+    wait_until(lambda: has_cache(node, mirror.name), "the mirror takes flushes")
+    assert_flushed(node, mirror.path, ["leg1"])
+    assert_warned(node, "/dev/mapper/volume passes no flushes on", "lvchange --refresh")
+    node.run("dmsetup table volume | dmsetup load volume")
+    node.dm_resume("volume")
+    wait_well(mirror)
+    assert_flushed(node, volume, ["leg1"])
+
+
+@scenario(**NEEDS)
+def limits_follow_a_split_mirror_without_labels(lab: Lab) -> None:
+    """The mirror is split since a leg has failed, and takes flushes while it copies to a new leg with a cache."""
+    node = begin(lab, cached=("leg2",))
+    mirror = ManagedMirror(lab).create()
+    wait_well(mirror)
+    must(node, "leg", mirror.name, "fail", "2")
+    node.clogctl("resync-limit", "64K")
+    must(node, "leg", mirror.name, "replace", "2", "/dev/mapper/dleg2")
+    wait_until(lambda: mirror.status(node)["legs"][1]["state"] == "copying", "the copy has begun")
+    assert_flushed(node, mirror.path, ["leg2"])
+    node.clogctl("resync-limit", "none")
+    wait_well(mirror)
+    assert_follows(node, mirror.name, "dleg2")
+    assert_flushed(node, mirror.path, ["leg2"])
+
+
+@scenario(**NEEDS)
+def limits_follow_an_upgrade(lab: Lab) -> None:
+    """A running mirror that drops flushes takes them after an upgrade. The older version can still change and stop it."""
+    node = begin(lab, cached=("leg2", "leg3"), version=BEFORE_FLUSHES)
+    mirror = LabelledMirror(lab).create()
+    mirror.wait_complete()
+    volume = stack_volume(node, mirror)
+    replace(mirror, node, "leg0", "leg2")
+    assert not has_cache(node, "data")
+
+    def restart(version: str) -> None:
+        node.kill_clogd()
+        node.version = version
+        start_daemon(node, options=OPTIONS)
+
+    restart(TODAY)
+    wait_until(lambda: has_cache(node, "data"), "the mirror takes flushes")
+    assert_flushed(node, mirror.path, ["leg2"])
+    assert_follows(node, "data", "dleg2")
+    wait_until(lambda: mirror.status(node)["hazards"] == {"no_flush_above": volume}, "the volume is named")
+    node.dm_remove("volume")
+
+    restart(BEFORE_FLUSHES)
+    mirror.write(node)
+    wait_well(mirror)
+    replace(mirror, node, "leg1", "leg3")
+    assert_flushed(node, mirror.path, ["leg2", "leg3"])
+    mirror.down()
+    node.version = TODAY
+    mirror.up()
+    node.version = BEFORE_FLUSHES
+    mirror.down()
+    wait_until(lambda: not [name for name in node.dm_names() if name.startswith("data")], "no device is left")
+
+
+@scenario(**NEEDS)
+def mirror_starts_on_a_kernel_that_lacks_modules(lab: Lab) -> None:
+    """Without dm-delay the error names it. Without dm-log-writes the mirror works and follows its legs, and the status warns."""
+    node = begin(lab)
+    modprobe = node.run("cat /proc/sys/kernel/modprobe").out.strip()
+    node.run("modprobe -r dm_delay dm_log_writes && echo /bin/false >/proc/sys/kernel/modprobe")
+    try:
+        error = refusal(node, "create", "data", "/dev/mapper/dleg0", "/dev/mapper/dleg1", "--without-fencing")
+        assert "modprobe -a dm-mirror dm-delay" in error, error
+        node.run("modprobe -a dm-mirror dm-delay")
+        mirror = LabelledMirror(lab).create()
+        mirror.wait_complete()
+        wait_until(lambda: "lacks the module dm-log-writes" in node.clogctl("status", "data"), "the status names the module")
+        switch_cache_on(node, "leg0")
+        wait_until(lambda: has_cache(node, "data"), "the mirror takes flushes")
+        assert_flushed(node, mirror.path, ["leg0"])
+    finally:
+        node.run(f"echo {modprobe} >/proc/sys/kernel/modprobe && modprobe dm-delay")
