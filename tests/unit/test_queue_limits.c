@@ -206,6 +206,11 @@ static void a_volume_without_flushes_is_a_hazard_if_a_leg_has_a_cache(void **sta
 	hazards_add_lack_of_flush(&found, VOLUME);
 	assert_string_equal(hazard(HAZARD_NO_FLUSH_ABOVE), VOLUME);
 	assert_string_equal(hazard(HAZARD_NO_FLUSH_BELOW), "");
+
+	uuidmap_clear(&found, free);
+	set(VOLUME, "ro", "1");
+	hazards_add_lack_of_flush(&found, VOLUME);
+	assert_string_equal(hazard(HAZARD_NO_FLUSH_ABOVE), "");
 }
 
 static void a_multipath_device_without_flushes_is_a_hazard(void **state)

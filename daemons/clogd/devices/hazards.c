@@ -121,7 +121,10 @@ static bool add_unless_origin(void *context, const char *device)
 void hazards_add_lack_of_flush(struct uuidmap *found, const char *device)
 {
 	struct search search = {.found = found, .origin = device};
+	char read_only[8];
 
+	if (block_tree_read(device, "ro", read_only, sizeof(read_only)) && *read_only == '1')
+		return;
 	disk_name(&DISK_ROOTS, device, search.path);
 	if (block_tree_name_ends_with(device, LEGS_READ_SUFFIX)) {
 		search.hazard = HAZARD_NO_CACHE_CLAIMED;

@@ -37,14 +37,15 @@ static int check_idle(const char *name)
 static int use_loaded(const char *name, bool is_mirror, bool is_internal)
 {
 	int error = is_mirror ? dm_table_suspend(name) : dm_table_suspend_above(name, DRAIN_S);
+	struct dm_state state;
 
 	if (error) {
 		(void)dm_table_clear(name);
 		return error;
 	}
 	error = dm_table_resume(name, is_internal);
-	if (!error)
-		printf("%s\n", name);
+	if (!error && dm_table_state(name, &state) == 0)
+		printf("%s %s\n", state.number, name);
 	return error;
 }
 
@@ -113,9 +114,13 @@ static int update_mirror(const struct device_entry *entry)
 	struct legs_names names;
 	bool is_split;
 	int error = legs_names_of(entry->name, &names, &is_split);
-	int top_lock = error ? error : device_lock_open(names.user);
+	int top_lock;
 	int write_lock;
 
+	/* A change of legs must find the locks free for its second half, for which writes wait. */
+	if (error || table_cache_is_changing(entry->uuid))
+		return error ? error : -EBUSY;
+	top_lock = device_lock_open(names.user);
 	if (top_lock < 0)
 		return top_lock;
 	write_lock = device_lock_open(names.write);

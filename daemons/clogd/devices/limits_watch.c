@@ -42,9 +42,9 @@ struct limits_watch {
 	uint64_t retry_ms, pause_ms;
 	int last_error;
 	struct uuidmap hazards;
-	struct uuidmap settled;
 
 	/* While it is busy, these are the worker's. */
+	struct uuidmap settled;
 	struct uuidmap new_hazards;
 	struct uuidmap seen; /* is settled as soon as the outdated ones have been reloaded */
 	const char *words[1 + OUTDATED_MAX + 1]; /* for the helper */
@@ -83,10 +83,24 @@ static void settle(struct limits_watch *watch)
 	watch->last_error = 0;
 }
 
-static void take_name(void *into, const char *line)
+/* Such a device is settled, even if the helper fails with another one and is run again. */
+static void take_reloaded(void *into, const char *line)
 {
-	bytes_put_u8(into, ' ');
-	bytes_put_raw(into, line, strcspn(line, "\n"));
+	struct limits_watch *watch = into;
+	const char *name = line + strcspn(line, " ");
+	char device[DISK_NUMBER_SIZE];
+	const struct settled *seen;
+	struct settled *copy;
+
+	bytes_put_raw(&watch->reloaded, name, strcspn(name, "\n"));
+	(void)snprintf(device, sizeof(device), "%.*s", (int)(name - line), line);
+	seen = uuidmap_find(&watch->seen, device);
+	if (!seen)
+		return;
+	free(uuidmap_remove(&watch->settled, device));
+	copy = memory_new(1, sizeof(*copy));
+	*copy = *seen;
+	uuidmap_add(&watch->settled, copy->device, copy);
 }
 
 static void run_update(struct work *work)
@@ -96,7 +110,7 @@ static void run_update(struct work *work)
 	watch->words[0] = LIMITS_CHILD_UPDATE;
 	watch->words[1 + watch->outdated_count] = NULL;
 	bytes_reset(&watch->reloaded);
-	watch->error = device_helper_ask(watch->words, &watch->reloaded, take_name);
+	watch->error = device_helper_ask(watch->words, watch, take_reloaded);
 }
 
 static void retry_later(struct limits_watch *watch)

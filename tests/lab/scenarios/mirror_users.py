@@ -8,7 +8,7 @@ from lablib.legs import LEGS, start_daemon, wait_degraded, wait_well
 from lablib.node import Node
 from lablib.scenario import scenario
 
-ALONE = {"nodes": 1, "corosync": False, "modules": ("dm_zero", "loop"), "disks": {"leg0": "320M", "leg1": "320M", "other": "8M"},
+ALONE = {"nodes": 1, "corosync": False, "modules": ("dm_zero", "loop"), "disks": {"leg0": "610M", "leg1": "610M", "other": "8M"},
          "memory": "320M", "timeout": 300}
 MOUNT = "/run/mirror"
 FILE_MB = 256
@@ -97,7 +97,7 @@ def swap_on_a_mirror_is_named(lab: Lab) -> None:
 def leg_fails_on_a_node_full_of_dirty_pages(lab: Lab) -> None:
     """Nearly all memory is dirty pages of ext4 on the mirror when a leg fails. The leg is dropped, and all gets written."""
     node = lab[1]
-    mirror = begin(lab, "300M")
+    mirror = begin(lab, "600M")     # ext4 starts writing back when half of its free space is dirty
     mount_ext4(node, mirror.path)
     node.run("echo 3 >/proc/sys/vm/drop_caches")
     dirty_mb = min(meminfo_mb(node, "MemFree") - LEFT_MB, FILE_MB)

@@ -5,8 +5,8 @@ from typing import Sequence
 from lablib.cluster import Lab
 from lablib.clustered import SECTORS_PER_MB, ClusterMirror, wait_until
 from lablib.labelled import LabelledMirror, connect_all, disconnect_all, must, refusal
-from lablib.legs import SOON, ManagedMirror, start_daemon, wait_well
-from lablib.load import VerifiedLoad, await_more_writes
+from lablib.legs import LEGS, SOON, ManagedMirror, copied, start_daemon, start_daemons_anew, wait_well
+from lablib.load import VerifiedLoad, await_more_writes, stop_loads
 from lablib.node import Node
 from lablib.programs.dm import in_sysfs
 from lablib.programs.released import TODAY
@@ -219,6 +219,29 @@ def limits_follow_a_cache_that_is_switched_on(lab: Lab) -> None:
     assert_flushed(node, volume, ["leg0", "leg1"])
     assert_clogd_flushes(node, mirror, ["leg0", "leg1"])
     assert not mirror.status(node)["hazards"]
+
+
+@scenario(nodes=2, disks=DISKS, modules=("dm_zero",), timeout=240, tags=("limits",))
+def limits_follow_a_cache_while_all_nodes_write(lab: Lab) -> None:
+    """Each node reloads its devices by itself. No write fails or is lost, and nothing is resynced."""
+    lab.each(lambda node: [tune(node, leg, PLAIN) for leg in LEGS])
+    start_daemons_anew(lab)
+    connect_all(lab)
+    mirror = LabelledMirror(lab).create()
+    mirror.wait_complete()
+    before = copied(mirror)
+    loads = [VerifiedLoad(node, mirror.path, 2 * node.ident, size_mb=1).start() for node in lab.nodes]
+    await_more_writes(loads, 10)
+    lab.each(lambda node: [switch_cache_on(node, leg) for leg in LEGS])
+    wait_until(lambda: all(has_cache(node, "data-clogd-write") for node in lab.nodes), "the legs get flushes")
+    await_more_writes(loads, 10)
+    stop_loads(loads)
+    for node in lab.nodes:
+        assert_flushed(node, mirror.path, LEGS)
+    wait_well(mirror)
+    assert copied(mirror) == before
+    mirror.down()
+    mirror.assert_same_data()
 
 
 @scenario(**NEEDS, variants={"": {"is_numbered": True}, "or-number": {"is_numbered": False}})
