@@ -13,12 +13,11 @@
 /* Events come in bursts while the legs change, and writes wait for that. */
 #define AFTER_EVENT_NS (100ULL * 1000 * 1000)
 
-static void on_timer(void *data);
-
-static void check_after(struct runtime *runtime, uint64_t delay_ns)
+static void call_after(struct runtime *runtime, uint64_t delay_ns, void (*function)(void *data))
 {
-	if (qb_loop_timer_add(runtime->loop, QB_LOOP_LOW, delay_ns, runtime, on_timer,
-			      &runtime->limits.timer))
+	qb_loop_timer_handle ignored;
+
+	if (qb_loop_timer_add(runtime->loop, QB_LOOP_LOW, delay_ns, runtime, function, &ignored))
 		log_error("no timer, so the queue limits of mirrors are not kept up to date");
 }
 
@@ -31,10 +30,16 @@ static void check(struct runtime *runtime)
 	turn_give();
 }
 
-static void on_timer(void *data)
+static void on_period(void *data)
 {
 	check(data);
-	check_after(data, PERIOD_NS);
+	call_after(data, PERIOD_NS, on_period);
+}
+
+static void after_event(void *data)
+{
+	((struct runtime *)data)->limits.had_event = false;
+	check(data);
 }
 
 static int32_t on_swaps(int32_t descriptor, int32_t events, void *data)
@@ -46,10 +51,9 @@ static int32_t on_swaps(int32_t descriptor, int32_t events, void *data)
 
 void limits_link_event(struct runtime *runtime)
 {
-	if (qb_loop_timer_expire_time_remaining(runtime->loop, runtime->limits.timer) >
-		    AFTER_EVENT_NS &&
-	    qb_loop_timer_del(runtime->loop, runtime->limits.timer) == 0)
-		check_after(runtime, AFTER_EVENT_NS);
+	if (!runtime->limits.had_event)
+		call_after(runtime, AFTER_EVENT_NS, after_event);
+	runtime->limits.had_event = true;
 }
 
 void limits_link_init(struct runtime *runtime)
@@ -62,7 +66,7 @@ void limits_link_init(struct runtime *runtime)
 	if (link->swaps >= 0)
 		(void)qb_loop_poll_add(runtime->loop, QB_LOOP_LOW, link->swaps, POLLPRI, runtime,
 				       on_swaps);
-	check_after(runtime, AFTER_EVENT_NS);
+	call_after(runtime, AFTER_EVENT_NS, on_period);
 }
 
 void limits_link_free(struct limits_link *link)

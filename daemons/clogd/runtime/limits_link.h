@@ -3,13 +3,13 @@
 #ifndef CLOGD_DAEMONS_LIMITS_LINK_H
 #define CLOGD_DAEMONS_LIMITS_LINK_H
 
-#include <qb/qbloop.h>
+#include <stdbool.h>
 
 struct runtime;
 
 struct limits_link {
 	struct limits_watch *watch; /* owned */
-	qb_loop_timer_handle timer;
+	bool had_event;             /* of device-mapper, which a timer will follow with a check */
 	int swaps; /* /proc/swaps, to be polled for changes; -1: the kernel has no swap */
 };
 
