@@ -9,6 +9,17 @@
 
 _Static_assert(CTL_LINE_SIZE <= 256, "a line's length is one byte");
 
+/* Not "status digests": it takes time in proportion to the state, and writes wait meanwhile. */
+bool ctl_line_only_reads(const char *line)
+{
+	static const char *const lines[] = {"status", "status brief", "log-level", "resync-limit"};
+
+	for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++)
+		if (strcmp(line, lines[i]) == 0)
+			return true;
+	return strncmp(line, "map ", strlen("map ")) == 0;
+}
+
 void ctl_request_encode(const struct ctl_request *request, struct bytes_buffer *buffer)
 {
 	bytes_put_u8(buffer, PROTOCOL_VERSION);

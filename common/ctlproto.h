@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What clogctl and clogd say to each other, in the messages of libqb's IPC.
+ * What clogctl and clogd say to each other, in packets on the control socket. Versions before 0.3.0 have only
+ * a service of libqb's IPC, with the same requests and replies.
  *
  * One request, one reply. A reply that does not fit a message comes in pieces:
  * the client asks for each next one, so a slow client holds up nobody.
@@ -14,16 +15,25 @@
 
 #include "common/bytes.h"
 
-#define CTL_SERVICE     "clogd"
-#define CTL_MESSAGE_MAX (64U * 1024) /* bytes, libqb's header included */
-#define CTL_CHUNK_MAX   (60U * 1024) /* text in one reply */
-#define CTL_LINE_SIZE   256          /* with NUL */
+#define CTL_SOCKET      "/run/clogd.sock" /* SOCK_SEQPACKET; only root can make a name there */
+#define CTL_SERVICE     "clogd"           /* libqb's: an abstract name, which any user can take */
+#define CTL_MESSAGE_MAX (64U * 1024)      /* bytes, libqb's header included */
+#define CTL_CHUNK_MAX   (60U * 1024)      /* text in one reply */
+#define CTL_LINE_SIZE   256               /* with NUL */
 
 /* The exit status of clogctl, and of each reply. */
 enum ctl_status {
 	CTL_FINE = 0,
 	CTL_ATTENTION = 1, /* something needs attention, or the verb failed */
 	CTL_USAGE = 2,     /* not understood, or no daemon */
+};
+
+/* The first packet on the control socket: one byte from the daemon. */
+enum ctl_greeting {
+	CTL_REFUSED = 0,
+	CTL_BUSY = 1,
+	CTL_MAY_READ = 2, /* only lines for which ctl_line_only_reads() is true */
+	CTL_MAY_CHANGE = 3,
 };
 
 enum ctl_request_kind {
@@ -42,6 +52,9 @@ struct ctl_reply {
 	const char *text; /* this piece: not NUL-terminated; borrowed */
 	size_t text_size; /* at most CTL_CHUNK_MAX */
 };
+
+/* False for all that it does not know. */
+bool ctl_line_only_reads(const char *line);
 
 /* Both append to the buffer. */
 void ctl_request_encode(const struct ctl_request *request, struct bytes_buffer *buffer);

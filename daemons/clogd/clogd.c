@@ -52,13 +52,13 @@ static int fail_lock(const char *pid_file, int error)
 static int run(const struct options *options)
 {
 	int exit_status;
-	int error = process_lock(options->pid_file);
+	int error = process_make_run_directory();
 
 	if (error)
-		return fail_lock(options->pid_file, error);
-	error = process_make_run_directory();
-	if (error)
 		return fail(PROCESS_RUN_DIR, error);
+	error = process_lock(options->pid_file);
+	if (error)
+		return fail_lock(options->pid_file, error);
 	log_open(NAME, options->log_priority);
 	blackbox_remove_leftovers(NAME);
 	blackbox_catch_crashes(BLACKBOX_CRASH_PATH);

@@ -35,7 +35,7 @@ int table_cache_write(const char *uuid, const char *ending, const void *bytes, s
 	char path[PATH_SIZE];
 
 	path_of(uuid, ending, path);
-	(void)mkdir(PROCESS_RUN_DIR, 0755);
+	(void)mkdir(PROCESS_RUN_DIR, 0700);
 	(void)mkdir(DIRECTORY, 0700);
 	return atomic_file_write(path, bytes, size, ATOMIC_FILE_SHARED);
 }

@@ -203,7 +203,7 @@ static int ask(unsigned int timeout_ms, struct answer *answer)
 
 	(void)clock_gettime(CLOCK_MONOTONIC, &before);
 	(void)ualarm(alarm_us, alarm_us);
-	error = client_ask_service(service, timeout_ms, "status", answer);
+	error = client_ask_at("/nonexistent", service, timeout_ms, "status", answer);
 	(void)ualarm(0, 0);
 	(void)clock_gettime(CLOCK_MONOTONIC, &after);
 	took_ms =

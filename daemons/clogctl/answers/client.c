@@ -9,7 +9,9 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
+#include <sys/un.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "common/bytes.h"
 #include "common/memory.h"
@@ -57,9 +59,25 @@ static int wait_a_little(struct patience *patience, int descriptor)
 	return ppoll(&end, 1, &pause, NULL) < 0 ? -errno : 0;
 }
 
-/* --- connecting --- */
+/* --- both kinds of connection --- */
 
-/* libqb names the lack of a server by several errors. */
+struct connection {
+	int descriptor;
+	qb_ipcc_connection_t *libqb; /* NULL: it is to the control socket */
+	bool may_change;
+};
+
+/* Any user can listen at an abstract name, and claim that a mirror may start. */
+static bool is_daemon(int descriptor)
+{
+	struct ucred peer;
+	socklen_t size = sizeof(peer);
+
+	return getsockopt(descriptor, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 &&
+	       (peer.uid == 0 || peer.uid == geteuid());
+}
+
+/* The lack of a server has several errors. */
 static int connect_error(int error)
 {
 	switch (error) {
@@ -75,6 +93,62 @@ static int connect_error(int error)
 		return -error;
 	}
 }
+
+/* --- the control socket --- */
+
+/* The size of the packet, or a negative errno. */
+static ssize_t receive_packet(int descriptor, struct patience *patience, void *bytes, size_t size)
+{
+	struct pollfd end = {.fd = descriptor, .events = POLLIN};
+	uint64_t now = now_us();
+	int ready = now < patience->deadline_us
+			    ? poll(&end, 1, (int)((patience->deadline_us - now + 999) / 1000))
+			    : 0;
+	ssize_t got;
+
+	if (ready <= 0)
+		return ready ? -errno : -ETIMEDOUT;
+	got = recv(descriptor, bytes, size, 0);
+	return got > 0 ? got : got ? connect_error(errno) : -ECONNRESET;
+}
+
+static int greet(const char *path, struct patience *patience, struct connection *connection)
+{
+	struct sockaddr_un address = {.sun_family = AF_UNIX};
+	uint8_t greeting = CTL_REFUSED;
+	ssize_t got;
+
+	(void)snprintf(address.sun_path, sizeof(address.sun_path), "%s", path);
+	while (connect(connection->descriptor, (struct sockaddr *)&address, sizeof(address))) {
+		int error = errno == EAGAIN ? wait_a_little(patience, -1) : connect_error(errno);
+
+		if (error)
+			return error;
+	}
+	if (!is_daemon(connection->descriptor))
+		return -ENOENT;
+	got = receive_packet(connection->descriptor, patience, &greeting, sizeof(greeting));
+	if (got < 0)
+		return (int)got;
+	connection->may_change = greeting == CTL_MAY_CHANGE;
+	return greeting == CTL_REFUSED ? -EACCES : greeting == CTL_BUSY ? -EBUSY : 0;
+}
+
+static int connect_to_socket(const char *path, struct patience *patience,
+			     struct connection *connection)
+{
+	int error;
+
+	connection->descriptor = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	if (connection->descriptor < 0)
+		return -errno;
+	error = greet(path, patience, connection);
+	if (error)
+		close(connection->descriptor);
+	return error;
+}
+
+/* --- libqb's IPC, which is all that a daemon before 0.3.0 has --- */
 
 /* The queue of a server that accepts nobody is full after a while. */
 static int begin_connecting(const char *service, struct patience *patience,
@@ -111,27 +185,50 @@ static int read_handshake(int descriptor, int *refusal)
 	return end.revents & (POLLHUP | POLLERR) ? -ECONNRESET : -EAGAIN;
 }
 
+/* libqb would open the files that the handshake of an impostor names. */
+static void discard_input(int descriptor)
+{
+	char bytes[4096];
+
+	(void)shutdown(descriptor, SHUT_RDWR);
+	while (recv(descriptor, bytes, sizeof(bytes), MSG_DONTWAIT) > 0)
+		;
+}
+
+static int await_handshake(int descriptor, struct patience *patience, int *refusal)
+{
+	int error;
+
+	if (!is_daemon(descriptor)) {
+		discard_input(descriptor);
+		return -ENOENT;
+	}
+	while ((error = read_handshake(descriptor, refusal)) == -EAGAIN) {
+		error = wait_a_little(patience, descriptor);
+		if (error)
+			break;
+	}
+	return error;
+}
+
 /*
  * qb_ipcc_connect() waits for the server without a limit, and
  * qb_ipcc_connect_continue() not at all: it fails when not everything is there.
  * It has to be called all the same, for only it gives up what was begun.
  */
-static int connect_to(const char *service, struct patience *patience,
-		      qb_ipcc_connection_t **connection)
+static int connect_to_service(const char *service, struct patience *patience,
+			      struct connection *connection)
 {
-	int descriptor;
 	int refusal = 0;
-	int error = begin_connecting(service, patience, connection, &descriptor);
+	int error =
+		begin_connecting(service, patience, &connection->libqb, &connection->descriptor);
 	int result;
 
 	if (error)
 		return error;
-	while ((error = read_handshake(descriptor, &refusal)) == -EAGAIN) {
-		error = wait_a_little(patience, descriptor);
-		if (error)
-			break;
-	}
-	result = qb_ipcc_connect_continue(*connection);
+	connection->may_change = true;
+	error = await_handshake(connection->descriptor, patience, &refusal);
+	result = qb_ipcc_connect_continue(connection->libqb);
 	if (!result)
 		return 0;
 	if (error)
@@ -140,49 +237,66 @@ static int connect_to(const char *service, struct patience *patience,
 	return refusal ? refusal : result == -ENOMEM ? -ENOMEM : -ECONNRESET;
 }
 
-/* --- asking --- */
-
-static int send_request(qb_ipcc_connection_t *connection, const struct ctl_request *request)
+static ssize_t send_to_service(qb_ipcc_connection_t *connection, const struct bytes_buffer *request)
 {
-	struct qb_ipc_request_header header = {.id = REQUEST_ID};
-	struct bytes_buffer buffer = {0};
-	struct iovec parts[2];
-	ssize_t sent;
+	struct qb_ipc_request_header header = {.id = REQUEST_ID,
+					       .size = (int32_t)(sizeof(header) + request->size)};
+	const struct iovec parts[] = {{&header, sizeof(header)}, {request->data, request->size}};
 
-	ctl_request_encode(request, &buffer);
-	header.size = (int32_t)(sizeof(header) + buffer.size);
-	parts[0] = (struct iovec){.iov_base = &header, .iov_len = sizeof(header)};
-	parts[1] = (struct iovec){.iov_base = buffer.data, .iov_len = buffer.size};
-	sent = qb_ipcc_sendv(connection, parts, 2);
-	bytes_free(&buffer);
-	return sent < 0 ? connect_error((int)-sent) : 0;
+	return qb_ipcc_sendv(connection, parts, 2);
 }
 
 /* libqb's own wait goes by the clock on the wall, and a signal does not end it. */
-static int receive_reply(qb_ipcc_connection_t *connection, struct patience *patience,
-			 uint8_t *message, struct ctl_reply *reply)
+static ssize_t receive_from_service(const struct connection *connection, struct patience *patience,
+				    uint8_t *message)
 {
-	const size_t header_size = sizeof(struct qb_ipc_response_header);
-	int descriptor = -1;
 	ssize_t got;
 
-	(void)qb_ipcc_fd_get(connection, &descriptor);
 	patience->pause_us = PAUSE_FIRST_US;
-	while ((got = qb_ipcc_recv(connection, message, CTL_MESSAGE_MAX, 0)) == -ETIMEDOUT ||
+	while ((got = qb_ipcc_recv(connection->libqb, message, CTL_MESSAGE_MAX, 0)) == -ETIMEDOUT ||
 	       got == -EAGAIN) {
-		int error = wait_a_little(patience, descriptor);
+		int error = wait_a_little(patience, connection->descriptor);
 
 		if (error)
 			return error;
 	}
+	return got < 0 ? connect_error((int)-got) : got;
+}
+
+/* --- asking --- */
+
+static int send_request(const struct connection *connection, const struct ctl_request *request)
+{
+	struct bytes_buffer buffer = {0};
+	ssize_t sent;
+
+	ctl_request_encode(request, &buffer);
+	if (connection->libqb)
+		sent = send_to_service(connection->libqb, &buffer);
+	else
+		sent = send(connection->descriptor, buffer.data, buffer.size, MSG_NOSIGNAL) < 0
+			       ? -errno
+			       : 0;
+	bytes_free(&buffer);
+	return sent < 0 ? connect_error((int)-sent) : 0;
+}
+
+static int receive_reply(const struct connection *connection, struct patience *patience,
+			 uint8_t *message, struct ctl_reply *reply)
+{
+	const size_t header_size = connection->libqb ? sizeof(struct qb_ipc_response_header) : 0;
+	ssize_t got = connection->libqb ? receive_from_service(connection, patience, message)
+					: receive_packet(connection->descriptor, patience, message,
+							 CTL_MESSAGE_MAX);
+
 	if (got < 0)
-		return connect_error((int)-got);
+		return (int)got;
 	if ((size_t)got < header_size)
 		return -EBADMSG;
 	return ctl_reply_decode(message + header_size, (size_t)got - header_size, reply);
 }
 
-static int fetch(qb_ipcc_connection_t *connection, struct patience *patience, const char *line,
+static int fetch(const struct connection *connection, struct patience *patience, const char *line,
 		 struct bytes_buffer *text, enum ctl_status *status)
 {
 	struct ctl_request request = {.kind = CTL_RUN};
@@ -192,6 +306,8 @@ static int fetch(qb_ipcc_connection_t *connection, struct patience *patience, co
 
 	if (snprintf(request.line, sizeof(request.line), "%s", line) >= (int)sizeof(request.line))
 		return -EINVAL;
+	if (!connection->may_change && !ctl_line_only_reads(line))
+		return -EPERM;
 	message = memory_new(1, CTL_MESSAGE_MAX);
 	do {
 		error = send_request(connection, &request);
@@ -210,19 +326,24 @@ static int fetch(qb_ipcc_connection_t *connection, struct patience *patience, co
 	return error;
 }
 
-int client_ask_service(const char *service, unsigned int timeout_ms, const char *line,
-		       struct answer *answer)
+int client_ask_at(const char *path, const char *service, unsigned int timeout_ms, const char *line,
+		  struct answer *answer)
 {
 	struct patience patience = {.deadline_us = now_us() + (uint64_t)timeout_ms * 1000,
 				    .pause_us = PAUSE_FIRST_US};
 	struct bytes_buffer text = {0};
-	qb_ipcc_connection_t *connection;
-	int error = connect_to(service, &patience, &connection);
+	struct connection connection = {0};
+	int error = connect_to_socket(path, &patience, &connection);
 
+	if (error == -ENOENT)
+		error = connect_to_service(service, &patience, &connection);
 	if (error)
 		return error;
-	error = fetch(connection, &patience, line, &text, &answer->status);
-	qb_ipcc_disconnect(connection);
+	error = fetch(&connection, &patience, line, &text, &answer->status);
+	if (connection.libqb)
+		qb_ipcc_disconnect(connection.libqb);
+	else
+		close(connection.descriptor);
 	if (error) {
 		bytes_free(&text);
 		return error;
@@ -235,5 +356,5 @@ int client_ask_service(const char *service, unsigned int timeout_ms, const char 
 
 int client_ask(const char *line, struct answer *answer)
 {
-	return client_ask_service(CTL_SERVICE, CLIENT_TIMEOUT_S * 1000, line, answer);
+	return client_ask_at(CTL_SOCKET, CTL_SERVICE, CLIENT_TIMEOUT_S * 1000, line, answer);
 }

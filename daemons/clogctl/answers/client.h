@@ -17,13 +17,14 @@ struct answer {
 
 /*
  * 0, or a negative errno, at the latest after CLIENT_TIMEOUT_S: -ENOENT no
- * daemon, -EACCES not allowed, -EBUSY it has too many clients, -ETIMEDOUT it
+ * daemon, -EACCES not allowed, -EPERM allowed only to read, -EBUSY it has too many clients, -ETIMEDOUT it
  * hangs or is stopped, -ECONNRESET it ended meanwhile, -EPROTO a daemon of
  * another version, -EBADMSG an answer that is not understood, -EINTR a signal.
+ * A socket at which neither root nor this user listens counts as no daemon.
  */
 int client_ask(const char *line, struct answer *answer);
-/* The same of another socket and in another time, for tests. */
-int client_ask_service(const char *service, unsigned int timeout_ms, const char *line,
-		       struct answer *answer);
+/* The same with another time limit, and for tests, other names than CTL_SOCKET and CTL_SERVICE. */
+int client_ask_at(const char *path, const char *service, unsigned int timeout_ms, const char *line,
+		  struct answer *answer);
 
 #endif

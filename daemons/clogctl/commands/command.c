@@ -88,8 +88,11 @@ const char *command_ask_error(int error)
 	case -ENOENT:
 		return "no clogd runs on this node";
 	case -EACCES:
-		return "clogd does not answer this user: only root, and members of the group in "
-		       "its setting 'group'";
+		return "clogd does not answer this user: only root, and members of the groups in "
+		       "its settings 'group' and 'read-group'";
+	case -EPERM:
+		return "this user may only read the status: that needs root, or the group in "
+		       "clogd's setting 'group'";
 	case -ETIMEDOUT:
 		return "clogd does not answer within " STRING(
 			CLIENT_TIMEOUT_S) " s: it hangs or is stopped";

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The control socket: libqb IPC on the daemon's loop, for root and one group.
+ * Where clogctl reaches the daemon: the control socket, and libqb's IPC for older versions.
  * Each request line is handed on; its answer may come at once or later, and is
  * then fetched by the client piece by piece.
  */
@@ -16,13 +16,17 @@ struct ctl_server;
 
 struct ctl_server_settings {
 	qb_loop_t *loop;
-	const char *group; /* whose members may ask, besides root; "root" or NULL: nobody */
+	const char *path, *service;     /* CTL_SOCKET and CTL_SERVICE, except in tests */
+	const char *group, *read_group; /* as in ctl_access.h */
 	void *context;
 	/* Has the turn (turn.h). Each call is answered once, by ctl_server_answer(), or never when the client goes. */
 	void (*request)(void *context, uint64_t call, const char *line);
 };
 
-/* One server a process. NULL, with errno set; ENOENT: no such group. */
+/*
+ * One server a process; to be called without the turn. Writes must not depend on clogctl, so a socket that cannot be opened
+ * is only logged, and tried again. NULL, with errno set; ENOENT: no such group.
+ */
 struct ctl_server *ctl_server_new(const struct ctl_server_settings *settings);
 void ctl_server_free(struct ctl_server *server);
 

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
@@ -23,6 +24,9 @@
 #ifndef PR_SET_IO_FLUSHER /* Linux 5.6 */
 #define PR_SET_IO_FLUSHER 57
 #endif
+
+/* Not a name that ends in .lock: those belong to mirrors. */
+#define START_LOCK PROCESS_RUN_DIR "/starting"
 
 #define THREAD_STACK_BYTES (128 * 1024)
 #define MAIN_STACK_BYTES   (512 * 1024)
@@ -106,41 +110,71 @@ static int write_pid(int descriptor)
 }
 
 /*
+ * For a file that cannot be locked. A daemon has a write lock on it: -EAGAIN. But while none runs, any user who may read the file
+ * can get a read lock. Then the file is removed.
+ */
+static int remove_if_stale(int descriptor, const char *pid_file)
+{
+	struct flock whole = {.l_type = F_RDLCK, .l_whence = SEEK_SET};
+
+	if (fcntl(descriptor, F_GETLK, &whole))
+		return -errno;
+	if (whole.l_type != F_UNLCK)
+		return -EAGAIN;
+	return unlink(pid_file) && errno != ENOENT ? -errno : 0;
+}
+
+/*
  * The descriptor stays open for life: the lock is the process's, and closing
  * any descriptor of the file would drop it.
  */
-int process_lock(const char *pid_file)
+static int lock_pid_file(const char *pid_file)
 {
 	struct flock whole = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
-	int descriptor;
 
 	for (;;) {
-		descriptor = open(pid_file, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0644);
+		int descriptor = open(pid_file, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0644);
+		int error = 0;
+
 		if (descriptor < 0)
 			return -errno;
-		if (fcntl(descriptor, F_SETLK, &whole)) {
-			int error = errno == EACCES ? -EAGAIN : -errno;
-
-			close(descriptor);
-			return error;
-		}
-		if (is_current(descriptor, pid_file))
+		if (fcntl(descriptor, F_SETLK, &whole))
+			error = errno == EACCES || errno == EAGAIN
+					? remove_if_stale(descriptor, pid_file)
+					: -errno;
+		else if (is_current(descriptor, pid_file))
 			return write_pid(descriptor);
 		close(descriptor);
+		if (error)
+			return error;
 	}
 }
 
+/* Two daemons that start at once must not both replace the file. */
+int process_lock(const char *pid_file)
+{
+	int starting = open(START_LOCK, O_RDONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+	int error;
+
+	if (starting < 0)
+		return -errno;
+	error = flock(starting, LOCK_EX) ? -errno : lock_pid_file(pid_file);
+	close(starting);
+	return error;
+}
+
+/* If somebody else has made it with another mode, any user could take the locks in it. */
 int process_make_run_directory(void)
 {
 	struct stat status;
 
 	if (mkdir(PROCESS_RUN_DIR, 0700) == 0)
 		return 0;
-	if (errno != EEXIST)
+	if (errno != EEXIST || lstat(PROCESS_RUN_DIR, &status))
 		return -errno;
-	if (lstat(PROCESS_RUN_DIR, &status))
-		return -errno;
-	return S_ISDIR(status.st_mode) && status.st_uid == geteuid() ? 0 : -EEXIST;
+	if (!S_ISDIR(status.st_mode) || status.st_uid != geteuid())
+		return -EEXIST;
+	return chmod(PROCESS_RUN_DIR, 0700) ? -errno : 0;
 }
 
 void process_end(const char *pid_file)

@@ -19,6 +19,7 @@ int process_background(void);
 /*
  * Takes the lock on the pid file, held until the process ends, and writes the
  * pid. 0, -EAGAIN when another daemon holds it, or a negative errno.
+ * Needs PROCESS_RUN_DIR.
  */
 int process_lock(const char *pid_file);
 

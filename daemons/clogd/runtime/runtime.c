@@ -314,17 +314,16 @@ static int open_control(struct runtime *runtime)
 {
 	struct ctl_server_settings settings = {
 		.loop = runtime->loop,
+		.path = CTL_SOCKET,
+		.service = CTL_SERVICE,
 		.group = runtime->options->group,
+		.read_group = runtime->options->read_group,
 		.context = runtime,
 		.request = verbs_run,
 	};
-	int error;
 
 	runtime->ctl = ctl_server_new(&settings);
-	error = runtime->ctl ? 0 : -errno;
-	if (error == -ENOENT && settings.group)
-		log_error("--group: there is no group '%s'", settings.group);
-	return error;
+	return runtime->ctl ? 0 : -errno;
 }
 
 static int open_timer(struct runtime *runtime)

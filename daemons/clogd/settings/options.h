@@ -18,8 +18,9 @@ struct options {
 	bool replace_legs; /* take legs that fail out of use, and back */
 	bool slots;
 	bool io_uring;
-	int log_priority; /* syslog's */
-	char group[64];   /* may use the control socket, besides root */
+	int log_priority;    /* syslog's */
+	char group[64];      /* may use the control socket, besides root */
+	char read_group[64]; /* may use it to read */
 	char pid_file[128];
 	struct engine_settings engine; /* node and join_seed stay 0 */
 };

@@ -50,8 +50,10 @@ const struct setting settings[SETTINGS_COUNT] = {
 	 MEMBER(engine.fencing), .kind = SETTING_SWITCH},
 	{"log-level", "LEVEL", "least severe level logged: error, warning, notice,\ninfo or debug",
 	 MEMBER(log_priority), .kind = SETTING_LEVEL},
-	{"group", "NAME", "group whose members may use clogctl, besides\nroot", MEMBER(group),
+	{"group", "NAME", "group whose members may use clogctl\nlike root", MEMBER(group),
 	 SIZE(group), .kind = SETTING_GROUP},
+	{"read-group", "NAME", "group whose members may read the\nstatus", MEMBER(read_group),
+	 SIZE(read_group), .kind = SETTING_GROUP},
 	{"pid-file", "PATH", "PID file", MEMBER(pid_file), SIZE(pid_file), .kind = SETTING_PATH},
 	{"socket-buffer", "SIZE", "buffer for kernel requests", MEMBER(socket_buffer_bytes),
 	 .kind = SETTING_BYTES, .least = 64 * 1024, .most = NETLINK_BUFFER_MAX},
@@ -85,6 +87,7 @@ void settings_set_defaults(struct options *options)
 	options->io_uring = true;
 	options->log_priority = LOG_INFO;
 	(void)snprintf(options->group, sizeof(options->group), "root");
+	(void)snprintf(options->read_group, sizeof(options->read_group), "root");
 	(void)snprintf(options->pid_file, sizeof(options->pid_file), PROCESS_PID_FILE);
 	engine_settings_init(&options->engine);
 }

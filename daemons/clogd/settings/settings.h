@@ -37,7 +37,7 @@ struct setting {
 	bool bare;       /* a switch: the option alone means on */
 };
 
-#define SETTINGS_COUNT    20
+#define SETTINGS_COUNT    21
 #define SETTING_WHY_SIZE  256
 #define SETTING_TEXT_SIZE 256
 

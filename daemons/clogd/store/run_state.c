@@ -72,7 +72,7 @@ bool run_state_store(enum run_state_kind what, const char *uuid, const uint32_t 
 		unlink(path);
 		return true;
 	}
-	mkdir(PARENT, 0755);
+	mkdir(PARENT, 0700);
 	mkdir(directories[what], 0700);
 	result = write_numbers(path, uuid, numbers, count);
 	if (result < 0)

@@ -208,7 +208,7 @@ def examples_of_settings_and_resources(lab: Lab) -> None:
     """clogd.conf(5): good files, and the mistake is told as it says; ocf_clogd_mirror(7): as docs/pacemaker.md."""
     node = lab[1]
     check = f"{lab.binary('clogd')} --check-config"
-    good, group, unit, (asked, told) = [example.splitlines() for example in examples_of_page("clogd.conf.5")]
+    good, group, (asked, told) = [example.splitlines() for example in examples_of_page("clogd.conf.5")]
     node.run(GROUPS)
     for settings in (good, group):
         lines = "\n".join(settings)
@@ -216,7 +216,7 @@ def examples_of_settings_and_resources(lab: Lab) -> None:
         in_effect = node.run(f"{check} --config /run/example.conf").out.splitlines()
         assert set(settings) <= set(in_effect), (settings, in_effect)
     node.run("umount /etc/group")
-    assert unit[0] == "[Service]" and asked == "# clogd --check-config", (unit, asked)
+    assert asked == "# clogd --check-config", asked
     node.run("printf '\\n\\nwindow = 1k\\n' >/run/example.conf")
     result = node.run(f"{check} --config /run/example.conf", check=False)
     assert result.status == USAGE and told.replace("/etc/clogd/clogd.conf", "/run/example.conf") in result.err, result
