@@ -26,8 +26,10 @@ static void advance_labels(const struct command *command, const struct labelled_
 
 static int refuse_open(const struct command *command, const char *name)
 {
-	return command_fail_to(command, "%s is in use: unmount it, or close what has it open",
-			       name);
+	return command_fail_to(
+		command,
+		"%s is in use: unmount it, deactivate its volume group, or close what has it open",
+		name);
 }
 
 /* Somebody else may have removed the device, and left what is below it. */
