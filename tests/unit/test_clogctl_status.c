@@ -482,6 +482,13 @@ static void a_disk_that_hangs_is_named(void **state)
 	assert_says(text, "writes wait for node 3; I/O to a disk hangs there");
 	assert_severity(json, SEVERITY_CRITICAL);
 	free(text);
+
+	text = print_log(SAMPLE_STATUS(SAMPLE_LOG(
+		"m", "u", "active", "leg 1 hangs", 128,
+		"\"legs\":[{\"state\":\"in use\",\"path\":\"/dev/sdb\",\"wwid\":\"naa.1\"}],"
+		"\"hanging\":[{\"disk\":\"leg\",\"leg\":1,\"nodes\":[3]}],")));
+	assert_says(text, "hangs on node 3; on this node it is /dev/sdb, WWID naa.1");
+	free(text);
 }
 
 static void missing_protection_is_named_but_is_no_trouble(void **state)

@@ -86,9 +86,9 @@ static int erase_labels(const struct destruction *destruction)
 		    !label_reading_find(reading, record->members[place].id))
 			(void)command_fail_to(
 				destruction->command,
-				"warning: leg %d is not here: if it still has its label, "
+				"warning: leg %d (%s) is not here: if it still has its label, "
 				"erase that with 'clogctl wipe'",
-				place + 1);
+				place + 1, labelled_absent_name(record, place).text);
 	return status;
 }
 

@@ -262,3 +262,11 @@ struct labelled_name labelled_disk_name(const char *number)
 		(void)snprintf(name.text, sizeof(name.text), "%s", number);
 	return name;
 }
+
+struct disk_text labelled_absent_name(const struct label_record *record, uint8_t place)
+{
+	const char *id = record->members[place].id;
+	struct seen_disk seen = disk_set_file_find_seen(record->uuid, record, id);
+
+	return disk_name_text("", *seen.wwid || *seen.path ? seen.wwid : id, seen.path);
+}

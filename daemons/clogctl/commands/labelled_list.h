@@ -64,5 +64,7 @@ struct labelled_name {
 };
 /* What people call that device. */
 struct labelled_name labelled_disk_name(const char *number);
+/* For a member that is absent: its WWID and its last path, as far as they are known. */
+struct disk_text labelled_absent_name(const struct label_record *record, uint8_t place);
 
 #endif

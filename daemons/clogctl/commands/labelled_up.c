@@ -219,13 +219,10 @@ static uint16_t flawed_places(const struct attempt *attempt)
 
 static struct disk_text describe_disk(const struct attempt *attempt, uint8_t place)
 {
-	const char *id = attempt->record.members[place].id;
 	const char *number = attempt->places[place].number;
-	struct seen_disk seen = disk_set_file_find_seen(attempt->record.uuid, &attempt->record, id);
 
-	if (*number)
-		return disk_name_text(labelled_disk_name(number).text, "", "");
-	return disk_name_text("", *seen.wwid || *seen.path ? seen.wwid : id, seen.path);
+	return *number ? disk_name_text(labelled_disk_name(number).text, "", "")
+		       : labelled_absent_name(&attempt->record, place);
 }
 
 /* Appends a clause for each of these places that has a flaw. A log area shares that of its leg. */

@@ -192,7 +192,7 @@ struct disk_text leg_name_text(const struct defined_mirror *mirror, uint8_t plac
 
 	disk_name(&DISK_ROOTS, mirror->disks.numbers[place], path);
 	if (!*path && !*seen.wwid && !*seen.path)
-		return (struct disk_text){"absent"};
+		return (struct disk_text){"an absent disk"};
 	return disk_name_text(path, seen.wwid, seen.path);
 }
 

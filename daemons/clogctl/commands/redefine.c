@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "daemons/clogctl/commands/disk_token.h"
+#include "daemons/clogctl/commands/leg_name.h"
 #include "daemons/clogctl/commands/managed.h"
 #include "daemons/clogctl/commands/propose.h"
 #include "daemons/clogctl/commands/redefine_label.h"
@@ -484,7 +485,7 @@ int redefine_run(struct redefine *redefine)
 /* --- the plan in words --- */
 
 struct words {
-	char text[DISK_NAME_SIZE + 32];
+	char text[32];
 };
 
 static struct words name_place(const struct mirror_shape *shape, uint8_t place)
@@ -497,14 +498,12 @@ static struct words name_place(const struct mirror_shape *shape, uint8_t place)
 	return words;
 }
 
-static struct words name_disk(const struct defined_mirror *mirror, uint8_t place)
+static struct disk_text name_disk(const struct defined_mirror *mirror, uint8_t place)
 {
-	struct words words;
+	char path[DISK_NAME_SIZE];
 
-	disk_name(&DISK_ROOTS, mirror->disks.numbers[place], words.text);
-	if (!*words.text)
-		(void)snprintf(words.text, sizeof(words.text), "an absent disk");
-	return words;
+	disk_name(&DISK_ROOTS, mirror->disks.numbers[place], path);
+	return *path ? disk_name_text(path, "", "") : leg_name_text(mirror, place);
 }
 
 static bool is_log_area(const struct defined_mirror *mirror, uint8_t place)

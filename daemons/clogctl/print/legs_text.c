@@ -81,12 +81,15 @@ bool legs_text_failing(const struct log_status *log, char *text, size_t size)
 	*text = '\0';
 	for (size_t i = 0; i < log->leg_count; i++) {
 		const struct leg_status *leg = &log->legs[i];
+		const struct id_list hanging = log_hanging_on(log, i + 1);
+		bool fails = leg->failing_on.count;
 
-		if (!leg->failing_on.count || !leg_is_in_use(leg))
+		/* The daemon's reason tells of a leg that hangs, but not which disk that is. */
+		if (!leg_is_in_use(leg) || !(fails || (hanging.count && *leg->disk.path)))
 			continue;
-		text_nodes(nodes, sizeof(nodes), &leg->failing_on);
-		text_append(text, size, "%sleg %zu of %zu fails on %s", *text ? "; " : "", i + 1,
-			    log->leg_count, nodes);
+		text_nodes(nodes, sizeof(nodes), fails ? &leg->failing_on : &hanging);
+		text_append(text, size, "%sleg %zu of %zu %s on %s", *text ? "; " : "", i + 1,
+			    log->leg_count, fails ? "fails" : "hangs", nodes);
 		say_path(leg, text, size);
 	}
 	return *text;

@@ -14,7 +14,7 @@
  * daemon does not say; then the text is empty.
  */
 bool legs_text(const struct log_status *log, char *text, size_t size);
-/* The same of legs in use that fail: for a moment, or because no other one can replace them. */
+/* The same of legs in use that fail or hang: for a moment, or because no other one can replace them. */
 bool legs_text_failing(const struct log_status *log, char *text, size_t size);
 
 /* Everything about one disk but its name: its state, what it lacks, where it fails, and its identity. */
