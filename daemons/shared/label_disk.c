@@ -201,8 +201,7 @@ static void find_signature(int descriptor, const uint8_t *front, struct label_di
 	struct disk_signature signature;
 
 	parts[1].bytes = tail;
-	if (!label->record.generation || !parts[1].size ||
-	    read_at(descriptor, tail, parts[1].size, parts[1].offset_bytes) ||
+	if (!parts[1].size || read_at(descriptor, tail, parts[1].size, parts[1].offset_bytes) ||
 	    bytes_are_zero(tail, parts[1].size))
 		parts[1].size = 0;
 	if ((!label->is_overwritten && !parts[1].size) ||
@@ -456,7 +455,7 @@ static int restore(const void *context, size_t index, void *result)
 	if (strcmp(disk.label.header.id, write->id) != 0 ||
 	    (*write->id && !disk.label.is_overwritten))
 		return -ESTALE;
-	tail = find_tail(header, write->size_sectors, disk.sectors * 512);
+	tail = find_tail(header, write->keeps ? write->size_sectors : 0, disk.sectors * 512);
 
 	const uint64_t ranges[][2] = {
 		{LABEL_COPY_OFFSET, write->keeps ? 0 : LABEL_BACKUP_OFFSET},

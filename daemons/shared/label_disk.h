@@ -47,8 +47,8 @@ void label_disk_new_header(const char *number, struct label_header *header);
 int label_disk_format(const char *number, const struct label_header *header, bool keeps_data);
 /*
  * For a disk that was overwritten: erases the traces of the other program and the header of the log, and writes `header`.
- * `size_sectors`: of the mirror, whose data is left alone. Unless it `keeps_records`, the disk looks rolled back from the first
- * step on, and so gets a full copy. -ESTALE: it is no longer as it was read.
+ * Unless it `keeps_records`, the disk looks rolled back from the first step on, and so gets a full copy. If it does, the mirror's
+ * `size_sectors` of data are left alone. -ESTALE: it is no longer as it was read.
  */
 int label_disk_restore(const struct label_disk *disk, const struct label_header *header,
 		       uint64_t size_sectors, bool keeps_records);

@@ -57,6 +57,13 @@ static void force_does_not_create_a_damaged_mirror_anew(void **state)
 	assert_size(13 * MIB);
 }
 
+static void a_leg_without_a_label_is_not_free(void **state)
+{
+	(void)state;
+	a->is_unlabelled_leg = true;
+	assert_refused("belongs to a mirror");
+}
+
 static void the_smallest_leg_decides_the_size(void **state)
 {
 	(void)state;
@@ -168,6 +175,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(the_smallest_leg_decides_the_size),
+		TEST(a_leg_without_a_label_is_not_free),
 		TEST(force_does_not_create_a_damaged_mirror_anew),
 		TEST(sectors_and_regions_must_fit),
 		TEST(force_overrides_only_signatures_and_unused_labels),

@@ -58,6 +58,19 @@ static const char *find_obstacle(const struct mirror_line *line, struct label_re
 	return NULL;
 }
 
+/* NULL: nothing speaks against it. */
+static const char *check_name(const char *name)
+{
+	struct labelled_list list;
+	bool is_taken;
+
+	labelled_list_recall(&list);
+	is_taken = labelled_list_has(&list, name);
+	labelled_list_free(&list);
+	return is_taken ? "a labelled mirror that is stopped has that name"
+			: labelled_name_flaw(name);
+}
+
 static int adopt(const struct command *command, const char *name, bool is_dry_run)
 {
 	struct label_record record = {0};
@@ -73,8 +86,9 @@ static int adopt(const struct command *command, const char *name, bool is_dry_ru
 	/* Once more, for nodes that have joined the cluster since. */
 	if (!label_file_load(line.uuid, &record)) {
 		(void)snprintf(record.uuid, sizeof(record.uuid), "%s", line.uuid);
-		obstacle = labelled_name_flaw(name) ? labelled_name_flaw(name)
-						    : find_obstacle(&line, &record);
+		obstacle = check_name(name);
+		if (!obstacle)
+			obstacle = find_obstacle(&line, &record);
 	}
 	for (const char *at = line.uuid; *at && !obstacle; at++)
 		if (*at < '!' || *at > '~')

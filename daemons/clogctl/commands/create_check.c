@@ -9,6 +9,7 @@
 #include "common/disklog.h"
 #include "daemons/clogctl/print/text.h"
 #include "daemons/shared/device_node.h"
+#include "daemons/shared/label_file.h"
 #include "daemons/shared/paths.h"
 
 #define MIB_SECTORS 2048
@@ -29,6 +30,7 @@ void create_check_survey(struct create_request *request)
 		if (!disk->disk.error)
 			disk_probe_all(&disk->path, 1, PROCESS_RUN_DIR, LABEL_DISK_PATIENT_MS,
 				       &disk->probe);
+		disk->is_unlabelled_leg = label_file_has_unlabelled(disk->disk.hardware_id, "");
 		if (*disk->disk.label.header.uuid)
 			disk->use = labelled_find_use(&disk->disk.label);
 	}
@@ -107,6 +109,12 @@ static bool check_contents(const struct create_request *request, const struct cr
 	const char *mirror = *label->header.name ? label->header.name : "an unknown mirror";
 	struct disklog_header log;
 
+	if (disk->is_unlabelled_leg && !request->force)
+		return refuse(
+			plan,
+			"%s has no label, but belongs to a mirror that 'clogctl examine' shows: "
+			"destroy that first, or use --force",
+			disk->path);
 	if (is_kept(request, disk) && label->kind != LABEL_NONE)
 		return refuse(
 			plan,

@@ -15,7 +15,8 @@ struct create_disk {
 	struct disk_probe probe;
 	struct disk_extent extent;
 	struct disk_users users;
-	enum labelled_use use; /* of its label */
+	bool is_unlabelled_leg; /* or log device, of a mirror that this node remembers */
+	enum labelled_use use;  /* of its label */
 };
 
 struct create_request {

@@ -11,7 +11,10 @@
 
 #include "common/bytes.h"
 #include "common/memory.h"
+#include "daemons/shared/device_node.h"
 #include "daemons/shared/disk_work.h"
+#include "daemons/shared/label_disk.h"
+#include "daemons/shared/paths.h"
 
 #define DIRECT_IO_ALIGNMENT 4096
 
@@ -110,4 +113,42 @@ void disk_probe_all(const char *const *paths, size_t count, const char *director
 	for (size_t i = 0; i < count; i++)
 		probes[i].error = errors[i];
 	free(errors);
+}
+
+struct part {
+	const char *number;
+	struct disk_area area;
+};
+
+static int probe_part(const void *context, size_t index, void *result)
+{
+	const struct part *part = context;
+	struct disk_area area = part->area;
+	unsigned int major_number = 0;
+	unsigned int minor_number = 0;
+
+	(void)index;
+	(void)device_node_parse(part->number, &major_number, &minor_number);
+	area.descriptor = device_node_open(PROCESS_NODE_DIR, major_number, minor_number,
+					   O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	if (area.descriptor < 0)
+		return area.descriptor;
+	(void)posix_fadvise(area.descriptor, 0, 0, POSIX_FADV_DONTNEED);
+	return disk_content_signature(&area, result);
+}
+
+int disk_probe_signature(const char *number, uint64_t offset_sectors, uint64_t length_sectors,
+			 struct disk_signature *signature)
+{
+	const struct part part = {
+		number, {.offset_sectors = offset_sectors, .length_sectors = length_sectors}};
+	const struct disk_work work = {.run = probe_part,
+				       .context = &part,
+				       .result_size = sizeof(*signature),
+				       .lock_directory = PROCESS_RUN_DIR,
+				       .timeout_ms = LABEL_DISK_PATIENT_MS};
+	int error;
+
+	disk_work_run(&work, &number, 1, signature, &error);
+	return error;
 }

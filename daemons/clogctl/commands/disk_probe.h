@@ -25,5 +25,8 @@ struct disk_probe {
 /* Reads the disks at the same time. `directory`: for the locks of disk_work.h. */
 void disk_probe_all(const char *const *paths, size_t count, const char *directory,
 		    unsigned int timeout_ms, struct disk_probe *probes);
+/* Only the signature of a part of the disk MAJOR:MINOR, within the time limit for labels. 0 or a negative errno. */
+int disk_probe_signature(const char *number, uint64_t offset_sectors, uint64_t length_sectors,
+			 struct disk_signature *signature);
 
 #endif

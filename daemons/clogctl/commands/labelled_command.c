@@ -4,6 +4,7 @@
 #include <corosync/cmap.h>
 #include <errno.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -70,6 +71,16 @@ static uint64_t hash_node_list(cmap_handle_t cmap)
 	}
 }
 
+/* Two hosts without Corosync may share a SAN too. */
+static void name_standalone_node(struct label_cluster *cluster)
+{
+	char host[HOST_NAME_MAX + 1] = "";
+
+	(void)gethostname(host, sizeof(host) - 1);
+	(void)snprintf(cluster->nodes, sizeof(cluster->nodes), "%016" PRIx64,
+		       bytes_hash(BYTES_HASH_START, host, strcspn(host, ".")));
+}
+
 void labelled_read_cluster(struct label_cluster *cluster)
 {
 	cmap_handle_t cmap;
@@ -77,8 +88,10 @@ void labelled_read_cluster(struct label_cluster *cluster)
 	char *text;
 
 	*cluster = (struct label_cluster){0};
-	if (cmap_initialize(&cmap) != CS_OK)
+	if (cmap_initialize(&cmap) != CS_OK) {
+		name_standalone_node(cluster);
 		return;
+	}
 	if (cmap_get_string(cmap, "totem.cluster_name", &text) == CS_OK) {
 		(void)snprintf(cluster->name, sizeof(cluster->name), "%s", text);
 		free(text);

@@ -18,7 +18,7 @@ int labelled_need_root(const struct command *command);
 /* The device that a path or MAJOR:MINOR names. */
 int labelled_resolve(const struct command *command, const char *word,
 		     char number[DISK_NUMBER_SIZE]);
-/* From Corosync; all empty if that does not run. */
+/* From Corosync. If that does not run, the name is empty, and this host is the only node. */
 void labelled_read_cluster(struct label_cluster *cluster);
 /* Waits a while for a daemon that has just started to join the cluster and to have quorum. */
 int labelled_await_daemon(const struct command *command, struct labelled_node *node);

@@ -142,7 +142,7 @@ void labelled_list_judge(struct labelled_list *list, const struct label_cluster 
 void labelled_describe_owner(const struct labelled_mirror *mirror, char *text, size_t size)
 {
 	static const char *const doubts[] = {
-		[LABEL_OTHER_NODES] = "its labels name another cluster with the same name",
+		[LABEL_OTHER_NODES] = "its labels name other nodes",
 		[LABEL_OTHER_DEVICE] = "its labels may be those of a guest or of another host",
 		[LABEL_UNLABELLED_DISK] = "it names a disk that has no label",
 	};

@@ -16,6 +16,7 @@
 #include "common/memory.h"
 #include "common/planted.h"
 #include "common/text_append.h"
+#include "daemons/clogctl/commands/disk_probe.h"
 #include "daemons/clogctl/commands/labelled_device.h"
 #include "daemons/clogctl/commands/start_ask.h"
 #include "daemons/shared/clock.h"
@@ -42,8 +43,7 @@ struct start {
 	bool has_accepted_clones, has_forced;
 	/* Once is enough. Each time takes blocks of the ring, on which a stalled write may still land. */
 	bool has_advanced;
-	/* The place from label_find_erased_log(), which no longer finds it once that leg is out of use. */
-	uint16_t erased_log;
+	bool has_named_suspects;
 };
 
 /* Why a disk cannot be used. */
@@ -132,8 +132,6 @@ static void look_at_labelled(struct attempt *attempt, uint8_t place)
 		flaw = FLAW_OVERWRITTEN;
 	else if (label_judge(record, &disk->label) == LABEL_ROLLED_BACK)
 		flaw = FLAW_ROLLED_BACK;
-	else if (attempt->start->erased_log & PLACE_BIT(place))
-		flaw = FLAW_LOG_ERASED;
 	else if (label_room_sectors(&disk->label.header, disk->sectors,
 				    record->region_size_sectors) < record->shape.size_sectors)
 		flaw = FLAW_TOO_SMALL;
@@ -180,11 +178,6 @@ static void look_at_disks(struct attempt *attempt)
 	const struct label_record *record = &attempt->record;
 	uint16_t unlabelled = 0;
 
-	if (attempt->answer.used_by_others)
-		attempt->start->erased_log = 0;
-	else if (!legs_log_lacks_marks(&record->entry))
-		attempt->start->erased_log =
-			label_find_erased_log(record, &attempt->reading->group);
 	memset(attempt->places, 0, sizeof(attempt->places));
 	for (uint8_t place = 0; place < DISK_PLACES; place++) {
 		if (!(mirror_shape_places(&record->shape) & PLACE_BIT(place)))
@@ -562,6 +555,84 @@ static enum outcome follow_answer(struct attempt *attempt)
 	return answer->verdict == ANSWER_WAITS ? UP_FAILED : refuse_or_force(attempt);
 }
 
+/* The signature of the mirror's data on the leg in that place. False: it cannot be read. */
+static bool read_signature(const struct attempt *attempt, uint8_t place,
+			   struct disk_signature *signature)
+{
+	const struct label_disk *disk = attempt->places[place].disk;
+
+	return disk_probe_signature(attempt->places[place].number,
+				    disk ? disk->label.header.data_offset_bytes / 512 : 0,
+				    attempt->record.shape.size_sectors, signature) == 0;
+}
+
+/*
+ * A leg without a label shows that it was formatted only by differing from the others. Returns the places of those that differ from
+ * `model`, which is a leg with a label if any is here.
+ */
+static uint16_t find_formatted(const struct attempt *attempt, uint8_t *model)
+{
+	struct legs_layout layout = label_record_layout(&attempt->record);
+	uint16_t legs = legs_places_complete(&layout) & places_with(attempt, FLAW_NONE);
+	uint16_t labelled =
+		label_places(&attempt->record, &attempt->reading->group, LABEL_COMPLETE) & legs;
+	struct disk_signature expected;
+	struct disk_signature found;
+	uint16_t formatted = 0;
+
+	if (legs == labelled || __builtin_popcount(legs) < 2)
+		return 0;
+	*model = (uint8_t)__builtin_ctz(labelled ? labelled : legs);
+	if (!read_signature(attempt, *model, &expected))
+		return 0;
+	for (uint8_t place = 0; place < LEGS_MAX; place++)
+		if ((legs & ~labelled & ~PLACE_BIT(*model) & PLACE_BIT(place)) &&
+		    read_signature(attempt, place, &found) &&
+		    (strcmp(found.type, expected.type) != 0 ||
+		     strcmp(found.uuid, expected.uuid) != 0))
+			formatted |= PLACE_BIT(place);
+	return formatted;
+}
+
+/*
+ * Some damage shows only beside another complete leg, and while no node writes. A crash can look the same, but any complete leg is
+ * a valid source then. Nothing shows once the leg is out of use, so the warning is given here.
+ */
+static enum outcome find_suspects(struct attempt *attempt)
+{
+	char text[LABELLED_REASON_SIZE] = "";
+	uint16_t formatted;
+	uint16_t erased;
+	uint8_t model = 0;
+
+	if (attempt->answer.used_by_others)
+		return UP_GO_ON;
+	formatted = find_formatted(attempt, &model);
+	if (formatted && !attempt->places[model].disk && attempt->up->force)
+		return UP_GO_ON;
+	if (formatted && !attempt->places[model].disk)
+		return refuse(
+			attempt,
+			"%s and %s have different signatures, so another program has formatted "
+			"one of them: run 'clogctl up --force %s', and before you use the mirror "
+			"'clogctl verify --copy-from DISK %s' with the intact disk",
+			labelled_disk_name(attempt->places[model].number).text,
+			labelled_disk_name(attempt->places[__builtin_ctz(formatted)].number).text,
+			attempt->mirror->name, attempt->mirror->name);
+	erased = label_find_erased_log(&attempt->record, &attempt->reading->group);
+	if (erased)
+		attempt->places[LEGS_LOG_PLACE].flaw = attempt->places[__builtin_ctz(erased)].flaw =
+			FLAW_LOG_ERASED;
+	for (uint8_t place = 0; place < LEGS_MAX; place++)
+		if (formatted & PLACE_BIT(place))
+			attempt->places[place].flaw = FLAW_OVERWRITTEN;
+	describe_flaws(attempt, formatted | erased, text, sizeof(text));
+	if (*text && !attempt->start->has_named_suspects && !attempt->up->is_dry_run)
+		warn(attempt, "%s; it goes out of use", text);
+	attempt->start->has_named_suspects |= *text != '\0';
+	return UP_GO_ON;
+}
+
 static enum outcome drop_lacking(struct attempt *attempt)
 {
 	uint16_t in_use = attempt->answer.places_in_use;
@@ -757,8 +828,8 @@ static enum outcome start_mirror(struct attempt *attempt)
 static enum outcome take_steps(struct attempt *attempt)
 {
 	static enum outcome (*const steps[])(struct attempt * attempt) = {
-		read_labels,       check_twins,   check_divergence, tell_daemon,
-		check_generations, follow_answer, drop_lacking,     start_mirror,
+		read_labels,   check_twins,   check_divergence, tell_daemon,  check_generations,
+		follow_answer, find_suspects, drop_lacking,     start_mirror,
 	};
 	enum outcome outcome = UP_GO_ON;
 

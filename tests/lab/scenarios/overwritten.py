@@ -3,7 +3,7 @@
 from lablib.cluster import Lab
 from lablib.clustered import wait_until
 from lablib.labelled import LOG_OFFSET, MB, LabelledMirror, image_of, must, refusal
-from lablib.legs import LEGS
+from lablib.legs import LEGS, ManagedMirror, wait_well
 from lablib.node import Node
 from lablib.scenario import scenario
 from scenarios.labelled import A, B, NEEDS, begin, reinstall_all, show
@@ -171,3 +171,34 @@ def data_of_a_mirror_looks_like_a_label(lab: Lab) -> None:
     lab[1].clogctl_run("wipe", "--force", A)
     assert "has no label" in refusal(lab[1], "repair", "--force", "--mirror", "data", "--leg", "2", A)
     assert image_of(lab, "leg0") == before
+
+
+@scenario(**TWO, timeout=300)
+def leg_without_a_label_is_formatted(lab: Lab) -> None:
+    """The first leg of a mirror with --keep-data, and of an adopted one. Only the other leg shows that."""
+    begin(lab, (*LEGS, "other", "log"))
+    lab[1].run(f"mkfs.ext4 -q {A}")
+    mirror = LabelledMirror(lab, legs=["leg0", "other"]).create("--keep-data")
+    mirror.wait_complete(1)
+    mirror.down()
+    assert "belongs to a mirror" in refusal(lab[1], "create", "more", "--without-fencing", A, B)
+    lab[1].run(f"mkswap {A}")
+    assert "written to by another program" in mirror.up()
+    lab[2].run(f"fsck.ext4 -fn {mirror.path}")
+    wait_until(lambda: "blkdiscard" in mirror.status(lab[1])["legs"][0].get("obstacle", ""), "the status says what to do")
+    lab[1].run(f"blkdiscard -zf {A}")
+    mirror.wait_complete(1)
+    must(lab[1], "verify", "data")
+    must(lab[1], "destroy", "--force", "data")
+
+    lab[1].run(f"blkdiscard -zf {A}")
+    wait_well(ManagedMirror(lab, name="old", logdev="/dev/mapper/dlog").create())
+    lab[1].run("mkfs.ext4 -q /dev/mapper/old")
+    must(lab[1], "adopt", "old")
+    must(lab[1], "down", "old")
+    lab[1].run(f"mkswap {A}")
+    assert "different signatures" in refusal(lab[1], "up", "old")
+    must(lab[1], "up", "--force", "old")
+    lab[1].clogctl_run("verify", "--copy-from", B, "old", timeout=120)
+    wait_until(lambda: lab[1].clogctl_run("verify", "old", timeout=120).status == 0, "the legs are equal")
+    lab[2].run("fsck.ext4 -fn /dev/mapper/old")

@@ -2,6 +2,7 @@
 /* What the real code calls only for things that are not simulated: disks without a label, destroyed mirrors, and so on. */
 #include <stdlib.h>
 
+#include "daemons/clogctl/commands/disk_probe.h"
 #include "daemons/clogctl/commands/labelled_command.h"
 #include "daemons/shared/disk_placeholder.h"
 #include "daemons/shared/label_member.h"
@@ -18,6 +19,12 @@ void disk_scan_choose(const struct disk_roots *roots, const struct disk_set *set
 }
 
 int disk_placeholder(uint8_t place, char number[DISK_NUMBER_SIZE])
+{
+	abort();
+}
+
+int disk_probe_signature(const char *number, uint64_t offset_sectors, uint64_t length_sectors,
+			 struct disk_signature *signature)
 {
 	abort();
 }
