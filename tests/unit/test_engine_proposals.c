@@ -209,6 +209,30 @@ static void a_failed_leg_is_replaced_and_its_failure_forgotten(void **state)
 	cluster_end(harness);
 }
 
+static void a_new_leg_ends_the_warning_of_bad_sectors_and_a_spare_does_not(void **state)
+{
+	struct harness *harness = cluster_start(NODES, false);
+	const struct comparison found = {
+		.said_s = 9, .ended_s = 9, .regions = REGIONS, .unreadable = 2};
+	struct proposal with_spare = redefinition(6, "01n");
+	struct proposal with_leg = redefinition(7, "0n");
+
+	(void)state;
+	assert_int_equal(engine_compared(harness_node(harness, 1)->engine, harness->now_ms,
+					 HARNESS_UUID, &found),
+			 0);
+	harness_run(harness);
+	with_spare.redefinition.shape.spares = 1;
+	assert_accepted(propose(harness, with_spare));
+	cluster_wait_ms(harness, 3000);
+	assert_int_equal(harness_log(harness, 2).comparison->unreadable, 2);
+	with_leg.redefinition.base_id = 6;
+	assert_accepted(propose(harness, with_leg));
+	for (uint32_t node = 1; node <= NODES; node++)
+		assert_int_equal(harness_log(harness, node).comparison->unreadable, 0);
+	cluster_end(harness);
+}
+
 static void count_nodes_without_spare(void *count, const struct engine_log_status *log)
 {
 	*(size_t *)count = log->legs[2].failing_count;
@@ -473,6 +497,7 @@ int main(void)
 		cmocka_unit_test(a_table_that_is_resumed_during_a_replacement_is_refused),
 		cmocka_unit_test(a_leg_is_added_and_another_removed),
 		cmocka_unit_test(a_write_waits_only_for_the_copy_of_its_region_to_a_third_leg),
+		cmocka_unit_test(a_new_leg_ends_the_warning_of_bad_sectors_and_a_spare_does_not),
 		cmocka_unit_test(a_failed_leg_is_replaced_and_its_failure_forgotten),
 		cmocka_unit_test(all_nodes_look_at_a_spare_that_one_misses),
 		cmocka_unit_test(a_spare_that_one_node_cannot_use_does_not_become_a_leg),

@@ -3,6 +3,7 @@
 
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/legs/legs_internal.h"
+#include "cluster/engine/node/comparisons.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/unfenced.h"
 #include "cluster/state/redefine.h"
@@ -259,6 +260,9 @@ bool legs_redefine(struct engine *engine, const char *uuid, const struct redefin
 		return false;
 	if (redefinition->shape.devices_id != redefinition->base_id)
 		legs_start_afresh(engine, watch);
+	if (LEGS_PLACES(redefinition_new_places(redefinition)) &
+	    legs_places_in_use(&change->layout))
+		comparisons_forget_unreadable(engine, uuid);
 	watch->log.has_failed = false;
 	legs_want_layout(engine, watch);
 	return true;

@@ -83,6 +83,19 @@ int comparisons_add(struct engine *engine, const char *uuid, const struct compar
 	return 0;
 }
 
+void comparisons_forget_unreadable(struct engine *engine, const char *uuid)
+{
+	struct compared *record = uuidmap_find(&engine->compared, uuid);
+	struct comparison later;
+
+	if (!record || !record->last.unreadable)
+		return;
+	later = record->last;
+	later.unreadable = 0;
+	later.said_s++;
+	take(engine, record, &later);
+}
+
 void comparisons_hear(struct engine *engine, const struct wire_op *op)
 {
 	struct compared *record = need(engine, op->uuid);

@@ -23,6 +23,8 @@ const struct comparison *comparisons_find(const struct engine *engine, const cha
 void comparisons_recall(struct engine *engine, const char *uuid,
 			const struct comparison *comparison);
 int comparisons_add(struct engine *engine, const char *uuid, const struct comparison *comparison);
+/* A full resync begins, which rewrites all bad sectors or names them. To be called on all nodes at the same position. */
+void comparisons_forget_unreadable(struct engine *engine, const char *uuid);
 
 /* An OP_COMPARED was ordered. */
 void comparisons_hear(struct engine *engine, const struct wire_op *op);

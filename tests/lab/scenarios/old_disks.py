@@ -18,8 +18,8 @@ DISKS = {f"leg{number}": "32M" for number in range(3)}
 A, B, C = (f"/dev/mapper/d{disk}" for disk in DISKS)
 NEEDS = {"nodes": 2, "disks": DISKS, "tags": ("labelled", "old-disks"), "modules": ("dm_zero", "dm_dust"), "timeout": 300}
 FILLED_MB = 4
-# Sectors of the mirror. Both legs have one in the same 4 KiB, and the first leg has one where clogd probes a disk.
-BAD = {"leg0": (0, 2100, 5001), "leg1": (3300, 5003)}
+# Sectors of the mirror. Both legs have one in the same 4 KiB, and the first leg has one in the middle, where clogd probes a disk.
+BAD = {"leg0": (2100, 5001, 12800), "leg1": (3300, 5003)}
 LOST = 14000
 BLOCK_SECTORS = 8
 
@@ -83,7 +83,7 @@ def verify(node: Node, *options: str) -> Result:
 
 
 def start_loads(lab: Lab, mirror: LabelledMirror) -> list[VerifiedLoad]:
-    return [VerifiedLoad(node, mirror.path, FILLED_MB + node.ident, size_mb=1, rate_iops=100).start() for node in lab.nodes]
+    return [VerifiedLoad(node, mirror.path, 8 + node.ident, size_mb=1, rate_iops=100).start() for node in lab.nodes]
 
 
 @scenario(**NEEDS, variants={"first": {"old": A, "other": B}, "second": {"old": B, "other": A}})
@@ -91,6 +91,7 @@ def old_disk_is_replaced(lab: Lab, old: str, other: str) -> None:
     """While both nodes write, the new leg gets every sector, and no leg is given up."""
     mirror = create(lab)
     spoil(lab.nodes, BAD)
+    assert verify(lab[1]).status == 1
     loads = start_loads(lab, mirror)
     must(lab[1], "leg", "data", "replace", old, C)
     wait_until(lambda: all(paths(mirror, node) == [other, C] for node in lab.nodes), "the old leg has left", 90)
@@ -166,12 +167,15 @@ def wrong_leg_is_no_source_beside_bad_sectors(lab: Lab) -> None:
 def node_crashes_over_old_disks(lab: Lab) -> None:
     """The resync meets bad sectors of both legs, and both stay complete."""
     mirror = create(lab)
+    # Otherwise clogd reloads the table some seconds after the first resync, which ends the marks.
+    mirror.down()
+    mirror.up()
     sectors = [sector for bad in BAD.values() for sector in bad]
     rewrite = " && ".join(f"dd if={mirror.path} of={mirror.path} bs=512 count=1 skip={sector + BLOCK_SECTORS} "
                           f"seek={sector + BLOCK_SECTORS} iflag=direct oflag=direct 2>/dev/null" for sector in sectors)
     spoil([lab[1]], BAD)
-    lab[2].run(rewrite)
     lab[2].start(f"while :; do {rewrite}; done")
+    lab[2].run(rewrite)
     lab[2].power_off()
     mirror.nodes = [lab[1]]
     wait_until(lambda: count_bad(lab[1], "leg0") + count_bad(lab[1], "leg1") == 0, "the resync has healed both legs", 90)
