@@ -85,9 +85,7 @@ static bool is_image_of(const struct label_disk *disk, const struct label_disk *
 {
 	return disk->medium == LABEL_ON_VOLUME &&
 	       !label_fits_device(&disk->label.header, disk->hardware_id, disk->medium) &&
-	       label_fits_device(&original->label.header, original->hardware_id,
-				 original->medium) &&
-	       !is_below(original->number, disk->number);
+	       label_fits_device(&original->label.header, original->hardware_id, original->medium);
 }
 
 /* Devices with the same label are neighbours. */
@@ -97,11 +95,13 @@ static bool is_covered(const struct label_scan *scan, size_t index)
 
 	while (index > 0 && has_same_label(&scan->disks[index - 1], disk))
 		index--;
-	for (; index < scan->count && has_same_label(&scan->disks[index], disk); index++)
-		if (&scan->disks[index] != disk &&
-		    (is_below(disk->number, scan->disks[index].number) ||
-		     is_image_of(disk, &scan->disks[index])))
+	for (; index < scan->count && has_same_label(&scan->disks[index], disk); index++) {
+		const struct label_disk *other = &scan->disks[index];
+
+		if (other != disk && !is_image_of(other, disk) &&
+		    (is_image_of(disk, other) || is_below(disk->number, other->number)))
 			return true;
+	}
 	return false;
 }
 

@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Other programs write to the legs of labelled mirrors. The good copy survives, and a damaged label can be restored."""
+import time
+
 from lablib.cluster import Lab
 from lablib.clustered import wait_until
 from lablib.labelled import LOG_OFFSET, MB, LabelledMirror, image_of, must, refusal
@@ -9,6 +11,7 @@ from lablib.scenario import scenario
 from scenarios.labelled import A, B, NEEDS, begin, reinstall_all, show
 
 TWO = NEEDS | {"nodes": 2, "modules": ("dm_zero", "raid1"), "tags": ("labelled", "accidents")}
+LAST_PROBE_S = 12   # by then clogd has stopped probing the legs of a mirror that has just started
 BACKUP_OFFSET = 640 << 10
 LVM = "--config 'devices { obtain_device_list_from_udev=0 use_devicesfile=0 } activation { udev_sync=0 udev_rules=0 } " \
       "backup { backup=0 archive=0 } global { locking_dir=\"/run/lvm-locks\" }'"
@@ -85,6 +88,7 @@ def leg_is_formatted_from_another_host(lab: Lab) -> None:
     """While the mirror is in use. clogd notices that when it next writes the labels, and stops using the leg."""
     mirror = create_and_stop(lab)
     must(lab[1], "up", "--local", "data")
+    time.sleep(LAST_PROBE_S)
     lab[2].run(FORMATS["swap"].replace("DISK", A) + " && " + SCRIBBLE.replace("DISK", A))
     result = lab[1].clogctl_run("verify", "--copy", "data", timeout=120)
     assert "another program has written to leg 1" in result.out + result.err, result
@@ -185,8 +189,6 @@ def leg_without_a_label_is_formatted(lab: Lab) -> None:
     lab[1].run(f"mkswap {A}")
     assert "written to by another program" in mirror.up()
     lab[2].run(f"fsck.ext4 -fn {mirror.path}")
-    wait_until(lambda: "blkdiscard" in mirror.status(lab[1])["legs"][0].get("obstacle", ""), "the status says what to do")
-    lab[1].run(f"blkdiscard -zf {A}")
     mirror.wait_complete(1)
     must(lab[1], "verify", "data")
     must(lab[1], "destroy", "--force", "data")
