@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A mirror has the queue limits of its legs after each kind of change, and fsync reaches the legs through all that is on it."""
+import os
 from typing import Sequence
 
 from lablib.cluster import Lab
 from lablib.clustered import SECTORS_PER_MB, ClusterMirror, wait_until
+from lablib.host.san import wwn
 from lablib.labelled import LabelledMirror, connect_all, disconnect_all, must, refusal
 from lablib.legs import LEGS, SOON, ManagedMirror, copied, start_daemon, start_daemons_anew, wait_well
 from lablib.load import VerifiedLoad, await_more_writes, stop_loads
@@ -12,8 +14,10 @@ from lablib.programs.dm import in_sysfs
 from lablib.programs.released import TODAY
 from lablib.scenario import scenario
 
-DISKS = {"leg0": "17M", "leg1": "17M", "leg2": "17M", "leg3": "17M", "log": "3M"}
-NEEDS = {"nodes": 1, "corosync": False, "disks": DISKS, "modules": ("dm_zero",), "timeout": 240, "tags": ("limits",)}
+# Disks of scsi_debug, whose cache can be switched off: Linux 6.12 ignores a disk's queue/write_cache when it stacks devices.
+SCSI_DISKS = {"leg0": "/dev/sda", "leg1": "/dev/sdb", "leg2": "/dev/sdc", "leg3": "/dev/sdd"}
+DISKS = {"leg0": "17M", "leg1": "17M", "log": "3M"}
+NEEDS = {"nodes": 1, "corosync": False, "disks": DISKS, "modules": ("dm_zero", "sd_mod"), "timeout": 240, "tags": ("limits",)}
 BEFORE_FLUSHES = "91722f63"     # its top devices took flushes only if a leg had a cache
 OPTIONS = f"--standalone --hold 1000 {SOON}"
 FSYNCS = 50
@@ -22,8 +26,8 @@ FLUSHES_WORD = 15       # of a device's stat
 LIMITS = ("logical_block_size", "physical_block_size", "minimum_io_size", "optimal_io_size", "../alignment_offset",
           "max_sectors_kb", "max_hw_sectors_kb", "max_segments", "max_segment_size", "discard_max_bytes",
           "discard_granularity", "stable_writes", "rotational")
-PLAIN = {"write_cache": "write through", "rotational": "0", "stable_writes": "0", "max_sectors_kb": "64"}
-CACHED = {"write_cache": "write back", "rotational": "1", "stable_writes": "1", "max_sectors_kb": "32"}
+LAX = {"rotational": 0, "stable_writes": 0, "max_sectors_kb": 64}
+STRICT = {"rotational": 1, "stable_writes": 1, "max_sectors_kb": 32}
 SYNCED_WRITES = """python3 -I - <<'END'
 import mmap, os
 block = mmap.mmap(-1, 4096)
@@ -34,22 +38,42 @@ for _ in range({count}):
 END"""
 
 
-def folder(node: Node, disk: str) -> str:
-    return f"/sys/block/{node.device(disk).rsplit('/', 1)[1]}"
+def set_cache(node: Node, path: str, mode: str) -> None:
+    """`mode`: "write back" or "write through"."""
+    folder = f"/sys/block/{os.path.basename(path)}"
+    if path in SCSI_DISKS.values():
+        node.run(f"cd {folder}/device/scsi_disk/* && echo 'temporary {mode}' >cache_type")
+    else:
+        node.run(f"echo '{mode}' >{folder}/queue/write_cache")
 
 
-def tune(node: Node, disk: str, limits: dict[str, str]) -> None:
-    node.run(" && ".join(f"echo '{value}' >{folder(node, disk)}/queue/{name}" for name, value in limits.items()))
+def make_scsi_disks(node: Node, count: int, parameters: str) -> None:
+    paths = list(SCSI_DISKS.values())[:count]
+    node.run(f"modprobe -r scsi_debug && modprobe scsi_debug add_host={count} per_host_store=1 dev_size_mb=17 delay=0 "
+             f"opt_blks=0 {parameters}")
+    wait_until(lambda: node.run(f"blockdev --getsz {' '.join(paths)}", check=False).status == 0, "the disks appear")
+
+
+def connect_scsi(node: Node, disk: str) -> None:
+    """As lablib.labelled.connect()."""
+    path = SCSI_DISKS[disk]
+    node.dm_create(f"d{disk}", f"0 {node.device_sectors(path) - SECTORS_PER_MB} linear {path} {SECTORS_PER_MB}",
+                   uuid=f"mpath-3{wwn(disk)}")
 
 
 def begin(lab: Lab, cached: Sequence[str] = (), version: str = TODAY) -> Node:
+    """The disks with a cache also have the stricter limits."""
     node = lab[1]
     node.version = version
-    for disk in DISKS:
-        tune(node, disk, CACHED if disk in cached else PLAIN)
-    node.run("rm -rf /var/log/legs")
-    start_daemon(node, options=OPTIONS)
-    connect_all(lab, [disk for disk in DISKS if disk != "log"])
+    make_scsi_disks(node, len(SCSI_DISKS), "lbpu=1")
+    for disk, path in SCSI_DISKS.items():
+        set_cache(node, path, "write back" if disk in cached else "write through")
+        limits = STRICT if disk in cached else LAX
+        node.run(f"cd /sys/block/{os.path.basename(path)}/queue && " +
+                 " && ".join(f"echo {value} >{name}" for name, value in limits.items()))
+        connect_scsi(node, disk)
+        assert has_cache(node, f"d{disk}") == (disk in cached)
+    start_daemons_anew(lab, options=OPTIONS)
     return node
 
 
@@ -77,14 +101,20 @@ def stack_volume(node: Node, mirror: ClusterMirror) -> str:
     return node.dm_create("volume", f"0 {SECTORS_PER_MB} linear {mirror.path} {SECTORS_PER_MB}")
 
 
+def read_below(node: Node, disk: str, file: str) -> str:
+    return node.run(f"{in_sysfs(f'd{disk}')} cat $at/slaves/*/{file}").out.strip()
+
+
 def flushes(node: Node, disks: Sequence[str]) -> list[int]:
-    lines = node.run("cat " + " ".join(f"{folder(node, disk)}/stat" for disk in disks)).out.splitlines()
-    return [int(line.split()[FLUSHES_WORD]) for line in lines]
+    return [int(read_below(node, disk, "stat").split()[FLUSHES_WORD]) for disk in disks]
 
 
 def assert_flushed(node: Node, path: str, disks: Sequence[str]) -> None:
-    """Each fsync, and each write with O_DSYNC, makes each of these disks flush its cache."""
-    for flags, sync in (("0", "os.fsync(device)"), ("os.O_DSYNC", "")):
+    """Each fsync makes each of these disks flush its cache. So does each write with O_DSYNC, unless the disks have FUA."""
+    ways = [("0", "os.fsync(device)")]
+    if read_below(node, disks[0], "queue/fua") == "0":
+        ways.append(("os.O_DSYNC", ""))
+    for flags, sync in ways:
         before = flushes(node, disks)
         node.run(SYNCED_WRITES.format(path=path, flags=flags, sync=sync, count=FSYNCS))
         made = [after - old for after, old in zip(flushes(node, disks), before)]
@@ -100,10 +130,15 @@ def assert_clogd_flushes(node: Node, mirror: ClusterMirror, disks: Sequence[str]
     assert all(after > old for after, old in zip(flushes(node, disks), before))
 
 
-def switch_cache_on(node: Node, disk: str) -> None:
+def reload(node: Node, name: str) -> None:
+    node.run(f"dmsetup table {name} | dmsetup load {name}")
+    node.dm_resume(name)
+
+
+def switch_cache_on(node: Node, disk: str, path: str = "") -> None:
     """As after a rescan of the disk, and a reload of its multipath device."""
-    tune(node, disk, {"write_cache": "write back"})
-    node.dm_undelay(f"d{disk}", disk, SECTORS_PER_MB)
+    set_cache(node, path or SCSI_DISKS[disk], "write back")
+    reload(node, f"d{disk}")
 
 
 def replace(mirror: ClusterMirror, node: Node, old: str, new: str) -> None:
@@ -152,11 +187,12 @@ def limits_follow_replaced_legs(lab: Lab) -> None:
 @scenario(**NEEDS)
 def limits_follow_an_added_leg(lab: Lab) -> None:
     """The new leg has larger physical sectors and no discard. The mirror loses that with it, and gets it back."""
-    node = begin(lab)
+    node = lab[1]
+    start_daemons_anew(lab, options=OPTIONS)
+    connect_all(lab)
     mirror = LabelledMirror(lab).create()
     mirror.wait_complete()
-    node.run("modprobe sd_mod && modprobe scsi_debug dev_size_mb=32 physblk_exp=3 opt_blks=0 delay=0 && "
-             "until [ -b /dev/sda ]; do sleep 0.1; done")
+    make_scsi_disks(node, 1, "physblk_exp=3")
     must(node, "leg", "data", "add", "/dev/sda")
     wait_well(mirror)
     assert_follows(node, "data", "data-clogd-write")
@@ -164,8 +200,6 @@ def limits_follow_an_added_leg(lab: Lab) -> None:
     assert limits["physical_block_size"] == "4096" and limits["discard_max_bytes"] == "0", limits
     must(node, "leg", "data", "remove", "3")
     assert_follows(node, "data", "dleg0")
-    mirror.down()
-    node.run("modprobe -r scsi_debug")
 
 
 @scenario(**NEEDS)
@@ -193,7 +227,7 @@ def limits_follow_a_leg_that_was_absent(lab: Lab) -> None:
     mirror.up()
     volume = stack_volume(node, mirror)
     node.run(f"dd if=/dev/zero of={volume} bs=4k count=1 oflag=direct conv=fsync")
-    connect_all(lab, ["leg1"])
+    connect_scsi(node, "leg1")
     mirror.wait_complete()
     assert_flushed(node, volume, ["leg1"])
     assert_follows(node, "data", "dleg1")
@@ -208,7 +242,7 @@ def limits_follow_a_cache_that_is_switched_on(lab: Lab) -> None:
     mirror.wait_complete()
     volume = stack_volume(node, mirror)
     node.run(f"{in_sysfs('data')} echo 16 >$at/queue/max_sectors_kb")
-    tune(node, "leg0", {"write_cache": "write back"})
+    set_cache(node, SCSI_DISKS["leg0"], "write back")
     wait_until(lambda: "/dev/mapper/dleg0 passes no flushes on" in node.clogctl("status", "data"), "the status names the LUN")
     assert limits_of(node, "data")["max_sectors_kb"] == "16"
 
@@ -224,7 +258,7 @@ def limits_follow_a_cache_that_is_switched_on(lab: Lab) -> None:
 @scenario(nodes=2, disks=DISKS, modules=("dm_zero",), timeout=240, tags=("limits",))
 def limits_follow_a_cache_while_all_nodes_write(lab: Lab) -> None:
     """Each node reloads its devices by itself. No write fails or is lost, and nothing is resynced."""
-    lab.each(lambda node: [tune(node, leg, PLAIN) for leg in LEGS])
+    lab.each(lambda node: [set_cache(node, node.device(leg), "write through") for leg in LEGS])
     start_daemons_anew(lab)
     connect_all(lab)
     mirror = LabelledMirror(lab).create()
@@ -232,7 +266,7 @@ def limits_follow_a_cache_while_all_nodes_write(lab: Lab) -> None:
     before = copied(mirror)
     loads = [VerifiedLoad(node, mirror.path, 2 * node.ident, size_mb=1).start() for node in lab.nodes]
     await_more_writes(loads, 10)
-    lab.each(lambda node: [switch_cache_on(node, leg) for leg in LEGS])
+    lab.each(lambda node: [switch_cache_on(node, leg, node.device(leg)) for leg in LEGS])
     wait_until(lambda: all(has_cache(node, "data-clogd-write") for node in lab.nodes), "the legs get flushes")
     await_more_writes(loads, 10)
     stop_loads(loads)
@@ -246,8 +280,8 @@ def limits_follow_a_cache_while_all_nodes_write(lab: Lab) -> None:
 
 @scenario(**NEEDS, variants={"": {"is_numbered": True}, "or-number": {"is_numbered": False}})
 def limits_follow_a_cache_without_labels(lab: Lab, is_numbered: bool) -> None:
-    """A mirror from a table follows its legs too, but not its log device. A volume on it is named until it is reloaded."""
-    node = begin(lab, cached=("log",))
+    """A mirror from a table follows its legs, but not the cache of its log device. A volume on it is named until its reload."""
+    node = begin(lab)
     if is_numbered:
         mirror = ManagedMirror(lab).create()
     else:
@@ -260,8 +294,7 @@ def limits_follow_a_cache_without_labels(lab: Lab, is_numbered: bool) -> None:
     wait_until(lambda: has_cache(node, mirror.name), "the mirror takes flushes")
     assert_flushed(node, mirror.path, ["leg1"])
     assert_warned(node, "/dev/mapper/volume passes no flushes on", "lvchange --refresh")
-    node.run("dmsetup table volume | dmsetup load volume")
-    node.dm_resume("volume")
+    reload(node, "volume")
     wait_well(mirror)
     assert_flushed(node, volume, ["leg1"])
 
