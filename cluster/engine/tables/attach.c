@@ -7,6 +7,7 @@
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/marks/updates.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/engine/node/outbox.h"
 #include "cluster/engine/peers/peers.h"
 #include "cluster/engine/peers/unseen.h"
 #include "cluster/engine/tables/interrupted.h"
@@ -247,10 +248,29 @@ static bool has_wait_ended(const struct engine *engine, const struct locallog *l
 	return false;
 }
 
+/*
+ * A node that reports may name this one among those that could be writing. Its kernel neither reads nor writes until its RESUME is
+ * answered, and two such nodes must not wait for each other.
+ */
+static void deny_unknown_writes(struct engine *engine, const struct locallog *log)
+{
+	const struct regionlog_node *own = node_own_part(engine, log->uuid);
+
+	if (!own || !own->opaque || own->attached || node_is_frozen(engine) ||
+	    !outbox_is_empty(engine->outbox) || outbox_in_flight(engine->outbox))
+		return;
+	peers_unsync_own(engine, log->uuid);
+	node_send_of(engine, log->uuid, OP_FORGET);
+}
+
 void attach_follow_others(struct engine *engine, struct locallog *log)
 {
 	struct instance *instance = log->active;
 
-	if (instance && instance_is_attaching(instance) && has_wait_ended(engine, log, instance))
+	if (!instance || !instance_is_attaching(instance))
+		return;
+	if (has_wait_ended(engine, log, instance))
 		attach_begin(engine, log, instance);
+	else if (log->tables->attach_wait == ATTACH_WAIT_READERS)
+		deny_unknown_writes(engine, log);
 }
