@@ -8,12 +8,15 @@
 #include <unistd.h>
 
 #include "cluster/state/label_verdict.h"
+#include "daemons/clogd/devices/block_tree.h"
 #include "daemons/clogd/devices/legs_child_members.h"
 #include "daemons/clogd/devices/legs_child_request.h"
 #include "daemons/clogd/devices/legs_probe.h"
+#include "daemons/clogd/devices/queue_limits.h"
 #include "daemons/shared/clock.h"
 #include "daemons/shared/device_lock.h"
 #include "daemons/shared/disk_name.h"
+#include "daemons/shared/dm_table.h"
 #include "daemons/shared/label_member.h"
 #include "daemons/shared/legs_file.h"
 #include "daemons/shared/next_table.h"
@@ -115,6 +118,32 @@ static bool would_be_clone(const struct preparation *preparation, uint8_t place)
 	       label_is_clone(&header, preparation->found.list.ids[place]);
 }
 
+static bool note_if_uncached(void *name, const char *device)
+{
+	if (!queue_limits_has_cache(device))
+		disk_name(&DISK_ROOTS, device, name);
+	return true;
+}
+
+/* Another program's device on the mirror keeps the limits that it has found, and clogd cannot reload it. */
+static bool check_flushes(const struct preparation *preparation, uint8_t place, const char *name,
+			  const char *number)
+{
+	char above[DISK_NAME_SIZE] = "";
+	struct dm_state top;
+
+	if (place != LEGS_LOG_PLACE && queue_limits_has_cache(number) &&
+	    dm_table_state(preparation->mirror.names.user, &top) == 0 && top.exists)
+		block_tree_holders(top.number, above, note_if_uncached);
+	return !*above ||
+	       vote_refuse(preparation->vote,
+			   "%s has a write cache, but %s on the mirror passes no flushes on: %s",
+			   name, above,
+			   queue_limits_has_cache(top.number)
+				   ? "reload that first, for example with 'lvchange --refresh'"
+				   : "stop that until the disk is in use");
+}
+
 static bool check_new_disk(struct preparation *preparation, uint8_t place)
 {
 	const struct new_disk *disk = &preparation->text.disks[place];
@@ -147,7 +176,8 @@ static bool check_new_disk(struct preparation *preparation, uint8_t place)
 	return new_disk_fits(name, new_disk_sectors(&DISK_ROOTS, number),
 			     leg_disk_sector_bytes(LEG_DISK_SYSFS, number), &needs, vote->reason,
 			     sizeof(vote->reason)) &&
-	       new_disk_is_free(name, number, directory, vote->reason, sizeof(vote->reason));
+	       new_disk_is_free(name, number, directory, vote->reason, sizeof(vote->reason)) &&
+	       check_flushes(preparation, place, name, number);
 }
 
 /* What the disk in a present place has room for; 0: it is absent. The device of a labelled disk is enlarged to that. */

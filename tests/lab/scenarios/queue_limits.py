@@ -317,6 +317,21 @@ def limits_follow_a_split_mirror_without_labels(lab: Lab) -> None:
 
 
 @scenario(**NEEDS)
+def cached_leg_is_refused_below_a_volume_without_flushes(lab: Lab) -> None:
+    """The volume on a mirror without labels would drop them. The advice works."""
+    node = begin(lab, cached=("leg2",))
+    mirror = ManagedMirror(lab).create()
+    wait_well(mirror)
+    stack_volume(node, mirror)
+    replacement = ("leg", mirror.name, "replace", "2", "/dev/mapper/dleg2")
+    assert "/dev/mapper/volume on the mirror passes no flushes on: stop that" in refusal(node, *replacement)
+    node.dm_remove("volume")
+    must(node, *replacement)
+    wait_well(mirror)
+    assert_flushed(node, stack_volume(node, mirror), ["leg2"])
+
+
+@scenario(**NEEDS)
 def limits_follow_an_upgrade(lab: Lab) -> None:
     """A running mirror that drops flushes takes them after an upgrade. The older version can still change and stop it."""
     node = begin(lab, cached=("leg2", "leg3"), version=BEFORE_FLUSHES)
