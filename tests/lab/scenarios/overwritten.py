@@ -97,6 +97,8 @@ def leg_is_formatted_from_another_host(lab: Lab) -> None:
     mirror.verify(lab[1])
     must(lab[2], "repair", "--force", A)
     mirror.up()
+    wait_until(lambda: mirror.states() == {1: "complete", 2: "complete"}, "the leg is back", 120)
+    must(lab[1], "verify", "data")
     assert_whole_again(mirror)
 
 
@@ -193,7 +195,7 @@ def leg_without_a_label_is_formatted(lab: Lab) -> None:
     must(lab[1], "verify", "data")
     must(lab[1], "destroy", "--force", "data")
 
-    lab[1].run(f"blkdiscard -zf {A}")
+    lab[1].run(f"blkdiscard -zf {A} && blkdiscard -zf {B}")
     wait_well(ManagedMirror(lab, name="old", logdev="/dev/mapper/dlog").create())
     lab[1].run("mkfs.ext4 -q /dev/mapper/old")
     must(lab[1], "adopt", "old")
