@@ -118,7 +118,9 @@ static bool check_contents(const struct create_request *request, const struct cr
 	if (is_kept(request, disk) && label->kind != LABEL_NONE)
 		return refuse(
 			plan,
-			"%s has the label of %s, so its data does not begin at its first sector",
+			"%s has the label of %s, so its data does not begin at its first sector; "
+			"if "
+			"that is only left over from an earlier use, erase it with 'clogctl wipe'",
 			disk->path, mirror);
 	if (is_kept(request, disk))
 		return *disk->disk.hardware_id ||
