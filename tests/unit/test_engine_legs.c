@@ -1674,6 +1674,35 @@ static void an_idle_kernel_gets_a_reason_to_ask_again(void **state)
 	finish();
 }
 
+/* The helper loads the former table again, which is refused. That is nothing for an administrator to mend. */
+static void a_renewal_that_other_legs_overtake_is_no_error(void **state)
+{
+	struct harness_node *node;
+	char text[128];
+
+	(void)state;
+	start(types[0]);
+	node = harness_node(lab.harness, 3);
+	for (int i = 0; i < 2; i++) {
+		assert_int_equal(harness_sync_count(lab.harness, 3, lab.machines[3].luid), REGIONS);
+		wait_ms(3000);
+	}
+	assert_int_equal(node->renewals, 1);
+	lab.unchanged = 3;
+	fail_leg(0, 1);
+	*node->reports = '\0';
+	assert_int_equal(harness_answer(lab.harness, 3,
+					harness_send_ctr(lab.harness, 3, ++lab.last_luid,
+							 constructor(CONFIGURED, false, text),
+							 false))
+				 ->error,
+			 -EBUSY);
+	engine_device_cycled(node->engine, lab.harness->now_ms, HARNESS_UUID, -EINVAL);
+	assert_string_equal(node->reports, "");
+	discard_jobs();
+	harness_free(lab.harness);
+}
+
 /* --- an administrator's word --- */
 
 static enum engine_offline hold(uint32_t node, unsigned int place, bool offline)
@@ -3539,6 +3568,7 @@ int main(void)
 		cmocka_unit_test(what_a_leg_missed_is_known_to_those_that_did_not_take_it_back),
 		cmocka_unit_test(an_error_during_a_look_has_the_legs_looked_at_again),
 		cmocka_unit_test(an_idle_kernel_gets_a_reason_to_ask_again),
+		cmocka_unit_test(a_renewal_that_other_legs_overtake_is_no_error),
 		cmocka_unit_test(a_leg_can_be_taken_out_by_hand),
 		cmocka_unit_test(a_leg_that_is_returned_during_a_look_does_not_fail),
 		cmocka_unit_test(an_order_that_cannot_be_followed_is_refused),

@@ -81,6 +81,8 @@ void recovery_stop(struct engine *engine, struct locallog *log);
 void recovery_check_hint(struct engine *engine, struct locallog *log);
 void recovery_cycled(struct engine *engine, struct locallog *log, int result);
 bool recovery_is_cycling(const struct locallog *log);
+/* The legs have changed since the helper began. It may fail on the former table, which is no error: another one follows. */
+bool recovery_cycle_is_overtaken(const struct engine *engine, const struct locallog *log);
 /*
  * Under a table whose legs clogd does not manage, writes that missed a leg wait for another table. So do those to a region
  * whose copy has failed.

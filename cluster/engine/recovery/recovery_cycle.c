@@ -249,8 +249,15 @@ bool recovery_is_cycling(const struct locallog *log)
 	return log->recovery->cycle != CYCLE_NONE;
 }
 
+bool recovery_cycle_is_overtaken(const struct engine *engine, const struct locallog *log)
+{
+	return recovery_is_cycling(log) && legs_table_is_outdated(engine, log->uuid);
+}
+
 void recovery_cycled(struct engine *engine, struct locallog *log, int result)
 {
+	bool is_overtaken = recovery_cycle_is_overtaken(engine, log);
+
 	/* On a busy device, no table was tried. */
 	if (log->recovery->cycle == CYCLE_RENEWING && result != -EBUSY)
 		count_renewal(engine, log->recovery);
@@ -260,9 +267,11 @@ void recovery_cycled(struct engine *engine, struct locallog *log, int result)
 		return;
 	reconciler_renewal_failed(engine, log->uuid, result);
 	/* Who changes its table holds it for a moment. */
-	node_report(engine, result == -EBUSY ? REPORT_INFO : REPORT_WARNING,
-		    "%s: cannot suspend and resume the mirror: %s; retrying in %d s",
-		    node_log_name(log->uuid), device_strerror(result), CYCLE_AGAIN_MS / 1000);
+	if (!is_overtaken)
+		node_report(engine, result == -EBUSY ? REPORT_INFO : REPORT_WARNING,
+			    "%s: cannot suspend and resume the mirror: %s; retrying in %d s",
+			    node_log_name(log->uuid), device_strerror(result),
+			    CYCLE_AGAIN_MS / 1000);
 	log->recovery->cycle_wanted = true;
 	log->recovery->cycle_again_ms = engine->now_ms + CYCLE_AGAIN_MS;
 }

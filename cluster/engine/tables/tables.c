@@ -123,7 +123,11 @@ static void answer_ctr(struct engine *engine, struct instance *instance,
 static void refuse_ctr(struct engine *engine, const struct ulog_request *request, int error,
 		       const char *reason)
 {
-	if (request->reconnect || reconciler_note_refusal(engine, request->uuid, reason))
+	const struct locallog *log = locallog_find(engine, request->uuid);
+	bool is_own = log && recovery_cycle_is_overtaken(engine, log);
+
+	if (request->reconnect ||
+	    (!is_own && reconciler_note_refusal(engine, request->uuid, reason)))
 		node_report(engine, REPORT_ERROR, "%s: table refused: %s (\"%s\")",
 			    node_log_name(request->uuid), reason, request->constructor);
 	reply_error(engine, request, error);

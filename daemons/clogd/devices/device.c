@@ -132,9 +132,6 @@ static void done_cycle(struct work *work)
 		return;
 	}
 	remove_task(&devices->cycles, task);
-	if (task->result && task->result != -EBUSY && task->result != DEVICE_GONE)
-		log_error("suspending and resuming %s (log %s) failed: %s", task->entry.name,
-			  task->entry.uuid, strerror(-task->result));
 	devices->settings.cycled(devices->settings.context, task->entry.uuid, task->result);
 	free(task);
 }
