@@ -12,15 +12,16 @@
 #include "tests/unit/clogctl_samples.h"
 
 #define LEG(state, rest) "{\"state\":\"" state "\"" rest "}"
-#define STATUS(second, rest)                                       \
+#define LEGS(first, second, rest)                                  \
 	SAMPLE_STATUS(SAMPLE_LOG("m", "uuid-m", "active", "", 127, \
-				 "\"legs\":[" LEG("in use", "") "," second "]," rest))
-#define IN_USE   STATUS(LEG("in use", ""), "")
-#define ORDERED  STATUS(LEG("in use", ",\"taken_out\":true"), "")
-#define CHANGING STATUS(LEG("not in use", ",\"taken_out\":true"), "\"changing_legs\":[1,3],")
-#define OUT      STATUS(LEG("not in use", ",\"taken_out\":true"), "")
-#define FAILED   STATUS(LEG("not in use", ",\"failing_on\":[2]"), "")
-#define COPYING  STATUS(LEG("copying", ""), "")
+				 "\"legs\":[" first "," second "]," rest))
+#define STATUS(second, rest) LEGS(LEG("in use", ""), second, rest)
+#define IN_USE               STATUS(LEG("in use", ""), "")
+#define ORDERED              STATUS(LEG("in use", ",\"taken_out\":true"), "")
+#define CHANGING             STATUS(LEG("not in use", ",\"taken_out\":true"), "\"changing_legs\":[1,3],")
+#define OUT                  STATUS(LEG("not in use", ",\"taken_out\":true"), "")
+#define FAILED               STATUS(LEG("not in use", ",\"failing_on\":[2]"), "")
+#define COPYING              STATUS(LEG("copying", ""), "")
 
 /* The daemon: what it says to the order, and its statuses one after the other, the last one for good. */
 static struct {
@@ -115,7 +116,9 @@ static void what_is_waited_for_is_named(void **state)
 {
 	static const char *const hangs[] = {IN_USE, CHANGING, NULL};
 	static const char *const broken[] = {OUT, FAILED, NULL};
-	static const char *const overtaken[] = {IN_USE, NULL};
+	static const char *const overtaken[] = {
+		IN_USE, LEGS(LEG("not in use", ""), LEG("in use", ""), ""), NULL};
+	static const char *const late[] = {IN_USE, NULL};
 	char text[1024];
 
 	(void)state;
@@ -129,6 +132,8 @@ static void what_is_waited_for_is_named(void **state)
 	assert_int_equal(run("fail", "2", overtaken, text), CTL_ATTENTION);
 	assert_says(text, "leg 2 stays in use: another one was taken out at the same time");
 	assert_int_equal(lab.slept_ms, 3000);
+	assert_int_equal(run("fail", "2", late, text), CTL_ATTENTION);
+	assert_says(text, "not done yet: leg 2 is still in use");
 }
 
 static void a_refusal_says_what_is_allowed(void **state)

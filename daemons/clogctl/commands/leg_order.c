@@ -70,10 +70,19 @@ static bool is_done(const struct leg_order *order, unsigned int waited_ms)
 	       (order->leg->taken_out == order->out || waited_ms >= HEARD_MS);
 }
 
-/* By the time it was heard no other complete leg was left. */
+static bool is_last_complete(const struct leg_order *order)
+{
+	for (size_t i = 0; i < order->log->leg_count; i++)
+		if (i != order->number - 1 && strcmp(order->log->legs[i].state, "in use") == 0)
+			return false;
+	return true;
+}
+
+/* By the time it was heard no other complete leg was left. While there is one, Corosync may only be late with the order. */
 static bool was_overtaken(const struct leg_order *order, unsigned int waited_ms)
 {
-	return order->out && !order->leg->taken_out && !is_out(order) && waited_ms >= HEARD_MS;
+	return order->out && !order->leg->taken_out && !is_out(order) && waited_ms >= HEARD_MS &&
+	       is_last_complete(order);
 }
 
 static int look_again(struct leg_order *order)
