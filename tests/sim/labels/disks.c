@@ -120,6 +120,16 @@ void label_scan_take(enum label_scan_scope scope, unsigned int timeout_ms, struc
 	label_scan_sort(scan);
 }
 
+/* Asked only about a disk whose label the scan has not found. Here that is always one that cannot be reached. */
+bool disk_scan_find_wwid(const struct disk_roots *roots, const char *word,
+			 char number[DISK_NUMBER_SIZE])
+{
+	(void)roots;
+	(void)word;
+	*number = '\0';
+	return false;
+}
+
 void label_scan_unmap_pages(const struct label_scan *scan)
 {
 	(void)scan;
@@ -418,7 +428,8 @@ void disks_overwrite(struct mirror *mirror, uint32_t disk, bool has_signature)
 	label_decode(area->bytes, &area->label);
 	(void)label_add_copy(area->bytes + LABEL_BYTES, &area->label);
 	area->has_signature = has_signature;
-	disk_erase(mirror->logs[disk]);
+	if (has_signature)
+		disk_erase(mirror->logs[disk]);
 	mirror->legs.exchanged |= 1U << disk;
 	mirror->exchanged = disk;
 }

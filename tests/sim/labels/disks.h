@@ -54,8 +54,8 @@ bool disks_snapshot_is_outdated(const struct mirror *mirror);
 void disks_roll_back(struct mirror *mirror);
 
 /*
- * Another program formats the disk, and writes to it. One header, the log and the data are worthless. Unless it `has_signature`,
- * that has been erased again.
+ * Another program writes to the disk: one header and the data are worthless. With `has_signature` it has formatted the disk, which
+ * erases the log too. Without, only the header shows it.
  */
 void disks_overwrite(struct mirror *mirror, uint32_t disk, bool has_signature);
 
