@@ -161,19 +161,22 @@ void legs_describe_obstacle(const struct engine *engine, const struct legs_watch
 			: NULL;
 	const char *taker =
 		disk->obstacle == OBSTACLE_DATA ? legs_spares_other_taker(engine, watch) : NULL;
+	const char *name = engine->ports.name_mirror
+				   ? engine->ports.name_mirror(engine->ports.context, watch->uuid)
+				   : watch->uuid;
 
 	/* Erasing it would only remove its label. */
 	if (disk->obstacle == OBSTACLE_DATA && has_label(engine, watch, place))
 		(void)snprintf(text, size,
 			       "it has diverged, and may have writes that the other legs lack; "
 			       "'clogctl leg %s return %u' overwrites it",
-			       watch->uuid, place + 1);
+			       name, place + 1);
 	else if (disk->obstacle == OBSTACLE_SIGNATURE)
 		(void)snprintf(
 			text, size,
 			"another program has formatted it, see 'clogctl examine'; if nothing "
 			"needs that data, 'clogctl leg %s return %u' overwrites it",
-			watch->uuid, place + 1);
+			name, place + 1);
 	else if (taker)
 		(void)snprintf(text, size,
 			       "it is not empty, and may be the spare that mirror %s has taken; if "
@@ -183,7 +186,7 @@ void legs_describe_obstacle(const struct engine *engine, const struct legs_watch
 		(void)snprintf(text, size,
 			       "mirror %s has taken a spare, which may be this disk; if it is not, "
 			       "run 'clogctl leg %s return %u'",
-			       node_log_name(competitor), watch->uuid, place + 1);
+			       node_log_name(competitor), name, place + 1);
 	else if (awaits_retry(engine, watch, place))
 		(void)snprintf(text, size, UNWRITABLE, minutes_left(engine, disk));
 	else

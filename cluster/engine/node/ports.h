@@ -206,6 +206,8 @@ struct engine_ports {
 	/* Make the kernel's worker of that device run once (a read is enough), so that it asks for work. No answer. */
 	void (*wake_device)(void *context, const char *uuid);
 	void (*report)(void *context, enum report_level level, const char *text);
+	/* What an administrator calls that mirror in a command; valid until the next call of a port. Without it: its UUID. */
+	const char *(*name_mirror)(void *context, const char *uuid);
 	/* The answer to engine_end_watch(): `quiet`: no node has written the region since its watch began. */
 	void (*watched)(void *context, uint64_t call, bool quiet);
 	/*

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/size_text.h"
+#include "daemons/clogctl/commands/leg_name.h"
 #include "daemons/clogctl/commands/redefine.h"
 #include "daemons/clogctl/print/text.h"
 
@@ -35,13 +36,14 @@ static const struct option options[] = {
 };
 
 struct wanted {
-	char **legs;
+	const char *legs[LEGS_MAX];
 	size_t leg_count;
 	const char *spares[LEGS_MAX];
 	size_t spare_count;
 	const char *log;       /* NULL: none */
 	uint64_t size_sectors; /* 0: as it is */
 	struct mirror_switches switches;
+	char paths[LEGS_MAX + 1][DISK_NAME_SIZE]; /* of the disks that were named by their WWIDs */
 };
 
 /* --- the plan --- */
@@ -202,6 +204,18 @@ static int set_option(struct redefine *redefine, struct wanted *wanted, int opti
 	}
 }
 
+static void find_paths(struct wanted *wanted, char **legs)
+{
+	char(*path)[DISK_NAME_SIZE] = wanted->paths;
+
+	for (size_t i = 0; i < wanted->leg_count; i++)
+		wanted->legs[i] = leg_name_new_disk(legs[i], *path++);
+	for (size_t i = 0; i < wanted->spare_count; i++)
+		wanted->spares[i] = leg_name_new_disk(wanted->spares[i], *path++);
+	if (wanted->log)
+		wanted->log = leg_name_new_disk(wanted->log, *path);
+}
+
 static int run(const struct command *command, int argc, char **argv)
 {
 	struct wanted wanted = {0};
@@ -221,10 +235,10 @@ static int run(const struct command *command, int argc, char **argv)
 		return command_fail(command,
 				    "expected the name of a mirror, and at least two legs");
 	redefine.log = argv[optind];
-	wanted.legs = argv + optind + 1;
 	wanted.leg_count = (size_t)(argc - optind - 1);
 	if (wanted.leg_count + wanted.spare_count > LEGS_MAX)
 		return command_fail(command, "a mirror has at most %d legs and spares", LEGS_MAX);
+	find_paths(&wanted, argv + optind + 1);
 	failed = redefine_run(&redefine);
 	if (failed)
 		return failed;

@@ -94,6 +94,7 @@ static struct json_object *describe_others(const struct label_reading *reading)
 	for (uint8_t place = 0; place < newest->shape.count; place++) {
 		const char *id = newest->members[place].id;
 		struct json_object *object;
+		struct labelled_name disk;
 		struct seen_disk seen;
 
 		if (label_reading_find(reading, id))
@@ -105,6 +106,8 @@ static struct json_object *describe_others(const struct label_reading *reading)
 		add_text(object, "wwid", seen.wwid);
 		add_text(object, "last_path", seen.path);
 		add_flag(object, "labelled", label_is_id(id));
+		if (labelled_has_lost_label(newest, place, &disk))
+			add_text(object, "device_without_label", disk.text);
 		add_text(object, "state",
 			 legs_is_complete(&layout, place) ? "complete"
 			 : legs_uses(&layout, place)      ? "syncing"
@@ -224,6 +227,30 @@ static void print_leg(struct json_object *disk, FILE *out)
 		offset, *wwid.text ? ", " : "", wwid.text);
 }
 
+/* `is_redundant`: another leg that is here has all data. */
+static void print_other_leg(struct json_object *leg, const char *mirror, bool is_redundant,
+			    FILE *out)
+{
+	const char *device = json_string(leg, "device_without_label");
+	struct disk_text disk =
+		disk_name_text(device, json_string(leg, "wwid"), json_string(leg, "last_path"));
+	uint64_t number = json_number(leg, "leg");
+
+	fprintf(out, "  leg %" PRIu64 "  %s: %s; last known as %s\n", number,
+		*disk.text ? disk.text : json_string(leg, "id"),
+		*device                      ? "has lost its label"
+		: json_flag(leg, "labelled") ? "absent"
+					     : "has no label",
+		json_string(leg, "state"));
+	if (*device && is_redundant)
+		fprintf(out,
+			"    If no other program needs that disk, this labels it for a full copy:\n"
+			"    clogctl repair --mirror %s --leg %" PRIu64 " %s\n",
+			mirror, number, device);
+	else if (*device)
+		fputs("    It may still have the data: see 'clogctl repair --help'.\n", out);
+}
+
 static void print_mirror(struct json_object *mirror, struct json_object *disks, FILE *out)
 {
 	struct json_object *others = json_member(mirror, "other_legs");
@@ -246,16 +273,9 @@ static void print_mirror(struct json_object *mirror, struct json_object *disks, 
 		if (!best || (json_flag(disk, "newest") && !json_flag(best, "newest")))
 			best = disk;
 	}
-	for (size_t i = 0; i < json_length(others); i++) {
-		struct json_object *leg = json_at(others, i);
-		struct disk_text disk =
-			disk_name_text("", json_string(leg, "wwid"), json_string(leg, "last_path"));
-
-		fprintf(out, "  leg %" PRIu64 "  %s: %s; last known as %s\n",
-			json_number(leg, "leg"), *disk.text ? disk.text : json_string(leg, "id"),
-			json_flag(leg, "labelled") ? "absent" : "has no label",
-			json_string(leg, "state"));
-	}
+	for (size_t i = 0; i < json_length(others); i++)
+		print_other_leg(json_at(others, i), json_string(mirror, "name"),
+				best && json_flag(best, "newest"), out);
 	if (!json_flag(mirror, "own"))
 		fputs("  It is not known to be this cluster's, and is not started at boot.\n", out);
 	if (!json_flag(mirror, "proven"))

@@ -270,3 +270,19 @@ struct disk_text labelled_absent_name(const struct label_record *record, uint8_t
 
 	return disk_name_text("", *seen.wwid || *seen.path ? seen.wwid : id, seen.path);
 }
+
+bool labelled_has_lost_label(const struct label_record *record, uint8_t place,
+			     struct labelled_name *disk)
+{
+	const char *id = record->members[place].id;
+	struct seen_disk seen = disk_set_file_find_seen(record->uuid, record, id);
+	struct label_disk found = {0};
+
+	if (place == LEGS_LOG_PLACE || !label_is_id(id) || !*seen.wwid ||
+	    !disk_scan_find_wwid(&DISK_ROOTS, seen.wwid, found.number))
+		return false;
+	label_disk_read(&found, 1, LABEL_DISK_HURRIED_MS);
+	*disk = labelled_disk_name(found.number);
+	return !found.error &&
+	       (found.label.kind == LABEL_NONE || found.label.kind == LABEL_DAMAGED);
+}

@@ -66,5 +66,8 @@ struct labelled_name {
 struct labelled_name labelled_disk_name(const char *number);
 /* For a member that is absent: its WWID and its last path, as far as they are known. */
 struct disk_text labelled_absent_name(const struct label_record *record, uint8_t place);
+/* A member that no label was found of may be here all the same: a disk has its WWID, can be read, and has no label of any mirror. */
+bool labelled_has_lost_label(const struct label_record *record, uint8_t place,
+			     struct labelled_name *disk);
 
 #endif

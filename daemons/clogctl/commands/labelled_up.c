@@ -232,6 +232,7 @@ static void describe_flaws(const struct attempt *attempt, uint16_t places, char 
 
 	for (uint8_t place = 0; place < DISK_PLACES; place++) {
 		const char *id = attempt->record.members[place].id;
+		struct labelled_name disk;
 
 		if (!(places & flawed_places(attempt) & PLACE_BIT(place)) ||
 		    (place == LEGS_LOG_PLACE && label_is_id(id)))
@@ -241,6 +242,12 @@ static void describe_flaws(const struct attempt *attempt, uint16_t places, char 
 			text_append(text, size, "the log device");
 		else
 			text_append(text, size, "leg %d", place + 1);
+		if (attempt->places[place].flaw == FLAW_ABSENT &&
+		    labelled_has_lost_label(&attempt->record, place, &disk)) {
+			text_append(text, size, " (%s) has lost its label, see 'clogctl examine'",
+				    disk.text);
+			continue;
+		}
 		text_append(text, size, " (%s) %s", describe_disk(attempt, place).text,
 			    flaws[attempt->places[place].flaw]);
 		if (attempt->places[place].disk && *attempt->places[place].disk->signature)

@@ -116,6 +116,9 @@ static void say_unused(const struct log_status *log, size_t number, char *text, 
 	text_bytes(bytes, sizeof(bytes), log->missed * log->region_bytes);
 	text_append(text, size, ", and lacks %s", bytes);
 	say_next(log, number, text, size);
+	/* The daemon knows a labelled disk only by its label. */
+	if (disk_has_label(&leg->disk) && !*leg->disk.path && !leg->taken_out)
+		text_append(text, size, "; if the disk is connected, see 'clogctl examine'");
 }
 
 bool legs_text(const struct log_status *log, char *text, size_t size)

@@ -96,6 +96,12 @@ static void port_wake_device(void *context, const char *uuid)
 	device_wake(((struct runtime *)context)->devices, uuid);
 }
 
+static const char *port_name_mirror(void *context, const char *uuid)
+{
+	(void)context;
+	return log_name(uuid);
+}
+
 /* Its levels are syslog's. libqb wants the level of a call to be constant. */
 static void port_report(void *context, enum report_level level, const char *text)
 {
@@ -273,6 +279,7 @@ void runtime_ports_init(struct runtime *runtime, struct engine_ports *ports)
 		.find_live = port_find_live,
 		.wake_device = port_wake_device,
 		.report = port_report,
+		.name_mirror = port_name_mirror,
 		.watched = port_watched,
 		.remember = port_remember,
 		.remember_unattended = port_remember_unattended,

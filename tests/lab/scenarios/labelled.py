@@ -600,7 +600,7 @@ def labelled_legs_diverge(lab: Lab) -> None:
     wait_until(lambda: mirror.status(lab[1])["legs"][1].get("obstacle"), "clogd has found the other leg")
     show(lab[1], "status", "data")
     told = "".join(node.clogd_log() for node in lab.nodes)
-    assert f"'clogctl leg {mirror.uuid} return 2' overwrites it" in told and "blkdiscard" not in told
+    assert f"'clogctl leg {mirror.name} return 2' overwrites it" in told and "blkdiscard" not in told
     mirror.down()
     assert "diverged" in refusal(lab[2], "up", "data")
     assert image_of(lab, "leg1") == newer

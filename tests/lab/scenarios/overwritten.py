@@ -60,7 +60,8 @@ def formatted_leg_is_never_the_source(lab: Lab) -> None:
         assert f"has been written to by another program ({signature})" in mirror.up()
         lab.each(mirror.verify)
         wait_until(lambda: all(mirror.status(node)["legs"][0].get("obstacle") for node in lab.nodes), "the status says why")
-        assert lab[1].clogctl_run("check").status == 1
+        check = lab[1].clogctl_run("check")
+        assert check.status == 1 and "'clogctl leg data return 1' overwrites it" in check.out, check
         assert image_of(lab, "leg0") == foreign
         if signature == "LVM2_member":
             show(lab[1], "examine")
@@ -68,6 +69,20 @@ def formatted_leg_is_never_the_source(lab: Lab) -> None:
         must(lab[1], "leg", "data", "return", "1")
         assert_whole_again(mirror)
         assert lab[1].run(f"blkid -p {A}", check=False).out == ""
+
+
+@scenario(**TWO, timeout=240)
+def leg_without_any_header_is_named(lab: Lab) -> None:
+    """mkfs leaves nothing of the label. Each message leads on to the next, and the last one's command brings the leg back."""
+    mirror = create_and_stop(lab)
+    lab[2].run(f"mkfs.ext4 -q {A}")
+    assert f"leg 1 ({A}) has lost its label, see 'clogctl examine'" in mirror.up()
+    lab.each(mirror.verify)
+    assert "if the disk is connected, see 'clogctl examine'" in lab[2].clogctl("status")
+    [advice] = [line.split()[1:] for line in lab[2].clogctl("examine").splitlines() if "clogctl repair" in line]
+    assert "use --force to confirm" in refusal(lab[2], *advice)
+    must(lab[2], *advice, "--force")
+    assert_whole_again(mirror)
 
 
 @scenario(**TWO, timeout=240)
