@@ -16,7 +16,7 @@ EXTRA_PROGRAMS =
 check_PROGRAMS =
 TESTS =
 EXTRA_DIST = autogen.sh .clang-format .clang-tidy .ci .gitignore CONTRIBUTING.md docs module scripts \
-	tests/.clang-tidy tests/bench tests/lab
+	tests/.clang-tidy tests/bench
 CLEANFILES =
 FROM_TEMPLATES =
 dist_man5_MANS = man/clogd.conf.5
@@ -40,6 +40,7 @@ include tests/manual/sources.am
 include tests/fuzz/sources.am
 include tests/model/sources.am
 include tests/bench/sources.am
+include tests/lab/sources.am
 
 # For programs that set no _LDADD of their own: unit tests, mostly.
 LDADD = $(CLUSTER_LIB) $(COMMON_LIB) $(CMOCKA_LIBS) $(ROARING_LIBS)

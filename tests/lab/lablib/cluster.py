@@ -8,29 +8,36 @@ import tempfile
 import time
 from typing import Any, Callable, Sequence
 
+from .host.debian_kernel import DebianKernel
 from .host.disks import DiskLog, Disks
 from .host.errors import LabError, LabTimeout
 from .host.network import Switch, neighbour_command
 from .host.patience import deadline
+from .host.qemu import Bus, is_emulated
 from .host.rundir import RunDir
 from .host.san import Array, QuorumDevice, San
 from .host.uml import prepare_modules
 from .node import Node
+from .programs.debian import system_disk, tree
 
 DEFAULT_DISKS = {"leg0": "64M", "leg1": "64M", "log": "4M"}
 DEFAULT_MODULES = ("dm-mod", "dm-mirror", "dm-log-userspace", "dm-delay", "dm-flakey")
 DEFAULT_TOKEN_MS = 3000
+EMULATED_TOKEN_MS = 8000
 QUORUM_POLL_S = 0.05
 
 
 class Lab:
     def __init__(self, rundir: RunDir, nodes: int = 3, disks: dict[str, str] | None = None, memory: str = "256M",
                  corosync: bool = True, token_ms: int = DEFAULT_TOKEN_MS, modules: Sequence[str] = DEFAULT_MODULES,
-                 build: str = ".",
-                 tree: str = "", kernel_log: str = "userspace", san: San | None = None) -> None:
-        """`build` is where clogd and clogctl are found; `tree` the root file system of whole Debian nodes; `kernel_log`
-        the kernel's type of the mirrors' logs, where a scenario does not name it."""
+                 build: str = ".", debian: bool = False, kernel_log: str = "userspace", san: San | None = None,
+                 linux: DebianKernel | None = None, bus: Bus | None = None) -> None:
+        """`build` is where clogd and clogctl are found; `debian` makes the nodes whole Debian systems; `kernel_log` is
+        the kernel's type of the mirrors' logs, where a scenario does not name it. With `linux` the nodes run that kernel in
+        QEMU, and have their disks on `bus`."""
         prepare_modules()
+        if linux and is_emulated():
+            token_ms = max(token_ms, EMULATED_TOKEN_MS)
         self.rundir = rundir
         self.node_count = nodes
         self.memory = memory
@@ -39,7 +46,9 @@ class Lab:
         self.totem = ""         # one more line for that section of corosync.conf
         self.modules = modules
         self.build = os.path.abspath(build)
-        self.tree = tree
+        self.linux = linux
+        self.bus = bus or Bus.VIRTIO
+        self.debian = "" if not debian else system_disk(linux) if linux else tree()
         self.kernel_log = kernel_log
         self.disks = Disks(rundir, disks or DEFAULT_DISKS)
         self.san = san
@@ -48,7 +57,7 @@ class Lab:
         self.nodes = [Node(self, ident) for ident in range(1, nodes + 1)]
         self.arrays = [Array(san, index, nodes + 1 + index, rundir, self.disks, self.switch)
                        for index in range(len(san.arrays))] if san else []
-        self.quorum_device = (QuorumDevice(nodes + 1 + len(san.arrays), rundir, self.switch)
+        self.quorum_device = (QuorumDevice(nodes + 1 + len(san.arrays), rundir, self.disks, self.switch)
                               if san and san.quorum_device else None)
 
     def __getitem__(self, ident: int) -> Node:
@@ -82,11 +91,8 @@ class Lab:
             node.power_off()
 
     def close(self) -> None:
-        self.power_off()
-        for array in self.arrays:
-            array.power_off()
-        if self.quorum_device:
-            self.quorum_device.power_off()
+        for machine in filter(None, (*self.nodes, *self.arrays, self.quorum_device)):
+            machine.kernel.remove()
         self.switch.close()
         self.disks.remove()
 
@@ -193,7 +199,7 @@ class Lab:
 
     def binary(self, name: str) -> str:
         """A built program, as it was when the run first asked for it: a core file is of that one."""
-        copy = self.rundir.file(name)
+        copy = self.rundir.file(os.path.basename(name))
         if not os.path.exists(copy):
             built = os.path.join(self.build, name)
             if not os.access(built, os.X_OK):

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """docs/deploy.md: its commands, run as they stand on whole Debian systems."""
+import glob
 import os
 import pathlib
 import re
@@ -35,15 +36,14 @@ def link_disks(lab, links: dict[str, str]) -> None:
 
 
 def build_package(lab) -> str:
-    """The package is built as the page says, and lies in each node's home directory."""
+    """The packages are built as the page says, and lie in each node's home directory. Returns the path of the main one."""
     built = os.path.join(lab.build, "packages/deb")
     result = subprocess.run(["make", "-C", lab.build, "deb"], env={**os.environ, "DEB_BUILD_OPTIONS": "nocheck"},
                             stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
     assert result.returncode == 0, result.stdout[-1000:] + result.stderr[-3000:]
-    [package] = [name for name in os.listdir(built) if re.fullmatch(r"clogd_.*\.deb", name)]
-    copy = lab.rundir.file(package)
-    shutil.copy2(os.path.join(built, package), copy)
-    lab.each(lambda node: node.run(f"cp {copy} /root/"))
+    copies = [shutil.copy2(package, lab.rundir.path) for package in sorted(glob.glob(f"{built}/clogd[_-]*.deb"))]
+    lab.each(lambda node: node.run(f"cp {' '.join(copies)} /root/"))
+    [package] = glob.glob("clogd_*.deb", root_dir=built)
     return f"/root/{package}"
 
 

@@ -9,6 +9,8 @@ class Effort:
     """What this run was asked for."""
     full: bool = False
     rounds: int | None = None       # that many, whatever a scenario's own numbers are
+    seed: int = 1                   # for a scenario that chooses its faults
+    minutes: int | None = None      # and how long it goes on
 
 
 class Repeat(Enum):

@@ -6,9 +6,11 @@ import shutil
 
 from .host.channel import Handle, Result
 from .host.errors import LabError, NodeDown
+from .host.kernel import Equipment
 from .host.machine import Machine
 from .host.network import address
-from .host.uml import KERNEL_EXTRA_MB, Kernel, processor_for
+from .host.qemu import QemuKernel
+from .host.uml import UmlKernel
 from .programs.clogd import Clogd
 from .programs.corosync import Corosync
 from .programs.dm import DeviceMapper
@@ -49,8 +51,10 @@ class Node(Machine, Corosync, Clogd, DeviceMapper, Gfs2, Initiator, Lvm, Pacemak
         self.logs = {kind: lab.rundir.file(f"{self.name}.{kind}.log") for kind in ("console", "corosync", "clogd", "san")}
         self.lasting_state = lab.rundir.file(f"{self.name}.state.d")    # on the host: see legs.lasting_state()
         shutil.rmtree(self.lasting_state, ignore_errors=True)           # an earlier lab may have had more nodes
-        self.kernel = Kernel(self.name, processor_for(ident), lab.rundir, self._kernel_arguments(),
-                             [self.logs["corosync"], self.logs["clogd"]], "init-debian" if lab.tree else "init")
+        equipment = Equipment(self.name, ident, int(lab.memory.removesuffix("M")), lab.modules, lab.attached_disks,
+                              [lab.rundir.path, lab.build], [self.logs["corosync"], self.logs["clogd"]], lab.debian)
+        parts = (equipment, lab.rundir, lab.disks, lab.switch)
+        self.kernel = QemuKernel(lab.linux, lab.bus, *parts) if lab.linux else UmlKernel(*parts)
 
     # Power
 
@@ -91,7 +95,7 @@ class Node(Machine, Corosync, Clogd, DeviceMapper, Gfs2, Initiator, Lvm, Pacemak
         """The device of one of the lab's disks; a path stays itself."""
         if disk.startswith("/"):
             return disk
-        return self.lab.disks.device(disk) if disk in self.lab.attached_disks else self.lun_device(disk)
+        return self.kernel.device(disk) if disk in self.lab.attached_disks else self.lun_device(disk)
 
     def device_sectors(self, disk: str) -> int:
         if disk.startswith("/"):
@@ -141,19 +145,9 @@ class Node(Machine, Corosync, Clogd, DeviceMapper, Gfs2, Initiator, Lvm, Pacemak
             # A daemon that Pacemaker has started logs nowhere else; qb-blackbox(8) prints the file.
             dump = (f"timeout 10 {self.lab.rundir.file('clogctl')} dump && "
                     f"cp /run/clogd/blackbox {self.lab.rundir.file(self.name + '.blackbox')}")
-            for command in (*STATE_COMMANDS, clogctl, dump, *(["journalctl -b --no-pager"] if self.lab.tree else [])):
+            for command in (*STATE_COMMANDS, clogctl, dump, *(["journalctl -b --no-pager"] if self.lab.debian else [])):
                 try:
                     result = self.run(command, 30, check=False)
                     state.write(f"# {command}\n{result.out}{result.err}\n")
                 except LabError as error:
                     state.write(f"# {command}\n{error}\n")
-
-    def _kernel_arguments(self) -> list[str]:
-        lab = self.lab
-        memory_mb = int(lab.memory.removesuffix("M")) + KERNEL_EXTRA_MB
-        system = f"system{self.ident}"
-        return [f"mem={memory_mb}M", lab.switch.port(self.ident), f"lab.name={self.name}",
-                f"lab.address={self.address}", *(f"lab.module={module}" for module in lab.modules),
-                f"lab.cores={lab.rundir.path}", f"lab.writable={lab.rundir.path}", f"lab.writable={lab.build}",
-                *([f"lab.tree={lab.tree}"] if lab.tree else []), *lab.disks.arguments(lab.attached_disks),
-                *([f"lab.system={lab.disks.device(system)}"] if system in lab.attached_disks else [])]

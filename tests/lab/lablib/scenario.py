@@ -6,10 +6,11 @@ story in a line. It fails by raising. It may leave anything behind: devices, dea
 """
 import functools
 from dataclasses import dataclass
-from typing import Callable
+from typing import Callable, Collection
 
 from .cluster import DEFAULT_DISKS, DEFAULT_TOKEN_MS, Lab
 from .effort import Effort, Repeat, Rounds
+from .host.qemu import Bus
 from .host.san import San
 
 DEFAULT_NODES = 3
@@ -26,6 +27,7 @@ class Needs:
     modules: tuple[str, ...]                    # beyond the default ones
     debian: bool                                # whole Debian systems: see debian.py
     san: San | None                             # None: all disks are attached to the nodes
+    bus: Bus | None                             # of the disks; with one, the nodes must be QEMU's
 
 
 @dataclass
@@ -39,6 +41,7 @@ class Scenario:
     default: bool                               # whether it runs when no scenario is named
     in_full: bool                               # or at least with --full
     tags: tuple[str, ...]
+    minutes: int                                # not 0: it goes on for so long, or for as long as asked
 
     @property
     def summary(self) -> str:
@@ -56,11 +59,17 @@ class Scenario:
     def _rounds_within(self, effort: Effort) -> int:
         return 0 if self.rounds.repeat is Repeat.SCENARIO else self.rounds.count(effort)
 
+    def _minutes(self, effort: Effort) -> int:
+        return self.minutes and (effort.minutes or self.minutes)
+
     def time_limit_s(self, effort: Effort) -> float:
         """Of one run."""
-        return self.timeout_s + self.rounds.timeout_s * self._rounds_within(effort)
+        return self.timeout_s + self.rounds.timeout_s * self._rounds_within(effort) + 60 * self._minutes(effort)
 
     def run(self, lab: Lab, effort: Effort) -> None:
+        if self.minutes:
+            self.function(lab, seed=effort.seed, minutes=self._minutes(effort))
+            return
         count = self._rounds_within(effort)
         if count and self.rounds.repeat is Repeat.FAILURE:
             self.function(lab, rounds=count)
@@ -77,26 +86,33 @@ REGISTER: dict[str, Scenario] = {}
 
 def make_needs(nodes: int | None = None, disks: dict[str, str] | None = None, memory: str = "256M",
                corosync: bool = True, token_ms: int = DEFAULT_TOKEN_MS, modules: tuple[str, ...] = (),
-               debian: bool = False, san: San | None = None) -> Needs:
-    return Needs(nodes, tuple((disks or DEFAULT_DISKS).items()), memory, corosync, token_ms, tuple(modules), debian, san)
+               debian: bool = False, san: San | None = None, bus: Bus | None = None) -> Needs:
+    return Needs(nodes, tuple((disks or DEFAULT_DISKS).items()), memory, corosync, token_ms, tuple(modules), debian, san, bus)
 
 
 def scenario(*, timeout: float = 120, default: bool = True, in_full: bool = False,
-             tags: tuple[str, ...] = (), variants: dict[str, dict] | None = None, rounds: Rounds = Rounds(), **needs):
+             tags: tuple[str, ...] = (), variants: dict[str, dict] | None = None, only_in_full: Collection[str] = (),
+             rounds: Rounds = Rounds(), minutes: int = 0, **needs):
     """Registers a scenario. `timeout` (s) does not count the boot; `needs` are those of make_needs.
 
     With `rounds` the function has an argument of that name: how often it is to repeat its failure. With another
-    `Repeat` it has none, and is run that often.
+    `Repeat` it has none, and is run that often. With `minutes` it has that argument, and `seed`.
 
     Each of `variants` becomes a scenario of its own: the key ends its name, the value is passed to the function.
+    Those whose keys are in `only_in_full` show little that the others do not, and run only with --full or by name.
     """
+    if not set(only_in_full) < set(variants or [""]):
+        raise ValueError(f"only_in_full must name some of the variants, and not all: {only_in_full}")
+
     def register(function: Callable[..., None]) -> Callable[..., None]:
         for suffix, arguments in (variants or {"": {}}).items():
             name = "-".join(filter(None, [function.__name__.replace("_", "-"), suffix]))
             if name in REGISTER:
                 raise ValueError(f"two scenarios are called {name}")
+            later = suffix in only_in_full
             REGISTER[name] = Scenario(name, functools.partial(function, **arguments), function.__doc__ or "",
-                                      make_needs(**needs), timeout, rounds, default, in_full, tuple(tags))
+                                      make_needs(**needs), timeout, rounds, default and not later,
+                                      in_full or (default and later), tuple(tags), minutes)
         return function
 
     return register

@@ -23,7 +23,7 @@ def has_log_on(mirror: LabelledMirror, node: Node, number: int) -> bool:
     return log.get("id") == f"{status['legs'][number - 1]['id']}/log" and not log.get("in_memory")
 
 
-@scenario(nodes=2, disks=DISKS, tags=("labelled", "leg-replace"), modules=("dm_zero",), timeout=400)
+@scenario(nodes=2, disks=DISKS, tags=("labelled", "leg-replace", "qemu"), modules=("dm_zero",), timeout=400)
 def labelled_mirror_moves_to_other_disks(lab: Lab) -> None:
     """Under verified writes a leg that works is replaced, then one that has failed; the mirror grows, and starts again."""
     start_daemons_anew(lab, options=SOON)

@@ -52,7 +52,7 @@ def come_back(lab: Lab, mirror: ClusterMirror, node: Node, args: str = "") -> No
     assert node.mirror_status(mirror.name).is_in_sync, "what the dead node wrote is copied already"
 
 
-@scenario(tags=TAGS, timeout=60, rounds=Rounds(default=1, full=10, timeout_s=120))
+@scenario(tags=(*TAGS, "qemu"), timeout=60, rounds=Rounds(default=1, full=10, timeout_s=120))
 def node_dies_while_writing(lab: Lab, rounds: int) -> None:
     """Power-off under 8 random writers, one leg late: the legs differ, then are repaired with no operator."""
     kill_and_repair(lab, rounds, "clustered-disk")

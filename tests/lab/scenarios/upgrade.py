@@ -13,7 +13,7 @@ from lablib.legs import (LEGS, ManagedMirror, copied, fail_disk, lasting_state, 
 from lablib.load import VerifiedLoad, await_more_writes, start_loads, stop_loads
 from lablib.node import Node
 from lablib.programs.clogd import SIGTERM
-from lablib.programs.debian import run_tool
+from lablib.host.cache import run_tool
 from lablib.programs.kernel_module import build_module, load_module
 from lablib.programs.released import RELEASES, SOURCE, TODAY, released
 from lablib.scenario import scenario

@@ -47,7 +47,7 @@ def boot(lab: Lab, version: str) -> None:
     lab.each(lambda node: must(node, "up", "--boot"))
 
 
-@scenario(**UPGRADE)
+@scenario(**UPGRADE | {"tags": (*UPGRADE["tags"], "qemu")})
 def labelled_mirror_is_upgraded_and_goes_back(lab: Lab) -> None:
     """Node by node under verified writes. While the versions differ, a leg fails and returns, and each version replaces one."""
     first, second, third = lab.nodes

@@ -5,10 +5,9 @@ A node's device writes to the image without a cache of its own, so a write that 
 other node (with O_DIRECT) and this host read, also after the node's power is gone.
 """
 import os
-import string
 import struct
 import subprocess
-from typing import NamedTuple, Sequence
+from typing import NamedTuple
 
 from .errors import LabError
 from .rundir import RunDir
@@ -56,17 +55,6 @@ class Disks:
 
     def path(self, name: str) -> str:
         return self.rundir.image(f"{name}.disk")
-
-    def device(self, name: str) -> str:
-        """The device in a kernel that has the disk."""
-        return f"/dev/ubd{string.ascii_lowercase[self.names.index(name)]}"
-
-    def device_number(self, name: str) -> str:
-        return f"98:{16 * self.names.index(name)}"
-
-    def arguments(self, names: Sequence[str]) -> list[str]:
-        """For a kernel with these disks. c: shared, that is without a lock of the host on the file; d: never a copy-on-write file."""
-        return [f"ubd{self.names.index(name)}cd={self.path(name)}" for name in names]
 
     def clear(self) -> None:
         """All zeros. Nodes must have no dirty or cached blocks of them."""

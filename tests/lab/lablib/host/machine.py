@@ -3,7 +3,7 @@
 import abc
 
 from .errors import LabError
-from .uml import Kernel
+from .kernel import Kernel
 
 
 class Machine(abc.ABC):

@@ -4,7 +4,6 @@
 Limits that are there to find what hangs are in the seconds of an ordinary machine, and are longer on a slow one. What
 clogd promises is not stretched: scenarios compare those times themselves.
 """
-import functools
 import os
 import statistics
 import time
@@ -13,12 +12,22 @@ import time
 ORDINARY_FORK_S = 0.002
 MEASURED_FORKS = 20
 SLOWEST = 5
+EMULATED = 8    # a processor that QEMU emulates
+
+_slowness = 0.0
 
 
-@functools.cache
 def slowness() -> float:
-    """From 1, an ordinary machine, to SLOWEST; measured once a run."""
-    return min(SLOWEST, max(1.0, statistics.median(_fork_s() for _ in range(MEASURED_FORKS)) / ORDINARY_FORK_S))
+    """From 1, an ordinary machine, to SLOWEST or EMULATED; measured once a run."""
+    global _slowness
+    if not _slowness:
+        _slowness = min(SLOWEST, max(1.0, statistics.median(_fork_s() for _ in range(MEASURED_FORKS)) / ORDINARY_FORK_S))
+    return _slowness
+
+
+def allow_for_emulation() -> None:
+    global _slowness
+    _slowness = EMULATED
 
 
 def limit(seconds: float) -> float:

@@ -17,7 +17,9 @@ KEPT_RUNS_MAX = 20
 
 
 class RunDir:
-    def __init__(self, base: str | None = None) -> None:
+    def __init__(self, base: str | None = None, job: int = 0) -> None:
+        """`job` numbers the runs that share the machine, so that they can spread over its processors."""
+        self.job = job
         base = base or os.environ.get("CLOGD_LAB_DIR") or "/tmp/clogd-lab"
         if any(letter in base for letter in " ,:"):
             raise ValueError(f"a kernel command line cannot carry this directory: {base}")

@@ -6,12 +6,13 @@ from dataclasses import dataclass
 
 from .disks import SECTOR_BYTES, Disks
 from .errors import LabError, NodeDown
+from .kernel import Equipment
 from .machine import Machine
 from .network import Switch, address
 from .rundir import RunDir
-from .uml import Kernel, processor_for
+from .uml import UmlKernel
 
-MEMORY = "128M"
+MEMORY_MB = 128
 MODULES = ("dm-mod", "target_core_mod", "target_core_iblock", "iscsi_target_mod")
 CONFIGFS = "/sys/kernel/config"
 BACKSTORES = f"{CONFIGFS}/target/core/iblock_0"
@@ -71,10 +72,7 @@ class Array(Machine):
         self.luns = self._first_luns()
         self._halved = set(san.growing)
         self._portal_group = f"{CONFIGFS}/target/iscsi/{self.target}/tpgt_1"
-        self.kernel = Kernel(self.name, processor_for(ident), rundir,
-                             [f"mem={MEMORY}", switch.port(ident), f"lab.name={self.name}", f"lab.address={address(ident)}",
-                              f"lab.cores={rundir.path}", *(f"lab.module={module}" for module in MODULES),
-                              *images.arguments(self.disks)], [])
+        self.kernel = UmlKernel(Equipment(self.name, ident, MEMORY_MB, MODULES, self.disks), rundir, images, switch)
 
     def wait_ready(self) -> None:
         """The portals open last: a node that reconnects must find all its LUNs."""
@@ -119,7 +117,7 @@ class Array(Machine):
 
     def _table(self, disk: str) -> str:
         sectors = self.images.sizes[disk] // SECTOR_BYTES
-        return f"0 {sectors // 2 if disk in self._halved else sectors} linear {self.images.device(disk)} 0"
+        return f"0 {sectors // 2 if disk in self._halved else sectors} linear {self.kernel.device(disk)} 0"
 
     def _add_backstore(self, disk: str) -> str:
         """On a linear device, which hang() can suspend."""
@@ -149,12 +147,10 @@ class Array(Machine):
 class QuorumDevice(Machine):
     """A machine in a third place, which all nodes reach even when they do not reach each other."""
 
-    def __init__(self, ident: int, rundir: RunDir, switch: Switch) -> None:
+    def __init__(self, ident: int, rundir: RunDir, images: Disks, switch: Switch) -> None:
         self.name = "qnetd"
         self.address = address(ident)
-        self.kernel = Kernel(self.name, processor_for(ident), rundir,
-                             [f"mem={MEMORY}", switch.port(ident), f"lab.name={self.name}", f"lab.address={self.address}",
-                              f"lab.cores={rundir.path}", "lab.module=dm-mod"], [])
+        self.kernel = UmlKernel(Equipment(self.name, ident, MEMORY_MB, ["dm-mod"]), rundir, images, switch)
 
     def wait_ready(self) -> None:
         self.kernel.wait_ready()

@@ -2,15 +2,14 @@
 """One User-Mode Linux kernel as a process group of the host, and the kernel's modules."""
 import contextlib
 import os
-import re
 import signal
+import string
 import subprocess
 from typing import Iterator
 
-from .channel import Channel
 from .errors import LabError
+from .kernel import LAB_FILES, Kernel
 from .processors import confine
-from .reaper import Reaper, kill_group
 from .rundir import RunDir
 
 PACKAGED_KERNEL = "/usr/bin/linux.uml"
@@ -22,16 +21,12 @@ KERNEL_WORDS = ["nohz=off", "highres=off"] if KERNEL_TREE else []
 # Code with KASAN's checks is so large that a node of the usual size would run out of memory.
 KERNEL_EXTRA_MB = 128 if KERNEL_TREE else 0
 MODULE_TREES = "/usr/lib/uml/modules"
-BOOT_TIMEOUT_S = 600     # a whole Debian takes two minutes where a system call is dear
-COMPLAINT = re.compile(r"^.*(?:BUG: |Oops|Kernel panic|WARNING: (?:CPU|possible|inconsistent)).*$", re.MULTILINE)
-LAB_FILES = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
-NODE_FILES = os.path.join(LAB_FILES, "node")
 
 
 def prepare_modules() -> None:
     """Makes modprobe work in the nodes, which see this host's /lib/modules. Done once a machine."""
     if not os.path.exists(KERNEL):
-        raise LabError(f"{KERNEL} is missing: run scripts/deps first")
+        raise LabError(f"{KERNEL} is missing: run 'scripts/deps test' first")
     for version in os.listdir(MODULE_TREES):
         link = os.path.join("/lib/modules", version)
         if not os.path.exists(link):
@@ -59,57 +54,31 @@ def processor_for(ident: int) -> int:
     return allowed[ident % len(allowed)]
 
 
-class Kernel:
-    """A booted kernel: from start() until power_off(), which is what pulling the plug is."""
+class UmlKernel(Kernel):
+    """Its root file system is the host's. A whole Debian is a tree of the host, below a layer that is in memory or, if the
+    machine has a disk "system" with its ID, on that."""
 
-    def __init__(self, name: str, processor: int, rundir: RunDir, arguments: list[str], logs: list[str],
-                 init: str = "init") -> None:
-        """Each of `logs` is a file of the host: serial line 1, 2, ... of the node. `init` is in NODE_FILES."""
-        self.name = name
-        self.processor = processor
-        self.rundir = rundir
-        self.arguments = arguments
-        self.logs = logs
-        self.init = init
-        self.console = rundir.file(f"{name}.console.log")
-        self.process: subprocess.Popen | None = None
-        self.channel: Channel | None = None
+    def __init__(self, *arguments) -> None:
+        super().__init__(*arguments)
+        self.processor = processor_for(self.equipment.ident + self.rundir.job)
 
-    @property
-    def reaper(self) -> Reaper:
-        return self.rundir.reaper
+    def device(self, disk: str) -> str:
+        return f"/dev/ubd{string.ascii_lowercase[self.images.names.index(disk)]}"
 
-    @property
-    def is_up(self) -> bool:
-        """Popen.poll() would take a stop of a traced kernel away from its tracer (signals.py), and report it as its end."""
-        if self.process is None or self.process.returncode is not None:
-            return False
-        try:
-            event = os.waitid(os.P_PID, self.process.pid, os.WEXITED | os.WNOHANG | os.WNOWAIT)
-        except ChildProcessError:
-            return False
-        return event is None or event.si_code == os.CLD_TRAPPED
-
-    def start(self) -> None:
-        self.channel = Channel(self.name)
-        line = self.channel.node_end.fileno()
-        console = open(self.console, "ab")
-        log_files = [open(path, "ab") for path in self.logs]
-        words = ["taskset", "-c", str(self.processor), KERNEL,
-                 "rootfstype=hostfs", "rootflags=/", "ro", f"init={NODE_FILES}/{self.init}",
-                 f"lab.agent={NODE_FILES}/agent.py", f"umid={self.name}", f"uml_dir={self.rundir.images}/",
-                 "con=null", "con0=null,fd:1", "ssl=null", f"ssl0=fd:{line}", "loglevel=5", "log_buf_len=2M", "panic=-1",
-                 "noreboot", *KERNEL_WORDS]
-        words += [f"ssl{number}=null,fd:{log.fileno()}" for number, log in enumerate(log_files, 1)]
-        self.process = subprocess.Popen(
-            words + self.arguments, stdin=subprocess.DEVNULL, stdout=console, stderr=console,
-            start_new_session=True, pass_fds=[line] + [log.fileno() for log in log_files],
-            env={"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "TMPDIR": self.rundir.images,
-                 "LD_PRELOAD": build_preloaded(self.rundir)})
-        self.reaper.add_group(self.process.pid)
-        self.channel.start()
-        for opened in [console, *log_files]:
-            opened.close()
+    def _launch(self, line: int) -> None:
+        has = self.equipment
+        system = f"system{has.ident}"
+        words = ["taskset", "-c", str(self.processor), KERNEL, f"mem={has.memory_mb + KERNEL_EXTRA_MB}M",
+                 "rootfstype=hostfs", "rootflags=/", "ro", f"umid={self.name}", f"uml_dir={self.rundir.images}/",
+                 "con=null", "con0=null,fd:1", "ssl=null", f"ssl0=fd:{line}", "noreboot", *KERNEL_WORDS,
+                 self.switch.port(has.ident), *self._boot_words(), *([f"lab.tree={has.debian}"] if has.debian else []),
+                 *([f"lab.system={self.device(system)}"] if system in has.disks else [])]
+        # c: shared, that is without a lock of the host on the file; d: never a copy-on-write file.
+        words += [f"ubd{self.images.names.index(disk)}cd={self.images.path(disk)}" for disk in has.disks]
+        with contextlib.ExitStack() as opened:
+            logs = [opened.enter_context(open(path, "ab")).fileno() for path in has.logs]
+            words += [f"ssl{number}=null,fd:{log}" for number, log in enumerate(logs, 1)]
+            self._spawn(words, [line, *logs], TMPDIR=self.rundir.images, LD_PRELOAD=build_preloaded(self.rundir))
 
     def run_on(self, processor: int) -> None:
         """Moves there all that the node does; what it starts from now on follows."""
@@ -121,30 +90,9 @@ class Kernel:
 
     @contextlib.contextmanager
     def paused(self) -> Iterator[None]:
-        """The machine stands still, though its clock runs on."""
+        """Its clock runs on."""
         self.process.send_signal(signal.SIGSTOP)
         try:
             yield
         finally:
             self.process.send_signal(signal.SIGCONT)
-
-    def wait_ready(self, timeout: float = BOOT_TIMEOUT_S) -> None:
-        self.channel.wait_ready(timeout)
-
-    def complaints(self) -> list[str]:
-        """Lines of the console in which the kernel says that something is wrong with itself."""
-        if not os.path.exists(self.console):
-            return []
-        with open(self.console, encoding="utf-8", errors="replace") as console:
-            return COMPLAINT.findall(console.read())
-
-    def power_off(self) -> None:
-        if self.process is None:
-            return
-        # A group is killed one process after the other, and the kernel panics if it sees one of its own go first.
-        self.process.send_signal(signal.SIGSTOP)
-        kill_group(self.process.pid)
-        self.process.wait()     # its status was collected with the group's
-        self.reaper.drop_group(self.process.pid)
-        self.channel.close()
-        self.process = None

@@ -15,6 +15,7 @@ POLL_S = 0.05
 SIGTERM = 15
 KEPT = "STATE_DIRECTORY=/run/lab"     # where a node can write
 FULL_SPEED = "--limit 1G"
+PLANTED = "planted"     # a version: today's daemon with the bugs of common/planted.h
 
 
 class Clogd:
@@ -26,6 +27,8 @@ class Clogd:
 
     def binary(self, name: str, version: str = "") -> str:
         version = version or self.version
+        if version == PLANTED:
+            return self.lab.binary(f"tests/lab/{name}-planted")
         return self.lab.binary(name) if version == TODAY else f"{released(version)}/{name}"
 
     def start_clogd(self, args: str = "", env: str = "", wait: bool = True, timeout: float = 30, version: str = "") -> None:

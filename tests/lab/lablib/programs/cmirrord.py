@@ -9,7 +9,8 @@ import shutil
 
 from ..host.channel import SIGKILL
 from .clogd import SIGTERM
-from .debian import RELEASE, made_once, package_source, run_tool
+from ..host.cache import RELEASE, made_once, run_tool
+from .debian import package_source
 
 KEYS = "/usr/share/keyrings/debian-archive-keyring.gpg"
 CONFIGURE = ("--enable-cmirrord", "--with-default-pid-dir=/run", "--with-default-run-dir=/run/lvm", "--disable-selinux",

@@ -1,21 +1,18 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Whole Debian systems as nodes: systemd, udev, packages, nothing of the host's but clogd as it was built.
 
-All nodes share one tree of files below a layer of their own (node/init-debian). The tree is made once a machine, and kept.
+With User-Mode Linux all nodes share one tree of files below a layer of their own (node/init-debian). With QEMU each has a copy
+of a disk, on which a kernel is installed too. Both are made once a machine, and kept.
 """
-import fcntl
 import os
-import platform
+import pathlib
 import shutil
-import subprocess
-from typing import Callable
+from typing import Sequence
 
-from ..host.errors import LabError
-from ..host.uml import NODE_FILES
+from ..host.cache import RELEASE, made_once, run_tool
+from ..host.debian_kernel import DebianKernel
+from ..host.kernel import NODE_FILES
 
-# The host's: what was built here needs its libraries.
-RELEASE = platform.freedesktop_os_release().get("VERSION_CODENAME", "")
-CACHE = os.environ.get("CLOGD_LAB_CACHE", "/var/cache/clogd-lab")
 BASE = "systemd,systemd-sysv,dbus,udev,kmod,iproute2,procps"
 PACKAGES = ("dmsetup", "corosync", "pacemaker", "pacemaker-cli-utils", "resource-agents", "crmsh", "pcs",
             "dlm-controld", "gfs2-utils", "lvm2", "lvm2-lockd", "e2fsprogs", "fio",
@@ -26,6 +23,9 @@ SERVICES = ("corosync", "pacemaker", "pcsd", "pcsd-ruby", "logd", "dlm", "lvmloc
 FORBID_SERVICES = "#!/bin/sh\nexit 101\n"
 MEMORY = "768M"
 MODULES = ("overlay", "dlm", "gfs2")
+SYSTEM_DISK_SIZE = "4G"
+# With all drivers, update-initramfs would take an emulated node many minutes.
+INITRAMFS_MODULES = ("virtio_pci", "virtio_blk", "ext4", "crc32c_generic")
 INSTALL = "cp -r {root}/. / && systemctl daemon-reload"
 
 
@@ -48,20 +48,14 @@ def start_cluster(lab, services: str = "corosync pacemaker") -> None:
     lab.each(lambda node: node.run(f"{node.configure_corosync(lab.node_count)}systemctl start {services}", 120))
 
 
-def made_once(name: str, make: Callable[[str], None]) -> str:
-    """Where the machine keeps what has that name; made where it is missing, by one of those who ask."""
-    path = os.path.join(CACHE, name)
-    os.makedirs(CACHE, exist_ok=True)
-    with open(f"{path}.lock", "w", encoding="utf-8") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        if not os.path.exists(path):
-            make(path)
-    return path
-
-
 def tree() -> str:
     """Where the tree is; makes it where it is missing, in some minutes, with root and a network."""
     return made_once(f"{RELEASE}-2", _make)
+
+
+def system_disk(linux: DebianKernel) -> str:
+    """Where the image of a root file system is, with that kernel, its headers and DKMS; made like the tree."""
+    return made_once(f"{RELEASE}-2-{linux.release}.disk", lambda path: _make_disk(path, linux))
 
 
 def package_source() -> str:
@@ -75,22 +69,35 @@ def _make(path: str) -> None:
     part = path + ".part"
     shutil.rmtree(part, ignore_errors=True)
     run_tool(["debootstrap", "--variant=minbase", f"--include={BASE}", RELEASE, part, package_source()])
-    policy = os.path.join(part, "usr/sbin/policy-rc.d")
-    with open(policy, "w", encoding="utf-8") as file:
-        file.write(FORBID_SERVICES)
-    os.chmod(policy, 0o755)
-    install = ["apt-get", "-q", "-y", "--no-install-recommends", "install", *PACKAGES]
-    run_tool(["chroot", part, "env", "DEBIAN_FRONTEND=noninteractive", *install])
+    _install(part, PACKAGES)
     run_tool(["chroot", part, "systemctl", "disable", *SERVICES])
-    os.unlink(policy)
     os.rename(part, path)
 
 
-def run_tool(command: list[str], directory: str | None = None) -> str:
-    try:
-        result = subprocess.run(command, cwd=directory, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
-    except FileNotFoundError as error:
-        raise LabError(f"{command[0]} is missing: run scripts/deps first") from error
-    if result.returncode != 0:
-        raise LabError(f"{' '.join(command)}: {result.stdout[-2000:]}{result.stderr[-2000:]}")
-    return result.stdout
+def _install(root: str, packages: Sequence[str]) -> None:
+    policy = pathlib.Path(root, "usr/sbin/policy-rc.d")
+    policy.write_text(FORBID_SERVICES, encoding="utf-8")
+    policy.chmod(0o755)
+    run_tool(["chroot", root, "env", "DEBIAN_FRONTEND=noninteractive", "apt-get", "-q", "-y", "--no-install-recommends",
+              "install", *packages])
+    policy.unlink()
+
+
+def _make_disk(path: str, linux: DebianKernel) -> None:
+    part = path + ".part"
+    shutil.rmtree(part, ignore_errors=True)
+    run_tool(["cp", "-a", tree(), part])
+    # The newest kernels are among the updates, which debootstrap leaves out.
+    sources = run_tool(["apt-get", "indextargets", "--format", "deb $(REPO_URI) $(RELEASE) main", "Created-By: Packages",
+                        "Origin: Debian", "Component: main"])
+    pathlib.Path(part, "etc/apt/sources.list").write_text(sources, encoding="utf-8")
+    run_tool(["chroot", part, "apt-get", "-q", "update"])
+    _install(part, ["initramfs-tools", "zstd", "dkms"])
+    pathlib.Path(part, "etc/initramfs-tools/conf.d/lab").write_text("MODULES=list\nRESUME=none\n", encoding="utf-8")
+    pathlib.Path(part, "etc/initramfs-tools/modules").write_text("\n".join([*INITRAMFS_MODULES, ""]), encoding="utf-8")
+    _install(part, [f"linux-image-{linux.release}", f"linux-headers-{linux.release}"])
+    run_tool(["chroot", part, "apt-get", "clean"])
+    os.mkdir(os.path.join(part, "lab"))
+    run_tool(["mkfs.ext4", "-qF", "-d", part, path + ".new", SYSTEM_DISK_SIZE])
+    os.rename(path + ".new", path)
+    shutil.rmtree(part)

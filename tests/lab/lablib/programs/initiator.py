@@ -2,9 +2,9 @@
 """A node's side of the SAN: udev, iscsid and multipathd."""
 import os
 
+from ..host.kernel import LAB_FILES, NODE_FILES
 from ..host.network import neighbour_command
 from ..host.san import Array, wwn
-from ..host.uml import LAB_FILES, NODE_FILES
 
 PROJECT_RULES = os.path.normpath(os.path.join(LAB_FILES, "..", "..", "udev"))
 TIMEOUT_S = 120
@@ -18,6 +18,12 @@ class Initiator:
         """After a boot. The node has no LUN until it logs in."""
         san = self.lab.san
         self.run(f"{NODE_FILES}/start-initiator {self.logs['san']} {san.no_path_retry if san.multipath else ''}", TIMEOUT_S)
+
+    def start_udev(self) -> None:
+        """After a boot, for a node without a SAN. Returns when its disks have their names."""
+        disks = " ".join(self.device(disk) for disk in self.lab.attached_disks)
+        self.run("/lib/systemd/systemd-udevd --daemon && modprobe -a sd_mod virtio_scsi nvme && "
+                 f"udevadm trigger --subsystem-match=block && until ls {disks}; do sleep {POLL_S}; done", TIMEOUT_S)
 
     def load_udev_rules(self) -> None:
         """Those of this project. They apply to the events from now on, until the node is switched off."""

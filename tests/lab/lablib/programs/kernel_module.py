@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The kernel module dm-log-clogd (module/), built for the lab's nodes.
 
-Their kernel has no package of headers. Its sources, of the very same version and with its own configuration, are
+User-Mode Linux has no package of headers. Its sources, of the very same version and with its own configuration, are
 prepared once a machine, and kept.
 """
 import contextlib
@@ -12,9 +12,10 @@ import shutil
 import subprocess
 from typing import Callable, Iterator, Sequence
 
+from ..host.cache import made_once, run_tool
 from ..host.errors import LabError
-from ..host.uml import KERNEL_TREE, LAB_FILES, MODULE_TREES, PACKAGED_KERNEL
-from .debian import made_once, run_tool
+from ..host.kernel import LAB_FILES
+from ..host.uml import KERNEL_TREE, MODULE_TREES, PACKAGED_KERNEL
 
 SOURCE = os.path.join(LAB_FILES, "..", "..", "module")
 TOOLS = ("flex", "bison", "bc")
@@ -37,7 +38,7 @@ def build_from_sources(path: str, build: Callable[[str], object]) -> None:
     """Fetches the nodes' kernel with its configuration, has `build` work in its directory, and moves that to `path`."""
     missing = [tool for tool in TOOLS if not shutil.which(tool)]
     if missing:
-        raise LabError(f"to build a kernel module, run scripts/deps first; missing: {' '.join(missing)}")
+        raise LabError(f"to build a kernel module, run 'scripts/deps test' first; missing: {' '.join(missing)}")
     version = kernel_version()
     package = f"linux-source-{version.rpartition('.')[0]}"
     part = path + ".part"
@@ -60,13 +61,18 @@ def _prepare(path: str) -> None:
 
 def build_module(lab, source: str = SOURCE, name: str = "dm-log-clogd") -> str:
     """Where the module is; built once a run. Other sources need another name."""
+    if lab.linux:
+        name += f"-{lab.linux.release}"
     module = lab.rundir.file(f"{name}.ko")
     if not os.path.exists(module):
-        sources = KERNEL_TREE or made_once(f"linux-{kernel_version()}", _prepare)
         work = lab.rundir.file(name)
         shutil.copytree(source, work)
-        # The kernel was built elsewhere: nobody here knows its symbols.
-        run_tool(["make", "ARCH=um", "KBUILD_MODPOST_WARN=1", f"M={work}", "modules"], sources)
+        if lab.linux:
+            run_tool(["make", f"M={work}", "modules"], lab.linux.headers)
+        else:
+            # The kernel was built elsewhere: nobody here knows its symbols.
+            run_tool(["make", "ARCH=um", "KBUILD_MODPOST_WARN=1", f"M={work}", "modules"],
+                     KERNEL_TREE or made_once(f"linux-{kernel_version()}", _prepare))
         os.rename(os.path.join(work, "dm-log-clogd.ko"), module)
     return module
 

@@ -3,7 +3,7 @@
 import os
 import shutil
 
-from .debian import RELEASE, made_once, run_tool
+from ..host.cache import RELEASE, made_once, run_tool
 
 SOURCE = os.path.join(os.path.dirname(__file__), "../../../released/source")
 PROGRAMS = ("clogd", "clogctl")

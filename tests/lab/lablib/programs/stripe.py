@@ -4,8 +4,8 @@ import os
 import subprocess
 import threading
 
+from ..host.kernel import NODE_FILES
 from ..host.rundir import RunDir
-from ..host.uml import NODE_FILES
 
 DEPTH = 8                       # writes that are under way at most
 PATTERN_BASE = 0xc0de0000
@@ -13,10 +13,14 @@ PATTERN_BASE = 0xc0de0000
 _building = threading.Lock()
 
 
-def stripe_command(rundir: RunDir, action: str, path: str, offset_mb: int, size_mb: int, number: int) -> str:
-    """The program is built once a run, and static, so that it starts fast."""
-    program = rundir.file("stripe")
+def node_program(rundir: RunDir, name: str) -> str:
+    """One of node/*.c. It is built once a run, and static, so that it starts fast."""
+    program = rundir.file(name)
     with _building:
         if not os.path.exists(program):
-            subprocess.run(["cc", "-O2", "-static", "-o", program, os.path.join(NODE_FILES, "stripe.c")], check=True)
-    return f"{program} {action} {path} {offset_mb} {size_mb} {PATTERN_BASE + number}"
+            subprocess.run(["cc", "-O2", "-static", "-o", program, os.path.join(NODE_FILES, f"{name}.c")], check=True)
+    return program
+
+
+def stripe_command(rundir: RunDir, action: str, path: str, offset_mb: int, size_mb: int, number: int) -> str:
+    return f"{node_program(rundir, 'stripe')} {action} {path} {offset_mb} {size_mb} {PATTERN_BASE + number}"

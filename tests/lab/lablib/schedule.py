@@ -1,0 +1,88 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Which scenario runs next, when several jobs work through one list. Each job is a process with a lab of its own."""
+import dataclasses
+import multiprocessing
+import time
+import zlib
+from enum import IntEnum
+from typing import Sequence
+
+from .effort import Effort
+from .scenario import Needs, Scenario
+
+PROCESSES = multiprocessing.get_context("fork")
+
+
+@dataclasses.dataclass(frozen=True)
+class Platform:
+    """What the nodes run."""
+    kernel: str = ""                # a version of Debian's kernel, in QEMU; else User-Mode Linux
+    kernel_log: str = "userspace"   # "clogd" with the module
+
+    def words(self) -> list[str]:
+        return [*([f"Linux {self.kernel}"] if self.kernel else []), *(["module"] if self.kernel_log == "clogd" else [])]
+
+
+@dataclasses.dataclass(frozen=True)
+class Run:
+    scenario: Scenario
+    needs: Needs                    # with the number of nodes
+    platform: Platform
+
+    @property
+    def lab(self) -> tuple[Needs, Platform]:
+        """Runs for which this is equal can share a booted lab."""
+        return self.needs, self.platform
+
+    def __str__(self) -> str:
+        words = self.platform.words()
+        return self.scenario.name + (f" [{', '.join(words)}]" if words else "")
+
+
+class State(IntEnum):
+    WAITING = 0
+    RUNNING = 1                     # or its job has died
+    PASSED = 2
+    FAILED = 3
+
+
+def plan(scenarios: Sequence[Scenario], platforms: Sequence[Platform], nodes: int, effort: Effort, turn: str) -> list[Run]:
+    """Those that can share a lab side by side, else as registered. `turn` decides where it begins: a name, or any word."""
+    runs = [Run(scenario, dataclasses.replace(scenario.needs, nodes=scenario.needs.nodes or nodes), platform)
+            for platform in platforms for scenario in scenarios for _ in range(scenario.runs(effort))
+            # A whole Debian has the module only from a package, so a second run would show nothing new.
+            if not (scenario.needs.debian and platform.kernel_log == "clogd" and Platform(platform.kernel) in platforms)]
+    labs = list(dict.fromkeys(run.lab for run in runs))
+    runs.sort(key=lambda run: labs.index(run.lab))
+    names = [run.scenario.name for run in runs]
+    begin = names.index(turn) if turn in names else zlib.crc32(turn.encode()) % len(runs)
+    return runs[begin:] + runs[:begin]
+
+
+class Schedule:
+    """To be made before the jobs are forked: they share it."""
+
+    def __init__(self, runs: Sequence[Run], minutes: float | None = None) -> None:
+        """After so many minutes no further run begins."""
+        self.runs = runs
+        self._ends = time.monotonic() + 60 * minutes if minutes else None
+        self._states = PROCESSES.Array("b", len(runs))
+
+    def take(self, former: Run | None) -> int | None:
+        """The index of a job's next run. It keeps its lab if it can, and else prefers one that no other job has booted."""
+        if self._ends and time.monotonic() > self._ends:
+            return None
+        with self._states.get_lock():
+            booted = {run.lab for run in self.having(State.RUNNING)}
+            waiting = [index for index, state in enumerate(self._states) if state == State.WAITING]
+            if not waiting:
+                return None
+            index = min(waiting, key=lambda at: (not former or self.runs[at].lab != former.lab, self.runs[at].lab in booted))
+            self._states[index] = State.RUNNING
+            return index
+
+    def end(self, index: int, passed: bool) -> None:
+        self._states[index] = State.PASSED if passed else State.FAILED
+
+    def having(self, state: State) -> list[Run]:
+        return [run for run, its in zip(self.runs, self._states) if its == state]
