@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "cluster/state/label.h"
 #include "common/size_text.h"
 #include "daemons/clogctl/commands/leg_name.h"
 #include "daemons/clogctl/commands/redefine.h"
@@ -77,12 +78,26 @@ static bool put_disk(struct redefine *redefine, uint8_t place, const char *path)
 	return true;
 }
 
+/* A log that is on one of the labelled legs needs no option, and stays. */
+static bool keeps_log_area(const struct redefine *redefine, const struct wanted *wanted)
+{
+	return !wanted->log &&
+	       label_is_id(disk_set_id_at(&redefine->mirror.set, LEGS_LOG_PLACE, LABEL_ID_PREFIX));
+}
+
+static bool has_log(const struct redefine *redefine, const struct wanted *wanted)
+{
+	return wanted->log || keeps_log_area(redefine, wanted);
+}
+
 static bool put_legs_and_log(struct redefine *redefine, const struct wanted *wanted)
 {
 	struct redefinition *redefinition = &redefine->plan.redefinition;
 
 	memset(redefinition->sources, DISK_IS_NEW, DISK_PLACES);
-	redefinition->shape.has_log = wanted->log != NULL;
+	redefinition->shape.has_log = has_log(redefine, wanted);
+	if (keeps_log_area(redefine, wanted))
+		redefinition->sources[LEGS_LOG_PLACE] = LEGS_LOG_PLACE;
 	for (uint8_t place = 0; place < wanted->leg_count; place++)
 		if (!put_disk(redefine, place, wanted->legs[place]))
 			return false;
@@ -135,7 +150,7 @@ static int make_plan(struct redefine *redefine)
 	const struct mirror_shape *present = &redefine->mirror.shape;
 	bool keeps_legs = redefine->devices_id == present->devices_id &&
 			  wanted->leg_count == (size_t)(present->count - present->spares) &&
-			  (wanted->log != NULL) == present->has_log;
+			  has_log(redefine, wanted) == present->has_log;
 	uint64_t sectors = wanted->size_sectors;
 
 	redefine->plan.switches = wanted->switches;
@@ -261,7 +276,8 @@ const struct command adjust_command = {
 		"copied to a new leg. A new disk must be unused on all nodes, and must not have a\n"
 		"signature or the log of another mirror.\n"
 		"\n"
-		"  --log DEVICE        the log device; without one the log is in memory\n"
+		"  --log DEVICE        the log device; without one the log is in memory, or stays\n"
+		"                      on the legs of a labelled mirror\n"
 		"  --spare DEVICE      a spare; may be repeated. A new one that does not exist is\n"
 		"                      left out\n"
 		"  --size SIZE|max     enlarge it to SIZE, or to the size of the smallest leg\n"

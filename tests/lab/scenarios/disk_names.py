@@ -81,6 +81,21 @@ def leg_without_a_wwid_is_known_by_its_label(lab: Lab) -> None:
 
 
 @scenario(**NAMES)
+def labelled_mirror_is_adjusted_by_wwids(lab: Lab) -> None:
+    """It keeps its log, also when the leg that has it leaves."""
+    begin(lab, (*LEGS, "other"))
+    mirror = LabelledMirror(lab).create("--nosync")
+    a, b, other = (f"3{wwn(disk)}" for disk in (*LEGS, "other"))
+    assert must(lab[1], "adjust", "data", a, b).out == ""
+    for legs, count in (((a, b, other), 3), ((b, other), 2)):
+        must(lab[1], "adjust", "data", *legs)
+        mirror.wait_complete(count)
+        assert mirror.status(lab[2])["type"] == "clustered-disk"
+    assert [leg["path"] for leg in mirror.status(lab[2])["legs"]] == [B, OTHER]
+    mirror.down()
+
+
+@scenario(**NAMES)
 def messages_name_the_disk(lab: Lab) -> None:
     """The log of each node says which disk has failed. `up` names an absent one, also on a new node, and its advice works."""
     begin(lab)
