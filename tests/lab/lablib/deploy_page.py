@@ -41,7 +41,7 @@ def build_package(lab) -> str:
     result = subprocess.run(["make", "-C", lab.build, "deb"], env={**os.environ, "DEB_BUILD_OPTIONS": "nocheck"},
                             stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
     assert result.returncode == 0, result.stdout[-1000:] + result.stderr[-3000:]
-    copies = [shutil.copy2(package, lab.rundir.path) for package in sorted(glob.glob(f"{built}/clogd[_-]*.deb"))]
+    copies = [shutil.copy2(package, lab.rundir.path) for package in glob.glob(f"{built}/*.deb") if "dbgsym" not in package]
     lab.each(lambda node: node.run(f"cp {' '.join(copies)} /root/"))
     [package] = glob.glob("clogd_*.deb", root_dir=built)
     return f"/root/{package}"

@@ -91,7 +91,8 @@ def is_copied(mirror: ClusterMirror, regions_left: int) -> bool:
 
 @scenario(disks={"leg0": "64M", "leg1": "64M", "leg2": "64M", "log": "4M"}, tags=("legs",), modules=("dm_zero",),
           timeout=300, variants={f"{speed}-{count}-legs": {"limit": limit, "legs": LEGS[:count]}
-                                 for speed, limit in (("slow", "1M"), ("fast", "none")) for count in (2, 3)})
+                                 for speed, limit in (("slow", "1M"), ("fast", "none")) for count in (2, 3)},
+          only_in_full=("slow-3-legs", "fast-2-legs"))
 def bad_sector_costs_itself_only(lab: Lab, limit: str, legs: Sequence[str]) -> None:
     """No node reads another leg's data there, all other regions get in sync, and a write heals it."""
     prepare(lab, legs)

@@ -35,7 +35,8 @@ def resync_under_writes(lab: Lab, jobs: int, region_kib: int, hot_region: int) -
     assert_replicas_agree(lab)
 
 
-@scenario(tags=("recovery",), timeout=240, variants={"": {"jobs": 1}, "that-overlap": {"jobs": 4}})
+@scenario(tags=("recovery",), timeout=240, variants={"": {"jobs": 1}, "that-overlap": {"jobs": 4}},
+          only_in_full=("",))
 def resync_ends_under_endless_writes(lab: Lab, jobs: int) -> None:
     """Each node writes its own part of one region all the time: the region is copied all the same."""
     resync_under_writes(lab, jobs, region_kib=512, hot_region=100)

@@ -194,7 +194,8 @@ def reload_all_tables(lab: Lab, mirror: ManagedMirror, _victim: Node, _loads: li
 @scenario(tags=TAGS, modules=MODULES, timeout=60, rounds=Rounds(default=1, full=20, timeout_s=180),
           variants={"a-node-dies": {"lose": lose_node}, "a-daemon-is-killed": {"lose": lose_daemon},
                     "most-nodes-die": {"lose": lose_most_nodes}, "the-network-fails": {"lose": lose_network},
-                    "a-table-is-reloaded": {"lose": reload_table}, "all-tables-are-reloaded": {"lose": reload_all_tables}})
+                    "a-table-is-reloaded": {"lose": reload_table}, "all-tables-are-reloaded": {"lose": reload_all_tables}},
+          only_in_full=("all-tables-are-reloaded",))
 def legs_change_while(lab: Lab, lose, rounds: int) -> None:
     """A leg fails, and something else fails or tables are reloaded while all change legs: all go on, and take it back."""
     prepare(lab, state=lasting_state)
@@ -248,7 +249,8 @@ def different_legs_fail_on_different_nodes(lab: Lab, rounds: int) -> None:
 
 @scenario(tags=TAGS, modules=MODULES, timeout=60, rounds=Rounds(default=1, full=20, timeout_s=120),
           variants={"": {"lost": ()}, "without-the-log-device": {"lost": ("log",)},
-                    "without-the-other-disks": {"lost": (LEGS[1], "log")}})
+                    "without-the-other-disks": {"lost": (LEGS[1], "log")}},
+          only_in_full=("without-the-log-device",))
 def leg_fails_for_a_moment(lab: Lab, lost: tuple[str, ...], rounds: int) -> None:
     """On one node, which may have lost other disks before: its kernel holds writes until it has another table."""
     prepare(lab, options=SOON)

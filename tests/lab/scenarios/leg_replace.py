@@ -134,7 +134,8 @@ def restart_daemons(mirror: ClusterMirror, options: str) -> None:
 
 
 @scenario(disks=DISKS, tags=("legs", "leg-replace"), modules=("dm_zero",), timeout=300,
-          variants={"": {"fails": False}, "while-a-leg-is-missing": {"fails": True}})
+          variants={"": {"fails": False}, "while-a-leg-is-missing": {"fails": True}},
+          only_in_full=("",))
 def replace_legs_is_switched_off(lab: Lab, fails: bool) -> None:
     """The mirror starts anew with all its data, its first leg is replaced by hand, and that holds when it is on again."""
     prepare(lab, LEGS)
@@ -236,7 +237,8 @@ def kill_daemons(lab: Lab, nodes: list[Node]) -> None:
 
 @scenario(disks=DISKS, tags=("legs", "leg-replace"), modules=("dm_zero",), timeout=300,
           variants={"": {}, "with-its-daemon": {"daemons": 1}, "with-all-daemons": {"daemons": 3},
-                    "with-a-node": {"node_dies": True}, "with-its-daemon-during-the-vote": {"daemons": 1, "is_decided": False}})
+                    "with-a-node": {"node_dies": True}, "with-its-daemon-during-the-vote": {"daemons": 1, "is_decided": False}},
+          only_in_full=("", "with-its-daemon"))
 def replace_is_killed(lab: Lab, daemons: int = 0, node_dies: bool = False, is_decided: bool = True) -> None:
     """Once it is decided, all nodes change to the new leg, also if some are suspended already. Before, none does."""
     mirror = make_mirror(lab)

@@ -15,7 +15,8 @@ LOGS = {f"{log}{suffix}": {"log": log, "integrated_flush": integrated}
         for suffix, integrated in (("", False), ("-integrated-flush", True))}
 
 
-@scenario(tags=TAGS, variants=LOGS)
+@scenario(tags=TAGS, variants=LOGS,
+          only_in_full=("clustered-core", "clustered-disk-integrated-flush"))
 def sync_and_shared_writes(lab: Lab, **log) -> None:
     """Three nodes sync a new mirror, write to it at once, and read what the others wrote."""
     fill_legs(lab)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""What only machines in QEMU can show: a pause that the machine does not notice, disks that are unplugged, and Debian's own boot."""
+"""What only machines in QEMU can show: a pause that they do not notice, disks that are unplugged, and Debian's own boot."""
 import time
 
 from lablib import deploy_page

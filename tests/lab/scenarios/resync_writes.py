@@ -30,7 +30,8 @@ def writes_per_second(mirror: ClusterMirror, nodes: Sequence[Node], runtime: int
     return sum(result.write_iops for result in results)
 
 
-@scenario(tags=("recovery", "death"), timeout=240, disks=LARGE, variants={"disk": {"logdev": "log"}, "core": {"logdev": ""}})
+@scenario(tags=("recovery", "death"), timeout=240, disks=LARGE, variants={"disk": {"logdev": "log"}, "core": {"logdev": ""}},
+          only_in_full=("core",))
 def writes_pass_the_resync_after_a_death(lab: Lab, logdev: str) -> None:
     """The survivors write where the dead node did. The first leg fails before the resync ends: the second has it all."""
     prepare(lab)
@@ -111,7 +112,8 @@ def module_writes_the_last_region_during_a_resync(lab: Lab) -> None:
         write_the_end_during_a_resync(lab, lab.nodes, kernel_log="clogd", writes=800)
 
 
-@scenario(tags=("recovery", "death"), timeout=240, variants={"one-region": {"regions": 1}, "two-regions": {"regions": 2}})
+@scenario(tags=("recovery", "death"), timeout=240, variants={"one-region": {"regions": 1}, "two-regions": {"regions": 2}},
+          only_in_full=("two-regions",))
 def writes_are_not_slow_on_a_mirror_of(lab: Lab, regions: int) -> None:
     """All nodes write its last region from its creation on, and through the resync after one of them has died."""
     fill_legs(lab, LEGS)

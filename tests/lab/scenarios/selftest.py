@@ -10,7 +10,8 @@ from lablib.host.patience import deadline
 from lablib.host.signals import losing
 from lablib.scenario import scenario
 
-TAGS = ("selftest",)
+# They test the lab and not clogd: run them by their tag when the lab changes.
+SELFTEST = {"tags": ("selftest",), "default": False, "in_full": True}
 
 
 def raises(kind: type, function) -> bool:
@@ -21,7 +22,7 @@ def raises(kind: type, function) -> bool:
     return False
 
 
-@scenario(tags=TAGS)
+@scenario(**SELFTEST)
 def nodes_are_kernels_of_their_own(lab: Lab) -> None:
     """Each node has a name, an address, the modules and no device."""
     for node in lab.nodes:
@@ -31,7 +32,7 @@ def nodes_are_kernels_of_their_own(lab: Lab) -> None:
         assert node.dm_names() == []
 
 
-@scenario(tags=TAGS)
+@scenario(**SELFTEST)
 def commands_run_side_by_side(lab: Lab) -> None:
     """Results, statuses, long commands and long outputs; a slow command holds up no other."""
     node = lab[1]
@@ -52,7 +53,7 @@ def commands_run_side_by_side(lab: Lab) -> None:
     assert raises(LabTimeout, lambda: node.run("sleep 60", timeout=0.2))
 
 
-@scenario(nodes=1, tags=TAGS, variants={"timer": {"lost": signal.SIGALRM}, "io": {"lost": signal.SIGIO}})
+@scenario(nodes=1, **SELFTEST, variants={"timer": {"lost": signal.SIGALRM}, "io": {"lost": signal.SIGIO}})
 def node_outlives_a_lost_interrupt(lab: Lab, lost: signal.Signals) -> None:
     """A command that depends on an interrupt ends although the kernel has lost it (host/lost_signals.c)."""
     node = lab[1]
@@ -66,7 +67,7 @@ def node_outlives_a_lost_interrupt(lab: Lab, lost: signal.Signals) -> None:
     sleeper.wait(10)
 
 
-@scenario(tags=TAGS)
+@scenario(**SELFTEST)
 def cluster_becomes_quorate(lab: Lab) -> None:
     """Corosync's tools see what the lab says."""
     everyone = [node.ident for node in lab.nodes]
@@ -76,7 +77,7 @@ def cluster_becomes_quorate(lab: Lab) -> None:
         assert f"Nodes:            {lab.node_count}" in out and "Quorate:          Yes" in out, out
 
 
-@scenario(tags=TAGS)
+@scenario(**SELFTEST)
 def disks_are_shared(lab: Lab) -> None:
     """What one node wrote with O_DIRECT, the others and the host read; a power-off loses nothing."""
     device = lab[1].device("leg0")
@@ -92,7 +93,7 @@ def disks_are_shared(lab: Lab) -> None:
     assert lab.disks.read("leg0", 0, 4096).endswith(b" last")
 
 
-@scenario(tags=TAGS)
+@scenario(**SELFTEST)
 def kernel_core_mirror_syncs(lab: Lab) -> None:
     """The kernel's own core log: the legs become equal."""
     lab.disks.write("leg0", 12345678, b"something")
@@ -104,7 +105,7 @@ def kernel_core_mirror_syncs(lab: Lab) -> None:
     lab.assert_same("leg0", "leg1")
 
 
-@scenario(tags=TAGS)
+@scenario(**SELFTEST)
 def kernel_disk_mirror_syncs(lab: Lab) -> None:
     """The kernel's own disk log: legs, header and bits as the host reads them, before and after a write."""
     node = lab[2]
@@ -120,7 +121,7 @@ def kernel_disk_mirror_syncs(lab: Lab) -> None:
     node.dm_resume("m")
 
 
-@scenario(nodes=3, tags=TAGS)
+@scenario(nodes=3, **SELFTEST)
 def killed_node_leaves_quorum(lab: Lab) -> None:
     """Two of three stay quorate; the third comes back; one alone is not."""
     lab[3].power_off()
@@ -134,7 +135,7 @@ def killed_node_leaves_quorum(lab: Lab) -> None:
     lab.wait_inquorate([1])
 
 
-@scenario(nodes=3, tags=TAGS)
+@scenario(nodes=3, **SELFTEST)
 def partition_splits_and_heals(lab: Lab) -> None:
     """The side of two keeps quorum, the node alone loses it; after the cut all are one again."""
     lab.cut_off(lab[1])
@@ -143,7 +144,7 @@ def partition_splits_and_heals(lab: Lab) -> None:
     lab.wait_quorate()
 
 
-@scenario(tags=TAGS)
+@scenario(**SELFTEST)
 def slow_and_failing_disks(lab: Lab) -> None:
     """A delayed leg slows writes down; a failed leg is dead in the mirror's status."""
     node = lab[1]
@@ -163,7 +164,7 @@ def slow_and_failing_disks(lab: Lab) -> None:
     writer.wait(30)
 
 
-@scenario(tags=TAGS, timeout=60)
+@scenario(**SELFTEST, timeout=60)
 def fio_runs_while_commands_do(lab: Lab) -> None:
     """Workloads on all nodes at once, with figures."""
     jobs = [node.start_fio(node.device("leg0"), rw="randwrite", runtime=3, size="16M", offset=f"{16 * at}M")
@@ -175,7 +176,7 @@ def fio_runs_while_commands_do(lab: Lab) -> None:
              + ", ".join(f"{result.write_iops:.0f}" for result in results))
 
 
-@scenario(nodes=1, tags=TAGS)
+@scenario(nodes=1, **SELFTEST)
 def stripe_finds_a_wrong_block(lab: Lab) -> None:
     """It verifies what fio has written too, and fails for another number, a changed byte, and an I/O error."""
     node = lab[1]

@@ -174,7 +174,7 @@ class QemuKernel(Kernel):
 
 
 def _processor_options() -> list[str]:
-    """On a small host, a machine's processors take turns in one thread. Otherwise one would spin while the other is not running."""
+    """On a small host, a machine's processors take turns in one thread: with two, one would spin while the other is off."""
     if not is_emulated():
         return ["-accel", "kvm", "-cpu", "host"]
     return ["-accel", f"tcg,thread={'multi' if len(os.sched_getaffinity(0)) >= LARGE_HOST else 'single'}", "-cpu", "qemu64"]
