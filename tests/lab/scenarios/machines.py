@@ -18,7 +18,7 @@ QEMU = {"default": False, "tags": ("qemu", "machines"), "timeout": 300}
 PAUSE_S = 60
 SIZE_MB = 6
 SOME_WRITES = 20
-BOOT_S = 120
+BOOT_S = 60
 DATA = "/srv/data"
 
 
@@ -108,8 +108,6 @@ def packages_are_installed_and_booted(lab: Lab) -> None:
     package = deploy_page.build_package(lab)
     lab.each(lambda each: each.run(f"apt-get -y install --no-install-recommends {package} && "
                                    "echo 'fencing = on' >>/etc/clogd/clogd.conf", BOOT_S))
-    node.run("apt-get -y install --no-install-recommends /root/clogd-dkms_*.deb", 300)
-    assert f"{lab.linux.release}, x86_64: installed" in node.run("dkms status clogd").out
     debian.start_cluster(lab, "corosync clogd")
     lab.each(lambda each: each.run("systemctl enable corosync clogd", BOOT_S))
     wait_until(lambda: all("quorate, members 1,2" in each.run("clogctl status", check=False).out for each in lab.nodes),
@@ -121,6 +119,8 @@ def packages_are_installed_and_booted(lab: Lab) -> None:
              f"echo '/dev/mapper/data {DATA} auto _netdev,x-systemd.after=clogd-up.service 0 0' >>/etc/fstab && "
              f"systemctl daemon-reload && mount {DATA} && echo written before >{DATA}/file", BOOT_S)
     node.run(f"mkfs.ext4 -q -L kept {c} 16M && clogctl create kept {c} {d} --keep-data --size 16M", BOOT_S)
+    node.run("apt-get -y install --no-install-recommends /root/clogd-dkms_*.deb", 300)
+    assert f"{lab.linux.release}, x86_64: installed" in node.run("dkms status clogd").out
     node.run("update-initramfs -u", 300)
     packed = node.run("lsinitramfs /boot/initrd.img-$(uname -r)", BOOT_S).out
     assert all(name in packed for name in ("61-clogd.rules", "clogd-disks", "hidden-disks")), packed
