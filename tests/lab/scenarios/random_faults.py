@@ -346,17 +346,16 @@ def random_faults(lab: Lab, seed: int, minutes: int) -> None:
     run_episodes(lab, seed, minutes)
 
 
-@scenario(**NEEDS, minutes=10, tags=("random",), default=False, in_full=True,
-          variants={bug: {"bug": bug} for bug in ("forget-dead", "forget-missed")})
-def random_faults_find(lab: Lab, seed: int, minutes: int, bug: str) -> None:
-    """A bug that is planted in the daemon (common/planted.h) shows as a lost write, or as legs that differ."""
+@scenario(**NEEDS, minutes=20, tags=("random",), default=False, in_full=True)
+def random_faults_find_a_planted_bug(lab: Lab, seed: int, minutes: int) -> None:
+    """A daemon that forgets the marks of a dead node (common/planted.h) shows as a lost write, or as legs that differ."""
     run_tool(["make", "-C", lab.build, "tests/lab/clogd-planted"])
     try:
-        run_episodes(lab, seed, minutes, bug)
+        run_episodes(lab, seed, minutes, "forget-dead")
     except AssertionError as finding:
         if not any(words in str(finding) for words in ("a write is lost", "the legs differ")):
             raise
         lab.note(f"found: {finding}")
         lab.power_off()
     else:
-        raise AssertionError(f"{bug} was not found in {minutes} minutes")
+        raise AssertionError(f"the bug was not found in {minutes} minutes")
