@@ -5,9 +5,9 @@ import os
 import pathlib
 import re
 import shutil
-import subprocess
 
 from .clustered import wait_until
+from .host.cache import building_in, run_tool
 from .node import Node
 
 PAGE = pathlib.Path(__file__).resolve().parents[3] / "docs/deploy.md"
@@ -38,12 +38,11 @@ def link_disks(lab, links: dict[str, str]) -> None:
 def build_package(lab) -> str:
     """The packages are built as the page says, and lie in each node's home directory. Returns the path of the main one."""
     built = os.path.join(lab.build, "packages/deb")
-    result = subprocess.run(["make", "-C", lab.build, "deb"], env={**os.environ, "DEB_BUILD_OPTIONS": "nocheck"},
-                            stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
-    assert result.returncode == 0, result.stdout[-1000:] + result.stderr[-3000:]
-    copies = [shutil.copy2(package, lab.rundir.path) for package in glob.glob(f"{built}/*.deb") if "dbgsym" not in package]
+    with building_in(lab.build):
+        run_tool(["env", "DEB_BUILD_OPTIONS=nocheck", "make", "-C", lab.build, "deb"])
+        copies = [shutil.copy2(package, lab.rundir.path) for package in glob.glob(f"{built}/*.deb") if "dbgsym" not in package]
     lab.each(lambda node: node.run(f"cp {' '.join(copies)} /root/"))
-    [package] = glob.glob("clogd_*.deb", root_dir=built)
+    [package] = glob.glob("clogd_*.deb", root_dir=lab.rundir.path)
     return f"/root/{package}"
 
 

@@ -163,7 +163,6 @@ def documented_boot(lab: Lab) -> None:
     wait_until(lambda: not lab[1].is_up, "node 1 is off", COMMAND_S)
     wait_until(lambda: is_attached(lab, [2, 3]) and not any(needs_attention(node) for node in lab.nodes[1:]),
                "nothing waits for node 1", COMMAND_S)
-    lab[1].power_off()      # it is off already: this only frees what its kernel had, so that it can boot again
     lab[1].boot()
     wait_mounted(lab)
 

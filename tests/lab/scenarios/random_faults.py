@@ -16,7 +16,7 @@ from typing import Callable, Iterator
 
 from lablib.cluster import Lab
 from lablib.clustered import SECTORS_PER_MB, fill_legs, wait_until
-from lablib.host.cache import run_tool
+from lablib.host.cache import building_in, run_tool
 from lablib.host.channel import SIGKILL, Result
 from lablib.host.errors import NodeDown
 from lablib.host.network import neighbour_command
@@ -349,7 +349,8 @@ def random_faults(lab: Lab, seed: int, minutes: int) -> None:
 @scenario(**NEEDS, minutes=20, tags=("random",), default=False, in_full=True)
 def random_faults_find_a_planted_bug(lab: Lab, seed: int, minutes: int) -> None:
     """A daemon that forgets the marks of a dead node (common/planted.h) shows as a lost write, or as legs that differ."""
-    run_tool(["make", "-C", lab.build, "tests/lab/clogd-planted"])
+    with building_in(lab.build):
+        run_tool(["make", "-C", lab.build, "tests/lab/clogd-planted"])
     try:
         run_episodes(lab, seed, minutes, "forget-dead")
     except AssertionError as finding:

@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """What takes long to make, and so is kept on this machine between runs; and the tools of this machine that make it."""
+import contextlib
 import fcntl
 import os
 import platform
 import subprocess
-from typing import Callable
+from typing import Callable, Iterator
 
 from .errors import LabError
 
@@ -22,6 +23,17 @@ def made_once(name: str, make: Callable[[str], None]) -> str:
         if not os.path.exists(path):
             make(path)
     return path
+
+
+@contextlib.contextmanager
+def building_in(directory: str) -> Iterator[None]:
+    """Labs that run side by side share a build directory, in which only one may run make at a time."""
+    descriptor = os.open(directory, os.O_RDONLY)
+    try:
+        fcntl.flock(descriptor, fcntl.LOCK_EX)
+        yield
+    finally:
+        os.close(descriptor)
 
 
 def run_tool(command: list[str], directory: str | None = None) -> str:

@@ -5,6 +5,7 @@ import functools
 import json
 import os
 import re
+import shutil
 import socket
 import string
 import time
@@ -12,7 +13,7 @@ from enum import Enum
 from typing import Any, Iterator
 
 from .cache import run_tool
-from .debian_kernel import DebianKernel
+from .debian_kernel import BUSYBOX, DebianKernel
 from .errors import LabError, LabTimeout
 from .kernel import NODE_FILES, Kernel
 from .network import Cable, hardware_address
@@ -39,6 +40,12 @@ class Bus(Enum):
     VIRTIO = "virtio"
     NVME = "nvme"
     SCSI = "scsi"
+
+
+def check_installed() -> None:
+    for program in (QEMU, BUSYBOX):
+        if not shutil.which(program):
+            raise LabError(f"{program} is missing: run 'scripts/deps qemu' first")
 
 
 @functools.cache

@@ -9,7 +9,7 @@ import pathlib
 import shutil
 from typing import Sequence
 
-from ..host.cache import RELEASE, made_once, run_tool
+from ..host.cache import RELEASE, building_in, made_once, run_tool
 from ..host.debian_kernel import DebianKernel
 from ..host.kernel import NODE_FILES
 
@@ -32,7 +32,8 @@ INSTALL = "cp -r {root}/. / && systemctl daemon-reload"
 def install_clogd(lab) -> None:
     """What `make install` installs, on all nodes, and the lab's fence agent."""
     root = lab.rundir.file("root")
-    run_tool(["make", "-C", lab.build, "install", "prefix=/usr", f"DESTDIR={root}"])
+    with building_in(lab.build):
+        run_tool(["make", "-C", lab.build, "install", "prefix=/usr", f"DESTDIR={root}"])
     lab.each(lambda node: node.run(INSTALL.format(root=root)))
     install_fence_agent(lab)
 
