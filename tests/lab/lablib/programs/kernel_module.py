@@ -66,9 +66,10 @@ def build_module(lab, source: str = SOURCE, name: str = "dm-log-clogd") -> str:
     module = lab.rundir.file(f"{name}.ko")
     if not os.path.exists(module):
         work = lab.rundir.file(name)
-        shutil.copytree(source, work)
+        shutil.copytree(source, work, dirs_exist_ok=True)
         if lab.linux:
-            run_tool(["make", f"M={work}", "modules"], lab.linux.headers)
+            # Type information would need pahole.
+            run_tool(["make", "CONFIG_DEBUG_INFO_BTF_MODULES=", f"M={work}", "modules"], lab.linux.headers)
         else:
             # The kernel was built elsewhere: nobody here knows its symbols.
             run_tool(["make", "ARCH=um", "KBUILD_MODPOST_WARN=1", f"M={work}", "modules"],
