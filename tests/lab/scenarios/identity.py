@@ -138,6 +138,9 @@ def change_legs_without_a_node(mirror: ClusterMirror) -> None:
     lab = mirror.lab
     stripe = Stripe(mirror.path, 0, 0, 1)
     wait_well(mirror)
+    # The nodes agree on the legs a moment after the first resync, and take no order about them before.
+    wait_until(lambda: lab[1].clogctl_run("leg", mirror.name, "return", "1").status == 0, "the legs are agreed on")
+    wait_well(mirror)
     # Its daemon must not see one disk vanish before the others.
     lab[2].clogd.kill(SIGSTOP)
     lab[2].log_out(lab.arrays[0])
