@@ -123,12 +123,12 @@ static void port_remember_error(void *context, const char *uuid, bool had_error)
 	((struct harness_node *)context)->had_error = had_error;
 }
 
-static bool port_guard_reconnect(void *context, const char *uuid, enum reconnect_guard guard)
+static bool port_guard_reconnect(void *context, const char *uuid, bool is_open)
 {
 	struct harness_node *node = context;
 
 	if (!node->cannot_guard)
-		strcpy(node->reconnecting, guard != GUARD_NONE ? uuid : "");
+		strcpy(node->reconnecting, is_open ? uuid : "");
 	return !node->cannot_guard;
 }
 

@@ -129,7 +129,6 @@ TO_OLD(hang_survey);
 TO_OLD(nodelist);
 TO_NEW(fencings);
 TO_NEW(nodelist);
-MEMBERS_OF_reconnect_guard(SAME_VALUE);
 SAME_SIZE(hang_mirror);
 SAME_SIZE(hang_queue);
 SAME_SIZE(hang_use);
@@ -217,13 +216,12 @@ static void port_keep_heard(void *context, const struct released_nodelist *nodes
 static bool port_guard_reconnect(void *context, const char *uuid,
 				 enum released_reconnect_guard guard)
 {
-	return ports_of(context)->guard_reconnect(context, uuid, (enum reconnect_guard)guard);
+	return ports_of(context)->guard_reconnect(context, uuid, guard != 0 /* GUARD_NONE */);
 }
 #elif KNOWS_DISKS
 static bool port_guard_reconnect(void *context, const char *uuid, bool open)
 {
-	return ports_of(context)->guard_reconnect(context, uuid,
-						  open ? GUARD_IF_POSSIBLE : GUARD_NONE);
+	return ports_of(context)->guard_reconnect(context, uuid, open);
 }
 #endif
 

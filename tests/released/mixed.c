@@ -271,7 +271,8 @@ WRAP(void, settings_draw, struct settings *settings, uint64_t seed)
 	}
 	__real_settings_draw(settings, seed & ~LABEL_SEEDS);
 	settings->is_mixed = true;
-	settings->lacks_anchor = true; /* as these releases do */
+	settings->lacks_anchor = false;
+	settings->anchor_is_deaf = true; /* these releases have none */
 	spare_disks(settings);
 	spare_slots(settings);
 	if (IS_FIRST_RELEASE)

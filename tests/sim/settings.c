@@ -532,7 +532,7 @@ bool settings_await_readers(const struct settings *settings)
 
 bool settings_have_full_promise(const struct settings *settings)
 {
-	return settings->has_labels && settings->fencing && !settings->lacks_anchor &&
+	return settings->has_labels && settings->fencing && !settings->anchor_is_deaf &&
 	       !settings->is_mixed;
 }
 
@@ -644,7 +644,7 @@ void settings_describe(const struct settings *settings, FILE *out)
 		(unsigned long long)(settings->copy_pause_us / US_PER_MS),
 		settings->late_disk_writes ? ", late disk writes" : "",
 		settings->foreign_listener ? ", foreign listener" : "",
-		settings->lacks_anchor ? ", no anchor" : "", settings->netlink_loss_per_mille);
+		settings->lacks_anchor ? ", late anchor" : "", settings->netlink_loss_per_mille);
 	fprintf(out, "  legs%s, fsync %u/1000\n",
 		settings->volatile_legs ? " with volatile caches" : "", settings->sync_per_mille);
 	fprintf(out, "  faults for %u s, about every %llu ms:", settings->hurt_s,

@@ -124,6 +124,7 @@ struct settings {
 	/* Somebody else listens to the connector group: no -ESRCH while the daemon is away. */
 	bool foreign_listener;
 	bool lacks_anchor; /* clogd-anchor cannot be started at the first attempt */
+	bool anchor_is_deaf; /* its buffer is full, which takes a day without a daemon: longer than any seed */
 
 	uint32_t clients_per_node;
 	uint64_t think_us;

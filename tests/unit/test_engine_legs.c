@@ -1678,6 +1678,7 @@ static void an_idle_kernel_gets_a_reason_to_ask_again(void **state)
 static void a_renewal_that_other_legs_overtake_is_no_error(void **state)
 {
 	struct harness_node *node;
+	unsigned int errors;
 	char text[128];
 
 	(void)state;
@@ -1691,6 +1692,7 @@ static void a_renewal_that_other_legs_overtake_is_no_error(void **state)
 	lab.unchanged = 3;
 	fail_leg(0, 1);
 	*node->reports = '\0';
+	errors = node->errors_reported;
 	assert_int_equal(harness_answer(lab.harness, 3,
 					harness_send_ctr(lab.harness, 3, ++lab.last_luid,
 							 constructor(CONFIGURED, false, text),
@@ -1698,7 +1700,9 @@ static void a_renewal_that_other_legs_overtake_is_no_error(void **state)
 				 ->error,
 			 -EBUSY);
 	engine_device_cycled(node->engine, lab.harness->now_ms, HARNESS_UUID, -EINVAL);
-	assert_string_equal(node->reports, "");
+	assert_ptr_equal(strstr(node->reports, node->last_report), node->reports);
+	assert_non_null(strstr(node->reports, "table refused while the legs change"));
+	assert_int_equal(node->errors_reported, errors);
 	discard_jobs();
 	harness_free(lab.harness);
 }

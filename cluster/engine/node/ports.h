@@ -150,12 +150,6 @@ struct legs_layout; /* state/mirror_record.h */
 /* Answer of read_errors. */
 #define LEGS_HAD_ERRORS 1
 
-enum reconnect_guard {
-	GUARD_NONE,
-	GUARD_IF_POSSIBLE, /* failing that, it is enough that the next daemon is told */
-	GUARD_REQUIRED,    /* by a listener that cannot be killed */
-};
-
 struct engine_ports {
 	void *context;
 	void (*reply)(void *context, const struct ulog_reply *reply);
@@ -304,11 +298,11 @@ struct engine_ports {
 	/* Keep until the next boot the nodes that may have been running since they were last fenced, as of this ring. May be NULL. */
 	void (*keep_heard)(void *context, const struct nodelist *nodes, uint64_t ring);
 	/*
-	 * Until GUARD_NONE, the kernel's RESUME in a reconnect of that log must find a listener and get its answer, even if this
+	 * While it is open, the kernel's RESUME in a reconnect of that log must find a listener and get its answer, even if this
 	 * daemon ends. Where that fails after all, the next daemon is told: engine_recall_interrupted. False: the reconnect
 	 * cannot be opened. NULL: nobody guards it.
 	 */
-	bool (*guard_reconnect)(void *context, const char *uuid, enum reconnect_guard guard);
+	bool (*guard_reconnect)(void *context, const char *uuid, bool is_open);
 	/* Until this is called, each daemon of this boot is to be given engine_recall_interrupted. */
 	void (*forget_interrupted)(void *context, const char *uuid);
 	/* Whether an earlier daemon's write to any log device may still be under way. NULL: none outlives its daemon. */

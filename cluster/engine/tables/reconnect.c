@@ -28,18 +28,18 @@ struct reconnect {
 	bool is_unconfirmed;
 };
 
-static bool guard(const struct engine *engine, const char *uuid, enum reconnect_guard kind)
+static bool guard(const struct engine *engine, const char *uuid, bool is_open)
 {
 	return !engine->ports.guard_reconnect ||
-	       engine->ports.guard_reconnect(engine->ports.context, uuid, kind);
+	       engine->ports.guard_reconnect(engine->ports.context, uuid, is_open);
 }
 
-bool reconnect_begin(struct engine *engine, const char *uuid, bool is_labelled)
+bool reconnect_begin(struct engine *engine, const char *uuid)
 {
 	struct reconnect *reconnect = uuidmap_find(&engine->reconnects, uuid);
 
 	if (!reconnect) {
-		if (!guard(engine, uuid, is_labelled ? GUARD_REQUIRED : GUARD_IF_POSSIBLE))
+		if (!guard(engine, uuid, true))
 			return false;
 		reconnect = memory_new(1, sizeof(*reconnect));
 		ulog_uuid_copy(reconnect->uuid, uuid);
@@ -91,7 +91,7 @@ void reconnect_follow(struct engine *engine)
 			if (reconnect->rounds_left < ROUNDS_AFTER_RESUME)
 				reconnect->rounds_left = ROUNDS_AFTER_RESUME;
 		} else if (--reconnect->rounds_left == 0) {
-			(void)guard(engine, reconnect->uuid, GUARD_NONE);
+			(void)guard(engine, reconnect->uuid, false);
 			free(uuidmap_remove(&engine->reconnects, reconnect->uuid));
 		}
 	}

@@ -15,11 +15,8 @@
 struct engine;
 struct ulog_request;
 
-/*
- * Before a reconnect's CTR is answered. False: it cannot be guarded, and has to be refused; the kernel tries again in 2 s.
- * Only a labelled mirror insists on the listener: others also work where clogd may not use device-mapper.
- */
-bool reconnect_begin(struct engine *engine, const char *uuid, bool is_labelled);
+/* Before a reconnect's CTR is answered. False: it cannot be guarded, and has to be refused; the kernel tries again in 2 s. */
+bool reconnect_begin(struct engine *engine, const char *uuid);
 /* Takes each request of the kernel, before it is answered. */
 void reconnect_hear(struct engine *engine, const struct ulog_request *request);
 /* Ends the guard of reconnects that are over; with each housekeeping. */

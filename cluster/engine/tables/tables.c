@@ -103,8 +103,7 @@ static void answer_ctr(struct engine *engine, struct instance *instance,
 	struct ulog_reply reply;
 	char device[32];
 
-	instance->lacks_guard = request->reconnect &&
-				!reconnect_begin(engine, request->uuid, instance->args.labelled);
+	instance->lacks_guard = request->reconnect && !reconnect_begin(engine, request->uuid);
 	if (instance->lacks_guard) {
 		reply_error(engine, request, -EIO);
 		return;
@@ -124,10 +123,12 @@ static void refuse_ctr(struct engine *engine, const struct ulog_request *request
 		       const char *reason)
 {
 	const struct locallog *log = locallog_find(engine, request->uuid);
-	bool is_own = log && recovery_cycle_is_overtaken(engine, log);
 
-	if (request->reconnect ||
-	    (!is_own && reconciler_note_refusal(engine, request->uuid, reason)))
+	/* A CTR does not say who loads the table. If it is clogd's helper, there is nothing to mend. */
+	if (!request->reconnect && log && recovery_cycle_is_overtaken(engine, log))
+		node_report(engine, REPORT_INFO, "%s: table refused while the legs change (\"%s\")",
+			    node_log_name(request->uuid), request->constructor);
+	else if (request->reconnect || reconciler_note_refusal(engine, request->uuid, reason))
 		node_report(engine, REPORT_ERROR, "%s: table refused: %s (\"%s\")",
 			    node_log_name(request->uuid), reason, request->constructor);
 	reply_error(engine, request, error);

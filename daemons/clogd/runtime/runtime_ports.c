@@ -243,12 +243,12 @@ static bool port_has_old_writes(void *context)
 	return blockio_has_old_writes(((struct runtime *)context)->blockio);
 }
 
-static bool port_guard_reconnect(void *context, const char *uuid, enum reconnect_guard guard)
+static bool port_guard_reconnect(void *context, const char *uuid, bool is_open)
 {
 	struct runtime *runtime = context;
 
-	if (guard != GUARD_NONE)
-		return standby_open(&runtime->standby, uuid, guard == GUARD_REQUIRED);
+	if (is_open)
+		return standby_open(&runtime->standby, uuid);
 	standby_close(&runtime->standby, runtime->netlink, uuid);
 	return true;
 }

@@ -239,10 +239,8 @@ static int fork_process(struct standby *standby, struct listener *listener)
 	standby->has_anchor = !anchor_error;
 	standby->retry_ms = clock_now_ms() + RETRY_MS;
 	if (anchor_error)
-		log_warning(
-			"cannot start clogd-anchor: %s; labelled mirrors wait for it. With others, "
-			"do not kill clogd and clogd-standby while the kernel reconnects",
-			strerror(-anchor_error));
+		log_warning("cannot start clogd-anchor: %s; I/O waits for it",
+			    strerror(-anchor_error));
 	return 0;
 }
 
@@ -259,9 +257,7 @@ static void start(struct standby *standby)
 		error = fork_process(standby, &listener);
 	netlink_close(listener.netlink);
 	if (error)
-		log_warning("cannot start clogd-standby: %s; labelled mirrors wait for it. Others "
-			    "get a full resync if clogd dies while the kernel reconnects",
-			    strerror(-error));
+		log_warning("cannot start clogd-standby: %s; I/O waits for it", strerror(-error));
 }
 
 static void reap(struct standby *standby)
@@ -279,9 +275,9 @@ static bool has_died(const struct standby *standby)
 	return poll(&(struct pollfd){.fd = standby->lifeline, .events = POLLIN}, 1, 0) > 0;
 }
 
-bool standby_open(struct standby *standby, const char *uuid, bool needs_anchor)
+bool standby_open(struct standby *standby, const char *uuid)
 {
-	bool retries = needs_anchor && !standby->has_anchor && clock_now_ms() >= standby->retry_ms;
+	bool retries = !standby->has_anchor && clock_now_ms() >= standby->retry_ms;
 
 	if (standby->pid && (retries || has_died(standby))) {
 		(void)kill(standby->pid, SIGKILL);
@@ -289,8 +285,7 @@ bool standby_open(struct standby *standby, const char *uuid, bool needs_anchor)
 	}
 	if (!standby->pid)
 		start(standby);
-	if ((needs_anchor && !standby->has_anchor) ||
-	    !run_state_store(RUN_STATE_RECONNECTING, uuid, &note, 1))
+	if (!standby->has_anchor || !run_state_store(RUN_STATE_RECONNECTING, uuid, &note, 1))
 		return false;
 	standby->open_count++;
 	return true;

@@ -35,11 +35,8 @@ struct standby {
 void standby_find_interrupted(void *context, run_state_fn *take);
 void standby_forget_interrupted(const char *uuid);
 
-/*
- * False, which is logged: the note cannot be stored, or an anchor is needed and cannot be started, for lack of memory say.
- * If none is needed, the note alone has to do then.
- */
-bool standby_open(struct standby *standby, const char *uuid, bool needs_anchor);
+/* False, which is logged: the note cannot be stored, or the anchor cannot be started, for lack of memory say. */
+bool standby_open(struct standby *standby, const char *uuid);
 void standby_close(struct standby *standby, struct netlink *netlink, const char *uuid);
 /* Takes the CTR of any anchor, and ends those that are not needed any more. */
 void standby_hear_anchor(struct standby *standby, struct netlink *netlink,

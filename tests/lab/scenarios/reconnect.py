@@ -12,6 +12,7 @@ from lablib.labelled import LabelledMirror
 from lablib.legs import SOON, copied, lasting_state, start_daemon
 from lablib.node import Node
 from lablib.programs.dm import table_lock
+from lablib.programs.released import TODAY, released
 from lablib.scenario import scenario
 from scenarios.labelled import NEEDS, begin
 
@@ -19,6 +20,7 @@ REPEATED_S = 18     # the kernel repeats an unanswered request after 15 s
 GIVEN_UP = "Error trying to resume userspace log"
 OTHER_TABLE = "0 8 mirror userspace 3 other clustered-core 8"
 CONTROL = "/dev/mapper/control"
+RELEASE_WITH_OPTIONAL_ANCHOR = "91722f63"       # today's daemon does not let the kernel reconnect without one
 
 
 def runs(node: Node, name: str) -> bool:
@@ -28,6 +30,8 @@ def runs(node: Node, name: str) -> bool:
 
 def hold_in_reconnect(lab: Lab, mirror: ClusterMirror, node: Node, has_anchor: bool) -> Handle:
     """A write makes the kernel reconnect, and its RESUME waits for quorum. Returns the writer."""
+    if not has_anchor:
+        released(RELEASE_WITH_OPTIONAL_ANCHOR)
     node.kill_clogd()
     lab.cut_off(node)
     node.run("dmesg -C")
@@ -35,10 +39,12 @@ def hold_in_reconnect(lab: Lab, mirror: ClusterMirror, node: Node, has_anchor: b
     wait_until(lambda: "server not found" in node.run("dmesg").out, "the kernel to miss its daemon")
     if not has_anchor:
         node.run(f"mount --bind /dev/null {CONTROL}")
+        node.version = RELEASE_WITH_OPTIONAL_ANCHOR
     node.start_clogd()
     wait_until(lambda: "DM_ULOG_CTR complete" in node.run("dmesg").out, "the kernel to reconnect")
     if not has_anchor:
         node.run(f"umount --lazy {CONTROL}")
+        node.version = TODAY
     return writer
 
 

@@ -143,8 +143,7 @@ bool exposure_resume_is_unheard(const struct kernel_log *log)
 	struct mirror_set *set = live_table(log->kernel->node, log->mirror->index);
 	uint32_t excuses = 0;
 
-	if (world->settings.lacks_anchor && !log->mirror->labels &&
-	    log->kernel->interrupted & 1U << log->mirror->index) {
+	if (world->settings.anchor_is_deaf && log->kernel->interrupted & 1U << log->mirror->index) {
 		excuses = EXCUSE_BIT(STANDBY_KILLED);
 		world->checks->leg_errors = world->counts.of[COUNT_LEG_ERRORS];
 	} else if (world->settings.released_daemons) {

@@ -89,7 +89,6 @@ struct kernel {
 	uint32_t interrupted; /* also in /run: mirrors (bits) whose standby process was killed */
 	uint32_t guarded;     /* mirrors (bits) whose reconnect that process listens to */
 	uint64_t standby_until_us; /* it answers in place of the daemon */
-	bool got_late_anchor;      /* in spite of `lacks_anchor` in the settings */
 	/* Called once, just before the next request of that type that may start or finish a reconnect. */
 	struct {
 		enum ulog_type type;

@@ -12,7 +12,7 @@
 
 #define WAKE_US     10
 #define LINGER_US   (100 * US_PER_MS)
-#define SHORTAGE_US (3 * US_PER_S) /* after which a daemon that insists gets its anchor */
+#define SHORTAGE_US (3 * US_PER_S) /* after which a daemon gets its anchor */
 
 static uint32_t bit_of(const struct world *world, const char *uuid)
 {
@@ -22,17 +22,15 @@ static uint32_t bit_of(const struct world *world, const char *uuid)
 	return 0;
 }
 
-bool standby_guard(void *context, const char *uuid, enum reconnect_guard guard)
+bool standby_guard(void *context, const char *uuid, bool is_open)
 {
 	const struct daemon *daemon = context;
 	struct kernel *kernel = daemon->node->kernel;
 
-	if (guard == GUARD_REQUIRED && daemon->world->settings.lacks_anchor) {
-		if (daemon->world->clock.now_us < daemon->started_us + SHORTAGE_US)
-			return false;
-		kernel->got_late_anchor = true;
-	}
-	if (guard == GUARD_NONE)
+	if (is_open && daemon->world->settings.lacks_anchor &&
+	    daemon->world->clock.now_us < daemon->started_us + SHORTAGE_US)
+		return false;
+	if (!is_open)
 		kernel->guarded &= ~bit_of(daemon->world, uuid);
 	else if (!PLANTED(NO_STANDBY))
 		kernel->guarded |= bit_of(daemon->world, uuid);
@@ -55,8 +53,7 @@ void standby_recall(struct daemon *daemon)
 
 bool standby_listens(const struct kernel *kernel, enum ulog_type type)
 {
-	bool has_anchor = kernel->interrupted &&
-			  (!kernel->world->settings.lacks_anchor || kernel->got_late_anchor) &&
+	bool has_anchor = kernel->interrupted && !kernel->world->settings.anchor_is_deaf &&
 			  !PLANTED(NO_ANCHOR);
 
 	return kernel->guarded || (has_anchor && type == ULOG_RESUME);

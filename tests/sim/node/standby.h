@@ -17,7 +17,7 @@ struct daemon;
 struct kernel;
 
 /* The engine's ports guard_reconnect and forget_interrupted. */
-bool standby_guard(void *context, const char *uuid, enum reconnect_guard guard);
+bool standby_guard(void *context, const char *uuid, bool is_open);
 void standby_forget(void *context, const char *uuid);
 /* Gives a new daemon the notes that are left. */
 void standby_recall(struct daemon *daemon);

@@ -293,10 +293,10 @@ static void without_handle_errors(struct settings *settings)
 	settings->mirrors[0].handle_errors = false;
 }
 
-static void without_anchor(struct settings *settings)
+static void with_deaf_anchor(struct settings *settings)
 {
 	alone(settings);
-	settings->lacks_anchor = true;
+	settings->anchor_is_deaf = true;
 }
 
 static void with_late_writes(struct settings *settings)
@@ -368,7 +368,7 @@ const struct known_failure known_failures[] = {
 	 VIOLATION_LEGS_DIFFER,
 	 0},
 	{{"standby_and_node_die", "an acknowledged write is on one leg, in a clean region", 3,
-	  LOG_TYPE_DISK, tell_standby_and_node_die, without_anchor},
+	  LOG_TYPE_DISK, tell_standby_and_node_die, with_deaf_anchor},
 	 EXCUSE_STANDBY_KILLED,
 	 VIOLATION_LEGS_DIFFER,
 	 0},

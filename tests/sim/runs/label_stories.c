@@ -411,25 +411,8 @@ static struct story_io *suspend_all_for_change(struct world *world)
 
 static void tell_reconnect_waits_for_anchor(struct world *world)
 {
-	struct node *node = world->nodes[1];
-	struct story_io *write;
-
 	story_start_fenced(world);
-	node_kill_daemon(node);
-	write = story_start_write(world, 1, REGION(5));
-	node->kernel->trap.type = ULOG_RESUME;
-	node->kernel->trap.act = node_kill_daemon_and_standby;
-	node_start_daemon(node);
-	story_run_ms(world, 2500);
-	story_expect(world, node->daemon, "the kernel has not reconnected");
-	if (node->daemon)
-		story_expect_wait_reason(world, 1, "clogd-anchor");
-	STORY_AWAIT(world, !node->daemon);
-	story_run_ms(world, 20000);
-	story_expect(world, !write->is_over, "the write waits for a daemon");
-	node_start_daemon(node);
-	story_wait(write, 40000);
-	story_expect_read_back(write, 2, 10000);
+	story_expect_wait_for_anchor(world, REGION(5));
 	run_converge(world);
 }
 

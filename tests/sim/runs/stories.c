@@ -434,6 +434,15 @@ static void tell_next_daemon_completes_write(struct world *world)
 	story_expect(world, !world->nodes[1]->kernel->interrupted, "the anchor is released");
 }
 
+static void tell_table_waits_for_anchor(struct world *world)
+{
+	story_start(world);
+	story_write(world, 1, REGION(63));
+	story_settle(world);
+	story_expect_wait_for_anchor(world, REGION(5));
+	run_converge(world);
+}
+
 /* The next daemon of node 1 will trust only the first leg. */
 static void interrupt_reconnect(struct world *world)
 {
@@ -1206,6 +1215,12 @@ static void without_anchor(struct settings *settings)
 	settings->lacks_anchor = true;
 }
 
+static void with_deaf_anchor(struct settings *settings)
+{
+	replaces_legs_alone(settings);
+	settings->anchor_is_deaf = true;
+}
+
 static void replaces_legs(struct settings *settings)
 {
 	settings->clients_per_node = 2;
@@ -1427,20 +1442,22 @@ const struct story stories[] = {
 	 "the same without a log device, and with legs that clogd replaces", 2, LOG_TYPE_CORE,
 	 tell_daemon_ends_in_reconnect, replaces_legs_alone},
 	{"standby_dies_in_reconnect", "the next daemon reloads the table and resyncs everything", 2,
-	 LOG_TYPE_DISK, tell_standby_dies_in_reconnect, without_anchor},
+	 LOG_TYPE_DISK, tell_standby_dies_in_reconnect, with_deaf_anchor},
 	STORY_WITH(write_waits_for_next_daemon, "daemon and standby are killed, then the node", 3,
 		   LOG_TYPE_DISK, replaces_legs_alone),
 	STORY_WITH(next_daemon_completes_write, "daemon and standby are killed again and again", 3,
 		   LOG_TYPE_DISK, replaces_legs_alone),
+	STORY_WITH(table_waits_for_anchor, "so killing clogd and its standby loses no write", 3,
+		   LOG_TYPE_DISK, without_anchor),
 	{"first_leg_fails_after_reconnect", "no write goes only to a leg that is being dropped", 3,
-	 LOG_TYPE_DISK, tell_first_leg_fails_after_reconnect, without_anchor},
+	 LOG_TYPE_DISK, tell_first_leg_fails_after_reconnect, with_deaf_anchor},
 	STORY_WITH(read_error_precedes_full_resync, "no node copies from a leg that lacks a write",
-		   3, LOG_TYPE_DISK, without_anchor),
+		   3, LOG_TYPE_DISK, with_deaf_anchor),
 	STORY_WITH(interrupted_table_is_resumed,
 		   "nothing counts as in sync while a table may write to one leg", 3, LOG_TYPE_DISK,
-		   without_anchor),
+		   with_deaf_anchor),
 	STORY_WITH(one_change_follows_reconnect, "only the first new table asks for a full resync",
-		   3, LOG_TYPE_DISK, without_anchor),
+		   3, LOG_TYPE_DISK, with_deaf_anchor),
 	{"grow", "a larger table under load", 3, LOG_TYPE_DISK, tell_grow, busy},
 	{"next_segment", "other extents under a core log are resynced completely", 2, LOG_TYPE_CORE,
 	 tell_next_segment, no_clients},

@@ -443,6 +443,28 @@ struct story_io *story_kill_in_two_reconnects(struct world *world, uint32_t bloc
 	return io;
 }
 
+void story_expect_wait_for_anchor(struct world *world, uint32_t block)
+{
+	struct node *node = world->nodes[1];
+	struct story_io *write;
+
+	node_kill_daemon(node);
+	write = story_start_write(world, 1, block);
+	node->kernel->trap.type = ULOG_RESUME;
+	node->kernel->trap.act = node_kill_daemon_and_standby;
+	node_start_daemon(node);
+	story_run_ms(world, 2500);
+	story_expect(world, node->daemon, "the kernel has not reconnected");
+	if (node->daemon)
+		story_expect_wait_reason(world, 1, "clogd-anchor");
+	STORY_AWAIT(world, !node->daemon);
+	story_run_ms(world, 20000);
+	story_expect(world, !write->is_over, "the write waits for a daemon");
+	node_start_daemon(node);
+	story_wait(write, 40000);
+	story_expect_read_back(write, 2, 10000);
+}
+
 struct story_io *story_write_first_leg_only(struct world *world, uint32_t block)
 {
 	struct story_io *io = story_kill_in_two_reconnects(world, block);

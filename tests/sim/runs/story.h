@@ -65,8 +65,10 @@ struct story_io *story_break_reconnect(struct world *world, uint32_t block, enum
 				       void (*end)(struct node *node));
 /* Writes a block on node 1, and has clogd and its standby killed in two reconnects of that write. */
 struct story_io *story_kill_in_two_reconnects(struct world *world, uint32_t block);
-/* The same where there is no anchor, until the kernel has written that block, to its first leg only. */
+/* The same with an anchor that is deaf, until the kernel has written that block, to its first leg only. */
 struct story_io *story_write_first_leg_only(struct world *world, uint32_t block);
+/* With `lacks_anchor`: a write on node 1 waits for the anchor, and so survives that clogd and its standby are killed. */
+void story_expect_wait_for_anchor(struct world *world, uint32_t block);
 /* Starts dmsetup resume. */
 void story_resume(struct world *world, uint32_t node);
 /* Writes that block again and again, with such pauses, until the load is stopped. */
