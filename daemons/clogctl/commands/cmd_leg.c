@@ -21,8 +21,8 @@ static int order_leg(const struct command *command, const struct leg_request *re
 	struct leg_order order = {.command = command, .out = out, .done = stdout};
 	int failed;
 
-	if (request->is_dry_run || (request->force && !out))
-		return command_fail(command, "'return' has no options, and 'fail' only '--force'");
+	if (request->is_dry_run)
+		return command_fail(command, "'fail' and 'return' have no option but '--force'");
 	failed = leg_name_find(command, request->log, request->leg, &order.number);
 	if (failed)
 		return failed;
@@ -31,6 +31,7 @@ static int order_leg(const struct command *command, const struct leg_request *re
 				    "'%s' is the log device, not a leg: it can only be replaced",
 				    request->leg);
 	order.spares_only_copy = out && !request->force;
+	order.spares_signature = !out && !request->force;
 	return leg_order_run(&order, request->log);
 }
 
@@ -120,7 +121,8 @@ const struct command leg_command = {
 		"\n"
 		"  --spare    add DEVICE as a spare, which replaces a leg that fails\n"
 		"  --force    overwrite DEVICE even if it is not empty; give up a leg even if\n"
-		"             'verify' has found a sector that only this leg can read\n"
+		"             'verify' has found a sector that only this leg can read; return a\n"
+		"             labelled leg that another program has formatted, and erase it\n"
 		"  --dry-run  check on all nodes and print what would change, but change nothing\n"
 		"\n"
 		"LEG is the leg's position in the mirror's table, starting with 1, the WWID of\n"

@@ -6,9 +6,12 @@
 #include <string.h>
 
 #include "common/text_append.h"
+#include "daemons/clogctl/commands/confirm.h"
+#include "daemons/clogctl/commands/labelled_list.h"
 #include "daemons/clogctl/commands/verify_legs.h"
 #include "daemons/clogctl/print/text.h"
 #include "daemons/shared/clock.h"
+#include "daemons/shared/label_file.h"
 
 #define LOOK_MS  250
 #define WAIT_MS  30000
@@ -30,6 +33,35 @@ static int refuse_number(const struct leg_order *order)
 			       log->title, order->number, legs);
 }
 
+/*
+ * To the daemon, the order to return a leg is also the permission to erase it. It does not read a leg that is taken out, so the
+ * status could not warn of a signature there. False has been reported.
+ */
+static bool may_erase(const struct leg_order *order)
+{
+	const struct label_disk *disk;
+	const struct label_disk *twin;
+	struct label_record record;
+	struct label_scan scan;
+	bool may = true;
+
+	if (order->number > order->log->leg_count ||
+	    !order->log->legs[order->number - 1].taken_out ||
+	    !label_file_load(order->uuid, &record))
+		return true;
+	(void)label_file_follow_daemon(&record);
+	label_scan_take(LABEL_SCAN_ALL, LABEL_DISK_HURRIED_MS, &scan);
+	disk = label_scan_find(&scan, order->uuid, record.members[order->number - 1].id, &twin);
+	if (disk && disk->label.is_overwritten && *disk->signature)
+		may = confirm(order->command,
+			      "another program has written to leg %" PRIu32
+			      " of %s, and its data on %s (%s) would be erased",
+			      order->number, order->log->title,
+			      labelled_disk_name(disk->number).text, disk->signature);
+	label_scan_free(&scan);
+	return may;
+}
+
 static int send_order(struct leg_order *order)
 {
 	char line[CTL_LINE_SIZE];
@@ -42,6 +74,8 @@ static int send_order(struct leg_order *order)
 	    verify_legs_is_needed(order->log, order->number - 1, reason, sizeof(reason)))
 		return command_fail_to(order->command, "%s: leg %" PRIu32 " stays in use: %s",
 				       order->log->title, order->number, reason);
+	if (order->spares_signature && !may_erase(order))
+		return CTL_ATTENTION;
 	(void)snprintf(line, sizeof(line), "leg %s %" PRIu32 " %s", order->out ? "fail" : "return",
 		       order->number, order->uuid);
 	error = client_ask(line, &answer);

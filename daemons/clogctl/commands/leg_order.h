@@ -15,7 +15,8 @@ struct leg_order {
 	uint32_t number;               /* of the leg, the first being 1 */
 	bool out;
 	bool spares_only_copy; /* it is refused if verify_legs_is_needed() */
-	FILE *done;            /* where to say that it is done; NULL: nowhere */
+	bool spares_signature; /* a leg that another program has formatted while it was taken out returns only if confirmed */
+	FILE *done; /* where to say that it is done; NULL: nowhere */
 
 	/* What became of it. */
 	bool is_sent; /* it stands, even if it takes longer than this waits */

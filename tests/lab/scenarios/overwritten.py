@@ -72,6 +72,21 @@ def formatted_leg_is_never_the_source(lab: Lab) -> None:
 
 
 @scenario(**TWO, timeout=240)
+def leg_is_formatted_while_it_is_taken_out(lab: Lab) -> None:
+    """The status cannot know of that, so `leg return` asks before it erases the disk."""
+    mirror = create_and_stop(lab)
+    mirror.up()
+    mirror.wait_complete()
+    must(lab[1], "leg", "data", "fail", "2")
+    wait_until(lambda: lab[2].run(f"mkswap {B}", check=False).status == 0, "clogd lets go of the disk", 60)
+    foreign = image_of(lab, "leg1")
+    assert f"its data on {B} (swap) would be erased" in refusal(lab[1], "leg", "data", "return", "2")
+    assert mirror.status(lab[1])["legs"][1]["taken_out"] and image_of(lab, "leg1") == foreign
+    must(lab[1], "leg", "data", "return", "2", "--force")
+    assert_whole_again(mirror)
+
+
+@scenario(**TWO, timeout=240)
 def leg_without_any_header_is_named(lab: Lab) -> None:
     """mkfs leaves nothing of the label. Each message leads on to the next, and the last one's command brings the leg back."""
     mirror = create_and_stop(lab)
