@@ -21,8 +21,8 @@ static const char *const refusals[] = {
 		"clogd cannot change its "
 		"legs. For LVM's mirrors, use lvconvert",
 	[ENGINE_OFFLINE_FIRST_COPY] =
-		"a leg can only go when the mirror has been in sync once, and "
-		"its table has handle_errors",
+		"the nodes have not agreed on its legs yet. They do so a moment after it has been "
+		"in sync once, if its table has handle_errors",
 	[ENGINE_OFFLINE_NO_QUORUM] = "the cluster has no quorum. Try again when it has",
 };
 
