@@ -55,11 +55,10 @@ class Ledger:
 
     def assert_legs_agree(self, legs: Sequence[str], size_bytes: int) -> None:
         """Read by the host, while nobody writes: these connected disks are identical, and have all acknowledged writes."""
-        first, *others = (self.lab.disks.read(leg, MB + DATA_OFFSET, size_bytes) for leg in legs)
-        for leg, other in zip(legs[1:], others):
-            differing = [at // BLOCK_BYTES for at in range(0, size_bytes, BLOCK_BYTES)
-                         if first[at:at + BLOCK_BYTES] != other[at:at + BLOCK_BYTES]]
+        for leg in legs[1:]:
+            differing = [at // BLOCK_BYTES for at in self.lab.disks.differences(legs[0], leg, size_bytes, MB + DATA_OFFSET)]
             assert not differing, f"the legs differ: {legs[0]} and {leg}, in {len(differing)} blocks: {differing[:8]}"
+        first = self.lab.disks.read(legs[0], MB + DATA_OFFSET, size_bytes)
         ledger = self.lab.disks.read(DISK)
         for block in range(self.blocks):
             acknowledged = min(versions(ledger[block * SECTOR_BYTES:(block + 1) * SECTOR_BYTES], block))

@@ -80,12 +80,14 @@ class Disks:
             image.seek(offset)
             image.write(data)
 
-    def differences(self, first: str, second: str, length: int | None = None) -> list[int]:
-        """Offsets in bytes of the 4 KiB blocks that differ in two disks."""
-        length = length or min(self.sizes[first], self.sizes[second])
+    def differences(self, first: str, second: str, length: int | None = None, begin: int = 0) -> list[int]:
+        """The 4 KiB blocks that differ in two disks, as offsets in bytes from `begin`."""
+        length = length or min(self.sizes[first], self.sizes[second]) - begin
         offsets = []
         chunk_bytes = 1 << 20
         with open(self.path(first), "rb") as one, open(self.path(second), "rb") as two:
+            one.seek(begin)
+            two.seek(begin)
             for start in range(0, length, chunk_bytes):
                 wanted = min(chunk_bytes, length - start)
                 left, right = one.read(wanted), two.read(wanted)
