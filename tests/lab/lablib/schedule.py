@@ -46,12 +46,16 @@ class State(IntEnum):
     FAILED = 3
 
 
+def _is_blind_to_module(scenario: Scenario) -> bool:
+    """A whole Debian has the module only from a package, and the module has nothing to do with the bus of a disk."""
+    return bool(scenario.needs.debian or scenario.needs.bus)
+
+
 def plan(scenarios: Sequence[Scenario], platforms: Sequence[Platform], nodes: int, effort: Effort, turn: str) -> list[Run]:
     """Those that can share a lab side by side, else as registered. `turn` decides where it begins: a name, or any word."""
     runs = [Run(scenario, dataclasses.replace(scenario.needs, nodes=scenario.needs.nodes or nodes), platform)
             for platform in platforms for scenario in scenarios for _ in range(scenario.runs(effort))
-            # A whole Debian has the module only from a package, so a second run would show nothing new.
-            if not (scenario.needs.debian and platform.kernel_log == "clogd" and Platform(platform.kernel) in platforms)]
+            if not (_is_blind_to_module(scenario) and platform.kernel_log == "clogd" and Platform(platform.kernel) in platforms)]
     labs = list(dict.fromkeys(run.lab for run in runs))
     runs.sort(key=lambda run: labs.index(run.lab))
     names = [run.scenario.name for run in runs]

@@ -57,7 +57,7 @@ def fail_and_return(lab: Lab, failing: int, nodes: list[Node]) -> None:
     assert_replicas_agree(lab)
 
 
-@scenario(tags=("legs",), modules=("dm_zero",), timeout=240, rounds=Rounds(default=1, full=20, repeat=Repeat.SCENARIO))
+@scenario(tags=("legs", "qemu"), modules=("dm_zero",), timeout=240, rounds=Rounds(default=1, full=20, repeat=Repeat.SCENARIO))
 def leg_fails_and_returns(lab: Lab) -> None:
     """The second leg fails on all nodes under verified writes, and comes back."""
     fail_and_return(lab, 1, lab.nodes)
