@@ -6,7 +6,7 @@ story in a line. It fails by raising. It may leave anything behind: devices, dea
 """
 import functools
 from dataclasses import dataclass
-from typing import Callable, Collection
+from typing import Any, Callable, Collection
 
 from .cluster import DEFAULT_DISKS, DEFAULT_TOKEN_MS, Lab
 from .effort import Effort, Repeat, Rounds
@@ -88,6 +88,10 @@ def make_needs(nodes: int | None = None, disks: dict[str, str] | None = None, me
                corosync: bool = True, token_ms: int = DEFAULT_TOKEN_MS, modules: tuple[str, ...] = (),
                debian: bool = False, san: San | None = None, bus: Bus | None = None) -> Needs:
     return Needs(nodes, tuple((disks or DEFAULT_DISKS).items()), memory, corosync, token_ms, tuple(modules), debian, san, bus)
+
+
+# For a scenario with one fixed fault of the kind that `random-faults` causes again and again.
+LEFT_TO_RANDOM_FAULTS: dict[str, Any] = {"default": False, "in_full": True}
 
 
 def scenario(*, timeout: float = 120, default: bool = True, in_full: bool = False,

@@ -6,7 +6,7 @@ from signal import SIGTERM
 from lablib.cluster import Lab
 from lablib.clustered import wait_until
 from lablib.node import Node
-from lablib.scenario import scenario
+from lablib.scenario import LEFT_TO_RANDOM_FAULTS, scenario
 
 PID_FILE = "/run/cmirrord.pid"
 POLICY_WORD, SCHED_OTHER, SCHED_RR = 41, 0, 2      # of /proc/PID/stat, proc(5)
@@ -117,7 +117,7 @@ def stopped_daemon_leaves_a_clean_log(lab: Lab) -> None:
     node.dm_remove("m")
 
 
-@scenario(timeout=180, tags=("daemon",))
+@scenario(timeout=180, tags=("daemon",), **LEFT_TO_RANDOM_FAULTS)
 def dead_writer_is_recovered_by_the_others(lab: Lab) -> None:
     """The survivors' kernels are made to forget, then the dead node's regions are copied, with no one asking."""
     for node in lab.nodes:
@@ -139,7 +139,7 @@ def dead_writer_is_recovered_by_the_others(lab: Lab) -> None:
     lab.assert_same("leg0", "leg1")
 
 
-@scenario(timeout=180, tags=("daemon",))
+@scenario(timeout=180, tags=("daemon",), **LEFT_TO_RANDOM_FAULTS)
 def corosync_dies_and_comes_back(lab: Lab) -> None:
     """A node without its Corosync answers reads and holds writes; with it again the writes go on."""
     for node in lab.nodes:

@@ -515,7 +515,7 @@ def labelled_mirror_is_forced_once_after_saves_fail(lab: Lab) -> None:
 @scenario(**NEEDS, timeout=240,
           variants={"empty": {"spoil": "truncate -s 0 *.seen *.label *.set"},
                     "cut-short": {"spoil": "truncate -s -3 *.seen *.label"},
-                    "deleted": {"spoil": "rm *.seen *.label"}})
+                    "deleted": {"spoil": "rm *.seen *.label"}}, only_in_full=("empty", "deleted"))
 def labelled_leg_is_rolled_back_and_saved_files_are(lab: Lab, spoil: str) -> None:
     """No node can read how far the labels have got, so the leg does not start alone."""
     begin(lab)

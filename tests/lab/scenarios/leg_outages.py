@@ -195,7 +195,7 @@ def reload_all_tables(lab: Lab, mirror: ManagedMirror, _victim: Node, _loads: li
           variants={"a-node-dies": {"lose": lose_node}, "a-daemon-is-killed": {"lose": lose_daemon},
                     "most-nodes-die": {"lose": lose_most_nodes}, "the-network-fails": {"lose": lose_network},
                     "a-table-is-reloaded": {"lose": reload_table}, "all-tables-are-reloaded": {"lose": reload_all_tables}},
-          only_in_full=("all-tables-are-reloaded",))
+          only_in_full=("a-daemon-is-killed", "most-nodes-die", "the-network-fails", "all-tables-are-reloaded"))
 def legs_change_while(lab: Lab, lose, rounds: int) -> None:
     """A leg fails, and something else fails or tables are reloaded while all change legs: all go on, and take it back."""
     prepare(lab, state=lasting_state)

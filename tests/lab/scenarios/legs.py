@@ -277,7 +277,7 @@ WITH_THREE_DEVICES = {"while-a-leg-is-missing": {"is_missing": True}, "during-a-
 
 
 @scenario(tags=("legs",), modules=("dm_zero",), disks={"leg0": "64M", "leg1": "64M", "leg2": "64M", "log": "4M"},
-          timeout=240, variants=WITH_THREE_DEVICES)
+          timeout=240, variants=WITH_THREE_DEVICES, only_in_full=("during-a-resync",))
 def spare_is_named(lab: Lab, is_missing: bool) -> None:
     """Its table takes the place of the three devices that clogd has made of the mirror: writes go on, and the spare is used."""
     prepare_with_spare(lab)
@@ -297,7 +297,8 @@ def spare_is_named(lab: Lab, is_missing: bool) -> None:
     lab.assert_same("leg0", "leg2")
 
 
-@scenario(tags=("legs",), modules=("dm_zero",), timeout=240, variants=WITH_THREE_DEVICES)
+@scenario(tags=("legs",), modules=("dm_zero",), timeout=240, variants=WITH_THREE_DEVICES,
+          only_in_full=("while-a-leg-is-missing",))
 def mirror_is_enlarged(lab: Lab, is_missing: bool) -> None:
     """One node after the other loads a longer table: all keep that length, and in the end the new part is on both legs."""
     prepare(lab, LEGS, options=SOON)

@@ -6,7 +6,7 @@ from lablib.cluster import Lab
 from lablib.clustered import (ClusterMirror, Stripe, assert_replicas_agree, blocks_of, fill_legs, start_daemons,
                               stripes_for, verify_on_another_node)
 from lablib.node import Node
-from lablib.scenario import scenario
+from lablib.scenario import LEFT_TO_RANDOM_FAULTS, scenario
 
 TAGS = ("life",)
 REGION_1M = 2048            # sectors: 64 regions on the lab's legs
@@ -205,7 +205,7 @@ def window_spares_messages(lab: Lab) -> None:
     mirror.end()
 
 
-@scenario(tags=TAGS)
+@scenario(tags=TAGS, **LEFT_TO_RANDOM_FAULTS)
 def idle_node_loses_corosync(lab: Lab) -> None:
     """Corosync stops and starts again on one node while the mirror is idle: the node is back, with the same state."""
     fill_legs(lab)

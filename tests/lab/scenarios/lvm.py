@@ -182,7 +182,8 @@ def lvm_log_is_replaced(lab: Lab) -> None:
     finish(lab, mirror, "leg0", "leg1")
 
 
-@scenario(**NEEDS, variants={"leg": {"lost": "leg1", "disk": "pv1"}, "log": {"lost": "log", "disk": "pv3"}})
+@scenario(**NEEDS, variants={"leg": {"lost": "leg1", "disk": "pv1"}, "log": {"lost": "log", "disk": "pv3"}},
+          only_in_full=("log",))
 def lvm_disk_is_gone(lab: Lab, lost: str, disk: str) -> None:
     """A physical volume fails for good under a writer. It leaves the group as docs/lvm.md says, and its volume is replaced."""
     start_lock_managers(lab)

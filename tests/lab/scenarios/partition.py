@@ -11,7 +11,7 @@ from lablib.host.channel import SIGKILL
 from lablib.load import VerifiedLoad, assert_no_writes, await_more_writes, start_loads, stop_loads
 from lablib.node import Node
 from lablib.programs.stripe import DEPTH
-from lablib.scenario import scenario
+from lablib.scenario import LEFT_TO_RANDOM_FAULTS, scenario
 
 TAGS = ("quorum",)
 ATTENTION = 1
@@ -91,7 +91,7 @@ def minority_freezes_and_reads(lab: Lab, rounds: int) -> None:
     finish(lab, mirror, stripes, loads)
 
 
-@scenario(tags=TAGS, rounds=Rounds(default=1, full=6, timeout_s=120))
+@scenario(tags=TAGS, rounds=Rounds(default=1, full=6, timeout_s=120), **LEFT_TO_RANDOM_FAULTS)
 def nobody_has_quorum(lab: Lab, rounds: int) -> None:
     """All nodes are cut off from each other while they write: all freeze; after the merge all go on."""
     mirror, stripes = create_with_data(lab)
@@ -108,7 +108,7 @@ def nobody_has_quorum(lab: Lab, rounds: int) -> None:
     finish(lab, mirror, stripes, loads)
 
 
-@scenario(tags=TAGS, rounds=Rounds(default=1, full=5, timeout_s=150))
+@scenario(tags=TAGS, rounds=Rounds(default=1, full=5, timeout_s=150), **LEFT_TO_RANDOM_FAULTS)
 def majority_dies(lab: Lab, rounds: int) -> None:
     """Two nodes lose power while all write: the third freezes and reads on, and goes on when one is back."""
     mirror, stripes = create_with_data(lab)
@@ -135,7 +135,7 @@ def majority_dies(lab: Lab, rounds: int) -> None:
     finish(lab, mirror, stripes, loads)
 
 
-@scenario(tags=TAGS, rounds=Rounds(default=1, full=5, timeout_s=240))
+@scenario(tags=TAGS, rounds=Rounds(default=1, full=5, timeout_s=240), **LEFT_TO_RANDOM_FAULTS)
 def corosync_dies_under_load(lab: Lab, rounds: int) -> None:
     """Corosync is killed and started again on each node in turn, then on all at once, under verified writes."""
     mirror, stripes = create_with_data(lab)

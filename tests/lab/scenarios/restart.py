@@ -11,7 +11,7 @@ from lablib.host.channel import SIGKILL, Handle
 from lablib.load import SIGSTOP, VerifiedLoad, requests_asked_again, start_loads, stop_loads
 from lablib.node import Node
 from lablib.programs.clogd import SIGTERM
-from lablib.scenario import scenario
+from lablib.scenario import LEFT_TO_RANDOM_FAULTS, scenario
 
 TAGS = ("restart",)
 PROBE_MB = 60           # no load writes there
@@ -100,7 +100,7 @@ def note_restarts(lab: Lab, restarts: Sequence[Restart]) -> None:
                      + "".join(f"; late {each.back_s:.1f} s, of {each.at_once} at once" for each in late))
 
 
-@scenario(tags=TAGS, rounds=Rounds(default=1, full=1, timeout_s=120))
+@scenario(tags=TAGS, rounds=Rounds(default=1, full=1, timeout_s=120), **LEFT_TO_RANDOM_FAULTS)
 def daemons_end_in_every_way(lab: Lab, rounds: int) -> None:
     """Killed, killed while idle, stopped, and all killed at once, under verified writes: nothing is lost."""
     end_daemons(lab, rounds, [KILLED, KILLED_IDLE, STOPPED], KILLED)

@@ -350,7 +350,7 @@ def san_disk_is_exchanged_and_a_node_reinstalled(lab: Lab) -> None:
 
 @scenario(tags=("san", "legs", "start"), nodes=3, disks=SAN_DISKS, san=SAN, modules=("dm_zero",), timeout=600,
           variants={"damaged-record": {"spoil": "truncate -s -3", "message": "is damaged"},
-                    "missing-record": {"spoil": "rm", "message": "/legs/[0-9a-f]+ is missing"}})
+                    "missing-record": {"spoil": "rm", "message": "/legs/[0-9a-f]+ is missing"}}, only_in_full=("missing-record",))
 def san_node_has_a(lab: Lab, spoil: str, message: str) -> None:
     """Its other files are intact. It names the file, and does not vouch for a leg that only an absent node knows to be old."""
     def spoil_record(node: Node) -> None:
