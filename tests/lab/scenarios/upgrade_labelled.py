@@ -29,11 +29,12 @@ def begin_with(lab: Lab, version: str, disks: tuple[str, ...] = LEGS) -> Labelle
 def install(mirror: LabelledMirror, node: Node, version: str) -> None:
     """As a package does it. The new clogctl is there before the old daemon ends, and the old one may outlive it."""
     former, node.version = node.version, version
-    assert mirror.status(node)["state"] == "active"
+    mirror.wait_active(node)    # clogd may have suspended it just now, to move the log off a leg that has failed
     assert node.kill_clogd(SIGTERM).status == 0
     start_daemon(node, lasting_state, SOON)
     mirror.wait_active(node)
-    assert "active" in node.run(f"{node.binary('clogctl', former)} status data", check=False).out
+    wait_until(lambda: "active" in node.run(f"{node.binary('clogctl', former)} status data", check=False).out,
+               "the former clogctl shows the mirror as active")
 
 
 def boot(lab: Lab, version: str) -> None:
