@@ -21,11 +21,20 @@ int stack_position_to_read(const struct legs_entry *entry, uint8_t place)
 void stack_choose_reads(struct stack_observed *observed, const struct legs_layout *layout,
 			const struct legs_entry *entry, int preferred)
 {
+	const struct stack_table *reads = &observed->devices[STACK_READ].live;
 	int position;
 
 	observed->readable_legs = 1;
-	if (!layout || entry->layout.devices_id != layout->devices_id)
+	if (!layout || !entry->layout.devices_id)
 		return;
+	if (entry->layout.devices_id != layout->devices_id) {
+		if (observed->devices[STACK_WRITE].live.devices_id == layout->devices_id &&
+		    reads->read_position < reads->legs) {
+			observed->readable_legs = reads->legs;
+			observed->read_position = reads->read_position;
+		}
+		return;
+	}
 	observed->readable_legs = stack_readable_legs(entry);
 	observed->is_layout_unused = !legs_entry_was_used(entry);
 	position = preferred < 0 ? -1 : stack_position_to_read(entry, (uint8_t)preferred);

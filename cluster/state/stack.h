@@ -141,8 +141,10 @@ uint8_t stack_readable_legs(const struct legs_entry *entry);
 /* The position of that leg in the entry's layout, or -1 if it is not one of these. */
 int stack_position_to_read(const struct legs_entry *entry, uint8_t place);
 /*
- * Fills in what a labelled mirror is to read under `layout`, which may be NULL. `entry` is the one that the daemon has
- * published. If that has another layout, only the first leg is read until the next look. `preferred`: a place, or -1.
+ * Fills in what a labelled mirror is to read under `layout`, which may be NULL; the devices must have been observed. `entry` is
+ * the one that the daemon has published, all zero if there is none: then only the first leg is read. If it has another layout,
+ * `layout` was overtaken, perhaps because its first leg has failed. A mirror that has `layout` then keeps the reads that it has,
+ * until the change that follows. `preferred`: a place, or -1.
  */
 void stack_choose_reads(struct stack_observed *observed, const struct legs_layout *layout,
 			const struct legs_entry *entry, int preferred);

@@ -360,6 +360,28 @@ static void only_legs_with_all_data_are_read(void **state)
 	assert_int_equal(stack_readable_legs(&entry), 1);
 }
 
+/* The first leg was given up after the helper had been started. Reading that one alone would fail. */
+static void an_overtaken_layout_keeps_its_reads(void **state)
+{
+	const struct legs_entry next = {.configured_id = 1,
+					.configured = 2,
+					.epoch = 2,
+					.layout = one_leg,
+					.previous_id = 1};
+	struct stack_observed observed = {LABELLED(1, READS(2, .read_position = 1))};
+
+	(void)state;
+	stack_choose_reads(&observed, &whole, &next, -1);
+	assert_int_equal(observed.readable_legs, 2);
+	assert_int_equal(observed.read_position, 1);
+	/* Nothing is known of a layout that the mirror does not have, nor without an entry. */
+	observed.read_position = 0;
+	stack_choose_reads(&observed, &without_log, &next, -1);
+	assert_int_equal(observed.readable_legs, 1);
+	stack_choose_reads(&observed, &whole, &(struct legs_entry){0}, -1);
+	assert_int_equal(observed.readable_legs, 1);
+}
+
 static void the_engine_is_told_why_nothing_was_done(void **state)
 {
 	(void)state;
@@ -376,6 +398,7 @@ int main(void)
 		cmocka_unit_test(the_reserve_stays_hidden_when_the_mirror_grows),
 		cmocka_unit_test(a_short_table_has_the_wrong_form),
 		cmocka_unit_test(only_legs_with_all_data_are_read),
+		cmocka_unit_test(an_overtaken_layout_keeps_its_reads),
 		cmocka_unit_test(the_engine_is_told_why_nothing_was_done),
 	};
 

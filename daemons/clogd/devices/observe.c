@@ -97,8 +97,6 @@ int observe_stack(const struct legs_request *request, const struct legs_mirror *
 		.unusable = mirror->unusable,
 		.reserved_sectors = mirror_line_reserved_sectors(&mirror->live),
 	};
-	if (mirror->is_labelled)
-		choose_reads(request, observed);
 	/* A reload keeps the table as it is. */
 	if (request->has_layout) {
 		observed->redefined_sectors = mirror->redefined_sectors;
@@ -106,6 +104,8 @@ int observe_stack(const struct legs_request *request, const struct legs_mirror *
 	}
 	for (enum stack_role role = STACK_TOP; !error && role < STACK_ROLES; role++)
 		error = observe_device(request, mirror, role, &observed->devices[role]);
+	if (mirror->is_labelled)
+		choose_reads(request, observed);
 	return error;
 }
 

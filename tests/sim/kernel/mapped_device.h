@@ -37,7 +37,9 @@ struct mapped_device {
 	bool has_new_legs;        /* loaded by clogd's helper, and not yet in use */
 	uint64_t new_legs_length; /* of the longest table that the helper has wanted meanwhile */
 	bool is_taking_legs;      /* that helper is resuming it with them */
-	bool closing;             /* clients stay away */
+	uint64_t
+		helper_delay_us; /* for a story: the next helper that changes it starts that late */
+	bool closing;            /* clients stay away */
 	uint32_t open_count;
 	struct waitlist closing_waiting;
 };

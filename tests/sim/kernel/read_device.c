@@ -65,7 +65,7 @@ void read_device_submit(struct mapped_device *device, struct bio *bio)
 		return;
 	}
 	bio->set = device->live;
-	bio->is_first_leg_only = reads->live.count == 1;
+	bio->is_first_leg_only = reads->live.count == 1 && !reads->live.omits_complete_leg;
 	reads->pending_io++;
 	read_next(bio);
 }

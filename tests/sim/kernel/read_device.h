@@ -17,7 +17,8 @@ struct mapped_device;
 struct read_table {
 	uint32_t count; /* 0: there is no table */
 	struct leg_device legs[SET_LEGS_MAX];
-	uint32_t errors; /* bits by index */
+	uint32_t errors;         /* bits by index */
+	bool omits_complete_leg; /* one that the former table had: no resync explains an error then */
 };
 
 struct read_device {

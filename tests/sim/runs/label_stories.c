@@ -165,6 +165,29 @@ static void tell_reads_pass_daemon(struct world *world)
 	story_expect(world, reads->count == 2 && !reads->errors, "both legs are read again");
 }
 
+/* Node 1 has had a read error, so its helper is to reload the read device. By then the first leg has been given up. */
+static void tell_late_helper_keeps_reads(struct world *world)
+{
+	struct mapped_device *device;
+
+	story_start_fenced(world);
+	device = story_device(world, 1);
+	device->helper_delay_us = 3 * US_PER_S;
+	story_legs(world)->broken[1][0] = true;
+	story_wait(story_start_read(world, 1, REGION(3)), 1000);
+	story_legs(world)->broken[1][0] = false;
+	STORY_AWAIT(world, !device->helper_delay_us);
+	story_break_leg(world, 0);
+	story_start_write(world, 2, REGION(4));
+	while (!world->failed && device->reads.live.legs[0].leg == 0) {
+		struct story_io *read = story_start_read(world, 1, REGION(3));
+
+		story_wait(read, 30000);
+		story_expect(world, read->status == 0, "the second leg is read");
+	}
+	run_converge(world);
+}
+
 /* A node that reads a leg which lacks data fails the story. */
 static void tell_reads_spare_syncing_leg(struct world *world)
 {
@@ -991,6 +1014,7 @@ const struct story label_stories[] = {
 	STORY(server_joins_as_leg_returns, "a new server learns what the leg has missed"),
 	STORY(slot_is_lost_with_its_leg, "a slot is never read from another log device"),
 	STORY(resync_ends_beside_writes, "a kernel never forgets the error of a flush"),
+	STORY(late_helper_keeps_reads, "no read fails while a complete leg works"),
 	STORY(reads_pass_daemon, "reads need no daemon, and go to the next leg after an error"),
 	STORY(reads_spare_syncing_leg, "they never go to a leg that lacks data"),
 	STORY_WITH(legs_change_at_resume, "reads stay suspended beside a table that is refused",

@@ -115,10 +115,10 @@ static struct stack_observed observe(const struct command *command,
 			store_published_entry(command->node, command->index);
 
 		top->suspended = device->top.suspended;
-		stack_choose_reads(&observed, layout, &entry, -1);
 		observed.devices[STACK_READ].suspended = device->reads.suspended;
 		observed.devices[STACK_READ].live = describe_reads(&device->reads.live);
 		observed.devices[STACK_READ].loaded = describe_reads(&device->reads.loaded);
+		stack_choose_reads(&observed, layout, &entry, -1);
 	}
 	if (!loaded)
 		return observed;
@@ -238,8 +238,15 @@ static void apply_to_reads(const struct command *command, struct mapped_device *
 	if (step.action == STACK_LOAD) {
 		const struct san_devices devices =
 			legs_look_at_devices(device->live, definition).chosen;
+		const struct legs_entry entry =
+			store_published_entry(command->node, command->index);
+		bool is_agreed = entry.layout.devices_id == layout->devices_id;
 
-		device->reads.loaded = (struct read_table){.count = count};
+		device->reads.loaded = (struct read_table){
+			.count = count,
+			.omits_complete_leg = entry.epoch && !is_agreed &&
+					      count < device->reads.live.count &&
+					      device->live->devices_id == layout->devices_id};
 		for (uint8_t i = 0; i < count; i++)
 			device->reads.loaded.legs[i] =
 				(struct leg_device){definition->disks[layout->places[i]],
@@ -358,6 +365,14 @@ static void run_half(const struct command *command, enum stack_barrier barrier)
 
 static void run_change(void *context)
 {
+	const struct command *command = context;
+	struct mapped_device *device = command->kernel->devices[command->index];
+	uint64_t delay_us = device ? device->helper_delay_us : 0;
+
+	if (delay_us) {
+		device->helper_delay_us = 0;
+		fiber_sleep_us(delay_us);
+	}
 	run_half(context, STACK_BARRIER_CLOSED);
 }
 

@@ -219,6 +219,8 @@ static uint8_t count_readable_legs(const struct mapped_device *device,
 		store_published_entry(device->kernel->node, device->mirror->index);
 	struct stack_observed observed = {0};
 
+	observed.devices[STACK_WRITE].live.devices_id = device->live->devices_id;
+	observed.devices[STACK_READ].live.legs = (uint8_t)device->reads.live.count;
 	stack_choose_reads(&observed, layout, &entry, -1);
 	return observed.readable_legs;
 }
