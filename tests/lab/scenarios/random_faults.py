@@ -132,8 +132,13 @@ class Cluster:
                 return result
         return None
 
+    def compare(self, node: Node) -> None:
+        result = self.command(node, "verify", "--json", FULL_SPEED, self.mirror.name)
+        if result and result.out:
+            assert not any(log["places"] for log in json.loads(result.out)["logs"]), f"the legs differ: {result.out}"
+
     def is_well(self) -> bool:
-        """Meanwhile it does what the status asks of an administrator: it gives legs back."""
+        """Meanwhile it gives legs back, and repeats a comparison that a failing leg has spoiled, as an administrator would."""
         self.ledger.assert_no_findings()
         logs = []
         for node in self.lab.nodes:
@@ -148,6 +153,10 @@ class Cluster:
         for number, leg in enumerate(legs, 1):
             if leg["state"] == "not in use":
                 self.command(self.lab[1], "leg", self.mirror.name, "return", str(number))
+        for node, (_, log) in zip(self.lab.nodes, logs):
+            if log.get("verified", {}).get("unreadable"):
+                self.compare(node)
+                break
         self.legs = [disk for disk in DISKS if path_of(disk) in [leg.get("path") for leg in legs]]
         return all(status == 0 for status, _ in logs)
 
@@ -282,9 +291,7 @@ class Episode:
     # Commands
 
     def compare(self, chance: random.Random) -> None:
-        result = self.cluster.command(self._node(chance), "verify", "--json", FULL_SPEED, self.name)
-        if result and result.out:
-            assert not any(log["places"] for log in json.loads(result.out)["logs"]), f"the legs differ: {result.out}"
+        self.cluster.compare(self._node(chance))
 
     def take_leg_out(self, chance: random.Random) -> None:
         self.cluster.command(self._node(chance), "leg", self.name, "fail", path_of(self.weak_leg))
