@@ -8,6 +8,7 @@ from enum import IntEnum
 from typing import Sequence
 
 from .effort import Effort
+from .host.qemu import Bus
 from .scenario import Needs, Scenario
 
 PROCESSES = multiprocessing.get_context("fork")
@@ -48,7 +49,7 @@ class State(IntEnum):
 
 def _is_blind_to_module(scenario: Scenario) -> bool:
     """A whole Debian has the module only from a package, and the module has nothing to do with the bus of a disk."""
-    return bool(scenario.needs.debian or scenario.needs.bus)
+    return scenario.needs.debian or scenario.needs.bus in (Bus.NVME, Bus.SCSI)
 
 
 def plan(scenarios: Sequence[Scenario], platforms: Sequence[Platform], nodes: int, effort: Effort, turn: str) -> list[Run]:
