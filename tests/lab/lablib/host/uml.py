@@ -7,6 +7,7 @@ import string
 import subprocess
 from typing import Iterator
 
+from .cache import building_in
 from .errors import LabError
 from .kernel import LAB_FILES, Kernel
 from .processors import confine
@@ -27,13 +28,14 @@ def prepare_modules() -> None:
     """Makes modprobe work in the nodes, which see this host's /lib/modules. Done once a machine."""
     if not os.path.exists(KERNEL):
         raise LabError(f"{KERNEL} is missing: run 'scripts/deps test' first")
-    for version in os.listdir(MODULE_TREES):
-        link = os.path.join("/lib/modules", version)
-        if not os.path.exists(link):
-            os.makedirs("/lib/modules", exist_ok=True)
-            os.symlink(os.path.join(MODULE_TREES, version), link)
-        if not os.path.exists(os.path.join(link, "modules.dep.bin")):
-            subprocess.run(["depmod", version], check=True)
+    with building_in(MODULE_TREES):
+        for version in os.listdir(MODULE_TREES):
+            link = os.path.join("/lib/modules", version)
+            if not os.path.exists(link):
+                os.makedirs("/lib/modules", exist_ok=True)
+                os.symlink(os.path.join(MODULE_TREES, version), link)
+            if not os.path.exists(os.path.join(link, "modules.dep.bin")):
+                subprocess.run(["depmod", version], check=True)
 
 
 def build_preloaded(rundir: RunDir) -> str:
