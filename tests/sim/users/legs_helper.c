@@ -240,11 +240,11 @@ static void apply_to_reads(const struct command *command, struct mapped_device *
 			legs_look_at_devices(device->live, definition).chosen;
 		const struct legs_entry entry =
 			store_published_entry(command->node, command->index);
-		bool is_agreed = entry.layout.devices_id == layout->devices_id;
 
+		/* Under one layout, a leg that was read stays complete unless the mirror grows. */
 		device->reads.loaded = (struct read_table){
 			.count = count,
-			.omits_complete_leg = entry.epoch && !is_agreed &&
+			.omits_complete_leg = entry.epoch && !entry.only_first_leg_valid &&
 					      count < device->reads.live.count &&
 					      device->live->devices_id == layout->devices_id};
 		for (uint8_t i = 0; i < count; i++)
