@@ -216,9 +216,9 @@ static size_t nodes_up(const struct harness *harness, uint32_t *nodes)
 }
 
 static void port_look(void *context, const char *uuid, uint32_t configured_id,
-		      const struct legs_layout *layout, uint16_t held)
+		      const struct legs_layout *layout, struct legs_orders orders)
 {
-	(void)context, (void)uuid, (void)configured_id, (void)layout, (void)held;
+	(void)context, (void)uuid, (void)configured_id, (void)layout, (void)orders;
 }
 
 static void port_change(void *context, const char *uuid, uint32_t configured_id,

@@ -173,7 +173,7 @@ static void port_look_at_legs(void *context, const char *uuid, uint32_t configur
 			      const struct released_legs_layout *layout, uint16_t offline)
 {
 	ports_of(context)->look_at_legs(context, uuid, configured_id, NEW(legs_layout, layout),
-					offline);
+					(struct legs_orders){.offline = offline});
 }
 
 static void port_change_legs(void *context, const char *uuid, uint32_t configured_id,

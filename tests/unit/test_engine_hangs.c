@@ -29,9 +29,9 @@ static struct {
 } lab;
 
 static void port_look(void *context, const char *uuid, uint32_t configured_id,
-		      const struct legs_layout *layout, uint16_t offline)
+		      const struct legs_layout *layout, struct legs_orders orders)
 {
-	(void)configured_id, (void)layout, (void)offline;
+	(void)configured_id, (void)layout, (void)orders;
 	if (((struct harness_node *)context)->id == 1)
 		lab.is_asked[strcmp(uuid, uuids[0]) != 0] = true;
 }

@@ -45,9 +45,9 @@ static void port_identify(void *context, const char *uuid, uint32_t devices_id)
 }
 
 static void port_look(void *context, const char *uuid, uint32_t configured_id,
-		      const struct legs_layout *layout, uint16_t offline)
+		      const struct legs_layout *layout, struct legs_orders orders)
 {
-	(void)uuid, (void)configured_id, (void)layout, (void)offline;
+	(void)uuid, (void)configured_id, (void)layout, (void)orders;
 	machine_of(context)->looks = true;
 }
 

@@ -56,11 +56,11 @@ static struct mirror *find(const struct harness_node *node, const char *uuid)
 }
 
 static void port_look(void *context, const char *uuid, uint32_t configured_id,
-		      const struct legs_layout *layout, uint16_t offline)
+		      const struct legs_layout *layout, struct legs_orders orders)
 {
 	(void)configured_id;
 	(void)layout;
-	(void)offline;
+	(void)orders;
 	find(context, uuid)->is_asked = true;
 }
 

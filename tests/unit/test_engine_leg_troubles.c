@@ -19,12 +19,12 @@ static struct {
 } lab;
 
 static void port_look(void *context, const char *uuid, uint32_t configured_id,
-		      const struct legs_layout *layout, uint16_t offline)
+		      const struct legs_layout *layout, struct legs_orders orders)
 {
 	(void)uuid;
 	(void)configured_id;
 	(void)layout;
-	(void)offline;
+	(void)orders;
 	lab.is_asked[((struct harness_node *)context)->id] = true;
 }
 

@@ -88,10 +88,10 @@ static void queue(struct harness_node *node, enum call call, uint32_t configured
 }
 
 static void port_look(void *context, const char *uuid, uint32_t configured_id,
-		      const struct legs_layout *layout, uint16_t offline)
+		      const struct legs_layout *layout, struct legs_orders orders)
 {
 	(void)uuid;
-	queue(context, LOOK, configured_id, layout, offline);
+	queue(context, LOOK, configured_id, layout, orders.offline);
 }
 
 static void port_change(void *context, const char *uuid, uint32_t configured_id,

@@ -115,6 +115,7 @@ void legs_disks_returned(const struct engine *engine, struct legs_watch *watch, 
 		if (places & (1U << place)) {
 			watch->disks[place].returned_ms = engine->now_ms;
 			watch->disks[place].retry_ms = 0;
+			watch->disks[place].is_erasable = false;
 		}
 }
 

@@ -38,6 +38,9 @@ void legs_hear_offline(struct engine *engine, struct legs_watch *watch, uint8_t 
 
 	if (!legs_apply(engine, watch->uuid, &op))
 		return;
+	/* The order gives up only data that was reported. Nobody reads a leg while it is offline or absent. */
+	watch->disks[place].is_erasable =
+		!offline && watch->disks[place].obstacle == OBSTACLE_SIGNATURE;
 	if (!offline && legs_lost(&legs_find_record(engine, watch->uuid)->entry))
 		legs_spares_vouch(watch, place);
 	legs_set_needs_epoch(watch, true);

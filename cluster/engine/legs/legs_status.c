@@ -78,6 +78,8 @@ size_t legs_status(const struct engine *engine, const char *uuid, struct engine_
 		if (!watch || leg->offline)
 			continue;
 		legs_describe_obstacle(engine, watch, place, leg->obstacle, sizeof(leg->obstacle));
+		leg->is_formatted = watch->disks[place].obstacle == OBSTACLE_SIGNATURE &&
+				    !watch->disks[place].is_erasable;
 		leg->failing_count = legs_failing_on(engine, watch, place, leg->failing_on);
 	}
 	return count;

@@ -178,6 +178,7 @@ void legs_follow_looks(struct engine *engine, struct legs_watch *watch)
 {
 	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 	struct legs_layout layout = {0};
+	struct legs_orders orders = {0};
 
 	if (watch->look.is_running || engine->now_ms < watch->look_ms)
 		return;
@@ -191,8 +192,12 @@ void legs_follow_looks(struct engine *engine, struct legs_watch *watch)
 	watch->look.configured_id = record ? record->entry.configured_id : 0;
 	watch->look_ms = LEGS_NEVER;
 	watch->look.skipped = record ? record->entry.offline : 0;
+	orders.offline = watch->look.skipped;
+	for (uint8_t place = 0; place < LEGS_MAX; place++)
+		if (watch->disks[place].is_erasable)
+			orders.erasable |= PLACE_BIT(place);
 	engine->ports.look_at_legs(engine->ports.context, watch->uuid, watch->look.configured_id,
-				   record ? &layout : NULL, watch->look.skipped);
+				   record ? &layout : NULL, orders);
 }
 
 static struct legs_heard *need_heard(struct legs_watch *watch, uint32_t node)

@@ -55,6 +55,7 @@ struct legs_views {
 /* legs_obstacles.c: why a disk that answers is not used. */
 struct legs_disk {
 	enum disk_obstacle obstacle; /* at the last look, if the disk would be overwritten */
+	bool is_erasable; /* an administrator has returned it, knowing of another program's signature */
 	uint64_t returned_ms;   /* when it was put into use; 0: long ago, or it has failed since */
 	uint8_t failed_returns; /* in a row: it could be read, and writes failed at once */
 	uint64_t retry_ms;      /* after those, it counts as failing until then */

@@ -75,6 +75,13 @@ enum disk_obstacle {
 	OBSTACLE_UNEXAMINED,
 };
 
+/* What an administrator has ordered for single legs, a bit each. */
+struct legs_orders {
+	uint16_t offline; /* taken out of use: they are not probed */
+	uint16_t
+		erasable; /* returned although OBSTACLE_SIGNATURE was reported: they get their labels back */
+};
+
 /* How the legs of one mirror look from this node. Bits are places in the administrator's table, the first is 0. */
 struct legs_sight {
 	uint32_t
@@ -105,6 +112,7 @@ struct engine_leg_status {
 	uint64_t patience_ms;
 	char obstacle
 		[256]; /* why this node does not use the disk although it answers, with advice; or "" */
+	bool is_formatted; /* that is OBSTACLE_SIGNATURE, and nobody has allowed erasing the disk */
 	char id[DISK_ID_SIZE]; /* an identity under which the cluster knows the disk; or "" */
 	bool verified;         /* this node's disk has one of these */
 	bool is_preferred;     /* by this node, for reading */
@@ -235,11 +243,10 @@ struct engine_ports {
 	 * no legs: engine_recall_legs must not be called.
 	 *
 	 * look_at_legs is answered by engine_legs_seen, the others by engine_legs_changed: change_legs loads a table with
-	 * these legs (without a layout: the same one, anew) and suspends the device, use_legs resumes it. The legs that are
-	 * `offline`, a bit each, were taken out of use by an administrator and are not probed.
+	 * these legs (without a layout: the same one, anew) and suspends the device, use_legs resumes it.
 	 */
 	void (*look_at_legs)(void *context, const char *uuid, uint32_t configured_id,
-			     const struct legs_layout *layout, uint16_t offline);
+			     const struct legs_layout *layout, struct legs_orders orders);
 	void (*change_legs)(void *context, const char *uuid, uint32_t configured_id,
 			    const struct legs_layout *layout);
 	void (*use_legs)(void *context, const char *uuid, uint32_t configured_id,

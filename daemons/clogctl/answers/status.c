@@ -143,6 +143,7 @@ static void parse_legs(struct json_object *array, struct log_status *log)
 			.taken_out = json_flag(leg, "taken_out"),
 			.is_replaced = json_flag(leg, "replaced"),
 			.obstacle = json_string(leg, "obstacle"),
+			.is_formatted = json_flag(leg, "formatted"),
 			.disk = parse_disk(leg),
 			.lacking_regions = json_number(leg, "lacks"),
 			.failing_on = parse_ids(json_member(leg, "failing_on")),

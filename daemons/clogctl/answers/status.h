@@ -70,6 +70,7 @@ struct leg_status {
 	bool taken_out;        /* an administrator wants it out of use */
 	bool is_replaced; /* its successor is complete, but it stays because another leg is not */
 	const char *obstacle; /* why this node does not use a disk that answers; or "" */
+	bool is_formatted;    /* by another program: the next order to return it has it erased */
 	uint64_t lacking_regions;
 	struct id_list failing_on;
 	/* Of one that is not in use: */

@@ -7,11 +7,9 @@
 
 #include "common/text_append.h"
 #include "daemons/clogctl/commands/confirm.h"
-#include "daemons/clogctl/commands/labelled_list.h"
 #include "daemons/clogctl/commands/verify_legs.h"
 #include "daemons/clogctl/print/text.h"
 #include "daemons/shared/clock.h"
-#include "daemons/shared/label_file.h"
 
 #define LOOK_MS  250
 #define WAIT_MS  30000
@@ -33,35 +31,6 @@ static int refuse_number(const struct leg_order *order)
 			       log->title, order->number, legs);
 }
 
-/*
- * To the daemon, the order to return a leg is also the permission to erase it. It does not read a leg that is taken out, so the
- * status could not warn of a signature there. False has been reported.
- */
-static bool may_erase(const struct leg_order *order)
-{
-	const struct label_disk *disk;
-	const struct label_disk *twin;
-	struct label_record record;
-	struct label_scan scan;
-	bool may = true;
-
-	if (order->number > order->log->leg_count ||
-	    !order->log->legs[order->number - 1].taken_out ||
-	    !label_file_load(order->uuid, &record))
-		return true;
-	(void)label_file_follow_daemon(&record);
-	label_scan_take(LABEL_SCAN_ALL, LABEL_DISK_HURRIED_MS, &scan);
-	disk = label_scan_find(&scan, order->uuid, record.members[order->number - 1].id, &twin);
-	if (disk && disk->label.is_overwritten && *disk->signature)
-		may = confirm(order->command,
-			      "another program has written to leg %" PRIu32
-			      " of %s, and its data on %s (%s) would be erased",
-			      order->number, order->log->title,
-			      labelled_disk_name(disk->number).text, disk->signature);
-	label_scan_free(&scan);
-	return may;
-}
-
 static int send_order(struct leg_order *order)
 {
 	char line[CTL_LINE_SIZE];
@@ -74,8 +43,6 @@ static int send_order(struct leg_order *order)
 	    verify_legs_is_needed(order->log, order->number - 1, reason, sizeof(reason)))
 		return command_fail_to(order->command, "%s: leg %" PRIu32 " stays in use: %s",
 				       order->log->title, order->number, reason);
-	if (order->spares_signature && !may_erase(order))
-		return CTL_ATTENTION;
 	(void)snprintf(line, sizeof(line), "leg %s %" PRIu32 " %s", order->out ? "fail" : "return",
 		       order->number, order->uuid);
 	error = client_ask(line, &answer);
@@ -191,8 +158,24 @@ static int say_waiting(const struct leg_order *order)
 			       order->number, nodes);
 }
 
+/* The daemon has found a signature since the order, and erases the disk only if the order is repeated. */
+static int confirm_erasing(struct leg_order *order)
+{
+	if (order->spares_signature &&
+	    !confirm(order->command,
+		     "another program has formatted leg %" PRIu32
+		     " of %s (see 'clogctl examine'), and its data would be erased",
+		     order->number, order->log->title))
+		return CTL_ATTENTION;
+	return send_order(order);
+}
+
 static int wait_until_done(struct leg_order *order)
 {
+	/* If the status has reported a signature, the order has answered that. */
+	bool may_ask = !order->out && !(order->number <= order->log->leg_count &&
+					order->log->legs[order->number - 1].is_formatted);
+
 	for (unsigned int waited_ms = 0;; waited_ms += LOOK_MS) {
 		int failed = look_again(order);
 
@@ -202,7 +185,11 @@ static int wait_until_done(struct leg_order *order)
 			say_done(order);
 			break;
 		}
-		if (was_overtaken(order, waited_ms)) {
+		if (may_ask && order->leg->is_formatted) {
+			may_ask = false;
+			waited_ms = 0;
+			failed = confirm_erasing(order);
+		} else if (was_overtaken(order, waited_ms)) {
 			failed = command_fail_to(order->command,
 						 "leg %" PRIu32
 						 " stays in use: another one was taken "

@@ -189,6 +189,8 @@ static struct json_object *make_legs(const struct engine_log_status *log,
 		json_add_bool(entry, "taken_out", log->legs[i].offline);
 		if (log->legs[i].is_replaced)
 			json_add_bool(entry, "replaced", true);
+		if (log->legs[i].is_formatted)
+			json_add_bool(entry, "formatted", true);
 		if (log->legs[i].is_preferred)
 			json_add_string(entry, "preferred",
 					log->legs[i].is_read ? "read" : "waiting");

@@ -22,7 +22,7 @@ struct task {
 	char uuid[ULOG_UUID_SIZE];
 	uint32_t configured_id;
 	struct legs_layout layout; /* without legs: the table that is in use */
-	char offline[8];
+	char orders[16];
 	int save_error;
 	int result;
 	struct legs_sight sight;
@@ -135,8 +135,8 @@ static void run(struct work *work)
 	};
 	struct task *task = (struct task *)work;
 	char layout[LAYOUT_SIZE];
-	const char *words[] = {commands[task->what].word,   task->uuid,    layout,
-			       task->tasks->node_directory, task->offline, NULL};
+	const char *words[] = {commands[task->what].word,   task->uuid,   layout,
+			       task->tasks->node_directory, task->orders, NULL};
 
 	write_layout(layout, task->configured_id, task->layout.count ? &task->layout : NULL);
 	if (task->save_error && task->layout.count &&
@@ -172,7 +172,8 @@ static void done(struct work *work)
 }
 
 void leg_tasks_start(const struct leg_tasks *tasks, enum leg_task what, const char *uuid,
-		     uint32_t configured_id, const struct legs_layout *layout, uint16_t offline)
+		     uint32_t configured_id, const struct legs_layout *layout,
+		     struct legs_orders orders)
 {
 	struct task *task = memory_new(1, sizeof(*task));
 
@@ -182,7 +183,8 @@ void leg_tasks_start(const struct leg_tasks *tasks, enum leg_task what, const ch
 	task->configured_id = configured_id;
 	if (layout)
 		task->layout = *layout;
-	(void)snprintf(task->offline, sizeof(task->offline), "%u", offline);
+	(void)snprintf(task->orders, sizeof(task->orders), "%u:%u", orders.offline,
+		       orders.erasable);
 	task->work.run = run;
 	task->work.done = done;
 	leg_saves_retry(tasks->saves);

@@ -38,11 +38,12 @@ struct leg_tasks {
 enum leg_task { LEG_IDENTIFY, LEG_LOOK, LEG_CHANGE, LEG_USE, LEG_ADVANCE };
 
 /*
- * `layout`: NULL for the administrator's table; `held`: only for LEG_LOOK, as the port has it. One answer comes for each call.
+ * `layout`: NULL for the administrator's table; `orders`: only for LEG_LOOK, as the port has it. One answer comes for each call.
  * A change that depends on a save which has failed ends with the error of that save.
  */
 void leg_tasks_start(const struct leg_tasks *tasks, enum leg_task what, const char *uuid,
-		     uint32_t configured_id, const struct legs_layout *layout, uint16_t offline);
+		     uint32_t configured_id, const struct legs_layout *layout,
+		     struct legs_orders orders);
 /* As the port repair_region. One answer comes for each call. */
 void leg_tasks_repair(const struct leg_tasks *tasks, const char *uuid,
 		      const struct repair_task *task);

@@ -50,7 +50,8 @@ static int act(char *const *words)
 
 	request.uuid = words[1];
 	request.node_directory = words[3];
-	request.offline = (uint16_t)strtoul(words[4], NULL, 10);
+	(void)sscanf(words[4], "%" SCNu16 ":%" SCNu16, &request.orders.offline,
+		     &request.orders.erasable);
 	if (!parse_layout(words[2], &request))
 		return EINVAL;
 	if (strcmp(words[0], LEGS_CHILD_LOOK) == 0)

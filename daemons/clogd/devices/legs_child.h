@@ -11,7 +11,7 @@
 /* Each action of this process begins with the prefix. */
 #define LEGS_CHILD_PREFIX "legs-"
 /*
- * UUID LAYOUT DIRECTORY HELD; prints a line with the members of struct legs_sight in their order, the obstacles as a digit
+ * UUID LAYOUT DIRECTORY ORDERS; prints a line with the members of struct legs_sight in their order, the obstacles as a digit
  * each, and then the disks.
  */
 #define LEGS_CHILD_LOOK "legs-look"
@@ -37,7 +37,7 @@
 /*
  * LAYOUT: CONFIGURED-ID, of the administrator's table (0: that is in use), then for other legs
  * :ID:COMPLETE:PLACE[,PLACE...], and where the log is kept in memory LEGS_CHILD_IN_MEMORY.
- * HELD: the legs that are not to be touched, as a number with a bit each.
+ * ORDERS: the members of struct legs_orders, joined by a colon.
  */
 #define LEGS_CHILD_IN_MEMORY ":memory"
 

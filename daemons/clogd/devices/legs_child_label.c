@@ -132,7 +132,7 @@ static void reclaim(struct look *look, uint8_t place, const struct label_disk *d
 
 	if (label_record_is_newer(&label->record, &look->newest))
 		return;
-	if (!is_wanted && *disk->signature)
+	if (*disk->signature && !(look->request->orders.erasable & PLACE_BIT(place)))
 		obstacle = OBSTACLE_SIGNATURE;
 	else if (!is_wanted && label_judge(&look->newest, label) == LABEL_DIVERGED)
 		obstacle = OBSTACLE_DATA;
@@ -186,7 +186,7 @@ static void judge(struct look *look, uint16_t places)
 			continue;
 		if (look->in_use & PLACE_BIT(place))
 			judge_used(look, place);
-		else if (!(look->request->offline & PLACE_BIT(place)))
+		else if (!(look->request->orders.offline & PLACE_BIT(place)))
 			judge_unused(look, place);
 		else if (!has_log_in_use(look, place)) /* so that it can be disconnected */
 			(void)label_member_remap(look->list->ids[place], NULL);

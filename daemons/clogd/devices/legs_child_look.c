@@ -80,7 +80,7 @@ static struct legs_places find_places(const struct legs_request *request,
 	return (struct legs_places){
 		.live = legs & (uint16_t)~mirror->displaced,
 		.agreed = request->has_layout ? legs_places_in_use(&request->layout) : legs,
-		.skipped = request->offline | mirror->disks.list.absent,
+		.skipped = request->orders.offline | mirror->disks.list.absent,
 		.doubtful = mirror->doubtful,
 		/* The engine judges those in use: it may accept the identities that a running node has. */
 		.foreign = mirror->foreign & (uint16_t)~legs,
@@ -133,7 +133,7 @@ static void probe_disks(const struct legs_request *request, const struct legs_mi
 
 	for (size_t i = 0; i < disks->count; i++) {
 		probes[i] = probe_of_leg(mirror, disks, i, !(in_use & (1U << i)));
-		if (request->offline & (1U << i))
+		if (request->orders.offline & (1U << i))
 			probes[i].device = NULL;
 	}
 	probes[LEGS_LOG_PLACE] = (struct legs_probe){

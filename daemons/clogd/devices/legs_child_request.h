@@ -6,6 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "cluster/engine/node/ports.h"
 #include "cluster/state/mirror_record.h"
 #include "daemons/shared/disk_scan.h"
 #include "daemons/shared/dm_table.h"
@@ -18,8 +19,7 @@ struct legs_request {
 	bool has_layout;
 	uint32_t configured_id;
 	struct legs_layout layout;
-	uint16_t
-		offline; /* an administrator has taken these legs out of use: they are not probed */
+	struct legs_orders orders;
 };
 
 /* What the helper finds. */

@@ -25,27 +25,29 @@
 
 /* --- ports --- */
 
+static const struct legs_orders no_orders;
+
 static void port_look(void *context, const char *uuid, uint32_t configured_id,
-		      const struct legs_layout *layout, uint16_t offline)
+		      const struct legs_layout *layout, struct legs_orders orders)
 {
 	struct runtime *runtime = context;
 
 	removals_helper_begins(&runtime->removals, uuid);
-	leg_tasks_start(&runtime->legs, LEG_LOOK, uuid, configured_id, layout, offline);
+	leg_tasks_start(&runtime->legs, LEG_LOOK, uuid, configured_id, layout, orders);
 }
 
 static void port_change(void *context, const char *uuid, uint32_t configured_id,
 			const struct legs_layout *layout)
 {
 	leg_tasks_start(&((struct runtime *)context)->legs, LEG_CHANGE, uuid, configured_id, layout,
-			0);
+			no_orders);
 }
 
 static void port_use(void *context, const char *uuid, uint32_t configured_id,
 		     const struct legs_layout *layout)
 {
 	leg_tasks_start(&((struct runtime *)context)->legs, LEG_USE, uuid, configured_id, layout,
-			0);
+			no_orders);
 }
 
 static void port_keep(void *context, const char *uuid, const void *bytes, size_t size)
@@ -66,7 +68,7 @@ static void port_prefer(void *context, const char *uuid, int place)
 static void port_identify(void *context, const char *uuid, uint32_t devices_id)
 {
 	leg_tasks_start(&((struct runtime *)context)->legs, LEG_IDENTIFY, uuid, devices_id, NULL,
-			0);
+			no_orders);
 }
 
 /* For the helper and clogctl. Leaves the contents of the file in `buffer`. */
@@ -128,7 +130,7 @@ static void port_advance(void *context, const char *uuid)
 	struct runtime *runtime = context;
 
 	removals_helper_begins(&runtime->removals, uuid);
-	leg_tasks_start(&runtime->legs, LEG_ADVANCE, uuid, 0, NULL, 0);
+	leg_tasks_start(&runtime->legs, LEG_ADVANCE, uuid, 0, NULL, no_orders);
 }
 
 static void port_repair(void *context, const char *uuid, const struct repair_task *task)

@@ -80,8 +80,10 @@ def leg_is_formatted_while_it_is_taken_out(lab: Lab) -> None:
     must(lab[1], "leg", "data", "fail", "2")
     wait_until(lambda: lab[2].run(f"mkswap {B}", check=False).status == 0, "clogd lets go of the disk", 60)
     foreign = image_of(lab, "leg1")
-    assert f"its data on {B} (swap) would be erased" in refusal(lab[1], "leg", "data", "return", "2")
-    assert mirror.status(lab[1])["legs"][1]["taken_out"] and image_of(lab, "leg1") == foreign
+    assert "its data would be erased" in refusal(lab[1], "leg", "data", "return", "2")
+    wait_until(lambda: all(mirror.status(node)["legs"][1].get("formatted") for node in lab.nodes), "all nodes have read it")
+    assert image_of(lab, "leg1") == foreign
+    must(lab[1], "leg", "data", "fail", "2")
     must(lab[1], "leg", "data", "return", "2", "--force")
     assert_whole_again(mirror)
 

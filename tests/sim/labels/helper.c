@@ -58,21 +58,21 @@ void helper_catch_up(void)
 	(void)labelled_tell_daemon("learn", process_current()->mirror->uuid);
 }
 
-void helper_judge_labels(const struct legs_layout *layout, uint16_t in_use, uint16_t offline,
-			 bool is_suspended, struct legs_sight *sight)
+void helper_judge_labels(const struct legs_layout *layout, uint16_t in_use,
+			 struct legs_orders orders, bool is_suspended, struct legs_sight *sight)
 {
 	struct legs_mirror *mirror = process_new(1, sizeof(*mirror));
 	struct legs_request request = request_for(layout);
 	struct legs_finding findings[DISK_PLACES];
 
-	request.offline = offline;
+	request.orders = orders;
 	mirror->disks.list = sight->disks;
 	mirror->live.devices_id = sight->table_id;
 	mirror->is_suspended = is_suspended;
 	for (uint8_t place = 0; place < DISK_PLACES; place++)
-		findings[place] = (struct legs_finding){.works = !(sight->failing & ~offline &
-								   PLACE_BIT(place)),
-							.obstacle = sight->obstacles[place]};
+		findings[place] = (struct legs_finding){
+			.works = !(sight->failing & ~orders.offline & PLACE_BIT(place)),
+			.obstacle = sight->obstacles[place]};
 	sight->replaced = legs_child_judge_labels(&request, mirror, in_use, findings);
 	sight->failing = 0;
 	for (uint8_t place = 0; place < DISK_PLACES; place++) {

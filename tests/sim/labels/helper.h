@@ -6,6 +6,7 @@
 #include "cluster/state/mirror_record.h"
 
 struct daemon;
+struct legs_orders;
 struct legs_sight;
 
 /* `layout` may be NULL. 0 if it may be resumed, or a negative errno. */
@@ -16,8 +17,8 @@ void helper_advance_labels(void);
 /* As labels_catch_up() in daemons/clogd/runtime/labels.c. */
 void helper_catch_up(void);
 /* Corrects what the probes have found. `layout` without legs: none was given. */
-void helper_judge_labels(const struct legs_layout *layout, uint16_t in_use, uint16_t offline,
-			 bool is_suspended, struct legs_sight *sight);
+void helper_judge_labels(const struct legs_layout *layout, uint16_t in_use,
+			 struct legs_orders orders, bool is_suspended, struct legs_sight *sight);
 /* For a vote: gives this node a device for a new disk or log area (san.h). False: its label cannot be read. */
 bool helper_attach(uint32_t disk);
 /* As daemons/clogd/runtime/tending.c, after a look. Returns when nothing is due any more. */

@@ -117,7 +117,7 @@ struct daemon {
 	struct legs_layout looked_legs[MIRRORS_MAX]; /* of its last look; no legs: none was given */
 	/* The numbers of the administrator's table that were given with these; 0: none was. */
 	uint32_t wanted_ids[MIRRORS_MAX], looked_ids[MIRRORS_MAX];
-	uint16_t looked_offline[MIRRORS_MAX];
+	struct legs_orders looked_orders[MIRRORS_MAX];
 	uint32_t tended_ids
 		[MIRRORS_MAX]; /* of the table for which labels/helper.h has last tended */
 	uint64_t prepared_serials

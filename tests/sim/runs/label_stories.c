@@ -676,6 +676,25 @@ static void tell_leg_is_formatted(struct world *world)
 	story_expect(world, !area->label.is_overwritten, "the disk has its label back");
 }
 
+/* The first order only ends the maintenance: whoever gave it could not know of the signature. */
+static void tell_offline_leg_is_formatted(struct world *world)
+{
+	const struct label_area *area;
+
+	story_start_fenced(world);
+	area = &mirror_of(world)->labels->areas[0];
+	story_set_leg_offline(world, 1, 0, true);
+	story_expect_writes(world);
+	story_run_ms(world, 10000);
+	disks_overwrite(mirror_of(world), 0, true);
+	story_set_leg_offline(world, 1, 0, false);
+	story_run_ms(world, 200000);
+	story_expect(world, area->has_signature, "the other program keeps the disk");
+	story_set_leg_offline(world, 1, 0, false);
+	run_converge(world);
+	story_expect(world, !area->label.is_overwritten, "the disk has its label back");
+}
+
 /* Nothing but the log shows it. */
 static void tell_log_is_erased(struct world *world)
 {
@@ -1044,6 +1063,7 @@ const struct story label_stories[] = {
 	STORY(leg_is_overwritten, "so does one that another program has written to"),
 	STORY(leg_is_formatted,
 	      "with that program's signature, only when an administrator says so"),
+	STORY(offline_leg_is_formatted, "and only when the signature has been reported"),
 	STORY(log_is_erased, "the resync after the loss of a log does not copy from its leg"),
 	STORY(only_leg_is_rolled_back, "every node notices a rollback, also without the other leg"),
 	STORY(rollback_follows_full_stores,

@@ -254,7 +254,7 @@ static void look_at_labels(const struct command *command, const struct mapped_de
 	for (uint32_t i = 0; i < device->live->leg_count; i++)
 		live |= place_bit(device->live, i, definition);
 	helper_judge_labels(&layout, live | legs_places_in_use(&layout),
-			    command->daemon->looked_offline[command->index], device->suspended,
+			    command->daemon->looked_orders[command->index], device->suspended,
 			    sight);
 	if (device->live &&
 	    needs_other_tables(device, definition, &layout, (failing | sight->failing) & live))
@@ -334,11 +334,11 @@ static void run_look(void *context)
 }
 
 static void port_look(void *context, const char *uuid, uint32_t configured_id,
-		      const struct legs_layout *layout, uint16_t offline)
+		      const struct legs_layout *layout, struct legs_orders orders)
 {
 	struct daemon *daemon = context;
 
-	daemon->looked_offline[legs_look_index_of(daemon, uuid)] = offline;
+	daemon->looked_orders[legs_look_index_of(daemon, uuid)] = orders;
 	daemon->looked_ids[legs_look_index_of(daemon, uuid)] = configured_id;
 	daemon->looked_legs[legs_look_index_of(daemon, uuid)] =
 		layout ? *layout : (struct legs_layout){0};
