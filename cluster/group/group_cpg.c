@@ -126,7 +126,8 @@ static void disconnect(struct group_cpg *group)
 	group->callbacks.disconnected(group->callbacks.context);
 }
 
-void group_cpg_mark_broken(struct group_cpg *group)
+/* Outside a dispatch: the timer causes one, which takes the link down. */
+static void mark_broken(struct group_cpg *group)
 {
 	group->broken = true;
 	set_timer(group, 0, 1);
@@ -231,7 +232,7 @@ static int cpg_group_send(struct group *base, const void *bytes, size_t size)
 	case CS_ERR_INVALID_PARAM:
 		return -EMSGSIZE;
 	default:
-		group_cpg_mark_broken(group);
+		mark_broken(group);
 		return -ENOTCONN;
 	}
 }

@@ -86,7 +86,7 @@ static void apply_confchg(struct group_cpg *group, const struct group_confchg *c
 	case GROUP_MEMBERS_TOO_MANY:
 		qb_log(LOG_ERR, "more than %d nodes run clogd: this node does not join",
 		       VIEW_NODES_MAX);
-		group_cpg_mark_broken(group);
+		group->broken = true;
 		break;
 	}
 }

@@ -28,9 +28,6 @@ struct group_cpg {
 	struct group_quorum quorum;
 };
 
-/* The next dispatch takes the link down. */
-void group_cpg_mark_broken(struct group_cpg *group);
-
 /* Names the callbacks, which find the group by request->context. */
 void group_cpg_set_events(struct cpg_link_request *request);
 

@@ -31,40 +31,6 @@ void membership_free(struct membership *membership)
 	free(membership);
 }
 
-struct member *membership_find(const struct membership *membership, uint32_t node)
-{
-	for (size_t i = 0; i < membership->member_count; i++)
-		if (membership->members[i].node == node)
-			return (struct member *)&membership->members[i];
-	return NULL;
-}
-
-/* Whoever has the lineage's state has its count. */
-static void adopt_era(struct membership *membership)
-{
-	for (size_t i = 0; i < membership->member_count; i++)
-		if (membership->members[i].era > membership->era)
-			membership->era = membership->members[i].era;
-}
-
-/*
- * Two quorums have a node in common, so the later one's ring has the higher number. An era that is ahead of its ring would
- * outdo that of the next ring, if all daemons there are new.
- */
-static void begin_era(struct membership *membership)
-{
-	if (membership->ring > membership->era)
-		membership->era = membership->ring;
-	else if (membership->ring == 0)
-		membership->era++;
-}
-
-uint64_t membership_known_era(const struct membership *membership)
-{
-	return membership->ports.is_unproven(membership->ports.context) ? membership->proven_era
-									: membership->era;
-}
-
 /* All come to the same, without a message: whoever founded the state may be gone by now. */
 static void take_owed_era(struct membership *membership)
 {
@@ -81,27 +47,6 @@ void membership_proven(struct membership *membership)
 	membership->outdated = false;
 	membership->owes_era = true;
 	take_owed_era(membership);
-}
-
-void membership_become_live(struct membership *membership)
-{
-	adopt_era(membership);
-	membership->live = true;
-	membership->has_state = true;
-	membership->cut_off = false;
-	/* A state that is still to be proven may be founded again. Holding it does not enable this node to vouch for it then. */
-	membership->outdated = membership->ports.is_unproven(membership->ports.context) &&
-			       !membership_vouches(membership, membership->node);
-	if (membership->quorum == QUORUM_YES && membership->era == 0)
-		begin_era(membership);
-	membership->ports.live(membership->ports.context);
-}
-
-void membership_step_down(struct membership *membership)
-{
-	if (membership->live)
-		membership->ports.outdated(membership->ports.context);
-	membership->live = membership->owes_era = false;
 }
 
 static void take_members(struct membership *membership, const struct view *view)
@@ -166,49 +111,13 @@ static void cut_off_by_parting(struct membership *membership)
 	membership->join_id++;
 }
 
-static bool was_in_last_quorum(const struct membership *membership, uint32_t node)
-{
-	for (size_t i = 0; i < membership->quorate_count; i++)
-		if (membership->quorate[i] == node)
-			return true;
-	return false;
-}
-
 /*
  * It was in the ring of our last quorum, and comes out of another one: the two were parted in between, though no view
  * said so, for its node had no daemon then.
  */
 static bool was_parted_unseen(const struct membership *membership, uint32_t node, bool with_ring)
 {
-	return with_ring && was_in_last_quorum(membership, node);
-}
-
-/*
- * There are two ways. With a quorum device, several lost nodes may have had quorum first, if no more are left here; a single
- * one has most likely died. Or our last quorum has fallen apart, and nodes come from another ring: there they may have had quorum
- * with any node that has not stayed with us. A node that was paused meanwhile never hears that it was alone. No view tells of a
- * node without a daemon, so only quorum can rule out such an arrival.
- */
-bool membership_others_may_have_had_quorum(const struct membership *membership,
-					   const uint32_t *nodes, size_t count)
-{
-	const struct nodelist *lost = &membership->lost;
-	const struct nodelist *arrived = &membership->arrived;
-	bool has_merged = (membership->quorum == QUORUM_YES ? arrived : lost)->count > 0;
-	size_t all = membership->configured_count > membership->named.count
-			     ? membership->configured_count
-			     : membership->named.count;
-	size_t stayed = 0;
-
-	if (lost->count > 1 && lost->count >= count)
-		return true;
-	for (size_t i = 0; i < count; i++)
-		if (nodelist_has(lost, nodes[i]))
-			has_merged = true;
-		else if (!nodelist_has(arrived, nodes[i]))
-			stayed += was_in_last_quorum(membership, nodes[i]);
-	return has_merged && stayed < membership->quorate_count && all > stayed + 1 &&
-	       all >= 2 * stayed;
+	return with_ring && membership_was_in_last_quorum(membership, node);
 }
 
 static void note_parting(struct membership *membership, const struct view *view)
@@ -325,14 +234,6 @@ static bool may_be_behind(const struct membership *membership)
 	return membership->live && membership->cut_off && membership->era > 0;
 }
 
-void membership_count_quorum(struct membership *membership)
-{
-	if (!membership_is_live(membership) || (!membership->parted && membership->era > 0))
-		return;
-	begin_era(membership);
-	exchange_say_hello(membership, true);
-}
-
 void membership_recall_nodes(struct membership *membership, const uint32_t *nodes, size_t count)
 {
 	for (size_t i = 0; i < count; i++)
@@ -421,7 +322,7 @@ void membership_quorum(struct membership *membership, enum quorum quorum, uint64
 	if (!membership->is_exchanging)
 		membership->cut_off = false;
 	take_owed_era(membership);
-	membership_count_quorum(membership);
+	exchange_count_quorum(membership);
 	/* Who has the state is still to be decided: if this node founds it, it has to count this quorum. */
 	if (membership->is_exchanging || membership->member_count == 0)
 		return;
@@ -447,12 +348,6 @@ void membership_disconnected(struct membership *membership)
 void membership_pump(struct membership *membership)
 {
 	transfer_out_pump(membership->outgoing, &membership->ports);
-}
-
-bool membership_is_live(const struct membership *membership)
-{
-	/* Cut off, it may be the authority yet, but the state exchange has to say so first. */
-	return membership->live && !membership->cut_off;
 }
 
 bool membership_applies_ops(const struct membership *membership)

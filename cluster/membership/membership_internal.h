@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Shared by membership.c (views, snapshots, quorum) and state_exchange.c (who has the state). */
+/* membership.c (views, snapshots, quorum) calls state_exchange.c (who has the state), and both call standing.c. */
 #ifndef CLOGD_CLUSTER_MEMBERSHIP_INTERNAL_H
 #define CLOGD_CLUSTER_MEMBERSHIP_INTERNAL_H
 
@@ -61,7 +61,9 @@ struct membership {
 	struct transfer_out *outgoing;
 };
 
+/* --- standing.c --- */
 struct member *membership_find(const struct membership *membership, uint32_t node);
+bool membership_was_in_last_quorum(const struct membership *membership, uint32_t node);
 /*
  * Whether lost nodes may have been quorate without this one, although this node has never heard that it lacked quorum.
  * `nodes` are those of the ring, or the members while quorum has not named the ring.
@@ -71,13 +73,13 @@ bool membership_others_may_have_had_quorum(const struct membership *membership,
 void membership_become_live(struct membership *membership);
 /* What this node has is not the cluster's state. */
 void membership_step_down(struct membership *membership);
-
-/* Quorum is certain: a new era when it was found again after nodes were lost. */
-void membership_count_quorum(struct membership *membership);
-
+void membership_begin_era(struct membership *membership);
 /* The era of what this node knows. Of a founded state that nobody has gone on with, it is that of what it was founded on. */
 uint64_t membership_known_era(const struct membership *membership);
 
+/* --- state_exchange.c --- */
+/* Quorum is certain: a new era when it was found again after nodes were lost. */
+void exchange_count_quorum(struct membership *membership);
 /* Asks everybody; the lowest member does it. */
 void exchange_start(struct membership *membership);
 /* Asks everybody, whoever else may. */

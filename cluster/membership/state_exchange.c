@@ -44,6 +44,14 @@ void exchange_say_hello(struct membership *membership, bool unasked)
 	membership->ports.send(membership->ports.context, &message);
 }
 
+void exchange_count_quorum(struct membership *membership)
+{
+	if (!membership_is_live(membership) || (!membership->parted && membership->era > 0))
+		return;
+	membership_begin_era(membership);
+	exchange_say_hello(membership, true);
+}
+
 uint32_t exchange_lowest_live(const struct membership *membership)
 {
 	for (size_t i = 0; i < membership->member_count; i++)
@@ -166,7 +174,7 @@ static void found(struct membership *membership)
 		membership->ports.founded(membership->ports.context, membership->exchange_id);
 	membership_become_live(membership);
 	if (membership->quorum == QUORUM_YES)
-		membership_count_quorum(membership);
+		exchange_count_quorum(membership);
 	/* Without quorum others may go on still: the next state exchange has to ask again. */
 	membership->cut_off = membership->quorum == QUORUM_NO;
 }
@@ -299,11 +307,4 @@ void membership_hello(struct membership *membership, uint32_t node, const struct
 		decide_when_counted(membership);
 	else
 		exchange_serve(membership);
-}
-
-bool membership_vouches(const struct membership *membership, uint32_t node)
-{
-	const struct member *member = membership_find(membership, node);
-
-	return member && member->vouching;
 }

@@ -3,6 +3,14 @@
 #include "cluster/state/regionlog_internal.h"
 #include "common/planted.h"
 
+void regionlog_give_up_marks(struct regionlog *log, struct regionlog_node *entry)
+{
+	regionset_add_all(log->unsynced, entry->marked);
+	regionset_clear(entry->marked);
+	entry->lost = false;
+	entry->opaque = false;
+}
+
 /* A lost node counts until it is fenced: it may be writing what lies beyond the tables of the others. */
 static uint64_t largest_table(const struct regionlog *log)
 {

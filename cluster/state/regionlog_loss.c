@@ -3,14 +3,6 @@
 #include "cluster/state/regionlog_internal.h"
 #include "common/planted.h"
 
-void regionlog_give_up_marks(struct regionlog *log, struct regionlog_node *entry)
-{
-	regionset_add_all(log->unsynced, entry->marked);
-	regionset_clear(entry->marked);
-	entry->lost = false;
-	entry->opaque = false;
-}
-
 /*
  * All daemons were gone at once, their kernels were not: what the device shows
  * dirty may be written right now by any node that was attached, until that node

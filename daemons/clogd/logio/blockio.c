@@ -160,6 +160,12 @@ static int add_file(struct blockio *blockio, struct blockio_file *file, int desc
 	return (int)handle;
 }
 
+static void report_and_free(struct blockio_job *job)
+{
+	job->blockio->settings.done(job->blockio->settings.context, &job->result);
+	free_job(job);
+}
+
 static void run_open(struct work *work)
 {
 	struct blockio_job *job = (struct blockio_job *)work;
@@ -178,7 +184,7 @@ static void done_open(struct work *work)
 		job->result.result = add_file(job->blockio, file, (int)job->result.result);
 	else
 		free(file);
-	blockio_job_done(job);
+	report_and_free(job);
 }
 
 static void submit_open(struct blockio *blockio, const struct disk_job *request)
@@ -244,6 +250,17 @@ static void submit_close(struct blockio *blockio, int handle)
 
 /* --- read and write --- */
 
+static void done_transfer(struct work *work)
+{
+	struct blockio_job *job = (struct blockio_job *)work;
+
+	if (job->kind == DISK_READ)
+		job->result.data = job->buffer;
+	if (--job->file->in_flight == 0 && job->file->closing)
+		close_file(job->blockio, job->file);
+	report_and_free(job);
+}
+
 static void submit_transfer(struct blockio *blockio, const struct disk_job *request)
 {
 	struct blockio_job *job = new_job(blockio, request);
@@ -254,6 +271,7 @@ static void submit_transfer(struct blockio *blockio, const struct disk_job *requ
 	job->buffer = buffers_get(blockio->buffers, request->length_bytes);
 	if (request->kind == DISK_WRITE)
 		memcpy(job->buffer, request->data, request->length_bytes);
+	job->work.done = done_transfer;
 	blockio->engine->submit(blockio->engine_state, job);
 }
 
@@ -271,30 +289,4 @@ void blockio_submit(struct blockio *blockio, const struct disk_job *job)
 		submit_close(blockio, job->handle);
 		break;
 	}
-}
-
-bool blockio_job_advance(struct blockio_job *job, int64_t transferred)
-{
-	if (transferred == -EINTR || transferred == -EAGAIN)
-		return false;
-	if (transferred <= 0 || transferred > job->length_bytes - job->moved_bytes) {
-		job->result.result = transferred < 0 ? transferred : -EIO;
-		return true;
-	}
-	job->moved_bytes += (uint32_t)transferred;
-	job->result.result = job->moved_bytes;
-	return job->moved_bytes == job->length_bytes;
-}
-
-void blockio_job_done(struct blockio_job *job)
-{
-	struct blockio *blockio = job->blockio;
-	struct blockio_file *file = job->file;
-
-	if (job->kind == DISK_READ)
-		job->result.data = job->buffer;
-	if (file && --file->in_flight == 0 && file->closing)
-		close_file(blockio, file);
-	blockio->settings.done(blockio->settings.context, &job->result);
-	free_job(job);
 }

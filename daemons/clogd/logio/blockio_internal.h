@@ -3,6 +3,8 @@
 #ifndef CLOGD_DAEMONS_BLOCKIO_INTERNAL_H
 #define CLOGD_DAEMONS_BLOCKIO_INTERNAL_H
 
+#include <errno.h>
+
 #include "daemons/clogd/logio/blockio.h"
 
 struct blockio_file {
@@ -40,7 +42,8 @@ struct blockio_engine {
 	void (*destroy)(void *engine);
 	int (*descriptor)(void *engine);
 	void (*dispatch)(void *engine);
-	void (*submit)(void *engine, struct blockio_job *job); /* READ or WRITE */
+	/* READ or WRITE. When the job is over, its work.done is called in the loop's thread, and frees it. */
+	void (*submit)(void *engine, struct blockio_job *job);
 	void (*start)(void *engine);
 };
 
@@ -52,9 +55,18 @@ extern const struct blockio_engine blockio_threads;
  * the job is over, with its result set; false when it is to be continued at
  * offset_bytes + moved_bytes. An end of file is -EIO: a log device does not end.
  */
-bool blockio_job_advance(struct blockio_job *job, int64_t transferred);
-/* The job is over: reports it and frees it. In the loop's thread. */
-void blockio_job_done(struct blockio_job *job);
+static inline bool blockio_job_advance(struct blockio_job *job, int64_t transferred)
+{
+	if (transferred == -EINTR || transferred == -EAGAIN)
+		return false;
+	if (transferred <= 0 || transferred > job->length_bytes - job->moved_bytes) {
+		job->result.result = transferred < 0 ? transferred : -EIO;
+		return true;
+	}
+	job->moved_bytes += (uint32_t)transferred;
+	job->result.result = job->moved_bytes;
+	return job->moved_bytes == job->length_bytes;
+}
 
 /* Opens the job's device and fills its result in. Blocks. Returns the descriptor or a negative errno. */
 int blockio_open(struct blockio_job *job, const struct blockio_settings *settings);

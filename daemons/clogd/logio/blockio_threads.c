@@ -21,15 +21,9 @@ static void run_transfer(struct work *work)
 	} while (!blockio_job_advance(job, moved < 0 ? -errno : moved));
 }
 
-static void done_transfer(struct work *work)
-{
-	blockio_job_done((struct blockio_job *)work);
-}
-
 static void threads_submit(void *engine, struct blockio_job *job)
 {
 	job->work.run = run_transfer;
-	job->work.done = done_transfer;
 	workers_submit(engine, &job->file->lane, &job->work);
 }
 

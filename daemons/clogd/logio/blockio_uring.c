@@ -126,7 +126,7 @@ static void complete(struct uring *uring, struct blockio_job *job, int transferr
 {
 	uring->in_ring--;
 	if (blockio_job_advance(job, transferred))
-		blockio_job_done(job);
+		job->work.done(&job->work);
 	else
 		uring_submit(uring, job);
 }

@@ -33,17 +33,11 @@ static void wait_too_long(void *data)
 	turn_give();
 }
 
-void lifecycle_stop(struct runtime *runtime, int exit_status)
-{
-	runtime->exit_status = exit_status;
-	qb_loop_stop(runtime->loop);
-}
-
 static void stop_late(void *data)
 {
 	turn_take();
 	log_warning("retained regions were not released in time: stopping anyway");
-	lifecycle_stop(data, EXIT_SUCCESS);
+	runtime_end_loop(data, EXIT_SUCCESS);
 	turn_give();
 }
 
@@ -64,7 +58,7 @@ void lifecycle_begin_stop(struct runtime *runtime)
 {
 	runtime->again = false;
 	if (runtime->stopping || !runtime->engine) {
-		lifecycle_stop(runtime, EXIT_SUCCESS);
+		runtime_end_loop(runtime, EXIT_SUCCESS);
 		return;
 	}
 	log_notice("stopping");

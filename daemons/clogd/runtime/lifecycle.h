@@ -24,7 +24,5 @@ void lifecycle_begin_stop(struct runtime *runtime);
 void lifecycle_begin_again(struct runtime *runtime);
 /* The kernel's requests were (netlink.h): sees to it that the loop calls the above. From any thread that has the turn. */
 void lifecycle_requests_lost(void *context);
-/* Ends the loop. */
-void lifecycle_stop(struct runtime *runtime, int exit_status);
 
 #endif

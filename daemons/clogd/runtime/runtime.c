@@ -160,7 +160,7 @@ static void start_engine(struct runtime *runtime)
 	engine_recall_fencings(runtime->engine, &fencings, run_state_load_ring(RING_SERVING));
 	engine_recall_up_to_date_ring(runtime->engine, run_state_load_ring(RING_UP_TO_DATE));
 	if (open_netlink(runtime)) {
-		lifecycle_stop(runtime, EXIT_FAILURE);
+		runtime_end_loop(runtime, EXIT_FAILURE);
 		return;
 	}
 	log_info("serving the kernel as node %u, log devices by %s", settings.node,
@@ -266,7 +266,7 @@ static int open_disks(struct runtime *runtime)
 		.suspended = runtime_device_suspended,
 		.errors_read = runtime_errors_read,
 		.live_found = runtime_live_found,
-		.refreshed = runtime_names_ready,
+		.refreshed = verbs_names_ready,
 	};
 	int error;
 

@@ -6,7 +6,6 @@
 
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/process/process.h"
-#include "daemons/clogd/runtime/lifecycle.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
 
 /* --- the time --- */
@@ -54,11 +53,17 @@ static void set_timer(struct runtime *runtime, uint64_t deadline_ms)
 	(void)timerfd_settime(runtime->timer, TFD_TIMER_ABSTIME, &when, NULL);
 }
 
+void runtime_end_loop(struct runtime *runtime, int exit_status)
+{
+	runtime->exit_status = exit_status;
+	qb_loop_stop(runtime->loop);
+}
+
 void runtime_after_input(struct runtime *runtime)
 {
 	if (runtime->stopping && engine_quiesce(runtime->engine, runtime_now_ms(runtime)) &&
 	    !leg_saves_are_pending(runtime->leg_saves))
-		lifecycle_stop(runtime, EXIT_SUCCESS);
+		runtime_end_loop(runtime, EXIT_SUCCESS);
 	blockio_start(runtime->blockio);
 	set_timer(runtime, removals_follow(&runtime->removals, runtime->told_ms));
 	set_timer(runtime, leg_saves_follow(runtime->leg_saves, runtime->told_ms));
@@ -209,9 +214,4 @@ void runtime_live_found(void *context, const char *uuid, int result)
 
 	engine_live_found(runtime->engine, runtime_now_ms(runtime), uuid,
 			  result == -EEXIST ? 1 : result);
-}
-
-void runtime_names_ready(void *context)
-{
-	verbs_names_ready(context);
 }

@@ -82,14 +82,14 @@ void runtime_device_cycled(void *context, const char *uuid, int result);
 void runtime_device_suspended(void *context, const char *uuid, int result);
 void runtime_errors_read(void *context, const char *uuid, int result);
 void runtime_live_found(void *context, const char *uuid, int result);
-void runtime_names_ready(void *context);
 void runtime_tick(struct runtime *runtime);
 /* For each call of the engine: frequent requests are told the last time anew, and time never goes back. */
 uint64_t runtime_now_ms(struct runtime *runtime);
+/* After each batch of inputs to the engine, in the loop: starts what it asked for, and sets the timer. */
+void runtime_after_input(struct runtime *runtime);
+void runtime_end_loop(struct runtime *runtime, int exit_status);
 
 /* runtime_ports.c: the engine's ports and the callbacks of `removals`, with this runtime as their context. */
 void runtime_ports_init(struct runtime *runtime, struct engine_ports *ports);
-/* After each batch of inputs to the engine, in the loop: starts what it asked for, and sets the timer. */
-void runtime_after_input(struct runtime *runtime);
 
 #endif

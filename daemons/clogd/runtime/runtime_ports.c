@@ -235,7 +235,7 @@ static void port_fenced(void *context)
 
 	run_state_store_fenced();
 	runtime->again = false;
-	lifecycle_stop(runtime, RUNTIME_EXIT_FENCED);
+	runtime_end_loop(runtime, RUNTIME_EXIT_FENCED);
 }
 
 static bool port_has_old_writes(void *context)

@@ -65,8 +65,8 @@ struct verbs {
 
 /* A request line of the control socket; `context` is the runtime. */
 void verbs_run(void *context, uint64_t call, const char *line);
-/* The names are fresh. */
-void verbs_names_ready(struct runtime *runtime);
+/* The names are fresh; `context` is the runtime. */
+void verbs_names_ready(void *context);
 
 /* Of verbs_wait.c, for verbs.c: answered with fresh names, if device-mapper tells them in time. */
 void verbs_wait(struct runtime *runtime, const struct verbs_waiting *waiting);

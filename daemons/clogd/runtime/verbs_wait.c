@@ -46,8 +46,10 @@ static void answer_waiting(struct runtime *runtime)
 	}
 }
 
-void verbs_names_ready(struct runtime *runtime)
+void verbs_names_ready(void *context)
 {
+	struct runtime *runtime = context;
+
 	if (runtime->verbs.timer)
 		(void)qb_loop_timer_del(runtime->loop, runtime->verbs.timer);
 	runtime->verbs.timer = 0;
