@@ -28,7 +28,6 @@ include common/sources.am
 include cluster/sources.am
 include daemons/shared/sources.am
 include daemons/clogd/sources.am
-include daemons/clogd/devices/limits.am
 include daemons/clogctl/sources.am
 include systemd/sources.am
 include udev/sources.am

@@ -8,8 +8,10 @@
 #ifndef CLOGD_CLUSTER_PROPOSAL_H
 #define CLOGD_CLUSTER_PROPOSAL_H
 
+#include <stdarg.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <stdio.h>
 
 #include "cluster/state/disk_set.h"
 #include "cluster/state/nodelist.h"
@@ -52,6 +54,18 @@ struct vote {
 	/* PROPOSAL_REDEFINE: the identities that the new disks have on that node, by their new places; "": none. */
 	char ids[DISK_PLACES][DISK_ID_SIZE];
 };
+
+/* Returns false. */
+__attribute__((format(printf, 2, 3))) static inline bool vote_refuse(struct vote *vote,
+								     const char *format, ...)
+{
+	va_list values;
+
+	va_start(values, format);
+	(void)vsnprintf(vote->reason, sizeof(vote->reason), format, values);
+	va_end(values);
+	return false;
+}
 
 enum proposal_state {
 	PROPOSAL_NONE,

@@ -6,8 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "daemons/clogd/devices/device_helper.h"
-#include "daemons/clogd/devices/hang_child.h"
+#include "daemons/clogd/devices/helper.h"
+#include "daemons/clogd/devices/helper_actions.h"
 #include "daemons/clogd/kernel/netlink.h"
 #include "daemons/clogd/process/blackbox.h"
 #include "daemons/clogd/process/launcher.h"
@@ -78,7 +78,7 @@ static int run(const struct options *options)
  */
 static _Noreturn int run_helper(int argc, char **argv)
 {
-	int status = hang_child_main(argc, argv);
+	int status = helper_main(argc, argv);
 
 	device_dm_finish();
 	(void)fflush(stdout);
@@ -90,8 +90,8 @@ int main(int argc, char **argv)
 	struct options options;
 	int error;
 
-	if (argc > 1 && strcmp(argv[1], DEVICE_HELPER_OPTION) == 0)
-		return hang_child_main(argc, argv);
+	if (argc > 1 && strcmp(argv[1], HELPER_OPTION) == 0)
+		return helper_main(argc, argv);
 	if (argc > 1 && strcmp(argv[1], LAUNCHER_OPTION) == 0)
 		return launcher_main(argc, argv, run_helper);
 	switch (options_parse(argc, argv, &options)) {

@@ -10,7 +10,6 @@
 #include "common/memory.h"
 #include "daemons/shared/device_node.h"
 #include "daemons/shared/dm.h"
-#include "daemons/shared/label_file.h"
 #include "daemons/shared/legs_plan.h"
 
 /* Those that libdevmapper passes on to the kernel as they are. */
@@ -210,38 +209,6 @@ int device_dm_scan_named(char *const *names, struct device_list *list)
 	}
 	device_list_sort(list);
 	return 0;
-}
-
-/* The name that is part of the UUID of a mirror that "clogctl create" has made; else NULL. */
-static const char *name_in(const char *uuid)
-{
-	const char *dash = strchr(uuid, '-');
-	struct label_record record;
-
-	if (!dash || dash - uuid != LABELLED_UUID_DIGITS || !label_file_load(uuid, &record))
-		return NULL;
-	return strcmp(dash + 1, record.name) == 0 ? dash + 1 : NULL;
-}
-
-int device_dm_scan_log(const char *uuid, struct device_list *list)
-{
-	char *names[] = {(char *)(uintptr_t)name_in(uuid), NULL};
-
-	return names[0] ? device_dm_scan_named(names, list) : device_dm_scan(list);
-}
-
-int device_dm_find(const char *uuid, struct device_entry *entry)
-{
-	struct device_list list = {0};
-	int error = device_dm_scan_log(uuid, &list);
-	const struct device_entry *found = device_list_find(&list, uuid);
-
-	if (found)
-		*entry = *found;
-	else if (!error)
-		error = DEVICE_GONE;
-	device_list_free(&list);
-	return error;
 }
 
 void device_list_add(struct device_list *list, const struct device_entry *entry)

@@ -43,12 +43,6 @@ int device_dm_scan(struct device_list *list);
  * spelled as in the kernel. Any of the three devices of a split mirror (legs_plan.h) stands for that mirror.
  */
 int device_dm_scan_named(char *const *names, struct device_list *list);
-/* The UUID that "clogctl create" gives a mirror is so many digits, a dash, and its name. */
-#define LABELLED_UUID_DIGITS 8
-/* As device_dm_scan(), but it need only have the devices with this log. Reads all devices, unless the UUID tells the name. */
-int device_dm_scan_log(const char *uuid, struct device_list *list);
-/* One of these. 0, DEVICE_GONE, or another negative errno. */
-int device_dm_find(const char *uuid, struct device_entry *entry);
 void device_list_add(struct device_list *list, const struct device_entry *entry);
 void device_list_free(struct device_list *list);
 /* By uuid, as device_list_find() needs it. */

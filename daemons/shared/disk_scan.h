@@ -8,7 +8,8 @@
 
 #include "cluster/state/disk_set.h"
 
-#define DISK_NUMBER_SIZE 24 /* of MAJOR:MINOR */
+#define DISK_NUMBER_SIZE 24  /* of MAJOR:MINOR */
+#define DISK_PATH_SIZE   512 /* with NUL; a longer one is not kept */
 
 /* Where the kernel and udev describe devices. */
 struct disk_roots {

@@ -24,8 +24,6 @@ bool disk_set_file_load(const char *uuid, struct disk_set *set, uint32_t *node);
 
 /* --- the names that the administrator gave for the disks of a device-set number --- */
 
-#define DISK_PATH_SIZE 512 /* with NUL; a longer one is not kept */
-
 struct disk_paths {
 	char paths[DISK_PLACES][DISK_PATH_SIZE]; /* absolute; "": not known */
 };

@@ -8,6 +8,9 @@
 
 #include "cluster/state/label.h"
 
+/* The UUID that "clogctl create" gives a mirror is so many digits, a dash, and its name. */
+#define LABELLED_UUID_DIGITS 8
+
 /* --- the newest record that this node has seen; of a mirror whose disks have no labels, its only definition --- */
 
 /* 0 or a negative errno. */

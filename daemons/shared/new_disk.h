@@ -8,7 +8,6 @@
 #define CLOGD_DAEMONS_NEW_DISK_H
 
 #include "daemons/shared/disk_scan.h"
-#include "daemons/shared/disk_set_file.h"
 
 #define NEW_DISK_BLOCK_BYTES 4096
 

@@ -6,8 +6,10 @@
 #include <string.h>
 
 #include "common/text_append.h"
-#include "daemons/clogd/devices/device_helper.h"
+#include "daemons/clogd/devices/device_child.h"
+#include "daemons/clogd/devices/helper_actions.h"
 #include "daemons/shared/device_dm.h"
+#include "daemons/shared/device_find.h"
 #include "daemons/shared/device_lock.h"
 
 /* As /dev/mapper has it, and as dmsetup and the Pacemaker agent were given it. */
@@ -120,16 +122,14 @@ int device_dm_clear(const struct device_entry *entry)
 
 static int cycle(const char *name, const char *typed, const char *busy)
 {
-	char *argv[] = {
-		"clogd", DEVICE_HELPER_OPTION, DEVICE_HELPER_CYCLE, "LVM-log", "253:1", "/nowhere",
-		NULL};
+	char *argv[] = {HELPER_CYCLE, "LVM-log", "253:1", "/nowhere", NULL};
 
 	device = (struct device_state){0};
 	text_append(device.name, sizeof(device.name), "%s", name);
 	text_append(device.typed, sizeof(device.typed), "%s", typed);
 	locked_by_others = busy;
 	done[0] = '\0';
-	return device_child_main(6, argv);
+	return -device_child_act(argv);
 }
 
 static void both_spellings_of_a_name_are_locked_first(void **state)
@@ -152,17 +152,15 @@ static void a_mirror_that_is_locked_by_either_is_left_alone(void **state)
 
 static void a_device_that_cannot_be_asked_may_be_live(void **state)
 {
-	char *argv[] = {
-		"clogd", DEVICE_HELPER_OPTION, DEVICE_HELPER_LIVE, "LVM-log", "253:1", "/nowhere",
-		NULL};
+	char *argv[] = {HELPER_LIVE, "LVM-log", "253:1", "/nowhere", NULL};
 
 	(void)state;
 	state_error = -ENOMEM;
-	assert_int_equal(device_child_main(6, argv), ENOMEM);
+	assert_int_equal(-device_child_act(argv), ENOMEM);
 	state_error = -ENXIO;
-	assert_int_equal(device_child_main(6, argv), 0);
+	assert_int_equal(-device_child_act(argv), 0);
 	state_error = 0;
-	assert_int_equal(device_child_main(6, argv), EEXIST);
+	assert_int_equal(-device_child_act(argv), EEXIST);
 }
 
 int main(void)

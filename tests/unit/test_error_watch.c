@@ -74,14 +74,13 @@ int __wrap_ioctl(int descriptor, unsigned long request, struct dm_ioctl *answer)
 	return 0;
 }
 
-int device_helper_ask(const char *const *words, void *into,
-		      void (*take)(void *into, const char *line))
+int device_helper_ask(const char *const *words, struct bytes_buffer *answer)
 {
 	text_append(world.asked, sizeof(world.asked), "[");
 	for (size_t i = 1; words[i]; i++)
 		text_append(world.asked, sizeof(world.asked), "%s%s", i > 1 ? " " : "", words[i]);
 	text_append(world.asked, sizeof(world.asked), "]");
-	take(into, "uuid\n");
+	bytes_put_raw(answer, &(struct device_entry){.uuid = "uuid"}, sizeof(struct device_entry));
 	return world.helper_error;
 }
 

@@ -8,7 +8,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-#include "daemons/clogd/devices/hang_lines.h"
+#include "daemons/clogd/devices/hang_findings.h"
 #include "daemons/clogd/devices/io_stalls.h"
 #include "daemons/clogd/devices/multipath.h"
 
@@ -98,16 +98,29 @@ static uint8_t place_of(void *context, const char *uuid, const char *device)
 
 static void mirrors_share_a_queue_and_only_strangers_are_its_other_users(void **state)
 {
-	char text[] =
-		"disk 254:9 0 2 6 0 0\nmirror a 5 0 0 1\ndisk 254:2 0 2 6 2000 0\nqueue 254:0\n"
-		"user 254:2\ndisk 254:4 0 1 2 0 1\ndisk 254:5 1 2 6 0 0\nqueue 254:1\nuser 254:7\n"
-		"mirror b 7 1 1 0\ndisk 254:6 0 2 6 0 0\nqueue 254:0\ndisk 254:8 0 9 9 0 "
-		"0\nagain\n";
-	struct hang_lines lines;
-	const struct hang_survey *survey = &lines.survey;
+	const struct helper_hang hangs[] = {
+		{HELPER_HANG_DISK, .device = "254:9"},
+		{HELPER_HANG_MIRROR, .mirror = {.uuid = "a", .is_stalled = true}},
+		{HELPER_HANG_DISK, .device = "254:2"},
+		{HELPER_HANG_QUEUE, .device = "254:0"},
+		{HELPER_HANG_USER, .device = "254:2"},
+		{HELPER_HANG_DISK, .device = "254:4", .disk.had_errors = true},
+		{HELPER_HANG_DISK, .device = "254:5", .disk.place = LEGS_LOG_PLACE},
+		{HELPER_HANG_QUEUE, .device = "254:1"},
+		{HELPER_HANG_USER, .device = "254:7"},
+		{HELPER_HANG_MIRROR, .mirror = {.uuid = "b", .reads_one_leg = true}},
+		{HELPER_HANG_DISK, .device = "254:6"},
+		{HELPER_HANG_QUEUE, .device = "254:0"},
+		{.kind = HELPER_HANG_AGAIN},
+	};
+	struct bytes_buffer answer = {0};
+	struct hang_findings found;
+	const struct hang_survey *survey = &found.survey;
 
 	(void)state;
-	hang_lines_parse(text, &(struct hang_watch_settings){.place_of = place_of}, &lines);
+	bytes_put_raw(&answer, hangs, sizeof(hangs));
+	hang_findings_read(&answer, NULL, place_of, &found);
+	bytes_free(&answer);
 	assert_true(survey->mirror_count == 2 && survey->queue_count == 2 &&
 		    survey->use_count == 3);
 	assert_true(survey->mirrors[0].is_stalled && survey->mirrors[1].reads_one_leg);
@@ -117,9 +130,9 @@ static void mirrors_share_a_queue_and_only_strangers_are_its_other_users(void **
 	assert_int_equal(survey->mirrors[0].disks[2].place, LEGS_LOG_PLACE);
 	assert_true(survey->uses[2].mirror == 1 && survey->uses[2].queue == 0);
 	assert_true(!survey->queues[0].has_other_user && survey->queues[1].has_other_user);
-	assert_string_equal(lines.queue_devices[1], "254:1");
-	assert_true(lines.wants_another);
-	hang_lines_free(&lines);
+	assert_string_equal(found.queue_devices[1], "254:1");
+	assert_true(found.wants_another);
+	hang_findings_free(&found);
 }
 
 int main(void)

@@ -47,10 +47,9 @@ void io_stalls_free(struct io_stalls *stalls)
 	(void)stalls;
 }
 
-int device_helper_ask(const char *const *words, void *into,
-		      void (*take)(void *into, const char *line))
+int device_helper_ask(const char *const *words, struct bytes_buffer *answer)
 {
-	(void)words, (void)into, (void)take;
+	(void)words, (void)answer;
 	return 0;
 }
 

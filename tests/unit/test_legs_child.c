@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "daemons/clogd/devices/device_helper.h"
+#include "daemons/clogd/devices/device_child.h"
 #include "daemons/clogd/devices/legs_child.h"
 #include "daemons/clogd/devices/legs_child_label.h"
 #include "daemons/clogd/devices/legs_child_members.h"
@@ -14,6 +14,7 @@
 #include "daemons/clogd/devices/observe.h"
 #include "daemons/clogd/devices/prepare.h"
 #include "daemons/shared/device_dm.h"
+#include "daemons/shared/device_find.h"
 #include "daemons/shared/device_lock.h"
 #include "daemons/shared/disk_set_file.h"
 #include "daemons/shared/label_file.h"
@@ -24,7 +25,7 @@
 
 #define UUID   "LVM-log"
 #define WAYS   "253:1 0 0 253:2 0 0"
-#define WANTED "1:7:2:0,1" /* legs_child.h: number 7, instead of the administrator's 1 */
+#define WANTED "1:7:2:0,1" /* helper_actions.h: number 7, instead of the administrator's 1 */
 
 /* Devices as device-mapper has them; "" where there is no such table. */
 static struct device {
@@ -274,22 +275,10 @@ void legs_child_detach_former(const struct next_table *next)
 	(void)next;
 }
 
-int legs_child_repair(const char *uuid, const char *task_word, const char *directory)
-{
-	(void)uuid, (void)task_word, (void)directory;
-	return -ENOSYS;
-}
-
 int legs_child_tend(const char *uuid, uint16_t *places)
 {
 	(void)uuid;
 	*places = 0;
-	return -ENOSYS;
-}
-
-int prepare_main(char *const *words)
-{
-	(void)words;
 	return -ENOSYS;
 }
 
@@ -303,10 +292,6 @@ void device_child_protect(void)
 {
 }
 
-void device_dm_init(void)
-{
-}
-
 /* By its live table, as always. */
 int device_dm_find(const char *uuid, struct device_entry *entry)
 {
@@ -317,18 +302,19 @@ int device_dm_find(const char *uuid, struct device_entry *entry)
 }
 
 /* Only the part that says whether a change is needed: -ESTALE then. */
-int legs_child_look(const struct legs_request *request)
+int legs_child_look(const struct legs_request *request, struct helper_legs *answer)
 {
 	static struct legs_mirror mirror;
 
+	(void)answer;
 	assert_int_equal(legs_child_find(request, &mirror), 0);
 	return observe_has_wrong_form(request, &mirror) ? -ESTALE : 0;
 }
 
 /* The other things that this program can do. */
-int legs_child_identify(const struct legs_request *request)
+int legs_child_identify(const struct legs_request *request, struct disk_devices *told)
 {
-	(void)request;
+	(void)request, (void)told;
 	return -ENOSYS;
 }
 
@@ -343,12 +329,6 @@ void legs_child_choose(const struct disk_roots *roots, const struct legs_request
 
 const struct disk_roots DISK_ROOTS;
 
-int legs_child_errors(char *const *names)
-{
-	(void)names;
-	return -ENOSYS;
-}
-
 int replace_note_end(const char *directory, const char *name, struct replace_cluster cluster,
 		     uint32_t *devices_id)
 {
@@ -357,13 +337,6 @@ int replace_note_end(const char *directory, const char *name, struct replace_clu
 	(void)cluster;
 	(void)devices_id;
 	return -ENOSYS;
-}
-
-int device_child_main(int argc, char **argv)
-{
-	(void)argc;
-	(void)argv;
-	return ENOSYS;
 }
 
 /* --- tests --- */
@@ -382,19 +355,19 @@ static struct dm_table mirror_of(unsigned int devices_id)
 /* 0, or a positive errno. */
 static int call(const char *action, const char *layout)
 {
-	char words[][32] = {"clogd", "helper", "", UUID, "", "/", "0"};
+	char words[][32] = {"", UUID, "", "/", "0"};
 	char *argv[ARRAY_SIZE(words) + 1] = {0};
 
-	(void)snprintf(words[2], sizeof(words[2]), "%s", action);
-	(void)snprintf(words[4], sizeof(words[4]), "%s", layout);
+	(void)snprintf(words[0], sizeof(words[0]), "%s", action);
+	(void)snprintf(words[2], sizeof(words[2]), "%s", layout);
 	for (size_t i = 0; i < ARRAY_SIZE(words); i++)
 		argv[i] = words[i];
-	return legs_child_main(ARRAY_SIZE(words), argv);
+	return -legs_child_act(argv);
 }
 
 static int use(const char *layout)
 {
-	return call(LEGS_CHILD_USE, layout);
+	return call(HELPER_USE, layout);
 }
 
 /* All are suspended, and the users' device has that table loaded. */
@@ -487,13 +460,13 @@ static void writes_that_are_held_below_get_the_new_table_before_the_ways_are_joi
 	find("m-clogd-write")->live = mirror_of(7);
 	kept = usual;
 	holds_writes = true;
-	assert_int_equal(call(LEGS_CHILD_CHANGE, "1:1:2:0,1"), 0);
+	assert_int_equal(call(HELPER_CHANGE, "1:1:2:0,1"), 0);
 	assert_true(find("m-clogd-write")->suspended && !find("m")->suspended);
 	assert_int_equal(use("1:1:2:0,1"), 0);
 	assert_string_equal(find("m")->live.type, "delay");
 	assert_string_equal(find("m-clogd-write")->live.parameters, usual.parameters);
 	holds_writes = false;
-	assert_int_equal(call(LEGS_CHILD_CHANGE, "1:1:2:0,1"), 0);
+	assert_int_equal(call(HELPER_CHANGE, "1:1:2:0,1"), 0);
 	assert_int_equal(use("1:1:2:0,1"), 0);
 	assert_string_equal(find("m")->live.parameters, usual.parameters);
 	assert_string_equal(find("m-clogd-write")->live.type, "");
@@ -507,7 +480,7 @@ static void a_mirror_that_was_left_behind_does_not_count(void **state)
 	is_changing = false;
 	kept = find("m")->live = mirror_of(1);
 	find("m-clogd-write")->live = mirror_of(7);
-	assert_int_equal(call(LEGS_CHILD_CHANGE, "1:7:1:0,1"), 0);
+	assert_int_equal(call(HELPER_CHANGE, "1:7:1:0,1"), 0);
 	assert_true(find("m")->suspended);
 	assert_int_equal(use("1:7:1:0,1"), 0);
 	assert_string_equal(find("m")->live.type, "delay");
@@ -524,7 +497,7 @@ static void a_reload_in_the_middle_of_a_change_keeps_its_length(void **state)
 	find("m-clogd-write")->live = mirror_of(5);
 	find("m-clogd-write")->loaded = mirror_of(7);
 	find("m-clogd-write")->suspended = true;
-	assert_int_equal(call(LEGS_CHILD_CHANGE, "1:7:1:0,1"), 0);
+	assert_int_equal(call(HELPER_CHANGE, "1:7:1:0,1"), 0);
 	assert_int_equal(use("1:7:1:0,1"), 0);
 	assert_string_equal(find("m")->live.type, "delay");
 	assert_int_equal(kept.length_sectors, 2048);
@@ -541,10 +514,10 @@ static void a_longer_table_of_our_own_is_replaced_after_the_mirror_has_shrunk(vo
 	is_changing = false;
 	kept = find("m")->live = mirror_of(1);
 	grown_sectors = 2048;
-	assert_int_equal(call(LEGS_CHILD_CHANGE, WANTED), 0);
+	assert_int_equal(call(HELPER_CHANGE, WANTED), 0);
 	assert_int_equal(find("m")->loaded.length_sectors, 2048);
 	grown_sectors = 0;
-	assert_int_equal(call(LEGS_CHILD_CHANGE, WANTED), 0);
+	assert_int_equal(call(HELPER_CHANGE, WANTED), 0);
 	assert_int_equal(use(WANTED), 0);
 	assert_int_equal(find("m")->live.length_sectors, 1024);
 }
@@ -556,12 +529,12 @@ static void a_table_with_the_wanted_number_is_noticed_if_it_has_yet_to_grow(void
 	forget_tables(false);
 	is_changing = false;
 	kept = find("m")->live = mirror_of(1);
-	assert_int_equal(call(LEGS_CHILD_LOOK, "1:1:2:0,1"), 0);
+	assert_int_equal(call(HELPER_LOOK, "1:1:2:0,1"), 0);
 	grown_sectors = 2048;
-	assert_int_equal(call(LEGS_CHILD_LOOK, "1:1:2:0,1"), ESTALE);
-	assert_int_equal(call(LEGS_CHILD_CHANGE, "1:1:2:0,1"), 0);
+	assert_int_equal(call(HELPER_LOOK, "1:1:2:0,1"), ESTALE);
+	assert_int_equal(call(HELPER_CHANGE, "1:1:2:0,1"), 0);
 	assert_int_equal(use("1:1:2:0,1"), 0);
-	assert_int_equal(call(LEGS_CHILD_LOOK, "1:1:2:0,1"), 0);
+	assert_int_equal(call(HELPER_LOOK, "1:1:2:0,1"), 0);
 	grown_sectors = 0;
 }
 
@@ -573,14 +546,14 @@ static void a_table_with_other_disks_is_replaced(void **state)
 	is_changing = false;
 	kept = mirror_of(1);
 	find("m")->live = mirror_of(7);
-	assert_int_equal(call(LEGS_CHILD_CHANGE, WANTED), 0);
+	assert_int_equal(call(HELPER_CHANGE, WANTED), 0);
 	assert_false(find("m")->suspended);
 	memcpy(strstr(kept.parameters, "8:16"), "8:32", 4);
 	displaced = unusable = 1U << 1;
-	assert_int_equal(call(LEGS_CHILD_CHANGE, WANTED), ENXIO);
+	assert_int_equal(call(HELPER_CHANGE, WANTED), ENXIO);
 	assert_false(find("m")->suspended || is_changing);
 	unusable = 0;
-	assert_int_equal(call(LEGS_CHILD_CHANGE, WANTED), 0);
+	assert_int_equal(call(HELPER_CHANGE, WANTED), 0);
 	assert_int_equal(use(WANTED), 0);
 	assert_non_null(strstr(find("m")->live.parameters, "devices:7 2 8:0 0 8:32 0"));
 	displaced = 0;
@@ -617,7 +590,7 @@ static void a_mirror_that_is_removed_meanwhile_is_not_made_anew(void **state)
 			find("m-clogd-write")->live = *changes[i].write;
 		kept = usual;
 		is_removed_meanwhile = true;
-		assert_int_equal(call(LEGS_CHILD_CHANGE, changes[i].layout), -DEVICE_GONE);
+		assert_int_equal(call(HELPER_CHANGE, changes[i].layout), -DEVICE_GONE);
 		is_removed_meanwhile = false;
 		assert_false(is_anything_left() || is_changing);
 	}

@@ -89,9 +89,10 @@ uint16_t legs_child_judge_labels(const struct legs_request *request,
 	return 0;
 }
 
-void legs_child_print_disks(const struct disk_devices *disks, uint16_t unusable)
+void legs_child_tell_disks(const struct disk_devices *disks, uint16_t unusable,
+			   struct disk_devices *told)
 {
-	(void)disks, (void)unusable;
+	(void)disks, (void)unusable, (void)told;
 }
 
 uint16_t legs_disks_take(const char *uuid, struct legs_disks *disks,
@@ -113,31 +114,14 @@ bool observe_has_wrong_form(const struct legs_request *request, const struct leg
 	return false;
 }
 
-/* The answer begins with the device-set number, the counts of legs and spares, and these two masks. */
-static void assert_look_says(unsigned long failing, unsigned long errors)
+static void assert_look_says(uint16_t failing, uint16_t errors)
 {
 	const struct legs_request request = {.uuid = "u"};
-	int output = dup(STDOUT_FILENO);
-	FILE *answer = tmpfile();
-	unsigned long words[5];
-	char line[128];
-	char *at = line;
-	int result;
+	struct helper_legs answer = {0};
 
-	assert_non_null(answer);
-	assert_int_equal(fflush(stdout), 0);
-	assert_true(dup2(fileno(answer), STDOUT_FILENO) >= 0);
-	result = legs_child_look(&request);
-	assert_true(dup2(output, STDOUT_FILENO) >= 0);
-	close(output);
-	assert_int_equal(result, 0);
-	rewind(answer);
-	assert_non_null(fgets(line, sizeof(line), answer));
-	assert_int_equal(fclose(answer), 0);
-	for (size_t i = 0; i < ARRAY_SIZE(words); i++)
-		words[i] = strtoul(at, &at, 10);
-	assert_int_equal(words[3], failing);
-	assert_int_equal(words[4], errors);
+	assert_int_equal(legs_child_look(&request, &answer), 0);
+	assert_int_equal(answer.sight.failing, failing);
+	assert_int_equal(answer.sight.errors, errors);
 }
 
 static void a_leg_that_works_again_has_only_errors(void **state)

@@ -16,7 +16,7 @@
 #include "daemons/clogctl/commands/propose.h"
 #include "daemons/clogctl/commands/table_line.h"
 #include "daemons/clogctl/print/text.h"
-#include "daemons/shared/device_dm.h"
+#include "daemons/shared/label_file.h"
 #include "daemons/shared/label_task.h"
 #include "daemons/shared/name_claim.h"
 #include "daemons/shared/paths.h"

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The helper process itself: what device_helper.h starts. */
+#include "daemons/clogd/devices/device_child.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -9,9 +10,10 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "daemons/clogd/devices/device_helper.h"
+#include "daemons/clogd/devices/helper_answer.h"
 #include "daemons/clogd/devices/system_disk.h"
 #include "daemons/shared/clock.h"
+#include "daemons/shared/device_find.h"
 #include "daemons/shared/device_lock.h"
 #include "daemons/shared/device_node.h"
 #include "daemons/shared/legs_plan.h"
@@ -139,7 +141,7 @@ static int set_suspended(const struct device_entry *entry, char *const *words)
 
 	if (error)
 		return error;
-	return strcmp(words[0], DEVICE_HELPER_SUSPEND) == 0 ? hold(entry) : release(entry);
+	return strcmp(words[0], HELPER_SUSPEND) == 0 ? hold(entry) : release(entry);
 }
 
 static int renew(const struct device_entry *entry)
@@ -189,21 +191,20 @@ static int find_live(const char *uuid)
 	return error;
 }
 
-static int act(char *const *words)
+int device_child_act(char *const *words)
 {
 	struct device_entry entry = {0};
-	bool wakes = strcmp(words[0], DEVICE_HELPER_WAKE) == 0;
-	bool holds = strcmp(words[0], DEVICE_HELPER_SUSPEND) == 0 ||
-		     strcmp(words[0], DEVICE_HELPER_RESUME) == 0;
+	bool wakes = strcmp(words[0], HELPER_WAKE) == 0;
+	bool holds = strcmp(words[0], HELPER_SUSPEND) == 0 || strcmp(words[0], HELPER_RESUME) == 0;
 	bool has_hint = device_node_parse(words[2], &entry.major_number, &entry.minor_number);
 	int error;
 
 	if (snprintf(entry.uuid, sizeof(entry.uuid), "%s", words[1]) >= (int)sizeof(entry.uuid))
 		return -EINVAL;
-	if (strcmp(words[0], DEVICE_HELPER_LIVE) == 0)
+	if (strcmp(words[0], HELPER_LIVE) == 0)
 		return find_live(entry.uuid);
 	error = locate(&entry, has_hint);
-	if (!error && strcmp(words[0], DEVICE_HELPER_ERRORS) == 0)
+	if (!error && strcmp(words[0], HELPER_ERRORS) == 0)
 		return device_dm_errors(&entry);
 	if (!error && !wakes)
 		error = lock_table(&entry);
@@ -215,21 +216,17 @@ static int act(char *const *words)
 		return error;
 	if (wakes)
 		return wake(&entry, words[3]);
-	return strcmp(words[0], DEVICE_HELPER_RENEW) == 0 ? renew(&entry) : cycle(&entry);
+	return strcmp(words[0], HELPER_RENEW) == 0 ? renew(&entry) : cycle(&entry);
 }
 
-static int list(void)
+int device_child_list(char *const *words)
 {
 	struct device_list devices = {0};
 	int error = device_dm_scan(&devices);
 
+	(void)words;
 	for (size_t i = 0; !error && i < devices.count; i++)
-		if (printf("%u %u %s %s %s\n", devices.entries[i].major_number,
-			   devices.entries[i].minor_number, devices.entries[i].name,
-			   devices.entries[i].uuid, devices.entries[i].kernel_log) < 0)
-			error = -EIO;
-	if (fflush(stdout))
-		error = -EIO;
+		helper_answer(&devices.entries[i], sizeof(devices.entries[i]));
 	device_list_free(&devices);
 	return error;
 }
@@ -289,40 +286,19 @@ static int flush_legs(const struct device_legs *legs, const char *node_directory
 	return result || caches.count > 0 ? result : -ENODATA;
 }
 
-static int flush(char *const *words)
+int device_child_flush(char *const *words)
 {
 	struct device_entry entry = {0};
-	struct device_legs legs = {.count = 0};
-	bool has_hint = device_node_parse(words[1], &entry.major_number, &entry.minor_number);
+	struct helper_flushed found = {0};
+	bool has_hint = device_node_parse(words[2], &entry.major_number, &entry.minor_number);
 	int error;
 
-	if (snprintf(entry.uuid, sizeof(entry.uuid), "%s", words[0]) >= (int)sizeof(entry.uuid))
+	if (snprintf(entry.uuid, sizeof(entry.uuid), "%s", words[1]) >= (int)sizeof(entry.uuid))
 		return -EINVAL;
-	error = find_legs(&entry, has_hint, words + 3, &legs);
+	error = find_legs(&entry, has_hint, words + 4, &found.legs);
 	if (error)
 		return error;
-	(void)printf("%u:%u\n", entry.major_number, entry.minor_number);
-	for (size_t i = 0; i < legs.count; i++)
-		(void)printf("%u:%u\n", legs.devices[i].major_number, legs.devices[i].minor_number);
-	if (fflush(stdout))
-		return -EIO;
-	return flush_legs(&legs, words[2]);
-}
-
-int device_child_main(int argc, char **argv)
-{
-	device_dm_init();
-	if (argc == 6 && (strcmp(argv[2], DEVICE_HELPER_CYCLE) == 0 ||
-			  strcmp(argv[2], DEVICE_HELPER_RENEW) == 0 ||
-			  strcmp(argv[2], DEVICE_HELPER_SUSPEND) == 0 ||
-			  strcmp(argv[2], DEVICE_HELPER_RESUME) == 0 ||
-			  strcmp(argv[2], DEVICE_HELPER_WAKE) == 0 ||
-			  strcmp(argv[2], DEVICE_HELPER_ERRORS) == 0 ||
-			  strcmp(argv[2], DEVICE_HELPER_LIVE) == 0))
-		return -act(argv + 2);
-	if (argc == 3 && strcmp(argv[2], DEVICE_HELPER_LIST) == 0)
-		return -list();
-	if (argc >= 6 && strcmp(argv[2], DEVICE_HELPER_FLUSH) == 0)
-		return -flush(argv + 3);
-	return EINVAL;
+	found.mirror = (struct write_cache_device){entry.major_number, entry.minor_number};
+	helper_answer(&found, sizeof(found));
+	return flush_legs(&found.legs, words[3]);
 }

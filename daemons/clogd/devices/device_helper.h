@@ -9,7 +9,8 @@
 #ifndef CLOGD_DAEMONS_DEVICE_HELPER_H
 #define CLOGD_DAEMONS_DEVICE_HELPER_H
 
-#include "daemons/shared/device_dm.h"
+#include "common/bytes.h"
+#include "daemons/clogd/devices/helper_actions.h"
 
 enum device_action {
 	DEVICE_CYCLE,
@@ -23,8 +24,8 @@ enum device_action {
 
 /*
  * These start the child and wait for it, so they must not run in the main loop. They return 0 or a negative errno.
- * `entry` has the log's uuid and, if its name is set, the device's last known number. `word` is the last argument; see
- * below.
+ * `entry` has the log's uuid and, if its name is set, the device's last known number. `word` is the last one that
+ * helper_actions.h names.
  */
 int device_helper_run(enum device_action action, const struct device_entry *entry,
 		      const char *word);
@@ -32,32 +33,9 @@ int device_helper_run(enum device_action action, const struct device_entry *entr
 int device_helper_list(struct device_list *list);
 
 #define DEVICE_HELPER_WORDS_MAX 256
-/* Runs the child with these words, ended by NULL, and takes each line that it prints, with its newline, if `take` is set. */
-int device_helper_ask(const char *const *words, void *into,
-		      void (*take)(void *into, const char *line));
-
-#define DEVICE_HELPER_OPTION "--device-helper"
-#define DEVICE_HELPER_CYCLE  "cycle" /* UUID MAJOR:MINOR|- DIRECTORY */
-#define DEVICE_HELPER_RENEW  "renew" /* the same */
-#define DEVICE_HELPER_SUSPEND \
-	"hold" /* UUID MAJOR:MINOR|- NUMBER-OF-DEVICES; ends as devices_settings.suspended tells */
-#define DEVICE_HELPER_RESUME "release" /* the same */
-#define DEVICE_HELPER_WAKE   "wake"    /* as cycle */
-#define DEVICE_HELPER_ERRORS "errors"  /* the same; ends as device_dm_errors() */
-#define DEVICE_HELPER_LIVE \
-	"live" /* the same; EEXIST: a device that is not suspended has that log */
-#define DEVICE_HELPER_FLUSH \
-	"flush" /* as cycle, then legs that are known; prints lines: MAJOR:MINOR of the mirror, of its legs */
-#define DEVICE_HELPER_LIST "list" /* prints lines: MAJOR MINOR NAME UUID */
-
-/*
- * For the child, before it suspends a mirror. Blocks all signals, because one makes the kernel abandon the suspend: dm-mirror
- * has stopped its recovery by then and does not restart it, and the next suspend waits forever. So whoever stops the daemon
- * must spare the child (KillMode in the unit). Also locks its memory, because its code may be stored on the mirror.
- */
-void device_child_protect(void);
-
-/* The child's main(), reached by `clogd --device-helper …`; never by hand. The exit status is an errno. */
-int device_child_main(int argc, char **argv);
+/* Runs the child with these words (helper_actions.h), ended by NULL. Appends what it answers, also if it fails. */
+int device_helper_ask(const char *const *words, struct bytes_buffer *answer);
+/* For an answer of one struct, which stays as it is if the child gives none. */
+int device_helper_ask_one(const char *const *words, void *answer, size_t size);
 
 #endif

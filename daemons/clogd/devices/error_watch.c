@@ -2,13 +2,11 @@
 #include "daemons/clogd/devices/error_watch.h"
 
 #include <stdbool.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "common/memory.h"
 #include "daemons/clogd/devices/device_helper.h"
 #include "daemons/clogd/devices/event_counts.h"
-#include "daemons/clogd/devices/legs_child.h"
 #include "daemons/clogd/devices/pace.h"
 
 /* With more devices than the helper takes names, it checks all mirrors. */
@@ -30,16 +28,8 @@ struct error_watch {
 	uint64_t listed_ms;
 	struct event_counts checked; /* as they were before the last check that succeeded */
 	struct event_counts now;
-	struct device_list found; /* only uuids */
+	struct bytes_buffer found; /* the helper's answer */
 };
-
-static void take_uuid(void *into, const char *line)
-{
-	struct device_entry entry = {0};
-
-	if (sscanf(line, "%128s", entry.uuid) == 1)
-		device_list_add(into, &entry);
-}
 
 static int list_devices(struct error_watch *watch)
 {
@@ -55,7 +45,7 @@ static int list_devices(struct error_watch *watch)
 static void run(struct work *work)
 {
 	struct error_watch *watch = (struct error_watch *)work;
-	const char *words[1 + NAMES_MAX + 1] = {LEGS_CHILD_ERRORS};
+	const char *words[1 + NAMES_MAX + 1] = {HELPER_LEG_ERRORS};
 	const struct event_counts former = watch->checked;
 	size_t count = list_devices(watch) || watch->checks_all
 			       ? SIZE_MAX
@@ -63,7 +53,7 @@ static void run(struct work *work)
 
 	if (count > NAMES_MAX)
 		words[1] = NULL;
-	if (count && device_helper_ask(words, &watch->found, take_uuid))
+	if (count && device_helper_ask(words, &watch->found))
 		return;
 	watch->checked = watch->now;
 	watch->now = former;
@@ -72,10 +62,11 @@ static void run(struct work *work)
 static void done(struct work *work)
 {
 	struct error_watch *watch = (struct error_watch *)work;
+	const struct device_entry *found = (const void *)watch->found.data;
 
-	for (size_t i = 0; i < watch->found.count; i++)
-		watch->settings.failed(watch->settings.context, watch->found.entries[i].uuid);
-	device_list_free(&watch->found);
+	for (size_t i = 0; i < watch->found.size / sizeof(*found); i++)
+		watch->settings.failed(watch->settings.context, found[i].uuid);
+	bytes_free(&watch->found);
 	watch->is_busy = false;
 	if (watch->wants_another)
 		error_watch_event(watch);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Finds the mirrors whose kernel has had errors of a leg, or that an earlier daemon has left in the middle of a change. One
- * helper process at a time does that (legs_child.h), and a thread waits for it.
+ * helper process at a time does that (helper_actions.h), and a thread waits for it.
  */
 #ifndef CLOGD_DAEMONS_ERROR_WATCH_H
 #define CLOGD_DAEMONS_ERROR_WATCH_H

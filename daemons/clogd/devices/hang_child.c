@@ -2,7 +2,6 @@
 #include "daemons/clogd/devices/hang_child.h"
 
 #include <errno.h>
-#include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,10 +11,9 @@
 #include "common/memory.h"
 #include "common/uuidmap.h"
 #include "daemons/clogd/devices/block_tree.h"
-#include "daemons/clogd/devices/device_helper.h"
+#include "daemons/clogd/devices/device_child.h"
 #include "daemons/clogd/devices/hang_probe.h"
-#include "daemons/clogd/devices/legs_child.h"
-#include "daemons/clogd/devices/limits_child.h"
+#include "daemons/clogd/devices/helper_answer.h"
 #include "daemons/clogd/devices/multipath.h"
 #include "daemons/clogd/devices/probe_limit.h"
 #include "daemons/shared/disk_scan.h"
@@ -195,8 +193,14 @@ static enum hang_answer answer_of(const struct device *disk)
 	return disk->probe->works ? HANG_DISK_ANSWERS : HANG_DISK_FAILS;
 }
 
+static void tell(struct helper_hang hang, const char *device)
+{
+	(void)snprintf(hang.device, sizeof(hang.device), "%s", device);
+	helper_answer(&hang, sizeof(hang));
+}
+
 /* A device with another one above it is claimed by that, so only the topmost ones can be mounted. */
-static bool print_user(void *context, const char *number)
+static bool tell_user(void *context, const char *number)
 {
 	char name[DEVICE_NAME_SIZE];
 	struct dm_state state;
@@ -206,26 +210,27 @@ static bool print_user(void *context, const char *number)
 	if (!block_tree_has_holder(number) &&
 	    (!block_tree_read(number, "dm/name", name, sizeof(name)) ||
 	     dm_table_state(name, &state) < 0 || state.open_count > 0))
-		printf(HANG_LINE_USER " %s\n", number);
+		tell((struct helper_hang){.kind = HELPER_HANG_USER}, number);
 	return true;
 }
 
-static bool print_queue(void *context, const char *number)
+static bool tell_queue(void *context, const char *number)
 {
 	struct device *device = need_device(context, number);
 
 	if (!holds_io(device))
 		return true;
-	printf(HANG_LINE_QUEUE " %s\n", number);
+	tell((struct helper_hang){.kind = HELPER_HANG_QUEUE}, number);
 	if (!device->has_users_listed)
-		block_tree_up(number, context, print_user);
+		block_tree_up(number, context, tell_user);
 	device->has_users_listed = true;
 	return false;
 }
 
-static void print_mirror(struct survey *survey, const struct mirror *mirror)
+static void tell_mirror(struct survey *survey, const struct mirror *mirror)
 {
 	const struct hang_probe *status = mirror->device->probe;
+	struct helper_hang hang = {.kind = HELPER_HANG_MIRROR};
 	struct legs_names names;
 	bool is_split = false;
 	bool hangs = false;
@@ -235,22 +240,32 @@ static void print_mirror(struct survey *survey, const struct mirror *mirror)
 	if (!hangs)
 		return;
 	(void)legs_names_of(mirror->entry->name, &names, &is_split);
-	printf(HANG_LINE_MIRROR " %s %" PRIu32 " %d %d %d\n", mirror->entry->uuid, mirror->table_id,
-	       is_split && split_mirror_reads(&names, NULL).legs < 2,
-	       block_tree_is_suspended(mirror->device->number), mirror->device->is_stalled);
+	ulog_uuid_copy(hang.mirror.uuid, mirror->entry->uuid);
+	hang.mirror.table_id = mirror->table_id;
+	hang.mirror.reads_one_leg = is_split && split_mirror_reads(&names, NULL).legs < 2;
+	hang.mirror.is_suspended = block_tree_is_suspended(mirror->device->number);
+	hang.mirror.is_stalled = mirror->device->is_stalled;
+	tell(hang, "");
+	hang.kind = HELPER_HANG_DISK;
 	for (size_t i = 0; i < mirror->disk_count; i++) {
 		const struct device *disk = mirror->disks[i];
 
-		printf(HANG_LINE_DISK " %s %d %d %d %d %d\n", disk->number, i >= mirror->leg_count,
-		       answer_of(disk), find_cause(survey, disk),
-		       !disk->is_held || mirror->device->is_stalled ? HANG_PROBE_MS : 0,
-		       status && status->legs_with_errors & (1U << i));
-		block_tree_down(disk->number, survey, print_queue);
+		hang.disk = (struct hang_disk){
+			.place = i < mirror->leg_count ? HANG_PLACE_UNKNOWN : LEGS_LOG_PLACE,
+			.answer = answer_of(disk),
+			.cause = find_cause(survey, disk),
+			.waited_ms =
+				!disk->is_held || mirror->device->is_stalled ? HANG_PROBE_MS : 0,
+			.had_errors = status && status->legs_with_errors & (1U << i),
+		};
+		tell(hang, disk->number);
+		block_tree_down(disk->number, survey, tell_queue);
 	}
 }
 
-static int print_survey(char *stalled)
+int hang_child_survey(char *const *words)
 {
+	char *stalled = words[1];
 	struct device_list list = {0};
 	struct survey survey = {0};
 	int restore_error = multipath_restore();
@@ -269,18 +284,19 @@ static int print_survey(char *stalled)
 		error = hang_probe_all(survey.probes, survey.probe_count);
 	for (size_t i = 0; !error && i < survey.mirror_count; i++)
 		if (survey.mirrors[i].is_suspect)
-			print_mirror(&survey, &survey.mirrors[i]);
+			tell_mirror(&survey, &survey.mirrors[i]);
 	if (restore_error)
-		printf(HANG_LINE_AGAIN "\n");
+		tell((struct helper_hang){.kind = HELPER_HANG_AGAIN}, "");
 	free(survey.probes);
 	free(survey.mirrors);
 	uuidmap_clear(&survey.devices, free);
 	device_list_free(&list);
-	return fflush(stdout) ? -EIO : error;
+	return error;
 }
 
-static int release(char *devices)
+int hang_child_release(char *const *words)
 {
+	char *devices = words[1];
 	const char **list = memory_new(strlen(devices) + 1, sizeof(*list));
 	size_t count = 0;
 	int error;
@@ -291,18 +307,4 @@ static int release(char *devices)
 	error = multipath_release(list, count);
 	free((void *)list);
 	return error;
-}
-
-int hang_child_main(int argc, char **argv)
-{
-	bool surveys = argc == 4 && strcmp(argv[2], HANG_CHILD_SURVEY) == 0;
-
-	if (argc > 3 && strcmp(argv[2], LIMITS_CHILD_UPDATE) == 0) {
-		device_dm_init();
-		return -limits_child_update(argv + 3);
-	}
-	if (!surveys && (argc != 4 || strcmp(argv[2], HANG_CHILD_RELEASE) != 0))
-		return legs_child_main(argc, argv);
-	device_dm_init();
-	return -(surveys ? print_survey(argv[3]) : release(argv[3]));
 }

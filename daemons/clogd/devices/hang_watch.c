@@ -11,8 +11,7 @@
 #include "common/bytes.h"
 #include "common/memory.h"
 #include "daemons/clogd/devices/device_helper.h"
-#include "daemons/clogd/devices/hang_child.h"
-#include "daemons/clogd/devices/hang_lines.h"
+#include "daemons/clogd/devices/hang_findings.h"
 #include "daemons/clogd/devices/io_stalls.h"
 #include "daemons/clogd/devices/pace.h"
 #include "daemons/clogd/process/log.h"
@@ -38,7 +37,7 @@ struct hang_watch {
 	struct io_stalls stalls;
 	bool surveys;
 	struct bytes_buffer devices; /* the helper's argument */
-	struct bytes_buffer lines;   /* its answer */
+	struct bytes_buffer answer;
 	int error;
 };
 
@@ -49,20 +48,14 @@ static void add_device(struct bytes_buffer *list, const char *number)
 	bytes_put_raw(list, number, strlen(number));
 }
 
-static void take_line(void *into, const char *line)
-{
-	bytes_put_raw(into, line, strlen(line));
-}
-
 static void ask_helper(struct hang_watch *watch, const char *action)
 {
 	const char *words[] = {action, NULL, NULL};
 
 	bytes_put_u8(&watch->devices, '\0');
 	words[1] = (const char *)watch->devices.data;
-	bytes_reset(&watch->lines);
-	watch->error = device_helper_ask(words, &watch->lines, take_line);
-	bytes_put_u8(&watch->lines, '\0');
+	bytes_reset(&watch->answer);
+	watch->error = device_helper_ask(words, &watch->answer);
 	bytes_reset(&watch->devices);
 }
 
@@ -85,7 +78,7 @@ static void report_error(struct hang_watch *watch, const char *what)
 
 static void run_release(struct work *work)
 {
-	ask_helper((struct hang_watch *)work, HANG_CHILD_RELEASE);
+	ask_helper((struct hang_watch *)work, HELPER_HANG_RELEASE);
 }
 
 static void done_release(struct work *work)
@@ -110,13 +103,13 @@ static void run_round(struct work *work)
 		watch->surveys = true;
 	}
 	if (watch->surveys)
-		ask_helper(watch, HANG_CHILD_SURVEY);
+		ask_helper(watch, HELPER_HANG_SURVEY);
 }
 
 static void done_round(struct work *work)
 {
 	struct hang_watch *watch = (struct hang_watch *)work;
-	struct hang_lines found;
+	struct hang_findings found;
 
 	watch->is_busy = false;
 	if (!watch->surveys)
@@ -127,7 +120,8 @@ static void done_round(struct work *work)
 		watch->is_suspicious = true;
 		return;
 	}
-	hang_lines_parse((char *)watch->lines.data, &watch->settings, &found);
+	hang_findings_read(&watch->answer, watch->settings.context, watch->settings.place_of,
+			   &found);
 	watch->settings.surveyed(watch->settings.context, &found.survey);
 	if (found.survey.mirror_count || found.wants_another)
 		watch->is_suspicious = true;
@@ -136,7 +130,7 @@ static void done_round(struct work *work)
 	for (size_t i = 0; i < found.survey.queue_count; i++)
 		if (found.survey.queues[i].release)
 			add_device(&watch->devices, found.queue_devices[i]);
-	hang_lines_free(&found);
+	hang_findings_free(&found);
 	if (watch->devices.size)
 		start(watch, run_release, done_release);
 }
@@ -186,6 +180,6 @@ void hang_watch_free(struct hang_watch *watch)
 		return;
 	io_stalls_free(&watch->stalls);
 	bytes_free(&watch->devices);
-	bytes_free(&watch->lines);
+	bytes_free(&watch->answer);
 	free(watch);
 }

@@ -2,7 +2,7 @@
 /*
  * Watches all mirrors of this node for hanging disks. While all is well that costs one sample of the kernel's counters each
  * second (io_stalls.h), or fewer on a node with thousands of devices.
- * Otherwise one helper process at a time (hang_child.h) surveys the disks, or releases their I/O.
+ * Otherwise one helper process at a time (helper_actions.h) surveys the disks, or releases their I/O.
  */
 #ifndef CLOGD_DAEMONS_HANG_WATCH_H
 #define CLOGD_DAEMONS_HANG_WATCH_H

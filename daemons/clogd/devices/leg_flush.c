@@ -11,18 +11,10 @@
 #include "daemons/clogd/devices/device_helper.h"
 #include "daemons/shared/mirror_line.h"
 
-#define NUMBER_SIZE 24 /* MAJOR:MINOR, with NUL */
-
-/* The mirror's own number first. */
-struct numbers {
-	char text[1 + MIRROR_LEGS_MAX][NUMBER_SIZE];
-	size_t count;
-};
-
 struct leg_flush_known {
 	struct leg_flush_known *next;
 	char uuid[ULOG_UUID_SIZE];
-	struct numbers numbers;
+	struct helper_flushed devices;
 };
 
 struct task {
@@ -31,32 +23,31 @@ struct task {
 	struct leg_flush *flush;
 	char uuid[ULOG_UUID_SIZE];
 	uint64_t serial;
-	struct numbers known, found;
+	struct helper_flushed known, found;
 	int result;
 };
 
-static void add_number(void *into, const char *line)
+static const char *name(struct write_cache_device device, char number[DISK_NUMBER_SIZE])
 {
-	struct numbers *numbers = into;
-
-	if (numbers->count <= MIRROR_LEGS_MAX &&
-	    sscanf(line, "%23s", numbers->text[numbers->count]) == 1)
-		numbers->count++;
+	(void)snprintf(number, DISK_NUMBER_SIZE, "%u:%u", device.major_number, device.minor_number);
+	return number;
 }
 
 static void run(struct work *work)
 {
 	struct task *task = (struct task *)work;
+	const struct device_legs *legs = &task->known.legs;
+	char numbers[1 + MIRROR_LEGS_MAX][DISK_NUMBER_SIZE];
 	const char *words[4 + MIRROR_LEGS_MAX + 1] = {
-		DEVICE_HELPER_FLUSH,
+		HELPER_FLUSH,
 		task->uuid,
-		task->known.count > 0 ? task->known.text[0] : "-",
+		legs->count ? name(task->known.mirror, numbers[0]) : "-",
 		task->flush->node_directory,
 	};
 
-	for (size_t i = 1; i < task->known.count; i++)
-		words[3 + i] = task->known.text[i];
-	task->result = device_helper_ask(words, &task->found, add_number);
+	for (size_t i = 0; i < legs->count; i++)
+		words[4 + i] = name(legs->devices[i], numbers[1 + i]);
+	task->result = device_helper_ask_one(words, &task->found, sizeof(task->found));
 	if (task->result == -ENODATA)
 		task->result = LEGS_WITHOUT_CACHE;
 }
@@ -76,7 +67,7 @@ static void remember(struct leg_flush *flush, const struct task *task)
 	struct leg_flush_known **at = find(flush, task->uuid);
 	struct leg_flush_known *known = *at;
 
-	if (task->found.count < 2) {
+	if (task->found.legs.count == 0) {
 		if (known)
 			*at = known->next;
 		free(known);
@@ -86,7 +77,7 @@ static void remember(struct leg_flush *flush, const struct task *task)
 		known = *at = memory_new(1, sizeof(*known));
 		ulog_uuid_copy(known->uuid, task->uuid);
 	}
-	known->numbers = task->found;
+	known->devices = task->found;
 }
 
 static void done(struct work *work)
@@ -107,7 +98,7 @@ void leg_flush_start(struct leg_flush *flush, const char *uuid, uint64_t serial)
 	task->serial = serial;
 	ulog_uuid_copy(task->uuid, uuid);
 	if (known)
-		task->known = known->numbers;
+		task->known = known->devices;
 	task->work.run = run;
 	task->work.done = done;
 	workers_submit(flush->workers, &task->lane, &task->work);

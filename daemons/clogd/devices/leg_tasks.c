@@ -9,7 +9,6 @@
 
 #include "common/memory.h"
 #include "daemons/clogd/devices/device_helper.h"
-#include "daemons/clogd/devices/legs_child.h"
 #include "daemons/clogd/process/log.h"
 
 #define LAYOUT_SIZE 96
@@ -25,9 +24,7 @@ struct task {
 	char orders[16];
 	int save_error;
 	int result;
-	struct legs_sight sight;
-	struct disk_devices disks;
-	uint32_t ready_id;
+	struct helper_legs answer;
 };
 
 static void write_layout(char text[LAYOUT_SIZE], uint32_t configured_id,
@@ -45,97 +42,19 @@ static void write_layout(char text[LAYOUT_SIZE], uint32_t configured_id,
 		length += snprintf(text + length, LAYOUT_SIZE - (size_t)length, "%s%u",
 				   i ? "," : "", layout->places[i]);
 	if (layout->log_in_memory)
-		(void)snprintf(text + length, LAYOUT_SIZE - (size_t)length, "%s",
-			       LEGS_CHILD_IN_MEMORY);
-}
-
-static void take_shape(struct disk_list *list, const char *line)
-{
-	struct mirror_shape shape;
-	int has_log;
-
-	if (sscanf(line,
-		   LEGS_CHILD_SHAPE " %" SCNu32 " %" SCNu8 " %" SCNu8 " %d %" SCNu64 " %" SCNu32,
-		   &shape.devices_id, &shape.count, &shape.spares, &has_log, &shape.size_sectors,
-		   &shape.sector_bytes) != 6 ||
-	    shape.count > LEGS_MAX)
-		return;
-	shape.has_log = has_log;
-	list->shape = shape;
-	list->absent = mirror_shape_places(&shape);
-}
-
-static void take_disks(void *into, const char *line)
-{
-	struct disk_devices *disks = &((struct task *)into)->disks;
-	char number[DISK_NUMBER_SIZE];
-	char id[DISK_ID_SIZE] = "";
-	unsigned place;
-
-	_Static_assert(DISK_NUMBER_SIZE == 24 && DISK_ID_SIZE == 160, "the widths below");
-	take_shape(&disks->list, line);
-	if (sscanf(line, LEGS_CHILD_DISK " %u %23s %159s", &place, number, id) < 2 ||
-	    place >= DISK_PLACES)
-		return;
-	disks->list.absent &= (uint16_t) ~(1U << place);
-	memcpy(disks->numbers[place], number, strlen(number) + 1);
-	memcpy(disks->list.ids[place], id, sizeof(id));
-}
-
-static void take_sight(void *into, const char *answer)
-{
-	struct task *task = into;
-	unsigned configured;
-	unsigned spares;
-	unsigned failing;
-	unsigned errors;
-	unsigned changing;
-	unsigned replaced;
-	unsigned may_be_empty = UINT16_MAX;
-	char obstacles[DISK_PLACES + 1] = "";
-
-	take_disks(task, answer);
-	(void)sscanf(answer, LEGS_CHILD_SILENT " %" SCNu16, &task->sight.silent);
-	(void)sscanf(answer, LEGS_CHILD_READ_ERRORS " %" SCNu16, &task->sight.read_errors);
-	/* After a downgrade of the package, the helper of a running daemon prints only seven words. */
-	if (sscanf(answer, "%" SCNu32 " %u %u %u %u %u %u %u %16s", &task->sight.table_id,
-		   &configured, &spares, &failing, &errors, &changing, &replaced, &may_be_empty,
-		   obstacles) < 7)
-		return;
-	task->sight.configured = (uint8_t)configured;
-	task->sight.spares = (uint8_t)spares;
-	task->sight.failing = (uint16_t)failing;
-	task->sight.errors = (uint16_t)errors;
-	task->sight.is_changing = changing != 0;
-	task->sight.replaced = (uint16_t)replaced;
-	task->sight.may_be_empty = (uint16_t)may_be_empty;
-	for (size_t i = 0; i < DISK_PLACES; i++)
-		task->sight.obstacles[i] =
-			obstacles[i] >= '0' && obstacles[i] < '0' + OBSTACLE_UNEXAMINED
-				? (enum disk_obstacle)(obstacles[i] - '0')
-				: OBSTACLE_UNEXAMINED;
-}
-
-static void take_id(void *into, const char *answer)
-{
-	((struct task *)into)->ready_id = (uint32_t)strtoul(answer, NULL, 10);
+		(void)snprintf(text + length, LAYOUT_SIZE - (size_t)length, "%s", HELPER_IN_MEMORY);
 }
 
 static void run(struct work *work)
 {
-	static const struct {
-		const char *word;
-		void (*take)(void *into, const char *line);
-	} commands[] = {
-		[LEG_IDENTIFY] = {LEGS_CHILD_IDENTIFY, take_disks},
-		[LEG_LOOK] = {LEGS_CHILD_LOOK, take_sight},
-		[LEG_CHANGE] = {LEGS_CHILD_CHANGE, take_id},
-		[LEG_USE] = {LEGS_CHILD_USE, take_id},
-		[LEG_ADVANCE] = {LEGS_CHILD_ADVANCE, take_id},
+	static const char *const actions[] = {
+		[LEG_IDENTIFY] = HELPER_IDENTIFY, [LEG_LOOK] = HELPER_LOOK,
+		[LEG_CHANGE] = HELPER_CHANGE,     [LEG_USE] = HELPER_USE,
+		[LEG_ADVANCE] = HELPER_ADVANCE,
 	};
 	struct task *task = (struct task *)work;
 	char layout[LAYOUT_SIZE];
-	const char *words[] = {commands[task->what].word,   task->uuid,   layout,
+	const char *words[] = {actions[task->what],         task->uuid,   layout,
 			       task->tasks->node_directory, task->orders, NULL};
 
 	write_layout(layout, task->configured_id, task->layout.count ? &task->layout : NULL);
@@ -144,10 +63,11 @@ static void run(struct work *work)
 		task->result = task->save_error;
 		return;
 	}
-	task->result = device_helper_ask(words, task, commands[task->what].take);
-	if (task->what == LEG_IDENTIFY && !task->result && !task->disks.list.shape.devices_id)
+	task->result = device_helper_ask_one(words, &task->answer, sizeof(task->answer));
+	if (task->what == LEG_IDENTIFY && !task->result &&
+	    !task->answer.disks.list.shape.devices_id)
 		task->result = -ENODATA;
-	task->sight.disks = task->disks.list;
+	task->answer.sight.disks = task->answer.disks.list;
 }
 
 static void done(struct work *work)
@@ -157,17 +77,18 @@ static void done(struct work *work)
 
 	if (task->what == LEG_LOOK &&
 	    (leg_saves_error(tasks->saves, task->uuid) || !legs_file_works()))
-		task->sight.failing |= LEGS_CANNOT_KEEP;
-	if (task->disks.list.shape.devices_id)
-		tasks->located(tasks->context, task->uuid, &task->disks);
+		task->answer.sight.failing |= LEGS_CANNOT_KEEP;
+	if (task->answer.disks.list.shape.devices_id)
+		tasks->located(tasks->context, task->uuid, &task->answer.disks);
 	if (task->what == LEG_IDENTIFY)
-		tasks->identified(tasks->context, task->uuid, task->result, &task->disks.list);
+		tasks->identified(tasks->context, task->uuid, task->result,
+				  &task->answer.disks.list);
 	else if (task->what == LEG_LOOK)
-		tasks->seen(tasks->context, task->uuid, task->result, &task->sight);
+		tasks->seen(tasks->context, task->uuid, task->result, &task->answer.sight);
 	else if (task->what == LEG_ADVANCE)
 		tasks->advanced(tasks->context, task->uuid, task->result);
 	else
-		tasks->changed(tasks->context, task->uuid, task->result, task->ready_id);
+		tasks->changed(tasks->context, task->uuid, task->result, task->answer.ready_id);
 	free(task);
 }
 
@@ -208,25 +129,13 @@ struct repairing {
 	struct repair_result result;
 };
 
-static void take_repair(void *into, const char *answer)
-{
-	struct repair_result result;
-	int is_in_sync;
-
-	if (sscanf(answer, "%d %" SCNu64 " %" SCNu64 " %" SCNu64, &is_in_sync,
-		   &result.rescued_sectors, &result.lost.first, &result.lost.count) != 4)
-		return;
-	result.is_in_sync = is_in_sync;
-	((struct repairing *)into)->result = result;
-}
-
 static void run_repair(struct work *work)
 {
 	struct repairing *repair = (struct repairing *)work;
-	const char *words[] = {LEGS_CHILD_REPAIR, repair->uuid, repair->task,
+	const char *words[] = {HELPER_REPAIR, repair->uuid, repair->task,
 			       repair->tasks->node_directory, NULL};
 
-	repair->error = device_helper_ask(words, repair, take_repair);
+	repair->error = device_helper_ask_one(words, &repair->result, sizeof(repair->result));
 }
 
 static void done_repair(struct work *work)
@@ -265,17 +174,13 @@ struct ending {
 	int result;
 };
 
-static void take_devices(void *into, const char *answer)
-{
-	((struct ending *)into)->devices_id = (uint32_t)strtoul(answer, NULL, 10);
-}
-
 static void run_ending(struct work *work)
 {
 	struct ending *ending = (struct ending *)work;
-	const char *words[] = {LEGS_CHILD_END, ending->name, ending->cluster, NULL};
+	const char *words[] = {HELPER_END_REPLACEMENT, ending->name, ending->cluster, NULL};
 
-	ending->result = device_helper_ask(words, ending, take_devices);
+	ending->result =
+		device_helper_ask_one(words, &ending->devices_id, sizeof(ending->devices_id));
 }
 
 static void done_ending(struct work *work)

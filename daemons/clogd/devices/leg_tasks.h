@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * What the engine asks about the legs of this node's mirrors (cluster/engine/node/ports.h),
- * done by helper processes (legs_child.h) that threads wait for.
+ * done by helper processes (helper_actions.h) that threads wait for.
  */
 #ifndef CLOGD_DAEMONS_LEG_TASKS_H
 #define CLOGD_DAEMONS_LEG_TASKS_H

@@ -8,11 +8,10 @@
 #include <string.h>
 #include <sys/mman.h>
 
-#include "daemons/clogd/devices/device_helper.h"
+#include "daemons/clogd/devices/helper_answer.h"
 #include "daemons/clogd/devices/legs_child_label.h"
 #include "daemons/clogd/devices/legs_child_members.h"
 #include "daemons/clogd/devices/legs_child_request.h"
-#include "daemons/clogd/devices/prepare.h"
 #include "daemons/clogd/process/process.h"
 #include "daemons/shared/replace_note.h"
 
@@ -39,75 +38,58 @@ static bool parse_layout(const char *word, struct legs_request *request)
 		if (*word != ',')
 			break;
 	}
-	request->layout.log_in_memory = strcmp(word, LEGS_CHILD_IN_MEMORY) == 0;
+	request->layout.log_in_memory = strcmp(word, HELPER_IN_MEMORY) == 0;
 	return legs_layout_is_valid(&request->layout, LEGS_MAX);
 }
 
-/* `words`: the action, UUID, LAYOUT, DIRECTORY and HELD. */
-static int act(char *const *words)
+int legs_child_act(char *const *words)
 {
-	struct legs_request request = {0};
+	struct legs_request request = {.uuid = words[1], .node_directory = words[3]};
+	struct helper_legs answer = {0};
+	int error;
 
-	request.uuid = words[1];
-	request.node_directory = words[3];
 	(void)sscanf(words[4], "%" SCNu16 ":%" SCNu16, &request.orders.offline,
 		     &request.orders.erasable);
 	if (!parse_layout(words[2], &request))
-		return EINVAL;
-	if (strcmp(words[0], LEGS_CHILD_LOOK) == 0)
-		return -legs_child_look(&request);
-	if (strcmp(words[0], LEGS_CHILD_IDENTIFY) == 0)
-		return -legs_child_identify(&request);
-	if (strcmp(words[0], LEGS_CHILD_CHANGE) == 0)
-		return -legs_child_change(&request);
-	if (strcmp(words[0], LEGS_CHILD_USE) == 0)
-		return -legs_child_use(&request);
-	if (strcmp(words[0], LEGS_CHILD_ADVANCE) == 0)
-		return -legs_child_advance_labels(&request);
-	return EINVAL;
+		return -EINVAL;
+	if (strcmp(words[0], HELPER_LOOK) == 0)
+		error = legs_child_look(&request, &answer);
+	else if (strcmp(words[0], HELPER_IDENTIFY) == 0)
+		error = legs_child_identify(&request, &answer.disks);
+	else if (strcmp(words[0], HELPER_CHANGE) == 0)
+		error = legs_child_change(&request, &answer.ready_id);
+	else if (strcmp(words[0], HELPER_USE) == 0)
+		error = legs_child_use(&request);
+	else
+		error = legs_child_advance_labels(&request);
+	if (!error)
+		helper_answer(&answer, sizeof(answer));
+	return error;
 }
 
 /* Finishes a "clogctl leg replace" that was killed. If this process is killed too, the next one does it. */
-static int end_replacement(const char *name, const char *word)
+int legs_child_end_replacement(char *const *words)
 {
 	struct replace_cluster cluster;
 	uint32_t devices_id;
 	int error;
 
-	if (sscanf(word, "%" SCNu64 ":%" SCNu32, &cluster.changeovers, &cluster.devices_id) != 2)
+	if (sscanf(words[2], "%" SCNu64 ":%" SCNu32, &cluster.changeovers, &cluster.devices_id) !=
+	    2)
 		return -EINVAL;
 	(void)mlockall(MCL_CURRENT);
-	error = replace_note_end(PROCESS_RUN_DIR, name, cluster, &devices_id);
-	if (error)
-		return error;
-	printf("%" PRIu32 "\n", devices_id);
-	return fflush(stdout) ? -EIO : 0;
+	error = replace_note_end(PROCESS_RUN_DIR, words[1], cluster, &devices_id);
+	if (!error)
+		helper_answer(&devices_id, sizeof(devices_id));
+	return error;
 }
 
-static int tend(const char *uuid)
+int legs_child_tend_main(char *const *words)
 {
 	uint16_t kept = 0;
-	int error = legs_child_tend(uuid, &kept);
+	int error = legs_child_tend(words[1], &kept);
 
 	if (kept)
-		printf(LEGS_CHILD_KEPT " %u\n", kept);
-	return fflush(stdout) ? -EIO : error;
-}
-
-int legs_child_main(int argc, char **argv)
-{
-	if (argc == 7 && strcmp(argv[2], PREPARE_ACTION) == 0)
-		return -prepare_main(argv + 3);
-	if (argc < 3 || strncmp(argv[2], LEGS_CHILD_PREFIX, strlen(LEGS_CHILD_PREFIX)) != 0)
-		return device_child_main(argc, argv);
-	device_dm_init();
-	if (strcmp(argv[2], LEGS_CHILD_ERRORS) == 0)
-		return -legs_child_errors(argv + 3);
-	if (argc == 4 && strcmp(argv[2], LEGS_CHILD_TEND) == 0)
-		return -tend(argv[3]);
-	if (argc == 5 && strcmp(argv[2], LEGS_CHILD_END) == 0)
-		return -end_replacement(argv[3], argv[4]);
-	if (argc == 6 && strcmp(argv[2], LEGS_CHILD_REPAIR) == 0)
-		return -legs_child_repair(argv[3], argv[4], argv[5]);
-	return argc == 7 ? act(argv + 2) : EINVAL;
+		printf(HELPER_KEPT " %u\n", kept);
+	return error;
 }

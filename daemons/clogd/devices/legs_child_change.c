@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Runs one half of a change of legs: observes the mirror's devices, and applies the steps that cluster/state/stack.h chooses. */
 #include <errno.h>
-#include <inttypes.h>
-#include <stdio.h>
 
 #include "daemons/clogd/devices/apply.h"
-#include "daemons/clogd/devices/device_helper.h"
+#include "daemons/clogd/devices/device_child.h"
 #include "daemons/clogd/devices/legs_child_label.h"
 #include "daemons/clogd/devices/legs_child_request.h"
 #include "daemons/clogd/devices/observe.h"
@@ -155,7 +153,7 @@ static int lock_and_prepare(struct change *change)
 	return error ? error : run(change);
 }
 
-int legs_child_change(const struct legs_request *request)
+int legs_child_change(const struct legs_request *request, uint32_t *ready_id)
 {
 	struct change change = {.request = request, .barrier = STACK_BARRIER_CLOSED};
 	int error = find(&change);
@@ -166,9 +164,8 @@ int legs_child_change(const struct legs_request *request)
 		return error;
 	if (change.step.action == STACK_DONE)
 		legs_child_refresh_labels(request);
-	printf("%" PRIu32 "\n",
-	       change.step.reason == STACK_AT_BARRIER ? stack_wanted_id(&change.wanted) : 0);
-	return fflush(stdout) ? -EIO : 0;
+	*ready_id = change.step.reason == STACK_AT_BARRIER ? stack_wanted_id(&change.wanted) : 0;
+	return 0;
 }
 
 int legs_child_use(const struct legs_request *request)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Finds a mirror by its uuid: its devices, its table, and the administrator's. */
 #include "daemons/clogd/devices/legs_child_request.h"
+#include "daemons/shared/device_find.h"
 
 #include <errno.h>
 

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tells the daemon which disks a table has. No disk is read: the table's RESUME waits for the answer. */
 #include <errno.h>
-#include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
-#include "daemons/clogd/devices/legs_child.h"
+#include "common/text_append.h"
 #include "daemons/clogd/devices/legs_child_request.h"
 #include "daemons/shared/leg_disk.h"
 
@@ -26,19 +24,22 @@ static uint32_t find_sector_bytes(const struct disk_devices *disks, uint16_t unu
 	return largest;
 }
 
-void legs_child_print_disks(const struct disk_devices *disks, uint16_t unusable)
+void legs_child_tell_disks(const struct disk_devices *disks, uint16_t unusable,
+			   struct disk_devices *told)
 {
-	const struct mirror_shape *shape = &disks->list.shape;
-
-	if (!shape->devices_id)
+	*told = (struct disk_devices){0};
+	if (!disks->list.shape.devices_id)
 		return;
-	printf(LEGS_CHILD_SHAPE " %" PRIu32 " %u %u %d %" PRIu64 " %" PRIu32 "\n",
-	       shape->devices_id, shape->count, shape->spares, shape->has_log, shape->size_sectors,
-	       find_sector_bytes(disks, unusable));
-	for (unsigned place = 0; place < DISK_PLACES; place++)
-		if (*disks->numbers[place])
-			printf(LEGS_CHILD_DISK " %u %s %s\n", place, disks->numbers[place],
-			       disks->list.ids[place]);
+	told->list.shape = disks->list.shape;
+	told->list.shape.sector_bytes = find_sector_bytes(disks, unusable);
+	told->list.absent = mirror_shape_places(&told->list.shape);
+	for (uint8_t place = 0; place < DISK_PLACES; place++) {
+		if (!*disks->numbers[place])
+			continue;
+		told->list.absent &= (uint16_t)~PLACE_BIT(place);
+		text_append(told->numbers[place], DISK_NUMBER_SIZE, "%s", disks->numbers[place]);
+		text_append(told->list.ids[place], DISK_ID_SIZE, "%s", disks->list.ids[place]);
+	}
 }
 
 static bool read_table(const char *name, uint32_t devices_id, struct dm_table *table,
@@ -49,7 +50,7 @@ static bool read_table(const char *name, uint32_t devices_id, struct dm_table *t
 }
 
 /* While the users' device gets a new table, the mirror that clogd has put below it may still have the old one. */
-int legs_child_identify(const struct legs_request *request)
+int legs_child_identify(const struct legs_request *request, struct disk_devices *told)
 {
 	struct legs_names names;
 	struct dm_table table;
@@ -66,6 +67,6 @@ int legs_child_identify(const struct legs_request *request)
 	mirror_line_put_in_order(&line);
 	legs_child_add_spares(&line);
 	legs_child_name_disks(&DISK_ROOTS, &line, table.length_sectors, &disks);
-	legs_child_print_disks(&disks, disks.list.absent);
-	return fflush(stdout) ? -EIO : 0;
+	legs_child_tell_disks(&disks, disks.list.absent, told);
+	return 0;
 }

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Finds out which disks of a mirror fail: probes each leg and the log device, and reads the errors that the kernel had. */
 #include <errno.h>
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "cluster/state/stack.h"
+#include "daemons/clogd/devices/helper_answer.h"
 #include "daemons/clogd/devices/leg_errors.h"
 #include "daemons/clogd/devices/legs_child.h"
 #include "daemons/clogd/devices/legs_child_disks.h"
@@ -165,62 +164,58 @@ static bool needs_other_tables(const struct legs_request *request, const struct 
 	       observe_has_wrong_form(request, mirror);
 }
 
-int legs_child_look(const struct legs_request *request)
+int legs_child_look(const struct legs_request *request, struct helper_legs *answer)
 {
+	struct legs_sight *sight = &answer->sight;
 	struct legs_mirror mirror;
 	struct legs_finding findings[DISK_PLACES];
 	struct legs_disks disks;
-	char obstacles[DISK_PLACES + 1] = "";
 	struct legs_places places;
 	struct dm_state state;
-	uint16_t errors;
-	uint16_t errors_of_reads = 0;
 	uint16_t failing;
 	uint16_t silent = 0;
 	uint16_t displaced;
 	uint16_t to_reload;
 	uint16_t rolled_back;
-	uint16_t may_be_empty;
 	int error = legs_child_find(request, &mirror);
 
 	if (error)
 		return error;
 	if (legs_child_is_abandoned(&mirror.names))
-		return LEGS_CHILD_ABANDONED;
+		return HELPER_ABANDONED;
 	mirror.is_suspended = dm_table_state(mirror.name, &state) == 0 && state.suspended;
 	places = find_places(request, &mirror);
 	legs_disks_find(request->uuid, mirror.names.user, &mirror.configured, &places, &disks);
 	/* Before the probes, or a leg that fails in between would seem to work again. A later error causes another look. */
-	errors = read_errors(request, &mirror, &errors_of_reads);
+	sight->errors = read_errors(request, &mirror, &sight->read_errors);
 	probe_disks(request, &mirror, &disks, places.live | places.agreed, findings);
 	rolled_back =
 		legs_child_judge_labels(request, &mirror, places.live | places.agreed, findings);
 	/* A disk that has another WWID while it is in use has none of the data. */
 	failing = (disks.strangers & places.agreed) | mirror.misdirected;
-	may_be_empty = find_spares(&mirror);
+	sight->may_be_empty = find_spares(&mirror);
 	for (size_t i = 0; i < DISK_PLACES; i++) {
-		obstacles[i] = (char)('0' + findings[i].obstacle);
+		sight->obstacles[i] = findings[i].obstacle;
 		if (findings[i].is_silent && !(failing & (1U << i)))
 			silent |= (uint16_t)(1U << i);
 		if (!findings[i].works)
 			failing |= (uint16_t)(1U << i);
 		if (findings[i].has_data)
-			may_be_empty &= (uint16_t) ~(1U << i);
+			sight->may_be_empty &= (uint16_t) ~(1U << i);
 	}
 	displaced = find_displaced(request, &mirror);
 	to_reload = stack_legs_to_reload(&request->layout, displaced, failing);
 	failing |= displaced & (uint16_t)~to_reload;
-	printf("%" PRIu32 " %zu %zu %u %u %d %u %u %s\n", mirror.live.devices_id, disks.count,
-	       mirror.configured.spare_count, failing, errors,
-	       to_reload || table_cache_is_changing(request->uuid) ||
-		       needs_other_tables(request, &mirror, failing & places.live),
-	       legs_disks_take(request->uuid, &disks, findings) | rolled_back, may_be_empty,
-	       obstacles);
-	printf(LEGS_CHILD_SILENT " %u\n", silent & ~displaced);
-	if (errors_of_reads)
-		printf(LEGS_CHILD_READ_ERRORS " %u\n", errors_of_reads);
-	legs_child_print_disks(&mirror.disks, mirror.unusable);
-	return fflush(stdout) ? -EIO : 0;
+	sight->table_id = mirror.live.devices_id;
+	sight->configured = (uint8_t)disks.count;
+	sight->spares = (uint8_t)mirror.configured.spare_count;
+	sight->failing = failing;
+	sight->silent = silent & (uint16_t)~displaced;
+	sight->replaced = legs_disks_take(request->uuid, &disks, findings) | rolled_back;
+	sight->is_changing = to_reload || table_cache_is_changing(request->uuid) ||
+			     needs_other_tables(request, &mirror, failing & places.live);
+	legs_child_tell_disks(&mirror.disks, mirror.unusable, &answer->disks);
+	return 0;
 }
 
 static bool had_errors(const char *name)
@@ -238,8 +233,9 @@ static bool had_errors(const char *name)
  * Lists the mirrors that have a leg with any status but A (alive), because the kernel may hold writes even after a transient
  * error. Also those that an earlier daemon has suspended in order to change their legs.
  */
-int legs_child_errors(char *const *names)
+int legs_child_errors(char *const *words)
 {
+	char *const *names = words + 1;
 	struct device_list list = {0};
 	int error = *names ? device_dm_scan_named(names, &list) : device_dm_scan(&list);
 
@@ -247,7 +243,7 @@ int legs_child_errors(char *const *names)
 		if (!legs_child_remove_abandoned(list.entries[i].name) &&
 		    (table_cache_is_changing(list.entries[i].uuid) ||
 		     had_errors(list.entries[i].name)))
-			printf("%s\n", list.entries[i].uuid);
+			helper_answer(&list.entries[i], sizeof(list.entries[i]));
 	device_list_free(&list);
-	return fflush(stdout) ? -EIO : error;
+	return error;
 }

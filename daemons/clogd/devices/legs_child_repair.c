@@ -10,6 +10,8 @@
 #include <unistd.h>
 
 #include "cluster/state/repair.h"
+#include "daemons/clogd/devices/helper_answer.h"
+#include "daemons/clogd/devices/legs_child.h"
 #include "daemons/clogd/devices/legs_child_request.h"
 #include "daemons/clogd/devices/legs_probe.h"
 #include "daemons/shared/device_node.h"
@@ -131,7 +133,7 @@ static bool parse_task(const char *word, struct repair_task *task)
 	return true;
 }
 
-int legs_child_repair(const char *uuid, const char *task_word, const char *directory)
+int legs_child_repair(char *const *words)
 {
 	struct open_legs open;
 	struct repair_legs legs = {.context = &open,
@@ -143,14 +145,15 @@ int legs_child_repair(const char *uuid, const char *task_word, const char *direc
 	struct repair_result result;
 	struct dm_table table;
 	struct mirror_line line;
-	int error = parse_task(task_word, &task) ? read_live_table(uuid, &table, &line) : -EINVAL;
+	int error =
+		parse_task(words[2], &task) ? read_live_table(words[1], &table, &line) : -EINVAL;
 
 	if (error)
 		return error;
 	if (line.devices_id != task.devices_id || task.complete > line.leg_count ||
 	    task.region.first >= table.length_sectors)
 		return -ESTALE;
-	error = open_legs(&line, directory, task.may_write, &legs);
+	error = open_legs(&line, words[3], task.may_write, &legs);
 	if (error)
 		return error;
 	open.length_sectors = table.length_sectors;
@@ -159,7 +162,6 @@ int legs_child_repair(const char *uuid, const char *task_word, const char *direc
 	/* The mirror's writes wait for this process. */
 	(void)mlockall(MCL_CURRENT);
 	result = repair_region(&task, &legs);
-	printf("%d %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", result.is_in_sync,
-	       result.rescued_sectors, result.lost.first, result.lost.count);
-	return fflush(stdout) ? -EIO : 0;
+	helper_answer(&result, sizeof(result));
+	return 0;
 }

@@ -6,8 +6,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "cluster/engine/node/ports.h"
 #include "cluster/state/mirror_record.h"
+#include "daemons/clogd/devices/helper_actions.h"
 #include "daemons/shared/disk_scan.h"
 #include "daemons/shared/dm_table.h"
 #include "daemons/shared/legs_plan.h"
@@ -75,15 +75,14 @@ void legs_child_choose(const struct disk_roots *roots, const struct legs_request
 		       struct legs_mirror *mirror);
 
 /* --- legs_child_identify.c --- */
-/* In the lines that legs_child.h describes. */
-void legs_child_print_disks(const struct disk_devices *disks, uint16_t unusable);
+/* The disks as the daemon is told them. */
+void legs_child_tell_disks(const struct disk_devices *disks, uint16_t unusable,
+			   struct disk_devices *told);
 
-/* --- what the helper is called for (legs_child.h); each 0 or a negative errno --- */
-int legs_child_look(const struct legs_request *request);
-int legs_child_identify(const struct legs_request *request);
-int legs_child_errors(char *const *names); /* ended by NULL */
-int legs_child_change(const struct legs_request *request);
+/* --- what legs_child_act() calls; each 0 or a negative errno --- */
+int legs_child_look(const struct legs_request *request, struct helper_legs *answer);
+int legs_child_identify(const struct legs_request *request, struct disk_devices *told);
+int legs_child_change(const struct legs_request *request, uint32_t *ready_id);
 int legs_child_use(const struct legs_request *request);
-int legs_child_repair(const char *uuid, const char *task_word, const char *directory);
 
 #endif

@@ -10,7 +10,8 @@
 #include "cluster/state/label.h"
 #include "common/memory.h"
 #include "daemons/clogd/devices/block_tree.h"
-#include "daemons/clogd/devices/device_helper.h"
+#include "daemons/clogd/devices/device_child.h"
+#include "daemons/clogd/devices/helper_answer.h"
 #include "daemons/clogd/devices/queue_limits.h"
 #include "daemons/shared/device_lock.h"
 #include "daemons/shared/disk_id.h"
@@ -44,8 +45,13 @@ static int use_loaded(const char *name, bool is_mirror, bool is_internal)
 		return error;
 	}
 	error = dm_table_resume(name, is_internal);
-	if (!error && dm_table_state(name, &state) == 0)
-		printf("%s %s\n", state.number, name);
+	if (!error && dm_table_state(name, &state) == 0) {
+		struct helper_reloaded reloaded = {0};
+
+		(void)snprintf(reloaded.number, sizeof(reloaded.number), "%s", state.number);
+		(void)snprintf(reloaded.name, sizeof(reloaded.name), "%s", name);
+		helper_answer(&reloaded, sizeof(reloaded));
+	}
 	return error;
 }
 
@@ -159,8 +165,9 @@ static bool maps_labelled_disk(const char *device)
 	return label_is_id(id);
 }
 
-int limits_child_update(char *const *devices)
+int limits_child_update(char *const *words)
 {
+	char *const *devices = words + 1;
 	struct device_list mirrors = {0};
 	struct names names = {0};
 	int result = 0;
@@ -185,5 +192,5 @@ int limits_child_update(char *const *devices)
 	while (names.count)
 		free(names.list[--names.count]);
 	free((void *)names.list);
-	return fflush(stdout) ? -EIO : result;
+	return result;
 }

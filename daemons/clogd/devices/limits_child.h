@@ -6,12 +6,7 @@
 #ifndef CLOGD_DAEMONS_LIMITS_CHILD_H
 #define CLOGD_DAEMONS_LIMITS_CHILD_H
 
-#define LIMITS_CHILD_UPDATE "limits" /* MAJOR:MINOR... of devices that seem outdated */
-
-/*
- * `devices` ends with NULL. Prints MAJOR:MINOR and name of each device that it has reloaded. Returns 0 or a negative errno;
- * -EBUSY: a mirror is being changed, or a leg has had an error.
- */
-int limits_child_update(char *const *devices);
+/* HELPER_LIMITS. Returns 0 or a negative errno; -EBUSY: a mirror is being changed, or a leg has had an error. */
+int limits_child_update(char *const *words);
 
 #endif

@@ -11,7 +11,6 @@
 #include "daemons/clogd/devices/block_tree.h"
 #include "daemons/clogd/devices/device_helper.h"
 #include "daemons/clogd/devices/hazards.h"
-#include "daemons/clogd/devices/limits_child.h"
 #include "daemons/clogd/devices/pace.h"
 #include "daemons/clogd/devices/queue_limits.h"
 #include "daemons/clogd/process/log.h"
@@ -84,33 +83,34 @@ static void settle(struct limits_watch *watch)
 }
 
 /* Such a device is settled, even if the helper fails with another one and is run again. */
-static void take_reloaded(void *into, const char *line)
+static void note_reloaded(struct limits_watch *watch, const struct helper_reloaded *device)
 {
-	struct limits_watch *watch = into;
-	const char *name = line + strcspn(line, " ");
-	char device[DISK_NUMBER_SIZE];
-	const struct settled *seen;
+	const struct settled *seen = uuidmap_find(&watch->seen, device->number);
 	struct settled *copy;
 
-	bytes_put_raw(&watch->reloaded, name, strcspn(name, "\n"));
-	(void)snprintf(device, sizeof(device), "%.*s", (int)(name - line), line);
-	seen = uuidmap_find(&watch->seen, device);
+	bytes_put_u8(&watch->reloaded, ' ');
+	bytes_put_raw(&watch->reloaded, device->name, strlen(device->name));
 	if (!seen)
 		return;
-	free(uuidmap_remove(&watch->settled, device));
-	copy = memory_new(1, sizeof(*copy));
-	*copy = *seen;
+	free(uuidmap_remove(&watch->settled, device->number));
+	copy = memory_copy(seen, sizeof(*copy));
 	uuidmap_add(&watch->settled, copy->device, copy);
 }
 
 static void run_update(struct work *work)
 {
 	struct limits_watch *watch = (struct limits_watch *)work;
+	struct bytes_buffer answer = {0};
+	const struct helper_reloaded *devices;
 
-	watch->words[0] = LIMITS_CHILD_UPDATE;
+	watch->words[0] = HELPER_LIMITS;
 	watch->words[1 + watch->outdated_count] = NULL;
 	bytes_reset(&watch->reloaded);
-	watch->error = device_helper_ask(watch->words, watch, take_reloaded);
+	watch->error = device_helper_ask(watch->words, &answer);
+	devices = (const void *)answer.data;
+	for (size_t i = 0; i < answer.size / sizeof(*devices); i++)
+		note_reloaded(watch, &devices[i]);
+	bytes_free(&answer);
 }
 
 static void retry_later(struct limits_watch *watch)

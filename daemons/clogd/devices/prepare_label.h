@@ -5,7 +5,7 @@
 
 #include <limits.h>
 
-#include "daemons/clogd/devices/prepare.h"
+#include "daemons/clogd/devices/prepare_request.h"
 
 /* For execlp(): the one beside this program, which has the same version; else the search path decides. */
 void prepare_find_clogctl(char path[PATH_MAX]);

@@ -3,7 +3,7 @@
 #ifndef CLOGD_DAEMONS_PREPARE_REDEFINE_H
 #define CLOGD_DAEMONS_PREPARE_REDEFINE_H
 
-#include "daemons/clogd/devices/prepare.h"
+#include "daemons/clogd/devices/prepare_request.h"
 
 /* Finds and checks the disks, and stages the next table (daemons/shared/next_table.h). It loads and suspends nothing. */
 prepare_function prepare_redefine;

@@ -8,7 +8,7 @@
 
 #include "common/memory.h"
 #include "daemons/clogd/control/verified.h"
-#include "daemons/clogd/devices/legs_child.h"
+#include "daemons/clogd/devices/helper_actions.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/process/process.h"
 #include "daemons/clogd/runtime/disk_names.h"
@@ -220,7 +220,7 @@ static void seen(void *context, const char *uuid, int result, const struct legs_
 	struct runtime *runtime = context;
 
 	removals_helper_ended(&runtime->removals, uuid);
-	if (result == LEGS_CHILD_ABANDONED)
+	if (result == HELPER_ABANDONED)
 		error_watch_check_all(runtime->error_watch);
 	if (result == 0)
 		tending_follow(runtime, uuid, sight);

@@ -8,7 +8,6 @@
 #include "common/memory.h"
 #include "daemons/clogd/control/json_add.h"
 #include "daemons/clogd/devices/device_helper.h"
-#include "daemons/clogd/devices/prepare.h"
 #include "daemons/clogd/process/process.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
 #include "daemons/shared/next_table.h"
@@ -99,32 +98,17 @@ struct preparation {
 	struct vote vote;
 };
 
-static void take_vote(void *into, const char *line)
-{
-	struct vote *vote = into;
-	char id[DISK_ID_SIZE];
-	unsigned place;
-
-	_Static_assert(DISK_ID_SIZE == 160 && VOTE_REASON_SIZE == 512, "the widths below");
-	if (strcmp(line, PREPARE_AGREES "\n") == 0)
-		vote->agrees = true;
-	else if (sscanf(line, PREPARE_ID " %u %159s", &place, id) == 2 && place < DISK_PLACES)
-		memcpy(vote->ids[place], id, strlen(id) + 1);
-	else
-		(void)sscanf(line, PREPARE_REFUSES " %511[^\n]", vote->reason);
-}
-
 static void run(struct work *work)
 {
 	struct preparation *preparation = (struct preparation *)work;
 	struct vote *vote = &preparation->vote;
 	char serial[24];
-	const char *words[] = {PREPARE_ACTION, preparation->uuid, PROCESS_NODE_DIR,
-			       serial,         preparation->line, NULL};
+	const char *words[] = {HELPER_VOTE, preparation->uuid, PROCESS_NODE_DIR,
+			       serial,      preparation->line, NULL};
 	int error;
 
 	(void)snprintf(serial, sizeof(serial), "%" PRIu64, preparation->serial);
-	error = device_helper_ask(words, vote, take_vote);
+	error = device_helper_ask_one(words, vote, sizeof(*vote));
 	if (error)
 		vote->agrees = vote_refuse(vote, "clogd's helper process has failed: %s",
 					   strerror(-error));

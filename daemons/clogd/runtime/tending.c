@@ -9,7 +9,6 @@
 #include "cluster/state/label.h"
 #include "common/memory.h"
 #include "daemons/clogd/devices/device_helper.h"
-#include "daemons/clogd/devices/legs_child.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
 
@@ -38,7 +37,7 @@ static void take_line(void *into, const char *line)
 {
 	struct tending *tending = into;
 
-	if (sscanf(line, LEGS_CHILD_KEPT " %" SCNu16, &tending->kept) != 1 && !*tending->said)
+	if (sscanf(line, HELPER_KEPT " %" SCNu16, &tending->kept) != 1 && !*tending->said)
 		(void)snprintf(tending->said, sizeof(tending->said), "%.*s",
 			       (int)strcspn(line, "\n"), line);
 }
@@ -46,13 +45,17 @@ static void take_line(void *into, const char *line)
 static void run(struct work *work)
 {
 	struct tending *tending = (struct tending *)work;
-	const char *words[] = {LEGS_CHILD_TEND, tending->mirror.uuid, NULL};
+	const char *words[] = {HELPER_TEND, tending->mirror.uuid, NULL};
+	struct bytes_buffer said = {0};
 
 	if (tending->tries++)
 		clock_pause_ms(AGAIN_MS);
 	*tending->said = '\0';
 	tending->kept = 0;
-	tending->result = device_helper_ask(words, tending, take_line);
+	tending->result = device_helper_ask(words, &said);
+	bytes_put_u8(&said, 0);
+	take_line(tending, (const char *)said.data);
+	bytes_free(&said);
 }
 
 static void done(struct work *work)

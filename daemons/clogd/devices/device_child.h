@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The actions of the helper process on a mirror's device (helper_actions.h). Each returns 0 or a negative errno. */
+#ifndef CLOGD_DAEMONS_DEVICE_CHILD_H
+#define CLOGD_DAEMONS_DEVICE_CHILD_H
+
+int device_child_act(char *const *words);
+int device_child_flush(char *const *words);
+int device_child_list(char *const *words);
+
+/*
+ * Before the helper suspends a mirror. Blocks all signals, because one makes the kernel abandon the suspend: dm-mirror
+ * has stopped its recovery by then and does not restart it, and the next suspend waits forever. So whoever stops the daemon
+ * must spare the helper (KillMode in the unit). Also locks its memory, because its code may be stored on the mirror.
+ */
+void device_child_protect(void);
+
+#endif
