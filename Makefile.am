@@ -103,7 +103,7 @@ else
 endif
 
 # One file a run: the analyzer takes what it saw in one file for another's. `make
-# tidy TIDY="cluster/state/wire.c"` looks at some files only, named from the top.
+# tidy TIDY="cluster/state/wire/wire.c"` looks at some files only, named from the top.
 TIDY = $(sort $(filter %.c,$(SOURCES)))
 # How far the analyzer follows the paths through one function; this is clang's default.
 TIDY_NODES = 225000

@@ -15,9 +15,9 @@
 #include "cluster/engine/peers/housekeeping.h"
 #include "cluster/engine/proposals/proposals.h"
 #include "cluster/engine/recovery/recovery.h"
+#include "cluster/engine/tables/errors/synccount.h"
+#include "cluster/engine/tables/log/unmarked.h"
 #include "cluster/engine/tables/suspend.h"
-#include "cluster/engine/tables/synccount.h"
-#include "cluster/engine/tables/unmarked.h"
 
 #define SEND_AGAIN_MS 5
 

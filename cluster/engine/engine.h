@@ -146,7 +146,7 @@ void engine_propose(struct engine *engine, uint64_t now_ms, const char *uuid,
 /* Of the last proposal that this daemon has made for the mirror; PROPOSAL_NONE for any other. */
 void engine_proposal_status(const struct engine *engine, const char *uuid, uint64_t serial,
 			    struct proposal_status *status);
-/* The answer to ports->prepare. Identities must be valid (state/disk_set.h). */
+/* The answer to ports->prepare. Identities must be valid (state/record/disk_set.h). */
 void engine_prepared(struct engine *engine, uint64_t now_ms, const char *uuid, uint64_t serial,
 		     const struct vote *vote);
 /*

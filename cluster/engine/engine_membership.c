@@ -22,9 +22,9 @@
 #include "cluster/engine/progress.h"
 #include "cluster/engine/recovery/recovery.h"
 #include "cluster/engine/stack/reconciler.h"
-#include "cluster/engine/tables/carried.h"
-#include "cluster/engine/tables/newtable.h"
+#include "cluster/engine/tables/log/newtable.h"
 #include "cluster/engine/tables/rejoin.h"
+#include "cluster/engine/tables/restart/carried.h"
 
 static void port_send(void *context, struct bytes_buffer *message)
 {

@@ -24,12 +24,12 @@
 #include "cluster/engine/recovery/recovery.h"
 #include "cluster/engine/stack/reconciler.h"
 #include "cluster/engine/tables/attach.h"
-#include "cluster/engine/tables/logfailure.h"
-#include "cluster/engine/tables/newtable.h"
+#include "cluster/engine/tables/errors/logfailure.h"
+#include "cluster/engine/tables/log/newtable.h"
+#include "cluster/engine/tables/log/unmarked.h"
 #include "cluster/engine/tables/rejoin.h"
 #include "cluster/engine/tables/resume.h"
 #include "cluster/engine/tables/suspend.h"
-#include "cluster/engine/tables/unmarked.h"
 
 static bool keeps_disk(const struct locallog *log, const struct regionlog *state)
 {

@@ -10,7 +10,7 @@
 #include "cluster/engine/recovery/recovery.h"
 #include "cluster/engine/stack/preference.h"
 #include "cluster/engine/tables/attach.h"
-#include "cluster/engine/tables/logfailure.h"
+#include "cluster/engine/tables/errors/logfailure.h"
 #include "cluster/engine/tables/resume.h"
 #include "cluster/engine/tables/suspend.h"
 

@@ -15,15 +15,15 @@
 #include "cluster/engine/recovery/recovery.h"
 #include "cluster/engine/requests.h"
 #include "cluster/engine/stack/reconciler.h"
-#include "cluster/engine/tables/logfailure.h"
-#include "cluster/engine/tables/reconnect.h"
+#include "cluster/engine/tables/errors/logfailure.h"
+#include "cluster/engine/tables/errors/silentfailure.h"
+#include "cluster/engine/tables/errors/synccount.h"
+#include "cluster/engine/tables/log/unmarked.h"
 #include "cluster/engine/tables/rejoin.h"
+#include "cluster/engine/tables/restart/reconnect.h"
 #include "cluster/engine/tables/resume.h"
-#include "cluster/engine/tables/silentfailure.h"
 #include "cluster/engine/tables/suspend.h"
-#include "cluster/engine/tables/synccount.h"
 #include "cluster/engine/tables/tables.h"
-#include "cluster/engine/tables/unmarked.h"
 
 static void is_clean(struct engine *engine, struct locallog *log, struct instance *instance,
 		     const struct ulog_request *request)
@@ -69,7 +69,7 @@ static void status_info(struct engine *engine, struct locallog *log, struct inst
 	struct ulog_reply reply;
 	char line[ULOG_STATUS_SIZE];
 
-	/* This is how a helper learns that it must not resume the reads (cluster/state/stack.h). */
+	/* This is how a helper learns that it must not resume the reads (cluster/state/stack/stack.h). */
 	if (instance->args.labelled && !instance_knows_its_legs(engine, log, instance)) {
 		reply_error(engine, request, -EINVAL);
 		return;

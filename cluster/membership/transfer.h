@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #include "cluster/group/view.h"
-#include "cluster/state/wire.h"
+#include "cluster/state/wire/wire.h"
 
 struct membership_ports;
 

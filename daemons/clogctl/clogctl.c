@@ -5,9 +5,9 @@
 
 #include "common/printable.h"
 #include "config.h"
-#include "daemons/clogctl/commands/command.h"
-#include "daemons/clogctl/commands/on_node.h"
-#include "daemons/shared/label_task.h"
+#include "daemons/clogctl/cli/command.h"
+#include "daemons/clogctl/start/on_node.h"
+#include "daemons/shared/tasks/label_task.h"
 
 static const struct command *const commands[] = {
 	&create_command,    &up_command,           &down_command,   &adopt_command,

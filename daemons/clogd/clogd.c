@@ -6,8 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "daemons/clogd/devices/helper.h"
 #include "daemons/clogd/devices/helper_actions.h"
+#include "daemons/clogd/helper/helper.h"
 #include "daemons/clogd/kernel/netlink.h"
 #include "daemons/clogd/process/blackbox.h"
 #include "daemons/clogd/process/launcher.h"
@@ -16,7 +16,7 @@
 #include "daemons/clogd/runtime/runtime.h"
 #include "daemons/clogd/settings/options.h"
 #include "daemons/clogd/store/run_state.h"
-#include "daemons/shared/device_dm.h"
+#include "daemons/shared/dm/device_dm.h"
 
 #define EXIT_USAGE 2
 #define NAME       "clogd"

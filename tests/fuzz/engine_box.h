@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #include "cluster/engine/engine.h"
-#include "cluster/state/wire.h"
+#include "cluster/state/wire/wire.h"
 
 #define BOX_DEVICE       "254:3"
 #define BOX_DEVICE_BYTES (8U * 1024U)

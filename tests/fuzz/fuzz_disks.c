@@ -2,7 +2,7 @@
 /* Messages about disk sets: what is accepted can be encoded again, and whatever is learnt from it stays valid. */
 #include <assert.h>
 
-#include "cluster/state/wire_disks.h"
+#include "cluster/state/record/wire_disks.h"
 #include "tests/fuzz/fuzz.h"
 
 static void check_again(const struct disks_message *message, bool has_uuid)

@@ -3,9 +3,9 @@
 #include <assert.h>
 #include <string.h>
 
-#include "cluster/state/label_generations.h"
-#include "cluster/state/label_owner.h"
-#include "cluster/state/label_verdict.h"
+#include "cluster/state/label/label_generations.h"
+#include "cluster/state/label/label_owner.h"
+#include "cluster/state/label/label_verdict.h"
 #include "tests/fuzz/fuzz.h"
 
 #define HASHED_FROM 16

@@ -2,9 +2,9 @@
 /* Proposals and votes: what is accepted can be encoded again, and a record that takes a redefinition can be saved. */
 #include <assert.h>
 
-#include "cluster/state/mirror_apply.h"
-#include "cluster/state/redefine.h"
-#include "cluster/state/wire_proposal.h"
+#include "cluster/state/record/mirror_apply.h"
+#include "cluster/state/record/redefine.h"
+#include "cluster/state/record/wire_proposal.h"
 #include "tests/fuzz/fuzz.h"
 
 static void check_saved(const struct mirror_record *record)

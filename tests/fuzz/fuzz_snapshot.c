@@ -6,7 +6,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "cluster/state/replica.h"
+#include "cluster/state/replica/replica.h"
 #include "common/memory.h"
 #include "tests/fuzz/engine_box.h"
 #include "tests/fuzz/fuzz.h"

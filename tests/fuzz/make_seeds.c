@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/state/replica.h"
+#include "cluster/state/replica/replica.h"
 #include "common/ctlproto.h"
 #include "common/memory.h"
 #include "tests/unit/wire_samples.h"

@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/state/mirror_record.h"
-#include "cluster/state/wire.h"
+#include "cluster/state/record/mirror_record.h"
+#include "cluster/state/wire/wire.h"
 #include "common/memory.h"
 #include "tests/unit/unit.h"
 

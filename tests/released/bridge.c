@@ -11,8 +11,8 @@
 #include <string.h>
 
 #include "cluster/engine/legs/legs.h"
-#include "cluster/state/label_generations.h"
-#include "cluster/state/mirror_record.h"
+#include "cluster/state/label/label_generations.h"
+#include "cluster/state/record/mirror_record.h"
 #include "common/memory.h"
 #include "tests/released/mixed.h"
 

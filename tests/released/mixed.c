@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "cluster/state/wire.h"
+#include "cluster/state/wire/wire.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/checks/exposure.h"
 #include "tests/sim/kernel/kernel.h"

@@ -3,7 +3,7 @@
 #ifndef CLOGD_TESTS_FAKE_SYSFS_H
 #define CLOGD_TESTS_FAKE_SYSFS_H
 
-#include "daemons/shared/disk_scan.h"
+#include "daemons/shared/disks/disk_scan.h"
 
 extern const struct disk_roots FAKE_ROOTS; /* "sys" and "udev" */
 

@@ -3,7 +3,7 @@
 #ifndef CLOGD_TESTS_MIRROR_CLUSTER_H
 #define CLOGD_TESTS_MIRROR_CLUSTER_H
 
-#include "cluster/state/mirror_record.h"
+#include "cluster/state/record/mirror_record.h"
 #include "tests/lib/engine_harness.h"
 
 #define NODES   3

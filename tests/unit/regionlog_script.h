@@ -21,7 +21,7 @@
 
 #include <stddef.h>
 
-#include "cluster/state/regionlog.h"
+#include "cluster/state/log/regionlog.h"
 
 /* Runs the script; fails the test when a result is another. After each step the state survives a snapshot. */
 void regionlog_script_run(struct regionlog *log, const char *script);

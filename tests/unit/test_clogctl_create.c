@@ -5,8 +5,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "daemons/clogctl/commands/create_check.h"
-#include "daemons/clogctl/commands/labelled_cib.h"
+#include "daemons/clogctl/labels/create_check.h"
+#include "daemons/clogctl/start/labelled_cib.h"
 
 #define MIB UINT64_C(2048) /* sectors */
 

@@ -7,8 +7,8 @@
 
 #include "common/memory.h"
 #include "common/text_append.h"
-#include "daemons/clogctl/commands/command.h"
-#include "daemons/clogctl/commands/verify_copy.h"
+#include "daemons/clogctl/cli/command.h"
+#include "daemons/clogctl/verify/verify_copy.h"
 #include "tests/unit/clogctl_samples.h"
 
 #define LEG(state, rest) "{\"state\":\"" state "\"" rest "}"

@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "common/memory.h"
-#include "daemons/clogctl/commands/leg_redefine.h"
-#include "daemons/clogctl/commands/propose.h"
-#include "daemons/clogctl/commands/redefine.h"
+#include "daemons/clogctl/cli/propose.h"
+#include "daemons/clogctl/redefine/leg_redefine.h"
+#include "daemons/clogctl/redefine/redefine.h"
 #include "tests/unit/clogctl_samples.h"
 
 #define FIRST_ID 5

@@ -9,9 +9,9 @@
 #include <unistd.h>
 
 #include "common/disklog.h"
-#include "daemons/clogctl/commands/block_device.h"
-#include "daemons/clogctl/commands/disk_token.h"
-#include "daemons/clogctl/commands/redefine_disk.h"
+#include "daemons/clogctl/disks/disk_token.h"
+#include "daemons/clogctl/redefine/redefine_disk.h"
+#include "daemons/clogctl/tables/block_device.h"
 #include "daemons/shared/device_node.h"
 #include "tests/unit/clogctl_samples.h"
 

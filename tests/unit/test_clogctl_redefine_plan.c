@@ -6,8 +6,8 @@
 #include <unistd.h>
 
 #include "common/text_append.h"
-#include "daemons/clogctl/commands/managed.h"
-#include "daemons/clogctl/commands/redefine_plan.h"
+#include "daemons/clogctl/redefine/managed.h"
+#include "daemons/clogctl/redefine/redefine_plan.h"
 #include "tests/unit/clogctl_samples.h"
 
 #define TEXT_SIZE 1024

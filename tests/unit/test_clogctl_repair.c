@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "daemons/clogctl/commands/repair_plan.h"
+#include "daemons/clogctl/labels/repair_plan.h"
 
 #define MIB    UINT64_C(2048) /* sectors */
 #define FIRST  "label.00000000000000000000000000000001"

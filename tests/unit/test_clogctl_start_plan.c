@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "daemons/clogctl/commands/start_plan.h"
+#include "daemons/clogctl/start/start_plan.h"
 #include "tests/unit/clogctl_samples.h"
 
 #define SIZE       1000

@@ -10,8 +10,8 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-#include "daemons/clogctl/commands/block_device.h"
-#include "daemons/clogctl/commands/table_line.h"
+#include "daemons/clogctl/tables/block_device.h"
+#include "daemons/clogctl/tables/table_line.h"
 #include "tests/unit/clogctl_samples.h"
 
 #define MIB (1ULL << 20)

@@ -11,9 +11,9 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-#include "daemons/clogctl/commands/disk_extent.h"
-#include "daemons/clogctl/commands/disk_probe.h"
-#include "daemons/clogctl/commands/disk_users.h"
+#include "daemons/clogctl/disks/disk_extent.h"
+#include "daemons/clogctl/disks/disk_probe.h"
+#include "daemons/clogctl/disks/disk_users.h"
 
 #define MIB        (1024L * 1024L)
 #define PATIENT_MS 600000

@@ -7,11 +7,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/state/mirror_record.h"
+#include "cluster/state/record/mirror_record.h"
 #include "common/disklog.h"
 #include "common/text_append.h"
-#include "daemons/clogctl/commands/table_doubts.h"
-#include "daemons/shared/legs_file.h"
+#include "daemons/clogctl/tables/table_doubts.h"
+#include "daemons/shared/files/legs_file.h"
 #include "tests/unit/clogctl_samples.h"
 
 #define MIB    (UINT64_C(1) << 20)

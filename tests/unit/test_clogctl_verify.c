@@ -7,12 +7,12 @@
 #include <string.h>
 
 #include "common/memory.h"
-#include "daemons/clogctl/commands/verify_copy.h"
+#include "daemons/clogctl/compare/pace.h"
+#include "daemons/clogctl/compare/result.h"
+#include "daemons/clogctl/compare/verifier.h"
 #include "daemons/clogctl/print/text.h"
 #include "daemons/clogctl/print/verify_text.h"
-#include "daemons/clogctl/verify/pace.h"
-#include "daemons/clogctl/verify/result.h"
-#include "daemons/clogctl/verify/verifier.h"
+#include "daemons/clogctl/verify/verify_copy.h"
 #include "tests/unit/clogctl_samples.h"
 
 #define LEGS         3

@@ -11,10 +11,10 @@
 
 #include "common/memory.h"
 #include "common/text_append.h"
-#include "daemons/clogctl/commands/command.h"
-#include "daemons/clogctl/verify/leg_reader.h"
-#include "daemons/clogctl/verify/result.h"
-#include "daemons/clogctl/verify/verifier.h"
+#include "daemons/clogctl/cli/command.h"
+#include "daemons/clogctl/compare/leg_reader.h"
+#include "daemons/clogctl/compare/result.h"
+#include "daemons/clogctl/compare/verifier.h"
 #include "tests/unit/clogctl_samples.h"
 
 /* The sample's node is the second one. */

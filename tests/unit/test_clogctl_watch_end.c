@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "common/memory.h"
-#include "daemons/clogctl/commands/command.h"
+#include "daemons/clogctl/cli/command.h"
 #include "tests/unit/clogctl_samples.h"
 
 static unsigned int asked, ends_at;

@@ -6,11 +6,11 @@
 #include <string.h>
 
 #include "common/text_append.h"
-#include "daemons/clogd/devices/device_child.h"
 #include "daemons/clogd/devices/helper_actions.h"
-#include "daemons/shared/device_dm.h"
-#include "daemons/shared/device_find.h"
-#include "daemons/shared/device_lock.h"
+#include "daemons/clogd/helper/stack/device_child.h"
+#include "daemons/shared/dm/device_dm.h"
+#include "daemons/shared/dm/device_lock.h"
+#include "daemons/shared/labels/device_find.h"
 
 /* As /dev/mapper has it, and as dmsetup and the Pacemaker agent were given it. */
 #define MANGLED "gr\\xc3\\xb6\\xc3\\x9fe"

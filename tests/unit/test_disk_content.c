@@ -6,9 +6,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cluster/state/label.h"
+#include "cluster/state/label/label.h"
 #include "common/disklog.h"
-#include "daemons/shared/disk_content.h"
+#include "daemons/shared/disks/disk_content.h"
 
 #define SECTORS     16384
 #define OFFSET      64 /* sectors before the leg */

@@ -6,10 +6,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "daemons/shared/disk_id.h"
-#include "daemons/shared/disk_name.h"
-#include "daemons/shared/disk_scan.h"
-#include "daemons/shared/disk_set_file.h"
+#include "daemons/shared/disks/disk_id.h"
+#include "daemons/shared/disks/disk_name.h"
+#include "daemons/shared/disks/disk_scan.h"
+#include "daemons/shared/files/disk_set_file.h"
 #include "tests/unit/fake_sysfs.h"
 
 #define WWN    "6001405a3d1f0e2b7c9d4e5f60718293"

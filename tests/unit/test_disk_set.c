@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/state/mirror_merge.h"
-#include "cluster/state/regionlog.h"
-#include "cluster/state/wire_disks.h"
+#include "cluster/state/log/regionlog.h"
+#include "cluster/state/record/mirror_merge.h"
+#include "cluster/state/record/wire_disks.h"
 
 #define LOG_BIT (1U << LEGS_LOG_PLACE)
 

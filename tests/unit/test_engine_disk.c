@@ -4,7 +4,7 @@
 
 #include <errno.h>
 
-#include "cluster/state/wire.h"
+#include "cluster/state/wire/wire.h"
 #include "common/disklog.h"
 #include "common/regionset.h"
 #include "tests/lib/engine_harness.h"

@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/state/mirror_record.h"
-#include "cluster/state/wire_disks.h"
+#include "cluster/state/record/mirror_record.h"
+#include "cluster/state/record/wire_disks.h"
 #include "tests/lib/engine_harness.h"
 
 #define NODES   3

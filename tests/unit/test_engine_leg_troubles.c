@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "cluster/state/mirror_record.h"
+#include "cluster/state/record/mirror_record.h"
 #include "tests/lib/engine_harness.h"
 
 #define NODES 3

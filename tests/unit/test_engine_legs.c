@@ -8,9 +8,9 @@
 
 #include "cluster/engine/legs/legs_status.h"
 #include "cluster/engine/node/node.h"
-#include "cluster/state/mirror_record.h"
-#include "cluster/state/wire.h"
-#include "cluster/state/wire_legs.h"
+#include "cluster/state/record/mirror_record.h"
+#include "cluster/state/record/wire_legs.h"
+#include "cluster/state/wire/wire.h"
 #include "common/memory.h"
 #include "tests/lib/engine_harness.h"
 

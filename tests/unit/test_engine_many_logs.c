@@ -4,7 +4,7 @@
 
 #include <stdio.h>
 
-#include "cluster/state/mirror_record.h"
+#include "cluster/state/record/mirror_record.h"
 #include "tests/lib/engine_harness.h"
 
 #define TABLE  "131072 clustered-core 1024 nosync devices:5"

@@ -4,7 +4,7 @@
 
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/legs/legs_input.h"
-#include "cluster/state/wire.h"
+#include "cluster/state/wire/wire.h"
 #include "tests/unit/mirror_cluster.h"
 
 static void set_failing(struct harness *harness, uint16_t failing)

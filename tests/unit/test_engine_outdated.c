@@ -5,7 +5,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "cluster/state/wire.h"
+#include "cluster/state/wire/wire.h"
 #include "common/memory.h"
 #include "tests/lib/engine_harness.h"
 

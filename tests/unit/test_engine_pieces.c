@@ -2,7 +2,7 @@
 /* A log whose state is too much for one message: it is ordered in pieces, before the attach. */
 #include "tests/unit/unit.h"
 
-#include "cluster/state/mirror_record.h"
+#include "cluster/state/record/mirror_record.h"
 #include "common/disklog.h"
 #include "tests/lib/engine_harness.h"
 

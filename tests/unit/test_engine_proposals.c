@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "cluster/engine/legs/legs_input.h"
-#include "cluster/state/regionlog.h"
+#include "cluster/state/log/regionlog.h"
 #include "tests/unit/mirror_cluster.h"
 
 /* `legs`: for each leg the place that its disk has now, or 'n' for a new one. */

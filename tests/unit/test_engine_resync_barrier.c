@@ -4,7 +4,7 @@
 
 #include <errno.h>
 
-#include "cluster/state/mirror_record.h"
+#include "cluster/state/record/mirror_record.h"
 #include "common/regionset.h"
 #include "tests/lib/engine_harness.h"
 

@@ -2,7 +2,7 @@
 /* When the labels get their next generation, which reveals a leg that is restored from an earlier snapshot. */
 #include "tests/unit/unit.h"
 
-#include "cluster/state/label_generations.h"
+#include "cluster/state/label/label_generations.h"
 #include "tests/lib/engine_harness.h"
 
 #define LUID      0xffff888012340000ULL

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/state/wire.h"
+#include "cluster/state/wire/wire.h"
 #include "common/diskslots.h"
 #include "common/regionset.h"
 #include "tests/lib/engine_harness.h"

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/state/mirror_record.h"
+#include "cluster/state/record/mirror_record.h"
 #include "common/memory.h"
 #include "module/mark_cache.h"
 #include "tests/lib/engine_harness.h"

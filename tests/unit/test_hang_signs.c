@@ -10,7 +10,7 @@
 
 #include "daemons/clogd/devices/hang_findings.h"
 #include "daemons/clogd/devices/io_stalls.h"
-#include "daemons/clogd/devices/multipath.h"
+#include "daemons/clogd/helper/probe/multipath.h"
 
 static char directory[] = "/tmp/clogd-hang-XXXXXX";
 

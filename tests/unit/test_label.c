@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/state/label_verdict.h"
+#include "cluster/state/label/label_verdict.h"
 #include "common/disklog.h"
 
 #define A      0x1

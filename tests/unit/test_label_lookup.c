@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "common/memory.h"
-#include "daemons/shared/label_scan.h"
+#include "daemons/shared/labels/label_scan.h"
 
 #define MIRRORS 7
 

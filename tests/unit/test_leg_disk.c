@@ -9,7 +9,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "daemons/shared/leg_disk.h"
+#include "daemons/shared/disks/leg_disk.h"
 
 static char sysfs[32];
 

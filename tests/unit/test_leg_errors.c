@@ -2,7 +2,7 @@
 /* Which errors of a mirror's kernel need another table. */
 #include "tests/unit/unit.h"
 
-#include "daemons/clogd/devices/leg_errors.h"
+#include "daemons/clogd/helper/probe/leg_errors.h"
 
 static void writes_that_a_leg_missed_count(void **state)
 {

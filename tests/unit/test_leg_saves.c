@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "daemons/clogd/store/leg_saves.h"
-#include "daemons/shared/atomic_file.h"
+#include "daemons/shared/files/atomic_file.h"
 
 #define UUID    "LVM-saved"
 #define INDEX   "records.index"

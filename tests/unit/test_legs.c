@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "cluster/engine/legs/decide.h"
-#include "cluster/state/wire_legs.h"
+#include "cluster/state/record/wire_legs.h"
 
 #define ID   5
 #define HOUR UINT64_C(3600000)

@@ -8,9 +8,9 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
-#include "daemons/clogd/devices/legs_child_request.h"
-#include "daemons/shared/disk_set_file.h"
-#include "daemons/shared/table_cache.h"
+#include "daemons/clogd/helper/stack/legs_child_request.h"
+#include "daemons/shared/files/disk_set_file.h"
+#include "daemons/shared/files/table_cache.h"
 #include "tests/unit/fake_sysfs.h"
 
 #define A   "naa.5000c500000000aa"

@@ -5,10 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "daemons/clogd/devices/legs_child_disks.h"
-#include "daemons/shared/dm_table.h"
+#include "daemons/clogd/helper/stack/legs_child_disks.h"
+#include "daemons/shared/dm/dm_table.h"
+#include "daemons/shared/files/table_cache.h"
 #include "daemons/shared/sysfs.h"
-#include "daemons/shared/table_cache.h"
 
 static const char *wwid;            /* of the leg, whose sequence number never changes */
 static const char *mirror_sequence; /* of the mirror's device */

@@ -7,13 +7,13 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "daemons/clogd/devices/legs_child.h"
-#include "daemons/clogd/devices/legs_child_disks.h"
-#include "daemons/clogd/devices/legs_child_label.h"
-#include "daemons/clogd/devices/legs_child_request.h"
-#include "daemons/clogd/devices/legs_probe.h"
-#include "daemons/clogd/devices/multipath.h"
-#include "daemons/clogd/devices/observe.h"
+#include "daemons/clogd/helper/probe/legs_probe.h"
+#include "daemons/clogd/helper/probe/multipath.h"
+#include "daemons/clogd/helper/stack/legs_child.h"
+#include "daemons/clogd/helper/stack/legs_child_disks.h"
+#include "daemons/clogd/helper/stack/legs_child_label.h"
+#include "daemons/clogd/helper/stack/legs_child_request.h"
+#include "daemons/clogd/helper/stack/observe.h"
 
 #define SECOND_LEG 2U
 

@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "daemons/clogd/devices/legs_probe.h"
+#include "daemons/clogd/helper/probe/legs_probe.h"
 #include "daemons/shared/device_node.h"
-#include "daemons/shared/leg_disk.h"
+#include "daemons/shared/disks/leg_disk.h"
 
 #define SECTORS 16384
 

@@ -2,10 +2,10 @@
 /* What each operation makes of a mirror's record. */
 #include "tests/unit/unit.h"
 
-#include "cluster/state/mirror_apply.h"
-#include "cluster/state/mirror_merge.h"
-#include "cluster/state/regionlog.h"
-#include "cluster/state/wire.h"
+#include "cluster/state/log/regionlog.h"
+#include "cluster/state/record/mirror_apply.h"
+#include "cluster/state/record/mirror_merge.h"
+#include "cluster/state/wire/wire.h"
 
 #define UUID    "mirror-1"
 #define REGIONS 100

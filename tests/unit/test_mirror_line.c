@@ -5,7 +5,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "daemons/shared/mirror_line.h"
+#include "daemons/shared/dm/mirror_line.h"
 
 #define LINE                                                                       \
 	"userspace 6 mirror-1 clustered-disk 254:3 1024 sync devices:5 2 254:1 0 " \

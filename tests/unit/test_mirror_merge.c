@@ -4,8 +4,8 @@
 
 #include <string.h>
 
-#include "cluster/state/mirror_merge.h"
-#include "cluster/state/regionlog.h"
+#include "cluster/state/log/regionlog.h"
+#include "cluster/state/record/mirror_merge.h"
 
 #define UUID    "mirror-1"
 #define REGIONS 100

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "daemons/shared/device_node.h"
-#include "daemons/shared/new_disk.h"
+#include "daemons/shared/disks/new_disk.h"
 #include "tests/unit/fake_sysfs.h"
 
 #define WWID  "naa.60014050000000000000000000000001"

@@ -6,10 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "daemons/shared/next_table.h"
-#include "daemons/shared/proposal_line.h"
-#include "daemons/shared/redefine_text.h"
-#include "daemons/shared/table_cache.h"
+#include "daemons/shared/files/next_table.h"
+#include "daemons/shared/files/proposal_line.h"
+#include "daemons/shared/files/table_cache.h"
+#include "daemons/shared/tasks/redefine_text.h"
 #include "tests/unit/fake_sysfs.h"
 
 #define UUID "uuid-m"

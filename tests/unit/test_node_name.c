@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "common/memory.h"
-#include "daemons/clogctl/commands/node_name.h"
+#include "daemons/clogctl/cli/node_name.h"
 
 static const struct {
 	uint32_t id;

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "daemons/clogd/devices/hazards.h"
-#include "daemons/clogd/devices/queue_limits.h"
+#include "daemons/shared/disks/queue_limits.h"
 #include "tests/unit/fake_sysfs.h"
 
 #define DISK    "8:0"

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "cluster/state/repair.h"
+#include "cluster/state/log/repair.h"
 
 #define LEGS    3
 #define SECTORS (2 * REPAIR_PIECE_SECTORS + 4)

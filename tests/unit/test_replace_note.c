@@ -9,9 +9,9 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "daemons/shared/device_lock.h"
-#include "daemons/shared/dm_table.h"
-#include "daemons/shared/replace_note.h"
+#include "daemons/shared/dm/device_lock.h"
+#include "daemons/shared/dm/dm_table.h"
+#include "daemons/shared/files/replace_note.h"
 #include "tests/unit/fake_sysfs.h"
 
 #define OLD    "userspace 5 uuid-m clustered-disk 253:9 1024 devices:5 2 253:1 0 253:2 0"

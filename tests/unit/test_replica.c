@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/state/replica.h"
+#include "cluster/state/replica/replica.h"
 #include "common/memory.h"
 
 static struct replica_outcome apply(struct replica *replica, uint32_t node, struct wire_op *op)

@@ -5,7 +5,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "cluster/state/stack.h"
+#include "cluster/state/stack/stack.h"
 #include "common/text_append.h"
 
 #define LENGTH     1024

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "cluster/state/replica.h"
+#include "cluster/state/replica/replica.h"
 #include "common/memory.h"
 
 #define UUID    "LVM-log"

@@ -5,7 +5,7 @@
 #include <json-c/json.h>
 #include <string.h>
 
-#include "cluster/state/mirror_record.h"
+#include "cluster/state/record/mirror_record.h"
 #include "common/printable.h"
 #include "daemons/clogctl/answers/region_map.h"
 #include "daemons/clogctl/answers/status.h"

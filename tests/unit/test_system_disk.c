@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "daemons/clogd/devices/system_disk.h"
+#include "daemons/shared/disks/system_disk.h"
 
 /* / is on the volume 253:5, which is on the mirror 253:2 and the disk 8:0; /usr on the mirror 253:3; /srv on 253:4. */
 static const char make[] =

@@ -9,7 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "daemons/shared/table_cache.h"
+#include "daemons/shared/files/table_cache.h"
 
 #define UUID   "LVM-log"
 #define STORES 2000

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/state/wire.h"
+#include "cluster/state/wire/wire.h"
 #include "common/memory.h"
 #include "tests/unit/wire_golden.h"
 #include "tests/unit/wire_samples.h"

@@ -5,7 +5,7 @@
 
 #include <stddef.h>
 
-#include "cluster/state/wire.h"
+#include "cluster/state/wire/wire.h"
 
 #define WIRE_SAMPLE_UUID "LVM-sample"
 

@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "cluster/state/disk_set.h"
+#include "cluster/state/record/disk_set.h"
 #include "common/ulog.h"
 
 enum hang_answer {

@@ -2,7 +2,7 @@
 /*
  * Whether this node has the right disks for a mirror.
  *
- * The record of each mirror with a device-set number has its disk set (state/disk_set.h). The first table with
+ * The record of each mirror with a device-set number has its disk set (state/record/disk_set.h). The first table with
  * a new number defines it. Each later table is compared with it before it is attached, and so is each observation of the
  * legs. While an older daemon is a member, the set is obeyed and does not change.
  */

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Private to this directory; identity.h explains its purpose. Masks have a bit for each place (state/disk_set.h). */
+/* Private to this directory; identity.h explains its purpose. Masks have a bit for each place (state/record/disk_set.h). */
 #ifndef CLOGD_CLUSTER_IDENTITY_INTERNAL_H
 #define CLOGD_CLUSTER_IDENTITY_INTERNAL_H
 
 #include "cluster/engine/identity/identity.h"
-#include "cluster/state/label_generations.h"
-#include "cluster/state/mirror_merge.h"
+#include "cluster/state/label/label_generations.h"
 #include "cluster/state/nodelist.h"
-#include "cluster/state/wire_disks.h"
+#include "cluster/state/record/mirror_merge.h"
+#include "cluster/state/record/wire_disks.h"
 #include "common/uuidmap.h"
 
 /* Foreign disks that a node could use instead of some that are out of use. */

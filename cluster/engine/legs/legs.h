@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Legs that fail and come back. This directory learns how the disks of this node's mirrors are doing, and agrees with the
- * other nodes on which of them to use. The result is the mirror's record (cluster/state/mirror_record.h).
+ * other nodes on which of them to use. The result is the mirror's record (cluster/state/record/mirror_record.h).
  *
  *  1. Notice. After an error from the kernel, an event from device-mapper or an alarm from another node, a helper looks at
  *     the disks, and the node reports what fails there: its view (legs_views.c).
@@ -19,8 +19,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "cluster/state/mirror_merge.h"
 #include "cluster/state/nodelist.h"
+#include "cluster/state/record/mirror_merge.h"
 
 struct engine;
 struct instance;

@@ -6,7 +6,7 @@
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/unfenced.h"
 #include "cluster/engine/peers/unseen.h"
-#include "cluster/state/label.h"
+#include "cluster/state/label/label.h"
 
 /*
  * The nodes have quorum, but too few of them have a daemon: a missing one may have taken part in a change while the

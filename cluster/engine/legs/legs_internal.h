@@ -4,8 +4,8 @@
 #define CLOGD_CLUSTER_LEGS_INTERNAL_H
 
 #include "cluster/engine/legs/watch.h"
-#include "cluster/state/mirror_apply.h"
-#include "cluster/state/mirror_merge.h"
+#include "cluster/state/record/mirror_apply.h"
+#include "cluster/state/record/mirror_merge.h"
 
 struct legs_message;
 

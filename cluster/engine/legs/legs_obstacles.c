@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "cluster/engine/node/node.h"
-#include "cluster/state/label.h"
+#include "cluster/state/label/label.h"
 
 /* A disk that returns is written to at once: it gets what it missed, or the log. */
 #define ON_TRIAL_MS 60000

@@ -4,7 +4,7 @@
 #include "cluster/engine/legs/legs_input.h"
 #include "cluster/engine/legs/legs_internal.h"
 #include "cluster/engine/node/node.h"
-#include "cluster/state/wire_legs.h"
+#include "cluster/state/record/wire_legs.h"
 
 enum engine_offline legs_set_offline(struct engine *engine, const char *uuid, unsigned int place,
 				     bool offline)

@@ -5,7 +5,7 @@
 #include "cluster/engine/legs/legs_internal.h"
 #include "cluster/engine/legs/legs_status.h"
 #include "cluster/engine/node/node.h"
-#include "cluster/state/wire_legs.h"
+#include "cluster/state/record/wire_legs.h"
 #include "common/planted.h"
 
 /* All nodes could read the log device when they last looked. */

@@ -8,7 +8,7 @@
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/unfenced.h"
-#include "cluster/state/wire_legs.h"
+#include "cluster/state/record/wire_legs.h"
 
 #define ALL_VIEWS_MS    1500 /* for the other nodes to report their views */
 #define ORDERED_MS      5000 /* a change that has not come back by then was lost */

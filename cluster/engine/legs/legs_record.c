@@ -7,8 +7,8 @@
 #include "cluster/engine/legs/legs_input.h"
 #include "cluster/engine/legs/legs_internal.h"
 #include "cluster/engine/node/node.h"
-#include "cluster/state/wire_disks.h"
-#include "cluster/state/wire_legs.h"
+#include "cluster/state/record/wire_disks.h"
+#include "cluster/state/record/wire_legs.h"
 
 static void note_id(struct legs_watch *watch, uint32_t devices_id)
 {

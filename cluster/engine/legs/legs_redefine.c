@@ -6,7 +6,7 @@
 #include "cluster/engine/node/comparisons.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/unfenced.h"
-#include "cluster/state/redefine.h"
+#include "cluster/state/record/redefine.h"
 
 static struct objection for_now(const char *reason)
 {

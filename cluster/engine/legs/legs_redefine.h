@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A mirror in use gets other disks or a larger size (cluster/state/proposal.h): what that means for its legs. */
+/* A mirror in use gets other disks or a larger size (cluster/state/record/proposal.h): what that means for its legs. */
 #ifndef CLOGD_CLUSTER_LEGS_REDEFINE_H
 #define CLOGD_CLUSTER_LEGS_REDEFINE_H
 
-#include "cluster/state/mirror_record.h"
-#include "cluster/state/proposal.h"
+#include "cluster/state/record/mirror_record.h"
+#include "cluster/state/record/proposal.h"
 
 struct engine;
 

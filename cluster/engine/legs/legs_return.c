@@ -7,7 +7,7 @@
 #include "cluster/engine/legs/legs_input.h"
 #include "cluster/engine/legs/legs_internal.h"
 #include "cluster/engine/node/node.h"
-#include "cluster/state/wire_legs.h"
+#include "cluster/state/record/wire_legs.h"
 #include "common/planted.h"
 
 /* For the other daemons to send the missed regions. One that does not know them sends nothing. */

@@ -14,7 +14,7 @@
 #include <string.h>
 
 #include "cluster/engine/node/node.h"
-#include "cluster/state/wire_legs.h"
+#include "cluster/state/record/wire_legs.h"
 
 /* The look for the next view may have begun already, and one view may be on its way. */
 #define EARLY_VIEWS 2

@@ -6,7 +6,7 @@
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/legs/legs_internal.h"
 #include "cluster/engine/node/node.h"
-#include "cluster/state/wire_legs.h"
+#include "cluster/state/record/wire_legs.h"
 
 static struct legs_question ask_alone(const struct engine *engine, const char *uuid,
 				      const struct mirror_shape *shape, uint16_t absent,

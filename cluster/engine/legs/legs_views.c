@@ -8,7 +8,7 @@
 #include "cluster/engine/legs/legs_input.h"
 #include "cluster/engine/legs/legs_silent.h"
 #include "cluster/engine/node/node.h"
-#include "cluster/state/wire_legs.h"
+#include "cluster/state/record/wire_legs.h"
 #include "common/memory.h"
 #include "common/planted.h"
 

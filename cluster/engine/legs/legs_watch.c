@@ -8,7 +8,7 @@
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/legs/legs_input.h"
 #include "cluster/engine/node/node.h"
-#include "cluster/state/stack.h"
+#include "cluster/state/stack/stack.h"
 #include "common/memory.h"
 
 struct legs *legs_need(struct engine *engine)

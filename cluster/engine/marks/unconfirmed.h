@@ -12,7 +12,7 @@
 
 #include <stdint.h>
 
-#include "cluster/state/wire.h"
+#include "cluster/state/wire/wire.h"
 #include "common/regionset.h"
 
 /* Two generations: the older one goes when its last message has come back, however many are sent meanwhile. */

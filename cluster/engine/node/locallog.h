@@ -10,7 +10,7 @@
 #include <stdint.h>
 
 #include "cluster/engine/node/ports.h"
-#include "cluster/state/regionlog.h"
+#include "cluster/state/log/regionlog.h"
 #include "common/logargs.h"
 #include "common/regionset.h"
 #include "common/ulog.h"
@@ -70,7 +70,7 @@ struct instance {
 	enum instance_state state;
 	bool reconnect; /* its kernel knew an earlier daemon */
 	bool constructed_again; /* by its kernel, though it was known here: a late answer of an earlier daemon; a RESUME follows */
-	bool lacks_guard; /* its last attempt to reconnect was refused (tables/reconnect.h) */
+	bool lacks_guard; /* its last attempt to reconnect was refused (tables/restart/reconnect.h) */
 	bool was_resumed;
 	/* Suspended, it was attached again by a reconnect: perhaps only for a thread that asks late (log->live_luid tells). */
 	bool may_be_suspended;
@@ -130,10 +130,10 @@ struct instance {
 	} errors;
 	bool gets_other_legs;   /* refused, and its table is being changed (legs/) */
 	bool is_left_suspended; /* refused, and its device suspended for that (tables/outdated.c) */
-	bool writes_unmarked; /* refused, and a mark as well since its RESUME (tables/unmarked.c) */
+	bool writes_unmarked; /* refused, and a mark as well since its RESUME (tables/log/unmarked.c) */
 	/* It writes to one leg what it has marked, or holds all writes since a mark was refused, until it has another table. */
 	bool needs_table;
-	bool wants_table; /* it works, but only a new table can be told that all is in sync (tables/synccount.c) */
+	bool wants_table; /* it works, but only a new table can be told that all is in sync (tables/errors/synccount.c) */
 
 	/* The log device: disk/. */
 	int handle; /* -1: none, or it could not be opened: each access tries that again */

@@ -11,13 +11,13 @@
 #include "cluster/engine/node/ports.h"
 #include "cluster/membership/membership.h"
 #include "cluster/state/nodelist.h"
-#include "cluster/state/replica.h"
-#include "cluster/state/wire_disks.h"
+#include "cluster/state/record/wire_disks.h"
+#include "cluster/state/replica/replica.h"
 #include "common/uuidmap.h"
 
 struct carried;   /* carried.c */
 struct oneleg;    /* oneleg.c */
-struct orphan;    /* tables/orphan.c */
+struct orphan;    /* tables/restart/orphan.c */
 struct disk_wait; /* a job that is out; logdisk.c */
 struct legs;      /* which legs mirrors use; legs/legs_internal.h */
 struct identity;  /* which disks mirrors have; identity/identity_internal.h */
@@ -73,8 +73,8 @@ struct engine {
 	struct oneleg *oneleg;
 	struct uuidmap live_tables; /* livetable.c */
 	uint64_t tidy_tables_ms;    /* when to look for those that are too old */
-	struct uuidmap reconnects;  /* tables/reconnect.c */
-	struct uuidmap interrupted; /* tables/interrupted.c */
+	struct uuidmap reconnects;  /* tables/restart/reconnect.c */
+	struct uuidmap interrupted; /* tables/restart/interrupted.c */
 	struct orphan *orphans;
 	uint64_t last_flush;         /* of any mirror's legs: its serial number */
 	struct uuidmap outdated;     /* tables/outdated.c */

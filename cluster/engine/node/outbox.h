@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "cluster/state/wire.h"
+#include "cluster/state/wire/wire.h"
 
 struct outbox;
 

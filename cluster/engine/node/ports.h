@@ -10,11 +10,11 @@
 #include <stdint.h>
 
 #include "cluster/group/view.h"
-#include "cluster/state/disk_set.h"
 #include "cluster/state/fencings.h"
+#include "cluster/state/log/repair.h"
 #include "cluster/state/nodelist.h"
-#include "cluster/state/proposal.h"
-#include "cluster/state/repair.h"
+#include "cluster/state/record/disk_set.h"
+#include "cluster/state/record/proposal.h"
 #include "common/comparison.h"
 #include "common/device_gone.h"
 #include "common/ulog.h"
@@ -151,7 +151,7 @@ enum engine_limit {
 	ENGINE_LIMIT_HERE, /* there is no quorum, or some daemon is older or just joins */
 	ENGINE_LIMIT_NO_LOG,
 };
-struct legs_layout; /* state/mirror_record.h */
+struct legs_layout; /* state/record/mirror_record.h */
 
 /* Answer of flush_legs: there was nothing to flush, and will not be soon. */
 #define LEGS_WITHOUT_CACHE 1

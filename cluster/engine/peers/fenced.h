@@ -14,7 +14,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "cluster/state/wire.h"
+#include "cluster/state/wire/wire.h"
 
 struct engine;
 

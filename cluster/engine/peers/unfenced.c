@@ -2,7 +2,7 @@
 #include "cluster/engine/peers/unfenced.h"
 
 #include "cluster/engine/node/node.h"
-#include "cluster/state/mirror_record.h"
+#include "cluster/state/record/mirror_record.h"
 #include "common/planted.h"
 
 const struct nodelist *unfenced_nodes(const struct engine *engine)

@@ -7,7 +7,7 @@
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/fenced.h"
 #include "cluster/engine/peers/peers.h"
-#include "cluster/state/attendance.h"
+#include "cluster/state/replica/attendance.h"
 #include "common/disklog.h"
 #include "common/memory.h"
 #include "common/planted.h"

@@ -10,8 +10,8 @@
 #include "cluster/engine/legs/legs_redefine.h"
 #include "cluster/engine/node/livetable.h"
 #include "cluster/engine/node/node.h"
-#include "cluster/state/redefine.h"
-#include "cluster/state/wire_proposal.h"
+#include "cluster/state/record/redefine.h"
+#include "cluster/state/record/wire_proposal.h"
 #include "common/memory.h"
 #include "common/planted.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A command on one node asks something of all nodes (cluster/state/proposal.h). One proposal is open for a mirror at a time.
+ * A command on one node asks something of all nodes (cluster/state/record/proposal.h). One proposal is open for a mirror at a time.
  *
  *  1. The proposal is ordered. Each member has its helper prepare for it (ports->prepare), and votes.
  *  2. The last vote closes it, on all members at the same position. If all have agreed to a redefinition, the record changes
@@ -14,7 +14,7 @@
 
 #include <stdint.h>
 
-#include "cluster/state/proposal.h"
+#include "cluster/state/record/proposal.h"
 
 struct engine;
 struct wire_op;

@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "cluster/state/repair.h"
+#include "cluster/state/log/repair.h"
 
 struct engine;
 struct instance;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * When the kernel fails to copy a region and several legs are complete, a helper copies it sector by sector (state/repair.h).
+ * When the kernel fails to copy a region and several legs are complete, a helper copies it sector by sector (state/log/repair.h).
  *
  * The helper writes to the first leg too, so no node may write the region meanwhile. The kernel's own copy has arranged for
  * that, and it stays so while the SET_REGION_SYNC that reports the failure is not answered: this kernel holds its writes, a

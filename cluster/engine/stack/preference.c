@@ -5,7 +5,7 @@
 
 #include "cluster/engine/legs/watch.h"
 #include "cluster/engine/node/node.h"
-#include "cluster/state/stack.h"
+#include "cluster/state/stack/stack.h"
 
 /* -1: none is preferred, or that disk has left the mirror. */
 static int preferred_place(const struct engine *engine, const struct legs_watch *watch)

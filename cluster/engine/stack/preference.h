@@ -14,7 +14,7 @@
 
 struct engine;
 
-/* `id`: an identity of the disk (state/disk_set.h); "": none is preferred. */
+/* `id`: an identity of the disk (state/record/disk_set.h); "": none is preferred. */
 void preference_set(struct engine *engine, const char *uuid, const char *id);
 /* Puts it into force or out of it; to be called when the mirror's state or record may have changed. */
 void preference_follow(struct engine *engine, const char *uuid);

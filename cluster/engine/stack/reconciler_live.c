@@ -10,7 +10,7 @@
 #include "cluster/engine/peers/peers.h"
 #include "cluster/engine/stack/reconciler.h"
 #include "cluster/engine/stack/reconciler_internal.h"
-#include "cluster/state/label.h"
+#include "cluster/state/label/label.h"
 #include "common/memory.h"
 
 #define ASK_AGAIN_MS      5000

@@ -10,13 +10,13 @@
 #include "cluster/engine/node/outbox.h"
 #include "cluster/engine/peers/peers.h"
 #include "cluster/engine/peers/unseen.h"
-#include "cluster/engine/tables/interrupted.h"
-#include "cluster/engine/tables/newtable.h"
+#include "cluster/engine/tables/log/newtable.h"
+#include "cluster/engine/tables/log/statepieces.h"
+#include "cluster/engine/tables/log/tables_log.h"
+#include "cluster/engine/tables/log/unmarked.h"
 #include "cluster/engine/tables/refusal.h"
-#include "cluster/engine/tables/statepieces.h"
-#include "cluster/engine/tables/tables_internal.h"
+#include "cluster/engine/tables/restart/interrupted.h"
 #include "cluster/engine/tables/tablestate.h"
-#include "cluster/engine/tables/unmarked.h"
 
 /* Other legs than before, which all nodes change to and which have the same data: the bits of the log hold for them. */
 static void take_over_devices(struct engine *engine, struct locallog *log,

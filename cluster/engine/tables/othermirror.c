@@ -3,7 +3,7 @@
 
 #include "cluster/engine/node/livetable.h"
 #include "cluster/engine/node/node.h"
-#include "cluster/engine/tables/tables_internal.h"
+#include "cluster/engine/tables/log/tables_log.h"
 
 /* Whoever resumes the device waits as well: better a table that may be a second one than a device that hangs. */
 #define ANSWER_MS 5000

@@ -19,10 +19,10 @@
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/recovery/recovery.h"
 #include "cluster/engine/stack/reconciler.h"
+#include "cluster/engine/tables/log/tables_log.h"
+#include "cluster/engine/tables/log/unmarked.h"
 #include "cluster/engine/tables/refusal.h"
-#include "cluster/engine/tables/tables_internal.h"
 #include "cluster/engine/tables/tablestate.h"
-#include "cluster/engine/tables/unmarked.h"
 
 #define OTHER_DEVICES                                                     \
 	"this table's device-set number is not that of the other nodes; " \

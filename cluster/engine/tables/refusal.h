@@ -3,7 +3,7 @@
 #ifndef CLOGD_CLUSTER_REFUSAL_H
 #define CLOGD_CLUSTER_REFUSAL_H
 
-#include "cluster/state/regionlog.h"
+#include "cluster/state/log/regionlog.h"
 
 struct engine;
 struct instance;

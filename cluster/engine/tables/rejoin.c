@@ -12,9 +12,9 @@
 #include "cluster/engine/recovery/recovery.h"
 #include "cluster/engine/stack/reconciler.h"
 #include "cluster/engine/tables/attach.h"
+#include "cluster/engine/tables/log/tables_log.h"
+#include "cluster/engine/tables/log/written.h"
 #include "cluster/engine/tables/suspend.h"
-#include "cluster/engine/tables/tables_internal.h"
-#include "cluster/engine/tables/written.h"
 #include "common/planted.h"
 
 static void clear(struct engine *engine, struct locallog *log, const struct regionset *regions)

@@ -9,7 +9,7 @@
 #include "common/memory.h"
 #include "common/printable.h"
 #include "common/text_append.h"
-#include "daemons/shared/label_file.h"
+#include "daemons/shared/files/label_file.h"
 
 #define MAPPER    "/dev/mapper/"
 #define NAMED_MAX 6 /* logs named in a message */

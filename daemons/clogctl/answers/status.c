@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/state/label.h"
+#include "cluster/state/label/label.h"
 #include "common/memory.h"
 #include "common/printable.h"
 #include "daemons/clogctl/answers/json_read.h"

@@ -2,11 +2,11 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "cluster/state/label.h"
+#include "cluster/state/label/label.h"
 #include "common/size_text.h"
-#include "daemons/clogctl/commands/leg_name.h"
-#include "daemons/clogctl/commands/redefine.h"
+#include "daemons/clogctl/legs/leg_name.h"
 #include "daemons/clogctl/print/text.h"
+#include "daemons/clogctl/redefine/redefine.h"
 
 #define SIZE_OF_LEGS  UINT64_MAX
 #define TIMEOUT_MAX_S 3600

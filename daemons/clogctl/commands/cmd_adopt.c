@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemons/clogctl/commands/labelled_device.h"
-#include "daemons/clogctl/commands/on_node.h"
-#include "daemons/shared/label_file.h"
+#include "daemons/clogctl/start/labelled_device.h"
+#include "daemons/clogctl/start/on_node.h"
+#include "daemons/shared/files/label_file.h"
 
 static const struct option options[] = {
 	{"dry-run", no_argument, NULL, 'n'},

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "daemons/clogctl/answers/find_log.h"
-#include "daemons/clogctl/commands/command.h"
+#include "daemons/clogctl/cli/command.h"
 #include "daemons/clogctl/print/check_line.h"
 
 static const struct option no_options[] = {{NULL, 0, NULL, 0}};

@@ -2,11 +2,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemons/clogctl/commands/confirm.h"
-#include "daemons/clogctl/commands/on_node.h"
-#include "daemons/clogctl/commands/start_ask.h"
+#include "daemons/clogctl/cli/confirm.h"
+#include "daemons/clogctl/start/on_node.h"
+#include "daemons/clogctl/start/start_ask.h"
 #include "daemons/shared/clock.h"
-#include "daemons/shared/label_file.h"
+#include "daemons/shared/files/label_file.h"
 
 #define AGAIN_MS 100
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <string.h>
 
-#include "daemons/clogctl/commands/labelled_down.h"
-#include "daemons/clogctl/commands/on_node.h"
+#include "daemons/clogctl/start/labelled_down.h"
+#include "daemons/clogctl/start/on_node.h"
 
 static const struct option options[] = {
 	{"local", no_argument, NULL, 'l'},

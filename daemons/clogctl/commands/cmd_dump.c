@@ -8,7 +8,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "daemons/clogctl/commands/command.h"
+#include "daemons/clogctl/cli/command.h"
 
 enum { OPTION_SHOW = 256 };
 

@@ -2,8 +2,8 @@
 #include <stdlib.h>
 
 #include "common/memory.h"
-#include "daemons/clogctl/commands/examine_report.h"
-#include "daemons/clogctl/commands/labelled_command.h"
+#include "daemons/clogctl/labels/examine_report.h"
+#include "daemons/clogctl/start/labelled_command.h"
 
 static const struct option options[] = {
 	{"json", no_argument, NULL, 'j'},

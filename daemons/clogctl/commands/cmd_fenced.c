@@ -2,8 +2,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "daemons/clogctl/commands/command.h"
-#include "daemons/clogctl/commands/node_name.h"
+#include "daemons/clogctl/cli/command.h"
+#include "daemons/clogctl/cli/node_name.h"
 
 static const struct option no_options[] = {{NULL, 0, NULL, 0}};
 

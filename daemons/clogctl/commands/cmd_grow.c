@@ -2,8 +2,8 @@
 #include <inttypes.h>
 
 #include "common/size_text.h"
-#include "daemons/clogctl/commands/redefine.h"
 #include "daemons/clogctl/print/text.h"
+#include "daemons/clogctl/redefine/redefine.h"
 
 enum { OPTION_SIZE = 256, OPTION_DRY_RUN };
 

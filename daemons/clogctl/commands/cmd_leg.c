@@ -2,10 +2,10 @@
 #include <string.h>
 
 #include "daemons/clogctl/commands/leg_change.h"
-#include "daemons/clogctl/commands/leg_name.h"
-#include "daemons/clogctl/commands/leg_order.h"
-#include "daemons/clogctl/commands/leg_prefer.h"
-#include "daemons/clogctl/commands/leg_redefine.h"
+#include "daemons/clogctl/legs/leg_name.h"
+#include "daemons/clogctl/legs/leg_order.h"
+#include "daemons/clogctl/legs/leg_prefer.h"
+#include "daemons/clogctl/redefine/leg_redefine.h"
 
 enum { OPTION_SPARE = 256, OPTION_FORCE, OPTION_DRY_RUN };
 

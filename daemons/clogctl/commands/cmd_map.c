@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "daemons/clogctl/commands/command.h"
+#include "daemons/clogctl/cli/command.h"
 #include "daemons/clogctl/print/map_picture.h"
 #include "daemons/clogctl/print/terminal.h"
 

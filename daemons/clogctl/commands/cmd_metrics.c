@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <stdio.h>
 
-#include "daemons/clogctl/commands/command.h"
+#include "daemons/clogctl/cli/command.h"
 #include "daemons/clogctl/print/metrics_text.h"
 
 static const struct option no_options[] = {{NULL, 0, NULL, 0}};

@@ -2,7 +2,7 @@
 #include <stdio.h>
 
 #include "common/rate_text.h"
-#include "daemons/clogctl/commands/command.h"
+#include "daemons/clogctl/cli/command.h"
 
 static const struct option no_options[] = {{NULL, 0, NULL, 0}};
 

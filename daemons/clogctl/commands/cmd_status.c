@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "daemons/clogctl/commands/command.h"
+#include "daemons/clogctl/cli/command.h"
 #include "daemons/clogctl/print/status_table.h"
 #include "daemons/clogctl/print/terminal.h"
 #include "daemons/clogctl/print/trouble.h"

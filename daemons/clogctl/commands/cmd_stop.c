@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <stddef.h>
 
-#include "daemons/clogctl/commands/command.h"
+#include "daemons/clogctl/cli/command.h"
 
 enum { OPT_FORCE = 256 };
 

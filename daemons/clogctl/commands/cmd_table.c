@@ -5,11 +5,11 @@
 #include <unistd.h>
 
 #include "common/size_text.h"
-#include "daemons/clogctl/commands/command.h"
-#include "daemons/clogctl/commands/table_doubts.h"
-#include "daemons/clogctl/commands/table_line.h"
-#include "daemons/clogctl/commands/table_start.h"
+#include "daemons/clogctl/cli/command.h"
 #include "daemons/clogctl/print/text.h"
+#include "daemons/clogctl/start/table_start.h"
+#include "daemons/clogctl/tables/table_doubts.h"
+#include "daemons/clogctl/tables/table_line.h"
 
 #define REASON_SIZE 512
 

@@ -2,10 +2,10 @@
 #include <stdlib.h>
 
 #include "common/memory.h"
-#include "daemons/clogctl/commands/labelled_all.h"
-#include "daemons/clogctl/commands/labelled_device.h"
-#include "daemons/clogctl/commands/labelled_up.h"
-#include "daemons/clogctl/commands/on_node.h"
+#include "daemons/clogctl/start/labelled_all.h"
+#include "daemons/clogctl/start/labelled_device.h"
+#include "daemons/clogctl/start/labelled_up.h"
+#include "daemons/clogctl/start/on_node.h"
 
 static const struct option options[] = {
 	{"local", no_argument, NULL, 'l'},   {"all", no_argument, NULL, 'a'},

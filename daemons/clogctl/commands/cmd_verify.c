@@ -6,9 +6,9 @@
 #include "common/memory.h"
 #include "common/rate_text.h"
 #include "common/time_text.h"
-#include "daemons/clogctl/commands/command.h"
-#include "daemons/clogctl/commands/verify_log.h"
-#include "daemons/clogctl/verify/result.h"
+#include "daemons/clogctl/cli/command.h"
+#include "daemons/clogctl/compare/result.h"
+#include "daemons/clogctl/verify/verify_log.h"
 #include "daemons/shared/clock.h"
 
 #define CHANGE_MS 10000 /* clogd changes the tables of all nodes within seconds */

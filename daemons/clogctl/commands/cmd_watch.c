@@ -12,7 +12,7 @@
 #include "common/memory.h"
 #include "common/time_text.h"
 #include "daemons/clogctl/answers/find_log.h"
-#include "daemons/clogctl/commands/command.h"
+#include "daemons/clogctl/cli/command.h"
 #include "daemons/clogctl/print/terminal.h"
 #include "daemons/clogctl/print/watch_text.h"
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <unistd.h>
 
-#include "daemons/clogctl/commands/confirm.h"
-#include "daemons/clogctl/commands/disk_probe.h"
-#include "daemons/clogctl/commands/disk_users.h"
-#include "daemons/clogctl/commands/labelled_command.h"
-#include "daemons/shared/label_file.h"
+#include "daemons/clogctl/cli/confirm.h"
+#include "daemons/clogctl/disks/disk_probe.h"
+#include "daemons/clogctl/disks/disk_users.h"
+#include "daemons/clogctl/start/labelled_command.h"
+#include "daemons/shared/files/label_file.h"
 #include "daemons/shared/paths.h"
 
 static const struct option options[] = {

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "daemons/clogctl/print/text.h"
-#include "daemons/shared/mirror_line.h"
+#include "daemons/shared/dm/mirror_line.h"
 
 struct arguments {
 	char *words[2 * MIRROR_LEGS_MAX + 16];

@@ -8,7 +8,7 @@
 
 #include "common/text_append.h"
 #include "daemons/clogctl/print/text.h"
-#include "daemons/shared/disk_name.h"
+#include "daemons/shared/disks/disk_name.h"
 
 static void say_since(const struct leg_status *leg, char *text, size_t size)
 {

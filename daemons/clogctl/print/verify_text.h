@@ -6,9 +6,9 @@
 #include <json-c/json.h>
 #include <stdio.h>
 
-#include "daemons/clogctl/verify/bad_sectors.h"
-#include "daemons/clogctl/verify/result.h"
-#include "daemons/clogctl/verify/verifier.h"
+#include "daemons/clogctl/compare/bad_sectors.h"
+#include "daemons/clogctl/compare/result.h"
+#include "daemons/clogctl/compare/verifier.h"
 
 /* The mirror that a finding is about. */
 struct verify_subject {

@@ -10,7 +10,7 @@
 #include "daemons/clogd/control/outages.h"
 #include "daemons/clogd/devices/device.h"
 #include "daemons/clogd/kernel/netlink.h"
-#include "daemons/shared/disk_set_file.h"
+#include "daemons/shared/files/disk_set_file.h"
 
 enum status_detail {
 	STATUS_BRIEF, /* logs without counters: half as long */

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "daemons/clogd/process/launcher.h"
-#include "daemons/shared/legs_plan.h"
+#include "daemons/shared/dm/legs_plan.h"
 
 #define MY_NAME "clogd-device" /* in lists of processes */
 

@@ -15,7 +15,7 @@
 #include "daemons/clogd/devices/io_stalls.h"
 #include "daemons/clogd/devices/pace.h"
 #include "daemons/clogd/process/log.h"
-#include "daemons/shared/leg_disk.h"
+#include "daemons/shared/disks/leg_disk.h"
 
 #define MULTIPATH_MODULE "/sys/module/dm_multipath"
 

@@ -6,10 +6,10 @@
 #include <string.h>
 
 #include "common/memory.h"
-#include "daemons/clogd/devices/block_tree.h"
-#include "daemons/clogd/devices/queue_limits.h"
-#include "daemons/clogd/devices/system_disk.h"
-#include "daemons/shared/legs_plan.h"
+#include "daemons/shared/disks/block_tree.h"
+#include "daemons/shared/disks/queue_limits.h"
+#include "daemons/shared/disks/system_disk.h"
+#include "daemons/shared/dm/legs_plan.h"
 
 /* The file of a loop device may seem to be on that device, if it is mounted over the file's directory. */
 #define LOOP_DEVICES_MAX 8

@@ -7,8 +7,8 @@
 #define CLOGD_DAEMONS_HAZARDS_H
 
 #include "common/uuidmap.h"
-#include "daemons/shared/device_dm.h"
-#include "daemons/shared/disk_name.h"
+#include "daemons/shared/disks/disk_name.h"
+#include "daemons/shared/dm/device_dm.h"
 
 enum hazard {
 	/* When a leg fails, writes wait for a change of legs. That needs memory, and saves its result. */

@@ -16,8 +16,8 @@
 
 #include "cluster/engine/hangs/survey.h"
 #include "cluster/engine/node/ports.h"
-#include "daemons/shared/device_dm.h"
-#include "daemons/shared/disk_scan.h"
+#include "daemons/shared/disks/disk_scan.h"
+#include "daemons/shared/dm/device_dm.h"
 
 #define HELPER_OPTION "--device-helper"
 

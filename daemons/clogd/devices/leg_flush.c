@@ -9,7 +9,7 @@
 #include "cluster/engine/node/ports.h"
 #include "common/memory.h"
 #include "daemons/clogd/devices/device_helper.h"
-#include "daemons/shared/mirror_line.h"
+#include "daemons/shared/dm/mirror_line.h"
 
 struct leg_flush_known {
 	struct leg_flush_known *next;

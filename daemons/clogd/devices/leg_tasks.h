@@ -10,11 +10,11 @@
 #include <stdint.h>
 
 #include "cluster/engine/node/ports.h"
-#include "cluster/state/mirror_record.h"
+#include "cluster/state/record/mirror_record.h"
 #include "daemons/clogd/process/workers.h"
 #include "daemons/clogd/store/leg_saves.h"
-#include "daemons/shared/disk_scan.h"
-#include "daemons/shared/replace_note.h"
+#include "daemons/shared/disks/disk_scan.h"
+#include "daemons/shared/files/replace_note.h"
 
 struct leg_tasks {
 	struct workers *workers; /* borrowed; answers come from its dispatch */

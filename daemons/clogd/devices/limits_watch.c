@@ -8,13 +8,13 @@
 
 #include "common/bytes.h"
 #include "common/memory.h"
-#include "daemons/clogd/devices/block_tree.h"
 #include "daemons/clogd/devices/device_helper.h"
 #include "daemons/clogd/devices/hazards.h"
 #include "daemons/clogd/devices/pace.h"
-#include "daemons/clogd/devices/queue_limits.h"
 #include "daemons/clogd/process/log.h"
-#include "daemons/shared/legs_file.h"
+#include "daemons/shared/disks/block_tree.h"
+#include "daemons/shared/disks/queue_limits.h"
+#include "daemons/shared/files/legs_file.h"
 
 /* Not the daemon's own mounts, of which its unit hides some. */
 #define MOUNTINFO "/proc/1/mountinfo"

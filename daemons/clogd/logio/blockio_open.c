@@ -13,7 +13,7 @@
 
 #include "daemons/clogd/logio/blockio_internal.h"
 #include "daemons/shared/device_node.h"
-#include "daemons/shared/disk_scan.h"
+#include "daemons/shared/disks/disk_scan.h"
 
 #define FILE_BLOCK_BYTES 512
 #define BLOCK_BYTES_MIN  512

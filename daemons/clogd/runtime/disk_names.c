@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "daemons/clogd/process/log.h"
-#include "daemons/shared/disk_set_file.h"
-#include "daemons/shared/label_file.h"
+#include "daemons/shared/files/disk_set_file.h"
+#include "daemons/shared/files/label_file.h"
 
 /* The device that clogd keeps for a labelled disk has no name while that is absent. Returns whether `seen` has changed. */
 static bool note_present(const struct disk_devices *disks, struct leg_devices *devices,

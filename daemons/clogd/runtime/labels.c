@@ -4,13 +4,13 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/state/label_generations.h"
+#include "cluster/state/label/label_generations.h"
 #include "common/memory.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/runtime/preferences.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
-#include "daemons/shared/disk_set_file.h"
-#include "daemons/shared/label_file.h"
+#include "daemons/shared/files/disk_set_file.h"
+#include "daemons/shared/files/label_file.h"
 #include "daemons/shared/paths.h"
 
 /* What has been published since the node booted is at least as new. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The daemon's side of shared/label_file.h. It never reads or writes a label itself: clogctl and the helper do. */
+/* The daemon's side of shared/files/label_file.h. It never reads or writes a label itself: clogctl and the helper do. */
 #ifndef CLOGD_DAEMONS_LABELS_H
 #define CLOGD_DAEMONS_LABELS_H
 

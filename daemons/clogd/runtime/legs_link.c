@@ -17,11 +17,11 @@
 #include "daemons/clogd/runtime/runtime_internal.h"
 #include "daemons/clogd/runtime/tending.h"
 #include "daemons/clogd/store/run_state.h"
-#include "daemons/shared/disk_set_file.h"
-#include "daemons/shared/label_file.h"
-#include "daemons/shared/legs_file.h"
-#include "daemons/shared/next_table.h"
-#include "daemons/shared/replace_note.h"
+#include "daemons/shared/files/disk_set_file.h"
+#include "daemons/shared/files/label_file.h"
+#include "daemons/shared/files/legs_file.h"
+#include "daemons/shared/files/next_table.h"
+#include "daemons/shared/files/replace_note.h"
 
 /* --- ports --- */
 

@@ -7,8 +7,8 @@
 #include "common/memory.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
-#include "daemons/shared/label_file.h"
-#include "daemons/shared/legs_file.h"
+#include "daemons/shared/files/label_file.h"
+#include "daemons/shared/files/legs_file.h"
 
 /* The file has the disk's identity, because its number changes when other legs are removed. */
 static void recall(void *context, const char *uuid, const void *bytes, size_t size)

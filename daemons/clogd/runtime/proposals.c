@@ -10,8 +10,8 @@
 #include "daemons/clogd/devices/device_helper.h"
 #include "daemons/clogd/process/process.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
-#include "daemons/shared/next_table.h"
-#include "daemons/shared/proposal_line.h"
+#include "daemons/shared/files/next_table.h"
+#include "daemons/shared/files/proposal_line.h"
 
 /* --- verbs --- */
 

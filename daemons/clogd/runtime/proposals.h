@@ -3,14 +3,14 @@
 #ifndef CLOGD_DAEMONS_PROPOSALS_H
 #define CLOGD_DAEMONS_PROPOSALS_H
 
-#include "cluster/state/proposal.h"
+#include "cluster/state/record/proposal.h"
 
 struct runtime;
 
 /* `words`: what follows the verb. */
 void proposals_verb_propose(struct runtime *runtime, uint64_t call, const char *words);
 void proposals_verb_status(struct runtime *runtime, uint64_t call, const char *words);
-/* Starts a helper process (devices/prepare.h), and gives its vote to the engine. `context` is the runtime. */
+/* Starts a helper process (helper/vote/prepare.h), and gives its vote to the engine. `context` is the runtime. */
 void proposals_prepare(void *context, const char *uuid, uint64_t serial,
 		       const struct proposal *proposal);
 

@@ -19,7 +19,7 @@
 #include "daemons/clogd/runtime/lifecycle.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
 #include "daemons/shared/clock.h"
-#include "daemons/shared/table_cache.h"
+#include "daemons/shared/files/table_cache.h"
 
 #define CLUSTER_GROUP_NAME "clogd"
 

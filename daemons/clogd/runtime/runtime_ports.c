@@ -8,7 +8,7 @@
 #include "daemons/clogd/runtime/runtime.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
 #include "daemons/clogd/store/run_state.h"
-#include "daemons/shared/legs_file.h"
+#include "daemons/shared/files/legs_file.h"
 
 static void send_reply(void *context, const struct ulog_reply *reply)
 {

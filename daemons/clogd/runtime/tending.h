@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Runs legs_child_tend() (devices/legs_child_members.h) once for each layout of a labelled mirror that may call for a
+ * Runs legs_child_tend() (helper/stack/legs_child_members.h) once for each layout of a labelled mirror that may call for a
  * redefinition, and again until it succeeds. Every node that has the mirror does so, since any of them may die. The first
  * proposal is accepted, and the others then find nothing to do.
  */

@@ -13,10 +13,10 @@
  *                     JSON: struct engine_start, for a table with that device-set number. ABSENT is a mask of places, FORCE
  *                     is 0 or 1: see engine_start_mirror()
  *   label keep|learn|prove|trust UUID
- *                     about the record that clogctl has left in shared/label_file.h. "keep" saves it, or forgets it if there
+ *                     about the record that clogctl has left in shared/files/label_file.h. "keep" saves it, or forgets it if there
  *                     is none. The others hand it to engine_learn_label(); "trust" also calls engine_trust_labels()
  *   propose TICKET UUID
- *                     asks all nodes for the proposal in that file (shared/proposal_line.h). JSON: struct proposal_status
+ *                     asks all nodes for the proposal in that file (shared/files/proposal_line.h). JSON: struct proposal_status
  *   proposal SERIAL UUID
  *                     JSON: the same, as it is now
  *   verify watch REGION UUID

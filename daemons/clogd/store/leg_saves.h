@@ -13,9 +13,9 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "cluster/state/mirror_record.h"
+#include "cluster/state/record/mirror_record.h"
 #include "daemons/clogd/process/workers.h"
-#include "daemons/shared/legs_file.h"
+#include "daemons/shared/files/legs_file.h"
 
 struct leg_saves;
 

@@ -11,7 +11,7 @@
 #include "common/bytes.h"
 #include "common/memory.h"
 #include "daemons/clogd/process/log.h"
-#include "daemons/shared/atomic_file.h"
+#include "daemons/shared/files/atomic_file.h"
 
 #define INDEX_NAME "records.index"
 

@@ -11,7 +11,7 @@
 #include <stdbool.h>
 
 #include "common/uuidmap.h"
-#include "daemons/shared/legs_file.h"
+#include "daemons/shared/files/legs_file.h"
 
 /* All zero: empty. For one thread at a time. */
 struct legs_index {

@@ -15,7 +15,7 @@
 #include "common/memory.h"
 #include "common/ulog.h"
 #include "daemons/clogd/process/log.h"
-#include "daemons/shared/atomic_file.h"
+#include "daemons/shared/files/atomic_file.h"
 
 #define PARENT "/run/clogd"
 #define FENCED PARENT "/fenced"

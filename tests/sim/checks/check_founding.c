@@ -5,7 +5,7 @@
  * of that node, that the other half of the cluster is quorate as well; nor, where quorum moved to nodes that were away,
  * which legs the others have given up since.
  */
-#include "cluster/state/mirror_record.h"
+#include "cluster/state/record/mirror_record.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/checks/exposure.h"
 #include "tests/sim/kernel/kernel.h"

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "cluster/engine/legs/legs.h"
-#include "cluster/state/mirror_record.h"
+#include "cluster/state/record/mirror_record.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/bio.h"
 #include "tests/sim/kernel/mapped_device.h"

@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-#include "cluster/state/mirror_record.h"
+#include "cluster/state/record/mirror_record.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/checks/exposure.h"
 #include "tests/sim/kernel/mapped_device.h"
@@ -335,7 +335,7 @@ static void name_first(struct mirror_set *set, uint8_t first)
 	uint32_t place;
 
 	set->first_leg = first;
-	/* A spare stands in the place of the usual one (daemons/shared/mirror_line.c). */
+	/* A spare stands in the place of the usual one (daemons/shared/dm/mirror_line.c). */
 	if (first >= set->leg_count) {
 		set->places[0] = first;
 		return;

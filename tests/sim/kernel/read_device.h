@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The device that serves the reads of a labelled mirror (daemons/shared/split_mirror.c). It asks no daemon, and is suspended and
+ * The device that serves the reads of a labelled mirror (daemons/shared/dm/split_mirror.c). It asks no daemon, and is suspended and
  * reloaded apart from the mirror target. It reads its first leg, and after an error the next. With several legs, it does not
  * try one again that has had an error until it has another table.
  */

@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "common/text_append.h"
-#include "daemons/clogctl/commands/labelled_down.h"
-#include "daemons/clogctl/commands/labelled_up.h"
-#include "daemons/shared/disk_set_file.h"
+#include "daemons/clogctl/start/labelled_down.h"
+#include "daemons/clogctl/start/labelled_up.h"
+#include "daemons/shared/files/disk_set_file.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/labels/disks.h"
 #include "tests/sim/labels/process.h"
@@ -215,7 +215,7 @@ void commands_up(void)
 	node->kernel->is_starting[index] = false;
 }
 
-/* --- leg, as daemons/clogctl/commands/leg_redefine.c and redefine_plan.c --- */
+/* --- leg, as daemons/clogctl/redefine/leg_redefine.c and redefine_plan.c --- */
 
 static bool is_complete(const struct definition *definition, const struct legs_entry *entry,
 			uint32_t disk)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* daemons/clogctl/commands/labelled_device.h, on the simulated kernel. */
+/* daemons/clogctl/start/labelled_device.h, on the simulated kernel. */
 #include <errno.h>
 #include <string.h>
 
-#include "daemons/clogctl/commands/labelled_device.h"
+#include "daemons/clogctl/start/labelled_device.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/labels/commands.h"

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/state/label_verdict.h"
-#include "daemons/shared/label_scan.h"
+#include "cluster/state/label/label_verdict.h"
+#include "daemons/shared/labels/label_scan.h"
 #include "tests/sim/base/fiber.h"
 #include "tests/sim/labels/process.h"
 #include "tests/sim/node/node.h"

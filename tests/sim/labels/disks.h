@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The labels on the disks of one mirror, as bytes. A write that is under way when its node loses power lands in part, and one
- * that has timed out lands late. Also has the functions of daemons/shared/label_disk.h and label_scan.h.
+ * that has timed out lands late. Also has the functions of daemons/shared/labels/label_disk.h and label_scan.h.
  */
 #ifndef CLOGD_SIM_LABEL_DISKS_H
 #define CLOGD_SIM_LABEL_DISKS_H
 
-#include "cluster/state/label.h"
+#include "cluster/state/label/label.h"
 #include "tests/sim/settings.h"
 
 struct mirror;

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the real code learns from its node: the files in /run (daemons/shared/label_file.h), and the daemon's answers. */
+/* What the real code learns from its node: the files in /run (daemons/shared/files/label_file.h), and the daemon's answers. */
 #include <errno.h>
 #include <string.h>
 
-#include "cluster/state/label_verdict.h"
-#include "daemons/clogctl/commands/labelled_command.h"
-#include "daemons/clogctl/commands/start_ask.h"
-#include "daemons/shared/disk_set_file.h"
-#include "daemons/shared/label_file.h"
+#include "cluster/state/label/label_verdict.h"
+#include "daemons/clogctl/start/labelled_command.h"
+#include "daemons/clogctl/start/start_ask.h"
+#include "daemons/shared/files/disk_set_file.h"
+#include "daemons/shared/files/label_file.h"
 #include "tests/sim/kernel/kernel.h"
 #include "tests/sim/labels/process.h"
 #include "tests/sim/node/daemon.h"

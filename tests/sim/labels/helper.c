@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tests/sim/labels/helper.h"
 
-#include "daemons/clogctl/commands/labelled_command.h"
-#include "daemons/clogd/devices/legs_child_label.h"
-#include "daemons/clogd/devices/legs_child_members.h"
-#include "daemons/clogd/devices/prepare_label.h"
-#include "daemons/shared/label_member.h"
+#include "daemons/clogctl/start/labelled_command.h"
+#include "daemons/clogd/helper/stack/legs_child_label.h"
+#include "daemons/clogd/helper/stack/legs_child_members.h"
+#include "daemons/clogd/helper/vote/prepare_label.h"
+#include "daemons/shared/labels/label_member.h"
 #include "tests/sim/labels/disks.h"
 #include "tests/sim/labels/process.h"
 #include "tests/sim/node/daemon.h"

@@ -3,7 +3,7 @@
 #ifndef CLOGD_SIM_LABEL_HELPER_H
 #define CLOGD_SIM_LABEL_HELPER_H
 
-#include "cluster/state/mirror_record.h"
+#include "cluster/state/record/mirror_record.h"
 
 struct daemon;
 struct legs_orders;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* daemons/shared/label_member.h, on the devices that shared/san.h has for a labelled mirror. */
+/* daemons/shared/labels/label_member.h, on the devices that shared/san.h has for a labelled mirror. */
 #include <errno.h>
 #include <string.h>
 
-#include "daemons/shared/label_member.h"
+#include "daemons/shared/labels/label_member.h"
 #include "tests/sim/labels/disks.h"
 #include "tests/sim/labels/process.h"
 #include "tests/sim/node/node.h"

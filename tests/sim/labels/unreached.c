@@ -2,10 +2,10 @@
 /* What the real code calls only for things that are not simulated: disks without a label, destroyed mirrors, and so on. */
 #include <stdlib.h>
 
-#include "daemons/clogctl/commands/disk_probe.h"
-#include "daemons/clogctl/commands/labelled_command.h"
-#include "daemons/shared/disk_placeholder.h"
-#include "daemons/shared/label_member.h"
+#include "daemons/clogctl/disks/disk_probe.h"
+#include "daemons/clogctl/start/labelled_command.h"
+#include "daemons/shared/disks/disk_placeholder.h"
+#include "daemons/shared/labels/label_member.h"
 
 #pragma GCC diagnostic ignored "-Wunused-parameter"
 /* NOLINTBEGIN(misc-unused-parameters) */

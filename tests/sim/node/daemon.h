@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #include "cluster/engine/engine.h"
-#include "cluster/state/mirror_record.h"
+#include "cluster/state/record/mirror_record.h"
 #include "tests/sim/node/store.h"
 #include "tests/sim/shared/bus.h"
 

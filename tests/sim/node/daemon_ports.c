@@ -2,7 +2,7 @@
 /* What the engine asks of the world. Nothing here calls back into it. */
 #include <string.h>
 
-#include "cluster/state/wire.h"
+#include "cluster/state/wire/wire.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/kernel.h"
 #include "tests/sim/node/daemon.h"

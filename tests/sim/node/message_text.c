@@ -4,8 +4,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "cluster/state/wire.h"
-#include "cluster/state/wire_legs.h"
+#include "cluster/state/record/wire_legs.h"
+#include "cluster/state/wire/wire.h"
 #include "common/text_append.h"
 
 #define REGIONS_NAMED 8

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "cluster/state/label_generations.h"
-#include "cluster/state/mirror_record.h"
+#include "cluster/state/label/label_generations.h"
+#include "cluster/state/record/mirror_record.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/kernel.h"
 #include "tests/sim/labels/disks.h"

@@ -2,7 +2,7 @@
 /* Stories in which clogd cannot know what another node's kernel does, and waits until it does know. */
 #include <string.h>
 
-#include "cluster/state/wire.h"
+#include "cluster/state/wire/wire.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/node/daemon.h"

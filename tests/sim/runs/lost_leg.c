@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The administrator follows "Start from a restored or outdated leg" in docs/tables.md. All checks of the data stay in force. */
-#include "cluster/state/mirror_record.h"
+#include "cluster/state/record/mirror_record.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/runs/faults.h"
 #include "tests/sim/shared/mirror.h"

@@ -4,7 +4,7 @@
  * quorum device and changes the disks. Then it dies, and only the log device can tell node 2 of that. With fencing,
  * node 2 does not rely on that device.
  */
-#include "cluster/state/mirror_record.h"
+#include "cluster/state/record/mirror_record.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/node/daemon.h"

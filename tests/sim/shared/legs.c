@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "cluster/state/mirror_record.h"
+#include "cluster/state/record/mirror_record.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/shared/san.h"
 #include "tests/sim/world.h"

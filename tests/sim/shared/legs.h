@@ -37,7 +37,7 @@ struct legs {
 	uint32_t spares;     /* the devices behind those of the legs */
 	uint32_t primary;    /* leg that tables name first */
 	uint32_t devices_id; /* of the nodes that have the log: which devices are compared */
-	/* What clogd has tables have (cluster/state/mirror_record.h), but with disks instead of places. */
+	/* What clogd has tables have (cluster/state/record/mirror_record.h), but with disks instead of places. */
 	const struct known_layout *layouts; /* the latest first */
 	const struct legs_layout *used; /* the last of them that clogd had a node use; NULL: none */
 	const struct legs_layout *accepted; /* the last of these whose RESUME was not refused */

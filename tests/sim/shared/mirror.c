@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/state/mirror_record.h"
+#include "cluster/state/record/mirror_record.h"
 #include "common/text_append.h"
 #include "tests/sim/labels/disks.h"
 #include "tests/sim/shared/disk.h"

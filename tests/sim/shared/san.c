@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "cluster/engine/node/ports.h"
-#include "cluster/state/label.h"
+#include "cluster/state/label/label.h"
 #include "tests/sim/shared/disk.h"
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/world.h"

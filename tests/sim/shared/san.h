@@ -6,7 +6,7 @@
  *
  * A disk is called by its role: one that can be a leg or spare by its index in legs.h, LEG_STRANGER, SAN_LOG or SAN_OTHER_LOG.
  *
- * The tables of a labelled mirror hold the numbers of its members instead (daemons/shared/label_member.h). These stay when the
+ * The tables of a labelled mirror hold the numbers of its members instead (daemons/shared/labels/label_member.h). These stay when the
  * disk vanishes, and reach it again when they are mapped anew. The log area on a disk has the role SAN_LOG plus its index.
  */
 #ifndef CLOGD_SIM_SAN_H
@@ -15,7 +15,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "cluster/state/disk_set.h"
+#include "cluster/state/record/disk_set.h"
 #include "tests/sim/settings.h"
 
 struct disk_job;

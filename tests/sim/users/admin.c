@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "cluster/state/mirror_record.h"
+#include "cluster/state/record/mirror_record.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/labels/commands.h"
@@ -361,7 +361,7 @@ static bool find_mirror(const struct node *node, const char *uuid, uint32_t *ind
 	return false;
 }
 
-/* The helper process: it leaves a device alone that somebody else is changing (daemons/clogd/devices/device_child.c). */
+/* The helper process: it leaves a device alone that somebody else is changing (daemons/clogd/helper/stack/device_child.c). */
 static int cycle_if_idle(const struct command *command)
 {
 	struct mapped_device *device = command->kernel->devices[command->index];

@@ -8,7 +8,7 @@
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/world.h"
 
-/* As in daemons/clogd/devices/multipath.c. */
+/* As in daemons/clogd/helper/probe/multipath.c. */
 #define RELEASE_LEAST_US US_PER_S
 #define RELEASE_MOST_US  (10 * US_PER_S)
 #define RELEASE_STEP_US  (100 * US_PER_MS)

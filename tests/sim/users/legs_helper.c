@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-#include "cluster/state/stack.h"
+#include "cluster/state/stack/stack.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/labels/helper.h"
@@ -283,7 +283,7 @@ static int apply(const struct command *command, struct mapped_device *device,
 	return 0;
 }
 
-/* As daemons/clogd/devices/legs_child_change.c. */
+/* As daemons/clogd/helper/stack/legs_child_change.c. */
 static int reconcile(const struct command *command, struct mapped_device *device,
 		     const struct definition *definition, enum stack_barrier barrier,
 		     uint32_t *ready_id)
@@ -318,7 +318,7 @@ static int reconcile(const struct command *command, struct mapped_device *device
 }
 
 /*
- * The helper does not wait for the lock (daemons/shared/device_lock.h): it may be that of a daemon that has died
+ * The helper does not wait for the lock (daemons/shared/dm/device_lock.h): it may be that of a daemon that has died
  * since, and what it was to do then is not what all nodes want now.
  */
 static int lock_if_free(struct mapped_device *device)

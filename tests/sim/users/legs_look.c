@@ -4,9 +4,9 @@
 #include <errno.h>
 #include <string.h>
 
-#include "cluster/state/mirror_record.h"
-#include "cluster/state/stack.h"
-#include "daemons/clogd/devices/leg_errors.h"
+#include "cluster/state/record/mirror_record.h"
+#include "cluster/state/stack/stack.h"
+#include "daemons/clogd/helper/probe/leg_errors.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/labels/helper.h"
 #include "tests/sim/labels/process.h"
@@ -63,7 +63,7 @@ static char letter_of(const struct mirror_set *set, uint32_t index)
 	return set->error_count[index] ? 'R' : 'A';
 }
 
-/* As in daemons/clogd/devices/legs_child_look.c. */
+/* As in daemons/clogd/helper/stack/legs_child_look.c. */
 static void read_errors(const struct mirror_set *set, const struct definition *definition,
 			const struct legs_layout *layout, struct legs_sight *sight)
 {
@@ -138,7 +138,7 @@ uint32_t legs_look_agreed_size(const struct mirror_set *live, const struct defin
 	const struct next_table *next = &live->kernel->next_tables[live->mirror->index];
 	const struct disk_set *set = live->kernel->disk_sets[live->mirror->index];
 
-	/* As follow_growth() in daemons/clogd/devices/legs_child_find.c. */
+	/* As follow_growth() in daemons/clogd/helper/stack/legs_child_find.c. */
 	if (live->mirror->labels && set && set->shape.devices_id == definition->devices_id)
 		return (uint32_t)(set->shape.size_sectors /
 				  live->mirror->settings.region_size_sectors);
@@ -168,7 +168,7 @@ static struct mirror_shape shape_of(const struct mirror_set *live,
 			 agreed > live->region_count ? agreed : live->region_count);
 }
 
-/* As in daemons/clogd/devices/legs_child_choose.c. */
+/* As in daemons/clogd/helper/stack/legs_child_choose.c. */
 static void drop_unknown(const struct mirror_set *live, const struct mirror_shape *shape,
 			 struct legs_devices *devices)
 {
@@ -225,7 +225,7 @@ static uint8_t count_readable_legs(const struct mapped_device *device,
 	return observed.readable_legs;
 }
 
-/* As needs_other_tables() in daemons/clogd/devices/legs_child_look.c. */
+/* As needs_other_tables() in daemons/clogd/helper/stack/legs_child_look.c. */
 static bool needs_other_tables(const struct mapped_device *device,
 			       const struct definition *definition,
 			       const struct legs_layout *layout, uint16_t failing)

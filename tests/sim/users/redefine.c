@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/state/redefine.h"
+#include "cluster/state/record/redefine.h"
 #include "tests/sim/kernel/kernel.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/labels/helper.h"
@@ -220,7 +220,7 @@ bool redefine_is_left_to_clogd(const struct mapped_device *device)
 		 legs_look_agreed_size(device->live, definition) == mirror->region_count));
 }
 
-/* --- the helper, as daemons/clogd/devices/prepare_redefine.c --- */
+/* --- the helper, as daemons/clogd/helper/vote/prepare_redefine.c --- */
 
 struct preparation {
 	struct command command;

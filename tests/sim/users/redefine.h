@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "cluster/state/proposal.h"
+#include "cluster/state/record/proposal.h"
 
 struct definition;
 struct mapped_device;

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The loop of daemons/clogctl/commands/table_start.c around the real decision. */
+/* The loop of daemons/clogctl/start/table_start.c around the real decision. */
 #include "tests/sim/users/start.h"
 
 #include <string.h>
 
-#include "daemons/clogctl/commands/start_plan.h"
+#include "daemons/clogctl/start/start_plan.h"
 #include "tests/sim/kernel/kernel.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"

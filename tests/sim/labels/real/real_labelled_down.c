@@ -1,4 +1,4 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tests/sim/labels/real/redirect.h"
 
-#include "daemons/clogctl/commands/labelled_down.c" /* NOLINT(bugprone-suspicious-include) */
+#include "daemons/clogctl/start/labelled_down.c" /* NOLINT(bugprone-suspicious-include) */

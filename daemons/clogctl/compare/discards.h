@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Whether discards explain why some legs have zeros where others have data. After a discard one disk may return zeros and
+ * another the old data. But a lost write and an erased disk look the same, so zeros are excused only on evidence:
+ *
+ * - This node has discarded at least as much through the mirror as has been excused, or the last comparison on this node
+ *   has excused the same region. The kernel counts the discards of its own node only, and from the mirror's start.
+ * - And the leg does not look erased.
+ */
+#ifndef CLOGD_CLOGCTL_DISCARDS_H
+#define CLOGD_CLOGCTL_DISCARDS_H
+
+#include "daemons/clogctl/compare/leg_reader.h"
+#include "daemons/clogctl/compare/result.h"
+
+struct discards {
+	const struct regionset *known; /* borrowed: what the last comparison has excused */
+	/* Zero at first: */
+	bool is_sampled;
+	uint16_t erased_legs; /* bits */
+};
+
+/*
+ * For a finding that has only zeros for a difference. If they do, its region is added to `result` as discarded. May read the
+ * legs, which must be open.
+ */
+bool discards_explain(struct discards *discards, struct leg_reader *legs,
+		      const struct finding *finding, struct result *result);
+
+#endif

@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemons/clogctl/redefine/redefine_label.h"
+
+#include <string.h>
+#include <time.h>
+
+#include "common/text_append.h"
+#include "daemons/shared/labels/label_member.h"
+
+/* For how long a label that no mirror has used may be that of the same command on another node. */
+#define SHARE_S 60
+
+bool redefine_label_read(const struct defined_mirror *mirror, const char *path, struct label *label)
+{
+	struct label_disk disk = {0};
+
+	if (!mirror->has_labels || !disk_scan_resolve(path, disk.number))
+		return false;
+	label_disk_read(&disk, 1, LABEL_DISK_PATIENT_MS);
+	*label = disk.label;
+	return label->kind == LABEL_VALID && strcmp(label->header.uuid, mirror->uuid) == 0 &&
+	       !label_disk_is_clone(&disk);
+}
+
+enum disk_relation redefine_label_relation(const struct defined_mirror *mirror, const char *path,
+					   struct label *label)
+{
+	if (!redefine_label_read(mirror, path, label))
+		return RELATION_NONE;
+	if (disk_set_place_of(&mirror->set, label->header.id) >= 0)
+		return RELATION_MEMBER;
+	if (label->record.generation &&
+	    !disk_set_knows_number(&mirror->set, label->record.shape.devices_id))
+		return RELATION_LATER;
+	return RELATION_STRAY;
+}
+
+bool redefine_label_keep_log(const struct defined_mirror *mirror, struct redefine_plan *plan)
+{
+	const char *log = disk_set_id_at(&mirror->set, LEGS_LOG_PLACE, LABEL_ID_PREFIX);
+	uint16_t labelled = 0;
+	bool must_move = false;
+
+	for (uint8_t place = 0; place < mirror->shape.count; place++) {
+		const char *id = disk_set_id_at(&mirror->set, place, LABEL_ID_PREFIX);
+
+		labelled |= (uint16_t)(label_is_id(id) << place);
+		must_move |= label_is_log_of(log, id) &&
+			     !memchr(plan->redefinition.sources, place, DISK_PLACES);
+	}
+	return !must_move || plan->redefinition.sources[LEGS_LOG_PLACE] == DISK_IS_NEW ||
+	       redefine_plan_move_log(plan, mirror->log, labelled);
+}
+
+static bool write_label(const struct defined_mirror *mirror, struct redefine_plan *plan,
+			const char *path, char id[DISK_ID_SIZE])
+{
+	const char *replaces = plan->replaces ? plan->replaces : "";
+	char number[DISK_NUMBER_SIZE];
+	struct label label;
+
+	if (redefine_label_relation(mirror, path, &label) == RELATION_STRAY &&
+	    !label.record.generation && strcmp(label.header.replaces, replaces) == 0 &&
+	    label.header.created_s + SHARE_S > (uint64_t)time(NULL)) {
+		memcpy(id, label.header.id, DISK_ID_SIZE);
+		return true;
+	}
+	(void)disk_scan_resolve(path, number);
+	return label_member_create(mirror->uuid, number, plan->redefinition.shape.size_sectors,
+				   replaces, id, plan->reason, sizeof(plan->reason)) == 0;
+}
+
+bool redefine_label_write(const struct defined_mirror *mirror, struct redefine_plan *plan,
+			  char labels[DISK_PLACES][DISK_ID_SIZE])
+{
+	const struct redefinition *redefinition = &plan->redefinition;
+	uint8_t source = redefinition->sources[plan->log_leg];
+
+	memset(labels, 0, sizeof(labels[0]) * DISK_PLACES);
+	for (uint8_t place = 0; place < redefinition->shape.count; place++)
+		if (plan->paths[place] &&
+		    !write_label(mirror, plan, plan->paths[place], labels[place]))
+			return false;
+	if (redefinition_new_places(redefinition) & LEGS_LOG_BIT && !plan->paths[LEGS_LOG_PLACE])
+		text_append(labels[LEGS_LOG_PLACE], DISK_ID_SIZE, "%s" LABEL_LOG_SUFFIX,
+			    source == DISK_IS_NEW
+				    ? labels[plan->log_leg]
+				    : disk_set_id_at(&mirror->set, source, LABEL_ID_PREFIX));
+	return true;
+}
+
+void redefine_label_erase(const struct redefine_plan *plan, char labels[DISK_PLACES][DISK_ID_SIZE])
+{
+	char number[DISK_NUMBER_SIZE];
+
+	for (uint8_t place = 0; place < LEGS_MAX; place++)
+		if (*labels[place] && disk_scan_resolve(plan->paths[place], number))
+			(void)label_disk_erase(number, labels[place]);
+}

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Asks the daemon whether this node may start a mirror. */
+#ifndef CLOGD_CLOGCTL_START_ASK_H
+#define CLOGD_CLOGCTL_START_ASK_H
+
+#include "daemons/clogctl/start/start_plan.h"
+
+/*
+ * `absent`: the places that the mirror is to do without. False: the daemon is an older one, which tells only the first leg and
+ * keeps no disk set.
+ */
+bool start_ask(const char *uuid, uint32_t devices_id, uint16_t absent, bool force,
+	       struct start_answer *answer);
+
+#endif

@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Decides with which devices and size a mirror starts on this node, or why it does not. The administrator's names are only
+ * a hint for a mirror that the cluster knows: they may lead nowhere, or to other disks than before. No I/O and no clock.
+ *
+ * Places and masks are those of cluster/state/record/disk_set.h.
+ */
+#ifndef CLOGD_CLOGCTL_START_PLAN_H
+#define CLOGD_CLOGCTL_START_PLAN_H
+
+#include "cluster/state/record/disk_set.h"
+
+/* For disks that appear late at boot, and daemons of other nodes that start late. */
+#define START_PATIENCE_MS 10000
+/* For the cluster to take disks out of use as well. The resource agent has a minute, and no second try. */
+#define START_LIMIT_MS 30000
+
+#define START_TEXT_SIZE 1024
+
+/* What the daemon says to the request "start". */
+struct start_answer {
+	enum {
+		ANSWER_NONE, /* there is no daemon, or one that does not know the request */
+		ANSWER_READY,
+		ANSWER_WAITS,
+		ANSWER_REFUSED,
+	} verdict;
+	char reason[512]; /* WAITS and REFUSED */
+	/* READY: */
+	uint8_t first_leg; /* a place that has all data */
+	uint16_t places_in_use;
+	bool used_by_others;
+	bool used_here;
+	uint64_t generations[LEGS_MAX]; /* that the label in each place is known to have reached */
+};
+
+/* A place on this node, after disk_set_choose(). */
+struct start_disk {
+	const char *name; /* the administrator's; NULL: the table has no such place */
+	enum disk_source source;
+	const char *found; /* DISK_FOUND: the path of that device */
+	uint64_t sectors;  /* of the device that was chosen */
+	bool is_unreadable;
+};
+
+struct start_facts {
+	const struct disk_set *set; /* NULL: start_plan_knows() is false */
+	uint32_t node;
+	/* Where the names lead. The shape is that of the command line; its size is 0 without --size. */
+	struct disk_list named;
+	struct start_disk disks[DISK_PLACES];
+	struct start_answer answer;
+	bool force;
+	uint64_t waited_ms;
+};
+
+/* All zero before the first decision; each one builds on the one before. */
+struct start_plan {
+	enum {
+		START_ASK_AGAIN, /* look at the disks again, and tell the daemon of `to_drop` */
+		START_PRINT,
+		START_REFUSE,
+	} step;
+	uint16_t to_drop; /* the mirror is to start without these */
+	uint16_t forced;  /* foreign disks that are taken for the right ones */
+
+	/* START_PRINT. Places in neither mask have the devices that are named. */
+	uint16_t found;
+	uint16_t missing;
+	uint64_t size_sectors;  /* 0: that of the smallest leg */
+	uint64_t least_sectors; /* that each leg should have; 0: the mirror may shrink */
+	/* A line for each correction, each with a newline. START_REFUSE: the reason, without one. */
+	char text[(DISK_PLACES + 1) * START_TEXT_SIZE];
+};
+
+/* Whether a table of this shape means the mirror of this set: by its device-set number, or by a former one. */
+bool start_plan_knows(const struct disk_set *set, const struct mirror_shape *shape);
+void start_plan_decide(const struct start_facts *facts, struct start_plan *plan);
+
+#endif

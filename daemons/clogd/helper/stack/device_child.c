@@ -1,0 +1,304 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemons/clogd/helper/stack/device_child.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "daemons/clogd/devices/helper_answer.h"
+#include "daemons/shared/clock.h"
+#include "daemons/shared/device_node.h"
+#include "daemons/shared/disks/system_disk.h"
+#include "daemons/shared/dm/device_lock.h"
+#include "daemons/shared/dm/legs_plan.h"
+#include "daemons/shared/labels/device_find.h"
+
+#define RESUME_TRIES    100
+#define RESUME_PAUSE_MS 100
+#define READ_BYTES      4096
+
+/* Tries the last known device number first, and then searches all devices. */
+static int locate(struct device_entry *entry, bool has_hint)
+{
+	return has_hint && device_dm_has_log(entry) ? 0 : device_dm_find(entry->uuid, entry);
+}
+
+/*
+ * The kernel does not count suspends. Our resume would end one that LVM made to change the devices underneath, or put a
+ * loaded table into use too early.
+ */
+static int check_idle(const struct device_entry *entry)
+{
+	struct device_state state;
+	int error = device_dm_state(entry, &state);
+
+	if (!error && (state.suspended || state.has_inactive_table))
+		error = -EBUSY;
+	return error;
+}
+
+/*
+ * Our resume would put a table into use that is loaded during our suspend. So whoever loads tables holds this lock too
+ * (clogd(8)), under either spelling of the name. We hold both until the process ends.
+ */
+static int lock_table(const struct device_entry *entry)
+{
+	struct device_state state;
+	int error = device_dm_state(entry, &state);
+
+	if (!error)
+		error = device_lock_name(state.name);
+	if (!error && strcmp(state.name, state.typed) != 0)
+		error = device_lock_name(state.typed);
+	return error;
+}
+
+/* Retries, because a device that stays suspended hangs its users. */
+static int resume(const struct device_entry *entry)
+{
+	int error = device_dm_resume(entry);
+
+	for (int i = 0; i < RESUME_TRIES && error && error != -ENXIO; i++) {
+		clock_pause_ms(RESUME_PAUSE_MS);
+		error = device_dm_resume(entry);
+	}
+	return error;
+}
+
+void device_child_protect(void)
+{
+	sigset_t all;
+
+	sigfillset(&all);
+	(void)sigprocmask(SIG_BLOCK, &all, NULL);
+	(void)mlockall(MCL_CURRENT);
+}
+
+static int suspend(const struct device_entry *entry)
+{
+	device_child_protect();
+	return device_dm_suspend(entry);
+}
+
+static int cycle(const struct device_entry *entry)
+{
+	int error = suspend(entry);
+
+	return error ? error : resume(entry);
+}
+
+/*
+ * The lower device of a split mirror (legs_plan.h) must not stay suspended: the top device could never take another
+ * table, because it first waits for its I/O in flight.
+ */
+static int check_may_suspend(const struct device_entry *entry, const struct device_state *state)
+{
+	struct legs_names names;
+	bool is_split = false;
+
+	if (state->has_inactive_table)
+		return -EBUSY;
+	if (legs_names_of(state->name, &names, &is_split) || is_split)
+		return -EOPNOTSUPP;
+	return system_disk_is("/proc/self/mountinfo", "/sys", entry->major_number,
+			      entry->minor_number)
+		       ? -EPERM
+		       : 0;
+}
+
+/* It does not matter who has suspended it, as long as nobody can read from it. */
+static int hold(const struct device_entry *entry)
+{
+	struct device_state state;
+	int error = device_dm_state(entry, &state);
+
+	if (error || state.suspended)
+		return error;
+	error = check_may_suspend(entry, &state);
+	return error ? error : suspend(entry);
+}
+
+/* With a table loaded, somebody else is about to resume it. */
+static int release(const struct device_entry *entry)
+{
+	struct device_state state;
+	int error = device_dm_state(entry, &state);
+
+	if (error || !state.suspended)
+		return error;
+	return state.has_inactive_table ? -EBUSY : resume(entry);
+}
+
+/* Since that was decided, the device may have got another table. */
+static int set_suspended(const struct device_entry *entry, char *const *words)
+{
+	int error = device_dm_check_devices(entry, (uint32_t)strtoul(words[3], NULL, 10));
+
+	if (error)
+		return error;
+	return strcmp(words[0], HELPER_SUSPEND) == 0 ? hold(entry) : release(entry);
+}
+
+static int renew(const struct device_entry *entry)
+{
+	int error = device_dm_load_again(entry);
+
+	if (!error)
+		error = cycle(entry);
+	if (error)
+		(void)device_dm_clear(entry);
+	return error;
+}
+
+static int wake(const struct device_entry *entry, const char *node_directory)
+{
+	void *buffer = aligned_alloc(READ_BYTES, READ_BYTES);
+	int descriptor = device_node_open(node_directory, entry->major_number, entry->minor_number,
+					  O_RDONLY | O_DIRECT | O_CLOEXEC);
+	int error = descriptor < 0 ? descriptor : 0;
+
+	if (!error && (!buffer || pread(descriptor, buffer, READ_BYTES, 0) < 0))
+		error = -errno;
+	if (descriptor >= 0)
+		close(descriptor);
+	free(buffer);
+	return error;
+}
+
+/* A device that is being resumed shows as suspended until the daemon has answered. */
+static int find_live(const char *uuid)
+{
+	struct device_list list = {0};
+	int error = device_dm_scan_log(uuid, &list);
+
+	for (size_t i = 0; !error && i < list.count; i++) {
+		struct device_state state;
+
+		if (strcmp(list.entries[i].uuid, uuid) != 0)
+			continue;
+		error = device_dm_state(&list.entries[i], &state);
+		if (error == -ENXIO)
+			error = 0;
+		else if (!error && !state.suspended)
+			error = -EEXIST;
+	}
+	device_list_free(&list);
+	return error;
+}
+
+int device_child_act(char *const *words)
+{
+	struct device_entry entry = {0};
+	bool wakes = strcmp(words[0], HELPER_WAKE) == 0;
+	bool holds = strcmp(words[0], HELPER_SUSPEND) == 0 || strcmp(words[0], HELPER_RESUME) == 0;
+	bool has_hint = device_node_parse(words[2], &entry.major_number, &entry.minor_number);
+	int error;
+
+	if (snprintf(entry.uuid, sizeof(entry.uuid), "%s", words[1]) >= (int)sizeof(entry.uuid))
+		return -EINVAL;
+	if (strcmp(words[0], HELPER_LIVE) == 0)
+		return find_live(entry.uuid);
+	error = locate(&entry, has_hint);
+	if (!error && strcmp(words[0], HELPER_ERRORS) == 0)
+		return device_dm_errors(&entry);
+	if (!error && !wakes)
+		error = lock_table(&entry);
+	if (!error && holds)
+		return set_suspended(&entry, words);
+	if (!error)
+		error = check_idle(&entry);
+	if (error)
+		return error;
+	if (wakes)
+		return wake(&entry, words[3]);
+	return strcmp(words[0], HELPER_RENEW) == 0 ? renew(&entry) : cycle(&entry);
+}
+
+int device_child_list(char *const *words)
+{
+	struct device_list devices = {0};
+	int error = device_dm_scan(&devices);
+
+	(void)words;
+	for (size_t i = 0; !error && i < devices.count; i++)
+		helper_answer(&devices.entries[i], sizeof(devices.entries[i]));
+	device_list_free(&devices);
+	return error;
+}
+
+static int find_legs(struct device_entry *entry, bool has_hint, char *const *known,
+		     struct device_legs *legs)
+{
+	int error = has_hint ? device_dm_legs(entry, legs) : -ENOENT;
+
+	if (error)
+		error = locate(entry, false);
+	if (!error && legs->count == 0)
+		error = device_dm_legs(entry, legs);
+	/*
+	 * A mirror that is being removed is no longer listed when it is suspended, so use the legs that the daemon
+	 * knows.
+	 */
+	for (; error && *known && legs->count < MIRROR_LEGS_MAX; known++) {
+		struct write_cache_device *leg = &legs->devices[legs->count];
+
+		legs->count += device_node_parse(*known, &leg->major_number, &leg->minor_number);
+	}
+	return legs->count > 0 ? 0 : error;
+}
+
+/* Read-only: closing a descriptor for writing makes udev probe the device each time. */
+static int flush_cache(struct write_cache_device device, const char *node_directory)
+{
+	int descriptor = device_node_open(node_directory, device.major_number, device.minor_number,
+					  O_RDONLY | O_CLOEXEC);
+	int error = 0;
+
+	if (descriptor < 0)
+		return descriptor;
+	if (fsync(descriptor))
+		error = errno == ENODATA ? -EIO : -errno;
+	close(descriptor);
+	return error;
+}
+
+/* -ENODATA: no leg has a volatile cache. */
+static int flush_legs(const struct device_legs *legs, const char *node_directory)
+{
+	struct write_caches caches = {.count = 0};
+	int result = 0;
+
+	for (size_t i = 0; i < legs->count; i++) {
+		int error = write_cache_find("/sys", legs->devices[i], &caches);
+
+		result = result ? result : error;
+	}
+	for (size_t i = 0; i < caches.count; i++) {
+		int error = flush_cache(caches.devices[i], node_directory);
+
+		result = result ? result : error;
+	}
+	return result || caches.count > 0 ? result : -ENODATA;
+}
+
+int device_child_flush(char *const *words)
+{
+	struct device_entry entry = {0};
+	struct helper_flushed found = {0};
+	bool has_hint = device_node_parse(words[2], &entry.major_number, &entry.minor_number);
+	int error;
+
+	if (snprintf(entry.uuid, sizeof(entry.uuid), "%s", words[1]) >= (int)sizeof(entry.uuid))
+		return -EINVAL;
+	error = find_legs(&entry, has_hint, words + 4, &found.legs);
+	if (error)
+		return error;
+	found.mirror = (struct write_cache_device){entry.major_number, entry.minor_number};
+	helper_answer(&found, sizeof(found));
+	return flush_legs(&found.legs, words[3]);
+}

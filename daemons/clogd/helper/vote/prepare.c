@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemons/clogd/helper/vote/prepare.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/printable.h"
+#include "daemons/clogd/devices/helper_answer.h"
+#include "daemons/clogd/helper/vote/prepare_label.h"
+#include "daemons/clogd/helper/vote/prepare_redefine.h"
+#include "daemons/shared/files/proposal_line.h"
+#include "daemons/shared/tasks/label_task.h"
+#include "daemons/shared/tasks/redefine_text.h"
+
+/* What a command can ask of all nodes. */
+static const struct {
+	const char *name;
+	prepare_function *run;
+} tasks[] = {
+	{REDEFINE_TASK_CHECK, prepare_check_disks},     {REDEFINE_TASK_AWAIT, prepare_await_table},
+	{REDEFINE_TASK_RELEASE, prepare_release_disks}, {LABEL_TASK_CLOGCTL, prepare_run_clogctl},
+	{LABEL_TASK_CHECK, prepare_check_creation},     {NULL, NULL},
+};
+
+static prepare_function *find_task(const char *name)
+{
+	size_t i = 0;
+
+	while (tasks[i].name && strcmp(tasks[i].name, name) != 0)
+		i++;
+	return tasks[i].run;
+}
+
+static bool dispatch(const struct prepare_request *request, struct vote *vote)
+{
+	const char *name = json_object_get_string(json_object_object_get(request->json, "task"));
+	prepare_function *task = name ? find_task(name) : NULL;
+
+	if (request->proposal->kind == PROPOSAL_REDEFINE)
+		return prepare_redefine(request, vote);
+	if (!task)
+		return vote_refuse(vote, "its clogd does not know the task '%s': upgrade it",
+				   name ? name : "");
+	return task(request, vote);
+}
+
+int prepare_vote(char *const *words)
+{
+	struct proposal proposal;
+	struct prepare_request request = {.uuid = words[1],
+					  .node_directory = words[2],
+					  .serial = strtoull(words[3], NULL, 10),
+					  .proposal = &proposal};
+	struct vote vote = {0};
+	char reason[VOTE_REASON_SIZE];
+
+	if (!proposal_line_parse(words[4], &proposal))
+		return -EINVAL;
+	(void)alarm(proposal.timeout_ms / 1000 + 1);
+	request.json = json_tokener_parse(proposal.text);
+	vote.agrees = json_object_is_type(request.json, json_type_object)
+			      ? dispatch(&request, &vote)
+			      : vote_refuse(&vote, "its clogd cannot read the request");
+	json_object_put(request.json);
+	printable_copy(reason, sizeof(reason), vote.agrees ? "" : vote.reason);
+	memcpy(vote.reason, reason, sizeof(reason));
+	helper_answer(&vote, sizeof(vote));
+	return 0;
+}

@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * What this node does about a proposal before it votes (cluster/state/record/proposal.h). It runs in a helper process, which is
+ * killed when the proposal's time is up.
+ */
+#ifndef CLOGD_DAEMONS_PREPARE_H
+#define CLOGD_DAEMONS_PREPARE_H
+
+/* HELPER_VOTE. Returns 0 or a negative errno. */
+int prepare_vote(char *const *words);
+
+#endif

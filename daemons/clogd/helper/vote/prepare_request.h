@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What the functions that prepare for a proposal (prepare.h) are given. */
+#ifndef CLOGD_DAEMONS_PREPARE_REQUEST_H
+#define CLOGD_DAEMONS_PREPARE_REQUEST_H
+
+#include <json-c/json.h>
+
+#include "cluster/state/record/proposal.h"
+
+struct prepare_request {
+	const char *uuid;
+	const char *node_directory; /* where device nodes may be made that /dev lacks */
+	uint64_t serial;
+	const struct proposal *proposal;
+	struct json_object *json; /* its text; it comes from another node, and must be checked */
+};
+
+/* Returns whether this node agrees; if not, it gives the reason with vote_refuse(). It must not print. */
+typedef bool prepare_function(const struct prepare_request *request, struct vote *vote);
+
+#endif

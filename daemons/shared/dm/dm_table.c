@@ -1,0 +1,253 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemons/shared/dm/dm_table.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/time.h>
+
+#include "daemons/shared/dm/dm.h"
+
+#define CACHE_TARGET   "log-writes"
+#define CACHE_SECTORS  128 /* a multiple of any sector size */
+#define ZERO_NAME_SIZE 128 /* DM_NAME_LEN */
+
+int dm_table_state(const char *name, struct dm_state *state)
+{
+	struct dm_task *task = dm_call_by_name(DM_DEVICE_INFO, name);
+	struct dm_info info;
+	int error = dm_call_run(task);
+
+	*state = (struct dm_state){0};
+	if (error == -ENXIO)
+		error = 0;
+	else if (!error && dm_task_get_info(task, &info) && info.exists) {
+		state->exists = true;
+		state->suspended = info.suspended;
+		state->has_live = info.live_table;
+		state->has_loaded = info.inactive_table;
+		state->open_count = info.open_count;
+		(void)snprintf(state->number, sizeof(state->number), "%u:%u", info.major,
+			       info.minor);
+	}
+	dm_call_free(task);
+	return error;
+}
+
+static bool is_final_cache_target(struct dm_task *task, void *target)
+{
+	uint64_t start;
+	uint64_t length;
+	char *type = NULL;
+	char *parameters = NULL;
+
+	return !dm_get_next_target(task, target, &start, &length, &type, &parameters) && type &&
+	       strcmp(type, CACHE_TARGET) == 0;
+}
+
+static int read_target(struct dm_task *task, struct dm_table *table)
+{
+	uint64_t start;
+	char *type = NULL;
+	char *parameters = NULL;
+	void *next;
+	int error = dm_call_run(task);
+
+	*table = (struct dm_table){0};
+	if (!error) {
+		next = dm_get_next_target(task, NULL, &start, &table->length_sectors, &type,
+					  &parameters);
+		table->claims_write_cache = next && is_final_cache_target(task, next);
+		if (!type || (next && !table->claims_write_cache) || start != 0 || !parameters ||
+		    strlen(parameters) >= sizeof(table->parameters))
+			error = -ENODATA;
+	}
+	if (!error) {
+		(void)snprintf(table->type, sizeof(table->type), "%s", type);
+		(void)snprintf(table->parameters, sizeof(table->parameters), "%s", parameters);
+	}
+	dm_call_free(task);
+	return error;
+}
+
+int dm_table_read(const char *name, bool loaded, struct dm_table *table)
+{
+	struct dm_task *task = dm_call_by_name(DM_DEVICE_TABLE, name);
+
+	if (task && loaded && !dm_task_query_inactive_table(task)) {
+		dm_call_free(task);
+		return -ENOMEM;
+	}
+	return read_target(task, table);
+}
+
+int dm_table_status(const char *name, struct dm_table *table)
+{
+	return read_target(dm_call_by_name(DM_DEVICE_STATUS, name), table);
+}
+
+/* Loads no module, so ask only after the kernel has refused a table. */
+static bool lacks_target(const char *type)
+{
+	struct dm_task *task = dm_task_create(DM_DEVICE_LIST_VERSIONS);
+	const struct dm_versions *target =
+		dm_call_run(task) == 0 ? dm_task_get_versions(task) : NULL;
+	bool lacks;
+
+	while (target && target->next && strcmp(target->name, type) != 0)
+		target = (const struct dm_versions *)(const void *)((const char *)target +
+								    target->next);
+	lacks = target && strcmp(target->name, type) != 0;
+	dm_call_free(task);
+	return lacks;
+}
+
+/* `cache_parameters`: of the CACHE_TARGET that is to follow; NULL: none is. */
+static int load_targets(const char *name, const struct dm_table *table,
+			const char *cache_parameters)
+{
+	struct dm_task *task = dm_call_by_name(DM_DEVICE_RELOAD, name);
+	bool is_set_up = task && dm_task_add_target(task, 0, table->length_sectors, table->type,
+						    table->parameters);
+
+	if (is_set_up && cache_parameters)
+		is_set_up = dm_task_add_target(task, table->length_sectors, CACHE_SECTORS,
+					       CACHE_TARGET, cache_parameters);
+	return dm_call_finish(task, is_set_up);
+}
+
+static int remove_when_closed(const char *name)
+{
+	struct dm_task *task = dm_call_by_name(DM_DEVICE_REMOVE, name);
+
+	return dm_call_finish(task, task && dm_task_deferred_remove(task));
+}
+
+/* An existing one must not disappear now: log-writes would write to the next device that gets its number. */
+static int keep_zero_device(const char *name, struct dm_state *state)
+{
+	const struct dm_table table = {.type = "zero", .length_sectors = CACHE_SECTORS};
+	struct dm_task *task = dm_call_by_name(DM_DEVICE_TARGET_MSG, name);
+	int error =
+		dm_call_finish(task, task && dm_task_set_message(task, "@cancel_deferred_remove"));
+
+	if (error == -ENXIO)
+		error = dm_table_create_internal(name);
+	if (!error)
+		error = dm_table_state(name, state);
+	if (error || state->has_live)
+		return error;
+	error = load_targets(name, &table, NULL);
+	return error ? error : dm_table_resume(name, true);
+}
+
+static int load_with_cache(const char *name, const struct dm_table *table)
+{
+	char parameters[2 * DM_NUMBER_SIZE];
+	char zero[ZERO_NAME_SIZE];
+	struct dm_state state;
+	int error;
+
+	if (snprintf(zero, sizeof(zero), "%s" DM_ZERO_SUFFIX, name) >= (int)sizeof(zero))
+		return -ENAMETOOLONG;
+	error = keep_zero_device(zero, &state);
+	if (!error) {
+		(void)snprintf(parameters, sizeof(parameters), "%s %s", state.number, state.number);
+		error = load_targets(name, table, parameters);
+	}
+	(void)remove_when_closed(zero);
+	return error;
+}
+
+int dm_table_load(const char *name, const struct dm_table *table)
+{
+	int error;
+
+	if (table->claims_write_cache && load_with_cache(name, table) == 0)
+		return 0;
+	error = load_targets(name, table, NULL);
+	return error == -EINVAL && lacks_target(table->type) ? -ENOPKG : error;
+}
+
+int dm_table_create_internal(const char *name)
+{
+	return dm_call_create_internal(dm_call_by_name(DM_DEVICE_CREATE, name));
+}
+
+int dm_table_load_own(const char *name, const struct dm_table *table)
+{
+	struct dm_state state;
+	int error = dm_table_state(name, &state);
+
+	if (!error && !state.exists)
+		error = dm_table_create_internal(name);
+	return error ? error : dm_table_load(name, table);
+}
+
+int dm_table_clear(const char *name)
+{
+	return dm_call_finish(dm_call_by_name(DM_DEVICE_CLEAR, name), true);
+}
+
+int dm_table_suspend(const char *name)
+{
+	return dm_call_suspend(dm_call_by_name(DM_DEVICE_SUSPEND, name));
+}
+
+static void interrupt(int number)
+{
+	(void)number;
+}
+
+int dm_table_suspend_above(const char *name, unsigned int seconds)
+{
+	const struct sigaction action = {.sa_handler = interrupt};
+	/* It repeats, for the first signal may come before the kernel waits. */
+	const struct itimerval timer = {.it_value.tv_sec = seconds, .it_interval.tv_sec = 1};
+	sigset_t alarm;
+	sigset_t before;
+	int error;
+
+	sigemptyset(&alarm);
+	sigaddset(&alarm, SIGALRM);
+	if (sigaction(SIGALRM, &action, NULL) || setitimer(ITIMER_REAL, &timer, NULL))
+		return -errno;
+	(void)sigprocmask(SIG_UNBLOCK, &alarm, &before);
+	error = dm_table_suspend(name);
+	(void)setitimer(ITIMER_REAL, &(struct itimerval){0}, NULL);
+	(void)sigprocmask(SIG_SETMASK, &before, NULL);
+	return error == -EINTR ? -ETIMEDOUT : error;
+}
+
+int dm_table_resume(const char *name, bool is_internal)
+{
+	return dm_call_resume(dm_call_by_name(DM_DEVICE_RESUME, name), is_internal);
+}
+
+/* Gives it an error table, which also releases readers that wait because it is suspended. */
+static int fail_all(const char *name)
+{
+	struct dm_table table;
+	int error = dm_table_read(name, false, &table);
+
+	if (error)
+		return error;
+	table = (struct dm_table){.type = "error", .length_sectors = table.length_sectors};
+	error = dm_table_load(name, &table);
+	return error ? error : dm_table_resume(name, true);
+}
+
+int dm_table_remove(const char *name)
+{
+	int error = dm_call_finish(dm_call_by_name(DM_DEVICE_REMOVE, name), true);
+	struct dm_state state;
+
+	if (error != -EBUSY)
+		return error;
+	/* Somebody uses it again, or is about to. */
+	if (dm_table_state(name, &state) < 0 || !state.suspended || state.has_loaded)
+		return -EBUSY;
+	error = fail_all(name);
+	return error ? error : remove_when_closed(name);
+}

@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemons/shared/files/label_file.h"
+
+#include <glob.h>
+#include <stdio.h>
+
+#include "cluster/state/label/label_verdict.h"
+#include "daemons/shared/files/disk_set_file.h"
+#include "daemons/shared/files/table_cache.h"
+#include "daemons/shared/paths.h"
+
+#define LABEL_ENDING     ".label"
+#define DOWN_ENDING      ".down"
+#define ENTRY_ENDING     ".entry"
+#define PREFERRED_ENDING ".preferred"
+#define ENTRY_BYTES_MAX  256
+
+int label_file_store(const struct label_record *record)
+{
+	uint8_t block[LABEL_BLOCK_BYTES];
+
+	label_record_encode(record, block);
+	return table_cache_write(record->uuid, LABEL_ENDING, block, sizeof(block));
+}
+
+bool label_file_load(const char *uuid, struct label_record *record)
+{
+	uint8_t block[LABEL_BLOCK_BYTES] = {0};
+
+	(void)table_cache_read(uuid, LABEL_ENDING, block, sizeof(block));
+	return label_record_decode(block, record) == LABEL_VALID;
+}
+
+void label_file_remove(const char *uuid)
+{
+	table_cache_remove(uuid, LABEL_ENDING);
+}
+
+void label_file_list(void *context, void (*take)(void *context, const struct label_record *record))
+{
+	glob_t found = {0};
+
+	(void)glob(PROCESS_RUN_DIR "/legs/*" LABEL_ENDING, 0, NULL, &found);
+	for (size_t i = 0; i < found.gl_pathc; i++) {
+		FILE *file = fopen(found.gl_pathv[i], "re");
+		uint8_t block[LABEL_BLOCK_BYTES];
+		struct label_record record;
+
+		if (!file)
+			continue;
+		if (fread(block, sizeof(block), 1, file) == 1 &&
+		    label_record_decode(block, &record) == LABEL_VALID)
+			take(context, &record);
+		(void)fclose(file);
+	}
+	globfree(&found);
+}
+
+struct unlabelled_search {
+	const char *hardware_id, *other_id;
+	bool is_found;
+};
+
+static void search_unlabelled(void *context, const struct label_record *record)
+{
+	struct unlabelled_search *search = context;
+	struct disk_set set;
+	uint32_t node;
+	int place;
+
+	/* The daemon's set has the identities that all nodes see. */
+	if (!disk_set_file_load(record->uuid, &set, &node))
+		label_record_get_set(record, &set);
+	place = disk_set_place_of(&set, search->hardware_id);
+	search->is_found |= place >= 0 && place != disk_set_place_of(&set, search->other_id);
+	disk_set_free(&set);
+}
+
+bool label_file_has_unlabelled(const char *hardware_id, const char *other_id)
+{
+	struct unlabelled_search search = {.hardware_id = hardware_id, .other_id = other_id};
+
+	if (!label_is_id(hardware_id))
+		label_file_list(&search, search_unlabelled);
+	return search.is_found;
+}
+
+void label_file_set_down(const char *uuid, bool is_down)
+{
+	if (is_down)
+		(void)table_cache_write(uuid, DOWN_ENDING, "\n", 1);
+	else
+		table_cache_remove(uuid, DOWN_ENDING);
+}
+
+bool label_file_is_down(const char *uuid)
+{
+	char byte;
+
+	return table_cache_read(uuid, DOWN_ENDING, &byte, 1) > 0;
+}
+
+int label_file_publish_entry(const char *uuid, const void *bytes, size_t size)
+{
+	int error = size ? table_cache_write(uuid, ENTRY_ENDING, bytes, size) : 0;
+
+	if (error || !size)
+		table_cache_remove(uuid, ENTRY_ENDING);
+	return error;
+}
+
+void label_file_publish_preferred(const char *uuid, int place)
+{
+	uint8_t byte = (uint8_t)place;
+
+	if (place < 0 || table_cache_write(uuid, PREFERRED_ENDING, &byte, 1))
+		table_cache_remove(uuid, PREFERRED_ENDING);
+}
+
+int label_file_load_preferred(const char *uuid)
+{
+	uint8_t byte;
+
+	return table_cache_read(uuid, PREFERRED_ENDING, &byte, 1) ? byte : -1;
+}
+
+void label_file_withdraw_entries(void)
+{
+	table_cache_remove_all(PREFERRED_ENDING);
+	table_cache_remove_all(ENTRY_ENDING);
+}
+
+bool label_file_load_entry(const char *uuid, struct legs_entry *entry)
+{
+	uint8_t bytes[ENTRY_BYTES_MAX];
+	size_t size = table_cache_read(uuid, ENTRY_ENDING, bytes, sizeof(bytes));
+	struct bytes_reader reader;
+
+	*entry = (struct legs_entry){0};
+	bytes_reader_init(&reader, bytes, size);
+	if (size)
+		legs_entry_decode(&reader, entry);
+	return !reader.failed;
+}
+
+bool label_file_follow_daemon(struct label_record *record)
+{
+	struct legs_entry entry;
+	struct disk_set set;
+	uint32_t node;
+	bool is_followed;
+
+	if (!label_file_load_entry(record->uuid, &entry) ||
+	    !disk_set_file_load(record->uuid, &set, &node))
+		return false;
+	is_followed = label_follow(record, &set, &entry);
+	disk_set_free(&set);
+	return is_followed;
+}

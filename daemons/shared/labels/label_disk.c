@@ -1,0 +1,542 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemons/shared/labels/label_disk.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <linux/fs.h>
+#include <stdalign.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/random.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "cluster/state/label/label_verdict.h"
+#include "common/memory.h"
+#include "daemons/shared/device_node.h"
+#include "daemons/shared/disks/disk_content.h"
+#include "daemons/shared/disks/disk_medium.h"
+#include "daemons/shared/disks/disk_work.h"
+#include "daemons/shared/disks/leg_disk.h"
+#include "daemons/shared/files/label_file.h"
+#include "daemons/shared/paths.h"
+
+#define HEADERS_BYTES ((size_t)LABEL_HEADER_COPIES * LABEL_BLOCK_BYTES)
+#define MIB           (UINT64_C(1) << 20)
+/* The end of a disk, where MD and the RAID of some firmware have their only superblock. */
+#define TAIL_BYTES (UINT64_C(128) << 10)
+#define FORMAT_MS  120000
+
+/* --- in the child, which ends without closing or freeing anything --- */
+
+static int open_disk(const char *number, int flags)
+{
+	unsigned int major_number;
+	unsigned int minor_number;
+
+	if (!device_node_parse(number, &major_number, &minor_number))
+		return -ENXIO;
+	return device_node_open(PROCESS_NODE_DIR, major_number, minor_number,
+				flags | O_NONBLOCK | O_CLOEXEC);
+}
+
+/* All zero, and aligned for direct I/O. */
+static uint8_t *new_blocks(size_t size)
+{
+	uint8_t *bytes = memory_new(1, size + LABEL_BLOCK_BYTES);
+
+	return bytes + (LABEL_BLOCK_BYTES - (uintptr_t)bytes % LABEL_BLOCK_BYTES);
+}
+
+static int read_at(int descriptor, uint8_t *bytes, size_t size, uint64_t offset)
+{
+	ssize_t length = pread(descriptor, bytes, size, (off_t)offset);
+
+	return length == (ssize_t)size ? 0 : length < 0 ? -errno : -EIO;
+}
+
+/* Blocks that cannot be read are left as zeros. Returns the last error. */
+static int read_each_block(int descriptor, uint8_t *bytes, size_t size, uint64_t offset)
+{
+	int error = 0;
+
+	for (size_t at = 0; at < size; at += LABEL_BLOCK_BYTES) {
+		int result = read_at(descriptor, bytes + at, LABEL_BLOCK_BYTES, offset + at);
+
+		if (result) {
+			memset(bytes + at, 0, LABEL_BLOCK_BYTES);
+			error = result;
+		}
+	}
+	return error;
+}
+
+static int write_unflushed(int descriptor, const uint8_t *bytes, size_t size, uint64_t offset)
+{
+	ssize_t length = pwrite(descriptor, bytes, size, (off_t)offset);
+
+	return length == (ssize_t)size ? 0 : length < 0 ? -errno : -EIO;
+}
+
+static int write_at(int descriptor, const uint8_t *bytes, size_t size, uint64_t offset)
+{
+	int error = write_unflushed(descriptor, bytes, size, offset);
+
+	if (error)
+		return error;
+	return fdatasync(descriptor) ? -errno : 0;
+}
+
+static int write_zeros(int descriptor, uint64_t offset, uint64_t end)
+{
+	const uint8_t *zeros = new_blocks(MIB);
+	int error = 0;
+
+	for (; offset < end && !error; offset += MIB)
+		error = write_at(descriptor, zeros, end - offset < MIB ? end - offset : MIB,
+				 offset);
+	return error;
+}
+
+/* A bad sector is no trace of another program. So if one copy has one, the other takes its place. */
+static int read_headers(int descriptor, uint8_t *blocks)
+{
+	int error = read_at(descriptor, blocks, HEADERS_BYTES, LABEL_HEADER_OFFSET);
+	struct label_header header;
+
+	for (size_t at = 0; at < HEADERS_BYTES && error; at += LABEL_BLOCK_BYTES) {
+		if (read_at(descriptor, blocks, LABEL_BLOCK_BYTES, LABEL_HEADER_OFFSET + at))
+			continue;
+		memcpy(blocks + LABEL_BLOCK_BYTES, blocks, LABEL_BLOCK_BYTES);
+		if (label_header_decode(blocks, &header) == LABEL_VALID)
+			return 0;
+	}
+	return error;
+}
+
+/* Returns the descriptor. A device number may have gone to another disk since it was read. */
+static int open_to_write(const char *number, const char *id)
+{
+	uint8_t *blocks = new_blocks(HEADERS_BYTES);
+	int descriptor = open_disk(number, O_RDWR | O_DIRECT);
+	struct label_header header;
+	int error;
+
+	if (descriptor < 0 || !id)
+		return descriptor;
+	error = read_headers(descriptor, blocks);
+	if (error)
+		return error;
+	return label_header_decode(blocks, &header) == LABEL_VALID && strcmp(header.id, id) == 0
+		       ? descriptor
+		       : -ESTALE;
+}
+
+static int write_header_at(int descriptor, const struct label_header *header, uint64_t offset)
+{
+	uint8_t *block = new_blocks(LABEL_BLOCK_BYTES);
+
+	label_header_encode(header, block);
+	return write_at(descriptor, block, LABEL_BLOCK_BYTES, offset);
+}
+
+/* One copy after the other, so that a power failure leaves one whole. */
+static int write_headers(int descriptor, const struct label_header *header)
+{
+	int error = write_header_at(descriptor, header, LABEL_BACKUP_OFFSET);
+
+	for (size_t at = 0; at < HEADERS_BYTES && !error; at += LABEL_BLOCK_BYTES)
+		error = write_header_at(descriptor, header, LABEL_HEADER_OFFSET + at);
+	return error;
+}
+
+/* The part of the last TAIL_BYTES that is behind the mirror's data; it may be empty. */
+static struct disk_excerpt find_tail(const struct label_header *header, uint64_t size_sectors,
+				     uint64_t disk_bytes)
+{
+	uint64_t end = disk_bytes - disk_bytes % LABEL_BLOCK_BYTES;
+	uint64_t start = header->data_offset_bytes + size_sectors * 512 + LABEL_BLOCK_BYTES - 1;
+
+	start -= start % LABEL_BLOCK_BYTES;
+	if (start + TAIL_BYTES < end)
+		start = end - TAIL_BYTES;
+	return (struct disk_excerpt){.size = start < end ? end - start : 0, .offset_bytes = start};
+}
+
+/* --- reading --- */
+
+/* Fills in LABEL_BYTES. `ring_error`: blocks of the ring cannot be read. */
+static int read_front(int descriptor, uint8_t *bytes, int *ring_error)
+{
+	const size_t behind = LABEL_HEADER_OFFSET + HEADERS_BYTES;
+	int error;
+
+	*ring_error = 0;
+	if (read_at(descriptor, bytes, LABEL_BYTES, 0) == 0)
+		return 0;
+	error = read_headers(descriptor, bytes + LABEL_HEADER_OFFSET);
+	if (error)
+		return error;
+	(void)read_each_block(descriptor, bytes, LABEL_HEADER_OFFSET, 0);
+	(void)read_each_block(descriptor, bytes + behind, LABEL_RING_OFFSET - behind, behind);
+	*ring_error = read_each_block(descriptor, bytes + LABEL_RING_OFFSET, LABEL_RING_BYTES,
+				      LABEL_RING_OFFSET);
+	return 0;
+}
+
+/* libblkid gets only what is outside the mirror's data, which may look like anything. */
+static void find_signature(int descriptor, const uint8_t *front, struct label_disk *disk)
+{
+	struct label *label = &disk->label;
+	uint64_t disk_bytes = disk->sectors * 512;
+	uint8_t *tail = new_blocks(TAIL_BYTES);
+	struct disk_excerpt parts[] = {
+		{.bytes = front, .size = LABEL_BYTES},
+		find_tail(&label->header, label->record.shape.size_sectors, disk_bytes),
+	};
+	struct disk_signature signature;
+
+	parts[1].bytes = tail;
+	if (!parts[1].size || read_at(descriptor, tail, parts[1].size, parts[1].offset_bytes) ||
+	    bytes_are_zero(tail, parts[1].size))
+		parts[1].size = 0;
+	if ((!label->is_overwritten && !parts[1].size) ||
+	    disk_content_signature_in(parts, 2, disk_bytes, &signature) || !*signature.type)
+		return;
+	label->is_overwritten = true;
+	memcpy(disk->signature, signature.type, sizeof(disk->signature));
+}
+
+static int read_label(int descriptor, struct label_disk *disk)
+{
+	struct label *label = &disk->label;
+	uint8_t *front = new_blocks(LABEL_BYTES);
+	uint8_t *copy = new_blocks(LABEL_RING_BYTES);
+	uint8_t *backup = new_blocks(LABEL_BLOCK_BYTES);
+	uint8_t *block = new_blocks(LABEL_BLOCK_BYTES);
+	int ring_error;
+	int error = read_front(descriptor, front, &ring_error);
+
+	if (error)
+		return error;
+	label_decode(front, label);
+	if (label->kind == LABEL_NONE)
+		return 0;
+	(void)read_each_block(descriptor, backup, LABEL_BLOCK_BYTES, LABEL_BACKUP_OFFSET);
+	label_add_backup(front, backup, label);
+	/* A bad sector in the ring may have held the newest record, so the other blocks are not enough. */
+	if (read_at(descriptor, copy, LABEL_RING_BYTES, LABEL_COPY_OFFSET) == 0 &&
+	    label_add_copy(copy, label))
+		ring_error = 0;
+	if (ring_error || label->kind != LABEL_VALID)
+		return ring_error;
+	label_header_encode(&label->header, block);
+	disk->lacks_backup = memcmp(block, backup, LABEL_BLOCK_BYTES) != 0;
+	if (read_at(descriptor, block, LABEL_BLOCK_BYTES, label->header.log_offset_bytes) == 0)
+		label_add_log(block, label);
+	find_signature(descriptor, front, disk);
+	return 0;
+}
+
+/* A leg without a label has the mirror's data from its first sector on, and a guest that runs clogd may put a label there. */
+static bool is_label_in_data(const struct label_disk *disk)
+{
+	const char *labelled_id = disk->label.header.hardware_id;
+
+	return disk->label.kind != LABEL_TOO_NEW && *disk->hardware_id &&
+	       strcmp(labelled_id, disk->hardware_id) != 0 &&
+	       label_file_has_unlabelled(disk->hardware_id, labelled_id);
+}
+
+static int read_disk(const void *context, size_t index, void *result)
+{
+	const char *number = ((const char *const *)context)[index];
+	int descriptor = open_disk(number, O_RDONLY | O_DIRECT);
+	struct label_disk *disk = result;
+	struct leg_disk hardware;
+	int sector_bytes;
+	uint64_t bytes;
+	int error;
+
+	if (descriptor < 0)
+		return descriptor;
+	if (ioctl(descriptor, BLKGETSIZE64, &bytes) || ioctl(descriptor, BLKSSZGET, &sector_bytes))
+		return -errno;
+	if (!bytes)
+		return -ENOMEDIUM;
+	disk->sectors = bytes / 512;
+	disk->sector_bytes = (uint32_t)sector_bytes;
+	leg_disk_identify(LEG_DISK_SYSFS, number, &hardware);
+	memcpy(disk->hardware_id, hardware.identity, DISK_ID_SIZE);
+	error = bytes < LABEL_BYTES ? 0 : read_label(descriptor, disk);
+	if (error || disk->label.kind == LABEL_NONE)
+		return error;
+	disk->medium = disk_medium_of(LEG_DISK_SYSFS, number);
+	if (is_label_in_data(disk))
+		disk->label = (struct label){0};
+	return 0;
+}
+
+void label_disk_read(struct label_disk *disks, size_t count, unsigned int timeout_ms)
+{
+	char(*numbers)[DISK_NUMBER_SIZE] = memory_new(count + 1, sizeof(*numbers));
+	const char **names = memory_new(count + 1, sizeof(*names));
+	int *errors = memory_new(count + 1, sizeof(*errors));
+	const struct disk_work work = {read_disk, names, sizeof(*disks), PROCESS_RUN_DIR,
+				       timeout_ms};
+
+	for (size_t i = 0; i < count; i++)
+		names[i] = memcpy(numbers[i], disks[i].number, DISK_NUMBER_SIZE);
+	disk_work_run(&work, names, count, disks, errors);
+	for (size_t i = 0; i < count; i++) {
+		memcpy(disks[i].number, numbers[i], DISK_NUMBER_SIZE);
+		disks[i].error = errors[i];
+	}
+	free(errors);
+	free(names);
+	free(numbers);
+}
+
+bool label_disk_is(const struct label_disk *disk, const char *id)
+{
+	return disk->label.kind == LABEL_VALID && strcmp(disk->label.header.id, id) == 0;
+}
+
+bool label_disk_is_clone(const struct label_disk *disk)
+{
+	return label_is_copied(&disk->label.header, disk->hardware_id, disk->medium);
+}
+
+const char *label_disk_error_text(int error)
+{
+	if (error == -ESTALE)
+		return "its label has changed meanwhile";
+	return error == -ETIMEDOUT ? "it does not answer" : strerror(-error);
+}
+
+/* --- records --- */
+
+struct record_write {
+	const struct label_disk *const *disks;
+	const struct label_record *record;
+};
+
+static bool is_overtaken(int descriptor, const struct label_record *record, int *result)
+{
+	uint8_t *block = new_blocks(LABEL_BLOCK_BYTES);
+
+	return read_at(descriptor, block, LABEL_BLOCK_BYTES, label_record_offset(record)) == 0 &&
+	       label_record_is_overtaken(record, block, result);
+}
+
+/* It looks before each of the two writes, so that one delay cannot put an old record into both copies. */
+static int write_record(const void *context, size_t index, void *result)
+{
+	const struct record_write *write = context;
+	const struct label_disk *disk = write->disks[index];
+	uint64_t offset = label_record_offset(write->record);
+	uint8_t *block = new_blocks(LABEL_BLOCK_BYTES);
+	int descriptor = open_to_write(disk->number, disk->label.header.id);
+	int error;
+
+	(void)result;
+	if (descriptor < 0)
+		return descriptor;
+	if (disk->lacks_backup)
+		(void)write_header_at(descriptor, &disk->label.header, LABEL_BACKUP_OFFSET);
+	label_record_encode(write->record, block);
+	if (is_overtaken(descriptor, write->record, &error))
+		return error;
+	/* A bad sector in the copy must not stop the mirror. Readers notice that the copy is behind. */
+	(void)write_unflushed(descriptor, block, LABEL_BLOCK_BYTES,
+			      offset - LABEL_RING_OFFSET + LABEL_COPY_OFFSET);
+	if (is_overtaken(descriptor, write->record, &error))
+		return error;
+	return write_at(descriptor, block, LABEL_BLOCK_BYTES, offset);
+}
+
+void label_disk_write_record(const struct label_disk *const *disks, size_t count,
+			     const struct label_record *record, unsigned int timeout_ms,
+			     int *errors)
+{
+	const struct record_write write = {disks, record};
+	const struct disk_work work = {write_record, &write, 0, PROCESS_RUN_DIR, timeout_ms};
+	const char *numbers[DISK_PLACES] = {0};
+
+	assert(count <= DISK_PLACES);
+	for (size_t i = 0; i < count; i++)
+		numbers[i] = disks[i]->number;
+	disk_work_run(&work, numbers, count, NULL, errors);
+}
+
+/* --- headers --- */
+
+void label_disk_new_header(const char *number, struct label_header *header)
+{
+	struct leg_disk hardware;
+	uint64_t random[2];
+	ssize_t length = getrandom(random, sizeof(random), 0);
+
+	/* Requests of this size are neither cut short nor interrupted. */
+	assert(length == sizeof(random));
+	*header = (struct label_header){.created_s = (uint64_t)time(NULL)};
+	(void)snprintf(header->id, sizeof(header->id), LABEL_ID_PREFIX "%016" PRIx64 "%016" PRIx64,
+		       random[0], random[1]);
+	leg_disk_identify(LEG_DISK_SYSFS, number, &hardware);
+	memcpy(header->hardware_id, hardware.identity, DISK_ID_SIZE);
+}
+
+struct header_write {
+	const char *number;
+	const char *id; /* that the disk must have; or NULL */
+	const struct label_header *header;
+	bool keeps;            /* the data in a format, the records in a restoration */
+	uint64_t size_sectors; /* for a restoration */
+};
+
+static int change_header(int (*run)(const void *context, size_t index, void *result),
+			 struct header_write write, unsigned int timeout_ms)
+{
+	const struct disk_work work = {run, &write, 0, PROCESS_RUN_DIR, timeout_ms};
+	int error;
+
+	disk_work_run(&work, &write.number, 1, NULL, &error);
+	return error;
+}
+
+/* The former data must not show as a file system, neither on the disk nor in the new mirror. */
+static int format(const void *context, size_t index, void *result)
+{
+	const struct header_write *write = context;
+	int cached = open_disk(write->number, O_RDWR);
+	int direct = open_to_write(write->number, NULL);
+	int error = cached < 0 ? cached : direct < 0 ? direct : 0;
+
+	(void)index;
+	(void)result;
+	if (error)
+		return error;
+	/* The cache does not know what other nodes have written, and must not bring it back. */
+	(void)posix_fadvise(cached, 0, 0, POSIX_FADV_DONTNEED);
+	error = disk_content_erase_signatures(cached);
+	if (!error)
+		error = write_zeros(direct, 0,
+				    write->header->data_offset_bytes + (write->keeps ? 0 : MIB));
+	return error ? error : write_headers(direct, write->header);
+}
+
+int label_disk_format(const char *number, const struct label_header *header, bool keeps_data)
+{
+	return change_header(
+		format,
+		(struct header_write){.number = number, .header = header, .keeps = keeps_data},
+		FORMAT_MS);
+}
+
+/* The headers come last: until then the disk still shows as overwritten, or as rolled back. */
+static int restore(const void *context, size_t index, void *result)
+{
+	const struct header_write *write = context;
+	const struct label_header *header = write->header;
+	int descriptor = open_to_write(write->number, NULL);
+	struct label_disk disk = {0};
+	struct disk_excerpt tail;
+	int error = descriptor < 0 ? descriptor : read_disk(&write->number, 0, &disk);
+
+	(void)index;
+	(void)result;
+	if (error)
+		return error;
+	/* Another node may have been quicker, or the device number has gone to another disk. */
+	if (strcmp(disk.label.header.id, write->id) != 0 ||
+	    (*write->id && !disk.label.is_overwritten))
+		return -ESTALE;
+	tail = find_tail(header, write->keeps ? write->size_sectors : 0, disk.sectors * 512);
+
+	const uint64_t ranges[][2] = {
+		{LABEL_COPY_OFFSET, write->keeps ? 0 : LABEL_BACKUP_OFFSET},
+		{LABEL_RING_OFFSET, write->keeps ? 0 : LABEL_BYTES},
+		{tail.offset_bytes, tail.offset_bytes + tail.size},
+		{header->log_offset_bytes, header->log_offset_bytes + LABEL_BLOCK_BYTES},
+		{LABEL_HEADER_OFFSET + HEADERS_BYTES, LABEL_RING_OFFSET},
+		{0, LABEL_HEADER_OFFSET},
+	};
+	for (size_t i = 0; i < sizeof(ranges) / sizeof(ranges[0]) && !error; i++)
+		error = write_zeros(descriptor, ranges[i][0], ranges[i][1]);
+	return error ? error : write_headers(descriptor, header);
+}
+
+int label_disk_restore(const struct label_disk *disk, const struct label_header *header,
+		       uint64_t size_sectors, bool keeps_records)
+{
+	return change_header(restore,
+			     (struct header_write){.number = disk->number,
+						   .id = disk->label.header.id,
+						   .header = header,
+						   .keeps = keeps_records,
+						   .size_sectors = size_sectors},
+			     LABEL_DISK_PATIENT_MS);
+}
+
+static int replace_header(const void *context, size_t index, void *result)
+{
+	const struct header_write *write = context;
+	int descriptor = open_to_write(write->number, write->id);
+
+	(void)index;
+	(void)result;
+	return descriptor < 0 ? descriptor : write_headers(descriptor, write->header);
+}
+
+int label_disk_write_header(const char *number, const struct label_header *header)
+{
+	return change_header(
+		replace_header,
+		(struct header_write){.number = number, .id = header->id, .header = header},
+		LABEL_DISK_PATIENT_MS);
+}
+
+/* Erases those of the blocks that have a header or a record, or cannot be read. */
+static int erase_blocks(int descriptor, uint64_t offset, uint64_t end)
+{
+	const uint8_t *zeros = new_blocks(LABEL_BLOCK_BYTES);
+	uint8_t *block = new_blocks(LABEL_BLOCK_BYTES);
+	int error = 0;
+
+	for (; offset < end && !error; offset += LABEL_BLOCK_BYTES)
+		if (read_at(descriptor, block, LABEL_BLOCK_BYTES, offset) || label_has_magic(block))
+			error = write_unflushed(descriptor, zeros, LABEL_BLOCK_BYTES, offset);
+	return error || fdatasync(descriptor) == 0 ? error : -errno;
+}
+
+/* The headers go first: a disk with half a ring would look like an older state of itself. */
+static int erase(const void *context, size_t index, void *result)
+{
+	static const uint64_t ranges[][2] = {
+		{LABEL_BACKUP_OFFSET, LABEL_BACKUP_OFFSET + LABEL_BLOCK_BYTES},
+		{LABEL_HEADER_OFFSET, LABEL_HEADER_OFFSET + HEADERS_BYTES},
+		{LABEL_RING_OFFSET, LABEL_BYTES},
+	};
+	const struct header_write *write = context;
+	int descriptor = open_to_write(write->number, NULL);
+	struct label_disk disk = {0};
+	int error = descriptor < 0 ? descriptor : read_disk(&write->number, 0, &disk);
+
+	(void)index;
+	(void)result;
+	if (!error && write->id && !label_disk_is(&disk, write->id))
+		return -ESTALE;
+	for (size_t i = 0; i < sizeof(ranges) / sizeof(ranges[0]) && !error; i++)
+		error = erase_blocks(descriptor, ranges[i][0], ranges[i][1]);
+	return error;
+}
+
+int label_disk_erase(const char *number, const char *id)
+{
+	return change_header(erase, (struct header_write){.number = number, .id = id},
+			     LABEL_DISK_PATIENT_MS);
+}

@@ -1,0 +1,355 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemons/shared/labels/label_member.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/text_append.h"
+#include "daemons/shared/disks/disk_id.h"
+#include "daemons/shared/disks/disk_name.h"
+#include "daemons/shared/dm/dm.h"
+#include "daemons/shared/dm/dm_table.h"
+#include "daemons/shared/dm/legs_plan.h"
+#include "daemons/shared/files/label_file.h"
+#include "daemons/shared/labels/label_scan.h"
+
+#define NAME_DIGITS 8
+
+bool label_mirror_is_labelled(const char *uuid)
+{
+	struct label_record record;
+
+	return label_file_load(uuid, &record);
+}
+
+/* --- names --- */
+
+struct id {
+	char text[DISK_ID_SIZE];
+};
+
+static bool is_log(const char *id)
+{
+	return strchr(id, '/');
+}
+
+static struct id disk_of(const char *id)
+{
+	struct id disk;
+
+	(void)snprintf(disk.text, sizeof(disk.text), "%.*s", (int)strcspn(id, "/"), id);
+	return disk;
+}
+
+static struct id log_of(const char *id)
+{
+	struct id log = disk_of(id);
+
+	text_append(log.text, sizeof(log.text), LABEL_LOG_SUFFIX);
+	return log;
+}
+
+static bool make_name(const char *mirror, const char *id, char name[DEVICE_NAME_SIZE])
+{
+	return snprintf(name, DEVICE_NAME_SIZE, "%s-%s-%.*s", mirror, is_log(id) ? "log" : "disk",
+			NAME_DIGITS, id + strlen(LABEL_ID_PREFIX)) < DEVICE_NAME_SIZE;
+}
+
+/* -ENXIO: there is no device with that identity. */
+static int find_device(const char *id, char name[DEVICE_NAME_SIZE])
+{
+	char uuid[DISK_ID_DM_UUID_SIZE];
+	struct dm_task *task;
+	struct dm_info info;
+	int error = -ENOMEM;
+
+	if (!label_is_id(id))
+		return -ENXIO;
+	disk_id_to_dm_uuid(id, uuid);
+	task = dm_task_create(DM_DEVICE_INFO);
+	if (task && dm_task_set_uuid(task, uuid))
+		error = dm_call_run(task);
+	if (!error && !(dm_task_get_info(task, &info) && info.exists))
+		error = -ENXIO;
+	if (!error)
+		(void)snprintf(name, DEVICE_NAME_SIZE, "%s", dm_task_get_name(task));
+	dm_call_free(task);
+	return error;
+}
+
+/* --- devices --- */
+
+static struct dm_table make_table(const char *id, const struct label_disk *disk)
+{
+	struct dm_table table = {.type = "linear"};
+	const struct label_header *header = disk ? &disk->label.header : NULL;
+	uint64_t offset;
+
+	if (!header || disk->sectors <= header->data_offset_bytes / 512)
+		return (struct dm_table){.type = "error", .length_sectors = LEGS_NOTHING_SECTORS};
+	offset = (is_log(id) ? header->log_offset_bytes : header->data_offset_bytes) / 512;
+	table.length_sectors = is_log(id) ? header->log_bytes / 512 : disk->sectors - offset;
+	(void)snprintf(table.parameters, sizeof(table.parameters), "%s %" PRIu64, disk->number,
+		       offset);
+	return table;
+}
+
+/* Also finishes what a process that was killed has begun. */
+static int load(const char *name, const char *id, const struct label_disk *disk,
+		char device[DISK_NUMBER_SIZE])
+{
+	struct dm_table wanted = make_table(id, disk);
+	struct dm_table live;
+	struct dm_state state;
+	int error = dm_table_state(name, &state);
+
+	if (error)
+		return error;
+	memcpy(device, state.number, DISK_NUMBER_SIZE);
+	if (!state.suspended && dm_table_read(name, false, &live) == 0 &&
+	    live.length_sectors == wanted.length_sectors &&
+	    strcmp(live.parameters, wanted.parameters) == 0)
+		return 0;
+	error = dm_table_load(name, &wanted);
+	return error ? error : dm_table_resume(name, true);
+}
+
+int label_member_map(const char *name, const char *id, const struct label_disk *disk,
+		     char device[DISK_NUMBER_SIZE])
+{
+	char uuid[DISK_ID_DM_UUID_SIZE];
+	char own_name[DEVICE_NAME_SIZE];
+	int error = find_device(id, own_name);
+
+	if (error == -ENXIO) {
+		if (!label_is_id(id) || !make_name(name, id, own_name))
+			return -EINVAL;
+		disk_id_to_dm_uuid(id, uuid);
+		error = dm_call_create_internal_as(dm_call_by_name(DM_DEVICE_CREATE, own_name),
+						   uuid);
+	}
+	return error ? error : load(own_name, id, disk, device);
+}
+
+static int remap(const char *id, const struct label_disk *disk)
+{
+	char device[DISK_NUMBER_SIZE];
+	char name[DEVICE_NAME_SIZE];
+	int error = find_device(id, name);
+
+	if (error)
+		return error == -ENXIO ? 0 : error;
+	return load(name, id, disk, device);
+}
+
+int label_member_remap(const char *id, const struct label_disk *disk)
+{
+	int error = remap(log_of(id).text, disk);
+
+	return error ? error : remap(disk_of(id).text, disk);
+}
+
+int label_member_disk(const char *id, char disk[DISK_NUMBER_SIZE])
+{
+	char name[DEVICE_NAME_SIZE];
+	struct dm_table table;
+	int error = find_device(disk_of(id).text, name);
+
+	*disk = '\0';
+	if (error)
+		return error;
+	if (dm_table_read(name, false, &table) || sscanf(table.parameters, "%23s", disk) != 1)
+		return -ENXIO;
+	return 0;
+}
+
+/* `number` NULL: the disk below the device. */
+static int read_member(const char *id, const char *number, struct label_disk *disk)
+{
+	int error = number ? 0 : label_member_disk(id, disk->number);
+
+	if (error)
+		return error;
+	if (number)
+		(void)snprintf(disk->number, sizeof(disk->number), "%s", number);
+	label_disk_read(disk, 1, LABEL_DISK_PATIENT_MS);
+	if (disk->error)
+		return disk->error;
+	return label_disk_is(disk, disk_of(id).text) ? 0 : -ESTALE;
+}
+
+int label_member_attach(const char *uuid, const char *id, const char *disk,
+			char device[DISK_NUMBER_SIZE])
+{
+	struct label_disk member;
+	int error = read_member(id, disk, &member);
+
+	if (!error && strcmp(member.label.header.uuid, uuid) != 0)
+		error = -ESTALE;
+	return error ? error : label_member_map(member.label.header.name, id, &member, device);
+}
+
+static int detach(const char *id)
+{
+	char name[DEVICE_NAME_SIZE];
+	int error = find_device(id, name);
+
+	if (!error)
+		error = dm_table_remove(name);
+	return error == -ENXIO ? 0 : error;
+}
+
+int label_member_detach(const char *id)
+{
+	int error = detach(log_of(id).text);
+
+	return error || is_log(id) ? error : detach(id);
+}
+
+/* The name must be the one that the device's own identity gives, or it may be somebody else's. */
+static bool is_member_of(const char *mirror, const char *device)
+{
+	struct dm_task *task;
+	char name[DEVICE_NAME_SIZE];
+	char id[DISK_ID_SIZE] = "";
+
+	if (strncmp(device, mirror, strlen(mirror)) != 0 || device[strlen(mirror)] != '-')
+		return false;
+	task = dm_call_by_name(DM_DEVICE_INFO, device);
+	if (dm_call_run(task) == 0)
+		disk_id_make(DISK_ID_DM_UUID, dm_task_get_uuid(task), 0, id);
+	dm_call_free(task);
+	return label_is_id(id) && make_name(mirror, id, name) && strcmp(name, device) == 0;
+}
+
+/* Linux 5.13 and later list only the devices whose names begin with the one given. Older kernels list all. */
+static struct dm_task *list_devices(const char *mirror)
+{
+	char prefix[DEVICE_NAME_SIZE];
+
+	(void)snprintf(prefix, sizeof(prefix), "%s-", mirror);
+	return dm_call_by_name(DM_DEVICE_LIST, prefix);
+}
+
+/* Returns the number of devices, or the last error. */
+static int visit_members(const char *mirror, int (*visit)(const char *name))
+{
+	struct dm_task *task = list_devices(mirror);
+	int error = dm_call_run(task);
+	const struct dm_names *names = error ? NULL : dm_task_get_names(task);
+	int count = 0;
+
+	while (names && names->dev) {
+		if (is_member_of(mirror, names->name)) {
+			int result = visit ? visit(names->name) : 0;
+
+			error = result && result != -ENXIO ? result : error;
+			count++;
+		}
+		names = names->next ? (const void *)((const char *)names + names->next) : NULL;
+	}
+	dm_call_free(task);
+	return error ? error : count;
+}
+
+int label_member_detach_all(const char *name)
+{
+	int count = visit_members(name, dm_table_remove);
+
+	return count < 0 ? count : 0;
+}
+
+size_t label_member_count(const char *name)
+{
+	int count = visit_members(name, NULL);
+
+	return count > 0 ? (size_t)count : 0;
+}
+
+/* --- disks that come and go --- */
+
+int label_member_create(const char *uuid, const char *disk, uint64_t size_sectors,
+			const char *replaces, char id[DISK_ID_SIZE], char *reason, size_t size)
+{
+	struct label_disk member = {0};
+	struct label_record record;
+	struct label_header header;
+	char name[DISK_NAME_SIZE];
+	int error;
+
+	disk_name(&DISK_ROOTS, disk, name);
+	if (!label_file_load(uuid, &record)) {
+		(void)snprintf(reason, size, "the mirror has no labels");
+		return -ENODATA;
+	}
+	label_disk_new_header(disk, &header);
+	label_lay_out(size_sectors, record.region_size_sectors, &header);
+	memcpy(header.name, record.name, sizeof(header.name));
+	memcpy(header.uuid, record.uuid, sizeof(header.uuid));
+	(void)snprintf(header.replaces, sizeof(header.replaces), "%s", replaces);
+	(void)snprintf(member.number, sizeof(member.number), "%s", disk);
+	label_disk_read(&member, 1, LABEL_DISK_PATIENT_MS);
+	if (!member.error && label_room_sectors(&header, member.sectors,
+						record.region_size_sectors) < size_sectors) {
+		(void)snprintf(reason, size,
+			       "%s has %" PRIu64 " sectors; the mirror and its label need %" PRIu64,
+			       name, member.sectors, size_sectors + header.data_offset_bytes / 512);
+		return -ENOSPC;
+	}
+	error = member.error ? member.error : label_disk_format(disk, &header, false);
+	if (error)
+		(void)snprintf(reason, size, "cannot label %s: %s", name,
+			       label_disk_error_text(error));
+	memcpy(id, header.id, DISK_ID_SIZE);
+	return error;
+}
+
+int label_member_find(const char *uuid, const char *id, char disk[DISK_NUMBER_SIZE], char *reason,
+		      size_t size)
+{
+	char names[2][DISK_NAME_SIZE];
+	const struct label_disk *found;
+	const struct label_disk *twin;
+	struct label_scan scan;
+	int error = 0;
+
+	label_scan_take(LABEL_SCAN_ALL, LABEL_DISK_PATIENT_MS, &scan);
+	found = label_scan_find(&scan, uuid, id, &twin);
+	if (!found) {
+		(void)snprintf(reason, size, "this node does not see the disk");
+		error = -ENXIO;
+	} else if (twin) {
+		disk_name(&DISK_ROOTS, found->number, names[0]);
+		disk_name(&DISK_ROOTS, twin->number, names[1]);
+		(void)snprintf(reason, size, "%s and %s have the same label", names[0], names[1]);
+		error = -ENOTUNIQ;
+	} else {
+		memcpy(disk, found->number, DISK_NUMBER_SIZE);
+	}
+	label_scan_free(&scan);
+	return error;
+}
+
+int label_member_room(const char *uuid, const char *id, uint64_t *sectors)
+{
+	struct label_record record;
+	struct label_disk disk;
+	int error = label_file_load(uuid, &record) ? read_member(id, NULL, &disk) : -ENODATA;
+
+	if (!error)
+		*sectors = label_room_sectors(&disk.label.header, disk.sectors,
+					      record.region_size_sectors);
+	return error;
+}
+
+int label_member_replaces(const char *id, char old[DISK_ID_SIZE])
+{
+	struct label_disk disk;
+	int error = read_member(id, NULL, &disk);
+
+	if (!error)
+		memcpy(old, disk.label.header.replaces, DISK_ID_SIZE);
+	return error;
+}

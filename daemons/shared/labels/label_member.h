@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The devices through which a mirror uses its labelled disks: NAME-disk-XXXXXXXX maps the data of one, and NAME-log-XXXXXXXX
+ * its log area. Their identities (disk_set.h) are those of the label, so to the rest of clogd they are disks like any other.
+ * While the disk is absent its devices stay, and fail all I/O.
+ *
+ * `uuid`: of a mirror that label_file.h knows. `id`: of a disk, or of its log area. Disks and devices are MAJOR:MINOR. Errors
+ * are negative errno values, and `reason` gets a sentence. Needs device_dm_init(); never call this in the daemon.
+ */
+#ifndef CLOGD_DAEMONS_LABEL_MEMBER_H
+#define CLOGD_DAEMONS_LABEL_MEMBER_H
+
+#include "daemons/shared/labels/label_disk.h"
+
+bool label_mirror_is_labelled(const char *uuid);
+
+/* --- devices --- */
+
+/* Creates the device, or changes it so that it maps all of that area of `disk`. NULL: the disk is absent. */
+int label_member_map(const char *name, const char *id, const struct label_disk *disk,
+		     char device[DISK_NUMBER_SIZE]);
+/* The same for the devices of a disk that exist. */
+int label_member_remap(const char *id, const struct label_disk *disk);
+/* As label_member_map(), after reading the disk. NULL: the one that it has, which may have grown. */
+int label_member_attach(const char *uuid, const char *id, const char *disk,
+			char device[DISK_NUMBER_SIZE]);
+/* Removes the devices of a disk, or only that of a log area. -EBUSY: one is open. */
+int label_member_detach(const char *id);
+/* Those of all disks of a mirror. */
+int label_member_detach_all(const char *name);
+size_t label_member_count(const char *name);
+/* The disk below the device. -ENXIO: there is none. */
+int label_member_disk(const char *id, char disk[DISK_NUMBER_SIZE]);
+
+/* --- disks that come and go --- */
+
+/* Labels a new disk, which the caller has found to be unused. `replaces`: see struct label_header. */
+int label_member_create(const char *uuid, const char *disk, uint64_t size_sectors,
+			const char *replaces, char id[DISK_ID_SIZE], char *reason, size_t size);
+/* Scans this node for the disk. */
+int label_member_find(const char *uuid, const char *id, char disk[DISK_NUMBER_SIZE], char *reason,
+		      size_t size);
+/* These two read the label of a disk that has its device. */
+int label_member_room(const char *uuid, const char *id, uint64_t *sectors);
+int label_member_replaces(const char *id, char old[DISK_ID_SIZE]);
+
+#endif

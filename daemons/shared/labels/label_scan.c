@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemons/shared/labels/label_scan.h"
+
+#include <dirent.h>
+#include <glob.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+
+#include "common/memory.h"
+#include "daemons/shared/sysfs.h"
+
+#define FOLDER_SIZE 128
+#define AT_ONCE     256 /* devices; only those with a label are kept */
+
+static void folder_of(const char *number, char folder[FOLDER_SIZE])
+{
+	(void)snprintf(folder, FOLDER_SIZE, "%s/%.*s", DISK_ROOTS.sysfs, DISK_NUMBER_SIZE - 1,
+		       number);
+}
+
+static glob_t list_holders(const char *folder)
+{
+	char pattern[PATH_MAX];
+	glob_t found = {0};
+
+	(void)snprintf(pattern, sizeof(pattern), "%s/holders/*", folder);
+	(void)glob(pattern, GLOB_NOSORT, NULL, &found);
+	return found;
+}
+
+static bool has_holders(const char *folder)
+{
+	glob_t holders = list_holders(folder);
+	bool has_any = holders.gl_pathc > 0;
+
+	globfree(&holders);
+	return has_any;
+}
+
+/* Floppy and CD drives are slow to say that they are empty. Reading a suspended device would wait until it is resumed. */
+static bool is_candidate(const char *number, enum label_scan_scope scope)
+{
+	char folder[FOLDER_SIZE];
+
+	if (!strchr(number, ':') || strlen(number) >= DISK_NUMBER_SIZE ||
+	    strncmp(number, "2:", 2) == 0 || strncmp(number, "11:", 3) == 0)
+		return false;
+	folder_of(number, folder);
+	return !sysfs_begins_with(folder, "size", "0") &&
+	       !sysfs_begins_with(folder, "dm/uuid", "LVM-clogd0") &&
+	       !sysfs_begins_with(folder, "dm/suspended", "1") &&
+	       !(scope == LABEL_SCAN_FREE && has_holders(folder)) &&
+	       !disk_scan_is_path(&DISK_ROOTS, number);
+}
+
+static bool is_below(const char *number, const char *upper)
+{
+	char folder[FOLDER_SIZE];
+	bool is_found = false;
+	glob_t holders;
+
+	folder_of(number, folder);
+	holders = list_holders(folder);
+	for (size_t i = 0; i < holders.gl_pathc && !is_found; i++) {
+		char holder[DISK_NUMBER_SIZE];
+
+		is_found = sysfs_read_line(holders.gl_pathv[i], "dev", holder, sizeof(holder)) &&
+			   (strcmp(holder, upper) == 0 || is_below(holder, upper));
+	}
+	globfree(&holders);
+	return is_found;
+}
+
+static bool has_same_label(const struct label_disk *one, const struct label_disk *other)
+{
+	return strcmp(one->label.header.uuid, other->label.header.uuid) == 0 &&
+	       strcmp(one->label.header.id, other->label.header.id) == 0;
+}
+
+/* What a volume holds is not the business of the mirror whose disk was copied there. */
+static bool is_image_of(const struct label_disk *disk, const struct label_disk *original)
+{
+	return disk->medium == LABEL_ON_VOLUME &&
+	       !label_fits_device(&disk->label.header, disk->hardware_id, disk->medium) &&
+	       label_fits_device(&original->label.header, original->hardware_id, original->medium);
+}
+
+/* Devices with the same label are neighbours. */
+static bool is_covered(const struct label_scan *scan, size_t index)
+{
+	const struct label_disk *disk = &scan->disks[index];
+
+	while (index > 0 && has_same_label(&scan->disks[index - 1], disk))
+		index--;
+	for (; index < scan->count && has_same_label(&scan->disks[index], disk); index++) {
+		const struct label_disk *other = &scan->disks[index];
+
+		if (other != disk && !is_image_of(other, disk) &&
+		    (is_image_of(disk, other) || is_below(disk->number, other->number)))
+			return true;
+	}
+	return false;
+}
+
+static void keep_topmost(struct label_scan *scan)
+{
+	bool *covered = memory_new(scan->count + 1, sizeof(*covered));
+	size_t count = 0;
+
+	for (size_t i = 0; i < scan->count; i++)
+		covered[i] = is_covered(scan, i);
+	for (size_t i = 0; i < scan->count; i++)
+		if (!covered[i])
+			scan->disks[count++] = scan->disks[i];
+	scan->count = count;
+	free(covered);
+}
+
+/* Reads so many devices behind the disks of the scan. */
+static void add_labelled(struct label_scan *scan, size_t count, unsigned int timeout_ms)
+{
+	struct label_disk *disks = scan->disks + scan->count;
+
+	label_disk_read(disks, count, timeout_ms);
+	for (size_t i = 0; i < count; i++)
+		if (disks[i].label.kind != LABEL_NONE)
+			memmove(&scan->disks[scan->count++], &disks[i], sizeof(*disks));
+}
+
+/*
+ * Each access to a label forks. A fork copies the page tables of private memory but not those of shared memory, so with
+ * malloc() the time to start all mirrors would grow with the square of their number.
+ */
+static void reserve(struct label_scan *scan, size_t count)
+{
+	*scan = (struct label_scan){.mapped_bytes = (count + 1) * sizeof(*scan->disks)};
+	scan->disks = mmap(NULL, scan->mapped_bytes, PROT_READ | PROT_WRITE,
+			   MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+	if (scan->disks == MAP_FAILED)
+		memory_exhausted();
+}
+
+void label_scan_take(enum label_scan_scope scope, unsigned int timeout_ms, struct label_scan *scan)
+{
+	struct dirent **entries = NULL;
+	int entry_count = scandir(DISK_ROOTS.sysfs, &entries, NULL, NULL);
+	size_t count = 0;
+
+	reserve(scan, entry_count > 0 ? (size_t)entry_count : 0);
+	for (int i = 0; i < entry_count; i++) {
+		const char *number = entries[i]->d_name;
+
+		if (is_candidate(number, scope))
+			memcpy(scan->disks[scan->count + count++].number, number,
+			       strlen(number) + 1);
+		if (count == AT_ONCE)
+			add_labelled(scan, count, timeout_ms);
+		count %= AT_ONCE;
+		free(entries[i]);
+	}
+	free(entries);
+	add_labelled(scan, count, timeout_ms);
+	label_scan_sort(scan);
+	keep_topmost(scan);
+}
+
+void label_scan_unmap_pages(const struct label_scan *scan)
+{
+	if (scan->disks)
+		(void)madvise(scan->disks, scan->mapped_bytes, MADV_DONTNEED);
+}
+
+void label_scan_free(struct label_scan *scan)
+{
+	if (scan->disks)
+		(void)munmap(scan->disks, scan->mapped_bytes);
+	*scan = (struct label_scan){0};
+}

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Finds the labelled disks among the devices of this node, by reading all of them. Needs no udev. */
+#ifndef CLOGD_DAEMONS_LABEL_SCAN_H
+#define CLOGD_DAEMONS_LABEL_SCAN_H
+
+#include "daemons/shared/labels/label_disk.h"
+
+struct label_scan {
+	struct label_disk *disks; /* owned; in the order of label_scan_sort() */
+	size_t count;
+	size_t mapped_bytes; /* of `disks` */
+};
+
+enum label_scan_scope {
+	LABEL_SCAN_ALL,
+	LABEL_SCAN_FREE, /* only devices that no other one is built on */
+};
+
+/* Of the devices that show the same disk it takes the topmost one, such as a multipath map rather than its paths. It leaves
+ * out a volume that holds an image of a disk which is here too. */
+void label_scan_take(enum label_scan_scope scope, unsigned int timeout_ms, struct label_scan *scan);
+/*
+ * Makes the next forks cheap on kernels that copy the mappings of shared pages too, as User-Mode Linux does. The scan keeps its
+ * contents.
+ */
+void label_scan_unmap_pages(const struct label_scan *scan);
+void label_scan_free(struct label_scan *scan);
+
+/* label_lookup.c */
+
+/* By the UUID of their mirrors, then by their identities. The functions below rely on that. */
+void label_scan_sort(struct label_scan *scan);
+/* The first of the `count` disks whose headers name that mirror; NULL: there is none. */
+const struct label_disk *label_scan_of_mirror(const struct label_scan *scan, const char *uuid,
+					      size_t *count);
+/*
+ * That mirror's disk with that identity; NULL: there is none. Clones (label_is_clone()) count only if the original is not there.
+ * `twin` is set to another device with the same label, or to NULL. It is a clone unless the two cannot be told apart.
+ */
+const struct label_disk *label_scan_find(const struct label_scan *scan, const char *uuid,
+					 const char *id, const struct label_disk **twin);
+
+#endif
