@@ -159,6 +159,28 @@ static void a_leg_is_added_and_another_removed(void **state)
 	cluster_end(harness);
 }
 
+static void only_an_administrator_removes_a_leg_while_bad_sectors_are_known(void **state)
+{
+	struct harness *harness = cluster_start(2, false);
+	const struct comparison found = {
+		.said_s = 9, .ended_s = 9, .regions = REGIONS, .unreadable = 1};
+	struct proposal removal;
+
+	(void)state;
+	assert_accepted(propose(harness, redefinition(6, "01n")));
+	assert_int_equal(cluster_resync(harness), REGIONS);
+	assert_int_equal(engine_compared(harness_node(harness, 2)->engine, harness->now_ms,
+					 HARNESS_UUID, &found),
+			 0);
+	harness_run(harness);
+	removal = redefinition(7, "21");
+	removal.is_automatic = true;
+	assert_refused(propose(harness, removal), 0, "bad sectors");
+	removal.is_automatic = false;
+	assert_accepted(propose(harness, removal));
+	cluster_end(harness);
+}
+
 static uint32_t send_mark(struct harness *harness, uint32_t node, uint64_t region)
 {
 	uint32_t seq = harness_send_regions(harness, node, ULOG_MARK_REGION, machines[node].luid,
@@ -496,6 +518,7 @@ int main(void)
 		cmocka_unit_test(a_table_from_before_a_replacement_does_not_undo_it),
 		cmocka_unit_test(a_table_that_is_resumed_during_a_replacement_is_refused),
 		cmocka_unit_test(a_leg_is_added_and_another_removed),
+		cmocka_unit_test(only_an_administrator_removes_a_leg_while_bad_sectors_are_known),
 		cmocka_unit_test(a_write_waits_only_for_the_copy_of_its_region_to_a_third_leg),
 		cmocka_unit_test(a_new_leg_ends_the_warning_of_bad_sectors_and_a_spare_does_not),
 		cmocka_unit_test(a_failed_leg_is_replaced_and_its_failure_forgotten),

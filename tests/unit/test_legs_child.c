@@ -275,10 +275,9 @@ void legs_child_detach_former(const struct next_table *next)
 	(void)next;
 }
 
-int legs_child_tend(const char *uuid, uint16_t *places)
+int legs_child_plan_repair(const char *uuid, struct auto_repair *repair)
 {
-	(void)uuid;
-	*places = 0;
+	(void)uuid, (void)repair;
 	return -ENOSYS;
 }
 

@@ -8,6 +8,7 @@
 #include "cluster/engine/identity/identity.h"
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/legs/legs_redefine.h"
+#include "cluster/engine/node/comparisons.h"
 #include "cluster/engine/node/livetable.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/state/record/redefine.h"
@@ -169,6 +170,22 @@ static void check_cluster(const struct engine *engine, const char *uuid,
 		refuse_for_now(status, "another command is at work on the mirror");
 }
 
+/* Only reading the sectors again tells which legs have them, and that is up to "clogctl verify". */
+static void check_bad_sectors(struct engine *engine, const char *uuid,
+			      const struct redefinition *redefinition,
+			      struct proposal_status *status)
+{
+	const struct comparison *comparison = comparisons_find(engine, uuid);
+
+	if (comparison && comparison->unreadable &&
+	    redefinition->shape.count < legs_disks(engine, uuid)->shape.count)
+		refuse(status, 0,
+		       (struct objection){
+			       .reason =
+				       "'clogctl verify' has found bad sectors, of which that leg "
+				       "may have the only copy: run 'clogctl verify --copy'"});
+}
+
 static void keep_outcome(struct engine *engine, const char *uuid,
 			 const struct proposal_status *status)
 {
@@ -196,6 +213,8 @@ void proposals_propose(struct engine *engine, const char *uuid, const struct pro
 		return;
 	}
 	check_cluster(engine, uuid, answer);
+	if (proposal->is_automatic)
+		check_bad_sectors(engine, uuid, &proposal->redefinition, answer);
 	if (answer->state == PROPOSAL_VOTING && is_redefinition) {
 		refuse(answer, 0,
 		       legs_plan_redefinition(engine, uuid, &proposal->redefinition,

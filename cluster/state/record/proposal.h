@@ -44,6 +44,7 @@ struct proposal {
 	enum proposal_kind kind;
 	uint32_t timeout_ms; /* for all votes */
 	struct redefinition redefinition;
+	bool is_automatic; /* no administrator has asked for it; only the node that proposes knows that */
 	char text
 		[PROPOSAL_TEXT_SIZE]; /* for the helper of each node; the engine only passes it on */
 };

@@ -31,6 +31,37 @@ static uint16_t move_places(const struct redefinition *redefinition, uint16_t ol
 	return places;
 }
 
+struct redefinition redefinition_of_shape(const struct mirror_shape *shape)
+{
+	struct redefinition redefinition = {.base_id = shape->devices_id, .shape = *shape};
+
+	for (uint8_t place = 0; place < DISK_PLACES; place++)
+		redefinition.sources[place] = has_place(shape, place) ? place : DISK_IS_NEW;
+	return redefinition;
+}
+
+bool redefinition_remove(struct redefinition *redefinition, uint8_t place, uint16_t in_use)
+{
+	struct mirror_shape *shape = &redefinition->shape;
+	uint8_t *sources = redefinition->sources;
+	uint8_t legs = shape->count - shape->spares;
+	uint16_t used_spares = LEGS_PLACES(in_use) & (uint16_t) ~(PLACE_BIT(legs) - 1);
+
+	if (place < legs && used_spares && !(in_use & PLACE_BIT(place))) {
+		uint8_t spare = (uint8_t)__builtin_ctz(used_spares);
+
+		sources[place] = sources[spare];
+		place = spare;
+	}
+	if (place < legs && legs == 2)
+		return false;
+	shape->spares -= place >= legs;
+	for (shape->count--; place < shape->count; place++)
+		sources[place] = sources[place + 1];
+	sources[place] = DISK_IS_NEW;
+	return true;
+}
+
 bool redefinition_is_valid(const struct redefinition *redefinition)
 {
 	const struct mirror_shape *shape = &redefinition->shape;
@@ -84,13 +115,6 @@ const char *redefinition_misfit(const struct redefinition *redefinition,
 		return "other disks need another device-set number";
 	return next->size_sectors == present->size_sectors ? "the mirror has that size already"
 							   : NULL;
-}
-
-bool redefine_may_drop_replaced(const struct legs_layout *layout, uint8_t legs, uint16_t replaced,
-				uint8_t place)
-{
-	return __builtin_popcount(legs_places_complete(layout) & ~PLACE_BIT(place)) >=
-	       legs - __builtin_popcount(replaced);
 }
 
 void redefine_disks(const struct disk_set *disks, const struct redefinition *redefinition,

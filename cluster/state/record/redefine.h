@@ -6,6 +6,13 @@
 #include "cluster/state/record/mirror_record.h"
 #include "cluster/state/record/proposal.h"
 
+/* One that changes nothing about a mirror of this shape, not even its number. */
+struct redefinition redefinition_of_shape(const struct mirror_shape *shape);
+/*
+ * Removes the leg or spare in that place. If it is a leg that is not `in_use`, a spare that is takes its place. False: fewer than two
+ * legs would be left.
+ */
+bool redefinition_remove(struct redefinition *redefinition, uint8_t place, uint16_t in_use);
 /* It describes a possible table, and names no disk twice. The other functions require that. */
 bool redefinition_is_valid(const struct redefinition *redefinition);
 /* Why the mirror with these disks cannot be redefined like that, or NULL. */
@@ -13,12 +20,6 @@ const char *redefinition_misfit(const struct redefinition *redefinition,
 				const struct disk_set *disks);
 /* The places that get a disk which the mirror does not have yet. */
 uint16_t redefinition_new_places(const struct redefinition *redefinition);
-/*
- * Whether the leg in that place may leave, now that its successor is complete. The mirror has so many `legs`, without spares, and
- * is meant to keep all but those in the places `replaced`. The leg stays while fewer than that are complete without it.
- */
-bool redefine_may_drop_replaced(const struct legs_layout *layout, uint8_t legs, uint16_t replaced,
-				uint8_t place);
 
 /* Fills `next` with the next generation of `disks`, without identities of new disks. The caller frees it. */
 void redefine_disks(const struct disk_set *disks, const struct redefinition *redefinition,

@@ -9,12 +9,8 @@
 void redefine_plan_keep(struct redefine_plan *plan, const struct mirror_shape *shape,
 			struct mirror_switches switches)
 {
-	*plan = (struct redefine_plan){.redefinition = {.base_id = shape->devices_id,
-							.shape = *shape},
+	*plan = (struct redefine_plan){.redefinition = redefinition_of_shape(shape),
 				       .switches = switches};
-	for (uint8_t place = 0; place < DISK_PLACES; place++)
-		plan->redefinition.sources[place] =
-			mirror_shape_places(shape) & (1U << place) ? place : DISK_IS_NEW;
 }
 
 bool redefine_plan_refuse(struct redefine_plan *plan, const char *format, ...)
@@ -94,13 +90,12 @@ static bool put_complete_leg_first(struct redefine_plan *plan, const struct log_
 		      "that all is in sync");
 }
 
-/* -1: none is. */
-static int find_spare_in_use(const struct redefine_plan *plan, const struct log_status *log)
+static bool is_spare_in_use(const struct redefine_plan *plan, const struct log_status *log)
 {
 	for (uint8_t place = count_legs(plan); place < plan->redefinition.shape.count; place++)
 		if (is_used(log, place))
-			return place;
-	return -1;
+			return true;
+	return false;
 }
 
 /* --- the commands --- */
@@ -110,7 +105,7 @@ bool redefine_plan_replace(struct redefine_plan *plan, const struct log_status *
 {
 	bool has_labels = plan->redefinition.has_labels;
 
-	if (find_spare_in_use(plan, log) >= 0 && !(has_labels && place == LEGS_LOG_PLACE))
+	if (is_spare_in_use(plan, log) && !(has_labels && place == LEGS_LOG_PLACE))
 		return redefine_plan_refuse(
 			plan,
 			"a spare is in use, so the mirror needs a table that names it as a leg: "
@@ -145,23 +140,16 @@ bool redefine_plan_add(struct redefine_plan *plan, const struct log_status *log,
 
 bool redefine_plan_remove(struct redefine_plan *plan, const struct log_status *log, uint8_t place)
 {
-	struct mirror_shape *shape = &plan->redefinition.shape;
-	int spare = find_spare_in_use(plan, log);
+	uint16_t in_use = 0;
 
-	if (place < count_legs(plan) && spare >= 0 && !is_used(log, place)) {
-		swap_places(plan, place, (uint8_t)spare);
-		place = (uint8_t)spare;
-	}
-	if (place < count_legs(plan) && count_legs(plan) == 2)
+	for (uint8_t i = 0; i < plan->redefinition.shape.count; i++)
+		in_use |= is_used(log, i) ? PLACE_BIT(i) : 0;
+	if (!redefinition_remove(&plan->redefinition, place, in_use))
 		return redefine_plan_refuse(
 			plan,
 			"a mirror needs two legs: replace it, or take it out of use with "
 			"'clogctl leg %s fail %d'",
 			log->title, place + 1);
-	shape->spares -= place >= count_legs(plan);
-	for (shape->count--; place < shape->count; place++)
-		swap_places(plan, place, place + 1);
-	plan->redefinition.sources[place] = DISK_IS_NEW;
 	return put_complete_leg_first(plan, log);
 }
 
@@ -232,10 +220,9 @@ void redefine_plan_number(struct redefine_plan *plan, const struct disk_set *set
 
 bool redefine_plan_moves_disks(const struct redefine_plan *plan, const struct mirror_shape *present)
 {
-	struct redefine_plan same;
+	const struct redefinition same = redefinition_of_shape(present);
 
-	redefine_plan_keep(&same, present, plan->switches);
-	return memcmp(same.redefinition.sources, plan->redefinition.sources, DISK_PLACES) != 0 ||
+	return memcmp(same.sources, plan->redefinition.sources, DISK_PLACES) != 0 ||
 	       mirror_shape_places(present) != mirror_shape_places(&plan->redefinition.shape) ||
 	       present->spares != plan->redefinition.shape.spares;
 }

@@ -16,6 +16,7 @@
 
 #include "cluster/engine/hangs/survey.h"
 #include "cluster/engine/node/ports.h"
+#include "cluster/state/label/auto_repair.h"
 #include "daemons/shared/disks/disk_scan.h"
 #include "daemons/shared/dm/device_dm.h"
 
@@ -87,12 +88,17 @@ struct helper_legs {
 
 /* UUID DIRECTORY SERIAL PROPOSAL (proposal_line.h). Prepares for the proposal, and answers with a vote. */
 #define HELPER_VOTE "prepare"
-#define HELPER_TEND "legs-tend" /* UUID; as legs_child_tend() */
-#define HELPER_KEPT "kept"      /* it prints this word and these places, if there are any */
+/* UUID. Finds out which change clogd has to propose by itself, and answers with a helper_auto_repair. */
+#define HELPER_AUTO_REPAIR "auto-repair"
 /* NAME CHANGEOVERS:ID. Ends what replace_note.h tells of, and answers with the device-set number as a uint32_t. */
 #define HELPER_END_REPLACEMENT "legs-end"
 /* UUID TASK DIRECTORY, with the members of struct repair_task joined by colons. Answers with a repair_result. */
 #define HELPER_REPAIR "legs-repair"
+
+struct helper_auto_repair {
+	struct auto_repair repair;
+	struct mirror_switches switches; /* of the mirror's table, if a change is due */
+};
 
 /* --- disks that hang: MAJOR:MINOR[,MAJOR:MINOR...] --- */
 

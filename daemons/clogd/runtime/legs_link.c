@@ -14,8 +14,8 @@
 #include "daemons/clogd/runtime/disk_names.h"
 #include "daemons/clogd/runtime/labels.h"
 #include "daemons/clogd/runtime/preferences.h"
+#include "daemons/clogd/runtime/repairs.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
-#include "daemons/clogd/runtime/tending.h"
 #include "daemons/clogd/store/run_state.h"
 #include "daemons/shared/files/disk_set_file.h"
 #include "daemons/shared/files/label_file.h"
@@ -212,7 +212,7 @@ void legs_link_table_removed(struct runtime *runtime, const char *uuid)
 		return;
 	free(uuidmap_remove(&runtime->leg_devices, uuid));
 	next_table_remove(uuid);
-	tending_forget(runtime, uuid);
+	repairs_forget(runtime, uuid);
 }
 
 static void seen(void *context, const char *uuid, int result, const struct legs_sight *sight)
@@ -223,7 +223,7 @@ static void seen(void *context, const char *uuid, int result, const struct legs_
 	if (result == HELPER_ABANDONED)
 		error_watch_check_all(runtime->error_watch);
 	if (result == 0)
-		tending_follow(runtime, uuid, sight);
+		repairs_follow(runtime, uuid, sight);
 	if (result == 0 && sight->table_id && sight->silent)
 		hang_watch_suspect(runtime->hang_watch);
 	engine_legs_seen(runtime->engine, runtime_now_ms(runtime), uuid, result, sight);

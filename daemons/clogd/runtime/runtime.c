@@ -419,7 +419,7 @@ static bool run_once(const struct options *options, int *exit_status)
 	outages_free(&runtime->outages);
 	uuidmap_clear(&runtime->leg_devices, free);
 	uuidmap_clear(&runtime->redefinitions, free);
-	uuidmap_clear(&runtime->tended, free);
+	uuidmap_clear(&runtime->repairs, free);
 	*exit_status = runtime->exit_status;
 	again = runtime->again;
 	qb_loop_destroy(runtime->loop);

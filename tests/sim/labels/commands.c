@@ -336,15 +336,6 @@ static bool run_leg(const struct leg_command *command)
 	return status->state == PROPOSAL_ACCEPTED;
 }
 
-void commands_execute_leg(const char *action, const char *leg, const char *disk)
-{
-	bool removes = strcmp(action, "remove") == 0;
-	const struct leg_command command = {.action = removes ? LEG_REMOVE : LEG_MOVE_LOG,
-					    .disk = san_disk_of_label(removes ? leg : disk)};
-
-	errno = run_leg(&command) ? 0 : EAGAIN;
-}
-
 struct leg_call {
 	struct node *node;
 	struct mirror *mirror;

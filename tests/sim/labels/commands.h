@@ -29,8 +29,7 @@ struct leg_command {
 const struct leg_command *commands_start_leg(struct node *node, struct mirror *mirror,
 					     struct leg_command command);
 
-/* For real/redirect.h. The first one sets errno, to 0 if the command has succeeded. */
-void commands_execute_leg(const char *action, const char *leg, const char *disk);
+/* For real/redirect.h. */
 void commands_unlock(int lock);
 
 #endif

@@ -4,17 +4,18 @@
 #include "daemons/clogctl/start/labelled_command.h"
 #include "daemons/clogd/helper/stack/legs_child_label.h"
 #include "daemons/clogd/helper/stack/legs_child_members.h"
-#include "daemons/clogd/helper/vote/prepare_label.h"
 #include "daemons/shared/labels/label_member.h"
 #include "tests/sim/labels/disks.h"
 #include "tests/sim/labels/process.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/shared/mirror.h"
+#include "tests/sim/users/redefine.h"
 
 #include <errno.h>
 
-#define TEND_AGAIN_MS 5000
+#define AGAIN_MS 5000
+#define POLL_MS  50
 
 static struct legs_request request_for(const struct legs_layout *layout)
 {
@@ -96,26 +97,38 @@ bool helper_attach(uint32_t disk)
 		       0;
 }
 
-/* real/redirect.h runs the command without it. */
-void prepare_find_clogctl(char path[PATH_MAX])
+/* False: it has to be tried again. */
+static bool try_repair(struct auto_repair *repair)
 {
-	*path = '\0';
+	const struct process *process = process_current();
+	const struct proposal_status *status;
+
+	if (legs_child_plan_repair(process->mirror->uuid, repair))
+		return false;
+	if (!repair->kind)
+		return true;
+	process_step();
+	status = redefine_auto_repair(process->node, process->mirror, repair);
+	while (status->state == PROPOSAL_VOTING)
+		process_pause_ms(POLL_MS);
+	return status->state == PROPOSAL_ACCEPTED;
 }
 
-void helper_tend(struct daemon *daemon, const struct legs_sight *sight)
+void helper_auto_repair(struct daemon *daemon, const struct legs_sight *sight)
 {
 	const struct mirror *mirror = process_current()->mirror;
 	const struct mirror_shape *shape = &sight->disks.shape;
-	uint32_t *tended = &daemon->tended_ids[mirror->index];
-	uint16_t kept = 0;
+	uint32_t *checked = &daemon->checked_ids[mirror->index];
+	struct auto_repair repair = {0};
 
-	if (sight->is_changing || *tended == sight->table_id)
+	if (sight->is_changing || *checked == sight->table_id)
 		return;
-	*tended = sight->table_id;
+	*checked = sight->table_id;
 	if (shape->count - shape->spares <= 2 && sight->table_id == shape->devices_id)
 		return;
-	while (daemon->engine && *tended == sight->table_id && legs_child_tend(mirror->uuid, &kept))
-		process_pause_ms(TEND_AGAIN_MS);
-	if (daemon->engine && *tended == sight->table_id)
-		engine_note_replaced_legs(daemon->engine, mirror->uuid, sight->table_id, kept);
+	while (daemon->engine && *checked == sight->table_id && !try_repair(&repair))
+		process_pause_ms(AGAIN_MS);
+	if (daemon->engine && *checked == sight->table_id)
+		engine_note_replaced_legs(daemon->engine, mirror->uuid, sight->table_id,
+					  repair.kept);
 }

@@ -21,7 +21,7 @@ void helper_judge_labels(const struct legs_layout *layout, uint16_t in_use,
 			 struct legs_orders orders, bool is_suspended, struct legs_sight *sight);
 /* For a vote: gives this node a device for a new disk or log area (san.h). False: its label cannot be read. */
 bool helper_attach(uint32_t disk);
-/* As daemons/clogd/runtime/tending.c, after a look. Returns when nothing is due any more. */
-void helper_tend(struct daemon *daemon, const struct legs_sight *sight);
+/* As daemons/clogd/runtime/repairs.c, after a look. Returns when nothing is due any more. */
+void helper_auto_repair(struct daemon *daemon, const struct legs_sight *sight);
 
 #endif

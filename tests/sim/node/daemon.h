@@ -118,8 +118,7 @@ struct daemon {
 	/* The numbers of the administrator's table that were given with these; 0: none was. */
 	uint32_t wanted_ids[MIRRORS_MAX], looked_ids[MIRRORS_MAX];
 	struct legs_orders looked_orders[MIRRORS_MAX];
-	uint32_t tended_ids
-		[MIRRORS_MAX]; /* of the table for which labels/helper.h has last tended */
+	uint32_t checked_ids[MIRRORS_MAX]; /* of the last table, for helper_auto_repair() */
 	uint64_t prepared_serials
 		[MIRRORS_MAX]; /* of the proposal that it has last asked its helper about */
 	uint32_t identified_ids[MIRRORS_MAX]; /* of the table whose disks it asked for last */

@@ -330,7 +330,7 @@ static void run_look(void *context)
 		sight.failing |= LEGS_CANNOT_KEEP;
 	daemon_push_legs_seen(daemon, command->mirror->uuid, 0, &sight);
 	if (command->mirror->labels)
-		helper_tend(daemon, &sight);
+		helper_auto_repair(daemon, &sight);
 }
 
 static void port_look(void *context, const char *uuid, uint32_t configured_id,

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster/state/label/auto_repair.h"
 #include "cluster/state/record/redefine.h"
 #include "tests/sim/kernel/kernel.h"
 #include "tests/sim/kernel/mapped_device.h"
@@ -31,7 +32,7 @@ struct request {
 	const struct definition *base;
 	struct definition next;
 	const struct definition *proposed; /* the same with a number, or NULL */
-	bool keeps_disks;
+	bool keeps_disks, is_automatic;
 	uint32_t region_count;
 	uint32_t tries;
 	struct proposal_status status; /* of the present try */
@@ -49,6 +50,7 @@ static void propose(struct request *request)
 	struct proposal proposal = {
 		.kind = PROPOSAL_REDEFINE,
 		.timeout_ms = VOTE_MS,
+		.is_automatic = request->is_automatic,
 		.redefinition = {.base_id = request->base->devices_id,
 				 .shape = san_shape(&mirror->san, next, request->region_count),
 				 .has_labels = mirror->labels},
@@ -124,7 +126,7 @@ static const struct proposal_status *start(struct request wanted)
 	struct request *request = arena_copy(&world->arena, &wanted, sizeof(wanted));
 
 	request->daemon = wanted.node->daemon;
-	request->base = wanted.mirror->definition;
+	request->base = wanted.base ? wanted.base : wanted.mirror->definition;
 	if (!request->daemon)
 		return &request->outcome;
 	COUNT(world, PROPOSED);
@@ -144,6 +146,30 @@ const struct proposal_status *redefine_disks_to(struct node *node, struct mirror
 
 	return start((struct request){
 		.node = node, .mirror = mirror, .next = *disks, .region_count = region_count});
+}
+
+const struct proposal_status *redefine_auto_repair(struct node *node, struct mirror *mirror,
+						   const struct auto_repair *repair)
+{
+	const struct redefinition *planned = &repair->redefinition;
+	struct request request = {.node = node,
+				  .mirror = mirror,
+				  .base = mirror_definition(mirror, planned->base_id),
+				  .is_automatic = true,
+				  .region_count = (uint32_t)(planned->shape.size_sectors /
+							     mirror->settings.region_size_sectors)};
+
+	request.next = *request.base;
+	request.next.count = planned->shape.count;
+	request.next.spares = planned->shape.spares;
+	for (uint8_t place = 0; place < LEGS_MAX; place++)
+		request.next.disks[place] = planned->sources[place] == DISK_IS_NEW
+						    ? SAN_NONE
+						    : request.base->disks[planned->sources[place]];
+	if (*repair->log_id)
+		request.next.disks[LEGS_LOG_PLACE] =
+			(uint8_t)(SAN_LOG + san_disk_of_label(repair->log_id));
+	return start(request);
 }
 
 const struct proposal_status *redefine_grow(struct node *node, struct mirror *mirror,

@@ -8,19 +8,23 @@
 
 #include "cluster/state/record/proposal.h"
 
+struct auto_repair;
 struct definition;
 struct mapped_device;
 struct mirror;
 struct node;
 
 /*
- * These two start the command, which tries again for a while if that may help. They return where its outcome appears; that is
+ * These start the command, which tries again for a while if that may help. They return where its outcome appears; that is
  * PROPOSAL_VOTING until it ends, and PROPOSAL_NONE if it has lost its daemon or was not started.
  */
 const struct proposal_status *redefine_disks_to(struct node *node, struct mirror *mirror,
 						const struct definition *disks);
 const struct proposal_status *redefine_grow(struct node *node, struct mirror *mirror,
 					    uint32_t region_count);
+/* As the daemon does by itself. The number is the simulator's, which keeps the definitions by theirs. */
+const struct proposal_status *redefine_auto_repair(struct node *node, struct mirror *mirror,
+						   const struct auto_repair *repair);
 /* A disk that could become a leg or a spare. */
 uint32_t redefine_free_disk(const struct mirror *mirror);
 

@@ -84,12 +84,18 @@ int legs_child_end_replacement(char *const *words)
 	return error;
 }
 
-int legs_child_tend_main(char *const *words)
+int legs_child_auto_repair(char *const *words)
 {
-	uint16_t kept = 0;
-	int error = legs_child_tend(words[1], &kept);
+	struct helper_auto_repair answer = {0};
+	struct legs_request request = {.uuid = words[1]};
+	struct legs_mirror mirror;
+	int error = legs_child_plan_repair(words[1], &answer.repair);
 
-	if (kept)
-		printf(HELPER_KEPT " %u\n", kept);
+	request.configured_id = answer.repair.redefinition.base_id;
+	if (answer.repair.kind)
+		error = legs_child_find(&request, &mirror);
+	if (answer.repair.kind && !error)
+		answer.switches = mirror_line_switches(&mirror.configured);
+	helper_answer(&answer, sizeof(answer));
 	return error;
 }

@@ -2,12 +2,7 @@
 #include "daemons/clogd/helper/stack/legs_child_members.h"
 
 #include <errno.h>
-#include <limits.h>
-#include <string.h>
-#include <unistd.h>
 
-#include "cluster/state/record/redefine.h"
-#include "daemons/clogd/helper/vote/prepare_label.h"
 #include "daemons/shared/files/label_file.h"
 #include "daemons/shared/labels/label_member.h"
 
@@ -50,91 +45,34 @@ void legs_child_detach_former(const struct next_table *next)
 			(void)label_member_detach(next->leaving[place]);
 }
 
-/* --- redefinitions that are due --- */
+/* --- changes that are due --- */
 
-/* NULL: the log stays where it is. */
-static const char *find_leg_for_log(const struct label_record *record,
-				    const struct legs_layout *layout)
-{
-	const char *log = record->members[LEGS_LOG_PLACE].id;
-	const char *found = NULL;
-
-	if (!label_is_id(log))
-		return NULL;
-	for (uint8_t i = layout->count; i-- > 0;) {
-		const char *id = record->members[layout->places[i]].id;
-
-		if (label_is_log_of(log, id))
-			return NULL;
-		if (i < layout->complete && label_is_id(id))
-			found = id;
-	}
-	return found;
-}
-
-/* Masks of places. */
-struct replacements {
-	uint16_t begun; /* a leg in use is the successor of these */
-	uint16_t done;  /* and it is complete */
-};
-
-/* Returns 0, or the negative errno of a label that cannot be read. */
-static int find_replacements(const struct label_record *record, const struct legs_layout *layout,
-			     struct replacements *found)
-{
-	int error = 0;
-
-	for (uint8_t i = 0; i < layout->count && record->shape.count - record->shape.spares > 2;
-	     i++) {
-		const char *id = record->members[layout->places[i]].id;
-		char old[DISK_ID_SIZE] = "";
-		int result = label_is_id(id) ? label_member_replaces(id, old) : 0;
-		int place = *old ? label_record_place_of(record, old) : -1;
-
-		if (result < 0)
-			error = result;
-		if (place < 0)
-			continue;
-		found->begun |= PLACE_BIT(place);
-		if (i < layout->complete)
-			found->done |= PLACE_BIT(place);
-	}
-	return error;
-}
-
-static int become_clogctl(const char *uuid, const char *action, const char *leg, const char *disk)
-{
-	char path[PATH_MAX];
-
-	prepare_find_clogctl(path);
-	if (dup2(STDOUT_FILENO, STDERR_FILENO) >= 0)
-		execlp(path, "clogctl", "leg", "--", uuid, action, leg, disk, (char *)NULL);
-	return -errno;
-}
-
-int legs_child_tend(const char *uuid, uint16_t *kept)
+int legs_child_plan_repair(const char *uuid, struct auto_repair *repair)
 {
 	struct label_record record;
 	struct legs_layout layout;
-	struct replacements replacements = {0};
-	const char *leg;
-	int error;
+	int replaced[LEGS_MAX];
+	int error = 0;
 
-	*kept = 0;
+	*repair = (struct auto_repair){0};
 	if (!label_file_load(uuid, &record))
 		return 0;
 	if (!label_file_follow_daemon(&record))
 		return -EBUSY;
+	*repair = auto_repair_of_log(&record);
+	if (repair->kind || record.shape.count - record.shape.spares <= 2)
+		return 0;
 	layout = label_record_layout(&record);
-	leg = find_leg_for_log(&record, &layout);
-	if (leg)
-		return become_clogctl(uuid, "replace", "log", leg);
-	error = find_replacements(&record, &layout, &replacements);
-	for (uint8_t place = 0; place < LEGS_MAX; place++)
-		if (replacements.done & PLACE_BIT(place) &&
-		    redefine_may_drop_replaced(&layout, record.shape.count - record.shape.spares,
-					       replacements.begun, place))
-			return become_clogctl(uuid, "remove", record.members[place].id, NULL);
-	*kept = replacements.done;
-	return error;
+	for (uint8_t place = 0; place < LEGS_MAX; place++) {
+		const char *id = record.members[place].id;
+		char old[DISK_ID_SIZE] = "";
+		int result = legs_uses(&layout, place) && label_is_id(id)
+				     ? label_member_replaces(id, old)
+				     : 0;
+
+		error = result < 0 ? result : error;
+		replaced[place] = *old ? label_record_place_of(&record, old) : -1;
+	}
+	*repair = auto_repair_of_legs(&record, replaced);
+	return repair->kind ? 0 : error;
 }

@@ -3,6 +3,7 @@
 #ifndef CLOGD_DAEMONS_LEGS_CHILD_MEMBERS_H
 #define CLOGD_DAEMONS_LEGS_CHILD_MEMBERS_H
 
+#include "cluster/state/label/auto_repair.h"
 #include "daemons/shared/files/next_table.h"
 
 /*
@@ -12,11 +13,7 @@
 bool legs_child_attach_members(const char *uuid, const char *name, const struct disk_list *disks);
 /* Removes the devices of the disks that have left, unless they are still open. */
 void legs_child_detach_former(const struct next_table *next);
-/*
- * Has clogctl make a redefinition if one is due, and passes on what that prints. The log moves to another leg when its own is
- * out of use, and a leg leaves when the one that replaces it is complete, and enough others are. 0 if none is due, or a
- * negative errno. `kept` gets the places of the replaced legs that have to stay.
- */
-int legs_child_tend(const char *uuid, uint16_t *kept);
+/* Finds out which change is due. 0, or a negative errno if that cannot be told now; `kept` is filled even then. */
+int legs_child_plan_repair(const char *uuid, struct auto_repair *repair);
 
 #endif

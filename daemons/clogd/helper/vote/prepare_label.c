@@ -20,7 +20,8 @@
 
 /* --- clogctl --- */
 
-void prepare_find_clogctl(char path[PATH_MAX])
+/* For execlp(): the one beside this program, which has the same version; else the search path decides. */
+static void find_clogctl(char path[PATH_MAX])
 {
 	ssize_t length = readlink("/proc/self/exe", path, PATH_MAX - sizeof("clogctl"));
 	char *slash = length > 0 ? memrchr(path, '/', (size_t)length) : NULL;
@@ -70,7 +71,7 @@ bool prepare_run_clogctl(const struct prepare_request *request, struct vote *vot
 	int ends[2];
 	pid_t child;
 
-	prepare_find_clogctl(path);
+	find_clogctl(path);
 	if (pipe2(ends, O_CLOEXEC) || (child = fork()) < 0)
 		return vote_refuse(vote, "cannot run clogctl: %s", strerror(errno));
 	if (child == 0)

@@ -3,12 +3,7 @@
 #ifndef CLOGD_DAEMONS_PREPARE_LABEL_H
 #define CLOGD_DAEMONS_PREPARE_LABEL_H
 
-#include <limits.h>
-
 #include "daemons/clogd/helper/vote/prepare_request.h"
-
-/* For execlp(): the one beside this program, which has the same version; else the search path decides. */
-void prepare_find_clogctl(char path[PATH_MAX]);
 
 prepare_function prepare_run_clogctl;
 prepare_function prepare_check_creation;

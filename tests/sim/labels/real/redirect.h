@@ -21,9 +21,5 @@
 #define clock_pause_ms process_pause_ms
 #define close          commands_unlock
 #define isatty(fd)     false
-#define dup2(from, to) 0
-
-#define execlp(path, program, command, dashes, uuid, action, leg, disk, end) \
-	((void)(uuid), commands_execute_leg(action, leg, disk))
 
 #endif

@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemons/clogd/runtime/repairs.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/memory.h"
+#include "daemons/clogd/devices/device_helper.h"
+#include "daemons/clogd/process/log.h"
+#include "daemons/clogd/runtime/runtime_internal.h"
+#include "daemons/shared/tasks/redefine_text.h"
+
+#define VOTE_MS  30000
+#define SOON_MS  500 /* while nodes vote, or are only busy */
+#define LATER_MS 5000
+#define QUIET_MS 15000 /* until then another node may merely have been faster */
+
+/* In runtime->repairs. */
+struct checked {
+	char uuid[ULOG_UUID_SIZE];
+	uint32_t table_id; /* the last one for which a helper was started */
+};
+
+/* Each round pauses, and then asks the helper unless a proposal is open. */
+struct repair {
+	struct work work; /* first */
+	struct lane lane;
+	struct runtime *runtime;
+	struct checked mirror;
+	uint64_t warn_ms; /* 0: it has warned */
+	unsigned int pause_ms;
+	int error;
+	struct helper_auto_repair due;
+	struct proposal_status status;
+};
+
+static void run(struct work *work)
+{
+	struct repair *repair = (struct repair *)work;
+	const char *words[] = {HELPER_AUTO_REPAIR, repair->mirror.uuid, NULL};
+
+	clock_pause_ms(repair->pause_ms);
+	if (repair->status.state == PROPOSAL_VOTING)
+		return;
+	repair->due = (struct helper_auto_repair){0};
+	repair->error = device_helper_ask_one(words, &repair->due, sizeof(repair->due));
+}
+
+static void propose(struct repair *repair)
+{
+	struct runtime *runtime = repair->runtime;
+	struct redefine_text text = {.redefinition = repair->due.repair.redefinition,
+				     .switches = repair->due.switches};
+	struct proposal proposal = {.kind = PROPOSAL_REDEFINE,
+				    .timeout_ms = VOTE_MS,
+				    .redefinition = text.redefinition,
+				    .is_automatic = true};
+	struct json_object *json;
+
+	memcpy(text.labels[LEGS_LOG_PLACE], repair->due.repair.log_id, DISK_ID_SIZE);
+	json = redefine_text_encode(&text, NULL);
+	(void)snprintf(proposal.text, sizeof(proposal.text), "%s",
+		       json_object_to_json_string_ext(json, JSON_C_TO_STRING_PLAIN));
+	json_object_put(json);
+	engine_propose(runtime->engine, runtime_now_ms(runtime), repair->mirror.uuid, &proposal,
+		       &repair->status);
+}
+
+static bool is_current(const struct repair *repair)
+{
+	const struct checked *checked =
+		uuidmap_find(&repair->runtime->repairs, repair->mirror.uuid);
+
+	return checked && checked->table_id == repair->mirror.table_id &&
+	       !repair->runtime->stopping;
+}
+
+/* Returns whether another round is needed. */
+static bool follow(struct repair *repair)
+{
+	const struct auto_repair *due = &repair->due.repair;
+	struct engine *engine = repair->runtime->engine;
+	struct proposal_status *status = &repair->status;
+	const char *uuid = repair->mirror.uuid;
+
+	if (status->state == PROPOSAL_VOTING) {
+		engine_proposal_status(engine, uuid, status->serial, status);
+		if (status->state != PROPOSAL_ACCEPTED)
+			return is_current(repair);
+		log_notice(due->kind == AUTO_REPAIR_MOVE_LOG
+				   ? "%s: the log moves to leg %d"
+				   : "%s: leg %d was replaced, and leaves the mirror",
+			   uuid, due->leg + 1);
+		return false;
+	}
+	if (!is_current(repair))
+		return false;
+	*status = (struct proposal_status){0};
+	engine_note_replaced_legs(engine, uuid, repair->mirror.table_id, due->kept);
+	if (!repair->error && due->kind)
+		propose(repair);
+	return repair->error || due->kind;
+}
+
+static void done(struct work *work)
+{
+	struct repair *repair = (struct repair *)work;
+	const struct proposal_status *status = &repair->status;
+	bool is_voting;
+
+	if (!follow(repair)) {
+		free(repair);
+		return;
+	}
+	is_voting = status->state == PROPOSAL_VOTING;
+	if (repair->warn_ms && clock_now_ms() >= repair->warn_ms &&
+	    (repair->error || *status->reason)) {
+		log_warning("%s: cannot move its log or remove a replaced leg yet, and keeps "
+			    "trying: %s",
+			    repair->mirror.uuid,
+			    repair->error ? device_strerror(repair->error) : status->reason);
+		repair->warn_ms = 0;
+	}
+	repair->pause_ms =
+		is_voting || (status->is_transient && repair->warn_ms) ? SOON_MS : LATER_MS;
+	workers_submit(repair->runtime->workers, &repair->lane, &repair->work);
+}
+
+/* A leg is being replaced only if there are more than two, and the log has to move only if it is on one. */
+static bool may_be_due(const struct legs_sight *sight)
+{
+	const struct disk_list *disks = &sight->disks;
+	bool has_labels = false;
+
+	for (size_t place = 0; place < DISK_PLACES; place++)
+		has_labels |= label_is_id(disks->ids[place]);
+	return has_labels && (disks->shape.count - disks->shape.spares > 2 ||
+			      sight->table_id != disks->shape.devices_id);
+}
+
+void repairs_follow(struct runtime *runtime, const char *uuid, const struct legs_sight *sight)
+{
+	struct checked *checked = uuidmap_find(&runtime->repairs, uuid);
+	struct repair *repair;
+
+	if (sight->is_changing || (checked && checked->table_id == sight->table_id) ||
+	    !engine_has_table(runtime->engine, uuid))
+		return;
+	repairs_forget(runtime, uuid);
+	if (!may_be_due(sight))
+		return;
+	repair = memory_new(1, sizeof(*repair));
+	*repair = (struct repair){.work = {.run = run, .done = done},
+				  .runtime = runtime,
+				  .mirror.table_id = sight->table_id,
+				  .warn_ms = clock_now_ms() + QUIET_MS};
+	ulog_uuid_copy(repair->mirror.uuid, uuid);
+	checked = memory_copy(&repair->mirror, sizeof(*checked));
+	uuidmap_add(&runtime->repairs, checked->uuid, checked);
+	workers_submit(runtime->workers, &repair->lane, &repair->work);
+}
+
+void repairs_forget(struct runtime *runtime, const char *uuid)
+{
+	free(uuidmap_remove(&runtime->repairs, uuid));
+}
