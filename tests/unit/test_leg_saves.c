@@ -3,12 +3,14 @@
 #include "tests/unit/unit.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "daemons/clogd/store/leg_saves.h"
@@ -358,6 +360,58 @@ static void a_damaged_record_makes_the_witness_file_void(void **state)
 	assert_false(stays_witness(*state, "", 0));
 }
 
+/* As a bad disk does it: the file stays the same, and so does its length. */
+static void alter_last_byte(enum legs_file what, const char *uuid, char byte)
+{
+	char name[LEGS_FILE_NAME_SIZE];
+	char path[PATH_MAX];
+	int descriptor;
+
+	legs_file_name(what, uuid, name);
+	assert_int_equal(legs_file_path(name, path), 0);
+	descriptor = open(path, O_WRONLY);
+	assert_int_equal(pwrite(descriptor, &byte, 1, lseek(descriptor, -1, SEEK_END)), 1);
+	close(descriptor);
+}
+
+static void need_attributes(const struct place *place)
+{
+	if (setxattr(place->directory, "user.test", "", 0, 0) < 0 && errno == ENOTSUP)
+		skip();
+}
+
+static void a_record_that_is_altered_but_well_formed_is_not_believed(void **state)
+{
+	need_attributes(*state);
+	save(*state, LEGS_FILE_USE, "a");
+	alter_last_byte(LEGS_FILE_USE, UUID, 'b');
+	assert_int_not_equal(recalled(*state), 'b');
+	assert_false(restarts_as_witness(*state));
+	save(*state, LEGS_FILE_USE, "a");
+	assert_true(restarts_as_witness(*state));
+	save(*state, LEGS_FILE_USE, "");
+}
+
+/* It writes another file without the attribute, and renames that. */
+static void a_record_that_an_older_daemon_has_replaced_is_believed(void **state)
+{
+	char name[LEGS_FILE_NAME_SIZE];
+	char path[PATH_MAX];
+	char temporary[PATH_MAX];
+	FILE *file;
+
+	save(*state, LEGS_FILE_USE, "a");
+	legs_file_name(LEGS_FILE_USE, UUID, name);
+	assert_int_equal(legs_file_path(name, path) || legs_file_path("new", temporary), 0);
+	file = fopen(temporary, "we");
+	assert_non_null(file);
+	assert_int_equal(fwrite(UUID "\0b", sizeof(UUID) + 1, 1, file), 1);
+	assert_int_equal(fclose(file) || rename(temporary, path), 0);
+	assert_int_equal(recalled(*state), 'b');
+	assert_true(restarts_as_witness(*state));
+	save(*state, LEGS_FILE_USE, "");
+}
+
 static void a_failed_save_is_retried_until_it_succeeds(void **state)
 {
 	struct place *place = *state;
@@ -418,6 +472,12 @@ int main(void)
 						make_place, remove_place),
 		cmocka_unit_test_setup_teardown(a_damaged_record_makes_the_witness_file_void,
 						make_place, remove_place),
+		cmocka_unit_test_setup_teardown(
+			a_record_that_is_altered_but_well_formed_is_not_believed, make_place,
+			remove_place),
+		cmocka_unit_test_setup_teardown(
+			a_record_that_an_older_daemon_has_replaced_is_believed, make_place,
+			remove_place),
 		cmocka_unit_test_setup_teardown(a_deleted_record_makes_the_witness_file_void_once,
 						make_place, remove_place),
 		cmocka_unit_test_setup_teardown(a_record_that_the_daemon_has_removed_is_not_missed,

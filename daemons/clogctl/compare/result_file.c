@@ -67,7 +67,7 @@ int result_load(enum result_file file, const char *uuid, struct result *result)
 
 	if (error || !input)
 		return error ? error : -errno;
-	error = read_text(input, &text);
+	error = atomic_file_is_intact(fileno(input)) ? read_text(input, &text) : -EBADMSG;
 	(void)fclose(input);
 	if (!error)
 		error = result_decode((const char *)text.data, result);

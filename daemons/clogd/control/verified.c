@@ -12,6 +12,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "daemons/shared/files/atomic_file.h"
+
 #define DEFAULT_DIRECTORY "/var/lib/clogd"
 #define SUMMARY           "\nsummary "
 
@@ -39,7 +41,9 @@ static bool read_summary(int parent, const char *name, char uuid[ULOG_UUID_SIZE]
 {
 	char text[1024];
 	int descriptor = openat(parent, name, O_RDONLY | O_CLOEXEC);
-	ssize_t size = descriptor < 0 ? -1 : read(descriptor, text, sizeof(text) - 1);
+	ssize_t size = descriptor >= 0 && atomic_file_is_intact(descriptor)
+			       ? read(descriptor, text, sizeof(text) - 1)
+			       : -1;
 	char *summary;
 
 	if (descriptor >= 0)

@@ -272,12 +272,30 @@ static void indexing_done(struct work *work)
 	free(work);
 }
 
+static bool take_any(void *context, const char *uuid, const void *bytes, size_t size)
+{
+	(void)context, (void)uuid, (void)bytes, (void)size;
+	return true;
+}
+
+static void report_damage(void *context, const char *path)
+{
+	(void)context;
+	log_error("%s is damaged; remove the file if this message comes again", path);
+}
+
 void leg_saves_load_index(struct leg_saves *saves)
 {
 	struct indexing *indexing = memory_new(1, sizeof(*indexing));
 
 	if (!legs_index_load(&saves->index))
 		note_loss(saves);
+	/* Those who read the other kinds of files skip a damaged one. */
+	for (enum legs_file what = 0; what < LEGS_FILE_KINDS; what++)
+		if (!legs_index_covers(what) && what != LEGS_FILE_WITNESS)
+			legs_file_load_from(legs_file_parent(), what,
+					    &(struct legs_file_reader){NULL, take_any,
+								       report_damage});
 	indexing->work.run = run_indexing;
 	indexing->work.done = indexing_done;
 	indexing->saves = saves;
@@ -310,7 +328,7 @@ static void note_damage(void *context, const char *path)
 {
 	const struct recall *recall = context;
 
-	log_error("%s is damaged; remove the file if this message comes again", path);
+	report_damage(NULL, path);
 	note_loss(recall->saves);
 }
 

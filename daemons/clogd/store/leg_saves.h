@@ -23,7 +23,7 @@ struct leg_saves;
 struct leg_saves *leg_saves_new(struct workers *workers, const char *unsaved_directory);
 void leg_saves_free(struct leg_saves *saves);
 
-/* Finds out whether a record's file is missing. Once, before any record or witness file is recalled or saved. */
+/* Finds out whether a record's file is missing, and logs other files that are damaged. Once, before any record or witness file is recalled or saved. */
 void leg_saves_load_index(struct leg_saves *saves);
 /* As legs_file_store(); `bytes` are copied. A failure is logged. */
 void leg_saves_add(struct leg_saves *saves, enum legs_file what, const char *uuid,

@@ -79,7 +79,8 @@ bool legs_index_load(struct legs_index *index)
 	if (legs_file_path("", directory) || legs_file_path(INDEX_NAME, path))
 		return true;
 	file = fopen(path, "re");
-	if (file ? !read_names(index, file, directory) : errno != ENOENT) {
+	if (file ? !atomic_file_is_intact(fileno(file)) || !read_names(index, file, directory)
+		 : errno != ENOENT) {
 		log_error("%s is damaged", path);
 		index->is_dirty = true;
 	}

@@ -3,6 +3,7 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdbool.h>
@@ -245,11 +246,28 @@ static size_t load_numbers(const char *path, uint32_t *into, size_t capacity)
 	return count;
 }
 
+/* Logs it if not. A file that does not exist is. */
+static bool is_intact(const char *path)
+{
+	int descriptor = open(path, O_RDONLY | O_CLOEXEC);
+	bool result = descriptor < 0 || atomic_file_is_intact(descriptor);
+
+	if (descriptor >= 0)
+		close(descriptor);
+	if (!result)
+		log_error("%s is damaged; remove the file if this message comes again", path);
+	return result;
+}
+
 size_t run_state_load_met(uint32_t *nodes, size_t capacity)
 {
 	char path[PATH_MAX];
 
-	return lasting_path(MET, path) ? load_numbers(path, nodes, capacity) : 0;
+	if (!lasting_path(MET, path))
+		return 0;
+	/* Even a damaged list is used: waiting for a node that does not exist does less harm than forgetting one. */
+	(void)is_intact(path);
+	return load_numbers(path, nodes, capacity);
 }
 
 /* The ring comes first, as two numbers. */
@@ -296,7 +314,7 @@ struct fencings run_state_load_fencings(void)
 	char path[PATH_MAX];
 	size_t count = 0;
 
-	if (lasting_path(FENCINGS, path))
+	if (lasting_path(FENCINGS, path) && is_intact(path))
 		count = load_numbers(path, numbers, sizeof(numbers) / sizeof(*numbers));
 	for (size_t i = 0; i + NUMBERS_PER_FENCING <= count; i += NUMBERS_PER_FENCING)
 		fencings_add(&fencings, (struct fencing){.node = numbers[i],

@@ -3,11 +3,23 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <libgen.h>
 #include <limits.h>
-#include <stdbool.h>
 #include <stdio.h>
+#include <string.h>
+#include <sys/xattr.h>
 #include <unistd.h>
+
+#include "common/bytes.h"
+
+#define CHECKSUM_NAME   "user.clogd.fnv1a"
+#define CHECKSUM_DIGITS 16
+
+static void write_checksum(uint64_t hash, char text[CHECKSUM_DIGITS + 1])
+{
+	(void)snprintf(text, CHECKSUM_DIGITS + 1, "%016" PRIx64, hash);
+}
 
 static int write_all(int descriptor, const char *bytes, size_t size)
 {
@@ -45,6 +57,7 @@ int atomic_file_write(const char *path, const void *bytes, size_t size, unsigned
 	int length = flags & ATOMIC_FILE_SHARED
 			     ? snprintf(temporary, PATH_MAX, "%s.%d", path, (int)getpid())
 			     : snprintf(temporary, PATH_MAX, "%s.new", path);
+	char checksum[CHECKSUM_DIGITS + 1];
 	int descriptor;
 	int error;
 
@@ -55,6 +68,9 @@ int atomic_file_write(const char *path, const void *bytes, size_t size, unsigned
 	if (descriptor < 0)
 		return -errno;
 	error = write_all(descriptor, bytes, size);
+	write_checksum(bytes_hash(BYTES_HASH_START, bytes, size), checksum);
+	/* A file that cannot be checked is better than none. */
+	(void)fsetxattr(descriptor, CHECKSUM_NAME, checksum, CHECKSUM_DIGITS, 0);
 	if (!error && (flags & ATOMIC_FILE_DURABLE) && fsync(descriptor) < 0)
 		error = -errno;
 	if (!error && rename(temporary, path) < 0)
@@ -65,5 +81,35 @@ int atomic_file_write(const char *path, const void *bytes, size_t size, unsigned
 		error = sync_directory_of(path);
 	if (close(descriptor) < 0 && !error)
 		error = -errno;
+	return error;
+}
+
+bool atomic_file_is_intact(int descriptor)
+{
+	char expected[CHECKSUM_DIGITS + 1] = "";
+	char found[CHECKSUM_DIGITS + 1];
+	uint64_t hash = BYTES_HASH_START;
+	char piece[4096];
+	ssize_t length;
+
+	if (fgetxattr(descriptor, CHECKSUM_NAME, expected, CHECKSUM_DIGITS) < 0)
+		return errno == ENODATA || errno == ENOTSUP;
+	for (off_t at = 0; (length = pread(descriptor, piece, sizeof(piece), at)) > 0; at += length)
+		hash = bytes_hash(hash, piece, (size_t)length);
+	write_checksum(hash, found);
+	return length == 0 && strcmp(found, expected) == 0;
+}
+
+int atomic_file_truncate(const char *path, size_t size)
+{
+	int descriptor = open(path, O_WRONLY | O_CLOEXEC);
+	int error = 0;
+
+	if (descriptor < 0)
+		return -errno;
+	(void)fremovexattr(descriptor, CHECKSUM_NAME);
+	if (ftruncate(descriptor, (off_t)size) < 0 || fsync(descriptor) < 0)
+		error = -errno;
+	close(descriptor);
 	return error;
 }

@@ -136,14 +136,8 @@ int legs_file_truncate(enum legs_file what, const char *uuid)
 {
 	char path[PATH_MAX];
 	int error = find_path(legs_file_parent(), what, uuid, path);
-	int descriptor = error ? -1 : open(path, O_WRONLY | O_CLOEXEC);
 
-	if (descriptor < 0)
-		return error ? error : -errno;
-	if (ftruncate(descriptor, (off_t)strlen(uuid) + 2) < 0 || fsync(descriptor) < 0)
-		error = -errno;
-	close(descriptor);
-	return error;
+	return error ? error : atomic_file_truncate(path, strlen(uuid) + 2);
 }
 
 /* False: the file is damaged. */
@@ -153,7 +147,9 @@ static bool load_file(int directory_descriptor, const char *name,
 	char bytes[ULOG_UUID_SIZE + LEGS_FILE_BYTES_MAX];
 	char expected[ULOG_UUID_FILE_SIZE];
 	int descriptor = openat(directory_descriptor, name, O_RDONLY | O_CLOEXEC);
-	ssize_t size = descriptor < 0 ? -1 : read(descriptor, bytes, sizeof(bytes));
+	ssize_t size = descriptor >= 0 && atomic_file_is_intact(descriptor)
+			       ? read(descriptor, bytes, sizeof(bytes))
+			       : -1;
 	size_t uuid_size = size > 0 ? strnlen(bytes, (size_t)size) + 1 : 0;
 
 	if (descriptor >= 0)

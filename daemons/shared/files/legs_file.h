@@ -32,7 +32,7 @@ enum legs_file {
 struct legs_file_reader {
 	void *context;
 	bool (*take)(void *context, const char *uuid, const void *bytes, size_t size);
-	/* For a file that cannot be read, or for which `take` has returned false. May be NULL. */
+	/* For a file that cannot be read, has a wrong checksum, or for which `take` has returned false. May be NULL. */
 	void (*damaged)(void *context, const char *path);
 };
 
