@@ -53,15 +53,13 @@ void identity_follow(struct engine *engine);
 /* The header of the table's log device was read. */
 void identity_learn_from_log(struct engine *engine, const char *uuid, const struct logargs *table,
 			     const struct disklog_header *header, bool has_record);
-/* It will be known in a moment whether this table may be loaded. */
-bool identity_is_early(const struct engine *engine, const char *uuid, const struct logargs *table);
 /*
- * Fills `reason` if the table must not be loaded. `id_on_log` is from legs_configured_on_log(). It is NULL if there is no log
- * device, or if that has not been read: ask again then.
+ * Whether the table may be loaded, by state/start/start_verdict.h. Fills `reason` unless that is NULL. `id_on_log` is from
+ * legs_configured_on_log(). It is NULL if there is no log device, or if that has not been read: ask again then.
  */
-bool identity_refuses_load(const struct engine *engine, const char *uuid,
-			   const struct logargs *table, const uint32_t *id_on_log, char *reason,
-			   size_t size);
+enum start_verdict identity_judge_table(const struct engine *engine, const char *uuid,
+					const struct logargs *table, const uint32_t *id_on_log,
+					char *reason, size_t size);
 /*
  * A table with `table_id` has the last disks that the members know, its log device names later ones (`id_on_log` is from
  * legs_configured_on_log()), and missing nodes may have had quorum by themselves.

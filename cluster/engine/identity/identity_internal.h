@@ -19,14 +19,6 @@ struct identity_offer {
 	struct disk_list list;
 };
 
-/* What the labels that this node can read say about the layout that was used last. */
-enum label_evidence {
-	LABELS_UNREAD, /* or the mirror has none */
-	LABELS_PROVE,
-	LABELS_LEAVE_DOUBT,
-	LABELS_DISAGREE, /* no leg is missing, but the daemon's record has another layout */
-};
-
 struct identity_mirror {
 	char uuid[ULOG_UUID_SIZE];
 
@@ -141,12 +133,6 @@ void rollback_hear_generations(struct engine *engine, uint32_t node, const struc
 void rollback_hear_marks(struct engine *engine, const char *uuid);
 
 /* --- identity_witness.c --- */
-enum witness_verdict {
-	WITNESS_UNHEARD, /* not all members have spoken, or a daemon that matters has yet to join */
-	WITNESS_PROVEN,  /* the latest record of each mirror is known here */
-	WITNESS_USUAL, /* no member has lost its memory, so quorum is as good a proof as it ever is */
-	WITNESS_LACKING, /* nodes that are away may know better */
-};
 enum witness_verdict witness_judge(const struct engine *engine);
 /* No member has lost its memory, but the missing nodes may have changed that mirror by themselves. Only with fencing. */
 bool witness_may_be_outdated(const struct engine *engine, const char *uuid);
@@ -159,8 +145,8 @@ size_t witness_count_users(const struct engine *engine, const struct identity_mi
  * nodes were reinstalled or the disks come from elsewhere; then it does not help that all nodes are here.
  */
 bool witness_knows_mirror(const struct engine *engine, const struct identity_mirror *mirror);
-/* Fills `text` with the nodes that could end the doubt, such as "node 2". False: all nodes are here. */
-bool witness_name_missing(const struct engine *engine, char *text, size_t size);
+/* The nodes that could end the doubt, ascending. */
+struct nodelist witness_list_missing(const struct engine *engine);
 /* What is known here counts as complete from now on. */
 void witness_become(struct engine *engine);
 /* The same on all members. */

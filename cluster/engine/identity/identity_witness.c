@@ -11,7 +11,6 @@
  */
 #include "cluster/engine/identity/identity_internal.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -19,7 +18,6 @@
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/unfenced.h"
 #include "common/planted.h"
-#include "common/text_append.h"
 
 /* After its Corosync. Less than the time for which the loading of a table is held. */
 #define DAEMON_START_MS 8000
@@ -367,7 +365,7 @@ static int compare_nodes(const void *one, const void *other)
 	return (first > second) - (first < second);
 }
 
-bool witness_name_missing(const struct engine *engine, char *text, size_t size)
+struct nodelist witness_list_missing(const struct engine *engine)
 {
 	const struct nodelist *configured = &engine->settings.configured;
 	struct nodelist missing = engine->identity->witness.known;
@@ -380,8 +378,5 @@ bool witness_name_missing(const struct engine *engine, char *text, size_t size)
 		if (membership_is_member(engine->membership, missing.nodes[i]))
 			nodelist_drop(&missing, missing.nodes[i]);
 	qsort(missing.nodes, missing.count, sizeof(missing.nodes[0]), compare_nodes);
-	(void)snprintf(text, size, "node%s", missing.count > 1 ? "s" : "");
-	for (uint32_t i = 0; i < missing.count; i++)
-		text_append(text, size, "%s %u", i ? "," : "", missing.nodes[i]);
-	return missing.count > 0;
+	return missing;
 }

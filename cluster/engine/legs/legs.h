@@ -85,13 +85,10 @@ bool legs_log_is_in_doubt(const struct engine *engine, const char *uuid, uint32_
 
 /* --- whether a table may be loaded and resumed (legs_admit.c) --- */
 
-/*
- * Why a table may not be loaded now, or NULL. Once it is resumed, the kernel reads from its first leg whatever the log
- * says. So that leg must have all data, and this daemon must know it.
- */
-const char *legs_why_not_load(const struct engine *engine, const char *uuid,
-			      const struct logargs *table);
-/* This daemon does not know that yet. It soon will, unless there is no quorum or a daemon hangs. */
+/* It is the administrator's table, and its first leg is not complete. */
+bool legs_first_lacks_data(const struct engine *engine, const char *uuid,
+			   const struct logargs *table);
+/* This daemon does not know yet which legs are complete. It soon will, unless there is no quorum or a daemon hangs. */
 bool legs_are_unheard(const struct engine *engine, const char *uuid, const struct logargs *table);
 /* A RESUME need not wait: all daemons that matter have sent their records, and no kernel may have other legs. */
 bool legs_may_begin(const struct engine *engine, const char *uuid, const struct instance *instance);

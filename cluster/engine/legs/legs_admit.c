@@ -223,22 +223,15 @@ bool legs_are_unheard(const struct engine *engine, const char *uuid, const struc
 		  !is_ours(record, table))));
 }
 
-const char *legs_why_not_load(const struct engine *engine, const char *uuid,
-			      const struct logargs *table)
+bool legs_first_lacks_data(const struct engine *engine, const char *uuid,
+			   const struct logargs *table)
 {
 	const struct mirror_record *record = legs_find_record(engine, uuid);
 
-	if (!needs_check(engine, uuid, table))
-		return NULL;
-	if (legs_are_unheard(engine, uuid, table))
-		return "clogd has not heard from the other nodes yet which legs have all data: try "
-		       "again when it runs on most of them";
-	if (record && table->devices_id == record->entry.configured_id &&
-	    table->devices_id != record->entry.layout.devices_id &&
-	    !legs_is_complete(&record->entry.layout, table->first_leg))
-		return "its first leg failed and lacks data: name a complete one first, as clogctl "
-		       "table does";
-	return NULL;
+	return needs_check(engine, uuid, table) && record &&
+	       table->devices_id == record->entry.configured_id &&
+	       table->devices_id != record->entry.layout.devices_id &&
+	       !legs_is_complete(&record->entry.layout, table->first_leg);
 }
 
 bool legs_admit(struct engine *engine, const char *uuid, const struct logargs *table)

@@ -15,6 +15,7 @@
 #include "cluster/state/nodelist.h"
 #include "cluster/state/record/disk_set.h"
 #include "cluster/state/record/proposal.h"
+#include "cluster/state/start/start_verdict.h"
 #include "common/comparison.h"
 #include "common/device_gone.h"
 #include "common/ulog.h"
@@ -118,16 +119,12 @@ struct engine_leg_status {
 	bool is_preferred;     /* by this node, for reading */
 	bool is_read;          /* it is, and this node reads it now */
 };
-/* Whether this node may start a mirror, and how. */
-enum start_verdict {
-	START_READY,
-	START_WAITS, /* ask again soon */
-	START_REFUSED,
-};
 #define ENGINE_REASON_SIZE 512
+/* Whether this node may start a mirror, and how. */
 struct engine_start {
 	enum start_verdict verdict;
-	uint8_t first_leg; /* the place of the leg that the table has to name first */
+	enum start_rule rule; /* that has decided it */
+	uint8_t first_leg;    /* the place of the leg that the table has to name first */
 	/* Those whose disks the table needs, with LEGS_LOG_PLACE; 0: the number has no disk set. */
 	uint16_t places_in_use;
 	bool used_by_others, used_here;

@@ -134,16 +134,12 @@ static void refuse_ctr(struct engine *engine, const struct ulog_request *request
 	reply_error(engine, request, error);
 }
 
-/* By what is known of the mirror's legs and disks. For `id_on_log`, see identity_refuses_load(). */
+/* For `id_on_log` and `reason`, see identity_judge_table(). */
 static bool is_unfit(const struct engine *engine, const char *uuid, const struct logargs *args,
-		     const uint32_t *id_on_log, char reason[ENGINE_REASON_SIZE])
+		     const uint32_t *id_on_log, char *reason)
 {
-	const char *legs = legs_why_not_load(engine, uuid, args);
-
-	if (legs)
-		snprintf(reason, ENGINE_REASON_SIZE, "%s", legs);
-	return legs ||
-	       identity_refuses_load(engine, uuid, args, id_on_log, reason, ENGINE_REASON_SIZE);
+	return identity_judge_table(engine, uuid, args, id_on_log, reason, ENGINE_REASON_SIZE) !=
+	       START_READY;
 }
 
 /* A log has one shape in the whole cluster as long as somebody uses it. */
@@ -186,8 +182,7 @@ bool tables_is_early(const struct engine *engine, const struct ulog_request *req
 	return !request->reconnect && engine->now_ms < asked_ms + LOAD_WAITS_MS &&
 	       !reconciler_is_locked_out(engine, request->uuid) &&
 	       logargs_parse(request->constructor, &args, reason, sizeof(reason)) == 0 &&
-	       (legs_are_unheard(engine, request->uuid, &args) ||
-		identity_is_early(engine, request->uuid, &args));
+	       identity_judge_table(engine, request->uuid, &args, NULL, NULL, 0) == START_WAITS;
 }
 
 /* It is there for good: one that cannot open its device takes nothing with it when it goes. */
@@ -263,7 +258,7 @@ static bool is_too_late(const struct engine *engine, const struct instance *inst
 			const struct ulog_request *request)
 {
 	return instance->state == INSTANCE_INACTIVE && !request->reconnect &&
-	       legs_why_not_load(engine, request->uuid, &instance->args) != NULL;
+	       is_unfit(engine, request->uuid, &instance->args, NULL, NULL);
 }
 
 static void drop_former(struct engine *engine, struct locallog *log, struct instance *former)

@@ -22,6 +22,7 @@ static char *make_answer(const struct engine_start *start)
 		json_object_array_add(generations,
 				      json_object_new_uint64(start->generations[place]));
 	json_add_string(object, "verdict", verdicts[start->verdict]);
+	json_add_string(object, "rule", start_rule_name(start->rule));
 	json_add_number(object, "first_leg", start->first_leg);
 	json_add_number(object, "places_in_use", start->places_in_use);
 	json_add_bool(object, "used_by_others", start->used_by_others);
@@ -36,7 +37,9 @@ static char *make_answer(const struct engine_start *start)
 /* "5 32769 0 UUID" */
 void verbs_start(struct runtime *runtime, uint64_t call, const char *words)
 {
-	struct engine_start start = {.verdict = START_WAITS, .reason = "clogd waits for Corosync"};
+	struct engine_start start = {.verdict = START_WAITS,
+				     .rule = START_RULE_FROZEN,
+				     .reason = "clogd waits for Corosync"};
 	unsigned long long devices_id = 0;
 	unsigned int absent = 0;
 	unsigned int force = 0;
