@@ -31,7 +31,7 @@ static int order_leg(const struct command *command, const struct leg_request *re
 				    "'%s' is the log device, not a leg: it can only be replaced",
 				    request->leg);
 	order.spares_only_copy = out && !request->force;
-	order.spares_signature = !out && !request->force;
+	order.may_erase = request->force;
 	return leg_order_run(&order, request->log);
 }
 

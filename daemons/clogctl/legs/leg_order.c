@@ -161,7 +161,7 @@ static int say_waiting(const struct leg_order *order)
 /* The daemon has found a signature since the order, and erases the disk only if the order is repeated. */
 static int confirm_erasing(struct leg_order *order)
 {
-	if (order->spares_signature &&
+	if (!order->may_erase &&
 	    !confirm(order->command,
 		     "another program has formatted leg %" PRIu32
 		     " of %s (see 'clogctl examine'), and its data would be erased",

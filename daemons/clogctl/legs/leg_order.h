@@ -15,7 +15,7 @@ struct leg_order {
 	uint32_t number;               /* of the leg, the first being 1 */
 	bool out;
 	bool spares_only_copy; /* it is refused if verify_legs_is_needed() */
-	bool spares_signature; /* a leg that turns out to be formatted by another program is erased only if confirmed */
+	bool may_erase; /* without asking, if a leg that returns turns out to be formatted by another program */
 	FILE *done; /* where to say that it is done; NULL: nowhere */
 
 	/* What became of it. */
