@@ -92,8 +92,9 @@ bool atomic_file_is_intact(int descriptor)
 	char piece[4096];
 	ssize_t length;
 
+	/* It may have none, the file system may have no attributes, or a security policy may hide them. */
 	if (fgetxattr(descriptor, CHECKSUM_NAME, expected, CHECKSUM_DIGITS) < 0)
-		return errno == ENODATA || errno == ENOTSUP;
+		return errno == ENODATA || errno == ENOTSUP || errno == EACCES || errno == EPERM;
 	for (off_t at = 0; (length = pread(descriptor, piece, sizeof(piece), at)) > 0; at += length)
 		hash = bytes_hash(hash, piece, (size_t)length);
 	write_checksum(hash, found);

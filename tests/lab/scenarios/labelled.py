@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Mirrors that are made with `clogctl create`: their life, and their start after disks have failed or were tampered with."""
+import signal
 import time
 
 from lablib.cluster import Lab
@@ -529,6 +530,34 @@ def labelled_leg_is_rolled_back_and_saved_files_are(lab: Lab, spoil: str) -> Non
     restore_in_power_failure(lab, "leg0", snapshot)
     disconnect_all(lab, "leg1")
     assert_needs_second_leg(mirror)
+
+
+@scenario(**NEEDS, timeout=240)
+def altered_saved_files_are_named(lab: Lab) -> None:
+    """On a file system with extended attributes, as on a real node. The other nodes tell what this one has lost."""
+    node, state = lab[1], "/run/state"
+    begin(lab)
+    node.kill_clogd()
+    node.run(f"mkfs.ext4 -q {node.device('other')} && mkdir {state} && mount {node.device('other')} {state}", 120)
+    try:
+        start_daemon(node, lambda _: state, SOON)
+        mirror = LabelledMirror(lab).create()
+        mirror.wait_complete()
+        mirror.write(node)
+        mirror.down()
+        node.kill_clogd(signal.SIGTERM)
+        names = node.run(f"cd {state} && ls nodes legs/*").out.split()
+        assert {name.partition(".")[2] for name in names} >= {"", "set", "seen", "label", "node", "index"}, names
+        for name in names:
+            node.run(f"cd {state} && printf '\\377' | dd of={name} bs=1 seek=$(($(stat -c %s {name}) - 2)) conv=notrunc")
+        start_daemon(node, lambda _: state, SOON)
+        mirror.up()
+        lab.each(mirror.verify)
+        assert [name for name in names if f"{state}/{name} is damaged" not in node.all_clogd_logs()] == []
+        mirror.down()
+        node.kill_clogd(signal.SIGTERM)
+    finally:
+        node.run(f"umount -l {state}")
 
 
 def create_with_fencing(lab: Lab) -> LabelledMirror:
