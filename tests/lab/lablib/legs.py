@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A mirror whose disks clogd takes out of use when they fail, and back when they work again."""
+import json
 import os
 from typing import Callable, Sequence
 
@@ -94,10 +95,16 @@ def wait_degraded(mirror: ClusterMirror, nodes: Sequence[Node] | None = None) ->
     wait_until(lambda: all(mirror.status(node)["degraded"] for node in nodes or mirror.nodes), "the disk is out of use", 60)
 
 
+def _is_well(node: Node) -> bool:
+    """The exit status is 0 a moment before the end of a resync is recorded. Until then the first leg must not fail."""
+    told = node.clogctl_run("status", "--json")
+    return told.status == 0 and not any(log.get("resync_finishing") for log in json.loads(told.out)["logs"])
+
+
 def wait_well(mirror: ClusterMirror, timeout: float = 120) -> None:
     """Until all disks are in use and have all data, and the mirror is as it was made."""
     wait_until(lambda: (mirror.is_always_split or not any(helpers(node) for node in mirror.nodes))
-               and all(node.clogctl_run("status").status == 0 for node in mirror.nodes), "all disks have all", timeout)
+               and all(_is_well(node) for node in mirror.nodes), "all disks have all", timeout)
 
 
 def fail_disk(lab: Lab, disk: str, nodes: Sequence[Node] | None = None) -> None:

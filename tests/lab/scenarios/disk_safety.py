@@ -221,7 +221,7 @@ def refuse_writes(node: Node, disk: str) -> None:
     node.dm_resume(f"d{disk}")
 
 
-@scenario(**ALONE, variants={"leg": {"disk": "leg1"}, "log": {"disk": "log"}})
+@scenario(**ALONE, variants={"leg": {"disk": "leg1"}, "log": {"disk": "log"}}, only_in_full=("log",))
 def unwritable_disk_is_tried_ever_more_rarely(lab: Lab, disk: str) -> None:
     """Probes do not write to it. It is taken back, fails, and then has to wait longer; it is used when it works."""
     prepare(lab, options=STANDALONE)

@@ -158,7 +158,7 @@ ONE_ARRAY = NEEDS | {"disks": {"leg0": "16M", "leg1": "16M", "log": "1M"},
                      "san": San(arrays=(("leg0", "leg1", "log"),), multipath=False)}
 
 
-@scenario(**ONE_ARRAY)
+@scenario(**ONE_ARRAY, default=False, in_full=True)
 def san_node_without_disks_holds_up_nobody(lab: Lab) -> None:
     """All disks vanish on a node, so it cannot load the next table. The other node changes its legs and writes."""
     start_daemons_anew(lab, options=SOON)

@@ -252,7 +252,8 @@ def newest_record_offset(node: Node, leg: int) -> int:
     return (disk["epoch"] % 4 * 8 + disk["generation"] % 8) * 4096
 
 
-@scenario(**NEEDS | {"nodes": 2}, timeout=200, variants={"ring": {"ring": RING_OFFSET}, "copy": {"ring": RING_COPY_OFFSET}})
+@scenario(**NEEDS | {"nodes": 2}, timeout=200, variants={"ring": {"ring": RING_OFFSET}, "copy": {"ring": RING_COPY_OFFSET}},
+          only_in_full=("copy",))
 def only_complete_leg_has_a_bad_sector_in_its_label(lab: Lab, ring: int) -> None:
     """It has the newest record, and fails writes too. The mirror starts without force, until the ring has gone round."""
     begin(lab)

@@ -51,7 +51,7 @@ def on_one_after_the_other(lab: Lab, number: int, paths: dict[int, str]) -> list
 @scenario(disks=DISKS, tags=("legs", "leg-replace"), modules=("dm_zero",), timeout=300,
           rounds=Rounds(default=1, full=20, repeat=Repeat.SCENARIO),
           variants={"": {}, "that-failed": {"fails": True, "give": on_all_at_once},
-                    "that-is-the-first": {"number": 1, "give": on_one_after_the_other}})
+                    "that-is-the-first": {"number": 1, "give": on_one_after_the_other}}, only_in_full=("",))
 def leg_is_replaced(lab: Lab, number: int = 2, fails: bool = False, give: Callable[..., list[Result]] = on_one_node) -> None:
     """Under verified writes, by a disk that has no identity and another name on one node; nobody can use the old leg then."""
     mirror = make_mirror(lab)
@@ -187,7 +187,8 @@ def prepare_for_new_log(lab: Lab, replaces: bool) -> ClusterMirror:
 
 @scenario(disks=DISKS, tags=("legs", "leg-replace"), modules=("dm_zero",), timeout=300,
           rounds=Rounds(default=1, full=20, repeat=Repeat.SCENARIO),
-          variants={"": {}, "that-failed": {"fails": True}, "without-which-writes-wait": {"fails": True, "replaces": False}})
+          variants={"": {}, "that-failed": {"fails": True}, "without-which-writes-wait": {"fails": True, "replaces": False}},
+          only_in_full=("that-failed",))
 def log_device_is_replaced(lab: Lab, fails: bool = False, replaces: bool = True) -> None:
     """Under verified writes; all is resynced, and the new device says so after all nodes have removed the mirror."""
     mirror = prepare_for_new_log(lab, replaces)

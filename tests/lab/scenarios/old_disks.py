@@ -86,7 +86,7 @@ def start_loads(lab: Lab, mirror: LabelledMirror) -> list[VerifiedLoad]:
     return [VerifiedLoad(node, mirror.path, 8 + node.ident, size_mb=1, rate_iops=100).start() for node in lab.nodes]
 
 
-@scenario(**NEEDS, variants={"first": {"old": A, "other": B}, "second": {"old": B, "other": A}})
+@scenario(**NEEDS, variants={"first": {"old": A, "other": B}, "second": {"old": B, "other": A}}, only_in_full=("second",))
 def old_disk_is_replaced(lab: Lab, old: str, other: str) -> None:
     """While both nodes write, the new leg gets every sector, and no leg is given up."""
     mirror = create(lab)

@@ -278,7 +278,7 @@ def limits_follow_a_cache_while_all_nodes_write(lab: Lab) -> None:
     mirror.assert_same_data()
 
 
-@scenario(**NEEDS, variants={"": {"is_numbered": True}, "or-number": {"is_numbered": False}})
+@scenario(**NEEDS, variants={"": {"is_numbered": True}, "or-number": {"is_numbered": False}}, only_in_full=("or-number",))
 def limits_follow_a_cache_without_labels(lab: Lab, is_numbered: bool) -> None:
     """A mirror from a table follows its legs, but not the cache of its log device. A volume on it is named until its reload."""
     node = begin(lab)

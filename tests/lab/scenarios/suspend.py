@@ -145,7 +145,8 @@ def reload_each_for_itself(mirror: ClusterMirror, count: int) -> None:
 
 
 @scenario(tags=TAGS, rounds=Rounds(default=4, full=100, timeout_s=20),
-          variants={"in-step": {"reload": reload_in_step}, "each-for-itself": {"reload": reload_each_for_itself}})
+          variants={"in-step": {"reload": reload_in_step}, "each-for-itself": {"reload": reload_each_for_itself}},
+          only_in_full=("in-step",))
 def reloaded_again_and_again(lab: Lab, rounds: int, reload) -> None:
     """All nodes load the table anew at once, many times in a row, under writes; nothing is left of the old tables."""
     fill_legs(lab)

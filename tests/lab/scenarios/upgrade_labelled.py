@@ -74,7 +74,7 @@ def labelled_mirror_is_upgraded_and_goes_back(lab: Lab) -> None:
 
 
 @scenario(**UPGRADE, variants={"upgraded": {"maker": RELEASE, "other": TODAY},
-                               "downgraded": {"maker": TODAY, "other": RELEASE}})
+                               "downgraded": {"maker": TODAY, "other": RELEASE}}, only_in_full=("downgraded",))
 def labelled_mirror_starts_at_boot(lab: Lab, maker: str, other: str) -> None:
     """One version makes a mirror, whose first leg fails. The other starts it at boot, and then the first one again."""
     mirror = begin_with(lab, maker)

@@ -208,7 +208,7 @@ def name_second_leg_first(mirror: ClusterMirror, _: Node) -> None:
 
 @scenario(tags=TAGS, modules=("dm_zero",), timeout=300,
           variants={"by-clogctl": {"repair": copy_from_second_leg, "args": "--replace-legs on"},
-                    "by-hand": {"repair": name_second_leg_first, "args": ""}})
+                    "by-hand": {"repair": name_second_leg_first, "args": ""}}, only_in_full=("by-hand",))
 def first_leg_is_wrong(lab: Lab, repair: Callable[[ClusterMirror, Node], None], args: str) -> None:
     """It gets the data of the second leg while three nodes write, and the mirror has what was written before."""
     fill_legs(lab)
