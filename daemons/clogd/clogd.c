@@ -72,28 +72,19 @@ static int run(const struct options *options)
 	return exit_status;
 }
 
-/*
- * Not exit(): the destructors of the libraries touch so many pages of a forked process that they take longer than most
- * helpers work, and writes wait for that when a leg fails.
- */
-static _Noreturn int run_helper(int argc, char **argv)
-{
-	int status = helper_main(argc, argv);
-
-	device_dm_finish();
-	(void)fflush(stdout);
-	_exit(status);
-}
-
 int main(int argc, char **argv)
 {
 	struct options options;
 	int error;
 
-	if (argc > 1 && strcmp(argv[1], HELPER_OPTION) == 0)
-		return helper_main(argc, argv);
-	if (argc > 1 && strcmp(argv[1], LAUNCHER_OPTION) == 0)
-		return launcher_main(argc, argv, run_helper);
+	if (argc > 1 && strcmp(argv[1], HELPER_OPTION) == 0) {
+		device_dm_init();
+		return -helper_run(argc, argv, NULL);
+	}
+	if (argc > 1 && strcmp(argv[1], LAUNCHER_OPTION) == 0) {
+		device_dm_init();
+		return launcher_main(argc, argv, helper_run);
+	}
 	switch (options_parse(argc, argv, &options)) {
 	case OPTIONS_DONE:
 		return EXIT_SUCCESS;

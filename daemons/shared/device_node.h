@@ -7,6 +7,8 @@
 #include <fcntl.h>
 #include <stdbool.h>
 
+#include "daemons/shared/paths.h"
+
 /* "MAJOR:MINOR", decimal, and nothing else. */
 bool device_node_parse(const char *text, unsigned *major_number, unsigned *minor_number);
 
@@ -25,15 +27,15 @@ int device_node_open(const char *directory, unsigned major_number, unsigned mino
 int device_node_open_kept(const char *directory, unsigned major_number, unsigned minor_number,
 			  int flags);
 
-/* device_node_open() for reading, with further `flags`. `number`: as device_node_parse() takes it, or the result is -EINVAL. */
-static inline int device_node_open_to_read(const char *number, const char *directory, int flags)
+/* device_node_open() with the usual directory. `number`: as device_node_parse() takes it, or the result is -EINVAL. */
+static inline int device_node_open_number(const char *number, int flags)
 {
 	unsigned major_number;
 	unsigned minor_number;
 
 	return device_node_parse(number, &major_number, &minor_number)
-		       ? device_node_open(directory, major_number, minor_number,
-					  O_RDONLY | O_CLOEXEC | flags)
+		       ? device_node_open(PROCESS_NODE_DIR, major_number, minor_number,
+					  O_CLOEXEC | flags)
 		       : -EINVAL;
 }
 

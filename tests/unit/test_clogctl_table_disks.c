@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
@@ -123,26 +122,13 @@ static void contents_are_found(void **state)
 	write_disk("ext", 1024 + 4, "\x00\x04", 2);
 	write_disk("ext", 1024 + 24, "\x02", 1);
 	write_disk("ext", 1024 + 56, "\x53\xef", 2);
-	disk_probe_all(paths, ARRAY_SIZE(paths), directory, PATIENT_MS, probes);
+	disk_probe_all(paths, ARRAY_SIZE(paths), PATIENT_MS, probes);
 	assert_true(probes[0].is_blank);
 	assert_false(probes[1].is_blank || probes[1].error);
 	assert_string_equal(probes[1].signature.type, "");
 	assert_string_equal(probes[2].signature.type, "ext2");
 	assert_int_equal(probes[2].file_system_bytes, 4 * MIB);
 	assert_int_equal(probes[3].error, -ENOENT);
-}
-
-static void a_disk_for_which_an_earlier_reader_waits_is_given_up(void **state)
-{
-	static const char *const path = "file";
-	int lock = open("0:0.probe", O_RDONLY | O_CREAT, 0600);
-	struct disk_probe probe;
-
-	(void)state;
-	assert_int_equal(flock(lock, LOCK_EX), 0);
-	disk_probe_all(&path, 1, directory, 50, &probe);
-	assert_int_equal(probe.error, -ETIMEDOUT);
-	close(lock);
 }
 
 int main(void)
@@ -152,7 +138,6 @@ int main(void)
 		cmocka_unit_test(other_sectors_and_other_disks_do_not),
 		cmocka_unit_test(mounts_and_holders_are_named),
 		cmocka_unit_test(contents_are_found),
-		cmocka_unit_test(a_disk_for_which_an_earlier_reader_waits_is_given_up),
 	};
 
 	return cmocka_run_group_tests(tests, begin, end);

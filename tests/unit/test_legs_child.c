@@ -354,7 +354,7 @@ static struct dm_table mirror_of(unsigned int devices_id)
 /* 0, or a positive errno. */
 static int call(const char *action, const char *layout)
 {
-	char words[][32] = {"", UUID, "", "/", "0"};
+	char words[][32] = {"", UUID, "", "0"};
 	char *argv[ARRAY_SIZE(words) + 1] = {0};
 
 	(void)snprintf(words[0], sizeof(words[0]), "%s", action);

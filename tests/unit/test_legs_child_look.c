@@ -41,10 +41,9 @@ void legs_disks_find(const char *uuid, const char *name, const struct mirror_lin
 	*disks = (struct legs_disks){.count = configured->leg_count};
 }
 
-void legs_probe_all(const struct legs_probe *probes, size_t count, const char *directory,
-		    struct legs_finding *findings)
+void legs_probe_all(const struct legs_probe *probes, size_t count, struct legs_finding *findings)
 {
-	(void)probes, (void)directory;
+	(void)probes;
 	for (size_t i = 0; i < count; i++)
 		findings[i] = (struct legs_finding){.works = i != 1 || !leg.is_broken};
 	if (leg.breaks_after_probe)

@@ -10,6 +10,7 @@
 
 #include "daemons/clogd/helper/probe/legs_probe.h"
 #include "daemons/shared/device_node.h"
+#include "daemons/shared/disks/disk_work.h"
 #include "daemons/shared/disks/leg_disk.h"
 
 #define SECTORS 16384
@@ -27,11 +28,15 @@ bool device_node_parse(const char *text, unsigned *major_number, unsigned *minor
 /* A probe that wants to write finds no disk. */
 int device_node_open(const char *directory, unsigned major_number, unsigned minor_number, int flags)
 {
+	char path[64];
+
 	(void)directory;
 	(void)major_number;
 	if ((flags & O_ACCMODE) != O_RDONLY)
 		return -EACCES;
-	return flags & O_EXCL && is_busy ? -EBUSY : dup(fileno(files[minor_number]));
+	(void)snprintf(path, sizeof(path), "/proc/%d/fd/%d", getppid(),
+		       fileno(files[minor_number]));
+	return flags & O_EXCL && is_busy ? -EBUSY : open(path, O_RDONLY);
 }
 
 static int make_disks(void **state)
@@ -69,11 +74,12 @@ static struct legs_finding find(struct legs_probe probe)
 {
 	struct legs_finding finding;
 
-	probe.device = "8:1";
-	probe.leg_in_use = "8:0";
+	strcpy(probe.device, "8:1");
+	strcpy(probe.leg_in_use, "8:0");
 	probe.length_sectors = SECTORS;
 	probe.is_unused = true;
-	legs_probe_all(&probe, 1, "", &finding);
+	legs_probe_all(&probe, 1, &finding);
+	disk_work_finish(); /* the worker would not see what changes here */
 	assert_true(finding.works);
 	return finding;
 }

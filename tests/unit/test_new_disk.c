@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "daemons/shared/device_node.h"
+#include "daemons/shared/disks/disk_work.h"
 #include "daemons/shared/disks/new_disk.h"
 #include "tests/unit/fake_sysfs.h"
 
@@ -18,7 +19,8 @@ int device_node_open(const char *directory, unsigned major_number, unsigned mino
 {
 	char path[64];
 
-	(void)snprintf(path, sizeof(path), "%s/%u:%u", directory, major_number, minor_number);
+	(void)directory;
+	(void)snprintf(path, sizeof(path), "data/%u:%u", major_number, minor_number);
 	return open(path, flags & ~O_DIRECT);
 }
 
@@ -66,7 +68,8 @@ static const char *find(const char *id, uint64_t token)
 	struct new_disk disk = {.sectors = 2048, .token = token};
 
 	(void)snprintf(disk.id, sizeof(disk.id), "%s", id);
-	return new_disk_find(&FAKE_ROOTS, "data", &disk, number) ? number : "";
+	disk_work_finish(); /* each test has another working directory */
+	return new_disk_find(&FAKE_ROOTS, &disk, number) ? number : "";
 }
 
 static void only_the_token_proves_it(void **state)

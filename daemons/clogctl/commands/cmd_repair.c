@@ -18,7 +18,6 @@
 #include "daemons/clogctl/start/labelled_list.h"
 #include "daemons/clogctl/start/start_ask.h"
 #include "daemons/shared/files/label_file.h"
-#include "daemons/shared/paths.h"
 
 static const struct option options[] = {
 	{"keep-data", no_argument, NULL, 'k'},
@@ -158,7 +157,7 @@ static void find_signature(struct repair_request *request)
 {
 	struct disk_probe probe;
 
-	disk_probe_all(&request->path, 1, PROCESS_RUN_DIR, LABEL_DISK_PATIENT_MS, &probe);
+	disk_probe_all(&request->path, 1, LABEL_DISK_PATIENT_MS, &probe);
 	if (strcmp(probe.signature.type, DISK_CONTENT_LABEL) != 0)
 		memcpy(request->disk.signature, probe.signature.type,
 		       sizeof(request->disk.signature));

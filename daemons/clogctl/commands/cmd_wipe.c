@@ -6,7 +6,6 @@
 #include "daemons/clogctl/disks/disk_users.h"
 #include "daemons/clogctl/start/labelled_command.h"
 #include "daemons/shared/files/label_file.h"
-#include "daemons/shared/paths.h"
 
 static const struct option options[] = {
 	{"force", no_argument, NULL, 'f'},
@@ -26,7 +25,7 @@ static int report_no_label(const struct wipe *wipe)
 {
 	struct disk_probe probe;
 
-	disk_probe_all(&wipe->path, 1, PROCESS_RUN_DIR, LABEL_DISK_PATIENT_MS, &probe);
+	disk_probe_all(&wipe->path, 1, LABEL_DISK_PATIENT_MS, &probe);
 	if (*probe.signature.type)
 		return command_fail_to(
 			wipe->command,

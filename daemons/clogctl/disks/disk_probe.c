@@ -4,7 +4,6 @@
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <stdalign.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -14,9 +13,6 @@
 #include "daemons/shared/device_node.h"
 #include "daemons/shared/disks/disk_work.h"
 #include "daemons/shared/labels/label_disk.h"
-#include "daemons/shared/paths.h"
-
-#define DIRECT_IO_ALIGNMENT 4096
 
 /* --- the size of a file system, which libblkid tells only from version 2.39 on --- */
 
@@ -65,7 +61,7 @@ static uint64_t file_system_bytes(const char *type, const uint8_t *start)
 	return strcmp(type, "xfs") == 0 ? xfs_bytes(start) : 0;
 }
 
-/* --- one disk, in the child --- */
+/* --- one disk, in a worker --- */
 
 /*
  * The first read bypasses the page cache. If it hangs it leaves no locked page there, for which the last close of the disk
@@ -73,10 +69,10 @@ static uint64_t file_system_bytes(const char *type, const uint8_t *start)
  */
 static int read_disk(int descriptor, struct disk_probe *probe)
 {
-	static alignas(DIRECT_IO_ALIGNMENT) uint8_t start[DISK_PROBE_START_BYTES];
+	uint8_t *start = disk_work_memory(DISK_PROBE_START_BYTES);
 
 	(void)fcntl(descriptor, F_SETFL, O_DIRECT);
-	if (pread(descriptor, start, sizeof(start), 0) < 0)
+	if (pread(descriptor, start, DISK_PROBE_START_BYTES, 0) < 0)
 		return -errno;
 	(void)fcntl(descriptor, F_SETFL, 0);
 	/* libblkid reads through the cache, which does not know what the mirror or another node has written. */
@@ -85,70 +81,52 @@ static int read_disk(int descriptor, struct disk_probe *probe)
 				   &probe->signature))
 		return -EIO;
 	memcpy(probe->first_sector, start, sizeof(probe->first_sector));
-	probe->is_blank = bytes_are_zero(start, sizeof(start));
-	probe->digest = bytes_hash(BYTES_HASH_START, start, sizeof(start));
+	probe->is_blank = bytes_are_zero(start, DISK_PROBE_START_BYTES);
+	probe->digest = bytes_hash(BYTES_HASH_START, start, DISK_PROBE_START_BYTES);
 	probe->file_system_bytes = file_system_bytes(probe->signature.type, start);
 	return 0;
 }
 
-static int probe_disk(const void *context, size_t index, void *result)
+static int probe_disk(const char *path, const void *request, void *probe)
 {
-	const char *const *paths = context;
-	int descriptor = open(paths[index], O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	int descriptor = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 
-	return descriptor < 0 ? -errno : read_disk(descriptor, result);
+	(void)request;
+	return descriptor < 0 ? -errno : read_disk(descriptor, probe);
 }
 
-void disk_probe_all(const char *const *paths, size_t count, const char *directory,
-		    unsigned int timeout_ms, struct disk_probe *probes)
+void disk_probe_all(const char *const *paths, size_t count, unsigned int timeout_ms,
+		    struct disk_probe *probes)
 {
-	const struct disk_work work = {.run = probe_disk,
-				       .context = paths,
-				       .result_size = sizeof(*probes),
-				       .lock_directory = directory,
-				       .timeout_ms = timeout_ms};
-	int *errors = memory_new(count, sizeof(*errors));
+	const struct disk_work work = {probe_disk, 0, sizeof(*probes), timeout_ms};
+	struct disk_task *tasks = memory_new(count + 1, sizeof(*tasks));
 
-	disk_work_run(&work, paths, count, probes, errors);
 	for (size_t i = 0; i < count; i++)
-		probes[i].error = errors[i];
-	free(errors);
+		tasks[i] = (struct disk_task){.disk = paths[i], .result = &probes[i]};
+	disk_work_run(&work, tasks, count);
+	for (size_t i = 0; i < count; i++)
+		probes[i].error = tasks[i].error;
+	free(tasks);
 }
 
-struct part {
-	const char *number;
-	struct disk_area area;
-};
-
-static int probe_part(const void *context, size_t index, void *result)
+static int probe_part(const char *number, const void *part, void *signature)
 {
-	const struct part *part = context;
-	struct disk_area area = part->area;
-	unsigned int major_number = 0;
-	unsigned int minor_number = 0;
+	struct disk_area area = *(const struct disk_area *)part;
 
-	(void)index;
-	(void)device_node_parse(part->number, &major_number, &minor_number);
-	area.descriptor = device_node_open(PROCESS_NODE_DIR, major_number, minor_number,
-					   O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	area.descriptor = device_node_open_number(number, O_RDONLY | O_NONBLOCK);
 	if (area.descriptor < 0)
 		return area.descriptor;
 	(void)posix_fadvise(area.descriptor, 0, 0, POSIX_FADV_DONTNEED);
-	return disk_content_signature(&area, result);
+	return disk_content_signature(&area, signature);
 }
 
 int disk_probe_signature(const char *number, uint64_t offset_sectors, uint64_t length_sectors,
 			 struct disk_signature *signature)
 {
-	const struct part part = {
-		number, {.offset_sectors = offset_sectors, .length_sectors = length_sectors}};
-	const struct disk_work work = {.run = probe_part,
-				       .context = &part,
-				       .result_size = sizeof(*signature),
-				       .lock_directory = PROCESS_RUN_DIR,
-				       .timeout_ms = LABEL_DISK_PATIENT_MS};
-	int error;
+	const struct disk_area part = {.offset_sectors = offset_sectors,
+				       .length_sectors = length_sectors};
+	const struct disk_work work = {probe_part, sizeof(part), sizeof(*signature),
+				       LABEL_DISK_PATIENT_MS};
 
-	disk_work_run(&work, &number, 1, signature, &error);
-	return error;
+	return disk_work_run_one(&work, number, &part, signature);
 }

@@ -10,7 +10,7 @@
 #include "daemons/shared/disks/disk_content.h"
 
 /* The start of a disk: every file system, partition table and volume manager in common use writes something there. */
-#define DISK_PROBE_START_BYTES (1024U * 1024U)
+#define DISK_PROBE_START_BYTES ((size_t)1 << 20)
 
 struct disk_probe {
 	/* A negative errno, and then all else is zero; -ETIMEDOUT: the disk does not answer. */
@@ -22,9 +22,9 @@ struct disk_probe {
 	uint64_t file_system_bytes; /* 0: not known */
 };
 
-/* Reads the disks at the same time. `directory`: for the locks of disk_work.h. */
-void disk_probe_all(const char *const *paths, size_t count, const char *directory,
-		    unsigned int timeout_ms, struct disk_probe *probes);
+/* Reads the disks at the same time. */
+void disk_probe_all(const char *const *paths, size_t count, unsigned int timeout_ms,
+		    struct disk_probe *probes);
 /* Only the signature of a part of the disk MAJOR:MINOR, within the time limit for labels. 0 or a negative errno. */
 int disk_probe_signature(const char *number, uint64_t offset_sectors, uint64_t length_sectors,
 			 struct disk_signature *signature);

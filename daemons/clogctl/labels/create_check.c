@@ -10,7 +10,6 @@
 #include "daemons/clogctl/print/text.h"
 #include "daemons/shared/device_node.h"
 #include "daemons/shared/files/label_file.h"
-#include "daemons/shared/paths.h"
 
 #define MIB_SECTORS 2048
 
@@ -28,8 +27,7 @@ void create_check_survey(struct create_request *request)
 		disk_users_find(LEG_DISK_SYSFS, "/proc/self/mountinfo", number, &disk->users);
 		label_disk_read(&disk->disk, 1, LABEL_DISK_PATIENT_MS);
 		if (!disk->disk.error)
-			disk_probe_all(&disk->path, 1, PROCESS_RUN_DIR, LABEL_DISK_PATIENT_MS,
-				       &disk->probe);
+			disk_probe_all(&disk->path, 1, LABEL_DISK_PATIENT_MS, &disk->probe);
 		disk->is_unlabelled_leg = label_file_has_unlabelled(disk->disk.hardware_id, "");
 		if (*disk->disk.label.header.uuid)
 			disk->use = labelled_find_use(&disk->disk.label);

@@ -15,7 +15,6 @@
 #include "daemons/shared/device_node.h"
 #include "daemons/shared/disks/disk_content.h"
 #include "daemons/shared/disks/new_disk.h"
-#include "daemons/shared/paths.h"
 
 /* The first bytes of the blocks in which the commands of earlier releases waited for each other. */
 #define OFFER_MAGIC "gl-dgolc"
@@ -227,7 +226,6 @@ bool redefine_disk_check(const struct defined_mirror *mirror, struct redefine_pl
 	return check_mirror(&device, mirror, plan) &&
 	       new_disk_fits(path, device.bytes / SECTOR_BYTES, device.block_bytes, &needs,
 			     plan->reason, sizeof(plan->reason)) &&
-	       new_disk_is_free(path, number, PROCESS_RUN_DIR, plan->reason,
-				sizeof(plan->reason)) &&
+	       new_disk_is_free(path, number, plan->reason, sizeof(plan->reason)) &&
 	       check_content(mirror, plan, place, overwrite);
 }

@@ -248,7 +248,6 @@ struct label_reading *labelled_list_read(const struct labelled_list *list, const
 		    &disks[i])
 			reading->disks[reading->count++] = disks[i];
 	}
-	label_scan_unmap_pages(&list->scan);
 	label_reading_take(uuid, LABEL_DISK_PATIENT_MS, reading);
 	return reading;
 }

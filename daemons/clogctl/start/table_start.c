@@ -19,7 +19,6 @@
 #include "daemons/shared/disks/disk_placeholder.h"
 #include "daemons/shared/dm/device_dm.h"
 #include "daemons/shared/files/disk_set_file.h"
-#include "daemons/shared/paths.h"
 
 #define AGAIN_US 300000
 #define PROBE_MS 3000
@@ -135,7 +134,7 @@ static void probe_disks(struct start_facts *facts)
 		paths[count] = chosen_path(disks[count]);
 		count += paths[count] && facts->answer.places_in_use & (1U << place);
 	}
-	disk_probe_all(paths, count, PROCESS_RUN_DIR, PROBE_MS, probes);
+	disk_probe_all(paths, count, PROBE_MS, probes);
 	for (size_t i = 0; i < count; i++)
 		disks[i]->is_unreadable = probes[i].error == -EIO;
 }

@@ -12,7 +12,6 @@
 #include "daemons/clogctl/answers/client.h"
 #include "daemons/shared/dm/legs_plan.h"
 #include "daemons/shared/files/legs_file.h"
-#include "daemons/shared/paths.h"
 
 #define TIMEOUT_MS 3000 /* for the disks, and again for the daemon */
 
@@ -221,7 +220,7 @@ static void probe_disks(struct table_survey *survey)
 	for (size_t i = 0; i < survey->count; i++)
 		if (!survey->disks[i].device->is_placeholder)
 			paths[count++] = survey->disks[i].device->path;
-	disk_probe_all(paths, count, PROCESS_RUN_DIR, TIMEOUT_MS, probes);
+	disk_probe_all(paths, count, TIMEOUT_MS, probes);
 	for (struct table_disk *disk = survey->disks; disk < survey->disks + survey->count; disk++)
 		disk->probe = disk->device->is_placeholder ? (struct disk_probe){.error = -ENXIO}
 							   : *next++;

@@ -80,9 +80,8 @@ static void run_task(struct work *work)
 {
 	struct task *task = (struct task *)work;
 
-	task->result = device_helper_run(
-		task->action, &task->entry,
-		*task->devices_id ? task->devices_id : task->devices->settings.node_directory);
+	task->result = device_helper_run(task->action, &task->entry,
+					 *task->devices_id ? task->devices_id : NULL);
 }
 
 static void run_scan(struct work *work)

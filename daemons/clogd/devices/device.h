@@ -15,8 +15,7 @@
 struct devices;
 
 struct devices_settings {
-	struct workers *workers;    /* borrowed; results come from its dispatch */
-	const char *node_directory; /* borrowed: where device nodes may be made that /dev lacks */
+	struct workers *workers; /* borrowed; results come from its dispatch */
 	void *context;
 	/*
 	 * A device_cycle() has ended. 0; DEVICE_GONE: no device has that log now;

@@ -2,11 +2,8 @@
 #include "daemons/clogd/devices/device_helper.h"
 
 #include <assert.h>
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #include "daemons/clogd/process/launcher.h"
 #include "daemons/shared/dm/legs_plan.h"
@@ -25,46 +22,15 @@ static int niceness_of(const char *action)
 	return strcmp(action, HELPER_LOOK) == 0 ? -10 : 0;
 }
 
-static int wait_for(pid_t child)
-{
-	int status;
-
-	while (waitpid(child, &status, 0) < 0)
-		if (errno != EINTR)
-			return -errno;
-	return WIFEXITED(status) ? -WEXITSTATUS(status) : -EINTR;
-}
-
-static int read_answer(int input, struct bytes_buffer *answer)
-{
-	char bytes[4096];
-	ssize_t length;
-	int error;
-
-	while ((length = TEMP_FAILURE_RETRY(read(input, bytes, sizeof(bytes)))) > 0)
-		bytes_put_raw(answer, bytes, (size_t)length);
-	error = length < 0 ? -errno : 0;
-	close(input);
-	return error;
-}
-
 int device_helper_ask(const char *const *words, struct bytes_buffer *answer)
 {
 	const char *arguments[DEVICE_HELPER_WORDS_MAX + 3] = {MY_NAME, HELPER_OPTION};
 	static_assert(DEVICE_HELPER_WORDS_MAX + 2 <= LAUNCHER_ARGUMENTS_MAX,
 		      "the launcher takes all words");
-	struct launched child;
-	int error;
-	int ended;
 
 	for (size_t i = 0; i < DEVICE_HELPER_WORDS_MAX && words[i]; i++)
 		arguments[2 + i] = words[i];
-	error = launcher_start(arguments, niceness_of(words[0]), &child);
-	if (error)
-		return error;
-	error = read_answer(child.output, answer);
-	ended = wait_for(child.pid);
-	return error ? error : ended;
+	return launcher_run(arguments, niceness_of(words[0]), answer);
 }
 
 int device_helper_ask_one(const char *const *words, void *answer, size_t size)

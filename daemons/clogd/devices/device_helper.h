@@ -23,7 +23,7 @@ enum device_action {
 };
 
 /*
- * These start the child and wait for it, so they must not run in the main loop. They return 0 or a negative errno.
+ * These wait for the child, so they must not run in the main loop. They return 0 or a negative errno.
  * `entry` has the log's uuid and, if its name is set, the device's last known number. `word` is the last one that
  * helper_actions.h names.
  */
@@ -33,7 +33,7 @@ int device_helper_run(enum device_action action, const struct device_entry *entr
 int device_helper_list(struct device_list *list);
 
 #define DEVICE_HELPER_WORDS_MAX 256
-/* Runs the child with these words (helper_actions.h), ended by NULL. Appends what it answers, also if it fails. */
+/* Asks with these words (helper_actions.h), ended by NULL. Appends what it answers, also if it fails. */
 int device_helper_ask(const char *const *words, struct bytes_buffer *answer);
 /* For an answer of one struct, which stays as it is if the child gives none. */
 int device_helper_ask_one(const char *const *words, void *answer, size_t size);

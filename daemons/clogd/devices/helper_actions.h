@@ -2,12 +2,11 @@
 /*
  * What the daemon asks of its helper process (device_helper.h), and what that answers.
  *
- * A request is a list of words, so that it shows in lists of processes: the action, then those named here. The answer is the
- * exit status, an errno, and the structs named here on standard output. The helper is the daemon's own program file, even during
+ * A request is a list of words, so that it shows in lists of processes: the action, then those named here. The answer is an
+ * errno, and the structs named here. The helper is the daemon's own program file, even during
  * an upgrade, so both agree on them.
  *
- *   DEVICE     MAJOR:MINOR where the mirror was last seen, or "-"
- *   DIRECTORY  where device nodes may be made that /dev lacks
+ * DEVICE is the MAJOR:MINOR where the mirror was last seen, or "-".
  */
 #ifndef CLOGD_DAEMONS_HELPER_ACTIONS_H
 #define CLOGD_DAEMONS_HELPER_ACTIONS_H
@@ -22,14 +21,14 @@
 
 #define HELPER_OPTION "--device-helper"
 
-/* --- a mirror's device: UUID DEVICE DIRECTORY --- */
+/* --- a mirror's device: UUID DEVICE --- */
 
 #define HELPER_CYCLE  "cycle"  /* suspends and resumes it */
 #define HELPER_RENEW  "renew"  /* the same, with its table loaded again */
 #define HELPER_WAKE   "wake"   /* reads from it */
 #define HELPER_ERRORS "errors" /* ends as device_dm_errors() */
 #define HELPER_LIVE   "live"   /* EEXIST: a device that is not suspended has that log */
-/* These two take a device-set number in place of DIRECTORY, and end as devices_settings.suspended tells. */
+/* These two also take a device-set number, and end as devices_settings.suspended tells. */
 #define HELPER_SUSPEND "hold"
 #define HELPER_RESUME  "release"
 /* Then MAJOR:MINOR of each leg that is known. Flushes the caches of its legs, and answers with a helper_flushed. */
@@ -54,7 +53,7 @@ struct helper_reloaded {
 };
 
 /*
- * --- a mirror's legs: UUID LAYOUT DIRECTORY ORDERS ---
+ * --- a mirror's legs: UUID LAYOUT ORDERS ---
  *
  * Each action reads the present state from the kernel, so it can be repeated after any other one was interrupted.
  *
@@ -86,13 +85,13 @@ struct helper_legs {
 
 /* --- changes of a mirror's disks --- */
 
-/* UUID DIRECTORY SERIAL PROPOSAL (proposal_line.h). Prepares for the proposal, and answers with a vote. */
+/* UUID SERIAL PROPOSAL (proposal_line.h). Prepares for the proposal, and answers with a vote. */
 #define HELPER_VOTE "prepare"
 /* UUID. Finds out which change clogd has to propose by itself, and answers with a helper_auto_repair. */
 #define HELPER_AUTO_REPAIR "auto-repair"
 /* NAME CHANGEOVERS:ID. Ends what replace_note.h tells of, and answers with the device-set number as a uint32_t. */
 #define HELPER_END_REPLACEMENT "legs-end"
-/* UUID TASK DIRECTORY, with the members of struct repair_task joined by colons. Answers with a repair_result. */
+/* UUID TASK, with the members of struct repair_task joined by colons. Answers with a repair_result. */
 #define HELPER_REPAIR "legs-repair"
 
 struct helper_auto_repair {

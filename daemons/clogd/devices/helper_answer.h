@@ -3,14 +3,12 @@
 #ifndef CLOGD_DAEMONS_HELPER_ANSWER_H
 #define CLOGD_DAEMONS_HELPER_ANSWER_H
 
-#include <stdio.h>
-
+#include "common/bytes.h"
 #include "daemons/clogd/devices/helper_actions.h"
 
-/* An error shows when helper_main() flushes the stream. */
-static inline void helper_answer(const void *answer, size_t size)
-{
-	(void)fwrite(answer, size, 1, stdout);
-}
+/* Appends to the answer of the request that is being served. */
+void helper_answer(const void *answer, size_t size);
+/* Where that goes from now on; NULL: nowhere. */
+void helper_answer_into(struct bytes_buffer *buffer);
 
 #endif

@@ -38,15 +38,14 @@ static void run(struct work *work)
 	struct task *task = (struct task *)work;
 	const struct device_legs *legs = &task->known.legs;
 	char numbers[1 + MIRROR_LEGS_MAX][DISK_NUMBER_SIZE];
-	const char *words[4 + MIRROR_LEGS_MAX + 1] = {
+	const char *words[3 + MIRROR_LEGS_MAX + 1] = {
 		HELPER_FLUSH,
 		task->uuid,
 		legs->count ? name(task->known.mirror, numbers[0]) : "-",
-		task->flush->node_directory,
 	};
 
 	for (size_t i = 0; i < legs->count; i++)
-		words[4 + i] = name(legs->devices[i], numbers[1 + i]);
+		words[3 + i] = name(legs->devices[i], numbers[1 + i]);
 	task->result = device_helper_ask_one(words, &task->found, sizeof(task->found));
 	if (task->result == -ENODATA)
 		task->result = LEGS_WITHOUT_CACHE;

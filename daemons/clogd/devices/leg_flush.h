@@ -13,8 +13,7 @@
 struct leg_flush_known;
 
 struct leg_flush {
-	struct workers *workers;    /* borrowed; answers come from its dispatch */
-	const char *node_directory; /* borrowed: where device nodes may be made that /dev lacks */
+	struct workers *workers; /* borrowed; answers come from its dispatch */
 	void *context;
 	/* As engine_legs_flushed takes it. */
 	void (*flushed)(void *context, const char *uuid, uint64_t serial, int result);

@@ -54,8 +54,7 @@ static void run(struct work *work)
 	};
 	struct task *task = (struct task *)work;
 	char layout[LAYOUT_SIZE];
-	const char *words[] = {actions[task->what],         task->uuid,   layout,
-			       task->tasks->node_directory, task->orders, NULL};
+	const char *words[] = {actions[task->what], task->uuid, layout, task->orders, NULL};
 
 	write_layout(layout, task->configured_id, task->layout.count ? &task->layout : NULL);
 	if (task->save_error && task->layout.count &&
@@ -132,8 +131,7 @@ struct repairing {
 static void run_repair(struct work *work)
 {
 	struct repairing *repair = (struct repairing *)work;
-	const char *words[] = {HELPER_REPAIR, repair->uuid, repair->task,
-			       repair->tasks->node_directory, NULL};
+	const char *words[] = {HELPER_REPAIR, repair->uuid, repair->task, NULL};
 
 	repair->error = device_helper_ask_one(words, &repair->result, sizeof(repair->result));
 }

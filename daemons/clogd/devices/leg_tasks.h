@@ -20,7 +20,6 @@ struct leg_tasks {
 	struct workers *workers; /* borrowed; answers come from its dispatch */
 	struct leg_saves
 		*saves; /* borrowed; a table is changed only after pending saves have ended */
-	const char *node_directory; /* borrowed: where device nodes may be made that /dev lacks */
 	void *context;
 	/* Answers, as engine_disks_identified, engine_legs_seen and engine_legs_changed take them. */
 	void (*identified)(void *context, const char *uuid, int result,

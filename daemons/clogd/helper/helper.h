@@ -3,7 +3,9 @@
 #ifndef CLOGD_DAEMONS_HELPER_H
 #define CLOGD_DAEMONS_HELPER_H
 
-/* Its main(), reached by HELPER_OPTION; never by hand. The exit status is an errno. */
-int helper_main(int argc, char **argv);
+#include "common/bytes.h"
+
+/* Serves one request, whose words follow the program's name and HELPER_OPTION. `answer` may be NULL. 0 or a negative errno. */
+int helper_run(int argc, char **argv, struct bytes_buffer *answer);
 
 #endif

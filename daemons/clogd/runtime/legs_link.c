@@ -278,7 +278,6 @@ void legs_link_init(struct runtime *runtime)
 {
 	runtime->leg_flush = (struct leg_flush){
 		.workers = runtime->workers,
-		.node_directory = PROCESS_NODE_DIR,
 		.context = runtime,
 		.flushed = flushed,
 	};
@@ -286,7 +285,6 @@ void legs_link_init(struct runtime *runtime)
 	runtime->legs = (struct leg_tasks){
 		.workers = runtime->workers,
 		.saves = runtime->leg_saves,
-		.node_directory = PROCESS_NODE_DIR,
 		.context = runtime,
 		.identified = identified,
 		.located = located,

@@ -103,8 +103,7 @@ static void run(struct work *work)
 	struct preparation *preparation = (struct preparation *)work;
 	struct vote *vote = &preparation->vote;
 	char serial[24];
-	const char *words[] = {HELPER_VOTE, preparation->uuid, PROCESS_NODE_DIR,
-			       serial,      preparation->line, NULL};
+	const char *words[] = {HELPER_VOTE, preparation->uuid, serial, preparation->line, NULL};
 	int error;
 
 	(void)snprintf(serial, sizeof(serial), "%" PRIu64, preparation->serial);

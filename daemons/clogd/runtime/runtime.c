@@ -260,7 +260,6 @@ static int open_disks(struct runtime *runtime)
 		.done = runtime_disk_done,
 	};
 	struct devices_settings devices = {
-		.node_directory = PROCESS_NODE_DIR,
 		.context = runtime,
 		.cycled = runtime_device_cycled,
 		.suspended = runtime_device_suspended,

@@ -1,29 +1,42 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Does I/O to several disks at once, within a time limit even if they hang. A read that hangs cannot be interrupted, so each
- * disk gets a child process. One that is too late is killed, and stays behind until its I/O ends. It has none of the caller's
- * files open.
+ * Does I/O to several disks at once, within a time limit even if they hang. I/O that hangs cannot be interrupted, so it is done
+ * by worker processes. One that is too late is killed, and stays behind until its I/O ends (probe_limit.h). The others are used
+ * again, and end with the caller. They have none of its files open. Not thread safe.
  */
 #ifndef CLOGD_DAEMONS_DISK_WORK_H
 #define CLOGD_DAEMONS_DISK_WORK_H
 
 #include <stddef.h>
 
+/* With more disks that hang, the rest waits until the time limit of the first ones. */
+#define DISK_WORKERS_MAX 256
+
 struct disk_work {
-	/* In the child, for the disk with that index. `result` is all zero. Returns 0 or a negative errno. */
-	int (*run)(const void *context, size_t index, void *result);
-	const void *context;
-	size_t result_size;
-	/* Lock files there, if it exists, keep a disk that hangs from collecting processes. */
-	const char *lock_directory;
-	unsigned int timeout_ms;
+	/*
+	 * In a worker, which may have been started long before: of the caller's memory it may read only constants. `result` is all
+	 * zero. Descriptors that it leaves open are closed. Returns 0 or a negative errno.
+	 */
+	int (*run)(const char *disk, const void *request, void *result);
+	size_t request_size, result_size;
+	unsigned int timeout_ms; /* for each task, from its start */
 };
 
-/*
- * `disks`: paths or MAJOR:MINOR. Gives each disk a result and an error; with an error the result is all zero. -ETIMEDOUT: the
- * disk does not answer.
- */
-void disk_work_run(const struct disk_work *work, const char *const *disks, size_t count,
-		   void *results, int *errors);
+struct disk_task {
+	const char *disk; /* a path, or MAJOR:MINOR */
+	const void *request;
+	void *result; /* all zero after an error */
+	int error;    /* -ETIMEDOUT: the disk does not answer */
+};
+
+void disk_work_run(const struct disk_work *work, struct disk_task *tasks, size_t count);
+/* Returns the error of that task. */
+int disk_work_run_one(const struct disk_work *work, const char *disk, const void *request,
+		      void *result);
+/* Ends the workers now. The next task starts another. */
+void disk_work_finish(void);
+
+/* For `run`: zeros that are aligned for direct I/O, and last until it returns. A task can have 4 MiB in all. */
+void *disk_work_memory(size_t size);
 
 #endif

@@ -108,24 +108,22 @@ void new_disk_topmost(const struct disk_roots *roots, char number[DISK_NUMBER_SI
 
 struct search {
 	const struct disk_roots *roots;
-	const char *directory;
 	uint64_t token;
 	char (*candidates)[DISK_NUMBER_SIZE];
 	size_t count;
 	char found[DISK_NUMBER_SIZE];
 };
 
-static int read_token(const void *context, size_t index, void *result)
+static int find_token(const char *number, const void *token, void *result)
 {
-	static _Alignas(NEW_DISK_BLOCK_BYTES) uint8_t block[NEW_DISK_BLOCK_BYTES];
-	const struct search *search = context;
-	int descriptor = device_node_open_to_read(search->candidates[index], search->directory,
-						  O_DIRECT | O_NONBLOCK);
+	uint8_t *block = disk_work_memory(NEW_DISK_BLOCK_BYTES);
+	int descriptor = device_node_open_number(number, O_RDONLY | O_DIRECT | O_NONBLOCK);
 
 	(void)result;
-	if (descriptor < 0 || pread(descriptor, block, sizeof(block), 0) != sizeof(block))
+	if (descriptor < 0 ||
+	    pread(descriptor, block, NEW_DISK_BLOCK_BYTES, 0) != NEW_DISK_BLOCK_BYTES)
 		return -EIO;
-	return new_disk_token_decode(block).value == search->token ? 0 : -ENODATA;
+	return new_disk_token_decode(block).value == *(const uint64_t *)token ? 0 : -ENODATA;
 }
 
 /* A mirror or array shows the token of its member too. The member must be the one that is found, so that it counts as in use. */
@@ -152,22 +150,18 @@ static void add_candidate(struct search *search, const char *number)
 
 static void read_candidates(struct search *search)
 {
-	const struct disk_work work = {.run = read_token,
-				       .context = search,
-				       .lock_directory = search->directory,
-				       .timeout_ms = READ_MS};
-	const char **disks = memory_new(search->count + 1, sizeof(*disks));
-	int *errors = memory_new(search->count + 1, sizeof(*errors));
+	const struct disk_work work = {find_token, sizeof(search->token), 0, READ_MS};
+	struct disk_task *tasks = memory_new(search->count + 1, sizeof(*tasks));
 
 	for (size_t i = 0; i < search->count; i++)
-		disks[i] = search->candidates[i];
-	disk_work_run(&work, disks, search->count, NULL, errors);
+		tasks[i] = (struct disk_task){.disk = search->candidates[i],
+					      .request = &search->token};
+	disk_work_run(&work, tasks, search->count);
 	for (size_t i = 0; i < search->count; i++)
-		if (!errors[i])
-			take_device(search, disks[i]);
+		if (!tasks[i].error)
+			take_device(search, tasks[i].disk);
 	search->count = 0;
-	free(disks);
-	free(errors);
+	free(tasks);
 }
 
 static void read_all_of_size(struct search *search, uint64_t sectors)
@@ -197,10 +191,10 @@ static void find_by_identity(const struct disk_roots *roots, const char *id,
 	new_disk_topmost(roots, number);
 }
 
-bool new_disk_find(const struct disk_roots *roots, const char *directory,
-		   const struct new_disk *disk, char number[DISK_NUMBER_SIZE])
+bool new_disk_find(const struct disk_roots *roots, const struct new_disk *disk,
+		   char number[DISK_NUMBER_SIZE])
 {
-	struct search search = {.roots = roots, .directory = directory, .token = disk->token};
+	struct search search = {.roots = roots, .token = disk->token};
 
 	find_by_identity(roots, disk->id, number);
 	if (!disk->token)
@@ -263,15 +257,14 @@ bool new_disk_fits(const char *name, uint64_t sectors, uint32_t sector_bytes,
 	return false;
 }
 
-bool new_disk_is_free(const char *name, const char *number, const char *directory, char *reason,
-		      size_t size)
+bool new_disk_is_free(const char *name, const char *number, char *reason, size_t size)
 {
-	int descriptor = device_node_open_to_read(number, directory, O_EXCL);
+	int descriptor = device_node_open_number(number, O_RDONLY | O_EXCL);
 	int is_read_only = 0;
 
 	for (int i = 1; i < BUSY_TRIES && descriptor == -EBUSY; i++) {
 		clock_pause_ms(BUSY_PAUSE_MS);
-		descriptor = device_node_open_to_read(number, directory, O_EXCL);
+		descriptor = device_node_open_number(number, O_RDONLY | O_EXCL);
 	}
 	if (descriptor >= 0) {
 		(void)ioctl(descriptor, BLKROGET, &is_read_only);

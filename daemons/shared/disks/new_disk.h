@@ -33,10 +33,10 @@ uint64_t new_disk_sectors(const struct disk_roots *roots, const char *number);
 void new_disk_topmost(const struct disk_roots *roots, char number[DISK_NUMBER_SIZE]);
 /*
  * Finds the disk's topmost device on this node. Without a token only a globally unique identity counts, and no disk is
- * read. Disks that hang are skipped after a few seconds. `directory`: where device nodes may be made.
+ * read. Disks that hang are skipped after a few seconds.
  */
-bool new_disk_find(const struct disk_roots *roots, const char *directory,
-		   const struct new_disk *disk, char number[DISK_NUMBER_SIZE]);
+bool new_disk_find(const struct disk_roots *roots, const struct new_disk *disk,
+		   char number[DISK_NUMBER_SIZE]);
 
 /* What a mirror asks of a disk. */
 struct disk_needs {
@@ -50,7 +50,6 @@ struct disk_needs {
 bool new_disk_fits(const char *name, uint64_t sectors, uint32_t sector_bytes,
 		   const struct disk_needs *needs, char *reason, size_t size);
 /* The same, if it is mounted, part of another device, or read-only. */
-bool new_disk_is_free(const char *name, const char *number, const char *directory, char *reason,
-		      size_t size);
+bool new_disk_is_free(const char *name, const char *number, char *reason, size_t size);
 
 #endif

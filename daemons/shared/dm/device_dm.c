@@ -2,6 +2,7 @@
 #include "daemons/shared/dm/device_dm.h"
 
 #include <errno.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -30,6 +31,8 @@ void device_dm_init(void)
 {
 	dm_log_with_errno_init(library_log);
 	(void)dm_udev_set_sync_support(0);
+	/* The library keeps its control device open, and would not notice that a child closes all descriptors. */
+	(void)pthread_atfork(device_dm_finish, NULL, NULL);
 }
 
 void device_dm_finish(void)

@@ -33,7 +33,7 @@ struct device_list {
 
 /* Once, before any other call. */
 void device_dm_init(void);
-/* Before _exit(): libdevmapper makes and removes its files in /dev/mapper only at the end. */
+/* After a series of calls: libdevmapper makes and removes its files in /dev/mapper only now, and closes its control device. */
 void device_dm_finish(void);
 
 /* All such devices, except any whose name or UUID libdevmapper cannot decode. Fills an empty list; 0 or a negative errno. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemons/shared/dm/device_lock.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -25,9 +26,22 @@ int device_lock_open(const char *name)
 	return -EBUSY;
 }
 
+static int held[2];
+static size_t held_count;
+
 int device_lock_name(const char *name)
 {
 	int descriptor = device_lock_open(name);
 
-	return descriptor < 0 ? descriptor : 0;
+	if (descriptor < 0)
+		return descriptor;
+	assert(held_count < sizeof(held) / sizeof(held[0]));
+	held[held_count++] = descriptor;
+	return 0;
+}
+
+void device_lock_release_all(void)
+{
+	while (held_count)
+		close(held[--held_count]);
 }

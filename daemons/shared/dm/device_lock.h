@@ -6,9 +6,10 @@
 #ifndef CLOGD_DAEMONS_DEVICE_LOCK_H
 #define CLOGD_DAEMONS_DEVICE_LOCK_H
 
-/* Held as long as this process lives. 0, -EBUSY when somebody has it, or another negative errno. */
-int device_lock_name(const char *name);
-/* The same, held until the descriptor that it returns is closed. */
+/* Held until the descriptor that it returns is closed. -EBUSY when somebody has it, or another negative errno. */
 int device_lock_open(const char *name);
+/* The same, held until device_lock_release_all() and for at most two names. Returns 0 instead of a descriptor. */
+int device_lock_name(const char *name);
+void device_lock_release_all(void);
 
 #endif

@@ -6,7 +6,6 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <linux/fs.h>
-#include <stdalign.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,7 +22,6 @@
 #include "daemons/shared/disks/disk_work.h"
 #include "daemons/shared/disks/leg_disk.h"
 #include "daemons/shared/files/label_file.h"
-#include "daemons/shared/paths.h"
 
 #define HEADERS_BYTES ((size_t)LABEL_HEADER_COPIES * LABEL_BLOCK_BYTES)
 #define MIB           (UINT64_C(1) << 20)
@@ -31,25 +29,11 @@
 #define TAIL_BYTES (UINT64_C(128) << 10)
 #define FORMAT_MS  120000
 
-/* --- in the child, which ends without closing or freeing anything --- */
+/* --- in a worker (disk_work.h), which closes all descriptors afterwards --- */
 
 static int open_disk(const char *number, int flags)
 {
-	unsigned int major_number;
-	unsigned int minor_number;
-
-	if (!device_node_parse(number, &major_number, &minor_number))
-		return -ENXIO;
-	return device_node_open(PROCESS_NODE_DIR, major_number, minor_number,
-				flags | O_NONBLOCK | O_CLOEXEC);
-}
-
-/* All zero, and aligned for direct I/O. */
-static uint8_t *new_blocks(size_t size)
-{
-	uint8_t *bytes = memory_new(1, size + LABEL_BLOCK_BYTES);
-
-	return bytes + (LABEL_BLOCK_BYTES - (uintptr_t)bytes % LABEL_BLOCK_BYTES);
+	return *number ? device_node_open_number(number, flags | O_NONBLOCK) : -ENXIO;
 }
 
 static int read_at(int descriptor, uint8_t *bytes, size_t size, uint64_t offset)
@@ -93,7 +77,8 @@ static int write_at(int descriptor, const uint8_t *bytes, size_t size, uint64_t 
 
 static int write_zeros(int descriptor, uint64_t offset, uint64_t end)
 {
-	const uint8_t *zeros = new_blocks(MIB);
+	uint64_t length = offset < end ? end - offset : 0;
+	const uint8_t *zeros = disk_work_memory(length < MIB ? length : MIB);
 	int error = 0;
 
 	for (; offset < end && !error; offset += MIB)
@@ -121,7 +106,7 @@ static int read_headers(int descriptor, uint8_t *blocks)
 /* Returns the descriptor. A device number may have gone to another disk since it was read. */
 static int open_to_write(const char *number, const char *id)
 {
-	uint8_t *blocks = new_blocks(HEADERS_BYTES);
+	uint8_t *blocks = disk_work_memory(HEADERS_BYTES);
 	int descriptor = open_disk(number, O_RDWR | O_DIRECT);
 	struct label_header header;
 	int error;
@@ -138,7 +123,7 @@ static int open_to_write(const char *number, const char *id)
 
 static int write_header_at(int descriptor, const struct label_header *header, uint64_t offset)
 {
-	uint8_t *block = new_blocks(LABEL_BLOCK_BYTES);
+	uint8_t *block = disk_work_memory(LABEL_BLOCK_BYTES);
 
 	label_header_encode(header, block);
 	return write_at(descriptor, block, LABEL_BLOCK_BYTES, offset);
@@ -193,7 +178,7 @@ static void find_signature(int descriptor, const uint8_t *front, struct label_di
 {
 	struct label *label = &disk->label;
 	uint64_t disk_bytes = disk->sectors * 512;
-	uint8_t *tail = new_blocks(TAIL_BYTES);
+	uint8_t *tail = disk_work_memory(TAIL_BYTES);
 	struct disk_excerpt parts[] = {
 		{.bytes = front, .size = LABEL_BYTES},
 		find_tail(&label->header, label->record.shape.size_sectors, disk_bytes),
@@ -214,10 +199,10 @@ static void find_signature(int descriptor, const uint8_t *front, struct label_di
 static int read_label(int descriptor, struct label_disk *disk)
 {
 	struct label *label = &disk->label;
-	uint8_t *front = new_blocks(LABEL_BYTES);
-	uint8_t *copy = new_blocks(LABEL_RING_BYTES);
-	uint8_t *backup = new_blocks(LABEL_BLOCK_BYTES);
-	uint8_t *block = new_blocks(LABEL_BLOCK_BYTES);
+	uint8_t *front = disk_work_memory(LABEL_BYTES);
+	uint8_t *copy = disk_work_memory(LABEL_RING_BYTES);
+	uint8_t *backup = disk_work_memory(LABEL_BLOCK_BYTES);
+	uint8_t *block = disk_work_memory(LABEL_BLOCK_BYTES);
 	int ring_error;
 	int error = read_front(descriptor, front, &ring_error);
 
@@ -252,9 +237,8 @@ static bool is_label_in_data(const struct label_disk *disk)
 	       label_file_has_unlabelled(disk->hardware_id, labelled_id);
 }
 
-static int read_disk(const void *context, size_t index, void *result)
+static int read_disk(const char *number, const void *request, void *result)
 {
-	const char *number = ((const char *const *)context)[index];
 	int descriptor = open_disk(number, O_RDONLY | O_DIRECT);
 	struct label_disk *disk = result;
 	struct leg_disk hardware;
@@ -262,6 +246,7 @@ static int read_disk(const void *context, size_t index, void *result)
 	uint64_t bytes;
 	int error;
 
+	(void)request;
 	if (descriptor < 0)
 		return descriptor;
 	if (ioctl(descriptor, BLKGETSIZE64, &bytes) || ioctl(descriptor, BLKSSZGET, &sector_bytes))
@@ -284,20 +269,19 @@ static int read_disk(const void *context, size_t index, void *result)
 void label_disk_read(struct label_disk *disks, size_t count, unsigned int timeout_ms)
 {
 	char(*numbers)[DISK_NUMBER_SIZE] = memory_new(count + 1, sizeof(*numbers));
-	const char **names = memory_new(count + 1, sizeof(*names));
-	int *errors = memory_new(count + 1, sizeof(*errors));
-	const struct disk_work work = {read_disk, names, sizeof(*disks), PROCESS_RUN_DIR,
-				       timeout_ms};
+	struct disk_task *tasks = memory_new(count + 1, sizeof(*tasks));
+	const struct disk_work work = {read_disk, 0, sizeof(*disks), timeout_ms};
 
-	for (size_t i = 0; i < count; i++)
-		names[i] = memcpy(numbers[i], disks[i].number, DISK_NUMBER_SIZE);
-	disk_work_run(&work, names, count, disks, errors);
+	for (size_t i = 0; i < count; i++) {
+		memcpy(numbers[i], disks[i].number, DISK_NUMBER_SIZE);
+		tasks[i] = (struct disk_task){.disk = numbers[i], .result = &disks[i]};
+	}
+	disk_work_run(&work, tasks, count);
 	for (size_t i = 0; i < count; i++) {
 		memcpy(disks[i].number, numbers[i], DISK_NUMBER_SIZE);
-		disks[i].error = errors[i];
+		disks[i].error = tasks[i].error;
 	}
-	free(errors);
-	free(names);
+	free(tasks);
 	free(numbers);
 }
 
@@ -321,40 +305,40 @@ const char *label_disk_error_text(int error)
 /* --- records --- */
 
 struct record_write {
-	const struct label_disk *const *disks;
-	const struct label_record *record;
+	struct label_header header;
+	bool lacks_backup;
+	struct label_record record;
 };
 
 static bool is_overtaken(int descriptor, const struct label_record *record, int *result)
 {
-	uint8_t *block = new_blocks(LABEL_BLOCK_BYTES);
+	uint8_t *block = disk_work_memory(LABEL_BLOCK_BYTES);
 
 	return read_at(descriptor, block, LABEL_BLOCK_BYTES, label_record_offset(record)) == 0 &&
 	       label_record_is_overtaken(record, block, result);
 }
 
 /* It looks before each of the two writes, so that one delay cannot put an old record into both copies. */
-static int write_record(const void *context, size_t index, void *result)
+static int write_record(const char *number, const void *request, void *result)
 {
-	const struct record_write *write = context;
-	const struct label_disk *disk = write->disks[index];
-	uint64_t offset = label_record_offset(write->record);
-	uint8_t *block = new_blocks(LABEL_BLOCK_BYTES);
-	int descriptor = open_to_write(disk->number, disk->label.header.id);
+	const struct record_write *write = request;
+	uint64_t offset = label_record_offset(&write->record);
+	uint8_t *block = disk_work_memory(LABEL_BLOCK_BYTES);
+	int descriptor = open_to_write(number, write->header.id);
 	int error;
 
 	(void)result;
 	if (descriptor < 0)
 		return descriptor;
-	if (disk->lacks_backup)
-		(void)write_header_at(descriptor, &disk->label.header, LABEL_BACKUP_OFFSET);
-	label_record_encode(write->record, block);
-	if (is_overtaken(descriptor, write->record, &error))
+	if (write->lacks_backup)
+		(void)write_header_at(descriptor, &write->header, LABEL_BACKUP_OFFSET);
+	label_record_encode(&write->record, block);
+	if (is_overtaken(descriptor, &write->record, &error))
 		return error;
 	/* A bad sector in the copy must not stop the mirror. Readers notice that the copy is behind. */
 	(void)write_unflushed(descriptor, block, LABEL_BLOCK_BYTES,
 			      offset - LABEL_RING_OFFSET + LABEL_COPY_OFFSET);
-	if (is_overtaken(descriptor, write->record, &error))
+	if (is_overtaken(descriptor, &write->record, &error))
 		return error;
 	return write_at(descriptor, block, LABEL_BLOCK_BYTES, offset);
 }
@@ -363,14 +347,20 @@ void label_disk_write_record(const struct label_disk *const *disks, size_t count
 			     const struct label_record *record, unsigned int timeout_ms,
 			     int *errors)
 {
-	const struct record_write write = {disks, record};
-	const struct disk_work work = {write_record, &write, 0, PROCESS_RUN_DIR, timeout_ms};
-	const char *numbers[DISK_PLACES] = {0};
+	struct record_write *writes = memory_new(count + 1, sizeof(*writes));
+	const struct disk_work work = {write_record, sizeof(*writes), 0, timeout_ms};
+	struct disk_task tasks[DISK_PLACES] = {0};
 
 	assert(count <= DISK_PLACES);
+	for (size_t i = 0; i < count; i++) {
+		writes[i] = (struct record_write){disks[i]->label.header, disks[i]->lacks_backup,
+						  *record};
+		tasks[i] = (struct disk_task){.disk = disks[i]->number, .request = &writes[i]};
+	}
+	disk_work_run(&work, tasks, count);
 	for (size_t i = 0; i < count; i++)
-		numbers[i] = disks[i]->number;
-	disk_work_run(&work, numbers, count, NULL, errors);
+		errors[i] = tasks[i].error;
+	free(writes);
 }
 
 /* --- headers --- */
@@ -391,32 +381,30 @@ void label_disk_new_header(const char *number, struct label_header *header)
 }
 
 struct header_write {
-	const char *number;
-	const char *id; /* that the disk must have; or NULL */
-	const struct label_header *header;
+	char id[DISK_ID_SIZE]; /* that the disk must have */
+	bool takes_any;        /* for an erasure: whatever identity it has */
+	struct label_header header;
 	bool keeps;            /* the data in a format, the records in a restoration */
 	uint64_t size_sectors; /* for a restoration */
 };
 
-static int change_header(int (*run)(const void *context, size_t index, void *result),
-			 struct header_write write, unsigned int timeout_ms)
+static int change_header(int (*run)(const char *number, const void *request, void *result),
+			 const char *number, const struct header_write *write,
+			 unsigned int timeout_ms)
 {
-	const struct disk_work work = {run, &write, 0, PROCESS_RUN_DIR, timeout_ms};
-	int error;
+	const struct disk_work work = {run, sizeof(*write), 0, timeout_ms};
 
-	disk_work_run(&work, &write.number, 1, NULL, &error);
-	return error;
+	return disk_work_run_one(&work, number, write, NULL);
 }
 
 /* The former data must not show as a file system, neither on the disk nor in the new mirror. */
-static int format(const void *context, size_t index, void *result)
+static int format(const char *number, const void *request, void *result)
 {
-	const struct header_write *write = context;
-	int cached = open_disk(write->number, O_RDWR);
-	int direct = open_to_write(write->number, NULL);
+	const struct header_write *write = request;
+	int cached = open_disk(number, O_RDWR);
+	int direct = open_to_write(number, NULL);
 	int error = cached < 0 ? cached : direct < 0 ? direct : 0;
 
-	(void)index;
 	(void)result;
 	if (error)
 		return error;
@@ -425,29 +413,27 @@ static int format(const void *context, size_t index, void *result)
 	error = disk_content_erase_signatures(cached);
 	if (!error)
 		error = write_zeros(direct, 0,
-				    write->header->data_offset_bytes + (write->keeps ? 0 : MIB));
-	return error ? error : write_headers(direct, write->header);
+				    write->header.data_offset_bytes + (write->keeps ? 0 : MIB));
+	return error ? error : write_headers(direct, &write->header);
 }
 
 int label_disk_format(const char *number, const struct label_header *header, bool keeps_data)
 {
-	return change_header(
-		format,
-		(struct header_write){.number = number, .header = header, .keeps = keeps_data},
-		FORMAT_MS);
+	return change_header(format, number,
+			     &(struct header_write){.header = *header, .keeps = keeps_data},
+			     FORMAT_MS);
 }
 
 /* The headers come last: until then the disk still shows as overwritten, or as rolled back. */
-static int restore(const void *context, size_t index, void *result)
+static int restore(const char *number, const void *request, void *result)
 {
-	const struct header_write *write = context;
-	const struct label_header *header = write->header;
-	int descriptor = open_to_write(write->number, NULL);
+	const struct header_write *write = request;
+	const struct label_header *header = &write->header;
+	int descriptor = open_to_write(number, NULL);
 	struct label_disk disk = {0};
 	struct disk_excerpt tail;
-	int error = descriptor < 0 ? descriptor : read_disk(&write->number, 0, &disk);
+	int error = descriptor < 0 ? descriptor : read_disk(number, NULL, &disk);
 
-	(void)index;
 	(void)result;
 	if (error)
 		return error;
@@ -473,38 +459,33 @@ static int restore(const void *context, size_t index, void *result)
 int label_disk_restore(const struct label_disk *disk, const struct label_header *header,
 		       uint64_t size_sectors, bool keeps_records)
 {
-	return change_header(restore,
-			     (struct header_write){.number = disk->number,
-						   .id = disk->label.header.id,
-						   .header = header,
-						   .keeps = keeps_records,
-						   .size_sectors = size_sectors},
-			     LABEL_DISK_PATIENT_MS);
+	struct header_write write = {
+		.header = *header, .keeps = keeps_records, .size_sectors = size_sectors};
+
+	memcpy(write.id, disk->label.header.id, sizeof(write.id));
+	return change_header(restore, disk->number, &write, LABEL_DISK_PATIENT_MS);
 }
 
-static int replace_header(const void *context, size_t index, void *result)
+static int replace_header(const char *number, const void *request, void *result)
 {
-	const struct header_write *write = context;
-	int descriptor = open_to_write(write->number, write->id);
+	const struct header_write *write = request;
+	int descriptor = open_to_write(number, write->header.id);
 
-	(void)index;
 	(void)result;
-	return descriptor < 0 ? descriptor : write_headers(descriptor, write->header);
+	return descriptor < 0 ? descriptor : write_headers(descriptor, &write->header);
 }
 
 int label_disk_write_header(const char *number, const struct label_header *header)
 {
-	return change_header(
-		replace_header,
-		(struct header_write){.number = number, .id = header->id, .header = header},
-		LABEL_DISK_PATIENT_MS);
+	return change_header(replace_header, number, &(struct header_write){.header = *header},
+			     LABEL_DISK_PATIENT_MS);
 }
 
 /* Erases those of the blocks that have a header or a record, or cannot be read. */
 static int erase_blocks(int descriptor, uint64_t offset, uint64_t end)
 {
-	const uint8_t *zeros = new_blocks(LABEL_BLOCK_BYTES);
-	uint8_t *block = new_blocks(LABEL_BLOCK_BYTES);
+	const uint8_t *zeros = disk_work_memory(LABEL_BLOCK_BYTES);
+	uint8_t *block = disk_work_memory(LABEL_BLOCK_BYTES);
 	int error = 0;
 
 	for (; offset < end && !error; offset += LABEL_BLOCK_BYTES)
@@ -514,21 +495,20 @@ static int erase_blocks(int descriptor, uint64_t offset, uint64_t end)
 }
 
 /* The headers go first: a disk with half a ring would look like an older state of itself. */
-static int erase(const void *context, size_t index, void *result)
+static int erase(const char *number, const void *request, void *result)
 {
 	static const uint64_t ranges[][2] = {
 		{LABEL_BACKUP_OFFSET, LABEL_BACKUP_OFFSET + LABEL_BLOCK_BYTES},
 		{LABEL_HEADER_OFFSET, LABEL_HEADER_OFFSET + HEADERS_BYTES},
 		{LABEL_RING_OFFSET, LABEL_BYTES},
 	};
-	const struct header_write *write = context;
-	int descriptor = open_to_write(write->number, NULL);
+	const struct header_write *write = request;
+	int descriptor = open_to_write(number, NULL);
 	struct label_disk disk = {0};
-	int error = descriptor < 0 ? descriptor : read_disk(&write->number, 0, &disk);
+	int error = descriptor < 0 ? descriptor : read_disk(number, NULL, &disk);
 
-	(void)index;
 	(void)result;
-	if (!error && write->id && !label_disk_is(&disk, write->id))
+	if (!error && !write->takes_any && !label_disk_is(&disk, write->id))
 		return -ESTALE;
 	for (size_t i = 0; i < sizeof(ranges) / sizeof(ranges[0]) && !error; i++)
 		error = erase_blocks(descriptor, ranges[i][0], ranges[i][1]);
@@ -537,6 +517,8 @@ static int erase(const void *context, size_t index, void *result)
 
 int label_disk_erase(const char *number, const char *id)
 {
-	return change_header(erase, (struct header_write){.number = number, .id = id},
-			     LABEL_DISK_PATIENT_MS);
+	struct header_write write = {.takes_any = !id};
+
+	(void)snprintf(write.id, sizeof(write.id), "%s", id ? id : "");
+	return change_header(erase, number, &write, LABEL_DISK_PATIENT_MS);
 }

@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 
 #include "common/memory.h"
 #include "daemons/shared/sysfs.h"
@@ -130,26 +129,14 @@ static void add_labelled(struct label_scan *scan, size_t count, unsigned int tim
 			memmove(&scan->disks[scan->count++], &disks[i], sizeof(*disks));
 }
 
-/*
- * Each access to a label forks. A fork copies the page tables of private memory but not those of shared memory, so with
- * malloc() the time to start all mirrors would grow with the square of their number.
- */
-static void reserve(struct label_scan *scan, size_t count)
-{
-	*scan = (struct label_scan){.mapped_bytes = (count + 1) * sizeof(*scan->disks)};
-	scan->disks = mmap(NULL, scan->mapped_bytes, PROT_READ | PROT_WRITE,
-			   MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-	if (scan->disks == MAP_FAILED)
-		memory_exhausted();
-}
-
 void label_scan_take(enum label_scan_scope scope, unsigned int timeout_ms, struct label_scan *scan)
 {
 	struct dirent **entries = NULL;
 	int entry_count = scandir(DISK_ROOTS.sysfs, &entries, NULL, NULL);
 	size_t count = 0;
 
-	reserve(scan, entry_count > 0 ? (size_t)entry_count : 0);
+	*scan = (struct label_scan){0};
+	scan->disks = memory_new(entry_count > 0 ? (size_t)entry_count : 1, sizeof(*scan->disks));
 	for (int i = 0; i < entry_count; i++) {
 		const char *number = entries[i]->d_name;
 
@@ -167,15 +154,8 @@ void label_scan_take(enum label_scan_scope scope, unsigned int timeout_ms, struc
 	keep_topmost(scan);
 }
 
-void label_scan_unmap_pages(const struct label_scan *scan)
-{
-	if (scan->disks)
-		(void)madvise(scan->disks, scan->mapped_bytes, MADV_DONTNEED);
-}
-
 void label_scan_free(struct label_scan *scan)
 {
-	if (scan->disks)
-		(void)munmap(scan->disks, scan->mapped_bytes);
+	free(scan->disks);
 	*scan = (struct label_scan){0};
 }

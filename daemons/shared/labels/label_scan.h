@@ -8,7 +8,6 @@
 struct label_scan {
 	struct label_disk *disks; /* owned; in the order of label_scan_sort() */
 	size_t count;
-	size_t mapped_bytes; /* of `disks` */
 };
 
 enum label_scan_scope {
@@ -19,11 +18,6 @@ enum label_scan_scope {
 /* Of the devices that show the same disk it takes the topmost one, such as a multipath map rather than its paths. It leaves
  * out a volume that holds an image of a disk which is here too. */
 void label_scan_take(enum label_scan_scope scope, unsigned int timeout_ms, struct label_scan *scan);
-/*
- * Makes the next forks cheap on kernels that copy the mappings of shared pages too, as User-Mode Linux does. The scan keeps its
- * contents.
- */
-void label_scan_unmap_pages(const struct label_scan *scan);
 void label_scan_free(struct label_scan *scan);
 
 /* label_lookup.c */

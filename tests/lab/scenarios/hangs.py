@@ -267,7 +267,7 @@ def hang_that_cannot_be_ended(lab: Lab) -> None:
     lab.note(f"noticed after {time.monotonic() - closed:.0f} s\n{lab[2].clogctl('status', mirror.name)}")
     nap(OVERDUE_S)
     await_more_writes(loads[1:], SOME_WRITES)
-    waiting = lab[1].run("ps -e -o state=,args= | grep -c '^D clogd-device.*hang-survey'", check=False).out
+    waiting = lab[1].run("ps -e -o state=,args= | grep -c '^D clogd-disk '", check=False).out
     assert int(waiting) == 1, waiting
     gates[0].open()
     wait_hanging(mirror, {})

@@ -130,11 +130,6 @@ bool disk_scan_find_wwid(const struct disk_roots *roots, const char *word,
 	return false;
 }
 
-void label_scan_unmap_pages(const struct label_scan *scan)
-{
-	(void)scan;
-}
-
 void label_scan_free(struct label_scan *scan)
 {
 	process_free(scan->disks);

@@ -13,11 +13,11 @@
 #include "daemons/clogd/devices/helper_answer.h"
 #include "daemons/clogd/helper/probe/hang_probe.h"
 #include "daemons/clogd/helper/probe/multipath.h"
-#include "daemons/clogd/helper/probe/probe_limit.h"
 #include "daemons/clogd/helper/stack/device_child.h"
 #include "daemons/shared/disks/block_tree.h"
 #include "daemons/shared/disks/disk_scan.h"
 #include "daemons/shared/disks/leg_disk.h"
+#include "daemons/shared/disks/probe_limit.h"
 #include "daemons/shared/dm/dm_table.h"
 #include "daemons/shared/dm/split_mirror.h"
 
@@ -167,7 +167,8 @@ static void add_probe(struct survey *survey, struct device *device, const char *
 	if (device->probe)
 		return;
 	device->probe = &survey->probes[survey->probe_count++];
-	*device->probe = (struct hang_probe){.device = device->number, .mirror = mirror_name};
+	device->probe->device = device->number;
+	(void)snprintf(device->probe->mirror, sizeof(device->probe->mirror), "%s", mirror_name);
 }
 
 /*
@@ -180,7 +181,7 @@ static void plan_probes(struct survey *survey, const struct mirror *mirror)
 		if (mirror->disks[i]->is_held)
 			add_probe(survey, mirror->device, mirror->entry->name);
 		else
-			add_probe(survey, mirror->disks[i], NULL);
+			add_probe(survey, mirror->disks[i], "");
 }
 
 /* --- the answer --- */
@@ -188,9 +189,9 @@ static void plan_probes(struct survey *survey, const struct mirror *mirror)
 /* A disk may also answer reads while its writes hang. */
 static enum hang_answer answer_of(const struct device *disk)
 {
-	if (disk->is_held || !disk->probe->has_ended || disk->is_stalled)
+	if (disk->is_held || !disk->probe->result.has_ended || disk->is_stalled)
 		return HANG_DISK_HANGS;
-	return disk->probe->works ? HANG_DISK_ANSWERS : HANG_DISK_FAILS;
+	return disk->probe->result.works ? HANG_DISK_ANSWERS : HANG_DISK_FAILS;
 }
 
 static void tell(struct helper_hang hang, const char *device)
@@ -256,7 +257,7 @@ static void tell_mirror(struct survey *survey, const struct mirror *mirror)
 			.cause = find_cause(survey, disk),
 			.waited_ms =
 				!disk->is_held || mirror->device->is_stalled ? HANG_PROBE_MS : 0,
-			.had_errors = status && status->legs_with_errors & (1U << i),
+			.had_errors = status && status->result.legs_with_errors & (1U << i),
 		};
 		tell(hang, disk->number);
 		block_tree_down(disk->number, survey, tell_queue);

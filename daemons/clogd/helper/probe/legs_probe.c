@@ -4,22 +4,19 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
-#include <poll.h>
-#include <signal.h>
 #include <sys/ioctl.h>
 #include <sys/types.h>
 #include <unistd.h>
 
-#include "daemons/clogd/helper/probe/probe_limit.h"
 #include "daemons/shared/clock.h"
 #include "daemons/shared/device_node.h"
 #include "daemons/shared/disks/disk_content.h"
+#include "daemons/shared/disks/disk_work.h"
 #include "daemons/shared/disks/leg_disk.h"
 
 #define BLOCK_BYTES DISK_CONTENT_BLOCK_BYTES
 #define PATIENCE_MS 2000
-#define EXAMINE_MS  5000
-#define END_MS      500
+#define EXAMINE_MS  3000
 
 #define NEARBY_BLOCKS 256 /* bad sectors tend to come in runs */
 
@@ -63,9 +60,9 @@ static bool seems_writable(int descriptor)
 	return !is_read_only && fsync(descriptor) == 0;
 }
 
-static bool works(const struct legs_probe *probe, const char *directory)
+static bool works(const struct legs_probe *probe)
 {
-	int descriptor = device_node_open_to_read(probe->device, directory, O_DIRECT);
+	int descriptor = device_node_open_number(probe->device, O_RDONLY | O_DIRECT);
 	bool is_well;
 
 	if (descriptor < 0)
@@ -77,9 +74,9 @@ static bool works(const struct legs_probe *probe, const char *directory)
 }
 
 /* Other nodes may have written to it since this one has read it. */
-static int open_uncached(const char *device, const char *directory)
+static int open_uncached(const char *device)
 {
-	int descriptor = device_node_open_to_read(device, directory, 0);
+	int descriptor = device_node_open_number(device, O_RDONLY);
 
 	if (descriptor >= 0) {
 		(void)ioctl(descriptor, BLKFLSBUF, 0);
@@ -89,10 +86,10 @@ static int open_uncached(const char *device, const char *directory)
 }
 
 /* It is mounted on this node, or part of another device. */
-static bool is_busy(const struct legs_probe *probe, const char *directory)
+static bool is_busy(const struct legs_probe *probe)
 {
 	for (int i = 0; i < BUSY_TRIES; i++) {
-		int descriptor = device_node_open_to_read(probe->device, directory, O_EXCL);
+		int descriptor = device_node_open_number(probe->device, O_RDONLY | O_EXCL);
 
 		if (descriptor >= 0)
 			close(descriptor);
@@ -103,11 +100,10 @@ static bool is_busy(const struct legs_probe *probe, const char *directory)
 	return true;
 }
 
-static bool has_mirrors_identity(const struct legs_probe *probe, const struct disk_area *area,
-				 const char *directory)
+static bool has_mirrors_identity(const struct legs_probe *probe, const struct disk_area *area)
 {
-	struct disk_area leg = {open_uncached(probe->leg_in_use, directory),
-				probe->leg_offset_sectors, probe->length_sectors};
+	struct disk_area leg = {open_uncached(probe->leg_in_use), probe->leg_offset_sectors,
+				probe->length_sectors};
 	bool is_same;
 
 	if (leg.descriptor < 0)
@@ -122,14 +118,14 @@ static bool has_mirrors_identity(const struct legs_probe *probe, const struct di
  * not enough for a spare: a clone of the mirror may have taken it.
  */
 static bool has_mirrors_data(const struct legs_probe *probe, const struct disk_area *area,
-			     const char *directory, uint64_t *digest)
+			     uint64_t *digest)
 {
 	struct disk_signature signature;
 	bool has_identity;
 
 	if (disk_content_signature(area, &signature) < 0)
 		return false;
-	has_identity = signature.type[0] && has_mirrors_identity(probe, area, directory);
+	has_identity = signature.type[0] && has_mirrors_identity(probe, area);
 	if (probe->digest == LEG_DISK_NOT_READ && (has_identity || !signature.type[0])) {
 		uint64_t first = disk_content_digest(area);
 
@@ -141,7 +137,7 @@ static bool has_mirrors_data(const struct legs_probe *probe, const struct disk_a
 }
 
 static enum disk_obstacle examine_leg(const struct legs_probe *probe, int descriptor,
-				      const char *directory, struct legs_finding *finding)
+				      struct legs_finding *finding)
 {
 	struct disk_area area = {descriptor, probe->offset_sectors, probe->length_sectors};
 	/* All mirrors that share a spare must read the same samples of it, whatever their size. */
@@ -149,21 +145,19 @@ static enum disk_obstacle examine_leg(const struct legs_probe *probe, int descri
 		probe->is_spare ? &(struct disk_area){descriptor, 0, 0} : &area);
 
 	/* An error is no proof of data. */
-	finding->has_data = probe->is_spare && !is_empty && works(probe, directory);
+	finding->has_data = probe->is_spare && !is_empty && works(probe);
 	if (!probe->is_unused)
 		return OBSTACLE_UNEXAMINED;
-	if (is_busy(probe, directory))
+	if (is_busy(probe))
 		return OBSTACLE_BUSY;
 	if (is_empty)
 		finding->digest = 0;
-	return is_empty || has_mirrors_data(probe, &area, directory, &finding->digest)
-		       ? OBSTACLE_NONE
-		       : OBSTACLE_DATA;
+	return is_empty || has_mirrors_data(probe, &area, &finding->digest) ? OBSTACLE_NONE
+									    : OBSTACLE_DATA;
 }
 
 /* A table that is loaded to use it again may hold a device that has this mirror's log. */
-static enum disk_obstacle examine_log(const struct legs_probe *probe, int descriptor,
-				      const char *directory)
+static enum disk_obstacle examine_log(const struct legs_probe *probe, int descriptor)
 {
 	uint8_t header[BLOCK_BYTES];
 
@@ -171,22 +165,10 @@ static enum disk_obstacle examine_log(const struct legs_probe *probe, int descri
 		return OBSTACLE_UNEXAMINED;
 	if (disk_content_log(header, probe->log_of, probe->devices_id) == DISK_LOG_OWN)
 		return OBSTACLE_NONE;
-	if (is_busy(probe, directory))
+	if (is_busy(probe))
 		return OBSTACLE_BUSY;
 	return disk_content_is_empty(&(struct disk_area){descriptor, 0, 0}) ? OBSTACLE_NONE
 									    : OBSTACLE_DATA;
-}
-
-static void examine(const struct legs_probe *probe, const char *directory,
-		    struct legs_finding *finding)
-{
-	int descriptor = open_uncached(probe->device, directory);
-
-	if (descriptor < 0)
-		return;
-	finding->obstacle = probe->log_of ? examine_log(probe, descriptor, directory)
-					  : examine_leg(probe, descriptor, directory, finding);
-	close(descriptor);
 }
 
 static struct legs_finding first_finding(const struct legs_probe *probe, bool is_well)
@@ -195,99 +177,76 @@ static struct legs_finding first_finding(const struct legs_probe *probe, bool is
 		.works = is_well, .obstacle = OBSTACLE_UNEXAMINED, .digest = probe->digest};
 }
 
-/* Reports twice: whether the disk works, and later what is on it. */
-static void probe_one(const struct legs_probe *probe, const char *directory, int output)
+static int run_test(const char *device, const void *probe, void *finding)
 {
-	struct legs_finding finding;
-
-	probe_limit_enter(probe->device);
-	finding = first_finding(probe, works(probe, directory));
-	(void)!write(output, &finding, sizeof(finding));
-	if (finding.works && (probe->is_unused || probe->is_spare))
-		examine(probe, directory, &finding);
-	(void)!write(output, &finding, sizeof(finding));
+	(void)device;
+	*(struct legs_finding *)finding = first_finding(probe, works(probe));
+	return 0;
 }
 
-struct child {
-	pid_t pid; /* 0: there is none */
-	int input;
-};
-
-static struct child start(const struct legs_probe *probe, const char *directory)
+static int run_examination(const char *device, const void *request, void *result)
 {
-	int ends[2];
-	pid_t pid;
+	const struct legs_probe *probe = request;
+	struct legs_finding *finding = result;
+	int descriptor = open_uncached(device);
 
-	if (!probe->device || probe->is_known_to_hang || pipe2(ends, O_CLOEXEC))
-		return (struct child){0};
-	pid = fork();
-	if (pid == 0) {
-		/* Whoever reads what this program prints must not wait for a disk. */
-		close(STDIN_FILENO);
-		close(STDOUT_FILENO);
-		close(STDERR_FILENO);
-		close(ends[0]);
-		probe_one(probe, directory, ends[1]);
-		_exit(0);
+	if (descriptor < 0)
+		return descriptor;
+	*finding = first_finding(probe, true);
+	finding->obstacle = *probe->log_of ? examine_log(probe, descriptor)
+					   : examine_leg(probe, descriptor, finding);
+	return 0;
+}
+
+/* Runs the probes whose bits are set. A finding stays as it is if its task fails. Returns the bits of those that were too late. */
+static unsigned int run_all(const struct disk_work *work, const struct legs_probe *probes,
+			    unsigned int chosen, struct legs_finding *findings)
+{
+	struct legs_finding results[DISK_PLACES];
+	struct disk_task tasks[DISK_PLACES];
+	unsigned int late = 0;
+	size_t count = 0;
+
+	for (size_t i = 0; i < DISK_PLACES; i++)
+		if (chosen & (1U << i))
+			tasks[count++] = (struct disk_task){.disk = probes[i].device,
+							    .request = &probes[i],
+							    .result = &results[i]};
+	disk_work_run(work, tasks, count);
+	for (const struct disk_task *task = tasks; task < tasks + count; task++) {
+		ptrdiff_t i = (const struct legs_probe *)task->request - probes;
+
+		if (!task->error)
+			findings[i] = results[i];
+		else if (task->error == -ETIMEDOUT)
+			late |= 1U << i;
 	}
-	close(ends[1]);
-	if (pid > 0)
-		return (struct child){pid, ends[0]};
-	close(ends[0]);
-	return (struct child){0};
+	return late;
 }
 
-static int left_ms(uint64_t until_ms)
+void legs_probe_all(const struct legs_probe *probes, size_t count, struct legs_finding *findings)
 {
-	uint64_t now_ms = clock_now_ms();
-
-	return now_ms < until_ms ? (int)(until_ms - now_ms) : 0;
-}
-
-/* The finding stays as it is if no report comes in time. */
-static void await(const struct child *child, int ms, struct legs_finding *finding)
-{
-	struct pollfd waits = {.fd = child->input, .events = POLLIN};
-
-	if (child->pid && poll(&waits, 1, ms) == 1)
-		(void)!read(child->input, finding, sizeof(*finding));
-}
-
-/* The pipe is closed when the child ends, as is its disk. Nobody waits for a disk that does not answer. */
-static void end(const struct child *child, bool disk_works)
-{
-	struct pollfd closed = {.fd = child->input};
-
-	(void)kill(child->pid, SIGKILL);
-	if (disk_works)
-		(void)poll(&closed, 1, END_MS);
-	close(child->input);
-}
-
-void legs_probe_all(const struct legs_probe *probes, size_t count, const char *directory,
-		    struct legs_finding *findings)
-{
-	struct child children[DISK_PLACES];
-	uint64_t begun_ms = clock_now_ms();
+	static const struct disk_work test = {run_test, sizeof(*probes), sizeof(*findings),
+					      PATIENCE_MS};
+	static const struct disk_work examination = {run_examination, sizeof(*probes),
+						     sizeof(*findings), EXAMINE_MS};
+	unsigned int to_test = 0;
+	unsigned int to_examine = 0;
+	unsigned int late;
 	bool writes_wait = false;
 
 	for (size_t i = 0; i < count; i++) {
-		findings[i] = first_finding(&probes[i], !probes[i].device);
-		children[i] = start(&probes[i], directory);
-		findings[i].is_silent = children[i].pid || probes[i].is_known_to_hang;
+		findings[i] = first_finding(&probes[i], probes[i].is_skipped);
+		if (!probes[i].is_skipped && !probes[i].is_known_to_hang)
+			to_test |= 1U << i;
 	}
+	late = run_all(&test, probes, to_test, findings);
 	for (size_t i = 0; i < count; i++) {
-		await(&children[i], left_ms(begun_ms + PATIENCE_MS), &findings[i]);
+		findings[i].is_silent = probes[i].is_known_to_hang || (late & (1U << i));
 		writes_wait = writes_wait || (!findings[i].works && !probes[i].is_unused);
+		if (findings[i].works && (probes[i].is_unused || probes[i].is_spare))
+			to_examine |= to_test & (1U << i);
 	}
-	for (size_t i = 0; i < count; i++) {
-		if (!children[i].pid)
-			continue;
-		if (findings[i].works)
-			await(&children[i], writes_wait ? 0 : left_ms(begun_ms + EXAMINE_MS),
-			      &findings[i]);
-		end(&children[i], findings[i].works);
-		if (findings[i].is_silent)
-			probe_limit_abandon(probes[i].device);
-	}
+	if (!writes_wait)
+		(void)run_all(&examination, probes, to_examine, findings);
 }

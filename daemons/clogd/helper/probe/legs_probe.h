@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Finds out whether disks answer, and whether they may be overwritten. Each disk gets a process of its own, because a read
- * that hangs cannot be interrupted. Such a process is left behind, and ends when the read does (probe_limit.h).
+ * Finds out whether disks answer, and whether they may be overwritten.
  *
  * A probe never writes. Other nodes, or another mirror, may have begun to use the disk without this node knowing. It does
  * not open a disk for writing either, which would make udev examine it each time.
@@ -14,6 +13,7 @@
 #include <stdint.h>
 
 #include "cluster/engine/node/ports.h"
+#include "daemons/shared/disks/disk_scan.h"
 
 struct legs_finding {
 	bool works;     /* it answered well within 2 s */
@@ -25,22 +25,22 @@ struct legs_finding {
 };
 
 struct legs_probe {
-	const char *device; /* MAJOR:MINOR; NULL: it is left alone, and counts as working */
+	char device[DISK_NUMBER_SIZE];
+	bool is_skipped;                         /* it is left alone, and counts as working */
 	uint64_t offset_sectors, length_sectors; /* of the part that is the leg */
 	bool is_known_to_hang;                   /* it is not read, and counts as silent */
 	bool is_unused;  /* it must also accept a cache flush, and its contents are examined */
 	bool is_spare;   /* the table names it as one, and so may the tables of other mirrors */
 	uint64_t digest; /* as in struct leg_disk; 0 for another disk than the one that was there */
-	const char *leg_in_use; /* MAJOR:MINOR of a leg that has the mirror's data */
+	char leg_in_use[DISK_NUMBER_SIZE]; /* a leg that has the mirror's data */
 	uint64_t leg_offset_sectors;
-	/* For the log device: the mirror's uuid, and the number of the administrator's table. Else NULL. */
-	const char *log_of;
+	/* For the log device: the mirror's uuid, and the number of the administrator's table. Else "". */
+	char log_of[ULOG_UUID_SIZE];
 	uint32_t devices_id;
 };
 
-/* One finding for each of at most DISK_PLACES probes. `directory`: where device nodes may be made. */
-void legs_probe_all(const struct legs_probe *probes, size_t count, const char *directory,
-		    struct legs_finding *findings);
+/* One finding for each of at most DISK_PLACES probes. While a disk in use fails, writes wait, so no contents are examined. */
+void legs_probe_all(const struct legs_probe *probes, size_t count, struct legs_finding *findings);
 
 /* Whether the disk can be read there, bad sectors aside. `descriptor` is open with O_DIRECT. */
 bool legs_probe_can_read(int descriptor, uint64_t offset_sectors, uint64_t length_sectors);

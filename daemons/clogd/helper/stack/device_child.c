@@ -44,7 +44,7 @@ static int check_idle(const struct device_entry *entry)
 
 /*
  * Our resume would put a table into use that is loaded during our suspend. So whoever loads tables holds this lock too
- * (clogd(8)), under either spelling of the name. We hold both until the process ends.
+ * (clogd(8)), under either spelling of the name. We hold both until the request ends.
  */
 static int lock_table(const struct device_entry *entry)
 {
@@ -155,11 +155,11 @@ static int renew(const struct device_entry *entry)
 	return error;
 }
 
-static int wake(const struct device_entry *entry, const char *node_directory)
+static int wake(const struct device_entry *entry)
 {
 	void *buffer = aligned_alloc(READ_BYTES, READ_BYTES);
-	int descriptor = device_node_open(node_directory, entry->major_number, entry->minor_number,
-					  O_RDONLY | O_DIRECT | O_CLOEXEC);
+	int descriptor = device_node_open(PROCESS_NODE_DIR, entry->major_number,
+					  entry->minor_number, O_RDONLY | O_DIRECT | O_CLOEXEC);
 	int error = descriptor < 0 ? descriptor : 0;
 
 	if (!error && (!buffer || pread(descriptor, buffer, READ_BYTES, 0) < 0))
@@ -215,7 +215,7 @@ int device_child_act(char *const *words)
 	if (error)
 		return error;
 	if (wakes)
-		return wake(&entry, words[3]);
+		return wake(&entry);
 	return strcmp(words[0], HELPER_RENEW) == 0 ? renew(&entry) : cycle(&entry);
 }
 
@@ -253,10 +253,10 @@ static int find_legs(struct device_entry *entry, bool has_hint, char *const *kno
 }
 
 /* Read-only: closing a descriptor for writing makes udev probe the device each time. */
-static int flush_cache(struct write_cache_device device, const char *node_directory)
+static int flush_cache(struct write_cache_device device)
 {
-	int descriptor = device_node_open(node_directory, device.major_number, device.minor_number,
-					  O_RDONLY | O_CLOEXEC);
+	int descriptor = device_node_open(PROCESS_NODE_DIR, device.major_number,
+					  device.minor_number, O_RDONLY | O_CLOEXEC);
 	int error = 0;
 
 	if (descriptor < 0)
@@ -268,7 +268,7 @@ static int flush_cache(struct write_cache_device device, const char *node_direct
 }
 
 /* -ENODATA: no leg has a volatile cache. */
-static int flush_legs(const struct device_legs *legs, const char *node_directory)
+static int flush_legs(const struct device_legs *legs)
 {
 	struct write_caches caches = {.count = 0};
 	int result = 0;
@@ -279,7 +279,7 @@ static int flush_legs(const struct device_legs *legs, const char *node_directory
 		result = result ? result : error;
 	}
 	for (size_t i = 0; i < caches.count; i++) {
-		int error = flush_cache(caches.devices[i], node_directory);
+		int error = flush_cache(caches.devices[i]);
 
 		result = result ? result : error;
 	}
@@ -295,10 +295,10 @@ int device_child_flush(char *const *words)
 
 	if (snprintf(entry.uuid, sizeof(entry.uuid), "%s", words[1]) >= (int)sizeof(entry.uuid))
 		return -EINVAL;
-	error = find_legs(&entry, has_hint, words + 4, &found.legs);
+	error = find_legs(&entry, has_hint, words + 3, &found.legs);
 	if (error)
 		return error;
 	found.mirror = (struct write_cache_device){entry.major_number, entry.minor_number};
 	helper_answer(&found, sizeof(found));
-	return flush_legs(&found.legs, words[3]);
+	return flush_legs(&found.legs);
 }

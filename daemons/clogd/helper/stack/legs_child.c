@@ -44,11 +44,11 @@ static bool parse_layout(const char *word, struct legs_request *request)
 
 int legs_child_act(char *const *words)
 {
-	struct legs_request request = {.uuid = words[1], .node_directory = words[3]};
+	struct legs_request request = {.uuid = words[1]};
 	struct helper_legs answer = {0};
 	int error;
 
-	(void)sscanf(words[4], "%" SCNu16 ":%" SCNu16, &request.orders.offline,
+	(void)sscanf(words[3], "%" SCNu16 ":%" SCNu16, &request.orders.offline,
 		     &request.orders.erasable);
 	if (!parse_layout(words[2], &request))
 		return -EINVAL;

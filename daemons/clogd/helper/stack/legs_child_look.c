@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cluster/state/stack/stack.h"
+#include "common/text_append.h"
 #include "daemons/clogd/devices/helper_answer.h"
 #include "daemons/clogd/helper/probe/leg_errors.h"
 #include "daemons/clogd/helper/probe/legs_probe.h"
@@ -108,17 +109,19 @@ static struct legs_probe probe_of_leg(const struct legs_mirror *mirror,
 {
 	const struct mirror_leg *leg = &mirror->configured.legs[place];
 	bool is_stranger = disks->strangers & (1U << place);
-
-	return (struct legs_probe){
-		.device = is_stranger && is_own_device(mirror, leg->device) ? "" : leg->device,
+	struct legs_probe probe = {
 		.offset_sectors = strtoull(leg->offset, NULL, 10),
 		.length_sectors = mirror->table.length_sectors,
 		.is_unused = is_unused,
 		.is_spare = find_spares(mirror) & (1U << place),
 		.digest = is_stranger ? 0 : disks->known[place].digest,
-		.leg_in_use = mirror->live.legs[0].device,
 		.leg_offset_sectors = strtoull(mirror->live.legs[0].offset, NULL, 10),
 	};
+
+	if (!is_stranger || !is_own_device(mirror, leg->device))
+		text_append(probe.device, sizeof(probe.device), "%s", leg->device);
+	text_append(probe.leg_in_use, sizeof(probe.leg_in_use), "%s", mirror->live.legs[0].device);
+	return probe;
 }
 
 #define LOG_PROBE_SECTORS 16
@@ -128,30 +131,31 @@ static void probe_disks(const struct legs_request *request, const struct legs_mi
 			struct legs_finding findings[DISK_PLACES])
 {
 	struct legs_probe probes[DISK_PLACES] = {0};
+	struct legs_probe *log = &probes[LEGS_LOG_PLACE];
 	uint32_t sector_bytes = leg_disk_mirror_sector_bytes(LEG_DISK_SYSFS, &mirror->live);
 
-	for (size_t i = 0; i < disks->count; i++) {
-		probes[i] = probe_of_leg(mirror, disks, i, !(in_use & (1U << i)));
-		if (request->orders.offline & (1U << i))
-			probes[i].device = NULL;
+	for (size_t i = 0; i < LEGS_MAX; i++) {
+		if (i < disks->count)
+			probes[i] = probe_of_leg(mirror, disks, i, !(in_use & (1U << i)));
+		probes[i].is_skipped = i >= disks->count || (request->orders.offline & (1U << i));
 	}
-	probes[LEGS_LOG_PLACE] = (struct legs_probe){
-		.device = mirror->disks.list.shape.has_log ? mirror->disks.numbers[LEGS_LOG_PLACE]
-							   : NULL,
+	*log = (struct legs_probe){
+		.is_skipped = !mirror->disks.list.shape.has_log,
 		.length_sectors = LOG_PROBE_SECTORS,
 		.is_unused = request->layout.log_in_memory,
-		.log_of = request->uuid,
 		.devices_id = mirror->configured.devices_id,
 	};
+	memcpy(log->device, mirror->disks.numbers[LEGS_LOG_PLACE], sizeof(log->device));
+	ulog_uuid_copy(log->log_of, request->uuid);
 	for (size_t i = 0; i < DISK_PLACES; i++)
 		probes[i].is_known_to_hang =
-			probes[i].device && multipath_holds_io_of(probes[i].device);
-	legs_probe_all(probes, DISK_PLACES, request->node_directory, findings);
+			!probes[i].is_skipped && multipath_holds_io_of(probes[i].device);
+	legs_probe_all(probes, DISK_PLACES, findings);
 	for (size_t i = 0; i < disks->count; i++)
-		if (probes[i].device && probes[i].is_unused &&
+		if (!probes[i].is_skipped && probes[i].is_unused &&
 		    leg_disk_sector_bytes(LEG_DISK_SYSFS, probes[i].device) > sector_bytes)
 			findings[i].obstacle = OBSTACLE_SECTORS;
-	if (!probes[LEGS_LOG_PLACE].device)
+	if (log->is_skipped)
 		findings[LEGS_LOG_PLACE].obstacle = OBSTACLE_NONE;
 }
 

@@ -70,23 +70,17 @@ static uint32_t unit_sectors_of(int descriptor)
 }
 
 /* They stay open until the process ends. */
-static int open_legs(const struct mirror_line *line, const char *directory, bool may_write,
-		     struct repair_legs *legs)
+static int open_legs(const struct mirror_line *line, bool may_write, struct repair_legs *legs)
 {
 	struct open_legs *open = legs->context;
 
 	for (; legs->count < line->leg_count; legs->count++) {
 		const struct mirror_leg *leg = &line->legs[legs->count];
-		unsigned major_number;
-		unsigned minor_number;
 		int descriptor;
 		uint32_t unit_sectors;
 
-		if (!device_node_parse(leg->device, &major_number, &minor_number))
-			return -EINVAL;
-		descriptor =
-			device_node_open(directory, major_number, minor_number,
-					 (may_write ? O_RDWR : O_RDONLY) | O_DIRECT | O_CLOEXEC);
+		descriptor = device_node_open_number(leg->device,
+						     (may_write ? O_RDWR : O_RDONLY) | O_DIRECT);
 		if (descriptor < 0)
 			return descriptor;
 		open->descriptors[legs->count] = descriptor;
@@ -98,28 +92,21 @@ static int open_legs(const struct mirror_line *line, const char *directory, bool
 	return 0;
 }
 
-/* Waits for the helper of an earlier daemon. The lock is held until this process ends. */
+/* Waits for the helper of an earlier daemon. Returns a descriptor. */
 static int lock_repairs(const char *name)
 {
 	char path[sizeof(REPAIR_LOCK) + DEVICE_NAME_SIZE];
 	int descriptor;
+	int error;
 
 	(void)snprintf(path, sizeof(path), REPAIR_LOCK, name);
 	descriptor = open(path, O_RDONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-	return descriptor < 0 || flock(descriptor, LOCK_EX) ? -errno : 0;
-}
-
-static int read_live_table(const char *uuid, struct dm_table *table, struct mirror_line *line)
-{
-	struct legs_names names;
-	bool is_split;
-	int error = legs_child_find_names(uuid, &names, &is_split);
-
-	if (!error)
-		error = lock_repairs(names.user);
-	if (!error)
-		error = dm_table_read(is_split ? names.write : names.user, false, table);
-	return error ? error : mirror_line_parse(table->parameters, line);
+	if (descriptor >= 0 && flock(descriptor, LOCK_EX) == 0)
+		return descriptor;
+	error = -errno;
+	if (descriptor >= 0)
+		close(descriptor);
+	return error;
 }
 
 static bool parse_task(const char *word, struct repair_task *task)
@@ -133,7 +120,8 @@ static bool parse_task(const char *word, struct repair_task *task)
 	return true;
 }
 
-int legs_child_repair(char *const *words)
+/* With the lock held. `name`: the device with the mirror target. */
+static int repair(const char *name, struct repair_task *task)
 {
 	struct open_legs open;
 	struct repair_legs legs = {.context = &open,
@@ -141,27 +129,45 @@ int legs_child_repair(char *const *words)
 				   .read = read_leg,
 				   .write = write_leg,
 				   .answers = leg_answers};
-	struct repair_task task;
 	struct repair_result result;
 	struct dm_table table;
 	struct mirror_line line;
-	int error =
-		parse_task(words[2], &task) ? read_live_table(words[1], &table, &line) : -EINVAL;
+	int error = dm_table_read(name, false, &table);
 
+	if (!error)
+		error = mirror_line_parse(table.parameters, &line);
 	if (error)
 		return error;
-	if (line.devices_id != task.devices_id || task.complete > line.leg_count ||
-	    task.region.first >= table.length_sectors)
+	if (line.devices_id != task->devices_id || task->complete > line.leg_count ||
+	    task->region.first >= table.length_sectors)
 		return -ESTALE;
-	error = open_legs(&line, words[3], task.may_write, &legs);
-	if (error)
-		return error;
 	open.length_sectors = table.length_sectors;
-	if (task.region.count > table.length_sectors - task.region.first)
-		task.region.count = table.length_sectors - task.region.first;
-	/* The mirror's writes wait for this process. */
-	(void)mlockall(MCL_CURRENT);
-	result = repair_region(&task, &legs);
-	helper_answer(&result, sizeof(result));
-	return 0;
+	if (task->region.count > table.length_sectors - task->region.first)
+		task->region.count = table.length_sectors - task->region.first;
+	error = open_legs(&line, task->may_write, &legs);
+	if (!error) {
+		/* The mirror's writes wait for this process. */
+		(void)mlockall(MCL_CURRENT);
+		result = repair_region(task, &legs);
+		helper_answer(&result, sizeof(result));
+	}
+	for (size_t i = 0; i < legs.count; i++)
+		close(open.descriptors[i]);
+	return error;
+}
+
+int legs_child_repair(char *const *words)
+{
+	struct repair_task task;
+	struct legs_names names;
+	bool is_split = false;
+	int error = parse_task(words[2], &task) ? legs_child_find_names(words[1], &names, &is_split)
+						: -EINVAL;
+	int lock = error ? error : lock_repairs(names.user);
+
+	if (lock < 0)
+		return lock;
+	error = repair(is_split ? names.write : names.user, &task);
+	close(lock);
+	return error;
 }

@@ -15,7 +15,6 @@
 
 struct legs_request {
 	const char *uuid;
-	const char *node_directory;
 	bool has_layout;
 	uint32_t configured_id;
 	struct legs_layout layout;

@@ -49,14 +49,12 @@ static bool dispatch(const struct prepare_request *request, struct vote *vote)
 int prepare_vote(char *const *words)
 {
 	struct proposal proposal;
-	struct prepare_request request = {.uuid = words[1],
-					  .node_directory = words[2],
-					  .serial = strtoull(words[3], NULL, 10),
-					  .proposal = &proposal};
+	struct prepare_request request = {
+		.uuid = words[1], .serial = strtoull(words[2], NULL, 10), .proposal = &proposal};
 	struct vote vote = {0};
 	char reason[VOTE_REASON_SIZE];
 
-	if (!proposal_line_parse(words[4], &proposal))
+	if (!proposal_line_parse(words[3], &proposal))
 		return -EINVAL;
 	(void)alarm(proposal.timeout_ms / 1000 + 1);
 	request.json = json_tokener_parse(proposal.text);

@@ -86,8 +86,7 @@ bool prepare_run_clogctl(const struct prepare_request *request, struct vote *vot
 
 /* --- a new mirror --- */
 
-static bool check_found(const struct prepare_request *request, const struct label_task_disk *wanted,
-			const char *number, struct vote *vote)
+static bool check_found(const struct label_task_disk *wanted, const char *number, struct vote *vote)
 {
 	struct label_header header = {0};
 	char name[DISK_NAME_SIZE];
@@ -105,20 +104,17 @@ static bool check_found(const struct prepare_request *request, const struct labe
 	if (sectors < wanted->disk.sectors)
 		return vote_refuse(vote, "%s has only %" PRIu64 " sectors there: rescan it", name,
 				   sectors);
-	return new_disk_is_free(name, number, request->node_directory, vote->reason,
-				sizeof(vote->reason));
+	return new_disk_is_free(name, number, vote->reason, sizeof(vote->reason));
 }
 
-static bool check_disk(const struct prepare_request *request, const struct label_task_disk *wanted,
-		       struct vote *vote)
+static bool check_disk(const struct label_task_disk *wanted, struct vote *vote)
 {
 	const struct new_disk *disk = &wanted->disk;
 	char number[DISK_NUMBER_SIZE] = "";
 
 	/* A disk that keeps its data is known by its identity alone, of whatever kind that is. */
-	if (new_disk_find(&DISK_ROOTS, request->node_directory, disk, number) ||
-	    (wanted->is_kept && *number))
-		return check_found(request, wanted, number, vote);
+	if (new_disk_find(&DISK_ROOTS, disk, number) || (wanted->is_kept && *number))
+		return check_found(wanted, number, vote);
 	if (disk->token || wanted->is_kept)
 		return vote_refuse(vote, "it does not see the disk %s", disk->path);
 	/* A token must not go into a file system that is mounted here. Without an identity, the same name is the best guess. */
@@ -126,8 +122,7 @@ static bool check_disk(const struct prepare_request *request, const struct label
 	    new_disk_sectors(&DISK_ROOTS, number) != disk->sectors)
 		return true;
 	new_disk_topmost(&DISK_ROOTS, number);
-	return new_disk_is_free(disk->path, number, request->node_directory, vote->reason,
-				sizeof(vote->reason));
+	return new_disk_is_free(disk->path, number, vote->reason, sizeof(vote->reason));
 }
 
 bool prepare_check_creation(const struct prepare_request *request, struct vote *vote)
@@ -142,7 +137,7 @@ bool prepare_check_creation(const struct prepare_request *request, struct vote *
 	if (*check.claim && !name_claim_check(PROCESS_RUN_DIR, check.name, check.claim))
 		return vote_refuse(vote, "another command is creating %s there", check.name);
 	for (size_t i = 0; i < check.count; i++)
-		if (!check_disk(request, &check.disks[i], vote))
+		if (!check_disk(&check.disks[i], vote))
 			return false;
 	return true;
 }

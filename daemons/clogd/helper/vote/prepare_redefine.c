@@ -147,7 +147,6 @@ static bool check_flushes(const struct preparation *preparation, uint8_t place, 
 static bool check_new_disk(struct preparation *preparation, uint8_t place)
 {
 	const struct new_disk *disk = &preparation->text.disks[place];
-	const char *directory = preparation->request->node_directory;
 	struct disk_needs needs = needs_of(preparation, place);
 	struct vote *vote = preparation->vote;
 	char number[DISK_NUMBER_SIZE];
@@ -157,7 +156,7 @@ static bool check_new_disk(struct preparation *preparation, uint8_t place)
 		return attach_new_disk(preparation, place);
 	if (!*disk->path && preparation->only_checks)
 		return true;
-	if (!new_disk_find(&DISK_ROOTS, directory, disk, number))
+	if (!new_disk_find(&DISK_ROOTS, disk, number))
 		return (!disk->token && preparation->only_checks) ||
 		       vote_refuse(vote,
 				   "it does not see the disk %s%s%s%s: connect it to that node",
@@ -176,7 +175,7 @@ static bool check_new_disk(struct preparation *preparation, uint8_t place)
 	return new_disk_fits(name, new_disk_sectors(&DISK_ROOTS, number),
 			     leg_disk_sector_bytes(LEG_DISK_SYSFS, number), &needs, vote->reason,
 			     sizeof(vote->reason)) &&
-	       new_disk_is_free(name, number, directory, vote->reason, sizeof(vote->reason)) &&
+	       new_disk_is_free(name, number, vote->reason, sizeof(vote->reason)) &&
 	       check_flushes(preparation, place, name, number);
 }
 
@@ -250,17 +249,15 @@ static bool check_first_leg(const struct preparation *preparation)
 	const struct legs_mirror *mirror = &preparation->mirror;
 	const struct redefinition *redefinition = &preparation->text.redefinition;
 	uint8_t place = redefinition->sources[0];
+	struct legs_probe probe = {.length_sectors = mirror->table.length_sectors};
 	struct legs_finding finding;
 
 	if (mirror->is_split || place == DISK_IS_NEW ||
 	    redefinition->shape.devices_id == redefinition->base_id || redefinition->has_labels)
 		return true;
-	legs_probe_all(&(struct legs_probe){.device = mirror->disks.numbers[place],
-					    .offset_sectors =
-						    strtoull(mirror->configured.legs[place].offset,
-							     NULL, 10),
-					    .length_sectors = mirror->table.length_sectors},
-		       1, preparation->request->node_directory, &finding);
+	memcpy(probe.device, mirror->disks.numbers[place], sizeof(probe.device));
+	probe.offset_sectors = strtoull(mirror->configured.legs[place].offset, NULL, 10);
+	legs_probe_all(&probe, 1, &finding);
 	return (finding.works && !has_missed_writes(mirror, place)) ||
 	       vote_refuse(preparation->vote,
 			   "the leg that would be copied to the others has failed there");
@@ -441,8 +438,7 @@ static bool prepare(const struct prepare_request *request, struct vote *vote, bo
 {
 	struct preparation preparation = {
 		.request = request, .vote = vote, .only_checks = only_checks};
-	struct legs_request search = {.uuid = request->uuid,
-				      .node_directory = request->node_directory};
+	struct legs_request search = {.uuid = request->uuid};
 	int error;
 
 	if (!redefine_text_decode(request->json, &preparation.text))

@@ -9,7 +9,6 @@
 
 struct prepare_request {
 	const char *uuid;
-	const char *node_directory; /* where device nodes may be made that /dev lacks */
 	uint64_t serial;
 	const struct proposal *proposal;
 	struct json_object *json; /* its text; it comes from another node, and must be checked */

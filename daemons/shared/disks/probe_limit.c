@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Each device has a file, on which its probes hold a shared lock. The file is not empty if one of them was abandoned. */
-#include "daemons/clogd/helper/probe/probe_limit.h"
+#include "daemons/shared/disks/probe_limit.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -8,17 +8,23 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "daemons/shared/disks/disk_scan.h"
 #include "daemons/shared/paths.h"
 
 #define PROBES_DIR PROCESS_RUN_DIR "/probes"
 
 static int open_lock(const char *device, int flags)
 {
-	char path[sizeof(PROBES_DIR) + 32];
+	char path[sizeof(PROBES_DIR) + DISK_NUMBER_SIZE];
+	char number[DISK_NUMBER_SIZE];
+	int lock;
 
-	if (flags & O_CREAT)
-		(void)mkdir(PROBES_DIR, 0700);
-	(void)snprintf(path, sizeof(path), PROBES_DIR "/%.24s", device);
+	(void)disk_scan_resolve(device, number);
+	(void)snprintf(path, sizeof(path), PROBES_DIR "/%s", *number ? number : "0:0");
+	lock = open(path, O_RDWR | O_CLOEXEC | flags, 0600);
+	if (lock >= 0 || !(flags & O_CREAT))
+		return lock;
+	(void)mkdir(PROBES_DIR, 0700);
 	return open(path, O_RDWR | O_CLOEXEC | flags, 0600);
 }
 
