@@ -14,7 +14,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "daemons/clogctl/answers/client.h"
+#include "daemons/shared/client/client.h"
 
 #define TIMEOUT_MS 400
 #define LONG_MS    30000 /* for what comes before the timeout, however busy the machine is */

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "daemons/clogctl/labels/create_check.h"
-#include "daemons/clogctl/start/labelled_cib.h"
+#include "daemons/shared/start/labelled_cib.h"
 
 #define MIB UINT64_C(2048) /* sectors */
 

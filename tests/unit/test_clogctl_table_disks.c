@@ -11,8 +11,8 @@
 #include <unistd.h>
 
 #include "daemons/clogctl/disks/disk_extent.h"
-#include "daemons/clogctl/disks/disk_probe.h"
 #include "daemons/clogctl/disks/disk_users.h"
+#include "daemons/shared/disks/disk_probe.h"
 
 #define MIB        (1024L * 1024L)
 #define PATIENT_MS 600000

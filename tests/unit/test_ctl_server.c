@@ -12,9 +12,9 @@
 #include <unistd.h>
 
 #include "common/memory.h"
-#include "daemons/clogctl/answers/client.h"
 #include "daemons/clogd/control/ctl_server.h"
 #include "daemons/clogd/process/turn.h"
+#include "daemons/shared/client/client.h"
 
 #define TIMEOUT_MS  30000
 #define ANSWER_SIZE (3 * CTL_CHUNK_MAX + 1)

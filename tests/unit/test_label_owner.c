@@ -6,9 +6,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "daemons/clogctl/start/labelled_list.h"
 #include "daemons/shared/disks/disk_medium.h"
 #include "daemons/shared/files/name_claim.h"
+#include "daemons/shared/start/labelled_list.h"
 #include "tests/unit/fake_sysfs.h"
 
 #define FIRST  "label.00000000000000000000000000000001"

@@ -7,6 +7,42 @@
 #include "common/planted.h"
 #include "common/text_append.h"
 
+/* --- the disks of a labelled mirror --- */
+
+static enum start_rule judge_labels_read(const struct start_question *question)
+{
+	if (!question->seen.has_record && question->seen.has_damaged_label)
+		return START_RULE_LABELS_DAMAGED;
+	if (!question->seen.has_record)
+		return question->seen.may_be_late ? START_RULE_DISK_IS_LATE
+						  : START_RULE_LABELS_UNREADABLE;
+	if (!question->seen.is_own && !question->mirror.is_in_use && !question->is_forced)
+		return START_RULE_NOT_OURS;
+	/* Paths appear before their multipath device. */
+	if (question->seen.twins == TWINS_PATHS && question->seen.may_be_late)
+		return START_RULE_DISK_IS_LATE;
+	if (question->seen.twins)
+		return START_RULE_TWINS;
+	return question->seen.diverged ? START_RULE_DIVERGED : START_RULE_NONE;
+}
+
+static enum start_rule judge_disks_seen(const struct start_question *question)
+{
+	uint16_t lacking = question->absent & question->mirror.places_in_use;
+
+	if (question->seen.is_undecided && !question->is_forced)
+		return START_RULE_SIGNATURES_DIFFER;
+	if (!lacking)
+		return START_RULE_NONE;
+	if ((lacking & ~question->seen.spoilt) && question->seen.may_be_late)
+		return START_RULE_DISK_IS_LATE;
+	/* This node would take another disk for that leg than the others. */
+	if ((lacking & question->seen.present) && question->mirror.is_in_use)
+		return START_RULE_OTHERS_USE_LEG;
+	return question->seen.complete & ~lacking ? START_RULE_DROP_ABSENT
+						  : START_RULE_NO_COMPLETE_LEG;
+}
+
 /* --- witnesses --- */
 
 static bool do_labels_prove(const struct start_question *question)
@@ -160,6 +196,10 @@ enum start_rule start_decide(const struct start_question *question)
 	bool is_asked = question->stage == START_ASKED;
 	enum start_rule rule;
 
+	if (question->stage == START_LABELS_READ)
+		return judge_labels_read(question);
+	if (question->stage == START_DISKS_SEEN)
+		return judge_disks_seen(question);
 	if (is_asked && question->cluster.is_frozen)
 		return START_RULE_FROZEN;
 	if (question->mirror.are_legs_unheard)
@@ -192,6 +232,14 @@ static const struct {
 	const char *text;
 } rules[START_RULES] = {
 	[START_RULE_NONE] = {"none", START_READY, false, ""},
+	[START_RULE_DISK_IS_LATE] = {"disk-is-late", START_WAITS, false, ""},
+	[START_RULE_LABELS_DAMAGED] = {"labels-damaged", START_REFUSED, false, ""},
+	[START_RULE_LABELS_UNREADABLE] = {"labels-unreadable", START_REFUSED, false, ""},
+	[START_RULE_NOT_OURS] = {"not-ours", START_REFUSED, false, ""},
+	[START_RULE_TWINS] = {"twins", START_REFUSED, false, ""},
+	[START_RULE_DIVERGED] = {"diverged", START_REFUSED, false, ""},
+	[START_RULE_SIGNATURES_DIFFER] = {"signatures-differ", START_REFUSED, false, ""},
+	[START_RULE_OTHERS_USE_LEG] = {"others-use-leg", START_REFUSED, false, ""},
 	[START_RULE_FROZEN] = {"frozen", START_WAITS, false,
 			       "clogd has no quorum, or has not joined the cluster yet"},
 	[START_RULE_LEGS_UNHEARD] = {"legs-unheard", START_WAITS, false, UNHEARD},

@@ -6,8 +6,7 @@
  * the mirror had last. It does if the mirror is in use, if the labels prove it (state/label/label_verdict.h), or if enough nodes
  * are here that have saved each change: the *witnesses*.
  *
- * The question is asked up to three times, with the same rules: by clogctl before it makes a table, when the kernel loads that, and
- * again when the table's log device has been read.
+ * The question is asked at each stage of a start. Whoever asks has only gathered the facts, and then does what the rule says.
  */
 #ifndef CLOGD_CLUSTER_START_VERDICT_H
 #define CLOGD_CLUSTER_START_VERDICT_H
@@ -36,15 +35,28 @@ enum witness_verdict {
 	WITNESS_LACKING, /* nodes that are away may know better */
 };
 
+/* In their order. Those that the kernel causes apply to every table, however it was made. */
+enum start_stage {
+	START_LABELS_READ, /* of a labelled mirror, before the daemon hears of them. Needs only `seen`, and is_in_use */
+	START_ASKED, /* of the daemon, before there is a table. That is a guess: only its number and type, and whether it has labels */
+	START_DISKS_SEEN, /* a labelled mirror's disks were compared with the legs in use. Needs also `absent` and places_in_use */
+	START_LOADED,     /* the kernel has sent the table */
+	START_LOG_READ,
+};
+
+/* Two devices have the label of one leg. */
+enum start_twins {
+	TWINS_NONE,
+	TWINS_PATHS, /* to one disk */
+	TWINS_SECOND_IS_CLONE,
+	TWINS_ALIKE, /* one is a clone, but they cannot be told apart */
+};
+
 struct start_question {
-	enum {
-		START_ASKED, /* by clogctl. The table is a guess: only its number and type, and whether it has labels */
-		START_LOADED, /* the kernel has sent the table */
-		START_LOG_READ,
-	} stage;
+	enum start_stage stage;
 	const char *uuid;
 	const struct logargs *table;
-	uint16_t absent; /* START_ASKED: the places whose disks this node lacks */
+	uint16_t absent; /* the places whose disks this node lacks, or cannot use */
 	uint32_t
 		id_on_log; /* START_LOG_READ: the device-set number that the log device names; 0: none */
 	/* The administrator insists: with this request, or for the later stages with one a moment ago. */
@@ -79,6 +91,20 @@ struct start_question {
 		bool may_lack_generations; /* this node has failed to save how far the labels had got */
 	} mirror;
 
+	/* What this node has found on the disks of a labelled mirror. */
+	struct {
+		bool may_be_late; /* it has not waited long for disks yet */
+		bool has_record, has_damaged_label;
+		bool is_own; /* the mirror is this cluster's */
+		enum start_twins twins;
+		uint16_t
+			diverged; /* places that were used without the others, and they without these */
+		uint16_t present; /* places that have a disk, whatever is wrong with it */
+		uint16_t spoilt;  /* overwritten or rolled back, so that waiting does not help */
+		uint16_t complete;
+		bool is_undecided; /* legs have different signatures, and no label tells which is right */
+	} seen;
+
 	/* The table, compared with the mirror's record and with the tables of the other nodes. */
 	bool is_administrators; /* it is not one that clogd has made for other legs */
 	uint32_t configured_id; /* the number of the administrator's table that it stands for */
@@ -96,6 +122,16 @@ enum start_verdict {
 /* In the order in which they are tried. The engine acts on the two that say so. */
 enum start_rule {
 	START_RULE_NONE, /* nothing speaks against it */
+	/* The stages about a labelled mirror's disks. The caller names the disks, so these rules have no text. */
+	START_RULE_DISK_IS_LATE,
+	START_RULE_LABELS_DAMAGED,
+	START_RULE_LABELS_UNREADABLE,
+	START_RULE_NOT_OURS,
+	START_RULE_TWINS,
+	START_RULE_DIVERGED,
+	START_RULE_SIGNATURES_DIFFER,
+	START_RULE_OTHERS_USE_LEG,
+	/* The daemon's stages */
 	START_RULE_FROZEN,
 	START_RULE_LEGS_UNHEARD,
 	START_RULE_WITNESSES_UNHEARD,

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 
 #include "common/memory.h"
-#include "daemons/clogctl/answers/json_read.h"
 #include "daemons/clogctl/answers/status.h"
+#include "daemons/shared/client/json_read.h"
 
 static uint64_t count_at(struct json_object *array, size_t index)
 {

@@ -9,7 +9,7 @@
 #include "cluster/state/label/label.h"
 #include "common/memory.h"
 #include "common/printable.h"
-#include "daemons/clogctl/answers/json_read.h"
+#include "daemons/shared/client/json_read.h"
 
 #define NAME_SIZE 512
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemons/clogctl/cli/command.h"
 
-#include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/printable.h"
 #include "common/text_append.h"
@@ -13,9 +13,6 @@
 
 #define REASON_SIZE 2048
 #define LINE_SIZE   4096
-
-#define STRING_OF(text) #text
-#define STRING(number)  STRING_OF(number)
 
 void command_print_help(const struct command *command)
 {
@@ -82,42 +79,25 @@ int command_fail_to(const struct command *command, const char *format, ...)
 	return CTL_ATTENTION;
 }
 
-const char *command_ask_error(int error)
+static void print_report(void *context, enum reporter_kind kind, const char *text)
 {
-	switch (error) {
-	case -ENOENT:
-		return "no clogd runs on this node";
-	case -EACCES:
-		return "clogd does not answer this user: only root, and members of the groups in "
-		       "its settings 'group' and 'read-group'";
-	case -EPERM:
-		return "this user may only read the status: that needs root, or the group in "
-		       "clogd's setting 'group'";
-	case -ETIMEDOUT:
-		return "clogd does not answer within " STRING(
-			CLIENT_TIMEOUT_S) " s: it hangs or is stopped";
-	case -ECONNRESET:
-		return "clogd ended before it answered";
-	case -EBUSY:
-		return "clogd is busy with other connections; try again";
-	case -EPROTO:
-		return "the running clogd has another version than clogctl: restart clogd";
-	case -EBADMSG:
-		return "cannot read clogd's answer: clogd and clogctl may have different versions";
-	case -EINTR:
-		return "interrupted while waiting for clogd";
-	default:
-		return strerror(-error);
-	}
+	if (kind == REPORTER_NO_DAEMON)
+		fprintf(stderr, "clogctl: %s\n", text);
+	else if (kind != REPORTER_PROGRESS)
+		(void)command_fail_to(context, "%s%s", kind == REPORTER_WARNING ? "warning: " : "",
+				      text);
+	else if (isatty(STDERR_FILENO))
+		fprintf(stderr, "%s\n", text);
+}
+
+struct reporter command_reporter(const struct command *command)
+{
+	return (struct reporter){print_report, (void *)(uintptr_t)command};
 }
 
 int command_fail_ask(int error)
 {
-	const char *why = command_ask_error(error);
-
-	/* What the system says does not name who is meant. */
-	fprintf(stderr, "clogctl: %s%s\n", strstr(why, "clogd") ? "" : "cannot reach clogd: ", why);
-	return CTL_USAGE;
+	return reporter_no_daemon(command_reporter(NULL), error);
 }
 
 int command_ask_status(enum command_detail detail, struct status *status)

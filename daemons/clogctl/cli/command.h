@@ -7,8 +7,9 @@
 #include <stdbool.h>
 #include <stdio.h>
 
-#include "daemons/clogctl/answers/client.h"
 #include "daemons/clogctl/answers/status.h"
+#include "daemons/shared/client/client.h"
+#include "daemons/shared/start/reporter.h"
 
 /* Exit statuses beside those of enum ctl_status. */
 #define EXIT_CHECK_UNKNOWN 3 /* of `check` only, as monitoring plugins do */
@@ -63,8 +64,8 @@ int command_fail_to(const struct command *command, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 /* Why the daemon gave no answer. Returns CTL_USAGE. */
 int command_fail_ask(int error);
-/* One line about `error`, without a newline. */
-const char *command_ask_error(int error);
+/* Prints as these do. */
+struct reporter command_reporter(const struct command *command);
 
 /* Brief: without the counters of logs, for those who do not show them: of a thousand logs in half the time. */
 enum command_detail { COMMAND_BRIEF, COMMAND_WHOLE };

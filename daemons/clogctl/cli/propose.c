@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "common/text_append.h"
-#include "daemons/clogctl/answers/json_read.h"
+#include "daemons/shared/client/json_read.h"
 #include "daemons/shared/clock.h"
 #include "daemons/shared/files/proposal_line.h"
 
@@ -50,7 +50,7 @@ static int ask(struct attempt *attempt, const char *verb, uint64_t number)
 	json_object_put(attempt->status);
 	attempt->status = NULL;
 	if (error)
-		return refuse(attempt->refusal, CTL_USAGE, command_ask_error(error));
+		return refuse(attempt->refusal, CTL_USAGE, client_error_text(error));
 	if (answer.status == CTL_FINE)
 		attempt->status = json_tokener_parse(answer.text);
 	else if (strstr(answer.text, "unknown request"))

@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemons/clogctl/start/labelled_device.h"
 #include "daemons/clogctl/start/on_node.h"
 #include "daemons/shared/files/label_file.h"
+#include "daemons/shared/start/labelled_device.h"
 
 static const struct option options[] = {
 	{"dry-run", no_argument, NULL, 'n'},
@@ -120,7 +120,7 @@ static int run(const struct command *command, int argc, char **argv)
 		return command_fail(command, "name one mirror");
 	status = labelled_need_root(command);
 	if (!status)
-		status = labelled_await_daemon(command, &node);
+		status = labelled_await_daemon(command_reporter(command), &node);
 	return status ? status : adopt(command, labelled_plain_name(argv[optind]), is_dry_run);
 }
 

@@ -15,7 +15,7 @@ static int fail_ask(int error)
 	bool serves_nobody = error == -ENOENT || error == -ETIMEDOUT || error == -ECONNRESET;
 	enum check_state state = serves_nobody ? CHECK_CRITICAL : CHECK_UNKNOWN;
 
-	check_print_failure(state, command_ask_error(error), stdout);
+	check_print_failure(state, client_error_text(error), stdout);
 	return (int)state;
 }
 

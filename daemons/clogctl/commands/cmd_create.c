@@ -13,12 +13,12 @@
 #include "daemons/clogctl/labels/create_check.h"
 #include "daemons/clogctl/legs/leg_name.h"
 #include "daemons/clogctl/print/text.h"
-#include "daemons/clogctl/start/labelled_up.h"
 #include "daemons/clogctl/start/on_node.h"
-#include "daemons/clogctl/tables/table_line.h"
 #include "daemons/shared/files/label_file.h"
 #include "daemons/shared/files/name_claim.h"
 #include "daemons/shared/paths.h"
+#include "daemons/shared/start/labelled_up.h"
+#include "daemons/shared/start/table_line.h"
 #include "daemons/shared/tasks/label_task.h"
 
 #define CHECK_S 60
@@ -373,7 +373,7 @@ static void forget_namesakes(const struct creation *creation)
 
 static int start(struct creation *creation)
 {
-	struct labelled_up up = {.command = creation->command,
+	struct labelled_up up = {.reporter = command_reporter(creation->command),
 				 .node = creation->node,
 				 .is_nosync = creation->is_nosync};
 	const char *uuid = creation->uuid;
@@ -417,7 +417,7 @@ static void describe(const struct creation *creation)
 static int create(struct creation *creation)
 {
 	const struct command *command = creation->command;
-	int status = labelled_await_daemon(command, &creation->node);
+	int status = labelled_await_daemon(command_reporter(command), &creation->node);
 
 	if (status)
 		return status;

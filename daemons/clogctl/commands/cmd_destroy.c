@@ -4,7 +4,7 @@
 
 #include "daemons/clogctl/cli/confirm.h"
 #include "daemons/clogctl/start/on_node.h"
-#include "daemons/clogctl/start/start_ask.h"
+#include "daemons/shared/client/start_ask.h"
 #include "daemons/shared/clock.h"
 #include "daemons/shared/files/label_file.h"
 
@@ -144,7 +144,7 @@ static int run(const struct command *command, int argc, char **argv)
 		return command_fail(command, "name one mirror");
 	status = labelled_need_root(command);
 	if (!status)
-		status = labelled_await_daemon(command, &node);
+		status = labelled_await_daemon(command_reporter(command), &node);
 	if (status)
 		return status;
 	labelled_list_take(&list);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <string.h>
 
-#include "daemons/clogctl/start/labelled_down.h"
 #include "daemons/clogctl/start/on_node.h"
+#include "daemons/shared/start/labelled_down.h"
 
 static const struct option options[] = {
 	{"local", no_argument, NULL, 'l'},
@@ -76,7 +76,7 @@ static int run(const struct command *command, int argc, char **argv)
 		return status;
 	words = (const char *const *)(argv + optind);
 	count = (size_t)(argc - optind);
-	return is_local ? labelled_down(command, words, count, is_dry_run)
+	return is_local ? labelled_down(command_reporter(command), words, count, is_dry_run)
 			: stop_everywhere(command, words, count, is_dry_run);
 }
 

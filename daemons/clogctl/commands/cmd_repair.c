@@ -10,14 +10,14 @@
 #include "common/text_decode.h"
 #include "daemons/clogctl/cli/command.h"
 #include "daemons/clogctl/cli/confirm.h"
-#include "daemons/clogctl/disks/disk_probe.h"
 #include "daemons/clogctl/disks/disk_users.h"
 #include "daemons/clogctl/labels/repair_plan.h"
 #include "daemons/clogctl/print/text.h"
 #include "daemons/clogctl/start/labelled_command.h"
-#include "daemons/clogctl/start/labelled_list.h"
-#include "daemons/clogctl/start/start_ask.h"
+#include "daemons/shared/client/start_ask.h"
+#include "daemons/shared/disks/disk_probe.h"
 #include "daemons/shared/files/label_file.h"
+#include "daemons/shared/start/labelled_list.h"
 
 static const struct option options[] = {
 	{"keep-data", no_argument, NULL, 'k'},
@@ -213,7 +213,7 @@ static int run(const struct command *command, int argc, char **argv)
 	if (!status)
 		status = labelled_resolve(command, argv[optind], repair->request.disk.number);
 	if (!status)
-		status = labelled_await_daemon(command, &node);
+		status = labelled_await_daemon(command_reporter(command), &node);
 	if (!status) {
 		name = labelled_disk_name(repair->request.disk.number);
 		repair->request.path = name.text;

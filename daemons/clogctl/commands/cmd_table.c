@@ -9,7 +9,7 @@
 #include "daemons/clogctl/print/text.h"
 #include "daemons/clogctl/start/table_start.h"
 #include "daemons/clogctl/tables/table_doubts.h"
-#include "daemons/clogctl/tables/table_line.h"
+#include "daemons/shared/start/table_line.h"
 
 #define REASON_SIZE 512
 

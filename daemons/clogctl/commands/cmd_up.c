@@ -2,10 +2,10 @@
 #include <stdlib.h>
 
 #include "common/memory.h"
-#include "daemons/clogctl/start/labelled_all.h"
-#include "daemons/clogctl/start/labelled_device.h"
-#include "daemons/clogctl/start/labelled_up.h"
 #include "daemons/clogctl/start/on_node.h"
+#include "daemons/shared/start/labelled_all.h"
+#include "daemons/shared/start/labelled_device.h"
+#include "daemons/shared/start/labelled_up.h"
 
 static const struct option options[] = {
 	{"local", no_argument, NULL, 'l'},   {"all", no_argument, NULL, 'a'},
@@ -14,6 +14,7 @@ static const struct option options[] = {
 };
 
 struct request {
+	const struct command *command;
 	struct labelled_up up;
 	bool is_local, is_all, is_boot;
 	struct labelled_list list;
@@ -46,7 +47,7 @@ static int start_others(const struct request *request)
 			uuids[count++] = mirror->uuid;
 	}
 	if (count)
-		status = on_all_nodes(request->up.command, action, uuids, count);
+		status = on_all_nodes(request->command, action, uuids, count);
 	free(uuids);
 	return status;
 }
@@ -61,7 +62,7 @@ static int start(struct request *request)
 	/* A node that has nothing to start boots without waiting for quorum. */
 	if (request->is_boot && !labelled_all_any_for_boot(&request->list))
 		return CTL_FINE;
-	status = labelled_await_daemon(up->command, &up->node);
+	status = labelled_await_daemon(up->reporter, &up->node);
 	if (status)
 		return status;
 	labelled_list_judge(&request->list, &up->node.cluster);
@@ -78,14 +79,14 @@ static int start(struct request *request)
 	if (request->is_local || (status && up->is_dry_run))
 		return status;
 	others = request->is_all && !status && !up->is_dry_run
-			 ? on_all_nodes_up_all(up->command, request->count)
+			 ? on_all_nodes_up_all(request->command, request->count)
 			 : start_others(request);
 	return status ? status : others;
 }
 
 static int run(const struct command *command, int argc, char **argv)
 {
-	struct request request = {.up.command = command};
+	struct request request = {.command = command, .up.reporter = command_reporter(command)};
 	int status;
 	int option;
 

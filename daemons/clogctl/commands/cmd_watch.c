@@ -243,7 +243,7 @@ static int fetch(struct watch *watch, struct status *status)
 	if (error && ended)
 		return -EAGAIN;
 	if (error) {
-		say(watch, command_ask_error(error));
+		say(watch, client_error_text(error));
 		return error == -EACCES || error == -EPROTO || error == -EBADMSG ? error : -EAGAIN;
 	}
 	if (!find_logs(status, watch->words, watch->word_count, reason, sizeof(reason)))

@@ -2,9 +2,9 @@
 #include <unistd.h>
 
 #include "daemons/clogctl/cli/confirm.h"
-#include "daemons/clogctl/disks/disk_probe.h"
 #include "daemons/clogctl/disks/disk_users.h"
 #include "daemons/clogctl/start/labelled_command.h"
+#include "daemons/shared/disks/disk_probe.h"
 #include "daemons/shared/files/label_file.h"
 
 static const struct option options[] = {

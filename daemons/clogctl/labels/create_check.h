@@ -4,9 +4,9 @@
 #define CLOGD_CLOGCTL_CREATE_CHECK_H
 
 #include "daemons/clogctl/disks/disk_extent.h"
-#include "daemons/clogctl/disks/disk_probe.h"
 #include "daemons/clogctl/disks/disk_users.h"
 #include "daemons/clogctl/start/labelled_command.h"
+#include "daemons/shared/disks/disk_probe.h"
 
 struct create_disk {
 	char found[DISK_NAME_SIZE]; /* room for `path`, if the disk was named by its WWID */

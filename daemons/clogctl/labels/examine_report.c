@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "common/memory.h"
-#include "daemons/clogctl/answers/json_read.h"
 #include "daemons/clogctl/print/text.h"
+#include "daemons/shared/client/json_read.h"
 #include "daemons/shared/files/disk_set_file.h"
 
 static void add_text(struct json_object *object, const char *key, const char *text)

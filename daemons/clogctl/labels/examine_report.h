@@ -6,7 +6,7 @@
 #include <json-c/json.h>
 #include <stdio.h>
 
-#include "daemons/clogctl/start/labelled_list.h"
+#include "daemons/shared/start/labelled_list.h"
 
 /* About these disks, whose labels have been read, and about their mirrors. `named` NULL: about all of the list. */
 struct json_object *examine_report(const struct labelled_list *list, const struct label_disk *named,

@@ -3,7 +3,7 @@
 #ifndef CLOGD_CLOGCTL_REPAIR_PLAN_H
 #define CLOGD_CLOGCTL_REPAIR_PLAN_H
 
-#include "daemons/clogctl/start/labelled_list.h"
+#include "daemons/shared/start/labelled_list.h"
 
 struct repair_request {
 	const char *path;

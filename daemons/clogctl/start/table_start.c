@@ -10,13 +10,13 @@
 #include <unistd.h>
 
 #include "daemons/clogctl/answers/status.h"
-#include "daemons/clogctl/disks/disk_probe.h"
-#include "daemons/clogctl/start/start_ask.h"
 #include "daemons/clogctl/tables/block_device.h"
+#include "daemons/shared/client/start_ask.h"
 #include "daemons/shared/clock.h"
 #include "daemons/shared/device_node.h"
 #include "daemons/shared/disks/disk_name.h"
 #include "daemons/shared/disks/disk_placeholder.h"
+#include "daemons/shared/disks/disk_probe.h"
 #include "daemons/shared/dm/device_dm.h"
 #include "daemons/shared/files/disk_set_file.h"
 

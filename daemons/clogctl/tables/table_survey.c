@@ -9,7 +9,7 @@
 #include "cluster/state/record/mirror_record.h"
 #include "common/disklog.h"
 #include "common/printable.h"
-#include "daemons/clogctl/answers/client.h"
+#include "daemons/shared/client/client.h"
 #include "daemons/shared/dm/legs_plan.h"
 #include "daemons/shared/files/legs_file.h"
 

@@ -8,8 +8,8 @@
 #include "cluster/state/label/label.h"
 #include "daemons/shared/disks/new_disk.h"
 
-/* Each node runs "clogctl LABEL_TASK_COMMAND TEXT"; clogctl/start/on_node.h has the rest. */
-#define LABEL_TASK_CLOGCTL "clogctl"
+/* Each node starts or stops mirrors (start/node_task.h). Older daemons know it by this name, and run clogctl with that option. */
+#define LABEL_TASK_ON_NODE "clogctl"
 #define LABEL_TASK_COMMAND "--on-node"
 
 /* Each node checks that it can have a new mirror on these disks. */

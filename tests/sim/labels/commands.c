@@ -2,13 +2,13 @@
 #include "tests/sim/labels/commands.h"
 
 #include <errno.h>
-#include <stdarg.h>
 #include <string.h>
 
 #include "common/text_append.h"
-#include "daemons/clogctl/start/labelled_down.h"
-#include "daemons/clogctl/start/labelled_up.h"
+#include "daemons/shared/client/client.h"
 #include "daemons/shared/files/disk_set_file.h"
+#include "daemons/shared/start/labelled_down.h"
+#include "daemons/shared/start/labelled_up.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/labels/disks.h"
 #include "tests/sim/labels/process.h"
@@ -33,24 +33,21 @@ static void consider_force(const struct process *process, const char *refusal)
 		labels->needs_force = true;
 }
 
-int command_fail_to(const struct command *command, const char *format, ...)
+static void say(void *context, enum reporter_kind kind, const char *text)
 {
 	const struct process *process = process_current();
-	char text[LABELLED_REASON_SIZE];
-	va_list values;
 
-	(void)command;
-	va_start(values, format);
-	vsnprintf(text, sizeof(text), format, values);
-	va_end(values);
-	TRACE(process->world, process->node->id, "clogctl: %s", text);
+	(void)context;
+	if (kind == REPORTER_PROGRESS)
+		return;
+	TRACE(process->world, process->node->id, "clogctl: %s%s",
+	      kind == REPORTER_WARNING ? "warning: " : "", text);
 	consider_force(process, text);
-	return CTL_ATTENTION;
 }
 
-int command_fail_ask(int error)
+const char *client_error_text(int error)
 {
-	return command_fail_to(NULL, "%s", strerror(-error));
+	return strerror(-error);
 }
 
 void disk_name(const struct disk_roots *roots, const char *number, char name[DISK_NAME_SIZE])
@@ -90,13 +87,14 @@ static void await_daemon(void)
 	}
 }
 
-static bool run_up(const struct labelled_up *up)
+static bool run_up(struct labelled_up *up)
 {
 	const struct process *process = process_current();
 	const char *word = process->mirror->uuid;
 	struct labelled_list list;
 	int status;
 
+	up->reporter.say = say;
 	labelled_list_take(&list);
 	status = labelled_up(up, &list, &word, 1);
 	labelled_list_free(&list);
@@ -114,7 +112,7 @@ bool commands_down(void)
 {
 	const char *word = process_current()->mirror->uuid;
 
-	return !labelled_down(NULL, &word, 1, false);
+	return !labelled_down((struct reporter){.say = say}, &word, 1, false);
 }
 
 /* --- create, as daemons/clogctl/commands/cmd_create.c --- */

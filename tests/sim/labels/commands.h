@@ -29,7 +29,4 @@ struct leg_command {
 const struct leg_command *commands_start_leg(struct node *node, struct mirror *mirror,
 					     struct leg_command command);
 
-/* For real/redirect.h. */
-void commands_unlock(int lock);
-
 #endif

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* daemons/clogctl/start/labelled_device.h, on the simulated kernel. */
+/* daemons/shared/start/labelled_device.h, on the simulated kernel. */
 #include <errno.h>
 #include <string.h>
 
-#include "daemons/clogctl/start/labelled_device.h"
+#include "daemons/shared/start/labelled_device.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/mapped_device.h"
-#include "tests/sim/labels/commands.h"
 #include "tests/sim/labels/process.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/shared/mirror.h"
@@ -36,7 +35,7 @@ int labelled_device_lock(const char *name)
 	return 0;
 }
 
-void commands_unlock(int lock)
+void labelled_device_unlock(int lock)
 {
 	(void)lock;
 	fiber_unlock(start_lock());

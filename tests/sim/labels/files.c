@@ -5,7 +5,7 @@
 
 #include "cluster/state/label/label_verdict.h"
 #include "daemons/clogctl/start/labelled_command.h"
-#include "daemons/clogctl/start/start_ask.h"
+#include "daemons/shared/client/start_ask.h"
 #include "daemons/shared/files/disk_set_file.h"
 #include "daemons/shared/files/label_file.h"
 #include "tests/sim/kernel/kernel.h"

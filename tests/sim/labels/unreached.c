@@ -2,10 +2,10 @@
 /* What the real code calls only for things that are not simulated: disks without a label, destroyed mirrors, and so on. */
 #include <stdlib.h>
 
-#include "daemons/clogctl/disks/disk_probe.h"
-#include "daemons/clogctl/start/labelled_command.h"
 #include "daemons/shared/disks/disk_placeholder.h"
+#include "daemons/shared/disks/disk_probe.h"
 #include "daemons/shared/labels/label_member.h"
+#include "daemons/shared/start/labelled_node.h"
 
 #pragma GCC diagnostic ignored "-Wunused-parameter"
 /* NOLINTBEGIN(misc-unused-parameters) */
@@ -24,7 +24,7 @@ int disk_placeholder(uint8_t place, char number[DISK_NUMBER_SIZE])
 }
 
 int disk_probe_signature(const char *number, uint64_t offset_sectors, uint64_t length_sectors,
-			 struct disk_signature *signature)
+			 unsigned int timeout_ms, struct disk_signature *signature)
 {
 	abort();
 }

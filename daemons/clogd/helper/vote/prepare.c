@@ -20,7 +20,7 @@ static const struct {
 	prepare_function *run;
 } tasks[] = {
 	{REDEFINE_TASK_CHECK, prepare_check_disks},     {REDEFINE_TASK_AWAIT, prepare_await_table},
-	{REDEFINE_TASK_RELEASE, prepare_release_disks}, {LABEL_TASK_CLOGCTL, prepare_run_clogctl},
+	{REDEFINE_TASK_RELEASE, prepare_release_disks}, {LABEL_TASK_ON_NODE, prepare_start_or_stop},
 	{LABEL_TASK_CHECK, prepare_check_creation},     {NULL, NULL},
 };
 

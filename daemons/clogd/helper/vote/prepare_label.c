@@ -1,13 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemons/clogd/helper/vote/prepare_label.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
-#include <limits.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "cluster/state/label/label_verdict.h"
@@ -16,72 +11,27 @@
 #include "daemons/shared/dm/dm_table.h"
 #include "daemons/shared/files/name_claim.h"
 #include "daemons/shared/paths.h"
+#include "daemons/shared/start/node_task.h"
 #include "daemons/shared/tasks/label_task.h"
 
-/* --- clogctl --- */
+/* --- starting and stopping --- */
 
-/* For execlp(): the one beside this program, which has the same version; else the search path decides. */
-static void find_clogctl(char path[PATH_MAX])
+/* The first failure is the reason. */
+static void note_failure(void *context, enum reporter_kind kind, const char *text)
 {
-	ssize_t length = readlink("/proc/self/exe", path, PATH_MAX - sizeof("clogctl"));
-	char *slash = length > 0 ? memrchr(path, '/', (size_t)length) : NULL;
+	struct vote *vote = context;
 
-	if (slash)
-		memcpy(slash + 1, "clogctl", sizeof("clogctl"));
-	if (!slash || access(path, X_OK))
-		memcpy(path, "clogctl", sizeof("clogctl"));
+	if (!*vote->reason && (kind == REPORTER_FAILURE || kind == REPORTER_NO_DAEMON))
+		(void)vote_refuse(vote, "%s", text);
 }
 
-static _Noreturn void execute(const char *path, const char *text, int errors)
+bool prepare_start_or_stop(const struct prepare_request *request, struct vote *vote)
 {
-	int nothing = open("/dev/null", O_RDWR | O_CLOEXEC);
-
-	if (dup2(errors, STDERR_FILENO) >= 0 && dup2(nothing, STDIN_FILENO) >= 0 &&
-	    dup2(nothing, STDOUT_FILENO) >= 0)
-		execlp(path, "clogctl", LABEL_TASK_COMMAND, text, (char *)NULL);
-	fprintf(stderr, "cannot run %s: %s\n", path, strerror(errno));
-	_exit(EXIT_FAILURE);
-}
-
-/* The first line that is no warning, without the name of the command. */
-static void read_reason(int errors, struct vote *vote)
-{
-	FILE *stream = fdopen(errors, "r");
-	char *line = NULL;
-	size_t size = 0;
-
-	while (stream && getline(&line, &size, stream) > 0) {
-		const char *text =
-			strncmp(line, "clogctl", strlen("clogctl")) == 0 && strstr(line, ": ")
-				? strstr(line, ": ") + 2
-				: line;
-
-		if (!*vote->reason && strncmp(text, "warning: ", strlen("warning: ")) != 0)
-			(void)vote_refuse(vote, "%.*s", (int)strcspn(text, "\n"), text);
-	}
-	free(line);
-	if (stream)
-		(void)fclose(stream);
-}
-
-bool prepare_run_clogctl(const struct prepare_request *request, struct vote *vote)
-{
-	char path[PATH_MAX];
-	int status = 1;
-	int ends[2];
-	pid_t child;
-
-	find_clogctl(path);
-	if (pipe2(ends, O_CLOEXEC) || (child = fork()) < 0)
-		return vote_refuse(vote, "cannot run clogctl: %s", strerror(errno));
-	if (child == 0)
-		execute(path, request->proposal->text, ends[1]);
-	close(ends[1]);
-	read_reason(ends[0], vote);
-	(void)waitpid(child, &status, 0);
-	if (status && !*vote->reason)
-		return vote_refuse(vote, "clogctl has failed there");
-	return status == 0;
+	/* The task has time limits of its own, and a signal must not interrupt the suspend of a mirror. */
+	(void)alarm(0);
+	if (node_task_run((struct reporter){note_failure, vote}, request->json) == 0)
+		return true;
+	return *vote->reason ? false : vote_refuse(vote, "its clogd cannot read the request");
 }
 
 /* --- a new mirror --- */

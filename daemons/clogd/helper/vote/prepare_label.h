@@ -5,7 +5,7 @@
 
 #include "daemons/clogd/helper/vote/prepare_request.h"
 
-prepare_function prepare_run_clogctl;
+prepare_function prepare_start_or_stop;
 prepare_function prepare_check_creation;
 
 #endif

@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Which mirrors "clogctl up --all" and "--boot" start. */
+#ifndef CLOGD_DAEMONS_LABELLED_ALL_H
+#define CLOGD_DAEMONS_LABELLED_ALL_H
+
+#include "daemons/shared/start/labelled_up.h"
+
+bool labelled_all_any_for_boot(const struct labelled_list *list);
+/* Returns their names, each once, and warns of those that are left alone. The caller frees the array and each name. */
+char **labelled_all_choose(const struct labelled_up *up, const struct labelled_list *list,
+			   bool is_boot, size_t *count);
+
+#endif

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Starts labelled mirrors on this node. */
+#ifndef CLOGD_DAEMONS_LABELLED_UP_H
+#define CLOGD_DAEMONS_LABELLED_UP_H
+
+#include "daemons/shared/start/labelled_list.h"
+#include "daemons/shared/start/labelled_node.h"
+
+struct labelled_up {
+	struct reporter reporter;
+	struct labelled_node node;
+	bool force, is_dry_run;
+	bool ignores_clones; /* that are there beside the right disks */
+	bool is_nosync;      /* for the first start of a new mirror */
+	struct label_options options;
+};
+
+/*
+ * Starts the mirrors that these words name (labelled_list_find()), side by side, and waits a while for disks and nodes that
+ * are late. `list` has been taken and judged, and is taken again as needed. Returns the exit status; failures have been reported.
+ */
+int labelled_up(const struct labelled_up *up, struct labelled_list *list, const char *const *words,
+		size_t count);
+
+#endif
