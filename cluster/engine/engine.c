@@ -132,80 +132,6 @@ void engine_free(struct engine *engine)
 	free(engine);
 }
 
-void engine_recall(struct engine *engine, const char *uuid, const uint32_t *nodes, size_t count)
-{
-	peers_recall(engine, uuid, nodes, count);
-}
-
-void engine_recall_table(struct engine *engine, const char *uuid, uint64_t luid)
-{
-	livetable_recall(engine, uuid, luid);
-}
-
-void engine_recall_error(struct engine *engine, const char *uuid)
-{
-	livetable_recall_error(engine, uuid);
-}
-
-void engine_recall_unattended(struct engine *engine, const char *uuid, const uint32_t *nodes,
-			      size_t count)
-{
-	reconciler_recall_unattended(engine, uuid, nodes, count);
-}
-
-void engine_recall_one_leg(struct engine *engine, const char *uuid, uint64_t luid,
-			   const uint32_t *regions, size_t count)
-{
-	oneleg_recall(engine, uuid, luid, regions, count);
-}
-
-void engine_recall_interrupted(struct engine *engine, const char *uuid)
-{
-	interrupted_recall(engine, uuid);
-}
-
-void engine_recall_suspended(struct engine *engine, const char *uuid, uint32_t devices_id)
-{
-	outdated_recall_suspended(engine, uuid, devices_id);
-}
-
-void engine_recall_wrong_disks(struct engine *engine, const char *uuid)
-{
-	outdated_recall_wrong_disks(engine, uuid);
-}
-
-void engine_recall_devices(struct engine *engine, const char *uuid, uint32_t devices_id,
-			   uint64_t changeovers)
-{
-	outdated_recall_devices(engine, uuid, devices_id, changeovers);
-	identity_note_user(engine, uuid, engine->settings.node);
-}
-
-void engine_recall_fencings(struct engine *engine, const struct fencings *fencings,
-			    uint64_t serving_ring)
-{
-	engine->fencings = *fencings;
-	engine->serving_ring = serving_ring;
-}
-
-void engine_recall_heard(struct engine *engine, const struct nodelist *nodes, uint64_t ring)
-{
-	engine->heard = *nodes;
-	engine->heard_ring = ring;
-}
-
-void engine_recall_met(struct engine *engine, const uint32_t *nodes, size_t count)
-{
-	peers_recall_met(engine, nodes, count);
-	membership_recall_nodes(engine->membership, nodes, count);
-}
-
-void engine_recall_comparison(struct engine *engine, const char *uuid,
-			      const struct comparison *comparison)
-{
-	comparisons_recall(engine, uuid, comparison);
-}
-
 /* --- after each input --- */
 
 static void finish(struct engine *engine)
@@ -499,11 +425,6 @@ void engine_live_found(struct engine *engine, uint64_t now_ms, const char *uuid,
 	finish(engine);
 }
 
-void engine_recall_legs(struct engine *engine, const char *uuid, const void *bytes, size_t size)
-{
-	legs_recall(engine, uuid, bytes, size);
-}
-
 void engine_legs_seen(struct engine *engine, uint64_t now_ms, const char *uuid, int result,
 		      const struct legs_sight *sight)
 {
@@ -517,27 +438,6 @@ void engine_legs_seen(struct engine *engine, uint64_t now_ms, const char *uuid, 
 	reconciler_seen(engine, uuid, result, &judged);
 	legs_seen(engine, uuid, result, &judged);
 	finish(engine);
-}
-
-void engine_recall_disk_set(struct engine *engine, const char *uuid, const struct disk_set *set)
-{
-	identity_recall_set(engine, uuid, set);
-}
-
-void engine_recall_up_to_date_ring(struct engine *engine, uint64_t ring)
-{
-	identity_recall_up_to_date_ring(engine, ring);
-}
-
-void engine_recall_witness(struct engine *engine, const void *bytes, size_t size)
-{
-	identity_recall_witness(engine, bytes, size);
-}
-
-void engine_recall_generations(struct engine *engine, const char *uuid, const void *bytes,
-			       size_t size)
-{
-	identity_recall_generations(engine, uuid, bytes, size);
 }
 
 void engine_disks_identified(struct engine *engine, uint64_t now_ms, const char *uuid, int result,
@@ -630,11 +530,6 @@ void engine_prefer_disk(struct engine *engine, uint64_t now_ms, const char *uuid
 	arrive(engine, now_ms);
 	preference_set(engine, uuid, id);
 	finish(engine);
-}
-
-void engine_recall_preference(struct engine *engine, const char *uuid, const char *id)
-{
-	preference_set(engine, uuid, id);
 }
 
 enum engine_limit engine_limit_resync(struct engine *engine, uint64_t now_ms, const char *uuid,

@@ -39,48 +39,11 @@ struct engine *engine_new(const struct engine_settings *settings, const struct e
 			  uint64_t now_ms);
 void engine_free(struct engine *engine);
 
-/* What an earlier daemon of this node gave to `remember`; before any input. */
-void engine_recall(struct engine *engine, const char *uuid, const uint32_t *nodes, size_t count);
-/* What was given to `remember_unattended`; before any input. */
-void engine_recall_unattended(struct engine *engine, const char *uuid, const uint32_t *nodes,
-			      size_t count);
-/* What was given to `remember_one_leg`; before any input. */
-void engine_recall_one_leg(struct engine *engine, const char *uuid, uint64_t luid,
-			   const uint32_t *regions, size_t count);
-/* What was given to `remember_table`; before any input. */
-void engine_recall_table(struct engine *engine, const char *uuid, uint64_t luid);
-/* `remember_error` was last called with true; before any input. */
-void engine_recall_error(struct engine *engine, const char *uuid);
-/* A log whose reconnect was still open when the daemon and its guard died (`guard_reconnect`); before any input. */
-void engine_recall_interrupted(struct engine *engine, const char *uuid);
-/* What was given to `remember_suspended`, `remember_wrong_disks` and `keep_devices`; before any input. */
-void engine_recall_suspended(struct engine *engine, const char *uuid, uint32_t devices_id);
-void engine_recall_wrong_disks(struct engine *engine, const char *uuid);
-void engine_recall_devices(struct engine *engine, const char *uuid, uint32_t devices_id,
-			   uint64_t changeovers);
-/* What was given to `met`; before any input. */
-void engine_recall_met(struct engine *engine, const uint32_t *nodes, size_t count);
-/* What was given to `keep_fencings` and `keep_serving_ring`, or an empty list and 0; before any input. */
-void engine_recall_fencings(struct engine *engine, const struct fencings *fencings,
-			    uint64_t serving_ring);
-/* What was given to `keep_up_to_date_ring`, or 0; before any input. */
-void engine_recall_up_to_date_ring(struct engine *engine, uint64_t ring);
-/* What was given to `keep_heard`; before any input. */
-void engine_recall_heard(struct engine *engine, const struct nodelist *nodes, uint64_t ring);
-/* What was given to `keep_legs`; before any input. */
-void engine_recall_legs(struct engine *engine, const char *uuid, const void *bytes, size_t size);
 /*
- * What was given to `keep_disk_set`, `keep_witness` and `keep_generations`; after engine_recall_legs() and
- * engine_recall_met(), before any input. The witness comes last, because it says whether the others can be trusted.
+ * Takes over what an earlier daemon of this node has saved: before any input, and in the order of the kinds. A comparison may also
+ * be one that this node's clogctl has kept (`node` 0). False: it is damaged.
  */
-void engine_recall_disk_set(struct engine *engine, const char *uuid, const struct disk_set *set);
-void engine_recall_witness(struct engine *engine, const void *bytes, size_t size);
-void engine_recall_generations(struct engine *engine, const char *uuid, const void *bytes,
-			       size_t size);
-
-/* What was given to `keep_comparison`, or kept by this node's clogctl (`node` 0); before any input. */
-void engine_recall_comparison(struct engine *engine, const char *uuid,
-			      const struct comparison *comparison);
+bool engine_recall(struct engine *engine, const struct saved *saved);
 
 /* --- inputs --- */
 void engine_request(struct engine *engine, uint64_t now_ms, const struct ulog_request *request);
@@ -160,8 +123,7 @@ void engine_note_replaced_legs(struct engine *engine, const char *uuid, uint32_t
 			       uint16_t places);
 /* This node prefers to read the disk with this identity (stack/preference.h); "": none. */
 void engine_prefer_disk(struct engine *engine, uint64_t now_ms, const char *uuid, const char *id);
-/* The same, from an earlier daemon and before the first input. */
-void engine_recall_preference(struct engine *engine, const char *uuid, const char *id);
+
 /*
  * An administrator limits how fast a log is copied by all nodes together, as settings->resync_limit does, which this
  * replaces for all logs (uuid ""). Daemons that start later go by their settings.

@@ -209,7 +209,7 @@ struct membership_ports engine_membership_ports(struct engine *engine)
 	uint32_t legs = legs_are_switched_on(engine) ? 0 : wire_capability(OP_LEGS);
 	uint32_t records = engine->ports.look_at_legs ? 0 : wire_capability(OP_RECORD);
 	uint32_t disks = engine->ports.identify_disks ? 0 : wire_capability(OP_DISKS);
-	uint32_t labels = engine->ports.keep_generations ? 0 : wire_capability(OP_GENERATIONS);
+	uint32_t labels = engine->ports.advance_labels ? 0 : wire_capability(OP_GENERATIONS);
 	uint32_t proposals = engine->ports.prepare ? 0 : wire_capability(OP_PROPOSAL);
 	uint32_t repairs = engine->ports.repair_region ? WIRE_REPAIRS_SECTORS : 0;
 

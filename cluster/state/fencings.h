@@ -26,5 +26,9 @@ struct fencings {
 bool fencings_add(struct fencings *list, struct fencing fencing);
 /* Returns whether the node was in the list. The last entry takes its place. */
 bool fencings_drop(struct fencings *list, uint32_t node);
+/* As they are saved: for each one the node, and the ring with its upper half first. Returns how many numbers. */
+#define FENCINGS_NUMBERS_MAX (3 * VIEW_NODES_MAX)
+size_t fencings_encode(const struct fencings *list, uint32_t numbers[FENCINGS_NUMBERS_MAX]);
+struct fencings fencings_decode(const uint32_t *numbers, size_t count);
 
 #endif

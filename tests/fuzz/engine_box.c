@@ -116,12 +116,14 @@ static void port_report(void *context, enum report_level level, const char *text
 	assert(text[0] != '\0' && !strchr(text, '\n'));
 }
 
-static void port_remember(void *context, const char *uuid, const uint32_t *nodes, size_t count)
+static void port_save(void *context, const struct saved *saved)
 {
 	(void)context;
-	assert(uuid[0] != '\0' && count <= VIEW_NODES_MAX);
-	for (size_t i = 0; i < count; i++)
-		assert(nodes[i] != 0);
+	if (saved->kind != SAVED_ATTACHED)
+		return;
+	assert(saved->uuid[0] != '\0' && saved->count <= VIEW_NODES_MAX);
+	for (size_t i = 0; i < saved->count; i++)
+		assert(saved->numbers[i] != 0);
 }
 
 /* --- life --- */
@@ -141,7 +143,7 @@ struct box *box_new(uint32_t node)
 		.cycle_device = port_device,
 		.wake_device = port_device,
 		.report = port_report,
-		.remember = port_remember,
+		.save = port_save,
 	};
 
 	engine_settings_init(&settings);

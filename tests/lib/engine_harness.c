@@ -84,7 +84,7 @@ static void port_watched(void *context, uint64_t call, bool quiet)
 	node->watch_quiet = quiet;
 }
 
-static void port_remember(void *context, const char *uuid, const uint32_t *nodes, size_t count)
+static void save_attached(void *context, const char *uuid, const uint32_t *nodes, size_t count)
 {
 	struct harness_node *node = context;
 	struct harness_memory *memory = node->memory;
@@ -97,30 +97,17 @@ static void port_remember(void *context, const char *uuid, const uint32_t *nodes
 	memory->count = count;
 }
 
-static void port_remember_one_leg(void *context, const char *uuid, uint64_t luid,
-				  const uint32_t *regions, size_t count)
+static void save_one_leg(void *context, const char *uuid, uint64_t luid, const uint32_t *regions,
+			 size_t count)
 {
 	struct harness_one_leg *one_leg = &((struct harness_node *)context)->one_leg;
 
 	assert_true(count <= ARRAY_SIZE(one_leg->regions));
 	strcpy(one_leg->uuid, uuid);
 	one_leg->luid = luid;
-	memcpy(one_leg->regions, regions, count * sizeof(*regions));
+	if (count)
+		memcpy(one_leg->regions, regions, count * sizeof(*regions));
 	one_leg->count = count;
-}
-
-static void port_remember_table(void *context, const char *uuid, uint64_t luid)
-{
-	struct harness_node *node = context;
-
-	strcpy(node->live_uuid, uuid);
-	node->live_table = luid;
-}
-
-static void port_remember_error(void *context, const char *uuid, bool had_error)
-{
-	(void)uuid;
-	((struct harness_node *)context)->had_error = had_error;
 }
 
 static bool port_guard_reconnect(void *context, const char *uuid, bool is_open)
@@ -132,12 +119,23 @@ static bool port_guard_reconnect(void *context, const char *uuid, bool is_open)
 	return !node->cannot_guard;
 }
 
-static void port_forget_interrupted(void *context, const char *uuid)
+void harness_save(void *context, const struct saved *saved)
 {
 	struct harness_node *node = context;
 
-	assert_string_equal(node->interrupted, uuid);
-	node->interrupted[0] = '\0';
+	if (saved->kind == SAVED_ATTACHED) {
+		save_attached(node, saved->uuid, saved->numbers, saved->count);
+	} else if (saved->kind == SAVED_ONE_LEG) {
+		save_one_leg(node, saved->uuid, saved->value, saved->numbers, saved->count);
+	} else if (saved->kind == SAVED_LIVE) {
+		strcpy(node->live_uuid, saved->uuid);
+		node->live_table = saved->value;
+	} else if (saved->kind == SAVED_ERROR) {
+		node->had_error = saved->count;
+	} else if (saved->kind == SAVED_INTERRUPTED) {
+		assert_string_equal(node->interrupted, saved->uuid);
+		node->interrupted[0] = '\0';
+	}
 }
 
 /* --- the cluster --- */
@@ -254,12 +252,41 @@ void harness_end_flush(struct harness_node *node, uint64_t serial, int result)
 	engine_legs_flushed(node->engine, node->harness->now_ms, HARNESS_UUID, serial, result);
 }
 
+void harness_recall(struct engine *engine, struct saved saved)
+{
+	assert_true(engine_recall(engine, &saved));
+}
+
+void harness_recall_bytes(struct engine *engine, enum saved_kind kind, const char *uuid,
+			  const void *bytes, size_t size)
+{
+	harness_recall(engine, (struct saved){kind, uuid, .bytes = bytes, .size = size});
+}
+
+void harness_recall_devices(struct engine *engine, const char *uuid, uint32_t devices_id,
+			    uint64_t changeovers)
+{
+	uint8_t bytes[SAVED_DEVICES_BYTES];
+
+	saved_devices_encode((struct saved_devices){devices_id, changeovers}, bytes);
+	harness_recall_bytes(engine, SAVED_DEVICES, uuid, bytes, sizeof(bytes));
+}
+
+void harness_recall_disk_set(struct engine *engine, const char *uuid, const struct disk_set *set)
+{
+	struct bytes_buffer buffer = {0};
+
+	disk_set_save(set, 1, &buffer);
+	harness_recall_bytes(engine, SAVED_DISK_SET, uuid, buffer.data, buffer.size);
+	bytes_free(&buffer);
+}
+
 void harness_recall_legs(struct engine *engine, const struct legs_entry *entry)
 {
 	struct bytes_buffer buffer = {0};
 
 	legs_entry_encode(entry, &buffer);
-	engine_recall_legs(engine, HARNESS_UUID, buffer.data, buffer.size);
+	harness_recall_bytes(engine, SAVED_LEGS, HARNESS_UUID, buffer.data, buffer.size);
 	bytes_free(&buffer);
 }
 
@@ -277,12 +304,8 @@ void harness_start(struct harness *harness, uint32_t node)
 		.wake_device = port_wake_device,
 		.report = port_report,
 		.watched = port_watched,
-		.remember = port_remember,
-		.remember_one_leg = port_remember_one_leg,
-		.remember_error = port_remember_error,
-		.remember_table = port_remember_table,
+		.save = harness_save,
 		.guard_reconnect = port_guard_reconnect,
-		.forget_interrupted = port_forget_interrupted,
 	};
 	bool was_up = it->up;
 
@@ -295,20 +318,25 @@ void harness_start(struct harness *harness, uint32_t node)
 	it->engine = engine_new(&settings, &ports, harness->now_ms);
 	for (size_t i = 0; i < ARRAY_SIZE(it->memory); i++)
 		if (it->memory[i].count > 0)
-			engine_recall(it->engine, it->memory[i].uuid, it->memory[i].nodes,
-				      it->memory[i].count);
+			harness_recall(it->engine,
+				       (struct saved){SAVED_ATTACHED, it->memory[i].uuid,
+						      .numbers = it->memory[i].nodes,
+						      .count = it->memory[i].count});
 	if (it->one_leg.count > 0)
-		engine_recall_one_leg(it->engine, it->one_leg.uuid, it->one_leg.luid,
-				      it->one_leg.regions, it->one_leg.count);
+		harness_recall(it->engine, (struct saved){SAVED_ONE_LEG, it->one_leg.uuid,
+							  .value = it->one_leg.luid,
+							  .numbers = it->one_leg.regions,
+							  .count = it->one_leg.count});
 	if (it->live_table)
-		engine_recall_table(it->engine, it->live_uuid, it->live_table);
+		harness_recall(it->engine,
+			       (struct saved){SAVED_LIVE, it->live_uuid, .value = it->live_table});
 	if (it->had_error)
-		engine_recall_error(it->engine, it->live_uuid);
+		harness_recall(it->engine, saved_flag(SAVED_ERROR, it->live_uuid, true));
 	if (harness->recall)
 		harness->recall(it);
 	it->reconnecting[0] = '\0';
 	if (it->interrupted[0])
-		engine_recall_interrupted(it->engine, it->interrupted);
+		harness_recall(it->engine, saved_flag(SAVED_INTERRUPTED, it->interrupted, true));
 	if (was_up)
 		harness_quorum(harness, node, QUORUM_YES);
 	else

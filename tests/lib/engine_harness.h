@@ -127,6 +127,15 @@ void harness_add_silent_legs(struct engine_ports *ports);
 void harness_add_caches(struct engine_ports *ports);
 /* Does not run the bus. `result` as for engine_legs_flushed(). */
 void harness_end_flush(struct harness_node *node, uint64_t serial, int result);
+/* The port `save`. A test's own one passes on to it what it does not keep. */
+void harness_save(void *context, const struct saved *saved);
+/* These assert that the engine takes it. */
+void harness_recall(struct engine *engine, struct saved saved);
+void harness_recall_bytes(struct engine *engine, enum saved_kind kind, const char *uuid,
+			  const void *bytes, size_t size);
+void harness_recall_devices(struct engine *engine, const char *uuid, uint32_t devices_id,
+			    uint64_t changeovers);
+void harness_recall_disk_set(struct engine *engine, const char *uuid, const struct disk_set *set);
 /* As if an earlier daemon had saved this record of the legs of HARNESS_UUID. */
 void harness_recall_legs(struct engine *engine, const struct legs_entry *entry);
 void harness_free(struct harness *harness);

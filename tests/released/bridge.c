@@ -128,7 +128,6 @@ TO_OLD(fencings);
 TO_OLD(hang_survey);
 TO_OLD(nodelist);
 TO_NEW(fencings);
-TO_NEW(nodelist);
 SAME_SIZE(hang_mirror);
 SAME_SIZE(hang_queue);
 SAME_SIZE(hang_use);
@@ -187,32 +186,9 @@ static void port_use_legs(void *context, const char *uuid, uint32_t configured_i
 {
 	ports_of(context)->use_legs(context, uuid, configured_id, NEW(legs_layout, layout));
 }
-
-static void port_keep_comparison(void *context, const char *uuid,
-				 const struct released_comparison *comparison)
-{
-	ports_of(context)->keep_comparison(context, uuid, NEW(comparison, comparison));
-}
-#endif
-
-#if KNOWS_DISKS
-static void port_keep_disk_set(void *context, const char *uuid, const struct released_disk_set *set)
-{
-	ports_of(context)->keep_disk_set(context, uuid, NEW(disk_set, set));
-}
 #endif
 
 #if KNOWS_FENCINGS
-static void port_keep_fencings(void *context, const struct released_fencings *fencings)
-{
-	ports_of(context)->keep_fencings(context, NEW(fencings, fencings));
-}
-
-static void port_keep_heard(void *context, const struct released_nodelist *nodes, uint64_t ring)
-{
-	ports_of(context)->keep_heard(context, NEW(nodelist, nodes), ring);
-}
-
 static bool port_guard_reconnect(void *context, const char *uuid,
 				 enum released_reconnect_guard guard)
 {
@@ -233,10 +209,218 @@ static void port_prepare(void *context, const char *uuid, uint64_t serial,
 }
 #endif
 
+/* --- the releases have a port and a call for each kind of saved state --- */
+
+#define SAVE(...) ports_of(context)->save(context, &(struct saved){__VA_ARGS__})
+
+static void port_remember(void *context, const char *uuid, const uint32_t *nodes, size_t count)
+{
+	SAVE(SAVED_ATTACHED, uuid, .numbers = nodes, .count = count);
+}
+
+static void port_remember_one_leg(void *context, const char *uuid, uint64_t luid,
+				  const uint32_t *regions, size_t count)
+{
+	SAVE(SAVED_ONE_LEG, uuid, .value = count ? luid : 0, .numbers = regions, .count = count);
+}
+
+static void port_met(void *context, const uint32_t *nodes, size_t count)
+{
+	SAVE(SAVED_KNOWN_NODES, .numbers = nodes, .count = count);
+}
+
+#if KNOWS_LEGS
+static void port_remember_table(void *context, const char *uuid, uint64_t luid)
+{
+	SAVE(SAVED_LIVE, uuid, .value = luid);
+}
+
+static void port_remember_suspended(void *context, const char *uuid, uint32_t devices_id)
+{
+	SAVE(SAVED_SUSPENDED, uuid, .numbers = &devices_id, .count = devices_id != 0);
+}
+
+static void port_keep_devices(void *context, const char *uuid, uint32_t id, uint64_t changeovers)
+{
+	uint8_t bytes[SAVED_DEVICES_BYTES];
+
+	saved_devices_encode((struct saved_devices){id, changeovers}, bytes);
+	SAVE(SAVED_DEVICES, uuid, .bytes = bytes, .size = sizeof(bytes));
+}
+
+static void port_keep_legs(void *context, const char *uuid, const void *bytes, size_t size)
+{
+	SAVE(SAVED_LEGS, uuid, .bytes = bytes, .size = size);
+}
+
+static void port_keep_comparison(void *context, const char *uuid,
+				 const struct released_comparison *comparison)
+{
+	struct bytes_buffer buffer = {0};
+
+	comparison_encode(NEW(comparison, comparison), &buffer);
+	SAVE(SAVED_COMPARISON, uuid, .bytes = buffer.data, .size = buffer.size);
+	bytes_free(&buffer);
+}
+
+static void recall_legs(struct released_engine *engine, const struct saved *saved)
+{
+	struct saved_devices used;
+	struct comparison comparison;
+	struct bytes_reader reader;
+
+	if (saved->kind == SAVED_LIVE)
+		released_engine_recall_table(engine, saved->uuid, saved->value);
+	if (saved->kind == SAVED_SUSPENDED)
+		released_engine_recall_suspended(engine, saved->uuid, saved->numbers[0]);
+	if (saved->kind == SAVED_DEVICES && saved_devices_decode(saved, &used))
+		released_engine_recall_devices(engine, saved->uuid, used.devices_id,
+					       used.changeovers);
+	if (saved->kind == SAVED_LEGS)
+		released_engine_recall_legs(engine, saved->uuid, saved->bytes, saved->size);
+	if (saved->kind != SAVED_COMPARISON)
+		return;
+	bytes_reader_init(&reader, saved->bytes, saved->size);
+	comparison_decode(&reader, &comparison);
+	released_engine_recall_comparison(engine, saved->uuid, OLD(comparison, &comparison));
+}
+#endif
+
+#if KNOWS_DISKS
+static void port_keep_disk_set(void *context, const char *uuid, const struct released_disk_set *set)
+{
+	struct bytes_buffer buffer = {0};
+
+	disk_set_save(NEW(disk_set, set), 0, &buffer);
+	SAVE(SAVED_DISK_SET, uuid, .bytes = buffer.data, .size = buffer.size);
+	bytes_free(&buffer);
+}
+
+static void port_keep_witness(void *context, const void *bytes, size_t size)
+{
+	SAVE(SAVED_WITNESS, .bytes = bytes, .size = size);
+}
+
+static void port_forget_interrupted(void *context, const char *uuid)
+{
+	SAVE(SAVED_INTERRUPTED, .uuid = uuid);
+}
+
+static void recall_disks(struct released_engine *engine, const struct saved *saved)
+{
+	struct disk_set set;
+	uint32_t node;
+
+	if (saved->kind == SAVED_WITNESS)
+		released_engine_recall_witness(engine, saved->bytes, saved->size);
+	if (saved->kind == SAVED_INTERRUPTED)
+		released_engine_recall_interrupted(engine, saved->uuid);
+	if (saved->kind != SAVED_DISK_SET || !disk_set_load(saved->bytes, saved->size, &set, &node))
+		return;
+	released_engine_recall_disk_set(engine, saved->uuid, OLD(disk_set, &set));
+	disk_set_free(&set);
+}
+#endif
+
+#if KNOWS_FENCINGS
+static void port_remember_unattended(void *context, const char *uuid, const uint32_t *nodes,
+				     size_t count)
+{
+	SAVE(SAVED_UNATTENDED, uuid, .numbers = nodes, .count = count);
+}
+
+static void port_remember_error(void *context, const char *uuid, bool had_error)
+{
+	SAVE(SAVED_ERROR, uuid, .numbers = &(uint32_t){1}, .count = had_error);
+}
+
+static void port_keep_generations(void *context, const char *uuid, const void *bytes, size_t size)
+{
+	SAVE(SAVED_GENERATIONS, uuid, .bytes = bytes, .size = size);
+}
+
+static void port_keep_fencings(void *context, const struct released_fencings *fencings)
+{
+	uint32_t numbers[FENCINGS_NUMBERS_MAX];
+	size_t count = fencings_encode(NEW(fencings, fencings), numbers);
+
+	SAVE(SAVED_FENCINGS, .numbers = numbers, .count = count);
+}
+
+static void port_keep_heard(void *context, const struct released_nodelist *nodes, uint64_t ring)
+{
+	SAVE(SAVED_HEARD, .value = ring, .numbers = nodes->nodes, .count = nodes->count);
+}
+
+static void port_keep_serving_ring(void *context, uint64_t ring)
+{
+	SAVE(SAVED_SERVING_RING, .value = ring);
+}
+
+static void port_keep_up_to_date_ring(void *context, uint64_t ring)
+{
+	SAVE(SAVED_UP_TO_DATE_RING, .value = ring);
+}
+
+static void recall_fencings(struct released *released, const struct saved *saved)
+{
+	struct released_engine *engine = released->engine;
+	struct nodelist heard = {0};
+
+	if (saved->kind == SAVED_UNATTENDED)
+		released_engine_recall_unattended(engine, saved->uuid, saved->numbers,
+						  saved->count);
+	if (saved->kind == SAVED_ERROR)
+		released_engine_recall_error(engine, saved->uuid);
+	if (saved->kind == SAVED_GENERATIONS)
+		released_engine_recall_generations(engine, saved->uuid, saved->bytes, saved->size);
+	if (saved->kind == SAVED_UP_TO_DATE_RING)
+		released_engine_recall_up_to_date_ring(engine, saved->value);
+	if (saved->kind == SAVED_FENCINGS)
+		released->fencings = fencings_decode(saved->numbers, saved->count);
+	if (saved->kind == SAVED_FENCINGS || saved->kind == SAVED_SERVING_RING)
+		released_engine_recall_fencings(engine, OLD(fencings, &released->fencings),
+						saved->value);
+	if (saved->kind != SAVED_HEARD)
+		return;
+	for (size_t i = 0; i < saved->count; i++)
+		nodelist_add(&heard, saved->numbers[i]);
+	released_engine_recall_heard(engine, OLD(nodelist, &heard), saved->value);
+}
+#endif
+
+WRAP(bool, engine_recall, struct engine *engine, const struct saved *saved)
+{
+	struct released *released = released_of(engine);
+
+	if (!released)
+		return __real_engine_recall(engine, saved);
+	if (saved->kind == SAVED_ATTACHED)
+		released_engine_recall(released->engine, saved->uuid, saved->numbers, saved->count);
+	if (saved->kind == SAVED_ONE_LEG)
+		released_engine_recall_one_leg(released->engine, saved->uuid, saved->value,
+					       saved->numbers, saved->count);
+	if (saved->kind == SAVED_KNOWN_NODES)
+		released_engine_recall_met(released->engine, saved->numbers, saved->count);
+#if KNOWS_LEGS
+	recall_legs(released->engine, saved);
+#endif
+#if KNOWS_DISKS
+	recall_disks(released->engine, saved);
+#endif
+#if KNOWS_FENCINGS
+	recall_fencings(released, saved);
+#endif
+	return true;
+}
+
+/* --- all ports --- */
+
 /* A port whose type is the same in both versions is called directly. */
 #define SHARE_PORT(name) \
 	to.name = _Generic(from->name, __typeof__(to.name) : from->name, default : NULL);
 #define TRANSLATE_PORT(name) to.name = from->name ? port_##name : NULL
+#define SAVING_PORT(name)    to.name = port_##name;
 #define CHECK_PORT(name)     assert(!to.name == !from->name);
 
 static struct released_engine_ports old_ports(const struct engine_ports *from)
@@ -244,23 +428,19 @@ static struct released_engine_ports old_ports(const struct engine_ports *from)
 	struct released_engine_ports to;
 
 	MEMBERS_OF_engine_ports(SHARE_PORT);
+	SAVING_PORTS(SAVING_PORT);
 	TRANSLATE_PORT(reply);
 	TRANSLATE_PORT(disk);
 	TRANSLATE_PORT(report);
-#if KNOWS_FENCINGS
-	TRANSLATE_PORT(keep_fencings);
-	TRANSLATE_PORT(keep_heard);
-#elif KNOWS_LEGS
+#if KNOWS_LEGS && !KNOWS_FENCINGS
 	TRANSLATE_PORT(flush_legs);
 #endif
 #if KNOWS_LEGS
 	TRANSLATE_PORT(look_at_legs);
 	TRANSLATE_PORT(change_legs);
 	TRANSLATE_PORT(use_legs);
-	TRANSLATE_PORT(keep_comparison);
 #endif
 #if KNOWS_DISKS
-	TRANSLATE_PORT(keep_disk_set);
 	TRANSLATE_PORT(guard_reconnect);
 #endif
 #if KNOWS_PROPOSALS
@@ -341,12 +521,6 @@ WRAP(void, engine_free, struct engine *engine)
 	TRANSLATE(void, name, (uint64_t now_ms, const char *uuid, int result), \
 		  (now_ms, uuid, result), (now_ms, uuid, OLD_RESULT(result)))
 
-FORWARD(void, engine_recall, (const char *uuid, const uint32_t *nodes, size_t count),
-	(uuid, nodes, count))
-FORWARD(void, engine_recall_one_leg,
-	(const char *uuid, uint64_t luid, const uint32_t *regions, size_t count),
-	(uuid, luid, regions, count))
-FORWARD(void, engine_recall_met, (const uint32_t *nodes, size_t count), (nodes, count))
 FORWARD(void, engine_disconnected, (uint64_t now_ms), (now_ms))
 FORWARD_RESULT(engine_device_cycled)
 FORWARD(int, engine_fenced, (uint64_t now_ms, uint32_t node), (now_ms, node))
@@ -389,12 +563,6 @@ WRAP(void, engine_message, struct engine *engine, uint64_t now_ms, uint32_t node
 }
 
 #if KNOWS_LEGS
-FORWARD(void, engine_recall_table, (const char *uuid, uint64_t luid), (uuid, luid))
-FORWARD(void, engine_recall_suspended, (const char *uuid, uint32_t id), (uuid, id))
-FORWARD(void, engine_recall_devices, (const char *uuid, uint32_t id, uint64_t changeovers),
-	(uuid, id, changeovers))
-FORWARD(void, engine_recall_legs, (const char *uuid, const void *bytes, size_t size),
-	(uuid, bytes, size))
 FORWARD_RESULT(engine_device_suspended)
 FORWARD_RESULT(engine_errors_read)
 FORWARD_RESULT(engine_live_found)
@@ -412,8 +580,6 @@ FORWARD(int, engine_watch_region,
 	(now_ms, uuid, region, watch))
 FORWARD(int, engine_end_watch, (uint64_t now_ms, uint64_t watch, uint64_t call),
 	(now_ms, watch, call))
-TRANSLATE(void, engine_recall_comparison, (const char *uuid, const struct comparison *comparison),
-	  (uuid, comparison), (uuid, OLD(comparison, comparison)))
 TRANSLATE(int, engine_compared,
 	  (uint64_t now_ms, const char *uuid, const struct comparison *comparison),
 	  (now_ms, uuid, comparison), (now_ms, uuid, OLD(comparison, comparison)))
@@ -444,10 +610,6 @@ QUERY(bool, legs_is_missed, (const char *uuid, uint32_t region), (uuid, region))
 #endif
 
 #if KNOWS_DISKS
-FORWARD(void, engine_recall_witness, (const void *bytes, size_t size), (bytes, size))
-FORWARD(void, engine_recall_interrupted, (const char *uuid), (uuid))
-TRANSLATE(void, engine_recall_disk_set, (const char *uuid, const struct disk_set *set), (uuid, set),
-	  (uuid, OLD(disk_set, set)))
 TRANSLATE(void, engine_disks_identified,
 	  (uint64_t now_ms, const char *uuid, int result, const struct disk_list *list),
 	  (now_ms, uuid, result, list), (now_ms, uuid, result, OLD(disk_list, list)))
@@ -475,21 +637,11 @@ WRAP(void, engine_start_mirror, struct engine *engine, uint64_t now_ms, const ch
 }
 
 #if KNOWS_FENCINGS
-FORWARD(void, engine_recall_unattended, (const char *uuid, const uint32_t *nodes, size_t count),
-	(uuid, nodes, count))
-FORWARD(void, engine_recall_error, (const char *uuid), (uuid))
-FORWARD(void, engine_recall_up_to_date_ring, (uint64_t ring), (ring))
-FORWARD(void, engine_recall_generations, (const char *uuid, const void *bytes, size_t size),
-	(uuid, bytes, size))
 FORWARD(void, engine_arrived, (uint64_t ring, const uint32_t *nodes, size_t count),
 	(ring, nodes, count))
 FORWARD(void, engine_trust_labels, (const char *uuid), (uuid))
 FORWARD(void, engine_legs_flushed, (uint64_t now_ms, const char *uuid, uint64_t serial, int result),
 	(now_ms, uuid, serial, result))
-TRANSLATE(void, engine_recall_fencings, (const struct fencings *fencings, uint64_t ring),
-	  (fencings, ring), (OLD(fencings, fencings), ring))
-TRANSLATE(void, engine_recall_heard, (const struct nodelist *nodes, uint64_t ring), (nodes, ring),
-	  (OLD(nodelist, nodes), ring))
 TRANSLATE(void, engine_learn_generations,
 	  (uint64_t now_ms, const char *uuid, const struct label_generations *generations),
 	  (now_ms, uuid, generations), (now_ms, uuid, (const void *)generations))
@@ -530,7 +682,6 @@ WRAP(void, engine_propose, struct engine *engine, uint64_t now_ms, const char *u
 }
 
 #if KNOWS_PROPOSALS
-FORWARD(void, engine_recall_wrong_disks, (const char *uuid), (uuid))
 TRANSLATE(void, engine_prepared,
 	  (uint64_t now_ms, const char *uuid, uint64_t serial, const struct vote *vote),
 	  (now_ms, uuid, serial, vote), (now_ms, uuid, serial, OLD(vote, vote)))

@@ -33,6 +33,7 @@ struct released {
 	uint64_t lineage; /* in its last HELLO */
 	/* They came from another partition, and have not answered a state exchange since. */
 	struct nodelist merged;
+	struct fencings fencings; /* as recalled: the release takes them together with a ring */
 	struct released *next;
 };
 

@@ -107,17 +107,30 @@ struct seen {
 	size_t logs;
 	size_t count;
 	uint32_t numbers[8];
+	uint64_t value;
 };
 
-static void take(void *context, const char *uuid, const uint32_t *numbers, size_t count)
+static bool take(void *context, const struct saved *saved)
 {
 	struct seen *seen = context;
 
-	assert_string_equal(uuid, UUID);
-	assert_true(count <= ARRAY_SIZE(seen->numbers));
-	memcpy(seen->numbers, numbers, count * sizeof(*numbers));
-	seen->count = count;
+	if (saved->uuid)
+		assert_string_equal(saved->uuid, UUID);
+	assert_true(saved->count <= ARRAY_SIZE(seen->numbers));
+	memcpy(seen->numbers, saved->numbers, saved->count * sizeof(*saved->numbers));
+	seen->count = saved->count;
+	seen->value = saved->value;
 	seen->logs++;
+	return true;
+}
+
+static struct seen load(enum saved_kind kind)
+{
+	struct seen seen = {0};
+
+	run_state_load(kind, &seen, take);
+	assert_int_equal(seen.logs, 1);
+	return seen;
 }
 
 static void the_nodes_of_a_log_are_read(void **state)
@@ -125,7 +138,7 @@ static void the_nodes_of_a_log_are_read(void **state)
 	struct seen seen = {0};
 
 	(void)state;
-	run_state_load(RUN_STATE_ATTACHED, &seen, take);
+	run_state_load(SAVED_ATTACHED, &seen, take);
 	assert_int_equal(seen.logs, 1);
 	assert_int_equal(seen.count, 3);
 	assert_int_equal(seen.numbers[2], 3);
@@ -135,13 +148,11 @@ static void regions_on_one_leg_are_read(void **state)
 {
 	struct seen seen = {0};
 	const uint32_t *regions = seen.numbers;
-	uint64_t luid;
 
 	(void)state;
-	run_state_load(RUN_STATE_ONE_LEG, &seen, take);
+	run_state_load(SAVED_ONE_LEG, &seen, take);
 	assert_int_equal(seen.logs, 1);
-	assert_true(run_state_split_one_leg(&luid, &regions, &seen.count));
-	assert_int_equal(luid, LUID);
+	assert_int_equal(seen.value, LUID);
 	assert_int_equal(seen.count, 2);
 	assert_int_equal(regions[0], 5);
 	assert_int_equal(regions[1], 100);
@@ -149,12 +160,12 @@ static void regions_on_one_leg_are_read(void **state)
 
 static void the_nodes_that_were_met_are_read(void **state)
 {
-	uint32_t nodes[8];
+	const struct seen seen = load(SAVED_KNOWN_NODES);
 
 	(void)state;
-	assert_int_equal(run_state_load_met(nodes, ARRAY_SIZE(nodes)), 3);
-	assert_int_equal(nodes[0], 1);
-	assert_int_equal(nodes[2], 3);
+	assert_int_equal(seen.count, 3);
+	assert_int_equal(seen.numbers[0], 1);
+	assert_int_equal(seen.numbers[2], 3);
 }
 
 /*
@@ -170,12 +181,12 @@ static void a_held_table_and_the_live_one_are_read(void **state)
 	struct seen seen = {0};
 
 	(void)state;
-	run_state_load(RUN_STATE_SUSPENDED, &seen, take);
+	run_state_load(SAVED_SUSPENDED, &seen, take);
 	assert_int_equal(seen.logs, 1);
 	assert_int_equal(seen.numbers[0], 5);
-	run_state_load(RUN_STATE_LIVE, &seen, take);
+	run_state_load(SAVED_LIVE, &seen, take);
 	assert_int_equal(seen.logs, 2);
-	assert_int_equal(run_state_live(seen.numbers, seen.count), 2527654400U);
+	assert_int_equal(seen.value, 2527654400U);
 }
 
 static void the_configured_table_and_its_disks_are_read(void **state)
@@ -221,7 +232,7 @@ static void take_record(void *context, const char *uuid, const void *bytes, size
 }
 
 /* For the caller to free. */
-static struct bytes_buffer load_record(enum legs_file what, struct bytes_reader *reader)
+static struct bytes_buffer load_record(enum saved_kind what, struct bytes_reader *reader)
 {
 	struct bytes_buffer record = {0};
 
@@ -248,26 +259,27 @@ static void assert_first_leg_is_out(struct bytes_reader *reader)
 static void the_records_of_legs_are_read(void **state)
 {
 	struct bytes_reader reader;
-	struct bytes_buffer record = load_record(LEGS_FILE_USE, &reader);
+	struct bytes_buffer record = load_record(SAVED_LEGS, &reader);
 	struct harness *harness = harness_new_with(1, NULL, harness_add_silent_legs);
 	struct engine *engine = harness_node(harness, 1)->engine;
 	struct outages outages = {0};
 
 	(void)state;
 	assert_first_leg_is_out(&reader);
-	engine_recall_legs(engine, UUID, record.data, record.size);
+	assert_true(engine_recall(engine, &(struct saved){SAVED_LEGS, UUID, .bytes = record.data,
+							  .size = record.size}));
 	assert_int_equal(engine_first_leg(engine, UUID, 5), 1);
 	harness_free(harness);
 	bytes_free(&record);
 
-	record = load_record(LEGS_FILE_OUTAGES, &reader);
+	record = load_record(SAVED_OUTAGES, &reader);
 	outages_decode(&outages, UUID, record.data, record.size);
 	assert_non_null(outages_find(&outages, UUID, 0));
 	assert_int_equal(outages_find(&outages, UUID, 0)->node_count, 3);
 	outages_free(&outages);
 	bytes_free(&record);
 
-	record = load_record(LEGS_FILE_DEVICES, &reader);
+	record = load_record(SAVED_DEVICES, &reader);
 	assert_int_equal(bytes_get_u32(&reader), DEGRADED_ID);
 	assert_int_equal(bytes_get_u64(&reader), 1);
 	assert_true(bytes_reader_done(&reader));
@@ -296,7 +308,7 @@ static void assert_result(enum result_file file, uint64_t place)
 static void the_records_of_comparisons_are_read(void **state)
 {
 	struct bytes_reader reader;
-	struct bytes_buffer record = load_record(LEGS_FILE_COMPARISON, &reader);
+	struct bytes_buffer record = load_record(SAVED_COMPARISON, &reader);
 	struct comparison comparison;
 
 	(void)state;
@@ -329,8 +341,8 @@ static void the_disk_set_and_the_witness_are_read(void **state)
 	uint32_t node;
 
 	(void)state;
-	legs_file_load(LEGS_FILE_DISK_SET, &file, take_record);
-	assert_true(disk_set_file_decode(file.data, file.size, &set, &node));
+	legs_file_load(SAVED_DISK_SET, &file, take_record);
+	assert_true(disk_set_load(file.data, file.size, &set, &node));
 	assert_int_equal(node, 3);
 	assert_int_equal(set.shape.devices_id, 5);
 	assert_int_equal(set.shape.size_sectors, 131072);
@@ -340,7 +352,7 @@ static void the_disk_set_and_the_witness_are_read(void **state)
 	disk_set_free(&set);
 
 	bytes_reset(&file);
-	legs_file_load(LEGS_FILE_WITNESS, &file, take_witness);
+	legs_file_load(SAVED_WITNESS, &file, take_witness);
 	assert_int_equal(disks_message_decode(file.data, file.size, false, &witness), 0);
 	assert_true(witness.is_witness);
 	assert_int_equal(witness.nodes.count, 3);
@@ -535,21 +547,21 @@ static void the_saved_files_of_a_labelled_mirror_are_read(void **state)
 	struct legs_entry entry;
 
 	(void)state;
-	legs_file_load(LEGS_FILE_LABEL, &file, take_labelled);
+	legs_file_load(SAVED_LABEL, &file, take_labelled);
 	assert_int_equal(file.size, LABEL_BLOCK_BYTES);
 	assert_int_equal(label_record_decode(file.data, &record), LABEL_VALID);
 	assert_string_equal(record.members[1].id, COMPLETE_ID);
 
-	legs_file_load(LEGS_FILE_USE, &file, take_labelled);
+	legs_file_load(SAVED_LEGS, &file, take_labelled);
 	assert_true(legs_entry_load(file.data, file.size, &entry));
 	assert_false(legs_uses(&entry.layout, 0));
 	assert_true(legs_is_complete(&entry.layout, 1));
 
-	legs_file_load(LEGS_FILE_GENERATIONS, &file, take_labelled);
+	legs_file_load(SAVED_GENERATIONS, &file, take_labelled);
 	assert_true(label_generations_decode(file.data, file.size, &generations));
 	assert_int_equal(label_generations_find(&generations, STALE_ID), 8);
 
-	legs_file_load(LEGS_FILE_PREFERENCE, &file, take_labelled);
+	legs_file_load(SAVED_PREFERENCE, &file, take_labelled);
 	assert_int_equal(file.size, strlen(COMPLETE_ID));
 	assert_memory_equal(file.data, COMPLETE_ID, file.size);
 	bytes_free(&file);
@@ -575,17 +587,18 @@ static void the_published_files_of_a_labelled_mirror_are_read(void **state)
 
 static void fencings_and_rings_are_read(void **state)
 {
-	const struct fencings fencings = run_state_load_fencings();
-	struct nodelist heard;
+	const struct seen saved = load(SAVED_FENCINGS);
+	const struct fencings fencings = fencings_decode(saved.numbers, saved.count);
+	const struct seen heard = load(SAVED_HEARD);
 
 	(void)state;
 	assert_int_equal(fencings.count, 1);
 	assert_int_equal(fencings.entries[0].node, 3);
-	assert_int_equal(run_state_load_heard(&heard), 17);
-	assert_true(nodelist_has(&heard, 2));
-	assert_false(nodelist_has(&heard, 3));
-	assert_int_equal(run_state_load_ring(RING_SERVING), 17);
-	assert_int_equal(run_state_load_ring(RING_UP_TO_DATE), 17);
+	assert_int_equal(heard.value, 17);
+	assert_int_equal(heard.count, 1);
+	assert_int_equal(heard.numbers[0], 2);
+	assert_int_equal(load(SAVED_SERVING_RING).value, 17);
+	assert_int_equal(load(SAVED_UP_TO_DATE_RING).value, 17);
 }
 
 #define OF_RELEASE(commit, test)                                      \

@@ -49,16 +49,12 @@ static void port_use(void *context, const char *uuid, uint32_t configured_id,
 	machine_of(context)->uses = true;
 }
 
-static void port_keep_set(void *context, const char *uuid, const struct disk_set *set)
+static void port_keep_set(void *context, const struct saved *saved)
 {
-	(void)uuid;
-	disk_set_free(&machine_of(context)->set);
-	disk_set_copy(&machine_of(context)->set, set);
-}
+	uint32_t node;
 
-static void port_keep_witness(void *context, const void *bytes, size_t size)
-{
-	(void)context, (void)bytes, (void)size;
+	disk_set_free(&machine_of(context)->set);
+	assert_true(disk_set_load(saved->bytes, saved->size, &machine_of(context)->set, &node));
 }
 
 static void port_keep_legs(void *context, const char *uuid, const void *bytes, size_t size)
@@ -83,6 +79,15 @@ static void port_prepare(void *context, const char *uuid, uint64_t serial,
 	machine_of(context)->preparations++;
 }
 
+static void port_save(void *context, const struct saved *saved)
+{
+	if (saved->kind == SAVED_LEGS)
+		port_keep_legs(context, saved->uuid, saved->bytes, saved->size);
+	if (saved->kind == SAVED_DISK_SET)
+		port_keep_set(context, saved);
+	harness_save(context, saved);
+}
+
 static void add_ports(struct engine_ports *ports)
 {
 	if (machine_of(ports->context)->has_cache)
@@ -91,10 +96,8 @@ static void add_ports(struct engine_ports *ports)
 	ports->change_legs = port_change;
 	ports->use_legs = port_use;
 	ports->prefer_leg = port_prefer;
-	ports->keep_legs = port_keep_legs;
+	ports->save = port_save;
 	ports->identify_disks = port_identify;
-	ports->keep_disk_set = port_keep_set;
-	ports->keep_witness = port_keep_witness;
 	ports->prepare = machine_of(ports->context)->is_older ? NULL : port_prepare;
 }
 
@@ -212,7 +215,7 @@ static void recall(struct harness_node *node)
 
 	if (!machine->entry.epoch)
 		return;
-	engine_recall_disk_set(node->engine, HARNESS_UUID, &machine->set);
+	harness_recall_disk_set(node->engine, HARNESS_UUID, &machine->set);
 	harness_recall_legs(node->engine, &machine->entry);
 }
 

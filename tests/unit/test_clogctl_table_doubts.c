@@ -113,7 +113,7 @@ static void record_first_leg_out(struct table_disk *log)
 		put_log(log, "m", entry.layout.devices_id);
 		disklog_note_encode(buffer.data, buffer.size, log->probe.first_sector);
 	} else {
-		assert_int_equal(legs_file_store(LEGS_FILE_USE, "m", buffer.data, buffer.size), 0);
+		assert_int_equal(legs_file_store(SAVED_LEGS, "m", buffer.data, buffer.size), 0);
 	}
 	bytes_free(&buffer);
 }
@@ -313,7 +313,7 @@ static void a_record_is_evidence_where_no_log_can_be_read(void **state)
 
 	(void)state;
 	age_disks();
-	assert_int_equal(legs_file_store(LEGS_FILE_DEVICES, "m", used, sizeof(used)), 0);
+	assert_int_equal(legs_file_store(SAVED_DEVICES, "m", used, sizeof(used)), 0);
 	assert_refused("leg B");
 	log_disk.probe = (struct disk_probe){.error = -EIO};
 	assert_accepted();

@@ -260,7 +260,7 @@ static void a_set_is_read_only_as_it_was_written(void **state)
 	uint32_t node;
 
 	(void)state;
-	disk_set_file_encode(&set, 3, &buffer);
+	disk_set_save(&set, 3, &buffer);
 	assert_int_equal(disk_set_file_publish("m", buffer.data, buffer.size), 0);
 	assert_true(disk_set_file_load("m", &read, &node));
 	assert_int_equal(node, 3);
@@ -269,9 +269,9 @@ static void a_set_is_read_only_as_it_was_written(void **state)
 	disk_set_file_withdraw_all();
 	assert_false(disk_set_file_load("m", &read, &node));
 	for (size_t size = 0; size < buffer.size; size++)
-		assert_false(disk_set_file_decode(buffer.data, size, &read, &node));
+		assert_false(disk_set_load(buffer.data, size, &read, &node));
 	buffer.data[0]++;
-	assert_false(disk_set_file_decode(buffer.data, buffer.size, &read, &node));
+	assert_false(disk_set_load(buffer.data, buffer.size, &read, &node));
 	bytes_free(&buffer);
 }
 

@@ -9,16 +9,35 @@
 
 static struct comparison kept; /* by the last daemon that had something to keep */
 
-static void port_keep(void *context, const char *uuid, const struct comparison *comparison)
+static void keep(const struct saved *saved)
 {
-	(void)context;
-	assert_string_equal(uuid, HARNESS_UUID);
-	kept = *comparison;
+	struct bytes_reader reader;
+
+	assert_string_equal(saved->uuid, HARNESS_UUID);
+	bytes_reader_init(&reader, saved->bytes, saved->size);
+	comparison_decode(&reader, &kept);
+	assert_true(bytes_reader_done(&reader));
+}
+
+static void recall(struct engine *engine, const struct comparison *comparison)
+{
+	struct bytes_buffer buffer = {0};
+
+	comparison_encode(comparison, &buffer);
+	harness_recall_bytes(engine, SAVED_COMPARISON, HARNESS_UUID, buffer.data, buffer.size);
+	bytes_free(&buffer);
+}
+
+static void port_save(void *context, const struct saved *saved)
+{
+	if (saved->kind == SAVED_COMPARISON)
+		keep(saved);
+	harness_save(context, saved);
 }
 
 static void add_ports(struct engine_ports *ports)
 {
-	ports->keep_comparison = port_keep;
+	ports->save = port_save;
 }
 
 static void compare(struct harness *harness, uint32_t node, uint64_t at_s, uint64_t regions,
@@ -105,7 +124,7 @@ static void what_an_earlier_daemon_kept_is_told(void **state)
 	compare(harness, 1, 1000, 128, 0);
 	harness_kill(harness, 2);
 	harness_start(harness, 2);
-	engine_recall_comparison(harness_node(harness, 2)->engine, HARNESS_UUID, &comparison);
+	recall(harness_node(harness, 2)->engine, &comparison);
 	harness_run(harness);
 	harness_advance(harness, 5000);
 	expect(harness, 1, 2, 3000, 5);

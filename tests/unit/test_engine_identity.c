@@ -59,34 +59,18 @@ static void port_hold(void *context, const char *uuid, uint32_t devices_id, bool
 	machine_of(context)->suspensions++;
 }
 
-static void port_remember_wrong_disks(void *context, const char *uuid, uint32_t devices_id)
+static void port_keep_set(void *context, const struct saved *saved)
 {
-	(void)uuid, (void)devices_id;
-	machine_of(context)->has_wrong_disks = true;
-}
+	uint32_t node;
 
-static void port_keep_set(void *context, const char *uuid, const struct disk_set *set)
-{
-	(void)uuid;
 	disk_set_free(&machine_of(context)->set);
-	disk_set_copy(&machine_of(context)->set, set);
+	assert_true(disk_set_load(saved->bytes, saved->size, &machine_of(context)->set, &node));
 }
 
 static void port_keep_witness(void *context, const void *bytes, size_t size)
 {
 	bytes_reset(&machine_of(context)->witness);
 	bytes_put_raw(&machine_of(context)->witness, bytes, size);
-}
-
-static void port_keep_up_to_date_ring(void *context, uint64_t ring)
-{
-	machine_of(context)->up_to_date_ring = ring;
-}
-
-static void port_met(void *context, const uint32_t *nodes, size_t count)
-{
-	(void)nodes;
-	machine_of(context)->met_count = count;
 }
 
 static void port_keep_legs(void *context, const char *uuid, const void *bytes, size_t size)
@@ -96,13 +80,6 @@ static void port_keep_legs(void *context, const char *uuid, const void *bytes, s
 	bytes_put_raw(&machine_of(context)->record, bytes, size);
 }
 
-static void port_keep_devices(void *context, const char *uuid, uint32_t devices_id,
-			      uint64_t changeovers)
-{
-	(void)uuid, (void)devices_id, (void)changeovers;
-	machine_of(context)->has_used = true;
-}
-
 static void port_prepare(void *context, const char *uuid, uint64_t serial,
 			 const struct proposal *proposal)
 {
@@ -110,19 +87,32 @@ static void port_prepare(void *context, const char *uuid, uint64_t serial,
 	fail();
 }
 
+static void port_save(void *context, const struct saved *saved)
+{
+	if (saved->kind == SAVED_LEGS)
+		port_keep_legs(context, saved->uuid, saved->bytes, saved->size);
+	if (saved->kind == SAVED_DISK_SET)
+		port_keep_set(context, saved);
+	if (saved->kind == SAVED_WITNESS)
+		port_keep_witness(context, saved->bytes, saved->size);
+	if (saved->kind == SAVED_SUSPENDED)
+		machine_of(context)->has_wrong_disks |= saved->count > 1;
+	if (saved->kind == SAVED_UP_TO_DATE_RING)
+		machine_of(context)->up_to_date_ring = saved->value;
+	if (saved->kind == SAVED_KNOWN_NODES)
+		machine_of(context)->met_count = saved->count;
+	if (saved->kind == SAVED_DEVICES)
+		machine_of(context)->has_used = true;
+	harness_save(context, saved);
+}
+
 static void add_ports(struct engine_ports *ports)
 {
 	harness_add_silent_legs(ports);
 	ports->look_at_legs = port_look;
 	ports->suspend_device = port_hold;
-	ports->remember_wrong_disks = port_remember_wrong_disks;
+	ports->save = port_save;
 	ports->identify_disks = port_identify;
-	ports->keep_disk_set = port_keep_set;
-	ports->keep_witness = port_keep_witness;
-	ports->keep_up_to_date_ring = port_keep_up_to_date_ring;
-	ports->met = port_met;
-	ports->keep_legs = port_keep_legs;
-	ports->keep_devices = port_keep_devices;
 	ports->prepare = port_prepare;
 }
 
@@ -132,18 +122,21 @@ static void recall(struct harness_node *node)
 	struct nodelist met = {.nodes = {1, 2, 3}, .count = NODES};
 
 	nodelist_drop(&met, machine->unmet);
-	engine_recall_up_to_date_ring(node->engine, machine->up_to_date_ring);
+	harness_recall(node->engine,
+		       (struct saved){SAVED_UP_TO_DATE_RING, .value = machine->up_to_date_ring});
 	if (node->starts > 1)
-		engine_recall_met(node->engine, met.nodes, met.count);
+		harness_recall(node->engine, (struct saved){SAVED_KNOWN_NODES, .numbers = met.nodes,
+							    .count = met.count});
 	if (machine->set.generation)
-		engine_recall_disk_set(node->engine, HARNESS_UUID, &machine->set);
+		harness_recall_disk_set(node->engine, HARNESS_UUID, &machine->set);
 	if (machine->has_used)
-		engine_recall_devices(node->engine, HARNESS_UUID, 5, 0);
+		harness_recall_devices(node->engine, HARNESS_UUID, 5, 0);
 	if (machine->witness.size)
-		engine_recall_witness(node->engine, machine->witness.data, machine->witness.size);
+		harness_recall_bytes(node->engine, SAVED_WITNESS, NULL, machine->witness.data,
+				     machine->witness.size);
 	if (machine->record.size)
-		engine_recall_legs(node->engine, HARNESS_UUID, machine->record.data,
-				   machine->record.size);
+		harness_recall_bytes(node->engine, SAVED_LEGS, HARNESS_UUID, machine->record.data,
+				     machine->record.size);
 }
 
 static void answer(struct harness *harness, uint32_t node)
@@ -350,8 +343,9 @@ static void a_new_daemon_leaves_a_table_with_wrong_disks_suspended(void **state)
 	assert_true(machines[3].has_wrong_disks);
 	harness_kill(harness, 3);
 	harness_start(harness, 3);
-	engine_recall_suspended(harness_node(harness, 3)->engine, HARNESS_UUID, 5);
-	engine_recall_wrong_disks(harness_node(harness, 3)->engine, HARNESS_UUID);
+	harness_recall(harness_node(harness, 3)->engine,
+		       (struct saved){SAVED_SUSPENDED, HARNESS_UUID, .numbers = (uint32_t[]){5, 1},
+				      .count = 2});
 	wait_ms(harness, 5000);
 	assert_string_equal(harness_log(harness, 3).state, "refused");
 }
@@ -582,8 +576,9 @@ static void a_node_that_is_overruled_later_gets_the_disks_too(void **state)
 	struct engine *engine = harness_node(harness, 3)->engine;
 
 	save_unused_disks(harness, 1);
-	engine_recall_legs(engine, HARNESS_UUID, machines[3].record.data, machines[3].record.size);
-	engine_recall_disk_set(engine, HARNESS_UUID, &machines[3].set);
+	harness_recall_bytes(engine, SAVED_LEGS, HARNESS_UUID, machines[3].record.data,
+			     machines[3].record.size);
+	harness_recall_disk_set(engine, HARNESS_UUID, &machines[3].set);
 	stop(harness, 1);
 	stop(harness, 2);
 	assert_int_equal(start(harness, 1, table_of_record(1)), 0);

@@ -88,12 +88,19 @@ static void port_keep(void *context, const char *uuid, const void *bytes, size_t
 	lab.saved[node][index_of(uuid)].size = size;
 }
 
+static void port_save(void *context, const struct saved *saved)
+{
+	if (saved->kind == SAVED_LEGS)
+		port_keep(context, saved->uuid, saved->bytes, saved->size);
+	harness_save(context, saved);
+}
+
 static void add_ports(struct engine_ports *ports)
 {
 	ports->look_at_legs = port_look;
 	ports->change_legs = port_change;
 	ports->use_legs = port_use;
-	ports->keep_legs = port_keep;
+	ports->save = port_save;
 }
 
 static const char *constructor(uint32_t devices_id)
@@ -177,9 +184,9 @@ static void start_daemons(void)
 		harness_start(lab.harness, node);
 		for (size_t i = 0; i < MIRRORS; i++)
 			if (lab.saved[node][i].size)
-				engine_recall_legs(harness_node(lab.harness, node)->engine,
-						   uuids[i], lab.saved[node][i].bytes,
-						   lab.saved[node][i].size);
+				harness_recall_bytes(harness_node(lab.harness, node)->engine,
+						     SAVED_LEGS, uuids[i], lab.saved[node][i].bytes,
+						     lab.saved[node][i].size);
 	}
 	harness_run(lab.harness);
 }

@@ -147,12 +147,19 @@ static void port_keep(void *context, const char *uuid, const void *bytes, size_t
 	machine->kept_size = size;
 }
 
+static void port_save(void *context, const struct saved *saved)
+{
+	if (saved->kind == SAVED_LEGS)
+		port_keep(context, saved->uuid, saved->bytes, saved->size);
+	harness_save(context, saved);
+}
+
 static void add_ports(struct engine_ports *ports)
 {
 	ports->look_at_legs = port_look;
 	ports->change_legs = port_change;
 	ports->use_legs = port_use;
-	ports->keep_legs = port_keep;
+	ports->save = port_save;
 }
 
 static void add_all_ports(struct engine_ports *ports)
@@ -776,8 +783,8 @@ static void start_daemon(uint32_t node)
 
 	harness_start(lab.harness, node);
 	if (machine->kept_size)
-		engine_recall_legs(harness_node(lab.harness, node)->engine, HARNESS_UUID,
-				   machine->kept, machine->kept_size);
+		harness_recall_bytes(harness_node(lab.harness, node)->engine, SAVED_LEGS,
+				     HARNESS_UUID, machine->kept, machine->kept_size);
 }
 
 /* The kernel goes on, and turns to the next daemon with its next request. */
@@ -2427,8 +2434,11 @@ static void writes_that_are_held_after_a_restart_get_another_table(void **state)
 		settle();
 		start_daemon(3);
 		if (is_on_one_leg)
-			engine_recall_one_leg(harness_node(lab.harness, 3)->engine, HARNESS_UUID,
-					      lab.machines[3].luid, (const uint32_t[]){MISSED}, 1);
+			harness_recall(harness_node(lab.harness, 3)->engine,
+				       (struct saved){SAVED_ONE_LEG, HARNESS_UUID,
+						      .value = lab.machines[3].luid,
+						      .numbers = (const uint32_t[]){MISSED},
+						      .count = 1});
 		reconnect(3);
 		write_region(3, MISSED);
 		harness_suspend(lab.harness, 3, lab.machines[3].luid);
@@ -3085,7 +3095,7 @@ static void a_table_with_the_next_legs_is_not_taken_for_a_replaced_one(void **st
 	lab.busy = true;
 	lab.harness->add_ports = add_hold_port;
 	start_daemon(3);
-	engine_recall_devices(harness_node(lab.harness, 3)->engine, HARNESS_UUID, CONFIGURED, 0);
+	harness_recall_devices(harness_node(lab.harness, 3)->engine, HARNESS_UUID, CONFIGURED, 0);
 	settle();
 	harness_construct(lab.harness, 3, 1001, constructor(CONFIGURED, false, text));
 	assert_int_equal(harness_ask(lab.harness, 3, ULOG_RESUME, 1001)->error, -EINVAL);

@@ -51,7 +51,9 @@ static void see_legs(struct harness *harness, uint32_t node, uint16_t errors)
 static void start_daemon(struct harness *harness, uint32_t node)
 {
 	harness_start(harness, node);
-	engine_recall_met(harness_node(harness, node)->engine, (const uint32_t[]){1, 2, 3}, NODES);
+	harness_recall(harness_node(harness, node)->engine,
+		       (struct saved){SAVED_KNOWN_NODES, .numbers = (const uint32_t[]){1, 2, 3},
+				      .count = NODES});
 	harness_run(harness);
 }
 

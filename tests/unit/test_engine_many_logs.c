@@ -36,10 +36,11 @@ static void recall_other_mirrors(struct engine *engine)
 	for (int i = 0; i < OTHERS; i++) {
 		/* Half of them on either side of the one that is written. */
 		snprintf(uuid, sizeof(uuid), "LVM-%s-%d", i % 2 ? "a" : "z", i);
-		engine_recall(engine, uuid, nodes, ARRAY_SIZE(nodes));
-		engine_recall_legs(engine, uuid, legs.data, legs.size);
-		engine_recall_devices(engine, uuid, 6, 1);
-		engine_recall_table(engine, uuid, LUID);
+		harness_recall(engine, (struct saved){SAVED_ATTACHED, uuid, .numbers = nodes,
+						      .count = ARRAY_SIZE(nodes)});
+		harness_recall_bytes(engine, SAVED_LEGS, uuid, legs.data, legs.size);
+		harness_recall_devices(engine, uuid, 6, 1);
+		harness_recall(engine, (struct saved){SAVED_LIVE, uuid, .value = LUID});
 	}
 	bytes_free(&legs);
 }

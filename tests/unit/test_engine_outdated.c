@@ -47,20 +47,30 @@ static void port_remember(void *context, const char *uuid, uint32_t devices_id)
 	seen.suspended_id = devices_id;
 }
 
-static void port_keep(void *context, const char *uuid, uint32_t devices_id, uint64_t changeovers)
+static void port_keep(void *context, const struct saved *saved)
 {
-	(void)uuid;
+	struct saved_devices used;
+
+	assert_true(saved_devices_decode(saved, &used));
 	if (!is_seen(context))
 		return;
-	seen.used_id = devices_id;
-	seen.changeovers = changeovers;
+	seen.used_id = used.devices_id;
+	seen.changeovers = used.changeovers;
+}
+
+static void port_save(void *context, const struct saved *saved)
+{
+	if (saved->kind == SAVED_SUSPENDED)
+		port_remember(context, saved->uuid, saved->count ? saved->numbers[0] : 0);
+	if (saved->kind == SAVED_DEVICES)
+		port_keep(context, saved);
+	harness_save(context, saved);
 }
 
 static void add_ports(struct engine_ports *ports)
 {
 	ports->suspend_device = port_hold;
-	ports->remember_suspended = port_remember;
-	ports->keep_devices = port_keep;
+	ports->save = port_save;
 }
 
 static struct harness *begin(size_t nodes)
@@ -82,9 +92,11 @@ static void start_next_daemon(struct harness *harness)
 
 	harness_start(harness, 2);
 	engine = harness_node(harness, 2)->engine;
-	engine_recall_devices(engine, HARNESS_UUID, seen.used_id, seen.changeovers);
+	harness_recall_devices(engine, HARNESS_UUID, seen.used_id, seen.changeovers);
 	if (seen.suspended_id)
-		engine_recall_suspended(engine, HARNESS_UUID, seen.suspended_id);
+		harness_recall(engine, (struct saved){SAVED_SUSPENDED, HARNESS_UUID,
+						      .numbers = &(uint32_t){seen.suspended_id},
+						      .count = 1});
 	harness_run(harness);
 }
 

@@ -23,23 +23,11 @@ static void port_identify(void *context, const char *uuid, uint32_t devices_id)
 	(void)context, (void)uuid, (void)devices_id;
 }
 
-static void port_keep_generations(void *context, const char *uuid, const void *bytes, size_t size)
-{
-	(void)context, (void)uuid, (void)bytes, (void)size;
-}
-
-static void port_keep_witness(void *context, const void *bytes, size_t size)
-{
-	(void)context, (void)bytes, (void)size;
-}
-
 static void add_ports(struct engine_ports *ports)
 {
 	harness_add_silent_legs(ports);
 	ports->advance_labels = port_advance;
 	ports->identify_disks = port_identify;
-	ports->keep_generations = port_keep_generations;
-	ports->keep_witness = port_keep_witness;
 }
 
 static void end_helper(struct harness *harness, bool has_written)

@@ -70,9 +70,9 @@ static void save_all(struct place *place)
 		dispatch(place);
 }
 
-static void save(struct place *place, enum legs_file what, const char *text)
+static void save(struct place *place, enum saved_kind what, const char *text)
 {
-	leg_saves_add(place->saves, what, what == LEGS_FILE_WITNESS ? LEGS_FILE_NODE : UUID, text,
+	leg_saves_add(place->saves, what, what == SAVED_WITNESS ? LEGS_FILE_NODE : UUID, text,
 		      strlen(text));
 	save_all(place);
 }
@@ -88,7 +88,7 @@ static char saved(void)
 {
 	char found = '-';
 
-	legs_file_load(LEGS_FILE_USE, &found, take);
+	legs_file_load(SAVED_LEGS, &found, take);
 	return found;
 }
 
@@ -98,10 +98,10 @@ static void the_last_one_stays(void **state)
 
 	assert_int_equal(saved(), '-');
 	for (const char *at = "abcdefgh"; *at; at++)
-		leg_saves_add(place->saves, LEGS_FILE_USE, UUID, at, 1);
+		leg_saves_add(place->saves, SAVED_LEGS, UUID, at, 1);
 	save_all(place);
 	assert_int_equal(saved(), 'h');
-	save(place, LEGS_FILE_USE, "");
+	save(place, SAVED_LEGS, "");
 	assert_int_equal(saved(), '-');
 }
 
@@ -132,14 +132,14 @@ static void a_change_comes_after_what_is_to_be_saved(void **state)
 
 		if (pending)
 			for (const char *at = "abcdefgh"; *at; at++)
-				leg_saves_add(place->saves, LEGS_FILE_USE, UUID, at, 1);
+				leg_saves_add(place->saves, SAVED_LEGS, UUID, at, 1);
 		leg_saves_submit_after(place->saves, UUID, &change.save_error, &change.lane,
 				       &change.work);
 		while (!change.done)
 			dispatch(place);
 		assert_int_equal(change.found, pending ? 'h' : '-');
 	}
-	save(place, LEGS_FILE_USE, "");
+	save(place, SAVED_LEGS, "");
 }
 
 /* As a full file system: files can be made, but not written. */
@@ -159,8 +159,8 @@ static void a_failed_save_is_told_to_the_change_and_repeated(void **state)
 	struct change change = {.work = {.run = run_change, .done = change_done}};
 
 	set_full(true);
-	leg_saves_add(place->saves, LEGS_FILE_USE, UUID, "a", 1);
-	leg_saves_add(place->saves, LEGS_FILE_USE, UUID, "b", 1);
+	leg_saves_add(place->saves, SAVED_LEGS, UUID, "a", 1);
+	leg_saves_add(place->saves, SAVED_LEGS, UUID, "b", 1);
 	leg_saves_submit_after(place->saves, UUID, &change.save_error, &change.lane, &change.work);
 	while (!change.done)
 		dispatch(place);
@@ -171,14 +171,14 @@ static void a_failed_save_is_told_to_the_change_and_repeated(void **state)
 	save_all(place);
 	assert_int_equal(leg_saves_error(place->saves, UUID), 0);
 	assert_int_equal(saved(), 'b');
-	save(place, LEGS_FILE_USE, "");
+	save(place, SAVED_LEGS, "");
 }
 
-static bool take_letter(void *context, const char *uuid, const void *bytes, size_t size)
+static bool take_letter(void *context, const struct saved *saved)
 {
-	if (size == 1)
-		take(context, uuid, bytes, size);
-	return size == 1;
+	if (saved->size == 1)
+		take(context, saved->uuid, saved->bytes, saved->size);
+	return saved->size == 1;
 }
 
 static char recalled(struct place *place)
@@ -188,7 +188,7 @@ static char recalled(struct place *place)
 	leg_saves_free(place->saves);
 	place->saves = leg_saves_new(place->workers, place->unsaved);
 	leg_saves_load_index(place->saves);
-	leg_saves_recall(place->saves, LEGS_FILE_USE, &found, take_letter);
+	leg_saves_recall(place->saves, SAVED_LEGS, &found, take_letter);
 	save_all(place);
 	return found;
 }
@@ -197,9 +197,9 @@ static void the_next_daemon_gets_what_was_not_saved(void **state)
 {
 	struct place *place = *state;
 
-	save(place, LEGS_FILE_USE, "a");
+	save(place, SAVED_LEGS, "a");
 	assert_int_equal(setenv("STATE_DIRECTORY", "/dev/null", 1), 0);
-	save(place, LEGS_FILE_USE, "b");
+	save(place, SAVED_LEGS, "b");
 	assert_int_equal(recalled(place), 'b');
 	assert_int_equal(leg_saves_error(place->saves, UUID), -ENOTDIR);
 
@@ -207,7 +207,7 @@ static void the_next_daemon_gets_what_was_not_saved(void **state)
 	assert_int_equal(saved(), 'a');
 	assert_int_equal(recalled(place), 'b');
 	assert_int_equal(saved(), 'b');
-	save(place, LEGS_FILE_USE, "");
+	save(place, SAVED_LEGS, "");
 	assert_int_equal(recalled(place), '-');
 }
 
@@ -221,37 +221,37 @@ static void assert_witness(const char *expected)
 {
 	char text[16] = "";
 
-	legs_file_load(LEGS_FILE_WITNESS, text, copy_text);
+	legs_file_load(SAVED_WITNESS, text, copy_text);
 	assert_string_equal(text, expected);
 }
 
-static void check_unsaved(struct place *place, enum legs_file what)
+static void check_unsaved(struct place *place, enum saved_kind what)
 {
-	save(place, LEGS_FILE_WITNESS, "older");
+	save(place, SAVED_WITNESS, "older");
 	set_full(true);
 	save(place, what, "a");
 	set_full(false);
 	assert_witness("o");
-	save(place, LEGS_FILE_WITNESS, "newer");
+	save(place, SAVED_WITNESS, "newer");
 	assert_witness("o");
 	leg_saves_retry(place->saves);
 	save_all(place);
 	assert_witness("newer");
 	leg_saves_add(place->saves, what, UUID, NULL, 0);
-	save(place, LEGS_FILE_WITNESS, "");
+	save(place, SAVED_WITNESS, "");
 }
 
 static void the_witness_file_is_void_while_a_record_is_unsaved(void **state)
 {
-	check_unsaved(*state, LEGS_FILE_USE);
-	check_unsaved(*state, LEGS_FILE_DISK_SET);
-	check_unsaved(*state, LEGS_FILE_GENERATIONS);
+	check_unsaved(*state, SAVED_LEGS);
+	check_unsaved(*state, SAVED_DISK_SET);
+	check_unsaved(*state, SAVED_GENERATIONS);
 }
 
-static bool take_witness(void *context, const char *name, const void *bytes, size_t size)
+static bool take_witness(void *context, const struct saved *saved)
 {
-	assert_string_equal(name, LEGS_FILE_NODE);
-	copy_text(context, name, bytes, size);
+	assert_null(saved->uuid);
+	copy_text(context, LEGS_FILE_NODE, saved->bytes, saved->size);
 	return true;
 }
 
@@ -269,12 +269,12 @@ static bool restarts_as_witness(struct place *place)
 {
 	char witness[2] = "-";
 
-	save(place, LEGS_FILE_WITNESS, "w");
+	save(place, SAVED_WITNESS, "w");
 	(void)recalled(place);
-	leg_saves_recall(place->saves, LEGS_FILE_WITNESS, witness, take_witness);
+	leg_saves_recall(place->saves, SAVED_WITNESS, witness, take_witness);
 	save_all(place);
 	assert_witness(witness);
-	save(place, LEGS_FILE_WITNESS, "");
+	save(place, SAVED_WITNESS, "");
 	return *witness == 'w';
 }
 
@@ -284,16 +284,16 @@ static bool stays_witness(struct place *place, const char *contents, size_t size
 	char name[LEGS_FILE_NAME_SIZE];
 	bool is_witness;
 
-	legs_file_name(LEGS_FILE_USE, UUID, name);
+	legs_file_name(SAVED_LEGS, UUID, name);
 	overwrite(name, contents, size);
 	is_witness = restarts_as_witness(place);
-	save(place, LEGS_FILE_USE, "");
+	save(place, SAVED_LEGS, "");
 	return is_witness;
 }
 
 static void a_deleted_record_makes_the_witness_file_void_once(void **state)
 {
-	const enum legs_file records[] = {LEGS_FILE_USE, LEGS_FILE_DISK_SET, LEGS_FILE_GENERATIONS};
+	const enum saved_kind records[] = {SAVED_LEGS, SAVED_DISK_SET, SAVED_GENERATIONS};
 
 	for (size_t i = 0; i < sizeof(records) / sizeof(*records); i++) {
 		save(*state, records[i], "a");
@@ -305,16 +305,16 @@ static void a_deleted_record_makes_the_witness_file_void_once(void **state)
 
 static void a_record_that_the_daemon_has_removed_is_not_missed(void **state)
 {
-	save(*state, LEGS_FILE_USE, "a");
+	save(*state, SAVED_LEGS, "a");
 	assert_true(restarts_as_witness(*state));
-	save(*state, LEGS_FILE_USE, "");
+	save(*state, SAVED_LEGS, "");
 	assert_true(restarts_as_witness(*state));
 }
 
 static void records_of_an_older_daemon_are_indexed(void **state)
 {
-	assert_int_equal(legs_file_store(LEGS_FILE_USE, UUID, "a", 1), 0);
-	assert_int_equal(legs_file_store(LEGS_FILE_WITNESS, LEGS_FILE_NODE, "older", 5), 0);
+	assert_int_equal(legs_file_store(SAVED_LEGS, UUID, "a", 1), 0);
+	assert_int_equal(legs_file_store(SAVED_WITNESS, LEGS_FILE_NODE, "older", 5), 0);
 	assert_int_equal(recalled(*state), 'a');
 	assert_witness("older");
 	overwrite(INDEX, NULL, 0);
@@ -324,7 +324,7 @@ static void records_of_an_older_daemon_are_indexed(void **state)
 
 static void emptying_the_directory_under_the_daemon_is_noticed(void **state)
 {
-	save(*state, LEGS_FILE_USE, "a");
+	save(*state, SAVED_LEGS, "a");
 	overwrite(INDEX, NULL, 0);
 	assert_false(stays_witness(*state, NULL, 0));
 }
@@ -340,14 +340,14 @@ static void a_damaged_index_makes_the_witness_file_void_once(void **state)
 
 static void a_loss_is_recorded_on_a_full_file_system(void **state)
 {
-	save(*state, LEGS_FILE_WITNESS, "witness");
-	save(*state, LEGS_FILE_USE, "a");
-	assert_int_equal(legs_file_store(LEGS_FILE_USE, UUID, NULL, 0), 0);
+	save(*state, SAVED_WITNESS, "witness");
+	save(*state, SAVED_LEGS, "a");
+	assert_int_equal(legs_file_store(SAVED_LEGS, UUID, NULL, 0), 0);
 	set_full(true);
 	(void)recalled(*state);
 	set_full(false);
 	assert_witness("w");
-	save(*state, LEGS_FILE_WITNESS, "");
+	save(*state, SAVED_WITNESS, "");
 }
 
 static void a_damaged_record_makes_the_witness_file_void(void **state)
@@ -361,7 +361,7 @@ static void a_damaged_record_makes_the_witness_file_void(void **state)
 }
 
 /* As a bad disk does it: the file stays the same, and so does its length. */
-static void alter_last_byte(enum legs_file what, const char *uuid, char byte)
+static void alter_last_byte(enum saved_kind what, const char *uuid, char byte)
 {
 	char name[LEGS_FILE_NAME_SIZE];
 	char path[PATH_MAX];
@@ -383,13 +383,13 @@ static void need_attributes(const struct place *place)
 static void a_record_that_is_altered_but_well_formed_is_not_believed(void **state)
 {
 	need_attributes(*state);
-	save(*state, LEGS_FILE_USE, "a");
-	alter_last_byte(LEGS_FILE_USE, UUID, 'b');
+	save(*state, SAVED_LEGS, "a");
+	alter_last_byte(SAVED_LEGS, UUID, 'b');
 	assert_int_not_equal(recalled(*state), 'b');
 	assert_false(restarts_as_witness(*state));
-	save(*state, LEGS_FILE_USE, "a");
+	save(*state, SAVED_LEGS, "a");
 	assert_true(restarts_as_witness(*state));
-	save(*state, LEGS_FILE_USE, "");
+	save(*state, SAVED_LEGS, "");
 }
 
 /* It writes another file without the attribute, and renames that. */
@@ -400,8 +400,8 @@ static void a_record_that_an_older_daemon_has_replaced_is_believed(void **state)
 	char temporary[PATH_MAX];
 	FILE *file;
 
-	save(*state, LEGS_FILE_USE, "a");
-	legs_file_name(LEGS_FILE_USE, UUID, name);
+	save(*state, SAVED_LEGS, "a");
+	legs_file_name(SAVED_LEGS, UUID, name);
 	assert_int_equal(legs_file_path(name, path) || legs_file_path("new", temporary), 0);
 	file = fopen(temporary, "we");
 	assert_non_null(file);
@@ -409,7 +409,7 @@ static void a_record_that_an_older_daemon_has_replaced_is_believed(void **state)
 	assert_int_equal(fclose(file) || rename(temporary, path), 0);
 	assert_int_equal(recalled(*state), 'b');
 	assert_true(restarts_as_witness(*state));
-	save(*state, LEGS_FILE_USE, "");
+	save(*state, SAVED_LEGS, "");
 }
 
 static void a_failed_save_is_retried_until_it_succeeds(void **state)
@@ -418,7 +418,7 @@ static void a_failed_save_is_retried_until_it_succeeds(void **state)
 	uint64_t due_ms;
 
 	set_full(true);
-	save(place, LEGS_FILE_USE, "a");
+	save(place, SAVED_LEGS, "a");
 	due_ms = leg_saves_follow(place->saves, 1);
 	save_all(place);
 	set_full(false);
@@ -428,7 +428,7 @@ static void a_failed_save_is_retried_until_it_succeeds(void **state)
 	save_all(place);
 	assert_int_equal(leg_saves_error(place->saves, UUID), 0);
 	assert_int_equal(leg_saves_follow(place->saves, due_ms), UINT64_MAX);
-	save(place, LEGS_FILE_USE, "");
+	save(place, SAVED_LEGS, "");
 }
 
 static void the_first_leg_and_a_log_in_memory_have_to_be_saved(void **state)
@@ -445,12 +445,12 @@ static void the_first_leg_and_a_log_in_memory_have_to_be_saved(void **state)
 	assert_false(leg_saves_suffice(UUID, 5, &in_memory));
 	assert_false(leg_saves_suffice(UUID, 5, &entry.layout));
 	legs_entry_encode(&entry, &buffer);
-	assert_int_equal(legs_file_store(LEGS_FILE_USE, UUID, buffer.data, buffer.size), 0);
+	assert_int_equal(legs_file_store(SAVED_LEGS, UUID, buffer.data, buffer.size), 0);
 	assert_true(leg_saves_suffice(UUID, 5, &entry.layout));
 	assert_false(leg_saves_suffice(UUID, 5, &first));
 	assert_false(leg_saves_suffice(UUID, 6, &entry.layout));
 	assert_false(leg_saves_suffice(UUID, 6, &first));
-	assert_int_equal(legs_file_store(LEGS_FILE_USE, UUID, NULL, 0), 0);
+	assert_int_equal(legs_file_store(SAVED_LEGS, UUID, NULL, 0), 0);
 	bytes_free(&buffer);
 }
 

@@ -85,7 +85,7 @@ static int publish(struct disk_set_id ids[3])
 	struct bytes_buffer buffer = {0};
 	int error;
 
-	disk_set_file_encode(&set, 1, &buffer);
+	disk_set_save(&set, 1, &buffer);
 	error = disk_set_file_publish("m", buffer.data, buffer.size);
 	bytes_free(&buffer);
 	return error;

@@ -35,7 +35,7 @@ static void publish(uint32_t devices_id, uint64_t size_sectors, size_t id_count)
 				     .id_count = id_count};
 	struct bytes_buffer buffer = {0};
 
-	disk_set_file_encode(&set, 1, &buffer);
+	disk_set_save(&set, 1, &buffer);
 	assert_int_equal(disk_set_file_publish(UUID, buffer.data, buffer.size), 0);
 	bytes_free(&buffer);
 }

@@ -94,6 +94,47 @@ static void a_node_without_memory_needs_others_or_labels(void **state)
 	assert_rule("none");
 }
 
+static void labels_are_judged_before_the_daemon_hears_of_them(void **state)
+{
+	(void)state;
+	question = (struct start_question){.stage = START_LABELS_READ, .seen.may_be_late = true};
+	assert_rule("disk-is-late");
+	question.seen.has_damaged_label = true;
+	assert_rule("labels-damaged");
+	question.seen.has_record = true;
+	assert_rule("not-ours");
+	question.is_forced = true;
+	assert_rule("none");
+	question.seen.diverged = 2;
+	assert_rule("diverged");
+	question.seen.twins = TWINS_PATHS;
+	assert_rule("disk-is-late");
+	question.seen.may_be_late = false;
+	assert_rule("twins");
+}
+
+static void a_leg_is_dropped_only_if_another_has_all_data(void **state)
+{
+	(void)state;
+	question = (struct start_question){
+		.stage = START_DISKS_SEEN,
+		.absent = 4,
+		.mirror.places_in_use = 3,
+		.seen = {.may_be_late = true, .present = 3, .complete = 3},
+	};
+	assert_rule("none");
+	question.absent = 1;
+	assert_rule("disk-is-late");
+	question.seen.spoilt = 1;
+	assert_rule("drop-absent");
+	question.seen.complete = 1;
+	assert_rule("no-complete-leg");
+	question.mirror.is_in_use = true;
+	assert_rule("others-use-leg");
+	question.seen.is_undecided = true;
+	assert_rule("signatures-differ");
+}
+
 static void a_new_cluster_needs_a_log_device_to_show_it(void **state)
 {
 	(void)state;
@@ -211,6 +252,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(what_is_not_known_yet_is_waited_for_even_with_force, reset),
 		cmocka_unit_test_setup(a_node_without_memory_needs_others_or_labels, reset),
+		cmocka_unit_test_setup(labels_are_judged_before_the_daemon_hears_of_them, reset),
+		cmocka_unit_test_setup(a_leg_is_dropped_only_if_another_has_all_data, reset),
 		cmocka_unit_test_setup(a_new_cluster_needs_a_log_device_to_show_it, reset),
 		cmocka_unit_test_setup(only_labels_show_that_no_other_quorum_has_used_it, reset),
 		cmocka_unit_test_setup(

@@ -93,7 +93,9 @@ static void a_restarted_daemon_says_why_the_mirror_is_suspended(void **state)
 	(void)state;
 	harness_kill(harness, 1);
 	harness_start(harness, 1);
-	engine_recall_suspended(harness_node(harness, 1)->engine, HARNESS_UUID, 7);
+	harness_recall(harness_node(harness, 1)->engine,
+		       (struct saved){SAVED_SUSPENDED, HARNESS_UUID, .numbers = &(uint32_t){7},
+				      .count = 1});
 	harness_run(harness);
 	status = read_status(harness_node(harness, 1)->engine);
 	assert_string_equal(status.logs[0].state, "refused");

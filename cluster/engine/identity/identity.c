@@ -98,7 +98,7 @@ void identity_hear(struct engine *engine, uint32_t node, const struct wire_op *o
 	witness_note_use(engine, op->uuid);
 	if (op->kind == OP_UPDATE || op->kind == OP_ATTACH || op->kind == OP_REJOIN)
 		rollback_hear_marks(engine, op->uuid);
-	if (op->kind == OP_GENERATIONS && engine->ports.keep_generations)
+	if (op->kind == OP_GENERATIONS && engine->ports.advance_labels)
 		rollback_hear_generations(engine, node, op);
 	if (op->kind != OP_DISKS)
 		return;

@@ -35,9 +35,7 @@ static void save(const struct engine *engine, const struct identity_mirror *mirr
 	if (mirror->may_lack_generations)
 		bytes_put_u8(&buffer, OUTDATED_PREFIX);
 	label_generations_encode(&mirror->generations, &buffer);
-	engine->ports.keep_generations(engine->ports.context, mirror->uuid, buffer.data,
-				       buffer.size);
-	bytes_free(&buffer);
+	node_save_bytes(engine, SAVED_GENERATIONS, mirror->uuid, &buffer);
 }
 
 /* Returns whether any of them is news. */

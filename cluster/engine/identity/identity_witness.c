@@ -35,8 +35,7 @@ static void save(const struct engine *engine)
 	struct bytes_buffer buffer = {0};
 
 	disks_message_encode(&message, &buffer);
-	engine->ports.keep_witness(engine->ports.context, buffer.data, buffer.size);
-	bytes_free(&buffer);
+	node_save_bytes(engine, SAVED_WITNESS, NULL, &buffer);
 }
 
 void identity_recall_witness(struct engine *engine, const void *bytes, size_t size)
@@ -323,8 +322,8 @@ static void keep_up_to_date_ring(struct engine *engine, uint64_t ring)
 {
 	struct identity_witness *witness = &engine->identity->witness;
 
-	if (witness->up_to_date_ring != ring && engine->ports.keep_up_to_date_ring)
-		engine->ports.keep_up_to_date_ring(engine->ports.context, ring);
+	if (witness->up_to_date_ring != ring)
+		node_save(engine, (struct saved){SAVED_UP_TO_DATE_RING, .value = ring});
 	witness->up_to_date_ring = ring;
 }
 

@@ -19,7 +19,7 @@ uint64_t legs_deadline_ms(const struct engine *engine);
 
 /* --- this node --- */
 /* What an earlier daemon gave to ports->keep_legs; before any other input. */
-void legs_recall(struct engine *engine, const char *uuid, const void *bytes, size_t size);
+bool legs_recall(struct engine *engine, const char *uuid, const void *bytes, size_t size);
 /* The answer to ports->look_at_legs. */
 void legs_seen(struct engine *engine, const char *uuid, int result, const struct legs_sight *sight);
 /* An administrator wants a leg not to be used, or to be taken back as soon as it works. */

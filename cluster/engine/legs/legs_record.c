@@ -39,14 +39,15 @@ static void save_record(struct engine *engine, const char *uuid)
 		legs_want_reads(engine, watch, &record->entry);
 		legs_entry_encode(&record->entry, &buffer);
 	}
-	if (engine->ports.keep_legs)
-		engine->ports.keep_legs(engine->ports.context, uuid, buffer.data, buffer.size);
-	bytes_free(&buffer);
+	node_save_bytes(engine, SAVED_LEGS, uuid, &buffer);
 }
 
 static void save_disks(struct engine *engine, const char *uuid)
 {
-	engine->ports.keep_disk_set(engine->ports.context, uuid, legs_disks(engine, uuid));
+	struct bytes_buffer buffer = {0};
+
+	disk_set_save(legs_disks(engine, uuid), engine->settings.node, &buffer);
+	node_save_bytes(engine, SAVED_DISK_SET, uuid, &buffer);
 }
 
 const struct disk_set *legs_disks(struct engine *engine, const char *uuid)
@@ -135,14 +136,15 @@ bool legs_merge_disks(struct engine *engine, const char *uuid, enum merge_source
 	return legs_merge(engine, uuid, &theirs).verdict == MERGE_THEIRS;
 }
 
-void legs_recall(struct engine *engine, const char *uuid, const void *bytes, size_t size)
+bool legs_recall(struct engine *engine, const char *uuid, const void *bytes, size_t size)
 {
 	struct legs_entry entry;
 
 	assert(engine->ports.look_at_legs);
-	if (strlen(uuid) < ULOG_UUID_SIZE && legs_entry_load(bytes, size, &entry))
-		legs_merge(engine, uuid,
-			   &(struct merge_input){.source = MERGE_FROM_FILE, .entry = &entry});
+	if (strlen(uuid) >= ULOG_UUID_SIZE || !legs_entry_load(bytes, size, &entry))
+		return false;
+	legs_merge(engine, uuid, &(struct merge_input){.source = MERGE_FROM_FILE, .entry = &entry});
+	return true;
 }
 
 void legs_distrust_saved(struct engine *engine)

@@ -45,9 +45,11 @@ static bool is_later(const struct comparison *one, const struct comparison *othe
 static void take(const struct engine *engine, struct compared *record,
 		 const struct comparison *comparison)
 {
+	struct bytes_buffer buffer = {0};
+
 	record->last = *comparison;
-	if (engine->ports.keep_comparison)
-		engine->ports.keep_comparison(engine->ports.context, record->uuid, comparison);
+	comparison_encode(comparison, &buffer);
+	node_save_bytes(engine, SAVED_COMPARISON, record->uuid, &buffer);
 }
 
 void comparisons_recall(struct engine *engine, const char *uuid,

@@ -54,8 +54,7 @@ void livetable_recall(struct engine *engine, const char *uuid, uint64_t luid)
 
 static void keep(struct engine *engine, const char *uuid, uint64_t luid)
 {
-	if (engine->ports.remember_table)
-		engine->ports.remember_table(engine->ports.context, uuid, luid);
+	node_save(engine, (struct saved){SAVED_LIVE, uuid, .value = luid});
 }
 
 void livetable_set(struct engine *engine, struct locallog *log, uint64_t luid)
@@ -158,8 +157,7 @@ void livetable_set_error(struct engine *engine, const char *uuid, bool had_error
 	if (livetable_had_error(engine, uuid) == had_error)
 		return;
 	need(engine, uuid)->had_error = had_error;
-	if (engine->ports.remember_error)
-		engine->ports.remember_error(engine->ports.context, uuid, had_error);
+	node_save(engine, saved_flag(SAVED_ERROR, uuid, had_error));
 }
 
 void livetable_tidy(struct engine *engine)

@@ -187,3 +187,16 @@ uint64_t node_flush_legs(struct engine *engine, const char *uuid)
 	engine->ports.flush_legs(engine->ports.context, uuid, ++engine->last_flush);
 	return engine->last_flush;
 }
+
+void node_save(const struct engine *engine, struct saved saved)
+{
+	if (engine->ports.save)
+		engine->ports.save(engine->ports.context, &saved);
+}
+
+void node_save_bytes(const struct engine *engine, enum saved_kind kind, const char *uuid,
+		     struct bytes_buffer *buffer)
+{
+	node_save(engine, (struct saved){kind, uuid, .bytes = buffer->data, .size = buffer->size});
+	bytes_free(buffer);
+}

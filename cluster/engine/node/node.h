@@ -112,6 +112,11 @@ struct nodelist node_list_met(const struct engine *engine);
 bool node_is_majority(const struct engine *engine, uint32_t count);
 void node_report(struct engine *engine, enum report_level level, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
+/* For the next daemon. */
+void node_save(const struct engine *engine, struct saved saved);
+/* The same; it takes over the buffer. */
+void node_save_bytes(const struct engine *engine, enum saved_kind kind, const char *uuid,
+		     struct bytes_buffer *buffer);
 /* What the state says of this node's part in a log; NULL: it has none. */
 const struct regionlog_node *node_own_part(const struct engine *engine, const char *uuid);
 /* Whether the members can read operations of that kind (wire.h). During a state exchange both may be false: it is not known yet. */

@@ -63,18 +63,14 @@ void oneleg_keep(struct engine *engine, const char *uuid)
 				      : recalled ? recalled->regions
 						 : NULL;
 	uint32_t count = set ? (uint32_t)regionset_count(set) : 0;
-	uint32_t *regions;
+	uint32_t *regions = memory_new((size_t)count + 1, sizeof(*regions));
+	struct saved saved = {SAVED_ONE_LEG, uuid, .numbers = regions};
 
-	if (!engine->ports.remember_one_leg)
-		return;
-	regions = memory_new((size_t)count + 1, sizeof(*regions));
-	if (count > 0)
-		count = regionset_list(set, 0, regions, count);
-	engine->ports.remember_one_leg(engine->ports.context, uuid,
-				       instance   ? instance->luid
-				       : recalled ? recalled->luid
-						  : 0,
-				       regions, count);
+	if (count > 0) {
+		saved.value = instance ? instance->luid : recalled->luid;
+		saved.count = regionset_list(set, 0, regions, count);
+	}
+	node_save(engine, saved);
 	free(regions);
 }
 

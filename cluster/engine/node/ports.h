@@ -15,6 +15,7 @@
 #include "cluster/state/nodelist.h"
 #include "cluster/state/record/disk_set.h"
 #include "cluster/state/record/proposal.h"
+#include "cluster/state/saved.h"
 #include "cluster/state/start/start_verdict.h"
 #include "common/comparison.h"
 #include "common/device_gone.h"
@@ -209,35 +210,12 @@ struct engine_ports {
 	const char *(*name_mirror)(void *context, const char *uuid);
 	/* The answer to engine_end_watch(): `quiet`: no node has written the region since its watch began. */
 	void (*watched)(void *context, uint64_t call, bool quiet);
-	/*
-	 * Keep, for the next daemon of this node, the nodes that are attached to the log or may hold marks in it.
-	 * count 0: none are. NULL: nothing is kept.
-	 */
-	void (*remember)(void *context, const char *uuid, const uint32_t *nodes, size_t count);
-	/* The same for the nodes whose daemon has ended while their mirror was suspended. */
-	void (*remember_unattended)(void *context, const char *uuid, const uint32_t *nodes,
-				    size_t count);
-	/* Keep, for the next daemon of this node, what its kernel writes to one leg only; count 0: nothing. NULL: nothing is kept. */
-	void (*remember_one_leg)(void *context, const char *uuid, uint64_t luid,
-				 const uint32_t *regions, size_t count);
-	/* Keep, for the next daemon of this node, which table of the log is live; luid 0: there is none. NULL: nothing is kept. */
-	void (*remember_table)(void *context, const char *uuid, uint64_t luid);
-	/* The same for whether that table's kernel was given an error for a mark. */
-	void (*remember_error)(void *context, const char *uuid, bool had_error);
-	/*
-	 * Keep, for the next daemon, that the device is left suspended with a table of that number for its devices; 0: it is
-	 * not. NULL: nothing is kept.
-	 */
-	void (*remember_suspended)(void *context, const char *uuid, uint32_t devices_id);
-	/* After that, if the table has the right number but not the mirror's disks. NULL: nothing is kept. */
-	void (*remember_wrong_disks)(void *context, const char *uuid, uint32_t devices_id);
-	/* Keep, over reboots too, with which devices this node used the log last: engine_recall_devices. NULL: nothing is kept. */
-	void (*keep_devices)(void *context, const char *uuid, uint32_t devices_id,
-			     uint64_t changeovers);
+	/* Keep it for the next daemon of this node, which passes it to engine_recall(). NULL: nothing is kept. */
+	void (*save)(void *context, const struct saved *saved);
 	/*
 	 * Legs of mirrors. Each call is about this node's device that has the log; `layout` are the legs that all nodes should
 	 * use, NULL for the administrator's, whose table has the number `configured_id`. NULL ports, for tests that have
-	 * no legs: engine_recall_legs must not be called.
+	 * no legs: SAVED_LEGS must not be recalled.
 	 *
 	 * look_at_legs is answered by engine_legs_seen, the others by engine_legs_changed: change_legs loads a table with
 	 * these legs (without a layout: the same one, anew) and suspends the device, use_legs resumes it.
@@ -248,11 +226,6 @@ struct engine_ports {
 			    const struct legs_layout *layout);
 	void (*use_legs)(void *context, const char *uuid, uint32_t configured_id,
 			 const struct legs_layout *layout);
-	/*
-	 * Keep, over reboots too, what engine_recall_legs takes. Size 0: nothing. For certain before a later change_legs or
-	 * use_legs does anything.
-	 */
-	void (*keep_legs)(void *context, const char *uuid, const void *bytes, size_t size);
 	/*
 	 * From now on the read device of this labelled mirror is to try the leg in that place first; -1: the first leg.
 	 * change_legs follows. Needed only by those who call engine_prefer_disk().
@@ -266,49 +239,29 @@ struct engine_ports {
 			 size_t count);
 	/*
 	 * The RESUME of this node's device waits: read which disks its table names, in their usual order and without I/O to
-	 * them. Answered by engine_disks_identified. NULL, like the next two: disks are not known by their identities.
+	 * them. Answered by engine_disks_identified. NULL: disks are not known by their identities.
+	 * Whatever a call starts chooses disks by the SAVED_DISK_SET that was saved before it.
 	 */
 	void (*identify_disks)(void *context, const char *uuid, uint32_t devices_id);
-	/* Keep, over reboots too, what engine_recall_disk_set takes. Whatever a later call starts chooses disks by this set. */
-	void (*keep_disk_set)(void *context, const char *uuid, const struct disk_set *set);
-	/* Keep what engine_recall_witness takes, at most 512 bytes: over reboots too, and in order with keep_legs. */
-	void (*keep_witness)(void *context, const void *bytes, size_t size);
 	/*
 	 * Write the labels of this node's mirror with their next generation; engine_learn_generations() follows if that succeeds.
-	 * Needed only for labelled mirrors.
+	 * NULL: this daemon counts as an older one, which knows no generations.
 	 */
 	void (*advance_labels)(void *context, const char *uuid);
-	/* Keep, over reboots too, what engine_recall_generations takes. */
-	void (*keep_generations)(void *context, const char *uuid, const void *bytes, size_t size);
 	/*
 	 * Do this node's part of a proposal. Answered by engine_prepared, and not before this call has returned. NULL: this
 	 * daemon counts as an older one, which takes no proposals.
 	 */
 	void (*prepare)(void *context, const char *uuid, uint64_t serial,
 			const struct proposal *proposal);
-	/* Keep, over reboots too, what engine_recall_comparison() takes. NULL: nothing is kept. */
-	void (*keep_comparison)(void *context, const char *uuid,
-				const struct comparison *comparison);
 	/* End the daemon, and let none start until this node is rebooted (peers/fenced.h). NULL: it only stays frozen. */
 	void (*fenced)(void *context);
-	/* Keep, over reboots too, the fenced nodes that are not back. May be NULL. */
-	void (*keep_fencings)(void *context, const struct fencings *fencings);
-	/* Keep until the next boot the last ring in which this node had quorum and the state. May be NULL. */
-	void (*keep_serving_ring)(void *context, uint64_t ring);
-	/* The same for the last ring in which it knew the latest legs of all mirrors; 0: none. May be NULL. */
-	void (*keep_up_to_date_ring)(void *context, uint64_t ring);
-	/* Keep, over reboots too, the nodes on which a clogd was ever met. NULL: nothing is kept. */
-	void (*met)(void *context, const uint32_t *nodes, size_t count);
-	/* Keep until the next boot the nodes that may have been running since they were last fenced, as of this ring. May be NULL. */
-	void (*keep_heard)(void *context, const struct nodelist *nodes, uint64_t ring);
 	/*
 	 * While it is open, the kernel's RESUME in a reconnect of that log must find a listener and get its answer, even if this
-	 * daemon ends. Where that fails after all, the next daemon is told: engine_recall_interrupted. False: the reconnect
+	 * daemon ends. Where that fails after all, the next daemon recalls SAVED_INTERRUPTED. False: the reconnect
 	 * cannot be opened. NULL: nobody guards it.
 	 */
 	bool (*guard_reconnect)(void *context, const char *uuid, bool is_open);
-	/* Until this is called, each daemon of this boot is to be given engine_recall_interrupted. */
-	void (*forget_interrupted)(void *context, const char *uuid);
 	/* Whether an earlier daemon's write to any log device may still be under way. NULL: none outlives its daemon. */
 	bool (*has_old_writes)(void *context);
 };

@@ -38,8 +38,10 @@ static void stop_if_stale(struct engine *engine)
 
 static void keep(const struct engine *engine)
 {
-	if (engine->ports.keep_fencings)
-		engine->ports.keep_fencings(engine->ports.context, &engine->fencings);
+	uint32_t numbers[FENCINGS_NUMBERS_MAX];
+	size_t count = fencings_encode(&engine->fencings, numbers);
+
+	node_save(engine, (struct saved){SAVED_FENCINGS, .numbers = numbers, .count = count});
 }
 
 static void add(struct engine *engine, uint32_t node, uint64_t ring)
@@ -199,6 +201,5 @@ void fenced_note_serving(struct engine *engine)
 	    node_is_frozen(engine))
 		return;
 	engine->serving_ring = engine->quorum_ring;
-	if (engine->ports.keep_serving_ring)
-		engine->ports.keep_serving_ring(engine->ports.context, engine->serving_ring);
+	node_save(engine, (struct saved){SAVED_SERVING_RING, .value = engine->serving_ring});
 }

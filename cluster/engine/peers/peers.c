@@ -72,8 +72,7 @@ void peers_follow(struct engine *engine, const char *uuid)
 	peers = need(engine, uuid);
 	memcpy(peers->nodes, nodes, count * sizeof(nodes[0]));
 	peers->node_count = count;
-	if (engine->ports.remember)
-		engine->ports.remember(engine->ports.context, uuid, nodes, count);
+	node_save(engine, (struct saved){SAVED_ATTACHED, uuid, .numbers = nodes, .count = count});
 	if (count == 0)
 		free(uuidmap_remove(&engine->peers, uuid));
 }
@@ -177,8 +176,8 @@ void peers_recall_met(struct engine *engine, const uint32_t *nodes, size_t count
 
 static void keep_met(const struct engine *engine)
 {
-	if (engine->ports.met)
-		engine->ports.met(engine->ports.context, engine->met.nodes, engine->met.count);
+	node_save(engine, (struct saved){SAVED_KNOWN_NODES, .numbers = engine->met.nodes,
+					 .count = engine->met.count});
 }
 
 void peers_meet(struct engine *engine, const uint32_t *nodes, size_t count)

@@ -31,8 +31,10 @@ static void hear(struct engine *engine, const uint32_t *nodes, size_t count)
 
 static void keep_heard(const struct engine *engine)
 {
-	if (engine->settings.fencing && engine->ports.keep_heard)
-		engine->ports.keep_heard(engine->ports.context, &engine->heard, engine->heard_ring);
+	if (engine->settings.fencing)
+		node_save(engine, (struct saved){SAVED_HEARD, .value = engine->heard_ring,
+						 .numbers = engine->heard.nodes,
+						 .count = engine->heard.count});
 }
 
 /*

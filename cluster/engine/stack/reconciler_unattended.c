@@ -21,9 +21,8 @@ static void remember(const struct engine *engine, const struct legs_watch *watch
 {
 	const struct nodelist *nodes = &watch->unattended.nodes;
 
-	if (engine->ports.remember_unattended)
-		engine->ports.remember_unattended(engine->ports.context, watch->uuid, nodes->nodes,
-						  nodes->count);
+	node_save(engine, (struct saved){SAVED_UNATTENDED, watch->uuid, .numbers = nodes->nodes,
+					 .count = nodes->count});
 }
 
 void reconciler_recall_unattended(struct engine *engine, const char *uuid, const uint32_t *nodes,

@@ -66,7 +66,8 @@ void outdated_recall_devices(struct engine *engine, const char *uuid, uint32_t d
 	known->changeovers = changeovers;
 }
 
-void outdated_recall_suspended(struct engine *engine, const char *uuid, uint32_t devices_id)
+void outdated_recall_suspended(struct engine *engine, const char *uuid, uint32_t devices_id,
+			       bool has_other_disks)
 {
 	struct outdated *known;
 
@@ -74,26 +75,28 @@ void outdated_recall_suspended(struct engine *engine, const char *uuid, uint32_t
 		return;
 	known = need(engine, uuid);
 	known->suspended_id = devices_id;
+	known->has_other_disks = has_other_disks;
 	known->is_unsure = true;
-}
-
-void outdated_recall_wrong_disks(struct engine *engine, const char *uuid)
-{
-	struct outdated *known = find(engine, uuid);
-
-	if (known)
-		known->has_other_disks = true;
 }
 
 static void set_suspended(struct engine *engine, struct outdated *known, uint32_t devices_id)
 {
+	const uint32_t numbers[] = {devices_id, 1};
+
 	if (known->suspended_id == devices_id)
 		return;
 	known->suspended_id = devices_id;
-	if (engine->ports.remember_suspended)
-		engine->ports.remember_suspended(engine->ports.context, known->uuid, devices_id);
-	if (devices_id && known->has_other_disks && engine->ports.remember_wrong_disks)
-		engine->ports.remember_wrong_disks(engine->ports.context, known->uuid, devices_id);
+	node_save(engine, (struct saved){SAVED_SUSPENDED, known->uuid, .numbers = numbers,
+					 .count = devices_id ? 1U + known->has_other_disks : 0});
+}
+
+static void save_used(const struct engine *engine, const struct outdated *known)
+{
+	uint8_t bytes[SAVED_DEVICES_BYTES];
+
+	saved_devices_encode((struct saved_devices){known->used_id, known->changeovers}, bytes);
+	node_save(engine, (struct saved){SAVED_DEVICES, known->uuid, .bytes = bytes,
+					 .size = sizeof(bytes)});
 }
 
 /* Its device has another table, or is gone. */
@@ -122,9 +125,7 @@ void outdated_attached(struct engine *engine, const struct locallog *log)
 		return;
 	known->used_id = devices_id;
 	known->changeovers = state->changeovers;
-	if (engine->ports.keep_devices)
-		engine->ports.keep_devices(engine->ports.context, log->uuid, devices_id,
-					   state->changeovers);
+	save_used(engine, known);
 }
 
 void outdated_table_gone(struct engine *engine, const char *uuid)

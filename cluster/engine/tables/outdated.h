@@ -22,8 +22,8 @@ struct locallog;
 /* What earlier daemons gave to the ports keep_devices, remember_suspended and remember_wrong_disks; before any input. */
 void outdated_recall_devices(struct engine *engine, const char *uuid, uint32_t devices_id,
 			     uint64_t changeovers);
-void outdated_recall_suspended(struct engine *engine, const char *uuid, uint32_t devices_id);
-void outdated_recall_wrong_disks(struct engine *engine, const char *uuid);
+void outdated_recall_suspended(struct engine *engine, const char *uuid, uint32_t devices_id,
+			       bool has_other_disks);
 
 /* This node uses the log with its active table. */
 void outdated_attached(struct engine *engine, const struct locallog *log);

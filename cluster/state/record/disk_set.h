@@ -156,5 +156,9 @@ void disk_set_add_id(struct disk_set *set, uint8_t place, uint32_t node, const c
 /* Makes it the latest of the former numbers, unless it is the present one. */
 void disk_set_add_former(struct disk_set *set, uint32_t devices_id);
 void disk_set_copy(struct disk_set *to, const struct disk_set *from);
+/* As it is saved, with the ID of the node that saves it. */
+void disk_set_save(const struct disk_set *set, uint32_t node, struct bytes_buffer *buffer);
+/* False, with an empty set: it is damaged, or of an unknown format version. */
+bool disk_set_load(const void *bytes, size_t size, struct disk_set *set, uint32_t *node);
 
 #endif

@@ -142,3 +142,28 @@ void disk_list_decode(struct bytes_reader *reader, struct disk_list *list)
 		if (mirror_shape_places(&list->shape) & (1U << place))
 			disk_id_decode(reader, list->ids[place]);
 }
+
+#define SAVED_VERSION 1
+
+void disk_set_save(const struct disk_set *set, uint32_t node, struct bytes_buffer *buffer)
+{
+	bytes_put_u8(buffer, SAVED_VERSION);
+	bytes_put_u32(buffer, node);
+	disk_set_encode(set, buffer);
+}
+
+bool disk_set_load(const void *bytes, size_t size, struct disk_set *set, uint32_t *node)
+{
+	struct bytes_reader reader;
+
+	*set = (struct disk_set){0};
+	*node = 0;
+	bytes_reader_init(&reader, bytes, size);
+	if (bytes_get_u8(&reader) != SAVED_VERSION)
+		return false;
+	*node = bytes_get_u32(&reader);
+	disk_set_decode(&reader, set);
+	if (!bytes_reader_done(&reader))
+		disk_set_free(set);
+	return bytes_reader_done(&reader);
+}

@@ -115,6 +115,15 @@ bool legs_log_lacks_marks(const struct legs_entry *entry)
 	return entry->layout.log_in_memory || entry->log_is_old;
 }
 
+/* Without an entry, the next daemon starts from the first leg of the table, and believes the log device. */
+bool legs_entry_covers(const struct legs_entry *saved, uint32_t configured_id,
+		       const struct legs_layout *layout)
+{
+	return (!saved->layout.count || saved->configured_id == configured_id) &&
+	       saved->layout.places[0] == layout->places[0] &&
+	       (legs_log_lacks_marks(saved) || !layout->log_in_memory);
+}
+
 #define SPARES_SHIFT 4
 
 uint8_t legs_pack_count(uint8_t configured, uint8_t spares)

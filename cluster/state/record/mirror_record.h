@@ -134,6 +134,12 @@ uint16_t legs_places_of_spares(const struct legs_entry *entry);
 bool legs_is_last_complete(const struct legs_entry *entry, uint8_t place);
 /* The log is in memory, or was, and its device may not have been rewritten since. */
 bool legs_log_lacks_marks(const struct legs_entry *entry);
+/*
+ * A node that cannot save a layout may use it all the same, if after a power failure of all nodes the entry that it has saved
+ * leads to the same disks and first leg, and to a full resync if the log is in memory. `saved` is all zero if there is none.
+ */
+bool legs_entry_covers(const struct legs_entry *saved, uint32_t configured_id,
+		       const struct legs_layout *layout);
 /* For an entry that is to be proposed: the administrator's table has so many more spares, after those that it had. */
 void legs_entry_add_spares(struct legs_entry *entry, uint8_t count);
 

@@ -87,8 +87,8 @@ static bool was_used(struct search *search)
 {
 	const struct table_disk *log = log_disk(search);
 
-	legs_file_load(LEGS_FILE_USE, search, take_legs_record);
-	legs_file_load(LEGS_FILE_DEVICES, search, take_devices_record);
+	legs_file_load(SAVED_LEGS, search, take_legs_record);
+	legs_file_load(SAVED_DEVICES, search, take_devices_record);
 	if (!log || log->probe.error)
 		return search->has_record;
 	return log_knows_mirror(search, log->probe.first_sector) || search->survey->log_in_memory ||

@@ -37,7 +37,7 @@ static void keep(struct leg_saves *saves, const char *uuid, const struct seen_di
 	disk_set_file_encode_seen(seen, &file);
 	disk_set_file_publish_seen(uuid, file.data, file.size);
 	if (is_labelled)
-		leg_saves_add(saves, LEGS_FILE_SEEN_DISKS, uuid, file.data, file.size);
+		leg_saves_add(saves, SAVED_SEEN_DISKS, uuid, file.data, file.size);
 	bytes_free(&file);
 }
 

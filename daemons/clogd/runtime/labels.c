@@ -14,13 +14,12 @@
 #include "daemons/shared/paths.h"
 
 /* What has been published since the node booted is at least as new. */
-static void recall_record(void *context, const char *uuid, const void *bytes, size_t size)
+void labels_recall_record(const struct saved *saved)
 {
 	struct label_record record;
 
-	(void)context;
-	if (!label_file_load(uuid, &record) && size == LABEL_BLOCK_BYTES &&
-	    label_record_decode(bytes, &record) == LABEL_VALID)
+	if (!label_file_load(saved->uuid, &record) && saved->size == LABEL_BLOCK_BYTES &&
+	    label_record_decode(saved->bytes, &record) == LABEL_VALID)
 		(void)label_file_store(&record);
 }
 
@@ -30,18 +29,9 @@ static void recall_name(void *context, const struct label_record *record)
 	log_set_name(record->uuid, record->name);
 }
 
-static void recall_seen_disks(void *context, const char *uuid, const void *bytes, size_t size)
+void labels_recall_names(void)
 {
-	(void)context;
-	disk_set_file_publish_seen(uuid, bytes, size);
-}
-
-void labels_recall(void)
-{
-	label_file_withdraw_entries();
-	legs_file_load(LEGS_FILE_LABEL, NULL, recall_record);
 	label_file_list(NULL, recall_name);
-	legs_file_load(LEGS_FILE_SEEN_DISKS, NULL, recall_seen_disks);
 }
 
 void labels_publish_entry(const char *uuid, const void *bytes, size_t size)
@@ -99,10 +89,10 @@ static void keep(struct runtime *runtime, const char *uuid, const struct label_r
 		label_record_encode(record, block);
 	} else {
 		preferences_forget(runtime, uuid);
-		leg_saves_add(runtime->leg_saves, LEGS_FILE_SEEN_DISKS, uuid, block, 0);
+		leg_saves_add(runtime->leg_saves, SAVED_SEEN_DISKS, uuid, block, 0);
 		disk_set_file_publish_seen(uuid, NULL, 0);
 	}
-	leg_saves_add(runtime->leg_saves, LEGS_FILE_LABEL, uuid, block, record ? sizeof(block) : 0);
+	leg_saves_add(runtime->leg_saves, SAVED_LABEL, uuid, block, record ? sizeof(block) : 0);
 	if (record && runtime->engine) {
 		share_generations(runtime, record);
 		runtime_after_input(runtime);

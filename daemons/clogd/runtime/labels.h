@@ -7,9 +7,12 @@
 #include <stdint.h>
 
 struct runtime;
+struct saved;
 
-/* For a daemon that starts, before it publishes any entry. */
-void labels_recall(void);
+/* Publishes a SAVED_LABEL. */
+void labels_recall_record(const struct saved *saved);
+/* After that: messages call the mirrors by their names. */
+void labels_recall_names(void);
 /* What the port keep_legs gets. */
 void labels_publish_entry(const char *uuid, const void *bytes, size_t size);
 /* The helper has found newer labels than the record, which an earlier daemon could not save. */

@@ -7,19 +7,15 @@
 #include <time.h>
 
 #include "common/memory.h"
-#include "daemons/clogd/control/verified.h"
 #include "daemons/clogd/devices/helper_actions.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/process/process.h"
 #include "daemons/clogd/runtime/disk_names.h"
 #include "daemons/clogd/runtime/labels.h"
-#include "daemons/clogd/runtime/preferences.h"
 #include "daemons/clogd/runtime/repairs.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
-#include "daemons/clogd/store/run_state.h"
-#include "daemons/shared/files/disk_set_file.h"
+#include "daemons/clogd/runtime/saved_link.h"
 #include "daemons/shared/files/label_file.h"
-#include "daemons/shared/files/legs_file.h"
 #include "daemons/shared/files/next_table.h"
 #include "daemons/shared/files/replace_note.h"
 
@@ -50,15 +46,6 @@ static void port_use(void *context, const char *uuid, uint32_t configured_id,
 			no_orders);
 }
 
-static void port_keep(void *context, const char *uuid, const void *bytes, size_t size)
-{
-	struct runtime *runtime = context;
-
-	disk_names_report_change(uuidmap_find(&runtime->leg_devices, uuid), bytes, size);
-	labels_publish_entry(uuid, bytes, size);
-	leg_saves_add(runtime->leg_saves, LEGS_FILE_USE, uuid, bytes, size);
-}
-
 static void port_prefer(void *context, const char *uuid, int place)
 {
 	(void)context;
@@ -69,60 +56,6 @@ static void port_identify(void *context, const char *uuid, uint32_t devices_id)
 {
 	leg_tasks_start(&((struct runtime *)context)->legs, LEG_IDENTIFY, uuid, devices_id, NULL,
 			no_orders);
-}
-
-/* For the helper and clogctl. Leaves the contents of the file in `buffer`. */
-static void publish_disk_set(const struct runtime *runtime, const char *uuid,
-			     const struct disk_set *set, struct bytes_buffer *buffer)
-{
-	int error;
-
-	disk_set_file_encode(set, group_node(runtime->group), buffer);
-	error = disk_set_file_publish(uuid, buffer->data, buffer->size);
-	if (error)
-		log_warning("%s: cannot write the identities of its disks to %s, so disks that get "
-			    "other names are not found: %s",
-			    uuid, PROCESS_RUN_DIR, strerror(-error));
-}
-
-static void save_outages(struct runtime *runtime, const char *uuid)
-{
-	struct bytes_buffer buffer = {0};
-
-	outages_encode(&runtime->outages, uuid, &buffer);
-	leg_saves_add(runtime->leg_saves, LEGS_FILE_OUTAGES, uuid, buffer.data, buffer.size);
-	bytes_free(&buffer);
-}
-
-/* Under another device-set number, a place may be another disk's. */
-static void forget_former_outages(struct runtime *runtime, const char *uuid, uint32_t devices_id)
-{
-	struct disk_set former;
-	uint32_t node;
-
-	if (disk_set_file_load(uuid, &former, &node) && former.shape.devices_id != devices_id) {
-		for (size_t place = 0; place < DISK_PLACES; place++)
-			outages_drop(&runtime->outages, uuid, place);
-		save_outages(runtime, uuid);
-	}
-	disk_set_free(&former);
-}
-
-static void port_keep_disk_set(void *context, const char *uuid, const struct disk_set *set)
-{
-	struct runtime *runtime = context;
-	struct bytes_buffer buffer = {0};
-
-	forget_former_outages(runtime, uuid, set->shape.devices_id);
-	publish_disk_set(runtime, uuid, set, &buffer);
-	leg_saves_add(runtime->leg_saves, LEGS_FILE_DISK_SET, uuid, buffer.data, buffer.size);
-	bytes_free(&buffer);
-}
-
-static void port_keep_witness(void *context, const void *bytes, size_t size)
-{
-	leg_saves_add(((struct runtime *)context)->leg_saves, LEGS_FILE_WITNESS, LEGS_FILE_NODE,
-		      bytes, size);
 }
 
 static void port_advance(void *context, const char *uuid)
@@ -141,12 +74,6 @@ static void port_repair(void *context, const char *uuid, const struct repair_tas
 	leg_tasks_repair(&runtime->legs, uuid, task);
 }
 
-static void port_keep_generations(void *context, const char *uuid, const void *bytes, size_t size)
-{
-	leg_saves_add(((struct runtime *)context)->leg_saves, LEGS_FILE_GENERATIONS, uuid, bytes,
-		      size);
-}
-
 static void port_went(void *context, const char *uuid, uint8_t place, const uint32_t *nodes,
 		      size_t count)
 {
@@ -163,7 +90,7 @@ static void port_went(void *context, const char *uuid, uint8_t place, const uint
 		outages_add(outages, &outage);
 	else
 		outages_drop(outages, uuid, place);
-	save_outages(runtime, uuid);
+	saved_link_save_outages(runtime, uuid);
 }
 
 void legs_link_ports(struct engine_ports *ports)
@@ -171,13 +98,9 @@ void legs_link_ports(struct engine_ports *ports)
 	ports->look_at_legs = port_look;
 	ports->change_legs = port_change;
 	ports->use_legs = port_use;
-	ports->keep_legs = port_keep;
 	ports->prefer_leg = port_prefer;
 	ports->identify_disks = port_identify;
-	ports->keep_disk_set = port_keep_disk_set;
-	ports->keep_witness = port_keep_witness;
 	ports->advance_labels = port_advance;
-	ports->keep_generations = port_keep_generations;
 	ports->repair_region = port_repair;
 	ports->leg_went = port_went;
 }
@@ -299,123 +222,6 @@ void legs_link_init(struct runtime *runtime)
 		.context = runtime,
 		.failed = failed,
 	});
-}
-
-static bool recall(void *context, const char *uuid, const void *bytes, size_t size)
-{
-	struct legs_entry entry;
-
-	if (!legs_entry_load(bytes, size, &entry))
-		return false;
-	labels_publish_entry(uuid, bytes, size);
-	engine_recall_legs(context, uuid, bytes, size);
-	return true;
-}
-
-static void recall_outages(void *context, const char *uuid, const void *bytes, size_t size)
-{
-	outages_decode(context, uuid, bytes, size);
-}
-
-static void recall_result(void *context, const char *uuid, const struct comparison *comparison)
-{
-	engine_recall_comparison(context, uuid, comparison);
-}
-
-static void recall_comparison(void *context, const char *uuid, const void *bytes, size_t size)
-{
-	struct bytes_reader reader;
-	struct comparison comparison;
-
-	bytes_reader_init(&reader, bytes, size);
-	comparison_decode(&reader, &comparison);
-	if (bytes_reader_done(&reader))
-		recall_result(context, uuid, &comparison);
-}
-
-static void recall_devices(void *context, const char *uuid, const void *bytes, size_t size)
-{
-	struct bytes_reader reader;
-	uint32_t devices_id;
-	uint64_t changeovers;
-
-	bytes_reader_init(&reader, bytes, size);
-	devices_id = bytes_get_u32(&reader);
-	changeovers = bytes_get_u64(&reader);
-	if (bytes_reader_done(&reader))
-		engine_recall_devices(context, uuid, devices_id, changeovers);
-}
-
-static void take_disk_set(struct runtime *runtime, const char *uuid, const struct disk_set *set)
-{
-	struct bytes_buffer buffer = {0};
-
-	publish_disk_set(runtime, uuid, set, &buffer);
-	engine_recall_disk_set(runtime->engine, uuid, set);
-	bytes_free(&buffer);
-}
-
-static bool recall_disk_set(void *context, const char *uuid, const void *bytes, size_t size)
-{
-	struct disk_set set;
-	uint32_t node;
-
-	if (!disk_set_file_decode(bytes, size, &set, &node))
-		return false;
-	take_disk_set(context, uuid, &set);
-	disk_set_free(&set);
-	return true;
-}
-
-/*
- * A labelled mirror cannot change its legs without its disk set, which "clogctl up" provides. If the saved one is lost while
- * the mirror runs, the copy of its label in /run still has it.
- */
-static void recall_disks_of_table(void *context, const char *uuid, const uint32_t *numbers,
-				  size_t count)
-{
-	struct label_record record;
-	struct disk_set set;
-	uint32_t node;
-
-	(void)numbers, (void)count;
-	if (!disk_set_file_load(uuid, &set, &node) && label_file_load(uuid, &record)) {
-		label_record_get_set(&record, &set);
-		take_disk_set(context, uuid, &set);
-	}
-	disk_set_free(&set);
-}
-
-/* The engine itself distrusts a witness file, or generations, that it cannot decode. */
-static bool recall_witness(void *context, const char *name, const void *bytes, size_t size)
-{
-	(void)name;
-	engine_recall_witness(context, bytes, size);
-	return true;
-}
-
-static bool recall_generations(void *context, const char *uuid, const void *bytes, size_t size)
-{
-	engine_recall_generations(context, uuid, bytes, size);
-	return true;
-}
-
-void legs_link_recall(struct runtime *runtime)
-{
-	leg_saves_load_index(runtime->leg_saves);
-	labels_recall();
-	leg_saves_recall(runtime->leg_saves, LEGS_FILE_USE, runtime->engine, recall);
-	legs_file_load(LEGS_FILE_OUTAGES, &runtime->outages, recall_outages);
-	legs_file_load(LEGS_FILE_COMPARISON, runtime->engine, recall_comparison);
-	legs_file_load(LEGS_FILE_DEVICES, runtime->engine, recall_devices);
-	disk_set_file_withdraw_all();
-	leg_saves_recall(runtime->leg_saves, LEGS_FILE_DISK_SET, runtime, recall_disk_set);
-	run_state_load(RUN_STATE_LIVE, runtime, recall_disks_of_table);
-	leg_saves_recall(runtime->leg_saves, LEGS_FILE_GENERATIONS, runtime->engine,
-			 recall_generations);
-	leg_saves_recall(runtime->leg_saves, LEGS_FILE_WITNESS, runtime->engine, recall_witness);
-	preferences_recall(runtime);
-	verified_load(runtime->engine, recall_result);
 }
 
 /* --- replacements that a killed command of an earlier release has left unfinished --- */

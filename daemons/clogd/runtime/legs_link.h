@@ -12,8 +12,6 @@ struct runtime;
 void legs_link_ports(struct engine_ports *ports);
 /* Sets up `runtime->legs`, and `runtime->error_watch` on `runtime->dm_events`. */
 void legs_link_init(struct runtime *runtime);
-/* What earlier daemons of this node kept, for the engine and for the status; before any input to the engine. */
-void legs_link_recall(struct runtime *runtime);
 /* Forgets what was seen of the mirror, unless it has another table. */
 void legs_link_table_removed(struct runtime *runtime, const char *uuid);
 /* Ends the changes that notes of an earlier release tell of (replace_note.h). Once, when there is an engine. */

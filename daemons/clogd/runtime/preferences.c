@@ -11,25 +11,9 @@
 #include "daemons/shared/files/legs_file.h"
 
 /* The file has the disk's identity, because its number changes when other legs are removed. */
-static void recall(void *context, const char *uuid, const void *bytes, size_t size)
-{
-	struct runtime *runtime = context;
-	char id[DISK_ID_SIZE] = "";
-
-	if (size >= sizeof(id))
-		return;
-	memcpy(id, bytes, size);
-	engine_recall_preference(runtime->engine, uuid, id);
-}
-
-void preferences_recall(struct runtime *runtime)
-{
-	legs_file_load(LEGS_FILE_PREFERENCE, runtime, recall);
-}
-
 static void set(struct runtime *runtime, const char *uuid, const char *id)
 {
-	leg_saves_add(runtime->leg_saves, LEGS_FILE_PREFERENCE, uuid, id, strlen(id));
+	leg_saves_add(runtime->leg_saves, SAVED_PREFERENCE, uuid, id, strlen(id));
 	engine_prefer_disk(runtime->engine, runtime_now_ms(runtime), uuid, id);
 }
 

@@ -7,8 +7,6 @@
 
 struct runtime;
 
-/* Hands the saved ones to an engine that is new. */
-void preferences_recall(struct runtime *runtime);
 /* For a mirror that is destroyed. */
 void preferences_forget(struct runtime *runtime, const char *uuid);
 /* The verb "prefer". `words`: "NUMBER UUID"; the first leg is 1, and 0 is none. */

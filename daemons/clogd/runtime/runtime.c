@@ -18,6 +18,7 @@
 #include "daemons/clogd/runtime/legs_link.h"
 #include "daemons/clogd/runtime/lifecycle.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
+#include "daemons/clogd/runtime/saved_link.h"
 #include "daemons/shared/clock.h"
 #include "daemons/shared/files/table_cache.h"
 
@@ -59,52 +60,6 @@ static int open_netlink(struct runtime *runtime)
 	return error;
 }
 
-static void recall(void *context, const char *uuid, const uint32_t *nodes, size_t count)
-{
-	engine_recall(context, uuid, nodes, count);
-}
-
-static void recall_unattended(void *context, const char *uuid, const uint32_t *nodes, size_t count)
-{
-	engine_recall_unattended(context, uuid, nodes, count);
-}
-
-static void recall_one_leg(void *context, const char *uuid, const uint32_t *numbers, size_t count)
-{
-	uint64_t luid;
-
-	if (run_state_split_one_leg(&luid, &numbers, &count))
-		engine_recall_one_leg(context, uuid, luid, numbers, count);
-}
-
-static void recall_live(void *context, const char *uuid, const uint32_t *numbers, size_t count)
-{
-	uint64_t luid = run_state_live(numbers, count);
-
-	if (luid)
-		engine_recall_table(context, uuid, luid);
-}
-
-static void recall_error(void *context, const char *uuid, const uint32_t *numbers, size_t count)
-{
-	(void)numbers, (void)count;
-	engine_recall_error(context, uuid);
-}
-
-static void recall_suspended(void *context, const char *uuid, const uint32_t *numbers, size_t count)
-{
-	engine_recall_suspended(context, uuid, numbers[0]);
-	if (count > 1)
-		engine_recall_wrong_disks(context, uuid);
-}
-
-static void recall_interrupted(void *context, const char *uuid, const uint32_t *numbers,
-			       size_t count)
-{
-	(void)numbers, (void)count;
-	engine_recall_interrupted(context, uuid);
-}
-
 static void find_errors_late(void *context)
 {
 	error_watch_check_all(((struct runtime *)context)->error_watch);
@@ -131,10 +86,6 @@ static void start_engine(struct runtime *runtime)
 	struct engine_settings settings = runtime->options->engine;
 	const struct group_votes votes = group_votes(runtime->group);
 	struct engine_ports ports;
-	uint32_t met[VIEW_NODES_MAX];
-	const struct fencings fencings = run_state_load_fencings();
-	struct nodelist heard;
-	uint64_t heard_ring = run_state_load_heard(&heard);
 
 	settings.node = group_node(runtime->group);
 	engine_settings_take_votes(&settings, &votes);
@@ -147,18 +98,8 @@ static void start_engine(struct runtime *runtime)
 		settings.join_seed = clock_now_ms() << 20 ^ (uint64_t)getpid();
 	runtime_ports_init(runtime, &ports);
 	runtime->engine = engine_new(&settings, &ports, runtime_now_ms(runtime));
-	run_state_load(RUN_STATE_ATTACHED, runtime->engine, recall);
-	run_state_load(RUN_STATE_UNATTENDED, runtime->engine, recall_unattended);
-	run_state_load(RUN_STATE_ONE_LEG, runtime->engine, recall_one_leg);
-	run_state_load(RUN_STATE_LIVE, runtime->engine, recall_live);
-	run_state_load(RUN_STATE_ERROR, runtime->engine, recall_error);
-	run_state_load(RUN_STATE_SUSPENDED, runtime->engine, recall_suspended);
-	standby_find_interrupted(runtime->engine, recall_interrupted);
-	engine_recall_met(runtime->engine, met, run_state_load_met(met, VIEW_NODES_MAX));
-	legs_link_recall(runtime);
-	engine_recall_heard(runtime->engine, &heard, heard_ring);
-	engine_recall_fencings(runtime->engine, &fencings, run_state_load_ring(RING_SERVING));
-	engine_recall_up_to_date_ring(runtime->engine, run_state_load_ring(RING_UP_TO_DATE));
+	standby_note_interrupted();
+	saved_link_recall(runtime);
 	if (open_netlink(runtime)) {
 		runtime_end_loop(runtime, EXIT_FAILURE);
 		return;

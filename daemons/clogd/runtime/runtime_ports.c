@@ -7,8 +7,8 @@
 #include "daemons/clogd/runtime/proposals.h"
 #include "daemons/clogd/runtime/runtime.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
+#include "daemons/clogd/runtime/saved_link.h"
 #include "daemons/clogd/store/run_state.h"
-#include "daemons/shared/files/legs_file.h"
 
 static void send_reply(void *context, const struct ulog_reply *reply)
 {
@@ -125,108 +125,9 @@ static void port_report(void *context, enum report_level level, const char *text
 	}
 }
 
-static void port_remember(void *context, const char *uuid, const uint32_t *nodes, size_t count)
-{
-	(void)context;
-	run_state_store(RUN_STATE_ATTACHED, uuid, nodes, count);
-}
-
-static void port_remember_unattended(void *context, const char *uuid, const uint32_t *nodes,
-				     size_t count)
-{
-	(void)context;
-	run_state_store(RUN_STATE_UNATTENDED, uuid, nodes, count);
-}
-
-static void port_remember_one_leg(void *context, const char *uuid, uint64_t luid,
-				  const uint32_t *regions, size_t count)
-{
-	(void)context;
-	run_state_store_one_leg(uuid, luid, regions, count);
-}
-
-static void port_remember_table(void *context, const char *uuid, uint64_t luid)
-{
-	(void)context;
-	run_state_store_live(uuid, luid);
-}
-
-static void port_remember_error(void *context, const char *uuid, bool had_error)
-{
-	(void)context;
-	run_state_store(RUN_STATE_ERROR, uuid, &(uint32_t){1}, had_error);
-}
-
-static void port_remember_wrong_disks(void *context, const char *uuid, uint32_t devices_id)
-{
-	const uint32_t numbers[] = {devices_id, 1};
-
-	(void)context;
-	run_state_store(RUN_STATE_SUSPENDED, uuid, numbers, 2);
-}
-
-static void port_remember_suspended(void *context, const char *uuid, uint32_t devices_id)
-{
-	(void)context;
-	run_state_store(RUN_STATE_SUSPENDED, uuid, &devices_id, devices_id ? 1 : 0);
-}
-
 static void port_watched(void *context, uint64_t call, bool quiet)
 {
 	verbs_watched(context, call, quiet);
-}
-
-static void port_keep_comparison(void *context, const char *uuid,
-				 const struct comparison *comparison)
-{
-	struct bytes_buffer buffer = {0};
-
-	comparison_encode(comparison, &buffer);
-	leg_saves_add(((struct runtime *)context)->leg_saves, LEGS_FILE_COMPARISON, uuid,
-		      buffer.data, buffer.size);
-	bytes_free(&buffer);
-}
-
-static void port_keep_devices(void *context, const char *uuid, uint32_t devices_id,
-			      uint64_t changeovers)
-{
-	struct bytes_buffer buffer = {0};
-
-	bytes_put_u32(&buffer, devices_id);
-	bytes_put_u64(&buffer, changeovers);
-	leg_saves_add(((struct runtime *)context)->leg_saves, LEGS_FILE_DEVICES, uuid, buffer.data,
-		      buffer.size);
-	bytes_free(&buffer);
-}
-
-static void port_met(void *context, const uint32_t *nodes, size_t count)
-{
-	(void)context;
-	run_state_store_met(nodes, count);
-}
-
-static void port_keep_heard(void *context, const struct nodelist *nodes, uint64_t ring)
-{
-	(void)context;
-	run_state_store_heard(nodes, ring);
-}
-
-static void port_keep_fencings(void *context, const struct fencings *fencings)
-{
-	(void)context;
-	run_state_store_fencings(fencings);
-}
-
-static void port_keep_serving_ring(void *context, uint64_t ring)
-{
-	(void)context;
-	run_state_store_ring(RING_SERVING, ring);
-}
-
-static void port_keep_up_to_date_ring(void *context, uint64_t ring)
-{
-	(void)context;
-	run_state_store_ring(RING_UP_TO_DATE, ring);
 }
 
 static void port_fenced(void *context)
@@ -253,12 +154,6 @@ static bool port_guard_reconnect(void *context, const char *uuid, bool is_open)
 	return true;
 }
 
-static void port_forget_interrupted(void *context, const char *uuid)
-{
-	(void)context;
-	standby_forget_interrupted(uuid);
-}
-
 void runtime_ports_init(struct runtime *runtime, struct engine_ports *ports)
 {
 	runtime->removals = (struct removals){.context = runtime,
@@ -281,25 +176,11 @@ void runtime_ports_init(struct runtime *runtime, struct engine_ports *ports)
 		.report = port_report,
 		.name_mirror = port_name_mirror,
 		.watched = port_watched,
-		.remember = port_remember,
-		.remember_unattended = port_remember_unattended,
-		.remember_one_leg = port_remember_one_leg,
-		.remember_error = port_remember_error,
-		.remember_table = port_remember_table,
-		.remember_wrong_disks = port_remember_wrong_disks,
-		.remember_suspended = port_remember_suspended,
-		.keep_devices = port_keep_devices,
-		.keep_comparison = port_keep_comparison,
-		.met = port_met,
-		.keep_heard = port_keep_heard,
+		.save = saved_link_save,
 		.fenced = port_fenced,
-		.keep_fencings = port_keep_fencings,
-		.keep_serving_ring = port_keep_serving_ring,
-		.keep_up_to_date_ring = port_keep_up_to_date_ring,
 		.prepare = proposals_prepare,
 		.guard_reconnect = port_guard_reconnect,
 		.has_old_writes = port_has_old_writes,
-		.forget_interrupted = port_forget_interrupted,
 	};
 	legs_link_ports(ports);
 }

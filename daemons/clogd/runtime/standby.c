@@ -30,8 +30,6 @@
 /* Each attempt to start an anchor can block the daemon, and one that was slow may still come. */
 #define RETRY_MS 5000
 
-static const uint32_t note = 1;
-
 /* --- the process: forked from a daemon with threads, so it must not log --- */
 
 struct resume {
@@ -106,18 +104,18 @@ static void hear_anchor(void *context, const struct ulog_request *request)
 		listener->anchor = *request;
 }
 
-static void add_note(void *context, const char *uuid, const uint32_t *numbers, size_t count)
+static bool add_note(void *context, const struct saved *note)
 {
 	struct listener *listener = context;
 	struct noted *noted;
 
-	(void)numbers, (void)count;
-	if (strlen(uuid) >= ULOG_UUID_SIZE || uuidmap_find(&listener->noted, uuid))
-		return;
+	if (strlen(note->uuid) >= ULOG_UUID_SIZE || uuidmap_find(&listener->noted, note->uuid))
+		return true;
 	noted = memory_new(1, sizeof(*noted));
-	ulog_uuid_copy(noted->uuid, uuid);
+	ulog_uuid_copy(noted->uuid, note->uuid);
 	uuidmap_add(&listener->noted, noted->uuid, noted);
 	listener->notes_left++;
+	return true;
 }
 
 static void listen_beside_daemon(struct listener *listener, int lifeline)
@@ -136,7 +134,7 @@ static void listen_alone(struct listener *listener)
 	uint64_t begun_ms = clock_now_ms();
 	const struct noted *noted;
 
-	run_state_load(RUN_STATE_RECONNECTING, listener, add_note);
+	run_state_load(SAVED_RECONNECTING, listener, add_note);
 	listener->is_alone = true;
 	for (const struct resume *resume = listener->resumes; resume; resume = resume->next)
 		if (uuidmap_find(&listener->noted, resume->request.uuid))
@@ -149,7 +147,7 @@ static void listen_alone(struct listener *listener)
 	netlink_drain(listener->netlink);
 	for (size_t i = 0; (noted = uuidmap_at(&listener->noted, i)); i++)
 		if (noted->is_answered)
-			(void)run_state_store(RUN_STATE_RECONNECTING, noted->uuid, NULL, 0);
+			(void)run_state_store(saved_flag(SAVED_RECONNECTING, noted->uuid, false));
 	if (!listener->notes_left && listener->anchor.type == ULOG_CTR)
 		anchor_release(listener->netlink, &listener->anchor);
 }
@@ -285,7 +283,7 @@ bool standby_open(struct standby *standby, const char *uuid)
 	}
 	if (!standby->pid)
 		start(standby);
-	if (!standby->has_anchor || !run_state_store(RUN_STATE_RECONNECTING, uuid, &note, 1))
+	if (!standby->has_anchor || !run_state_store(saved_flag(SAVED_RECONNECTING, uuid, true)))
 		return false;
 	standby->open_count++;
 	return true;
@@ -300,7 +298,7 @@ static void end_anchor(struct netlink *netlink, const struct ulog_request *reque
 
 void standby_close(struct standby *standby, struct netlink *netlink, const char *uuid)
 {
-	(void)run_state_store(RUN_STATE_RECONNECTING, uuid, NULL, 0);
+	(void)run_state_store(saved_flag(SAVED_RECONNECTING, uuid, false));
 	if (--standby->open_count > 0 || !standby->pid)
 		return;
 	(void)kill(standby->pid, SIGKILL);
@@ -309,10 +307,11 @@ void standby_close(struct standby *standby, struct netlink *netlink, const char 
 	reap(standby);
 }
 
-static void find_note(void *context, const char *uuid, const uint32_t *numbers, size_t count)
+static bool find_note(void *is_found, const struct saved *note)
 {
-	(void)uuid, (void)numbers, (void)count;
-	*(bool *)context = true;
+	(void)note;
+	*(bool *)is_found = true;
+	return true;
 }
 
 /* A note is removed only when its table is gone, so no RESUME of an earlier daemon's reconnect can wait any more. */
@@ -320,7 +319,7 @@ static bool is_any_interrupted(void)
 {
 	bool is_found = false;
 
-	run_state_load(RUN_STATE_INTERRUPTED, &is_found, find_note);
+	run_state_load(SAVED_INTERRUPTED, &is_found, find_note);
 	return is_found;
 }
 
@@ -355,14 +354,8 @@ static void wait_for_last_standby(void)
 		close(descriptor);
 }
 
-void standby_find_interrupted(void *context, run_state_fn *take)
+void standby_note_interrupted(void)
 {
 	wait_for_last_standby();
-	run_state_move_all(RUN_STATE_RECONNECTING, RUN_STATE_INTERRUPTED);
-	run_state_load(RUN_STATE_INTERRUPTED, context, take);
-}
-
-void standby_forget_interrupted(const char *uuid)
-{
-	(void)run_state_store(RUN_STATE_INTERRUPTED, uuid, NULL, 0);
+	run_state_move_all(SAVED_RECONNECTING, SAVED_INTERRUPTED);
 }

@@ -29,11 +29,10 @@ struct standby {
 };
 
 /*
- * Before this daemon listens to the kernel. Waits for the standby of the last daemon, for a few seconds at most. Then gives
- * `take` each log whose reconnect was interrupted, now or earlier, until standby_forget_interrupted().
+ * Before this daemon listens to the kernel. Waits for the standby of the last daemon, for a few seconds at most. Then saves
+ * SAVED_INTERRUPTED for each log whose reconnect is still open.
  */
-void standby_find_interrupted(void *context, run_state_fn *take);
-void standby_forget_interrupted(const char *uuid);
+void standby_note_interrupted(void);
 
 /* False, which is logged: the note cannot be stored, or the anchor cannot be started, for lack of memory say. */
 bool standby_open(struct standby *standby, const char *uuid);

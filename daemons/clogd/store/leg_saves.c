@@ -37,7 +37,7 @@ struct save {
 	struct work work; /* first */
 	struct leg_saves *saves;
 	struct save *next_failed;
-	enum legs_file what;
+	enum saved_kind what;
 	char uuid[ULOG_UUID_SIZE];
 	bool restores; /* the witness file */
 	int error;
@@ -89,7 +89,7 @@ static void submit(struct leg_saves *saves, struct work *work)
 static int store_index(struct leg_saves *saves)
 {
 	if (atomic_exchange(&saves->must_truncate, false)) {
-		int error = legs_file_truncate(LEGS_FILE_WITNESS, LEGS_FILE_NODE);
+		int error = legs_file_truncate(SAVED_WITNESS, LEGS_FILE_NODE);
 
 		if (error && error != -ENOENT) {
 			saves->must_truncate = true;
@@ -104,7 +104,7 @@ static int store_witness(struct leg_saves *saves, const void *bytes, size_t size
 {
 	int error = store_index(saves);
 
-	return error ? error : legs_file_store(LEGS_FILE_WITNESS, LEGS_FILE_NODE, bytes, size);
+	return error ? error : legs_file_store(SAVED_WITNESS, LEGS_FILE_NODE, bytes, size);
 }
 
 static int store_indexed(const struct save *save)
@@ -135,9 +135,9 @@ static void hold_witness(void *context, const char *uuid, const void *bytes, siz
 static void withdraw_witness(struct leg_saves *saves)
 {
 	if (!saves->is_withdrawn)
-		legs_file_load(LEGS_FILE_WITNESS, saves, hold_witness);
+		legs_file_load(SAVED_WITNESS, saves, hold_witness);
 	saves->is_withdrawn = true;
-	(void)legs_file_truncate(LEGS_FILE_WITNESS, LEGS_FILE_NODE);
+	(void)legs_file_truncate(SAVED_WITNESS, LEGS_FILE_NODE);
 }
 
 static void store_record(struct save *save)
@@ -162,11 +162,11 @@ static void run_save(struct work *work)
 	if (save->restores) {
 		save->error = store_witness(saves, saves->witness.data, saves->witness.size);
 		saves->is_withdrawn = save->error != 0;
-	} else if (save->what == LEGS_FILE_WITNESS && saves->is_withdrawn) {
+	} else if (save->what == SAVED_WITNESS && saves->is_withdrawn) {
 		hold_witness(saves, save->uuid, save->bytes, save->size);
-	} else if (save->what == LEGS_FILE_WITNESS) {
+	} else if (save->what == SAVED_WITNESS) {
 		save->error = store_witness(saves, save->bytes, save->size);
-	} else if (legs_index_covers(save->what)) {
+	} else if (saved_files[save->what].is_vital) {
 		store_record(save);
 	} else {
 		save->error = legs_file_store(save->what, save->uuid, save->bytes, save->size);
@@ -174,7 +174,7 @@ static void run_save(struct work *work)
 }
 
 /* Where the list points to it, or the end of the list. */
-static struct save **find_failed(struct leg_saves *saves, enum legs_file what, const char *uuid)
+static struct save **find_failed(struct leg_saves *saves, enum saved_kind what, const char *uuid)
 {
 	struct save **at = &saves->failed;
 
@@ -193,7 +193,7 @@ static void save_done(struct work *work)
 	struct save *former = *at;
 
 	saves->pending--;
-	if (save->error && (legs_index_covers(save->what) || save->restores))
+	if (save->error && (saved_files[save->what].is_vital || save->restores))
 		saves->must_restore = true;
 	if (save->error && !former && !save->restores)
 		log_warning("%s: cannot save in %s what is known of its legs: %s", save->uuid,
@@ -211,7 +211,7 @@ static void save_done(struct work *work)
 	saves->failed = save;
 }
 
-static struct save *save_new(struct leg_saves *saves, enum legs_file what, const char *uuid,
+static struct save *save_new(struct leg_saves *saves, enum saved_kind what, const char *uuid,
 			     const void *bytes, size_t size)
 {
 	struct save *save = memory_new(1, sizeof(*save) + size);
@@ -234,12 +234,12 @@ static void restore_witness(struct leg_saves *saves)
 	if (!saves->must_restore || saves->failed)
 		return;
 	saves->must_restore = false;
-	save = save_new(saves, LEGS_FILE_WITNESS, LEGS_FILE_NODE, NULL, 0);
+	save = save_new(saves, SAVED_WITNESS, LEGS_FILE_NODE, NULL, 0);
 	save->restores = true;
 	submit(saves, &save->work);
 }
 
-void leg_saves_add(struct leg_saves *saves, enum legs_file what, const char *uuid,
+void leg_saves_add(struct leg_saves *saves, enum saved_kind what, const char *uuid,
 		   const void *bytes, size_t size)
 {
 	submit(saves, &save_new(saves, what, uuid, bytes, size)->work);
@@ -272,30 +272,12 @@ static void indexing_done(struct work *work)
 	free(work);
 }
 
-static bool take_any(void *context, const char *uuid, const void *bytes, size_t size)
-{
-	(void)context, (void)uuid, (void)bytes, (void)size;
-	return true;
-}
-
-static void report_damage(void *context, const char *path)
-{
-	(void)context;
-	log_error("%s is damaged; remove the file if this message comes again", path);
-}
-
 void leg_saves_load_index(struct leg_saves *saves)
 {
 	struct indexing *indexing = memory_new(1, sizeof(*indexing));
 
 	if (!legs_index_load(&saves->index))
 		note_loss(saves);
-	/* Those who read the other kinds of files skip a damaged one. */
-	for (enum legs_file what = 0; what < LEGS_FILE_KINDS; what++)
-		if (!legs_index_covers(what) && what != LEGS_FILE_WITNESS)
-			legs_file_load_from(legs_file_parent(), what,
-					    &(struct legs_file_reader){NULL, take_any,
-								       report_damage});
 	indexing->work.run = run_indexing;
 	indexing->work.done = indexing_done;
 	indexing->saves = saves;
@@ -304,16 +286,19 @@ void leg_saves_load_index(struct leg_saves *saves)
 
 struct recall {
 	struct leg_saves *saves;
-	enum legs_file what;
+	enum saved_kind what;
 	void *context;
-	bool (*take)(void *context, const char *uuid, const void *bytes, size_t size);
+	saved_function *take;
 };
 
 static bool take_stored(void *context, const char *uuid, const void *bytes, size_t size)
 {
 	const struct recall *recall = context;
 
-	return recall->take(recall->context, uuid, bytes, size);
+	return recall->take(recall->context,
+			    &(struct saved){recall->what,
+					    recall->what == SAVED_WITNESS ? NULL : uuid,
+					    .bytes = bytes, .size = size});
 }
 
 static bool take_unsaved(void *context, const char *uuid, const void *bytes, size_t size)
@@ -328,12 +313,13 @@ static void note_damage(void *context, const char *path)
 {
 	const struct recall *recall = context;
 
-	report_damage(NULL, path);
-	note_loss(recall->saves);
+	log_error("%s is damaged; remove the file if this message comes again", path);
+	if (saved_files[recall->what].is_vital || recall->what == SAVED_WITNESS)
+		note_loss(recall->saves);
 }
 
-void leg_saves_recall(struct leg_saves *saves, enum legs_file what, void *context,
-		      bool (*take)(void *context, const char *uuid, const void *bytes, size_t size))
+void leg_saves_recall(struct leg_saves *saves, enum saved_kind what, void *context,
+		      saved_function *take)
 {
 	struct recall recall = {saves, what, context, take};
 	struct legs_file_reader reader = {&recall, take_stored, note_damage};
@@ -342,7 +328,7 @@ void leg_saves_recall(struct leg_saves *saves, enum legs_file what, void *contex
 	reader.take = take_unsaved;
 	legs_file_load_from(saves->unsaved_directory, what, &reader);
 	/* Saved too: the lost file may be replaced by an outdated record from another node. */
-	if (what == LEGS_FILE_WITNESS && saves->has_lost)
+	if (what == SAVED_WITNESS && saves->has_lost)
 		(void)take_unsaved(&recall, LEGS_FILE_NODE, "", 1);
 }
 
@@ -369,7 +355,7 @@ uint64_t leg_saves_follow(struct leg_saves *saves, uint64_t now_ms)
 
 int leg_saves_error(struct leg_saves *saves, const char *uuid)
 {
-	const struct save *failed = *find_failed(saves, LEGS_FILE_USE, uuid);
+	const struct save *failed = *find_failed(saves, SAVED_LEGS, uuid);
 
 	return failed ? failed->error : 0;
 }
@@ -410,36 +396,26 @@ void leg_saves_submit_after(struct leg_saves *saves, const char *uuid, int *erro
 	submit(saves, &turnstile->work);
 }
 
-struct saved {
+struct search {
 	const char *uuid;
-	uint32_t configured_id;
-	bool has_other_disks;
-	uint8_t first_leg;
-	bool log_lacks_marks;
+	struct legs_entry found;
 };
 
-static void take_saved(void *context, const char *uuid, const void *bytes, size_t size)
+static void take_entry(void *context, const char *uuid, const void *bytes, size_t size)
 {
-	struct saved *saved = context;
+	struct search *search = context;
 	struct legs_entry entry;
 
-	if (strcmp(uuid, saved->uuid) != 0)
-		return;
-	if (!legs_entry_load(bytes, size, &entry))
-		return;
-	saved->has_other_disks = entry.configured_id != saved->configured_id;
-	saved->first_leg = entry.layout.places[0];
-	saved->log_lacks_marks = legs_log_lacks_marks(&entry);
+	if (strcmp(uuid, search->uuid) == 0 && legs_entry_load(bytes, size, &entry))
+		search->found = entry;
 }
 
-/* Without a record, the next daemon starts from the first leg of the table, and believes the log device. */
 bool leg_saves_suffice(const char *uuid, uint32_t configured_id, const struct legs_layout *layout)
 {
-	struct saved saved = {.uuid = uuid, .configured_id = configured_id};
+	struct search search = {.uuid = uuid};
 
-	legs_file_load(LEGS_FILE_USE, &saved, take_saved);
-	return !saved.has_other_disks && saved.first_leg == layout->places[0] &&
-	       (saved.log_lacks_marks || !layout->log_in_memory);
+	legs_file_load(SAVED_LEGS, &search, take_entry);
+	return legs_entry_covers(&search.found, configured_id, layout);
 }
 
 bool leg_saves_are_pending(const struct leg_saves *saves)

@@ -23,19 +23,18 @@ struct leg_saves;
 struct leg_saves *leg_saves_new(struct workers *workers, const char *unsaved_directory);
 void leg_saves_free(struct leg_saves *saves);
 
-/* Finds out whether a record's file is missing, and logs other files that are damaged. Once, before any record or witness file is recalled or saved. */
+/* Finds out whether a record's file is missing. Once, before any record or witness file is recalled or saved. */
 void leg_saves_load_index(struct leg_saves *saves);
 /* As legs_file_store(); `bytes` are copied. A failure is logged. */
-void leg_saves_add(struct leg_saves *saves, enum legs_file what, const char *uuid,
+void leg_saves_add(struct leg_saves *saves, enum saved_kind what, const char *uuid,
 		   const void *bytes, size_t size);
 /*
  * As legs_file_load(), followed by the records that an earlier daemon could not save. These are saved again. `take` returns
- * false for a damaged one. Recall the witness file last: if any file was damaged or missing, a truncated one follows it and
+ * false for a damaged one. Recall the witness file last: if any vital file was damaged or missing, a truncated one follows it and
  * takes its place.
  */
-void leg_saves_recall(struct leg_saves *saves, enum legs_file what, void *context,
-		      bool (*take)(void *context, const char *uuid, const void *bytes,
-				   size_t size));
+void leg_saves_recall(struct leg_saves *saves, enum saved_kind what, void *context,
+		      saved_function *take);
 /* Tries the saves that have failed again, unless others are under way. */
 void leg_saves_retry(struct leg_saves *saves);
 /* The same every few seconds, so that a node without a running mirror recovers too. Returns when to call it again, or UINT64_MAX. */
@@ -48,10 +47,7 @@ int leg_saves_error(struct leg_saves *saves, const char *uuid);
  */
 void leg_saves_submit_after(struct leg_saves *saves, const char *uuid, int *error,
 			    struct lane *lane, struct work *work);
-/*
- * The mirror may use these legs although they were not saved: after a power failure of all nodes, what is saved leads to the
- * same disks and first leg, and to a full resync if the log is in memory. Reads files, so it may block.
- */
+/* legs_entry_covers() for the entry on stable storage. Reads files, so it may block. */
 bool leg_saves_suffice(const char *uuid, uint32_t configured_id, const struct legs_layout *layout);
 /* Whether something is still to be saved. */
 bool leg_saves_are_pending(const struct leg_saves *saves);

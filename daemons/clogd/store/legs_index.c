@@ -15,9 +15,11 @@
 
 #define INDEX_NAME "records.index"
 
-bool legs_index_covers(enum legs_file what)
+static bool is_record(const char *name)
 {
-	return what == LEGS_FILE_USE || what == LEGS_FILE_DISK_SET || what == LEGS_FILE_GENERATIONS;
+	enum saved_kind kind = legs_file_kind(name);
+
+	return kind < SAVED_KINDS && saved_files[kind].is_vital;
 }
 
 /* False: it was listed already. */
@@ -64,8 +66,7 @@ static void add_unlisted(struct legs_index *index, const char *directory)
 	if (!files)
 		return;
 	while ((entry = readdir(files)))
-		if (legs_index_covers(legs_file_kind(entry->d_name)) &&
-		    add_name(index, entry->d_name))
+		if (is_record(entry->d_name) && add_name(index, entry->d_name))
 			index->is_dirty = true;
 	(void)closedir(files);
 }
@@ -91,7 +92,7 @@ bool legs_index_load(struct legs_index *index)
 	return is_intact;
 }
 
-void legs_index_add(struct legs_index *index, enum legs_file what, const char *uuid)
+void legs_index_add(struct legs_index *index, enum saved_kind what, const char *uuid)
 {
 	char name[LEGS_FILE_NAME_SIZE];
 
@@ -100,7 +101,7 @@ void legs_index_add(struct legs_index *index, enum legs_file what, const char *u
 		index->is_dirty = true;
 }
 
-void legs_index_remove(struct legs_index *index, enum legs_file what, const char *uuid)
+void legs_index_remove(struct legs_index *index, enum saved_kind what, const char *uuid)
 {
 	char name[LEGS_FILE_NAME_SIZE];
 	char *listed;

@@ -19,13 +19,11 @@ struct legs_index {
 	bool is_dirty; /* the file may have other names */
 };
 
-/* True for the *records*: all that a start relies on when it takes this node's word for a missing leg. */
-bool legs_index_covers(enum legs_file what);
-/* Fills an empty index with the records that exist. Logs those that are missing; false if there are any, or if the list is damaged. */
+/* Fills an empty index with the records that exist: the files that are vital (saved_files.h). Logs those that are missing; false if there are any, or if the list is damaged. */
 bool legs_index_load(struct legs_index *index);
 /* These two change it only in memory. */
-void legs_index_add(struct legs_index *index, enum legs_file what, const char *uuid);
-void legs_index_remove(struct legs_index *index, enum legs_file what, const char *uuid);
+void legs_index_add(struct legs_index *index, enum saved_kind what, const char *uuid);
+void legs_index_remove(struct legs_index *index, enum saved_kind what, const char *uuid);
 /* Writes it if it has changed or its file was deleted. 0 or a negative errno. */
 int legs_index_store(struct legs_index *index);
 void legs_index_free(struct legs_index *index);

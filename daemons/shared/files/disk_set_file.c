@@ -11,34 +11,10 @@
 
 #define SET_ENDING  ".set"
 #define SEEN_ENDING ".names"
-#define SET_VERSION 1
 #define ENDING_SIZE 24
 
 static_assert(1 + 4 + DISK_SET_BYTES_MAX <= LEGS_FILE_BYTES_MAX, "a set fits into a saved file");
 static_assert(sizeof(struct seen_disks) <= LEGS_FILE_BYTES_MAX, "so do the disks' names");
-
-void disk_set_file_encode(const struct disk_set *set, uint32_t node, struct bytes_buffer *buffer)
-{
-	bytes_put_u8(buffer, SET_VERSION);
-	bytes_put_u32(buffer, node);
-	disk_set_encode(set, buffer);
-}
-
-bool disk_set_file_decode(const void *bytes, size_t size, struct disk_set *set, uint32_t *node)
-{
-	struct bytes_reader reader;
-
-	*set = (struct disk_set){0};
-	*node = 0;
-	bytes_reader_init(&reader, bytes, size);
-	if (bytes_get_u8(&reader) != SET_VERSION)
-		return false;
-	*node = bytes_get_u32(&reader);
-	disk_set_decode(&reader, set);
-	if (!bytes_reader_done(&reader))
-		disk_set_free(set);
-	return bytes_reader_done(&reader);
-}
 
 int disk_set_file_publish(const char *uuid, const void *bytes, size_t size)
 {
@@ -59,7 +35,7 @@ bool disk_set_file_load(const char *uuid, struct disk_set *set, uint32_t *node)
 	uint8_t bytes[LEGS_FILE_BYTES_MAX];
 	size_t size = table_cache_read(uuid, SET_ENDING, bytes, sizeof(bytes));
 
-	return disk_set_file_decode(bytes, size, set, node);
+	return disk_set_load(bytes, size, set, node);
 }
 
 /* A file for each number: a table that is only printed must not rename the disks of the one that is in use. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * What clogd, its helper and clogctl tell each other about the disks of a mirror, in files under /run/clogd. The daemon
- * also saves each set over reboots (LEGS_FILE_DISK_SET), and publishes it again before it answers anybody.
+ * also saves each set over reboots (SAVED_DISK_SET), and publishes it again before it answers anybody.
  */
 #ifndef CLOGD_DAEMONS_DISK_SET_FILE_H
 #define CLOGD_DAEMONS_DISK_SET_FILE_H
@@ -11,10 +11,6 @@
 
 /* --- the cluster's disk set, with the id of this node --- */
 
-/* The contents of both files. */
-void disk_set_file_encode(const struct disk_set *set, uint32_t node, struct bytes_buffer *buffer);
-/* False, with an empty set: they are damaged, or of an unknown format version. */
-bool disk_set_file_decode(const void *bytes, size_t size, struct disk_set *set, uint32_t *node);
 /* 0, or a negative errno: then the former set is withdrawn. */
 int disk_set_file_publish(const char *uuid, const void *bytes, size_t size);
 /* For a daemon that starts: what an earlier one has published does not hold unless it was saved. */
@@ -48,7 +44,7 @@ struct seen_disks {
 
 /* Returns whether `seen` has changed. A disk without a WWID keeps the one that it had. */
 bool disk_set_file_note_seen(struct seen_disks *seen, const struct seen_disk *disk);
-/* The contents of the published file, and of the saved one (LEGS_FILE_SEEN_DISKS). */
+/* The contents of the published file, and of the saved one (SAVED_SEEN_DISKS). */
 void disk_set_file_encode_seen(const struct seen_disks *seen, struct bytes_buffer *buffer);
 /* Size 0 removes the file. */
 void disk_set_file_publish_seen(const char *uuid, const void *bytes, size_t size);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * What this node knows of labelled mirrors without reading a disk, in files under /run/clogd. The daemon saves the records over
- * reboots when clogctl asks it to (LEGS_FILE_LABEL), and publishes them again when it starts.
+ * reboots when clogctl asks it to (SAVED_LABEL), and publishes them again when it starts.
  */
 #ifndef CLOGD_DAEMONS_LABEL_FILE_H
 #define CLOGD_DAEMONS_LABEL_FILE_H

@@ -20,20 +20,6 @@
 
 static const char DEFAULT_DIRECTORY[] = "/var/lib/clogd";
 
-/* Behind the 16 letters that stand for the uuid. */
-static const char *const endings[LEGS_FILE_KINDS] = {
-	[LEGS_FILE_USE] = "",
-	[LEGS_FILE_OUTAGES] = ".out",
-	[LEGS_FILE_COMPARISON] = ".equal",
-	[LEGS_FILE_DEVICES] = ".used",
-	[LEGS_FILE_DISK_SET] = ".set",
-	[LEGS_FILE_LABEL] = ".label",
-	[LEGS_FILE_GENERATIONS] = ".seen",
-	[LEGS_FILE_PREFERENCE] = ".reads",
-	[LEGS_FILE_SEEN_DISKS] = ".names",
-	[LEGS_FILE_WITNESS] = ".node",
-};
-
 const char *legs_file_parent(void)
 {
 	const char *state = getenv("STATE_DIRECTORY");
@@ -61,19 +47,20 @@ bool legs_file_works(void)
 	       (space.f_ffree > 0 || space.f_files == 0);
 }
 
-void legs_file_name(enum legs_file what, const char *uuid, char name[LEGS_FILE_NAME_SIZE])
+void legs_file_name(enum saved_kind what, const char *uuid, char name[LEGS_FILE_NAME_SIZE])
 {
 	ulog_uuid_file(uuid, name);
-	text_append(name, LEGS_FILE_NAME_SIZE, "%s", endings[what]);
+	text_append(name, LEGS_FILE_NAME_SIZE, "%s", saved_files[what].name);
 }
 
-enum legs_file legs_file_kind(const char *name)
+enum saved_kind legs_file_kind(const char *name)
 {
-	enum legs_file what = 0;
+	enum saved_kind what = 0;
 
 	if (strspn(name, "0123456789abcdef") != 16)
-		return LEGS_FILE_KINDS;
-	while (what < LEGS_FILE_KINDS && strcmp(name + 16, endings[what]) != 0)
+		return SAVED_KINDS;
+	while (what < SAVED_KINDS && (saved_files[what].place != SAVED_IN_LEGS ||
+				      strcmp(name + 16, saved_files[what].name) != 0))
 		what++;
 	return what;
 }
@@ -93,7 +80,8 @@ int legs_file_path(const char *name, char path[PATH_MAX])
 	return path_in(legs_file_parent(), name, path);
 }
 
-static int find_path(const char *parent, enum legs_file what, const char *uuid, char path[PATH_MAX])
+static int find_path(const char *parent, enum saved_kind what, const char *uuid,
+		     char path[PATH_MAX])
 {
 	char name[LEGS_FILE_NAME_SIZE];
 
@@ -102,8 +90,8 @@ static int find_path(const char *parent, enum legs_file what, const char *uuid, 
 }
 
 /* A file has the uuid, a NUL, and the bytes. */
-int legs_file_store_in(const char *parent, enum legs_file what, const char *uuid, const void *bytes,
-		       size_t size)
+int legs_file_store_in(const char *parent, enum saved_kind what, const char *uuid,
+		       const void *bytes, size_t size)
 {
 	struct bytes_buffer contents = {0};
 	char path[PATH_MAX];
@@ -120,19 +108,19 @@ int legs_file_store_in(const char *parent, enum legs_file what, const char *uuid
 	return error;
 }
 
-int legs_file_store(enum legs_file what, const char *uuid, const void *bytes, size_t size)
+int legs_file_store(enum saved_kind what, const char *uuid, const void *bytes, size_t size)
 {
 	return legs_file_store_in(legs_file_parent(), what, uuid, bytes, size);
 }
 
-bool legs_file_exists(enum legs_file what, const char *uuid)
+bool legs_file_exists(enum saved_kind what, const char *uuid)
 {
 	char path[PATH_MAX];
 
 	return find_path(legs_file_parent(), what, uuid, path) == 0 && access(path, F_OK) == 0;
 }
 
-int legs_file_truncate(enum legs_file what, const char *uuid)
+int legs_file_truncate(enum saved_kind what, const char *uuid)
 {
 	char path[PATH_MAX];
 	int error = find_path(legs_file_parent(), what, uuid, path);
@@ -161,7 +149,7 @@ static bool load_file(int directory_descriptor, const char *name,
 	       reader->take(reader->context, bytes, bytes + uuid_size, (size_t)size - uuid_size);
 }
 
-void legs_file_load_from(const char *parent, enum legs_file what,
+void legs_file_load_from(const char *parent, enum saved_kind what,
 			 const struct legs_file_reader *reader)
 {
 	char path[PATH_MAX];
@@ -195,7 +183,7 @@ static bool take_unchecked(void *context, const char *uuid, const void *bytes, s
 	return true;
 }
 
-void legs_file_load(enum legs_file what, void *context,
+void legs_file_load(enum saved_kind what, void *context,
 		    void (*take)(void *context, const char *uuid, const void *bytes, size_t size))
 {
 	struct unchecked unchecked = {context, take};

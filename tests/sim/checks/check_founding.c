@@ -54,16 +54,20 @@ static bool is_named_on_disks(const struct node *node, const struct node *founde
 
 static bool has_met(const struct node *node, uint32_t other)
 {
-	for (size_t i = 0; i < node->met_count; i++)
-		if (node->met[i] == other)
+	const struct saved *known = &node->saved.of[SAVED_KNOWN_NODES][0];
+
+	for (size_t i = 0; i < known->count; i++)
+		if (known->numbers[i] == other)
 			return true;
 	return false;
 }
 
 static bool knows_as_fenced(const struct node *node, uint32_t other)
 {
-	for (uint32_t i = 0; i < node->fencings.count; i++)
-		if (node->fencings.entries[i].node == other)
+	const struct fencings fencings = store_fencings(node);
+
+	for (uint32_t i = 0; i < fencings.count; i++)
+		if (fencings.entries[i].node == other)
 			return true;
 	return false;
 }

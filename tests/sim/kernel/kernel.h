@@ -57,21 +57,7 @@ struct kernel {
 	struct mapped_device *devices[MIRRORS_MAX];
 	uint64_t dm_events; /* that device-mapper told of */
 	/* /run: what the daemon keeps over its own death. */
-	struct {
-		uint32_t nodes[NODES_MAX];
-		size_t count;
-	} remembered[MIRRORS_MAX], unattended[MIRRORS_MAX];
-	struct nodelist heard; /* also in /run */
-	uint64_t heard_ring, serving_ring, up_to_date_ring;
-	struct {
-		uint32_t regions[REGIONS_MAX];
-		size_t count;
-		uint64_t luid;
-	} one_leg[MIRRORS_MAX];                                /* also in /run */
-	uint64_t live_luid[MIRRORS_MAX];                       /* also in /run */
-	bool had_error[MIRRORS_MAX];                           /* also in /run */
-	uint32_t suspended_id[MIRRORS_MAX];                    /* also in /run */
-	bool has_wrong_disks[MIRRORS_MAX];                     /* that is why it was suspended */
+	struct store_items saved;
 	const struct disk_set *disk_sets[MIRRORS_MAX];         /* also in /run; or NULL */
 	struct store_file generations[MIRRORS_MAX];            /* also in /run */
 	struct store_file legs_entries[MIRRORS_MAX];           /* also in /run */

@@ -174,42 +174,6 @@ static void fill_settings(const struct daemon *daemon, struct engine_settings *s
 	settings->fencing = from->fencing;
 }
 
-static void recall(struct daemon *daemon)
-{
-	const struct kernel *kernel = daemon->node->kernel;
-
-	engine_recall_met(daemon->engine, daemon->node->met, daemon->node->met_count);
-	store_recall(daemon);
-	standby_recall(daemon);
-	engine_recall_fencings(daemon->engine, &daemon->node->fencings, kernel->serving_ring);
-	engine_recall_up_to_date_ring(daemon->engine, kernel->up_to_date_ring);
-	engine_recall_heard(daemon->engine, &kernel->heard, kernel->heard_ring);
-	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++) {
-		if (kernel->remembered[i].count)
-			engine_recall(daemon->engine, daemon->world->mirrors[i]->uuid,
-				      kernel->remembered[i].nodes, kernel->remembered[i].count);
-		engine_recall_unattended(daemon->engine, daemon->world->mirrors[i]->uuid,
-					 kernel->unattended[i].nodes, kernel->unattended[i].count);
-		if (kernel->one_leg[i].count)
-			engine_recall_one_leg(daemon->engine, daemon->world->mirrors[i]->uuid,
-					      kernel->one_leg[i].luid, kernel->one_leg[i].regions,
-					      kernel->one_leg[i].count);
-		if (daemon->node->kept_comparisons[i].node)
-			engine_recall_comparison(daemon->engine, daemon->world->mirrors[i]->uuid,
-						 &daemon->node->kept_comparisons[i]);
-		if (kernel->suspended_id[i])
-			engine_recall_suspended(daemon->engine, daemon->world->mirrors[i]->uuid,
-						kernel->suspended_id[i]);
-		if (kernel->has_wrong_disks[i])
-			engine_recall_wrong_disks(daemon->engine, daemon->world->mirrors[i]->uuid);
-		if (kernel->live_luid[i])
-			engine_recall_table(daemon->engine, daemon->world->mirrors[i]->uuid,
-					    kernel->live_luid[i]);
-		if (kernel->had_error[i])
-			engine_recall_error(daemon->engine, daemon->world->mirrors[i]->uuid);
-	}
-}
-
 static bool is_switched_off(const struct world *world)
 {
 	return world->settings.switched_off_s && !world->is_healing &&
@@ -239,7 +203,7 @@ struct daemon *daemon_start(struct node *node)
 	ports.context = daemon;
 	daemon->engine = engine_new(&settings, &ports, daemon_now_ms(daemon));
 	TRACE(node->world, node->id, "clogd starts");
-	recall(daemon);
+	store_recall(daemon);
 	node->daemon = daemon;
 	if (node->world->settings.replaces_legs)
 		legs_helper_find_errors(daemon);

@@ -166,141 +166,12 @@ static void port_wake_device(void *context, const char *uuid)
 	admin_wake(daemon->node, uuid);
 }
 
-static void port_remember(void *context, const char *uuid, const uint32_t *nodes, size_t count)
-{
-	struct daemon *daemon = context;
-
-	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++) {
-		if (strcmp(daemon->world->mirrors[i]->uuid, uuid) != 0)
-			continue;
-		memcpy(daemon->node->kernel->remembered[i].nodes, nodes, count * sizeof(*nodes));
-		daemon->node->kernel->remembered[i].count = count;
-	}
-}
-
-static void port_remember_unattended(void *context, const char *uuid, const uint32_t *nodes,
-				     size_t count)
-{
-	struct daemon *daemon = context;
-	uint32_t index = legs_look_index_of(daemon, uuid);
-
-	memcpy(daemon->node->kernel->unattended[index].nodes, nodes, count * sizeof(*nodes));
-	daemon->node->kernel->unattended[index].count = count;
-}
-
-static void port_remember_one_leg(void *context, const char *uuid, uint64_t luid,
-				  const uint32_t *regions, size_t count)
-{
-	struct daemon *daemon = context;
-
-	TRACE(daemon->world, daemon->node->id, "clogd keeps %zu regions on one leg, luid %llx",
-	      count, (unsigned long long)luid);
-	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++) {
-		if (strcmp(daemon->world->mirrors[i]->uuid, uuid) != 0)
-			continue;
-		memcpy(daemon->node->kernel->one_leg[i].regions, regions, count * sizeof(*regions));
-		daemon->node->kernel->one_leg[i].count = count;
-		daemon->node->kernel->one_leg[i].luid = luid;
-	}
-}
-
-static void port_remember_error(void *context, const char *uuid, bool had_error)
-{
-	struct daemon *daemon = context;
-
-	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++)
-		if (strcmp(daemon->world->mirrors[i]->uuid, uuid) == 0)
-			daemon->node->kernel->had_error[i] = had_error;
-}
-
-static void port_remember_table(void *context, const char *uuid, uint64_t luid)
-{
-	struct daemon *daemon = context;
-
-	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++)
-		if (strcmp(daemon->world->mirrors[i]->uuid, uuid) == 0)
-			daemon->node->kernel->live_luid[i] = luid;
-}
-
-static void port_remember_suspended(void *context, const char *uuid, uint32_t devices_id)
-{
-	struct daemon *daemon = context;
-
-	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++)
-		if (strcmp(daemon->world->mirrors[i]->uuid, uuid) == 0) {
-			daemon->node->kernel->suspended_id[i] = devices_id;
-			daemon->node->kernel->has_wrong_disks[i] = false;
-		}
-}
-
-static void port_remember_wrong_disks(void *context, const char *uuid, uint32_t devices_id)
-{
-	struct daemon *daemon = context;
-
-	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++)
-		if (strcmp(daemon->world->mirrors[i]->uuid, uuid) == 0)
-			daemon->node->kernel->has_wrong_disks[i] = devices_id != 0;
-}
-
-static void port_keep_devices(void *context, const char *uuid, uint32_t devices_id,
-			      uint64_t changeovers)
-{
-	struct daemon *daemon = context;
-
-	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++)
-		if (strcmp(daemon->world->mirrors[i]->uuid, uuid) == 0) {
-			daemon->node->used_devices[i].id = devices_id;
-			daemon->node->used_devices[i].changeovers = changeovers;
-		}
-}
-
-static void port_keep_heard(void *context, const struct nodelist *nodes, uint64_t ring)
-{
-	struct kernel *kernel = ((struct daemon *)context)->node->kernel;
-
-	kernel->heard = *nodes;
-	kernel->heard_ring = ring;
-}
-
-static void port_met(void *context, const uint32_t *nodes, size_t count)
-{
-	struct node *node = ((struct daemon *)context)->node;
-
-	memcpy(node->met, nodes, count * sizeof(*nodes));
-	node->met_count = count;
-}
-
-static void port_keep_fencings(void *context, const struct fencings *fencings)
-{
-	((struct daemon *)context)->node->fencings = *fencings;
-}
-
-static void port_keep_serving_ring(void *context, uint64_t ring)
-{
-	((struct daemon *)context)->node->kernel->serving_ring = ring;
-}
-
-static void port_keep_up_to_date_ring(void *context, uint64_t ring)
-{
-	((struct daemon *)context)->node->kernel->up_to_date_ring = ring;
-}
-
 static void port_fenced(void *context)
 {
 	struct daemon *daemon = context;
 
 	daemon->node->must_reboot = true;
 	daemon->stopping = true;
-}
-
-static void port_keep_comparison(void *context, const char *uuid,
-				 const struct comparison *comparison)
-{
-	const struct daemon *daemon = context;
-
-	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++)
-		if (strcmp(daemon->world->mirrors[i]->uuid, uuid) == 0)
-			daemon->node->kept_comparisons[i] = *comparison;
 }
 
 static void port_report(void *context, enum report_level level, const char *text)
@@ -330,22 +201,8 @@ const struct engine_ports daemon_ports = {
 	.wake_device = port_wake_device,
 	.report = port_report,
 	.watched = port_watched,
-	.remember = port_remember,
-	.remember_unattended = port_remember_unattended,
-	.remember_one_leg = port_remember_one_leg,
-	.remember_error = port_remember_error,
-	.remember_table = port_remember_table,
-	.remember_wrong_disks = port_remember_wrong_disks,
-	.remember_suspended = port_remember_suspended,
-	.keep_devices = port_keep_devices,
-	.keep_comparison = port_keep_comparison,
-	.met = port_met,
-	.keep_heard = port_keep_heard,
+	.save = store_save,
 	.fenced = port_fenced,
-	.keep_fencings = port_keep_fencings,
-	.keep_serving_ring = port_keep_serving_ring,
-	.keep_up_to_date_ring = port_keep_up_to_date_ring,
 	.guard_reconnect = standby_guard,
 	.has_old_writes = port_has_old_writes,
-	.forget_interrupted = standby_forget,
 };

@@ -33,20 +33,13 @@ struct node {
 	/* What it is told to start a mirror with: disks and number, and once a size in regions, unless that is 0. */
 	const struct definition *units[MIRRORS_MAX];
 	uint32_t other_size[MIRRORS_MAX];
-	uint32_t met[NODES_MAX]; /* on its disk: nodes on which its daemons have met a clogd */
-	size_t met_count;
-	struct fencings fencings; /* also on its disk */
+	struct store_items saved; /* on its disk, where saving them never fails */
 	struct store store;       /* also on its disk */
 	bool is_store_full;
 	bool has_unsaved; /* its last daemon could not save everything */
 	uint64_t look_us; /* that its helper needs for a look at the disks, beyond the usual */
 	struct store_file heard_legs
 		[MIRRORS_MAX]; /* what it would have there, had no save failed and nothing been lost */
-	struct comparison kept_comparisons[MIRRORS_MAX];
-	struct {
-		uint32_t id;
-		uint64_t changeovers;
-	} used_devices[MIRRORS_MAX]; /* also on its disk */
 	uint32_t
 		hidden_capabilities; /* its daemons do not announce these, as older ones would not */
 	bool must_reboot;            /* no daemon starts until then */

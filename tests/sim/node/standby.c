@@ -44,11 +44,18 @@ void standby_forget(void *context, const char *uuid)
 	daemon->node->kernel->interrupted &= ~bit_of(daemon->world, uuid);
 }
 
+static void recall(struct daemon *daemon, const char *uuid)
+{
+	const struct saved saved = saved_flag(SAVED_INTERRUPTED, uuid, true);
+
+	(void)engine_recall(daemon->engine, &saved);
+}
+
 void standby_recall(struct daemon *daemon)
 {
 	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++)
 		if (daemon->node->kernel->interrupted & 1U << i && !PLANTED(FORGET_INTERRUPTED))
-			engine_recall_interrupted(daemon->engine, daemon->world->mirrors[i]->uuid);
+			recall(daemon, daemon->world->mirrors[i]->uuid);
 }
 
 bool standby_listens(const struct kernel *kernel, enum ulog_type type)

@@ -10,6 +10,7 @@
 #include "tests/sim/labels/disks.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
+#include "tests/sim/node/standby.h"
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/users/legs_look.h"
 #include "tests/sim/world.h"
@@ -37,56 +38,121 @@ static void save_record(struct daemon *daemon)
 		daemon->node->store.witness = copy_file(daemon, "", 1);
 }
 
-static void port_keep_legs(void *context, const char *uuid, const void *bytes, size_t size)
+static void save_legs(struct daemon *daemon, uint32_t index, const struct saved *saved)
 {
-	struct daemon *daemon = context;
-	uint32_t index = legs_look_index_of(daemon, uuid);
-
 	daemon->node->heard_legs[index] = daemon->to_store.legs[index] =
-		copy_file(daemon, bytes, size);
+		copy_file(daemon, saved->bytes, saved->size);
 	daemon->node->kernel->legs_entries[index] = daemon->to_store.legs[index];
 	save_record(daemon);
 }
 
-static void port_keep_disk_set(void *context, const char *uuid, const struct disk_set *set)
+static void save_disk_set(struct daemon *daemon, uint32_t index, const struct saved *saved)
 {
-	struct daemon *daemon = context;
 	struct arena *arena = &daemon->world->arena;
-	uint32_t index = legs_look_index_of(daemon, uuid);
-	struct disk_set *copy = arena_copy(arena, set, sizeof(*set));
+	struct disk_set *copy;
+	struct disk_set set;
+	uint32_t node;
 
+	if (!disk_set_load(saved->bytes, saved->size, &set, &node))
+		check_fail(daemon->world, "a disk set is saved that cannot be loaded");
 	TRACE(daemon->world, daemon->node->id, "clogd keeps disk set %llu of %s: %zu identities",
-	      (unsigned long long)set->generation, uuid, set->id_count);
-	if (set->id_count)
-		copy->ids = arena_copy(arena, set->ids, set->id_count * sizeof(*set->ids));
+	      (unsigned long long)set.generation, saved->uuid, set.id_count);
+	copy = arena_copy(arena, &set, sizeof(set));
+	copy->ids =
+		set.id_count ? arena_copy(arena, set.ids, set.id_count * sizeof(*set.ids)) : NULL;
+	disk_set_free(&set);
 	daemon->node->kernel->disk_sets[index] = daemon->to_store.disk_sets[index] = copy;
 	save_record(daemon);
 }
 
-static void port_keep_witness(void *context, const void *bytes, size_t size)
+static struct saved *find_item(struct node *node, enum saved_kind kind, uint32_t index)
 {
-	struct daemon *daemon = context;
+	bool lasts = kind >= SAVED_KNOWN_NODES && kind < SAVED_HEARD;
 
-	daemon->to_store.witness = copy_file(daemon, bytes, size);
-	(void)store_retry(daemon);
+	return &(lasts ? &node->saved : &node->kernel->saved)->of[kind][index];
 }
 
-static void port_keep_generations(void *context, const char *uuid, const void *bytes, size_t size)
+static void save_item(struct daemon *daemon, uint32_t index, const struct saved *saved)
 {
-	struct daemon *daemon = context;
-	uint32_t index = legs_look_index_of(daemon, uuid);
+	struct saved *item = find_item(daemon->node, saved->kind, index);
 
-	daemon->node->kernel->generations[index] = daemon->to_store.generations[index] =
-		copy_file(daemon, bytes, size);
-	save_record(daemon);
+	if (saved->kind == SAVED_ONE_LEG)
+		TRACE(daemon->world, daemon->node->id,
+		      "clogd keeps %zu regions on one leg, luid %llx", saved->count,
+		      (unsigned long long)saved->value);
+	*item = *saved;
+	item->uuid = saved->uuid ? daemon->world->mirrors[index]->uuid : NULL;
+	item->numbers = copy_file(daemon, saved->numbers, saved->count * sizeof(uint32_t)).bytes;
+	item->bytes = copy_file(daemon, saved->bytes, saved->size).bytes;
 }
 
-void store_add_ports(struct engine_ports *ports)
+void store_save(void *context, const struct saved *saved)
 {
-	ports->keep_legs = port_keep_legs;
-	ports->keep_disk_set = port_keep_disk_set;
-	ports->keep_witness = port_keep_witness;
-	ports->keep_generations = port_keep_generations;
+	struct daemon *daemon = context;
+	uint32_t index = saved->uuid ? legs_look_index_of(daemon, saved->uuid) : 0;
+
+	switch (saved->kind) {
+	case SAVED_LEGS:
+		save_legs(daemon, index, saved);
+		break;
+	case SAVED_DISK_SET:
+		save_disk_set(daemon, index, saved);
+		break;
+	case SAVED_GENERATIONS:
+		daemon->node->kernel->generations[index] = daemon->to_store.generations[index] =
+			copy_file(daemon, saved->bytes, saved->size);
+		save_record(daemon);
+		break;
+	case SAVED_WITNESS:
+		daemon->to_store.witness = copy_file(daemon, saved->bytes, saved->size);
+		(void)store_retry(daemon);
+		break;
+	case SAVED_INTERRUPTED:
+		standby_forget(daemon, saved->uuid);
+		break;
+	default:
+		save_item(daemon, index, saved);
+	}
+}
+
+struct fencings store_fencings(const struct node *node)
+{
+	const struct saved *saved = &node->saved.of[SAVED_FENCINGS][0];
+
+	return fencings_decode(saved->numbers, saved->count);
+}
+
+void store_forget_fencings(struct node *node)
+{
+	node->saved.of[SAVED_FENCINGS][0].count = 0;
+}
+
+static void recall_file(struct daemon *daemon, enum saved_kind kind, const char *uuid,
+			struct store_file file)
+{
+	if (file.size)
+		(void)engine_recall(daemon->engine, &(struct saved){kind, uuid, .bytes = file.bytes,
+								    .size = file.size});
+}
+
+static void recall_disk_set(struct daemon *daemon, const char *uuid, const struct disk_set *set)
+{
+	struct bytes_buffer buffer = {0};
+
+	disk_set_save(set, daemon->node->id, &buffer);
+	recall_file(daemon, SAVED_DISK_SET, uuid, (struct store_file){buffer.data, buffer.size});
+	bytes_free(&buffer);
+}
+
+static void recall_items(struct daemon *daemon, enum saved_kind first, enum saved_kind end)
+{
+	for (enum saved_kind kind = first; kind < end; kind++)
+		for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++) {
+			const struct saved item = *find_item(daemon->node, kind, i);
+
+			if (!saved_is_empty(&item))
+				(void)engine_recall(daemon->engine, &item);
+		}
 }
 
 /* As leg_saves_recall(): what the last daemon could not save is in /run, unless the node has been rebooted. */
@@ -100,23 +166,20 @@ static void recall_mirror(struct daemon *daemon, uint32_t index)
 
 	if (!kernel->label_records[index])
 		kernel->label_records[index] = store->labels[index];
-	if (legs->size)
-		engine_recall_legs(daemon->engine, uuid, legs->bytes, legs->size);
+	recall_file(daemon, SAVED_LEGS, uuid, *legs);
 	if (kernel->legs_entries[index].size && kernel->legs_entries[index].bytes != legs->bytes) {
 		*legs = kernel->legs_entries[index];
-		engine_recall_legs(daemon->engine, uuid, legs->bytes, legs->size);
+		recall_file(daemon, SAVED_LEGS, uuid, *legs);
 	}
 	kernel->legs_entries[index] = *legs;
 	if (kernel->generations[index].size)
 		*generations = kernel->generations[index];
-	if (generations->size)
-		engine_recall_generations(daemon->engine, uuid, generations->bytes,
-					  generations->size);
+	recall_file(daemon, SAVED_GENERATIONS, uuid, *generations);
 	if (!kernel->disk_sets[index])
 		kernel->disk_sets[index] = store->disk_sets[index];
 	daemon->to_store.disk_sets[index] = kernel->disk_sets[index];
 	if (kernel->disk_sets[index])
-		engine_recall_disk_set(daemon->engine, uuid, kernel->disk_sets[index]);
+		recall_disk_set(daemon, uuid, kernel->disk_sets[index]);
 }
 
 void store_recall(struct daemon *daemon)
@@ -124,14 +187,12 @@ void store_recall(struct daemon *daemon)
 	const struct store *store = &daemon->node->store;
 
 	daemon->to_store = *store;
+	recall_items(daemon, 0, SAVED_LEGS);
+	standby_recall(daemon);
 	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++) {
 		struct mirror *mirror = daemon->world->mirrors[i];
 
 		recall_mirror(daemon, i);
-		if (daemon->node->used_devices[i].id)
-			engine_recall_devices(daemon->engine, mirror->uuid,
-					      daemon->node->used_devices[i].id,
-					      daemon->node->used_devices[i].changeovers);
 		if (daemon->node->has_unsaved || daemon->leaves_legs_alone)
 			mirror->may_trust_only_first_leg = true;
 		if (daemon->node->has_unsaved && mirror->labels)
@@ -141,8 +202,9 @@ void store_recall(struct daemon *daemon)
 		    (daemon->world->settings.quorum_device || daemon->world->settings.two_node))
 			daemon->node->heard_legs[i] = daemon->to_store.legs[i];
 	}
-	if (store->witness.size)
-		engine_recall_witness(daemon->engine, store->witness.bytes, store->witness.size);
+	recall_items(daemon, SAVED_LEGS, SAVED_WITNESS);
+	recall_file(daemon, SAVED_WITNESS, NULL, store->witness);
+	recall_items(daemon, SAVED_WITNESS, SAVED_KINDS);
 }
 
 static struct legs_entry decode_entry(const struct store_file *file)
@@ -165,11 +227,8 @@ bool store_allows(struct daemon *daemon, uint32_t mirror, const struct legs_layo
 	if (store_retry(daemon) || saved->bytes == daemon->to_store.legs[mirror].bytes)
 		return true;
 	entry = decode_entry(saved);
-	return (!saved->size ||
-		entry.configured_id ==
-			decode_entry(&daemon->to_store.legs[mirror]).configured_id) &&
-	       entry.layout.places[0] == layout->places[0] &&
-	       (legs_log_lacks_marks(&entry) || !layout->log_in_memory);
+	return legs_entry_covers(&entry, decode_entry(&daemon->to_store.legs[mirror]).configured_id,
+				 layout);
 }
 
 struct legs_entry store_heard_entry(const struct node *node, uint32_t mirror)
@@ -193,10 +252,7 @@ void store_lose(struct node *node)
 	TRACE(node->world, node->id, "/var/lib/clogd is lost");
 	node->store = (struct store){0};
 	node->has_unsaved = false;
-	node->met_count = 0;
-	node->fencings.count = 0;
-	memset(node->kept_comparisons, 0, sizeof(node->kept_comparisons));
-	memset(node->used_devices, 0, sizeof(node->used_devices));
+	node->saved = (struct store_items){0};
 }
 
 void store_share_generations(struct daemon *daemon, const char *uuid)

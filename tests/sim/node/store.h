@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What a node's daemons save about legs and disks in /var/lib/clogd, which may be full or get lost. */
+/* What a node's daemons save in /run, and in /var/lib/clogd, which may be full or get lost. */
 #ifndef CLOGD_SIM_STORE_H
 #define CLOGD_SIM_STORE_H
 
@@ -7,11 +7,12 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "cluster/state/fencings.h"
+#include "cluster/state/saved.h"
 #include "tests/sim/settings.h"
 
 struct daemon;
 struct disk_set;
-struct engine_ports;
 struct label_record;
 struct legs_entry;
 struct legs_layout;
@@ -30,7 +31,15 @@ struct store {
 	struct store_file witness;
 };
 
-void store_add_ports(struct engine_ports *ports);
+/* The other kinds, by mirror; those of the node count as the first mirror's. They point into the world's arena. */
+struct store_items {
+	struct saved of[SAVED_KINDS][MIRRORS_MAX];
+};
+
+/* The engine's port. */
+void store_save(void *context, const struct saved *saved);
+struct fencings store_fencings(const struct node *node);
+void store_forget_fencings(struct node *node);
 /* Before the daemon has any input. */
 void store_recall(struct daemon *daemon);
 /* Tries the saves that have failed again. False: the directory is still full. */

@@ -204,7 +204,8 @@ static bool correct_table(struct node *node, const struct mapped_device *device)
 			return true;
 	}
 	if (!mirror_set_has_wrong_disk(device->live) && !has_wrong_spare(device->live) &&
-	    !node->kernel->has_wrong_disks[mirror->index] && redefine_is_left_to_clogd(device))
+	    node->kernel->saved.of[SAVED_SUSPENDED][mirror->index].count < 2 &&
+	    redefine_is_left_to_clogd(device))
 		return device->live->region_count != mirror->region_count;
 	if (mirror->labels) {
 		repeat_growth(node, mirror);

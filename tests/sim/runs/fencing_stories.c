@@ -446,7 +446,8 @@ static void tell_copier_is_partitioned(struct world *world)
 static void boot_unseen(struct world *world, bool is_reinstalled)
 {
 	node_power_off(world->nodes[3]);
-	STORY_AWAIT(world, world->nodes[1]->fencings.count && world->nodes[2]->fencings.count);
+	STORY_AWAIT(world,
+		    store_fencings(world->nodes[1]).count && store_fencings(world->nodes[2]).count);
 	story_run_ms(world, 5000);
 	for (uint32_t id = 1; id <= 2; id++) {
 		admin_remove(world->nodes[id], 0, false);
@@ -474,7 +475,7 @@ static void forget_unseen(struct world *world)
 	node_kill_daemon(world->nodes[3]);
 	story_run_ms(world, 1000);
 	for (uint32_t id = 1; id <= 2; id++)
-		world->nodes[id]->fencings.count = 0;
+		store_forget_fencings(world->nodes[id]);
 }
 
 static void start_others(struct world *world)
@@ -744,7 +745,7 @@ static void tell_fenced_node_restarts_daemon(struct world *world)
 static void forget_on_lowest_node(struct world *world)
 {
 	node_kill_daemon(world->nodes[1]);
-	world->nodes[1]->fencings.count = 0;
+	store_forget_fencings(world->nodes[1]);
 	node_start_daemon(world->nodes[1]);
 	story_run_ms(world, 5000);
 }
@@ -819,12 +820,13 @@ static void tell_fenced_node_was_rebooted_unseen(struct world *world)
 	node_kill_daemon(world->nodes[3]);
 	node_start_daemon(world->nodes[1]);
 	story_run_ms(world, 5000);
-	story_expect(world, world->nodes[1]->fencings.count == 1, "node 1 remembers the fencing");
+	story_expect(world, store_fencings(world->nodes[1]).count == 1,
+		     "node 1 remembers the fencing");
 	node_start_daemon(world->nodes[3]);
 	node_start_daemon(world->nodes[2]);
 	story_run_ms(world, 5000);
 	story_expect(world, !world->nodes[3]->must_reboot, "it need not reboot again");
-	story_expect(world, world->nodes[1]->fencings.count == 0, "the fencing is forgotten");
+	story_expect(world, store_fencings(world->nodes[1]).count == 0, "the fencing is forgotten");
 	run_converge(world);
 }
 
@@ -921,8 +923,9 @@ static void tell_fenced_node_meets_old_state(struct world *world)
 	story_run_ms(world, 1000);
 	node_power_on(node);
 	node_kill_daemon(node);
-	node->kernel->remembered[0].nodes[0] = 3;
-	node->kernel->remembered[0].count = 1;
+	node->kernel->saved.of[SAVED_ATTACHED][0] = (struct saved){
+		SAVED_ATTACHED, world->mirrors[0]->uuid,
+		.numbers = arena_copy(&world->arena, &(uint32_t){3}, sizeof(uint32_t)), .count = 1};
 	node_start_daemon(node);
 	story_run_ms(world, 5000);
 	bus_heal(&world->bus);

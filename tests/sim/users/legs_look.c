@@ -389,7 +389,6 @@ void legs_look_add_ports(struct engine_ports *ports)
 {
 	ports->look_at_legs = port_look;
 	ports->identify_disks = port_identify;
-	store_add_ports(ports);
 }
 
 /* --- events --- */

@@ -40,7 +40,7 @@ static bool forget_if_done(struct engine *engine, struct interrupted *entry,
 {
 	if (!log->tables->has_queued_last_resync || !unmarked_may_rest(log))
 		return false;
-	engine->ports.forget_interrupted(engine->ports.context, entry->uuid);
+	node_save(engine, saved_flag(SAVED_INTERRUPTED, entry->uuid, false));
 	free(uuidmap_remove(&engine->interrupted, entry->uuid));
 	return true;
 }
