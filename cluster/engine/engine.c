@@ -24,6 +24,7 @@
 #include "cluster/engine/marks/unflushed.h"
 #include "cluster/engine/node/comparisons.h"
 #include "cluster/engine/node/livetable.h"
+#include "cluster/engine/node/mirror.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/node/oneleg.h"
 #include "cluster/engine/node/regionwatch.h"
@@ -112,20 +113,16 @@ void engine_free(struct engine *engine)
 	if (!engine)
 		return;
 	tables_free_all(engine);
-	free(engine->index);
 	diskjob_free_all(engine);
 	carried_free(engine);
 	oneleg_free(engine);
-	livetable_free(engine);
 	orphan_free_all(engine);
-	outdated_free(engine);
 	regionwatch_free(engine);
-	comparisons_free(engine);
 	proposals_free(engine);
 	identity_free(engine);
 	hangs_free(engine);
 	legs_free(engine);
-	peers_free(engine);
+	mirror_free_all(engine);
 	membership_free(engine->membership);
 	outbox_free(engine->outbox);
 	replica_free(engine->replica);
@@ -152,6 +149,7 @@ static void finish(struct engine *engine)
 		engine->now_ms >= outbox_due_ms(engine->outbox) &&
 		outbox_flush(engine->outbox, engine->ports.send, engine->ports.context);
 	deadline_settle(engine);
+	mirror_tidy(engine);
 }
 
 /* A removed node must not count as met, or the next outage would wait for it to be fenced. */

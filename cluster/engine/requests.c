@@ -297,7 +297,7 @@ static bool take_live_table(struct engine *engine, struct locallog *log, struct 
 
 void requests_receive(struct engine *engine, const struct ulog_request *request)
 {
-	if (engine->reconnects.count && !engine->hands_back)
+	if (engine->reconnect_count && !engine->hands_back)
 		reconnect_hear(engine, request);
 	requests_dispatch(engine, request);
 }

@@ -213,7 +213,7 @@ static void the_configured_table_and_its_disks_are_read(void **state)
 static void take_note(void *context, const char *name, const char *uuid)
 {
 	assert_string_equal(name, "m");
-	take(context, uuid, &(uint32_t){0}, 0);
+	(void)take(context, &(struct saved){.uuid = uuid, .numbers = &(uint32_t){0}});
 }
 
 static void the_note_of_a_replacement_is_read(void **state)

@@ -9,6 +9,7 @@
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/legs/legs_silent.h"
 #include "cluster/engine/legs/watch.h"
+#include "cluster/engine/node/mirror.h"
 #include "cluster/engine/node/node.h"
 #include "common/memory.h"
 #include "common/text_append.h"
@@ -43,25 +44,28 @@ struct hang {
 
 static struct hang *need_hang(struct engine *engine, const char *uuid)
 {
-	struct hang *hang = uuidmap_find(&engine->hangs, uuid);
+	struct hang *hang = mirror_find(engine, uuid)->hang;
 
 	if (!hang) {
 		hang = memory_new(1, sizeof(*hang));
 		ulog_uuid_copy(hang->uuid, uuid);
-		uuidmap_add(&engine->hangs, hang->uuid, hang);
+		mirror_need(engine, hang->uuid)->hang = hang;
 	}
 	return hang;
 }
 
-static void free_hang(void *value)
+static void free_hang(struct engine *engine, struct hang *hang)
 {
-	free(((struct hang *)value)->reports);
-	free(value);
+	free(hang->reports);
+	MIRROR_FREE_PART(engine, hang->uuid, hang);
 }
 
 void hangs_free(struct engine *engine)
 {
-	uuidmap_clear(&engine->hangs, free_hang);
+	struct hang *hang;
+
+	FOR_EACH_PART(engine, hang, hang)
+		free_hang(engine, hang);
 }
 
 /* --- reports --- */
@@ -100,7 +104,7 @@ static void take_report(struct engine *engine, struct hang *hang, const struct r
 	}
 	hang->report_count = count;
 	if (count == 0 && !hang->hanging)
-		free_hang(uuidmap_remove(&engine->hangs, hang->uuid));
+		free_hang(engine, hang);
 }
 
 static void send_report(struct engine *engine, const char *uuid, const struct report *report)
@@ -307,9 +311,9 @@ static void close_case(struct engine *engine, const struct hang_mirror *mirror,
 
 static void end_others(struct engine *engine)
 {
-	for (size_t i = engine->hangs.count; i > 0; i--) {
-		struct hang *hang = uuidmap_at(&engine->hangs, i - 1);
+	struct hang *hang;
 
+	FOR_EACH_PART(engine, hang, hang) {
 		if (hang->is_surveyed)
 			continue;
 		hang->hanging = 0;
@@ -336,14 +340,14 @@ void hangs_surveyed(struct engine *engine, struct hang_survey *survey)
 
 bool hangs_any_here(const struct engine *engine, const char *uuid)
 {
-	const struct hang *hang = uuidmap_find(&engine->hangs, uuid);
+	const struct hang *hang = mirror_find(engine, uuid)->hang;
 
 	return hang && hang->hanging;
 }
 
 size_t hangs_nodes(const struct engine *engine, const char *uuid, uint8_t place, uint32_t *nodes)
 {
-	const struct hang *hang = uuidmap_find(&engine->hangs, uuid);
+	const struct hang *hang = mirror_find(engine, uuid)->hang;
 	size_t count = 0;
 
 	for (size_t i = 0; hang && i < hang->report_count && count < VIEW_NODES_MAX; i++)
@@ -372,7 +376,7 @@ static size_t group_of(const struct engine *engine, const struct hang *hang, siz
 
 bool hangs_describe(const struct engine *engine, const char *uuid, char *text, size_t size)
 {
-	const struct hang *hang = uuidmap_find(&engine->hangs, uuid);
+	const struct hang *hang = mirror_find(engine, uuid)->hang;
 	enum hang_cause cause = HANG_IN_MULTIPATH;
 
 	text[0] = '\0';

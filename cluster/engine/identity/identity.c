@@ -5,12 +5,11 @@
 #include <stdlib.h>
 
 #include "cluster/engine/legs/legs.h"
+#include "cluster/engine/node/mirror.h"
 #include "cluster/engine/node/node.h"
 
-static void free_mirror(void *value)
+static void free_mirror(struct identity_mirror *mirror)
 {
-	struct identity_mirror *mirror = value;
-
 	identity_drop_offers(mirror);
 	free(mirror->table);
 	free(mirror->refusal);
@@ -19,9 +18,10 @@ static void free_mirror(void *value)
 
 void identity_free(struct engine *engine)
 {
-	if (!engine->identity)
-		return;
-	uuidmap_clear(&engine->identity->mirrors, free_mirror);
+	struct identity_mirror *mirror;
+
+	FOR_EACH_PART(engine, identity, mirror)
+		free_mirror(mirror);
 	free(engine->identity);
 	engine->identity = NULL;
 }
@@ -37,7 +37,7 @@ void identity_tell_all(struct engine *engine)
 	identity->is_untold = !node_all_read(engine, OP_DISKS);
 	if (identity->is_untold)
 		return;
-	for (size_t i = 0; (mirror = uuidmap_at(&identity->mirrors, i)); i++)
+	FOR_EACH_PART(engine, identity, mirror)
 		legs_tell_disks(engine, mirror->uuid);
 	witness_tell(engine);
 }

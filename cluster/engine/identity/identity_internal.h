@@ -8,7 +8,6 @@
 #include "cluster/state/nodelist.h"
 #include "cluster/state/record/mirror_merge.h"
 #include "cluster/state/record/wire_disks.h"
-#include "common/uuidmap.h"
 
 /* Foreign disks that a node could use instead of some that are out of use. */
 struct identity_offer {
@@ -77,7 +76,6 @@ struct identity_witness {
 };
 
 struct identity {
-	struct uuidmap mirrors;
 	struct identity_witness witness;
 	bool is_untold; /* identity_tell_all() was called while not all members could read it */
 };

@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "cluster/engine/node/mirror.h"
 #include "cluster/engine/node/node.h"
 #include "common/planted.h"
 
@@ -72,7 +73,7 @@ void rollback_distrust_saved(struct engine *engine)
 {
 	struct identity_mirror *mirror;
 
-	for (size_t i = 0; (mirror = uuidmap_at(&engine->identity->mirrors, i)); i++) {
+	FOR_EACH_PART(engine, identity, mirror) {
 		/* If its disk set is lost too, it may have labels. */
 		if (mirror->may_lack_generations ||
 		    (mirror->set->generation && !label_is_on_disks(mirror->set)))
@@ -141,7 +142,7 @@ void identity_advance_labels(struct engine *engine)
 
 	if (!engine->identity || node_is_frozen(engine))
 		return;
-	for (size_t i = 0; (mirror = uuidmap_at(&engine->identity->mirrors, i)); i++) {
+	FOR_EACH_PART(engine, identity, mirror) {
 		const struct regionlog *state;
 
 		if (!mirror->advance_ms || engine->now_ms < mirror->advance_ms)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cluster/engine/legs/legs.h"
+#include "cluster/engine/node/mirror.h"
 #include "cluster/engine/node/node.h"
 #include "common/memory.h"
 
@@ -17,7 +18,7 @@ struct identity *identity_need(struct engine *engine)
 
 struct identity_mirror *identity_find_mirror(const struct engine *engine, const char *uuid)
 {
-	return engine->identity ? uuidmap_find(&engine->identity->mirrors, uuid) : NULL;
+	return mirror_find(engine, uuid)->identity;
 }
 
 struct identity_mirror *identity_need_mirror(struct engine *engine, const char *uuid)
@@ -29,7 +30,8 @@ struct identity_mirror *identity_need_mirror(struct engine *engine, const char *
 	mirror = memory_new(1, sizeof(*mirror));
 	ulog_uuid_copy(mirror->uuid, uuid);
 	mirror->set = legs_disks(engine, uuid);
-	uuidmap_add(&identity_need(engine)->mirrors, mirror->uuid, mirror);
+	(void)identity_need(engine);
+	mirror_need(engine, mirror->uuid)->identity = mirror;
 	return mirror;
 }
 

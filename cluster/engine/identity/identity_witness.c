@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "cluster/engine/legs/legs.h"
+#include "cluster/engine/node/mirror.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/unfenced.h"
 #include "common/planted.h"
@@ -87,7 +88,7 @@ void witness_tell(struct engine *engine)
 	struct disks_message message = own_message(&identity_need(engine)->witness);
 	const struct identity_mirror *mirror;
 
-	for (size_t i = 0; (mirror = uuidmap_at(&engine->identity->mirrors, i)); i++) {
+	FOR_EACH_PART(engine, identity, mirror) {
 		rollback_tell(engine, mirror);
 		if (node_all_read(engine, OP_PROPOSAL) && !mirror->may_lack_generations &&
 		    nodelist_has(&mirror->users, engine->settings.node))
@@ -176,7 +177,7 @@ static bool has_forgotten_any(const struct engine *engine)
 {
 	const struct identity_mirror *mirror;
 
-	for (size_t i = 0; (mirror = uuidmap_at(&engine->identity->mirrors, i)); i++)
+	FOR_EACH_PART(engine, identity, mirror)
 		if (mirror->has_history && !mirror->set->generation)
 			return true;
 	return false;
@@ -284,10 +285,9 @@ static void forget_member(struct engine *engine, uint32_t node)
 
 	nodelist_drop(&engine->identity->witness.heard, node);
 	nodelist_drop(&engine->identity->witness.witnesses, node);
-	for (size_t i = 0;
-	     node != engine->settings.node && (mirror = uuidmap_at(&engine->identity->mirrors, i));
-	     i++)
-		nodelist_drop(&mirror->users, node);
+	FOR_EACH_PART(engine, identity, mirror)
+		if (node != engine->settings.node)
+			nodelist_drop(&mirror->users, node);
 }
 
 /* A witness knows all that that node knew. If it still counted, a cluster would lose its majority as nodes are replaced. */

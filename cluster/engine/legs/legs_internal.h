@@ -17,7 +17,6 @@ struct legs_message;
 
 struct legs {
 	struct record_table records;
-	struct uuidmap watches;
 	uint64_t due_ms;   /* of the next pass */
 	bool are_untold;   /* legs_tell_all() was called while some daemon could not read it */
 	bool any_returned; /* some watch may wait for the log device */

@@ -4,6 +4,7 @@
 #include "cluster/engine/legs/legs_input.h"
 #include "cluster/engine/legs/legs_internal.h"
 #include "cluster/engine/legs/legs_status.h"
+#include "cluster/engine/node/mirror.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/state/record/wire_legs.h"
 #include "common/planted.h"
@@ -383,7 +384,7 @@ void legs_lost_track(struct engine *engine)
 	struct legs_watch *watch;
 
 	forget_what_was_missed(engine);
-	for (size_t i = 0; (watch = legs_watch_at(engine, i)); i++) {
+	FOR_EACH_PART(engine, legs, watch) {
 		legs_forget_views(watch, false);
 		legs_end_alarm(watch);
 		legs_forget_found(watch);
@@ -405,7 +406,7 @@ void legs_other_came(struct engine *engine)
 {
 	struct legs_watch *watch;
 
-	for (size_t i = 0; (watch = legs_watch_at(engine, i)); i++)
+	FOR_EACH_PART(engine, legs, watch)
 		if (has_trouble(engine, watch))
 			legs_report_view(engine, watch, engine->now_ms);
 	if (membership_is_server(engine->membership))
@@ -416,7 +417,7 @@ void legs_tell_others(struct engine *engine)
 {
 	struct legs_watch *watch;
 
-	for (size_t i = 0; (watch = legs_watch_at(engine, i)); i++)
+	FOR_EACH_PART(engine, legs, watch)
 		legs_look_at(engine, watch, engine->now_ms);
 	legs_await_missed(engine);
 	legs_tell_all(engine);

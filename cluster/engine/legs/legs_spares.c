@@ -13,6 +13,7 @@
 
 #include <string.h>
 
+#include "cluster/engine/node/mirror.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/state/record/wire_legs.h"
 
@@ -70,7 +71,7 @@ static void look_at_other_spares(struct engine *engine, const struct legs_watch 
 {
 	struct legs_watch *other;
 
-	for (size_t i = 0; (other = legs_watch_at(engine, i)); i++)
+	FOR_EACH_PART(engine, legs, other)
 		if (other != watch && other->views.spares)
 			legs_look_at(engine, other,
 				     engine->now_ms + (other->spares.show_data
@@ -124,7 +125,7 @@ static void distrust_views(struct engine *engine, const char *but_uuid)
 {
 	struct legs_watch *watch;
 
-	for (size_t i = 0; (watch = legs_watch_at(engine, i)); i++)
+	FOR_EACH_PART(engine, legs, watch)
 		for (size_t j = 0; j < watch->views.count && strcmp(watch->uuid, but_uuid) != 0;
 		     j++)
 			watch->views.heard[j].early_views = EARLY_VIEWS;
@@ -147,7 +148,7 @@ static bool is_another_taking(const struct engine *engine, const struct legs_wat
 {
 	const struct legs_watch *other;
 
-	for (size_t i = 0; (other = legs_watch_at(engine, i)); i++)
+	FOR_EACH_PART(engine, legs, other)
 		if (other != watch && other->spares.is_taking)
 			return true;
 	return false;

@@ -7,6 +7,7 @@
 
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/legs/legs_input.h"
+#include "cluster/engine/node/mirror.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/state/stack/stack.h"
 #include "common/memory.h"
@@ -20,14 +21,9 @@ struct legs *legs_need(struct engine *engine)
 	return engine->legs;
 }
 
-struct legs_watch *legs_watch_at(const struct engine *engine, size_t index)
-{
-	return engine->legs ? uuidmap_at(&engine->legs->watches, index) : NULL;
-}
-
 struct legs_watch *legs_find_watch(const struct engine *engine, const char *uuid)
 {
-	return engine->legs ? uuidmap_find(&engine->legs->watches, uuid) : NULL;
+	return mirror_find(engine, uuid)->legs;
 }
 
 struct legs_watch *legs_need_watch(struct engine *engine, const char *uuid)
@@ -39,23 +35,21 @@ struct legs_watch *legs_need_watch(struct engine *engine, const char *uuid)
 	watch = memory_new(1, sizeof(*watch));
 	ulog_uuid_copy(watch->uuid, uuid);
 	watch->look_ms = watch->decide_ms = watch->views.alarm_ms = watch->live.ask_ms = LEGS_NEVER;
-	uuidmap_add(&legs_need(engine)->watches, watch->uuid, watch);
+	(void)legs_need(engine);
+	mirror_need(engine, watch->uuid)->legs = watch;
 	return watch;
-}
-
-static void free_watch(void *value)
-{
-	struct legs_watch *watch = value;
-
-	free(watch->views.heard);
-	free(watch);
 }
 
 void legs_free(struct engine *engine)
 {
+	struct legs_watch *watch;
+
 	if (!engine->legs)
 		return;
-	uuidmap_clear(&engine->legs->watches, free_watch);
+	FOR_EACH_PART(engine, legs, watch) {
+		free(watch->views.heard);
+		free(watch);
+	}
 	record_table_free(&engine->legs->records);
 	free(engine->legs);
 	engine->legs = NULL;

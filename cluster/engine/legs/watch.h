@@ -211,8 +211,6 @@ struct legs_watch *legs_need_watch(struct engine *engine, const char *uuid);
 /* NULL: there is none. */
 struct legs_watch *legs_find_watch(const struct engine *engine, const char *uuid);
 const struct mirror_record *legs_find_record(const struct engine *engine, const char *uuid);
-/* Ascending by uuid; NULL after the last one. */
-struct legs_watch *legs_watch_at(const struct engine *engine, size_t index);
 
 /* This daemon keeps the mirror's table in line with its record. If switched off, only where the administrator's is wrong. */
 bool legs_are_followed(const struct engine *engine, const char *uuid);

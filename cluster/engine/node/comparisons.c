@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "cluster/engine/node/mirror.h"
 #include "cluster/engine/node/node.h"
 #include "common/memory.h"
 
@@ -19,7 +20,7 @@ struct compared {
 
 const struct comparison *comparisons_find(const struct engine *engine, const char *uuid)
 {
-	const struct compared *record = uuidmap_find(&engine->compared, uuid);
+	const struct compared *record = mirror_find(engine, uuid)->compared;
 
 	return record ? &record->last : NULL;
 }
@@ -27,13 +28,14 @@ const struct comparison *comparisons_find(const struct engine *engine, const cha
 /* NULL: there are too many. */
 static struct compared *need(struct engine *engine, const char *uuid)
 {
-	struct compared *record = uuidmap_find(&engine->compared, uuid);
+	struct compared *record = mirror_find(engine, uuid)->compared;
 
-	if (record || engine->compared.count == COMPARISONS_MAX)
+	if (record || engine->compared_count == COMPARISONS_MAX)
 		return record;
+	engine->compared_count++;
 	record = memory_new(1, sizeof(*record));
 	ulog_uuid_copy(record->uuid, uuid);
-	uuidmap_add(&engine->compared, record->uuid, record);
+	mirror_need(engine, record->uuid)->compared = record;
 	return record;
 }
 
@@ -87,7 +89,7 @@ int comparisons_add(struct engine *engine, const char *uuid, const struct compar
 
 void comparisons_forget_unreadable(struct engine *engine, const char *uuid)
 {
-	struct compared *record = uuidmap_find(&engine->compared, uuid);
+	struct compared *record = mirror_find(engine, uuid)->compared;
 	struct comparison later;
 
 	if (!record || !record->last.unreadable)
@@ -116,7 +118,7 @@ void comparisons_tell_again(struct engine *engine)
 
 	if (!membership_is_server(engine->membership))
 		tell_ms += SERVER_MS;
-	for (size_t i = 0; (record = uuidmap_at(&engine->compared, i)); i++)
+	FOR_EACH_PART(engine, compared, record)
 		record->tell_ms = tell_ms;
 }
 
@@ -134,15 +136,10 @@ void comparisons_follow(struct engine *engine)
 
 	if (node_is_frozen(engine) || !node_all_read(engine, OP_COMPARED))
 		return;
-	for (size_t i = 0; (record = uuidmap_at(&engine->compared, i)); i++) {
+	FOR_EACH_PART(engine, compared, record) {
 		if (engine->now_ms < record->tell_ms)
 			continue;
 		tell(engine, record);
 		record->tell_ms = engine->now_ms + ORDERED_MS;
 	}
-}
-
-void comparisons_free(struct engine *engine)
-{
-	uuidmap_clear(&engine->compared, free);
 }

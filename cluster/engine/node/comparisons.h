@@ -32,6 +32,5 @@ void comparisons_hear(struct engine *engine, const struct wire_op *op);
 void comparisons_tell_again(struct engine *engine);
 /* Says what is due. */
 void comparisons_follow(struct engine *engine);
-void comparisons_free(struct engine *engine);
 
 #endif

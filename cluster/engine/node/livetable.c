@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/engine/node/mirror.h"
 #include "cluster/engine/node/node.h"
 #include "common/memory.h"
 
@@ -23,7 +24,7 @@ struct livetable {
 
 static struct livetable *find_any(const struct engine *engine, const char *uuid)
 {
-	return uuidmap_find(&engine->live_tables, uuid);
+	return mirror_find(engine, uuid)->live;
 }
 
 static const struct livetable *find(const struct engine *engine, const char *uuid)
@@ -40,7 +41,7 @@ static struct livetable *need(struct engine *engine, const char *uuid)
 	if (!table) {
 		table = memory_new(1, sizeof(*table));
 		ulog_uuid_copy(table->uuid, uuid);
-		uuidmap_add(&engine->live_tables, table->uuid, table);
+		mirror_need(engine, table->uuid)->live = table;
 	}
 	table->since_ms = engine->now_ms;
 	return table;
@@ -162,19 +163,19 @@ void livetable_set_error(struct engine *engine, const char *uuid, bool had_error
 
 void livetable_tidy(struct engine *engine)
 {
+	const struct livetable *table;
+
 	if (engine->now_ms < engine->tidy_tables_ms)
 		return;
 	engine->tidy_tables_ms = engine->now_ms + TIDY_MS;
-	for (size_t i = engine->live_tables.count; i-- > 0;) {
-		const struct livetable *table = uuidmap_at(&engine->live_tables, i);
-
+	FOR_EACH_PART(engine, live, table) {
 		if ((table->luid && table->luid != DESTROYED) ||
 		    engine->now_ms < table->since_ms + DESTROYED_MS)
 			continue;
 		if (table->luid)
 			keep(engine, table->uuid, 0);
 		livetable_set_error(engine, table->uuid, false);
-		free(uuidmap_remove(&engine->live_tables, table->uuid));
+		MIRROR_FREE_PART(engine, table->uuid, live);
 	}
 }
 
@@ -183,12 +184,7 @@ void livetable_forget(struct engine *engine, const char *uuid)
 	bool was_known = find(engine, uuid) != NULL;
 
 	livetable_set_error(engine, uuid, false);
-	free(uuidmap_remove(&engine->live_tables, uuid));
+	MIRROR_FREE_PART(engine, uuid, live);
 	if (was_known)
 		keep(engine, uuid, 0);
-}
-
-void livetable_free(struct engine *engine)
-{
-	uuidmap_clear(&engine->live_tables, free);
 }

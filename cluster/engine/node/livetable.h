@@ -53,6 +53,5 @@ void livetable_forget(struct engine *engine, const char *uuid);
 /* What an earlier daemon of this node kept; before any input. */
 void livetable_recall(struct engine *engine, const char *uuid, uint64_t luid);
 void livetable_recall_error(struct engine *engine, const char *uuid);
-void livetable_free(struct engine *engine);
 
 #endif

@@ -6,54 +6,16 @@
 #include <string.h>
 
 #include "cluster/engine/node/livetable.h"
+#include "cluster/engine/node/mirror.h"
 #include "cluster/engine/node/node.h"
 #include "common/memory.h"
 #include "common/planted.h"
 
 /* --- the index --- */
 
-#define INDEX_FIRST 64
-
-static struct locallog **bucket_of(const struct engine *engine, const char *uuid)
-{
-	uint64_t hash = bytes_hash(BYTES_HASH_START, uuid, strlen(uuid));
-
-	return &engine->index[hash & (engine->index_size - 1)];
-}
-
-static void index_add(struct engine *engine, struct locallog *log)
-{
-	struct locallog **bucket = bucket_of(engine, log->uuid);
-
-	log->same_hash = *bucket;
-	*bucket = log;
-}
-
-static void index_grow(struct engine *engine)
-{
-	free(engine->index);
-	engine->index_size = engine->index_size ? 2 * engine->index_size : INDEX_FIRST;
-	engine->index = memory_new(1, engine->index_size * sizeof(struct locallog *));
-	for (struct locallog *log = engine->logs; log; log = log->next)
-		index_add(engine, log);
-}
-
-static void index_remove(struct engine *engine, struct locallog *log)
-{
-	struct locallog **at = bucket_of(engine, log->uuid);
-
-	while (*at != log)
-		at = &(*at)->same_hash;
-	*at = log->same_hash;
-}
-
 struct locallog *locallog_find(const struct engine *engine, const char *uuid)
 {
-	struct locallog *log = engine->index_size ? *bucket_of(engine, uuid) : NULL;
-
-	while (log && strcmp(log->uuid, uuid) != 0)
-		log = log->same_hash;
-	return log;
+	return mirror_find(engine, uuid)->log;
 }
 
 /* --- logs --- */
@@ -86,9 +48,7 @@ struct locallog *locallog_new(struct engine *engine, const char *uuid)
 		at = &(*at)->next;
 	assert(!*at || strcmp((*at)->uuid, uuid) != 0);
 	ulog_uuid_copy(log->uuid, uuid);
-	if (engine->log_count++ == engine->index_size)
-		index_grow(engine);
-	index_add(engine, log);
+	mirror_need(engine, uuid)->log = log;
 	log->next = *at;
 	*at = log;
 	return log;
@@ -101,8 +61,7 @@ void locallog_free(struct engine *engine, struct locallog *log)
 	while (*at != log)
 		at = &(*at)->next;
 	*at = log->next;
-	index_remove(engine, log);
-	engine->log_count--;
+	mirror_release(engine, log->uuid)->log = NULL;
 	node_log_is_gone(engine, log);
 	while (log->instances) {
 		struct instance *instance = log->instances;

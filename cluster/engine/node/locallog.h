@@ -184,7 +184,7 @@ enum counter {
  * tables.c makes them.
  */
 struct locallog {
-	struct locallog *next, *same_hash;
+	struct locallog *next;
 	bool resting; /* see deadline.h */
 	char uuid[ULOG_UUID_SIZE];
 	struct instance *instances;

@@ -16,7 +16,6 @@
 #include "common/uuidmap.h"
 
 struct carried;   /* carried.c */
-struct oneleg;    /* oneleg.c */
 struct orphan;    /* tables/restart/orphan.c */
 struct disk_wait; /* a job that is out; logdisk.c */
 struct legs;      /* which legs mirrors use; legs/legs_internal.h */
@@ -62,22 +61,17 @@ struct engine {
 	uint32_t cluster_nodes[VIEW_NODES_MAX];
 	size_t cluster_node_count;
 	uint64_t cluster_nodes_ms; /* when they last became more */
-	struct locallog *logs;     /* ascending by uuid */
-	struct locallog **index;   /* by hash of the uuid; chains of `same_hash` */
-	size_t index_size, log_count;
-	uint64_t logs_deadline_ms; /* deadline.c: the logs', as of the last input */
+	struct uuidmap mirrors;    /* mirror.h */
+	bool may_have_empty_mirrors;
+	size_t reconnect_count, compared_count; /* of the mirrors that have such a part */
+	struct locallog *logs;                  /* ascending by uuid */
+	uint64_t logs_deadline_ms;              /* deadline.c: the logs', as of the last input */
 	const struct locallog *touched;
 	bool touched_all;
 	struct disk_wait *jobs;
-	struct uuidmap peers; /* who is attached to a log; peers.c */
-	struct oneleg *oneleg;
-	struct uuidmap live_tables; /* livetable.c */
-	uint64_t tidy_tables_ms;    /* when to look for those that are too old */
-	struct uuidmap reconnects;  /* tables/restart/reconnect.c */
-	struct uuidmap interrupted; /* tables/restart/interrupted.c */
+	uint64_t tidy_tables_ms; /* when to look for those that are too old */
 	struct orphan *orphans;
 	uint64_t last_flush;         /* of any mirror's legs: its serial number */
-	struct uuidmap outdated;     /* tables/outdated.c */
 	struct legs *legs;           /* NULL: it never had to do with any */
 	struct identity *identity;   /* NULL: the same */
 	struct proposals *proposals; /* NULL: the same */
@@ -86,9 +80,7 @@ struct engine {
 		last_watch; /* its number: never that of an earlier daemon's, whose watch has ended */
 	struct carried *
 		carried; /* own marks of an earlier daemon, over a change of the state; carried.c */
-	struct nodelist met;     /* nodes on which a clogd was ever seen */
-	struct uuidmap hangs;    /* hangs/hangs.c */
-	struct uuidmap compared; /* comparisons.c */
+	struct nodelist met; /* nodes on which a clogd was ever seen */
 	uint64_t last_job;
 	uint64_t slots_rest_ms; /* diskjob_slot_is_free() */
 	uint64_t housekeeping_ms, wake_kernels_ms;

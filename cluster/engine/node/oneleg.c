@@ -7,25 +7,20 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/engine/node/mirror.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/node/oneleg.h"
 #include "common/memory.h"
 
 /* Of an earlier daemon; its kernel has not reconnected yet. */
 struct oneleg {
-	struct oneleg *next;
-	char uuid[ULOG_UUID_SIZE];
 	uint64_t luid;
 	struct regionset *regions;
 };
 
-static struct oneleg **find(struct engine *engine, const char *uuid)
+static struct oneleg *find(const struct engine *engine, const char *uuid)
 {
-	struct oneleg **at = &engine->oneleg;
-
-	while (*at && strcmp((*at)->uuid, uuid) != 0)
-		at = &(*at)->next;
-	return at;
+	return mirror_find(engine, uuid)->one_leg;
 }
 
 void oneleg_recall(struct engine *engine, const char *uuid, uint64_t luid, const uint32_t *regions,
@@ -33,16 +28,14 @@ void oneleg_recall(struct engine *engine, const char *uuid, uint64_t luid, const
 {
 	struct oneleg *oneleg;
 
-	if (strlen(uuid) >= ULOG_UUID_SIZE)
+	if (strlen(uuid) >= ULOG_UUID_SIZE || find(engine, uuid))
 		return;
 	oneleg = memory_new(1, sizeof(*oneleg));
-	ulog_uuid_copy(oneleg->uuid, uuid);
 	oneleg->luid = luid;
 	oneleg->regions = regionset_new();
 	for (size_t i = 0; i < count; i++)
 		regionset_add(oneleg->regions, regions[i]);
-	oneleg->next = engine->oneleg;
-	engine->oneleg = oneleg;
+	mirror_need(engine, uuid)->one_leg = oneleg;
 }
 
 /* The table that was live last: no other has written. */
@@ -58,7 +51,7 @@ static const struct instance *with_one_leg(const struct locallog *log)
 void oneleg_keep(struct engine *engine, const char *uuid)
 {
 	const struct instance *instance = with_one_leg(locallog_find(engine, uuid));
-	const struct oneleg *recalled = *find(engine, uuid);
+	const struct oneleg *recalled = find(engine, uuid);
 	const struct regionset *set = instance   ? instance->one_leg
 				      : recalled ? recalled->regions
 						 : NULL;
@@ -74,29 +67,26 @@ void oneleg_keep(struct engine *engine, const char *uuid)
 	free(regions);
 }
 
-static void drop(struct oneleg **at)
+static void drop(struct engine *engine, const char *uuid)
 {
-	struct oneleg *oneleg = *at;
-
-	*at = oneleg->next;
-	regionset_free(oneleg->regions);
-	free(oneleg);
+	regionset_free(find(engine, uuid)->regions);
+	MIRROR_FREE_PART(engine, uuid, one_leg);
 }
 
 void oneleg_restore(struct engine *engine, const char *uuid, struct instance *instance)
 {
-	struct oneleg **at = find(engine, uuid);
+	const struct oneleg *recalled = find(engine, uuid);
 
-	if (!*at || (*at)->luid != instance->luid)
+	if (!recalled || recalled->luid != instance->luid)
 		return;
-	regionset_add_all(instance->one_leg, (*at)->regions);
-	drop(at);
+	regionset_add_all(instance->one_leg, recalled->regions);
+	drop(engine, uuid);
 }
 
 static bool is_recalled_of_another(struct engine *engine, const struct locallog *log,
 				   const struct instance *instance)
 {
-	const struct oneleg *recalled = *find(engine, log->uuid);
+	const struct oneleg *recalled = find(engine, log->uuid);
 
 	return recalled && recalled->luid != instance->luid;
 }
@@ -111,27 +101,27 @@ bool oneleg_is_of_other_table(struct engine *engine, const struct locallog *log,
 
 void oneleg_forget_others(struct engine *engine, const char *uuid, const struct instance *live)
 {
-	struct oneleg **at = find(engine, uuid);
+	const struct oneleg *recalled = find(engine, uuid);
 
-	if (!*at || (*at)->luid == live->luid)
+	if (!recalled || recalled->luid == live->luid)
 		return;
-	drop(at);
+	drop(engine, uuid);
 	oneleg_keep(engine, uuid);
 }
 
 void oneleg_forget(struct engine *engine, const char *uuid)
 {
-	struct oneleg **at = find(engine, uuid);
+	const struct oneleg *recalled = find(engine, uuid);
 
-	if (!*at)
+	if (!recalled)
 		return;
-	drop(at);
+	drop(engine, uuid);
 	oneleg_keep(engine, uuid);
 }
 
 void oneleg_table_destroyed(struct engine *engine, const char *uuid, uint64_t luid)
 {
-	const struct oneleg *recalled = *find(engine, uuid);
+	const struct oneleg *recalled = find(engine, uuid);
 	const struct regionlog_node *own = node_own_part(engine, uuid);
 
 	/* Still in the state: when the next table is met, this tells that they are not its own. */
@@ -141,6 +131,7 @@ void oneleg_table_destroyed(struct engine *engine, const char *uuid, uint64_t lu
 
 void oneleg_free(struct engine *engine)
 {
-	while (engine->oneleg)
-		drop(&engine->oneleg);
+	for (size_t i = 0; i < engine->mirrors.count; i++)
+		if (mirror_at(engine, i)->one_leg)
+			drop(engine, mirror_at(engine, i)->uuid);
 }

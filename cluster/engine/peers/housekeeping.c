@@ -27,7 +27,7 @@ bool housekeeping_is_due(const struct engine *engine)
 uint64_t housekeeping_deadline(const struct engine *engine)
 {
 	bool needed = engine->logs || replica_log_count(engine->replica) > 0 ||
-		      replica_is_unproven(engine->replica) || engine->reconnects.count > 0 ||
+		      replica_is_unproven(engine->replica) || engine->reconnect_count > 0 ||
 		      old_writes_nodes(engine)->count > 0 ||
 		      (membership_applies_ops(engine->membership) &&
 		       !replica_is_present(engine->replica, engine->settings.node));

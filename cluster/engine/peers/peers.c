@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "cluster/engine/node/livetable.h"
+#include "cluster/engine/node/mirror.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/node/oneleg.h"
 #include "cluster/engine/peers/peers.h"
@@ -26,13 +27,13 @@ struct peers {
 
 static struct peers *need(struct engine *engine, const char *uuid)
 {
-	struct peers *peers = uuidmap_find(&engine->peers, uuid);
+	struct peers *peers = mirror_find(engine, uuid)->peers;
 
 	if (peers)
 		return peers;
 	peers = memory_new(1, sizeof(*peers));
 	ulog_uuid_copy(peers->uuid, uuid);
-	uuidmap_add(&engine->peers, peers->uuid, peers);
+	mirror_need(engine, peers->uuid)->peers = peers;
 	return peers;
 }
 
@@ -60,7 +61,7 @@ static uint32_t list_nodes(const struct regionlog *state, uint32_t *nodes)
 
 void peers_follow(struct engine *engine, const char *uuid)
 {
-	struct peers *peers = uuidmap_find(&engine->peers, uuid);
+	struct peers *peers = mirror_find(engine, uuid)->peers;
 	uint32_t nodes[VIEW_NODES_MAX];
 	uint32_t count = list_nodes(replica_find(engine->replica, uuid), nodes);
 
@@ -74,14 +75,14 @@ void peers_follow(struct engine *engine, const char *uuid)
 	peers->node_count = count;
 	node_save(engine, (struct saved){SAVED_ATTACHED, uuid, .numbers = nodes, .count = count});
 	if (count == 0)
-		free(uuidmap_remove(&engine->peers, uuid));
+		MIRROR_FREE_PART(engine, uuid, peers);
 }
 
 void peers_follow_all(struct engine *engine)
 {
-	for (size_t i = engine->peers.count; i-- > 0;) {
-		const struct peers *peers = uuidmap_at(&engine->peers, i);
+	const struct peers *peers;
 
+	FOR_EACH_PART(engine, peers, peers) {
 		/* The others come below. */
 		if (!replica_find(engine->replica, peers->uuid))
 			peers_follow(engine, peers->uuid);
@@ -111,7 +112,7 @@ bool peers_was_attached(const struct engine *engine)
 {
 	const struct peers *peers;
 
-	for (size_t i = 0; (peers = uuidmap_at(&engine->peers, i)); i++)
+	FOR_EACH_PART(engine, peers, peers)
 		/* An outdated state of other nodes may name this one from before its boot. */
 		if (peers->recalled && has_own_node(engine, peers) &&
 		    livetable_luid(engine, peers->uuid))
@@ -125,8 +126,9 @@ bool peers_was_attached(const struct engine *engine)
  */
 void peers_deny_death(struct engine *engine)
 {
-	for (size_t i = 0; i < engine->peers.count; i++) {
-		const struct peers *peers = uuidmap_at(&engine->peers, i);
+	const struct peers *peers;
+
+	FOR_EACH_PART(engine, peers, peers) {
 		const struct regionlog_node *own = node_own_part(engine, peers->uuid);
 		const struct locallog *log = locallog_find(engine, peers->uuid);
 
@@ -143,7 +145,7 @@ void peers_expect(struct engine *engine)
 {
 	struct peers *peers;
 
-	for (size_t i = 0; (peers = uuidmap_at(&engine->peers, i)); i++)
+	FOR_EACH_PART(engine, peers, peers)
 		if (peers->recalled)
 			expect(engine, peers);
 	peers_follow_all(engine);
@@ -151,7 +153,7 @@ void peers_expect(struct engine *engine)
 
 void peers_expected(struct engine *engine, const char *uuid)
 {
-	struct peers *peers = uuidmap_find(&engine->peers, uuid);
+	struct peers *peers = mirror_find(engine, uuid)->peers;
 
 	if (peers)
 		peers->recalled = false;
@@ -161,7 +163,7 @@ void peers_expect_again(struct engine *engine)
 {
 	struct peers *peers;
 
-	for (size_t i = 0; (peers = uuidmap_at(&engine->peers, i)); i++)
+	FOR_EACH_PART(engine, peers, peers)
 		peers->recalled = true;
 }
 
@@ -279,11 +281,6 @@ void peers_device_gone(struct engine *engine, const char *uuid)
 	if (engine->ports.flush_legs && !PLANTED(CLEAN_UNFLUSHED))
 		peers_unsync_own(engine, uuid);
 	node_send_of(engine, uuid, OP_FORGET);
-}
-
-void peers_free(struct engine *engine)
-{
-	uuidmap_clear(&engine->peers, free);
 }
 
 void peers_give_up_slots(struct engine *engine, const struct regionlog *state, const char *why)

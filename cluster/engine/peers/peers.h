@@ -51,7 +51,6 @@ struct nodelist peers_list_removed(const struct engine *engine);
 void peers_unsync_own(struct engine *engine, const char *uuid);
 /* The device of that log is gone, so its kernel holds nothing. */
 void peers_device_gone(struct engine *engine, const char *uuid);
-void peers_free(struct engine *engine);
 /* The unread slots of that log cannot be read, for this reason: has everything resynced. */
 void peers_give_up_slots(struct engine *engine, const struct regionlog *state, const char *why);
 

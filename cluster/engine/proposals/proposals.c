@@ -10,6 +10,7 @@
 #include "cluster/engine/legs/legs_redefine.h"
 #include "cluster/engine/node/comparisons.h"
 #include "cluster/engine/node/livetable.h"
+#include "cluster/engine/node/mirror.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/state/record/redefine.h"
 #include "cluster/state/record/wire_proposal.h"
@@ -48,7 +49,6 @@ struct outcome {
 };
 
 struct proposals {
-	struct uuidmap ballots, outcomes;
 	uint64_t last_serial;
 	uint64_t due_ms; /* no ballot is due earlier */
 };
@@ -67,21 +67,20 @@ static struct proposals *need_proposals(struct engine *engine)
 	return engine->proposals;
 }
 
-static void free_ballot(void *value)
+static void free_ballot(struct engine *engine, struct ballot *ballot)
 {
-	struct ballot *ballot = value;
-
-	if (ballot)
-		disk_set_free(&ballot->disks);
-	free(ballot);
+	if (!ballot)
+		return;
+	disk_set_free(&ballot->disks);
+	MIRROR_FREE_PART(engine, ballot->uuid, ballot);
 }
 
 void proposals_free(struct engine *engine)
 {
-	if (!engine->proposals)
-		return;
-	uuidmap_clear(&engine->proposals->ballots, free_ballot);
-	uuidmap_clear(&engine->proposals->outcomes, free);
+	struct ballot *ballot;
+
+	FOR_EACH_PART(engine, ballot, ballot)
+		free_ballot(engine, ballot);
 	free(engine->proposals);
 	engine->proposals = NULL;
 }
@@ -89,8 +88,7 @@ void proposals_free(struct engine *engine)
 /* NULL: the mirror has no open ballot, or one for another proposal. `serial` 0: for any. */
 static struct ballot *find_open(const struct engine *engine, const char *uuid, uint64_t serial)
 {
-	struct ballot *ballot =
-		engine->proposals ? uuidmap_find(&engine->proposals->ballots, uuid) : NULL;
+	struct ballot *ballot = mirror_find(engine, uuid)->ballot;
 
 	return ballot && ballot->state == BALLOT_OPEN &&
 			       (!serial || ballot->opened.serial == serial)
@@ -100,7 +98,7 @@ static struct ballot *find_open(const struct engine *engine, const char *uuid, u
 
 static struct outcome *find_outcome(const struct engine *engine, const char *uuid)
 {
-	return engine->proposals ? uuidmap_find(&engine->proposals->outcomes, uuid) : NULL;
+	return mirror_find(engine, uuid)->outcome;
 }
 
 static bool redefines(const struct ballot *ballot)
@@ -194,7 +192,7 @@ static void keep_outcome(struct engine *engine, const char *uuid,
 	if (!outcome) {
 		outcome = memory_new(1, sizeof(*outcome));
 		ulog_uuid_copy(outcome->uuid, uuid);
-		uuidmap_add(&engine->proposals->outcomes, outcome->uuid, outcome);
+		mirror_need(engine, outcome->uuid)->outcome = outcome;
 	}
 	outcome->status = *status;
 }
@@ -320,11 +318,11 @@ static void open_ballot(struct engine *engine, const char *uuid,
 			const struct proposal_message *message)
 {
 	struct proposal_status status = {.state = PROPOSAL_VOTING, .serial = message->serial};
-	struct proposals *proposals = need_proposals(engine);
 	size_t count;
 	const uint32_t *members = membership_members(engine->membership, &count);
 	struct ballot *ballot;
 
+	(void)need_proposals(engine);
 	/* A daemon that is not present yet may never get this message. */
 	check_members(engine, &status);
 	if (find_open(engine, uuid, 0))
@@ -334,12 +332,12 @@ static void open_ballot(struct engine *engine, const char *uuid,
 		return;
 	for (size_t i = 0; i < count; i++)
 		nodelist_add(&status.waiting, members[i]);
-	free_ballot(uuidmap_remove(&proposals->ballots, uuid));
+	free_ballot(engine, mirror_find(engine, uuid)->ballot);
 	ballot = memory_new(1, sizeof(*ballot));
 	*ballot = (struct ballot){
 		.opened = *message, .status = status, .epoch = legs_epoch(engine, uuid)};
 	ulog_uuid_copy(ballot->uuid, uuid);
-	uuidmap_add(&proposals->ballots, ballot->uuid, ballot);
+	mirror_need(engine, ballot->uuid)->ballot = ballot;
 	if (redefines(ballot))
 		redefine_disks(legs_disks(engine, uuid), &message->proposal.redefinition,
 			       &ballot->disks);
@@ -382,7 +380,7 @@ static void close_ballot(struct engine *engine, struct ballot *ballot)
 	if (ballot->status.state == PROPOSAL_VOTING)
 		ballot->status.state = PROPOSAL_ACCEPTED;
 	report_outcome(engine, ballot->uuid, &ballot->status);
-	free_ballot(uuidmap_remove(&engine->proposals->ballots, ballot->uuid));
+	free_ballot(engine, ballot);
 }
 
 /* A refusal does not close the ballot, so that no helper is still at work when the command goes on. */
@@ -459,23 +457,19 @@ void proposals_hear(struct engine *engine, uint32_t node, const struct wire_op *
 
 void proposals_cancel_all(struct engine *engine)
 {
-	struct proposals *proposals = engine->proposals;
 	struct outcome *outcome;
 	struct ballot *ballot;
 
-	if (!proposals)
-		return;
-	for (size_t i = 0; (outcome = uuidmap_at(&proposals->outcomes, i)); i++)
+	FOR_EACH_PART(engine, outcome, outcome)
 		if (outcome->status.state == PROPOSAL_VOTING)
 			refuse_for_now(&outcome->status, MEMBERS_CHANGED);
-	for (size_t i = 0; (ballot = uuidmap_at(&proposals->ballots, i));) {
+	FOR_EACH_PART(engine, ballot, ballot) {
 		if (!redefines(ballot) || ballot->status.state == PROPOSAL_REFUSED) {
-			free_ballot(uuidmap_remove(&proposals->ballots, ballot->uuid));
+			free_ballot(engine, ballot);
 			continue;
 		}
 		ballot->state = BALLOT_ABANDONED;
 		set_due(engine, ballot, engine->now_ms);
-		i++;
 	}
 }
 
@@ -510,13 +504,12 @@ void proposals_follow(struct engine *engine)
 	if (!proposals || engine->now_ms < proposals->due_ms)
 		return;
 	proposals->due_ms = NEVER;
-	for (size_t i = 0; (ballot = uuidmap_at(&proposals->ballots, i));) {
+	FOR_EACH_PART(engine, ballot, ballot) {
 		if (engine->now_ms >= ballot->due_ms && !follow_ballot(engine, ballot)) {
-			free_ballot(uuidmap_remove(&proposals->ballots, ballot->uuid));
+			free_ballot(engine, ballot);
 			continue;
 		}
 		set_due(engine, ballot, ballot->due_ms);
-		i++;
 	}
 }
 

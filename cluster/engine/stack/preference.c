@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "cluster/engine/legs/watch.h"
+#include "cluster/engine/node/mirror.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/state/stack/stack.h"
 
@@ -50,7 +51,7 @@ void preference_follow_all(struct engine *engine)
 {
 	const struct legs_watch *watch;
 
-	for (size_t i = 0; (watch = legs_watch_at(engine, i)); i++)
+	FOR_EACH_PART(engine, legs, watch)
 		preference_follow(engine, watch->uuid);
 }
 

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "cluster/engine/legs/legs.h"
+#include "cluster/engine/node/mirror.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/peers.h"
 #include "cluster/engine/stack/preference.h"
@@ -239,7 +240,7 @@ void reconciler_follow(struct engine *engine)
 
 	if (!legs_begin_pass(engine))
 		return;
-	for (size_t i = 0; (watch = legs_watch_at(engine, i)); i++) {
+	FOR_EACH_PART(engine, legs, watch) {
 		legs_follow(engine, watch);
 		reconcile(engine, watch);
 		plan_next_pass(engine, watch);

@@ -6,6 +6,7 @@
  */
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/livetable.h"
+#include "cluster/engine/node/mirror.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/peers.h"
 #include "cluster/engine/stack/reconciler.h"
@@ -83,7 +84,7 @@ void reconciler_lost_track(struct engine *engine)
 {
 	struct legs_watch *watch;
 
-	for (size_t i = 0; (watch = legs_watch_at(engine, i)); i++)
+	FOR_EACH_PART(engine, legs, watch)
 		watch->live.live_id = 0;
 }
 

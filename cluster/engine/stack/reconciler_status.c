@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cluster/engine/legs/legs.h"
+#include "cluster/engine/node/mirror.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/stack/reconciler.h"
 #include "cluster/engine/stack/reconciler_internal.h"
@@ -145,8 +146,8 @@ const char *reconciler_next_failed(const struct engine *engine, size_t *cursor)
 {
 	const struct legs_watch *watch;
 
-	while ((watch = legs_watch_at(engine, (*cursor)++)))
-		if (has_failed(watch))
+	while (*cursor < engine->mirrors.count)
+		if ((watch = mirror_at(engine, (*cursor)++)->legs) && has_failed(watch))
 			return watch->uuid;
 	return NULL;
 }

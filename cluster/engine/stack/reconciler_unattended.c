@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "cluster/engine/legs/legs.h"
+#include "cluster/engine/node/mirror.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/unfenced.h"
 #include "cluster/engine/stack/reconciler.h"
@@ -57,7 +58,7 @@ void reconciler_daemon_ends(struct engine *engine, uint32_t node)
 {
 	struct legs_watch *watch;
 
-	for (size_t i = 0; (watch = legs_watch_at(engine, i)); i++)
+	FOR_EACH_PART(engine, legs, watch)
 		note_node(engine, watch, node);
 }
 
@@ -65,7 +66,7 @@ void reconciler_follow_nodes(struct engine *engine)
 {
 	struct legs_watch *watch;
 
-	for (size_t at = 0; (watch = legs_watch_at(engine, at)); at++) {
+	FOR_EACH_PART(engine, legs, watch) {
 		struct reconciler_unattended *unattended = &watch->unattended;
 
 		for (uint32_t i = unattended->nodes.count; i-- > 0;) {

@@ -8,6 +8,7 @@
 #include "cluster/engine/identity/identity.h"
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/livetable.h"
+#include "cluster/engine/node/mirror.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/peers.h"
 #include "common/memory.h"
@@ -34,7 +35,7 @@ struct outdated {
 
 static struct outdated *find(const struct engine *engine, const char *uuid)
 {
-	return uuidmap_find(&engine->outdated, uuid);
+	return mirror_find(engine, uuid)->outdated;
 }
 
 static struct outdated *need(struct engine *engine, const char *uuid)
@@ -45,13 +46,8 @@ static struct outdated *need(struct engine *engine, const char *uuid)
 		return known;
 	known = memory_new(1, sizeof(*known));
 	ulog_uuid_copy(known->uuid, uuid);
-	uuidmap_add(&engine->outdated, known->uuid, known);
+	mirror_need(engine, known->uuid)->outdated = known;
 	return known;
-}
-
-void outdated_free(struct engine *engine)
-{
-	uuidmap_clear(&engine->outdated, free);
 }
 
 void outdated_recall_devices(struct engine *engine, const char *uuid, uint32_t devices_id,
@@ -278,13 +274,15 @@ static void follow_suspended(struct engine *engine, struct outdated *known)
 
 void outdated_follow(struct engine *engine)
 {
+	struct outdated *known;
+
 	if (!engine->ports.suspend_device || node_is_frozen(engine))
 		return;
 	for (const struct locallog *log = engine->logs; log; log = log->next)
 		if (!log->resting)
 			follow_table(engine, log);
-	for (size_t i = 0; i < engine->outdated.count; i++)
-		follow_suspended(engine, uuidmap_at(&engine->outdated, i));
+	FOR_EACH_PART(engine, outdated, known)
+		follow_suspended(engine, known);
 }
 
 static const char *cause(const struct outdated *known)

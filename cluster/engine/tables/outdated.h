@@ -43,6 +43,5 @@ void outdated_answered(struct engine *engine, const char *uuid, int result);
 
 /* For people: why this node's device is suspended; NULL: not for this. */
 const char *outdated_reason(const struct engine *engine, const char *uuid);
-void outdated_free(struct engine *engine);
 
 #endif

@@ -35,8 +35,6 @@ void tables_free_all(struct engine *engine)
 {
 	while (engine->logs)
 		logs_free(engine, engine->logs);
-	reconnect_free_all(engine);
-	interrupted_free_all(engine);
 }
 
 void tables_follow(struct engine *engine)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cluster/engine/node/livetable.h"
+#include "cluster/engine/node/mirror.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/tables/log/logs.h"
 #include "cluster/engine/tables/log/tables_log.h"
@@ -22,11 +23,11 @@ void interrupted_recall(struct engine *engine, const char *uuid)
 {
 	struct interrupted *entry;
 
-	if (strlen(uuid) >= ULOG_UUID_SIZE || uuidmap_find(&engine->interrupted, uuid))
+	if (strlen(uuid) >= ULOG_UUID_SIZE || mirror_find(engine, uuid)->interrupted)
 		return;
 	entry = memory_new(1, sizeof(*entry));
 	ulog_uuid_copy(entry->uuid, uuid);
-	uuidmap_add(&engine->interrupted, entry->uuid, entry);
+	mirror_need(engine, entry->uuid)->interrupted = entry;
 	node_report(
 		engine, REPORT_WARNING,
 		"%s: clogd was killed while the kernel was reconnecting, which may have written "
@@ -41,13 +42,13 @@ static bool forget_if_done(struct engine *engine, struct interrupted *entry,
 	if (!log->tables->has_queued_last_resync || !unmarked_may_rest(log))
 		return false;
 	node_save(engine, saved_flag(SAVED_INTERRUPTED, entry->uuid, false));
-	free(uuidmap_remove(&engine->interrupted, entry->uuid));
+	MIRROR_FREE_PART(engine, entry->uuid, interrupted);
 	return true;
 }
 
 bool interrupted_attaches(struct engine *engine, struct locallog *log, struct instance *instance)
 {
-	struct interrupted *entry = uuidmap_find(&engine->interrupted, log->uuid);
+	struct interrupted *entry = mirror_find(engine, log->uuid)->interrupted;
 
 	/* A full resync changes the legs, whose table would ask for the next one. */
 	if (!entry || forget_if_done(engine, entry, log))
@@ -62,7 +63,7 @@ bool interrupted_attaches(struct engine *engine, struct locallog *log, struct in
 bool interrupted_is_table(const struct engine *engine, const struct locallog *log,
 			  const struct instance *instance)
 {
-	return instance->reconnect && uuidmap_find(&engine->interrupted, log->uuid);
+	return instance->reconnect && mirror_find(engine, log->uuid)->interrupted;
 }
 
 void interrupted_suspends(struct engine *engine, struct locallog *log,
@@ -95,8 +96,9 @@ static void look_for_device(struct engine *engine, struct interrupted *entry)
 
 void interrupted_follow(struct engine *engine)
 {
-	for (size_t i = engine->interrupted.count; i-- > 0;) {
-		struct interrupted *entry = uuidmap_at(&engine->interrupted, i);
+	struct interrupted *entry;
+
+	FOR_EACH_PART(engine, interrupted, entry) {
 		const struct regionlog *state = replica_find(engine->replica, entry->uuid);
 		struct locallog *log = locallog_find(engine, entry->uuid);
 
@@ -110,9 +112,4 @@ void interrupted_follow(struct engine *engine)
 			logs_drop_if_unused(engine, log);
 		}
 	}
-}
-
-void interrupted_free_all(struct engine *engine)
-{
-	uuidmap_clear(&engine->interrupted, free);
 }

@@ -29,6 +29,5 @@ void interrupted_suspends(struct engine *engine, struct locallog *log,
  * more, so its resync is ordered through a log without tables.
  */
 void interrupted_follow(struct engine *engine);
-void interrupted_free_all(struct engine *engine);
 
 #endif

@@ -4,6 +4,7 @@
 #include <limits.h>
 #include <stdlib.h>
 
+#include "cluster/engine/node/mirror.h"
 #include "cluster/engine/node/node.h"
 #include "common/memory.h"
 
@@ -36,14 +37,15 @@ static bool guard(const struct engine *engine, const char *uuid, bool is_open)
 
 bool reconnect_begin(struct engine *engine, const char *uuid)
 {
-	struct reconnect *reconnect = uuidmap_find(&engine->reconnects, uuid);
+	struct reconnect *reconnect = mirror_find(engine, uuid)->reconnect;
 
 	if (!reconnect) {
 		if (!guard(engine, uuid, true))
 			return false;
+		engine->reconnect_count++;
 		reconnect = memory_new(1, sizeof(*reconnect));
 		ulog_uuid_copy(reconnect->uuid, uuid);
-		uuidmap_add(&engine->reconnects, reconnect->uuid, reconnect);
+		mirror_need(engine, reconnect->uuid)->reconnect = reconnect;
 	}
 	reconnect->resumes_due++;
 	reconnect->rounds_left = ROUNDS_UNLIMITED;
@@ -58,7 +60,7 @@ static bool can_confirm(const struct ulog_request *request)
 
 void reconnect_hear(struct engine *engine, const struct ulog_request *request)
 {
-	struct reconnect *reconnect = uuidmap_find(&engine->reconnects, request->uuid);
+	struct reconnect *reconnect = mirror_find(engine, request->uuid)->reconnect;
 
 	if (!reconnect)
 		return;
@@ -76,11 +78,12 @@ void reconnect_hear(struct engine *engine, const struct ulog_request *request)
 
 void reconnect_follow(struct engine *engine)
 {
+	struct reconnect *reconnect;
+
 	/* A daemon that stops does not listen any more, so it cannot tell. */
 	if (engine->quiescing)
 		return;
-	for (size_t i = engine->reconnects.count; i-- > 0;) {
-		struct reconnect *reconnect = uuidmap_at(&engine->reconnects, i);
+	FOR_EACH_PART(engine, reconnect, reconnect) {
 		const struct locallog *log = locallog_find(engine, reconnect->uuid);
 		bool has_table = log && log->instances;
 
@@ -92,12 +95,8 @@ void reconnect_follow(struct engine *engine)
 				reconnect->rounds_left = ROUNDS_AFTER_RESUME;
 		} else if (--reconnect->rounds_left == 0) {
 			(void)guard(engine, reconnect->uuid, false);
-			free(uuidmap_remove(&engine->reconnects, reconnect->uuid));
+			engine->reconnect_count--;
+			MIRROR_FREE_PART(engine, reconnect->uuid, reconnect);
 		}
 	}
-}
-
-void reconnect_free_all(struct engine *engine)
-{
-	uuidmap_clear(&engine->reconnects, free);
 }

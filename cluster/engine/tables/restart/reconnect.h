@@ -22,6 +22,5 @@ void reconnect_hear(struct engine *engine, const struct ulog_request *request);
 /* Ends the guard of reconnects that are over; with each housekeeping. */
 void reconnect_follow(struct engine *engine);
 /* Leaves the guards as they are. */
-void reconnect_free_all(struct engine *engine);
 
 #endif
