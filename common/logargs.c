@@ -212,8 +212,12 @@ static int parse_option(const struct word *word, struct logargs *args, const str
 	}
 	if (word_is(word, "block_on_error"))
 		return set_once("block_on_error", &args->block_on_error, reason);
-	if (word_is(word, LOGARGS_LABELLED))
-		return set_once(LOGARGS_LABELLED, &args->labelled, reason);
+	if (word_is(word, LOGARGS_LABELLED)) {
+		bool is_labelled = args->kind == MIRROR_LABELLED;
+
+		args->kind = MIRROR_LABELLED;
+		return set_once(LOGARGS_LABELLED, &is_labelled, reason);
+	}
 	if (word_is(word, LOGARGS_RESERVE))
 		return set_once(LOGARGS_RESERVE, &args->has_reserve, reason);
 	if (begins_with(word, DEVICES))
@@ -279,7 +283,11 @@ int logargs_parse(const char *string, struct logargs *args, char *reason_text, s
 			"and the log type; at most %d are allowed: use a shorter path",
 			strlen(string), LOGARGS_LENGTH_MAX);
 	error = split(string, words, &count, &reason);
-	return error ? error : parse_words(words, count, args, &reason);
+	if (!error)
+		error = parse_words(words, count, args, &reason);
+	if (args->devices_id && args->kind == MIRROR_PLAIN)
+		args->kind = MIRROR_NUMBERED;
+	return error;
 }
 
 bool logargs_devices_differ(uint32_t one, uint32_t other)

@@ -39,6 +39,16 @@ enum log_sync {
 #define LOGARGS_LENGTH_MAX  331
 #define LOGARGS_REGIONS_MAX 0xfffffffeULL
 
+/* How a mirror was set up. Each kind can do all that those before it can. */
+enum mirror_kind {
+	MIRROR_PLAIN, /* from a table without a device-set number, such as LVM's: clogd leaves its disks alone */
+	MIRROR_NUMBERED, /* from a table with one: clogd knows its disks, and changes its legs */
+	/* "clogctl adopt" has saved its definition, but it still runs on the old table. So no table has this kind. */
+	MIRROR_ADOPTED,
+	/* "clogctl up" has started it. Any of its disks may lack a label, if it was adopted or has kept its data. */
+	MIRROR_LABELLED,
+};
+
 struct logargs {
 	uint64_t length_sectors;
 	enum log_type type;
@@ -52,7 +62,7 @@ struct logargs {
 	/* Of the legs in their usual order, which one this table names first, from 0: the usual one lacks data. */
 	uint8_t first_leg;
 	uint8_t spares; /* devices that may take the place of a leg; in that order they come behind the legs */
-	bool labelled;
+	enum mirror_kind kind;
 	bool has_reserve;
 };
 

@@ -70,7 +70,8 @@ static void status_info(struct engine *engine, struct locallog *log, struct inst
 	char line[ULOG_STATUS_SIZE];
 
 	/* This is how a helper learns that it must not resume the reads (cluster/state/stack/stack.h). */
-	if (instance->args.labelled && !instance_knows_its_legs(engine, log, instance)) {
+	if (instance->args.kind == MIRROR_LABELLED &&
+	    !instance_knows_its_legs(engine, log, instance)) {
 		reply_error(engine, request, -EINVAL);
 		return;
 	}

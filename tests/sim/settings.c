@@ -422,8 +422,13 @@ static void draw_labels(struct settings *settings, uint64_t seed)
 	random_init(&random, seed, LABELS_STREAM);
 	settings->has_labels = true;
 	settings->raw_table_per_mille = 0;
-	for (uint32_t i = 0; i < MIRRORS_MAX; i++)
+	if (seed & (KEPT_DATA_SEEDS | ADOPTED_SEEDS))
+		settings->origin = seed & ADOPTED_SEEDS ? ORIGIN_ADOPTED : ORIGIN_KEPT_DATA;
+	for (uint32_t i = 0; i < MIRRORS_MAX; i++) {
 		settings->mirrors[i].type = LOG_TYPE_DISK;
+		if (settings->origin && settings->mirrors[i].sync == LOG_SYNC_NONE)
+			settings->mirrors[i].sync = LOG_SYNC_DEFAULT;
+	}
 	for (size_t i = 0; i < sizeof(by_hand) / sizeof(by_hand[0]); i++)
 		settings->fault_weights[by_hand[i]] = 0;
 	for (size_t i = 0; i < sizeof(own) / sizeof(own[0]); i++)
@@ -433,7 +438,11 @@ static void draw_labels(struct settings *settings, uint64_t seed)
 
 uint64_t settings_fresh_seed(uint64_t number)
 {
-	return number < PLAIN_SEEDS && number % 3 == 0 ? number | LABEL_SEEDS : number;
+	static const uint64_t origins[] = {0, KEPT_DATA_SEEDS, 0, ADOPTED_SEEDS, 0};
+
+	if (number >= PLAIN_SEEDS || number % 3)
+		return number;
+	return number | LABEL_SEEDS | origins[number % (sizeof(origins) / sizeof(origins[0]))];
 }
 
 /* Returns the bits that a recorded seed would have. Follows draw_engine(), whose choice of fencing it may replace. */
@@ -468,7 +477,8 @@ static uint64_t draw_features(struct settings *settings, uint64_t seed)
 
 void settings_draw(struct settings *settings, uint64_t seed)
 {
-	const bool has_labels = (seed & ~(PLAIN_SEEDS - 1)) == LABEL_SEEDS;
+	const bool has_labels =
+		(seed & ~(PLAIN_SEEDS - 1) & ~(KEPT_DATA_SEEDS | ADOPTED_SEEDS)) == LABEL_SEEDS;
 	const bool is_recorded = seed >= PLAIN_SEEDS && !has_labels;
 	uint64_t features = seed;
 	struct random random;
@@ -615,7 +625,9 @@ void settings_describe(const struct settings *settings, FILE *out)
 		fprintf(out, "  clogd replaces legs that fail%s\n",
 			settings->spares ? ", by a spare too" : "");
 	if (settings->has_labels)
-		fprintf(out, "  mirrors have labels\n");
+		fprintf(out, "  mirrors have labels%s\n",
+			(const char *[]){"", ", and have kept their data",
+					 ", and were adopted"}[settings->origin]);
 	else if (settings->replaces_legs)
 		describe_identities(settings, out);
 	if (settings->switched_off_s)

@@ -87,6 +87,13 @@ struct mirror_settings {
 	bool block_on_error;
 };
 
+/* How a labelled mirror came about. Disks that have no label are called bare here. */
+enum origin {
+	ORIGIN_CREATED,
+	ORIGIN_KEPT_DATA, /* its first leg is bare */
+	ORIGIN_ADOPTED, /* all its first disks are, and it has a log device of its own. The run begins at its next start */
+};
+
 struct settings {
 	uint64_t seed;
 	uint64_t chance; /* what all random numbers of the run start from */
@@ -153,6 +160,7 @@ struct settings {
 	uint32_t raw_table_per_mille; /* that a mirror is started without clogctl */
 
 	bool has_labels;            /* all mirrors are labelled ones */
+	enum origin origin;         /* of these */
 	uint32_t spares;            /* for the legs of each mirror */
 	bool keeps_marks;           /* kernels have the module dm-log-clogd */
 	uint32_t slot_after_writes; /* 0: log devices have no room for slots */
@@ -190,8 +198,11 @@ struct settings {
  * a seed that was recorded before keeps its meaning.
  */
 #define LABEL_SEEDS (UINT64_C(1) << 53)
+/* With one of these bits as well, the mirrors were created with --keep-data, or adopted. */
+#define KEPT_DATA_SEEDS (UINT64_C(1) << 54)
+#define ADOPTED_SEEDS   (UINT64_C(1) << 55)
 
-/* The seed that a run of fresh seeds uses for this number: every third one has labelled mirrors. */
+/* The seed that a run of fresh seeds uses for this number: every third one has labelled mirrors, some with bare disks. */
 uint64_t settings_fresh_seed(uint64_t number);
 /* All daemons wait for the fencing of a partitioned node before they change legs. Released ones do not. */
 bool settings_await_readers(const struct settings *settings);

@@ -41,7 +41,7 @@ static const struct good good[] = {
 	{"131073 clustered-core 1024",
 	 {131073, LOG_TYPE_CORE, "", 1024, 129, LOG_SYNC_DEFAULT, false, 0, 0, 0, false, false}},
 	{"8 clustered-core 8 labelled reserve",
-	 {8, LOG_TYPE_CORE, "", 8, 1, LOG_SYNC_DEFAULT, false, 0, 0, 0, true, true}},
+	 {8, LOG_TYPE_CORE, "", 8, 1, LOG_SYNC_DEFAULT, false, 0, 0, 0, MIRROR_LABELLED, true}},
 	{"8 clustered-core 8",
 	 {8, LOG_TYPE_CORE, "", 8, 1, LOG_SYNC_DEFAULT, false, 0, 0, 0, false, false}},
 	{"15 clustered-core 8",
@@ -84,7 +84,9 @@ static void accepted_strings_give_their_values(void **state)
 		assert_int_equal(args.devices_id, expected->devices_id);
 		assert_int_equal(args.first_leg, expected->first_leg);
 		assert_int_equal(args.spares, expected->spares);
-		assert_int_equal(args.labelled, expected->labelled);
+		assert_int_equal(args.kind, expected->kind         ? expected->kind
+					    : expected->devices_id ? MIRROR_NUMBERED
+								   : MIRROR_PLAIN);
 		assert_int_equal(args.has_reserve, expected->has_reserve);
 	}
 }

@@ -57,7 +57,7 @@ static void assert_advice(const char *words)
 
 static void read_labels(enum label_evidence labels)
 {
-	table.labelled = true;
+	table.kind = MIRROR_LABELLED;
 	question.mirror.labels = labels;
 	question.mirror.are_labels_recent = true;
 }
@@ -160,12 +160,23 @@ static void only_labels_show_that_no_other_quorum_has_used_it(void **state)
 
 static void labels_that_prove_nothing_need_nodes_that_have_used_the_mirror(void **state)
 {
+	struct disk_set_id ids[] = {{.place = 0, .id = "label.0123456789abcdef0123456789abcdef"},
+				    {.place = 1, .id = "label.1123456789abcdef0123456789abcdef"}};
+	struct disk_set labelled = disks;
+
 	(void)state;
 	read_labels(LABELS_DISAGREE);
 	assert_rule("labels-disagree");
 	read_labels(LABELS_LEAVE_DOUBT);
 	question.cluster.witnesses = WITNESS_PROVEN;
+	assert_rule("leg-unlabelled");
+	question.cluster.missing.count = 0;
+	assert_advice("start clogd on any other node that has used the mirror");
+	labelled.ids = ids;
+	labelled.id_count = ARRAY_SIZE(ids);
+	question.mirror.disks = &labelled;
 	assert_rule("label-missing");
+	assert_advice("connect any missing disk");
 	question.mirror.have_most_nodes_used_it = true;
 	assert_rule("none");
 }

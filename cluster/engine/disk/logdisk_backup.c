@@ -44,7 +44,7 @@ static uint64_t own_offset(const struct engine *engine, const struct locallog *l
 	uint64_t offset = find_offset(log, state);
 
 	if (!offset || block < 0 || PLANTED(NO_BACKUP) ||
-	    (engine->settings.log_devices_are_shared && !log->active->args.labelled))
+	    (engine->settings.log_devices_are_shared && log->active->args.kind != MIRROR_LABELLED))
 		return 0;
 	return offset + (uint64_t)block * DISKBACKUP_BLOCK_BYTES;
 }

@@ -228,7 +228,7 @@ static bool learn(struct engine *engine, const struct identity_mirror *mirror,
 	 * shrinks it, not one that clogd derives from it or from labels.
 	 */
 	if (list.shape.size_sectors < known->size_sectors &&
-	    (table->labelled || legs_are_being_changed(engine, mirror->uuid) ||
+	    (table->kind == MIRROR_LABELLED || legs_are_being_changed(engine, mirror->uuid) ||
 	     may_be_longer_elsewhere(engine, mirror->uuid, table)))
 		list.shape.size_sectors = known->size_sectors;
 	if (list.shape.sector_bytes < known->sector_bytes)

@@ -46,7 +46,7 @@ static bool have_all_shrunk(const struct engine *engine, const struct identity_m
 				    nodelist_has(&mirror->users, node))
 			return false;
 	}
-	return !table->labelled && legs_are_partly_used(engine, state) &&
+	return table->kind != MIRROR_LABELLED && legs_are_partly_used(engine, state) &&
 	       legs_of_table(engine, uuid, table).are_agreed;
 }
 

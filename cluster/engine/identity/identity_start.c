@@ -210,10 +210,11 @@ void identity_start(struct engine *engine, const char *uuid, uint32_t devices_id
 {
 	struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
 	bool is_known = mirror && mirror->set->shape.devices_id == devices_id;
+	bool is_labelled = (mirror && mirror->labels != LABELS_UNREAD) ||
+			   (is_known && label_is_on_disks(mirror->set));
 	const struct logargs table = {
 		.devices_id = devices_id,
-		.labelled = (mirror && mirror->labels != LABELS_UNREAD) ||
-			    (is_known && label_is_on_disks(mirror->set)),
+		.kind = is_labelled ? MIRROR_LABELLED : MIRROR_NUMBERED,
 		.type = is_known && !mirror->set->shape.has_log ? LOG_TYPE_CORE : LOG_TYPE_DISK};
 	struct start_question question = ask(engine, uuid, &table);
 	enum start_rule rule;

@@ -95,7 +95,7 @@ bool legs_are_resumed_early(const struct engine *engine, const char *uuid,
 static bool is_refused_at_once(const struct engine *engine, const char *uuid,
 			       const struct logargs *table)
 {
-	return table->labelled && legs_are_given_up(engine, uuid, table);
+	return table->kind == MIRROR_LABELLED && legs_are_given_up(engine, uuid, table);
 }
 
 static struct nodelist list_unheard(const struct engine *engine, const struct mirror_record *record)

@@ -27,7 +27,7 @@ void legs_note_on_log(const struct engine *engine, const struct regionlog *state
 const struct mirror_record *legs_missed_on_log(const struct engine *engine, const char *uuid,
 					       const struct logargs *table)
 {
-	return table->labelled && legs_of_table(engine, uuid, table).is_only_one
+	return table->kind == MIRROR_LABELLED && legs_of_table(engine, uuid, table).is_only_one
 		       ? legs_find_record(engine, uuid)
 		       : NULL;
 }

@@ -123,7 +123,7 @@ bool legs_are_handled(const struct engine *engine, const char *uuid)
 	const struct legs_watch *watch = legs_find_watch(engine, uuid);
 	const struct locallog *log = locallog_find(engine, uuid);
 	/* Labels name the disks before the helper has looked at them. */
-	bool is_labelled = log && log->instances && log->instances->args.labelled;
+	bool is_labelled = log && log->instances && log->instances->args.kind == MIRROR_LABELLED;
 
 	return (is_labelled || (watch && watch->views.configured)) && !legs_are_left_alone(engine);
 }
@@ -179,7 +179,7 @@ void legs_want_reads(struct engine *engine, struct legs_watch *watch,
 
 	watch->target.readable_legs = stack_readable_legs(entry);
 	if (watch->target.readable_legs != before && log && log->active &&
-	    log->active->args.labelled)
+	    log->active->args.kind == MIRROR_LABELLED)
 		legs_want_check(engine, watch);
 }
 

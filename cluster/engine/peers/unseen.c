@@ -86,7 +86,8 @@ void unseen_start_without_log(struct engine *engine, const char *uuid, const str
 {
 	const struct regionlog *state = replica_find(engine->replica, uuid);
 
-	if (!table->labelled || !engine->settings.fencing || (state && state->region_size_sectors))
+	if (table->kind != MIRROR_LABELLED || !engine->settings.fencing ||
+	    (state && state->region_size_sectors))
 		return;
 	suspect(engine, uuid, &engine->settings.configured, engine->quorum_ring,
 		"no log device rules out");

@@ -562,7 +562,8 @@ static bool is_left_to_first_leg(const struct engine *engine, const struct local
 	return log->recovery->is_hint_guessed && instance == log->active &&
 	       instance->state == INSTANCE_ACTIVE && state && region < state->region_count &&
 	       !state->failed && !regionlog_in_sync(state, region) && !node_is_frozen(engine) &&
-	       !instance->args.labelled && legs_may_be_blank(engine, log->uuid, &instance->args);
+	       instance->args.kind != MIRROR_LABELLED &&
+	       legs_may_be_blank(engine, log->uuid, &instance->args);
 }
 
 bool recovery_leave_to_first_leg(struct engine *engine, struct locallog *log,

@@ -24,8 +24,8 @@ static bool may_read(const struct engine *engine, const char *uuid, uint8_t plac
 	const struct regionlog *state = replica_find(engine->replica, uuid);
 	const struct locallog *log = locallog_find(engine, uuid);
 
-	return log && log->active && log->active->args.labelled && !node_is_frozen(engine) &&
-	       state && regionlog_has_identical_legs(state) &&
+	return log && log->active && log->active->args.kind == MIRROR_LABELLED &&
+	       !node_is_frozen(engine) && state && regionlog_has_identical_legs(state) &&
 	       stack_position_to_read(entry, place) >= 0;
 }
 

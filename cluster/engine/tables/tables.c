@@ -346,7 +346,7 @@ static bool may_go_on_without_device(const struct engine *engine, const struct l
 				     const struct instance *instance)
 {
 	const struct regionlog *state = replica_find(engine->replica, log->uuid);
-	bool is_unreadable_part = instance->args.labelled && instance->handle >= 0;
+	bool is_unreadable_part = instance->args.kind == MIRROR_LABELLED && instance->handle >= 0;
 
 	if (!(instance->reconnect || is_unreadable_part) || !membership_is_live(engine->membership))
 		return false;

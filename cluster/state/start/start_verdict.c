@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "cluster/state/label/label.h"
 #include "common/planted.h"
 #include "common/text_append.h"
 
@@ -78,9 +79,9 @@ static bool are_witnesses_unheard(const struct start_question *question)
 /* Without labels, nothing on the disks shows that other nodes have given up a leg together with the log device. */
 static bool lacks_witnesses(const struct start_question *question)
 {
-	return needs_witnesses(question) &&
-	       (question->cluster.witnesses == WITNESS_LACKING ||
-		(!question->table->labelled && question->mirror.may_have_run_elsewhere));
+	return needs_witnesses(question) && (question->cluster.witnesses == WITNESS_LACKING ||
+					     (question->table->kind != MIRROR_LABELLED &&
+					      question->mirror.may_have_run_elsewhere));
 }
 
 /*
@@ -114,15 +115,26 @@ bool start_needs_no_log(const struct start_question *question)
 
 /* --- before there is a table --- */
 
+static bool uses_unlabelled_leg(const struct start_question *question)
+{
+	for (uint8_t place = 0; place < question->mirror.disks->shape.count; place++)
+		if ((question->mirror.places_in_use & PLACE_BIT(place)) &&
+		    !label_is_id(disk_set_id_at(question->mirror.disks, place, LABEL_ID_PREFIX)))
+			return true;
+	return false;
+}
+
 static enum start_rule judge_labels(const struct start_question *question)
 {
 	if (question->mirror.labels == LABELS_UNREAD || question->is_forced ||
 	    question->mirror.is_used_here)
 		return START_RULE_NONE;
 	/* A log that is on a leg is as old as that leg. */
+	if (needs_log(question) && question->mirror.labels == LABELS_DISAGREE)
+		return START_RULE_LABELS_DISAGREE;
 	if (needs_log(question))
-		return question->mirror.labels == LABELS_DISAGREE ? START_RULE_LABELS_DISAGREE
-								  : START_RULE_LABEL_MISSING;
+		return uses_unlabelled_leg(question) ? START_RULE_LEG_UNLABELLED
+						     : START_RULE_LABEL_MISSING;
 	if (question->mirror.may_lack_generations && !question->mirror.has_user &&
 	    !question->mirror.is_in_use)
 		return START_RULE_GENERATIONS_LOST;
@@ -257,6 +269,8 @@ static const struct {
 					"its labels differ from the state in /var/lib/clogd"},
 	[START_RULE_LABEL_MISSING] = {"label-missing", START_REFUSED, true,
 				      "a leg is missing that may have a newer label"},
+	[START_RULE_LEG_UNLABELLED] = {"leg-unlabelled", START_REFUSED, true,
+				       "a leg has no label to show whether it was used alone"},
 	[START_RULE_GENERATIONS_LOST] =
 		{"generations-lost", START_REFUSED, false,
 		 "clogd could not save its state in /var/lib/clogd, or read it back, so it cannot "
@@ -294,9 +308,12 @@ const char *start_rule_name(enum start_rule rule)
 	return rules[rule].name;
 }
 
-static void ask_for_nodes(const struct start_question *question, bool is_labelled, char *text,
+static void ask_for_nodes(enum start_rule rule, const struct start_question *question, char *text,
 			  size_t size)
 {
+	bool is_labelled = rule == START_RULE_LOG_MISSING
+				   ? question->mirror.labels != LABELS_UNREAD
+				   : question->table->kind == MIRROR_LABELLED;
 	const struct nodelist *missing = &question->cluster.missing;
 	char nodes[NODES_TEXT_SIZE] = "";
 
@@ -307,6 +324,10 @@ static void ask_for_nodes(const struct start_question *question, bool is_labelle
 			text, size,
 			", so only node%s%s can tell which leg is the newest: start clogd there",
 			missing->count > 1 ? "s" : "", nodes);
+	else if (rule == START_RULE_LEG_UNLABELLED)
+		text_append(text, size,
+			    ", and too few nodes remember which leg is the newest: start clogd on "
+			    "any other node that has used the mirror");
 	else
 		text_append(text, size,
 			    ", and too few nodes remember which leg is the newest: connect any "
@@ -325,11 +346,7 @@ void start_explain(enum start_rule rule, const struct start_question *question, 
 
 	(void)snprintf(text, size, "%s", rules[rule].text);
 	if (rules[rule].asks_for_nodes)
-		ask_for_nodes(question,
-			      rule == START_RULE_LOG_MISSING
-				      ? question->mirror.labels != LABELS_UNREAD
-				      : question->table->labelled,
-			      text, size);
+		ask_for_nodes(rule, question, text, size);
 	if (rules[rule].verdict == START_WAITS && question->stage != START_ASKED)
 		text_append(text, size, ": try again when it runs on most of them");
 	if (rule == START_RULE_FORMER_NUMBER || rule == START_RULE_LOG_IS_LATER)

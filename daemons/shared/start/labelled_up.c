@@ -228,8 +228,9 @@ static enum outcome tell_daemon(struct attempt *attempt)
 	if (!(attempt->start->has_forced
 		      ? tell_daemon_to_trust(record->uuid)
 		      : labelled_tell_daemon(is_proof ? "prove" : "learn", record->uuid)))
-		return attempt_refuse(attempt,
-				      "clogd does not take its label: it may be an older version");
+		return attempt_refuse(
+			attempt,
+			"clogd does not take its label: it has ended, or is an older version");
 	if (is_destroyed(record->uuid)) {
 		labelled_forget(record->uuid);
 		return attempt_refuse(attempt,

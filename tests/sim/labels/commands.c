@@ -7,6 +7,7 @@
 #include "common/text_append.h"
 #include "daemons/shared/client/client.h"
 #include "daemons/shared/files/disk_set_file.h"
+#include "daemons/shared/files/label_file.h"
 #include "daemons/shared/start/labelled_down.h"
 #include "daemons/shared/start/labelled_up.h"
 #include "tests/sim/kernel/mapped_device.h"
@@ -23,6 +24,17 @@
 
 /* --- messages --- */
 
+static uint32_t count_users(const struct process *process)
+{
+	uint32_t count = 0;
+
+	for (uint32_t id = 1; id <= process->world->settings.node_count; id++)
+		count += process->world->nodes[id]
+				 ->saved.of[SAVED_DEVICES][process->mirror->index]
+				 .size > 0;
+	return count;
+}
+
 /* The administrator follows the advice to force a start only if its cause is real. */
 static void consider_force(const struct process *process, const char *refusal)
 {
@@ -30,6 +42,10 @@ static void consider_force(const struct process *process, const char *refusal)
 
 	if ((labels->unsaved & NODE_BIT(process->node->id) && strstr(refusal, "state in /var")) ||
 	    (labels->unsaved && process->mirror->legs.exchanged && strstr(refusal, "--force")))
+		labels->needs_force = true;
+	/* Labels cannot rule out that a bare leg went on alone, and most nodes have never used the mirror, or have forgotten it. */
+	if (strstr(refusal, "a leg has no label") &&
+	    2 * count_users(process) <= process->world->settings.node_count)
 		labels->needs_force = true;
 }
 
@@ -119,7 +135,10 @@ bool commands_down(void)
 
 static void make_record(const struct label_reading *reading, struct label_record *record)
 {
-	const struct mirror *mirror = process_current()->mirror;
+	const struct process *process = process_current();
+	const struct mirror *mirror = process->mirror;
+	uint32_t log = mirror->definition->disks[LEGS_LOG_PLACE];
+	char *log_id = record->members[LEGS_LOG_PLACE].id;
 
 	*record = (struct label_record){
 		.region_size_sectors = mirror->settings.region_size_sectors,
@@ -128,11 +147,17 @@ static void make_record(const struct label_reading *reading, struct label_record
 	};
 	snprintf(record->name, sizeof(record->name), "%s", mirror->uuid);
 	snprintf(record->uuid, sizeof(record->uuid), "%s", mirror->uuid);
-	for (size_t i = 0; i < reading->count; i++)
-		memcpy(record->members[i].id, reading->disks[i].label.header.id, DISK_ID_SIZE);
-	text_append(record->members[LEGS_LOG_PLACE].id, DISK_ID_SIZE, "%s" LABEL_LOG_SUFFIX,
-		    reading->disks[0].label.header.id);
-	(void)label_set_option(record, LABELLED_UNFINISHED, true);
+	for (uint32_t i = 0; i < mirror->definition->count; i++)
+		if (san_is_member(&mirror->san, i))
+			memcpy(record->members[i].id, reading->disks[i].label.header.id,
+			       DISK_ID_SIZE);
+		else
+			san_identify(&mirror->san, process->node->id, i, record->members[i].id);
+	if (san_is_member(&mirror->san, log))
+		text_append(log_id, DISK_ID_SIZE, "%s" LABEL_LOG_SUFFIX,
+			    record->members[san_host_of(log)].id);
+	else
+		san_identify(&mirror->san, process->node->id, log, log_id);
 }
 
 /* False: one cannot be read. */
@@ -160,11 +185,12 @@ static bool write_labels(struct label_reading *reading)
 	if (reading->newest.generation)
 		return true;
 	for (uint32_t disk = 0; disk < reading->count; disk++)
-		if (disks_format(disk, ""))
+		if (san_is_member(&process_current()->mirror->san, disk) && disks_format(disk, ""))
 			return false;
 	if (!read_given_disks(reading))
 		return false;
 	make_record(reading, &record);
+	(void)label_set_option(&record, LABELLED_UNFINISHED, true);
 	return label_update_write(reading, &record, LABEL_DISK_PATIENT_MS) == 0;
 }
 
@@ -188,6 +214,31 @@ static bool create(bool is_forced)
 	return true;
 }
 
+/* --- adopt, as remember() in daemons/shared/start/node_task.c --- */
+
+/* The command is run before anything else happens, and again for a node that was reinstalled, once its daemon knows the disks. */
+static void remember_adopted(void)
+{
+	const struct process *process = process_current();
+	struct labels *labels = process->mirror->labels;
+	struct label_record record;
+
+	if (!labels->adopted_record) {
+		make_record(NULL, &record);
+		record.generation = 1;
+		labels->adopted_record =
+			arena_copy(&process->world->arena, &record, sizeof(record));
+	}
+	if (label_file_load(process->mirror->uuid, &record))
+		return;
+	record = *labels->adopted_record;
+	if (labels->adopted & NODE_BIT(process->node->id) && !label_file_follow_daemon(&record))
+		return;
+	(void)label_file_store(&record);
+	if (labelled_tell_daemon("keep", record.uuid) && !process->node->is_store_full)
+		labels->adopted |= NODE_BIT(process->node->id);
+}
+
 void commands_up(void)
 {
 	const struct process *process = process_current();
@@ -203,6 +254,8 @@ void commands_up(void)
 	for (bool is_forced = false;;
 	     is_forced = labels->needs_force && process->world->is_healing) {
 		await_daemon();
+		if (process->world->settings.origin == ORIGIN_ADOPTED)
+			remember_adopted();
 		if (!node->has_device[index] ||
 		    (node->id == 1 && labels->creation != CREATION_FINISHED
 			     ? create(is_forced)
@@ -243,16 +296,21 @@ static void take_out(struct definition *next, const struct legs_entry *entry, ui
 	memmove(&next->disks[place], &next->disks[place + 1], next->count-- - place);
 }
 
-/* A leg with all data is best. */
+/* A leg with all data is best. SAN_NONE: no disk has a log area. */
 static void keep_log(struct definition *next, const struct definition *present,
 		     const struct legs_entry *entry)
 {
-	if (definition_place_of(next, next->disks[LEGS_LOG_PLACE] - SAN_LOG) >= 0)
+	const struct san *san = &process_current()->mirror->san;
+	uint8_t *log = &next->disks[LEGS_LOG_PLACE];
+
+	if (!san_is_member(san, *log) || definition_place_of(next, *log - SAN_LOG) >= 0)
 		return;
-	next->disks[LEGS_LOG_PLACE] = SAN_LOG + next->disks[0];
-	for (uint8_t place = next->count; place-- > 0;)
-		if (is_complete(present, entry, next->disks[place]))
-			next->disks[LEGS_LOG_PLACE] = SAN_LOG + next->disks[place];
+	*log = SAN_NONE;
+	for (int is_best = 0; is_best < 2; is_best++)
+		for (uint8_t place = next->count; place-- > 0;)
+			if (san_is_member(san, next->disks[place]) &&
+			    (!is_best || is_complete(present, entry, next->disks[place])))
+				*log = SAN_LOG + next->disks[place];
 }
 
 /* False: it is refused, or the simulated kernel would have too many legs. */
@@ -269,6 +327,8 @@ static bool plan(const struct leg_command *command, struct definition *next)
 	if (place < 0 && command->action != LEG_ADD && command->action != LEG_ADD_SPARE)
 		return false;
 	if (command->action == LEG_MOVE_LOG) {
+		if (!san_is_member(&process->mirror->san, command->disk))
+			return false;
 		next->disks[LEGS_LOG_PLACE] = (uint8_t)(SAN_LOG + command->disk);
 	} else if (command->action == LEG_REMOVE) {
 		take_out(next, &entry, (uint8_t)place);
@@ -281,7 +341,8 @@ static bool plan(const struct leg_command *command, struct definition *next)
 	}
 	keep_log(next, present, &entry);
 	legs = next->count - next->spares;
-	return legs >= 2 && legs <= SET_LEGS_MAX && next->spares <= 1;
+	return legs >= 2 && legs <= SET_LEGS_MAX && next->spares <= 1 &&
+	       next->disks[LEGS_LOG_PLACE] != SAN_NONE;
 }
 
 /* The real command has all nodes check that. */
@@ -299,7 +360,8 @@ static bool is_free(const struct mirror *mirror, uint32_t disk)
 		    definition_place_of(device->live->definition, disk) >= 0)
 			return false;
 	}
-	return !mirror->commands && definition_place_of(mirror->definition, disk) < 0;
+	return !mirror->commands && san_is_member(&mirror->san, disk) &&
+	       definition_place_of(mirror->definition, disk) < 0;
 }
 
 static bool label_new_disk(const struct leg_command *command)

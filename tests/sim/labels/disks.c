@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "cluster/state/label/label_verdict.h"
+#include "daemons/shared/disks/disk_placeholder.h"
+#include "daemons/shared/disks/disk_probe.h"
 #include "daemons/shared/labels/label_scan.h"
 #include "tests/sim/base/fiber.h"
 #include "tests/sim/labels/process.h"
@@ -23,22 +25,26 @@ void disks_number(uint32_t disk, char *number, size_t size)
 	const struct process *process = process_current();
 
 	snprintf(number, size, "%u:%u", DISKS_MAJOR,
-		 process->mirror->san.paths[process->node->id][disk]);
+		 san_path(&process->mirror->san, process->node->id, disk));
 }
 
 /* The disk that has this number on that node, or a negative errno. */
 static int reach(const struct mirror *mirror, uint32_t node, uint32_t number)
 {
 	for (int disk = 0; number && disk < LEG_DEVICES; disk++)
-		if (mirror->san.paths[node][disk] == number)
+		if (san_path(&mirror->san, node, (uint32_t)disk) == number)
 			return mirror->legs.broken[node][disk] ? -EIO : disk;
+	/* The log device of an adopted mirror, which has no label either. */
+	if (number && !san_is_member(&mirror->san, SAN_LOG + LEG_STRANGER) &&
+	    san_path(&mirror->san, node, SAN_LOG + LEG_STRANGER) == number)
+		return san_works(&mirror->san, node, SAN_LOG + LEG_STRANGER) ? LEG_STRANGER : -EIO;
 	return -ENXIO;
 }
 
 static bool hangs(const struct mirror *mirror, uint32_t node, uint32_t number)
 {
 	for (uint32_t disk = 0; number && disk < LEG_DEVICES; disk++)
-		if (mirror->san.paths[node][disk] == number)
+		if (san_path(&mirror->san, node, (uint32_t)disk) == number)
 			return legs_hold_io(&mirror->legs, node, disk);
 	return false;
 }
@@ -134,6 +140,41 @@ void label_scan_free(struct label_scan *scan)
 {
 	process_free(scan->disks);
 	*scan = (struct label_scan){0};
+}
+
+/* --- disks without a label --- */
+
+const struct disk_roots DISK_ROOTS;
+
+void disk_scan_choose(const struct disk_roots *roots, const struct disk_set *set, uint32_t node,
+		      struct disk_devices *disks, enum disk_source sources[DISK_PLACES])
+{
+	const struct process *process = process_current();
+
+	(void)roots, (void)node;
+	for (uint8_t place = 0; place < DISK_PLACES; place++) {
+		uint32_t number = san_find_bare(&process->mirror->san, process->node->id,
+						disk_set_id_at(set, place, "naa."));
+
+		sources[place] = number ? DISK_FOUND : DISK_ABSENT;
+		snprintf(disks->numbers[place], DISK_NUMBER_SIZE, "%u:%u", DISK_MAJOR, number);
+	}
+}
+
+int disk_placeholder(uint8_t place, char number[DISK_NUMBER_SIZE])
+{
+	(void)place;
+	snprintf(number, DISK_NUMBER_SIZE, "0:0");
+	return 0;
+}
+
+/* The simulated data has no file system, and no program formats a bare disk. */
+int disk_probe_signature(const char *number, uint64_t offset_sectors, uint64_t length_sectors,
+			 unsigned int timeout_ms, struct disk_signature *signature)
+{
+	(void)number, (void)offset_sectors, (void)length_sectors, (void)timeout_ms;
+	*signature = (struct disk_signature){0};
+	return 0;
 }
 
 /* --- writing --- */

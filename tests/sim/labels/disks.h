@@ -33,10 +33,13 @@ struct labels {
 	/*
 	 * Only an administrator can start the mirror. After a failure to save, daemons cannot rule out that all legs were rolled
 	 * back, or, if one was, that the others were dropped. The latter also holds if half of the nodes were reinstalled since.
+	 * Nor can they rule out that a bare leg went on alone, unless most nodes remember the mirror.
 	 */
 	bool needs_force;
 	uint32_t unsaved; /* nodes, as bits: a daemon has started there after a failure to save */
-	uint32_t reinstalled; /* nodes, as bits: while a leg was rolled back */
+	uint32_t reinstalled;                      /* nodes, as bits: while a leg was rolled back */
+	const struct label_record *adopted_record; /* what "clogctl adopt" has made of the table */
+	uint32_t adopted;                          /* nodes, as bits: they have saved that */
 	/* How far "clogctl create" has come. */
 	enum { CREATION_BEGUN, CREATION_STARTED, CREATION_FINISHED } creation;
 };

@@ -182,10 +182,27 @@ static void recall_mirror(struct daemon *daemon, uint32_t index)
 		recall_disk_set(daemon, uuid, kernel->disk_sets[index]);
 }
 
+/* Before the run, all nodes have used the mirrors that were adopted then. */
+static void note_former_use(struct daemon *daemon)
+{
+	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++) {
+		const struct mirror *mirror = daemon->world->mirrors[i];
+		uint8_t bytes[SAVED_DEVICES_BYTES];
+
+		saved_devices_encode((struct saved_devices){.devices_id = mirror->devices_id},
+				     bytes);
+		save_item(daemon, i,
+			  &(struct saved){SAVED_DEVICES, mirror->uuid, .bytes = bytes,
+					  .size = sizeof(bytes)});
+	}
+}
+
 void store_recall(struct daemon *daemon)
 {
 	const struct store *store = &daemon->node->store;
 
+	if (daemon->world->settings.origin == ORIGIN_ADOPTED && daemon->node->daemon_epochs == 1)
+		note_former_use(daemon);
 	daemon->to_store = *store;
 	recall_items(daemon, 0, SAVED_LEGS);
 	standby_recall(daemon);

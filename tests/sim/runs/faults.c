@@ -177,7 +177,8 @@ static bool drop_relabelled_disk(struct node *node, struct mirror *mirror)
 		bool is_spare = place >= set->shape.count - set->shape.spares;
 
 		/* Of two commands that label a disk at once, the first may write last. */
-		if (disk_set_place_of(set, mirror->labels->given_ids[disk]) >= 0 ||
+		if (!san_is_member(&mirror->san, disk) ||
+		    disk_set_place_of(set, mirror->labels->given_ids[disk]) >= 0 ||
 		    disk_set_place_of(set, mirror->labels->areas[disk].label.header.id) >= 0)
 			continue;
 		TRACE(node->world, node->id, "disk %u has another label, and is taken out", disk);

@@ -92,10 +92,15 @@ static void restore(void *context, uint64_t argument)
 void faults_roll_back(struct world *world)
 {
 	struct mirror *mirror = world->mirrors[faults_any_mirror(world)];
+	uint32_t disk;
 
 	if (mirror->commands || !faults_can_lose_disk(mirror))
 		return;
-	disks_take_snapshot(mirror, any_disk(world, mirror));
+	disk = any_disk(world, mirror);
+	/* Only a label can show a rollback. */
+	if (!san_is_member(&mirror->san, disk))
+		return;
+	disks_take_snapshot(mirror, disk);
 	admin_remove(faults_any_node(world), mirror->index, true);
 	clock_after(&world->clock, US_PER_S, restore, mirror, 0);
 }

@@ -438,7 +438,8 @@ static struct disk *find_disk(const struct mirror *mirror, uint32_t node, uint32
 {
 	struct disk *log = mirror_log(mirror, san_disk_at(&mirror->san, node, number));
 
-	for (struct disk *disk = mirror->logs[0]->former; disk; disk = disk->former)
+	for (struct disk *disk = mirror->logs[0] ? mirror->logs[0]->former : NULL; disk;
+	     disk = disk->former)
 		if (disk->minor == number)
 			return disk;
 	return log ? log : mirror->log_disk;

@@ -13,6 +13,14 @@
 /* Odd, as those that clogd draws: legs_device(). */
 #define CONFIGURED_ID 1
 
+/* The disk whose log area a mirror has at first. No leg is ever on the stranger, so its log area can be a device by itself. */
+static uint8_t first_log(const struct world *world)
+{
+	static const uint8_t disks[] = {[ORIGIN_KEPT_DATA] = 1, [ORIGIN_ADOPTED] = LEG_STRANGER};
+
+	return disks[world->settings.origin];
+}
+
 static struct definition *first_definition(const struct mirror *mirror)
 {
 	struct definition *first = arena_new(&mirror->world->arena, sizeof(*first));
@@ -25,7 +33,7 @@ static struct definition *first_definition(const struct mirror *mirror)
 	for (int place = 0; place < first->count + !mirror->world->settings.replaces_legs; place++)
 		first->disks[place] = (uint8_t)place;
 	if (mirror->log_disk)
-		first->disks[LEGS_LOG_PLACE] = SAN_LOG;
+		first->disks[LEGS_LOG_PLACE] = SAN_LOG + first_log(mirror->world);
 	return first;
 }
 
@@ -53,11 +61,13 @@ struct mirror *mirror_new(struct world *world, uint32_t index)
 	if (world->settings.has_labels) {
 		mirror->labels = arena_new(&world->arena, sizeof(*mirror->labels));
 		mirror->sync_now = LOG_SYNC_DEFAULT;
+		if (world->settings.origin == ORIGIN_ADOPTED)
+			mirror->labels->creation = CREATION_FINISHED;
 	}
 	legs_init(&mirror->legs, world, mirror->settings.leg_count,
 		  mirror->settings.sync == LOG_SYNC_NONE);
 	if (mirror->settings.type == LOG_TYPE_DISK)
-		mirror->log_disk = mirror->logs[0] =
+		mirror->log_disk = mirror->logs[first_log(world)] =
 			disk_new(world, mirror, DISK_FIRST_MINOR + index);
 	mirror->definition = mirror->definitions = first_definition(mirror);
 	mirror->exchanged = SAN_NONE;

@@ -33,9 +33,17 @@ static bool exists(const struct san *san, uint32_t disk)
 
 void san_init(struct san *san, struct mirror *mirror)
 {
+	const struct definition *first = mirror->definition;
+
 	san->mirror = mirror;
 	for (uint32_t disk = 0; disk <= SAN_OTHER_LOG; disk++)
 		san->serials[disk] = new_number(san);
+	if (mirror->world->settings.origin == ORIGIN_KEPT_DATA)
+		san->bare = 1;
+	if (mirror->world->settings.origin == ORIGIN_ADOPTED) {
+		san->bare = ((1U << first->count) - 1) | 1U << first->disks[LEGS_LOG_PLACE];
+		san->serials[first->disks[LEGS_LOG_PLACE]] = new_number(san);
+	}
 	for (uint32_t node = 1; node <= NODES_MAX && mirror->log_disk && !mirror->labels; node++)
 		san->numbers[node][SAN_LOG] = mirror->log_disk->minor;
 	san_return(san);
@@ -96,13 +104,13 @@ static void write_label_id(uint32_t serial, uint32_t disk, char id[DISK_ID_SIZE]
 
 void san_identify(const struct san *san, uint32_t node, uint32_t disk, char id[DISK_ID_SIZE])
 {
-	if (san->mirror->labels) {
+	if (san_is_member(san, disk)) {
 		*id = '\0';
 		if (san->numbers[node][disk])
 			write_label_id(san->members[node][san_host_of(disk)].serial, disk, id);
 		return;
 	}
-	switch (san->mirror->world->settings.identities[node]) {
+	switch (san->bare ? IDENTITY_WWID : san->mirror->world->settings.identities[node]) {
 	case IDENTITY_WWID:
 		snprintf(id, DISK_ID_SIZE, "naa.%u", san->serials[disk]);
 		break;
@@ -243,6 +251,29 @@ uint32_t san_choose_log(const struct san *san, const struct disk_job *job, uint3
 
 /* --- labelled mirrors --- */
 
+bool san_is_member(const struct san *san, uint32_t disk)
+{
+	return san->mirror->labels && !(san->bare & (1U << disk));
+}
+
+uint32_t san_path(const struct san *san, uint32_t node, uint32_t disk)
+{
+	return san_is_member(san, disk) ? san->paths[node][san_host_of(disk)]
+					: san->numbers[node][disk];
+}
+
+uint32_t san_find_bare(const struct san *san, uint32_t node, const char *id)
+{
+	for (uint32_t disk = 0; disk < SAN_DISKS; disk++) {
+		char own[DISK_ID_SIZE];
+
+		san_identify(san, node, disk, own);
+		if (!san_is_member(san, disk) && strcmp(own, id) == 0)
+			return san->numbers[node][disk];
+	}
+	return 0;
+}
+
 uint32_t san_host_of(uint32_t disk)
 {
 	return disk >= SAN_LOG ? disk - SAN_LOG : disk;
@@ -252,7 +283,7 @@ bool san_member_works(const struct san *san, uint32_t node, uint32_t disk)
 {
 	uint32_t host = san_host_of(disk);
 
-	return !san->mirror->labels ||
+	return !san_is_member(san, disk) ||
 	       (san->paths[node][host] && san->members[node][host].path == san->paths[node][host] &&
 		!san->mirror->legs.broken[node][host]);
 }
@@ -297,7 +328,9 @@ void san_remove_members(struct san *san, uint32_t node)
 	if (!san->mirror->labels)
 		return;
 	memset(san->members[node], 0, sizeof(san->members[node]));
-	memset(san->numbers[node], 0, sizeof(san->numbers[node]));
+	for (uint32_t disk = 0; disk < SAN_DISKS; disk++)
+		if (san_is_member(san, disk))
+			san->numbers[node][disk] = 0;
 }
 
 uint32_t san_parse_number(const char *number)
@@ -309,8 +342,8 @@ uint32_t san_parse_number(const char *number)
 
 static uint32_t *number_of_disk(struct san *san, uint32_t node, uint32_t disk)
 {
-	return san->mirror->labels ? &san->paths[node][san_host_of(disk)]
-				   : &san->numbers[node][disk];
+	return san_is_member(san, disk) ? &san->paths[node][san_host_of(disk)]
+					: &san->numbers[node][disk];
 }
 
 void san_vanish(struct san *san, uint32_t nodes, uint32_t disk)

@@ -55,6 +55,7 @@ struct san {
 	bool stranger_is_empty;
 	/* Only of a labelled mirror. */
 	uint32_t paths[NODES_MAX + 1][SAN_DISKS]; /* the numbers of the disks themselves, or 0 */
+	uint32_t bare; /* a bit for each disk that has no label, and so is in tables itself */
 	struct san_member members[NODES_MAX + 1][LEG_DEVICES];
 };
 
@@ -99,6 +100,12 @@ uint32_t san_choose_log(const struct san *san, const struct disk_job *job, uint3
 
 /* --- labelled mirrors --- */
 
+/* The mirror is a labelled one, and that disk has a label or can get one. */
+bool san_is_member(const struct san *san, uint32_t disk);
+/* The disk's own number on that node, whether it is a member or not; 0: it is absent. */
+uint32_t san_path(const struct san *san, uint32_t node, uint32_t disk);
+/* The number of the bare disk with that identity; 0: it is absent. */
+uint32_t san_find_bare(const struct san *san, uint32_t node, const char *id);
 /* The disk itself for a leg, and the one that it is on for a log area. */
 uint32_t san_host_of(uint32_t disk);
 /* False if the member for that leg or log area maps no disk, or one whose path is broken. True for any other mirror. */

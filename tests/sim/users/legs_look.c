@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "cluster/state/label/label.h"
 #include "cluster/state/record/mirror_record.h"
 #include "cluster/state/stack/stack.h"
 #include "daemons/clogd/helper/probe/leg_errors.h"
@@ -115,7 +116,8 @@ static void derive_next_table(struct kernel *kernel, struct mirror *mirror, uint
 		.region_count =
 			(uint32_t)(set->shape.size_sectors / mirror->settings.region_size_sectors)};
 	for (size_t i = 0; i < set->id_count; i++)
-		(void)san_need_member(&mirror->san, kernel->node->id, set->ids[i].id);
+		if (label_is_id(set->ids[i].id))
+			(void)san_need_member(&mirror->san, kernel->node->id, set->ids[i].id);
 }
 
 const struct definition *legs_look_definition(const struct mirror_set *live, uint32_t configured_id)

@@ -189,8 +189,10 @@ uint32_t redefine_free_disk(const struct mirror *mirror)
 {
 	uint32_t disk = mirror->definitions->devices_id / 2;
 
-	while (definition_place_of(mirror->definition, disk % LEG_STRANGER) >= 0)
-		disk++;
+	for (int tries = 0; tries < LEG_STRANGER; tries++, disk++)
+		if (definition_place_of(mirror->definition, disk % LEG_STRANGER) < 0 &&
+		    !(mirror->san.bare & (1U << disk % LEG_STRANGER)))
+			break;
 	return disk % LEG_STRANGER;
 }
 

@@ -126,7 +126,7 @@ void silentfailure_follow(struct engine *engine, struct locallog *log)
 	if ((asked + asked_all > 0 && instance->count.is_known) || asked_all > 1)
 		silentfailure_noticed(engine, log, instance);
 	/* The worker of a labelled mirror is never told "all" after less, so less is what it has heard last. */
-	if (asked > 0 && instance->args.labelled) {
+	if (asked > 0 && instance->args.kind == MIRROR_LABELLED) {
 		instance->count.is_known = false;
 	} else if (asked_all > 0 && !instance->count.is_known) {
 		instance->count.is_known = true;

@@ -36,7 +36,7 @@ static uint64_t count_in_sync(const struct engine *engine, const struct locallog
 /* Nobody knows what an earlier daemon has told the worker. Whether it or a status got less shows only after a moment. */
 static bool is_too_late_for_all(const struct instance *instance)
 {
-	return instance->args.labelled && !silentfailure_has_heard_all(instance) &&
+	return instance->args.kind == MIRROR_LABELLED && !silentfailure_has_heard_all(instance) &&
 	       (instance->reconnect || instance->errors.got_less) && !PLANTED(ALL_AFTER_WRITES);
 }
 

@@ -7,6 +7,7 @@
 
 #include "daemons/clogd/helper/stack/legs_child_members.h"
 #include "daemons/shared/files/table_cache.h"
+#include "daemons/shared/labels/label_member.h"
 
 /* Undoes the word first:N, which puts another leg first while the usual one lacks data. */
 static int put_in_order(const struct legs_mirror *mirror, struct dm_table *table)
@@ -68,7 +69,7 @@ static void follow_growth(const char *uuid, struct legs_mirror *mirror)
 	struct disk_set set;
 	uint32_t node;
 
-	if (!mirror->is_labelled || !disk_set_file_load(uuid, &set, &node))
+	if (mirror->kind != MIRROR_LABELLED || !disk_set_file_load(uuid, &set, &node))
 		return;
 	if (set.shape.devices_id == mirror->configured.devices_id)
 		mirror->redefined_sectors = set.shape.size_sectors;
@@ -109,6 +110,15 @@ int legs_child_find_names(const char *uuid, struct legs_names *names, bool *is_s
 	return error ? error : legs_names_of(found.name, names, is_split);
 }
 
+static enum mirror_kind find_kind(const char *uuid, const struct mirror_line *live)
+{
+	if (mirror_line_has_word(live, LOGARGS_LABELLED))
+		return MIRROR_LABELLED;
+	if (!live->devices_id)
+		return MIRROR_PLAIN;
+	return label_mirror_is_labelled(uuid) ? MIRROR_ADOPTED : MIRROR_NUMBERED;
+}
+
 int legs_child_find(const struct legs_request *request, struct legs_mirror *mirror)
 {
 	int error = legs_child_find_names(request->uuid, &mirror->names, &mirror->is_split);
@@ -121,9 +131,9 @@ int legs_child_find(const struct legs_request *request, struct legs_mirror *mirr
 		error = mirror_line_parse(mirror->table.parameters, &mirror->live);
 	if (error)
 		return error;
-	mirror->is_labelled = mirror_line_has_word(&mirror->live, LOGARGS_LABELLED);
+	mirror->kind = find_kind(request->uuid, &mirror->live);
 	error = find_configured(request, mirror);
-	if (!error &&
+	if (!error && mirror->kind >= MIRROR_ADOPTED &&
 	    legs_child_attach_members(request->uuid, mirror->names.user, &mirror->disks.list))
 		error = find_configured(request, mirror);
 	return error;

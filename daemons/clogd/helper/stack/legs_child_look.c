@@ -163,7 +163,7 @@ static void probe_disks(const struct legs_request *request, const struct legs_mi
 static bool needs_other_tables(const struct legs_request *request, const struct legs_mirror *mirror,
 			       uint16_t failing)
 {
-	return !(mirror->is_labelled && failing &&
+	return !(mirror->kind == MIRROR_LABELLED && failing &&
 		 split_mirror_reads(&mirror->names, NULL).had_errors) &&
 	       observe_has_wrong_form(request, mirror);
 }

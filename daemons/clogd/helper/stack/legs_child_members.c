@@ -30,8 +30,7 @@ bool legs_child_attach_members(const char *uuid, const char *name, const struct 
 		const char *id = disk_set_id_at(&set, place, LABEL_ID_PREFIX);
 
 		if (disks->absent & (1U << place) &&
-		    set.shape.devices_id == disks->shape.devices_id && label_is_id(id) &&
-		    label_mirror_is_labelled(uuid))
+		    set.shape.devices_id == disks->shape.devices_id && label_is_id(id))
 			has_attached |= attach(uuid, name, id, place);
 	}
 	disk_set_free(&set);

@@ -25,7 +25,7 @@ struct legs_request {
 struct legs_mirror {
 	struct legs_names names;
 	bool is_split;
-	bool is_labelled; /* as its table says, which an adopted mirror's does from its next start */
+	enum mirror_kind kind;
 	bool is_suspended; /* the mirror target; only a look fills this in */
 	const char *name;  /* of the device that is the mirror: names.user or names.write */
 	struct dm_table table;

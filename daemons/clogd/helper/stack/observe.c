@@ -41,7 +41,7 @@ static int observe_table(const struct legs_request *request, const struct legs_m
 	int error;
 
 	if (role == STACK_READ) {
-		*described = loaded || !mirror->is_labelled
+		*described = loaded || mirror->kind != MIRROR_LABELLED
 				     ? (struct stack_table){STACK_READS, .legs = 1}
 				     : split_mirror_reads(&mirror->names, &mirror->live);
 		return 0;
@@ -104,7 +104,7 @@ int observe_stack(const struct legs_request *request, const struct legs_mirror *
 	}
 	for (enum stack_role role = STACK_TOP; !error && role < STACK_ROLES; role++)
 		error = observe_device(request, mirror, role, &observed->devices[role]);
-	if (mirror->is_labelled)
+	if (mirror->kind == MIRROR_LABELLED)
 		choose_reads(request, observed);
 	return error;
 }
@@ -116,7 +116,7 @@ bool observe_has_wrong_form(const struct legs_request *request, const struct leg
 
 	if (!request->has_layout || mirror->live.devices_id != request->layout.devices_id)
 		return false;
-	if (!mirror->is_labelled)
+	if (mirror->kind != MIRROR_LABELLED)
 		return (mirror->is_split && !legs_is_split(&request->layout)) ||
 		       mirror->table.length_sectors < mirror->redefined_sectors;
 	if (observe_stack(request, mirror, &observed))

@@ -416,7 +416,7 @@ static bool needs_no_save(const struct preparation *preparation)
 	const struct legs_mirror *mirror = &preparation->mirror;
 	const char *uuid = preparation->request->uuid;
 
-	return !mirror->is_labelled && !legs_file_exists(SAVED_LEGS, uuid) &&
+	return mirror->kind != MIRROR_LABELLED && !legs_file_exists(SAVED_LEGS, uuid) &&
 	       !legs_file_exists(SAVED_DISK_SET, uuid) &&
 	       preparation->text.redefinition.sources[0] == 0 && mirror->place_of_leg[0] == 0 &&
 	       (mirror_line_log_device(&mirror->live) || !mirror->disks.list.shape.has_log);
