@@ -152,13 +152,13 @@ static void finish(struct engine *engine)
 	mirror_tidy(engine);
 }
 
-/* A removed node must not count as met, or the next outage would wait for it to be fenced. */
+/* A removed node must not count as known, or the next outage would wait for it to be fenced. */
 static void forget_removed_nodes(struct engine *engine)
 {
 	const struct nodelist removed = peers_list_removed(engine);
 
 	for (uint32_t i = 0; i < removed.count; i++) {
-		if (nodelist_has(&engine->met, removed.nodes[i]))
+		if (nodes_has(&engine->nodes, removed.nodes[i], NODE_KNOWN))
 			peers_fenced(engine, removed.nodes[i]);
 		identity_forget_node(engine, removed.nodes[i]);
 	}
@@ -305,11 +305,9 @@ void engine_quorum(struct engine *engine, uint64_t now_ms, enum quorum quorum, u
 		reports_quorum_lost(engine);
 	split_brain_add_nodes(engine, ring, nodes, node_count);
 	legs_nodes_change(engine, nodes, node_count);
-	if (node_count > engine->cluster_node_count)
-		engine->cluster_nodes_ms = now_ms;
-	engine->cluster_node_count = node_count < VIEW_NODES_MAX ? node_count : VIEW_NODES_MAX;
-	if (node_count > 0)
-		memcpy(engine->cluster_nodes, nodes, engine->cluster_node_count * sizeof(nodes[0]));
+	if (node_count > node_ring_size(engine))
+		engine->ring_grew_ms = now_ms;
+	nodes_assign(&engine->nodes, NODE_IN_RING, nodes, node_count);
 	if (quorum == QUORUM_YES)
 		reconciler_follow_nodes(engine);
 	if (split_brain_quorum(engine, quorum, ring))
@@ -337,8 +335,8 @@ void engine_disconnected(struct engine *engine, uint64_t now_ms)
 	arrive(engine, now_ms);
 	regionwatch_doubt(engine);
 	engine->quorum = engine->quorum_said = QUORUM_NO;
-	engine->cluster_node_count = 0;
-	engine->departed.count = 0;
+	nodes_assign(&engine->nodes, NODE_IN_RING, NULL, 0);
+	split_brain_disconnected(engine);
 	proposals_cancel_all(engine);
 	outbox_reset(engine->outbox);
 	membership_disconnected(engine->membership);

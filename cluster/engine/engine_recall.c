@@ -9,7 +9,9 @@
 #include "cluster/engine/node/livetable.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/node/oneleg.h"
+#include "cluster/engine/peers/fenced.h"
 #include "cluster/engine/peers/peers.h"
+#include "cluster/engine/peers/split_brain.h"
 #include "cluster/engine/stack/preference.h"
 #include "cluster/engine/stack/reconciler.h"
 #include "cluster/engine/tables/outdated.h"
@@ -65,16 +67,8 @@ static void recall_known_nodes(struct engine *engine, const struct saved *saved)
 {
 	size_t count = saved->count < VIEW_NODES_MAX ? saved->count : VIEW_NODES_MAX;
 
-	peers_recall_met(engine, saved->numbers, count);
+	peers_recall_known(engine, saved->numbers, count);
 	membership_recall_nodes(engine->membership, saved->numbers, count);
-}
-
-static void recall_heard(struct engine *engine, const struct saved *saved)
-{
-	engine->heard_ring = saved->value;
-	for (size_t i = 0; i < saved->count && i < VIEW_NODES_MAX; i++)
-		if (saved->numbers[i])
-			nodelist_add(&engine->heard, saved->numbers[i]);
 }
 
 bool engine_recall(struct engine *engine, const struct saved *saved)
@@ -127,10 +121,10 @@ bool engine_recall(struct engine *engine, const struct saved *saved)
 	case SAVED_PREFERENCE:
 		return recall_preference(engine, saved);
 	case SAVED_FENCINGS:
-		engine->fencings = fencings_decode(saved->numbers, saved->count);
+		fenced_recall(engine, saved);
 		break;
 	case SAVED_HEARD:
-		recall_heard(engine, saved);
+		split_brain_recall(engine, saved);
 		break;
 	case SAVED_SERVING_RING:
 		engine->serving_ring = saved->value;

@@ -55,7 +55,7 @@ void engine_status(const struct engine *engine, struct engine_status *status)
 		.quorate = engine->quorum == QUORUM_YES,
 		.joined = membership_is_live(engine->membership),
 		.other_half = split_brain_other_half(engine),
-		.unfenced = *unfenced_nodes(engine),
+		.unfenced = nodes_list(&engine->nodes, NODE_UNFENCED, 0),
 		.counters = &counter,
 		.counter_count = 1,
 		.settings = &engine->settings,

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "cluster/engine/node/node.h"
-#include "cluster/engine/peers/unfenced.h"
 #include "common/regionset.h"
 #include "tests/lib/engine_harness.h"
 
@@ -453,7 +452,7 @@ static void a_new_node_learns_whose_fencing_is_awaited(void **state)
 	harness_advance(harness, 1000);
 	harness_start(harness, 4);
 	harness_advance(harness, 1000);
-	assert_true(nodelist_has(unfenced_nodes(harness_node(harness, 4)->engine), 3));
+	assert_true(nodes_has(&harness_node(harness, 4)->engine->nodes, 3, NODE_UNFENCED));
 	harness_end(harness);
 }
 

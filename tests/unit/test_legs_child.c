@@ -22,6 +22,7 @@
 #include "daemons/shared/files/replace_note.h"
 #include "daemons/shared/files/table_cache.h"
 #include "daemons/shared/labels/device_find.h"
+#include "daemons/shared/labels/label_member.h"
 
 #define UUID   "LVM-log"
 #define WAYS   "253:1 0 0 253:2 0 0"
@@ -128,7 +129,13 @@ int dm_table_load_own(const char *name, const struct dm_table *table)
 	return dm_table_load(name, table);
 }
 
-/* These two are for labelled mirrors only. */
+bool label_mirror_is_labelled(const char *uuid)
+{
+	(void)uuid;
+	return false;
+}
+
+/* The rest is for labelled mirrors only. */
 int dm_table_status(const char *name, struct dm_table *table)
 {
 	(void)table;

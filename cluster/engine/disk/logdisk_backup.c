@@ -12,7 +12,6 @@
 #include "cluster/engine/disk/diskjob.h"
 #include "cluster/engine/disk/logdisk_internal.h"
 #include "cluster/engine/legs/legs.h"
-#include "cluster/engine/peers/old_writes.h"
 #include "cluster/engine/peers/unfenced.h"
 #include "common/diskbackup.h"
 #include "common/disklog.h"
@@ -87,7 +86,7 @@ void logdisk_backup_take_over(struct engine *engine, struct locallog *log,
 			      const struct regionlog *state)
 {
 	const struct nodelist forgotten = unfenced_may_run(engine);
-	const struct nodelist *killed = old_writes_nodes(engine);
+	const struct nodelist killed = nodes_list(&engine->nodes, NODE_OLD_WRITES, 0);
 	struct logdisk_backup *backup = &log->disk->backup;
 
 	/*
@@ -107,8 +106,8 @@ void logdisk_backup_take_over(struct engine *engine, struct locallog *log,
 	/* The state forgets a lost node that has no marks, and without fencing any lost node. */
 	for (uint32_t i = 0; i < forgotten.count; i++)
 		add_unheard(backup, forgotten.nodes[i]);
-	for (uint32_t i = 0; i < killed->count; i++)
-		add_unheard(backup, killed->nodes[i]);
+	for (uint32_t i = 0; i < killed.count; i++)
+		add_unheard(backup, killed.nodes[i]);
 	logdisk_drop_former_writer(backup, engine->settings.node);
 	backup->state = BACKUP_UNREAD;
 	if (backup->former_writers.count && own_offset(engine, log, state))
@@ -124,7 +123,7 @@ static void drop_nodes_without_table(const struct engine *engine, struct logdisk
 
 		if (!regionlog_find_node(state, node) &&
 		    replica_is_present(engine->replica, node) &&
-		    !nodelist_has(old_writes_nodes(engine), node))
+		    !nodes_has(&engine->nodes, node, NODE_OLD_WRITES))
 			logdisk_drop_former_writer(backup, node);
 	}
 }

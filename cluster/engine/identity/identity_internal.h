@@ -67,12 +67,8 @@ struct identity_witness {
 	bool is_up_to_date; /* this node knew the latest records, and has had quorum since */
 	/* The last ring in which it was, also under an earlier daemon; 0: none. */
 	uint64_t up_to_date_ring;
-	uint64_t inquorate_ms;      /* when this node was last seen without quorum */
-	bool is_untold;             /* what this node has said may have been dropped */
-	struct nodelist known;      /* all nodes that have run a daemon, and were not removed */
-	struct nodelist heard;      /* members that have said whether they are witnesses */
-	struct nodelist witnesses;  /* those that are */
-	struct nodelist ever_heard; /* by this daemon */
+	uint64_t inquorate_ms; /* when this node was last seen without quorum */
+	bool is_untold;        /* what this node has said may have been dropped */
 };
 
 struct identity {

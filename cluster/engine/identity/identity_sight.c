@@ -35,10 +35,10 @@ static bool have_all_shrunk(const struct engine *engine, const struct identity_m
 {
 	const char *uuid = mirror->uuid;
 	const struct regionlog *state = replica_find(engine->replica, uuid);
-	const struct nodelist *known = &engine->identity->witness.known;
+	const struct nodelist known = nodes_list(&engine->nodes, NODE_EVER_RAN, 0);
 
-	for (uint32_t i = 0; i < known->count; i++) {
-		uint32_t node = known->nodes[i];
+	for (uint32_t i = 0; i < known.count; i++) {
+		uint32_t node = known.nodes[i];
 		const struct regionlog_node *part = regionlog_find_node(state, node);
 
 		if (part ? !part->attached

@@ -23,20 +23,25 @@
 /* After its Corosync. Less than the time for which the loading of a table is held. */
 #define DAEMON_START_MS 8000
 
-static struct disks_message own_message(const struct identity_witness *witness)
+static struct disks_message own_message(const struct engine *engine)
 {
 	return (struct disks_message){.kind = DISKS_WITNESS,
-				      .is_witness = witness->role == WITNESS_YES,
-				      .nodes = witness->known};
+				      .is_witness = engine->identity->witness.role == WITNESS_YES,
+				      .nodes = nodes_list(&engine->nodes, NODE_EVER_RAN, 0)};
 }
 
 static void save(const struct engine *engine)
 {
-	struct disks_message message = own_message(&engine->identity->witness);
+	struct disks_message message = own_message(engine);
 	struct bytes_buffer buffer = {0};
 
 	disks_message_encode(&message, &buffer);
 	node_save_bytes(engine, SAVED_WITNESS, NULL, &buffer);
+}
+
+static void set_ever_ran(struct engine *engine, struct nodelist list)
+{
+	nodes_assign(&engine->nodes, NODE_EVER_RAN, list.nodes, list.count);
 }
 
 void identity_recall_witness(struct engine *engine, const void *bytes, size_t size)
@@ -47,13 +52,13 @@ void identity_recall_witness(struct engine *engine, const void *bytes, size_t si
 	/* A daemon truncates the file when it fails to save a record. */
 	witness->role = WITNESS_NO;
 	if (disks_message_decode(bytes, size, false, &message) < 0) {
-		witness->known = node_list_met(engine);
+		set_ever_ran(engine, node_list_known(engine));
 		legs_distrust_saved(engine);
 		rollback_distrust_saved(engine);
 		return;
 	}
 	witness->role = message.is_witness ? WITNESS_YES : WITNESS_NO;
-	witness->known = message.nodes;
+	set_ever_ran(engine, message.nodes);
 }
 
 void identity_recall_up_to_date_ring(struct engine *engine, uint64_t ring)
@@ -73,7 +78,7 @@ void identity_begin(struct engine *engine)
 	/* Older versions save records, and nothing about witnesses. Other files do not show that the records have survived. */
 	witness->role = legs_know_any(engine) ? WITNESS_YES : WITNESS_NO;
 	if (witness->role == WITNESS_YES)
-		witness->known = engine->met;
+		set_ever_ran(engine, nodes_list(&engine->nodes, NODE_KNOWN, 0));
 	save(engine);
 }
 
@@ -85,7 +90,8 @@ void identity_note_user(struct engine *engine, const char *uuid, uint32_t node)
 
 void witness_tell(struct engine *engine)
 {
-	struct disks_message message = own_message(&identity_need(engine)->witness);
+	const struct identity_witness *witness = &identity_need(engine)->witness;
+	struct disks_message message = own_message(engine);
 	const struct identity_mirror *mirror;
 
 	FOR_EACH_PART(engine, identity, mirror) {
@@ -95,7 +101,7 @@ void witness_tell(struct engine *engine)
 			node_send_disks(engine, mirror->uuid,
 					&(struct disks_message){.kind = DISKS_USED});
 	}
-	message.is_up_to_date = message.is_witness && engine->identity->witness.is_up_to_date;
+	message.is_up_to_date = message.is_witness && witness->is_up_to_date;
 	/* Last, because it tells the others that this node has said all that it remembers. */
 	node_send_disks(engine, "", &message);
 }
@@ -120,26 +126,25 @@ void witness_overrule(struct engine *engine)
 void witness_hear(struct engine *engine, uint32_t node, const struct disks_message *message)
 {
 	struct identity_witness *witness = &identity_need(engine)->witness;
-	uint32_t known = witness->known.count;
+	bool has_grown = nodes_set(&engine->nodes, node, NODE_EVER_RAN);
 
-	nodelist_add(&witness->heard, node);
-	nodelist_add(&witness->ever_heard, node);
+	(void)nodes_set(&engine->nodes, node, NODE_DECLARED);
+	(void)nodes_set(&engine->nodes, node, NODE_EVER_DECLARED);
 	if (message->is_up_to_date && node != engine->settings.node)
 		witness->is_up_to_date = true;
 	if (message->is_witness || PLANTED(ANY_WITNESS))
-		nodelist_add(&witness->witnesses, node);
+		(void)nodes_set(&engine->nodes, node, NODE_WITNESS);
 	else
-		nodelist_drop(&witness->witnesses, node);
-	nodelist_add(&witness->known, node);
+		(void)nodes_clear(&engine->nodes, node, NODE_WITNESS);
 	for (uint32_t i = 0; i < message->nodes.count; i++)
-		nodelist_add(&witness->known, message->nodes.nodes[i]);
-	if (witness->known.count > known)
+		has_grown |= nodes_set(&engine->nodes, message->nodes.nodes[i], NODE_EVER_RAN);
+	if (has_grown)
 		save(engine);
 }
 
 bool witness_is_any_present(const struct engine *engine)
 {
-	return engine->identity && engine->identity->witness.witnesses.count > 0;
+	return nodes_count(&engine->nodes, NODE_WITNESS) > 0;
 }
 
 /* A quorum device lets a minority start, which may consist of nodes that have lost their files. */
@@ -150,24 +155,24 @@ static bool is_most_of_node_list(const struct engine *engine, size_t count)
 
 static bool is_majority(const struct engine *engine, size_t count)
 {
-	return 2 * count > engine->cluster_node_count && is_most_of_node_list(engine, count);
+	return 2 * count > node_ring_size(engine) && is_most_of_node_list(engine, count);
 }
 
 /* A node that boots counts for quorum a moment before its daemon joins. That may be a witness which no member knows. */
 static bool may_witness_join(const struct engine *engine, size_t member_count)
 {
-	return member_count < engine->cluster_node_count &&
-	       engine->now_ms < engine->cluster_nodes_ms + DAEMON_START_MS;
+	return member_count < node_ring_size(engine) &&
+	       engine->now_ms < engine->ring_grew_ms + DAEMON_START_MS;
 }
 
 /* Such a node counts for quorum, and may be the only one that this quorum shares with the last. Fencing does not change that. */
 static bool is_any_up_and_unheard(const struct engine *engine)
 {
-	const struct identity_witness *witness = &engine->identity->witness;
+	const struct nodelist silent =
+		nodes_list(&engine->nodes, NODE_EVER_RAN, NODE_EVER_DECLARED);
 
-	for (uint32_t i = 0; i < witness->known.count; i++)
-		if (node_sees(engine, witness->known.nodes[i]) &&
-		    !nodelist_has(&witness->ever_heard, witness->known.nodes[i]))
+	for (uint32_t i = 0; i < silent.count; i++)
+		if (node_sees(engine, silent.nodes[i]))
 			return true;
 	return false;
 }
@@ -185,7 +190,7 @@ static bool has_forgotten_any(const struct engine *engine)
 
 bool witness_are_most_nodes_up(const struct engine *engine)
 {
-	return is_most_of_node_list(engine, engine->cluster_node_count);
+	return is_most_of_node_list(engine, node_ring_size(engine));
 }
 
 /* A witness speaks for all mirrors, so a node that may only have lost its files must not become one this way. */
@@ -212,7 +217,9 @@ static bool are_enough_without_witness(const struct engine *engine, size_t membe
 
 enum witness_verdict witness_judge(const struct engine *engine)
 {
-	const struct identity_witness *witness = &engine->identity->witness;
+	uint32_t ever_ran = nodes_count(&engine->nodes, NODE_EVER_RAN);
+	uint32_t declared = nodes_count(&engine->nodes, NODE_DECLARED);
+	uint32_t witnesses = nodes_count(&engine->nodes, NODE_WITNESS);
 	size_t member_count;
 
 	if (!membership_is_live(engine->membership))
@@ -221,22 +228,22 @@ enum witness_verdict witness_judge(const struct engine *engine)
 	if (node_some_cannot_read(engine, OP_DISKS))
 		return WITNESS_USUAL;
 	(void)membership_members(engine->membership, &member_count);
-	if (node_is_frozen(engine) || witness->heard.count < member_count ||
+	if (node_is_frozen(engine) || declared < member_count ||
 	    (may_witness_join(engine, member_count) && !is_majority(engine, member_count)))
 		return WITNESS_UNHEARD;
-	if (2 * witness->witnesses.count > witness->known.count &&
+	if (2 * witnesses > ever_ran &&
 	    (!engine->settings.minority_may_be_quorate || PLANTED(TRUST_MAJORITY)))
 		return WITNESS_PROVEN;
-	if (witness->heard.count >= witness->known.count &&
-	    (witness->witnesses.count > 0 || are_enough_without_witness(engine, member_count)))
+	if (declared >= ever_ran &&
+	    (witnesses > 0 || are_enough_without_witness(engine, member_count)))
 		return WITNESS_PROVEN;
-	if (witness->witnesses.count < member_count)
+	if (witnesses < member_count)
 		return WITNESS_LACKING;
 	if ((!is_majority(engine, member_count) || engine->settings.minority_may_be_quorate) &&
 	    is_any_up_and_unheard(engine))
 		return WITNESS_UNHEARD;
 	/* A node that is not fenced yet may still come back, and tell of a change. */
-	if (!is_majority(engine, member_count) && unfenced_nodes(engine)->count > 0)
+	if (!is_majority(engine, member_count) && unfenced_any(engine))
 		return WITNESS_UNHEARD;
 	return WITNESS_USUAL;
 }
@@ -276,15 +283,14 @@ bool witness_knows_mirror(const struct engine *engine, const struct identity_mir
 {
 	size_t twice = 2 * witness_count_users(engine, mirror);
 
-	return twice > engine->identity->witness.known.count && twice > engine->cluster_node_count;
+	return twice > nodes_count(&engine->nodes, NODE_EVER_RAN) && twice > node_ring_size(engine);
 }
 
 static void forget_member(struct engine *engine, uint32_t node)
 {
 	struct identity_mirror *mirror;
 
-	nodelist_drop(&engine->identity->witness.heard, node);
-	nodelist_drop(&engine->identity->witness.witnesses, node);
+	(void)nodes_clear(&engine->nodes, node, NODE_DECLARED | NODE_WITNESS);
 	FOR_EACH_PART(engine, identity, mirror)
 		if (node != engine->settings.node)
 			nodelist_drop(&mirror->users, node);
@@ -293,24 +299,19 @@ static void forget_member(struct engine *engine, uint32_t node)
 /* A witness knows all that that node knew. If it still counted, a cluster would lose its majority as nodes are replaced. */
 void identity_forget_node(struct engine *engine, uint32_t node)
 {
-	struct identity_witness *witness = engine->identity ? &engine->identity->witness : NULL;
-
-	if (!witness || witness->role != WITNESS_YES || !nodelist_has(&witness->known, node))
-		return;
-	nodelist_drop(&witness->known, node);
-	save(engine);
+	if (engine->identity && engine->identity->witness.role == WITNESS_YES &&
+	    nodes_clear(&engine->nodes, node, NODE_EVER_RAN))
+		save(engine);
 }
 
 void witness_follow(struct engine *engine)
 {
+	const struct nodelist declared = nodes_list(&engine->nodes, NODE_DECLARED, 0);
 	struct identity_witness *witness = &engine->identity->witness;
 
-	for (uint32_t i = witness->heard.count; i-- > 0;) {
-		uint32_t node = witness->heard.nodes[i];
-
-		if (!membership_is_member(engine->membership, node))
-			forget_member(engine, node);
-	}
+	for (uint32_t i = 0; i < declared.count; i++)
+		if (!membership_is_member(engine->membership, declared.nodes[i]))
+			forget_member(engine, declared.nodes[i]);
 	if (witness->is_untold && node_all_read(engine, OP_DISKS))
 		witness_tell(engine);
 	witness->is_untold = !node_all_read(engine, OP_DISKS);
@@ -367,12 +368,10 @@ static int compare_nodes(const void *one, const void *other)
 struct nodelist witness_list_missing(const struct engine *engine)
 {
 	const struct nodelist *configured = &engine->settings.configured;
-	struct nodelist missing = engine->identity->witness.known;
+	struct nodelist missing = nodes_list(&engine->nodes, NODE_EVER_RAN | NODE_IN_RING, 0);
 
 	for (uint32_t i = 0; i < configured->count && !witness_is_any_present(engine); i++)
 		nodelist_add(&missing, configured->nodes[i]);
-	for (size_t i = 0; i < engine->cluster_node_count; i++)
-		nodelist_add(&missing, engine->cluster_nodes[i]);
 	for (uint32_t i = missing.count; i-- > 0;)
 		if (membership_is_member(engine->membership, missing.nodes[i]))
 			nodelist_drop(&missing, missing.nodes[i]);

@@ -17,17 +17,18 @@
 static bool may_have_missed_change(const struct engine *engine, const struct logargs *table,
 				   bool reconnect)
 {
+	const struct nodelist known = nodes_list(&engine->nodes, NODE_KNOWN, 0);
+	const struct nodelist ring = nodes_list(&engine->nodes, NODE_IN_RING, 0);
 	uint32_t present = 0;
 	bool any_unheard = false;
 
 	if (table->type == LOG_TYPE_DISK && reconnect)
 		return false;
-	for (uint32_t i = 0; i < engine->met.count; i++)
-		present += replica_is_present(engine->replica, engine->met.nodes[i]);
-	for (size_t i = 0; i < engine->cluster_node_count; i++)
-		any_unheard = any_unheard ||
-			      (!replica_is_present(engine->replica, engine->cluster_nodes[i]) &&
-			       replica_is_unheard(engine->replica, engine->cluster_nodes[i]));
+	for (uint32_t i = 0; i < known.count; i++)
+		present += replica_is_present(engine->replica, known.nodes[i]);
+	for (uint32_t i = 0; i < ring.count; i++)
+		any_unheard = any_unheard || (!replica_is_present(engine->replica, ring.nodes[i]) &&
+					      replica_is_unheard(engine->replica, ring.nodes[i]));
 	return any_unheard && !node_is_majority(engine, present);
 }
 
@@ -101,15 +102,15 @@ static bool is_refused_at_once(const struct engine *engine, const char *uuid,
 static struct nodelist list_unheard(const struct engine *engine, const struct mirror_record *record)
 {
 	const struct regionlog *state = replica_find(engine->replica, record->uuid);
-	const struct nodelist *unfenced = unfenced_nodes(engine);
 	struct nodelist nodes;
 
 	if (!engine->settings.fencing || (state && state->devices_id) ||
 	    legs_entry_was_used(&record->entry))
 		return (struct nodelist){0};
 	nodes = unseen_list_unreported(engine);
-	for (uint32_t i = 0; i < unfenced->count; i++)
-		nodelist_drop(&nodes, unfenced->nodes[i]);
+	for (uint32_t i = nodes.count; i-- > 0;)
+		if (nodes_has(&engine->nodes, nodes.nodes[i], NODE_UNFENCED))
+			nodelist_drop(&nodes, nodes.nodes[i]);
 	return nodes;
 }
 
@@ -124,7 +125,7 @@ struct legs_readers legs_find_readers(const struct engine *engine, const char *u
 	if (unheard.count > 0)
 		return (struct legs_readers){READERS_UNHEARD, unheard};
 	if (unfenced_hold_up(engine, record))
-		return (struct legs_readers){READERS_UNFENCED, *unfenced_nodes(engine)};
+		return (struct legs_readers){READERS_UNFENCED, unfenced_may_run(engine)};
 	return (struct legs_readers){.kind = READERS_NONE};
 }
 
@@ -188,10 +189,12 @@ static bool has_former_part(const struct engine *engine, const char *uuid)
 static bool may_be_in_use(const struct engine *engine, const struct regionlog *state,
 			  const struct logargs *table)
 {
+	const struct nodelist ring = nodes_list(&engine->nodes, NODE_IN_RING, 0);
+
 	if (table->type == LOG_TYPE_DISK || (state && regionlog_any_attached(state)))
 		return false;
-	for (size_t i = 0; i < engine->cluster_node_count; i++)
-		if (replica_is_unheard(engine->replica, engine->cluster_nodes[i]))
+	for (uint32_t i = 0; i < ring.count; i++)
+		if (replica_is_unheard(engine->replica, ring.nodes[i]))
 			return true;
 	return false;
 }

@@ -375,7 +375,7 @@ void legs_nodes_change(struct engine *engine, const uint32_t *nodes, size_t coun
 
 	for (size_t i = 0; i < count; i++)
 		staying += node_sees(engine, nodes[i]);
-	if (staying < count && staying < engine->cluster_node_count)
+	if (staying < count && staying < node_ring_size(engine))
 		forget_what_was_missed(engine);
 }
 

@@ -82,7 +82,7 @@ static bool is_daemon_missing(const struct engine *engine, const struct legs_wat
 	for (size_t i = 0; i < state->node_count; i++)
 		if (!membership_is_member(engine->membership, state->nodes[i].node))
 			return true;
-	return watch->unattended.nodes.count > 0 || unfenced_nodes(engine)->count > 0;
+	return watch->unattended.nodes.count > 0 || unfenced_any(engine);
 }
 
 /* All legs that the change drops are offline. */
@@ -275,8 +275,7 @@ static bool may_complete(const struct engine *engine, const struct regionlog *st
 {
 	/* Other tables would wait for the fencing, and all I/O with them. */
 	return legs_ends_resyncs(engine, state) && !awaits_flush(engine, state->uuid) &&
-	       (change->layout.devices_id == change->previous_id ||
-		unfenced_nodes(engine)->count == 0);
+	       (change->layout.devices_id == change->previous_id || !unfenced_any(engine));
 }
 
 /* Nodes that have suspended the mirror for a reload do not resume it with a first leg that fails. All may be waiting so. */

@@ -302,9 +302,10 @@ bool legs_are_being_changed(const struct engine *engine, const char *uuid)
 
 static bool are_all_attached(const struct engine *engine, const struct regionlog *state)
 {
-	for (uint32_t i = 0; i < engine->met.count; i++) {
-		const struct regionlog_node *part =
-			regionlog_find_node(state, engine->met.nodes[i]);
+	const struct nodelist known = nodes_list(&engine->nodes, NODE_KNOWN, 0);
+
+	for (uint32_t i = 0; i < known.count; i++) {
+		const struct regionlog_node *part = regionlog_find_node(state, known.nodes[i]);
 
 		if (!part || !part->attached)
 			return false;

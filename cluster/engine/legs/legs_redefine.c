@@ -184,7 +184,7 @@ struct objection legs_plan_redefinition(struct engine *engine, const char *uuid,
 		return for_good("the mirror has got other disks meanwhile");
 	if (objection.reason)
 		return objection;
-	if (unfenced_nodes(engine)->count > 0)
+	if (unfenced_any(engine))
 		return for_good("a failed node may still be reading it: 'clogctl status' shows "
 				"what to do");
 	/* After an upgrade, a daemon that leaves legs alone has had no reason to look at them. */

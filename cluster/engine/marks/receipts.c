@@ -14,7 +14,7 @@
  */
 static size_t count_needed(const struct engine *engine)
 {
-	size_t half = engine->cluster_node_count / 2;
+	size_t half = node_ring_size(engine) / 2;
 	size_t members;
 
 	if (node_some_cannot_read(engine, OP_RECEIPT) || PLANTED(NO_RECEIPTS))

@@ -17,15 +17,17 @@ bool node_is_frozen(const struct engine *engine)
 
 bool node_sees(const struct engine *engine, uint32_t node)
 {
-	for (size_t i = 0; i < engine->cluster_node_count; i++)
-		if (engine->cluster_nodes[i] == node)
-			return true;
-	return false;
+	return nodes_has(&engine->nodes, node, NODE_IN_RING);
+}
+
+uint32_t node_ring_size(const struct engine *engine)
+{
+	return nodes_count(&engine->nodes, NODE_IN_RING);
 }
 
 bool node_may_be_partitioned(const struct engine *engine, uint32_t node)
 {
-	return !node_sees(engine, node) && !nodelist_has(&engine->departed, node);
+	return !nodes_has(&engine->nodes, node, NODE_IN_RING | NODE_DAEMON_ENDED);
 }
 
 bool node_is_configured(const struct engine *engine, uint32_t node)
@@ -35,20 +37,21 @@ bool node_is_configured(const struct engine *engine, uint32_t node)
 	return configured->count == 0 || nodelist_has(configured, node);
 }
 
-struct nodelist node_list_met(const struct engine *engine)
+struct nodelist node_list_known(const struct engine *engine)
 {
-	struct nodelist nodes = {0};
+	struct nodelist known = nodes_list(&engine->nodes, NODE_KNOWN, 0);
 
-	for (uint32_t i = 0; i < engine->met.count; i++)
-		if (node_is_configured(engine, engine->met.nodes[i]))
-			nodelist_add(&nodes, engine->met.nodes[i]);
-	return nodes;
+	for (uint32_t i = known.count; i-- > 0;)
+		if (!node_is_configured(engine, known.nodes[i]))
+			nodelist_drop(&known, known.nodes[i]);
+	return known;
 }
 
-/* A fenced node no longer counts as met, but it may have been part of that quorum. */
+/* A fenced node no longer counts as known, but it may have been part of that quorum. */
 bool node_is_majority(const struct engine *engine, uint32_t count)
 {
-	return 2 * count > engine->met.count && 2 * count > engine->settings.configured_nodes;
+	return 2 * count > nodes_count(&engine->nodes, NODE_KNOWN) &&
+	       2 * count > engine->settings.configured_nodes;
 }
 
 void node_report(struct engine *engine, enum report_level level, const char *format, ...)

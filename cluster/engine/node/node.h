@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the rooms of the engine share: the node, its connections, and its logs
+ * What the parts of the engine share: the node, its connections, and its logs
  * (locallog.h). Private to what engine.h hides.
  */
 #ifndef CLOGD_CLUSTER_NODE_H
 #define CLOGD_CLUSTER_NODE_H
 
 #include "cluster/engine/node/locallog.h"
+#include "cluster/engine/node/nodes.h"
 #include "cluster/engine/node/outbox.h"
 #include "cluster/engine/node/ports.h"
 #include "cluster/membership/membership.h"
@@ -42,26 +43,13 @@ struct engine {
 	enum quorum quorum_said; /* by Corosync */
 	uint64_t quorum_ring;
 	uint64_t quorate_ring; /* the last one with quorum; 0: this daemon has seen none */
-	/* split_brain.c: nodes that may have been running since they were last fenced, as of the last ring that a daemon saw. */
-	struct nodelist heard;
-	uint64_t heard_ring;
-	struct nodelist
-		departed; /* their daemons were seen to end, and they did not come again since */
-	struct nodelist unfenced;   /* peers/unfenced.c */
-	struct nodelist old_writes; /* peers/old_writes.c */
-	struct nodelist
-		reported; /* peers/unseen.c: nodes that are present in this state, or were */
-	struct nodelist suspected; /* likewise: by an OP_UNSEEN that has not come back yet */
-	/* peers/fenced.c: other nodes that were fenced and are not back; the last ring in which this one was not frozen. */
-	struct fencings fencings;
-	struct nodelist seen_fenced; /* those of them whose return this daemon cannot have missed */
-	uint64_t serving_ring;
+	struct nodes nodes;
+	uint64_t ring_grew_ms; /* when Corosync's membership last became larger */
+	uint64_t watched_ring; /* split_brain.c: the last one that a daemon of this node saw */
+	uint64_t serving_ring; /* fenced.c: the last one in which this node was not frozen */
 	bool was_fenced; /* this node, which therefore stays frozen until the daemon has ended */
 	bool quorum_loss_said;
-	uint32_t cluster_nodes[VIEW_NODES_MAX];
-	size_t cluster_node_count;
-	uint64_t cluster_nodes_ms; /* when they last became more */
-	struct uuidmap mirrors;    /* mirror.h */
+	struct uuidmap mirrors; /* mirror.h */
 	bool may_have_empty_mirrors;
 	size_t reconnect_count, compared_count; /* of the mirrors that have such a part */
 	struct locallog *logs;                  /* ascending by uuid */
@@ -80,7 +68,6 @@ struct engine {
 		last_watch; /* its number: never that of an earlier daemon's, whose watch has ended */
 	struct carried *
 		carried; /* own marks of an earlier daemon, over a change of the state; carried.c */
-	struct nodelist met; /* nodes on which a clogd was ever seen */
 	uint64_t last_job;
 	uint64_t slots_rest_ms; /* diskjob_slot_is_free() */
 	uint64_t housekeeping_ms, wake_kernels_ms;
@@ -92,14 +79,16 @@ struct engine {
 
 /* Nothing that is ordered now is certain to hold: no request that depends on it is answered. */
 bool node_is_frozen(const struct engine *engine);
-/* That node is one of the cluster's, as quorum tells. */
+/* That node is in Corosync's membership, with or without a daemon. */
 bool node_sees(const struct engine *engine, uint32_t node);
+/* How many are. 0 while this daemon is not connected to Corosync. */
+uint32_t node_ring_size(const struct engine *engine);
 /* It is missing from the cluster, and its daemon is not known to have ended before. */
 bool node_may_be_partitioned(const struct engine *engine, uint32_t node);
 /* It is in Corosync's node list, or that list is not known. */
 bool node_is_configured(const struct engine *engine, uint32_t node);
-/* The nodes that were met, without those that have left Corosync's node list: these would never be heard again. */
-struct nodelist node_list_met(const struct engine *engine);
+/* The nodes with NODE_KNOWN, without those that have left Corosync's node list: these would never report again. */
+struct nodelist node_list_known(const struct engine *engine);
 /* So many nodes have one in common with any earlier quorum. */
 bool node_is_majority(const struct engine *engine, uint32_t count);
 void node_report(struct engine *engine, enum report_level level, const char *format, ...)

@@ -6,6 +6,7 @@
 #include "cluster/engine/node/livetable.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/peers.h"
+#include "cluster/state/fencings.h"
 #include "common/planted.h"
 
 /* A table that waits for its first attach has no old writes. */
@@ -36,18 +37,40 @@ static void stop_if_stale(struct engine *engine)
 		engine->ports.fenced(engine->ports.context);
 }
 
-static void keep(const struct engine *engine)
+static struct fencings list_fencings(const struct engine *engine)
 {
+	struct fencings list = {0};
+
+	for (uint32_t i = 0; i < engine->nodes.row_count; i++) {
+		const struct node_row *row = &engine->nodes.rows[i];
+
+		if (row->flags & NODE_FENCED)
+			list.entries[list.count++] = (struct fencing){row->id, row->fenced_ring};
+	}
+	return list;
+}
+
+static void save(const struct engine *engine)
+{
+	const struct fencings list = list_fencings(engine);
 	uint32_t numbers[FENCINGS_NUMBERS_MAX];
-	size_t count = fencings_encode(&engine->fencings, numbers);
+	size_t count = fencings_encode(&list, numbers);
 
 	node_save(engine, (struct saved){SAVED_FENCINGS, .numbers = numbers, .count = count});
 }
 
+void fenced_recall(struct engine *engine, const struct saved *saved)
+{
+	const struct fencings list = fencings_decode(saved->numbers, saved->count);
+
+	for (uint32_t i = 0; i < list.count; i++)
+		(void)nodes_set_fenced(&engine->nodes, list.entries[i].node, list.entries[i].ring);
+}
+
 static void add(struct engine *engine, uint32_t node, uint64_t ring)
 {
-	if (fencings_add(&engine->fencings, (struct fencing){.node = node, .ring = ring}))
-		keep(engine);
+	if (node && nodes_set_fenced(&engine->nodes, node, ring))
+		save(engine);
 }
 
 /* Only quorate rings have numbers that rise across the cluster. A node that was alone has counted on by itself. */
@@ -92,7 +115,7 @@ static void hear_confirmation(struct engine *engine, uint32_t node, uint64_t rin
 		stop_if_stale(engine);
 	} else if (!membership_is_member(engine->membership, node)) {
 		add(engine, node, ring ? ring : last_quorate_ring(engine));
-		nodelist_add(&engine->seen_fenced, node);
+		(void)nodes_set(&engine->nodes, node, NODE_SEEN_FENCED);
 	}
 }
 
@@ -118,26 +141,20 @@ void fenced_hear(struct engine *engine, uint32_t origin, const struct wire_op *o
 	else if (op->kind == OP_WAS_FENCED && engine->settings.fencing)
 		hear_reminder(engine, op->node, op->ring);
 	else if (op->kind == OP_PRESENT)
-		nodelist_drop(&engine->seen_fenced, origin);
+		(void)nodes_clear(&engine->nodes, origin, NODE_SEEN_FENCED);
 }
 
 void fenced_lost_track(struct engine *engine)
 {
-	engine->seen_fenced.count = 0;
-}
-
-bool fenced_since(const struct engine *engine, uint32_t node, uint64_t ring)
-{
-	for (uint32_t i = 0; i < engine->fencings.count; i++)
-		if (engine->fencings.entries[i].node == node)
-			return engine->fencings.entries[i].ring >= ring;
-	return false;
+	nodes_assign(&engine->nodes, NODE_SEEN_FENCED, NULL, 0);
 }
 
 void fenced_tell(struct engine *engine)
 {
-	for (uint32_t i = 0; i < engine->fencings.count; i++) {
-		const struct fencing *fencing = &engine->fencings.entries[i];
+	const struct fencings list = list_fencings(engine);
+
+	for (uint32_t i = 0; i < list.count; i++) {
+		const struct fencing *fencing = &list.entries[i];
 		struct wire_op op = {
 			.kind = OP_WAS_FENCED, .node = fencing->node, .ring = fencing->ring};
 
@@ -151,16 +168,17 @@ void fenced_tell(struct engine *engine)
  */
 void fenced_tell_joiner(struct engine *engine)
 {
+	const struct nodelist seen = nodes_list(&engine->nodes, NODE_SEEN_FENCED, NODE_UNFENCED);
+
 	fenced_tell(engine);
 	if (!node_some_cannot_read(engine, OP_WAS_FENCED))
 		return;
-	for (uint32_t i = 0; i < engine->seen_fenced.count; i++) {
-		uint32_t node = engine->seen_fenced.nodes[i];
+	for (uint32_t i = 0; i < seen.count; i++) {
+		uint32_t node = seen.nodes[i];
 
 		if (membership_is_member(engine->membership, node) &&
 		    !replica_is_present(engine->replica, node) &&
-		    !replica_awaits_fencing(engine->replica, node) &&
-		    !nodelist_has(&engine->unfenced, node))
+		    !replica_awaits_fencing(engine->replica, node))
 			node_send(engine, NULL, &(struct wire_op){.kind = OP_FENCED, .node = node});
 	}
 }
@@ -168,6 +186,7 @@ void fenced_tell_joiner(struct engine *engine)
 /* A majority has a node in common with any that has fenced this one. Nodes that never ran clogd are not waited for. */
 bool fenced_awaits_daemons(const struct engine *engine)
 {
+	const struct nodelist ring = nodes_list(&engine->nodes, NODE_IN_RING, 0);
 	uint32_t heard = 0;
 	bool any_unheard = false;
 
@@ -175,13 +194,13 @@ bool fenced_awaits_daemons(const struct engine *engine)
 	    !engine->serving_ring || engine->serving_ring == engine->quorum_ring ||
 	    !has_used_any_mirror(engine) || PLANTED(FOUND_FENCED))
 		return false;
-	for (size_t i = 0; i < engine->cluster_node_count; i++) {
-		uint32_t node = engine->cluster_nodes[i];
+	for (uint32_t i = 0; i < ring.count; i++) {
+		uint32_t node = ring.nodes[i];
 
 		if (replica_is_present(engine->replica, node) ||
 		    membership_vouches(engine->membership, node))
 			heard++;
-		else if (nodelist_has(&engine->met, node))
+		else if (nodes_has(&engine->nodes, node, NODE_KNOWN))
 			any_unheard = true;
 	}
 	return any_unheard && !node_is_majority(engine, heard);
@@ -189,10 +208,12 @@ bool fenced_awaits_daemons(const struct engine *engine)
 
 void fenced_drop_returned(struct engine *engine)
 {
-	for (uint32_t i = engine->fencings.count; i-- > 0;)
-		if (replica_is_present(engine->replica, engine->fencings.entries[i].node) &&
-		    fencings_drop(&engine->fencings, engine->fencings.entries[i].node))
-			keep(engine);
+	const struct nodelist fenced = nodes_list(&engine->nodes, NODE_FENCED, 0);
+
+	for (uint32_t i = 0; i < fenced.count; i++)
+		if (replica_is_present(engine->replica, fenced.nodes[i]) &&
+		    nodes_clear(&engine->nodes, fenced.nodes[i], NODE_FENCED))
+			save(engine);
 }
 
 void fenced_note_serving(struct engine *engine)

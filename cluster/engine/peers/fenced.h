@@ -17,6 +17,7 @@
 #include "cluster/state/wire/wire.h"
 
 struct engine;
+struct saved;
 
 /* Tells all daemons that this node has been told of a fencing. 0; -EAGAIN: this daemon has not joined them yet. */
 int fenced_confirm(struct engine *engine, uint32_t node);
@@ -29,8 +30,8 @@ enum wire_op_kind fenced_judge_confirmation(struct engine *engine, uint32_t orig
 void fenced_hear(struct engine *engine, uint32_t origin, const struct wire_op *op);
 /* This daemon's state is replaced, so it may have missed operations. */
 void fenced_lost_track(struct engine *engine);
-/* That node is known to have been fenced in that ring of Corosync, or a later one. */
-bool fenced_since(const struct engine *engine, uint32_t node, uint64_t ring);
+/* SAVED_FENCINGS of an earlier daemon. */
+void fenced_recall(struct engine *engine, const struct saved *saved);
 /* This daemon has got the state. */
 void fenced_tell(struct engine *engine);
 /* Another daemon is about to get the state from this one. */

@@ -28,7 +28,7 @@ uint64_t housekeeping_deadline(const struct engine *engine)
 {
 	bool needed = engine->logs || replica_log_count(engine->replica) > 0 ||
 		      replica_is_unproven(engine->replica) || engine->reconnect_count > 0 ||
-		      old_writes_nodes(engine)->count > 0 ||
+		      nodes_count(&engine->nodes, NODE_OLD_WRITES) > 0 ||
 		      (membership_applies_ops(engine->membership) &&
 		       !replica_is_present(engine->replica, engine->settings.node));
 
@@ -132,16 +132,19 @@ static void wake_own_kernel(struct engine *engine)
 static void prove_state(struct engine *engine)
 {
 	struct wire_op op = {.kind = OP_FOUNDED};
+	struct nodelist writers;
+	struct nodelist ring;
 
 	if (engine->quorum != QUORUM_YES || !membership_is_server(engine->membership) ||
 	    !replica_is_unproven(engine->replica) || fenced_awaits_daemons(engine))
 		return;
-	op.regions = memory_new(VIEW_NODES_MAX, sizeof(uint32_t));
-	op.region_count = peers_strangers(engine, op.regions);
+	writers = peers_list_possible_writers(engine);
+	op.regions = memory_copy(writers.nodes, sizeof(writers.nodes));
+	op.region_count = writers.count;
 	op.doubtful = split_brain_was_possible(engine);
-	for (size_t i = 0; i < engine->cluster_node_count; i++)
-		op.doubtful = op.doubtful ||
-			      !membership_vouches(engine->membership, engine->cluster_nodes[i]);
+	ring = nodes_list(&engine->nodes, NODE_IN_RING, 0);
+	for (uint32_t i = 0; i < ring.count; i++)
+		op.doubtful = op.doubtful || !membership_vouches(engine->membership, ring.nodes[i]);
 	node_send(engine, NULL, &op);
 }
 

@@ -3,11 +3,6 @@
 
 #include "cluster/engine/node/node.h"
 
-const struct nodelist *old_writes_nodes(const struct engine *engine)
-{
-	return &engine->old_writes;
-}
-
 static void tell(struct engine *engine, uint32_t node, bool pending)
 {
 	node_send(engine, NULL,
@@ -19,25 +14,27 @@ void old_writes_follow(struct engine *engine)
 	bool pending =
 		engine->ports.has_old_writes && engine->ports.has_old_writes(engine->ports.context);
 
-	if (pending != nodelist_has(&engine->old_writes, engine->settings.node))
+	if (pending != nodes_has(&engine->nodes, engine->settings.node, NODE_OLD_WRITES))
 		tell(engine, engine->settings.node, pending);
 }
 
 void old_writes_hear(struct engine *engine, const struct wire_op *op)
 {
 	if (op->kind == OP_OLD_WRITES && op->pending)
-		nodelist_add(&engine->old_writes, op->node);
+		(void)nodes_set(&engine->nodes, op->node, NODE_OLD_WRITES);
 	else if (op->kind == OP_OLD_WRITES || (op->kind == OP_FENCED && engine->settings.fencing))
-		nodelist_drop(&engine->old_writes, op->node);
+		(void)nodes_clear(&engine->nodes, op->node, NODE_OLD_WRITES);
 }
 
 void old_writes_tell_joiner(struct engine *engine)
 {
-	for (uint32_t i = 0; i < engine->old_writes.count; i++)
-		tell(engine, engine->old_writes.nodes[i], true);
+	const struct nodelist writers = nodes_list(&engine->nodes, NODE_OLD_WRITES, 0);
+
+	for (uint32_t i = 0; i < writers.count; i++)
+		tell(engine, writers.nodes[i], true);
 }
 
 void old_writes_forget(struct engine *engine)
 {
-	engine->old_writes = (struct nodelist){0};
+	nodes_assign(&engine->nodes, NODE_OLD_WRITES, NULL, 0);
 }

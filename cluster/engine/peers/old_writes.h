@@ -8,11 +8,8 @@
 #define CLOGD_CLUSTER_OLD_WRITES_H
 
 struct engine;
-struct nodelist;
 struct wire_op;
 
-/* The nodes that have such writes under way. Borrowed. */
-const struct nodelist *old_writes_nodes(const struct engine *engine);
 /* Corrects what the daemons believe of this node. */
 void old_writes_follow(struct engine *engine);
 /* For each operation that concerns no single log. */

@@ -167,28 +167,30 @@ void peers_expect_again(struct engine *engine)
 		peers->recalled = true;
 }
 
-/* --- nodes that were met --- */
+/* --- known nodes --- */
 
-void peers_recall_met(struct engine *engine, const uint32_t *nodes, size_t count)
+void peers_recall_known(struct engine *engine, const uint32_t *nodes, size_t count)
 {
 	for (size_t i = 0; i < count; i++)
 		if (nodes[i] != 0)
-			nodelist_add(&engine->met, nodes[i]);
+			(void)nodes_set(&engine->nodes, nodes[i], NODE_KNOWN);
 }
 
-static void keep_met(const struct engine *engine)
+static void save_known(const struct engine *engine)
 {
-	node_save(engine, (struct saved){SAVED_KNOWN_NODES, .numbers = engine->met.nodes,
-					 .count = engine->met.count});
+	const struct nodelist known = nodes_list(&engine->nodes, NODE_KNOWN, 0);
+
+	node_save(engine,
+		  (struct saved){SAVED_KNOWN_NODES, .numbers = known.nodes, .count = known.count});
 }
 
 void peers_meet(struct engine *engine, const uint32_t *nodes, size_t count)
 {
-	uint32_t before = engine->met.count;
+	uint32_t before = nodes_count(&engine->nodes, NODE_KNOWN);
 
-	peers_recall_met(engine, nodes, count);
-	if (engine->met.count > before)
-		keep_met(engine);
+	peers_recall_known(engine, nodes, count);
+	if (nodes_count(&engine->nodes, NODE_KNOWN) > before)
+		save_known(engine);
 }
 
 void peers_add_members(struct engine *engine)
@@ -199,63 +201,45 @@ void peers_add_members(struct engine *engine)
 	peers_meet(engine, members, count);
 }
 
-uint32_t peers_strangers(const struct engine *engine, uint32_t nodes[VIEW_NODES_MAX])
+static bool may_write(const struct engine *engine, const struct node_row *row)
 {
-	uint32_t count = 0;
-
-	for (uint32_t i = 0; i < engine->met.count; i++) {
-		uint32_t node = engine->met.nodes[i];
-
-		/* Not in the cluster, it is gone; where there is fencing it may live until it is fenced. */
-		if (engine->settings.fencing || node_sees(engine, node))
-			nodes[count++] = node;
-	}
 	/* A fenced node that is up again may have had a daemon since, while none ran here. */
-	for (uint32_t i = 0; i < engine->fencings.count && count < VIEW_NODES_MAX; i++) {
-		uint32_t node = engine->fencings.entries[i].node;
+	if (row->flags & NODE_IN_RING)
+		return row->flags & (NODE_KNOWN | NODE_FENCED);
+	/* Without fencing it counts as dead. With it, it may even have got a daemon that none here has seen. */
+	return engine->settings.fencing && (row->flags & (NODE_KNOWN | NODE_MAY_RUN));
+}
 
-		if (node_sees(engine, node) && !nodelist_has(&engine->met, node))
-			nodes[count++] = node;
-	}
-	/* These may have got a daemon that none here has met. */
-	for (uint32_t i = 0; i < engine->heard.count && count < VIEW_NODES_MAX; i++) {
-		uint32_t node = engine->heard.nodes[i];
+struct nodelist peers_list_possible_writers(const struct engine *engine)
+{
+	struct nodelist writers = {0};
 
-		if (engine->settings.fencing && !node_sees(engine, node) &&
-		    !nodelist_has(&engine->met, node))
-			nodes[count++] = node;
-	}
-	return count;
+	for (uint32_t i = 0; i < engine->nodes.row_count; i++)
+		if (may_write(engine, &engine->nodes.rows[i]))
+			nodelist_add(&writers, engine->nodes.rows[i].id);
+	return writers;
 }
 
 void peers_fenced(struct engine *engine, uint32_t node)
 {
-	uint32_t before = engine->met.count;
-
 	split_brain_fenced(engine, node);
-	nodelist_drop(&engine->met, node);
-	if (engine->met.count < before)
-		keep_met(engine);
-}
-
-static void add_unconfigured(const struct engine *engine, const struct nodelist *gone,
-			     struct nodelist *nodes)
-{
-	for (uint32_t i = 0; i < gone->count; i++)
-		if (!node_is_configured(engine, gone->nodes[i]) &&
-		    !node_sees(engine, gone->nodes[i]))
-			nodelist_add(nodes, gone->nodes[i]);
+	if (nodes_clear(&engine->nodes, node, NODE_KNOWN))
+		save_known(engine);
 }
 
 struct nodelist peers_list_removed(const struct engine *engine)
 {
 	struct nodelist removed = {0};
-	struct nodelist involved = engine->unfenced;
+	struct nodelist involved = {0};
+	struct nodelist gone;
 
 	if (node_is_frozen(engine) || !membership_is_live(engine->membership))
 		return removed;
-	add_unconfigured(engine, &engine->departed, &removed);
-	add_unconfigured(engine, &engine->seen_fenced, &removed);
+	gone = nodes_list(&engine->nodes, NODE_DAEMON_ENDED | NODE_SEEN_FENCED,
+			  NODE_IN_RING | NODE_UNFENCED);
+	for (uint32_t i = 0; i < gone.count; i++)
+		if (!node_is_configured(engine, gone.nodes[i]))
+			nodelist_add(&removed, gone.nodes[i]);
 	if (removed.count > 0)
 		replica_collect_nodes(engine->replica, &involved);
 	for (uint32_t i = 0; i < involved.count; i++)

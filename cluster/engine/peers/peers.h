@@ -14,7 +14,7 @@ struct regionlog;
 
 /* What an earlier daemon of this node kept: a log's nodes, and those that it ever met. */
 void peers_recall(struct engine *engine, const char *uuid, const uint32_t *nodes, size_t count);
-void peers_recall_met(struct engine *engine, const uint32_t *nodes, size_t count);
+void peers_recall_known(struct engine *engine, const uint32_t *nodes, size_t count);
 /* An earlier daemon has kept this node as attached to some log, and the cluster has not been told yet. */
 bool peers_was_attached(const struct engine *engine);
 /* The nodes that are attached to the log may have changed: has them kept for the next daemon. */
@@ -34,13 +34,13 @@ void peers_deny_death(struct engine *engine);
 void peers_expected(struct engine *engine, const char *uuid);
 /* The state that was told is replaced: the next one has to be told again. */
 void peers_expect_again(struct engine *engine);
-/* Nodes that run clogd or did, and may live: their kernels may hold marks. Returns how many. */
-uint32_t peers_strangers(const struct engine *engine, uint32_t nodes[VIEW_NODES_MAX]);
-/* These run clogd, or did: has them kept as nodes that were met. */
+/* The nodes whose kernels may hold marks, for all that this daemon knows. */
+struct nodelist peers_list_possible_writers(const struct engine *engine);
+/* These run clogd, or did: they get NODE_KNOWN. */
 void peers_meet(struct engine *engine, const uint32_t *nodes, size_t count);
 /* The same for all members of the group. */
 void peers_add_members(struct engine *engine);
-/* A fenced or removed node holds no marks: it does not count as met until it joins again. */
+/* A fenced or removed node holds no marks: it does not count as known until it joins again. */
 void peers_fenced(struct engine *engine, uint32_t node);
 /*
  * The nodes that have left the cluster for good: this daemon has seen them stop clogd or be fenced, they have left nothing to

@@ -3,7 +3,6 @@
 
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/node/reports.h"
-#include "cluster/engine/peers/unfenced.h"
 #include "common/planted.h"
 
 /*
@@ -16,25 +15,37 @@ void split_brain_view(struct engine *engine, const struct view *view)
 		enum view_change change = view->changes[i].change;
 
 		if (change == VIEW_LEFT || change == VIEW_PROCDOWN)
-			nodelist_add(&engine->departed, view->changes[i].node);
+			(void)nodes_set(&engine->nodes, view->changes[i].node, NODE_DAEMON_ENDED);
 		else
-			nodelist_drop(&engine->departed, view->changes[i].node);
+			(void)nodes_clear(&engine->nodes, view->changes[i].node, NODE_DAEMON_ENDED);
 	}
 }
 
-static void hear(struct engine *engine, const uint32_t *nodes, size_t count)
+void split_brain_disconnected(struct engine *engine)
 {
-	for (size_t i = 0; i < count; i++)
-		if (nodes[i] != engine->settings.node)
-			nodelist_add(&engine->heard, nodes[i]);
+	nodes_assign(&engine->nodes, NODE_DAEMON_ENDED, NULL, 0);
 }
 
-static void keep_heard(const struct engine *engine)
+static void note_running(struct engine *engine, const uint32_t *nodes, size_t count)
 {
+	for (size_t i = 0; i < count; i++)
+		if (nodes[i] && nodes[i] != engine->settings.node)
+			(void)nodes_set(&engine->nodes, nodes[i], NODE_MAY_RUN);
+}
+
+void split_brain_recall(struct engine *engine, const struct saved *saved)
+{
+	engine->watched_ring = saved->value;
+	note_running(engine, saved->numbers, saved->count);
+}
+
+static void save_running(const struct engine *engine)
+{
+	const struct nodelist running = nodes_list(&engine->nodes, NODE_MAY_RUN, 0);
+
 	if (engine->settings.fencing)
-		node_save(engine, (struct saved){SAVED_HEARD, .value = engine->heard_ring,
-						 .numbers = engine->heard.nodes,
-						 .count = engine->heard.count});
+		node_save(engine, (struct saved){SAVED_HEARD, .value = engine->watched_ring,
+						 .numbers = running.nodes, .count = running.count});
 }
 
 /*
@@ -43,7 +54,7 @@ static void keep_heard(const struct engine *engine)
  */
 static bool may_have_missed_nodes(const struct engine *engine, uint64_t ring)
 {
-	return engine->cluster_node_count == 0 && ring != engine->heard_ring &&
+	return node_ring_size(engine) == 0 && ring != engine->watched_ring &&
 	       (engine->settings.minority_may_be_quorate || engine->settings.half_may_be_quorate);
 }
 
@@ -53,41 +64,32 @@ void split_brain_add_nodes(struct engine *engine, uint64_t ring, const uint32_t 
 {
 	for (size_t i = 0; i < count; i++)
 		if (!node_sees(engine, nodes[i]))
-			nodelist_drop(&engine->departed, nodes[i]);
+			(void)nodes_clear(&engine->nodes, nodes[i], NODE_DAEMON_ENDED);
 	if (count == 0)
 		return;
 	if (may_have_missed_nodes(engine, ring))
-		hear(engine, engine->settings.configured.nodes, engine->settings.configured.count);
-	hear(engine, nodes, count);
-	engine->heard_ring = ring;
-	keep_heard(engine);
+		note_running(engine, engine->settings.configured.nodes,
+			     engine->settings.configured.count);
+	note_running(engine, nodes, count);
+	engine->watched_ring = ring;
+	save_running(engine);
 }
 
 void split_brain_fenced(struct engine *engine, uint32_t node)
 {
-	nodelist_drop(&engine->heard, node);
-	keep_heard(engine);
-}
-
-static void add_absent(const struct engine *engine, const struct nodelist *known,
-		       struct nodelist *other_half)
-{
-	for (uint32_t i = 0; i < known->count; i++)
-		if (node_may_be_partitioned(engine, known->nodes[i]))
-			nodelist_add(other_half, known->nodes[i]);
+	(void)nodes_clear(&engine->nodes, node, NODE_MAY_RUN);
+	save_running(engine);
 }
 
 struct nodelist split_brain_other_half(const struct engine *engine)
 {
-	struct nodelist other_half = {0};
+	struct nodelist absent;
 
 	if (!engine->settings.fencing || engine->quorum_said != QUORUM_YES)
-		return other_half;
-	add_absent(engine, &engine->met, &other_half);
-	add_absent(engine, &engine->heard, &other_half);
-	if (other_half.count < engine->cluster_node_count)
-		other_half.count = 0;
-	return other_half;
+		return (struct nodelist){0};
+	absent = nodes_list(&engine->nodes, NODE_KNOWN | NODE_MAY_RUN,
+			    NODE_IN_RING | NODE_DAEMON_ENDED);
+	return absent.count < node_ring_size(engine) ? (struct nodelist){0} : absent;
 }
 
 /*
@@ -102,10 +104,10 @@ bool split_brain_was_possible(const struct engine *engine)
 	if (PLANTED(TRUST_FEW))
 		return false;
 	if (engine->settings.fencing)
-		return missing > engine->cluster_node_count ||
-		       (missing == engine->cluster_node_count &&
+		return missing > node_ring_size(engine) ||
+		       (missing == node_ring_size(engine) &&
 			membership_lost_quorum(engine->membership));
-	return missing >= engine->cluster_node_count ||
+	return missing >= node_ring_size(engine) ||
 	       membership_majority_lost_quorum(engine->membership);
 }
 
@@ -113,7 +115,7 @@ bool split_brain_was_possible(const struct engine *engine)
 bool split_brain_awaits_fencing(const struct engine *engine, uint32_t node)
 {
 	const struct nodelist other_half = split_brain_other_half(engine);
-	bool may_read = nodelist_has(unfenced_nodes(engine), node);
+	bool may_read = nodes_has(&engine->nodes, node, NODE_UNFENCED);
 
 	if (node_sees(engine, node))
 		return (may_read || replica_went_down(engine->replica, node)) &&
@@ -130,11 +132,12 @@ static enum quorum certain(const struct engine *engine)
 /* True: the node was frozen and is not any more. */
 static bool take(struct engine *engine)
 {
+	const struct nodelist ring = nodes_list(&engine->nodes, NODE_IN_RING, 0);
 	bool was_frozen = node_is_frozen(engine);
 
 	engine->quorum = certain(engine);
-	membership_quorum(engine->membership, engine->quorum, engine->quorum_ring,
-			  engine->cluster_nodes, engine->cluster_node_count);
+	membership_quorum(engine->membership, engine->quorum, engine->quorum_ring, ring.nodes,
+			  ring.count);
 	if (!was_frozen || node_is_frozen(engine))
 		return false;
 	reports_thawed(engine);

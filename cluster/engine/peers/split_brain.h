@@ -14,6 +14,7 @@
 #include "cluster/state/nodelist.h"
 
 struct engine;
+struct saved;
 
 /*
  * The known nodes that are absent and may be quorate too. Empty unless they are at least as many as those that are here.
@@ -21,9 +22,13 @@ struct engine;
 struct nodelist split_brain_other_half(const struct engine *engine);
 /* Notes whose daemons ended in this view. To be called before the view changes anything else. */
 void split_brain_view(struct engine *engine, const struct view *view);
-/* Quorum has named these nodes. To be called before engine->cluster_nodes has them, for it compares. */
+/* Quorum has named these nodes. To be called before they get NODE_IN_RING, for it compares. */
 void split_brain_add_nodes(struct engine *engine, uint64_t ring, const uint32_t *nodes,
 			   size_t count);
+/* Corosync is gone, so daemons may start without this one seeing it. */
+void split_brain_disconnected(struct engine *engine);
+/* SAVED_HEARD of an earlier daemon. */
+void split_brain_recall(struct engine *engine, const struct saved *saved);
 void split_brain_fenced(struct engine *engine, uint32_t node);
 /*
  * After quorum has returned: whether other nodes may have been quorate meanwhile, without any of those that are here. Two

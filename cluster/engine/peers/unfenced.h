@@ -18,9 +18,9 @@ struct engine;
 struct mirror_record;
 struct wire_op;
 
-/* Borrowed. Always empty without fencing. */
-const struct nodelist *unfenced_nodes(const struct engine *engine);
-/* The same. Without fencing: all nodes that are missing and whose daemon is not known to have ended. */
+/* Some node has NODE_UNFENCED. */
+bool unfenced_any(const struct engine *engine);
+/* Those nodes. Without fencing: all nodes that are missing and whose daemon is not known to have ended. */
 struct nodelist unfenced_may_run(const struct engine *engine);
 /* Whether the record's legs must wait for one of them, because they are others than those that were used last. */
 bool unfenced_hold_up(const struct engine *engine, const struct mirror_record *record);

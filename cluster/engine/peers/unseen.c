@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "cluster/engine/node/node.h"
-#include "cluster/engine/peers/fenced.h"
 #include "cluster/engine/peers/peers.h"
 #include "cluster/state/replica/attendance.h"
 #include "common/disklog.h"
@@ -18,13 +17,13 @@ void unseen_note_on_log(const struct engine *engine, const struct regionlog *sta
 {
 	struct disklog_nodes note = {.lineage = replica_lineage(engine->replica),
 				     .ring = engine->quorum_ring};
-	struct nodelist nodes = {0};
+	struct nodelist nodes = nodes_list(&engine->nodes, NODE_KNOWN, 0);
 
-	/* A node stays among those that were met if it was fenced while this daemon was down. */
-	for (uint32_t i = 0; i < engine->met.count; i++)
-		if (membership_is_member(engine->membership, engine->met.nodes[i]) ||
-		    !fenced_since(engine, engine->met.nodes[i], 0))
-			nodelist_add(&nodes, engine->met.nodes[i]);
+	/* A node stays known if it was fenced while this daemon was down. */
+	for (uint32_t i = nodes.count; i-- > 0;)
+		if (nodes_has(&engine->nodes, nodes.nodes[i], NODE_FENCED) &&
+		    !membership_is_member(engine->membership, nodes.nodes[i]))
+			nodelist_drop(&nodes, nodes.nodes[i]);
 	for (size_t i = 0; i < state->node_count; i++)
 		nodelist_add(&nodes, state->nodes[i].node);
 	note.count = nodes.count;
@@ -36,7 +35,8 @@ void unseen_note_on_log(const struct engine *engine, const struct regionlog *sta
 static bool may_run(const struct engine *engine, uint32_t node, uint64_t since_ring)
 {
 	/* The numbers of two rings without a common node do not tell which was first. */
-	if (nodelist_has(&engine->seen_fenced, node) || fenced_since(engine, node, since_ring))
+	if (nodes_has(&engine->nodes, node, NODE_SEEN_FENCED) ||
+	    nodes_fenced_since(&engine->nodes, node, since_ring))
 		return false;
 	return node_sees(engine, node) ||
 	       (engine->settings.fencing && nodelist_has(&engine->settings.configured, node));
@@ -52,7 +52,8 @@ static void suspect(struct engine *engine, const char *uuid, const struct nodeli
 	for (uint32_t i = 0; i < nodes->count && !PLANTED(FORGET_UNSEEN); i++) {
 		uint32_t node = nodes->nodes[i];
 
-		if (node == engine->settings.node || nodelist_has(&engine->reported, node) ||
+		if (node == engine->settings.node ||
+		    nodes_has(&engine->nodes, node, NODE_REPORTED) ||
 		    attendance_is_stranger(replica_attendance(engine->replica), node) ||
 		    !may_run(engine, node, since_ring))
 			continue;
@@ -61,7 +62,7 @@ static void suspect(struct engine *engine, const char *uuid, const struct nodeli
 			    node_log_name(uuid), why, node);
 		nodelist_add(&unseen, node);
 		if (!node_some_cannot_read(engine, OP_UNSEEN))
-			nodelist_add(&engine->suspected, node);
+			(void)nodes_set(&engine->nodes, node, NODE_SUSPECTED);
 	}
 	if (unseen.count == 0)
 		return;
@@ -95,27 +96,30 @@ void unseen_start_without_log(struct engine *engine, const char *uuid, const str
 
 struct nodelist unseen_list_unreported(const struct engine *engine)
 {
+	const struct nodelist suspected = nodes_list(&engine->nodes, NODE_SUSPECTED, 0);
 	struct nodelist nodes = replica_attendance(engine->replica)->strangers;
 
-	for (uint32_t i = 0; i < engine->suspected.count; i++)
-		nodelist_add(&nodes, engine->suspected.nodes[i]);
+	for (uint32_t i = 0; i < suspected.count; i++)
+		nodelist_add(&nodes, suspected.nodes[i]);
 	return nodes;
 }
 
 void unseen_hear(struct engine *engine, uint32_t origin, const struct wire_op *op)
 {
 	if (op->kind == OP_PRESENT) {
-		nodelist_add(&engine->reported, origin);
-		nodelist_drop(&engine->suspected, origin);
+		(void)nodes_set(&engine->nodes, origin, NODE_REPORTED);
+		(void)nodes_clear(&engine->nodes, origin, NODE_SUSPECTED);
 	} else if (op->kind == OP_UNSEEN) {
 		peers_meet(engine, op->regions, op->region_count);
 		for (uint32_t i = 0; i < op->region_count; i++)
-			nodelist_drop(&engine->suspected, op->regions[i]);
+			(void)nodes_clear(&engine->nodes, op->regions[i], NODE_SUSPECTED);
 	}
 }
 
 void unseen_follow_state(struct engine *engine)
 {
-	engine->reported = replica_attendance(engine->replica)->present;
-	engine->suspected = (struct nodelist){0};
+	const struct nodelist *present = &replica_attendance(engine->replica)->present;
+
+	nodes_assign(&engine->nodes, NODE_REPORTED, present->nodes, present->count);
+	nodes_assign(&engine->nodes, NODE_SUSPECTED, NULL, 0);
 }

@@ -24,14 +24,17 @@
 
 /* --- messages --- */
 
+/* The nodes that remember using the mirror, and whose files can be trusted. */
 static uint32_t count_users(const struct process *process)
 {
 	uint32_t count = 0;
 
-	for (uint32_t id = 1; id <= process->world->settings.node_count; id++)
-		count += process->world->nodes[id]
-				 ->saved.of[SAVED_DEVICES][process->mirror->index]
-				 .size > 0;
+	for (uint32_t id = 1; id <= process->world->settings.node_count; id++) {
+		const struct node *node = process->world->nodes[id];
+
+		count += node->saved.of[SAVED_DEVICES][process->mirror->index].size > 0 &&
+			 !(process->mirror->labels->unsaved & NODE_BIT(id));
+	}
 	return count;
 }
 
