@@ -351,24 +351,26 @@ void engine_disk_done(struct engine *engine, uint64_t now_ms, const struct disk_
 	finish(engine);
 }
 
-void engine_device_cycled(struct engine *engine, uint64_t now_ms, const char *uuid, int result)
+static void pass_on_answer(struct engine *engine, const char *uuid, enum device_change_kind kind,
+			   int result)
 {
 	struct locallog *log = locallog_find(engine, uuid);
 
-	arrive(engine, now_ms);
-	/* One without a table only has requests that wait. */
-	if (log && log->instances)
+	if (device_change_is_lasting(kind))
+		outdated_answered(engine, uuid, result);
+	else if (log && log->instances) /* a log without a table only has requests that wait */
 		recovery_cycled(engine, log, result);
 	else if (result == DEVICE_GONE)
 		peers_device_gone(engine, uuid);
-	finish_all(engine);
 }
 
-void engine_device_suspended(struct engine *engine, uint64_t now_ms, const char *uuid, int result)
+void engine_device_changed(struct engine *engine, uint64_t now_ms, const char *uuid,
+			   enum device_change_kind kind, int result)
 {
 	arrive(engine, now_ms);
-	outdated_answered(engine, uuid, result);
-	finish(engine);
+	if (reconciler_device_changed(engine, uuid, kind))
+		pass_on_answer(engine, uuid, kind, result);
+	finish_all(engine);
 }
 
 void engine_legs_flushed(struct engine *engine, uint64_t now_ms, const char *uuid, uint64_t serial,

@@ -58,12 +58,12 @@ void engine_arrived(struct engine *engine, uint64_t ring, const uint32_t *nodes,
 void engine_reconfigure(struct engine *engine, uint64_t now_ms, const struct group_votes *votes);
 void engine_disconnected(struct engine *engine, uint64_t now_ms);
 void engine_disk_done(struct engine *engine, uint64_t now_ms, const struct disk_result *result);
-void engine_device_cycled(struct engine *engine, uint64_t now_ms, const char *uuid, int result);
 /*
- * Answer of suspend_device: 0; DEVICE_GONE: no device has that table; -EBUSY: somebody else changes it; -EPERM and -EOPNOTSUPP: it
- * must not be suspended, for the system runs from it, or a leg is not in use; or another negative errno.
+ * Answer of change_device: 0; DEVICE_GONE; -EBUSY: somebody else has suspended the device or loaded a table; or another negative
+ * errno. DEVICE_SUSPEND is refused with -EPERM if the system runs from the device, and with -EOPNOTSUPP if the mirror is split.
  */
-void engine_device_suspended(struct engine *engine, uint64_t now_ms, const char *uuid, int result);
+void engine_device_changed(struct engine *engine, uint64_t now_ms, const char *uuid,
+			   enum device_change_kind kind, int result);
 /* Answer of flush_legs: 0, LEGS_WITHOUT_CACHE, or a negative errno. */
 void engine_legs_flushed(struct engine *engine, uint64_t now_ms, const char *uuid, uint64_t serial,
 			 int result);

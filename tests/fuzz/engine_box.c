@@ -108,6 +108,12 @@ static void port_device(void *context, const char *uuid)
 	assert(uuid[0] != '\0');
 }
 
+static void port_change_device(void *context, const char *uuid, struct device_change change)
+{
+	(void)change;
+	port_device(context, uuid);
+}
+
 static void port_report(void *context, enum report_level level, const char *text)
 {
 	(void)context;
@@ -140,7 +146,7 @@ struct box *box_new(uint32_t node)
 		.reply = port_reply,
 		.send = port_send,
 		.disk = port_disk,
-		.cycle_device = port_device,
+		.change_device = port_change_device,
 		.wake_device = port_device,
 		.report = port_report,
 		.save = port_save,

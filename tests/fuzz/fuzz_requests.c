@@ -132,8 +132,8 @@ static void other_input(struct kernel *kernel, struct bytes_reader *reader, uint
 		box_complete(box, detail & 1, detail & 2 ? -EIO : -ENXIO);
 		break;
 	case 3:
-		engine_device_cycled(box->engine, box->now_ms, uuids[detail % 3],
-				     detail & 4 ? -EBUSY : 0);
+		engine_device_changed(box->engine, box->now_ms, uuids[detail % 3],
+				      DEVICE_SUSPEND_RESUME, detail & 4 ? -EBUSY : 0);
 		break;
 	case 4:
 		box_quorum(box, (enum quorum)(detail % 3));

@@ -37,20 +37,18 @@ static void port_disk(void *context, const struct disk_job *job)
 	harness_disk_submit(context, job);
 }
 
-static void port_cycle_device(void *context, const char *uuid)
+void harness_change_device(void *context, const char *uuid, struct device_change change)
 {
 	struct harness_node *node = context;
 
-	node->cycles++;
-	strcpy(node->cycle_uuid, uuid);
-}
-
-static void port_renew_device(void *context, const char *uuid)
-{
-	struct harness_node *node = context;
-
-	(void)uuid;
-	node->renewals++;
+	node->is_changing = true;
+	node->change = change.kind;
+	if (change.kind == DEVICE_RELOAD) {
+		node->renewals++;
+	} else if (change.kind == DEVICE_SUSPEND_RESUME) {
+		node->cycles++;
+		strcpy(node->cycle_uuid, uuid);
+	}
 }
 
 static void port_wake_device(void *context, const char *uuid)
@@ -299,8 +297,7 @@ void harness_start(struct harness *harness, uint32_t node)
 		.reply = port_reply,
 		.send = port_send,
 		.disk = port_disk,
-		.cycle_device = port_cycle_device,
-		.renew_device = port_renew_device,
+		.change_device = harness_change_device,
 		.wake_device = port_wake_device,
 		.report = port_report,
 		.watched = port_watched,
@@ -313,6 +310,7 @@ void harness_start(struct harness *harness, uint32_t node)
 	if (harness->add_ports)
 		harness->add_ports(&ports);
 	it->up = true;
+	it->is_changing = false;
 	settings.node = node;
 	settings.join_seed = 1000 * node + ++it->starts;
 	it->engine = engine_new(&settings, &ports, harness->now_ms);

@@ -47,6 +47,8 @@ struct harness_node {
 	size_t message_bytes;
 	char reports[4096]; /* lines for an operator; what is too much is left out */
 	/* Since the start. */
+	bool is_changing; /* the last change of a device has not been answered */
+	enum device_change_kind change;
 	unsigned int cycles, renewals, wakes, errors_reported;
 	char cycle_uuid[ULOG_UUID_SIZE];
 	unsigned int flushes; /* of the legs: asked for, and not answered */
@@ -221,7 +223,13 @@ void harness_mark_flush(struct harness *harness, uint32_t node, uint64_t luid, u
 void harness_clear(struct harness *harness, uint32_t node, uint64_t luid, uint64_t region);
 /* Asks for work until there is none and copies it all. Returns how many regions it copied. */
 uint64_t harness_recover(struct harness *harness, uint32_t node, uint64_t luid);
-/* What the daemon asked for with cycle_device. */
+/* The port that counts `cycles` and `renewals`. Nothing is answered by itself. */
+void harness_change_device(void *context, const char *uuid, struct device_change change);
+/* The helper for the change that is under way ends with this result. */
+void harness_end_change(struct harness *harness, uint32_t node, int result);
+/* A new daemon suspends and resumes a device to make its kernel reconnect. Ends that change, if it is under way. */
+void harness_end_wakeup(struct harness *harness, uint32_t node, int result);
+/* What the daemon asked for with DEVICE_SUSPEND_RESUME. */
 void harness_cycle(struct harness *harness, uint32_t node, uint64_t luid);
 /* A copy of the status of the log of `uuid`; only the plain values are good. False when there is none. */
 bool harness_status(struct harness *harness, uint32_t node, struct engine_log_status *status);

@@ -131,14 +131,30 @@ uint64_t harness_recover(struct harness *harness, uint32_t node, uint64_t luid)
 	return copied;
 }
 
+void harness_end_change(struct harness *harness, uint32_t node, int result)
+{
+	struct harness_node *own = harness_node(harness, node);
+
+	assert_true(own->is_changing);
+	own->is_changing = false;
+	engine_device_changed(own->engine, harness->now_ms, harness->uuid, own->change, result);
+	harness_run(harness);
+}
+
+void harness_end_wakeup(struct harness *harness, uint32_t node, int result)
+{
+	const struct harness_node *own = harness_node(harness, node);
+
+	if (own->engine && own->is_changing && own->change == DEVICE_SUSPEND_RESUME)
+		harness_end_change(harness, node, result);
+}
+
 void harness_cycle(struct harness *harness, uint32_t node, uint64_t luid)
 {
 	assert_string_equal(harness_node(harness, node)->cycle_uuid, harness->uuid);
 	harness_suspend(harness, node, luid);
 	harness_resume(harness, node, luid);
-	engine_device_cycled(harness_node(harness, node)->engine, harness->now_ms, harness->uuid,
-			     0);
-	harness_run(harness);
+	harness_end_change(harness, node, 0);
 }
 
 /* --- status --- */

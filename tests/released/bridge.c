@@ -209,6 +209,29 @@ static void port_prepare(void *context, const char *uuid, uint64_t serial,
 }
 #endif
 
+/* --- the releases have a port for each change of a device --- */
+
+#define CHANGE(...) \
+	ports_of(context)->change_device(context, uuid, (struct device_change){__VA_ARGS__})
+
+static void port_cycle_device(void *context, const char *uuid)
+{
+	CHANGE(.kind = DEVICE_SUSPEND_RESUME);
+}
+
+#if KNOWS_LEGS
+static void port_renew_device(void *context, const char *uuid)
+{
+	CHANGE(.kind = DEVICE_RELOAD);
+}
+
+static void port_suspend_device(void *context, const char *uuid, uint32_t devices_id,
+				bool suspended)
+{
+	CHANGE(suspended ? DEVICE_SUSPEND : DEVICE_RESUME, devices_id);
+}
+#endif
+
 /* --- the releases have a port and a call for each kind of saved state --- */
 
 #define SAVE(...) ports_of(context)->save(context, &(struct saved){__VA_ARGS__})
@@ -420,7 +443,7 @@ WRAP(bool, engine_recall, struct engine *engine, const struct saved *saved)
 #define SHARE_PORT(name) \
 	to.name = _Generic(from->name, __typeof__(to.name) : from->name, default : NULL);
 #define TRANSLATE_PORT(name) to.name = from->name ? port_##name : NULL
-#define SAVING_PORT(name)    to.name = port_##name;
+#define MERGED_PORT(name)    to.name = port_##name;
 #define CHECK_PORT(name)     assert(!to.name == !from->name);
 
 static struct released_engine_ports old_ports(const struct engine_ports *from)
@@ -428,7 +451,7 @@ static struct released_engine_ports old_ports(const struct engine_ports *from)
 	struct released_engine_ports to;
 
 	MEMBERS_OF_engine_ports(SHARE_PORT);
-	SAVING_PORTS(SAVING_PORT);
+	MERGED_PORTS(MERGED_PORT);
 	TRANSLATE_PORT(reply);
 	TRANSLATE_PORT(disk);
 	TRANSLATE_PORT(report);
@@ -522,7 +545,6 @@ WRAP(void, engine_free, struct engine *engine)
 		  (now_ms, uuid, result), (now_ms, uuid, OLD_RESULT(result)))
 
 FORWARD(void, engine_disconnected, (uint64_t now_ms), (now_ms))
-FORWARD_RESULT(engine_device_cycled)
 FORWARD(int, engine_fenced, (uint64_t now_ms, uint32_t node), (now_ms, node))
 FORWARD(void, engine_tick, (uint64_t now_ms), (now_ms))
 FORWARD(bool, engine_quiesce, (uint64_t now_ms), (now_ms))
@@ -535,6 +557,22 @@ TRANSLATE(void, engine_quorum,
 	  (uint64_t now_ms, enum quorum quorum, uint64_t ring, const uint32_t *nodes, size_t count),
 	  (now_ms, quorum, ring, nodes, count),
 	  (now_ms, (enum released_quorum)quorum, ring, nodes, count))
+
+WRAP(void, engine_device_changed, struct engine *engine, uint64_t now_ms, const char *uuid,
+     enum device_change_kind kind, int result)
+{
+	struct released *released = released_of(engine);
+
+	if (!released)
+		__real_engine_device_changed(engine, now_ms, uuid, kind, result);
+#if KNOWS_LEGS
+	else if (device_change_is_lasting(kind))
+		released_engine_device_suspended(released->engine, now_ms, uuid,
+						 OLD_RESULT(result));
+#endif
+	else
+		released_engine_device_cycled(released->engine, now_ms, uuid, OLD_RESULT(result));
+}
 
 WRAP(void, engine_view, struct engine *engine, uint64_t now_ms, const struct view *view)
 {
@@ -563,7 +601,6 @@ WRAP(void, engine_message, struct engine *engine, uint64_t now_ms, uint32_t node
 }
 
 #if KNOWS_LEGS
-FORWARD_RESULT(engine_device_suspended)
 FORWARD_RESULT(engine_errors_read)
 FORWARD_RESULT(engine_live_found)
 TRANSLATE(void, engine_legs_changed,

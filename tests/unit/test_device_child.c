@@ -122,7 +122,7 @@ int device_dm_clear(const struct device_entry *entry)
 
 static int cycle(const char *name, const char *typed, const char *busy)
 {
-	char *argv[] = {HELPER_CYCLE, "LVM-log", "253:1", "/nowhere", NULL};
+	char *argv[] = {HELPER_SUSPEND_RESUME, "LVM-log", "253:1", "/nowhere", NULL};
 
 	device = (struct device_state){0};
 	text_append(device.name, sizeof(device.name), "%s", name);

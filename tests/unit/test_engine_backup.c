@@ -293,8 +293,7 @@ static void it_ends_when_that_node_has_no_table(void **state)
 	harness_start(harness, 1);
 	harness_advance(harness, 1000);
 	assert_int_equal(backup(harness).region_count, REGIONS);
-	engine_device_cycled(harness_node(harness, 1)->engine, harness->now_ms, HARNESS_UUID,
-			     DEVICE_GONE);
+	harness_end_change(harness, 1, DEVICE_GONE);
 	harness_advance(harness, 30000);
 	assert_int_equal(backup(harness).region_count, 0);
 	harness_end(harness);

@@ -117,7 +117,7 @@ static void daemons_that_come_later_are_told(void **state)
 static void what_an_earlier_daemon_kept_is_told(void **state)
 {
 	const struct comparison comparison = {
-		.said_s = 3000, .ended_s = 3000, .regions = 128, .differing = 5};
+		.node = 2, .said_s = 3000, .ended_s = 3000, .regions = 128, .differing = 5};
 	struct harness *harness = harness_new_active(2, LUID, CORE);
 
 	(void)state;

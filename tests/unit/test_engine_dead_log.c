@@ -330,6 +330,7 @@ static void with_block_on_error_a_reconnected_kernel_is_not_held(void **state)
 	harness_send_ctr(harness, 2, LUID, DISK " nosync block_on_error", true);
 	harness_resume(harness, 2, LUID);
 	assert_int_equal(harness_ask_region(harness, 2, ULOG_FLUSH, LUID, region)->error, -EIO);
+	harness_end_wakeup(harness, 2, 0);
 	device->fails = false;
 	harness_advance(harness, 61000);
 	assert_health(harness, 2, 'A');
@@ -460,6 +461,7 @@ static void the_next_daemon_renews_a_table_that_was_given_an_error(void **state)
 	assert_int_equal(harness_node(harness, 2)->renewals, 0);
 	harness_send_ctr(harness, 2, LUID, DISK " nosync", true);
 	harness_resume(harness, 2, LUID);
+	harness_end_wakeup(harness, 2, 0);
 	harness_advance(harness, 1000);
 	assert_int_equal(harness_node(harness, 2)->renewals, 1);
 	harness_construct(harness, 2, LUID + 1, DISK " nosync");

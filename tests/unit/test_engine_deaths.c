@@ -154,10 +154,10 @@ static void a_dead_node_that_is_back_with_a_daemon_speaks_for_itself(void **stat
 			 -ENOENT);
 	assert_string_equal(back->cycle_uuid, HARNESS_UUID);
 	/* A missing lock directory, say, proves nothing about the mirror. */
-	engine_device_cycled(back->engine, harness->now_ms, HARNESS_UUID, -ENOENT);
+	harness_end_change(harness, back->id, -ENOENT);
 	harness_advance(harness, 1000);
 	assert_true(harness_log(harness, 1).waits_for_fencing);
-	engine_device_cycled(back->engine, harness->now_ms, HARNESS_UUID, DEVICE_GONE);
+	harness_end_change(harness, back->id, DEVICE_GONE);
 	harness_advance(harness, 1000);
 	assert_false(harness_log(harness, 1).waits_for_fencing);
 	assert_int_equal(harness_get_work(harness, 1, LUID), 7);
@@ -267,8 +267,7 @@ static void a_device_that_cannot_be_cycled_is_tried_again(void **state)
 	assert_int_equal(harness_node(harness, 1)->cycles, 1);
 	harness_advance(harness, 60000);
 	assert_int_equal(harness_node(harness, 1)->cycles, 1);
-	engine_device_cycled(harness_node(harness, 1)->engine, harness->now_ms, HARNESS_UUID,
-			     -EBUSY);
+	harness_end_change(harness, 1, -EBUSY);
 	harness_advance(harness, 2000);
 	assert_int_equal(harness_node(harness, 1)->cycles, 1);
 	harness_advance(harness, 5000);

@@ -167,8 +167,7 @@ static void what_a_mirror_had_marked_that_is_gone_is_out_of_sync(void **state)
 	harness_run(harness);
 	harness_start(harness, 1);
 	harness_run(harness);
-	engine_device_cycled(harness_node(harness, 1)->engine, harness->now_ms, HARNESS_UUID,
-			     DEVICE_GONE);
+	harness_end_change(harness, 1, DEVICE_GONE);
 	harness_run(harness);
 	assert_int_equal(harness_sync_count(harness, 2, LUID), 127);
 	harness_end(harness);

@@ -51,10 +51,12 @@ static void port_look(void *context, const char *uuid, uint32_t configured_id,
 	machine_of(context)->looks = true;
 }
 
-static void port_hold(void *context, const char *uuid, uint32_t devices_id, bool held)
+static void port_hold(void *context, const char *uuid, struct device_change change)
 {
-	(void)uuid, (void)devices_id;
-	assert_true(held);
+	harness_change_device(context, uuid, change);
+	if (!device_change_is_lasting(change.kind))
+		return;
+	assert_int_equal(change.kind, DEVICE_SUSPEND);
 	machine_of(context)->holds = true;
 	machine_of(context)->suspensions++;
 }
@@ -110,7 +112,7 @@ static void add_ports(struct engine_ports *ports)
 {
 	harness_add_silent_legs(ports);
 	ports->look_at_legs = port_look;
-	ports->suspend_device = port_hold;
+	ports->change_device = port_hold;
 	ports->save = port_save;
 	ports->identify_disks = port_identify;
 	ports->prepare = port_prepare;
@@ -166,7 +168,7 @@ static void answer(struct harness *harness, uint32_t node)
 		engine_legs_seen(engine, harness->now_ms, HARNESS_UUID,
 				 engine_has_table(engine, HARNESS_UUID) ? 0 : DEVICE_GONE, &sight);
 	if (asked.holds)
-		engine_device_suspended(engine, harness->now_ms, HARNESS_UUID, 0);
+		engine_device_changed(engine, harness->now_ms, HARNESS_UUID, DEVICE_SUSPEND, 0);
 }
 
 static void wait_ms(struct harness *harness, uint64_t ms)

@@ -8,6 +8,7 @@
 
 #include "cluster/engine/legs/legs_status.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/engine/stack/reconciler.h"
 #include "cluster/state/record/mirror_record.h"
 #include "cluster/state/record/wire_legs.h"
 #include "cluster/state/wire/wire.h"
@@ -327,6 +328,9 @@ static void wait_ms(uint64_t ms)
 {
 	for (uint64_t passed = 0; passed < ms; passed += 250) {
 		harness_advance(lab.harness, 250);
+		for (uint32_t node = 1; node <= NODES; node++)
+			if (lab.machines[node].suspended || lab.busy)
+				harness_end_wakeup(lab.harness, node, -EBUSY);
 		settle();
 	}
 }
@@ -805,7 +809,12 @@ static void return_kernel(uint32_t node)
 	harness_run(lab.harness);
 	if (!machine->suspended)
 		harness_resume(lab.harness, node, machine->luid);
+	if (!harness_node(lab.harness, node)->is_changing)
+		settle();
 	harness_cycle(lab.harness, node, machine->luid);
+	/* The reconnect has given the daemon another reason, after that one had begun. */
+	if (harness_node(lab.harness, node)->is_changing && !machine->suspended)
+		harness_cycle(lab.harness, node, machine->luid);
 	settle();
 }
 
@@ -1041,6 +1050,7 @@ static void check_legs_of_unheard(bool all_are_new, bool another_is_suspended)
 	for (uint32_t node = 1; all_are_new && node < NODES; node++)
 		return_kernel(node);
 	settle();
+	harness_end_wakeup(lab.harness, 3, -EBUSY);
 	lab.unchanged = 3;
 	fail_leg(1, 1);
 	/* It is given the other legs, but its suspend takes long. */
@@ -1360,8 +1370,7 @@ static void a_table_that_was_only_loaded_is_not_taken_for_the_live_one(void **st
 	lab.unchanged = 0;
 	start_daemon(3);
 	return_kernel(3);
-	harness_advance(lab.harness, 1000);
-	settle();
+	wait_ms(1000);
 	assert_true(harness_is_answered(lab.harness, 1, resume));
 	finish();
 }
@@ -1706,7 +1715,7 @@ static void a_renewal_that_other_legs_overtake_is_no_error(void **state)
 							 false))
 				 ->error,
 			 -EBUSY);
-	engine_device_cycled(node->engine, lab.harness->now_ms, HARNESS_UUID, -EINVAL);
+	harness_end_change(lab.harness, node->id, -EINVAL);
 	assert_ptr_equal(strstr(node->reports, node->last_report), node->reports);
 	assert_non_null(strstr(node->reports, "table refused while the legs change"));
 	assert_int_equal(node->errors_reported, errors);
@@ -2443,8 +2452,7 @@ static void writes_that_are_held_after_a_restart_get_another_table(void **state)
 		write_region(3, MISSED);
 		harness_suspend(lab.harness, 3, lab.machines[3].luid);
 		harness_resume(lab.harness, 3, lab.machines[3].luid);
-		engine_device_cycled(harness_node(lab.harness, 3)->engine, lab.harness->now_ms,
-				     HARNESS_UUID, 0);
+		harness_end_change(lab.harness, 3, 0);
 		harness_mark_flush(lab.harness, 3, lab.machines[3].luid, MISSED);
 		if (!is_held)
 			harness_clear(lab.harness, 3, lab.machines[3].luid, MISSED);
@@ -2606,8 +2614,8 @@ static void a_table_that_cannot_be_renewed_is_made_from_the_record(void **state)
 		start(DISK);
 		lab.machines[3].has_old_log_number = true;
 		lab.machines[3].failing = is_absent ? LOG_FAILS : 0;
-		engine_device_cycled(harness_node(lab.harness, 3)->engine, lab.harness->now_ms,
-				     HARNESS_UUID, -EINVAL);
+		engine_device_changed(harness_node(lab.harness, 3)->engine, lab.harness->now_ms,
+				      HARNESS_UUID, DEVICE_RELOAD, -EINVAL);
 		wait_ms(4000);
 		assert_false(lab.machines[3].has_old_log_number);
 		assert_int_equal(lab.machines[3].layout.log_in_memory, is_absent);
@@ -2799,6 +2807,7 @@ static void a_kernel_that_reconnects_beside_such_a_place_gets_another_table(void
 		settle();
 		start_daemon(restarted);
 		reconnect(restarted);
+		harness_end_wakeup(lab.harness, restarted, 0);
 		wait_ms(2000);
 		assert_int_equal(harness_node(lab.harness, restarted)->renewals, 1);
 		finish();
@@ -3062,18 +3071,18 @@ static void of_two_equally_late_records_all_take_the_one_with_all_writes(void **
 		true);
 }
 
-static void port_never_hold(void *context, const char *uuid, uint32_t devices_id, bool suspended)
+static void port_never_hold(void *context, const char *uuid, struct device_change change)
 {
-	(void)context;
-	(void)uuid;
-	(void)suspended;
-	fail_msg("the table with the number %u is suspended", devices_id);
+	harness_change_device(context, uuid, change);
+	if (!device_change_is_lasting(change.kind))
+		return;
+	fail_msg("the table with the number %u is suspended", change.devices_id);
 }
 
 static void add_hold_port(struct engine_ports *ports)
 {
 	add_ports(ports);
-	ports->suspend_device = port_never_hold;
+	ports->change_device = port_never_hold;
 }
 
 /* Held as outdated, it would wait for a node that attaches with these legs, and all nodes might be waiting like that. */
@@ -3531,6 +3540,25 @@ static void a_log_device_is_not_trusted_after_a_quorum_of_other_nodes(void **sta
 	finish();
 }
 
+static void a_change_of_legs_waits_for_the_daemons_own_suspend(void **state)
+{
+	unsigned int changes;
+
+	(void)state;
+	start(types[0]);
+	changes = lab.machines[1].changes;
+	reconciler_want(harness_node(lab.harness, 1)->engine, HARNESS_UUID,
+			(struct device_change){.kind = DEVICE_SUSPEND_RESUME});
+	wait_ms(500);
+	fail_leg(1, 2);
+	wait_ms(8000);
+	assert_int_equal(lab.machines[1].changes, changes);
+	harness_end_change(lab.harness, 1, 0);
+	wait_ms(500);
+	assert_all_have(1, 0, false);
+	finish();
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -3646,6 +3674,7 @@ int main(void)
 		cmocka_unit_test(a_table_that_is_refused_during_its_suspend_leaves_no_deadline),
 		cmocka_unit_test(a_table_that_an_earlier_daemon_is_loading_does_not_wait),
 		cmocka_unit_test(nor_does_an_outdated_one),
+		cmocka_unit_test(a_change_of_legs_waits_for_the_daemons_own_suspend),
 		cmocka_unit_test(a_node_that_boots_knows_the_legs_of_a_stopped_mirror),
 		cmocka_unit_test(after_a_death_a_write_waits_only_for_the_copy_of_its_region),
 		cmocka_unit_test(a_write_waits_for_the_copy_of_a_node_without_a_daemon),

@@ -306,13 +306,13 @@ static void dtr_of_an_unknown_instance_ends_nothing_while_its_device_is_there(vo
 	unsigned int cycles = harness_node(harness, 2)->cycles;
 
 	(void)state;
+	harness_end_wakeup(harness, 2, -EBUSY);
 	assert_int_equal(harness_ask(harness, 2, ULOG_DTR, LUID + 1)->error, 0);
 	harness_advance(harness, 1000);
 	assert_int_equal(harness_log(harness, 1).dirty, 1);
 	assert_int_equal(harness_log(harness, 1).attached_count, 2);
 	assert_true(harness_node(harness, 2)->cycles > cycles);
-	engine_device_cycled(harness_node(harness, 2)->engine, harness->now_ms, HARNESS_UUID,
-			     DEVICE_GONE);
+	harness_end_change(harness, 2, DEVICE_GONE);
 	harness_advance(harness, 1000);
 	assert_int_equal(harness_log(harness, 1).dirty, 0);
 	assert_int_equal(harness_log(harness, 1).attached_count, 1);

@@ -29,12 +29,15 @@ static bool is_seen(const void *context)
 	return ((const struct harness_node *)context)->id == 2;
 }
 
-static void port_hold(void *context, const char *uuid, uint32_t devices_id, bool held)
+static void port_hold(void *context, const char *uuid, struct device_change change)
 {
-	assert_int_equal(devices_id, seen.suspended_id);
+	harness_change_device(context, uuid, change);
+	if (!device_change_is_lasting(change.kind))
+		return;
+	assert_int_equal(change.devices_id, seen.suspended_id);
 	assert_true(is_seen(context));
 	assert_string_equal(uuid, HARNESS_UUID);
-	if (held)
+	if (change.kind == DEVICE_SUSPEND)
 		seen.suspends++;
 	else
 		seen.resumes++;
@@ -69,7 +72,7 @@ static void port_save(void *context, const struct saved *saved)
 
 static void add_ports(struct engine_ports *ports)
 {
-	ports->suspend_device = port_hold;
+	ports->change_device = port_hold;
 	ports->save = port_save;
 }
 
@@ -81,8 +84,7 @@ static struct harness *begin(size_t nodes)
 
 static void answer(struct harness *harness, int result)
 {
-	engine_device_suspended(harness_node(harness, 2)->engine, harness->now_ms, HARNESS_UUID,
-				result);
+	harness_end_change(harness, 2, result);
 	harness_run(harness);
 }
 
@@ -129,6 +131,7 @@ static void suspend_as_asked(struct harness *harness, uint64_t luid)
 	unsigned int before = seen.suspends;
 
 	harness_advance(harness, 3000);
+	harness_end_wakeup(harness, 2, -EBUSY);
 	assert_int_equal(seen.suspends, before + 1);
 	harness_suspend(harness, 2, luid);
 	answer(harness, 0);
@@ -363,6 +366,7 @@ static void a_suspend_that_is_no_longer_needed_is_ended(void **state)
 	seen.suspended_id = 1;
 	restart_daemon(harness);
 	harness_advance(harness, 1000);
+	harness_end_wakeup(harness, 2, -EBUSY);
 	answer(harness, -EBUSY);
 	harness_send_ctr(harness, 2, LUID, FIRST, true);
 	harness_run(harness);
@@ -370,6 +374,7 @@ static void a_suspend_that_is_no_longer_needed_is_ended(void **state)
 	harness_suspend(harness, 2, LUID);
 	seen.resumes = 0;
 	harness_advance(harness, 2000);
+	harness_end_wakeup(harness, 2, -EBUSY);
 	assert_int_equal(seen.resumes, 1);
 	harness_end(harness);
 }

@@ -287,7 +287,7 @@ static void a_node_that_is_back_without_its_daemon_is_waited_for(void **state)
 	harness_start(harness, 2);
 	harness_run(harness);
 	assert_string_equal(back->cycle_uuid, HARNESS_UUID);
-	engine_device_cycled(back->engine, harness->now_ms, HARNESS_UUID, DEVICE_GONE);
+	harness_end_change(harness, back->id, DEVICE_GONE);
 	harness_run(harness);
 	assert_int_equal(harness_get_work(harness, 1, LUID), 7);
 	harness_set_sync(harness, 1, LUID, 7, true);

@@ -64,6 +64,7 @@ static void reconnect(struct harness *harness)
 {
 	assert_int_equal(construct_again(harness), 0);
 	harness_resume(harness, NODE, LUID);
+	harness_end_wakeup(harness, NODE, 0);
 }
 
 /* What the kernel does as soon as its RESUME is answered. */
@@ -286,7 +287,7 @@ static void a_reload_that_found_the_device_busy_is_repeated(void **state)
 	(void)state;
 	reconnect(harness);
 	harness_advance(harness, 1000);
-	engine_device_cycled(node->engine, harness->now_ms, HARNESS_UUID, -EBUSY);
+	harness_end_change(harness, node->id, -EBUSY);
 	harness_advance(harness, 6000);
 	assert_int_equal(node->renewals, 2);
 	harness_end(harness);
@@ -328,8 +329,7 @@ static void the_others_resync_a_mirror_that_was_removed_without_a_daemon(void **
 	struct harness *harness = interrupted();
 
 	(void)state;
-	engine_device_cycled(harness_node(harness, NODE)->engine, harness->now_ms, HARNESS_UUID,
-			     DEVICE_GONE);
+	harness_end_change(harness, NODE, DEVICE_GONE);
 	harness_advance(harness, 2000);
 	assert_int_equal(harness_log(harness, 1).in_sync, 0);
 	assert_false(is_interrupted(harness));
@@ -354,7 +354,7 @@ static void a_mirror_whose_table_is_unknown_is_not_taken_for_removed(void **stat
 	harness_advance(harness, 3000);
 	assert_true(is_interrupted(harness));
 	assert_int_equal(node->cycles, 1);
-	engine_device_cycled(node->engine, harness->now_ms, HARNESS_UUID, DEVICE_GONE);
+	harness_end_change(harness, node->id, DEVICE_GONE);
 	harness_advance(harness, 2000);
 	assert_false(is_interrupted(harness));
 	harness_end(harness);

@@ -180,6 +180,7 @@ static void reload_while_no_daemon_runs(enum old_table old)
 		harness_resume(harness, 1, LUID);
 		assert_int_equal(harness_ask(harness, 1, ULOG_DTR, LUID)->error, 0);
 	}
+	harness_end_wakeup(harness, 1, 0);
 	cycles = harness_node(harness, 1)->cycles;
 	harness_advance(harness, 20000);
 	assert_int_equal(harness_node(harness, 1)->cycles, cycles + 1);

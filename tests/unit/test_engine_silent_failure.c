@@ -93,7 +93,7 @@ static void a_table_that_is_resumed_is_loaded_anew_before_anything_is_copied(voi
 	harness_construct(harness, 1, NEW, DISK);
 	harness_suspend(harness, 1, LUID);
 	harness_resume(harness, 1, NEW);
-	engine_device_cycled(harness_node(harness, 1)->engine, harness->now_ms, HARNESS_UUID, 0);
+	harness_end_change(harness, 1, 0);
 	assert_int_equal(harness_recover(harness, 1, NEW), 1);
 	assert_int_equal(harness_sync_count(harness, 2, LUID), 128);
 	harness_advance(harness, 20000);
@@ -172,17 +172,17 @@ static void what_missed_a_leg_is_tried_again_less_and_less_often(void **state)
 	harness_advance(harness, 2000);
 	assert_int_equal(node->renewals, 1);
 	for (unsigned int renewals = 1; renewals <= 2; renewals++) {
-		engine_device_cycled(node->engine, harness->now_ms, HARNESS_UUID, 0);
+		harness_end_change(harness, node->id, 0);
 		harness_advance(harness, 10000 * renewals - 3000);
 		assert_int_equal(node->renewals, renewals);
 		harness_advance(harness, 4000);
 		assert_int_equal(node->renewals, renewals + 1);
 	}
 	/* A busy device is tried again soon, but does not reset the pause. */
-	engine_device_cycled(node->engine, harness->now_ms, HARNESS_UUID, -EBUSY);
+	harness_end_change(harness, node->id, -EBUSY);
 	harness_advance(harness, 6000);
 	assert_int_equal(node->renewals, 4);
-	engine_device_cycled(node->engine, harness->now_ms, HARNESS_UUID, 0);
+	harness_end_change(harness, node->id, 0);
 	harness_advance(harness, 37000);
 	assert_int_equal(node->renewals, 4);
 	harness_end(harness);
@@ -211,7 +211,7 @@ static void a_kernel_that_ends_no_mark_after_a_resync_has_to_suspend(void **stat
 	harness_send(harness, 1, ULOG_POSTSUSPEND, LUID);
 	harness_advance(harness, 200);
 	harness_resume(harness, 1, LUID);
-	engine_device_cycled(node->engine, harness->now_ms, HARNESS_UUID, 0);
+	harness_end_change(harness, node->id, 0);
 	harness_advance(harness, 1000);
 	assert_int_equal(node->renewals, 1);
 	assert_int_equal(harness_sync_count(harness, 2, LUID), 127);
@@ -235,7 +235,7 @@ static void a_kernel_that_counts_all_the_time_has_to_suspend_once(void **state)
 	harness_clear(harness, 1, LUID, 5);
 	harness_suspend(harness, 1, LUID);
 	harness_resume(harness, 1, LUID);
-	engine_device_cycled(node->engine, harness->now_ms, HARNESS_UUID, 0);
+	harness_end_change(harness, node->id, 0);
 	for (int i = 0; i < 40; i++) {
 		(void)harness_sync_count(harness, 1, LUID);
 		harness_advance(harness, 500);

@@ -178,6 +178,8 @@ static void it_is_suspended_for_that(void **state)
 	(void)state;
 	change_without_third(harness, 5000);
 	assert_string_equal(harness_log(harness, 3).state, "refused");
+	/* The system runs from it, so it cannot be left suspended. */
+	harness_end_change(harness, 3, -EPERM);
 	assert_int_equal(harness_node(harness, 3)->cycles, 0);
 	write_unmarked(harness, 3, LUID, 7);
 	/* they know it at once: they read these legs */

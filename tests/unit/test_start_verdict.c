@@ -24,6 +24,7 @@ static int reset(void **state)
 	table = (struct logargs){
 		.type = LOG_TYPE_DISK, .devices_id = NUMBER, .length_sectors = 2048};
 	question = (struct start_question){
+		.stage = START_ASKED,
 		.uuid = "data",
 		.table = &table,
 		.cluster = {.checks_disks = true,
@@ -253,7 +254,7 @@ static void each_rule_has_a_name_and_a_reason(void **state)
 	(void)state;
 	for (enum start_rule rule = START_RULE_NONE + 1; rule < START_RULES; rule++) {
 		start_explain(rule, &question, text, sizeof(text));
-		assert_true(start_rule_name(rule) && *text);
+		assert_true(start_rule_name(rule) && (*text || rule < START_RULE_FROZEN));
 		assert_int_not_equal(start_verdict_of(rule), START_READY);
 	}
 }

@@ -211,7 +211,7 @@ static void fill_change(const struct legs_question *question, const struct legs_
 		.previous_id = question->present_id,
 		.returns = question->record ? question->record->entry.returns : 0,
 		.offline = question->record ? question->record->entry.offline : 0,
-		/* For a node that has missed the change before, and so knows only this one. */
+		/* Carried over, so that a node which missed the previous change does not trust the stale log device either. */
 		.log_is_old = question->record && legs_log_lacks_marks(&question->record->entry),
 	};
 	for (uint8_t place = 0; question->record && place < question->configured; place++)

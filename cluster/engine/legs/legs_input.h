@@ -18,7 +18,7 @@ void legs_free(struct engine *engine);
 uint64_t legs_deadline_ms(const struct engine *engine);
 
 /* --- this node --- */
-/* What an earlier daemon gave to ports->keep_legs; before any other input. */
+/* SAVED_LEGS of an earlier daemon; before any other input. */
 bool legs_recall(struct engine *engine, const char *uuid, const void *bytes, size_t size);
 /* The answer to ports->look_at_legs. */
 void legs_seen(struct engine *engine, const char *uuid, int result, const struct legs_sight *sight);

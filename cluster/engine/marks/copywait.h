@@ -24,7 +24,7 @@ enum copywait {
 	COPYWAIT_PASS,
 	COPYWAIT_HOLD, /* ask again as time passes */
 	/*
-	 * Answer with an error, and renew the table. The kernel then holds the write without blocking the thread that
+	 * Answer with an error, and reload the table. The kernel then holds the write without blocking the thread that
 	 * reports its own copies, and the next table takes the write over.
 	 */
 	COPYWAIT_REFUSE,

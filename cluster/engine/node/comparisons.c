@@ -62,8 +62,6 @@ void comparisons_recall(struct engine *engine, const char *uuid,
 	if (!record || !is_later(comparison, &record->last))
 		return;
 	record->last = *comparison;
-	if (!record->last.node)
-		record->last.node = engine->settings.node;
 	record->tell_ms = TOLD; /* until this node has the state */
 }
 

@@ -19,7 +19,7 @@ struct wire_op;
 
 /* NULL: none is known. */
 const struct comparison *comparisons_find(const struct engine *engine, const char *uuid);
-/* As engine_recall_comparison() and engine_compared(). */
+/* For SAVED_COMPARISON, and as engine_compared(). */
 void comparisons_recall(struct engine *engine, const char *uuid,
 			const struct comparison *comparison);
 int comparisons_add(struct engine *engine, const char *uuid, const struct comparison *comparison);

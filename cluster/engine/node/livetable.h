@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Which table of each log this node's kernel had live last, kept over the
- * daemon's death: of a kernel that reconnects nothing else tells whether it goes
- * on, or has resumed another table while no daemon ran.
+ * Which table of each log was last live in this node's kernel. It is saved for the next daemon: when the kernel reconnects,
+ * nothing else shows whether it continues with the same table, or has resumed another one while no daemon ran.
  */
 #ifndef CLOGD_CLUSTER_LIVETABLE_H
 #define CLOGD_CLUSTER_LIVETABLE_H
@@ -17,7 +16,7 @@ struct locallog;
 void livetable_set(struct engine *engine, struct locallog *log, uint64_t luid);
 /* This table is the live one of the log, or none is known to be. */
 bool livetable_may_be_live(const struct locallog *log, uint64_t luid);
-/* A table that this daemon does not know was resumed. Known is already what was live before: then this may be another. */
+/* The kernel has resumed a table that this daemon does not know, which may have replaced the one that is saved. */
 void livetable_resumed_unknown(struct engine *engine, const char *uuid, uint64_t luid);
 /* The one that was live when this node last heard of one; 0: none, or it is destroyed. */
 uint64_t livetable_luid(const struct engine *engine, const char *uuid);
@@ -26,13 +25,16 @@ uint64_t livetable_luid(const struct engine *engine, const char *uuid);
  * with the UUID may do so too: it changes nothing of what is known.
  */
 void livetable_asked(struct engine *engine, const char *uuid, uint64_t luid);
-/* It is destroyed. */
+/* The kernel has destroyed that table. */
 void livetable_asks_no_more(struct engine *engine, const char *uuid, uint64_t luid);
-/* The last one that did; 0: none. */
+/* The last table that was passed to livetable_asked(); 0: none. */
 uint64_t livetable_asker(const struct engine *engine, const char *uuid);
 /* Another table than this one was live when this node last heard of one: the log's state describes that one. */
 bool livetable_was_another(const struct engine *engine, const char *uuid, uint64_t luid);
-/* The same, unless that one is destroyed and this one has asked what only a live table asks. */
+/*
+ * Another table than this one is still taken to be live. That ends once the former one is destroyed and this one has sent a
+ * request that only a live table sends.
+ */
 bool livetable_is_another(const struct engine *engine, const char *uuid, uint64_t luid);
 /*
  * The one that was live is destroyed, and no other is known. The kernel resumes a table before it destroys the one that was

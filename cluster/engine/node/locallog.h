@@ -43,7 +43,6 @@ enum other_mirror {
 	OTHER_REFUSED, /* this one, beside another that the daemon may not have met */
 };
 
-/* One kernel table: (uuid, luid). */
 /* How far the comparison of a table's disks with the mirror's has come: identity/identity_check.c. */
 enum disk_check {
 	DISK_CHECK_DUE,        /* at its next RESUME; also after it has failed */
@@ -60,6 +59,7 @@ enum errors_reader {
 	READER_HAS_ASKED,
 };
 
+/* One table of this node's kernel that uses the log. Requests name it by the log's UUID and its `luid`. */
 struct instance {
 	struct instance *next;
 	uint64_t luid;
@@ -90,33 +90,43 @@ struct instance {
 	uint64_t disk_check_ms;    /* when it began */
 	uint64_t unheard_until_ms; /* a suspend of which no daemon heard may last until then */
 
-	/* What its kernel was told of copies: recovery/. */
-	uint64_t hint;      /* it never asks about regions below this one */
-	bool hint_in_doubt; /* told "all" before its RESUME came: before or after its kernel forgot */
-	bool was_in_sync;   /* told "all" once; a RESUME does not change that */
-	bool gave_up;       /* a copy failed: no more work until the next resume */
-	bool writes_beside_resync; /* of legs that have all data, until its suspend: recovery_yield.c */
-	bool leaves_resync;        /* to other nodes, though not all is in sync: recovery_last.c */
-	bool may_not_ask;          /* at all, until its suspend: it was told ULOG_ASK_NO_MORE */
-	bool wants_work;           /* was told that there is none for now */
-	/* These are "not being recovered": IN_SYNC must stay 1 until the write is marked. */
+	/* What the kernel was told about the resync: recovery/. */
+	uint64_t
+		hint; /* the kernel takes regions below this one as in sync, and never asks about them */
+	/*
+	 * The kernel resets its hint just before it sends a RESUME. If it was told that all is in sync around that time, it may
+	 * have either value, until a request shows which.
+	 */
+	bool hint_in_doubt;
+	bool was_in_sync; /* it was told once that all is in sync; a RESUME does not reset this */
+	bool gave_up;     /* a copy failed: it gets no more work until the next resume */
+	/* Until its suspend, it may write to regions that are being copied between complete legs (recovery_yield.c). */
+	bool writes_beside_resync;
+	bool leaves_resync; /* it was told that all is in sync while other nodes still copy (recovery_last.c) */
+	bool may_not_ask; /* it was told ULOG_ASK_NO_MORE, which holds until its suspend */
+	bool wants_work;  /* it asked for a region to copy, and there was none */
+	/* It was told that no node copies these. IN_SYNC must answer 1 for them until their writes are marked. */
 	struct regionset *told_clear;
 
 	/* Its kernel writes these to one leg, unmarked, until the table is reloaded: oneleg.c. */
 	struct regionset *one_leg;
 
-	/* What its kernel does not tell: silentfailure.c. */
+	/* Signs of a failed cache flush, which the kernel does not report: tables/errors/silentfailure.h. */
 	struct {
 		bool is_known; /* its worker was told that all is in sync, and has no reason to ask again */
 		bool last_was_all;
 		uint32_t asked, asked_all; /* answers to GET_SYNC_COUNT, but those of a status */
 		uint64_t asked_ms;         /* the last one */
-		/* It has not ended a mark since it had reason to ask: a failure until then would not have shown. */
+		/*
+		 * A flush may have failed unnoticed, because the kernel was asking for the sync count anyway. The next mark that it
+		 * clears proves that none did.
+		 */
 		bool is_unproven;
-		uint64_t silent_since_ms; /* it holds marks, and has ended none; 0: not so */
-		bool must_prove;          /* by a suspend */
+		uint64_t
+			silent_since_ms; /* since when it has held marks without clearing any, or 0 */
+		bool must_prove; /* that has lasted too long, so a suspend has to show whether it clears them */
 	} count;
-	/* What its kernel has of errors of legs: synccount.c. */
+	/* Whether the kernel has counted errors on its legs: tables/errors/synccount.c. */
 	struct {
 		bool was_asked; /* since its first RESUME: it may have met some */
 		enum errors_reader reader;
@@ -179,10 +189,7 @@ enum counter {
 	COUNTER_COUNT,
 };
 
-/*
- * A log that this node has something to do with. What a room keeps of it is that room's: the structs are theirs, and
- * tables.c makes them.
- */
+/* `disk`, `marks`, `recovery` and `tables` are private to the directories of these names. tables/log/logs.c creates them. */
 struct locallog {
 	struct locallog *next;
 	bool resting; /* see deadline.h */
@@ -229,9 +236,9 @@ struct locallog {
 struct regionlog *locallog_state(const struct engine *engine, const struct locallog *log);
 struct regionlog_node *locallog_own_node(const struct engine *engine, const struct locallog *log);
 struct locallog *locallog_find(const struct engine *engine, const char *uuid);
-/* One that is not there yet; the rooms' structs are still to be made. */
+/* The log must not exist yet. The caller adds its private parts. */
 struct locallog *locallog_new(struct engine *engine, const char *uuid);
-/* Frees the log with its tables and the requests that wait, but not the rooms' structs (tables.c does). */
+/* Frees the log with its tables and the requests that wait, but not its private parts. */
 void locallog_free(struct engine *engine, struct locallog *log);
 /* The table that is attached has all of these regions. */
 bool locallog_has_regions(const struct locallog *log, const uint64_t *regions, uint32_t count);
@@ -264,7 +271,7 @@ bool instance_knows_its_legs(const struct engine *engine, const struct locallog 
 bool instance_is_attaching(const struct instance *instance);
 /* The end of this node's part in the log is under way. */
 bool instance_is_releasing(const struct instance *instance);
-/* The same, or it is to follow: POSTSUSPEND was seen. */
+/* The kernel has sent POSTSUSPEND, so the table is being released or is about to be. */
 bool instance_is_ending(const struct instance *instance);
 /* Its kernel knew an earlier daemon, and its RESUME has not come to an end here. */
 bool instance_is_reconnecting(const struct instance *instance);

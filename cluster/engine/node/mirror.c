@@ -37,9 +37,9 @@ const struct mirror *mirror_at(const struct engine *engine, size_t index)
 static bool has_parts(const struct mirror *mirror)
 {
 	return mirror->log || mirror->live || mirror->one_leg || mirror->reconnect ||
-	       mirror->interrupted || mirror->outdated || mirror->legs || mirror->identity ||
-	       mirror->hang || mirror->compared || mirror->peers || mirror->ballot ||
-	       mirror->outcome;
+	       mirror->interrupted || mirror->outdated || mirror->wanted || mirror->legs ||
+	       mirror->identity || mirror->hang || mirror->compared || mirror->peers ||
+	       mirror->ballot || mirror->outcome;
 }
 
 void mirror_tidy(struct engine *engine)
@@ -63,6 +63,7 @@ static void free_mirror(void *value)
 	free(mirror->reconnect);
 	free(mirror->interrupted);
 	free(mirror->outdated);
+	free(mirror->wanted);
 	free(mirror->compared);
 	free(mirror->peers);
 	free(mirror->outcome);

@@ -21,6 +21,7 @@ struct mirror {
 	struct reconnect *reconnect;     /* tables/restart/reconnect.c */
 	struct interrupted *interrupted; /* tables/restart/interrupted.c */
 	struct outdated *outdated;       /* tables/outdated.c */
+	struct wanted_changes *wanted;   /* stack/reconciler_wanted.c */
 
 	/* Its disks. */
 	struct legs_watch *legs;          /* legs/legs_watch.c */

@@ -51,6 +51,7 @@ struct engine {
 	bool quorum_loss_said;
 	struct uuidmap mirrors; /* mirror.h */
 	bool may_have_empty_mirrors;
+	bool may_change_devices; /* stack/reconciler_wanted.c: a change may be ready to begin */
 	size_t reconnect_count, compared_count; /* of the mirrors that have such a part */
 	struct locallog *logs;                  /* ascending by uuid */
 	uint64_t logs_deadline_ms;              /* deadline.c: the logs', as of the last input */

@@ -156,6 +156,27 @@ struct legs_layout; /* state/record/mirror_record.h */
 /* Answer of read_errors. */
 #define LEGS_HAD_ERRORS 1
 
+/* A change of a mirror's device that leaves its legs as they are. No suspend flushes. */
+struct device_change {
+	/* In the order in which they are made if several are wanted. */
+	enum device_change_kind {
+		DEVICE_SUSPEND, /* and leave it so, because its table is outdated */
+		DEVICE_RESUME,  /* after that */
+		/* Suspend and resume it with the same table loaded again, so that the kernel forgets the errors of its legs. */
+		DEVICE_RELOAD,
+		/* Without a new table: the kernel only forgets what it was told of the log. */
+		DEVICE_SUSPEND_RESUME,
+	} kind;
+	/* For the first two: the device-set number of the table that is meant. Any other table counts as DEVICE_GONE. */
+	uint32_t devices_id;
+};
+
+/* The change leaves the device suspended, or ends such a suspend. */
+static inline bool device_change_is_lasting(enum device_change_kind kind)
+{
+	return kind == DEVICE_SUSPEND || kind == DEVICE_RESUME;
+}
+
 struct engine_ports {
 	void *context;
 	void (*reply)(void *context, const struct ulog_reply *reply);
@@ -163,21 +184,10 @@ struct engine_ports {
 	int (*send)(void *context, const void *bytes, size_t size);
 	void (*disk)(void *context, const struct disk_job *job);
 	/*
-	 * Suspend and resume this node's device that has the log `uuid`, so that its
-	 * kernel forgets what it was told. Answered by engine_device_cycled.
+	 * Do that to this node's device with the log `uuid`. Answered by engine_device_changed. The engine never has two of these
+	 * under way for one mirror, nor one beside change_legs or use_legs.
 	 */
-	void (*cycle_device)(void *context, const char *uuid);
-	/*
-	 * The same with its table loaded anew, for a kernel that would write to one leg for as long as it has this one.
-	 * NULL: somebody else has to.
-	 */
-	void (*renew_device)(void *context, const char *uuid);
-	/*
-	 * Leave the device suspended because its table, which has that device-set number, is outdated; or resume it. Answered by
-	 * engine_device_suspended. NULL: the device goes on reading.
-	 */
-	void (*suspend_device)(void *context, const char *uuid, uint32_t devices_id,
-			       bool suspended);
+	void (*change_device)(void *context, const char *uuid, struct device_change change);
 	/*
 	 * Flush the caches that the legs of this node's device with the log may lose with their power. Answered by
 	 * engine_legs_flushed with the same `serial`, in any order. NULL: the legs are taken to have none.

@@ -8,6 +8,7 @@
 #include "cluster/engine/peers/old_writes.h"
 #include "cluster/engine/peers/peers.h"
 #include "cluster/engine/peers/split_brain.h"
+#include "cluster/engine/stack/reconciler.h"
 #include "common/memory.h"
 #include "common/planted.h"
 
@@ -119,8 +120,9 @@ static void wake_own_kernel(struct engine *engine)
 	for (size_t i = 0; i < replica_log_count(engine->replica); i++) {
 		const struct regionlog *state = replica_log(engine->replica, i);
 
-		if (needs_suspend(engine, state))
-			engine->ports.cycle_device(engine->ports.context, state->uuid);
+		if (needs_suspend(engine, state) && !reconciler_has_wanted(engine, state->uuid))
+			reconciler_want(engine, state->uuid,
+					(struct device_change){.kind = DEVICE_SUSPEND_RESUME});
 	}
 }
 

@@ -410,7 +410,7 @@ static bool waits_in_vain(const struct engine *engine, const struct locallog *lo
 /*
  * After an error of its first leg a kernel reads the regions that it writes from another leg, which may lack data. So it
  * writes only what is copied, also of what it is to copy itself. Where the copy fails, the write waits until reads go past
- * the mirror. If clogd does not manage the legs they never do, and it waits for the suspend that renews the table.
+ * the mirror. If clogd does not manage the legs they never do, and it waits for the suspend that reloads the table.
  */
 static bool may_stay_uncopied(const struct engine *engine, const struct locallog *log,
 			      const struct instance *instance, uint32_t region)

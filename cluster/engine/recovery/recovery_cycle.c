@@ -15,13 +15,13 @@
 #include "cluster/engine/recovery/recovery_internal.h"
 #include "cluster/engine/stack/reconciler.h"
 
-#define CYCLE_AGAIN_MS     5000
-#define CYCLE_PAUSE_MS     500
-#define OLD_MARKS_MS       10000
-#define BLOCKED_MS         3000
-#define RENEW_AGAIN_MS     10000
-#define RENEW_PAUSE_MAX_MS 60000
-#define MISSED_MS          5000 /* most paths that fail for a moment are back by then */
+#define CYCLE_AGAIN_MS      5000
+#define CYCLE_PAUSE_MS      500
+#define OLD_MARKS_MS        10000
+#define BLOCKED_MS          3000
+#define RELOAD_AGAIN_MS     10000
+#define RELOAD_PAUSE_MAX_MS 60000
+#define MISSED_MS           5000 /* most paths that fail for a moment are back by then */
 
 /* An earlier daemon made these marks, most of them in its window, and the kernel neither repeats nor clears them. A suspend ends them. */
 static bool has_old_marks(const struct engine *engine, const struct locallog *log)
@@ -191,31 +191,31 @@ static bool needs_table(const struct engine *engine, const struct locallog *log)
 	return (log->active->needs_table || holds_writes(engine, log) ||
 		is_left_alone(engine, log) || blocks_another(engine, log) ||
 		recovery_copy_source(engine, log, log->active) == SOURCE_MAY_BE_BLANK) &&
-	       engine->now_ms >= log->recovery->renew_again_ms;
+	       engine->now_ms >= log->recovery->reload_again_ms;
 }
 
 /* A leg that goes on failing costs fewer and fewer of them. */
-static void count_renewal(const struct engine *engine, struct recovery *recovery)
+static void count_reload(const struct engine *engine, struct recovery *recovery)
 {
-	bool helped = engine->now_ms > recovery->renew_again_ms + recovery->renew_pause_ms;
-	uint64_t pause = helped ? RENEW_AGAIN_MS : 2 * recovery->renew_pause_ms;
+	bool helped = engine->now_ms > recovery->reload_again_ms + recovery->reload_pause_ms;
+	uint64_t pause = helped ? RELOAD_AGAIN_MS : 2 * recovery->reload_pause_ms;
 
-	recovery->renew_pause_ms = pause < RENEW_PAUSE_MAX_MS ? pause : RENEW_PAUSE_MAX_MS;
-	recovery->renew_again_ms = engine->now_ms + recovery->renew_pause_ms;
+	recovery->reload_pause_ms = pause < RELOAD_PAUSE_MAX_MS ? pause : RELOAD_PAUSE_MAX_MS;
+	recovery->reload_again_ms = engine->now_ms + recovery->reload_pause_ms;
 }
 
 /* A table that is only wanted is tried once, and is no sign of a failing leg. */
-static bool renew_if_due(const struct engine *engine, struct locallog *log)
+static bool reload_if_due(struct engine *engine, struct locallog *log)
 {
 	if (needs_table(engine, log)) {
-		log->recovery->cycle = CYCLE_RENEWING;
+		log->recovery->cycle = CYCLE_RELOADING;
 	} else if (log->active->wants_table) {
 		log->active->wants_table = false;
 		log->recovery->cycle = CYCLE_RUNNING;
 	} else {
 		return false;
 	}
-	engine->ports.renew_device(engine->ports.context, log->uuid);
+	reconciler_want(engine, log->uuid, (struct device_change){.kind = DEVICE_RELOAD});
 	return true;
 }
 
@@ -233,7 +233,7 @@ void recovery_check_hint(struct engine *engine, struct locallog *log)
 	/* The suspend would wait until that disk is given up, and the resume might have to read the log from it. */
 	if (hangs_any_here(engine, log->uuid))
 		return;
-	if (engine->ports.renew_device && renew_if_due(engine, log))
+	if (reload_if_due(engine, log))
 		return;
 	reason = reason_to_cycle(engine, log, state);
 	if (!reason)
@@ -241,7 +241,7 @@ void recovery_check_hint(struct engine *engine, struct locallog *log)
 	node_report(engine, REPORT_INFO, "%s: suspending the mirror for a moment: %s",
 		    node_log_name(log->uuid), reason);
 	log->recovery->cycle = CYCLE_RUNNING;
-	engine->ports.cycle_device(engine->ports.context, log->uuid);
+	reconciler_want(engine, log->uuid, (struct device_change){.kind = DEVICE_SUSPEND_RESUME});
 }
 
 bool recovery_is_cycling(const struct locallog *log)
@@ -259,13 +259,13 @@ void recovery_cycled(struct engine *engine, struct locallog *log, int result)
 	bool is_overtaken = recovery_cycle_is_overtaken(engine, log);
 
 	/* On a busy device, no table was tried. */
-	if (log->recovery->cycle == CYCLE_RENEWING && result != -EBUSY)
-		count_renewal(engine, log->recovery);
+	if (log->recovery->cycle == CYCLE_RELOADING && result != -EBUSY)
+		count_reload(engine, log->recovery);
 	log->recovery->cycle = CYCLE_NONE;
 	log->recovery->cycle_again_ms = engine->now_ms + CYCLE_PAUSE_MS;
 	if (result == 0)
 		return;
-	reconciler_renewal_failed(engine, log->uuid, result);
+	reconciler_reload_failed(engine, log->uuid, result);
 	/* Who changes its table holds it for a moment. */
 	if (!is_overtaken)
 		node_report(engine, result == -EBUSY ? REPORT_INFO : REPORT_WARNING,

@@ -61,14 +61,14 @@ struct recovery {
 
 	enum {
 		CYCLE_NONE,
-		CYCLE_RUNNING,  /* its device is being suspended and resumed */
-		CYCLE_RENEWING, /* the same with a new table, because of a leg that may be failing */
+		CYCLE_RUNNING,   /* its device is being suspended and resumed */
+		CYCLE_RELOADING, /* the same with a new table, because of a leg that may be failing */
 	} cycle;
 	bool cycle_wanted; /* the state changed so that this may be needed */
 	uint64_t cycle_again_ms;
-	uint64_t renew_again_ms; /* its table is not loaded anew before */
-	uint64_t renew_pause_ms; /* the last time, until then */
-	uint64_t missed_ms;      /* when a write first missed a leg under its table */
+	uint64_t reload_again_ms; /* its table is not loaded anew before */
+	uint64_t reload_pause_ms; /* the last time, until then */
+	uint64_t missed_ms;       /* when a write first missed a leg under its table */
 };
 
 /*

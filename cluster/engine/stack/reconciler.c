@@ -171,6 +171,8 @@ static void take_step(struct engine *engine, struct legs_watch *watch)
 	uint32_t configured_id = record ? record->entry.configured_id : 0;
 	const struct legs_layout *layout = record && !reloads ? &record->entry.layout : NULL;
 
+	if (reconciler_is_making_wanted(engine, watch->uuid))
+		return;
 	if (change->state == CHANGE_SUSPENDED && !must_wait(engine, watch)) {
 		change->reloaded_serial = watch->target.serial;
 		reconciler_event(change, CHANGE_RESUME);
@@ -226,7 +228,7 @@ static void reconcile(struct engine *engine, struct legs_watch *watch)
 static void plan_next_pass(struct engine *engine, const struct legs_watch *watch)
 {
 	legs_wake_at(engine, legs_next_ms(watch));
-	if (is_due_to_load(&watch->change))
+	if (is_due_to_load(&watch->change) && !reconciler_is_making_wanted(engine, watch->uuid))
 		legs_wake_at(engine, watch->change.load_ms);
 	if (!legs_helper_is_running(watch))
 		legs_wake_at(engine, watch->live.ask_ms);
@@ -238,13 +240,15 @@ void reconciler_follow(struct engine *engine)
 {
 	struct legs_watch *watch;
 
-	if (!legs_begin_pass(engine))
-		return;
-	FOR_EACH_PART(engine, legs, watch) {
-		legs_follow(engine, watch);
-		reconcile(engine, watch);
-		plan_next_pass(engine, watch);
+	if (legs_begin_pass(engine)) {
+		FOR_EACH_PART(engine, legs, watch) {
+			legs_follow(engine, watch);
+			reconcile(engine, watch);
+			plan_next_pass(engine, watch);
+		}
 	}
+	/* Changes of legs come first, because other nodes wait for them. */
+	reconciler_begin_wanted(engine);
 }
 
 /* --- observe --- */
@@ -296,7 +300,7 @@ static void report_failure(struct engine *engine, const struct legs_watch *watch
 			    node_log_name(watch->uuid), error_text(result));
 }
 
-void reconciler_renewal_failed(struct engine *engine, const char *uuid, int error)
+void reconciler_reload_failed(struct engine *engine, const char *uuid, int error)
 {
 	struct legs_watch *watch = legs_find_watch(engine, uuid);
 
@@ -327,6 +331,7 @@ void reconciler_changed(struct engine *engine, const char *uuid, int result, uin
 
 	if (!watch || !legs_helper_is_running(watch))
 		return;
+	engine->may_change_devices |= mirror_find(engine, uuid)->wanted != NULL;
 	change = &watch->change;
 	has_lacked_disk = legs_may_lack_disk(change->error);
 	/* A failure with former legs says nothing about the next table, for which all nodes wait. */
@@ -365,7 +370,9 @@ bool reconciler_is_locked_out(const struct engine *engine, const char *uuid)
 {
 	const struct legs_watch *watch = legs_find_watch(engine, uuid);
 
-	return watch && watch->change.busy_tries >= BUSY_TRIES;
+	return watch && (watch->change.busy_tries >= BUSY_TRIES ||
+			 (legs_table_is_outdated(engine, uuid) &&
+			  reconciler_is_making_wanted(engine, uuid)));
 }
 
 void reconciler_cancel(struct engine *engine, const char *uuid)

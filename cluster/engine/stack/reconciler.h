@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The reconciler: gives this node's device of each mirror the layout that the mirror's record has.
+ * The reconciler orders every change that the daemon makes to a mirror's device, one at a time. It suspends or reloads the
+ * device when another part of the engine wants that, and gives it the layout that the mirror's record has:
  *
  *  1. Load. The helper loads a table with the new legs and suspends the device (ports->change_legs). Writes that the
  *     kernel has held since a failure are kept for the new table.
@@ -24,7 +25,18 @@ struct engine;
 /* Does what is due, here and in legs/; to be called after each input. */
 void reconciler_follow(struct engine *engine);
 
+/*
+ * Has that change made as soon as no other is under way, but not before the present input is done. Wishes of the same kind that
+ * have not begun count as one.
+ */
+void reconciler_want(struct engine *engine, const char *uuid, struct device_change change);
+/* Such a change waits or is under way. A caller that asks periodically must not add to it, or no result might ever count. */
+bool reconciler_has_wanted(const struct engine *engine, const char *uuid);
+
 /* --- answers of the helper --- */
+/* To ports->change_device. False: it is made once more, and whoever wanted it is to get only that result. */
+bool reconciler_device_changed(struct engine *engine, const char *uuid,
+			       enum device_change_kind kind);
 /* To ports->look_at_legs. */
 void reconciler_seen(struct engine *engine, const char *uuid, int result,
 		     const struct legs_sight *sight);
@@ -36,8 +48,8 @@ bool reconciler_live_found(struct engine *engine, const char *uuid, int result);
 /* --- this node's tables --- */
 /* One is attached now, after a resume or a reconnect. */
 void reconciler_attached(struct engine *engine, const char *uuid, bool reconnects);
-/* ports->renew_device has failed. If a device number of the live one may be gone, the table is made from the record instead. */
-void reconciler_renewal_failed(struct engine *engine, const char *uuid, int error);
+/* DEVICE_RELOAD has failed. If a device number of the live one may be gone, the table is made from the record instead. */
+void reconciler_reload_failed(struct engine *engine, const char *uuid, int error);
 /* One that is attached has sent a RESUME. */
 void reconciler_device_resumed(struct engine *engine, const char *uuid);
 /* One that is not attached has sent a RESUME, and not to reconnect. */
@@ -96,7 +108,7 @@ bool reconciler_describe_unreadable(const struct engine *engine, const char *uui
 const char *reconciler_refusal(const struct engine *engine, const char *uuid);
 /* Iterates over the uuids of the mirrors whose table could not be changed, ascending. `*cursor` starts at 0; NULL at the end. */
 const char *reconciler_next_failed(const struct engine *engine, size_t *cursor);
-/* The table has to change, and somebody else has been holding the device for seconds. */
+/* The table has to change, but a wanted change holds the device, or somebody else has held it for seconds. */
 bool reconciler_is_locked_out(const struct engine *engine, const char *uuid);
 
 #endif

@@ -25,6 +25,12 @@ void reconciler_event(struct table_change *change, enum change_event event);
 /* CHANGE_DIFFERS, with the time at which to start the helper. */
 void reconciler_differs(struct table_change *change, uint64_t load_ms);
 
+/* --- reconciler_wanted.c --- */
+/* Begins the next wanted change of each mirror for which no helper is at work. */
+void reconciler_begin_wanted(struct engine *engine);
+/* ports->change_device has not answered yet. */
+bool reconciler_is_making_wanted(const struct engine *engine, const char *uuid);
+
 /* --- reconciler_live.c --- */
 /* Tells the cluster that the device is live but detached, if that is due. */
 void reconciler_announce_live(struct engine *engine, struct legs_watch *watch);

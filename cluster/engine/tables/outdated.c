@@ -11,6 +11,7 @@
 #include "cluster/engine/node/mirror.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/peers.h"
+#include "cluster/engine/stack/reconciler.h"
 #include "common/memory.h"
 
 /* Whoever changes the tables of all nodes may be about to change this one. */
@@ -195,8 +196,9 @@ static void ask(struct engine *engine, struct outdated *known, bool suspended)
 	known->asked = suspended;
 	known->resumes = !suspended;
 	known->again_ms = engine->now_ms + AGAIN_MS;
-	engine->ports.suspend_device(engine->ports.context, known->uuid, known->suspended_id,
-				     suspended);
+	reconciler_want(engine, known->uuid,
+			(struct device_change){suspended ? DEVICE_SUSPEND : DEVICE_RESUME,
+					       known->suspended_id});
 }
 
 static bool stays_outdated(const struct engine *engine, struct outdated *known,
@@ -276,7 +278,7 @@ void outdated_follow(struct engine *engine)
 {
 	struct outdated *known;
 
-	if (!engine->ports.suspend_device || node_is_frozen(engine))
+	if (node_is_frozen(engine))
 		return;
 	for (const struct locallog *log = engine->logs; log; log = log->next)
 		if (!log->resting)

@@ -19,7 +19,7 @@ struct engine;
 struct instance;
 struct locallog;
 
-/* What earlier daemons gave to the ports keep_devices, remember_suspended and remember_wrong_disks; before any input. */
+/* SAVED_DEVICES and SAVED_SUSPENDED of earlier daemons; before any input. */
 void outdated_recall_devices(struct engine *engine, const char *uuid, uint32_t devices_id,
 			     uint64_t changeovers);
 void outdated_recall_suspended(struct engine *engine, const char *uuid, uint32_t devices_id,
@@ -38,7 +38,7 @@ bool outdated_stays_refused(const struct engine *engine, const struct locallog *
 
 /* Has devices suspended or resumed; with each housekeeping. */
 void outdated_follow(struct engine *engine);
-/* The answer of ports->suspend_device. */
+/* The result of its DEVICE_SUSPEND or DEVICE_RESUME. */
 void outdated_answered(struct engine *engine, const char *uuid, int result);
 
 /* For people: why this node's device is suspended; NULL: not for this. */

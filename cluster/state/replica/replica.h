@@ -61,9 +61,9 @@ void replica_daemon_gone(struct replica *replica, uint32_t node);
 void replica_node_down(struct replica *replica, uint32_t node);
 /* Is it unknown what that node's kernel writes, so that regions wait until it is fenced, or a daemon there says it? */
 bool replica_awaits_fencing(const struct replica *replica, uint32_t node);
-/* The same, because the node went down. It may be up again. */
+/* The node awaits fencing because it left the cluster while it used a mirror. It may be up again. */
 bool replica_went_down(const struct replica *replica, uint32_t node);
-/* The same, though the node is not known to have gone down. */
+/* The node awaits fencing because no daemon has said what its kernel writes. It is not known to have left the cluster. */
 bool replica_is_unheard(const struct replica *replica, uint32_t node);
 /* Adds the strangers, and the nodes that have a part in some log. */
 void replica_collect_nodes(const struct replica *replica, struct nodelist *into);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemons/clogd/devices/device.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -23,12 +24,11 @@ struct task {
 	struct work work; /* first */
 	struct devices *devices;
 	struct lane lane;
-	struct task *next; /* in one of the lists of struct devices */
-	bool again;        /* it was requested again while it ran */
-	bool owes_renewal; /* and then with its table loaded anew */
-	enum device_action action;
-	char devices_id[16];       /* for DEVICE_SUSPEND and DEVICE_RESUME */
-	struct device_entry entry; /* the name is empty if the device must be searched for */
+	struct task *next;            /* in one of the lists of struct devices */
+	const char *action;           /* helper_actions.h */
+	enum device_change_kind kind; /* if that is a change */
+	char devices_id[16];          /* for DEVICE_SUSPEND and DEVICE_RESUME */
+	struct device_entry entry;    /* the name is empty if the device must be searched for */
 	int result;
 };
 
@@ -48,12 +48,11 @@ struct devices {
 	uint64_t changes;       /* counts loads, resumes and removals of tables */
 	uint64_t known_changes; /* as of `known` */
 	bool scanning;
-	bool awaited;        /* somebody waits for fresh names */
-	struct task *wakes;  /* running tasks; each list has at most one for each log */
-	struct task *cycles; /* suspend and resume */
-	struct task *reads;  /* read the errors of legs */
-	struct task *holds;  /* suspend or resume */
-	struct task *finds;  /* search for a live device */
+	bool awaited;       /* somebody waits for fresh names */
+	struct task *wakes; /* running tasks; each list has at most one for each log */
+	struct task *changes_under_way;
+	struct task *reads; /* read the errors of legs */
+	struct task *finds; /* search for a live device */
 	struct devices_counters counters;
 };
 
@@ -117,21 +116,16 @@ static void remove_task(struct task **list, const struct task *task)
 	*list = task->next;
 }
 
-static void done_cycle(struct work *work)
+static void done_change(struct work *work)
 {
 	struct task *task = (struct task *)work;
 	struct devices *devices = task->devices;
 
-	count_cycle(devices, task->result);
-	if (task->again) {
-		task->again = false;
-		if (task->owes_renewal)
-			task->action = DEVICE_RENEW;
-		workers_submit(devices->settings.workers, &task->lane, &task->work);
-		return;
-	}
-	remove_task(&devices->cycles, task);
-	devices->settings.cycled(devices->settings.context, task->entry.uuid, task->result);
+	if (!device_change_is_lasting(task->kind))
+		count_cycle(devices, task->result);
+	remove_task(&devices->changes_under_way, task);
+	devices->settings.changed(devices->settings.context, task->entry.uuid, task->kind,
+				  task->result);
 	free(task);
 }
 
@@ -152,16 +146,6 @@ static void done_read(struct work *work)
 
 	remove_task(&devices->reads, task);
 	devices->settings.errors_read(devices->settings.context, task->entry.uuid, task->result);
-	free(task);
-}
-
-static void done_suspend(struct work *work)
-{
-	struct task *task = (struct task *)work;
-	struct devices *devices = task->devices;
-
-	remove_task(&devices->holds, task);
-	devices->settings.suspended(devices->settings.context, task->entry.uuid, task->result);
 	free(task);
 }
 
@@ -228,7 +212,7 @@ static struct task *new_task(struct devices *devices, const char *uuid)
 	return task;
 }
 
-static void submit_task(struct task *task, struct task **list, enum device_action action,
+static void submit_task(struct task *task, struct task **list, const char *action,
 			void (*done)(struct work *work))
 {
 	task->next = *list;
@@ -241,60 +225,45 @@ static void submit_task(struct task *task, struct task **list, enum device_actio
 
 /* The list must have no task for this log. */
 static void start_task(struct devices *devices, struct task **list, const char *uuid,
-		       enum device_action action, void (*done)(struct work *work))
+		       const char *action, void (*done)(struct work *work))
 {
 	submit_task(new_task(devices, uuid), list, action, done);
 }
 
-static void start_cycle(struct devices *devices, const char *uuid, enum device_action action)
+void device_change(struct devices *devices, const char *uuid, struct device_change change)
 {
-	struct task *task = find_task(devices->cycles, uuid);
-
-	/* No second helper beside the first: a suspend can wait long for a request that a dead daemon never answered. */
-	if (task) {
-		task->again = true;
-		task->owes_renewal |= action == DEVICE_RENEW;
-	} else {
-		start_task(devices, &devices->cycles, uuid, action, done_cycle);
-	}
-}
-
-void device_cycle(struct devices *devices, const char *uuid)
-{
-	start_cycle(devices, uuid, DEVICE_CYCLE);
-}
-
-void device_renew(struct devices *devices, const char *uuid)
-{
-	start_cycle(devices, uuid, DEVICE_RENEW);
-}
-
-void device_set_suspended(struct devices *devices, const char *uuid, uint32_t devices_id,
-			  bool suspended)
-{
+	static const char *const actions[] = {
+		[DEVICE_SUSPEND] = HELPER_SUSPEND,
+		[DEVICE_RESUME] = HELPER_RESUME,
+		[DEVICE_RELOAD] = HELPER_RELOAD,
+		[DEVICE_SUSPEND_RESUME] = HELPER_SUSPEND_RESUME,
+	};
 	struct task *task = new_task(devices, uuid);
 
-	(void)snprintf(task->devices_id, sizeof(task->devices_id), "%" PRIu32, devices_id);
-	submit_task(task, &devices->holds, suspended ? DEVICE_SUSPEND : DEVICE_RESUME,
-		    done_suspend);
+	assert(!find_task(devices->changes_under_way, uuid));
+	task->kind = change.kind;
+	if (device_change_is_lasting(change.kind))
+		(void)snprintf(task->devices_id, sizeof(task->devices_id), "%" PRIu32,
+			       change.devices_id);
+	submit_task(task, &devices->changes_under_way, actions[change.kind], done_change);
 }
 
 void device_wake(struct devices *devices, const char *uuid)
 {
 	if (!find_task(devices->wakes, uuid))
-		start_task(devices, &devices->wakes, uuid, DEVICE_WAKE, done_wake);
+		start_task(devices, &devices->wakes, uuid, HELPER_WAKE, done_wake);
 }
 
 void device_read_errors(struct devices *devices, const char *uuid)
 {
 	if (!find_task(devices->reads, uuid))
-		start_task(devices, &devices->reads, uuid, DEVICE_ERRORS, done_read);
+		start_task(devices, &devices->reads, uuid, HELPER_ERRORS, done_read);
 }
 
 void device_find_live(struct devices *devices, const char *uuid)
 {
 	if (!find_task(devices->finds, uuid))
-		start_task(devices, &devices->finds, uuid, DEVICE_LIVE, done_find);
+		start_task(devices, &devices->finds, uuid, HELPER_LIVE, done_find);
 }
 
 void devices_changed(struct devices *devices)

@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "cluster/engine/node/ports.h"
 #include "daemons/clogd/process/workers.h"
 
 struct devices;
@@ -17,17 +18,8 @@ struct devices;
 struct devices_settings {
 	struct workers *workers; /* borrowed; results come from its dispatch */
 	void *context;
-	/*
-	 * A device_cycle() has ended. 0; DEVICE_GONE: no device has that log now;
-	 * -EBUSY: somebody else has suspended the device or loaded a new table for
-	 * it, and will resume it; or what device-mapper said.
-	 */
-	void (*cycled)(void *context, const char *uuid, int result);
-	/*
-	 * A device_set_suspended() has ended. As `cycled`, but DEVICE_GONE may also mean that the device has another table. It was
-	 * not suspended if the result is -EPERM (the system runs from it) or -EOPNOTSUPP (the mirror is split).
-	 */
-	void (*suspended)(void *context, const char *uuid, int result);
+	/* A device_change() has ended, with a result as for engine_device_changed(). */
+	void (*changed)(void *context, const char *uuid, enum device_change_kind kind, int result);
 	/* A device_read_errors() has ended: as device_dm_errors(). */
 	void (*errors_read)(void *context, const char *uuid, int result);
 	/* A device_find_live() has ended: -EEXIST: there is one; 0: there is none; or another negative errno. */
@@ -46,19 +38,8 @@ struct devices_counters {
 struct devices *devices_new(const struct devices_settings *settings);
 void devices_free(struct devices *devices);
 
-/*
- * Suspends and resumes the device that has the log, without a flush. If it is called again meanwhile, the cycle is
- * repeated, and `cycled` is called only at the end.
- */
-void device_cycle(struct devices *devices, const char *uuid);
-/* The same, but also reloads the table. If a cycle or reload is running already, that one is repeated instead. */
-void device_renew(struct devices *devices, const char *uuid);
-/*
- * Suspends the device without a flush and leaves it suspended, or resumes it, provided that its table has this device-
- * set number. Only one call may be outstanding for each log.
- */
-void device_set_suspended(struct devices *devices, const char *uuid, uint32_t devices_id,
-			  bool suspended);
+/* Only one call may be outstanding for each log. */
+void device_change(struct devices *devices, const char *uuid, struct device_change change);
 /* Reads from the mirror, which makes its kernel thread run. There is no callback. */
 void device_wake(struct devices *devices, const char *uuid);
 /* Asks whether the kernel has had errors of the legs. Overlapping calls get one answer. */

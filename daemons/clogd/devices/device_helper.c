@@ -44,16 +44,10 @@ int device_helper_ask_one(const char *const *words, void *answer, size_t size)
 	return error;
 }
 
-int device_helper_run(enum device_action action, const struct device_entry *entry, const char *word)
+int device_helper_run(const char *action, const struct device_entry *entry, const char *word)
 {
-	static const char *const commands[] = {
-		[DEVICE_CYCLE] = HELPER_CYCLE,     [DEVICE_RENEW] = HELPER_RENEW,
-		[DEVICE_SUSPEND] = HELPER_SUSPEND, [DEVICE_RESUME] = HELPER_RESUME,
-		[DEVICE_WAKE] = HELPER_WAKE,       [DEVICE_ERRORS] = HELPER_ERRORS,
-		[DEVICE_LIVE] = HELPER_LIVE,
-	};
 	char number[32] = "-";
-	const char *words[] = {commands[action], entry->uuid, number, word, NULL};
+	const char *words[] = {action, entry->uuid, number, word, NULL};
 
 	if (*entry->name)
 		(void)snprintf(number, sizeof(number), "%u:%u", entry->major_number,

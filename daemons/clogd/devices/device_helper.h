@@ -12,23 +12,12 @@
 #include "common/bytes.h"
 #include "daemons/clogd/devices/helper_actions.h"
 
-enum device_action {
-	DEVICE_CYCLE,
-	DEVICE_RENEW,
-	DEVICE_SUSPEND,
-	DEVICE_RESUME,
-	DEVICE_WAKE,
-	DEVICE_ERRORS,
-	DEVICE_LIVE
-};
-
 /*
  * These wait for the child, so they must not run in the main loop. They return 0 or a negative errno.
- * `entry` has the log's uuid and, if its name is set, the device's last known number. `word` is the last one that
- * helper_actions.h names.
+ * `action` is one of helper_actions.h. `entry` has the log's uuid and, if its name is set, the device's last known number.
+ * `word` is the action's last argument, or NULL.
  */
-int device_helper_run(enum device_action action, const struct device_entry *entry,
-		      const char *word);
+int device_helper_run(const char *action, const struct device_entry *entry, const char *word);
 /* Fills an empty list, as device_dm_scan(). */
 int device_helper_list(struct device_list *list);
 

@@ -23,14 +23,14 @@
 
 /* --- a mirror's device: UUID DEVICE --- */
 
-#define HELPER_CYCLE  "cycle"  /* suspends and resumes it */
-#define HELPER_RENEW  "renew"  /* the same, with its table loaded again */
-#define HELPER_WAKE   "wake"   /* reads from it */
-#define HELPER_ERRORS "errors" /* ends as device_dm_errors() */
-#define HELPER_LIVE   "live"   /* EEXIST: a device that is not suspended has that log */
-/* These two also take a device-set number, and end as devices_settings.suspended tells. */
-#define HELPER_SUSPEND "hold"
-#define HELPER_RESUME  "release"
+#define HELPER_SUSPEND_RESUME "suspend-resume" /* suspends and resumes it */
+#define HELPER_RELOAD         "reload"         /* the same, with its table loaded again */
+#define HELPER_WAKE           "wake"           /* reads from it */
+#define HELPER_ERRORS         "errors"         /* ends as device_dm_errors() */
+#define HELPER_LIVE           "live" /* EEXIST: a device that is not suspended has that log */
+/* These two also take a device-set number, and end as engine_device_changed() tells. */
+#define HELPER_SUSPEND "suspend"
+#define HELPER_RESUME  "resume"
 /* Then MAJOR:MINOR of each leg that is known. Flushes the caches of its legs, and answers with a helper_flushed. */
 #define HELPER_FLUSH "flush"
 

@@ -20,8 +20,8 @@ static const struct {
 	/* Gets them all, ended by NULL. Returns 0 or a negative errno. */
 	int (*run)(char *const *words);
 } actions[] = {
-	{HELPER_CYCLE, 2, 2, device_child_act},
-	{HELPER_RENEW, 2, 2, device_child_act},
+	{HELPER_SUSPEND_RESUME, 2, 2, device_child_act},
+	{HELPER_RELOAD, 2, 2, device_child_act},
 	{HELPER_WAKE, 2, 2, device_child_act},
 	{HELPER_ERRORS, 2, 2, device_child_act},
 	{HELPER_LIVE, 2, 2, device_child_act},

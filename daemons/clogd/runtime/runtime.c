@@ -202,8 +202,7 @@ static int open_disks(struct runtime *runtime)
 	};
 	struct devices_settings devices = {
 		.context = runtime,
-		.cycled = runtime_device_cycled,
-		.suspended = runtime_device_suspended,
+		.changed = runtime_device_changed,
 		.errors_read = runtime_errors_read,
 		.live_found = runtime_live_found,
 		.refreshed = verbs_names_ready,

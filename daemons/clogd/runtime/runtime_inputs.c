@@ -186,18 +186,12 @@ void runtime_disk_done(void *context, const struct disk_result *result)
 	hurry_again(runtime, size);
 }
 
-void runtime_device_cycled(void *context, const char *uuid, int result)
+void runtime_device_changed(void *context, const char *uuid, enum device_change_kind kind,
+			    int result)
 {
 	struct runtime *runtime = context;
 
-	engine_device_cycled(runtime->engine, runtime_now_ms(runtime), uuid, result);
-}
-
-void runtime_device_suspended(void *context, const char *uuid, int result)
-{
-	struct runtime *runtime = context;
-
-	engine_device_suspended(runtime->engine, runtime_now_ms(runtime), uuid, result);
+	engine_device_changed(runtime->engine, runtime_now_ms(runtime), uuid, kind, result);
 }
 
 void runtime_errors_read(void *context, const char *uuid, int result)

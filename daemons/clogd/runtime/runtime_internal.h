@@ -78,8 +78,8 @@ void runtime_arrived(void *context, uint64_t ring, const uint32_t *nodes, size_t
 void runtime_disconnected(void *context);
 void runtime_reconfigured(void *context);
 void runtime_disk_done(void *context, const struct disk_result *result);
-void runtime_device_cycled(void *context, const char *uuid, int result);
-void runtime_device_suspended(void *context, const char *uuid, int result);
+void runtime_device_changed(void *context, const char *uuid, enum device_change_kind kind,
+			    int result);
 void runtime_errors_read(void *context, const char *uuid, int result);
 void runtime_live_found(void *context, const char *uuid, int result);
 void runtime_tick(struct runtime *runtime);

@@ -47,20 +47,9 @@ static void port_disk(void *context, const struct disk_job *job)
 	blockio_submit(((struct runtime *)context)->blockio, job);
 }
 
-static void port_cycle_device(void *context, const char *uuid)
+static void port_change_device(void *context, const char *uuid, struct device_change change)
 {
-	device_cycle(((struct runtime *)context)->devices, uuid);
-}
-
-static void port_renew_device(void *context, const char *uuid)
-{
-	device_renew(((struct runtime *)context)->devices, uuid);
-}
-
-static void port_suspend_device(void *context, const char *uuid, uint32_t devices_id,
-				bool suspended)
-{
-	device_set_suspended(((struct runtime *)context)->devices, uuid, devices_id, suspended);
+	device_change(((struct runtime *)context)->devices, uuid, change);
 }
 
 static void port_flush_legs(void *context, const char *uuid, uint64_t serial)
@@ -165,9 +154,7 @@ void runtime_ports_init(struct runtime *runtime, struct engine_ports *ports)
 		.reply = port_reply,
 		.send = port_send,
 		.disk = port_disk,
-		.cycle_device = port_cycle_device,
-		.renew_device = port_renew_device,
-		.suspend_device = port_suspend_device,
+		.change_device = port_change_device,
 		.flush_legs = port_flush_legs,
 		.read_errors = port_read_errors,
 		.events = port_events,

@@ -29,9 +29,8 @@ enum input_kind {
 	INPUT_ARRIVED,
 	INPUT_DISCONNECTED,
 	INPUT_DISK_DONE,
-	INPUT_CYCLED,
+	INPUT_DEVICE_CHANGED,
 	INPUT_LEGS_FLUSHED,
-	INPUT_HELD,
 	INPUT_LIVE_FOUND,
 	INPUT_ERRORS_READ,
 	INPUT_REPAIRED,
@@ -59,6 +58,7 @@ struct input {
 	uint32_t nodes; /* bits */
 	struct disk_result disk;
 	const char *uuid;
+	enum device_change_kind change;
 	int result;
 	uint64_t watch, call;
 	uint32_t region;
@@ -159,8 +159,8 @@ void daemon_push_arrived(struct daemon *daemon, uint32_t nodes, const struct rin
 void daemon_push_disconnected(struct daemon *daemon);
 void daemon_push_disk_done(struct daemon *daemon, const struct disk_result *result,
 			   size_t data_size);
-void daemon_push_cycled(struct daemon *daemon, const char *uuid, int result);
-void daemon_push_held(struct daemon *daemon, const char *uuid, int result);
+void daemon_push_device_changed(struct daemon *daemon, const char *uuid,
+				enum device_change_kind change, int result);
 void daemon_push_live_found(struct daemon *daemon, const char *uuid, int result);
 void daemon_push_errors_read(struct daemon *daemon, const char *uuid, int result);
 void daemon_push_repaired(struct daemon *daemon, const char *uuid,

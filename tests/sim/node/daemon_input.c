@@ -89,16 +89,14 @@ void daemon_push_disk_done(struct daemon *daemon, const struct disk_result *resu
 	push(daemon, SOURCE_DISK, &input);
 }
 
-void daemon_push_cycled(struct daemon *daemon, const char *uuid, int result)
+void daemon_push_device_changed(struct daemon *daemon, const char *uuid,
+				enum device_change_kind change, int result)
 {
 	push(daemon, SOURCE_ADMIN,
-	     &(struct input){.kind = INPUT_CYCLED, .uuid = uuid, .result = result});
-}
-
-void daemon_push_held(struct daemon *daemon, const char *uuid, int result)
-{
-	push(daemon, SOURCE_ADMIN,
-	     &(struct input){.kind = INPUT_HELD, .uuid = uuid, .result = result});
+	     &(struct input){.kind = INPUT_DEVICE_CHANGED,
+			     .uuid = uuid,
+			     .change = change,
+			     .result = result});
 }
 
 void daemon_push_live_found(struct daemon *daemon, const char *uuid, int result)
@@ -346,11 +344,9 @@ void daemon_handle(struct daemon *daemon, const struct input *input)
 	case INPUT_DISK_DONE:
 		engine_disk_done(daemon->engine, now_ms, &input->disk);
 		break;
-	case INPUT_CYCLED:
-		engine_device_cycled(daemon->engine, now_ms, input->uuid, input->result);
-		break;
-	case INPUT_HELD:
-		engine_device_suspended(daemon->engine, now_ms, input->uuid, input->result);
+	case INPUT_DEVICE_CHANGED:
+		engine_device_changed(daemon->engine, now_ms, input->uuid, input->change,
+				      input->result);
 		break;
 	case INPUT_LIVE_FOUND:
 		engine_live_found(daemon->engine, now_ms, input->uuid, input->result);

@@ -106,24 +106,13 @@ static void port_disk(void *context, const struct disk_job *job)
 	disk_submit(daemon->world, daemon, job);
 }
 
-static void port_cycle_device(void *context, const char *uuid)
+static void port_change_device(void *context, const char *uuid, struct device_change change)
 {
-	struct daemon *daemon = context;
-
-	admin_cycle_for_daemon(daemon, uuid, false);
-}
-
-static void port_renew_device(void *context, const char *uuid)
-{
-	struct daemon *daemon = context;
-
-	admin_cycle_for_daemon(daemon, uuid, true);
-}
-
-static void port_suspend_device(void *context, const char *uuid, uint32_t devices_id,
-				bool suspended)
-{
-	admin_hold_for_daemon(context, uuid, devices_id, suspended);
+	if (device_change_is_lasting(change.kind))
+		admin_hold_for_daemon(context, uuid, change.devices_id,
+				      change.kind == DEVICE_SUSPEND);
+	else
+		admin_cycle_for_daemon(context, uuid, change.kind == DEVICE_RELOAD);
 }
 
 static bool port_has_old_writes(void *context)
@@ -191,9 +180,7 @@ const struct engine_ports daemon_ports = {
 	.reply = port_reply,
 	.send = port_send,
 	.disk = port_disk,
-	.cycle_device = port_cycle_device,
-	.renew_device = port_renew_device,
-	.suspend_device = port_suspend_device,
+	.change_device = port_change_device,
 	.flush_legs = port_flush_legs,
 	.read_errors = port_read_errors,
 	.events = port_events,

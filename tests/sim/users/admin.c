@@ -397,7 +397,7 @@ static int cycle_if_idle(const struct command *command)
 	return error;
 }
 
-/* One at a time for each daemon, which hears of the last one (daemons/clogd/devices/device.h). A dead daemon's goes to its end. */
+/* A released engine may ask again meanwhile: its daemon then repeats the change, and passes on the last result. A dead daemon's goes to its end. */
 static void run_cycle_for_daemon(void *context)
 {
 	struct command *command = context;
@@ -408,9 +408,13 @@ static void run_cycle_for_daemon(void *context)
 		daemon->cycle_again[command->index] = false;
 		result = cycle_if_idle(command);
 	} while (daemon->engine && daemon->cycle_again[command->index]);
-	daemon->cycling[command->index] = daemon->owes_renewal[command->index] = false;
 	if (daemon->engine)
-		daemon_push_cycled(daemon, command->mirror->uuid, result);
+		daemon_push_device_changed(daemon, command->mirror->uuid,
+					   daemon->owes_renewal[command->index]
+						   ? DEVICE_RELOAD
+						   : DEVICE_SUSPEND_RESUME,
+					   result);
+	daemon->cycling[command->index] = daemon->owes_renewal[command->index] = false;
 }
 
 void admin_cycle_for_daemon(struct daemon *daemon, const char *uuid, bool renew)
@@ -423,7 +427,7 @@ void admin_cycle_for_daemon(struct daemon *daemon, const char *uuid, bool renew)
 	TRACE(daemon->world, daemon->node->id, "clogd wants %s suspended and resumed%s", uuid,
 	      renew ? " with its table loaded anew" : "");
 	if (!find_mirror(daemon->node, uuid, &index)) {
-		check_fail(daemon->world, "cycle_device of an unknown device %s", uuid);
+		check_fail(daemon->world, "change_device of an unknown device %s", uuid);
 		return;
 	}
 	daemon->cycle_again[index] = daemon->cycling[index];
@@ -462,7 +466,8 @@ static void run_hold_for_daemon(void *context)
 	int result = hold_if_idle(command);
 
 	if (command->daemon->engine)
-		daemon_push_held(command->daemon, command->mirror->uuid, result);
+		daemon_push_device_changed(command->daemon, command->mirror->uuid,
+					   command->flag ? DEVICE_SUSPEND : DEVICE_RESUME, result);
 }
 
 void admin_hold_for_daemon(struct daemon *daemon, const char *uuid, uint32_t devices_id, bool held)
@@ -473,7 +478,7 @@ void admin_hold_for_daemon(struct daemon *daemon, const char *uuid, uint32_t dev
 	TRACE(daemon->world, daemon->node->id, "clogd wants %s %s", uuid,
 	      held ? "suspended until it has another table" : "resumed");
 	if (!find_mirror(daemon->node, uuid, &index)) {
-		check_fail(daemon->world, "suspend_device of an unknown device %s", uuid);
+		check_fail(daemon->world, "change_device of an unknown device %s", uuid);
 		return;
 	}
 	daemon->held_devices[index] = devices_id;

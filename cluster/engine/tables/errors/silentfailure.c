@@ -60,7 +60,7 @@ void silentfailure_noticed(struct engine *engine, const struct locallog *log,
 		    node_log_name(log->uuid));
 }
 
-/* An earlier daemon may have failed a mark, for the log device or a refused table, and ended before it renewed the table. */
+/* An earlier daemon may have failed a mark, for the log device or a refused table, and ended before it reloaded the table. */
 static bool may_hold_writes(const struct engine *engine, const struct locallog *log,
 			    const struct instance *instance)
 {

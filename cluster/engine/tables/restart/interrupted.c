@@ -7,6 +7,7 @@
 #include "cluster/engine/node/livetable.h"
 #include "cluster/engine/node/mirror.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/engine/stack/reconciler.h"
 #include "cluster/engine/tables/log/logs.h"
 #include "cluster/engine/tables/log/tables_log.h"
 #include "cluster/engine/tables/log/unmarked.h"
@@ -88,10 +89,10 @@ static bool seems_removed(const struct engine *engine, const struct regionlog *s
 /* The next table may have been resumed while no daemon knew it. It reconnects for this; without one, the answer is DEVICE_GONE. */
 static void look_for_device(struct engine *engine, struct interrupted *entry)
 {
-	if (engine->now_ms < entry->ask_ms)
+	if (engine->now_ms < entry->ask_ms || reconciler_has_wanted(engine, entry->uuid))
 		return;
 	entry->ask_ms = engine->now_ms + ASK_AGAIN_MS;
-	engine->ports.cycle_device(engine->ports.context, entry->uuid);
+	reconciler_want(engine, entry->uuid, (struct device_change){.kind = DEVICE_SUSPEND_RESUME});
 }
 
 void interrupted_follow(struct engine *engine)

@@ -144,7 +144,7 @@ static int set_suspended(const struct device_entry *entry, char *const *words)
 	return strcmp(words[0], HELPER_SUSPEND) == 0 ? hold(entry) : release(entry);
 }
 
-static int renew(const struct device_entry *entry)
+static int reload(const struct device_entry *entry)
 {
 	int error = device_dm_load_again(entry);
 
@@ -216,7 +216,7 @@ int device_child_act(char *const *words)
 		return error;
 	if (wakes)
 		return wake(&entry);
-	return strcmp(words[0], HELPER_RENEW) == 0 ? renew(&entry) : cycle(&entry);
+	return strcmp(words[0], HELPER_RELOAD) == 0 ? reload(&entry) : cycle(&entry);
 }
 
 int device_child_list(char *const *words)
