@@ -23,15 +23,3 @@ void printed_end(struct printed *printed)
 {
 	assert_int_equal(fclose(printed->out), 0);
 }
-
-void assert_says(const char *text, const char *part)
-{
-	if (!strstr(text, part))
-		fail_msg("\"%s\" is not in:\n%s", part, text);
-}
-
-void assert_silent(const char *text, const char *part)
-{
-	if (strstr(text, part))
-		fail_msg("\"%s\" is in:\n%s", part, text);
-}

@@ -100,7 +100,4 @@ struct printed {
 void printed_begin(struct printed *printed);
 void printed_end(struct printed *printed); /* the text is there after it */
 
-void assert_says(const char *text, const char *part);
-void assert_silent(const char *text, const char *part);
-
 #endif

@@ -3,7 +3,7 @@
 #ifndef CLOGD_CLOGCTL_TABLE_START_H
 #define CLOGD_CLOGCTL_TABLE_START_H
 
-#include "daemons/clogctl/start/start_plan.h"
+#include "cluster/state/start/start_plan.h"
 #include "daemons/shared/disks/disk_name.h"
 #include "daemons/shared/start/table_line.h"
 

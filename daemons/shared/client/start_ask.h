@@ -3,29 +3,7 @@
 #ifndef CLOGD_DAEMONS_START_ASK_H
 #define CLOGD_DAEMONS_START_ASK_H
 
-#include "cluster/state/record/disk_set.h"
-
-/* For disks that appear late at boot, and daemons of other nodes that start late. */
-#define START_PATIENCE_MS 10000
-/* For the cluster to take disks out of use as well. The resource agent has a minute, and no second try. */
-#define START_LIMIT_MS 30000
-
-/* What the daemon says to the request "start". */
-struct start_answer {
-	enum {
-		ANSWER_NONE, /* there is no daemon, or one that does not know the request */
-		ANSWER_READY,
-		ANSWER_WAITS,
-		ANSWER_REFUSED,
-	} verdict;
-	char reason[512]; /* WAITS and REFUSED */
-	/* READY: */
-	uint8_t first_leg; /* a place that has all data */
-	uint16_t places_in_use;
-	bool used_by_others;
-	bool used_here;
-	uint64_t generations[LEGS_MAX]; /* that the label in each place is known to have reached */
-};
+#include "cluster/state/start/start_answer.h"
 
 /*
  * `absent`: the places that the mirror is to do without. False: the daemon is an older one, which tells only the first leg and

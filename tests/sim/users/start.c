@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "daemons/clogctl/start/start_plan.h"
+#include "cluster/state/start/start_plan.h"
 #include "tests/sim/kernel/kernel.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"

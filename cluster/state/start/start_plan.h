@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Decides with which devices and size a mirror starts on this node, or why it does not. The administrator's names are only
+ * Decides with which devices and size a mirror without labels starts on this node, or why it does not. The administrator's names are only
  * a hint for a mirror that the cluster knows: they may lead nowhere, or to other disks than before. No I/O and no clock.
  *
  * Places and masks are those of cluster/state/record/disk_set.h.
  */
-#ifndef CLOGD_CLOGCTL_START_PLAN_H
-#define CLOGD_CLOGCTL_START_PLAN_H
+#ifndef CLOGD_CLUSTER_START_PLAN_H
+#define CLOGD_CLUSTER_START_PLAN_H
 
 #include "cluster/state/record/disk_set.h"
-#include "daemons/shared/client/start_ask.h"
+#include "cluster/state/start/start_answer.h"
 
 #define START_TEXT_SIZE 1024
 

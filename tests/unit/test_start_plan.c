@@ -4,8 +4,7 @@
 
 #include <string.h>
 
-#include "daemons/clogctl/start/start_plan.h"
-#include "tests/unit/clogctl_samples.h"
+#include "cluster/state/start/start_plan.h"
 
 #define SIZE       1000
 #define LOG        LEGS_LOG_PLACE

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "daemons/clogctl/start/start_plan.h"
+#include "cluster/state/start/start_plan.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
