@@ -134,7 +134,7 @@ static void probe_disks(const struct legs_request *request, const struct legs_mi
 	struct legs_probe *log = &probes[LEGS_LOG_PLACE];
 	uint32_t sector_bytes = leg_disk_mirror_sector_bytes(LEG_DISK_SYSFS, &mirror->live);
 
-	for (size_t i = 0; i < LEGS_MAX; i++) {
+	for (size_t i = 0; i < LEGS_LOG_PLACE; i++) {
 		if (i < disks->count)
 			probes[i] = probe_of_leg(mirror, disks, i, !(in_use & (1U << i)));
 		probes[i].is_skipped = i >= disks->count || (request->orders.offline & (1U << i));
