@@ -8,6 +8,7 @@ import textwrap
 from lablib.cluster import Lab
 from lablib.clustered import ClusterMirror, Gate, fill_legs, start_daemons, wait_until
 from lablib.host.channel import SIGKILL
+from lablib.labelled import LabelledMirror, connect_all
 from lablib.node import Node
 from lablib.programs.clogd import SIGTERM
 from lablib.programs.dm import UDEVLESS
@@ -159,6 +160,7 @@ def exit_statuses_of_clogctl(lab: Lab) -> None:
 ENDLESS = re.compile(r"clogctl watch(?!.*--until)|watch -n|clogd -f")
 ENDED = (0, 124)
 ELSEWHERE = {"/tmp/": "/run/", "/var/lib/": "/run/", "dmsetup create": f"dmsetup create {UDEVLESS}"}
+CREATE = "clogctl create"
 SYSLOG = "import socket; log = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM); log.bind('/dev/log')\nwhile True: log.recv(999)"
 PREPARE = """mkdir -p /run/bin /dev/vg /run/prometheus/node-exporter
 echo 'window = 7' >/run/clogd.conf
@@ -227,9 +229,22 @@ def examples_of_settings_and_resources(lab: Lab) -> None:
     assert pasted and pcs_commands(of_page) == pasted, pasted
 
 
+@scenario(tags=TAGS, modules=("dm_zero",))
+def example_of_create_works_as_it_stands(lab: Lab) -> None:
+    """The first example of clogctl(8), which needs disks of its own."""
+    (example,) = [example for example in examples_of_page("clogctl.8") if CREATE in example]
+    connect_all(lab)
+    lab.each(lambda node: node.run(f"mkdir -p /run/bin; ln -s {lab.binary('clogctl')} /run/bin; cd /dev/mapper; "
+                                   "ln -s dleg0 mpatha; ln -s dleg1 mpathb"))
+    start_daemons(lab, "--fencing on")
+    run_example(lab[1], example)
+    mirror = LabelledMirror(lab)
+    assert [mirror.status(node)["state"] for node in lab.nodes] == ["active"] * len(lab.nodes)
+
+
 @scenario(tags=TAGS, timeout=180)
 def examples_work_as_they_stand(lab: Lab) -> None:
-    """Each example of each --help, and of the pages of clogctl and clogd, is run once."""
+    """Each other example of each --help, and of the pages of clogctl and clogd, is run once."""
     fill_legs(lab)
     devices = {disk: lab[1].device(disk) for disk in lab.disks.names}
     prepare = PREPARE.format(clogctl=lab.binary("clogctl"), clogd=lab.binary("clogd"), **devices)
@@ -240,7 +255,8 @@ def examples_work_as_they_stand(lab: Lab) -> None:
     examples = examples_of_help(node) + of_clogctl + of_clogd
     left = {word: [example for example in examples if word in example]
             for word in ("clogd -f", "dmsetup create", "fenced 3", "clogctl stop")}
-    others = [example for example in examples if not any(example in some for some in left.values())]
+    others = [example for example in examples
+              if CREATE not in example and not any(example in some for some in left.values())]
     assert [len(some) for some in left.values()] == [1, 3, 2, 2] and len(others) > 20, examples
 
     for example in left["clogd -f"]:
