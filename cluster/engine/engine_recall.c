@@ -91,6 +91,9 @@ bool engine_recall(struct engine *engine, const struct saved *saved)
 	case SAVED_LIVE:
 		livetable_recall(engine, uuid, saved->value);
 		break;
+	case SAVED_LABELLED_TABLE:
+		livetable_recall_labelled(engine, uuid);
+		break;
 	case SAVED_ERROR:
 		livetable_recall_error(engine, uuid);
 		break;

@@ -288,7 +288,7 @@ static bool take_live_table(struct engine *engine, struct locallog *log, struct 
 	if (instance->state == INSTANCE_INACTIVE && !instance->reconnect)
 		return false;
 	if (livetable_may_be_live(log, instance->luid)) {
-		livetable_set(engine, log, instance->luid);
+		livetable_set(engine, log, instance);
 		return !instance->is_displaced;
 	}
 	if (instance->refused == ATTACH_OK)

@@ -128,6 +128,8 @@ void harness_save(void *context, const struct saved *saved)
 	} else if (saved->kind == SAVED_LIVE) {
 		strcpy(node->live_uuid, saved->uuid);
 		node->live_table = saved->value;
+	} else if (saved->kind == SAVED_LABELLED_TABLE) {
+		node->has_labelled_table = saved->count;
 	} else if (saved->kind == SAVED_ERROR) {
 		node->had_error = saved->count;
 	} else if (saved->kind == SAVED_INTERRUPTED) {
@@ -328,6 +330,8 @@ void harness_start(struct harness *harness, uint32_t node)
 	if (it->live_table)
 		harness_recall(it->engine,
 			       (struct saved){SAVED_LIVE, it->live_uuid, .value = it->live_table});
+	if (it->has_labelled_table)
+		harness_recall(it->engine, saved_flag(SAVED_LABELLED_TABLE, it->live_uuid, true));
 	if (it->had_error)
 		harness_recall(it->engine, saved_flag(SAVED_ERROR, it->live_uuid, true));
 	if (harness->recall)
@@ -372,6 +376,7 @@ void harness_node_down(struct harness *harness, uint32_t node)
 	harness_node(harness, node)->one_leg.count = 0;
 	harness_node(harness, node)->live_table = 0;
 	harness_node(harness, node)->had_error = false;
+	harness_node(harness, node)->has_labelled_table = false;
 	harness_node(harness, node)->interrupted[0] = '\0';
 	if (harness_node(harness, node)->engine)
 		lose_daemon(harness, node, VIEW_NODEDOWN);

@@ -47,6 +47,7 @@ struct harness_node {
 	size_t message_bytes;
 	char reports[4096]; /* lines for an operator; what is too much is left out */
 	/* Since the start. */
+	bool has_labelled_table;
 	bool is_changing; /* the last change of a device has not been answered */
 	enum device_change_kind change;
 	unsigned int cycles, renewals, wakes, errors_reported;

@@ -3559,6 +3559,31 @@ static void a_change_of_legs_waits_for_the_daemons_own_suspend(void **state)
 	finish();
 }
 
+/* The disks of an adopted mirror have no labels. Its reads bypass the mirror target all the same, and outlive a suspend of that. */
+static void a_labelled_table_keeps_its_legs_while_its_mirror_target_is_suspended(void **state)
+{
+	struct machine *last = &lab.machines[3];
+
+	(void)state;
+	for (int is_labelled = 0; is_labelled < 2; is_labelled++) {
+		const struct regionlog_node *part;
+
+		start_with_ports(types[0], CONFIGURED, add_all_ports);
+		end_copy();
+		lab.is_labelled = is_labelled;
+		change_table(last, &(struct job){.node = 3});
+		use_table(last, 3);
+		kill_all_daemons();
+		last->suspended_by_hand = true;
+		for (uint32_t node = 1; node <= NODES; node++)
+			start_daemon(node);
+		wait_ms(12000);
+		part = node_own_part(harness_node(lab.harness, 3)->engine, HARNESS_UUID);
+		assert_int_equal(part && regionlog_has_its_devices(part), is_labelled);
+		finish();
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -3674,6 +3699,8 @@ int main(void)
 		cmocka_unit_test(a_table_that_is_refused_during_its_suspend_leaves_no_deadline),
 		cmocka_unit_test(a_table_that_an_earlier_daemon_is_loading_does_not_wait),
 		cmocka_unit_test(nor_does_an_outdated_one),
+		cmocka_unit_test(
+			a_labelled_table_keeps_its_legs_while_its_mirror_target_is_suspended),
 		cmocka_unit_test(a_change_of_legs_waits_for_the_daemons_own_suspend),
 		cmocka_unit_test(a_node_that_boots_knows_the_legs_of_a_stopped_mirror),
 		cmocka_unit_test(after_a_death_a_write_waits_only_for_the_copy_of_its_region),

@@ -6,7 +6,6 @@
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/unfenced.h"
 #include "cluster/engine/peers/unseen.h"
-#include "cluster/state/label/label.h"
 
 /*
  * The nodes have quorum, but too few of them have a daemon: a missing one may have taken part in a change while the
@@ -83,7 +82,7 @@ bool legs_are_resumed_early(const struct engine *engine, const char *uuid,
 			    const struct instance *instance)
 {
 	return has_agreed_legs(engine, uuid, &instance->args) &&
-	       !label_is_on_disks(&legs_find_record(engine, uuid)->disks) &&
+	       instance->args.kind != MIRROR_LABELLED &&
 	       livetable_was_another(engine, uuid, instance->luid) &&
 	       was_live(engine, uuid, instance) &&
 	       legs_may_be_mixed(engine, uuid, instance->args.devices_id);

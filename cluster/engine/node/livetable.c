@@ -20,6 +20,7 @@ struct livetable {
 	uint64_t asked;    /* this one was live before this daemon knew it; 0: none was */
 	uint64_t since_ms; /* when this daemon learnt of either */
 	bool had_error;
+	bool is_labelled;
 };
 
 static struct livetable *find_any(const struct engine *engine, const char *uuid)
@@ -58,13 +59,36 @@ static void keep(struct engine *engine, const char *uuid, uint64_t luid)
 	node_save(engine, (struct saved){SAVED_LIVE, uuid, .value = luid});
 }
 
-void livetable_set(struct engine *engine, struct locallog *log, uint64_t luid)
+void livetable_recall_labelled(struct engine *engine, const char *uuid)
+{
+	if (strlen(uuid) < ULOG_UUID_SIZE)
+		need(engine, uuid)->is_labelled = true;
+}
+
+bool livetable_is_labelled(const struct engine *engine, const char *uuid)
+{
+	const struct livetable *table = find_any(engine, uuid);
+
+	return table && table->is_labelled;
+}
+
+static void set_labelled(struct engine *engine, const char *uuid, bool is_labelled)
+{
+	if (livetable_is_labelled(engine, uuid) == is_labelled)
+		return;
+	need(engine, uuid)->is_labelled = is_labelled;
+	node_save(engine, saved_flag(SAVED_LABELLED_TABLE, uuid, is_labelled));
+}
+
+void livetable_set(struct engine *engine, struct locallog *log, const struct instance *table)
 {
 	const struct livetable *known;
+	uint64_t luid = table->luid;
 
 	if (log->live_luid == luid)
 		return;
 	log->live_luid = luid;
+	set_labelled(engine, log->uuid, table->args.kind == MIRROR_LABELLED);
 	known = find(engine, log->uuid);
 	if (known && known->luid == luid)
 		return;
@@ -175,6 +199,7 @@ void livetable_tidy(struct engine *engine)
 		if (table->luid)
 			keep(engine, table->uuid, 0);
 		livetable_set_error(engine, table->uuid, false);
+		set_labelled(engine, table->uuid, false);
 		MIRROR_FREE_PART(engine, table->uuid, live);
 	}
 }
@@ -184,6 +209,7 @@ void livetable_forget(struct engine *engine, const char *uuid)
 	bool was_known = find(engine, uuid) != NULL;
 
 	livetable_set_error(engine, uuid, false);
+	set_labelled(engine, uuid, false);
 	MIRROR_FREE_PART(engine, uuid, live);
 	if (was_known)
 		keep(engine, uuid, 0);

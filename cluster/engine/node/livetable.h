@@ -10,10 +10,13 @@
 #include <stdint.h>
 
 struct engine;
+struct instance;
 struct locallog;
 
 /* This table is live: the kernel resumed it, or asks what it asks of a live table only. */
-void livetable_set(struct engine *engine, struct locallog *log, uint64_t luid);
+void livetable_set(struct engine *engine, struct locallog *log, const struct instance *table);
+/* The last such table was a labelled one, so reads bypass its mirror target. Its disks need not have labels. */
+bool livetable_is_labelled(const struct engine *engine, const char *uuid);
 /* This table is the live one of the log, or none is known to be. */
 bool livetable_may_be_live(const struct locallog *log, uint64_t luid);
 /* The kernel has resumed a table that this daemon does not know, which may have replaced the one that is saved. */
@@ -54,6 +57,7 @@ void livetable_tidy(struct engine *engine);
 void livetable_forget(struct engine *engine, const char *uuid);
 /* What an earlier daemon of this node kept; before any input. */
 void livetable_recall(struct engine *engine, const char *uuid, uint64_t luid);
+void livetable_recall_labelled(struct engine *engine, const char *uuid);
 void livetable_recall_error(struct engine *engine, const char *uuid);
 
 #endif

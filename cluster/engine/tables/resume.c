@@ -259,7 +259,7 @@ static void become_active(struct engine *engine, struct locallog *log, struct in
 	instance->may_be_suspended = instance->constructed_again && instance->was_resumed;
 	/* Not the second half of a reconnect, which may be that of a loaded table, for a mere status. */
 	if (!instance->constructed_again && (!instance->reconnect || instance->was_resumed))
-		livetable_set(engine, log, instance->luid);
+		livetable_set(engine, log, instance);
 	instance->constructed_again = false;
 	instance->is_new = false;
 	silentfailure_resumed(engine, log, instance);

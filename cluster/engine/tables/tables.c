@@ -466,7 +466,7 @@ static bool is_let_go(const struct engine *engine, const char *uuid, bool suspen
 static void live_table_is_gone(struct engine *engine, struct locallog *log, const char *uuid)
 {
 	if (log && log->active && log->active->state == INSTANCE_ACTIVE)
-		livetable_set(engine, log, log->active->luid);
+		livetable_set(engine, log, log->active);
 	else if (!log || !log->instances)
 		livetable_destroyed(engine, uuid);
 }

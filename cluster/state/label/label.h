@@ -105,7 +105,7 @@ struct label {
 };
 
 bool label_is_id(const char *id);
-/* Whether that mirror is a labelled one: its first leg has such an identity. */
+/* Its first leg has such an identity. A labelled mirror that was adopted or has kept its data may have none. */
 bool label_is_on_disks(const struct disk_set *disks);
 /* Whether `id` is the identity of the log area on the disk `disk_id`. */
 bool label_is_log_of(const char *id, const char *disk_id);

@@ -6,6 +6,7 @@ const struct saved_file saved_files[SAVED_KINDS] = {
 	[SAVED_UNATTENDED] = {SAVED_IN_RUN_BY_UUID, .name = "unattended"},
 	[SAVED_ONE_LEG] = {SAVED_IN_RUN_BY_UUID, .name = "one-leg", .has_value = true},
 	[SAVED_LIVE] = {SAVED_IN_RUN_BY_UUID, .name = "live", .has_value = true},
+	[SAVED_LABELLED_TABLE] = {SAVED_IN_RUN_BY_UUID, .name = "read-bypass"},
 	[SAVED_ERROR] = {SAVED_IN_RUN_BY_UUID, .name = "errors"},
 	[SAVED_SUSPENDED] = {SAVED_IN_RUN_BY_UUID, .name = "held"},
 	[SAVED_RECONNECTING] = {SAVED_IN_RUN_BY_UUID, .name = "reconnecting"},
