@@ -3,7 +3,9 @@
  * Lists the saved files (legs_file.h) whose loss must be noticed: a missing file looks like a mirror that has never changed.
  * The list is the file "records.index" beside them, with one name per line. Without names there is no such file.
  *
- * A file is listed after it is created and unlisted before it is removed, so a crash does not look like a loss.
+ * A file is listed after it is created and unlisted before it is removed, so a crash does not look like a loss. Each such
+ * change rewrites the list. That happens at most three times in a mirror's life on this node, and the list has 100 KiB for 1,000
+ * mirrors.
  */
 #ifndef CLOGD_DAEMONS_LEGS_INDEX_H
 #define CLOGD_DAEMONS_LEGS_INDEX_H
