@@ -5,6 +5,7 @@
 #include <errno.h>
 
 #include "cluster/engine/disk/logdisk.h"
+#include "cluster/engine/housekeeping.h"
 #include "cluster/engine/identity/identity.h"
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/legs/legs_input.h"
@@ -14,7 +15,6 @@
 #include "cluster/engine/node/reports.h"
 #include "cluster/engine/operations.h"
 #include "cluster/engine/peers/fenced.h"
-#include "cluster/engine/peers/housekeeping.h"
 #include "cluster/engine/peers/old_writes.h"
 #include "cluster/engine/peers/peers.h"
 #include "cluster/engine/peers/unfenced.h"

@@ -4,6 +4,7 @@
 
 #include "cluster/engine/disk/logdisk.h"
 #include "cluster/engine/hangs/hangs.h"
+#include "cluster/engine/housekeeping.h"
 #include "cluster/engine/identity/identity.h"
 #include "cluster/engine/legs/legs_input.h"
 #include "cluster/engine/marks/activity.h"
@@ -13,7 +14,6 @@
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/node/regionwatch.h"
 #include "cluster/engine/peers/fenced.h"
-#include "cluster/engine/peers/housekeeping.h"
 #include "cluster/engine/peers/old_writes.h"
 #include "cluster/engine/peers/peers.h"
 #include "cluster/engine/peers/split_brain.h"

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the lowest live member does for all: it turns what is known outside the
- * order (nodes without a daemon, fencing that nobody waits for) into ordered
- * operations.
+ * What is checked twice a second. Each daemon has silent kernels suspended. The server also turns what is known outside the
+ * order into ordered operations: nodes without a daemon, and fencing that nobody waits for.
  */
 #ifndef CLOGD_CLUSTER_HOUSEKEEPING_H
 #define CLOGD_CLUSTER_HOUSEKEEPING_H

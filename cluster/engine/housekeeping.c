@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "cluster/engine/peers/housekeeping.h"
+#include "cluster/engine/housekeeping.h"
 #include "cluster/engine/node/comparisons.h"
 #include "cluster/engine/node/livetable.h"
 #include "cluster/engine/node/node.h"
