@@ -296,6 +296,10 @@ static void recall_legs(struct released_engine *engine, const struct saved *save
 		released_engine_recall_table(engine, saved->uuid, saved->value);
 	if (saved->kind == SAVED_SUSPENDED)
 		released_engine_recall_suspended(engine, saved->uuid, saved->numbers[0]);
+#if KNOWS_PROPOSALS
+	if (saved->kind == SAVED_SUSPENDED && saved->count > 1)
+		released_engine_recall_wrong_disks(engine, saved->uuid);
+#endif
 	if (saved->kind == SAVED_DEVICES && saved_devices_decode(saved, &used))
 		released_engine_recall_devices(engine, saved->uuid, used.devices_id,
 					       used.changeovers);
@@ -342,6 +346,13 @@ static void recall_disks(struct released_engine *engine, const struct saved *sav
 		return;
 	released_engine_recall_disk_set(engine, saved->uuid, OLD(disk_set, &set));
 	disk_set_free(&set);
+}
+#endif
+
+#if KNOWS_PROPOSALS
+static void port_remember_wrong_disks(void *context, const char *uuid, uint32_t devices_id)
+{
+	SAVE(SAVED_SUSPENDED, uuid, .numbers = (uint32_t[]){devices_id, 1}, .count = 2);
 }
 #endif
 
