@@ -251,6 +251,11 @@ def hanging_leg_is_taken_out_by_hand(lab: Lab) -> None:
     mirror.remove()
 
 
+def stuck_probes(node: Node) -> list[str]:
+    """The process IDs of clogd's workers that wait for a disk."""
+    return node.run("ps -e -o state=,pid=,args= | awk '$1 == \"D\" && $3 == \"clogd-disk\" { print $2 }'").out.split()
+
+
 @scenario(**LOCAL)
 def hang_that_cannot_be_ended(lab: Lab) -> None:
     """A suspended leg on one node is named with its cure. It stays in use, the other node goes on, and probes do not pile up."""
@@ -265,10 +270,11 @@ def hang_that_cannot_be_ended(lab: Lab) -> None:
     closed = time.monotonic()
     wait_hanging(mirror, {2: [1]}, "in a suspended device")
     lab.note(f"noticed after {time.monotonic() - closed:.0f} s\n{lab[2].clogctl('status', mirror.name)}")
+    stuck = stuck_probes(lab[1])
     nap(OVERDUE_S)
     await_more_writes(loads[1:], SOME_WRITES)
-    waiting = lab[1].run("ps -e -o state=,args= | grep -c '^D clogd-disk '", check=False).out
-    assert int(waiting) == 1, waiting
+    # The survey's probe, and perhaps one of a look at the legs that began before that was abandoned.
+    assert 1 <= len(stuck) <= 2 and stuck_probes(lab[1]) == stuck, stuck
     gates[0].open()
     wait_hanging(mirror, {})
     assert not mirror.status(lab[1])["degraded"]
