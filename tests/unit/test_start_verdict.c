@@ -131,6 +131,8 @@ static void a_leg_is_dropped_only_if_another_has_all_data(void **state)
 	question.seen.complete = 1;
 	assert_rule("no-complete-leg");
 	question.mirror.is_in_use = true;
+	assert_rule("disk-is-late");
+	question.seen.may_be_late = false;
 	assert_rule("others-use-leg");
 	question.seen.is_undecided = true;
 	assert_rule("signatures-differ");

@@ -35,7 +35,9 @@ static enum start_rule judge_disks_seen(const struct start_question *question)
 		return START_RULE_SIGNATURES_DIFFER;
 	if (!lacking)
 		return START_RULE_NONE;
-	if ((lacking & ~question->seen.spoilt) && question->seen.may_be_late)
+	/* A spoilt disk does not get better by itself, but a node that uses the mirror may be labelling it again just now. */
+	if (((lacking & ~question->seen.spoilt) || question->mirror.is_in_use) &&
+	    question->seen.may_be_late)
 		return START_RULE_DISK_IS_LATE;
 	/* This node would take another disk for that leg than the others. */
 	if ((lacking & question->seen.present) && question->mirror.is_in_use)
