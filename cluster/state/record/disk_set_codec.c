@@ -163,6 +163,8 @@ bool disk_set_load(const void *bytes, size_t size, struct disk_set *set, uint32_
 		return false;
 	*node = bytes_get_u32(&reader);
 	disk_set_decode(&reader, set);
+	if (reader.failed)
+		return false;
 	if (!bytes_reader_done(&reader))
 		disk_set_free(set);
 	return bytes_reader_done(&reader);

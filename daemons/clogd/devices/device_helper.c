@@ -25,12 +25,13 @@ static int niceness_of(const char *action)
 int device_helper_ask(const char *const *words, struct bytes_buffer *answer)
 {
 	const char *arguments[DEVICE_HELPER_WORDS_MAX + 3] = {MY_NAME, HELPER_OPTION};
+	int niceness = niceness_of(words[0]);
 	static_assert(DEVICE_HELPER_WORDS_MAX + 2 <= LAUNCHER_ARGUMENTS_MAX,
 		      "the launcher takes all words");
 
 	for (size_t i = 0; i < DEVICE_HELPER_WORDS_MAX && words[i]; i++)
 		arguments[2 + i] = words[i];
-	return launcher_run(arguments, niceness_of(words[0]), answer);
+	return launcher_run(arguments, niceness, answer);
 }
 
 int device_helper_ask_one(const char *const *words, void *answer, size_t size)
