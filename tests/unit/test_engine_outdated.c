@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "cluster/engine/stack/reconciler.h"
 #include "cluster/state/wire/wire.h"
 #include "common/memory.h"
 #include "tests/lib/engine_harness.h"
@@ -414,6 +415,31 @@ static void a_refused_table_is_in_sync_nowhere_after_a_suspend(void **state)
 	harness_end(harness);
 }
 
+/* The next table may have the same device-set number, so the helper could not tell that it is not the one to suspend. */
+static void a_suspend_that_has_to_wait_is_dropped_with_its_table(void **state)
+{
+	struct harness *harness = begin(2);
+
+	(void)state;
+	replace_while_second_is_off(harness);
+	harness_recover(harness, 1, LUID2);
+	start_next_daemon(harness);
+	harness_construct(harness, 2, LUID3, FIRST);
+	assert_int_equal(harness_ask(harness, 2, ULOG_RESUME, LUID3)->error, -EINVAL);
+	reconciler_want(harness_node(harness, 2)->engine, HARNESS_UUID,
+			(struct device_change){.kind = DEVICE_SUSPEND_RESUME});
+	harness_advance(harness, 4000);
+	assert_int_not_equal(seen.suspended_id, 0);
+	harness_construct(harness, 2, LUID2, SECOND);
+	harness_suspend(harness, 2, LUID3);
+	harness_resume(harness, 2, LUID2);
+	harness_end_change(harness, 2, 0);
+	harness_advance(harness, 4000);
+	assert_int_equal(seen.suspends, 0);
+	assert_state(harness, "active", "");
+	harness_end(harness);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -428,6 +454,7 @@ int main(void)
 		cmocka_unit_test(one_that_was_removed_while_no_daemon_ran_is_forgotten),
 		cmocka_unit_test(one_that_cannot_be_suspended_goes_on_as_before),
 		cmocka_unit_test(a_suspend_that_is_no_longer_needed_is_ended),
+		cmocka_unit_test(a_suspend_that_has_to_wait_is_dropped_with_its_table),
 		cmocka_unit_test(nobody_waits_for_what_an_earlier_daemon_has_suspended),
 		cmocka_unit_test(a_refused_table_is_in_sync_nowhere_after_a_suspend),
 	};

@@ -9,6 +9,7 @@
 #include "common/memory.h"
 
 #define KIND(kind) (1U << (kind))
+#define LASTING    (KIND(DEVICE_SUSPEND) | KIND(DEVICE_RESUME))
 #define BRIEF      (KIND(DEVICE_RELOAD) | KIND(DEVICE_SUSPEND_RESUME))
 
 struct wanted_changes {
@@ -30,6 +31,18 @@ void reconciler_want(struct engine *engine, const char *uuid, struct device_chan
 	if (device_change_is_lasting(change.kind))
 		mirror->wanted->devices_id = change.devices_id;
 	engine->may_change_devices = true;
+}
+
+bool reconciler_withdraw_lasting(struct engine *engine, const char *uuid)
+{
+	struct wanted_changes *wanted = mirror_find(engine, uuid)->wanted;
+
+	if (!wanted || !(wanted->waiting & LASTING))
+		return false;
+	wanted->waiting &= ~LASTING;
+	if (!wanted->waiting && !wanted->running)
+		MIRROR_FREE_PART(engine, uuid, wanted);
+	return true;
 }
 
 bool reconciler_has_wanted(const struct engine *engine, const char *uuid)

@@ -99,6 +99,8 @@ static void save_used(const struct engine *engine, const struct outdated *known)
 /* Its device has another table, or is gone. */
 static void begin_anew(struct engine *engine, struct outdated *known)
 {
+	if (reconciler_withdraw_lasting(engine, known->uuid))
+		known->asked = known->resumes = false;
 	known->refused_ms = known->again_ms = 0;
 	known->has_other_disks = false;
 	set_suspended(engine, known, 0);
