@@ -113,7 +113,8 @@ def daemons_end_while_slots_are_used(lab: Lab) -> None:
     """One is killed and stays away, one is back at once, and one is replaced by a release without slots."""
     released(FIRST_RELEASE)
     mirror = create(lab)
-    writer, second, third = lab.nodes
+    writer = lab[mirror.status(lab[1])["writer"]]
+    second, third = [node for node in lab.nodes if node is not writer]
     loads = start_loads(lab.nodes, mirror.path, size_mb=8)
     before = regions_resynced(mirror, [writer, third])
     await_slot_writes(mirror, lab.nodes)
@@ -121,7 +122,7 @@ def daemons_end_while_slots_are_used(lab: Lab) -> None:
 
     await_slot_writes(mirror, [second])
     second.kill_clogd()
-    wait_until(lambda: "the slot of node 2 names" in writer.clogd_log(), "the log writer reads the slot")
+    wait_until(lambda: f"the slot of node {second.ident} names" in writer.clogd_log(), "the log writer reads the slot")
     await_slot_writes(mirror, [writer, third])
     second.start_clogd(OPTIONS)
     writes_go_on(mirror, loads, second)
