@@ -357,7 +357,7 @@ static void pass_on_answer(struct engine *engine, const char *uuid, enum device_
 	struct locallog *log = locallog_find(engine, uuid);
 
 	if (device_change_is_lasting(kind))
-		outdated_answered(engine, uuid, result);
+		outdated_answered(engine, uuid, kind, result);
 	else if (log && log->instances) /* a log without a table only has requests that wait */
 		recovery_cycled(engine, log, result);
 	else if (result == DEVICE_GONE)

@@ -185,6 +185,15 @@ void livetable_set_error(struct engine *engine, const char *uuid, bool had_error
 	node_save(engine, saved_flag(SAVED_ERROR, uuid, had_error));
 }
 
+void livetable_forget(struct engine *engine, const char *uuid)
+{
+	if (find(engine, uuid))
+		keep(engine, uuid, 0);
+	livetable_set_error(engine, uuid, false);
+	set_labelled(engine, uuid, false);
+	MIRROR_FREE_PART(engine, uuid, live);
+}
+
 void livetable_tidy(struct engine *engine)
 {
 	const struct livetable *table;
@@ -193,24 +202,8 @@ void livetable_tidy(struct engine *engine)
 		return;
 	engine->tidy_tables_ms = engine->now_ms + TIDY_MS;
 	FOR_EACH_PART(engine, live, table) {
-		if ((table->luid && table->luid != DESTROYED) ||
-		    engine->now_ms < table->since_ms + DESTROYED_MS)
-			continue;
-		if (table->luid)
-			keep(engine, table->uuid, 0);
-		livetable_set_error(engine, table->uuid, false);
-		set_labelled(engine, table->uuid, false);
-		MIRROR_FREE_PART(engine, table->uuid, live);
+		if ((!table->luid || table->luid == DESTROYED) &&
+		    engine->now_ms >= table->since_ms + DESTROYED_MS)
+			livetable_forget(engine, table->uuid);
 	}
-}
-
-void livetable_forget(struct engine *engine, const char *uuid)
-{
-	bool was_known = find(engine, uuid) != NULL;
-
-	livetable_set_error(engine, uuid, false);
-	set_labelled(engine, uuid, false);
-	MIRROR_FREE_PART(engine, uuid, live);
-	if (was_known)
-		keep(engine, uuid, 0);
 }

@@ -30,8 +30,10 @@ void reconciler_follow(struct engine *engine);
  * have not begun count as one.
  */
 void reconciler_want(struct engine *engine, const char *uuid, struct device_change change);
-/* The device has got another table, or is gone. True: a DEVICE_SUSPEND or DEVICE_RESUME had not begun, and now gets no answer. */
-bool reconciler_withdraw_lasting(struct engine *engine, const char *uuid);
+/* The device has got another table, or is gone. A DEVICE_SUSPEND or DEVICE_RESUME that has not begun gets no answer. */
+void reconciler_withdraw_lasting(struct engine *engine, const char *uuid);
+/* One of these two waits or is under way. */
+bool reconciler_wants_lasting(const struct engine *engine, const char *uuid);
 /* A wanted change waits or is under way. A caller that asks periodically must not add to it, or no result might ever count. */
 bool reconciler_has_wanted(const struct engine *engine, const char *uuid);
 

@@ -33,16 +33,22 @@ void reconciler_want(struct engine *engine, const char *uuid, struct device_chan
 	engine->may_change_devices = true;
 }
 
-bool reconciler_withdraw_lasting(struct engine *engine, const char *uuid)
+void reconciler_withdraw_lasting(struct engine *engine, const char *uuid)
 {
 	struct wanted_changes *wanted = mirror_find(engine, uuid)->wanted;
 
-	if (!wanted || !(wanted->waiting & LASTING))
-		return false;
+	if (!wanted)
+		return;
 	wanted->waiting &= ~LASTING;
 	if (!wanted->waiting && !wanted->running)
 		MIRROR_FREE_PART(engine, uuid, wanted);
-	return true;
+}
+
+bool reconciler_wants_lasting(const struct engine *engine, const char *uuid)
+{
+	const struct wanted_changes *wanted = mirror_find(engine, uuid)->wanted;
+
+	return wanted && (wanted->waiting | wanted->running) & LASTING;
 }
 
 bool reconciler_has_wanted(const struct engine *engine, const char *uuid)

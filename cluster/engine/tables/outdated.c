@@ -27,11 +27,9 @@ struct outdated {
 	/* The device is suspended with a table of this number, or is about to be; 0: it is not. */
 	uint32_t suspended_id;
 	bool has_other_disks; /* that table has the right number, but not the mirror's disks */
-	bool asked;           /* the helper is about to suspend it */
-	bool is_unsure;       /* that was an earlier daemon's, or somebody else is changing it */
-	bool resumes;         /* the helper is about to resume it */
-	uint64_t refused_ms;  /* since when its table is refused; 0: it is not */
-	uint64_t again_ms;    /* not to be tried before */
+	bool is_unsure; /* an earlier daemon has asked for the suspend, or somebody else is changing the device */
+	uint64_t refused_ms; /* since when its table is refused; 0: it is not */
+	uint64_t again_ms;   /* not to be tried before */
 };
 
 static struct outdated *find(const struct engine *engine, const char *uuid)
@@ -99,8 +97,7 @@ static void save_used(const struct engine *engine, const struct outdated *known)
 /* Its device has another table, or is gone. */
 static void begin_anew(struct engine *engine, struct outdated *known)
 {
-	if (reconciler_withdraw_lasting(engine, known->uuid))
-		known->asked = known->resumes = false;
+	reconciler_withdraw_lasting(engine, known->uuid);
 	known->refused_ms = known->again_ms = 0;
 	known->has_other_disks = false;
 	set_suspended(engine, known, 0);
@@ -195,8 +192,6 @@ static struct instance *find_refused(const struct locallog *log)
 static void ask(struct engine *engine, struct outdated *known, bool suspended)
 {
 	known->is_unsure = false;
-	known->asked = suspended;
-	known->resumes = !suspended;
 	known->again_ms = engine->now_ms + AGAIN_MS;
 	reconciler_want(engine, known->uuid,
 			(struct device_change){suspended ? DEVICE_SUSPEND : DEVICE_RESUME,
@@ -224,7 +219,7 @@ static void follow_table(struct engine *engine, const struct locallog *log)
 	if (!instance)
 		return;
 	known = need(engine, log->uuid);
-	if (known->asked || known->resumes)
+	if (reconciler_wants_lasting(engine, known->uuid))
 		return;
 	known->has_other_disks = instance->refused == ATTACH_OTHER_DISKS;
 	if (!(known->has_other_disks || stays_outdated(engine, known, instance)) ||
@@ -266,7 +261,7 @@ static void follow_suspended(struct engine *engine, struct outdated *known)
 {
 	bool may_resume;
 
-	if (!known->suspended_id || known->asked || known->resumes ||
+	if (!known->suspended_id || reconciler_wants_lasting(engine, known->uuid) ||
 	    engine->now_ms < known->again_ms)
 		return;
 	may_resume = may_go_on(engine, known);
@@ -335,14 +330,14 @@ static void is_not_suspended(struct engine *engine, struct outdated *known, int 
 				       : strerror(-error));
 }
 
-void outdated_answered(struct engine *engine, const char *uuid, int result)
+void outdated_answered(struct engine *engine, const char *uuid, enum device_change_kind kind,
+		       int result)
 {
 	struct outdated *known = find(engine, uuid);
-	bool asked = known && known->asked;
+	bool asked = kind == DEVICE_SUSPEND;
 
 	if (!known)
 		return;
-	known->asked = known->resumes = false;
 	if (asked && result == 0)
 		is_suspended(engine, known);
 	else if (asked)

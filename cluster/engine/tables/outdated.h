@@ -15,6 +15,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "cluster/engine/node/ports.h"
+
 struct engine;
 struct instance;
 struct locallog;
@@ -39,7 +41,8 @@ bool outdated_stays_refused(const struct engine *engine, const struct locallog *
 /* Has devices suspended or resumed; with each housekeeping. */
 void outdated_follow(struct engine *engine);
 /* The result of its DEVICE_SUSPEND or DEVICE_RESUME. */
-void outdated_answered(struct engine *engine, const char *uuid, int result);
+void outdated_answered(struct engine *engine, const char *uuid, enum device_change_kind kind,
+		       int result);
 
 /* For people: why this node's device is suspended; NULL: not for this. */
 const char *outdated_reason(const struct engine *engine, const char *uuid);
