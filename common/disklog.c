@@ -7,6 +7,7 @@
 #include "common/bytes.h"
 
 #define DISKLOG_VERSION_1 1U
+#define MISSED_OFFSET     60U /* a byte that is 1 or 0 */
 #define NOTE_OFFSET       64U
 #define NODES_OFFSET      224U /* a hash of the rest; lineage, ring, count, node IDs */
 #define NODES_FIXED_BYTES 20U
@@ -47,6 +48,16 @@ void disklog_header_encode(const struct disklog_header *header, uint8_t *bytes)
 	bytes_store(bytes + 20, header->devices_id, 4);
 	bytes_store(bytes + 24, header->devices_id ? header->owner : 0, 4);
 	bytes_store(bytes + 28, header->devices_id ? header->region_size_sectors : 0, 4);
+}
+
+void disklog_set_shows_missed(uint8_t *block)
+{
+	block[MISSED_OFFSET] = 1;
+}
+
+bool disklog_shows_missed(const uint8_t *block)
+{
+	return block[MISSED_OFFSET] == 1;
 }
 
 void disklog_note_encode(const void *note, size_t size, uint8_t *block)

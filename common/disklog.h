@@ -46,6 +46,13 @@ void disklog_note_encode(const void *note, size_t size, uint8_t *block);
 /* Points into `block`, which has 512 bytes at least. NULL: there is none, or it is damaged. */
 const uint8_t *disklog_note_decode(const uint8_t *block, size_t *size);
 
+/*
+ * In the same 512 bytes: a leg that is out of use, or returning, lacks no region that the bits call clean. Other versions write
+ * the header without this.
+ */
+void disklog_set_shows_missed(uint8_t *block);
+bool disklog_shows_missed(const uint8_t *block);
+
 /* Behind the note, in the same 512 bytes: the nodes that ran clogd when the header was written. */
 #define DISKLOG_NODES_MAX 64U
 struct disklog_nodes {

@@ -18,6 +18,11 @@
 	BUG(MARK_BEFORE_ORDER, "mark-before-order", "MARK is answered before it is ordered")       \
 	BUG(FLUSH_BEFORE_DISK, "flush-before-disk", "MARK and FLUSH do not wait for the device")   \
 	BUG(WRITTEN_TOO_MUCH, "written-too-much", "WRITTEN covers what is not written yet")        \
+	BUG(LOG_ON_ONE_LEG, "log-on-one-leg", "only the first leg gets the bitmap")                \
+	BUG(SLOT_ON_ONE_LEG, "slot-on-one-leg", "only the first leg gets a node's slot")           \
+	BUG(ANY_COPY, "any-copy", "a mark counts though a copy of the log has failed")             \
+	BUG(READ_ONE_COPY, "read-one-copy", "a damaged copy of the log is believed")               \
+	BUG(CLAIM_MISSED, "claim-missed", "the log claims to show what a blank leg lacks")         \
 	BUG(CLEAR_BEFORE_ORDER, "clear-before-order", "a mark ends before its end is ordered")     \
 	BUG(FORGET_DEAD, "forget-dead", "the marks of a dead node are forgotten")                  \
 	BUG(FORGET_DAEMON, "forget-daemon", "the marks of a node whose daemon died are dropped")   \

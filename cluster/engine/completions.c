@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cluster/engine/completions.h"
 
+#include <stdlib.h>
+
 #include "cluster/engine/disk/diskjob.h"
 #include "cluster/engine/disk/logdisk.h"
 #include "cluster/engine/marks/slot.h"
@@ -11,14 +13,14 @@
 
 static void loaded(struct engine *engine, const struct disk_finished *job)
 {
-	switch (logdisk_load_piece(engine, job->log, &job->result)) {
+	switch (logdisk_load_piece(engine, job)) {
 	case LOAD_GOES_ON:
 		break;
 	case LOAD_FOR_ATTACH:
 		attach_loaded(engine, job->log);
 		break;
 	case LOAD_FOR_RECHECK:
-		logdisk_recheck_loaded(engine, job->log, &job->result);
+		logdisk_recheck_loaded(engine, job->log);
 		logdisk_void_loaded_slots(engine, job->log);
 		progress_log(engine, job->log);
 		break;
@@ -35,18 +37,17 @@ void completions_take(struct engine *engine, const struct disk_result *result)
 	switch (job.purpose) {
 	case DISK_FOR_OPEN:
 	case DISK_FOR_HEADER:
-		tables_opened(engine, job.log, job.instance, &job.result);
+		tables_opened(engine, &job);
 		break;
 	case DISK_FOR_LOAD:
 		loaded(engine, &job);
 		break;
 	case DISK_FOR_BACKUPS:
-		if (logdisk_round_done(engine, job.log,
-				       logdisk_backups_were_read(engine, job.log, &job.result)))
+		if (logdisk_round_done(engine, job.log, logdisk_backups_were_read(engine, &job)))
 			progress_log(engine, job.log);
 		break;
 	case DISK_FOR_SLOTS:
-		logdisk_slots_were_read(engine, job.log, &job.result);
+		logdisk_slots_were_read(engine, &job);
 		progress_log(engine, job.log);
 		break;
 	case DISK_FOR_OWN_SLOT:
@@ -54,8 +55,10 @@ void completions_take(struct engine *engine, const struct disk_result *result)
 		progress_log(engine, job.log);
 		break;
 	case DISK_FOR_WRITE:
+	case DISK_FOR_CLEANING:
 		if (logdisk_round_done(engine, job.log, job.result.result))
 			progress_log(engine, job.log);
 		break;
 	}
+	free(job.buffer);
 }

@@ -506,6 +506,11 @@ void engine_legs_changed(struct engine *engine, uint64_t now_ms, const char *uui
 	finish(engine);
 }
 
+bool engine_should_spread_log(const struct engine *engine, const char *uuid)
+{
+	return legs_should_spread_log(engine, uuid);
+}
+
 void engine_note_replaced_legs(struct engine *engine, const char *uuid, uint32_t devices_id,
 			       uint16_t places)
 {

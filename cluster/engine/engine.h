@@ -245,6 +245,7 @@ struct engine_log_status {
 	bool log_verified;
 	bool log_lacks_backup; /* this node could not keep a backup of the bitmap there */
 	/* The daemons keep the log in memory, for its device failed: on these nodes it still does. */
+	bool log_on_legs; /* its log device is a stand-in */
 	bool log_in_memory;
 	const uint32_t *log_failing_on;
 	size_t log_failing_count;
@@ -265,8 +266,9 @@ struct engine_log_status {
 struct engine_status {
 	uint32_t node;
 	uint16_t protocol;
-	bool quorate; /* for certain */
-	bool joined;  /* state is that of the cluster */
+	bool quorate;            /* for certain */
+	bool joined;             /* state is that of the cluster */
+	bool keeps_logs_on_legs; /* all members can */
 	const uint32_t *members;
 	size_t member_count;
 	struct nodelist
@@ -285,6 +287,8 @@ size_t engine_hanging_nodes(const struct engine *engine, const char *uuid, uint8
 			    uint32_t nodes[VIEW_NODES_MAX]);
 /* This node's kernel has a table of that log, live or not, as far as this daemon knows. */
 bool engine_has_table(const struct engine *engine, const char *uuid);
+/* An older version has put that mirror's log on one leg, and now is the time to propose auto_repair_of_log(). */
+bool engine_should_spread_log(const struct engine *engine, const char *uuid);
 /* Ordered events seen so far. */
 uint64_t engine_position(const struct engine *engine);
 /*

@@ -212,12 +212,13 @@ struct membership_ports engine_membership_ports(struct engine *engine)
 	uint32_t labels = engine->ports.advance_labels ? 0 : wire_capability(OP_GENERATIONS);
 	uint32_t proposals = engine->ports.prepare ? 0 : wire_capability(OP_PROPOSAL);
 	uint32_t repairs = engine->ports.repair_region ? WIRE_REPAIRS_SECTORS : 0;
+	uint32_t log_areas = engine->ports.advance_labels ? WIRE_LOGS_ON_LEGS : 0;
 
 	return (struct membership_ports){
 		.context = engine,
 		.capabilities =
 			(WIRE_CAPABILITIES & ~legs & ~records & ~disks & ~labels & ~proposals) |
-			repairs,
+			repairs | log_areas,
 		.piece_bytes = engine->settings.snapshot_piece_bytes,
 		.send = port_send,
 		.position = port_position,

@@ -54,6 +54,7 @@ void engine_status(const struct engine *engine, struct engine_status *status)
 		.protocol = membership_version(engine->membership),
 		.quorate = engine->quorum == QUORUM_YES,
 		.joined = membership_is_live(engine->membership),
+		.keeps_logs_on_legs = legs_can_have_logs(engine),
 		.other_half = split_brain_other_half(engine),
 		.unfenced = nodes_list(&engine->nodes, NODE_UNFENCED, 0),
 		.counters = &counter,
@@ -319,6 +320,7 @@ static void describe_legs(const struct engine *engine, struct lists *lists,
 		if (strcmp(lists->legs[i].state, "spare") == 0 && lists->legs[i].failing_count)
 			bad_spare = i + 1;
 	}
+	status->log_on_legs = legs_have_log(engine, status->uuid);
 	status->log_in_memory = legs_log_is_in_memory(engine, status->uuid);
 	if (status->log_in_memory)
 		status->log_failing_count =

@@ -259,6 +259,11 @@ void mixed_after_message(struct released *released, uint32_t node, const void *b
 		excuse_wrong_legs(released, bytes, size);
 }
 
+WRAP(bool, daemon_knows_stand_in, const struct daemon *daemon)
+{
+	return __real_daemon_knows_stand_in(daemon) && !released_of(daemon->engine);
+}
+
 WRAP(void, settings_draw, struct settings *settings, uint64_t seed)
 {
 	was_released = 0;

@@ -424,6 +424,7 @@ static void draw_labels(struct settings *settings, uint64_t seed)
 	settings->raw_table_per_mille = 0;
 	if (seed & (KEPT_DATA_SEEDS | ADOPTED_SEEDS))
 		settings->origin = seed & ADOPTED_SEEDS ? ORIGIN_ADOPTED : ORIGIN_KEPT_DATA;
+	settings->begins_on_one_leg = seed % 7 < 2;
 	for (uint32_t i = 0; i < MIRRORS_MAX; i++) {
 		settings->mirrors[i].type = LOG_TYPE_DISK;
 		if (settings->origin && settings->mirrors[i].sync == LOG_SYNC_NONE)
@@ -533,6 +534,12 @@ void settings_draw(struct settings *settings, uint64_t seed)
 		draw_silent_faults(settings, seed);
 		draw_room(settings, seed);
 	}
+}
+
+bool settings_begin_on_legs(const struct settings *settings)
+{
+	return settings->has_labels && settings->origin != ORIGIN_ADOPTED &&
+	       !settings->begins_on_one_leg;
 }
 
 bool settings_await_readers(const struct settings *settings)

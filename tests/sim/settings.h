@@ -161,6 +161,7 @@ struct settings {
 
 	bool has_labels;            /* all mirrors are labelled ones */
 	enum origin origin;         /* of these */
+	bool begins_on_one_leg;     /* with their logs, as an older version creates them */
 	uint32_t spares;            /* for the legs of each mirror */
 	bool keeps_marks;           /* kernels have the module dm-log-clogd */
 	uint32_t slot_after_writes; /* 0: log devices have no room for slots */
@@ -204,6 +205,8 @@ struct settings {
 
 /* The seed that a run of fresh seeds uses for this number: every third one has labelled mirrors, some with bare disks. */
 uint64_t settings_fresh_seed(uint64_t number);
+/* The mirrors are created with their logs on all legs. */
+bool settings_begin_on_legs(const struct settings *settings);
 /* All daemons wait for the fencing of a partitioned node before they change legs. Released ones do not. */
 bool settings_await_readers(const struct settings *settings);
 /* That seed has labels, fencing and slots, and its legs and log devices fail. */

@@ -15,22 +15,17 @@
 static const struct example {
 	/* Of each disk: Complete, being Resynced, Out of use, or complete and Without a label. Spares follow a blank. */
 	const char *disks;
-	int log;      /* the leg that has it, from 1 */
+	int log;      /* the only leg that has it, from 1; 0: all have */
 	int old, new; /* the leg `new` replaces the leg `old`; 0: none does */
-	const char *result; /* the present number of each disk that stays, and where the log goes */
+	const char *result; /* the present number of each disk that stays, and whether the log goes to all legs */
 } examples[] = {
 	{"CC", 1, 0, 0, ""},
-	{"CO", 1, 0, 0, ""},
-	{"OC", 1, 0, 0, "12 log 2"},
-	{"RC", 1, 0, 0, ""},
-	{"ORC", 1, 0, 0, "123 log 3"},
-	{"WO", 2, 0, 0, ""},
-	{"OC C", 1, 0, 0, "12 3 log 2"},
 
 	{"CCR", 1, 2, 3, ""},
 	{"CCC", 1, 2, 3, "13"},
-	{"CCC", 1, 1, 3, "23 log 2"},
-	{"WCC", 2, 2, 3, "13 log 3"},
+	{"CCC", 0, 1, 3, "23"},
+	{"CCC", 1, 1, 3, "23 log"},
+	{"WCC", 2, 2, 3, "13 log"},
 	{"COC", 1, 2, 3, "13"},
 	{"CCC O", 1, 2, 3, "13 4"},
 	{"COC C", 1, 2, 3, "143"},
@@ -67,8 +62,11 @@ static struct label_record make_record(const struct example *example)
 	for (uint8_t place = 0; place < record.shape.count; place++)
 		if (disks[place] == 'R')
 			layout->places[layout->count++] = place;
-	text_append(record.members[LEGS_LOG_PLACE].id, DISK_ID_SIZE,
-		    LABEL_ID_PREFIX "%032d" LABEL_LOG_SUFFIX, example->log);
+	if (!example->log)
+		label_make_stand_in("uuid", record.members[LEGS_LOG_PLACE].id);
+	else
+		text_append(record.members[LEGS_LOG_PLACE].id, DISK_ID_SIZE,
+			    LABEL_ID_PREFIX "%032d" LABEL_LOG_SUFFIX, example->log);
 	return record;
 }
 
@@ -83,12 +81,12 @@ static void describe(const struct auto_repair *repair, char *text, size_t size)
 		return;
 	assert_true(redefinition_is_valid(redefinition));
 	assert_int_equal(shape->devices_id, NUMBER + 2);
-	assert_int_equal(redefinition_new_places(redefinition), *repair->log_id ? LEGS_LOG_BIT : 0);
+	assert_int_equal(redefinition_new_places(redefinition) & ~LEGS_LOG_BIT, 0);
 	for (uint8_t place = 0; place < shape->count; place++)
 		text_append(text, size, "%s%d", place == shape->count - shape->spares ? " " : "",
 			    redefinition->sources[place] + 1);
-	if (*repair->log_id)
-		text_append(text, size, " log %c", strchr(repair->log_id, '/')[-1]);
+	if (redefinition_new_places(redefinition))
+		text_append(text, size, " log");
 }
 
 static void each_example_gets_its_change(void **state)
@@ -97,14 +95,13 @@ static void each_example_gets_its_change(void **state)
 	for (const struct example *example = examples; example < examples + ARRAY_SIZE(examples);
 	     example++) {
 		const struct label_record record = make_record(example);
-		struct auto_repair repair = auto_repair_of_log(&record);
+		struct auto_repair repair;
 		int replaced[LEGS_MAX];
 		char text[32] = "";
 
 		for (int place = 0; place < LEGS_MAX; place++)
 			replaced[place] = place + 1 == example->new ? example->old - 1 : -1;
-		if (!repair.kind)
-			repair = auto_repair_of_legs(&record, replaced);
+		repair = auto_repair_of_legs(&record, replaced);
 		describe(&repair, text, sizeof(text));
 		if (strcmp(text, example->result) != 0)
 			fail_msg("%s, log %d: '%s' instead of '%s'", example->disks, example->log,
@@ -112,10 +109,27 @@ static void each_example_gets_its_change(void **state)
 	}
 }
 
+static void only_a_log_on_one_leg_is_spread(void **state)
+{
+	struct label_record record = make_record(&(struct example){.disks = "OC C", .log = 1});
+	struct auto_repair repair = auto_repair_of_log(&record);
+	char *log = record.members[LEGS_LOG_PLACE].id;
+	char text[32] = "";
+
+	(void)state;
+	describe(&repair, text, sizeof(text));
+	assert_string_equal(text, "12 3 log");
+	label_make_stand_in("uuid", log);
+	assert_int_equal(auto_repair_of_log(&record).kind, AUTO_REPAIR_NONE);
+	(void)snprintf(log, DISK_ID_SIZE, "naa.5");
+	assert_int_equal(auto_repair_of_log(&record).kind, AUTO_REPAIR_NONE);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_example_gets_its_change),
+		cmocka_unit_test(only_a_log_on_one_leg_is_spread),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -140,33 +140,6 @@ static void the_plans_are_as_listed(void **state)
 	}
 }
 
-/* The number of the disk that gets the log when the first leg leaves; 0: none can. */
-static int find_log_leg(const char *disks, uint16_t labelled, enum action action)
-{
-	struct mirror_shape shape;
-	struct status status = make_status(&(struct example){.disks = disks}, &shape);
-	struct redefine_plan plan;
-	bool is_moved;
-
-	redefine_plan_keep(&plan, &shape, (struct mirror_switches){0});
-	plan.redefinition.has_labels = true;
-	assert_true(action == REMOVE ? redefine_plan_remove(&plan, status.logs, 0)
-				     : redefine_plan_replace(&plan, status.logs, 0, "/dev/new"));
-	is_moved = redefine_plan_move_log(&plan, status.logs, labelled);
-	status_free(&status);
-	return is_moved ? plan.log_leg + 1 : 0;
-}
-
-static void the_log_moves_to_the_best_labelled_leg(void **state)
-{
-	(void)state;
-	assert_int_equal(find_log_leg("OTCU", 15, REPLACE), 4);
-	assert_int_equal(find_log_leg("OTCU", 7, REPLACE), 3);
-	assert_int_equal(find_log_leg("OTCU", 3, REPLACE), 1);
-	assert_int_equal(find_log_leg("UUU", 5, REMOVE), 2);
-	assert_int_equal(find_log_leg("UUU", 1, REMOVE), 0);
-}
-
 static uint32_t number_after(uint32_t present, uint32_t wanted)
 {
 	const struct disk_set set = {.former_ids = {7, 4, 8}};
@@ -222,7 +195,6 @@ int main(void)
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_plans_are_as_listed),
 		cmocka_unit_test(the_number_is_one_that_the_mirror_has_not_had),
-		cmocka_unit_test(the_log_moves_to_the_best_labelled_leg),
 		cmocka_unit_test(it_grows_by_whole_sectors),
 		cmocka_unit_test(pacemakers_mirrors_are_known),
 	};

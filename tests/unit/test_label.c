@@ -232,6 +232,22 @@ static void a_leg_whose_log_is_gone_yields_to_another(void **state)
 	assert_int_equal(label_find_erased_log(&newest, &group), 0);
 }
 
+static void any_leg_can_lose_a_log_that_is_on_all(void **state)
+{
+	const uint8_t log[LABEL_BLOCK_BYTES] = {0};
+	char *id = newest.members[LEGS_LOG_PLACE].id;
+
+	(void)state;
+	read_disks(A | B);
+	assert_false(label_is_stand_in(id));
+	label_make_stand_in("uuid", id);
+	assert_true(label_is_id(id) && label_is_stand_in(id));
+	label_add_log(log, &labels[1]);
+	assert_int_equal(label_find_erased_log(&newest, &group), B);
+	label_add_log(log, &labels[0]);
+	assert_int_equal(label_find_erased_log(&newest, &group), 0);
+}
+
 static void a_leg_without_records_can_be_made_the_only_one(void **state)
 {
 	(void)state;
@@ -707,6 +723,7 @@ int main(void)
 		TEST(a_trace_of_another_program_makes_a_leg_no_source),
 		TEST(the_backup_counts_only_beside_a_record),
 		TEST(a_leg_whose_log_is_gone_yields_to_another),
+		TEST(any_leg_can_lose_a_log_that_is_on_all),
 		TEST(a_leg_without_records_can_be_made_the_only_one),
 		TEST(the_copy_has_a_change_whose_blocks_are_unreadable),
 		TEST(a_copy_that_an_older_version_left_behind_is_refused),

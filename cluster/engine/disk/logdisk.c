@@ -219,6 +219,7 @@ void logdisk_take_over(struct engine *engine, struct locallog *log)
 {
 	struct logdisk *disk = log->disk;
 
+	disk->missed = (struct logdisk_missed){0};
 	regionset_clear(disk->repeated);
 	for (size_t i = 0; i < disk->changed_count; i++)
 		regionset_add(disk->repeated, (uint32_t)disk->changed[i].block);
@@ -347,7 +348,8 @@ void logdisk_reset(struct locallog *log)
 	disk->backup.state = BACKUP_UNREAD;
 	disk->backup.has_told_idle = disk->backup.is_handed_over = false;
 	disk->writer = 0;
-	disk->region_count = disk->missed_epoch = 0;
+	disk->region_count = 0;
+	disk->missed = (struct logdisk_missed){0};
 	disk->slots_ended = disk->regions_before_slots = disk->slots_job = 0;
 	disk->delayed_bits = disk->unread_slots = 0;
 }
@@ -374,7 +376,8 @@ void logdisk_attached(struct engine *engine, struct locallog *log, bool is_first
 		      uint64_t changed_from)
 {
 	if (is_first) {
-		logdisk_rewrite(engine, log, changed_from);
+		/* Any copy on a leg may be new, or damaged. */
+		logdisk_rewrite(engine, log, log->active->is_on_legs ? 0 : changed_from);
 		adopt_loaded_slots(engine, log);
 	} else {
 		logdisk_rewrite_unknown(engine, log);

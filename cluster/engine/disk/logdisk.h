@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-struct disk_result;
+struct disk_finished;
 struct engine;
 struct locallog;
 struct regionlog;
@@ -81,8 +81,7 @@ void logdisk_slots_changed(struct engine *engine, struct locallog *log,
 /* A new writer has read the device. If slots count there of which the state knows nothing, has the header written anew. */
 void logdisk_void_loaded_slots(struct engine *engine, struct locallog *log);
 /* The read of the unread ones has ended: has their marks ordered. */
-void logdisk_slots_were_read(struct engine *engine, struct locallog *log,
-			     const struct disk_result *result);
+void logdisk_slots_were_read(struct engine *engine, const struct disk_finished *read);
 /* When they are to be read; UINT64_MAX: never. */
 uint64_t logdisk_slots_deadline(const struct engine *engine, const struct locallog *log);
 
@@ -97,8 +96,7 @@ void logdisk_node_detached(struct engine *engine, struct locallog *log, uint32_t
 /* The log writer asks by an empty FOUND. */
 void logdisk_asked_if_idle(struct locallog *log);
 /* The read of all nodes' backups has ended. Returns the result for logdisk_round_done(): nothing was written. */
-int64_t logdisk_backups_were_read(struct engine *engine, struct locallog *log,
-				  const struct disk_result *result);
+int64_t logdisk_backups_were_read(struct engine *engine, const struct disk_finished *read);
 /* A FOUND of this node with this ticket was ordered. */
 void logdisk_backup_confirmed(struct engine *engine, struct locallog *log, uint64_t ticket);
 
@@ -130,8 +128,9 @@ enum load_step {
 	LOAD_FOR_ATTACH,  /* it is read, or cannot be: nothing is in sync then */
 	LOAD_FOR_RECHECK, /* the same; what could not be read is its matter */
 };
-enum load_step logdisk_load_piece(struct engine *engine, struct locallog *log,
-				  const struct disk_result *result);
+enum load_step logdisk_load_piece(struct engine *engine, const struct disk_finished *read);
+/* Of a read from the log's beginning: the copy whose header counts. */
+const uint8_t *logdisk_newest_header(const struct disk_finished *read);
 
 /*
  * logdisk_recheck.c: when the writer died, the device may have dirty bits that nobody else knows. The new writer reads
@@ -140,8 +139,7 @@ enum load_step logdisk_load_piece(struct engine *engine, struct locallog *log,
 /* This node is with the cluster again: what it had sent before its first write may be lost. */
 void logdisk_restart_recheck(struct engine *engine, struct locallog *log);
 /* The device was read: has the bits ordered that only it knew. */
-void logdisk_recheck_loaded(struct engine *engine, struct locallog *log,
-			    const struct disk_result *result);
+void logdisk_recheck_loaded(struct engine *engine, struct locallog *log);
 /* The operation with this ticket was ordered: if it carried those bits, the device may be written. */
 void logdisk_recheck_ordered(struct locallog *log, uint64_t ticket);
 

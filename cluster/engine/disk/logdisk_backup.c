@@ -10,9 +10,10 @@
 #include <stdlib.h>
 
 #include "cluster/engine/disk/diskjob.h"
+#include "cluster/engine/disk/logareas.h"
 #include "cluster/engine/disk/logdisk_internal.h"
-#include "cluster/engine/legs/legs.h"
 #include "cluster/engine/peers/unfenced.h"
+#include "cluster/state/record/mirror_record.h"
 #include "common/diskbackup.h"
 #include "common/disklog.h"
 #include "common/memory.h"
@@ -149,7 +150,7 @@ void logdisk_tell_idle(struct engine *engine, struct locallog *log, const struct
 {
 	struct logdisk_backup *backup = &log->disk->backup;
 
-	if (backup->has_told_idle || log->active->handle < 0 || !logdisk_is_quiet(log) ||
+	if (backup->has_told_idle || !logareas_are_open(log->active) || !logdisk_is_quiet(log) ||
 	    !is_attached(state, engine->settings.node))
 		return;
 	backup->has_told_idle = true;
@@ -202,9 +203,29 @@ static void take_newest(struct engine *engine, struct locallog *log, const struc
 	backup->ticket = logdisk_order_found(engine, log, regionset_new(), state->region_count);
 }
 
-int64_t logdisk_backups_were_read(struct engine *engine, struct locallog *log,
-				  const struct disk_result *result)
+/* A leg that was out of use may have an older backup that is not void. That has to be superseded too. */
+static struct diskbackup find_newest(const struct disk_finished *read)
 {
+	struct diskbackup newest = {0};
+	uint64_t region_count = 0;
+
+	for (size_t i = 0; i < read->copy_count; i++) {
+		struct diskbackup found =
+			diskbackup_newest(read->copies[i].data, disklog_owner(read->log->uuid));
+
+		region_count = found.region_count ? found.region_count : region_count;
+		if (found.serial > newest.serial ||
+		    (found.serial == newest.serial && found.writer_count > newest.writer_count))
+			newest = found;
+	}
+	newest.region_count = region_count;
+	return newest;
+}
+
+int64_t logdisk_backups_were_read(struct engine *engine, const struct disk_finished *read)
+{
+	const struct disk_result *result = &read->result;
+	struct locallog *log = read->log;
 	const struct regionlog *state = locallog_state(engine, log);
 	struct logdisk_backup *backup = &log->disk->backup;
 
@@ -212,8 +233,7 @@ int64_t logdisk_backups_were_read(struct engine *engine, struct locallog *log,
 		backup->state = BACKUP_UNREAD;
 		if (result->result >= 0 && state && !node_is_frozen(engine) &&
 		    logdisk_is_writer(engine, log)) {
-			struct diskbackup newest =
-				diskbackup_newest(result->data, disklog_owner(log->uuid));
+			struct diskbackup newest = find_newest(read);
 
 			take_newest(engine, log, state, &newest);
 		}
@@ -260,8 +280,7 @@ static uint64_t render(const struct engine *engine, const struct locallog *log,
 		       const struct regionlog *state, uint8_t *block)
 {
 	const struct logdisk_backup *own = &log->disk->backup;
-	const struct mirror_record *record =
-		legs_missed_on_log(engine, log->uuid, &log->active->args);
+	const struct mirror_record *record = logdisk_missed(engine, log);
 	const struct regionset **sets =
 		memory_new(state->node_count + 2, sizeof(struct regionset *));
 	struct diskbackup backup = {.serial = own->serial};

@@ -8,6 +8,8 @@
 #include "cluster/state/nodelist.h"
 #include "common/regionset.h"
 
+struct mirror_record;
+
 /* A block of the log device (LOGDISK_BLOCK_BYTES) that differs from the state. */
 struct changed_block {
 	uint64_t block;
@@ -43,6 +45,21 @@ struct logdisk_backup {
 	uint64_t written_hash; /* of the block that is on the device or under way; 0: unknown */
 };
 
+/* Whether the bitmap also calls dirty what a missing leg lacks; logdisk_missed.c. */
+enum missed_state {
+	MISSED_UNKNOWN, /* this node has only just become the writer */
+	MISSED_SHOWN,
+	MISSED_ENDING, /* it does, but the header is to stop saying so */
+	MISSED_HIDDEN,
+};
+
+struct logdisk_missed {
+	enum missed_state state;
+	uint64_t ending_position;
+	uint64_t serial; /* legs_missed_serial(), when the bitmap was last written anew */
+	uint64_t epoch;  /* of the record, when the header was */
+};
+
 /* What a load reads, in this order. */
 enum load_part { PART_BITMAP, PART_SLOTS, PART_BACKUPS };
 
@@ -63,7 +80,7 @@ struct logdisk {
 	uint64_t changed_position; /* of the last change of a bit */
 	uint64_t resume_position;  /* RESUME is answered when it is settled */
 	uint64_t region_count;     /* as last seen */
-	uint64_t missed_epoch;     /* of legs_missed_on_log(), as last written; 0: there was none */
+	struct logdisk_missed missed;
 	/*
 	 * The header may speak of other legs or fewer regions yet, or there is none: it goes to the device when all else
 	 * is there. One that came first would vouch for bits of before.
@@ -85,6 +102,7 @@ struct logdisk {
 	uint32_t round_jobs;      /* writes that are out; 0: no round is */
 	uint64_t rewrite_writing; /* the round has [rewrite_block, rewrite_writing) of the range */
 	bool round_spares_header;
+	bool round_only_cleans;
 	bool round_failed;
 	bool round_again;     /* the device had to be opened first: the round says nothing of it */
 	bool urgent;          /* somebody waits for the next round */
@@ -112,7 +130,13 @@ struct logdisk {
 	struct logdisk_content loaded; /* as far as it was read */
 	enum load_part load_part;
 	uint64_t load_offset;
-	uint64_t loaded_epoch;         /* as legs_learn_from_log() returned it */
+	int load_error;
+	uint64_t loaded_copies
+		[LEGS_MAX]; /* the keys of those that count, and have been readable so far */
+	size_t loaded_copy_count;
+	uint64_t
+		loaded_missed_epoch; /* the bitmap shows what legs miss under the record of this epoch; 0: it does not */
+	bool is_loaded_ours;           /* it was written under the cluster's present state */
 	struct diskslots loaded_slots; /* as its header says */
 	struct regionset *in_slots;    /* what they name; NULL: they were not read */
 };
@@ -137,6 +161,13 @@ void logdisk_make_fit(struct engine *engine, const struct locallog *log, struct 
 		      uint64_t region_count);
 /* Begins to read it once more, before the first write of a new writer. */
 void logdisk_recheck(struct engine *engine, struct locallog *log);
+
+/* The record whose missed regions are to be dirty on the device; or NULL. */
+const struct mirror_record *logdisk_missed(const struct engine *engine, const struct locallog *log);
+/* Has the header say so, if the bitmap shows all that legs miss. */
+void logdisk_missed_note(const struct locallog *log, uint8_t *block);
+/* As the log writer, before each round. */
+void logdisk_missed_follow(struct engine *engine, struct locallog *log);
 
 /* That node cannot write the bitmap any more. */
 void logdisk_drop_former_writer(struct logdisk_backup *backup, uint32_t node);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reading a log, at the first attach and at a recheck: header, then the bitmap piece by piece, then the slots and the backups. */
+/*
+ * Reading a log, at the first attach and at a recheck: header, then the bitmap piece by piece, then the slots and the backups.
+ * Of a log on the legs, the newest header counts. A region is dirty if any copy with the same device-set number says so.
+ */
 #include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -12,6 +15,7 @@
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/unseen.h"
 #include "cluster/group/group.h"
+#include "cluster/state/record/mirror_record.h"
 #include "common/diskbackup.h"
 #include "common/disklog.h"
 #include "common/planted.h"
@@ -73,7 +77,8 @@ void logdisk_load(struct engine *engine, struct locallog *log)
 {
 	logdisk_stop_loading(engine, log);
 	log->disk->load_part = PART_BITMAP;
-	log->disk->load_offset = log->disk->loaded_epoch = 0;
+	log->disk->load_offset = log->disk->loaded_missed_epoch = 0;
+	log->disk->is_loaded_ours = false;
 	log->disk->loaded = (struct logdisk_content){
 		.unsynced = regionset_new(),
 		.generation = replica_generation(engine->replica, log->uuid),
@@ -138,6 +143,8 @@ static void take_header(struct engine *engine, struct locallog *log, const uint8
 	const struct regionlog *state = locallog_state(engine, log);
 	struct disklog_header header;
 	struct table_legs legs;
+	uint64_t current_epoch;
+	uint64_t epoch;
 
 	disklog_header_decode(bytes, &header);
 	if (disklog_header_kind(&header) != DISKLOG_VALID) {
@@ -161,8 +168,8 @@ static void take_header(struct engine *engine, struct locallog *log, const uint8
 			    args->region_size_sectors);
 		return;
 	}
-	log->disk->loaded_epoch = legs_learn_from_log(engine, log->uuid, args, bytes);
-	if (legs_log_is_behind(engine, log->uuid, log->disk->loaded_epoch) &&
+	epoch = legs_learn_from_log(engine, log->uuid, args, bytes);
+	if (legs_log_is_behind(engine, log->uuid, epoch) &&
 	    !(state && regionlog_any_attached(state))) {
 		node_report(engine, REPORT_WARNING,
 			    "%s: log device %s was last written before a full resync began: full "
@@ -171,9 +178,11 @@ static void take_header(struct engine *engine, struct locallog *log, const uint8
 		return;
 	}
 	legs = legs_of_table(engine, log->uuid, args);
+	current_epoch =
+		log->active->is_on_legs ? legs_epoch_if_current(engine, log->uuid, bytes) : 0;
 	/* Until the header is written anew it may name the legs before a change that all nodes made together. */
 	if (logargs_devices_differ(header.devices_id, args->devices_id) &&
-	    header.devices_id != legs.former_id) {
+	    header.devices_id != legs.former_id && !(current_epoch && legs.are_agreed)) {
 		uint32_t configured_id = legs_configured_on_log(engine, log->uuid, bytes);
 
 		/* Another node was quicker to attach: its state counts, not what is read here. */
@@ -196,6 +205,11 @@ static void take_header(struct engine *engine, struct locallog *log, const uint8
 	/* The device was out of use, and is written anew from the daemons' state. */
 	if (legs.log_was_in_memory)
 		return;
+	if (!log->active->is_on_legs)
+		log->disk->loaded_missed_epoch = epoch;
+	else if (disklog_shows_missed(bytes))
+		log->disk->loaded_missed_epoch = current_epoch;
+	log->disk->is_loaded_ours = unseen_is_own_header(engine, bytes);
 	header.region_count = take_slots_header(engine, log, bytes, header.region_count);
 	if (header.owner != 0)
 		log->disk->loaded.header = HEADER_CURRENT;
@@ -203,92 +217,201 @@ static void take_header(struct engine *engine, struct locallog *log, const uint8
 		header.region_count < args->region_count ? header.region_count : args->region_count;
 }
 
-static void take_piece(struct engine *engine, struct locallog *log,
-		       const struct disk_result *result)
+/* The higher, the later. To read slots that no longer count does no harm, so they decide between equals. */
+static uint64_t rank_header(const char *uuid, const uint8_t *bytes)
 {
-	uint64_t start = log->disk->load_offset;
-	uint64_t end = start + (uint64_t)result->result;
-	uint64_t bits_start = start < DISKLOG_BITMAP_OFFSET ? DISKLOG_BITMAP_OFFSET : start;
-	uint64_t first, last;
+	struct disklog_header header;
+	struct diskslots slots;
+	uint64_t region_count;
 
-	if (start == 0)
-		take_header(engine, log, result->data);
-	first = (bits_start - DISKLOG_BITMAP_OFFSET) * 8;
-	last = (end - DISKLOG_BITMAP_OFFSET) * 8;
-	if (last > log->disk->loaded.valid_count)
-		last = log->disk->loaded.valid_count;
+	disklog_header_decode(bytes, &header);
+	if (disklog_header_kind(&header) != DISKLOG_VALID)
+		return disklog_header_kind(&header) == DISKLOG_UNSUPPORTED ? UINT64_MAX : 0;
+	return 2 * (legs_header_epoch(uuid, bytes) + 1) +
+	       diskslots_header_decode(bytes, &slots, &region_count);
+}
+
+const uint8_t *logdisk_newest_header(const struct disk_finished *read)
+{
+	const uint8_t *newest = read->copies[0].data;
+
+	for (size_t i = 1; i < read->copy_count; i++)
+		if (rank_header(read->log->uuid, read->copies[i].data) >
+		    rank_header(read->log->uuid, newest))
+			newest = read->copies[i].data;
+	return newest;
+}
+
+static void choose_copies(struct engine *engine, const struct disk_finished *read)
+{
+	const uint8_t *newest = logdisk_newest_header(read);
+	struct logdisk *disk = read->log->disk;
+	struct disklog_header wanted;
+
+	take_header(engine, read->log, newest);
+	disklog_header_decode(newest, &wanted);
+	disk->loaded_copy_count = 0;
+	for (size_t i = 0; i < read->copy_count; i++) {
+		struct disklog_header header;
+
+		disklog_header_decode(read->copies[i].data, &header);
+		if (read->copies[i].data == newest ||
+		    (disklog_header_kind(&header) == DISKLOG_VALID &&
+		     header.devices_id == wanted.devices_id && !PLANTED(READ_ONE_COPY)))
+			disk->loaded_copies[disk->loaded_copy_count++] = read->copies[i].key;
+	}
+}
+
+/* Fills `data` for the copies that count. One that could not be read this time no longer does. */
+static void keep_readable(const struct disk_finished *read, const uint8_t *data[LEGS_MAX])
+{
+	struct logdisk *disk = read->log->disk;
+	size_t kept = 0;
+
+	for (size_t i = 0; i < disk->loaded_copy_count; i++)
+		for (size_t j = 0; j < read->copy_count; j++)
+			if (read->copies[j].key == disk->loaded_copies[i]) {
+				data[kept] = read->copies[j].data;
+				disk->loaded_copies[kept++] = read->copies[j].key;
+			}
+	disk->loaded_copy_count = kept;
+}
+
+static void take_bits(struct logdisk *disk, const uint8_t *bytes, uint64_t size)
+{
+	uint64_t start = disk->load_offset;
+	uint64_t bits_start = start < DISKLOG_BITMAP_OFFSET ? DISKLOG_BITMAP_OFFSET : start;
+	uint64_t first = (bits_start - DISKLOG_BITMAP_OFFSET) * 8;
+	uint64_t last = (start + size - DISKLOG_BITMAP_OFFSET) * 8;
+
+	if (last > disk->loaded.valid_count)
+		last = disk->loaded.valid_count;
 	if (first < last)
-		regionset_add_zero_bits(log->disk->loaded.unsynced,
-					result->data + (bits_start - start), first, last);
-	log->disk->load_offset = end;
+		regionset_add_zero_bits(disk->loaded.unsynced, bytes + (bits_start - start), first,
+					last);
 }
 
 static void take_slots(struct logdisk *disk, const uint8_t *bytes)
 {
-	disk->in_slots = regionset_new();
+	if (!disk->in_slots)
+		disk->in_slots = regionset_new();
 	for (uint32_t node = 1; node <= DISKSLOTS_NODES; node++)
 		diskslots_collect(bytes, disk->loaded_slots.epoch, node, disk->in_slots);
 	regionset_remove_range(disk->in_slots, disk->loaded.valid_count, UINT64_C(1) << 32);
 	regionset_add_all(disk->loaded.unsynced, disk->in_slots);
 }
 
-/* True when there is more to read. */
-static bool take_result(struct engine *engine, struct locallog *log,
-			const struct disk_result *result)
+static void take_copy(struct locallog *log, const uint8_t *bytes, uint64_t size)
 {
 	struct logdisk *disk = log->disk;
 
 	switch (disk->load_part) {
 	case PART_BITMAP:
-		take_piece(engine, log, result);
+		take_bits(disk, bytes, size);
+		break;
+	case PART_SLOTS:
+		take_slots(disk, bytes);
+		break;
+	case PART_BACKUPS:
+		diskbackup_collect(bytes, disklog_owner(log->uuid), disk->loaded_slots.epoch,
+				   disk->loaded.valid_count, disk->loaded.unsynced);
+		break;
+	}
+}
+
+/* A piece of that size was taken. True when there is more to read. */
+static bool advance(struct locallog *log, uint64_t size)
+{
+	struct logdisk *disk = log->disk;
+
+	if (disk->load_part == PART_BACKUPS)
+		return false;
+	if (disk->load_part == PART_BITMAP) {
+		disk->load_offset += size;
 		if (disk->load_offset <
 		    disklog_size_bytes(log->active->args.region_count, log->active->block_bytes))
 			return true;
-		disk->load_part = disk->loaded_slots.epoch ? PART_SLOTS : PART_BACKUPS;
-		break;
-	case PART_SLOTS:
-		take_slots(disk, result->data);
-		disk->load_part = PART_BACKUPS;
-		break;
-	case PART_BACKUPS:
-		diskbackup_collect(result->data, disklog_owner(log->uuid), disk->loaded_slots.epoch,
-				   disk->loaded.valid_count, disk->loaded.unsynced);
-		return false;
 	}
+	disk->load_part = disk->load_part == PART_BITMAP && disk->loaded_slots.epoch ? PART_SLOTS
+										     : PART_BACKUPS;
 	return disk->load_part == PART_SLOTS || backups_offset(log);
 }
 
-enum load_step logdisk_load_piece(struct engine *engine, struct locallog *log,
-				  const struct disk_result *result)
+/* Returns 0, or a negative errno if no copy is left. */
+static int take_piece(struct engine *engine, const struct disk_finished *read)
 {
-	struct instance *instance = log->active;
+	struct logdisk *disk = read->log->disk;
+	const uint8_t *data[LEGS_MAX];
 
-	if (!instance || !log->disk->loaded.unsynced)
+	if (read->result.result <= 0)
+		return read->result.result ? (int)read->result.result : -EIO;
+	if (disk->load_part == PART_BITMAP && disk->load_offset == 0)
+		choose_copies(engine, read);
+	keep_readable(read, data);
+	for (size_t i = 0; i < disk->loaded_copy_count; i++)
+		take_copy(read->log, data[i], (uint64_t)read->result.result);
+	return disk->loaded_copy_count ? 0 : -EIO;
+}
+
+/*
+ * The bitmap does not tell what only the missing leg lacks from what the legs in use may differ in. The state does, if the log
+ * was written from it. Without that, each change of tables would resync these regions again.
+ */
+static void leave_out_missed(const struct engine *engine, struct locallog *log)
+{
+	const struct mirror_record *record = legs_missed_on_log(engine, log->uuid, log->active);
+	const struct regionlog *state = locallog_state(engine, log);
+	struct logdisk *disk = log->disk;
+	const struct regionset *set;
+
+	if (!record || !legs_any_missing(record) || !disk->is_loaded_ours || !state ||
+	    !state->region_size_sectors || state->region_count < disk->loaded.valid_count)
+		return;
+	regionset_clear(disk->loaded.unsynced);
+	for (size_t i = 0; (set = regionlog_dirty_set(state, i)); i++)
+		regionset_add_all(disk->loaded.unsynced, set);
+	if (disk->in_slots)
+		regionset_add_all(disk->loaded.unsynced, disk->in_slots);
+	regionset_remove_range(disk->loaded.unsynced, disk->loaded.valid_count,
+			       LOGARGS_REGIONS_MAX);
+}
+
+static void take_missed(struct engine *engine, struct locallog *log)
+{
+	struct logdisk *disk = log->disk;
+
+	legs_learn_missed(engine, log->uuid, log->active, disk->loaded_missed_epoch,
+			  disk->loaded.unsynced, disk->loaded.valid_count);
+	if (log->active->is_on_legs)
+		leave_out_missed(engine, log);
+}
+
+enum load_step logdisk_load_piece(struct engine *engine, const struct disk_finished *read)
+{
+	struct locallog *log = read->log;
+	struct logdisk *disk = log->disk;
+
+	if (!log->active || !disk->loaded.unsynced)
 		return LOAD_GOES_ON;
-	if (result->result == -EAGAIN) {
+	if (read->result.result != -EAGAIN)
+		disk->load_error = take_piece(engine, read);
+	if (read->result.result == -EAGAIN ||
+	    (!disk->load_error && advance(log, (uint64_t)read->result.result))) {
 		read_piece(engine, log);
 		return LOAD_GOES_ON;
 	}
-	if (result->result <= 0 && log->disk->recheck == RECHECK_READING)
+	if (disk->recheck == RECHECK_READING)
 		return LOAD_FOR_RECHECK;
-	if (result->result <= 0) {
-		/* As the kernel does: a log that cannot be read says nothing, so nothing is in sync. */
-		node_report(
-			engine, REPORT_ERROR,
-			"%s: cannot read log device %s: %s; treating all regions as out of sync",
-			node_log_name(log->uuid), instance->args.device,
-			strerror((int)-result->result));
-		regionset_clear(log->disk->loaded.unsynced);
-		log->disk->loaded.valid_count = 0;
+	if (!disk->load_error) {
+		take_missed(engine, log);
 		return LOAD_FOR_ATTACH;
 	}
-	if (take_result(engine, log, result)) {
-		read_piece(engine, log);
-		return LOAD_GOES_ON;
-	}
-	if (log->disk->recheck == RECHECK_READING)
-		return LOAD_FOR_RECHECK;
-	legs_learn_missed(engine, log->uuid, &instance->args, log->disk->loaded_epoch,
-			  log->disk->loaded.unsynced, log->disk->loaded.valid_count);
+	/* As the kernel does: a log that cannot be read says nothing, so nothing is in sync. */
+	node_report(engine, REPORT_ERROR,
+		    "%s: cannot read log device %s: %s; treating all regions as out of sync",
+		    node_log_name(log->uuid), log->active->args.device,
+		    strerror(-disk->load_error));
+	regionset_clear(disk->loaded.unsynced);
+	disk->loaded.valid_count = 0;
 	return LOAD_FOR_ATTACH;
 }

@@ -47,10 +47,9 @@ uint64_t logdisk_order_found(struct engine *engine, struct locallog *log, struct
 	return log->ticket;
 }
 
-void logdisk_recheck_loaded(struct engine *engine, struct locallog *log,
-			    const struct disk_result *result)
+void logdisk_recheck_loaded(struct engine *engine, struct locallog *log)
 {
-	int error = result->result < 0 ? (int)result->result : 0;
+	int error = log->disk->load_error;
 	const struct regionlog *state = locallog_state(engine, log);
 	uint64_t region_count = log->active->args.region_count;
 	const struct mirror_record *record;
@@ -65,7 +64,7 @@ void logdisk_recheck_loaded(struct engine *engine, struct locallog *log,
 		return;
 	}
 	found = take_unexplained(log, state);
-	record = legs_missed_on_log(engine, log->uuid, &log->active->args);
+	record = legs_missed_on_log(engine, log->uuid, log->active);
 	if (record)
 		regionset_remove_all(found, record->missed);
 	if (regionset_is_empty(found)) {

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "cluster/engine/disk/diskjob.h"
+#include "cluster/engine/disk/logareas.h"
 #include "cluster/engine/disk/logdisk_internal.h"
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/node.h"
@@ -34,8 +35,7 @@ static void render_block(const struct engine *engine, const struct locallog *log
 		.owner = disklog_owner(state->uuid),
 		.region_size_sectors = state->region_size_sectors,
 	};
-	const struct mirror_record *record =
-		legs_missed_on_log(engine, log->uuid, &log->active->args);
+	const struct mirror_record *record = logdisk_missed(engine, log);
 	uint64_t first, end;
 	uint32_t bit;
 
@@ -44,6 +44,7 @@ static void render_block(const struct engine *engine, const struct locallog *log
 		disklog_header_encode(&header, bytes);
 		if (state->slots.epoch)
 			diskslots_header_encode(&state->slots, bytes);
+		logdisk_missed_note(log, bytes);
 		legs_note_on_log(engine, state, bytes);
 		unseen_note_on_log(engine, state, bytes);
 	}
@@ -77,8 +78,9 @@ static void write_blocks(struct engine *engine, struct locallog *log, const stru
 {
 	static uint8_t bytes[BLOCKS_PER_JOB * LOGDISK_BLOCK_BYTES];
 	/* The device writes one of its own blocks whole or not at all, and several in any order. */
-	uint32_t spared =
-		first == 0 && log->disk->round_spares_header ? log->active->block_bytes : 0;
+	uint32_t spared = first == 0 && log->disk->round_spares_header
+				  ? logareas_header_bytes(log->active)
+				  : 0;
 	uint64_t region_count = logdisk_written_regions(log->disk, state);
 	uint32_t length = trimmed(log->active, region_count, first * LOGDISK_BLOCK_BYTES,
 				  count * LOGDISK_BLOCK_BYTES);
@@ -97,7 +99,8 @@ static void write_blocks(struct engine *engine, struct locallog *log, const stru
 			     bytes + (size_t)i * LOGDISK_BLOCK_BYTES);
 	log->disk->round_jobs++;
 	log->counters[COUNTER_DISK_WRITES]++;
-	diskjob_start(engine, log, log->active, DISK_FOR_WRITE, &job);
+	diskjob_start(engine, log, log->active,
+		      log->disk->round_only_cleans ? DISK_FOR_CLEANING : DISK_FOR_WRITE, &job);
 }
 
 static uint64_t count_blocks(const struct logdisk *disk, const struct regionlog *state)
@@ -256,6 +259,8 @@ bool logdisk_round_done(struct engine *engine, struct locallog *log, int64_t res
 	if (--disk->round_jobs > 0 || !state)
 		return false;
 	finish_round(engine, log);
+	if (log->active && (disk->round_failed || !disk->round_again))
+		logareas_round_ended(engine, log->uuid, log->active, disk->round_failed);
 	if (disk->round_failed != state->failed && (disk->round_failed || !disk->round_again))
 		say_health(engine, log, disk->round_failed);
 	return true;
@@ -323,7 +328,8 @@ static bool start_round(struct engine *engine, struct locallog *log, const struc
 	disk->write_at_ms = UINT64_MAX;
 	disk->round_failed = disk->round_again = false;
 	disk->round_spares_header = disk->header_is_last;
-	if (log->active->handle < 0) {
+	disk->round_only_cleans = logdisk_is_settled(log, UINT64_MAX - 1);
+	if (!logareas_are_open(log->active)) {
 		open_device(engine, log);
 	} else if (!logdisk_backup_read(engine, log, state)) {
 		write_changed(engine, log, state);
@@ -424,17 +430,6 @@ static void follow_writer(struct engine *engine, struct locallog *log,
 		logdisk_recheck(engine, log);
 }
 
-/* The device has the missed regions of one epoch: its header says of which, and is written last. */
-static void follow_missed(struct engine *engine, struct locallog *log)
-{
-	const struct mirror_record *record =
-		legs_missed_on_log(engine, log->uuid, &log->active->args);
-
-	if (record && record->entry.epoch != log->disk->missed_epoch)
-		logdisk_rewrite(engine, log, 0);
-	log->disk->missed_epoch = record ? record->entry.epoch : 0;
-}
-
 /* Starts a round when one is due. True when one ended at once. */
 static bool write_what_is_due(struct engine *engine, struct locallog *log,
 			      const struct regionlog *state)
@@ -443,7 +438,7 @@ static bool write_what_is_due(struct engine *engine, struct locallog *log,
 
 	while (round_is_due(engine, log, state)) {
 		/* The probe would vouch for an earlier daemon too, whose writes only an open waits for. */
-		if (log->active->handle >= 0 && !ring_is_whole(engine)) {
+		if (logareas_are_open(log->active) && !ring_is_whole(engine)) {
 			probe_ring(engine, log);
 			break;
 		}
@@ -480,7 +475,7 @@ bool logdisk_follow(struct engine *engine, struct locallog *log)
 	if (state->writer != engine->settings.node)
 		return false;
 	logdisk_backup_follow(engine, log, state);
-	follow_missed(engine, log);
+	logdisk_missed_follow(engine, log);
 	if (engine->now_ms >= log->disk->repeat_at_ms)
 		logdisk_repeat(engine, log);
 	ended = write_what_is_due(engine, log, state);

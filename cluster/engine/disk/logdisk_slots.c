@@ -117,12 +117,18 @@ void logdisk_read_slots(struct engine *engine, struct locallog *log, const struc
 }
 
 static void order_slot(struct engine *engine, struct locallog *log, const struct regionlog *state,
-		       const uint8_t *bytes, uint32_t node)
+		       const struct disk_finished *read, uint32_t node)
 {
 	struct wire_op op = {.kind = OP_SLOT_READ, .node = node};
 	struct regionset *regions = regionset_new();
 
-	diskslots_collect(bytes, state->slots.epoch, node, regions);
+	for (size_t i = 0; i < read->copy_count; i++)
+		diskslots_collect(read->copies[i].data, state->slots.epoch, node, regions);
+	if (regionset_count(regions) > WIRE_REGIONS_MAX) {
+		regionset_free(regions);
+		give_up(engine, log, state, "the legs have very different copies");
+		return;
+	}
 	op.regions = wire_op_regions(regions, 0, &op.region_count);
 	regionset_free(regions);
 	node_report(engine, REPORT_INFO,
@@ -131,9 +137,19 @@ static void order_slot(struct engine *engine, struct locallog *log, const struct
 	node_send(engine, log, &op);
 }
 
-void logdisk_slots_were_read(struct engine *engine, struct locallog *log,
-			     const struct disk_result *result)
+/* A leg that is being synced may have come into use after the slots were written. */
+static bool has_complete_copy(const struct disk_finished *read)
 {
+	for (size_t i = 0; i < read->copy_count; i++)
+		if (read->copies[i].is_complete)
+			return true;
+	return false;
+}
+
+void logdisk_slots_were_read(struct engine *engine, const struct disk_finished *read)
+{
+	const struct disk_result *result = &read->result;
+	struct locallog *log = read->log;
 	const struct regionlog *state = locallog_state(engine, log);
 	struct logdisk *disk = log->disk;
 
@@ -143,13 +159,14 @@ void logdisk_slots_were_read(struct engine *engine, struct locallog *log,
 	if (!state || node_is_frozen(engine) || result->result == -EAGAIN ||
 	    slots_to_read(engine, state) != disk->unread_slots)
 		return;
-	if (result->result < 0) {
-		give_up(engine, log, state, strerror((int)-result->result));
+	if (!has_complete_copy(read)) {
+		give_up(engine, log, state,
+			strerror(result->result < 0 ? (int)-result->result : EIO));
 		return;
 	}
 	for (uint32_t node = 1; node <= DISKSLOTS_NODES; node++)
 		if (disk->unread_slots & diskslots_bit(node))
-			order_slot(engine, log, state, result->data, node);
+			order_slot(engine, log, state, read, node);
 	disk->read_slots_ms = engine->now_ms + READ_AGAIN_MS;
 }
 

@@ -35,11 +35,13 @@ static bool objects(const struct hang_case *facts)
 	return facts->cause != HANG_IN_MULTIPATH;
 }
 
-/* A suspended mirror has no I/O under way to its legs. But its resume reads the log device. */
-static bool may_hold_io(const struct hang_mirror *mirror, size_t disk)
+/* A suspended mirror has no I/O under way to its legs. But its resume reads the log. */
+static bool may_hold_io(const struct hang_mirror *mirror, const struct hang_case *facts,
+			size_t disk)
 {
 	return mirror->disks[disk].answer == HANG_DISK_HANGS &&
-	       (!mirror->is_suspended || mirror->disks[disk].place == LEGS_LOG_PLACE);
+	       (!mirror->is_suspended || facts->has_log_on_legs ||
+		mirror->disks[disk].place == LEGS_LOG_PLACE);
 }
 
 /* A multipath device fails the I/O of all its users or of none, so each of them has a veto. */
@@ -78,7 +80,7 @@ static void release_queues(struct hang_survey *survey, struct hang_case *cases, 
 
 		if (!vetoed[use->queue] && !objects(&cases[use->mirror]) &&
 		    cases[use->mirror].overdue & (1U << use->disk) &&
-		    may_hold_io(&survey->mirrors[use->mirror], use->disk))
+		    may_hold_io(&survey->mirrors[use->mirror], &cases[use->mirror], use->disk))
 			survey->queues[use->queue].release = true;
 	}
 	for (size_t i = 0; i < survey->use_count; i++)

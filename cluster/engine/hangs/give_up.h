@@ -16,6 +16,7 @@
 struct hang_case {
 	bool is_handled;       /* the daemons would take a failed disk of it out of use */
 	bool all_are_complete; /* the legs of its live table; otherwise only the first is known to be */
+	bool has_log_on_legs;
 	bool is_held_elsewhere; /* another node has hanging I/O that it cannot end */
 	uint16_t overdue;       /* disks that have hung for long enough */
 

@@ -272,6 +272,7 @@ static struct hang_case open_case(struct engine *engine, struct hang_mirror *mir
 		.all_are_complete = record && !record->entry.only_first_leg_valid &&
 				    (mirror->table_id == record->entry.layout.devices_id ||
 				     mirror->table_id == record->entry.previous_id),
+		.has_log_on_legs = legs_have_log(engine, mirror->uuid),
 		.is_held_elsewhere = is_held_elsewhere(engine, hang),
 	};
 

@@ -194,18 +194,44 @@ bool legs_log_is_behind(const struct engine *engine, const char *uuid, uint64_t 
 /* The number of the administrator's table that such a block shows; 0: it does not tell. */
 uint32_t legs_configured_on_log(const struct engine *engine, const char *uuid,
 				const uint8_t *block);
-/* That header says which legs are in use, so it was written by daemons that may change them. */
-bool legs_header_has_record(const char *uuid, const uint8_t *block);
 /*
- * While a labelled mirror has one leg in use, the regions that the others miss stay dirty on the log device, so that they
- * are known after a power failure. Returns the record that has them, or NULL for any other table. Daemons that would clear
- * those bits refuse labelled tables. With several legs in use, dirty regions would be resynced among these at each start.
+ * Returns the record if the regions that its legs miss are to stay dirty on the log of this table; otherwise NULL. On a log device
+ * they do only while a labelled mirror has one leg in use: older daemons would clear those bits, and leave the header as it is.
  */
 const struct mirror_record *legs_missed_on_log(const struct engine *engine, const char *uuid,
-					       const struct logargs *table);
-/* The log device was read for such a table: its copy of the record has `epoch`, and its bitmap `region_count` regions. */
-void legs_learn_missed(struct engine *engine, const char *uuid, const struct logargs *table,
+					       const struct instance *table);
+/* Changes when the record has got missed regions from elsewhere than the ordered operations. */
+uint64_t legs_missed_serial(const struct engine *engine, const char *uuid);
+/* The log was read for such a table: its bitmap shows them for the record of `epoch`, and has `region_count` regions. */
+void legs_learn_missed(struct engine *engine, const char *uuid, const struct instance *table,
 		       uint64_t epoch, const struct regionset *dirty, uint64_t region_count);
+/* That of the record, if the table has its layout; otherwise 0. */
+uint64_t legs_epoch_of_table(const struct engine *engine, const char *uuid,
+			     const struct logargs *table);
+/* That of the record beside this header of a log; 0: it has none. Only daemons that may change legs write one. */
+uint64_t legs_header_epoch(const char *uuid, const uint8_t *block);
+/*
+ * The epoch of the record, if nothing has happened to it since this header was written, except that legs were dropped; otherwise
+ * 0. No node has written under the later layout then, whatever device-set number the header has.
+ */
+uint64_t legs_epoch_if_current(const struct engine *engine, const char *uuid, const uint8_t *block);
+
+/* A leg whose log area is in use. */
+struct leg_with_log {
+	const char *id; /* valid until the next input */
+	bool is_complete;
+};
+/* For a table that has its log on the legs. Returns how many there are. */
+size_t legs_with_log(const struct engine *engine, const char *uuid, const struct logargs *table,
+		     struct leg_with_log legs[LEGS_MAX]);
+/* The record has the disk with that identity in use. */
+bool legs_use_disk(const struct engine *engine, const char *uuid, const char *id);
+/* By the mirror's present disks. */
+bool legs_have_log(const struct engine *engine, const char *uuid);
+/* All daemons can keep a log on the legs. */
+bool legs_can_have_logs(const struct engine *engine);
+/* An older version has put the log on one leg, and it can go to all legs now without a time in memory. */
+bool legs_should_spread_log(const struct engine *engine, const char *uuid);
 /*
  * Merges the entry of the newest label. True: the record has that layout now, or one that was to follow it, or another change
  * of the same layout that trusts no further disk.

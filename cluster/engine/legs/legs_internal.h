@@ -147,4 +147,10 @@ void legs_hear_offline(struct engine *engine, struct legs_watch *watch, uint8_t 
 void legs_report_dropped(struct engine *engine, const struct legs_watch *watch, uint16_t before,
 			 bool seen);
 
+/* --- legs_log_areas.c --- */
+/* An older version has put the log into the log area of one leg. */
+bool legs_have_log_on_one(const struct engine *engine, const char *uuid);
+/* Returns a view of this node with what its log areas add: legs that fail, and the log device if no leg is left for the log. */
+uint16_t legs_judge_log_areas(const struct engine *engine, const char *uuid, uint16_t failing);
+
 #endif

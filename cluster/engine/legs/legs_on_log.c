@@ -3,6 +3,7 @@
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/legs/legs_internal.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/state/record/redefine.h"
 #include "common/disklog.h"
 
 /* The entry has the layout with that number, or the one that was agreed on to follow it. */
@@ -25,11 +26,31 @@ void legs_note_on_log(const struct engine *engine, const struct regionlog *state
 }
 
 const struct mirror_record *legs_missed_on_log(const struct engine *engine, const char *uuid,
-					       const struct logargs *table)
+					       const struct instance *table)
 {
-	return table->kind == MIRROR_LABELLED && legs_of_table(engine, uuid, table).is_only_one
-		       ? legs_find_record(engine, uuid)
+	const struct mirror_record *record = legs_find_record(engine, uuid);
+
+	if (table->is_on_legs)
+		return record && legs_counts_missed(record) ? record : NULL;
+	return table->args.kind == MIRROR_LABELLED &&
+			       legs_of_table(engine, uuid, &table->args).is_only_one
+		       ? record
 		       : NULL;
+}
+
+uint64_t legs_missed_serial(const struct engine *engine, const char *uuid)
+{
+	const struct legs_watch *watch = legs_find_watch(engine, uuid);
+
+	return watch ? watch->history.merges : 0;
+}
+
+uint64_t legs_epoch_of_table(const struct engine *engine, const char *uuid,
+			     const struct logargs *table)
+{
+	return legs_of_table(engine, uuid, table).are_agreed
+		       ? legs_find_record(engine, uuid)->entry.epoch
+		       : 0;
 }
 
 static bool read_header(const char *uuid, const uint8_t *block, struct disklog_header *header)
@@ -63,12 +84,42 @@ uint32_t legs_configured_on_log(const struct engine *engine, const char *uuid, c
 	return record ? 0 : header.devices_id;
 }
 
-bool legs_header_has_record(const char *uuid, const uint8_t *block)
+uint64_t legs_header_epoch(const char *uuid, const uint8_t *block)
 {
 	struct disklog_header header;
 	struct legs_entry entry;
 
-	return read_header(uuid, block, &header) && read_note(block, &header, &entry);
+	return read_header(uuid, block, &header) && read_note(block, &header, &entry) ? entry.epoch
+										      : 0;
+}
+
+static bool has_only_dropped(const struct legs_entry *before, const struct legs_entry *after)
+{
+	return after->epoch == before->epoch + 1 && after->configured_id == before->configured_id &&
+	       after->layout.count < before->layout.count &&
+	       !(legs_places_in_use(&after->layout) & ~legs_places_in_use(&before->layout));
+}
+
+uint64_t legs_epoch_if_current(const struct engine *engine, const char *uuid, const uint8_t *block)
+{
+	const struct mirror_record *record = legs_find_record(engine, uuid);
+	const struct legs_entry *ours = record ? &record->entry : NULL;
+	struct disklog_header header;
+	struct legs_entry entry;
+
+	if (!ours || !read_header(uuid, block, &header))
+		return 0;
+	/* That is noted without a new epoch, and may ask for a full resync. */
+	if (ours->only_first_leg_valid && header.devices_id != ours->layout.devices_id)
+		return 0;
+	if (!read_note(block, &header, &entry)) {
+		if (header.devices_id != record->disks.shape.devices_id)
+			return 0;
+		entry = legs_entry_of_shape(&record->disks.shape);
+	}
+	if (entry.epoch == ours->epoch && entry.layout.devices_id == ours->layout.devices_id)
+		return ours->epoch;
+	return has_only_dropped(&entry, ours) ? ours->epoch : 0;
 }
 
 static void learn(struct engine *engine, const char *uuid, const struct merge_input *theirs)
@@ -115,7 +166,7 @@ bool legs_log_is_behind(const struct engine *engine, const char *uuid, uint64_t 
 }
 
 /* Whoever finds that a missing leg lacks everything raises the epoch, so a bitmap from before that is not taken. */
-void legs_learn_missed(struct engine *engine, const char *uuid, const struct logargs *table,
+void legs_learn_missed(struct engine *engine, const char *uuid, const struct instance *table,
 		       uint64_t epoch, const struct regionset *dirty, uint64_t region_count)
 {
 	const struct mirror_record *record = legs_missed_on_log(engine, uuid, table);
@@ -123,7 +174,7 @@ void legs_learn_missed(struct engine *engine, const char *uuid, const struct log
 				     .state = replica_find(engine->replica, uuid),
 				     .missed = dirty,
 				     .missed_from = region_count,
-				     .table_id = table->devices_id,
+				     .table_id = table->args.devices_id,
 				     .follows_legs = true};
 
 	if (!record || record->entry.epoch != epoch)

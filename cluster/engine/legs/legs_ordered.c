@@ -406,9 +406,13 @@ void legs_other_came(struct engine *engine)
 {
 	struct legs_watch *watch;
 
-	FOR_EACH_PART(engine, legs, watch)
+	FOR_EACH_PART(engine, legs, watch) {
 		if (has_trouble(engine, watch))
 			legs_report_view(engine, watch, engine->now_ms);
+		else if (legs_have_log_on_one(
+				 engine, watch->uuid)) /* it may have been the last older one */
+			legs_look_at(engine, watch, engine->now_ms);
+	}
 	if (membership_is_server(engine->membership))
 		legs_tell_all(engine);
 }

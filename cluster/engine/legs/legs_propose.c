@@ -138,6 +138,19 @@ bool legs_is_in_sync(const struct regionlog *state)
 	return regionlog_first_unsynced(state, regions) >= regions;
 }
 
+bool legs_should_spread_log(const struct engine *engine, const char *uuid)
+{
+	const struct regionlog *state = replica_find(engine->replica, uuid);
+	const struct mirror_record *record = legs_find_record(engine, uuid);
+
+	if (!state || !record || !legs_have_log_on_one(engine, uuid) ||
+	    !legs_can_have_logs(engine) || !legs_can_agree(engine))
+		return false;
+	return record->entry.layout.log_in_memory ||
+	       (legs_is_in_sync(state) && !record->entry.returning &&
+		!record->entry.only_first_leg_valid);
+}
+
 /* When the decision may come out differently without any new view. */
 static uint64_t next_decision_ms(const struct engine *engine, const struct legs_watch *watch,
 				 const struct mirror_record *record)
@@ -278,6 +291,12 @@ static bool may_complete(const struct engine *engine, const struct regionlog *st
 	       (change->layout.devices_id == change->previous_id || !unfenced_any(engine));
 }
 
+/* If the log is on the legs, its writer says in its view which one has failed. An older daemon can write to none. */
+static bool has_log_failed(const struct engine *engine, const struct regionlog *state)
+{
+	return state->failed && !(legs_have_log(engine, state->uuid) && legs_can_have_logs(engine));
+}
+
 /* Nodes that have suspended the mirror for a reload do not resume it with a first leg that fails. All may be waiting so. */
 static bool are_all_waiting(const struct legs_watch *watch, const struct regionlog *state,
 			    const struct mirror_record *record)
@@ -336,7 +355,7 @@ void legs_propose(struct engine *engine, struct legs_watch *watch)
 			   (!record || record->entry.layout.devices_id == state->devices_id),
 		.lost_ms = lost_for_ms(engine, watch, record),
 		.copy_ms = copy_takes_ms(engine, watch, state),
-		.log_failed = state->failed || (views.reported & LEGS_LOG_BLOCKS),
+		.log_failed = has_log_failed(engine, state) || (views.reported & LEGS_LOG_BLOCKS),
 		.log_is_unreachable = views.reported & LEGS_LOG_BIT,
 		.save_has_failed = views.reported & LEGS_CANNOT_KEEP,
 		.is_changing = record && record->entry.layout.devices_id != state->devices_id,

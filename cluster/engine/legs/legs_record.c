@@ -114,6 +114,8 @@ struct merge_result legs_merge(struct engine *engine, const char *uuid,
 		note_id(legs_need_watch(engine, uuid), ours->entry.layout.devices_id);
 	result = record_merge(&legs_need(engine)->records, uuid, theirs);
 	report_merge(engine, uuid, theirs, &result);
+	if (result.must_save && !theirs->disks)
+		legs_need_watch(engine, uuid)->history.merges++;
 	if (result.must_save && theirs->disks)
 		save_disks(engine, uuid);
 	else if (result.must_save)

@@ -20,6 +20,7 @@ static struct legs_question ask_alone(const struct engine *engine, const char *u
 	/* Nobody has tried the disks that are out of use on this node. */
 	view->failing =
 		(absent | ~legs_places_used(engine, uuid, shape)) & mirror_shape_places(&known);
+	view->failing |= legs_judge_log_areas(engine, uuid, view->failing) & LEGS_LOG_BIT;
 	return (struct legs_question){
 		.now_ms = engine->now_ms,
 		.present_id = record ? record->entry.layout.devices_id : shape->devices_id,

@@ -95,9 +95,15 @@ static uint16_t take_replaced(struct engine *engine, struct legs_watch *watch,
 	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 	uint16_t replaced = sight->replaced & (uint16_t) ~(legs_in_use(engine, watch) | failing);
 
-	if (!record || !legs_any_missing(record) || record->missed_from == 0 || !replaced ||
-	    PLANTED(TRUST_BLANK))
+	if (!record || !legs_any_missing(record) || !replaced || PLANTED(TRUST_BLANK))
 		return 0;
+	/* The first node that attaches may still find the missed regions on the log. */
+	if (record->missed_from == 0)
+		return legs_table_is_agreed(engine, watch) &&
+				       !instance_is_attaching(
+					       locallog_find(engine, watch->uuid)->active)
+			       ? 0
+			       : replaced;
 	legs_send_later(engine, watch->uuid, &record->entry);
 	return replaced;
 }
@@ -153,6 +159,7 @@ void legs_seen(struct engine *engine, const char *uuid, int result, const struct
 	} else if (result == 0 && sight->table_id) {
 		failing = take_errors(engine, watch, sight);
 		failing &= (uint16_t)~legs_still_awaited(engine, watch, sight);
+		failing = legs_judge_log_areas(engine, uuid, failing);
 		watch->look.failing = failing;
 		failing |= take_skipped(engine, watch, record);
 		failing |= legs_find_obstacles(engine, watch, sight);

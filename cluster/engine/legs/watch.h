@@ -94,6 +94,7 @@ struct legs_history {
 		replaced_id; /* of the administrator's table before the present one; 0: not known */
 	/* Of an OP_DEVICES, until the ATTACH behind it: the sender's record had that layout, whatever has been ordered since. */
 	uint32_t attaching_id;
+	uint64_t merges; /* that have changed the record */
 };
 
 /* legs_ordered.c: the log device. */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cluster/engine/disk/diskjob.h"
+#include "cluster/engine/disk/logareas.h"
 #include "cluster/engine/disk/logdisk.h"
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/marks/marks_internal.h"
@@ -28,7 +29,7 @@ static bool may_use(const struct engine *engine, const struct locallog *log,
 	const struct instance *table = log->active;
 
 	return state && table && table->state == INSTANCE_ACTIVE &&
-	       table->args.type == LOG_TYPE_DISK && table->handle >= 0 &&
+	       table->args.type == LOG_TYPE_DISK && logareas_are_open(table) &&
 	       diskslots_are_within(slots, table->size_bytes) &&
 	       regionlog_allows_slots(state, slots) && !node_is_frozen(engine) &&
 	       !engine->quiescing && !log->marks->settling_stopped &&

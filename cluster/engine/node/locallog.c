@@ -36,6 +36,7 @@ void instance_free(struct instance *instance)
 {
 	regionset_free(instance->told_clear);
 	regionset_free(instance->one_leg);
+	free(instance->areas);
 	free(instance);
 }
 

@@ -60,6 +60,16 @@ enum errors_reader {
 };
 
 /* One table of this node's kernel that uses the log. Requests name it by the log's UUID and its `luid`. */
+/* The log area of a labelled leg that a table uses: disk/logareas.h. */
+struct log_area {
+	char leg[DISK_ID_SIZE];
+	uint64_t key;     /* stands for the leg; not 0 */
+	bool is_complete; /* the leg was, when the table began to use the log */
+	int handle;       /* -1: it is not open */
+	uint32_t block_bytes;
+	bool has_failed; /* a write of this node, since its last whole round */
+};
+
 struct instance {
 	struct instance *next;
 	uint64_t luid;
@@ -149,7 +159,12 @@ struct instance {
 	int handle; /* -1: none, or it could not be opened: each access tries that again */
 	uint32_t block_bytes;
 	uint32_t major, minor;
-	uint64_t size_bytes;
+	uint64_t size_bytes; /* of the smallest area, if the log is on the legs */
+	/* Its log device is only a stand-in, and these have the log. */
+	bool is_on_legs;
+	struct log_area *areas; /* owned */
+	size_t area_count;
+	bool has_failed_round; /* as the log writer, the last time */
 };
 
 enum wait_for {

@@ -46,6 +46,8 @@ struct disk_job {
 	const struct disk_set *set;
 	uint32_t node;
 	bool may_search;
+	/* OPEN: `device` is the identity of a labelled leg of this node. Open its log area. */
+	bool is_log_area;
 };
 #define DISK_JOB_BYTES_MAX (256U * 1024U)
 
@@ -56,6 +58,7 @@ struct disk_result {
 	uint64_t size_bytes;   /* OPEN from here on */
 	uint32_t block_bytes;  /* unit of direct I/O: 512 .. 4096 */
 	uint32_t major, minor; /* of the device; 0:0 for a plain file */
+	bool is_stand_in;      /* by its identity (state/label/label.h): the log is on the legs */
 };
 
 /* What an operator hears about. `text` is one finished line without a newline. */

@@ -83,6 +83,14 @@ void unseen_learn_from_log(struct engine *engine, const char *uuid, const uint8_
 	suspect(engine, uuid, &named, note.ring, "the log device names");
 }
 
+bool unseen_is_own_header(const struct engine *engine, const uint8_t *block)
+{
+	struct disklog_nodes note;
+
+	return disklog_nodes_decode(block, &note) &&
+	       note.lineage == replica_lineage(engine->replica);
+}
+
 void unseen_start_without_log(struct engine *engine, const char *uuid, const struct logargs *table)
 {
 	const struct regionlog *state = replica_find(engine->replica, uuid);

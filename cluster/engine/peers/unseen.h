@@ -21,6 +21,8 @@ struct wire_op;
 void unseen_note_on_log(const struct engine *engine, const struct regionlog *state, uint8_t *block);
 /* Both are to be called before the ATTACH is sent. */
 void unseen_learn_from_log(struct engine *engine, const char *uuid, const uint8_t *block);
+/* That header was written under the present state of the cluster. */
+bool unseen_is_own_header(const struct engine *engine, const uint8_t *block);
 /*
  * The mirror's log is out of use, unreadable or overwritten. Unless others run the mirror already, any configured node may be
  * writing to it. Only labelled mirrors with fencing wait for those: other mirrors are also used beside nodes that never run

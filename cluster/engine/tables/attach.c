@@ -3,6 +3,7 @@
 
 #include <assert.h>
 
+#include "cluster/engine/disk/logareas.h"
 #include "cluster/engine/disk/logdisk.h"
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/marks/updates.h"
@@ -191,6 +192,7 @@ void attach_begin(struct engine *engine, struct locallog *log, struct instance *
 	instance->later_id = 0;
 	instance->is_displaced = false;
 	log->tables->attach_wait = ATTACH_WAIT_NONE;
+	logareas_choose(engine, log->uuid, instance);
 	logdisk_reset(log);
 	logdisk_stop_loading(engine, log);
 	statepieces_reset(log);

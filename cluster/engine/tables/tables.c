@@ -392,7 +392,7 @@ static void take_device(struct engine *engine, struct locallog *log, struct inst
 {
 	char reason[LOGARGS_DEVICE_SIZE + 160];
 
-	if (!diskjob_take_device(instance, result)) {
+	if (!diskjob_take_device(engine, log, instance, result)) {
 		snprintf(reason, sizeof(reason),
 			 "log device %s is too small: %" PRIu64 " regions need %" PRIu64
 			 " bytes, it has %" PRIu64,
@@ -406,13 +406,13 @@ static void take_device(struct engine *engine, struct locallog *log, struct inst
 }
 
 static void take_header(struct engine *engine, struct locallog *log, struct instance *instance,
-			const struct disk_result *result)
+			const uint8_t *block)
 {
 	struct disklog_header header;
 	char reason[ENGINE_REASON_SIZE];
 	uint32_t id_on_log;
 
-	disklog_header_decode(result->data, &header);
+	disklog_header_decode(block, &header);
 	if (disklog_header_kind(&header) == DISKLOG_UNSUPPORTED) {
 		snprintf(reason, sizeof(reason),
 			 "log device %s has a mirror log of version %" PRIu32 ", not 2",
@@ -420,10 +420,10 @@ static void take_header(struct engine *engine, struct locallog *log, struct inst
 		reject_device(engine, log, instance, -EINVAL, reason);
 		return;
 	}
-	legs_learn_from_log(engine, log->uuid, &instance->args, result->data);
+	legs_learn_from_log(engine, log->uuid, &instance->args, block);
 	identity_learn_from_log(engine, log->uuid, &instance->args, &header,
-				legs_header_has_record(log->uuid, result->data));
-	id_on_log = legs_configured_on_log(engine, log->uuid, result->data);
+				legs_header_epoch(log->uuid, block) > 0);
+	id_on_log = legs_configured_on_log(engine, log->uuid, block);
 	if (!instance->reconnect &&
 	    is_unfit(engine, log->uuid, &instance->args, &id_on_log, reason))
 		open_failed(engine, log, instance, -EBUSY, reason);
@@ -431,9 +431,11 @@ static void take_header(struct engine *engine, struct locallog *log, struct inst
 		open_ended(engine, log, instance);
 }
 
-void tables_opened(struct engine *engine, struct locallog *log, struct instance *instance,
-		   const struct disk_result *result)
+void tables_opened(struct engine *engine, const struct disk_finished *job)
 {
+	const struct disk_result *result = &job->result;
+	struct instance *instance = job->instance;
+	struct locallog *log = job->log;
 	char reason[LOGARGS_DEVICE_SIZE + 80];
 
 	if (result->result < 0) {
@@ -446,7 +448,7 @@ void tables_opened(struct engine *engine, struct locallog *log, struct instance 
 	} else if (instance->handle < 0) {
 		take_device(engine, log, instance, result);
 	} else {
-		take_header(engine, log, instance, result);
+		take_header(engine, log, instance, logdisk_newest_header(job));
 	}
 }
 

@@ -20,7 +20,7 @@
 
 #include <stdint.h>
 
-struct disk_result;
+struct disk_finished;
 struct engine;
 struct instance;
 struct locallog;
@@ -30,8 +30,7 @@ void tables_construct(struct engine *engine, const struct ulog_request *request)
 /* A CTR that came at `asked_ms` waits: this daemon is about to hear which legs have all data. */
 bool tables_is_early(const struct engine *engine, const struct ulog_request *request,
 		     uint64_t asked_ms);
-void tables_opened(struct engine *engine, struct locallog *log, struct instance *instance,
-		   const struct disk_result *result);
+void tables_opened(struct engine *engine, const struct disk_finished *job);
 void tables_destroy(struct engine *engine, const struct ulog_request *request);
 /* With each housekeeping. */
 void tables_follow(struct engine *engine);

@@ -2,58 +2,30 @@
 #include "cluster/state/label/auto_repair.h"
 
 #include "cluster/state/record/redefine.h"
-#include "common/text_append.h"
 
-/* The first complete leg among `staying` that has a label. -1: there is none, or the log is on one of these that is in use. */
-static int find_leg_for_log(const struct label_record *record, uint16_t staying)
+/* With `spreads_log`, the log goes from one leg to all. */
+static struct redefinition redefine(const struct label_record *record, bool spreads_log)
 {
-	const struct legs_layout layout = label_record_layout(record);
-	const char *log = record->members[LEGS_LOG_PLACE].id;
-	int found = -1;
-
-	if (!label_is_id(log))
-		return -1;
-	for (uint8_t i = layout.count; i-- > 0;) {
-		const char *id = record->members[layout.places[i]].id;
-
-		if (!(staying & PLACE_BIT(layout.places[i])))
-			continue;
-		if (label_is_log_of(log, id))
-			return -1;
-		if (i < layout.complete && label_is_id(id))
-			found = layout.places[i];
-	}
-	return found;
-}
-
-/* `log_leg`: -1 if the log stays. */
-static void redefine(const struct label_record *record, int log_leg, struct auto_repair *repair)
-{
-	struct redefinition *redefinition = &repair->redefinition;
+	struct redefinition redefinition = redefinition_of_shape(&record->shape);
 	struct disk_set set;
 
-	*redefinition = redefinition_of_shape(&record->shape);
-	redefinition->has_labels = true;
+	redefinition.has_labels = true;
 	label_record_get_set(record, &set);
-	redefinition->shape.devices_id = disk_set_next_number(&set, redefinition->base_id);
+	redefinition.shape.devices_id = disk_set_next_number(&set, redefinition.base_id);
 	disk_set_free(&set);
-	if (log_leg < 0)
-		return;
-	redefinition->sources[LEGS_LOG_PLACE] = DISK_IS_NEW;
-	text_append(repair->log_id, sizeof(repair->log_id), "%s" LABEL_LOG_SUFFIX,
-		    record->members[log_leg].id);
+	if (spreads_log)
+		redefinition.sources[LEGS_LOG_PLACE] = DISK_IS_NEW;
+	return redefinition;
 }
 
 struct auto_repair auto_repair_of_log(const struct label_record *record)
 {
-	int leg = find_leg_for_log(record, UINT16_MAX);
-	struct auto_repair repair = {0};
+	const char *log = record->members[LEGS_LOG_PLACE].id;
 
-	if (leg >= 0) {
-		repair = (struct auto_repair){.kind = AUTO_REPAIR_MOVE_LOG, .leg = (uint8_t)leg};
-		redefine(record, leg, &repair);
-	}
-	return repair;
+	if (!label_is_id(log) || label_is_stand_in(log))
+		return (struct auto_repair){0};
+	return (struct auto_repair){.kind = AUTO_REPAIR_SPREAD_LOG,
+				    .redefinition = redefine(record, true)};
 }
 
 struct auto_repair auto_repair_of_legs(const struct label_record *record,
@@ -78,7 +50,9 @@ struct auto_repair auto_repair_of_legs(const struct label_record *record,
 		    __builtin_popcount(legs_places_complete(&layout) & others) <
 			    legs - __builtin_popcount(begun))
 			continue;
-		redefine(record, find_leg_for_log(record, others), &repair);
+		repair.redefinition =
+			redefine(record, label_is_log_of(record->members[LEGS_LOG_PLACE].id,
+							 record->members[place].id));
 		if (redefinition_remove(&repair.redefinition, place, legs_places_in_use(&layout)))
 			return repair;
 	}

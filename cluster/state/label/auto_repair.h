@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The changes of a labelled mirror's disks that clogd proposes by itself. The log moves to another leg when its own is out of use,
- * and a leg leaves when the one that replaces it is complete. Values in, values out.
+ * The changes of a labelled mirror's disks that clogd proposes by itself. A leg leaves when the one that replaces it is complete,
+ * and a log that an older version has put on one leg goes to all. A new log device is always the stand-in. Values in, values out.
  */
 #ifndef CLOGD_CLUSTER_AUTO_REPAIR_H
 #define CLOGD_CLUSTER_AUTO_REPAIR_H
@@ -10,14 +10,13 @@
 #include "cluster/state/record/proposal.h"
 
 struct auto_repair {
-	enum { AUTO_REPAIR_NONE, AUTO_REPAIR_MOVE_LOG, AUTO_REPAIR_DROP_LEG } kind;
-	uint8_t leg; /* the present place of the one that gets the log, or that leaves */
+	enum { AUTO_REPAIR_NONE, AUTO_REPAIR_SPREAD_LOG, AUTO_REPAIR_DROP_LEG } kind;
+	uint8_t leg; /* the present place of the one that leaves */
 	struct redefinition redefinition;
-	char log_id[DISK_ID_SIZE]; /* of the new log area; "": the log stays */
 	uint16_t kept; /* with none: the legs that stay although their successors are complete */
 };
 
-/* Needs no disk to be read, so ask this first. `record` has the present disks and legs. */
+/* For a mirror of which legs_should_spread_log() is true. `record` has the present disks and legs. */
 struct auto_repair auto_repair_of_log(const struct label_record *record);
 /*
  * `replaced`: for each place, that of the leg which its label names as the one it replaces; -1: none, or not known. A replaced leg

@@ -2,6 +2,7 @@
 /* What a label's values mean. Its bytes are in label_codec.c. */
 #include "cluster/state/label/label.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -15,6 +16,8 @@
 #define GROWTH 16
 
 #define ID_LENGTH (sizeof(LABEL_ID_PREFIX) - 1 + LABEL_ID_DIGITS)
+/* The other digits are a hash of the UUID, because each device of a node needs an identity of its own. */
+#define STAND_IN_PREFIX LABEL_ID_PREFIX "ffffffffffffffff"
 
 bool label_is_id(const char *id)
 {
@@ -28,6 +31,23 @@ bool label_is_id(const char *id)
 bool label_is_on_disks(const struct disk_set *disks)
 {
 	return label_is_id(disk_set_id_at(disks, 0, LABEL_ID_PREFIX));
+}
+
+void label_make_stand_in(const char *uuid, char id[DISK_ID_SIZE])
+{
+	(void)snprintf(id, DISK_ID_SIZE, STAND_IN_PREFIX "%016" PRIx64 LABEL_LOG_SUFFIX,
+		       bytes_hash(BYTES_HASH_START, uuid, strlen(uuid)));
+}
+
+bool label_is_stand_in(const char *id)
+{
+	return label_is_id(id) && id[ID_LENGTH] &&
+	       strncmp(id, STAND_IN_PREFIX, strlen(STAND_IN_PREFIX)) == 0;
+}
+
+bool label_has_log_on_legs(const struct disk_set *disks)
+{
+	return label_is_stand_in(disk_set_id_at(disks, LEGS_LOG_PLACE, LABEL_ID_PREFIX));
 }
 
 bool label_is_log_of(const char *id, const char *disk_id)
@@ -44,7 +64,7 @@ void label_lay_out(uint64_t size_sectors, uint32_t region_size_sectors, struct l
 
 	regions = regions < LOGARGS_REGIONS_MAX / GROWTH ? regions * GROWTH : LOGARGS_REGIONS_MAX;
 	bytes = disklog_size_bytes(regions, LABEL_BLOCK_BYTES) + DISKSLOTS_BYTES;
-	header->log_offset_bytes = MIB;
+	header->log_offset_bytes = LABEL_LOG_OFFSET;
 	header->log_bytes = (bytes + MIB - 1) / MIB * MIB;
 	header->data_offset_bytes = header->log_offset_bytes + header->log_bytes;
 }

@@ -29,6 +29,7 @@
 #define LABEL_RING_BYTES    ((size_t)LABEL_RING_BLOCKS * LABEL_BLOCK_BYTES)
 #define LABEL_COPY_OFFSET   524288U
 #define LABEL_BACKUP_OFFSET (LABEL_COPY_OFFSET + LABEL_RING_BYTES)
+#define LABEL_LOG_OFFSET    1048576U /* the log area reaches from here to the data */
 /* From the start of the disk to the end of the ring. */
 #define LABEL_BYTES (LABEL_RING_OFFSET + LABEL_RING_BYTES)
 
@@ -107,7 +108,15 @@ struct label {
 bool label_is_id(const char *id);
 /* Its first leg has such an identity. A labelled mirror that was adopted or has kept its data may have none. */
 bool label_is_on_disks(const struct disk_set *disks);
-/* Whether `id` is the identity of the log area on the disk `disk_id`. */
+/*
+ * The log of a labelled mirror is on all its legs, and the place of its log device has a stand-in: the log area of a disk that
+ * does not exist, which fails all I/O. Older versions, which keep the log on one leg, take that for a log device that has failed.
+ * So they never write under a device-set number whose log they do not keep.
+ */
+void label_make_stand_in(const char *uuid, char id[DISK_ID_SIZE]);
+bool label_is_stand_in(const char *id);
+bool label_has_log_on_legs(const struct disk_set *disks);
+/* Whether `id` is the identity of the log area on the disk `disk_id`, where an older version has put the whole log. */
 bool label_is_log_of(const char *id, const char *disk_id);
 
 /* Sets the three sizes, with room for the log of a mirror that is many times as large. */

@@ -171,19 +171,25 @@ bool label_is_clone(const struct label_header *header, const char *hardware_id)
 	       strcmp(original, hardware_id) != 0;
 }
 
+bool label_has_lost_log(const struct label_record *record, const struct label *label)
+{
+	const char *log = record->members[LEGS_LOG_PLACE].id;
+
+	return label->has_blank_log && !legs_log_lacks_marks(&record->entry) &&
+	       calls_complete(record, label->header.id) &&
+	       (label_is_stand_in(log) || label_is_log_of(log, label->header.id));
+}
+
 uint16_t label_find_erased_log(const struct label_record *newest, const struct label_group *group)
 {
 	uint16_t complete = label_places(newest, group, LABEL_COMPLETE);
+	uint16_t erased = 0;
 
-	for (size_t i = 0; i < group->count && !legs_log_lacks_marks(&newest->entry); i++) {
-		const struct label *label = group->labels[i];
-		int place = label_record_place_of(newest, label->header.id);
-
-		if (place >= 0 && label->has_blank_log && (complete & ~PLACE_BIT(place)) &&
-		    label_is_log_of(newest->members[LEGS_LOG_PLACE].id, label->header.id))
-			return complete & PLACE_BIT(place);
-	}
-	return 0;
+	for (size_t i = 0; i < group->count; i++)
+		if (label_has_lost_log(newest, group->labels[i]))
+			erased |= PLACE_BIT(
+				label_record_place_of(newest, group->labels[i]->header.id));
+	return complete & ~erased ? complete & erased : 0;
 }
 
 /* Also the legs that are being copied to: one of them may have become complete, and have gone on alone. */

@@ -45,10 +45,9 @@ uint16_t label_places(const struct label_record *newest, const struct label_grou
 		      enum label_state state);
 /* The label was copied to the disk that has this identity. That shows only where identities are globally unique. */
 bool label_is_clone(const struct label_header *header, const char *hardware_id);
-/*
- * The place of the leg whose log has been erased, while another complete leg of the group is intact; else 0. For a mirror that
- * no node uses. Whatever has erased the log may have reached the data, and the full resync that follows must not copy from there.
- */
+/* By that record, the disk has a log. But its log area is blank, and whatever has erased it may have reached the data. */
+bool label_has_lost_log(const struct label_record *record, const struct label *label);
+/* The places of such legs, if another complete leg of the group is intact; else 0. For a mirror that no node uses. */
 uint16_t label_find_erased_log(const struct label_record *newest, const struct label_group *group);
 /* The labels alone prove that `newest` is the last layout that was used. */
 bool label_is_proof(const struct label_record *newest, const struct label_group *group);

@@ -45,11 +45,18 @@ const struct disk_set *record_table_disks(struct record_table *table, const char
 	return &record_table_need(table, uuid)->disks;
 }
 
-struct mirror_shape record_table_shape(const struct record_table *table, const char *uuid)
+const struct disk_set *record_table_find_disks(const struct record_table *table, const char *uuid)
 {
 	const struct mirror_record *record = uuidmap_find(&table->records, uuid);
 
-	return record ? record->disks.shape : (struct mirror_shape){0};
+	return record ? &record->disks : NULL;
+}
+
+struct mirror_shape record_table_shape(const struct record_table *table, const char *uuid)
+{
+	const struct disk_set *disks = record_table_find_disks(table, uuid);
+
+	return disks ? disks->shape : (struct mirror_shape){0};
 }
 
 void record_set_disks(struct mirror_record *record, const struct disk_set *disks)

@@ -80,7 +80,9 @@ const struct mirror_record *record_table_find(const struct record_table *table, 
 const struct mirror_record *record_table_next(const struct record_table *table, size_t *cursor);
 /* The mirror's disks, which are all zero while nothing is known. The pointer is valid as long as the table. */
 const struct disk_set *record_table_disks(struct record_table *table, const char *uuid);
-/* Their shape, without adding a record. */
+/* The same without adding a record, so NULL while nothing is known. */
+const struct disk_set *record_table_find_disks(const struct record_table *table, const char *uuid);
+/* Their shape. */
 struct mirror_shape record_table_shape(const struct record_table *table, const char *uuid);
 
 /* Flags in a node's view (wire_legs.h), beside the places of legs and LEGS_LOG_PLACE. */

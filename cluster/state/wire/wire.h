@@ -132,6 +132,8 @@ enum slot_news {
 #define WIRE_CAPABILITIES ((uint32_t)((UINT64_C(1) << (OP_KIND_MAX - OP_KIND_BASE)) - 1))
 /* It repairs a region that its kernel could not copy, rather than giving up the first leg (state/log/repair.h). */
 #define WIRE_REPAIRS_SECTORS (UINT32_C(1) << 31)
+/* It keeps the log of a labelled mirror on all legs (state/label/label.h). */
+#define WIRE_LOGS_ON_LEGS (UINT32_C(1) << 30)
 /* The ability that a daemon needs to read this kind; 0: none. */
 uint32_t wire_capability(uint8_t kind);
 /*

@@ -221,6 +221,7 @@ static void parse_log(struct json_object *object, struct log_status *log)
 		.log_disk = parse_disk(device),
 		.device_is_dead = strcmp(json_string(device, "health"), "D") == 0,
 		.lacks_backup = json_flag(device, "lacks_backup"),
+		.log_on_legs = json_flag(device, "on_legs"),
 		.log_in_memory = json_flag(device, "in_memory"),
 		.log_in_memory_s = json_number(device, "in_memory_s"),
 		.log_failing_on = parse_ids(json_member(device, "failing_on")),
@@ -348,6 +349,8 @@ const char *log_device_name(const struct log_status *log)
 {
 	const struct disk_status *disk = &log->log_disk;
 
+	if (log->log_on_legs)
+		return "legs";
 	return disk_has_label(disk) && *disk->path ? disk->path : log->device;
 }
 

@@ -125,6 +125,7 @@ struct log_status {
 	struct disk_status log_disk;
 	bool device_is_dead;
 	bool lacks_backup;  /* this node could not keep a backup of the bitmap on the log device */
+	bool log_on_legs;   /* its log device is a stand-in */
 	bool log_in_memory; /* because its device failed, which it still does on these nodes: */
 	struct id_list log_failing_on;
 	uint64_t log_in_memory_s; /* for how long; 0: not known */

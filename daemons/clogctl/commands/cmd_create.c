@@ -322,8 +322,11 @@ static void make_record(const struct creation *creation, struct label_record *re
 		memcpy(record->members[i].id,
 		       is_kept(creation, i) ? header->hardware_id : header->id, DISK_ID_SIZE);
 	}
-	text_append(record->members[LEGS_LOG_PLACE].id, DISK_ID_SIZE, "%s" LABEL_LOG_SUFFIX,
-		    creation->headers[request->keeps_data].id);
+	if (creation->node.keeps_logs_on_legs)
+		label_make_stand_in(record->uuid, record->members[LEGS_LOG_PLACE].id);
+	else
+		text_append(record->members[LEGS_LOG_PLACE].id, DISK_ID_SIZE, "%s" LABEL_LOG_SUFFIX,
+			    creation->headers[request->keeps_data].id);
 	(void)label_set_option(record, LABELLED_RESERVE, creation->plan.reserved_sectors > 0);
 	(void)label_set_option(record, LABELLED_UNFINISHED, true);
 }

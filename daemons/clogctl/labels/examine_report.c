@@ -73,7 +73,10 @@ static struct json_object *describe_disk(const struct label_disk *disk,
 	add_flag(object, "newest",
 		 label_judge(newest, &disk->label) == LABEL_COMPLETE && !label_disk_is_clone(disk));
 	add_flag(object, "has_log",
-		 label_is_log_of(newest->members[LEGS_LOG_PLACE].id, header->id) &&
+		 (label_is_stand_in(newest->members[LEGS_LOG_PLACE].id)
+			  ? label_judge(newest, &disk->label) == LABEL_COMPLETE ||
+				    label_judge(newest, &disk->label) == LABEL_SYNCING
+			  : label_is_log_of(newest->members[LEGS_LOG_PLACE].id, header->id)) &&
 			 !newest->entry.layout.log_in_memory);
 	add_number(object, "generation", disk->label.record.generation);
 	add_number(object, "epoch", disk->label.record.entry.epoch);

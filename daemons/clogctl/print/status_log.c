@@ -62,7 +62,10 @@ static void print_log_device(const struct log_status *log, const struct page *pa
 	char text[LINE_SIZE] = "";
 
 	if (log->log_in_memory) {
-		print_subject(page, "log", "in memory, because the log device failed");
+		print_subject(page, "log",
+			      log->log_on_legs
+				      ? "in memory, because it could not be kept on the legs"
+				      : "in memory, because the log device failed");
 		return;
 	}
 	if (!*log->device) {
@@ -72,8 +75,12 @@ static void print_log_device(const struct log_status *log, const struct page *pa
 				      : "not known on this node yet");
 		return;
 	}
-	text_append(text, sizeof(text), "on %s, which is %s (%s)", log_device_name(log),
-		    log->device_is_dead ? "DEAD" : "alive", log->type);
+	if (log->log_on_legs)
+		text_append(text, sizeof(text), "on the legs%s",
+			    log->device_is_dead ? ", and cannot be written to all" : "");
+	else
+		text_append(text, sizeof(text), "on %s, which is %s (%s)", log_device_name(log),
+			    log->device_is_dead ? "DEAD" : "alive", log->type);
 	if (log->writer)
 		text_append(text, sizeof(text), ", written by node %" PRIu64, log->writer);
 	print_subject(page, "log", text);
@@ -86,7 +93,7 @@ static const char *path_of(const struct disk_status *disk)
 
 static size_t path_width(const struct log_status *log)
 {
-	size_t widest = printable_width(path_of(&log->log_disk));
+	size_t widest = log->log_on_legs ? 0 : printable_width(path_of(&log->log_disk));
 
 	for (size_t i = 0; i < log->leg_count; i++) {
 		size_t width = printable_width(path_of(&log->legs[i].disk));
@@ -124,7 +131,7 @@ static void print_disks(const struct log_status *log, const struct page *page)
 		legs_text_leg(log, i + 1, text, sizeof(text));
 		print_disk(page, subject, path_of(&log->legs[i].disk), width, text);
 	}
-	if (!log_lists_log_device(log))
+	if (!log_lists_log_device(log) || log->log_on_legs)
 		return;
 	legs_text_log_device(log, text, sizeof(text));
 	print_disk(page, "log device", path_of(&log->log_disk), width, text);

@@ -89,6 +89,14 @@ static void say_log_device(const struct log_status *log, struct trouble *trouble
 	char nodes[280];
 	char duration[TEXT_NUMBER];
 
+	if (log->log_on_legs) {
+		text_append(
+			trouble->text, sizeof(trouble->text),
+			"the log could not be kept on the legs: the daemons keep it in memory%s",
+			log->left_alone ? "; " LEGS_TEXT_LEFT_ALONE
+					: " until a labelled leg takes it, and all is in sync");
+		return;
+	}
 	text_nodes(nodes, sizeof(nodes), &log->log_failing_on);
 	text_duration(duration, sizeof(duration), log->log_in_memory_s);
 	text_append(trouble->text, sizeof(trouble->text), "the log device failed");

@@ -180,14 +180,17 @@ static bool plan_labelled_log(struct redefine *redefine)
 	int place = leg_name_place(mirror, request->disk);
 	struct new_disk disk;
 
-	if (place >= 0 && place < mirror->shape.count && label_is_id(mirror->disks.list.ids[place]))
-		return label_is_log_of(log, mirror->disks.list.ids[place]) ||
-		       redefine_plan_move_log(&redefine->plan, mirror->log,
-					      (uint16_t)(1U << place));
+	if (label_is_stand_in(log))
+		return true;
+	if (place >= 0 && place < mirror->shape.count &&
+	    label_is_id(mirror->disks.list.ids[place])) {
+		redefine->plan.redefinition.sources[LEGS_LOG_PLACE] = DISK_IS_NEW;
+		return true;
+	}
 	if (label_is_id(log) || (disk_token_describe(request->disk, &disk) && !*disk.id))
 		return redefine_plan_refuse(
 			&redefine->plan,
-			"a labelled mirror keeps its log on a leg that has a label: name one");
+			"a labelled mirror keeps its log on the legs that have a label: name one");
 	return redefine_plan_replace(&redefine->plan, mirror->log, LEGS_LOG_PLACE, request->disk);
 }
 
@@ -286,16 +289,17 @@ static void say_unit(const struct redefine *redefine)
 	printf("\n");
 }
 
-/* clogd itself names the leg for the log by the identity in its label, which means nothing to the reader of its log. */
-static void say_log(const struct defined_mirror *mirror, const char *word)
+static void say_log(const struct redefine *redefine)
 {
-	int place = label_is_id(word) ? disk_set_place_of(&mirror->set, word) : -1;
+	const struct leg_request *request = redefine->request;
+	const struct defined_mirror *mirror = &redefine->mirror;
 
-	if (place < 0)
-		printf("%s", word);
+	if (label_has_log_on_legs(&mirror->set) && redefine->was_done)
+		printf("%s has its log on all legs: there is nothing to do\n", mirror->log->title);
+	else if (redefine->plan.paths[LEGS_LOG_PLACE] || redefine->was_done)
+		printf("%s has the log of %s now\n", request->disk, mirror->log->title);
 	else
-		printf("leg %d (%s)", place + 1, leg_name_text(mirror, (uint8_t)place).text);
-	printf(" has the log of %s now\n", mirror->log->title);
+		printf("%s has its log on all legs now\n", mirror->log->title);
 }
 
 static void say_result(const struct redefine *redefine)
@@ -312,7 +316,7 @@ static void say_result(const struct redefine *redefine)
 	if (!mirror->has_labels)
 		say_unit(redefine);
 	if (is_log)
-		say_log(mirror, request->disk);
+		say_log(redefine);
 	else if (request->is_spare)
 		printf("%s is a spare of %s now\n", request->disk, title);
 	else if (request->disk)

@@ -540,7 +540,7 @@ void redefine_describe(const struct redefine *redefine)
 	}
 	if (redefinition_new_places(redefinition) & LEGS_LOG_BIT &&
 	    !redefine->plan.paths[LEGS_LOG_PLACE])
-		printf("  the log moves to leg %d\n", redefine->plan.log_leg + 1);
+		printf("  the log goes to all legs\n");
 	if (redefine->plan.replaces && shape->count > mirror->shape.count)
 		printf("  %s leaves the mirror when the new one is complete\n", redefine->subject);
 	text_bytes(bytes, sizeof(bytes), redefine_plan_size(&redefine->plan) * SECTOR_BYTES);

@@ -4,7 +4,6 @@
 #include <string.h>
 #include <time.h>
 
-#include "common/text_append.h"
 #include "daemons/shared/labels/label_member.h"
 
 /* For how long a label that no mirror has used may be that of the same command on another node. */
@@ -38,18 +37,20 @@ enum disk_relation redefine_label_relation(const struct defined_mirror *mirror, 
 bool redefine_label_keep_log(const struct defined_mirror *mirror, struct redefine_plan *plan)
 {
 	const char *log = disk_set_id_at(&mirror->set, LEGS_LOG_PLACE, LABEL_ID_PREFIX);
-	uint16_t labelled = 0;
-	bool must_move = false;
+	struct redefinition *redefinition = &plan->redefinition;
+	bool has_room = LEGS_PLACES(redefinition_new_places(redefinition));
 
 	for (uint8_t place = 0; place < mirror->shape.count; place++) {
 		const char *id = disk_set_id_at(&mirror->set, place, LABEL_ID_PREFIX);
 
-		labelled |= (uint16_t)(label_is_id(id) << place);
-		must_move |= label_is_log_of(log, id) &&
-			     !memchr(plan->redefinition.sources, place, DISK_PLACES);
+		if (memchr(redefinition->sources, place, DISK_PLACES))
+			has_room |= label_is_id(id);
+		else if (label_is_log_of(log, id))
+			redefinition->sources[LEGS_LOG_PLACE] = DISK_IS_NEW;
 	}
-	return !must_move || plan->redefinition.sources[LEGS_LOG_PLACE] == DISK_IS_NEW ||
-	       redefine_plan_move_log(plan, mirror->log, labelled);
+	return has_room || !label_is_id(log) ||
+	       redefine_plan_refuse(plan, "no other disk of the mirror has a label, and so room "
+					  "for the log: add one first");
 }
 
 static bool write_label(const struct defined_mirror *mirror, struct redefine_plan *plan,
@@ -74,7 +75,6 @@ bool redefine_label_write(const struct defined_mirror *mirror, struct redefine_p
 			  char labels[DISK_PLACES][DISK_ID_SIZE])
 {
 	const struct redefinition *redefinition = &plan->redefinition;
-	uint8_t source = redefinition->sources[plan->log_leg];
 
 	memset(labels, 0, sizeof(labels[0]) * DISK_PLACES);
 	for (uint8_t place = 0; place < redefinition->shape.count; place++)
@@ -82,10 +82,7 @@ bool redefine_label_write(const struct defined_mirror *mirror, struct redefine_p
 		    !write_label(mirror, plan, plan->paths[place], labels[place]))
 			return false;
 	if (redefinition_new_places(redefinition) & LEGS_LOG_BIT && !plan->paths[LEGS_LOG_PLACE])
-		text_append(labels[LEGS_LOG_PLACE], DISK_ID_SIZE, "%s" LABEL_LOG_SUFFIX,
-			    source == DISK_IS_NEW
-				    ? labels[plan->log_leg]
-				    : disk_set_id_at(&mirror->set, source, LABEL_ID_PREFIX));
+		label_make_stand_in(mirror->uuid, labels[LEGS_LOG_PLACE]);
 	return true;
 }
 

@@ -21,7 +21,7 @@ enum disk_relation {
 /* What the disk of this name is to the mirror. Fills `label`, except for RELATION_NONE. */
 enum disk_relation redefine_label_relation(const struct defined_mirror *mirror, const char *path,
 					   struct label *label);
-/* Moves the log if the plan removes its disk. False: the plan has the reason. */
+/* Puts the log on all legs if the plan removes the only one that has it. False: the plan has the reason. */
 bool redefine_label_keep_log(const struct defined_mirror *mirror, struct redefine_plan *plan);
 /*
  * Labels the plan's new disks, and fills in the identities of these and of a new log area. False: the plan has the reason.

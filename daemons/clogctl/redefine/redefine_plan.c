@@ -153,37 +153,6 @@ bool redefine_plan_remove(struct redefine_plan *plan, const struct log_status *l
 	return put_complete_leg_first(plan, log);
 }
 
-/* The higher, the better for the log; 0: it cannot have it. */
-static int rate_for_log(const struct redefine_plan *plan, const struct log_status *log,
-			uint16_t labelled, uint8_t place)
-{
-	uint8_t source = plan->redefinition.sources[place];
-
-	if (source == DISK_IS_NEW)
-		return place < count_legs(plan) ? 2 : 0;
-	if (!(labelled & (1U << source)))
-		return 0;
-	return is_complete(log, source) ? 4 : is_used(log, source) ? 3 : 1;
-}
-
-bool redefine_plan_move_log(struct redefine_plan *plan, const struct log_status *log,
-			    uint16_t labelled)
-{
-	int best = 0;
-
-	for (uint8_t place = 0; place < plan->redefinition.shape.count; place++) {
-		int rating = rate_for_log(plan, log, labelled, place);
-
-		if (rating > best) {
-			best = rating;
-			plan->log_leg = place;
-		}
-	}
-	plan->redefinition.sources[LEGS_LOG_PLACE] = DISK_IS_NEW;
-	return best || redefine_plan_refuse(plan, "no other disk of the mirror has a label, and so "
-						  "room for the log: add one first");
-}
-
 uint64_t redefine_plan_size(const struct redefine_plan *plan)
 {
 	return plan->redefinition.shape.size_sectors - plan->reserved_sectors;

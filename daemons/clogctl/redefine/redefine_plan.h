@@ -12,12 +12,12 @@
 struct redefine_plan {
 	uint64_t reserved_sectors; /* of the shape's size: users do not see them */
 	struct redefinition redefinition;
-	const char *paths[DISK_PLACES]; /* of the new disks, by their places; borrowed */
+	const char *paths
+		[DISK_PLACES]; /* of the new disks, by their places; borrowed. A new log without one goes to the legs */
 	struct mirror_switches switches;
 	/* With labels. */
 	const char *
 		replaces; /* the identity of the leg that leaves when the new one is complete; or NULL */
-	uint8_t log_leg; /* the new place of the disk that gets the log, if that is new and has no path */
 	char reason[REDEFINE_REASON_SIZE]; /* why there is no such plan */
 };
 
@@ -35,12 +35,6 @@ bool redefine_plan_add(struct redefine_plan *plan, const struct log_status *log,
 		       bool is_spare);
 /* `place`: of a leg or a spare. A spare that is in use becomes a leg if one that is not leaves. */
 bool redefine_plan_remove(struct redefine_plan *plan, const struct log_status *log, uint8_t place);
-/*
- * For a labelled mirror whose log has to leave its disk: puts it on another leg that has a label, if possible a complete one.
- * `labelled`: a mask of the present places.
- */
-bool redefine_plan_move_log(struct redefine_plan *plan, const struct log_status *log,
-			    uint16_t labelled);
 /* These two take the size as users see it. */
 uint64_t redefine_plan_size(const struct redefine_plan *plan);
 bool redefine_plan_grow(struct redefine_plan *plan, uint64_t size_sectors);

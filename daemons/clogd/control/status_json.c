@@ -76,6 +76,7 @@ static struct json_object *make_node(const struct status_sources *sources)
 	json_add_string(node, "version", sources->version);
 	json_add_number(node, "protocol", status.protocol);
 	json_add_bool(node, "quorate", status.quorate);
+	json_add_bool(node, "logs_on_legs", status.keeps_logs_on_legs);
 	json_add_bool(node, "joined", status.joined);
 	json_add_ids(node, "members", status.members, status.member_count);
 	json_add_ids(node, "rivals", status.other_half.nodes, status.other_half.count);
@@ -224,6 +225,8 @@ static struct json_object *make_log_device(const struct engine_log_status *log,
 	json_add_string(device, "health", health);
 	json_add_bool(device, "in_memory", log->log_in_memory);
 	json_add_number(device, "in_memory_s", log->log_in_memory_ms / 1000);
+	if (log->log_on_legs)
+		json_add_bool(device, "on_legs", true);
 	if (log->log_lacks_backup)
 		json_add_bool(device, "lacks_backup", true);
 	json_add_ids(device, "failing_on", log->log_failing_on, log->log_failing_count);

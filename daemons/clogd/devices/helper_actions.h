@@ -87,7 +87,7 @@ struct helper_legs {
 
 /* UUID SERIAL PROPOSAL (proposal_line.h). Prepares for the proposal, and answers with a vote. */
 #define HELPER_VOTE "prepare"
-/* UUID. Finds out which change clogd has to propose by itself, and answers with a helper_auto_repair. */
+/* UUID 0|1, for engine_should_spread_log(). Finds out which change clogd has to propose, and answers with a helper_auto_repair. */
 #define HELPER_AUTO_REPAIR "auto-repair"
 /* NAME CHANGEOVERS:ID. Ends what replace_note.h tells of, and answers with the device-set number as a uint32_t. */
 #define HELPER_END_REPLACEMENT "legs-end"

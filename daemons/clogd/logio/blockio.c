@@ -197,6 +197,7 @@ static void submit_open(struct blockio *blockio, const struct disk_job *request)
 		disk_set_copy(&job->set, request->set);
 	job->node = request->node;
 	job->may_search = request->may_search;
+	job->is_log_area = request->is_log_area;
 	job->file = memory_new(1, sizeof(*job->file));
 	ulog_uuid_copy(job->file->uuid, request->uuid);
 	add_unsettled(blockio, job->file);
@@ -261,6 +262,14 @@ static void done_transfer(struct work *work)
 	report_and_free(job);
 }
 
+/* A leg's data follows its log area. What reaches beyond that has to fail, as it would at the end of a device. */
+static uint64_t offset_on_device(const struct log_area_place *area, const struct disk_job *request)
+{
+	if (area->size_bytes && request->offset_bytes + request->length_bytes > area->size_bytes)
+		return BLOCKIO_NOWHERE;
+	return area->offset_bytes + request->offset_bytes;
+}
+
 static void submit_transfer(struct blockio *blockio, const struct disk_job *request)
 {
 	struct blockio_job *job = new_job(blockio, request);
@@ -268,6 +277,7 @@ static void submit_transfer(struct blockio *blockio, const struct disk_job *requ
 	assert(request->length_bytes > 0 && request->length_bytes <= DISK_JOB_BYTES_MAX);
 	job->file = find_file(blockio, request->handle);
 	job->file->in_flight++;
+	job->offset_bytes = offset_on_device(&job->file->area, request);
 	job->buffer = buffers_get(blockio->buffers, request->length_bytes);
 	if (request->kind == DISK_WRITE)
 		memcpy(job->buffer, request->data, request->length_bytes);

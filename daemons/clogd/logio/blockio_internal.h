@@ -6,14 +6,19 @@
 #include <errno.h>
 
 #include "daemons/clogd/logio/blockio.h"
+#include "daemons/clogd/logio/log_area.h"
+
+/* An offset beyond the end of any device, and of the bytes that other programs lock. */
+#define BLOCKIO_NOWHERE (UINT64_C(1) << 62)
 
 struct blockio_file {
 	struct blockio_file *next; /* while it is being opened or closed */
 	char uuid[ULOG_UUID_SIZE];
 	int descriptor;
-	unsigned in_flight; /* reads and writes */
-	bool closing;       /* once nothing is in flight */
-	struct lane lane;   /* the thread engine's, and the close's */
+	struct log_area_place area; /* all zero: the whole device */
+	unsigned in_flight;         /* reads and writes */
+	bool closing;               /* once nothing is in flight */
+	struct lane lane;           /* the thread engine's, and the close's */
 };
 
 struct blockio_job {
@@ -30,9 +35,10 @@ struct blockio_job {
 	struct lane lane; /* OPEN: its own */
 	char *device;     /* OPEN: owned */
 	struct disk_set
-		set; /* OPEN: owned; all zero if the job has none. With the next two as in struct disk_job */
+		set; /* OPEN: owned; all zero if the job has none. With the next three as in struct disk_job */
 	uint32_t node;
 	bool may_search;
+	bool is_log_area;
 };
 
 struct blockio_engine {

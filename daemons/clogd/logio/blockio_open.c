@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Opens a log device: by path, by number even where /dev does not list it, or by its identity. */
+/* Opens a log device: by path, by number even where /dev does not list it, or by its identity. Or the log area of a leg. */
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
@@ -11,6 +11,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "cluster/state/label/label.h"
 #include "daemons/clogd/logio/blockio_internal.h"
 #include "daemons/shared/device_node.h"
 #include "daemons/shared/disks/disk_scan.h"
@@ -19,8 +20,7 @@
 #define BLOCK_BYTES_MIN  512
 #define BLOCK_BYTES_MAX  4096
 
-/* Beyond the end of any device, and the bytes that other programs lock. */
-#define LOCKS_OFFSET (UINT64_C(1) << 62)
+#define LOCKS_OFFSET BLOCKIO_NOWHERE
 
 #define OPEN_FLAGS (O_RDWR | O_DSYNC | O_CLOEXEC)
 
@@ -120,6 +120,27 @@ static int open_chosen(const struct blockio_job *job, const struct blockio_setti
 	return choose(job, roots, number) ? open_device(number, settings->node_directory) : -ENXIO;
 }
 
+static int open_area(struct blockio_job *job, const struct blockio_settings *settings)
+{
+	struct log_area_place *area = &job->file->area;
+	int error = log_area_find(job->device, area);
+
+	return error ? error
+		     : open_number(area->major_number, area->minor_number,
+				   settings->node_directory);
+}
+
+static bool is_stand_in(const struct disk_result *device, const struct blockio_settings *settings)
+{
+	struct disk_devices found = {0};
+	char number[DISK_NUMBER_SIZE];
+
+	(void)snprintf(number, sizeof(number), "%u:%u", device->major, device->minor);
+	disk_scan_put(settings->roots ? settings->roots : &DISK_ROOTS, &found, LEGS_LOG_PLACE,
+		      number);
+	return label_is_stand_in(found.list.ids[LEGS_LOG_PLACE]);
+}
+
 static int lock_range(int descriptor, short type, uint64_t first, uint64_t count)
 {
 	struct flock lock = {.l_type = type,
@@ -174,12 +195,16 @@ bool blockio_find_earlier_lock(uint64_t started_ms)
 
 int blockio_open(struct blockio_job *job, const struct blockio_settings *settings)
 {
-	int descriptor = open_chosen(job, settings);
+	int descriptor = job->is_log_area ? open_area(job, settings) : open_chosen(job, settings);
 	int error;
 
 	if (descriptor < 0)
 		return descriptor;
 	error = probe(descriptor, &job->result);
+	if (job->is_log_area)
+		job->result.size_bytes = job->file->area.size_bytes;
+	else if (job->result.major)
+		job->result.is_stand_in = is_stand_in(&job->result, settings);
 	/* Several daemons on one machine may share a plain file. */
 	if (!error && job->result.major)
 		error = await_earlier_daemons(descriptor, settings->started_ms);

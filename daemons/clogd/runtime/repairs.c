@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/state/record/redefine.h"
 #include "common/memory.h"
 #include "daemons/clogd/devices/device_helper.h"
 #include "daemons/clogd/process/log.h"
@@ -20,6 +21,7 @@
 struct checked {
 	char uuid[ULOG_UUID_SIZE];
 	uint32_t table_id; /* the last one for which a helper was started */
+	bool spreads_log;
 };
 
 /* Each round pauses, and then asks the helper unless a proposal is open. */
@@ -38,7 +40,8 @@ struct repair {
 static void run(struct work *work)
 {
 	struct repair *repair = (struct repair *)work;
-	const char *words[] = {HELPER_AUTO_REPAIR, repair->mirror.uuid, NULL};
+	const char *words[] = {HELPER_AUTO_REPAIR, repair->mirror.uuid,
+			       repair->mirror.spreads_log ? "1" : "0", NULL};
 
 	clock_pause_ms(repair->pause_ms);
 	if (repair->status.state == PROPOSAL_VOTING)
@@ -58,7 +61,8 @@ static void propose(struct repair *repair)
 				    .is_automatic = true};
 	struct json_object *json;
 
-	memcpy(text.labels[LEGS_LOG_PLACE], repair->due.repair.log_id, DISK_ID_SIZE);
+	if (redefinition_new_places(&text.redefinition) & LEGS_LOG_BIT)
+		label_make_stand_in(repair->mirror.uuid, text.labels[LEGS_LOG_PLACE]);
 	json = redefine_text_encode(&text, NULL);
 	(void)snprintf(proposal.text, sizeof(proposal.text), "%s",
 		       json_object_to_json_string_ext(json, JSON_C_TO_STRING_PLAIN));
@@ -73,7 +77,7 @@ static bool is_current(const struct repair *repair)
 		uuidmap_find(&repair->runtime->repairs, repair->mirror.uuid);
 
 	return checked && checked->table_id == repair->mirror.table_id &&
-	       !repair->runtime->stopping;
+	       checked->spreads_log == repair->mirror.spreads_log && !repair->runtime->stopping;
 }
 
 /* Returns whether another round is needed. */
@@ -88,10 +92,11 @@ static bool follow(struct repair *repair)
 		engine_proposal_status(engine, uuid, status->serial, status);
 		if (status->state != PROPOSAL_ACCEPTED)
 			return is_current(repair);
-		log_notice(due->kind == AUTO_REPAIR_MOVE_LOG
-				   ? "%s: the log moves to leg %d"
-				   : "%s: leg %d was replaced, and leaves the mirror",
-			   uuid, due->leg + 1);
+		if (due->kind == AUTO_REPAIR_SPREAD_LOG)
+			log_notice("%s: the log goes to all legs", uuid);
+		else
+			log_notice("%s: leg %d was replaced, and leaves the mirror", uuid,
+				   due->leg + 1);
 		return false;
 	}
 	if (!is_current(repair))
@@ -116,9 +121,9 @@ static void done(struct work *work)
 	is_voting = status->state == PROPOSAL_VOTING;
 	if (repair->warn_ms && clock_now_ms() >= repair->warn_ms &&
 	    (repair->error || *status->reason)) {
-		log_warning("%s: cannot move its log or remove a replaced leg yet, and keeps "
-			    "trying: %s",
-			    repair->mirror.uuid,
+		log_warning("%s: cannot %s yet, and keeps trying: %s", repair->mirror.uuid,
+			    repair->mirror.spreads_log ? "put its log on all legs"
+						       : "remove a replaced leg",
 			    repair->error ? device_strerror(repair->error) : status->reason);
 		repair->warn_ms = 0;
 	}
@@ -127,34 +132,37 @@ static void done(struct work *work)
 	workers_submit(repair->runtime->workers, &repair->lane, &repair->work);
 }
 
-/* A leg is being replaced only if there are more than two, and the log has to move only if it is on one. */
-static bool may_be_due(const struct legs_sight *sight)
+/* A leg is being replaced only if there are more than two. */
+static bool may_replace_leg(const struct legs_sight *sight)
 {
 	const struct disk_list *disks = &sight->disks;
 	bool has_labels = false;
 
 	for (size_t place = 0; place < DISK_PLACES; place++)
 		has_labels |= label_is_id(disks->ids[place]);
-	return has_labels && (disks->shape.count - disks->shape.spares > 2 ||
-			      sight->table_id != disks->shape.devices_id);
+	return has_labels && disks->shape.count - disks->shape.spares > 2;
 }
 
 void repairs_follow(struct runtime *runtime, const char *uuid, const struct legs_sight *sight)
 {
 	struct checked *checked = uuidmap_find(&runtime->repairs, uuid);
+	bool spreads_log = engine_should_spread_log(runtime->engine, uuid);
 	struct repair *repair;
 
-	if (sight->is_changing || (checked && checked->table_id == sight->table_id) ||
+	if (sight->is_changing ||
+	    (checked && checked->table_id == sight->table_id &&
+	     checked->spreads_log == spreads_log) ||
 	    !engine_has_table(runtime->engine, uuid))
 		return;
 	repairs_forget(runtime, uuid);
-	if (!may_be_due(sight))
+	if (!spreads_log && !may_replace_leg(sight))
 		return;
 	repair = memory_new(1, sizeof(*repair));
-	*repair = (struct repair){.work = {.run = run, .done = done},
-				  .runtime = runtime,
-				  .mirror.table_id = sight->table_id,
-				  .warn_ms = clock_now_ms() + QUIET_MS};
+	*repair =
+		(struct repair){.work = {.run = run, .done = done},
+				.runtime = runtime,
+				.mirror = {.table_id = sight->table_id, .spreads_log = spreads_log},
+				.warn_ms = clock_now_ms() + QUIET_MS};
 	ulog_uuid_copy(repair->mirror.uuid, uuid);
 	checked = memory_copy(&repair->mirror, sizeof(*checked));
 	uuidmap_add(&runtime->repairs, checked->uuid, checked);

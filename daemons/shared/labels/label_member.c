@@ -183,9 +183,15 @@ static int read_member(const char *id, const char *number, struct label_disk *di
 int label_member_attach(const char *uuid, const char *id, const char *disk,
 			char device[DISK_NUMBER_SIZE])
 {
+	struct label_record record;
 	struct label_disk member;
-	int error = read_member(id, disk, &member);
+	int error;
 
+	if (label_is_stand_in(id))
+		return label_file_load(uuid, &record)
+			       ? label_member_map(record.name, id, NULL, device)
+			       : -ENODATA;
+	error = read_member(id, disk, &member);
 	if (!error && strcmp(member.label.header.uuid, uuid) != 0)
 		error = -ESTALE;
 	return error ? error : label_member_map(member.label.header.name, id, &member, device);

@@ -273,12 +273,12 @@ static void note_suspects(struct attempt *attempt, uint16_t formatted)
 	uint16_t erased = label_find_erased_log(&attempt->record, &attempt->reading->group);
 	char text[LABELLED_REASON_SIZE] = "";
 
-	if (erased)
-		attempt->places[LEGS_LOG_PLACE].flaw = attempt->places[__builtin_ctz(erased)].flaw =
-			FLAW_LOG_ERASED;
+	if (erased && !label_is_stand_in(attempt->record.members[LEGS_LOG_PLACE].id))
+		attempt->places[LEGS_LOG_PLACE].flaw = FLAW_LOG_ERASED;
 	for (uint8_t place = 0; place < LEGS_MAX; place++)
-		if (formatted & PLACE_BIT(place))
-			attempt->places[place].flaw = FLAW_OVERWRITTEN;
+		if ((formatted | erased) & PLACE_BIT(place))
+			attempt->places[place].flaw =
+				formatted & PLACE_BIT(place) ? FLAW_OVERWRITTEN : FLAW_LOG_ERASED;
 	if (attempt->start->has_named_suspects || attempt->up->is_dry_run)
 		return;
 	attempt_describe_flaws(attempt, formatted | erased, text, sizeof(text));

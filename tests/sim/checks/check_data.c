@@ -99,19 +99,33 @@ static void lose_power(struct mirror *mirror)
 }
 
 /* Nobody believes what a log device says of other legs than those in use, or after the log has moved to memory. */
-static bool is_log_believed(const struct mirror *mirror)
+static bool is_log_believed(const struct mirror *mirror, uint32_t log)
 {
 	const struct legs_layout *used = mirror->legs.used;
+	const struct disk *disk = mirror->logs[log];
 
-	if (!mirror->log_disk || !disk_has_log(mirror->log_disk))
+	if (!disk || !disk_has_log(disk))
+		return false;
+	if (definition_has_log_on_legs(mirror->definition)
+		    ? definition_place_of(mirror->definition, log) < 0 ||
+			      legs_have_given_up(&mirror->legs, log)
+		    : disk != mirror->log_disk)
 		return false;
 	if (used && (used->log_in_memory || used->count == 1))
 		return false;
 	/* The log was rolled back with its disk, which the labels show. */
-	if (mirror->labels &&
-	    mirror->legs.exchanged & (1U << san_host_of(mirror->definition->disks[LEGS_LOG_PLACE])))
+	if (mirror->labels && mirror->legs.exchanged & (1U << log))
 		return false;
-	return disk_devices_id(mirror->log_disk) == (used ? used->devices_id : mirror->recorded_id);
+	return disk_devices_id(disk) == (used ? used->devices_id : mirror->recorded_id);
+}
+
+static void check_log(struct mirror *mirror, const struct disk *disk)
+{
+	mirror->legs.devices_id = disk_devices_id(disk);
+	for (uint32_t region = 0; region < mirror->region_count; region++)
+		if (disk_says_clean(disk, region) && legs_differ(&mirror->legs, region))
+			check_legs_differ(mirror, region,
+					  "all nodes are off, a region is clean on the log device");
 }
 
 void check_blackout(struct world *world)
@@ -126,14 +140,8 @@ void check_blackout(struct world *world)
 
 		if (mirror->legs.is_volatile)
 			lose_power(mirror);
-		if (!is_log_believed(mirror))
-			continue;
-		mirror->legs.devices_id = disk_devices_id(mirror->log_disk);
-		for (uint32_t region = 0; region < mirror->region_count; region++)
-			if (disk_says_clean(mirror->log_disk, region) &&
-			    legs_differ(&mirror->legs, region))
-				check_legs_differ(
-					mirror, region,
-					"all nodes are off, a region is clean on the log device");
+		for (uint32_t log = 0; log < LEG_DEVICES; log++)
+			if (is_log_believed(mirror, log))
+				check_log(mirror, mirror->logs[log]);
 	}
 }

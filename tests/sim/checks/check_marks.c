@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "cluster/state/record/mirror_record.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/kernel_log.h"
 #include "tests/sim/kernel/mapped_device.h"
@@ -26,13 +27,32 @@ static const struct kernel_log *live_log(const struct node *node, uint32_t mirro
 									       : NULL;
 }
 
-/* The device on which such a table has its log, or NULL: the daemons may have given that up. */
-static struct disk *log_disk_of(const struct node *node, uint32_t mirror)
+/* A copy on a leg counts until that node has heard that the leg is dropped. */
+static bool keeps_copy(const struct node *node, const struct mirror_set *set, uint32_t leg)
+{
+	const struct legs_entry entry = store_heard_entry(node, set->mirror->index);
+	int place = definition_place_of(mirror_definition(set->mirror, entry.configured_id), leg);
+
+	if (!san_is_member(&set->mirror->san, leg) ||
+	    (entry.epoch && (place < 0 || !legs_uses(&entry.layout, (uint8_t)place))))
+		return false;
+	for (uint32_t i = 0; i < set->leg_count; i++)
+		if (set->leg_order[i] == leg)
+			return true;
+	return false;
+}
+
+/* Such a table has its log there, or a copy of it. The daemons may have given that up. */
+static bool has_log_on(const struct node *node, const struct mirror *mirror, uint32_t log)
 {
 	const struct mirror_set *set =
-		live_log(node, mirror) ? node->kernel->devices[mirror]->live : NULL;
+		live_log(node, mirror->index) ? node->kernel->devices[mirror->index]->live : NULL;
 
-	return set && !mirror_set_has_log_in_memory(set) ? mirror_set_log_disk(set) : NULL;
+	if (!set || mirror_set_has_log_in_memory(set))
+		return false;
+	return definition_has_log_on_legs(set->definition)
+		       ? keeps_copy(node, set, log)
+		       : set->definition->disks[LEGS_LOG_PLACE] == SAN_LOG + log;
 }
 
 /* The daemon takes the region for clean. */
@@ -82,20 +102,24 @@ static void check_bits(const struct disk *disk, const struct kernel_log *log, ui
 
 void check_flushed(struct kernel_log *log)
 {
-	const struct disk *disk = log_disk_of(log->kernel->node, log->mirror->index);
+	const struct node *node = log->kernel->node;
 
-	if (disk)
-		check_bits(disk, log, log->kernel->node->id, "FLUSH answered");
+	for (uint32_t i = 0; i < LEG_DEVICES; i++)
+		if (has_log_on(node, log->mirror, i))
+			check_bits(log->mirror->logs[i], log, node->id, "FLUSH answered");
 }
 
 void check_disk(struct disk *disk)
 {
+	const struct mirror *mirror = disk->mirror;
+
 	for (uint32_t id = 1; id <= disk->world->settings.node_count; id++) {
 		const struct node *node = disk->world->nodes[id];
 
-		if (log_disk_of(node, disk->mirror->index) == disk)
-			check_bits(disk, live_log(node, disk->mirror->index), id,
-				   "a write has landed");
+		for (uint32_t i = 0; i < LEG_DEVICES; i++)
+			if (mirror->logs[i] == disk && has_log_on(node, mirror, i))
+				check_bits(disk, live_log(node, mirror->index), id,
+					   "a write has landed");
 	}
 }
 
@@ -231,6 +255,14 @@ static bool is_writer_current(const struct daemon *daemon, uint32_t writer)
 	       (world->nodes[writer]->daemon && is_current(world, world->nodes[writer]->daemon));
 }
 
+static bool any_log_hangs(const struct mirror *mirror)
+{
+	for (uint32_t i = 0; i < LEG_DEVICES && definition_has_log_on_legs(mirror->definition); i++)
+		if (mirror->logs[i] && disk_hangs(mirror->logs[i]))
+			return true;
+	return disk_hangs(mirror->log_disk);
+}
+
 /* Has the kernel met this daemon, with all that it has, and has the log device? */
 static bool knows_kernel(const struct daemon *daemon)
 {
@@ -244,7 +276,7 @@ static bool knows_kernel(const struct daemon *daemon)
 			return false;
 		/* What it told waits for the write before, and for a writer that hangs. */
 		if (log && log->mirror->log_disk &&
-		    (disk_hangs(log->mirror->log_disk) || !is_writer_current(daemon, known.writer)))
+		    (any_log_hangs(log->mirror) || !is_writer_current(daemon, known.writer)))
 			return false;
 	}
 	return true;

@@ -156,7 +156,9 @@ static void make_record(const struct label_reading *reading, struct label_record
 			       DISK_ID_SIZE);
 		else
 			san_identify(&mirror->san, process->node->id, i, record->members[i].id);
-	if (san_is_member(&mirror->san, log))
+	if (log == SAN_STAND_IN)
+		label_make_stand_in(mirror->uuid, log_id);
+	else if (san_is_member(&mirror->san, log))
 		text_append(log_id, DISK_ID_SIZE, "%s" LABEL_LOG_SUFFIX,
 			    record->members[san_host_of(log)].id);
 	else
@@ -299,21 +301,19 @@ static void take_out(struct definition *next, const struct legs_entry *entry, ui
 	memmove(&next->disks[place], &next->disks[place + 1], next->count-- - place);
 }
 
-/* A leg with all data is best. SAN_NONE: no disk has a log area. */
-static void keep_log(struct definition *next, const struct definition *present,
-		     const struct legs_entry *entry)
+/* SAN_NONE: no disk has a log area. */
+static void keep_log(struct definition *next)
 {
 	const struct san *san = &process_current()->mirror->san;
 	uint8_t *log = &next->disks[LEGS_LOG_PLACE];
 
-	if (!san_is_member(san, *log) || definition_place_of(next, *log - SAN_LOG) >= 0)
+	if (!san_is_member(san, *log) ||
+	    (*log != SAN_STAND_IN && definition_place_of(next, *log - SAN_LOG) >= 0))
 		return;
 	*log = SAN_NONE;
-	for (int is_best = 0; is_best < 2; is_best++)
-		for (uint8_t place = next->count; place-- > 0;)
-			if (san_is_member(san, next->disks[place]) &&
-			    (!is_best || is_complete(present, entry, next->disks[place])))
-				*log = SAN_LOG + next->disks[place];
+	for (uint8_t place = 0; place < next->count; place++)
+		if (san_is_member(san, next->disks[place]))
+			*log = SAN_STAND_IN;
 }
 
 /* False: it is refused, or the simulated kernel would have too many legs. */
@@ -332,7 +332,9 @@ static bool plan(const struct leg_command *command, struct definition *next)
 	if (command->action == LEG_MOVE_LOG) {
 		if (!san_is_member(&process->mirror->san, command->disk))
 			return false;
-		next->disks[LEGS_LOG_PLACE] = (uint8_t)(SAN_LOG + command->disk);
+		/* Half of the time the command of an older version, which puts it on that leg. */
+		next->disks[LEGS_LOG_PLACE] =
+			command->new_disk % 2 ? SAN_STAND_IN : (uint8_t)(SAN_LOG + command->disk);
 	} else if (command->action == LEG_REMOVE) {
 		take_out(next, &entry, (uint8_t)place);
 	} else if (command->action == LEG_REPLACE && !is_complete(present, &entry, command->disk)) {
@@ -342,7 +344,7 @@ static bool plan(const struct leg_command *command, struct definition *next)
 		insert(next, command->action == LEG_ADD_SPARE ? next->count : legs,
 		       command->new_disk);
 	}
-	keep_log(next, present, &entry);
+	keep_log(next);
 	legs = next->count - next->spares;
 	return legs >= 2 && legs <= SET_LEGS_MAX && next->spares <= 1 &&
 	       next->disks[LEGS_LOG_PLACE] != SAN_NONE;

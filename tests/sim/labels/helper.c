@@ -9,6 +9,7 @@
 #include "tests/sim/labels/process.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
+#include "tests/sim/node/store.h"
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/users/redefine.h"
 
@@ -90,6 +91,12 @@ bool helper_attach(uint32_t disk)
 	char device[DISK_NUMBER_SIZE];
 	struct label_disk found;
 
+	if (disk == SAN_STAND_IN) {
+		char id[DISK_ID_SIZE];
+
+		label_make_stand_in(process_current()->mirror->uuid, id);
+		return label_member_map("", id, NULL, device) == 0;
+	}
 	disks_number(san_host_of(disk), found.number, sizeof(found.number));
 	label_disk_read(&found, 1, LABEL_DISK_PATIENT_MS);
 	return found.label.kind == LABEL_VALID &&
@@ -97,18 +104,42 @@ bool helper_attach(uint32_t disk)
 		       0;
 }
 
-/* False: it has to be tried again. */
-static bool try_repair(struct auto_repair *repair)
+/* As the last release does if no leg in use has the log: to the first complete one with a label. NULL: nothing is due. */
+static const struct proposal_status *move_log(void)
 {
 	const struct process *process = process_current();
-	const struct proposal_status *status;
+	const struct legs_entry entry =
+		store_published_entry(process->node, process->mirror->index);
+	struct definition next = *mirror_definition(process->mirror, entry.configured_id);
+	uint8_t *log = &next.disks[LEGS_LOG_PLACE];
+	int place = *log == SAN_STAND_IN ? -1 : definition_place_of(&next, san_host_of(*log));
 
-	if (legs_child_plan_repair(process->mirror->uuid, repair))
-		return false;
-	if (!repair->kind)
-		return true;
-	process_step();
-	status = redefine_auto_repair(process->node, process->mirror, repair);
+	if (!entry.epoch || !san_is_member(&process->mirror->san, *log) ||
+	    next.devices_id != process->mirror->definition->devices_id ||
+	    (place >= 0 && legs_uses(&entry.layout, (uint8_t)place)))
+		return NULL;
+	for (uint8_t i = 0; i < entry.layout.complete; i++)
+		if (san_is_member(&process->mirror->san, next.disks[entry.layout.places[i]])) {
+			*log = SAN_LOG + next.disks[entry.layout.places[i]];
+			return redefine_disks_to(process->node, process->mirror, &next);
+		}
+	return NULL;
+}
+
+/* False: it has to be tried again. */
+static bool try_repair(const struct daemon *daemon, bool spreads_log, struct auto_repair *repair)
+{
+	const struct process *process = process_current();
+	const struct proposal_status *status = daemon_knows_stand_in(daemon) ? NULL : move_log();
+
+	if (!status) {
+		if (legs_child_plan_repair(process->mirror->uuid, spreads_log, repair))
+			return false;
+		if (!repair->kind)
+			return true;
+		process_step();
+		status = redefine_auto_repair(process->node, process->mirror, repair);
+	}
 	while (status->state == PROPOSAL_VOTING)
 		process_pause_ms(POLL_MS);
 	return status->state == PROPOSAL_ACCEPTED;
@@ -118,17 +149,20 @@ void helper_auto_repair(struct daemon *daemon, const struct legs_sight *sight)
 {
 	const struct mirror *mirror = process_current()->mirror;
 	const struct mirror_shape *shape = &sight->disks.shape;
-	uint32_t *checked = &daemon->checked_ids[mirror->index];
+	uint64_t *checked = &daemon->checked[mirror->index];
+	bool spreads_log = engine_should_spread_log(daemon->engine, mirror->uuid);
+	uint64_t question = (uint64_t)sight->table_id << 1 | spreads_log;
 	struct auto_repair repair = {0};
 
-	if (sight->is_changing || *checked == sight->table_id)
+	if (sight->is_changing || *checked == question)
 		return;
-	*checked = sight->table_id;
-	if (shape->count - shape->spares <= 2 && sight->table_id == shape->devices_id)
+	*checked = question;
+	if (shape->count - shape->spares <= 2 && !spreads_log &&
+	    (daemon_knows_stand_in(daemon) || sight->table_id == shape->devices_id))
 		return;
-	while (daemon->engine && *checked == sight->table_id && !try_repair(&repair))
+	while (daemon->engine && *checked == question && !try_repair(daemon, spreads_log, &repair))
 		process_pause_ms(AGAIN_MS);
-	if (daemon->engine && *checked == sight->table_id)
+	if (daemon->engine && *checked == question)
 		engine_note_replaced_legs(daemon->engine, mirror->uuid, sight->table_id,
 					  repair.kept);
 }

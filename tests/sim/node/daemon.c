@@ -22,6 +22,11 @@ static bool is_over(const struct daemon *daemon)
 	return daemon->engine == NULL;
 }
 
+bool daemon_knows_stand_in(const struct daemon *daemon)
+{
+	return daemon->engine;
+}
+
 uint64_t daemon_now_ms(const struct daemon *daemon)
 {
 	return daemon->clock_offset_ms + node_now_us(daemon->node) / US_PER_MS;

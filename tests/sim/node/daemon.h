@@ -118,7 +118,7 @@ struct daemon {
 	/* The numbers of the administrator's table that were given with these; 0: none was. */
 	uint32_t wanted_ids[MIRRORS_MAX], looked_ids[MIRRORS_MAX];
 	struct legs_orders looked_orders[MIRRORS_MAX];
-	uint32_t checked_ids[MIRRORS_MAX]; /* of the last table, for helper_auto_repair() */
+	uint64_t checked[MIRRORS_MAX]; /* what helper_auto_repair() has asked last */
 	uint64_t prepared_serials
 		[MIRRORS_MAX]; /* of the proposal that it has last asked its helper about */
 	uint32_t identified_ids[MIRRORS_MAX]; /* of the table whose disks it asked for last */
@@ -140,6 +140,8 @@ void daemon_delay_group(struct daemon *daemon, uint64_t duration_us);
 void daemon_overrun(struct daemon *daemon, uint64_t duration_us);
 /* After each call of its engine: when to come back, and whether a daemon that is asked to stop may. */
 void daemon_settle(struct daemon *daemon);
+/* False: it is of a release that keeps the log of a labelled mirror on one leg. */
+bool daemon_knows_stand_in(const struct daemon *daemon);
 uint64_t daemon_now_ms(const struct daemon *daemon);
 /*
  * What its status says of one log. Of the pointers, only `uuid` and `state` may be used. If there is no daemon, or it does not

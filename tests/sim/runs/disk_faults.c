@@ -17,7 +17,9 @@
 static uint8_t any_place(struct world *world, const struct mirror *mirror)
 {
 	uint32_t count = mirror->legs.count + mirror->legs.spares;
-	uint32_t place = (uint32_t)random_below(&world->random_fault, count + !!mirror->log_disk);
+	uint32_t place = (uint32_t)random_below(
+		&world->random_fault,
+		count + (mirror->log_disk && !definition_has_log_on_legs(mirror->definition)));
 
 	return place == count ? LEGS_LOG_PLACE : (uint8_t)place;
 }
@@ -59,7 +61,8 @@ void faults_vanish(struct world *world)
 		random_chance(&world->random_fault, 600) ? world->all_nodes : NODE_BIT(node->id);
 
 	san_vanish(&mirror->san, nodes, any_disk(world, mirror));
-	if (mirror->log_disk && random_chance(&world->random_fault, 400))
+	if (mirror->log_disk && random_chance(&world->random_fault, 400) &&
+	    !definition_has_log_on_legs(mirror->definition))
 		san_vanish(&mirror->san, nodes, mirror->definition->disks[LEGS_LOG_PLACE]);
 	clock_after(&world->clock, faults_between_ms(world, 200, 90000), disks_return, mirror, 0);
 	perhaps_restart(world, node, mirror);

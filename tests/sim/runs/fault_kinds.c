@@ -376,7 +376,8 @@ static void disk_is_good_again(void *context, uint64_t argument)
 
 static void slow_disk(struct world *world)
 {
-	struct disk *disk = world->mirrors[faults_any_mirror(world)]->log_disk;
+	struct disk *disk =
+		mirror_any_log(world->mirrors[faults_any_mirror(world)], &world->random_fault);
 
 	if (!disk)
 		return;
@@ -393,7 +394,7 @@ static uint64_t outage(struct world *world)
 static void bad_disk(struct world *world)
 {
 	struct mirror *mirror = world->mirrors[faults_any_mirror(world)];
-	struct disk *disk = mirror->log_disk;
+	struct disk *disk = mirror_any_log(mirror, &world->random_fault);
 	uint32_t nodes = random_chance(&world->random_fault, 500)
 				 ? world->all_nodes
 				 : NODE_BIT(faults_any_node(world)->id);

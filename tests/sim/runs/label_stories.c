@@ -32,18 +32,6 @@ static uint64_t count_copies(const struct world *world)
 	return world->counts.of[COUNT_COPIES];
 }
 
-static bool has_log_on(struct world *world, uint32_t disk)
-{
-	for (uint32_t id = 1; id <= NODES; id++)
-		if (world->nodes[id]->is_on &&
-		    (!story_is_running(world, id) ||
-		     mirror_set_has_log_in_memory(story_device(world, id)->live) ||
-		     story_device(world, id)->live->definition->disks[LEGS_LOG_PLACE] !=
-			     SAN_LOG + disk))
-			return false;
-	return true;
-}
-
 static void power_cycle(struct world *world)
 {
 	story_power_off_all(world);
@@ -98,7 +86,7 @@ static void tell_server_joins_as_leg_returns(struct world *world)
 	run_converge(world);
 }
 
-static void tell_log_leaves_failed_leg(struct world *world)
+static void tell_log_outlives_failed_leg(struct world *world)
 {
 	uint64_t copies;
 
@@ -106,7 +94,6 @@ static void tell_log_leaves_failed_leg(struct world *world)
 	copies = count_copies(world);
 	story_break_leg(world, 0);
 	story_expect_writes(world);
-	STORY_AWAIT(world, has_log_on(world, 1));
 	story_write(world, 2, REGION(3));
 	power_cycle(world);
 	story_expect_writes(world);
@@ -124,30 +111,7 @@ static void tell_start_with_unreadable_log(struct world *world)
 	power_cycle(world);
 	story_expect_writes(world);
 	STORY_AWAIT(world, check_all_resynced(world));
-	(void)commands_start_leg(world->nodes[1], world->mirrors[0],
-				 (struct leg_command){.action = LEG_MOVE_LOG, .disk = 1});
-	STORY_AWAIT(world, has_log_on(world, 1));
 	run_converge(world);
-}
-
-/* Node 2 dies together with the leg that has its slot. Within moments, the log is on the other leg. */
-static void tell_slot_is_lost_with_its_leg(struct world *world)
-{
-	uint64_t copies;
-
-	story_start_fenced(world);
-	story_run_ms(world, 10000);
-	for (uint32_t region = 0; region < REGIONS / 2; region++)
-		story_write(world, 2, REGION(2 * region));
-	copies = count_copies(world);
-	san_vanish(&mirror_of(world)->san, world->all_nodes, 0);
-	node_power_off(world->nodes[2]);
-	story_start_write(world, 1, REGION(1));
-	STORY_AWAIT(world, !check_all_resynced(world));
-	daemon_push_fenced(world->nodes[1]->daemon, 2);
-	STORY_AWAIT(world, has_log_on(world, 1));
-	run_converge(world);
-	story_expect(world, count_copies(world) - copies >= REGIONS, "everything is copied");
 }
 
 static void tell_reads_pass_daemon(struct world *world)
@@ -888,11 +852,9 @@ static void add_leg(struct world *world)
 	start_leg(world, LEG_ADD, 0, redefine_free_disk(mirror_of(world)));
 }
 
-/* The one that has the log. */
 static void remove_leg(struct world *world)
 {
-	start_leg(world, LEG_REMOVE, mirror_of(world)->definition->disks[LEGS_LOG_PLACE] - SAN_LOG,
-		  0);
+	start_leg(world, LEG_REMOVE, mirror_of(world)->definition->disks[0], 0);
 }
 
 static void reach_leg_count(struct world *world, uint8_t count)
@@ -1028,10 +990,9 @@ static void without_anchor(struct settings *settings)
 #define STORY(name, tells) STORY_WITH(name, tells, NODES, LOG_TYPE_DISK, labelled)
 
 const struct story label_stories[] = {
-	STORY(log_leaves_failed_leg, "the log moves to the other leg, and keeps what is missed"),
-	STORY(start_with_unreadable_log, "the mirror starts, and the log can be moved"),
+	STORY(log_outlives_failed_leg, "the other leg's copy keeps what is missed"),
+	STORY(start_with_unreadable_log, "the mirror starts from the other copy"),
 	STORY(server_joins_as_leg_returns, "a new server learns what the leg has missed"),
-	STORY(slot_is_lost_with_its_leg, "a slot is never read from another log device"),
 	STORY(resync_ends_beside_writes, "a kernel never forgets the error of a flush"),
 	STORY(late_helper_keeps_reads, "no read fails while a complete leg works"),
 	STORY(reads_pass_daemon, "reads need no daemon, and go to the next leg after an error"),
@@ -1056,8 +1017,7 @@ const struct story label_stories[] = {
 	STORY(new_daemon_reports_change, "and does not call a suspended mirror unused"),
 	STORY(new_daemons_resume_together, "and do not wait for each other's former tables"),
 	STORY(nodes_rejoin_while_resuming, "a change of legs ends after all have lost quorum"),
-	STORY(labelled_starts_without_leg,
-	      "nodes that remember start without the leg with the log"),
+	STORY(labelled_starts_without_leg, "nodes that remember start without the first leg"),
 	STORY(first_leg_is_lost_as_resync_ends, "as soon as the status calls the resync finished"),
 	STORY(leg_is_rolled_back, "a leg that is restored from a snapshot gets a full copy"),
 	STORY(leg_is_overwritten, "so does one that another program has written to"),
@@ -1078,8 +1038,8 @@ const struct story label_stories[] = {
 	STORY(power_fails_in_create, "the command is repeated until it succeeds"),
 	STORY(power_fails_in_down_and_up, "at each step, on one node or on all"),
 	STORY(power_fails_in_leg_add, "the same while a leg is added"),
-	STORY_WITH(power_fails_in_leg_remove, "or the leg with the log is removed", NODES,
-		   LOG_TYPE_DISK, labelled_with_three_legs),
+	STORY_WITH(power_fails_in_leg_remove, "or the first leg is removed", NODES, LOG_TYPE_DISK,
+		   labelled_with_three_legs),
 	STORY(power_fails_in_leg_replace, "or a leg is replaced"),
 	STORY(power_fails_in_grow, "or the mirror grows"),
 	STORY(node_starts_in_growth,

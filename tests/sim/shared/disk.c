@@ -188,12 +188,19 @@ static bool is_former(const struct disk *disk)
 	       disk != disk->mirror->logs[1];
 }
 
+static uint32_t role_of(const struct mirror *mirror, uint32_t node, uint32_t number)
+{
+	uint32_t area = san_area_at(&mirror->san, node, number);
+
+	return area == SAN_NONE ? san_disk_at(&mirror->san, node, number) : area;
+}
+
 /* A log device, another disk that is taken for one, or SAN_NONE: the device is gone. */
 static uint32_t reached_by(const struct disk_access *access)
 {
 	return is_former(access->disk)
 		       ? SAN_LOG
-		       : san_disk_at(&access->disk->mirror->san, access->node->id, access->number);
+		       : role_of(access->disk->mirror, access->node->id, access->number);
 }
 
 static bool reaches_log(const struct disk_access *access)
@@ -204,6 +211,7 @@ static bool reaches_log(const struct disk_access *access)
 static bool fails(const struct disk_access *access)
 {
 	return access->disk->bad[access->node->id] || reached_by(access) == SAN_NONE ||
+	       reached_by(access) == SAN_STAND_IN ||
 	       !san_member_works(&access->disk->mirror->san, access->node->id, reached_by(access));
 }
 
@@ -364,8 +372,11 @@ static void report(struct disk_access *access)
 	if (access->kind == DISK_WRITE)
 		access->daemon->disk_writes--;
 	if (access->kind == DISK_OPEN) {
-		bool bad = disk->bad_open[access->node->id] || reached_by(access) == SAN_NONE;
+		bool is_stand_in = reached_by(access) == SAN_STAND_IN;
+		bool bad = (disk->bad_open[access->node->id] && !is_stand_in) ||
+			   reached_by(access) == SAN_NONE;
 
+		result.is_stand_in = is_stand_in;
 		result.result = bad ? -ENXIO : HANDLE_BASE + (int64_t)access->number;
 		result.size_bytes = disk->size_bytes;
 		result.block_bytes = disk->block_bytes;
@@ -416,8 +427,23 @@ static void finish(void *context, uint64_t argument)
 	arena_return(arena, access, sizeof(*access));
 }
 
-static uint32_t number_of(const struct disk_job *job)
+/* As daemons/clogd/logio/log_area.c: the disk below the leg's device. */
+static uint32_t find_area(struct world *world, uint32_t node, const char *id)
 {
+	for (uint32_t i = 0; i < world->settings.mirror_count; i++) {
+		const struct san_member *member =
+			san_find_member(&world->mirrors[i]->san, node, id);
+
+		if (member)
+			return member->path;
+	}
+	return 0;
+}
+
+static uint32_t number_of(const struct daemon *daemon, const struct disk_job *job)
+{
+	if (job->is_log_area)
+		return find_area(daemon->world, daemon->node->id, job->device);
 	return job->kind == DISK_OPEN ? san_parse_number(job->device)
 				      : (uint32_t)(job->handle - HANDLE_BASE);
 }
@@ -436,7 +462,7 @@ static struct mirror *mirror_of(struct world *world, uint32_t number)
 /* Whatever else a number leads to has the geometry of the mirror's log device. */
 static struct disk *find_disk(const struct mirror *mirror, uint32_t node, uint32_t number)
 {
-	struct disk *log = mirror_log(mirror, san_disk_at(&mirror->san, node, number));
+	struct disk *log = mirror_log(mirror, role_of(mirror, node, number));
 
 	for (struct disk *disk = mirror->logs[0] ? mirror->logs[0]->former : NULL; disk;
 	     disk = disk->former)
@@ -507,7 +533,7 @@ void disk_submit(struct world *world, struct daemon *daemon, const struct disk_j
 		[DISK_READ] = "read",
 		[DISK_WRITE] = "write",
 	};
-	uint32_t number = number_of(job);
+	uint32_t number = number_of(daemon, job);
 	const struct mirror *mirror = mirror_of(world, number);
 	struct disk *disk;
 	struct disk_access *access;
@@ -530,7 +556,7 @@ void disk_submit(struct world *world, struct daemon *daemon, const struct disk_j
 		start_write(access, job, delay);
 	if (job->kind == DISK_READ && job->length_bytes == DISKSLOTS_BYTES)
 		COUNT(world, SLOTS_READ);
-	TRACE(world, daemon->node->id, "disk %s %u bytes at %llu", names[job->kind],
-	      job->length_bytes, (unsigned long long)job->offset_bytes);
+	TRACE(world, daemon->node->id, "disk %s %u bytes at %llu of disk %u", names[job->kind],
+	      job->length_bytes, (unsigned long long)job->offset_bytes, reached_by(access));
 	clock_after(&world->clock, delay, finish, access, 0);
 }

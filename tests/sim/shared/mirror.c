@@ -33,7 +33,9 @@ static struct definition *first_definition(const struct mirror *mirror)
 	for (int place = 0; place < first->count + !mirror->world->settings.replaces_legs; place++)
 		first->disks[place] = (uint8_t)place;
 	if (mirror->log_disk)
-		first->disks[LEGS_LOG_PLACE] = SAN_LOG + first_log(mirror->world);
+		first->disks[LEGS_LOG_PLACE] = settings_begin_on_legs(&mirror->world->settings)
+						       ? SAN_STAND_IN
+						       : SAN_LOG + first_log(mirror->world);
 	return first;
 }
 
@@ -114,6 +116,17 @@ struct disk *mirror_log(const struct mirror *mirror, uint32_t disk)
 	return disk >= SAN_LOG && disk < SAN_DISKS ? mirror->logs[disk - SAN_LOG] : NULL;
 }
 
+struct disk *mirror_any_log(const struct mirror *mirror, struct random *random)
+{
+	const struct definition *definition = mirror->definition;
+	uint32_t disk;
+
+	if (!definition_has_log_on_legs(definition))
+		return mirror->log_disk;
+	disk = definition->disks[random_below(random, definition->count)];
+	return san_is_member(&mirror->san, disk) ? mirror->logs[disk] : NULL;
+}
+
 const struct definition *mirror_definition(const struct mirror *mirror, uint32_t devices_id)
 {
 	for (const struct definition *at = mirror->definitions; at; at = at->earlier)
@@ -157,7 +170,8 @@ void mirror_follow(struct mirror *mirror, const struct definition *definition)
 	COUNT(mirror->world, REDEFINED);
 	mirror->definition = definition;
 	mirror->devices_id = mirror->recorded_id = definition->devices_id;
-	mirror->log_disk = mirror_log(mirror, definition->disks[LEGS_LOG_PLACE]);
+	if (!definition_has_log_on_legs(definition))
+		mirror->log_disk = mirror_log(mirror, definition->disks[LEGS_LOG_PLACE]);
 	mirror->legs.count = definition->count - definition->spares;
 	mirror->legs.spares = definition->spares;
 }

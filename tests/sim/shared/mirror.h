@@ -13,6 +13,7 @@
 struct disk;
 struct labels;
 struct legs_layout;
+struct random;
 struct world;
 
 /* Writes of a block are serialised by the cluster's lock, so their numbers are their order. */
@@ -50,7 +51,8 @@ struct mirror {
 	/* The resource's parameter, and what the cluster remembers to be in use: 0 where legs are never replaced. */
 	uint32_t devices_id, recorded_id;
 	struct legs legs;
-	struct disk *log_disk;                /* of the present definition; NULL for a core log */
+	struct disk *
+		log_disk; /* of the present definition, or any copy on a leg; NULL for a core log */
 	struct disk *logs[LEG_DEVICES];       /* from SAN_LOG on, or NULL */
 	struct labels *labels;                /* NULL: it has none */
 	const struct definition *definition;  /* with which clogd last had a node go on */
@@ -73,6 +75,8 @@ void mirror_resize(struct mirror *mirror, uint32_t region_count);
 void mirror_replace_leg(struct mirror *mirror);
 /* The log device that has this role in the SAN, or NULL. */
 struct disk *mirror_log(const struct mirror *mirror, uint32_t disk);
+/* Its log device, or one of the copies on its legs; NULL: it has none, or chance has chosen a leg without one. */
+struct disk *mirror_any_log(const struct mirror *mirror, struct random *random);
 /* That of an administrator's table with this number; the present one for any other number. */
 const struct definition *mirror_definition(const struct mirror *mirror, uint32_t devices_id);
 /* Gives these disks the next device-set number. A log device is made if need be. */

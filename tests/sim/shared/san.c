@@ -66,6 +66,14 @@ uint32_t san_disk_at(const struct san *san, uint32_t node, uint32_t number)
 	return SAN_NONE;
 }
 
+uint32_t san_area_at(const struct san *san, uint32_t node, uint32_t number)
+{
+	for (uint32_t disk = 0; number && disk < LEG_DEVICES; disk++)
+		if (san_is_member(san, disk) && san->paths[node][disk] == number)
+			return SAN_LOG + disk;
+	return SAN_NONE;
+}
+
 static uint32_t number_of(const struct san *san, uint32_t node, uint32_t disk)
 {
 	return disk == SAN_NONE ? 0 : san->numbers[node][disk];
@@ -77,6 +85,8 @@ bool san_works(const struct san *san, uint32_t node, uint32_t disk)
 
 	if (!number_of(san, node, disk) || !san_member_works(san, node, disk))
 		return false;
+	if (disk == SAN_STAND_IN)
+		return true;
 	if (disk >= SAN_LOG)
 		return !mirror_log(mirror, disk)->bad[node] &&
 		       !mirror_log(mirror, disk)->bad_open[node];
@@ -106,7 +116,9 @@ void san_identify(const struct san *san, uint32_t node, uint32_t disk, char id[D
 {
 	if (san_is_member(san, disk)) {
 		*id = '\0';
-		if (san->numbers[node][disk])
+		if (san->numbers[node][disk] && disk == SAN_STAND_IN)
+			label_make_stand_in(san->mirror->uuid, id);
+		else if (san->numbers[node][disk])
 			write_label_id(san->members[node][san_host_of(disk)].serial, disk, id);
 		return;
 	}
@@ -283,7 +295,7 @@ bool san_member_works(const struct san *san, uint32_t node, uint32_t disk)
 {
 	uint32_t host = san_host_of(disk);
 
-	return !san_is_member(san, disk) ||
+	return !san_is_member(san, disk) || disk == SAN_STAND_IN ||
 	       (san->paths[node][host] && san->members[node][host].path == san->paths[node][host] &&
 		!san->mirror->legs.broken[node][host]);
 }
@@ -305,8 +317,9 @@ uint32_t san_disk_of_label(const char *id)
 
 struct san_member *san_find_member(struct san *san, uint32_t node, const char *id)
 {
-	struct san_member *member =
-		label_is_id(id) ? &san->members[node][san_disk_of_label(id)] : NULL;
+	struct san_member *member = label_is_id(id) && !label_is_stand_in(id)
+					    ? &san->members[node][san_disk_of_label(id)]
+					    : NULL;
 
 	return member && member->serial == digits_of(id) / LABEL_DISKS ? member : NULL;
 }
@@ -315,6 +328,11 @@ uint32_t san_need_member(struct san *san, uint32_t node, const char *id)
 {
 	uint32_t disk = san_disk_of_label(id);
 
+	if (label_is_stand_in(id)) {
+		if (!san->numbers[node][SAN_STAND_IN])
+			san->numbers[node][SAN_STAND_IN] = new_number(san);
+		return san->numbers[node][SAN_STAND_IN];
+	}
 	if (!san_find_member(san, node, id)) {
 		san->members[node][disk] = (struct san_member){digits_of(id) / LABEL_DISKS, 0};
 		san->numbers[node][disk] = new_number(san);

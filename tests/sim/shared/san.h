@@ -21,6 +21,7 @@
 struct disk_job;
 struct mirror;
 
+#define SAN_STAND_IN  LEG_DEVICES /* the log device of a mirror that has its log on the legs */
 #define SAN_LOG       (LEG_DEVICES + 1)
 #define SAN_OTHER_LOG (SAN_LOG + 1) /* the two take each other's place */
 #define SAN_DISKS     (SAN_LOG + LEG_DEVICES)
@@ -34,6 +35,11 @@ struct definition {
 	uint8_t spares;
 	uint8_t disks[DISK_PLACES]; /* by place; or SAN_NONE */
 };
+
+static inline bool definition_has_log_on_legs(const struct definition *definition)
+{
+	return definition->disks[LEGS_LOG_PLACE] == SAN_STAND_IN;
+}
 
 /* The devices of a table on one node, by place. 0: there is none; a table has a placeholder for such a leg. */
 struct san_devices {
@@ -65,6 +71,8 @@ void san_init(struct san *san, struct mirror *mirror);
 int definition_place_of(const struct definition *definition, uint32_t disk);
 /* The disk that has this number on that node, or SAN_NONE. */
 uint32_t san_disk_at(const struct san *san, uint32_t node, uint32_t number);
+/* The log area of the labelled disk that has this number itself, or SAN_NONE. */
+uint32_t san_area_at(const struct san *san, uint32_t node, uint32_t number);
 /* The index of the mirror to whose disks a number was given. */
 uint32_t san_mirror_of(uint32_t number);
 /* The disk is present on that node, and answers. */

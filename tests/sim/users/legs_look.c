@@ -326,6 +326,8 @@ static void run_look(void *context)
 		sight.is_changing = true;
 	if (!daemon->engine)
 		return;
+	if (definition_has_log_on_legs(definition) && !daemon_knows_stand_in(daemon))
+		sight.failing |= LEGS_LOG_BIT;
 	if (sight.failing)
 		COUNT(daemon->world, PROBES_FAILED);
 	if (!store_retry(daemon))

@@ -84,8 +84,16 @@ void logfailure_follow(struct engine *engine, struct locallog *log)
 		return;
 	log->tables->has_failed = state->failed;
 	legs_log_health_changed(engine, log->uuid);
-	if (state->failed) {
+	if (state->failed)
 		log->tables->failed_ms = engine->now_ms;
+	if (state->failed && log->active && log->active->is_on_legs) {
+		node_report(engine, REPORT_ERROR,
+			    "%s: the log cannot be written to all legs; writes wait until %s",
+			    node_log_name(log->uuid),
+			    legs_are_handled(engine, log->uuid)
+				    ? "clogd has taken the failed leg out of use"
+				    : "that leg works again, or 'replace-legs' is on");
+	} else if (state->failed) {
 		node_report(engine, REPORT_ERROR,
 			    "%s: log device failed: %s; writes may wait until then",
 			    node_log_name(log->uuid),
@@ -93,7 +101,8 @@ void logfailure_follow(struct engine *engine, struct locallog *log)
 				    ? "clogd is going to move the log to memory"
 				    : "reload its table");
 	} else if (state->type == LOG_TYPE_DISK) {
-		node_report(engine, REPORT_NOTICE, "%s: log device works again",
-			    node_log_name(log->uuid));
+		node_report(engine, REPORT_NOTICE, "%s: %s", node_log_name(log->uuid),
+			    log->active && log->active->is_on_legs ? "the log can be written again"
+								   : "log device works again");
 	}
 }

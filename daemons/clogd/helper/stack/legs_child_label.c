@@ -111,7 +111,8 @@ static void judge_unused(struct look *look, uint8_t place)
 		return;
 	}
 	state = label_judge(&look->newest, &disk.label);
-	if (state == LABEL_ROLLED_BACK || state == LABEL_DIVERGED)
+	if (state == LABEL_ROLLED_BACK || state == LABEL_DIVERGED ||
+	    label_has_lost_log(&disk.label.record, &disk.label))
 		look->replaced |= PLACE_BIT(place);
 	/* It has writes that no other leg has, which only an administrator may give up. */
 	if (state == LABEL_DIVERGED && !(look->newest.entry.readd & PLACE_BIT(place)))

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/state/label/label.h"
 #include "cluster/state/stack/stack.h"
 #include "common/text_append.h"
 #include "daemons/clogd/devices/helper_answer.h"
@@ -140,7 +141,8 @@ static void probe_disks(const struct legs_request *request, const struct legs_mi
 		probes[i].is_skipped = i >= disks->count || (request->orders.offline & (1U << i));
 	}
 	*log = (struct legs_probe){
-		.is_skipped = !mirror->disks.list.shape.has_log,
+		.is_skipped = !mirror->disks.list.shape.has_log ||
+			      label_is_stand_in(mirror->disks.list.ids[LEGS_LOG_PLACE]),
 		.length_sectors = LOG_PROBE_SECTORS,
 		.is_unused = request->layout.log_in_memory,
 		.devices_id = mirror->configured.devices_id,

@@ -1,0 +1,353 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Stories about the copies of a labelled mirror's log on its legs. */
+#include <string.h>
+
+#include "common/disklog.h"
+#include "tests/sim/checks/check.h"
+#include "tests/sim/kernel/mapped_device.h"
+#include "tests/sim/labels/disks.h"
+#include "tests/sim/node/daemon.h"
+#include "tests/sim/node/node.h"
+#include "tests/sim/node/store.h"
+#include "tests/sim/runs/faults.h"
+#include "tests/sim/runs/run.h"
+#include "tests/sim/runs/story.h"
+#include "tests/sim/shared/disk.h"
+#include "tests/sim/shared/mirror.h"
+
+#define NODES   3
+#define REGIONS 64
+#define WRITTEN 12                        /* regions, enough in a row for a node to take its slot */
+#define FEW     (WRITTEN + 2 * NODES + 2) /* with what story_expect_writes() and a held write add */
+
+static struct mirror *mirror_of(struct world *world)
+{
+	return world->mirrors[0];
+}
+
+static uint64_t count_copies(const struct world *world)
+{
+	return world->counts.of[COUNT_COPIES];
+}
+
+static void expect_copies(struct world *world, uint64_t before, uint64_t most)
+{
+	TRACE(world, 0, "%llu regions were copied",
+	      (unsigned long long)(count_copies(world) - before));
+	story_expect(world, count_copies(world) - before <= most, "only the difference is copied");
+}
+
+/* All nodes that are on run the mirror with that many complete legs, and its log on them. */
+static bool runs_with(struct world *world, uint8_t legs)
+{
+	for (uint32_t id = 1; id <= NODES; id++) {
+		const struct legs_entry entry = store_heard_entry(world->nodes[id], 0);
+		const struct mirror_set *live;
+
+		if (!world->nodes[id]->is_on)
+			continue;
+		if (!story_is_running(world, id))
+			return false;
+		live = story_device(world, id)->live;
+		if (entry.layout.count != legs || entry.layout.complete != legs ||
+		    entry.layout.devices_id != live->devices_id || entry.layout.log_in_memory ||
+		    !definition_has_log_on_legs(live->definition))
+			return false;
+	}
+	return true;
+}
+
+static void make_whole(struct world *world)
+{
+	faults_mend_disks(world);
+	story_run_ms(world, 5000);
+	for (uint32_t leg = 0; leg < mirror_of(world)->definition->count; leg++)
+		story_set_leg_offline(world, 1, leg, false);
+	STORY_AWAIT(world, runs_with(world, mirror_of(world)->definition->count));
+	story_run_ms(world, 20000);
+}
+
+/* The last of these writes is under way when this returns, and only the node's slot has its mark. */
+static void write_from_slot(struct world *world, uint32_t node)
+{
+	for (uint32_t region = 1; region < WRITTEN; region++)
+		story_write(world, node, REGION(32 + 2 * region));
+	story_keep_writing(world, node, 32);
+	story_run_ms(world, 5);
+	story_expect(world, world->counts.of[COUNT_IN_SLOT] > 0, "slots are used");
+}
+
+static void start(struct world *world)
+{
+	story_start_fenced(world);
+	story_run_ms(world, 15000);
+}
+
+/* Node 2 and that leg. */
+static void lose_site(struct world *world, uint32_t leg)
+{
+	write_from_slot(world, 2);
+	san_vanish(&mirror_of(world)->san, world->all_nodes, leg);
+	node_power_off(world->nodes[2]);
+	story_start_write(world, 1, REGION(1));
+}
+
+static void tell_site_is_lost(struct world *world)
+{
+	start(world);
+	for (uint32_t leg = 0; leg < 2 && !world->failed; leg++) {
+		uint64_t copies = count_copies(world);
+
+		lose_site(world, leg);
+		STORY_AWAIT(world, runs_with(world, 1));
+		node_power_on(world->nodes[2]);
+		make_whole(world);
+		expect_copies(world, copies, FEW);
+	}
+	run_converge(world);
+}
+
+static bool is_leg_dropped(struct world *world)
+{
+	return store_heard_entry(world->nodes[1], 0).layout.count == 1;
+}
+
+static bool is_drop_used(struct world *world)
+{
+	const struct legs_entry entry = store_heard_entry(world->nodes[1], 0);
+
+	return is_leg_dropped(world) && legs_entry_was_used(&entry);
+}
+
+/* The power fails a chosen time after one of the steps of the change, and the array is still absent when it is back. */
+static void tell_site_is_lost_and_power_fails(struct world *world)
+{
+	static const uint64_t delays_us[] = {0, 300, 1000, 3000, 30000, US_PER_S};
+
+	start(world);
+	for (uint32_t step = 0; step < 3 && !world->failed; step++) {
+		uint64_t copies = count_copies(world);
+
+		lose_site(world, (uint32_t)random_below(&world->random_fault, 2));
+		STORY_AWAIT(world, step < 1 || is_leg_dropped(world));
+		STORY_AWAIT(world, step < 2 || is_drop_used(world));
+		world_run_us(world, delays_us[random_below(&world->random_fault, 6)]);
+		story_power_off_all(world);
+		world_start(world);
+		story_expect_writes(world);
+		make_whole(world);
+		expect_copies(world, copies, FEW);
+	}
+	run_converge(world);
+}
+
+static void tell_start_without_either_leg(struct world *world)
+{
+	start(world);
+	for (uint32_t leg = 0; leg < 2 && !world->failed; leg++) {
+		uint64_t copies = count_copies(world);
+
+		write_from_slot(world, 3);
+		story_power_off_all(world);
+		san_vanish(&mirror_of(world)->san, world->all_nodes, leg);
+		world_start(world);
+		story_expect_writes(world);
+		make_whole(world);
+		expect_copies(world, copies, FEW);
+	}
+	run_converge(world);
+}
+
+static void miss_writes(struct world *world, uint32_t leg)
+{
+	story_break_leg(world, leg);
+	for (uint32_t region = 0; region < WRITTEN; region++)
+		story_write(world, 2, REGION(32 + 2 * region));
+	STORY_AWAIT(world, runs_with(world, 2));
+	story_run_ms(world, 20000);
+}
+
+/* The two legs in use get these regions once more after the power failure, but not at each later change of tables. */
+static void tell_third_leg_misses_power_failure(struct world *world)
+{
+	uint64_t copies;
+
+	start(world);
+	miss_writes(world, 2);
+	copies = count_copies(world);
+	story_power_off_all(world);
+	world_start(world);
+	story_expect_writes(world);
+	story_run_ms(world, 60000);
+	expect_copies(world, copies, FEW);
+	copies = count_copies(world);
+	make_whole(world);
+	expect_copies(world, copies, FEW);
+	run_converge(world);
+}
+
+/* The daemons know that it lacks everything. The next ones must not take the bitmap for what it lacks. */
+static void tell_blank_leg_misses_power_failure(struct world *world)
+{
+	uint64_t copies;
+
+	start(world);
+	miss_writes(world, 2);
+	disks_overwrite(mirror_of(world), 2, false);
+	story_set_leg_offline(world, 1, 2, false);
+	legs_mend(story_legs(world));
+	STORY_AWAIT(world, !mirror_of(world)->labels->areas[2].label.is_overwritten);
+	story_break_leg(world, 2);
+	story_run_ms(world, 20000);
+	copies = count_copies(world);
+	story_power_off_all(world);
+	world_start(world);
+	story_expect_writes(world);
+	story_run_ms(world, 20000);
+	expect_copies(world, copies, FEW);
+	copies = count_copies(world);
+	make_whole(world);
+	story_expect(world, count_copies(world) - copies >= REGIONS, "it gets a full copy");
+	run_converge(world);
+}
+
+static void break_area(struct world *world, uint32_t leg)
+{
+	for (uint32_t id = 1; id <= NODES; id++)
+		mirror_of(world)->logs[leg]->bad[id] = true;
+}
+
+static void tell_log_area_fails(struct world *world)
+{
+	start(world);
+	for (uint32_t leg = 0; leg < 2 && !world->failed; leg++) {
+		uint64_t copies = count_copies(world);
+
+		break_area(world, leg);
+		story_expect_writes(world);
+		story_expect(world, runs_with(world, 1), "its leg is out of use, and nothing else");
+		make_whole(world);
+		expect_copies(world, copies, FEW);
+	}
+	run_converge(world);
+}
+
+static void tell_all_log_areas_fail(struct world *world)
+{
+	start(world);
+	break_area(world, 0);
+	break_area(world, 1);
+	story_expect_writes(world);
+	story_expect(world, mirror_set_has_log_in_memory(story_device(world, 1)->live),
+		     "the log is in memory");
+	make_whole(world);
+	run_converge(world);
+}
+
+/* Each copy in turn calls all regions clean, while the legs differ. */
+static void tell_log_copy_is_damaged(struct world *world)
+{
+	start(world);
+	for (uint32_t leg = 0; leg < 2 && !world->failed; leg++) {
+		struct disk *damaged = mirror_of(world)->logs[leg];
+		uint64_t copies = count_copies(world);
+
+		story_keep_writing(world, 2, 5);
+		story_run_ms(world, 1000);
+		STORY_AWAIT(world, legs_differ(story_legs(world), 5));
+		story_power_off_all(world);
+		memset(damaged->bytes + DISKLOG_BITMAP_OFFSET, 0xff, REGIONS / 8);
+		world_start(world);
+		STORY_AWAIT(world, runs_with(world, 2) && check_all_resynced(world));
+		story_run_ms(world, 20000);
+		expect_copies(world, copies, FEW);
+		story_expect(world,
+			     !memcmp(damaged->bytes, mirror_of(world)->logs[!leg]->bytes,
+				     DISK_BYTES),
+			     "the copies are equal again");
+	}
+	run_converge(world);
+}
+
+/* The first write of the dead daemon lands on one leg only, after the next log writer has marked a region. */
+static void tell_log_copy_is_late(struct world *world)
+{
+	struct disk *slow;
+	uint32_t writer;
+
+	start(world);
+	slow = mirror_of(world)->logs[1];
+	writer = story_log_writer(world);
+	slow->slow_factor = 10000;
+	story_start_write(world, writer, REGION(3));
+	STORY_AWAIT(world, slow->writes > 0);
+	slow->slow_factor = 1;
+	node_kill_daemon(world->nodes[writer]);
+	story_keep_writing(world, writer % NODES + 1, 5);
+	STORY_AWAIT(world, slow->writes_of[writer] == 0);
+	story_power_off_all(world);
+	san_vanish(&mirror_of(world)->san, world->all_nodes, 0);
+	world_start(world);
+	story_expect_writes(world);
+	run_converge(world);
+}
+
+static void tell_log_spreads(struct world *world)
+{
+	uint64_t copies;
+
+	story_start_fenced(world);
+	story_start_endless_writer(world, 2, REGION(3), 10 * US_PER_MS);
+	copies = count_copies(world);
+	STORY_AWAIT(world, runs_with(world, 2));
+	story_run_ms(world, 15000);
+	lose_site(world, 0);
+	STORY_AWAIT(world, runs_with(world, 1));
+	node_power_on(world->nodes[2]);
+	make_whole(world);
+	expect_copies(world, copies, FEW);
+	run_converge(world);
+}
+
+static void labelled(struct settings *settings)
+{
+	story_recommended(settings);
+	settings->has_labels = true;
+	settings->mark_ahead_regions = 0;
+	settings->fence_per_mille = 1000;
+	settings->mirrors[0].region_count = REGIONS;
+}
+
+static void with_three_legs(struct settings *settings)
+{
+	labelled(settings);
+	settings->mirrors[0].leg_count = 3;
+}
+
+static void with_late_writes(struct settings *settings)
+{
+	labelled(settings);
+	settings->late_disk_writes = true;
+}
+
+static void on_one_leg(struct settings *settings)
+{
+	labelled(settings);
+	settings->begins_on_one_leg = true;
+}
+
+#define STORY(name, tells, prepare) STORY_WITH(name, tells, NODES, LOG_TYPE_DISK, prepare)
+
+const struct story log_stories[] = {
+	STORY(site_is_lost, "the dead node's slot is read from the other leg", labelled),
+	STORY(site_is_lost_and_power_fails, "at any moment of the change", labelled),
+	STORY(start_without_either_leg, "the other one tells what it lacks", labelled),
+	STORY(third_leg_misses_power_failure, "so do two others", with_three_legs),
+	STORY(blank_leg_misses_power_failure, "unless it lacks everything", with_three_legs),
+	STORY(log_area_fails, "that is a failure of its leg", labelled),
+	STORY(all_log_areas_fail, "the mirror goes on with its log in memory", labelled),
+	STORY(log_copy_is_damaged, "it is repaired from the other", labelled),
+	STORY(log_copy_is_late, "each leg has the backup of the bitmap", with_late_writes),
+	STORY(log_spreads, "from one leg to all, while the mirror is in use", on_one_leg),
+};
+const size_t log_story_count = sizeof(log_stories) / sizeof(log_stories[0]);
