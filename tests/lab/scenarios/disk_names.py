@@ -82,7 +82,7 @@ def leg_without_a_wwid_is_known_by_its_label(lab: Lab) -> None:
 
 @scenario(**NAMES)
 def labelled_mirror_is_adjusted_by_wwids(lab: Lab) -> None:
-    """It keeps its log, also when the leg that has it leaves."""
+    """It keeps a log, also when its first leg leaves."""
     begin(lab, (*LEGS, "other"))
     mirror = LabelledMirror(lab).create("--nosync")
     a, b, other = (f"3{wwn(disk)}" for disk in (*LEGS, "other"))

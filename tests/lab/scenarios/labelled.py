@@ -177,14 +177,14 @@ def start_without_a_leg_waits_for_a_node_without_daemon(lab: Lab) -> None:
 
 @scenario(**NEEDS, timeout=200)
 def labelled_mirror_starts_without_its_log(lab: Lab) -> None:
-    """A bad sector in the log of a leg that works otherwise. Nothing names the nodes then, so a new daemon waits for all."""
+    """A bad sector in the log on both legs, which work otherwise. Nothing names the nodes then, so a new daemon waits for all."""
     begin(lab)
     mirror = LabelledMirror(lab).create()
     mirror.wait_complete()
     mirror.write(lab[2])
     mirror.down()
     lab.each(lambda node: node.kill_clogd())
-    lab.each(lambda node: spoil_block(node, "leg0", LOG_OFFSET))
+    lab.each(lambda node: [spoil_block(node, leg, LOG_OFFSET) for leg in LEGS])
     lab.each(lambda node: node.run(f"rm -rf /run/clogd {lasting_state(node)}/*"))
     lab.each(lambda node: start_daemon(node, lasting_state, f"{SOON} --fencing on"), lab.nodes[:2])
     mirror.up()
@@ -197,7 +197,8 @@ def labelled_mirror_starts_without_its_log(lab: Lab) -> None:
     mirror.write(lab[3])
     wait_until(lambda: (status := mirror.status(lab[1]))["in_sync"] == status["regions"], "all is resynced")
     show(lab[1], "status", "data")
-    must(lab[1], "leg", "data", "replace", "log", B)
+    for leg in LEGS:
+        mend_leg(lab, leg)
     mirror.wait_complete()
     lab.each(mirror.verify)
     mirror.down()
@@ -217,7 +218,7 @@ def daemons_follow_the_node_list(lab: Lab) -> None:
     mirror.down()
     lab.each(lambda node: node.run(node.configure_corosync(3)), first)
     lab[1].run("corosync-cfgtool -R")
-    lab.each(lambda node: spoil_block(node, "leg0", LOG_OFFSET))
+    lab.each(lambda node: [spoil_block(node, leg, LOG_OFFSET) for leg in LEGS])
     mirror.up()
     wait_until(lambda: "node 3 not confirmed as fenced" in lab[1].clogctl_run("status").out, "a wait for node 3")
     assert mirror.status(lab[1])["in_sync"] == 0
@@ -278,7 +279,7 @@ def only_complete_leg_has_a_bad_sector_in_its_label(lab: Lab, ring: int) -> None
 
 @scenario(**NEEDS, timeout=200)
 def labelled_mirror_loses_leg_and_power(lab: Lab) -> None:
-    """The leg with the log fails under writes, then all nodes. The stale leg alone is refused, the newest one starts."""
+    """The first leg fails under writes, then all nodes. The stale leg alone is refused, the newest one starts."""
     begin(lab)
     mirror = LabelledMirror(lab).create()
     mirror.wait_complete()

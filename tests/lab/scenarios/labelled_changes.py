@@ -17,10 +17,10 @@ def paths(mirror: LabelledMirror, node: Node) -> list[str]:
     return [leg["path"] for leg in mirror.status(node)["legs"]]
 
 
-def has_log_on(mirror: LabelledMirror, node: Node, number: int) -> bool:
+def has_legs(mirror: LabelledMirror, node: Node, states: list[str]) -> bool:
+    """And its log on them."""
     status = mirror.status(node)
-    log = status["log_device"]
-    return log.get("id") == f"{status['legs'][number - 1]['id']}/log" and not log.get("in_memory")
+    return [leg["state"] for leg in status["legs"]] == states and not status["log_device"]["in_memory"]
 
 
 @scenario(nodes=2, disks=DISKS, tags=("labelled", "leg-replace", "qemu"), modules=("dm_zero",), timeout=400)
@@ -39,13 +39,13 @@ def labelled_mirror_moves_to_other_disks(lab: Lab) -> None:
         assert "leg 1 stays in use until then" in must(node, "leg", "data", "replace", A, C).out
     assert [leg["state"] for leg in mirror.status(lab[2])["legs"]] == ["in use", "in use", "copying"]
     lab[1].clogctl("resync-limit", "none")
-    wait_until(lambda: all(paths(mirror, node) == [B, C] and has_log_on(mirror, node, 1) for node in lab.nodes),
-               "the old leg has left, and the log with it", 90)
+    wait_until(lambda: all(paths(mirror, node) == [B, C] and has_legs(mirror, node, ["in use"] * 2) for node in lab.nodes),
+               "the old leg has left", 90)
     wait_until(lambda: all(sum("-disk-" in name for name in node.dm_names()) == 2 for node in lab.nodes), "it is released")
     disconnect_all(lab, "leg0")
 
     lab.each(lambda node: node.dm_fail("dleg1"))
-    wait_until(lambda: all(has_log_on(mirror, node, 2) for node in lab.nodes), "the log is on the leg that works", 90)
+    wait_until(lambda: all(has_legs(mirror, node, ["not in use", "in use"]) for node in lab.nodes), "the leg is out of use", 90)
     must(lab[2], "leg", "data", "replace", "1", D)
     assert paths(mirror, lab[1]) == [D, C]
     assert "has 28.5 MiB" in must(lab[1], "grow", "data").out

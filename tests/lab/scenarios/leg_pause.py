@@ -77,7 +77,7 @@ def writes_pause_for_a_leg(lab: Lab, log: str, legs: Sequence[str], rounds: int)
 @scenario(tags=("legs",), modules=("dm_zero",), disks=DISKS, rounds=Rounds(full=20, timeout_s=240),
           variants={f"{len(legs)}-legs": {"legs": legs} for legs in TWO_AND_THREE})
 def writes_pause_for_a_leg_labelled(lab: Lab, legs: Sequence[str], rounds: int) -> None:
-    """How long writes wait when a leg of a labelled mirror fails. The first leg also has the log."""
+    """How long writes wait when a leg of a labelled mirror fails."""
     def create(turn: int) -> ClusterMirror:
         mirror = LabelledMirror(lab, f"data{turn}", legs).create("--force", "--nosync")
         mirror.wait_complete(len(legs))

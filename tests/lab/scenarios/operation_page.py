@@ -72,13 +72,9 @@ def restore_a_snapshot(lab: Lab, mirror: LabelledMirror) -> None:
 
 def lose_an_array_and_the_power(lab: Lab, mirror: LabelledMirror) -> None:
     """The array with the first leg. It gets only what it has missed."""
-    def has_log_on_a_disk() -> bool:
-        return not any(mirror.status(node)["log_device"].get("in_memory") for node in lab.nodes)
-
     lab.arrays[0].power_off()
     mirror.write(lab[1])
     wait_degraded(mirror)
-    wait_until(has_log_on_a_disk, "the log is on the other leg", CHANGE_S)
     mirror.write(lab[2])
     lose_the_power(lab, lab.arrays[1])
     paste(lab, POWER_FAILURE)

@@ -248,8 +248,8 @@ def limits_follow_a_cache_that_is_switched_on(lab: Lab) -> None:
 
     for disk in ("leg0", "leg1"):
         switch_cache_on(node, disk)
-    wait_until(lambda: all(has_cache(node, name) for name in node.dm_names() if name.startswith("data") and "zero" not in name),
-               "all devices of the mirror take flushes, also that of its log")
+    wait_until(lambda: all(has_cache(node, name) for name in node.dm_names() if name.startswith("data") and "zero" not in name
+                           and "-log-" not in name), "all devices of the mirror that get I/O take flushes")
     assert_flushed(node, volume, ["leg0", "leg1"])
     assert_clogd_flushes(node, mirror, ["leg0", "leg1"])
     assert not mirror.status(node)["hazards"]

@@ -23,9 +23,6 @@ SITES = {"nodes": 2, "disks": {"leg0": "256M", "leg1": "256M"}, "memory": gfs2.M
          "modules": (*gfs2.MODULES, *pacemaker.MODULES, "dm_zero"), "timeout": 500,
          "san": San(arrays=(("leg0",), ("leg1",)), no_path_retry="queue", quorum_device=True),
          "rounds": Rounds(default=0, full=10, timeout_s=400)}
-# As docs/two-sites.md advises. The default of return-after also lets GFS2 mount before a resync begins: see "Mounting GFS2 fails"
-# in docs/troubleshooting.md.
-OPTIONS = "--slots off"
 CLUSTER_S = 180
 MONITOR_S = 20
 FILES = 5       # of each node, between two events
@@ -56,8 +53,9 @@ class Sites:
 
     def configuration(self, with_mirror: bool = True) -> str:
         names = [node.name for node in self.lab.nodes]
+        # The default of return-after lets GFS2 mount before a resync begins: see "Mounting GFS2 fails" in docs/troubleshooting.md.
         resources = (pacemaker.fence_device(self.fencing.directory, names)
-                     + pacemaker.clone("clogd", "clogd", {"options": OPTIONS}, round(limit(MONITOR_S)))
+                     + pacemaker.clone("clogd", "clogd", {}, round(limit(MONITOR_S)))
                      + pacemaker.foreign_clone("dlm", "pacemaker", "controld", {}))
         if not with_mirror:
             return pacemaker.cib(names, resources)
@@ -137,14 +135,6 @@ class Sites:
         self.lab.note(f"{survivor} goes on; its writes waited for {longest_s[survivor]:.0f} s")
         return survivor
 
-    def await_log_on_disk(self, survivor: Node) -> None:
-        """Until then, only the survivor's memory has what the lost leg misses."""
-        began = time.monotonic()
-        wait_until(lambda: log_of(survivor)["type"] == "clustered-disk", "the log has moved to the other leg")
-        self.lab.note(f"the log was in memory for another {time.monotonic() - began:.0f} s")
-        count = len(survivor.written_files())
-        wait_until(lambda: len(survivor.written_files()) > count + 1, "a file is written with the new log")
-
     def bring_back(self, lost: Node, by_command: bool) -> None:
         """Boots all that is off."""
         lab = self.lab
@@ -207,7 +197,6 @@ def site_is_lost(lab: Lab, rounds: int, lost: int, blackout: bool = False) -> No
             survivor.assert_sees_all_files(SHARED)
             copied = 0 if blackout else log_of(survivor)["counters"]["regions_recovered"]
             if blackout:
-                sites.await_log_on_disk(survivor)
                 del sites.writers[survivor]
                 for machine in (survivor, sites.array_of(survivor), lab.quorum_device):
                     machine.power_off()

@@ -1,0 +1,221 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The log of a labelled mirror is on all its legs, so whichever is lost, it gets only the difference when it is back."""
+import time
+from typing import Sequence
+
+from lablib.cluster import Lab
+from lablib.clustered import SLOTS_REST_S, wait_until
+from lablib.labelled import DATA_OFFSET, LOG_OFFSET, MB, LabelledMirror, connect_all, must, spoil_block
+from lablib.legs import LEGS, SOON, copied, lasting_state, start_daemon, start_daemons_anew, wait_degraded
+from lablib.load import await_more_writes, stop_loads
+from lablib.node import Node
+from lablib.programs.released import RELEASES, TODAY, released
+from lablib.scenario import scenario
+from scenarios.labelled import SOME_WRITES, fail_leg, mend_leg, start_loads
+from scenarios.upgrade_labelled import install
+
+THREE = ("leg0", "leg1", "leg2")
+NEEDS = {"nodes": 3, "disks": dict.fromkeys(THREE, "131M"), "modules": ("dm_zero",), "tags": ("labelled", "log-copies"),
+         "timeout": 240}
+REGION = MB // 2
+BUSY_FROM, BUSY_BYTES = 64 * MB, 24 * MB
+FEW = (BUSY_BYTES + 16 * MB) // REGION      # with what the nodes write otherwise, of 255
+BITMAP = MB + LOG_OFFSET + 1024
+RELEASE = RELEASES[-1]
+
+
+def create(lab: Lab, legs: Sequence[str] = LEGS) -> LabelledMirror:
+    start_daemons_anew(lab, lasting_state, SOON)
+    began = time.monotonic()
+    connect_all(lab, legs)
+    mirror = LabelledMirror(lab, legs=legs).create()
+    mirror.wait_complete(len(legs))
+    mirror.write(lab[1])
+    time.sleep(max(0.0, began + SLOTS_REST_S - time.monotonic()))
+    return mirror
+
+
+def write_from_slot(mirror: LabelledMirror, node: Node) -> None:
+    """20 blocks per second, until the node loses power."""
+    node.start_fio(mirror.path, rw="randwrite", offset=BUSY_FROM, size=BUSY_BYTES, rate_iops=20, runtime=600)
+    wait_until(lambda: mirror.status(node)["counters"]["slot_writes"] > 0, f"{node} uses its slot")
+
+
+def lose_power(lab: Lab, legs: Sequence[str]) -> None:
+    """The nodes come back with these disks."""
+    lab.power_off()
+    boot(lab, legs)
+
+
+def boot(lab: Lab, legs: Sequence[str], nodes: Sequence[Node] | None = None) -> None:
+    lab.boot()
+    connect_all(lab, legs, nodes)
+    lab.each(lambda node: start_daemon(node, lasting_state, SOON), nodes)
+
+
+def assert_equal(mirror: LabelledMirror, legs: Sequence[str] = LEGS) -> None:
+    mirror.lab.each(mirror.verify)
+    mirror.down()
+    for leg in legs[1:]:
+        mirror.assert_same_data(disks=(legs[0], leg))
+
+
+def assert_got_the_difference(mirror: LabelledMirror, legs: Sequence[str] = LEGS, before: int = 0) -> None:
+    mirror.wait_complete(len(legs))
+    regions = copied(mirror) - before
+    mirror.lab.note(f"{regions} of {mirror.status(mirror.nodes[0])['regions']} regions were copied")
+    assert 0 < regions <= FEW
+    assert_equal(mirror, legs)
+
+
+def has_log_on_legs(mirror: LabelledMirror) -> bool:
+    statuses = [mirror.status(node) for node in mirror.nodes]
+    return all(status["log_device"].get("on_legs") and not status["log_device"]["in_memory"] and status["state"] == "active"
+               and not status["changing_legs"] for status in statuses)
+
+
+@scenario(**NEEDS, variants={"first": {"lost": "leg0"}, "second": {"lost": "leg1"},
+                             "then-all-power": {"lost": "leg0", "blackout": True}}, only_in_full=("second",))
+def node_dies_with_a_leg(lab: Lab, lost: str, blackout: bool = False) -> None:
+    """As when a site is lost. The dead node's last marks are only in its slot, which the other leg has too."""
+    mirror = create(lab)
+    survivors = lab.nodes[:2]
+    before = sum(mirror.status(node)["counters"]["regions_recovered"] for node in survivors)
+    write_from_slot(mirror, lab[3])
+    lab[3].power_off()
+    lab.each(lambda node: node.dm_fail(f"d{lost}"), survivors)
+    mirror.write(lab[1])
+    wait_degraded(mirror, survivors)
+    if blackout:
+        lose_power(lab, [leg for leg in LEGS if leg != lost])
+        mirror.up()
+        connect_all(lab, [lost])
+    else:
+        lab.note(lab[1].clogctl_run("status", "data").out)
+        boot(lab, LEGS, [lab[3]])
+        mend_leg(lab, lost)
+        mirror.up()
+    assert_got_the_difference(mirror, before=0 if blackout else before)
+
+
+@scenario(**NEEDS, variants={"first": {"absent": "leg0"}, "second": {"absent": "leg1"}}, only_in_full=("second",))
+def crash_is_followed_by_a_start_without_a_leg(lab: Lab, absent: str) -> None:
+    """All nodes lose power while one is writing, and that disk comes back later."""
+    mirror = create(lab)
+    write_from_slot(mirror, lab[2])
+    lose_power(lab, [leg for leg in LEGS if leg != absent])
+    mirror.up()
+    mirror.write(lab[3])
+    connect_all(lab, [absent])
+    assert_got_the_difference(mirror)
+
+
+@scenario(**NEEDS)
+def third_leg_is_missing_over_a_power_failure(lab: Lab) -> None:
+    """The two other legs keep what it lacks."""
+    mirror = create(lab, THREE)
+    fail_leg(mirror, "leg2")
+    mirror.write(lab[2])
+    lose_power(lab, LEGS)
+    mirror.up()
+    mirror.write(lab[3])
+    connect_all(lab, ["leg2"])
+    assert_got_the_difference(mirror, THREE)
+
+
+@scenario(**NEEDS)
+def log_area_fails_or_is_damaged(lab: Lab) -> None:
+    """A bad sector there takes its leg out of use, and nothing else. A bitmap that has lost its marks is repaired."""
+    mirror = create(lab)
+    assert "nothing to do" in must(lab[1], "leg", "data", "replace", "log", mirror.legs[1]).out
+    lab.note(lab[1].clogctl("status") + lab[1].clogctl("status", "data") + lab[1].clogctl("examine"))
+    lab.each(lambda node: spoil_block(node, "leg0", LOG_OFFSET))
+    mirror.write(lab[2])
+    wait_degraded(mirror)
+    assert [leg["state"] for leg in mirror.status(lab[1])["legs"]] == ["not in use", "in use"]
+    wait_until(lambda: has_log_on_legs(mirror), "the log is on the other leg")
+    lab.note(lab[1].all_clogd_logs()[-1500:])
+    mend_leg(lab, "leg0")
+    mirror.wait_complete()
+
+    write_from_slot(mirror, lab[2])
+    mirror.write(lab[1])
+    lab.power_off()
+    lab.disks.write("leg1", MB + DATA_OFFSET + (len(mirror.written) - 1) * MB, bytes(4096))   # as if that write was cut short
+    lab.disks.write("leg0", BITMAP, b"\xff" * 32)
+    boot(lab, LEGS)
+    mirror.up()
+    assert_got_the_difference(mirror)
+    assert lab.disks.read("leg0", BITMAP, 32) == lab.disks.read("leg1", BITMAP, 32)
+
+
+def use_version(lab: Lab, version: str) -> None:
+    released(RELEASE)
+    for node in lab.nodes:
+        node.version = version
+
+
+@scenario(**NEEDS | {"tags": (*NEEDS["tags"], "upgrade")})
+def log_goes_to_all_legs_after_an_upgrade(lab: Lab) -> None:
+    """By itself and under verified writes, when the last node has today's version. Then the leg that had it is not needed."""
+    use_version(lab, RELEASE)
+    mirror = create(lab)
+    loads = start_loads(mirror)
+    for node in lab.nodes:
+        assert not mirror.status(node)["log_device"].get("on_legs")
+        install(mirror, node, TODAY)
+    wait_until(lambda: has_log_on_legs(mirror), "the log is on all legs", 60)
+    await_more_writes(loads, SOME_WRITES)
+    stop_loads(loads)
+    wait_until(lambda: all(sum("-log-" in name for name in node.dm_names()) == 1 for node in lab.nodes),
+               "the device of the former log is removed")
+    mirror.wait_complete()
+    mirror.write(lab[2])
+    lose_power(lab, ["leg1"])
+    mirror.up()
+    connect_all(lab, ["leg0"])
+    assert_got_the_difference(mirror)
+
+
+@scenario(**NEEDS | {"tags": (*NEEDS["tags"], "upgrade")},
+          variants={"joins": {"how": "joins"}, "takes-over": {"how": "takes over"}, "starts": {"how": "starts"}})
+def older_daemon_never_resyncs_too_little(lab: Lab, how: str) -> None:
+    """The legs differ where a node was writing. Nor does today's version believe copies that the older one has left behind."""
+    def make_differ() -> None:
+        lab.disks.write("leg1", MB + DATA_OFFSET + (len(mirror.written) - 1) * MB, bytes(4096))
+
+    mirror = create(lab)
+    released(RELEASE)
+    if how == "joins":
+        install(mirror, lab[1], RELEASE)
+        install(mirror, lab[2], RELEASE)
+        mirror.write(lab[3])
+        lab[3].power_off()
+        make_differ()
+        lab[3].version = RELEASE
+        boot(lab, LEGS, [lab[3]])
+    elif how == "takes over":
+        mirror.write(lab[3])
+        lab.each(lambda node: node.kill_clogd())
+        make_differ()
+        use_version(lab, RELEASE)
+        lab.each(lambda node: start_daemon(node, lasting_state, SOON))
+        mirror.write(lab[1])
+    else:
+        mirror.write(lab[3])
+        lab.power_off()
+        make_differ()
+        use_version(lab, RELEASE)
+        boot(lab, LEGS)
+    mirror.up()
+    mirror.wait_complete()
+    lab.note(lab[1].clogctl("status", "data"))
+    mirror.write(lab[2])
+    lab.power_off()
+    make_differ()
+    use_version(lab, TODAY)
+    boot(lab, LEGS)
+    mirror.up()
+    wait_until(lambda: has_log_on_legs(mirror), "the log is on all legs again", 90)
+    mirror.wait_complete()
+    assert_equal(mirror)
