@@ -136,6 +136,7 @@ struct logdisk {
 	size_t loaded_copy_count;
 	uint64_t
 		loaded_missed_epoch; /* the bitmap shows what legs miss under the record of this epoch; 0: it does not */
+	bool is_loaded_former;         /* it was written under the table before this one */
 	bool is_loaded_ours;           /* it was written under the cluster's present state */
 	struct diskslots loaded_slots; /* as its header says */
 	struct regionset *in_slots;    /* what they name; NULL: they were not read */

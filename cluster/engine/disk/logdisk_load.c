@@ -250,6 +250,8 @@ static void choose_copies(struct engine *engine, const struct disk_finished *rea
 
 	take_header(engine, read->log, newest);
 	disklog_header_decode(newest, &wanted);
+	disk->is_loaded_former =
+		disk->loaded.valid_count && wanted.devices_id != read->log->active->args.devices_id;
 	disk->loaded_copy_count = 0;
 	for (size_t i = 0; i < read->copy_count; i++) {
 		struct disklog_header header;
@@ -262,19 +264,24 @@ static void choose_copies(struct engine *engine, const struct disk_finished *rea
 	}
 }
 
-/* Fills `data` for the copies that count. One that could not be read this time no longer does. */
+/*
+ * Fills `data` for the copies that count. One that could not be read this time no longer does. The former table may have left out
+ * a leg that is not complete (legs_with_log()), so such copies are not enough by themselves.
+ */
 static void keep_readable(const struct disk_finished *read, const uint8_t *data[LEGS_MAX])
 {
 	struct logdisk *disk = read->log->disk;
+	bool is_enough = !disk->is_loaded_former;
 	size_t kept = 0;
 
 	for (size_t i = 0; i < disk->loaded_copy_count; i++)
 		for (size_t j = 0; j < read->copy_count; j++)
 			if (read->copies[j].key == disk->loaded_copies[i]) {
+				is_enough |= read->copies[j].is_complete;
 				data[kept] = read->copies[j].data;
 				disk->loaded_copies[kept++] = read->copies[j].key;
 			}
-	disk->loaded_copy_count = kept;
+	disk->loaded_copy_count = is_enough ? kept : 0;
 }
 
 static void take_bits(struct logdisk *disk, const uint8_t *bytes, uint64_t size)

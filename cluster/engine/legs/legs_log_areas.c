@@ -31,7 +31,7 @@ size_t legs_with_log(const struct engine *engine, const char *uuid, const struct
 		     struct leg_with_log legs[LEGS_MAX])
 {
 	const struct legs_entry entry = find_entry(engine, uuid);
-	/* A leg that returns gets its copy from the first table that has it. */
+	/* Nothing tells whether an outdated table has a leg that is returning. That gets its copy from the next table. */
 	uint8_t used = entry.returning && table->devices_id != entry.layout.devices_id
 			       ? entry.layout.complete
 			       : entry.layout.count;

@@ -27,7 +27,7 @@ static const struct kernel_log *live_log(const struct node *node, uint32_t mirro
 									       : NULL;
 }
 
-/* A copy on a leg counts until that node has heard that the leg is dropped. */
+/* A copy on a leg counts until that node has heard that the leg is dropped. That of a returning leg is believed only by its table. */
 static bool keeps_copy(const struct node *node, const struct mirror_set *set, uint32_t leg)
 {
 	const struct legs_entry entry = store_heard_entry(node, set->mirror->index);
@@ -35,6 +35,9 @@ static bool keeps_copy(const struct node *node, const struct mirror_set *set, ui
 
 	if (!san_is_member(&set->mirror->san, leg) ||
 	    (entry.epoch && (place < 0 || !legs_uses(&entry.layout, (uint8_t)place))))
+		return false;
+	if (entry.returning && entry.layout.devices_id != set->devices_id &&
+	    !legs_is_complete(&entry.layout, (uint8_t)place))
 		return false;
 	for (uint32_t i = 0; i < set->leg_count; i++)
 		if (set->leg_order[i] == leg)
