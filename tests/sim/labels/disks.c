@@ -344,8 +344,12 @@ static void erase(struct mirror *mirror, uint32_t disk)
 	memset(area->bytes, 0, AREA_BYTES);
 	area->label = (struct label){0};
 	area->has_signature = false;
-	if (!mirror->logs[disk])
+	if (!mirror->logs[disk]) {
 		mirror->logs[disk] = disk_new(mirror->world, mirror, 0);
+		/* A leg may have smaller sectors than the others. */
+		if (disk % 2)
+			mirror->logs[disk]->block_bytes = 512;
+	}
 	disk_erase(mirror->logs[disk]);
 }
 

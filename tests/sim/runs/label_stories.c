@@ -365,6 +365,19 @@ static void tell_all_nodes_are_reinstalled(struct world *world)
 	run_converge(world);
 }
 
+/* The header of the second leg's log would tell as well. */
+static void tell_only_labels_know_newest_leg(struct world *world)
+{
+	story_start_fenced(world);
+	leave_only_stale_leg(world);
+	faults_mend_disks(world);
+	for (uint32_t id = 1; id <= NODES; id++)
+		mirror_of(world)->logs[1]->bad[id] = true;
+	start_reinstalled(world);
+	story_expect_writes(world);
+	run_converge(world);
+}
+
 /* Two nodes that count as live while they resume would wait for each other. */
 static void expect_first_is_not_awaited(void *world, const struct engine_log_status *log)
 {
@@ -1009,7 +1022,8 @@ const struct story label_stories[] = {
 	STORY_WITH(majority_has_missed_change, "where one node can be quorate, two prove nothing",
 		   NODES, LOG_TYPE_DISK, labelled_with_quorum_device),
 	STORY(witness_has_not_saved_change, "nor does a node whose /var was full"),
-	STORY(all_nodes_are_reinstalled, "the labels alone tell which leg is the newest"),
+	STORY(all_nodes_are_reinstalled, "the disks alone tell which leg is the newest"),
+	STORY(only_labels_know_newest_leg, "also if the log on that one cannot be read"),
 	STORY_WITH(reinstalled_node_waits_in_change, "up --force also continues a suspended mirror",
 		   2, LOG_TYPE_DISK, labelled_with_quorum_device),
 	STORY_WITH(reconnect_waits_for_anchor, "so killing clogd and its standby loses no write",

@@ -504,7 +504,9 @@ static struct disk_access *new_access(struct disk *disk, struct daemon *daemon,
 
 	if (job->kind == DISK_OPEN)
 		return access;
-	check_job(disk, job);
+	/* The geometry of a disk that is gone is not known. */
+	if (reaches_log(access))
+		check_job(disk, job);
 	access->data = job->kind == DISK_WRITE
 			       ? arena_copy(&disk->world->arena, job->data, job->length_bytes)
 			       : arena_new(&disk->world->arena, job->length_bytes);
@@ -518,7 +520,7 @@ static void start_write(struct disk_access *access, const struct disk_job *job, 
 	access->daemon->disk_writes++;
 	access->disk->writes_of[access->node->id]++;
 	access->disk->writers[access->node->id] = access->daemon;
-	access->blocks_left = job->length_bytes / access->disk->block_bytes;
+	access->blocks_left = (job->length_bytes - 1) / access->disk->block_bytes + 1;
 	if (!access->disk->writes++)
 		access->disk->writing_since_us = world->clock.now_us;
 	for (uint64_t at = 0; at < job->length_bytes; at += access->disk->block_bytes)
