@@ -53,7 +53,7 @@ class Sites:
 
     def configuration(self, with_mirror: bool = True) -> str:
         names = [node.name for node in self.lab.nodes]
-        # The default of return-after lets GFS2 mount before a resync begins: see "Mounting GFS2 fails" in docs/troubleshooting.md.
+        # The default of return-after lets GFS2 mount before a resync: see "Mounting GFS2 fails" in docs/troubleshooting.md.
         resources = (pacemaker.fence_device(self.fencing.directory, names)
                      + pacemaker.clone("clogd", "clogd", {}, round(limit(MONITOR_S)))
                      + pacemaker.foreign_clone("dlm", "pacemaker", "controld", {}))
