@@ -125,6 +125,12 @@ static const char *state_reason(const struct engine *engine, const char *uuid,
 		return log && locallog_refused_table(log)
 			       ? refusal_reason(engine, log->uuid, locallog_refused_table(log))
 			       : "";
+	if (strcmp(name, "failed") == 0 && legs_have_log(engine, uuid))
+		return legs_are_handled(engine, uuid)
+			       ? "the log cannot be written to all legs; clogd is taking the "
+				 "failed one out of use"
+			       : "the log cannot be written to all legs; repair the disk, or set "
+				 "'replace-legs = on'";
 	if (strcmp(name, "failed") == 0)
 		return legs_are_handled(engine, uuid)
 			       ? "the log device cannot be written; clogd is moving the log to "
@@ -355,6 +361,8 @@ static void describe_legs(const struct engine *engine, struct lists *lists,
 		(void)snprintf(
 			lists->legs_reason, sizeof(lists->legs_reason), "%s",
 			copying ? "a leg is incomplete, and being resynced"
+			: status->log_on_legs
+				? "the log could not be kept on the legs, and is in memory"
 				: "the log device failed: the daemons keep the log in memory, "
 				  "and use the device again when it works");
 	status->reason = lists->legs_reason;

@@ -328,7 +328,7 @@ static bool start_round(struct engine *engine, struct locallog *log, const struc
 	disk->write_at_ms = UINT64_MAX;
 	disk->round_failed = disk->round_again = false;
 	disk->round_spares_header = disk->header_is_last;
-	disk->round_only_cleans = logdisk_is_settled(log, UINT64_MAX - 1);
+	disk->round_only_cleans = logdisk_is_settled(log, replica_position(engine->replica));
 	if (!logareas_are_open(log->active)) {
 		open_device(engine, log);
 	} else if (!logdisk_backup_read(engine, log, state)) {

@@ -50,6 +50,17 @@ static const char *state_of(const struct label_disk *disk, const struct label_re
 	return label_disk_is_clone(disk) ? "clone" : states[label_judge(newest, &disk->label)];
 }
 
+static bool has_log(const struct label_record *newest, const struct label *label)
+{
+	const char *log = newest->members[LEGS_LOG_PLACE].id;
+	enum label_state state = label_judge(newest, label);
+
+	if (newest->entry.layout.log_in_memory)
+		return false;
+	return label_is_stand_in(log) ? state == LABEL_COMPLETE || state == LABEL_SYNCING
+				      : label_is_log_of(log, label->header.id);
+}
+
 static struct json_object *describe_disk(const struct label_disk *disk,
 					 const struct label_record *newest)
 {
@@ -72,12 +83,7 @@ static struct json_object *describe_disk(const struct label_disk *disk,
 	add_number(object, "leg", (uint64_t)leg);
 	add_flag(object, "newest",
 		 label_judge(newest, &disk->label) == LABEL_COMPLETE && !label_disk_is_clone(disk));
-	add_flag(object, "has_log",
-		 (label_is_stand_in(newest->members[LEGS_LOG_PLACE].id)
-			  ? label_judge(newest, &disk->label) == LABEL_COMPLETE ||
-				    label_judge(newest, &disk->label) == LABEL_SYNCING
-			  : label_is_log_of(newest->members[LEGS_LOG_PLACE].id, header->id)) &&
-			 !newest->entry.layout.log_in_memory);
+	add_flag(object, "has_log", has_log(newest, &disk->label));
 	add_number(object, "generation", disk->label.record.generation);
 	add_number(object, "epoch", disk->label.record.entry.epoch);
 	add_number(object, "created", header->created_s);

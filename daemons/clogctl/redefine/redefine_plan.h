@@ -12,8 +12,8 @@
 struct redefine_plan {
 	uint64_t reserved_sectors; /* of the shape's size: users do not see them */
 	struct redefinition redefinition;
-	const char *paths
-		[DISK_PLACES]; /* of the new disks, by their places; borrowed. A new log without one goes to the legs */
+	/* Of the new disks, by their places; borrowed. A new log without a path goes to the legs. */
+	const char *paths[DISK_PLACES];
 	struct mirror_switches switches;
 	/* With labels. */
 	const char *
