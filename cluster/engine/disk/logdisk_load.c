@@ -416,7 +416,7 @@ enum load_step logdisk_load_piece(struct engine *engine, const struct disk_finis
 	/* As the kernel does: a log that cannot be read says nothing, so nothing is in sync. */
 	node_report(engine, REPORT_ERROR,
 		    "%s: cannot read log device %s: %s; treating all regions as out of sync",
-		    node_log_name(log->uuid), log->active->args.device,
+		    node_log_name(log->uuid), instance_device_name(log->active),
 		    strerror(-disk->load_error));
 	regionset_clear(disk->loaded.unsynced);
 	disk->loaded.valid_count = 0;

@@ -58,7 +58,8 @@ void logdisk_recheck_loaded(struct engine *engine, struct locallog *log)
 	if (error < 0)
 		node_report(engine, REPORT_ERROR,
 			    "%s: cannot read log device %s after the log writer died: %s",
-			    node_log_name(log->uuid), log->active->args.device, strerror(-error));
+			    node_log_name(log->uuid), instance_device_name(log->active),
+			    strerror(-error));
 	if (error < 0 || !state) {
 		log->disk->recheck = RECHECK_NONE;
 		return;

@@ -199,6 +199,11 @@ static bool same_request(const struct ulog_request *one, const struct ulog_reque
 		       0;
 }
 
+const char *instance_device_name(const struct instance *instance)
+{
+	return instance->is_on_legs ? "on the legs" : instance->args.device;
+}
+
 struct regionlog_attach instance_shape(const struct instance *instance)
 {
 	return (struct regionlog_attach){

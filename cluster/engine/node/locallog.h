@@ -291,6 +291,8 @@ bool instance_is_ending(const struct instance *instance);
 /* Its kernel knew an earlier daemon, and its RESUME has not come to an end here. */
 bool instance_is_reconnecting(const struct instance *instance);
 void instance_free(struct instance *instance); /* it is in no list any more */
+/* For messages, after the words "log device". A stand-in would mean nothing to the reader. */
+const char *instance_device_name(const struct instance *instance);
 /* As an ATTACH or a REJOIN describes its log. */
 struct regionlog_attach instance_shape(const struct instance *instance);
 struct pending *pending_add(struct engine *engine, struct locallog *log,

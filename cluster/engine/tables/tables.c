@@ -396,7 +396,7 @@ static void take_device(struct engine *engine, struct locallog *log, struct inst
 		snprintf(reason, sizeof(reason),
 			 "log device %s is too small: %" PRIu64 " regions need %" PRIu64
 			 " bytes, it has %" PRIu64,
-			 instance->args.device, instance->args.region_count,
+			 instance_device_name(instance), instance->args.region_count,
 			 disklog_size_bytes(instance->args.region_count, instance->block_bytes),
 			 instance->size_bytes);
 		reject_device(engine, log, instance, -EINVAL, reason);
@@ -416,7 +416,7 @@ static void take_header(struct engine *engine, struct locallog *log, struct inst
 	if (disklog_header_kind(&header) == DISKLOG_UNSUPPORTED) {
 		snprintf(reason, sizeof(reason),
 			 "log device %s has a mirror log of version %" PRIu32 ", not 2",
-			 instance->args.device, header.version);
+			 instance_device_name(instance), header.version);
 		reject_device(engine, log, instance, -EINVAL, reason);
 		return;
 	}
@@ -439,8 +439,8 @@ void tables_opened(struct engine *engine, const struct disk_finished *job)
 	char reason[LOGARGS_DEVICE_SIZE + 80];
 
 	if (result->result < 0) {
-		snprintf(reason, sizeof(reason), "log device %s: %s", instance->args.device,
-			 strerror((int)-result->result));
+		snprintf(reason, sizeof(reason), "log device %s: %s",
+			 instance_device_name(instance), strerror((int)-result->result));
 		if (may_go_on_without_device(engine, log, instance))
 			go_on_without_device(engine, log, instance, reason);
 		else
