@@ -217,6 +217,39 @@ static void a_node_that_is_cut_off_tells_what_it_has_copied_meanwhile(void **sta
 	harness_end(harness);
 }
 
+/* That copy may still put old data over a write, so no other copy of the region may count before it has ended. */
+static void a_copy_from_before_a_partition_keeps_its_region_marked(void **state)
+{
+	struct harness *harness = harness_new_active(4, LUID, DISK);
+	const uint64_t region = 7;
+
+	(void)state;
+	/* Node 3 retains the region, and so has a reason to let it go. */
+	harness_mark_flush(harness, 3, LUID, region);
+	harness_clear(harness, 3, LUID, region);
+	harness_mark_flush(harness, 2, LUID, region);
+	harness_node_down(harness, 2);
+	harness_run(harness);
+	assert_int_equal(harness_get_work(harness, 3, LUID), region);
+	assert_int_equal(harness_log(harness, 3).retained, 1);
+	harness_cut_off(harness, 3);
+	harness_advance(harness, 500);
+	harness_heal(harness);
+	harness_advance(harness, 500);
+	harness_ask_region(harness, 1, ULOG_IS_REMOTE_RECOVERING, LUID, region);
+	harness_advance(harness, 3000);
+	harness_recover(harness, 1, LUID);
+	harness_advance(harness, 500);
+	assert_int_equal(harness_log(harness, 1).in_sync, 127);
+	harness_set_sync(harness, 3, LUID, region, true);
+	harness_clear(harness, 3, LUID, region);
+	harness_advance(harness, 3000);
+	harness_recover(harness, 1, LUID);
+	harness_advance(harness, 500);
+	assert_int_equal(harness_log(harness, 1).in_sync, 128);
+	harness_end(harness);
+}
+
 static void a_lost_connection_freezes_until_the_group_is_joined_again(void **state)
 {
 	struct harness *harness = harness_new_active(2, LUID, DISK);
@@ -862,6 +895,7 @@ int main(void)
 		cmocka_unit_test(a_node_whose_daemon_has_spoken_is_not_taken_for_dead),
 		cmocka_unit_test(a_writer_that_was_cut_off_alone_writes_the_log_again),
 		cmocka_unit_test(a_node_that_is_cut_off_tells_what_it_has_copied_meanwhile),
+		cmocka_unit_test(a_copy_from_before_a_partition_keeps_its_region_marked),
 		cmocka_unit_test(a_lost_connection_freezes_until_the_group_is_joined_again),
 		cmocka_unit_test(what_the_dead_half_wrote_is_out_of_sync_on_the_other),
 		cmocka_unit_test(what_the_dead_half_copied_under_a_writer_is_out_of_sync),

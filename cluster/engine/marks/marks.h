@@ -31,7 +31,7 @@ void marks_stop_settling(struct locallog *log);
  * wait for that now.
  */
 void marks_sent_again(struct locallog *log, const struct regionset *marked, uint64_t ticket);
-/* An earlier daemon had marked these regions, and the kernel may hold them still. */
+/* The kernel may be writing these regions under no mark that it has asked this daemon for. They stay marked until it clears them. */
 void marks_inherit(struct locallog *log, const struct regionset *regions);
 
 /*

@@ -40,7 +40,7 @@ struct marks {
 	struct unflushed unflushed;
 	struct regionset *leaving;
 	uint64_t leave_again_ms; /* when the next of them are given back */
-	/* Claimed by an earlier daemon. The kernel may hold them, and has not said so yet. */
+	/* Claimed by an earlier daemon, or for a copy from before a partition. The kernel may hold them, and has not said so yet. */
 	struct regionset *inherited;
 
 	struct regionset *staged; /* to be marked with this request; empty between requests */

@@ -72,7 +72,12 @@ void recovery_inherit(struct locallog *log, const struct regionset *regions)
 
 void recovery_rejoin(struct engine *engine, struct locallog *log)
 {
-	marks_inherit(log, log->recovery->inherited);
+	struct regionset *copying = regionset_new();
+
+	/* The kernel goes on with its copy. Until that has ended, only this mark keeps the region from counting as in sync. */
+	recovery_collect_copying(log, copying);
+	marks_inherit(log, copying);
+	regionset_free(copying);
 	log->recovery->work_asked = false;
 	regionset_clear(log->recovery->want_sent);
 	/* A report that was sent before the cut may be ordered yet. All that is left goes back, so none of it is copied twice. */
