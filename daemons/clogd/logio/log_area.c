@@ -44,7 +44,7 @@ static int read_table(const char *id, struct table_answer *answer)
 
 int log_area_find(const char *id, struct log_area_place *place)
 {
-	struct table_answer answer;
+	struct table_answer answer = {0};
 	uint64_t data_sectors;
 	int error = read_table(id, &answer);
 
