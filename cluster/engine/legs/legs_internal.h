@@ -150,6 +150,8 @@ void legs_report_dropped(struct engine *engine, const struct legs_watch *watch, 
 /* --- legs_log_areas.c --- */
 /* An older version has put the log into the log area of one leg. */
 bool legs_have_log_on_one(const struct engine *engine, const char *uuid);
+/* The same, and all nodes could put it on all legs. */
+bool legs_may_spread_log(const struct engine *engine, const char *uuid);
 /* Returns a view of this node with what its log areas add: legs that fail, and the log device if no leg is left for the log. */
 uint16_t legs_judge_log_areas(const struct engine *engine, const char *uuid, uint16_t failing);
 

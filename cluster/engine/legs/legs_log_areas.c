@@ -78,6 +78,12 @@ bool legs_have_log_on_one(const struct engine *engine, const char *uuid)
 	       !legs_have_log(engine, uuid);
 }
 
+bool legs_may_spread_log(const struct engine *engine, const char *uuid)
+{
+	return legs_have_log_on_one(engine, uuid) && legs_can_have_logs(engine) &&
+	       legs_can_agree(engine);
+}
+
 /* The last complete leg has to stay, so the log has to do without it. */
 static uint16_t find_unwritable(const struct engine *engine, const char *uuid,
 				const struct legs_entry *entry)

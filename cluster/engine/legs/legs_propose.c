@@ -143,8 +143,7 @@ bool legs_should_spread_log(const struct engine *engine, const char *uuid)
 	const struct regionlog *state = replica_find(engine->replica, uuid);
 	const struct mirror_record *record = legs_find_record(engine, uuid);
 
-	if (!state || !record || !legs_have_log_on_one(engine, uuid) ||
-	    !legs_can_have_logs(engine) || !legs_can_agree(engine))
+	if (!state || !record || !legs_may_spread_log(engine, uuid))
 		return false;
 	return record->entry.layout.log_in_memory ||
 	       (legs_is_in_sync(state) && !record->entry.returning &&
