@@ -19,7 +19,8 @@ NEEDS = {"nodes": 3, "disks": dict.fromkeys(THREE, "131M"), "modules": ("dm_zero
          "timeout": 240}
 REGION = MB // 2
 BUSY_FROM, BUSY_BYTES = 64 * MB, 24 * MB
-FEW = (BUSY_BYTES + 16 * MB) // REGION      # with what the nodes write otherwise, of 255
+MARKED_AROUND = 64 * MB                     # random writes may have that much marked: see mark-ahead in clogd.conf(5)
+FEW = (MARKED_AROUND + 8 * MB) // REGION    # with what the nodes write otherwise, of 255
 BITMAP = MB + LOG_OFFSET + 1024
 RELEASE = RELEASES[-1]
 
@@ -47,10 +48,10 @@ def lose_power(lab: Lab, legs: Sequence[str]) -> None:
     boot(lab, legs)
 
 
-def boot(lab: Lab, legs: Sequence[str], nodes: Sequence[Node] | None = None) -> None:
+def boot(lab: Lab, legs: Sequence[str], nodes: Sequence[Node] | None = None, options: str = SOON) -> None:
     lab.boot()
     connect_all(lab, legs, nodes)
-    lab.each(lambda node: start_daemon(node, lasting_state, SOON), nodes)
+    lab.each(lambda node: start_daemon(node, lasting_state, options), nodes)
 
 
 def assert_equal(mirror: LabelledMirror, legs: Sequence[str] = LEGS) -> None:
@@ -214,7 +215,7 @@ def older_daemon_never_resyncs_too_little(lab: Lab, how: str) -> None:
     lab.power_off()
     make_differ()
     use_version(lab, TODAY)
-    boot(lab, LEGS)
+    boot(lab, LEGS, options=SOON + (" --resync-limit 1M" if how == "starts" else ""))    # the log waits for the end of that resync
     mirror.up()
     wait_until(lambda: has_log_on_legs(mirror), "the log is on all legs again", 90)
     mirror.wait_complete()

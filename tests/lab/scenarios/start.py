@@ -412,8 +412,8 @@ def lose_node_2_in_a_change(mirror: ClusterMirror, fail_leg: Callable[[], object
     fail_leg()
     writer = node.start(f"dd if={mirror.path} of={mirror.path} bs=4k count=1 iflag=direct oflag=direct")
     device = f"{mirror.name}-clogd-write" if mirror.is_always_split else mirror.name
-    # Under the lock: a mere reload suspends it too, and the kernel shows a suspend before clogd has heard of its end.
-    wait_until(lambda: "SUSPENDED" in node.run(f"{table_lock(mirror.name)} dmsetup info {device}").out, "the change has begun")
+    # Under its lock: a mere reload suspends it too, and the kernel shows a suspend before clogd has heard of its end.
+    wait_until(lambda: "SUSPENDED" in node.run(f"{table_lock(device)} dmsetup info {device}").out, "the change has begun")
     node.kill_clogd()
     lab[2].power_off()
     lab.wait_quorate([1])
