@@ -108,14 +108,11 @@ uint16_t legs_judge_log_areas(const struct engine *engine, const char *uuid, uin
 {
 	const struct legs_entry entry = find_entry(engine, uuid);
 	uint16_t in_use = legs_places_in_use(&entry.layout);
-	uint16_t labelled = 0;
+	uint16_t labelled = label_labelled_legs(find_disks(engine, uuid));
 
 	if (!legs_have_log(engine, uuid))
 		return failing;
 	failing = (failing & (uint16_t)~LEGS_LOG_BIT) | find_unwritable(engine, uuid, &entry);
-	for (uint8_t place = 0; place < LEGS_MAX; place++)
-		if (label_is_id(disk_set_id_at(find_disks(engine, uuid), place, LABEL_ID_PREFIX)))
-			labelled |= PLACE_BIT(place);
 	/* Only legs without a label work, and these have no room for it. */
 	if (in_use & ~failing && !(in_use & labelled & ~failing))
 		failing |= LEGS_LOG_BIT;

@@ -3,6 +3,7 @@
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/legs/legs_internal.h"
 #include "cluster/engine/node/node.h"
+#include "cluster/state/label/label.h"
 #include "cluster/state/record/redefine.h"
 #include "common/disklog.h"
 
@@ -93,11 +94,17 @@ uint64_t legs_header_epoch(const char *uuid, const uint8_t *block)
 										      : 0;
 }
 
-static bool has_only_dropped(const struct legs_entry *before, const struct legs_entry *after)
+/* A start also drops a leg that another program has overwritten. Only its label shows that again when it returns. */
+static bool has_only_dropped_labelled(const struct legs_entry *before,
+				      const struct mirror_record *record)
 {
+	const struct legs_entry *after = &record->entry;
+	uint16_t former = legs_places_in_use(&before->layout);
+	uint16_t present = legs_places_in_use(&after->layout);
+
 	return after->epoch == before->epoch + 1 && after->configured_id == before->configured_id &&
-	       after->layout.count < before->layout.count &&
-	       !(legs_places_in_use(&after->layout) & ~legs_places_in_use(&before->layout));
+	       present != former && !(present & ~former) &&
+	       !(former & ~present & ~label_labelled_legs(&record->disks));
 }
 
 uint64_t legs_epoch_if_current(const struct engine *engine, const char *uuid, const uint8_t *block)
@@ -119,7 +126,7 @@ uint64_t legs_epoch_if_current(const struct engine *engine, const char *uuid, co
 	}
 	if (entry.epoch == ours->epoch && entry.layout.devices_id == ours->layout.devices_id)
 		return ours->epoch;
-	return has_only_dropped(&entry, ours) ? ours->epoch : 0;
+	return has_only_dropped_labelled(&entry, record) ? ours->epoch : 0;
 }
 
 static void learn(struct engine *engine, const char *uuid, const struct merge_input *theirs)

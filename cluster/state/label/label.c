@@ -45,6 +45,16 @@ bool label_is_stand_in(const char *id)
 	       strncmp(id, STAND_IN_PREFIX, strlen(STAND_IN_PREFIX)) == 0;
 }
 
+uint16_t label_labelled_legs(const struct disk_set *set)
+{
+	uint16_t places = 0;
+
+	for (uint8_t place = 0; place < LEGS_MAX; place++)
+		if (label_is_id(disk_set_id_at(set, place, LABEL_ID_PREFIX)))
+			places |= PLACE_BIT(place);
+	return places;
+}
+
 bool label_has_log_on_legs(const struct disk_set *disks)
 {
 	return label_is_stand_in(disk_set_id_at(disks, LEGS_LOG_PLACE, LABEL_ID_PREFIX));

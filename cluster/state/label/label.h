@@ -116,6 +116,8 @@ bool label_is_on_disks(const struct disk_set *disks);
 void label_make_stand_in(const char *uuid, char id[DISK_ID_SIZE]);
 bool label_is_stand_in(const char *id);
 bool label_has_log_on_legs(const struct disk_set *disks);
+/* The legs that have a label, as PLACE_BIT(). */
+uint16_t label_labelled_legs(const struct disk_set *set);
 /* Whether `id` is the identity of the log area on the disk `disk_id`, where an older version has put the whole log. */
 bool label_is_log_of(const char *id, const char *disk_id);
 

@@ -170,7 +170,7 @@ def pacemaker_runs_a_labelled_mirror(lab: Lab) -> None:
         lab.note(text.split("  counters since")[0])
         assert re.search(rf"leg 1 +{node.device('leg0')} +in use", text), text
         assert re.search(r"leg 2 +/dev/mapper/failing +not in use", text), text
-        assert re.search(rf"log device +{node.device('leg0')} ", text), text
+        assert re.search(r"log +on the legs", text), text
         assert not fencing.asked, fencing.asked
         pacemaker.end_pacemaker(managers, CLUSTER_S)
 

@@ -309,6 +309,22 @@ static void tell_log_spreads(struct world *world)
 	run_converge(world);
 }
 
+/* Nothing would show that another program has written to it meanwhile. */
+static void tell_start_without_bare_leg(struct world *world)
+{
+	uint64_t copies;
+
+	start(world);
+	copies = count_copies(world);
+	story_power_off_all(world);
+	san_vanish(&mirror_of(world)->san, world->all_nodes, 0);
+	world_start(world);
+	story_expect_writes(world);
+	make_whole(world);
+	story_expect(world, count_copies(world) - copies >= REGIONS, "it gets a full copy");
+	run_converge(world);
+}
+
 static void labelled(struct settings *settings)
 {
 	story_recommended(settings);
@@ -322,6 +338,12 @@ static void with_three_legs(struct settings *settings)
 {
 	labelled(settings);
 	settings->mirrors[0].leg_count = 3;
+}
+
+static void with_bare_leg(struct settings *settings)
+{
+	labelled(settings);
+	settings->origin = ORIGIN_KEPT_DATA;
 }
 
 static void with_late_writes(struct settings *settings)
@@ -342,6 +364,7 @@ const struct story log_stories[] = {
 	STORY(site_is_lost, "the dead node's slot is read from the other leg", labelled),
 	STORY(site_is_lost_and_power_fails, "at any moment of the change", labelled),
 	STORY(start_without_either_leg, "the other one tells what it lacks", labelled),
+	STORY(start_without_bare_leg, "unless it has no label", with_bare_leg),
 	STORY(third_leg_misses_power_failure, "so do two others", with_three_legs),
 	STORY(blank_leg_misses_power_failure, "unless it lacks everything", with_three_legs),
 	STORY(log_area_fails, "that is a failure of its leg", labelled),
