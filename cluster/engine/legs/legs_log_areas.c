@@ -80,8 +80,12 @@ bool legs_have_log_on_one(const struct engine *engine, const char *uuid)
 
 bool legs_may_spread_log(const struct engine *engine, const char *uuid)
 {
-	return legs_have_log_on_one(engine, uuid) && legs_can_have_logs(engine) &&
-	       legs_can_agree(engine);
+	const struct disk_set *disks = find_disks(engine, uuid);
+	uint16_t legs = (uint16_t)(PLACE_BIT(disks->shape.count - disks->shape.spares) - 1);
+
+	/* If only a spare has a label, the log stays there. */
+	return legs_have_log_on_one(engine, uuid) && label_labelled_legs(disks) & legs &&
+	       legs_can_have_logs(engine) && legs_can_agree(engine);
 }
 
 /* The last complete leg has to stay, so the log has to do without it. */

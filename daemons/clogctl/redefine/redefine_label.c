@@ -38,18 +38,25 @@ bool redefine_label_keep_log(const struct defined_mirror *mirror, struct redefin
 {
 	const char *log = disk_set_id_at(&mirror->set, LEGS_LOG_PLACE, LABEL_ID_PREFIX);
 	struct redefinition *redefinition = &plan->redefinition;
-	bool has_room = LEGS_PLACES(redefinition_new_places(redefinition));
+	uint16_t labelled = label_labelled_legs(&mirror->set);
+	bool needs_room =
+		label_is_stand_in(log) || (redefinition_new_places(redefinition) & LEGS_LOG_BIT &&
+					   !plan->paths[LEGS_LOG_PLACE]);
 
-	for (uint8_t place = 0; place < mirror->shape.count; place++) {
-		const char *id = disk_set_id_at(&mirror->set, place, LABEL_ID_PREFIX);
-
-		if (memchr(redefinition->sources, place, DISK_PLACES))
-			has_room |= label_is_id(id);
-		else if (label_is_log_of(log, id))
+	for (uint8_t place = 0; place < mirror->shape.count; place++)
+		if (!memchr(redefinition->sources, place, DISK_PLACES) &&
+		    label_is_log_of(log, disk_set_id_at(&mirror->set, place, LABEL_ID_PREFIX))) {
 			redefinition->sources[LEGS_LOG_PLACE] = DISK_IS_NEW;
-	}
-	return has_room || !label_is_id(log) ||
-	       redefine_plan_refuse(plan, "no other disk of the mirror has a label, and so room "
+			needs_room = true;
+		}
+	/* A spare has no copy while it is not in use. */
+	for (uint8_t place = 0; place < redefinition->shape.count - redefinition->shape.spares;
+	     place++)
+		if (redefinition->sources[place] == DISK_IS_NEW ||
+		    labelled & PLACE_BIT(redefinition->sources[place]))
+			return true;
+	return !needs_room ||
+	       redefine_plan_refuse(plan, "no leg of the mirror would have a label, and so room "
 					  "for the log: add one first");
 }
 

@@ -678,6 +678,26 @@ def existing_data_gets_labels(lab: Lab) -> None:
     mirror.assert_equal_legs()
 
 
+@scenario(**NEEDS, timeout=200)
+def adopted_mirror_gives_up_its_log_device(lab: Lab) -> None:
+    """That takes a labelled leg, which then has to stay. A spare is not enough, because it has no copy of the log."""
+    begin(lab, (*LEGS, "other", "log"))
+    wait_well(ManagedMirror(lab, name="old", logdev="/dev/mapper/dlog").create())
+    mirror = LabelledMirror(lab, "old")
+    must(lab[1], "adopt", "old")
+    must(lab[1], "leg", "old", "add", "--spare", OTHER)
+    assert "room for the log" in refusal(lab[1], "leg", "old", "replace", "log", OTHER)
+    must(lab[1], "leg", "old", "remove", OTHER)
+    must(lab[1], "leg", "old", "add", "--force", OTHER)
+    wait_until(lambda: [leg["state"] for leg in mirror.status(lab[1])["legs"]] == ["in use"] * 3, "the new leg is complete")
+    assert "has its log on all legs now" in must(lab[1], "leg", "old", "replace", "log", OTHER).out
+    mirror.write(lab[2])
+    assert "room for the log" in refusal(lab[1], "leg", "old", "remove", OTHER)
+    status = mirror.status(lab[1])
+    assert status["log_device"]["on_legs"] and not status["degraded"], status
+    lab.each(mirror.verify)
+
+
 @scenario(tags=("san", "labelled"), nodes=3, disks={"leg0": "16M", "leg1": "16M"}, modules=("dm_zero",), timeout=300,
           san=San(arrays=(("leg0",), ("leg1",)), paths=2, large_sectors=LEGS))
 def san_labelled_mirror(lab: Lab) -> None:

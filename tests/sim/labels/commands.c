@@ -301,7 +301,7 @@ static void take_out(struct definition *next, const struct legs_entry *entry, ui
 	memmove(&next->disks[place], &next->disks[place + 1], next->count-- - place);
 }
 
-/* SAN_NONE: no disk has a log area. */
+/* SAN_NONE: no leg has a log area. */
 static void keep_log(struct definition *next)
 {
 	const struct san *san = &process_current()->mirror->san;
@@ -311,7 +311,7 @@ static void keep_log(struct definition *next)
 	    (*log != SAN_STAND_IN && definition_place_of(next, *log - SAN_LOG) >= 0))
 		return;
 	*log = SAN_NONE;
-	for (uint8_t place = 0; place < next->count; place++)
+	for (uint8_t place = 0; place < next->count - next->spares; place++)
 		if (san_is_member(san, next->disks[place]))
 			*log = SAN_STAND_IN;
 }
