@@ -150,7 +150,9 @@ struct sector_range recovery_lost_sectors(const struct engine *engine, const str
 	const struct regionlog *state = locallog_state(engine, log);
 	struct sector_range lost = log->recovery->repair.lost;
 
-	if (!lost.count || !state || first_failed(state) != lost.first / state->region_size_sectors)
+	/* After a partition the state may have no region size, until a node attaches to it. */
+	if (!lost.count || !state || !state->region_size_sectors ||
+	    first_failed(state) != lost.first / state->region_size_sectors)
 		return (struct sector_range){0};
 	return lost;
 }
