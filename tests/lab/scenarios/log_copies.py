@@ -215,7 +215,7 @@ def older_daemon_never_resyncs_too_little(lab: Lab, how: str) -> None:
     lab.power_off()
     make_differ()
     use_version(lab, TODAY)
-    boot(lab, LEGS, options=SOON + (" --resync-limit 1M" if how == "starts" else ""))    # the log waits for the end of that resync
+    boot(lab, LEGS, options=SOON + (" --resync-limit 1M" if how == "starts" else ""))    # the log waits for that resync
     mirror.up()
     wait_until(lambda: has_log_on_legs(mirror), "the log is on all legs again", 90)
     mirror.wait_complete()
