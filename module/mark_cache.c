@@ -354,6 +354,7 @@ void mark_cache_counted(struct mark_cache *cache, uint32_t ends, bool all, bool 
 
 void mark_cache_no_work(struct mark_cache *cache, uint32_t ends, uint64_t region)
 {
+	cache->lacks_hint = region == MARK_CACHE_ONLY_LEG;
 	if (region != MARK_CACHE_ONLY_LEG || ends != cache->ends || cache->has_failed)
 		return;
 	cache->is_on = true;
@@ -362,6 +363,8 @@ void mark_cache_no_work(struct mark_cache *cache, uint32_t ends, uint64_t region
 
 bool mark_cache_wants_count(struct mark_cache *cache, uint64_t now_ms)
 {
+	if (cache->lacks_hint)
+		return true;
 	if (cache->is_on || cache->has_failed || !cache->mirror_knows ||
 	    now_ms < cache->count_again_ms)
 		return false;

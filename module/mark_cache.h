@@ -81,6 +81,8 @@ struct mark_cache {
 	/* The kernel was told that all regions are in sync, or that there is one leg: marks are kept. */
 	bool is_on;
 	bool has_one_leg; /* then the mirror is not told "all", and need not ask the daemon for that */
+	/* The log below has just asked for work although one leg is left. The next count ends that, and spares writes a question. */
+	bool lacks_hint;
 	bool has_failed;   /* a leg or the log: nothing is kept until the next table */
 	bool mirror_knows; /* that all is in sync; it asks no more, unless a leg fails */
 	uint32_t ends;     /* how often mark_cache_end() was called */

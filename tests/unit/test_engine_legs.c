@@ -437,6 +437,26 @@ static void all_nodes_go_on_without_a_leg_that_fails(void **state)
 		}
 }
 
+/* The kernel takes more than all for its hint, and does not ask before its next write. Told "all", it would read either leg. */
+static void the_only_leg_gets_its_hint_with_the_first_count(void **state)
+{
+	const struct ulog_reply *reply;
+	struct engine_log_status status;
+	uint64_t luid;
+
+	(void)state;
+	start(DISK);
+	fail_leg(1, 1);
+	luid = lab.machines[2].luid;
+	harness_ask(lab.harness, 2, ULOG_GET_RESYNC_WORK, luid);
+	reply = harness_ask(lab.harness, 2, ULOG_GET_SYNC_COUNT, luid);
+	assert_true(harness_status(lab.harness, 2, &status));
+	assert_int_equal(harness_value(reply, 0), status.regions + 1);
+	reply = harness_ask(lab.harness, 2, ULOG_GET_SYNC_COUNT, luid);
+	assert_int_equal(harness_value(reply, 0), status.regions - 1);
+	finish();
+}
+
 /* The module then clears no region that is written all the time, and each look at the legs asks for the count. */
 static void marks_may_be_kept_beside_the_only_leg(void **state)
 {
@@ -3589,6 +3609,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(all_nodes_go_on_without_a_leg_that_fails),
 		cmocka_unit_test(marks_may_be_kept_beside_the_only_leg),
+		cmocka_unit_test(the_only_leg_gets_its_hint_with_the_first_count),
 		cmocka_unit_test(a_reload_above_the_devices_of_clogd_is_not_called_a_mistake),
 		cmocka_unit_test(a_spare_is_used_when_all_nodes_have_it),
 		cmocka_unit_test(only_what_it_missed_is_copied_to_a_leg_that_returns),

@@ -242,6 +242,9 @@ static void marks_are_kept_beside_the_only_leg_until_a_suspend(void **state)
 	mark_cache_no_work(&cache, cache.ends - 1, ULOG_ONLY_LEG);
 	assert_false(cache.is_on);
 	mark_cache_no_work(&cache, cache.ends, ULOG_ONLY_LEG);
+	assert_true(mark_cache_wants_count(&cache, 1000));
+	mark_cache_no_work(&cache, cache.ends, 0);
+	assert_false(mark_cache_wants_count(&cache, 1000));
 	assert_false(write_region(7, 1000));
 	assert_true(write_region(7, 1001));
 	assert_true(cache.has_one_leg);

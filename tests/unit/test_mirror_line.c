@@ -171,6 +171,7 @@ static void a_status_counts_the_regions_in_sync(void **state)
 	(void)state;
 	assert_true(mirror_line_is_resyncing("2 8:1 8:2 34/128 1 RA 1 clustered-core"));
 	assert_false(mirror_line_is_resyncing("2 8:1 8:2 128/128 1 RA 1 clustered-core"));
+	assert_true(mirror_line_is_resyncing("2 8:1 8:2 129/128 1 RA 1 clustered-core"));
 	assert_false(mirror_line_is_resyncing(""));
 }
 

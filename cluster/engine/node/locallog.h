@@ -114,7 +114,8 @@ struct instance {
 	bool writes_beside_resync;
 	bool leaves_resync; /* it was told that all is in sync while other nodes still copy (recovery_last.c) */
 	bool may_not_ask; /* it was told ULOG_ASK_NO_MORE, which holds until its suspend */
-	bool wants_work;  /* it asked for a region to copy, and there was none */
+	bool lacks_hint; /* it has one leg, and has asked for work: its own hint is below `hint` (recovery_give_hint()) */
+	bool wants_work; /* it asked for a region to copy, and there was none */
 	/* It was told that no node copies these. IN_SYNC must answer 1 for them until their writes are marked. */
 	struct regionset *told_clear;
 

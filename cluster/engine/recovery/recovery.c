@@ -102,6 +102,7 @@ void recovery_suspended(struct instance *instance)
 	instance->hint = 0;
 	regionset_clear(instance->told_clear);
 	instance->writes_beside_resync = instance->leaves_resync = instance->may_not_ask = false;
+	instance->lacks_hint = false;
 }
 
 void recovery_resumed(struct instance *instance, bool reconnects)
@@ -219,7 +220,18 @@ static void tell_only_leg(struct engine *engine, struct instance *instance,
 {
 	instance->hint = instance->args.region_count;
 	instance->hint_in_doubt = false;
+	instance->lacks_hint = true;
 	reply_pair(engine, request, 0, ULOG_ONLY_LEG);
+}
+
+bool recovery_give_hint(struct engine *engine, struct instance *instance,
+			const struct ulog_request *request)
+{
+	if (!instance->lacks_hint)
+		return false;
+	instance->lacks_hint = false;
+	reply_u64(engine, request, instance->args.region_count + 1);
+	return true;
 }
 
 void recovery_get_work(struct engine *engine, struct locallog *log, struct instance *instance,

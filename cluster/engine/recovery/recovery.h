@@ -33,7 +33,15 @@ void recovery_hint_may_fall(struct locallog *log);
 void recovery_constructed(struct instance *instance, bool reconnects);
 void recovery_suspended(struct instance *instance);
 void recovery_resumed(struct instance *instance, bool reconnects);
-/* GET_SYNC_COUNT was answered. */
+/*
+ * May answer a GET_SYNC_COUNT of a table with one leg, and returns whether it has. Such a table must never hear "all". But without
+ * a hint its first write has to ask IS_REMOTE_RECOVERING, which the kernel does four times a second for all mirrors together. So it
+ * is told one region more than it has, once: the log raises its hint for "all or more" (dm-log-userspace-base.c), and the mirror
+ * acts only on exactly "all" (do_recovery() in dm-raid1.c).
+ */
+bool recovery_give_hint(struct engine *engine, struct instance *instance,
+			const struct ulog_request *request);
+/* GET_SYNC_COUNT was answered otherwise. */
 void recovery_told_count(struct instance *instance, uint64_t count);
 
 /* Its kernel may be copying a region now. */

@@ -285,7 +285,7 @@ bool mirror_line_is_resyncing(const char *status)
 	char *end;
 	unsigned long long in_sync = strtoull(skip_legs(status), &end, 10);
 
-	return *end == '/' && in_sync < strtoull(end + 1, NULL, 10);
+	return *end == '/' && in_sync != strtoull(end + 1, NULL, 10);
 }
 
 uint64_t mirror_line_reserved_sectors(const struct mirror_line *line)

@@ -62,7 +62,7 @@ int mirror_line_render(const struct mirror_line *line, uint32_t devices_id, bool
  */
 #define MIRROR_LETTERS_SIZE 32
 bool mirror_line_letters(const char *status, char letters[MIRROR_LETTERS_SIZE]);
-/* The status counts fewer regions in sync than the mirror has. */
+/* The status does not count exactly all regions as in sync. A mirror with one leg may show one more, once. */
 bool mirror_line_is_resyncing(const char *status);
 /* Those errors that the kernel repeats no write for until it has another table; not R, for it reads another leg then. */
 #define MIRROR_LETTERS_OF_WRITES "DFS"

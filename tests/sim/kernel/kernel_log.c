@@ -258,7 +258,7 @@ uint64_t kernel_log_get_sync_count(struct kernel_log *log, bool by_mirror)
 		return log->region_count - 1;
 	if (kernel_log_request(log, ULOG_GET_SYNC_COUNT, NULL, 0, false, &count, &size))
 		return 0;
-	if (count > log->region_count)
+	if (count > log->region_count + 1)
 		check_fail(log->kernel->world, "GET_SYNC_COUNT answers %llu of %llu",
 			   (unsigned long long)count, (unsigned long long)log->region_count);
 	if (count >= log->region_count)

@@ -70,6 +70,8 @@ void synccount_get(struct engine *engine, struct locallog *log, struct instance 
 	/* Its worker asks before it does anything else. */
 	bool is_first = !instance->errors.was_asked && !instance->reconnect;
 
+	if (recovery_give_hint(engine, instance, request))
+		return;
 	if (count == instance->args.region_count && is_too_late_for_all(instance)) {
 		/* Not for a mere status. After a reconnect, the module asks like one. */
 		instance->wants_table = log->counters[COUNTER_MARKS] > 0 &&
