@@ -124,7 +124,7 @@ static bool is_refused(const struct mapped_device *device)
 					    mapped_device_is_unjudged(device));
 }
 
-void mapped_device_resume(struct mapped_device *device, bool drop_first)
+struct mirror_set *mapped_device_begin_resume(struct mapped_device *device, bool drop_first)
 {
 	struct mirror_set *old = NULL;
 
@@ -158,9 +158,19 @@ void mapped_device_resume(struct mapped_device *device, bool drop_first)
 		device->suspended = false;
 		device->resumed_us = device->kernel->world->clock.now_us;
 	}
+	return old;
+}
+
+void mapped_device_end_resume(struct mapped_device *device, struct mirror_set *old)
+{
 	if (old)
 		mirror_set_destroy(old);
 	trace(device, "resumed");
+}
+
+void mapped_device_resume(struct mapped_device *device, bool drop_first)
+{
+	mapped_device_end_resume(device, mapped_device_begin_resume(device, drop_first));
 }
 
 void mapped_device_remove(struct mapped_device *device)

@@ -52,6 +52,9 @@ void mapped_device_clear(struct mapped_device *device);
 void mapped_device_suspend(struct mapped_device *device, bool noflush);
 /* Takes the loaded table, if any, into use. `drop_first`: the old one is destroyed before the new one resumes. */
 void mapped_device_resume(struct mapped_device *device, bool drop_first);
+/* The same in two halves. I/O goes on after the first, which returns the former table; the second may wait long for its DTR. */
+struct mirror_set *mapped_device_begin_resume(struct mapped_device *device, bool drop_first);
+void mapped_device_end_resume(struct mapped_device *device, struct mirror_set *old);
 void mapped_device_remove(struct mapped_device *device);
 /* Of a labelled mirror. The suspend waits for the I/O in the devices below, which stay as they are. */
 void mapped_device_suspend_top(struct mapped_device *device);

@@ -216,11 +216,12 @@ void admin_resume(struct mapped_device *device)
 	const struct node *node = device->kernel->node;
 	const struct daemon *daemon = node->daemon;
 	bool is_next = device->loaded && device->has_new_legs;
+	struct mirror_set *old = mapped_device_begin_resume(device, false);
 
-	mapped_device_resume(device, false);
 	if (is_next ? device->live->resumed != 0 || !daemon || !daemon->engine
 		    : is_changing_elsewhere(node, device))
 		device->live->excuses |= EXCUSE_BIT(RESUMED_DURING_CHANGE);
+	mapped_device_end_resume(device, old);
 }
 
 static void stay_suspended(struct command *command)
