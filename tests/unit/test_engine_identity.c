@@ -1048,6 +1048,37 @@ static void a_node_that_was_away_starts_alone_only_by_force(void **state)
 	assert_int_equal(start(harness, 2, TABLE), 0);
 }
 
+/* Node 1 may have given up a leg and the log device, and nobody is left who knows. */
+static void all_nodes_prove_nothing_if_a_reinstalled_one_may_have_run_alone(void **state)
+{
+	struct harness *harness = *state;
+	struct engine_start result;
+
+	survive_alone(harness);
+	power_fails(harness);
+	reinstall(1);
+	harness_node(harness, 1)->starts = 0;
+	boot(harness, 1, 2);
+	boot(harness, 3, 0);
+	result = ask_start(harness, 2, 0, false);
+	assert_int_equal(result.verdict, START_REFUSED);
+	assert_non_null(strstr(result.reason, "has not used the mirror alone"));
+	assert_int_equal(load(harness, 3, TABLE), -EBUSY);
+	assert_int_equal(ask_start(harness, 2, 0, true).verdict, START_READY);
+	assert_int_equal(start(harness, 3, TABLE), 0);
+}
+
+static void but_a_survivor_vouches_for_a_node_that_is_reinstalled_beside_it(void **state)
+{
+	struct harness *harness = *state;
+
+	survive_alone(harness);
+	reinstall(2);
+	harness_node(harness, 2)->starts = 0;
+	boot(harness, 2, 3);
+	assert_int_equal(start(harness, 2, TABLE), 0);
+}
+
 static void lose_quorum_briefly(struct harness *harness, uint32_t node)
 {
 	harness_quorum(harness, node, QUORUM_NO);
@@ -1603,6 +1634,8 @@ int main(void)
 		TEST(a_reinstalled_minority_does_not_take_the_cluster_for_new),
 		TEST(a_survivor_starts_alone_and_so_does_a_node_that_has_met_it),
 		TEST(a_node_that_was_away_starts_alone_only_by_force),
+		TEST(all_nodes_prove_nothing_if_a_reinstalled_one_may_have_run_alone),
+		TEST(but_a_survivor_vouches_for_a_node_that_is_reinstalled_beside_it),
 		TEST(a_survivor_that_has_lost_quorum_needs_the_others),
 		TEST(also_if_its_daemon_was_starting_then),
 		TEST(but_not_for_a_mirror_that_it_has_used_since),

@@ -215,6 +215,33 @@ static bool are_enough_without_witness(const struct engine *engine, size_t membe
 	       (!legs_know_any(engine) || member_count >= engine->settings.configured_nodes);
 }
 
+/* Since this node last lacked quorum, so other nodes cannot have changed its legs unnoticed. */
+static bool has_kept_running(const struct engine *engine, const struct identity_mirror *mirror)
+{
+	return mirror->used_ms > engine->identity->witness.inquorate_ms;
+}
+
+/*
+ * The members that are no witnesses could have had quorum by themselves before they lost their files. If they gave up a leg together
+ * with the log device then, only labels show that.
+ */
+static bool may_change_be_forgotten(const struct engine *engine)
+{
+	uint32_t nodes = nodes_count(&engine->nodes, NODE_EVER_RAN);
+	uint32_t others = nodes_list(&engine->nodes, NODE_DECLARED, NODE_WITNESS).count;
+	const struct identity_mirror *mirror;
+
+	if (!engine->settings.fencing || engine->identity->witness.is_up_to_date || !others ||
+	    (!engine->settings.minority_may_be_quorate &&
+	     2 * others + engine->settings.half_may_be_quorate <= nodes))
+		return false;
+	FOR_EACH_PART(engine, identity, mirror)
+		if (mirror->set->generation && !label_is_on_disks(mirror->set) &&
+		    !has_kept_running(engine, mirror) && !identity_is_in_use(engine, mirror->uuid))
+			return true;
+	return false;
+}
+
 enum witness_verdict witness_judge(const struct engine *engine)
 {
 	uint32_t ever_ran = nodes_count(&engine->nodes, NODE_EVER_RAN);
@@ -235,7 +262,8 @@ enum witness_verdict witness_judge(const struct engine *engine)
 	    (!engine->settings.minority_may_be_quorate || PLANTED(TRUST_MAJORITY)))
 		return WITNESS_PROVEN;
 	if (declared >= ever_ran &&
-	    (witnesses > 0 || are_enough_without_witness(engine, member_count)))
+	    (witnesses > 0 ? !may_change_be_forgotten(engine)
+			   : are_enough_without_witness(engine, member_count)))
 		return WITNESS_PROVEN;
 	if (witnesses < member_count)
 		return WITNESS_LACKING;
@@ -262,10 +290,9 @@ void witness_note_use(struct engine *engine, const char *uuid)
 
 bool witness_may_be_outdated(const struct engine *engine, const char *uuid)
 {
-	const struct identity_witness *witness = &engine->identity->witness;
 	const struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
 
-	if (witness->is_up_to_date || (mirror && mirror->used_ms > witness->inquorate_ms))
+	if (engine->identity->witness.is_up_to_date || (mirror && has_kept_running(engine, mirror)))
 		return false;
 	return engine->settings.fencing &&
 	       (engine->settings.minority_may_be_quorate || !witness_are_most_nodes_up(engine)) &&

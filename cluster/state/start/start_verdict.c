@@ -119,11 +119,8 @@ bool start_needs_no_log(const struct start_question *question)
 
 static bool uses_unlabelled_leg(const struct start_question *question)
 {
-	for (uint8_t place = 0; place < question->mirror.disks->shape.count; place++)
-		if ((question->mirror.places_in_use & PLACE_BIT(place)) &&
-		    !label_is_id(disk_set_id_at(question->mirror.disks, place, LABEL_ID_PREFIX)))
-			return true;
-	return false;
+	return question->mirror.places_in_use & ~LEGS_LOG_BIT &
+	       ~label_labelled_legs(question->mirror.disks);
 }
 
 static enum start_rule judge_labels(const struct start_question *question)
@@ -330,12 +327,21 @@ static void ask_for_nodes(enum start_rule rule, const struct start_question *que
 		text_append(text, size,
 			    ", and too few nodes remember which leg is the newest: start clogd on "
 			    "any other node that has used the mirror");
+	else if (rule == START_RULE_NO_WITNESSES && !is_labelled)
+		text_append(
+			text, size,
+			", and too few nodes remember which leg is the newest: make sure that it "
+			"has not used the mirror alone without a leg");
 	else
 		text_append(text, size,
 			    ", and too few nodes remember which leg is the newest: connect any "
 			    "missing disk");
+	text_append(text, size, "%s",
+		    rule == START_RULE_NO_WITNESSES && !is_labelled && !missing->count
+			    ? ". Then"
+			    : ". If that is impossible,");
 	text_append(text, size,
-		    ". If that is impossible, 'clogctl %s --force%s%s' goes on, and may lose "
+		    " 'clogctl %s --force%s%s' goes on, and may lose "
 		    "recent writes",
 		    is_labelled ? "up" : "table", is_labelled ? " " : "",
 		    is_labelled ? question->uuid : "");

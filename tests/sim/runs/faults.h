@@ -40,6 +40,11 @@ void faults_run_kind(struct world *world, enum fault_kind kind);
  * True if it did.
  */
 bool faults_give_up_lost_legs(struct world *world);
+/*
+ * Where the daemons cannot know whether a reinstalled node has used a mirror alone, forces the start, with the leg that it used
+ * first. True if it did.
+ */
+bool faults_start_after_reinstall(struct world *world);
 
 /* fencer.c: the cluster manager, when this seed has one. */
 void fencer_start(struct world *world);

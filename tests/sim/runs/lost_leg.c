@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The administrator follows "Start from a restored or outdated leg" in docs/tables.md. All checks of the data stay in force. */
 #include "cluster/state/record/mirror_record.h"
+#include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/runs/faults.h"
 #include "tests/sim/shared/mirror.h"
@@ -22,12 +23,16 @@ static void name_first(struct mirror *mirror, uint8_t place)
 	TRACE(mirror->world, 0, "%s is started from disk %u", mirror->uuid, disk);
 	next.disks[place] = next.disks[0];
 	next.disks[0] = disk;
-	legs_show_exchange(&mirror->legs, mirror->exchanged);
-	mirror->exchanged = SAN_NONE;
 	mirror_follow(mirror, mirror_add_definition(mirror, next));
 	mirror->legs.used = mirror->legs.accepted = NULL;
 	for (uint32_t id = 1; id <= mirror->world->settings.node_count; id++)
 		mirror->world->nodes[id]->units[mirror->index] = mirror->definition;
+}
+
+static void stop_all(struct world *world)
+{
+	for (uint32_t id = 1; id <= world->settings.node_count; id++)
+		node_power_off(world->nodes[id]);
 }
 
 bool faults_give_up_lost_legs(struct world *world)
@@ -39,12 +44,58 @@ bool faults_give_up_lost_legs(struct world *world)
 
 		if (!has_lost_trusted_leg(world->mirrors[i], &entry))
 			continue;
-		for (uint32_t id = 1; id <= world->settings.node_count; id++)
-			node_power_off(world->nodes[id]);
+		stop_all(world);
+		legs_show_exchange(&world->mirrors[i]->legs, world->mirrors[i]->exchanged);
+		world->mirrors[i]->exchanged = SAN_NONE;
 		name_first(world->mirrors[i], entry.layout.places[1]);
 		any = true;
 	}
 	if (any)
 		faults_heal(world);
 	return any;
+}
+
+/* `clogctl table` on node 1. True: it is refused because a node has lost its files. */
+static bool lacks_witnesses(const struct mirror *mirror, bool force)
+{
+	struct daemon *daemon = node_listening_daemon(mirror->world->nodes[1]);
+	struct engine_start start = {0};
+
+	if (!daemon || mirror->labels)
+		return false;
+	engine_start_mirror(daemon->engine, daemon_now_ms(daemon), mirror->uuid,
+			    mirror->definition->devices_id, 0, force, &start);
+	daemon_settle(daemon);
+	return start.rule == START_RULE_NO_WITNESSES;
+}
+
+static bool is_last_change_forgotten(const struct mirror *mirror)
+{
+	const struct legs_entry entry = store_heard_entry(mirror->world->nodes[1], mirror->index);
+
+	return mirror->legs.used && mirror->legs.used->devices_id != entry.layout.devices_id;
+}
+
+bool faults_start_after_reinstall(struct world *world)
+{
+	const struct mirror *refused = NULL;
+
+	for (uint32_t i = 0; i < world->settings.mirror_count; i++)
+		if (lacks_witnesses(world->mirrors[i], false))
+			refused = world->mirrors[i];
+	if (!refused)
+		return false;
+	for (uint32_t i = 0; i < world->settings.mirror_count; i++) {
+		struct mirror *mirror = world->mirrors[i];
+
+		if (mirror->labels || !is_last_change_forgotten(mirror))
+			continue;
+		stop_all(world);
+		name_first(mirror, mirror->legs.used->places[0]);
+	}
+	faults_heal(world);
+	world_run_us(world, 20 * US_PER_S);
+	TRACE(world, 1, "the start of %s is forced", refused->uuid);
+	(void)lacks_witnesses(refused, true);
+	return true;
 }

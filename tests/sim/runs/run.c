@@ -99,6 +99,8 @@ void run_converge(struct world *world)
 	fail_unless(world, world_run_until(world, JOIN_LIMIT_US, is_well),
 		    "healed, and not all daemons join");
 	world_run_us(world, 20 * US_PER_S);
+	if (!world->failed && faults_start_after_reinstall(world))
+		world_run_us(world, 40 * US_PER_S);
 	if (!world->failed && faults_give_up_lost_legs(world))
 		world_run_us(world, 40 * US_PER_S);
 	world->healthy_since_us = world->clock.now_us;
