@@ -22,16 +22,6 @@
 #define NODES   3
 #define REGIONS 32
 
-static struct mirror *mirror_of(struct world *world)
-{
-	return world->mirrors[0];
-}
-
-static uint64_t count_copies(const struct world *world)
-{
-	return world->counts.of[COUNT_COPIES];
-}
-
 static void power_cycle(struct world *world)
 {
 	story_power_off_all(world);
@@ -68,7 +58,7 @@ static void tell_server_joins_as_leg_returns(struct world *world)
 	STORY_AWAIT(world, !story_device(world, 1));
 	story_run_ms(world, 1000);
 	for (uint64_t delay_ms = 0; delay_ms < 50 && !world->failed; delay_ms += 2) {
-		uint64_t copies = count_copies(world);
+		uint64_t copies = story_count_copies(world);
 
 		node_kill_daemon(world->nodes[1]);
 		story_run_ms(world, 1000);
@@ -80,7 +70,7 @@ static void tell_server_joins_as_leg_returns(struct world *world)
 		story_run_ms(world, delay_ms);
 		node_start_daemon(world->nodes[1]);
 		story_run_ms(world, 10000);
-		story_expect(world, count_copies(world) - copies < REGIONS / 2,
+		story_expect(world, story_count_copies(world) - copies < REGIONS / 2,
 			     "only what the leg has missed is copied");
 	}
 	run_converge(world);
@@ -91,14 +81,14 @@ static void tell_log_outlives_failed_leg(struct world *world)
 	uint64_t copies;
 
 	story_start_fenced(world);
-	copies = count_copies(world);
+	copies = story_count_copies(world);
 	story_break_leg(world, 0);
 	story_expect_writes(world);
 	story_write(world, 2, REGION(3));
 	power_cycle(world);
 	story_expect_writes(world);
 	run_converge(world);
-	story_expect(world, count_copies(world) - copies == NODES + 1,
+	story_expect(world, story_count_copies(world) - copies == NODES + 1,
 		     "only what the leg has missed is copied, also after a power failure");
 }
 
@@ -300,7 +290,7 @@ static void leave_only_stale_leg(struct world *world)
 	story_write(world, 1, REGION(3));
 	story_power_off_all(world);
 	faults_mend_disks(world);
-	san_vanish(&mirror_of(world)->san, world->all_nodes, 1);
+	san_vanish(&story_mirror(world)->san, world->all_nodes, 1);
 }
 
 /* All nodes are off. */
@@ -348,7 +338,7 @@ static void tell_witness_has_not_saved_change(struct world *world)
 	story_power_off_all(world);
 	faults_mend_disks(world);
 	world->nodes[2]->is_store_full = false;
-	san_vanish(&mirror_of(world)->san, world->all_nodes, 0);
+	san_vanish(&story_mirror(world)->san, world->all_nodes, 0);
 	node_power_on(world->nodes[2]);
 	node_power_on(world->nodes[3]);
 	expect_no_start(world);
@@ -372,7 +362,7 @@ static void tell_only_labels_know_newest_leg(struct world *world)
 	leave_only_stale_leg(world);
 	faults_mend_disks(world);
 	for (uint32_t id = 1; id <= NODES; id++)
-		mirror_of(world)->logs[1]->bad[id] = true;
+		story_mirror(world)->logs[1]->bad[id] = true;
 	start_reinstalled(world);
 	story_expect_writes(world);
 	run_converge(world);
@@ -390,7 +380,7 @@ static void expect_first_is_not_awaited(void *world, const struct engine_log_sta
 static void stall_labels(struct world *world, uint32_t disk, uint64_t until_us)
 {
 	for (uint32_t id = 1; id <= world->settings.node_count; id++)
-		mirror_of(world)->labels->stalled_until_us[id][disk] = until_us;
+		story_mirror(world)->labels->stalled_until_us[id][disk] = until_us;
 }
 
 /* Returns a write that waits, as soon as the last node has suspended the mirror to drop the first leg. */
@@ -473,7 +463,7 @@ static void force_up(void *context)
 {
 	struct node *node = context;
 
-	process_enter(node, mirror_of(node->world));
+	process_enter(node, story_mirror(node->world));
 	commands_force_up();
 }
 
@@ -504,7 +494,7 @@ static void tell_labelled_starts_without_leg(struct world *world)
 {
 	story_start_fenced(world);
 	story_expect_writes(world);
-	san_vanish(&mirror_of(world)->san, world->all_nodes, 0);
+	san_vanish(&story_mirror(world)->san, world->all_nodes, 0);
 	power_cycle(world);
 	story_expect_writes(world);
 	run_converge(world);
@@ -519,8 +509,8 @@ static void tell_first_leg_is_lost_as_resync_ends(struct world *world)
 	world->nodes[3]->store.witness.size = 1;
 	world_start(world);
 	STORY_AWAIT(world, store_heard_entry(world->nodes[1], 0).only_first_leg_valid);
-	STORY_AWAIT(world, faults_can_lose_disk(mirror_of(world)));
-	san_vanish(&mirror_of(world)->san, world->all_nodes, 0);
+	STORY_AWAIT(world, faults_can_lose_disk(story_mirror(world)));
+	san_vanish(&story_mirror(world)->san, world->all_nodes, 0);
 	power_cycle(world);
 	story_expect_writes(world);
 	run_converge(world);
@@ -529,12 +519,12 @@ static void tell_first_leg_is_lost_as_resync_ends(struct world *world)
 /* Node 2 stops the mirror. Then all nodes are off, and the first leg is as it was before the last writes. */
 static void roll_back_after_clean_stop(struct world *world)
 {
-	disks_take_snapshot(mirror_of(world), 0);
+	disks_take_snapshot(story_mirror(world), 0);
 	story_expect_writes(world);
 	admin_remove(world->nodes[2], 0, true);
 	story_run_ms(world, 10000);
 	story_power_off_all(world);
-	disks_roll_back(mirror_of(world));
+	disks_roll_back(story_mirror(world));
 }
 
 static void tell_leg_is_rolled_back(struct world *world)
@@ -551,7 +541,7 @@ static void tell_only_leg_is_rolled_back(struct world *world)
 {
 	story_start_fenced(world);
 	roll_back_after_clean_stop(world);
-	san_vanish(&mirror_of(world)->san, world->all_nodes, 1);
+	san_vanish(&story_mirror(world)->san, world->all_nodes, 1);
 	node_power_on(world->nodes[1]);
 	node_power_on(world->nodes[3]);
 	expect_no_start(world);
@@ -566,7 +556,7 @@ static void expect_no_start_after_full_stores(struct world *world)
 	roll_back_after_clean_stop(world);
 	for (uint32_t id = 1; id <= NODES; id++)
 		world->nodes[id]->is_store_full = false;
-	san_vanish(&mirror_of(world)->san, world->all_nodes, 1);
+	san_vanish(&story_mirror(world)->san, world->all_nodes, 1);
 	world_start(world);
 	expect_no_start(world);
 	story_power_off_all(world);
@@ -585,7 +575,7 @@ static void tell_rollback_follows_full_stores(struct world *world)
 static void tell_last_leg_is_rolled_back_after_full_stores(struct world *world)
 {
 	story_start_fenced(world);
-	san_vanish(&mirror_of(world)->san, world->all_nodes, 1);
+	san_vanish(&story_mirror(world)->san, world->all_nodes, 1);
 	story_expect_writes(world);
 	story_run_ms(world, 15000);
 	expect_no_start_after_full_stores(world);
@@ -595,13 +585,13 @@ static void tell_last_leg_is_rolled_back_after_full_stores(struct world *world)
 static void tell_only_leg_is_rolled_back_after_change(struct world *world)
 {
 	story_start_fenced(world);
-	disks_take_snapshot(mirror_of(world), 0);
+	disks_take_snapshot(story_mirror(world), 0);
 	story_break_leg(world, 1);
 	story_write(world, 1, REGION(3));
 	story_run_ms(world, 100);
 	story_power_off_all(world);
 	faults_mend_disks(world);
-	disks_roll_back(mirror_of(world));
+	disks_roll_back(story_mirror(world));
 	world_start(world);
 	expect_no_start(world);
 }
@@ -612,16 +602,17 @@ static void tell_leg_is_rolled_back_after_crash(struct world *world)
 
 	story_start_fenced(world);
 	story_run_ms(world, 130000);
-	disks_take_snapshot(mirror_of(world), 0);
+	disks_take_snapshot(story_mirror(world), 0);
 	story_expect_writes(world);
 	story_run_ms(world, 65000);
 	story_power_off_all(world);
-	disks_roll_back(mirror_of(world));
-	copies = count_copies(world);
+	disks_roll_back(story_mirror(world));
+	copies = story_count_copies(world);
 	world_start(world);
 	story_expect_writes(world);
 	run_converge(world);
-	story_expect(world, count_copies(world) - copies >= REGIONS, "the leg gets a full copy");
+	story_expect(world, story_count_copies(world) - copies >= REGIONS,
+		     "the leg gets a full copy");
 }
 
 static void overwrite_first_leg(struct world *world, bool has_signature)
@@ -629,7 +620,7 @@ static void overwrite_first_leg(struct world *world, bool has_signature)
 	story_start_fenced(world);
 	story_expect_writes(world);
 	story_power_off_all(world);
-	disks_overwrite(mirror_of(world), 0, has_signature);
+	disks_overwrite(story_mirror(world), 0, has_signature);
 	world_start(world);
 	story_expect_writes(world);
 }
@@ -645,7 +636,7 @@ static void tell_leg_is_formatted(struct world *world)
 	const struct label_area *area;
 
 	overwrite_first_leg(world, true);
-	area = &mirror_of(world)->labels->areas[0];
+	area = &story_mirror(world)->labels->areas[0];
 	story_run_ms(world, 200000);
 	story_expect(world, area->has_signature, "the other program keeps the disk");
 	story_set_leg_offline(world, 1, 0, false);
@@ -659,11 +650,11 @@ static void tell_offline_leg_is_formatted(struct world *world)
 	const struct label_area *area;
 
 	story_start_fenced(world);
-	area = &mirror_of(world)->labels->areas[0];
+	area = &story_mirror(world)->labels->areas[0];
 	story_set_leg_offline(world, 1, 0, true);
 	story_expect_writes(world);
 	story_run_ms(world, 10000);
-	disks_overwrite(mirror_of(world), 0, true);
+	disks_overwrite(story_mirror(world), 0, true);
 	story_set_leg_offline(world, 1, 0, false);
 	story_run_ms(world, 200000);
 	story_expect(world, area->has_signature, "the other program keeps the disk");
@@ -679,9 +670,9 @@ static void tell_log_is_erased(struct world *world)
 	story_expect_writes(world);
 	story_run_ms(world, 10000);
 	story_power_off_all(world);
-	disk_erase(mirror_of(world)->logs[0]);
-	mirror_of(world)->legs.exchanged |= 1U;
-	mirror_of(world)->exchanged = 0;
+	disk_erase(story_mirror(world)->logs[0]);
+	story_mirror(world)->legs.exchanged |= 1U;
+	story_mirror(world)->exchanged = 0;
 	world_start(world);
 	story_expect_writes(world);
 	run_converge(world);
@@ -693,7 +684,7 @@ static void tell_label_lands_late(struct world *world)
 	uint64_t copies;
 
 	story_start_fenced(world);
-	mirror_of(world)->labels->stalls_between_copies = true;
+	story_mirror(world)->labels->stalls_between_copies = true;
 	stall_labels(world, 1, world->clock.now_us + 100 * US_PER_S);
 	story_break_leg(world, 0);
 	story_start_write(world, 1, REGION(20));
@@ -702,11 +693,12 @@ static void tell_label_lands_late(struct world *world)
 	story_expect_write(world, 1);
 	faults_mend_disks(world);
 	story_run_ms(world, 110000);
-	copies = count_copies(world);
+	copies = story_count_copies(world);
 	power_cycle(world);
 	story_expect_writes(world);
 	run_converge(world);
-	story_expect(world, count_copies(world) == copies, "both legs still count as complete");
+	story_expect(world, story_count_copies(world) == copies,
+		     "both legs still count as complete");
 }
 
 /*
@@ -726,7 +718,7 @@ static void tell_unused_label_returns(struct world *world)
 	story_power_off_all(world);
 	for (uint32_t disk = 0; disk <= 1; disk++)
 		stall_labels(world, disk, 0);
-	san_vanish(&mirror_of(world)->san, world->all_nodes, 2);
+	san_vanish(&story_mirror(world)->san, world->all_nodes, 2);
 	start_reinstalled(world);
 	story_expect_writes(world);
 	story_break_leg(world, 0);
@@ -768,7 +760,7 @@ static bool is_settled(struct world *world)
 	for (uint32_t id = 1; id <= NODES; id++)
 		if (!world->nodes[id]->is_on)
 			return false;
-	return !mirror_of(world)->commands && check_all_in_sync(world);
+	return !story_mirror(world)->commands && check_all_in_sync(world);
 }
 
 /* What clogd does by itself after a resync may begin a moment later. */
@@ -825,10 +817,11 @@ static void tell_power_fails_in_create(struct world *world)
 	run_start_checks(world);
 	fencer_start(world);
 	for (uint32_t step = (uint32_t)world->settings.seed;
-	     mirror_of(world)->labels->creation != CREATION_FINISHED && !world->failed; step++) {
+	     story_mirror(world)->labels->creation != CREATION_FINISHED && !world->failed; step++) {
 		set_trap(world, step);
-		STORY_AWAIT(world, !world->step_trap.steps ||
-					   mirror_of(world)->labels->creation == CREATION_FINISHED);
+		STORY_AWAIT(world,
+			    !world->step_trap.steps ||
+				    story_mirror(world)->labels->creation == CREATION_FINISHED);
 		story_run_ms(world, 1000);
 	}
 	world->step_trap.steps = 0;
@@ -851,23 +844,23 @@ static void tell_power_fails_in_down_and_up(struct world *world)
 static void start_leg(struct world *world, int action, uint32_t disk, uint32_t new_disk)
 {
 	(void)commands_start_leg(
-		world->nodes[2], mirror_of(world),
+		world->nodes[2], story_mirror(world),
 		(struct leg_command){.action = action, .disk = disk, .new_disk = new_disk});
 }
 
 static uint8_t count_legs(struct world *world)
 {
-	return mirror_of(world)->definition->count;
+	return story_mirror(world)->definition->count;
 }
 
 static void add_leg(struct world *world)
 {
-	start_leg(world, LEG_ADD, 0, redefine_free_disk(mirror_of(world)));
+	start_leg(world, LEG_ADD, 0, redefine_free_disk(story_mirror(world)));
 }
 
 static void remove_leg(struct world *world)
 {
-	start_leg(world, LEG_REMOVE, mirror_of(world)->definition->disks[0], 0);
+	start_leg(world, LEG_REMOVE, story_mirror(world)->definition->disks[0], 0);
 }
 
 static void reach_leg_count(struct world *world, uint8_t count)
@@ -904,7 +897,7 @@ static void tell_power_fails_in_leg_remove(struct world *world)
 /* Disks take turns: 0 and 1, then 1 and 2, and so on. */
 static void replace_oldest_leg(struct world *world)
 {
-	const uint8_t *disks = mirror_of(world)->definition->disks;
+	const uint8_t *disks = story_mirror(world)->definition->disks;
 
 	start_leg(world, LEG_REPLACE, disks[0], (disks[1] + 1U) % LEG_STRANGER);
 }
@@ -921,12 +914,13 @@ static void tell_power_fails_in_leg_replace(struct world *world)
 
 static void grow(struct world *world)
 {
-	(void)redefine_grow(world->nodes[2], mirror_of(world), mirror_of(world)->region_count + 1);
+	(void)redefine_grow(world->nodes[2], story_mirror(world),
+			    story_mirror(world)->region_count + 1);
 }
 
 static void finish_grow(struct world *world)
 {
-	uint32_t regions = mirror_of(world)->region_count;
+	uint32_t regions = story_mirror(world)->region_count;
 
 	if (faults_repair(world))
 		settle(world);

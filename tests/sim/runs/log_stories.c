@@ -20,21 +20,12 @@
 #define WRITTEN 12                        /* regions, enough in a row for a node to take its slot */
 #define FEW     (WRITTEN + 2 * NODES + 2) /* with what story_expect_writes() and a held write add */
 
-static struct mirror *mirror_of(struct world *world)
-{
-	return world->mirrors[0];
-}
-
-static uint64_t count_copies(const struct world *world)
-{
-	return world->counts.of[COUNT_COPIES];
-}
-
 static void expect_copies(struct world *world, uint64_t before, uint64_t most)
 {
 	TRACE(world, 0, "%llu regions were copied",
-	      (unsigned long long)(count_copies(world) - before));
-	story_expect(world, count_copies(world) - before <= most, "only the difference is copied");
+	      (unsigned long long)(story_count_copies(world) - before));
+	story_expect(world, story_count_copies(world) - before <= most,
+		     "only the difference is copied");
 }
 
 /* All nodes that are on run the mirror with that many complete legs, and its log on them. */
@@ -61,9 +52,9 @@ static void make_whole(struct world *world)
 {
 	faults_mend_disks(world);
 	story_run_ms(world, 5000);
-	for (uint32_t leg = 0; leg < mirror_of(world)->definition->count; leg++)
+	for (uint32_t leg = 0; leg < story_mirror(world)->definition->count; leg++)
 		story_set_leg_offline(world, 1, leg, false);
-	STORY_AWAIT(world, runs_with(world, mirror_of(world)->definition->count));
+	STORY_AWAIT(world, runs_with(world, story_mirror(world)->definition->count));
 	story_run_ms(world, 20000);
 }
 
@@ -87,7 +78,7 @@ static void start(struct world *world)
 static void lose_site(struct world *world, uint32_t leg)
 {
 	write_from_slot(world, 2);
-	san_vanish(&mirror_of(world)->san, world->all_nodes, leg);
+	san_vanish(&story_mirror(world)->san, world->all_nodes, leg);
 	node_power_off(world->nodes[2]);
 	story_start_write(world, 1, REGION(1));
 }
@@ -96,7 +87,7 @@ static void tell_site_is_lost(struct world *world)
 {
 	start(world);
 	for (uint32_t leg = 0; leg < 2 && !world->failed; leg++) {
-		uint64_t copies = count_copies(world);
+		uint64_t copies = story_count_copies(world);
 
 		lose_site(world, leg);
 		STORY_AWAIT(world, runs_with(world, 1));
@@ -126,7 +117,7 @@ static void tell_site_is_lost_and_power_fails(struct world *world)
 
 	start(world);
 	for (uint32_t step = 0; step < 3 && !world->failed; step++) {
-		uint64_t copies = count_copies(world);
+		uint64_t copies = story_count_copies(world);
 
 		lose_site(world, (uint32_t)random_below(&world->random_fault, 2));
 		STORY_AWAIT(world, step < 1 || is_leg_dropped(world));
@@ -145,11 +136,11 @@ static void tell_start_without_either_leg(struct world *world)
 {
 	start(world);
 	for (uint32_t leg = 0; leg < 2 && !world->failed; leg++) {
-		uint64_t copies = count_copies(world);
+		uint64_t copies = story_count_copies(world);
 
 		write_from_slot(world, 3);
 		story_power_off_all(world);
-		san_vanish(&mirror_of(world)->san, world->all_nodes, leg);
+		san_vanish(&story_mirror(world)->san, world->all_nodes, leg);
 		world_start(world);
 		story_expect_writes(world);
 		make_whole(world);
@@ -174,13 +165,13 @@ static void tell_third_leg_misses_power_failure(struct world *world)
 
 	start(world);
 	miss_writes(world, 2);
-	copies = count_copies(world);
+	copies = story_count_copies(world);
 	story_power_off_all(world);
 	world_start(world);
 	story_expect_writes(world);
 	story_run_ms(world, 60000);
 	expect_copies(world, copies, FEW);
-	copies = count_copies(world);
+	copies = story_count_copies(world);
 	make_whole(world);
 	expect_copies(world, copies, FEW);
 	run_converge(world);
@@ -193,35 +184,35 @@ static void tell_blank_leg_misses_power_failure(struct world *world)
 
 	start(world);
 	miss_writes(world, 2);
-	disks_overwrite(mirror_of(world), 2, false);
+	disks_overwrite(story_mirror(world), 2, false);
 	story_set_leg_offline(world, 1, 2, false);
 	legs_mend(story_legs(world));
-	STORY_AWAIT(world, !mirror_of(world)->labels->areas[2].label.is_overwritten);
+	STORY_AWAIT(world, !story_mirror(world)->labels->areas[2].label.is_overwritten);
 	story_break_leg(world, 2);
 	story_run_ms(world, 20000);
-	copies = count_copies(world);
+	copies = story_count_copies(world);
 	story_power_off_all(world);
 	world_start(world);
 	story_expect_writes(world);
 	story_run_ms(world, 20000);
 	expect_copies(world, copies, FEW);
-	copies = count_copies(world);
+	copies = story_count_copies(world);
 	make_whole(world);
-	story_expect(world, count_copies(world) - copies >= REGIONS, "it gets a full copy");
+	story_expect(world, story_count_copies(world) - copies >= REGIONS, "it gets a full copy");
 	run_converge(world);
 }
 
 static void break_area(struct world *world, uint32_t leg)
 {
 	for (uint32_t id = 1; id <= NODES; id++)
-		mirror_of(world)->logs[leg]->bad[id] = true;
+		story_mirror(world)->logs[leg]->bad[id] = true;
 }
 
 static void tell_log_area_fails(struct world *world)
 {
 	start(world);
 	for (uint32_t leg = 0; leg < 2 && !world->failed; leg++) {
-		uint64_t copies = count_copies(world);
+		uint64_t copies = story_count_copies(world);
 
 		break_area(world, leg);
 		story_expect_writes(world);
@@ -249,8 +240,8 @@ static void tell_log_copy_is_damaged(struct world *world)
 {
 	start(world);
 	for (uint32_t leg = 0; leg < 2 && !world->failed; leg++) {
-		struct disk *damaged = mirror_of(world)->logs[leg];
-		uint64_t copies = count_copies(world);
+		struct disk *damaged = story_mirror(world)->logs[leg];
+		uint64_t copies = story_count_copies(world);
 
 		story_keep_writing(world, 2, 5);
 		story_run_ms(world, 1000);
@@ -262,7 +253,7 @@ static void tell_log_copy_is_damaged(struct world *world)
 		story_run_ms(world, 20000);
 		expect_copies(world, copies, FEW);
 		story_expect(world,
-			     !memcmp(damaged->bytes, mirror_of(world)->logs[!leg]->bytes,
+			     !memcmp(damaged->bytes, story_mirror(world)->logs[!leg]->bytes,
 				     DISK_BYTES),
 			     "the copies are equal again");
 	}
@@ -276,7 +267,7 @@ static void tell_log_copy_is_late(struct world *world)
 	uint32_t writer;
 
 	start(world);
-	slow = mirror_of(world)->logs[1];
+	slow = story_mirror(world)->logs[1];
 	writer = story_log_writer(world);
 	slow->slow_factor = 10000;
 	story_start_write(world, writer, REGION(3));
@@ -286,7 +277,7 @@ static void tell_log_copy_is_late(struct world *world)
 	story_keep_writing(world, writer % NODES + 1, 5);
 	STORY_AWAIT(world, slow->writes_of[writer] == 0);
 	story_power_off_all(world);
-	san_vanish(&mirror_of(world)->san, world->all_nodes, 0);
+	san_vanish(&story_mirror(world)->san, world->all_nodes, 0);
 	world_start(world);
 	story_expect_writes(world);
 	run_converge(world);
@@ -298,7 +289,7 @@ static void tell_log_spreads(struct world *world)
 
 	story_start_fenced(world);
 	story_start_endless_writer(world, 2, REGION(3), 10 * US_PER_MS);
-	copies = count_copies(world);
+	copies = story_count_copies(world);
 	STORY_AWAIT(world, runs_with(world, 2));
 	story_run_ms(world, 15000);
 	lose_site(world, 0);
@@ -315,13 +306,13 @@ static void tell_start_without_bare_leg(struct world *world)
 	uint64_t copies;
 
 	start(world);
-	copies = count_copies(world);
+	copies = story_count_copies(world);
 	story_power_off_all(world);
-	san_vanish(&mirror_of(world)->san, world->all_nodes, 0);
+	san_vanish(&story_mirror(world)->san, world->all_nodes, 0);
 	world_start(world);
 	story_expect_writes(world);
 	make_whole(world);
-	story_expect(world, count_copies(world) - copies >= REGIONS, "it gets a full copy");
+	story_expect(world, story_count_copies(world) - copies >= REGIONS, "it gets a full copy");
 	run_converge(world);
 }
 

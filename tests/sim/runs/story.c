@@ -60,6 +60,16 @@ struct mapped_device *story_device(struct world *world, uint32_t node)
 	return world->nodes[node]->kernel->devices[0];
 }
 
+struct mirror *story_mirror(struct world *world)
+{
+	return world->mirrors[0];
+}
+
+uint64_t story_count_copies(const struct world *world)
+{
+	return world->counts.of[COUNT_COPIES];
+}
+
 struct legs *story_legs(struct world *world)
 {
 	return &world->mirrors[0]->legs;

@@ -49,6 +49,8 @@ void story_settle(struct world *world);
 void story_expect(struct world *world, bool condition, const char *what);
 struct mapped_device *story_device(struct world *world, uint32_t node);
 
+struct mirror *story_mirror(struct world *world);
+uint64_t story_count_copies(const struct world *world);
 struct legs *story_legs(struct world *world);
 uint32_t story_log_writer(struct world *world);
 /* Kills the log writer's daemon with a write under way that takes seconds. Returns its node. */
