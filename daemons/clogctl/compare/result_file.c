@@ -10,23 +10,16 @@
 
 #include "daemons/clogctl/compare/result.h"
 #include "daemons/shared/files/atomic_file.h"
+#include "daemons/shared/files/saved_files.h"
 
-#define DEFAULT_DIRECTORY "/var/lib/clogd"
-#define FILE_MAX          (64U * 1024 * 1024)
+#define FILE_MAX (64U * 1024 * 1024)
 
 static const char *const endings[RESULT_FILES] = {
 	[RESULT_FINISHED] = "", [RESULT_UNFINISHED] = ".unfinished"};
 
-/* systemd names the directory to its services. */
 static int directory_of(bool is_needed, char path[PATH_MAX])
 {
-	const char *state = getenv("STATE_DIRECTORY");
-
-	if (!state)
-		state = DEFAULT_DIRECTORY;
-	if (is_needed)
-		(void)mkdir(state, 0700);
-	if (snprintf(path, PATH_MAX, "%s/verify", state) >= PATH_MAX)
+	if (snprintf(path, PATH_MAX, "%s/verify", saved_files_directory(is_needed)) >= PATH_MAX)
 		return -ENAMETOOLONG;
 	return !is_needed || mkdir(path, 0700) == 0 || errno == EEXIST ? 0 : -errno;
 }

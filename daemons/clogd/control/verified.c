@@ -13,9 +13,9 @@
 #include <unistd.h>
 
 #include "daemons/shared/files/atomic_file.h"
+#include "daemons/shared/files/saved_files.h"
 
-#define DEFAULT_DIRECTORY "/var/lib/clogd"
-#define SUMMARY           "\nsummary "
+#define SUMMARY "\nsummary "
 
 int verified_parse(const char *text, char uuid[ULOG_UUID_SIZE], struct comparison *comparison)
 {
@@ -64,14 +64,13 @@ static bool read_summary(int parent, const char *name, char uuid[ULOG_UUID_SIZE]
 void verified_load(void *context, void (*take)(void *context, const char *uuid,
 					       const struct comparison *comparison))
 {
-	const char *state = getenv("STATE_DIRECTORY");
 	const struct dirent *entry;
 	struct comparison comparison;
 	char uuid[ULOG_UUID_SIZE];
 	char path[PATH_MAX];
 	DIR *files = NULL;
 
-	if (snprintf(path, sizeof(path), "%s/verify", state ? state : DEFAULT_DIRECTORY) <
+	if (snprintf(path, sizeof(path), "%s/verify", saved_files_directory(false)) <
 	    (int)sizeof(path))
 		files = opendir(path);
 	while (files && (entry = readdir(files)))

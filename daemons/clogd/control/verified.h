@@ -8,7 +8,7 @@
 
 /* "ENDED REGIONS DIFFERING UNPROVEN UNREADABLE DISCARDED UUID". 0 or -EINVAL. */
 int verified_parse(const char *text, char uuid[ULOG_UUID_SIZE], struct comparison *comparison);
-/* What the files in $STATE_DIRECTORY/verify say; without it those in /var/lib/clogd/verify. */
+/* What the files in the directory "verify" of saved_files_directory() say. */
 void verified_load(void *context, void (*take)(void *context, const char *uuid,
 					       const struct comparison *comparison));
 

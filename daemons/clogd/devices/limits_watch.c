@@ -178,7 +178,7 @@ static void run_check(struct work *work)
 	if (!watch->seen.count)
 		return;
 	hazards_add_swap(&watch->new_hazards, "/proc/swaps", MOUNTINFO);
-	hazards_add_state_directory(&watch->new_hazards, legs_file_parent(), MOUNTINFO);
+	hazards_add_state_directory(&watch->new_hazards, saved_files_directory(false), MOUNTINFO);
 }
 
 static void done_check(struct work *work)

@@ -197,7 +197,7 @@ static void save_done(struct work *work)
 		saves->must_restore = true;
 	if (save->error && !former && !save->restores)
 		log_warning("%s: cannot save in %s what is known of its legs: %s", save->uuid,
-			    legs_file_parent(), strerror(-save->error));
+			    saved_files_directory(false), strerror(-save->error));
 	if (former)
 		*at = former->next_failed;
 	free(former);
@@ -324,7 +324,7 @@ void leg_saves_recall(struct leg_saves *saves, enum saved_kind what, void *conte
 	struct recall recall = {saves, what, context, take};
 	struct legs_file_reader reader = {&recall, take_stored, note_damage};
 
-	legs_file_load_from(legs_file_parent(), what, &reader);
+	legs_file_load_from(saved_files_directory(false), what, &reader);
 	reader.take = take_unsaved;
 	legs_file_load_from(saves->unsaved_directory, what, &reader);
 	/* Saved too: the lost file may be replaced by an outdated record from another node. */

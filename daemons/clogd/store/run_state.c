@@ -24,14 +24,14 @@
 
 #define VALUE_NUMBERS 2
 
-/* Of a file of the node, or of the directory of a kind that mirrors have. False: that kind is not saved. */
+/* Of a file of the node, or of the directory of a kind that mirrors have. False: it would be too long. */
 static bool find_path(enum saved_kind kind, char path[PATH_MAX])
 {
 	const char *parent =
-		saved_files[kind].place == SAVED_IN_STATE ? getenv("STATE_DIRECTORY") : PARENT;
+		saved_files[kind].place == SAVED_IN_STATE ? saved_files_directory(true) : PARENT;
 
-	return parent && snprintf(path, PATH_MAX, "%s/%s", parent, saved_files[kind].name) <
-				 PATH_MAX - ULOG_UUID_FILE_SIZE;
+	return snprintf(path, PATH_MAX, "%s/%s", parent, saved_files[kind].name) <
+	       PATH_MAX - ULOG_UUID_FILE_SIZE;
 }
 
 /* Makes the directory, if it has to. Such a file has the uuid as its first line. */

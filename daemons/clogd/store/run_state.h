@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The kinds of saved state that are small files with one number a line (saved_files.h). A failure to save is only logged: the
- * next daemon then knows less. Those in $STATE_DIRECTORY (systemd's StateDirectory=) are not saved without that variable.
+ * next daemon then knows less.
  */
 #ifndef CLOGD_DAEMONS_RUN_STATE_H
 #define CLOGD_DAEMONS_RUN_STATE_H

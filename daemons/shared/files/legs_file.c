@@ -18,19 +18,8 @@
 #include "common/ulog.h"
 #include "daemons/shared/files/atomic_file.h"
 
-static const char DEFAULT_DIRECTORY[] = "/var/lib/clogd";
-
-const char *legs_file_parent(void)
-{
-	const char *state = getenv("STATE_DIRECTORY");
-
-	return state ? state : DEFAULT_DIRECTORY;
-}
-
 static bool directory(const char *parent, char path[PATH_MAX])
 {
-	if (parent == DEFAULT_DIRECTORY)
-		(void)mkdir(parent, 0700);
 	return snprintf(path, PATH_MAX, "%s/legs", parent) < PATH_MAX - 32;
 }
 
@@ -40,8 +29,9 @@ bool legs_file_works(void)
 	char path[PATH_MAX];
 	struct statvfs space;
 
-	if (!directory(legs_file_parent(), path) || (mkdir(path, 0700) < 0 && errno != EEXIST) ||
-	    access(path, W_OK) < 0 || statvfs(path, &space) < 0)
+	if (!directory(saved_files_directory(true), path) ||
+	    (mkdir(path, 0700) < 0 && errno != EEXIST) || access(path, W_OK) < 0 ||
+	    statvfs(path, &space) < 0)
 		return false;
 	return (space.f_bfree > 0 || space.f_blocks == 0) &&
 	       (space.f_ffree > 0 || space.f_files == 0);
@@ -77,7 +67,7 @@ static int path_in(const char *parent, const char *name, char path[PATH_MAX])
 
 int legs_file_path(const char *name, char path[PATH_MAX])
 {
-	return path_in(legs_file_parent(), name, path);
+	return path_in(saved_files_directory(true), name, path);
 }
 
 static int find_path(const char *parent, enum saved_kind what, const char *uuid,
@@ -110,20 +100,21 @@ int legs_file_store_in(const char *parent, enum saved_kind what, const char *uui
 
 int legs_file_store(enum saved_kind what, const char *uuid, const void *bytes, size_t size)
 {
-	return legs_file_store_in(legs_file_parent(), what, uuid, bytes, size);
+	return legs_file_store_in(saved_files_directory(true), what, uuid, bytes, size);
 }
 
 bool legs_file_exists(enum saved_kind what, const char *uuid)
 {
 	char path[PATH_MAX];
 
-	return find_path(legs_file_parent(), what, uuid, path) == 0 && access(path, F_OK) == 0;
+	return find_path(saved_files_directory(false), what, uuid, path) == 0 &&
+	       access(path, F_OK) == 0;
 }
 
 int legs_file_truncate(enum saved_kind what, const char *uuid)
 {
 	char path[PATH_MAX];
-	int error = find_path(legs_file_parent(), what, uuid, path);
+	int error = find_path(saved_files_directory(false), what, uuid, path);
 
 	return error ? error : atomic_file_truncate(path, strlen(uuid) + 2);
 }
@@ -188,7 +179,7 @@ void legs_file_load(enum saved_kind what, void *context,
 {
 	struct unchecked unchecked = {context, take};
 
-	legs_file_load_from(legs_file_parent(), what,
+	legs_file_load_from(saved_files_directory(false), what,
 			    &(struct legs_file_reader){.context = &unchecked,
 						       .take = take_unchecked});
 }

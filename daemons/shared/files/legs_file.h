@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What is known of mirrors' legs, kept over reboots in the directory "legs" of
- * $STATE_DIRECTORY (systemd's StateDirectory=), or of /var/lib/clogd. Without it,
+ * What is known of mirrors' legs, kept over reboots in the directory "legs" of saved_files_directory(). Without it,
  * after all nodes were down at once, a leg that lacks data could count as complete.
  */
 #ifndef CLOGD_DAEMONS_LEGS_FILE_H
@@ -24,8 +23,6 @@ struct legs_file_reader {
 	void (*damaged)(void *context, const char *path);
 };
 
-/* The directory that should have it. */
-const char *legs_file_parent(void);
 void legs_file_name(enum saved_kind what, const char *uuid, char name[LEGS_FILE_NAME_SIZE]);
 /* SAVED_KINDS for any other name, such as that of a temporary file. */
 enum saved_kind legs_file_kind(const char *name);
@@ -41,7 +38,7 @@ int legs_file_truncate(enum saved_kind what, const char *uuid);
 void legs_file_load(enum saved_kind what, void *context,
 		    void (*take)(void *context, const char *uuid, const void *bytes, size_t size));
 
-/* The same with another directory in the place of legs_file_parent(). It must exist. */
+/* The same with another directory in the place of saved_files_directory(). It must exist. */
 int legs_file_store_in(const char *parent, enum saved_kind what, const char *uuid,
 		       const void *bytes, size_t size);
 void legs_file_load_from(const char *parent, enum saved_kind what,

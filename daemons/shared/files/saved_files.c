@@ -1,6 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemons/shared/files/saved_files.h"
 
+#include <stdlib.h>
+#include <sys/stat.h>
+
+const char *saved_files_directory(bool is_needed)
+{
+	static const char usual[] = "/var/lib/clogd";
+	const char *named = getenv("STATE_DIRECTORY");
+
+	if (is_needed)
+		(void)mkdir(named ? named : usual, 0700);
+	return named ? named : usual;
+}
+
 const struct saved_file saved_files[SAVED_KINDS] = {
 	[SAVED_ATTACHED] = {SAVED_IN_RUN_BY_UUID, .name = "attached"},
 	[SAVED_UNATTENDED] = {SAVED_IN_RUN_BY_UUID, .name = "unattended"},

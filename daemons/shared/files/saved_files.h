@@ -10,7 +10,7 @@ struct saved_file {
 		/* Text with one number a line (clogd/store/run_state.h): */
 		SAVED_IN_RUN_BY_UUID, /* `name` is a directory in /run/clogd, with a file for each mirror */
 		SAVED_IN_RUN,         /* `name` is in /run/clogd */
-		SAVED_IN_STATE, /* `name` is in $STATE_DIRECTORY */
+		SAVED_IN_STATE, /* `name` is in saved_files_directory() */
 		/* Bytes (legs_file.h): */
 		SAVED_IN_LEGS, /* `name` is the end of the file's name */
 	} place;
@@ -20,5 +20,8 @@ struct saved_file {
 };
 
 extern const struct saved_file saved_files[SAVED_KINDS];
+
+/* For all that lasts over reboots: $STATE_DIRECTORY (systemd's StateDirectory=), or /var/lib/clogd. With `is_needed` it is made. */
+const char *saved_files_directory(bool is_needed);
 
 #endif

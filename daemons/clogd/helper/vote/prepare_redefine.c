@@ -431,7 +431,7 @@ static bool check_can_save(const struct preparation *preparation)
 	       needs_no_save(preparation) ||
 	       vote_refuse(preparation->vote,
 			   "it cannot save the new disks: %s is full or read-only",
-			   legs_file_parent());
+			   saved_files_directory(false));
 }
 
 static bool prepare(const struct prepare_request *request, struct vote *vote, bool only_checks)
