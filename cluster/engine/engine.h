@@ -244,8 +244,8 @@ struct engine_log_status {
 	const char *log_id;
 	bool log_verified;
 	bool log_lacks_backup; /* this node could not keep a backup of the bitmap there */
+	bool log_on_legs;      /* its log device is a stand-in */
 	/* The daemons keep the log in memory, for its device failed: on these nodes it still does. */
-	bool log_on_legs; /* its log device is a stand-in */
 	bool log_in_memory;
 	const uint32_t *log_failing_on;
 	size_t log_failing_count;

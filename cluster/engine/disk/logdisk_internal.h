@@ -102,7 +102,7 @@ struct logdisk {
 	uint32_t round_jobs;      /* writes that are out; 0: no round is */
 	uint64_t rewrite_writing; /* the round has [rewrite_block, rewrite_writing) of the range */
 	bool round_spares_header;
-	bool round_only_cleans;
+	bool round_only_cleans; /* all marks were on the device when it began */
 	bool round_failed;
 	bool round_again;     /* the device had to be opened first: the round says nothing of it */
 	bool urgent;          /* somebody waits for the next round */
@@ -131,11 +131,11 @@ struct logdisk {
 	enum load_part load_part;
 	uint64_t load_offset;
 	int load_error;
-	uint64_t loaded_copies
-		[LEGS_MAX]; /* the keys of those that count, and have been readable so far */
+	/* The keys of the copies that count, and have been readable so far. */
+	uint64_t loaded_copies[LEGS_MAX];
 	size_t loaded_copy_count;
-	uint64_t
-		loaded_missed_epoch; /* the bitmap shows what legs miss under the record of this epoch; 0: it does not */
+	/* The bitmap shows what legs miss under the record of this epoch; 0: it does not. */
+	uint64_t loaded_missed_epoch;
 	bool is_loaded_former;         /* it was written under the table before this one */
 	bool is_loaded_ours;           /* it was written under the cluster's present state */
 	struct diskslots loaded_slots; /* as its header says */

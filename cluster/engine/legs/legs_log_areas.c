@@ -3,7 +3,7 @@
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/legs/legs_internal.h"
 #include "cluster/engine/node/node.h"
-#include "cluster/state/label/label.h"
+#include "cluster/state/label/auto_repair.h"
 #include "cluster/state/record/redefine.h"
 
 static const struct disk_set *find_disks(const struct engine *engine, const char *uuid)
@@ -81,11 +81,11 @@ bool legs_have_log_on_one(const struct engine *engine, const char *uuid)
 bool legs_may_spread_log(const struct engine *engine, const char *uuid)
 {
 	const struct disk_set *disks = find_disks(engine, uuid);
-	uint16_t legs = (uint16_t)(PLACE_BIT(disks->shape.count - disks->shape.spares) - 1);
+	const struct redefinition unchanged = redefinition_of_shape(&disks->shape);
 
-	/* If only a spare has a label, the log stays there. */
-	return legs_have_log_on_one(engine, uuid) && label_labelled_legs(disks) & legs &&
-	       legs_can_have_logs(engine) && legs_can_agree(engine);
+	return legs_have_log_on_one(engine, uuid) &&
+	       auto_repair_has_room_for_log(disks, &unchanged) && legs_can_have_logs(engine) &&
+	       legs_can_agree(engine);
 }
 
 /* The last complete leg has to stay, so the log has to do without it. */

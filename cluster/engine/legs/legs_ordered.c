@@ -406,11 +406,11 @@ void legs_other_came(struct engine *engine)
 {
 	struct legs_watch *watch;
 
+	/* The log goes to all legs after a look, and that node may have had the last daemon that cannot follow. */
 	FOR_EACH_PART(engine, legs, watch) {
 		if (has_trouble(engine, watch))
 			legs_report_view(engine, watch, engine->now_ms);
-		else if (legs_have_log_on_one(
-				 engine, watch->uuid)) /* it may have been the last older one */
+		else if (legs_have_log_on_one(engine, watch->uuid))
 			legs_look_at(engine, watch, engine->now_ms);
 	}
 	if (membership_is_server(engine->membership))

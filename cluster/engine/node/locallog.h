@@ -59,7 +59,6 @@ enum errors_reader {
 	READER_HAS_ASKED,
 };
 
-/* One table of this node's kernel that uses the log. Requests name it by the log's UUID and its `luid`. */
 /* The log area of a labelled leg that a table uses: disk/logareas.h. */
 struct log_area {
 	char leg[DISK_ID_SIZE];
@@ -70,6 +69,7 @@ struct log_area {
 	bool has_failed; /* a write of this node, since its last whole round */
 };
 
+/* One table of this node's kernel that uses the log. Requests name it by the log's UUID and its `luid`. */
 struct instance {
 	struct instance *next;
 	uint64_t luid;

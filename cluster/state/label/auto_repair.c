@@ -3,6 +3,19 @@
 
 #include "cluster/state/record/redefine.h"
 
+bool auto_repair_has_room_for_log(const struct disk_set *disks,
+				  const struct redefinition *redefinition)
+{
+	uint16_t labelled = label_labelled_legs(disks);
+
+	for (uint8_t place = 0; place < redefinition->shape.count - redefinition->shape.spares;
+	     place++)
+		if (redefinition->sources[place] == DISK_IS_NEW ||
+		    labelled & PLACE_BIT(redefinition->sources[place]))
+			return true;
+	return false;
+}
+
 /* With `spreads_log`, the log goes from one leg to all. */
 static struct redefinition redefine(const struct label_record *record, bool spreads_log)
 {

@@ -16,6 +16,9 @@ struct auto_repair {
 	uint16_t kept; /* with none: the legs that stay although their successors are complete */
 };
 
+/* With that change of these disks, a leg has a label, and so a log area. A spare has no copy of the log while it is not in use. */
+bool auto_repair_has_room_for_log(const struct disk_set *disks,
+				  const struct redefinition *redefinition);
 /* For a mirror of which legs_should_spread_log() is true. `record` has the present disks and legs. */
 struct auto_repair auto_repair_of_log(const struct label_record *record);
 /*

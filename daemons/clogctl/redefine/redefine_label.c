@@ -4,6 +4,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "cluster/state/label/auto_repair.h"
 #include "daemons/shared/labels/label_member.h"
 
 /* For how long a label that no mirror has used may be that of the same command on another node. */
@@ -38,7 +39,6 @@ bool redefine_label_keep_log(const struct defined_mirror *mirror, struct redefin
 {
 	const char *log = disk_set_id_at(&mirror->set, LEGS_LOG_PLACE, LABEL_ID_PREFIX);
 	struct redefinition *redefinition = &plan->redefinition;
-	uint16_t labelled = label_labelled_legs(&mirror->set);
 	bool needs_room =
 		label_is_stand_in(log) || (redefinition_new_places(redefinition) & LEGS_LOG_BIT &&
 					   !plan->paths[LEGS_LOG_PLACE]);
@@ -49,13 +49,7 @@ bool redefine_label_keep_log(const struct defined_mirror *mirror, struct redefin
 			redefinition->sources[LEGS_LOG_PLACE] = DISK_IS_NEW;
 			needs_room = true;
 		}
-	/* A spare has no copy while it is not in use. */
-	for (uint8_t place = 0; place < redefinition->shape.count - redefinition->shape.spares;
-	     place++)
-		if (redefinition->sources[place] == DISK_IS_NEW ||
-		    labelled & PLACE_BIT(redefinition->sources[place]))
-			return true;
-	return !needs_room ||
+	return !needs_room || auto_repair_has_room_for_log(&mirror->set, redefinition) ||
 	       redefine_plan_refuse(plan, "no leg of the mirror would have a label, and so room "
 					  "for the log: add one first");
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The devices through which a mirror uses its labelled disks: NAME-disk-XXXXXXXX maps the data of one. NAME-log-XXXXXXXX is the
- * stand-in for the log device (label.h), or the log area of the leg on which an older version has put the log. Their identities (disk_set.h) are those of the label, so to the rest of clogd they are disks like any other.
+ * stand-in for the log device (label.h), or the log area of the leg on which an older version has put the log. Their identities
+ * (disk_set.h) are those of the label, so to the rest of clogd they are disks like any other.
  * While the disk is absent its devices stay, and fail all I/O.
  *
  * `uuid`: of a mirror that label_file.h knows. `id`: of a disk, or of its log area. Disks and devices are MAJOR:MINOR. Errors

@@ -148,7 +148,8 @@ void attempt_describe_flaws(const struct attempt *attempt, uint16_t places, char
 	static const char *const flaws[] = {
 		[FLAW_ABSENT] = "is absent or cannot be read",
 		[FLAW_CLONE] = "is a clone of the disk that was labelled",
-		[FLAW_ROLLED_BACK] = "was rolled back to an earlier state",
+		[FLAW_ROLLED_BACK] =
+			"was rolled back to an earlier state, or overruled by a repair",
 		[FLAW_OVERWRITTEN] = "has been written to by another program",
 		[FLAW_LOG_ERASED] = "has lost its log, and so may have lost data",
 		[FLAW_TOO_SMALL] = "is smaller than the mirror, and may need a rescan",
