@@ -186,6 +186,22 @@ static void a_leg_that_works_again_is_taken_back_and_copied(void **state)
 	assert_layout(&change, 2, "10");
 }
 
+static void failures_of_long_ago_do_not_delay_a_return(void **state)
+{
+	struct legs_entry change;
+
+	(void)state;
+	begin(2);
+	record.entry.returns = 5;
+	fail_everywhere(1);
+	question.whole_ms = 128 * 30000 - 1;
+	assert_int_equal(legs_decide(&question, &change), LEGS_DROP);
+	assert_int_equal(change.returns, 5);
+	question.whole_ms++;
+	assert_int_equal(legs_decide(&question, &change), LEGS_DROP);
+	assert_int_equal(change.returns, 0);
+}
+
 /* Two legs and a spare. */
 static void begin_with_spare(void)
 {
@@ -341,6 +357,7 @@ int main(void)
 		cmocka_unit_test(where_nodes_lose_different_legs_the_one_that_most_reach_stays),
 		cmocka_unit_test(a_leg_without_all_data_never_comes_first),
 		cmocka_unit_test(a_leg_that_works_again_is_taken_back_and_copied),
+		cmocka_unit_test(failures_of_long_ago_do_not_delay_a_return),
 		cmocka_unit_test(a_spare_takes_the_place_of_a_leg_that_does_not_come_back),
 		cmocka_unit_test(a_leg_that_comes_back_in_time_needs_no_spare),
 		cmocka_unit_test(both_times_are_as_they_are_set),

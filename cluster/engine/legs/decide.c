@@ -344,6 +344,9 @@ enum legs_reason legs_decide(const struct legs_question *question, struct legs_e
 	if (reason == LEGS_TAKE_BACK && has_failed(question, &layout, &next) &&
 	    change->returns < UINT8_MAX)
 		change->returns++;
+	/* Legs that have worked for as long as the longest wait do not come and go. */
+	if (question->whole_ms >= legs_patience_ms(question->return_after_ms, PATIENCE_DOUBLES))
+		change->returns = 0;
 	return reason;
 }
 

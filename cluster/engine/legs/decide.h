@@ -27,10 +27,11 @@ struct legs_question {
 	uint8_t configured, spares;
 	/* NULL: the administrator's table is in use, and only its first leg is known to have all data. */
 	const struct mirror_record *record;
-	bool in_sync;     /* no region is out of sync */
-	uint64_t lost_ms; /* how long a leg has been missing that is not offline */
-	uint64_t copy_ms; /* the predicted duration of the whole resync */
-	bool log_failed;  /* the log device cannot be written, or keeps a node from writing */
+	bool in_sync;      /* no region is out of sync */
+	uint64_t lost_ms;  /* how long a leg has been missing that is not offline */
+	uint64_t whole_ms; /* how long none has */
+	uint64_t copy_ms;  /* the predicted duration of the whole resync */
+	bool log_failed;   /* the log device cannot be written, or keeps a node from writing */
 	bool log_is_unreachable; /* some node cannot read it, and so can load no table that has it */
 	bool is_changing;        /* no node has used the present layout yet */
 	bool save_has_failed; /* some node has reported LEGS_CANNOT_KEEP, and is not merely assumed to */

@@ -247,14 +247,14 @@ static uint64_t copy_takes_ms(const struct engine *engine, struct legs_watch *wa
 	return elapsed + left * elapsed / (watch->proposal.unsynced - left);
 }
 
-static uint64_t lost_for_ms(const struct engine *engine, struct legs_watch *watch,
-			    const struct mirror_record *record)
+/* How long a condition has held. `*since_ms` remembers its beginning from call to call. */
+static uint64_t held_for_ms(const struct engine *engine, bool holds, uint64_t *since_ms)
 {
-	if (!record || !legs_lost(&record->entry))
-		watch->proposal.lost_ms = 0;
-	else if (watch->proposal.lost_ms == 0)
-		watch->proposal.lost_ms = engine->now_ms;
-	return watch->proposal.lost_ms ? engine->now_ms - watch->proposal.lost_ms : 0;
+	if (!holds)
+		*since_ms = 0;
+	else if (*since_ms == 0)
+		*since_ms = engine->now_ms;
+	return *since_ms ? engine->now_ms - *since_ms : 0;
 }
 
 /*
@@ -313,6 +313,9 @@ void legs_propose(struct engine *engine, struct legs_watch *watch)
 	struct legs_question question;
 	struct legs_entry change;
 	enum legs_reason reason;
+	bool lacks_leg = record && legs_lost(&record->entry);
+	/* Every node counts this, because the server may fail together with the leg. */
+	uint64_t whole_ms = held_for_ms(engine, record && !lacks_leg, &watch->proposal.whole_ms);
 	bool only_drops;
 
 	watch->decide_ms = LEGS_NEVER;
@@ -352,7 +355,8 @@ void legs_propose(struct engine *engine, struct legs_watch *watch)
 		/* While the state is still about the former legs, it says nothing about one that is back. */
 		.in_sync = legs_is_in_sync(state) && !legs_are_partly_used(engine, state) &&
 			   (!record || record->entry.layout.devices_id == state->devices_id),
-		.lost_ms = lost_for_ms(engine, watch, record),
+		.lost_ms = held_for_ms(engine, lacks_leg, &watch->proposal.lost_ms),
+		.whole_ms = whole_ms,
 		.copy_ms = copy_takes_ms(engine, watch, state),
 		.log_failed = has_log_failed(engine, state) || (views.reported & LEGS_LOG_BLOCKS),
 		.log_is_unreachable = views.reported & LEGS_LOG_BIT,

@@ -70,8 +70,9 @@ struct legs_spares {
 
 /* legs_propose.c: the server's decisions. */
 struct legs_proposal {
-	uint64_t sent_ms; /* when it sent a message that is not ordered yet; 0: there is none */
-	uint64_t lost_ms; /* since when fewer legs are in use than wanted; 0: there are enough */
+	uint64_t sent_ms;  /* when it sent a message that is not ordered yet; 0: there is none */
+	uint64_t lost_ms;  /* since when fewer legs are in use than wanted; 0: there are enough */
+	uint64_t whole_ms; /* since when there are enough; 0: there are not */
 	uint64_t unsynced_ms; /* since when it has seen regions out of sync; 0: there are none */
 	uint64_t unsynced;    /* how many there were then */
 	bool is_stuck;        /* a failed disk has to stay in use, and that was logged */
