@@ -18,7 +18,7 @@ from .host.rundir import RunDir
 from .host.san import Array, QuorumDevice, San
 from .host.uml import prepare_modules
 from .node import Node
-from .programs.debian import system_disk, tree
+from .programs.debian import san_tree, system_disk, tree
 
 DEFAULT_DISKS = {"leg0": "64M", "leg1": "64M", "log": "4M"}
 DEFAULT_MODULES = ("dm-mod", "dm-mirror", "dm-log-userspace", "dm-delay", "dm-flakey")
@@ -48,7 +48,7 @@ class Lab:
         self.build = os.path.abspath(build)
         self.linux = linux
         self.bus = bus or Bus.VIRTIO
-        self.debian = "" if not debian else system_disk(linux) if linux else tree()
+        self.debian = "" if not debian else system_disk(linux) if linux else san_tree() if san else tree()
         self.kernel_log = kernel_log
         self.disks = Disks(rundir, disks or DEFAULT_DISKS)
         self.san = san
@@ -74,7 +74,7 @@ class Lab:
             machine.boot(wait=False)
         for machine in machines:
             machine.wait_ready()
-        if self.san:
+        if self.san and not self.debian:
             self.each(Node.start_initiator, off)
             self.each(lambda node: node.log_in(*self.arrays), off)
         if self.with_corosync:

@@ -19,6 +19,9 @@ PACKAGES = ("dmsetup", "corosync", "pacemaker", "pacemaker-cli-utils", "resource
             "libroaring0", "liburing2", "libmnl0", "libjson-c5")
 # Started by a scenario, or by Pacemaker.
 SERVICES = ("corosync", "pacemaker", "pcsd", "pcsd-ruby", "logd", "dlm", "lvmlockd", "lvmlocks")
+# What a cluster on a SAN has besides, and its services.
+SAN_PACKAGES = ("open-iscsi", "multipath-tools", "corosync-qdevice", "corosync-qnetd", "sbd", "fence-agents")
+SAN_SERVICES = ("iscsid", "open-iscsi", "multipathd", "multipathd.socket", "corosync-qdevice", "corosync-qnetd", "sbd")
 # What is installed must not be started in the tree.
 FORBID_SERVICES = "#!/bin/sh\nexit 101\n"
 MEMORY = "768M"
@@ -52,6 +55,20 @@ def start_cluster(lab, services: str = "corosync pacemaker") -> None:
 def tree() -> str:
     """Where the tree is; makes it where it is missing, in some minutes, with root and a network."""
     return made_once(f"{RELEASE}-2", _make)
+
+
+def san_tree() -> str:
+    """The same with the packages for a SAN."""
+    def make(path: str) -> None:
+        part = path + ".part"
+        shutil.rmtree(part, ignore_errors=True)
+        run_tool(["cp", "-a", tree(), part])
+        run_tool(["chroot", part, "apt-get", "-q", "update"])
+        _install(part, SAN_PACKAGES)
+        run_tool(["chroot", part, "systemctl", "disable", *SAN_SERVICES])
+        os.rename(part, path)
+
+    return made_once(f"{RELEASE}-2-san", make)
 
 
 def system_disk(linux: DebianKernel) -> str:
