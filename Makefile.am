@@ -30,6 +30,7 @@ include daemons/shared/sources.am
 include daemons/clogd/sources.am
 include daemons/clogctl/sources.am
 include systemd/sources.am
+include monitoring/sources.am
 include udev/sources.am
 include tests/agents/sources.am
 include tests/unit/sources.am

@@ -120,6 +120,8 @@
 	BUG(IDLE_LABELS, "idle-labels", "labels get no new generation while the mirror runs")      \
 	BUG(FORGET_COPIES, "forget-copies", "a write overtakes a copy that no daemon knows")       \
 	BUG(RETURN_IN_COPY, "return-in-copy", "or one of a node that was partitioned")             \
+	BUG(LATE_FENCING, "late-fencing", "a fence-command's success counts for a later life")     \
+	BUG(FENCE_AT_ONCE, "fence-at-once", "two halves fence each other at the same time")        \
 	BUG(NO_RING, "no-ring", "all records go into the same block of a label")                   \
 	BUG(READ_ANY_LEG, "read-any-leg", "a mirror starts with reads from legs that lack data")   \
 	BUG(WATCH_BESIDE_SLOTS, "watch-beside-slots", "legs are compared while marks may come late")

@@ -50,7 +50,7 @@ if [ "$1" = 0 ]; then
 		exit 1
 	fi
 	[ ! -d /run/systemd/system ] || systemctl disable --now clogd.service clogd-corosync.service clogd-mirrors.service \
-		clogd-up.service clogd-verify.timer
+		clogd-up.service clogd-verify.timer clogd-metrics.timer clogd-command.socket clogd-unfence.service
 fi
 
 %postun

@@ -5,6 +5,7 @@
  * over logs at rest: 1,000 of them, looked at twice a second, cost most of what an idle daemon burnt.
  */
 #include "cluster/engine/deadline.h"
+#include "cluster/engine/commands/commands.h"
 #include "cluster/engine/disk/logdisk.h"
 #include "cluster/engine/engine.h"
 #include "cluster/engine/housekeeping.h"
@@ -87,5 +88,7 @@ uint64_t engine_deadline_ms(const struct engine *engine)
 		deadline = legs_deadline_ms(engine);
 	if (proposals_deadline_ms(engine) < deadline)
 		deadline = proposals_deadline_ms(engine);
+	if (commands_deadline_ms(engine) < deadline)
+		deadline = commands_deadline_ms(engine);
 	return engine->logs_deadline_ms < deadline ? engine->logs_deadline_ms : deadline;
 }

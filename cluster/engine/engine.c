@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/engine/commands/commands.h"
 #include "cluster/engine/completions.h"
 #include "cluster/engine/deadline.h"
 #include "cluster/engine/disk/diskjob.h"
@@ -70,6 +71,7 @@ void engine_settings_init(struct engine_settings *settings)
 		.spare_after_ms = 60 * 1000,
 		/* Longer than most failovers within an array, shorter than what guests and cluster managers tolerate. */
 		.disk_timeout_ms = 20 * 1000,
+		.fence_timeout_ms = 60 * 1000,
 		.state_piece_bytes = 32 * 1024,
 		.snapshot_piece_bytes = 64 * 1024,
 	};
@@ -86,6 +88,7 @@ void engine_settings_take_votes(struct engine_settings *settings, const struct g
 			nodelist_add(&settings->configured, votes->ids[i]);
 	settings->half_may_be_quorate = votes->half_suffices;
 	settings->minority_may_be_quorate = votes->minority_suffices;
+	settings->breaks_ties = votes->breaks_ties;
 }
 
 struct engine *engine_new(const struct engine_settings *settings, const struct engine_ports *ports,
@@ -100,6 +103,7 @@ struct engine *engine_new(const struct engine_settings *settings, const struct e
 	engine->logs_deadline_ms = UINT64_MAX;
 	engine->last_watch = settings->join_seed >> 1;
 	diskjob_rest_slots(engine);
+	commands_init(engine);
 	engine->replica = replica_new();
 	engine->outbox = outbox_new();
 	membership_ports = engine_membership_ports(engine);
@@ -119,6 +123,7 @@ void engine_free(struct engine *engine)
 	orphan_free_all(engine);
 	regionwatch_free(engine);
 	proposals_free(engine);
+	commands_free(engine);
 	identity_free(engine);
 	hangs_free(engine);
 	legs_free(engine);
@@ -143,6 +148,7 @@ static void finish(struct engine *engine)
 	if (engine->any_queued)
 		requests_start_over(engine);
 	reconciler_follow(engine);
+	commands_follow(engine);
 	if (outbox_is_empty(engine->outbox))
 		membership_pump(engine->membership);
 	engine->send_refused =
@@ -169,6 +175,7 @@ static void finish_all(struct engine *engine)
 {
 	forget_removed_nodes(engine);
 	node_touch_all(engine);
+	commands_wake(engine);
 	finish(engine);
 }
 
@@ -290,6 +297,7 @@ void engine_view(struct engine *engine, uint64_t now_ms, const struct view *view
 	for (struct locallog *log = engine->logs; log; log = log->next)
 		slot_end(engine, log);
 	split_brain_view(engine, view);
+	commands_view(engine, view);
 	membership_view(engine->membership, view);
 	peers_add_members(engine);
 	housekeeping_run(engine);
@@ -338,6 +346,7 @@ void engine_disconnected(struct engine *engine, uint64_t now_ms)
 	nodes_assign(&engine->nodes, NODE_IN_RING, NULL, 0);
 	split_brain_disconnected(engine);
 	proposals_cancel_all(engine);
+	commands_lost_track(engine);
 	outbox_reset(engine->outbox);
 	membership_disconnected(engine->membership);
 	preference_follow_all(engine);
@@ -581,6 +590,14 @@ int engine_fenced(struct engine *engine, uint64_t now_ms, uint32_t node)
 	if (!error)
 		finish_all(engine);
 	return error;
+}
+
+void engine_command_ended(struct engine *engine, uint64_t now_ms, uint64_t serial,
+			  bool has_succeeded, const char *words)
+{
+	arrive(engine, now_ms);
+	commands_ended(engine, serial, has_succeeded, words);
+	finish(engine);
 }
 
 int engine_watch_region(struct engine *engine, uint64_t now_ms, const char *uuid, uint32_t region,

@@ -144,6 +144,9 @@ void engine_disks_surveyed(struct engine *engine, uint64_t now_ms, struct hang_s
  * there; -EAGAIN: this daemon has not joined the others yet.
  */
 int engine_fenced(struct engine *engine, uint64_t now_ms, uint32_t node);
+/* The answer to ports->run_command. `words`: one printable line, the last that it has printed, or why it could not run. */
+void engine_command_ended(struct engine *engine, uint64_t now_ms, uint64_t serial,
+			  bool has_succeeded, const char *words);
 /*
  * For whoever compares the legs of a mirror in use (regionwatch.h): has any node written a region while it was read? 0 with
  * the watch's number; -ENOENT: this node does not use the mirror; -EBUSY: the region is marked; -ENODATA: it is out of sync;
@@ -274,6 +277,10 @@ struct engine_status {
 	struct nodelist
 		other_half; /* may be quorate as well as this half of a cluster: it waits for their fencing */
 	struct nodelist unfenced; /* have failed: legs do not change until they are fenced */
+	const struct engine_fencing
+		*fencings; /* the last runs of the fence-command, the oldest first */
+	size_t fencing_count;
+	uint64_t now_ms;                       /* of the last input */
 	const struct engine_counter *counters; /* of the node */
 	size_t counter_count;
 	const struct engine_settings *settings;

@@ -4,6 +4,7 @@
 
 #include <errno.h>
 
+#include "cluster/engine/commands/commands.h"
 #include "cluster/engine/disk/logdisk.h"
 #include "cluster/engine/housekeeping.h"
 #include "cluster/engine/identity/identity.h"
@@ -76,6 +77,7 @@ static int port_load(void *context, const void *bytes, size_t size)
 	replica_free(engine->replica);
 	engine->replica = replica;
 	old_writes_forget(engine);
+	commands_lost_track(engine);
 	lose_track(engine);
 	for (struct locallog *log = engine->logs; log; log = log->next) {
 		logdisk_reset(log);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/engine/commands/commands.h"
 #include "cluster/engine/disk/logdisk.h"
 #include "cluster/engine/engine.h"
 #include "cluster/engine/hangs/hang_text.h"
@@ -62,6 +63,8 @@ void engine_status(const struct engine *engine, struct engine_status *status)
 		.settings = &engine->settings,
 	};
 	status->members = membership_members(engine->membership, &status->member_count);
+	status->fencings = commands_list_fencings(engine, &status->fencing_count);
+	status->now_ms = engine->now_ms;
 }
 
 static const char *log_state(const struct engine *engine, const char *uuid,
@@ -306,9 +309,7 @@ static void describe_local(const struct engine *engine, const struct locallog *l
 static void describe_legs(const struct engine *engine, struct lists *lists,
 			  struct engine_log_status *status)
 {
-	bool copying = false;
-	size_t unused = 0;
-	size_t bad_spare = 0;
+	struct legs_flaws flaws;
 
 	status->leg_count = legs_status(engine, status->uuid, lists->legs, &status->missed);
 	identity_describe_legs(engine, status->uuid, lists->legs, status->leg_count);
@@ -319,48 +320,44 @@ static void describe_legs(const struct engine *engine, struct lists *lists,
 	status->left_alone = legs_are_left_alone(engine);
 	status->changing_count = reconciler_changing_nodes(engine, status->uuid, lists->changing);
 	status->changing = lists->changing;
-	for (size_t i = 0; i < status->leg_count; i++) {
-		copying = copying || strcmp(lists->legs[i].state, "copying") == 0;
-		if (strcmp(lists->legs[i].state, "not in use") == 0)
-			unused = i + 1;
-		if (strcmp(lists->legs[i].state, "spare") == 0 && lists->legs[i].failing_count)
-			bad_spare = i + 1;
-	}
+	flaws = legs_find_flaws(lists->legs, status->leg_count);
 	status->log_on_legs = legs_have_log(engine, status->uuid);
 	status->log_in_memory = legs_log_is_in_memory(engine, status->uuid);
 	if (status->log_in_memory)
 		status->log_failing_count =
 			legs_log_fails_on(engine, status->uuid, lists->log_failing_on);
 	status->log_failing_on = lists->log_failing_on;
-	status->degraded = unused || copying || status->log_in_memory || bad_spare;
+	status->degraded =
+		flaws.unused || flaws.is_copying || status->log_in_memory || flaws.bad_spare;
 	if (strcmp(status->state, "active") != 0 || !status->degraded)
 		return;
-	if (status->left_alone && (unused || copying || status->log_in_memory))
+	if (status->left_alone && (flaws.unused || flaws.is_copying || status->log_in_memory))
 		(void)snprintf(
 			lists->legs_reason, sizeof(lists->legs_reason),
 			"%s, and stays so while a node has 'replace-legs = off' or an older clogd",
-			unused    ? "a leg is not in use"
-			: copying ? "a leg is listed as incomplete"
-				  : "the log device is not in use");
-	else if (unused && lists->legs[unused - 1].offline)
+			flaws.unused       ? "a leg is not in use"
+			: flaws.is_copying ? "a leg is listed as incomplete"
+					   : "the log device is not in use");
+	else if (flaws.unused && lists->legs[flaws.unused - 1].offline)
 		(void)snprintf(lists->legs_reason, sizeof(lists->legs_reason),
 			       "leg %zu of %zu was taken out of use: the mirror continues without "
 			       "it until 'clogctl leg' returns it",
-			       unused, status->leg_count);
-	else if (unused)
+			       flaws.unused, status->leg_count);
+	else if (flaws.unused)
 		(void)snprintf(lists->legs_reason, sizeof(lists->legs_reason),
 			       "leg %zu of %zu %s: the mirror continues without it, and uses it "
 			       "again when it works on all nodes",
-			       unused, status->leg_count,
-			       lists->legs[unused - 1].failing_count ? "failed" : "is not in use");
-	else if (bad_spare && !copying && !status->log_in_memory)
+			       flaws.unused, status->leg_count,
+			       lists->legs[flaws.unused - 1].failing_count ? "failed"
+									   : "is not in use");
+	else if (flaws.bad_spare && !flaws.is_copying && !status->log_in_memory)
 		(void)snprintf(lists->legs_reason, sizeof(lists->legs_reason),
 			       "leg %zu of %zu, a spare, failed: it cannot replace another one",
-			       bad_spare, status->leg_count);
+			       flaws.bad_spare, status->leg_count);
 	else
 		(void)snprintf(
 			lists->legs_reason, sizeof(lists->legs_reason), "%s",
-			copying ? "a leg is incomplete, and being resynced"
+			flaws.is_copying ? "a leg is incomplete, and being resynced"
 			: status->log_on_legs
 				? "the log could not be kept on the legs, and is in memory"
 				: "the log device failed: the daemons keep the log in memory, "

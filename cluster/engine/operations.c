@@ -2,6 +2,7 @@
 /* Ordered operations: applied to the replica, then told to this node's parts. */
 #include "cluster/engine/operations.h"
 
+#include "cluster/engine/commands/commands.h"
 #include "cluster/engine/disk/logdisk.h"
 #include "cluster/engine/hangs/hangs.h"
 #include "cluster/engine/housekeeping.h"
@@ -320,10 +321,11 @@ int operations_apply(struct engine *engine, uint32_t origin, const void *bytes, 
 		replica_advance(engine->replica);
 		if (op.kind == OP_CONFIRMED)
 			op.kind = fenced_judge_confirmation(engine, origin, op.node);
-		if (op.uuid[0])
+		if (op.kind != OP_COMMAND && op.uuid[0])
 			apply_one(engine, origin, &op);
-		else
+		else if (op.kind != OP_COMMAND)
 			node_operation(engine, origin, &op);
+		commands_hear(engine, origin, &op);
 		wire_op_free(&op);
 	}
 	return result;

@@ -19,9 +19,9 @@ uint32_t group_node(const struct group *group)
 	return group->ops->node(group);
 }
 
-struct group_votes group_votes(const struct group *group)
+const struct group_votes *group_votes(const struct group *group)
 {
-	return group->votes;
+	return &group->votes;
 }
 
 int group_send(struct group *group, const void *bytes, size_t size)

@@ -65,7 +65,8 @@ void group_dispatch(struct group *group);
  */
 uint32_t group_node(const struct group *group);
 
-struct group_votes group_votes(const struct group *group);
+/* Borrowed until the next dispatch. */
+const struct group_votes *group_votes(const struct group *group);
 
 /* Largest message, bytes. */
 #define GROUP_MESSAGE_MAX (960U * 1024U)

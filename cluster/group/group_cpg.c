@@ -67,6 +67,7 @@ static void take_votes(struct group_cpg *group, const struct group_votes *votes)
 	bool has_changed = memcmp(votes->ids, former->ids, sizeof(votes->ids)) != 0 ||
 			   votes->nodes != former->nodes ||
 			   votes->half_suffices != former->half_suffices ||
+			   votes->breaks_ties != former->breaks_ties ||
 			   votes->minority_suffices != former->minority_suffices;
 
 	group->group.votes = *votes;

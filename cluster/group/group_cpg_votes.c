@@ -48,15 +48,32 @@ static bool has_last_man_device(cmap_handle_t cmap)
 	return is_so;
 }
 
+/* One that is too long counts as none: a part of it might name another node. */
+static bool read_name(cmap_handle_t cmap, uint32_t index, const char *member,
+		      char name[VIEW_NAME_SIZE])
+{
+	char key[CMAP_KEYNAME_MAXLEN];
+	char *text;
+
+	(void)snprintf(key, sizeof(key), "nodelist.node.%u.%s", index, member);
+	if (cmap_get_string(cmap, key, &text) != CS_OK)
+		return false;
+	if (strlen(text) < VIEW_NAME_SIZE)
+		memcpy(name, text, strlen(text));
+	free(text);
+	return *name;
+}
+
 /* See votequorum(5). The entries of corosync.conf's nodelist are numbered from 0. */
 static struct group_votes read_votes(cmap_handle_t cmap)
 {
 	struct group_votes votes = {0};
+	bool two_node = is_above(cmap, "quorum.two_node", 0);
 
-	votes.half_suffices =
-		is_above(cmap, "quorum.two_node", 0) ||
-		is_above(cmap, "quorum.auto_tie_breaker", 0) ||
-		cmap_get(cmap, "quorum.device.model", NULL, &(size_t){0}, NULL) == CS_OK;
+	votes.breaks_ties = !two_node && (is_above(cmap, "quorum.auto_tie_breaker", 0) ||
+					  cmap_get(cmap, "quorum.device.model", NULL, &(size_t){0},
+						   NULL) == CS_OK);
+	votes.half_suffices = two_node || votes.breaks_ties;
 	votes.minority_suffices = is_above(cmap, "quorum.last_man_standing", 0) ||
 				  is_above(cmap, "quorum.allow_downscale", 0) ||
 				  is_above(cmap, "quorum.device.votes", 1) ||
@@ -71,8 +88,11 @@ static struct group_votes read_votes(cmap_handle_t cmap)
 		(void)snprintf(key, sizeof(key), "nodelist.node.%u.quorum_votes", votes.nodes);
 		votes.minority_suffices = votes.minority_suffices || is_above(cmap, key, 1);
 		(void)snprintf(key, sizeof(key), "nodelist.node.%u.nodeid", votes.nodes);
-		if (votes.nodes < VIEW_NODES_MAX)
-			(void)cmap_get_uint32(cmap, key, &votes.ids[votes.nodes]);
+		if (votes.nodes >= VIEW_NODES_MAX)
+			continue;
+		(void)cmap_get_uint32(cmap, key, &votes.ids[votes.nodes]);
+		if (!read_name(cmap, votes.nodes, "name", votes.names[votes.nodes]))
+			(void)read_name(cmap, votes.nodes, "ring0_addr", votes.names[votes.nodes]);
 	}
 	return votes;
 }

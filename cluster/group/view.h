@@ -38,12 +38,17 @@ struct view {
  */
 enum quorum { QUORUM_NO, QUORUM_YES, QUORUM_UNSURE };
 
+#define VIEW_NAME_SIZE 128
+
 /* How the cluster is configured. All zero: not known. */
 struct group_votes {
 	uint32_t nodes;               /* also those that were down */
 	uint32_t ids[VIEW_NODES_MAX]; /* of these; 0: not known */
 	bool half_suffices;           /* half of them can be quorate */
 	bool minority_suffices;       /* fewer than half of them can be quorate */
+	bool breaks_ties; /* at most one of two halves is, by a quorum device or a tie-breaker */
+	char names[VIEW_NODES_MAX]
+		  [VIEW_NAME_SIZE]; /* of `ids`, or else their addresses; "": not known */
 };
 
 #endif

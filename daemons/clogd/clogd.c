@@ -13,6 +13,7 @@
 #include "daemons/clogd/process/launcher.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/process/process.h"
+#include "daemons/clogd/process/program.h"
 #include "daemons/clogd/runtime/runtime.h"
 #include "daemons/clogd/settings/options.h"
 #include "daemons/clogd/store/run_state.h"
@@ -85,6 +86,8 @@ int main(int argc, char **argv)
 		device_dm_init();
 		return launcher_main(argc, argv, helper_run);
 	}
+	if (argc > 1 && strcmp(argv[1], PROGRAM_OPTION) == 0)
+		return program_runner_main();
 	switch (options_parse(argc, argv, &options)) {
 	case OPTIONS_DONE:
 		return EXIT_SUCCESS;

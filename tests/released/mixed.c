@@ -276,6 +276,7 @@ WRAP(void, settings_draw, struct settings *settings, uint64_t seed)
 	}
 	__real_settings_draw(settings, seed & ~LABEL_SEEDS);
 	settings->is_mixed = true;
+	settings->has_commands = false;
 	settings->lacks_anchor = false;
 	settings->anchor_is_deaf = true; /* these releases have none */
 	spare_disks(settings);

@@ -534,6 +534,7 @@ void settings_draw(struct settings *settings, uint64_t seed)
 		draw_silent_faults(settings, seed);
 		draw_room(settings, seed);
 	}
+	settings->has_commands = settings->fencing && !is_recorded && seed % 5 < 2;
 }
 
 bool settings_begin_on_legs(const struct settings *settings)
@@ -623,7 +624,10 @@ void settings_describe(const struct settings *settings, FILE *out)
 		(unsigned long long)settings->seed, settings->node_count, settings->window_regions,
 		settings->hold_ms, settings->mark_ahead_regions, settings->recovery_batch,
 		settings->state_piece_bytes, settings->snapshot_piece_bytes,
-		settings->fencing ? ", fencing" : "", settings->two_node ? ", two_node" : "",
+		settings->has_commands ? ", fence-command"
+		: settings->fencing    ? ", fencing"
+				       : "",
+		settings->two_node ? ", two_node" : "",
 		settings->quorum_device ? ", quorum device" : "");
 	if (settings->resync_limit)
 		fprintf(out, "  resync limit: %llu MiB/s\n",

@@ -112,6 +112,7 @@ struct settings {
 	uint32_t recovery_batch;
 	uint64_t resync_limit; /* bytes per second; 0: none */
 	bool fencing;
+	bool has_commands; /* clogd runs a fence-command and an event-command, and no cluster manager helps */
 	bool two_node;      /* Corosync's: one of two is quorate, once it has seen the other */
 	bool quorum_device; /* with as many votes as all nodes but one */
 	uint32_t fence_per_mille; /* that a node to be fenced is, each time the manager looks */

@@ -9,6 +9,7 @@
 #include "tests/sim/base/random.h"
 #include "tests/sim/checks/excuses.h"
 #include "tests/sim/counts.h"
+#include "tests/sim/node/programs.h"
 #include "tests/sim/settings.h"
 #include "tests/sim/shared/bus.h"
 #include "tests/sim/trace.h"
@@ -34,6 +35,7 @@ struct world {
 	struct mirror *mirrors[MIRRORS_MAX];
 	struct segment_move *segment_moves[MIRRORS_MAX]; /* the last one, or NULL */
 	struct checks *checks;
+	struct programs programs;
 	uint32_t netlink_loss_per_mille;
 	/* What was changed on one leg past the mirror: users/verifier.c. */
 	struct {

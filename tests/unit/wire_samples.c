@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/state/wire/wire_command.h"
 #include "common/memory.h"
 
 static uint32_t *regions(uint32_t count, uint32_t first)
@@ -243,6 +244,17 @@ static void old_writes(struct wire_op *op)
 	op->pending = true;
 }
 
+static void command(struct wire_op *op)
+{
+	struct bytes_buffer body = {0};
+
+	command_message_encode(
+		&(struct command_message){TOPIC_DEGRADED, .value = 1, .text = "leg 1"}, &body);
+	op->kind = OP_COMMAND;
+	op->bytes = body.data;
+	op->byte_count = (uint32_t)body.size;
+}
+
 static void devices(struct wire_op *op)
 {
 	op->kind = OP_DEVICES;
@@ -395,6 +407,7 @@ static void (*const makers[])(struct wire_op *op) = {
 	update_in_runs,
 	confirmed,
 	old_writes,
+	command,
 };
 
 const size_t wire_sample_op_count = sizeof(makers) / sizeof(makers[0]);

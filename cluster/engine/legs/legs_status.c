@@ -2,6 +2,8 @@
 /* The state of each leg, and why writes wait, for the status. */
 #include "cluster/engine/legs/legs_status.h"
 
+#include <string.h>
+
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/legs/legs_input.h"
 #include "cluster/engine/legs/legs_internal.h"
@@ -177,4 +179,18 @@ enum legs_reason legs_stuck(const struct engine *engine, const char *uuid, const
 	return watch && decide(engine, watch, views, count) == LEGS_CANNOT_REMEMBER
 		       ? LEGS_CANNOT_REMEMBER
 		       : LEGS_STAY;
+}
+
+struct legs_flaws legs_find_flaws(const struct engine_leg_status *legs, size_t count)
+{
+	struct legs_flaws flaws = {0};
+
+	for (size_t i = 0; i < count; i++) {
+		flaws.is_copying = flaws.is_copying || strcmp(legs[i].state, "copying") == 0;
+		if (strcmp(legs[i].state, "not in use") == 0)
+			flaws.unused = i + 1;
+		if (strcmp(legs[i].state, "spare") == 0 && legs[i].failing_count)
+			flaws.bad_spare = i + 1;
+	}
+	return flaws;
 }

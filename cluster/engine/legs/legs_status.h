@@ -11,6 +11,12 @@ struct engine;
 /* Fills at most LEGS_MAX entries, and how many regions a leg that is not in use lacks. Returns how many legs there are. */
 size_t legs_status(const struct engine *engine, const char *uuid, struct engine_leg_status *legs,
 		   uint64_t *missed);
+struct legs_flaws {
+	size_t unused, bad_spare; /* the number of such a leg, from 1; 0: there is none */
+	bool is_copying;
+};
+/* Of the result of legs_status(). */
+struct legs_flaws legs_find_flaws(const struct engine_leg_status *legs, size_t count);
 /*
  * All regions are in sync, but the record still trusts only the first leg, although legs_status() lists others as "in use".
  * The mirror would not start without that leg.

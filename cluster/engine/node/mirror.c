@@ -39,7 +39,7 @@ static bool has_parts(const struct mirror *mirror)
 	return mirror->log || mirror->live || mirror->one_leg || mirror->reconnect ||
 	       mirror->interrupted || mirror->outdated || mirror->wanted || mirror->legs ||
 	       mirror->identity || mirror->hang || mirror->compared || mirror->peers ||
-	       mirror->ballot || mirror->outcome;
+	       mirror->ballot || mirror->outcome || mirror->events;
 }
 
 void mirror_tidy(struct engine *engine)
@@ -67,6 +67,7 @@ static void free_mirror(void *value)
 	free(mirror->compared);
 	free(mirror->peers);
 	free(mirror->outcome);
+	free(mirror->events);
 	free(mirror);
 }
 

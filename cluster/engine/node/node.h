@@ -23,6 +23,7 @@ struct legs;      /* which legs mirrors use; legs/legs_internal.h */
 struct identity;  /* which disks mirrors have; identity/identity_internal.h */
 struct proposals; /* proposals/proposals.c */
 struct watches;   /* regionwatch.c */
+struct commands;  /* commands/commands_internal.h */
 
 struct engine {
 	struct engine_settings settings;
@@ -64,7 +65,8 @@ struct engine {
 	struct legs *legs;           /* NULL: it never had to do with any */
 	struct identity *identity;   /* NULL: the same */
 	struct proposals *proposals; /* NULL: the same */
-	struct watches *watches;     /* NULL: there are none */
+	struct commands *commands;
+	struct watches *watches; /* NULL: there are none */
 	uint64_t
 		last_watch; /* its number: never that of an earlier daemon's, whose watch has ended */
 	struct carried *

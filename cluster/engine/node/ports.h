@@ -17,6 +17,7 @@
 #include "cluster/state/record/proposal.h"
 #include "cluster/state/saved.h"
 #include "cluster/state/start/start_verdict.h"
+#include "cluster/state/wire/wire_command.h"
 #include "common/comparison.h"
 #include "common/device_gone.h"
 #include "common/ulog.h"
@@ -180,6 +181,25 @@ static inline bool device_change_is_lasting(enum device_change_kind kind)
 	return kind == DEVICE_SUSPEND || kind == DEVICE_RESUME;
 }
 
+/* One run of the administrator's fence-command or event-command. All pointers are borrowed for the call. */
+struct engine_command {
+	uint64_t serial; /* not 0 */
+	uint32_t limit_ms;
+	uint32_t node; /* that is to be fenced, or that the event is about; 0: it is about `uuid` */
+	const char *event; /* its name; NULL: this is the fence-command */
+	const char *uuid;
+	const char *message;
+};
+
+/* One run of the fence-command, on any node. Times are this node's. */
+struct engine_fencing {
+	uint32_t node, runner;
+	enum command_step state; /* COMMAND_BEGUN while it runs */
+	uint64_t begun_ms, ended_ms;
+	char words
+		[COMMAND_TEXT_SIZE]; /* the last that the command has printed, or why it was stopped */
+};
+
 struct engine_ports {
 	void *context;
 	void (*reply)(void *context, const struct ulog_reply *reply);
@@ -277,6 +297,12 @@ struct engine_ports {
 	bool (*guard_reconnect)(void *context, const char *uuid, bool is_open);
 	/* Whether an earlier daemon's write to any log device may still be under way. NULL: none outlives its daemon. */
 	bool (*has_old_writes)(void *context);
+	/*
+	 * Both are needed only if the settings name a command. Each run is answered by engine_command_ended(), at the latest a few
+	 * seconds after its limit. One that was stopped may be answered too.
+	 */
+	void (*run_command)(void *context, const struct engine_command *command);
+	void (*stop_command)(void *context, uint64_t serial);
 };
 
 #define ENGINE_WINDOW_MAX (1U << 20) /* regions */
@@ -290,6 +316,7 @@ struct engine_settings {
 	struct nodelist configured; /* the IDs of these, as far as they are known */
 	bool half_may_be_quorate;   /* with two_node, a tie-breaker or a quorum device */
 	bool minority_may_be_quorate; /* fewer than half of them: by a quorum device, or by unequal votes */
+	bool breaks_ties;             /* two halves are never quorate at once */
 	/* differs between two starts of a daemon (join ids are drawn from it) */
 	uint64_t join_seed;
 	uint32_t window_regions;     /* retained marks a log and node: 0 retains nothing */
@@ -305,6 +332,8 @@ struct engine_settings {
 	uint32_t recovery_batch; /* regions handed out at once, 1 .. 1024 */
 	uint64_t resync_limit;   /* of a log on all nodes together, in bytes per second; 0: none */
 	bool fencing;            /* a dead node's regions wait for engine_fenced */
+	bool has_fence_command, has_event_command;
+	uint32_t fence_timeout_ms; /* for one run of the fence-command */
 	/*
 	 * No node decides on other legs while this one is a member. What was decided before still holds: a leg that is out of use
 	 * lacks data.

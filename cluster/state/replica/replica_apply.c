@@ -93,7 +93,7 @@ bool replica_ignores(enum wire_op_kind kind)
 	return kind == OP_WRITTEN || kind == OP_LEGS || kind == OP_COMPARED || kind == OP_LIMIT ||
 	       kind == OP_DISKS || kind == OP_PROPOSAL || kind == OP_RECORD || kind == OP_HANGS ||
 	       kind == OP_GENERATIONS || kind == OP_WAS_FENCED || kind == OP_RECEIPT ||
-	       kind == OP_CONFIRMED || kind == OP_OLD_WRITES;
+	       kind == OP_CONFIRMED || kind == OP_OLD_WRITES || kind == OP_COMMAND;
 }
 
 static void apply_to_log(struct regionlog *log, uint32_t origin, const struct wire_op *op)

@@ -95,8 +95,10 @@ enum wire_op_kind {
 	OP_CONFIRMED = 37,
 	/* Of a node: whether a killed daemon's writes are under way there (engine/peers/old_writes.h). Changes no state. */
 	OP_OLD_WRITES = 38,
+	/* Of a log, or of a node with the uuid "": who runs a command (wire_command.h). Changes no state. */
+	OP_COMMAND = 39,
 };
-#define OP_KIND_MAX OP_OLD_WRITES
+#define OP_KIND_MAX OP_COMMAND
 
 /*
  * What an UPDATE without regions says of a node's slot, in a field that older daemons ignore. It is no kind of its own because

@@ -274,6 +274,7 @@ static void put_body(struct bytes_buffer *buffer, const struct wire_op *op)
 	case OP_RECORD:
 	case OP_HANGS:
 	case OP_GENERATIONS:
+	case OP_COMMAND:
 		bytes_put_u32(buffer, op->byte_count);
 		bytes_put_raw(buffer, op->bytes, op->byte_count);
 		break;
@@ -393,6 +394,7 @@ static void get_body(struct bytes_reader *reader, struct wire_op *op)
 	case OP_RECORD:
 	case OP_HANGS:
 	case OP_GENERATIONS:
+	case OP_COMMAND:
 		get_bytes(reader, op);
 		break;
 	case OP_DEVICES:
@@ -436,7 +438,7 @@ static bool is_of_node(enum wire_op_kind kind)
 /* Others would drop what does not, and all that comes behind it in the same message. */
 static bool names_its_log(const struct wire_op *op)
 {
-	return op->kind == OP_LIMIT || op->kind == OP_DISKS ||
+	return op->kind == OP_LIMIT || op->kind == OP_DISKS || op->kind == OP_COMMAND ||
 	       is_of_node(op->kind) == (op->uuid[0] == '\0');
 }
 

@@ -52,6 +52,23 @@ static struct counter_list parse_counters(struct json_object *object)
 	return list;
 }
 
+static struct fence_attempt *parse_attempts(struct json_object *array)
+{
+	struct fence_attempt *attempts = memory_new(json_length(array) + 1, sizeof(*attempts));
+
+	for (size_t i = 0; i < json_length(array); i++) {
+		struct json_object *entry = json_at(array, i);
+
+		attempts[i] = (struct fence_attempt){.node = json_number(entry, "node"),
+						     .run_by = json_number(entry, "run_by"),
+						     .state = json_string(entry, "state"),
+						     .age_s = json_number(entry, "age_s"),
+						     .took_s = json_number(entry, "took_s"),
+						     .output = json_string(entry, "output")};
+	}
+	return attempts;
+}
+
 static void parse_node(struct json_object *object, struct node_status *node)
 {
 	struct json_object *settings = json_member(object, "settings");
@@ -65,6 +82,9 @@ static void parse_node(struct json_object *object, struct node_status *node)
 		.members = parse_ids(json_member(object, "members")),
 		.other_half = parse_ids(json_member(object, "rivals")),
 		.unfenced = parse_ids(json_member(object, "unfenced")),
+		.attempts = parse_attempts(json_member(object, "fence_attempts")),
+		.attempt_count = json_length(json_member(object, "fence_attempts")),
+		.fence_command = json_string(object, "fence_command"),
 		.uptime_seconds = json_number(object, "uptime_s"),
 		.lacks_io_uring = strcmp(json_string(object, "log_io"), "threads") == 0,
 		.log_level = json_string(object, "log_level"),
@@ -288,6 +308,7 @@ void status_free(struct status *status)
 	free(status->node.members.ids);
 	free(status->node.other_half.ids);
 	free(status->node.unfenced.ids);
+	free(status->node.attempts);
 	free(status->node.counters.entries);
 	json_object_put(status->json);
 	*status = (struct status){NULL};

@@ -151,6 +151,14 @@ struct log_status {
 	struct counter_list counters;
 };
 
+/* A run of the fence-command. */
+struct fence_attempt {
+	uint64_t node, run_by;
+	const char *state; /* running, succeeded, failed, stopped */
+	uint64_t age_s, took_s;
+	const char *output;
+};
+
 struct node_status {
 	uint64_t id; /* 0: not known yet */
 	const char *version;
@@ -160,6 +168,9 @@ struct node_status {
 	struct id_list members;
 	struct id_list other_half; /* may have quorum as well: writes wait until they are fenced */
 	struct id_list unfenced;   /* have failed: legs do not change until they are fenced */
+	struct fence_attempt *attempts; /* the oldest first */
+	size_t attempt_count;
+	const char *fence_command; /* "": none */
 	uint64_t uptime_seconds;
 	const char *log_level;
 	uint64_t window_regions;

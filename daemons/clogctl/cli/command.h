@@ -26,6 +26,7 @@ struct command {
 extern const struct command adjust_command;
 extern const struct command adopt_command;
 extern const struct command check_command;
+extern const struct command check_fencing_command;
 extern const struct command create_command;
 extern const struct command destroy_command;
 extern const struct command down_command;

@@ -28,14 +28,12 @@ const struct command metrics_command = {
 	.arguments = "",
 	.summary = "print metrics for Prometheus (OpenMetrics)",
 	.help = "Prints gauges and counters of this node and of all mirrors in the OpenMetrics\n"
-		"text format. For the textfile collector of node_exporter, run the command from a\n"
-		"timer, and write to another name first, so that no incomplete file is read.\n"
+		"text format. clogd-metrics.timer writes them for the textfile collector of\n"
+		"node_exporter.\n"
 		"\n"
 		"Exit status: 0; 2 no daemon, or wrong usage.\n"
 		"\n"
 		"Examples:\n"
-		"  clogctl metrics\n"
-		"  cd /var/lib/prometheus/node-exporter &&\n"
-		"      clogctl metrics > clogd.tmp && mv clogd.tmp clogd.prom\n",
+		"  clogctl metrics\n",
 	.run = run,
 };

@@ -167,6 +167,10 @@ static void print_node(const struct status *status, FILE *out)
 	print_node_gauge("joined", "", "1 when the node has the state of the cluster.",
 			 node->joined, out);
 	print_node_gauge("members", "", "Nodes that run clogd.", node->members.count, out);
+	print_node_gauge("unfenced_nodes", "", "Failed nodes that are not fenced yet.",
+			 node->unfenced.count > node->other_half.count ? node->unfenced.count
+								       : node->other_half.count,
+			 out);
 	print_node_gauge("logs", "", "Logs that any node uses.", status->log_count, out);
 	print_retained("retained_max_regions", "retention_seconds", node, out);
 	/* Names since the first release. */

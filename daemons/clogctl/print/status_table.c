@@ -207,6 +207,32 @@ static void print_unfenced_note(const struct status *status, const struct status
 	fputc('\n', out);
 }
 
+/* Those of a node that is back are of no interest any more. */
+static void print_attempts(const struct node_status *node, const struct status_look *look,
+			   FILE *out)
+{
+	const char *before = "\n";
+
+	for (size_t i = 0; i < node->attempt_count; i++) {
+		const struct fence_attempt *attempt = &node->attempts[i];
+		char age[TEXT_NUMBER];
+		char text[1024];
+
+		if (id_list_has(&node->members, attempt->node))
+			continue;
+		text_duration(age, sizeof(age), attempt->age_s);
+		(void)snprintf(text, sizeof(text),
+			       "fencing of node %" PRIu64 " by node %" PRIu64
+			       ", begun %s ago: %s%s%s",
+			       attempt->node, attempt->run_by, age, attempt->state,
+			       *attempt->output ? ": " : "", attempt->output);
+		fputs(before, out);
+		text_fold(out, text, 0, INDENT, look->width);
+		fputc('\n', out);
+		before = "";
+	}
+}
+
 static void print_io_uring_note(const struct node_status *node, const struct status_look *look,
 				FILE *out)
 {
@@ -249,6 +275,7 @@ void status_print(const struct status *status, const struct status_look *look, F
 	status_print_node(status, look->colour, out);
 	if (!status->log_count) {
 		fputs("no logs\n", out);
+		print_attempts(&status->node, look, out);
 		print_io_uring_note(&status->node, look, out);
 		return;
 	}
@@ -267,5 +294,6 @@ void status_print(const struct status *status, const struct status_look *look, F
 	print_notes(status, look, out);
 	print_node_note(&status->node, look, out);
 	print_unfenced_note(status, look, out);
+	print_attempts(&status->node, look, out);
 	print_io_uring_note(&status->node, look, out);
 }

@@ -61,6 +61,31 @@ static struct json_object *make_settings(const struct engine_settings *settings)
 	return object;
 }
 
+static struct json_object *make_fencings(const struct engine_status *status)
+{
+	static const char *const states[] = {[COMMAND_BEGUN] = "running",
+					     [COMMAND_SUCCEEDED] = "succeeded",
+					     [COMMAND_FAILED] = "failed",
+					     [COMMAND_STOPPED] = "stopped"};
+	struct json_object *array = json_object_new_array();
+
+	for (size_t i = 0; i < status->fencing_count; i++) {
+		const struct engine_fencing *fencing = &status->fencings[i];
+		struct json_object *entry = json_object_new_object();
+		uint64_t ended_ms =
+			fencing->state == COMMAND_BEGUN ? status->now_ms : fencing->ended_ms;
+
+		json_add_number(entry, "node", fencing->node);
+		json_add_number(entry, "run_by", fencing->runner);
+		json_add_string(entry, "state", states[fencing->state]);
+		json_add_number(entry, "age_s", (status->now_ms - fencing->begun_ms) / 1000);
+		json_add_number(entry, "took_s", (ended_ms - fencing->begun_ms + 500) / 1000);
+		json_add_string(entry, "output", fencing->words);
+		json_object_array_add(array, entry);
+	}
+	return array;
+}
+
 static struct json_object *make_node(const struct status_sources *sources)
 {
 	struct json_object *node = json_object_new_object();
@@ -81,6 +106,9 @@ static struct json_object *make_node(const struct status_sources *sources)
 	json_add_ids(node, "members", status.members, status.member_count);
 	json_add_ids(node, "rivals", status.other_half.nodes, status.other_half.count);
 	json_add_ids(node, "unfenced", status.unfenced.nodes, status.unfenced.count);
+	json_add(node, "fence_attempts", make_fencings(&status));
+	if (sources->fence_command)
+		json_add_string(node, "fence_command", sources->fence_command);
 	json_add_number(node, "uptime_s", sources->uptime_seconds);
 	json_add_number(node, "position", position);
 	if (sources->engine && sources->detail == STATUS_DIGESTS)

@@ -34,6 +34,7 @@ struct status_sources {
 	const struct uuidmap *leg_devices; /* likewise */
 	const struct uuidmap *hazards;     /* of devices/hazards.h; likewise */
 	const char *log_io;                /* blockio_engine(); likewise */
+	const char *fence_command;         /* likewise; "": there is none */
 	const char *version;
 	const char *log_level;
 	uint64_t uptime_seconds;

@@ -5,20 +5,15 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
-#include <signal.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 
-#include "daemons/clogd/process/descriptors.h"
 #include "daemons/clogd/process/launcher_internal.h"
 
-#define PROGRAM           "/proc/self/exe"
 #define LAUNCHER_NICENESS (-20) /* the most urgent request waits for it */
-#define TITLE_BYTES       256
 #define TRIES             4 /* one may be lost with a launcher, one reach it as it dies, and one find it dead */
 
 static struct {
@@ -28,72 +23,16 @@ static struct {
 } launcher;
 static pthread_mutex_t launcher_lock = PTHREAD_MUTEX_INITIALIZER;
 
-/* The launcher lives as long as the daemon, so it must not hold the terminal or pipe that the daemon was started with. */
-static int list_descriptors(posix_spawn_file_actions_t *actions, int requests)
-{
-	int error = posix_spawn_file_actions_adddup2(actions, requests, LAUNCHER_FILENO);
-
-	for (int descriptor = STDIN_FILENO; !error && descriptor <= STDERR_FILENO; descriptor++)
-		error = posix_spawn_file_actions_addopen(actions, descriptor, "/dev/null", O_RDWR,
-							 0);
-	/* Close-on-exec would close them only after posix_spawn() has returned. */
-	return error ? error
-		     : posix_spawn_file_actions_addclosefrom_np(actions, LAUNCHER_FILENO + 1);
-}
-
-/* In a group of its own, so that a signal to ours does not reach it. Threads block signals; it must not inherit that. */
-static int spawn(const posix_spawn_file_actions_t *actions, pid_t *pid)
-{
-	char room_for_title[TITLE_BYTES] = "";
-	char *arguments[] = {LAUNCHER_NAME, LAUNCHER_OPTION, room_for_title, NULL};
-	posix_spawnattr_t attributes;
-	sigset_t none;
-	int error = posix_spawnattr_init(&attributes);
-
-	if (error)
-		return error;
-	memset(room_for_title, ' ', sizeof(room_for_title) - 1);
-	sigemptyset(&none);
-	(void)posix_spawnattr_setsigmask(&attributes, &none);
-	(void)posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETPGROUP);
-	descriptors_lend();
-	error = posix_spawn(pid, PROGRAM, actions, &attributes, arguments, environ);
-	descriptors_returned();
-	(void)posix_spawnattr_destroy(&attributes);
-	return error;
-}
-
-static int spawn_with(int requests, pid_t *pid)
-{
-	posix_spawn_file_actions_t actions;
-	int error = posix_spawn_file_actions_init(&actions);
-
-	if (error)
-		return -error;
-	error = list_descriptors(&actions, requests);
-	if (!error)
-		error = spawn(&actions, pid);
-	(void)posix_spawn_file_actions_destroy(&actions);
-	return -error;
-}
-
 static int start_launcher(void)
 {
-	int ends[2];
 	pid_t pid = 0;
-	int error;
+	int requests = spawn_self(LAUNCHER_NAME, LAUNCHER_OPTION, &pid);
 
-	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends))
-		return -errno;
-	error = spawn_with(ends[1], &pid);
-	close(ends[1]);
-	if (error) {
-		close(ends[0]);
-		return error;
-	}
+	if (requests < 0)
+		return requests;
 	(void)setpriority(PRIO_PROCESS, (id_t)pid, LAUNCHER_NICENESS);
 	launcher.pid = pid;
-	launcher.requests = ends[0];
+	launcher.requests = requests;
 	return 0;
 }
 

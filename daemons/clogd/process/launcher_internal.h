@@ -13,10 +13,10 @@
 #include <unistd.h>
 
 #include "daemons/clogd/process/launcher.h"
+#include "daemons/clogd/process/spawn.h"
 
-#define LAUNCHER_NAME "clogd-launcher" /* in lists of processes */
-#define LAUNCHER_FILENO \
-	(STDERR_FILENO + 1) /* where the launcher and each helper get their requests */
+#define LAUNCHER_NAME   "clogd-launcher" /* in lists of processes */
+#define LAUNCHER_FILENO SPAWN_FILENO     /* where the launcher and each helper get their requests */
 
 struct launcher_request {
 	int answer, errors; /* descriptors; `errors` may be -1 */

@@ -9,6 +9,7 @@
 #include "daemons/clogd/control/json_add.h"
 #include "daemons/clogd/devices/device_helper.h"
 #include "daemons/clogd/process/process.h"
+#include "daemons/clogd/runtime/commands_link.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
 #include "daemons/shared/files/next_table.h"
 #include "daemons/shared/files/proposal_line.h"
@@ -164,8 +165,11 @@ static void done(struct work *work)
 void proposals_prepare(void *context, const char *uuid, uint64_t serial,
 		       const struct proposal *proposal)
 {
-	struct preparation *preparation = memory_new(1, sizeof(*preparation));
+	struct preparation *preparation;
 
+	if (commands_link_check(context, uuid, serial, proposal))
+		return;
+	preparation = memory_new(1, sizeof(*preparation));
 	preparation->work = (struct work){.run = run, .done = done};
 	preparation->runtime = context;
 	preparation->serial = serial;

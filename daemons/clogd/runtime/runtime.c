@@ -14,6 +14,7 @@
 #include "daemons/clogd/devices/dm_events.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/process/process.h"
+#include "daemons/clogd/runtime/commands_link.h"
 #include "daemons/clogd/runtime/hangs_link.h"
 #include "daemons/clogd/runtime/legs_link.h"
 #include "daemons/clogd/runtime/lifecycle.h"
@@ -84,11 +85,12 @@ static void find_errors_of_before(struct runtime *runtime)
 static void start_engine(struct runtime *runtime)
 {
 	struct engine_settings settings = runtime->options->engine;
-	const struct group_votes votes = group_votes(runtime->group);
 	struct engine_ports ports;
 
 	settings.node = group_node(runtime->group);
-	engine_settings_take_votes(&settings, &votes);
+	engine_settings_take_votes(&settings, group_votes(runtime->group));
+	settings.has_fence_command = *runtime->options->fence_command;
+	settings.has_event_command = *runtime->options->event_command;
 	settings.leaves_legs_alone = !runtime->options->replace_legs;
 	settings.log_devices_are_shared = !runtime->options->slots;
 	if (!runtime->options->slots)
@@ -320,6 +322,7 @@ static void close_netlink(struct runtime *runtime)
 static void close_all(struct runtime *runtime)
 {
 	close_netlink(runtime);
+	commands_link_stop_all(runtime);
 	group_free(runtime->group);
 	ctl_server_free(runtime->ctl);
 	if (runtime->engine)

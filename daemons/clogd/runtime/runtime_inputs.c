@@ -168,10 +168,10 @@ void runtime_disconnected(void *context)
 void runtime_reconfigured(void *context)
 {
 	struct runtime *runtime = context;
-	const struct group_votes votes = group_votes(runtime->group);
+	const struct group_votes *votes = group_votes(runtime->group);
 
-	log_info("Corosync's configuration has changed, and has %u nodes now", votes.nodes);
-	engine_reconfigure(runtime->engine, runtime_now_ms(runtime), &votes);
+	log_info("Corosync's configuration has changed, and has %u nodes now", votes->nodes);
+	engine_reconfigure(runtime->engine, runtime_now_ms(runtime), votes);
 }
 
 /* --- inputs from disks and devices --- */

@@ -54,6 +54,7 @@ struct runtime {
 		leg_devices; /* owns a struct leg_devices for each mirror that was looked at */
 	struct uuidmap redefinitions; /* owns a note of each that is being prepared */
 	struct uuidmap repairs;       /* owns what repairs.c knows of each mirror */
+	struct command_run *commands; /* commands_link.c */
 
 	int timer;         /* a timerfd */
 	uint64_t told_ms;  /* the time that the engine was told last */

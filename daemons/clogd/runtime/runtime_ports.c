@@ -2,6 +2,7 @@
 /* What the engine asks for, and where it goes. Nothing here calls back into the engine. */
 #include "daemons/clogd/devices/dm_events.h"
 #include "daemons/clogd/process/log.h"
+#include "daemons/clogd/runtime/commands_link.h"
 #include "daemons/clogd/runtime/legs_link.h"
 #include "daemons/clogd/runtime/lifecycle.h"
 #include "daemons/clogd/runtime/proposals.h"
@@ -168,6 +169,8 @@ void runtime_ports_init(struct runtime *runtime, struct engine_ports *ports)
 		.prepare = proposals_prepare,
 		.guard_reconnect = port_guard_reconnect,
 		.has_old_writes = port_has_old_writes,
+		.run_command = commands_link_run,
+		.stop_command = commands_link_stop,
 	};
 	legs_link_ports(ports);
 }

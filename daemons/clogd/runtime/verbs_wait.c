@@ -22,6 +22,7 @@ static char *make_status(const struct runtime *runtime, enum status_detail detai
 		.leg_devices = &runtime->leg_devices,
 		.hazards = limits_watch_hazards(runtime->limits.watch),
 		.log_io = blockio_engine(runtime->blockio),
+		.fence_command = runtime->options->fence_command,
 		.version = PACKAGE_VERSION,
 		.log_level = log_level(),
 		.uptime_seconds = (clock_now_ms() - runtime->started_ms) / 1000,

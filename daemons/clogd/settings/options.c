@@ -80,6 +80,16 @@ static void print_help(const struct options *defaults)
 	printf("\nExit status: 0 stopped on request, 1 failed, 2 invalid option or setting.\n");
 }
 
+/* The Pacemaker agent may give what is printed to an older daemon, which knows no commands. */
+static bool has_effect(const struct setting *setting, const struct options *options)
+{
+	if (setting->offset == offsetof(struct options, node))
+		return options->standalone;
+	if (setting->offset == offsetof(struct options, engine.fence_timeout_ms))
+		return *options->fence_command;
+	return setting->kind != SETTING_COMMAND || *((const char *)options + setting->offset);
+}
+
 static void print_in_effect(const char *path, bool exists, const struct options *options)
 {
 	char value[SETTING_TEXT_SIZE];
@@ -87,10 +97,7 @@ static void print_in_effect(const char *path, bool exists, const struct options 
 	printf("# %s: %s. Settings in effect:\n", path, exists ? "valid" : "not found");
 	for (size_t i = 0; i < SETTINGS_COUNT; i++) {
 		setting_show(&settings[i], options, value);
-		printf("%s%s = %s\n",
-		       settings[i].offset == offsetof(struct options, node) && !options->standalone
-			       ? "# "
-			       : "",
+		printf("%s%s = %s\n", has_effect(&settings[i], options) ? "" : "# ",
 		       settings[i].name, value);
 	}
 }
@@ -207,19 +214,32 @@ static bool apply_values(const struct command *command, struct options *options)
 	return good;
 }
 
+/* Says where it was set, and why it must not be. Returns whether it was not set. */
+static bool forbid(const struct command *command, const struct config_lines *lines,
+		   const char *name, const char *why)
+{
+	size_t index = (size_t)(settings_find(name) - settings);
+
+	if (command->values[index])
+		fprintf(stderr, "clogd: --%s: %s\n", name, why);
+	else if (lines->line[index])
+		fprintf(stderr, "clogd: %s:%u: %s: %s\n", config_path(command), lines->line[index],
+			name, why);
+	return !command->values[index] && !lines->line[index];
+}
+
 static bool check_together(const struct command *command, const struct config_lines *lines,
 			   const struct options *options)
 {
-	size_t node = (size_t)(settings_find("node-id") - settings);
-
-	if (options->standalone || (!command->values[node] && !lines->line[node]))
-		return true;
-	if (command->values[node])
-		fprintf(stderr, "clogd: --node-id: ");
-	else
-		fprintf(stderr, "clogd: %s:%u: node-id: ", config_path(command), lines->line[node]);
-	fprintf(stderr, "allowed with standalone only; in a cluster the id is Corosync's\n");
-	return false;
+	/* Pacemaker gives this variable to its agents. */
+	if (*options->fence_command && getenv("OCF_RESOURCE_INSTANCE"))
+		return forbid(command, lines, "fence-command",
+			      "not allowed under Pacemaker, which does the fencing itself");
+	if (*options->fence_command && !options->engine.fencing)
+		return forbid(command, lines, "fence-command", "needs 'fencing = on'");
+	return options->standalone ||
+	       forbid(command, lines, "node-id",
+		      "allowed with standalone only; in a cluster the id is Corosync's");
 }
 
 static enum options_result fail(void)

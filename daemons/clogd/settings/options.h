@@ -8,6 +8,8 @@
 
 #include "cluster/engine/engine.h"
 
+#define OPTIONS_COMMAND_SIZE 256
+
 struct options {
 	bool foreground;
 	/* From here on: see settings.c. */
@@ -22,7 +24,9 @@ struct options {
 	char group[64];      /* may use the control socket, besides root */
 	char read_group[64]; /* may use it to read */
 	char pid_file[128];
-	struct engine_settings engine; /* node and join_seed stay 0 */
+	char fence_command[OPTIONS_COMMAND_SIZE],
+		event_command[OPTIONS_COMMAND_SIZE]; /* "": none */
+	struct engine_settings engine;               /* node and join_seed stay 0 */
 };
 
 enum options_result {

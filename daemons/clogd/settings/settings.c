@@ -8,6 +8,7 @@
 #include <string.h>
 #include <strings.h>
 #include <syslog.h>
+#include <unistd.h>
 
 #include "common/level_text.h"
 #include "common/printable.h"
@@ -48,6 +49,13 @@ const struct setting settings[SETTINGS_COUNT] = {
 	{"fencing", "on|off",
 	 "resync the regions of a dead node only after it is\nconfirmed as fenced",
 	 MEMBER(engine.fencing), .kind = SETTING_SWITCH},
+	{"fence-command", "PATH|none",
+	 "program that fences the node whose name and ID\nit gets; not under Pacemaker",
+	 MEMBER(fence_command), SIZE(fence_command), .kind = SETTING_COMMAND},
+	{"fence-timeout", "TIME", "how long one run of it may take",
+	 MEMBER(engine.fence_timeout_ms), .kind = SETTING_MS, .least = 5000, .most = 3600 * 1000},
+	{"event-command", "PATH|none", "program that is told of failures, once for the\ncluster",
+	 MEMBER(event_command), SIZE(event_command), .kind = SETTING_COMMAND},
 	{"log-level", "LEVEL", "least severe level logged: error, warning, notice,\ninfo or debug",
 	 MEMBER(log_priority), .kind = SETTING_LEVEL},
 	{"group", "NAME", "group whose members may use clogctl\nlike root", MEMBER(group),
@@ -246,6 +254,21 @@ static bool set_text(const struct setting *setting, const char *text, char *to, 
 	return true;
 }
 
+/* A program that is missing is only doubtful: mirrors need the daemon more than that. */
+static bool set_command(const struct setting *setting, const char *text, char *to, char *why)
+{
+	if (!*text || quantity_is_word(text, "none off"))
+		return set_text(setting, "", to, why);
+	if (*text != '/')
+		return wrong(text, "the absolute path of a program, or 'none'", why);
+	if (strpbrk(text, " \t") && access(text, F_OK) != 0)
+		return wrong(text,
+			     "a path; the program gets no arguments from here, so name a script "
+			     "that adds them",
+			     why);
+	return set_text(setting, text, to, why);
+}
+
 bool setting_set(const struct setting *setting, const char *text, struct options *options,
 		 char *why)
 {
@@ -272,6 +295,8 @@ bool setting_set(const struct setting *setting, const char *text, struct options
 		if (*text != '/')
 			return wrong(text, "an absolute path", why);
 		return set_text(setting, text, member, why);
+	case SETTING_COMMAND:
+		return set_command(setting, text, member, why);
 	}
 	return wrong(text, "known", why);
 }
@@ -281,6 +306,8 @@ bool setting_is_doubtful(const struct setting *setting, const char *text, char *
 	char as_seconds[QUANTITY_TEXT_SIZE];
 	uint64_t number;
 
+	if (setting->kind == SETTING_COMMAND && *text == '/' && access(text, X_OK) != 0)
+		return !wrong(text, "a program that can be run", why);
 	if (setting->kind != SETTING_MS || time_parse(text, 1, &number) != TIME_PLAIN || !number ||
 	    number > setting->most / TIME_SECOND)
 		return false;
@@ -330,7 +357,9 @@ void setting_show(const struct setting *setting, const struct options *options, 
 		break;
 	case SETTING_GROUP:
 	case SETTING_PATH:
-		(void)snprintf(text, SETTING_TEXT_SIZE, "%s", (const char *)value);
+	case SETTING_COMMAND:
+		(void)snprintf(text, SETTING_TEXT_SIZE, "%s",
+			       *(const char *)value ? (const char *)value : "none");
 		break;
 	}
 }

@@ -14,15 +14,16 @@
 struct options;
 
 enum setting_kind {
-	SETTING_NUMBER, /* uint32_t, from `least` to `most` */
-	SETTING_BYTES,  /* the same, also with a unit: "8M" */
-	SETTING_MS,     /* the same in milliseconds, or with a unit: "5s" */
-	SETTING_WINDOW, /* a number, or "auto": also sets engine.window_adapts */
-	SETTING_RATE,   /* uint64_t, a limit: rate_text.h */
-	SETTING_SWITCH, /* bool: on or off, yes or no, true or false */
-	SETTING_LEVEL,  /* int, syslog's */
-	SETTING_GROUP,  /* char[most]: a group of this system */
-	SETTING_PATH,   /* char[most]: absolute */
+	SETTING_NUMBER,  /* uint32_t, from `least` to `most` */
+	SETTING_BYTES,   /* the same, also with a unit: "8M" */
+	SETTING_MS,      /* the same in milliseconds, or with a unit: "5s" */
+	SETTING_WINDOW,  /* a number, or "auto": also sets engine.window_adapts */
+	SETTING_RATE,    /* uint64_t, a limit: rate_text.h */
+	SETTING_SWITCH,  /* bool: on or off, yes or no, true or false */
+	SETTING_LEVEL,   /* int, syslog's */
+	SETTING_GROUP,   /* char[most]: a group of this system */
+	SETTING_PATH,    /* char[most]: absolute */
+	SETTING_COMMAND, /* the same for a program, or "none", which is kept as "" */
 };
 
 struct setting {
@@ -37,7 +38,7 @@ struct setting {
 	bool bare;       /* a switch: the option alone means on */
 };
 
-#define SETTINGS_COUNT    21
+#define SETTINGS_COUNT    24
 #define SETTING_WHY_SIZE  256
 #define SETTING_TEXT_SIZE 256
 
@@ -53,7 +54,7 @@ void settings_list(char *text, size_t size);
 /* False, with *options unchanged and `why` (SETTING_WHY_SIZE) saying what is allowed, for a wrong value. */
 bool setting_set(const struct setting *setting, const char *text, struct options *options,
 		 char *why);
-/* True, with the reason in `why`, for a valid value that is probably not what was meant: seconds without their unit. */
+/* True, with the reason in `why`, for a valid value that is probably not what was meant: seconds without their unit, a missing program. */
 bool setting_is_doubtful(const struct setting *setting, const char *text, char *why);
 /* The value as setting_set() takes it, of at most SETTING_TEXT_SIZE. */
 void setting_show(const struct setting *setting, const struct options *options, char *text);

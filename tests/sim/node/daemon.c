@@ -160,7 +160,7 @@ static void fill_settings(const struct daemon *daemon, struct engine_settings *s
 	for (uint32_t id = 1; id <= from->node_count; id++)
 		nodelist_add(&settings->configured, id);
 	settings->half_may_be_quorate = from->two_node;
-	settings->minority_may_be_quorate = from->quorum_device;
+	settings->minority_may_be_quorate = settings->breaks_ties = from->quorum_device;
 	settings->join_seed = random_u64(&daemon->world->random_io);
 	settings->window_regions = from->window_regions;
 	settings->hold_ms = from->hold_ms;
@@ -177,6 +177,7 @@ static void fill_settings(const struct daemon *daemon, struct engine_settings *s
 	settings->state_piece_bytes = from->state_piece_bytes;
 	settings->snapshot_piece_bytes = from->snapshot_piece_bytes;
 	settings->fencing = from->fencing;
+	settings->has_fence_command = settings->has_event_command = from->has_commands;
 }
 
 static bool is_switched_off(const struct world *world)

@@ -40,6 +40,7 @@ enum input_kind {
 	INPUT_PREPARED,
 	INPUT_LEG_FAILED,
 	INPUT_FENCED,
+	INPUT_COMMAND_ENDED,
 	INPUT_END_WATCH,
 	INPUT_RESYNC,
 };
@@ -177,6 +178,7 @@ void daemon_push_legs_changed(struct daemon *daemon, const char *uuid, int resul
 void daemon_push_prepared(struct daemon *daemon, const char *uuid, uint64_t serial,
 			  const struct vote *vote);
 void daemon_push_leg_failed(struct daemon *daemon, const char *uuid);
+void daemon_push_command_ended(struct daemon *daemon, uint64_t serial, bool has_succeeded);
 void daemon_push_fenced(struct daemon *daemon, uint32_t node);
 void daemon_push_end_watch(struct daemon *daemon, uint64_t watch, uint64_t call);
 void daemon_push_resync(struct daemon *daemon, const char *uuid, uint32_t region);

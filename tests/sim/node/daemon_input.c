@@ -175,6 +175,13 @@ void daemon_push_fenced(struct daemon *daemon, uint32_t node)
 	push(daemon, SOURCE_ADMIN, &(struct input){.kind = INPUT_FENCED, .node = node});
 }
 
+void daemon_push_command_ended(struct daemon *daemon, uint64_t serial, bool has_succeeded)
+{
+	push(daemon, SOURCE_ADMIN,
+	     &(struct input){
+		     .kind = INPUT_COMMAND_ENDED, .serial = serial, .result = !has_succeeded});
+}
+
 void daemon_push_end_watch(struct daemon *daemon, uint64_t watch, uint64_t call)
 {
 	push(daemon, SOURCE_ADMIN,
@@ -383,6 +390,10 @@ void daemon_handle(struct daemon *daemon, const struct input *input)
 	case INPUT_FENCED:
 		TRACE(daemon->world, daemon->node->id, "told that node %u is fenced", input->node);
 		engine_fenced(daemon->engine, now_ms, input->node);
+		break;
+	case INPUT_COMMAND_ENDED:
+		engine_command_ended(daemon->engine, now_ms, input->serial, !input->result,
+				     input->result ? "no answer" : "done");
 		break;
 	case INPUT_END_WATCH:
 		if (engine_end_watch(daemon->engine, now_ms, input->watch, input->call))

@@ -192,4 +192,6 @@ const struct engine_ports daemon_ports = {
 	.fenced = port_fenced,
 	.guard_reconnect = standby_guard,
 	.has_old_writes = port_has_old_writes,
+	.run_command = programs_run,
+	.stop_command = programs_stop,
 };

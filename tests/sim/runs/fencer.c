@@ -72,6 +72,6 @@ static void fence(void *context, uint64_t argument)
 
 void fencer_start(struct world *world)
 {
-	if (world->settings.fencing)
+	if (world->settings.fencing && !world->settings.has_commands)
 		clock_after(&world->clock, FENCER_PERIOD_US, fence, world, 0);
 }

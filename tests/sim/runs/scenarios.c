@@ -85,6 +85,7 @@ const struct story *scenarios_at(size_t index)
 		{redefine_stories, redefine_story_count},
 		{label_stories, label_story_count},
 		{fencing_stories, fencing_story_count},
+		{command_stories, command_story_count},
 		{paused_stories, paused_story_count},
 		{quorum_stories, quorum_story_count},
 		{wide_stories, wide_story_count},

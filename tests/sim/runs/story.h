@@ -143,6 +143,9 @@ extern const size_t label_story_count;
 extern const struct story wide_stories[];
 extern const size_t wide_story_count;
 
+/* command_stories.c */
+extern const struct story command_stories[];
+extern const size_t command_story_count;
 /* fencing_stories.c */
 extern const struct story fencing_stories[];
 extern const size_t fencing_story_count;

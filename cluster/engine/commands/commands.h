@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Runs the administrator's commands once for the whole cluster: the fence-command (fence.c) and the event-command (events.c).
+ *
+ * Every node that has the command and sees a reason for it sends COMMAND_BEGUN. The sender of the first one in the order runs it,
+ * and then tells all how it has ended. If its daemon leaves before that, the others begin again. So nodes need not know each other's
+ * settings, and a node that is partitioned without knowing it runs nothing.
+ *
+ * Each daemon keeps its own account of this, and the replicated state does not depend on it. While an older daemon is a member,
+ * nothing of it can be ordered, and each node acts by itself.
+ */
+#ifndef CLOGD_CLUSTER_COMMANDS_H
+#define CLOGD_CLUSTER_COMMANDS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "cluster/engine/node/ports.h"
+
+struct engine;
+struct wire_op;
+
+void commands_init(struct engine *engine);
+void commands_free(struct engine *engine);
+
+/* After each input. */
+void commands_follow(struct engine *engine);
+/* The present input may have changed who has to be fenced. */
+void commands_wake(struct engine *engine);
+uint64_t commands_deadline_ms(const struct engine *engine);
+
+/* For each ordered operation. */
+void commands_hear(struct engine *engine, uint32_t origin, const struct wire_op *op);
+void commands_view(struct engine *engine, const struct view *view);
+/* This daemon has got the state from another one, or has lost Corosync: it may have missed anything. */
+void commands_lost_track(struct engine *engine);
+/* As engine_command_ended(). */
+void commands_ended(struct engine *engine, uint64_t serial, bool has_succeeded, const char *words);
+
+/* The last runs of the fence-command that this daemon has heard of, the oldest first. Borrowed until the next input. */
+const struct engine_fencing *commands_list_fencings(const struct engine *engine, size_t *count);
+
+#endif

@@ -1,0 +1,325 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Runs the event-command when a trouble begins or ends. Nothing waits for it, and a run that fails is not repeated. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "cluster/engine/commands/commands_internal.h"
+#include "cluster/engine/hangs/hangs.h"
+#include "cluster/engine/legs/legs.h"
+#include "cluster/engine/legs/legs_status.h"
+#include "cluster/engine/node/comparisons.h"
+#include "cluster/engine/node/mirror.h"
+#include "cluster/engine/peers/split_brain.h"
+#include "common/memory.h"
+#include "common/text_append.h"
+
+#define LIMIT_MS    60000
+#define RUNNING_MAX 8 /* on one node: an array may take a leg of every mirror with it */
+/* A node that is up again, and whose daemon does not come, is not fenced. So it needs an administrator. */
+#define NO_DAEMON_MS 60000
+
+/* The names of the events with which a trouble begins and ends. NULL: that is not reported. */
+static const char *const names[TOPIC_FENCE][2] = {
+	[TOPIC_DEGRADED] = {"mirror-degraded", "mirror-whole"},
+	[TOPIC_HANG] = {"disk-hangs", NULL},
+	[TOPIC_COMPARISON] = {"verify-found", NULL},
+	[TOPIC_UNFENCED] = {"fencing-needed", "fencing-ended"},
+};
+
+struct mirror_events {
+	struct event topics[MIRROR_TOPICS];
+};
+
+/* --- how things stand. Each sets the value and the text of the message, or leaves them if it cannot tell --- */
+
+/* A leg that is only being copied, as when it was added, neither begins the trouble nor ends it. */
+static void judge_legs(const struct engine *engine, const char *uuid, struct command_message *now)
+{
+	struct engine_leg_status legs[LEGS_MAX];
+	uint64_t missed;
+	size_t count = legs_status(engine, uuid, legs, &missed);
+	const struct legs_flaws flaws = legs_find_flaws(legs, count);
+
+	if (flaws.unused)
+		text_append(now->text, sizeof(now->text), "leg %zu %s", flaws.unused,
+			    legs[flaws.unused - 1].offline ? "was taken out of use"
+							   : "has failed, and is not in use");
+	else if (legs_log_is_in_memory(engine, uuid))
+		text_append(now->text, sizeof(now->text),
+			    "its log has failed, and is kept in memory");
+	else if (flaws.bad_spare)
+		text_append(now->text, sizeof(now->text), "leg %zu, a spare, has failed",
+			    flaws.bad_spare);
+	if (*now->text) {
+		now->value = 1;
+	} else if (count && !flaws.is_copying && !legs_resync_is_finishing(engine, uuid)) {
+		now->value = 0;
+		text_append(now->text, sizeof(now->text), "all its legs are in use, with all data");
+	}
+}
+
+static void judge_comparison(const struct engine *engine, const char *uuid,
+			     struct command_message *now)
+{
+	const struct comparison *last = comparisons_find(engine, uuid);
+
+	if (!last)
+		return;
+	now->value = last->differing || last->unreadable ? last->said_s | 1ULL << 63 : 0;
+	text_append(now->text, sizeof(now->text),
+		    "'clogctl verify' has found %" PRIu64
+		    " regions in which the legs differ, and %" PRIu64 " with bad sectors",
+		    last->differing, last->unreadable);
+}
+
+static void judge_mirror(const struct engine *engine, const char *uuid, struct command_message *now)
+{
+	if (now->topic == TOPIC_DEGRADED)
+		judge_legs(engine, uuid, now);
+	else if (now->topic == TOPIC_HANG)
+		now->value = hangs_describe(engine, uuid, now->text, sizeof(now->text));
+	else
+		judge_comparison(engine, uuid, now);
+}
+
+static void judge_node(const struct engine *engine, struct fence_target *target,
+		       struct command_message *now)
+{
+	if (!split_brain_awaits_fencing(engine, target->node)) {
+		target->awaited_ms = now->value = 0;
+		text_append(now->text, sizeof(now->text), "node %u %s", target->node,
+			    membership_is_member(engine->membership, target->node)
+				    ? "is back in the cluster"
+				    : "has been fenced");
+		return;
+	}
+	if (!target->awaited_ms)
+		target->awaited_ms = engine->now_ms;
+	if (fence_is_due(engine, target->node) ||
+	    engine->now_ms >= target->awaited_ms + NO_DAEMON_MS)
+		now->value = 1;
+	text_append(now->text, sizeof(now->text),
+		    node_sees(engine, target->node)
+			    ? "node %u is up without clogd: mirrors wait until that runs, or the "
+			      "node is fenced"
+			    : "node %u has failed: mirrors wait until it is fenced",
+		    target->node);
+}
+
+/* --- this node --- */
+
+static const char *name_of(const struct command_message *message)
+{
+	return names[message->topic][message->value == 0];
+}
+
+/* Returns whether it has sent a claim. */
+static bool follow(struct engine *engine, struct event *event, const char *uuid,
+		   const struct command_message *now, bool has_room)
+{
+	event->is_due = event->is_due || now->value != event->seen;
+	event->seen = now->value;
+	if (!event->claim.runner && !name_of(now))
+		event->reported = 0;
+	if (!event->claim.runner && event->seen == event->reported)
+		event->is_due = false;
+	return event->is_due && has_room && *now->text && name_of(now) &&
+	       claims_try(engine, &event->claim, uuid, now);
+}
+
+static struct event *need_of_mirror(struct engine *engine, const char *uuid,
+				    enum command_topic topic)
+{
+	struct mirror *mirror = mirror_need(engine, uuid);
+
+	if (!mirror->events)
+		mirror->events = memory_new(1, sizeof(*mirror->events));
+	return &mirror->events->topics[topic];
+}
+
+static bool is_idle(const struct mirror_events *events)
+{
+	for (size_t topic = 0; topic < MIRROR_TOPICS; topic++) {
+		const struct event *event = &events->topics[topic];
+
+		if (event->claim.runner || event->reported || event->seen)
+			return false;
+	}
+	return true;
+}
+
+/* Returns how many claims it has sent. */
+static unsigned int follow_mirror(struct engine *engine, const char *uuid, bool has_room)
+{
+	unsigned int claims = 0;
+
+	for (enum command_topic topic = 0; topic < MIRROR_TOPICS; topic++) {
+		const struct mirror_events *events = mirror_find(engine, uuid)->events;
+		struct command_message now = {topic, COMMAND_BEGUN,
+					      .value = events ? events->topics[topic].seen : 0};
+
+		judge_mirror(engine, uuid, &now);
+		if (events || now.value)
+			claims += follow(engine, need_of_mirror(engine, uuid, topic), uuid, &now,
+					 has_room);
+	}
+	return claims;
+}
+
+void events_follow(struct engine *engine)
+{
+	struct commands *commands = engine->commands;
+	unsigned int running = commands->running_events;
+
+	if (!claims_may_begin(engine) || engine->now_ms < commands->informed_ms)
+		return;
+	/* These are few, and urgent. */
+	for (size_t i = 0; i < commands->target_count; i++) {
+		struct fence_target *target = &commands->targets[i];
+		struct command_message now = {TOPIC_UNFENCED, COMMAND_BEGUN, .node = target->node,
+					      .value = target->event.seen};
+
+		judge_node(engine, target, &now);
+		(void)follow(engine, &target->event, "", &now, true);
+	}
+	for (size_t i = 0; i < replica_log_count(engine->replica); i++) {
+		const struct regionlog *state = replica_log(engine->replica, i);
+
+		if (!regionlog_is_unused(state))
+			running += follow_mirror(engine, state->uuid, running < RUNNING_MAX);
+	}
+}
+
+/* --- all nodes --- */
+
+/* `uuid` is "" for a node's. */
+typedef void visitor(struct engine *engine, struct event *event, const char *uuid,
+		     struct command_message *about, const void *argument);
+
+static void visit_all(struct engine *engine, visitor *visit, const void *argument)
+{
+	for (size_t i = 0; i < engine->commands->target_count; i++) {
+		struct fence_target *target = &engine->commands->targets[i];
+
+		visit(engine, &target->event, "",
+		      &(struct command_message){TOPIC_UNFENCED, .node = target->node}, argument);
+	}
+	for (size_t i = 0; i < engine->mirrors.count; i++) {
+		const struct mirror *mirror = mirror_at(engine, i);
+
+		if (!mirror->events)
+			continue;
+		for (enum command_topic topic = 0; topic < MIRROR_TOPICS; topic++)
+			visit(engine, &mirror->events->topics[topic], mirror->uuid,
+			      &(struct command_message){.topic = topic}, argument);
+		if (is_idle(mirror->events))
+			MIRROR_FREE_PART(engine, mirror->uuid, events);
+	}
+}
+
+static void begin(struct engine *engine, struct event *event, const char *uuid,
+		  const struct command_message *message)
+{
+	engine->commands->running_events++;
+	event->running = message->value;
+	claims_run(engine, &event->claim,
+		   (struct engine_command){.limit_ms = LIMIT_MS,
+					   .node = message->node,
+					   .event = name_of(message),
+					   .uuid = uuid,
+					   .message = message->text});
+}
+
+void events_hear(struct engine *engine, uint32_t origin, const char *uuid,
+		 const struct command_message *message)
+{
+	struct fence_target *target =
+		message->node ? claims_need_target(engine, message->node) : NULL;
+	bool is_own = origin == engine->settings.node;
+	struct event *event;
+
+	if (message->node && !target)
+		return;
+	event = target ? &target->event : need_of_mirror(engine, uuid, message->topic);
+	if (message->step == COMMAND_KNOWN) {
+		if (engine->now_ms < engine->commands->informed_ms)
+			event->reported = event->seen = message->value;
+	} else if (message->step == COMMAND_BEGUN) {
+		if (event->claim.runner || event->reported == message->value || !name_of(message) ||
+		    (is_own && !engine->settings.has_event_command))
+			return;
+		event->claim.runner = origin;
+		if (is_own)
+			begin(engine, event, uuid, message);
+	} else if (!is_own) {
+		event->reported = message->value;
+		if (event->claim.runner == origin)
+			event->claim.runner = 0;
+	}
+}
+
+struct ending {
+	uint64_t serial;
+	bool has_succeeded;
+	const char *words;
+};
+
+static void end(struct engine *engine, struct event *event, const char *uuid,
+		struct command_message *about, const void *argument)
+{
+	const struct ending *ending = argument;
+
+	if (event->claim.serial != ending->serial)
+		return;
+	engine->commands->running_events--;
+	event->claim = (struct claim){0};
+	about->value = event->reported = event->running;
+	about->step = ending->has_succeeded ? COMMAND_SUCCEEDED : COMMAND_FAILED;
+	claims_send(engine, uuid, about);
+	if (!ending->has_succeeded)
+		node_report(engine, REPORT_WARNING, "%s%sthe event-command has failed for %s: %s",
+			    node_log_name(uuid), *uuid ? ": " : "", name_of(about), ending->words);
+}
+
+void events_ended(struct engine *engine, uint64_t serial, bool has_succeeded, const char *words)
+{
+	visit_all(engine, end, &(struct ending){serial, has_succeeded, words});
+}
+
+/* This node's own runs go on. */
+static void drop_claim(struct engine *engine, struct event *event, const char *uuid,
+		       struct command_message *about, const void *argument)
+{
+	uint32_t runner = *(const uint32_t *)argument;
+
+	(void)engine, (void)uuid, (void)about;
+	if (event->claim.serial)
+		return;
+	if (!runner)
+		*event = (struct event){0};
+	else if (event->claim.runner == runner)
+		event->claim.runner = 0;
+}
+
+void events_drop_claims(struct engine *engine, uint32_t runner)
+{
+	visit_all(engine, drop_claim, &runner);
+}
+
+/* What is being reported counts as reported for a joiner. If that run is lost, the nodes that were here repeat it. */
+static void tell(struct engine *engine, struct event *event, const char *uuid,
+		 struct command_message *about, const void *argument)
+{
+	(void)argument;
+	about->step = COMMAND_KNOWN;
+	about->value = event->claim.serial ? event->running : event->reported;
+	if (event->claim.serial ||
+	    (about->value && !event->claim.runner && membership_is_server(engine->membership)))
+		claims_send(engine, uuid, about);
+}
+
+void events_tell_joiner(struct engine *engine)
+{
+	if (node_all_read(engine, OP_COMMAND))
+		visit_all(engine, tell, NULL);
+}

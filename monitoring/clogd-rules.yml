@@ -1,0 +1,81 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Alerting rules for Prometheus, for the metrics that clogd-metrics.timer gives to the node exporter.
+groups:
+  - name: clogd
+    rules:
+      - alert: ClogdDown
+        expr: clogd_up == 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "clogd does not answer on {{ $labels.instance }}, so writes to its mirrors wait"
+
+      - alert: ClogdMetricsStale
+        expr: time() - node_textfile_mtime_seconds{file=~"(.*/)?clogd[.]prom"} > 300
+        labels:
+          severity: warning
+        annotations:
+          summary: "clogd-metrics.timer has stopped on {{ $labels.instance }}"
+
+      - alert: ClogdNoQuorum
+        expr: clogd_quorate == 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} has no quorum, so writes to its mirrors wait"
+
+      - alert: ClogdNodeNotFenced
+        expr: clogd_unfenced_nodes > 0
+        for: 3m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} waits for a failed node to be fenced"
+
+      - alert: ClogdMirrorCritical
+        expr: clogd_log_severity == 2
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Mirror {{ $labels.name }} needs attention now: see 'clogctl status' on {{ $labels.instance }}"
+
+      - alert: ClogdDiskHangs
+        expr: clogd_log_hanging_disks > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "A disk of mirror {{ $labels.name }} hangs"
+
+      - alert: ClogdMirrorDegraded
+        expr: clogd_log_degraded == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Mirror {{ $labels.name }} is degraded"
+
+      - alert: ClogdMirrorWarning
+        expr: clogd_log_severity == 1 unless clogd_log_degraded == 1
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "Mirror {{ $labels.name }} has had a warning for an hour: see 'clogctl status' on {{ $labels.instance }}"
+
+      - alert: ClogdLegsDiffer
+        expr: clogd_verify_differing_regions > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "The legs of mirror {{ $labels.name }} differ"
+
+      - alert: ClogdVerifyOverdue
+        expr: time() - clogd_verify_end_timestamp_seconds > 40 * 86400
+        labels:
+          severity: warning
+        annotations:
+          summary: "The legs of mirror {{ $labels.name }} have not been compared for 40 days"
