@@ -13,8 +13,8 @@ from .node import Node
 PAGE = pathlib.Path(__file__).resolve().parents[3] / "docs/deploy.md"
 AFTER_COROSYNC = "\n## 4. "
 CODE = re.compile(r"^```sh\n(.*?)^```$", re.M | re.S)
-WHERE = "every|one|new|leaving"
-BLOCK = re.compile(rf"^# ({WHERE}) node.*\n((?:(?!# (?:{WHERE}) node).*\n)*)", re.M)
+WHERE = r"(?:every|one|new|leaving)(?= node)|third(?= place)|node\d"
+BLOCK = re.compile(rf"^# ({WHERE}).*\n((?:(?!# (?:{WHERE})).*\n)*)", re.M)
 COMMAND_S = 180
 
 

@@ -30,14 +30,15 @@ class Ledger:
         self.loads: dict[Node, Handle] = {}
         self.writes = self.reads = 0    # of the loads that were stopped
 
-    def start(self, node: Node) -> None:
-        """As soon as the node can start the mirror, which it tries again and again."""
+    def start(self, node: Node, starts_mirror: bool = True) -> None:
+        """As soon as the node has the mirror, which it tries to start again and again, or else waits for."""
         self.seed += 1
         program = node_program(self.lab.rundir, "ledger")
         node.run(f"rm -f {STOP_FILE}", STOP_S)
+        ready = f"{node.binary('clogctl')} up --local {self.mirror.name} >&2" if starts_mirror else f"[ -e {self.mirror.path} ]"
         self.loads[node] = node.start(
-            f"until {node.binary('clogctl')} up --local {self.mirror.name} >&2; do sleep 2; done\n"
-            f"exec {program} {self.mirror.path} {node.device(DISK)} {self.blocks} {node.ident} {self.lab.node_count} "
+            f"until {ready}; do sleep 2; done\n"
+            f"exec {program} {self.mirror.path} {node.device(DISK)} {self.blocks} {node.ident} {len(self.mirror.nodes)} "
             f"{self.seed} {STOP_FILE}")
 
     def stop(self, node: Node) -> None:
@@ -53,12 +54,12 @@ class Ledger:
         for node, load in list(self.loads.items()):
             assert not load.result or load.result.status == 0, f"{node}: {load.result.err.splitlines()[-1:]}"
 
-    def assert_legs_agree(self, legs: Sequence[str], size_bytes: int) -> None:
-        """Read by the host, while nobody writes: these connected disks are identical, and have all acknowledged writes."""
+    def assert_legs_agree(self, legs: Sequence[str], size_bytes: int, offset: int = MB + DATA_OFFSET) -> None:
+        """Read by the host, while nobody writes: these disks are identical, and have all acknowledged writes."""
         for leg in legs[1:]:
-            differing = [at // BLOCK_BYTES for at in self.lab.disks.differences(legs[0], leg, size_bytes, MB + DATA_OFFSET)]
+            differing = [at // BLOCK_BYTES for at in self.lab.disks.differences(legs[0], leg, size_bytes, offset)]
             assert not differing, f"the legs differ: {legs[0]} and {leg}, in {len(differing)} blocks: {differing[:8]}"
-        first = self.lab.disks.read(legs[0], MB + DATA_OFFSET, size_bytes)
+        first = self.lab.disks.read(legs[0], offset, size_bytes)
         ledger = self.lab.disks.read(DISK)
         for block in range(self.blocks):
             acknowledged = min(versions(ledger[block * SECTOR_BYTES:(block + 1) * SECTOR_BYTES], block))

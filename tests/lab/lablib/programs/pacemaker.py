@@ -139,9 +139,9 @@ def end_pacemaker(managers: Sequence[Handle], timeout_s: float) -> None:
 
 
 class Fencing:
-    """The host's end of node/fence_lab: pulls the plug of the nodes that Pacemaker wants fenced.
+    """The host's end of node/fence_lab: pulls the plug of the nodes that are to be fenced.
 
-    While it is held, a node that is to be fenced may be running still, for all that Pacemaker knows.
+    While it is held, such a node may be running still, for all that the others know.
     """
 
     def __init__(self, lab) -> None:
