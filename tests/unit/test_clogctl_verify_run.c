@@ -15,6 +15,7 @@
 #include "daemons/clogctl/compare/leg_reader.h"
 #include "daemons/clogctl/compare/result.h"
 #include "daemons/clogctl/compare/verifier.h"
+#include "daemons/clogctl/verify/verify_discards.h"
 #include "tests/unit/clogctl_samples.h"
 
 /* The sample's node is the second one. */
@@ -35,6 +36,8 @@ static struct {
 	size_t zero_leg;     /* has zeros from byte `zeros_from` up to `zeros_to` */
 	uint64_t zeros_from, zeros_to;
 	uint64_t discarded_bytes;
+	uint64_t discarded_by_all[2]; /* as the nodes answer at first, and from then on */
+	unsigned int questions;
 	uint64_t bad_sector[2]; /* of each leg; 0: none. Any copy heals the second leg. */
 	char copied[256];       /* regions, as the daemon was asked */
 	char read[256];         /* whose legs were looked for */
@@ -57,6 +60,12 @@ int client_ask(const char *line, struct answer *answer)
 	*answer = (struct answer){.status = CTL_FINE, .text = memory_string(text)};
 	answer->size = strlen(answer->text);
 	return 0;
+}
+
+uint64_t verify_discards_of_nodes(const char *uuid, const struct id_list *nodes)
+{
+	(void)uuid, (void)nodes;
+	return lab.discarded_by_all[lab.questions++ > 0];
 }
 
 /* --- the legs --- */
@@ -197,6 +206,7 @@ static int begin(void **state)
 	lab.now_ms = 5000;
 	lab.differs_at = LEG_BYTES;
 	lab.zeros_to = lab.discarded_bytes = lab.bad_sector[0] = lab.bad_sector[1] = 0;
+	lab.discarded_by_all[0] = lab.discarded_by_all[1] = lab.questions = 0;
 	return mkdtemp(directory) ? setenv("STATE_DIRECTORY", directory, 1) : -1;
 }
 
@@ -333,6 +343,33 @@ static void discards_explain_as_many_zeros_as_they_cover(void **state)
 	assert_int_equal(run("m", text, sizeof(text)), CTL_ATTENTION);
 }
 
+static void discards_of_other_nodes_count_also_during_the_comparison(void **state)
+{
+	char text[4096];
+
+	(void)state;
+	put_zeros(1, 5, 6);
+	lab.logs = SAMPLE_STATUS(LOG("m", "[1,2,3]", 0));
+	lab.discarded_by_all[0] = 4 * REGION_BYTES;
+	lab.discarded_by_all[1] = 6 * REGION_BYTES;
+	assert_int_equal(run("m", text, sizeof(text)), CTL_FINE);
+	assert_says(text, "128 regions read, 6 equal but for discarded blocks\n");
+	assert_int_equal(lab.questions, 2);
+}
+
+static void zeros_beyond_the_discards_of_all_nodes_cost_one_more_question(void **state)
+{
+	char text[4096];
+
+	(void)state;
+	put_zeros(1, 5, 9);
+	lab.logs = SAMPLE_STATUS(LOG("m", "[1,2,3]", 0));
+	lab.discarded_by_all[0] = lab.discarded_by_all[1] = 4 * REGION_BYTES;
+	assert_int_equal(run("m", text, sizeof(text)), CTL_ATTENTION);
+	assert_says(text, "5 with zeros in place of data, 4 equal but for discarded blocks\n");
+	assert_int_equal(lab.questions, 2);
+}
+
 static void an_erased_leg_is_reported_whatever_was_discarded(void **state)
 {
 	char text[16384];
@@ -450,6 +487,10 @@ int main(void)
 						begin, end),
 		cmocka_unit_test_setup_teardown(discards_explain_as_many_zeros_as_they_cover, begin,
 						end),
+		cmocka_unit_test_setup_teardown(
+			discards_of_other_nodes_count_also_during_the_comparison, begin, end),
+		cmocka_unit_test_setup_teardown(
+			zeros_beyond_the_discards_of_all_nodes_cost_one_more_question, begin, end),
 		cmocka_unit_test_setup_teardown(an_erased_leg_is_reported_whatever_was_discarded,
 						begin, end),
 		cmocka_unit_test_setup_teardown(

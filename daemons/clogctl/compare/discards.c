@@ -50,6 +50,21 @@ static uint16_t find_erased_legs(struct leg_reader *legs)
 	return erased & blank_start;
 }
 
+/*
+ * The nodes keep discarding during a comparison, so they are asked again when their last answer is used up. But once it has
+ * been too little, the legs are reported anyway, and an erased leg must not cost a question for each region.
+ */
+static bool were_discarded(struct discards *discards, const struct leg_reader *legs, uint64_t bytes)
+{
+	if (bytes <= discards->bytes_of_nodes || bytes <= leg_reader_discarded_bytes(legs))
+		return true;
+	if (discards->is_exhausted)
+		return false;
+	discards->bytes_of_nodes = discards->ask_nodes(discards->context);
+	discards->is_exhausted = bytes > discards->bytes_of_nodes;
+	return !discards->is_exhausted;
+}
+
 bool discards_explain(struct discards *discards, struct leg_reader *legs,
 		      const struct finding *finding, struct result *result)
 {
@@ -58,7 +73,7 @@ bool discards_explain(struct discards *discards, struct leg_reader *legs,
 		result->discarded_bytes + finding->differences->count * DIFFERENCE_BLOCK_BYTES;
 
 	if (!regionset_contains(discards->known, finding->region) &&
-	    bytes > leg_reader_discarded_bytes(legs))
+	    !were_discarded(discards, legs, bytes))
 		return false;
 	if (!discards->is_sampled)
 		discards->erased_legs = find_erased_legs(legs);

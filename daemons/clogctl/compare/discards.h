@@ -3,8 +3,8 @@
  * Whether discards explain why some legs have zeros where others have data. After a discard one disk may return zeros and
  * another the old data. But a lost write and an erased disk look the same, so zeros are excused only on evidence:
  *
- * - This node has discarded at least as much through the mirror as has been excused, or the last comparison on this node
- *   has excused the same region. The kernel counts the discards of its own node only, and from the mirror's start.
+ * - The nodes together have discarded at least as much through the mirror as has been excused, or the last comparison on
+ *   this node has excused the same region. Each kernel counts the discards of its own node, from the mirror's start there.
  * - And the leg does not look erased.
  */
 #ifndef CLOGD_CLOGCTL_DISCARDS_H
@@ -14,8 +14,12 @@
 #include "daemons/clogctl/compare/result.h"
 
 struct discards {
-	const struct regionset *known; /* borrowed: what the last comparison has excused */
+	const struct regionset *known;        /* borrowed: what the last comparison has excused */
+	uint64_t (*ask_nodes)(void *context); /* for the bytes that all have discarded; slow */
+	void *context;
 	/* Zero at first: */
+	uint64_t bytes_of_nodes; /* their last answer */
+	bool is_exhausted;       /* it did not suffice */
 	bool is_sampled;
 	uint16_t erased_legs; /* bits */
 };

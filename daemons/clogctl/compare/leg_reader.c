@@ -23,6 +23,7 @@
 #include "daemons/shared/device_node.h"
 #include "daemons/shared/dm/dm_table.h"
 #include "daemons/shared/dm/legs_plan.h"
+#include "daemons/shared/start/node_discards.h"
 #include "daemons/shared/sysfs.h"
 
 #define SECTOR          512
@@ -191,20 +192,9 @@ bool leg_reader_is_current(const struct leg_reader *reader)
 	       strcmp(line.uuid, reader->uuid) == 0 && digest_of(&table, &line) == reader->digest;
 }
 
-/* The 14th field of "stat" is the sectors that were discarded (the kernel's Documentation/block/stat.rst). */
 uint64_t leg_reader_discarded_bytes(const struct leg_reader *reader)
 {
-	char folder[64];
-	char line[512];
-	uint64_t sectors;
-
-	(void)snprintf(folder, sizeof(folder), "/sys/dev/block/%u:%u", reader->major_number,
-		       reader->minor_number);
-	if (!sysfs_read_line(folder, "stat", line, sizeof(line)) ||
-	    sscanf(line, "%*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %" SCNu64,
-		   &sectors) != 1)
-		return 0;
-	return sectors * SECTOR;
+	return node_discards_bytes(reader->major_number, reader->minor_number);
 }
 
 /* --- reading --- */

@@ -22,6 +22,7 @@
 #include "daemons/clogctl/print/text.h"
 #include "daemons/clogctl/print/verify_text.h"
 #include "daemons/clogctl/verify/verify_copy.h"
+#include "daemons/clogctl/verify/verify_discards.h"
 
 #define BATCH_MS       200 /* so long the legs are open at once: meanwhile they cannot be removed */
 #define PROGRESS_MS    500
@@ -250,6 +251,14 @@ static enum verifier_word port_end_watch(void *context, uint64_t watch)
 	word = ask(line, &ignored);
 	return word == VERIFIER_QUIET && !leg_reader_is_current(&session->legs) ? VERIFIER_UNSURE
 										: word;
+}
+
+static uint64_t port_ask_nodes(void *context)
+{
+	const struct session *session = context;
+	const struct id_list *nodes = &session->log->attached;
+
+	return nodes->count > 1 ? verify_discards_of_nodes(session->legs.uuid, nodes) : 0;
 }
 
 static void port_found(void *context, const struct finding *finding)
@@ -645,7 +654,9 @@ static bool read_on(struct session *session)
 	if (session->result.place && !session->object)
 		say(session, "continues at region %" PRIu64, session->result.place);
 	(void)load(session, RESULT_FINISHED, session->result.regions, &last);
-	session->discards = (struct discards){.known = last.found[FINDING_DISCARDED]};
+	session->discards = (struct discards){.known = last.found[FINDING_DISCARDED],
+					      .ask_nodes = port_ask_nodes,
+					      .context = session};
 	session->verifier = verifier_new(&settings, &ports);
 	session->begun_ms = verify_log_now_ms();
 	session->begun_at = verifier_position(session->verifier);

@@ -94,6 +94,7 @@ static int ask_status(struct labelled_node *node, bool *is_ready)
 		return error;
 	status = json_tokener_parse(answer.text);
 	own = json_member(status, "node");
+	node->id = json_number(own, "id");
 	node->keeps_logs_on_legs = json_flag(own, "logs_on_legs");
 	*is_ready = json_flag(own, "joined") && json_flag(own, "quorate");
 	node->member_count = json_length(json_member(own, "members"));

@@ -8,6 +8,7 @@
 
 struct labelled_node {
 	struct label_cluster cluster;
+	uint64_t id;
 	size_t member_count;
 	bool has_fencing;
 	bool keeps_logs_on_legs; /* no member has an older clogd */
