@@ -2,12 +2,14 @@
 """docs/virtual-machines.md: volumes of guests in a group on a labelled mirror."""
 import json
 import os
+import time
 
 from lablib import deploy_page
 from lablib.cluster import Lab
 from lablib.clustered import SECTORS_PER_MB, fill_legs, wait_until
 from lablib.deploy_page import COMMAND_S
 from lablib.host.cache import RELEASE, made_once, run_tool
+from lablib.host.channel import Handle
 from lablib.labelled import DATA_OFFSET, MB, LabelledMirror, connect_all, must
 from lablib.legs import LEGS, SOON, fail_disk, lasting_state, start_daemons_anew, take_back, wait_degraded
 from lablib.node import Node
@@ -25,6 +27,7 @@ WITH_ROOM_FOR_LOCKS = {"leg0": "320M", "leg1": "320M"}
 BLOCK, REGION = 4096, 512 << 10
 VOLUME_OFFSET = DATA_OFFSET + MB        # of the first volume on a leg, behind LVM's metadata
 HOLD = "--hold 500ms"                   # a region is clean so long after its last write
+STOP_FILE = "/run/lab/stop-guest"
 LATE_MS = 300
 SANLOCK_TIMEOUT_S = 4
 
@@ -37,8 +40,8 @@ def paste(lab: Lab, *headings: str) -> None:
             deploy_page.paste(lab, where, commands)
 
 
-def begin(lab: Lab, *options: str) -> LabelledMirror:
-    start_daemons_anew(lab, lasting_state, f"{SOON} {HOLD}")
+def begin(lab: Lab, *options: str, settings: str = "") -> LabelledMirror:
+    start_daemons_anew(lab, lasting_state, f"{SOON} {HOLD} {settings}")
     connect_all(lab)
     mirror = LabelledMirror(lab, MIRROR).create(*options)
     mirror.wait_complete()
@@ -53,6 +56,15 @@ def begin_without_locks(lab: Lab) -> LabelledMirror:
     return mirror
 
 
+def begin_with_lvmlockd(lab: Lab, settings: str = "") -> LabelledMirror:
+    """Switch the lab off afterwards: its daemons would outlast the scenario."""
+    mirror = begin(lab, "--nosync", settings=settings)
+    lab.each(lambda node: node.prepare_lvm(f"global {{ use_lvmlockd = 1 }} local {{ host_id = {node.ident} }}\n"))
+    lab.each(lambda node: node.start_lvmlockd_with_sanlock(SANLOCK_TIMEOUT_S))
+    paste(lab, "A group with lvmlockd")
+    return mirror
+
+
 def qemu_io(node: Node, *commands: str, path: str = VOLUME_PATH) -> None:
     """With cache=none. It fails if a read does not find its pattern."""
     node.run(f"qemu-io -f raw -t none -d unmap {' '.join(f'-c {command!r}' for command in commands)} {path}")
@@ -61,7 +73,8 @@ def qemu_io(node: Node, *commands: str, path: str = VOLUME_PATH) -> None:
 def assert_verify_finds(node: Node, **regions: int) -> None:
     """And no other regions that are not equal."""
     status, said = node.verify(MIRROR)
-    found = {kind: said[kind] for kind in ("differing", "zeroed", "discarded", "unproven", "unsynced", "unreadable") if said[kind]}
+    kinds = ("differing", "zeroed", "discarded", "unproven", "unsynced", "unreadable")
+    found = {kind: said[kind] for kind in kinds if said[kind]}
     assert said["finished"] and found == regions and status == bool(found.keys() - {"discarded"}), (status, said)
 
 
@@ -74,14 +87,14 @@ def assert_one_physical_volume(node: Node) -> None:
     assert told.out.split() == [f"/dev/mapper/{MIRROR}", "guests"] and not told.err, told
 
 
-def start_guest(node: Node, pattern: int, stop_file: str = "/run/lab/stop"):
-    """Writes the third megabyte of the volume until the file exists, and then the pattern. Prints what qemu-io says."""
-    return node.start(f"{{ until [ -e {stop_file} ]; do echo 'write -q -P 0xff 2M 1M'; sleep 0.2; done; rm {stop_file}; "
+def start_guest(node: Node, pattern: int) -> Handle:
+    """Writes the third megabyte of the volume until STOP_FILE exists, and then the pattern. Prints what qemu-io says."""
+    return node.start(f"{{ until [ -e {STOP_FILE} ]; do echo 'write -q -P 0xff 2M 1M'; sleep 0.2; done; rm {STOP_FILE}; "
                       f"echo 'write -q -P {pattern} 2M 1M'; }} | qemu-io -f raw -t none {VOLUME_PATH}")
 
 
 def move_while_a_leg_fails(lab: Lab, mirror: LabelledMirror) -> None:
-    """The volume is active on two nodes, as in a live migration. The leg from which they read fails under the first one's writes."""
+    """The volume is active on two nodes, as in a live migration. The leg that they read fails while one writes."""
     source, target = lab[3], lab[2]
     lab.each(lambda node: node.lvm(f"lvchange -asy {VOLUME}"), [source, target])
     qemu_io(target, "read -P 0x11 0 1M", "read 2M 1M")
@@ -90,7 +103,7 @@ def move_while_a_leg_fails(lab: Lab, mirror: LabelledMirror) -> None:
     source.start_await_writes(MIRROR, written + 4).wait()
     fail_disk(lab, "leg0")
     wait_degraded(mirror)
-    source.run("touch /run/lab/stop")
+    source.run(f"touch {STOP_FILE}")
     assert "failed" not in guest.wait().out
     qemu_io(target, "read -P 0x22 2M 1M", "write -P 0x33 3M 1M")
     lab.each(lambda node: node.lvm(f"lvchange -an {VOLUME}"), [source, target])
@@ -117,10 +130,7 @@ def guest_moves_without_locks(lab: Lab) -> None:
 @scenario(**NEEDS | {"disks": WITH_ROOM_FOR_LOCKS}, timeout=240)
 def guest_moves_with_lvmlockd(lab: Lab) -> None:
     """The same with sanlock, whose leases are on the mirror and outlast the leg. No two nodes get a volume for themselves."""
-    mirror = begin(lab, "--nosync")
-    lab.each(lambda node: node.prepare_lvm(f"global {{ use_lvmlockd = 1 }} local {{ host_id = {node.ident} }}\n"))
-    lab.each(lambda node: node.start_lvmlockd_with_sanlock(SANLOCK_TIMEOUT_S))
-    paste(lab, "A group with lvmlockd")
+    mirror = begin_with_lvmlockd(lab)
     lab.each(assert_one_physical_volume)
     paste(lab, "Move a guest")
     move_while_a_leg_fails(lab, mirror)
@@ -130,6 +140,30 @@ def guest_moves_with_lvmlockd(lab: Lab) -> None:
     lab.each(lambda node: node.lvm("vgchange -an guests && vgchange --lock-stop guests"))
     mirror.down()
     mirror.assert_same_data()
+    lab.power_off()
+
+
+def is_reset(node: Node) -> bool:
+    return "softdog: Triggered" in node.run("dmesg").out
+
+
+@scenario(**NEEDS | {"disks": WITH_ROOM_FOR_LOCKS}, timeout=600, default=False, in_full=True)
+def leases_expire_while_writes_wait(lab: Lab) -> None:
+    """An unfenced dead node costs only its own leases. If a leg fails too, the watchdog of a node with an active volume fires."""
+    begin_with_lvmlockd(lab, "--fencing on")
+    lab[3].lvm(f"lvchange -ay {VOLUME}")
+    qemu_io(lab[3], "write -P 0x11 0 1M")
+    lab[3].power_off()
+    since = time.monotonic()
+    assert lab[1].lvm(f"lvchange -ay {VOLUME}", check=False).status != 0
+    wait_until(lambda: lab[1].lvm(f"lvchange -ay {VOLUME}", check=False).status == 0, "the dead node's lease expires", 240)
+    lab.note(f"the volume is free after {time.monotonic() - since:.0f} s")
+    qemu_io(lab[1], "read -P 0x11 0 1M", "write 1M 1M")
+    assert not is_reset(lab[1]) and not is_reset(lab[2])
+    fail_disk(lab, "leg1", lab.nodes[:2])
+    since = time.monotonic()
+    wait_until(lambda: is_reset(lab[1]), "the watchdog fires", 240)
+    lab.note(f"the watchdog fires after {time.monotonic() - since:.0f} s")
     lab.power_off()
 
 
@@ -145,7 +179,7 @@ def differing_blocks(lab: Lab) -> list[int]:
 
 @scenario(**NEEDS)
 def guest_changes_a_buffer_in_flight(lab: Lab) -> None:
-    """Only direct I/O leaves the legs different, with stable_writes too, and only in that block. Verify finds and repairs that."""
+    """Only direct I/O leaves the legs different, with stable_writes too, and only in that block. Verify repairs that."""
     mirror = begin_without_locks(lab)
     node = lab[1]
     cached, direct, stable, rewritten = 10, 20, 30, 40
@@ -186,7 +220,7 @@ def guest_changes_a_buffer_in_flight(lab: Lab) -> None:
 
 @scenario(**NEEDS)
 def guests_discard_on_all_nodes(lab: Lab) -> None:
-    """Verify raises no alarm, also if one leg keeps the discarded data. It still finds other data, and zeros beyond the discards."""
+    """Verify raises no alarm, also if one leg keeps the discarded data. It still finds other data, and more zeros."""
     mirror = begin_without_locks(lab)
     megabyte = MB // REGION     # in regions
 
@@ -279,7 +313,8 @@ def documented_guests(lab: Lab, has_locks: bool) -> None:
         each.boot()
         wait_serving(lab)
         each.run("systemctl is-system-running --wait", COMMAND_S, check=False)
-    lab.note(node.run("journalctl -b -1 -o short-monotonic | tail -n 150 | grep -iE 'guests|clogd|mirror|lock|wdmd|fail' | cut -c1-170; systemctl --failed").out)
+    lab.note(node.run("journalctl -b -1 -o short-monotonic | tail -n 150 | grep -iE 'guests|clogd|mirror|lock|wdmd|fail' "
+                      "| cut -c1-170; systemctl --failed").out)
     assert unit_events(node, -1)[-len(UNITS):] == [(unit, "stop", "done") for unit in reversed(UNITS)], unit_events(node, -1)
     assert unit_events(node, 0) == [(unit, "start", "done") for unit in UNITS], unit_events(node, 0)
     for each in (node, lab[2]):

@@ -27,7 +27,7 @@ mount --bind /run/etc-lvm /etc/lvm"""
 START_SANLOCK = """set -e
 /lib/systemd/systemd-udevd --daemon >/dev/null 2>&1
 sed -i -E 's/(udev_sync|udev_rules) = 0/\\1 = 1/' /etc/lvm/lvm.conf
-modprobe softdog
+modprobe softdog soft_noboot=1
 mkdir -p /run/sanlock /run/wdmd
 wdmd
 sanlock daemon -w 1
@@ -48,7 +48,7 @@ class Lvm:
         self.run(START_LVMLOCKD.format(options="-g dlm"))
 
     def start_lvmlockd_with_sanlock(self, io_timeout_s: int) -> None:
-        """With a watchdog and udev. It takes twice the timeout to join a lockspace, and eight times to lose it."""
+        """With udev, and a watchdog that only logs. It takes twice the timeout to join a lockspace, and eight times to lose it."""
         self.run(START_SANLOCK)
         self.run(START_LVMLOCKD.format(options=f"-g sanlock --sanlock-timeout {io_timeout_s}"))
 
