@@ -251,15 +251,15 @@ def guests_discard_on_all_nodes(lab: Lab) -> None:
     mirror.assert_same_data()
 
 
-def install_sanlock(lab: Lab) -> None:
-    """The nodes have no network to fetch it from."""
+def provide_sanlock(lab: Lab) -> None:
+    """In apt's cache: the nodes have no network to fetch it from."""
     def download(path: str) -> None:
         os.makedirs(f"{path}.part", exist_ok=True)
         run_tool(["env", "-C", f"{path}.part", "apt-get", "download", "sanlock", "libsanlock1"])
         os.rename(f"{path}.part", path)
 
     run_tool(["cp", "-r", made_once(f"sanlock-{RELEASE}", download), lab.rundir.file("sanlock")])
-    lab.each(lambda node: node.run(f"dpkg -i {lab.rundir.file('sanlock')}/*.deb", COMMAND_S))
+    lab.each(lambda node: node.run(f"cp {lab.rundir.file('sanlock')}/*.deb /var/cache/apt/archives"))
 
 
 # Stands in for what starts and stops guests. This one is slow to stop, writes to the last, and leaves its volume active.
@@ -295,7 +295,7 @@ def documented_guests(lab: Lab, has_locks: bool) -> None:
     deploy_page.build_package(lab)
     paste_page(lab)
     if has_locks:
-        install_sanlock(lab)
+        provide_sanlock(lab)
         paste(lab, "Set up lvmlockd", "A group with lvmlockd", "Boot and shutdown", "Boot and shutdown with lvmlockd")
     else:
         paste(lab, "A group without locks", "Boot and shutdown")
@@ -313,8 +313,6 @@ def documented_guests(lab: Lab, has_locks: bool) -> None:
         each.boot()
         wait_serving(lab)
         each.run("systemctl is-system-running --wait", COMMAND_S, check=False)
-    lab.note(node.run("journalctl -b -1 -o short-monotonic | tail -n 150 | grep -iE 'guests|clogd|mirror|lock|wdmd|fail' "
-                      "| cut -c1-170; systemctl --failed").out)
     assert unit_events(node, -1)[-len(UNITS):] == [(unit, "stop", "done") for unit in reversed(UNITS)], unit_events(node, -1)
     assert unit_events(node, 0) == [(unit, "start", "done") for unit in UNITS], unit_events(node, 0)
     for each in (node, lab[2]):
@@ -322,6 +320,11 @@ def documented_guests(lab: Lab, has_locks: bool) -> None:
         assert not failures.out, failures
     assert [each.ident for each in lab.nodes if "guests-disk--1" in each.dm_names()] == [1]
     node.run(f"dd if={VOLUME_PATH} bs=4k count=1 iflag=direct | grep -a 'last words'")
-    lab.each(shut_down)
+    if has_locks:
+        node.run("wdmd --dump | grep sanlock_lvm_guests")       # the watchdog guards its lease
+    node.run("systemctl stop libvirt-guests")
+    paste(lab, "Shut down the whole cluster")
+    for each in lab.nodes:
+        shut_down(each)
     size = lab.disks.sizes["leg0"] - DATA_OFFSET - MB
     assert len({lab.disks.read(leg, DATA_OFFSET, size) for leg in LEGS}) == 1, "the legs differ"
