@@ -57,6 +57,7 @@
 	X(NAMES_CONFUSED, "names that led to a wrong disk")                    \
 	X(DISKS_EXCHANGED, "disks exchanged for blank ones")                   \
 	X(STORES_LOST, "nodes that lost what they had saved")                  \
+	X(STORES_FULL, "nodes that could save nothing")                        \
 	X(LABEL_WRITES, "blocks written to labels")                            \
 	X(LABELS_TORN, "of these, under way at a power failure")               \
 	X(LABELS_LATE, "of these, landed after their timeout")                 \

@@ -314,6 +314,9 @@ static void ask_for_nodes(enum start_rule rule, const struct start_question *que
 				   ? question->mirror.labels != LABELS_UNREAD
 				   : question->table->kind == MIRROR_LABELLED;
 	const struct nodelist *missing = &question->cluster.missing;
+	/* All nodes are here, and no disk could tell more. */
+	bool is_unknowable = rule == START_RULE_NO_WITNESSES && !missing->count &&
+			     (!is_labelled || !label_is_on_disks(question->mirror.disks));
 	char nodes[NODES_TEXT_SIZE] = "";
 
 	for (uint32_t i = 0; i < missing->count; i++)
@@ -327,7 +330,7 @@ static void ask_for_nodes(enum start_rule rule, const struct start_question *que
 		text_append(text, size,
 			    ", and too few nodes remember which leg is the newest: start clogd on "
 			    "any other node that has used the mirror");
-	else if (rule == START_RULE_NO_WITNESSES && !is_labelled)
+	else if (is_unknowable)
 		text_append(
 			text, size,
 			", and too few nodes remember which leg is the newest: make sure that it "
@@ -336,10 +339,7 @@ static void ask_for_nodes(enum start_rule rule, const struct start_question *que
 		text_append(text, size,
 			    ", and too few nodes remember which leg is the newest: connect any "
 			    "missing disk");
-	text_append(text, size, "%s",
-		    rule == START_RULE_NO_WITNESSES && !is_labelled && !missing->count
-			    ? ". Then"
-			    : ". If that is impossible,");
+	text_append(text, size, "%s", is_unknowable ? ". Then" : ". If that is impossible,");
 	text_append(text, size,
 		    " 'clogctl %s --force%s%s' goes on, and may lose "
 		    "recent writes",

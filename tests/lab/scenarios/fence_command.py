@@ -198,6 +198,7 @@ def fencing_is_checked_and_spares_a_shutdown(lab: Lab) -> None:
         assert "chmod 600" in refusal(lab[1], "check-fencing")
         must(lab[3], "down", "--local", cluster.mirror.name)
         must(lab[3], "stop")
+        wait_until(lambda: not lab[3].clogd_is_up(), "its daemon has ended")
         lab[3].power_off()
         lab.wait_quorate([1, 2])
         nap(LATECOMERS_S)

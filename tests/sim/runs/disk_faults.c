@@ -344,6 +344,7 @@ void faults_fill_store(struct world *world)
 	struct node *node = faults_any_node(world);
 
 	TRACE(world, node->id, "/var/lib/clogd is full");
+	COUNT(world, STORES_FULL);
 	node->is_store_full = true;
 	clock_after(&world->clock, faults_between_ms(world, 1000, 60000), store_has_room, node, 0);
 }

@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The administrator follows "Start from a restored or outdated leg" in docs/tables.md. All checks of the data stay in force. */
 #include "cluster/state/record/mirror_record.h"
+#include "tests/sim/kernel/mapped_device.h"
+#include "tests/sim/labels/commands.h"
+#include "tests/sim/labels/disks.h"
+#include "tests/sim/labels/process.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/runs/faults.h"
@@ -61,7 +65,7 @@ static bool lacks_witnesses(const struct mirror *mirror, bool force)
 	struct daemon *daemon = node_listening_daemon(mirror->world->nodes[1]);
 	struct engine_start start = {0};
 
-	if (!daemon || mirror->labels)
+	if (!daemon)
 		return false;
 	engine_start_mirror(daemon->engine, daemon_now_ms(daemon), mirror->uuid,
 			    mirror->definition->devices_id, 0, force, &start);
@@ -71,17 +75,57 @@ static bool lacks_witnesses(const struct mirror *mirror, bool force)
 
 static bool is_last_change_forgotten(const struct mirror *mirror)
 {
-	const struct legs_entry entry = store_heard_entry(mirror->world->nodes[1], mirror->index);
+	const struct world *world = mirror->world;
 
-	return mirror->legs.used && mirror->legs.used->devices_id != entry.layout.devices_id;
+	for (uint32_t id = 1; mirror->legs.used && id <= world->settings.node_count; id++) {
+		const struct legs_entry entry = store_heard_entry(world->nodes[id], mirror->index);
+
+		if (mirror->legs.used->devices_id == entry.layout.devices_id ||
+		    mirror->legs.used->devices_id == entry.previous_id)
+			return false;
+	}
+	return mirror->legs.used;
+}
+
+static void force_up(void *context)
+{
+	const struct mapped_device *device = context;
+
+	process_enter(device->kernel->node, device->mirror);
+	commands_force_up();
+}
+
+/* An adopted mirror has no labels on its legs either. The administrator makes sure that no change was forgotten, as the refusal says. */
+static bool force_adopted(struct world *world)
+{
+	bool has_cause = world->counts.of[COUNT_STORES_LOST] || world->counts.of[COUNT_STORES_FULL];
+	bool any = false;
+
+	for (uint32_t i = 0; i < world->settings.mirror_count; i++) {
+		struct mirror *mirror = world->mirrors[i];
+
+		if (!mirror->labels || !lacks_witnesses(mirror, false) || !has_cause ||
+		    is_last_change_forgotten(mirror))
+			continue;
+		mirror->labels->needs_force = any = true;
+		for (uint32_t id = 1; id <= world->settings.node_count; id++) {
+			struct kernel *kernel = world->nodes[id]->kernel;
+
+			if (kernel && kernel->devices[i] && !kernel->is_starting[i])
+				fiber_spawn(kernel->fibers, force_up, kernel->devices[i]);
+		}
+	}
+	return any;
 }
 
 bool faults_start_after_reinstall(struct world *world)
 {
 	const struct mirror *refused = NULL;
 
+	if (force_adopted(world))
+		return true;
 	for (uint32_t i = 0; i < world->settings.mirror_count; i++)
-		if (lacks_witnesses(world->mirrors[i], false))
+		if (!world->mirrors[i]->labels && lacks_witnesses(world->mirrors[i], false))
 			refused = world->mirrors[i];
 	if (!refused)
 		return false;
