@@ -40,7 +40,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "Mirror {{ $labels.name }} needs attention now: see 'clogctl status' on {{ $labels.instance }}"
+          summary: "Mirror {{ $labels.log }} needs attention now: see 'clogctl status' on {{ $labels.instance }}"
 
       - alert: ClogdDiskHangs
         expr: clogd_log_hanging_disks > 0
@@ -48,7 +48,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "A disk of mirror {{ $labels.name }} hangs"
+          summary: "A disk of mirror {{ $labels.log }} hangs"
 
       - alert: ClogdMirrorDegraded
         expr: clogd_log_degraded == 1
@@ -56,7 +56,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Mirror {{ $labels.name }} is degraded"
+          summary: "Mirror {{ $labels.log }} is degraded"
 
       - alert: ClogdMirrorWarning
         expr: clogd_log_severity == 1 unless clogd_log_degraded == 1
@@ -64,18 +64,18 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Mirror {{ $labels.name }} has had a warning for an hour: see 'clogctl status' on {{ $labels.instance }}"
+          summary: "Mirror {{ $labels.log }} has had a warning for an hour: see 'clogctl status' on {{ $labels.instance }}"
 
       - alert: ClogdLegsDiffer
         expr: clogd_verify_differing_regions > 0
         labels:
           severity: warning
         annotations:
-          summary: "The legs of mirror {{ $labels.name }} differ"
+          summary: "The legs of mirror {{ $labels.log }} differ"
 
       - alert: ClogdVerifyOverdue
         expr: time() - clogd_verify_end_timestamp_seconds > 40 * 86400
         labels:
           severity: warning
         annotations:
-          summary: "The legs of mirror {{ $labels.name }} have not been compared for 40 days"
+          summary: "The legs of mirror {{ $labels.log }} have not been compared for 40 days"
