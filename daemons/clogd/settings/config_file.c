@@ -89,8 +89,8 @@ static char *unquote(char *text)
 
 static void refuse_name(struct reader *reader, const char *name)
 {
-	char list[SETTING_WHY_SIZE];
-	char why[SETTING_WHY_SIZE + 64];
+	char list[SETTINGS_COUNT * 24];
+	char why[sizeof(list) + 64];
 
 	settings_list(list, sizeof(list));
 	(void)snprintf(why, sizeof(why), "unknown setting; the settings are %s", list);
