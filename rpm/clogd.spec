@@ -14,6 +14,7 @@ BuildRequires:  pkgconfig(libmnl), pkgconfig(devmapper), pkgconfig(blkid), pkgco
 BuildRequires:  roaring-devel, kernel-headers
 Requires:       corosync >= 3.1.0, device-mapper, kmod
 Recommends:     pacemaker
+Suggests:       fence-agents-all, sbd, corosync-qdevice
 Provides:       cmirrord
 Conflicts:      cmirror
 
@@ -68,9 +69,11 @@ fi
 %dir /etc/clogd
 /usr/sbin/clogd
 /usr/sbin/clogd-disks
+/usr/sbin/clogd-fence
 /usr/sbin/clogctl
 /usr/sbin/cmirrord
 /usr/lib/systemd/system/*.service
+/usr/lib/systemd/system/*.socket
 /usr/lib/systemd/system/*.timer
 /usr/lib/systemd/system/corosync.service.wants
 /usr/lib/udev/rules.d/*.rules
