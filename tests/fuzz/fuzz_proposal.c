@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Proposals and votes: what is accepted can be encoded again, and a record that takes a redefinition can be saved. */
+/* Proposals, votes and claims of commands: what is accepted can be encoded again, and a record that takes a redefinition can be saved. */
 #include <assert.h>
+#include <string.h>
 
 #include "cluster/state/record/mirror_apply.h"
 #include "cluster/state/record/redefine.h"
 #include "cluster/state/record/wire_proposal.h"
+#include "cluster/state/wire/wire_command.h"
 #include "tests/fuzz/fuzz.h"
 
 static void check_saved(const struct mirror_record *record)
@@ -52,12 +54,25 @@ static void redefine(const struct proposal_message *message)
 	record_table_free(&table);
 }
 
+static void try_as_command(const uint8_t *data, size_t size)
+{
+	struct bytes_buffer buffer = {0};
+	struct command_message message;
+
+	if (command_message_decode(data, size, &message) < 0)
+		return;
+	command_message_encode(&message, &buffer);
+	assert(buffer.size == size && memcmp(buffer.data, data, size) == 0);
+	bytes_free(&buffer);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static struct proposal_message message, again;
 	struct bytes_buffer buffer = {0};
 	int result;
 
+	try_as_command(data, size);
 	if (proposal_message_decode(data, size, &message) < 0)
 		return 0;
 	proposal_message_encode(&message, &buffer);

@@ -303,6 +303,28 @@ static void labels_are_escaped(void **state)
 	free(text);
 }
 
+static void metrics_count_the_nodes_that_have_to_be_fenced(void **state)
+{
+	static const struct {
+		const char *status;
+		const char *sample;
+	} cases[] = {
+		{SAMPLE_STATUS(""), "\nclogd_unfenced_nodes 0\n"},
+		{SAMPLE_HALF, "\nclogd_unfenced_nodes 1\n"},
+		{"{\"node\":{\"unfenced\":[2,3]},\"logs\":[]}", "\nclogd_unfenced_nodes 2\n"},
+		{"{\"node\":{\"unfenced\":[2],\"rivals\":[2]},\"logs\":[]}",
+		 "\nclogd_unfenced_nodes 1\n"},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		char *text = print_metrics(cases[i].status);
+
+		assert_says(text, cases[i].sample);
+		free(text);
+	}
+}
+
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
@@ -313,6 +335,7 @@ int main(void)
 		cmocka_unit_test(metrics_tell_of_each_disk),
 		cmocka_unit_test(metrics_name_the_nodes_on_which_a_disk_hangs),
 		cmocka_unit_test(labels_are_escaped),
+		cmocka_unit_test(metrics_count_the_nodes_that_have_to_be_fenced),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -700,6 +700,31 @@ static void a_terminal_gets_lines_that_fit_it(void **state)
 	status_free(&status);
 }
 
+/* Node 2 was fenced, and is back. */
+#define WITH_ATTEMPTS(logs)                                                                    \
+	"{\"node\":{\"id\":1,\"members\":[1,2],\"fence_attempts\":["                           \
+	"{\"node\":2,\"run_by\":1,\"state\":\"succeeded\",\"age_s\":900,\"output\":\"off\"},"  \
+	"{\"node\":3,\"run_by\":1,\"state\":\"failed\",\"age_s\":75,\"output\":\"no route\"}," \
+	"{\"node\":3,\"run_by\":2,\"state\":\"running\",\"age_s\":4,\"output\":\"\"}]},"       \
+	"\"logs\":[" logs "]}"
+
+static void attempts_to_fence_a_node_are_shown_until_it_is_back(void **state)
+{
+	static const char *const statuses[] = {WITH_ATTEMPTS(SAMPLE_LOST), WITH_ATTEMPTS("")};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(statuses); i++) {
+		char *text = print_table(statuses[i], false);
+
+		assert_says(
+			text,
+			"\n\nfencing of node 3 by node 1, begun 1 min 15 s ago: failed: no route\n"
+			"fencing of node 3 by node 2, begun 4 s ago: running\n");
+		assert_silent(text, "fencing of node 2");
+		free(text);
+	}
+}
+
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
@@ -728,6 +753,7 @@ int main(void)
 		cmocka_unit_test(a_terminal_gets_lines_that_fit_it),
 		cmocka_unit_test(the_last_comparison_is_told_with_its_node),
 		cmocka_unit_test(half_of_a_cluster_says_whom_to_fence),
+		cmocka_unit_test(attempts_to_fence_a_node_are_shown_until_it_is_back),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

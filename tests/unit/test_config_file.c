@@ -332,6 +332,114 @@ static void the_installed_file_shows_the_defaults(void **state)
 	free(reading.errors);
 }
 
+static void commands_are_paths_or_none(void **state)
+{
+	struct reading reading;
+
+	(void)state;
+	read_text("fence-command = /bin/true\nfence-timeout = 2min\nevent-command = /bin/false\n",
+		  &reading);
+	assert_string_equal(reading.errors, "");
+	assert_string_equal(reading.options.fence_command, "/bin/true");
+	assert_int_equal(reading.options.engine.fence_timeout_ms, 120000);
+	assert_string_equal(reading.options.event_command, "/bin/false");
+	free(reading.errors);
+	for (const char *const *word = (const char *const[]){"none", "None", "off", "", NULL};
+	     *word; word++) {
+		char why[SETTING_WHY_SIZE];
+
+		strcpy(reading.options.fence_command, "/bin/true");
+		assert_true(
+			setting_set(settings_find("fence-command"), *word, &reading.options, why));
+		assert_string_equal(reading.options.fence_command, "");
+	}
+}
+
+static void wrong_commands_are_refused(void **state)
+{
+	char line[2 * OPTIONS_COMMAND_SIZE];
+	struct reading reading;
+
+	(void)state;
+	assert_refused("fence-command = clogd-fence\n",
+		       "clogd: " PATH ":1: fence-command: 'clogd-fence' is not the absolute path "
+		       "of a program, or 'none'\n");
+	assert_refused("event-command = /bin/echo -n\n",
+		       "clogd: " PATH
+		       ":1: event-command: '/bin/echo -n' is not a path; the program gets no "
+		       "arguments from here, so name a script that adds them\n");
+	assert_refused("fence-timeout = 60\n",
+		       "clogd: " PATH
+		       ":1: fence-timeout: '60' is not a time from 5s to 1h" TIME_HINT);
+	assert_refused("fence-timeout = 61min\n",
+		       "clogd: " PATH
+		       ":1: fence-timeout: '61min' is not a time from 5s to 1h" TIME_HINT);
+	(void)snprintf(line, sizeof(line), "event-command = /%0*d\n", OPTIONS_COMMAND_SIZE - 1, 0);
+	read_text(line, &reading);
+	assert_int_equal(reading.result, -EINVAL);
+	assert_string_equal(reading.options.event_command, "");
+	free(reading.errors);
+}
+
+/* Mirrors need the daemon more than that program. */
+static void a_missing_command_is_only_warned_of(void **state)
+{
+	struct reading reading;
+
+	(void)state;
+	read_text("event-command = /nonexistent\n", &reading);
+	assert_int_equal(reading.result, 0);
+	assert_string_equal(reading.options.event_command, "/nonexistent");
+	assert_string_equal(
+		reading.errors,
+		"clogd: " PATH
+		":1: warning: event-command: '/nonexistent' is not a program that can be run\n");
+	free(reading.errors);
+}
+
+/* With that file and that option. `refusal` NULL: the daemon runs. */
+static void assert_start(const char *text, const char *option, const char *refusal)
+{
+	char *arguments[] = {"clogd", "--config", PATH, (char *)(uintptr_t)option, NULL};
+	FILE *file = fopen(PATH, "w");
+	FILE *real = stderr;
+	enum options_result result;
+	struct options options;
+	char *errors;
+	size_t size;
+
+	assert_non_null(file);
+	assert_true(fputs(text, file) >= 0);
+	assert_int_equal(fclose(file), 0);
+	stderr = open_memstream(&errors, &size);
+	optind = 0;
+	result = options_parse(4, arguments, &options);
+	file = stderr;
+	stderr = real;
+	assert_int_equal(fclose(file), 0);
+	assert_int_equal(unlink(PATH), 0);
+	assert_int_equal(result, refusal ? OPTIONS_WRONG : OPTIONS_RUN);
+	if (refusal)
+		assert_says(errors, refusal);
+	free(errors);
+}
+
+static void the_fence_command_needs_fencing_and_no_pacemaker(void **state)
+{
+	(void)state;
+	assert_start("fence-command = /bin/true\n", "--fencing=on", NULL);
+	assert_start("fencing = on\nfence-command = /bin/true\n", "--fencing=off",
+		     PATH ":2: fence-command: needs 'fencing = on'\n");
+	assert_start("", "--fence-command=/bin/true",
+		     "clogd: --fence-command: needs 'fencing = on'\n");
+	assert_start("fence-command = /bin/true\n", "--fence-command=none", NULL);
+	assert_int_equal(setenv("OCF_RESOURCE_INSTANCE", "clogd", 1), 0);
+	assert_start("fence-command = /bin/true\n", "--fencing=on",
+		     PATH ":1: fence-command: not allowed under Pacemaker");
+	assert_start("event-command = /bin/true\n", "--fencing=on", NULL);
+	assert_int_equal(unsetenv("OCF_RESOURCE_INSTANCE"), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -346,6 +454,10 @@ int main(void)
 		cmocka_unit_test(a_file_that_cannot_be_read_is_left_to_the_caller),
 		cmocka_unit_test(what_is_shown_can_be_set),
 		cmocka_unit_test(the_installed_file_shows_the_defaults),
+		cmocka_unit_test(commands_are_paths_or_none),
+		cmocka_unit_test(wrong_commands_are_refused),
+		cmocka_unit_test(a_missing_command_is_only_warned_of),
+		cmocka_unit_test(the_fence_command_needs_fencing_and_no_pacemaker),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

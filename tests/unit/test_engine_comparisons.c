@@ -2,6 +2,8 @@
 /* What one node finds when it compares the legs, all know. */
 #include "tests/unit/unit.h"
 
+#include <stdio.h>
+
 #include "tests/lib/engine_harness.h"
 
 #define CORE "131072 clustered-core 1024 nosync"
@@ -35,9 +37,28 @@ static void port_save(void *context, const struct saved *saved)
 	harness_save(context, saved);
 }
 
+/* Runs of the event-command, on any node. */
+static struct {
+	unsigned int count;
+	struct harness_node *runner; /* NULL: the last one has ended */
+	uint64_t serial;
+	char message[200];
+} events;
+
+static void port_run(void *context, const struct engine_command *command)
+{
+	assert_string_equal(command->event, "verify-found");
+	assert_string_equal(command->uuid, HARNESS_UUID);
+	(void)snprintf(events.message, sizeof(events.message), "%s", command->message);
+	events.count++;
+	events.runner = context;
+	events.serial = command->serial;
+}
+
 static void add_ports(struct engine_ports *ports)
 {
 	ports->save = port_save;
+	ports->run_command = port_run;
 }
 
 static void compare(struct harness *harness, uint32_t node, uint64_t at_s, uint64_t regions,
@@ -132,6 +153,50 @@ static void what_an_earlier_daemon_kept_is_told(void **state)
 	harness_free(harness);
 }
 
+/* Long enough for a new daemon to begin to report. */
+static void expect_events(struct harness *harness, unsigned int count)
+{
+	harness_advance(harness, 15000);
+	if (events.runner)
+		engine_command_ended(events.runner->engine, harness->now_ms, events.serial, true,
+				     "");
+	events.runner = NULL;
+	harness_advance(harness, 15000);
+	assert_int_equal(events.count, count);
+}
+
+static void each_comparison_that_finds_something_is_one_event(void **state)
+{
+	const struct comparison bad_sectors = {.said_s = 5000, .regions = 128, .unreadable = 4};
+	struct engine_settings settings;
+	struct harness *harness;
+
+	(void)state;
+	engine_settings_init(&settings);
+	settings.has_event_command = true;
+	harness = harness_new_stopped(3, &settings);
+	harness->add_ports = add_ports;
+	harness_start_active(harness, LUID, CORE);
+	compare(harness, 1, 1000, 128, 0);
+	expect_events(harness, 0);
+	compare(harness, 2, 2000, 128, 3);
+	expect_events(harness, 1);
+	assert_says(events.message, "found 3 regions in which the legs differ, and 0 with bad");
+	harness_kill(harness, 1);
+	harness_start(harness, 1);
+	expect_events(harness, 1);
+	compare(harness, 2, 3000, 128, 3);
+	expect_events(harness, 2);
+	compare(harness, 3, 4000, 128, 0);
+	expect_events(harness, 2);
+	assert_int_equal(engine_compared(harness_node(harness, 3)->engine, harness->now_ms,
+					 HARNESS_UUID, &bad_sectors),
+			 0);
+	expect_events(harness, 3);
+	assert_says(events.message, "found 0 regions in which the legs differ, and 4 with bad");
+	harness_free(harness);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -139,6 +204,7 @@ int main(void)
 		cmocka_unit_test(a_part_tells_of_differences_only),
 		cmocka_unit_test(daemons_that_come_later_are_told),
 		cmocka_unit_test(what_an_earlier_daemon_kept_is_told),
+		cmocka_unit_test(each_comparison_that_finds_something_is_one_event),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -26,6 +26,9 @@ static struct {
 	bool is_asked[MIRRORS];
 	bool drops;            /* a table without a leg was asked for */
 	unsigned int released; /* a bit for each queue, at any time */
+	unsigned int events;   /* runs of the event-command, on any node */
+	uint32_t runner;       /* of the last one */
+	uint64_t serial;
 } lab;
 
 static void port_look(void *context, const char *uuid, uint32_t configured_id,
@@ -43,11 +46,22 @@ static void port_change(void *context, const char *uuid, uint32_t configured_id,
 	lab.drops = lab.drops || (layout && layout->count < 2);
 }
 
+static void port_run(void *context, const struct engine_command *command)
+{
+	assert_string_equal(command->event, "disk-hangs");
+	assert_string_equal(command->uuid, uuids[0]);
+	assert_says(command->message, "leg 2 hangs on node 1");
+	lab.events++;
+	lab.runner = ((struct harness_node *)context)->id;
+	lab.serial = command->serial;
+}
+
 static void add_ports(struct engine_ports *ports)
 {
 	harness_add_silent_legs(ports);
 	ports->look_at_legs = port_look;
 	ports->change_legs = port_change;
+	ports->run_command = port_run;
 }
 
 static struct engine *engine_of(uint32_t node)
@@ -345,6 +359,31 @@ static void reports_are_checked_and_may_come_from_later_versions(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, start, end)
 
+static void each_hang_is_one_event_for_the_cluster(void **state)
+{
+	struct engine_settings settings;
+
+	(void)state;
+	engine_settings_init(&settings);
+	settings.has_event_command = true;
+	start_with(&settings);
+	lab.mirror_count = 0;
+	wait_s(15);
+	assert_int_equal(lab.events, 0);
+	set(1, HANG_DISK_HANGS);
+	for (unsigned int hangs = 1; hangs <= 2; hangs++) {
+		lab.mirror_count = 1;
+		wait_s(5);
+		assert_int_equal(lab.events, hangs);
+		engine_command_ended(engine_of(lab.runner), lab.harness->now_ms, lab.serial, true,
+				     "");
+		wait_s(TIMEOUT_S - 10);
+		lab.mirror_count = 0;
+		wait_s(5);
+		assert_int_equal(lab.events, hangs);
+	}
+}
+
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
@@ -363,6 +402,7 @@ int main(void)
 		cmocka_unit_test_teardown(nothing_is_given_up_if_the_timeout_is_off, end),
 		TEST(a_new_daemon_learns_of_a_hang_and_that_of_a_dead_one_is_forgotten),
 		TEST(reports_are_checked_and_may_come_from_later_versions),
+		cmocka_unit_test_teardown(each_hang_is_one_event_for_the_cluster, end),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "cluster/state/record/mirror_record.h"
+#include "cluster/state/wire/wire.h"
+#include "cluster/state/wire/wire_command.h"
 #include "common/printable.h"
 #include "daemons/clogctl/answers/region_map.h"
 #include "daemons/clogctl/answers/status.h"
@@ -45,6 +47,7 @@ static char *write_status(const struct engine *engine, enum status_detail detail
 		.engine = engine,
 		.version = "1.2.3",
 		.log_level = "notice",
+		.fence_command = "/bin/fence",
 		.uptime_seconds = 77,
 		.detail = detail,
 	};
@@ -400,6 +403,61 @@ static void a_map_comes_back_as_written(void **state)
 	harness_free(harness);
 }
 
+/* Node 2 says that of its fencing of node 7, and then time passes. The value keeps its engine from taking it for a new claim. */
+static void tell_of_fencing(struct harness *harness, enum command_step step, const char *words,
+			    uint64_t ms)
+{
+	struct command_message message = {TOPIC_FENCE, step, .node = 7, .value = 1};
+	struct bytes_buffer body = {0};
+
+	(void)snprintf(message.text, sizeof(message.text), "%s", words);
+	command_message_encode(&message, &body);
+	harness->uuid = "";
+	harness_order(harness, 2,
+		      &(struct wire_op){.kind = OP_COMMAND,
+					.bytes = body.data,
+					.byte_count = (uint32_t)body.size});
+	harness_run(harness);
+	harness_advance(harness, ms);
+	engine_tick(harness_node(harness, 1)->engine, harness->now_ms);
+}
+
+static void attempts_to_fence_are_in_the_status(void **state)
+{
+	static const struct fence_attempt expected[] = {
+		{7, 2, "failed", 20, 3, "no \"route\""},
+		{7, 2, "stopped", 15, 1, "quorum was lost"},
+		{7, 2, "succeeded", 12, 6, "off"},
+		{7, 2, "running", 4, 4, ""},
+	};
+	static const enum command_step ends[] = {COMMAND_FAILED, COMMAND_STOPPED,
+						 COMMAND_SUCCEEDED};
+	struct harness *harness = harness_new(2, NULL);
+	struct status status;
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(expected); i++) {
+		tell_of_fencing(harness, COMMAND_BEGUN, "", expected[i].took_s * 1000);
+		if (i < ARRAY_SIZE(ends))
+			tell_of_fencing(harness, ends[i], expected[i].output, 2000);
+	}
+	status = read_status(harness_node(harness, 1)->engine);
+	assert_string_equal(status.node.fence_command, "/bin/fence");
+	assert_int_equal(status.node.attempt_count, ARRAY_SIZE(expected));
+	for (size_t i = 0; i < ARRAY_SIZE(expected); i++) {
+		const struct fence_attempt *attempt = &status.node.attempts[i];
+
+		assert_int_equal(attempt->node, expected[i].node);
+		assert_int_equal(attempt->run_by, expected[i].run_by);
+		assert_string_equal(attempt->state, expected[i].state);
+		assert_int_equal(attempt->age_s, expected[i].age_s);
+		assert_int_equal(attempt->took_s, expected[i].took_s);
+		assert_string_equal(attempt->output, expected[i].output);
+	}
+	status_free(&status);
+	harness_free(harness);
+}
+
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
@@ -416,6 +474,7 @@ int main(void)
 		cmocka_unit_test(digests_are_given_when_they_are_wanted),
 		cmocka_unit_test(a_brief_status_lacks_only_the_counters_of_logs),
 		cmocka_unit_test(a_map_comes_back_as_written),
+		cmocka_unit_test(attempts_to_fence_are_in_the_status),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
