@@ -212,8 +212,10 @@ static int ask_for_work(struct kernel_log *log, uint32_t *region)
 	uint32_t ends = kernel_module_ends(log);
 	int result;
 
-	if (log->in_sync_hint >= log->region_count)
+	if (log->in_sync_hint >= log->region_count) {
+		kernel_module_no_work(log, ends, 0);
 		return 0;
+	}
 	result = kernel_log_request(log, ULOG_GET_RESYNC_WORK, NULL, 0, false, &answer, &size);
 	if (result)
 		return result;
