@@ -90,13 +90,16 @@ uninstall-hook:
 
 # --- checks beside `make check` ---
 
+# These start /proc/self/exe, which is valgrind itself there.
+SPAWNING_TESTS = tests/unit/test_launcher tests/unit/test_program
+
 # Suppresses nothing: the tests run clean. Not for builds with a sanitizer.
 check-valgrind: $(check_PROGRAMS)
 if ASAN
 	@echo "check-valgrind: configure without --enable-asan"; exit 1
 else
 	@test -n "$(VALGRIND)" || { echo "check-valgrind: install valgrind and configure again"; exit 1; }
-	@for test in $(UNIT_TESTS); do \
+	@for test in $(filter-out $(SPAWNING_TESTS),$(UNIT_TESTS)); do \
 		echo "valgrind $$test"; \
 		CLOGD_TEST_QUICK=1 $(VALGRIND) --quiet --leak-check=full --show-leak-kinds=all \
 			--errors-for-leak-kinds=all --error-exitcode=99 ./$$test || exit 1; \
