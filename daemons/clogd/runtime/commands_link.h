@@ -8,7 +8,7 @@
 struct runtime;
 
 /* The engine's ports; the context is the runtime. */
-void commands_link_run(void *context, const struct engine_command *command);
+void commands_link_run(void *context, const struct engine_command *order);
 void commands_link_stop(void *context, uint64_t serial);
 /* Takes the place of the helper for a FENCE_TASK_CHECK, and votes. False: it is another proposal. */
 bool commands_link_check(struct runtime *runtime, const char *uuid, uint64_t serial,
