@@ -1789,15 +1789,15 @@ static void a_leg_can_be_taken_out_by_hand(void **state)
 	finish();
 }
 
-/* Runs all jobs until that node begins a look that skips a disk. The caller runs and frees that one. */
-static struct job *await_skipping_look(uint32_t node)
+/* Runs all jobs until that node begins a look that skips these disks. The caller runs and frees that one. */
+static struct job *await_look(uint32_t node, uint16_t skipped)
 {
 	for (int ticks = 0; ticks < 100; ticks++) {
 		struct job *job;
 
 		harness_advance(lab.harness, 250);
 		while ((job = next_job())) {
-			if (job->call == LOOK && job->node == node && job->offline)
+			if (job->call == LOOK && job->node == node && job->offline == skipped)
 				return job;
 			run_job(job);
 			free(job);
@@ -1815,7 +1815,7 @@ static void a_leg_that_is_returned_during_a_look_does_not_fail(void **state)
 	(void)state;
 	start(types[1]);
 	assert_int_equal(hold(1, 1, true), ENGINE_OFFLINE_ORDERED);
-	look = await_skipping_look(3);
+	look = await_look(3, 1U << 1);
 	settle();
 	assert_all_have(1, 0, false);
 	write_region(1, MISSED);
@@ -1827,6 +1827,30 @@ static void a_leg_that_is_returned_during_a_look_does_not_fail(void **state)
 	wait_ms(3000);
 	assert_null(strstr(harness_node(lab.harness, 1)->reports, "a leg failed"));
 	assert_int_equal(lab.machines[3].layout.count, 2);
+	finish();
+}
+
+static void a_look_from_before_a_return_does_not_drop_the_leg_again(void **state)
+{
+	struct job *look;
+
+	(void)state;
+	start(types[1]);
+	fail_leg(1, 1);
+	write_region(1, MISSED);
+	mend_legs();
+	wait_ms(10000);
+	look = await_look(3, 0);
+	wait_ms(25000);
+	assert_int_equal(lab.machines[1].layout.count, 2);
+	lab.machines[3].failing = 1U << 1;
+	harness_count_from_here(lab.harness);
+	run_job(look);
+	free(look);
+	assert_int_equal(harness_node(lab.harness, 3)->messages, 0);
+	mend_legs();
+	wait_ms(3000);
+	assert_int_equal(lab.machines[1].layout.count, 2);
 	finish();
 }
 
@@ -3659,6 +3683,7 @@ int main(void)
 		cmocka_unit_test(a_renewal_that_other_legs_overtake_is_no_error),
 		cmocka_unit_test(a_leg_can_be_taken_out_by_hand),
 		cmocka_unit_test(a_leg_that_is_returned_during_a_look_does_not_fail),
+		cmocka_unit_test(a_look_from_before_a_return_does_not_drop_the_leg_again),
 		cmocka_unit_test(an_order_that_cannot_be_followed_is_refused),
 		cmocka_unit_test(switched_off_it_leaves_a_leg_that_fails_alone),
 		cmocka_unit_test(switched_off_it_forgets_legs_that_an_administrator_replaces),

@@ -135,13 +135,17 @@ static bool was_reported(const struct engine *engine, const struct legs_watch *w
 		!legs_need_views(legs_find_record(engine, watch->uuid)));
 }
 
-/* It was started before the mirror got other disks, and has the disks in their former places. */
+/*
+ * It was started before the mirror got other disks, and has the disks in their former places. Or before a leg was taken back that it
+ * calls failing: a node starts without the legs that are out of use, and finds them only at the end of its first look.
+ */
 static bool is_look_void(const struct legs_watch *watch, const struct mirror_record *record,
 			 const struct legs_sight *sight)
 {
 	return record &&
-	       record->entry.configured_id !=
-		       (watch->look.configured_id ? watch->look.configured_id : sight->table_id);
+	       (record->entry.configured_id !=
+			(watch->look.configured_id ? watch->look.configured_id : sight->table_id) ||
+		sight->failing & watch->look.unused & legs_places_in_use(&record->entry.layout));
 }
 
 void legs_seen(struct engine *engine, const char *uuid, int result, const struct legs_sight *sight)
@@ -201,6 +205,7 @@ void legs_follow_looks(struct engine *engine, struct legs_watch *watch)
 	watch->look.change_serial = watch->change.serial;
 	watch->look.configured_id = record ? record->entry.configured_id : 0;
 	watch->look_ms = LEGS_NEVER;
+	watch->look.unused = record ? LEGS_PLACES(~legs_places_in_use(&layout)) : 0;
 	watch->look.skipped = record ? record->entry.offline : 0;
 	orders.offline = watch->look.skipped;
 	for (uint8_t place = 0; place < LEGS_MAX; place++)

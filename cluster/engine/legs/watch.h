@@ -25,6 +25,7 @@ struct legs_look {
 	uint64_t change_serial; /* when it started */
 	uint32_t configured_id; /* of the record then; 0: it had no entry */
 	bool must_report; /* the server waits for this node's view, even if that has not changed */
+	uint16_t unused;  /* legs that were out of use when it started */
 	uint16_t skipped; /* disks that it leaves out, because they are offline */
 	uint16_t failing; /* at the last look, or with errors that keep coming back */
 	uint16_t sent;    /* in the last view, which may still be on its way */

@@ -147,6 +147,20 @@ static void reclaim(struct look *look, uint8_t place, const struct label_disk *d
 		look->findings[place] = (struct legs_finding){.works = true, .obstacle = obstacle};
 }
 
+/*
+ * A node starts without the legs that are out of use, and the others may take one back before this node's first look. Its probe
+ * has then failed only because it had no disk yet.
+ */
+static void map_used(struct look *look, uint8_t place, const struct label_disk *disk)
+{
+	const char *id = look->list->ids[place];
+	char number[DISK_NUMBER_SIZE];
+	bool had_no_disk = label_member_disk(id, number) != 0;
+
+	if (label_member_remap(id, disk) == 0 && had_no_disk)
+		look->findings[place].works = true;
+}
+
 /* The next look probes what this one finds. */
 static void search(struct look *look)
 {
@@ -164,9 +178,10 @@ static void search(struct look *look)
 			continue;
 		if (!(look->in_use & PLACE_BIT(place)) && disk->label.is_overwritten)
 			reclaim(look, place, disk);
-		else if (!(look->in_use & PLACE_BIT(place)) ||
-			 label_is_target(&look->newest, &disk->label))
+		else if (!(look->in_use & PLACE_BIT(place)))
 			(void)label_member_remap(id, disk);
+		else if (label_is_target(&look->newest, &disk->label))
+			map_used(look, place, disk);
 	}
 	label_scan_free(&scan);
 }
