@@ -39,7 +39,22 @@ static bool has_holders(const char *folder)
 	return has_any;
 }
 
-/* Floppy and CD drives are slow to say that they are empty. Reading a suspended device would wait until it is resumed. */
+/* A read would wait until the device is resumed, or the one below it, as with a mirror whose legs are being changed. */
+static bool is_held(const char *folder)
+{
+	bool is_found = sysfs_begins_with(folder, "dm/suspended", "1");
+	char pattern[PATH_MAX];
+	glob_t lower = {0};
+
+	(void)snprintf(pattern, sizeof(pattern), "%s/slaves/dm-*", folder);
+	(void)glob(pattern, GLOB_NOSORT, NULL, &lower);
+	for (size_t i = 0; i < lower.gl_pathc && !is_found; i++)
+		is_found = is_held(lower.gl_pathv[i]);
+	globfree(&lower);
+	return is_found;
+}
+
+/* Floppy and CD drives are slow to say that they are empty. */
 static bool is_candidate(const char *number, enum label_scan_scope scope)
 {
 	char folder[FOLDER_SIZE];
@@ -49,8 +64,7 @@ static bool is_candidate(const char *number, enum label_scan_scope scope)
 		return false;
 	folder_of(number, folder);
 	return !sysfs_begins_with(folder, "size", "0") &&
-	       !sysfs_begins_with(folder, "dm/uuid", "LVM-clogd0") &&
-	       !sysfs_begins_with(folder, "dm/suspended", "1") &&
+	       !sysfs_begins_with(folder, "dm/uuid", "LVM-clogd0") && !is_held(folder) &&
 	       !(scope == LABEL_SCAN_FREE && has_holders(folder)) &&
 	       !disk_scan_is_path(&DISK_ROOTS, number);
 }
