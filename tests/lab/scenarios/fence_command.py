@@ -12,6 +12,7 @@ from lablib.host.san import San
 from lablib.labelled import DATA_OFFSET, MB, LabelledMirror, connect_all, must, refusal
 from lablib.legs import LEGS, SOON, fail_disk, lasting_state, start_daemon, wait_well
 from lablib.node import Node
+from lablib.programs import pacemaker
 from lablib.programs.pacemaker import Fencing
 from lablib.scenario import scenario
 
@@ -205,6 +206,21 @@ def fencing_is_checked_and_spares_a_shutdown(lab: Lab) -> None:
         cluster.mirror.write(lab[1])
         assert not switch.asked and not attempts(lab[1]) and not cluster.mails(), (switch.asked, cluster.mails())
         cluster.mirror.down()
+
+
+@scenario(nodes=3, memory=pacemaker.MEMORY, **NEEDS)
+def fence_command_is_refused_under_pacemaker(lab: Lab) -> None:
+    """By the agent's daemon at its start, and by any other one while Pacemaker runs."""
+    with Fencing(lab) as switch:
+        cluster = Cluster(lab).start(power_switch(switch.directory))
+        started = lab[1].run(f"OCF_RESOURCE_INSTANCE=clogd {lab.binary('clogd')} -f {cluster.options}", check=False)
+        assert started.status != 0 and "not allowed under Pacemaker" in started.err, started
+        lab.each(lambda node: node.start_pacemaker(pacemaker.cib([each.name for each in lab.nodes], "")), lab.nodes[:2])
+        wait_until(lambda: "Pacemaker runs here" in lab[1].clogctl_run("check-fencing").err, "check-fencing objects")
+        lab[3].power_off()
+        wait_until(lambda: any("Pacemaker runs here" in each["output"] for each in attempts(lab[1])), "a refusal", FENCING_S)
+        assert not switch.asked
+        lab.power_off()
 
 
 @scenario(nodes=3, **NEEDS)

@@ -30,6 +30,7 @@ LOSSES_IN_A_ROW = 5
 FAILURES_ARE_FORGOTTEN_S = 128 * RETURN_AFTER_S + 10
 ROUND_S = 400
 POLL_S = 1
+TEXTFILES = "/var/lib/prometheus/node-exporter"
 MAILBOX = "/var/mail/root"
 PREPARE = f"""echo InitiatorName=iqn.2001-01.invalid.lab:$(hostname) >/etc/iscsi/initiatorname.iscsi
 printf '#!/bin/sh\\ncat >>{MAILBOX}\\n' | install -m 755 /dev/stdin /usr/sbin/sendmail
@@ -149,6 +150,9 @@ def unattended_site_loses(lab: Lab, rounds: int, only_link: bool = False) -> Non
         for event in ("fencing-needed", "mirror-degraded", "mirror-whole"):
             wait_until(lambda event=event, count=number + 1: sites.count_mails(event) == count, f"one more mail: {event}")
         lab.each(lambda node: node.run("sync"), sites.nodes)
+    lab[1].run(f"mkdir -p {TEXTFILES} && systemctl enable --now clogd-metrics.timer")
+    wait_until(lambda: 'clogd_log_degraded{log="data"' in lab[1].run(f"cat {TEXTFILES}/clogd.prom", check=False).out,
+               "the timer writes the metrics")
     pauses = sites.pauses_s
     lab.note(f"{sites.ledger.writes} writes checked; pauses of {min(pauses):.0f} to {max(pauses):.0f} s, "
              f"median {statistics.median(pauses):.0f}")
