@@ -44,6 +44,15 @@ size_t legs_with_log(const struct engine *engine, const char *uuid, const struct
 		if (label_is_id(id))
 			legs[count++] = (struct leg_with_log){id, i < entry.layout.complete};
 	}
+	/* Until a drop takes effect, the administrator's table may be resumed, and writes to that leg too. */
+	if (table->devices_id != entry.configured_id || table->devices_id != entry.previous_id)
+		return count;
+	for (uint8_t place = 0; place < entry.configured - entry.spares; place++) {
+		const char *id = disk_set_id_at(find_disks(engine, uuid), place, LABEL_ID_PREFIX);
+
+		if (label_is_id(id) && !legs_uses(&entry.layout, place))
+			legs[count++] = (struct leg_with_log){id, false};
+	}
 	return count;
 }
 

@@ -132,6 +132,32 @@ static void tell_site_is_lost_and_power_fails(struct world *world)
 	run_converge(world);
 }
 
+/* The drop waits for a fencing, and meanwhile a table is resumed that still writes to both legs. */
+static void tell_table_is_resumed_before_drop(struct world *world)
+{
+	const struct mirror *mirror = story_mirror(world);
+
+	story_start(world);
+	story_run_ms(world, 15000);
+	story_write(world, 3, REGION(3));
+	bus_partition(&world->bus, NODE_BIT(3));
+	story_run_ms(world, 5000);
+	story_suspend(world, 1);
+	story_set_leg_offline(world, 2, 0, true);
+	STORY_AWAIT(world, is_leg_dropped(world) && story_device(world, 2)->suspended);
+	story_start_write(world, 1, REGION(40));
+	story_resume(world, 1);
+	STORY_AWAIT(world, !disk_says_clean(mirror->logs[1], 40));
+	story_run_ms(world, 100);
+	story_expect(world, !is_drop_used(world), "the drop still waits");
+	story_expect(world, !disk_says_clean(mirror->logs[0], 40), "that leg has the mark too");
+	fencer_start(world);
+	STORY_AWAIT(world, is_drop_used(world));
+	bus_heal(&world->bus);
+	make_whole(world);
+	run_converge(world);
+}
+
 static void tell_start_without_either_leg(struct world *world)
 {
 	start(world);
@@ -354,6 +380,7 @@ static void on_one_leg(struct settings *settings)
 const struct story log_stories[] = {
 	STORY(site_is_lost, "the dead node's slot is read from the other leg", labelled),
 	STORY(site_is_lost_and_power_fails, "at any moment of the change", labelled),
+	STORY(table_is_resumed_before_drop, "a leg that is written has the marks too", labelled),
 	STORY(start_without_either_leg, "the other one tells what it lacks", labelled),
 	STORY(start_without_bare_leg, "unless it has no label", with_bare_leg),
 	STORY(third_leg_misses_power_failure, "so do two others", with_three_legs),
