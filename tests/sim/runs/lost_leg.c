@@ -98,13 +98,12 @@ static void force_up(void *context)
 /* An adopted mirror has no labels on its legs either. The administrator makes sure that no change was forgotten, as the refusal says. */
 static bool force_adopted(struct world *world)
 {
-	bool has_cause = world->counts.of[COUNT_STORES_LOST] || world->counts.of[COUNT_STORES_FULL];
 	bool any = false;
 
 	for (uint32_t i = 0; i < world->settings.mirror_count; i++) {
 		struct mirror *mirror = world->mirrors[i];
 
-		if (!mirror->labels || !lacks_witnesses(mirror, false) || !has_cause ||
+		if (!mirror->labels || !lacks_witnesses(mirror, false) ||
 		    is_last_change_forgotten(mirror))
 			continue;
 		mirror->labels->needs_force = any = true;
@@ -122,6 +121,9 @@ bool faults_start_after_reinstall(struct world *world)
 {
 	const struct mirror *refused = NULL;
 
+	/* Without a cause the refusal is a fault. */
+	if (!world->counts.of[COUNT_STORES_LOST] && !world->counts.of[COUNT_STORES_FULL])
+		return false;
 	if (force_adopted(world))
 		return true;
 	for (uint32_t i = 0; i < world->settings.mirror_count; i++)

@@ -96,7 +96,11 @@ static bool meets_error_after_sync(struct world *world)
 void run_converge(struct world *world)
 {
 	faults_heal(world);
-	fail_unless(world, world_run_until(world, JOIN_LIMIT_US, is_well),
+	/* The repair of a suspended mirror may be refused like a start. */
+	fail_unless(world,
+		    world_run_until(world, JOIN_LIMIT_US, is_well) ||
+			    (!world->failed && faults_start_after_reinstall(world) &&
+			     world_run_until(world, JOIN_LIMIT_US, is_well)),
 		    "healed, and not all daemons join");
 	world_run_us(world, 20 * US_PER_S);
 	if (!world->failed && faults_start_after_reinstall(world))
