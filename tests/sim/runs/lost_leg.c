@@ -59,20 +59,25 @@ bool faults_give_up_lost_legs(struct world *world)
 	return any;
 }
 
-/* `clogctl table` on node 1. True: it is refused because a node has lost its files. */
+/* `clogctl table` on one node after the other. True: it is refused because a node has lost its files. */
 static bool lacks_witnesses(const struct mirror *mirror, bool force)
 {
-	struct daemon *daemon = node_listening_daemon(mirror->world->nodes[1]);
-	struct engine_start start = {0};
+	for (uint32_t id = 1; id <= mirror->world->settings.node_count; id++) {
+		struct daemon *daemon = node_listening_daemon(mirror->world->nodes[id]);
+		struct engine_start start = {0};
 
-	if (!daemon)
-		return false;
-	engine_start_mirror(daemon->engine, daemon_now_ms(daemon), mirror->uuid,
-			    mirror->definition->devices_id, 0, force, &start);
-	daemon_settle(daemon);
-	return start.rule == START_RULE_NO_WITNESSES;
+		if (!daemon)
+			continue;
+		engine_start_mirror(daemon->engine, daemon_now_ms(daemon), mirror->uuid,
+				    mirror->definition->devices_id, 0, force, &start);
+		daemon_settle(daemon);
+		if (start.rule == START_RULE_NO_WITNESSES)
+			return true;
+	}
+	return false;
 }
 
+/* No node has a record that is as late as the legs in use, or that at least trusts no other leg. */
 static bool is_last_change_forgotten(const struct mirror *mirror)
 {
 	const struct world *world = mirror->world;
@@ -81,7 +86,9 @@ static bool is_last_change_forgotten(const struct mirror *mirror)
 		const struct legs_entry entry = store_heard_entry(world->nodes[id], mirror->index);
 
 		if (mirror->legs.used->devices_id == entry.layout.devices_id ||
-		    mirror->legs.used->devices_id == entry.previous_id)
+		    mirror->legs.used->devices_id == entry.previous_id ||
+		    (entry.epoch && !(legs_places_complete(&entry.layout) &
+				      ~legs_places_complete(mirror->legs.used))))
 			return false;
 	}
 	return mirror->legs.used;
