@@ -59,7 +59,7 @@ static bool read_name(cmap_handle_t cmap, uint32_t index, const char *member,
 	if (cmap_get_string(cmap, key, &text) != CS_OK)
 		return false;
 	if (strlen(text) < VIEW_NAME_SIZE)
-		memcpy(name, text, strlen(text));
+		memcpy(name, text, strlen(text) + 1);
 	free(text);
 	return *name;
 }
