@@ -9,13 +9,14 @@
 #include "common/logargs.h"
 #include "common/regionset.h"
 
-#define MAGIC       UINT64_C(0x4b414264676f6c63) /* "clogdBAK" */
-#define HASHED_FROM 16U
-#define WRITERS_AT  48U
-#define BITS_AT     512U /* what comes before is written whole or not at all */
-#define BITS        (UINT64_C(8) * (DISKBACKUP_BLOCK_BYTES - BITS_AT))
+#define MAGIC        UINT64_C(0x4b414264676f6c63) /* "clogdBAK" */
+#define HASHED_FROM  16U
+#define WRITERS_AT   48U
+#define KEEPS_MAP_AT 511U
+#define BITS_AT      512U /* what comes before is written whole or not at all */
+#define BITS         (UINT64_C(8) * (DISKBACKUP_BLOCK_BYTES - BITS_AT))
 
-static_assert(WRITERS_AT + 4 * DISKBACKUP_WRITERS_MAX <= BITS_AT, "the head is one sector");
+static_assert(WRITERS_AT + 4 * DISKBACKUP_WRITERS_MAX <= KEEPS_MAP_AT, "the head is one sector");
 
 uint64_t diskbackup_offset(uint64_t device_bytes, uint64_t region_count,
 			   uint32_t region_size_sectors)
@@ -96,6 +97,7 @@ uint64_t diskbackup_encode(const struct diskbackup *backup, uint32_t owner,
 	bytes_store(block + HASHED_FROM + 28, backup->writer_count, 4);
 	for (size_t i = 0; i < backup->writer_count; i++)
 		bytes_store(block + WRITERS_AT + 4 * i, backup->writers[i], 4);
+	block[KEEPS_MAP_AT] = 1;
 	for (size_t i = 0; i < set_count; i++)
 		for (uint64_t region = regionset_next(sets[i], 0); region < backup->region_count;)
 			region = regionset_next(sets[i], set_bit_of(backup, region, block));
@@ -111,6 +113,7 @@ uint64_t diskbackup_encode(const struct diskbackup *backup, uint32_t owner,
 struct stored {
 	struct diskbackup backup;
 	const uint8_t *bits; /* NULL: the block is torn */
+	bool keeps_map;
 };
 
 /* Its serial number is 0 if it is no backup of this log. */
@@ -136,6 +139,7 @@ static struct stored decode(const uint8_t *block, uint32_t owner)
 		return (struct stored){0};
 	for (size_t i = 0; i < backup->writer_count; i++)
 		backup->writers[i] = bytes_get_u32(&reader);
+	stored.keeps_map = block[KEEPS_MAP_AT] == 1;
 	if (hash == hash_of(block))
 		stored.bits = block + BITS_AT;
 	return stored;
@@ -184,6 +188,18 @@ struct diskbackup diskbackup_newest(const uint8_t *bytes, uint32_t owner)
 			add_writer(&merged, backup->writers[j]);
 	}
 	return merged;
+}
+
+bool diskbackup_is_of_older_daemon(const uint8_t *bytes, uint32_t owner)
+{
+	struct stored newest[DISKBACKUP_NODES];
+	uint64_t serial;
+	size_t count = find_newest(bytes, owner, &serial, newest);
+
+	for (size_t i = 0; i < count; i++)
+		if (!newest[i].keeps_map)
+			return true;
+	return false;
 }
 
 /* What a smaller log says nothing of is dirty: an old header may still have the count from before it shrank. */

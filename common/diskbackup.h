@@ -4,7 +4,7 @@
  * the backup of another node: each has a block of its own. Little endian; bytes in, values out.
  *
  * A block has a magic number (64 bits), a hash of the rest (64), disklog_owner() (32), the members of struct diskbackup in
- * their order (64, 64, 64, and 32 for the count and for each node), and from byte 512 on the bits. A bit that is set says
+ * their order (64, 64, 64, and 32 for the count and for each node), a 1 in byte 511 (see below), and from byte 512 on the bits. A bit that is set says
  * that one of its regions is dirty; each stands for as few regions as the block allows.
  *
  * Only the backups with the highest serial number count. Nothing is ever erased: a void backup ends those before it.
@@ -52,6 +52,9 @@ uint64_t diskbackup_encode(const struct diskbackup *backup, uint32_t owner,
 
 /* `bytes` is all DISKBACKUP_BYTES in both functions. Several backups that count are merged; `slots_epoch` stays 0. */
 struct diskbackup diskbackup_newest(const uint8_t *bytes, uint32_t owner);
+/* One that counts lacks the 1 in byte 511: its writer was an older daemon, which does not keep the write map (diskmap.h). */
+bool diskbackup_is_of_older_daemon(const uint8_t *bytes, uint32_t owner);
+
 /*
  * Adds the regions below `region_count` that the backups call dirty. These are all regions if one is torn, or if it knows of
  * other slots than `slots_epoch`, which is the header's.

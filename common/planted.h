@@ -122,6 +122,13 @@
 	BUG(RETURN_IN_COPY, "return-in-copy", "or one of a node that was partitioned")             \
 	BUG(LATE_FENCING, "late-fencing", "a fence-command's success counts for a later life")     \
 	BUG(FENCE_AT_ONCE, "fence-at-once", "two halves fence each other at the same time")        \
+	BUG(WRITE_BEFORE_MAP, "write-before-map",                                                  \
+	    "a slot answers before the write map has the chunk")                                   \
+	BUG(TRUST_DAMAGED_MAP, "trust-damaged-map",                                                \
+	    "a damaged block of a write map counts as empty")                                      \
+	BUG(ANY_DISK_IS_ZERO, "any-disk-is-zero",                                                  \
+	    "a new leg counts as zeroed without a write map")                                      \
+	BUG(SHARED_MAP, "shared-map", "all nodes write the same block of a write map")             \
 	BUG(NO_RING, "no-ring", "all records go into the same block of a label")                   \
 	BUG(READ_ANY_LEG, "read-any-leg", "a mirror starts with reads from legs that lack data")   \
 	BUG(WATCH_BESIDE_SLOTS, "watch-beside-slots", "legs are compared while marks may come late")

@@ -209,6 +209,8 @@ struct engine_log_status {
 	uint32_t reserved_regions; /* at the end, and not part of the device that users see */
 	uint64_t regions;
 	uint64_t in_sync;
+	bool has_write_map;
+	uint64_t unwritten;       /* by that map */
 	uint64_t dirty;           /* marked anywhere, retained included */
 	uint64_t retained;        /* of this node */
 	uint32_t window_regions;  /* how many it may retain */
@@ -304,6 +306,13 @@ uint64_t engine_position(const struct engine *engine);
  */
 uint64_t engine_digest(const struct engine *engine, uint64_t *position);
 uint64_t engine_log_digest(const struct engine *engine, const char *uuid);
+
+/*
+ * Where to continue reading a mirror: returns the first region from `from` on that may have been written, and sets `end` behind the
+ * run of such regions. Without a write map that is all of them, up to REGION_NONE.
+ */
+uint64_t engine_next_written(const struct engine *engine, const char *uuid, uint64_t from,
+			     uint64_t *end);
 
 /* The regions of a log, counted by cells of equal length (the last may be shorter). */
 #define ENGINE_MAP_CELLS_MAX 4096

@@ -83,3 +83,22 @@ int engine_map(const struct engine *engine, const char *uuid, size_t cells_max,
 	release(&layers);
 	return 0;
 }
+
+uint64_t engine_next_written(const struct engine *engine, const char *uuid, uint64_t from,
+			     uint64_t *end)
+{
+	const struct regionlog *state = replica_find(engine->replica, uuid);
+	struct regionset *written;
+	uint64_t first;
+
+	*end = REGION_NONE;
+	if (!state || !state->unwritten || from >= state->region_count || node_is_frozen(engine))
+		return from;
+	written = regionset_new();
+	regionset_add_range(written, from, state->region_count + 1);
+	regionset_remove_all(written, state->unwritten);
+	first = regionset_next(written, from);
+	regionset_free(written);
+	*end = regionset_next(state->unwritten, first);
+	return first;
+}

@@ -263,6 +263,8 @@ static void describe_state(const struct engine *engine, const struct regionlog *
 	status->devices_id = state->devices_id;
 	status->regions = state->region_count;
 	status->in_sync = regionlog_sync_count(state, state->region_count);
+	status->has_write_map = state->unwritten;
+	status->unwritten = state->unwritten ? regionset_count(state->unwritten) : 0;
 	status->dirty = regionlog_dirty_count(state);
 	status->writer = state->type == LOG_TYPE_DISK ? state->writer : 0;
 	status->changeovers = state->changeovers;

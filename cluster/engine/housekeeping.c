@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cluster/engine/housekeeping.h"
+#include "cluster/engine/disk/logdisk.h"
 #include "cluster/engine/node/comparisons.h"
 #include "cluster/engine/node/livetable.h"
 #include "cluster/engine/node/node.h"
@@ -176,6 +177,21 @@ static void check_slots(struct engine *engine)
 					    "an older clogd has joined");
 }
 
+/* Nor while a mirror has a write map, which it would not keep. */
+static void check_maps(struct engine *engine)
+{
+	if (!node_some_cannot_read(engine, OP_ATTACH_MAP))
+		return;
+	for (size_t i = 0; i < replica_log_count(engine->replica); i++) {
+		const struct regionlog *state = replica_log(engine->replica, i);
+
+		if (!state->unwritten)
+			continue;
+		logdisk_report_map_lost(engine, state->uuid, "a node runs an older clogd");
+		node_send_of(engine, state->uuid, OP_WANT);
+	}
+}
+
 /* Another node's word that this one was fenced may be from before it came back, and have reached all only now. */
 static void say_present_again(struct engine *engine)
 {
@@ -211,4 +227,5 @@ void housekeeping_run(struct engine *engine)
 		return;
 	check_nodes(engine);
 	check_slots(engine);
+	check_maps(engine);
 }

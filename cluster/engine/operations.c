@@ -206,6 +206,8 @@ static void follow_disk(struct engine *engine, struct locallog *log, uint32_t or
 	}
 	if (!in_slot && op->kind != OP_WRITTEN && op->kind != OP_RECEIPT)
 		logdisk_end_delay(log);
+	if (outcome->map_changed)
+		logdisk_map_changed(engine, log);
 	if (outcome->slots_changed)
 		logdisk_slots_changed(engine, log, outcome->log);
 	/* A vote may have replaced this very device, which then has to tell that to nodes that are away. */

@@ -61,6 +61,7 @@
 	X(LABEL_WRITES, "blocks written to labels")                            \
 	X(LABELS_TORN, "of these, under way at a power failure")               \
 	X(LABELS_LATE, "of these, landed after their timeout")                 \
+	X(UNWRITTEN, "blocks checked that a write map calls unwritten")        \
 	X(ROLLBACKS, "disks restored from a snapshot")                         \
 	X(READS_RETRIED, "errors of a leg in a read device")                   \
 	X(RENEWALS, "tables loaded anew for a daemon")                         \

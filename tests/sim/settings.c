@@ -424,10 +424,13 @@ static void draw_labels(struct settings *settings, uint64_t seed)
 	settings->raw_table_per_mille = 0;
 	if (seed & (KEPT_DATA_SEEDS | ADOPTED_SEEDS))
 		settings->origin = seed & ADOPTED_SEEDS ? ORIGIN_ADOPTED : ORIGIN_KEPT_DATA;
-	settings->begins_on_one_leg = seed % 7 < 2;
+	settings->has_thin_disks = seed & THIN_SEEDS;
+	settings->unzeroed_per_mille = settings->has_thin_disks ? 100 : 0;
+	settings->begins_on_one_leg = seed % 7 < 2 && !settings->has_thin_disks;
 	for (uint32_t i = 0; i < MIRRORS_MAX; i++) {
 		settings->mirrors[i].type = LOG_TYPE_DISK;
-		if (settings->origin && settings->mirrors[i].sync == LOG_SYNC_NONE)
+		if ((settings->origin || settings->has_thin_disks) &&
+		    settings->mirrors[i].sync == LOG_SYNC_NONE)
 			settings->mirrors[i].sync = LOG_SYNC_DEFAULT;
 	}
 	for (size_t i = 0; i < sizeof(by_hand) / sizeof(by_hand[0]); i++)
@@ -439,7 +442,8 @@ static void draw_labels(struct settings *settings, uint64_t seed)
 
 uint64_t settings_fresh_seed(uint64_t number)
 {
-	static const uint64_t origins[] = {0, KEPT_DATA_SEEDS, 0, ADOPTED_SEEDS, 0};
+	static const uint64_t origins[] = {THIN_SEEDS, KEPT_DATA_SEEDS, 0, ADOPTED_SEEDS,
+					   THIN_SEEDS};
 
 	if (number >= PLAIN_SEEDS || number % 3)
 		return number;
@@ -478,8 +482,8 @@ static uint64_t draw_features(struct settings *settings, uint64_t seed)
 
 void settings_draw(struct settings *settings, uint64_t seed)
 {
-	const bool has_labels =
-		(seed & ~(PLAIN_SEEDS - 1) & ~(KEPT_DATA_SEEDS | ADOPTED_SEEDS)) == LABEL_SEEDS;
+	const bool has_labels = (seed & ~(PLAIN_SEEDS - 1) &
+				 ~(KEPT_DATA_SEEDS | ADOPTED_SEEDS | THIN_SEEDS)) == LABEL_SEEDS;
 	const bool is_recorded = seed >= PLAIN_SEEDS && !has_labels;
 	uint64_t features = seed;
 	struct random random;
@@ -636,7 +640,8 @@ void settings_describe(const struct settings *settings, FILE *out)
 		fprintf(out, "  clogd replaces legs that fail%s\n",
 			settings->spares ? ", by a spare too" : "");
 	if (settings->has_labels)
-		fprintf(out, "  mirrors have labels%s\n",
+		fprintf(out, "  mirrors have labels%s%s\n",
+			settings->has_thin_disks ? " and thin disks" : "",
 			(const char *[]){"", ", and have kept their data",
 					 ", and were adopted"}[settings->origin]);
 	else if (settings->replaces_legs)

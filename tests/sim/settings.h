@@ -160,12 +160,14 @@ struct settings {
 	enum identity_kind identities[NODES_MAX + 1];
 	uint32_t raw_table_per_mille; /* that a mirror is started without clogctl */
 
-	bool has_labels;            /* all mirrors are labelled ones */
-	enum origin origin;         /* of these */
-	bool begins_on_one_leg;     /* with their logs, as an older version creates them */
-	uint32_t spares;            /* for the legs of each mirror */
-	bool keeps_marks;           /* kernels have the module dm-log-clogd */
-	uint32_t slot_after_writes; /* 0: log devices have no room for slots */
+	bool has_labels;        /* all mirrors are labelled ones */
+	enum origin origin;     /* of these */
+	bool begins_on_one_leg; /* with their logs, as an older version creates them */
+	bool has_thin_disks; /* commands have the disks zero themselves, and give them write maps */
+	uint32_t unzeroed_per_mille; /* of these, that fail to */
+	uint32_t spares;             /* for the legs of each mirror */
+	bool keeps_marks;            /* kernels have the module dm-log-clogd */
+	uint32_t slot_after_writes;  /* 0: log devices have no room for slots */
 
 	/* Recorded seeds: the first leg does not begin to fail while the legs differ, nor a log device without handle_errors. */
 	bool has_mild_faults;
@@ -203,6 +205,8 @@ struct settings {
 /* With one of these bits as well, the mirrors were created with --keep-data, or adopted. */
 #define KEPT_DATA_SEEDS (UINT64_C(1) << 54)
 #define ADOPTED_SEEDS   (UINT64_C(1) << 55)
+/* With this one instead, they are on thin disks, and the part that clients use grows slowly. */
+#define THIN_SEEDS (UINT64_C(1) << 56)
 
 /* The seed that a run of fresh seeds uses for this number: every third one has labelled mirrors, some with bare disks. */
 uint64_t settings_fresh_seed(uint64_t number);

@@ -38,6 +38,7 @@ struct disk_wait {
 	size_t part_count, parts_left;
 	uint64_t offset_bytes;
 	uint32_t length_bytes;
+	bool is_in_map;
 	int64_t error;   /* of any part */
 	uint8_t *buffer; /* of a read: `length_bytes` for each part */
 };
@@ -73,6 +74,7 @@ static void submit_part(struct engine *engine, struct disk_wait *wait, size_t in
 			       .handle = area->handle,
 			       .offset_bytes = wait->offset_bytes,
 			       .length_bytes = wait->length_bytes,
+			       .is_in_map = wait->is_in_map,
 			       .uuid = wait->log->uuid};
 	uint32_t skipped = bytes_to_skip(&job, area);
 
@@ -110,6 +112,7 @@ static bool start_parts(struct engine *engine, struct disk_wait *wait, const str
 	wait->parts_left = wait->part_count;
 	wait->offset_bytes = job->offset_bytes;
 	wait->length_bytes = job->length_bytes;
+	wait->is_in_map = job->is_in_map;
 	if (wait->kind == DISK_READ)
 		wait->buffer = memory_new(wait->part_count, job->length_bytes);
 	for (size_t i = 0; i < wait->part_count; i++)

@@ -26,7 +26,7 @@ struct logdisk *logdisk_new(void)
 
 void logdisk_free(struct logdisk *disk)
 {
-	regionset_free(disk->loaded.unsynced);
+	logdisk_content_free(&disk->loaded);
 	regionset_free(disk->in_slots);
 	regionset_free(disk->repeated);
 	regionset_free(disk->of_lost_writers);
@@ -113,10 +113,16 @@ void logdisk_end_delay(struct locallog *log)
 	log->disk->delayed_bits = 0;
 }
 
+void logdisk_block_changed(struct engine *engine, struct locallog *log, uint64_t block,
+			   uint64_t since)
+{
+	changed_block(engine, log, block, since, true);
+	plan_write(engine, log, true);
+}
+
 void logdisk_header_changed(struct engine *engine, struct locallog *log)
 {
-	changed_block(engine, log, 0, replica_position(engine->replica), true);
-	plan_write(engine, log, true);
+	logdisk_block_changed(engine, log, 0, replica_position(engine->replica));
 }
 
 void logdisk_note_changed(struct engine *engine, struct locallog *log)
@@ -141,8 +147,9 @@ void logdisk_others_wait(struct engine *engine, struct locallog *log, bool alway
 	disk->urgent = disk->urgent || always;
 }
 
-/* All blocks from that of `region` on. */
-static bool rewrite_from(struct engine *engine, struct locallog *log, uint64_t region)
+/* All blocks from that of `region` on, and the write maps. `since`: they may have changed as early as that. */
+static bool rewrite_from(struct engine *engine, struct locallog *log, uint64_t region,
+			 uint64_t since)
 {
 	const struct regionlog *state = locallog_state(engine, log);
 	struct logdisk *disk = log->disk;
@@ -152,10 +159,10 @@ static bool rewrite_from(struct engine *engine, struct locallog *log, uint64_t r
 	if (!state)
 		return false;
 	/* A range that is still to be written stays part of it, also when its round is out: that may fail. */
-	if (disk->rewrite_block >= disk->rewrite_end) {
-		disk->rewrite_block = UINT64_MAX;
-		disk->rewrite_first = position;
-	}
+	if (disk->rewrite_block >= disk->rewrite_end)
+		disk->rewrite_block = disk->rewrite_first = UINT64_MAX;
+	if (since < disk->rewrite_first)
+		disk->rewrite_first = since;
 	disk->rewrite_end =
 		disklog_size_bytes(state->region_count, LOGDISK_BLOCK_BYTES) / LOGDISK_BLOCK_BYTES;
 	if (disk->rewrite_block > disk->rewrite_end)
@@ -165,12 +172,14 @@ static bool rewrite_from(struct engine *engine, struct locallog *log, uint64_t r
 	disk->rewrite_writing = disk->rewrite_block;
 	disk->rewrite_last = disk->changed_position = position;
 	disk->header_is_last = true;
+	if (log->active && log->active->args.kind == MIRROR_LABELLED)
+		logdisk_block_changed(engine, log, MAP_BLOCK, since);
 	return true;
 }
 
 void logdisk_rewrite(struct engine *engine, struct locallog *log, uint64_t region)
 {
-	if (!rewrite_from(engine, log, region))
+	if (!rewrite_from(engine, log, region, replica_position(engine->replica)))
 		return;
 	log->disk->resume_position = log->disk->rewrite_last;
 	changed_block(engine, log, 0, log->disk->rewrite_last, true);
@@ -180,12 +189,12 @@ void logdisk_rewrite(struct engine *engine, struct locallog *log, uint64_t regio
 
 void logdisk_rewrite_unknown(struct engine *engine, struct locallog *log)
 {
-	if (!rewrite_from(engine, log, 0))
-		return;
-	/* What was ordered before, the device may lack as well: others wait for that still. */
-	log->disk->rewrite_first = 1;
-	/* If this node is the writer still, nothing else makes it write. */
-	log->disk->urgent = true;
+	/*
+	 * What was ordered before, the device may lack as well: others wait for that still. If this node is the writer still, nothing
+	 * else makes it write.
+	 */
+	if (rewrite_from(engine, log, 0, 1))
+		log->disk->urgent = true;
 }
 
 /* --- a new writer --- */

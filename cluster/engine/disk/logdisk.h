@@ -100,6 +100,17 @@ int64_t logdisk_backups_were_read(struct engine *engine, const struct disk_finis
 /* A FOUND of this node with this ticket was ordered. */
 void logdisk_backup_confirmed(struct engine *engine, struct locallog *log, uint64_t ticket);
 
+/* logdisk_map.c: the write maps of the legs */
+
+/* More regions count as written. What is ordered from here on waits until the maps say so. */
+void logdisk_map_changed(struct engine *engine, struct locallog *log);
+
+void logdisk_report_map_lost(struct engine *engine, const char *uuid, const char *why);
+
+/* The maps may call one of these regions unwritten. */
+bool logdisk_map_may_lack(const struct engine *engine, const struct locallog *log,
+			  const struct regionset *regions);
+
 /* What a log device's header was found to be. From HEADER_OF_MIRROR on, it names the nodes that may be writing. */
 enum logdisk_header {
 	HEADER_UNKNOWN,   /* it was not read, cannot be read, or belongs to another mirror */
@@ -110,10 +121,11 @@ enum logdisk_header {
 
 /* What a log device says. */
 struct logdisk_content {
-	struct regionset *unsynced; /* NULL: nothing was read */
-	uint64_t valid_count;       /* it speaks of these regions, from the first on */
-	uint64_t generation;        /* of the cluster's state when it was read */
-	uint32_t later_id;          /* its device-set number, if identity_log_is_later(); else 0 */
+	struct regionset *unsynced;  /* NULL: nothing was read */
+	struct regionset *unwritten; /* by the write maps; NULL: they do not count */
+	uint64_t valid_count;        /* it speaks of these regions, from the first on */
+	uint64_t generation;         /* of the cluster's state when it was read */
+	uint32_t later_id;           /* its device-set number, if identity_log_is_later(); else 0 */
 	enum logdisk_header header;
 };
 
@@ -121,8 +133,9 @@ struct logdisk_content {
 void logdisk_load(struct engine *engine, struct locallog *log);
 /* Whatever is being read is of no use any more. */
 void logdisk_stop_loading(struct engine *engine, struct locallog *log);
-/* What was read; the set is the caller's now. */
+/* What was read; the sets are the caller's now. */
 struct logdisk_content logdisk_take_content(struct locallog *log);
+void logdisk_content_free(struct logdisk_content *content);
 enum load_step {
 	LOAD_GOES_ON,
 	LOAD_FOR_ATTACH,  /* it is read, or cannot be: nothing is in sync then */

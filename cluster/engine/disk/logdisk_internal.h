@@ -10,6 +10,9 @@
 
 struct mirror_record;
 
+/* Stands for this node's block of the write maps among the changed blocks. No bitmap has that many. */
+#define MAP_BLOCK UINT32_MAX
+
 /* A block of the log device (LOGDISK_BLOCK_BYTES) that differs from the state. */
 struct changed_block {
 	uint64_t block;
@@ -61,7 +64,7 @@ struct logdisk_missed {
 };
 
 /* What a load reads, in this order. */
-enum load_part { PART_BITMAP, PART_SLOTS, PART_BACKUPS };
+enum load_part { PART_BITMAP, PART_SLOTS, PART_BACKUPS, PART_MAPS };
 
 /*
  * This node's account of the log device. Every attached node keeps it, so that each can go on when the writer is lost. A
@@ -134,6 +137,9 @@ struct logdisk {
 	/* The keys of the copies that count, and have been readable so far. */
 	uint64_t loaded_copies[LEGS_MAX];
 	size_t loaded_copy_count;
+	/* The same of the copies that have the stamp of a write map. None: the maps do not count. */
+	uint64_t stamped_copies[LEGS_MAX];
+	size_t stamped_copy_count;
 	/* The bitmap shows what legs miss under the record of this epoch; 0: it does not. */
 	uint64_t loaded_missed_epoch;
 	bool is_loaded_former;         /* it was written under the table before this one */
@@ -169,6 +175,22 @@ const struct mirror_record *logdisk_missed(const struct engine *engine, const st
 void logdisk_missed_note(const struct locallog *log, uint8_t *block);
 /* As the log writer, before each round. */
 void logdisk_missed_follow(struct engine *engine, struct locallog *log);
+
+/* That block is to be written, and what is ordered from here on waits for it. `since`: as early as that it may have changed. */
+void logdisk_block_changed(struct engine *engine, struct locallog *log, uint64_t block,
+			   uint64_t since);
+
+/* Adds the write of this node's block of the write maps to the round that begins. */
+void logdisk_map_write(struct engine *engine, struct locallog *log, const struct regionlog *state);
+
+/* At a load, after the header was judged: notes the copies whose write maps are to be read. */
+void logdisk_map_find_stamps(struct engine *engine, const struct disk_finished *read);
+
+/* They are not to be read after all. */
+void logdisk_map_distrust(struct engine *engine, struct locallog *log, const char *why);
+
+/* Their read has ended, with or without an error. */
+void logdisk_map_take(struct engine *engine, const struct disk_finished *read);
 
 /* That node cannot write the bitmap any more. */
 void logdisk_drop_former_writer(struct logdisk_backup *backup, uint32_t node);

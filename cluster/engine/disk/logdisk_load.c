@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Reading a log, at the first attach and at a recheck: header, then the bitmap piece by piece, then the slots and the backups.
+ * Reading a log, at the first attach and at a recheck: header, then the bitmap piece by piece, then the slots, the backups and the write maps.
  * Of a log on the legs, the newest header counts. A region is dirty if any copy with the same device-set number says so.
  */
 #include <assert.h>
@@ -18,6 +18,7 @@
 #include "cluster/state/record/mirror_record.h"
 #include "common/diskbackup.h"
 #include "common/disklog.h"
+#include "common/diskmap.h"
 #include "common/planted.h"
 
 /* 0: there are none to read. A new log writer has the state, which is more exact. */
@@ -51,15 +52,25 @@ static void read_piece(struct engine *engine, struct locallog *log)
 	} else if (log->disk->load_part == PART_BACKUPS) {
 		job.offset_bytes = backups_offset(log);
 		job.length_bytes = DISKBACKUP_BYTES;
+	} else if (log->disk->load_part == PART_MAPS) {
+		job.is_in_map = true;
+		job.offset_bytes = 0;
+		job.length_bytes = DISKMAP_BYTES;
 	}
 	diskjob_start(engine, log, instance, DISK_FOR_LOAD, &job);
+}
+
+void logdisk_content_free(struct logdisk_content *content)
+{
+	regionset_free(content->unsynced);
+	regionset_free(content->unwritten);
+	*content = (struct logdisk_content){0};
 }
 
 void logdisk_stop_loading(struct engine *engine, struct locallog *log)
 {
 	diskjob_forget_loads(engine, log);
-	regionset_free(log->disk->loaded.unsynced);
-	log->disk->loaded = (struct logdisk_content){0};
+	logdisk_content_free(&log->disk->loaded);
 	log->disk->loaded_slots = (struct diskslots){0};
 	regionset_free(log->disk->in_slots);
 	log->disk->in_slots = NULL;
@@ -249,6 +260,7 @@ static void choose_copies(struct engine *engine, const struct disk_finished *rea
 	struct disklog_header wanted;
 
 	take_header(engine, read->log, newest);
+	logdisk_map_find_stamps(engine, read);
 	disklog_header_decode(newest, &wanted);
 	disk->is_loaded_former =
 		disk->loaded.valid_count && wanted.devices_id != read->log->active->args.devices_id;
@@ -308,7 +320,8 @@ static void take_slots(struct logdisk *disk, const uint8_t *bytes)
 	regionset_add_all(disk->loaded.unsynced, disk->in_slots);
 }
 
-static void take_copy(struct locallog *log, const uint8_t *bytes, uint64_t size)
+static void take_copy(struct engine *engine, struct locallog *log, const uint8_t *bytes,
+		      uint64_t size)
 {
 	struct logdisk *disk = log->disk;
 
@@ -322,8 +335,20 @@ static void take_copy(struct locallog *log, const uint8_t *bytes, uint64_t size)
 	case PART_BACKUPS:
 		diskbackup_collect(bytes, disklog_owner(log->uuid), disk->loaded_slots.epoch,
 				   disk->loaded.valid_count, disk->loaded.unsynced);
+		/* Then the stamp is what a former log writer has put back. */
+		if (diskbackup_is_of_older_daemon(bytes, disklog_owner(log->uuid)))
+			logdisk_map_distrust(engine, log, "an older clogd has written its log");
+		break;
+	case PART_MAPS:
 		break;
 	}
+}
+
+static bool has_part(const struct locallog *log, enum load_part part)
+{
+	if (part == PART_SLOTS)
+		return log->disk->loaded_slots.epoch;
+	return part == PART_BACKUPS ? backups_offset(log) : log->disk->stamped_copy_count;
 }
 
 /* A piece of that size was taken. True when there is more to read. */
@@ -331,17 +356,16 @@ static bool advance(struct locallog *log, uint64_t size)
 {
 	struct logdisk *disk = log->disk;
 
-	if (disk->load_part == PART_BACKUPS)
-		return false;
 	if (disk->load_part == PART_BITMAP) {
 		disk->load_offset += size;
 		if (disk->load_offset <
 		    disklog_size_bytes(log->active->args.region_count, log->active->block_bytes))
 			return true;
 	}
-	disk->load_part = disk->load_part == PART_BITMAP && disk->loaded_slots.epoch ? PART_SLOTS
-										     : PART_BACKUPS;
-	return disk->load_part == PART_SLOTS || backups_offset(log);
+	while (disk->load_part < PART_MAPS)
+		if (has_part(log, ++disk->load_part))
+			return true;
+	return false;
 }
 
 /* Returns 0, or a negative errno if no copy is left. */
@@ -350,13 +374,18 @@ static int take_piece(struct engine *engine, const struct disk_finished *read)
 	struct logdisk *disk = read->log->disk;
 	const uint8_t *data[LEGS_MAX];
 
+	/* The log is of use without them. */
+	if (disk->load_part == PART_MAPS) {
+		logdisk_map_take(engine, read);
+		return 0;
+	}
 	if (read->result.result <= 0)
 		return read->result.result ? (int)read->result.result : -EIO;
 	if (disk->load_part == PART_BITMAP && disk->load_offset == 0)
 		choose_copies(engine, read);
 	keep_readable(read, data);
 	for (size_t i = 0; i < disk->loaded_copy_count; i++)
-		take_copy(read->log, data[i], (uint64_t)read->result.result);
+		take_copy(engine, read->log, data[i], (uint64_t)read->result.result);
 	return disk->loaded_copy_count ? 0 : -EIO;
 }
 

@@ -14,6 +14,7 @@
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/unseen.h"
 #include "common/disklog.h"
+#include "common/diskmap.h"
 #include "common/planted.h"
 
 #define RETRY_MS       2000
@@ -44,6 +45,8 @@ static void render_block(const struct engine *engine, const struct locallog *log
 		disklog_header_encode(&header, bytes);
 		if (state->slots.epoch)
 			diskslots_header_encode(&state->slots, bytes);
+		if (state->unwritten)
+			diskmap_stamp(bytes);
 		logdisk_missed_note(log, bytes);
 		legs_note_on_log(engine, state, bytes);
 		unseen_note_on_log(engine, state, bytes);
@@ -127,6 +130,8 @@ static void write_changed(struct engine *engine, struct locallog *log,
 	struct logdisk *disk = log->disk;
 	uint64_t blocks = count_blocks(disk, state);
 
+	if (take_changed(disk, MAP_BLOCK))
+		logdisk_map_write(engine, log, state);
 	for (size_t i = 0; i < disk->changed_count && disk->round_jobs < ROUND_JOBS_MAX; i++) {
 		uint64_t first = disk->changed[i].block;
 		uint32_t count = 1;
@@ -134,7 +139,7 @@ static void write_changed(struct engine *engine, struct locallog *log,
 		if (disk->changed[i].writing)
 			continue;
 		disk->changed[i].writing = true;
-		if (first >= blocks) /* the log has shrunk */
+		if (first >= blocks) /* the log has shrunk, or it is another entry for the map */
 			continue;
 		for (; count < BLOCKS_PER_JOB && first > 0 && take_changed(disk, first - 1);
 		     count++)

@@ -46,6 +46,7 @@ struct table_legs {
 	bool writes_may_pass;
 	/* Some node may fall back on a second leg, even if only the first one is trusted by now. A change of legs ends that. */
 	bool has_second_leg;
+	bool has_returning_leg; /* the regions that it lacks are not out of sync yet */
 	bool needs_full_copy;   /* legs_need_full_copy() */
 	bool log_was_in_memory; /* under the layout before, so the log device has missed marks */
 	uint32_t former_id;     /* the number that the log device may still have */

@@ -33,6 +33,7 @@ struct table_legs legs_of_table(const struct engine *engine, const char *uuid,
 		.writes_may_pass = !entry->only_first_leg_valid && !has_second &&
 				   entry->layout.complete < entry->layout.count,
 		.has_second_leg = has_second,
+		.has_returning_leg = entry->returning,
 		.needs_full_copy = legs_need_full_copy(entry),
 		.log_was_in_memory = entry->log_is_old && !entry->layout.log_in_memory &&
 				     !PLANTED(TRUST_OLD_LOG),

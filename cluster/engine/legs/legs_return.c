@@ -33,6 +33,8 @@ static void send_found(struct engine *engine, const struct regionlog *state,
 	    !(record->missed_from && PLANTED(MISS_GROWTH)))
 		regionset_add_range(op.marked, record->missed_from, state->region_count);
 	regionset_remove_range(op.marked, state->region_count, LOGARGS_REGIONS_MAX);
+	if (state->unwritten)
+		regionset_remove_all(op.marked, state->unwritten);
 	ulog_uuid_copy(op.uuid, record->uuid);
 	node_send(engine, NULL, &op);
 }

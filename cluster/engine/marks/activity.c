@@ -70,10 +70,12 @@ static void mark_around(struct engine *engine, struct locallog *log, uint32_t re
 static void follow_streams(struct engine *engine, struct locallog *log, uint32_t region)
 {
 	struct marks *marks = log->marks;
+	const struct regionlog *state = locallog_state(engine, log);
 	/* A region that was marked ahead stays in the window until it is written; meanwhile as many come in behind it. */
 	const struct stream_limits limits = {.each = engine->settings.mark_ahead_regions,
 					     .all = marks->limit / 8 * 3,
-					     .extent = retained_extent_regions(engine, log)};
+					     .extent = retained_extent_regions(engine, log),
+					     .unwritten = state ? state->unwritten : NULL};
 	uint64_t first, end;
 
 	if (streams_follow(&marks->streams, region, engine->now_ms, marks->claimed, &limits, &first,

@@ -150,6 +150,8 @@ uint64_t slot_update_due_ms(struct engine *engine, struct locallog *log)
 		slot->probe_ticket = log->ticket + 1;
 		slot->probe_ms = engine->now_ms;
 	}
+	if (logdisk_map_may_lack(engine, log, log->marks->staged))
+		return 0;
 	return is_open(engine, log) && has_room(log) && engine->now_ms + SHARE_MS < slot->lease_ms
 		       ? engine->now_ms + SHARE_MS
 		       : 0;
@@ -160,7 +162,8 @@ bool slot_covers_marks(const struct engine *engine, const struct locallog *log)
 {
 	const struct marks *marks = log->marks;
 
-	if (marks->slot.lacks_marks || !is_open(engine, log) || diskjob_writes_slot(log))
+	if (marks->slot.lacks_marks || !is_open(engine, log) || diskjob_writes_slot(log) ||
+	    logdisk_map_may_lack(engine, log, marks->slot.needed))
 		return false;
 	return marks->flush_ticket <= marks->unconfirmed.ordered_ticket ||
 	       engine->now_ms < marks->slot.lease_ms;

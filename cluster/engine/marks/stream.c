@@ -135,8 +135,12 @@ static uint64_t distance_of(const struct streams *streams, const struct stream *
 			    const struct stream_limits *limits)
 {
 	uint64_t most = smaller(limits->each, share_of_each(streams, limits->all));
+	uint64_t distance = smaller(wanted_by(stream), most);
 
-	return smaller(wanted_by(stream), most);
+	if (limits->unwritten &&
+	    regionset_next(limits->unwritten, stream->next) < stream->next + distance)
+		return smaller(distance, stream->length / 2);
+	return distance;
 }
 
 /* Marks ahead when not more than these parts of the distance are left. */

@@ -39,6 +39,8 @@ struct stream_limits {
 	 * only up to the next multiple of this many regions, which is not 0.
 	 */
 	uint32_t extent;
+	/* May be NULL. Whatever is marked here counts as written for good, so a stream gets only half as far as it has come. */
+	const struct regionset *unwritten;
 };
 
 /*

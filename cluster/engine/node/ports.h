@@ -49,6 +49,8 @@ struct disk_job {
 	bool may_search;
 	/* OPEN: `device` is the identity of a labelled leg of this node. Open its log area. */
 	bool is_log_area;
+	/* READ, WRITE: the offset is within the write map of that leg (common/diskmap.h). Fails on any other device. */
+	bool is_in_map;
 };
 #define DISK_JOB_BYTES_MAX (256U * 1024U)
 

@@ -99,6 +99,28 @@ static bool log_shows_writers(const struct engine *engine, const struct locallog
 				      : header != HEADER_UNKNOWN;
 }
 
+/* The write maps lack what is written without them: with the log in memory, or beside an older daemon. */
+static void bring_map(struct engine *engine, const struct locallog *log, struct table_legs legs,
+		      struct wire_op *op)
+{
+	const char *why_not = NULL;
+
+	if (!op->attach.unwritten)
+		return;
+	if (!node_all_read(engine, OP_ATTACH_MAP))
+		why_not = "a node runs an older clogd";
+	else if (legs.log_was_in_memory ||
+		 legs_log_is_in_doubt(engine, log->uuid, op->attach.devices_id))
+		why_not = "its log has missed writes";
+	if (!why_not) {
+		op->kind = OP_ATTACH_MAP;
+		return;
+	}
+	logdisk_report_map_lost(engine, log->uuid, why_not);
+	regionset_free(op->attach.unwritten);
+	op->attach.unwritten = NULL;
+}
+
 static void send_attach(struct engine *engine, struct locallog *log, struct instance *instance,
 			struct table_legs legs)
 {
@@ -130,6 +152,7 @@ static void send_attach(struct engine *engine, struct locallog *log, struct inst
 	/* This may have become known only after the device was read. */
 	if (legs.log_was_in_memory)
 		op.attach.valid_count = 0;
+	bring_map(engine, log, legs, &op);
 	node_send(engine, log, &op);
 	leave_failed_device(engine, log, instance, legs);
 	leave_unread_slots(engine, log, instance, legs);
@@ -169,6 +192,11 @@ static void attach_if_fit(struct engine *engine, struct locallog *log, struct in
 	if (!instance->ends_early && must_await_readers(engine, log, instance)) {
 		statepieces_abandon(engine, log);
 		log->tables->attach_wait = ATTACH_WAIT_READERS;
+		return;
+	}
+	if (statepieces_have_map(log) && membership_is_in_exchange(engine->membership)) {
+		statepieces_abandon(engine, log);
+		log->tables->attach_wait = ATTACH_WAIT_MEMBERS;
 		return;
 	}
 	send_attach(engine, log, instance, legs);
@@ -241,6 +269,8 @@ static bool has_wait_ended(const struct engine *engine, const struct locallog *l
 		break;
 	case ATTACH_WAIT_PIECES:
 		return !statepieces_come_from_another(engine, log->uuid);
+	case ATTACH_WAIT_MEMBERS:
+		return !membership_is_in_exchange(engine->membership);
 	case ATTACH_WAIT_READERS:
 		/* A node that has reported may turn out to have a table, with unknown legs. */
 		return instance->ends_early ||

@@ -6,6 +6,7 @@
  *     64 KiB             a ring of records, which say what the mirror consists of and which legs have all data
  *     512 KiB            a copy of the ring
  *     640 KiB            a backup of the header, beyond what partition tables and most superblocks reach
+ *     768 KiB            the write map (common/diskmap.h), if the disk was zeroed
  *     log_offset_bytes   room for the mirror's log
  *     data_offset_bytes  the data
  *
@@ -29,6 +30,7 @@
 #define LABEL_RING_BYTES    ((size_t)LABEL_RING_BLOCKS * LABEL_BLOCK_BYTES)
 #define LABEL_COPY_OFFSET   524288U
 #define LABEL_BACKUP_OFFSET (LABEL_COPY_OFFSET + LABEL_RING_BYTES)
+#define LABEL_MAP_OFFSET    786432U
 #define LABEL_LOG_OFFSET    1048576U /* the log area reaches from here to the data */
 /* From the start of the disk to the end of the ring. */
 #define LABEL_BYTES (LABEL_RING_OFFSET + LABEL_RING_BYTES)

@@ -33,6 +33,7 @@ void regionlog_free(struct regionlog *log)
 		free_node(&log->nodes[i]);
 	free(log->nodes);
 	regionset_free(log->unsynced);
+	regionset_free(log->unwritten);
 	free(log);
 }
 

@@ -58,6 +58,11 @@ struct regionlog {
 	 */
 	uint32_t writer;
 	struct regionset *unsynced;
+	/*
+	 * Regions that are zeros on all legs in use, by their write maps (common/diskmap.h). None is dirty. NULL: the mirror has no such
+	 * map, or has lost it for good.
+	 */
+	struct regionset *unwritten;
 	struct regionlog_node *nodes; /* ascending by node */
 	size_t node_count;
 	uint32_t wanted
@@ -90,6 +95,7 @@ struct regionlog_attach {
 	 */
 	struct regionset *unsynced;
 	bool staged;
+	struct regionset *unwritten; /* as in the log, by what was read; the caller frees it */
 };
 
 /* An empty log that no node has. */
@@ -268,6 +274,14 @@ void regionlog_slot_read(struct regionlog *log, uint32_t node, const uint32_t *r
 			 uint32_t count);
 /* An unread slot cannot be read, so nothing is in sync. False: it was not unread. */
 bool regionlog_slot_lost(struct regionlog *log, uint32_t node);
+
+/* --- regions that were never written (regionlog_unwritten.c) --- */
+
+/* After each step: a chunk with a dirty region counts as written from now on. True if there was such a chunk. */
+bool regionlog_note_writes(struct regionlog *log);
+
+/* All regions count as written, also those that the mirror gains later. */
+void regionlog_drop_map(struct regionlog *log);
 
 /* --- snapshot (regionlog_codec.c) --- */
 void regionlog_encode(const struct regionlog *log, struct bytes_buffer *buffer);

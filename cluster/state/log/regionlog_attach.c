@@ -36,6 +36,7 @@ void regionlog_resize(struct regionlog *log, uint64_t region_count, bool new_in_
 	if (region_count > old && !new_in_sync)
 		regionset_add_range(log->unsynced, old, region_count);
 	if (region_count < old) {
+		regionlog_drop_map(log);
 		regionset_remove_range(log->unsynced, region_count, old);
 		for (size_t i = 0; i < log->node_count; i++) {
 			regionset_remove_range(log->nodes[i].marked, region_count, old);
@@ -63,6 +64,7 @@ static void start_from_device(struct regionlog *log, const struct regionlog_atta
 	}
 	regionset_move(log->unsynced, attach->unsynced);
 	regionset_add_range(log->unsynced, attach->valid_count, attach->region_count);
+	regionlog_spare_unwritten(log);
 }
 
 /* A core log has nothing but its memory: new, or as it was left. */
@@ -88,6 +90,7 @@ static enum attach_result attach_first(struct regionlog *log, const struct regio
 	log->region_size_sectors = attach->region_size_sectors;
 	log->failed = false;
 	log->generation++;
+	regionlog_take_map(log, attach);
 	if (attach->type == LOG_TYPE_DISK)
 		start_from_device(log, attach);
 	else
@@ -120,6 +123,9 @@ void regionlog_take_over_devices(struct regionlog *log, uint32_t node, uint32_t 
 {
 	if (regionlog_others_have_devices(log, node))
 		return;
+	/* Only a first attach reads the write maps of the other legs. */
+	if (regionlog_any_attached(log))
+		regionlog_drop_map(log);
 	log->devices_id = devices_id;
 	log->type = type;
 }

@@ -21,6 +21,7 @@ enum {
 
 /* Beside the type, so that an older daemon rejects the snapshot, and asks for another one. */
 #define HAS_SLOTS 128U
+#define HAS_MAP   64U
 
 static void encode_node(const struct regionlog_node *node, struct bytes_buffer *buffer)
 {
@@ -45,7 +46,8 @@ static void encode_node(const struct regionlog_node *node, struct bytes_buffer *
 void regionlog_encode(const struct regionlog *log, struct bytes_buffer *buffer)
 {
 	bytes_put_string(buffer, log->uuid);
-	bytes_put_u8(buffer, (uint8_t)(log->type | (log->slots.epoch ? HAS_SLOTS : 0)));
+	bytes_put_u8(buffer, (uint8_t)(log->type | (log->slots.epoch ? HAS_SLOTS : 0) |
+				       (log->unwritten ? HAS_MAP : 0)));
 	bytes_put_u32(buffer, log->region_size_sectors);
 	bytes_put_u32(buffer, log->devices_id);
 	bytes_put_u64(buffer, log->region_count);
@@ -60,6 +62,8 @@ void regionlog_encode(const struct regionlog *log, struct bytes_buffer *buffer)
 	bytes_put_u16(buffer, (uint16_t)log->node_count);
 	for (size_t i = 0; i < log->node_count; i++)
 		encode_node(&log->nodes[i], buffer);
+	if (log->unwritten)
+		regionset_encode(log->unwritten, buffer);
 	if (!log->slots.epoch)
 		return;
 	bytes_put_u64(buffer, log->slots.epoch);
@@ -150,13 +154,14 @@ struct regionlog *regionlog_decode(struct bytes_reader *reader)
 	char uuid[ULOG_UUID_SIZE];
 	struct regionlog *log;
 	uint8_t type;
-	bool has_slots;
+	bool has_slots, has_map;
 
 	bytes_get_string(reader, uuid, sizeof(uuid));
 	log = regionlog_new(uuid);
 	type = bytes_get_u8(reader);
 	has_slots = type & HAS_SLOTS;
-	type &= (uint8_t)~HAS_SLOTS;
+	has_map = type & HAS_MAP;
+	type &= (uint8_t) ~(HAS_SLOTS | HAS_MAP);
 	log->type = type == LOG_TYPE_DISK ? LOG_TYPE_DISK : LOG_TYPE_CORE;
 	log->region_size_sectors = bytes_get_u32(reader);
 	log->devices_id = bytes_get_u32(reader);
@@ -171,6 +176,8 @@ struct regionlog *regionlog_decode(struct bytes_reader *reader)
 	decode_set(reader, log->region_count, &log->unsynced);
 	decode_wanted(reader, log);
 	decode_nodes(reader, log);
+	if (has_map)
+		decode_set(reader, log->region_count, &log->unwritten);
 	if (has_slots)
 		decode_slots(reader, log);
 	if (reader->failed) {

@@ -21,6 +21,12 @@ void regionlog_end_attachment(struct regionlog *log, struct regionlog_node *entr
 void regionlog_count_changeover(struct regionlog *log);
 /* What a lost node had marked is out of sync, and the node is not lost any more. */
 void regionlog_give_up_marks(struct regionlog *log, struct regionlog_node *entry);
+/* At a first attach, before the log gets its size: takes over what the write maps say. */
+void regionlog_take_map(struct regionlog *log, const struct regionlog_attach *attach);
+
+/* For regions that are out of sync only because nothing is known of them. */
+void regionlog_spare_unwritten(struct regionlog *log);
+
 /* If the node used its slot, that is unread now. `is_absent`: only its daemon is gone. */
 void regionlog_doubt_slot(struct regionlog *log, uint32_t node, bool is_absent);
 /* The node's kernel writes nothing that only its slot names. The slot may still be unread. */

@@ -90,6 +90,8 @@ bool regionlog_slot_lost(struct regionlog *log, uint32_t node)
 	if (!regionlog_has_unread_slot(log, node))
 		return false;
 	regionset_add_range(log->unsynced, 0, log->region_count);
+	/* No slot answers a mark before the write map has its chunk. */
+	regionlog_spare_unwritten(log);
 	if (entry)
 		entry->opaque = true;
 	settle_slot(log, node);

@@ -49,6 +49,7 @@ struct replica_outcome {
 	bool bits_changed; /* besides, all bits from region `changed_from` on may have changed */
 	uint64_t changed_from;
 	bool slots_changed; /* they count from here on, or no longer */
+	bool map_changed;   /* regions count as written that did not */
 	bool refused;       /* the operation does not fit the state; its sender has to act */
 };
 /* Such an operation changes nothing here. It is ordered for the accounts that each node keeps itself. */

@@ -118,6 +118,8 @@ static void apply_to_log(struct regionlog *log, uint32_t origin, const struct wi
 		apply_work(log, origin, op);
 		break;
 	case OP_WANT:
+		if (!op->region_count)
+			regionlog_drop_map(log);
 		for (uint32_t i = 0; i < op->region_count; i++)
 			regionlog_want(log, op->regions[i]);
 		break;
@@ -207,8 +209,8 @@ void replica_node_down(struct replica *replica, uint32_t node)
 	replica_drop_unused(replica);
 }
 
-void replica_apply(struct replica *replica, uint32_t origin, const struct wire_op *op,
-		   struct replica_outcome *outcome)
+static void apply(struct replica *replica, uint32_t origin, const struct wire_op *op,
+		  struct replica_outcome *outcome)
 {
 	struct regionlog *log;
 	uint64_t old_count, old_epoch;
@@ -289,4 +291,16 @@ void replica_apply(struct replica *replica, uint32_t origin, const struct wire_o
 		outcome->bits_changed = outcome->log->region_count != old_count;
 		outcome->changed_from = old_count;
 	}
+}
+
+void replica_apply(struct replica *replica, uint32_t origin, const struct wire_op *op,
+		   struct replica_outcome *outcome)
+{
+	const struct regionlog *before = replica_find(replica, op->uuid);
+	bool had_map = before && before->unwritten;
+	struct regionlog *log;
+
+	apply(replica, origin, op, outcome);
+	log = replica_find(replica, op->uuid);
+	outcome->map_changed = log && (regionlog_note_writes(log) || (had_map && !log->unwritten));
 }

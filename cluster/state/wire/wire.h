@@ -37,9 +37,10 @@ enum wire_op_kind {
 		2, /* the node has no marks any more, and writes the log device until OP_DETACH */
 	OP_DETACH = 3,
 	OP_FORGET = 4,
-	OP_UPDATE = 5,  /* marks and clears */
-	OP_WORK = 6,    /* regions that were copied or not, and how many more the node asks for */
-	OP_WANT = 7,    /* the node waits to write regions that are out of sync */
+	OP_UPDATE = 5, /* marks and clears */
+	OP_WORK = 6,   /* regions that were copied or not, and how many more the node asks for */
+	OP_WANT =
+		7, /* the node waits to write regions that are out of sync; without any: regionlog_drop_map() */
 	OP_UNSYNC = 8,  /* writes of the node may have missed a leg */
 	OP_WRITTEN = 9, /* the log device holds everything up to a position */
 	OP_HEALTH = 10, /* the log device has failed, or works again */
@@ -97,8 +98,10 @@ enum wire_op_kind {
 	OP_OLD_WRITES = 38,
 	/* Of a log, or of a node with the uuid "": who runs a command (wire_command.h). Changes no state. */
 	OP_COMMAND = 39,
+	/* Of a log again. Only in messages: an OP_ATTACH that brings the unwritten regions, and which is decoded as OP_ATTACH. */
+	OP_ATTACH_MAP = 40,
 };
-#define OP_KIND_MAX OP_COMMAND
+#define OP_KIND_MAX OP_ATTACH_MAP
 
 /*
  * What an UPDATE without regions says of a node's slot, in a field that older daemons ignore. It is no kind of its own because
@@ -127,7 +130,8 @@ enum slot_news {
  *  - It may lead only to states that the snapshot of an older daemon expresses, for
  *    such a one may join, and may serve others. What more a feature has to know is
  *    each node's own, and is said again by whoever knows it. (Slots are the exception:
- *    they end within a moment when an older daemon comes, and it waits for that.)
+ *    they end within a moment when an older daemon comes, and it waits for that. So do
+ *    write maps.)
  */
 #define OP_KIND_BASE OP_REPLACE
 /* The abilities of this daemon. Those that are not kinds of operations take bits from the highest down. */

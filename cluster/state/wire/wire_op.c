@@ -13,6 +13,7 @@ void wire_op_free(struct wire_op *op)
 	free(op->regions);
 	free(op->others);
 	regionset_free(op->attach.unsynced);
+	regionset_free(op->attach.unwritten);
 	regionset_free(op->marked);
 	regionset_free(op->primary_only);
 	free(op->bytes);
@@ -212,6 +213,10 @@ static void put_body(struct bytes_buffer *buffer, const struct wire_op *op)
 	case OP_ATTACH:
 		put_attach(buffer, &op->attach);
 		break;
+	case OP_ATTACH_MAP:
+		put_attach(buffer, &op->attach);
+		regionset_encode(op->attach.unwritten, buffer);
+		break;
 	case OP_UPDATE:
 	case OP_WORK:
 		put_numbers(buffer, op->regions, op->region_count);
@@ -324,6 +329,12 @@ static void get_body(struct bytes_reader *reader, struct wire_op *op)
 	switch (op->kind) {
 	case OP_ATTACH:
 		get_attach(reader, &op->attach);
+		break;
+	case OP_ATTACH_MAP:
+		op->kind = OP_ATTACH;
+		get_attach(reader, &op->attach);
+		if (!reader->failed)
+			op->attach.unwritten = regionset_decode(reader, op->attach.region_count);
 		break;
 	case OP_UPDATE:
 	case OP_WORK:

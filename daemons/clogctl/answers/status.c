@@ -226,6 +226,8 @@ static void parse_log(struct json_object *object, struct log_status *log)
 		.region_bytes = json_number(object, "region_size") * SECTOR_BYTES,
 		.regions = json_number(object, "regions"),
 		.in_sync = json_number(object, "in_sync"),
+		.has_write_map = json_flag(object, "write_map"),
+		.unwritten = json_number(object, "unwritten"),
 		.dirty = json_number(object, "dirty"),
 		.retained = json_number(object, "retained"),
 		.window_regions = json_number(object, "window"),

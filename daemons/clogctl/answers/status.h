@@ -109,6 +109,8 @@ struct log_status {
 	uint64_t reserved_regions; /* of `regions`: users do not see them */
 	uint64_t regions;
 	uint64_t in_sync;
+	bool has_write_map;
+	uint64_t unwritten; /* by that map; the reserved regions may be among them */
 	uint64_t dirty;
 	uint64_t retained;
 	uint64_t window_regions; /* 0: as the node's */

@@ -11,6 +11,7 @@
 #include "daemons/clogctl/cli/propose.h"
 #include "daemons/clogctl/disks/disk_token.h"
 #include "daemons/clogctl/labels/create_check.h"
+#include "daemons/clogctl/labels/zeroing.h"
 #include "daemons/clogctl/legs/leg_name.h"
 #include "daemons/clogctl/print/text.h"
 #include "daemons/clogctl/start/on_node.h"
@@ -29,6 +30,7 @@ static const struct option options[] = {
 	{"region-size", required_argument, NULL, 'r'},
 	{"keep-data", no_argument, NULL, 'k'},
 	{"nosync", no_argument, NULL, 'y'},
+	{"full-copy", no_argument, NULL, 'c'},
 	{"without-fencing", no_argument, NULL, 'w'},
 	{"force", no_argument, NULL, 'f'},
 	{"dry-run", no_argument, NULL, 'n'},
@@ -39,7 +41,7 @@ struct creation {
 	const struct command *command;
 	struct create_request request;
 	const char *spares[LEGS_MAX];
-	bool is_nosync, is_without_fencing, is_dry_run;
+	bool is_nosync, is_full_copy, is_without_fencing, is_dry_run;
 	struct labelled_node node;
 	struct labelled_list list;
 	struct create_plan plan;
@@ -71,6 +73,7 @@ static int parse_option(int option, struct creation *creation)
 	request->keeps_data |= option == 'k';
 	request->force |= option == 'f';
 	creation->is_nosync |= option == 'y';
+	creation->is_full_copy |= option == 'c';
 	creation->is_without_fencing |= option == 'w';
 	creation->is_dry_run |= option == 'n';
 	if (option == 's')
@@ -106,6 +109,8 @@ static int parse(int argc, char **argv, struct creation *creation)
 	if (request->keeps_data && creation->is_nosync)
 		return command_fail(command, "'--keep-data' and '--nosync' exclude each other: the "
 					     "data has to be copied");
+	if (creation->is_full_copy && creation->is_nosync)
+		return command_fail(command, "'--full-copy' and '--nosync' exclude each other");
 	request->count = leg_count + request->spare_count;
 	for (size_t i = 0; i < request->count && !status; i++) {
 		struct create_disk *disk = &request->disks[i];
@@ -331,7 +336,29 @@ static void make_record(const struct creation *creation, struct label_record *re
 	(void)label_set_option(record, LABELLED_UNFINISHED, true);
 }
 
-/* The mirror exists from its first record on, so all headers are written before that. */
+static int zero_disks(const struct creation *creation)
+{
+	const struct create_request *request = &creation->request;
+	const struct create_plan *plan = &creation->plan;
+	struct zeroing zeroing = {.command = creation->command,
+				  .range.end = plan->size_sectors + plan->reserved_sectors,
+				  .count = request->count};
+
+	if (request->keeps_data || creation->is_nosync || creation->is_full_copy ||
+	    !creation->node.keeps_logs_on_legs)
+		return CTL_FINE;
+	for (size_t i = 0; i < request->count; i++) {
+		memcpy(zeroing.disks[i].number, request->disks[i].disk.number, DISK_NUMBER_SIZE);
+		memcpy(zeroing.disks[i].id, creation->headers[i].id, DISK_ID_SIZE);
+		zeroing.disks[i].is_spare = i >= request->count - request->spare_count;
+	}
+	if (zeroing_run(&zeroing) == ZEROING_STOPPED)
+		return command_fail_to(creation->command,
+				       "another command has taken one of the disks");
+	return CTL_FINE;
+}
+
+/* The mirror exists from its first record on, so all else is done before that. */
 static int write_labels(const struct creation *creation)
 {
 	const struct create_request *request = &creation->request;
@@ -350,6 +377,8 @@ static int write_labels(const struct creation *creation)
 						 disk->path, label_disk_error_text(error));
 		reading->disks[reading->count++] = disk->disk;
 	}
+	if (!status)
+		status = zero_disks(creation);
 	if (!status) {
 		make_record(creation, &record);
 		label_reading_take(creation->uuid, LABEL_DISK_PATIENT_MS, reading);
@@ -474,7 +503,9 @@ const struct command create_command = {
 	.summary = "create a labelled mirror, and start it on all nodes",
 	.help = "Labels the disks, and returns when /dev/mapper/NAME can be used on every node\n"
 		"that runs clogd. The labels describe the mirror, and the log is on its disks, so\n"
-		"there is nothing else to set up. The first disk is copied to the others.\n"
+		"there is nothing else to set up. If the disks can zero themselves, they do, and\n"
+		"only what is written later is ever copied. Otherwise the first disk is copied to\n"
+		"the others.\n"
 		"\n"
 		"A disk is refused if a node does not see it or uses it, if it has a signature or\n"
 		"a label, or if its size or sector size does not fit.\n"
@@ -486,6 +517,7 @@ const struct command create_command = {
 		"  --keep-data         mirror what is on the first disk, which gets no label. The\n"
 		"                      others must be larger, by 2 MiB and 4 MiB for each TiB\n"
 		"  --nosync            treat the disks as equal: no initial copy\n"
+		"  --full-copy         do not zero the disks: copy the first one\n"
 		"  --without-fencing   needed if there are several nodes and no fencing\n"
 		"  --force             overwrite signatures, and labels of mirrors that are down.\n"
 		"                      With --nosync, what is behind the new labels stays\n"

@@ -5,10 +5,11 @@
 #include "daemons/clogctl/print/text.h"
 #include "daemons/clogctl/redefine/redefine.h"
 
-enum { OPTION_SIZE = 256, OPTION_DRY_RUN };
+enum { OPTION_SIZE = 256, OPTION_FULL_COPY, OPTION_DRY_RUN };
 
 static const struct option options[] = {
 	{"size", required_argument, NULL, OPTION_SIZE},
+	{"full-copy", no_argument, NULL, OPTION_FULL_COPY},
 	{"dry-run", no_argument, NULL, OPTION_DRY_RUN},
 	{NULL, 0, NULL, 0},
 };
@@ -36,9 +37,8 @@ static void say_result(const struct redefine *redefine, bool has_size)
 				: ", as much as its smallest leg: enlarge all legs, and rescan "
 				  "them on all nodes");
 	else if (!redefine->is_dry_run)
-		printf("%s has %s (%" PRIu64
-		       " sectors) on all nodes now, and the new part is being resynced\n",
-		       title, bytes, sectors);
+		printf("%s has %s (%" PRIu64 " sectors) on all nodes now%s\n", title, bytes,
+		       sectors, redefine->has_zeroed ? "" : ", and the new part is being resynced");
 	if (!redefine->was_done && !redefine->is_dry_run && !redefine->plan.redefinition.has_labels)
 		printf("%s the unit that creates %s at boot%s '--size %" PRIu64 "'\n",
 		       has_size ? "Now give" : "If", title,
@@ -61,6 +61,8 @@ static int run(const struct command *command, int argc, char **argv)
 			return CTL_USAGE;
 		if (option == OPTION_DRY_RUN)
 			redefine.is_dry_run = true;
+		else if (option == OPTION_FULL_COPY)
+			redefine.is_full_copy = true;
 		else if (!size_parse_sectors(optarg, &sectors) || !sectors)
 			return command_fail(command,
 					    "--size: '%s' is not a whole number of 512-byte "
@@ -81,13 +83,14 @@ static int run(const struct command *command, int argc, char **argv)
 
 const struct command grow_command = {
 	.name = "grow",
-	.arguments = "NAME [--size SIZE] [--dry-run]",
+	.arguments = "NAME [--size SIZE] [--full-copy] [--dry-run]",
 	.summary = "enlarge a mirror that is in use, on all nodes",
 	.help = "Enlarges a mirror on all nodes, while it is in use. First enlarge all its disks,\n"
 		"and rescan them on every node. Then run this on one node, and last enlarge the\n"
 		"file system. It requires the setting 'replace-legs = on' on all nodes.\n"
 		"\n"
 		"  --size SIZE  the new size; default: that of the smallest leg\n"
+		"  --full-copy  copy the new part, even if the disks could zero it instead\n"
 		"  --dry-run    check on all nodes and print the new size, but change nothing\n"
 		"\n"
 		"SIZE is a number of 512-byte sectors, or of bytes with K, M, G or T (powers of\n"

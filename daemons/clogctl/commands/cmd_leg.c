@@ -7,11 +7,12 @@
 #include "daemons/clogctl/legs/leg_prefer.h"
 #include "daemons/clogctl/redefine/leg_redefine.h"
 
-enum { OPTION_SPARE = 256, OPTION_FORCE, OPTION_DRY_RUN };
+enum { OPTION_SPARE = 256, OPTION_FORCE, OPTION_FULL_COPY, OPTION_DRY_RUN };
 
 static const struct option options[] = {
 	{"spare", no_argument, NULL, OPTION_SPARE},
 	{"force", no_argument, NULL, OPTION_FORCE},
+	{"full-copy", no_argument, NULL, OPTION_FULL_COPY},
 	{"dry-run", no_argument, NULL, OPTION_DRY_RUN},
 	{NULL, 0, NULL, 0},
 };
@@ -44,6 +45,8 @@ static int act(const struct command *command, struct leg_request *request, int c
 	request->log = words[0];
 	if (request->is_spare && strcmp(action, "add") != 0)
 		return command_fail(command, "'--spare' goes only with 'add'");
+	if (request->is_full_copy && strcmp(action, "add") != 0 && strcmp(action, "replace") != 0)
+		return command_fail(command, "'--full-copy' goes only with 'add' and 'replace'");
 	if (strcmp(action, "replace") == 0) {
 		if (count != 4)
 			return command_fail(command, "expected a mirror, 'replace', a leg or "
@@ -86,6 +89,7 @@ static int run(const struct command *command, int argc, char **argv)
 			return CTL_USAGE;
 		request.is_spare |= option == OPTION_SPARE;
 		request.force |= option == OPTION_FORCE;
+		request.is_full_copy |= option == OPTION_FULL_COPY;
 		request.is_dry_run |= option == OPTION_DRY_RUN;
 	}
 	argv += optind;
@@ -110,10 +114,10 @@ const struct command leg_command = {
 		"          clogd does not touch its disk meanwhile\n"
 		"  return  use it again as soon as it works on all nodes; only what was written\n"
 		"          meanwhile is copied to it\n"
-		"  replace use DEVICE instead of the leg, and copy everything to it. With 'log'\n"
+		"  replace use DEVICE instead of the leg, and copy the data to it. With 'log'\n"
 		"          or the present log device as LEG, DEVICE becomes the log device. In a\n"
 		"          labelled mirror, a leg that works stays until the new one is complete\n"
-		"  add     use DEVICE as one more leg, and copy everything to it\n"
+		"  add     use DEVICE as one more leg, and copy the data to it\n"
 		"  remove  remove the leg or spare for good; two legs must stay\n"
 		"  prefer  on this node only: read that leg of a labelled mirror whenever the\n"
 		"          mirror is in sync, also after a reboot. For a moment after a node's\n"
@@ -123,6 +127,8 @@ const struct command leg_command = {
 		"  --force    overwrite DEVICE even if it is not empty; give up a leg even if\n"
 		"             'verify' has found a sector that only this leg can read; return a\n"
 		"             labelled leg that another program has formatted, and erase it\n"
+		"  --full-copy\n"
+		"             do not have DEVICE zero itself, but copy all of the mirror to it\n"
 		"  --dry-run  check on all nodes and print what would change, but change nothing\n"
 		"\n"
 		"LEG is the leg's position in the mirror's table, starting with 1, the WWID of\n"

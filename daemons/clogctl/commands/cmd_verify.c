@@ -14,7 +14,15 @@
 #define CHANGE_MS 10000 /* clogd changes the tables of all nodes within seconds */
 #define POLL_MS   200
 
-enum { OPTION_LIMIT = 256, OPTION_FOR, OPTION_JSON, OPTION_COPY, OPTION_COPY_FROM, OPTION_ALL };
+enum {
+	OPTION_LIMIT = 256,
+	OPTION_FOR,
+	OPTION_JSON,
+	OPTION_COPY,
+	OPTION_COPY_FROM,
+	OPTION_FULL,
+	OPTION_ALL
+};
 
 static const struct option options[] = {
 	{"limit", required_argument, NULL, OPTION_LIMIT},
@@ -22,6 +30,7 @@ static const struct option options[] = {
 	{"json", no_argument, NULL, OPTION_JSON},
 	{"copy", no_argument, NULL, OPTION_COPY},
 	{"copy-from", required_argument, NULL, OPTION_COPY_FROM},
+	{"full", no_argument, NULL, OPTION_FULL},
 	{"all", no_argument, NULL, OPTION_ALL},
 	{NULL, 0, NULL, 0},
 };
@@ -138,6 +147,7 @@ static int parse(const struct command *command, int argc, char **argv, struct wh
 			what->how.copies || option == OPTION_COPY || option == OPTION_COPY_FROM;
 		if (option == OPTION_COPY_FROM)
 			what->how.source = optarg;
+		what->how.reads_unwritten |= option == OPTION_FULL;
 		what->all = what->all || option == OPTION_ALL;
 	}
 	if (what->all && optind < argc)
@@ -222,6 +232,7 @@ const struct command verify_command = {
 		"  --limit RATE  read up to RATE bytes per second of each leg instead, such as\n"
 		"                100M\n"
 		"  --for TIME    stop after that time, for example 90s, 30m or 6h\n"
+		"  --full        also read what was never written\n"
 		"  --json        print the result as JSON\n"
 		"  --all         all mirrors that are active here and on no node with a lower ID:\n"
 		"                for a timer that runs on all nodes\n"

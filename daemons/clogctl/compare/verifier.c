@@ -26,6 +26,7 @@ struct verifier {
 	struct verifier_settings settings;
 	struct verifier_ports ports;
 	uint64_t position;
+	uint64_t written_end;     /* in bytes: up to there everything is to be read */
 	struct suspect *suspects; /* ascending by region */
 	size_t suspect_count;
 };
@@ -39,6 +40,7 @@ struct verifier *verifier_new(const struct verifier_settings *settings,
 	verifier->settings = *settings;
 	verifier->ports = *ports;
 	verifier->position = settings->first_region * settings->region_bytes;
+	verifier->written_end = ports->next_written ? 0 : settings->bytes;
 	return verifier;
 }
 
@@ -215,7 +217,7 @@ static bool differs(const struct verifier *verifier, const uint8_t *const *legs,
 static void read_on(struct verifier *verifier)
 {
 	uint64_t begin = verifier->position;
-	uint64_t end = smaller(begin + VERIFIER_PIECE_BYTES, verifier->settings.bytes);
+	uint64_t end = smaller(begin + VERIFIER_PIECE_BYTES, verifier->written_end);
 	const uint8_t *const *legs =
 		verifier->ports.read(verifier->ports.context, begin, (size_t)(end - begin));
 
@@ -234,6 +236,19 @@ static void read_on(struct verifier *verifier)
 			next = smaller(next, end);
 		verifier->position = next;
 	}
+}
+
+static void skip_unwritten(struct verifier *verifier)
+{
+	uint64_t from = verifier->position / verifier->settings.region_bytes;
+	uint64_t end;
+	uint64_t first =
+		verifier->ports.next_written(verifier->ports.context, (uint32_t)from, &end);
+
+	assert(from <= first && first < end);
+	if (first > from)
+		verifier->position = region_end(verifier, smaller(first - 1, UINT32_MAX));
+	verifier->written_end = region_end(verifier, smaller(end - 1, UINT32_MAX));
 }
 
 static struct suspect *next_suspect(const struct verifier *verifier)
@@ -256,7 +271,10 @@ enum verifier_state verifier_step(struct verifier *verifier, uint64_t *next_ms)
 	}
 	if (verifier->position < verifier->settings.bytes &&
 	    verifier->suspect_count < VERIFIER_SUSPECTS) {
-		read_on(verifier);
+		if (verifier->position < verifier->written_end)
+			read_on(verifier);
+		else
+			skip_unwritten(verifier);
 		return VERIFIER_READS;
 	}
 	if (!next)

@@ -51,6 +51,8 @@ struct verifier_ports {
 	enum verifier_word (*watch)(void *context, uint32_t region, uint64_t *watch);
 	/* Ends it: QUIET when the region was not written since. */
 	enum verifier_word (*end_watch)(void *context, uint64_t watch);
+	/* May be NULL. As engine_next_written(): other regions are not read. */
+	uint64_t (*next_written)(void *context, uint32_t from, uint64_t *end);
 	void (*found)(void *context, const struct finding *finding);
 };
 

@@ -258,6 +258,21 @@ static void print_sync(const struct log_status *log, const struct page *page)
 	print_subject(page, "resyncing", text);
 }
 
+static void print_written(const struct log_status *log, const struct page *page)
+{
+	uint64_t regions = log->regions - log->reserved_regions;
+	uint64_t written = log->regions - log->unwritten;
+	char text[LINE_SIZE], percent[TEXT_NUMBER];
+
+	if (!log->has_write_map)
+		return;
+	written = written < regions ? written : regions;
+	text_bytes(text, sizeof(text), written * log->region_bytes);
+	text_percent(percent, sizeof(percent), written, regions);
+	text_append(text, sizeof(text), " (%s); only that is copied and compared", percent);
+	print_subject(page, "written", text);
+}
+
 /* What is marked is copied again when who marked it dies. */
 static void print_marked(const struct log_status *log, const struct page *page)
 {
@@ -367,6 +382,7 @@ void status_print_log(const struct status *status, const struct log_status *log,
 		print_subject(&page, "kernel", "uses the module dm-log-clogd: fewer requests");
 	text_ids(nodes, sizeof(nodes), &log->attached);
 	print_subject(&page, "active on", nodes);
+	print_written(log, &page);
 	print_marked(log, &page);
 	print_window(&status->node, log, &page);
 	print_verified(log, &page);

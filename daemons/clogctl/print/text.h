@@ -18,6 +18,8 @@
 #define TEXT_CYAN   "\033[36m"
 #define TEXT_PLAIN  "\033[0m"
 
+#define TEXT_CLEAR_LINE "\r\033[K"
+
 /* "512 B", "1.5 MiB": binary units, one decimal, cut off. */
 void text_bytes(char *text, size_t size, uint64_t bytes);
 /* "59.9%" cut off, not rounded: 100 only when all are; "-" of nothing. */

@@ -19,6 +19,7 @@ static struct redefine begin(const struct command *command, struct leg_request *
 		.parameter = request->is_spare ? "spares" : "legs",
 		.overwrite = request->force ? OVERWRITE_ANYTHING : OVERWRITE_NOTHING,
 		.is_dry_run = request->is_dry_run,
+		.is_full_copy = request->is_full_copy,
 		.timeout_s = REDEFINE_TIMEOUT_S,
 	};
 }
@@ -320,8 +321,8 @@ static void say_result(const struct redefine *redefine)
 	else if (request->is_spare)
 		printf("%s is a spare of %s now\n", request->disk, title);
 	else if (request->disk)
-		printf("%s is a leg of %s now, and everything is being copied to it\n",
-		       request->disk, title);
+		printf("%s is a leg of %s now, and %s is being copied to it\n", request->disk,
+		       title, redefine->has_zeroed ? "what was written" : "everything");
 	else
 		printf("%s is no longer part of %s on any node\n",
 		       *redefine->subject ? redefine->subject : request->leg, title);

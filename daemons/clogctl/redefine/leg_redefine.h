@@ -12,6 +12,7 @@ struct leg_request {
 	const char *disk; /* not for `remove` */
 	bool is_spare;
 	bool force;
+	bool is_full_copy;
 	bool is_dry_run;
 };
 

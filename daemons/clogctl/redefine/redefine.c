@@ -13,10 +13,13 @@
 #include "daemons/clogctl/print/text.h"
 #include "daemons/clogctl/redefine/managed.h"
 #include "daemons/clogctl/redefine/redefine_label.h"
+#include "daemons/clogctl/redefine/redefine_zero.h"
 #include "daemons/shared/clock.h"
 #include "daemons/shared/disks/disk_name.h"
 #include "daemons/shared/dm/device_lock.h"
+#include "daemons/shared/files/name_claim.h"
 #include "daemons/shared/labels/label_member.h"
+#include "daemons/shared/paths.h"
 #include "daemons/shared/tasks/redefine_text.h"
 
 #define POLL_MS   100
@@ -264,6 +267,9 @@ static int propose_with_disks(struct attempt *attempt)
 		failed = ask_all(attempt, REDEFINE_TASK_CHECK);
 	if (!failed && has_labels)
 		failed = write_locked(attempt, write_labels);
+	if (!failed && redefine_zero_is_wanted(attempt->redefine) &&
+	    !redefine_zero_new_disks(attempt->redefine, attempt->text.labels))
+		failed = CTL_ATTENTION;
 	if (!failed)
 		failed = ask_all(attempt, NULL);
 	if (!failed || attempt->is_uncertain)
@@ -282,6 +288,34 @@ static bool has_paths(const struct redefine_plan *plan)
 	return false;
 }
 
+static bool grows(const struct redefine *redefine)
+{
+	return redefine->plan.redefinition.shape.size_sectors > redefine->mirror.shape.size_sectors;
+}
+
+/* Once all nodes have checked the claim, they refuse the growth of any other command, which would put the space to use. */
+static int zero_and_grow(struct attempt *attempt)
+{
+	struct redefine *redefine = attempt->redefine;
+	char *token = attempt->text.claim;
+	int claim, failed;
+
+	(void)snprintf(token, sizeof(attempt->text.claim), "%" PRIu64 ".%d",
+		       redefine->mirror.status.node.id, (int)getpid());
+	claim = name_claim_announce(PROCESS_RUN_DIR, redefine->mirror.uuid, token);
+	if (claim < 0) {
+		(void)redefine_plan_refuse(&redefine->plan, "%s",
+					   claim == -EBUSY ? REDEFINE_IS_CLAIMED
+							   : strerror(-claim));
+		return CTL_ATTENTION;
+	}
+	failed = ask_all(attempt, REDEFINE_TASK_CHECK);
+	if (!failed)
+		failed = redefine_zero_growth(redefine) ? ask_all(attempt, NULL) : CTL_ATTENTION;
+	close(claim);
+	return failed;
+}
+
 static int carry_out(struct attempt *attempt)
 {
 	struct redefine *redefine = attempt->redefine;
@@ -293,7 +327,12 @@ static int carry_out(struct attempt *attempt)
 	failed = release_strays(attempt);
 	if (!failed && !check_disks(attempt))
 		failed = CTL_ATTENTION;
-	if (!failed && (has_paths(plan) || redefine->is_dry_run))
+	if (!failed && grows(redefine) && redefine_zero_is_wanted(redefine) && !has_paths(plan) &&
+	    !redefine->is_dry_run)
+		return zero_and_grow(attempt);
+	/* Only this reaches the nodes without the mirror, where another command may still be zeroing. */
+	if (!failed && (has_paths(plan) || redefine->is_dry_run ||
+			(grows(redefine) && redefine->mirror.has_labels)))
 		failed = ask_all(attempt, REDEFINE_TASK_CHECK);
 	if (failed || redefine->is_dry_run)
 		return failed;
@@ -428,14 +467,12 @@ static int await_tables(const struct redefine *redefine)
 static int await_change(struct attempt *attempt)
 {
 	struct redefine *redefine = attempt->redefine;
-	bool grows = redefine->plan.redefinition.shape.size_sectors >
-		     redefine->mirror.shape.size_sectors;
 	int failed;
 
 	if (redefine->was_done && !redefine->mirror.log->changing.count)
 		return 0;
 	failed = await_tables(redefine);
-	if (!failed && !redefine->was_done && (grows || redefine->mirror.has_labels) &&
+	if (!failed && !redefine->was_done && (grows(redefine) || redefine->mirror.has_labels) &&
 	    ask_all(attempt, REDEFINE_TASK_AWAIT))
 		return command_fail_to(
 			redefine->command,

@@ -6,7 +6,7 @@
  *   1. The command's own function makes a plan, and the new disks are checked on this node.
  *   2. The other nodes check them too, as far as they find them by their identity.
  *   3. Each new disk gets a token (daemons/shared/disks/new_disk.h), and for a labelled mirror, when all nodes have found
- *      that, a label. Then the redefinition is proposed.
+ *      that, a label. What the mirror gains is zeroed. Then the redefinition is proposed.
  *   4. It waits until all nodes have the new table.
  */
 #ifndef CLOGD_CLOGCTL_REDEFINE_H
@@ -31,6 +31,7 @@ struct redefine {
 	enum redefine_overwrite overwrite;
 	bool has_leg_number; /* a leg is named so; then the plan is not made again if other changes come first */
 	bool is_dry_run;
+	bool is_full_copy;  /* nothing is zeroed (redefine_zero.h) */
 	uint32_t timeout_s; /* for each of the steps */
 	char subject[32];   /* what a refusal says is unchanged, such as "leg 2"; "": the mirror */
 
@@ -39,6 +40,7 @@ struct redefine {
 	struct redefine_plan plan;
 	uint32_t first_id; /* the mirror's number when the command began */
 	bool was_done;
+	bool has_zeroed; /* what the mirror gains */
 };
 
 /*

@@ -30,7 +30,6 @@
 #define UNREADABLE_MAX 16  /* regions that are bad all over: then a leg is taken for broken */
 #define LEGS_TEXT_SIZE 768
 #define MS_PER_S       1000
-#define CLEAR_LINE     "\r\033[K"
 
 struct session {
 	const struct log_status *log;
@@ -102,7 +101,7 @@ static bool rest(uint64_t ms)
 static void clear_progress(struct session *session)
 {
 	if (session->has_progress)
-		fputs(CLEAR_LINE, stderr);
+		fputs(TEXT_CLEAR_LINE, stderr);
 	session->has_progress = false;
 }
 
@@ -123,7 +122,7 @@ static void show_progress(struct session *session)
 	text_percent(percent, sizeof(percent), at, session->legs.bytes);
 	text_bytes(speed, sizeof(speed), rate);
 	text_duration(left, sizeof(left), (session->legs.bytes - at) / rate);
-	fprintf(stderr, CLEAR_LINE "%s: %s read, %s/s, %s left", session->log->title, percent,
+	fprintf(stderr, TEXT_CLEAR_LINE "%s: %s read, %s/s, %s left", session->log->title, percent,
 		speed, left);
 }
 
@@ -251,6 +250,29 @@ static enum verifier_word port_end_watch(void *context, uint64_t watch)
 	word = ask(line, &ignored);
 	return word == VERIFIER_QUIET && !leg_reader_is_current(&session->legs) ? VERIFIER_UNSURE
 										: word;
+}
+
+static uint64_t port_next_written(void *context, uint32_t from, uint64_t *end)
+{
+	const struct session *session = context;
+	char line[CTL_LINE_SIZE];
+	struct answer answer;
+	uint64_t first;
+	bool is_known;
+
+	(void)snprintf(line, sizeof(line), "verify written %" PRIu32 " %s", from,
+		       session->legs.uuid);
+	is_known = client_ask(line, &answer) == 0;
+	if (is_known) {
+		is_known = answer.status == CTL_FINE &&
+			   sscanf(answer.text, "%" SCNu64 " %" SCNu64, &first, end) == 2 &&
+			   from <= first && first < *end;
+		free(answer.text);
+	}
+	if (is_known)
+		return first;
+	*end = REGION_NONE;
+	return from;
 }
 
 static uint64_t port_ask_nodes(void *context)
@@ -640,6 +662,7 @@ static bool read_on(struct session *session)
 		.read = port_read,
 		.watch = port_watch,
 		.end_watch = port_end_watch,
+		.next_written = session->options->reads_unwritten ? NULL : port_next_written,
 		.found = port_found,
 	};
 	struct verifier_settings settings = {

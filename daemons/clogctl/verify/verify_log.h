@@ -10,10 +10,11 @@
 #include "daemons/clogctl/answers/status.h"
 
 struct verify_options {
-	uint64_t limit;     /* bytes a second of each leg; 0: half of the time */
-	bool copies;        /* in the end one leg is copied over what differs */
-	const char *source; /* that leg, as the administrator has named it; NULL: the first one */
-	uint64_t end_ms;    /* of the monotonic clock: stop then; UINT64_MAX: never */
+	uint64_t limit;       /* bytes a second of each leg; 0: half of the time */
+	bool copies;          /* in the end one leg is copied over what differs */
+	bool reads_unwritten; /* also what the write map calls so */
+	const char *source;   /* that leg, as the administrator has named it; NULL: the first one */
+	uint64_t end_ms;      /* of the monotonic clock: stop then; UINT64_MAX: never */
 	struct json_object *all; /* print nothing, and add an object for the mirror here; or NULL */
 };
 

@@ -381,6 +381,8 @@ static void add_log(void *context, const struct engine_log_status *log)
 	json_add_number(object, "reserved_regions", log->reserved_regions);
 	json_add_number(object, "regions", log->regions);
 	json_add_number(object, "in_sync", log->in_sync);
+	json_add_bool(object, "write_map", log->has_write_map);
+	json_add_number(object, "unwritten", log->unwritten);
 	json_add_number(object, "dirty", log->dirty);
 	json_add_number(object, "retained", log->retained);
 	json_add_number(object, "window", log->window_regions);

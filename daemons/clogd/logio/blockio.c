@@ -265,6 +265,9 @@ static void done_transfer(struct work *work)
 /* A leg's data follows its log area. What reaches beyond that has to fail, as it would at the end of a device. */
 static uint64_t offset_on_device(const struct log_area_place *area, const struct disk_job *request)
 {
+	if (request->is_in_map)
+		return area->size_bytes ? area->map_offset_bytes + request->offset_bytes
+					: BLOCKIO_NOWHERE;
 	if (area->size_bytes && request->offset_bytes + request->length_bytes > area->size_bytes)
 		return BLOCKIO_NOWHERE;
 	return area->offset_bytes + request->offset_bytes;

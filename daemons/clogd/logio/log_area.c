@@ -57,6 +57,7 @@ int log_area_find(const char *id, struct log_area_place *place)
 		   &data_sectors) != 3 ||
 	    data_sectors * 512 <= LABEL_LOG_OFFSET)
 		return -ENXIO;
+	place->map_offset_bytes = LABEL_MAP_OFFSET;
 	place->offset_bytes = LABEL_LOG_OFFSET;
 	place->size_bytes = data_sectors * 512 - LABEL_LOG_OFFSET;
 	return 0;

@@ -8,6 +8,7 @@
 struct log_area_place {
 	unsigned int major_number, minor_number; /* of the disk */
 	uint64_t offset_bytes, size_bytes;
+	uint64_t map_offset_bytes; /* of its write map */
 };
 
 /* `id`: of the leg. 0, or a negative errno; -ENXIO: this node does not have the disk. */

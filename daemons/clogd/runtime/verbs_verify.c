@@ -53,6 +53,20 @@ static void end(struct runtime *runtime, uint64_t call, uint64_t watch)
 		runtime_after_input(runtime);
 }
 
+static void tell_written(struct runtime *runtime, uint64_t call, uint32_t from, const char *uuid)
+{
+	char numbers[48];
+	uint64_t first, end;
+
+	if (!runtime->engine) {
+		refuse(runtime, call, -EAGAIN);
+		return;
+	}
+	first = engine_next_written(runtime->engine, uuid, from, &end);
+	(void)snprintf(numbers, sizeof(numbers), "%" PRIu64 " %" PRIu64 "\n", first, end);
+	answer(runtime, call, CTL_FINE, numbers);
+}
+
 static void take_result(struct runtime *runtime, uint64_t call, const char *words)
 {
 	struct comparison comparison;
@@ -126,6 +140,9 @@ void verbs_verify(struct runtime *runtime, uint64_t call, const char *words)
 
 	if (sscanf(words, "watch %" SCNu32 " %n", &region, &length) == 1 && length && words[length])
 		begin(runtime, call, region, words + length);
+	else if (sscanf(words, "written %" SCNu32 " %n", &region, &length) == 1 && length &&
+		 words[length])
+		tell_written(runtime, call, region, words + length);
 	else if (sscanf(words, "end %" SCNu64 "%n", &watch, &length) == 1 && !words[length])
 		end(runtime, call, watch);
 	else if (strncmp(words, "done ", 5) == 0)
@@ -133,7 +150,8 @@ void verbs_verify(struct runtime *runtime, uint64_t call, const char *words)
 	else if (strncmp(words, "copy ", 5) == 0)
 		copy(runtime, call, words + 5);
 	else
-		answer(runtime, call, CTL_USAGE, "verify: watch, end, done or copy is wanted\n");
+		answer(runtime, call, CTL_USAGE,
+		       "verify: watch, written, end, done or copy is wanted\n");
 }
 
 void verbs_watched(struct runtime *runtime, uint64_t call, bool quiet)

@@ -4,6 +4,8 @@
  * node, and then has all nodes check it. The cluster runs such checks one after the other, so the first one wins. A claim ends
  * with its process, and so never stands in the way of repeating a command that was killed.
  *
+ * A command that enlarges a mirror claims its UUID in the same way, with any word of its own for `uuid`.
+ *
  * `directory` is PROCESS_RUN_DIR. `uuid`: of the mirror to be, which tells the commands apart.
  */
 #ifndef CLOGD_DAEMONS_NAME_CLAIM_H

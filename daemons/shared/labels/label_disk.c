@@ -447,6 +447,7 @@ static int restore(const char *number, const void *request, void *result)
 		{LABEL_COPY_OFFSET, write->keeps ? 0 : LABEL_BACKUP_OFFSET},
 		{LABEL_RING_OFFSET, write->keeps ? 0 : LABEL_BYTES},
 		{tail.offset_bytes, tail.offset_bytes + tail.size},
+		{LABEL_MAP_OFFSET, LABEL_MAP_OFFSET + LABEL_BLOCK_BYTES},
 		{header->log_offset_bytes, header->log_offset_bytes + LABEL_BLOCK_BYTES},
 		{LABEL_HEADER_OFFSET + HEADERS_BYTES, LABEL_RING_OFFSET},
 		{0, LABEL_HEADER_OFFSET},
@@ -479,6 +480,25 @@ int label_disk_write_header(const char *number, const struct label_header *heade
 {
 	return change_header(replace_header, number, &(struct header_write){.header = *header},
 			     LABEL_DISK_PATIENT_MS);
+}
+
+static int void_map(const char *number, const void *request, void *result)
+{
+	const struct header_write *write = request;
+	int descriptor = open_to_write(number, write->id);
+
+	(void)result;
+	return descriptor < 0 ? descriptor
+			      : write_zeros(descriptor, LABEL_MAP_OFFSET,
+					    LABEL_MAP_OFFSET + LABEL_BLOCK_BYTES);
+}
+
+int label_disk_void_map(const struct label_disk *disk, unsigned int timeout_ms)
+{
+	struct header_write write = {0};
+
+	memcpy(write.id, disk->label.header.id, sizeof(write.id));
+	return change_header(void_map, disk->number, &write, timeout_ms);
 }
 
 /* Erases those of the blocks that have a header or a record, or cannot be read. */

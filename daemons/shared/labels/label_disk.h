@@ -46,7 +46,7 @@ void label_disk_new_header(const char *number, struct label_header *header);
 /* Erases all signatures, the metadata area and, unless it `keeps_data`, the first MiB of the data. Then writes the header. */
 int label_disk_format(const char *number, const struct label_header *header, bool keeps_data);
 /*
- * For a disk that was overwritten: erases the traces of the other program and the header of the log, and writes `header`.
+ * For a disk that was overwritten: erases the traces of the other program, the write map and the header of the log, and writes `header`.
  * Unless it `keeps_records`, the disk looks rolled back from the first step on, and so gets a full copy. If it does, the mirror's
  * `size_sectors` of data are left alone. -ESTALE: it is no longer as it was read.
  */
@@ -54,6 +54,9 @@ int label_disk_restore(const struct label_disk *disk, const struct label_header 
 		       uint64_t size_sectors, bool keeps_records);
 /* Replaces the header of the disk that has this header's identity. */
 int label_disk_write_header(const char *number, const struct label_header *header);
+/* From now on, all of its data counts as written. */
+int label_disk_void_map(const struct label_disk *disk, unsigned int timeout_ms);
+
 /* Erases the label, but no block that another program has written. With an `id`, only the label of that disk: else -ESTALE. */
 int label_disk_erase(const char *number, const char *id);
 

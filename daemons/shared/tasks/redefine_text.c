@@ -51,6 +51,8 @@ struct json_object *redefine_text_encode(const struct redefine_text *text, const
 
 	if (task)
 		put_string(json, "task", task);
+	if (*text->claim)
+		put_string(json, "claim", text->claim);
 	put_number(json, "base_id", text->redefinition.base_id);
 	put_number(json, "has_labels", text->redefinition.has_labels);
 	put_number(json, "devices_id", shape->devices_id);
@@ -105,6 +107,7 @@ bool redefine_text_decode(struct json_object *json, struct redefine_text *text)
 		.switches = {.block_on_error = get_number(json, "block_on_error"),
 			     .integrated_flush = get_number(json, "integrated_flush")},
 	};
+	get_string(json, "claim", text->claim, sizeof(text->claim));
 	memset(text->redefinition.sources, DISK_IS_NEW, sizeof(text->redefinition.sources));
 	for (size_t place = 0; place < count; place++)
 		if (!decode_place(json_object_array_get_idx(disks, place), (uint8_t)place, text))

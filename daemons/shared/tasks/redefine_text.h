@@ -16,12 +16,15 @@
 /* A task that removes the devices for those of `labels` that have not joined the mirror (label_member.h). */
 #define REDEFINE_TASK_RELEASE "release-disks"
 
+#define REDEFINE_IS_CLAIMED "another command is enlarging the mirror"
+
 struct redefine_text {
 	struct redefinition redefinition;   /* a task has no other */
 	struct new_disk disks[DISK_PLACES]; /* in the places that are DISK_IS_NEW */
 	/* With labels, once they are written: the identities of the new disks, and of a new log area. */
 	char labels[DISK_PLACES][DISK_ID_SIZE];
 	struct mirror_switches switches;
+	char claim[32]; /* of a command that zeroes the space for a growth (name_claim.h); or "" */
 };
 
 /* The caller owns the result. `task`: NULL for the redefinition itself. */

@@ -31,7 +31,7 @@ class Lab:
     def __init__(self, rundir: RunDir, nodes: int = 3, disks: dict[str, str] | None = None, memory: str = "256M",
                  corosync: bool = True, token_ms: int = DEFAULT_TOKEN_MS, modules: Sequence[str] = DEFAULT_MODULES,
                  build: str = ".", debian: bool = False, kernel_log: str = "userspace", san: San | None = None,
-                 linux: DebianKernel | None = None, bus: Bus | None = None) -> None:
+                 linux: DebianKernel | None = None, bus: Bus | None = None, thin: Sequence[str] = ()) -> None:
         """`build` is where clogd and clogctl are found; `debian` makes the nodes whole Debian systems; `kernel_log` is
         the kernel's type of the mirrors' logs, where a scenario does not name it. With `linux` the nodes run that kernel in
         QEMU, and have their disks on `bus`."""
@@ -50,7 +50,7 @@ class Lab:
         self.bus = bus or Bus.VIRTIO
         self.debian = "" if not debian else system_disk(linux) if linux else san_tree() if san else tree()
         self.kernel_log = kernel_log
-        self.disks = Disks(rundir, disks or DEFAULT_DISKS)
+        self.disks = Disks(rundir, disks or DEFAULT_DISKS, thin)
         self.san = san
         self.attached_disks = [disk for disk in self.disks.names if not san or disk not in san.disks]
         self.switch = Switch(rundir)

@@ -139,7 +139,8 @@ class Runner(contextlib.AbstractContextManager):
         self.lab_kind = needs, platform
         self.lab = Lab(self.rundir, needs.nodes, dict(needs.disks), needs.memory, needs.corosync,
                        needs.token_ms, DEFAULT_MODULES + needs.modules, self.options.build, needs.debian,
-                       platform.kernel_log, needs.san, DebianKernel(platform.kernel) if platform.kernel else None, needs.bus)
+                       platform.kernel_log, needs.san, DebianKernel(platform.kernel) if platform.kernel else None, needs.bus,
+                       needs.thin)
         return self.lab.boot()
 
     def _close_lab(self) -> None:

@@ -28,6 +28,7 @@ class Needs:
     debian: bool                                # whole Debian systems: see debian.py
     san: San | None                             # None: all disks are attached to the nodes
     bus: Bus | None                             # of the disks; with one, the nodes must be QEMU's
+    thin: tuple[str, ...]                       # disks that can zero themselves
 
 
 @dataclass
@@ -86,8 +87,9 @@ REGISTER: dict[str, Scenario] = {}
 
 def make_needs(nodes: int | None = None, disks: dict[str, str] | None = None, memory: str = "256M",
                corosync: bool = True, token_ms: int = DEFAULT_TOKEN_MS, modules: tuple[str, ...] = (),
-               debian: bool = False, san: San | None = None, bus: Bus | None = None) -> Needs:
-    return Needs(nodes, tuple((disks or DEFAULT_DISKS).items()), memory, corosync, token_ms, tuple(modules), debian, san, bus)
+               debian: bool = False, san: San | None = None, bus: Bus | None = None, thin: tuple[str, ...] = ()) -> Needs:
+    return Needs(nodes, tuple((disks or DEFAULT_DISKS).items()), memory, corosync, token_ms, tuple(modules), debian, san, bus,
+                 tuple(thin))
 
 
 # For a scenario with one fixed fault of the kind that `random-faults` causes again and again.

@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cluster/state/record/mirror_record.h"
+#include "common/disklog.h"
+#include "common/diskmap.h"
+#include "common/logargs.h"
+#include "common/regionset.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/node/node.h"
@@ -39,6 +43,55 @@ void check_legs_differ(const struct mirror *mirror, uint32_t region, const char 
 		       "%s, and its legs differ: %s", what, difference);
 }
 
+/* A disk whose log is believed has zeros wherever its write map says so. */
+static void check_map(struct mirror *mirror, uint32_t disk)
+{
+	const struct disk *log = mirror->logs[disk];
+	struct logargs table = {.region_size_sectors = mirror->settings.region_size_sectors,
+				.region_count = mirror->region_count};
+	struct regionset *unwritten;
+
+	if (!log->map || !diskmap_has_stamp(log->bytes))
+		return;
+	table.length_sectors = table.region_count * table.region_size_sectors;
+	unwritten = diskmap_decode(log->map, disklog_owner(mirror->uuid), &table);
+	for (uint32_t block = 0; unwritten && block < table.region_count * BLOCKS_PER_REGION;
+	     block++) {
+		uint32_t region = block / BLOCKS_PER_REGION;
+
+		if (!regionset_contains(unwritten, region))
+			continue;
+		COUNT(mirror->world, UNWRITTEN);
+		if (mirror->legs.content[disk][block])
+			check_fail(mirror->world,
+				   "disk %u of %s has %x in region %u, which its write map calls "
+				   "unwritten",
+				   disk, mirror->uuid, mirror->legs.content[disk][block], region);
+	}
+	regionset_free(unwritten);
+}
+
+/* Nobody believes what a log device says of other legs than those in use, or after the log has moved to memory. */
+static bool is_log_believed(const struct mirror *mirror, uint32_t log)
+{
+	const struct legs_layout *used = mirror->legs.used;
+	const struct disk *disk = mirror->logs[log];
+
+	if (!disk || !disk_has_log(disk))
+		return false;
+	if (definition_has_log_on_legs(mirror->definition)
+		    ? definition_place_of(mirror->definition, log) < 0 ||
+			      legs_have_given_up(&mirror->legs, log)
+		    : disk != mirror->log_disk)
+		return false;
+	if (used && (used->log_in_memory || used->count == 1))
+		return false;
+	/* The log was rolled back with its disk, which the labels show. */
+	if (mirror->labels && mirror->legs.exchanged & (1U << log))
+		return false;
+	return disk_devices_id(disk) == (used ? used->devices_id : mirror->recorded_id);
+}
+
 static void check_same_legs(const struct world *world, struct mirror *mirror)
 {
 	uint32_t expected = mirror->recorded_id;
@@ -74,6 +127,9 @@ void check_legs_equal(struct world *world)
 		check_same_legs(world, mirror);
 		for (uint32_t device = 0; device < LEG_DEVICES; device++)
 			legs_show_exchange(&mirror->legs, device);
+		for (uint32_t log = 0; log < LEG_DEVICES; log++)
+			if (is_log_believed(mirror, log))
+				check_map(mirror, log);
 		for (uint32_t region = 0; region < mirror->region_count; region++)
 			if (legs_differ(&mirror->legs, region))
 				check_legs_differ(mirror, region, "in the end all is in sync");
@@ -98,27 +154,6 @@ static void lose_power(struct mirror *mirror)
 		mirror->blocks[i].acked = mirror->blocks[i].synced;
 }
 
-/* Nobody believes what a log device says of other legs than those in use, or after the log has moved to memory. */
-static bool is_log_believed(const struct mirror *mirror, uint32_t log)
-{
-	const struct legs_layout *used = mirror->legs.used;
-	const struct disk *disk = mirror->logs[log];
-
-	if (!disk || !disk_has_log(disk))
-		return false;
-	if (definition_has_log_on_legs(mirror->definition)
-		    ? definition_place_of(mirror->definition, log) < 0 ||
-			      legs_have_given_up(&mirror->legs, log)
-		    : disk != mirror->log_disk)
-		return false;
-	if (used && (used->log_in_memory || used->count == 1))
-		return false;
-	/* The log was rolled back with its disk, which the labels show. */
-	if (mirror->labels && mirror->legs.exchanged & (1U << log))
-		return false;
-	return disk_devices_id(disk) == (used ? used->devices_id : mirror->recorded_id);
-}
-
 static void check_log(struct mirror *mirror, const struct disk *disk)
 {
 	mirror->legs.devices_id = disk_devices_id(disk);
@@ -141,7 +176,9 @@ void check_blackout(struct world *world)
 		if (mirror->legs.is_volatile)
 			lose_power(mirror);
 		for (uint32_t log = 0; log < LEG_DEVICES; log++)
-			if (is_log_believed(mirror, log))
+			if (is_log_believed(mirror, log)) {
 				check_log(mirror, mirror->logs[log]);
+				check_map(mirror, log);
+			}
 	}
 }

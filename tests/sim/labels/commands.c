@@ -192,6 +192,8 @@ static bool write_labels(struct label_reading *reading)
 	for (uint32_t disk = 0; disk < reading->count; disk++)
 		if (san_is_member(&process_current()->mirror->san, disk) && disks_format(disk, ""))
 			return false;
+	for (uint32_t disk = 0; disk < reading->count; disk++)
+		(void)disks_zero(disk);
 	if (!read_given_disks(reading))
 		return false;
 	make_record(reading, &record);
@@ -379,7 +381,12 @@ static bool label_new_disk(const struct leg_command *command)
 		return true;
 	if (command->action == LEG_REPLACE)
 		san_identify(&mirror->san, process->node->id, command->disk, replaces);
-	return is_free(mirror, command->new_disk) && disks_format(command->new_disk, replaces) == 0;
+	if (!is_free(mirror, command->new_disk) || disks_format(command->new_disk, replaces))
+		return false;
+	/* The real command holds the disk meanwhile, which keeps other commands off. */
+	if (is_free(mirror, command->new_disk))
+		(void)disks_zero(command->new_disk);
+	return true;
 }
 
 static bool run_leg(const struct leg_command *command)

@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "cluster/state/label/label_verdict.h"
+#include "common/disklog.h"
+#include "common/diskmap.h"
 #include "daemons/shared/disks/disk_placeholder.h"
 #include "daemons/shared/disks/disk_probe.h"
 #include "daemons/shared/labels/label_scan.h"
@@ -412,6 +414,74 @@ int disks_format(uint32_t disk, const char *replaces)
 	return error;
 }
 
+/* --- write maps --- */
+
+static bool can_zero(const struct mirror *mirror, uint32_t node, uint32_t disk)
+{
+	struct world *world = mirror->world;
+
+	return world->settings.has_thin_disks && san_is_member(&mirror->san, disk) &&
+	       reach(mirror, node, san_path(&mirror->san, node, disk)) >= 0 &&
+	       !random_chance(&world->random_io, world->settings.unzeroed_per_mille);
+}
+
+static struct diskmap_zeroed sectors_of(const struct mirror *mirror, uint64_t first_region,
+					uint64_t end_region)
+{
+	uint32_t size = mirror->settings.region_size_sectors;
+
+	return (struct diskmap_zeroed){first_region * size, end_region * size};
+}
+
+bool disks_zero(uint32_t disk)
+{
+	const struct process *process = process_current();
+	struct mirror *mirror = process->mirror;
+	uint32_t regions = mirror->region_count;
+	uint32_t owner = disklog_owner(mirror->uuid);
+
+	if (!can_zero(mirror, process->node->id, disk))
+		return false;
+	TRACE(process->world, process->node->id, "disk %u of %s is zeroed", disk, mirror->uuid);
+	legs_show_exchange(&mirror->legs, disk);
+	diskmap_format(owner, sectors_of(mirror, 0, 0), disk_map(mirror->logs[disk]));
+	diskmap_stamp(mirror->logs[disk]->bytes);
+	for (uint32_t half = 0; half < 2; half++) {
+		legs_zero(&mirror->legs, disk, half * regions / 2, (half + 1) * regions / 2);
+		process_step();
+	}
+	return diskmap_add_zeroed(owner, sectors_of(mirror, 0, regions), mirror->logs[disk]->map);
+}
+
+void disks_zero_growth(struct mirror *mirror, uint32_t node, uint32_t first_region,
+		       uint32_t end_region)
+{
+	for (uint8_t place = 0; place < mirror->definition->count; place++) {
+		uint32_t disk = mirror->definition->disks[place];
+
+		if (!can_zero(mirror, node, disk) || !mirror->logs[disk] ||
+		    mirror->legs.exchanged & (1U << disk))
+			continue;
+		if (diskmap_add_zeroed(disklog_owner(mirror->uuid),
+				       sectors_of(mirror, first_region, end_region),
+				       disk_map(mirror->logs[disk])))
+			legs_zero(&mirror->legs, disk, first_region, end_region);
+	}
+}
+
+int label_disk_void_map(const struct label_disk *disk, unsigned int timeout_ms)
+{
+	const struct process *process = process_current();
+	int index = reach(process->mirror, process->node->id, san_parse_number(disk->number));
+
+	(void)timeout_ms;
+	if (index < 0)
+		return index;
+	if (process->mirror->logs[index]->map)
+		memset(process->mirror->logs[index]->map, 0, DISKMAP_BLOCK_BYTES);
+	return 0;
+}
+
 /* --- snapshots --- */
 
 void disks_take_snapshot(struct mirror *mirror, uint32_t disk)
@@ -425,6 +495,11 @@ void disks_take_snapshot(struct mirror *mirror, uint32_t disk)
 	labels->snapshot.area.bytes = arena_copy(arena, labels->areas[disk].bytes, AREA_BYTES);
 	labels->snapshot.log =
 		arena_copy(arena, mirror->logs[disk]->bytes, mirror->logs[disk]->size_bytes);
+	if (!mirror->world->settings.has_thin_disks)
+		return;
+	labels->snapshot.map = arena_copy(arena, disk_map(mirror->logs[disk]), DISKMAP_BYTES);
+	labels->snapshot.content =
+		arena_copy(arena, mirror->legs.content[disk], sizeof(mirror->legs.content[disk]));
 }
 
 bool disks_snapshot_is_outdated(const struct mirror *mirror)
@@ -455,6 +530,8 @@ void disks_roll_back(struct mirror *mirror)
 	labels->areas[disk] = labels->snapshot.area;
 	labels->snapshot.area.bytes = NULL;
 	disk_restore(mirror->logs[disk], labels->snapshot.log);
+	mirror->logs[disk]->map = labels->snapshot.map;
+	mirror->legs.restored = labels->snapshot.content;
 	mirror->legs.exchanged |= 1U << disk;
 	mirror->exchanged = disk;
 }
@@ -468,6 +545,7 @@ void disks_overwrite(struct mirror *mirror, uint32_t disk, bool has_signature)
 	label_decode(area->bytes, &area->label);
 	(void)label_add_copy(area->bytes + LABEL_BYTES, &area->label);
 	area->has_signature = has_signature;
+	mirror->legs.restored = NULL;
 	if (has_signature)
 		disk_erase(mirror->logs[disk]);
 	mirror->legs.exchanged |= 1U << disk;

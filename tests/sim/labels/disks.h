@@ -28,7 +28,8 @@ struct labels {
 	struct {
 		uint32_t disk;
 		struct label_area area; /* without bytes: there is no snapshot */
-		uint8_t *log;
+		uint8_t *log, *map;
+		uint32_t *content; /* of a thin disk */
 	} snapshot;
 	/*
 	 * Only an administrator can start the mirror. After a failure to save, daemons cannot rule out that all legs were rolled
@@ -48,6 +49,13 @@ struct labels {
 void disks_number(uint32_t disk, char *number, size_t size);
 /* From a process. Gives the disk a new identity and an empty log area. `replaces`: as in the header. 0 or a negative errno. */
 int disks_format(uint32_t disk, const char *replaces);
+
+/* From a process, as clogctl's zeroing.c: a disk that it has just labelled is zeroed, and gets a write map. False: it cannot. */
+bool disks_zero(uint32_t disk);
+
+/* The same at once, for these regions of all disks of the mirror that this node reaches. */
+void disks_zero_growth(struct mirror *mirror, uint32_t node, uint32_t first_region,
+		       uint32_t end_region);
 
 /* The array takes a snapshot of a disk that has a label. */
 void disks_take_snapshot(struct mirror *mirror, uint32_t disk);

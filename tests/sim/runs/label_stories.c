@@ -796,7 +796,9 @@ static void fail_at_each_step(struct world *world, void (*begin)(struct world *w
 	do {
 		set_trap(world, ++step);
 		for (uint32_t id = 1; id <= NODES; id++)
-			(void)story_start_write(world, id, REGION((step + 8 * id) % REGIONS));
+			(void)story_start_write(
+				world, id,
+				REGION((step + 8 * id) % world->settings.mirrors[0].region_count));
 		story_run_ms(world, 20);
 		begin(world);
 		settle(world);
@@ -976,6 +978,13 @@ static void labelled(struct settings *settings)
 	settings->mirrors[0].region_count = REGIONS;
 }
 
+static void thin(struct settings *settings)
+{
+	labelled(settings);
+	settings->has_thin_disks = true;
+	settings->mirrors[0].region_count = REGIONS_MAX / 2;
+}
+
 static void labelled_with_three_legs(struct settings *settings)
 {
 	labelled(settings);
@@ -1050,6 +1059,12 @@ const struct story label_stories[] = {
 		   labelled_with_three_legs),
 	STORY(power_fails_in_leg_replace, "or a leg is replaced"),
 	STORY(power_fails_in_grow, "or the mirror grows"),
+	{"power_fails_in_thin_create", "the same on disks that are zeroed", NODES, LOG_TYPE_DISK,
+	 tell_power_fails_in_create, thin},
+	{"power_fails_in_thin_replace", "a new one gets what was written", NODES, LOG_TYPE_DISK,
+	 tell_power_fails_in_leg_replace, thin},
+	{"power_fails_in_thin_grow", "and the new part nothing", NODES, LOG_TYPE_DISK,
+	 tell_power_fails_in_grow, thin},
 	STORY(node_starts_in_growth,
 	      "a node that is just starting the mirror gets the new size too"),
 };

@@ -68,9 +68,11 @@ static void write_from_slot(struct world *world, uint32_t node)
 	story_expect(world, world->counts.of[COUNT_IN_SLOT] > 0, "slots are used");
 }
 
+/* The first writes after the first copy get each node a new table, which ends its slot. */
 static void start(struct world *world)
 {
 	story_start_fenced(world);
+	story_expect_writes(world);
 	story_run_ms(world, 15000);
 }
 

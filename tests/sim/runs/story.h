@@ -170,6 +170,10 @@ extern const size_t sector_story_count;
 extern const struct story log_stories[];
 extern const size_t log_story_count;
 
+/* thin_stories.c */
+extern const struct story thin_stories[];
+extern const size_t thin_story_count;
+
 /* late_stories.c */
 extern const struct story late_stories[];
 extern const size_t late_story_count;

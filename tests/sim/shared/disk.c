@@ -8,6 +8,7 @@
 
 #include "common/diskbackup.h"
 #include "common/disklog.h"
+#include "common/diskmap.h"
 #include "common/regionset.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/checks/exposure.h"
@@ -36,6 +37,7 @@ struct disk_access {
 	bool was_unaware; /* its node had stood still, and had not heard from Corosync since */
 	enum disk_job_kind kind;
 	uint64_t id;
+	bool is_in_map;
 	uint64_t offset;
 	uint32_t length;
 	uint32_t blocks_left; /* of a write: they have yet to land */
@@ -88,8 +90,17 @@ struct disk *disk_new(struct world *world, struct mirror *mirror, uint32_t minor
 	return disk;
 }
 
+uint8_t *disk_map(struct disk *disk)
+{
+	if (!disk->map)
+		disk->map = arena_new(&disk->world->arena, DISKMAP_BYTES);
+	return disk->map;
+}
+
 void disk_erase(struct disk *disk)
 {
+	if (disk->map)
+		memset(disk->map, 0, DISKMAP_BYTES);
 	memset(disk->bytes, 0, disk->size_bytes);
 	memset(disk->in_slots, 0, sizeof(disk->in_slots));
 	memset(disk->in_backups, 0, sizeof(disk->in_backups));
@@ -340,6 +351,12 @@ static void land_block(void *context, uint64_t offset)
 	}
 	if (!reaches_log(access))
 		check_written_disk(disk->mirror, access->node->id, SAN_LOG, reached_by(access));
+	if (access->is_in_map) {
+		if (disk->map)
+			memcpy(disk->map + access->offset + offset, access->data + offset,
+			       disk->block_bytes);
+		return;
+	}
 	/* Most of a slot's block is zeros, before and after. */
 	if (is_slot && !memcmp(disk->bytes + access->offset + offset, access->data + offset,
 			       disk->block_bytes))
@@ -386,7 +403,9 @@ static void report(struct disk_access *access)
 		if (fails(access))
 			access->result = -EIO;
 		if (access->kind == DISK_READ && reaches_log(access))
-			memcpy(access->data, disk->bytes + access->offset, access->length);
+			memcpy(access->data,
+			       (access->is_in_map ? disk_map(disk) : disk->bytes) + access->offset,
+			       access->length);
 		else if (access->kind == DISK_READ && !disk->mirror->san.stranger_is_empty)
 			memset(access->data, FOREIGN_BYTE, access->length);
 		result.result = access->result;
@@ -475,7 +494,8 @@ static void check_job(const struct disk *disk, const struct disk_job *job)
 {
 	if (job->offset_bytes % disk->block_bytes || job->length_bytes % disk->block_bytes ||
 	    job->length_bytes == 0 || job->length_bytes > DISK_JOB_BYTES_MAX ||
-	    job->offset_bytes + job->length_bytes > disk->size_bytes)
+	    job->offset_bytes + job->length_bytes >
+		    (job->is_in_map ? DISKMAP_BYTES : disk->size_bytes))
 		check_fail(disk->world, "a disk job of %u bytes at %llu (block %u)",
 			   job->length_bytes, (unsigned long long)job->offset_bytes,
 			   disk->block_bytes);
@@ -497,6 +517,7 @@ static struct disk_access *new_access(struct disk *disk, struct daemon *daemon,
 		.was_unaware = daemon->world->clock.now_us < daemon->group_from_us,
 		.kind = job->kind,
 		.id = job->id,
+		.is_in_map = job->is_in_map,
 		.offset = job->offset_bytes,
 		.length = job->length_bytes,
 		.result = job->length_bytes,
@@ -558,7 +579,8 @@ void disk_submit(struct world *world, struct daemon *daemon, const struct disk_j
 		start_write(access, job, delay);
 	if (job->kind == DISK_READ && job->length_bytes == DISKSLOTS_BYTES)
 		COUNT(world, SLOTS_READ);
-	TRACE(world, daemon->node->id, "disk %s %u bytes at %llu of disk %u", names[job->kind],
-	      job->length_bytes, (unsigned long long)job->offset_bytes, reached_by(access));
+	TRACE(world, daemon->node->id, "disk %s %u bytes at %llu of %sdisk %u", names[job->kind],
+	      job->length_bytes, (unsigned long long)job->offset_bytes,
+	      job->is_in_map ? "the map of " : "", reached_by(access));
 	clock_after(&world->clock, delay, finish, access, 0);
 }

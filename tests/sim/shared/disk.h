@@ -30,6 +30,8 @@ struct disk {
 	uint32_t block_bytes;
 	uint32_t size_bytes;
 	uint8_t *bytes;
+	uint8_t *
+		map; /* DISKMAP_BYTES: the write map of the leg that has this log area; NULL: zeros */
 	/* What its header says, kept up to date as blocks land. */
 	uint64_t region_count;
 	bool has_slots;
@@ -61,6 +63,9 @@ struct disk *disk_new(struct world *world, struct mirror *mirror, uint32_t minor
 void disk_erase(struct disk *disk);
 /* It has these bytes from now on. */
 void disk_restore(struct disk *disk, const uint8_t *bytes);
+/* Its write map, which exists from now on. */
+uint8_t *disk_map(struct disk *disk);
+
 /* The daemon's job; its end comes as an input of the daemon. */
 void disk_submit(struct world *world, struct daemon *daemon, const struct disk_job *job);
 /* Does the device call the region clean, to a reader that knows slots and backups? */

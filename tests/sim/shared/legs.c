@@ -47,11 +47,26 @@ void legs_fill(struct legs *legs, uint32_t device)
 		legs->content[device][block] = legs->stable[device][block] = LEG_GARBAGE + device;
 }
 
+static uint32_t exchanged_content(const struct legs *legs, uint32_t device, uint32_t block)
+{
+	return legs->restored && !legs->restored[block] ? 0 : LEG_GARBAGE + device;
+}
+
 void legs_show_exchange(struct legs *legs, uint32_t device)
 {
-	if (legs->exchanged & (1U << device))
-		legs_fill(legs, device);
+	for (uint32_t block = 0; legs->exchanged & (1U << device) && block < BLOCKS_MAX; block++)
+		legs->content[device][block] = legs->stable[device][block] =
+			exchanged_content(legs, device, block);
 	legs->exchanged &= ~(1U << device);
+}
+
+void legs_zero(struct legs *legs, uint32_t device, uint32_t first_region, uint32_t end_region)
+{
+	for (uint32_t block = first_region * BLOCKS_PER_REGION;
+	     block < end_region * BLOCKS_PER_REGION; block++) {
+		legs->content[device][block] = legs->stable[device][block] = 0;
+		legs->unreadable[device][block] = false;
+	}
 }
 
 bool legs_reach(const struct legs *legs, uint32_t node, struct leg_device device)
@@ -106,7 +121,7 @@ static void perform(struct leg_access *access)
 	else if (access->is_write)
 		put(legs, access);
 	else if (legs->exchanged & (1U << access->leg))
-		access->value = LEG_GARBAGE + access->leg;
+		access->value = exchanged_content(legs, access->leg, access->block);
 	else
 		access->value = legs->content[access->leg][access->block];
 	if (!error && !access->saved && legs->unreadable[access->leg][access->block]) {

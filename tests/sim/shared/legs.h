@@ -51,6 +51,8 @@ struct legs {
 	 * the checks treat that as any other leg that has failed.
 	 */
 	uint32_t exchanged;
+	const uint32_t *
+		restored; /* NULL, or the snapshot that such a disk has instead: its zeros are kept */
 	bool is_volatile;                           /* they have such caches */
 	uint32_t stable[LEG_DEVICES][BLOCKS_MAX];   /* what a flush has saved from them */
 	uint64_t saved_us[LEG_DEVICES];             /* when the newest flush that has ended began */
@@ -75,6 +77,9 @@ typedef void (*leg_done)(void *context, uint32_t leg, int error, uint32_t value)
 void legs_init(struct legs *legs, struct world *world, uint32_t count, bool equal);
 /* Another device, or other extents: what was there before the mirror. */
 void legs_fill(struct legs *legs, uint32_t device);
+/* The array does that, also below its cache. */
+void legs_zero(struct legs *legs, uint32_t device, uint32_t first_region, uint32_t end_region);
+
 /* Its `content` becomes that of the blank disk, if it was exchanged. */
 void legs_show_exchange(struct legs *legs, uint32_t device);
 /* Neither its path nor the disk is gone. */

@@ -68,6 +68,10 @@ struct mirror *mirror_new(struct world *world, uint32_t index)
 	}
 	legs_init(&mirror->legs, world, mirror->settings.leg_count,
 		  mirror->settings.sync == LOG_SYNC_NONE);
+	/* What a first leg has behind the mirror's end. */
+	for (uint32_t block = mirror->region_count * BLOCKS_PER_REGION;
+	     world->settings.has_thin_disks && block < BLOCKS_MAX; block++)
+		mirror->legs.content[0][block] = mirror->legs.stable[0][block] = LEG_GARBAGE;
 	if (mirror->settings.type == LOG_TYPE_DISK)
 		mirror->log_disk = mirror->logs[first_log(world)] =
 			disk_new(world, mirror, DISK_FIRST_MINOR + index);

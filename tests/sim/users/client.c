@@ -143,6 +143,15 @@ struct client {
 	uint32_t next; /* sequential */
 };
 
+/* On thin disks, first writes should go on through all faults, and leave some regions unwritten. */
+static uint32_t count_used_regions(const struct world *world, uint32_t regions)
+{
+	uint64_t used =
+		1 + regions * world->clock.now_us / (2 * (world->settings.hurt_s + 1) * US_PER_S);
+
+	return world->settings.has_thin_disks && used < regions ? (uint32_t)used : regions;
+}
+
 static uint32_t pick_block(struct client *client, uint32_t blocks)
 {
 	struct world *world = client->kernel->world;
@@ -168,7 +177,8 @@ static void one_operation(struct client *client, struct mapped_device *device)
 	uint32_t regions = device->mirror->region_count < device->live->region_count
 				   ? device->mirror->region_count
 				   : device->live->region_count;
-	uint32_t block = pick_block(client, regions * BLOCKS_PER_REGION);
+	uint32_t block = pick_block(client, count_used_regions(client->kernel->world, regions) *
+						    BLOCKS_PER_REGION);
 	uint32_t value;
 
 	device->open_count++;

@@ -8,6 +8,7 @@
 #include "cluster/state/record/redefine.h"
 #include "tests/sim/kernel/kernel.h"
 #include "tests/sim/kernel/mapped_device.h"
+#include "tests/sim/labels/disks.h"
 #include "tests/sim/labels/helper.h"
 #include "tests/sim/labels/process.h"
 #include "tests/sim/node/daemon.h"
@@ -174,6 +175,8 @@ const struct proposal_status *redefine_auto_repair(struct node *node, struct mir
 const struct proposal_status *redefine_grow(struct node *node, struct mirror *mirror,
 					    uint32_t region_count)
 {
+	if (mirror->labels && region_count > mirror->region_count)
+		disks_zero_growth(mirror, node->id, mirror->region_count, region_count);
 	if (region_count != mirror->region_count)
 		mirror_resize(mirror, region_count);
 	return start((struct request){.node = node,

@@ -99,13 +99,13 @@ struct statepieces *statepieces_new(void)
 
 void statepieces_free(struct statepieces *pieces)
 {
-	regionset_free(pieces->content.unsynced);
+	logdisk_content_free(&pieces->content);
 	free(pieces);
 }
 
 void statepieces_reset(struct locallog *log)
 {
-	regionset_free(log->tables->pieces->content.unsynced);
+	logdisk_content_free(&log->tables->pieces->content);
 	*log->tables->pieces = (struct statepieces){0};
 }
 
@@ -135,6 +135,11 @@ enum logdisk_header statepieces_header(const struct locallog *log)
 	return log->tables->pieces->content.header;
 }
 
+bool statepieces_have_map(const struct locallog *log)
+{
+	return log->tables->pieces->content.unwritten;
+}
+
 void statepieces_finish(struct locallog *log, struct regionlog_attach *attach)
 {
 	struct statepieces *pieces = log->tables->pieces;
@@ -143,6 +148,7 @@ void statepieces_finish(struct locallog *log, struct regionlog_attach *attach)
 		attach->generation = pieces->content.generation;
 		attach->valid_count = pieces->content.valid_count;
 		attach->unsynced = pieces->content.unsynced;
+		attach->unwritten = pieces->content.unwritten;
 		attach->staged = pieces->ordered_end > 0;
 	}
 	*pieces = (struct statepieces){0};

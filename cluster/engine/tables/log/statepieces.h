@@ -24,6 +24,9 @@ bool statepieces_begin(struct engine *engine, struct locallog *log, struct logdi
 /* This mirror's own log, as clogd wrote it, has regions whose legs may differ. */
 bool statepieces_record_dirty(const struct locallog *log);
 enum logdisk_header statepieces_header(const struct locallog *log);
+
+/* Write maps were read with it, and count. */
+bool statepieces_have_map(const struct locallog *log);
 /* What of it is left to be said in the ATTACH: all, or that it went ahead. */
 void statepieces_finish(struct locallog *log, struct regionlog_attach *attach);
 enum pieces {

@@ -16,6 +16,7 @@ enum attach_wait {
 	ATTACH_WAIT_NONE,
 	ATTACH_WAIT_PIECES,  /* another node sends the state, and will attach first */
 	ATTACH_WAIT_READERS, /* legs_await_readers() */
+	ATTACH_WAIT_MEMBERS, /* until it is known whether all daemons keep write maps */
 };
 
 struct tables {

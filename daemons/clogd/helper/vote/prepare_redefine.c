@@ -18,9 +18,11 @@
 #include "daemons/shared/dm/device_lock.h"
 #include "daemons/shared/dm/dm_table.h"
 #include "daemons/shared/files/legs_file.h"
+#include "daemons/shared/files/name_claim.h"
 #include "daemons/shared/files/next_table.h"
 #include "daemons/shared/files/table_cache.h"
 #include "daemons/shared/labels/label_member.h"
+#include "daemons/shared/paths.h"
 #include "daemons/shared/tasks/redefine_text.h"
 
 #define POLL_MS 50
@@ -444,6 +446,10 @@ static bool prepare(const struct prepare_request *request, struct vote *vote, bo
 	if (!redefine_text_decode(request->json, &preparation.text))
 		return vote_refuse(vote, "its clogd cannot read the request");
 	search.configured_id = preparation.text.redefinition.base_id;
+	/* Only a growth keeps the number. */
+	if (preparation.text.redefinition.shape.devices_id == search.configured_id &&
+	    !name_claim_check(PROCESS_RUN_DIR, request->uuid, preparation.text.claim))
+		return vote_refuse(vote, REDEFINE_IS_CLAIMED " there");
 	error = legs_child_find(&search, &preparation.mirror);
 	if (error == DEVICE_GONE)
 		return only_checks || vote_refuse(vote, "the mirror has been stopped there");

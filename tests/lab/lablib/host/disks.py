@@ -5,9 +5,10 @@ A node's device writes to the image without a cache of its own, so a write that 
 other node (with O_DIRECT) and this host read, also after the node's power is gone.
 """
 import os
+import stat
 import struct
 import subprocess
-from typing import NamedTuple
+from typing import Collection, NamedTuple
 
 from .errors import LabError
 from .rundir import RunDir
@@ -17,6 +18,9 @@ DISKS_MAX = 8
 COMPARE_BYTES = 4096
 LOG_HEADER = struct.Struct("<IIQ")
 LOG_BITMAP_OFFSET = 1024
+# In the mode of an image, for tests/lab/host/thin_disks.c.
+THIN_BIT = stat.S_IXUSR
+LYING_BIT = stat.S_IXGRP
 
 
 class DiskLog(NamedTuple):
@@ -45,12 +49,14 @@ def parse_log(data: bytes, regions: int | None = None) -> DiskLog:
 
 
 class Disks:
-    def __init__(self, rundir: RunDir, sizes: dict[str, str]) -> None:
+    def __init__(self, rundir: RunDir, sizes: dict[str, str], thin: Collection[str] = ()) -> None:
+        """The `thin` disks can zero themselves, and free the space then. A node that finds that a disk cannot never asks again."""
         if len(sizes) > DISKS_MAX:
             raise LabError(f"a node has at most {DISKS_MAX} disks")
         self.rundir = rundir
         self.sizes = {name: parse_size(size) for name, size in sizes.items()}
         self.names = list(sizes)
+        self.thin = thin
         self.clear()
 
     def path(self, name: str) -> str:
@@ -63,8 +69,17 @@ class Disks:
             try:
                 os.ftruncate(descriptor, 0)
                 os.ftruncate(descriptor, size)
+                os.fchmod(descriptor, 0o600 | (THIN_BIT if name in self.thin else 0))
             finally:
                 os.close(descriptor)
+
+    def make_lying(self, name: str) -> None:
+        """A thin disk only pretends to zero itself from now on."""
+        os.chmod(self.path(name), 0o600 | THIN_BIT | LYING_BIT)
+
+    def allocated(self, name: str) -> int:
+        """In bytes."""
+        return os.stat(self.path(name)).st_blocks * SECTOR_BYTES
 
     def remove(self) -> None:
         for name in self.names:

@@ -5,6 +5,7 @@ A partition is a wrong hardware address for the nodes on the other side: what is
 without a word, as on a wire that was cut, and the interface and its addresses stay.
 """
 import contextlib
+import ctypes
 import os
 import select
 import socket
@@ -15,6 +16,7 @@ import time
 from typing import Iterable
 
 from .errors import LabTimeout
+from .preload import build_preloaded
 from .rundir import RunDir
 
 PREFIX = "10.77.0."
@@ -24,6 +26,7 @@ NOWHERE = "02:00:00:00:ff:ff"
 PORT_REQUEST = struct.Struct("=IIIH108s2x")
 PORT_ANSWER = struct.Struct("=H108s")
 FRAME_MAX = 1 << 16
+CLONE_NEWNET = 0x40000000
 
 
 def address(ident: int) -> str:
@@ -34,12 +37,24 @@ def hardware_address(ident: int) -> str:
     return f"02:00:00:00:00:{ident:02x}"
 
 
+def lengthen_queues(packets: int) -> None:
+    """For measurements on a SAN. A port of the switch usually holds 10 packets, so each large transfer loses some, and waits for TCP.
+
+    The length belongs to a network namespace, so this process gets its own, with no way out.
+    """
+    if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNET):
+        raise OSError(ctypes.get_errno(), "cannot create a network namespace")
+    with open("/proc/sys/net/unix/max_dgram_qlen", "w", encoding="ascii") as setting:
+        setting.write(str(packets))
+
+
 class Switch:
     def __init__(self, rundir: RunDir) -> None:
         self.socket = os.path.join(rundir.images, "switch")
         self.reaper = rundir.reaper
         # It ends at the end of its standard input.
         self.process = subprocess.Popen(["uml_switch", "-unix", self.socket], stdin=subprocess.PIPE,
+                                        env={**os.environ, "LD_PRELOAD": build_preloaded(rundir)},
                                         stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True)
         self.reaper.add_group(self.process.pid)
         deadline = time.monotonic() + 10

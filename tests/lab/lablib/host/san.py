@@ -18,6 +18,8 @@ CONFIGFS = "/sys/kernel/config"
 BACKSTORES = f"{CONFIGFS}/target/core/iblock_0"
 # Any initiator may log in and write.
 OPEN_ACCESS = {"authentication": 0, "generate_node_acls": 1, "cache_dynamic_acls": 1, "demo_mode_write_protect": 0}
+# UNMAP, WRITE SAME with unmapping, and the promise that unmapped blocks read as zeros.
+THIN_ATTRIBUTES = ("emulate_tpu", "emulate_tpws", "unmap_zeroes_data")
 FIRST_PORT = 3260
 LARGE_SECTOR_BYTES = 4096
 # The target makes a disk's WWN of this prefix and the first digits of its serial number.
@@ -122,13 +124,15 @@ class Array(Machine):
     def _add_backstore(self, disk: str) -> str:
         """On a linear device, which hang() can suspend."""
         store = f"{BACKSTORES}/{disk}"
+        provisioning = "".join(f"\necho 1 >{store}/attrib/{name}" for name in THIN_ATTRIBUTES if disk in self.images.thin)
         return (f"dmsetup create --noudevsync {disk} --table '{self._table(disk)}'\n"
                 f"dmsetup mknodes {disk}\n"
                 f"mkdir -p {store}\n"
                 f"echo udev_path=/dev/mapper/{disk} >{store}/control\n"
                 f"echo 1 >{store}/enable\n"
                 f"echo {serial_number(disk)} >{store}/wwn/vpd_unit_serial\n"
-                f"echo {LARGE_SECTOR_BYTES if disk in self.san.large_sectors else SECTOR_BYTES} >{store}/attrib/block_size")
+                f"echo {LARGE_SECTOR_BYTES if disk in self.san.large_sectors else SECTOR_BYTES} >{store}/attrib/block_size"
+                + provisioning)
 
     def _add_lun(self, number: int, disk: str) -> str:
         lun = f"{self._portal_group}/lun/lun_{number}"

@@ -9,9 +9,9 @@ from typing import Iterator
 
 from .cache import building_in
 from .errors import LabError
-from .kernel import LAB_FILES, Kernel
+from .kernel import Kernel
+from .preload import build_preloaded
 from .processors import confine
-from .rundir import RunDir
 
 PACKAGED_KERNEL = "/usr/bin/linux.uml"
 # A built source tree, whose kernel the nodes run instead.
@@ -36,15 +36,6 @@ def prepare_modules() -> None:
                 os.symlink(os.path.join(MODULE_TREES, version), link)
             if not os.path.exists(os.path.join(link, "modules.dep.bin")):
                 subprocess.run(["depmod", version], check=True)
-
-
-def build_preloaded(rundir: RunDir) -> str:
-    """What lets the kernel run on any processor, sooner, and without hanging; built once a run."""
-    library = rundir.file("preloaded.so")
-    if not os.path.exists(library):
-        sources = [os.path.join(LAB_FILES, "host", name) for name in ("extended_registers.c", "lost_signals.c")]
-        subprocess.run(["cc", "-O2", "-shared", "-fPIC", "-o", library, *sources], check=True)
-    return library
 
 
 def processor_for(ident: int) -> int:

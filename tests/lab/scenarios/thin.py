@@ -1,0 +1,272 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Labelled mirrors on disks that can zero themselves: only what was ever written is copied, and takes space."""
+import os
+import subprocess
+import time
+from typing import Sequence
+
+from lablib.cluster import Lab
+from lablib.clustered import Stripe, wait_until
+from lablib.host.san import San
+from lablib.labelled import DATA_OFFSET, MB, LabelledMirror, connect_all, must, refusal
+from lablib.legs import LEGS, SOON, lasting_state, start_daemon, start_daemons_anew, wait_well
+from lablib.node import Node
+from lablib.programs.clogd import SIGTERM
+from lablib.programs.released import RELEASES, TODAY, released
+from lablib.scenario import scenario
+
+NAMES = tuple(f"leg{number}" for number in range(4))
+SIZE_MB = 1000
+THIN = {"nodes": 2, "disks": dict.fromkeys(NAMES, "2G"), "thin": NAMES, "modules": ("dm_zero",), "tags": ("labelled", "thin"),
+        "timeout": 300}
+SMALL = THIN | {"disks": dict.fromkeys(NAMES, "32M"), "thin": NAMES[:3]}
+REGIONS_PER_MB = 2
+LABEL_MB = 4        # and what else a disk allocates that has no data
+
+
+def litter(lab: Lab, disks: Sequence[str] = NAMES) -> None:
+    """Other data every 4 MiB, behind the label."""
+    for disk in disks:
+        for offset in range(6 * MB, lab.disks.sizes[disk] - MB, 4 * MB):
+            lab.disks.write(disk, offset, os.urandom(512))
+
+
+def count_copies(mirror: LabelledMirror) -> int:
+    return sum(mirror.status(node)["counters"]["regions_recovered"] for node in mirror.nodes)
+
+
+def written_mb(mirror: LabelledMirror) -> float:
+    status, = {(each["regions"], each["unwritten"]) for each in map(mirror.status, mirror.nodes)}
+    return (status[0] - status[1]) / REGIONS_PER_MB
+
+
+def has_map(mirror: LabelledMirror) -> bool:
+    return any(mirror.status(node)["write_map"] for node in mirror.nodes)
+
+
+def assert_equal(mirror: LabelledMirror, disks: Sequence[str], offset: int = MB + DATA_OFFSET) -> None:
+    """Byte by byte."""
+    size = mirror.nodes[0].device_sectors(mirror.path) * 512
+    differing = mirror.lab.disks.differences(*disks, length=size, begin=offset)
+    assert not differing, f"{disks} differ in {len(differing)} blocks, from byte {differing[0]} on"
+
+
+def replace_first_leg(mirror: LabelledMirror, path: str, *options: str) -> str:
+    """Returns what the command has printed."""
+    result = must(mirror.nodes[0], "leg", mirror.name, "replace", "1", path, "--force", *options)
+    wait_until(lambda: all(len([leg for leg in mirror.status(node)["legs"] if leg["state"] != "spare"]) == 2
+                           for node in mirror.nodes), "the old leg has left", 120)
+    wait_well(mirror)
+    return result.out + result.err
+
+
+def write_a_hundredth(mirror: LabelledMirror) -> None:
+    for number, node in enumerate(mirror.nodes):
+        mirror.written.append(Stripe(mirror.path, number, 100 + 500 * number, SIZE_MB // 100 // len(mirror.nodes)))
+        mirror.written[-1].write(node)
+
+
+def read_mb(node: Node, device: str) -> float:
+    return int(node.run(f"cat /sys/dev/block/$(stat -L -c %Hr:%Lr {device})/stat").out.split()[2]) * 512 / MB
+
+
+def live_on_thin_disks(lab: Lab, paths: Sequence[str], offset: int) -> LabelledMirror:
+    """Creates a mirror with a spare, writes a hundredth, replaces a leg, and enlarges it. It ends on leg1 and leg2."""
+    begun = time.monotonic()
+    mirror = LabelledMirror(lab, legs=paths[:2]).create("--size", f"{SIZE_MB}M", "--spare", paths[3])
+    status = mirror.status(lab[2])
+    lab.note(f"create took {time.monotonic() - begun:.1f} s; MiB allocated: {[lab.disks.allocated(disk) // MB for disk in NAMES]}")
+    assert status["in_sync"] == status["regions"] and count_copies(mirror) == 0 and written_mb(mirror) == 0
+    assert lab.disks.read("leg0", offset, SIZE_MB * MB).count(0) == SIZE_MB * MB
+    wait_well(mirror)
+
+    write_a_hundredth(mirror)
+    lab.note(f"{written_mb(mirror)} MiB count as written")
+    assert SIZE_MB / 100 <= written_mb(mirror) <= SIZE_MB / 50
+    assert "only that is copied and compared" in must(lab[1], "status", mirror.name).out
+    before = read_mb(lab[1], paths[0])
+    assert lab[1].verify(mirror.name)[0] == 0
+    assert SIZE_MB / 100 <= read_mb(lab[1], paths[0]) - before <= SIZE_MB / 25
+
+    assert "what was written is being copied" in replace_first_leg(mirror, paths[2])
+    lab.note(f"the replacement copied {count_copies(mirror) / REGIONS_PER_MB} MiB of {SIZE_MB}, with {SIZE_MB // 100} written")
+    assert SIZE_MB / 100 <= count_copies(mirror) / REGIONS_PER_MB <= SIZE_MB / 50
+
+    copies = count_copies(mirror)
+    assert "resynced" not in must(lab[2], "grow", mirror.name, "--size", f"{2 * SIZE_MB}M").out
+    wait_well(mirror)
+    assert count_copies(mirror) == copies
+    mirror.written.append(Stripe(mirror.path, 5, 2 * SIZE_MB - 1, 1))
+    mirror.written[-1].write(lab[1])
+    assert_equal(mirror, ("leg1", "leg2"), offset)
+    for disk in ("leg1", "leg2"):
+        assert lab.disks.allocated(disk) <= (SIZE_MB / 50 + LABEL_MB) * MB
+    return mirror
+
+
+def boot(mirror: LabelledMirror, disks: Sequence[str]) -> None:
+    lab = mirror.lab
+    lab.boot()
+    connect_all(lab, disks)
+    lab.each(lambda node: start_daemon(node, lasting_state, SOON))
+    lab.each(lambda node: must(node, "up", "--boot"))
+
+
+@scenario(**THIN)
+def thin_mirror_copies_what_was_written(lab: Lab) -> None:
+    """Create, verify, a new leg, growth, a spare after a power failure, and a leg from a snapshot cost only that."""
+    litter(lab)
+    start_daemons_anew(lab, lasting_state, SOON)
+    connect_all(lab, NAMES)
+    mirror = live_on_thin_disks(lab, [f"/dev/mapper/d{disk}" for disk in NAMES], MB + DATA_OFFSET)
+
+    lab.each(Node.power_off)
+    boot(mirror, NAMES)
+    wait_well(mirror)
+    lab.each(lambda node: node.dm_fail("dleg1"))
+    mirror.write(lab[2])
+    wait_until(lambda: mirror.status(lab[1])["legs"][2]["state"] == "in use", "the spare has all data", 60)
+    must(lab[1], "leg", mirror.name, "remove", "/dev/mapper/dleg1")
+    wait_well(mirror)
+    assert count_copies(mirror) / REGIONS_PER_MB <= 2 * SIZE_MB / 50
+    assert lab.disks.allocated("leg3") <= (SIZE_MB / 25 + LABEL_MB) * MB
+    assert_equal(mirror, ("leg2", "leg3"))
+
+    snapshot = lab.rundir.image("snapshot")
+    subprocess.run(["cp", "--sparse=always", lab.disks.path("leg2"), snapshot], check=True)
+    mirror.write(lab[1])
+    mirror.down()
+    subprocess.run(["cp", "--sparse=always", snapshot, lab.disks.path("leg2")], check=True)
+    mirror.up()
+    wait_well(mirror)
+    assert SIZE_MB / 100 <= count_copies(mirror) / REGIONS_PER_MB <= 2 * SIZE_MB / 50
+    assert_equal(mirror, ("leg2", "leg3"))
+    lab.each(mirror.verify)
+
+    lab.disks.write("leg3", MB + DATA_OFFSET + 300 * MB, b"stray")
+    assert lab[1].verify(mirror.name)[0] == 0
+    assert lab[1].clogctl_run("verify", "--full", "--limit", "10G", mirror.name, timeout=120).status == 1
+    mirror.down()
+
+
+@scenario(**THIN | {"tags": ("san", "thin"), "timeout": 600}, san=San(arrays=(("leg0", "leg2"), ("leg1", "leg3"))))
+def thin_luns_get_what_was_written(lab: Lab) -> None:
+    """The arrays zero their LUNs by WRITE SAME, through multipath."""
+    litter(lab)
+    start_daemons_anew(lab, options=SOON)
+    mirror = live_on_thin_disks(lab, [lab[1].device(disk) for disk in NAMES], DATA_OFFSET)
+    lab.each(mirror.verify)
+    mirror.down()
+
+
+def begin_small(lab: Lab, *options: str) -> LabelledMirror:
+    litter(lab)
+    start_daemons_anew(lab, lasting_state, SOON)
+    connect_all(lab, NAMES)
+    mirror = LabelledMirror(lab).create("--size", "24M", *options)
+    wait_well(mirror)
+    mirror.write(lab[1])
+    return mirror
+
+
+@scenario(**SMALL, variants={"lies": {"disk": "leg2"}, "cannot": {"disk": "leg3"}, "must-not": {"disk": ""}})
+def unzeroed_disk_gets_a_full_copy(lab: Lab, disk: str) -> None:
+    """It only reports success, it cannot zero itself, or the administrator does not want that."""
+    mirror = begin_small(lab)
+    if disk == "leg2":
+        lab.disks.make_lying(disk)
+    told = replace_first_leg(mirror, f"/dev/mapper/d{disk or 'leg2'}", *([] if disk else ["--full-copy"]))
+    lab.note(told)
+    assert "everything is being copied" in told and ("keeps its data" in told) == (disk == "leg2")
+    assert count_copies(mirror) >= 24 * REGIONS_PER_MB and written_mb(mirror) >= 24
+    assert_equal(mirror, ("leg1", disk or "leg2"))
+    lab.each(mirror.verify)
+    mirror.down()
+
+
+@scenario(**SMALL)
+def all_counts_as_written_in_doubt(lab: Lab) -> None:
+    """After --nosync, --keep-data and --full-copy, if one disk lies at the creation, and if the maps are damaged."""
+    mirror = begin_small(lab)
+    assert has_map(mirror)
+    mirror.down()
+    for leg in LEGS:
+        lab.disks.write(leg, MB + (768 + 40 << 10), bytes(512))
+    mirror.up()
+    assert not has_map(mirror)
+    mirror.verify(lab[2])
+    for option in ("--nosync", "--keep-data", "--full-copy", ""):
+        must(lab[1], "destroy", "--force", mirror.name)
+        litter(lab)
+        if not option:
+            lab.disks.make_lying("leg1")
+        mirror = LabelledMirror(lab).create("--size", "24M", "--force", *filter(None, [option]))
+        wait_well(mirror)
+        assert written_mb(mirror) >= 24, option
+    assert_equal(mirror, LEGS)
+    mirror.down()
+
+
+@scenario(**SMALL | {"tags": ("upgrade", "thin")}, variants={"joins": {"joins": True}, "starts": {"joins": False}})
+def older_daemon_ends_the_write_map(lab: Lab, joins: bool) -> None:
+    """It joins the running mirror, or starts it alone. What it writes then reaches a leg that is added later."""
+    def install(node: Node, version: str) -> None:
+        assert node.kill_clogd(SIGTERM).status == 0
+        node.version = version
+        start_daemon(node, lasting_state, SOON)
+        wait_until(lambda: node.clogctl("status", "--json")["node"]["joined"], "it has the state")
+
+    released(RELEASES[-1])
+    mirror = begin_small(lab)
+    older = lab.nodes[1:] if joins else lab.nodes
+    if not joins:
+        mirror.down()
+    for version in (RELEASES[-1], TODAY):
+        for node in older:
+            install(node, version)
+        if not joins:
+            mirror.up()
+        mirror.wait_active(lab[2])
+        mirror.write(lab[2])
+        if not joins and version != TODAY:
+            mirror.down()
+    wait_well(mirror)
+    assert not has_map(mirror)
+    replace_first_leg(mirror, "/dev/mapper/dleg2")
+    assert_equal(mirror, ("leg1", "leg2"))
+    lab.each(mirror.verify)
+    mirror.down()
+
+
+@scenario(**THIN | {"disks": dict.fromkeys(LEGS, "40G"), "thin": LEGS})
+def long_zeroing_is_interrupted(lab: Lab) -> None:
+    """Create and grow show their progress, are killed and repeated. No other node enlarges the mirror meanwhile."""
+    def start(*words: str):
+        handle = lab[1].start(f"exec {lab[1].binary('clogctl')} {' '.join(words)} 2>/run/progress")
+        wait_until(lambda: "zeroing" in lab[1].run("cat /run/progress").out, "it shows its progress")
+        lab.note(lab[1].run("cat /run/progress; : >/run/progress").out)
+        return handle
+
+    litter(lab, LEGS)
+    start_daemons_anew(lab, options=SOON)
+    connect_all(lab)
+    mirror = LabelledMirror(lab)
+    creating = start("create", mirror.name, *mirror.legs, "--without-fencing")
+    refusal(lab[2], "create", "other", *mirror.legs, "--without-fencing", "--force")
+    creating.kill()
+    creating.wait(check=False)
+    mirror.create("--size", "100M")
+    mirror.write(lab[2])
+
+    growing = start("grow", mirror.name)
+    for options in ([], ["--full-copy"]):
+        assert "another command is enlarging" in refusal(lab[2], "grow", mirror.name, "--size", "200M", *options)
+    mirror.write(lab[2])
+    growing.kill()
+    growing.wait(check=False)
+    must(lab[2], "grow", mirror.name, "--size", "200M")
+    wait_well(mirror)
+    assert count_copies(mirror) == 0
+    assert_equal(mirror, LEGS)
+    lab.each(mirror.verify)
+    mirror.down()
