@@ -53,7 +53,7 @@ class Contender:
     label = ""
     idents: Sequence[int] = (1, 2, 3)   # of the nodes that have the mirror
     goes_on_without_a_leg = True        # with no help
-    parts: Sequence[str] = ("hot", "reading", "wide", "copying")   # of contest.PARTS, in which it is measured
+    parts: Sequence[str] = ("hot", "reading", "wide", "first-copy", "copying")   # of contest.PARTS, in which it is measured
     widest_gb = 1024                    # that each node writes in the part "wide"
     marks_widely = False                # in that part it gains speed until dirty_bytes() has the whole area
     kernel_log = "userspace"            # "clogd": the module
@@ -164,7 +164,7 @@ class ClogdWithModule(Clogd):
 
 
 class LabelledClogd(Clogd):
-    name, label, parts = "labelled", "clogd, labelled", ("hot", "reading", "wide", "crash")
+    name, label, parts = "labelled", "clogd, labelled", ("hot", "reading", "wide", "first-copy", "copying", "crash")
 
     def create(self, in_sync: bool) -> None:
         self.mirror = LabelledMirror(self.lab, "m", PATHS).create("--force", *(["--nosync"] if in_sync else []))
@@ -221,7 +221,7 @@ class OldCmirrord(Contender):
 
 class ClusterMd(Contender):
     name, label = "md", "Cluster MD"
-    parts = ("hot", "reading", "copying", "crash")     # in the part "wide" it is the rival of all others
+    parts = ("hot", "reading", "first-copy", "copying", "crash")     # in the part "wide" it is the rival of all others
     path = "/dev/md0"
     wait_command = f"mdadm --wait {path}"
 

@@ -34,9 +34,9 @@ WRITE_MS = 10           # of the legs that are copied: as slow as disks, so that
 COPY_TIMEOUT_S = 180
 SETTLE_S = 10           # after a leg has failed
 
-# Writes to what is used all the time, reads, scattered writes, writes during a resync of this or another mirror, and what a
-# crash costs.
-PARTS = ("hot", "reading", "wide", "copying", "neighbor", "crash")
+# Writes to what is used all the time, reads, scattered writes, the first copy, writes during a resync of this or another
+# mirror, and what a crash costs.
+PARTS = ("hot", "reading", "wide", "first-copy", "copying", "neighbor", "crash")
 LOADS = (Load(1, 1), Load(1, 8), Load(3, 1), Load(3, 8))
 SEQUENTIAL = (Load(1, 1, "write"), Load(1, 8, "write"))
 READING = (Load(1, 1, "randread"), Load(1, 8, "randread"))
@@ -92,6 +92,8 @@ class Contest:
             self._read(contender)
         if "wide" in parts:
             self._write_widely(contender)
+        if "first-copy" in parts:
+            self._create_and_copy(contender)
         if "copying" in parts:
             self._write_while_copying(contender)
         if "neighbor" in parts:
@@ -231,6 +233,22 @@ class Contest:
         contender.remove()
         self.lab.each(lambda node: remove_legs(node, contender.legs), contender.nodes)
 
+    def _create_and_copy(self, contender: Contender) -> None:
+        """On disks that are as fast as the lab can make them, and that cannot zero themselves."""
+        self.lab.disks.clear()
+        self.lab.each(lambda node: make_legs(node, 0), contender.nodes)
+        begun = time.monotonic()
+        contender.create(in_sync=False)
+        self.results.add("first copy, s", contender, "until it can be used", time.monotonic() - begun)
+        self._await_sync(contender)
+        self.results.add("first copy, s", contender, "until it is in sync", time.monotonic() - begun)
+        assert contender.is_in_sync()
+        self._remove(contender)
+
+    @staticmethod
+    def _await_sync(contender: Contender) -> None:
+        contender.nodes[0].run(f"timeout {COPY_TIMEOUT_S} {contender.wait_command}", timeout=2 * COPY_TIMEOUT_S, check=False)
+
     def _write_while_copying(self, contender: Contender) -> None:
         part_mb = LEG_MB // 4
         self.lab.each(lambda node: make_legs(node, WRITE_MS), contender.nodes)
@@ -261,7 +279,7 @@ class Contest:
         contender.create(in_sync=False)
         if writers:
             writers.begin()
-        contender.nodes[0].run(f"timeout {COPY_TIMEOUT_S} {contender.wait_command}", timeout=2 * COPY_TIMEOUT_S, check=False)
+        self._await_sync(contender)
         seconds = time.monotonic() - begun
         if load and writers:
             written = writers.end(early=True)
