@@ -132,10 +132,10 @@ void witness_hear(struct engine *engine, uint32_t node, const struct disks_messa
 	(void)nodes_set(&engine->nodes, node, NODE_EVER_DECLARED);
 	if (message->is_up_to_date && node != engine->settings.node)
 		witness->is_up_to_date = true;
-	if (message->is_witness || PLANTED(ANY_WITNESS))
-		(void)nodes_set(&engine->nodes, node, NODE_WITNESS);
-	else
-		(void)nodes_clear(&engine->nodes, node, NODE_WITNESS);
+	(void)nodes_clear(&engine->nodes, node, NODE_WITNESS | NODE_NO_WITNESS);
+	(void)nodes_set(&engine->nodes, node,
+			message->is_witness || PLANTED(ANY_WITNESS) ? NODE_WITNESS
+								    : NODE_NO_WITNESS);
 	for (uint32_t i = 0; i < message->nodes.count; i++)
 		has_grown |= nodes_set(&engine->nodes, message->nodes.nodes[i], NODE_EVER_RAN);
 	if (has_grown)
@@ -222,13 +222,13 @@ static bool has_kept_running(const struct engine *engine, const struct identity_
 }
 
 /*
- * The members that are no witnesses could have had quorum by themselves before they lost their files. If they gave up a leg together
- * with the log device then, only labels show that.
+ * The nodes that are no witnesses could have had quorum by themselves before they lost their files. If they gave up a leg together
+ * with the log device then, only labels show that. The doubt stays while their daemons are away.
  */
 static bool may_change_be_forgotten(const struct engine *engine)
 {
 	uint32_t nodes = nodes_count(&engine->nodes, NODE_EVER_RAN);
-	uint32_t others = nodes_list(&engine->nodes, NODE_DECLARED, NODE_WITNESS).count;
+	uint32_t others = nodes_count(&engine->nodes, NODE_NO_WITNESS);
 	const struct identity_mirror *mirror;
 
 	if (!engine->settings.fencing || engine->identity->witness.is_up_to_date || !others ||
@@ -261,9 +261,10 @@ enum witness_verdict witness_judge(const struct engine *engine)
 	if (2 * witnesses > ever_ran &&
 	    (!engine->settings.minority_may_be_quorate || PLANTED(TRUST_MAJORITY)))
 		return WITNESS_PROVEN;
+	if (may_change_be_forgotten(engine))
+		return WITNESS_LACKING;
 	if (declared >= ever_ran &&
-	    (witnesses > 0 ? !may_change_be_forgotten(engine)
-			   : are_enough_without_witness(engine, member_count)))
+	    (witnesses > 0 || are_enough_without_witness(engine, member_count)))
 		return WITNESS_PROVEN;
 	if (witnesses < member_count)
 		return WITNESS_LACKING;

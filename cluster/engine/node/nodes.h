@@ -44,8 +44,9 @@ enum node_flag {
 	NODE_DECLARED = 1 << 11,      /* a member that has said whether it is a witness */
 	NODE_WITNESS = 1 << 12,       /* a member that is one */
 	NODE_EVER_DECLARED = 1 << 13, /* it has said so to this daemon, and may have left since */
+	NODE_NO_WITNESS = 1 << 14,    /* the same, and the last time it was none */
 };
-#define NODE_FLAG_COUNT 14
+#define NODE_FLAG_COUNT 15
 
 struct node_row {
 	uint32_t id;

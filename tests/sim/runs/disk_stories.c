@@ -678,6 +678,10 @@ static void tell_unsaved_change_is_lost(struct world *world)
 		world->nodes[id]->is_store_full = false;
 		node_power_on(world->nodes[id]);
 	}
+	story_run_ms(world, 30000);
+	story_expect(world, faults_lack_witnesses(world->mirrors[0], false),
+		     "any of the nodes may have run alone and forgotten it");
+	(void)faults_lack_witnesses(world->mirrors[0], true);
 	story_run_ms(world, 60000);
 	story_expect(world, !story_is_running(world, 1), "the mirror waits for its first leg");
 	san_return(san_of(world));

@@ -45,6 +45,8 @@ bool faults_give_up_lost_legs(struct world *world);
  * first. True if it did.
  */
 bool faults_start_after_reinstall(struct world *world);
+/* `clogctl table` on one node after the other. True: it is refused because a node has lost its files. */
+bool faults_lack_witnesses(const struct mirror *mirror, bool force);
 
 /* fencer.c: the cluster manager, when this seed has one. */
 void fencer_start(struct world *world);

@@ -59,8 +59,7 @@ bool faults_give_up_lost_legs(struct world *world)
 	return any;
 }
 
-/* `clogctl table` on one node after the other. True: it is refused because a node has lost its files. */
-static bool lacks_witnesses(const struct mirror *mirror, bool force)
+bool faults_lack_witnesses(const struct mirror *mirror, bool force)
 {
 	for (uint32_t id = 1; id <= mirror->world->settings.node_count; id++) {
 		struct daemon *daemon = node_listening_daemon(mirror->world->nodes[id]);
@@ -110,7 +109,7 @@ static bool force_adopted(struct world *world)
 	for (uint32_t i = 0; i < world->settings.mirror_count; i++) {
 		struct mirror *mirror = world->mirrors[i];
 
-		if (!mirror->labels || !lacks_witnesses(mirror, false) ||
+		if (!mirror->labels || !faults_lack_witnesses(mirror, false) ||
 		    is_last_change_forgotten(mirror))
 			continue;
 		mirror->labels->needs_force = any = true;
@@ -134,7 +133,7 @@ bool faults_start_after_reinstall(struct world *world)
 	if (force_adopted(world))
 		return true;
 	for (uint32_t i = 0; i < world->settings.mirror_count; i++)
-		if (!world->mirrors[i]->labels && lacks_witnesses(world->mirrors[i], false))
+		if (!world->mirrors[i]->labels && faults_lack_witnesses(world->mirrors[i], false))
 			refused = world->mirrors[i];
 	if (!refused)
 		return false;
@@ -149,6 +148,6 @@ bool faults_start_after_reinstall(struct world *world)
 	faults_heal(world);
 	world_run_us(world, 20 * US_PER_S);
 	TRACE(world, 1, "the start of %s is forced", refused->uuid);
-	(void)lacks_witnesses(refused, true);
+	(void)faults_lack_witnesses(refused, true);
 	return true;
 }
