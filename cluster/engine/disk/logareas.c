@@ -56,7 +56,9 @@ void logareas_choose(struct engine *engine, const char *uuid, struct instance *t
 	struct log_area *areas;
 	size_t count;
 
-	if (!table->is_on_legs)
+	/* A table that is resumed after a change was decided still writes to the legs that it had. */
+	if (!table->is_on_legs ||
+	    (table->area_count && legs_of_table(engine, uuid, &table->args).are_outdated))
 		return;
 	count = legs_with_log(engine, uuid, &table->args, legs);
 	areas = memory_new(count + 1, sizeof(*areas));

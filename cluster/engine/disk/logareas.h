@@ -15,7 +15,7 @@ struct engine;
 struct instance;
 struct log_area;
 
-/* Gives the table the areas that the record calls for now. Does nothing for a table with a log device of its own. */
+/* Gives the table the areas that the record calls for now. An outdated one keeps those that it has, and one with a log device gets none. */
 void logareas_choose(struct engine *engine, const char *uuid, struct instance *table);
 /* NULL: the table no longer has that one. */
 struct log_area *logareas_find(const struct instance *table, uint64_t key);

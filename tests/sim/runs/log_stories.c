@@ -140,6 +140,9 @@ static void tell_table_is_resumed_before_drop(struct world *world)
 	const struct mirror *mirror = story_mirror(world);
 
 	story_start(world);
+	/* So that it is a table that clogd has made. */
+	if (mirror->definition->count == 3)
+		story_set_leg_offline(world, 2, 2, true);
 	story_run_ms(world, 15000);
 	story_write(world, 3, REGION(3));
 	bus_partition(&world->bus, NODE_BIT(3));
@@ -383,6 +386,8 @@ const struct story log_stories[] = {
 	STORY(site_is_lost, "the dead node's slot is read from the other leg", labelled),
 	STORY(site_is_lost_and_power_fails, "at any moment of the change", labelled),
 	STORY(table_is_resumed_before_drop, "a leg that is written has the marks too", labelled),
+	{"own_table_is_resumed_before_drop", "also if clogd has made the table", NODES,
+	 LOG_TYPE_DISK, tell_table_is_resumed_before_drop, with_three_legs},
 	STORY(start_without_either_leg, "the other one tells what it lacks", labelled),
 	STORY(start_without_bare_leg, "unless it has no label", with_bare_leg),
 	STORY(third_leg_misses_power_failure, "so do two others", with_three_legs),
