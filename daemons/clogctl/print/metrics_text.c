@@ -156,6 +156,15 @@ static void print_node_counters(const struct node_status *node, FILE *out)
 	}
 }
 
+static size_t count_unfenced(const struct node_status *node)
+{
+	size_t count = node->unfenced.count;
+
+	for (size_t i = 0; i < node->other_half.count; i++)
+		count += !id_list_has(&node->unfenced, node->other_half.ids[i]);
+	return count;
+}
+
 static void print_node(const struct status *status, FILE *out)
 {
 	const struct node_status *node = &status->node;
@@ -168,9 +177,7 @@ static void print_node(const struct status *status, FILE *out)
 			 node->joined, out);
 	print_node_gauge("members", "", "Nodes that run clogd.", node->members.count, out);
 	print_node_gauge("unfenced_nodes", "", "Failed nodes that are not fenced yet.",
-			 node->unfenced.count > node->other_half.count ? node->unfenced.count
-								       : node->other_half.count,
-			 out);
+			 count_unfenced(node), out);
 	print_node_gauge("logs", "", "Logs that any node uses.", status->log_count, out);
 	print_retained("retained_max_regions", "retention_seconds", node, out);
 	/* Names since the first release. */

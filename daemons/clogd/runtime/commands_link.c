@@ -29,6 +29,7 @@ struct command_run {
 	char uuid[ULOG_UUID_SIZE]; /* of the proposal */
 	struct program program;
 	const char *refusal; /* static; if not NULL, the program is not run */
+	bool lacks_check;    /* the fence-command has no such mode, so it is not run either */
 };
 
 /* Its fencer listens at this abstract address. */
@@ -55,7 +56,9 @@ static void run(struct work *work)
 				   "'fence-command' from clogd.conf";
 	if (command->refusal)
 		text_append(program->words, sizeof(program->words), "%s", command->refusal);
-	else if (!program->has_succeeded)
+	else if (command->lacks_check)
+		program->has_succeeded = true;
+	else
 		program_run(program, PROGRAM_SOCKET);
 }
 
@@ -186,7 +189,7 @@ bool commands_link_check(struct runtime *runtime, const char *uuid, uint64_t ser
 	else if (!fence_task_can_check(path) && access(path, X_OK) != 0)
 		command->refusal = "its 'fence-command' is missing, or not executable";
 	else
-		command->program.has_succeeded = !fence_task_can_check(path);
+		command->lacks_check = !fence_task_can_check(path);
 	submit(runtime, command, serial);
 	return true;
 }

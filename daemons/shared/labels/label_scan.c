@@ -2,13 +2,13 @@
 #include "daemons/shared/labels/label_scan.h"
 
 #include <dirent.h>
-#include <glob.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/memory.h"
+#include "daemons/shared/disks/block_tree.h"
 #include "daemons/shared/sysfs.h"
 
 #define FOLDER_SIZE 128
@@ -20,37 +20,18 @@ static void folder_of(const char *number, char folder[FOLDER_SIZE])
 		       number);
 }
 
-static glob_t list_holders(const char *folder)
+static bool note_if_suspended(void *is_found, const char *device)
 {
-	char pattern[PATH_MAX];
-	glob_t found = {0};
-
-	(void)snprintf(pattern, sizeof(pattern), "%s/holders/*", folder);
-	(void)glob(pattern, GLOB_NOSORT, NULL, &found);
-	return found;
-}
-
-static bool has_holders(const char *folder)
-{
-	glob_t holders = list_holders(folder);
-	bool has_any = holders.gl_pathc > 0;
-
-	globfree(&holders);
-	return has_any;
+	*(bool *)is_found |= block_tree_is_suspended(device);
+	return !*(bool *)is_found;
 }
 
 /* A read would wait until the device is resumed, or the one below it, as with a mirror whose legs are being changed. */
-static bool is_held(const char *folder)
+static bool is_held(const char *number)
 {
-	bool is_found = sysfs_begins_with(folder, "dm/suspended", "1");
-	char pattern[PATH_MAX];
-	glob_t lower = {0};
+	bool is_found = false;
 
-	(void)snprintf(pattern, sizeof(pattern), "%s/slaves/dm-*", folder);
-	(void)glob(pattern, GLOB_NOSORT, NULL, &lower);
-	for (size_t i = 0; i < lower.gl_pathc && !is_found; i++)
-		is_found = is_held(lower.gl_pathv[i]);
-	globfree(&lower);
+	block_tree_down(number, &is_found, note_if_suspended);
 	return is_found;
 }
 
@@ -64,27 +45,30 @@ static bool is_candidate(const char *number, enum label_scan_scope scope)
 		return false;
 	folder_of(number, folder);
 	return !sysfs_begins_with(folder, "size", "0") &&
-	       !sysfs_begins_with(folder, "dm/uuid", "LVM-clogd0") && !is_held(folder) &&
-	       !(scope == LABEL_SCAN_FREE && has_holders(folder)) &&
+	       !sysfs_begins_with(folder, "dm/uuid", "LVM-clogd0") &&
+	       !(scope == LABEL_SCAN_FREE && block_tree_has_holder(number)) && !is_held(number) &&
 	       !disk_scan_is_path(&DISK_ROOTS, number);
+}
+
+struct search {
+	const char *wanted;
+	bool is_found;
+};
+
+static bool note_if_wanted(void *context, const char *device)
+{
+	struct search *search = context;
+
+	search->is_found |= strcmp(device, search->wanted) == 0;
+	return !search->is_found;
 }
 
 static bool is_below(const char *number, const char *upper)
 {
-	char folder[FOLDER_SIZE];
-	bool is_found = false;
-	glob_t holders;
+	struct search search = {.wanted = upper};
 
-	folder_of(number, folder);
-	holders = list_holders(folder);
-	for (size_t i = 0; i < holders.gl_pathc && !is_found; i++) {
-		char holder[DISK_NUMBER_SIZE];
-
-		is_found = sysfs_read_line(holders.gl_pathv[i], "dev", holder, sizeof(holder)) &&
-			   (strcmp(holder, upper) == 0 || is_below(holder, upper));
-	}
-	globfree(&holders);
-	return is_found;
+	block_tree_up(number, &search, note_if_wanted);
+	return search.is_found;
 }
 
 static bool has_same_label(const struct label_disk *one, const struct label_disk *other)
