@@ -6,7 +6,9 @@
 #include "common/bytes.h"
 #include "common/diskbackup.h"
 #include "common/disklog.h"
+#include "common/diskmap.h"
 #include "common/diskslots.h"
+#include "common/logargs.h"
 #include "common/regionset.h"
 #include "tests/fuzz/fuzz.h"
 
@@ -64,6 +66,27 @@ static void check_backup(const uint8_t *data, size_t size)
 	regionset_free(regions);
 }
 
+/* As what follows the magic number, the hash and the owner of a write map's first block, and then of a node's. */
+static void check_map(const uint8_t *data, size_t size)
+{
+	static uint8_t bytes[DISKMAP_BYTES];
+	const struct logargs table = {
+		.length_sectors = 800001, .region_size_sectors = 8, .region_count = 100001};
+	const size_t kept = 20, room = DISKMAP_BLOCK_BYTES - kept;
+	struct regionset *unwritten;
+
+	diskmap_format(1, (struct diskmap_zeroed){0}, bytes);
+	memcpy(bytes + kept, data, 16);
+	memcpy(bytes + DISKMAP_BLOCK_BYTES + kept, data + 16, size - 16 < room ? size - 16 : room);
+	for (uint8_t *block = bytes; block <= bytes + DISKMAP_BLOCK_BYTES;
+	     block += DISKMAP_BLOCK_BYTES)
+		bytes_store(block + 8,
+			    bytes_hash(BYTES_HASH_START, block + 16, DISKMAP_BLOCK_BYTES - 16), 8);
+	unwritten = diskmap_decode(bytes, 1, &table);
+	assert(!unwritten || regionset_next(unwritten, table.region_count) == REGION_NONE);
+	regionset_free(unwritten);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	uint8_t bytes[DISKLOG_HEADER_BYTES];
@@ -75,6 +98,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		return 0;
 	check_slots(data, size);
 	check_backup(data, size);
+	check_map(data, size);
 	disklog_header_decode(data, &header);
 	disklog_header_encode(&header, bytes);
 	disklog_header_decode(bytes, &again);

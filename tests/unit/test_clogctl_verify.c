@@ -156,7 +156,9 @@ static void port_found(void *context, const struct finding *finding)
 	assert_true(regionset_add(mirror->result.found[finding->kind], finding->region));
 }
 
-static struct mirror *mirror_new(uint32_t first_region)
+static struct mirror *mirror_with_map(uint32_t first_region,
+				      uint64_t (*next_written)(void *context, uint32_t from,
+							       uint64_t *end))
 {
 	struct mirror *mirror = memory_new(1, sizeof(*mirror));
 	const struct verifier_settings settings = {
@@ -171,6 +173,7 @@ static struct mirror *mirror_new(uint32_t first_region)
 		.read = port_read,
 		.watch = port_watch_as_wanted,
 		.end_watch = port_end_watch,
+		.next_written = next_written,
 		.found = port_found,
 	};
 
@@ -182,6 +185,11 @@ static struct mirror *mirror_new(uint32_t first_region)
 	result_init(&mirror->result);
 	mirror->verifier = verifier_new(&settings, &ports);
 	return mirror;
+}
+
+static struct mirror *mirror_new(uint32_t first_region)
+{
+	return mirror_with_map(first_region, NULL);
 }
 
 static void mirror_free(struct mirror *mirror)
@@ -624,6 +632,27 @@ static void a_summary_counts_what_is_not_well(void **state)
 	result_free(&result);
 }
 
+/* Only the regions 2 and 3. */
+static uint64_t port_next_written(void *context, uint32_t from, uint64_t *end)
+{
+	(void)context;
+	*end = from < 4 ? 4 : REGION_NONE;
+	return from >= 4 ? (LEG_BYTES + REGION_BYTES - 1) / REGION_BYTES : from < 2 ? 2 : from;
+}
+
+static void unwritten_regions_are_not_compared(void **state)
+{
+	struct mirror *mirror = mirror_with_map(0, port_next_written);
+
+	(void)state;
+	for (size_t region = 1; region <= 4; region++)
+		mirror->data[1][region * REGION_BYTES] = 8;
+	run(mirror);
+	assert_int_equal(regionset_count(mirror->result.found[FINDING_DIFFERS]), 2);
+	assert_int_equal(regionset_count_range(mirror->result.found[FINDING_DIFFERS], 2, 4), 2);
+	mirror_free(mirror);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -647,6 +676,7 @@ int main(void)
 		cmocka_unit_test(regions_to_be_copied_are_listed_in_lines),
 		cmocka_unit_test(places_are_named),
 		cmocka_unit_test(a_summary_counts_what_is_not_well),
+		cmocka_unit_test(unwritten_regions_are_not_compared),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -174,6 +174,17 @@ static void no_block_is_given_twice(void **state)
 				 i < DISKBACKUP_NODES ? (int)i : -1);
 }
 
+static void that_of_an_older_daemon_shows(void **state)
+{
+	(void)state;
+	put(1, with_serial(1), 10);
+	assert_false(diskbackup_is_of_older_daemon(area, OWNER));
+	block_of(1)[511] = 0;
+	assert_true(diskbackup_is_of_older_daemon(area, OWNER));
+	put(2, with_serial(2), 10);
+	assert_false(diskbackup_is_of_older_daemon(area, OWNER));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -188,6 +199,7 @@ int main(void)
 		cmocka_unit_test_setup(regions_from_a_given_one_on_are_dirty, erase),
 		cmocka_unit_test_setup(a_torn_one_makes_all_regions_dirty, erase),
 		cmocka_unit_test_setup(so_does_a_header_that_hides_the_slots, erase),
+		cmocka_unit_test_setup(that_of_an_older_daemon_shows, erase),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

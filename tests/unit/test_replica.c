@@ -420,6 +420,59 @@ static void truncated_damaged_and_unordered_snapshots_are_refused(void **state)
 	bytes_free(&buffer);
 }
 
+#define LARGE 100000 /* regions, in chunks of four */
+
+/* The device calls everything dirty, and the maps call all but the first chunk unwritten. */
+static struct regionlog *attach_with_map(struct replica *replica)
+{
+	struct wire_op op = {.kind = OP_ATTACH,
+			     .uuid = "u",
+			     .attach = {.type = LOG_TYPE_DISK,
+					.region_size_sectors = 1024,
+					.region_count = LARGE,
+					.generation = replica_generation(replica, "u"),
+					.unsynced = regionset_new(),
+					.unwritten = regionset_new()}};
+
+	regionset_add_range(op.attach.unwritten, 4, LARGE);
+	return apply(replica, 1, &op).log;
+}
+
+static void a_mark_makes_its_chunk_written_for_good(void **state)
+{
+	struct replica *replica = replica_new();
+	const struct regionlog *log = attach_with_map(replica);
+
+	(void)state;
+	assert_int_equal(regionset_count(log->unsynced), 4);
+	assert_true(update(replica, 1, "u", 41, 0).map_changed);
+	assert_int_equal(regionset_count_range(log->unwritten, 40, 44), 0);
+	assert_false(update(replica, 1, "u", 42, 41).map_changed);
+	simple(replica, 1, OP_DETACH, "u");
+	/* Even if the disks could not be told. */
+	assert_int_equal(regionset_count(attach_with_map(replica)->unwritten), LARGE - 8);
+	replica_free(replica);
+}
+
+static void a_snapshot_has_the_map_until_it_is_dropped(void **state)
+{
+	struct replica *replica = replica_new();
+	const struct regionlog *log = attach_with_map(replica);
+	struct bytes_buffer buffer = {0};
+	struct replica *copy;
+
+	(void)state;
+	replica_encode(replica, &buffer);
+	copy = replica_decode(buffer.data, buffer.size);
+	assert_true(regionset_equal(replica_find(copy, "u")->unwritten, log->unwritten));
+	assert_true(simple(replica, 2, OP_WANT, "u").map_changed);
+	assert_null(log->unwritten);
+	assert_int_not_equal(replica_digest(replica), replica_digest(copy));
+	bytes_free(&buffer);
+	replica_free(copy);
+	replica_free(replica);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -438,6 +491,8 @@ int main(void)
 			a_daemon_speaks_for_its_kernel_until_it_is_gone_or_the_state_is_anew),
 		cmocka_unit_test(a_snapshot_brings_everything_and_its_position),
 		cmocka_unit_test(truncated_damaged_and_unordered_snapshots_are_refused),
+		cmocka_unit_test(a_mark_makes_its_chunk_written_for_good),
+		cmocka_unit_test(a_snapshot_has_the_map_until_it_is_dropped),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -250,6 +250,24 @@ static void the_last_region_of_a_log_is_followed(void **state)
 	regionset_free(marked);
 }
 
+static void unwritten_space_is_marked_half_as_far_ahead_as_a_stream_has_come(void **state)
+{
+	struct regionset *unwritten = regionset_new();
+	struct marks marks = marks_new(&ample);
+
+	(void)state;
+	regionset_add_range(unwritten, 0, 1000);
+	marks.limits.unwritten = unwritten;
+	for (uint32_t region = 0; region < 100; region++) {
+		follow(&marks, region);
+		regionset_remove_all(unwritten, marks.marked);
+		assert_true(2 * marked_from(&marks, 0) <= 3 * (region + 1));
+	}
+	assert_true(marks.unknown <= 2);
+	regionset_free(marks.marked);
+	regionset_free(unwritten);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -265,6 +283,7 @@ int main(void)
 		cmocka_unit_test(marks_that_were_let_go_unused_make_the_distance_shorter),
 		cmocka_unit_test(none_is_marked_ahead_when_none_may_be),
 		cmocka_unit_test(the_last_region_of_a_log_is_followed),
+		cmocka_unit_test(unwritten_space_is_marked_half_as_far_ahead_as_a_stream_has_come),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

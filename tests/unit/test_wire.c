@@ -39,11 +39,14 @@ static void assert_same_attach(const struct regionlog_attach *one,
 	assert_int_equal(one->valid_count, other->valid_count);
 	assert_int_equal(one->staged, other->staged);
 	assert_same_set(one->unsynced, other->unsynced);
+	assert_same_set(one->unwritten, other->unwritten);
 }
 
 static void assert_same_op(const struct wire_op *one, const struct wire_op *other)
 {
-	assert_int_equal(one->kind == OP_UPDATE_RUNS ? OP_UPDATE : one->kind, other->kind);
+	enum wire_op_kind kind = one->kind == OP_ATTACH_MAP ? OP_ATTACH : one->kind;
+
+	assert_int_equal(kind == OP_UPDATE_RUNS ? OP_UPDATE : kind, other->kind);
 	assert_string_equal(one->uuid, other->uuid);
 	assert_int_equal(one->ticket, other->ticket);
 	assert_same_attach(&one->attach, &other->attach);

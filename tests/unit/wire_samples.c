@@ -291,6 +291,17 @@ static void update_in_runs(struct wire_op *op)
 	op->region_count = sizeof(marked) / sizeof(marked[0]);
 }
 
+static void attach_with_map(struct wire_op *op)
+{
+	op->kind = OP_ATTACH_MAP;
+	op->attach = (struct regionlog_attach){.type = LOG_TYPE_DISK,
+					       .region_size_sectors = 1024,
+					       .region_count = 100,
+					       .unsynced = regionset_new(),
+					       .unwritten = regionset_new()};
+	regionset_add_range(op->attach.unwritten, 7, 100);
+}
+
 static void compared(struct wire_op *op)
 {
 	op->kind = OP_COMPARED;
@@ -408,6 +419,7 @@ static void (*const makers[])(struct wire_op *op) = {
 	confirmed,
 	old_writes,
 	command,
+	attach_with_map,
 };
 
 const size_t wire_sample_op_count = sizeof(makers) / sizeof(makers[0]);

@@ -177,6 +177,19 @@ static bool rewrite_from(struct engine *engine, struct locallog *log, uint64_t r
 	return true;
 }
 
+void logdisk_map_changed(struct engine *engine, struct locallog *log)
+{
+	const struct regionlog *state = locallog_state(engine, log);
+
+	logdisk_block_changed(engine, log, MAP_BLOCK, replica_position(engine->replica));
+	/* The stamp goes. */
+	if (!state->unwritten)
+		logdisk_header_changed(engine, log);
+	/* Their slots are of no use until they hear of the write. */
+	if (state->slots.epoch)
+		logdisk_others_wait(engine, log, true);
+}
+
 void logdisk_rewrite(struct engine *engine, struct locallog *log, uint64_t region)
 {
 	if (!rewrite_from(engine, log, region, replica_position(engine->replica)))

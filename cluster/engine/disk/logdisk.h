@@ -42,6 +42,8 @@ bool logdisk_is_settled(const struct locallog *log, uint64_t position);
 bool logdisk_is_written(const struct locallog *log); /* the device says what the state says */
 /* Another node waits until the device holds all that is ordered now. `always`: it does not know what was told before. */
 void logdisk_others_wait(struct engine *engine, struct locallog *log, bool always);
+/* More regions count as written. What is ordered from here on waits until the write maps say so. */
+void logdisk_map_changed(struct engine *engine, struct locallog *log);
 /*
  * This node has not seen what was changed before, and that may not be on the device yet: any block may differ, so all are
  * to be written until the writer says WRITTEN.
@@ -101,9 +103,6 @@ int64_t logdisk_backups_were_read(struct engine *engine, const struct disk_finis
 void logdisk_backup_confirmed(struct engine *engine, struct locallog *log, uint64_t ticket);
 
 /* logdisk_map.c: the write maps of the legs */
-
-/* More regions count as written. What is ordered from here on waits until the maps say so. */
-void logdisk_map_changed(struct engine *engine, struct locallog *log);
 
 void logdisk_report_map_lost(struct engine *engine, const char *uuid, const char *why);
 

@@ -372,7 +372,7 @@ static bool advance(struct locallog *log, uint64_t size)
 static int take_piece(struct engine *engine, const struct disk_finished *read)
 {
 	struct logdisk *disk = read->log->disk;
-	const uint8_t *data[LEGS_MAX];
+	const uint8_t *data[LEGS_MAX] = {0};
 
 	/* The log is of use without them. */
 	if (disk->load_part == PART_MAPS) {

@@ -30,19 +30,6 @@ void logdisk_report_map_lost(struct engine *engine, const char *uuid, const char
 
 /* --- writing --- */
 
-void logdisk_map_changed(struct engine *engine, struct locallog *log)
-{
-	const struct regionlog *state = locallog_state(engine, log);
-
-	logdisk_block_changed(engine, log, MAP_BLOCK, replica_position(engine->replica));
-	/* The stamp goes. */
-	if (!state->unwritten)
-		logdisk_header_changed(engine, log);
-	/* Their slots are of no use until they hear of the write. */
-	if (state->slots.epoch)
-		logdisk_others_wait(engine, log, true);
-}
-
 bool logdisk_map_may_lack(const struct engine *engine, const struct locallog *log,
 			  const struct regionset *regions)
 {

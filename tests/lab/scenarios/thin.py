@@ -75,7 +75,8 @@ def live_on_thin_disks(lab: Lab, paths: Sequence[str], offset: int) -> LabelledM
     begun = time.monotonic()
     mirror = LabelledMirror(lab, legs=paths[:2]).create("--size", f"{SIZE_MB}M", "--spare", paths[3])
     status = mirror.status(lab[2])
-    lab.note(f"create took {time.monotonic() - begun:.1f} s; MiB allocated: {[lab.disks.allocated(disk) // MB for disk in NAMES]}")
+    allocated = [lab.disks.allocated(disk) // MB for disk in NAMES]
+    lab.note(f"create took {time.monotonic() - begun:.1f} s; MiB allocated: {allocated}")
     assert status["in_sync"] == status["regions"] and count_copies(mirror) == 0 and written_mb(mirror) == 0
     assert lab.disks.read("leg0", offset, SIZE_MB * MB).count(0) == SIZE_MB * MB
     wait_well(mirror)

@@ -49,6 +49,7 @@ static const char *const op_names[OP_KIND_MAX + 1] = {
 	[OP_UNSEEN] = "UNSEEN",
 	[OP_OLD_WRITES] = "OLD_WRITES",
 	[OP_COMMAND] = "COMMAND",
+	[OP_ATTACH_MAP] = "ATTACH_MAP",
 };
 
 static void add_regions(char *text, const char *sign, const uint32_t *regions, uint32_t count)
