@@ -261,7 +261,8 @@ enum witness_verdict witness_judge(const struct engine *engine)
 	if (2 * witnesses > ever_ran &&
 	    (!engine->settings.minority_may_be_quorate || PLANTED(TRUST_MAJORITY)))
 		return WITNESS_PROVEN;
-	if (may_change_be_forgotten(engine))
+	/* Without a witness or a record of legs, the cluster may be new. */
+	if ((witnesses > 0 || legs_know_any(engine)) && may_change_be_forgotten(engine))
 		return WITNESS_LACKING;
 	if (declared >= ever_ran &&
 	    (witnesses > 0 || are_enough_without_witness(engine, member_count)))
