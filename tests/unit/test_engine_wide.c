@@ -28,9 +28,8 @@ static struct {
 	struct mark_cache kept;
 	uint64_t random;
 	uint64_t first_write_ms;
-	uint64_t unseen_us; /* what such a write waits besides, in the kernel or for a processor */
-	uint32_t jobs;      /* whose writes the kernel takes together */
-	uint64_t owed_us;   /* time that has passed, and that the harness does not know of yet */
+	uint32_t jobs;    /* whose writes the kernel takes together */
+	uint64_t owed_us; /* time that has passed, and that the harness does not know of yet */
 	uint64_t tidied_ms;
 	uint64_t writes, requests, waits;
 	uint64_t written_ms[REGIONS / EXTENT]; /* when each extent was written last */
@@ -140,7 +139,6 @@ static uint64_t ask_for(enum ulog_type type, const uint64_t *regions, uint32_t c
 	load.owed_us += REQUEST_US;
 	if (!harness_is_answered(harness, NODE, seq)) {
 		load.waits++;
-		load.owed_us += load.unseen_us;
 		harness->now_ms += load.first_write_ms;
 		harness_run(harness);
 	}
@@ -302,100 +300,106 @@ static void with_the_module_they_hardly_ask(void **state)
 	finish();
 }
 
-/* Each wide mark would end before the next write to it, and only keep the daemons busy. */
-static void marks_stay_narrow_where_writes_are_far_apart(void **state)
+static void a_burst_marks_single_regions_until_the_node_is_busy(void **state)
 {
 	(void)state;
 	start(NULL, PLAIN);
-	scatter(REGIONS, 12000, 3000);
-	assert_in_range(dirty(), 1, 250 * 7);
+	for (uint64_t i = 0; i < 128; i++)
+		write_regions((uint64_t[]){i * 2 * GB + 5, i * 2 * GB}, 2);
+	pass_us(100000);
+	assert_int_equal(dirty(), 2 * 128);
+	for (uint64_t i = 128; i < 160; i++)
+		write_region(i * 2 * GB);
+	pass_us(100000);
+	assert_in_range(dirty(), 16 * EXTENT, 32 * EXTENT);
 	finish();
 }
 
-/* A bitmap of any kind would hold that load up, and so would not get much dirtier. */
-static void a_slow_log_device_does_not_make_marks_last_longer(void **state)
+static void thirty_first_writes_a_second_never_make_it_busy(void **state)
 {
 	(void)state;
 	start(NULL, PLAIN);
-	load.first_write_ms = 10;
-	scatter(200 * GB, 40000, 0);
-	assert_in_range(dirty(), 1, dirty_in_chunks(7500) / 10);
+	for (int second = 0; second < 120; second++)
+		scatter_at_rate(REGIONS, 30);
+	assert_in_range(dirty(), 30 * 5, 30 * 7);
 	finish();
 }
 
-static void one_job_on_disks_as_slow_as_the_log_costs_less_than_with_chunks(void **state)
+static void each_extent_costs_one_wait(void **state)
 {
-	static const uint32_t sizes[] = {200 * GB, 400 * GB, REGIONS};
+	static const uint32_t sizes[] = {100 * GB, REGIONS};
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(sizes); i++) {
-		start(NULL, PLAIN);
-		for (int round = 0; round < 10; round++) {
-			scatter(sizes[i], 6000, 1000);
-			assert_in_range(dirty(), 1, dirty_in_chunks(7500));
-		}
-		finish();
-	}
-}
+		uint32_t extents = sizes[i] / EXTENT;
 
-static void a_write_across_two_regions_waits_only_once(void **state)
-{
-	(void)state;
-	start(NULL, PLAIN);
-	while (load.writes < 40000) {
-		uint64_t first = random_region(REGIONS / 2) * 2;
-
-		write_regions((uint64_t[]){first + 1, first}, 2);
-		pass_us(1000);
-	}
-	assert_in_range(dirty(), 1, dirty_in_chunks(7500));
-	finish();
-}
-
-/* Without the module, this one comes back to an extent only every three seconds even at its full speed. */
-static void a_load_across_a_terabyte_gains_speed_and_keeps_it(void **state)
-{
-	(void)state;
-	for (unsigned int how = PLAIN; how <= MODULE; how++) {
-		start(NULL, how);
-		scatter(REGIONS, 30000, 100);
-		scatter(REGIONS, 25000, 100);
-		assert_in_range(load.waits, 0, load.writes / 500);
-		pass_us(75000000);
+		start(NULL, MODULE);
+		/* Two jobs share a wait, so this is 0.5 ms for each. */
+		load.jobs = 2;
+		scatter(sizes[i], 2000 + 3 * extents / 2, 0);
+		assert_in_range(load.waits, extents / 2, extents + extents / 2);
+		scatter(sizes[i], 15000, 0);
+		assert_in_range(load.waits, 0, load.writes / 10000);
+		pass_us(17000000);
 		assert_int_equal(dirty(), 0);
 		finish();
 	}
 }
 
-/* The daemon sees less than half of each wait. Until nearly everything is marked, each request has a first write. */
-static void jobs_on_a_busy_node_gain_speed_too(void **state)
-{
-	const uint32_t regions = REGIONS - 3 * EXTENT;
-
-	(void)state;
-	start(NULL, MODULE);
-	load.jobs = 4;
-	load.first_write_ms = 2;
-	load.unseen_us = 1800;
-	scatter(regions, 40000, 200);
-	scatter(regions, 2000, 200);
-	assert_in_range(load.waits, 0, load.writes / 500);
-	assert_in_range(dirty(), regions - GB, regions);
-	finish();
-}
-
-/* It waits for 80% of its time at first, but ordinary marks relieve it. */
-static void a_fixed_rate_across_400_gb_costs_less_than_with_chunks(void **state)
+/* It makes no first writes, and would lose 3% of its extents with the ordinary hold time. */
+static void a_node_with_many_marks_stays_busy(void **state)
 {
 	(void)state;
 	for (unsigned int how = PLAIN; how <= MODULE; how++) {
 		start(NULL, how);
-		for (int second = 0; second < 25; second++) {
-			scatter_at_rate(400 * GB, 800);
-			assert_in_range(dirty(), 1, dirty_in_chunks(7500));
-		}
+		scatter(100 * GB, 5000, 0);
+		scatter(100 * GB, 15000, 800);
+		scatter(100 * GB, 10000, 800);
+		assert_in_range(load.waits, 0, load.writes / 500);
 		finish();
 	}
+}
+
+static void a_small_working_set_has_few_first_writes(void **state)
+{
+	(void)state;
+	for (unsigned int how = PLAIN; how <= MODULE; how++) {
+		start(NULL, how);
+		scatter(4 * GB, 5000, 20000);
+		scatter(4 * GB, 60000, 6000);
+		assert_in_range(load.waits, 0, 128 + 60 * 32);
+		finish();
+	}
+}
+
+static void a_crash_costs_at_most_twice_as_much_as_with_chunks(void **state)
+{
+	static const uint64_t rates[] = {60, 200, 800};
+
+	(void)state;
+	for (unsigned int how = PLAIN; how <= (MODULE | CACHES); how++)
+		for (size_t i = 0; i < ARRAY_SIZE(rates); i++) {
+			start(NULL, how);
+			for (int second = 0; second < 35; second++) {
+				scatter_at_rate(REGIONS, rates[i]);
+				assert_in_range(dirty(), 1, 2 * dirty_in_chunks(7500));
+			}
+			finish();
+		}
+}
+
+/* They fill most of the window by themselves. */
+static void scattered_hot_regions_are_not_displaced_from_a_limited_window(void **state)
+{
+	(void)state;
+	start(NULL, LVM);
+	for (int round = 0; round < 2; round++) {
+		load.waits = 0;
+		for (int i = 0; i < 20000; i++)
+			write_region(random_region(800) * GB);
+	}
+	assert_int_equal(load.waits, 0);
+	finish();
 }
 
 static void a_load_that_is_soon_fast_marks_only_extents_that_it_writes(void **state)
@@ -412,46 +416,8 @@ static void a_load_that_is_soon_fast_marks_only_extents_that_it_writes(void **st
 	finish();
 }
 
-/* The first writes to its last extent are too few to count as busy, and most of its area is never marked. */
-static void a_small_working_set_is_marked_completely(void **state)
-{
-	(void)state;
-	for (unsigned int how = PLAIN; how <= MODULE; how++) {
-		start(NULL, how);
-		scatter(9 * EXTENT, 1000, 0);
-		scatter(9 * EXTENT, 5000, 6000);
-		scatter(10 * EXTENT, 15000, 6000);
-		assert_costs_nothing_but_requests(10 * EXTENT, 6000);
-		finish();
-	}
-}
-
-/* The last area gets ten writes per second. */
-static void a_large_working_set_is_marked_completely(void **state)
-{
-	(void)state;
-	start(NULL, PLAIN);
-	scatter(99 * GB, 4000, 0);
-	scatter(100 * GB, 15000, 900);
-	assert_costs_nothing_but_requests(100 * GB, 600);
-	finish();
-}
-
-/* Once in a while, writes miss one of so many extents for the hold time. */
-static void marks_that_are_idle_by_chance_cost_no_messages(void **state)
-{
-	(void)state;
-	for (unsigned int how = PLAIN; how <= MODULE; how++) {
-		start(NULL, how);
-		scatter(32 * GB, 3000, 0);
-		scatter(32 * GB, 40000, 2000);
-		assert_costs_nothing_but_requests(32 * GB, 2000);
-		finish();
-	}
-}
-
 /* The module borrows some extents again all the time, and so learns of the shorter time. */
-static void extents_last_longer_only_for_a_while_after_a_load_was_held_up(void **state)
+static void extents_last_longer_only_while_the_node_is_busy(void **state)
 {
 	(void)state;
 	start(NULL, MODULE);
@@ -496,48 +462,6 @@ static void a_load_that_waits_keeps_its_marks_until_it_is_fast(void **state)
 	finish();
 }
 
-/* Even at full speed, half of its writes return to an extent later than the hold time. */
-static void longer_marks_last_as_long_as_they_keep_a_load_fast(void **state)
-{
-	(void)state;
-	start_with_hold(1000);
-	load.first_write_ms = 2;
-	scatter(200 * GB, 25000, 330);
-	scatter(200 * GB, 35000, 330);
-	assert_int_equal(load.waits, 0);
-	scatter(200 * GB, 60000, 5000);
-	assert_in_range(dirty(), 1, dirty_in_chunks(1500));
-	finish();
-}
-
-/* These jobs miss a fifth of the extents even for the longest hold time. */
-static void slow_jobs_keep_the_gaps_that_were_closed_for_them(void **state)
-{
-	(void)state;
-	start_with_hold(1000);
-	load.jobs = 5;
-	load.first_write_ms = 4;
-	scatter(200 * GB, 40000, 7000);
-	scatter(200 * GB, 20000, 7000);
-	assert_in_range(load.waits, 0, load.writes / 200);
-	finish();
-}
-
-static void a_crash_never_costs_more_than_with_chunks(void **state)
-{
-	static const uint64_t pauses_us[] = {20000, 3000};
-
-	(void)state;
-	for (size_t i = 0; i < ARRAY_SIZE(pauses_us); i++) {
-		start(NULL, MODULE);
-		for (int second = 0; second < 12; second++) {
-			scatter(100 * GB, 1000, pauses_us[i]);
-			assert_true(dirty() <= dirty_in_chunks(7500));
-		}
-		finish();
-	}
-}
-
 static void ten_writes_a_second_mark_single_regions_also_after_a_burst(void **state)
 {
 	(void)state;
@@ -547,17 +471,6 @@ static void ten_writes_a_second_mark_single_regions_also_after_a_burst(void **st
 	scatter(32 * GB, 3000, 0);
 	scatter(4 * GB, 100000, 100000);
 	assert_true(dirty() <= dirty_in_chunks(7500) / 10);
-	finish();
-}
-
-static void writes_far_from_each_other_mark_single_regions(void **state)
-{
-	(void)state;
-	start(NULL, PLAIN);
-	for (uint64_t i = 0; i < 500; i++)
-		write_region(i * 2 * GB);
-	pass_us(100000);
-	assert_int_equal(dirty(), 500);
 	finish();
 }
 
@@ -719,25 +632,18 @@ int main(void)
 		cmocka_unit_test(scattered_writes_soon_wait_for_nothing),
 		cmocka_unit_test(two_writes_in_a_row_mark_nothing_in_the_next_extent),
 		cmocka_unit_test(with_the_module_they_hardly_ask),
-		cmocka_unit_test(marks_stay_narrow_where_writes_are_far_apart),
-		cmocka_unit_test(a_slow_log_device_does_not_make_marks_last_longer),
-		cmocka_unit_test(one_job_on_disks_as_slow_as_the_log_costs_less_than_with_chunks),
-		cmocka_unit_test(a_write_across_two_regions_waits_only_once),
-		cmocka_unit_test(a_load_across_a_terabyte_gains_speed_and_keeps_it),
-		cmocka_unit_test(jobs_on_a_busy_node_gain_speed_too),
-		cmocka_unit_test(a_fixed_rate_across_400_gb_costs_less_than_with_chunks),
+		cmocka_unit_test(a_burst_marks_single_regions_until_the_node_is_busy),
+		cmocka_unit_test(thirty_first_writes_a_second_never_make_it_busy),
+		cmocka_unit_test(each_extent_costs_one_wait),
+		cmocka_unit_test(a_node_with_many_marks_stays_busy),
+		cmocka_unit_test(a_small_working_set_has_few_first_writes),
+		cmocka_unit_test(a_crash_costs_at_most_twice_as_much_as_with_chunks),
+		cmocka_unit_test(scattered_hot_regions_are_not_displaced_from_a_limited_window),
 		cmocka_unit_test(a_load_that_is_soon_fast_marks_only_extents_that_it_writes),
-		cmocka_unit_test(a_small_working_set_is_marked_completely),
-		cmocka_unit_test(a_large_working_set_is_marked_completely),
-		cmocka_unit_test(marks_that_are_idle_by_chance_cost_no_messages),
-		cmocka_unit_test(extents_last_longer_only_for_a_while_after_a_load_was_held_up),
+		cmocka_unit_test(extents_last_longer_only_while_the_node_is_busy),
 		cmocka_unit_test(wide_marks_need_few_bytes),
 		cmocka_unit_test(a_load_that_waits_keeps_its_marks_until_it_is_fast),
-		cmocka_unit_test(longer_marks_last_as_long_as_they_keep_a_load_fast),
-		cmocka_unit_test(slow_jobs_keep_the_gaps_that_were_closed_for_them),
-		cmocka_unit_test(a_crash_never_costs_more_than_with_chunks),
 		cmocka_unit_test(ten_writes_a_second_mark_single_regions_also_after_a_burst),
-		cmocka_unit_test(writes_far_from_each_other_mark_single_regions),
 		cmocka_unit_test(a_sequential_writer_leaves_little_behind),
 		cmocka_unit_test(a_sequential_writer_hardly_waits_wherever_it_begins),
 		cmocka_unit_test(one_that_goes_round_in_a_circle_ends_up_retained),

@@ -20,9 +20,6 @@
 #include "cluster/engine/node/node.h"
 #include "common/planted.h"
 
-/* Of the window, what one first write may take. */
-#define WIDTH_SHARE 16
-
 /* The newest update that is under way and carries this region's mark. */
 static uint64_t ticket_of(const struct locallog *log, uint32_t region)
 {
@@ -39,32 +36,6 @@ static void flush_waits_for(struct locallog *log, uint64_t ticket)
 {
 	if (ticket > log->marks->flush_ticket)
 		log->marks->flush_ticket = ticket;
-}
-
-/* The regions of a request wait together, and may belong to one write: `is_counted` from its second first write on. */
-static void mark_around(struct engine *engine, struct locallog *log, uint32_t region,
-			bool is_counted)
-{
-	struct marks *marks = log->marks;
-	struct width_limits limits = {
-		.most = retained_extent_regions(engine, log),
-		.room = retained_room(log),
-		.writes = engine->settings.widen_after_writes,
-		.hold_ms = engine->settings.hold_ms,
-	};
-	struct width_range range;
-
-	if (limits.room > engine->settings.mark_ahead_regions)
-		limits.room = engine->settings.mark_ahead_regions;
-	if (limits.most > engine->settings.mark_ahead_regions)
-		limits.most = engine->settings.mark_ahead_regions;
-	if (limits.most > marks->limit / WIDTH_SHARE)
-		limits.most = marks->limit / WIDTH_SHARE;
-	if (!is_counted)
-		width_count_write(&marks->width, &limits, engine->now_ms);
-	range = width_for_write(&marks->width, region, marks->claimed, &limits, engine->now_ms);
-	if (range.end - range.first > 1)
-		retained_mark_ahead(engine, log, range.first, range.end);
 }
 
 static void follow_streams(struct engine *engine, struct locallog *log, uint32_t region)
@@ -141,13 +112,14 @@ static void mark_all(struct engine *engine, struct locallog *log,
 		uint32_t region = (uint32_t)request->regions[i];
 
 		if (mark(log, region)) {
-			mark_around(engine, log, region, has_first_write);
+			/* The regions of a request wait together, and may belong to one write. */
+			if (!has_first_write)
+				retained_count_first_write(engine, log);
+			retained_mark_extent(engine, log, region);
 			has_first_write = true;
 		}
 		follow_streams(engine, log, region);
 	}
-	if (!has_first_write)
-		retained_count_hit(engine, log, request->regions, request->region_count);
 	sends = !regionset_is_empty(log->marks->staged);
 	send_staged(engine, log, has_first_write);
 	retained_follow_marks(engine, log, sends);
@@ -228,16 +200,6 @@ static void refuse_mark(struct engine *engine, struct locallog *log,
 	reply_error(engine, request, -EIO);
 }
 
-/* The kernel splits a large write into adjacent regions, and may name them in any order. */
-static bool has_several_writes(const struct ulog_request *request)
-{
-	for (uint32_t i = 1; i < request->region_count; i++)
-		if (request->regions[i] >= request->regions[0] + request->region_count ||
-		    request->regions[0] >= request->regions[i] + request->region_count)
-			return true;
-	return false;
-}
-
 static void answer_settled(struct engine *engine, struct locallog *log)
 {
 	for (struct pending **at = &log->pending; *at;) {
@@ -252,8 +214,6 @@ static void answer_settled(struct engine *engine, struct locallog *log)
 			continue;
 		}
 		*at = pending->next;
-		retained_count_wait(engine, log, (engine->now_ms - pending->since_ms) * 1000,
-				    has_several_writes(&pending->request));
 		if (verdict == COPYWAIT_PASS)
 			reply_settled(engine, &pending->request);
 		else

@@ -6,9 +6,6 @@
 #include "cluster/engine/node/livetable.h"
 #include "common/planted.h"
 
-/* The writes of a mirror wait for each request for an extent. The daemon cannot see for how long, and assumes this. */
-#define REQUEST_US 200
-
 /* Not while marks may have to end early, because only a suspend gets an extent back. */
 static bool may_lend(const struct engine *engine, const struct locallog *log,
 		     const struct instance *instance)
@@ -50,9 +47,6 @@ uint32_t extents_lend(struct engine *engine, struct locallog *log, const struct 
 	if (first >= end || !is_settled(marks, first, end) || !fits(marks, first, end) ||
 	    streams_cross(&marks->streams, first, end, engine->now_ms))
 		return 0;
-	/* The module also asks again for an extent of which it has cleared a region. Longer marks would not prevent that. */
-	if (regionset_next(marks->lent, first) >= end)
-		retained_count_wait(engine, log, REQUEST_US, false);
 	regions = regionset_new();
 	regionset_add_range(regions, first, end);
 	window_remove(marks->window, regions);

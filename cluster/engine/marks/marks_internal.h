@@ -3,6 +3,7 @@
 #ifndef CLOGD_CLUSTER_MARKS_INTERNAL_H
 #define CLOGD_CLUSTER_MARKS_INTERNAL_H
 
+#include "cluster/engine/marks/busy.h"
 #include "cluster/engine/marks/heldset.h"
 #include "cluster/engine/marks/marks.h"
 #include "cluster/engine/marks/receipts.h"
@@ -10,7 +11,6 @@
 #include "cluster/engine/marks/stream.h"
 #include "cluster/engine/marks/unconfirmed.h"
 #include "cluster/engine/marks/unflushed.h"
-#include "cluster/engine/marks/width.h"
 #include "cluster/engine/marks/window.h"
 #include "cluster/engine/node/node.h"
 #include "common/regionset.h"
@@ -45,7 +45,7 @@ struct marks {
 
 	struct regionset *staged; /* to be marked with this request; empty between requests */
 	struct streams streams;
-	struct width width;
+	struct busy busy;
 
 	uint64_t settled_ticket;     /* all up to it is ordered, and on the device */
 	uint64_t flush_ticket;       /* what the next FLUSH has to wait for */

@@ -17,6 +17,8 @@
 
 /* So that the default of mark-ahead allows a whole extent also with small regions. */
 #define EXTENT_REGIONS_MAX 256
+/* A first write marks less than its extent if the window has no room for so many. */
+#define EXTENTS_IN_WINDOW 16
 
 /* So many regions before a resync are not retained, even if it stands still. */
 #define RESYNC_LEAD 16
@@ -177,47 +179,37 @@ static bool retains(const struct engine *engine, const struct locallog *log)
 	return log->marks->limit > 0 && !engine->quiescing && locallog_state(engine, log);
 }
 
-/* A window with a limit could not hold what a load needs that is held up. */
-void retained_count_wait(const struct engine *engine, struct locallog *log, uint64_t waited_us,
-			 bool is_shared)
-{
-	if (log->marks->limit == RETAINED_MAX)
-		width_count_wait(&log->marks->width, waited_us, is_shared, engine->settings.hold_ms,
-				 engine->now_ms);
-}
-
-void retained_count_hit(const struct engine *engine, struct locallog *log, const uint64_t *regions,
-			uint32_t count)
-{
-	uint32_t hold_ms = engine->settings.hold_ms;
-
-	if (log->marks->limit != RETAINED_MAX || retained_hold_ms(engine, log) == hold_ms)
-		return;
-	for (uint32_t i = 0; i < count; i++)
-		if (window_has_aged(log->marks->window, (uint32_t)regions[i], hold_ms,
-				    engine->now_ms)) {
-			width_count_avoided_wait(&log->marks->width, hold_ms, engine->now_ms);
-			return;
-		}
-}
-
-uint32_t retained_hold_ms(const struct engine *engine, const struct locallog *log)
-{
-	uint32_t needed_ms = width_hold_ms(&log->marks->width, engine->now_ms);
-
-	return needed_ms > engine->settings.hold_ms ? needed_ms : engine->settings.hold_ms;
-}
-
 static uint64_t used(const struct marks *marks)
 {
 	return window_count(marks->window) + regionset_count(marks->lent);
 }
 
-uint64_t retained_room(const struct locallog *log)
+static struct busy_limits limits_of_busy(const struct engine *engine)
 {
-	uint64_t count = used(log->marks);
+	return (struct busy_limits){engine->settings.widen_after_writes, engine->settings.hold_ms};
+}
 
-	return count < log->marks->limit ? log->marks->limit - count : 0;
+static bool is_busy(const struct engine *engine, const struct locallog *log)
+{
+	const struct busy_limits limits = limits_of_busy(engine);
+
+	return log->active &&
+	       busy_is(&log->marks->busy, &limits,
+		       used(log->marks) / retained_extent_regions(engine, log), engine->now_ms);
+}
+
+void retained_count_first_write(const struct engine *engine, struct locallog *log)
+{
+	const struct busy_limits limits = limits_of_busy(engine);
+
+	busy_count_first_write(&log->marks->busy, &limits, engine->now_ms);
+}
+
+uint32_t retained_hold_ms(const struct engine *engine, const struct locallog *log)
+{
+	uint32_t hold_ms = engine->settings.hold_ms;
+
+	return is_busy(engine, log) ? hold_ms * BUSY_HOLD_PERCENT / 100 : hold_ms;
 }
 
 /* The oldest first, until no more than `keep` are left. */
@@ -239,47 +231,14 @@ static void make_room(struct engine *engine, struct locallog *log)
 		shrink(engine, log, limit - limit / 8);
 }
 
-/*
- * Random writes miss some extents for a while by chance. To end these marks and make them again would cost messages all the
- * time, and save little after a crash. So this moves regions from `idle` to a new set, wherever most of their
- * area is `in_use`.
- */
-static struct regionset *take_gaps(const struct engine *engine, const struct locallog *log,
-				   struct regionset *idle, const struct regionset *in_use)
-{
-	uint64_t area = (uint64_t)WIDTH_AREA_MARKS * retained_extent_regions(engine, log);
-	uint32_t percent =
-		width_gaps_percent(&log->marks->width, engine->settings.hold_ms, engine->now_ms);
-	struct regionset *gaps = regionset_new();
-
-	for (uint64_t first = regionset_next(idle, 0); first != REGION_NONE;
-	     first = regionset_next(idle, first + area)) {
-		first -= first % area;
-		if (regionset_count_range(in_use, first, first + area) >= area * percent / 100)
-			regionset_add_range(gaps, first, first + area);
-	}
-	regionset_intersect(gaps, idle);
-	regionset_remove_all(idle, gaps);
-	return gaps;
-}
-
 static void take_old(struct engine *engine, struct locallog *log)
 {
-	struct window *window = log->marks->window;
 	uint64_t ended_ms;
-	struct regionset *idle =
-		window_take_aged(window, retained_hold_ms(engine, log), engine->now_ms, &ended_ms);
-	struct regionset *in_use, *gaps;
+	struct regionset *idle = window_take_aged(log->marks->window, retained_hold_ms(engine, log),
+						  engine->now_ms, &ended_ms);
 
-	if (!idle)
-		return;
-	in_use = regionset_copy(window_regions(window));
-	regionset_add_all(in_use, log->marks->lent);
-	gaps = take_gaps(engine, log, idle, in_use);
-	regionset_free(in_use);
-	window_add_oldest(window, gaps, engine->now_ms);
-	regionset_free(gaps);
-	let_go(engine, log, idle, ended_ms);
+	if (idle)
+		let_go(engine, log, idle, ended_ms);
 }
 
 bool retained_take_back(struct locallog *log, uint32_t region)
@@ -342,6 +301,28 @@ void retained_mark_ahead(struct engine *engine, struct locallog *log, uint64_t f
 	regionset_add_all(marks->unwritten, regions);
 	regionset_add_all(marks->staged, regions);
 	regionset_free(regions);
+}
+
+/*
+ * Where the window is limited, regions that nobody has written must not displace those in use. And a write map would count them as
+ * written for good, so a write to unwritten space marks only its own region.
+ */
+void retained_mark_extent(struct engine *engine, struct locallog *log, uint32_t region)
+{
+	const struct regionlog *state = locallog_state(engine, log);
+	uint32_t regions = retained_extent_regions(engine, log);
+	uint32_t limit = log->marks->limit;
+	uint64_t first;
+
+	if (!is_busy(engine, log) || used(log->marks) > limit - limit / 4 ||
+	    (state && state->unwritten && regionset_contains(state->unwritten, region)))
+		return;
+	while (regions > engine->settings.mark_ahead_regions || regions > limit / EXTENTS_IN_WINDOW)
+		regions /= 2;
+	if (regions <= 1)
+		return;
+	first = region - region % regions;
+	retained_mark_ahead(engine, log, first, first + regions);
 }
 
 void retained_withdraw_ahead(struct engine *engine, struct locallog *log)
@@ -425,15 +406,10 @@ static void clear_extents(struct engine *engine, struct locallog *log, uint64_t 
 			       ulog_range_end(range, log->active->args.region_count));
 
 	regionset_remove_all(log->marks->lent, regions);
-	if (retains(engine, log)) {
-		/* A suspend ends all marks with one operation. */
-		struct regionset *kept =
-			log->active->suspending ? regionset_copy(regions)
-						: take_gaps(engine, log, regions, log->marks->lent);
-
-		regionset_remove_all(regions, kept);
-		window_add(log->marks->window, kept, engine->now_ms);
-		regionset_free(kept);
+	/* A suspend ends all marks with one operation. */
+	if (retains(engine, log) && log->active->suspending) {
+		window_add(log->marks->window, regions, engine->now_ms);
+		regionset_clear(regions);
 	}
 	let_go(engine, log, regions, engine->now_ms);
 }
@@ -476,18 +452,19 @@ static uint32_t find_limit(const struct engine *engine, const struct locallog *l
 static void set_limit(const struct engine *engine, struct locallog *log, uint32_t limit)
 {
 	log->marks->limit = limit;
-	window_size_generations(log->marks->window, retained_hold_ms(engine, log) / 4, limit / 8);
+	window_size_generations(log->marks->window, engine->settings.hold_ms / 4, limit / 8);
 }
 
 /* Later than its time, so that what comes behind it shares the message. */
 static uint64_t oldest_due_ms(const struct engine *engine, const struct locallog *log)
 {
-	uint64_t hold_ms = retained_hold_ms(engine, log);
+	uint64_t span_ms = engine->settings.hold_ms / 4;
 	uint64_t first_ms, last_ms;
 
 	if (!window_oldest(log->marks->window, &first_ms, &last_ms))
 		return UINT64_MAX;
-	return hold_ms + (last_ms > first_ms + hold_ms / 4 ? last_ms : first_ms + hold_ms / 4);
+	return retained_hold_ms(engine, log) +
+	       (last_ms > first_ms + span_ms ? last_ms : first_ms + span_ms);
 }
 
 void retained_let_go(struct engine *engine, struct locallog *log, bool everything)

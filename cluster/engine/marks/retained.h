@@ -34,20 +34,16 @@ void retained_pass(struct engine *engine, struct locallog *log, uint64_t first, 
  * hold time goes with it.
  */
 void retained_follow_marks(struct engine *engine, struct locallog *log, bool sends);
-/* A request of the kernel has waited for marks; `is_shared`: on behalf of several writes. */
-void retained_count_wait(const struct engine *engine, struct locallog *log, uint64_t waited_us,
-			 bool is_shared);
-/* A request has found all of its regions marked. */
-void retained_count_hit(const struct engine *engine, struct locallog *log, const uint64_t *regions,
-			uint32_t count);
+/* A request of the kernel has regions that are not marked. */
+void retained_count_first_write(const struct engine *engine, struct locallog *log);
+/* For each of these: marks the rest of its extent ahead, if the node is busy (busy.h). */
+void retained_mark_extent(struct engine *engine, struct locallog *log, uint32_t region);
 /* How long a mark lasts after its last write, for the present load. */
 uint32_t retained_hold_ms(const struct engine *engine, const struct locallog *log);
 /* The region is written again, so its mark must not end. True if it was retained. */
 bool retained_take_back(struct locallog *log, uint32_t region);
 /* The same for many. */
 void retained_take_back_all(struct locallog *log, const struct regionset *regions);
-/* How many more regions fit. */
-uint64_t retained_room(const struct locallog *log);
 /* Some wait only for their turn to be given back. */
 bool retained_are_leaving(const struct locallog *log);
 /* What others wait to copy, what no longer fits and, when it is time, what is older than the hold time; or all. */

@@ -17,7 +17,7 @@
 #define PAUSE_MS    1000  /* until it is taken again */
 #define FAILED_MS   60000 /* the same, after its write has failed */
 #define SLOW_MS     1000  /* for a write: the log writer may have a better path to the device */
-#define SHARE_MS    50    /* marks of this time share a message */
+#define SHARE_MS    80    /* marks of this time share a message */
 
 static_assert(3 * SHARE_MS < LOGDISK_SLOT_LEASE_MS, "such messages keep the lease alive");
 

@@ -101,17 +101,6 @@ void window_add(struct window *window, const struct regionset *regions, uint64_t
 	window->newcomers += window->count - before;
 }
 
-void window_add_oldest(struct window *window, const struct regionset *regions, uint64_t now_ms)
-{
-	if (window->generation_count == 0) {
-		window_add(window, regions, now_ms);
-		return;
-	}
-	regionset_add_all(window->generations[0].regions, regions);
-	regionset_add_all(window->all, regions);
-	window->count = regionset_count(window->all);
-}
-
 void window_touch(struct window *window, uint32_t region, uint32_t extent_regions, uint64_t now_ms)
 {
 	struct regionset *regions = newest(window, now_ms)->regions;
@@ -160,14 +149,6 @@ static bool is_aged(const struct window *window, size_t generation, uint64_t age
 {
 	return generation < window->generation_count &&
 	       window->generations[generation].last_ms + age_ms <= now_ms;
-}
-
-bool window_has_aged(const struct window *window, uint32_t region, uint64_t age_ms, uint64_t now_ms)
-{
-	for (size_t i = 0; is_aged(window, i, age_ms, now_ms); i++)
-		if (regionset_contains(window->generations[i].regions, region))
-			return true;
-	return false;
 }
 
 bool window_oldest(const struct window *window, uint64_t *first_ms, uint64_t *last_ms)

@@ -23,16 +23,11 @@ uint64_t window_count(const struct window *window);
 
 /* These regions are the newest now, whether they were in or not. */
 void window_add(struct window *window, const struct regionset *regions, uint64_t now_ms);
-/* These regions are not in. They join the oldest generation, whose last region must not have come before theirs. */
-void window_add_oldest(struct window *window, const struct regionset *regions, uint64_t now_ms);
 /* As window_add(), for one region. If its whole aligned extent is in, all of that is the newest now. */
 void window_touch(struct window *window, uint32_t region, uint32_t extent_regions, uint64_t now_ms);
 void window_remove(struct window *window, const struct regionset *regions);
 void window_clear(struct window *window);
 
-/* Is the region in a generation whose last region is at least that old? */
-bool window_has_aged(const struct window *window, uint32_t region, uint64_t age_ms,
-		     uint64_t now_ms);
 /* When the oldest generation got its first region, and its last one. False: the window is empty. */
 bool window_oldest(const struct window *window, uint64_t *first_ms, uint64_t *last_ms);
 /* Removes up to `most` regions of that generation, and returns them as a set for the caller to free. */

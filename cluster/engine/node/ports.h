@@ -327,7 +327,7 @@ struct engine_settings {
 	uint32_t hold_ms;            /* a retained mark is let go after this */
 	uint32_t mark_ahead_regions; /* 0: none */
 	uint32_t extent_sectors;     /* the most that one first write marks; a power of two */
-	uint32_t widen_after_writes; /* width_limits.writes in marks/width.h */
+	uint32_t widen_after_writes; /* busy_limits.burst in marks/busy.h */
 	uint32_t
 		slot_after_writes; /* first writes in a row, until the node uses its slot; 0: never */
 	bool log_devices_are_shared; /* other data may follow the bitmap, unless the mirror is labelled */

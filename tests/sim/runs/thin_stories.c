@@ -18,9 +18,10 @@
 #include "tests/sim/users/admin.h"
 #include "tests/sim/users/redefine.h"
 
-#define NODES    3
-#define REGIONS  128
-#define NEW_DISK 2
+#define NODES          3
+#define REGIONS        128
+#define NEW_DISK       2
+#define EXTENT_REGIONS 8
 
 static struct engine_log_status status_of(struct world *world, uint32_t node)
 {
@@ -226,6 +227,21 @@ static void tell_map_ends_with_log_in_memory(struct world *world)
 	run_converge(world);
 }
 
+/* Each first write makes the node busy here. */
+static void tell_only_overwrites_mark_extents(struct world *world)
+{
+	start(world);
+	story_write(world, 1, REGION(50));
+	story_write(world, 1, REGION(70));
+	story_run_ms(world, 1000);
+	expect_written(world, NODES + 2);
+	story_write(world, 1, REGION(90));
+	story_write(world, 1, REGION(10));
+	story_run_ms(world, 1000);
+	expect_written(world, NODES + 2 + EXTENT_REGIONS);
+	run_converge(world);
+}
+
 static void thin(struct settings *settings)
 {
 	story_recommended(settings);
@@ -233,6 +249,14 @@ static void thin(struct settings *settings)
 	settings->mark_ahead_regions = 0;
 	settings->fence_per_mille = 1000;
 	settings->mirrors[0].region_count = REGIONS;
+}
+
+static void thin_with_extents(struct settings *settings)
+{
+	thin(settings);
+	settings->window_adapts = true;
+	settings->extent_regions = settings->mark_ahead_regions = EXTENT_REGIONS;
+	settings->widen_after_writes = 0;
 }
 
 #define STORY(name, tells) STORY_WITH(name, tells, NODES, LOG_TYPE_DISK, thin)
@@ -247,5 +271,7 @@ const struct story thin_stories[] = {
 	STORY(power_fails_in_first_write, "no slot answers before the map has the region"),
 	STORY(map_is_late, "each log writer has its own block"),
 	STORY(map_ends_with_log_in_memory, "it lacks what is written meanwhile"),
+	STORY_WITH(only_overwrites_mark_extents, "a busy node does not widen what is written",
+		   NODES, LOG_TYPE_DISK, thin_with_extents),
 };
 const size_t thin_story_count = sizeof(thin_stories) / sizeof(thin_stories[0]);

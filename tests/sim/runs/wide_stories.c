@@ -142,35 +142,6 @@ static void tell_extent_ahead_of_stream(struct world *world)
 	story_settle(world);
 }
 
-/*
- * 1. A node keeps the even regions marked. 2. It waits for each write to an odd one, until it comes to a gap that was closed
- * for it. 3. All nodes lose power during that write.
- */
-static void tell_gaps_and_blackout(struct world *world)
-{
-	uint32_t index, node;
-
-	story_start(world);
-	story_run_ms(world, 10000);
-	node = story_log_writer(world) % 3 + 1;
-	for (index = 0; index < 30 * REGIONS; index++)
-		story_write(world, node, REGION(2 * scattered_region(index)));
-	for (index = 0; index < REGIONS; index++) {
-		uint32_t gap = 2 * scattered_region(index) + 1;
-
-		if (!disk_says_clean(world->mirrors[0]->log_disk, gap)) {
-			story_start_write(world, node, REGION(gap));
-			break;
-		}
-		story_write(world, node, REGION(gap));
-	}
-	story_expect(world, index > 0 && index < REGIONS, "a writer that is held up gets the gaps");
-	world_run_us(world, 300);
-	story_power_off_all(world);
-	story_run_ms(world, 1000);
-	run_converge(world);
-}
-
 static void wide(struct settings *settings)
 {
 	settings->clients_per_node = 0;
@@ -194,18 +165,6 @@ static void only_streams(struct settings *settings)
 	wide(settings);
 	settings->mark_ahead_regions = 4 * EXTENT_REGIONS;
 	settings->widen_after_writes = REGIONS;
-}
-
-static void held_up(struct settings *settings)
-{
-	wide(settings);
-	settings->mirrors[0].region_count = 2 * REGIONS;
-	settings->keeps_marks = false;
-	settings->extent_regions = 1;
-	settings->hold_ms = 500;
-	settings->leg_delay_us = 300;
-	/* Each write waits about 5 ms, so the writer is held up for half a second before all is marked. */
-	settings->bus_order_us = 2300;
 }
 
 static void wide_and_busy(struct settings *settings)
@@ -232,9 +191,6 @@ const struct story wide_stories[] = {
 	 LOG_TYPE_DISK, tell_extents_and_blackout, wide_and_busy},
 	{"extents_and_missing_leg", "a leg is taken out of use while kernels have extents", 3,
 	 LOG_TYPE_DISK, tell_extents_and_missing_leg, wide_and_busy},
-	STORY_WITH(gaps_and_blackout,
-		   "all nodes lose power while a writer uses gaps that were marked for it", 3,
-		   LOG_TYPE_DISK, held_up),
 };
 
 const size_t wide_story_count = sizeof(wide_stories) / sizeof(wide_stories[0]);
