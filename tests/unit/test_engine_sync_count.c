@@ -120,6 +120,51 @@ static void a_status_that_got_less_does_not_make_a_labelled_table_late(void **st
 	harness_end(harness);
 }
 
+/* The module asks like a status after each suspend, and keeps no marks until it hears "all". */
+static void the_constructors_question_does_not_make_a_labelled_table_late(void **state)
+{
+	struct harness *harness = harness_new_with(1, NULL, add_ports);
+	uint32_t question;
+
+	(void)state;
+	events = 0;
+	harness_construct(harness, 1, LUID, DISK " nosync labelled devices:1");
+	(void)harness_sync_count(harness, 1, LUID);
+	harness_resume(harness, 1, LUID);
+	assert_int_equal(harness_sync_count(harness, 1, LUID), 128);
+	(void)ask_again(harness);
+	ask_status(harness);
+	ask_status(harness);
+	answer(harness, 0);
+	(void)harness_ask(harness, 1, ULOG_STATUS_INFO, LUID);
+	harness_advance(harness, 2000);
+	question = ask_again(harness);
+	answer(harness, 0);
+	assert_int_equal(count_in(harness, question), 128);
+	harness_end(harness);
+}
+
+static unsigned int suspends_for_a_kept_mark(const char *constructor)
+{
+	struct harness *harness = harness_new_active(2, LUID, constructor);
+	unsigned int cycles;
+
+	assert_int_equal(harness_sync_count(harness, 1, LUID), 128);
+	harness_mark_flush(harness, 1, LUID, 3);
+	harness_advance(harness, 20000);
+	cycles = harness_node(harness, 1)->cycles;
+	harness_end(harness);
+	return cycles;
+}
+
+/* Under a steady load the module clears nothing, which is also what a kernel does after a failed flush. */
+static void a_labelled_table_need_not_prove_that_it_clears(void **state)
+{
+	(void)state;
+	assert_int_equal(suspends_for_a_kept_mark(DISK " nosync labelled devices:1"), 0);
+	assert_int_equal(suspends_for_a_kept_mark(DISK " nosync devices:1"), 1);
+}
+
 /* The kernel repeats a question whose answer it has not got. Here it then hears less, because errors are being read. */
 static void lose_first_answer(uint64_t repeat_ms, uint64_t pause_ms)
 {
@@ -233,6 +278,8 @@ int main(void)
 		cmocka_unit_test(the_first_question_comes_before_any_error),
 		cmocka_unit_test(later_its_errors_are_read_before_the_answer),
 		cmocka_unit_test(a_status_that_got_less_does_not_make_a_labelled_table_late),
+		cmocka_unit_test(the_constructors_question_does_not_make_a_labelled_table_late),
+		cmocka_unit_test(a_labelled_table_need_not_prove_that_it_clears),
 		cmocka_unit_test(a_labelled_table_that_missed_the_answer_is_late),
 		cmocka_unit_test(nothing_is_read_while_nothing_happens),
 		cmocka_unit_test(one_with_errors_keeps_them_and_gets_another_table),

@@ -13,6 +13,9 @@
 
 void silentfailure_counted(const struct engine *engine, struct instance *instance, bool all)
 {
+	/* The mirror's constructor asks too. */
+	if (instance->state == INSTANCE_INACTIVE)
+		return;
 	instance->count.last_was_all = all;
 	if (all)
 		instance->count.asked_all++;
@@ -130,6 +133,9 @@ void silentfailure_follow(struct engine *engine, struct locallog *log)
 		instance->count.is_known = false;
 	} else if (asked_all > 0 && !instance->count.is_known) {
 		instance->count.is_known = true;
+		/* For the same reason it has not written before, so a failure cannot have gone unnoticed. */
+		if (instance->args.kind == MIRROR_LABELLED)
+			instance->count.is_unproven = false;
 		have_it_ask(engine, log, instance);
 	}
 	follow_silence(engine, log, instance);
