@@ -20,7 +20,7 @@ BUSY_HOLD_MS = 600000       # of the node that writes all the time, however slow
 IDLE, PAUSING, BUSY = 100, 40, 60       # regions, by how they are written
 TRIMMED = 20
 SIGINT = 2
-PAUSES = {"thinktime": "2s", "thinktime_blocks": 128}       # of writers whose regions are to be clean now and then
+SLOW_IOPS = 200             # of writers whose regions are to be clean now and then
 THREE_LEGS = {"leg0": "64M", "leg1": "64M", "leg2": "64M", "log": "4M"}
 
 
@@ -113,7 +113,7 @@ def replace_leg(mirror: ClusterMirror, device: str) -> None:
 
 @scenario(tags=TAGS, disks=THREE_LEGS, modules=("dm_zero",), rounds=Rounds(full=11, timeout_s=1200))
 def no_false_alarm_for_an_hour(lab: Lab, rounds: int) -> None:
-    """Six minutes a round, under bursts of writes and discards: a daemon is killed, a leg is missing for a while and replaced by
+    """Six minutes a round, under writes and discards: a daemon is killed, a leg is missing for a while and replaced by
     another disk and back, a node dies and comes back."""
     fill_legs(lab, ("leg0", "leg1", "leg2"))
 
@@ -124,7 +124,7 @@ def no_false_alarm_for_an_hour(lab: Lab, rounds: int) -> None:
     lab.each(lambda node: node.dm_linear("failing", "leg1"))
     mirror = ClusterMirror(lab, legs=["leg0", "/dev/mapper/failing"], words=["devices:5"]).create()
     mirror.wait_in_sync()
-    loads = start_loads(lab.nodes, mirror.path, **PAUSES)
+    loads = start_loads(lab.nodes, mirror.path, rate_iops=SLOW_IOPS)
     trimmer = start_trimming(lab[1], mirror.path)
     comparisons = Comparisons(lab[1])
     for _ in range(rounds):
@@ -147,7 +147,7 @@ def no_false_alarm_for_an_hour(lab: Lab, rounds: int) -> None:
         start(lab[3])
         lab[3].dm_linear("failing", "leg1")
         mirror.create_on(lab[3])
-        loads[2] = start_loads([lab[3]], mirror.path, **PAUSES)[0]
+        loads[2] = start_loads([lab[3]], mirror.path, rate_iops=SLOW_IOPS)[0]
         comparisons.go_on_for(60)
     lab.note(comparisons.end(least=3 * rounds + 1))
     trimmer.kill()
