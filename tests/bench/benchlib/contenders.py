@@ -55,7 +55,6 @@ class Contender:
     goes_on_without_a_leg = True        # with no help
     parts: Sequence[str] = ("hot", "reading", "wide", "first-copy", "copying")   # of contest.PARTS, in which it is measured
     widest_gb = 1024                    # that each node writes in the part "wide"
-    marks_widely = False                # in that part it gains speed until dirty_bytes() has the whole area
     kernel_log = "userspace"            # "clogd": the module
     path = "/dev/mapper/m"
     legs = PATHS
@@ -78,6 +77,13 @@ class Contender:
 
     def is_in_sync(self) -> bool:
         raise NotImplementedError
+
+    def spread_reads(self) -> bool:
+        """False: it has no such setting."""
+        return False
+
+    def await_clean(self) -> None:
+        """Until the marks of the last load have ended, where that takes long."""
 
     def dirty_bytes(self) -> int:
         """Of the last node. The second one is asked, because it has another processor."""
@@ -106,7 +112,6 @@ class CoreLog(Contender):
 class Clogd(Contender):
     name, label = "clogd", "clogd"
     parts: Sequence[str] = (*Contender.parts, "neighbor", "crash")
-    marks_widely = True
     options = ""
     log = "clustered-disk"
     region_sectors = 1024
@@ -139,6 +144,9 @@ class Clogd(Contender):
     def dirty_bytes(self) -> int:
         return self.mirror.status(self.nodes[1])["dirty"] * self.region_sectors * 512
 
+    def await_clean(self) -> None:
+        wait_until(lambda: self.dirty_bytes() == 0, "all marks have ended", 120)
+
     def bytes_to_resync(self) -> int:
         """What is resynced already, and what is left.
 
@@ -164,12 +172,18 @@ class ClogdWithModule(Clogd):
 
 
 class LabelledClogd(Clogd):
-    name, label, parts = "labelled", "clogd, labelled", ("hot", "reading", "wide", "first-copy", "copying", "crash")
+    name, label, parts = "labelled", "clogd, labelled", (*Contender.parts, "slow-reads", "crash")
 
     def create(self, in_sync: bool) -> None:
         self.mirror = LabelledMirror(self.lab, "m", PATHS).create("--force", *(["--nosync"] if in_sync else []))
         wait_until(lambda: not in_sync or all(" mirror " in node.run("dmsetup table m-clogd-read").out for node in self.nodes),
                    "both legs may be read")
+
+    def spread_reads(self) -> bool:
+        must(self.nodes[0], "tune", "--reads", "spread", "m")
+        wait_until(lambda: all(any(leg.get("preferred") == "read" for leg in self.mirror.status(node)["legs"])
+                               for node in self.nodes), "each node reads its leg")
+        return True
 
     def remove(self) -> None:
         must(self.nodes[0], "destroy", "--force", "m")
@@ -195,7 +209,6 @@ class ClogdWithFixedWindow(Clogd):
     """As with LVM's tables."""
     name, label, parts = "window", "clogd, window = 1024", ("wide",)
     options = "--window 1024"
-    marks_widely = False
 
 
 class OldCmirrord(Contender):
@@ -221,7 +234,7 @@ class OldCmirrord(Contender):
 
 class ClusterMd(Contender):
     name, label = "md", "Cluster MD"
-    parts = ("hot", "reading", "first-copy", "copying", "crash")     # in the part "wide" it is the rival of all others
+    parts = ("hot", "reading", "slow-reads", "first-copy", "copying", "crash")     # in "wide" it is the rival of all others
     path = "/dev/md0"
     wait_command = f"mdadm --wait {path}"
 

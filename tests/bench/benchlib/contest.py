@@ -13,6 +13,7 @@ from lablib.legs import LEGS
 
 from .contenders import Contender, RivalMd, make_legs, make_wide_legs, remove_legs
 from .neighbor import LIMITS, Neighbors
+from .plot import Curve
 from .reference import create_reference, remove_reference
 from .report import middle, number, spread, table
 from .writers import ENDLESS_S, Load, PausedWriters, PreparedWriters, Writers, Written
@@ -20,13 +21,13 @@ from .writers import ENDLESS_S, Load, PausedWriters, PreparedWriters, Writers, W
 LEG_MB = 1024
 DISKS = {"leg0": f"{LEG_MB}M", "leg1": f"{LEG_MB}M", "log": "2M"}
 HOT_MB = 20             # of each node, its own
-WIDE_MB = (HOT_MB, 4 << 10, 100 << 10, 1 << 20)     # the same for scattered writes
-FIRST_S = 5             # of these, reported by themselves
-MARKED_SHARE = 0.9999   # of its area: a load is measured from then on. Even a few first writes would slow it down
-MARKING_MAX_S = 180     # or after this time
-MARKING_POLL_S = 2      # the status takes time from the writers
-RIVAL_MB_PER_S = 1 << 17    # so fast Cluster MD marks an area, at least; that time is not counted either
-RIVAL_WARM_S = 4        # nor are so many seconds of its turns, at least
+# The same for scattered writes: after how many seconds their speed is measured, and for how long full speed is awaited.
+WIDE_MB = {4 << 10: (3, 8), 100 << 10: (3, 12), 1 << 20: (30, 60)}
+RIVAL_FULL_S = 8        # Cluster MD has its full speed by then, across any area
+TURNS_MAX_MB = 100 << 10    # across more, it would lose its marks between its turns
+FULL_SPEED = 0.9        # of Cluster MD's
+DISK_READS_PER_S = 1000     # in the part "slow-reads"
+RIVAL_WARM_S = 4        # of its turns are not counted
 MD_CYCLE_S = 5          # Cluster MD clears its bitmap so often, and keeps a mark for up to two cycles
 WARM_S = 1              # not counted: first writes are another matter
 TURN_S = 0.25           # of a mirror, and of the reference; shorter than any mirror retains marks
@@ -34,9 +35,9 @@ WRITE_MS = 10           # of the legs that are copied: as slow as disks, so that
 COPY_TIMEOUT_S = 180
 SETTLE_S = 10           # after a leg has failed
 
-# Writes to what is used all the time, reads, scattered writes, the first copy, writes during a resync of this or another
-# mirror, and what a crash costs.
-PARTS = ("hot", "reading", "wide", "first-copy", "copying", "neighbor", "crash")
+# Writes to what is used all the time, reads, reads from arrays that are the limit, scattered writes, the first copy, writes
+# during a resync of this or another mirror, and what a crash costs.
+PARTS = ("hot", "reading", "slow-reads", "wide", "first-copy", "copying", "neighbor", "crash")
 LOADS = (Load(1, 1), Load(1, 8), Load(3, 1), Load(3, 8))
 SEQUENTIAL = (Load(1, 1, "write"), Load(1, 8, "write"))
 READING = (Load(1, 1, "randread"), Load(1, 8, "randread"))
@@ -55,10 +56,19 @@ class Results:
     say: Callable[[str], None]
     cells: dict[str, dict[str, dict[str, list[float]]]] = field(default_factory=dict)
     left_out: dict[str, str] = field(default_factory=dict)
+    curves: dict[str, dict[str, Curve]] = field(default_factory=dict)   # [area and load][contender], of the last round
 
     def add(self, what: str, contender: Contender, load: str, value: float) -> None:
         self.cells.setdefault(what, {}).setdefault(contender.label, {}).setdefault(load, []).append(value)
         self.say(f"{contender.label}; {load}; {what}: {number(value)}")
+
+
+def time_to_reach(curve: Curve, wanted: float) -> float:
+    return next((seconds for seconds, speed in curve if speed >= wanted), math.inf)
+
+
+def mean_speed(curve: Curve, from_s: float, until_s: float) -> float:
+    return statistics.mean(speed for seconds, speed in curve if from_s < seconds <= until_s)
 
 
 class Contest:
@@ -90,6 +100,8 @@ class Contest:
             self._write_hot_data(contender)
         if "reading" in parts:
             self._read(contender)
+        if "slow-reads" in parts and self.lab.arrays:
+            self._read_slow_disks(contender)
         if "wide" in parts:
             self._write_widely(contender)
         if "first-copy" in parts:
@@ -153,6 +165,26 @@ class Contest:
         remove_reference(reference)
         self._remove(contender)
 
+    def _read_slow_disks(self, contender: Contender) -> None:
+        def measure(what: str) -> None:
+            for load in (Load(2, 8, "randread"), Load(3, 8, "randread")):
+                readers = Writers(contender, load, HOT_MB, ENDLESS_S)
+                readers.await_begin()
+                self.results.add(f"{what} per second, {DISK_READS_PER_S} of each disk", contender, load.name,
+                                 readers.watch(self.seconds))
+                readers.stop()
+
+        self.lab.each(lambda node: make_legs(node, 0), contender.nodes)
+        contender.create(in_sync=True)
+        for array in self.lab.arrays:
+            array.limit_reads(DISK_READS_PER_S)
+        measure("reads")
+        if contender.spread_reads():
+            measure("spread reads")
+        for array in self.lab.arrays:
+            array.limit_reads(0)
+        self._remove(contender)
+
     def _create_wide(self, contender: Contender, gigabytes: int) -> None:
         """With room for that much on each node, behind the part of the legs that keeps data."""
         size_mb = self.lab.node_count * gigabytes * 1024 + 2 * LEG_MB
@@ -172,38 +204,38 @@ class Contest:
             self._remove(mirror)
         rival.stop()
 
-    def _warm_up(self, what: str, contender: Contender, load: Load, size_mb: int, writers: PausedWriters) -> None:
-        """How long a mirror needs to mark an area depends on the machine, so it is a result."""
-        begun = time.monotonic()
-        writers.resume()
-        self.results.add(f"{what}, first {FIRST_S} s: writes per second", contender, load.name, writers.watch(FIRST_S))
-        if contender.marks_widely:
-            wanted = MARKED_SHARE * load.nodes * size_mb * 2**20
-            while contender.dirty_bytes() < wanted and time.monotonic() < begun + MARKING_MAX_S:
-                time.sleep(MARKING_POLL_S)
-            self.results.add(f"{what}: marked after, s", contender, load.name, time.monotonic() - begun)
-        writers.pause()
+    def _gain_speed(self, mirror: Contender, load: Load, size_mb: int, warm_s: int, full_speed: float) -> tuple[Curve, Written]:
+        """From the first write on, until some seconds after `warm_s` and after full speed. fio counts from `warm_s` on."""
+        writers = PreparedWriters(mirror, load, size_mb, ENDLESS_S, warm_s, LEG_MB)
+        curve: Curve = []
+        for seconds, speed in writers.follow():
+            curve.append((seconds, speed))
+            if seconds > max(warm_s, min(time_to_reach(curve, full_speed), WIDE_MB[size_mb][1])) + self.seconds:
+                break
+        return curve, writers.end(early=True)
 
     def _write_across(self, contender: Contender, rival: Contender, load: Load, size_mb: int) -> None:
-        """First each mirror alone, because a pause would count as the time of a write. Then in turns.
-
-        The rival begins, which gives the contender's marks of the last load time to end.
-        """
-        what = f"across {size_mb} MB" if size_mb < 1024 else f"across {size_mb >> 10} GB"
-        own, other = (PausedWriters(mirror, load, size_mb, LEG_MB) for mirror in (contender, rival))
-        rival_warm_s = size_mb / RIVAL_MB_PER_S
-        alone = {}
-        for mirror, paused, warm_s in ((rival, other, round(rival_warm_s)), (contender, own, 0)):
-            if size_mb > HOT_MB:
-                self._warm_up(what, mirror, load, size_mb, paused)
-            alone[mirror] = Writers(mirror, load, size_mb, self.seconds, WARM_S + warm_s, LEG_MB).end()
-            self._note(what, mirror, load, alone[mirror])
-        _, ratio = self._compare(own, other, warm_turns=2 + round(max(rival_warm_s, RIVAL_WARM_S) / TURN_S))
-        self.results.add(f"{what}, Cluster MD = 1", contender, load.name, ratio)
-        self.results.add(f"{what}, not in turns, Cluster MD = 1", contender, load.name,
-                         alone[contender].per_second / alone[rival].per_second)
-        self.results.add(f"{what}: 99th percentile, Cluster MD = 1", contender, load.name,
-                         alone[contender].p99_ms / alone[rival].p99_ms)
+        """First each mirror alone, and then in turns, which cancel the drift of the machine's speed."""
+        what = f"across {size_mb >> 10} GB"
+        warm_s = WIDE_MB[size_mb][0]
+        rival_curve, base = self._gain_speed(rival, load, size_mb, min(warm_s, RIVAL_FULL_S), 0)
+        base_speed = mean_speed(rival_curve, rival_curve[-1][0] - self.seconds, math.inf)
+        contender.await_clean()
+        curve, alone = self._gain_speed(contender, load, size_mb, warm_s, FULL_SPEED * base_speed)
+        for mirror, speeds in ((rival, rival_curve), (contender, curve)):
+            self.results.add(f"{what}: {FULL_SPEED} of Cluster MD's full speed after, s", mirror, load.name,
+                             time_to_reach(speeds, FULL_SPEED * base_speed))
+            if size_mb >= TURNS_MAX_MB:
+                self.results.curves.setdefault(f"{what}, {load.name}", {})[mirror.label] = speeds
+        self.results.add(f"{what}: writes per second", rival, load.name, base_speed)
+        for when, value in ((f", after {warm_s} s", mean_speed(curve, warm_s, warm_s + self.seconds) / base_speed),
+                            (", in the end", mean_speed(curve, curve[-1][0] - self.seconds, math.inf) / base_speed),
+                            (f": 99th percentile after {warm_s} s", alone.p99_ms / base.p99_ms)):
+            self.results.add(f"{what}{when}, Cluster MD = 1", contender, load.name, value)
+        if size_mb <= TURNS_MAX_MB:
+            own, other = (PausedWriters(mirror, load, size_mb, LEG_MB) for mirror in (contender, rival))
+            _, ratio = self._compare(own, other, warm_turns=round(RIVAL_WARM_S / TURN_S / 2))
+            self.results.add(f"{what}, in turns, Cluster MD = 1", contender, load.name, ratio)
 
     def _crash(self, contender: Contender) -> None:
         """Afterwards all nodes start anew: the resync would take long, and Cluster MD would wait for fencing."""

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The ratios as a picture: a dot for each median, a line for the spread, a column for each workload."""
+"""Pictures: of the ratios, with a dot for each median and a line for the spread; and of speeds over time."""
 import math
 from typing import Sequence
 from xml.sax.saxutils import escape
@@ -12,6 +12,10 @@ COLOURS = {"linear": "#bbbbbb", "core": "#888888", "disk": "#444444", "one": "#5
 COLUMN, LEFT, TOP, HEIGHT, BOTTOM = 96, 60, 60, 300, 60
 LEAST, MOST = 0.0625, 16.0
 TICKS = (0.0625, 0.125, 0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0)
+CURVE_COLOURS = ("#888888", "#4e79a7", "#e15759", "#59a14f", "#f28e2b", "#b07aa1", "#76b7b2", "#9c755f", "#edc948", "#000000")
+PANEL_WIDTH, PANEL_HEIGHT = 340, 150
+
+Curve = list[tuple[float, float]]   # seconds, and writes per second
 
 
 def height_of(ratio: float) -> float:
@@ -26,6 +30,12 @@ def text(x: float, y: float, words: str, anchor: str = "middle") -> str:
 def line(x1: float, y1: float, x2: float, y2: float, colour: str, width: float = 1) -> str:
     return (f'<line x1="{x1:.1f}" y1="{y1:.1f}" x2="{x2:.1f}" y2="{y2:.1f}" stroke="{colour}" '
             f'stroke-width="{width}"/>')
+
+
+def document(width: int, height: int, parts: list[str]) -> str:
+    return "\n".join([f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}" '
+                      'font-family="sans-serif" font-size="12">',
+                      f'<rect width="{width}" height="{height}" fill="#fff"/>', *parts, "</svg>", ""])
 
 
 def axis(width: float) -> list[str]:
@@ -65,7 +75,34 @@ def draw(summary: dict, rows: Sequence[Row]) -> str:
     parts += legend(shown) + axis(width - 20)
     for number, workload in enumerate(workloads):
         parts += column(number, workload, summary["workloads"][workload.name], shown)
-    height = TOP + HEIGHT + BOTTOM
-    return "\n".join([f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}" '
-                      'font-family="sans-serif" font-size="12">',
-                      f'<rect width="{width}" height="{height}" fill="#fff"/>', *parts, "</svg>", ""])
+    return document(width, TOP + HEIGHT + BOTTOM, parts)
+
+
+def panel(left: int, top: int, title: str, curves: dict[str, Curve], colours: dict[str, str]) -> list[str]:
+    end_s = math.ceil(max(seconds for curve in curves.values() for seconds, _ in curve))
+    most = 1000 * math.ceil(max(speed for curve in curves.values() for _, speed in curve) / 1000 + 0.001)
+    right, bottom = left + PANEL_WIDTH, top + PANEL_HEIGHT
+    parts = [text(left, top - 8, title, "start"), line(left, top, left, bottom, "#000"), line(left, bottom, right, bottom, "#000"),
+             text(left - 6, top + 4, f"{most:,}", "end"), text(left - 6, bottom + 4, "0", "end"),
+             text((left + right) / 2, bottom + 16, f"{end_s / 2:g} s"), text(right, bottom + 16, f"{end_s} s")]
+    for label, curve in curves.items():
+        points = " ".join(f"{left + PANEL_WIDTH * seconds / end_s:.0f},{bottom - PANEL_HEIGHT * speed / most:.0f}"
+                          for seconds, speed in [(0.0, 0.0), *curve])
+        parts.append(f'<polyline points="{points}" fill="none" stroke="{colours[label]}" stroke-width="2"/>')
+    return parts
+
+
+def draw_curves(panels: dict[str, dict[str, Curve]]) -> str:
+    """The first half of the panels is the left column."""
+    labels = list(dict.fromkeys(label for curves in panels.values() for label in curves))
+    colours = dict(zip(labels, CURVE_COLOURS))
+    rows = math.ceil(len(panels) / 2)
+    parts = [text(LEFT, 16, "Random writes per second, from the start of the load", "start")]
+    for number, label in enumerate(labels):
+        y = 34 + 16 * number
+        parts += [line(LEFT, y - 4, LEFT + 20, y - 4, colours[label], 2), text(LEFT + 26, y, label, "start")]
+    top = TOP + 16 * len(labels)
+    for number, (title, curves) in enumerate(panels.items()):
+        parts += panel(LEFT + number // rows * (PANEL_WIDTH + 80), top + number % rows * (PANEL_HEIGHT + BOTTOM), title, curves,
+                       colours)
+    return document(2 * (PANEL_WIDTH + 80), top + rows * (PANEL_HEIGHT + BOTTOM) - 30, parts)

@@ -4,7 +4,7 @@ import signal
 import time
 from dataclasses import dataclass
 from functools import cached_property
-from typing import NamedTuple, Sequence
+from typing import Iterator, NamedTuple, Sequence
 
 from lablib.clustered import ClusterMirror, wait_until
 from lablib.node import Node
@@ -14,6 +14,7 @@ from .contenders import Contender
 
 JOB_PIPE = "/run/fio-job"
 LOAD_S = 3              # for fio to load its libraries
+SAMPLE_S = 0.5          # each sample takes some time from the writers
 ENDLESS_S = 3600
 
 
@@ -82,6 +83,9 @@ class Writers:
         time.sleep(seconds)
         return (sum(self._counts()) - before) / (time.monotonic() - begun)
 
+    def stop(self) -> None:
+        self._wait(early=True)
+
     def end(self, early: bool = False) -> Written:
         jobs = [result.job["write"] for result in self._wait(early)]
         return Written(per_second=sum(job["iops"] for job in jobs),
@@ -90,10 +94,11 @@ class Writers:
 
 
 class PreparedWriters(Writers):
-    """Of a mirror that does not exist yet. On a node of the lab, fio may need half of a resync to start."""
+    """They do nothing until begin(), so the mirror need not exist yet. On a node of the lab, fio needs seconds to start."""
 
-    def __init__(self, mirror: Contender, load: Load, size_mb: int, runtime_s: float) -> None:
-        super().__init__(mirror, load, size_mb, runtime_s)
+    def __init__(self, mirror: Contender, load: Load, size_mb: int, runtime_s: float, warm_s: int = 0,
+                 offset_mb: int = 0) -> None:
+        super().__init__(mirror, load, size_mb, runtime_s, warm_s, offset_mb)
         time.sleep(LOAD_S)
 
     def _start(self, node: Node, **options) -> FioHandle:
@@ -103,6 +108,17 @@ class PreparedWriters(Writers):
     def begin(self) -> None:
         """fio looks at a file as soon as it is told the name."""
         self.lab.each(lambda node: node.run(f"echo '[job]\nfilename={self.path}' >{JOB_PIPE}"), self.nodes)
+
+    def follow(self) -> Iterator[tuple[float, float]]:
+        """Begins, and yields the speed of all over time: (seconds since then, writes per second up to there)."""
+        done = sum(self._counts())
+        self.begin()
+        begun = last = time.monotonic()
+        while True:
+            time.sleep(SAMPLE_S)
+            count, now = sum(self._counts()), time.monotonic()
+            yield now - begun, (count - done) / (now - last)
+            done, last = count, now
 
 
 class PausedWriters(Writers):
@@ -136,4 +152,4 @@ class PausedWriters(Writers):
 
     def stop(self) -> None:
         self.resume()
-        self._wait(early=True)
+        super().stop()

@@ -114,6 +114,13 @@ class Array(Machine):
     def resume(self) -> None:
         self._run(*(f"dmsetup resume --noudevsync {disk}" for disk in self.disks))
 
+    def limit_reads(self, per_second: int) -> None:
+        """Of each disk, from all nodes together; 0: no limit."""
+        groups = "/run/blkio"
+        self._run(f"mountpoint -q {groups} || {{ mkdir -p {groups} && mount -t cgroup -o blkio none {groups}; }}",
+                  *(f'echo "$(stat -c %Hr:%Lr {self.kernel.device(disk)}) {per_second}" '
+                    f">{groups}/blkio.throttle.read_iops_device" for disk in self.disks))
+
     def _first_luns(self) -> tuple[str, ...]:
         return tuple(disk for disk in self.disks if disk not in self.san.unexported)
 
