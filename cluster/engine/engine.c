@@ -544,6 +544,13 @@ void engine_prefer_disk(struct engine *engine, uint64_t now_ms, const char *uuid
 	finish(engine);
 }
 
+void engine_spread_reads(struct engine *engine, uint64_t now_ms, const char *uuid, bool is_spread)
+{
+	arrive(engine, now_ms);
+	preference_spread(engine, uuid, is_spread);
+	finish(engine);
+}
+
 enum engine_limit engine_limit_resync(struct engine *engine, uint64_t now_ms, const char *uuid,
 				      uint64_t bytes_per_second)
 {

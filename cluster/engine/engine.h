@@ -123,6 +123,8 @@ void engine_note_replaced_legs(struct engine *engine, const char *uuid, uint32_t
 			       uint16_t places);
 /* This node prefers to read the disk with this identity (stack/preference.h); "": none. */
 void engine_prefer_disk(struct engine *engine, uint64_t now_ms, const char *uuid, const char *id);
+/* What the mirror's labels say: nodes that prefer no disk read different legs, or all read the first. */
+void engine_spread_reads(struct engine *engine, uint64_t now_ms, const char *uuid, bool is_spread);
 
 /*
  * An administrator limits how fast a log is copied by all nodes together, as settings->resync_limit does, which this
@@ -224,6 +226,9 @@ struct engine_log_status {
 	uint64_t resync_limit; /* as this node keeps to it, in bytes per second; 0: none */
 	/* Of all nodes together, over the last seconds, in bytes per second; 0: nothing gets in sync, or it is not known. */
 	uint64_t resync_rate;
+	bool spreads_reads;
+	/* This node's kernel has asked for marks so often that the module dm-log-clogd would make its writes faster. */
+	bool would_gain_by_module;
 	const char *device; /* of the log; "" for core */
 	char health;        /* 'A' or 'D' */
 	const struct engine_instance_status *instances;

@@ -295,6 +295,7 @@ static void describe_local(const struct engine *engine, const struct locallog *l
 	status->lost_sectors = recovery_lost_sectors(engine, log);
 	status->log_lacks_backup = logdisk_lacks_backup(engine, log);
 	status->resync_rate = trend_bytes_per_second(engine, log);
+	status->would_gain_by_module = trend_would_gain_by_module(log);
 	status->changing_ms = trend_changing_ms(engine, log);
 	status->log_in_memory_ms = trend_in_memory_ms(engine, log);
 	for (size_t i = 0; i < COUNTER_COUNT; i++)
@@ -316,6 +317,7 @@ static void describe_legs(const struct engine *engine, struct lists *lists,
 	status->leg_count = legs_status(engine, status->uuid, lists->legs, &status->missed);
 	identity_describe_legs(engine, status->uuid, lists->legs, status->leg_count);
 	preference_describe(engine, status->uuid, lists->legs, status->leg_count);
+	status->spreads_reads = preference_is_spread(engine, status->uuid);
 	status->log_id = identity_of_log_device(engine, status->uuid, &status->log_verified);
 	status->legs = lists->legs;
 	status->resync_finishing = legs_resync_is_finishing(engine, status->uuid);

@@ -10,12 +10,13 @@
 #include "daemons/shared/tasks/label_task.h"
 
 static const struct command *const commands[] = {
-	&create_command,  &up_command,           &down_command,   &adopt_command,
-	&destroy_command, &examine_command,      &wipe_command,   &repair_command,
-	&status_command,  &watch_command,        &map_command,    &check_command,
-	&metrics_command, &verify_command,       &leg_command,    &grow_command,
-	&adjust_command,  &resync_limit_command, &fenced_command, &check_fencing_command,
-	&dump_command,    &log_level_command,    &table_command,  &stop_command,
+	&create_command,        &up_command,      &down_command,         &adopt_command,
+	&destroy_command,       &examine_command, &wipe_command,         &repair_command,
+	&status_command,        &watch_command,   &map_command,          &check_command,
+	&metrics_command,       &verify_command,  &leg_command,          &grow_command,
+	&adjust_command,        &tune_command,    &resync_limit_command, &fenced_command,
+	&check_fencing_command, &dump_command,    &log_level_command,    &table_command,
+	&stop_command,
 };
 #define COMMANDS (sizeof(commands) / sizeof(commands[0]))
 

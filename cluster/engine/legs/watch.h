@@ -182,6 +182,7 @@ struct reconciler_unattended {
 /* stack/preference.c */
 struct legs_preference {
 	char id[DISK_ID_SIZE]; /* of the disk that this node prefers to read; "": none */
+	bool is_spread;        /* without such a disk: the nodes take turns with the legs */
 	uint16_t in_force;     /* its place, while it may be read; otherwise 0 */
 };
 

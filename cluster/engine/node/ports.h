@@ -263,7 +263,7 @@ struct engine_ports {
 			 const struct legs_layout *layout);
 	/*
 	 * From now on the read device of this labelled mirror is to try the leg in that place first; -1: the first leg.
-	 * change_legs follows. Needed only by those who call engine_prefer_disk().
+	 * change_legs follows. Needed only by those who call engine_prefer_disk() or engine_spread_reads().
 	 */
 	void (*prefer_leg)(void *context, const char *uuid, int place);
 	/*

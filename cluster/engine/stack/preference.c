@@ -8,14 +8,31 @@
 #include "cluster/engine/node/node.h"
 #include "cluster/state/stack/stack.h"
 
+/* By this node's rank among those that have the mirror. A suspend does not change that. */
+static int spread_place(const struct engine *engine, const char *uuid,
+			const struct legs_entry *entry)
+{
+	const struct regionlog *state = replica_find(engine->replica, uuid);
+	size_t rank = 0;
+
+	if (!state || !entry->epoch)
+		return -1;
+	for (size_t i = 0; i < state->node_count; i++)
+		rank += state->nodes[i].holds && state->nodes[i].node < engine->settings.node;
+	return entry->layout.places[rank % stack_readable_legs(entry)];
+}
+
 /* -1: none is preferred, or that disk has left the mirror. */
 static int preferred_place(const struct engine *engine, const struct legs_watch *watch)
 {
 	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
+	int place = record && *watch->preference.id
+			    ? disk_set_place_of(&record->disks, watch->preference.id)
+			    : -1;
 
-	return record && *watch->preference.id
-		       ? disk_set_place_of(&record->disks, watch->preference.id)
-		       : -1;
+	return record && place < 0 && watch->preference.is_spread
+		       ? spread_place(engine, watch->uuid, &record->entry)
+		       : place;
 }
 
 static bool may_read(const struct engine *engine, const char *uuid, uint8_t place)
@@ -61,6 +78,24 @@ void preference_set(struct engine *engine, const char *uuid, const char *id)
 
 	(void)snprintf(watch->preference.id, sizeof(watch->preference.id), "%s", id);
 	preference_follow(engine, uuid);
+}
+
+void preference_spread(struct engine *engine, const char *uuid, bool is_spread)
+{
+	struct legs_watch *watch =
+		is_spread ? legs_need_watch(engine, uuid) : legs_find_watch(engine, uuid);
+
+	if (!watch)
+		return;
+	watch->preference.is_spread = is_spread;
+	preference_follow(engine, uuid);
+}
+
+bool preference_is_spread(const struct engine *engine, const char *uuid)
+{
+	const struct legs_watch *watch = legs_find_watch(engine, uuid);
+
+	return watch && watch->preference.is_spread;
 }
 
 void preference_describe(const struct engine *engine, const char *uuid,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The leg that this node would rather read than the first one, for example because it is in the same site.
+ * The leg that this node would rather read than the first one, because it is in the same site, or to spread the reads.
  *
  * All complete legs have every completed write. But a write that a node's death has interrupted may be on some legs only, and
  * nodes that read different legs would then disagree. So the preference is in force only while no such write can exist.
@@ -16,6 +16,9 @@ struct engine;
 
 /* `id`: an identity of the disk (state/record/disk_set.h); "": none is preferred. */
 void preference_set(struct engine *engine, const char *uuid, const char *id);
+/* Unless this node prefers a disk: the nodes that have the mirror prefer its complete legs in turn, by their IDs. */
+void preference_spread(struct engine *engine, const char *uuid, bool is_spread);
+bool preference_is_spread(const struct engine *engine, const char *uuid);
 /* Puts it into force or out of it; to be called when the mirror's state or record may have changed. */
 void preference_follow(struct engine *engine, const char *uuid);
 void preference_follow_all(struct engine *engine);

@@ -218,6 +218,8 @@ static void parse_log(struct json_object *object, struct log_status *log)
 		.title = make_title(object),
 		.type = json_string(object, "type"),
 		.kernel_log = json_string(object, "kernel_log"),
+		.is_module_advised = json_flag(object, "module_advised"),
+		.spreads_reads = strcmp(json_string(object, "reads"), "spread") == 0,
 		.state = json_string(object, "state"),
 		.reason = json_string(object, "reason"),
 		.writes_wait = json_flag(object, "writes_wait"),

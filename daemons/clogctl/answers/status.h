@@ -101,6 +101,8 @@ struct log_status {
 	const char *title;      /* what people call it: the name as they typed it, or the uuid */
 	const char *type;       /* "clustered-disk" or "clustered-core" */
 	const char *kernel_log; /* "userspace", "clogd" with the module dm-log-clogd, or "" */
+	bool is_module_advised;
+	bool spreads_reads;
 	const char *state;   /* "active", "joining", "suspended", "frozen", "refused", "failed" */
 	const char *reason;  /* why it is not active */
 	bool writes_wait;    /* on this node, for that reason */

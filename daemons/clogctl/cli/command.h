@@ -42,6 +42,7 @@ extern const struct command resync_limit_command;
 extern const struct command status_command;
 extern const struct command stop_command;
 extern const struct command table_command;
+extern const struct command tune_command;
 extern const struct command up_command;
 extern const struct command verify_command;
 extern const struct command watch_command;

@@ -380,6 +380,12 @@ void status_print_log(const struct status *status, const struct log_status *log,
 	print_log_device(log, &page);
 	if (strcmp(log->kernel_log, "clogd") == 0)
 		print_subject(&page, "kernel", "uses the module dm-log-clogd: fewer requests");
+	else if (log->is_module_advised)
+		print_subject(&page, "kernel",
+			      "this node's writes would be faster with the module dm-log-clogd: "
+			      "see 'clogctl tune --help'");
+	if (log->spreads_reads)
+		print_subject(&page, "reads", "spread over the legs");
 	text_ids(nodes, sizeof(nodes), &log->attached);
 	print_subject(&page, "active on", nodes);
 	print_written(log, &page);

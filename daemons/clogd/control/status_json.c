@@ -368,13 +368,16 @@ static void add_log(void *context, const struct engine_log_status *log)
 	struct visit *visit = context;
 	struct json_object *object = json_object_new_object();
 	const char *device = device_name(visit->sources->devices, log->uuid);
+	const char *kernel_log = device_kernel_log(visit->sources->devices, log->uuid);
 
 	json_add_string(object, "uuid", log->uuid);
 	json_add_string(object, "name", device);
 	/* Of a log that only an earlier daemon has met nothing but its users is known. */
 	json_add_string(object, "type", log->regions ? log_type_name(log->type) : "");
-	json_add_string(object, "kernel_log",
-			device_kernel_log(visit->sources->devices, log->uuid));
+	json_add_string(object, "kernel_log", kernel_log);
+	json_add_bool(object, "module_advised",
+		      log->would_gain_by_module && strcmp(kernel_log, "userspace") == 0);
+	json_add_string(object, "reads", log->spreads_reads ? "spread" : "first");
 	add_state(object, log, device);
 	json_add_bool(object, "writes_wait", log->writes_wait);
 	json_add_number(object, "region_size", log->region_size_sectors);

@@ -12,6 +12,7 @@
 #include "daemons/shared/files/disk_set_file.h"
 #include "daemons/shared/files/label_file.h"
 #include "daemons/shared/paths.h"
+#include "daemons/shared/start/labelled_list.h"
 
 /* What has been published since the node booted is at least as new. */
 void labels_recall_record(const struct saved *saved)
@@ -23,15 +24,21 @@ void labels_recall_record(const struct saved *saved)
 		(void)label_file_store(&record);
 }
 
-static void recall_name(void *context, const struct label_record *record)
+static void follow_options(struct runtime *runtime, const struct label_record *record)
 {
-	(void)context;
-	log_set_name(record->uuid, record->name);
+	engine_spread_reads(runtime->engine, runtime_now_ms(runtime), record->uuid,
+			    label_has_option(record, LABELLED_SPREAD_READS));
 }
 
-void labels_recall_names(void)
+static void recall_published(void *runtime, const struct label_record *record)
 {
-	label_file_list(NULL, recall_name);
+	log_set_name(record->uuid, record->name);
+	follow_options(runtime, record);
+}
+
+void labels_recall_published(struct runtime *runtime)
+{
+	label_file_list(runtime, recall_published);
 }
 
 void labels_publish_entry(const char *uuid, const void *bytes, size_t size)
@@ -65,12 +72,13 @@ void labels_catch_up(struct runtime *runtime, const char *uuid)
 		learn(runtime, &record, false);
 }
 
-static void share_generations(struct runtime *runtime, const struct label_record *record)
+static void follow_record(struct runtime *runtime, const struct label_record *record)
 {
 	struct label_generations generations = label_generations_of(record);
 
 	engine_learn_generations(runtime->engine, runtime_now_ms(runtime), record->uuid,
 				 &generations);
+	follow_options(runtime, record);
 }
 
 void labels_helper_ended(struct runtime *runtime, const char *uuid)
@@ -78,7 +86,7 @@ void labels_helper_ended(struct runtime *runtime, const char *uuid)
 	struct label_record record;
 
 	if (label_file_load(uuid, &record))
-		share_generations(runtime, &record);
+		follow_record(runtime, &record);
 }
 
 static void keep(struct runtime *runtime, const char *uuid, const struct label_record *record)
@@ -94,7 +102,7 @@ static void keep(struct runtime *runtime, const char *uuid, const struct label_r
 	}
 	leg_saves_add(runtime->leg_saves, SAVED_LABEL, uuid, block, record ? sizeof(block) : 0);
 	if (record && runtime->engine) {
-		share_generations(runtime, record);
+		follow_record(runtime, record);
 		runtime_after_input(runtime);
 	}
 }

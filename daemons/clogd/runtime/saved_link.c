@@ -154,7 +154,7 @@ void saved_link_recall(struct runtime *runtime)
 		else
 			run_state_load(kind, runtime, take);
 		if (kind == SAVED_LABEL)
-			labels_recall_names();
+			labels_recall_published(runtime);
 		if (kind == SAVED_DISK_SET)
 			run_state_load(SAVED_LIVE, runtime, take_disks_of_table);
 	}

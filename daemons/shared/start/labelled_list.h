@@ -11,6 +11,7 @@
 #define LABELLED_UNFINISHED       "state=new" /* "clogctl create" has not ended */
 #define LABELLED_BY_PACEMAKER     "start=pacemaker"
 #define LABELLED_RESERVE          "size=reserve" /* the size includes that of LOGARGS_RESERVE */
+#define LABELLED_SPREAD_READS     "reads=spread"
 #define LABELLED_BLOCK_ON_ERROR   "log=block_on_error"
 #define LABELLED_INTEGRATED_FLUSH "log=integrated_flush"
 

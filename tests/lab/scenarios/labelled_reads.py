@@ -106,3 +106,42 @@ def node_reads_the_leg_that_it_prefers(lab: Lab) -> None:
     two.run(f"dmsetup reload dleg1 --table '0 {two.device_sectors('/dev/mapper/dleg1')} error' && dmsetup resume dleg1")
     mirror.verify(two)
     await_reads(two, "dleg0")
+
+
+@scenario(nodes=3, disks=DISKS, modules=("dm_zero",), tags=("labelled",), timeout=180)
+def reads_are_spread_over_the_legs(lab: Lab) -> None:
+    """By one command. It outlasts a daemon and a start of the mirror, and gives way to a node's own preference."""
+    one, two, three = lab.nodes
+
+    def await_all(*disks: str) -> None:
+        for node, disk in zip(lab.nodes, disks):
+            await_reads(node, disk)
+
+    start_daemons_anew(lab, lasting_state, SOON)
+    connect_all(lab)
+    mirror = LabelledMirror(lab).create()
+    mirror.wait_complete()
+    mirror.write(one)
+    assert "neither 'spread' nor 'first'" in one.clogctl_run("tune", "--reads", "all", "data").err
+    lab.note(must(one, "tune", "--reads", "spread", "data").out)
+    await_all("dleg0", "dleg1", "dleg0")
+    assert "spread over the legs" in must(three, "status", "data").out
+    two.kill_clogd()
+    start_daemon(two, lasting_state, SOON)
+    wait_until(lambda: mirror.status(two)["legs"][1].get("preferred") == "read", "the next daemon knows it")
+    must(one, "down", "--local", "data")
+    await_reads(two, "dleg0")
+    await_reads(three, "dleg1")
+    must(two, "tune", "--reads", "first", "data")
+    await_reads(three, "dleg0")
+    mirror.down()
+    mirror.up()
+    assert mirror.status(one)["reads"] == "first", "a node that has missed the change"
+    must(three, "tune", "--reads", "spread", "--all")
+    mirror.down()
+    mirror.up()
+    must(three, "leg", "data", "prefer", "2")
+    await_all("dleg0", "dleg1", "dleg1")
+    mirror.verify(two)
+    mirror.down()
+    mirror.assert_same_data()

@@ -4,10 +4,12 @@ import time
 
 from lablib.cluster import Lab
 from lablib.clustered import ClusterMirror, assert_replicas_agree, fill_legs, start_daemons, wait_until
-from lablib.legs import LEGS, ManagedMirror, fail_disk, mend_disk, prepare, start_daemon, take_back, wait_degraded, wait_well
+from lablib.labelled import LabelledMirror, connect_all, must, refusal
+from lablib.legs import (LEGS, ManagedMirror, fail_disk, mend_disk, prepare, start_daemon, start_daemons_anew, take_back,
+                         wait_degraded, wait_well)
 from lablib.load import VerifiedLoad, assert_no_writes, await_more_writes, start_loads, stop_loads
 from lablib.node import Node
-from lablib.programs.kernel_module import module_loaded
+from lablib.programs.kernel_module import load_module, module_loaded, unload_module
 from lablib.programs.stripe import DEPTH
 from lablib.scenario import scenario
 
@@ -107,3 +109,44 @@ def module_keeps_marks_while_a_leg_is_missing(lab: Lab) -> None:
             mend_disk(lab, leg)
             take_back(mirror, lab[3], number)
         end(lab, mirror, loads)
+
+
+@scenario(nodes=3, disks={"leg0": "64M", "leg1": "64M"}, modules=("dm_zero",), default=False, timeout=300, tags=TAGS)
+def module_is_taken_into_use(lab: Lab) -> None:
+    """The status advises it, and one command does it beside verified writes, also while a leg is missing. And back."""
+    def logs() -> list[str]:
+        return [node.run("dmsetup table data-clogd-write").out.split()[3] for node in lab.nodes]
+
+    def is_advised() -> bool:
+        return "would be faster with the module" in " ".join(must(one, "status", "data").out.split())
+
+    one = lab[1]
+    unload_module(lab, lab.nodes)
+    start_daemons_anew(lab)
+    connect_all(lab)
+    mirror = LabelledMirror(lab).create()
+    mirror.wait_complete()
+    assert not is_advised()
+    # Each of these writes has 32 regions.
+    writer = one.start_fio(mirror.path, rw="write", bs="16M", offset="16M", size="32M", runtime=200, time_based=1)
+    wait_until(is_advised, "the status advises the module", 120)
+    writer.stop(60)
+    loads = start_loads(lab.nodes, mirror.path)
+    load_module(lab, lab.nodes[:2])
+    assert "node 3: it cannot load the module" in refusal(one, "tune", "--module", "on", "data")
+    wait_until(lambda: logs() == ["clogd", "clogd", "userspace"], "the other nodes use it")
+    assert not is_advised()
+    load_module(lab, lab.nodes)
+    must(one, "leg", "data", "fail", "2")
+    lab.note(must(one, "tune", "--module", "on", "--all").out)
+    must(one, "leg", "data", "return", "2")
+    mirror.wait_complete()
+    assert logs() == ["clogd"] * 3
+    await_more_writes(loads, WRITES)
+    assert requests_for(loads[2], WRITES) < WRITES, "without the module it is several for each write"
+    must(one, "tune", "--module", "off", "data")
+    unload_module(lab, lab.nodes)
+    await_more_writes(loads, WRITES)
+    stop_loads(loads)
+    mirror.down()
+    mirror.assert_same_data()

@@ -94,6 +94,8 @@ static int find_configured(const struct legs_request *request, struct legs_mirro
 	if (error)
 		return error;
 	legs_child_add_spares(&mirror->configured);
+	/* "clogctl tune" may have changed it since that table was saved. */
+	mirror->configured.type = mirror->live.type;
 	follow_redefinition(request->uuid, mirror);
 	follow_growth(request->uuid, mirror);
 	legs_child_choose(&DISK_ROOTS, request, mirror);

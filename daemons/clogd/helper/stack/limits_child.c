@@ -11,40 +11,17 @@
 #include "common/memory.h"
 #include "daemons/clogd/devices/helper_answer.h"
 #include "daemons/clogd/helper/stack/device_child.h"
+#include "daemons/clogd/helper/stack/reload.h"
 #include "daemons/shared/disks/block_tree.h"
 #include "daemons/shared/disks/disk_id.h"
 #include "daemons/shared/disks/queue_limits.h"
-#include "daemons/shared/dm/device_lock.h"
 #include "daemons/shared/dm/split_mirror.h"
-#include "daemons/shared/files/table_cache.h"
 
-/* A suspend waits for the I/O in flight, and all new I/O waits meanwhile. So does the removal of a leg that has just failed. */
-#define DRAIN_S 5
-
-static bool is_idle(const struct dm_state *state)
-{
-	return state->has_live && !state->suspended && !state->has_loaded;
-}
-
-static int check_idle(const char *name)
-{
-	struct dm_state state;
-	int error = dm_table_state(name, &state);
-
-	return error || is_idle(&state) ? error : -EBUSY;
-}
-
-/* The device has a loaded table. The suspend of a mirror target must never be interrupted. */
 static int use_loaded(const char *name, bool is_mirror, bool is_internal)
 {
-	int error = is_mirror ? dm_table_suspend(name) : dm_table_suspend_above(name, DRAIN_S);
+	int error = reload_use_loaded(name, is_mirror, is_internal);
 	struct dm_state state;
 
-	if (error) {
-		(void)dm_table_clear(name);
-		return error;
-	}
-	error = dm_table_resume(name, is_internal);
 	if (!error && dm_table_state(name, &state) == 0) {
 		struct helper_reloaded reloaded = {0};
 
@@ -65,7 +42,7 @@ static int reload_if_outdated(const char *name, enum role role)
 
 	if (error || !state.exists || !queue_limits_judge(state.number).is_outdated)
 		return error;
-	error = is_idle(&state) ? dm_table_read(name, false, &table) : -EBUSY;
+	error = reload_is_idle(&state) ? dm_table_read(name, false, &table) : -EBUSY;
 	if (error)
 		return error;
 	table.claims_write_cache = role == ROLE_READ;
@@ -96,16 +73,13 @@ static int reload_mirror_if_outdated(const struct device_entry *entry, bool is_s
 	return error ? error : use_loaded(entry->name, true, is_split);
 }
 
-/* With the locks held. Flushes reach the legs as soon as the write device takes them, so that comes first. */
-static int update_devices(const struct device_entry *entry, const struct legs_names *names,
-			  bool is_split)
+/* Flushes reach the legs as soon as the write device takes them, so that comes first. */
+static int update_devices(const void *context, const struct device_entry *entry,
+			  const struct legs_names *names, bool is_split)
 {
-	int error = table_cache_is_changing(entry->uuid) ? -EBUSY : check_idle(entry->name);
+	int error = reload_mirror_if_outdated(entry, is_split);
 
-	if (!error && is_split)
-		error = check_idle(names->user);
-	if (!error)
-		error = reload_mirror_if_outdated(entry, is_split);
+	(void)context;
 	if (error || !is_split)
 		return error;
 	/* A new table would make the kernel try a leg again that it has stopped reading for a good reason. */
@@ -113,28 +87,6 @@ static int update_devices(const struct device_entry *entry, const struct legs_na
 		return -EBUSY;
 	error = reload_if_outdated(names->read, ROLE_READ);
 	return error ? error : reload_if_outdated(names->user, ROLE_TOP);
-}
-
-static int update_mirror(const struct device_entry *entry)
-{
-	struct legs_names names;
-	bool is_split;
-	int error = legs_names_of(entry->name, &names, &is_split);
-	int top_lock;
-	int write_lock;
-
-	/* A change of legs must find the locks free for its second half, for which writes wait. */
-	if (error || table_cache_is_changing(entry->uuid))
-		return error ? error : -EBUSY;
-	top_lock = device_lock_open(names.user);
-	if (top_lock < 0)
-		return top_lock;
-	write_lock = device_lock_open(names.write);
-	error = write_lock < 0 ? write_lock : update_devices(entry, &names, is_split);
-	if (write_lock >= 0)
-		close(write_lock);
-	close(top_lock);
-	return error;
 }
 
 /* The devices that may belong to a mirror with outdated limits. */
@@ -185,7 +137,7 @@ int limits_child_update(char *const *words)
 	error = names.count ? device_dm_scan_named(names.list, &mirrors) : 0;
 	result = result ? result : error;
 	for (size_t i = 0; i < mirrors.count; i++) {
-		error = update_mirror(&mirrors.entries[i]);
+		error = reload_with_locks(&mirrors.entries[i], update_devices, NULL);
 		result = result ? result : error;
 	}
 	device_list_free(&mirrors);

@@ -10,18 +10,24 @@
 #include "daemons/clogd/devices/helper_answer.h"
 #include "daemons/clogd/helper/vote/prepare_label.h"
 #include "daemons/clogd/helper/vote/prepare_redefine.h"
+#include "daemons/clogd/helper/vote/prepare_tune.h"
 #include "daemons/shared/files/proposal_line.h"
 #include "daemons/shared/tasks/label_task.h"
 #include "daemons/shared/tasks/redefine_text.h"
+#include "daemons/shared/tasks/tune_task.h"
 
 /* What a command can ask of all nodes. */
 static const struct {
 	const char *name;
 	prepare_function *run;
 } tasks[] = {
-	{REDEFINE_TASK_CHECK, prepare_check_disks},     {REDEFINE_TASK_AWAIT, prepare_await_table},
-	{REDEFINE_TASK_RELEASE, prepare_release_disks}, {LABEL_TASK_ON_NODE, prepare_start_or_stop},
-	{LABEL_TASK_CHECK, prepare_check_creation},     {NULL, NULL},
+	{REDEFINE_TASK_CHECK, prepare_check_disks},
+	{REDEFINE_TASK_AWAIT, prepare_await_table},
+	{REDEFINE_TASK_RELEASE, prepare_release_disks},
+	{LABEL_TASK_ON_NODE, prepare_start_or_stop},
+	{LABEL_TASK_CHECK, prepare_check_creation},
+	{TUNE_TASK, prepare_tune},
+	{NULL, NULL},
 };
 
 static prepare_function *find_task(const char *name)

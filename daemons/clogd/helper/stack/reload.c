@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemons/clogd/helper/stack/reload.h"
+
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "daemons/shared/dm/device_lock.h"
+#include "daemons/shared/files/table_cache.h"
+
+/* A suspend waits for the I/O in flight, and all new I/O waits meanwhile. So does the removal of a leg that has just failed. */
+#define DRAIN_S 5
+
+bool reload_is_idle(const struct dm_state *state)
+{
+	return state->has_live && !state->suspended && !state->has_loaded;
+}
+
+static int check_idle(const char *name)
+{
+	struct dm_state state;
+	int error = dm_table_state(name, &state);
+
+	return error || reload_is_idle(&state) ? error : -EBUSY;
+}
+
+/* The suspend of a mirror target must never be interrupted. */
+int reload_use_loaded(const char *name, bool is_mirror, bool is_internal)
+{
+	int error = is_mirror ? dm_table_suspend(name) : dm_table_suspend_above(name, DRAIN_S);
+
+	if (!error)
+		return dm_table_resume(name, is_internal);
+	(void)dm_table_clear(name);
+	return error;
+}
+
+static int check_mirror_idle(const struct device_entry *entry, const struct legs_names *names,
+			     bool is_split)
+{
+	int error = table_cache_is_changing(entry->uuid) ? -EBUSY : check_idle(entry->name);
+
+	return error || !is_split ? error : check_idle(names->user);
+}
+
+int reload_with_locks(const struct device_entry *entry, reload_function *function,
+		      const void *context)
+{
+	struct legs_names names;
+	bool is_split;
+	int error = legs_names_of(entry->name, &names, &is_split);
+	int top_lock;
+	int write_lock;
+
+	/* A change of legs must find the locks free for its second half, for which writes wait. */
+	if (error || table_cache_is_changing(entry->uuid))
+		return error ? error : -EBUSY;
+	top_lock = device_lock_open(names.user);
+	if (top_lock < 0)
+		return top_lock;
+	write_lock = device_lock_open(names.write);
+	error = write_lock < 0 ? write_lock : check_mirror_idle(entry, &names, is_split);
+	if (!error)
+		error = function(context, entry, &names, is_split);
+	if (write_lock >= 0)
+		close(write_lock);
+	close(top_lock);
+	return error;
+}
+
+static int change_kernel_log(const void *type, const struct device_entry *entry,
+			     const struct legs_names *names, bool is_split)
+{
+	struct mirror_line line;
+	struct dm_table table;
+	int error = dm_table_read(entry->name, false, &table);
+
+	(void)names;
+	if (!error)
+		error = mirror_line_parse(table.parameters, &line);
+	if (error || strcmp(line.type, type) == 0)
+		return error;
+	/* The kernel would forget an error that clogd has yet to act on. */
+	if (device_dm_errors(entry))
+		return -EBUSY;
+	line.type = type;
+	error = mirror_line_render(&line, line.devices_id, false, line.legs, line.leg_count,
+				   table.parameters);
+	if (!error)
+		error = dm_table_load(entry->name, &table);
+	return error ? error : reload_use_loaded(entry->name, true, is_split);
+}
+
+int reload_with_kernel_log(const struct device_entry *entry, const char *type)
+{
+	return reload_with_locks(entry, change_kernel_log, type);
+}

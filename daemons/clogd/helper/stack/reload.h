@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* New tables with the same legs, for devices that are in use. They give way to any other change. Errors are negative errno values. */
+#ifndef CLOGD_DAEMONS_RELOAD_H
+#define CLOGD_DAEMONS_RELOAD_H
+
+#include "daemons/shared/dm/dm_table.h"
+#include "daemons/shared/dm/legs_plan.h"
+
+/* Nobody has suspended it, or loaded a table for it. */
+bool reload_is_idle(const struct dm_state *state);
+/* Puts the loaded table into use, or drops it. `is_internal`: as for dm_table_resume(). */
+int reload_use_loaded(const char *name, bool is_mirror, bool is_internal);
+
+/* `entry` has the mirror target. */
+typedef int reload_function(const void *context, const struct device_entry *entry,
+			    const struct legs_names *names, bool is_split);
+/* Calls the function while the mirror's devices are locked and idle. -EBUSY: they are not. */
+int reload_with_locks(const struct device_entry *entry, reload_function *function,
+		      const void *context);
+/* Gives the mirror that type of log (mirror_line.h). -EINVAL: the kernel does not have it. */
+int reload_with_kernel_log(const struct device_entry *entry, const char *type);
+
+#endif
