@@ -305,13 +305,32 @@ static void a_burst_marks_single_regions_until_the_node_is_busy(void **state)
 	(void)state;
 	start(NULL, PLAIN);
 	for (uint64_t i = 0; i < 128; i++)
-		write_regions((uint64_t[]){i * 2 * GB + 5, i * 2 * GB}, 2);
+		write_region(i * 2 * GB);
 	pass_us(100000);
-	assert_int_equal(dirty(), 2 * 128);
+	assert_int_equal(dirty(), 128);
 	for (uint64_t i = 128; i < 160; i++)
 		write_region(i * 2 * GB);
 	pass_us(100000);
 	assert_in_range(dirty(), 16 * EXTENT, 32 * EXTENT);
+	finish();
+}
+
+static void writes_that_share_a_request_count_each_but_a_large_one_once(void **state)
+{
+	(void)state;
+	start(NULL, PLAIN);
+	for (int i = 0; i < 600; i++) {
+		uint64_t first = random_region(REGIONS - 2);
+
+		write_regions((uint64_t[]){first + 2, first + 1, first}, 3);
+		pass_us(40000);
+	}
+	/* Each gets some regions ahead, as the start of a stream. */
+	assert_in_range(dirty(), 1, 25 * 5 * EXTENT / 4);
+	pass_us(10000000);
+	load.jobs = 8;
+	scatter(REGIONS, 3000, 40000);
+	assert_in_range(dirty(), 100 * EXTENT, REGIONS);
 	finish();
 }
 
@@ -633,6 +652,7 @@ int main(void)
 		cmocka_unit_test(two_writes_in_a_row_mark_nothing_in_the_next_extent),
 		cmocka_unit_test(with_the_module_they_hardly_ask),
 		cmocka_unit_test(a_burst_marks_single_regions_until_the_node_is_busy),
+		cmocka_unit_test(writes_that_share_a_request_count_each_but_a_large_one_once),
 		cmocka_unit_test(thirty_first_writes_a_second_never_make_it_busy),
 		cmocka_unit_test(each_extent_costs_one_wait),
 		cmocka_unit_test(a_node_with_many_marks_stays_busy),

@@ -112,10 +112,7 @@ static void mark_all(struct engine *engine, struct locallog *log,
 		uint32_t region = (uint32_t)request->regions[i];
 
 		if (mark(log, region)) {
-			/* The regions of a request wait together, and may belong to one write. */
-			if (!has_first_write)
-				retained_count_first_write(engine, log);
-			retained_mark_extent(engine, log, region);
+			retained_follow_first_write(engine, log, region);
 			has_first_write = true;
 		}
 		follow_streams(engine, log, region);

@@ -26,7 +26,6 @@ struct busy_limits {
 	uint32_t hold_ms; /* as configured */
 };
 
-/* A request of the kernel has regions that are not marked. */
 void busy_count_first_write(struct busy *busy, const struct busy_limits *limits, uint64_t now_ms);
 /*
  * The node has made too many first writes, and for up to `hold_ms` afterwards. Once its marks cover its load it makes none, so it

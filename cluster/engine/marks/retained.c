@@ -198,13 +198,6 @@ static bool is_busy(const struct engine *engine, const struct locallog *log)
 		       used(log->marks) / retained_extent_regions(engine, log), engine->now_ms);
 }
 
-void retained_count_first_write(const struct engine *engine, struct locallog *log)
-{
-	const struct busy_limits limits = limits_of_busy(engine);
-
-	busy_count_first_write(&log->marks->busy, &limits, engine->now_ms);
-}
-
 uint32_t retained_hold_ms(const struct engine *engine, const struct locallog *log)
 {
 	uint32_t hold_ms = engine->settings.hold_ms;
@@ -307,14 +300,14 @@ void retained_mark_ahead(struct engine *engine, struct locallog *log, uint64_t f
  * Where the window is limited, regions that nobody has written must not displace those in use. And a write map would count them as
  * written for good, so a write to unwritten space marks only its own region.
  */
-void retained_mark_extent(struct engine *engine, struct locallog *log, uint32_t region)
+static void mark_extent(struct engine *engine, struct locallog *log, uint32_t region)
 {
 	const struct regionlog *state = locallog_state(engine, log);
 	uint32_t regions = retained_extent_regions(engine, log);
 	uint32_t limit = log->marks->limit;
 	uint64_t first;
 
-	if (!is_busy(engine, log) || used(log->marks) > limit - limit / 4 ||
+	if (used(log->marks) > limit - limit / 4 ||
 	    (state && state->unwritten && regionset_contains(state->unwritten, region)))
 		return;
 	while (regions > engine->settings.mark_ahead_regions || regions > limit / EXTENTS_IN_WINDOW)
@@ -323,6 +316,18 @@ void retained_mark_extent(struct engine *engine, struct locallog *log, uint32_t 
 		return;
 	first = region - region % regions;
 	retained_mark_ahead(engine, log, first, first + regions);
+}
+
+void retained_follow_first_write(struct engine *engine, struct locallog *log, uint32_t region)
+{
+	const struct busy_limits limits = limits_of_busy(engine);
+	const struct regionset *staged = log->marks->staged;
+
+	/* The kernel splits a large write into adjacent regions. */
+	if (!regionset_contains(staged, region - 1) && !regionset_contains(staged, region + 1))
+		busy_count_first_write(&log->marks->busy, &limits, engine->now_ms);
+	if (is_busy(engine, log))
+		mark_extent(engine, log, region);
 }
 
 void retained_withdraw_ahead(struct engine *engine, struct locallog *log)

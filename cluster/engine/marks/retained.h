@@ -34,10 +34,8 @@ void retained_pass(struct engine *engine, struct locallog *log, uint64_t first, 
  * hold time goes with it.
  */
 void retained_follow_marks(struct engine *engine, struct locallog *log, bool sends);
-/* A request of the kernel has regions that are not marked. */
-void retained_count_first_write(const struct engine *engine, struct locallog *log);
-/* For each of these: marks the rest of its extent ahead, if the node is busy (busy.h). */
-void retained_mark_extent(struct engine *engine, struct locallog *log, uint32_t region);
+/* The kernel wants to write a region that was not marked, and is staged now. A busy node (busy.h) marks its extent ahead. */
+void retained_follow_first_write(struct engine *engine, struct locallog *log, uint32_t region);
 /* How long a mark lasts after its last write, for the present load. */
 uint32_t retained_hold_ms(const struct engine *engine, const struct locallog *log);
 /* The region is written again, so its mark must not end. True if it was retained. */
