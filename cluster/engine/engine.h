@@ -227,7 +227,7 @@ struct engine_log_status {
 	/* Of all nodes together, over the last seconds, in bytes per second; 0: nothing gets in sync, or it is not known. */
 	uint64_t resync_rate;
 	bool spreads_reads;
-	/* This node's kernel has asked for marks so often that the module dm-log-clogd would make its writes faster. */
+	/* This node's kernel has sent requests so often that the module dm-log-clogd would make its writes faster. */
 	bool would_gain_by_module;
 	const char *device; /* of the log; "" for core */
 	char health;        /* 'A' or 'D' */

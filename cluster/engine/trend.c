@@ -8,8 +8,8 @@
 #define PERIOD_MS   5000 /* a speed is that of one to two periods */
 #define MEASURE_MS  1000 /* before there is one */
 #define SECTOR_SIZE 512
-/* Marks per second. Each takes four requests of about 25 us, which at this rate is a tenth of a writer's time. */
-#define OFTEN 1000
+/* Requests per second. Each takes about 25 us, which at this rate is a tenth of a writer's time. */
+#define OFTEN 4000
 
 static uint64_t count_in_sync(const struct regionlog *state)
 {
@@ -47,22 +47,22 @@ static void follow_log_device(const struct engine *engine, struct locallog *log)
 	}
 }
 
-static void follow_marks(const struct engine *engine, struct locallog *log)
+static void follow_requests(const struct engine *engine, struct locallog *log)
 {
 	uint64_t ms = engine->now_ms - log->trend.counted_ms;
-	uint64_t marks = log->counters[COUNTER_MARKS];
+	uint64_t requests = log->counters[COUNTER_REQUESTS];
 
 	if (ms < PERIOD_MS)
 		return;
-	log->trend.was_written_often |= (marks - log->trend.counted_marks) * 1000 / ms >= OFTEN;
+	log->trend.was_asked_often |= (requests - log->trend.counted_requests) * 1000 / ms >= OFTEN;
 	log->trend.counted_ms = engine->now_ms;
-	log->trend.counted_marks = marks;
+	log->trend.counted_requests = requests;
 }
 
 /* LVM writes its own tables. */
 bool trend_would_gain_by_module(const struct locallog *log)
 {
-	return log->trend.was_written_often && log->active && log->active->args.devices_id;
+	return log->trend.was_asked_often && log->active && log->active->args.devices_id;
 }
 
 bool trend_follow(const struct engine *engine, struct locallog *log)
@@ -71,7 +71,7 @@ bool trend_follow(const struct engine *engine, struct locallog *log)
 
 	follow_sync(engine, log);
 	follow_log_device(engine, log);
-	follow_marks(engine, log);
+	follow_requests(engine, log);
 	if (reconciler_changing_nodes(engine, log->uuid, nodes) == 0)
 		log->trend.changing_since_ms = 0;
 	else if (log->trend.changing_since_ms == 0)

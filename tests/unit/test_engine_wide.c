@@ -579,6 +579,19 @@ static void assert_limit(const struct engine_settings *settings, unsigned int ho
 	finish();
 }
 
+static void the_module_is_advised_after_many_requests(void **state)
+{
+	(void)state;
+	for (unsigned int how = PLAIN; how <= LVM; how += LVM) {
+		start(NULL, how);
+		scatter(EXTENT, 11000, 1000);
+		assert_false(harness_log(load.harness, NODE).would_gain_by_module);
+		scatter(EXTENT, 11000, 100);
+		assert_int_equal(harness_log(load.harness, NODE).would_gain_by_module, how != LVM);
+		finish();
+	}
+}
+
 static void limits_hold(void **state)
 {
 	struct engine_settings settings;
@@ -667,6 +680,7 @@ int main(void)
 		cmocka_unit_test(a_sequential_writer_leaves_little_behind),
 		cmocka_unit_test(a_sequential_writer_hardly_waits_wherever_it_begins),
 		cmocka_unit_test(one_that_goes_round_in_a_circle_ends_up_retained),
+		cmocka_unit_test(the_module_is_advised_after_many_requests),
 		cmocka_unit_test(limits_hold),
 		cmocka_unit_test(only_what_is_marked_is_lent),
 		cmocka_unit_test(of_an_extent_only_the_uncleared_region_is_out_of_sync),

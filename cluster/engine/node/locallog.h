@@ -242,9 +242,9 @@ struct locallog {
 		uint64_t last_rate;         /* of a resync, in bytes per second; 0: none was seen */
 		uint64_t changing_since_ms; /* its legs; 0: they are not */
 		bool had_log_device;        /* since this daemon uses the log */
-		uint64_t in_memory_since_ms;        /* 0: it is not, or was before */
-		uint64_t counted_ms, counted_marks; /* COUNTER_MARKS, and when it was that */
-		bool was_written_often;
+		uint64_t in_memory_since_ms;           /* 0: it is not, or was before */
+		uint64_t counted_ms, counted_requests; /* COUNTER_REQUESTS, and when it was that */
+		bool was_asked_often;
 	} trend;
 
 	uint64_t counters[COUNTER_COUNT];

@@ -113,12 +113,9 @@ def module_keeps_marks_while_a_leg_is_missing(lab: Lab) -> None:
 
 @scenario(nodes=3, disks={"leg0": "64M", "leg1": "64M"}, modules=("dm_zero",), default=False, timeout=300, tags=TAGS)
 def module_is_taken_into_use(lab: Lab) -> None:
-    """The status advises it, and one command does it beside verified writes, also while a leg is missing. And back."""
+    """One command does it beside verified writes, also while a leg is missing. And back."""
     def logs() -> list[str]:
         return [node.run("dmsetup table data-clogd-write").out.split()[3] for node in lab.nodes]
-
-    def is_advised() -> bool:
-        return "would be faster with the module" in " ".join(must(one, "status", "data").out.split())
 
     one = lab[1]
     unload_module(lab, lab.nodes)
@@ -126,16 +123,10 @@ def module_is_taken_into_use(lab: Lab) -> None:
     connect_all(lab)
     mirror = LabelledMirror(lab).create()
     mirror.wait_complete()
-    assert not is_advised()
-    # Each of these writes has 32 regions.
-    writer = one.start_fio(mirror.path, rw="write", bs="16M", offset="16M", size="32M", runtime=200, time_based=1)
-    wait_until(is_advised, "the status advises the module", 120)
-    writer.stop(60)
     loads = start_loads(lab.nodes, mirror.path)
     load_module(lab, lab.nodes[:2])
     assert "node 3: it cannot load the module" in refusal(one, "tune", "--module", "on", "data")
     wait_until(lambda: logs() == ["clogd", "clogd", "userspace"], "the other nodes use it")
-    assert not is_advised()
     load_module(lab, lab.nodes)
     must(one, "leg", "data", "fail", "2")
     lab.note(must(one, "tune", "--module", "on", "--all").out)
@@ -150,3 +141,24 @@ def module_is_taken_into_use(lab: Lab) -> None:
     stop_loads(loads)
     mirror.down()
     mirror.assert_same_data()
+
+
+@scenario(nodes=1, corosync=False, modules=("dm_zero",), default=False, timeout=180, tags=TAGS)
+def module_is_advised(lab: Lab) -> None:
+    """After many small writes, and until the mirror uses it."""
+    def is_advised() -> bool:
+        return "would be faster with the module" in " ".join(must(node, "status", "data").out.split())
+
+    node = lab[1]
+    start_daemon(node, options="--standalone")
+    connect_all(lab)
+    mirror = LabelledMirror(lab).create()
+    mirror.wait_complete()
+    assert not is_advised()
+    writer = node.start_fio(mirror.path, rw="randwrite", size="8M", runtime=100, time_based=1)
+    wait_until(is_advised, "the status advises the module", 60)
+    writer.stop(60)
+    with module_loaded(lab):
+        must(node, "tune", "--module", "on", "data")
+        wait_until(lambda: not is_advised(), "the advice has gone")
+        mirror.down()

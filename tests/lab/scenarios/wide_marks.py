@@ -19,6 +19,7 @@ TAGS = ("wide",)
 REGION_BYTES = 8192     # so that small disks have many regions; an extent is 2 MiB then
 PART_MB = 20            # of each node
 PART_REGIONS = PART_MB * 2**20 // REGION_BYTES
+JOBS = 10               # enough to make a node busy even under KASAN
 WRITES = 1000
 LEG_DELAY_MS = 50
 AFTER_HOLD_S = 8
@@ -50,8 +51,8 @@ def await_wide_marks(mirror: ClusterMirror, node: Node) -> None:
 def write_and_die(lab: Lab, mirror: ClusterMirror, nodes: Sequence[Node]) -> int:
     """Pulls their plugs when marks that nothing renews would have ended. In how many blocks the legs differ then."""
     for node in nodes:
-        node.start_fio(mirror.path, rw="randwrite", numjobs=4, thread=1, runtime=300, size=f"{PART_MB // 4}M",
-                       offset=f"{PART_MB * (node.ident - 1)}M", offset_increment=f"{PART_MB // 4}M", refill_buffers=1)
+        node.start_fio(mirror.path, rw="randwrite", numjobs=JOBS, thread=1, runtime=300, size=f"{PART_MB // JOBS}M",
+                       offset=f"{PART_MB * (node.ident - 1)}M", offset_increment=f"{PART_MB // JOBS}M", refill_buffers=1)
     lab.each(lambda node: await_wide_marks(mirror, node), nodes)
     costs = [line for line in nodes[0].clogctl_run("status", mirror.name).out.splitlines() if "crash cost" in line]
     assert costs, "the status does not tell what a crash would cost"
