@@ -906,7 +906,9 @@ static void replace_oldest_leg(struct world *world)
 
 static void finish_replace(struct world *world)
 {
-	story_expect(world, count_legs(world) == 2, "the replacement is completed or undone");
+	/* A removal that was refused while a node was down is repeated after a pause. */
+	STORY_AWAIT(world, count_legs(world) == 2);
+	settle(world);
 }
 
 static void tell_power_fails_in_leg_replace(struct world *world)
