@@ -62,7 +62,7 @@ void engine_settings_init(struct engine_settings *settings)
 		.mark_ahead_regions = 384,
 		/* 64 MiB, the smallest chunk that mdadm chooses for a bitmap. */
 		.extent_sectors = 64 * 2048,
-		.widen_after_writes = 128,
+		.widen_after_writes = 32,
 		/* Taking it and giving it up costs about as much as three first writes. */
 		.slot_after_writes = 8,
 		.recovery_batch = 256,

@@ -295,7 +295,7 @@ static void with_the_module_they_hardly_ask(void **state)
 	assert_in_range(load.waits, 32 * GB / EXTENT, 5 * 32 * GB / EXTENT);
 	assert_costs_nothing_but_requests(32 * GB, 200);
 	assert_in_range(load.requests, 1, load.writes / 100);
-	pass_us(12000000);
+	pass_us(17000000);
 	assert_int_equal(dirty(), 0);
 	finish();
 }
@@ -304,11 +304,11 @@ static void a_burst_marks_single_regions_until_the_node_is_busy(void **state)
 {
 	(void)state;
 	start(NULL, PLAIN);
-	for (uint64_t i = 0; i < 128; i++)
+	for (uint64_t i = 0; i < 32; i++)
 		write_region(i * 2 * GB);
 	pass_us(100000);
-	assert_int_equal(dirty(), 128);
-	for (uint64_t i = 128; i < 160; i++)
+	assert_int_equal(dirty(), 32);
+	for (uint64_t i = 32; i < 64; i++)
 		write_region(i * 2 * GB);
 	pass_us(100000);
 	assert_in_range(dirty(), 16 * EXTENT, 32 * EXTENT);
@@ -323,24 +323,36 @@ static void writes_that_share_a_request_count_each_but_a_large_one_once(void **s
 		uint64_t first = random_region(REGIONS - 2);
 
 		write_regions((uint64_t[]){first + 2, first + 1, first}, 3);
-		pass_us(40000);
+		pass_us(100000);
 	}
 	/* Each gets some regions ahead, as the start of a stream. */
-	assert_in_range(dirty(), 1, 25 * 5 * EXTENT / 4);
+	assert_in_range(dirty(), 1, 10 * 5 * EXTENT / 4);
 	pass_us(10000000);
 	load.jobs = 8;
-	scatter(REGIONS, 3000, 40000);
+	scatter(REGIONS, 3000, 100000);
 	assert_in_range(dirty(), 100 * EXTENT, REGIONS);
 	finish();
 }
 
-static void thirty_first_writes_a_second_never_make_it_busy(void **state)
+static void eleven_first_writes_a_second_never_make_it_busy(void **state)
 {
 	(void)state;
 	start(NULL, PLAIN);
 	for (int second = 0; second < 120; second++)
-		scatter_at_rate(REGIONS, 30);
-	assert_in_range(dirty(), 30 * 5, 30 * 7);
+		scatter_at_rate(REGIONS, 11);
+	assert_in_range(dirty(), 11 * 5, 11 * 7);
+	finish();
+}
+
+/* Its write takes 20 ms, and so does its mark. */
+static void one_writer_on_hard_disks_soon_waits_for_no_mark(void **state)
+{
+	(void)state;
+	start(NULL, PLAIN);
+	load.first_write_ms = 20;
+	scatter(4 * EXTENT, 5000, 20000);
+	scatter(4 * EXTENT, 10000, 20000);
+	assert_int_equal(load.waits, 0);
 	finish();
 }
 
@@ -386,14 +398,14 @@ static void a_small_working_set_has_few_first_writes(void **state)
 		start(NULL, how);
 		scatter(4 * GB, 5000, 20000);
 		scatter(4 * GB, 60000, 6000);
-		assert_in_range(load.waits, 0, 128 + 60 * 32);
+		assert_in_range(load.waits, 0, 32 + 60 * 12);
 		finish();
 	}
 }
 
 static void a_crash_costs_at_most_twice_as_much_as_with_chunks(void **state)
 {
-	static const uint64_t rates[] = {60, 200, 800};
+	static const uint64_t rates[] = {30, 200, 800};
 
 	(void)state;
 	for (unsigned int how = PLAIN; how <= (MODULE | CACHES); how++)
@@ -435,16 +447,17 @@ static void a_load_that_is_soon_fast_marks_only_extents_that_it_writes(void **st
 	finish();
 }
 
-/* The module borrows some extents again all the time, and so learns of the shorter time. */
 static void extents_last_longer_only_while_the_node_is_busy(void **state)
 {
 	(void)state;
 	start(NULL, MODULE);
-	scatter(32 * GB, 3000, 0);
-	scatter(32 * GB, 40000, 500);
-	pass_us(6000000);
-	assert_in_range(dirty(), 0, 32 * GB / 4);
-	pass_us(7000000);
+	scatter(8 * GB, 3000, 0);
+	pass_us(9000000);
+	assert_in_range(dirty(), 4 * GB, 8 * GB);
+	pass_us(8000000);
+	assert_int_equal(dirty(), 0);
+	write_region(5);
+	pass_us(8500000);
 	assert_int_equal(dirty(), 0);
 	finish();
 }
@@ -455,7 +468,7 @@ static void wide_marks_need_few_bytes(void **state)
 	(void)state;
 	start(NULL, PLAIN);
 	scatter(32 * GB, 3000, 0);
-	pass_us(12000000);
+	pass_us(17000000);
 	assert_int_equal(dirty(), 0);
 	assert_in_range(harness_node(load.harness, NODE)->message_bytes, 1, 100 * load.waits);
 	finish();
@@ -666,7 +679,8 @@ int main(void)
 		cmocka_unit_test(with_the_module_they_hardly_ask),
 		cmocka_unit_test(a_burst_marks_single_regions_until_the_node_is_busy),
 		cmocka_unit_test(writes_that_share_a_request_count_each_but_a_large_one_once),
-		cmocka_unit_test(thirty_first_writes_a_second_never_make_it_busy),
+		cmocka_unit_test(eleven_first_writes_a_second_never_make_it_busy),
+		cmocka_unit_test(one_writer_on_hard_disks_soon_waits_for_no_mark),
 		cmocka_unit_test(each_extent_costs_one_wait),
 		cmocka_unit_test(a_node_with_many_marks_stays_busy),
 		cmocka_unit_test(a_small_working_set_has_few_first_writes),

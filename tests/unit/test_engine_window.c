@@ -267,7 +267,7 @@ static void writes_that_are_scattered_over_a_part_share_messages(void **state)
 	for (uint64_t i = 0; i < PART; i++)
 		write_region(harness, i * 149 % PART);
 	/* The first ones make the node busy. Each of the others marks a sixteenth of the window. */
-	assert_in_range(harness_node(harness, 1)->messages, 1, 128 + PART / 64);
+	assert_in_range(harness_node(harness, 1)->messages, 1, 32 + PART / 64);
 	assert_int_equal(dirty(harness, 1), PART);
 
 	/* Where nothing is written beside them they are marked alone again. */

@@ -12,7 +12,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define BUSY_WRITES_PER_SECOND 32
+/* Half of what one writer makes that waits for hard disks, twice for each write. */
+#define BUSY_WRITES_PER_SECOND 12
 #define BUSY_HOLD_PERCENT      250
 
 /* A leaky bucket of first writes. All zero: it is empty. */
