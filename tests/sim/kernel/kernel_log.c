@@ -171,6 +171,8 @@ int kernel_log_presuspend(struct kernel_log *log)
 int kernel_log_postsuspend(struct kernel_log *log)
 {
 	kernel_module_end(log);
+	/* Nothing can be written any more. The flush may wait for long, and adds what it is promised meanwhile. */
+	memset(log->promised, 0, sizeof(log->promised));
 	if (log->integrated_flush)
 		kernel_log_flush_delayed(log);
 	memset(log->promised, 0, sizeof(log->promised));
