@@ -16,6 +16,7 @@
 #include "tests/sim/users/client.h"
 #include "tests/sim/users/segment.h"
 #include "tests/sim/users/twin.h"
+#include "tests/sim/users/verifier.h"
 
 /* --- what broke earlier implementations --- */
 
@@ -1186,6 +1187,18 @@ static void tell_blackout_with_slots(struct world *world)
 	run_converge(world);
 }
 
+static void tell_legs_are_compared_beside_a_slot(struct world *world)
+{
+	struct node *other = world->nodes[write_with_slot(world) % 3 + 1];
+	uint32_t region = 0;
+
+	while (region < 63 && !legs_differ(story_legs(world), region))
+		region++;
+	story_expect(world, verifier_sees_difference(other, region),
+		     "the region is clean to another node");
+	story_run_ms(world, 5000);
+}
+
 /* Slots end whenever a daemon joins, and are used again after a few first writes. */
 static void tell_slots_come_and_go(struct world *world)
 {
@@ -1506,6 +1519,8 @@ const struct story stories[] = {
 	 tell_node_dies_with_its_slot, slots},
 	{"blackout_with_slots", "the same when all nodes lose power", 3, LOG_TYPE_DISK,
 	 tell_blackout_with_slots, slots},
+	{"legs_are_compared_beside_a_slot", "a write that only a slot names is no difference", 3,
+	 LOG_TYPE_DISK, tell_legs_are_compared_beside_a_slot, slots},
 	{"slots_come_and_go", "a daemon restarts again and again while the others use their slots",
 	 3, LOG_TYPE_DISK, tell_slots_come_and_go, busy_with_slots},
 	{"volatile_caches", "a region is clean only after its legs are flushed", 2, LOG_TYPE_DISK,

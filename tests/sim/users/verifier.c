@@ -86,11 +86,22 @@ static void tell_comparison(const struct reading *reading)
 			      &comparison);
 }
 
+/* The legs were seen to differ. The daemon says whether a write may be the reason. */
+static void ask_for_verdict(const struct reading *reading)
+{
+	struct world *world = reading->node->world;
+	struct verdict *verdict = arena_new(&world->arena, sizeof(*verdict));
+
+	COUNT(world, DIFFERED);
+	daemon_push_end_watch(reading->daemon, reading->watch, (uint64_t)(uintptr_t)verdict);
+	if (waitlist_wait(&verdict->waiting, ANSWER_US) && verdict->quiet && is_the_same(reading))
+		find(reading);
+}
+
 static void verify(struct reading *reading)
 {
 	struct world *world = reading->node->world;
 	struct daemon *daemon = reading->daemon;
-	struct verdict *verdict;
 
 	if (engine_watch_region(daemon->engine, daemon_now_ms(daemon),
 				reading->device->mirror->uuid, reading->region, &reading->watch))
@@ -98,13 +109,27 @@ static void verify(struct reading *reading)
 	COUNT(world, VERIFIED);
 	if (world->settings.tells_comparisons)
 		tell_comparison(reading);
-	if (!differs(reading) || !is_the_same(reading))
-		return;
-	COUNT(world, DIFFERED);
-	verdict = arena_new(&world->arena, sizeof(*verdict));
-	daemon_push_end_watch(daemon, reading->watch, (uint64_t)(uintptr_t)verdict);
-	if (waitlist_wait(&verdict->waiting, ANSWER_US) && verdict->quiet && is_the_same(reading))
-		find(reading);
+	if (differs(reading) && is_the_same(reading))
+		ask_for_verdict(reading);
+}
+
+static void run_verdict(void *context)
+{
+	ask_for_verdict(context);
+}
+
+bool verifier_sees_difference(struct node *node, uint32_t region)
+{
+	struct reading *reading = arena_new(&node->world->arena, sizeof(*reading));
+	struct mapped_device *device = node->kernel->devices[0];
+
+	*reading = (struct reading){node, node->daemon, device, device->live, region, 0};
+	if (engine_watch_region(node->daemon->engine, daemon_now_ms(node->daemon),
+				device->mirror->uuid, region, &reading->watch) ||
+	    !legs_differ(&device->mirror->legs, region))
+		return false;
+	fiber_spawn(node->kernel->fibers, run_verdict, reading);
+	return true;
 }
 
 void verifier_answer(uint64_t call, bool quiet)

@@ -13,6 +13,8 @@ struct node;
 struct world;
 
 void verifier_start(struct node *node);
+/* For stories: reads a region of the first mirror in no time. If it is clean and its legs differ, the daemon is asked. */
+bool verifier_sees_difference(struct node *node, uint32_t region);
 /* The daemon's answer to what the verifier asked with `call`. */
 void verifier_answer(uint64_t call, bool quiet);
 /* Something that no write has put there, on one leg; the verifiers look at nothing else then. All must be in sync. */
