@@ -22,8 +22,8 @@ struct busy {
 };
 
 struct busy_limits {
-	uint32_t
-		burst; /* first writes beyond BUSY_WRITES_PER_SECOND that a node may make without being busy */
+	/* First writes beyond BUSY_WRITES_PER_SECOND that a node may make without being busy. */
+	uint32_t burst;
 	uint32_t hold_ms; /* as configured */
 };
 

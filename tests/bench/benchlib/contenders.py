@@ -44,7 +44,8 @@ def make_wide_legs(node: Node, size_mb: int, paths: Sequence[str]) -> None:
 def remove_legs(node: Node, paths: Sequence[str] = PATHS) -> None:
     """After the mirror: clogd removes what it had put below it some seconds later."""
     for path in paths:
-        remove = f"dmsetup remove {UDEVLESS} {path} && rm -f {path}"
+        # By its name: where udev runs, it removes the link to a device that fails.
+        remove = f"dmsetup remove {UDEVLESS} {os.path.basename(path)} && rm -f {path}"
         wait_until(lambda command=remove: node.run(command, check=False).status == 0, f"{path} is not in use", 60)
 
 
