@@ -690,13 +690,38 @@ static void a_terminal_gets_lines_that_fit_it(void **state)
 		for (size_t j = 0; j < status.log_count; j++)
 			status_print_log(&status, &status.logs[j], &looks[i], printed.out);
 		printed_end(&printed);
-		assert_says(printed.text, "fine    active  100.0%  1,2,3  -  ");
+		assert_silent(printed.text, "WRITER");
 		assert_says(printed.text, "\n                5.0 s after their last write");
 		for (char *line = strtok(printed.text, "\n"); line; line = strtok(NULL, "\n"))
 			if (!i && strlen(line) > 80)
 				fail_msg("too long: %s", line);
 		free(printed.text);
 	}
+	status_free(&status);
+}
+
+static void a_terminal_gets_one_word_for_the_health_of_each_mirror(void **state)
+{
+	struct status status = sample_status(SAMPLE_STATUS(
+		SAMPLE_FINE "," SAMPLE_DEGRADED "," SAMPLE_RESYNC "," SAMPLE_STUCK "," SAMPLE_DISKS
+			    "," SAMPLE_FROZEN "," SAMPLE_LOST "," SAMPLE_DIFFERS));
+	struct printed printed;
+
+	(void)state;
+	printed_begin(&printed);
+	status_print(&status, &(struct status_look){.width = 80}, printed.out);
+	printed_end(&printed);
+	assert_says(printed.text,
+		    "NAME      SIZE      HEALTH     LEGS    PROGRESS                  NODES\n"
+		    "fine      64.0 MiB  healthy    -       -                         1,2,3\n"
+		    "degraded  64.0 MiB  degraded   1 of 3  -                         1,2,3\n"
+		    "resync    64.0 MiB  resyncing  -       87.5%, 16 s left          1,2,3\n"
+		    "stuck     64.0 MiB  waiting    1 of 2  -                         1,2,3\n"
+		    "disks     64.0 MiB  degraded   1 of 4  93.7%                     1,2,3\n"
+		    "frozen    64.0 MiB  frozen     -       -                         1,2,3\n"
+		    "lost      64.0 MiB  unsynced   -       93.7%, waits for fencing  1,2,3\n"
+		    "differs   64.0 MiB  differ     -       -                         1,2,3\n");
+	free(printed.text);
 	status_free(&status);
 }
 
@@ -750,6 +775,7 @@ int main(void)
 		cmocka_unit_test(all_that_fails_is_told),
 		cmocka_unit_test(one_log_is_told_in_full),
 		cmocka_unit_test(a_resync_is_told_with_its_speed_and_end),
+		cmocka_unit_test(a_terminal_gets_one_word_for_the_health_of_each_mirror),
 		cmocka_unit_test(a_terminal_gets_lines_that_fit_it),
 		cmocka_unit_test(the_last_comparison_is_told_with_its_node),
 		cmocka_unit_test(half_of_a_cluster_says_whom_to_fence),

@@ -7,11 +7,12 @@
 #include "daemons/clogctl/print/terminal.h"
 #include "daemons/clogctl/print/trouble.h"
 
-enum { OPTION_JSON = 256, OPTION_DIGESTS };
+enum { OPTION_JSON = 256, OPTION_DIGESTS, OPTION_COUNTERS };
 
 static const struct option options[] = {
 	{"json", no_argument, NULL, OPTION_JSON},
 	{"digests", no_argument, NULL, OPTION_DIGESTS},
+	{"counters", no_argument, NULL, OPTION_COUNTERS},
 	{NULL, 0, NULL, 0},
 };
 
@@ -40,12 +41,14 @@ static int print_json(bool digests)
 	return exit_status;
 }
 
-static int print_text(const struct command *command, char **words, int count)
+static int print_text(const struct command *command, char **words, int count, bool counters)
 {
 	struct status_look look = {.colour = terminal_has_colour(), .width = terminal_width()};
 	struct status status;
-	int failed = command_ask_logs(command, count ? COMMAND_WHOLE : COMMAND_BRIEF, words, count,
-				      &status);
+	/* Programs that read from a pipe expect them. */
+	bool is_whole = count && (counters || !look.width);
+	int failed = command_ask_logs(command, is_whole ? COMMAND_WHOLE : COMMAND_BRIEF, words,
+				      count, &status);
 	int exit_status;
 
 	if (failed)
@@ -66,6 +69,7 @@ static int run(const struct command *command, int argc, char **argv)
 {
 	bool as_json = false;
 	bool digests = false;
+	bool counters = false;
 	int option;
 
 	while ((option = command_option(command, argc, argv, options)) != -1) {
@@ -73,29 +77,35 @@ static int run(const struct command *command, int argc, char **argv)
 			return CTL_USAGE;
 		as_json = as_json || option == OPTION_JSON;
 		digests = digests || option == OPTION_DIGESTS;
+		counters = counters || option == OPTION_COUNTERS;
 	}
 	if (digests && !as_json)
 		return command_fail(command, "'--digests' goes with '--json' only");
+	if (counters && optind == argc)
+		return command_fail(command, "'--counters' needs the name of a mirror");
 	if (as_json && optind < argc)
 		return command_fail(command,
 				    "'--json' prints all mirrors: unexpected argument '%s'",
 				    argv[optind]);
-	return as_json ? print_json(digests) : print_text(command, argv + optind, argc - optind);
+	return as_json ? print_json(digests)
+		       : print_text(command, argv + optind, argc - optind, counters);
 }
 
 const struct command status_command = {
 	.name = "status",
-	.arguments = "[--json [--digests] | NAME...]",
+	.arguments = "[--json [--digests] | [--counters] NAME...]",
 	.summary = "show this node and all mirrors, or everything about some",
 	.help = "Without names: a line for this node, a line per mirror that any node of the\n"
 		"cluster uses, and below them what needs attention, with the remedy. With\n"
 		"names: everything known about these mirrors, such as the state of each disk,\n"
 		"why one is frozen or failed, what is left to resync, what a crash of a node\n"
-		"would cost now, and which protection is missing.\n"
+		"would cost now, and which protection is missing. A pipe gets other columns than\n"
+		"a terminal, and always the counters.\n"
 		"\n"
-		"  --json     everything, for programs\n"
-		"  --digests  with --json: digests of the replicated state, equal on all nodes;\n"
-		"             computing them takes longer the more is out of sync\n"
+		"  --counters  with names: also count requests and writes to the log\n"
+		"  --json      everything, for programs\n"
+		"  --digests   with --json: digests of the replicated state, equal on all nodes;\n"
+		"              computing them takes longer the more is out of sync\n"
 		"\n"
 		"Exit status: 0 all is well; 1 something needs attention: a mirror is out of\n"
 		"sync, joining, frozen, refused or failed, lacks a disk or waits for fencing,\n"

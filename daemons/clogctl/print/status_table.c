@@ -13,9 +13,9 @@
 #define CELL_SIZE      512 /* a path fits */
 #define UUID_TAIL      32
 #define INDENT         4 /* of a note's further lines */
-#define GAP            2 /* between columns */
 #define RECOVERING_MAX 3 /* regions named in a cell */
 
+/* For a pipe. Programs depend on these. */
 enum column {
 	COLUMN_NAME,
 	COLUMN_TYPE,
@@ -27,6 +27,17 @@ enum column {
 	COLUMN_DEVICE,
 	COLUMN_DISKS,
 	COLUMNS,
+};
+
+/* For a terminal. */
+enum {
+	OVERVIEW_NAME,
+	OVERVIEW_SIZE,
+	OVERVIEW_HEALTH,
+	OVERVIEW_LEGS,
+	OVERVIEW_PROGRESS,
+	OVERVIEW_NODES,
+	OVERVIEW_COLUMNS,
 };
 
 struct row {
@@ -96,11 +107,84 @@ static void fill_row(struct row *row, const struct log_status *log)
 	text_append(row->cells[COLUMN_DISKS], CELL_SIZE, "%s", legs_text_summary(log));
 }
 
+/* The gravest thing that is true of the mirror. The notes below the table explain it. */
+static const char *health_of(const struct log_status *log)
+{
+	const char *disks = legs_text_summary(log);
+
+	if (strcmp(log->state, "active") != 0)
+		return log->state;
+	if (log->writes_wait)
+		return "waiting";
+	if (log->hanging_count)
+		return disks;
+	if (log_is_degraded(log))
+		return "degraded";
+	if (log->resync_finishing)
+		return "resyncing";
+	if (strcmp(disks, "ok") != 0)
+		return disks;
+	return log_severity(log) == SEVERITY_FINE ? "healthy" : "warning";
+}
+
+/* Those that have all data, of all. */
+static void fill_legs(char *cell, const struct log_status *log)
+{
+	size_t complete = 0, spares = 0;
+
+	for (size_t i = 0; i < log->leg_count; i++) {
+		complete += strcmp(log->legs[i].state, "in use") == 0;
+		spares += strcmp(log->legs[i].state, "spare") == 0;
+	}
+	if (!log->leg_count)
+		text_append(cell, CELL_SIZE, "-");
+	else
+		text_append(cell, CELL_SIZE, "%zu of %zu", complete, log->leg_count - spares);
+	if (spares)
+		text_append(cell, CELL_SIZE, ", %zu spare%s", spares, spares > 1 ? "s" : "");
+}
+
+static void fill_progress(char *cell, const struct log_status *log)
+{
+	char left[TEXT_NUMBER];
+
+	if (log->in_sync == log->regions || log_lacks_leg(log)) {
+		text_append(cell, CELL_SIZE, "-");
+		return;
+	}
+	text_percent(cell, CELL_SIZE, log->in_sync, log->regions);
+	if (log->resync_rate) {
+		text_duration(left, sizeof(left), log_seconds_left(log, log->resync_rate));
+		text_append(cell, CELL_SIZE, ", %s left", left);
+	} else if (log->waits_for_fencing) {
+		text_append(cell, CELL_SIZE, ", waits for fencing");
+	}
+}
+
+static void fill_overview(struct row *row, const struct log_status *log)
+{
+	memset(row, 0, sizeof(*row));
+	row->severity = log_severity(log);
+	fill_name(row->cells[OVERVIEW_NAME], log);
+	if (log->regions)
+		text_bytes(row->cells[OVERVIEW_SIZE], CELL_SIZE,
+			   (log->regions - log->reserved_regions) * log->region_bytes);
+	else
+		text_append(row->cells[OVERVIEW_SIZE], CELL_SIZE, "-");
+	text_append(row->cells[OVERVIEW_HEALTH], CELL_SIZE, "%s", health_of(log));
+	fill_legs(row->cells[OVERVIEW_LEGS], log);
+	fill_progress(row->cells[OVERVIEW_PROGRESS], log);
+	text_ids(row->cells[OVERVIEW_NODES], CELL_SIZE, &log->attached);
+}
+
 /* --- the page --- */
 
 static const struct row titles = {
 	.cells = {"NAME", "TYPE", "STATE", "SYNC", "NODES", "WRITER", "RESYNCING", "LOG DEVICE",
 		  "DISKS"},
+};
+static const struct row overview_titles = {
+	.cells = {"NAME", "SIZE", "HEALTH", "LEGS", "PROGRESS", "NODES"},
 };
 
 static void widen(int *widths, const struct row *row)
@@ -118,34 +202,39 @@ static const char *paint(enum severity severity)
 	return severity == SEVERITY_CRITICAL ? TEXT_RED : TEXT_YELLOW;
 }
 
-/* A width of 0 is that of a column which is left out. */
-static void leave_out(int *widths, int width)
+static void print_row(const struct row *row, const int *widths, const struct status_look *look,
+		      FILE *out)
 {
-	static const enum column dispensable[] = {COLUMN_TYPE, COLUMN_WRITER, COLUMN_DEVICE};
-	int sum = -GAP;
+	int count = look->width ? OVERVIEW_COLUMNS : COLUMNS;
 
-	for (int i = 0; i < COLUMNS; i++)
-		sum += widths[i] + GAP;
-	for (size_t i = 0; i < sizeof(dispensable) / sizeof(dispensable[0]) && sum > width; i++) {
-		sum -= widths[dispensable[i]] + GAP;
-		widths[dispensable[i]] = 0;
+	for (int i = 0; i < count; i++) {
+		bool painted =
+			look->colour && row->severity != SEVERITY_FINE && i == OVERVIEW_HEALTH;
+
+		fputs(painted ? paint(row->severity) : "", out);
+		/* Nothing trails the last column. */
+		text_pad(out, row->cells[i], i == count - 1 ? 0 : widths[i]);
+		fprintf(out, "%s%s", painted ? TEXT_PLAIN : "", i == count - 1 ? "\n" : "  ");
 	}
 }
 
-static void print_row(const struct row *row, const int *widths, bool colour, FILE *out)
+static void print_table(const struct status *status, const struct status_look *look, FILE *out)
 {
-	bool painted = colour && row->severity != SEVERITY_FINE;
+	void (*fill)(struct row *, const struct log_status *) =
+		look->width ? fill_overview : fill_row;
+	const struct row *head = look->width ? &overview_titles : &titles;
+	int widths[COLUMNS] = {0};
+	struct row row;
 
-	for (int i = 0; i < COLUMNS; i++) {
-		if (!widths[i])
-			continue;
-		if (painted && (i == COLUMN_STATE || i == COLUMN_DISKS))
-			fputs(paint(row->severity), out);
-		/* Nothing trails the last column. */
-		text_pad(out, row->cells[i], i == COLUMNS - 1 ? 0 : widths[i]);
-		if (painted && (i == COLUMN_SYNC || i == COLUMN_DISKS))
-			fputs(TEXT_PLAIN, out);
-		fputs(i == COLUMNS - 1 ? "\n" : "  ", out);
+	widen(widths, head);
+	for (size_t i = 0; i < status->log_count; i++) {
+		fill(&row, &status->logs[i]);
+		widen(widths, &row);
+	}
+	print_row(head, widths, look, out);
+	for (size_t i = 0; i < status->log_count; i++) {
+		fill(&row, &status->logs[i]);
+		print_row(&row, widths, look, out);
 	}
 }
 
@@ -269,28 +358,14 @@ static void print_notes(const struct status *status, const struct status_look *l
 
 void status_print(const struct status *status, const struct status_look *look, FILE *out)
 {
-	int widths[COLUMNS] = {0};
-	struct row row;
-
 	status_print_node(status, look->colour, out);
 	if (!status->log_count) {
-		fputs("no logs\n", out);
+		fputs(look->width ? "no mirrors\n" : "no logs\n", out);
 		print_attempts(&status->node, look, out);
 		print_io_uring_note(&status->node, look, out);
 		return;
 	}
-	widen(widths, &titles);
-	for (size_t i = 0; i < status->log_count; i++) {
-		fill_row(&row, &status->logs[i]);
-		widen(widths, &row);
-	}
-	if (look->width)
-		leave_out(widths, look->width);
-	print_row(&titles, widths, false, out);
-	for (size_t i = 0; i < status->log_count; i++) {
-		fill_row(&row, &status->logs[i]);
-		print_row(&row, widths, look->colour, out);
-	}
+	print_table(status, look, out);
 	print_notes(status, look, out);
 	print_node_note(&status->node, look, out);
 	print_unfenced_note(status, look, out);

@@ -16,14 +16,14 @@
 
 struct status_look {
 	bool colour;
-	int width; /* of the terminal; 0: lines may have any length */
+	int width; /* of the terminal; 0: it is none, and lines may have any length */
 };
 
 /* A line for the node. */
 void status_print_node(const struct status *status, bool colour, FILE *out);
 /*
- * The node, a line for each log, and a line for each thing that somebody has to act on. Columns that a terminal has no
- * room for are left out: the type first, then the writer and the log device.
+ * The node, a line for each log, and a line for each thing that somebody has to act on. A terminal gets an overview,
+ * and a pipe the columns that programs depend on.
  */
 void status_print(const struct status *status, const struct status_look *look, FILE *out);
 /* Everything about one log. */

@@ -36,7 +36,7 @@ def step(text: str) -> Iterator[None]:
 
 
 def fold(text: str) -> list[str]:
-    """What a node shows, in lines that fit the terminal: of 80 columns the table of `clogctl status` takes 79."""
+    """What a node shows, in lines that fit the terminal."""
     width = shutil.get_terminal_size((160, 0)).columns
     return [part.rstrip() for line in text.splitlines()
             for part in textwrap.wrap(line, width, initial_indent=" ", subsequent_indent="   ", drop_whitespace=False,

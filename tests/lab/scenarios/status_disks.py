@@ -16,8 +16,8 @@ def show(node: Node, words: str) -> None:
     """For whoever reads the scenario's log: the output on a terminal of 80 columns."""
     line = f"stty rows 24 cols 80; NO_COLOR=1 {node.lab.binary('clogctl')} {words}"
     text = node.run(f"TERM=xterm script -qec '{line}' /dev/null </dev/null", check=False).out
-    for row in text.split("  counters since")[0].splitlines():
-        assert len(row) <= 80, row
+    for row in text.splitlines():
+        assert len(row) <= 80 and "counters" not in row, row
         node.lab.note(row)
 
 
