@@ -35,6 +35,8 @@ def run_all(schedule: Schedule, options: Options) -> bool:
     """True when all passed."""
     if slowness() > 1:
         print(f"slow machine: limits that find what hangs are {slowness():.1f} times as long", flush=True)
+    for run in schedule.having(State.FAILED):
+        print(f"FAIL {run}, as the journal says", flush=True)
     jobs = [PROCESSES.Process(target=_work, args=(schedule, options, job)) for job in range(options.jobs)]
     try:
         for job in jobs:

@@ -2,8 +2,8 @@
 """Which scenario runs next, when several jobs work through one list. Each job is a process with a lab of its own."""
 import dataclasses
 import multiprocessing
+import pathlib
 import time
-import zlib
 from enum import IntEnum
 from typing import Sequence
 
@@ -52,26 +52,30 @@ def _is_blind_to_module(scenario: Scenario) -> bool:
     return scenario.needs.debian or scenario.needs.bus in (Bus.NVME, Bus.SCSI)
 
 
-def plan(scenarios: Sequence[Scenario], platforms: Sequence[Platform], nodes: int, effort: Effort, turn: str) -> list[Run]:
-    """Those that can share a lab side by side, else as registered. `turn` decides where it begins: a name, or any word."""
+def plan(scenarios: Sequence[Scenario], platforms: Sequence[Platform], nodes: int, effort: Effort) -> list[Run]:
+    """Those that can share a lab side by side, else as registered."""
     runs = [Run(scenario, dataclasses.replace(scenario.needs, nodes=scenario.needs.nodes or nodes), platform)
             for platform in platforms for scenario in scenarios for _ in range(scenario.runs(effort))
             if not (_is_blind_to_module(scenario) and platform.kernel_log == "clogd" and Platform(platform.kernel) in platforms)]
     labs = list(dict.fromkeys(run.lab for run in runs))
     runs.sort(key=lambda run: labs.index(run.lab))
-    names = [run.scenario.name for run in runs]
-    begin = names.index(turn) if turn in names else zlib.crc32(turn.encode()) % len(runs)
-    return runs[begin:] + runs[:begin]
+    return runs
 
 
 class Schedule:
     """To be made before the jobs are forked: they share it."""
 
-    def __init__(self, runs: Sequence[Run], minutes: float | None = None) -> None:
-        """After so many minutes no further run begins."""
+    def __init__(self, runs: Sequence[Run], minutes: float | None = None, journal: pathlib.Path | None = None) -> None:
+        """After so many minutes no further run begins. The journal gets each result, and a run that it has keeps its result."""
         self.runs = runs
         self._ends = time.monotonic() + 60 * minutes if minutes else None
         self._states = PROCESSES.Array("b", len(runs))
+        self._journal = journal
+        for line in journal.read_text(encoding="utf-8").splitlines() if journal and journal.exists() else []:
+            result, _, name = line.partition(" ")
+            waiting = (index for index, run in enumerate(runs) if str(run) == name and self._states[index] == State.WAITING)
+            if (index := next(waiting, None)) is not None:
+                self._states[index] = State.PASSED if result == "ok" else State.FAILED
 
     def take(self, former: Run | None) -> int | None:
         """The index of a job's next run. It keeps its lab if it can, and else prefers one that no other job has booted."""
@@ -88,6 +92,9 @@ class Schedule:
 
     def end(self, index: int, passed: bool) -> None:
         self._states[index] = State.PASSED if passed else State.FAILED
+        if self._journal:
+            with self._journal.open("a", encoding="utf-8") as file:
+                file.write(f"{'ok' if passed else 'FAIL'} {self.runs[index]}\n")
 
     def having(self, state: State) -> list[Run]:
         return [run for run, its in zip(self.runs, self._states) if its == state]
