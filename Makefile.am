@@ -37,6 +37,7 @@ include tests/unit/sources.am
 include tests/sim/sources.am
 include tests/released/sources.am
 include tests/manual/sources.am
+include tests/scripts/sources.am
 include tests/fuzz/sources.am
 include tests/model/sources.am
 include tests/bench/sources.am
