@@ -179,7 +179,7 @@ static void spare_slots(struct settings *settings)
 }
 
 /*
- * With replace-legs = off they ignore the saved record, and start from a first leg that lacks data. So docs/upgrade.md has all
+ * With replace-legs = off they ignore the saved record, and start from a first leg that lacks data. So docs/older-versions.md has all
  * legs complete before a node goes back to them.
  */
 static void excuse_ignored_record(const struct released *released)

@@ -35,14 +35,19 @@ def link_disks(lab, links: dict[str, str]) -> None:
     lab.each(lambda node: node.run(f"mkdir -p /dev/disk/by-id; {commands}"))
 
 
+def hand_out(lab, packages: list[str]) -> None:
+    """Into each node's home directory. The nodes see the run's directory, not the checkout."""
+    copies = [shutil.copy2(package, lab.rundir.path) for package in packages]
+    lab.each(lambda node: node.run(f"cp {' '.join(copies)} /root/"))
+
+
 def build_package(lab) -> str:
     """The packages are built as the page says, and lie in each node's home directory. Returns the path of the main one."""
     built = os.path.join(lab.build, "packages/deb")
     with building_in(lab.build):
         run_tool(["env", "DEB_BUILD_OPTIONS=nocheck", "make", "-C", lab.build, "deb"])
-        copies = [shutil.copy2(package, lab.rundir.path) for package in glob.glob(f"{built}/*.deb") if "dbgsym" not in package]
-    lab.each(lambda node: node.run(f"cp {' '.join(copies)} /root/"))
-    [package] = glob.glob("clogd_*.deb", root_dir=lab.rundir.path)
+        hand_out(lab, [package for package in glob.glob(f"{built}/*.deb") if "dbgsym" not in package])
+        [package] = glob.glob("clogd_*.deb", root_dir=built)
     return f"/root/{package}"
 
 

@@ -76,8 +76,9 @@ def number_of(node: Node, device: str) -> str:
           memory=debian.MEMORY, modules=debian.MODULES, debian=True, corosync=False, timeout=1200, default=False,
           in_full=True, tags=("documented",), variants={tool: {"tool": tool} for tool in FENCING})
 def documented(lab: Lab, tool: str) -> None:
-    """docs/deploy.md until Corosync runs, then docs/pacemaker.md: two mirrors, GFS2, a node that dies, a leg replaced."""
-    blocks = [block for block in blocks_of(DOCS / "pacemaker.md") if block.tool in (tool, None)]
+    """docs/deploy.md until Corosync runs, then the pages on Pacemaker: two mirrors, GFS2, a node that dies, a leg replaced."""
+    blocks = [block for block in blocks_of(DOCS / "pacemaker.md") + blocks_of(DOCS / "tables-pacemaker.md")
+              if block.tool in (tool, None)]
     install, replace = blocks.pop(0), blocks.pop()
     after = {
         "daemon": lambda: wait_until(lambda: all("members 1,2,3" in node.clogctl_run("status").out for node in lab.nodes),

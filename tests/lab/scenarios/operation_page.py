@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The tasks of docs/operation.md, pasted on nodes whose disks are LUNs behind multipath, or on whole Debian systems."""
+"""The tasks of docs/operation.md and docs/disks.md, pasted on nodes with LUNs behind multipath, or on whole Debian systems."""
 from lablib import deploy_page
 from lablib.cluster import Lab
 from lablib.clustered import SECTORS_PER_MB, Stripe, wait_in_use, wait_until
@@ -21,8 +21,11 @@ OPTIONS = f"{SOON} --fencing on"
 CHANGE_S = 120
 
 
-def paste(lab: Lab, heading: str, block: int = 0) -> None:
-    where, commands = deploy_page.blocks("operation.md", heading)[block]
+def paste(lab: Lab, heading: str, block: int = 0, page: str = "operation.md") -> None:
+    paste_block(lab, *deploy_page.blocks(page, heading)[block])
+
+
+def paste_block(lab: Lab, where: str, commands: str) -> None:
     for name, disk in LINKS.items():
         commands = commands.replace(f"/dev/disk/by-id/{name}", lab[1].device(disk))
     deploy_page.paste(lab, where, commands.replace("clogctl ", f"{lab.binary('clogctl')} "))
@@ -47,17 +50,34 @@ def start_loads(mirror: LabelledMirror) -> list[VerifiedLoad]:
 def move_to_other_disks(lab: Lab, mirror: LabelledMirror) -> None:
     """From the disk that had the data, and its mirror, to two larger ones."""
     loads = start_loads(mirror)
-    paste(lab, "Replace a disk")
-    paste(lab, "Add or remove a disk")
+    paste(lab, "Replace a disk", page="disks.md")
+    paste(lab, "Add or remove a disk", page="disks.md")
     for array, disk in zip(lab.arrays, SAN.growing):
         array.enlarge(disk)
-    paste(lab, "Enlarge the mirror")
-    paste(lab, "Enlarge the mirror", 1)
+    paste(lab, "Enlarge the mirror", page="disks.md")
+    paste(lab, "Enlarge the mirror", 1, page="disks.md")
     assert all(node.device_sectors(mirror.path) == 22 * SECTORS_PER_MB for node in lab.nodes)
     await_more_writes(loads, 10)
     stop_loads(loads)
     mirror.wait_complete()
     lab.each(mirror.verify)
+
+
+def shut_down_an_array(lab: Lab, mirror: LabelledMirror) -> None:
+    """And then the cluster. The leg has not failed, so no write has waited for it."""
+    array = lab.arrays[1]
+    [(where, commands)] = deploy_page.blocks("disks.md", "Shut down one array")
+    paste_block(lab, where, commands)
+    array.power_off()
+    mirror.write(lab[1])
+    array.boot()
+    lab.each(lambda node: node.wait_for_luns(array))
+    assert mirror.status(lab[1])["legs"][1]["taken_out"]
+    paste_block(lab, where, commands.replace(" fail ", " return "))
+    mirror.wait_complete()
+    paste(lab, "Shut down the cluster")
+    assert all(node.run(f"test -e {mirror.path}", check=False).status != 0 for node in lab.nodes)
+    mirror.up()
 
 
 def restore_a_snapshot(lab: Lab, mirror: LabelledMirror) -> None:
@@ -97,6 +117,7 @@ def san_documented_tasks(lab: Lab) -> None:
     wait_well(mirror)
     paste(lab, "See how things stand")
     move_to_other_disks(lab, mirror)
+    shut_down_an_array(lab, mirror)
     restore_a_snapshot(lab, mirror)
     lose_an_array_and_the_power(lab, mirror)
     mirror.down()
@@ -115,7 +136,7 @@ def san_documented_losses(lab: Lab) -> None:
     mirror.write(lab[1])
     wait_well(mirror)
     loads = start_loads(mirror)
-    paste(lab, "Move to other arrays")
+    paste(lab, "Move to other arrays", page="disks.md")
     wait_until(lambda: len(mirror.status(lab[1])["legs"]) == 2, "the old legs have left", CHANGE_S)
     old.power_off()
     lab.each(lambda node: node.log_out(old))
@@ -125,7 +146,7 @@ def san_documented_losses(lab: Lab) -> None:
     second.export("leg2")
     lab.each(lambda node: (node.log_out(second), node.log_in(second)))
     wait_degraded(mirror)
-    paste(lab, "Replace a disk", 1)
+    paste(lab, "Replace a disk", 1, page="disks.md")
     await_more_writes(loads, 10)
     stop_loads(loads)
     mirror.wait_complete()

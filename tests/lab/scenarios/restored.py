@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A whole leg is restored from a backup, as docs/operation.md has it for Pacemaker."""
+"""A whole leg is restored from a backup, as docs/tables.md has it for Pacemaker."""
 from lablib.cluster import Lab
 from lablib.clustered import ClusterMirror, fill_legs, wait_until
 from lablib.node import Node

@@ -32,41 +32,41 @@ enum violation_kind {
 
 /* X(name in the code, name in reports, the checks that it can excuse, the page in docs/, the words of the case there) */
 #define EXCUSES(X)                                                                                  \
-	X(FAILED_FLUSH, "failed-flush", VIOLATIONS_OF_DATA, "reliability.md",                       \
+	X(FAILED_FLUSH, "failed-flush", VIOLATIONS_OF_DATA, "exceptions.md",                        \
 	  "A cache flush that fails on a leg")                                                      \
-	X(OTHER_LEG, "other-leg", VIOLATIONS_OF_DATA, "reliability.md",                             \
+	X(OTHER_LEG, "other-leg", VIOLATIONS_OF_DATA, "exceptions.md",                              \
 	  "Legs that fail on different nodes at the same time")                                     \
-	X(RESTART_IN_RESYNC, "restart-in-resync", VIOLATION_STALE_READ, "reliability.md",           \
+	X(RESTART_IN_RESYNC, "restart-in-resync", VIOLATION_STALE_READ, "exceptions.md",            \
 	  "after a daemon has been restarted in")                                                   \
-	X(FIRST_LEG_IN_RESYNC, "first-leg-in-resync", VIOLATION_IO_ERROR, "reliability.md",         \
+	X(FIRST_LEG_IN_RESYNC, "first-leg-in-resync", VIOLATION_IO_ERROR, "exceptions.md",          \
 	  "The first leg fails during a resync")                                                    \
 	X(EACH_LEG_FAILED, "each-leg-failed", VIOLATION_IO_ERROR, "reliability.md",                 \
 	  "Legs that fail one after the other on a node")                                           \
-	X(OUTDATED_TABLE, "outdated-table", VIOLATIONS_OF_READS, "reliability.md",                  \
+	X(OUTDATED_TABLE, "outdated-table", VIOLATIONS_OF_READS, "exceptions.md",                   \
 	  "An outdated table that is resumed")                                                      \
-	X(RESUMED_DURING_CHANGE, "resumed-during-change", VIOLATIONS_OF_READS, "reliability.md",    \
+	X(RESUMED_DURING_CHANGE, "resumed-during-change", VIOLATIONS_OF_READS, "exceptions.md",     \
 	  "administrator resumes a mirror while clogd changes its legs")                            \
-	X(ERRORS_IGNORED, "errors-ignored", VIOLATIONS_OF_DATA, "reliability.md",                   \
+	X(ERRORS_IGNORED, "errors-ignored", VIOLATIONS_OF_DATA, "exceptions.md",                    \
 	  "A table without `handle_errors`")                                                        \
 	X(LATE_LOG_WRITE, "late-log-write", VIOLATION_MARK_NOT_ON_DISK | VIOLATIONS_OF_LEGS,        \
-	  "reliability.md", "A log device that completes writes late")                              \
-	X(PARTITIONED_READER, "partitioned-reader", VIOLATIONS_OF_READS, "reliability.md",          \
+	  "exceptions.md", "A log device that completes writes late")                               \
+	X(PARTITIONED_READER, "partitioned-reader", VIOLATIONS_OF_READS, "exceptions.md",           \
 	  "A partitioned node reads old data")                                                      \
 	X(UNFENCED_WRITER, "unfenced-writer", VIOLATIONS_OF_MARKS | VIOLATIONS_OF_DATA,             \
-	  "reliability.md", "continues to write to regions that were already dirty")                \
-	X(UNFENCED_COPY, "unfenced-copy", VIOLATIONS_OF_DATA, "reliability.md",                     \
+	  "exceptions.md", "continues to write to regions that were already dirty")                 \
+	X(UNFENCED_COPY, "unfenced-copy", VIOLATIONS_OF_DATA, "exceptions.md",                      \
 	  "a partitioned node that was about to resync a region")                                   \
-	X(QUORUM_MOVED, "quorum-moved", VIOLATIONS_OF_LEGS, "reliability.md",                       \
+	X(QUORUM_MOVED, "quorum-moved", VIOLATIONS_OF_LEGS, "exceptions.md",                        \
 	  "its nodes were also partitioned from each other")                                        \
 	X(FORGOTTEN_LEG, "forgotten-leg", VIOLATIONS_OF_DATA | VIOLATION_OLD_FIRST_LEG,             \
-	  "reliability.md", "the second one may also continue with a leg")                          \
-	X(FORGOTTEN_LOG, "forgotten-log", VIOLATIONS_OF_DATA, "reliability.md",                     \
+	  "exceptions.md", "the second one may also continue with a leg")                           \
+	X(FORGOTTEN_LOG, "forgotten-log", VIOLATIONS_OF_DATA, "exceptions.md",                      \
 	  "trusts a log device that the first one no longer used")                                  \
-	X(UNSEEN_NODE, "unseen-node", VIOLATIONS_OF_MARKS | VIOLATIONS_OF_DATA, "reliability.md",   \
+	X(UNSEEN_NODE, "unseen-node", VIOLATIONS_OF_MARKS | VIOLATIONS_OF_DATA, "exceptions.md",    \
 	  "A node that a daemon has never seen")                                                    \
-	X(STANDBY_KILLED, "standby-killed", VIOLATIONS_OF_DATA, "reliability.md",                   \
+	X(STANDBY_KILLED, "standby-killed", VIOLATIONS_OF_DATA, "exceptions.md",                    \
 	  "Without `clogd-anchor`")                                                                 \
-	X(SAME_UUID, "same-uuid", VIOLATIONS_OF_MARKS | VIOLATIONS_OF_LEGS, "reliability.md",       \
+	X(SAME_UUID, "same-uuid", VIOLATIONS_OF_MARKS | VIOLATIONS_OF_LEGS, "exceptions.md",        \
 	  "A second mirror with the same log UUID")                                                 \
 	/* Only in tests/released: a fault of a released daemon that today's cannot make up for. */ \
 	X(OLD_RELEASE, "old-release", ~0U, NULL, NULL)

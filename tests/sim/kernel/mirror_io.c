@@ -259,7 +259,7 @@ static void end_piece(struct copy_piece *piece)
 		end_copy(piece->copy);
 }
 
-/* Whether writes of other nodes may not have waited for it (docs/reliability.md). */
+/* Whether writes of other nodes may not have waited for it (docs/exceptions.md). */
 static bool is_overtaken(const struct copy *copy)
 {
 	const struct node *node = copy->set->kernel->node;

@@ -72,7 +72,7 @@ void faults_vanish(struct world *world)
 
 /*
  * All nodes have saved the identities under which this one sees the mirror's disks. Without that evidence nobody can tell a
- * wrong disk from the right one (docs/disks.md).
+ * wrong disk from the right one (docs/tables.md).
  */
 static bool can_be_verified(const struct mirror *mirror, uint32_t node)
 {

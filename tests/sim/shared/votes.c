@@ -74,7 +74,7 @@ static bool is_majority(const struct bus *bus, const struct ring *ring)
 	return 2 * (uint32_t)__builtin_popcount(ring->nodes) > bus->world->settings.node_count;
 }
 
-/* Not promised (docs/reliability.md): a few had the votes, all others were parted from each other as well, and meet now. */
+/* Not promised (docs/exceptions.md): a few had the votes, all others were parted from each other as well, and meet now. */
 static void check_moved(const struct bus *bus, const struct ring *ring)
 {
 	if (!bus->votes.nodes || (bus->votes.nodes & ring->nodes))

@@ -208,7 +208,7 @@ static bool is_changing_elsewhere(const struct node *node, const struct mapped_d
 }
 
 /*
- * Not promised (docs/reliability.md): somebody resumes a device by hand while clogd has all nodes change to other legs. Its
+ * Not promised (docs/exceptions.md): somebody resumes a device by hand while clogd has all nodes change to other legs. Its
  * table is the former one, which the others need not wait for any more; or the next one, and no daemon has heard of that.
  */
 void admin_resume(struct mapped_device *device)

@@ -137,7 +137,7 @@ static struct stack_observed observe(const struct command *command,
 }
 
 /*
- * Not promised (docs/reliability.md): a suspended device is resumed with its former table just before another node uses the
+ * Not promised (docs/exceptions.md): a suspended device is resumed with its former table just before another node uses the
  * next legs, which has heard of the suspend and not of the resume yet. Without fencing, a node that is cut off keeps its
  * table until it is back.
  */

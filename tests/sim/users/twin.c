@@ -15,7 +15,7 @@
 #include "tests/sim/world.h"
 
 /*
- * The first one is live, and the node's daemon uses it, or has not met it. Not promised (docs/reliability.md): none has met
+ * The first one is live, and the node's daemon uses it, or has not met it. Not promised (docs/exceptions.md): none has met
  * it, and it waits for an answer that a daemon took along when it ended.
  */
 static bool is_in_use(const struct command *command)
@@ -37,7 +37,7 @@ static void live(const struct command *command, const struct daemon *daemon, str
 		check_fail(command->node->world,
 			   "node %u: a second mirror with the UUID %s is taken", command->node->id,
 			   command->mirror->uuid);
-	/* Not promised (docs/reliability.md): to the next daemon this table may have been live for long. */
+	/* Not promised (docs/exceptions.md): to the next daemon this table may have been live for long. */
 	else if (result == 0)
 		exposure_table_is_displaced(command->kernel->devices[command->index]->live);
 	fiber_sleep_us(random_below(&command->node->world->random_io, 2000) * US_PER_MS);
