@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """clogd and clogctl of released versions. They are built once a machine, from the sources that tests/released/source gives."""
+import glob
 import os
 import shutil
 
@@ -14,6 +15,20 @@ RELEASES = run_tool([SOURCE, "--list"]).split()
 def released(release: str) -> str:
     """The directory of its programs; makes it where it is missing, in a minute."""
     return made_once(f"clogd-{release}-{RELEASE}", lambda path: _make(release, path))
+
+
+def released_package(release: str) -> str:
+    """The path of its Debian package; makes it where it is missing, in two minutes."""
+    def make(path: str) -> None:
+        part = path + ".part"
+        shutil.rmtree(part, ignore_errors=True)
+        run_tool([SOURCE, release, part])
+        run_tool(["sh", "-c", "./autogen.sh && ./configure && DEB_BUILD_OPTIONS='nocheck noopt' make deb"], part)
+        [package] = glob.glob(f"{part}/packages/deb/clogd_*.deb")
+        os.rename(package, path)
+        shutil.rmtree(part)
+
+    return made_once(f"clogd_{release}-{RELEASE}.deb", make)
 
 
 def _make(release: str, path: str) -> None:
