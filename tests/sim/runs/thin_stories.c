@@ -179,6 +179,10 @@ static void tell_power_fails_in_first_write(struct world *world)
 		uint32_t node = story_log_writer(world) % NODES + 1;
 		uint64_t in_slot = world->counts.of[COUNT_IN_SLOT];
 
+		/* The first writes after a resync get the table reloaded, which ends a slot. */
+		for (uint32_t id = 1; id <= NODES; id++)
+			story_write(world, node, REGION(10 * id));
+		story_run_ms(world, 2000);
 		for (uint32_t region = 0; region < 12; region++)
 			story_write(world, node, REGION(32 + 2 * region));
 		story_expect(world, step == 1 || world->counts.of[COUNT_IN_SLOT] > in_slot,
