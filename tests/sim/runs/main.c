@@ -261,5 +261,9 @@ int main(int argc, char **argv)
 		return failed != 0;
 	if (arguments.counts)
 		counts_print(&totals.counts, stdout);
-	return summarise(&totals, started) || failed;
+	status = summarise(&totals, started);
+	/* The lines of the seeds may have pushed those out of sight. */
+	if (failed)
+		printf("FAILED before the seeds: %d, see above\n", failed);
+	return status || failed;
 }
