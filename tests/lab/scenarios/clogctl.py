@@ -258,7 +258,7 @@ def completion_offers_what_there_is(lab: Lab) -> None:
     mirror = ClusterMirror(lab, log="clustered-core", words=["nosync"]).create()
     for words, offered in ((["st"], ["status", "stop"]), (["log-level", "d"], ["debug"]), (["map", "--s"], ["--svg"]),
                            (["table", "--log", "/dev/ubda"], ["/dev/ubda"]),
-                           (["status", ""], ["--json", "--digests", "--help", "m"])):
+                           (["status", ""], ["--json", "--digests", "--counters", "--help", "m"])):
         seen = completions(node, *words)
         assert seen == offered, (words, seen)
     mirror.remove()
