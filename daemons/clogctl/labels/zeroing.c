@@ -24,6 +24,7 @@
 #define PIECE_MS          1000
 #define SAMPLES           4 /* in each piece */
 #define SAMPLE_BYTES      LABEL_BLOCK_BYTES
+#define SAMPLE_PATTERN    0x5a
 #define QUIET_MS          2000  /* until the first progress is shown */
 #define LINE_MS           30000 /* between two lines, if that is no terminal */
 #define BUSY_TRIES        10    /* udev and clogd's helper open a disk for a moment */
@@ -116,15 +117,25 @@ static uint64_t sample_offset(const struct target *target, unsigned int sample)
 	       bytes_hash(BYTES_HASH_START, chance, sizeof(chance)) % blocks * SAMPLE_BYTES;
 }
 
-/* The samples get other bytes first: zeros that were there before would prove nothing. */
+static int fill_samples(const struct target *target, unsigned int samples, uint8_t byte)
+{
+	int error = 0;
+
+	memset(target->buffer, byte, SAMPLE_BYTES);
+	for (unsigned int i = 0; i < samples && !error; i++)
+		error = write_at(target, SAMPLE_BYTES, sample_offset(target, i));
+	return error;
+}
+
+/*
+ * The samples get other bytes first: zeros that were there before would prove nothing. If the disk fails to remove these, they are
+ * overwritten, so that a mirror of blank disks is blank.
+ */
 static int zero_and_check(const struct target *target)
 {
 	unsigned int samples = target->length < SAMPLE_BYTES ? 0 : SAMPLES;
-	int error = 0;
+	int error = fill_samples(target, samples, SAMPLE_PATTERN);
 
-	memset(target->buffer, 0x5a, SAMPLE_BYTES);
-	for (unsigned int i = 0; i < samples && !error; i++)
-		error = write_at(target, SAMPLE_BYTES, sample_offset(target, i));
 	if (!error)
 		error = punch(target);
 	for (unsigned int i = 0; i < samples && !error; i++) {
@@ -132,6 +143,8 @@ static int zero_and_check(const struct target *target)
 		if (!error && !bytes_are_zero(target->buffer, SAMPLE_BYTES))
 			error = NOT_ZERO;
 	}
+	if (error)
+		(void)fill_samples(target, samples, 0);
 	return error;
 }
 

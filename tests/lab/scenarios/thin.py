@@ -185,6 +185,18 @@ def unzeroed_disk_gets_a_full_copy(lab: Lab, disk: str) -> None:
     mirror.down()
 
 
+@scenario(**SMALL | {"tags": ("san", "thin"), "thin": ()}, san=San(arrays=(("leg0", "leg2"), ("leg1", "leg3"))))
+def blank_luns_give_a_blank_mirror(lab: Lab) -> None:
+    """They begin to zero themselves and then fail. Nothing is left of the samples with which that was found."""
+    start_daemons_anew(lab, options=SOON)
+    mirror = LabelledMirror(lab, legs=[lab[1].device(disk) for disk in LEGS]).create("--size", "24M")
+    wait_well(mirror)
+    assert written_mb(mirror) >= 24
+    for leg in LEGS:
+        assert not any(lab.disks.read(leg, DATA_OFFSET, 24 * MB)), leg
+    mirror.down()
+
+
 @scenario(**SMALL)
 def all_counts_as_written_in_doubt(lab: Lab) -> None:
     """After --nosync, --keep-data and --full-copy, if one disk lies at the creation, and if the maps are damaged."""
