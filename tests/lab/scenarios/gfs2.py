@@ -16,9 +16,10 @@ HOLD_MS = 500       # a region is clean so long after its last write
 FILES = 6           # of each node, before and after the death
 COMPARES = 3
 ROUND_S = 60
+STOP_FILE = "/run/stop-load"
 
 # Each file is overwritten or removed some seconds after it was written.
-REWRITE_FILES = """mkdir {directory} && cd {directory} && n=0 && while :; do
+REWRITE_FILES = """mkdir {directory} && cd {directory} && n=0 && until [ -e {stop} ]; do
     n=$((n + 1)); head -c $((n % 7 * 50000 + 5000)) /dev/urandom >$((n % 20)) && rm -f $(((n + 9) % 20)) || exit; done"""
 
 
@@ -58,14 +59,18 @@ def no_false_alarm_below_gfs2(lab: Lab, rounds: int) -> None:
     mirror = ClusterMirror(lab).create()
     mount(lab, mirror)
     mirror.wait_in_sync()
-    writers = [node.start(REWRITE_FILES.format(directory=f"{gfs2.MOUNT_POINT}/{node.name}")) for node in lab.nodes]
-    trimming = lab[2].start(f"while fstrim {gfs2.MOUNT_POINT}; do sleep 3; done")
+    writers = [node.start(REWRITE_FILES.format(directory=f"{gfs2.MOUNT_POINT}/{node.name}", stop=STOP_FILE))
+               for node in lab.nodes]
+    trimming = lab[2].start(f"until [ -e {STOP_FILE} ]; do fstrim {gfs2.MOUNT_POINT} || exit; sleep 3; done")
     comparisons = Comparisons(lab[1], mirror.name)
     comparisons.go_on_for(ROUND_S * rounds)
     lab.note(comparisons.end(least=rounds))
+    assert all(command.poll() is None for command in (*writers, trimming)), "a command on the file system has ended"
+    # Not by a signal: a killed process keeps the file system busy until its I/O is over.
+    lab.each(lambda node: node.run(f"touch {STOP_FILE}"))
     for command in (*writers, trimming):
-        assert command.poll() is None, "a command on the file system has ended"
-        command.kill()
+        command.wait(ROUND_S)
+    lab.each(lambda node: node.run(f"rm {STOP_FILE}"))
     for node in lab.nodes:
         node.gfs2_unmount()
         node.stop_dlm()
