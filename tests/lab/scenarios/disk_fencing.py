@@ -118,7 +118,8 @@ def start_sbd(node: Node, sbd: str) -> None:
              "-p /run/sbd.pid -P -P -c -c watch >/dev/null")
 
 
-@scenario(**NEEDS)
+# Corosync, clogd and each process of sbd lock their memory, which is too much for a node of the usual size.
+@scenario(**NEEDS, memory="384M")
 def node_is_fenced_by_sbd(lab: Lab, rounds: int) -> None:
     """A partitioned node reads the message in its slot on a shared disk, and switches itself off."""
     victim = lab[3]
