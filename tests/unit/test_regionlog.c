@@ -275,6 +275,42 @@ static void a_lost_nodes_marks_count_as_out_of_sync(void **state)
 	regionlog_free(log);
 }
 
+/* A bit for each region. */
+static uint32_t possible_copies(const struct regionlog *log, uint32_t node)
+{
+	uint32_t bits = 0;
+
+	for (uint32_t region = 0; region < log->region_count; region++)
+		if (regionlog_may_copy(log, regionlog_find_node(log, node), region))
+			bits |= 1U << region;
+	return bits;
+}
+
+static void a_lost_node_may_copy_only_what_was_out_of_sync_at_its_loss(void **state)
+{
+	struct regionlog *log = regionlog_new("u"), *fetched;
+	struct bytes_buffer buffer = {0};
+	struct bytes_reader reader;
+
+	(void)state;
+	regionlog_script_run(log, "disk 1 16 16 1-3; disk 2 16 0 - unread; give 2 1=1; "
+				  "mark 2 2; mark 2 4");
+	assert_int_equal(possible_copies(log, 2), 1 << 1);
+	regionlog_script_run(log, "down 2; detach 1; disk 1 16 16 1-5=first; down 2");
+	assert_int_equal(possible_copies(log, 2), 1 << 1 | 1 << 2);
+
+	regionlog_encode(log, &buffer);
+	bytes_reader_init(&reader, buffer.data, buffer.size);
+	fetched = regionlog_decode(&reader);
+	assert_int_equal(possible_copies(fetched, 2), 1 << 1 | 1 << 2 | 1 << 4);
+
+	regionlog_script_run(log, "rejoin 2 16 4 -; down 2");
+	assert_int_equal(possible_copies(log, 2), 1 << 4);
+	bytes_free(&buffer);
+	regionlog_free(fetched);
+	regionlog_free(log);
+}
+
 static void a_table_larger_than_the_log_has_the_rest_out_of_sync(void **state)
 {
 	struct regionlog *log = regionlog_new("u");
@@ -365,12 +401,13 @@ int main(void)
 {
 	struct CMUnitTest tests[128] = {
 		cmocka_unit_test(a_lost_nodes_marks_count_as_out_of_sync),
+		cmocka_unit_test(a_lost_node_may_copy_only_what_was_out_of_sync_at_its_loss),
 		cmocka_unit_test(a_table_larger_than_the_log_has_the_rest_out_of_sync),
 		cmocka_unit_test(bits_are_clear_for_what_is_dirty_or_out_of_sync),
 		cmocka_unit_test(only_so_many_regions_are_wanted_at_once),
 		cmocka_unit_test(truncated_and_damaged_snapshots_do_not_crash),
 	};
-	size_t count = 5;
+	size_t count = 6;
 
 	count = add_stories(tests, count, run_story, attaching, ARRAY_SIZE(attaching));
 	count = add_stories(tests, count, run_story, sizes, ARRAY_SIZE(sizes));

@@ -23,6 +23,7 @@ static void free_node(struct regionlog_node *node)
 	regionset_free(node->primary_only);
 	regionset_free(node->working);
 	regionset_free(node->tainted);
+	regionset_free(node->in_sync_at_loss);
 }
 
 void regionlog_free(struct regionlog *log)

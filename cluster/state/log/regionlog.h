@@ -39,6 +39,11 @@ struct regionlog_node {
 	struct regionset *working; /* handed out to it: its kernel may be copying them */
 	struct regionset *
 		tainted; /* part of `working`: other nodes have written them since, so the copy does not count */
+	/*
+	 * Counts only while it is lost: those of its marks that were in sync when it was lost. Snapshots do not have it, so no
+	 * ordered step may depend on it. NULL: this daemon has not seen the loss.
+	 */
+	struct regionset *in_sync_at_loss;
 };
 
 struct regionlog {
@@ -233,6 +238,9 @@ bool regionlog_needs_attach(const struct regionlog *log);
 void regionlog_daemon_gone(struct regionlog *log, uint32_t node);
 /* The node is down. If it had marks or copies under way, it is lost with them until regionlog_fenced(). */
 void regionlog_node_down(struct regionlog *log, uint32_t node);
+/* That node's kernel may be copying the region, if it is not opaque. A daemon that has not seen a loss says so of more regions. */
+bool regionlog_may_copy(const struct regionlog *log, const struct regionlog_node *entry,
+			uint32_t region);
 /* Nobody speaks for that node's kernel, and it may be writing. */
 bool regionlog_awaits_fencing(const struct regionlog_node *entry);
 /* The node cannot write any more: what it had marked is out of sync. True when the log waited for that. */

@@ -76,6 +76,8 @@ void regionlog_refuse_rejoin(struct regionlog *log, uint32_t node, const struct 
 	regionset_add_all(entry->marked, primary_only);
 	regionset_remove_range(entry->marked, log->region_count, LOGARGS_REGIONS_MAX);
 	entry->lost = !regionset_is_empty(entry->marked);
+	regionset_free(entry->in_sync_at_loss);
+	entry->in_sync_at_loss = NULL;
 	regionlog_drop_idle_node(log, node);
 }
 
@@ -139,6 +141,11 @@ void regionlog_node_down(struct regionlog *log, uint32_t node)
 		return;
 	if (PLANTED(FORGET_DEAD))
 		regionset_clear(entry->marked);
+	if (!entry->lost) {
+		regionset_free(entry->in_sync_at_loss);
+		entry->in_sync_at_loss = regionset_copy(entry->marked);
+		regionset_remove_all(entry->in_sync_at_loss, log->unsynced);
+	}
 	/* It may have been copying: until it is gone for good, that is as good as a write. */
 	regionset_add_all(entry->marked, entry->working);
 	regionset_clear(entry->working);
@@ -150,6 +157,18 @@ void regionlog_node_down(struct regionlog *log, uint32_t node)
 	regionlog_end_attachment(log, entry);
 	regionlog_drop_idle_node(log, node);
 	regionlog_count_changeover(log);
+}
+
+/* A lost node's copies are among its marks. It cannot have been given a region that went out of sync only after its loss. */
+bool regionlog_may_copy(const struct regionlog *log, const struct regionlog_node *entry,
+			uint32_t region)
+{
+	if (!regionset_contains(log->unsynced, region))
+		return false;
+	if (!entry->lost)
+		return regionset_contains(entry->working, region);
+	return regionset_contains(entry->marked, region) &&
+	       !(entry->in_sync_at_loss && regionset_contains(entry->in_sync_at_loss, region));
 }
 
 bool regionlog_awaits_fencing(const struct regionlog_node *entry)

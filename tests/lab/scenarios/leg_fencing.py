@@ -99,3 +99,21 @@ def returning_leg_waits_for_fencing(lab: Lab) -> None:
 
     assert lab[2].clogctl_run("fenced", str(victim.ident)).status == 0
     assert_nothing_is_lost(mirror, loads, last)
+
+
+@scenario(**NEEDS)
+def writes_do_not_wait_for_fencing(lab: Lab) -> None:
+    """With all legs working, the others can overwrite what a dead node had marked, also after all were suspended at once."""
+    mirror, (_, *loads) = start_writing(lab)
+    victim = lab[1]
+    write_and_die(mirror, victim)
+    wait_for_fencing(mirror, victim)
+    mirror.suspend()
+    mirror.resume()
+    last = Stripe(mirror.path, 2, 10, 1)
+    last.write(lab[2])
+    last.verify(lab[3])
+    await_more_writes(loads, SOME_WRITES)
+
+    assert lab[2].clogctl_run("fenced", str(victim.ident)).status == 0
+    assert_nothing_is_lost(mirror, loads, last)

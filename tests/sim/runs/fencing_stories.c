@@ -346,6 +346,25 @@ static void tell_copier_returns(struct world *world)
 	run_converge(world);
 }
 
+/* When both survivors are suspended at once, the state comes from the log device again, and all marks count as out of sync. */
+static void tell_lost_writer_is_no_copier(struct world *world)
+{
+	story_start(world);
+	story_keep_writing(world, 3, 5);
+	story_run_ms(world, 1000);
+	node_power_off(world->nodes[3]);
+	story_run_ms(world, 5000);
+	story_suspend(world, 1);
+	story_suspend(world, 2);
+	story_resume(world, 1);
+	story_resume(world, 2);
+	story_run_ms(world, 5000);
+	story_write(world, 1, REGION(5));
+	story_write(world, 2, REGION(5) + 1);
+	fencer_start(world);
+	run_converge(world);
+}
+
 /* Node 3 returns without its proof that it has saved every change, so only the first leg is trusted from then on. */
 static void tell_second_leg_is_distrusted_in_copy(struct world *world)
 {
@@ -1071,6 +1090,9 @@ const struct story fencing_stories[] = {
 	STORY(copier_loses_daemon, "a write waits for a copy however long its daemon is down"),
 	STORY(copier_is_partitioned, "and for a partitioned node's copy until it is fenced"),
 	STORY(copier_returns, "or, if it comes back, until it has suspended"),
+	STORY_WITH(lost_writer_is_no_copier,
+		   "but not for a lost node whose regions were in sync when it was lost", 3,
+		   LOG_TYPE_DISK, with_labels),
 	STORY_WITH(second_leg_is_distrusted_in_copy, "also while some node may yet read that leg",
 		   3, LOG_TYPE_DISK, with_labels),
 	STORY_WITH(fenced_node_starts_unseen, "a fenced node that is up again may be writing", 3,
