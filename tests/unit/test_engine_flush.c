@@ -278,6 +278,27 @@ static void a_table_that_reconnects_during_its_suspend_attaches_again(void **sta
 	harness_end(harness);
 }
 
+/* No flush is asked for, because the table ends as soon as it is attached. */
+static void a_suspend_during_the_attach_leaves_the_marks_out_of_sync(void **state)
+{
+	struct harness *harness = after_a_write(0);
+	uint32_t suspend;
+
+	(void)state;
+	harness_kill(harness, 1);
+	harness_run(harness);
+	harness_start(harness, 1);
+	harness_run(harness);
+	harness_send_ctr(harness, 1, LUID, DISK " nosync", true);
+	harness_run(harness);
+	harness_send(harness, 1, ULOG_RESUME, LUID);
+	suspend = harness_send(harness, 1, ULOG_POSTSUSPEND, LUID);
+	harness_advance(harness, 10000);
+	assert_int_equal(harness_answer(harness, 1, suspend)->error, 0);
+	assert_int_equal(harness_sync_count(harness, 2, LUID), 127);
+	harness_end(harness);
+}
+
 static void a_repeated_suspend_ends_an_unknown_table_once(void **state)
 {
 	struct harness *harness = after_a_write(0);
@@ -359,6 +380,7 @@ int main(void)
 		cmocka_unit_test(written_regions_do_not_wait_so_long),
 		cmocka_unit_test(the_legs_are_found_before_the_first_copy_is_reported),
 		cmocka_unit_test(a_table_that_reconnects_during_its_suspend_attaches_again),
+		cmocka_unit_test(a_suspend_during_the_attach_leaves_the_marks_out_of_sync),
 		cmocka_unit_test(a_repeated_suspend_ends_an_unknown_table_once),
 		cmocka_unit_test(a_flush_that_was_given_up_does_not_count_for_later_writes),
 		cmocka_unit_test(nor_does_a_flush_for_a_mirror_that_was_removed),

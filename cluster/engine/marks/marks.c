@@ -180,8 +180,12 @@ bool marks_flush_at_end(struct engine *engine, struct locallog *log, uint64_t en
 {
 	struct unflushed *unflushed = &log->marks->unflushed;
 
-	if (regionset_is_empty(log->marks->claimed) || !unflushed_may_lose(engine, log, ended_ms))
+	if (regionset_is_empty(log->marks->claimed))
 		return !unflushed->flushing;
+	if (!unflushed_may_lose(engine, log, ended_ms)) {
+		unflushed->last = LAST_FLUSH_DONE;
+		return !unflushed->flushing;
+	}
 	if (unflushed->last == LAST_FLUSH_NONE)
 		unflushed->last = LAST_FLUSH_WANTED;
 	unflushed_follow(engine, log);
@@ -196,10 +200,10 @@ bool marks_await_flush(const struct locallog *log)
 	       retained_are_leaving(log);
 }
 
-void marks_miss_unflushed(struct locallog *log)
+void marks_miss_unflushed(const struct engine *engine, struct locallog *log)
 {
-	if (log->marks->unflushed.last != LAST_FLUSH_NONE &&
-	    log->marks->unflushed.last != LAST_FLUSH_DONE)
+	if (log->marks->unflushed.last != LAST_FLUSH_DONE &&
+	    unflushed_may_lose(engine, log, engine->now_ms))
 		regionset_add_all(log->marks->missed, log->marks->claimed);
 }
 

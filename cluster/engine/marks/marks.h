@@ -50,8 +50,11 @@ void marks_miss_held(struct engine *engine, struct locallog *log);
 bool marks_flush_at_end(struct engine *engine, struct locallog *log, uint64_t ended_ms);
 /* Marks are about to end: they wait for their message, or for a flush of the legs that may succeed yet. */
 bool marks_await_flush(const struct locallog *log);
-/* marks_flush_at_end() was asked, and they may not have it: declared when marks_declare_missed() is called. */
-void marks_miss_unflushed(struct locallog *log);
+/*
+ * The table ends. Unless marks_flush_at_end() has succeeded, legs with a volatile cache may lose what it has marked: that is
+ * declared when marks_declare_missed() is called.
+ */
+void marks_miss_unflushed(const struct engine *engine, struct locallog *log);
 /* Some are noted, and marks_miss_held() was not called in the last `since_ms`. */
 bool marks_any_missed(const struct engine *engine, const struct locallog *log, uint64_t since_ms);
 /*

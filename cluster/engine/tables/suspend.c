@@ -47,6 +47,7 @@ void suspend_begin(struct engine *engine, struct locallog *log, struct instance 
 	for (struct instance *other = log->instances; other; other = other->next)
 		if (other->state == INSTANCE_ACTIVE)
 			was_not_live(log, other);
+	marks_miss_unflushed(engine, log);
 	marks_declare_missed(engine, log);
 	interrupted_suspends(engine, log, instance);
 	node_send_simple(engine, log, OP_RELEASE, ++log->ticket);
@@ -195,12 +196,10 @@ static bool has_come_to_rest(struct engine *engine, struct locallog *log,
 	if (tables->ending_ms == 0)
 		tables->ending_ms = engine->now_ms;
 	flushed = marks_flush_at_end(engine, log, tables->ending_ms);
-	if ((marks_any_uncleared(log, instance->one_leg) &&
-	     engine->now_ms < tables->ending_ms + LATE_CLEARS_MS) ||
-	    (!flushed && engine->now_ms < tables->ending_ms + FLUSH_MS))
+	if (marks_any_uncleared(log, instance->one_leg) &&
+	    engine->now_ms < tables->ending_ms + LATE_CLEARS_MS)
 		return false;
-	marks_miss_unflushed(log);
-	return true;
+	return flushed || engine->now_ms >= tables->ending_ms + FLUSH_MS;
 }
 
 /* Its kernel goes on writing them to one leg when it resumes this table. */
@@ -288,8 +287,6 @@ void suspend_unheard(struct engine *engine, const char *uuid)
 
 	if (!instance || instance->state != INSTANCE_ACTIVE || log->tables->ending_ms > 0)
 		return;
-	/* Nobody has flushed the legs since. */
-	marks_miss_unflushed(log);
 	miss_uncleared(engine, log, instance);
 	end_active(engine, log, instance);
 }
