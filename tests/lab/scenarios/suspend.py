@@ -35,6 +35,7 @@ def suspended_while_it_syncs(lab: Lab, rounds: int) -> None:
         stayer = lab.nodes[(number + 1) % 3]
         before = stayer.mirror_status("m")
         if before.is_in_sync:
+            assert number > 0, "the sync was over too soon"
             break
         wait_until(lambda: stayer.mirror_status("m").in_sync >= min(before.in_sync + 8, before.regions),
                    f"regions are copied while {left} is suspended")
@@ -44,7 +45,6 @@ def suspended_while_it_syncs(lab: Lab, rounds: int) -> None:
         time.sleep(RESTING_S / 4)
         assert regions_recovered(lab, mirror) == count, "a suspended mirror copies"
         mirror.resume()
-    assert number > 0, "the sync was over too soon"
     lab.each(lambda node: node.dm_undelay("late", "leg1"))
     mirror.wait_in_sync()
     assert_replicas_agree(lab)
