@@ -42,13 +42,15 @@ static uint32_t count_users(const struct process *process)
 static void consider_force(const struct process *process, const char *refusal)
 {
 	struct labels *labels = process->mirror->labels;
+	bool blames_bare_leg = strstr(refusal, "a leg has no label") ||
+			       (labels->unsaved && strstr(refusal, "lost its files") &&
+				process->world->settings.origin == ORIGIN_ADOPTED);
 
 	if ((labels->unsaved & NODE_BIT(process->node->id) && strstr(refusal, "state in /var")) ||
 	    (labels->unsaved && process->mirror->legs.exchanged && strstr(refusal, "--force")))
 		labels->needs_force = true;
 	/* Labels cannot rule out that a bare leg went on alone, and most nodes have never used the mirror, or have forgotten it. */
-	if (strstr(refusal, "a leg has no label") &&
-	    2 * count_users(process) <= process->world->settings.node_count)
+	if (blames_bare_leg && 2 * count_users(process) <= process->world->settings.node_count)
 		labels->needs_force = true;
 }
 
