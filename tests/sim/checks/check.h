@@ -34,6 +34,7 @@ struct violation {
 	uint32_t leg;           /* the device that was read */
 	bool is_first_leg_only; /* no other may be used there, because of a resync */
 	bool has_no_leg_left;   /* as in struct bio */
+	uint64_t since_us;      /* when the comparison began */
 };
 
 /* check.c */

@@ -87,8 +87,10 @@ void exposure_write(const struct mirror_set *set, uint32_t region)
 
 	exposure->excuses |= of_node(node)->excuses |
 			     (set->excuses & (EXCUSE_BIT(SAME_UUID) | EXCUSE_BIT(OLD_RELEASE)));
-	if (writes_without_log(set))
+	if (writes_without_log(set)) {
 		exposure->excuses |= EXCUSE_BIT(ERRORS_IGNORED);
+		exposure->unmarked_us = node->world->clock.now_us;
+	}
 	if (set->excuses & EXCUSE_BIT(STANDBY_KILLED))
 		exposure->interrupted_writers |= NODE_BIT(node->id);
 	if (is_in_state(set, region, REGION_NOSYNC))
@@ -385,9 +387,15 @@ static uint32_t of_mark(const struct violation *violation)
 	return excuses;
 }
 
-/* A kernel writes the region to one leg since a flush failed, and its daemon has yet to notice. */
-static uint32_t of_comparison(const struct mirror *mirror, uint32_t region)
+static uint32_t of_comparison(const struct violation *violation)
 {
+	const struct mirror *mirror = violation->mirror;
+	uint32_t region = violation->region;
+
+	/* No mark has announced a write that began while the legs were read. It may be over by now. */
+	if (of_mirror(mirror)->regions[region].unmarked_us > violation->since_us)
+		return EXCUSE_BIT(ERRORS_IGNORED);
+	/* A kernel writes the region to one leg since a flush failed, and its daemon has yet to notice. */
 	for (uint32_t id = 1; id <= mirror->world->settings.node_count; id++) {
 		const struct mirror_set *set = live_table(mirror->world->nodes[id], mirror->index);
 
@@ -420,8 +428,7 @@ uint32_t exposure_of(const struct violation *violation)
 	case VIOLATION_LEGS_DIFFER:
 		return of_region(violation->mirror, violation->region);
 	case VIOLATION_COMPARISON:
-		return of_region(violation->mirror, violation->region) |
-		       of_comparison(violation->mirror, violation->region);
+		return of_region(violation->mirror, violation->region) | of_comparison(violation);
 	case VIOLATION_MARK_UNKNOWN:
 	case VIOLATION_MARK_NOT_ON_DISK:
 		return of_mark(violation);

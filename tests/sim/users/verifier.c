@@ -20,6 +20,7 @@ struct reading {
 	struct mirror_set *set;
 	uint32_t region;
 	uint64_t watch;
+	uint64_t since_us;
 };
 
 struct verdict {
@@ -36,10 +37,11 @@ static uint32_t read_block(const struct reading *reading, uint32_t leg, uint32_t
 	return reading->device->mirror->legs.content[reading->set->leg_order[leg]][block];
 }
 
-static bool differs(const struct reading *reading)
+static bool differs(struct reading *reading)
 {
 	uint32_t leg_count = reading->set->leg_count;
 
+	reading->since_us = reading->node->world->clock.now_us;
 	for (uint32_t i = 0; i < BLOCKS_PER_REGION; i++) {
 		uint32_t block = reading->region * BLOCKS_PER_REGION + i;
 		uint32_t first = read_block(reading, 0, block);
@@ -69,7 +71,8 @@ static void find(const struct reading *reading)
 		check_violated(world,
 			       &(struct violation){.kind = VIOLATION_COMPARISON,
 						   .mirror = mirror,
-						   .region = reading->region},
+						   .region = reading->region,
+						   .since_us = reading->since_us},
 			       "node %u: the legs of %s are said to differ in region %u",
 			       reading->node->id, mirror->uuid, reading->region);
 }
@@ -123,7 +126,7 @@ bool verifier_sees_difference(struct node *node, uint32_t region)
 	struct reading *reading = arena_new(&node->world->arena, sizeof(*reading));
 	struct mapped_device *device = node->kernel->devices[0];
 
-	*reading = (struct reading){node, node->daemon, device, device->live, region, 0};
+	*reading = (struct reading){node, node->daemon, device, device->live, region, 0, 0};
 	if (engine_watch_region(node->daemon->engine, daemon_now_ms(node->daemon),
 				device->mirror->uuid, region, &reading->watch) ||
 	    !legs_differ(&device->mirror->legs, region))
