@@ -21,7 +21,8 @@ struct region_exposure {
 	uint32_t excuses;             /* until the region is sound */
 	uint32_t unfenced_writers;    /* nodes, each until it is back */
 	uint32_t interrupted_writers; /* the same */
-	uint64_t unmarked_us;         /* when it last had a write that ignored the failed log */
+	uint32_t expired;             /* the excuses that ended last */
+	uint64_t expired_us;          /* when they did */
 };
 
 struct mirror_exposure {

@@ -87,10 +87,8 @@ void exposure_write(const struct mirror_set *set, uint32_t region)
 
 	exposure->excuses |= of_node(node)->excuses |
 			     (set->excuses & (EXCUSE_BIT(SAME_UUID) | EXCUSE_BIT(OLD_RELEASE)));
-	if (writes_without_log(set)) {
+	if (writes_without_log(set))
 		exposure->excuses |= EXCUSE_BIT(ERRORS_IGNORED);
-		exposure->unmarked_us = node->world->clock.now_us;
-	}
 	if (set->excuses & EXCUSE_BIT(STANDBY_KILLED))
 		exposure->interrupted_writers |= NODE_BIT(node->id);
 	if (is_in_state(set, region, REGION_NOSYNC))
@@ -314,17 +312,27 @@ static uint32_t until_flushed(const struct mirror *mirror, uint32_t region)
 	return legs_are_flushed(&mirror->legs, region) ? 0 : EXCUSE_BIT(ERRORS_IGNORED);
 }
 
+static void expire_region(const struct mirror *mirror, uint32_t region)
+{
+	struct region_exposure *exposure = &of_mirror(mirror)->regions[region];
+	uint32_t expired;
+
+	if (!exposure->excuses || !is_sound(mirror, region))
+		return;
+	expired = exposure->excuses & ~until_flushed(mirror, region);
+	if (!expired)
+		return;
+	exposure->excuses &= ~expired;
+	exposure->expired = expired;
+	exposure->expired_us = mirror->world->clock.now_us;
+}
+
 void exposure_expire(struct world *world)
 {
 	for (uint32_t i = 0; i < world->settings.mirror_count; i++) {
-		struct mirror_exposure *exposure = of_mirror(world->mirrors[i]);
-
 		expire_forgotten_leg(world->mirrors[i]);
 		for (uint32_t region = 0; region < REGIONS_MAX; region++)
-			if (exposure->regions[region].excuses &&
-			    is_sound(world->mirrors[i], region))
-				exposure->regions[region].excuses &=
-					until_flushed(world->mirrors[i], region);
+			expire_region(world->mirrors[i], region);
 	}
 }
 
@@ -391,19 +399,19 @@ static uint32_t of_comparison(const struct violation *violation)
 {
 	const struct mirror *mirror = violation->mirror;
 	uint32_t region = violation->region;
+	const struct region_exposure *exposure = &of_mirror(mirror)->regions[region];
+	/* The verdict comes later than the reads, and the region may have become sound in between. */
+	uint32_t excuses = exposure->expired_us > violation->since_us ? exposure->expired : 0;
 
-	/* No mark has announced a write that began while the legs were read. It may be over by now. */
-	if (of_mirror(mirror)->regions[region].unmarked_us > violation->since_us)
-		return EXCUSE_BIT(ERRORS_IGNORED);
 	/* A kernel writes the region to one leg since a flush failed, and its daemon has yet to notice. */
 	for (uint32_t id = 1; id <= mirror->world->settings.node_count; id++) {
 		const struct mirror_set *set = live_table(mirror->world->nodes[id], mirror->index);
 
 		if (is_in_state(set, region, REGION_NOSYNC) && set->hash.flush_failure &&
 		    !mirror->labels)
-			return EXCUSE_BIT(FAILED_FLUSH);
+			excuses |= EXCUSE_BIT(FAILED_FLUSH);
 	}
-	return 0;
+	return excuses;
 }
 
 static uint32_t of_error(const struct violation *violation)

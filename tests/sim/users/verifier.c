@@ -20,7 +20,7 @@ struct reading {
 	struct mirror_set *set;
 	uint32_t region;
 	uint64_t watch;
-	uint64_t since_us;
+	uint64_t since_us; /* when the watch began */
 };
 
 struct verdict {
@@ -37,11 +37,10 @@ static uint32_t read_block(const struct reading *reading, uint32_t leg, uint32_t
 	return reading->device->mirror->legs.content[reading->set->leg_order[leg]][block];
 }
 
-static bool differs(struct reading *reading)
+static bool differs(const struct reading *reading)
 {
 	uint32_t leg_count = reading->set->leg_count;
 
-	reading->since_us = reading->node->world->clock.now_us;
 	for (uint32_t i = 0; i < BLOCKS_PER_REGION; i++) {
 		uint32_t block = reading->region * BLOCKS_PER_REGION + i;
 		uint32_t first = read_block(reading, 0, block);
@@ -101,13 +100,21 @@ static void ask_for_verdict(const struct reading *reading)
 		find(reading);
 }
 
+static bool begin_watch(struct reading *reading)
+{
+	struct daemon *daemon = reading->daemon;
+
+	reading->since_us = reading->node->world->clock.now_us;
+	return !engine_watch_region(daemon->engine, daemon_now_ms(daemon),
+				    reading->device->mirror->uuid, reading->region,
+				    &reading->watch);
+}
+
 static void verify(struct reading *reading)
 {
 	struct world *world = reading->node->world;
-	struct daemon *daemon = reading->daemon;
 
-	if (engine_watch_region(daemon->engine, daemon_now_ms(daemon),
-				reading->device->mirror->uuid, reading->region, &reading->watch))
+	if (!begin_watch(reading))
 		return;
 	COUNT(world, VERIFIED);
 	if (world->settings.tells_comparisons)
@@ -127,9 +134,7 @@ bool verifier_sees_difference(struct node *node, uint32_t region)
 	struct mapped_device *device = node->kernel->devices[0];
 
 	*reading = (struct reading){node, node->daemon, device, device->live, region, 0, 0};
-	if (engine_watch_region(node->daemon->engine, daemon_now_ms(node->daemon),
-				device->mirror->uuid, region, &reading->watch) ||
-	    !legs_differ(&device->mirror->legs, region))
+	if (!begin_watch(reading) || !legs_differ(&device->mirror->legs, region))
 		return false;
 	fiber_spawn(node->kernel->fibers, run_verdict, reading);
 	return true;
