@@ -29,12 +29,9 @@ static bool has_any(const struct regionset *regions, const struct regionset *als
 	return false;
 }
 
-/* After all daemons have ended, a kernel may be copying any region that is out of sync. */
 static bool may_copy_any(const struct regionlog *state, const struct regionlog_node *other,
 			 const struct ulog_request *request)
 {
-	if (other->opaque && !PLANTED(FORGET_COPIES))
-		return has_any(state->unsynced, state->unsynced, request);
 	for (uint32_t i = 0; i < request->region_count; i++)
 		if (regionlog_may_copy(state, other, (uint32_t)request->regions[i]))
 			return true;

@@ -238,7 +238,7 @@ bool regionlog_needs_attach(const struct regionlog *log);
 void regionlog_daemon_gone(struct regionlog *log, uint32_t node);
 /* The node is down. If it had marks or copies under way, it is lost with them until regionlog_fenced(). */
 void regionlog_node_down(struct regionlog *log, uint32_t node);
-/* That node's kernel may be copying the region, if it is not opaque. A daemon that has not seen a loss says so of more regions. */
+/* That node's kernel may be copying the region. A daemon that has not seen a loss says so of more regions. */
 bool regionlog_may_copy(const struct regionlog *log, const struct regionlog_node *entry,
 			uint32_t region);
 /* Nobody speaks for that node's kernel, and it may be writing. */

@@ -3,11 +3,18 @@
 #include "cluster/state/log/regionlog_internal.h"
 #include "common/planted.h"
 
+void regionlog_end_loss(struct regionlog_node *entry)
+{
+	entry->lost = false;
+	regionset_free(entry->in_sync_at_loss);
+	entry->in_sync_at_loss = NULL;
+}
+
 void regionlog_give_up_marks(struct regionlog *log, struct regionlog_node *entry)
 {
 	regionset_add_all(log->unsynced, entry->marked);
 	regionset_clear(entry->marked);
-	entry->lost = false;
+	regionlog_end_loss(entry);
 	entry->opaque = false;
 }
 

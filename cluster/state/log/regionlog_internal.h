@@ -19,6 +19,8 @@ void regionlog_fit_to_tables(struct regionlog *log);
 void regionlog_end_attachment(struct regionlog *log, struct regionlog_node *entry);
 /* To be called when a node may have given up its devices: counts it if no node has any now. */
 void regionlog_count_changeover(struct regionlog *log);
+/* The node is not lost any more. Its marks stay, for the caller to deal with. */
+void regionlog_end_loss(struct regionlog_node *entry);
 /* What a lost node had marked is out of sync, and the node is not lost any more. */
 void regionlog_give_up_marks(struct regionlog *log, struct regionlog_node *entry);
 /* At a first attach, before the log gets its size: takes over what the write maps say. */

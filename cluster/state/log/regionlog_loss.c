@@ -47,7 +47,7 @@ void regionlog_rejoin(struct regionlog *log, uint32_t node, const struct regionl
 	entry->released = false;
 	entry->replaces = false;
 	entry->absent = false;
-	entry->lost = false;
+	regionlog_end_loss(entry);
 	entry->opaque = attach->reconnect;
 	entry->region_count = attach->region_count;
 	if (attach->region_count > log->region_count)
@@ -75,9 +75,9 @@ void regionlog_refuse_rejoin(struct regionlog *log, uint32_t node, const struct 
 	regionset_add_all(entry->marked, marked);
 	regionset_add_all(entry->marked, primary_only);
 	regionset_remove_range(entry->marked, log->region_count, LOGARGS_REGIONS_MAX);
+	/* It has been running since, so it counts as lost anew, at a time that is unknown. */
+	regionlog_end_loss(entry);
 	entry->lost = !regionset_is_empty(entry->marked);
-	regionset_free(entry->in_sync_at_loss);
-	entry->in_sync_at_loss = NULL;
 	regionlog_drop_idle_node(log, node);
 }
 
@@ -159,14 +159,17 @@ void regionlog_node_down(struct regionlog *log, uint32_t node)
 	regionlog_count_changeover(log);
 }
 
-/* A lost node's copies are among its marks. It cannot have been given a region that went out of sync only after its loss. */
 bool regionlog_may_copy(const struct regionlog *log, const struct regionlog_node *entry,
 			uint32_t region)
 {
 	if (!regionset_contains(log->unsynced, region))
 		return false;
+	/* The daemons that gave it regions to copy have all ended. */
+	if (entry->opaque && !PLANTED(FORGET_COPIES))
+		return true;
 	if (!entry->lost)
 		return regionset_contains(entry->working, region);
+	/* Its copies are among its marks. It cannot have been given a region that went out of sync only after its loss. */
 	return regionset_contains(entry->marked, region) &&
 	       !(entry->in_sync_at_loss && regionset_contains(entry->in_sync_at_loss, region));
 }
