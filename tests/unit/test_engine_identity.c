@@ -783,6 +783,39 @@ static void but_asks_no_node_that_was_removed(void **state)
 	assert_int_equal(start_without_saved_change(harness).verdict, START_READY);
 }
 
+/* An older version has left records and the nodes that it has met, and nothing about witnesses. */
+static struct engine_start start_upgraded_beside_new_node(struct harness *harness,
+							  struct nodelist configured)
+{
+	start_on(harness, NODES);
+	machines[1].failing = machines[2].failing = machines[3].failing = 2;
+	engine_leg_failed(harness_node(harness, 1)->engine, harness->now_ms, HARNESS_UUID);
+	wait_ms(harness, 3000);
+	power_fails(harness);
+	bytes_free(&machines[1].witness);
+	reinstall(2);
+	harness->settings.configured = configured;
+	harness->settings.configured_nodes = configured.count;
+	boot(harness, 1, 2);
+	return ask_start(harness, 1, 0, false);
+}
+
+static void an_upgraded_node_asks_those_that_the_older_version_has_met(void **state)
+{
+	const struct nodelist all = {.nodes = {1, 2, 3}, .count = NODES};
+	struct engine_start result = start_upgraded_beside_new_node(*state, all);
+
+	assert_int_equal(result.verdict, START_REFUSED);
+	assert_non_null(strstr(result.reason, "only node 3 can tell"));
+}
+
+static void but_none_that_was_removed_before_the_upgrade(void **state)
+{
+	const struct nodelist two = {.nodes = {1, 2}, .count = 2};
+
+	assert_int_equal(start_upgraded_beside_new_node(*state, two).verdict, START_READY);
+}
+
 static void reconfigure(struct harness *harness, uint32_t node, struct nodelist nodes)
 {
 	struct group_votes votes = {.nodes = nodes.count};
@@ -1626,6 +1659,8 @@ int main(void)
 		TEST(a_node_that_failed_to_save_still_knows_whom_to_ask),
 		TEST(also_a_node_that_only_corosync_names),
 		TEST(but_asks_no_node_that_was_removed),
+		TEST(an_upgraded_node_asks_those_that_the_older_version_has_met),
+		TEST(but_none_that_was_removed_before_the_upgrade),
 		TEST(a_node_is_no_longer_asked_once_it_is_removed),
 		TEST(a_node_that_has_left_is_forgotten_with_its_entry),
 		TEST(but_not_before_it_is_fenced_if_it_had_the_mirror),

@@ -78,7 +78,7 @@ void identity_begin(struct engine *engine)
 	/* Older versions save records, and nothing about witnesses. Other files do not show that the records have survived. */
 	witness->role = legs_know_any(engine) ? WITNESS_YES : WITNESS_NO;
 	if (witness->role == WITNESS_YES)
-		set_ever_ran(engine, nodes_list(&engine->nodes, NODE_KNOWN, 0));
+		set_ever_ran(engine, node_list_known(engine));
 	save(engine);
 }
 
