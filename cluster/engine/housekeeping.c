@@ -211,6 +211,11 @@ void housekeeping_run(struct engine *engine)
 	engine->housekeeping_ms = engine->now_ms + HOUSEKEEPING_MS;
 	livetable_tidy(engine);
 	prove_state(engine);
+	/* Also while frozen: the proof of the state may have to wait for the older daemon. */
+	if (engine->quorum == QUORUM_YES && membership_is_server(engine->membership)) {
+		check_slots(engine);
+		check_maps(engine);
+	}
 	/* That wait ends only with a confirmation, and a confirmation counts only from a daemon that is present. */
 	if (awaits_other_half(engine))
 		say_present_again(engine);
@@ -223,9 +228,6 @@ void housekeeping_run(struct engine *engine)
 	wake_own_kernel(engine);
 	comparisons_follow(engine);
 	regionwatch_follow(engine);
-	if (!membership_is_server(engine->membership))
-		return;
-	check_nodes(engine);
-	check_slots(engine);
-	check_maps(engine);
+	if (membership_is_server(engine->membership))
+		check_nodes(engine);
 }
