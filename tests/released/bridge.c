@@ -147,6 +147,7 @@ static const struct engine_ports *ports_of(const void *context)
 
 static void port_reply(void *context, const struct released_ulog_reply *reply)
 {
+	mixed_reply(context, reply);
 	ports_of(context)->reply(context, NEW(ulog_reply, reply));
 }
 

@@ -2,6 +2,7 @@
 /* The faults of released daemons that today's cannot make up for: where a mixed run is kept from them, or excused. */
 #include "tests/released/mixed.h"
 
+#include <errno.h>
 #include <string.h>
 
 #include "cluster/state/wire/wire.h"
@@ -9,6 +10,7 @@
 #include "tests/sim/checks/exposure.h"
 #include "tests/sim/kernel/kernel.h"
 #include "tests/sim/kernel/kernel_log.h"
+#include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/kernel/mirror_set.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
@@ -160,6 +162,15 @@ WRAP(bool, exposure_resume_is_unheard, const struct kernel_log *log)
 	return __real_exposure_resume_is_unheard(log);
 }
 
+/* Nor do they read the note that a killed standby process leaves, so they omit the resync that it asks for. */
+WRAP(void, exposure_node_is_back, const struct node *node)
+{
+	if (RELEASED_NUMBER <= 2 && node->daemon && released_of(node->daemon->engine) &&
+	    node->kernel->interrupted)
+		exposure_to_old_release(node->world);
+	__real_exposure_node_is_back(node);
+}
+
 /* They know disks only by their device numbers, and take a node that has lost its files for a witness. */
 static void spare_disks(struct settings *settings)
 {
@@ -214,7 +225,33 @@ WRAP(void, check_copied, const struct mirror_set *set, uint32_t leg, uint32_t bl
 	__real_check_copied(set, leg, block);
 }
 
+/* They open the log device of a reconnect by its number. If it has come back under another one, their kernel waits for ever. */
+static void excuse_refused_reconnect(const struct daemon *daemon,
+				     const struct released_ulog_reply *reply)
+{
+	if (reply->type != RELEASED_ULOG_CTR || reply->error != -ENXIO)
+		return;
+	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++) {
+		const struct mapped_device *device = daemon->node->kernel->devices[i];
+
+		if (device && device->live && device->live->log->luid == reply->luid)
+			exposure_to_stalled_release(daemon->world);
+	}
+}
+
 /* --- the first four releases --- */
+
+/* They do not look at a spare that another node misses, and a disk in its place is accepted only when all nodes have seen it. */
+WRAP(void, san_exchange, struct san *san, uint32_t disk)
+{
+	const struct definition *definition = san->mirror->definition;
+	int place = definition_place_of(definition, disk);
+
+	if (RELEASED_NUMBER <= 4 && place >= definition->count - definition->spares &&
+	    place < definition->count)
+		exposure_to_stalled_release(san->mirror->world);
+	__real_san_exchange(san, disk);
+}
 
 /* They give a kernel regions to copy that it is writing. */
 WRAP(void, check_copy_is_forgotten, const struct mirror_set *set, uint32_t region)
@@ -247,6 +284,12 @@ void mixed_view(struct released *released, const struct view *view)
 			nodelist_add(&released->merged, view->changes[i].node);
 }
 
+void mixed_reply(const struct daemon *daemon, const struct released_ulog_reply *reply)
+{
+	if (RELEASED_NUMBER <= 3)
+		excuse_refused_reconnect(daemon, reply);
+}
+
 void mixed_before_message(struct released *released, uint32_t node, const void *bytes, size_t size)
 {
 	if (IS_FIRST_RELEASE)
@@ -272,10 +315,13 @@ WRAP(void, settings_draw, struct settings *settings, uint64_t seed)
 	/* Later releases keep all of today's promises. The commands for labelled mirrors are today's: they are not in the core. */
 	if (RELEASED_NUMBER > 4) {
 		__real_settings_draw(settings, seed);
+		settings->misnames_bare_leg =
+			RELEASED_NUMBER == 5 && settings->origin != ORIGIN_CREATED;
 		return;
 	}
 	__real_settings_draw(settings, seed & ~LABEL_SEEDS);
 	settings->is_mixed = true;
+	settings->hides_witnesses = RELEASED_NUMBER <= 2;
 	settings->has_commands = false;
 	settings->lacks_anchor = false;
 	settings->anchor_is_deaf = true; /* these releases have none */

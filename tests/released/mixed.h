@@ -20,6 +20,8 @@
 	result __wrap_##name(__VA_ARGS__); \
 	result __wrap_##name(__VA_ARGS__)
 
+struct daemon;
+
 /* A running daemon of the release. */
 struct released {
 	struct released_engine *engine;
@@ -44,6 +46,7 @@ struct released *released_of(const struct engine *engine);
 bool mixed_starts_released(const struct engine_settings *settings);
 /* What happens to a released daemon, for mixed.c to recognize its faults. */
 void mixed_view(struct released *released, const struct view *view);
+void mixed_reply(const struct daemon *daemon, const struct released_ulog_reply *reply);
 void mixed_before_message(struct released *released, uint32_t node, const void *bytes, size_t size);
 void mixed_after_message(struct released *released, uint32_t node, const void *bytes, size_t size);
 

@@ -151,9 +151,11 @@ struct settings {
 	bool plants;   /* in the end a leg is changed past its mirror, and they must find it */
 	bool tells_comparisons; /* nodes tell each other what a comparison of the legs has found */
 	bool compares_always;   /* the replicas, after each message and not only some */
-	bool is_mixed;         /* tests/released: some daemons are older, and keep fewer promises */
-	bool released_daemons; /* tests/released: some have no standby process */
-	bool replaces_legs;    /* clogd's setting replace-legs */
+	bool is_mixed;        /* tests/released: some daemons are older, and keep fewer promises */
+	bool hides_witnesses; /* the same: a new node does not become a witness beside the older daemons */
+	bool misnames_bare_leg; /* the same: older daemons call a leg without a label missing */
+	bool released_daemons;  /* tests/released: some have no standby process */
+	bool replaces_legs;     /* clogd's setting replace-legs */
 	uint32_t
 		switched_off_s; /* it is off for daemons that start from then until all is healed; 0: never */
 

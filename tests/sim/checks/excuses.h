@@ -69,7 +69,8 @@ enum violation_kind {
 	X(SAME_UUID, "same-uuid", VIOLATIONS_OF_MARKS | VIOLATIONS_OF_LEGS, "exceptions.md",        \
 	  "A second mirror with the same log UUID")                                                 \
 	/* Only in tests/released: a fault of a released daemon that today's cannot make up for. */ \
-	X(OLD_RELEASE, "old-release", ~0U, NULL, NULL)
+	X(OLD_RELEASE, "old-release", ~0U, NULL, NULL)                                              \
+	X(OLD_RELEASE_WAITS, "old-release-waits", VIOLATION_NO_PROGRESS, NULL, NULL)
 
 enum excuse {
 #define X(name, text, kinds, page, words) EXCUSE_##name,

@@ -290,6 +290,11 @@ void exposure_to_old_release(struct world *world)
 	world->checks->excuses |= EXCUSE_BIT(OLD_RELEASE);
 }
 
+void exposure_to_stalled_release(struct world *world)
+{
+	world->checks->excuses |= EXCUSE_BIT(OLD_RELEASE_WAITS);
+}
+
 static void expire_forgotten_leg(const struct mirror *mirror)
 {
 	const struct world *world = mirror->world;

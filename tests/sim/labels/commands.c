@@ -43,6 +43,8 @@ static void consider_force(const struct process *process, const char *refusal)
 {
 	struct labels *labels = process->mirror->labels;
 	bool blames_bare_leg = strstr(refusal, "a leg has no label") ||
+			       (process->world->settings.misnames_bare_leg &&
+				strstr(refusal, "a leg is missing that may")) ||
 			       (labels->unsaved && strstr(refusal, "lost its files") &&
 				process->world->settings.origin == ORIGIN_ADOPTED);
 

@@ -75,6 +75,12 @@ static void fail_unless(struct world *world, bool condition, const char *what)
 	check_violated(world, &(struct violation){.kind = VIOLATION_NO_PROGRESS}, "%s", what);
 }
 
+/* After a stall that was excused, the legs need not be in sync. */
+static bool has_come_this_far(const struct world *world)
+{
+	return !world->failed && !(world->excused & EXCUSE_BIT(OLD_RELEASE_WAITS));
+}
+
 static uint64_t count_disk_errors(const struct world *world)
 {
 	return world->counts.of[COUNT_DISK_ERRORS] + world->counts.of[COUNT_PROBES_FAILED];
@@ -123,7 +129,7 @@ void run_converge(struct world *world)
 		(void)world_run_until(world, SYNC_LIMIT_US, check_all_in_sync);
 	fail_unless(world, check_all_in_sync(world),
 		    "in sync, and out of it again without a reason");
-	if (!world->failed)
+	if (has_come_this_far(world))
 		check_legs_equal(world);
 	fail_unless(world, world_run_until(world, QUIET_LIMIT_US, check_all_records_agree),
 		    "healed, and the nodes' records of the legs differ");
@@ -140,7 +146,7 @@ static void find_and_repair_what_is_changed(struct world *world)
 	verifier_copy(world);
 	fail_unless(world, world_run_until(world, SYNC_LIMIT_US, verifier_has_copied),
 		    "a region whose legs differ is not copied");
-	if (!world->failed)
+	if (has_come_this_far(world))
 		check_legs_equal(world);
 }
 
@@ -172,7 +178,7 @@ void run_seed(const struct settings *settings, const struct trace *trace, struct
 	faults_start(world);
 	if (world_run_us(world, settings->hurt_s * US_PER_S))
 		run_converge(world);
-	if (settings->plants && !world->failed)
+	if (settings->plants && has_come_this_far(world))
 		find_and_repair_what_is_changed(world);
 	run_end(world, result);
 }
