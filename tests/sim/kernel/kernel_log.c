@@ -48,6 +48,7 @@ static void spring_trap(struct kernel *kernel, enum ulog_type type)
 static int reconnect(struct kernel_log *log)
 {
 	struct ulog_request request;
+	uint32_t epoch;
 	int result;
 
 	COUNT(log->kernel->world, RECONNECTS);
@@ -59,11 +60,13 @@ static int reconnect(struct kernel_log *log)
 		result = kernel_consult(log->kernel, &request, NULL, NULL);
 	} while (result);
 	log->has_reconnected = true;
-	log->reconnect_epoch = log->kernel->node->daemon_epochs;
+	/* Another thread may reconnect to a later daemon while this one waits. */
+	epoch = log->kernel->node->daemon_epochs;
 	spring_trap(log->kernel, ULOG_RESUME);
 	result = kernel_log_request_once(log, ULOG_RESUME);
 	if (!result)
 		return 0;
+	log->reconnect_epoch = epoch;
 	check_resume_refused(log, result);
 	return -ESRCH;
 }
