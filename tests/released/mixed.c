@@ -20,6 +20,11 @@
 
 #define IS_FIRST_RELEASE (RELEASED_NUMBER == 1)
 
+static bool node_has_released_daemon(const struct node *node)
+{
+	return node->daemon && released_of(node->daemon->engine);
+}
+
 /* --- the first release --- */
 
 /* Its kernel meets another daemon, or one that has lost requests. */
@@ -165,8 +170,7 @@ WRAP(bool, exposure_resume_is_unheard, const struct kernel_log *log)
 /* Nor do they read the note that a killed standby process leaves, so they omit the resync that it asks for. */
 WRAP(void, exposure_node_is_back, const struct node *node)
 {
-	if (RELEASED_NUMBER <= 2 && node->daemon && released_of(node->daemon->engine) &&
-	    node->kernel->interrupted)
+	if (RELEASED_NUMBER <= 2 && node_has_released_daemon(node) && node->kernel->interrupted)
 		exposure_to_old_release(node->world);
 	__real_exposure_node_is_back(node);
 }
@@ -253,6 +257,31 @@ WRAP(void, san_exchange, struct san *san, uint32_t disk)
 	__real_san_exchange(san, disk);
 }
 
+/* After a read error their kernel may go on reading another leg than the first during a resync, and copy from it. */
+WRAP(uint32_t, exposure_of, const struct violation *violation)
+{
+	const struct mirror_set *set = violation->set;
+
+	if (RELEASED_NUMBER <= 4 && violation->kind == VIOLATION_STALE_READ &&
+	    set->default_mirror && violation->leg != set->leg_order[0] &&
+	    node_has_released_daemon(set->kernel->node))
+		exposure_to_old_release(set->mirror->world);
+	return __real_exposure_of(violation);
+}
+
+/* Alone on a reinstalled node, with the votes of nodes that have no daemon, they take the cluster for new. */
+static void excuse_start_alone(const struct daemon *daemon, const struct released_ulog_reply *reply)
+{
+	struct released_engine_status status;
+
+	if (reply->type != RELEASED_ULOG_RESUME || reply->error ||
+	    !(daemon->world->reinstalled & NODE_BIT(daemon->node->id)))
+		return;
+	released_engine_status(released_of(daemon->engine)->engine, &status);
+	if (status.member_count == 1)
+		exposure_to_old_release(daemon->world);
+}
+
 /* They give a kernel regions to copy that it is writing. */
 WRAP(void, check_copy_is_forgotten, const struct mirror_set *set, uint32_t region)
 {
@@ -288,6 +317,8 @@ void mixed_reply(const struct daemon *daemon, const struct released_ulog_reply *
 {
 	if (RELEASED_NUMBER <= 3)
 		excuse_refused_reconnect(daemon, reply);
+	if (RELEASED_NUMBER <= 4)
+		excuse_start_alone(daemon, reply);
 }
 
 void mixed_before_message(struct released *released, uint32_t node, const void *bytes, size_t size)
