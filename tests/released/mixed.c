@@ -2,7 +2,6 @@
 /* The faults of released daemons that today's cannot make up for: where a mixed run is kept from them, or excused. */
 #include "tests/released/mixed.h"
 
-#include <errno.h>
 #include <string.h>
 
 #include "cluster/state/wire/wire.h"
@@ -10,10 +9,10 @@
 #include "tests/sim/checks/exposure.h"
 #include "tests/sim/kernel/kernel.h"
 #include "tests/sim/kernel/kernel_log.h"
-#include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/kernel/mirror_set.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
+#include "tests/sim/runs/run.h"
 #include "tests/sim/settings.h"
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/world.h"
@@ -229,36 +228,10 @@ WRAP(void, check_copied, const struct mirror_set *set, uint32_t leg, uint32_t bl
 	__real_check_copied(set, leg, block);
 }
 
-/* They open the log device of a reconnect by its number. If it has come back under another one, their kernel waits for ever. */
-static void excuse_refused_reconnect(const struct daemon *daemon,
-				     const struct released_ulog_reply *reply)
-{
-	if (reply->type != RELEASED_ULOG_CTR || reply->error != -ENXIO)
-		return;
-	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++) {
-		const struct mapped_device *device = daemon->node->kernel->devices[i];
-
-		if (device && device->live && device->live->log->luid == reply->luid)
-			exposure_to_stalled_release(daemon->world);
-	}
-}
-
 /* --- the first four releases --- */
 
-/* They do not look at a spare that another node misses, and a disk in its place is accepted only when all nodes have seen it. */
-WRAP(void, san_exchange, struct san *san, uint32_t disk)
-{
-	const struct definition *definition = san->mirror->definition;
-	int place = definition_place_of(definition, disk);
-
-	if (RELEASED_NUMBER <= 4 && place >= definition->count - definition->spares &&
-	    place < definition->count)
-		exposure_to_stalled_release(san->mirror->world);
-	__real_san_exchange(san, disk);
-}
-
 /* After a read error their kernel may go on reading another leg than the first during a resync, and copy from it. */
-WRAP(uint32_t, exposure_of, const struct violation *violation)
+static void excuse_other_leg(const struct violation *violation)
 {
 	const struct mirror_set *set = violation->set;
 
@@ -266,7 +239,6 @@ WRAP(uint32_t, exposure_of, const struct violation *violation)
 	    set->default_mirror && violation->leg != set->leg_order[0] &&
 	    node_has_released_daemon(set->kernel->node))
 		exposure_to_old_release(set->mirror->world);
-	return __real_exposure_of(violation);
 }
 
 /* Alone on a reinstalled node, with the votes of nodes that have no daemon, they take the cluster for new. */
@@ -292,10 +264,67 @@ WRAP(void, check_copy_is_forgotten, const struct mirror_set *set, uint32_t regio
 
 /* --- all releases --- */
 
+static enum {
+	VERSIONS_MIXED,
+	VERSIONS_RELEASED,
+	VERSIONS_TODAY
+} versions; /* of daemons that start */
+static struct world *running_world;
+
+/* A stall beside a released daemon passes for now: blame_stall() finds out whose it is. */
+WRAP(uint32_t, exposure_of, const struct violation *violation)
+{
+	excuse_other_leg(violation);
+	for (uint32_t id = 1; id <= running_world->settings.node_count; id++)
+		if (violation->kind == VIOLATION_NO_PROGRESS &&
+		    node_has_released_daemon(running_world->nodes[id]))
+			exposure_to_stalled_release(running_world, true);
+	return __real_exposure_of(violation);
+}
+
+WRAP(struct world *, world_new, const struct settings *settings, const struct trace *trace)
+{
+	running_world = __real_world_new(settings, trace);
+	return running_world;
+}
+
+static bool stalls_with(struct world *world, bool is_released)
+{
+	TRACE(world, 0, "all nodes get %s daemon", is_released ? "the released" : "today's");
+	versions = is_released ? VERSIONS_RELEASED : VERSIONS_TODAY;
+	world->healthy_since_us = 0;
+	world->load_stopped = false;
+	world->excused &= ~EXCUSE_BIT(OLD_RELEASE_WAITS);
+	exposure_to_stalled_release(world, false);
+	for (uint32_t id = 1; id <= world->settings.node_count; id++) {
+		struct node *node = world->nodes[id];
+
+		if (node->daemon && node_has_released_daemon(node) != is_released)
+			daemon_kill(node->daemon);
+	}
+	run_converge(world);
+	return world->excused & EXCUSE_BIT(OLD_RELEASE_WAITS);
+}
+
+/* It is the release's own only if it lasts without today's daemons, and ends with the upgrade of all nodes. */
+static void blame_stall(struct world *world)
+{
+	bool has_todays = false;
+
+	for (uint32_t id = 1; id <= world->settings.node_count; id++)
+		has_todays |= !node_has_released_daemon(world->nodes[id]);
+	if (has_todays && !stalls_with(world, true))
+		check_fail(world, "only beside today's daemons: %s", world->first_excused);
+	if (!world->failed)
+		(void)stalls_with(world, false);
+	world->excused |= EXCUSE_BIT(OLD_RELEASE_WAITS);
+}
+
 bool mixed_starts_released(const struct engine_settings *settings)
 {
 	/* The seed is drawn for each start, from what the run's seed gives. */
-	bool is_released = settings->join_seed & 1;
+	bool is_released = versions == VERSIONS_MIXED ? settings->join_seed & 1
+						      : versions == VERSIONS_RELEASED;
 
 	starts[settings->node]++;
 	if (is_released) {
@@ -315,8 +344,6 @@ void mixed_view(struct released *released, const struct view *view)
 
 void mixed_reply(const struct daemon *daemon, const struct released_ulog_reply *reply)
 {
-	if (RELEASED_NUMBER <= 3)
-		excuse_refused_reconnect(daemon, reply);
 	if (RELEASED_NUMBER <= 4)
 		excuse_start_alone(daemon, reply);
 }
@@ -340,18 +367,21 @@ WRAP(bool, daemon_knows_stand_in, const struct daemon *daemon)
 
 WRAP(void, settings_draw, struct settings *settings, uint64_t seed)
 {
+	versions = VERSIONS_MIXED;
 	was_released = 0;
 	memset(starts, 0, sizeof(starts));
 	memset(last_released, 0, sizeof(last_released));
 	/* Later releases keep all of today's promises. The commands for labelled mirrors are today's: they are not in the core. */
 	if (RELEASED_NUMBER > 4) {
 		__real_settings_draw(settings, seed);
+		settings->blame_stall = blame_stall;
 		settings->misnames_bare_leg =
 			RELEASED_NUMBER == 5 && settings->origin != ORIGIN_CREATED;
 		return;
 	}
 	__real_settings_draw(settings, seed & ~LABEL_SEEDS);
 	settings->is_mixed = true;
+	settings->blame_stall = blame_stall;
 	settings->hides_witnesses = RELEASED_NUMBER <= 2;
 	settings->has_commands = false;
 	settings->lacks_anchor = false;

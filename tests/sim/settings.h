@@ -94,6 +94,8 @@ enum origin {
 	ORIGIN_ADOPTED, /* all its first disks are, and it has a log device of its own. The run begins at its next start */
 };
 
+struct world;
+
 struct settings {
 	uint64_t seed;
 	uint64_t chance; /* what all random numbers of the run start from */
@@ -151,6 +153,8 @@ struct settings {
 	bool plants;   /* in the end a leg is changed past its mirror, and they must find it */
 	bool tells_comparisons; /* nodes tell each other what a comparison of the legs has found */
 	bool compares_always;   /* the replicas, after each message and not only some */
+	/* tests/released: called when a lack of progress has been excused. */
+	void (*blame_stall)(struct world *world);
 	bool is_mixed;        /* tests/released: some daemons are older, and keep fewer promises */
 	bool hides_witnesses; /* the same: a new node does not become a witness beside the older daemons */
 	bool misnames_bare_leg; /* the same: older daemons call a leg without a label missing */

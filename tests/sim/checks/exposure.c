@@ -290,9 +290,10 @@ void exposure_to_old_release(struct world *world)
 	world->checks->excuses |= EXCUSE_BIT(OLD_RELEASE);
 }
 
-void exposure_to_stalled_release(struct world *world)
+void exposure_to_stalled_release(struct world *world, bool is_exposed)
 {
-	world->checks->excuses |= EXCUSE_BIT(OLD_RELEASE_WAITS);
+	world->checks->excuses &= ~EXCUSE_BIT(OLD_RELEASE_WAITS);
+	world->checks->excuses |= is_exposed ? EXCUSE_BIT(OLD_RELEASE_WAITS) : 0;
 }
 
 static void expire_forgotten_leg(const struct mirror *mirror)

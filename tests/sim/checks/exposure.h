@@ -60,6 +60,6 @@ void exposure_change_is_forgotten(const struct mirror *mirror, uint32_t absent, 
 /* For tests/released: from now on, a failed check may be the fault of a released daemon. */
 void exposure_to_old_release(struct world *world);
 /* The same, but only a lack of progress: all checks of the data stay in force. */
-void exposure_to_stalled_release(struct world *world);
+void exposure_to_stalled_release(struct world *world, bool is_exposed);
 
 #endif

@@ -180,5 +180,7 @@ void run_seed(const struct settings *settings, const struct trace *trace, struct
 		run_converge(world);
 	if (settings->plants && has_come_this_far(world))
 		find_and_repair_what_is_changed(world);
+	if (!world->failed && !has_come_this_far(world))
+		settings->blame_stall(world);
 	run_end(world, result);
 }
