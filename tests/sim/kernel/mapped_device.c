@@ -2,6 +2,7 @@
 #include "tests/sim/kernel/mapped_device.h"
 
 #include <errno.h>
+#include <string.h>
 
 #include "tests/sim/checks/check.h"
 #include "tests/sim/checks/excuses.h"
@@ -115,13 +116,22 @@ bool mapped_device_is_unjudged(const struct mapped_device *device)
 	       daemon_log_status(daemon, device->mirror->uuid).instance_count == 0;
 }
 
-/* A wrong first leg is then refused only when the kernel reconnects. */
+bool mapped_device_shows_refused(const struct mapped_device *device)
+{
+	const struct daemon *daemon = device->kernel->node->daemon;
+
+	return strcmp(daemon_log_status(daemon, device->mirror->uuid).state, "refused") == 0;
+}
+
+/* A wrong or blank first leg is then refused only when the kernel reconnects. */
 static bool is_refused(const struct mapped_device *device)
 {
 	const struct mirror_set *live = device->live;
+	bool is_wrong = live->leg_order[0] != mirror_set_right_disk(live, 0) ||
+			device->mirror->legs.exchanged & (1U << live->leg_order[0]);
 
-	return live->resumed == -EINVAL || (live->leg_order[0] != mirror_set_right_disk(live, 0) &&
-					    mapped_device_is_unjudged(device));
+	return live->resumed == -EINVAL || (is_wrong && (mapped_device_is_unjudged(device) ||
+							 mapped_device_shows_refused(device)));
 }
 
 struct mirror_set *mapped_device_begin_resume(struct mapped_device *device, bool drop_first)

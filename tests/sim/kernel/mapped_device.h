@@ -69,5 +69,7 @@ void mapped_device_end_io(struct bio *bio);
  * before it writes.
  */
 bool mapped_device_is_unjudged(const struct mapped_device *device);
+/* In its daemon's status. The RESUME of a table that has reconnected is answered with 0 even then. */
+bool mapped_device_shows_refused(const struct mapped_device *device);
 
 #endif

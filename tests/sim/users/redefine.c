@@ -215,13 +215,6 @@ void redefine_update_units(struct mirror *mirror)
 	}
 }
 
-static bool is_refused(const struct mapped_device *device)
-{
-	const struct daemon *daemon = device->kernel->node->daemon;
-
-	return strcmp(daemon_log_status(daemon, device->mirror->uuid).state, "refused") == 0;
-}
-
 void redefine_follow_table(const struct mapped_device *device)
 {
 	const struct mirror_set *live = device->live;
@@ -233,8 +226,7 @@ void redefine_follow_table(const struct mapped_device *device)
 	bool has_later_legs = may_be_first && entry.layout.devices_id == live->devices_id &&
 			      live->definition == mirror->definition;
 
-	/* The RESUME of a table that has reconnected is answered with 0 even if it is refused. */
-	if (live->resumed != 0 || is_refused(device) ||
+	if (live->resumed != 0 || mapped_device_shows_refused(device) ||
 	    entry.configured_id != live->definition->devices_id ||
 	    (live->definition->devices_id <= mirror->definition->devices_id && !has_later_legs))
 		return;
