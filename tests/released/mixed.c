@@ -9,6 +9,7 @@
 #include "tests/sim/checks/exposure.h"
 #include "tests/sim/kernel/kernel.h"
 #include "tests/sim/kernel/kernel_log.h"
+#include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/kernel/mirror_set.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
@@ -241,13 +242,26 @@ static void excuse_other_leg(const struct violation *violation)
 		exposure_to_old_release(set->mirror->world);
 }
 
-/* Alone on a reinstalled node, with the votes of nodes that have no daemon, they take the cluster for new. */
+static bool has_former_disks(const struct node *node, uint64_t luid)
+{
+	for (uint32_t i = 0; i < node->world->settings.mirror_count; i++) {
+		const struct mapped_device *device = node->kernel->devices[i];
+
+		if (device && device->live && device->live->log->luid == luid)
+			return device->live->definition->devices_id <
+			       device->mirror->definition->devices_id;
+	}
+	return false;
+}
+
+/* They start a mirror alone on a node that was reinstalled, or was away when disks were replaced. Today's daemon refuses that. */
 static void excuse_start_alone(const struct daemon *daemon, const struct released_ulog_reply *reply)
 {
 	struct released_engine_status status;
 
 	if (reply->type != RELEASED_ULOG_RESUME || reply->error ||
-	    !(daemon->world->reinstalled & NODE_BIT(daemon->node->id)))
+	    !(daemon->world->reinstalled & NODE_BIT(daemon->node->id) ||
+	      has_former_disks(daemon->node, reply->luid)))
 		return;
 	released_engine_status(released_of(daemon->engine)->engine, &status);
 	if (status.member_count == 1)
