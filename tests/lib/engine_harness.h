@@ -41,6 +41,7 @@ struct harness_node {
 	bool refuses_sends;    /* -EAGAIN */
 	bool quorum_is_late;   /* a partition or its end does not report the quorum */
 	bool disk_hangs;       /* its jobs are kept back */
+	uint32_t lacks;        /* capabilities that its HELLO leaves out, like an older daemon's */
 	unsigned int starts;
 	/* Since the last harness_count_from_here(). */
 	unsigned int messages, disk_reads, disk_writes;

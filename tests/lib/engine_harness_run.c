@@ -2,6 +2,7 @@
 /* The bus, the clock, and running both. */
 #include <string.h>
 
+#include "cluster/state/wire/wire.h"
 #include "common/memory.h"
 #include "tests/lib/engine_harness.h"
 #include "tests/unit/unit.h"
@@ -30,8 +31,24 @@ static struct harness_event *append(struct harness *harness, uint32_t node, size
 
 void harness_bus_send(struct harness *harness, uint32_t node, const void *bytes, size_t size)
 {
+	uint32_t lacks = harness_node(harness, node)->lacks;
+	struct bytes_buffer older = {0};
+	struct bytes_reader reader;
+	struct wire_hello hello;
+	enum wire_kind kind;
+
 	assert_true(size > 0);
+	bytes_reader_init(&reader, bytes, size);
+	if (lacks && wire_open(&reader, &kind) == 0 && kind == WIRE_HELLO) {
+		assert_int_equal(wire_hello_decode(&reader, &hello), 0);
+		hello.capabilities &= ~lacks;
+		wire_begin(&older, kind, WIRE_VERSION_MIN);
+		wire_hello_encode(&hello, &older);
+		bytes = older.data;
+		size = older.size;
+	}
 	memcpy(append(harness, node, size)->bytes, bytes, size);
+	bytes_free(&older);
 }
 
 void harness_order_change(struct harness *harness, uint32_t node, int change)

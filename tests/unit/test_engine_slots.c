@@ -456,27 +456,17 @@ static void a_slot_that_cannot_be_read_costs_a_full_resync(void **state)
 	harness_end(harness);
 }
 
-/* Like an older daemon that rejects the snapshot: it names no abilities, and never says that it is present. */
+/* Like an older daemon that rejects the snapshot: it never says that it is present. */
 static int send_as_older(void *context, const void *bytes, size_t size)
 {
 	const struct harness_node *node = context;
-	struct bytes_buffer buffer = {0};
 	struct bytes_reader reader;
-	struct wire_hello hello;
 	enum wire_kind kind;
 
 	bytes_reader_init(&reader, bytes, size);
 	assert_int_equal(wire_open(&reader, &kind), 0);
-	if (kind == WIRE_HELLO) {
-		assert_int_equal(wire_hello_decode(&reader, &hello), 0);
-		hello.capabilities = 0;
-		wire_begin(&buffer, kind, WIRE_VERSION_MIN);
-		wire_hello_encode(&hello, &buffer);
-		harness_bus_send(node->harness, node->id, buffer.data, buffer.size);
-		bytes_free(&buffer);
-	} else if (kind != WIRE_OPS) {
+	if (kind != WIRE_OPS)
 		harness_bus_send(node->harness, node->id, bytes, size);
-	}
 	return 0;
 }
 
@@ -510,6 +500,7 @@ static void a_frozen_daemon_gives_up_a_slot_for_an_older_one(void **state)
 	harness_kill(harness, 2);
 	tell_ring(harness, QUORUM_NO, 7, 1);
 	harness->add_ports = add_older_ports;
+	harness_node(harness, 2)->lacks = WIRE_CAPABILITIES;
 	harness_start(harness, 2);
 	harness_run(harness);
 	tell_ring(harness, QUORUM_YES, 9, 2);

@@ -121,6 +121,8 @@ const char *legs_spares_other_taker(const struct engine *engine, const struct le
 void legs_propose(struct engine *engine, struct legs_watch *watch);
 /* No region is out of sync, up to the end of the longest table that any node has. */
 bool legs_is_in_sync(const struct regionlog *state);
+/* The layout has several complete legs, but only the first one counts as valid. False for NULL. */
+bool legs_distrusts_complete(const struct mirror_record *record);
 /* This node is the server, and its last message about the mirror is ordered or lost. */
 bool legs_may_propose(const struct engine *engine, const struct legs_watch *watch);
 void legs_proposal_sent(const struct engine *engine, struct legs_watch *watch);

@@ -172,11 +172,23 @@ bool legs_may_propose(const struct engine *engine, const struct legs_watch *watc
 	return membership_is_server(engine->membership) && !is_proposal_under_way(engine, watch);
 }
 
-/* Older daemons leave it to the server, even if that does not use the mirror. */
+bool legs_distrusts_complete(const struct mirror_record *record)
+{
+	return record && record->entry.only_first_leg_valid && record->entry.layout.complete > 1;
+}
+
+/*
+ * Older daemons leave it to the server, even if that does not use the mirror. Nor do they learn that another node distrusts its
+ * saved record, so that node has to speak for itself. It does so only while it uses the mirror, and can flush the legs.
+ */
 bool legs_ends_resyncs(const struct engine *engine, const struct regionlog *state)
 {
-	if (!node_all_read(engine, OP_DISKS))
-		return membership_is_server(engine->membership);
+	const struct locallog *log = locallog_find(engine, state->uuid);
+
+	if (!node_all_read(engine, OP_WAS_FENCED))
+		return membership_is_server(engine->membership) ||
+		       (log && log->active &&
+			legs_distrusts_complete(legs_find_record(engine, state->uuid)));
 	for (size_t i = 0; i < state->node_count; i++)
 		if (regionlog_is_served(&state->nodes[i]) && !state->nodes[i].released)
 			return state->nodes[i].node == engine->settings.node;

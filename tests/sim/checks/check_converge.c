@@ -89,20 +89,13 @@ struct sync_sum {
 	bool fine;
 };
 
-/* A daemon that could not save its record trusts only the first leg until the legs change. Older servers do not hear of that. */
-static bool may_stay_finishing(const struct world *world)
-{
-	return world->settings.is_mixed && world->counts.of[COUNT_STORES_FULL];
-}
-
 static void visit(void *context, const struct engine_log_status *log)
 {
 	struct sync_sum *sum = context;
 	FILE *out = sum->world->trace.explain;
 
 	sum->logs++;
-	if (log->in_sync != log->regions || log->dirty || log->degraded ||
-	    (log->resync_finishing && !may_stay_finishing(sum->world)) ||
+	if (log->in_sync != log->regions || log->dirty || log->degraded || log->resync_finishing ||
 	    log->attached_count != sum->world->settings.node_count)
 		sum->fine = false;
 	if (sum->is_explaining)
