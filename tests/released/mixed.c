@@ -25,6 +25,14 @@ static bool node_has_released_daemon(const struct node *node)
 	return node->daemon && released_of(node->daemon->engine);
 }
 
+static bool any_has_released_daemon(const struct world *world)
+{
+	for (uint32_t id = 1; id <= world->settings.node_count; id++)
+		if (node_has_released_daemon(world->nodes[id]))
+			return true;
+	return false;
+}
+
 /* --- the first release --- */
 
 /* Its kernel meets another daemon, or one that has lost requests. */
@@ -159,12 +167,11 @@ static uint32_t starts[NODES_MAX + 1], last_released[NODES_MAX + 1];
  * They have no standby process. If one ends between the CTR and the RESUME of a reconnect, its kernel may write to one leg
  * only, also if it repeats the RESUME when a later daemon has ended. That is no excuse for a daemon of today in the same cluster.
  */
-WRAP(bool, exposure_resume_is_unheard, const struct kernel_log *log)
+WRAP(void, check_resume_refused, struct kernel_log *log, uint32_t epoch, int result)
 {
 	log->kernel->world->settings.released_daemons =
-		RELEASED_NUMBER <= 2 &&
-		last_released[log->kernel->node->id] >= log->reconnect_epoch;
-	return __real_exposure_resume_is_unheard(log);
+		RELEASED_NUMBER <= 2 && last_released[log->kernel->node->id] >= epoch;
+	__real_check_resume_refused(log, epoch, result);
 }
 
 /* Nor do they read the note that a killed standby process leaves, so they omit the resync that it asks for. */
@@ -237,31 +244,49 @@ static void excuse_other_leg(const struct violation *violation)
 	const struct mirror_set *set = violation->set;
 
 	if (RELEASED_NUMBER <= 4 && violation->kind == VIOLATION_STALE_READ &&
-	    set->default_mirror && violation->leg != set->leg_order[0] &&
+	    set->read_moved_default && violation->leg != set->leg_order[0] &&
 	    node_has_released_daemon(set->kernel->node))
 		exposure_to_old_release(set->mirror->world);
 }
 
-static bool has_former_disks(const struct node *node, uint64_t luid)
+/* After a restart they open the new log device for a table that still has the one it replaces, and write its marks there. */
+static void excuse_new_log_device(const struct violation *violation)
+{
+	const struct mirror_set *set = violation->set;
+	const struct definition *agreed;
+
+	if (RELEASED_NUMBER > 4 || violation->kind != VIOLATION_MARK_NOT_ON_DISK ||
+	    !set->log->has_reconnected || !any_has_released_daemon(set->mirror->world))
+		return;
+	agreed = mirror_definition(
+		set->mirror,
+		store_heard_entry(set->kernel->node, set->mirror->index).configured_id);
+	if (agreed->disks[LEGS_LOG_PLACE] != set->definition->disks[LEGS_LOG_PLACE])
+		exposure_to_old_release(set->mirror->world);
+}
+
+/* The device that is resumed with that table for the first time since it was created, or NULL. */
+static const struct mapped_device *starting_device(const struct node *node, uint64_t luid)
 {
 	for (uint32_t i = 0; i < node->world->settings.mirror_count; i++) {
 		const struct mapped_device *device = node->kernel->devices[i];
 
-		if (device && device->live && device->live->log->luid == luid)
-			return device->live->definition->devices_id <
-			       device->mirror->definition->devices_id;
+		if (device && device->live && device->live->log->luid == luid &&
+		    !device->resumed_us)
+			return device;
 	}
-	return false;
+	return NULL;
 }
 
 /* They start a mirror alone on a node that was reinstalled, or was away when disks were replaced. Today's daemon refuses that. */
 static void excuse_start_alone(const struct daemon *daemon, const struct released_ulog_reply *reply)
 {
+	const struct mapped_device *device = starting_device(daemon->node, reply->luid);
 	struct released_engine_status status;
 
-	if (reply->type != RELEASED_ULOG_RESUME || reply->error ||
+	if (reply->type != RELEASED_ULOG_RESUME || reply->error || !device ||
 	    !(daemon->world->reinstalled & NODE_BIT(daemon->node->id) ||
-	      has_former_disks(daemon->node, reply->luid)))
+	      device->live->definition->devices_id < device->mirror->definition->devices_id))
 		return;
 	released_engine_status(released_of(daemon->engine)->engine, &status);
 	if (status.member_count == 1)
@@ -283,23 +308,16 @@ static enum {
 	VERSIONS_RELEASED,
 	VERSIONS_TODAY
 } versions; /* of daemons that start */
-static struct world *running_world;
 
 /* A stall beside a released daemon passes for now: blame_stall() finds out whose it is. */
-WRAP(uint32_t, exposure_of, const struct violation *violation)
+WRAP(uint32_t, exposure_of, struct world *world, const struct violation *violation)
 {
 	excuse_other_leg(violation);
-	for (uint32_t id = 1; id <= running_world->settings.node_count; id++)
-		if (violation->kind == VIOLATION_NO_PROGRESS &&
-		    node_has_released_daemon(running_world->nodes[id]))
-			exposure_to_stalled_release(running_world, true);
-	return __real_exposure_of(violation);
-}
-
-WRAP(struct world *, world_new, const struct settings *settings, const struct trace *trace)
-{
-	running_world = __real_world_new(settings, trace);
-	return running_world;
+	excuse_new_log_device(violation);
+	if (excuses_for(EXCUSE_BIT(OLD_RELEASE_WAITS), violation->kind) &&
+	    any_has_released_daemon(world))
+		exposure_to_stalled_release(world, true);
+	return __real_exposure_of(world, violation);
 }
 
 static bool stalls_with(struct world *world, bool is_released)
@@ -386,16 +404,14 @@ WRAP(void, settings_draw, struct settings *settings, uint64_t seed)
 	memset(starts, 0, sizeof(starts));
 	memset(last_released, 0, sizeof(last_released));
 	/* Later releases keep all of today's promises. The commands for labelled mirrors are today's: they are not in the core. */
+	__real_settings_draw(settings, RELEASED_NUMBER > 4 ? seed : seed & ~LABEL_SEEDS);
+	settings->blame_stall = blame_stall;
 	if (RELEASED_NUMBER > 4) {
-		__real_settings_draw(settings, seed);
-		settings->blame_stall = blame_stall;
 		settings->misnames_bare_leg =
 			RELEASED_NUMBER == 5 && settings->origin != ORIGIN_CREATED;
 		return;
 	}
-	__real_settings_draw(settings, seed & ~LABEL_SEEDS);
 	settings->is_mixed = true;
-	settings->blame_stall = blame_stall;
 	settings->hides_witnesses = RELEASED_NUMBER <= 2;
 	settings->has_commands = false;
 	settings->lacks_anchor = false;

@@ -35,7 +35,7 @@ static uint32_t documented_for(const struct settings *settings)
 
 void check_violated(struct world *world, const struct violation *violation, const char *format, ...)
 {
-	uint32_t exposure = exposure_of(violation) & documented_for(&world->settings);
+	uint32_t exposure = exposure_of(world, violation) & documented_for(&world->settings);
 	uint32_t excuses = excuses_for(exposure | world->checks->excuses, violation->kind);
 	char text[sizeof(world->failure)];
 	enum excuse excuse;

@@ -53,7 +53,8 @@ void check_frozen(const struct daemon *daemon, const struct ulog_reply *reply);
 /* A mirror whose kernel keeps marks writes to its legs. */
 void check_write_begins(const struct kernel_log *log);
 void check_answers_in_time(struct world *world);
-void check_resume_refused(struct kernel_log *log, int result);
+/* `epoch`: of the daemon that answered the CTR of this reconnect. */
+void check_resume_refused(struct kernel_log *log, uint32_t epoch, int result);
 /* The loop does not spin. */
 void check_ticked(struct daemon *daemon);
 

@@ -113,14 +113,16 @@ void check_answers_in_time(struct world *world)
  * A RESUME that fails in a reconnect fails the request behind it: a write may then go to one leg, unmarked. So no daemon
  * may answer it with an error, and the standby process must answer if the daemon ends.
  */
-void check_resume_refused(struct kernel_log *log, int result)
+void check_resume_refused(struct kernel_log *log, uint32_t epoch, int result)
 {
 	struct world *world = log->kernel->world;
 	uint32_t node = log->kernel->node->id;
 
 	log->failures++;
 	COUNT(world, RECONNECT_FAILED);
-	TRACE(world, node, "the log is lost to the kernel: RESUME answered %d", result);
+	TRACE(world, node,
+	      "the log is lost to the kernel: RESUME answered %d after a CTR to daemon %u", result,
+	      epoch);
 	if (result != -ESRCH || !exposure_resume_is_unheard(log))
 		check_fail(world, "node %u: RESUME in a reconnect is answered %d", node, result);
 }

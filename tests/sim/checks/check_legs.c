@@ -130,7 +130,7 @@ static bool counts_as_complete(const struct mirror_set *set, uint32_t leg)
 void check_copy_is_forgotten(const struct mirror_set *set, uint32_t region)
 {
 	check_violated(set->mirror->world,
-		       &(struct violation){.kind = VIOLATION_NO_PROGRESS, .mirror = set->mirror},
+		       &(struct violation){.kind = VIOLATION_COPY_FORGOTTEN, .mirror = set->mirror},
 		       "node %u never finishes the resync of region %u",
 		       set->hash.log->kernel->node->id, region);
 }

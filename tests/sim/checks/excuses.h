@@ -23,6 +23,9 @@ enum violation_kind {
 	VIOLATION_IO_ERROR = 1 << 7,
 	VIOLATION_REPLICAS_DIFFER = 1 << 8,
 	VIOLATION_NO_PROGRESS = 1 << 9,
+	VIOLATION_OTHER_DISKS =
+		1 << 10, /* all is in sync, but a node has other disks than the mirror */
+	VIOLATION_COPY_FORGOTTEN = 1 << 11, /* by a kernel, which no other daemon can mend */
 };
 
 #define VIOLATIONS_OF_LEGS  (VIOLATION_LEGS_DIFFER | VIOLATION_COMPARISON)
@@ -69,8 +72,9 @@ enum violation_kind {
 	X(SAME_UUID, "same-uuid", VIOLATIONS_OF_MARKS | VIOLATIONS_OF_LEGS, "exceptions.md",        \
 	  "A second mirror with the same log UUID")                                                 \
 	/* Only in tests/released: a fault of a released daemon that today's cannot make up for. */ \
-	X(OLD_RELEASE, "old-release", ~0U, NULL, NULL)                                              \
-	X(OLD_RELEASE_WAITS, "old-release-waits", VIOLATION_NO_PROGRESS, NULL, NULL)
+	X(OLD_RELEASE, "old-release", ~VIOLATION_NO_PROGRESS, NULL, NULL)                           \
+	X(OLD_RELEASE_WAITS, "old-release-waits", VIOLATION_NO_PROGRESS | VIOLATION_OTHER_DISKS,    \
+	  NULL, NULL)
 
 enum excuse {
 #define X(name, text, kinds, page, words) EXCUSE_##name,

@@ -424,14 +424,12 @@ static uint32_t of_error(const struct violation *violation)
 {
 	const struct mirror_set *set = violation->set;
 
-	if (set->kernel->world->healthy_since_us)
-		return 0;
 	if (!mirror_set_any_valid(set) || violation->has_no_leg_left)
 		return EXCUSE_BIT(EACH_LEG_FAILED);
 	return violation->is_first_leg_only ? EXCUSE_BIT(FIRST_LEG_IN_RESYNC) : 0;
 }
 
-uint32_t exposure_of(const struct violation *violation)
+uint32_t exposure_of(struct world *world, const struct violation *violation)
 {
 	const struct mirror_set *set = violation->set;
 
@@ -449,7 +447,7 @@ uint32_t exposure_of(const struct violation *violation)
 	case VIOLATION_OLD_FIRST_LEG:
 		return of_old_leg(set);
 	case VIOLATION_IO_ERROR:
-		return of_error(violation);
+		return world->healthy_since_us ? 0 : of_error(violation);
 	default:
 		return 0;
 	}

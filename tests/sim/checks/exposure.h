@@ -19,7 +19,7 @@ struct violation;
 struct world;
 
 /* The excuses that apply to the place and the time of a violation, as bits. */
-uint32_t exposure_of(const struct violation *violation);
+uint32_t exposure_of(struct world *world, const struct violation *violation);
 /* Once a second: ends what has passed. */
 void exposure_expire(struct world *world);
 

@@ -66,8 +66,7 @@ static int reconnect(struct kernel_log *log)
 	result = kernel_log_request_once(log, ULOG_RESUME);
 	if (!result)
 		return 0;
-	log->reconnect_epoch = epoch;
-	check_resume_refused(log, result);
+	check_resume_refused(log, epoch, result);
 	return -ESRCH;
 }
 

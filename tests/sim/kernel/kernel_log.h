@@ -25,8 +25,6 @@ struct kernel_log {
 	uint64_t in_sync_hint;
 	bool was_resumed; /* a daemon has answered its RESUME */
 	bool has_reconnected; /* since it was resumed: the daemon does not know what an earlier one has answered */
-	uint32_t
-		reconnect_epoch; /* of the daemon that answered the CTR of the last failed reconnect */
 	bool integrated_flush;
 	bool flush_scheduled;  /* sched_flush */
 	uint64_t flush_number; /* tells a delayed flush that it was cancelled */

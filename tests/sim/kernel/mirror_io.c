@@ -43,7 +43,7 @@ static void fail_mirror(struct mirror_set *set, uint32_t index, bool is_read)
 	for (uint32_t i = 0; i < set->leg_count; i++)
 		if (!set->error_count[i]) {
 			set->default_mirror = i;
-
+			set->read_moved_default = is_read;
 			return;
 		}
 }

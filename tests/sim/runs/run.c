@@ -76,9 +76,9 @@ static void fail_unless(struct world *world, bool condition, const char *what)
 }
 
 /* After a stall that was excused, the legs need not be in sync. */
-static bool has_come_this_far(const struct world *world)
+static bool has_stalled(const struct world *world)
 {
-	return !world->failed && !(world->excused & EXCUSE_BIT(OLD_RELEASE_WAITS));
+	return world->excused & EXCUSE_BIT(OLD_RELEASE_WAITS);
 }
 
 static uint64_t count_disk_errors(const struct world *world)
@@ -129,7 +129,7 @@ void run_converge(struct world *world)
 		(void)world_run_until(world, SYNC_LIMIT_US, check_all_in_sync);
 	fail_unless(world, check_all_in_sync(world),
 		    "in sync, and out of it again without a reason");
-	if (has_come_this_far(world))
+	if (!world->failed && !has_stalled(world))
 		check_legs_equal(world);
 	fail_unless(world, world_run_until(world, QUIET_LIMIT_US, check_all_records_agree),
 		    "healed, and the nodes' records of the legs differ");
@@ -146,7 +146,7 @@ static void find_and_repair_what_is_changed(struct world *world)
 	verifier_copy(world);
 	fail_unless(world, world_run_until(world, SYNC_LIMIT_US, verifier_has_copied),
 		    "a region whose legs differ is not copied");
-	if (has_come_this_far(world))
+	if (!world->failed && !has_stalled(world))
 		check_legs_equal(world);
 }
 
@@ -178,9 +178,9 @@ void run_seed(const struct settings *settings, const struct trace *trace, struct
 	faults_start(world);
 	if (world_run_us(world, settings->hurt_s * US_PER_S))
 		run_converge(world);
-	if (settings->plants && has_come_this_far(world))
+	if (settings->plants && !world->failed && !has_stalled(world))
 		find_and_repair_what_is_changed(world);
-	if (!world->failed && !has_come_this_far(world))
+	if (!world->failed && has_stalled(world))
 		settings->blame_stall(world);
 	run_end(world, result);
 }
