@@ -39,17 +39,6 @@ static bool is(const struct log_status *log, const char *state)
 	return strcmp(log->state, state) == 0;
 }
 
-static bool is_changing(const struct log_status *log)
-{
-	return log->changing.count > 0 || is(log, "suspended") || is(log, "joining");
-}
-
-static int look_again(struct redefine *redefine)
-{
-	defined_mirror_free(&redefine->mirror);
-	return defined_mirror_ask(redefine->command, redefine->log, &redefine->mirror);
-}
-
 /* --- whether it can be changed at all --- */
 
 /* Those whose daemon was restarted are there, and suspend the mirror like the others. */
@@ -453,7 +442,7 @@ static int await_tables(const struct redefine *redefine)
 			return command_fail_to(
 				redefine->command,
 				"not done yet: the change is decided, and clogd completes it");
-		waits = is_changing(status.logs);
+		waits = defined_mirror_is_changing(status.logs);
 		if (waits && clock_now_ms() >= until_ms)
 			failed = say_waiting(redefine, status.logs);
 		else if (waits)
@@ -481,18 +470,6 @@ static int await_change(struct attempt *attempt)
 	return failed;
 }
 
-static int await_settled(struct redefine *redefine)
-{
-	uint64_t until_ms = clock_now_ms() + SETTLE_MS;
-	int failed = look_again(redefine);
-
-	while (!failed && is_changing(redefine->mirror.log) && clock_now_ms() < until_ms) {
-		clock_pause_ms(POLL_MS);
-		failed = look_again(redefine);
-	}
-	return failed;
-}
-
 int redefine_run(struct redefine *redefine)
 {
 	struct attempt attempt;
@@ -502,7 +479,9 @@ int redefine_run(struct redefine *redefine)
 	do {
 		attempt = (struct attempt){.redefine = redefine};
 		*redefine->plan.reason = '\0';
-		failed = await_settled(redefine);
+		defined_mirror_free(&redefine->mirror);
+		failed = defined_mirror_ask_settled(redefine->command, redefine->log, SETTLE_MS,
+						    &redefine->mirror);
 		if (failed)
 			return failed;
 		failed = try_once(&attempt);

@@ -45,17 +45,22 @@ bool redefine_zero_new_disks(struct redefine *redefine, char labels[DISK_PLACES]
 	       redefine_plan_refuse(plan, "another command has taken the new disk");
 }
 
-/* A growth that was decided before the claim shows as a change under way, and then as a larger size. */
-static bool has_same_size(void *context)
+/*
+ * A growth that was decided before the claim shows as a change under way, and then as a larger size. clogd also changes tables by
+ * itself, for example after a resync, so the zeroing pauses until the result is known.
+ */
+static bool has_same_shape(void *context)
 {
 	const struct redefine *redefine = context;
 	struct defined_mirror *now = memory_new(1, sizeof(*now));
-	bool is_same = defined_mirror_ask(redefine->command, redefine->log, now) == 0;
+	bool is_same = defined_mirror_ask_settled(redefine->command, redefine->log,
+						  redefine->timeout_s * 1000ULL, now) == 0;
 
 	if (is_same) {
-		is_same = now->status.node.quorate && !now->log->changing.count &&
+		is_same = now->status.node.quorate && !defined_mirror_is_changing(now->log) &&
 			  now->log->instances && defined_mirror_read(now) == 0 &&
 			  strcmp(now->uuid, redefine->mirror.uuid) == 0 &&
+			  now->shape.devices_id == redefine->mirror.shape.devices_id &&
 			  now->shape.size_sectors == redefine->mirror.shape.size_sectors;
 		defined_mirror_free(now);
 	}
@@ -71,7 +76,7 @@ bool redefine_zero_growth(struct redefine *redefine)
 		.range = {mirror->shape.size_sectors,
 			  redefine->plan.redefinition.shape.size_sectors},
 		.is_growth = true,
-		.may_continue = has_same_size,
+		.may_continue = has_same_shape,
 		.context = redefine,
 	};
 

@@ -6,6 +6,7 @@ from typing import Callable, Sequence
 
 from .cluster import Lab
 from .clustered import ClusterMirror, fill_legs, wait_until
+from .host.channel import Handle
 from .node import Node
 
 LEGS = ("leg0", "leg1")
@@ -121,3 +122,11 @@ def take_back(mirror: ClusterMirror, node: Node, number: int) -> None:
     told = node.clogctl_run("leg", mirror.name, "return", str(number), timeout=60)
     assert told.status == 0 and "in use again" in told.out, told
     wait_well(mirror)
+
+
+def hold_lock(node: Node, name: str) -> Handle:
+    """Meanwhile the node neither votes for a redefinition nor changes its table."""
+    node.run("rm -f /run/lab/locked")
+    holder = node.start(f"exec flock /run/clogd/{name}.lock sh -c 'touch /run/lab/locked; exec sleep 600'")
+    node.run("until [ -e /run/lab/locked ]; do sleep 0.1; done")
+    return holder

@@ -7,9 +7,9 @@ from lablib.cluster import Lab
 from lablib.clustered import (ClusterMirror, assert_replicas_agree, fill_legs, start_daemons, stripes_for,
                               verify_on_another_node, wait_until)
 from lablib.effort import Repeat, Rounds
-from lablib.host.channel import Handle, Result
-from lablib.legs import (LEGS, SOON, TAKEN_BACK_S, ManagedMirror, fail_disk, helpers, mend_disk, prepare, start_daemon,
-                         wait_degraded, wait_well)
+from lablib.host.channel import Result
+from lablib.legs import (LEGS, SOON, TAKEN_BACK_S, ManagedMirror, fail_disk, helpers, hold_lock, mend_disk, prepare,
+                         start_daemon, wait_degraded, wait_well)
 from lablib.load import await_more_writes, start_loads, stop_loads
 from lablib.node import Node
 from lablib.programs.dm import UDEVLESS
@@ -223,14 +223,6 @@ def is_suspended(node: Node) -> bool:
     return node.run("dmsetup info -c --noheadings -o suspended m").out.strip() == "Suspended"
 
 
-def hold_lock(node: Node) -> Handle:
-    """Meanwhile the node neither votes for a redefinition nor changes its table."""
-    node.run("rm -f /run/lab/locked")
-    holder = node.start("exec flock /run/clogd/m.lock sh -c 'touch /run/lab/locked; exec sleep 600'")
-    node.run("until [ -e /run/lab/locked ]; do sleep 0.1; done")
-    return holder
-
-
 def kill_daemons(lab: Lab, nodes: list[Node]) -> None:
     lab.each(lambda node: node.kill_clogd(SIGKILL), nodes)
     lab.each(start_daemon, nodes)
@@ -244,13 +236,13 @@ def replace_is_killed(lab: Lab, daemons: int = 0, node_dies: bool = False, is_de
     """Once it is decided, all nodes change to the new leg, also if some are suspended already. Before, none does."""
     mirror = make_mirror(lab)
     loads = start_loads(lab.nodes[:2], mirror.path, size_mb=1)
-    delay = hold_lock(lab[2])
+    delay = hold_lock(lab[2], "m")
     command = lab[1].start_replace_leg("m", 2, lab[1].device("leg2"))
     lab[3].run("until ls /run/clogd/legs/*.next; do sleep 0.1; done")
     command.kill()
     if is_decided:
         # The third node has voted, and now cannot follow.
-        delay, voter = hold_lock(lab[3]), delay
+        delay, voter = hold_lock(lab[3], "m"), delay
         voter.kill()
         wait_until(lambda: all(is_suspended(node) for node in lab.nodes[:2]), "they wait for the third node", 60)
     kill_daemons(lab, lab.nodes[:daemons])

@@ -3,13 +3,14 @@
 import os
 import subprocess
 import time
+from signal import SIGCONT, SIGSTOP
 from typing import Sequence
 
 from lablib.cluster import Lab
 from lablib.clustered import Stripe, wait_until
 from lablib.host.san import San
 from lablib.labelled import DATA_OFFSET, MB, LabelledMirror, connect_all, must, refusal
-from lablib.legs import LEGS, SOON, lasting_state, start_daemon, start_daemons_anew, wait_well
+from lablib.legs import LEGS, SOON, hold_lock, lasting_state, start_daemon, start_daemons_anew, wait_well
 from lablib.node import Node
 from lablib.programs.clogd import SIGTERM
 from lablib.programs.released import RELEASES, TODAY, released
@@ -280,6 +281,36 @@ def long_zeroing_is_interrupted(lab: Lab) -> None:
     must(lab[2], "grow", mirror.name, "--size", "200M")
     wait_well(mirror)
     assert count_copies(mirror) == 0
+    assert_equal(mirror, LEGS)
+    lab.each(mirror.verify)
+    mirror.down()
+
+
+@scenario(**THIN | {"disks": dict.fromkeys(LEGS, "16G"), "thin": LEGS})
+def leg_returns_while_growth_is_zeroed(lab: Lab) -> None:
+    """clogd's own changes of tables only make the command pause."""
+    litter(lab, LEGS)
+    start_daemons_anew(lab, options=SOON)
+    connect_all(lab)
+    mirror = LabelledMirror(lab).create("--size", "100M")
+    mirror.write(lab[2])
+    growing = lab[1].start(f"exec {lab[1].binary('clogctl')} grow {mirror.name} 2>/run/progress")
+    wait_until(lambda: "zeroing" in lab[1].run("cat /run/progress").out, "it shows its progress")
+    growing.kill(SIGSTOP)
+    must(lab[1], "leg", mirror.name, "fail", "2")
+    # Node 2 cannot take the leg back for longer than one piece of the zeroing takes.
+    holder = hold_lock(lab[2], mirror.name)
+    returning = lab[1].start(f"exec {lab[1].binary('clogctl')} leg {mirror.name} return 2")
+    wait_until(lambda: mirror.status(lab[1])["changing_legs"], "the change is under way")
+    growing.kill(SIGCONT)
+    time.sleep(5)
+    holder.kill()
+    returning.wait()
+    grown = growing.wait(timeout=120, check=False)
+    assert grown.status == 0, lab[1].run("cat /run/progress").out
+    assert "resynced" not in grown.out
+    wait_well(mirror)
+    assert lab[2].device_sectors(mirror.path) > 15 * 1024 * MB // 512
     assert_equal(mirror, LEGS)
     lab.each(mirror.verify)
     mirror.down()
