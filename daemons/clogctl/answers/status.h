@@ -217,6 +217,8 @@ bool log_lists_log_device(const struct log_status *log);
 bool log_is_degraded(const struct log_status *log);
 /* Regions are out of sync, and are being copied. */
 bool log_is_resyncing(const struct log_status *log);
+/* Some node is changing its table, or this one does not use it at the moment. */
+bool log_is_changing(const struct log_status *log);
 /* All legs are in use, work, and have the same data. */
 bool log_is_in_sync(const struct log_status *log);
 uint64_t log_unsynced_bytes(const struct log_status *log);

@@ -10,9 +10,11 @@
 #include "common/printable.h"
 #include "common/text_append.h"
 #include "daemons/clogctl/answers/find_log.h"
+#include "daemons/shared/clock.h"
 
 #define REASON_SIZE 2048
 #define LINE_SIZE   4096
+#define POLL_MS     100
 
 void command_print_help(const struct command *command)
 {
@@ -122,6 +124,25 @@ int command_ask_logs(const struct command *command, enum command_detail detail, 
 		return failed;
 	status_free(status);
 	return command_fail(command, "%s", reason);
+}
+
+int command_await_logs(const struct command *command, char *const *words, int count,
+		       bool (*waits)(const struct log_status *log), uint64_t limit_ms,
+		       struct status *status)
+{
+	const uint64_t until_ms = clock_now_ms() + limit_ms;
+
+	for (;;) {
+		int failed = command_ask_logs(command, COMMAND_BRIEF, words, count, status);
+		bool any_waits = false;
+
+		for (size_t i = 0; !failed && i < status->log_count; i++)
+			any_waits |= waits(&status->logs[i]);
+		if (!any_waits || clock_now_ms() >= until_ms)
+			return failed;
+		status_free(status);
+		clock_pause_ms(POLL_MS);
+	}
 }
 
 void command_print_lines(const char *text, FILE *out)

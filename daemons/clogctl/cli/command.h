@@ -77,6 +77,10 @@ int command_ask_status(enum command_detail detail, struct status *status);
 /* The same; then only the logs of these words are kept. */
 int command_ask_logs(const struct command *command, enum command_detail detail, char *const *words,
 		     int count, struct status *status);
+/* The same in brief, and again while `waits` is true of any of these logs. After `limit_ms` it returns them as they are. */
+int command_await_logs(const struct command *command, char *const *words, int count,
+		       bool (*waits)(const struct log_status *log), uint64_t limit_ms,
+		       struct status *status);
 /* Text of the daemon or of a file, for a terminal. */
 void command_print_lines(const char *text, FILE *out);
 /* Asks, and prints the answer. Returns the exit status. */

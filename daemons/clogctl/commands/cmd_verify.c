@@ -9,10 +9,8 @@
 #include "daemons/clogctl/cli/command.h"
 #include "daemons/clogctl/compare/result.h"
 #include "daemons/clogctl/verify/verify_log.h"
-#include "daemons/shared/clock.h"
 
 #define CHANGE_MS 10000 /* clogd changes the tables of all nodes within seconds */
-#define POLL_MS   200
 
 enum {
 	OPTION_LIMIT = 256,
@@ -158,30 +156,10 @@ static int parse(const struct command *command, int argc, char **argv, struct wh
 	return 0;
 }
 
-static bool is_any_changing(const struct status *status)
-{
-	for (size_t i = 0; i < status->log_count; i++) {
-		const struct log_status *log = &status->logs[i];
-
-		if (log->instances &&
-		    (log->changing.count > 0 || strcmp(log->state, "suspended") == 0))
-			return true;
-	}
-	return false;
-}
-
 /* clogd suspends a mirror for a moment, for example at the end of a resync, which is when people compare its legs. */
-static int ask_settled(const struct command *command, char **names, int count,
-		       struct status *status)
+static bool is_changing_here(const struct log_status *log)
 {
-	for (unsigned int waited_ms = 0;; waited_ms += POLL_MS) {
-		int failed = command_ask_logs(command, COMMAND_BRIEF, names, count, status);
-
-		if (failed || waited_ms >= CHANGE_MS || !is_any_changing(status))
-			return failed;
-		status_free(status);
-		clock_pause_ms(POLL_MS);
-	}
+	return log->instances && log_is_changing(log);
 }
 
 static int run(const struct command *command, int argc, char **argv)
@@ -192,7 +170,8 @@ static int run(const struct command *command, int argc, char **argv)
 	int failed = parse(command, argc, argv, &what);
 
 	if (!failed)
-		failed = ask_settled(command, argv + optind, argc - optind, &status);
+		failed = command_await_logs(command, argv + optind, argc - optind, is_changing_here,
+					    CHANGE_MS, &status);
 	if (failed)
 		return failed;
 	failed = check_daemon();

@@ -5,46 +5,23 @@
 #include <string.h>
 
 #include "common/printable.h"
-#include "daemons/shared/clock.h"
 #include "daemons/shared/disks/leg_disk.h"
 #include "daemons/shared/disks/new_disk.h"
 #include "daemons/shared/labels/label_member.h"
 
-#define POLL_MS 100
-
-int defined_mirror_ask(const struct command *command, const char *word,
+int defined_mirror_ask(const struct command *command, const char *word, uint64_t limit_ms,
 		       struct defined_mirror *mirror)
 {
 	char *words[] = {(char *)(uintptr_t)word};
 	int failed;
 
 	memset(mirror, 0, sizeof(*mirror));
-	failed = command_ask_logs(command, COMMAND_BRIEF, words, 1, &mirror->status);
+	failed = command_await_logs(command, words, 1, log_is_changing, limit_ms, &mirror->status);
 	if (failed)
 		return failed;
 	mirror->log = &mirror->status.logs[0];
 	mirror->has_labels = label_mirror_is_labelled(mirror->log->uuid);
 	return 0;
-}
-
-bool defined_mirror_is_changing(const struct log_status *log)
-{
-	return log->changing.count > 0 || strcmp(log->state, "suspended") == 0 ||
-	       strcmp(log->state, "joining") == 0;
-}
-
-int defined_mirror_ask_settled(const struct command *command, const char *word, uint64_t limit_ms,
-			       struct defined_mirror *mirror)
-{
-	uint64_t until_ms = clock_now_ms() + limit_ms;
-	int failed = defined_mirror_ask(command, word, mirror);
-
-	while (!failed && defined_mirror_is_changing(mirror->log) && clock_now_ms() < until_ms) {
-		clock_pause_ms(POLL_MS);
-		defined_mirror_free(mirror);
-		failed = defined_mirror_ask(command, word, mirror);
-	}
-	return failed;
 }
 
 void defined_mirror_free(struct defined_mirror *mirror)

@@ -28,14 +28,12 @@ struct defined_mirror {
 	struct next_table last;
 };
 
-/* `word`: what people call it. 0, or the exit status of a failure that has been reported; then there is nothing to free. */
-int defined_mirror_ask(const struct command *command, const char *word,
+/*
+ * `word`: what people call it. If its tables are changing, this first waits up to `limit_ms` for the end of that. 0, or the exit
+ * status of a failure that has been reported; then there is nothing to free.
+ */
+int defined_mirror_ask(const struct command *command, const char *word, uint64_t limit_ms,
 		       struct defined_mirror *mirror);
-/* Some node is changing its table, or this one does not use it at the moment. */
-bool defined_mirror_is_changing(const struct log_status *log);
-/* As defined_mirror_ask(), but it first waits up to `limit_ms` for such a change to end. */
-int defined_mirror_ask_settled(const struct command *command, const char *word, uint64_t limit_ms,
-			       struct defined_mirror *mirror);
 /* Needs root. No disk is opened. 0 or a negative errno. */
 int defined_mirror_read(struct defined_mirror *mirror);
 void defined_mirror_free(struct defined_mirror *mirror);

@@ -290,7 +290,7 @@ int leg_name_find(const struct command *command, const char *log, const char *wo
 
 	if (leg_name_parse(word, number))
 		return 0;
-	failed = defined_mirror_ask(command, log, &mirror);
+	failed = defined_mirror_ask(command, log, 0, &mirror);
 	if (failed)
 		return failed;
 	if (defined_mirror_read(&mirror) == 0)

@@ -67,7 +67,7 @@ size_t verify_legs_find(const struct log_status *log, const struct leg_reader *r
 	/* This also serves a mirror whose disks clogd does not know, such as LVM's. */
 	leg = leg_reader_find_leg(reader, word);
 	if (leg < reader->count || !log->leg_count ||
-	    defined_mirror_ask(&command, log->uuid, &mirror))
+	    defined_mirror_ask(&command, log->uuid, 0, &mirror))
 		return leg;
 	if (defined_mirror_read(&mirror) == 0)
 		place = leg_name_place(&mirror, word);

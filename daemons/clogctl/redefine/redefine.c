@@ -429,26 +429,17 @@ static int say_waiting(const struct redefine *redefine, const struct log_status 
 
 static int await_tables(const struct redefine *redefine)
 {
-	uint64_t until_ms = clock_now_ms() + redefine->timeout_s * 1000ULL;
 	char *words[] = {(char *)(uintptr_t)redefine->log};
-	bool waits = true;
-	int failed = 0;
+	struct status status;
+	int failed;
 
-	while (waits && !failed) {
-		struct status status;
-
-		failed = command_ask_logs(redefine->command, COMMAND_BRIEF, words, 1, &status);
-		if (failed)
-			return command_fail_to(
-				redefine->command,
-				"not done yet: the change is decided, and clogd completes it");
-		waits = defined_mirror_is_changing(status.logs);
-		if (waits && clock_now_ms() >= until_ms)
-			failed = say_waiting(redefine, status.logs);
-		else if (waits)
-			clock_pause_ms(POLL_MS);
-		status_free(&status);
-	}
+	if (command_await_logs(redefine->command, words, 1, log_is_changing,
+			       redefine->timeout_s * 1000ULL, &status))
+		return command_fail_to(
+			redefine->command,
+			"not done yet: the change is decided, and clogd completes it");
+	failed = log_is_changing(status.logs) ? say_waiting(redefine, status.logs) : 0;
+	status_free(&status);
 	return failed;
 }
 
@@ -480,8 +471,8 @@ int redefine_run(struct redefine *redefine)
 		attempt = (struct attempt){.redefine = redefine};
 		*redefine->plan.reason = '\0';
 		defined_mirror_free(&redefine->mirror);
-		failed = defined_mirror_ask_settled(redefine->command, redefine->log, SETTLE_MS,
-						    &redefine->mirror);
+		failed = defined_mirror_ask(redefine->command, redefine->log, SETTLE_MS,
+					    &redefine->mirror);
 		if (failed)
 			return failed;
 		failed = try_once(&attempt);

@@ -53,11 +53,11 @@ static bool has_same_shape(void *context)
 {
 	const struct redefine *redefine = context;
 	struct defined_mirror *now = memory_new(1, sizeof(*now));
-	bool is_same = defined_mirror_ask_settled(redefine->command, redefine->log,
-						  redefine->timeout_s * 1000ULL, now) == 0;
+	bool is_same = defined_mirror_ask(redefine->command, redefine->log,
+					  redefine->timeout_s * 1000ULL, now) == 0;
 
 	if (is_same) {
-		is_same = now->status.node.quorate && !defined_mirror_is_changing(now->log) &&
+		is_same = now->status.node.quorate && !log_is_changing(now->log) &&
 			  now->log->instances && defined_mirror_read(now) == 0 &&
 			  strcmp(now->uuid, redefine->mirror.uuid) == 0 &&
 			  now->shape.devices_id == redefine->mirror.shape.devices_id &&
