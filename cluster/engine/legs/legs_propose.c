@@ -183,12 +183,13 @@ bool legs_distrusts_complete(const struct mirror_record *record)
  */
 bool legs_ends_resyncs(const struct engine *engine, const struct regionlog *state)
 {
-	const struct locallog *log = locallog_find(engine, state->uuid);
+	if (!node_all_read(engine, OP_WAS_FENCED)) {
+		const struct locallog *log = locallog_find(engine, state->uuid);
 
-	if (!node_all_read(engine, OP_WAS_FENCED))
 		return membership_is_server(engine->membership) ||
 		       (log && log->active &&
 			legs_distrusts_complete(legs_find_record(engine, state->uuid)));
+	}
 	for (size_t i = 0; i < state->node_count; i++)
 		if (regionlog_is_served(&state->nodes[i]) && !state->nodes[i].released)
 			return state->nodes[i].node == engine->settings.node;
