@@ -679,6 +679,7 @@ WRAP(void, engine_start_mirror, struct engine *engine, uint64_t now_ms, const ch
 	released_engine_start_mirror(released_of(engine)->engine, now_ms, uuid, devices_id, absent,
 				     force, &old_answer);
 	new_engine_start(answer, &old_answer);
+	answer->lacks_nodes = strstr(old_answer.reason, "so only node") != NULL;
 #elif KNOWS_LEGS
 	answer->first_leg =
 		released_engine_first_leg(released_of(engine)->engine, uuid, devices_id);

@@ -197,6 +197,7 @@ static void describe(const struct engine *engine, const struct start_question *q
 	answer->used_here = question->mirror.is_used_here;
 	answer->used_by_others =
 		state && regionlog_others_have_devices(state, engine->settings.node);
+	answer->lacks_nodes = question->cluster.missing.count > 0;
 	answer->places_in_use = question->mirror.places_in_use;
 	if (!mirror || disks->shape.devices_id != question->table->devices_id)
 		return;

@@ -135,6 +135,7 @@ struct engine_start {
 	/* Those whose disks the table needs, with LEGS_LOG_PLACE; 0: the number has no disk set. */
 	uint16_t places_in_use;
 	bool used_by_others, used_here;
+	bool lacks_nodes; /* some are absent that could tell which leg is the newest */
 	uint64_t generations[LEGS_MAX];  /* that the label in each place is known to have reached */
 	char reason[ENGINE_REASON_SIZE]; /* unless it is ready: why, and what to do */
 };

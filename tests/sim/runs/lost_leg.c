@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The administrator follows "Start from a restored or outdated leg" in docs/tables.md. All checks of the data stay in force. */
-#include <string.h>
-
 #include "cluster/state/record/mirror_record.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/labels/commands.h"
@@ -73,7 +71,7 @@ bool faults_lack_witnesses(const struct mirror *mirror, bool force)
 				    mirror->definition->devices_id, 0, force, &start);
 		daemon_settle(daemon);
 		/* All nodes are up when this is asked, so one that the refusal waits for does not exist. */
-		if (start.rule == START_RULE_NO_WITNESSES && !strstr(start.reason, "so only node"))
+		if (start.rule == START_RULE_NO_WITNESSES && !start.lacks_nodes)
 			return true;
 	}
 	return false;
