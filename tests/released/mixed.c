@@ -106,7 +106,7 @@ static void compare_legs(void *context, const struct released_engine_log_status 
  * A released daemon that was partitioned rejoins with the legs of its table. If the state speaks of
  * others, which no node has any more, it goes on speaking of these: nodes with the same legs are
  * refused, and one with the others is not. Only an ATTACH changes that, and today's daemon sends one
- * (tables/rejoin.c). Nobody can send it for another node, so the run is excused.
+ * (tables/rejoin.c). Nobody can send it for another node, so the mirror is excused.
  */
 static void excuse_wrong_legs(const struct released *released, const void *bytes, size_t size)
 {
@@ -123,8 +123,10 @@ static void excuse_wrong_legs(const struct released *released, const void *bytes
 
 		if (op.kind == OP_REJOIN)
 			released_engine_status_logs(released->engine, &rejoined, compare_legs);
-		if (rejoined.is_attached_to_others_legs)
-			exposure_to_old_release(daemon->world);
+		for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++)
+			if (rejoined.is_attached_to_others_legs &&
+			    strcmp(daemon->world->mirrors[i]->uuid, op.uuid) == 0)
+				exposure_to_old_release(daemon->world->mirrors[i]);
 		wire_op_free(&op);
 	}
 }
@@ -155,7 +157,7 @@ static void excuse_two_states(struct released *released, uint32_t node, const vo
 	released_engine_status(released->engine, &status);
 	if (status.joined && hello.state == HELLO_LIVE && hello.lineage == released->lineage &&
 	    other && released_of(other->engine))
-		exposure_to_old_release(world);
+		exposure_of_all_to_old_release(world);
 }
 
 /* --- the first two releases --- */
@@ -177,8 +179,10 @@ WRAP(void, check_resume_refused, struct kernel_log *log, uint32_t epoch, int res
 /* Nor do they read the note that a killed standby process leaves, so they omit the resync that it asks for. */
 WRAP(void, exposure_node_is_back, const struct node *node)
 {
-	if (RELEASED_NUMBER <= 2 && node_has_released_daemon(node) && node->kernel->interrupted)
-		exposure_to_old_release(node->world);
+	for (uint32_t i = 0; i < node->world->settings.mirror_count; i++)
+		if (RELEASED_NUMBER <= 2 && node_has_released_daemon(node) &&
+		    node->kernel->interrupted & 1U << i)
+			exposure_to_old_release(node->world->mirrors[i]);
 	__real_exposure_node_is_back(node);
 }
 
@@ -213,7 +217,7 @@ static void excuse_ignored_record(const struct released *released)
 
 		if (RELEASED_NUMBER <= 2 && released->settings.leaves_legs_alone && entry.epoch &&
 		    !legs_is_complete(&entry.layout, 0))
-			exposure_to_old_release(daemon->world);
+			exposure_to_old_release(daemon->world->mirrors[i]);
 	}
 }
 
@@ -232,7 +236,7 @@ WRAP(void, check_copied, const struct mirror_set *set, uint32_t leg, uint32_t bl
 	    leg == set->leg_order[1] &&
 	    mirror->legs.content[leg][block] < mirror->blocks[block].acked &&
 	    was_released & NODE_BIT(mirror->blocks[block].owner))
-		exposure_to_old_release(mirror->world);
+		exposure_to_old_release(mirror);
 	__real_check_copied(set, leg, block);
 }
 
@@ -246,7 +250,7 @@ static void excuse_other_leg(const struct violation *violation)
 	if (RELEASED_NUMBER <= 4 && violation->kind == VIOLATION_STALE_READ &&
 	    set->read_moved_default && violation->leg != set->leg_order[0] &&
 	    node_has_released_daemon(set->kernel->node))
-		exposure_to_old_release(set->mirror->world);
+		exposure_to_old_release(set->mirror);
 }
 
 /* After a restart they open the new log device for a table that still has the one it replaces, and write its marks there. */
@@ -262,7 +266,7 @@ static void excuse_new_log_device(const struct violation *violation)
 		set->mirror,
 		store_heard_entry(set->kernel->node, set->mirror->index).configured_id);
 	if (agreed->disks[LEGS_LOG_PLACE] != set->definition->disks[LEGS_LOG_PLACE])
-		exposure_to_old_release(set->mirror->world);
+		exposure_to_old_release(set->mirror);
 }
 
 /* The device that is resumed with that table for the first time since it was created, or NULL. */
@@ -284,20 +288,20 @@ static void excuse_start_alone(const struct daemon *daemon, const struct release
 	const struct mapped_device *device = starting_device(daemon->node, reply->luid);
 	struct released_engine_status status;
 
-	if (reply->type != RELEASED_ULOG_RESUME || reply->error || !device ||
+	if (!device ||
 	    !(daemon->world->reinstalled & NODE_BIT(daemon->node->id) ||
 	      device->live->definition->devices_id < device->mirror->definition->devices_id))
 		return;
 	released_engine_status(released_of(daemon->engine)->engine, &status);
 	if (status.member_count == 1)
-		exposure_to_old_release(daemon->world);
+		exposure_to_old_release(device->mirror);
 }
 
 /* They give a kernel regions to copy that it is writing. */
 WRAP(void, check_copy_is_forgotten, const struct mirror_set *set, uint32_t region)
 {
 	if (RELEASED_NUMBER <= 4 && was_released & NODE_BIT(set->hash.log->kernel->node->id))
-		exposure_to_old_release(set->mirror->world);
+		exposure_to_old_release(set->mirror);
 	__real_check_copy_is_forgotten(set, region);
 }
 
@@ -376,7 +380,7 @@ void mixed_view(struct released *released, const struct view *view)
 
 void mixed_reply(const struct daemon *daemon, const struct released_ulog_reply *reply)
 {
-	if (RELEASED_NUMBER <= 4)
+	if (RELEASED_NUMBER <= 4 && reply->type == RELEASED_ULOG_RESUME && !reply->error)
 		excuse_start_alone(daemon, reply);
 }
 

@@ -104,7 +104,8 @@ static void check_same_legs(const struct world *world, struct mirror *mirror)
 			continue;
 		if (device->live->definition != mirror->definition)
 			check_violated(mirror->world,
-				       &(struct violation){.kind = VIOLATION_OTHER_DISKS},
+				       &(struct violation){.kind = VIOLATION_OTHER_DISKS,
+							   .mirror = mirror},
 				       "in the end node %u has other disks of %s", id,
 				       mirror->uuid);
 		/* A spare that has taken the place of a leg stays. */
@@ -113,7 +114,8 @@ static void check_same_legs(const struct world *world, struct mirror *mirror)
 			expected = device->live->devices_id;
 		if (device->live->devices_id != expected)
 			check_violated(mirror->world,
-				       &(struct violation){.kind = VIOLATION_OTHER_DISKS},
+				       &(struct violation){.kind = VIOLATION_OTHER_DISKS,
+							   .mirror = mirror},
 				       "in the end node %u has other legs of %s", id, mirror->uuid);
 	}
 	mirror->legs.devices_id = expected;

@@ -285,7 +285,12 @@ void exposure_change_is_forgotten(const struct mirror *mirror, uint32_t absent, 
 	of_mirror(mirror)->untold_us = mirror->world->clock.now_us;
 }
 
-void exposure_to_old_release(struct world *world)
+void exposure_to_old_release(const struct mirror *mirror)
+{
+	of_mirror(mirror)->excuses |= EXCUSE_BIT(OLD_RELEASE);
+}
+
+void exposure_of_all_to_old_release(struct world *world)
 {
 	world->checks->excuses |= EXCUSE_BIT(OLD_RELEASE);
 }
@@ -429,7 +434,7 @@ static uint32_t of_error(const struct violation *violation)
 	return violation->is_first_leg_only ? EXCUSE_BIT(FIRST_LEG_IN_RESYNC) : 0;
 }
 
-uint32_t exposure_of(struct world *world, const struct violation *violation)
+static uint32_t of_place(const struct world *world, const struct violation *violation)
 {
 	const struct mirror_set *set = violation->set;
 
@@ -451,4 +456,11 @@ uint32_t exposure_of(struct world *world, const struct violation *violation)
 	default:
 		return 0;
 	}
+}
+
+uint32_t exposure_of(struct world *world, const struct violation *violation)
+{
+	const struct mirror *mirror = violation->set ? violation->set->mirror : violation->mirror;
+
+	return of_place(world, violation) | (mirror ? of_mirror(mirror)->excuses : 0);
 }

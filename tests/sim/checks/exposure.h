@@ -57,8 +57,10 @@ void exposure_quorum_moved(struct world *world);
 /* A state is founded without `absent` (bits), the only nodes that know that a leg or the log device was given up. */
 void exposure_change_is_forgotten(const struct mirror *mirror, uint32_t absent, bool of_leg);
 
-/* For tests/released: from now on, a failed check may be the fault of a released daemon. */
-void exposure_to_old_release(struct world *world);
+/* For tests/released: from now on, a failed check of this mirror may be the fault of a released daemon. */
+void exposure_to_old_release(const struct mirror *mirror);
+/* The same for all mirrors, and for the daemons' states. */
+void exposure_of_all_to_old_release(struct world *world);
 /* The same, but only a lack of progress: all checks of the data stay in force. */
 void exposure_to_stalled_release(struct world *world, bool is_exposed);
 
