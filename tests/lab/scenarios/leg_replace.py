@@ -113,7 +113,7 @@ def leg_is_not_replaced(lab: Lab) -> None:
     lab[2].dm_remove("part")
     node.dm_create("local", "0 131072 zero")
     assert_refused(node, "2 /dev/mapper/local", "it does not see the disk /dev/mapper/local")
-    lock = lab[3].start("flock /run/clogd/m.lock sleep 600")
+    lock = hold_lock(lab[3], "m")
     assert_refused(node, f"2 {new}", "node 3: the mirror is suspended or locked there")
     lock.kill()
     assert lab.disks.read("leg2", 0, 1 << 20) == before, "the disk was changed"

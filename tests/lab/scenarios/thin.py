@@ -314,3 +314,30 @@ def leg_returns_while_growth_is_zeroed(lab: Lab) -> None:
     assert_equal(mirror, LEGS)
     lab.each(mirror.verify)
     mirror.down()
+
+
+@scenario(**THIN | {"disks": dict.fromkeys(NAMES[:3], "40G"), "thin": NAMES[:3]})
+def leg_is_replaced_while_growth_is_zeroed(lab: Lab) -> None:
+    """The command leaves the former disk alone, and begins again on the present ones."""
+    old, kept, new = disks = NAMES[:3]
+    litter(lab, disks)
+    start_daemons_anew(lab, options=SOON)
+    connect_all(lab, disks)
+    mirror = LabelledMirror(lab).create("--size", "100M")
+    mirror.write(lab[2])
+    growing = lab[1].start(f"exec {lab[1].binary('clogctl')} grow {mirror.name} 2>/run/progress")
+    wait_until(lambda: "zeroing" in lab[1].run("cat /run/progress").out, "it shows its progress")
+    growing.kill(SIGSTOP)
+    replace_first_leg(mirror, f"/dev/mapper/d{new}")
+    near_end, data = lab.disks.sizes[old] - 8 * MB, os.urandom(512)
+    lab.disks.write(old, near_end, data)
+    growing.kill(SIGCONT)
+    grown = growing.wait(timeout=120, check=False)
+    lab.note(lab[1].run("cat /run/progress").out + grown.out)
+    assert lab.disks.read(old, near_end, len(data)) == data, "a disk was zeroed after it had left the mirror"
+    assert grown.status == 0
+    wait_well(mirror)
+    assert lab[2].device_sectors(mirror.path) > 39 * 1024 * MB // 512
+    assert_equal(mirror, (kept, new))
+    lab.each(mirror.verify)
+    mirror.down()
