@@ -2767,6 +2767,29 @@ static void a_kernel_that_met_such_a_place_writes_only_what_is_copied(void **sta
 	finish();
 }
 
+/* The suspend waits for the write, so that cannot wait for its region. A read of the same region may be under way. */
+static void a_write_during_a_suspend_lets_no_leg_be_read_that_lacks_data(void **state)
+{
+	(void)state;
+	for (unsigned int is_split = 0; is_split < 2; is_split++) {
+		uint64_t luid;
+
+		start_copy(types[0], CONFIGURED);
+		wait_ms(is_split ? 7000 : 0);
+		luid = lab.machines[2].luid;
+		harness_ask(lab.harness, 2, ULOG_PRESUSPEND, luid);
+		assert_false(has_to_wait(2, REGIONS - 1));
+		/* The kernel asks twice. Where reads bypass the mirror, the write goes to all legs. */
+		for (unsigned int times = 0; times < 2; times++)
+			assert_int_equal(harness_in_sync(lab.harness, 2, luid, REGIONS - 1),
+					 is_split);
+		if (!is_split)
+			assert_int_equal(harness_recover(lab.harness, 1, lab.machines[1].luid),
+					 REGIONS - 1);
+		finish();
+	}
+}
+
 /* It goes by what an earlier daemon has told it, which nobody knows, until it has another table. */
 static void a_kernel_that_reconnects_reads_no_leg_that_lacks_data(void **state)
 {
@@ -3722,6 +3745,7 @@ int main(void)
 		cmocka_unit_test(an_error_that_no_look_finds_costs_a_table),
 		cmocka_unit_test(a_place_that_cannot_be_read_costs_its_region_only),
 		cmocka_unit_test(a_kernel_that_met_such_a_place_writes_only_what_is_copied),
+		cmocka_unit_test(a_write_during_a_suspend_lets_no_leg_be_read_that_lacks_data),
 		cmocka_unit_test(a_kernel_that_reconnects_reads_no_leg_that_lacks_data),
 		cmocka_unit_test(nor_when_all_have_agreed_to_read_the_complete_leg),
 		cmocka_unit_test(one_of_a_labelled_mirror_writes_all_legs),

@@ -116,7 +116,7 @@ struct instance {
 	bool may_not_ask; /* it was told ULOG_ASK_NO_MORE, which holds until its suspend */
 	bool lacks_hint; /* it has one leg, and has asked for work: its own hint is below `hint` (recovery_give_hint()) */
 	bool wants_work; /* it asked for a region to copy, and there was none */
-	/* It was told that no node copies these. IN_SYNC must answer 1 for them until their writes are marked. */
+	/* It was told that no node copies these. IN_SYNC is 1 for them until their writes are marked, or left to the first leg. */
 	struct regionset *told_clear;
 
 	/* Its kernel writes these to one leg, unmarked, until the table is reloaded: oneleg.c. */

@@ -563,10 +563,21 @@ void recovery_answer_remote(struct engine *engine, struct locallog *log, struct 
 }
 
 /*
- * Nobody knows what an earlier daemon has told the kernel. So it may ask this to read, or to write
- * without another question. Told that all legs are good, it may read one that never had the data;
- * told that they are not, it writes to the first one, unmarked. So the others are told before to
- * leave the region to this node, and the kernel gets a new table, which knows nothing of either.
+ * The kernel may write the region without another question, and reads go through the mirror. This daemon lets a write pass that a
+ * suspend waits for, and nobody knows what an earlier one has told the kernel.
+ */
+static bool may_be_written(const struct engine *engine, const struct locallog *log,
+			   const struct instance *instance, uint32_t region)
+{
+	return log->recovery->is_hint_guessed ||
+	       (regionset_contains(instance->told_clear, region) &&
+		!legs_of_table(engine, log->uuid, &instance->args).is_split);
+}
+
+/*
+ * IN_SYNC is asked to read and to write alike. Told that all legs are good, a kernel may read one that never had the data;
+ * told that they are not, it writes to the first one, unmarked. So the others are told before to leave the region to this
+ * node, and the kernel gets a new table, which knows nothing of either.
  *
  * Only where no other leg can take the place of the first: that one would lack the write. A labelled mirror has no need of
  * this, because its reads bypass the mirror target.
@@ -576,7 +587,7 @@ static bool is_left_to_first_leg(const struct engine *engine, const struct local
 {
 	const struct regionlog *state = locallog_state(engine, log);
 
-	return log->recovery->is_hint_guessed && instance == log->active &&
+	return may_be_written(engine, log, instance, region) && instance == log->active &&
 	       instance->state == INSTANCE_ACTIVE && state && region < state->region_count &&
 	       !state->failed && !regionlog_in_sync(state, region) && !node_is_frozen(engine) &&
 	       instance->args.kind != MIRROR_LABELLED &&
