@@ -77,6 +77,15 @@ static void what_is_not_known_yet_is_waited_for_even_with_force(void **state)
 	assert_int_equal(start_verdict_of(start_decide(&question)), START_WAITS);
 }
 
+static void a_former_table_hides_no_refusal(void **state)
+{
+	(void)state;
+	question.mirror.awaits_former_table = true;
+	assert_rule("legs-unheard");
+	question.cluster.witnesses = WITNESS_LACKING;
+	assert_rule("no-witnesses");
+}
+
 static void a_node_without_memory_needs_others_or_labels(void **state)
 {
 	(void)state;
@@ -265,6 +274,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(what_is_not_known_yet_is_waited_for_even_with_force, reset),
+		cmocka_unit_test_setup(a_former_table_hides_no_refusal, reset),
 		cmocka_unit_test_setup(a_node_without_memory_needs_others_or_labels, reset),
 		cmocka_unit_test_setup(labels_are_judged_before_the_daemon_hears_of_them, reset),
 		cmocka_unit_test_setup(a_leg_is_dropped_only_if_another_has_all_data, reset),

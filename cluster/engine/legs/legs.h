@@ -91,6 +91,12 @@ bool legs_first_lacks_data(const struct engine *engine, const char *uuid,
 			   const struct logargs *table);
 /* This daemon does not know yet which legs are complete. It soon will, unless there is no quorum or a daemon hangs. */
 bool legs_are_unheard(const struct engine *engine, const char *uuid, const struct logargs *table);
+/*
+ * An earlier table of this node may still be writing, for all the cluster knows. Housekeeping settles that while the node has no
+ * table, so that the others need not wait for it.
+ */
+bool legs_await_former_table(const struct engine *engine, const char *uuid,
+			     const struct logargs *table);
 /* A RESUME need not wait: all daemons that matter have sent their records, and no kernel may have other legs. */
 bool legs_may_begin(const struct engine *engine, const char *uuid, const struct instance *instance);
 /* Nodes that may still read the former legs, although the replicated state does not show it. There are none without fencing. */

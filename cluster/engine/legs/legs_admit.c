@@ -172,18 +172,6 @@ static bool is_ours(const struct mirror_record *record, const struct logargs *ta
 	       table->devices_id != record->entry.configured_id;
 }
 
-/*
- * An earlier table of this node may still be writing, for all the cluster knows. Housekeeping settles that while the
- * node has no table, so that the others need not wait for it.
- */
-static bool has_former_part(const struct engine *engine, const char *uuid)
-{
-	const struct regionlog_node *own = node_own_part(engine, uuid);
-	const struct locallog *log = locallog_find(engine, uuid);
-
-	return own && regionlog_may_write(own) && !(log && log->instances);
-}
-
 /* The kernel of a node without a daemon may use the mirror with other legs, and no log device tells with which. */
 static bool may_be_in_use(const struct engine *engine, const struct regionlog *state,
 			  const struct logargs *table)
@@ -220,9 +208,19 @@ bool legs_are_unheard(const struct engine *engine, const char *uuid, const struc
 		return false;
 	return node_is_frozen(engine) || !are_known(engine, table, uuid, false) ||
 	       (!is_changing(engine, uuid, table) &&
-		(has_former_part(engine, uuid) || may_be_in_use(engine, state, table) ||
+		(may_be_in_use(engine, state, table) ||
 		 (is_behind(state, record) && table->devices_id != state->devices_id &&
 		  !is_ours(record, table))));
+}
+
+bool legs_await_former_table(const struct engine *engine, const char *uuid,
+			     const struct logargs *table)
+{
+	const struct regionlog_node *own = node_own_part(engine, uuid);
+	const struct locallog *log = locallog_find(engine, uuid);
+
+	return needs_check(engine, uuid, table) && !is_changing(engine, uuid, table) && own &&
+	       regionlog_may_write(own) && !(log && log->instances);
 }
 
 bool legs_first_lacks_data(const struct engine *engine, const char *uuid,

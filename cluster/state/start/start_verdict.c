@@ -225,6 +225,9 @@ enum start_rule start_decide(const struct start_question *question)
 	if (lacks_witnesses(question) && !seems_new_cluster(question))
 		return question->mirror.may_have_run_elsewhere ? START_RULE_RAN_ELSEWHERE
 							       : START_RULE_NO_WITNESSES;
+	/* After the refusal: if that table is suspended, it stays until somebody has forced the next one. */
+	if (question->mirror.awaits_former_table)
+		return START_RULE_LEGS_UNHEARD;
 	if (!is_asked)
 		return judge_table(question);
 	rule = judge_labels(question);

@@ -83,6 +83,7 @@ struct start_question {
 		bool is_watched;   /* this daemon changes its legs, or knows of a change */
 		bool has_history;  /* its log device shows that such a daemon may have used it */
 		bool are_legs_unheard;       /* the members have yet to say which legs are in use */
+		bool awaits_former_table;    /* one of this node, which may still be writing */
 		bool may_have_run_elsewhere; /* missing nodes may have had quorum by themselves */
 		bool has_user; /* a member has used it, and has saved all changes since */
 		bool have_most_nodes_used_it; /* and most nodes are such members */
