@@ -148,17 +148,23 @@ int clock_gettime(clockid_t clock, struct timespec *now)
 	return 0;
 }
 
+static void pass_time(const struct timespec *time)
+{
+	lab.now_ms += (uint64_t)time->tv_sec * 1000 + (uint64_t)time->tv_nsec / 1000000;
+}
+
 int sigtimedwait(const sigset_t *set, siginfo_t *info, const struct timespec *time)
 {
 	(void)set, (void)info;
-	lab.now_ms += (uint64_t)time->tv_sec * 1000 + (uint64_t)time->tv_nsec / 1000000;
+	pass_time(time);
 	errno = EAGAIN;
 	return -1;
 }
 
 int nanosleep(const struct timespec *time, struct timespec *left)
 {
-	(void)time, (void)left;
+	(void)left;
+	pass_time(time);
 	lab.logs = lab.later_logs;
 	return 0;
 }
