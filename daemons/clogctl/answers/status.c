@@ -412,16 +412,16 @@ bool log_is_resyncing(const struct log_status *log)
 	       !log->waits_for_fencing && !log->unheard.count;
 }
 
-/*
- * A daemon that was restarted knows no regions until a kernel has reconnected. A leg can stand in for another one only when
- * all nodes count it as complete and have updated their tables and the labels, a moment after its last region was copied.
- */
 bool log_is_changing(const struct log_status *log)
 {
 	return log->changing.count > 0 || strcmp(log->state, "suspended") == 0 ||
 	       strcmp(log->state, "joining") == 0;
 }
 
+/*
+ * A daemon that was restarted knows no regions until a kernel has reconnected. A leg can stand in for another one only when
+ * all nodes count it as complete and have updated their tables and the labels, a moment after its last region was copied.
+ */
 bool log_is_in_sync(const struct log_status *log)
 {
 	for (size_t i = 0; i < log->leg_count; i++)
