@@ -563,8 +563,8 @@ void recovery_answer_remote(struct engine *engine, struct locallog *log, struct 
 }
 
 /*
- * The kernel may write the region without another question, and reads go through the mirror. This daemon lets a write pass that a
- * suspend waits for, and nobody knows what an earlier one has told the kernel.
+ * The kernel may write the region without another question. Nobody knows what an earlier daemon has told it, and this one lets a
+ * write pass that a suspend waits for. The latter does no harm with a table whose reads bypass the mirror target.
  */
 static bool may_be_written(const struct engine *engine, const struct locallog *log,
 			   const struct instance *instance, uint32_t region)
@@ -587,10 +587,11 @@ static bool is_left_to_first_leg(const struct engine *engine, const struct local
 {
 	const struct regionlog *state = locallog_state(engine, log);
 
-	return may_be_written(engine, log, instance, region) && instance == log->active &&
-	       instance->state == INSTANCE_ACTIVE && state && region < state->region_count &&
-	       !state->failed && !regionlog_in_sync(state, region) && !node_is_frozen(engine) &&
+	return instance == log->active && instance->state == INSTANCE_ACTIVE && state &&
+	       region < state->region_count && !state->failed &&
+	       !regionlog_in_sync(state, region) && !node_is_frozen(engine) &&
 	       instance->args.kind != MIRROR_LABELLED &&
+	       may_be_written(engine, log, instance, region) &&
 	       legs_may_be_blank(engine, log->uuid, &instance->args);
 }
 
