@@ -252,27 +252,29 @@ def older_daemon_ends_the_write_map(lab: Lab, joins: bool) -> None:
     mirror.down()
 
 
+def start_zeroing(node: Node, *words: str):
+    """Starts clogctl, and returns when it shows its progress in /run/progress."""
+    node.run(": >/run/progress")
+    handle = node.start(f"exec {node.binary('clogctl')} {' '.join(words)} 2>/run/progress")
+    wait_until(lambda: "zeroing" in node.run("cat /run/progress").out, "it shows its progress")
+    return handle
+
+
 @scenario(**THIN | {"disks": dict.fromkeys(LEGS, "40G"), "thin": LEGS})
 def long_zeroing_is_interrupted(lab: Lab) -> None:
     """Create and grow show their progress, are killed and repeated. No other node enlarges the mirror meanwhile."""
-    def start(*words: str):
-        handle = lab[1].start(f"exec {lab[1].binary('clogctl')} {' '.join(words)} 2>/run/progress")
-        wait_until(lambda: "zeroing" in lab[1].run("cat /run/progress").out, "it shows its progress")
-        lab.note(lab[1].run("cat /run/progress; : >/run/progress").out)
-        return handle
-
     litter(lab, LEGS)
     start_daemons_anew(lab, options=SOON)
     connect_all(lab)
     mirror = LabelledMirror(lab)
-    creating = start("create", mirror.name, *mirror.legs, "--without-fencing")
+    creating = start_zeroing(lab[1], "create", mirror.name, *mirror.legs, "--without-fencing")
     refusal(lab[2], "create", "other", *mirror.legs, "--without-fencing", "--force")
     creating.kill()
     creating.wait(check=False)
     mirror.create("--size", "100M")
     mirror.write(lab[2])
 
-    growing = start("grow", mirror.name)
+    growing = start_zeroing(lab[1], "grow", mirror.name)
     for options in ([], ["--full-copy"]):
         assert "another command is enlarging" in refusal(lab[2], "grow", mirror.name, "--size", "200M", *options)
     mirror.write(lab[2])
@@ -294,8 +296,7 @@ def leg_returns_while_growth_is_zeroed(lab: Lab) -> None:
     connect_all(lab)
     mirror = LabelledMirror(lab).create("--size", "100M")
     mirror.write(lab[2])
-    growing = lab[1].start(f"exec {lab[1].binary('clogctl')} grow {mirror.name} 2>/run/progress")
-    wait_until(lambda: "zeroing" in lab[1].run("cat /run/progress").out, "it shows its progress")
+    growing = start_zeroing(lab[1], "grow", mirror.name)
     growing.kill(SIGSTOP)
     must(lab[1], "leg", mirror.name, "fail", "2")
     # Node 2 cannot take the leg back for longer than one piece of the zeroing takes.
@@ -325,8 +326,7 @@ def leg_is_replaced_while_growth_is_zeroed(lab: Lab) -> None:
     connect_all(lab, disks)
     mirror = LabelledMirror(lab).create("--size", "100M")
     mirror.write(lab[2])
-    growing = lab[1].start(f"exec {lab[1].binary('clogctl')} grow {mirror.name} 2>/run/progress")
-    wait_until(lambda: "zeroing" in lab[1].run("cat /run/progress").out, "it shows its progress")
+    growing = start_zeroing(lab[1], "grow", mirror.name)
     growing.kill(SIGSTOP)
     replace_first_leg(mirror, f"/dev/mapper/d{new}")
     near_end, data = lab.disks.sizes[old] - 8 * MB, os.urandom(512)
