@@ -123,10 +123,8 @@ static void excuse_wrong_legs(const struct released *released, const void *bytes
 
 		if (op.kind == OP_REJOIN)
 			released_engine_status_logs(released->engine, &rejoined, compare_legs);
-		for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++)
-			if (rejoined.is_attached_to_others_legs &&
-			    strcmp(daemon->world->mirrors[i]->uuid, op.uuid) == 0)
-				exposure_to_old_release(daemon->world->mirrors[i]);
+		if (rejoined.is_attached_to_others_legs)
+			exposure_to_old_release(world_mirror(daemon->world, op.uuid));
 		wire_op_free(&op);
 	}
 }
@@ -179,10 +177,10 @@ WRAP(void, check_resume_refused, struct kernel_log *log, uint32_t epoch, int res
 /* Nor do they read the note that a killed standby process leaves, so they omit the resync that it asks for. */
 WRAP(void, exposure_node_is_back, const struct node *node)
 {
-	for (uint32_t i = 0; i < node->world->settings.mirror_count; i++)
-		if (RELEASED_NUMBER <= 2 && node_has_released_daemon(node) &&
-		    node->kernel->interrupted & 1U << i)
-			exposure_to_old_release(node->world->mirrors[i]);
+	if (RELEASED_NUMBER <= 2 && node_has_released_daemon(node))
+		for (uint32_t i = 0; i < node->world->settings.mirror_count; i++)
+			if (node->kernel->interrupted & 1U << i)
+				exposure_to_old_release(node->world->mirrors[i]);
 	__real_exposure_node_is_back(node);
 }
 

@@ -3,6 +3,7 @@
 
 #include <stdarg.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "common/memory.h"
 #include "tests/sim/base/fiber.h"
@@ -70,6 +71,14 @@ void world_free(struct world *world)
 	clock_free(&world->clock);
 	arena_free(&world->arena);
 	free(world);
+}
+
+struct mirror *world_mirror(const struct world *world, const char *uuid)
+{
+	for (uint32_t i = 0; i < world->settings.mirror_count; i++)
+		if (strcmp(world->mirrors[i]->uuid, uuid) == 0)
+			return world->mirrors[i];
+	return NULL;
 }
 
 void world_start(struct world *world)

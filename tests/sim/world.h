@@ -68,6 +68,8 @@ struct world {
 
 struct world *world_new(const struct settings *settings, const struct trace *trace);
 void world_free(struct world *world);
+/* NULL: no mirror has a log with this UUID. */
+struct mirror *world_mirror(const struct world *world, const char *uuid);
 /* All nodes get power. */
 void world_start(struct world *world);
 /* Time goes on; false as soon as something has failed. */

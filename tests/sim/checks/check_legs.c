@@ -198,13 +198,10 @@ static void check_missed(const struct daemon *daemon, const struct mirror *mirro
 static void visit(void *context, const struct engine_log_status *log)
 {
 	const struct daemon *daemon = context;
-	const struct mirror *mirror = NULL;
+	const struct mirror *mirror = world_mirror(daemon->world, log->uuid);
 	struct legs_entry entry;
 	const uint8_t *disks;
 
-	for (uint32_t i = 0; i < daemon->world->settings.mirror_count; i++)
-		if (strcmp(daemon->world->mirrors[i]->uuid, log->uuid) == 0)
-			mirror = daemon->world->mirrors[i];
 	if (!mirror)
 		return;
 	entry = store_heard_entry(daemon->node, mirror->index);

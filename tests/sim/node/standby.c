@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tests/sim/node/standby.h"
 
-#include <string.h>
-
 #include "common/planted.h"
 #include "tests/sim/kernel/kernel.h"
 #include "tests/sim/node/daemon.h"
@@ -16,10 +14,9 @@
 
 static uint32_t bit_of(const struct world *world, const char *uuid)
 {
-	for (uint32_t i = 0; i < world->settings.mirror_count; i++)
-		if (strcmp(world->mirrors[i]->uuid, uuid) == 0)
-			return 1U << i;
-	return 0;
+	const struct mirror *mirror = world_mirror(world, uuid);
+
+	return mirror ? 1U << mirror->index : 0;
 }
 
 bool standby_guard(void *context, const char *uuid, bool is_open)

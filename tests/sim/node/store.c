@@ -12,7 +12,6 @@
 #include "tests/sim/node/node.h"
 #include "tests/sim/node/standby.h"
 #include "tests/sim/shared/mirror.h"
-#include "tests/sim/users/legs_look.h"
 #include "tests/sim/world.h"
 
 bool store_retry(struct daemon *daemon)
@@ -89,7 +88,7 @@ static void save_item(struct daemon *daemon, uint32_t index, const struct saved 
 void store_save(void *context, const struct saved *saved)
 {
 	struct daemon *daemon = context;
-	uint32_t index = saved->uuid ? legs_look_index_of(daemon, saved->uuid) : 0;
+	uint32_t index = saved->uuid ? world_mirror(daemon->world, saved->uuid)->index : 0;
 
 	switch (saved->kind) {
 	case SAVED_LEGS:
@@ -275,7 +274,7 @@ void store_lose(struct node *node)
 void store_share_generations(struct daemon *daemon, const char *uuid)
 {
 	const struct label_record *record =
-		daemon->node->kernel->label_records[legs_look_index_of(daemon, uuid)];
+		daemon->node->kernel->label_records[world_mirror(daemon->world, uuid)->index];
 	struct label_generations generations;
 
 	if (!record)

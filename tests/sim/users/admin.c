@@ -2,7 +2,6 @@
 #include "tests/sim/users/admin.h"
 
 #include <errno.h>
-#include <string.h>
 
 #include "cluster/state/record/mirror_record.h"
 #include "tests/sim/checks/check.h"
@@ -354,12 +353,11 @@ void admin_status(struct node *node, uint32_t mirror)
 
 static bool find_mirror(const struct node *node, const char *uuid, uint32_t *index)
 {
-	for (uint32_t i = 0; i < node->world->settings.mirror_count; i++)
-		if (strcmp(node->world->mirrors[i]->uuid, uuid) == 0) {
-			*index = i;
-			return true;
-		}
-	return false;
+	const struct mirror *mirror = world_mirror(node->world, uuid);
+
+	if (mirror)
+		*index = mirror->index;
+	return mirror != NULL;
 }
 
 /* The helper process: it leaves a device alone that somebody else is changing (daemons/clogd/helper/stack/device_child.c). */

@@ -384,7 +384,7 @@ static void run_use(void *context)
 static void start(struct daemon *daemon, const char *uuid, uint32_t configured_id,
 		  const struct legs_layout *layout, void (*run)(void *context))
 {
-	uint32_t index = legs_look_index_of(daemon, uuid);
+	uint32_t index = world_mirror(daemon->world, uuid)->index;
 	struct mirror *mirror = daemon->world->mirrors[index];
 	const struct legs_layout *copy =
 		layout ? arena_copy(&daemon->world->arena, layout, sizeof(*layout)) : NULL;
@@ -430,7 +430,7 @@ static void port_advance(void *context, const char *uuid)
 	struct daemon *daemon = context;
 
 	TRACE(daemon->world, daemon->node->id, "clogd advances the labels of %s", uuid);
-	admin_start(daemon->node, legs_look_index_of(daemon, uuid), false, run_advance);
+	admin_start(daemon->node, world_mirror(daemon->world, uuid)->index, false, run_advance);
 }
 
 void legs_helper_add_ports(struct engine_ports *ports)

@@ -2,7 +2,6 @@
 #include "tests/sim/users/legs_look.h"
 
 #include <errno.h>
-#include <string.h>
 
 #include "cluster/state/label/label.h"
 #include "cluster/state/record/mirror_record.h"
@@ -19,15 +18,6 @@
 
 #define HELPER_MS 20
 #define EVENT_US  500
-
-uint32_t legs_look_index_of(const struct daemon *daemon, const char *uuid)
-{
-	uint32_t index = 0;
-
-	while (strcmp(daemon->world->mirrors[index]->uuid, uuid) != 0)
-		index++;
-	return index;
-}
 
 void legs_look_take_time(const struct command *command)
 {
@@ -101,7 +91,7 @@ static void run_read_errors(void *context)
 
 void legs_helper_read_errors(struct daemon *daemon, const char *uuid)
 {
-	admin_start(daemon->node, legs_look_index_of(daemon, uuid), false, run_read_errors);
+	admin_start(daemon->node, world_mirror(daemon->world, uuid)->index, false, run_read_errors);
 }
 
 /* As next_table_derive() and legs_child_attach_members(): a node that was starting the mirror has had no vote. */
@@ -341,14 +331,14 @@ static void port_look(void *context, const char *uuid, uint32_t configured_id,
 		      const struct legs_layout *layout, struct legs_orders orders)
 {
 	struct daemon *daemon = context;
+	uint32_t index = world_mirror(daemon->world, uuid)->index;
 
-	daemon->looked_orders[legs_look_index_of(daemon, uuid)] = orders;
-	daemon->looked_ids[legs_look_index_of(daemon, uuid)] = configured_id;
-	daemon->looked_legs[legs_look_index_of(daemon, uuid)] =
-		layout ? *layout : (struct legs_layout){0};
+	daemon->looked_orders[index] = orders;
+	daemon->looked_ids[index] = configured_id;
+	daemon->looked_legs[index] = layout ? *layout : (struct legs_layout){0};
 	COUNT(daemon->world, LEG_LOOKS);
 	TRACE(daemon->world, daemon->node->id, "clogd looks at the legs of %s", uuid);
-	admin_start(daemon->node, legs_look_index_of(daemon, uuid), false, run_look);
+	admin_start(daemon->node, index, false, run_look);
 }
 
 /* --- identify --- */
@@ -382,7 +372,7 @@ static void run_identify(void *context)
 static void port_identify(void *context, const char *uuid, uint32_t devices_id)
 {
 	struct daemon *daemon = context;
-	uint32_t index = legs_look_index_of(daemon, uuid);
+	uint32_t index = world_mirror(daemon->world, uuid)->index;
 
 	TRACE(daemon->world, daemon->node->id, "clogd identifies the disks of %s", uuid);
 	daemon->identified_ids[index] = devices_id;

@@ -22,8 +22,6 @@ struct legs_devices {
 	uint16_t displaced; /* the live table has another device */
 };
 
-/* The index of the mirror with this uuid in the world. */
-uint32_t legs_look_index_of(const struct daemon *daemon, const char *uuid);
 /* Sleeps for as long as a helper process needs to start. For a labelled mirror the fiber is one then (labels/process.h). */
 void legs_look_take_time(const struct command *command);
 

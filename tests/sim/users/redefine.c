@@ -352,7 +352,7 @@ void redefine_prepare(void *context, const char *uuid, uint64_t serial,
 {
 	struct daemon *daemon = context;
 	struct node *node = daemon->node;
-	uint32_t index = legs_look_index_of(daemon, uuid);
+	uint32_t index = world_mirror(daemon->world, uuid)->index;
 	const struct preparation preparation = {
 		.command = {.node = node,
 			    .kernel = node->kernel,

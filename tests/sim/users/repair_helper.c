@@ -6,7 +6,6 @@
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/shared/mirror.h"
-#include "tests/sim/users/legs_look.h"
 #include "tests/sim/world.h"
 
 #define START_MS 20
@@ -121,7 +120,7 @@ static void port_repair(void *context, const char *uuid, const struct repair_tas
 	const struct helper helper = {
 		.daemon = daemon,
 		.kernel = daemon->node->kernel,
-		.mirror = daemon->world->mirrors[legs_look_index_of(daemon, uuid)],
+		.mirror = world_mirror(daemon->world, uuid),
 		.task = *task,
 	};
 
