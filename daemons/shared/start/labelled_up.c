@@ -488,9 +488,9 @@ static enum outcome create_devices(struct attempt *attempt)
 		return attempt_refuse(
 			attempt, "the kernel lacks the module dm-mirror or dm-delay: install "
 				 "the kernel's modules, and run 'modprobe -a dm-mirror dm-delay'");
-	/* Another node may have changed the legs meanwhile. */
+	/* Another node may have changed the legs meanwhile. That is most likely just after all have stopped waiting for a disk. */
 	if (error)
-		return is_patient(attempt) ? UP_AGAIN : UP_FAILED;
+		return attempt->waited_ms < START_LIMIT_MS ? UP_AGAIN : UP_FAILED;
 	return UP_DONE;
 }
 

@@ -500,6 +500,34 @@ static void tell_labelled_starts_without_leg(struct world *world)
 	run_converge(world);
 }
 
+static void stall_paths(struct world *world, uint32_t node, bool is_stalled)
+{
+	for (uint32_t disk = 0; disk < LEG_DEVICES; disk++)
+		story_legs(world)->broken[node][disk] = story_legs(world)->queues[node][disk] =
+			is_stalled;
+}
+
+/* Node 3 has waited for the first leg as long as it ever does. It is about to write the labels when the others drop another leg. */
+static void tell_legs_change_after_wait_for_disk(struct world *world)
+{
+	struct san *san = &story_mirror(world)->san;
+
+	story_start_fenced(world);
+	story_expect_writes(world);
+	san_vanish(san, world->all_nodes, 0);
+	power_cycle(world);
+	STORY_AWAIT(world, san->members[3][1].path);
+	stall_paths(world, 3, true);
+	story_expect_write(world, 1);
+	story_set_leg_offline(world, 1, 2, true);
+	story_run_ms(world, 2000);
+	stall_paths(world, 3, false);
+	story_expect_writes(world);
+	story_expect(world, !world->counts.of[COUNT_STARTS_REFUSED], "the first command succeeds");
+	story_set_leg_offline(world, 1, 2, false);
+	run_converge(world);
+}
+
 /* Node 3 returns without its proof that it has saved every change, so only the first leg is trusted until the resync ends. */
 static void tell_first_leg_is_lost_as_resync_ends(struct world *world)
 {
@@ -1037,6 +1065,8 @@ const struct story label_stories[] = {
 	STORY(new_daemons_resume_together, "and do not wait for each other's former tables"),
 	STORY(nodes_rejoin_while_resuming, "a change of legs ends after all have lost quorum"),
 	STORY(labelled_starts_without_leg, "nodes that remember start without the first leg"),
+	STORY_WITH(legs_change_after_wait_for_disk, "a slow node tries again, and does not give up",
+		   NODES, LOG_TYPE_DISK, labelled_with_three_legs),
 	STORY(first_leg_is_lost_as_resync_ends, "as soon as the status calls the resync finished"),
 	STORY(leg_is_rolled_back, "a leg that is restored from a snapshot gets a full copy"),
 	STORY(leg_is_overwritten, "so does one that another program has written to"),
