@@ -45,6 +45,9 @@ def boot(lab: Lab, version: str) -> None:
     for node in lab.nodes:
         node.version = version
     lab.each(lambda node: start_daemon(node, lasting_state, SOON))
+    if version == RELEASE:
+        # It waits for a log that it does not know. A command that has waited gives up if another node then changes the legs.
+        must(lab[1], "up", "--boot")
     lab.each(lambda node: must(node, "up", "--boot"))
 
 
