@@ -15,6 +15,8 @@ DOCS = pacemaker.TOP / "docs"
 # "# one node, crm, replace": where, with which tool (either without one), and a word to tell blocks apart.
 TITLE = re.compile(r"^# (every|one) node(?:, (crm|pcs))?(?:, (\w+))?$")
 BLOCK = re.compile(r"^# (?:every|one) node.*\n(?:(?!# (?:every|one) node).*\n)*", re.M)
+# Not monitors: Pacemaker also lists those that report a degraded mirror.
+FAILED_ACTION = re.compile(r'<failure [^>]*task="(?:start|stop|reload-agent)"[^>]*>')
 NAME = "mirror-1"
 UNLABELLED = "mirror-2"
 FENCING = {
@@ -56,6 +58,13 @@ def configure_fencing(lab: Lab, tool: str, fencing: Fencing) -> None:
     wait_until(lambda: "partition with quorum" in lab[1].run("crm_mon -1", check=False).out, "a DC", COMMAND_S)
     lab[1].run(FENCING[tool].format(requests=fencing.directory, nodes=" ".join(node.name for node in lab.nodes),
                                     load=LOAD_THRESHOLD))
+
+
+def wait_idle(lab: Lab) -> None:
+    """A mirror is in use before its agent has finished. The next commands must not compete with it for its timeout."""
+    lab[1].run("crm_resource --wait", COMMAND_S)
+    failed = FAILED_ACTION.findall(lab[1].run("crm_mon -1 --output-as xml").out)
+    assert not failed, failed
 
 
 def stop(nodes: list[Node]) -> None:
@@ -102,6 +111,7 @@ def documented(lab: Lab, tool: str) -> None:
             paste(lab, block)
             if block.word:
                 after[block.word]()
+                wait_idle(lab)
         wait_until(lambda: all(node.run("findmnt /srv", check=False).status == 0 for node in lab.nodes),
                    "/srv on all nodes", COMMAND_S)
         lab[3].run("echo written on node3 >/srv/file; sync /srv/file")
@@ -110,6 +120,7 @@ def documented(lab: Lab, tool: str) -> None:
         wait_in_use(lab, UNLABELLED, [1, 2])
         paste(lab, replace)
         wait_table(living, UNLABELLED, number_of(lab[1], "/dev/disk/by-id/leg-e"))
+        wait_idle(lab)
         for name in (NAME, UNLABELLED):
             wait_in_use(lab, name, [1, 2])
         for node in living:
@@ -149,6 +160,7 @@ def documented_lvm(lab: Lab) -> None:
             paste(lab, block)
             if block.word:
                 after[block.word]()
+                wait_idle(lab)
             if block.word not in (None, "locks"):
                 wait_in_use(lab, "data", [1, 2, 3])
         assert not fencing.asked, fencing.asked
