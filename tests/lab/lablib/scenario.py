@@ -14,6 +14,9 @@ from .host.qemu import Bus
 from .host.san import San
 
 DEFAULT_NODES = 3
+# --full adds all scenarios but those with one of these tags. Benchmarks promise nothing. The others need QEMU or a kernel's
+# sources, and scripts/check-release has steps for them.
+ONLY_IF_NAMED = frozenset(("bench", "machines", "module"))
 
 
 @dataclass(frozen=True)
@@ -93,10 +96,10 @@ def make_needs(nodes: int | None = None, disks: dict[str, str] | None = None, me
 
 
 # For a scenario with one fixed fault of the kind that `random-faults` causes again and again.
-LEFT_TO_RANDOM_FAULTS: dict[str, Any] = {"default": False, "in_full": True}
+LEFT_TO_RANDOM_FAULTS: dict[str, Any] = {"default": False}
 
 
-def scenario(*, timeout: float = 120, default: bool = True, in_full: bool = False,
+def scenario(*, timeout: float = 120, default: bool = True,
              tags: tuple[str, ...] = (), variants: dict[str, dict] | None = None, only_in_full: Collection[str] = (),
              rounds: Rounds = Rounds(), minutes: int = 0, **needs):
     """Registers a scenario. `timeout` (s) does not count the boot; `needs` are those of make_needs.
@@ -118,7 +121,7 @@ def scenario(*, timeout: float = 120, default: bool = True, in_full: bool = Fals
             later = suffix in only_in_full
             REGISTER[name] = Scenario(name, functools.partial(function, **arguments), function.__doc__ or "",
                                       make_needs(**needs), timeout, rounds, default and not later,
-                                      in_full or (default and later), tuple(tags), minutes)
+                                      default or ONLY_IF_NAMED.isdisjoint(tags), tuple(tags), minutes)
         return function
 
     return register

@@ -132,7 +132,7 @@ def tell(lab: Lab) -> None:
     print(f"The data on the disks is identical: {(lab.disks.sizes['leg0'] - DATA_OFFSET) >> 20} MB.")
 
 
-@scenario(nodes=3, modules=MODULES, timeout=300, default=False, in_full=True, tags=("qemu",))
+@scenario(nodes=3, modules=MODULES, timeout=300, default=False, tags=("qemu",))
 def demo_story(lab: Lab) -> None:
     """What scripts/demo shows: each leg of a new mirror fails under writes, and returns."""
     with open(lab.rundir.file("demo.log"), "w", encoding="utf-8") as log, contextlib.redirect_stdout(log):

@@ -99,7 +99,7 @@ def replace_disks(lab: Lab) -> None:
 
 
 @scenario(disks=DISKS, memory=debian.MEMORY, modules=debian.MODULES, debian=True, corosync=False, timeout=900,
-          default=False, in_full=True, tags=("deployed",))
+          default=False, tags=("deployed",))
 def deployed(lab: Lab) -> None:
     """docs/deploy.md, pasted; then stop is refused, and upgrade, crash and hang of a daemon are survived by writes."""
     fill_legs(lab)
@@ -149,7 +149,7 @@ def needs_attention(node: Node) -> bool:
 
 
 @scenario(disks={"leg0": "32M", "leg1": "32M", "system1": "256M", "system2": "256M", "system3": "256M"}, memory=debian.MEMORY,
-          modules=debian.MODULES, debian=True, corosync=False, timeout=1200, default=False, in_full=True, tags=("documented",))
+          modules=debian.MODULES, debian=True, corosync=False, timeout=1200, default=False, tags=("documented",))
 def documented_boot(lab: Lab) -> None:
     """docs/deploy.md and an entry in fstab. All comes back by itself after a shutdown, a node's death and a power failure."""
     fill_legs(lab)
@@ -217,7 +217,7 @@ def writes_go_on(lab: Lab, node: Node, command: str) -> None:
 
 
 @scenario(memory=debian.MEMORY, modules=debian.MODULES, debian=True, corosync=False, timeout=600, default=False,
-          in_full=True, tags=("deployed",))
+          tags=("deployed",))
 def clogd_follows_corosync(lab: Lab) -> None:
     """However Corosync ends and comes back, clogd is in the cluster with it, and writes to a live mirror go on."""
     fill_legs(lab)

@@ -83,7 +83,7 @@ def number_of(node: Node, device: str) -> str:
 
 @scenario(disks={"leg0": "256M", "leg1": "256M", "leg2": "16M", "leg3": "16M", "leg4": "16M", "log": "4M"},
           memory=debian.MEMORY, modules=debian.MODULES, debian=True, corosync=False, timeout=1200, default=False,
-          in_full=True, tags=("documented",), variants={tool: {"tool": tool} for tool in FENCING})
+          tags=("documented",), variants={tool: {"tool": tool} for tool in FENCING})
 def documented(lab: Lab, tool: str) -> None:
     """docs/deploy.md until Corosync runs, then the pages on Pacemaker: two mirrors, GFS2, a node that dies, a leg replaced."""
     blocks = [block for block in blocks_of(DOCS / "pacemaker.md") + blocks_of(DOCS / "tables-pacemaker.md")
@@ -132,7 +132,7 @@ def documented(lab: Lab, tool: str) -> None:
 
 
 @scenario(disks={"disk-a": "192M", "disk-b": "192M", "disk-c": "192M"}, memory=debian.MEMORY, modules=debian.MODULES,
-          debian=True, corosync=False, timeout=1200, default=False, in_full=True, tags=("documented",))
+          debian=True, corosync=False, timeout=1200, default=False, tags=("documented",))
 def documented_lvm(lab: Lab) -> None:
     """docs/lvm.md under Pacemaker: a mirror on volumes of a shared group; larger, another leg, another log."""
     sectors = 128 * SECTORS_PER_MB

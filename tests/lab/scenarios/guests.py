@@ -147,7 +147,7 @@ def is_reset(node: Node) -> bool:
     return "softdog: Triggered" in node.run("dmesg").out
 
 
-@scenario(**NEEDS | {"disks": WITH_ROOM_FOR_LOCKS}, timeout=600, default=False, in_full=True)
+@scenario(**NEEDS | {"disks": WITH_ROOM_FOR_LOCKS}, timeout=600, default=False)
 def leases_expire_while_writes_wait(lab: Lab) -> None:
     """An unfenced dead node costs only its own leases. If a leg fails too, the watchdog of a node with an active volume fires."""
     begin_with_lvmlockd(lab, "--fencing on")
@@ -285,7 +285,7 @@ def unit_events(node: Node, boot: int) -> list[tuple[str, str, str]]:
 
 
 @scenario(disks=WITH_ROOM_FOR_LOCKS | {f"system{ident}": "256M" for ident in (1, 2, 3)}, memory=debian.MEMORY,
-          modules=debian.MODULES, debian=True, corosync=False, timeout=1200, default=False, in_full=True,
+          modules=debian.MODULES, debian=True, corosync=False, timeout=1200, default=False,
           tags=("documented",), variants={"without-locks": {"has_locks": False}, "with-lvmlockd": {"has_locks": True}})
 def documented_guests(lab: Lab, has_locks: bool) -> None:
     """The page, pasted. Guest, group and mirror stop in this order and without a failure, and start in the opposite one."""

@@ -108,7 +108,7 @@ def multipath_legs_are_hidden(lab: Lab) -> None:
     check_file_system_is_hidden(lab)
 
 
-@scenario(**NEEDS, san=San(arrays=ARRAYS, multipath=False), default=False, in_full=True)
+@scenario(**NEEDS, san=San(arrays=ARRAYS, multipath=False), default=False)
 def plain_legs_are_hidden(lab: Lab) -> None:
     """The same without multipath."""
     check_file_system_is_hidden(lab)

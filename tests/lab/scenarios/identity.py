@@ -101,7 +101,7 @@ def san_luns_return_under_other_numbers(lab: Lab) -> None:
     renumber_luns(lab)
 
 
-@scenario(**NEEDS, san=San(arrays=ARRAYS, unexported=("empty",)), default=False, in_full=True)
+@scenario(**NEEDS, san=San(arrays=ARRAYS, unexported=("empty",)), default=False)
 def san_multipath_devices_return_under_other_numbers(lab: Lab) -> None:
     """The same behind multipath, where each LUN appears as a path first."""
     renumber_luns(lab)
@@ -158,7 +158,7 @@ ONE_ARRAY = NEEDS | {"disks": {"leg0": "16M", "leg1": "16M", "log": "1M"},
                      "san": San(arrays=(("leg0", "leg1", "log"),), multipath=False)}
 
 
-@scenario(**ONE_ARRAY, default=False, in_full=True)
+@scenario(**ONE_ARRAY, default=False)
 def san_node_without_disks_holds_up_nobody(lab: Lab) -> None:
     """All disks vanish on a node, so it cannot load the next table. The other node changes its legs and writes."""
     start_daemons_anew(lab, options=SOON)

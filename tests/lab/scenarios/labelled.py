@@ -748,7 +748,7 @@ def san_labelled_disks_return_renumbered(lab: Lab) -> None:
 
 
 @scenario(nodes=2, disks={"leg0": "16M", "leg1": "16M"}, memory=debian.MEMORY, modules=debian.MODULES, debian=True,
-          corosync=False, timeout=600, default=False, in_full=True, tags=("deployed", "labelled"))
+          corosync=False, timeout=600, default=False, tags=("deployed", "labelled"))
 def labelled_mirror_starts_at_boot(lab: Lab) -> None:
     """On whole Debian systems the units start a mirror on a node that has forgotten it, and when its disks come late."""
     def is_up(node: Node) -> bool:

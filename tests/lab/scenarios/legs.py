@@ -138,7 +138,7 @@ def other_disk_is_in_the_place_of_a_leg(lab: Lab, rounds: int) -> None:
     lab.assert_same("leg0", "leg2")
 
 
-@scenario(tags=("legs",), modules=("dm_zero",), timeout=240, default=False, in_full=True,
+@scenario(tags=("legs",), modules=("dm_zero",), timeout=240, default=False,
           rounds=Rounds(default=1, full=20, repeat=Repeat.SCENARIO))
 def first_leg_fails_on_one_node(lab: Lab) -> None:
     """The others give it up as well, and all take it back."""

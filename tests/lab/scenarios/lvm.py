@@ -281,7 +281,7 @@ def lvm_array_vanishes_and_returns(lab: Lab) -> None:
     finish(lab, mirror, "leg0", "leg1")
 
 
-@scenario(**ARRAY_NEEDS, default=False, in_full=True)
+@scenario(**ARRAY_NEEDS, default=False)
 def lvm_array_vanishes_for_good(lab: Lab) -> None:
     """While the mirror is down. It starts without the array, and its volumes are replaced as docs/lvm.md says."""
     mirror, before = make_mirror_on_array(lab)

@@ -196,7 +196,7 @@ def restart_both_daemons(lab: Lab, mirror: LabelledMirror) -> None:
 
 
 @scenario(disks={"leg0": "24M", "leg1": "24M"}, memory=debian.MEMORY, modules=debian.MODULES, debian=True, corosync=False,
-          timeout=900, default=False, in_full=True, tags=("documented",))
+          timeout=900, default=False, tags=("documented",))
 def documented_nodes(lab: Lab) -> None:
     """Two nodes with fencing get a third under writes. It leaves, comes again as a new one, dies, and is removed."""
     leave, _ = deploy_page.blocks("operation.md", "Remove a node")

@@ -432,7 +432,7 @@ def agent_is_killed_while_a_leg_is_replaced(lab: Lab) -> None:
     mirror.ends_on("leg2")
 
 
-@scenario(disks=THREE_LEGS, **NEEDS, timeout=300, default=False, in_full=True, tags=TAGS)
+@scenario(disks=THREE_LEGS, **NEEDS, timeout=300, default=False, tags=TAGS)
 def legs_are_changed_while_all_daemons_die(lab: Lab) -> None:
     """Daemons that know nothing of a change that is under way, under writers: all nodes end on the same legs."""
     mirror = AgentMirror(lab)

@@ -40,7 +40,7 @@ def upgrade(lab: Lab, node: Node) -> None:
 
 
 @scenario(disks=DISKS, memory=debian.MEMORY, modules=debian.MODULES, debian=True, corosync=False, timeout=1200,
-          default=False, in_full=True, tags=("deployed",),
+          default=False, tags=("deployed",),
           variants={release: {"release": release} for release in RELEASES})
 def package_is_upgraded_from(lab: Lab, release: str) -> None:
     """Node by node under verified writes. Then today's version starts the mirror from what the release has stored."""

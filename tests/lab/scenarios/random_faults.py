@@ -353,7 +353,7 @@ def random_faults(lab: Lab, seed: int, minutes: int) -> None:
     run_episodes(lab, seed, minutes)
 
 
-@scenario(**NEEDS, minutes=20, tags=("random",), default=False, in_full=True)
+@scenario(**NEEDS, minutes=20, tags=("random",), default=False)
 def random_faults_find_a_planted_bug(lab: Lab, seed: int, minutes: int) -> None:
     """A daemon that forgets the marks of a dead node (common/planted.h) shows as a lost write, or as legs that differ."""
     with building_in(lab.build):

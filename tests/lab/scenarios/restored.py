@@ -24,7 +24,7 @@ def enable(node: Node) -> None:
 
 
 @scenario(disks={"leg0": "64M", "leg1": "64M", "backup": "64M", "log": "4M"}, **NEEDS, timeout=300, default=False,
-          in_full=True, tags=TAGS)
+          tags=TAGS)
 def whole_leg_is_restored(lab: Lab) -> None:
     """The second leg, which is named first then; and the same one again, whose place and device-set number stay."""
     fill_legs(lab)

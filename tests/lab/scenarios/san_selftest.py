@@ -9,7 +9,7 @@ from lablib.node import Node
 from lablib.scenario import scenario
 
 DISKS = {"leg0": "8M", "leg1": "8M", "log": "4M", "other": "8M"}
-NEEDS = {"tags": ("selftest", "san"), "disks": DISKS, "corosync": False, "timeout": 240, "default": False, "in_full": True}
+NEEDS = {"tags": ("selftest", "san"), "disks": DISKS, "corosync": False, "timeout": 240, "default": False}
 BLOCK_BYTES = 4096
 STILL_WAITS_S = 2
 

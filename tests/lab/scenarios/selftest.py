@@ -11,7 +11,7 @@ from lablib.host.signals import losing
 from lablib.scenario import scenario
 
 # They test the lab and not clogd: run them by their tag when the lab changes.
-SELFTEST = {"tags": ("selftest",), "default": False, "in_full": True}
+SELFTEST = {"tags": ("selftest",), "default": False}
 
 
 def raises(kind: type, function) -> bool:

@@ -70,7 +70,7 @@ def find_planted(lab: Lab, legs: Sequence[str]) -> None:
         writer.kill()
 
 
-@scenario(tags=TAGS, timeout=240, default=False, in_full=True)
+@scenario(tags=TAGS, timeout=240, default=False)
 def planted_differences_are_found(lab: Lab) -> None:
     """Two legs, in idle and busy regions of a mirror that three nodes use."""
     find_planted(lab, ("leg0", "leg1"))
