@@ -7,12 +7,11 @@ from lablib.clustered import ClusterMirror, Stripe, fill_legs, wait_until
 from lablib.host.channel import Handle, Result
 from lablib.node import Node
 from lablib.programs.clogd import NO_DAEMON
-from lablib.programs.released import RELEASES, TODAY
+from lablib.programs.released import BEFORE_1_0, TODAY
 from lablib.scenario import scenario
 from scenarios.manual import GROUPS, NOBODY
 
 NEEDS = {"nodes": 1, "corosync": False, "tags": ("local-users",)}
-RELEASE = RELEASES[-1]
 MONITOR = "setpriv --reuid=65534 --regid=4242 --clear-groups"
 READY = "/dev/shm/ready"
 CONNECTIONS = 100
@@ -66,7 +65,7 @@ def clogctl_as(node: Node, user: str, words: str, version: str = TODAY) -> Resul
 
 def begin(lab: Lab, options: str = "") -> ClusterMirror:
     fill_legs(lab)
-    lab[1].binary("clogctl", RELEASE)
+    lab[1].binary("clogctl", BEFORE_1_0)
     lab[1].run(GROUPS)
     lab[1].start_clogd(f"--standalone {options}")
     lab[1].run("umount /etc/group")
@@ -91,7 +90,7 @@ def user_takes_the_daemons_name_and_lock(lab: Lab) -> None:
     assert node.run(f"{NOBODY} flock -n /run/clogd true", check=False).status != 0
     assert "cannot listen at the abstract socket @clogd" in node.all_clogd_logs()
     holder.kill()
-    wait_until(lambda: clogctl_as(node, "", "status", RELEASE).status == 0, "the released clogctl is answered", 60)
+    wait_until(lambda: clogctl_as(node, "", "status", BEFORE_1_0).status == 0, "the released clogctl is answered", 60)
 
 
 @scenario(**NEEDS)
@@ -106,7 +105,7 @@ def users_use_up_connections_and_shared_memory(lab: Lab) -> None:
     mirror = begin(lab, "--read-group monitoring")
     before = usage()
     holders = [hold(node, NOBODY, STAY_CONNECTED)]
-    assert node.clogctl_run("status").status == 0 and clogctl_as(node, "", "status", RELEASE).status == 0
+    assert node.clogctl_run("status").status == 0 and clogctl_as(node, "", "status", BEFORE_1_0).status == 0
     after = usage()
     assert after[0] < before[0] + CONNECTIONS // 10 and after[1] < before[1] + (16 << 10), (before, after)
     assert node.clogd_log().count("refused a control connection") < CONNECTIONS // 10
@@ -139,11 +138,11 @@ def monitoring_user_only_reads(lab: Lab) -> None:
         result = clogctl_as(node, MONITOR, words)
         assert result.status == 2 and "may only read" in result.err, (words, result)
     hold(node, MONITOR, ASK_TO_STOP).kill()
-    assert clogctl_as(node, MONITOR, "stop --force", RELEASE).status == 2
+    assert clogctl_as(node, MONITOR, "stop --force", BEFORE_1_0).status == 2
     assert "does not answer this user" in clogctl_as(node, NOBODY, "status").err
     assert node.clogctl("log-level") == "info\n" and "Operation not permitted" in node.clogd_log()
 
-    for daemon, clogctl in ((TODAY, TODAY), (TODAY, RELEASE), (RELEASE, TODAY)):
+    for daemon, clogctl in ((TODAY, TODAY), (TODAY, BEFORE_1_0), (BEFORE_1_0, TODAY)):
         node.kill_clogd()
         node.run(GROUPS)
         node.start_clogd("--standalone --group monitoring", version=daemon)

@@ -9,7 +9,7 @@ from lablib.labelled import DATA_OFFSET, LOG_OFFSET, MB, LabelledMirror, connect
 from lablib.legs import LEGS, SOON, copied, lasting_state, start_daemon, start_daemons_anew, wait_degraded
 from lablib.load import await_more_writes, stop_loads
 from lablib.node import Node
-from lablib.programs.released import RELEASES, TODAY, released
+from lablib.programs.released import BEFORE_1_0, TODAY, released
 from lablib.scenario import scenario
 from scenarios.labelled import SOME_WRITES, fail_leg, mend_leg, start_loads
 from scenarios.upgrade_labelled import install
@@ -22,7 +22,6 @@ BUSY_FROM, BUSY_BYTES = 64 * MB, 24 * MB
 MARKED_AROUND = 64 * MB                     # random writes may have that much marked: see mark-ahead in clogd.conf(5)
 FEW = (MARKED_AROUND + 8 * MB) // REGION    # with what the nodes write otherwise, of 255
 BITMAP = MB + LOG_OFFSET + 1024
-RELEASE = RELEASES[-1]
 
 
 def create(lab: Lab, legs: Sequence[str] = LEGS) -> LabelledMirror:
@@ -151,7 +150,7 @@ def log_area_fails_or_is_damaged(lab: Lab) -> None:
 
 
 def use_version(lab: Lab, version: str) -> None:
-    released(RELEASE)
+    released(BEFORE_1_0)
     for node in lab.nodes:
         node.version = version
 
@@ -159,7 +158,7 @@ def use_version(lab: Lab, version: str) -> None:
 @scenario(**NEEDS | {"tags": (*NEEDS["tags"], "upgrade")})
 def log_goes_to_all_legs_after_an_upgrade(lab: Lab) -> None:
     """By itself and under verified writes, when the last node has today's version. Then the leg that had it is not needed."""
-    use_version(lab, RELEASE)
+    use_version(lab, BEFORE_1_0)
     mirror = create(lab)
     loads = start_loads(mirror)
     for node in lab.nodes:
@@ -186,27 +185,27 @@ def older_daemon_never_resyncs_too_little(lab: Lab, how: str) -> None:
         lab.disks.write("leg1", MB + DATA_OFFSET + (len(mirror.written) - 1) * MB, bytes(4096))
 
     mirror = create(lab)
-    released(RELEASE)
+    released(BEFORE_1_0)
     if how == "joins":
-        install(mirror, lab[1], RELEASE)
-        install(mirror, lab[2], RELEASE)
+        install(mirror, lab[1], BEFORE_1_0)
+        install(mirror, lab[2], BEFORE_1_0)
         mirror.write(lab[3])
         lab[3].power_off()
         make_differ()
-        lab[3].version = RELEASE
+        lab[3].version = BEFORE_1_0
         boot(lab, LEGS, [lab[3]])
     elif how == "takes over":
         mirror.write(lab[3])
         lab.each(lambda node: node.kill_clogd())
         make_differ()
-        use_version(lab, RELEASE)
+        use_version(lab, BEFORE_1_0)
         lab.each(lambda node: start_daemon(node, lasting_state, SOON))
         mirror.write(lab[1])
     else:
         mirror.write(lab[3])
         lab.power_off()
         make_differ()
-        use_version(lab, RELEASE)
+        use_version(lab, BEFORE_1_0)
         boot(lab, LEGS)
     mirror.up()
     mirror.wait_complete()

@@ -13,7 +13,7 @@ from lablib.labelled import DATA_OFFSET, MB, LabelledMirror, connect_all, must, 
 from lablib.legs import LEGS, SOON, hold_lock, lasting_state, start_daemon, start_daemons_anew, wait_well
 from lablib.node import Node
 from lablib.programs.clogd import SIGTERM
-from lablib.programs.released import RELEASES, TODAY, released
+from lablib.programs.released import BEFORE_1_0, TODAY, released
 from lablib.scenario import scenario
 
 NAMES = tuple(f"leg{number}" for number in range(4))
@@ -230,12 +230,12 @@ def older_daemon_ends_the_write_map(lab: Lab, joins: bool) -> None:
         start_daemon(node, lasting_state, SOON)
         wait_until(lambda: node.clogctl("status", "--json")["node"]["joined"], "it has the state")
 
-    released(RELEASES[-1])
+    released(BEFORE_1_0)
     mirror = begin_small(lab)
     older = lab.nodes[1:] if joins else lab.nodes
     if not joins:
         mirror.down()
-    for version in (RELEASES[-1], TODAY):
+    for version in (BEFORE_1_0, TODAY):
         for node in older:
             install(node, version)
         if not joins:

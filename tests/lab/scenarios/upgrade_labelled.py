@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Labelled mirrors under the last release and today's version. A node has clogd and clogctl of the same one."""
+"""Labelled mirrors under a release and today's version. A node has clogd and clogctl of the same one."""
 from lablib.cluster import Lab
 from lablib.clustered import wait_until
 from lablib.labelled import LabelledMirror, connect_all, must
@@ -7,16 +7,15 @@ from lablib.legs import LEGS, SOON, lasting_state, start_daemon, take_back, wait
 from lablib.load import await_more_writes, stop_loads
 from lablib.node import Node
 from lablib.programs.clogd import SIGTERM
-from lablib.programs.released import RELEASES, TODAY, released
+from lablib.programs.released import BEFORE_1_0, RECENT_RELEASES, TODAY, released
 from lablib.scenario import scenario
 from scenarios.labelled import A, NEEDS, OTHER, SOME_WRITES, begin, fail_leg, mend_leg, start_loads
+from scenarios.upgrade import variants
 
-RELEASE = RELEASES[-1]
 UPGRADE = {**NEEDS, "tags": ("upgrade", "labelled"), "timeout": 400}
 
 
 def begin_with(lab: Lab, version: str, disks: tuple[str, ...] = LEGS) -> LabelledMirror:
-    released(RELEASE)
     for node in lab.nodes:
         node.version = version
     begin(lab, disks)
@@ -45,19 +44,20 @@ def boot(lab: Lab, version: str) -> None:
     for node in lab.nodes:
         node.version = version
     lab.each(lambda node: start_daemon(node, lasting_state, SOON))
-    if version == RELEASE:
+    if version == BEFORE_1_0:
         # It waits for a log that it does not know. A command that has waited gives up if another node then changes the legs.
         must(lab[1], "up", "--boot")
     lab.each(lambda node: must(node, "up", "--boot"))
 
 
-@scenario(**UPGRADE | {"tags": (*UPGRADE["tags"], "qemu")})
-def labelled_mirror_is_upgraded_and_goes_back(lab: Lab) -> None:
+@scenario(**UPGRADE | {"tags": (*UPGRADE["tags"], "qemu")}, variants=variants(RECENT_RELEASES))
+def labelled_mirror_is_upgraded_and_goes_back(lab: Lab, release: str) -> None:
     """Node by node under verified writes. While the versions differ, a leg fails and returns, and each version replaces one."""
     first, second, third = lab.nodes
-    mirror = begin_with(lab, RELEASE, (*LEGS, "other"))
+    released(release)
+    mirror = begin_with(lab, release, (*LEGS, "other"))
     loads = start_loads(mirror)
-    for version, leaving, coming in ((TODAY, A, OTHER), (RELEASE, OTHER, A)):
+    for version, leaving, coming in ((TODAY, A, OTHER), (release, OTHER, A)):
         install(mirror, first, version)
         await_more_writes(loads, SOME_WRITES)
         fail_leg(mirror, "leg1")
@@ -76,10 +76,15 @@ def labelled_mirror_is_upgraded_and_goes_back(lab: Lab) -> None:
     mirror.assert_same_data()
 
 
-@scenario(**UPGRADE, variants={"upgraded": {"maker": RELEASE, "other": TODAY},
-                               "downgraded": {"maker": TODAY, "other": RELEASE}}, only_in_full=("downgraded",))
-def labelled_mirror_starts_at_boot(lab: Lab, maker: str, other: str) -> None:
+UPGRADED = {f"upgraded-from-{release}": {"release": release, "maker": release} for release in RECENT_RELEASES}
+DOWNGRADED = {f"downgraded-to-{release}": {"release": release, "maker": TODAY} for release in RECENT_RELEASES}
+
+
+@scenario(**UPGRADE, variants=UPGRADED | DOWNGRADED, only_in_full=DOWNGRADED)
+def labelled_mirror_starts_at_boot(lab: Lab, release: str, maker: str) -> None:
     """One version makes a mirror, whose first leg fails. The other starts it at boot, and then the first one again."""
+    released(release)
+    other = release if maker == TODAY else TODAY
     mirror = begin_with(lab, maker)
     fail_leg(mirror, "leg0")
     mirror.write(lab[2])
