@@ -31,6 +31,12 @@
 /* The fifth also saves fencings and the generations of labels, numbers its flushes, and is asked about disks that hang. */
 #define KNOWS_FENCINGS (RELEASED_NUMBER >= 5)
 
+/* The sixth, 1.0, has one port for all that it saves, and one for all changes of a device. */
+#define HAS_MERGED_PORTS (RELEASED_NUMBER >= 6)
+
+/* It also repairs bad sectors, runs the administrator's commands, and keeps the log on all legs. */
+#define KNOWS_REPAIRS (RELEASED_NUMBER >= 6)
+
 #define LIST_MAX 64 /* entries of a list in a status */
 
 static struct released *running;
@@ -109,7 +115,6 @@ TO_NEW(legs_layout);
 #if KNOWS_DISKS
 TO_OLD(disk_list);
 TO_OLD(disk_set);
-TO_NEW(disk_set);
 TO_NEW(engine_start);
 MEMBERS_OF_start_verdict(SAME_VALUE);
 SAME_SIZE(disk_set_id);
@@ -124,14 +129,26 @@ TO_NEW(proposal_status);
 #endif
 
 #if KNOWS_FENCINGS
-TO_OLD(fencings);
 TO_OLD(hang_survey);
-TO_OLD(nodelist);
-TO_NEW(fencings);
 SAME_SIZE(hang_mirror);
 SAME_SIZE(hang_queue);
 SAME_SIZE(hang_use);
 SAME_SIZE(label_generations);
+#endif
+
+#if HAS_MERGED_PORTS
+TO_OLD(saved);
+TO_NEW(saved);
+MEMBERS_OF_device_change_kind(SAME_VALUE);
+MEMBERS_OF_saved_kind(SAME_VALUE);
+#endif
+
+#if KNOWS_REPAIRS
+TO_OLD(repair_result);
+TO_NEW(engine_command);
+TO_NEW(engine_fencing);
+TO_NEW(legs_orders);
+TO_NEW(repair_task);
 #endif
 
 /* --- ports: from the released daemon into today's world --- */
@@ -168,14 +185,35 @@ static void port_flush_legs(void *context, const char *uuid)
 }
 #endif
 
-#if KNOWS_LEGS
+#if KNOWS_REPAIRS
+static void port_repair_region(void *context, const char *uuid,
+			       const struct released_repair_task *task)
+{
+	ports_of(context)->repair_region(context, uuid, NEW(repair_task, task));
+}
+
+static void port_run_command(void *context, const struct released_engine_command *command)
+{
+	ports_of(context)->run_command(context, NEW(engine_command, command));
+}
+
+static void port_look_at_legs(void *context, const char *uuid, uint32_t configured_id,
+			      const struct released_legs_layout *layout,
+			      struct released_legs_orders orders)
+{
+	ports_of(context)->look_at_legs(context, uuid, configured_id, NEW(legs_layout, layout),
+					*NEW(legs_orders, &orders));
+}
+#elif KNOWS_LEGS
 static void port_look_at_legs(void *context, const char *uuid, uint32_t configured_id,
 			      const struct released_legs_layout *layout, uint16_t offline)
 {
 	ports_of(context)->look_at_legs(context, uuid, configured_id, NEW(legs_layout, layout),
 					(struct legs_orders){.offline = offline});
 }
+#endif
 
+#if KNOWS_LEGS
 static void port_change_legs(void *context, const char *uuid, uint32_t configured_id,
 			     const struct released_legs_layout *layout)
 {
@@ -189,7 +227,7 @@ static void port_use_legs(void *context, const char *uuid, uint32_t configured_i
 }
 #endif
 
-#if KNOWS_FENCINGS
+#if KNOWS_FENCINGS && !HAS_MERGED_PORTS
 static bool port_guard_reconnect(void *context, const char *uuid,
 				 enum released_reconnect_guard guard)
 {
@@ -210,10 +248,29 @@ static void port_prepare(void *context, const char *uuid, uint64_t serial,
 }
 #endif
 
-/* --- the releases have a port for each change of a device --- */
-
 #define CHANGE(...) \
 	ports_of(context)->change_device(context, uuid, (struct device_change){__VA_ARGS__})
+
+#if HAS_MERGED_PORTS
+static void port_change_device(void *context, const char *uuid,
+			       struct released_device_change change)
+{
+	CHANGE((enum device_change_kind)change.kind, change.devices_id);
+}
+
+static void port_save(void *context, const struct released_saved *saved)
+{
+	ports_of(context)->save(context, NEW(saved, saved));
+}
+
+static bool recall(struct released *released, const struct saved *saved)
+{
+	/* A kind that was added later is in a file that the release does not look for. */
+	return (int)saved->kind >= RELEASED_SAVED_KINDS ||
+	       released_engine_recall(released->engine, OLD(saved, saved));
+}
+#else
+/* --- releases before 1.0 have a port for each change of a device --- */
 
 static void port_cycle_device(void *context, const char *uuid)
 {
@@ -233,7 +290,7 @@ static void port_suspend_device(void *context, const char *uuid, uint32_t device
 }
 #endif
 
-/* --- the releases have a port and a call for each kind of saved state --- */
+/* --- they also have a port and a call for each kind of saved state --- */
 
 #define SAVE(...) ports_of(context)->save(context, &(struct saved){__VA_ARGS__})
 
@@ -315,6 +372,8 @@ static void recall_legs(struct released_engine *engine, const struct saved *save
 #endif
 
 #if KNOWS_DISKS
+TO_NEW(disk_set);
+
 static void port_keep_disk_set(void *context, const char *uuid, const struct released_disk_set *set)
 {
 	struct bytes_buffer buffer = {0};
@@ -358,6 +417,10 @@ static void port_remember_wrong_disks(void *context, const char *uuid, uint32_t 
 #endif
 
 #if KNOWS_FENCINGS
+TO_OLD(fencings);
+TO_OLD(nodelist);
+TO_NEW(fencings);
+
 static void port_remember_unattended(void *context, const char *uuid, const uint32_t *nodes,
 				     size_t count)
 {
@@ -424,12 +487,8 @@ static void recall_fencings(struct released *released, const struct saved *saved
 }
 #endif
 
-WRAP(bool, engine_recall, struct engine *engine, const struct saved *saved)
+static bool recall(struct released *released, const struct saved *saved)
 {
-	struct released *released = released_of(engine);
-
-	if (!released)
-		return __real_engine_recall(engine, saved);
 	if (saved->kind == SAVED_ATTACHED)
 		released_engine_recall(released->engine, saved->uuid, saved->numbers, saved->count);
 	if (saved->kind == SAVED_ONE_LEG)
@@ -447,6 +506,14 @@ WRAP(bool, engine_recall, struct engine *engine, const struct saved *saved)
 	recall_fencings(released, saved);
 #endif
 	return true;
+}
+#endif
+
+WRAP(bool, engine_recall, struct engine *engine, const struct saved *saved)
+{
+	struct released *released = released_of(engine);
+
+	return released ? recall(released, saved) : __real_engine_recall(engine, saved);
 }
 
 /* --- all ports --- */
@@ -480,6 +547,14 @@ static struct released_engine_ports old_ports(const struct engine_ports *from)
 #endif
 #if KNOWS_PROPOSALS
 	TRANSLATE_PORT(prepare);
+#endif
+#if HAS_MERGED_PORTS
+	TRANSLATE_PORT(change_device);
+	TRANSLATE_PORT(save);
+#endif
+#if KNOWS_REPAIRS
+	TRANSLATE_PORT(repair_region);
+	TRANSLATE_PORT(run_command);
 #endif
 	MEMBERS_OF_engine_ports(CHECK_PORT);
 	return to;
@@ -570,6 +645,12 @@ TRANSLATE(void, engine_quorum,
 	  (now_ms, quorum, ring, nodes, count),
 	  (now_ms, (enum released_quorum)quorum, ring, nodes, count))
 
+#if HAS_MERGED_PORTS
+TRANSLATE(void, engine_device_changed,
+	  (uint64_t now_ms, const char *uuid, enum device_change_kind kind, int result),
+	  (now_ms, uuid, kind, result),
+	  (now_ms, uuid, (enum released_device_change_kind)kind, result))
+#else
 WRAP(void, engine_device_changed, struct engine *engine, uint64_t now_ms, const char *uuid,
      enum device_change_kind kind, int result)
 {
@@ -585,6 +666,7 @@ WRAP(void, engine_device_changed, struct engine *engine, uint64_t now_ms, const 
 	else
 		released_engine_device_cycled(released->engine, now_ms, uuid, OLD_RESULT(result));
 }
+#endif
 
 WRAP(void, engine_view, struct engine *engine, uint64_t now_ms, const struct view *view)
 {
@@ -679,7 +761,8 @@ WRAP(void, engine_start_mirror, struct engine *engine, uint64_t now_ms, const ch
 	released_engine_start_mirror(released_of(engine)->engine, now_ms, uuid, devices_id, absent,
 				     force, &old_answer);
 	new_engine_start(answer, &old_answer);
-	answer->lacks_nodes = strstr(old_answer.reason, "so only node") != NULL;
+	if (RELEASED_NUMBER <= 5)
+		answer->lacks_nodes = strstr(old_answer.reason, "so only node") != NULL;
 #elif KNOWS_LEGS
 	answer->first_leg =
 		released_engine_first_leg(released_of(engine)->engine, uuid, devices_id);
@@ -755,6 +838,18 @@ WRAP(void, engine_proposal_status, const struct engine *engine, const char *uuid
 }
 #endif
 
+#if KNOWS_REPAIRS
+FORWARD(void, engine_command_ended,
+	(uint64_t now_ms, uint64_t serial, bool has_succeeded, const char *words),
+	(now_ms, serial, has_succeeded, words))
+FORWARD(void, engine_note_replaced_legs, (const char *uuid, uint32_t devices_id, uint16_t places),
+	(uuid, devices_id, places))
+TRANSLATE(void, engine_region_repaired,
+	  (uint64_t now_ms, const char *uuid, const struct repair_result *result),
+	  (now_ms, uuid, result), (now_ms, uuid, OLD(repair_result, result)))
+QUERY(bool, engine_should_spread_log, (const char *uuid), (uuid))
+#endif
+
 /* --- what can be seen --- */
 
 WRAP(uint64_t, engine_deadline_ms, const struct engine *engine)
@@ -776,7 +871,7 @@ QUERY(uint64_t, engine_digest, (uint64_t * position), (position))
 		to->list = list;                                \
 	} while (0)
 
-/* The counters are good until the next call. */
+/* The lists are good until the next call. */
 WRAP(void, engine_status, const struct engine *engine, struct engine_status *to)
 {
 	static struct engine_counter counters[LIST_MAX];
@@ -790,6 +885,11 @@ WRAP(void, engine_status, const struct engine *engine, struct engine_status *to)
 	released_engine_status(released->engine, from);
 	new_engine_status(to, from);
 	NEW_LIST(engine_counter, counters, counter_count);
+#if KNOWS_REPAIRS
+	static struct engine_fencing fencings[LIST_MAX];
+
+	NEW_LIST(engine_fencing, fencings, fencing_count);
+#endif
 	to->settings = &released->settings;
 }
 

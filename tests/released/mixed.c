@@ -396,7 +396,8 @@ void mixed_after_message(struct released *released, uint32_t node, const void *b
 
 WRAP(bool, daemon_knows_stand_in, const struct daemon *daemon)
 {
-	return __real_daemon_knows_stand_in(daemon) && !released_of(daemon->engine);
+	return __real_daemon_knows_stand_in(daemon) &&
+	       (RELEASED_NUMBER > 5 || !released_of(daemon->engine));
 }
 
 WRAP(void, settings_draw, struct settings *settings, uint64_t seed)

@@ -18,6 +18,7 @@
 #include "cluster/state/record/wire_disks.h"
 #include "cluster/state/replica/replica.h"
 #include "common/disklog.h"
+#include "common/diskmap.h"
 #include "common/memory.h"
 #include "daemons/clogctl/compare/result.h"
 #include "daemons/clogd/control/outages.h"
@@ -601,6 +602,133 @@ static void fencings_and_rings_are_read(void **state)
 	assert_int_equal(load(SAVED_UP_TO_DATE_RING).value, 17);
 }
 
+/* --- a labelled mirror with a write map, and its log on all legs --- */
+
+/*
+ * Two nodes used the mirror "data", of 48 regions and one in reserve, on disks that had zeroed themselves. Region 6 was written.
+ * Then the first leg failed, and region 20 was written. The files are those of node 1 and of the second leg.
+ */
+#define MAPPED_UUID    "2216bc71-data"
+#define MAPPED_REGIONS 49
+#define FAILED_ID      "label.9631a6d391dfa78c36a473862216bc71"
+#define FAILED_WWID    "naa.6001405d40bedf6904d84ee1970ca4aa"
+
+/* For the caller to free. */
+static uint8_t *read_mapped_leg(struct label *label)
+{
+	uint8_t *bytes = memory_new(1, METADATA_SIZE);
+
+	(void)read_hex("complete-leg.hex", bytes, METADATA_SIZE);
+	label_decode(bytes, label);
+	assert_int_equal(label->kind, LABEL_VALID);
+	return bytes;
+}
+
+static void the_write_map_is_read(void **state)
+{
+	const struct logargs table = {.length_sectors = MAPPED_REGIONS * 1024ULL,
+				      .region_size_sectors = 1024,
+				      .region_count = MAPPED_REGIONS,
+				      .has_reserve = true};
+	struct label label;
+	uint8_t *bytes = read_mapped_leg(&label);
+	struct regionset *unwritten =
+		diskmap_decode(bytes + LABEL_MAP_OFFSET, disklog_owner(MAPPED_UUID), &table);
+
+	(void)state;
+	assert_true(diskmap_has_stamp(bytes + label.header.log_offset_bytes));
+	assert_non_null(unwritten);
+	for (uint64_t region = 0; region < MAPPED_REGIONS; region++)
+		assert_int_equal(regionset_count_range(unwritten, region, region + 1),
+				 region != 6 && region != 20);
+	regionset_free(unwritten);
+	free(bytes);
+}
+
+static void the_log_on_a_leg_says_what_another_one_lacks(void **state)
+{
+	char stand_in[DISK_ID_SIZE];
+	struct label label;
+	uint8_t *bytes = read_mapped_leg(&label);
+	const uint8_t *log = bytes + label.header.log_offset_bytes;
+
+	(void)state;
+	label_make_stand_in(MAPPED_UUID, stand_in);
+	assert_string_equal(label.record.members[LEGS_LOG_PLACE].id, stand_in);
+	assert_true(label_is_stand_in(stand_in));
+	assert_false(legs_uses(&label.record.entry.layout, 0));
+	assert_true(disklog_shows_missed(log));
+	for (uint32_t region = 0; region < MAPPED_REGIONS; region++) {
+		uint32_t bit = disklog_bit_in_block(region, LABEL_BLOCK_BYTES);
+
+		assert_int_equal(log[bit / 8] >> bit % 8 & 1, region != 20);
+	}
+	free(bytes);
+}
+
+static void the_backup_of_a_header_is_read(void **state)
+{
+	struct label label;
+	uint8_t *bytes = read_mapped_leg(&label);
+
+	(void)state;
+	memset(bytes, 0, LABEL_RING_OFFSET);
+	label_decode(bytes, &label);
+	assert_int_equal(label.kind, LABEL_DAMAGED);
+	label_add_backup(bytes, bytes + LABEL_BACKUP_OFFSET, &label);
+	assert_int_equal(label.kind, LABEL_VALID);
+	assert_string_equal(label.header.id, label.record.members[1].id);
+	free(bytes);
+}
+
+static void take_mapped(void *context, const char *uuid, const void *bytes, size_t size)
+{
+	assert_string_equal(uuid, MAPPED_UUID);
+	bytes_put_raw(context, bytes, size);
+}
+
+static void the_names_of_a_failed_disk_are_read(void **state)
+{
+	const struct seen_disk seen = disk_set_file_find_seen(MAPPED_UUID, NULL, FAILED_ID);
+	struct bytes_buffer published = {0};
+	struct bytes_buffer saved = {0};
+	char wwid[DISK_ID_SIZE];
+	struct seen_disks disks;
+	struct label label;
+
+	(void)state;
+	assert_string_equal(seen.wwid, FAILED_WWID);
+	assert_string_equal(seen.path, "/dev/mapper/dleg0");
+
+	disk_set_file_load_seen(MAPPED_UUID, &disks);
+	disk_set_file_encode_seen(&disks, &published);
+	legs_file_load(SAVED_SEEN_DISKS, &saved, take_mapped);
+	assert_int_equal(saved.size, published.size);
+	assert_memory_equal(saved.data, published.data, saved.size);
+	bytes_free(&published);
+	bytes_free(&saved);
+
+	free(read_mapped_leg(&label));
+	assert_true(label_record_get_wwid(&label.record, FAILED_ID, wwid));
+	assert_string_equal(wwid, FAILED_WWID);
+}
+
+static bool take_flag(void *context, const struct saved *saved)
+{
+	assert_string_equal(saved->uuid, MAPPED_UUID);
+	*(bool *)context = !saved_is_empty(saved);
+	return true;
+}
+
+static void the_flag_of_a_labelled_table_is_read(void **state)
+{
+	bool is_set = false;
+
+	(void)state;
+	run_state_load(SAVED_LABELLED_TABLE, &is_set, take_flag);
+	assert_true(is_set);
+}
+
 #define OF_RELEASE(commit, test)                                      \
 	{                                                             \
 		commit ": " #test, test, choose_release, NULL, commit \
@@ -634,6 +762,12 @@ int main(void)
 		OF_RELEASE("91722f63", the_saved_files_of_a_labelled_mirror_are_read),
 		OF_RELEASE("91722f63", the_published_files_of_a_labelled_mirror_are_read),
 		OF_RELEASE("91722f63", fencings_and_rings_are_read),
+
+		OF_RELEASE("cf0d1825", the_write_map_is_read),
+		OF_RELEASE("cf0d1825", the_log_on_a_leg_says_what_another_one_lacks),
+		OF_RELEASE("cf0d1825", the_backup_of_a_header_is_read),
+		OF_RELEASE("cf0d1825", the_names_of_a_failed_disk_are_read),
+		OF_RELEASE("cf0d1825", the_flag_of_a_labelled_table_is_read),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

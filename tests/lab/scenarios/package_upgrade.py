@@ -12,7 +12,7 @@ from lablib.scenario import scenario
 from scenarios.deployed import DISKS, LINKS, MIRROR, daemon, is_member, wait_serving
 
 # Whether its mirror has labels.
-RELEASES = {"49797c4": False, "9bfa518": False, "91722f63": True}
+RELEASES = {"49797c4": False, "9bfa518": False, "91722f63": True, "cf0d1825": True}
 
 
 def install_release(lab: Lab, release: str, is_labelled: bool) -> None:
