@@ -774,6 +774,37 @@ static void no_kernel_copies_where_only_one_leg_is_left(void **state)
 	finish();
 }
 
+/* Such a region stays out of sync for as long as the leg is missing, which may be days. */
+static void a_mark_is_retained_where_no_leg_can_be_resynced(void **state)
+{
+	struct engine_log_status status;
+	unsigned int seconds = 0;
+
+	(void)state;
+	start(DISK);
+	fail_leg(1, 1);
+	harness_mark_flush(lab.harness, 3, lab.machines[3].luid, MISSED);
+	harness_node_down(lab.harness, 3);
+	wait_ms(2000);
+	write_region(1, MISSED);
+	wait_ms(1000);
+	assert_true(harness_status(lab.harness, 1, &status));
+	assert_int_equal(status.in_sync, REGIONS - 1);
+	assert_int_equal(status.retained, 1);
+
+	/* It is written until the leg is back, and then copied, as is region 7. */
+	mend_legs();
+	while (lab.machines[1].layout.count == 1) {
+		assert_true(++seconds < 100);
+		write_region(1, MISSED);
+		wait_ms(1000);
+	}
+	wait_ms(1000);
+	assert_false(harness_in_sync(lab.harness, 1, lab.machines[1].luid, MISSED));
+	assert_int_equal(harness_recover(lab.harness, 1, lab.machines[1].luid), 2);
+	finish();
+}
+
 static int construct(uint32_t node, uint64_t luid, const char *text)
 {
 	uint32_t request = harness_send_ctr(lab.harness, node, luid, text, false);
@@ -3669,6 +3700,7 @@ int main(void)
 		cmocka_unit_test(a_suspend_during_a_long_copy_causes_no_other),
 		cmocka_unit_test(the_speed_of_a_copy_says_whether_it_is_long),
 		cmocka_unit_test(no_kernel_copies_where_only_one_leg_is_left),
+		cmocka_unit_test(a_mark_is_retained_where_no_leg_can_be_resynced),
 		cmocka_unit_test(a_table_is_loaded_only_with_a_complete_leg_first),
 		cmocka_unit_test(a_table_that_is_loaded_early_waits),
 		cmocka_unit_test(a_table_waits_for_ten_seconds_at_most),

@@ -135,6 +135,14 @@ static uint64_t find_resync_front(const struct engine *engine, const struct loca
 	return region;
 }
 
+/* Regions stay out of sync while only one leg is in use, but nothing copies them. */
+static bool is_resyncing(const struct engine *engine, const struct locallog *log,
+			 const struct regionlog *state)
+{
+	return state && !regionset_is_empty(state->unsynced) &&
+	       !legs_of_table(engine, log->uuid, &log->active->args).is_only_one;
+}
+
 /* A new set: those of `regions` that the resync reaches soon. */
 static struct regionset *copied_soon(const struct locallog *log, const struct regionlog *state,
 				     const struct regionset *regions)
@@ -156,7 +164,7 @@ static void make_way(struct engine *engine, struct locallog *log, const struct r
 	const struct regionlog *state = locallog_state(engine, log);
 	struct regionset *soon;
 
-	if (!state || regionset_is_empty(state->unsynced))
+	if (!is_resyncing(engine, log, state))
 		return;
 	soon = copied_soon(log, state, regions);
 	keep_others_copies(engine, state, soon);
@@ -261,12 +269,13 @@ bool retained_may_mark_ahead(const struct engine *engine, const struct locallog 
 }
 
 /* A mark would make the copy of these regions wait, or count for nothing. */
-static void spare_resync(const struct locallog *log, const struct regionlog *state,
+static void spare_resync(const struct engine *engine, const struct locallog *log,
 			 struct regionset *regions)
 {
+	const struct regionlog *state = locallog_state(engine, log);
 	struct regionset *soon;
 
-	if (regionset_is_empty(state->unsynced))
+	if (!is_resyncing(engine, log, state))
 		return;
 	soon = copied_soon(log, state, regions);
 	regionset_remove_all(regions, soon);
@@ -286,7 +295,7 @@ void retained_mark_ahead(struct engine *engine, struct locallog *log, uint64_t f
 	regions = regionset_new();
 	regionset_add_range(regions, first, end < count ? end : count);
 	regionset_remove_all(regions, marks->lent);
-	spare_resync(log, locallog_state(engine, log), regions);
+	spare_resync(engine, log, regions);
 	retained_take_back_all(log, regions);
 	window_add(marks->window, regions, engine->now_ms);
 	regionset_remove_all(regions, marks->claimed);

@@ -77,9 +77,9 @@ class ManagedMirror(ClusterMirror):
         node.dm_resume(self.name)
 
 
-def copied(mirror: ClusterMirror) -> int:
+def copied(mirror: ClusterMirror, nodes: Sequence[Node] | None = None) -> int:
     """Regions, since the daemons have started."""
-    return sum(mirror.status(node)["counters"]["regions_recovered"] for node in mirror.nodes)
+    return sum(mirror.status(node)["counters"]["regions_recovered"] for node in nodes or mirror.nodes)
 
 
 def helpers(node: Node) -> list[str]:

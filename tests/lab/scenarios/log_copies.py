@@ -80,7 +80,7 @@ def node_dies_with_a_leg(lab: Lab, lost: str, blackout: bool = False) -> None:
     """As when a site is lost. The dead node's last marks are only in its slot, which the other leg has too."""
     mirror = create(lab)
     survivors = lab.nodes[:2]
-    before = sum(mirror.status(node)["counters"]["regions_recovered"] for node in survivors)
+    before = copied(mirror, survivors)
     write_from_slot(mirror, lab[3])
     lab[3].power_off()
     lab.each(lambda node: node.dm_fail(f"d{lost}"), survivors)
@@ -108,6 +108,32 @@ def crash_is_followed_by_a_start_without_a_leg(lab: Lab, absent: str) -> None:
     mirror.write(lab[3])
     connect_all(lab, [absent])
     assert_got_the_difference(mirror)
+
+
+@scenario(**NEEDS)
+def node_dies_while_a_leg_is_missing(lab: Lab) -> None:
+    """Its regions stay out of sync until the leg is back. Meanwhile only the first write to each of them waits for a mark."""
+    def count_first_writes() -> int:
+        counters = mirror.status(lab[1])["counters"]
+        return counters["marks"] - counters["marks_retained"]
+
+    mirror = create(lab)
+    fail_leg(mirror, "leg1")
+    area = {"rw": "randwrite", "offset": BUSY_FROM, "size": 4 * MB}
+    lab[3].start_fio(mirror.path, **area, rate_iops=100, runtime=600)
+    wait_until(lambda: {"node": 3, "regions": 4 * MB // REGION} in mirror.status(lab[1])["marked"], "node 3 writes all of it")
+    lab[3].power_off()
+    wait_until(lambda: (status := mirror.status(lab[1]))["in_sync"] < status["regions"], "its regions are out of sync")
+    before = count_first_writes()
+    lab[1].fio(mirror.path, **area)
+    first_writes = count_first_writes() - before
+    lab.note(f"{first_writes} of {4 * MB // 4096} writes waited for a mark")
+    assert first_writes <= 2 * 4 * MB // REGION
+    before = copied(mirror, lab.nodes[:2])
+    boot(lab, LEGS, [lab[3]])
+    mend_leg(lab, "leg1")
+    mirror.up()
+    assert_got_the_difference(mirror, before=before)
 
 
 @scenario(**NEEDS)
