@@ -1,6 +1,6 @@
 dnl SPDX-License-Identifier: GPL-2.0-or-later
 AC_PREREQ([2.69])
-AC_INIT([clogd], [1.0.1])
+AC_INIT([clogd], [1.1.0])
 AC_CONFIG_SRCDIR([common/memory.h])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_HEADERS([config.h])
