@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemons/clogctl/cli/confirm.h"
+#include "daemons/clogctl/cli/guard.h"
 #include "daemons/clogctl/start/on_node.h"
 #include "daemons/shared/client/start_ask.h"
 #include "daemons/shared/clock.h"
@@ -97,6 +97,7 @@ static int destroy(const struct destruction *destruction)
 	const struct command *command = destruction->command;
 	const struct label_record *record = &destruction->record;
 	const char *uuid = record->uuid;
+	struct guard guard = {.command = command, .is_forced = destruction->force};
 	int status;
 
 	if (!record->generation)
@@ -111,8 +112,9 @@ static int destroy(const struct destruction *destruction)
 		       destruction->reading->group.count);
 		return CTL_FINE;
 	}
-	if (!destruction->force &&
-	    !confirm(command, "%s will be removed from all nodes, and its data lost", record->name))
+	guard_add_loss(&guard, "%s will be removed from all nodes, and its data lost",
+		       record->name);
+	if (!guard_allows(&guard))
 		return CTL_ATTENTION;
 	status = on_all_nodes(command, ON_NODE_DOWN, &uuid, 1);
 	if (!status)

@@ -9,7 +9,7 @@
 #include "common/size_text.h"
 #include "common/text_decode.h"
 #include "daemons/clogctl/cli/command.h"
-#include "daemons/clogctl/cli/confirm.h"
+#include "daemons/clogctl/cli/guard.h"
 #include "daemons/clogctl/disks/disk_users.h"
 #include "daemons/clogctl/labels/repair_plan.h"
 #include "daemons/clogctl/print/text.h"
@@ -125,6 +125,7 @@ static int carry_out(struct repair *repair)
 {
 	const struct repair_request *request = &repair->request;
 	const struct repair_plan *plan = &repair->plan;
+	struct guard guard = {.command = repair->command, .is_forced = repair->force};
 	int error;
 
 	if (disk_is_claimed(request->path))
@@ -136,7 +137,8 @@ static int carry_out(struct repair *repair)
 		printf("%s\n", plan->text);
 		return CTL_FINE;
 	}
-	if (!repair->force && !confirm(repair->command, "%s", plan->text))
+	guard_add_loss(&guard, "%s", plan->text);
+	if (!guard_allows(&guard))
 		return CTL_ATTENTION;
 	error = label_disk_restore(&request->disk, &plan->header,
 				   request->newest.shape.size_sectors, request->keeps_data);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <unistd.h>
 
-#include "daemons/clogctl/cli/confirm.h"
+#include "daemons/clogctl/cli/guard.h"
 #include "daemons/clogctl/disks/disk_users.h"
 #include "daemons/clogctl/start/labelled_command.h"
 #include "daemons/shared/disks/disk_probe.h"
@@ -52,15 +52,16 @@ static int erase(const struct wipe *wipe, enum labelled_use use)
 {
 	const struct label *label = &wipe->disk.label;
 	const char *name = *label->header.name ? label->header.name : "an unknown mirror";
+	struct guard guard = {.command = wipe->command, .is_forced = wipe->force};
 	int error;
 
 	if (wipe->is_dry_run) {
 		printf("%s: the label of %s would be erased\n", wipe->path, name);
 		return CTL_FINE;
 	}
-	if (!wipe->force &&
-	    !confirm(wipe->command, "%s has the label of %s, and loses its copy of the data%s",
-		     wipe->path, name, find_doubt(label, use)))
+	guard_add_loss(&guard, "%s has the label of %s, and loses its copy of the data%s",
+		       wipe->path, name, find_doubt(label, use));
+	if (!guard_allows(&guard))
 		return CTL_ATTENTION;
 	error = label_disk_erase(wipe->disk.number,
 				 label->kind == LABEL_VALID ? label->header.id : NULL);

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "common/text_append.h"
-#include "daemons/clogctl/cli/confirm.h"
+#include "daemons/clogctl/cli/guard.h"
 #include "daemons/clogctl/legs/verify_legs.h"
 #include "daemons/clogctl/print/text.h"
 #include "daemons/shared/clock.h"
@@ -161,13 +161,13 @@ static int say_waiting(const struct leg_order *order)
 /* The daemon has found a signature since the order, and erases the disk only if the order is repeated. */
 static int confirm_erasing(struct leg_order *order)
 {
-	if (!order->may_erase &&
-	    !confirm(order->command,
-		     "another program has formatted leg %" PRIu32
-		     " of %s (see 'clogctl examine'), and its data would be erased",
-		     order->number, order->log->title))
-		return CTL_ATTENTION;
-	return send_order(order);
+	struct guard guard = {.command = order->command, .is_forced = order->may_erase};
+
+	guard_add_loss(&guard,
+		       "another program has formatted leg %" PRIu32
+		       " of %s (see 'clogctl examine'), and its data would be erased",
+		       order->number, order->log->title);
+	return guard_allows(&guard) ? send_order(order) : CTL_ATTENTION;
 }
 
 static int wait_until_done(struct leg_order *order)
