@@ -10,6 +10,7 @@
 #include "common/memory.h"
 #include "common/text_append.h"
 #include "daemons/clogd/process/log.h"
+#include "daemons/clogd/process/pacemaker.h"
 #include "daemons/clogd/process/program.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
 #include "daemons/shared/client/json_read.h"
@@ -32,26 +33,12 @@ struct command_run {
 	bool lacks_check;    /* the fence-command has no such mode, so it is not run either */
 };
 
-/* Its fencer listens at this abstract address. */
-static bool is_pacemaker_running(void)
-{
-	FILE *sockets = fopen("/proc/net/unix", "re");
-	bool is_found = false;
-	char line[256];
-
-	while (sockets && !is_found && fgets(line, sizeof(line), sockets))
-		is_found = strstr(line, " @stonith-ng");
-	if (sockets)
-		(void)fclose(sockets);
-	return is_found;
-}
-
 static void run(struct work *work)
 {
 	struct command_run *command = (struct command_run *)work;
 	struct program *program = &command->program;
 
-	if (!command->refusal && command->purpose != RUN_EVENT && is_pacemaker_running())
+	if (!command->refusal && command->purpose != RUN_EVENT && pacemaker_is_running())
 		command->refusal = "Pacemaker runs here, and does the fencing: remove "
 				   "'fence-command' from clogd.conf";
 	if (command->refusal)

@@ -25,6 +25,8 @@ FENCING_S = 90
 TIMEOUT_S = 10
 EXIT_FENCED = 3
 NEVER_ACKNOWLEDGED = 1000       # the number of a stripe that must not be found
+LISTEN_AS_FENCER = ('import socket, time; s = socket.socket(socket.AF_UNIX); s.bind("\\0stonith-ng".ljust(108, "\\0")); '
+                    's.listen(); time.sleep(600)')
 # /etc is the host's.
 OWN_ETC = ("[ -d /run/etc-layer ] || { mkdir /run/etc-layer /run/etc-work && "
            "mount -t overlay -o lowerdir=/etc,upperdir=/run/etc-layer,workdir=/run/etc-work overlay /etc; }")
@@ -210,9 +212,13 @@ def fencing_is_checked_and_spares_a_shutdown(lab: Lab) -> None:
 
 @scenario(nodes=3, memory=pacemaker.MEMORY, **NEEDS)
 def fence_command_is_refused_under_pacemaker(lab: Lab) -> None:
-    """By the agent's daemon at its start, and by any other one while Pacemaker runs."""
+    """By the agent's daemon at its start, and by any other one while Pacemaker runs. A user's socket is not Pacemaker."""
     with Fencing(lab) as switch:
         cluster = Cluster(lab).start(power_switch(switch.directory))
+        impostor = lab[1].start(f"exec setpriv --reuid=nobody python3 -c '{LISTEN_AS_FENCER}'")
+        wait_until(lambda: "@stonith-ng" in lab[1].run("cat /proc/net/unix").out, "the user's socket exists")
+        must(lab[1], "check-fencing")
+        impostor.kill()
         started = lab[1].run(f"OCF_RESOURCE_INSTANCE=clogd {lab.binary('clogd')} -f {cluster.options}", check=False)
         assert started.status != 0 and "not allowed under Pacemaker" in started.err, started
         lab.each(lambda node: node.start_pacemaker(pacemaker.cib([each.name for each in lab.nodes], "")), lab.nodes[:2])
