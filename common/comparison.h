@@ -16,7 +16,8 @@ struct comparison {
 	uint64_t differing;
 	uint64_t unproven; /* they seem to differ, and were written all the time */
 	uint64_t unreadable;
-	uint64_t discarded; /* they differ only in blocks that are zero on some legs */
+	uint64_t
+		discarded; /* 0, unless version 1.0 has compared and taken differences for discards */
 };
 
 void comparison_encode(const struct comparison *comparison, struct bytes_buffer *buffer);

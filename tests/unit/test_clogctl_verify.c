@@ -596,7 +596,7 @@ static void places_are_named(void **state)
 	(void)state;
 	printed_begin(&printed);
 	verify_print_finding(&subject, &finding, printed.out);
-	finding.kind = FINDING_DISCARDED;
+	finding.kind = FINDING_UNSYNCED;
 	verify_print_finding(&subject, &finding, printed.out);
 	printed_end(&printed);
 	assert_string_equal(

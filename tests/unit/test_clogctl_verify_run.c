@@ -15,7 +15,6 @@
 #include "daemons/clogctl/compare/leg_reader.h"
 #include "daemons/clogctl/compare/result.h"
 #include "daemons/clogctl/compare/verifier.h"
-#include "daemons/clogctl/verify/verify_discards.h"
 #include "tests/unit/clogctl_samples.h"
 
 /* The sample's node is the second one. */
@@ -35,9 +34,6 @@ static struct {
 	uint64_t differs_at; /* a byte of the second leg */
 	size_t zero_leg;     /* has zeros from byte `zeros_from` up to `zeros_to` */
 	uint64_t zeros_from, zeros_to;
-	uint64_t discarded_bytes;
-	uint64_t discarded_by_all[2]; /* as the nodes answer at first, and from then on */
-	unsigned int questions;
 	uint64_t bad_sector[2]; /* of each leg; 0: none. Any copy heals the second leg. */
 	char copied[256];       /* regions, as the daemon was asked */
 	char read[256];         /* whose legs were looked for */
@@ -60,12 +56,6 @@ int client_ask(const char *line, struct answer *answer)
 	*answer = (struct answer){.status = CTL_FINE, .text = memory_string(text)};
 	answer->size = strlen(answer->text);
 	return 0;
-}
-
-uint64_t verify_discards_of_nodes(const char *uuid, const struct id_list *nodes)
-{
-	(void)uuid, (void)nodes;
-	return lab.discarded_by_all[lab.questions++ > 0];
 }
 
 /* --- the legs --- */
@@ -95,12 +85,6 @@ bool leg_reader_is_current(const struct leg_reader *reader)
 {
 	(void)reader;
 	return true;
-}
-
-uint64_t leg_reader_discarded_bytes(const struct leg_reader *reader)
-{
-	(void)reader;
-	return lab.discarded_bytes;
 }
 
 int leg_reader_open(struct leg_reader *reader)
@@ -211,8 +195,7 @@ static int begin(void **state)
 	strcpy(directory + sizeof(directory) - 7, "XXXXXX");
 	lab.now_ms = 5000;
 	lab.differs_at = LEG_BYTES;
-	lab.zeros_to = lab.discarded_bytes = lab.bad_sector[0] = lab.bad_sector[1] = 0;
-	lab.discarded_by_all[0] = lab.discarded_by_all[1] = lab.questions = 0;
+	lab.zeros_to = lab.bad_sector[0] = lab.bad_sector[1] = 0;
 	return mkdtemp(directory) ? setenv("STATE_DIRECTORY", directory, 1) : -1;
 }
 
@@ -311,7 +294,7 @@ static void put_zeros(size_t leg, uint64_t first_region, uint64_t regions)
 	lab.zeros_to = (first_region + regions) * REGION_BYTES;
 }
 
-static void zeros_without_discards_are_reported_and_repaired(void **state)
+static void zeros_are_reported_and_repaired(void **state)
 {
 	char text[4096];
 
@@ -323,72 +306,12 @@ static void zeros_without_discards_are_reported_and_repaired(void **state)
 	assert_says(text, "m: 128 regions read, 2 with zeros in place of data\n");
 	assert_says(lab.said, " 128 2 0 0 0 uuid-m\n");
 	assert_int_equal(run("--json m", text, sizeof(text)), CTL_ATTENTION);
-	assert_says(text, "\"zeroed\":2,\"discarded\":0,");
+	assert_says(text, "\"zeroed\":2,");
+	assert_says(text, "\"discarded\":0,");
 	assert_says(text, "\"proven\":true,\"zeroed\":true}");
 	assert_int_equal(run("--copy m", text, sizeof(text)), CTL_ATTENTION);
 	assert_string_equal(lab.copied, "5-6 uuid-m");
 	assert_says(lab.said, " 128 0 0 0 0 uuid-m\n");
-}
-
-static void discards_explain_as_many_zeros_as_they_cover(void **state)
-{
-	char text[4096];
-
-	(void)state;
-	put_zeros(1, 5, 3);
-	lab.discarded_bytes = 2 * REGION_BYTES;
-	assert_int_equal(run("m", text, sizeof(text)), CTL_ATTENTION);
-	assert_says(text, "1 with zeros in place of data, 2 equal but for discarded blocks\n");
-	lab.discarded_bytes = 3 * REGION_BYTES;
-	assert_int_equal(run("m", text, sizeof(text)), CTL_FINE);
-	/* After a reboot the kernel has counted none. */
-	lab.discarded_bytes = 0;
-	assert_int_equal(run("m", text, sizeof(text)), CTL_FINE);
-	assert_says(text, "128 regions read, 3 equal but for discarded blocks\n");
-	put_zeros(1, 5, 4);
-	assert_int_equal(run("m", text, sizeof(text)), CTL_ATTENTION);
-}
-
-static void discards_of_other_nodes_count_also_during_the_comparison(void **state)
-{
-	char text[4096];
-
-	(void)state;
-	put_zeros(1, 5, 6);
-	lab.logs = SAMPLE_STATUS(LOG("m", "[1,2,3]", 0));
-	lab.discarded_by_all[0] = 4 * REGION_BYTES;
-	lab.discarded_by_all[1] = 6 * REGION_BYTES;
-	assert_int_equal(run("m", text, sizeof(text)), CTL_FINE);
-	assert_says(text, "128 regions read, 6 equal but for discarded blocks\n");
-	assert_int_equal(lab.questions, 2);
-}
-
-static void zeros_beyond_the_discards_of_all_nodes_cost_one_more_question(void **state)
-{
-	char text[4096];
-
-	(void)state;
-	put_zeros(1, 5, 9);
-	lab.logs = SAMPLE_STATUS(LOG("m", "[1,2,3]", 0));
-	lab.discarded_by_all[0] = lab.discarded_by_all[1] = 4 * REGION_BYTES;
-	assert_int_equal(run("m", text, sizeof(text)), CTL_ATTENTION);
-	assert_says(text, "5 with zeros in place of data, 4 equal but for discarded blocks\n");
-	assert_int_equal(lab.questions, 2);
-}
-
-static void an_erased_leg_is_reported_whatever_was_discarded(void **state)
-{
-	char text[16384];
-
-	(void)state;
-	lab.discarded_bytes = 2 * LEG_BYTES;
-	put_zeros(1, 1, 127);
-	assert_int_equal(run("m", text, sizeof(text)), CTL_FINE);
-	put_zeros(1, 0, 4);
-	assert_int_equal(run("m", text, sizeof(text)), CTL_FINE);
-	put_zeros(1, 0, 120);
-	assert_int_equal(run("m", text, sizeof(text)), CTL_ATTENTION);
-	assert_says(text, "128 regions read, 120 with zeros in place of data\n");
 }
 
 static void zeros_on_the_first_leg_are_copied_only_if_it_is_named(void **state)
@@ -456,7 +379,7 @@ static void a_bad_sector_is_no_reason_to_copy_zeros_from_the_first_leg(void **st
 	assert_says(lab.said, " 128 1 0 1 0 uuid-m\n");
 }
 
-static void what_an_older_version_excused_is_read_again(void **state)
+static void what_an_older_version_excused_is_reported(void **state)
 {
 	struct result result;
 	char text[4096];
@@ -473,7 +396,7 @@ static void what_an_older_version_excused_is_read_again(void **state)
 	assert_int_equal(result_store(&result), 0);
 	result_free(&result);
 	assert_int_equal(run("m", text, sizeof(text)), CTL_ATTENTION);
-	assert_says(text, "m: continues at region 5\n");
+	assert_says(text, "m: continues at region 64\n");
 	assert_says(text, "m: 128 regions read, 2 with zeros in place of data\n");
 }
 
@@ -489,16 +412,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(
 			a_terminal_shows_how_far_it_is_how_fast_and_how_long_it_takes, begin, end),
 		cmocka_unit_test_setup_teardown(a_suspend_in_passing_is_waited_for, begin, end),
-		cmocka_unit_test_setup_teardown(zeros_without_discards_are_reported_and_repaired,
-						begin, end),
-		cmocka_unit_test_setup_teardown(discards_explain_as_many_zeros_as_they_cover, begin,
-						end),
-		cmocka_unit_test_setup_teardown(
-			discards_of_other_nodes_count_also_during_the_comparison, begin, end),
-		cmocka_unit_test_setup_teardown(
-			zeros_beyond_the_discards_of_all_nodes_cost_one_more_question, begin, end),
-		cmocka_unit_test_setup_teardown(an_erased_leg_is_reported_whatever_was_discarded,
-						begin, end),
+		cmocka_unit_test_setup_teardown(zeros_are_reported_and_repaired, begin, end),
 		cmocka_unit_test_setup_teardown(
 			zeros_on_the_first_leg_are_copied_only_if_it_is_named, begin, end),
 		cmocka_unit_test_setup_teardown(bad_sectors_are_named_and_hide_no_difference, begin,
@@ -507,7 +421,7 @@ int main(void)
 			bad_sectors_are_rewritten_only_where_the_copy_can_end, begin, end),
 		cmocka_unit_test_setup_teardown(
 			a_bad_sector_is_no_reason_to_copy_zeros_from_the_first_leg, begin, end),
-		cmocka_unit_test_setup_teardown(what_an_older_version_excused_is_read_again, begin,
+		cmocka_unit_test_setup_teardown(what_an_older_version_excused_is_reported, begin,
 						end),
 	};
 

@@ -71,7 +71,7 @@ static void give_cache(const char *device)
 	set(device, "queue/write_cache", "write back");
 }
 
-/* A volume on a split mirror. Only the read device and the top one take flushes, and all but two take discards. */
+/* A volume on a split mirror. Only the read device and the top one take flushes, and only the devices below these take discards. */
 static int begin(void **state)
 {
 	static const char *const devices[][2] = {
@@ -101,8 +101,8 @@ static int begin(void **state)
 	}
 	for (size_t i = 0; i < ARRAY_SIZE(links); i++)
 		stack(links[i][0], links[i][1]);
-	set(ZERO, "queue/discard_max_bytes", "0");
-	set(NOTHING, "queue/discard_max_bytes", "0");
+	set(READ, "queue/discard_max_bytes", "0");
+	set(TOP, "queue/discard_max_bytes", "0");
 	give_cache(READ);
 	give_cache(TOP);
 	return 0;
@@ -126,17 +126,29 @@ static const char *hazard(enum hazard kind)
 	return hazards ? hazards->paths[kind] : "";
 }
 
-static void a_device_gains_flushes_and_discards_but_need_not_lose_them(void **state)
+static void a_device_gains_flushes(void **state)
 {
 	(void)state;
 	assert_false(is_outdated(LUN) || is_outdated(READ) || is_outdated(WRITE) ||
 		     is_outdated(TOP));
 	give_cache(LUN);
 	assert_true(queue_limits_judge(WRITE).lacks_flush);
-	set(READ, "queue/discard_max_bytes", "0");
+}
+
+/* The top device loses discards by a reload only after the read device has. */
+static void a_split_mirror_loses_discards_from_the_bottom_up(void **state)
+{
+	(void)state;
+	assert_false(queue_limits_judge(TOP).may_discard_on_legs);
+	set(READ, "queue/discard_max_bytes", "65536");
+	set(TOP, "queue/discard_max_bytes", "65536");
 	assert_true(is_outdated(READ));
-	set(DISK, "queue/discard_max_bytes", "0");
-	assert_false(is_outdated(LUN));
+	assert_false(is_outdated(TOP));
+	assert_true(queue_limits_judge(TOP).may_discard_on_legs);
+	set(READ, "queue/discard_max_bytes", "0");
+	assert_false(is_outdated(READ));
+	assert_true(is_outdated(TOP));
+	assert_false(queue_limits_judge(VOLUME).may_discard_on_legs);
 }
 
 static void the_read_device_always_needs_a_cache(void **state)
@@ -166,7 +178,7 @@ static void the_top_device_follows_each_limit(void **state)
 {
 	static const char *const limits[] = {
 		"queue/physical_block_size", "queue/optimal_io_size", "queue/max_sectors_kb",
-		"queue/discard_max_bytes",   "queue/stable_writes",   "queue/rotational",
+		"queue/stable_writes",       "queue/rotational",
 	};
 
 	(void)state;
@@ -182,7 +194,7 @@ static void the_top_device_keeps_its_limits_while_a_leg_is_missing(void **state)
 {
 	(void)state;
 	stack(WRITE, NOTHING);
-	set(WRITE, "queue/discard_max_bytes", "0");
+	set(WRITE, "queue/rotational", "1");
 	assert_false(is_outdated(TOP) || is_outdated(WRITE));
 	set(TOP, "queue/write_cache", "write through");
 	assert_true(is_outdated(TOP));
@@ -254,7 +266,8 @@ static void swap_files_are_found_through_mounts_and_loop_devices(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		TEST(a_device_gains_flushes_and_discards_but_need_not_lose_them),
+		TEST(a_device_gains_flushes),
+		TEST(a_split_mirror_loses_discards_from_the_bottom_up),
 		TEST(the_read_device_always_needs_a_cache),
 		TEST(a_log_device_with_a_cache_does_not_hide_a_leg_with_one),
 		TEST(the_top_device_follows_each_limit),

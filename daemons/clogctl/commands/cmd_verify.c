@@ -218,8 +218,6 @@ const struct command verify_command = {
 		"\n"
 		"Some differences are harmless: swap space, and buffers that a program changes\n"
 		"while they are written. After 'nosync', all that was never written may differ.\n"
-		"Blocks that are zero on one leg are reported too, unless discards of the nodes\n"
-		"explain them. Only '--copy-from' copies such zeros from the first leg.\n"
 		"\n"
 		"Exit status: 0 the legs are equal; 1 they differ, or not everything could be\n"
 		"compared; 2 no daemon, no such mirror, or wrong usage.\n"

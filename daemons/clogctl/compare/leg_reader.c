@@ -23,7 +23,6 @@
 #include "daemons/shared/device_node.h"
 #include "daemons/shared/dm/dm_table.h"
 #include "daemons/shared/dm/legs_plan.h"
-#include "daemons/shared/start/node_discards.h"
 #include "daemons/shared/sysfs.h"
 
 #define SECTOR          512
@@ -133,8 +132,6 @@ static int find_device(const char *printable_uuid, struct leg_reader *reader)
 			continue;
 		ulog_uuid_copy(reader->uuid, entry->uuid);
 		memcpy(reader->device, entry->name, sizeof(reader->device));
-		reader->major_number = entry->major_number;
-		reader->minor_number = entry->minor_number;
 	}
 	device_list_free(&list);
 	return error ? error : *reader->device ? 0 : -ENOENT;
@@ -190,11 +187,6 @@ bool leg_reader_is_current(const struct leg_reader *reader)
 
 	return read_line(reader->device, &table, &line) == 0 &&
 	       strcmp(line.uuid, reader->uuid) == 0 && digest_of(&table, &line) == reader->digest;
-}
-
-uint64_t leg_reader_discarded_bytes(const struct leg_reader *reader)
-{
-	return node_discards_bytes(reader->major_number, reader->minor_number);
 }
 
 /* --- reading --- */

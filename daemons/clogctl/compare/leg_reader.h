@@ -22,9 +22,8 @@ struct leg {
 };
 
 struct leg_reader {
-	char uuid[ULOG_UUID_SIZE];               /* of the log */
-	char device[DEVICE_NAME_SIZE];           /* the mirror's */
-	unsigned int major_number, minor_number; /* of that device */
+	char uuid[ULOG_UUID_SIZE];     /* of the log */
+	char device[DEVICE_NAME_SIZE]; /* the mirror's */
 	uint64_t bytes;
 	uint64_t digest; /* of sizes and legs */
 	struct leg legs[MIRROR_LEGS_MAX];
@@ -43,8 +42,6 @@ void leg_reader_free(struct leg_reader *reader);
 size_t leg_reader_find_leg(const struct leg_reader *reader, const char *path);
 /* Device-mapper has the same legs still. */
 bool leg_reader_is_current(const struct leg_reader *reader);
-/* How much this node has discarded through the mirror since its device was created; 0 if the kernel does not say. */
-uint64_t leg_reader_discarded_bytes(const struct leg_reader *reader);
 /* 0 or a negative errno, with the leg in `failed`. While they are open they cannot be removed. */
 int leg_reader_open(struct leg_reader *reader);
 void leg_reader_close(struct leg_reader *reader);

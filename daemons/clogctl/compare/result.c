@@ -15,9 +15,9 @@
 #define WORD_SIZE    32
 
 static const char *const kind_names[FINDING_KINDS] = {
-	[FINDING_DIFFERS] = "differs",       [FINDING_DISCARDED] = "discarded",
-	[FINDING_UNPROVEN] = "unproven",     [FINDING_UNSYNCED] = "unsynced",
-	[FINDING_UNREADABLE] = "unreadable", [FINDING_ZEROED] = "zeroed",
+	[FINDING_DIFFERS] = "differs",   [FINDING_UNPROVEN] = "unproven",
+	[FINDING_UNSYNCED] = "unsynced", [FINDING_UNREADABLE] = "unreadable",
+	[FINDING_ZEROED] = "zeroed",
 };
 
 void result_init(struct result *result)
@@ -101,11 +101,10 @@ static void put_regions(struct bytes_buffer *text, const struct regionset *regio
 void result_summary(const struct result *result, char *text, size_t size)
 {
 	(void)snprintf(text, size,
-		       "%" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " %s",
+		       "%" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " 0 %s",
 		       result->ended_s, result->place, result_count_differing(result),
 		       result_count(result, FINDING_UNPROVEN),
-		       result_count(result, FINDING_UNREADABLE),
-		       result_count(result, FINDING_DISCARDED), result->uuid);
+		       result_count(result, FINDING_UNREADABLE), result->uuid);
 }
 
 void result_encode(const struct result *result, struct bytes_buffer *text)
@@ -121,7 +120,6 @@ void result_encode(const struct result *result, struct bytes_buffer *text)
 	put(text, "place %" PRIu64 "\n", result->place);
 	put(text, "begun %" PRIu64 "\n", result->begun_s);
 	put(text, "ended %" PRIu64 "\n", result->ended_s);
-	put(text, "discarded-bytes %" PRIu64 "\n", result->discarded_bytes);
 	for (size_t kind = 0; kind < FINDING_KINDS; kind++) {
 		put(text, "%s", kind_names[kind]);
 		put_regions(text, result->found[kind]);
@@ -185,7 +183,7 @@ static bool take_line(char *line, struct result *result)
 	} numbers[] = {
 		{"legs", &result->legs},     {"regions", &result->regions},
 		{"place", &result->place},   {"begun", &result->begun_s},
-		{"ended", &result->ended_s}, {"discarded-bytes", &result->discarded_bytes},
+		{"ended", &result->ended_s},
 	};
 	size_t length = strcspn(line, " ");
 	const char *rest = line + length + (line[length] ? 1 : 0);
@@ -202,6 +200,9 @@ static bool take_line(char *line, struct result *result)
 	for (size_t kind = 0; kind < FINDING_KINDS; kind++)
 		if (is_named(line, kind_names[kind]))
 			return take_regions(line + length, result->regions, result->found[kind]);
+	/* Version 1.0 saved zeros under this name if discards might have left them. */
+	if (is_named(line, "discarded"))
+		return take_regions(line + length, result->regions, result->found[FINDING_ZEROED]);
 	if (is_named(line, ZEROED_FIRST))
 		return take_regions(line + length, result->regions, result->zeroed_first);
 	return true;

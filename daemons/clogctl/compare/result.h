@@ -21,7 +21,6 @@ struct result {
 	struct regionset *found[FINDING_KINDS]; /* owned */
 	/* Owned. Of the zeroed and unproven regions, those that differ only by zeros and have some of these on the first leg. */
 	struct regionset *zeroed_first;
-	uint64_t discarded_bytes; /* the zeros in the discarded regions */
 };
 
 void result_init(struct result *result);
@@ -39,7 +38,7 @@ uint64_t result_count_differing(const struct result *result);
 
 /*
  * What the daemon is told of it, and finds in the file: "ENDED REGIONS DIFFERING UNPROVEN UNREADABLE DISCARDED UUID". Zeroed
- * regions count as differing, so that daemons of all versions warn of them.
+ * regions count as differing, so that daemons of all versions warn of them. DISCARDED is always 0.
  */
 void result_summary(const struct result *result, char *text, size_t size);
 

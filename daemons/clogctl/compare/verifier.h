@@ -28,8 +28,7 @@ enum verifier_word {
 
 enum finding_kind {
 	FINDING_DIFFERS,
-	FINDING_ZEROED, /* differs only in blocks that are zero on some legs */
-	FINDING_DISCARDED, /* the same, and discards explain it: the caller decides that (discards.h) */
+	FINDING_ZEROED,     /* differs only in blocks that are zero on some legs */
 	FINDING_UNPROVEN,   /* differs, but may have been written all the time */
 	FINDING_UNSYNCED,   /* was not compared: it is out of sync */
 	FINDING_UNREADABLE, /* on some leg */

@@ -201,8 +201,6 @@ void verify_summary(const struct result *result, char *text, size_t size)
 		{FINDING_UNPROVEN, "seems to differ", "seem to differ"},
 		{FINDING_UNREADABLE, "unreadable", "unreadable"},
 		{FINDING_UNSYNCED, "out of sync", "out of sync"},
-		{FINDING_DISCARDED, "equal but for discarded blocks",
-		 "equal but for discarded blocks"},
 	};
 	bool any = false;
 
@@ -224,15 +222,16 @@ void verify_summary(const struct result *result, char *text, size_t size)
 void verify_add_result(const struct result *result, struct json_object *object)
 {
 	static const char *const names[FINDING_KINDS] = {
-		[FINDING_DIFFERS] = "differing",     [FINDING_DISCARDED] = "discarded",
-		[FINDING_UNPROVEN] = "unproven",     [FINDING_UNSYNCED] = "unsynced",
-		[FINDING_UNREADABLE] = "unreadable", [FINDING_ZEROED] = "zeroed",
+		[FINDING_DIFFERS] = "differing", [FINDING_UNPROVEN] = "unproven",
+		[FINDING_UNSYNCED] = "unsynced", [FINDING_UNREADABLE] = "unreadable",
+		[FINDING_ZEROED] = "zeroed",
 	};
 
 	add_number(object, "regions", result->regions);
 	add_number(object, "read", result->place);
 	for (int kind = 0; kind < FINDING_KINDS; kind++)
 		add_number(object, names[kind], result_count(result, (enum finding_kind)kind));
+	add_number(object, "discarded", 0); /* a documented member */
 	json_object_object_add(object, "finished",
 			       json_object_new_boolean(result_is_finished(result)));
 }

@@ -14,7 +14,6 @@
 #include "common/text_append.h"
 #include "daemons/clogctl/cli/command.h"
 #include "daemons/clogctl/compare/bad_sectors.h"
-#include "daemons/clogctl/compare/discards.h"
 #include "daemons/clogctl/compare/leg_reader.h"
 #include "daemons/clogctl/compare/pace.h"
 #include "daemons/clogctl/compare/result.h"
@@ -22,7 +21,6 @@
 #include "daemons/clogctl/print/text.h"
 #include "daemons/clogctl/print/verify_text.h"
 #include "daemons/clogctl/verify/verify_copy.h"
-#include "daemons/clogctl/verify/verify_discards.h"
 
 #define BATCH_MS       200 /* so long the legs are open at once: meanwhile they cannot be removed */
 #define PROGRESS_MS    500
@@ -38,7 +36,6 @@ struct session {
 	size_t source; /* the leg that is right where others differ */
 	const char *names[MIRROR_LEGS_MAX];
 	struct result result;
-	struct discards discards;
 	struct verifier *verifier;
 	uint64_t bytes_read; /* of each leg */
 	uint64_t begun_ms;
@@ -275,14 +272,6 @@ static uint64_t port_next_written(void *context, uint32_t from, uint64_t *end)
 	return from;
 }
 
-static uint64_t port_ask_nodes(void *context)
-{
-	const struct session *session = context;
-	const struct id_list *nodes = &session->log->attached;
-
-	return nodes->count > 1 ? verify_discards_of_nodes(session->legs.uuid, nodes) : 0;
-}
-
 static void port_found(void *context, const struct finding *finding)
 {
 	struct session *session = context;
@@ -290,9 +279,6 @@ static void port_found(void *context, const struct finding *finding)
 	bool differs = finding->kind == FINDING_ZEROED || finding->kind == FINDING_UNPROVEN;
 	uint16_t zero_legs = differs ? differences_zero_legs(finding->differences) : 0;
 
-	if (zero_legs &&
-	    discards_explain(&session->discards, &session->legs, finding, &session->result))
-		return;
 	(void)regionset_add(session->result.found[finding->kind], finding->region);
 	if (zero_legs & 1)
 		(void)regionset_add(session->result.zeroed_first, finding->region);
@@ -371,12 +357,8 @@ static bool load(const struct session *session, enum result_file file, uint64_t 
 	result_init(result);
 	if (!result_load(file, session->legs.uuid, result) &&
 	    strcmp(result->uuid, session->legs.uuid) == 0 && result->legs == session->legs.digest &&
-	    result->regions == regions) {
-		/* Version 0.2.0 took all zeros for discards, without evidence: those regions are read again. */
-		if (result_count(result, FINDING_DISCARDED) && !result->discarded_bytes)
-			result_go_back(result, regionset_next(result->found[FINDING_DISCARDED], 0));
+	    result->regions == regions)
 		return true;
-	}
 	result_free(result);
 	result_init(result);
 	return false;
@@ -671,15 +653,10 @@ static bool read_on(struct session *session)
 		.region_bytes = session->log->region_bytes,
 		.first_region = (uint32_t)session->result.place,
 	};
-	struct result last;
 	bool is_done;
 
 	if (session->result.place && !session->object)
 		say(session, "continues at region %" PRIu64, session->result.place);
-	(void)load(session, RESULT_FINISHED, session->result.regions, &last);
-	session->discards = (struct discards){.known = last.found[FINDING_DISCARDED],
-					      .ask_nodes = port_ask_nodes,
-					      .context = session};
 	session->verifier = verifier_new(&settings, &ports);
 	session->begun_ms = verify_log_now_ms();
 	session->begun_at = verifier_position(session->verifier);
@@ -688,7 +665,6 @@ static bool read_on(struct session *session)
 	result_go_back(&session->result, verifier_place(session->verifier));
 	session->result.ended_s = (uint64_t)time(NULL);
 	verifier_free(session->verifier);
-	result_free(&last);
 	return is_done;
 }
 

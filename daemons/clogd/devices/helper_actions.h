@@ -44,12 +44,13 @@ struct helper_flushed {
 #define HELPER_LIST "list" /* answers with a device_entry for each */
 /* Names of devices, or none for all. Answers with a device_entry for each mirror whose kernel had errors of a leg. */
 #define HELPER_LEG_ERRORS "legs-errors"
-/* MAJOR:MINOR of devices whose queue limits seem outdated. Answers with a helper_reloaded for each that it has reloaded. */
+/* MAJOR:MINOR of devices whose queue limits seem outdated. Answers with a helper_reloaded for each that it has changed. */
 #define HELPER_LIMITS "limits"
 
 struct helper_reloaded {
 	char number[DISK_NUMBER_SIZE];
 	char name[DEVICE_NAME_SIZE];
+	bool is_by_sysfs; /* it has kept its table, and was made to refuse discards */
 };
 
 /*

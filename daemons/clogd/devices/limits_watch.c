@@ -85,13 +85,18 @@ static void settle(struct limits_watch *watch)
 /* Such a device is settled, even if the helper fails with another one and is run again. */
 static void note_reloaded(struct limits_watch *watch, const struct helper_reloaded *device)
 {
-	const struct settled *seen = uuidmap_find(&watch->seen, device->number);
+	struct settled *seen = uuidmap_find(&watch->seen, device->number);
 	struct settled *copy;
 
-	bytes_put_u8(&watch->reloaded, ' ');
-	bytes_put_raw(&watch->reloaded, device->name, strlen(device->name));
+	if (!device->is_by_sysfs) {
+		bytes_put_u8(&watch->reloaded, ' ');
+		bytes_put_raw(&watch->reloaded, device->name, strlen(device->name));
+	}
 	if (!seen)
 		return;
+	/* A reload before the next pass would bring discards back, and the device would look as it did in this pass. */
+	if (device->is_by_sysfs)
+		seen->wanted = 0;
 	free(uuidmap_remove(&watch->settled, device->number));
 	copy = memory_copy(seen, sizeof(*copy));
 	uuidmap_add(&watch->settled, copy->device, copy);
@@ -155,7 +160,8 @@ static bool check_device(void *context, const char *device)
 	/* The number may be that of another device by now. */
 	(void)block_tree_read(device, "diskseq", sequence, sizeof(sequence));
 	wanted = bytes_hash(verdict.wanted, sequence, strlen(sequence));
-	is_due = verdict.is_outdated && !(before && before->wanted == wanted);
+	is_due = (verdict.is_outdated || verdict.may_discard_on_legs) &&
+		 !(before && before->wanted == wanted);
 	if (verdict.lacks_flush)
 		hazards_add_lack_of_flush(&watch->new_hazards, device);
 	if ((is_due && watch->outdated_count == OUTDATED_MAX) || uuidmap_find(&watch->seen, device))

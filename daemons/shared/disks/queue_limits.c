@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemons/shared/disks/queue_limits.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/bytes.h"
 #include "daemons/shared/disks/block_tree.h"
-#include "daemons/shared/dm/dm_table.h"
+#include "daemons/shared/disks/leg_disk.h"
 #include "daemons/shared/dm/legs_plan.h"
 
 #define VALUE_SIZE 32
@@ -35,13 +38,33 @@ bool queue_limits_has_cache(const char *device)
 	return strcmp(value, "write through") != 0;
 }
 
+bool queue_limits_takes_discards(const char *device)
+{
+	char value[VALUE_SIZE];
+
+	read_limit(device, "discard_max_bytes", value);
+	return strcmp(value, "0") != 0;
+}
+
+int queue_limits_refuse_discards(const char *device)
+{
+	char path[sizeof(LEG_DISK_SYSFS) + DISK_NUMBER_SIZE + VALUE_SIZE];
+	int descriptor;
+	int error;
+
+	(void)snprintf(path, sizeof(path), LEG_DISK_SYSFS "/%s/queue/discard_max_bytes", device);
+	descriptor = open(path, O_WRONLY | O_CLOEXEC);
+	if (descriptor < 0)
+		return errno == ENOENT ? -ENXIO : -errno;
+	error = write(descriptor, "0", 1) < 0 ? -errno : 0;
+	close(descriptor);
+	return error;
+}
+
 static unsigned features_of(const char *device)
 {
-	char discard_bytes[VALUE_SIZE];
-
-	read_limit(device, "discard_max_bytes", discard_bytes);
 	return (queue_limits_has_cache(device) ? FEATURE_FLUSH : 0) |
-	       (strcmp(discard_bytes, "0") != 0 ? FEATURE_DISCARD : 0);
+	       (queue_limits_takes_discards(device) ? FEATURE_DISCARD : 0);
 }
 
 /* What the devices below one offer together. */
@@ -55,12 +78,8 @@ struct offer {
 static bool add_to_offer(void *context, const char *device)
 {
 	struct offer *offer = context;
-	unsigned features;
+	unsigned features = features_of(device);
 
-	/* It is below a target that takes discards by itself. */
-	if (block_tree_name_ends_with(device, LEGS_READ_SUFFIX DM_ZERO_SUFFIX))
-		return true;
-	features = features_of(device);
 	offer->digest += bytes_hash(BYTES_HASH_START + features, device, strlen(device));
 	offer->of_any |= features;
 	offer->of_all = offer->count++ ? offer->of_all & features : features;
@@ -69,18 +88,13 @@ static bool add_to_offer(void *context, const char *device)
 	return true;
 }
 
-static unsigned features_offered(const struct offer *offer)
-{
-	return (offer->of_any & FEATURE_FLUSH) | (offer->of_all & FEATURE_DISCARD);
-}
-
 bool queue_limits_lag_behind(const char *device, char (*legs)[DISK_NUMBER_SIZE], size_t count)
 {
 	struct offer offer = {0};
 
 	for (size_t i = 0; i < count; i++)
 		(void)add_to_offer(&offer, legs[i]);
-	return features_offered(&offer) & ~features_of(device);
+	return offer.of_any & FEATURE_FLUSH && !queue_limits_has_cache(device);
 }
 
 /* --- the top device of a split mirror --- */
@@ -88,9 +102,9 @@ bool queue_limits_lag_behind(const char *device, char (*legs)[DISK_NUMBER_SIZE],
 static uint64_t digest_limits(const char *device)
 {
 	static const char *const limits[] = {
-		"physical_block_size", "minimum_io_size", "optimal_io_size",  "max_sectors_kb",
-		"max_hw_sectors_kb",   "max_segments",    "max_segment_size", "discard_max_bytes",
-		"discard_granularity", "stable_writes",   "rotational",
+		"physical_block_size", "minimum_io_size",   "optimal_io_size",
+		"max_sectors_kb",      "max_hw_sectors_kb", "max_segments",
+		"max_segment_size",    "stable_writes",     "rotational",
 	};
 	uint64_t digest = BYTES_HASH_START;
 
@@ -110,7 +124,7 @@ static bool note_stand_in(void *context, const char *device)
 }
 
 /*
- * The device that stands in for a missing leg would take discards away from all that is stacked on the mirror meanwhile. And
+ * The limits of the device that stands in for a missing leg say nothing about the disks, and hold only for a while. And
  * programs that have the mirror open rely on its logical sector size, which new legs may have lowered.
  */
 static bool should_follow(const char *top, const char *write_device)
@@ -126,23 +140,25 @@ static bool should_follow(const char *top, const char *write_device)
 
 struct queue_verdict queue_limits_judge(const char *device)
 {
+	const unsigned own = features_of(device);
+	const bool takes_discards = own & FEATURE_DISCARD;
 	struct queue_verdict verdict;
 	struct offer offer = {0};
-	unsigned wanted;
-	unsigned missing;
+	bool is_read_device;
+	bool lacks_flush;
 
 	block_tree_slaves(device, &offer, add_to_offer);
-	wanted = features_offered(&offer);
-	if (offer.count && block_tree_name_ends_with(device, LEGS_READ_SUFFIX))
-		wanted |= FEATURE_FLUSH;
-	missing = wanted & ~features_of(device);
-	verdict = (struct queue_verdict){.lacks_flush = missing & FEATURE_FLUSH,
-					 .is_outdated = missing,
+	is_read_device = offer.count && block_tree_name_ends_with(device, LEGS_READ_SUFFIX);
+	lacks_flush = (is_read_device || offer.of_any & FEATURE_FLUSH) && !(own & FEATURE_FLUSH);
+	verdict = (struct queue_verdict){.lacks_flush = lacks_flush,
+					 .is_outdated =
+						 lacks_flush || (is_read_device && takes_discards),
+					 .may_discard_on_legs = takes_discards && offer.count > 1,
 					 .is_split_top = *offer.write_device,
-					 .wanted = offer.digest};
+					 .wanted = offer.digest + takes_discards};
 	if (!verdict.is_split_top)
 		return verdict;
-	verdict.is_outdated = verdict.lacks_flush;
+	verdict.is_outdated |= takes_discards && !(offer.of_all & FEATURE_DISCARD);
 	if (should_follow(device, offer.write_device)) {
 		uint64_t limits = digest_limits(offer.write_device);
 

@@ -9,9 +9,13 @@
 
 #include "daemons/shared/dm/dm.h"
 
-#define CACHE_TARGET   "log-writes"
-#define CACHE_SECTORS  128 /* a multiple of any sector size */
-#define ZERO_NAME_SIZE 128 /* DM_NAME_LEN */
+#define CACHE_TARGET      "log-writes"
+#define NO_DISCARD_TARGET "snapshot-origin"
+#define TAIL_SECTORS      128 /* of each of these targets; a multiple of any sector size */
+#define ZERO_NAME_SIZE    128 /* DM_NAME_LEN */
+
+/* The targets in the tail of a table, as bits. The more important one has the higher bit. */
+enum { TAIL_NO_DISCARD = 1, TAIL_CACHE = 2 };
 
 int dm_table_state(const char *name, struct dm_state *state)
 {
@@ -35,15 +39,21 @@ int dm_table_state(const char *name, struct dm_state *state)
 	return error;
 }
 
-static bool is_final_cache_target(struct dm_task *task, void *target)
+/* Whether `target` and all that follow it are those of a tail. */
+static bool is_tail(struct dm_task *task, void *target)
 {
-	uint64_t start;
-	uint64_t length;
-	char *type = NULL;
-	char *parameters = NULL;
+	while (target) {
+		uint64_t start;
+		uint64_t length;
+		char *type = NULL;
+		char *parameters = NULL;
 
-	return !dm_get_next_target(task, target, &start, &length, &type, &parameters) && type &&
-	       strcmp(type, CACHE_TARGET) == 0;
+		target = dm_get_next_target(task, target, &start, &length, &type, &parameters);
+		if (!type ||
+		    (strcmp(type, CACHE_TARGET) != 0 && strcmp(type, NO_DISCARD_TARGET) != 0))
+			return false;
+	}
+	return true;
 }
 
 static int read_target(struct dm_task *task, struct dm_table *table)
@@ -58,8 +68,8 @@ static int read_target(struct dm_task *task, struct dm_table *table)
 	if (!error) {
 		next = dm_get_next_target(task, NULL, &start, &table->length_sectors, &type,
 					  &parameters);
-		table->claims_write_cache = next && is_final_cache_target(task, next);
-		if (!type || (next && !table->claims_write_cache) || start != 0 || !parameters ||
+		table->has_tail = next && is_tail(task, next);
+		if (!type || (next && !table->has_tail) || start != 0 || !parameters ||
 		    strlen(parameters) >= sizeof(table->parameters))
 			error = -ENODATA;
 	}
@@ -103,17 +113,24 @@ static bool lacks_target(const char *type)
 	return lacks;
 }
 
-/* `cache_parameters`: of the CACHE_TARGET that is to follow; NULL: none is. */
-static int load_targets(const char *name, const struct dm_table *table,
-			const char *cache_parameters)
+/* `tail`: the targets that are to follow, on the device with the number `zero`. */
+static int load_targets(const char *name, const struct dm_table *table, unsigned int tail,
+			const char *zero)
 {
 	struct dm_task *task = dm_call_by_name(DM_DEVICE_RELOAD, name);
-	bool is_set_up = task && dm_task_add_target(task, 0, table->length_sectors, table->type,
-						    table->parameters);
+	uint64_t end = table->length_sectors;
+	bool is_set_up = task && dm_task_add_target(task, 0, end, table->type, table->parameters);
 
-	if (is_set_up && cache_parameters)
-		is_set_up = dm_task_add_target(task, table->length_sectors, CACHE_SECTORS,
-					       CACHE_TARGET, cache_parameters);
+	if (is_set_up && tail & TAIL_NO_DISCARD) {
+		is_set_up = dm_task_add_target(task, end, TAIL_SECTORS, NO_DISCARD_TARGET, zero);
+		end += TAIL_SECTORS;
+	}
+	if (is_set_up && tail & TAIL_CACHE) {
+		char parameters[2 * DM_NUMBER_SIZE];
+
+		(void)snprintf(parameters, sizeof(parameters), "%s %s", zero, zero);
+		is_set_up = dm_task_add_target(task, end, TAIL_SECTORS, CACHE_TARGET, parameters);
+	}
 	return dm_call_finish(task, is_set_up);
 }
 
@@ -127,7 +144,7 @@ static int remove_when_closed(const char *name)
 /* An existing one must not disappear now: log-writes would write to the next device that gets its number. */
 static int keep_zero_device(const char *name, struct dm_state *state)
 {
-	const struct dm_table table = {.type = "zero", .length_sectors = CACHE_SECTORS};
+	const struct dm_table table = {.type = "zero", .length_sectors = TAIL_SECTORS};
 	struct dm_task *task = dm_call_by_name(DM_DEVICE_TARGET_MSG, name);
 	int error =
 		dm_call_finish(task, task && dm_task_set_message(task, "@cancel_deferred_remove"));
@@ -138,13 +155,12 @@ static int keep_zero_device(const char *name, struct dm_state *state)
 		error = dm_table_state(name, state);
 	if (error || state->has_live)
 		return error;
-	error = load_targets(name, &table, NULL);
+	error = load_targets(name, &table, 0, NULL);
 	return error ? error : dm_table_resume(name, true);
 }
 
-static int load_with_cache(const char *name, const struct dm_table *table)
+static int load_with_tail(const char *name, const struct dm_table *table)
 {
-	char parameters[2 * DM_NUMBER_SIZE];
 	char zero[ZERO_NAME_SIZE];
 	struct dm_state state;
 	int error;
@@ -153,8 +169,11 @@ static int load_with_cache(const char *name, const struct dm_table *table)
 		return -ENAMETOOLONG;
 	error = keep_zero_device(zero, &state);
 	if (!error) {
-		(void)snprintf(parameters, sizeof(parameters), "%s %s", state.number, state.number);
-		error = load_targets(name, table, parameters);
+		unsigned int tail = TAIL_CACHE | TAIL_NO_DISCARD;
+
+		do
+			error = load_targets(name, table, tail, state.number);
+		while (error && --tail);
 	}
 	(void)remove_when_closed(zero);
 	return error;
@@ -164,9 +183,9 @@ int dm_table_load(const char *name, const struct dm_table *table)
 {
 	int error;
 
-	if (table->claims_write_cache && load_with_cache(name, table) == 0)
+	if (table->has_tail && load_with_tail(name, table) == 0)
 		return 0;
-	error = load_targets(name, table, NULL);
+	error = load_targets(name, table, 0, NULL);
 	return error == -EINVAL && lacks_target(table->type) ? -ENOPKG : error;
 }
 

@@ -16,12 +16,13 @@ struct dm_table {
 	uint64_t length_sectors;
 	char parameters[MIRROR_LINE_SIZE];
 	/*
-	 * The device is to say that it has a write cache, whatever is below it. The kernel lets only a few targets say so. The
-	 * simplest is log-writes, so a few sectors of that follow the target above. They get no I/O, and are mapped to a device
-	 * of zeroes, which has this device's name and DM_ZERO_SUFFIX, and disappears with the last table that uses it.
-	 * If the kernel lacks one of these targets, the table is loaded without them.
+	 * The device is to claim a write cache and to refuse discards, whatever is below it. Only a target can make the kernel do
+	 * that, so two short targets follow the one for data: log-writes always takes flushes, and snapshot-origin never takes
+	 * discards (dm_table_supports_flush() and dm_table_supports_discards() in dm-table.c). They get no I/O, and are mapped to
+	 * a device of zeroes, which has this device's name and DM_ZERO_SUFFIX, and disappears with the last table that uses it.
+	 * A target that the kernel lacks is left out.
 	 */
-	bool claims_write_cache;
+	bool has_tail;
 };
 
 #define DM_ZERO_SUFFIX "-zero"

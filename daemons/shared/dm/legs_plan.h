@@ -16,6 +16,10 @@
  *
  * A device takes flushes only if one below it had a write cache when its table was loaded, and the same goes for each device that
  * is stacked on the mirror. Legs with a cache may come later. So NAME-clogd-read, which gets no flushes, always claims to have one.
+ *
+ * The mirror target passes discards to its legs without telling the log (do_writes() in dm-raid1.c). They would need no quorum, and
+ * a leg that misses one would keep the old data. A device takes discards only if all below it do. So NAME-clogd-read refuses them,
+ * and therefore NAME does too.
  */
 #ifndef CLOGD_DAEMONS_LEGS_PLAN_H
 #define CLOGD_DAEMONS_LEGS_PLAN_H

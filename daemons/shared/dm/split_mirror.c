@@ -61,7 +61,7 @@ int split_mirror_load_reads(const struct legs_names *names, uint64_t length_sect
 	else
 		text_append(table.parameters, sizeof(table.parameters), "%s %s", legs->device,
 			    legs->offset);
-	table.claims_write_cache = true;
+	table.has_tail = true;
 	return dm_table_load_own(names->read, &table);
 }
 

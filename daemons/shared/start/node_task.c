@@ -11,7 +11,6 @@
 #include "daemons/shared/files/label_file.h"
 #include "daemons/shared/start/labelled_all.h"
 #include "daemons/shared/start/labelled_down.h"
-#include "daemons/shared/start/node_discards.h"
 #include "daemons/shared/tasks/label_task.h"
 
 static const char *const actions[] = {
@@ -22,7 +21,6 @@ static const char *const actions[] = {
 	[ON_NODE_CHECK_DOWN] = "check-down",
 	[ON_NODE_REMEMBER] = "remember",
 	[ON_NODE_FORGET] = "forget",
-	[ON_NODE_CHECK_DISCARDS] = "check-discards",
 };
 
 #define ACTIONS (sizeof(actions) / sizeof(actions[0]))
@@ -115,8 +113,6 @@ static int act(struct reporter reporter, enum on_node_action action, const char 
 		return labelled_down(reporter, words, count, action == ON_NODE_CHECK_DOWN);
 	if (action == ON_NODE_REMEMBER)
 		return count == 4 ? remember(reporter, words) : CTL_USAGE;
-	if (action == ON_NODE_CHECK_DISCARDS)
-		return count == 2 ? node_discards_check(reporter, words[0], words[1]) : CTL_USAGE;
 	if (action != ON_NODE_FORGET)
 		return start(reporter, action, words, count);
 	for (size_t i = 0; i < count; i++)

@@ -16,8 +16,7 @@ enum on_node_action {
 	ON_NODE_DOWN,       /* as labelled_down() */
 	ON_NODE_CHECK_DOWN, /* the same, as a dry run */
 	ON_NODE_REMEMBER, /* words: name, UUID, region size in sectors, options; the disks are the daemon's */
-	ON_NODE_FORGET,         /* words: a UUID */
-	ON_NODE_CHECK_DISCARDS, /* words: a node's ID, a UUID; see node_discards.h */
+	ON_NODE_FORGET, /* words: a UUID */
 };
 
 /* The caller owns the result. */

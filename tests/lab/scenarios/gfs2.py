@@ -53,7 +53,7 @@ def mount(lab: Lab, mirror: ClusterMirror) -> None:
 @scenario(disks=DISKS, memory=gfs2.MEMORY, modules=gfs2.MODULES, tags=("gfs2", "verify"),
           rounds=Rounds(full=60, timeout_s=ROUND_S * 2))
 def no_false_alarm_below_gfs2(lab: Lab, rounds: int) -> None:
-    """A minute a round: three nodes write, overwrite and remove files, and trim, while the legs are compared."""
+    """A minute a round: three nodes write, overwrite and remove files, while the legs are compared."""
     fill_legs(lab)
     start_daemons(lab, f"--hold {HOLD_MS}")
     mirror = ClusterMirror(lab).create()
@@ -61,14 +61,13 @@ def no_false_alarm_below_gfs2(lab: Lab, rounds: int) -> None:
     mirror.wait_in_sync()
     writers = [node.start(REWRITE_FILES.format(directory=f"{gfs2.MOUNT_POINT}/{node.name}", stop=STOP_FILE))
                for node in lab.nodes]
-    trimming = lab[2].start(f"until [ -e {STOP_FILE} ]; do fstrim {gfs2.MOUNT_POINT} || exit; sleep 3; done")
     comparisons = Comparisons(lab[1], mirror.name)
     comparisons.go_on_for(ROUND_S * rounds)
     lab.note(comparisons.end(least=rounds))
-    assert all(command.poll() is None for command in (*writers, trimming)), "a command on the file system has ended"
+    assert all(command.poll() is None for command in writers), "a command on the file system has ended"
     # Not by a signal: a killed process keeps the file system busy until its I/O is over.
     lab.each(lambda node: node.run(f"touch {STOP_FILE}"))
-    for command in (*writers, trimming):
+    for command in writers:
         command.wait(ROUND_S)
     lab.each(lambda node: node.run(f"rm {STOP_FILE}"))
     for node in lab.nodes:
@@ -97,9 +96,7 @@ def gfs2_survives_a_node(lab: Lab) -> None:
     writers = {node: node.start_writing_files(SHARED) for node in lab.nodes}
     wait_written({node: FILES for node in lab.nodes})
     comparisons = Comparisons(one, mirror.name)
-    trimming = two.start(f"while fstrim {gfs2.MOUNT_POINT}; do sleep 1; done")
     comparisons.go_on_for(10)
-    trimming.kill()
     # What the victim writes now reaches one leg only.
     gate.close()
     differing = wait_differing(lab)
@@ -112,7 +109,6 @@ def gfs2_survives_a_node(lab: Lab) -> None:
         node.stop_writing_files()
         writers[node].wait()
     assert_all_there(lab)
-    one.run(f"fstrim {gfs2.MOUNT_POINT}")
     mirror.assert_equal_legs(one)
     lab.note(comparisons.end(least=3))
     lab.note(f"{', '.join(str(len(node.written_files())) for node in lab.nodes)} files written by the nodes; "

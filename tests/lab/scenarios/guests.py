@@ -75,7 +75,7 @@ def assert_verify_finds(node: Node, **regions: int) -> None:
     status, said = node.verify(MIRROR)
     kinds = ("differing", "zeroed", "discarded", "unproven", "unsynced", "unreadable")
     found = {kind: said[kind] for kind in kinds if said[kind]}
-    assert said["finished"] and found == regions and status == bool(found.keys() - {"discarded"}), (status, said)
+    assert said["finished"] and found == regions and status == bool(found), (status, said)
 
 
 def assert_one_physical_volume(node: Node) -> None:
@@ -220,31 +220,11 @@ def guest_changes_a_buffer_in_flight(lab: Lab) -> None:
 
 @scenario(**NEEDS)
 def guests_discard_on_all_nodes(lab: Lab) -> None:
-    """Verify raises no alarm, also if one leg keeps the discarded data. It still finds other data, and more zeros."""
+    """The guests get no error, and the legs keep the data."""
     mirror = begin_without_locks(lab)
-    megabyte = MB // REGION     # in regions
-
-    def on_leg(leg: str, offset_mb: int, source: str, size_mb: int = 1) -> None:
-        """Past the mirror, in the volume."""
-        lab[1].run(f"dd if={source} of=/dev/mapper/d{leg} bs=1M count={size_mb} seek={VOLUME_OFFSET // MB + offset_mb} "
-                   "iflag=fullblock oflag=direct")
-
     lab.each(lambda node: node.lvm(f"lvchange -ay {VOLUME}"))
     qemu_io(lab[1], "write -P 0x44 0 16M")
-    lab.each(lambda node: qemu_io(node, f"discard {node.ident}M 1M", f"read -P 0 {node.ident}M 1M"))
-    assert_verify_finds(lab[1])
-    # As if the second leg had ignored the discards. No node has discarded more than a third of that.
-    on_leg("leg1", 1, "/dev/urandom", 3)
-    for node in lab.nodes:
-        assert_verify_finds(node, discarded=3 * megabyte)
-    assert all(node.clogctl_run("check").status == 0 for node in lab.nodes)
-    on_leg("leg1", 8, "/dev/urandom")
-    on_leg("leg0", 10, "/dev/zero")
-    assert_verify_finds(lab[1], discarded=3 * megabyte, differing=megabyte, zeroed=megabyte)
-    lab[1].start_verify(MIRROR, "--copy-from 2", FULL_SPEED).wait(COMMAND_S, check=False)
-    mirror.wait_complete()
-    qemu_io(lab[2], "read -P 0x44 10M 1M")
-    lab.each(lambda node: qemu_io(node, f"discard {node.ident}M 1M"))
+    lab.each(lambda node: qemu_io(node, f"discard {node.ident}M 1M", f"read -P 0x44 {node.ident}M 1M"))
     assert_verify_finds(lab[1])
     lab.each(lambda node: node.lvm(f"lvchange -an {VOLUME}"))
     mirror.down()

@@ -92,7 +92,7 @@ def table_refuses_mistakes(lab: Lab) -> None:
 
 @scenario(tags=("verify",), nodes=1, corosync=False, disks=DISKS, modules=("loop",))
 def verify_reports_zeros(lab: Lab) -> None:
-    """Zeros on a leg are an error that --copy repairs, unless discards explain them; they never explain an erased leg."""
+    """Zeros on a leg are an error like any other difference, whichever leg has them."""
     node = lab[1]
     first, second = node.device("leg0"), node.device("leg1")
     fill_legs(lab)
@@ -106,7 +106,7 @@ def verify_reports_zeros(lab: Lab) -> None:
         return status, said.get("zeroed", 0), said.get("discarded", 0)
 
     def copy() -> str:
-        said = node.start_verify("m", "--copy", FULL_SPEED).wait(check=False).out
+        said = node.start_verify("m", "--copy-from 1", FULL_SPEED).wait(check=False).out
         wait_until(lambda: mirror.status(node)["state"] == "active", "the mirror is resumed")
         mirror.wait_in_sync()
         return said
@@ -118,17 +118,7 @@ def verify_reports_zeros(lab: Lab) -> None:
     assert 'clogd_verify_differing_regions{log="m",uuid="lab-m"} 2' in node.clogctl("metrics")
     assert f"2 regions are copied from {first}" in copy()
     wait_until(lambda: verify() == (0, 0, 0), "the legs are equal")
-    # The first leg ignores a discard: it keeps some data.
-    node.run(f"blkdiscard --force {mirror.path} && dd if=/dev/urandom of={mirror.path} bs=1M count=1 oflag=direct")
-    zero(node, second, 16, 1)
-    node.run(f"dd if=/dev/urandom of={first} bs=1M seek=16 count=1 oflag=direct")
-    wait_until(lambda: mirror.status(node)["dirty"] == 0, "no region is dirty")
-    assert verify() == (0, 0, 2)
-    zero(node, second, 0, 64)
+    zero(node, first, 16, 2)
     assert verify() == (1, 4, 0)
-    copy()
-    wait_until(lambda: verify() == (0, 0, 0), "the legs are equal")
-    zero(node, first, 0, 64)
-    assert verify() == (1, 4, 0)
-    assert f"4 regions are not copied, because the zeros are on the first leg, {first}" in copy()
+    assert "4 regions are not copied" in node.start_verify("m", "--copy", FULL_SPEED).wait(check=False).out
     assert verify() == (1, 4, 0)

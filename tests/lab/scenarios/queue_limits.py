@@ -22,10 +22,9 @@ BEFORE_FLUSHES = "91722f63"     # its top devices took flushes only if a leg had
 OPTIONS = f"--standalone --hold 1000 {SOON}"
 FSYNCS = 50
 FLUSHES_WORD = 15       # of a device's stat
-# All that a stacked device takes over from those below it, but write_cache, fua and write_zeroes_max_bytes.
+# All that a stacked device takes over from those below it, but write_cache, fua, and what a mirror never takes.
 LIMITS = ("logical_block_size", "physical_block_size", "minimum_io_size", "optimal_io_size", "../alignment_offset",
-          "max_sectors_kb", "max_hw_sectors_kb", "max_segments", "max_segment_size", "discard_max_bytes",
-          "discard_granularity", "stable_writes", "rotational")
+          "max_sectors_kb", "max_hw_sectors_kb", "max_segments", "max_segment_size", "stable_writes", "rotational")
 LAX = {"rotational": 0, "stable_writes": 0, "max_sectors_kb": 64}
 STRICT = {"rotational": 1, "stable_writes": 1, "max_sectors_kb": 32}
 SYNCED_WRITES = """python3 -I - <<'END'
@@ -186,7 +185,7 @@ def limits_follow_replaced_legs(lab: Lab) -> None:
 
 @scenario(**NEEDS)
 def limits_follow_an_added_leg(lab: Lab) -> None:
-    """The new leg has larger physical sectors and no discard. The mirror loses that with it, and gets it back."""
+    """The new leg has larger physical sectors. So has the mirror, until that leg is removed."""
     node = lab[1]
     start_daemons_anew(lab, options=OPTIONS)
     connect_all(lab)
@@ -197,7 +196,7 @@ def limits_follow_an_added_leg(lab: Lab) -> None:
     wait_well(mirror)
     assert_follows(node, "data", "data-clogd-write")
     limits = limits_of(node, "data")
-    assert limits["physical_block_size"] == "4096" and limits["discard_max_bytes"] == "0", limits
+    assert limits["physical_block_size"] == "4096", limits
     must(node, "leg", "data", "remove", "3")
     assert_follows(node, "data", "dleg0")
 
@@ -218,7 +217,7 @@ def limits_follow_a_spare(lab: Lab) -> None:
 
 @scenario(**NEEDS)
 def limits_follow_a_leg_that_was_absent(lab: Lab) -> None:
-    """The mirror starts without its only leg with a cache. When that is back, it gets flushes, and discards work."""
+    """The mirror starts without its only leg with a cache. When that is back, it gets flushes."""
     node = begin(lab, cached=("leg1",))
     mirror = LabelledMirror(lab).create()
     mirror.wait_complete()
@@ -231,7 +230,6 @@ def limits_follow_a_leg_that_was_absent(lab: Lab) -> None:
     mirror.wait_complete()
     assert_flushed(node, volume, ["leg1"])
     assert_follows(node, "data", "dleg1")
-    node.run(f"blkdiscard -f --length 1M {mirror.path}")
 
 
 @scenario(**NEEDS)

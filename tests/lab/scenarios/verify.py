@@ -18,7 +18,6 @@ REGION_KB = 512
 HOLD_MS = 500               # a region is clean so long after its last write
 BUSY_HOLD_MS = 600000       # of the node that writes all the time, however slow it is
 IDLE, PAUSING, BUSY = 100, 40, 60       # regions, by how they are written
-TRIMMED = 20
 SIGINT = 2
 SLOW_IOPS = 200             # of writers whose regions are to be clean now and then
 THREE_LEGS = {"leg0": "64M", "leg1": "64M", "leg2": "64M", "log": "4M"}
@@ -35,13 +34,6 @@ def write_with_pauses(node: Node, path: str) -> Handle:
     block = PAUSING * REGION_KB // 4 + 9
     return node.start(f"while :; do dd if=/dev/urandom of={path} bs=4k count=1 seek={block} oflag=direct conv=notrunc; "
                       "sleep 3; done 2>/dev/null")
-
-
-def start_trimming(node: Node, path: str) -> Handle:
-    """A file system's life: blocks are written, and discarded some seconds later."""
-    return node.start(f"while :; do dd if=/dev/urandom of={path} bs=64k count=8 seek={TRIMMED * REGION_KB // 64} "
-                      f"oflag=direct conv=notrunc; sleep 3; blkdiscard --offset {TRIMMED * REGION_KB << 10} "
-                      f"--length {REGION_KB << 10} {path} || exit; sleep 3; done 2>/run/lab/trimming")
 
 
 def find_planted(lab: Lab, legs: Sequence[str]) -> None:
@@ -113,7 +105,7 @@ def replace_leg(mirror: ClusterMirror, device: str) -> None:
 
 @scenario(tags=TAGS, disks=THREE_LEGS, modules=("dm_zero",), rounds=Rounds(full=11, timeout_s=1200))
 def no_false_alarm_for_an_hour(lab: Lab, rounds: int) -> None:
-    """Six minutes a round, under writes and discards: a daemon is killed, a leg is missing for a while and replaced by
+    """Six minutes a round, under writes: a daemon is killed, a leg is missing for a while and replaced by
     another disk and back, a node dies and comes back."""
     fill_legs(lab, ("leg0", "leg1", "leg2"))
 
@@ -125,7 +117,6 @@ def no_false_alarm_for_an_hour(lab: Lab, rounds: int) -> None:
     mirror = ClusterMirror(lab, legs=["leg0", "/dev/mapper/failing"], words=["devices:5"]).create()
     mirror.wait_in_sync()
     loads = start_loads(lab.nodes, mirror.path, rate_iops=SLOW_IOPS)
-    trimmer = start_trimming(lab[1], mirror.path)
     comparisons = Comparisons(lab[1])
     for _ in range(rounds):
         comparisons.go_on_for(40)
@@ -150,7 +141,6 @@ def no_false_alarm_for_an_hour(lab: Lab, rounds: int) -> None:
         loads[2] = start_loads([lab[3]], mirror.path, rate_iops=SLOW_IOPS)[0]
         comparisons.go_on_for(60)
     lab.note(comparisons.end(least=3 * rounds + 1))
-    trimmer.kill()
     stop_loads(loads)
 
 

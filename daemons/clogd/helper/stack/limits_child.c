@@ -17,18 +17,22 @@
 #include "daemons/shared/disks/queue_limits.h"
 #include "daemons/shared/dm/split_mirror.h"
 
+static void report_change(const char *name, const char *number, bool is_by_sysfs)
+{
+	struct helper_reloaded reloaded = {.is_by_sysfs = is_by_sysfs};
+
+	(void)snprintf(reloaded.number, sizeof(reloaded.number), "%s", number);
+	(void)snprintf(reloaded.name, sizeof(reloaded.name), "%s", name);
+	helper_answer(&reloaded, sizeof(reloaded));
+}
+
 static int use_loaded(const char *name, bool is_mirror, bool is_internal)
 {
 	int error = reload_use_loaded(name, is_mirror, is_internal);
 	struct dm_state state;
 
-	if (!error && dm_table_state(name, &state) == 0) {
-		struct helper_reloaded reloaded = {0};
-
-		(void)snprintf(reloaded.number, sizeof(reloaded.number), "%s", state.number);
-		(void)snprintf(reloaded.name, sizeof(reloaded.name), "%s", name);
-		helper_answer(&reloaded, sizeof(reloaded));
-	}
+	if (!error && dm_table_state(name, &state) == 0)
+		report_change(name, state.number, false);
 	return error;
 }
 
@@ -45,7 +49,7 @@ static int reload_if_outdated(const char *name, enum role role)
 	error = reload_is_idle(&state) ? dm_table_read(name, false, &table) : -EBUSY;
 	if (error)
 		return error;
-	table.claims_write_cache = role == ROLE_READ;
+	table.has_tail = role == ROLE_READ;
 	error = dm_table_load(name, &table);
 	return error ? error
 		     : use_loaded(name, strcmp(table.type, "mirror") == 0, role != ROLE_TOP);
@@ -87,6 +91,24 @@ static int update_devices(const void *context, const struct device_entry *entry,
 		return -EBUSY;
 	error = reload_if_outdated(names->read, ROLE_READ);
 	return error ? error : reload_if_outdated(names->user, ROLE_TOP);
+}
+
+/* On the device that users open. This needs no lock, so it also protects a mirror that cannot be reloaded now. */
+static int refuse_discards(const struct device_entry *entry)
+{
+	char top[DEVICE_NAME_SIZE];
+	struct dm_state state;
+	int error;
+
+	memcpy(top, entry->name, sizeof(top));
+	legs_cut_suffix(top);
+	error = dm_table_state(top, &state);
+	if (error || !state.exists || !queue_limits_takes_discards(state.number))
+		return error;
+	error = queue_limits_refuse_discards(state.number);
+	if (!error)
+		report_change(top, state.number, true);
+	return error;
 }
 
 /* The devices that may belong to a mirror with outdated limits. */
@@ -138,6 +160,8 @@ int limits_child_update(char *const *words)
 	result = result ? result : error;
 	for (size_t i = 0; i < mirrors.count; i++) {
 		error = reload_with_locks(&mirrors.entries[i], update_devices, NULL);
+		result = result ? result : error;
+		error = refuse_discards(&mirrors.entries[i]);
 		result = result ? result : error;
 	}
 	device_list_free(&mirrors);
