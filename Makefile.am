@@ -15,7 +15,7 @@ noinst_PROGRAMS =
 EXTRA_PROGRAMS =
 check_PROGRAMS =
 TESTS =
-EXTRA_DIST = autogen.sh .clang-format .clang-tidy .ci .gitignore CONTRIBUTING.md docs module scripts \
+EXTRA_DIST = autogen.sh .clang-format .clang-tidy .ci .gitignore CHANGELOG.md CONTRIBUTING.md docs module scripts \
 	tests/.clang-tidy tests/bench
 CLEANFILES =
 FROM_TEMPLATES =

@@ -41,6 +41,7 @@
 	BUG(RETURN_FENCED, "return-fenced", "a node that was fenced from the disks goes on")       \
 	BUG(FOUND_FENCED, "found-fenced", "or gets quorum before other daemons can tell it")       \
 	BUG(IGNORE_FENCING, "ignore-fencing", "a lost node's regions do not wait for fencing")     \
+	BUG(OWN_FENCING_SETTING, "own-fencing-setting", "one node turns fencing off for all")      \
 	BUG(MARK_UNQUORATE, "mark-unquorate", "a retained mark is answered without quorum")        \
 	BUG(UNSURE_IS_QUORATE, "unsure-is-quorate", "unsure quorum is taken for quorum")           \
 	BUG(STALE_SNAPSHOT, "stale-snapshot", "a snapshot counts from its first piece on")         \

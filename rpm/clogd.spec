@@ -64,7 +64,7 @@ fi
 
 %files
 %license COPYING
-%doc README.md docs/*.md docs/*.svg
+%doc README.md CHANGELOG.md docs/*.md docs/*.svg
 %config(noreplace) /etc/clogd/clogd.conf
 %dir /etc/clogd
 /usr/sbin/clogd

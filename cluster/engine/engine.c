@@ -32,6 +32,7 @@
 #include "cluster/engine/node/regionwatch.h"
 #include "cluster/engine/node/reports.h"
 #include "cluster/engine/peers/fenced.h"
+#include "cluster/engine/peers/fencing_setting.h"
 #include "cluster/engine/peers/peers.h"
 #include "cluster/engine/peers/split_brain.h"
 #include "cluster/engine/progress.h"
@@ -89,6 +90,7 @@ void engine_settings_take_votes(struct engine_settings *settings, const struct g
 	settings->half_may_be_quorate = votes->half_suffices;
 	settings->minority_may_be_quorate = votes->minority_suffices;
 	settings->breaks_ties = votes->breaks_ties;
+	settings->loss_notice_ms = votes->loss_notice_ms;
 }
 
 struct engine *engine_new(const struct engine_settings *settings, const struct engine_ports *ports,
@@ -167,6 +169,7 @@ static void forget_removed_nodes(struct engine *engine)
 		if (nodes_has(&engine->nodes, removed.nodes[i], NODE_KNOWN))
 			peers_fenced(engine, removed.nodes[i]);
 		identity_forget_node(engine, removed.nodes[i]);
+		fencing_setting_forget(engine, removed.nodes[i]);
 	}
 }
 
@@ -311,6 +314,7 @@ void engine_quorum(struct engine *engine, uint64_t now_ms, enum quorum quorum, u
 	regionwatch_doubt(engine);
 	if (quorum == QUORUM_NO && engine->quorum != QUORUM_NO)
 		reports_quorum_lost(engine);
+	commands_ring_changes(engine, quorum, nodes, node_count);
 	split_brain_add_nodes(engine, ring, nodes, node_count);
 	legs_nodes_change(engine, nodes, node_count);
 	if (node_count > node_ring_size(engine))
@@ -597,6 +601,14 @@ int engine_fenced(struct engine *engine, uint64_t now_ms, uint32_t node)
 	if (!error)
 		finish_all(engine);
 	return error;
+}
+
+void engine_fence_history_read(struct engine *engine, uint64_t now_ms, uint32_t node,
+			       uint64_t fenced_ms)
+{
+	arrive(engine, now_ms);
+	commands_history_read(engine, node, fenced_ms);
+	finish(engine);
 }
 
 void engine_command_ended(struct engine *engine, uint64_t now_ms, uint64_t serial,

@@ -146,6 +146,9 @@ void engine_disks_surveyed(struct engine *engine, uint64_t now_ms, struct hang_s
  * there; -EAGAIN: this daemon has not joined the others yet.
  */
 int engine_fenced(struct engine *engine, uint64_t now_ms, uint32_t node);
+/* Answers ask_fence_history. `fenced_ms`: when the cluster manager last fenced the node; 0: never, or not known. */
+void engine_fence_history_read(struct engine *engine, uint64_t now_ms, uint32_t node,
+			       uint64_t fenced_ms);
 /* The answer to ports->run_command. `words`: one printable line, the last that it has printed, or why it could not run. */
 void engine_command_ended(struct engine *engine, uint64_t now_ms, uint64_t serial,
 			  bool has_succeeded, const char *words);
@@ -283,7 +286,9 @@ struct engine_status {
 	size_t member_count;
 	struct nodelist
 		other_half; /* may be quorate as well as this half of a cluster: it waits for their fencing */
-	struct nodelist unfenced; /* have failed: legs do not change until they are fenced */
+	struct nodelist unfenced;    /* have failed: legs do not change until they are fenced */
+	struct nodelist dropped_out; /* were lost while their daemons ran, and are not back */
+	struct nodelist fencing_on;  /* the other nodes that have `fencing = on` */
 	const struct engine_fencing
 		*fencings; /* the last runs of the fence-command, the oldest first */
 	size_t fencing_count;

@@ -16,6 +16,7 @@
 #include "cluster/engine/node/reports.h"
 #include "cluster/engine/operations.h"
 #include "cluster/engine/peers/fenced.h"
+#include "cluster/engine/peers/fencing_setting.h"
 #include "cluster/engine/peers/old_writes.h"
 #include "cluster/engine/peers/peers.h"
 #include "cluster/engine/peers/unfenced.h"
@@ -45,6 +46,7 @@ static void port_save(void *context, struct bytes_buffer *buffer)
 
 	replica_encode(engine->replica, buffer);
 	/* Ordered before the snapshot's first piece, so the joiner knows the legs before it lets a table use them. */
+	fencing_setting_tell(engine);
 	legs_tell_all(engine);
 	identity_tell_all(engine);
 	unfenced_tell(engine);
@@ -171,6 +173,7 @@ static void port_live(void *context)
 		return;
 	node_report(engine, REPORT_NOTICE, "joined: this node has the cluster's state");
 	node_touch_all(engine);
+	fencing_setting_tell(engine);
 	old_writes_follow(engine);
 	unfenced_follow_state(engine);
 	peers_deny_death(engine);

@@ -10,6 +10,7 @@
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/node/oneleg.h"
 #include "cluster/engine/peers/fenced.h"
+#include "cluster/engine/peers/fencing_setting.h"
 #include "cluster/engine/peers/peers.h"
 #include "cluster/engine/peers/split_brain.h"
 #include "cluster/engine/stack/preference.h"
@@ -125,6 +126,9 @@ bool engine_recall(struct engine *engine, const struct saved *saved)
 		return recall_preference(engine, saved);
 	case SAVED_FENCINGS:
 		fenced_recall(engine, saved);
+		break;
+	case SAVED_FENCING_NODES:
+		fencing_setting_recall(engine, saved);
 		break;
 	case SAVED_HEARD:
 		split_brain_recall(engine, saved);

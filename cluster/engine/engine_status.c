@@ -58,6 +58,8 @@ void engine_status(const struct engine *engine, struct engine_status *status)
 		.keeps_logs_on_legs = legs_can_have_logs(engine),
 		.other_half = split_brain_other_half(engine),
 		.unfenced = nodes_list(&engine->nodes, NODE_UNFENCED, 0),
+		.dropped_out = nodes_list(&engine->nodes, NODE_DROPPED_OUT, NODE_IN_RING),
+		.fencing_on = nodes_list(&engine->nodes, NODE_FENCING_ON, 0),
 		.counters = &counter,
 		.counter_count = 1,
 		.settings = &engine->settings,
@@ -221,7 +223,7 @@ static bool is_unheard(const struct engine *engine, const struct regionlog_node 
 {
 	if (!node->lost)
 		return node->opaque;
-	return !engine->settings.fencing && node_sees(engine, node->node) &&
+	return !node_waits_for_fencing(engine) && node_sees(engine, node->node) &&
 	       replica_is_unheard(engine->replica, node->node);
 }
 

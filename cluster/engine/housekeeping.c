@@ -50,7 +50,7 @@ static void say_node(struct engine *engine, enum wire_op_kind kind, uint32_t nod
  */
 static bool is_given_up(const struct engine *engine, uint32_t node)
 {
-	if (engine->settings.fencing && !PLANTED(IGNORE_FENCING))
+	if (node_waits_for_fencing(engine) && !PLANTED(IGNORE_FENCING))
 		return false;
 	if (!node_sees(engine, node))
 		return true;

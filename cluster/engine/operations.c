@@ -15,6 +15,7 @@
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/node/regionwatch.h"
 #include "cluster/engine/peers/fenced.h"
+#include "cluster/engine/peers/fencing_setting.h"
 #include "cluster/engine/peers/old_writes.h"
 #include "cluster/engine/peers/peers.h"
 #include "cluster/engine/peers/split_brain.h"
@@ -281,6 +282,7 @@ static void node_operation(struct engine *engine, uint32_t origin, const struct 
 	node_touch_all(engine);
 	if (op->kind == OP_FOUNDED && op->doubtful && unproven && split_brain_was_possible(engine))
 		legs_doubt_logs(engine);
+	fencing_setting_hear(engine, origin, op);
 	fenced_hear(engine, origin, op);
 	apply_one(engine, origin, op);
 	if (op->kind == OP_FOUNDED && unproven)
@@ -290,7 +292,7 @@ static void node_operation(struct engine *engine, uint32_t origin, const struct 
 	/* The proof of the state may have waited for that daemon, and all writes with it. */
 	if (op->kind == OP_PRESENT && unproven)
 		housekeeping_make_due(engine);
-	if (op->kind == OP_FENCED && engine->settings.fencing &&
+	if (op->kind == OP_FENCED && node_waits_for_fencing(engine) &&
 	    !membership_is_member(engine->membership, op->node))
 		peers_fenced(engine, op->node);
 	unfenced_hear(engine, origin, op);
@@ -298,7 +300,7 @@ static void node_operation(struct engine *engine, uint32_t origin, const struct 
 	old_writes_hear(engine, op);
 	for (struct locallog *log = engine->logs; log; log = log->next) {
 		/* Without fencing it only says that nobody waits for that node any more. */
-		if (op->kind == OP_FENCED && engine->settings.fencing)
+		if (op->kind == OP_FENCED && node_waits_for_fencing(engine))
 			logdisk_node_is_fenced(engine, log, op->node);
 		if (op->kind == OP_PRESENT)
 			follow_new_daemon(engine, log);

@@ -64,6 +64,15 @@ static bool read_name(cmap_handle_t cmap, uint32_t index, const char *member,
 	return *name;
 }
 
+/* 0: Corosync does not say. */
+static uint32_t read_timeout_ms(cmap_handle_t cmap, const char *key)
+{
+	uint32_t timeout_ms = 0;
+
+	(void)cmap_get_uint32(cmap, key, &timeout_ms);
+	return timeout_ms;
+}
+
 /* See votequorum(5). The entries of corosync.conf's nodelist are numbered from 0. */
 static struct group_votes read_votes(cmap_handle_t cmap)
 {
@@ -73,6 +82,8 @@ static struct group_votes read_votes(cmap_handle_t cmap)
 	votes.breaks_ties = !two_node && (is_above(cmap, "quorum.auto_tie_breaker", 0) ||
 					  cmap_get(cmap, "quorum.device.model", NULL, &(size_t){0},
 						   NULL) == CS_OK);
+	votes.loss_notice_ms = read_timeout_ms(cmap, "runtime.config.totem.token") +
+			       read_timeout_ms(cmap, "runtime.config.totem.consensus");
 	votes.half_suffices = two_node || votes.breaks_ties;
 	votes.minority_suffices = is_above(cmap, "quorum.last_man_standing", 0) ||
 				  is_above(cmap, "quorum.allow_downscale", 0) ||

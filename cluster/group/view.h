@@ -47,6 +47,8 @@ struct group_votes {
 	bool half_suffices;           /* half of them can be quorate */
 	bool minority_suffices;       /* fewer than half of them can be quorate */
 	bool breaks_ties; /* at most one of two halves is, by a quorum device or a tie-breaker */
+	uint32_t
+		loss_notice_ms; /* how long it takes to miss a node: the timeouts token and consensus */
 	char names[VIEW_NODES_MAX]
 		  [VIEW_NAME_SIZE]; /* of `ids`, or else their addresses; "": not known */
 };

@@ -42,6 +42,9 @@ enum saved_kind {
 	SAVED_HEARD, /* numbers: the nodes that were not fenced since they were last seen, as of that ring */
 	SAVED_SERVING_RING,    /* the last in which this node had quorum and the cluster's state */
 	SAVED_UP_TO_DATE_RING, /* the last in which it knew the latest legs of all mirrors */
+
+	/* Of the node, over reboots. */
+	SAVED_FENCING_NODES, /* numbers: the other nodes that have `fencing = on` */
 	SAVED_KINDS,
 };
 

@@ -140,7 +140,11 @@ SAME_SIZE(label_generations);
 TO_OLD(saved);
 TO_NEW(saved);
 MEMBERS_OF_device_change_kind(SAME_VALUE);
-MEMBERS_OF_saved_kind(SAME_VALUE);
+/* Later versions add kinds at the end, so the number of kinds may differ. */
+#define SAME_KIND(name)                                                               \
+	static_assert((int)(name) == (int)(RELEASED_##name) || (name) == SAVED_KINDS, \
+		      #name " has changed: translate it");
+MEMBERS_OF_saved_kind(SAME_KIND);
 #endif
 
 #if KNOWS_REPAIRS

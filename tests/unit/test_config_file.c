@@ -427,10 +427,10 @@ static void assert_start(const char *text, const char *option, const char *refus
 static void the_fence_command_needs_fencing_and_no_pacemaker(void **state)
 {
 	(void)state;
-	assert_start("fence-command = /bin/true\n", "--fencing=on", NULL);
+	assert_start("fence-command = /bin/true\n", "--foreground", NULL);
 	assert_start("fencing = on\nfence-command = /bin/true\n", "--fencing=off",
 		     PATH ":2: fence-command: needs 'fencing = on'\n");
-	assert_start("", "--fence-command=/bin/true",
+	assert_start("fencing = off\n", "--fence-command=/bin/true",
 		     "clogd: --fence-command: needs 'fencing = on'\n");
 	assert_start("fence-command = /bin/true\n", "--fence-command=none", NULL);
 	assert_int_equal(setenv("OCF_RESOURCE_INSTANCE", "clogd", 1), 0);

@@ -244,6 +244,13 @@ static void old_writes(struct wire_op *op)
 	op->pending = true;
 }
 
+static void fencing_setting(struct wire_op *op)
+{
+	op->kind = OP_FENCING_SETTING;
+	op->node = 3;
+	op->is_on = true;
+}
+
 static void command(struct wire_op *op)
 {
 	struct bytes_buffer body = {0};
@@ -420,6 +427,7 @@ static void (*const makers[])(struct wire_op *op) = {
 	old_writes,
 	command,
 	attach_with_map,
+	fencing_setting,
 };
 
 const size_t wire_sample_op_count = sizeof(makers) / sizeof(makers[0]);
@@ -430,7 +438,8 @@ void wire_sample_op(size_t index, struct wire_op *op)
 	makers[index](op);
 	if ((op->kind < OP_NODE_DOWN || op->kind > OP_FOUNDED) && op->kind != OP_PRESENT &&
 	    op->kind != OP_WAS_FENCED && op->kind != OP_UNSEEN && op->kind != OP_CONFIRMED &&
-	    op->kind != OP_OLD_WRITES && makers[index] != limit_of_all)
+	    op->kind != OP_OLD_WRITES && op->kind != OP_FENCING_SETTING &&
+	    makers[index] != limit_of_all)
 		strcpy(op->uuid, WIRE_SAMPLE_UUID);
 }
 

@@ -13,6 +13,7 @@
 void commands_init(struct engine *engine)
 {
 	engine->commands = memory_new(1, sizeof(*engine->commands));
+	engine->commands->history_counts_from_ms = engine->settings.ring_formed_ms;
 }
 
 void commands_free(struct engine *engine)
@@ -24,7 +25,8 @@ void commands_free(struct engine *engine)
 
 static bool has_any(const struct engine *engine)
 {
-	return engine->settings.has_fence_command || engine->settings.has_event_command;
+	return engine->settings.has_fence_command || engine->settings.has_event_command ||
+	       engine->ports.ask_fence_history;
 }
 
 static void hear(struct engine *engine, uint32_t origin, const char *uuid,
@@ -72,10 +74,12 @@ void commands_follow(struct engine *engine)
 			commands->quorate_ms = 0;
 		else if (engine->quorum_said == QUORUM_YES && !commands->quorate_ms)
 			commands->quorate_ms = engine->now_ms + 1;
-		if (engine->settings.fencing)
+		if (node_waits_for_fencing(engine))
 			find_targets(engine);
 		if (engine->settings.has_fence_command)
 			fence_follow(engine);
+		if (engine->ports.ask_fence_history)
+			fence_history_follow(engine);
 		if (engine->settings.has_event_command)
 			events_follow(engine);
 	}

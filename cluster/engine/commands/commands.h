@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Runs the administrator's commands once for the whole cluster: the fence-command (fence.c) and the event-command (events.c).
+ * Under Pacemaker there is no fence-command, and every node reads Pacemaker's history of fencings instead (fence_history.c).
  *
  * Every node that has the command and sees a reason for it sends COMMAND_BEGUN. The sender of the first one in the order runs it,
  * and then tells all how it has ended. If its daemon leaves before that, the others begin again. So nodes need not know each other's
@@ -37,6 +38,12 @@ void commands_view(struct engine *engine, const struct view *view);
 void commands_lost_track(struct engine *engine);
 /* As engine_command_ended(). */
 void commands_ended(struct engine *engine, uint64_t serial, bool has_succeeded, const char *words);
+
+/* Corosync has named the nodes of its ring. To be called before the engine takes these nodes and the quorum over, for it compares. */
+void commands_ring_changes(struct engine *engine, enum quorum quorum, const uint32_t *nodes,
+			   size_t count);
+/* As engine_fence_history_read(). */
+void commands_history_read(struct engine *engine, uint32_t node, uint64_t fenced_ms);
 
 /* The last runs of the fence-command that this daemon has heard of, the oldest first. Borrowed until the next input. */
 const struct engine_fencing *commands_list_fencings(const struct engine *engine, size_t *count);

@@ -24,7 +24,7 @@ struct event {
 	bool is_due;
 };
 
-/* For each node that has had to be fenced. */
+/* For each node that has been in the ring, or has had to be fenced. */
 struct fence_target {
 	uint32_t node;
 	uint64_t awaited_ms; /* events.c: since when; 0: it is not */
@@ -34,6 +34,9 @@ struct fence_target {
 	unsigned int failures; /* of this node's runs, in a row */
 	bool has_succeeded;    /* this node's run, and that is not confirmed yet */
 	char words[COMMAND_TEXT_SIZE];
+	/* fence_history.c */
+	uint64_t counts_from_ms; /* a fencing until then has ended an earlier life of the node */
+	uint64_t ask_ms;         /* when to read the history again; UINT64_MAX: it is being read */
 };
 
 struct commands {
@@ -54,6 +57,9 @@ struct commands {
 	uint64_t split_ms; /* since when the other half of the cluster is missing; 0: it is not */
 	struct engine_fencing fencings[FENCINGS_KEPT];
 	size_t fencing_count;
+
+	/* fence_history.c: any missing node may have been running until then, unseen by this daemon. UINT64_MAX without quorum. */
+	uint64_t history_counts_from_ms;
 
 	/* events.c */
 	uint64_t
@@ -85,7 +91,10 @@ bool fence_ended(struct engine *engine, uint64_t serial, bool has_succeeded, con
 void fence_drop_claims(struct engine *engine, uint32_t runner);
 void fence_tell_joiner(struct engine *engine);
 
-/* --- events.c, with the same meanings --- */
+/* --- fence_history.c --- */
+void fence_history_follow(struct engine *engine);
+
+/* --- events.c, with the meanings of fence.c --- */
 void events_follow(struct engine *engine);
 void events_hear(struct engine *engine, uint32_t origin, const char *uuid,
 		 const struct command_message *message);

@@ -79,7 +79,7 @@ static uint32_t slots_to_read(const struct engine *engine, const struct regionlo
 {
 	uint32_t slots = state->unread_slots;
 
-	if (!engine->settings.fencing || PLANTED(SLOT_BEFORE_FENCING))
+	if (!node_waits_for_fencing(engine) || PLANTED(SLOT_BEFORE_FENCING))
 		return slots;
 	for (size_t i = 0; slots && i < state->node_count; i++)
 		if (state->nodes[i].lost)

@@ -231,7 +231,7 @@ static bool may_change_be_forgotten(const struct engine *engine)
 	uint32_t others = nodes_count(&engine->nodes, NODE_NO_WITNESS);
 	const struct identity_mirror *mirror;
 
-	if (!engine->settings.fencing || engine->identity->witness.is_up_to_date || !others ||
+	if (!node_waits_for_fencing(engine) || engine->identity->witness.is_up_to_date || !others ||
 	    (!engine->settings.minority_may_be_quorate &&
 	     2 * others + engine->settings.half_may_be_quorate <= nodes))
 		return false;
@@ -296,7 +296,7 @@ bool witness_may_be_outdated(const struct engine *engine, const char *uuid)
 
 	if (engine->identity->witness.is_up_to_date || (mirror && has_kept_running(engine, mirror)))
 		return false;
-	return engine->settings.fencing &&
+	return node_waits_for_fencing(engine) &&
 	       (engine->settings.minority_may_be_quorate || !witness_are_most_nodes_up(engine)) &&
 	       node_all_read(engine, OP_DISKS) && witness_judge(engine) == WITNESS_USUAL;
 }

@@ -103,7 +103,7 @@ static struct nodelist list_unheard(const struct engine *engine, const struct mi
 	const struct regionlog *state = replica_find(engine->replica, record->uuid);
 	struct nodelist nodes;
 
-	if (!engine->settings.fencing || (state && state->devices_id) ||
+	if (!node_waits_for_fencing(engine) || (state && state->devices_id) ||
 	    legs_entry_was_used(&record->entry))
 		return (struct nodelist){0};
 	nodes = unseen_list_unreported(engine);

@@ -130,7 +130,7 @@ bool receipts_await_attach(struct engine *engine, struct locallog *log)
 {
 	struct receipts *receipts = &log->marks->receipts;
 
-	if (!engine->settings.fencing)
+	if (!node_waits_for_fencing(engine))
 		return false;
 	if (receipts->attach_position == 0)
 		receipts->attach_position = replica_position(engine->replica);

@@ -15,6 +15,11 @@ bool node_is_frozen(const struct engine *engine)
 	       replica_is_unproven(engine->replica) || engine->was_fenced;
 }
 
+bool node_waits_for_fencing(const struct engine *engine)
+{
+	return engine->settings.fencing || nodes_count(&engine->nodes, NODE_FENCING_ON) > 0;
+}
+
 bool node_sees(const struct engine *engine, uint32_t node)
 {
 	return nodes_has(&engine->nodes, node, NODE_IN_RING);

@@ -82,6 +82,8 @@ struct engine {
 
 /* Nothing that is ordered now is certain to hold: no request that depends on it is answered. */
 bool node_is_frozen(const struct engine *engine);
+/* Fencing is in effect: this node has `fencing = on`, or knows of another node that has (peers/fencing_setting.h). */
+bool node_waits_for_fencing(const struct engine *engine);
 /* That node is in Corosync's membership, with or without a daemon. */
 bool node_sees(const struct engine *engine, uint32_t node);
 /* How many are. 0 while this daemon is not connected to Corosync. */

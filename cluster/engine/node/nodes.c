@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <string.h>
 
-static_assert(NODE_NO_WITNESS == 1 << (NODE_FLAG_COUNT - 1), "each flag has room for its rows");
+static_assert(NODE_DROPPED_OUT == 1 << (NODE_FLAG_COUNT - 1), "each flag has room for its rows");
 
 /* The index of the node's row, or of the one that it would go before. */
 static uint32_t position(const struct nodes *nodes, uint32_t id)

@@ -45,8 +45,13 @@ enum node_flag {
 	NODE_WITNESS = 1 << 12,       /* a member that is one */
 	NODE_EVER_DECLARED = 1 << 13, /* it has said so to this daemon, and may have left since */
 	NODE_NO_WITNESS = 1 << 14,    /* the same, and the last time it was none */
+
+	/* fencing_setting.c, saved: another node that had `fencing = on` when it was last heard of. */
+	NODE_FENCING_ON = 1 << 15,
+	/* split_brain.c: it has left the ring while its daemon ran, and has neither joined again nor been fenced. */
+	NODE_DROPPED_OUT = 1 << 16,
 };
-#define NODE_FLAG_COUNT 15
+#define NODE_FLAG_COUNT 17
 
 struct node_row {
 	uint32_t id;

@@ -306,6 +306,8 @@ struct engine_ports {
 	 */
 	void (*run_command)(void *context, const struct engine_command *command);
 	void (*stop_command)(void *context, uint64_t serial);
+	/* Asks the cluster manager when it last fenced the node. Answered by engine_fence_history_read. NULL: there is none. */
+	void (*ask_fence_history)(void *context, uint32_t node);
 };
 
 #define ENGINE_WINDOW_MAX (1U << 20) /* regions */
@@ -319,7 +321,9 @@ struct engine_settings {
 	struct nodelist configured; /* the IDs of these, as far as they are known */
 	bool half_may_be_quorate;   /* with two_node, a tie-breaker or a quorum device */
 	bool minority_may_be_quorate; /* fewer than half of them: by a quorum device, or by unequal votes */
-	bool breaks_ties;             /* two halves are never quorate at once */
+	uint32_t loss_notice_ms; /* how long Corosync takes to miss a node */
+	uint64_t ring_formed_ms; /* when Corosync formed the ring in which this daemon starts */
+	bool breaks_ties;        /* two halves are never quorate at once */
 	/* differs between two starts of a daemon (join ids are drawn from it) */
 	uint64_t join_seed;
 	uint32_t window_regions;     /* retained marks a log and node: 0 retains nothing */
@@ -334,7 +338,7 @@ struct engine_settings {
 	bool log_devices_are_shared; /* other data may follow the bitmap, unless the mirror is labelled */
 	uint32_t recovery_batch; /* regions handed out at once, 1 .. 1024 */
 	uint64_t resync_limit;   /* of a log on all nodes together, in bytes per second; 0: none */
-	bool fencing;            /* a dead node's regions wait for engine_fenced */
+	bool fencing; /* this node's setting; node_waits_for_fencing() tells what is in effect */
 	bool has_fence_command, has_event_command;
 	uint32_t fence_timeout_ms; /* for one run of the fence-command */
 	/*

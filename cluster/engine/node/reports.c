@@ -43,7 +43,7 @@ void reports_node_down(struct engine *engine, uint32_t node)
 			engine, REPORT_WARNING,
 			"%s: node %u may have been writing to %llu regions: they are resynced%s",
 			node_log_name(log->uuid), node, (ull)regionset_count(entry->marked),
-			engine->settings.fencing ? " once it is fenced" : "");
+			node_waits_for_fencing(engine) ? " once it is fenced" : "");
 	}
 }
 

@@ -136,9 +136,9 @@ static void hear_reminder(struct engine *engine, uint32_t node, uint64_t ring)
 
 void fenced_hear(struct engine *engine, uint32_t origin, const struct wire_op *op)
 {
-	if (op->kind == OP_FENCED && engine->settings.fencing)
+	if (op->kind == OP_FENCED && node_waits_for_fencing(engine))
 		hear_confirmation(engine, op->node, op->ring);
-	else if (op->kind == OP_WAS_FENCED && engine->settings.fencing)
+	else if (op->kind == OP_WAS_FENCED && node_waits_for_fencing(engine))
 		hear_reminder(engine, op->node, op->ring);
 	else if (op->kind == OP_PRESENT)
 		(void)nodes_clear(&engine->nodes, origin, NODE_SEEN_FENCED);
@@ -190,7 +190,7 @@ bool fenced_awaits_daemons(const struct engine *engine)
 	uint32_t heard = 0;
 	bool any_unheard = false;
 
-	if (!engine->settings.fencing || !replica_is_unproven(engine->replica) ||
+	if (!node_waits_for_fencing(engine) || !replica_is_unproven(engine->replica) ||
 	    !engine->serving_ring || engine->serving_ring == engine->quorum_ring ||
 	    !has_used_any_mirror(engine) || PLANTED(FOUND_FENCED))
 		return false;
@@ -218,7 +218,7 @@ void fenced_drop_returned(struct engine *engine)
 
 void fenced_note_serving(struct engine *engine)
 {
-	if (!engine->settings.fencing || engine->serving_ring == engine->quorum_ring ||
+	if (!node_waits_for_fencing(engine) || engine->serving_ring == engine->quorum_ring ||
 	    node_is_frozen(engine))
 		return;
 	engine->serving_ring = engine->quorum_ring;

@@ -22,7 +22,8 @@ void old_writes_hear(struct engine *engine, const struct wire_op *op)
 {
 	if (op->kind == OP_OLD_WRITES && op->pending)
 		(void)nodes_set(&engine->nodes, op->node, NODE_OLD_WRITES);
-	else if (op->kind == OP_OLD_WRITES || (op->kind == OP_FENCED && engine->settings.fencing))
+	else if (op->kind == OP_OLD_WRITES ||
+		 (op->kind == OP_FENCED && node_waits_for_fencing(engine)))
 		(void)nodes_clear(&engine->nodes, op->node, NODE_OLD_WRITES);
 }
 

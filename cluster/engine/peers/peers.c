@@ -207,7 +207,7 @@ static bool may_write(const struct engine *engine, const struct node_row *row)
 	if (row->flags & NODE_IN_RING)
 		return row->flags & (NODE_KNOWN | NODE_FENCED);
 	/* Without fencing it counts as dead. With it, it may even have got a daemon that none here has seen. */
-	return engine->settings.fencing && (row->flags & (NODE_KNOWN | NODE_MAY_RUN));
+	return node_waits_for_fencing(engine) && (row->flags & (NODE_KNOWN | NODE_MAY_RUN));
 }
 
 struct nodelist peers_list_possible_writers(const struct engine *engine)

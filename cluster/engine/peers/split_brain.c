@@ -13,11 +13,13 @@ void split_brain_view(struct engine *engine, const struct view *view)
 {
 	for (size_t i = 0; i < view->change_count; i++) {
 		enum view_change change = view->changes[i].change;
+		uint32_t node = view->changes[i].node;
 
+		(void)nodes_clear(&engine->nodes, node, NODE_DAEMON_ENDED | NODE_DROPPED_OUT);
 		if (change == VIEW_LEFT || change == VIEW_PROCDOWN)
-			(void)nodes_set(&engine->nodes, view->changes[i].node, NODE_DAEMON_ENDED);
-		else
-			(void)nodes_clear(&engine->nodes, view->changes[i].node, NODE_DAEMON_ENDED);
+			(void)nodes_set(&engine->nodes, node, NODE_DAEMON_ENDED);
+		else if (change == VIEW_NODEDOWN)
+			(void)nodes_set(&engine->nodes, node, NODE_DROPPED_OUT);
 	}
 }
 
@@ -43,7 +45,7 @@ static void save_running(const struct engine *engine)
 {
 	const struct nodelist running = nodes_list(&engine->nodes, NODE_MAY_RUN, 0);
 
-	if (engine->settings.fencing)
+	if (node_waits_for_fencing(engine))
 		node_save(engine, (struct saved){SAVED_HEARD, .value = engine->watched_ring,
 						 .numbers = running.nodes, .count = running.count});
 }
@@ -77,7 +79,7 @@ void split_brain_add_nodes(struct engine *engine, uint64_t ring, const uint32_t 
 
 void split_brain_fenced(struct engine *engine, uint32_t node)
 {
-	(void)nodes_clear(&engine->nodes, node, NODE_MAY_RUN);
+	(void)nodes_clear(&engine->nodes, node, NODE_MAY_RUN | NODE_DROPPED_OUT);
 	save_running(engine);
 }
 
@@ -85,7 +87,7 @@ struct nodelist split_brain_other_half(const struct engine *engine)
 {
 	struct nodelist absent;
 
-	if (!engine->settings.fencing || engine->quorum_said != QUORUM_YES)
+	if (!node_waits_for_fencing(engine) || engine->quorum_said != QUORUM_YES)
 		return (struct nodelist){0};
 	absent = nodes_list(&engine->nodes, NODE_KNOWN | NODE_MAY_RUN,
 			    NODE_IN_RING | NODE_DAEMON_ENDED);
@@ -103,7 +105,7 @@ bool split_brain_was_possible(const struct engine *engine)
 
 	if (PLANTED(TRUST_FEW))
 		return false;
-	if (engine->settings.fencing)
+	if (node_waits_for_fencing(engine))
 		return missing > node_ring_size(engine) ||
 		       (missing == node_ring_size(engine) &&
 			membership_lost_quorum(engine->membership));
@@ -162,4 +164,11 @@ bool split_brain_follow(struct engine *engine)
 {
 	return engine->quorum != engine->quorum_said && certain(engine) == engine->quorum_said &&
 	       take(engine);
+}
+
+void split_brain_decide_again(struct engine *engine)
+{
+	save_running(engine);
+	if (engine->quorum != certain(engine))
+		(void)split_brain_quorum(engine, engine->quorum_said, engine->quorum_ring);
 }

@@ -41,5 +41,7 @@ bool split_brain_awaits_fencing(const struct engine *engine, uint32_t node);
 bool split_brain_quorum(struct engine *engine, enum quorum quorum, uint64_t ring);
 /* Decides again with what Corosync said last, since the other half may have been fenced. True as above. */
 bool split_brain_follow(struct engine *engine);
+/* Fencing has come into effect, so this half of the cluster may have to wait for the other half. */
+void split_brain_decide_again(struct engine *engine);
 
 #endif

@@ -15,7 +15,7 @@ struct nodelist unfenced_may_run(const struct engine *engine)
 	const struct nodelist known = node_list_known(engine);
 	struct nodelist nodes = {0};
 
-	if (engine->settings.fencing)
+	if (node_waits_for_fencing(engine))
 		return nodes_list(&engine->nodes, NODE_UNFENCED, 0);
 	for (uint32_t i = 0; i < known.count; i++)
 		if (node_may_be_partitioned(engine, known.nodes[i]))
@@ -31,7 +31,8 @@ bool unfenced_hold_up(const struct engine *engine, const struct mirror_record *r
 
 void unfenced_add(struct engine *engine, uint32_t node)
 {
-	if (engine->settings.fencing && node != engine->settings.node && !PLANTED(FORGET_READER))
+	if (node_waits_for_fencing(engine) && node != engine->settings.node &&
+	    !PLANTED(FORGET_READER))
 		(void)nodes_set(&engine->nodes, node, NODE_UNFENCED);
 }
 
@@ -66,6 +67,11 @@ void unfenced_follow_state(struct engine *engine)
 	/* A new or reinstalled node has met none of those that failed before it came. */
 	replica_collect_nodes(engine->replica, &nodes);
 	follow_nodes(engine, nodes.nodes, nodes.count);
+}
+
+void unfenced_forget_all(struct engine *engine)
+{
+	nodes_assign(&engine->nodes, NODE_UNFENCED, NULL, 0);
 }
 
 /* For a node that the state has forgotten, OP_NODE_DOWN changes nothing there. The joiner finds the others in the state. */

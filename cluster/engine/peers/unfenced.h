@@ -30,6 +30,8 @@ void unfenced_add(struct engine *engine, uint32_t node);
 void unfenced_hear(struct engine *engine, uint32_t origin, const struct wire_op *op);
 /* This daemon has got the cluster's state. It may have been the partitioned one itself. */
 void unfenced_follow_state(struct engine *engine);
+/* Fencing is no longer in effect. */
+void unfenced_forget_all(struct engine *engine);
 /* Another daemon is about to get the state. */
 void unfenced_tell(struct engine *engine);
 

@@ -39,7 +39,7 @@ static bool may_run(const struct engine *engine, uint32_t node, uint64_t since_r
 	    nodes_fenced_since(&engine->nodes, node, since_ring))
 		return false;
 	return node_sees(engine, node) ||
-	       (engine->settings.fencing && nodelist_has(&engine->settings.configured, node));
+	       (node_waits_for_fencing(engine) && nodelist_has(&engine->settings.configured, node));
 }
 
 /* Those of `nodes` that are not accounted for become unseen. `why` goes before "node N" in the report. */
@@ -95,7 +95,7 @@ void unseen_start_without_log(struct engine *engine, const char *uuid, const str
 {
 	const struct regionlog *state = replica_find(engine->replica, uuid);
 
-	if (table->kind != MIRROR_LABELLED || !engine->settings.fencing ||
+	if (table->kind != MIRROR_LABELLED || !node_waits_for_fencing(engine) ||
 	    (state && state->region_size_sectors))
 		return;
 	suspect(engine, uuid, &engine->settings.configured, engine->quorum_ring,

@@ -174,7 +174,7 @@ void rejoin_hold_devices(struct engine *engine, struct locallog *log)
 	const struct regionlog_node *own = locallog_own_node(engine, log);
 	struct wire_op op = {.kind = OP_HOLD};
 
-	if (!engine->settings.fencing || !table || !table->args.devices_id ||
+	if (!node_waits_for_fencing(engine) || !table || !table->args.devices_id ||
 	    !was_accepted(table) || (own && own->holds) ||
 	    reconciler_has_stopped_reads(engine, log->uuid) || PLANTED(RETURN_UNSEEN))
 		return;

@@ -100,8 +100,10 @@ enum wire_op_kind {
 	OP_COMMAND = 39,
 	/* Of a log again. Only in messages: an OP_ATTACH that brings the unwritten regions, and which is decoded as OP_ATTACH. */
 	OP_ATTACH_MAP = 40,
+	/* Of a node: whether it has `fencing = on` (engine/peers/fencing_setting.h). Changes no state. */
+	OP_FENCING_SETTING = 41,
 };
-#define OP_KIND_MAX OP_ATTACH_MAP
+#define OP_KIND_MAX OP_FENCING_SETTING
 
 /*
  * What an UPDATE without regions says of a node's slot, in a field that older daemons ignore. It is no kind of its own because
@@ -163,6 +165,7 @@ struct wire_op {
 	uint64_t position;   /* WRITTEN, RECEIPT */
 	bool failed;         /* HEALTH */
 	bool pending;        /* OLD_WRITES */
+	bool is_on;          /* FENCING_SETTING */
 	uint32_t node;       /* those of nodes; SLOT_READ, and with `slot_news` */
 	uint64_t ring;       /* WAS_FENCED, CONFIRMED: as in struct fencing */
 	bool doubtful;       /* FOUNDED: others may have gone on */

@@ -246,6 +246,10 @@ static void put_body(struct bytes_buffer *buffer, const struct wire_op *op)
 		bytes_put_u32(buffer, op->node);
 		bytes_put_u8(buffer, op->pending);
 		break;
+	case OP_FENCING_SETTING:
+		bytes_put_u32(buffer, op->node);
+		bytes_put_u8(buffer, op->is_on);
+		break;
 	case OP_REJOIN:
 		put_attach(buffer, &op->attach);
 		regionset_encode(op->marked, buffer);
@@ -367,6 +371,10 @@ static void get_body(struct bytes_reader *reader, struct wire_op *op)
 		op->node = bytes_get_u32(reader);
 		op->pending = bytes_get_u8(reader) != 0;
 		break;
+	case OP_FENCING_SETTING:
+		op->node = bytes_get_u32(reader);
+		op->is_on = bytes_get_u8(reader) != 0;
+		break;
 	case OP_REJOIN:
 		get_attach(reader, &op->attach);
 		if (!reader->failed)
@@ -443,7 +451,7 @@ static bool is_of_node(enum wire_op_kind kind)
 {
 	return (kind >= OP_NODE_DOWN && kind <= OP_FOUNDED) || kind == OP_PRESENT ||
 	       kind == OP_WAS_FENCED || kind == OP_UNSEEN || kind == OP_CONFIRMED ||
-	       kind == OP_OLD_WRITES;
+	       kind == OP_OLD_WRITES || kind == OP_FENCING_SETTING;
 }
 
 /* Others would drop what does not, and all that comes behind it in the same message. */

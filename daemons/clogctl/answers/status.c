@@ -91,6 +91,7 @@ static void parse_node(struct json_object *object, struct node_status *node)
 		.window_regions = json_number(settings, "window"),
 		.hold_ms = json_number(settings, "hold_ms"),
 		.fencing = json_flag(settings, "fencing"),
+		.fencing_kept_on_by = parse_ids(json_member(object, "fencing_kept_on_by")),
 		.counters = parse_counters(json_member(object, "counters")),
 	};
 }

@@ -180,6 +180,7 @@ struct node_status {
 	uint64_t window_regions;
 	uint64_t hold_ms;
 	bool fencing;
+	struct id_list fencing_kept_on_by; /* empty unless this node has `fencing = off` */
 	bool lacks_io_uring;
 	struct counter_list counters;
 };

@@ -29,11 +29,10 @@ const struct command fenced_command = {
 	.name = "fenced",
 	.arguments = "NODE",
 	.summary = "confirm that a dead node cannot write any more",
-	.help = "With 'fencing = on', regions that a dead node may have been writing are resynced\n"
-		"only after the node is confirmed as fenced. The Pacemaker agents do that, or\n"
-		"clogd's 'fence-command'. If you have neither, or fencing failed, power the node\n"
-		"off, check that it is off, and run this command. NODE is the node's ID or name\n"
-		"in Corosync.\n"
+	.help = "Regions that a dead node may have been writing are resynced only after the node\n"
+		"is fenced, by Pacemaker or by clogd's 'fence-command'. If you have neither, or\n"
+		"fencing failed, power the node off, check that it is off, and run this command.\n"
+		"NODE is the node's ID or name in Corosync.\n"
 		"\n"
 		"Never confirm a node that still runs: its writes would make the legs differ,\n"
 		"unnoticed.\n"

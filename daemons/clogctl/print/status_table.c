@@ -284,13 +284,29 @@ static void print_unfenced_note(const struct status *status, const struct status
 	char nodes[280] = "";
 	char text[512];
 
-	if (!unfenced->count || !status->node.quorate || !status->log_count)
+	if (!unfenced->count || !status->node.quorate)
 		return;
 	text_nodes(nodes, sizeof(nodes), unfenced);
 	(void)snprintf(text, sizeof(text),
 		       "failed %s not confirmed as fenced: if a disk fails now, its mirror waits; "
 		       "if fencing failed, power the node off and run 'clogctl fenced %" PRIu64 "'",
 		       nodes, unfenced->ids[0]);
+	fputc('\n', out);
+	text_fold(out, text, 0, INDENT, look->width);
+	fputc('\n', out);
+}
+
+static void print_setting_note(const struct node_status *node, const struct status_look *look,
+			       FILE *out)
+{
+	char nodes[280] = "";
+	char text[512];
+
+	if (!node->fencing_kept_on_by.count)
+		return;
+	text_nodes(nodes, sizeof(nodes), &node->fencing_kept_on_by);
+	(void)snprintf(text, sizeof(text),
+		       "'fencing = off' has no effect until it is also set on %s", nodes);
 	fputc('\n', out);
 	text_fold(out, text, 0, INDENT, look->width);
 	fputc('\n', out);
@@ -359,16 +375,14 @@ static void print_notes(const struct status *status, const struct status_look *l
 void status_print(const struct status *status, const struct status_look *look, FILE *out)
 {
 	status_print_node(status, look->colour, out);
-	if (!status->log_count) {
+	if (status->log_count)
+		print_table(status, look, out);
+	else
 		fputs(look->width ? "no mirrors\n" : "no logs\n", out);
-		print_attempts(&status->node, look, out);
-		print_io_uring_note(&status->node, look, out);
-		return;
-	}
-	print_table(status, look, out);
 	print_notes(status, look, out);
 	print_node_note(&status->node, look, out);
 	print_unfenced_note(status, look, out);
 	print_attempts(&status->node, look, out);
+	print_setting_note(&status->node, look, out);
 	print_io_uring_note(&status->node, look, out);
 }

@@ -45,8 +45,9 @@ static void add_devices(struct json_object *counters, const struct devices_count
 	json_add_number(counters, "devices_woken", devices->woken);
 }
 
-static struct json_object *make_settings(const struct engine_settings *settings)
+static struct json_object *make_settings(const struct engine_status *status)
 {
+	const struct engine_settings *settings = status->settings;
 	struct json_object *object = json_object_new_object();
 
 	json_add_number(object, "window", settings->window_regions);
@@ -55,7 +56,7 @@ static struct json_object *make_settings(const struct engine_settings *settings)
 	json_add_number(object, "mark_ahead", settings->mark_ahead_regions);
 	json_add_number(object, "recovery_batch", settings->recovery_batch);
 	json_add_number(object, "resync_limit", settings->resync_limit);
-	json_add_bool(object, "fencing", settings->fencing);
+	json_add_bool(object, "fencing", settings->fencing || status->fencing_on.count > 0);
 	json_add_number(object, "return_after_ms", settings->return_after_ms);
 	json_add_number(object, "spare_after_ms", settings->spare_after_ms);
 	return object;
@@ -106,6 +107,9 @@ static struct json_object *make_node(const struct status_sources *sources)
 	json_add_ids(node, "members", status.members, status.member_count);
 	json_add_ids(node, "rivals", status.other_half.nodes, status.other_half.count);
 	json_add_ids(node, "unfenced", status.unfenced.nodes, status.unfenced.count);
+	if (status.dropped_out.count > 0)
+		json_add_ids(node, "dropped_out", status.dropped_out.nodes,
+			     status.dropped_out.count);
 	json_add(node, "fence_attempts", make_fencings(&status));
 	if (sources->fence_command)
 		json_add_string(node, "fence_command", sources->fence_command);
@@ -117,7 +121,10 @@ static struct json_object *make_node(const struct status_sources *sources)
 	if (sources->log_io)
 		json_add_string(node, "log_io", sources->log_io);
 	if (status.settings)
-		json_add(node, "settings", make_settings(status.settings));
+		json_add(node, "settings", make_settings(&status));
+	if (status.settings && !status.settings->fencing && status.fencing_on.count > 0)
+		json_add_ids(node, "fencing_kept_on_by", status.fencing_on.nodes,
+			     status.fencing_on.count);
 	counters = make_counters(status.counters, status.counter_count);
 	if (sources->netlink)
 		add_netlink(counters, sources->netlink);

@@ -18,6 +18,7 @@
 #include "daemons/clogd/runtime/hangs_link.h"
 #include "daemons/clogd/runtime/legs_link.h"
 #include "daemons/clogd/runtime/lifecycle.h"
+#include "daemons/clogd/runtime/pacemaker_link.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
 #include "daemons/clogd/runtime/saved_link.h"
 #include "daemons/shared/clock.h"
@@ -89,6 +90,7 @@ static void start_engine(struct runtime *runtime)
 
 	settings.node = group_node(runtime->group);
 	engine_settings_take_votes(&settings, group_votes(runtime->group));
+	settings.ring_formed_ms = pacemaker_link_ring_formed_ms(settings.node);
 	settings.has_fence_command = *runtime->options->fence_command;
 	settings.has_event_command = *runtime->options->event_command;
 	settings.leaves_legs_alone = !runtime->options->replace_legs;

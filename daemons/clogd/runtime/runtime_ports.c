@@ -5,6 +5,7 @@
 #include "daemons/clogd/runtime/commands_link.h"
 #include "daemons/clogd/runtime/legs_link.h"
 #include "daemons/clogd/runtime/lifecycle.h"
+#include "daemons/clogd/runtime/pacemaker_link.h"
 #include "daemons/clogd/runtime/proposals.h"
 #include "daemons/clogd/runtime/runtime.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
@@ -171,6 +172,7 @@ void runtime_ports_init(struct runtime *runtime, struct engine_ports *ports)
 		.has_old_writes = port_has_old_writes,
 		.run_command = commands_link_run,
 		.stop_command = commands_link_stop,
+		.ask_fence_history = pacemaker_link_ask,
 	};
 	legs_link_ports(ports);
 }

@@ -47,7 +47,8 @@ const struct setting settings[SETTINGS_COUNT] = {
 	 "how fast all nodes together resync a mirror: bytes\nper second, such as 100M, or none",
 	 MEMBER(engine.resync_limit), .kind = SETTING_RATE},
 	{"fencing", "on|off",
-	 "resync the regions of a dead node only after it is\nconfirmed as fenced",
+	 "resync the regions of a dead node only after it is\nconfirmed as fenced; off counts only "
+	 "if all nodes\nhave it",
 	 MEMBER(engine.fencing), .kind = SETTING_SWITCH},
 	{"fence-command", "PATH|none",
 	 "program that fences the node whose name and ID\nit gets; not under Pacemaker",
@@ -98,6 +99,7 @@ void settings_set_defaults(struct options *options)
 	(void)snprintf(options->read_group, sizeof(options->read_group), "root");
 	(void)snprintf(options->pid_file, sizeof(options->pid_file), PROCESS_PID_FILE);
 	engine_settings_init(&options->engine);
+	options->engine.fencing = true;
 }
 
 static bool is_called(const struct setting *setting, const char *name)

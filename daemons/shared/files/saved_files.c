@@ -39,4 +39,5 @@ const struct saved_file saved_files[SAVED_KINDS] = {
 	[SAVED_HEARD] = {SAVED_IN_RUN, .name = "unfenced", .has_value = true},
 	[SAVED_SERVING_RING] = {SAVED_IN_RUN, .name = "ring", .has_value = true},
 	[SAVED_UP_TO_DATE_RING] = {SAVED_IN_RUN, .name = "up-to-date", .has_value = true},
+	[SAVED_FENCING_NODES] = {SAVED_IN_STATE, .name = "fencing-on"},
 };

@@ -14,6 +14,7 @@ from lablib.labelled import DATA_OFFSET, LabelledMirror
 from lablib.legs import copied, start_daemon, wait_degraded
 from lablib.load import VerifiedLoad, await_more_writes, stop_loads
 from lablib.node import Node
+from lablib.programs.clogd import AS_INSTALLED
 from lablib.programs.fio import FioHandle
 from lablib.scenario import scenario
 
@@ -115,11 +116,11 @@ def tell(lab: Lab) -> None:
         fill_legs(lab)
         lab.boot()
     with step("starting clogd on each"):
-        lab.each(start_daemon)
+        lab.each(lambda node: start_daemon(node, options=AS_INSTALLED))
     for disk, below in DISKS.items():
         lab.each(lambda node, disk=disk, below=below: node.dm_linear(disk, below))
     mirror = LabelledMirror(lab, "demo", [f"/dev/mapper/{disk}" for disk in DISKS])
-    show(one, f"clogctl create demo {' '.join(mirror.legs)} --without-fencing")
+    show(one, f"clogctl create demo {' '.join(mirror.legs)}")
     print("All nodes have the mirror now. The disks hold different data: disk1 is copied to disk2.")
     watch(one)
 

@@ -176,7 +176,7 @@ static void fill_settings(const struct daemon *daemon, struct engine_settings *s
 	settings->resync_limit = from->resync_limit;
 	settings->state_piece_bytes = from->state_piece_bytes;
 	settings->snapshot_piece_bytes = from->snapshot_piece_bytes;
-	settings->fencing = from->fencing;
+	settings->fencing = from->fencing && !daemon->node->has_fencing_off;
 	settings->has_fence_command = settings->has_event_command = from->has_commands;
 }
 

@@ -50,6 +50,7 @@ static const char *const op_names[OP_KIND_MAX + 1] = {
 	[OP_OLD_WRITES] = "OLD_WRITES",
 	[OP_COMMAND] = "COMMAND",
 	[OP_ATTACH_MAP] = "ATTACH_MAP",
+	[OP_FENCING_SETTING] = "FENCING_SETTING",
 };
 
 static void add_regions(char *text, const char *sign, const uint32_t *regions, uint32_t count)

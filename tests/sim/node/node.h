@@ -35,6 +35,7 @@ struct node {
 	uint32_t other_size[MIRRORS_MAX];
 	struct store_items saved; /* on its disk, where saving them never fails */
 	struct store store;       /* also on its disk */
+	bool has_fencing_off;     /* in its own configuration, whatever the other nodes have */
 	bool is_store_full;
 	bool has_unsaved; /* its last daemon could not save everything */
 	uint64_t look_us; /* that its helper needs for a look at the disks, beyond the usual */

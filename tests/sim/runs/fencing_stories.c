@@ -1030,6 +1030,53 @@ static void tell_fencing_outlives_daemon(struct world *world)
 	run_converge(world);
 }
 
+/* --- nodes that have `fencing = off` --- */
+
+static void restart_with_fencing_off(struct world *world, uint32_t id)
+{
+	world->nodes[id]->has_fencing_off = true;
+	node_kill_daemon(world->nodes[id]);
+	node_start_daemon(world->nodes[id]);
+	story_run_ms(world, 10000);
+}
+
+static void expect_wait_for_reader(struct world *world)
+{
+	struct story_io *write = write_without_first_leg(world);
+
+	fencer_start(world);
+	story_wait(write, 20000);
+	run_converge(world);
+}
+
+/* Node 1 serves the cluster, and so decides when a lost node is given up. */
+static void tell_server_has_fencing_off(struct world *world)
+{
+	world->nodes[1]->has_fencing_off = true;
+	partition_reader(world);
+	expect_wait_for_reader(world);
+}
+
+/* Node 1 has lost its files, and can learn of node 3's setting only from node 2. */
+static void tell_lost_node_alone_has_fencing_on(struct world *world)
+{
+	world->nodes[2]->has_fencing_off = true;
+	partition_reader(world);
+	world->nodes[1]->saved.of[SAVED_FENCING_NODES][0] = (struct saved){0};
+	restart_with_fencing_off(world, 1);
+	expect_wait_for_reader(world);
+}
+
+static void tell_fencing_setting_outlives_daemons(struct world *world)
+{
+	partition_reader(world);
+	restart_with_fencing_off(world, 1);
+	node_kill_daemon(world->nodes[1]);
+	restart_with_fencing_off(world, 2);
+	restart_with_fencing_off(world, 1);
+	expect_wait_for_reader(world);
+}
+
 static void with_prompt_fencing(struct settings *settings)
 {
 	story_recommended(settings);
@@ -1146,6 +1193,9 @@ const struct story fencing_stories[] = {
 	STORY_WITH(fencing_outlives_daemon,
 		   "but not again for one that was fenced and has stayed away", 2, LOG_TYPE_DISK,
 		   with_two_node),
+	STORY(server_has_fencing_off, "one node cannot switch fencing off for the others"),
+	STORY(lost_node_alone_has_fencing_on, "nor can all nodes but the lost one"),
+	STORY(fencing_setting_outlives_daemons, "not by restarting their daemons either"),
 	STORY(log_returns_with_old_slots, "the log in memory counts, and not the slots"),
 	STORY(mirror_is_suspended_without_daemon, "other nodes start it all the same"),
 };

@@ -15,6 +15,7 @@ POLL_S = 0.05
 SIGTERM = 15
 KEPT = "STATE_DIRECTORY=/run/lab"     # where a node can write
 FULL_SPEED = "--limit 1G"
+AS_INSTALLED = f"--config {pathlib.Path(__file__).resolve().parents[4]}/etc/clogd.conf"     # options for the defaults
 PLANTED = "planted"     # a version: today's daemon with the bugs of common/planted.h
 
 
@@ -32,7 +33,11 @@ class Clogd:
         return self.lab.binary(name) if version == TODAY else f"{released(version)}/{name}"
 
     def start_clogd(self, args: str = "", env: str = "", wait: bool = True, timeout: float = 30, version: str = "") -> None:
-        """`env` is NAME=value words before the command. Waits until it serves the kernel."""
+        """`env` is NAME=value words before the command. Waits until it serves the kernel.
+
+        Nobody fences the lab's nodes, so fencing is off unless `args` has an option for fencing or a configuration file."""
+        if "--fenc" not in args and "--config" not in args:
+            args = f"--fencing off {args}"
         if self.clogd_is_up():
             raise LabError(f"{self.name}: clogd runs already")
         binary = self.binary("clogd", version)
