@@ -82,9 +82,10 @@ void labelled_read_cluster(struct label_cluster *cluster)
 			*at = '?';
 }
 
-/* Returns the error of client_ask(). */
-static int ask_status(struct labelled_node *node, bool *is_ready)
+/* Returns the error of client_ask(). `unfenced`: a node of the other half of the cluster whose fencing clogd waits for, or 0. */
+static int ask_status(struct labelled_node *node, bool *is_ready, uint64_t *unfenced)
 {
+	struct json_object *other_half;
 	struct json_object *status;
 	struct json_object *own;
 	struct answer answer;
@@ -97,6 +98,10 @@ static int ask_status(struct labelled_node *node, bool *is_ready)
 	node->id = json_number(own, "id");
 	node->keeps_logs_on_legs = json_flag(own, "logs_on_legs");
 	*is_ready = json_flag(own, "joined") && json_flag(own, "quorate");
+	other_half = json_member(own, "rivals");
+	*unfenced = json_length(other_half)
+			    ? json_object_get_uint64(json_object_array_get_idx(other_half, 0))
+			    : 0;
 	node->member_count = json_length(json_member(own, "members"));
 	node->has_fencing = json_flag(json_member(own, "settings"), "fencing");
 	error = own ? 0 : -EBADMSG;
@@ -111,12 +116,20 @@ int labelled_await_daemon(struct reporter reporter, struct labelled_node *node)
 
 	for (;;) {
 		bool is_ready = false;
-		int error = ask_status(node, &is_ready);
+		uint64_t unfenced = 0;
+		int error = ask_status(node, &is_ready, &unfenced);
 
 		if (error)
 			return reporter_no_daemon(reporter, error);
 		if (is_ready)
 			break;
+		if (clock_now_ms() >= until_ms && unfenced)
+			return reporter_fail(
+				reporter,
+				"node %" PRIu64 " is missing, and may be running the mirrors by "
+				"itself: start that node, or make sure that it is off and run "
+				"'clogctl fenced %" PRIu64 "'",
+				unfenced, unfenced);
 		if (clock_now_ms() >= until_ms)
 			return reporter_fail(reporter,
 					     "clogd has no quorum, or has not joined the cluster: "
