@@ -92,3 +92,12 @@ int write_cache_find(const char *sysfs, struct write_cache_device device,
 		return -ENOENT;
 	return find(folder, 0, caches);
 }
+
+bool write_cache_is_volatile(const char *device)
+{
+	struct write_caches caches = {.count = 0};
+	struct write_cache_device number;
+
+	return !device_node_parse(device, &number.major_number, &number.minor_number) ||
+	       write_cache_find("/sys", number, &caches) || caches.count;
+}

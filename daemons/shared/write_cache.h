@@ -7,6 +7,7 @@
 #ifndef CLOGD_DAEMONS_WRITE_CACHE_H
 #define CLOGD_DAEMONS_WRITE_CACHE_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 #define WRITE_CACHE_DEVICES_MAX 64
@@ -29,5 +30,7 @@ struct write_caches {
  */
 int write_cache_find(const char *sysfs, struct write_cache_device device,
 		     struct write_caches *caches);
+/* Some device of the stack that ends in `device` (MAJOR:MINOR) has a volatile cache, or that cannot be told. */
+bool write_cache_is_volatile(const char *device);
 
 #endif

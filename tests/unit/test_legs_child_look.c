@@ -80,12 +80,12 @@ bool legs_child_remove_abandoned(const char *mirror)
 	return false;
 }
 
-uint16_t legs_child_judge_labels(const struct legs_request *request,
-				 const struct legs_mirror *mirror, uint16_t in_use,
-				 struct legs_finding findings[DISK_PLACES])
+struct label_findings legs_child_judge_labels(const struct legs_request *request,
+					      const struct legs_mirror *mirror, uint16_t in_use,
+					      struct legs_finding findings[DISK_PLACES])
 {
 	(void)request, (void)mirror, (void)in_use, (void)findings;
-	return 0;
+	return (struct label_findings){0};
 }
 
 void legs_child_tell_disks(const struct disk_devices *disks, uint16_t unusable,

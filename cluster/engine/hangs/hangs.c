@@ -240,6 +240,8 @@ static uint16_t find_overdue(const struct engine *engine, const struct hang *han
 				  : 0;
 	uint16_t disks = 0;
 
+	/* A leg that may lack writes is dropped even if it answers again, and must not answer the reads that wait for it. */
+	places |= hang->hanging & legs_suspects(engine, mirror->uuid);
 	/* A disk that the cluster has dropped keeps all nodes waiting until this one can change its table. */
 	if (record && record->entry.previous_id == mirror->table_id)
 		places |= hang->hanging & ~legs_places_in_use(&record->entry.layout) &

@@ -116,6 +116,11 @@ void identity_learn_label(struct engine *engine, const char *uuid, const struct 
 /* As engine_learn_generations(). */
 void identity_learn_generations(struct engine *engine, const char *uuid,
 				const struct label_generations *generations);
+/* The generation of the last record that is known to have reached the labelled disk `id`; 0: none is. */
+uint64_t identity_generation(const struct engine *engine, const char *uuid, const char *id);
+/* All nodes are to take that disk for rolled back, unless it has had a record of this generation. */
+void identity_raise_generation(struct engine *engine, const char *uuid, const char *id,
+			       uint64_t generation);
 /* Has the labels of mirrors that were written get their next generation, where that is due. To be called about once a second. */
 void identity_advance_labels(struct engine *engine);
 /* As engine_start_mirror(). */

@@ -102,6 +102,21 @@ void identity_learn_generations(struct engine *engine, const char *uuid,
 		rollback_tell(engine, mirror);
 }
 
+uint64_t identity_generation(const struct engine *engine, const char *uuid, const char *id)
+{
+	const struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
+
+	return mirror ? label_generations_find(&mirror->generations, id) : 0;
+}
+
+void identity_raise_generation(struct engine *engine, const char *uuid, const char *id,
+			       uint64_t generation)
+{
+	const struct label_generations raised = label_generations_of_disk(id, generation);
+
+	identity_learn_generations(engine, uuid, &raised);
+}
+
 void rollback_hear_generations(struct engine *engine, uint32_t node, const struct wire_op *op)
 {
 	struct label_generations generations;

@@ -20,6 +20,10 @@ bool legs_begin_pass(struct engine *engine)
 
 void legs_follow(struct engine *engine, struct legs_watch *watch)
 {
+	if (legs_keep_suspects(engine, watch)) {
+		legs_drop_suspects_at_stop(engine, watch);
+		legs_wake_at(engine, engine->now_ms + LEGS_AGAIN_MS);
+	}
 	legs_follow_looks(engine, watch);
 	if (engine->now_ms < watch->decide_ms)
 		return;

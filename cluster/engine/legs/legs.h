@@ -233,6 +233,22 @@ size_t legs_with_log(const struct engine *engine, const char *uuid, const struct
 		     struct leg_with_log legs[LEGS_MAX]);
 /* The record has the disk with that identity in use. */
 bool legs_use_disk(const struct engine *engine, const char *uuid, const char *id);
+/* The PLACE_BIT() of the disk with that identity; 0: it is not the mirror's. */
+uint16_t legs_place_of(const struct engine *engine, const char *uuid, const char *id);
+/* The reverse, for a labelled leg. Valid until the next input. */
+const char *legs_label_at(const struct engine *engine, const char *uuid, uint8_t place);
+/* The places of the legs in use that have a label, and of those that are known to have all data. */
+uint16_t legs_labelled_in_use(const struct engine *engine, const char *uuid);
+uint16_t legs_complete_places(const struct engine *engine, const char *uuid);
+/*
+ * The labelled legs in these places may lack writes to dirty regions, so they are to be dropped even if they work. The
+ * next look reports that. `has_restarted`: they lack only what was not flushed. False: no complete leg would be left, so none is a suspect any more.
+ */
+bool legs_suspect(struct engine *engine, const char *uuid, uint16_t places, bool has_restarted);
+/* The places of such legs that are still in use. */
+uint16_t legs_suspects(const struct engine *engine, const char *uuid);
+/* This node's table is outdated, and may still have such a leg that was dropped. */
+bool legs_had_suspects(const struct engine *engine, const char *uuid);
 /* By the mirror's present disks. */
 bool legs_have_log(const struct engine *engine, const char *uuid);
 /* All daemons can keep a log on the legs. */

@@ -149,7 +149,22 @@ void legs_hear_offline(struct engine *engine, struct legs_watch *watch, uint8_t 
 void legs_report_dropped(struct engine *engine, const struct legs_watch *watch, uint16_t before,
 			 bool seen);
 
+/* --- legs_suspect.c --- */
+/* The suspects that count as failing on this node, on which a look has found these legs `failing`. */
+uint16_t legs_failing_suspects(const struct engine *engine, const struct legs_watch *watch,
+			       uint16_t failing);
+/* Forgets the suspects that no longer matter. Returns whether any is left. */
+bool legs_keep_suspects(const struct engine *engine, struct legs_watch *watch);
+
+/* --- legs_start.c --- */
+/* Has the suspects taken out of use while this node stops the mirror, or has stopped it. To be repeated until they are. */
+void legs_drop_suspects_at_stop(struct engine *engine, struct legs_watch *watch);
+
 /* --- legs_log_areas.c --- */
+/* The mirror's disks; all zero if they are not known. */
+const struct disk_set *legs_known_disks(const struct engine *engine, const char *uuid);
+/* The record's entry, or that of a new mirror. It has no leg if the disks are not known, or are not those of the entry. */
+struct legs_entry legs_known_entry(const struct engine *engine, const char *uuid);
 /* An older version has put the log into the log area of one leg. */
 bool legs_have_log_on_one(const struct engine *engine, const char *uuid);
 /* The same, and all nodes could put it on all legs. */

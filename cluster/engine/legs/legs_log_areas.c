@@ -6,7 +6,7 @@
 #include "cluster/state/label/auto_repair.h"
 #include "cluster/state/record/redefine.h"
 
-static const struct disk_set *find_disks(const struct engine *engine, const char *uuid)
+const struct disk_set *legs_known_disks(const struct engine *engine, const char *uuid)
 {
 	static const struct disk_set none;
 	const struct disk_set *disks =
@@ -15,11 +15,10 @@ static const struct disk_set *find_disks(const struct engine *engine, const char
 	return disks ? disks : &none;
 }
 
-/* Without any leg if the disks are not known, or are not those of the entry. */
-static struct legs_entry find_entry(const struct engine *engine, const char *uuid)
+struct legs_entry legs_known_entry(const struct engine *engine, const char *uuid)
 {
 	const struct mirror_record *record = legs_find_record(engine, uuid);
-	const struct mirror_shape *shape = &find_disks(engine, uuid)->shape;
+	const struct mirror_shape *shape = &legs_known_disks(engine, uuid)->shape;
 
 	if (!record)
 		return legs_entry_of_shape(shape);
@@ -30,7 +29,7 @@ static struct legs_entry find_entry(const struct engine *engine, const char *uui
 size_t legs_with_log(const struct engine *engine, const char *uuid, const struct logargs *table,
 		     struct leg_with_log legs[LEGS_MAX])
 {
-	const struct legs_entry entry = find_entry(engine, uuid);
+	const struct legs_entry entry = legs_known_entry(engine, uuid);
 	/* Nothing tells whether an outdated table has a leg that is returning. That gets its copy from the next table. */
 	uint8_t used = entry.returning && table->devices_id != entry.layout.devices_id
 			       ? entry.layout.complete
@@ -38,8 +37,8 @@ size_t legs_with_log(const struct engine *engine, const char *uuid, const struct
 	size_t count = 0;
 
 	for (uint8_t i = 0; i < used; i++) {
-		const char *id = disk_set_id_at(find_disks(engine, uuid), entry.layout.places[i],
-						LABEL_ID_PREFIX);
+		const char *id = disk_set_id_at(legs_known_disks(engine, uuid),
+						entry.layout.places[i], LABEL_ID_PREFIX);
 
 		if (label_is_id(id))
 			legs[count++] = (struct leg_with_log){id, i < entry.layout.complete};
@@ -48,7 +47,8 @@ size_t legs_with_log(const struct engine *engine, const char *uuid, const struct
 	if (table->devices_id != entry.configured_id || table->devices_id != entry.previous_id)
 		return count;
 	for (uint8_t place = 0; place < entry.configured - entry.spares; place++) {
-		const char *id = disk_set_id_at(find_disks(engine, uuid), place, LABEL_ID_PREFIX);
+		const char *id =
+			disk_set_id_at(legs_known_disks(engine, uuid), place, LABEL_ID_PREFIX);
 
 		if (label_is_id(id) && !legs_uses(&entry.layout, place))
 			legs[count++] = (struct leg_with_log){id, false};
@@ -56,23 +56,23 @@ size_t legs_with_log(const struct engine *engine, const char *uuid, const struct
 	return count;
 }
 
-static uint16_t place_bit_of(const struct engine *engine, const char *uuid, const char *id)
+uint16_t legs_place_of(const struct engine *engine, const char *uuid, const char *id)
 {
-	int place = disk_set_place_of(find_disks(engine, uuid), id);
+	int place = disk_set_place_of(legs_known_disks(engine, uuid), id);
 
 	return place < 0 ? 0 : PLACE_BIT(place);
 }
 
 bool legs_use_disk(const struct engine *engine, const char *uuid, const char *id)
 {
-	const struct legs_entry entry = find_entry(engine, uuid);
+	const struct legs_entry entry = legs_known_entry(engine, uuid);
 
-	return legs_places_in_use(&entry.layout) & place_bit_of(engine, uuid, id);
+	return legs_places_in_use(&entry.layout) & legs_place_of(engine, uuid, id);
 }
 
 bool legs_have_log(const struct engine *engine, const char *uuid)
 {
-	return label_has_log_on_legs(find_disks(engine, uuid));
+	return label_has_log_on_legs(legs_known_disks(engine, uuid));
 }
 
 bool legs_can_have_logs(const struct engine *engine)
@@ -82,14 +82,14 @@ bool legs_can_have_logs(const struct engine *engine)
 
 bool legs_have_log_on_one(const struct engine *engine, const char *uuid)
 {
-	return label_is_id(
-		       disk_set_id_at(find_disks(engine, uuid), LEGS_LOG_PLACE, LABEL_ID_PREFIX)) &&
+	return label_is_id(disk_set_id_at(legs_known_disks(engine, uuid), LEGS_LOG_PLACE,
+					  LABEL_ID_PREFIX)) &&
 	       !legs_have_log(engine, uuid);
 }
 
 bool legs_may_spread_log(const struct engine *engine, const char *uuid)
 {
-	const struct disk_set *disks = find_disks(engine, uuid);
+	const struct disk_set *disks = legs_known_disks(engine, uuid);
 	const struct redefinition unchanged = redefinition_of_shape(&disks->shape);
 
 	return legs_have_log_on_one(engine, uuid) &&
@@ -111,7 +111,7 @@ static uint16_t find_unwritable(const struct engine *engine, const char *uuid,
 		return 0;
 	for (size_t i = 0; i < table->area_count; i++)
 		if (table->areas[i].has_failed)
-			failed |= place_bit_of(engine, uuid, table->areas[i].leg);
+			failed |= legs_place_of(engine, uuid, table->areas[i].leg);
 	if (failed && complete & ~failed)
 		return failed;
 	return table->has_failed_round ? LEGS_LOG_BIT | LEGS_LOG_BLOCKS : 0;
@@ -119,9 +119,9 @@ static uint16_t find_unwritable(const struct engine *engine, const char *uuid,
 
 uint16_t legs_judge_log_areas(const struct engine *engine, const char *uuid, uint16_t failing)
 {
-	const struct legs_entry entry = find_entry(engine, uuid);
+	const struct legs_entry entry = legs_known_entry(engine, uuid);
 	uint16_t in_use = legs_places_in_use(&entry.layout);
-	uint16_t labelled = label_labelled_legs(find_disks(engine, uuid));
+	uint16_t labelled = label_labelled_legs(legs_known_disks(engine, uuid));
 
 	if (!legs_have_log(engine, uuid))
 		return failing;

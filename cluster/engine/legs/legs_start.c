@@ -60,8 +60,22 @@ bool legs_start_without(struct engine *engine, const char *uuid, const struct mi
 	if (state && regionlog_others_have_devices(state, 0))
 		return true;
 	node_report(engine, REPORT_WARNING,
-		    "%s: a disk is missing: the mirror starts without it (%u of %u legs in use)",
-		    node_log_name(uuid), message.entry.layout.count, legs_wanted(&message.entry));
+		    "%s: a disk %s: the mirror starts without it (%u of %u legs in use)",
+		    node_log_name(uuid),
+		    absent & legs_suspects(engine, uuid) ? "may lack writes" : "is missing",
+		    message.entry.layout.count, legs_wanted(&message.entry));
 	legs_send_message(engine, uuid, &message);
 	return true;
+}
+
+/* No look finds a mirror that is being removed or is gone, but neither the other nodes nor the next start may trust the leg. */
+void legs_drop_suspects_at_stop(struct engine *engine, struct legs_watch *watch)
+{
+	const struct locallog *log = locallog_find(engine, watch->uuid);
+	uint16_t failing = legs_failing_suspects(engine, watch, watch->look.failing);
+
+	if (failing && (!log || (log->active && log->active->suspending)))
+		(void)legs_start_without(engine, watch->uuid,
+					 &legs_known_disks(engine, watch->uuid)->shape,
+					 failing | watch->look.failing);
 }

@@ -161,6 +161,12 @@ void legs_seen(struct engine *engine, const char *uuid, int result, const struct
 	if (result == 0 && sight->table_id && is_look_void(watch, record, sight)) {
 		legs_look_at(engine, watch, engine->now_ms);
 	} else if (result == 0 && sight->table_id) {
+		struct legs_sight judged = *sight;
+
+		if (sight->changed)
+			(void)legs_suspect(engine, uuid, sight->changed, false);
+		judged.failing |= legs_failing_suspects(engine, watch, sight->failing);
+		sight = &judged;
 		failing = take_errors(engine, watch, sight);
 		failing &= (uint16_t)~legs_still_awaited(engine, watch, sight);
 		failing = legs_judge_log_areas(engine, uuid, failing);

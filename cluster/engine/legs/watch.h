@@ -62,6 +62,18 @@ struct legs_disk {
 	uint64_t retry_ms;      /* after those, it counts as failing until then */
 };
 
+/* Hashes of the identities of disks, whose places change when the mirror gets other disks. */
+struct legs_disk_keys {
+	uint64_t keys[LEGS_MAX];
+	size_t count;
+};
+
+/* legs_suspect.c */
+struct legs_suspects {
+	struct legs_disk_keys changed;   /* were another disk, or an older one */
+	struct legs_disk_keys restarted; /* may have lost their volatile cache */
+};
+
 /* legs_spares.c */
 struct legs_spares {
 	uint16_t show_data;   /* this mirror has taken them, and a node has found data on them */
@@ -198,6 +210,7 @@ struct legs_watch {
 	struct legs_look look;
 	struct legs_views views;
 	struct legs_disk disks[DISK_PLACES];
+	struct legs_suspects suspects;
 	struct legs_spares spares;
 	struct legs_proposal proposal;
 	struct legs_return returned;

@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "cluster/engine/disk/label_check.h"
 #include "cluster/engine/disk/logdisk.h"
 #include "cluster/engine/marks/activity.h"
 #include "cluster/engine/marks/copywait.h"
@@ -120,6 +121,8 @@ static void mark_all(struct engine *engine, struct locallog *log,
 	sends = !regionset_is_empty(log->marks->staged);
 	send_staged(engine, log, has_first_write);
 	retained_follow_marks(engine, log, sends);
+	if (has_first_write)
+		label_check_follow_first_write(engine, log->uuid);
 }
 
 /* Only marks are in a slot: other requests wait for what the state says. */

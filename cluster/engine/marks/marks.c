@@ -180,6 +180,7 @@ bool marks_flush_at_end(struct engine *engine, struct locallog *log, uint64_t en
 {
 	struct unflushed *unflushed = &log->marks->unflushed;
 
+	(void)retained_follow_labels(engine, log);
 	if (regionset_is_empty(log->marks->claimed))
 		return !unflushed->flushing;
 	if (!unflushed_may_lose(engine, log, ended_ms)) {

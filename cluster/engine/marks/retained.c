@@ -497,6 +497,7 @@ void retained_let_go(struct engine *engine, struct locallog *log, bool everythin
 	marks->resync_front = find_resync_front(engine, log, state, lead);
 	make_way(engine, log, window_regions(marks->window));
 	give_back(engine, log, 0);
+	(void)retained_follow_labels(engine, log);
 	unflushed_follow_resync(engine, log);
 	unflushed_follow(engine, log);
 }
@@ -528,15 +529,27 @@ void retained_copied(struct engine *engine, struct locallog *log, const uint32_t
 	updates_send(engine, log, &op);
 }
 
-void retained_legs_flushed(struct engine *engine, struct locallog *log, int result)
+static void give_back_flushed(struct engine *engine, struct locallog *log)
 {
 	struct marks *marks = log->marks;
 
-	if (!unflushed_ended(engine, log, result))
-		return;
 	regionset_add_all(marks->leaving, marks->unflushed.begun);
 	regionset_clear(marks->unflushed.begun);
 	give_back(engine, log, 0);
+}
+
+void retained_legs_flushed(struct engine *engine, struct locallog *log, int result)
+{
+	if (unflushed_ended(engine, log, result))
+		give_back_flushed(engine, log);
+}
+
+bool retained_follow_labels(struct engine *engine, struct locallog *log)
+{
+	if (!unflushed_checked(engine, log))
+		return false;
+	give_back_flushed(engine, log);
+	return true;
 }
 
 bool retained_are_leaving(const struct locallog *log)

@@ -54,6 +54,8 @@ void retained_copied(struct engine *engine, struct locallog *log, const uint32_t
 		     uint32_t count);
 /* The answer to a flush of the legs. */
 void retained_legs_flushed(struct engine *engine, struct locallog *log, int result);
+/* The check of the labels that follows a flush may have ended: by a read, or because a leg was dropped. True if it has. */
+bool retained_follow_labels(struct engine *engine, struct locallog *log);
 /* When the next is to be let go, in ms; UINT64_MAX: never. */
 uint64_t retained_deadline(const struct engine *engine, const struct locallog *log);
 /* Forgets them without a word. */

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cluster/engine/marks/unflushed.h"
 
+#include <errno.h>
 #include <string.h>
 
+#include "cluster/engine/disk/label_check.h"
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/marks/marks_internal.h"
 #include "common/planted.h"
@@ -35,6 +37,7 @@ void unflushed_forget(struct unflushed *unflushed)
 	unflushed->outdated = unflushed->flushing != 0;
 	unflushed->has_writes = unflushed->has_stream = false;
 	unflushed->safe_ms = unflushed->begun_ms = unflushed->retry_ms = unflushed->copied_ms = 0;
+	unflushed->checking = unflushed->cacheless_ms = 0;
 	unflushed->last = LAST_FLUSH_NONE;
 }
 
@@ -123,14 +126,18 @@ void unflushed_follow(struct engine *engine, struct locallog *log)
 {
 	struct unflushed *unflushed = &log->marks->unflushed;
 
-	if (!engine->ports.flush_legs || unflushed->flushing || !log->active ||
-	    !is_wanted(engine, log) || !is_due(engine, log))
+	if (!engine->ports.flush_legs || unflushed->flushing || unflushed->checking ||
+	    !log->active || !is_wanted(engine, log) || !is_due(engine, log))
 		return;
 	regionset_move(unflushed->begun, unflushed->waiting);
 	if (unflushed->last == LAST_FLUSH_WANTED)
 		unflushed->last = LAST_FLUSH_BEGUN;
 	unflushed->has_writes = unflushed->has_stream = false;
 	unflushed->begun_ms = engine->now_ms;
+	if (engine->now_ms < unflushed->cacheless_ms)
+		unflushed->checking = label_check_begin(engine, log->uuid);
+	if (unflushed->checking)
+		return;
 	log->counters[COUNTER_LEG_FLUSHES]++;
 	unflushed->flushing = node_flush_legs(engine, log->uuid);
 }
@@ -157,17 +164,17 @@ void unflushed_follow_resync(struct engine *engine, struct locallog *log)
 		unflushed_follow(engine, log);
 }
 
-static void failed(struct engine *engine, struct locallog *log, int result)
+static void end_flush(const struct engine *engine, struct unflushed *unflushed, bool has_failed)
 {
-	struct unflushed *unflushed = &log->marks->unflushed;
-
-	regionset_add_all(unflushed->waiting, unflushed->begun);
-	regionset_clear(unflushed->begun);
-	if (!unflushed->retry_ms && unflushed->last == LAST_FLUSH_NONE)
-		node_report(engine, REPORT_WARNING,
-			    "%s: cannot flush the write caches of the legs: %s; regions stay dirty",
-			    node_log_name(log->uuid), device_strerror(result));
-	unflushed->retry_ms = engine->now_ms + FAILED_MS;
+	if (unflushed->last == LAST_FLUSH_BEGUN)
+		unflushed->last = has_failed ? LAST_FLUSH_FAILED : LAST_FLUSH_DONE;
+	unflushed->retry_ms = has_failed ? engine->now_ms + FAILED_MS : 0;
+	if (has_failed) {
+		regionset_add_all(unflushed->waiting, unflushed->begun);
+		regionset_clear(unflushed->begun);
+	} else {
+		unflushed->safe_ms = unflushed->begun_ms;
+	}
 }
 
 bool unflushed_awaits(const struct locallog *log, uint64_t serial)
@@ -184,20 +191,37 @@ bool unflushed_ended(struct engine *engine, struct locallog *log, int result)
 	unflushed->outdated = false;
 	if (outdated)
 		return false;
-	if (unflushed->last == LAST_FLUSH_BEGUN)
-		unflushed->last = result < 0 ? LAST_FLUSH_FAILED : LAST_FLUSH_DONE;
-	if (result < 0) {
-		failed(engine, log, result);
+	if (result < 0 && !unflushed->retry_ms && unflushed->last == LAST_FLUSH_NONE)
+		node_report(engine, REPORT_WARNING,
+			    "%s: cannot flush the write caches of the legs: %s; regions stay dirty",
+			    node_log_name(log->uuid), device_strerror(result));
+	if (result == LEGS_WITHOUT_CACHE)
+		unflushed->cacheless_ms = engine->now_ms + NO_CACHE_MS;
+	if (result >= 0)
+		unflushed->checking = label_check_begin(engine, log->uuid);
+	if (unflushed->checking)
 		return false;
-	}
-	unflushed->retry_ms = 0;
-	unflushed->safe_ms = unflushed->begun_ms;
+	end_flush(engine, unflushed, result < 0);
 	if (result == LEGS_WITHOUT_CACHE) {
-		unflushed->safe_ms = engine->now_ms + NO_CACHE_MS;
+		unflushed->safe_ms = unflushed->cacheless_ms;
 		regionset_add_all(unflushed->begun, unflushed->waiting);
 		regionset_clear(unflushed->waiting);
 		if (unflushed->last == LAST_FLUSH_WANTED)
 			unflushed->last = LAST_FLUSH_DONE;
 	}
+	return result >= 0;
+}
+
+bool unflushed_checked(struct engine *engine, struct locallog *log)
+{
+	struct unflushed *unflushed = &log->marks->unflushed;
+	int result = unflushed->checking
+			     ? label_check_result(engine, log->uuid, unflushed->checking)
+			     : -EINPROGRESS;
+
+	if (result == -EINPROGRESS)
+		return false;
+	unflushed->checking = 0;
+	end_flush(engine, unflushed, result < 0);
 	return true;
 }

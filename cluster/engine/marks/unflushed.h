@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Marks whose writes have ended, but that the legs may lose with their power: they stay until the caches of the legs have
- * been flushed. One flush is for all writes that have ended when it begins, whichever node made them.
+ * Marks whose writes have ended, but that a leg may yet turn out to lack: it may lose its cache with its power, or another disk
+ * may have got them. They stay until the caches of the legs have been flushed, and the labels have been checked after that
+ * (disk/label_check.h). One flush is for all writes that have ended when it begins, whichever node made them.
  */
 #ifndef CLOGD_CLUSTER_UNFLUSHED_H
 #define CLOGD_CLUSTER_UNFLUSHED_H
@@ -28,6 +29,8 @@ struct unflushed {
 	bool has_writes;           /* `waiting` has more than copies of a resync */
 	bool has_stream;           /* a sequential writer has left marks there */
 	uint64_t flushing;         /* the serial number of the one that is under way; 0: none */
+	uint64_t checking;         /* the ticket of the check that ends it; 0: none is under way */
+	uint64_t cacheless_ms;     /* until then the legs are taken to have no volatile cache */
 	bool outdated;             /* the one that is under way was begun for another table */
 	uint64_t begun_ms;         /* of the last flush; 0: there was none */
 	uint64_t retry_ms;         /* when a failed flush is repeated; 0: the last did not fail */
@@ -63,5 +66,7 @@ void unflushed_follow_resync(struct engine *engine, struct locallog *log);
 bool unflushed_awaits(const struct locallog *log, uint64_t serial);
 /* That flush has ended (ports.h): true when `begun`, and what waited if the legs have no such caches, is safe now. */
 bool unflushed_ended(struct engine *engine, struct locallog *log, int result);
+/* The check of the labels may have ended: true when it has, and `begun` is either safe or waits again. */
+bool unflushed_checked(struct engine *engine, struct locallog *log);
 
 #endif

@@ -38,8 +38,8 @@ static bool has_parts(const struct mirror *mirror)
 {
 	return mirror->log || mirror->live || mirror->one_leg || mirror->reconnect ||
 	       mirror->interrupted || mirror->outdated || mirror->wanted || mirror->legs ||
-	       mirror->identity || mirror->hang || mirror->compared || mirror->peers ||
-	       mirror->ballot || mirror->outcome || mirror->events;
+	       mirror->identity || mirror->hang || mirror->labels || mirror->compared ||
+	       mirror->peers || mirror->ballot || mirror->outcome || mirror->events;
 }
 
 void mirror_tidy(struct engine *engine)
@@ -64,6 +64,7 @@ static void free_mirror(void *value)
 	free(mirror->interrupted);
 	free(mirror->outdated);
 	free(mirror->wanted);
+	free(mirror->labels);
 	free(mirror->compared);
 	free(mirror->peers);
 	free(mirror->outcome);

@@ -27,6 +27,7 @@ struct mirror {
 	struct legs_watch *legs;          /* legs/legs_watch.c */
 	struct identity_mirror *identity; /* identity/identity_set.c */
 	struct hang *hang;                /* hangs/hangs.c */
+	struct label_checks *labels;      /* disk/label_check.c */
 	struct compared *compared;        /* node/comparisons.c */
 
 	/* The other nodes. */

@@ -22,6 +22,11 @@ struct label_generations label_generations_of(const struct label_record *record)
 	return generations;
 }
 
+struct label_generations label_generations_of_disk(const char *id, uint64_t generation)
+{
+	return (struct label_generations){.count = 1, .of = {{hash_of(id), generation}}};
+}
+
 uint64_t label_generations_find(const struct label_generations *generations, const char *id)
 {
 	uint64_t disk = hash_of(id);

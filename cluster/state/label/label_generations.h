@@ -18,6 +18,7 @@ struct label_generations {
 };
 
 struct label_generations label_generations_of(const struct label_record *record);
+struct label_generations label_generations_of_disk(const char *id, uint64_t generation);
 /* 0 if none is known for the disk with that identity. */
 uint64_t label_generations_find(const struct label_generations *generations, const char *id);
 /*

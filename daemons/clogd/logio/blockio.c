@@ -114,6 +114,7 @@ static void free_job(struct blockio_job *job)
 	if (job->buffer)
 		buffers_put(job->blockio->buffers, job->buffer, job->length_bytes);
 	free(job->device);
+	free(job->label);
 	disk_set_free(&job->set);
 	job->blockio->jobs--;
 	free(job);
@@ -302,4 +303,65 @@ void blockio_submit(struct blockio *blockio, const struct disk_job *job)
 		submit_close(blockio, job->handle);
 		break;
 	}
+}
+
+/* --- labels --- */
+
+static void done_label(struct work *work)
+{
+	struct blockio_job *job = (struct blockio_job *)work;
+	struct blockio *blockio = job->blockio;
+	struct blockio_file *file = job->file;
+
+	job->label->uuid = file->uuid;
+	job->label->bytes = job->result.result < 0 ? NULL : job->buffer;
+	blockio->settings.label_read(blockio->settings.context, job->label);
+	if (file->descriptor >= 0) {
+		add_unsettled(blockio, file);
+		close_file(blockio, file);
+	} else {
+		free(file);
+	}
+	free_job(job);
+}
+
+static void run_label_open(struct work *work)
+{
+	struct blockio_job *job = (struct blockio_job *)work;
+
+	job->file->descriptor = blockio_open_label(job, &job->blockio->settings);
+}
+
+static void done_label_open(struct work *work)
+{
+	struct blockio_job *job = (struct blockio_job *)work;
+	struct blockio *blockio = job->blockio;
+
+	remove_unsettled(blockio, job->file);
+	if (job->file->descriptor < 0) {
+		job->result.result = job->file->descriptor;
+		done_label(work);
+		return;
+	}
+	job->buffer = buffers_get(blockio->buffers, job->length_bytes);
+	job->work.done = done_label;
+	blockio->engine->submit(blockio->engine_state, job);
+}
+
+void blockio_read_label(struct blockio *blockio, const struct label_read *read)
+{
+	struct blockio_job *job =
+		new_job(blockio, &(struct disk_job){.kind = DISK_READ,
+						    .offset_bytes = read->offset_bytes,
+						    .length_bytes = read->length_bytes});
+
+	job->label = memory_new(1, sizeof(*job->label));
+	job->label->serial = read->serial;
+	job->device = memory_string(read->disk);
+	job->file = memory_new(1, sizeof(*job->file));
+	ulog_uuid_copy(job->file->uuid, read->uuid);
+	add_unsettled(blockio, job->file);
+	job->work.run = run_label_open;
+	job->work.done = done_label_open;
+	workers_submit(blockio->settings.workers, &job->lane, &job->work);
 }

@@ -39,6 +39,8 @@ struct blockio_settings {
 	void *context;
 	/* One call a job but CLOSE, from blockio_dispatch() or workers_dispatch(). */
 	void (*done)(void *context, const struct disk_result *result);
+	/* The same for blockio_read_label(). */
+	void (*label_read)(void *context, const struct label_read_result *result);
 };
 
 /* NULL, with errno set; BLOCKIO_BEST fails for want of descriptors only. */
@@ -59,6 +61,11 @@ int blockio_descriptor(const struct blockio *blockio);
 void blockio_dispatch(struct blockio *blockio);
 
 void blockio_submit(struct blockio *blockio, const struct disk_job *job);
+/*
+ * Opens the disk for this read alone. So the read reaches the disk that is below the leg now, and the next daemon does not wait
+ * for it.
+ */
+void blockio_read_label(struct blockio *blockio, const struct label_read *read);
 /* Starts what was submitted since; to be called once after a batch of jobs. */
 void blockio_start(struct blockio *blockio);
 

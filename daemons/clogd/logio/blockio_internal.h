@@ -39,6 +39,7 @@ struct blockio_job {
 	uint32_t node;
 	bool may_search;
 	bool is_log_area;
+	struct label_read_result *label; /* owned: of blockio_read_label(); else NULL */
 };
 
 struct blockio_engine {
@@ -76,6 +77,8 @@ static inline bool blockio_job_advance(struct blockio_job *job, int64_t transfer
 
 /* Opens the job's device and fills its result in. Blocks. Returns the descriptor or a negative errno. */
 int blockio_open(struct blockio_job *job, const struct blockio_settings *settings);
+/* Opens the disk below the labelled leg `job->device` for reading, and finds its links. Blocks. Returns the descriptor or a negative errno. */
+int blockio_open_label(const struct blockio_job *job, const struct blockio_settings *settings);
 /* Whether a daemon that started before then still has a log device open. True also if that cannot be told. */
 bool blockio_find_earlier_lock(uint64_t started_ms);
 

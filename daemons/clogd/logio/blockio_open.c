@@ -14,6 +14,7 @@
 #include "cluster/state/label/label.h"
 #include "daemons/clogd/logio/blockio_internal.h"
 #include "daemons/shared/device_node.h"
+#include "daemons/shared/disks/disk_links.h"
 #include "daemons/shared/disks/disk_scan.h"
 
 #define FILE_BLOCK_BYTES 512
@@ -128,6 +129,21 @@ static int open_area(struct blockio_job *job, const struct blockio_settings *set
 	return error ? error
 		     : open_number(area->major_number, area->minor_number,
 				   settings->node_directory);
+}
+
+int blockio_open_label(const struct blockio_job *job, const struct blockio_settings *settings)
+{
+	struct log_area_place area;
+	char number[DISK_NUMBER_SIZE];
+	int error = log_area_find(job->device, &area);
+
+	if (error)
+		return error;
+	(void)snprintf(number, sizeof(number), "%u:%u", area.major_number, area.minor_number);
+	if (job->offset_bytes == 0)
+		disk_links_find(number, &job->label->links);
+	return device_node_open(settings->node_directory, area.major_number, area.minor_number,
+				O_RDONLY | O_DIRECT | O_CLOEXEC);
 }
 
 static bool is_stand_in(const struct disk_result *device, const struct blockio_settings *settings)

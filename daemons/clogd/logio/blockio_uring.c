@@ -20,6 +20,7 @@
 
 struct uring {
 	struct io_uring ring;
+	/* Without reads of labels: when an array hangs, those of its idle mirrors would leave no room for other logs. */
 	unsigned in_ring;
 	unsigned unsubmitted;
 	struct blockio_job *waiting_first;
@@ -71,7 +72,7 @@ static void prepare(struct uring *uring, struct blockio_job *job, struct io_urin
 	else
 		io_uring_prep_write(entry, job->file->descriptor, buffer, left, offset);
 	io_uring_sqe_set_data(entry, job);
-	uring->in_ring++;
+	uring->in_ring += !job->label;
 	uring->unsubmitted++;
 }
 
@@ -124,7 +125,7 @@ static void uring_start(void *engine)
 
 static void complete(struct uring *uring, struct blockio_job *job, int transferred)
 {
-	uring->in_ring--;
+	uring->in_ring -= !job->label;
 	if (blockio_job_advance(job, transferred))
 		job->work.done(&job->work);
 	else

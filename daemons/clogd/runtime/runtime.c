@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/memory.h"
+#include "daemons/clogd/devices/disk_events.h"
 #include "daemons/clogd/devices/dm_events.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/process/process.h"
@@ -179,6 +180,27 @@ static int32_t on_dm_event(int32_t descriptor, int32_t events, void *data)
 	return 0;
 }
 
+static void take_disk_event(void *context, const char *id, bool may_have_lost_cache)
+{
+	struct runtime *runtime = context;
+
+	turn_take();
+	if (runtime->engine) {
+		engine_disk_event(runtime->engine, runtime_now_ms(runtime), id,
+				  may_have_lost_cache);
+		runtime_after_input(runtime);
+	}
+	turn_give();
+}
+
+/* Most events concern no leg, and the kernel's requests do not wait while that is found out. */
+static int32_t on_disk_events(int32_t descriptor, int32_t events, void *data)
+{
+	(void)events;
+	disk_events_take(descriptor, data, take_disk_event);
+	return 0;
+}
+
 static int32_t on_group(int32_t descriptor, int32_t events, void *data)
 {
 	(void)descriptor, (void)events;
@@ -203,6 +225,7 @@ static int open_disks(struct runtime *runtime)
 		.started_ms = clock_now_ms(),
 		.context = runtime,
 		.done = runtime_disk_done,
+		.label_read = runtime_label_read,
 	};
 	struct devices_settings devices = {
 		.context = runtime,
@@ -231,6 +254,13 @@ static int open_disks(struct runtime *runtime)
 		return error;
 	error = watch(runtime, workers_descriptor(runtime->workers), on_workers);
 	return error ? error : watch(runtime, blockio_descriptor(runtime->blockio), on_blockio);
+}
+
+static int open_disk_events(struct runtime *runtime)
+{
+	runtime->disk_events = disk_events_open();
+	return runtime->disk_events < 0 ? runtime->disk_events
+					: watch(runtime, runtime->disk_events, on_disk_events);
 }
 
 static int open_group(struct runtime *runtime)
@@ -286,6 +316,7 @@ static int open_all(struct runtime *runtime)
 	} steps[] = {
 		{open_timer, "a timer"},
 		{open_disks, "disk I/O"},
+		{open_disk_events, "the kernel's uevents"},
 		{open_control, "the control socket"},
 		{open_group, "the cluster"},
 	};
@@ -336,6 +367,8 @@ static void close_all(struct runtime *runtime)
 	error_watch_free(runtime->error_watch);
 	if (runtime->dm_events > 0)
 		close(runtime->dm_events);
+	if (runtime->disk_events > 0)
+		close(runtime->disk_events);
 	hang_watch_free(runtime->hang_watch);
 	limits_link_free(&runtime->limits);
 	leg_saves_free(runtime->leg_saves);

@@ -186,6 +186,13 @@ void runtime_disk_done(void *context, const struct disk_result *result)
 	hurry_again(runtime, size);
 }
 
+void runtime_label_read(void *context, const struct label_read_result *result)
+{
+	struct runtime *runtime = context;
+
+	engine_label_read(runtime->engine, runtime_now_ms(runtime), result);
+}
+
 void runtime_device_changed(void *context, const char *uuid, enum device_change_kind kind,
 			    int result)
 {

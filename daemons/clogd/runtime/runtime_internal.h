@@ -42,6 +42,7 @@ struct runtime {
 	struct hang_watch *hang_watch;   /* owned */
 	int dm_events;                   /* -1: none */
 	uint64_t dm_event_count;         /* that were taken */
+	int disk_events;                 /* devices/disk_events.h */
 	struct group *group;
 	struct netlink *netlink; /* NULL until the node's id is known, and once stopping is done */
 	struct engine *engine;   /* likewise */
@@ -79,6 +80,7 @@ void runtime_arrived(void *context, uint64_t ring, const uint32_t *nodes, size_t
 void runtime_disconnected(void *context);
 void runtime_reconfigured(void *context);
 void runtime_disk_done(void *context, const struct disk_result *result);
+void runtime_label_read(void *context, const struct label_read_result *result);
 void runtime_device_changed(void *context, const char *uuid, enum device_change_kind kind,
 			    int result);
 void runtime_errors_read(void *context, const char *uuid, int result);

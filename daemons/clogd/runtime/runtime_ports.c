@@ -49,6 +49,11 @@ static void port_disk(void *context, const struct disk_job *job)
 	blockio_submit(((struct runtime *)context)->blockio, job);
 }
 
+static void port_read_label(void *context, const struct label_read *read)
+{
+	blockio_read_label(((struct runtime *)context)->blockio, read);
+}
+
 static void port_change_device(void *context, const char *uuid, struct device_change change)
 {
 	device_change(((struct runtime *)context)->devices, uuid, change);
@@ -156,6 +161,7 @@ void runtime_ports_init(struct runtime *runtime, struct engine_ports *ports)
 		.reply = port_reply,
 		.send = port_send,
 		.disk = port_disk,
+		.read_label = port_read_label,
 		.change_device = port_change_device,
 		.flush_legs = port_flush_legs,
 		.read_errors = port_read_errors,

@@ -117,7 +117,7 @@ def damaged_leg_gets_a_full_copy(lab: Lab) -> None:
 
 @scenario(**TWO, timeout=240)
 def leg_is_formatted_from_another_host(lab: Lab) -> None:
-    """While the mirror is in use. clogd notices that when it next writes the labels, and stops using the leg."""
+    """While the mirror is in use. clogd notices that, and stops using the leg."""
     mirror = create_and_stop(lab)
     must(lab[1], "up", "--local", "data")
     time.sleep(LAST_PROBE_S)

@@ -13,14 +13,16 @@
 #include "daemons/shared/labels/label_scan.h"
 #include "tests/sim/base/fiber.h"
 #include "tests/sim/labels/process.h"
+#include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/shared/disk.h"
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/world.h"
 
-#define DELAY_US     500
-#define SECTOR_BYTES 512
-#define DISK_SECTORS (UINT64_C(1) << 30)
+#define DELAY_US       500
+#define DAEMON_READ_US 200
+#define SECTOR_BYTES   512
+#define DISK_SECTORS   (UINT64_C(1) << 30)
 
 void disks_number(uint32_t disk, char *number, size_t size)
 {
@@ -53,9 +55,69 @@ static bool hangs(const struct mirror *mirror, uint32_t node, uint32_t number)
 
 /* --- reading --- */
 
-static void read_area(const struct mirror *mirror, int index, struct label_disk *disk)
+static const struct label_area *area_seen_by(const struct mirror *mirror, uint32_t node, int disk)
 {
-	const struct label_area *area = &mirror->labels->areas[index];
+	const struct label_area *instead = mirror->legs.instead[node][disk];
+
+	return instead ? instead : &mirror->labels->areas[disk];
+}
+
+struct daemon_read {
+	struct daemon *daemon;
+	const struct mirror *mirror;
+	uint32_t number;
+	uint64_t serial, offset;
+	uint32_t length;
+};
+
+static void end_daemon_read(void *context, uint64_t argument)
+{
+	static const uint8_t zeros[DISKS_AREA_BYTES];
+	struct daemon_read *read = context;
+	struct daemon *daemon = read->daemon;
+	const struct mirror *mirror = read->mirror;
+	struct label_read_result result = {.serial = read->serial, .uuid = mirror->uuid};
+	int disk = reach(mirror, daemon->node->id, read->number);
+
+	(void)argument;
+	if (daemon->engine && hangs(mirror, daemon->node->id, read->number)) {
+		clock_after(&daemon->world->clock, LEGS_RETRY_US, end_daemon_read, read, 0);
+		return;
+	}
+	if (disk >= 0) {
+		const uint8_t *bytes = area_seen_by(mirror, daemon->node->id, disk)->bytes;
+
+		result.bytes = (bytes ? bytes : zeros) + read->offset -
+			       (read->offset < LABEL_BYTES ? 0 : LABEL_COPY_OFFSET - LABEL_BYTES);
+		result.links = (struct disk_links){.ids = {mirror->labels->logins[disk]},
+						   .count = mirror->legs.is_volatile};
+	}
+	if (daemon->engine)
+		daemon_push_label_read(daemon, &result, read->length);
+	arena_return(&daemon->world->arena, read, sizeof(*read));
+}
+
+void disks_read_for_daemon(struct daemon *daemon, const struct label_read *request)
+{
+	struct world *world = daemon->world;
+	struct mirror *mirror = world_mirror(world, request->uuid);
+	const struct san_member *member =
+		san_find_member(&mirror->san, daemon->node->id, request->disk);
+	const struct daemon_read read = {.daemon = daemon,
+					 .mirror = mirror,
+					 .number = member ? member->path : 0,
+					 .serial = request->serial,
+					 .offset = request->offset_bytes,
+					 .length = request->length_bytes};
+
+	clock_after(&world->clock, DAEMON_READ_US + mirror->labels->read_delay_us, end_daemon_read,
+		    arena_copy(&world->arena, &read, sizeof(read)), 0);
+}
+
+static void read_area(const struct mirror *mirror, uint32_t node, int index,
+		      struct label_disk *disk)
+{
+	const struct label_area *area = area_seen_by(mirror, node, index);
 
 	disk->label = area->label;
 	if (area->label.kind == LABEL_VALID && mirror->logs[index])
@@ -88,7 +150,7 @@ void label_disk_read(struct label_disk *disks, size_t count, unsigned int timeou
 		disk->label = (struct label){0};
 		*disk->signature = '\0';
 		if (index >= 0)
-			read_area(process->mirror, index, disk);
+			read_area(process->mirror, node, index, disk);
 	}
 }
 
@@ -180,9 +242,6 @@ int disk_probe_signature(const char *number, uint64_t offset_sectors, uint64_t l
 }
 
 /* --- writing --- */
-
-/* The ring's copy follows it directly. */
-#define AREA_BYTES (LABEL_BYTES + LABEL_RING_BYTES)
 
 struct label_write {
 	struct mirror *mirror;
@@ -308,7 +367,7 @@ void label_disk_write_record(const struct label_disk *const *disks, size_t count
 		int disk = reach(process->mirror, process->node->id, number);
 
 		errors[i] = disk < 0 ? disk : -ESTALE;
-		if (disk < 0 ||
+		if (disk < 0 || process->mirror->legs.instead[process->node->id][disk] ||
 		    strcmp(labels->areas[disk].label.header.id, disks[i]->label.header.id) != 0)
 			continue;
 		if (!hangs(process->mirror, process->node->id, number) &&
@@ -342,8 +401,8 @@ static void erase(struct mirror *mirror, uint32_t disk)
 	struct label_area *area = &mirror->labels->areas[disk];
 
 	if (!area->bytes)
-		area->bytes = arena_new(&mirror->world->arena, AREA_BYTES);
-	memset(area->bytes, 0, AREA_BYTES);
+		area->bytes = arena_new(&mirror->world->arena, DISKS_AREA_BYTES);
+	memset(area->bytes, 0, DISKS_AREA_BYTES);
 	area->label = (struct label){0};
 	area->has_signature = false;
 	if (!mirror->logs[disk]) {
@@ -492,7 +551,8 @@ void disks_take_snapshot(struct mirror *mirror, uint32_t disk)
 	TRACE(mirror->world, 0, "a snapshot is taken of disk %u of %s", disk, mirror->uuid);
 	labels->snapshot.disk = disk;
 	labels->snapshot.area.label = labels->areas[disk].label;
-	labels->snapshot.area.bytes = arena_copy(arena, labels->areas[disk].bytes, AREA_BYTES);
+	labels->snapshot.area.bytes =
+		arena_copy(arena, labels->areas[disk].bytes, DISKS_AREA_BYTES);
 	labels->snapshot.log =
 		arena_copy(arena, mirror->logs[disk]->bytes, mirror->logs[disk]->size_bytes);
 	if (!mirror->world->settings.has_thin_disks)

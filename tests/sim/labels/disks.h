@@ -9,13 +9,18 @@
 #include "cluster/state/label/label.h"
 #include "tests/sim/settings.h"
 
+struct daemon;
+struct label_read;
 struct mirror;
 
 /* Of the device numbers that stand for whole disks (san.paths). */
 #define DISKS_MAJOR 8
 
+/* Of a label: the ring's copy follows the ring directly. */
+#define DISKS_AREA_BYTES (LABEL_BYTES + LABEL_RING_BYTES)
+
 struct label_area {
-	uint8_t *bytes; /* LABEL_BYTES and the copy of the ring; NULL: nothing was ever written */
+	uint8_t *bytes;     /* DISKS_AREA_BYTES; NULL: nothing was ever written */
 	struct label label; /* what they say */
 	bool has_signature; /* of another program */
 };
@@ -25,6 +30,8 @@ struct labels {
 	char given_ids[LEG_DEVICES][DISK_ID_SIZE];             /* by the last disks_format() */
 	uint64_t stalled_until_us[NODES_MAX + 1][LEG_DEVICES]; /* no record lands before */
 	bool stalls_between_copies; /* a stall may also begin after the write to the copy of the ring */
+	uint64_t read_delay_us;     /* added to each read of a daemon */
+	uint32_t logins[LEG_DEVICES]; /* how often all nodes have connected to the disk anew */
 	struct {
 		uint32_t disk;
 		struct label_area area; /* without bytes: there is no snapshot */
@@ -47,6 +54,8 @@ struct labels {
 
 /* The disk's present number on the node of the calling process, as MAJOR:MINOR. */
 void disks_number(uint32_t disk, char *number, size_t size);
+/* The daemon's port read_label. */
+void disks_read_for_daemon(struct daemon *daemon, const struct label_read *read);
 /* From a process. Gives the disk a new identity and an empty log area. `replaces`: as in the header. 0 or a negative errno. */
 int disks_format(uint32_t disk, const char *replaces);
 

@@ -66,6 +66,7 @@ void helper_judge_labels(const struct legs_layout *layout, uint16_t in_use,
 	struct legs_mirror *mirror = process_new(1, sizeof(*mirror));
 	struct legs_request request = request_for(layout);
 	struct legs_finding findings[DISK_PLACES];
+	struct label_findings found;
 
 	request.orders = orders;
 	mirror->disks.list = sight->disks;
@@ -75,7 +76,9 @@ void helper_judge_labels(const struct legs_layout *layout, uint16_t in_use,
 		findings[place] = (struct legs_finding){
 			.works = !(sight->failing & ~orders.offline & PLACE_BIT(place)),
 			.obstacle = sight->obstacles[place]};
-	sight->replaced = legs_child_judge_labels(&request, mirror, in_use, findings);
+	found = legs_child_judge_labels(&request, mirror, in_use, findings);
+	sight->replaced = found.replaced;
+	sight->changed = found.changed;
 	sight->failing = 0;
 	for (uint8_t place = 0; place < DISK_PLACES; place++) {
 		sight->failing |= findings[place].works ? 0 : PLACE_BIT(place);

@@ -29,6 +29,7 @@ enum input_kind {
 	INPUT_ARRIVED,
 	INPUT_DISCONNECTED,
 	INPUT_DISK_DONE,
+	INPUT_LABEL_READ,
 	INPUT_DEVICE_CHANGED,
 	INPUT_LEGS_FLUSHED,
 	INPUT_LIVE_FOUND,
@@ -58,6 +59,7 @@ struct input {
 	uint64_t ring;
 	uint32_t nodes; /* bits */
 	struct disk_result disk;
+	struct label_read_result *label; /* with `size` bytes behind it */
 	const char *uuid;
 	enum device_change_kind change;
 	int result;
@@ -162,6 +164,8 @@ void daemon_push_arrived(struct daemon *daemon, uint32_t nodes, const struct rin
 void daemon_push_disconnected(struct daemon *daemon);
 void daemon_push_disk_done(struct daemon *daemon, const struct disk_result *result,
 			   size_t data_size);
+void daemon_push_label_read(struct daemon *daemon, const struct label_read_result *result,
+			    size_t size);
 void daemon_push_device_changed(struct daemon *daemon, const char *uuid,
 				enum device_change_kind change, int result);
 void daemon_push_live_found(struct daemon *daemon, const char *uuid, int result);

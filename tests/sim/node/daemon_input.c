@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The queues between the world and one daemon's loop. */
 #include <errno.h>
+#include <string.h>
 
 #include "tests/sim/checks/check.h"
 #include "tests/sim/node/daemon.h"
@@ -87,6 +88,18 @@ void daemon_push_disk_done(struct daemon *daemon, const struct disk_result *resu
 	if (result->data)
 		input.disk.data = arena_copy(&daemon->world->arena, result->data, data_size);
 	push(daemon, SOURCE_DISK, &input);
+}
+
+void daemon_push_label_read(struct daemon *daemon, const struct label_read_result *result,
+			    size_t size)
+{
+	struct label_read_result *copy = arena_new(&daemon->world->arena, sizeof(*copy) + size);
+
+	*copy = *result;
+	if (result->bytes)
+		copy->bytes = memcpy(copy + 1, result->bytes, size);
+	push(daemon, SOURCE_DISK,
+	     &(struct input){.kind = INPUT_LABEL_READ, .label = copy, .size = size});
 }
 
 void daemon_push_device_changed(struct daemon *daemon, const char *uuid,
@@ -226,6 +239,8 @@ void daemon_drop_input(struct daemon *daemon, struct input *input)
 	/* A message's bytes are the bus's. */
 	if (input->kind == INPUT_REQUEST)
 		arena_return(arena, (void *)(uintptr_t)input->bytes, input->size);
+	if (input->kind == INPUT_LABEL_READ)
+		arena_return(arena, input->label, sizeof(*input->label) + input->size);
 	arena_return(arena, input, sizeof(*input));
 }
 
@@ -363,6 +378,9 @@ void daemon_handle(struct daemon *daemon, const struct input *input)
 		break;
 	case INPUT_REPAIRED:
 		engine_region_repaired(daemon->engine, now_ms, input->uuid, &input->repair);
+		break;
+	case INPUT_LABEL_READ:
+		engine_label_read(daemon->engine, now_ms, input->label);
 		break;
 	case INPUT_LEGS_FLUSHED:
 		engine_legs_flushed(daemon->engine, now_ms, input->uuid, input->serial,

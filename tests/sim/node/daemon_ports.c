@@ -5,6 +5,7 @@
 #include "cluster/state/wire/wire.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/kernel.h"
+#include "tests/sim/labels/disks.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/node/standby.h"
@@ -106,6 +107,11 @@ static void port_disk(void *context, const struct disk_job *job)
 	disk_submit(daemon->world, daemon, job);
 }
 
+static void port_read_label(void *context, const struct label_read *read)
+{
+	disks_read_for_daemon(context, read);
+}
+
 static void port_change_device(void *context, const char *uuid, struct device_change change)
 {
 	if (device_change_is_lasting(change.kind))
@@ -180,6 +186,7 @@ const struct engine_ports daemon_ports = {
 	.reply = port_reply,
 	.send = port_send,
 	.disk = port_disk,
+	.read_label = port_read_label,
 	.change_device = port_change_device,
 	.flush_legs = port_flush_legs,
 	.read_errors = port_read_errors,

@@ -84,6 +84,7 @@ const struct story *scenarios_at(size_t index)
 		{disk_stories, disk_story_count},
 		{redefine_stories, redefine_story_count},
 		{label_stories, label_story_count},
+		{changed_disk_stories, changed_disk_story_count},
 		{fencing_stories, fencing_story_count},
 		{command_stories, command_story_count},
 		{paused_stories, paused_story_count},

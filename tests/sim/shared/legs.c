@@ -116,6 +116,8 @@ static void perform(struct leg_access *access)
 	if (!legs_reach(legs, access->node->id, (struct leg_device){access->leg, access->number}) ||
 	    (access->saved && legs->bad_flush[access->node->id][access->leg]))
 		error = -EIO;
+	else if (legs->instead[access->node->id][access->leg])
+		access->value = access->is_write ? access->value : LEG_GARBAGE + access->leg;
 	else if (access->saved)
 		save(legs, access);
 	else if (access->is_write)
@@ -224,6 +226,12 @@ void legs_lose_power(struct legs *legs)
 			}
 			legs->stable[device][block] = legs->content[device][block];
 		}
+}
+
+void legs_lose_cache(struct legs *legs, uint32_t device)
+{
+	TRACE(legs->world, 0, "leg %u loses its cache", device);
+	memcpy(legs->content[device], legs->stable[device], sizeof(legs->content[device]));
 }
 
 void legs_mend(struct legs *legs)

@@ -16,6 +16,7 @@
 
 struct definition;
 struct known_layout;
+struct label_area;
 struct legs_layout;
 struct node;
 struct san;
@@ -60,6 +61,11 @@ struct legs {
 	bool bad_flush[NODES_MAX + 1][LEG_DEVICES]; /* flushes fail, the rest works */
 	bool unreadable[LEG_DEVICES][BLOCKS_MAX];   /* until it is written */
 	uint64_t repair_delay_us; /* so long a write of users/repair_helper.h is on its way */
+	/*
+	 * The array presents another volume, with this label, in place of the disk; NULL: it does not. That volume takes the node's
+	 * writes of data, and keeps none. Writes of the log still reach the disk.
+	 */
+	const struct label_area *instead[NODES_MAX + 1][LEG_DEVICES];
 	/* Multipath queues the I/O while the path is broken, but not while a daemon has released it. */
 	bool queues[NODES_MAX + 1][LEG_DEVICES];
 	uint64_t released_until_us[NODES_MAX + 1][LEG_DEVICES];
@@ -94,6 +100,8 @@ void legs_write(struct legs *legs, struct node *node, struct leg_device device, 
 void legs_flush(struct legs *legs, struct node *node, struct leg_device device, leg_done done,
 		void *context);
 void legs_lose_power(struct legs *legs);
+/* That disk alone loses all that was not flushed. */
+void legs_lose_cache(struct legs *legs, uint32_t device);
 /* All of them work again on all nodes. */
 void legs_mend(struct legs *legs);
 /* Tables with its number have these legs from now on. Returns it as it is kept. */

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "cluster/engine/disk/label_check.h"
 #include "cluster/engine/disk/logdisk.h"
 #include "cluster/engine/marks/marks.h"
 #include "cluster/engine/node/node.h"
@@ -30,6 +31,7 @@ struct locallog *logs_need(struct engine *engine, const char *uuid)
 
 void logs_free(struct engine *engine, struct locallog *log)
 {
+	label_check_forget(engine, log->uuid);
 	logdisk_free(log->disk);
 	marks_free(log->marks);
 	recovery_free(log->recovery);

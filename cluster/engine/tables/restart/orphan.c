@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cluster/engine/tables/restart/orphan.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/engine/disk/label_check.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/peers.h"
 #include "cluster/engine/stack/reconciler.h"
@@ -16,6 +18,7 @@
 struct orphan {
 	struct orphan *next;
 	uint64_t flush; /* the serial number of the one that the request waits for */
+	uint64_t check; /* the ticket of the check of the labels that follows; 0: none has begun */
 	uint64_t give_up_ms;
 	struct ulog_request request;
 };
@@ -76,6 +79,8 @@ static void end_wait(struct engine *engine, struct orphan **at, bool flushed)
 	struct orphan *orphan = *at;
 
 	*at = orphan->next;
+	if (!locallog_find(engine, orphan->request.uuid))
+		label_check_forget(engine, orphan->request.uuid);
 	detach(engine, &orphan->request, flushed);
 	free(orphan);
 }
@@ -86,15 +91,21 @@ void orphan_flushed(struct engine *engine, uint64_t serial, int result)
 
 	while (*at && (*at)->flush != serial)
 		at = &(*at)->next;
-	if (*at)
+	if (*at && result >= 0)
+		(*at)->check = label_check_begin(engine, (*at)->request.uuid);
+	if (*at && !(*at)->check)
 		end_wait(engine, at, result >= 0);
 }
 
 void orphan_follow(struct engine *engine)
 {
 	for (struct orphan **at = &engine->orphans; *at;) {
-		if (engine->now_ms >= (*at)->give_up_ms)
-			end_wait(engine, at, false);
+		int result = (*at)->check
+				     ? label_check_result(engine, (*at)->request.uuid, (*at)->check)
+				     : -EINPROGRESS;
+
+		if (result != -EINPROGRESS || engine->now_ms >= (*at)->give_up_ms)
+			end_wait(engine, at, result == 0);
 		else
 			at = &(*at)->next;
 	}

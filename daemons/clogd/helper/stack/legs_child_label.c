@@ -45,7 +45,7 @@ struct look {
 	struct label_reading reading; /* of the legs in use */
 	struct label_record newest;   /* of those, with the daemon's layout */
 	uint16_t lost;                /* places whose disk is to be searched for */
-	uint16_t replaced;
+	struct label_findings found;
 };
 
 static bool has_log_in_use(const struct look *look, uint8_t place)
@@ -85,9 +85,16 @@ static void judge_used(struct look *look, uint8_t place)
 
 	if (!disk || has_vanished(disk->error))
 		look->lost |= PLACE_BIT(place);
-	else if (!disk->error && (!label_reading_find(&look->reading, id) ||
-				  !label_is_target(&look->newest, &disk->label)))
+	if (!disk || disk->error)
+		return;
+	if (!label_disk_is(disk, id) || label_disk_is_clone(disk) ||
+	    !label_is_target(&look->newest, &disk->label)) {
+		look->found.changed |= PLACE_BIT(place);
 		fail(look, place);
+	}
+	/* The last complete leg is never dropped, and any other not at once. Until then I/O must not reach somebody else's volume. */
+	if (!label_disk_is(disk, id))
+		(void)label_member_remap(id, NULL);
 }
 
 static void judge_unused(struct look *look, uint8_t place)
@@ -113,7 +120,7 @@ static void judge_unused(struct look *look, uint8_t place)
 	state = label_judge(&look->newest, &disk.label);
 	if (state == LABEL_ROLLED_BACK || state == LABEL_DIVERGED ||
 	    label_has_lost_log(&disk.label.record, &disk.label))
-		look->replaced |= PLACE_BIT(place);
+		look->found.replaced |= PLACE_BIT(place);
 	/* It has writes that no other leg has, which only an administrator may give up. */
 	if (state == LABEL_DIVERGED && !(look->newest.entry.readd & PLACE_BIT(place)))
 		finding->obstacle = OBSTACLE_DATA;
@@ -145,7 +152,7 @@ static void reclaim(struct look *look, uint8_t place, const struct label_disk *d
 	else
 		(void)label_disk_restore(disk, &label->header, look->newest.shape.size_sectors,
 					 false);
-	look->replaced |= PLACE_BIT(place);
+	look->found.replaced |= PLACE_BIT(place);
 	if (obstacle != OBSTACLE_NONE)
 		look->findings[place] = (struct legs_finding){.works = true, .obstacle = obstacle};
 }
@@ -236,12 +243,12 @@ static bool is_urgent(const struct look *look, const struct legs_mirror *mirror)
 	       (!request->has_layout || request->layout.devices_id == mirror->live.devices_id);
 }
 
-uint16_t legs_child_judge_labels(const struct legs_request *request,
-				 const struct legs_mirror *mirror, uint16_t in_use,
-				 struct legs_finding findings[DISK_PLACES])
+struct label_findings legs_child_judge_labels(const struct legs_request *request,
+					      const struct legs_mirror *mirror, uint16_t in_use,
+					      struct legs_finding findings[DISK_PLACES])
 {
 	uint16_t places = 0;
-	uint16_t replaced;
+	struct label_findings found = {0};
 	struct look *look;
 
 	for (uint8_t place = 0; place < LEGS_MAX; place++) {
@@ -255,7 +262,7 @@ uint16_t legs_child_judge_labels(const struct legs_request *request,
 		places |= PLACE_BIT(place);
 	}
 	if (!places)
-		return 0;
+		return found;
 	look = memory_new(1, sizeof(*look));
 	look->request = request;
 	look->list = &mirror->disks.list;
@@ -263,7 +270,7 @@ uint16_t legs_child_judge_labels(const struct legs_request *request,
 	look->in_use = in_use;
 	if (!is_urgent(look, mirror))
 		judge(look, places);
-	replaced = look->replaced;
+	found = look->found;
 	free(look);
-	return replaced;
+	return found;
 }

@@ -6,6 +6,11 @@
 #include "daemons/clogd/helper/probe/legs_probe.h"
 #include "daemons/clogd/helper/stack/legs_child_request.h"
 
+/* As in struct legs_sight. */
+struct label_findings {
+	uint16_t replaced, changed;
+};
+
 /* Writes the requested layout into the labels. 0 if it may be resumed, or a negative errno. */
 int legs_child_secure_labels(const struct legs_request *request);
 /* After a change of the record that needed no new table, such as the end of the first copy. */
@@ -17,10 +22,10 @@ void legs_child_refresh_labels(const struct legs_request *request);
 int legs_child_advance_labels(const struct legs_request *request);
 /*
  * Corrects what the probes have found: whether a labelled disk may be overwritten follows from its label, not from its data.
- * Also looks for disks that have vanished. Returns the places of unused disks that need a full copy.
+ * Also looks for disks that have vanished.
  */
-uint16_t legs_child_judge_labels(const struct legs_request *request,
-				 const struct legs_mirror *mirror, uint16_t in_use,
-				 struct legs_finding findings[DISK_PLACES]);
+struct label_findings legs_child_judge_labels(const struct legs_request *request,
+					      const struct legs_mirror *mirror, uint16_t in_use,
+					      struct legs_finding findings[DISK_PLACES]);
 
 #endif

@@ -182,7 +182,7 @@ int legs_child_look(const struct legs_request *request, struct helper_legs *answ
 	uint16_t silent = 0;
 	uint16_t displaced;
 	uint16_t to_reload;
-	uint16_t rolled_back;
+	struct label_findings labels;
 	int error = legs_child_find(request, &mirror);
 
 	if (error)
@@ -195,8 +195,7 @@ int legs_child_look(const struct legs_request *request, struct helper_legs *answ
 	/* Before the probes, or a leg that fails in between would seem to work again. A later error causes another look. */
 	sight->errors = read_errors(request, &mirror, &sight->read_errors);
 	probe_disks(request, &mirror, &disks, places.live | places.agreed, findings);
-	rolled_back =
-		legs_child_judge_labels(request, &mirror, places.live | places.agreed, findings);
+	labels = legs_child_judge_labels(request, &mirror, places.live | places.agreed, findings);
 	/* A disk that has another WWID while it is in use has none of the data. */
 	failing = (disks.strangers & places.agreed) | mirror.misdirected;
 	sight->may_be_empty = find_spares(&mirror);
@@ -217,7 +216,8 @@ int legs_child_look(const struct legs_request *request, struct helper_legs *answ
 	sight->spares = (uint8_t)mirror.configured.spare_count;
 	sight->failing = failing;
 	sight->silent = silent & (uint16_t)~displaced;
-	sight->replaced = legs_disks_take(request->uuid, &disks, findings) | rolled_back;
+	sight->replaced = legs_disks_take(request->uuid, &disks, findings) | labels.replaced;
+	sight->changed = labels.changed;
 	sight->is_changing = to_reload || table_cache_is_changing(request->uuid) ||
 			     needs_other_tables(request, &mirror, failing & places.live);
 	legs_child_tell_disks(&mirror.disks, mirror.unusable, &answer->disks);
