@@ -11,7 +11,9 @@
 #include "cluster/engine/completions.h"
 #include "cluster/engine/deadline.h"
 #include "cluster/engine/disk/diskjob.h"
+#include "cluster/engine/disk/label_check.h"
 #include "cluster/engine/disk/logdisk.h"
+#include "cluster/engine/disk/lost_writes.h"
 #include "cluster/engine/engine_membership.h"
 #include "cluster/engine/hangs/hangs.h"
 #include "cluster/engine/housekeeping.h"
@@ -402,6 +404,37 @@ void engine_legs_flushed(struct engine *engine, uint64_t now_ms, const char *uui
 	finish(engine);
 }
 
+void engine_label_read(struct engine *engine, uint64_t now_ms,
+		       const struct label_read_result *result)
+{
+	struct locallog *log = locallog_find(engine, result->uuid);
+
+	arrive(engine, now_ms);
+	label_check_take_read(engine, result);
+	orphan_follow(engine);
+	if (log && retained_follow_labels(engine, log)) {
+		node_touch_log(engine, log);
+		unflushed_follow_resync(engine, log);
+		suspend_advance(engine, log);
+	}
+	finish(engine);
+}
+
+void engine_disk_event(struct engine *engine, uint64_t now_ms, const char *id,
+		       bool may_have_lost_cache)
+{
+	arrive(engine, now_ms);
+	for (struct locallog *log = engine->logs; log; log = log->next) {
+		if (!legs_use_disk(engine, log->uuid, id))
+			continue;
+		if (may_have_lost_cache)
+			lost_writes_found(engine, log->uuid, legs_place_of(engine, log->uuid, id),
+					  LOSS_OF_CACHE);
+		(void)label_check_begin(engine, log->uuid);
+	}
+	finish(engine);
+}
+
 void engine_errors_read(struct engine *engine, uint64_t now_ms, const char *uuid, int result)
 {
 	struct locallog *log = locallog_find(engine, uuid);
@@ -719,6 +752,7 @@ void engine_tick(struct engine *engine, uint64_t now_ms)
 		tables_follow(engine);
 		unmarked_follow(engine);
 		identity_advance_labels(engine);
+		label_check_follow_time(engine);
 	}
 	deadline_recount(engine);
 	finish(engine);

@@ -67,6 +67,12 @@ void engine_device_changed(struct engine *engine, uint64_t now_ms, const char *u
 /* Answer of flush_legs: 0, LEGS_WITHOUT_CACHE, or a negative errno. */
 void engine_legs_flushed(struct engine *engine, uint64_t now_ms, const char *uuid, uint64_t serial,
 			 int result);
+/* Answer of read_label. */
+void engine_label_read(struct engine *engine, uint64_t now_ms,
+		       const struct label_read_result *result);
+/* The kernel has reported an event of the labelled disk `id`. `may_have_lost_cache`: as after a restart of its array. */
+void engine_disk_event(struct engine *engine, uint64_t now_ms, const char *id,
+		       bool may_have_lost_cache);
 /* Answer of repair_region; all zero if the helper has failed. */
 void engine_region_repaired(struct engine *engine, uint64_t now_ms, const char *uuid,
 			    const struct repair_result *result);

@@ -25,6 +25,13 @@ struct proposals; /* proposals/proposals.c */
 struct watches;   /* regionwatch.c */
 struct commands;  /* commands/commands_internal.h */
 
+/* disk/label_check.c: the reads of all mirrors' labels. */
+struct label_reads {
+	uint64_t last_serial;      /* of a read or a ticket */
+	size_t under_way;          /* of those that began since the last housekeeping */
+	size_t next, mirrors_left; /* in the round through all mirrors that began then */
+};
+
 struct engine {
 	struct engine_settings settings;
 	struct engine_ports ports;
@@ -59,6 +66,7 @@ struct engine {
 	const struct locallog *touched;
 	bool touched_all;
 	struct disk_wait *jobs;
+	struct label_reads label_reads;
 	uint64_t tidy_tables_ms; /* when to look for those that are too old */
 	struct orphan *orphans;
 	uint64_t last_flush;         /* of any mirror's legs: its serial number */

@@ -64,6 +64,29 @@ struct disk_result {
 	bool is_stand_in;      /* by its identity (state/label/label.h): the log is on the legs */
 };
 
+/* A direct read from the label of the disk that is below a leg now. The pointers are borrowed for the call only. */
+struct label_read {
+	uint64_t serial; /* not 0 */
+	const char *uuid;
+	const char *disk;      /* the identity of a labelled leg of that mirror */
+	uint64_t offset_bytes; /* from the start of the disk */
+	uint32_t length_bytes;
+};
+
+#define DISK_LINKS_MAX 32
+/* The working connections to a disk with a volatile cache. One that was lost and made again has another ID. */
+struct disk_links {
+	uint32_t ids[DISK_LINKS_MAX];
+	size_t count;
+};
+
+struct label_read_result {
+	uint64_t serial;
+	const char *uuid;     /* borrowed */
+	const uint8_t *bytes; /* borrowed: as many as were asked for; NULL: they cannot be read */
+	struct disk_links links; /* just before the read, if that was at offset 0 */
+};
+
 /* What an operator hears about. `text` is one finished line without a newline. */
 enum report_level {
 	REPORT_ERROR = 3,
@@ -103,6 +126,7 @@ struct legs_sight {
 	bool is_changing; /* this daemon or an earlier one has begun a change of legs, and not finished it */
 	/* Not in use, and another disk than when they were: it lacks everything. */
 	uint16_t replaced;
+	uint16_t changed; /* in use, and their labels are those of other disks, or older ones */
 	uint16_t
 		may_be_empty; /* spares on which no data was seen, whether they are in use or not */
 	enum disk_obstacle obstacles[DISK_PLACES];
@@ -209,6 +233,8 @@ struct engine_ports {
 	/* As group_send(): 0, -EAGAIN, -ENOTCONN. After -EAGAIN the engine tries again at engine_tick. */
 	int (*send)(void *context, const void *bytes, size_t size);
 	void (*disk)(void *context, const struct disk_job *job);
+	/* Answered by engine_label_read, in any order. NULL: the legs in use are taken to stay the same disks. */
+	void (*read_label)(void *context, const struct label_read *read);
 	/*
 	 * Do that to this node's device with the log `uuid`. Answered by engine_device_changed. The engine never has two of these
 	 * under way for one mirror, nor one beside change_legs or use_legs.
