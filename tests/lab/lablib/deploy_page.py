@@ -5,6 +5,7 @@ import os
 import pathlib
 import re
 import shutil
+from typing import Sequence
 
 from .clustered import wait_until
 from .host.cache import building_in, run_tool
@@ -16,6 +17,8 @@ CODE = re.compile(r"^```sh\n(.*?)^```$", re.M | re.S)
 WHERE = r"(?:every|one|new|leaving)(?= node)|third(?= place)|node\d"
 BLOCK = re.compile(rf"^# ({WHERE}).*\n((?:(?!# (?:{WHERE})).*\n)*)", re.M)
 COMMAND_S = 180
+# The nodes have no SSH. This stands in for "scp -p FILE NODE:DIRECTORY", where FILE is in DIRECTORY.
+SCP = 'scp() {{ tar -cf "{outbox}${{3%%:*}}" -C / "${{2#/}}"; }}'
 
 
 def blocks_in(text: str) -> list[tuple[str, str]]:
@@ -55,10 +58,19 @@ def is_whole(node: Node) -> bool:
     return re.search(r"Total votes: +3\n", node.run("corosync-quorumtool -s", check=False).out) is not None
 
 
+def paste_on(lab, nodes: Sequence[Node], commands: str) -> None:
+    """A command that fails ends it, as it would end an administrator's session."""
+    outbox = lab.rundir.file("scp-to-")
+    lab.each(lambda node: node.run(f"cd /root; set -e\n{SCP.format(outbox=outbox)}\n{commands}", COMMAND_S), nodes)
+    if "scp " in commands:
+        for node in lab.nodes:
+            node.run(f"[ ! -e {outbox}{node.name} ] || {{ tar -xpf {outbox}{node.name} -C / && rm {outbox}{node.name}; }}")
+
+
 def paste(lab, where: str, commands: str) -> None:
-    """A command that fails ends it, as it would end an administrator's session. The node that comes or goes is the last."""
+    """The node that comes or goes is the last."""
     nodes = {"every": lab.nodes, "one": lab.nodes[:1]}.get(where, lab.nodes[-1:])
-    lab.each(lambda node: node.run(f"cd /root; set -e\n{commands}", COMMAND_S), nodes)
+    paste_on(lab, nodes, commands)
     if "restart corosync" in commands:
         wait_until(lambda: all(is_whole(node) for node in lab.nodes), "a cluster of three", COMMAND_S)
 

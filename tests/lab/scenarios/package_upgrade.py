@@ -19,6 +19,8 @@ def install_release(lab: Lab, release: str, is_labelled: bool) -> None:
     """As docs/deploy.md has it, or docs/tables.md for a version without labels."""
     deploy_page.hand_out(lab, [released_package(release)])
     for where, commands in deploy_page.blocks():
+        if "--now clogd" in commands:
+            deploy_page.paste(lab, where, "echo 'fencing = on' >>/etc/clogd/clogd.conf")
         if "clogctl create" in commands and not is_labelled:
             [unit] = deploy_page.blocks("tables.md", "Start it at boot")
             deploy_page.paste(lab, *unit)
@@ -37,6 +39,7 @@ def upgrade(lab: Lab, node: Node) -> None:
     wait_serving(lab)
     version = node.run("dpkg-query -W -f '${Version}' clogd").out.split("-")[0]
     assert f"clogd {version}: quorate, members 1,2,3" in node.run("clogctl status", check=False).out, version
+    node.run("systemctl is-enabled clogd-verify.timer && systemctl is-active clogd-verify.timer")
 
 
 @scenario(disks=DISKS, memory=debian.MEMORY, modules=debian.MODULES, debian=True, corosync=False, timeout=1200,

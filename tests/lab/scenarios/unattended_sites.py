@@ -68,7 +68,7 @@ class Sites:
             script = self.with_our_names(commands)
             if "clogd.conf" in commands:
                 script = f"echo 'return-after = {RETURN_AFTER_S}s' >>/etc/clogd/clogd.conf\n{script}"
-            lab.each(lambda node, script=script: node.run(f"cd /root; set -e\n{script}", COMMAND_S), places[where])
+            deploy_page.paste_on(lab, places[where], script)
             if "restart corosync" in commands:
                 wait_until(lambda: all(deploy_page.is_whole(node) for node in self.nodes), "three votes", COMMAND_S)
         lab.each(lambda node: node.run("sync"))
