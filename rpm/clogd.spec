@@ -14,9 +14,11 @@ BuildRequires:  pkgconfig(libmnl), pkgconfig(devmapper), pkgconfig(blkid), pkgco
 BuildRequires:  roaring-devel, kernel-headers
 Requires:       corosync >= 3.1.0, device-mapper, kmod
 Recommends:     pacemaker
-Suggests:       fence-agents-all, sbd, corosync-qdevice
+Suggests:       /usr/sbin/sendmail, fence-agents-all, sbd, corosync-qdevice
 Provides:       cmirrord
 Conflicts:      cmirror
+
+%global enable_comparison systemctl enable clogd-verify.timer && { [ ! -d /run/systemd/system ] || systemctl start clogd-verify.timer; } || :
 
 %description
 clogd lets all nodes of a Corosync cluster use the same device-mapper mirror at the
@@ -36,11 +38,19 @@ make install DESTDIR=%{buildroot}
 
 %post
 [ ! -d /run/systemd/system ] || systemctl daemon-reload
+# The first installation.
+if [ "$1" = 1 ]; then
+	%{enable_comparison}
+fi
 # udev has had no event for the mirrors that are active already.
 if [ -d /run/udev ]; then
 	udevadm control --reload || :
 	/usr/libexec/clogd/live-mirrors 2>/dev/null | xargs -r -d '\n' clogd-disks hide || :
 fi
+
+%triggerun -- clogd < 1.1.0
+# These versions installed the timer disabled.
+%{enable_comparison}
 
 %preun
 # A removal, not an upgrade.
