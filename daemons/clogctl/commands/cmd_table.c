@@ -252,6 +252,12 @@ static int run(const struct command *command, int argc, char **argv)
 	if (!is_accepted(command, &request, &given))
 		return CTL_USAGE;
 	say_corrections(command, start.plan.text);
+	if (!request.devices_id)
+		(void)command_fail_to(
+			command,
+			"warning: without '--devices-id', clogd neither handles failed disks nor "
+			"notices a wrong or outdated one, so completed writes can be lost: add "
+			"'--devices-id 1' on all nodes, or use 'clogctl create'");
 	table_start_keep_names(&request, &start);
 	printf("%s\n", line);
 	return CTL_FINE;
@@ -263,7 +269,8 @@ const struct command table_command = {
 	.summary = "print the device-mapper table of a mirror",
 	.help = "Prints the table for 'dmsetup create'. The first leg is copied to the others.\n"
 		"UUID, sizes and the order of the legs must be the same on all nodes; device\n"
-		"names may differ.\n"
+		"names may differ. A mirror of 'clogctl create' is safer than any table, and one\n"
+		"without '--devices-id' is the least safe: the command warns of that.\n"
 		"\n"
 		"For a new mirror, the devices must exist, differ and be large enough. A disk is\n"
 		"also refused if it is in use, if its data would be overwritten or truncated, or\n"
