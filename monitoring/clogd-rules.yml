@@ -34,6 +34,23 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} waits for a failed node to be fenced"
 
+      - alert: ClogdNodeWarning
+        expr: clogd_node_severity == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has had a warning for ten minutes: see 'clogctl status' there"
+
+      # Without the reason, which may change from one attempt to the next.
+      - alert: ClogdMirrorMissing
+        expr: max without (reason) (clogd_missing_mirror_info) == 1
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Mirror {{ $labels.log }} should run on {{ $labels.instance }}, and does not: see 'clogctl status' there"
+
       - alert: ClogdMirrorCritical
         expr: clogd_log_severity == 2
         for: 1m

@@ -47,6 +47,7 @@ struct group_votes {
 	bool half_suffices;           /* half of them can be quorate */
 	bool minority_suffices;       /* fewer than half of them can be quorate */
 	bool breaks_ties; /* at most one of two halves is, by a quorum device or a tie-breaker */
+	bool lacks_key;   /* Corosync takes messages from any host that reaches it */
 	uint32_t
 		loss_notice_ms; /* how long it takes to miss a node: the timeouts token and consensus */
 	char names[VIEW_NODES_MAX]

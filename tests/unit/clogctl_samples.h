@@ -86,6 +86,11 @@
 	"{\"node\":{\"id\":1,\"version\":\"0.1.0\",\"members\":[1],\"rivals\":[2]},\"logs\":" \
 	"[" SAMPLE_FROZEN "]}"
 
+/* The mirror "data" starts on no node. */
+#define SAMPLE_MISSING                                                                     \
+	"{\"node\":{\"id\":1,\"quorate\":true,\"missing\":[{\"uuid\":\"1-data\",\"name\":" \
+	"\"data\"}]},\"logs\":[]}"
+
 #define SAMPLE_STATUS(logs) "{\"node\":" SAMPLE_NODE ",\"logs\":[" logs "]}"
 
 /* Parsed; it must be one. To be freed with status_free(). */

@@ -185,3 +185,39 @@ tests:
           - exp_labels: {severity: warning, instance: node1, log: data, uuid: uuid-data}
             exp_annotations:
               summary: "The legs of mirror data have not been compared for 40 days"
+
+  - interval: 1m
+    input_series:
+      - series: 'clogd_node_severity{instance="node1"}'
+        values: 1x11
+      - series: 'clogd_node_severity{instance="node2"}'
+        values: 0x11
+    alert_rule_test:
+      - eval_time: 9m
+        alertname: ClogdNodeWarning
+        exp_alerts: []
+      - eval_time: 10m
+        alertname: ClogdNodeWarning
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: node1}
+            exp_annotations:
+              summary: "node1 has had a warning for ten minutes: see 'clogctl status' there"
+
+  - interval: 1m
+    input_series:
+      - series: 'clogd_missing_mirror_info{instance="node1",log="data",reason="one"}'
+        values: 1 stale
+      - series: 'clogd_missing_mirror_info{instance="node1",log="data",reason="another"}'
+        values: _ 1 1
+      - series: 'clogd_missing_mirror_info{instance="node2",log="data",reason="one"}'
+        values: 1 1 stale
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: ClogdMirrorMissing
+        exp_alerts: []
+      - eval_time: 2m
+        alertname: ClogdMirrorMissing
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: node1, log: data}
+            exp_annotations:
+              summary: "Mirror data should run on node1, and does not: see 'clogctl status' there"

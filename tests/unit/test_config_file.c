@@ -377,7 +377,7 @@ static void wrong_commands_are_refused(void **state)
 	(void)snprintf(line, sizeof(line), "event-command = /%0*d\n", OPTIONS_COMMAND_SIZE - 1, 0);
 	read_text(line, &reading);
 	assert_int_equal(reading.result, -EINVAL);
-	assert_string_equal(reading.options.event_command, "");
+	assert_string_equal(reading.options.event_command, OPTIONS_MAIL_EVENT);
 	free(reading.errors);
 }
 

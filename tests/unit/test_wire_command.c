@@ -50,7 +50,7 @@ static void each_message_comes_back_as_it_was(void **state)
 	for (enum command_topic topic = 0; topic < TOPICS; topic++)
 		for (enum command_step step = 0; step < COMMAND_STEPS; step++) {
 			const struct command_message message = {
-				topic, step, topic < MIRROR_TOPICS ? 0 : 0xf1020304,
+				topic, step, command_topic_is_of_node(topic) ? 0xf1020304 : 0,
 				0xf102030405060708, "two\nlines"};
 
 			assert_int_equal(decode_with(message, 0, 0), 0);

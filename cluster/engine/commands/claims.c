@@ -17,9 +17,11 @@ void claims_send(struct engine *engine, const char *uuid, const struct command_m
 {
 	struct commands *commands = engine->commands;
 	struct bytes_buffer body = {0};
+	enum wire_op_kind needed =
+		message->topic >= TOPIC_CRITICAL ? OP_FENCING_SETTING : OP_COMMAND;
 	struct unsent *unsent;
 
-	if (!node_some_cannot_read(engine, OP_COMMAND)) {
+	if (!node_some_cannot_read(engine, needed)) {
 		command_message_encode(message, &body);
 		node_send_bytes(engine, uuid, OP_COMMAND, &body);
 		return;

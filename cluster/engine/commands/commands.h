@@ -20,6 +20,7 @@
 #include "cluster/engine/node/ports.h"
 
 struct engine;
+struct uuidmap;
 struct wire_op;
 
 void commands_init(struct engine *engine);
@@ -36,6 +37,9 @@ void commands_hear(struct engine *engine, uint32_t origin, const struct wire_op 
 void commands_view(struct engine *engine, const struct view *view);
 /* This daemon has got the state from another one, or has lost Corosync: it may have missed anything. */
 void commands_lost_track(struct engine *engine);
+/* These two as engine_report_trouble(). */
+void commands_tell_critical(struct engine *engine, const struct uuidmap *critical);
+void commands_mute_events(struct engine *engine, bool is_mute);
 /* As engine_command_ended(). */
 void commands_ended(struct engine *engine, uint64_t serial, bool has_succeeded, const char *words);
 

@@ -65,6 +65,9 @@ struct commands {
 	uint64_t
 		informed_ms; /* until then the other nodes may still be telling this one how things stand */
 	unsigned int running_events;
+	bool is_mute;          /* the event-command could not deliver anything at present */
+	uint64_t inquorate_ms; /* since when this node has had no quorum; 0: it has quorum */
+	struct event quorum;   /* of this node alone: no other node hears of it */
 };
 
 /* --- claims.c --- */
@@ -90,6 +93,13 @@ bool fence_ended(struct engine *engine, uint64_t serial, bool has_succeeded, con
 /* Of a daemon that has left; 0: of all, this one included. */
 void fence_drop_claims(struct engine *engine, uint32_t runner);
 void fence_tell_joiner(struct engine *engine);
+
+/* --- critical.c --- */
+void critical_hear(struct engine *engine, uint32_t origin, const char *uuid,
+		   const struct command_message *message);
+void critical_follow_joiner(struct engine *engine);
+/* Sets the value and the text of the message, or leaves them if it cannot tell. */
+void critical_judge(const struct engine *engine, const char *uuid, struct command_message *now);
 
 /* --- fence_history.c --- */
 void fence_history_follow(struct engine *engine);

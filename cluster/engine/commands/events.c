@@ -17,17 +17,24 @@
 #define RUNNING_MAX 8 /* on one node: an array may take a leg of every mirror with it */
 /* A node that is up again, and whose daemon does not come, is not fenced. So it needs an administrator. */
 #define NO_DAEMON_MS 60000
+/* Nodes boot at different times, and a partitioned node is usually fenced before that. */
+#define NO_QUORUM_MS 60000
 
 /* The names of the events with which a trouble begins and ends. NULL: that is not reported. */
-static const char *const names[TOPIC_FENCE][2] = {
+static const char *const names[TOPICS][2] = {
 	[TOPIC_DEGRADED] = {"mirror-degraded", "mirror-whole"},
 	[TOPIC_HANG] = {"disk-hangs", NULL},
 	[TOPIC_COMPARISON] = {"verify-found", NULL},
 	[TOPIC_UNFENCED] = {"fencing-needed", "fencing-ended"},
+	[TOPIC_CRITICAL] = {"mirror-critical", "mirror-recovered"},
 };
 
+static const enum command_topic mirror_topics[] = {TOPIC_DEGRADED, TOPIC_HANG, TOPIC_COMPARISON,
+						   TOPIC_CRITICAL};
+#define MIRROR_TOPICS (sizeof(mirror_topics) / sizeof(mirror_topics[0]))
+
 struct mirror_events {
-	struct event topics[MIRROR_TOPICS];
+	struct event topics[TOPICS]; /* only those of mirror_topics are used */
 };
 
 /* --- how things stand. Each sets the value and the text of the message, or leaves them if it cannot tell --- */
@@ -72,9 +79,20 @@ static void judge_comparison(const struct engine *engine, const char *uuid,
 		    last->differing, last->unreadable);
 }
 
+static bool is_in_use(const struct engine *engine, const char *uuid)
+{
+	const struct regionlog *state = replica_find(engine->replica, uuid);
+
+	return state && !regionlog_is_unused(state);
+}
+
 static void judge_mirror(const struct engine *engine, const char *uuid, struct command_message *now)
 {
-	if (now->topic == TOPIC_DEGRADED)
+	if (now->topic == TOPIC_CRITICAL)
+		critical_judge(engine, uuid, now);
+	else if (!is_in_use(engine, uuid))
+		return;
+	else if (now->topic == TOPIC_DEGRADED)
 		judge_legs(engine, uuid, now);
 	else if (now->topic == TOPIC_HANG)
 		now->value = hangs_describe(engine, uuid, now->text, sizeof(now->text));
@@ -139,8 +157,8 @@ static struct event *need_of_mirror(struct engine *engine, const char *uuid,
 
 static bool is_idle(const struct mirror_events *events)
 {
-	for (size_t topic = 0; topic < MIRROR_TOPICS; topic++) {
-		const struct event *event = &events->topics[topic];
+	for (size_t i = 0; i < MIRROR_TOPICS; i++) {
+		const struct event *event = &events->topics[mirror_topics[i]];
 
 		if (event->claim.runner || event->reported || event->seen)
 			return false;
@@ -153,7 +171,8 @@ static unsigned int follow_mirror(struct engine *engine, const char *uuid, bool 
 {
 	unsigned int claims = 0;
 
-	for (enum command_topic topic = 0; topic < MIRROR_TOPICS; topic++) {
+	for (size_t i = 0; i < MIRROR_TOPICS; i++) {
+		enum command_topic topic = mirror_topics[i];
 		const struct mirror_events *events = mirror_find(engine, uuid)->events;
 		struct command_message now = {topic, COMMAND_BEGUN,
 					      .value = events ? events->topics[topic].seen : 0};
@@ -166,11 +185,38 @@ static unsigned int follow_mirror(struct engine *engine, const char *uuid, bool 
 	return claims;
 }
 
+/* Without quorum nothing can be agreed on, and perhaps no node has quorum. So each node reports that by itself. */
+static void follow_quorum(struct engine *engine)
+{
+	struct commands *commands = engine->commands;
+	struct event *event = &commands->quorum;
+
+	if (engine->quorum_said == QUORUM_YES)
+		commands->inquorate_ms = event->seen = 0;
+	else if (!commands->inquorate_ms)
+		commands->inquorate_ms = engine->now_ms + 1;
+	else if (engine->now_ms >= commands->inquorate_ms + NO_QUORUM_MS && engine->mirrors.count)
+		event->seen = 1;
+	if (event->seen == event->reported || event->claim.serial)
+		return;
+	event->reported = event->seen;
+	claims_run(engine, &event->claim,
+		   (struct engine_command){
+			   .limit_ms = LIMIT_MS,
+			   .node = engine->settings.node,
+			   .event = event->seen ? "quorum-lost" : "quorum-regained",
+			   .uuid = "",
+			   .message = event->seen ? "this node has had no quorum for a minute: its "
+						    "writes wait, and no mirror starts on it"
+						  : "this node has quorum again"});
+}
+
 void events_follow(struct engine *engine)
 {
 	struct commands *commands = engine->commands;
 	unsigned int running = commands->running_events;
 
+	follow_quorum(engine);
 	if (!claims_may_begin(engine) || engine->now_ms < commands->informed_ms)
 		return;
 	/* These are few, and urgent. */
@@ -187,6 +233,13 @@ void events_follow(struct engine *engine)
 
 		if (!regionlog_is_unused(state))
 			running += follow_mirror(engine, state->uuid, running < RUNNING_MAX);
+	}
+	/* A mirror that starts on no node has no state. */
+	for (size_t i = 0; i < engine->mirrors.count; i++) {
+		const struct mirror *mirror = mirror_at(engine, i);
+
+		if (mirror->critical && !is_in_use(engine, mirror->uuid))
+			running += follow_mirror(engine, mirror->uuid, running < RUNNING_MAX);
 	}
 }
 
@@ -209,9 +262,9 @@ static void visit_all(struct engine *engine, visitor *visit, const void *argumen
 
 		if (!mirror->events)
 			continue;
-		for (enum command_topic topic = 0; topic < MIRROR_TOPICS; topic++)
-			visit(engine, &mirror->events->topics[topic], mirror->uuid,
-			      &(struct command_message){.topic = topic}, argument);
+		for (size_t j = 0; j < MIRROR_TOPICS; j++)
+			visit(engine, &mirror->events->topics[mirror_topics[j]], mirror->uuid,
+			      &(struct command_message){.topic = mirror_topics[j]}, argument);
 		if (is_idle(mirror->events))
 			MIRROR_FREE_PART(engine, mirror->uuid, events);
 	}
@@ -283,6 +336,14 @@ static void end(struct engine *engine, struct event *event, const char *uuid,
 
 void events_ended(struct engine *engine, uint64_t serial, bool has_succeeded, const char *words)
 {
+	struct claim *quorum = &engine->commands->quorum.claim;
+
+	if (quorum->serial == serial) {
+		quorum->serial = 0;
+		if (!has_succeeded)
+			node_report(engine, REPORT_WARNING, "the event-command has failed: %s",
+				    words);
+	}
 	visit_all(engine, end, &(struct ending){serial, has_succeeded, words});
 }
 

@@ -4,6 +4,7 @@
 
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/node.h"
+#include "common/diskbackup.h"
 #include "common/disklog.h"
 
 /* From reading the labels until the table is loaded. */
@@ -111,6 +112,13 @@ static void add_mirror(const struct engine *engine, const struct identity_mirror
 	question->mirror.may_lack_generations = mirror->may_lack_generations;
 }
 
+static bool lacks_backup_block(const struct engine_settings *settings)
+{
+	return settings->configured.count > DISKBACKUP_NODES &&
+	       diskbackup_block_of(settings->node, settings->configured.nodes,
+				   settings->configured.count) < 0;
+}
+
 /* At the stage START_LOADED. It borrows from the engine and the arguments. */
 static struct start_question ask(const struct engine *engine, const char *uuid,
 				 const struct logargs *table)
@@ -123,6 +131,7 @@ static struct start_question ask(const struct engine *engine, const char *uuid,
 		.uuid = uuid,
 		.table = table,
 		.cluster.is_frozen = node_is_frozen(engine),
+		.cluster.lacks_backup_block = lacks_backup_block(&engine->settings),
 		.cluster.can_drop_disks = legs_are_switched_on(engine) &&
 					  !legs_are_left_alone(engine) &&
 					  !node_some_cannot_read(engine, OP_DISKS),

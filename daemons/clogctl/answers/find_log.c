@@ -116,12 +116,22 @@ static void match_record(void *context, const struct label_record *record)
 		search->log = find_by_uuid(search->status, record->uuid);
 }
 
+static const struct missing_mirror *find_missing(const struct node_status *node, const char *word)
+{
+	for (size_t i = 0; i < node->missing_count; i++)
+		if (strcmp(node->missing[i].name, word) == 0 ||
+		    strcmp(node->missing[i].uuid, word) == 0)
+			return &node->missing[i];
+	return NULL;
+}
+
 static const struct log_status *find(const struct status *status, const char *word, char *reason,
 				     size_t reason_size)
 {
 	const char *name =
 		strncmp(word, MAPPER, strlen(MAPPER)) == 0 ? word + strlen(MAPPER) : word;
 	const struct log_status *by_uuid = find_by_uuid(status, word);
+	const struct missing_mirror *missing = find_missing(&status->node, name);
 	struct labelled_search labelled = {.status = status, .name = name};
 
 	for (size_t i = 0; i < status->log_count; i++) {
@@ -139,6 +149,12 @@ static const struct log_status *find(const struct status *status, const char *wo
 	}
 	if (by_uuid)
 		return by_uuid;
+	if (missing) {
+		text_append(reason, reason_size,
+			    "that mirror is not up on this node, although it should be: %s",
+			    missing->reason);
+		return find_by_uuid(status, missing->uuid);
+	}
 	label_file_list(&labelled, match_record);
 	if (!labelled.is_known)
 		return find_by_tail(status, word, reason, reason_size);
@@ -175,6 +191,17 @@ static void free_all_but(struct status *status, const struct log_status *kept, s
 	status_free(&rest);
 }
 
+static void drop_other_missing(struct status *status)
+{
+	struct node_status *node = &status->node;
+	size_t count = 0;
+
+	for (size_t i = 0; i < node->missing_count; i++)
+		if (find_by_uuid(status, node->missing[i].uuid))
+			node->missing[count++] = node->missing[i];
+	node->missing_count = count;
+}
+
 int find_logs(struct status *status, char *const *words, size_t word_count, char *reason,
 	      size_t reason_size)
 {
@@ -201,5 +228,6 @@ int find_logs(struct status *status, char *const *words, size_t word_count, char
 	free(status->logs);
 	status->logs = kept;
 	status->log_count = count;
+	drop_other_missing(status);
 	return 0;
 }

@@ -13,7 +13,10 @@
 const struct log_status *find_log(const struct status *status, const char *typed, char *reason,
 				  size_t reason_size);
 
-/* Keeps these logs only, in the order of the words; all when there is no word. 0, or -ENOENT with a reason. */
+/*
+ * Keeps these logs only, in the order of the words, and only these among the missing mirrors; all when there is no word. 0, or
+ * -ENOENT with a reason.
+ */
 int find_logs(struct status *status, char *const *words, size_t word_count, char *reason,
 	      size_t reason_size);
 

@@ -53,8 +53,12 @@ static int print_text(const struct command *command, char **words, int count, bo
 
 	if (failed)
 		return failed;
-	if (!count)
+	if (!count) {
 		status_print(&status, &look, stdout);
+		/* Programs that read the table of a healthy cluster expect nothing below it. */
+		(void)fflush(stdout);
+		status_print_warnings(&status.node, &look, stderr);
+	}
 	for (size_t i = 0; count && i < status.log_count; i++) {
 		if (i)
 			fputc('\n', stdout);
@@ -109,8 +113,8 @@ const struct command status_command = {
 		"\n"
 		"Exit status: 0 all is well; 1 something needs attention: a mirror is out of\n"
 		"sync, joining, frozen, refused or failed, lacks a disk or waits for fencing,\n"
-		"its legs or sizes differ, or the node has no quorum; 2 no daemon, no such\n"
-		"mirror, or wrong usage.\n"
+		"its legs or sizes differ, it should run here and does not, or the node has no\n"
+		"quorum; 2 no daemon, no such mirror, or wrong usage.\n"
 		"\n"
 		"Examples:\n"
 		"  clogctl status\n"

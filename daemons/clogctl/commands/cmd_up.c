@@ -59,6 +59,8 @@ static int start(struct request *request)
 	int others;
 
 	labelled_list_take(&request->list);
+	if (request->is_boot && !up->is_dry_run)
+		labelled_all_leave_to_pacemaker(&request->list);
 	/* A node that has nothing to start boots without waiting for quorum. */
 	if (request->is_boot && !labelled_all_any_for_boot(&request->list))
 		return CTL_FINE;

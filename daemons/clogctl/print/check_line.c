@@ -31,20 +31,26 @@ static void say(struct said *said, const char *name, const char *text)
 	said->told++;
 }
 
+static void say_some(struct said *said, const char *name, const struct trouble *troubles,
+		     size_t count, enum severity severity)
+{
+	for (size_t i = 0; i < count; i++)
+		if (troubles[i].severity == severity)
+			say(said, name, troubles[i].text);
+}
+
 static void say_of_severity(struct said *said, const struct status *status, enum severity severity)
 {
 	struct trouble troubles[TROUBLES_MAX];
 
-	node_trouble(&status->node, &troubles[0]);
-	if (troubles[0].severity == severity)
-		say(said, "", troubles[0].text);
-	for (size_t i = 0; i < status->log_count; i++) {
-		size_t count = log_troubles(&status->logs[i], troubles);
-
-		for (size_t j = 0; j < count; j++)
-			if (troubles[j].severity == severity)
-				say(said, status->logs[i].title, troubles[j].text);
+	say_some(said, "", troubles, node_troubles(status, troubles), severity);
+	for (size_t i = 0; i < status->node.missing_count; i++) {
+		missing_trouble(&status->node.missing[i], troubles);
+		say_some(said, status->node.missing[i].name, troubles, 1, severity);
 	}
+	for (size_t i = 0; i < status->log_count; i++)
+		say_some(said, status->logs[i].title, troubles,
+			 log_troubles(&status->logs[i], troubles), severity);
 }
 
 static void say_fine(struct said *said, const struct status *status)

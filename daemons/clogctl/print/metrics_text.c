@@ -178,11 +178,32 @@ static void print_node(const struct status *status, FILE *out)
 	print_node_gauge("members", "", "Nodes that run clogd.", node->members.count, out);
 	print_node_gauge("unfenced_nodes", "", "Failed nodes that are not fenced yet.",
 			 count_unfenced(node), out);
+	print_node_gauge("node_severity", "",
+			 "Of the node itself: 0 fine, 1 warning, 2 critical, as for clogctl check.",
+			 node_severity(status), out);
+	print_node_gauge("missing_mirrors", "", "Mirrors that should run on this node, and do not.",
+			 node->missing_count, out);
 	print_node_gauge("logs", "", "Logs that any node uses.", status->log_count, out);
 	print_retained("retained_max_regions", "retention_seconds", node, out);
 	/* Names since the first release. */
 	print_retained("window_regions", "hold_seconds", node, out);
 	print_node_counters(node, out);
+}
+
+static void print_missing(const struct node_status *node, FILE *out)
+{
+	static const struct family family = {
+		"missing_mirror_info", "gauge", "",
+		"A mirror that should run on this node, and why it does not; always 1."};
+
+	print_family(&family, out);
+	for (size_t i = 0; i < node->missing_count; i++) {
+		fprintf(out, PREFIX "%s{", family.name);
+		print_label("log", node->missing[i].name, true, out);
+		print_label("uuid", node->missing[i].uuid, false, out);
+		print_label("reason", node->missing[i].reason, false, out);
+		fputs("} 1\n", out);
+	}
 }
 
 /* --- logs: a gauge each --- */
@@ -638,6 +659,7 @@ static void print_counters(const struct status *status, FILE *out)
 void metrics_print(const struct status *status, FILE *out)
 {
 	print_node(status, out);
+	print_missing(&status->node, out);
 	print_gauges(status, out);
 	print_ratio(status, out);
 	print_states(status, out);

@@ -183,6 +183,7 @@ static void print_unprotected(const struct node_status *node, const struct log_s
 		 "the legs have no labels, so some failures can lose completed writes. Use a "
 		 "mirror "
 		 "of 'clogctl create', or run 'clogctl adopt' and replace the legs"},
+		{node->corosync_lacks_key, STATUS_NO_KEY},
 		{node->lacks_io_uring, STATUS_NO_IO_URING},
 		{*log->hazards.no_flush_below, no_flush},
 		{*log->hazards.no_cache_claimed,
@@ -341,10 +342,9 @@ static void print_verified(const struct log_status *log, const struct page *page
 	print_subject(page, "verified", text);
 }
 
-static void print_troubles(const struct log_status *log, const struct page *page)
+static void print_some_troubles(const struct trouble *troubles, size_t count,
+				const struct page *page)
 {
-	struct trouble troubles[TROUBLES_MAX];
-	size_t count = log_troubles(log, troubles);
 	bool colour = page->look->colour;
 
 	for (size_t i = 0; i < count; i++) {
@@ -355,6 +355,22 @@ static void print_troubles(const struct log_status *log, const struct page *page
 		text_fold(page->out, troubles[i].text, 2, 4, page->look->width);
 		fprintf(page->out, "%s\n", colour ? TEXT_PLAIN : "");
 	}
+}
+
+/* With those of the node, which count for the exit status too. */
+static void print_troubles(const struct status *status, const struct log_status *log,
+			   const struct page *page)
+{
+	struct trouble troubles[TROUBLES_MAX];
+
+	for (size_t i = 0; i < status->node.missing_count; i++) {
+		if (strcmp(status->node.missing[i].uuid, log->uuid) != 0)
+			continue;
+		missing_trouble(&status->node.missing[i], troubles);
+		print_some_troubles(troubles, 1, page);
+	}
+	print_some_troubles(troubles, log_troubles(log, troubles), page);
+	print_some_troubles(troubles, node_troubles(status, troubles), page);
 }
 
 static void print_counters(const struct log_status *log, FILE *out)
@@ -393,7 +409,7 @@ void status_print_log(const struct status *status, const struct log_status *log,
 	print_window(&status->node, log, &page);
 	print_verified(log, &page);
 	print_unprotected(&status->node, log, &page);
-	print_troubles(log, &page);
+	print_troubles(status, log, &page);
 	if (log->counters.count)
 		print_counters(log, out);
 }

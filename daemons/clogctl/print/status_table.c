@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "common/diskbackup.h"
 #include "common/printable.h"
 #include "common/text_append.h"
 #include "daemons/clogctl/print/legs_text.h"
@@ -262,38 +263,18 @@ void status_print_node(const struct status *status, bool colour, FILE *out)
 		quorum_words(node), colour ? TEXT_PLAIN : "", members);
 }
 
-/* Whom to fence, that all may go on. */
-static void print_node_note(const struct node_status *node, const struct status_look *look,
-			    FILE *out)
+static void print_node_notes(const struct status *status, const struct status_look *look, FILE *out)
 {
-	struct trouble trouble;
+	struct trouble troubles[TROUBLES_MAX];
+	size_t count = node_troubles(status, troubles);
 
-	if (!node->other_half.count)
-		return;
-	node_trouble(node, &trouble);
-	fprintf(out, "\n%s", look->colour ? paint(trouble.severity) : "");
-	text_fold(out, trouble.text, 0, INDENT, look->width);
-	fprintf(out, "%s\n", look->colour ? TEXT_PLAIN : "");
-}
-
-/* It is no trouble until a leg has to be changed, so it has no colour. */
-static void print_unfenced_note(const struct status *status, const struct status_look *look,
-				FILE *out)
-{
-	const struct id_list *unfenced = &status->node.unfenced;
-	char nodes[280] = "";
-	char text[512];
-
-	if (!unfenced->count || !status->node.quorate)
-		return;
-	text_nodes(nodes, sizeof(nodes), unfenced);
-	(void)snprintf(text, sizeof(text),
-		       "failed %s not confirmed as fenced: if a disk fails now, its mirror waits; "
-		       "if fencing failed, power the node off and run 'clogctl fenced %" PRIu64 "'",
-		       nodes, unfenced->ids[0]);
-	fputc('\n', out);
-	text_fold(out, text, 0, INDENT, look->width);
-	fputc('\n', out);
+	for (size_t i = 0; i < count; i++) {
+		if (troubles[i].in_table)
+			continue;
+		fprintf(out, "\n%s", look->colour ? paint(troubles[i].severity) : "");
+		text_fold(out, troubles[i].text, 0, INDENT, look->width);
+		fprintf(out, "%s\n", look->colour ? TEXT_PLAIN : "");
+	}
 }
 
 static void print_setting_note(const struct node_status *node, const struct status_look *look,
@@ -348,27 +329,56 @@ static void print_io_uring_note(const struct node_status *node, const struct sta
 	fputc('\n', out);
 }
 
+static void print_note(const char *name, const struct trouble *trouble,
+		       const struct status_look *look, FILE *out)
+{
+	fprintf(out, "%s%s:%s ", look->colour ? paint(trouble->severity) : "", name,
+		look->colour ? TEXT_PLAIN : "");
+	text_fold(out, trouble->text, (int)printable_width(name) + 2, INDENT, look->width);
+	fputc('\n', out);
+}
+
 /* What the table says already, that a log is being copied, is not said again. */
 static void print_notes(const struct status *status, const struct status_look *look, FILE *out)
 {
-	bool first = true;
+	struct trouble troubles[TROUBLES_MAX];
+	size_t printed = 0;
 
+	for (size_t i = 0; i < status->node.missing_count; i++) {
+		missing_trouble(&status->node.missing[i], troubles);
+		fputs(printed++ ? "" : "\n", out);
+		print_note(status->node.missing[i].name, troubles, look, out);
+	}
 	for (size_t i = 0; i < status->log_count; i++) {
-		struct trouble troubles[TROUBLES_MAX];
 		size_t count = log_troubles(&status->logs[i], troubles);
 
 		for (size_t j = 0; j < count; j++) {
 			if (troubles[j].in_table)
 				continue;
-			fprintf(out, "%s%s%s:%s ", first ? "\n" : "",
-				look->colour ? paint(troubles[j].severity) : "",
-				status->logs[i].title, look->colour ? TEXT_PLAIN : "");
-			text_fold(out, troubles[j].text,
-				  (int)printable_width(status->logs[i].title) + 2, INDENT,
-				  look->width);
-			fputc('\n', out);
-			first = false;
+			fputs(printed++ ? "" : "\n", out);
+			print_note(status->logs[i].title, &troubles[j], look, out);
 		}
+	}
+}
+
+void status_print_warnings(const struct node_status *node, const struct status_look *look,
+			   FILE *out)
+{
+	char too_many[256];
+	const char *const warnings[] = {
+		node->corosync_lacks_key ? "warning: " STATUS_NO_KEY : NULL,
+		node->configured_nodes > DISKBACKUP_NODES ? too_many : NULL,
+	};
+
+	(void)snprintf(too_many, sizeof(too_many),
+		       "warning: corosync.conf has %" PRIu64
+		       " nodes, but only the %d with the lowest IDs can start mirrors",
+		       node->configured_nodes, DISKBACKUP_NODES);
+	for (size_t i = 0; i < sizeof(warnings) / sizeof(warnings[0]); i++) {
+		if (!warnings[i])
+			continue;
+		text_fold(out, warnings[i], 0, INDENT, look->width);
+		fputc('\n', out);
 	}
 }
 
@@ -380,8 +390,7 @@ void status_print(const struct status *status, const struct status_look *look, F
 	else
 		fputs(look->width ? "no mirrors\n" : "no logs\n", out);
 	print_notes(status, look, out);
-	print_node_note(&status->node, look, out);
-	print_unfenced_note(status, look, out);
+	print_node_notes(status, look, out);
 	print_attempts(&status->node, look, out);
 	print_setting_note(&status->node, look, out);
 	print_io_uring_note(&status->node, look, out);

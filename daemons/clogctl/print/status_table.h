@@ -13,6 +13,10 @@
 	"clogd "                                                                                  \
 	"can start on this node. Set 'io-uring = on' and the sysctl kernel.io_uring_disabled to " \
 	"0 or 1, and restart clogd"
+#define STATUS_NO_KEY                                                                         \
+	"Corosync has no key, so any host on its network can confirm a fencing that has not " \
+	"happened. "                                                                          \
+	"Run corosync-keygen, and set crypto_cipher and crypto_hash in corosync.conf"
 
 struct status_look {
 	bool colour;
@@ -26,6 +30,9 @@ void status_print_node(const struct status *status, bool colour, FILE *out);
  * and a pipe the columns that programs depend on.
  */
 void status_print(const struct status *status, const struct status_look *look, FILE *out);
+/* What is unsafe in Corosync's configuration. It does not change the exit status. */
+void status_print_warnings(const struct node_status *node, const struct status_look *look,
+			   FILE *out);
 /* Everything about one log. */
 void status_print_log(const struct status *status, const struct log_status *log,
 		      const struct status_look *look, FILE *out);

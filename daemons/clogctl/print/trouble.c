@@ -4,11 +4,13 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "common/kernel_release.h"
 #include "common/text_append.h"
 #include "daemons/clogctl/print/legs_text.h"
 #include "daemons/clogctl/print/text.h"
 
 #define CHANGING_LONG_S 5 /* mirrors change to other legs within a second or two */
+#define WAIT_LONG_S     30 /* snapshots suspend a device, and daemons join the cluster, in less time */
 
 static bool is_in_state(const struct log_status *log, const char *state)
 {
@@ -217,6 +219,15 @@ static void say_no_flush(const struct log_status *log, struct trouble *trouble)
 		log->hazards.no_flush_above);
 }
 
+static void say_suspended(const struct log_status *log, struct trouble *trouble)
+{
+	char duration[TEXT_NUMBER];
+
+	text_duration(duration, sizeof(duration), log->suspended_s);
+	text_append(trouble->text, sizeof(trouble->text), "I/O has waited for %s: %s", duration,
+		    log->reason);
+}
+
 size_t log_troubles(const struct log_status *log, struct trouble *troubles)
 {
 	const struct {
@@ -231,6 +242,8 @@ size_t log_troubles(const struct log_status *log, struct trouble *troubles)
 			 (is_in_state(log, "active") && *log->reason && !log->degraded) ||
 			 is_stuck(log),
 		 SEVERITY_CRITICAL, say_reason, false},
+		{log->suspended_s >= WAIT_LONG_S && !is_stuck(log), SEVERITY_CRITICAL,
+		 say_suspended, false},
 		{log->lost_sector_count > 0, SEVERITY_CRITICAL, say_lost_sectors, false},
 		/* It works, and the next failure may be one too many. */
 		{(is_in_state(log, "active") && log->degraded) || log_lacks_leg(log),
@@ -292,18 +305,10 @@ static void say_split_brain(const struct node_status *node, struct trouble *trou
 		    other_half, node->other_half.ids[0]);
 }
 
-void node_trouble(const struct node_status *node, struct trouble *trouble)
+static void say_no_quorum(const struct node_status *node, struct trouble *trouble)
 {
 	char members[280];
 
-	*trouble = (struct trouble){.severity = SEVERITY_FINE};
-	if (node->quorate)
-		return;
-	trouble->severity = SEVERITY_CRITICAL;
-	if (node->other_half.count) {
-		say_split_brain(node, trouble);
-		return;
-	}
 	text_nodes(members, sizeof(members), &node->members);
 	if (node->members.count)
 		text_append(trouble->text, sizeof(trouble->text), "no quorum: only %s seen",
@@ -312,13 +317,85 @@ void node_trouble(const struct node_status *node, struct trouble *trouble)
 		text_append(trouble->text, sizeof(trouble->text), "Corosync does not answer");
 }
 
+static void say_not_joined(const struct node_status *node, struct trouble *trouble)
+{
+	(void)node;
+	text_append(trouble->text, sizeof(trouble->text),
+		    "clogd has not joined the cluster, so no mirror can start: see its log");
+}
+
+static void say_unfenced(const struct node_status *node, struct trouble *trouble)
+{
+	char nodes[280] = "";
+
+	text_nodes(nodes, sizeof(nodes), &node->unfenced);
+	text_append(trouble->text, sizeof(trouble->text),
+		    "failed %s not confirmed as fenced: if a disk fails now, its mirror waits; "
+		    "if fencing failed, power the node off and run 'clogctl fenced %" PRIu64 "'",
+		    nodes, node->unfenced.ids[0]);
+}
+
+static void say_kernel(const struct node_status *node, struct trouble *trouble)
+{
+	text_append(trouble->text, sizeof(trouble->text),
+		    "the kernel %s can crash when a program such as QEMU uses a mirror with direct "
+		    "I/O from a misaligned buffer; boot " KERNEL_RELEASE_REMEDY,
+		    node->kernel);
+}
+
+size_t node_troubles(const struct status *status, struct trouble *troubles)
+{
+	const struct node_status *node = &status->node;
+	/* Some things do no harm until there is a mirror. */
+	enum severity for_mirrors =
+		status->log_count || node->missing_count ? SEVERITY_WARNING : SEVERITY_FINE;
+	const struct {
+		bool is_so;
+		enum severity severity;
+		void (*say)(const struct node_status *node, struct trouble *trouble);
+		bool in_table;
+	} kinds[] = {
+		{!node->quorate && node->other_half.count, SEVERITY_CRITICAL, say_split_brain,
+		 false},
+		{!node->quorate && !node->other_half.count, SEVERITY_CRITICAL, say_no_quorum, true},
+		{node->quorate && !node->joined && node->uptime_seconds >= WAIT_LONG_S,
+		 SEVERITY_WARNING, say_not_joined, false},
+		{node->quorate && node->unfenced.count, for_mirrors, say_unfenced, false},
+		{node->kernel_may_crash, for_mirrors, say_kernel, false},
+	};
+	size_t count = 0;
+
+	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+		if (!kinds[i].is_so)
+			continue;
+		troubles[count] = (struct trouble){.severity = kinds[i].severity,
+						   .in_table = kinds[i].in_table};
+		kinds[i].say(node, &troubles[count++]);
+	}
+	return count;
+}
+
+enum severity node_severity(const struct status *status)
+{
+	struct trouble troubles[TROUBLES_MAX];
+
+	return node_troubles(status, troubles) ? troubles[0].severity : SEVERITY_FINE;
+}
+
+void missing_trouble(const struct missing_mirror *mirror, struct trouble *trouble)
+{
+	*trouble = (struct trouble){.severity = SEVERITY_CRITICAL};
+	text_append(trouble->text, sizeof(trouble->text),
+		    "should run on this node, but does not: %s. Run 'clogctl up %s', or 'clogctl "
+		    "down --local %s' if it is not needed here",
+		    mirror->reason, mirror->name, mirror->name);
+}
+
 enum severity status_severity(const struct status *status)
 {
-	struct trouble trouble;
-	enum severity worst;
+	enum severity worst =
+		status->node.missing_count ? SEVERITY_CRITICAL : node_severity(status);
 
-	node_trouble(&status->node, &trouble);
-	worst = trouble.severity;
 	for (size_t i = 0; i < status->log_count; i++) {
 		enum severity severity = log_severity(&status->logs[i]);
 

@@ -13,20 +13,22 @@ enum severity {
 
 struct trouble {
 	enum severity severity;
-	bool in_table;  /* a line of the status table shows it by itself */
-	char text[800]; /* one line, without the name of the log */
+	bool in_table;   /* a line of the status table shows it by itself */
+	char text[1280]; /* one line, without the name of the log */
 };
 
-#define TROUBLES_MAX 18
+#define TROUBLES_MAX 19
 
 /* The gravest first; returns how many. */
 size_t log_troubles(const struct log_status *log, struct trouble *troubles);
 enum severity log_severity(const struct log_status *log);
 
-/* FINE with no text when the node is well. */
-void node_trouble(const struct node_status *node, struct trouble *trouble);
+/* The same for the node itself. */
+size_t node_troubles(const struct status *status, struct trouble *troubles);
+enum severity node_severity(const struct status *status);
+void missing_trouble(const struct missing_mirror *mirror, struct trouble *trouble);
 
-/* Of the node and of all logs. */
+/* Of the node, of the mirrors that it misses, and of all logs. */
 enum severity status_severity(const struct status *status);
 
 #endif

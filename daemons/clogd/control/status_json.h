@@ -26,6 +26,14 @@ struct leg_devices {
 	struct seen_disk seen[DISK_PLACES]; /* also of those that are absent */
 };
 
+/* A mirror that does not run on this node although it should, or whose writes wait. */
+struct mirror_trouble {
+	struct engine_critical critical;
+	uint64_t since_ms, lasted_ms; /* as of the last look */
+	bool is_suspended;
+	bool is_due; /* for an event */
+};
+
 struct status_sources {
 	const struct engine *engine;            /* NULL: the node's id is not known yet */
 	const struct netlink_counters *netlink; /* NULL: no socket yet */
@@ -33,6 +41,10 @@ struct status_sources {
 	const struct outages *outages;     /* NULL: nothing is known */
 	const struct uuidmap *leg_devices; /* likewise */
 	const struct uuidmap *hazards;     /* of devices/hazards.h; likewise */
+	const struct uuidmap *missing;     /* a struct expected_mirror for each; likewise */
+	const struct uuidmap *troubles;    /* a struct mirror_trouble for each; likewise */
+	const struct group_votes *votes;   /* likewise */
+	const char *kernel;                /* as "uname -r" prints it; likewise */
 	const char *log_io;                /* blockio_engine(); likewise */
 	const char *fence_command;         /* likewise; "": there is none */
 	const char *version;

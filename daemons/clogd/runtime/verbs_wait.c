@@ -2,6 +2,7 @@
 /* The verbs that may have to wait for the names of the devices: "status" and "stop". */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/utsname.h>
 
 #include "common/memory.h"
 #include "config.h"
@@ -9,12 +10,19 @@
 #include "daemons/clogd/devices/limits_watch.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
+#include "daemons/clogd/runtime/troubles.h"
 
 #define NAMES_WAIT_NS (2000ULL * 1000 * 1000)
 
 static char *make_status(const struct runtime *runtime, enum status_detail detail)
 {
+	struct uuidmap missing = {0};
+	struct utsname system = {0};
 	struct status_sources sources = {
+		.missing = &missing,
+		.troubles = &runtime->troubles,
+		.votes = group_votes(runtime->group),
+		.kernel = system.release,
 		.engine = runtime->engine,
 		.netlink = runtime->netlink ? netlink_counters(runtime->netlink) : NULL,
 		.devices = runtime->devices,
@@ -28,8 +36,13 @@ static char *make_status(const struct runtime *runtime, enum status_detail detai
 		.uptime_seconds = (clock_now_ms() - runtime->started_ms) / 1000,
 		.detail = detail,
 	};
+	char *text;
 
-	return status_json(&sources);
+	(void)uname(&system);
+	troubles_find_missing(runtime, &missing);
+	text = status_json(&sources);
+	uuidmap_clear(&missing, free);
+	return text;
 }
 
 static void answer_waiting(struct runtime *runtime)

@@ -24,7 +24,7 @@ void label_file_list(void *context, void (*take)(void *context, const struct lab
  */
 bool label_file_has_unlabelled(const char *hardware_id, const char *other_id);
 
-/* Whether "clogctl down" was the last command for the mirror since this node booted. */
+/* Whether "clogctl down" was the last command for the mirror since this node booted, or the boot has left it to Pacemaker. */
 void label_file_set_down(const char *uuid, bool is_down);
 bool label_file_is_down(const char *uuid);
 

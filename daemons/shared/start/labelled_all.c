@@ -8,18 +8,25 @@
 #include "common/text_append.h"
 #include "daemons/shared/files/label_file.h"
 #include "daemons/shared/start/labelled_cib.h"
-
-static bool is_for_boot(const struct label_record *record)
-{
-	return !label_has_option(record, LABELLED_UNFINISHED) &&
-	       !label_has_option(record, LABELLED_BY_PACEMAKER) &&
-	       !label_file_is_down(record->uuid) && !labelled_cib_has(LABELLED_CIB, record->name);
-}
+#include "daemons/shared/start/labelled_expected.h"
 
 /* Disks that were given to something else may keep the remains of a label for years. */
 static bool is_abandoned(const struct labelled_mirror *mirror)
 {
 	return !mirror->is_intact && !mirror->is_remembered;
+}
+
+void labelled_all_leave_to_pacemaker(const struct labelled_list *list)
+{
+	for (size_t i = 0; i < list->count; i++) {
+		const struct labelled_mirror *mirror = &list->mirrors[i];
+		struct label_reading *reading = labelled_list_read(list, mirror->uuid);
+
+		if (label_has_option(&reading->newest, LABELLED_BY_PACEMAKER) ||
+		    labelled_cib_has(LABELLED_CIB, mirror->name))
+			label_file_set_down(mirror->uuid, true);
+		free(reading);
+	}
 }
 
 bool labelled_all_any_for_boot(const struct labelled_list *list)
@@ -29,7 +36,7 @@ bool labelled_all_any_for_boot(const struct labelled_list *list)
 	for (size_t i = 0; i < list->count && !is_found; i++) {
 		struct label_reading *reading = labelled_list_read(list, list->mirrors[i].uuid);
 
-		is_found = reading->newest.generation && is_for_boot(&reading->newest) &&
+		is_found = reading->newest.generation && labelled_is_expected(&reading->newest) &&
 			   !is_abandoned(&list->mirrors[i]);
 		free(reading);
 	}
@@ -40,7 +47,7 @@ static bool is_wanted(const struct labelled_up *up, const struct labelled_list *
 		      const struct labelled_mirror *mirror, bool is_boot)
 {
 	struct label_reading *reading = labelled_list_read(list, mirror->uuid);
-	bool is_started = !is_boot || is_for_boot(&reading->newest);
+	bool is_started = !is_boot || labelled_is_expected(&reading->newest);
 	char reason[LABELLED_REASON_SIZE] = "";
 
 	if (is_abandoned(mirror))
@@ -52,6 +59,8 @@ static bool is_wanted(const struct labelled_up *up, const struct labelled_list *
 	if (*reason)
 		reporter_say(up->reporter, REPORTER_WARNING, "%s is left alone: %s", mirror->name,
 			     reason);
+	if (*reason && is_started && mirror->is_remembered && !up->is_dry_run)
+		labelled_expected_note_attempt(mirror, reason);
 	free(reading);
 	return is_started && !*reason;
 }

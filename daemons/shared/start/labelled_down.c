@@ -10,6 +10,7 @@
 #include "daemons/shared/files/label_file.h"
 #include "daemons/shared/labels/label_member.h"
 #include "daemons/shared/start/labelled_device.h"
+#include "daemons/shared/start/labelled_expected.h"
 #include "daemons/shared/start/labelled_node.h"
 
 /* After this node's last write, so that a snapshot of a disk from before that has an older generation. */
@@ -129,6 +130,8 @@ static int stop_matching(struct reporter reporter, const struct labelled_list *l
 			status = failed ? failed : status;
 		}
 	}
+	if (!is_dry_run)
+		labelled_expected_dismiss(word);
 	if (word && !status && !is_found && exists(name))
 		return reporter_fail(reporter,
 				     "%s is not a labelled mirror: remove it with dmsetup, or "

@@ -54,6 +54,8 @@ bool labelled_list_has(const struct labelled_list *list, const char *word);
 void labelled_describe_owner(const struct labelled_mirror *mirror, char *text, size_t size);
 /* Reads the mirror's labels again, from one device for each disk (label_scan_find()). The caller frees the result. */
 struct label_reading *labelled_list_read(const struct labelled_list *list, const char *uuid);
+/* The daemon has learned of the end of this mirror. */
+bool labelled_is_destroyed(const char *uuid);
 
 /* Why a mirror cannot have this name; NULL: it can. */
 const char *labelled_name_flaw(const char *name);

@@ -15,6 +15,7 @@
 #include "daemons/shared/client/start_ask.h"
 #include "daemons/shared/clock.h"
 #include "daemons/shared/files/label_file.h"
+#include "daemons/shared/start/labelled_expected.h"
 
 #define AGAIN_MS 300
 
@@ -155,6 +156,6 @@ bool labelled_tell_daemon(const char *action, const char *uuid)
 void labelled_forget(const char *uuid)
 {
 	label_file_remove(uuid);
-	label_file_set_down(uuid, false);
+	labelled_expected_forget(uuid);
 	(void)labelled_tell_daemon("keep", uuid);
 }

@@ -8,6 +8,7 @@
 #include "daemons/shared/client/start_ask.h"
 #include "daemons/shared/files/disk_set_file.h"
 #include "daemons/shared/files/label_file.h"
+#include "daemons/shared/start/labelled_expected.h"
 #include "tests/sim/kernel/kernel.h"
 #include "tests/sim/labels/process.h"
 #include "tests/sim/node/daemon.h"
@@ -54,11 +55,22 @@ void label_file_list(void *context, void (*take)(void *context, const struct lab
 		take(context, *own_record());
 }
 
-/* Only the unit that starts mirrors at boot reads that. */
+/* Only the status, and the unit that starts mirrors at boot, read what these three functions note. */
 void label_file_set_down(const char *uuid, bool is_down)
 {
 	(void)uuid;
 	(void)is_down;
+}
+
+void labelled_expected_note_attempt(const struct labelled_mirror *mirror, const char *failure)
+{
+	(void)mirror;
+	(void)failure;
+}
+
+void labelled_expected_dismiss(const char *word)
+{
+	(void)word;
 }
 
 bool disk_set_file_load(const char *uuid, struct disk_set *set, uint32_t *node)
