@@ -644,6 +644,15 @@ void engine_fence_history_read(struct engine *engine, uint64_t now_ms, uint32_t 
 	finish(engine);
 }
 
+void engine_report_trouble(struct engine *engine, uint64_t now_ms, const struct uuidmap *critical,
+			   bool is_mute)
+{
+	arrive(engine, now_ms);
+	commands_mute_events(engine, is_mute);
+	commands_tell_critical(engine, critical);
+	finish(engine);
+}
+
 void engine_command_ended(struct engine *engine, uint64_t now_ms, uint64_t serial,
 			  bool has_succeeded, const char *words)
 {

@@ -25,6 +25,7 @@
 #include "common/logargs.h"
 #include "common/regionset.h"
 #include "common/ulog.h"
+#include "common/uuidmap.h"
 
 struct engine;
 struct label_generations;
@@ -155,6 +156,12 @@ int engine_fenced(struct engine *engine, uint64_t now_ms, uint32_t node);
 /* Answers ask_fence_history. `fenced_ms`: when the cluster manager last fenced the node; 0: never, or not known. */
 void engine_fence_history_read(struct engine *engine, uint64_t now_ms, uint32_t node,
 			       uint64_t fenced_ms);
+/*
+ * For the event-command; to be repeated every few seconds. `critical` has a struct engine_critical for each such mirror, and is
+ * borrowed. `is_mute`: this node's event-command could not deliver anything now, so other nodes are to run theirs.
+ */
+void engine_report_trouble(struct engine *engine, uint64_t now_ms, const struct uuidmap *critical,
+			   bool is_mute);
 /* The answer to ports->run_command. `words`: one printable line, the last that it has printed, or why it could not run. */
 void engine_command_ended(struct engine *engine, uint64_t now_ms, uint64_t serial,
 			  bool has_succeeded, const char *words);

@@ -35,16 +35,15 @@ static bool is_above(cmap_handle_t cmap, const char *key, unsigned long limit)
 	return is_so;
 }
 
-/* With this algorithm a quorum device has as many votes as all nodes but one. */
-static bool has_last_man_device(cmap_handle_t cmap)
+static bool has_text(cmap_handle_t cmap, const char *key, const char *wanted, bool if_unset)
 {
-	char *algorithm;
+	char *text;
 	bool is_so;
 
-	if (cmap_get_string(cmap, "quorum.device.net.algorithm", &algorithm) != CS_OK)
-		return false;
-	is_so = strcmp(algorithm, "lms") == 0;
-	free(algorithm);
+	if (cmap_get_string(cmap, key, &text) != CS_OK)
+		return if_unset;
+	is_so = strcmp(text, wanted) == 0;
+	free(text);
 	return is_so;
 }
 
@@ -85,10 +84,14 @@ static struct group_votes read_votes(cmap_handle_t cmap)
 	votes.loss_notice_ms = read_timeout_ms(cmap, "runtime.config.totem.token") +
 			       read_timeout_ms(cmap, "runtime.config.totem.consensus");
 	votes.half_suffices = two_node || votes.breaks_ties;
+	/* corosync.conf(5): secauth only changes the default of crypto_hash. */
+	votes.lacks_key = has_text(cmap, "totem.crypto_hash", "none",
+				   !has_text(cmap, "totem.secauth", "on", false));
+	/* With the algorithm lms a quorum device has as many votes as all nodes but one. */
 	votes.minority_suffices = is_above(cmap, "quorum.last_man_standing", 0) ||
 				  is_above(cmap, "quorum.allow_downscale", 0) ||
 				  is_above(cmap, "quorum.device.votes", 1) ||
-				  has_last_man_device(cmap);
+				  has_text(cmap, "quorum.device.net.algorithm", "lms", false);
 	for (;; votes.nodes++) {
 		char key[CMAP_KEYNAME_MAXLEN];
 		size_t size;
@@ -163,7 +166,8 @@ static void watch_votes(void *argument, int report)
 	(void)argument;
 	if (cmap_initialize(&cmap) != CS_OK)
 		return;
-	if (track(cmap, "nodelist.", &has_changed) && track(cmap, "quorum.", &has_changed))
+	if (track(cmap, "nodelist.", &has_changed) && track(cmap, "quorum.", &has_changed) &&
+	    track(cmap, "totem.crypto_", &has_changed))
 		report_changes(cmap, report, &has_changed);
 	(void)cmap_finalize(cmap);
 }

@@ -147,6 +147,7 @@ static void print_judgements(void)
 	print_judgement("waits for fencing", SAMPLE_STATUS(SAMPLE_LOST));
 	print_judgement("not in use here", SAMPLE_STATUS(SAMPLE_NAMELESS));
 	print_judgement("parted, both halves quorate", SAMPLE_HALF);
+	print_judgement("a mirror is missing", SAMPLE_MISSING);
 }
 
 /* --- tables --- */

@@ -23,9 +23,19 @@ void commands_free(struct engine *engine)
 	free(engine->commands);
 }
 
+void commands_mute_events(struct engine *engine, bool is_mute)
+{
+	engine->commands->is_mute = is_mute;
+}
+
+static bool reports_events(const struct engine *engine)
+{
+	return engine->settings.has_event_command && !engine->commands->is_mute;
+}
+
 static bool has_any(const struct engine *engine)
 {
-	return engine->settings.has_fence_command || engine->settings.has_event_command ||
+	return engine->settings.has_fence_command || reports_events(engine) ||
 	       engine->ports.ask_fence_history;
 }
 
@@ -34,6 +44,8 @@ static void hear(struct engine *engine, uint32_t origin, const char *uuid,
 {
 	if (message->topic == TOPIC_FENCE)
 		fence_hear(engine, origin, message);
+	else if (message->topic == TOPIC_CRITICAL_HERE)
+		critical_hear(engine, origin, uuid, message);
 	else
 		events_hear(engine, origin, uuid, message);
 }
@@ -80,7 +92,7 @@ void commands_follow(struct engine *engine)
 			fence_follow(engine);
 		if (engine->ports.ask_fence_history)
 			fence_history_follow(engine);
-		if (engine->settings.has_event_command)
+		if (reports_events(engine))
 			events_follow(engine);
 	}
 	hear_unsent(engine);
@@ -102,6 +114,8 @@ void commands_hear(struct engine *engine, uint32_t origin, const struct wire_op 
 
 	if (!*op->uuid)
 		commands_wake(engine);
+	if (op->kind == OP_PRESENT)
+		critical_follow_joiner(engine);
 	if (op->kind == OP_PRESENT && origin != engine->settings.node) {
 		fence_tell_joiner(engine);
 		events_tell_joiner(engine);

@@ -39,7 +39,8 @@ static bool has_parts(const struct mirror *mirror)
 	return mirror->log || mirror->live || mirror->one_leg || mirror->reconnect ||
 	       mirror->interrupted || mirror->outdated || mirror->wanted || mirror->legs ||
 	       mirror->identity || mirror->hang || mirror->labels || mirror->compared ||
-	       mirror->peers || mirror->ballot || mirror->outcome || mirror->events;
+	       mirror->peers || mirror->ballot || mirror->outcome || mirror->events ||
+	       mirror->critical;
 }
 
 void mirror_tidy(struct engine *engine)
@@ -69,6 +70,7 @@ static void free_mirror(void *value)
 	free(mirror->peers);
 	free(mirror->outcome);
 	free(mirror->events);
+	free(mirror->critical);
 	free(mirror);
 }
 

@@ -31,10 +31,11 @@ struct mirror {
 	struct compared *compared;        /* node/comparisons.c */
 
 	/* The other nodes. */
-	struct peers *peers;          /* peers/peers.c */
-	struct ballot *ballot;        /* proposals/proposals.c */
-	struct outcome *outcome;      /* proposals/proposals.c */
-	struct mirror_events *events; /* commands/events.c */
+	struct peers *peers;             /* peers/peers.c */
+	struct ballot *ballot;           /* proposals/proposals.c */
+	struct outcome *outcome;         /* proposals/proposals.c */
+	struct mirror_events *events;    /* commands/events.c */
+	struct critical_nodes *critical; /* commands/critical.c */
 };
 
 /* Never NULL: an unknown mirror has no parts. */

@@ -218,6 +218,12 @@ struct engine_command {
 	const char *message;
 };
 
+/* A mirror that is critical on this node, for a reason that has no event of its own. */
+struct engine_critical {
+	char uuid[ULOG_UUID_SIZE];
+	char reason[COMMAND_TEXT_SIZE];
+};
+
 /* One run of the fence-command, on any node. Times are this node's. */
 struct engine_fencing {
 	uint32_t node, runner;

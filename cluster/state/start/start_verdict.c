@@ -213,6 +213,8 @@ enum start_rule start_decide(const struct start_question *question)
 		return judge_disks_seen(question);
 	if (is_asked && question->cluster.is_frozen)
 		return START_RULE_FROZEN;
+	if (question->cluster.lacks_backup_block && !question->mirror.is_used_here)
+		return START_RULE_TOO_MANY_NODES;
 	if (question->mirror.are_legs_unheard)
 		return START_RULE_LEGS_UNHEARD;
 	if (are_witnesses_unheard(question))
@@ -256,6 +258,11 @@ static const struct {
 	[START_RULE_OTHERS_USE_LEG] = {"others-use-leg", START_REFUSED, false, ""},
 	[START_RULE_FROZEN] = {"frozen", START_WAITS, false,
 			       "clogd has no quorum, or has not joined the cluster yet"},
+	/* It is no refusal, which --force would try to overcome. */
+	[START_RULE_TOO_MANY_NODES] =
+		{"too-many-nodes", START_WAITS, false,
+		 "only the 32 nodes with the lowest IDs in corosync.conf can use mirrors safely: "
+		 "do not run clogd on this node, or remove other nodes"},
 	[START_RULE_LEGS_UNHEARD] = {"legs-unheard", START_WAITS, false, UNHEARD},
 	[START_RULE_WITNESSES_UNHEARD] = {"witnesses-unheard", START_WAITS, false, UNHEARD},
 	[START_RULE_STALE_FIRST_LEG] = {"stale-first-leg", START_REFUSED, false,
@@ -358,7 +365,8 @@ void start_explain(enum start_rule rule, const struct start_question *question, 
 	(void)snprintf(text, size, "%s", rules[rule].text);
 	if (rules[rule].asks_for_nodes)
 		ask_for_nodes(rule, question, text, size);
-	if (rules[rule].verdict == START_WAITS && question->stage != START_ASKED)
+	if (rules[rule].verdict == START_WAITS && question->stage != START_ASKED &&
+	    rule != START_RULE_TOO_MANY_NODES)
 		text_append(text, size, ": try again when it runs on most of them");
 	if (rule == START_RULE_FORMER_NUMBER || rule == START_RULE_LOG_IS_LATER)
 		text_append(text, size, "use '--devices-id %" PRIu32 "' and the present disks",

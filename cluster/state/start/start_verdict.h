@@ -63,7 +63,8 @@ struct start_question {
 	bool is_forced;
 
 	struct {
-		bool is_frozen; /* this node has no quorum, or not the cluster's state */
+		bool is_frozen;          /* this node has no quorum, or not the cluster's state */
+		bool lacks_backup_block; /* the node list is so long that the log has none for this node */
 		bool checks_disks; /* disks are known by their identities; else there are no witnesses either */
 		bool can_drop_disks; /* all members take failed disks out of use */
 		enum witness_verdict witnesses;
@@ -134,6 +135,7 @@ enum start_rule {
 	START_RULE_OTHERS_USE_LEG,
 	/* The daemon's stages */
 	START_RULE_FROZEN,
+	START_RULE_TOO_MANY_NODES,
 	START_RULE_LEGS_UNHEARD,
 	START_RULE_WITNESSES_UNHEARD,
 	START_RULE_STALE_FIRST_LEG,

@@ -26,7 +26,7 @@ int command_message_decode(const void *bytes, size_t size, struct command_messag
 	message->node = bytes_get_u32(&reader);
 	message->value = bytes_get_u64(&reader);
 	if (reader.failed || topic >= TOPICS || step >= COMMAND_STEPS ||
-	    (topic >= MIRROR_TOPICS) != (message->node != 0) ||
+	    command_topic_is_of_node(topic) != (message->node != 0) ||
 	    bytes_left(&reader) >= COMMAND_TEXT_SIZE ||
 	    memchr(reader.at, '\0', bytes_left(&reader)))
 		return -EBADMSG;

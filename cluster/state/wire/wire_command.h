@@ -3,6 +3,7 @@
 #ifndef CLOGD_CLUSTER_WIRE_COMMAND_H
 #define CLOGD_CLUSTER_WIRE_COMMAND_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -18,9 +19,16 @@ enum command_topic {
 	/* About `node`, and without a UUID: */
 	TOPIC_UNFENCED, /* the event-command */
 	TOPIC_FENCE,    /* the fence-command */
+	/* About the operation's mirror again. Only sent while all members can read OP_FENCING_SETTING, which is as old. */
+	TOPIC_CRITICAL, /* the event-command */
+	TOPIC_CRITICAL_HERE, /* no command: whether the mirror is critical on the sender (`value`), and why */
 	TOPICS,
 };
-#define MIRROR_TOPICS TOPIC_UNFENCED
+
+static inline bool command_topic_is_of_node(enum command_topic topic)
+{
+	return topic == TOPIC_UNFENCED || topic == TOPIC_FENCE;
+}
 
 enum command_step {
 	COMMAND_BEGUN, /* the sender runs it, unless another node does already */

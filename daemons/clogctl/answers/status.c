@@ -69,6 +69,20 @@ static struct fence_attempt *parse_attempts(struct json_object *array)
 	return attempts;
 }
 
+static struct missing_mirror *parse_missing(struct json_object *array)
+{
+	struct missing_mirror *missing = memory_new(json_length(array) + 1, sizeof(*missing));
+
+	for (size_t i = 0; i < json_length(array); i++) {
+		struct json_object *entry = json_at(array, i);
+
+		missing[i] = (struct missing_mirror){.uuid = json_string(entry, "uuid"),
+						     .name = json_string(entry, "name"),
+						     .reason = json_string(entry, "reason")};
+	}
+	return missing;
+}
+
 static void parse_node(struct json_object *object, struct node_status *node)
 {
 	struct json_object *settings = json_member(object, "settings");
@@ -84,6 +98,12 @@ static void parse_node(struct json_object *object, struct node_status *node)
 		.unfenced = parse_ids(json_member(object, "unfenced")),
 		.attempts = parse_attempts(json_member(object, "fence_attempts")),
 		.attempt_count = json_length(json_member(object, "fence_attempts")),
+		.missing = parse_missing(json_member(object, "missing")),
+		.missing_count = json_length(json_member(object, "missing")),
+		.kernel = json_string(object, "kernel"),
+		.kernel_may_crash = json_flag(object, "kernel_may_crash"),
+		.corosync_lacks_key = json_flag(object, "corosync_lacks_key"),
+		.configured_nodes = json_number(object, "configured_nodes"),
 		.fence_command = json_string(object, "fence_command"),
 		.uptime_seconds = json_number(object, "uptime_s"),
 		.lacks_io_uring = strcmp(json_string(object, "log_io"), "threads") == 0,
@@ -224,6 +244,7 @@ static void parse_log(struct json_object *object, struct log_status *log)
 		.state = json_string(object, "state"),
 		.reason = json_string(object, "reason"),
 		.writes_wait = json_flag(object, "writes_wait"),
+		.suspended_s = json_number(object, "suspended_s"),
 		.devices_id = json_number(object, "devices_id"),
 		.reserved_regions = json_number(object, "reserved_regions"),
 		.region_bytes = json_number(object, "region_size") * SECTOR_BYTES,
@@ -314,6 +335,7 @@ void status_free(struct status *status)
 	free(status->node.other_half.ids);
 	free(status->node.unfenced.ids);
 	free(status->node.attempts);
+	free(status->node.missing);
 	free(status->node.counters.entries);
 	json_object_put(status->json);
 	*status = (struct status){NULL};

@@ -103,10 +103,11 @@ struct log_status {
 	const char *kernel_log; /* "userspace", "clogd" with the module dm-log-clogd, or "" */
 	bool is_module_advised;
 	bool spreads_reads;
-	const char *state;   /* "active", "joining", "suspended", "frozen", "refused", "failed" */
-	const char *reason;  /* why it is not active */
-	bool writes_wait;    /* on this node, for that reason */
-	uint64_t devices_id; /* the device-set number of the administrator's table; 0: none */
+	const char *state;    /* "active", "joining", "suspended", "frozen", "refused", "failed" */
+	const char *reason;   /* why it is not active */
+	bool writes_wait;     /* on this node, for that reason */
+	uint64_t suspended_s; /* for how long the device has been suspended on this node */
+	uint64_t devices_id;  /* the device-set number of the administrator's table; 0: none */
 	uint64_t region_bytes;
 	uint64_t reserved_regions; /* of `regions`: users do not see them */
 	uint64_t regions;
@@ -163,6 +164,13 @@ struct fence_attempt {
 	const char *output;
 };
 
+/* A mirror that should run on this node, and does not. */
+struct missing_mirror {
+	const char *uuid;
+	const char *name;
+	const char *reason;
+};
+
 struct node_status {
 	uint64_t id; /* 0: not known yet */
 	const char *version;
@@ -174,6 +182,12 @@ struct node_status {
 	struct id_list unfenced;   /* have failed: legs do not change until they are fenced */
 	struct fence_attempt *attempts; /* the oldest first */
 	size_t attempt_count;
+	struct missing_mirror *missing;
+	size_t missing_count;
+	const char *kernel;
+	bool kernel_may_crash; /* in its mirror target */
+	bool corosync_lacks_key;
+	uint64_t configured_nodes;
 	const char *fence_command; /* "": none */
 	uint64_t uptime_seconds;
 	const char *log_level;

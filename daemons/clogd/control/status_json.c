@@ -5,8 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/kernel_release.h"
 #include "daemons/clogd/control/json_add.h"
 #include "daemons/clogd/devices/hazards.h"
+#include "daemons/shared/start/labelled_expected.h"
 
 /* As a string: a JSON number would lose bits in most readers. */
 static void add_digest(struct json_object *object, uint64_t digest)
@@ -87,6 +89,33 @@ static struct json_object *make_fencings(const struct engine_status *status)
 	return array;
 }
 
+static struct json_object *make_missing(const struct uuidmap *missing)
+{
+	struct json_object *array = json_object_new_array();
+
+	for (size_t i = 0; missing && i < missing->count; i++) {
+		const struct expected_mirror *mirror = uuidmap_at(missing, i);
+		struct json_object *entry = json_object_new_object();
+
+		json_add_string(entry, "uuid", mirror->uuid);
+		json_add_string(entry, "name", mirror->name);
+		json_add_string(entry, "reason", mirror->reason);
+		json_object_array_add(array, entry);
+	}
+	return array;
+}
+
+static void add_surroundings(struct json_object *node, const struct status_sources *sources)
+{
+	const struct group_votes *votes = sources->votes;
+
+	json_add_string(node, "kernel", sources->kernel ? sources->kernel : "");
+	json_add_bool(node, "kernel_may_crash",
+		      sources->kernel && kernel_release_crashes_in_mirror(sources->kernel));
+	json_add_bool(node, "corosync_lacks_key", votes && votes->lacks_key);
+	json_add_number(node, "configured_nodes", votes ? votes->nodes : 0);
+}
+
 static struct json_object *make_node(const struct status_sources *sources)
 {
 	struct json_object *node = json_object_new_object();
@@ -113,6 +142,8 @@ static struct json_object *make_node(const struct status_sources *sources)
 	json_add(node, "fence_attempts", make_fencings(&status));
 	if (sources->fence_command)
 		json_add_string(node, "fence_command", sources->fence_command);
+	json_add(node, "missing", make_missing(sources->missing));
+	add_surroundings(node, sources);
 	json_add_number(node, "uptime_s", sources->uptime_seconds);
 	json_add_number(node, "position", position);
 	if (sources->engine && sources->detail == STATUS_DIGESTS)
@@ -370,6 +401,16 @@ static void add_former_names(struct json_object *object, const struct engine_log
 	json_add_ids(object, "unheard", log->unheard, log->unheard_count);
 }
 
+static uint64_t suspended_s(const struct engine_log_status *log, const struct uuidmap *troubles)
+{
+	const struct mirror_trouble *trouble = troubles ? uuidmap_find(troubles, log->uuid) : NULL;
+
+	return trouble && trouble->is_suspended && log->instance_count &&
+			       strcmp(log->state, "suspended") == 0
+		       ? trouble->lasted_ms / 1000
+		       : 0;
+}
+
 static void add_log(void *context, const struct engine_log_status *log)
 {
 	struct visit *visit = context;
@@ -387,6 +428,7 @@ static void add_log(void *context, const struct engine_log_status *log)
 	json_add_string(object, "reads", log->spreads_reads ? "spread" : "first");
 	add_state(object, log, device);
 	json_add_bool(object, "writes_wait", log->writes_wait);
+	json_add_number(object, "suspended_s", suspended_s(log, visit->sources->troubles));
 	json_add_number(object, "region_size", log->region_size_sectors);
 	json_add_number(object, "reserved_regions", log->reserved_regions);
 	json_add_number(object, "regions", log->regions);

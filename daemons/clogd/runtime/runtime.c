@@ -22,6 +22,7 @@
 #include "daemons/clogd/runtime/pacemaker_link.h"
 #include "daemons/clogd/runtime/runtime_internal.h"
 #include "daemons/clogd/runtime/saved_link.h"
+#include "daemons/clogd/runtime/troubles.h"
 #include "daemons/shared/clock.h"
 #include "daemons/shared/files/table_cache.h"
 
@@ -113,6 +114,7 @@ static void start_engine(struct runtime *runtime)
 		 blockio_engine(runtime->blockio));
 	find_errors_of_before(runtime);
 	legs_link_watch_replacements(runtime);
+	troubles_watch(runtime);
 	lifecycle_ready(runtime);
 }
 
@@ -397,6 +399,7 @@ static bool run_once(const struct options *options, int *exit_status)
 	uuidmap_clear(&runtime->leg_devices, free);
 	uuidmap_clear(&runtime->redefinitions, free);
 	uuidmap_clear(&runtime->repairs, free);
+	uuidmap_clear(&runtime->troubles, free);
 	*exit_status = runtime->exit_status;
 	again = runtime->again;
 	qb_loop_destroy(runtime->loop);

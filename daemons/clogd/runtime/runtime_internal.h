@@ -55,6 +55,8 @@ struct runtime {
 		leg_devices; /* owns a struct leg_devices for each mirror that was looked at */
 	struct uuidmap redefinitions; /* owns a note of each that is being prepared */
 	struct uuidmap repairs;       /* owns what repairs.c knows of each mirror */
+	struct uuidmap
+		troubles; /* owns a struct mirror_trouble for each that troubles.c has found */
 	struct command_run *commands; /* commands_link.c */
 
 	int timer;         /* a timerfd */

@@ -80,14 +80,14 @@ static void print_help(const struct options *defaults)
 	printf("\nExit status: 0 stopped on request, 1 failed, 2 invalid option or setting.\n");
 }
 
-/* The Pacemaker agent may give what is printed to an older daemon, which knows no commands. */
 static bool has_effect(const struct setting *setting, const struct options *options)
 {
 	if (setting->offset == offsetof(struct options, node))
 		return options->standalone;
-	if (setting->offset == offsetof(struct options, engine.fence_timeout_ms))
+	if (setting->offset == offsetof(struct options, engine.fence_timeout_ms) ||
+	    setting->offset == offsetof(struct options, fence_command))
 		return *options->fence_command;
-	return setting->kind != SETTING_COMMAND || *((const char *)options + setting->offset);
+	return true;
 }
 
 static void print_in_effect(const char *path, bool exists, const struct options *options)

@@ -10,6 +10,8 @@
 
 #define OPTIONS_COMMAND_SIZE 256
 
+#define OPTIONS_MAIL_EVENT "/usr/share/clogd/mail-event" /* the default event-command */
+
 struct options {
 	bool foreground;
 	/* From here on: see settings.c. */

@@ -55,7 +55,7 @@ const struct setting settings[SETTINGS_COUNT] = {
 	 MEMBER(fence_command), SIZE(fence_command), .kind = SETTING_COMMAND},
 	{"fence-timeout", "TIME", "how long one run of it may take",
 	 MEMBER(engine.fence_timeout_ms), .kind = SETTING_MS, .least = 5000, .most = 3600 * 1000},
-	{"event-command", "PATH|none", "program that is told of failures, once for the\ncluster",
+	{"event-command", "PATH|none", "program that is told of failures, once for the\ncluster\n",
 	 MEMBER(event_command), SIZE(event_command), .kind = SETTING_COMMAND},
 	{"log-level", "LEVEL", "least severe level logged: error, warning, notice,\ninfo or debug",
 	 MEMBER(log_priority), .kind = SETTING_LEVEL},
@@ -98,6 +98,7 @@ void settings_set_defaults(struct options *options)
 	(void)snprintf(options->group, sizeof(options->group), "root");
 	(void)snprintf(options->read_group, sizeof(options->read_group), "root");
 	(void)snprintf(options->pid_file, sizeof(options->pid_file), PROCESS_PID_FILE);
+	(void)snprintf(options->event_command, sizeof(options->event_command), OPTIONS_MAIL_EVENT);
 	engine_settings_init(&options->engine);
 	options->engine.fencing = true;
 }
@@ -308,7 +309,8 @@ bool setting_is_doubtful(const struct setting *setting, const char *text, char *
 	char as_seconds[QUANTITY_TEXT_SIZE];
 	uint64_t number;
 
-	if (setting->kind == SETTING_COMMAND && *text == '/' && access(text, X_OK) != 0)
+	if (setting->kind == SETTING_COMMAND && *text == '/' && access(text, X_OK) != 0 &&
+	    strcmp(text, OPTIONS_MAIL_EVENT) != 0)
 		return !wrong(text, "a program that can be run", why);
 	if (setting->kind != SETTING_MS || time_parse(text, 1, &number) != TIME_PLAIN || !number ||
 	    number > setting->most / TIME_SECOND)

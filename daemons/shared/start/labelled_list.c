@@ -163,6 +163,17 @@ void labelled_list_free(struct labelled_list *list)
 	*list = (struct labelled_list){0};
 }
 
+bool labelled_is_destroyed(const char *uuid)
+{
+	struct disk_set set;
+	uint32_t node;
+	bool is_gone = disk_set_file_load(uuid, &set, &node) &&
+		       disk_set_place_of(&set, LABELLED_DESTROYED) >= 0;
+
+	disk_set_free(&set);
+	return is_gone;
+}
+
 const char *labelled_plain_name(const char *word)
 {
 	static const char folder[] = "/dev/mapper/";

@@ -19,11 +19,11 @@
 #include "common/text_append.h"
 #include "daemons/shared/clock.h"
 #include "daemons/shared/disks/disk_placeholder.h"
-#include "daemons/shared/files/disk_set_file.h"
 #include "daemons/shared/files/label_file.h"
 #include "daemons/shared/labels/label_member.h"
 #include "daemons/shared/start/attempt_internal.h"
 #include "daemons/shared/start/labelled_device.h"
+#include "daemons/shared/start/labelled_expected.h"
 
 #define AGAIN_MS  300
 #define ATTACH_MS 50
@@ -150,17 +150,6 @@ static enum outcome check_labels(struct attempt *attempt)
 	}
 }
 
-static bool is_destroyed(const char *uuid)
-{
-	struct disk_set set;
-	uint32_t node;
-	bool is_gone = disk_set_file_load(uuid, &set, &node) &&
-		       disk_set_place_of(&set, LABELLED_DESTROYED) >= 0;
-
-	disk_set_free(&set);
-	return is_gone;
-}
-
 static enum outcome read_labels(struct attempt *attempt)
 {
 	struct label_record *record = &attempt->record;
@@ -231,7 +220,7 @@ static enum outcome tell_daemon(struct attempt *attempt)
 		return attempt_refuse(
 			attempt,
 			"clogd does not take its label: it has ended, or is an older version");
-	if (is_destroyed(record->uuid)) {
+	if (labelled_is_destroyed(record->uuid)) {
 		labelled_forget(record->uuid);
 		return attempt_refuse(attempt,
 				      "it was destroyed: erase what is left with 'clogctl wipe'");
@@ -566,8 +555,9 @@ static enum outcome try_mirror(struct attempt *attempt)
 							 : strerror(-error));
 	else
 		outcome = confirm_running(attempt);
-	if (outcome == UP_DONE && !attempt->up->is_dry_run)
-		label_file_set_down(attempt->mirror->uuid, false);
+	if (outcome != UP_AGAIN && !attempt->up->is_dry_run)
+		labelled_expected_note_attempt(attempt->mirror,
+					       outcome == UP_FAILED ? attempt->reason : NULL);
 	if (lock >= 0)
 		labelled_device_unlock(lock);
 	return outcome;

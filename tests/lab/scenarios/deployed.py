@@ -105,7 +105,7 @@ def deployed(lab: Lab) -> None:
     fill_legs(lab)
     deploy_page.link_disks(lab, LINKS)
     package = deploy_page.build_package(lab)
-    assert len(deploy_page.blocks()) == 9, deploy_page.blocks()
+    assert len(deploy_page.blocks()) == 10, deploy_page.blocks()
     paste_page(lab, *deploy_page.blocks("operation.md", "Delete a mirror"), *deploy_page.blocks("tables.md", "Start it at boot"))
     lab.each(is_spared)
     lab[1].wait_in_sync("mirror-1", COMMAND_S)

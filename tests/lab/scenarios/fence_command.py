@@ -95,10 +95,10 @@ class Cluster:
         return [path.read_text(encoding="utf-8") for path in self.mailbox.parent.glob("mailbox.*")]
 
     def expect_mails(self, *subjects: str) -> None:
-        """All so far."""
+        """All so far, but for those of a node without quorum, which depend on how soon it is fenced."""
         def seen() -> list[str]:
             return sorted(line.removeprefix("Subject: clogd: ") for mail in self.mails() for line in mail.splitlines()
-                          if line.startswith("Subject:"))
+                          if line.startswith("Subject:") and "quorum-" not in line)
 
         wait_until(lambda: len(seen()) >= len(subjects), f"mails: {subjects}", FENCING_S)
         assert seen() == sorted(subjects), seen()
