@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "cluster/state/label/claim.h"
 #include "cluster/state/label/label_generations.h"
 #include "cluster/state/label/label_owner.h"
 #include "cluster/state/label/label_verdict.h"
@@ -98,10 +99,25 @@ static void try_generations(const uint8_t *data, size_t size)
 	bytes_free(&buffer);
 }
 
+static void try_claim(const uint8_t *data, size_t size)
+{
+	static uint8_t block[DISK_CLAIM_BYTES];
+	struct disk_claim claim;
+	struct disk_claim again;
+
+	seal("clogdCLM", data, size, block);
+	if (!disk_claim_decode(block, &claim))
+		return;
+	disk_claim_encode(&claim, block);
+	assert(disk_claim_decode(block, &again));
+	assert(again.id == claim.id && strcmp(again.host, claim.host) == 0);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	try_header(data, size);
 	try_record(data, size);
+	try_claim(data, size);
 	try_generations(data, size);
 	return 0;
 }

@@ -12,6 +12,7 @@
 
 static struct create_request request;
 static struct create_plan plan;
+static struct guard guard;
 static struct create_disk *const a = &request.disks[0];
 static struct create_disk *const b = &request.disks[1];
 static struct create_disk *const spare = &request.disks[2];
@@ -28,40 +29,49 @@ static int begin(void **state)
 		request.disks[i] = (struct create_disk){
 			.path = paths[i],
 			.disk = {.sectors = 16 * MIB, .sector_bytes = 512, .hardware_id = "naa.1"},
+			.contents.is_empty = true,
 			.extent = {.disk = {*paths[i]}, .sectors = 1}};
 	return 0;
 }
 
 static void assert_size(uint64_t sectors)
 {
-	if (!create_check(&request, &plan))
+	if (!create_check(&request, &plan, &guard))
 		fail_msg("%s", plan.reason);
+	assert_string_equal(guard.losses, "");
 	assert_int_equal(plan.size_sectors, sectors);
+}
+
+static void assert_loss(const char *words)
+{
+	assert_true(create_check(&request, &plan, &guard));
+	if (!strstr(guard.losses, words))
+		fail_msg("\"%s\" lacks \"%s\"", guard.losses, words);
+	*guard.losses = '\0';
 }
 
 static void assert_refused(const char *words)
 {
-	assert_false(create_check(&request, &plan));
+	assert_false(create_check(&request, &plan, &guard));
 	if (!strstr(plan.reason, words))
 		fail_msg("\"%s\" lacks \"%s\"", plan.reason, words);
 }
 
-static void force_does_not_create_a_damaged_mirror_anew(void **state)
+static void a_damaged_mirror_is_not_created_anew(void **state)
 {
 	(void)state;
-	request.force = true;
 	b->disk.label = (struct label){
 		.kind = LABEL_DAMAGED, .header.name = "data", .record.generation = 2};
 	assert_refused("clogctl repair");
 	request.name = "other";
-	assert_size(13 * MIB);
+	assert_loss("B is not empty: it has the label of data");
 }
 
 static void a_leg_without_a_label_is_not_free(void **state)
 {
 	(void)state;
 	a->is_unlabelled_leg = true;
-	assert_refused("belongs to a mirror");
+	assert_loss("belongs to a mirror");
 }
 
 static void the_smallest_leg_decides_the_size(void **state)
@@ -97,16 +107,16 @@ static void sectors_and_regions_must_fit(void **state)
 	assert_refused("larger than the mirror");
 }
 
-static void force_overrides_only_signatures_and_unused_labels(void **state)
+static void contents_are_losses_and_users_are_refusals(void **state)
 {
 	(void)state;
-	strcpy(spare->probe.signature.type, "xfs");
-	assert_refused("S has a signature (xfs)");
+	spare->contents.is_empty = false;
+	assert_loss("S is not empty: it has data without a signature");
+	strcpy(spare->contents.signature.type, "xfs");
+	assert_loss("S is not empty: it has the signature of xfs");
 	b->disk.label = (struct label){
 		.kind = LABEL_VALID, .header = {.name = "old"}, .record = {.generation = 1}};
-	assert_refused("B has the label of old");
-	request.force = true;
-	assert_size(13 * MIB);
+	assert_loss("B is not empty: it has the label of old");
 	b->use = LABELLED_IN_USE;
 	assert_refused("B is in use");
 	b->use = LABELLED_UNDECIDED;
@@ -122,6 +132,8 @@ static void an_interrupted_creation_leaves_nothing_in_the_way(void **state)
 {
 	(void)state;
 	b->disk.label = (struct label){.kind = LABEL_VALID, .header.name = "data"};
+	assert_loss("B is not empty");
+	b->contents.is_left_over = true;
 	assert_size(13 * MIB);
 }
 
@@ -137,7 +149,7 @@ static void kept_data_is_not_cut_off(void **state)
 	request.size_sectors -= 8;
 	assert_refused("would cut off");
 	a->probe.file_system_bytes = 0;
-	assert_refused("may cut off");
+	assert_loss("may cut off");
 	request.size_sectors = 0;
 	b->disk.sectors = spare->disk.sectors = 18 * MIB;
 	assert_size(16 * MIB);
@@ -176,9 +188,9 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(the_smallest_leg_decides_the_size),
 		TEST(a_leg_without_a_label_is_not_free),
-		TEST(force_does_not_create_a_damaged_mirror_anew),
+		TEST(a_damaged_mirror_is_not_created_anew),
 		TEST(sectors_and_regions_must_fit),
-		TEST(force_overrides_only_signatures_and_unused_labels),
+		TEST(contents_are_losses_and_users_are_refusals),
 		TEST(an_interrupted_creation_leaves_nothing_in_the_way),
 		TEST(kept_data_is_not_cut_off),
 		TEST(only_the_mirror_agent_owns_a_name),

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster/state/label/claim.h"
 #include "common/disklog.h"
 #include "daemons/clogctl/disks/disk_token.h"
 #include "daemons/clogctl/redefine/redefine_disk.h"
@@ -63,6 +64,7 @@ static struct defined_mirror mirror = {
 
 static bool is_accepted(uint8_t place, const char *path, char reason[REDEFINE_REASON_SIZE])
 {
+	struct guard guard = {0};
 	struct redefine_plan plan;
 	bool is_well;
 
@@ -71,9 +73,9 @@ static bool is_accepted(uint8_t place, const char *path, char reason[REDEFINE_RE
 	redefine_plan_keep(&plan, &mirror.shape, (struct mirror_switches){0});
 	plan.redefinition.sources[place] = DISK_IS_NEW;
 	plan.paths[place] = path;
-	is_well = redefine_disk_check(&mirror, &plan, place, overwrite);
-	memcpy(reason, plan.reason, sizeof(plan.reason));
-	return is_well;
+	is_well = redefine_disk_check(&mirror, &plan, place, overwrite, &guard);
+	memcpy(reason, is_well ? guard.losses : plan.reason, REDEFINE_REASON_SIZE);
+	return is_well && !*guard.losses;
 }
 
 /* In the working directory: O_DIRECT is not known everywhere. */
@@ -129,6 +131,7 @@ static void a_disk_with_data_is_refused(void **state)
 
 static void data_without_a_signature_is_refused(void **state)
 {
+	uint8_t block[DISK_CLAIM_BYTES];
 	char path[32];
 	char reason[REDEFINE_REASON_SIZE];
 	int descriptor = make_file(path);
@@ -139,13 +142,17 @@ static void data_without_a_signature_is_refused(void **state)
 	assert_true(is_accepted(1, path, reason));
 	assert_int_equal(pwrite(descriptor, "x", 1, 20000), 1);
 	assert_false(is_accepted(1, path, reason));
-	assert_says(reason, "data without a signature. If nobody needs that: 'blkdiscard -zf");
+	assert_says(reason, "data without a signature");
+	/* A claim that a killed command has left is no data. */
+	disk_claim_encode(&(struct disk_claim){.id = 1}, block);
+	assert_int_equal(pwrite(descriptor, block, sizeof(block), 16384), sizeof(block));
+	assert_true(is_accepted(1, path, reason));
+	assert_int_equal(pwrite(descriptor, "x", 1, 20000), 1);
+	assert_false(is_accepted(1, path, reason));
 	overwrite = OVERWRITE_UNKNOWN_DATA;
 	assert_true(is_accepted(1, path, reason));
 	write_log(descriptor, "uuid-other");
 	assert_false(is_accepted(1, path, reason));
-	overwrite = OVERWRITE_ANYTHING;
-	assert_true(is_accepted(1, path, reason));
 	overwrite = OVERWRITE_NOTHING;
 	close(descriptor);
 	(void)unlink(path);

@@ -9,6 +9,7 @@
 #include "common/size_text.h"
 #include "common/text_append.h"
 #include "daemons/clogctl/cli/propose.h"
+#include "daemons/clogctl/disks/claims.h"
 #include "daemons/clogctl/disks/disk_token.h"
 #include "daemons/clogctl/labels/create_check.h"
 #include "daemons/clogctl/labels/zeroing.h"
@@ -41,7 +42,9 @@ struct creation {
 	const struct command *command;
 	struct create_request request;
 	const char *spares[LEGS_MAX];
-	bool is_nosync, is_full_copy, is_without_fencing, is_dry_run;
+	bool is_without_fencing;
+	struct guard guard;
+	struct claims claims;
 	struct labelled_node node;
 	struct labelled_list list;
 	struct create_plan plan;
@@ -71,11 +74,11 @@ static int parse_option(int option, struct creation *creation)
 	struct create_request *request = &creation->request;
 
 	request->keeps_data |= option == 'k';
-	request->force |= option == 'f';
-	creation->is_nosync |= option == 'y';
-	creation->is_full_copy |= option == 'c';
+	creation->guard.is_forced |= option == 'f';
+	creation->request.is_nosync |= option == 'y';
+	creation->request.is_full_copy |= option == 'c';
 	creation->is_without_fencing |= option == 'w';
-	creation->is_dry_run |= option == 'n';
+	creation->guard.is_dry_run |= option == 'n';
 	if (option == 's')
 		return parse_size(creation->command, "size", &request->size_sectors);
 	if (option == 'r')
@@ -106,10 +109,10 @@ static int parse(int argc, char **argv, struct creation *creation)
 				    labelled_name_flaw(request->name));
 	if (leg_count + request->spare_count > LEGS_MAX)
 		return command_fail(command, "a mirror has at most %d legs and spares", LEGS_MAX);
-	if (request->keeps_data && creation->is_nosync)
+	if (request->keeps_data && creation->request.is_nosync)
 		return command_fail(command, "'--keep-data' and '--nosync' exclude each other: the "
 					     "data has to be copied");
-	if (creation->is_full_copy && creation->is_nosync)
+	if (creation->request.is_full_copy && creation->request.is_nosync)
 		return command_fail(command, "'--full-copy' and '--nosync' exclude each other");
 	request->count = leg_count + request->spare_count;
 	for (size_t i = 0; i < request->count && !status; i++) {
@@ -147,7 +150,8 @@ static bool holds_name(const struct creation *creation, const struct label_readi
 	for (uint8_t place = 0; place < record->shape.count; place++)
 		if (!label_is_id(record->members[place].id))
 			return true;
-	return reading->group.count > (creation->request.force ? count_given(creation, record) : 0);
+	return reading->group.count >
+	       (creation->guard.is_forced ? count_given(creation, record) : 0);
 }
 
 static void scan(struct creation *creation)
@@ -197,22 +201,6 @@ static int ask_nodes(const struct creation *creation, const struct label_task_ch
 	return status;
 }
 
-/* Another command may have taken a disk since it was examined. */
-static int check_unchanged(const struct creation *creation, const struct disk_token *tokens)
-{
-	for (size_t i = 0; i < creation->request.count; i++) {
-		const struct create_disk *before = &creation->request.disks[i];
-		struct label_disk now = before->disk;
-
-		label_disk_read(&now, 1, LABEL_DISK_PATIENT_MS);
-		if (disk_token_is_lost(&tokens[i]) ||
-		    strcmp(now.label.header.id, before->disk.label.header.id) != 0)
-			return command_fail_to(creation->command,
-					       "another command is writing to %s", before->path);
-	}
-	return CTL_FINE;
-}
-
 /* Each node has to find a token on each disk. A refusal leaves the disks as they were. */
 static int prove_shared(const struct creation *creation, struct label_task_check *check)
 {
@@ -230,8 +218,6 @@ static int prove_shared(const struct creation *creation, struct label_task_check
 	}
 	if (!status)
 		status = ask_nodes(creation, check);
-	if (!status)
-		status = check_unchanged(creation, tokens);
 	for (size_t i = check->count; status && i-- > 0;)
 		disk_token_withdraw(&tokens[i]);
 	free(tokens);
@@ -267,8 +253,12 @@ static int check_nodes(struct creation *creation)
 		check.disks[i].is_kept = is_kept(creation, i);
 		check.disks[i].has_signature = *request->disks[i].probe.signature.type;
 	}
-	if (creation->is_dry_run)
-		return ask_nodes(creation, &check);
+	/* The administrator is asked only about disks that no node uses. */
+	status = ask_nodes(creation, &check);
+	if (!status && !guard_allows(&creation->guard))
+		status = CTL_ATTENTION;
+	if (status || creation->guard.is_dry_run)
+		return status;
 	status = claim_name(creation, &check);
 	if (!status)
 		status = ask_nodes(creation, &check);
@@ -276,6 +266,8 @@ static int check_nodes(struct creation *creation)
 	if (!status)
 		status = check_name(creation, false);
 	*check.claim = '\0';
+	if (!status && !claims_take(&creation->claims))
+		status = command_fail_to(creation->command, "%s", creation->claims.reason);
 	return status ? status : prove_shared(creation, &check);
 }
 
@@ -343,18 +335,29 @@ static int zero_disks(const struct creation *creation)
 	struct zeroing zeroing = {.command = creation->command,
 				  .range.end = plan->size_sectors + plan->reserved_sectors,
 				  .count = request->count};
+	enum zeroing_result result;
 
-	if (request->keeps_data || creation->is_nosync || creation->is_full_copy ||
-	    !creation->node.keeps_logs_on_legs)
+	if (request->keeps_data || request->is_nosync || request->is_full_copy)
 		return CTL_FINE;
 	for (size_t i = 0; i < request->count; i++) {
 		memcpy(zeroing.disks[i].number, request->disks[i].disk.number, DISK_NUMBER_SIZE);
 		memcpy(zeroing.disks[i].id, creation->headers[i].id, DISK_ID_SIZE);
 		zeroing.disks[i].is_spare = i >= request->count - request->spare_count;
 	}
-	if (zeroing_run(&zeroing) == ZEROING_STOPPED)
+	result = creation->node.keeps_logs_on_legs ? zeroing_run(&zeroing) : ZEROING_UNABLE;
+	/* The first disk will be copied, so the mirror would show what that has had. */
+	if (result == ZEROING_UNABLE && !request->disks[0].contents.is_empty) {
+		zeroing.count = 1;
+		zeroing.transfers_zeros = true;
+		result = zeroing_run(&zeroing);
+		if (result == ZEROING_UNABLE)
+			return command_fail_to(creation->command,
+					       "cannot erase the former data of %s",
+					       request->disks[0].path);
+	}
+	if (result == ZEROING_STOPPED)
 		return command_fail_to(creation->command,
-				       "another command has taken one of the disks");
+				       "another program has taken one of the disks");
 	return CTL_FINE;
 }
 
@@ -363,14 +366,14 @@ static int write_labels(const struct creation *creation)
 {
 	const struct create_request *request = &creation->request;
 	struct label_reading *reading = memory_new(1, sizeof(*reading));
-	/* As with mdadm --assume-clean, that is how people try to get at the data of a mirror that has lost its labels. */
-	bool keeps_data = creation->is_nosync && request->force;
 	struct label_record record;
 	int status = CTL_FINE;
 
 	for (size_t i = request->keeps_data; i < request->count && !status; i++) {
 		const struct create_disk *disk = &request->disks[i];
-		int error = label_disk_format(disk->disk.number, &creation->headers[i], keeps_data);
+		/* As with mdadm --assume-clean, people use --nosync to get at the data of a mirror that has lost its labels. */
+		int error = label_disk_format(disk->disk.number, &creation->headers[i],
+					      request->is_nosync);
 
 		if (error)
 			status = command_fail_to(creation->command, "cannot label %s: %s",
@@ -407,7 +410,7 @@ static int start(struct creation *creation)
 {
 	struct labelled_up up = {.reporter = command_reporter(creation->command),
 				 .node = creation->node,
-				 .is_nosync = creation->is_nosync};
+				 .is_nosync = creation->request.is_nosync};
 	const char *uuid = creation->uuid;
 	int status;
 
@@ -443,7 +446,19 @@ static void describe(const struct creation *creation)
 	for (size_t i = 0; i < request->count; i++)
 		printf("  %s %s\n", request->disks[i].path,
 		       is_kept(creation, i) ? "would keep its data"
+		       : request->is_nosync ? "would be labelled, and keep what is behind the label"
 					    : "would be labelled and overwritten");
+}
+
+static bool survey_claims(struct creation *creation)
+{
+	const struct create_request *request = &creation->request;
+
+	for (size_t i = 0; i < request->count; i++)
+		(void)claims_add(&creation->claims, request->disks[i].path,
+				 request->disks[i].disk.number,
+				 is_kept(creation, i) ? CLAIM_ONLY_CHECK : CLAIM_TO_OVERWRITE);
+	return claims_survey(&creation->claims);
 }
 
 static int create(struct creation *creation)
@@ -460,23 +475,27 @@ static int create(struct creation *creation)
 			"clogd is not set up for fencing, so a node that hangs could "
 			"write to the mirror when the others have given it up: set up "
 			"fencing ('man clogd.conf'), or accept that with --without-fencing");
+	if (!survey_claims(creation))
+		return command_fail_to(command, "%s", creation->claims.reason);
 	create_check_survey(&creation->request);
 	status = check_name(creation, true);
 	if (status)
 		return status;
-	if (*creation->uuid && creation->is_dry_run)
+	if (*creation->uuid && creation->guard.is_dry_run)
 		return printf("The creation of %s would be finished\n", creation->request.name) < 0;
 	if (*creation->uuid)
 		return start(creation);
-	if (!create_check(&creation->request, &creation->plan))
+	if (!create_check(&creation->request, &creation->plan, &creation->guard))
 		return command_fail_to(command, "%s", creation->plan.reason);
 	make_headers(creation);
 	status = check_nodes(creation);
-	if (!status && creation->is_dry_run)
+	if (!status && creation->guard.is_dry_run) {
 		describe(creation);
-	if (status || creation->is_dry_run)
-		return status;
-	status = write_labels(creation);
+		return CTL_FINE;
+	}
+	if (!status)
+		status = write_labels(creation);
+	claims_release(&creation->claims);
 	return status ? status : start(creation);
 }
 
@@ -485,7 +504,7 @@ static int run(const struct command *command, int argc, char **argv)
 	struct creation *creation = memory_new(1, sizeof(*creation));
 	int status;
 
-	creation->command = command;
+	creation->command = creation->guard.command = creation->claims.command = command;
 	creation->request.region_size_sectors = TABLE_REGION_SIZE;
 	status = parse(argc, argv, creation);
 	if (!status)
@@ -507,8 +526,9 @@ const struct command create_command = {
 		"only what is written later is ever copied. Otherwise the first disk is copied to\n"
 		"the others.\n"
 		"\n"
-		"A disk is refused if a node does not see it or uses it, if it has a signature or\n"
-		"a label, or if its size or sector size does not fit.\n"
+		"A disk is refused if a node does not see it or uses it, or if its size or sector\n"
+		"size does not fit. If a disk is not empty, the command says what would be lost,\n"
+		"and asks.\n"
 		"\n"
 		"  --spare DISK        replaces a leg that has been missing for a minute; may be\n"
 		"                      repeated\n"
@@ -516,11 +536,11 @@ const struct command create_command = {
 		"  --region-size SIZE  a power of two; default 512K\n"
 		"  --keep-data         mirror what is on the first disk, which gets no label. The\n"
 		"                      others must be larger, by 2 MiB and 4 MiB for each TiB\n"
-		"  --nosync            treat the disks as equal: no initial copy\n"
+		"  --nosync            treat the disks as equal: no initial copy. What is behind\n"
+		"                      the new labels stays\n"
 		"  --full-copy         do not zero the disks: copy the first one\n"
 		"  --without-fencing   needed if there are several nodes and no fencing\n"
-		"  --force             overwrite signatures, and labels of mirrors that are down.\n"
-		"                      With --nosync, what is behind the new labels stays\n"
+		"  --force             do not ask; needed without a terminal\n"
 		"  --dry-run           only check, and say what would be done\n"
 		"\n"
 		"SIZE is a number of 512-byte sectors, or of bytes with K, M, G or T.\n"

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "daemons/clogctl/cli/guard.h"
+#include "daemons/clogctl/disks/claims.h"
 #include "daemons/clogctl/start/on_node.h"
 #include "daemons/shared/client/start_ask.h"
 #include "daemons/shared/clock.h"
@@ -69,7 +70,7 @@ static int erase_labels(const struct destruction *destruction)
 	const struct label_record *record = &destruction->record;
 	int status = CTL_FINE;
 
-	for (size_t i = 0; i < reading->count; i++) {
+	for (size_t i = 0; i < reading->count && !status; i++) {
 		const struct label_disk *disk = &reading->disks[i];
 		int error = label_reading_find(reading, disk->label.header.id)
 				    ? label_disk_erase(disk->number, disk->label.header.id)
@@ -89,6 +90,32 @@ static int erase_labels(const struct destruction *destruction)
 				"warning: leg %d (%s) is not here: if it still has its label, "
 				"erase that with 'clogctl wipe'",
 				place + 1, labelled_absent_name(record, place).text);
+	return status;
+}
+
+/* A node may start the mirror again while this command waits for a disk, so it asks once more when it has the claims. */
+static int claim_and_erase(const struct destruction *destruction)
+{
+	const struct label_reading *reading = destruction->reading;
+	struct claims claims = {.command = destruction->command};
+	int status;
+
+	for (size_t i = 0; i < reading->count; i++) {
+		const struct label_disk *disk = &reading->disks[i];
+
+		if (label_reading_find(reading, disk->label.header.id))
+			(void)claims_add(&claims, labelled_disk_name(disk->number).text,
+					 disk->number,
+					 *disk->signature ? CLAIM_ONLY_CHECK : CLAIM_TO_OVERWRITE);
+	}
+	status = await_unused(destruction);
+	if (!status && !(claims_survey(&claims) && claims_take(&claims)))
+		status = command_fail_to(destruction->command, "%s", claims.reason);
+	if (!status)
+		status = await_unused(destruction);
+	if (!status)
+		status = erase_labels(destruction);
+	claims_release(&claims);
 	return status;
 }
 
@@ -118,9 +145,7 @@ static int destroy(const struct destruction *destruction)
 		return CTL_ATTENTION;
 	status = on_all_nodes(command, ON_NODE_DOWN, &uuid, 1);
 	if (!status)
-		status = await_unused(destruction);
-	if (!status)
-		status = erase_labels(destruction);
+		status = claim_and_erase(destruction);
 	if (!status && label_record_place_of(record, LABELLED_DESTROYED) < 0)
 		status = announce_end(destruction);
 	return status ? status : on_all_nodes(command, ON_NODE_FORGET, &uuid, 1);

@@ -19,7 +19,8 @@ static const struct option options[] = {
 
 static int order_leg(const struct command *command, const struct leg_request *request, bool out)
 {
-	struct leg_order order = {.command = command, .out = out, .done = stdout};
+	struct guard guard = {.command = command, .is_forced = request->force};
+	struct leg_order order = {.command = command, .out = out, .guard = &guard, .done = stdout};
 	int failed;
 
 	if (request->is_dry_run)
@@ -32,7 +33,6 @@ static int order_leg(const struct command *command, const struct leg_request *re
 				    "'%s' is the log device, not a leg: it can only be replaced",
 				    request->leg);
 	order.spares_only_copy = out && !request->force;
-	order.may_erase = request->force;
 	return leg_order_run(&order, request->log);
 }
 
@@ -124,17 +124,16 @@ const struct command leg_command = {
 		"          death, nodes may then disagree about its unfinished writes\n"
 		"\n"
 		"  --spare    add DEVICE as a spare, which replaces a leg that fails\n"
-		"  --force    overwrite DEVICE even if it is not empty; give up a leg even if\n"
-		"             'verify' has found a sector that only this leg can read; return a\n"
-		"             labelled leg that another program has formatted, and erase it\n"
+		"  --force    do not ask before overwriting a DEVICE that is not empty, or a leg\n"
+		"             that has diverged or was formatted; needed without a terminal. Also\n"
+		"             give up a leg that alone can read a sector, as 'verify' has found\n"
 		"  --full-copy\n"
 		"             do not have DEVICE zero itself, but copy all of the mirror to it\n"
 		"  --dry-run  check on all nodes and print what would change, but change nothing\n"
 		"\n"
 		"LEG is the leg's position in the mirror's table, starting with 1, the WWID of\n"
 		"its disk, or any name that the disk has or had last on this node. DEVICE is a\n"
-		"path or a WWID. It must be empty, and unused on all nodes. It may have other\n"
-		"names there.\n"
+		"path or a WWID. It must be unused on all nodes, and may have other names there.\n"
 		"\n"
 		"'fail' and 'return' require the setting 'replace-legs = on' on all nodes. Do not\n"
 		"remove a disk unless the command has ended with 0. If something else has written\n"

@@ -10,7 +10,7 @@
 #include "common/text_decode.h"
 #include "daemons/clogctl/cli/command.h"
 #include "daemons/clogctl/cli/guard.h"
-#include "daemons/clogctl/disks/disk_users.h"
+#include "daemons/clogctl/disks/claims.h"
 #include "daemons/clogctl/labels/repair_plan.h"
 #include "daemons/clogctl/print/text.h"
 #include "daemons/clogctl/start/labelled_command.h"
@@ -35,6 +35,7 @@ struct repair {
 	bool force, is_dry_run;
 	struct repair_request request;
 	struct repair_plan plan;
+	struct claims claims;
 	struct label_reading *reading; /* owned */
 };
 
@@ -128,11 +129,8 @@ static int carry_out(struct repair *repair)
 	struct guard guard = {.command = repair->command, .is_forced = repair->force};
 	int error;
 
-	if (disk_is_claimed(request->path))
-		return command_fail_to(repair->command,
-				       "%s is in use on this node: stop what is built on it, "
-				       "which 'lsblk %s' shows",
-				       request->path, request->path);
+	if (labelled_need_unused(repair->command, request->path, request->disk.number, true))
+		return CTL_ATTENTION;
 	if (repair->is_dry_run) {
 		printf("%s\n", plan->text);
 		return CTL_FINE;
@@ -140,6 +138,8 @@ static int carry_out(struct repair *repair)
 	guard_add_loss(&guard, "%s", plan->text);
 	if (!guard_allows(&guard))
 		return CTL_ATTENTION;
+	if (!claims_take(&repair->claims))
+		return command_fail_to(repair->command, "%s", repair->claims.reason);
 	error = label_disk_restore(&request->disk, &plan->header,
 				   request->newest.shape.size_sectors, request->keeps_data);
 	if (!error && request->keeps_data)
@@ -171,6 +171,9 @@ static int repair_disk(struct repair *repair, const struct labelled_node *node)
 	struct labelled_list list;
 	int status;
 
+	(void)claims_add(&repair->claims, request->path, request->disk.number, CLAIM_TO_OVERWRITE);
+	if (!claims_survey(&repair->claims))
+		return command_fail_to(repair->command, "%s", repair->claims.reason);
 	label_disk_read(&request->disk, 1, LABEL_DISK_PATIENT_MS);
 	if (request->disk.error)
 		return command_fail_to(repair->command, "cannot read %s: %s", request->path,
@@ -205,7 +208,7 @@ static int run(const struct command *command, int argc, char **argv)
 	int status = 0;
 	int option;
 
-	repair->command = command;
+	repair->command = repair->claims.command = command;
 	while (!status && (option = command_option(command, argc, argv, options)) != -1)
 		status = parse_option(option, repair);
 	if (!status && argc - optind != 1)
@@ -220,6 +223,7 @@ static int run(const struct command *command, int argc, char **argv)
 		name = labelled_disk_name(repair->request.disk.number);
 		repair->request.path = name.text;
 		status = repair_disk(repair, &node);
+		claims_release(&repair->claims);
 	}
 	free(repair->reading);
 	free(repair);

@@ -2,7 +2,7 @@
 #include <unistd.h>
 
 #include "daemons/clogctl/cli/guard.h"
-#include "daemons/clogctl/disks/disk_users.h"
+#include "daemons/clogctl/disks/claims.h"
 #include "daemons/clogctl/start/labelled_command.h"
 #include "daemons/shared/disks/disk_probe.h"
 #include "daemons/shared/files/label_file.h"
@@ -16,7 +16,8 @@ static const struct option options[] = {
 struct wipe {
 	const struct command *command;
 	const char *path;
-	bool force, is_dry_run;
+	struct guard guard;
+	struct claims claims;
 	struct label_disk disk;
 };
 
@@ -48,21 +49,25 @@ static const char *find_doubt(const struct label *label, enum labelled_use use)
 	return "";
 }
 
-static int erase(const struct wipe *wipe, enum labelled_use use)
+static int erase(struct wipe *wipe, enum labelled_use use)
 {
 	const struct label *label = &wipe->disk.label;
 	const char *name = *label->header.name ? label->header.name : "an unknown mirror";
-	struct guard guard = {.command = wipe->command, .is_forced = wipe->force};
 	int error;
 
-	if (wipe->is_dry_run) {
+	if (wipe->guard.is_dry_run) {
 		printf("%s: the label of %s would be erased\n", wipe->path, name);
 		return CTL_FINE;
 	}
-	guard_add_loss(&guard, "%s has the label of %s, and loses its copy of the data%s",
+	guard_add_loss(&wipe->guard, "%s has the label of %s, and loses its copy of the data%s",
 		       wipe->path, name, find_doubt(label, use));
-	if (!guard_allows(&guard))
+	if (!guard_allows(&wipe->guard))
 		return CTL_ATTENTION;
+	/* What another program has written must stay. */
+	if (label->kind == LABEL_DAMAGED || *wipe->disk.signature)
+		wipe->claims.disks[0].use = CLAIM_ONLY_CHECK;
+	if (!claims_take(&wipe->claims))
+		return command_fail_to(wipe->command, "%s", wipe->claims.reason);
 	error = label_disk_erase(wipe->disk.number,
 				 label->kind == LABEL_VALID ? label->header.id : NULL);
 	if (error)
@@ -76,7 +81,11 @@ static int wipe_disk(struct wipe *wipe)
 {
 	const struct label *label = &wipe->disk.label;
 	enum labelled_use use;
+	int status;
 
+	(void)claims_add(&wipe->claims, wipe->path, wipe->disk.number, CLAIM_TO_OVERWRITE);
+	if (!claims_survey(&wipe->claims))
+		return command_fail_to(wipe->command, "%s", wipe->claims.reason);
 	label_disk_read(&wipe->disk, 1, LABEL_DISK_PATIENT_MS);
 	if (wipe->disk.error)
 		return command_fail_to(wipe->command, "cannot read %s: %s", wipe->path,
@@ -96,16 +105,18 @@ static int wipe_disk(struct wipe *wipe)
 				       "clogd has no quorum, or has not heard from the other nodes "
 				       "yet whether they use %s: try again",
 				       wipe->path);
-	if (disk_is_claimed(wipe->path))
-		return command_fail_to(wipe->command,
-				       "%s is in use on this node: another device is built on it",
-				       wipe->path);
-	return erase(wipe, use);
+	status = labelled_need_unused(wipe->command, wipe->path, wipe->disk.number,
+				      wipe->claims.node != 0);
+	if (!status)
+		status = erase(wipe, use);
+	claims_release(&wipe->claims);
+	return status;
 }
 
 static int run(const struct command *command, int argc, char **argv)
 {
-	struct wipe wipe = {.command = command};
+	struct wipe wipe = {
+		.command = command, .guard.command = command, .claims.command = command};
 	struct labelled_name name;
 	int status;
 	int option;
@@ -113,8 +124,8 @@ static int run(const struct command *command, int argc, char **argv)
 	while ((option = command_option(command, argc, argv, options)) != -1) {
 		if (option == '?')
 			return CTL_USAGE;
-		wipe.force |= option == 'f';
-		wipe.is_dry_run |= option == 'n';
+		wipe.guard.is_forced |= option == 'f';
+		wipe.guard.is_dry_run |= option == 'n';
 	}
 	if (argc - optind != 1)
 		return command_fail(command, "name one disk");

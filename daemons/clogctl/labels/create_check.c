@@ -6,7 +6,6 @@
 #include <string.h>
 #include <sys/sysmacros.h>
 
-#include "common/disklog.h"
 #include "daemons/clogctl/print/text.h"
 #include "daemons/shared/device_node.h"
 #include "daemons/shared/files/label_file.h"
@@ -28,6 +27,8 @@ void create_check_survey(struct create_request *request)
 		label_disk_read(&disk->disk, 1, LABEL_DISK_PATIENT_MS);
 		if (!disk->disk.error)
 			disk_probe_all(&disk->path, 1, LABEL_DISK_PATIENT_MS, &disk->probe);
+		if (!disk->disk.error && !disk->probe.error)
+			disk_loss_read(disk->path, &disk->disk.label, &disk->contents);
 		disk->is_unlabelled_leg = label_file_has_unlabelled(disk->disk.hardware_id, "");
 		if (*disk->disk.label.header.uuid)
 			disk->use = labelled_find_use(&disk->disk.label);
@@ -70,6 +71,8 @@ static bool check_use(const struct create_request *request, const struct create_
 	const char *mirror = disk->disk.label.header.name;
 	int error = disk->disk.error ? disk->disk.error : disk->probe.error;
 
+	if (!error)
+		error = disk->contents.error;
 	if (error)
 		return refuse(plan, "cannot read %s: %s", disk->path, label_disk_error_text(error));
 	for (const struct create_disk *other = request->disks; other < disk; other++)
@@ -93,26 +96,12 @@ static bool check_use(const struct create_request *request, const struct create_
 	return true;
 }
 
-/* A command that was interrupted has written only the header. */
-static bool is_left_over(const struct create_request *request, const struct label *label)
-{
-	return label->kind == LABEL_VALID && !label->record.generation &&
-	       strcmp(label->header.name, request->name) == 0;
-}
-
 static bool check_contents(const struct create_request *request, const struct create_disk *disk,
 			   struct create_plan *plan)
 {
 	const struct label *label = &disk->disk.label;
 	const char *mirror = *label->header.name ? label->header.name : "an unknown mirror";
-	struct disklog_header log;
 
-	if (disk->is_unlabelled_leg && !request->force)
-		return refuse(
-			plan,
-			"%s has no label, but belongs to a mirror that 'clogctl examine' shows: "
-			"destroy that first, or use --force",
-			disk->path);
 	if (is_kept(request, disk) && label->kind != LABEL_NONE)
 		return refuse(
 			plan,
@@ -133,21 +122,38 @@ static bool check_contents(const struct create_request *request, const struct cr
 			      "%s has a damaged label of %s: to keep the data, see 'clogctl repair "
 			      "--help'; to give it up, erase the label with 'clogctl wipe'",
 			      disk->path, mirror);
-	if (request->force || is_left_over(request, label))
-		return true;
-	if (label->kind != LABEL_NONE)
-		return refuse(
-			plan,
-			"%s has the label of %s: erase that with 'clogctl wipe', or use --force",
-			disk->path, mirror);
-	disklog_header_decode(disk->probe.first_sector, &log);
-	if (!*disk->probe.signature.type && disklog_header_kind(&log) == DISKLOG_NEW)
-		return true;
-	return refuse(plan,
-		      "%s has a signature (%s), and would be overwritten: to keep its data name it "
-		      "first with --keep-data; else erase it with 'wipefs --all', or use --force",
-		      disk->path,
-		      *disk->probe.signature.type ? disk->probe.signature.type : "a mirror log");
+	return true;
+}
+
+static const char *describe_fate(const struct create_request *request,
+				 const struct create_disk *disk)
+{
+	if (request->is_nosync)
+		return "The label would overwrite its first MiBs, and the rest would show in the "
+		       "mirror";
+	if (disk != request->disks ||
+	    (!request->is_full_copy && disk->disk.label.kind != LABEL_NONE))
+		return "";
+	return request->is_full_copy
+		       ? "Its first MiBs would be lost, and the rest would show in the mirror"
+		       : "That would be lost (--keep-data would mirror it instead)";
+}
+
+static void add_losses(const struct create_request *request, const struct create_disk *disk,
+		       struct guard *guard)
+{
+	const struct label *label = &disk->disk.label;
+	bool is_repeated = disk->contents.is_left_over && !*disk->disk.signature &&
+			   strcmp(label->header.name, request->name) == 0;
+
+	if (disk->is_unlabelled_leg)
+		guard_add_loss(guard,
+			       "%s has no label, but belongs to a mirror that 'clogctl examine' "
+			       "shows, which would lose that disk",
+			       disk->path);
+	else if (!is_kept(request, disk) && !is_repeated)
+		disk_loss_add(guard, disk->path, label, &disk->contents,
+			      describe_fate(request, disk));
 }
 
 /* The mirror gets the largest sectors of its legs, and what is on it may need smaller ones. */
@@ -207,13 +213,18 @@ static bool check_kept_size(const struct create_request *request, struct create_
 	if (plan->size_sectors < needed)
 		return refuse(plan, "%s has a file system of %s, which --size would cut off",
 			      first->path, size_of(needed).text);
-	if (plan->size_sectors < first->disk.sectors && !needed && *first->probe.signature.type &&
-	    !request->force)
-		return refuse(plan,
-			      "--size may cut off the contents of %s (%s): use --force if they are "
-			      "small enough",
-			      first->path, first->probe.signature.type);
 	return true;
+}
+
+static void add_cut_off(const struct create_request *request, const struct create_plan *plan,
+			struct guard *guard)
+{
+	const struct create_disk *first = request->disks;
+
+	if (request->keeps_data && plan->size_sectors < first->disk.sectors &&
+	    !first->probe.file_system_bytes && *first->probe.signature.type)
+		guard_add_loss(guard, "--size may cut off the contents of %s (%s)", first->path,
+			       first->probe.signature.type);
 }
 
 static bool choose_size(const struct create_request *request, struct create_plan *plan)
@@ -257,7 +268,8 @@ static bool choose_size(const struct create_request *request, struct create_plan
 	return true;
 }
 
-bool create_check(const struct create_request *request, struct create_plan *plan)
+bool create_check(const struct create_request *request, struct create_plan *plan,
+		  struct guard *guard)
 {
 	const struct create_disk *end = request->disks + request->count;
 
@@ -266,5 +278,10 @@ bool create_check(const struct create_request *request, struct create_plan *plan
 		if (!check_use(request, disk, plan) || !check_contents(request, disk, plan) ||
 		    !check_sectors(request, disk, plan))
 			return false;
-	return check_regions(request, plan) && choose_size(request, plan);
+	if (!check_regions(request, plan) || !choose_size(request, plan))
+		return false;
+	for (const struct create_disk *disk = request->disks; disk < end; disk++)
+		add_losses(request, disk, guard);
+	add_cut_off(request, plan, guard);
+	return true;
 }

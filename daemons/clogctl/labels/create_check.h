@@ -4,6 +4,7 @@
 #define CLOGD_CLOGCTL_CREATE_CHECK_H
 
 #include "daemons/clogctl/disks/disk_extent.h"
+#include "daemons/clogctl/disks/disk_loss.h"
 #include "daemons/clogctl/disks/disk_users.h"
 #include "daemons/clogctl/start/labelled_command.h"
 #include "daemons/shared/disks/disk_probe.h"
@@ -13,6 +14,7 @@ struct create_disk {
 	const char *path;           /* as it was given */
 	struct label_disk disk;
 	struct disk_probe probe;
+	struct disk_contents contents;
 	struct disk_extent extent;
 	struct disk_users users;
 	bool is_unlabelled_leg; /* or log device, of a mirror that this node remembers */
@@ -25,7 +27,7 @@ struct create_request {
 	size_t count, spare_count;
 	uint64_t size_sectors; /* 0: as large as the disks allow */
 	uint64_t region_size_sectors;
-	bool keeps_data, force;
+	bool keeps_data, is_nosync, is_full_copy;
 };
 
 struct create_plan {
@@ -38,7 +40,8 @@ struct create_plan {
 
 /* Fills in each disk from its path and disk.number. */
 void create_check_survey(struct create_request *request);
-/* No I/O. False, with the reason: the mirror cannot be made. */
-bool create_check(const struct create_request *request, struct create_plan *plan);
+/* No I/O. False, with the reason: the mirror cannot be made. Otherwise the guard has been told what would be lost. */
+bool create_check(const struct create_request *request, struct create_plan *plan,
+		  struct guard *guard);
 
 #endif

@@ -3,10 +3,12 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/fs.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "common/bytes.h"
@@ -36,6 +38,7 @@
 struct target {
 	const struct zeroing_disk *disk;
 	struct label_header header;
+	bool transfers_zeros;
 	int descriptor;
 	int error;
 	uint64_t offset, length; /* of the present piece, in bytes of the disk */
@@ -148,11 +151,20 @@ static int zero_and_check(const struct target *target)
 	return error;
 }
 
+static int transfer_zeros(const struct target *target)
+{
+	uint64_t range[] = {target->offset, target->length};
+
+	return ioctl(target->descriptor, BLKZEROOUT, range) ? -errno : 0;
+}
+
 static void *run_piece(void *context)
 {
 	struct target *target = context;
 
 	target->error = zero_and_check(target);
+	if (target->error && target->transfers_zeros)
+		target->error = transfer_zeros(target);
 	return NULL;
 }
 
@@ -276,7 +288,7 @@ static int record(const struct zeroing *zeroing, const struct target *target,
 {
 	int error = flush(target);
 
-	if (!error)
+	if (!error && !zeroing->transfers_zeros)
 		error = zeroing->is_growth ? extend_map(target, range) : create_map(target, range);
 	return error ? error : flush(target);
 }
@@ -293,7 +305,7 @@ static int begin(const struct zeroing *zeroing, struct target *target)
 	uint64_t length = (range.end - range.first) * SECTOR_BYTES;
 	int error;
 
-	if (!length)
+	if (!length || zeroing->transfers_zeros)
 		return 0;
 	set_piece(target, range.first * SECTOR_BYTES,
 		  length < SAMPLE_BYTES ? length : SAMPLE_BYTES);
@@ -315,10 +327,10 @@ static void warn(const struct zeroing *zeroing, const struct target *target)
 	if (!target->error || target->error == -EOPNOTSUPP || is_taken(zeroing, target))
 		return;
 	disk_name(&DISK_ROOTS, target->disk->number, name);
-	fprintf(stderr, "clogctl %s: warning: cannot zero %s: %s; it gets a full copy instead\n",
-		zeroing->command->name, name,
+	fprintf(stderr, "clogctl %s: warning: cannot zero %s: %s%s\n", zeroing->command->name, name,
 		target->error == NOT_ZERO ? "it reports success, but keeps its data"
-					  : label_disk_error_text(target->error));
+					  : label_disk_error_text(target->error),
+		zeroing->transfers_zeros ? "" : "; it gets a full copy instead");
 }
 
 static enum zeroing_result run(const struct zeroing *zeroing, struct target *targets)
@@ -349,7 +361,9 @@ enum zeroing_result zeroing_run(const struct zeroing *zeroing)
 	enum zeroing_result result;
 
 	for (size_t i = 0; i < zeroing->count; i++) {
-		targets[i] = (struct target){.disk = &zeroing->disks[i], .descriptor = -1};
+		targets[i] = (struct target){.disk = &zeroing->disks[i],
+					     .transfers_zeros = zeroing->transfers_zeros,
+					     .descriptor = -1};
 		targets[i].buffer = aligned_alloc(LABEL_BLOCK_BYTES, DISKMAP_BYTES);
 		if (!targets[i].buffer)
 			memory_exhausted();

@@ -3,8 +3,8 @@
  * Has the arrays zero a range of labelled disks, and records that in their write maps (common/diskmap.h). No zeros are transferred,
  * and a thin disk frees the space.
  *
- * Zeros that reach a disk after the mirror has begun to use that range destroy data. So this process does the I/O itself and
- * without a time limit: whatever it holds to keep other commands off then lasts until the I/O is over, even if it is killed.
+ * Zeros that reach a disk after the mirror has begun to use that range destroy data. So the caller must have claimed the
+ * disks (disks/claims.h). This process does the I/O itself, and without a time limit.
  */
 #ifndef CLOGD_CLOGCTL_ZEROING_H
 #define CLOGD_CLOGCTL_ZEROING_H
@@ -28,6 +28,7 @@ struct zeroing {
 	struct diskmap_zeroed range; /* may be empty */
 	/* The mirror has the disks already, and the range is behind its end. Otherwise they are new, and are opened exclusively. */
 	bool is_growth;
+	bool transfers_zeros; /* where a disk cannot zero itself, which is slow; no write map is made */
 	bool (*may_continue)(void *context); /* asked about once a second; may be NULL */
 	void *context;
 	struct zeroing_disk disks[LEGS_MAX];

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "common/text_append.h"
-#include "daemons/clogctl/cli/guard.h"
+#include "daemons/clogctl/legs/leg_loss.h"
 #include "daemons/clogctl/legs/verify_legs.h"
 #include "daemons/clogctl/print/text.h"
 #include "daemons/shared/clock.h"
@@ -152,29 +152,38 @@ static int say_waiting(const struct leg_order *order)
 				       order->number);
 	if (failing->count)
 		text_nodes(nodes, sizeof(nodes), failing);
-	return command_fail_to(order->command,
-			       "not done yet: leg %" PRIu32
-			       " does not work on %s. clogd uses it again when it does",
-			       order->number, nodes);
+	return command_fail_to(
+		order->command,
+		"not done yet: leg %" PRIu32
+		" does not work on %s. clogd uses it again when it does%s",
+		order->number, nodes,
+		disk_has_label(&order->leg->disk) ? ", and no loop device is attached to it" : "");
 }
 
 /* The daemon has found a signature since the order, and erases the disk only if the order is repeated. */
 static int confirm_erasing(struct leg_order *order)
 {
-	struct guard guard = {.command = order->command, .is_forced = order->may_erase};
+	if (!order->is_loss_allowed)
+		leg_loss_add_formatted(order->guard, order->log, order->number);
+	return guard_allows(order->guard) ? send_order(order) : CTL_ATTENTION;
+}
 
-	guard_add_loss(&guard,
-		       "another program has formatted leg %" PRIu32
-		       " of %s (see 'clogctl examine'), and its data would be erased",
-		       order->number, order->log->title);
-	return guard_allows(&guard) ? send_order(order) : CTL_ATTENTION;
+static int send_guarded_order(struct leg_order *order)
+{
+	if (order->out || !order->guard)
+		return send_order(order);
+	if (!leg_loss_add(order->guard, order->log, order->number))
+		return CTL_ATTENTION;
+	order->is_loss_allowed = *order->guard->losses;
+	return guard_allows(order->guard) ? send_order(order) : CTL_ATTENTION;
 }
 
 static int wait_until_done(struct leg_order *order)
 {
 	/* If the status has reported a signature, the order has answered that. */
-	bool may_ask = !order->out && !(order->number <= order->log->leg_count &&
-					order->log->legs[order->number - 1].is_formatted);
+	bool may_ask = !order->out && order->guard &&
+		       !(order->number <= order->log->leg_count &&
+			 order->log->legs[order->number - 1].is_formatted);
 
 	for (unsigned int waited_ms = 0;; waited_ms += LOOK_MS) {
 		int failed = look_again(order);
@@ -222,7 +231,7 @@ int leg_order_run(struct leg_order *order, const char *log)
 	(void)snprintf(order->uuid, sizeof(order->uuid), "%s", order->log->uuid);
 	failed = order->log->leg_count && order->number > order->log->leg_count
 			 ? refuse_number(order)
-			 : send_order(order);
+			 : send_guarded_order(order);
 	if (failed) {
 		status_free(&order->status);
 		return failed;

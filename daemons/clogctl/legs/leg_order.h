@@ -7,7 +7,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include "daemons/clogctl/cli/command.h"
+#include "daemons/clogctl/cli/guard.h"
 
 struct leg_order {
 	/* What is wanted. */
@@ -15,10 +15,12 @@ struct leg_order {
 	uint32_t number;               /* of the leg, the first being 1 */
 	bool out;
 	bool spares_only_copy; /* it is refused if verify_legs_is_needed() */
-	bool may_erase; /* without asking, if a leg that returns turns out to be formatted by another program */
+	struct guard *
+		guard; /* decides about what a leg that returns would lose; NULL: it was taken out just before */
 	FILE *done; /* where to say that it is done; NULL: nowhere */
 
 	/* What became of it. */
+	bool is_loss_allowed;
 	bool is_sent; /* it stands, even if it takes longer than this waits */
 	char uuid[CTL_LINE_SIZE - 32];
 	struct status status; /* as the daemon gave it last */

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "daemons/clogctl/cli/propose.h"
+#include "daemons/clogctl/disks/claims.h"
 #include "daemons/clogctl/disks/disk_token.h"
 #include "daemons/clogctl/legs/leg_name.h"
 #include "daemons/clogctl/print/text.h"
@@ -29,6 +30,8 @@
 struct attempt {
 	struct redefine *redefine;
 	struct redefine_text text;
+	struct guard guard;
+	struct claims claims;
 	struct disk_token tokens[DISK_PLACES];
 	bool is_uncertain; /* the nodes may have accepted it */
 	bool has_lost_token;
@@ -109,7 +112,59 @@ static bool check_state(struct redefine *redefine)
 						     "'clogctl status' shows what to do");
 }
 
+/* Another command or clogd's removal of a replaced leg has come first, or a cancelled proposal has used up the number. */
+static bool is_overtaken(const struct attempt *attempt)
+{
+	const struct defined_mirror *mirror = &attempt->redefine->mirror;
+	struct disk_set set;
+	uint32_t node;
+	bool has_changed = *mirror->uuid && disk_set_file_load(mirror->uuid, &set, &node);
+
+	if (has_changed) {
+		has_changed = set.generation != mirror->set.generation ||
+			      set.shape.devices_id != mirror->shape.devices_id;
+		disk_set_free(&set);
+	}
+	return has_changed || attempt->has_lost_token || attempt->claims.is_overtaken;
+}
+
 /* --- the new disks --- */
+
+static int refuse_unclaimed(struct attempt *attempt)
+{
+	(void)redefine_plan_refuse(&attempt->redefine->plan, "%s", attempt->claims.reason);
+	return CTL_ATTENTION;
+}
+
+/* A disk without a label has no room for a claim once it is in use. Its only write is the token, under lock_unchanged(). */
+static int survey_new_disks(struct attempt *attempt)
+{
+	const struct redefine *redefine = attempt->redefine;
+	char number[DISK_NUMBER_SIZE];
+
+	for (uint8_t place = 0; place < DISK_PLACES; place++) {
+		const char *path = redefine->plan.paths[place];
+		bool gets_label = redefine->mirror.has_labels && place != LEGS_LOG_PLACE;
+
+		if (path && disk_scan_resolve(path, number))
+			(void)claims_add(&attempt->claims, path, number,
+					 gets_label ? CLAIM_TO_OVERWRITE : CLAIM_ONLY_CHECK);
+	}
+	return !attempt->claims.count || claims_survey(&attempt->claims)
+		       ? 0
+		       : refuse_unclaimed(attempt);
+}
+
+static int ask_guard(struct attempt *attempt)
+{
+	/* The data on a new disk may be what the same command on another node has just had copied there. */
+	if (*attempt->guard.losses && is_overtaken(attempt)) {
+		(void)redefine_plan_refuse(&attempt->redefine->plan,
+					   "the mirror has changed meanwhile");
+		return CTL_ATTENTION;
+	}
+	return guard_allows(&attempt->guard) ? 0 : CTL_ATTENTION;
+}
 
 static bool check_disks(struct attempt *attempt)
 {
@@ -119,7 +174,8 @@ static bool check_disks(struct attempt *attempt)
 	for (uint8_t place = 0; place < DISK_PLACES; place++) {
 		if (!plan->paths[place])
 			continue;
-		if (!redefine_disk_check(&redefine->mirror, plan, place, redefine->overwrite))
+		if (!redefine_disk_check(&redefine->mirror, plan, place, redefine->overwrite,
+					 &attempt->guard))
 			return false;
 		if (!disk_token_describe(plan->paths[place], &attempt->text.disks[place]))
 			return redefine_plan_refuse(plan, "%s: the name is too long",
@@ -181,7 +237,9 @@ static bool write_labels(struct attempt *attempt)
 
 static bool withdraw(struct attempt *attempt)
 {
-	redefine_label_erase(&attempt->redefine->plan, attempt->text.labels);
+	/* Only its label tells the next command that the traces of a zeroing are nobody's data. */
+	if (!redefine_zero_is_wanted(attempt->redefine))
+		redefine_label_erase(&attempt->redefine->plan, attempt->text.labels);
 	for (uint8_t place = 0; place < DISK_PLACES; place++) {
 		attempt->has_lost_token |= disk_token_is_lost(&attempt->tokens[place]);
 		disk_token_withdraw(&attempt->tokens[place]);
@@ -250,8 +308,11 @@ static int release_strays(struct attempt *attempt)
 static int propose_with_disks(struct attempt *attempt)
 {
 	bool has_labels = attempt->redefine->mirror.has_labels;
-	int failed = write_locked(attempt, write_tokens);
+	int failed;
 
+	if (has_labels && !claims_take(&attempt->claims))
+		return refuse_unclaimed(attempt);
+	failed = write_locked(attempt, write_tokens);
 	if (!failed && has_labels)
 		failed = ask_all(attempt, REDEFINE_TASK_CHECK);
 	if (!failed && has_labels)
@@ -282,7 +343,30 @@ static bool grows(const struct redefine *redefine)
 	return redefine->plan.redefinition.shape.size_sectors > redefine->mirror.shape.size_sectors;
 }
 
-/* Once all nodes have checked the claim, they refuse the growth of any other command, which would put the space to use. */
+/* Claims the labelled disks, on which another command may still be zeroing the space behind the end. */
+static int claim_for_growth(struct attempt *attempt)
+{
+	const struct defined_mirror *mirror = &attempt->redefine->mirror;
+
+	for (uint8_t place = 0; place < mirror->shape.count; place++) {
+		const char *id = mirror->disks.list.ids[place];
+		bool is_spare = place >= mirror->shape.count - mirror->shape.spares;
+		char name[DISK_NAME_SIZE];
+		uint64_t room;
+
+		if (!label_is_id(id) || mirror->disks.list.absent & PLACE_BIT(place) ||
+		    (is_spare && label_member_room(mirror->uuid, id, &room)))
+			continue;
+		disk_name(&DISK_ROOTS, mirror->disks.numbers[place], name);
+		(void)claims_add(&attempt->claims, name, mirror->disks.numbers[place],
+				 CLAIM_TO_EXTEND);
+	}
+	return claims_survey(&attempt->claims) && claims_take(&attempt->claims)
+		       ? 0
+		       : refuse_unclaimed(attempt);
+}
+
+/* Once all nodes have checked the name's claim, they refuse the growth of any other command, which would put the space to use. */
 static int zero_and_grow(struct attempt *attempt)
 {
 	struct redefine *redefine = attempt->redefine;
@@ -300,7 +384,10 @@ static int zero_and_grow(struct attempt *attempt)
 	}
 	failed = ask_all(attempt, REDEFINE_TASK_CHECK);
 	if (!failed)
-		failed = redefine_zero_growth(redefine) ? ask_all(attempt, NULL) : CTL_ATTENTION;
+		failed = claim_for_growth(attempt);
+	if (!failed)
+		failed = redefine_zero_growth(redefine, &attempt->claims) ? ask_all(attempt, NULL)
+									  : CTL_ATTENTION;
 	close(claim);
 	return failed;
 }
@@ -313,7 +400,9 @@ static int carry_out(struct attempt *attempt)
 
 	attempt->text = (struct redefine_text){.redefinition = plan->redefinition,
 					       .switches = plan->switches};
-	failed = release_strays(attempt);
+	failed = survey_new_disks(attempt);
+	if (!failed)
+		failed = release_strays(attempt);
 	if (!failed && !check_disks(attempt))
 		failed = CTL_ATTENTION;
 	if (!failed && grows(redefine) && redefine_zero_is_wanted(redefine) && !has_paths(plan) &&
@@ -323,6 +412,10 @@ static int carry_out(struct attempt *attempt)
 	if (!failed && (has_paths(plan) || redefine->is_dry_run ||
 			(grows(redefine) && redefine->mirror.has_labels)))
 		failed = ask_all(attempt, REDEFINE_TASK_CHECK);
+	if (!failed)
+		failed = ask_guard(attempt);
+	if (!failed && !redefine->is_dry_run && grows(redefine) && redefine->mirror.has_labels)
+		failed = claim_for_growth(attempt);
 	if (failed || redefine->is_dry_run)
 		return failed;
 	if (has_paths(plan))
@@ -377,22 +470,6 @@ static int try_once(struct attempt *attempt)
 	if (redefine->was_done)
 		return 0;
 	return check_state(redefine) ? carry_out(attempt) : CTL_ATTENTION;
-}
-
-/* Another command or clogd's removal of a replaced leg has come first, or a cancelled proposal has used up the number. */
-static bool is_overtaken(const struct attempt *attempt)
-{
-	const struct defined_mirror *mirror = &attempt->redefine->mirror;
-	struct disk_set set;
-	uint32_t node;
-	bool has_changed = *mirror->uuid && disk_set_file_load(mirror->uuid, &set, &node);
-
-	if (has_changed) {
-		has_changed = set.generation != mirror->set.generation ||
-			      set.shape.devices_id != mirror->shape.devices_id;
-		disk_set_free(&set);
-	}
-	return has_changed || attempt->has_lost_token;
 }
 
 static int report_refusal(const struct attempt *attempt, int failed)
@@ -468,7 +545,12 @@ int redefine_run(struct redefine *redefine)
 	int failed;
 
 	do {
-		attempt = (struct attempt){.redefine = redefine};
+		attempt = (struct attempt){.redefine = redefine,
+					   .guard = {.command = redefine->command,
+						     .is_forced = redefine->overwrite ==
+								  OVERWRITE_ANYTHING,
+						     .is_dry_run = redefine->is_dry_run},
+					   .claims.command = redefine->command};
 		*redefine->plan.reason = '\0';
 		defined_mirror_free(&redefine->mirror);
 		failed = defined_mirror_ask(redefine->command, redefine->log, SETTLE_MS,
@@ -476,6 +558,10 @@ int redefine_run(struct redefine *redefine)
 		if (failed)
 			return failed;
 		failed = try_once(&attempt);
+		claims_release(&attempt.claims);
+		/* Two commands that have given way to each other must not meet again. */
+		if (attempt.claims.is_overtaken)
+			clock_pause_ms(attempt.claims.node % DISK_CLAIM_BLOCKS * 2 * POLL_MS);
 	} while (failed && *redefine->plan.reason && !attempt.is_uncertain &&
 		 ++attempts < ATTEMPTS && is_overtaken(&attempt));
 	if (failed)

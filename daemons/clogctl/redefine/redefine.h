@@ -5,6 +5,7 @@
  *
  *   1. The command's own function makes a plan, and the new disks are checked on this node.
  *   2. The other nodes check them too, as far as they find them by their identity.
+ *      The guard decides about what would be lost (cli/guard.h), and the disks of a labelled mirror are claimed (disks/claims.h).
  *   3. Each new disk gets a token (daemons/shared/disks/new_disk.h), and for a labelled mirror, when all nodes have found
  *      that, a label. What the mirror gains is zeroed. Then the redefinition is proposed.
  *   4. It waits until all nodes have the new table.

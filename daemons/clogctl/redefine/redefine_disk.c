@@ -2,22 +2,18 @@
 #include "daemons/clogctl/redefine/redefine_disk.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <linux/fs.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <sys/sysmacros.h>
 #include <time.h>
-#include <unistd.h>
 
+#include "daemons/clogctl/disks/disk_loss.h"
 #include "daemons/clogctl/redefine/redefine_label.h"
+#include "daemons/clogctl/start/labelled_command.h"
 #include "daemons/clogctl/tables/block_device.h"
 #include "daemons/shared/device_node.h"
-#include "daemons/shared/disks/disk_content.h"
+#include "daemons/shared/disks/disk_probe.h"
 #include "daemons/shared/disks/new_disk.h"
 
-/* The first bytes of the blocks in which the commands of earlier releases waited for each other. */
-#define OFFER_MAGIC "gl-dgolc"
 /* For how long after it has written its token a command may yet make the disk part of its mirror. */
 #define CLAIM_S 60
 
@@ -78,133 +74,87 @@ static bool check_mirror(const struct table_device *device, const struct defined
 
 /* --- what is on it --- */
 
-struct content {
-	struct disk_area area;
-	struct disk_signature signature;
-	enum disk_log log; /* libblkid does not know it */
-	struct new_disk_token token;
-	enum disk_relation relation;
-};
-
-static bool read_content(const struct defined_mirror *mirror, struct content *content)
-{
-	uint8_t block[NEW_DISK_BLOCK_BYTES];
-
-	/* Another node may have written to it since this one has read it. */
-	(void)ioctl(content->area.descriptor, BLKFLSBUF, 0);
-	if (pread(content->area.descriptor, block, sizeof(block), 0) != sizeof(block) ||
-	    disk_content_signature(&content->area, &content->signature) < 0)
-		return false;
-	content->log = disk_content_log(block, mirror->uuid, mirror->shape.devices_id);
-	content->token = new_disk_token_decode(block);
-	return true;
-}
-
-static bool is_offer(const uint8_t *block)
-{
-	return memcmp(block, OFFER_MAGIC, strlen(OFFER_MAGIC)) == 0;
-}
-
-static bool is_claimed(const struct new_disk_token *token)
+static bool is_recent(const struct new_disk_token *token)
 {
 	return token->value && token->written_s + CLAIM_S > (uint64_t)time(NULL);
 }
 
 /* It was a leg before, and still has the UUID of the file system on the leg that will be copied to it. */
 static bool has_mirrors_signature(const struct defined_mirror *mirror,
-				  const struct redefine_plan *plan, const struct content *content)
+				  const struct redefine_plan *plan,
+				  const struct disk_signature *own)
 {
 	uint8_t first = plan->redefinition.sources[0];
-	struct disk_area leg = {.descriptor = -1};
-	unsigned major_number;
-	unsigned minor_number;
-	bool is_same;
+	struct disk_signature leg;
 
-	if (first != DISK_IS_NEW &&
-	    device_node_parse(mirror->disks.numbers[first], &major_number, &minor_number))
-		leg.descriptor = device_node_open(PROCESS_RUN_DIR, major_number, minor_number,
-						  O_RDONLY | O_CLOEXEC);
-	if (leg.descriptor < 0)
-		return false;
-	is_same = disk_content_same_identity(&content->area, &leg);
-	close(leg.descriptor);
-	return is_same;
+	return first != DISK_IS_NEW && *own->uuid &&
+	       disk_probe_signature(mirror->disks.numbers[first], 0, 0, LABEL_DISK_PATIENT_MS,
+				    &leg) == 0 &&
+	       strcmp(own->type, leg.type) == 0 && strcmp(own->uuid, leg.uuid) == 0;
 }
 
-static bool may_overwrite(const struct defined_mirror *mirror, const struct redefine_plan *plan,
-			  const struct content *content, enum redefine_overwrite overwrite)
+/* It has nothing but what this mirror has put there, or what the command may overwrite without asking. */
+static bool is_expendable(const struct defined_mirror *mirror, const struct redefine_plan *plan,
+			  const struct disk_contents *contents, enum redefine_overwrite overwrite)
 {
-	if (overwrite == OVERWRITE_ANYTHING || content->relation == RELATION_STRAY)
-		return true;
-	if (content->log == DISK_LOG_OTHERS)
+	enum disk_log log =
+		disk_content_log(contents->first_block, mirror->uuid, mirror->shape.devices_id);
+	struct new_disk_token token = new_disk_token_decode(contents->first_block);
+
+	if (log == DISK_LOG_OTHERS)
 		return false;
-	if (*content->signature.type)
+	if (*contents->signature.type)
 		return overwrite == OVERWRITE_UNKNOWN_DATA &&
-		       has_mirrors_signature(mirror, plan, content);
+		       has_mirrors_signature(mirror, plan, &contents->signature);
 	/* The command on another node has checked it, and its token may hide that the rest is a former log. */
-	if (is_claimed(&content->token) && content->token.purpose == redefine_disk_purpose(mirror))
+	if (is_recent(&token) && token.purpose == redefine_disk_purpose(mirror))
 		return true;
-	return overwrite == OVERWRITE_UNKNOWN_DATA || content->log == DISK_LOG_OWN ||
-	       disk_content_is_empty_except(&content->area, is_offer);
+	return overwrite == OVERWRITE_UNKNOWN_DATA || log == DISK_LOG_OWN;
 }
 
-static bool judge_content(const struct defined_mirror *mirror, struct redefine_plan *plan,
-			  uint8_t place, const struct content *content,
-			  enum redefine_overwrite overwrite)
+static bool check_content(const struct defined_mirror *mirror, struct redefine_plan *plan,
+			  uint8_t place, enum redefine_overwrite overwrite, struct guard *guard)
 {
 	const struct mirror_shape *shape = &plan->redefinition.shape;
 	const char *path = plan->paths[place];
-	const char *type = content->signature.type;
 	bool is_spare = place >= shape->count - shape->spares && place != LEGS_LOG_PLACE;
+	struct label label = {0};
+	enum disk_relation relation = redefine_label_relation(mirror, path, &label);
+	struct disk_contents contents;
+	struct new_disk_token token;
 
+	disk_loss_read(path, &label, &contents);
+	if (contents.error)
+		return redefine_plan_refuse(plan, "%s cannot be read: %s", path,
+					    label_disk_error_text(contents.error));
+	if (relation == RELATION_NONE && label.kind == LABEL_VALID &&
+	    strcmp(label.header.uuid, mirror->uuid) != 0 &&
+	    labelled_find_use(&label) == LABELLED_IN_USE)
+		return redefine_plan_refuse(
+			plan, "%s is in use: it belongs to the mirror %s, which is up", path,
+			label.header.name);
+	token = new_disk_token_decode(contents.first_block);
 	/* Mirrors may share a spare. */
-	if (!is_spare && is_claimed(&content->token) &&
-	    content->token.purpose != redefine_disk_purpose(mirror))
+	if (!is_spare && is_recent(&token) && token.purpose != redefine_disk_purpose(mirror))
 		return redefine_plan_refuse(plan,
 					    "%s was just named for another mirror: name another "
 					    "disk, or try again in a minute",
 					    path);
-	if (content->relation == RELATION_LATER && overwrite != OVERWRITE_ANYTHING)
-		return redefine_plan_refuse(
-			plan,
-			"%s joined this mirror without this node's knowledge, and "
-			"may have its newest data: see 'clogctl examine'. If "
-			"nobody needs that, use --force",
-			path);
-	if (may_overwrite(mirror, plan, content, overwrite))
+	/* The token of an interrupted command makes a label look overwritten. */
+	if (relation == RELATION_STRAY && (!label.is_overwritten || token.value))
 		return true;
-	if (content->log == DISK_LOG_OTHERS)
-		return redefine_plan_refuse(plan,
-					    "%s has the log of another mirror. If nobody needs "
-					    "that: '" DISK_CONTENT_ERASE " %s', or use --force",
-					    path, path);
-	return redefine_plan_refuse(
-		plan,
-		"%s is not empty: it has %s%s. If nobody needs that: '" DISK_CONTENT_ERASE
-		" %s', or use --force",
-		path, *type ? "the signature of " : "data without a signature", type, path);
-}
-
-static bool check_content(const struct defined_mirror *mirror, struct redefine_plan *plan,
-			  uint8_t place, enum redefine_overwrite overwrite)
-{
-	const char *path = plan->paths[place];
-	struct content content = {.area.descriptor = open(path, O_RDONLY | O_CLOEXEC)};
-	struct label label;
-	bool is_well;
-
-	if (content.area.descriptor < 0)
-		return redefine_plan_refuse(plan, "%s: %s", path, strerror(errno));
-	content.relation = redefine_label_relation(mirror, path, &label);
-	is_well = read_content(mirror, &content)
-			  ? judge_content(mirror, plan, place, &content, overwrite)
-			  : redefine_plan_refuse(plan, "%s cannot be read", path);
-	close(content.area.descriptor);
-	return is_well;
+	if (relation == RELATION_LATER)
+		guard_add_loss(guard,
+			       "%s joined this mirror without this node's knowledge, and may have "
+			       "its newest data (see 'clogctl examine'), which would be lost",
+			       path);
+	else if (!is_expendable(mirror, plan, &contents, overwrite))
+		disk_loss_add(guard, path, &label, &contents, "");
+	return true;
 }
 
 bool redefine_disk_check(const struct defined_mirror *mirror, struct redefine_plan *plan,
-			 uint8_t place, enum redefine_overwrite overwrite)
+			 uint8_t place, enum redefine_overwrite overwrite, struct guard *guard)
 {
 	const struct disk_needs needs = {
 		.is_log = place == LEGS_LOG_PLACE,
@@ -227,5 +177,5 @@ bool redefine_disk_check(const struct defined_mirror *mirror, struct redefine_pl
 	       new_disk_fits(path, device.bytes / SECTOR_BYTES, device.block_bytes, &needs,
 			     plan->reason, sizeof(plan->reason)) &&
 	       new_disk_is_free(path, number, plan->reason, sizeof(plan->reason)) &&
-	       check_content(mirror, plan, place, overwrite);
+	       check_content(mirror, plan, place, overwrite, guard);
 }

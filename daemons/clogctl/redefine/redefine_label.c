@@ -2,13 +2,9 @@
 #include "daemons/clogctl/redefine/redefine_label.h"
 
 #include <string.h>
-#include <time.h>
 
 #include "cluster/state/label/auto_repair.h"
 #include "daemons/shared/labels/label_member.h"
-
-/* For how long a label that no mirror has used may be that of the same command on another node. */
-#define SHARE_S 60
 
 bool redefine_label_read(const struct defined_mirror *mirror, const char *path, struct label *label)
 {
@@ -59,14 +55,7 @@ static bool write_label(const struct defined_mirror *mirror, struct redefine_pla
 {
 	const char *replaces = plan->replaces ? plan->replaces : "";
 	char number[DISK_NUMBER_SIZE];
-	struct label label;
 
-	if (redefine_label_relation(mirror, path, &label) == RELATION_STRAY &&
-	    !label.record.generation && strcmp(label.header.replaces, replaces) == 0 &&
-	    label.header.created_s + SHARE_S > (uint64_t)time(NULL)) {
-		memcpy(id, label.header.id, DISK_ID_SIZE);
-		return true;
-	}
 	(void)disk_scan_resolve(path, number);
 	return label_member_create(mirror->uuid, number, plan->redefinition.shape.size_sectors,
 				   replaces, id, plan->reason, sizeof(plan->reason)) == 0;

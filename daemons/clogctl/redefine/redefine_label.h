@@ -25,7 +25,7 @@ enum disk_relation redefine_label_relation(const struct defined_mirror *mirror, 
 bool redefine_label_keep_log(const struct defined_mirror *mirror, struct redefine_plan *plan);
 /*
  * Labels the plan's new disks, and fills in the identities of these and of a new log area. False: the plan has the reason.
- * The caller has made sure that no node uses the disks.
+ * The caller has claimed the disks, and made sure that no node uses them.
  */
 bool redefine_label_write(const struct defined_mirror *mirror, struct redefine_plan *plan,
 			  char labels[DISK_PLACES][DISK_ID_SIZE]);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/memory.h"
+#include "daemons/clogctl/disks/claims.h"
 #include "daemons/clogctl/labels/zeroing.h"
 #include "daemons/clogctl/redefine/redefine.h"
 #include "daemons/shared/disks/disk_scan.h"
@@ -42,7 +43,7 @@ bool redefine_zero_new_disks(struct redefine *redefine, char labels[DISK_PLACES]
 		zeroing.count++;
 	}
 	return run(redefine, &zeroing) ||
-	       redefine_plan_refuse(plan, "another command has taken the new disk");
+	       redefine_plan_refuse(plan, "another program has taken the new disk");
 }
 
 /*
@@ -68,7 +69,7 @@ static bool has_same_shape(void *context)
 	return is_same;
 }
 
-bool redefine_zero_growth(struct redefine *redefine)
+bool redefine_zero_growth(struct redefine *redefine, const struct claims *claims)
 {
 	const struct defined_mirror *mirror = &redefine->mirror;
 	struct zeroing zeroing = {
@@ -84,7 +85,7 @@ bool redefine_zero_growth(struct redefine *redefine)
 		struct zeroing_disk *disk = &zeroing.disks[zeroing.count];
 
 		/* The nodes have refused to grow without a leg, so this is a spare. */
-		if (mirror->disks.list.absent & PLACE_BIT(place))
+		if (!claims_include(claims, mirror->disks.numbers[place]))
 			continue;
 		memcpy(disk->number, mirror->disks.numbers[place], DISK_NUMBER_SIZE);
 		memcpy(disk->id, mirror->disks.list.ids[place], DISK_ID_SIZE);

@@ -7,6 +7,7 @@
 
 #include "cluster/state/record/disk_set.h"
 
+struct claims;
 struct redefine;
 
 /* The mirror has a write map, and the administrator has not asked for a full copy. */
@@ -17,7 +18,7 @@ bool redefine_zero_is_wanted(const struct redefine *redefine);
 /* `labels`: the identities of the new disks, by their places. */
 bool redefine_zero_new_disks(struct redefine *redefine, char labels[DISK_PLACES][DISK_ID_SIZE]);
 
-/* All nodes must have checked the caller's claim (name_claim.h), which keeps other commands from enlarging the mirror. */
-bool redefine_zero_growth(struct redefine *redefine);
+/* Zeroes those of the mirror's disks that the caller has claimed, which keeps other commands from enlarging the mirror. */
+bool redefine_zero_growth(struct redefine *redefine, const struct claims *claims);
 
 #endif

@@ -5,9 +5,14 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "daemons/clogctl/cli/propose.h"
+#include "daemons/clogctl/disks/disk_token.h"
 #include "daemons/shared/client/start_ask.h"
 #include "daemons/shared/dm/device_dm.h"
 #include "daemons/shared/files/disk_set_file.h"
+#include "daemons/shared/tasks/label_task.h"
+
+#define CHECK_S 60
 
 int labelled_need_root(const struct command *command)
 {
@@ -31,6 +36,28 @@ int labelled_resolve(const struct command *command, const char *word, char numbe
 	if (disk_scan_find_wwid(&DISK_ROOTS, word, number))
 		return 0;
 	return command_fail(command, "'%s': %s", word, strerror(error));
+}
+
+int labelled_need_unused(const struct command *command, const char *path, const char *number,
+			 bool asks_all)
+{
+	/* The check for a new mirror does this, under a name that no device has. */
+	struct label_task_check check = {
+		.name = "clogctl-unused", .disks[0].has_signature = true, .count = 1};
+	char reason[LABELLED_REASON_SIZE];
+	struct json_object *task;
+	int status;
+
+	if (!new_disk_is_free(path, number, reason, sizeof(reason)))
+		return command_fail_to(command, "%s", reason);
+	if (!asks_all)
+		return CTL_FINE;
+	if (!disk_token_describe(path, &check.disks[0].disk))
+		return command_fail_to(command, "%s is gone, or its name is too long", path);
+	task = label_task_check_encode(&check);
+	status = propose_task(command, check.name, task, CHECK_S);
+	json_object_put(task);
+	return status;
 }
 
 enum labelled_use labelled_find_use(const struct label *label)

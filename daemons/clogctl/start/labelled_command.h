@@ -13,6 +13,13 @@ int labelled_need_root(const struct command *command);
 int labelled_resolve(const struct command *command, const char *word,
 		     char number[DISK_NUMBER_SIZE]);
 
+/*
+ * Refuses a disk that is mounted, part of another device, or below a loop device on this node or, if `asks_all`, on another. Other
+ * nodes find it by its WWID, or else by its name and size.
+ */
+int labelled_need_unused(const struct command *command, const char *path, const char *number,
+			 bool asks_all);
+
 enum labelled_use {
 	LABELLED_UNUSED,
 	LABELLED_IN_USE,    /* its mirror is up on some node */

@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
 #include <sys/wait.h>
@@ -43,7 +44,15 @@ struct order {
 	char disk[PATH_MAX];
 };
 
+static int shared = -1;
+
 /* --- a worker --- */
+
+/* A worker has its socket as standard input, and the shared descriptor as standard output. */
+static void close_others(void)
+{
+	closefrom(shared < 0 ? STDOUT_FILENO : STDOUT_FILENO + 1);
+}
 
 static struct {
 	uint8_t *bytes;
@@ -82,7 +91,7 @@ static bool do_task(struct order *order, void *request)
 	probe_limit_enter(order->disk);
 	error = order->work.run(order->disk, request, result);
 	/* The last close of a disk may hang as well. */
-	closefrom(STDIN_FILENO + 1);
+	close_others();
 	show("");
 	parts[0] = (struct iovec){&error, sizeof(error)};
 	parts[1] = (struct iovec){result, order->work.result_size};
@@ -96,9 +105,11 @@ static _Noreturn void be_worker(int socket)
 	size_t kept;
 
 	/* A shell waits until all have closed the command's output, and may have passed on a lock. */
-	if (dup2(socket, STDIN_FILENO) < 0)
+	if (dup2(socket, STDIN_FILENO) < 0 || (shared >= 0 && dup2(shared, STDOUT_FILENO) < 0))
 		_exit(EXIT_FAILURE);
-	closefrom(STDIN_FILENO + 1);
+	close_others();
+	/* The rest of a task must not be written long after its command was killed. */
+	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
 	memory.bytes = mmap(NULL, MEMORY_BYTES, PROT_READ | PROT_WRITE,
 			    MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
 	if (memory.bytes == MAP_FAILED)
@@ -259,4 +270,10 @@ void disk_work_finish(void)
 {
 	while (pool.count)
 		(void)waitpid(kill_worker(pool.workers), NULL, 0);
+}
+
+void disk_work_share(int descriptor)
+{
+	disk_work_finish();
+	shared = descriptor;
 }

@@ -2,7 +2,7 @@
 /*
  * Does I/O to several disks at once, within a time limit even if they hang. I/O that hangs cannot be interrupted, so it is done
  * by worker processes. One that is too late is killed, and stays behind until its I/O ends (probe_limit.h). The others are used
- * again, and end with the caller. They have none of its files open. Not thread safe.
+ * again, and end with the caller. They have none of its files open, but see disk_work_share(). Not thread safe.
  */
 #ifndef CLOGD_DAEMONS_DISK_WORK_H
 #define CLOGD_DAEMONS_DISK_WORK_H
@@ -35,6 +35,11 @@ int disk_work_run_one(const struct disk_work *work, const char *disk, const void
 		      void *result);
 /* Ends the workers now. The next task starts another. */
 void disk_work_finish(void);
+/*
+ * Ends the workers too. Those that start from now on keep a copy of the descriptor, so that a lock on it lasts until their I/O
+ * has ended. -1: none. The descriptor is borrowed until the next call.
+ */
+void disk_work_share(int descriptor);
 
 /* For `run`: zeros that are aligned for direct I/O, and last until it returns. A task can have 4 MiB in all. */
 void *disk_work_memory(size_t size);

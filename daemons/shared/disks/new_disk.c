@@ -19,6 +19,7 @@
 #include "common/memory.h"
 #include "daemons/shared/clock.h"
 #include "daemons/shared/device_node.h"
+#include "daemons/shared/disks/disk_loop.h"
 #include "daemons/shared/disks/disk_work.h"
 #include "daemons/shared/sysfs.h"
 
@@ -260,6 +261,7 @@ bool new_disk_fits(const char *name, uint64_t sectors, uint32_t sector_bytes,
 bool new_disk_is_free(const char *name, const char *number, char *reason, size_t size)
 {
 	int descriptor = device_node_open_number(number, O_RDONLY | O_EXCL);
+	char loop[DISK_LOOP_NAME_SIZE];
 	int is_read_only = 0;
 
 	for (int i = 1; i < BUSY_TRIES && descriptor == -EBUSY; i++) {
@@ -277,5 +279,11 @@ bool new_disk_is_free(const char *name, const char *number, char *reason, size_t
 		(void)snprintf(reason, size, "%s: %s", name, strerror(-descriptor));
 	else if (is_read_only)
 		(void)snprintf(reason, size, "%s is read-only", name);
-	return descriptor >= 0 && !is_read_only;
+	else if (disk_loop_find(number, loop))
+		(void)snprintf(reason, size,
+			       "%s is in use by %s: detach that with 'losetup --detach'", name,
+			       loop);
+	else
+		return true;
+	return false;
 }

@@ -49,7 +49,7 @@ struct disk_needs {
 /* False, with a sentence about the disk `name`. */
 bool new_disk_fits(const char *name, uint64_t sectors, uint32_t sector_bytes,
 		   const struct disk_needs *needs, char *reason, size_t size);
-/* The same, if it is mounted, part of another device, or read-only. */
+/* The same, if it is mounted, part of another device, below a loop device, or read-only. */
 bool new_disk_is_free(const char *name, const char *number, char *reason, size_t size);
 
 #endif

@@ -67,7 +67,8 @@ class LabelledMirror(ClusterMirror):
         self.written: list[Stripe] = []
 
     def create(self, *options: str) -> "LabelledMirror":
-        must(self.nodes[0], "create", self.name, *self.legs, "--without-fencing", *options)
+        """Whatever the disks have."""
+        must(self.nodes[0], "create", self.name, *self.legs, "--force", "--without-fencing", *options)
         self.uuid = self.status(self.nodes[0])["uuid"]
         return self
 

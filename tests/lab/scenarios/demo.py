@@ -8,7 +8,6 @@ import time
 from typing import Iterator
 
 from lablib.cluster import Lab
-from lablib.clustered import fill_legs
 from lablib.host.patience import nap
 from lablib.labelled import DATA_OFFSET, LabelledMirror
 from lablib.legs import copied, start_daemon, wait_degraded
@@ -113,7 +112,6 @@ def fail_and_return(lab: Lab, mirror: LabelledMirror, disk: str, then: str, *com
 def tell(lab: Lab) -> None:
     one = lab[1]
     with step("booting 3 nodes, until Corosync is quorate"):
-        fill_legs(lab)
         lab.boot()
     with step("starting clogd on each"):
         lab.each(lambda node: start_daemon(node, options=AS_INSTALLED))
@@ -121,7 +119,7 @@ def tell(lab: Lab) -> None:
         lab.each(lambda node, disk=disk, below=below: node.dm_linear(disk, below))
     mirror = LabelledMirror(lab, "demo", [f"/dev/mapper/{disk}" for disk in DISKS])
     show(one, f"clogctl create demo {' '.join(mirror.legs)}")
-    print("All nodes have the mirror now. The disks hold different data: disk1 is copied to disk2.")
+    print("All nodes have the mirror now. These disks cannot zero themselves, so disk1 is copied to disk2.")
     watch(one)
 
     fail_and_return(lab, mirror, "disk2", "disk2 works again. clogd uses it when it has worked for 30 s.")

@@ -102,7 +102,6 @@ def replace_disks(lab: Lab) -> None:
           default=False, tags=("deployed",))
 def deployed(lab: Lab) -> None:
     """docs/deploy.md, pasted; then stop is refused, and upgrade, crash and hang of a daemon are survived by writes."""
-    fill_legs(lab)
     deploy_page.link_disks(lab, LINKS)
     package = deploy_page.build_package(lab)
     assert len(deploy_page.blocks()) == 10, deploy_page.blocks()
@@ -152,7 +151,6 @@ def needs_attention(node: Node) -> bool:
           modules=debian.MODULES, debian=True, corosync=False, timeout=1200, default=False, tags=("documented",))
 def documented_boot(lab: Lab) -> None:
     """docs/deploy.md and an entry in fstab. All comes back by itself after a shutdown, a node's death and a power failure."""
-    fill_legs(lab)
     deploy_page.link_disks(lab, {"leg-a": "leg0", "leg-b": "leg1"})
     deploy_page.build_package(lab)
     paste_page(lab, ("one", f"mkfs.ext4 -q {MIRROR}"), *deploy_page.blocks("operation.md", "Mount a file system at boot"))

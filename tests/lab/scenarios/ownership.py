@@ -139,7 +139,7 @@ def one_of_two_creations_wins(lab: Lab) -> None:
     disks = {1: present(lab, "ab", "lun"), 2: present(lab, "cd", "lun")}
     for _ in range(5):
         results = lab.each(lambda node: node.clogctl_run("create", "data", *disks[node.ident], "--without-fencing", "--nosync",
-                                                         timeout=120))
+                                                         "--force", timeout=120))
         assert sorted(result.status for result in results) == [0, 1], results
         lab.note("".join(result.err for result in results).strip())
         assert len(lab[1].clogctl("examine", "--json")["mirrors"]) == 1

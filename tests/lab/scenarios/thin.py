@@ -214,7 +214,7 @@ def all_counts_as_written_in_doubt(lab: Lab) -> None:
         litter(lab)
         if not option:
             lab.disks.make_lying("leg1")
-        mirror = LabelledMirror(lab).create("--size", "24M", "--force", *filter(None, [option]))
+        mirror = LabelledMirror(lab).create("--size", "24M", *filter(None, [option]))
         wait_well(mirror)
         assert written_mb(mirror) >= 24, option
     assert_equal(mirror, LEGS)
@@ -267,7 +267,7 @@ def long_zeroing_is_interrupted(lab: Lab) -> None:
     start_daemons_anew(lab, options=SOON)
     connect_all(lab)
     mirror = LabelledMirror(lab)
-    creating = start_zeroing(lab[1], "create", mirror.name, *mirror.legs, "--without-fencing")
+    creating = start_zeroing(lab[1], "create", mirror.name, *mirror.legs, "--without-fencing", "--force")
     refusal(lab[2], "create", "other", *mirror.legs, "--without-fencing", "--force")
     creating.kill()
     creating.wait(check=False)

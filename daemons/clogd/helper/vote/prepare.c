@@ -12,6 +12,7 @@
 #include "daemons/clogd/helper/vote/prepare_redefine.h"
 #include "daemons/clogd/helper/vote/prepare_tune.h"
 #include "daemons/shared/files/proposal_line.h"
+#include "daemons/shared/tasks/claim_task.h"
 #include "daemons/shared/tasks/label_task.h"
 #include "daemons/shared/tasks/redefine_text.h"
 #include "daemons/shared/tasks/tune_task.h"
@@ -26,6 +27,7 @@ static const struct {
 	{REDEFINE_TASK_RELEASE, prepare_release_disks},
 	{LABEL_TASK_ON_NODE, prepare_start_or_stop},
 	{LABEL_TASK_CHECK, prepare_check_creation},
+	{CLAIM_TASK, prepare_find_claimant},
 	{TUNE_TASK, prepare_tune},
 	{NULL, NULL},
 };

@@ -12,6 +12,7 @@
 #include "daemons/shared/files/name_claim.h"
 #include "daemons/shared/paths.h"
 #include "daemons/shared/start/node_task.h"
+#include "daemons/shared/tasks/claim_task.h"
 #include "daemons/shared/tasks/label_task.h"
 
 /* --- starting and stopping --- */
@@ -90,4 +91,18 @@ bool prepare_check_creation(const struct prepare_request *request, struct vote *
 		if (!check_disk(&check.disks[i], vote))
 			return false;
 	return true;
+}
+
+/* --- a claim on a disk --- */
+
+bool prepare_find_claimant(const struct prepare_request *request, struct vote *vote)
+{
+	struct disk_claim claim;
+	enum disk_claimant claimant;
+
+	claim_task_decode(request->json, &claim);
+	claimant = disk_claim_find_claimant(&claim);
+	return claimant == CLAIMANT_ELSEWHERE ||
+	       vote_refuse(vote,
+			   claimant == CLAIMANT_RUNS ? CLAIM_TASK_RUNS : CLAIM_TASK_HAS_ENDED);
 }
