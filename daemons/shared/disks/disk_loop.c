@@ -7,13 +7,27 @@
 #include <string.h>
 
 #include "daemons/shared/disks/block_tree.h"
-#include "daemons/shared/disks/new_disk.h"
+#include "daemons/shared/disks/disk_scan.h"
 #include "daemons/shared/sysfs.h"
 
 #define DEVICES "/sys/block/"
 
+struct search {
+	const char *number;
+	bool is_found;
+};
+
+static bool compare(void *context, const char *device)
+{
+	struct search *search = context;
+
+	search->is_found |= strcmp(device, search->number) == 0;
+	return true;
+}
+
 static bool is_on(const char *folder, const char *number)
 {
+	struct search search = {.number = number};
 	char path[PATH_MAX];
 	char below[DISK_NUMBER_SIZE];
 	char whole[DISK_NUMBER_SIZE];
@@ -22,12 +36,12 @@ static bool is_on(const char *folder, const char *number)
 	if (!sysfs_read_line(folder, "backing_file", path, sizeof(path)) ||
 	    strncmp(path, "/dev/", strlen("/dev/")) != 0 || !disk_scan_resolve(path, below))
 		return false;
-	if (strcmp(below, number) == 0)
-		return true;
+	(void)compare(&search, below);
 	if (block_tree_read(below, "../dev", whole, sizeof(whole)))
-		return strcmp(whole, number) == 0;
-	new_disk_topmost(&DISK_ROOTS, below);
-	return strcmp(below, number) == 0;
+		(void)compare(&search, whole);
+	if (disk_scan_is_path(&DISK_ROOTS, below))
+		block_tree_holders(below, &search, compare);
+	return search.is_found;
 }
 
 bool disk_loop_find(const char *number, char name[DISK_LOOP_NAME_SIZE])

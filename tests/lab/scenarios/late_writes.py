@@ -192,3 +192,17 @@ def claim_of_a_dead_node_needs_a_confirmation(lab: Lab) -> None:
     wait_until(lambda: len(lab[1].clogctl("status", "--json")["node"]["members"]) == 3, "the daemons are back")
     must(lab[1], *CREATE, "--force")
     must(lab[1], "down", "data")
+
+
+@scenario(**NEEDS)
+def all_nodes_claim_a_disk_at_once(lab: Lab) -> None:
+    """One of them adds the disk, and the others find that done."""
+    begin(lab)
+    mirror = LabelledMirror(lab).create("--size", "8M")
+    mirror.write(lab[1])
+    lab.each(lambda node: must(node, "leg", "data", "add", NEW))
+    lab.each(lambda node: node.clogctl_run("grow", "data", "--size", "12M", timeout=120))
+    assert_data_stays(mirror)
+    assert len(mirror.status(lab[1])["legs"]) == 3 and lab[1].device_sectors(mirror.path) == 12 * SECTORS_PER_MB
+    assert not any(is_claimed(lab, disk) for disk in DISKS)
+    mirror.down()
