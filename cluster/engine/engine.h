@@ -21,6 +21,7 @@
 #include "cluster/engine/hangs/survey.h"
 #include "cluster/engine/node/ports.h"
 #include "cluster/group/view.h"
+#include "cluster/state/fencings.h"
 #include "cluster/state/nodelist.h"
 #include "common/logargs.h"
 #include "common/regionset.h"
@@ -302,6 +303,8 @@ struct engine_status {
 	struct nodelist unfenced;    /* have failed: legs do not change until they are fenced */
 	struct nodelist dropped_out; /* were lost while their daemons ran, and are not back */
 	struct nodelist fencing_on;  /* the other nodes that have `fencing = on` */
+	uint64_t ring;               /* Corosync's */
+	struct fencings fenced;      /* confirmed, and their daemons are not back */
 	const struct engine_fencing
 		*fencings; /* the last runs of the fence-command, the oldest first */
 	size_t fencing_count;

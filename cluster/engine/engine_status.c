@@ -57,6 +57,8 @@ void engine_status(const struct engine *engine, struct engine_status *status)
 		.joined = membership_is_live(engine->membership),
 		.keeps_logs_on_legs = legs_can_have_logs(engine),
 		.other_half = split_brain_other_half(engine),
+		.ring = engine->quorum_ring,
+		.fenced = fenced_list(engine),
 		.unfenced = nodes_list(&engine->nodes, NODE_UNFENCED, 0),
 		.dropped_out = nodes_list(&engine->nodes, NODE_DROPPED_OUT, NODE_IN_RING),
 		.fencing_on = nodes_list(&engine->nodes, NODE_FENCING_ON, 0),

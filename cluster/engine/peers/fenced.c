@@ -37,7 +37,7 @@ static void stop_if_stale(struct engine *engine)
 		engine->ports.fenced(engine->ports.context);
 }
 
-static struct fencings list_fencings(const struct engine *engine)
+struct fencings fenced_list(const struct engine *engine)
 {
 	struct fencings list = {0};
 
@@ -52,7 +52,7 @@ static struct fencings list_fencings(const struct engine *engine)
 
 static void save(const struct engine *engine)
 {
-	const struct fencings list = list_fencings(engine);
+	const struct fencings list = fenced_list(engine);
 	uint32_t numbers[FENCINGS_NUMBERS_MAX];
 	size_t count = fencings_encode(&list, numbers);
 
@@ -151,7 +151,7 @@ void fenced_lost_track(struct engine *engine)
 
 void fenced_tell(struct engine *engine)
 {
-	const struct fencings list = list_fencings(engine);
+	const struct fencings list = fenced_list(engine);
 
 	for (uint32_t i = 0; i < list.count; i++) {
 		const struct fencing *fencing = &list.entries[i];

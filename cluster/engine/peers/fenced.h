@@ -14,6 +14,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "cluster/state/fencings.h"
 #include "cluster/state/wire/wire.h"
 
 struct engine;
@@ -30,6 +31,8 @@ enum wire_op_kind fenced_judge_confirmation(struct engine *engine, uint32_t orig
 void fenced_hear(struct engine *engine, uint32_t origin, const struct wire_op *op);
 /* This daemon's state is replaced, so it may have missed operations. */
 void fenced_lost_track(struct engine *engine);
+/* The nodes that were fenced, and whose daemons are not back. */
+struct fencings fenced_list(const struct engine *engine);
 /* SAVED_FENCINGS of an earlier daemon. */
 void fenced_recall(struct engine *engine, const struct saved *saved);
 /* This daemon has got the state. */

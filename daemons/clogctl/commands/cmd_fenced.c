@@ -1,15 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "daemons/clogctl/cli/command.h"
 #include "daemons/clogctl/cli/node_name.h"
+#include "daemons/clogctl/disks/claims.h"
 
 static const struct option no_options[] = {{NULL, 0, NULL, 0}};
 
 static int run(const struct command *command, int argc, char **argv)
 {
 	char line[CTL_LINE_SIZE];
+	struct answer answer;
 	uint32_t node;
 	int failed;
 
@@ -22,7 +25,13 @@ static int run(const struct command *command, int argc, char **argv)
 	if (failed)
 		return failed;
 	(void)snprintf(line, sizeof(line), "fenced %" PRIu32, node);
-	return command_run_plain(line);
+	if (!claims_confirm_fenced(node))
+		return command_run_plain(line);
+	/* The daemon need not be waiting for that node as well. */
+	if (client_ask(line, &answer) == 0)
+		free(answer.text);
+	printf("node %" PRIu32 " counts as fenced: repeat the command that was refused\n", node);
+	return CTL_FINE;
 }
 
 const struct command fenced_command = {
@@ -37,7 +46,7 @@ const struct command fenced_command = {
 		"Never confirm a node that still runs: its writes would make the legs differ,\n"
 		"unnoticed.\n"
 		"\n"
-		"Exit status: 0 done; 1 no log waits for that node; 2 no daemon, or wrong usage.\n"
+		"Exit status: 0 done; 1 nothing waits for that node; 2 no daemon, or wrong usage.\n"
 		"\n"
 		"Examples:\n"
 		"  clogctl status          # names the node that is waited for\n"

@@ -64,6 +64,20 @@ static struct json_object *make_settings(const struct engine_status *status)
 	return object;
 }
 
+static struct json_object *make_fenced(const struct fencings *fenced)
+{
+	struct json_object *array = json_object_new_array();
+
+	for (uint32_t i = 0; i < fenced->count; i++) {
+		struct json_object *entry = json_object_new_object();
+
+		json_add_number(entry, "node", fenced->entries[i].node);
+		json_add_number(entry, "ring", fenced->entries[i].ring);
+		json_object_array_add(array, entry);
+	}
+	return array;
+}
+
 static struct json_object *make_fencings(const struct engine_status *status)
 {
 	static const char *const states[] = {[COMMAND_BEGUN] = "running",
@@ -139,6 +153,8 @@ static struct json_object *make_node(const struct status_sources *sources)
 	if (status.dropped_out.count > 0)
 		json_add_ids(node, "dropped_out", status.dropped_out.nodes,
 			     status.dropped_out.count);
+	json_add_number(node, "ring", status.ring);
+	json_add(node, "fenced", make_fenced(&status.fenced));
 	json_add(node, "fence_attempts", make_fencings(&status));
 	if (sources->fence_command)
 		json_add_string(node, "fence_command", sources->fence_command);

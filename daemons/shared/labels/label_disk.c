@@ -17,7 +17,9 @@
 #include "cluster/state/label/label_verdict.h"
 #include "common/memory.h"
 #include "daemons/shared/device_node.h"
+#include "daemons/shared/disks/disk_claim.h"
 #include "daemons/shared/disks/disk_content.h"
+#include "daemons/shared/disks/disk_loop.h"
 #include "daemons/shared/disks/disk_medium.h"
 #include "daemons/shared/disks/disk_work.h"
 #include "daemons/shared/disks/leg_disk.h"
@@ -261,6 +263,8 @@ static int read_disk(const char *number, const void *request, void *result)
 	if (error || disk->label.kind == LABEL_NONE)
 		return error;
 	disk->medium = disk_medium_of(LEG_DISK_SYSFS, number);
+	disk->is_busy = disk_loop_find(number, NULL) ||
+			(disk->label.is_overwritten && disk_claim_is_on(descriptor));
 	if (is_label_in_data(disk))
 		disk->label = (struct label){0};
 	return 0;
@@ -401,7 +405,7 @@ static int change_header(int (*run)(const char *number, const void *request, voi
 static int format(const char *number, const void *request, void *result)
 {
 	const struct header_write *write = request;
-	int cached = open_disk(number, O_RDWR);
+	int cached = open_disk(number, O_RDWR | O_DSYNC);
 	int direct = open_to_write(number, NULL);
 	int error = cached < 0 ? cached : direct < 0 ? direct : 0;
 
@@ -412,7 +416,11 @@ static int format(const char *number, const void *request, void *result)
 	(void)posix_fadvise(cached, 0, 0, POSIX_FADV_DONTNEED);
 	error = disk_content_erase_signatures(cached);
 	if (!error)
-		error = write_zeros(direct, 0,
+		error = write_zeros(direct, 0, DISK_CLAIMS_OFFSET);
+	if (!error)
+		error = disk_claim_erase_rest(direct);
+	if (!error)
+		error = write_zeros(direct, DISK_CLAIMS_END,
 				    write->header.data_offset_bytes + (write->keeps ? 0 : MIB));
 	return error ? error : write_headers(direct, &write->header);
 }
@@ -441,7 +449,7 @@ static int restore(const char *number, const void *request, void *result)
 	if (strcmp(disk.label.header.id, write->id) != 0 ||
 	    (*write->id && !disk.label.is_overwritten))
 		return -ESTALE;
-	tail = find_tail(header, write->keeps ? write->size_sectors : 0, disk.sectors * 512);
+	tail = find_tail(header, write->size_sectors, disk.sectors * 512);
 
 	const uint64_t ranges[][2] = {
 		{LABEL_COPY_OFFSET, write->keeps ? 0 : LABEL_BACKUP_OFFSET},

@@ -23,6 +23,8 @@ struct label_disk {
 	char hardware_id[DISK_ID_SIZE];
 	enum label_medium medium; /* if it has a label */
 	struct label label;
+	/* The daemon must not overwrite it: a loop device is on it, or it is overwritten and a command has claimed it. */
+	bool is_busy;
 	bool lacks_backup; /* of its header; the next record brings it */
 	/* What another program has put on a labelled disk, outside the mirror's data; "": nothing that libblkid knows. */
 	char signature[DISK_SIGNATURE_TYPE_SIZE];
@@ -47,8 +49,8 @@ void label_disk_new_header(const char *number, struct label_header *header);
 int label_disk_format(const char *number, const struct label_header *header, bool keeps_data);
 /*
  * For a disk that was overwritten: erases the traces of the other program, the write map and the header of the log, and writes `header`.
- * Unless it `keeps_records`, the disk looks rolled back from the first step on, and so gets a full copy. If it does, the mirror's
- * `size_sectors` of data are left alone. -ESTALE: it is no longer as it was read.
+ * Unless it `keeps_records`, the disk looks rolled back from the first step on, and so gets a full copy. The mirror's
+ * `size_sectors` of data are left alone, so that a late write cannot harm them. -ESTALE: it is no longer as it was read.
  */
 int label_disk_restore(const struct label_disk *disk, const struct label_header *header,
 		       uint64_t size_sectors, bool keeps_records);

@@ -66,7 +66,7 @@ def formatted_leg_is_never_the_source(lab: Lab) -> None:
         if signature == "LVM2_member":
             show(lab[1], "examine")
             lab.note(lab[1].clogctl_run("status", "data").out)
-        must(lab[1], "leg", "data", "return", "1")
+        must(lab[1], "leg", "data", "return", "1", "--force")
         assert_whole_again(mirror)
         assert lab[1].run(f"blkid -p {A}", check=False).out == ""
 
@@ -81,9 +81,8 @@ def leg_is_formatted_while_it_is_taken_out(lab: Lab) -> None:
     wait_until(lambda: lab[2].run(f"mkswap {B}", check=False).status == 0, "clogd lets go of the disk", 60)
     foreign = image_of(lab, "leg1")
     assert "its data would be erased" in refusal(lab[1], "leg", "data", "return", "2")
-    wait_until(lambda: all(mirror.status(node)["legs"][1].get("formatted") for node in lab.nodes), "all nodes have read it")
+    assert all(mirror.status(node)["legs"][1]["taken_out"] for node in lab.nodes)
     assert image_of(lab, "leg1") == foreign
-    must(lab[1], "leg", "data", "fail", "2")
     must(lab[1], "leg", "data", "return", "2", "--force")
     assert_whole_again(mirror)
 
@@ -97,7 +96,7 @@ def leg_without_any_header_is_named(lab: Lab) -> None:
     lab.each(mirror.verify)
     assert "if the disk is connected, see 'clogctl examine'" in lab[2].clogctl("status")
     [advice] = [line.split()[1:] for line in lab[2].clogctl("examine").splitlines() if "clogctl repair" in line]
-    assert "use --force to confirm" in refusal(lab[2], *advice)
+    assert "to confirm that, use --force" in refusal(lab[2], *advice)
     must(lab[2], *advice, "--force")
     assert_whole_again(mirror)
 

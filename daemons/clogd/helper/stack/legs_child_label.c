@@ -124,6 +124,8 @@ static void judge_unused(struct look *look, uint8_t place)
 	/* It has writes that no other leg has, which only an administrator may give up. */
 	if (state == LABEL_DIVERGED && !(look->newest.entry.readd & PLACE_BIT(place)))
 		finding->obstacle = OBSTACLE_DATA;
+	else if (disk.is_busy)
+		finding->works = false;
 	/* Its own write map lacks those that were made with the log in memory. */
 	else if (state == LABEL_DIVERGED && label_disk_void_map(&disk, LABEL_DISK_HURRIED_MS))
 		finding->works = false;
@@ -147,7 +149,7 @@ static void reclaim(struct look *look, uint8_t place, const struct label_disk *d
 		obstacle = OBSTACLE_SIGNATURE;
 	else if (!is_wanted && label_judge(&look->newest, label) == LABEL_DIVERGED)
 		obstacle = OBSTACLE_DATA;
-	else if (label_member_remap(label->header.id, disk) == -EBUSY)
+	else if (disk->is_busy || label_member_remap(label->header.id, disk) == -EBUSY)
 		obstacle = OBSTACLE_BUSY;
 	else
 		(void)label_disk_restore(disk, &label->header, look->newest.shape.size_sectors,
