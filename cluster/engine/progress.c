@@ -35,6 +35,7 @@ void progress_log(struct engine *engine, struct locallog *log)
 	activity_settle(engine, log);
 	activity_follow_device(engine, log);
 	tell_legs(engine, log);
+	recovery_follow_source(engine, log);
 	progress_table(engine, log);
 	recovery_yield(engine, log);
 	recovery_check_hint(engine, log);

@@ -7,7 +7,7 @@
 
 #define LUID      0xffff888012340000ULL
 #define TABLE     "131072 clustered-core 1024 nosync"
-#define MINUTE_MS 61000
+#define PERIOD_MS 5600 /* from a write to the next generation, with one mirror, and a tick */
 
 static unsigned int helpers; /* that were started to write the labels */
 static uint64_t generation;
@@ -62,18 +62,18 @@ static struct harness *start_and_write(void)
 	return harness;
 }
 
-static unsigned int helpers_in_a_minute(struct harness *harness)
+static unsigned int helpers_in_a_period(struct harness *harness)
 {
 	helpers = 0;
-	harness_advance(harness, MINUTE_MS);
+	harness_advance(harness, PERIOD_MS);
 	return helpers;
 }
 
 static void assert_advances_once_more(struct harness *harness)
 {
-	assert_int_equal(helpers_in_a_minute(harness), 1);
+	assert_int_equal(helpers_in_a_period(harness), 1);
 	end_helper(harness, true);
-	assert_int_equal(helpers_in_a_minute(harness), 0);
+	assert_int_equal(helpers_in_a_period(harness), 0);
 	harness_free(harness);
 }
 
@@ -88,7 +88,7 @@ static void a_helper_that_fails_is_started_again(void **state)
 	struct harness *harness = start_and_write();
 
 	(void)state;
-	assert_int_equal(helpers_in_a_minute(harness), 1);
+	assert_int_equal(helpers_in_a_period(harness), 1);
 	end_helper(harness, false);
 	assert_advances_once_more(harness);
 }
@@ -98,10 +98,12 @@ static void a_write_while_the_helper_runs_needs_another_one(void **state)
 	struct harness *harness = start_and_write();
 
 	(void)state;
-	assert_int_equal(helpers_in_a_minute(harness), 1);
-	write_once(harness);
+	assert_int_equal(helpers_in_a_period(harness), 1);
+	harness_mark_flush(harness, 2, LUID, 7);
+	harness_clear(harness, 2, LUID, 7);
 	end_helper(harness, true);
-	assert_advances_once_more(harness);
+	assert_int_equal(helpers_in_a_period(harness), 1);
+	harness_free(harness);
 }
 
 static void a_new_daemon_makes_up_for_writes_before_its_time(void **state)
@@ -125,9 +127,9 @@ static void a_node_that_rejoins_may_have_written(void **state)
 
 	(void)state;
 	harness_cut_off(harness, 2);
-	assert_int_equal(helpers_in_a_minute(harness), 1);
+	assert_int_equal(helpers_in_a_period(harness), 1);
 	end_helper(harness, true);
-	assert_int_equal(helpers_in_a_minute(harness), 0);
+	assert_int_equal(helpers_in_a_period(harness), 0);
 	harness_heal(harness);
 	assert_advances_once_more(harness);
 }

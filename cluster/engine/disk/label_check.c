@@ -46,7 +46,7 @@ struct leg_check {
 	unsigned int record_place; /* where that was; the next search begins there */
 	uint64_t front_hash;       /* of the first FRONT_BYTES; 0: they were never read */
 	struct disk_links links;
-	bool is_loss_saved;     /* make_loss_last() */
+	bool is_loss_saved;     /* save_loss() */
 	uint64_t look_again_ms; /* the helper is not asked to look at a failing disk before */
 };
 
@@ -104,8 +104,8 @@ static void start_if_wanted(struct engine *engine, const struct label_checks *ch
  * All nodes may crash before the leg is dropped, and start again with the right disk, from which the dirty regions would then be
  * copied. So they save at once that the disk has had a record which it has not got. A start takes such a disk for rolled back.
  */
-static void make_loss_last(struct engine *engine, const struct label_checks *checks,
-			   struct leg_check *check)
+static void save_loss(struct engine *engine, const struct label_checks *checks,
+		      struct leg_check *check)
 {
 	const struct regionlog *state = replica_find(engine->replica, checks->uuid);
 	/* The check for a write may end before the mark is ordered. */
@@ -122,27 +122,37 @@ static void make_loss_last(struct engine *engine, const struct label_checks *che
 			     : identity_generation(engine, checks->uuid, check->id)));
 }
 
-static void end_check(struct engine *engine, const struct label_checks *checks,
-		      struct leg_check *check, enum verdict verdict)
+static void take_verdict(struct engine *engine, const struct label_checks *checks,
+			 struct leg_check *check, enum verdict verdict)
 {
 	uint16_t place = legs_place_of(engine, checks->uuid, check->id);
 	bool is_news = verdict != check->verdict && legs_use_disk(engine, checks->uuid, check->id);
 
-	check->ended_ticket = check->ticket;
 	check->verdict = verdict;
-	if (is_news && verdict == VERDICT_UNREADABLE)
+	/* A leg is not dropped for an error that lasts only a moment. */
+	if (is_news && verdict == VERDICT_UNREADABLE) {
 		node_report(engine, REPORT_NOTICE, "%s: cannot read the label of leg %d",
 			    node_log_name(checks->uuid), __builtin_ffs(place));
+		check->look_again_ms = engine->now_ms + WRITTEN_MS;
+		return;
+	}
 	if (is_news && verdict == VERDICT_ROLLED_BACK)
 		lost_writes_found(engine, checks->uuid, place, LOSS_ROLLED_BACK);
 	if (is_news && verdict == VERDICT_OTHER_DISK)
 		lost_writes_found(engine, checks->uuid, place, LOSS_OTHER_DISK);
 	if (verdict == VERDICT_OTHER_DISK || verdict == VERDICT_ROLLED_BACK)
-		make_loss_last(engine, checks, check);
+		save_loss(engine, checks, check);
 	if (verdict != VERDICT_SAME && (is_news || engine->now_ms >= check->look_again_ms)) {
 		check->look_again_ms = engine->now_ms + ENGINE_LOOK_AT_LEGS_MS;
 		legs_had_error(engine, checks->uuid);
 	}
+}
+
+static void end_check(struct engine *engine, const struct label_checks *checks,
+		      struct leg_check *check, enum verdict verdict)
+{
+	check->ended_ticket = check->ticket;
+	take_verdict(engine, checks, check, verdict);
 	start_if_wanted(engine, checks, check);
 }
 
@@ -315,6 +325,33 @@ int label_check_result(struct engine *engine, const char *uuid, uint64_t ticket)
 		result = own ? own : result;
 	}
 	return result;
+}
+
+int label_check_result_of(const struct engine *engine, const char *uuid, const char *id,
+			  uint64_t ticket)
+{
+	struct label_checks *checks = mirror_find(engine, uuid)->labels;
+	const struct leg_check *check = checks ? find_check(checks, id) : NULL;
+
+	if (check &&
+	    (check->verdict == VERDICT_OTHER_DISK || check->verdict == VERDICT_ROLLED_BACK))
+		return -ESTALE;
+	if (check && check->ended_ticket < ticket)
+		return -EINPROGRESS;
+	return check && check->verdict == VERDICT_SAME ? 0 : -EIO;
+}
+
+void label_check_take_sight(struct engine *engine, const char *uuid, const struct legs_sight *sight)
+{
+	if (!label_check_begin(engine, uuid))
+		return;
+	for (uint8_t place = 0; place < LEGS_MAX; place++) {
+		struct label_checks *checks = mirror_find(engine, uuid)->labels;
+		struct leg_check *check = find_check(checks, sight->disks.ids[place]);
+
+		if (sight->changed & PLACE_BIT(place) && check)
+			take_verdict(engine, checks, check, VERDICT_OTHER_DISK);
+	}
 }
 
 void label_check_forget(struct engine *engine, const char *uuid)

@@ -11,8 +11,13 @@
 #include "cluster/engine/node/node.h"
 #include "common/planted.h"
 
-/* From a write until the labels get their next generation. Each time costs a helper, and a saved file on every node. */
-#define ADVANCE_MS 60000
+/*
+ * From a write until the labels get their next generation. A snapshot from within that time cannot be told from the disk. Each
+ * time costs a helper, and a saved file on every node, so it grows with the number of mirrors.
+ */
+#define ADVANCE_MIN_MS        5000
+#define ADVANCE_PER_MIRROR_MS 1000
+#define ADVANCE_MAX_MS        60000
 /* Precedes saved generations that may be outdated. Their encoding begins with a count, which is never that high. */
 #define OUTDATED_PREFIX 0xff
 
@@ -130,6 +135,13 @@ void rollback_hear_generations(struct engine *engine, uint32_t node, const struc
 
 /* --- the next generation --- */
 
+static uint64_t next_advance_ms(const struct engine *engine)
+{
+	uint64_t delay_ms = ADVANCE_MIN_MS + (engine->mirrors.count - 1) * ADVANCE_PER_MIRROR_MS;
+
+	return engine->now_ms + (delay_ms < ADVANCE_MAX_MS ? delay_ms : ADVANCE_MAX_MS);
+}
+
 void rollback_hear_marks(struct engine *engine, const char *uuid)
 {
 	struct identity_mirror *mirror = identity_find_mirror(engine, uuid);
@@ -138,7 +150,7 @@ void rollback_hear_marks(struct engine *engine, const char *uuid)
 		return;
 	mirror->is_idle = false;
 	if (!mirror->advance_ms)
-		mirror->advance_ms = engine->now_ms + ADVANCE_MS;
+		mirror->advance_ms = next_advance_ms(engine);
 }
 
 /* The lowest node that uses the mirror and has a daemon. */
@@ -167,7 +179,7 @@ void identity_advance_labels(struct engine *engine)
 		if (state && !regionlog_any_attached(state))
 			continue;
 		/* They stay due until a new generation is known: the helper may fail, or its node. */
-		mirror->advance_ms = state ? engine->now_ms + ADVANCE_MS : 0;
+		mirror->advance_ms = state ? next_advance_ms(engine) : 0;
 		/* Regions that stay marked are written without any message. */
 		mirror->is_idle = !state || !regionlog_dirty_count(state);
 		if (state && is_turn_of_this_node(engine, state) && !PLANTED(IDLE_LABELS))

@@ -237,6 +237,8 @@ bool legs_use_disk(const struct engine *engine, const char *uuid, const char *id
 uint16_t legs_place_of(const struct engine *engine, const char *uuid, const char *id);
 /* The reverse, for a labelled leg. Valid until the next input. */
 const char *legs_label_at(const struct engine *engine, const char *uuid, uint8_t place);
+/* The same for the first leg in use; "" if it has no label. */
+const char *legs_label_of_first(const struct engine *engine, const char *uuid);
 /* The places of the legs in use that have a label, and of those that are known to have all data. */
 uint16_t legs_labelled_in_use(const struct engine *engine, const char *uuid);
 uint16_t legs_complete_places(const struct engine *engine, const char *uuid);

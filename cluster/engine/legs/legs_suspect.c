@@ -30,6 +30,15 @@ uint16_t legs_labelled_in_use(const struct engine *engine, const char *uuid)
 	       label_labelled_legs(legs_known_disks(engine, uuid));
 }
 
+const char *legs_label_of_first(const struct engine *engine, const char *uuid)
+{
+	uint8_t place = legs_known_entry(engine, uuid).layout.places[0];
+
+	return legs_labelled_in_use(engine, uuid) & PLACE_BIT(place)
+		       ? legs_label_at(engine, uuid, place)
+		       : "";
+}
+
 uint16_t legs_complete_places(const struct engine *engine, const char *uuid)
 {
 	const struct legs_entry entry = legs_known_entry(engine, uuid);

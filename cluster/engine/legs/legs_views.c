@@ -163,8 +163,6 @@ void legs_seen(struct engine *engine, const char *uuid, int result, const struct
 	} else if (result == 0 && sight->table_id) {
 		struct legs_sight judged = *sight;
 
-		if (sight->changed)
-			(void)legs_suspect(engine, uuid, sight->changed, false);
 		judged.failing |= legs_failing_suspects(engine, watch, sight->failing);
 		sight = &judged;
 		failing = take_errors(engine, watch, sight);

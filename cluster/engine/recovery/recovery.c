@@ -38,6 +38,9 @@ struct recovery *recovery_new(void)
 	recovery->failed = regionset_new();
 	recovery->inherited = regionset_new();
 	recovery->want_sent = regionset_new();
+	recovery->source.checking = regionset_new();
+	recovery->source.unchecked = regionset_new();
+	recovery->source.to_repeat = regionset_new();
 	return recovery;
 }
 
@@ -48,6 +51,9 @@ void recovery_free(struct recovery *recovery)
 	regionset_free(recovery->failed);
 	regionset_free(recovery->inherited);
 	regionset_free(recovery->want_sent);
+	regionset_free(recovery->source.checking);
+	regionset_free(recovery->source.unchecked);
+	regionset_free(recovery->source.to_repeat);
 	free(recovery);
 }
 
@@ -152,6 +158,7 @@ bool recovery_may_copy(const struct engine *engine, const struct locallog *log,
 		       const struct instance *instance)
 {
 	return recovery_copy_source(engine, log, instance) == SOURCE_IS_GOOD &&
+	       recovery_source_is_confirmed(log) &&
 	       !recovery_may_write_unmarked(engine, log, instance) &&
 	       legs_may_copy(engine, log->uuid, &instance->args);
 }
@@ -173,7 +180,8 @@ bool recovery_may_rest(const struct locallog *log)
 	const struct recovery *recovery = log->recovery;
 
 	return !recovery_is_copying(log) && regionset_is_empty(recovery->copied) &&
-	       !recovery->work_asked && recovery->cycle == CYCLE_NONE && !recovery->cycle_wanted;
+	       !*recovery->source.id && !recovery->work_asked && recovery->cycle == CYCLE_NONE &&
+	       !recovery->cycle_wanted;
 }
 
 static bool give_work(struct engine *engine, struct locallog *log, struct instance *instance,
@@ -184,6 +192,7 @@ static bool give_work(struct engine *engine, struct locallog *log, struct instan
 	recovery_yield(engine, log);
 	region = recovery_next(engine, log);
 	if (region == REGION_NONE || region >= instance->args.region_count ||
+	    !recovery_source_is_confirmed(log) ||
 	    (recovery_is_over_limit(engine, log) &&
 	     !regionlog_is_wanted(locallog_state(engine, log), (uint32_t)region)))
 		return false;
@@ -194,6 +203,7 @@ static bool give_work(struct engine *engine, struct locallog *log, struct instan
 	log->recovery->blocked_ms = 0;
 	instance->wants_work = false;
 	reply_pair(engine, request, 1, region);
+	recovery_note_copy(engine, log, (uint32_t)region);
 	recovery_ask_in_time(engine, log);
 	return true;
 }
@@ -306,6 +316,7 @@ static void copied(struct engine *engine, struct locallog *log, struct instance 
 	if (log->recovery->started == region)
 		log->recovery->started = REGION_NONE;
 	regionset_clear(log->recovery->inherited);
+	recovery_note_copy(engine, log, region);
 	if (regionset_remove(instance->one_leg, region))
 		oneleg_keep(engine, log->uuid);
 	/* It went back with a suspend or a rejoin. If it is handed to this node once more, that copy is still to be made. */

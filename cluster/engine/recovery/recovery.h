@@ -110,5 +110,7 @@ void recovery_hear_limit(struct engine *engine, uint32_t origin, const struct wi
 void recovery_wanted(const struct engine *engine, struct locallog *log);
 /* Gives back the regions to resync that other nodes wait for. Call it whenever the state of the log has changed. */
 void recovery_yield(struct engine *engine, struct locallog *log);
+/* Checks the label of the leg that a resync copies from. To be called when the state has changed, or a label was read. */
+void recovery_follow_source(struct engine *engine, struct locallog *log);
 
 #endif

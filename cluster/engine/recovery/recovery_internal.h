@@ -25,6 +25,17 @@ struct repair_state {
 	struct sector_range lost;    /* what that has found */
 };
 
+/* recovery_source.c */
+struct source_check {
+	char id[DISK_ID_SIZE]; /* of the labelled leg that is copied from; "": there is none */
+	bool is_confirmed;     /* it has passed a check since the resync began, and failed none */
+	uint64_t ticket;       /* of the check that is under way; 0: none */
+	uint64_t next_ms;      /* no check begins before */
+	/* Regions whose copy has begun or ended since the last check that has passed: before the present one began, and after. */
+	struct regionset *checking, *unchecked;
+	struct regionset *to_repeat; /* copied from another disk, to legs that are being filled */
+};
+
 /* A region goes from `started` to `copied` to `reported`, and is out of this node's hands when the report is ordered. */
 struct recovery {
 	uint64_t started;           /* the kernel copies it now; REGION_NONE: none */
@@ -47,6 +58,7 @@ struct recovery {
 	uint64_t wake_again_ms;      /* the kernel is not woken for work before */
 
 	struct repair_state repair;
+	struct source_check source;
 
 	/* recovery_last.c */
 	uint32_t last_questions; /* about the last region, in a row */
@@ -130,6 +142,12 @@ enum last_relief {
 enum last_relief recovery_relieve_last(const struct engine *engine, struct locallog *log);
 /* After LAST_LEAVES_RESYNC: the others do not resync either, so the mirror has to suspend. Ask again and again. */
 bool recovery_is_needed_again(const struct engine *engine, struct locallog *log);
+
+/* recovery_source.c: whether the first leg is still the right disk */
+/* The kernel begins to copy the region, or has copied it. */
+void recovery_note_copy(struct engine *engine, struct locallog *log, uint32_t region);
+/* True also if the first leg has no label. */
+bool recovery_source_is_confirmed(const struct locallog *log);
 
 /* recovery_failed.c: regions that could not be copied */
 void recovery_count_failed(const struct engine *engine, struct locallog *log, uint32_t region);

@@ -122,8 +122,7 @@ def leg_is_formatted_from_another_host(lab: Lab) -> None:
     time.sleep(LAST_PROBE_S)
     lab[2].run(FORMATS["swap"].replace("DISK", A) + " && " + SCRIBBLE.replace("DISK", A))
     result = lab[1].clogctl_run("verify", "--copy", "data", timeout=120)
-    assert "another program has written to leg 1" in result.out + result.err, result
-    mirror.write(lab[1])
+    assert result.status != 0, result
     wait_until(lambda: mirror.status(lab[1])["legs"][0].get("obstacle"), "the leg is out of use", 120)
     mirror.verify(lab[1])
     must(lab[2], "repair", "--force", A)

@@ -189,7 +189,9 @@ static void fail_unnoticed(struct world *world, const struct accident *accident)
 	labels->read_delay_us = 15 * US_PER_S;
 	story_write(world, WRITER, BLOCK);
 	story_run_ms(world, 12000);
-	story_expect(world, is_in_use(world, accident->leg), "nothing has been noticed");
+	/* The node that advances the labels reads them too. */
+	story_expect(world, is_in_use(world, accident->leg) || accident->nodes == world->all_nodes,
+		     "nothing has been noticed");
 	story_break_leg(world, accident->leg);
 	labels->read_delay_us = 0;
 	story_run_ms(world, 10000);
@@ -271,6 +273,84 @@ static void tell_idle_leg_is_formatted(struct world *world)
 	run_converge(world);
 }
 
+/* --- resyncs --- */
+
+static const struct label_area blank;
+
+static void remap_first_leg(struct world *world, const struct label_area *volume)
+{
+	remap(world, &(struct accident){.nodes = world->all_nodes}, volume);
+}
+
+static void resync_all(struct world *world)
+{
+	struct mirror *mirror = story_mirror(world);
+
+	for (uint32_t region = 0; region < mirror->region_count; region++)
+		daemon_push_resync(world->nodes[1]->daemon, mirror->uuid, region);
+}
+
+/* At each moment between two checks of the idle mirror. */
+static void tell_source_is_remapped_before_a_resync(struct world *world)
+{
+	story_start_fenced(world);
+	story_expect_writes(world);
+	for (uint64_t delay_ms = 0; delay_ms < 3000 && !world->failed; delay_ms += 700) {
+		uint64_t copies;
+
+		story_run_ms(world, QUIET_MS + delay_ms);
+		copies = story_count_copies(world);
+		remap_first_leg(world, &blank);
+		resync_all(world);
+		STORY_AWAIT(world, !is_in_use(world, 0));
+		story_expect(world, story_count_copies(world) == copies, "nothing is copied");
+		remap_first_leg(world, NULL);
+		take_back(world, 0);
+	}
+	run_converge(world);
+}
+
+static void await_some_copies(struct world *world)
+{
+	uint64_t copies = story_count_copies(world);
+
+	STORY_AWAIT(world, story_count_copies(world) >= copies + FEW_REGIONS);
+}
+
+/* The checks of the simulator would end the story at the first copy of garbage, so the other volume has the same data. */
+static void tell_source_is_remapped_in_a_resync(struct world *world)
+{
+	story_start_fenced(world);
+	story_run_ms(world, QUIET_MS);
+	story_legs(world)->instead_reads_the_same = true;
+	resync_all(world);
+	await_some_copies(world);
+	remap_first_leg(world, &blank);
+	STORY_AWAIT(world, !is_in_use(world, 0));
+	remap_first_leg(world, NULL);
+	story_run_ms(world, 2 * QUIET_MS);
+	story_expect(world, !is_in_use(world, 0), "the leg does not return by itself");
+	take_back(world, 0);
+	run_converge(world);
+}
+
+static void tell_only_source_is_remapped_in_a_resync(struct world *world)
+{
+	story_start_fenced(world);
+	story_set_leg_offline(world, 1, 1, true);
+	STORY_AWAIT(world, !is_in_use(world, 1));
+	for (uint32_t region = 0; region < story_mirror(world)->region_count; region++)
+		story_write(world, 1, REGION(region));
+	story_run_ms(world, QUIET_MS);
+	story_set_leg_offline(world, 1, 1, false);
+	await_some_copies(world);
+	remap_first_leg(world, &blank);
+	story_run_ms(world, 3000);
+	remap_first_leg(world, NULL);
+	STORY_AWAIT(world, is_whole(world));
+	run_converge(world);
+}
+
 /* --- volatile caches --- */
 
 static void with_caches(struct settings *settings)
@@ -333,6 +413,9 @@ const struct story changed_disk_stories[] = {
 	STORY(power_fails_after_remapping, "all nodes crash before the other volume is dropped"),
 	STORY(mirror_stops_after_remapping, "the mirror stops before the other volume is dropped"),
 	STORY(idle_leg_is_formatted, "the first leg of a mirror that nobody writes is formatted"),
+	STORY(source_is_remapped_before_a_resync, "no copy begins before the label was read"),
+	STORY(source_is_remapped_in_a_resync, "the leg with the right data is not overwritten"),
+	STORY(only_source_is_remapped_in_a_resync, "copies from another volume are repeated"),
 	STORY_WITH(array_loses_its_cache, "an array restarts, and no I/O fails", NODES,
 		   LOG_TYPE_DISK, with_caches),
 };

@@ -116,7 +116,8 @@ static void perform(struct leg_access *access)
 	if (!legs_reach(legs, access->node->id, (struct leg_device){access->leg, access->number}) ||
 	    (access->saved && legs->bad_flush[access->node->id][access->leg]))
 		error = -EIO;
-	else if (legs->instead[access->node->id][access->leg])
+	else if (legs->instead[access->node->id][access->leg] &&
+		 (access->is_write || !legs->instead_reads_the_same))
 		access->value = access->is_write ? access->value : LEG_GARBAGE + access->leg;
 	else if (access->saved)
 		save(legs, access);

@@ -66,6 +66,7 @@ struct legs {
 	 * writes of data, and keeps none. Writes of the log still reach the disk.
 	 */
 	const struct label_area *instead[NODES_MAX + 1][LEG_DEVICES];
+	bool instead_reads_the_same; /* reads of such a volume return the disk's data, not garbage */
 	/* Multipath queues the I/O while the path is broken, but not while a daemon has released it. */
 	bool queues[NODES_MAX + 1][LEG_DEVICES];
 	uint64_t released_until_us[NODES_MAX + 1][LEG_DEVICES];

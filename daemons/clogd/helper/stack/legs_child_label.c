@@ -88,13 +88,13 @@ static void judge_used(struct look *look, uint8_t place)
 	if (!disk || disk->error)
 		return;
 	if (!label_disk_is(disk, id) || label_disk_is_clone(disk) ||
-	    !label_is_target(&look->newest, &disk->label)) {
-		look->found.changed |= PLACE_BIT(place);
+	    !label_is_target(&look->newest, &disk->label))
 		fail(look, place);
-	}
 	/* The last complete leg is never dropped, and any other not at once. Until then I/O must not reach somebody else's volume. */
-	if (!label_disk_is(disk, id))
+	if (!label_disk_is(disk, id)) {
+		look->found.changed |= PLACE_BIT(place);
 		(void)label_member_remap(id, NULL);
+	}
 }
 
 static void judge_unused(struct look *look, uint8_t place)
