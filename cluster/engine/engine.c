@@ -412,6 +412,8 @@ void engine_label_read(struct engine *engine, uint64_t now_ms,
 	arrive(engine, now_ms);
 	label_check_take_read(engine, result);
 	orphan_follow(engine);
+	if (log)
+		recovery_follow_source(engine, log);
 	if (log && retained_follow_labels(engine, log)) {
 		node_touch_log(engine, log);
 		unflushed_follow_resync(engine, log);
@@ -478,6 +480,10 @@ void engine_legs_seen(struct engine *engine, uint64_t now_ms, const char *uuid, 
 	if (result == 0) {
 		judged = *sight;
 		identity_judge_sight(engine, uuid, &judged);
+	}
+	if (judged.changed && locallog_find(engine, uuid)) {
+		label_check_take_sight(engine, uuid, &judged);
+		recovery_follow_source(engine, locallog_find(engine, uuid));
 	}
 	reconciler_seen(engine, uuid, result, &judged);
 	legs_seen(engine, uuid, result, &judged);

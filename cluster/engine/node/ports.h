@@ -126,7 +126,8 @@ struct legs_sight {
 	bool is_changing; /* this daemon or an earlier one has begun a change of legs, and not finished it */
 	/* Not in use, and another disk than when they were: it lacks everything. */
 	uint16_t replaced;
-	uint16_t changed; /* in use, and their labels are those of other disks, or older ones */
+	uint16_t
+		changed; /* in use, and found to be other disks: their devices fail all I/O from now on */
 	uint16_t
 		may_be_empty; /* spares on which no data was seen, whether they are in use or not */
 	enum disk_obstacle obstacles[DISK_PLACES];
