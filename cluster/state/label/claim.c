@@ -6,9 +6,10 @@
 
 #include "common/bytes.h"
 
-#define MAGIC       "clogdCLM"
 #define MAGIC_BYTES 8
 #define HEAD_BYTES  16 /* the magic number, and a hash of the rest of the block */
+
+static const uint8_t magic[MAGIC_BYTES] = {'c', 'l', 'o', 'g', 'd', 'C', 'L', 'M'};
 
 static_assert(DISK_CLAIMS_END <= LABEL_COPY_OFFSET, "the claims are between the two rings");
 
@@ -30,7 +31,7 @@ void disk_claim_encode(const struct disk_claim *claim, uint8_t *block)
 	bytes_put_string(&fields, claim->host);
 	bytes_put_string(&fields, claim->command);
 	memset(block, 0, DISK_CLAIM_BYTES);
-	memcpy(block, MAGIC, MAGIC_BYTES);
+	memcpy(block, magic, MAGIC_BYTES);
 	memcpy(block + HEAD_BYTES, fields.data, fields.size);
 	bytes_store(block + MAGIC_BYTES, hash_of(block), sizeof(uint64_t));
 	bytes_free(&fields);
@@ -42,7 +43,7 @@ bool disk_claim_decode(const uint8_t *block, struct disk_claim *claim)
 
 	*claim = (struct disk_claim){0};
 	bytes_reader_init(&reader, block + MAGIC_BYTES, DISK_CLAIM_BYTES - MAGIC_BYTES);
-	if (memcmp(block, MAGIC, MAGIC_BYTES) != 0 || bytes_get_u64(&reader) != hash_of(block))
+	if (memcmp(block, magic, MAGIC_BYTES) != 0 || bytes_get_u64(&reader) != hash_of(block))
 		return false;
 	claim->id = bytes_get_u64(&reader);
 	claim->cluster = bytes_get_u64(&reader);
