@@ -144,7 +144,7 @@ def labels_of_all_legs_are_restored(lab: Lab) -> None:
         assert f"'clogctl repair --keep-data {A}'" in refusal(lab[1], "up", *options, "data")
     refusal(lab[1], "create", "data", A, B, "--without-fencing", "--nosync", "--force")
     assert "--keep-data" in refusal(lab[1], "repair", "--force", A)
-    assert "use --force to confirm" in refusal(lab[1], "repair", "--keep-data", A)
+    assert "to confirm that, use --force" in refusal(lab[1], "repair", "--keep-data", A)
     assert [image_of(lab, leg) for leg in LEGS] == before
     show(lab[1], "repair", "--keep-data", "--force", A)
     assert "leave out --keep-data" in refusal(lab[1], "repair", "--keep-data", "--force", B)
