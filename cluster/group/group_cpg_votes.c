@@ -47,6 +47,21 @@ static bool has_text(cmap_handle_t cmap, const char *key, const char *wanted, bo
 	return is_so;
 }
 
+/* A node needs no particular key: it may lack a name, an ID, or an address on link 0. */
+static bool has_entry(cmap_handle_t cmap, uint32_t index)
+{
+	char key[CMAP_KEYNAME_MAXLEN + 1];
+	cmap_iter_handle_t keys;
+	bool has_key;
+
+	(void)snprintf(key, sizeof(key), "nodelist.node.%u.", index);
+	if (cmap_iter_init(cmap, key, &keys) != CS_OK)
+		return false;
+	has_key = cmap_iter_next(cmap, keys, key, NULL, NULL) == CS_OK;
+	(void)cmap_iter_finalize(cmap, keys);
+	return has_key;
+}
+
 /* One that is too long counts as none: a part of it might name another node. */
 static bool read_name(cmap_handle_t cmap, uint32_t index, const char *member,
 		      char name[VIEW_NAME_SIZE])
@@ -92,13 +107,9 @@ static struct group_votes read_votes(cmap_handle_t cmap)
 				  is_above(cmap, "quorum.allow_downscale", 0) ||
 				  is_above(cmap, "quorum.device.votes", 1) ||
 				  has_text(cmap, "quorum.device.net.algorithm", "lms", false);
-	for (;; votes.nodes++) {
+	for (; has_entry(cmap, votes.nodes); votes.nodes++) {
 		char key[CMAP_KEYNAME_MAXLEN];
-		size_t size;
 
-		(void)snprintf(key, sizeof(key), "nodelist.node.%u.ring0_addr", votes.nodes);
-		if (cmap_get(cmap, key, NULL, &size, NULL) != CS_OK)
-			break;
 		(void)snprintf(key, sizeof(key), "nodelist.node.%u.quorum_votes", votes.nodes);
 		votes.minority_suffices = votes.minority_suffices || is_above(cmap, key, 1);
 		(void)snprintf(key, sizeof(key), "nodelist.node.%u.nodeid", votes.nodes);
